@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/gate/followup"
 	"alsbot/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
@@ -88,9 +89,41 @@ func (s resticSite) byHand(command string) string {
 
 func (s resticSite) snapshots() string { return s.byHand("restic list snapshots --no-lock -q | wc -l") }
 
-// night has a schedule take one backup, and waits for the copies and for retention. Each night begins with a restart of alsbot.
+// awaitIdle waits until every run has ended.
+func (s resticSite) awaitIdle() {
+	s.t.Helper()
+	s.Await("the end of all runs", func() bool {
+		return !slices.ContainsFunc(s.Runs(), func(r runs.Run) bool { return !r.State.Final() })
+	})
+}
+
+// day stands for the hours between two nights, in which alsbot applies retention to the copies. restic forgets a snapshot only after
+// the copy of its receipt has gone. A start of alsbot begins that work at once.
+func (s resticSite) day() {
+	s.t.Helper()
+	s.awaitIdle()
+
+	latest := s.Runs()
+	i := slices.IndexFunc(latest, followup.IsPrune)
+	if i < 0 {
+		return
+	}
+	prune := s.End(latest[i].ID)
+
+	s.Restart()
+	for _, removed := range prune.Verdict.Archives {
+		s.Await("the removal of the copy of "+removed.Run, func() bool {
+			listed := s.End(s.Ask("backups --all"))
+			return !strings.Contains(listed.Verdict.Report, removed.Run)
+		})
+	}
+}
+
+// night lets a day pass, has a schedule take one backup, and waits for the copies and for retention on the hosts.
 func (s resticSite) night(state runs.State, patterns ...string) runs.Run {
 	s.t.Helper()
+	s.day()
+
 	o, name := s.options(s.backup), fmt.Sprint("night", time.Now().UnixMilli())
 	o.Config = fmt.Sprintf(`schedules: [{name: %s, cluster: web, cron: "%d * * * * *", command: backup}]`, name, (time.Now().Second()+3)%60)
 	s.Reconfigure(o)
@@ -105,9 +138,7 @@ func (s resticSite) night(state runs.State, patterns ...string) runs.Run {
 	})
 	s.says("paused", "do", "schedule", "pause", name)
 	r = s.ends(r.ID, state, patterns...)
-	s.Await("the runs after the backup", func() bool {
-		return !slices.ContainsFunc(s.Runs(), func(other runs.Run) bool { return !other.State.Final() })
-	})
+	s.awaitIdle()
 	return r
 }
 
