@@ -186,3 +186,22 @@ func TestATinyDumpIsSuspect(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAFailedCheckOfADumpIsNamedBeforeTheSuspectFile(t *testing.T) {
+	v := enginetest.NewVault(t, config.Keep{Last: 1})
+	v.Stop()
+	file := v.Cluster.Path("10.0.0.11", "/mnt/nas") + "/billing-{RUN}.dump"
+	v.Config.Procedures = []config.Procedure{{
+		Name: "db dump", Summary: "x", Effect: "change",
+		Steps:  []config.Step{{Name: "dump", On: "10.0.0.11", Run: []string{"sh", "-c", `echo half >"$1"`, "dump", file}, Produces: file}},
+		Verify: []config.Proof{{Name: "find the end", On: "10.0.0.11", Run: []string{"grep", "-q", "end", file}}},
+	}}
+	v.Open()
+
+	summary := v.Until(v.Run("U0ANN", "db dump"), runs.Failed).Verdict.Summary
+
+	before, _, isSuspect := strings.Cut(summary, "is suspect")
+	if !isSuspect || !strings.Contains(before, "find the end") {
+		t.Errorf("it says %q", summary)
+	}
+}

@@ -36,11 +36,7 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 		v.AddRemark(p.Findings[i].Text, p.Findings[i].Fix) // This run hasn't restarted those roles either.
 	}
 	procedure.NoteHooks(&v, p, rs)
-	files, doubts := procedure.ProducedFiles(p, c, rs)
-	v.Archives = append(v.Archives, files...)
-	for _, doubt := range doubts {
-		v.ReportGap(doubt.Text, doubt.Fix)
-	}
+	noteProducedFiles(&v, c, p, rs)
 	for _, f := range p.Findings {
 		if slices.Contains(v.Account.Remarks, f.Text) {
 			v.Said = append(v.Said, f.Text)
@@ -61,4 +57,20 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 		v.Data.Maintenance = prose.OnOff(on)
 	}
 	return v.Truncated()
+}
+
+// noteProducedFiles records the files that a run's commands have made. One that is no backup keeps the run from succeeding.
+// If the run has gone wrong anyway, that cause stays first in the summary.
+func noteProducedFiles(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
+	files, doubts := procedure.ProducedFiles(p, c, rs)
+	v.Archives = append(v.Archives, files...)
+
+	hadSucceeded := v.Outcome == model.Succeeded
+	for _, doubt := range doubts {
+		if hadSucceeded {
+			v.ReportGap(doubt.Text, doubt.Fix)
+		} else {
+			v.AddRemark(doubt.Text, doubt.Fix)
+		}
+	}
 }
