@@ -183,6 +183,8 @@ func TestScriptsUseOnlyOldTools(t *testing.T) {
 			}
 			// The runner calls this service only after logind has answered, and goes on if the call fails.
 			line = strings.ReplaceAll(line, "org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager", "")
+			// These two ask whether there is a systemd.
+			line = strings.NewReplacer("[ -d /run/systemd/system ]", "", "*:name=systemd:/", "").Replace(line)
 			// Such a lock only tells a poll when to look, and guards nothing.
 			line = strings.NewReplacer("flock -w 1 0", "", `flock -s -w "$1" 0`, "").Replace(line)
 			for pattern, why := range banned {

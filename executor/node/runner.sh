@@ -13,12 +13,29 @@ stat() {
 }
 fields() { session=$4; shift 19; begun=$1; }
 
-# With KillUserProcesses, logind ends all processes of a login with its connection. The runner then asks systemd for a scope
-# of its own, which the command inherits. That needs root or sudo. Without them, the command runs within the login.
-leave_login() {
+# With KillUserProcesses, logind ends all processes of a login with its connection.
+ends_with_session() {
+	[ -n "${XDG_SESSION_ID-}" ] || return
 	kills=$(busctl --timeout=5 get-property org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager \
 		KillUserProcesses KillOnlyUsers) || return
-	case $kills in 'b false'?'as 0') return ;; esac
+	case $kills in 'b false'?'as 0') return 1 ;; esac
+}
+# Without a session, a login stays in the service of its SSH server, and most services end all their processes when they stop.
+# The command finds that service in ALSBOT_LOGIN_SERVICE.
+ends_with_service() {
+	[ -d /run/systemd/system ] || return
+	service=
+	while read -r group; do
+		case $group in 0::/system.slice/*.service | *:name=systemd:/system.slice/*.service) service=${group##*/} ;; esac
+	done </proc/$$/cgroup
+	[ -n "$service" ] || return
+	export ALSBOT_LOGIN_SERVICE="$service"
+	case $(systemctl show -p KillMode -- "$service") in *=process | *=none) return 1 ;; esac
+}
+# The runner then asks systemd for a scope of its own, which the command inherits. That needs root or sudo. Without them, the
+# command runs within the login.
+leave_login() {
+	ends_with_session || ends_with_service || return
 	scope=alsbot-$$-$begun.scope
 	set -- busctl --timeout=5 call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager \
 		StartTransientUnit 'ssa(sv)a(sa(sv))' "$scope" fail 2 Description s 'A command of alsbot' PIDs au 1 $$ 0
@@ -33,7 +50,7 @@ leave_login() {
 }
 stat
 # This comes before the claim, so a runner that is killed here has begun nothing.
-[ -z "${XDG_SESSION_ID-}" ] || leave_login </dev/null >/dev/null 2>&1
+leave_login </dev/null >/dev/null 2>&1
 read -r boot </proc/sys/kernel/random/boot_id
 # under numbers of their own: ksh and mksh hand none of these to a command
 exec 5>>login 6<>inner 7<>state 8<>exit 9>>out

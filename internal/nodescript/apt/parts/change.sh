@@ -24,18 +24,38 @@ unasked() {
     UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1 "$@" 2>&1)
 }
 
+# Prints the running services through which alsbot may have come in: the SSH servers, and the VPNs.
+list_ways_in() {
+  [ ! -d /run/systemd/system ] || $sudo systemctl list-units --plain --no-legend --type=service --state=active -- ${ALSBOT_LOGIN_SERVICE-} \
+    ssh.service dropbear.service tailscaled.service 'openvpn*' 'wg-quick@*' 'strongswan*' 'tinc*' zerotier-one.service netbird.service \
+    2>/dev/null | cut -d ' ' -f 1
+}
+
+# Starts those of some such services that a package has stopped. alsbot couldn't log in to do that.
+reopen_ways_in() {
+  [ $# != 0 ] || return 0
+  open=$(list_ways_in)
+  for way_in; do
+    if has_line_with "$way_in$newline" "$open$newline"; then continue; fi
+    echo "Starting $way_in, which the installation has stopped."
+    root systemctl start --no-block -- "$way_in" 2>&1
+  done
+}
+
 # Runs apt-get with the arguments after $2, sets $status, and reports what has changed. Local config files stay.
 # $1 has the approved NAME=VERSION, and $2 is "install" or "undo".
 change_packages() {
   approved_versions=$1 change=$2 before=$packages
   shift 2
   automatic=$($sudo apt-mark showauto $architectures) || stop dpkg
+  ways_in=$(list_ways_in)
   root touch "$own/installing"
   unasked "ALSBOT_APPROVED=$approved_versions" "ALSBOT_CHANGE=$change" "ALSBOT_HOOK=$hook_program" \
     apt-get -q $dirs -o DPkg::Lock::Timeout=60 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \
     -o "DPkg::Pre-Install-Pkgs::=$hook" -o DPkg::Tools::Options::alsbot_hook::Version=2 "$@"
   status=$?
   echo
+  reopen_ways_in $ways_in
   list_packages
   (feed "$before$newline$packages" awk '
     NF { name[NR] = $1; state[NR] = $1 " " $2 " " $4; lists[state[NR]]++ }
