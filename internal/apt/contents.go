@@ -3,31 +3,31 @@ package apt
 import (
 	"slices"
 	"strings"
+
+	"alsbot/internal/nodescript"
 )
 
 // This file says how the files of a package get into a running program.
 
 // Language is a language whose modules are read and not mapped, so that /proc doesn't show their old versions.
 type Language struct {
-	endings []string
-	// interpreters has the beginnings of the file names of its programs, and of the libraries with which other programs embed it.
-	interpreters []string
+	endings, interpreters []string
 }
 
-func language(endings, interpreters string) *Language {
-	return &Language{strings.Fields(endings), strings.Fields(interpreters)}
-}
+var languages = readLanguages()
 
-var languages = []*Language{
-	language(".py .pyc .whl", "python pypy uwsgi libpython libpypy"),
-	language(".pm .pl", "perl libperl"),
-	language(".rb", "ruby libruby"),
-	language(".php .phar", "php libphp"),
-	language(".jar .war", "java jsvc libjvm"),
-	language(".js .mjs .cjs", "node libnode"),
-	language(".lua", "lua liblua"),
-	language(".beam .ez", "beam escript"),
-	language(".tcl", "tclsh libtcl"),
+// readLanguages reads the list that the scripts have too.
+func readLanguages() (all []*Language) {
+	for word := range strings.FieldsSeq(nodescript.Text("apt/languages.txt")) {
+		endings, interpreters, _ := strings.Cut(word, "=")
+		l := &Language{interpreters: strings.Split(interpreters, "|")}
+		for ending := range strings.SplitSeq(endings, "|") {
+			l.endings = append(l.endings, "."+ending)
+		}
+		all = append(all, l)
+	}
+
+	return all
 }
 
 // interpreterPattern returns a regular expression for the beginnings of the file names of all interpreters.

@@ -141,7 +141,7 @@ func WithNeverRestart(read, never []string) []string {
 	return withOption(read, "--never-restart="+strings.Join(never, " "))
 }
 
-// RestartCommand returns the command that restarts the services with old code, and reports what remains.
+// RestartCommand returns the command that restarts the services with old code or old scripts, and reports what remains.
 // Further arguments are units that it must not restart.
 func RestartCommand(limits Limits) []string {
 	afresh := ""

@@ -32,7 +32,7 @@ const (
 // IsOfTheNode reports whether the node answers, and its apt doesn't work. It is false if only the planned versions are in doubt.
 func (p Problem) IsOfTheNode() bool {
 	return slices.Contains([]string{unanswered, "no-apt", "sudo", "dpkg", "interrupted", "reinstall", "unremoved", "refresh", "simulation",
-		"refreshing", "lock", "full", "download"}, p.Kind)
+		"refreshing", "lock", "full", "download", "next-release"}, p.Kind)
 }
 
 // IsLockedOut reports whether alsbot couldn't log in to the node, or couldn't become root there.
@@ -182,6 +182,12 @@ func (p Problem) ofReading(node string) (clause string, fix model.Advice) {
 		return "dpkg has left " + p.names() + " half installed on " + node, p.adviseOnPackages(reinstall)
 	case "unremoved":
 		return "dpkg has left " + p.names() + " half removed on " + node, p.adviseOnPackages("sudo dpkg --remove")
+	case "next-release":
+		own, later, _ := strings.Cut(p.Detail, " ")
+		own, later = printed.QuotedName(own, 20), printed.QuotedName(later, 20)
+		return node + " runs " + own + ", and apt would take its updates from the later release " + later,
+			model.Advise("alsbot doesn't move a host to another release. Upgrade it by hand, or name only %s in apt's sources. %s lists them.",
+				own, model.Typed("apt-cache policy"))
 	case "refreshing":
 		return "another refresh of the package lists is still running on " + node, model.Advise("Let it finish, then try again.")
 	case "refresh":

@@ -62,6 +62,9 @@ func HoldingBack(read []string, suspect []model.Software) []string {
 // Unpinned returns a command of ReadCommand whose plan may have the versions that an undo has pinned out on the node.
 func Unpinned(read []string) []string { return withOption(read, "--unpin") }
 
+// WithFreshLists returns a command of ReadCommand that refreshes the lists however new they are.
+func WithFreshLists(read []string) []string { return withOption(read, "--fresh") }
+
 func withOption(read []string, option string) []string {
 	afterExclusions := len(ReadCommand(State, nil))
 	return slices.Insert(slices.Clone(read), afterExclusions, option)

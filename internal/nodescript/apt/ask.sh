@@ -5,6 +5,7 @@
 . apt/parts/shell.sh
 . apt/parts/processes.sh
 . apt/parts/oldcode.sh
+. apt/parts/modules.sh
 . apt/parts/reboot.sh
 
 never=$1 exclude=$2 only=$3 known=$4
@@ -15,4 +16,4 @@ if [ -n "$known" ] && ! has_line_with 'reboot ' "$old"; then
 fi
 echo "reboot=${need%% *}"
 case $need in yes\ *) echo "for=$need" ;; esac
-has_line_with 'restart ' "$old" || has_line_with 'unknown ' "$old" || [ -e "$restarted" ] || echo restarts=no
+has_line_with 'restart ' "$old" || has_line_with 'unknown ' "$old" || [ -e "$restarted" ] || [ -n "$(list_new_modules)" ] || echo restarts=no

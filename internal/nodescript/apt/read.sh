@@ -9,6 +9,7 @@
 #   like       as list, and what apt would install of the versions that follow (see like.sh)
 # Options may follow. With --tested=LIST, a plan has only those NAME=VERSION, and with --suspect=LIST none of those.
 # With --unpin, it may have versions that alsbot has pinned out. With --narrow, "like" plans as many versions as it can.
+# With --fresh, it refreshes the lists even if they are only minutes old.
 . apt/parts/shell.sh
 . apt/parts/apt.sh
 . apt/parts/refresh.sh
@@ -21,7 +22,7 @@
 . apt/parts/like.sh
 . apt/parts/narrow.sh
 
-mode=$1 exclude=$2 tested='' suspect='' narrow='' unpin=''
+mode=$1 exclude=$2 tested='' suspect='' narrow='' unpin='' fresh=600
 shift 2
 for version in $undone; do say pinned "$version"; done
 hide_pins
@@ -31,6 +32,7 @@ while :; do
     --tested=*) tested=" ${1#*=}" ;;
     --suspect=*) suspect=${1#*=} ;;
     --unpin) unpin=yes ;;
+    --fresh) fresh=0 ;;
     --narrow) narrow=yes ;;
     *) break ;;
   esac

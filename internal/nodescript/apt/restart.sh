@@ -1,14 +1,17 @@
 #: name apt-restart
-# Restarts the services that run old code, and looks again. It fails if a service doesn't come back.
+# Restarts the services that run old code or may run old scripts, and looks again. It fails if a service doesn't come back.
 . apt/parts/shell.sh
 . apt/parts/processes.sh
 . apt/parts/oldcode.sh
+. apt/parts/users.sh
+. apt/parts/modules.sh
+. apt/parts/old_scripts.sh
 
 never=$1 exclude=$2 only=$3 afresh=$4
 shift 4
 never="$never${*:+ $*}"
 find_old_code
-due=$(of_class restart "$old")
+due=$(of_class restart "$old$newline$(find_old_scripts "$(list_new_modules)")" | sort -u)
 units=$(printf '%s\n' "$due" | grep -vx systemd)
 down='' started=''
 [ -n "$afresh" ] || down=$(still_down)

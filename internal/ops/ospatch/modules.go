@@ -14,8 +14,8 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file names the services that may still run old modules after an update. An interpreter reads its modules and doesn't map
-// them, so nothing proves that a service uses one, and alsbot doesn't restart it unasked.
+// This file names the services that may still run old modules after an update. The turn has restarted the others: these mustn't be
+// restarted, or belong to a package that doesn't depend on the modules.
 
 var stepModules = model.StepID{Key: "os-modules", Label: "find the services that may run old modules"}
 

@@ -45,7 +45,7 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 			"With os.remove_old_kernels, a node that gets updates first loses the kernels that apt no longer needs, " +
 			"but never the running or the newest one. No other package is removed.\n" +
 			"A security update comes from a security source, or has a changelog that names a CVE.\n" +
-			"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
+			"On plain hosts, alsbot then restarts the services that still run old code or old scripts, unless os.never_restart lists them. " +
 			"If a service can't be restarted safely, the host reboots. " +
 			"alsbot leaves out a restart or a reboot after which a service wouldn't start.\n" +
 			"A version with which a machine has failed is held back, unless you name its package. A CVE ID releases none. " +

@@ -22,7 +22,7 @@ func statusOperation(nodeFlags []model.Flag) model.Operation {
 		Survey: true, Overridable: true,
 		Summary: "list each node's system updates, and whether it needs a reboot",
 		Listing: model.Listing{Topic: model.TopicPatch, Rank: 62, Text: "waiting system updates"},
-		Detail: "alsbot keeps its own package lists on each node, and refreshes them at most every ten minutes. " +
+		Detail: "alsbot keeps its own package lists on each node, and refreshes them every ten minutes at most, or for a question about a CVE. " +
 			"It never takes apt's lock.\n" +
 			"CVE IDs come from the packages' changelogs. One node downloads each new one in the background, for the next reading.\n" +
 			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
@@ -42,11 +42,21 @@ func planStatus(r model.Request, c model.Cluster, _ model.Results) (model.Plan, 
 		return model.NewReadPlan(r), err
 	}
 	searches, err := searchSteps(r, c, names)
-	var packages []string
-	if _, asksForCVE := changelog.ParseCVE(r.Arg(0)); !asksForCVE {
-		packages = r.Args
+	if err != nil {
+		return model.NewReadPlan(r), err
 	}
-	return model.NewReadPlan(r, append(readsOf(c, stepRead, names, apt.Proof, packages...), searches...)...), err
+
+	if _, asksForCVE := changelog.ParseCVE(r.Arg(0)); !asksForCVE {
+		return model.NewReadPlan(r, readsOf(c, stepRead, names, apt.Proof, r.Args...)...), nil
+	}
+
+	// People ask about a CVE when its fix is minutes old.
+	reads := readsOf(c, stepRead, names, apt.Proof)
+	for i := range reads {
+		reads[i].Argv = apt.WithFreshLists(reads[i].Argv)
+	}
+
+	return model.NewReadPlan(r, append(reads, searches...)...), nil
 }
 
 func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {

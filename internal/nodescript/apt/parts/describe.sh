@@ -2,15 +2,16 @@
 # Lists and patterns lack quotes on purpose, awk's programs are quoted, and other parts share the variables.
 # shellcheck disable=SC2016,SC2034,SC2086,SC2116,SC2154
 
-# Sets $release to the node's distribution and its version.
+# Sets $system, $number and $codename to the node's distribution, and to the version and the name of its release. $release has the first two.
 find_release() {
-  system='' number='' file=/etc/os-release
+  system='' number='' codename='' file=/etc/os-release
   [ -e $file ] || file=/etc/lsb-release
   while IFS='=' read -r key value || [ -n "$key" ]; do
     value=${value#\"}
     case $key in
       ID | DISTRIB_ID) system=${value%\"} ;;
       VERSION_ID | DISTRIB_RELEASE) number=${value%\"} ;;
+      VERSION_CODENAME) codename=${value%\"} ;;
     esac
   done 2>/dev/null <$file
   release="$system $number"

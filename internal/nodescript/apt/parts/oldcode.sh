@@ -60,10 +60,13 @@ runs_alsbot() {
   return 1
 }
 
-# Succeeds if os.exclude names the package of the unit file $1, or of the program $2. dpkg may know them with or without /usr.
+# Prints the packages that have the file $1 or $2. dpkg may know them with or without /usr.
+owners_of() { dpkg-query -S "${1#/usr}" "/usr${1#/usr}" "${2#/usr}" "/usr${2#/usr}" 2>/dev/null | sed 's/: .*//; s/,//g'; }
+
+# Succeeds if os.exclude names the package of the unit file $1, or of the program $2.
 of_excluded_package() {
   [ -n "$exclude" ] || return 1
-  for owner in $(dpkg-query -S "${1#/usr}" "/usr${1#/usr}" "${2#/usr}" "/usr${2#/usr}" 2>/dev/null | sed 's/: .*//; s/,//g'); do
+  for owner in $(owners_of "$1" "$2"); do
     for pattern in $exclude; do
       case ${owner%%:*} in ${pattern%%:*}) return 0 ;; esac
     done

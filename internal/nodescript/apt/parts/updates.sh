@@ -138,10 +138,17 @@ require_in_policy() {
   esac
 }
 
+# Stops if apt would take updates from a later release of the distribution. Debian's testing and unstable have no number.
+refuse_next_release() {
+  [ -n "$number" ] && [ -n "$codename" ] || return 0
+  later=$(feed "$sources$newline$policy" awk -v distribution="$system" -v number="$number" -v codename="$codename" -f apt/awk/next_release.awk)
+  [ -z "$later" ] || stop next-release "$codename" "$later"
+}
+
 read_updates() {
   # A plan needs new lists, or people would approve versions that have left the archive.
   # A plan of the security updates has names only if it repeats one that has just refreshed them.
-  case $mode,$* in security, | all,* | named,* | like,*) fresh=0 ;; *) fresh=600 ;; esac
+  case $mode,$* in security, | all,* | named,* | like,*) fresh=0 ;; esac
   refresh $fresh
   status=$?
   [ $status = 0 ] || find_age
@@ -155,6 +162,7 @@ read_updates() {
   upgrade=$(unlocked apt-get -s dist-upgrade) || stop simulation "$(complaint "$upgrade")"
   sources=$(unlocked apt-cache policy) || stop simulation "$(complaint "$sources")"
   policy=$(unlocked apt-cache policy $(feed "$packages" cut -d ' ' -f 1)) || stop simulation "$(complaint "$policy")"
+  refuse_next_release
   secure=$(secure_origins)
   case $secure$sources$newline in secure* | *-security[,"$newline"]* | *Debian-Security* | *o=UbuntuESM*) say security-source ;; esac
   updates=$(read_policy "$failure$newline$secure$newline$sources$newline$policy") || stop simulation
