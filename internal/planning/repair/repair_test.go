@@ -94,7 +94,10 @@ func TestTheNextStep(t *testing.T) {
 	}{
 		{"the owner comes first", []Event{broken}, "os undo p1 shop --node web1"},
 		{"then what it loads, without the C library", []Event{broken, first}, "os undo p1 libssl3 --node web1"},
-		{"its extension goes with it", []Event{site}, "os undo p1 cart shop --node web1"},
+		{"its extension has a step of its own", []Event{site, first}, "os undo p1 cart --node web1"},
+		{"which comes first for a site", []Event{failure("p1", "cart shop", func(f *Failure) {
+			f.Blame.Lost, f.Blame.Extensions = list("shop.example.site"), list("cart")
+		})}, "os undo p1 cart --node web1"},
 		{"the web server comes next", []Event{site, undo(DidNotHelp, "cart shop")}, "os undo p1 nginx --node web1"},
 		{"a spared owner comes before that", []Event{site, undo(DidNotHelp, "cart", sparing("shop", machine.ScriptsDiffer))},
 			"os undo p1 shop --node web1"},

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 )
 
 // This file chooses the next step for each broken host.
@@ -147,8 +148,8 @@ func IsCLibrary(name string) bool {
 
 // steps has the packages of a host's open cases that no undo has tried, by the step that takes them back.
 type steps struct {
-	own, servers, loaded, rest []string
-	modules                    machine.Way
+	own, extensions, servers, loaded, rest []string
+	modules                                machine.Way
 	// sparedOwn, spared and working were left out by the undos without a person. Nothing ties the last to what is lost, and its
 	// services work.
 	sparedOwn, spared, working machine.Way
@@ -182,7 +183,8 @@ func (s State) steps() (all steps) {
 				step.Packages, step.Spare = append(step.Packages, withSources(c, its, its)...), cmp.Or(step.Spare, spare)
 			}
 		}
-		all.own = append(all.own, withSources(c, untried, union(b.Owners, b.Extensions))...)
+		all.own = append(all.own, withSources(c, untried, b.Owners)...)
+		all.extensions = append(all.extensions, withSources(c, untried, b.Extensions)...)
 		all.servers = append(all.servers, withSources(c, untried, b.Servers)...)
 		all.loaded = append(all.loaded, withSources(c, untried, loaded)...)
 		all.rest = append(all.rest, withSources(c, untried, untried)...)
@@ -195,10 +197,11 @@ func (s State) steps() (all steps) {
 
 // chooseUndo gives a way the first of the steps that isn't empty:
 //
-//  1. the packages that own a lost service or that dpkg's error names, with its modules and extensions, and then a lost site's web server;
+//  1. the packages that own a lost service or that dpkg's error names, then its modules and extensions, and then a lost site's web server;
 //  2. what a lost service loads, apart from the C library, and then the modules and the old code of each earlier run;
 //  3. all that the host has got.
 //
+// If only sites are lost, their services still start, so the extensions go before the owners. Only the step that helps stays held.
 // What an undo without a person has left out comes last, unless it owns what is lost.
 func (s State) chooseUndo(w *machine.Way) {
 	all, last := s.steps(), s.leading()
@@ -209,6 +212,8 @@ func (s State) chooseUndo(w *machine.Way) {
 		w.CanUndo = false
 	case len(last.Blame.Wider) > 0:
 		w.Run, w.Packages = last.Blame.WiderOf, last.Blame.Wider
+	case len(all.extensions) > 0 && (len(all.own) == 0 || slices.ContainsFunc(last.Blame.Lost, baseline.IsSite)):
+		w.Packages = all.extensions
 	case len(all.own) > 0:
 		w.Packages = all.own
 	case len(all.sparedOwn.Packages) > 0:
