@@ -72,7 +72,7 @@ clusters:
       never_reboot: []
       # Services that alsbot restarts neither for old code nor for a lost site. It reports them instead.
       # Write the names of systemd services, or patterns with * and ?. Default: none.
-      never_restart: []     # e.g. [postgresql, "redis*"]
+      never_restart: []     # services and containers, e.g. [postgresql, "redis*"]
       # Whether alsbot reboots the host that it runs on. That host has the last turn, and reboots when
       # no other run is at work. alsbot checks it after its own start. Default: false.
       reboot_self: false

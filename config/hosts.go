@@ -60,7 +60,7 @@ type OS struct {
 	NeverReboot []string `koanf:"never_reboot"`
 	// RebootSelf lets alsbot reboot the node that it runs on.
 	RebootSelf bool `koanf:"reboot_self" json:",omitempty"`
-	// NeverRestart has names or patterns of systemd services, with or without ".service".
+	// NeverRestart has names or patterns of services and containers, with or without ".service" and ".container".
 	NeverRestart []string `koanf:"never_restart" json:",omitempty"`
 	// RemoveOldKernels lets `os patch` purge a node's old kernels before it installs updates there.
 	RemoveOldKernels bool `koanf:"remove_old_kernels" json:",omitempty"`

@@ -191,7 +191,7 @@ func (c Cluster) checkOS(r *report, p string) {
 		case !unitForm().MatchString(pattern):
 			r.add(own, `%s isn't a service's name or a pattern: write it like nginx or "postgresql*", one in each entry`, shown(pattern))
 		case otherUnitForm().MatchString(pattern):
-			r.add(own, "%s isn't a service, and alsbot restarts only services: write the name of the service", shown(pattern))
+			r.add(own, "%s isn't a service, and alsbot restarts only services and containers: write the name of one", shown(pattern))
 		case isHost:
 			r.add(own, "%s is a host, and this key lists services: write %s.service if the service has that name", shown(pattern), pattern)
 		}

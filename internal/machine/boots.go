@@ -2,6 +2,7 @@ package machine
 
 import (
 	"slices"
+	"strings"
 
 	"alsbot/internal/machine/baseline"
 )
@@ -15,6 +16,18 @@ type Boots struct {
 	Missing []string `json:"missing,omitempty"`
 }
 
+// Subjects returns the units that the next glance has to read even if they are inactive, to see whether they are gone.
+func (b Boots) Subjects() []string {
+	subjects := slices.Clone(b.Missing)
+	for _, name := range b.Listening {
+		if strings.Contains(name, "@") {
+			subjects = append(subjects, name)
+		}
+	}
+
+	return subjects
+}
+
 // after returns what is known after a look at all services. A service that has failed isn't missing, because that is a problem itself.
 func (b Boots) after(seen baseline.Services) Boots {
 	if seen.Boot != "" {
@@ -23,7 +36,7 @@ func (b Boots) after(seen baseline.Services) Boots {
 		}
 		b.ID, b.Listening = seen.Boot, seen.Listening[:min(len(seen.Listening), maxLasting)]
 	}
-	b.Missing = without(b.Missing, slices.Concat(seen.Running, seen.Failed))
+	b.Missing = without(b.Missing, slices.Concat(seen.Running, seen.Failed, seen.Gone))
 	return b
 }
 

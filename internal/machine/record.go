@@ -72,7 +72,7 @@ type Item struct {
 	BootID string `json:"boot_id,omitempty"`
 	// Futile is true if a reboot didn't help: the machine still needs one. alsbot orders no other for the same Subjects.
 	Futile bool `json:"futile,omitempty"`
-	// Blockers has the services for whose sake `os patch` has left the reboot out: they wouldn't have started again.
+	// Blockers has the services and mounts for whose sake `os patch` has left the reboot out: they wouldn't have come back.
 	Blockers []string `json:"blockers,omitempty"`
 	// Unread is true if the machine only may lack security updates: Run has left it out, and nothing has read its updates since.
 	Unread bool `json:"unread,omitempty"`

@@ -221,7 +221,7 @@ func TermsOf(s Step) (lines []string) {
 	add(s.If != "", "only if the node says that it needs a reboot")
 	add(s.Guard == turn.StopsTurn, "only if the services that it restarts pass the tests of their configs")
 	add(s.Guard == turn.ExemptsUnits, "leaves out a service that fails the test of its config")
-	add(s.Guard == turn.SkipsReboot, "not if alsbot then finds a service that wouldn't start again")
+	add(s.Guard == turn.SkipsReboot, "not if alsbot then finds a service or a mount that wouldn't come back")
 	if e := s.Expect; s.Enforced && e != nil {
 		add(e.Exit != 0, fmt.Sprintf("must end with status %d", e.Exit))
 		add(e.Match != "", fmt.Sprintf("its output must match %q", e.Match))

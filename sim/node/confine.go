@@ -24,7 +24,8 @@ const bootIDFile = "/proc/sys/kernel/random/boot_id"
 
 // systemPaths are the beginnings of the paths that lead to a node's own files. The last three are the files by which a script
 // knows that it runs in a container, as the simulator itself may.
-var systemPaths = []string{bootIDFile, "/proc/locks", "/proc/ ", "/proc/net/", "/boot/", "/run/docker.sock", "/usr/share/doc/$",
+var systemPaths = []string{bootIDFile, "/proc/locks", "/proc/ ", "/proc/net/", "/proc/sys/net/",
+	"/boot/", "/run/docker.sock", "/usr/share/doc/$",
 	"/var/cache/alsbot/", "/var/lib/dpkg/", "/var/log/dpkg.log", "/var/run/reboot-required", "/var/run/alsbot-restarted",
 	"/run/systemd/container", "/run/.containerenv", "/.dockerenv"}
 

@@ -12,7 +12,7 @@ func systemTools() map[string]func(*tool) int {
 	return map[string]func(*tool) int{
 		"shutdown": (*tool).shutdown, "reboot": (*tool).reboot, "systemctl": (*tool).systemctl, "journalctl": (*tool).journalctl,
 		"ss": (*tool).ss, "nft": (*tool).nft, "ldd": (*tool).ldd, "perl": (*tool).perl, "busctl": (*tool).unsimulated,
-		"poweroff": (*tool).unsimulated, "halt": (*tool).unsimulated,
+		"ip": (*tool).ip, "poweroff": (*tool).unsimulated, "halt": (*tool).unsimulated,
 	}
 }
 

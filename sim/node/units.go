@@ -173,6 +173,17 @@ func (t *tool) nft() int {
 	return 0
 }
 
+// ip lists the addresses of a node. Its services listen on all of them, so loopback is enough.
+func (t *tool) ip() int {
+	if !slices.Equal(t.args, []string{"-o", "address", "show"}) {
+		return t.unsimulated()
+	}
+
+	t.say("1: lo    inet 127.0.0.1/8 scope host lo\n")
+
+	return 0
+}
+
 // ss lists the listening TCP ports with their cgroups. A node has no Unix sockets, and names no processes.
 func (t *tool) ss() int {
 	if !slices.Contains(t.args, "-Hlnt") {

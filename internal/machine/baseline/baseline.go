@@ -23,13 +23,17 @@ type Baseline struct {
 	Programs []Program `json:"programs,omitempty"`
 	Tables   []Table   `json:"tables,omitempty"`
 	Sites    Sites     `json:"sites,omitempty"`
+	// Forwarding has the kernel's settings of forwarding that were on.
+	Forwarding []string `json:"forwarding,omitempty"`
 	// Neighbours has the other Unix sockets in the directories of the services' own. They needn't be back.
 	Neighbours []string `json:"neighbours,omitempty"`
 
 	// NeedsProbation is true if a restart has hidden the loss of a site for a while. An undo restarts too, so a few good looks prove nothing.
 	NeedsProbation bool `json:"needs_probation,omitempty"`
-	// lacksBackend is true if Without has met the loss of a service or a program that used to listen.
+	// lacksBackend is true if Without has met the loss of a service that used to listen.
 	lacksBackend bool
+	// isBetweenTurns is true if no package can have caused a change.
+	isBetweenTurns bool
 }
 
 // Rules has the config's settings for the comparison.
@@ -118,6 +122,7 @@ func (b *Baseline) Keep(earlier Baseline, now Look) {
 	b.NeedsProbation = earlier.NeedsProbation
 	b.Units = union(b.Units, earlier.Units)
 	b.Mounts = union(b.Mounts, earlier.Mounts)
+	b.Forwarding = union(b.Forwarding, earlier.Forwarding)
 	b.Programs = union(b.Programs, earlier.Programs)
 	b.Tables = union(b.Tables, earlier.Tables)
 	b.Sites = slices.Concat(earlier.Sites, b.Sites.Where(func(s Site) bool {
@@ -151,33 +156,13 @@ func (b *Baseline) Request(service string, now Look) {
 			b.Services = append(b.Services, s)
 		}
 		b.Services[b.index(name)].Requested = true
-		b.Services[b.index(name)].Optional = false
-	}
-}
-
-// Accept makes the loss that a hazard foresees something that is only reported. So is the loss of what depends on it.
-func (b *Baseline) Accept(h Hazard, now Look) {
-	if h.ForbidsRestart() {
-		return
-	}
-	for i, s := range b.Services {
-		isOfDocker := IsContainer(s.Name) && slices.Contains(dockerUnits, h.Name)
-		if h.Port == 0 && s.Name == h.Name || isOfDocker || slices.Contains(now.Unit(s.Name).units("TriggeredBy"), h.Name) {
-			b.Services[i].Optional = true
-		}
-	}
-	for i, p := range b.Programs {
-		b.Programs[i].Optional = p.Optional || p.Port == h.Port
-	}
-	if h.Kind == NotEnabled && firewalls.HasUnit(h.Name) {
-		b.excuseTables()
 	}
 }
 
 // Required returns the services, containers and sites that work on a host which has passed its comparison.
 func (b Baseline) Required(ignore Patterns) (names []string) {
 	for _, s := range b.Services {
-		if !s.Optional && !s.MayExit && !ignore.HasService(s.Name) {
+		if !s.MayExit && !ignore.HasService(s.Name) {
 			names = append(names, s.Name)
 		}
 	}

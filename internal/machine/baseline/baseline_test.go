@@ -52,6 +52,19 @@ func TestWhichMountsLast(t *testing.T) {
 	}
 }
 
+func TestAMountThatWasMadeByHandIsAHazardAndIsLostWithinATurn(t *testing.T) {
+	l := Read(answer(enabled, "host:mounts\n/ ext4\n/srv xfs\n/etc/pve fuse"))
+	if hazards := l.Hazards(usual); len(hazards) != 1 || hazards[0].Name != "/srv" {
+		t.Errorf("the hazards are %v", hazards)
+	}
+
+	b, after := Take(l, usual), Read(answer(enabled, "host:mounts\n/ ext4\n/etc/pve fuse"))
+	inTurn, _ := b.Compare(after, nil)
+	if between := b.BetweenTurns().Recheck(after, usual); !slices.Equal(kinds(inTurn), []LossKind{Unmounted}) || len(between) > 0 {
+		t.Errorf("the losses are %v in a turn, and %v between turns", inTurn, between)
+	}
+}
+
 func TestAnOldSSNamesProcesses(t *testing.T) {
 	const owner = ` *:* users:(("shop",pid=8,fd=6),("shop",pid=7,fd=6))` + "\n"
 	b := Take(Read(answer(enabled, "host:ports\nLISTEN 0 511 [::]:80"+owner+"LISTEN 0 511 *:40000"+owner)), usual)
@@ -113,6 +126,35 @@ func TestAWatchStartsOnlyWhatItMay(t *testing.T) {
 		if slices.Contains(next.Start, "shop.service") != row.starts || len(w.Check.Lost) != 1 {
 			t.Errorf("%s: it starts %q, and the losses are %v", name, next.Start, w.Check.Lost)
 		}
+	}
+}
+
+func TestARemovedServiceIsLostUnlessItsPortsStillListen(t *testing.T) {
+	const port = "host:ports\nLISTEN 0 1 *:80 *:* cgroup:/system.slice/shop.service"
+
+	for _, row := range []struct {
+		before, after string
+		isLost        bool
+	}{{port, port, false}, {port, "host:ports", true}, {"host:ports", "host:ports", true}} {
+		b := Take(Read(answer(enabled, row.before)), usual)
+		after := Read(answer("LoadState=not-found ActiveState=inactive", row.after))
+
+		if lost, reported := b.Compare(after, nil); (len(lost) > 0) != row.isLost || len(lost)+len(reported) != 1 {
+			t.Errorf("%+v has the losses %v, and reports %v", row, lost, reported)
+		}
+		if lost := b.BetweenTurns().Recheck(after, usual); len(lost) > 0 {
+			t.Errorf("%+v has the losses %v between turns", row, lost)
+		}
+	}
+}
+
+func TestWhichServicesAreGone(t *testing.T) {
+	const stopped = "\nLoadState=loaded\nActiveState=inactive\n"
+	l := Read(answer("LoadState=not-found ActiveState=inactive", "\nId=postgresql@15-main.service"+stopped+
+		"\nId=postgresql@17-main.service"+stopped+"WantedBy=multi-user.target\n\nId=tunnel@a.service"+stopped+"host:boot\n1f"))
+
+	if gone := l.Services().Gone; !slices.Equal(gone, []string{"postgresql@15-main.service", "shop.service"}) {
+		t.Errorf("these are gone: %q", gone)
 	}
 }
 

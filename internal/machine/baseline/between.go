@@ -31,6 +31,8 @@ type Services struct {
 	// Boot is the host's boot ID, and Listening has those of Running that have a port. Only a glance has the ID.
 	Boot      string
 	Listening []string
+	// Gone has the services among a glance's subjects that nobody could or should start any more.
+	Gone []string
 }
 
 // Excusing returns the services with the failures of some sites made unknown, because alsbot's own work may explain them.
@@ -57,6 +59,8 @@ func (l Look) Services() Services {
 		name := strings.Clone(u.Name) // The name must not keep the whole answer in memory.
 		isYoung := u.runs() && (u.isContainer() && u.age < usualMaturity || u.hasRestarted() && u.age < usualRecovery)
 		switch {
+		case l.boot != "" && u.isGone():
+			s.Gone = append(s.Gone, name)
 		case l.isLasting(*u) && (!isYoung || u.exits == Clean):
 			s.Running = append(s.Running, name)
 			if l.partOf(*u) == PartServices && slices.ContainsFunc(l.listeners, func(on listener) bool { return on.unit == name }) {
@@ -77,6 +81,13 @@ func (l Look) Services() Services {
 		}
 	}
 	return s
+}
+
+// isGone reports whether a service was removed. The unit of a cluster of PostgreSQL outlives its data, but no boot starts it once the
+// cluster was upgraded or dropped.
+func (u Unit) isGone() bool {
+	isRetiredCluster := strings.HasPrefix(u.Name, "postgresql@") && !u.Boots
+	return u.isService() && u.IsStopped() && (!u.Exists() || isRetiredCluster)
 }
 
 // Starts returns a text that changes with each new start of some services. allRun is false if one of them is down, or if

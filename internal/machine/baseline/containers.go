@@ -29,6 +29,7 @@ var restartsDocker = []string{"docker-ce", "moby-engine"}
 type container struct {
 	ID, Name, Status, Error, Health string
 	Exit, Restarts                  int
+	PID                             json.Number
 	OOM, AutoRemove                 bool
 	Started, Finished               time.Time
 	Policy, Network                 string
@@ -55,6 +56,9 @@ var (
 	managedNames    = Patterns{"/GITEA-ACTIONS-TASK-*", "/FORGEJO-ACTIONS-TASK-*"}
 	managedNetworks = Patterns{"github_network_*"}
 )
+
+// shortID returns as much of the ID as Docker shows.
+func (c container) shortID() string { return c.ID[:min(len(c.ID), 12)] }
 
 func (c container) isManaged() bool {
 	return slices.ContainsFunc(c.Labels, managedLabels.match) || managedNames.match(c.Name) || managedNetworks.match(c.Network) ||
@@ -173,8 +177,6 @@ func (b Baseline) compareContainers(l Look, ignore Patterns) (losses []Loss) {
 			if kind := s.fateOf(l.Unit(s.Name)); kind != "" {
 				losses = append(losses, s.loss(kind))
 			}
-		case s.Optional:
-			losses = append(losses, s.loss(Foreseen))
 		case docker.IsActive():
 			return []Loss{{Kind: Silent, Name: docker.Name}}
 		case docker.isStarting():
@@ -195,8 +197,6 @@ func (s Service) fateOf(u Unit) LossKind {
 		return Unhealthy
 	case u.runs(), s.isBetweenJobs(u):
 		return ""
-	case s.Optional:
-		return Foreseen
 	case !u.Exists():
 		return Missing
 	case c.stoppedWithDocker && !u.Boots:

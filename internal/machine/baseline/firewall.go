@@ -16,8 +16,6 @@ type Table struct {
 	// Input is true if it has rules for the packets to the host itself. Docker shares its tables with the host's own firewall, so
 	// the table alone doesn't show that those are lost.
 	Input bool `json:"input,omitempty"`
-	// Optional is true if no boot starts the firewall, and a person has accepted that. The table's loss is only reported.
-	Optional bool `json:"optional,omitempty"`
 }
 
 var (
@@ -57,16 +55,12 @@ func (b *Baseline) takeTables(l Look, rules Rules) {
 	b.Tables = slices.DeleteFunc(slices.Clone(l.tables[:min(len(l.tables), maxTables)]), func(t Table) bool {
 		return t.Name == "raw" && l.docker().IsActive()
 	})
+
+	// If no boot starts a firewall and the config ignores that, its tables needn't be back.
 	for _, u := range l.units {
 		if u.IsActive() && firewalls.HasUnit(u.Name) && l.isStartedByHand(*u) && rules.Ignore.hasUnit(*u) {
-			b.excuseTables()
+			b.Tables = nil
 		}
-	}
-}
-
-func (b *Baseline) excuseTables() {
-	for i := range b.Tables {
-		b.Tables[i].Optional = true
 	}
 }
 
@@ -76,8 +70,6 @@ func (b Baseline) compareTables(l Look, ignore Patterns) (losses []Loss) {
 		switch i := slices.IndexFunc(l.tables, t.is); {
 		case i >= 0 && (l.tables[i].Input || !t.Input), ignore.match(t.Name), slices.Contains(l.Gaps, NoFirewall):
 			continue
-		case t.Optional:
-			loss.Kind = Foreseen
 		case i >= 0:
 			loss.Kind = InputGone
 		}

@@ -4,7 +4,7 @@ import (
 	"slices"
 )
 
-// Hazard is a reason why a restart or a reboot would harm a host.
+// Hazard is a reason why a restart or a reboot would harm a host. Each hazard keeps alsbot from rebooting unasked.
 type Hazard struct {
 	Kind HazardKind `json:"kind"`
 	// Name is a unit, a container, a program, a mount point or an encrypted disk.
@@ -40,10 +40,7 @@ const (
 
 var hazardKinds = []HazardKind{BadConfig, BadRestart, NotEnabled, NoPolicy, ByLogin, ByUser, HandMount, Passphrase}
 
-// ForbidsReboot reports whether a reboot is certain to lose a service. The other hazards are only warnings.
-func (h Hazard) ForbidsReboot() bool { return h.Kind != HandMount && h.Kind != Passphrase }
-
-// ForbidsRestart reports whether a restart would lose the service too.
+// ForbidsRestart reports whether a restart would lose the service, and not only a reboot.
 func (h Hazard) ForbidsRestart() bool { return h.Kind == BadConfig || h.Kind == BadRestart }
 
 // Versions returns the versions of a hazard's causes.

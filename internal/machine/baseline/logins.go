@@ -15,8 +15,6 @@ type Program struct {
 	// Name is that of its process, or of its service in the user's systemd.
 	Name string `json:"name"`
 	Port int    `json:"port"`
-	// Optional is true if approvers were told that the program won't be back. Its loss is only reported.
-	Optional bool `json:"optional,omitempty"`
 }
 
 // user is a user who runs such a program.
@@ -106,11 +104,7 @@ func (b *Baseline) takePrograms(l Look, _ Rules) {
 
 func (b Baseline) comparePrograms(l Look, ignore Patterns) (losses []Loss) {
 	for _, p := range b.Programs {
-		switch {
-		case !l.lacks(Port{Number: p.Port, Public: true}), p.isIgnored(ignore):
-		case p.Optional:
-			losses = append(losses, Loss{Kind: Foreseen, Name: p.Name, Port: p.Port})
-		default:
+		if l.lacks(Port{Number: p.Port, Public: true}) && !p.isIgnored(ignore) {
 			losses = append(losses, Loss{Kind: ProgramGone, Name: p.Name, Port: p.Port})
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // Mount is a mounted filesystem.
 type Mount struct {
 	Point  string `json:"point"`
-	ByHand bool   `json:"by_hand,omitempty"` // No boot is known to mount it, so its loss is only reported.
+	ByHand bool   `json:"by_hand,omitempty"` // No boot is known to mount it.
 }
 
 // MaxMounts limits the mounts of a baseline, which is stored with each turn.
@@ -44,13 +44,18 @@ func (l *Look) readMounts(all sections) {
 	}
 }
 
-// mountLine splits a line of findmnt, which writes a blank in a path as \x20.
+// mountLine splits a line of findmnt.
 func mountLine(line string) (point, rest string) {
 	point, rest, _ = strings.Cut(line, " ")
-	if plain, err := strconv.Unquote(`"` + point + `"`); err == nil {
-		point = plain
+	return unescaped(point), rest
+}
+
+// unescaped returns a path as it is shown. findmnt writes a blank as \x20, and the kernel as \040.
+func unescaped(file string) string {
+	if plain, err := strconv.Unquote(`"` + file + `"`); err == nil {
+		file = plain
 	}
-	return printed.Printable(point, 250), rest
+	return printed.Printable(file, 250)
 }
 
 var (
@@ -59,6 +64,8 @@ var (
 		"/var/lib/containerd/*", "/var/lib/containers/*", "/var/lib/kubelet/*", "/var/lib/lx[cd]/*", "/var/lib/incus/*"}
 	// passingTypes has the filesystems that containers and logins mount wherever they keep their files.
 	passingTypes = []string{"overlay", "nsfs", "ecryptfs", "fuse.fuse-overlayfs", "fuse.portal", "fuse.gvfsd-fuse"}
+	// mountedByServices has what Proxmox, Ceph and NFS mount when they start.
+	mountedByServices = Patterns{"/etc/pve", "/var/lib/ceph/*", "/var/lib/nfs/rpc_pipefs"}
 )
 
 // lastingMounts returns the mounts that are meant to stay. The root is left out, because a host without it doesn't answer.
@@ -76,7 +83,7 @@ func (l Look) lastingMounts() (mounts []Mount) {
 			continue
 		}
 		// ZFS keeps its own list of what to mount.
-		boots := hasUnit[point] || slices.Contains(l.fstab, point) || kind == "zfs"
+		boots := hasUnit[point] || slices.Contains(l.fstab, point) || kind == "zfs" || mountedByServices.hasPath(point)
 		mounts = append(mounts, Mount{Point: point, ByHand: !boots})
 	}
 	return mounts
@@ -89,8 +96,6 @@ func (b Baseline) compareMounts(l Look, ignore Patterns) (losses []Loss) {
 		isComing := func(u *Unit) bool { return u.is("Where", m.Point) && u.isStarting() }
 		switch {
 		case l.mounts[m.Point] != "", ignore.hasPath(m.Point), slices.Contains(l.automatic, m.Point), slices.Contains(l.Gaps, NoMounts):
-		case m.ByHand:
-			losses = append(losses, Loss{Kind: Foreseen, Name: m.Point})
 		case slices.ContainsFunc(l.units, isComing):
 			losses = append(losses, Loss{Kind: Starting, Name: m.Point})
 		default:

@@ -15,12 +15,15 @@ const (
 	PartOnDemand   Part = "on-demand"
 	PartUnits      Part = "units"
 	PartPorts      Part = "ports"
+	PartAddresses  Part = "addresses"
 	PartSockets    Part = "sockets"
 	PartConfigs    Part = "configs"
 	PartLogins     Part = "logins"
 	PartSites      Part = "sites"
 	PartFirewall   Part = "firewall"
+	PartForwarding Part = "forwarding"
 	PartMounts     Part = "mounts"
+	PartBindMounts Part = "bind-mounts"
 	PartDisks      Part = "disks"
 )
 
@@ -47,10 +50,10 @@ var parts = []part{{
 		Failed:      {Clause: "{name} didn't come back {where}"},
 		Stopped:     {Clause: "{name} didn't come back {where}"},
 		Starting:    {Clause: "{name} is still starting {where}", Cure: "Check {host}.", Key: Observe},
-		Removed:     {Clause: "{name} no longer exists {where}"},
+		Missing:     {Clause: "{name} no longer exists {where}", Cure: "Install it again on {host}."},
+		Removed:     {Clause: "{name} no longer exists {where}, and another service has taken its place"},
 		Renamed:     {Clause: "{name} is now called {detail} {where}"},
 		Moved:       {Clause: "{name} was stopped {where}, and now runs on {detail}"},
-		Foreseen:    {Clause: "{name} is gone {where}, because no boot brings it back"},
 		SwitchedOff: {Clause: "{name} was stopped and disabled {where}, and not by an update"},
 	},
 	hazards: map[HazardKind]Words{
@@ -64,9 +67,10 @@ var parts = []part{{
 	name: PartContainers, read: (*Look).readContainers, take: takeAs(PartContainers), compare: Baseline.compareContainers,
 	foresee: Look.foreseeContainers,
 	losses: map[LossKind]Words{
-		Silent:    {Clause: "Docker doesn't answer {where}", Cure: "Check Docker on {host}.", Key: Observe},
-		Crashing:  {Clause: "{name} keeps restarting {where}", Cure: "Repair {name} on {host}."},
-		Failed:    {Clause: "{name} didn't come back {where}", Cure: "Repair it, and run %s on {host}.", Command: "docker start {plain}"},
+		Silent:   {Clause: "Docker doesn't answer {where}", Cure: "Check Docker on {host}.", Key: Observe},
+		Crashing: {Clause: "{name} keeps restarting {where}", Cure: "Repair {name} on {host}."},
+		Failed: {Clause: "{name} didn't come back {where}", Cure: "Repair it, and run %s on {host}.", Command: "docker start {plain}",
+			Retried: "Docker had failed to start"},
 		Stopped:   {Clause: "{name} didn't come back {where}", Cure: "Run %s on {host}.", Command: "docker start {plain}"},
 		Missing:   {Clause: "{name} no longer exists {where}", Cure: "Create it again on {host}."},
 		Unhealthy: {Clause: "{name} fails its health check {where}", Cure: "Repair {name} on {host}.", Key: Observe},
@@ -95,6 +99,13 @@ var parts = []part{{
 	},
 	gaps: map[Gap]string{NoPorts: "Ports can't be compared {where}: no ss that names their services"},
 }, {
+	name: PartAddresses, read: (*Look).readAddresses, take: (*Baseline).takeAddresses, compare: Baseline.compareAddresses,
+	losses: map[LossKind]Words{
+		AddressGone: {Clause: "the address {name} is missing {where}", Cure: "Bring it up on {host}, and restart what listens on it."},
+		AddressClosed: {Clause: "{name} no longer listens on port {port} of {detail} {where}", Entry: "{detail}",
+			Retried: "had started before its address was up"},
+	},
+}, {
 	name: PartSockets, read: (*Look).readSockets, take: (*Baseline).takeSockets, compare: Baseline.compareSockets,
 	losses: map[LossKind]Words{
 		SocketGone: {Clause: "{name} no longer listens on {detail} {where}", Entry: "{detail}"},
@@ -114,7 +125,6 @@ var parts = []part{{
 	losses: map[LossKind]Words{
 		ProgramGone: {Clause: "the program {name} no longer listens on port {port} {where}", Cure: "Start it again on {host}.",
 			Entry: "{port}"},
-		Foreseen: {Clause: "the program {name} on port {port} is gone {where}, because no boot brings it back"},
 	},
 	hazards: map[HazardKind]Words{
 		ByLogin: {Clause: "A login has started {name} on port {port} {where}, and nothing would start it again",
@@ -126,9 +136,9 @@ var parts = []part{{
 }, {
 	name: PartSites, read: (*Look).readSites, take: (*Baseline).takeSites, compare: Baseline.compareSites,
 	losses: map[LossKind]Words{
-		SiteFails:   {Clause: "{name} answers {is} {where}, and answered {was} before", Cure: repairSite},
+		SiteFails:   {Clause: "{name} answers {is}{path} {where}, and answered {was} before", Cure: repairSite},
 		SiteSilent:  {Clause: "{name} doesn't answer {where}, and answered {was} before", Cure: repairSite},
-		Unsteady:    {Clause: "{name} answers some requests with {is} {where}, and didn't before"},
+		Unsteady:    {Clause: "{name} fails some of its requests {where}, and failed none before", Cure: repairSite},
 		SiteUnasked: {Clause: "{name} can no longer be asked {where}", Cure: "Check that perl and apt work on {host}."},
 		Moved:       {Clause: "{name} wasn't asked {where}, because its address has left that host"},
 		Foreseen:    {Clause: "{name} answers {is} {where}, probably for lack of a service that needn't be back"},
@@ -139,18 +149,32 @@ var parts = []part{{
 	losses: map[LossKind]Words{
 		TableGone: {Clause: "the firewall has lost its table {detail} {name} {where}", Cure: reloadRules},
 		InputGone: {Clause: "the firewall's table {detail} {name} has lost its rules for input {where}", Cure: reloadRules},
-		Foreseen:  {Clause: "the firewall's table {detail} {name} has lost its rules {where}, because no boot brings them back"},
 	},
 	gaps: map[Gap]string{NoFirewall: "The firewall can't be compared {where}: nft or iptables-save failed"},
 }, {
+	name: PartForwarding, read: (*Look).readForwarding, take: (*Baseline).takeForwarding, compare: Baseline.compareForwarding,
+	losses: map[LossKind]Words{
+		ForwardingOff: {Clause: "forwarding is off {where}, and was on before", Entry: string(PartForwarding),
+			Cure:    "Run %s on {host}. Set that in /etc/sysctl.d on each host, and remove any line there that sets it to 0.",
+			Command: "sysctl -w {plain}=1"},
+	},
+}, {
 	name: PartMounts, read: (*Look).readMounts, take: (*Baseline).takeMounts, compare: Baseline.compareMounts, foresee: Look.foreseeMounts,
 	losses: map[LossKind]Words{
-		Unmounted: {Clause: "{name} isn't mounted {where}", Cure: "Mount {name} on {host}, and check its line in /etc/fstab."},
+		Unmounted: {Clause: "{name} isn't mounted {where}",
+			Cure: "Mount {name} on {host}, restart the services that use it, and check its line in /etc/fstab."},
 	},
 	hazards: map[HazardKind]Words{
-		HandMount: {Clause: "{name} is mounted by hand {where}", Cure: "Add it to /etc/fstab", IfRebooted: "It may be gone after a reboot"},
+		HandMount: {Clause: "{name} is mounted by hand {where}", Cure: "Add {name} to /etc/fstab without noauto",
+			IfRebooted: "It is gone after the reboot, and the roll then stops"},
 	},
 	gaps: map[Gap]string{NoMounts: fmt.Sprint("Mounts can't be compared {where}: no findmnt, or more than ", MaxMounts)},
+}, {
+	name: PartBindMounts, read: (*Look).readBindMounts, take: (*Baseline).takeBindMounts, compare: Baseline.compareBindMounts,
+	losses: map[LossKind]Words{
+		StaleMount: {Clause: "{name} no longer sees the host's {detail} {where}", Cure: "Run %s on {host}.",
+			Command: "docker restart {plain}", Entry: "{detail}", Retried: "had a stale mount"},
+	},
 }, {
 	name: PartDisks, read: (*Look).readCrypttab, foresee: Look.foreseePrompts,
 	hazards: map[HazardKind]Words{

@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"maps"
+	"net/netip"
 	"path"
 	"regexp"
 	"slices"
@@ -25,7 +26,8 @@ const firstRandomPort = 32768
 // listener is a TCP socket that accepts connections.
 type listener struct {
 	Port
-	unit string
+	address netip.Addr // address is the zero value if the socket listens on all addresses.
+	unit    string
 }
 
 // holder is a process that has a listening socket open.
@@ -83,7 +85,7 @@ func (l *Look) readPorts(all sections) {
 			continue
 		}
 		_, cgroup, _ := strings.Cut(m[2], "cgroup:")
-		found := listener{Port: portOf(m[1]), unit: l.unitIn(cgroup)}
+		found := listener{Port: portOf(m[1]), address: listenAddress(m[1]), unit: l.unitIn(cgroup)}
 		for _, process := range ownerProcess.FindAllStringSubmatch(m[2], -1) {
 			if unit := byPID[process[1]]; unit != "" {
 				found.unit = unit

@@ -45,13 +45,13 @@ func ForeseeCommand(subjects ...string) []string {
 }
 
 // GlanceCommand returns a command that is cheap enough for every few minutes. Its output serves only Look.Services and Look.Disks.
-// The subjects are those of sites, whose comparison it serves too.
-func GlanceCommand(sites ...string) []string { return glanceScript.Command(sites...) }
+// The subjects are those of sites, whose comparison it serves too, and units to read even if they are inactive.
+func GlanceCommand(subjects ...string) []string { return glanceScript.Command(subjects...) }
 
 // StartCommand returns the command that orders the start of some units.
 func StartCommand(units ...string) []string { return startScript.Command(units...) }
 
-// RenewCommand returns the command that orders the restart of those of some units that run.
+// RenewCommand returns the command that orders the restart of those of some units that run, and of some containers.
 func RenewCommand(units ...string) []string { return renewScript.Command(units...) }
 
 // RestartCommand returns the command that restarts a unit, and waits for that. With onlyStart, it leaves a running unit alone.

@@ -15,7 +15,11 @@ type Service struct {
 	Name  string `json:"name"`
 	Ports []Port `json:"ports,omitempty"`
 	// Sockets has the patterns of the paths of its Unix sockets.
-	Sockets []string `json:"sockets,omitempty"`
+	Sockets   []string  `json:"sockets,omitempty"`
+	Addresses []Address `json:"addresses,omitempty"`
+	// BindMounts are those of the container with ContainerID.
+	BindMounts  []BindMount `json:"bind_mounts,omitempty"`
+	ContainerID string      `json:"container_id,omitempty"`
 	// Invocation and PID change when the service restarts. nginx can replace its processes within one invocation.
 	Invocation string `json:"invocation,omitempty"`
 	PID        int    `json:"pid,omitempty"`
@@ -26,8 +30,6 @@ type Service struct {
 	Restless bool `json:"restless,omitempty"`
 	// Worker is true if the service had been exiting cleanly and starting again. Further clean exits are no fault.
 	Worker bool `json:"worker,omitempty"`
-	// Optional is true if approvers were told that the service won't be back. Its loss is only reported.
-	Optional bool `json:"optional,omitempty"`
 	// MayExit is true for a service that needs no process to be active, and had none.
 	MayExit bool `json:"may_exit,omitempty"`
 	// OnDemand is true if a socket has started the service. It may be idle afterwards, but has to start.
@@ -187,18 +189,24 @@ func (b Baseline) compareService(s Service, l Look) Loss {
 		return Loss{Kind: Renamed, Name: s.Name, Detail: u.Name}
 	case s.isUpAs(u), s.isBetweenJobs(u):
 		return Loss{}
-	case !u.Exists():
+	case !u.Exists() && (b.isBetweenTurns || s.isServedIn(l)):
 		return s.loss(Removed)
+	case !u.Exists():
+		return s.loss(Missing)
 	case l.isIdle(u):
 		return Loss{}
-	case s.Optional:
-		return s.loss(Foreseen)
 	case hasHeir:
 		return Loss{Kind: Renamed, Name: s.Name, Detail: heir.Name}
 	}
 	loss := s.loss(u.whyDown())
 	loss.MayHaveMoved = loss.Kind == Stopped && u.IsStopped() && !u.Boots && !s.Requested
 	return loss
+}
+
+// isServedIn reports whether a service had ports or sockets, and all of them listen.
+func (s Service) isServedIn(l Look) bool {
+	lacksSocket := func(socket string) bool { return !slices.Contains(l.sockets, socket) }
+	return s.listens() && !slices.ContainsFunc(s.Ports, l.lacks) && !slices.ContainsFunc(s.Sockets, lacksSocket)
 }
 
 func (u Unit) whyDown() LossKind {

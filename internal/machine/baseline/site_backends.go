@@ -121,11 +121,9 @@ func (l Look) restartableBehind(site string, never Patterns, hazards []Hazard) s
 	if !isCertain || !l.Unit(units[0]).runs() {
 		return ""
 	}
-	isForbidden := func(u Unit) bool {
-		return !IsApp(u.Name) || u.IsUnsafe() || u.IsJob() || u.Program == "alsbot" || never.HasUnit(u.Names()...)
-	}
+	areApps := !slices.ContainsFunc(l.RestartsWith(units[0]), func(u Unit) bool { return !IsApp(u.Name) })
 	forbids := func(h Hazard) bool { return h.ForbidsRestart() && slices.Contains(h.Units, units[0]) }
-	if slices.ContainsFunc(l.RestartsWith(units[0]), isForbidden) || slices.ContainsFunc(hazards, forbids) {
+	if !IsApp(units[0]) || !areApps || !l.maySafelyRestart(units[0], never) || slices.ContainsFunc(hazards, forbids) {
 		return ""
 	}
 	return units[0]

@@ -18,7 +18,7 @@ const defaultSite = "default" + siteSuffix
 // IsSite reports whether a name is that of a site.
 func IsSite(name string) bool { return strings.HasSuffix(name, siteSuffix) && name[0] != '/' }
 
-// Request is one GET for the path /. A site has one for each port.
+// Request is one GET for the path /, with the redirects that stay on the host. A site has one for each port.
 type Request struct {
 	Name string `json:"name"` // Name has the suffix ".site".
 	// Host is the name that is sent, if there is one. It is never looked up.
@@ -69,6 +69,8 @@ type Site struct {
 
 	// Unsteady is set in a baseline if the site has failed some requests before the turn.
 	Unsteady bool `json:"unsteady,omitempty"`
+	// Worked is set in a baseline if the site was asked repeatedly before the turn. It counts those requests, of which none failed.
+	Worked int `json:"worked,omitempty"`
 	// mayReject is true if a 4xx is no loss, whatever the site has answered before.
 	mayReject bool
 	// isRefused is true if the status may come from a rate limit, and says nothing about the site.
@@ -151,15 +153,14 @@ func AllSites(ignore Patterns, known Sites) []string {
 	return subjects
 }
 
-// Repeatedly is the subject with which a look also finds out whether its sites are steady.
-const Repeatedly = "repeat=8"
-
 // MaxRequests limits the requests of a host, which asks for 20 names and for 4 addresses on each of two ports.
 const MaxRequests = 48
 
+// requestPattern matches a request as sites.pl writes it.
+const requestPattern = `([a-z0-9][a-z0-9._-]{0,252}),([a-z0-9._-]{0,253}),([0-9a-f:.]{2,45}),(80|443)`
+
 var (
-	siteLine = regexp.MustCompile(`^site ([a-z0-9][a-z0-9._-]{0,252}),([a-z0-9._-]{0,253}),([0-9a-f:.]{2,45}),(80|443) ` +
-		`([2-5]\d\d|[a-z]+)( limited)?$`)
+	siteLine = regexp.MustCompile(`^site ` + requestPattern + ` ([2-5]\d\d|[a-z]+)(?: (/[\w./-]{0,60}))?( limited)?$`)
 	// notInPattern matches the characters of a name that a message doesn't repeat.
 	notInPattern = regexp.MustCompile(`[^\w.*~^$\\()\[\]+?-]`)
 	reasons      = map[string]Status{"closed": Closed, "hangs": Hangs, "away": Away}
@@ -172,10 +173,9 @@ func (l *Look) readSites(all sections) {
 		l.Gaps = append(l.Gaps, NoSites)
 	}
 	l.readTargets(lines)
+	l.readRepeats(lines)
+	l.redirects = map[Request]string{}
 	for _, line := range lines {
-		if name, isUnsteady := strings.CutPrefix(line, "unsteady "); isUnsteady {
-			l.unsteady = append(l.unsteady, name+siteSuffix)
-		}
 		if name, isUnasked := strings.CutPrefix(line, "unasked "); isUnasked {
 			l.unasked = append(l.unasked, notInPattern.ReplaceAllString(name[:min(len(name), 80)], "?")+siteSuffix)
 		}
@@ -183,15 +183,21 @@ func (l *Look) readSites(all sections) {
 		if m == nil || len(l.sites) >= 2*MaxRequests {
 			continue
 		}
-		s := Site{Name: m[1] + siteSuffix, Host: m[2], Address: m[3], Status: reasons[m[5]]}
-		s.Port, _ = strconv.Atoi(m[4]) // The pattern has matched a number.
-		if status, err := strconv.Atoi(m[5]); err == nil {
-			s.Status = Status(status)
-		}
+		s := Site{Request: requestOf(m), Status: statusOf(m[5])}
+		l.redirects[s.Request] = m[6]
 		s.Server = strings.Clone(l.serverOn(s.Port))
-		s.isRefused = s.Status == tooManyRequests || s.Status == unavailable && m[6] != ""
+		s.isRefused = s.Status == tooManyRequests || s.Status == unavailable && m[7] != ""
 		l.sites = append(l.sites, s)
 	}
+}
+
+// statusOf reads an answer of sites.pl.
+func statusOf(answer string) Status {
+	if status, err := strconv.Atoi(answer); err == nil {
+		return Status(status)
+	}
+
+	return reasons[answer]
 }
 
 // serverOn returns the service, container or program that listens on a port, or "".

@@ -11,7 +11,8 @@ import (
 // silenceLimit is how long a site may give no answer. An app that a socket starts accepts connections before it is ready.
 const silenceLimit = 3 * time.Minute
 
-// A site is lost once a request has failed failuresInARow times. If it was unsteady before, that has to go on for unsteadyLimit.
+// A site is lost once a request has failed failuresInARow times in a row. If it was unsteady before, that has to go on for unsteadyLimit.
+// If it was steady, as many errors with only a few good answers between them are enough.
 const (
 	failuresInARow = 3
 	unsteadyLimit  = time.Minute
@@ -36,10 +37,10 @@ type siteWatch struct {
 
 // streak has the failures of one request.
 type streak struct {
-	length int // length counts the failures since the last good answer, the first of which was at since.
-	since  time.Time
-	errors int    // errors counts the streaks that began with an error.
-	status Status // status is the last such error.
+	length      int // length counts the looks with failures since the last one without, the first of which was at since.
+	since       time.Time
+	withoutGood int // withoutGood counts the looks since the last one with any good answer.
+	errors      int // errors counts the streaks that began with an error, since the sites were last clean for looksAfterError.
 }
 
 // followSites counts the failures in a look. It reports whether the look has lost only sites, and none of them counts as lost yet.
@@ -47,26 +48,10 @@ func (w *Watch) followSites(l Look, now time.Time) (isInDoubt bool) {
 	memory := &w.sites
 	isLost, hasError := false, false
 	for _, s := range w.Baseline.Sites {
-		answer, _ := l.sites.Find(s.Request)
-		own := memory.streaks[s.Request]
-		isNamed := slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool { return loss.Name == s.Name })
-		if own.length++; !isNamed || s.isKeptBy(answer) && !answer.isRefused {
-			own.length = 0
-		}
-		isError := own.length > 0 && !s.Unsteady && s.loss(answer.Status).IsError()
-		if own.length == 1 {
-			own.since = now
-			if isError {
-				own.errors++
-				own.status = answer.Status
-			}
-		}
-		memory.streaks[s.Request] = own
+		own, isError := w.followRequest(s, l, now)
 		hasError = hasError || isError
-		isLost = isLost || isError && memory.wasLost || own.length >= failuresInARow && (!s.Unsteady || now.Sub(own.since) >= unsteadyLimit)
-		if own.errors >= failuresInARow && !slices.ContainsFunc(w.Check.Reported, func(loss Loss) bool { return loss.Name == s.Name }) {
-			w.Check.Reported = append(w.Check.Reported, Loss{Kind: Unsteady, Part: PartSites, Name: s.Name, Is: own.status})
-		}
+		keepsFailing := isError && (memory.wasLost || s.isSteady() && own.errors >= failuresInARow)
+		isLost = isLost || keepsFailing || own.length >= failuresInARow && (!s.Unsteady || now.Sub(own.since) >= unsteadyLimit)
 	}
 	isInDoubt = OnlySites(w.Check.Lost) && !isLost
 	switch {
@@ -85,6 +70,42 @@ func (w *Watch) followSites(l Look, now time.Time) (isInDoubt bool) {
 	}
 	memory.wasLost = memory.looksOwed > 0 && (memory.wasLost || isLost && hasError)
 	return isInDoubt
+}
+
+// followRequest notes the answer to one request, and returns its streak. isError is true for a failure that no slow start explains.
+func (w *Watch) followRequest(s Site, l Look, now time.Time) (own streak, isError bool) {
+	answer, _ := l.sites.Find(s.Request)
+	_, failsOften := l.failsOften(s)
+	named := slices.IndexFunc(w.Check.Lost, func(loss Loss) bool { return loss.Name == s.Name })
+	isKept := s.isKeptBy(answer) && !answer.isRefused && !failsOften
+
+	own = w.sites.streaks[s.Request]
+	if w.sites.looksOwed <= 0 {
+		own.errors = 0
+	}
+	if own.length++; named < 0 || isKept {
+		own.length = 0
+	}
+
+	isError = own.length > 0 && !s.Unsteady && (failsOften || s.loss(answer.Status).IsError())
+	if own.length == 1 {
+		own.since = now
+	}
+	if isError && (own.length == 1 || failsOften) {
+		own.errors++
+	}
+
+	// A site that fails on and off is called so, whatever its last answer was.
+	if own.withoutGood++; s.isKeptBy(answer) {
+		own.withoutGood = 0
+	}
+	if isError && own.errors > 1 && own.withoutGood < failuresInARow {
+		w.Check.Lost[named].Kind = Unsteady
+	}
+
+	w.sites.streaks[s.Request] = own
+
+	return own, isError
 }
 
 // sitesToRevive returns the lost sites for which the caller should look for restarts now. It is asked once when no other turn has

@@ -42,14 +42,17 @@ func (all Patterns) HasSite(s Site) bool {
 }
 
 // Answering returns the sites that answer below 500, and that the config doesn't ignore.
-func (l Look) Answering(ignore Patterns) Sites {
-	return l.sites.Where(func(s Site) bool { return s.Status.IsGood() && !ignore.HasSite(s) })
+func (l Look) Answering(ignore Patterns) (answering Sites) {
+	for _, s := range l.sites {
+		if s.Status.IsGood() && !ignore.HasSite(s) {
+			answering = append(answering, l.withSteadiness(s))
+		}
+	}
+
+	return answering
 }
 
-func (b *Baseline) takeSites(l Look, rules Rules) {
-	b.Sites = l.Answering(rules.Ignore)
-	b.NoteUnsteady(func(site string) bool { return slices.Contains(l.unsteady, site) })
-}
+func (b *Baseline) takeSites(l Look, rules Rules) { b.Sites = l.Answering(rules.Ignore) }
 
 // NoteUnsteady marks the sites that are known to fail from time to time.
 func (b *Baseline) NoteUnsteady(hasFailed func(site string) bool) {
@@ -58,8 +61,11 @@ func (b *Baseline) NoteUnsteady(hasFailed func(site string) bool) {
 	}
 }
 
-// BetweenTurns returns the baseline for a host whose turn it isn't. A new 4xx is then more likely somebody's decision than a fault.
+// BetweenTurns returns the baseline for a host whose turn it isn't. A new 4xx, a removed service and the end of a mount that was made
+// by hand are then more likely somebody's decision than a fault.
 func (b Baseline) BetweenTurns() Baseline {
+	b.isBetweenTurns = true
+	b.Mounts = slices.DeleteFunc(slices.Clone(b.Mounts), func(m Mount) bool { return m.ByHand })
 	b.Sites, b.NeedsProbation = slices.Clone(b.Sites), false
 	for i := range b.Sites {
 		b.Sites[i].mayReject = true
@@ -79,13 +85,15 @@ func (b *Baseline) AddNoted(noted Sites, l Look, hasDrain bool) {
 		case hasDrain && before.IsLostIn(s):
 			b.Sites[i] = before
 			b.Sites[i].Only = InService
+		case before.Unsteady:
+			b.Sites[i].Unsteady = true
 		}
 	}
 	for _, s := range noted {
 		now, _ := l.sites.Find(s.Request)
 		if hasDrain || now.Fails() {
 			s.Only = InService
-			s.Unsteady = !hasDrain
+			s.Unsteady = s.Unsteady || !hasDrain
 		}
 		if !now.Status.IsGood() && (s.Only != "" || now.isRefused) {
 			b.Sites = append(b.Sites, s)
@@ -98,8 +106,15 @@ func (b Baseline) compareSites(l Look, ignore Patterns) (losses []Loss) {
 	for _, s := range b.Sites {
 		now, _ := l.sites.Find(s.Request)
 		loss := s.loss(now.Status)
+		loss.Path = l.redirects[s.Request]
+		failure, failsOften := l.failsOften(s)
 		switch {
-		case s.isKeptBy(now), now.isRefused, ignore.HasSite(s):
+		case ignore.HasSite(s):
+			continue
+		case failsOften && s.isKeptBy(now):
+			loss = s.loss(failure)
+			loss.Kind = Unsteady
+		case s.isKeptBy(now), now.isRefused:
 			continue
 		case l.lacks(Port{Number: s.Port}):
 			// The loss of the port says it all, unless the drain had stopped the server. One that stays stopped may have failed over.
@@ -110,7 +125,7 @@ func (b Baseline) compareSites(l Look, ignore Patterns) (losses []Loss) {
 			loss.MayBeSlow = !server.hasFailed()
 		case now.Status == Away:
 			loss.Kind = Moved
-		case now.Status.IsOfGateway() && b.mayLackBackend(l):
+		case now.Status.IsOfGateway() && b.lacksBackend:
 			loss.Kind = Foreseen
 		}
 		losses = append(losses, loss)
@@ -154,14 +169,7 @@ func OnlySites(lost []Loss) bool {
 // IsError reports whether a site answers with a status that no slow start explains.
 // An app server answers 404 until it has loaded its app, so a 4xx is no such status.
 func (loss Loss) IsError() bool {
-	return loss.Kind == SiteFails && loss.Is >= serverError && !loss.MayBeSlow
-}
-
-// mayLackBackend reports whether something that used to listen has failed over, or is down as approvers were told.
-func (b Baseline) mayLackBackend(l Look) bool {
-	isExcused := func(s Service) bool { return s.Optional && s.listens() && !s.isUpAs(l.Unit(s.Name)) }
-	isGone := func(p Program) bool { return p.Optional && l.lacks(Port{Number: p.Port}) }
-	return b.lacksBackend || slices.ContainsFunc(b.Services, isExcused) || slices.ContainsFunc(b.Programs, isGone)
+	return (loss.Kind == SiteFails || loss.Kind == Unsteady) && loss.Is >= serverError && !loss.MayBeSlow
 }
 
 func (s Service) listens() bool { return len(s.Ports)+len(s.Sockets) > 0 }

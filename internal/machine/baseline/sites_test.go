@@ -13,12 +13,14 @@ const shopListens = "LISTEN 0 1 *:8000 *:* cgroup:/system.slice/shop.service\n"
 
 // withSite returns a look at a host whose nginx gives an answer for the service shop, which has some properties.
 func withSite(said, shop string) Look {
+	const request = "a.example,a.example,127.0.0.1,80 "
+	said, repeats, _ := strings.Cut(said, ",")
 	ports := "LISTEN 0 1 *:80 *:* cgroup:/system.slice/nginx.service\n"
 	if shop == enabled {
 		ports += shopListens
 	}
 	return Read(answer(shop, "\nId=nginx.service\n"+strings.ReplaceAll(enabled, " ", "\n")+"host:ports\n"+ports+
-		"host:sites\nsite a.example,a.example,127.0.0.1,80 "+said+"\nend"))
+		"host:sites\nsite "+request+said+"\nrepeats "+request+strings.ReplaceAll(repeats, ",", " ")+"\nend"))
 }
 
 const crashed = "LoadState=loaded ActiveState=failed UnitFileState=static"
@@ -127,21 +129,26 @@ func watchInTurns(t *testing.T, w *Watch, answers string) {
 
 func TestWhichFailuresMakeALostSite(t *testing.T) {
 	for _, row := range []struct {
-		answers        string
-		isUnsteady     bool
-		lost, reported []LossKind
+		answers    string // Commas join the answers of one look.
+		isUnsteady bool
+		lost       []LossKind
 	}{
 		{answers: "500" + strings.Repeat(" 200", 99)},
-		{answers: "500 200 200", reported: []LossKind{Unsteady}},
+		{answers: "500 200 200", lost: []LossKind{Unsteady}},
+		{answers: "200,200,500,200", lost: []LossKind{Unsteady}},
+		{answers: "200,502,200,502", lost: []LossKind{Unsteady}},
+		{answers: "200,200,500,200 200,500,200,200" + strings.Repeat(" 200,200,200,200", 99)},
+		{answers: "200,200,500,200", isUnsteady: true},
 		{answers: "500 500 500 200 500 200", lost: []LossKind{SiteFails}},
+		{answers: "500", lost: []LossKind{SiteFails}},
 		{answers: "500 500 500 500 500 500 200", isUnsteady: true},
 		{answers: "500", isUnsteady: true, lost: []LossKind{SiteFails}},
 	} {
-		b := Take(withSite("200", enabled), usual)
+		b := Take(withSite("200"+strings.Repeat(",200", 8), enabled), usual)
 		b.NoteUnsteady(func(string) bool { return row.isUnsteady })
 		w := &Watch{Rules: usual, Baseline: b, Patience: time.Minute, IsTrial: func([]string) bool { return true }}
 		watchInTurns(t, w, row.answers)
-		if !slices.Equal(kinds(w.Check.Lost), row.lost) || row.lost == nil && !slices.Equal(kinds(w.Check.Reported), row.reported) {
+		if !slices.Equal(kinds(w.Check.Lost), row.lost) || len(w.Check.Reported) > 0 {
 			t.Errorf("%.30s leaves the losses %v, and reports %v", row.answers, w.Check.Lost, w.Check.Reported)
 		}
 	}

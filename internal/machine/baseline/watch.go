@@ -24,6 +24,8 @@ type Check struct {
 	BrokenSites  []string `json:"-"`
 	// Restartable is only for plans too. It has the services that would be restarted for a lost site.
 	Restartable []string `json:"-"`
+	// MayLoseRaces is only for plans too: see Look.MayLoseRaces.
+	MayLoseRaces []string `json:"-"`
 
 	// The other fields are set by the step that compares. Lost has the losses that have failed the host.
 	Lost     []Loss `json:"lost,omitempty"`
@@ -32,6 +34,8 @@ type Check struct {
 	Journal []string `json:"journal,omitempty"`
 	// Started has the services that alsbot has found down and started. It is stored before the order is sent.
 	Started []string `json:"started,omitempty"`
+	// Retried has the losses for which alsbot has restarted a service or a container. It is stored before the order is sent.
+	Retried []Loss `json:"retried,omitempty"`
 	// Restarted has the services that have new processes, whoever has restarted them.
 	Restarted []string `json:"restarted,omitempty"`
 	// Observed is true if the services have run for Rules.Observe without a break.
@@ -64,10 +68,10 @@ func (c Check) LostServices() (names []string) {
 }
 
 // RestartedServices returns the services that have restarted, without the containers and without those that alsbot has found down, or has
-// restarted for a site.
+// restarted for a loss.
 func (c Check) RestartedServices() []string {
 	return slices.DeleteFunc(slices.Clone(c.Restarted), func(name string) bool {
-		return IsContainer(name) || slices.Contains(c.Started, name) || slices.Contains(Revived(c.Revivals), name)
+		return IsContainer(name) || slices.Contains(slices.Concat(c.Started, NamesOf(c.Retried), Revived(c.Revivals)), name)
 	})
 }
 
@@ -88,9 +92,11 @@ type Watch struct {
 	OnlyTries  bool
 	// StartedBefore has the services that have had their one start earlier in the roll.
 	StartedBefore []string
-	// MayRestart is true if a lost site may get a restart of the service behind it. RestartedBefore has the services that have had theirs.
+	// MayRestart is true if a loss may get a restart. RestartedBefore has the services that have had theirs for a site.
 	MayRestart      bool
 	RestartedBefore []string
+	// HasRebooted is true if the turn has rebooted the host.
+	HasRebooted bool
 	// Packages has the packages that the turn has installed.
 	Packages []string
 	// Settled has losses that are only reported, whatever a look shows: services that other hosts have taken over, and containers that
@@ -104,6 +110,7 @@ type Watch struct {
 	began, deadline time.Time
 	slowSince       time.Time // The wait of a slow start counts from slowSince.
 	sites           siteWatch
+	races           raceWatch
 	// cleanSince is the time of the first in the present series of clean looks, or zero.
 	cleanSince  time.Time
 	invocations map[string][]string // invocations has the starts that were seen of each service.
@@ -115,6 +122,7 @@ type Watch struct {
 // Next is what to do after a look. The zero value means that the watch is over, and Watch.Check has its result.
 type Next struct {
 	Start []string // Start has the services to start now.
+	Retry []Loss   // Retry has the losses whose services and containers to restart now.
 	// LostSites has the losses that the caller gives to Watch.RestartsFor now. With IsLastChance, the next look may fail the host.
 	LostSites    []Loss
 	IsLastChance bool
@@ -123,7 +131,7 @@ type Next struct {
 
 // Subjects returns the subjects of the next look.
 func (w *Watch) Subjects() []string {
-	return slices.Concat(w.Baseline.Names(), w.files, w.disabled, w.sitesToAsk().Subjects())
+	return slices.Concat(w.Baseline.Names(), w.files, w.disabled, w.sitesToAsk().Subjects(), w.Baseline.Sites.Repeats())
 }
 
 // See takes the next look.
@@ -132,6 +140,7 @@ func (w *Watch) See(l Look, now time.Time) Next {
 		w.began, w.slowSince = now, now
 		w.deadline = now.Add(w.Patience)
 		w.invocations = map[string][]string{}
+		w.races.unboundSince = map[string]time.Time{}
 	}
 	l = w.withLastAnswers(l)
 	undecided := w.settleSwitchedOff(l)
@@ -149,11 +158,19 @@ func (w *Watch) See(l Look, now time.Time) Next {
 	}
 	isSlow := starting || w.isSlow()
 	isTooSlow := isSlow && now.Sub(w.slowSince) >= max(StartLimit, w.Patience) && now.Sub(w.sites.restarted) >= silenceLimit
-	if len(soon.Start) > 0 || (isSlow && !isTooSlow) || w.awaitsFirstTry(l, now) || w.awaitsAnswer(now) {
+	if len(soon.Start) > 0 || (isSlow && !isTooSlow) || w.awaitsFirstTry(l, now) || w.awaitsAnswer(now) || w.awaitsAddress(now) {
 		w.deadline = now.Add(w.Patience)
 	}
 	overdue := !now.Before(w.deadline)
+	if !starting {
+		soon.Retry = w.retry(l, now, overdue || isTooSlow)
+	}
 	switch {
+	case len(soon.Retry) > 0:
+		w.cleanSince = time.Time{}
+		w.slowSince = now
+		w.deadline = now.Add(w.Patience)
+		return soon
 	case isInDoubt && len(soon.Start) == 0:
 		return Next{Wait: min(soon.Wait, 2*time.Second)}
 	case len(w.Check.Lost) > 0 || len(soon.Start) > 0:
@@ -237,14 +254,15 @@ func (w *Watch) follow(l Look) (restartedAgain []Loss) {
 }
 
 // startable returns the services that are down, and that alsbot may start. It starts only what a boot or the next client would,
-// because a person or a cluster manager may want any other service off. It starts no container.
+// because a person or a cluster manager may want any other service off. Containers are left to retry.
 func (w *Watch) startable(l Look) (names []string) {
 	for _, s := range w.Baseline.Without(w.Settled).watched(l, w.Ignore) {
 		u := l.Unit(s.Name)
 		isDown := u.IsStopped() || u.hasFailed()
 		hadItsStart := s.Requested || slices.Contains(w.Check.Started, s.Name) || slices.Contains(w.StartedBefore, s.Name)
 		isDue := u.Boots && !w.OnlyTries || s.OnDemand && l.hasActiveTrigger(u) && !u.is("RefuseManualStart", "yes")
-		if isDown && isDue && u.isService() && !hadItsStart && !w.NeverStart.HasUnit(u.Names()...) {
+		mayStart := u.isService() && !hadItsStart && !w.NeverStart.HasUnit(u.Names()...)
+		if isDown && isDue && mayStart && !w.isTooEarlyFor(s, l) {
 			names = append(names, s.Name)
 		}
 	}

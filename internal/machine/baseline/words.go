@@ -18,7 +18,7 @@ import (
 // Words says what a loss or a hazard is, and what to do about it.
 //
 // The table's texts have placeholders: {name} is what a person calls the thing, and {plain} is its name in a command. {where} is
-// "on web1" or "there", and {host} is "web1". {port}, {detail}, {quotation}, {was} and {is} are the further facts.
+// "on web1" or "there", and {host} is "web1". {port}, {detail}, {quotation}, {was}, {is} and {path} are the further facts.
 type Words struct {
 	Clause string
 	// Cure is "" if the cure is a restart of the service. If there is a Command to run on the host, Cure is a format with one %s.
@@ -28,6 +28,8 @@ type Words struct {
 	Entry string
 	// IfRebooted says what a reboot does to a host with a hazard.
 	IfRebooted string
+	// Retried says, after "which", why a service or a container with a loss got its one restart.
+	Retried string
 }
 
 // Key is a key of the config.
@@ -84,6 +86,9 @@ func (loss Loss) Subject() string {
 	if loss.Part == PartFirewall {
 		return "the firewall"
 	}
+	if loss.Part == PartForwarding {
+		return "forwarding"
+	}
 	return cmp.Or(Brief(loss.Name), "systemd")
 }
 
@@ -109,6 +114,10 @@ func (loss Loss) Words(where, host string) Words {
 	if loss.IsOfSite() {
 		words.Entry = entryFor(loss.Name)
 	}
+	if loss.Path != "" {
+		loss.Path = " at " + loss.Path
+	}
+	words.Retried = cmp.Or(words.Retried, "didn't work after the boot")
 	return words.filled(loss, where, host)
 }
 
@@ -118,13 +127,13 @@ func (h Hazard) Words(where string) Words {
 	for _, p := range parts {
 		words = cmp.Or(words, p.hazards[h.Kind])
 	}
-	words.IfRebooted = cmp.Or(words.IfRebooted, "It stays down after the reboot")
+	words.IfRebooted = cmp.Or(words.IfRebooted, "It stays down after the reboot, and the roll then stops")
 	return words.filled(Loss{Name: h.Name, Port: h.Port, Detail: h.Complaint + h.User}, where, "")
 }
 
 func (w Words) filled(facts Loss, where, host string) Words {
 	fill := strings.NewReplacer("{name}", Called(facts.Name), "{plain}", Plain(facts.Name), "{where}", where, "{host}", host,
-		"{was}", fmt.Sprint(facts.Was), "{is}", fmt.Sprint(facts.Is),
+		"{was}", fmt.Sprint(facts.Was), "{is}", fmt.Sprint(facts.Is), "{path}", facts.Path,
 		"{port}", strconv.Itoa(facts.Port), "{detail}", Short(facts.Detail), "{quotation}", printed.Quotation(facts.Detail, maxQuotation))
 	w.Entry = cmp.Or(w.Entry, "{plain}")
 	for _, text := range []*string{&w.Clause, &w.Cure, &w.Entry} {

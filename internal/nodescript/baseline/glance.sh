@@ -1,12 +1,16 @@
 #: name alsbot-glance
 # Prints a host's units, containers, ports and sites, and how full its disks are. It changes nothing, and ends with 0 whatever it finds.
-# The arguments are for sites.sh.
+# An argument is a unit to show even if it is inactive, or KEY=VALUE for sites.sh.
 . baseline/parts/containers.sh
 . baseline/parts/exits.sh
 . baseline/parts/sites.sh
 
 export LC_ALL=C
-requests=$*
+requests=''
+for word; do
+  shift
+  case $word in *=*) requests="$requests $word" ;; *) set -- "$@" "$word" ;; esac
+done
 echo host:disks
 timeout 5 df -Plk --exclude-type=squashfs --exclude-type=iso9660 --exclude-type=erofs --exclude-type=efivarfs 2>/dev/null
 echo host:read-only
@@ -17,7 +21,7 @@ done 2>/dev/null </proc/self/mounts
 
 set -- timeout 10 env TZ=UTC systemctl show --property=ActiveEnterTimestamp,NRestarts \
   --property=Id,Names,LoadState,ActiveState,SubState,UnitFileState,BusName,TriggeredBy,WantedBy,UpheldBy,RequiredBy,BoundBy \
-  -- '*.service' '*.target' default.target
+  -- '*.service' '*.target' default.target "$@"
 # Without D-Bus, systemd answers only root.
 units=$("$@" 2>/dev/null) || units=$(sudo -n "$@" 2>/dev/null) || exit 0
 if [ -w /run/docker.sock ]; then list_containers env; else list_containers sudo -n; fi

@@ -42,9 +42,6 @@ func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b ma
 	b.Installed = install.Key != "" && install.OK() || after.Described
 	for _, r := range rs {
 		b.Lost = append(b.Lost, r.Services.LostServices()...)
-		if lost := r.Services.Lost; len(lost) > 0 {
-			b.NeedsStart = !slices.ContainsFunc(lost, func(loss baseline.Loss) bool { return !loss.NeedsStart() })
-		}
 	}
 	for _, problem := range apt.Read(resultOf(stepRestart)).Problems {
 		b.Lost = append(b.Lost, problem.DownUnits()...)
@@ -56,6 +53,13 @@ func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b ma
 	blameByDpkg(&b, UpdatesOf(c, p).On(host), install, after)
 	compared, ran := roll.Compared(rs, on)
 	blameByLosses(ties{&b, kept, apt.ReadSearch(resultOf(stepModules))}, compared.Services, rs)
+	b.NeedsStart = b.NeedsStart || baseline.NeedsPerson(compared.Services.Lost)
+	if baseline.BlamesNoPackage(compared.Services.Lost) {
+		b.NeedsStart = true
+		for _, one := range UpdatesOf(c, p).On(host) {
+			b.Cleared = append(b.Cleared, one.Name)
+		}
+	}
 	b.Works = len(b.Refused) > 0 && LeftDpkgWhole(install) && (ran && compared.OK() || !roll.Compares(c)) && c.IsHosts()
 	blameOldCode(&b, c, p, rs, host)
 	return b

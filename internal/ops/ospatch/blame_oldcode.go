@@ -25,7 +25,8 @@ func restartsBehind(lost string, compared baseline.Check) []string {
 		return slices.DeleteFunc(slices.Clone(compared.Restarted), func(unit string) bool { return !keep(unit) })
 	}
 	mayHaveOldProcess := func(loss baseline.Loss) bool {
-		stillRuns := slices.Contains([]baseline.LossKind{baseline.PortClosed, baseline.SocketGone, baseline.ConfigFails}, loss.Kind)
+		whileRunning := []baseline.LossKind{baseline.PortClosed, baseline.AddressClosed, baseline.SocketGone, baseline.ConfigFails}
+		stillRuns := slices.Contains(whileRunning, loss.Kind)
 		return loss.Name == lost && (stillRuns || compared.Relapsed)
 	}
 	switch behind, isBehindKnown := compared.Backends[lost]; {

@@ -41,12 +41,10 @@ func (n node) holdsBack() bool {
 	return slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return slices.Contains(heldPackages(n.hazards), u.Name) })
 }
 
-// rebootBlockers returns the services that wouldn't start again after a reboot.
+// rebootBlockers returns what wouldn't be back after a reboot.
 func (n node) rebootBlockers() (names []string) {
 	for _, h := range n.hazards {
-		if h.ForbidsReboot() {
-			names = append(names, baseline.Plain(h.Name))
-		}
+		names = append(names, baseline.Plain(h.Name))
 	}
 	return prose.Unique(names)
 }
@@ -77,18 +75,17 @@ func warnOfHazards(p *model.Plan, r model.Request, c model.Cluster, foreseen rol
 			return "It gets no update or restart, and its host no reboot"
 		case slices.ContainsFunc(waiting[host], func(u apt.Update) bool { return slices.Contains(h.Packages, u.Name) }):
 			return "Docker gets no update there, and the host no reboot"
-		case mayReboot && h.ForbidsReboot() && (hasWork || isDue):
+		case mayReboot && (hasWork || isDue):
 			return "alsbot doesn't reboot there"
-		case mayReboot && hasWork && !foreseen.ForbidsReboot(host):
-			return roll.IfRebooted(h)
 		}
 		return ""
 	})
 	p.Findings = slices.Insert(p.Findings, 0, found...)
 }
 
-// heedHazards adds the hazards to the work of `os reboot`. A person is warned and obeyed. A schedule leaves a host out that would
-// lose a service. No request reboots into a restart that has failed elsewhere. If such a host's turn is approved already, the turn
+// heedHazards adds the hazards to the work of `os reboot`. A person is warned and obeyed, and the loss then fails the turn.
+// A schedule leaves a host out that has a hazard.
+// No request reboots into a restart that has failed elsewhere. If such a host's turn is approved already, the turn
 // stays and its guard leaves the reboot out, so that the approval holds for the other hosts.
 func heedHazards(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *roll.Work) {
 	approved, _ := boundWork(c)
@@ -113,7 +110,7 @@ func heedHazards(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *rol
 		case isBadRestart(h):
 		case !isLeftOut(host):
 			return roll.IfRebooted(h)
-		case h.ForbidsReboot() && c.Scheduled:
+		case c.Scheduled:
 			return "A schedule doesn't reboot there"
 		}
 		return ""

@@ -146,7 +146,8 @@ func shouldRun(r model.Request, c model.Cluster, host string, u baseline.Unit) b
 	held := c.History.Machines[host].Baseline
 	isNamed := slices.Contains(strings.Split(r.Flag(model.FlagNode), ","), host)
 	isInstance := strings.Contains(u.Name, "@")
-	return !u.IsStopped() || u.Boots || (held != nil && held.Has(u.Name)) || (isNamed && u.IsDisabled() && !isInstance)
+	hasRun := held != nil && held.Has(u.Name) || isNamed && slices.Contains(c.History.Services[host].Boots.Missing, u.Name)
+	return !u.IsStopped() || u.Boots || hasRun || (isNamed && u.IsDisabled() && !isInstance)
 }
 
 // followersOf returns the other services that systemd restarts with a unit.

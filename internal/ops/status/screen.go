@@ -139,7 +139,7 @@ func (h listedHost) row(c model.Cluster) model.Line {
 	for _, s := range h.items.Unplanned().Statements() {
 		switch reboot, _ := h.item(machine.NeedsReboot); {
 		case s.Kind == machine.NeedsReboot && len(reboot.Blockers) > 0:
-			needs = append(needs, "needs a reboot, but "+prose.Series(reboot.Blockers)+" wouldn't start again")
+			needs = append(needs, "needs a reboot, but "+prose.Series(reboot.Blockers)+" wouldn't come back")
 		case s.Kind != machine.Suspect: // A note below the rows has the updates that are held back.
 			needs = append(needs, s.Label)
 		}

@@ -48,7 +48,7 @@ func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Pl
 	for _, host := range chosen.NodeNames() {
 		contact := probe.Contact(host)
 		if roll.Compares(c) { // One session proves the contact, and reads the services.
-			contact.Argv = baseline.GlanceCommand(roll.AllSites(c, host)...)
+			contact.Argv = baseline.GlanceCommand(append(roll.AllSites(c, host), c.History.Services[host].Boots.Subjects()...)...)
 		}
 		p.Steps = append(p.Steps, contact)
 		for _, t := range c.Roll.Healthy {

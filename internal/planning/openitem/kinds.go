@@ -147,8 +147,8 @@ func (l List) wordReboot(s *Statement, g group) {
 		s.next("After you have rebooted "+g.nodes, l.command("os", "status"))
 	case len(g.first.Blockers) > 0:
 		s.Label = "reboot left out"
-		s.Text += " (left out, because " + prose.Series(g.first.Blockers) + " wouldn't start again)"
-		s.ByHand = "Repair " + prose.Series(g.first.Blockers) + " first."
+		s.Text += " (left out, because " + prose.Series(g.first.Blockers) + " wouldn't come back)"
+		s.ByHand = "Make sure that a boot brings " + prose.Series(g.first.Blockers) + " back."
 		s.next("To see the cure, or to go on after it", l.patch(g.first))
 	default:
 		s.next("To reboot", l.command("os", "reboot"))

@@ -39,6 +39,7 @@ func Foresee(c model.Cluster, rs model.Results) Foresight {
 			look := LookIn(r)
 			check := look.Foresee(RulesOf(c))
 			check.Restartable = look.Restartable(RulesOf(c), NeverRestarted(c, r.Node))
+			check.MayLoseRaces = look.MayLoseRaces(RulesOf(c), NeverRestarted(c, r.Node))
 			f[r.Node] = check
 		}
 	}
@@ -74,10 +75,8 @@ func HazardsMet(rs model.Results) Foresight {
 	return met
 }
 
-// ForbidsReboot reports whether a reboot of a host would lose a service.
-func (f Foresight) ForbidsReboot(host string) bool {
-	return slices.ContainsFunc(f[host].Hazards, baseline.Hazard.ForbidsReboot)
-}
+// ForbidsReboot reports whether a host has a hazard.
+func (f Foresight) ForbidsReboot(host string) bool { return len(f[host].Hazards) > 0 }
 
 // Findings returns a warning for each hazard of some hosts, with its cure. Hosts with the same hazard share one.
 // consequence says what alsbot does about a hazard. If it returns "", the hazard doesn't matter on that host.
@@ -86,24 +85,24 @@ func (f Foresight) Findings(hosts []string, consequence func(host string, h base
 	var order []sameness
 	first := map[sameness]baseline.Hazard{}
 	on := map[sameness][]string{}
-	for _, certain := range []bool{true, false} {
-		for _, host := range hosts {
-			for _, h := range f[host].Hazards {
-				same := sameness{hazardPrefix + string(h.Kind) + ":" + h.Name, consequence(host, h)}
-				if h.Port != 0 {
-					same.key += fmt.Sprint(":", h.Port)
-				}
-				if same.consequence == "" || h.ForbidsReboot() != certain {
-					continue
-				}
-				if on[same] == nil {
-					order = append(order, same)
-					first[same] = h
-				}
-				on[same] = append(on[same], host)
+	for _, host := range hosts {
+		for _, h := range f[host].Hazards {
+			same := sameness{hazardPrefix + string(h.Kind) + ":" + h.Name, consequence(host, h)}
+			if h.Port != 0 {
+				same.key += fmt.Sprint(":", h.Port)
 			}
+			if same.consequence == "" {
+				continue
+			}
+
+			if on[same] == nil {
+				order = append(order, same)
+				first[same] = h
+			}
+			on[same] = append(on[same], host)
 		}
 	}
+
 	for _, same := range order {
 		h := first[same]
 		found = append(found, model.Finding{Level: model.Warn, Key: same.key, Subjects: on[same], Volatile: true,
@@ -156,7 +155,7 @@ func InTheWay(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found []bas
 		}
 		switch {
 		case slices.ContainsFunc(r.Accepted[s.Node], h.Is), h.EndsWith(replaces):
-		case s.Guard == turn.SkipsReboot && h.ForbidsReboot(),
+		case s.Guard == turn.SkipsReboot,
 			s.Guard == turn.ExemptsUnits && h.ForbidsRestart(),
 			s.Guard == turn.StopsTurn && slices.ContainsFunc(s.Argv, isTouched):
 			found = append(found, h)
@@ -202,7 +201,8 @@ func (f Foresight) CheckLine(c model.Cluster, p model.Plan) string {
 		own = []string{prose.Count(len(own), "health check")}
 	}
 	line := "Checks " + cmp.Or(english.WordSeries(append(checked, own...), "and"), "only that each host answers") + askedClause(p.Roll, hosts)
-	return strings.Join(slices.Concat([]string{line}, f.restartClauses(p, hosts), f.gapClauses(hosts), f.unseenClauses(hosts)), ". ") + "."
+	clauses := slices.Concat([]string{line}, f.restartClauses(p, hosts), f.raceClauses(p, hosts), f.gapClauses(hosts), f.unseenClauses(hosts))
+	return strings.Join(clauses, ". ") + "."
 }
 
 // gapClauses says what can't be compared or tested on some hosts.

@@ -32,10 +32,8 @@ func LostClause(where string, lost []baseline.Loss) string {
 		switch {
 		case loss.Port != 0:
 			others = append(others, fmt.Sprint("port ", loss.Port))
-		case loss.Part == baseline.PartFirewall && first.Part != loss.Part:
-			others = append(others, "the firewall")
-		case loss.Name != first.Name:
-			others = append(others, baseline.Brief(loss.Name))
+		case loss.Subject() != first.Subject():
+			others = append(others, loss.Subject())
 		}
 	}
 	if len(others) > 0 {
@@ -67,10 +65,10 @@ func beginning(loss baseline.Loss, clause string) string {
 		return clause
 	case loss.IsOfService() && !baseline.IsContainer(loss.Name):
 		return "The service " + clause
-	case loss.IsOfService(), loss.IsOfSite(), loss.Part == baseline.PartLogins, loss.Part == baseline.PartFirewall:
-		return prose.Capitalized(clause)
+	case loss.Part == baseline.PartMounts, loss.Part == baseline.PartUnits && !loss.IsOfService():
+		return clause
 	}
-	return clause
+	return prose.Capitalized(clause)
 }
 
 // keyFor names the key of the config that would let a roll accept the first of some losses, or all lost sites.
@@ -205,9 +203,6 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 			startedOn = append(startedOn, r.Node)
 		}
 		for _, loss := range r.Services.Reported {
-			if loss.Kind == baseline.Unsteady && len(r.Services.Lost) > 0 {
-				continue
-			}
 			if reportedOn[loss] == nil {
 				reported = append(reported, loss)
 			}
@@ -217,10 +212,8 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 	if len(started) > 0 {
 		v.Account.Touched = append(v.Account.Touched, startedSentence(started, startedOn))
 	}
-	v.Account.Touched = append(v.Account.Touched, revivalSentences(rs)...)
-	isHarmless := func(loss baseline.Loss) bool {
-		return loss.Kind == baseline.Ended || loss.Kind == baseline.Moved || loss.Kind == baseline.SwitchedOff
-	}
+	v.Account.Touched = slices.Concat(v.Account.Touched, retrySentences(rs), revivalSentences(rs))
+	isHarmless := func(loss baseline.Loss) bool { return loss.Kind != baseline.Foreseen }
 	harmless := slices.DeleteFunc(slices.Clone(reported), func(loss baseline.Loss) bool { return !isHarmless(loss) })
 	reported = append(slices.DeleteFunc(reported, isHarmless), harmless...)
 	for i, loss := range reported {
@@ -239,6 +232,35 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 		remarkOnHazards(v, c, p, rs, seen)
 		v.Account.Remarks = append(v.Account.Remarks, seen.gapClauses(c.NodeNames())...)
 	}
+}
+
+// retrySentences says which services and containers a roll has restarted because they may have lost a race, and whether that has helped.
+func retrySentences(rs model.Results) (sentences []string) {
+	var reasons, tried []string
+	names, hosts := map[string][]string{}, map[string][]string{}
+	for _, r := range rs {
+		for _, loss := range r.Services.Retried {
+			if slices.Contains(baseline.NamesOf(r.Services.Lost), loss.Name) {
+				tried = append(tried, loss.Subject()+" on "+r.Node)
+				continue
+			}
+
+			reason := loss.Words("", "").Retried
+			reasons = append(reasons, reason)
+			names[reason] = append(names[reason], baseline.Called(loss.Name))
+			hosts[reason] = append(hosts[reason], r.Node)
+		}
+	}
+
+	for _, reason := range prose.Unique(reasons) {
+		restarted := prose.Series(prose.Unique(names[reason]))
+		sentences = append(sentences, "Restarted "+restarted+" on "+nodeList(prose.Unique(hosts[reason]))+", which "+reason)
+	}
+	if len(tried) > 0 {
+		sentences = append(sentences, "Tried one restart of "+prose.UpToThree(tried))
+	}
+
+	return sentences
 }
 
 // revivalSentences says which services a roll has started between its turns or restarted for their sites, and whether that has lasted.

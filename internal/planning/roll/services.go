@@ -108,9 +108,6 @@ func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Look, he
 	for _, unit := range r.Revives[host] {
 		b.Request(unit, l)
 	}
-	for _, h := range r.Accepted[host] {
-		b.Accept(h, l)
-	}
 	check.Baseline = &b
 	return check
 }
@@ -131,7 +128,7 @@ func heldBaseline(c model.Cluster, host string) (held *baseline.Baseline, run st
 func heldProbes(c model.Cluster, hosts ...string) (probes []model.Step) {
 	for _, host := range hosts {
 		if held, _ := heldBaseline(c, host); held != nil {
-			probes = append(probes, probeHeld.Probe(host, baseline.ForeseeCommand(held.Subjects()...)).Tolerated())
+			probes = append(probes, probeHeld.Probe(host, baseline.ForeseeCommand(append(held.Subjects(), held.Sites.Repeats()...)...)).Tolerated())
 		}
 	}
 	return probes

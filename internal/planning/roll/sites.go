@@ -18,7 +18,12 @@ import (
 
 // ForesightCommand returns the look that a plan or a baseline needs. It finds the host's sites, and also reads some units.
 func ForesightCommand(c model.Cluster, host string, units ...string) []string {
-	return baseline.ForeseeCommand(append(units, AllSites(c, host)...)...)
+	sites := AllSites(c, host)
+	if len(sites) > 0 { // A drain may hide a site from the baseline, and a host that waits for its turn has no baseline yet.
+		sites = append(sites, baseline.Repeatedly)
+	}
+
+	return baseline.ForeseeCommand(append(units, sites...)...)
 }
 
 // AllSites returns the subjects with which a look finds and asks the sites of a host.
@@ -84,6 +89,25 @@ func (f Foresight) restartClauses(p model.Plan, hosts []string) []string {
 		return []string{"If a site fails, alsbot restarts the service behind it once"}
 	}
 	return []string{"If a site fails, alsbot restarts " + english.WordSeries(names, "or") + " once"}
+}
+
+// raceClauses names the services and containers on some hosts that a plan's roll may restart for an address or a mount.
+func (f Foresight) raceClauses(p model.Plan, hosts []string) []string {
+	var units []string
+	for _, host := range hosts {
+		units = append(units, f[host].MayLoseRaces...)
+	}
+	if len(units) == 0 || !p.Roll.Compares {
+		return nil
+	}
+
+	names := slices.Sorted(slices.Values(shortNames(prose.Unique(units))))
+	who := english.WordSeries(names, "or")
+	if len(names) > 3 {
+		who = "a service or a container"
+	}
+
+	return []string{"If " + who + " loses an address or a mount, alsbot restarts it once"}
 }
 
 // HasHealthCheck reports whether the config has a health check for a host.

@@ -121,7 +121,7 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 	}
 	watch := s.watchOf(s.record, *before.Baseline)
 	watch.Settled = ended
-	watch.Check.Started = s.record.Services.Started
+	watch.Check.Started, watch.Check.Retried = s.record.Services.Started, s.record.Services.Retried
 	watch.IsTrial = func(restarted []string) bool {
 		return before.Inherited || slices.ContainsFunc(trialsOf(s.run.Steps, restarted), func(trial string) bool { return !s.survived[trial] })
 	}
@@ -149,7 +149,8 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 		if next.Wait == 0 {
 			break
 		}
-		err := errors.Join(s.start(ctx, waiting, next.Start), s.w.restartInTurn(ctx, waiting, s.lane, s.record, watch, next))
+		err := errors.Join(s.start(ctx, waiting, next.Start), s.retry(ctx, waiting, next.Retry),
+			s.w.restartInTurn(ctx, waiting, s.lane, s.record, watch, next))
 		if err := cmp.Or(err, s.w.stillWatching(ctx, s.run.ID, s.record)); err != nil {
 			return "", err
 		}
@@ -170,6 +171,7 @@ func (l *lane) watchOf(compare *runs.StepRecord, b baseline.Baseline) *baseline.
 	watch.StartedBefore, watch.RestartedBefore = startedBy(l.revived), baseline.Revived(l.revived)
 	watch.Check.Revivals = compare.Services.Revivals
 	for _, s := range l.run.Steps {
+		watch.HasRebooted = watch.HasRebooted || s.Reboot.State == turn.Rebooted
 		watch.Packages = append(watch.Packages, ospatch.ChangedBy(s.Step)...)
 		if unit, isRestart := baseline.RestartedBy(s.Step.Argv); isRestart {
 			watch.RestartedBefore = append(watch.RestartedBefore, unit)
@@ -200,6 +202,22 @@ func (s ownStep) start(ctx, waiting context.Context, services []string) error {
 		return err
 	}
 	s.w.ask(waiting, &s.run, s.record.Step.Node, baseline.StartCommand(services...)) // The next look shows what came of it.
+	return nil
+}
+
+// retry orders the restart of the services and containers of some losses. They are on record first, as in start.
+func (s ownStep) retry(ctx, waiting context.Context, lost []baseline.Loss) error {
+	if len(lost) == 0 {
+		return nil
+	}
+
+	s.record.Services.Retried = slices.Concat(s.record.Services.Retried, lost)
+	if err := s.w.putStep(ctx, s.run.ID, *s.record); err != nil {
+		return err
+	}
+
+	s.w.ask(waiting, &s.run, s.record.Step.Node, baseline.RenewCommand(baseline.NamesOf(lost)...)) // The next look shows what came of it.
+
 	return nil
 }
 

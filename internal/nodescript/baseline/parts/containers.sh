@@ -10,7 +10,7 @@ list_containers() {
 export DOCKER_HOST=unix:///run/docker.sock PATH="$PATH:/snap/bin"
 ids=$(docker ps -q && docker ps -qn 300) || exit
 format='{"ID":{{json .ID}},"Name":{{json .Name}},"Restarts":{{.RestartCount}},"Ports":{{json .NetworkSettings.Ports}},'
-format=$format'{{with .State}}"Status":{{json .Status}},"Exit":{{.ExitCode}},"OOM":{{.OOMKilled}},"Error":{{json .Error}},'
+format=$format'{{with .State}}"Status":{{json .Status}},"PID":{{.Pid}},"Exit":{{.ExitCode}},"OOM":{{.OOMKilled}},"Error":{{json .Error}},'
 format=$format'"Started":{{json .StartedAt}},"Finished":{{json .FinishedAt}},{{with .Health}}"Health":{{json .Status}},{{end}}{{end}}'
 format=$format'{{with .HostConfig}}"Policy":{{json .RestartPolicy.Name}},"AutoRemove":{{.AutoRemove}},'
 format=$format'"Network":{{json .NetworkMode}},{{end}}'

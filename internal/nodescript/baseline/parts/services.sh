@@ -1,4 +1,4 @@
-# Prints a host's units, containers, ports, sockets and mounts, each below a line "host:PART". It changes nothing.
+# Prints a host's units, containers, ports, sockets, addresses and mounts, each below a line "host:PART". It changes nothing.
 # An argument is a unit to show even if systemd hasn't loaded it, a file whose package is wanted, or "containers" to ask Docker.
 # +UNIT asks which packages could have disabled that unit. The answer is a line "scripts UNIT PACKAGE…".
 # The argument "active" leaves out the other units that are inactive, which take most of the time. KEY=VALUE is for sites.sh.
@@ -40,6 +40,7 @@ list_exits
 if [ -n "$asks_docker" ]; then
   containers=$(list_containers env)
   printf '%s\n' "$containers"
+  . baseline/parts/bind_mounts.sh
 fi
 
 # An ss before version 5.9 knows no cgroups, and names the processes instead.
@@ -50,6 +51,7 @@ if ports=$(ss -Hlnt --cgroup 2>/dev/null || ss -Hlntp 2>/dev/null); then
     case $state$path in LISTEN/*) [ ! -S "$path" ] || printf '%s\n' "$path" ;; esac
   done
 fi
+. baseline/parts/network.sh
 if mounts=$(findmnt -rn -o TARGET,FSTYPE 2>/dev/null); then
   printf '%s\n' host:mounts "$mounts"
 fi

@@ -6,7 +6,8 @@ use File::Glob qw(bsd_glob GLOB_ERR GLOB_ERROR GLOB_NOMAGIC);
 
 # A server has names, listens, logs, is_limited, passes, and main. That is a record of the same kind, for the settings outside all servers,
 # and has the pools of upstream servers too. passes has the URLs to which requests go: under "root" those for the path /, under
-# "elsewhere" those that no request for / meets, and under "maybe" the others.
+# "elsewhere" those that no request for / meets, under "@NAME" those of a named location, and under "maybe" the others. fallbacks has
+# the named locations to which a request for / may go on.
 my @servers;
 # This is true if the user may not read something.
 my $denied;
@@ -49,9 +50,11 @@ sub listen_of {
   return { port => $text =~ /^unix:/ ? 0 : $port, address => lc $address, is_default => $is_default };
 }
 
-# A request for / meets no longer path, unless that is the script to which the server rewrites it.
+# A request for / meets no picture, and no longer path, unless that is the script to which the server rewrites it.
 sub place_of {
   return "root" if $_[0] eq "/";
+  return $_[0] if $_[0] =~ /^@/;
+  return "elsewhere" if $_[0] =~ /[.(|:](png|jpe?[?]?g|gif|svg|webp|avif|ico|css|js|mp4|pdf)\b/i && $_[0] !~ /php|html/;
   return $_[0] =~ m{^\^?/(\(([?]:)?)?(\\?[.])?\w} && $_[0] !~ m{^\^?/[^/]*(index|[.]php)} ? "elsewhere" : "maybe";
 }
 
@@ -66,7 +69,10 @@ sub read_nginx {
       # The code of Lua has other comments, and only its braces count.
       next if $key =~ /_by_lua_block$/ && $text =~ /\G((?:[^{}]++|\{(?1)\})*)\}/gc;
       $key = place_of($values[-1]) if $key eq "location";
-      my $place = (grep { $_ eq "elsewhere" } @blocks) ? "elsewhere" : $blocks[-1] eq "root" ? "root" : "maybe";
+      my ($place) = (grep(/^(elsewhere$|@)/, @blocks), $blocks[-1] eq "root" ? "root" : "maybe");
+      # The page of a missing file or of a server's error isn't the site. Configs use other codes to jump to their app.
+      my $falls_back = $key eq "try_files" || $key eq "error_page" && grep /^4(?!04)\d\d$/, @values;
+      push @{ $owner->{fallbacks} }, $values[-1] if $falls_back && $values[-1] =~ /^@/ && $place ne "elsewhere";
       $main->{pool} = $main->{pools}{ $values[0] } = [] if $key eq "upstream" && "@blocks" eq "http";
       if    ($end eq "}")                     { pop @blocks }
       elsif ($end eq "{")                     { push @blocks, $key; begin_server($main) if "@blocks" eq "http server" }

@@ -5,13 +5,15 @@
 #   site=REQUEST            A request to send.
 #   find=sites              The requests come from the configs instead. Those of site= only get more time.
 #   skip=PATTERN            A name or a port that find= leaves out.
-#   repeat=COUNT            How often to send a request again that has worked, to see whether its site is steady.
+#   repeat=LEAST,MOST       How often to send a request again that has worked: LEAST times within 5 s, and MOST times within 1 s.
+#   once=NAME               A site whose requests aren't repeated.
 #
-# It prints "site REQUEST ANSWER" for each request, with the further word "limited" after the 503 of a server with a rate limit.
+# It prints "site REQUEST ANSWER" for each request. The path follows if it has failed after a redirect, and the word "limited" after the
+# 503 of a server with a rate limit.
 # The answer is "away" if the address isn't the host's now. "unasked NAME" is a name without a request, and "end" is the last line.
-# "unsteady NAME" says that a repeated request has failed. With find=, "behind NAME TARGET…" says where a site's config passes its
+# "repeats REQUEST ANSWER…" has the answers to a repeated request. With find=, "behind NAME TARGET…" says where a site's config passes its
 # requests, and "targets TARGET…" where the configs point at all.
-my %given = map { $_ => [] } qw(listener site find skip repeat);
+my %given = map { $_ => [] } qw(listener site find skip repeat once);
 /^(\w+)=(.*)/ and push @{ $given{$1} }, $2 for @ARGV;
 my ($most_names, $most_addresses, $seconds_if_new, $seconds_if_known, $seconds_of_repeats) = (20, 4, 5, 15, 10);
 my @unasked;
@@ -110,17 +112,22 @@ sub is_limited {
 
 sub refused { return grep { $_->{answer} == 429 || is_limited($_) } @_ }
 
-sub print_unsteady {
-  my ($count, $until) = ($given{repeat}[0], time + 5);
-  while (@_ && $count-- > 0 && time < $until) {
-    my @again = map { +{ %$_, seconds => $seconds_if_new, first => $_->{answer} } } @_;
-    ask_all(@again);
+# perl-base has no finer clock.
+sub uptime { return text_of("/proc/uptime") + 0 }
+
+sub print_repeats {
+  my ($least, $most) = split /,/, $given{repeat}[0];
+  my ($began, $most_changes) = (uptime(), 3);
+  my @all = my @due = map { +{ %$_, seconds => $seconds_if_new, first => $_->{answer}, answers => [] } } @_;
+  for my $round (1 .. $most) {
+    last if !@due || uptime() - $began >= ($round <= $least ? 5 : 1);
+    ask_all(@due);
     # A server with a rate limit has said all that it will.
-    @again = grep { !refused($_) } @again;
-    my %is_unsteady = map { $_->{name} => 1 } grep { $_->{answer} !~ /^[23]/ && $_->{answer} ne $_->{first} } @again;
-    print "unsteady $_\n" for keys %is_unsteady;
-    @_ = grep { !$is_unsteady{ $_->{name} } } @again;
+    @due = grep { !refused($_) } @due;
+    push @{ $_->{answers} }, $_->{answer} for @due;
+    @due = grep { $_->{answer} eq $_->{first} || ++$_->{changes} < $most_changes } @due;
   }
+  print "repeats $_->{text} @{ $_->{answers} }\n" for grep { @{ $_->{answers} } } @all;
 }
 
 sub print_backends {
@@ -139,7 +146,7 @@ sub print_backends {
 
 need_servers() if @{ $given{find} };
 my @requests = map { request_of($_) } @{ $given{find} } ? find_requests() : @{ $given{site} };
-my @due = grep { is_own($_->{address}) } @requests;
+my @due = @own_requests = grep { is_own($_->{address}) } @requests;
 ask_all(@due);
 # Sites may share a rate limit. The refused requests are repeated for as long as each second lets some through.
 my $until = time + $seconds_of_repeats;
@@ -149,8 +156,9 @@ while ((@due = refused(@due)) && time < $until) {
   last if refused(@due) == @due;
 }
 
-print "site $_->{text} $_->{answer}", is_limited($_) ? " limited\n" : "\n" for @requests;
-print_unsteady(grep { $_->{answer} =~ /^[234]/ && !refused($_) } @requests);
+print join(" ", "site", $_->{text}, $_->{answer}, $_->{path} // (), is_limited($_) ? "limited" : ()), "\n" for @requests;
+my %is_asked_once = map { $_ => 1 } @{ $given{once} };
+print_repeats(grep { $_->{answer} =~ /^[234]/ && !refused($_) && !$is_asked_once{ $_->{name} } } @requests) if @{ $given{repeat} };
 print_backends(@requests) if @{ $given{find} };
 print "unasked ", substr(tr/!-~/?/cr, 0, 80), "\n" for splice @unasked, 0, 1000;
 print "end\n";
