@@ -32,6 +32,11 @@ func NewInUse(t testing.TB, names ...string) *Bed {
 	return b
 }
 
+func inUseRoot(t testing.TB) string {
+	t.Helper()
+	return debianRoot(t, "in-use", "bookworm", strings.Fields(systemdPackages+inUsePackages))
+}
+
 // Cart returns a version of the package php-cart, whose only file is an extension that PHP loads or refuses.
 func (b *Bed) Cart(version string, loads bool) Package {
 	b.t.Helper()

@@ -1,6 +1,8 @@
 # Turns a node into a web and mail server. shop.example.com is in PHP, and needs the extension in /usr/lib/cart.so.
 # app.example.com is behind a proxy. It connects to PostgreSQL once, and never again.
 set -eu
+# Only a server with clients runs containers.
+systemctl disable --now docker.socket docker containerd
 mkdir -p /srv/www /srv/app
 cat >/srv/www/index.php <<'END'
 <?php

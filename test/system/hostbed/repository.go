@@ -23,9 +23,24 @@ const (
 	Main     Suite = "bed"
 	Updates  Suite = "bed-updates"
 	Security Suite = "bed-security"
+	// Backports has what apt installs only on request, and NextSecurity is of the release "couch". Nodes don't know them by themselves.
+	Backports    Suite = "bed-backports"
+	NextSecurity Suite = "couch-security"
 	// Vendors is a vendor's signed archive, which has no security suite. Nodes know it only after AddVendor.
 	Vendors Suite = "stable"
 )
+
+// release returns the lines of a suite's Release file that say where it belongs.
+func (s Suite) release() string {
+	switch s {
+	case NextSecurity:
+		return "Version: 62.04\nCodename: couch"
+	case Backports:
+		return "Version: 60.04\nCodename: bed\nNotAutomatic: yes\nButAutomaticUpgrades: yes"
+	default:
+		return "Version: 60.04\nCodename: bed"
+	}
+}
 
 // Go and Debian have the same names for amd64 and arm64.
 const listPath = "main/binary-" + runtime.GOARCH + "/Packages"
@@ -149,7 +164,7 @@ func (r *Repository) answer(w http.ResponseWriter, request *http.Request) {
 // files returns all that the repository has now, by path.
 func (r *Repository) files() map[string][]byte {
 	files := map[string][]byte{}
-	for _, suite := range []Suite{Main, Updates, Security, Vendors} {
+	for _, suite := range []Suite{Main, Updates, Security, Backports, NextSecurity, Vendors} {
 		var list []byte
 		for _, p := range r.published[suite] {
 			files[poolPath(p)] = r.archives[poolPath(p)]
@@ -163,9 +178,9 @@ func (r *Repository) files() map[string][]byte {
 			continue
 		}
 		files["dists/"+string(suite)+"/Release"] = fmt.Appendf(nil,
-			"Origin: Ubuntu\nLabel: Ubuntu\nSuite: %s\nVersion: 60.04\nCodename: bed\nDate: %s\nComponents: main\nArchitectures: %s\n"+
+			"Origin: Ubuntu\nLabel: Ubuntu\nSuite: %s\n%s\nDate: %s\nComponents: main\nArchitectures: %s\n"+
 				"SHA256:\n %x %d %s\n",
-			suite, time.Now().UTC().Format(time.RFC1123), runtime.GOARCH, sha256.Sum256(list), len(list), listPath)
+			suite, suite.release(), time.Now().UTC().Format(time.RFC1123), runtime.GOARCH, sha256.Sum256(list), len(list), listPath)
 	}
 	return files
 }

@@ -172,10 +172,10 @@ func (ns *namespaces) checkOwnSystemd() error {
 	_, err := ns.run(nil, `
 		refuse() { echo "$1"; exit 1; }
 		[ "$(cat /proc/sys/kernel/random/boot_id)" != "$1" ] || refuse "the node has the machine's boot ID"
-		# The bridges of the node's own Docker lead only to its containers.
-		[ "$(ip -brief link show up | cut -d ' ' -f 1 | grep -vE '^(docker0|br-|veth)')" = lo ] ||
+		# The bridges of the node's own Docker lead only to its containers, and the links of AddClients only to its clients.
+		[ "$(ip -brief link show up | cut -d ' ' -f 1 | grep -vE '^(docker0|br-|veth|lan0@|vpn0@)')" = lo ] ||
 			refuse "the node has another network than loopback"
-		! ip route | grep -vqE ' dev (docker0|br-)' || refuse "the node has a route"
+		! ip route | grep -vqE ' dev (docker0|br-|lan0 proto kernel|vpn0 proto kernel)' || refuse "the node has a route"
 		grep -qx 1 /sys/fs/cgroup/init.scope/cgroup.procs || refuse "the node's systemd isn't at the top of its cgroups"
 		# A process that the node can't see has the ID 0.
 		! grep -rqsx 0 --include=cgroup.procs /sys/fs/cgroup || refuse "the node's cgroups hold a process of the machine"

@@ -135,7 +135,7 @@ func TestEachKindOfLossStopsTheRollUntilItIsAccepted(t *testing.T) {
 	s.green(s.patch("os patch"))
 }
 
-func TestARemovedOrRenamedServiceIsOnlyReported(t *testing.T) {
+func TestARenamedServiceIsReportedAndARemovedOneIsLost(t *testing.T) {
 	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	const dir = "/usr/lib/systemd/system/"
@@ -143,10 +143,13 @@ func TestARemovedOrRenamedServiceIsOnlyReported(t *testing.T) {
 	s.Install(hostbed.Package{Name: "app", Version: "1", Postinst: "systemctl enable --now old dropped",
 		Contents: map[string]string{dir + "old.service": unit, dir + "dropped.service": unit}})
 	s.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: "2",
-		Preinst: "systemctl disable --now old dropped", Postinst: "systemctl enable --now new",
-		Contents: map[string]string{dir + "old.service": unit, dir + "new.service": unit}})
+		Preinst: "systemctl disable --now old", Postinst: "systemctl enable --now new",
+		Contents: map[string]string{dir + "old.service": unit, dir + "new.service": unit, dir + "dropped.service": unit}})
+	s.green(s.patch("os patch"), "old is now called new on web1")
 
-	s.warns(s.patch("os patch"), "dropped no longer exists on web1", "old is now called new on web1")
+	s.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: "3", Preinst: "systemctl disable --now dropped",
+		Postinst: "systemctl daemon-reload", Contents: map[string]string{dir + "new.service": unit}})
+	s.fails("os patch", "dropped no longer exists on web1")
 }
 
 func TestWhatCannotBeComparedIsSaid(t *testing.T) {

@@ -75,7 +75,7 @@ func TestAContainerWithoutAPolicyKeepsItsHostUp(t *testing.T) {
 	s.rebooted()
 	s.have("docker.io", update.Version, update.Version)
 	s.have("moby-engine", "1", "1") // Its installation restarts Docker.
-	s.says(s.ask("status"), "shop-db wouldn't start again")
+	s.says(s.ask("status"), "shop-db wouldn't come back")
 
 	s.onEach(cure)
 	s.green(s.patch("os patch"))

@@ -24,7 +24,7 @@ func TestNginxWithABadConfigGetsNoUpdateRestartOrReboot(t *testing.T) {
 
 	finding := []string{"config of nginx fails its test on web1 and web2", "host not found in upstream", "Repair the config, or add nginx"}
 	s.warns(s.ends(s.request("os patch", finding...), runs.Succeeded), finding...)
-	s.says(s.ask("status"), "needs a reboot, but nginx wouldn't start again", "Next: .*os patch")
+	s.says(s.ask("status"), "needs a reboot, but nginx wouldn't come back", "Next: .*os patch")
 	s.warns(s.ask("os patch"), finding...)
 	s.rebooted()
 	s.have("nginx", old, old)
@@ -72,7 +72,7 @@ func TestAServiceThatNoBootStartsKeepsItsHostUp(t *testing.T) {
 	s.rebooted("web1", "web2")
 }
 
-func TestAScheduledRebootLeavesOutWhatATypedOneOnlyWarnsOf(t *testing.T) {
+func TestAScheduledRebootLeavesOutWhatATypedOneLoses(t *testing.T) {
 	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	s.web1.Run("systemctl disable nginx")
@@ -86,13 +86,12 @@ func TestAScheduledRebootLeavesOutWhatATypedOneOnlyWarnsOf(t *testing.T) {
 	s.web1.Run("mount -t tmpfs usb /mnt; echo 'vault UUID=1 none luks' >/etc/crypttab")
 	id := s.request("os reboot --all", "No boot would start nginx", "/mnt is mounted by hand", "vault may ask for a passphrase")
 	s.Until(id, func(r runs.Run) bool { return r.State == runs.Running })
-	s.warns(s.ends(id, runs.Succeeded), "nginx is gone on web1", "/mnt is gone on web1")
+	s.warns(s.ends(id, runs.Failed), "/mnt isn't mounted on web1", "Also affected: nginx")
 	s.rebooted("web1")
 
-	s.refuses("restart nginx", "switched off on web1", "--node")
-	s.green(s.patch("restart nginx --node web1"))
 	s.web1.Run(`systemctl enable nginx; echo 'usb /mnt tmpfs defaults 0 0' >>/etc/fstab; mount /mnt
 		echo 'vault UUID=1 /etc/vault.key luks' >/etc/crypttab`)
+	s.says(s.patch("restart nginx"), "Restarted nginx on web1")
 	id = s.Approve(s.Ask("os reboot --all"))
 	s.green(s.ends(id, runs.Succeeded))
 	if warnings := s.End(id).Plan.Warnings(); len(warnings) > 0 {

@@ -170,7 +170,7 @@ func TestAnAppThatItsSocketStartsIsTried(t *testing.T) {
 	s.onEach("curl -fs http://localhost:8000/")
 }
 
-func TestTheResultNamesAServiceWithOldModules(t *testing.T) {
+func TestABadModuleReachesOneHost(t *testing.T) {
 	sweep.Nightly(t)
 	s := newServers(t, 2, brief)
 	s.Install(module("1", cart))
@@ -178,6 +178,22 @@ func TestTheResultNamesAServiceWithOldModules(t *testing.T) {
 		host.Write("/etc/systemd/system/shop.service", "[Service]\nUser=nobody\nExecStart=gunicorn --bind :8000 cart:app"+enabled)
 	}
 	s.onEach("systemctl enable --now shop")
+	s.awaitPort("8000")
+	s.Publish(hostbed.Security, module("2", "import missing\n"))
+
+	id := s.request("os patch", "Expect a restart of shop")
+	s.warns(s.ends(id, runs.Failed), "shop didn't come back on web1")
+	s.have("cart", "2", "1")
+	s.says(s.patch(s.firstOffer(id)), "Put cart 1 back")
+	s.onEach("curl -fs http://localhost:8000/")
+}
+
+// The service's package doesn't depend on the module, so nothing says that it needs a restart.
+func TestTheResultNamesAServiceWithOldModules(t *testing.T) {
+	sweep.Nightly(t)
+	s := newServers(t, 2, brief)
+	s.Install(module("1", cart))
+	s.Install(shop("1", "exec gunicorn --bind :8000 cart:app"))
 	s.awaitPort("8000")
 	s.Publish(hostbed.Security, module("2", "import missing\n"))
 

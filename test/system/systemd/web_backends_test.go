@@ -67,10 +67,7 @@ func TestAFaultThatARestartHidesReachesOneHost(t *testing.T) {
 func TestASiteThatWasUnsteadyFailsNoRoll(t *testing.T) {
 	sweep.Nightly(t)
 	s := newServers(t, 1, brief+undoing)
-	flaky := answering("blog", "1", 8000, 200, 0)
-	flaky.Contents["/usr/lib/blog/app.py"] = "import itertools\nanswers = itertools.cycle([200, 200, 500, 500, 500, 500])\n" +
-		strings.Replace(flaky.Contents["/usr/lib/blog/app.py"], "200 if time.time() < until else 200", "next(answers)", 1)
-	s.Install(flaky)
+	s.Install(cycling("1", "200, 200, 500, 500, 500, 500"))
 	s.awaitPort("8000")
 	withNginx(s.web1, proxyTo("blog", 8000))
 	for _, version := range []string{"2", "3", "4"} {
@@ -106,16 +103,23 @@ func TestWhichServiceIsBehindASite(t *testing.T) {
 		"server { server_name e; location ~ ^/(api|ws)/ { proxy_pass http://one; } location /.well-known/x { proxy_pass http://one; } }",
 		"server { server_name f; location / { proxy_pass http://192.0.2.1:8000; } }",
 		"server { server_name g; location / { proxy_pass http://127.0.0.1:8080$request_uri; } }",
+		"server { server_name h; location ~* \\.(png|jpe?g)$ { proxy_pass http://one; } }",
+		"server { server_name i; error_page 404 502 = @sorry; location @sorry { proxy_pass http://one; } }",
+		"server { server_name j; location @app { proxy_pass http://one; } location / { error_page 418 = @app; return 418; } }",
 		"server { listen 8080; "+nginxPHP+" }")
 	s.equal([]string{s.backends()},
-		"map[a:[php8.2-fpm] b:[blog] c:[blog wiki] d:[blog nginx php8.2-fpm wiki] e:[] f:[] g:[php8.2-fpm]] [blog php8.2-fpm]")
+		"map[a:[php8.2-fpm] b:[blog] c:[blog wiki] d:[blog nginx php8.2-fpm wiki] e:[] f:[] g:[php8.2-fpm] h:[] i:[] j:[blog]] [blog php8.2-fpm]")
 
-	s.web1.Run("a2enmod -q proxy_balancer lbmethod_byrequests")
+	s.Install(answering("tomcat", "1", 8009, 200, 0))
+	s.awaitPort("8009")
+	s.web1.Run("a2enmod -q proxy_ajp proxy_balancer lbmethod_byrequests")
 	withApache(s.web1, virtualHost(80, "a", apachePHP),
 		virtualHost(80, "b", "ProxyPass /static !\nProxyPass /api http://127.0.0.1:8001/\nProxyPass / http://127.0.0.1:8000/"),
 		virtualHost(80, "c", "<Proxy balancer://p>\nBalancerMember http://127.0.0.1:8001\n</Proxy>\n<Location />\nProxyPass balancer://p/\n</Location>"),
-		virtualHost(80, "d", "RewriteEngine on\nRewriteRule ^/(.*) http://localhost:8000/$1 [P,L]"))
-	s.equal([]string{s.backends()}, "map[a:[php8.2-fpm] b:[blog] c:[wiki] d:[blog]] [blog php8.2-fpm wiki]")
+		virtualHost(80, "d", "RewriteEngine on\nRewriteRule ^/(.*) http://localhost:8000/$1 [P,L]"),
+		virtualHost(80, "e", "ProxyPassMatch ^/(.*\\.png)$ http://127.0.0.1:8001/$1"),
+		virtualHost(80, "f", "ProxyPass / ajp://localhost/\nProxyTimeout 1"))
+	s.equal([]string{s.backends()}, "map[a:[php8.2-fpm] b:[blog] c:[wiki] d:[blog] e:[] f:[tomcat]] [blog php8.2-fpm wiki]")
 }
 
 // Django mails its admins about each request for a name that it doesn't know.
