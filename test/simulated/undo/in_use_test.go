@@ -89,8 +89,9 @@ func TestOneBadPackageOnAHostInUse(t *testing.T) {
 		bad, harm, held, says string
 		isNightly             bool
 	}{
-		"an extension": {bad: "php-cart", harm: "500=php-fpm", held: "php-cart php-fpm",
-			says: "An update broke shop.example.com on web1, and was undone.*php-cart and php-fpm went back together"},
+		"an extension": {bad: "php-cart", harm: "500=php-fpm", held: "php-cart", says: "php-cart 2 broke shop.example.com on web1, and was undone"},
+		"the service of an extension": {bad: "php-fpm", harm: "500=php-fpm", held: "php-fpm",
+			says: "php-fpm 2 broke shop.example.com.*php-cart 2 didn't help", isNightly: true},
 		"an app that answers 404": {bad: "app", harm: "404=app", held: "app", says: "app 2 broke app.example.com", isNightly: true},
 		"a worker":                {bad: "worker", harm: "breaks=worker", held: "worker", says: "worker 2 broke worker", isNightly: true},
 		"a library of a worker":   {bad: "zlib1g", harm: "breaks=worker", held: "zlib1g", says: "zlib1g 2 broke worker", isNightly: true},

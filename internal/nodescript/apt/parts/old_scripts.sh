@@ -12,7 +12,7 @@ find_old_scripts() {
   own_units="alsbot.service $(printf '%s\n' "$users" | awk '$6 == "alsbot" { printf "%s ", $5 }')"
 
   owners=$(for unit in $(printf '%s\n' "$users" | awk '$4 == "unit" && NF > 7 && !said[$5]++ { print $5 }'); do
-    show_unit "$unit" && [ "$active" = active ] || continue
+    if ! show_unit "$unit" || [ "$active" != active ]; then continue; fi
     echo owner "$unit" $(owners_of "${fragment:--}" "/etc/init.d/${unit%.service}")
   done)
   [ -n "$owners" ] || return 0
