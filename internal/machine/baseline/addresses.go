@@ -94,7 +94,7 @@ func (b *Baseline) takeAddresses(l Look, _ Rules) {
 			continue
 		}
 
-		a := Address{At: netip.AddrPortFrom(on.address, uint16(on.Number))} //nolint:gosec // The port is below firstRandomPort.
+		a := Address{At: netip.AddrPortFrom(on.address, uint16(on.Number))}
 		a.MayLeave = hasManager && own.isAdded || passingDevices.match(own.device)
 		if own.isLeased {
 			a.LeasedOn = own.device

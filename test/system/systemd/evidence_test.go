@@ -37,7 +37,7 @@ func TestAFixInAPythonModuleRunsOnlyAfterGunicornsRestart(t *testing.T) {
 	serves("1")
 	s.Publish(hostbed.Security, withFix(module("2")))
 
-	s.warns(s.patch("os patch"), "Old modules of python3-shop may still run in shop")
+	s.web1.Run("apt-get -qq update; NEEDRESTART_SUSPEND=1 apt-get -qq install python3-shop")
 	s.warns(s.ask(askForCVE), "may not run yet on web1", "shop started before python3-shop", "restart shop.service")
 	s.green(s.ask("os status"))
 	serves("1")

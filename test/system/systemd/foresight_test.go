@@ -92,6 +92,7 @@ func TestAScheduledRebootLeavesOutWhatATypedOneLoses(t *testing.T) {
 	s.web1.Run(`systemctl enable nginx; echo 'usb /mnt tmpfs defaults 0 0' >>/etc/fstab; mount /mnt
 		echo 'vault UUID=1 /etc/vault.key luks' >/etc/crypttab`)
 	s.says(s.patch("restart nginx"), "Restarted nginx on web1")
+	s.Say("acknowledge " + id)
 	id = s.Approve(s.Ask("os reboot --all"))
 	s.green(s.ends(id, runs.Succeeded))
 	if warnings := s.End(id).Plan.Warnings(); len(warnings) > 0 {

@@ -66,7 +66,7 @@ func TestHealthyRollsRaiseNoAlarm(t *testing.T) {
 				if strings.Contains(text, "had stopped") || strings.Contains(text, "can't be") {
 					t.Errorf("roll %d has started a service, or has a gap", i+1)
 				}
-				const onlyOldFailures = ` +works; ancient is a failed unit(, flaky is a failed unit)?\n`
+				const onlyOldFailures = ` +works; ancient is a failed unit(; flaky is a failed unit)?\n`
 				s.says(s.ask("status"), "All 2 hosts answer", "web1"+onlyOldFailures, "web2"+onlyOldFailures)
 			}
 			if reboots := len(s.Reboots()); reboots != (*healthyRolls+1)/2*len(s.Nodes) {
