@@ -95,7 +95,8 @@ func (b *Baseline) takeAddresses(l Look, _ Rules) {
 		}
 
 		a := Address{At: netip.AddrPortFrom(on.address, uint16(on.Number))}
-		a.MayLeave = hasManager && own.isAdded || passingDevices.match(own.device)
+		isFloating := hasManager && own.isAdded
+		a.MayLeave = isFloating || passingDevices.match(own.device)
 		if own.isLeased {
 			a.LeasedOn = own.device
 		}
@@ -121,7 +122,8 @@ func (l Look) checkAddresses(s Service, ignore Patterns) (absent, unbound []Addr
 
 		_, isOwn := l.findAddress(ip)
 		isBound := slices.ContainsFunc(l.listeners, func(on listener) bool {
-			return on.Number == a.port().Number && (on.address == ip || !on.address.IsValid())
+			hasAddress := on.address == ip || !on.address.IsValid()
+			return hasAddress && on.Number == a.port().Number
 		})
 		hasNewLease := slices.ContainsFunc(l.addresses, func(other hostAddress) bool { return other.isLasting(a.LeasedOn, ip) })
 

@@ -87,7 +87,9 @@ func (l Look) Services() Services {
 // cluster was upgraded or dropped.
 func (u Unit) isGone() bool {
 	isRetiredCluster := strings.HasPrefix(u.Name, "postgresql@") && !u.Boots
-	return u.isService() && u.IsStopped() && (!u.Exists() || isRetiredCluster)
+	isRetired := isRetiredCluster || !u.Exists()
+
+	return isRetired && u.isService() && u.IsStopped()
 }
 
 // Starts returns a text that changes with each new start of some services. allRun is false if one of them is down, or if

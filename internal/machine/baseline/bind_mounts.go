@@ -92,7 +92,8 @@ func (b *Baseline) takeBindMounts(l Look, _ Rules) {
 		shared, _ := l.bindMountsOf(l.Unit(s.Name))
 		for _, m := range shared {
 			isLasting := slices.ContainsFunc(b.Mounts, func(own Mount) bool { return own.Point == m.Source })
-			isPassing := ofTheKernel.hasPath(m.Source) || l.mounts[m.Source] != "" && !isLasting
+			isPassingMount := l.mounts[m.Source] != "" && !isLasting
+			isPassing := isPassingMount || ofTheKernel.hasPath(m.Source)
 			if !isPassing && len(b.Services[i].BindMounts) < maxBindMounts {
 				b.Services[i].BindMounts = append(b.Services[i].BindMounts, m)
 				b.Services[i].ContainerID = l.Unit(s.Name).container.shortID()

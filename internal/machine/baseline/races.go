@@ -32,7 +32,8 @@ func (w *Watch) awaitsAddress(now time.Time) bool {
 func (w *Watch) isTooEarlyFor(s Service, l Look) bool {
 	absent, _ := l.checkAddresses(s, w.Ignore)
 	lacksMount := slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool {
-		return loss.Part == PartMounts && (IsContainer(s.Name) || slices.Contains(w.Baseline.Mounts, Mount{Point: loss.Name}))
+		waitsForIt := IsContainer(s.Name) || slices.Contains(w.Baseline.Mounts, Mount{Point: loss.Name})
+		return loss.Part == PartMounts && waitsForIt
 	})
 
 	return len(absent) > 0 || lacksMount
@@ -68,15 +69,15 @@ func (w *Watch) lostRace(s Service, l Look, now time.Time, isLastChance bool) (l
 		return stale, true
 	}
 
-	hasStartedAnew := u.runs() && (u.invocation() != s.Invocation || u.mainPID() != s.PID)
-	if !hasStartedAnew {
+	if !u.runs() || !s.hasNewProcessIn(u) {
 		return Loss{}, false
 	}
 
 	// A service that hasn't opened the port anywhere may just be slow, unless the address is known to have come late.
+	isGraceOver := isLastChance || now.Sub(since) >= bindGrace
 	for _, a := range unbound {
 		hasMissed := !l.lacks(Port{Number: a.port().Number}) || slices.Contains(w.races.late, a)
-		if hasMissed && (isLastChance || now.Sub(since) >= bindGrace) {
+		if hasMissed && isGraceOver {
 			return a.closedOn(s), true
 		}
 	}
@@ -130,7 +131,8 @@ func (l Look) maySafelyRestart(name string, never Patterns) bool {
 func (l Look) MayLoseRaces(rules Rules, never Patterns) (names []string) {
 	for _, s := range Take(l, rules).watched(l, rules.Ignore) {
 		hasAddress := slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.port().Public })
-		if (hasAddress || len(s.BindMounts) > 0) && l.maySafelyRestart(s.Name, never) {
+		mayLose := hasAddress || len(s.BindMounts) > 0
+		if mayLose && l.maySafelyRestart(s.Name, never) {
 			names = append(names, s.Name)
 		}
 	}

@@ -163,6 +163,11 @@ func (b Baseline) back(l Look, ignore Patterns) iter.Seq2[Service, Unit] {
 	}
 }
 
+// hasNewProcessIn reports whether a service has restarted since the baseline.
+func (s Service) hasNewProcessIn(u Unit) bool {
+	return u.invocation() != s.Invocation || u.mainPID() != s.PID
+}
+
 func (s Service) isUpAs(u Unit) bool { return u.runs() || u.IsActive() && s.MayExit }
 
 // compareAs returns the function that compares the services of a part.
@@ -189,7 +194,7 @@ func (b Baseline) compareService(s Service, l Look) Loss {
 		return Loss{Kind: Renamed, Name: s.Name, Detail: u.Name}
 	case s.isUpAs(u), s.isBetweenJobs(u):
 		return Loss{}
-	case !u.Exists() && (b.isBetweenTurns || s.isServedIn(l)):
+	case !u.Exists() && b.isBetweenTurns, !u.Exists() && s.isServedIn(l):
 		return s.loss(Removed)
 	case !u.Exists():
 		return s.loss(Missing)

@@ -40,7 +40,7 @@ type streak struct {
 	length      int // length counts the looks with failures since the last one without, the first of which was at since.
 	since       time.Time
 	withoutGood int // withoutGood counts the looks since the last one with any good answer.
-	errors      int // errors counts the streaks that began with an error, since the sites were last clean for looksAfterError.
+	errors      int // errors counts the errors that followed a good answer, until the sites have had looksAfterError clean looks.
 }
 
 // followSites counts the failures in a look. It reports whether the look has lost only sites, and none of them counts as lost yet.
@@ -50,8 +50,13 @@ func (w *Watch) followSites(l Look, now time.Time) (isInDoubt bool) {
 	for _, s := range w.Baseline.Sites {
 		own, isError := w.followRequest(s, l, now)
 		hasError = hasError || isError
-		keepsFailing := isError && (memory.wasLost || s.isSteady() && own.errors >= failuresInARow)
-		isLost = isLost || keepsFailing || own.length >= failuresInARow && (!s.Unsteady || now.Sub(own.since) >= unsteadyLimit)
+
+		hasBecomeUnsteady := s.isSteady() && own.errors >= failuresInARow
+		hasFailedBefore := memory.wasLost || hasBecomeUnsteady
+		hasHadItsTime := !s.Unsteady || now.Sub(own.since) >= unsteadyLimit
+		failsAgain := isError && hasFailedBefore
+		failsInARow := own.length >= failuresInARow && hasHadItsTime
+		isLost = isLost || failsAgain || failsInARow
 	}
 	isInDoubt = OnlySites(w.Check.Lost) && !isLost
 	switch {
@@ -87,11 +92,12 @@ func (w *Watch) followRequest(s Site, l Look, now time.Time) (own streak, isErro
 		own.length = 0
 	}
 
-	isError = own.length > 0 && !s.Unsteady && (failsOften || s.loss(answer.Status).IsError())
+	isSevere := failsOften || s.loss(answer.Status).IsError()
+	isError = isSevere && own.length > 0 && !s.Unsteady
 	if own.length == 1 {
 		own.since = now
 	}
-	if isError && (own.length == 1 || failsOften) {
+	if isNew := own.length == 1 || failsOften; isError && isNew {
 		own.errors++
 	}
 

@@ -169,7 +169,8 @@ func OnlySites(lost []Loss) bool {
 // IsError reports whether a site answers with a status that no slow start explains.
 // An app server answers 404 until it has loaded its app, so a 4xx is no such status.
 func (loss Loss) IsError() bool {
-	return (loss.Kind == SiteFails || loss.Kind == Unsteady) && loss.Is >= serverError && !loss.MayBeSlow
+	hasStatus := loss.Kind == SiteFails || loss.Kind == Unsteady
+	return hasStatus && loss.Is >= serverError && !loss.MayBeSlow
 }
 
 func (s Service) listens() bool { return len(s.Ports)+len(s.Sockets) > 0 }

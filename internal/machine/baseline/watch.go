@@ -158,7 +158,9 @@ func (w *Watch) See(l Look, now time.Time) Next {
 	}
 	isSlow := starting || w.isSlow()
 	isTooSlow := isSlow && now.Sub(w.slowSince) >= max(StartLimit, w.Patience) && now.Sub(w.sites.restarted) >= silenceLimit
-	if len(soon.Start) > 0 || (isSlow && !isTooSlow) || w.awaitsFirstTry(l, now) || w.awaitsAnswer(now) || w.awaitsAddress(now) {
+	isStillStarting := isSlow && !isTooSlow
+	mayStillCome := w.awaitsFirstTry(l, now) || w.awaitsAnswer(now) || w.awaitsAddress(now)
+	if len(soon.Start) > 0 || isStillStarting || mayStillCome {
 		w.deadline = now.Add(w.Patience)
 	}
 	overdue := !now.Before(w.deadline)
@@ -225,7 +227,7 @@ func (w *Watch) follow(l Look) (restartedAgain []Loss) {
 	w.files = nil
 	w.Check.Restarted = nil
 	for _, s := range w.Baseline.Services {
-		if u := l.Unit(s.Name); u.IsActive() && (u.invocation() != s.Invocation || u.mainPID() != s.PID) {
+		if u := l.Unit(s.Name); u.IsActive() && s.hasNewProcessIn(u) {
 			w.Check.Restarted = append(w.Check.Restarted, s.Name)
 		}
 	}

@@ -146,8 +146,13 @@ func shouldRun(r model.Request, c model.Cluster, host string, u baseline.Unit) b
 	held := c.History.Machines[host].Baseline
 	isNamed := slices.Contains(strings.Split(r.Flag(model.FlagNode), ","), host)
 	isInstance := strings.Contains(u.Name, "@")
-	hasRun := held != nil && held.Has(u.Name) || isNamed && slices.Contains(c.History.Services[host].Boots.Missing, u.Name)
-	return !u.IsStopped() || u.Boots || hasRun || (isNamed && u.IsDisabled() && !isInstance)
+
+	isInBaseline := held != nil && held.Has(u.Name)
+	isSwitchedOff := u.IsDisabled() && !isInstance
+	mayBeNamed := isSwitchedOff || slices.Contains(c.History.Services[host].Boots.Missing, u.Name)
+	isAskedFor := isNamed && mayBeNamed
+
+	return !u.IsStopped() || u.Boots || isInBaseline || isAskedFor
 }
 
 // followersOf returns the other services that systemd restarts with a unit.

@@ -206,13 +206,14 @@ func (s State) steps() (all steps) {
 func (s State) chooseUndo(w *machine.Way) {
 	all, last := s.steps(), s.leading()
 	spared := all.spared
+	extensionsAreNext := len(all.own) == 0 || slices.ContainsFunc(last.Blame.Lost, baseline.IsSite)
 	w.CanUndo = true
 	switch {
 	case last.Blame.TriedAll:
 		w.CanUndo = false
 	case len(last.Blame.Wider) > 0:
 		w.Run, w.Packages = last.Blame.WiderOf, last.Blame.Wider
-	case len(all.extensions) > 0 && (len(all.own) == 0 || slices.ContainsFunc(last.Blame.Lost, baseline.IsSite)):
+	case len(all.extensions) > 0 && extensionsAreNext:
 		w.Packages = all.extensions
 	case len(all.own) > 0:
 		w.Packages = all.own
