@@ -79,7 +79,8 @@ import (
 //	see-once REGEXP                    exactly one message in any channel matches
 //	see-none REGEXP                    no message in any channel matches
 //	words-before BUTTON MOST           wait for a message with this button in #prod or $CHANNEL; at most MOST words stand before it
-//	run-shows REGEXP                   wait until the message of the run requested last matches, in any channel
+//	run-shows REGEXP                   wait until the message of the run requested last matches, in any channel. The message
+//	                                   of a running run has the end of its output, so only ended waits for the result
 //	ended STATE [SUBJECT…]             wait until the run requested last has ended in this state. Each SUBJECT is not as
 //	                                   wanted, or has changed besides: role/dea@10.0.0.12, maintenance mode/@
 //	offers COMMAND                     that run offers this command as the next one
