@@ -79,7 +79,15 @@ func (st *stage) log() string {
 // await asks again and again until cond is true, for what the workspace doesn't
 // report.
 func (st *stage) await(ts *testscript.TestScript, what string, cond func() bool) {
-	for pause, until := 10*time.Millisecond, time.Now().Add(patience); !cond(); pause = min(pause*5/4, time.Second) {
+	st.poll(ts, what, time.Second, cond)
+}
+
+// shortestPause is the time between the first two polls.
+const shortestPause = 10 * time.Millisecond
+
+// poll is await with a limit for the time between two polls.
+func (st *stage) poll(ts *testscript.TestScript, what string, longestPause time.Duration, cond func() bool) {
+	for pause, until := shortestPause, time.Now().Add(patience); !cond(); pause = min(pause*5/4, longestPause) {
 		select {
 		case err := <-st.exited:
 			st.bot = nil

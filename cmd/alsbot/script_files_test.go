@@ -94,8 +94,10 @@ func cmdWaitFile(ts *testscript.TestScript, _ bool, args []string) {
 	size, err := strconv.ParseInt(args[1], 10, 64)
 	ts.Check(err)
 	glob := ts.MkAbs(args[0])
+
+	// A partial copy exists for less than a second, so the polls must not slow down.
 	seen := false
-	stageOf(ts).await(ts, args[0]+" to grow", func() bool {
+	stageOf(ts).poll(ts, args[0]+" to grow", shortestPause, func() bool {
 		found, err := filepath.Glob(glob)
 		ts.Check(err)
 		if len(found) == 0 {
