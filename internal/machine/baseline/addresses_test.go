@@ -111,6 +111,29 @@ func TestAServiceThatStartedBeforeItsAddressGetsOneRestart(t *testing.T) {
 	}
 }
 
+// The watch of a new process of alsbot gets the restarts from the step's record, and sees only the service that has come of them.
+func TestARestartedServiceIsObservedAfterACrashOfAlsbot(t *testing.T) {
+	before := Take(listening(enabled, onBoth, lan+vpn, ""), usual)
+	restarted := listening(enabled+"InvocationID=3", onBoth, lan+vpn, "")
+
+	for name, row := range map[string]struct {
+		retried    []Loss
+		isObserved bool
+	}{
+		"alsbot has restarted it":   {retried: []Loss{{Name: "shop.service", Kind: AddressClosed}}, isObserved: true},
+		"it needed no second start": {},
+	} {
+		w := Watch{Rules: usual, Baseline: before, Patience: time.Minute, MayRestart: true, IsTrial: func([]string) bool { return false }}
+		w.Check.Retried = row.retried
+
+		next := w.See(restarted, time.Unix(1, 0))
+
+		if goesOn := next.Wait > 0; goesOn != row.isObserved || len(w.Check.Lost) > 0 {
+			t.Errorf("%s: the next look is in %s, and the losses are %v", name, next.Wait, w.Check.Lost)
+		}
+	}
+}
+
 func TestForwardingIsLostOnlyIfItWasOn(t *testing.T) {
 	with := func(value string) Look { return Read(answer(enabled, "host:forwarding\nnet.ipv4.ip_forward "+value)) }
 

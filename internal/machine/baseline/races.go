@@ -47,7 +47,6 @@ func (w *Watch) retry(l Look, now time.Time, isLastChance bool) (due []Loss) {
 		if hasLost && w.MayRestart && !hadItsRestart && !w.isTooEarlyFor(s, l) && l.maySafelyRestart(s.Name, w.NeverStart) {
 			due = append(due, loss)
 			delete(w.invocations, s.Name)
-			w.sawCrash = true
 		}
 	}
 

@@ -194,12 +194,14 @@ func (w *Watch) See(l Look, now time.Time) Next {
 // observe says what follows a clean look.
 func (w *Watch) observe(now time.Time) Next {
 	needed, pause := w.Observe, time.Minute
+	hadTrouble := w.sawCrash || len(w.Check.Retried) > 0
+
 	switch {
 	case w.sites.looksOwed > 0:
 		return Next{Wait: time.Second}
 	case len(w.Check.Revivals) > 0, w.Baseline.NeedsProbation && len(w.Baseline.Sites) > 0:
 		needed, pause = max(needed, Probation), ProbationPause
-	case !w.sawCrash && !w.IsTrial(w.Check.Restarted):
+	case !hadTrouble && !w.IsTrial(w.Check.Restarted):
 		return Next{}
 	}
 	left := needed - now.Sub(w.cleanSince)
