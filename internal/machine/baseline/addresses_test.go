@@ -111,19 +111,22 @@ func TestAServiceThatStartedBeforeItsAddressGetsOneRestart(t *testing.T) {
 	}
 }
 
-// The watch of a new process of alsbot gets the restarts from the step's record, and sees only the service that has come of them.
+// The watch of a new process of alsbot gets the orders from the step's record, and sees only the service that has come of them.
 func TestARestartedServiceIsObservedAfterACrashOfAlsbot(t *testing.T) {
 	before := Take(listening(enabled, onBoth, lan+vpn, ""), usual)
 	restarted := listening(enabled+"InvocationID=3", onBoth, lan+vpn, "")
 
 	for name, row := range map[string]struct {
+		started    []string
 		retried    []Loss
 		isObserved bool
 	}{
 		"alsbot has restarted it":   {retried: []Loss{{Name: "shop.service", Kind: AddressClosed}}, isObserved: true},
+		"alsbot has started it":     {started: []string{"shop.service"}, isObserved: true},
 		"it needed no second start": {},
 	} {
 		w := Watch{Rules: usual, Baseline: before, Patience: time.Minute, MayRestart: true, IsTrial: func([]string) bool { return false }}
+		w.Check.Started = row.started
 		w.Check.Retried = row.retried
 
 		next := w.See(restarted, time.Unix(1, 0))

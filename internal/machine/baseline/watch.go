@@ -141,6 +141,9 @@ func (w *Watch) See(l Look, now time.Time) Next {
 		w.deadline = now.Add(w.Patience)
 		w.invocations = map[string][]string{}
 		w.races.unboundSince = map[string]time.Time{}
+
+		// An earlier process of alsbot has ordered these starts, perhaps after a crash that only it saw.
+		w.sawCrash = len(w.Check.Started) > 0
 	}
 	l = w.withLastAnswers(l)
 	undecided := w.settleSwitchedOff(l)
