@@ -346,7 +346,7 @@ notify:
     # The events that this target receives. With [], it receives nothing.
     #   failed, lost, unconfirmed   a run ended in this state
     #   missed                      a schedule missed its time
-    #   overdue                     the last backup is older than backup.max_age
+    #   overdue                     a backup or a snapshot is overdue, or copies vanish
     #   slack_away                  alsbot has had no contact with Slack for 5 minutes, or a token is refused
     #   unreachable, roles_down     an automatic check (`watch`) raised this alert
     #   problem                     anything else needs a person; a mail target with daily gets it too

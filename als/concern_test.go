@@ -29,8 +29,8 @@ func TestLooksTellWhetherAllIsWell(t *testing.T) {
 		summary string
 	}{
 		{"status", testCluster(), said{"roles": out(running)}, false, "All 13 roles on 4 nodes are running."},
-		{"status", testCluster(), said{"roles": out(away)}, true, "1 of 4 nodes is unreachable (10.0.0.13), 11 of 13 roles are running."},
-		{"status", testCluster(), said{"roles": out(strings.Replace(away, "router RUNNING", "router FATAL", 1))}, true, "1 of 4 nodes is unreachable (10.0.0.13), 10 of 13 roles are running: router on 10.0.0.10 is FATAL."},
+		{"status", testCluster(), said{"roles": out(away)}, true, "2 of 13 roles aren't running. 10.0.0.13: unreachable."},
+		{"status", testCluster(), said{"roles": out(strings.Replace(away, "router RUNNING", "router FATAL", 1))}, true, "3 of 13 roles aren't running. 10.0.0.10: router is FATAL. 10.0.0.13: unreachable."},
 		{"status", testCluster(), said{"roles": out(running + "Node 10.0.0.14\n  base RUNNING\n")}, true, "All 14 roles on 5 nodes are running. In kato's status but not in its list of nodes: 10.0.0.14."},
 		{"nodes", testCluster(), said{}, false, "4 nodes."},
 		{"nodes", testCluster(), said{"nodes": out("10.0.0.11 base mysql\n")}, true, "1 node, 0 of them with the role primary: normally only one has it."},

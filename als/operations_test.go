@@ -229,7 +229,7 @@ func TestReads(t *testing.T) {
 		}
 	}
 	_, v, _ := drive(t, testCluster(), "status", status("dea", "FATAL"), nil)
-	if v.Summary != "12 of 13 roles are running: dea on 10.0.0.12 is FATAL." || !v.Concern || v.Data.Roles.Down != 1 {
+	if v.Summary != "1 of 13 roles isn't running. 10.0.0.12: dea is FATAL." || !v.Concern || v.Data.Roles.Down != 1 {
 		t.Errorf("got %q", v.Summary)
 	}
 }

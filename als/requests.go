@@ -1,14 +1,22 @@
 package als
 
 import (
+	"slices"
+
 	"alsbot/internal/model"
 	"alsbot/internal/ops/upgrade"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/work"
 )
 
 // BacksUp reports whether a request only makes or maintains backups.
 func BacksUp(r model.Request) bool { return model.OnlyHandlesBackups(OperationOf(r).Purpose) }
+
+// TakesBackup reports whether a request only takes backups.
+func TakesBackup(r model.Request) bool {
+	return r.Definition == "" && slices.Contains([]string{archives.TakeSources, "export cluster", "export node"}, r.Operation)
+}
 
 // OperationOf returns the catalogue's entry for a request, which has the traits of ALS if the kinds of cluster differ.
 // For a procedure or a command of alsbot itself, it returns the zero Operation.

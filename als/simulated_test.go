@@ -259,7 +259,7 @@ func TestSimulatedLies(t *testing.T) {
 			}
 			must(t, b.sim.Fault("missing", ""))
 			must(t, b.sim.SetRole("10.0.0.12", "dea", "FATAL"))
-			if _, v := b.do(t, "status"); v.Data.Roles.Down != 1 || !strings.Contains(v.Summary, "dea on 10.0.0.12 is ") {
+			if _, v := b.do(t, "status"); v.Data.Roles.Down != 1 || !strings.Contains(v.Summary, "10.0.0.12: dea is ") {
 				t.Errorf("a role down: %s", v.Summary)
 			}
 		})

@@ -5,7 +5,6 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/backup"
-	"alsbot/internal/ops/monitor"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/procedure"
@@ -156,8 +155,6 @@ var (
 	Effects = model.Effects
 	// NoneNeedsMaintenance checks that kato runs no job on the core that may need maintenance mode.
 	NoneNeedsMaintenance = precheck.NoneNeedsMaintenance
-	// NagiosChecks lists the checks of `alsbot nagios CHECK` that the Nagios configuration calls.
-	NagiosChecks = monitor.NagiosChecks
 )
 
 // Generations that alsbot knows.

@@ -168,7 +168,7 @@ func (ad *admin) local() http.Handler {
 				return err
 			})
 		}
-		reply(w, withoutScriptsIfHuge(withWholeReport(ad.masked(run)), r.URL.Query().Has("brief")), err)
+		reply(w, withoutScriptsIfHuge(ad.masked(run), r.URL.Query().Has("brief")), err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", ad.output)
 	mux.HandleFunc("GET /runs/{id}/written", func(w http.ResponseWriter, r *http.Request) {
@@ -200,6 +200,7 @@ func (ad *admin) local() http.Handler {
 	mux.HandleFunc("POST /snapshots", ad.takeSnapshots)
 	mux.HandleFunc("GET /watch", ad.watch)
 	mux.HandleFunc("GET /problems", ad.problems)
+	mux.HandleFunc("GET /nagios", ad.nagios)
 	mux.HandleFunc("GET /doctor", ad.doctor)
 	mux.HandleFunc("GET /reconcile", func(w http.ResponseWriter, r *http.Request) {
 		found, err := ad.app.upkeep.Reconcile(r.Context())
@@ -236,7 +237,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 		found, err = ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	}
 	for i := range found.Runs {
-		found.Runs[i] = withoutScriptsIfHuge(withWholeReport(ad.masked(found.Runs[i])), q.Has("brief"))
+		found.Runs[i] = withoutScriptsIfHuge(ad.masked(found.Runs[i]), q.Has("brief"))
 		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
 	reply(w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
@@ -270,21 +271,6 @@ func say(w http.ResponseWriter, code int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(code)
 	_, _ = w.Write([]byte(text)) // the client may be gone
-}
-
-// withWholeReport returns a run whose report has every host. Only messages count the hosts that are alike, and programs read the report.
-func withWholeReport(r runs.Run) runs.Run {
-	if r.Verdict == nil || r.Verdict.Sheet == "" {
-		return r
-	}
-	whole := *r.Verdict
-	// A terminal has its own rows for the hosts of a roll, and needs only the rest of the sheet. 1.3.0 hasn't stored that apart.
-	if r.Plan != nil && r.Plan.Roll != nil && whole.Abridged != nil {
-		whole.Abridged = new(whole.Report)
-	}
-	whole.Report = whole.Sheet
-	r.Verdict = &whole
-	return r
 }
 
 // maxHostsWithScripts is the largest roll that is sent with the text of its scripts, which each host's steps repeat.

@@ -19,11 +19,12 @@ type InProcess struct {
 // Parts are the parts of an App that its caller uses instead of the sockets: see InProcess.
 type Parts struct {
 	Deliveries http.Handler
+	Local      http.Handler // Local answers what the command line asks over the socket.
 	Engine     *jobs.Engine
 	Ledger     *runs.Ledger
 }
 
 // Parts returns the parts that take requests.
 func (a *App) Parts() Parts {
-	return Parts{Deliveries: a.bot.Deliveries(), Engine: a.engine, Ledger: a.ledger}
+	return Parts{Deliveries: a.bot.Deliveries(), Local: a.admin.local(), Engine: a.engine, Ledger: a.ledger}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/present/problem"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
@@ -31,7 +32,7 @@ func TestEveryAttemptRecordsContact(t *testing.T) {
 		h.Until(h.Run("U0ANN", command), state)
 		w := knownOfProd(t, h)
 		problems := w.Health(time.Now()).Problems
-		if len(problems) != 1 || problems[0].Kind != report.Unreachable || w.Contact.Reached.Before(good.Started) {
+		if len(problems) != 1 || problems[0].Kind != problem.Unreachable || w.Contact.Reached.Before(good.Started) {
 			t.Errorf("after %s: %+v, %+v", command, problems, w.Contact)
 		}
 		h.Until(h.Run("U0ANN", command), state)

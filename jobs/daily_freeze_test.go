@@ -1,6 +1,7 @@
 package jobs_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ import (
 func suggestions(b *bubble.Bubble, commands ...string) []string {
 	r := b.Ended(b.Do("daily").Run, runs.Succeeded)
 	text := strings.Join(r.Offers(), "\n") + r.Verdict.Report
+	text = regexp.MustCompile(`Lift the freeze.*`).ReplaceAllString(text, "")
 	return slices.DeleteFunc(commands, func(command string) bool { return !strings.Contains(text, command) })
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/present/problem"
 	"alsbot/report"
 	"alsbot/sim/bubble"
 	"alsbot/sim/enginetest"
@@ -66,7 +67,7 @@ func TestScreensKnowWhatAFreezeForbids(t *testing.T) {
 func TestAClusterWithAProblemCountsAsFrozenToo(t *testing.T) {
 	now := time.Now()
 	var rows []report.Row
-	for _, c := range []report.Cluster{{Hosts: []string{"web1"}}, {Lost: []string{"r1"}}, {Contact: report.Contact{Cause: "no answer"}}} {
+	for _, c := range []report.Cluster{{Hosts: []string{"web1"}}, {Lost: []problem.Run{{ID: "r1"}}}, {Contact: report.Contact{Cause: "no answer"}}} {
 		c.Freezes = []report.Freeze{{Until: now.Add(time.Hour)}}
 		rows = append(rows, c.Row(c.Health(now)))
 	}

@@ -113,8 +113,8 @@ func TestSlotsThatPassedWhileAway(t *testing.T) {
 					h.Until(run, runs.Succeeded)
 					h.Called(1, "version")
 				}
-				says := slices.DeleteFunc(h.Posted(), func(s string) bool { // After years, the cluster also lacks a backup.
-					return strings.HasPrefix(s, "Schedule yearly paused by") || strings.Contains(s, "no backup")
+				says := slices.DeleteFunc(h.Posted(), func(s string) bool { // After years, the cluster also lacks a backup and patches.
+					return strings.HasPrefix(s, "Schedule yearly paused by") || strings.HasPrefix(s, "⚠️ @prod: ")
 				})
 				if len(says) != test.says {
 					t.Errorf("the channel hears %q", says)

@@ -39,10 +39,7 @@ func Ended(cfg *config.Config) runs.EndHook {
 			targets = prose.Unique(slices.Concat(targets, cfg.Notified(string(runs.Lost), r.Request.Cluster)))
 		}
 		targets = slices.DeleteFunc(targets, func(target string) bool {
-			if !alert.IsMail(cfg, target) {
-				return failsAgain
-			}
-			return isHushed && (hush.Thread == "" || slices.Contains(hush.Mailed, target))
+			return isHushed && (hush.Thread == "" || slices.Contains(hush.Informed, target))
 		})
 		r = call.About
 		if !cfg.HasSlack() && (!isHushed || hush.Thread != "") {

@@ -8,14 +8,13 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/present/alert"
 	"alsbot/internal/records/problemstore"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // This file tells the channel when a target begins to miss messages, and when it gets them again. Without a daily report, which lists
-// a recipient who has missed a day of mail, it adds a count once a day.
+// a target that has missed a day of notices, it adds a count once a day.
 
 const (
 	tellAgain = 24 * time.Hour
@@ -30,8 +29,8 @@ func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) err
 	if err != nil {
 		return err
 	}
-	target, _, _ := strings.Cut(n.To, ":")
-	isInReport := alert.IsMail(nf.Config, target) && slices.ContainsFunc(nf.Config.Schedules, config.Schedule.Daily)
+	isPing := n.Signal != ""
+	isInReport := !isPing && slices.ContainsFunc(nf.Config.Schedules, config.Schedule.Daily)
 	if known && (isInReport || now.Sub(was.Told).Abs() < tellAgain) {
 		was.More++
 		return problemstore.Outages.Put(tx, n.To, was)
@@ -49,7 +48,6 @@ func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) err
 	}
 	text := fmt.Sprintf("⚠️ %s didn't get a message: %s.%s The message was: %s. To test `notify`, run `alsbot check --notify` on the alsbot host.",
 		nf.nameOf(n.To), why, more, missed)
-	isPing := n.Signal != ""
 	if isPing {
 		text = fmt.Sprintf("⚠️ %s heard nothing of run %s: %s.%s Check the schedule's `ping` in alsbot's config.", nf.nameOf(n.To), n.Run, why, more)
 	}

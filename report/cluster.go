@@ -73,8 +73,8 @@ type Cluster struct {
 	Archives []string `json:"archives,omitempty"`
 
 	Freezes []Freeze        `json:"freezes,omitempty"`
-	Lost    []string        `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
-	Unheard string          `json:"unheard,omitempty"`  // Unheard is a run whose node doesn't answer.
+	Lost    []problem.Run   `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
+	Unheard problem.Run     `json:"unheard,omitzero"`   // Unheard is a run whose node doesn't answer.
 	OldCode []model.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
 	// Items has the open items of the cluster's machines, the most urgent first.
 	Items []machine.Shown `json:"open_items,omitempty"`
@@ -84,25 +84,25 @@ type Cluster struct {
 	// SelfReview is true if the requesters of those runs may review them, because the config has no Slack.
 	SelfReview bool `json:"self_review,omitempty"`
 
-	Contact  Contact   `json:"contact,omitzero"`
-	Mode     *Reading  `json:"mode,omitempty"`     // Mode is the last reading of maintenance mode.
-	Patches  *Reading  `json:"patches,omitempty"`  // Patches is the last successful reading of patches.
-	Roles    *Reading  `json:"roles,omitempty"`    // Roles is the last successful reading of roles.
-	OS       *Reading  `json:"os,omitempty"`       // OS is the last reading of the operating system's updates.
-	Watches  []Concern `json:"watches,omitempty"`  // Watches has the problems that the hourly watch follows.
-	NotReady string    `json:"notready,omitempty"` // NotReady says why alsbot itself isn't ready.
-	// Own says what else is wrong with alsbot itself.
-	Own string `json:"own,omitempty"`
+	Contact  Contact  `json:"contact,omitzero"`
+	Mode     *Reading `json:"mode,omitempty"`     // Mode is the last reading of maintenance mode.
+	Patches  *Reading `json:"patches,omitempty"`  // Patches is the last successful reading of patches.
+	Roles    *Reading `json:"roles,omitempty"`    // Roles is the last successful reading of roles.
+	OS       *Reading `json:"os,omitempty"`       // OS is the last reading of the operating system's updates.
+	NotReady string   `json:"notready,omitempty"` // NotReady says why alsbot itself isn't ready.
+	// BackingUp is the run that is backing the cluster up, or "".
+	BackingUp string `json:"-"`
 
 	// Outlook says which of the waiting work is on plan. Only ReadAll sets it. Without it, all such work is a problem.
 	Outlook *outlook.Outlook `json:"-"`
 	// Coverage has the data that no source covers. Only ReadAll sets it.
 	Coverage coverage.Cluster `json:"-"`
 
-	people    *forPeople
-	releases  map[string]problem.Release // releases has the release of each host that has been read.
-	patched   map[string]time.Time
-	unchecked []string
+	// stored has the facts that the list of problems gets as they were read.
+	stored problem.Facts
+	// away has the muted hosts that don't answer, and answeringOS is the reading of the others.
+	away        []string
+	answeringOS *Reading
 	// suspectsAreJudged is true if Outlook speaks for the updates that are held back as suspect.
 	suspectsAreJudged bool
 	sources           []string // sources has the source packages whose security updates wait on plain hosts, the longest waiting first.
@@ -165,7 +165,7 @@ var Met = store.Bucket[time.Time]{Name: clusterkeys.DailyMet}
 // unheardFor is how long a node may not answer before it is reported.
 const unheardFor = 15 * time.Minute
 
-// Read returns what the store knows about a cluster, except for the readings that ReadLooks adds.
+// Read returns the records of a cluster's runs and backups. Its health needs ReadWhole.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	unheard, err := unheardRuns(tx, now)
 	c, _, bad := readRecords(tx, cfg, in, unheard[in.Name], now)
@@ -196,7 +196,7 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 			return nil, err
 		}
 		c.Coverage, err = surveystore.Read(tx, cfg, in)
-		routines.note(errors.Join(err, c.readForPeople(tx, in, archives, now)))
+		routines.note(errors.Join(err, c.readFacts(tx, cfg, in, archives, now)))
 		routines.addOutlook(in, &c)
 		routines.addUnrated(in, &c)
 		all = append(all, c)
@@ -204,12 +204,30 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 	return all, routines.err
 }
 
+// Lists returns the lists of problems of some clusters. If withOwn is true, that of alsbot itself comes last.
+func Lists(tx store.Tx, cfg *config.Config, clusters []config.Cluster, withOwn bool) (lists []problem.List, err error) {
+	all, err := ReadAll(tx, cfg, clusters, time.Now())
+	if err != nil {
+		return nil, err
+	}
+
+	for i, known := range all {
+		lists = append(lists, known.Health(clusters[i].Now()).List)
+	}
+	if !withOwn || len(clusters) == 0 {
+		return lists, nil
+	}
+
+	own, err := problem.ReadOwn(tx, cfg, clusters[0].Now())
+	return append(lists, own), err
+}
+
 // unheardRuns returns, by cluster, a run whose node hasn't answered for a long time.
-func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
-	unheard := map[string]string{}
+func unheardRuns(tx store.Tx, now time.Time) (map[string]problem.Run, error) {
+	unheard := map[string]problem.Run{}
 	return unheard, runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
 		if !r.Unheard.IsZero() && now.Sub(r.Unheard) > unheardFor {
-			unheard[r.Request.Cluster] = r.ID
+			unheard[r.Request.Cluster] = problem.Run{ID: r.ID, Since: r.Unheard}
 		}
 		return nil
 	})
@@ -217,7 +235,7 @@ func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
 
 // readRecords returns what the store keeps under a cluster's name. unheard is the cluster's entry in the result of unheardRuns.
 // It also returns the current records of the cluster's backups.
-func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard string, now time.Time) (Cluster, []runs.Backup, error) {
+func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard problem.Run, now time.Time) (Cluster, []runs.Backup, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unheard: unheard,
 		MaxFixAge: in.OS.MaxAge, Locations: in.Backup.Fetch, Undecided: !in.Backup.HasChosenEncryption(),
 		Broken: brokenSchedules(cfg, in.Name)}
@@ -227,7 +245,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard str
 	if c.Met.IsZero() {
 		c.Met = now.UTC().Round(0) // The first check for alerts can come before the engine has recorded a new cluster.
 	}
-	c.Lost, err = runs.LostOn(tx, c.Name)
+	c.Lost, err = lostOn(tx, c.Name)
 	errs = append(errs, err)
 	c.OldCode, err = runs.OldCode(tx, c.Name)
 	errs = append(errs, err)
@@ -253,8 +271,6 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard str
 	if c.isRebooting() && !c.Contact.Login {
 		c.Contact.Cause, c.Contact.Fix = "", model.Advice{}
 	}
-	c.Watches, err = c.watched(tx, now)
-	errs = append(errs, err)
 	c.Freezes, err = FreezesOn(tx, cfg, in, now)
 	errs = append(errs, err)
 	err = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
@@ -267,21 +283,31 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard str
 	return c, all, errors.Join(append(errs, err)...)
 }
 
-// HalfChanged returns the concern about runs that may have left a partial change on a cluster. Without such runs, it has no text.
-func HalfChanged(tx store.Tx, cluster string, now time.Time) (Concern, error) {
-	const noRun = ""
-	return HalfChangedBesides(tx, cluster, noRun, now)
+// lostOn returns the runs on a cluster whose outcome is unknown.
+func lostOn(tx store.Tx, cluster string) (lost []problem.Run, err error) {
+	ids, err := runs.LostOn(tx, cluster)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, id := range ids {
+		r, _, err := runs.Head(tx, id)
+		if err != nil {
+			return nil, err
+		}
+		lost = append(lost, problem.Run{ID: id, Since: r.Ended})
+	}
+	return lost, nil
 }
 
-// HalfChangedBesides is like HalfChanged, but leaves out the run with an ID.
-func HalfChangedBesides(tx store.Tx, cluster, id string, now time.Time) (Concern, error) {
+// HalfChanged words the runs that may have left a partial change on a cluster, apart from one. Without such runs, the words are empty.
+func HalfChanged(tx store.Tx, cluster, besides string, now time.Time) (problem.Words, error) {
 	half, err := unfinished(tx, cluster, now)
-	c := Cluster{Name: cluster, Unfinished: slices.DeleteFunc(half, func(r Run) bool { return r.ID == id })}
+	c := Cluster{Name: cluster, Unfinished: slices.DeleteFunc(half, func(r Run) bool { return r.ID == besides })}
 	if len(c.Unfinished) == 0 {
-		return Concern{}, err
+		return problem.Words{}, err
 	}
-	list := problem.Find(problem.Facts{Cluster: cluster, Now: now, Items: c.items()})
-	return concernsOf(list)[0], err
+	return problem.Find(problem.Facts{Cluster: cluster, Now: now, Items: c.items()}).Lines()[0].Words, err
 }
 
 func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {

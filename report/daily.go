@@ -7,35 +7,36 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // Daily is the content of a daily report: what happened between two times, and the state of the clusters at the end.
 type Daily struct {
-	From     time.Time     `json:"from"`
-	To       time.Time     `json:"to"`
-	Late     time.Duration `json:"late,omitzero"` // Late is how long after its scheduled time the report was made.
-	Clusters []Day         `json:"clusters"`
-	Runs     []Run         `json:"runs"`  // Runs has the runs that changed something or didn't succeed.
-	Looks    int           `json:"looks"` // Looks counts the reads that succeeded.
-	Slots    Slots         `json:"slots"`
-	Waiting  []Run         `json:"waiting"`       // Waiting has the requests that wait for approval.
-	Coming   []Event       `json:"coming"`        // Coming has the waiting runs, and the next day's schedules and windows, in order.
-	Audit    string        `json:"audit"`         // Audit is the head of the audit log, as SEQ:HASH.
-	Own      string        `json:"own,omitempty"` // Own says what is wrong with alsbot itself.
+	From     time.Time
+	To       time.Time
+	Late     time.Duration // Late is how long after its scheduled time the report was made.
+	Clusters []Day
+	Runs     []Run // Runs has the runs that changed something or didn't succeed.
+	Looks    int   // Looks counts the reads that succeeded.
+	Slots    Slots
+	Waiting  []Run   // Waiting has the requests that wait for approval.
+	Coming   []Event // Coming has the waiting runs, and the next day's schedules and windows, in order.
+	Audit    string  // Audit is the head of the audit log, as SEQ:HASH.
+	Own      string  // Own says what is wrong with alsbot itself.
 	// Snapshot describes the newest snapshot of alsbot's store, if store.snapshots has one.
-	Snapshot string `json:"snapshot,omitempty"`
+	Snapshot string
 
 	// Settled has the IDs of the unsuccessful runs, and the schedules with a missed time, that need nobody any more.
-	Settled []string `json:"-"`
+	Settled []string
 	// Lasting has the successful runs that got no message, because their warning is no news. Why has that warning.
-	Lasting []Run `json:"-"`
+	Lasting []Run
 	// Zone is the time zone of the report's texts. If it is nil, the zone of To is used.
-	Zone *time.Location `json:"-"`
+	Zone *time.Location
 
-	// The list is that of alsbot itself.
-	holder //nolint:unused // Package problem calls its methods.
+	// OwnList has the problems of alsbot itself.
+	OwnList problem.List
 }
 
 // now returns the end of the report's day in the zone of its texts.
@@ -51,15 +52,13 @@ type Day struct {
 	Cluster
 
 	// These fields were read from the cluster. Each is nil or "" if it could not be read, and Unread says why.
-	Roles       *model.RoleCount  `json:"roles"`
-	Patches     *model.PatchCount `json:"patches"`
-	Maintenance string            `json:"maintenance"`
-	Others      []kato.Action     `json:"others"` // Others has the kato commands that somebody ran without alsbot.
-	Unread      []string          `json:"unread,omitempty"`
+	Roles       *model.RoleCount
+	Patches     *model.PatchCount
+	Maintenance string
+	Others      []kato.Action // Others has the kato commands that somebody ran without alsbot.
+	Unread      []string
 
-	Closed []string `json:"closed,omitempty"` // Closed has a clause for each of the cluster's channels that refuses messages.
-	// Forbidden has the next steps that a freeze would refuse. The report suggests none of them.
-	Forbidden []model.Typed `json:"-"`
+	Closed []string // Closed has a clause for each of the cluster's channels that refuses messages.
 }
 
 // Slots counts the outcomes of the scheduled times. Came is the number of times according to the cron lines, so the other counts

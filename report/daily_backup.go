@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -29,6 +30,8 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 		return backupTrouble{"the last backup is suspect", "suspect since " + shortTime(all[0].LastAt, now)}
 	case fault == series.None && d.Former != nil:
 		return backupTrouble{"its only backups are of another core", "only of another core"}
+	case fault == series.None && d.BackingUp != "":
+		return backupTrouble{"the first backup is still running", "the first one is still running"}
 	case fault == series.None:
 		return backupTrouble{"no backup", "none"}
 	case fault == series.Overdue && alone:
@@ -82,7 +85,7 @@ func nameSeries(all []series.State) string {
 }
 
 // backupLine says how a cluster's backup stands, without what the headline says. It returns "" if nothing is left to say.
-func (w *sectionWriter) backupLine(d Day, headline Concern) string {
+func (w *sectionWriter) backupLine(d Day, headline problem.Line) string {
 	trouble := d.backupTrouble(w.now).line
 	good := ""
 	st := d.Standing(w.now)
@@ -108,18 +111,22 @@ func (w *sectionWriter) backupLine(d Day, headline Concern) string {
 			good += ", out of reach"
 		}
 	}
-	if headline.topic == topicBackup {
+
+	if d.BackingUp != "" && d.Backup != nil {
+		good = joinClauses("; ", good, "a new one is running")
+	}
+	if isOfBackup(headline) {
 		return good
 	}
 	return joinClauses("; ", trouble, good)
 }
 
 // extent returns the size and the copies of a good backup, as the end of its line.
-func (w *sectionWriter) extent(size int64, have, places int, headline Concern) (text string) {
-	if w.extras && headline.Kind != sizes {
+func (w *sectionWriter) extent(size int64, have, places int, headline problem.Line) (text string) {
+	if w.extras && headline.Kind != problem.BackupSize {
 		text = ", " + prose.Size(size)
 	}
-	if (w.extras || have < places) && headline.Kind != copies {
+	if (w.extras || have < places) && headline.Kind != problem.CopyMissing {
 		text += copiesWords(have, places)
 	}
 	return text

@@ -37,6 +37,8 @@ func (d Day) backupWords(now time.Time) string {
 	switch {
 	case d.hasSeveralSeries() && d.Backup != nil:
 		return d.seriesWords(now)
+	case failed == nil && d.Backup == nil && d.BackingUp != "":
+		return "the first backup is still running"
 	case failed == nil && d.Backup == nil:
 		return "no backup"
 	case failed == nil:

@@ -54,7 +54,8 @@ func (d Daily) Verdict() model.Verdict {
 	clusters := d.judged()
 	title := d.title(clusters)
 	v := model.Verdict{Outcome: model.Succeeded, Summary: title + ".", Table: d.table()}
-	v.Concern = len(fineOf(clusters)) < len(clusters) || len(d.setbacks(clusters).open) > 0
+	warns := func(c judgedDay) bool { return needSomebody(c.problems) || c.isInDoubt() }
+	v.Concern = slices.ContainsFunc(clusters, warns) || len(d.setbacks(clusters).open) > 0
 	v.Report = prose.Table(v.Table)
 
 	room := screenPixels
@@ -97,8 +98,10 @@ func (d Daily) title(clusters []judgedDay) string {
 		result = "alsbot itself needs you"
 	case needy == 0 && len(d.setbacks(clusters).open) > 0:
 		result = "not everything ran as planned"
+	case needy == 0 && slices.ContainsFunc(clusters, judgedDay.isInDoubt):
+		result = "not everything could be checked"
 	case needy == 0 && (len(fineOf(clusters)) < len(clusters) || slices.ContainsFunc(clusters, judgedDay.isMuted) ||
-		len(problem.Of(d).All) > 0):
+		len(d.OwnList.At(problem.Known).All) > 0):
 		result = "nothing needs you"
 	case needy == 0:
 		result = "all is well"
@@ -142,7 +145,7 @@ func (d Daily) closingLines(w sectionWriter, clusters []judgedDay) (lines []mode
 	}
 	s := d.setbacks(clusters)
 	if len(s.open) > 0 {
-		lines = append(lines, model.Line{Icon: concernIcon, Text: strings.Join(s.open, ". "), Wrong: true})
+		lines = append(lines, model.Line{Icon: model.IconWarn, Text: strings.Join(s.open, ". "), Wrong: true})
 		if areFine {
 			lines[0].Do = s.do
 		}
@@ -150,7 +153,7 @@ func (d Daily) closingLines(w sectionWriter, clusters []judgedDay) (lines []mode
 	if len(s.settled) > 0 && areFine {
 		say("%s. That needs nothing more.", strings.Join(s.settled, ". "))
 	}
-	for _, line := range problem.Of(d).Plain() {
+	for _, line := range d.OwnList.Plain() {
 		say("%s.", line)
 	}
 	if i := slices.IndexFunc(d.Runs, func(r Run) bool { return r.ownReboot != "" }); i >= 0 {

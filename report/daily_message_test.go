@@ -143,7 +143,7 @@ func TestUnknownIsNotFine(t *testing.T) {
 		c.Freezes = freezes
 		c.Cluster.Roles = &report.Reading{At: eight, Since: "abc"}
 		d := report.Daily{To: eight, Clusters: []report.Day{c}}
-		if text := message(d); !d.Verdict().Concern || !strings.Contains(text, "needs you\n❓ @prod: roles unknown: run abc") {
+		if text := message(d); !d.Verdict().Concern || !strings.Contains(text, "not everything could be checked\n❓ @prod: roles unknown: run abc") {
 			t.Errorf("concern: %t, %s", d.Verdict().Concern, text)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
@@ -36,7 +37,7 @@ func (d Day) waiting() (names []string, count int) {
 }
 
 // patchesLine says what waits on a cluster, without what the headline says. It returns "" if nothing is left to say.
-func (w *sectionWriter) patchesLine(c judgedDay, headline Concern) string {
+func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	d := c.Day
 	d.Cluster = d.answering()
 	names, count := d.waiting()
@@ -57,7 +58,7 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline Concern) string {
 	case d.IsHosts() && w.extras:
 		text += ", " + onHosts(d.Updates().Insecure)
 	case d.IsHosts(), !w.urgency:
-	case d.Patches.Urgent > 0 && (headline.topic != topicPatches || headline.Late):
+	case d.Patches.Urgent > 0 && (!headline.IsAboutUpdates || headline.Late):
 		text += fmt.Sprintf(" (%d urgent)", d.Patches.Urgent)
 	}
 	oldest := d.OldestFix()
@@ -80,7 +81,7 @@ func (w *sectionWriter) namePatches(names []string, count int) string {
 }
 
 // nothingWaits returns the line of a cluster on which alsbot knows of nothing to install.
-func (w *sectionWriter) nothingWaits(d Day, headline Concern) string {
+func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 	if !d.IsHosts() {
 		if d.Patches == nil || d.Patches.Doubt != "" {
 			return "unknown"
@@ -89,7 +90,7 @@ func (w *sectionWriter) nothingWaits(d Day, headline Concern) string {
 	}
 	u := d.Updates()
 	switch isUnknown := d.osDoubt(w.now) != ""; {
-	case isUnknown && headline.topic == topicPatches:
+	case isUnknown && headline.IsAboutUpdates:
 		return ""
 	case d.OS == nil:
 		return "not read yet"

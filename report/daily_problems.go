@@ -20,36 +20,41 @@ import (
 // failed aren't listed.
 func (d Day) judge(now time.Time) judgedDay {
 	h := d.Health(now)
-	all := problem.Of(h)
-	list := slices.Clone(h.Problems)
-	for _, closed := range d.Closed { // Each clause is about a channel that refuses messages.
-		list = append(list, Concern{Kind: other, Text: closed})
+	lines := slices.Clone(h.Problems)
+	add := func(level problem.Level, w problem.Words) {
+		w.Rank = problem.RankRest
+		p := problem.Problem{Level: level, Subject: w.Text, Words: w}
+		lines = append(lines, problem.Line{Problem: p, All: []problem.Problem{p}})
 	}
+
+	for _, closed := range d.Closed { // Each clause is about a channel that refuses messages.
+		add(problem.NeedsYou, problem.Words{Text: closed})
+	}
+
 	switch {
 	case h.Unreachable():
 	case len(d.Unread) > 0:
-		list = append(list, Concern{Kind: other, Text: problem.Some(d.Unread), Do: CheckAgain(d.Name)})
-	case !needSomebody(list): // A cluster with an unknown part must not count as fine.
-		list = append(list, concernsOf(all.Where(func(p problem.Problem) bool { return p.Kind == problem.Doubt }))...)
+		add(problem.Unknown, problem.Words{Text: problem.Some(d.Unread), Next: CheckAgain(d.Name)})
+	case !needSomebody(lines): // A cluster with an unknown part must not count as fine.
+		lines = append(lines, h.List.Where(func(p problem.Problem) bool { return p.Kind == problem.Doubt }).Lines()...)
 	}
-	for i, about := range list {
-		if slices.Contains(d.Forbidden, about.Do) {
-			list[i].Do = ""
-			list[i].byHand = cmp.Or(about.byHand, "Lift the freeze, or wait for its end.")
-		}
-	}
-	return judgedDay{Day: d, problems: list, list: all, updatesInDoubt: h.Patches.isInDoubt()}
+	return judgedDay{Day: d, problems: lines, list: h.List, updatesInDoubt: h.Patches.IsInDoubt() || h.Unreachable()}
 }
 
-// needSomebody reports whether there is a problem that nobody has chosen.
-func needSomebody(problems []Concern) bool {
-	return slices.ContainsFunc(problems, func(about Concern) bool { return !about.Intended() })
+// needSomebody reports whether somebody has to act on one of some lines.
+func needSomebody(lines []problem.Line) bool {
+	return slices.ContainsFunc(lines, func(line problem.Line) bool { return line.Level.NeedsPerson() })
+}
+
+// isInDoubt reports whether something about the cluster couldn't be checked.
+func (c judgedDay) isInDoubt() bool {
+	return slices.ContainsFunc(c.problems, func(line problem.Line) bool { return line.Level == problem.Unknown })
 }
 
 // judgedDay is a cluster with its problems, the worst first.
 type judgedDay struct {
 	Day
-	problems []Concern
+	problems []problem.Line
 	// list also has what needs nobody.
 	list           problem.List
 	updatesInDoubt bool
@@ -64,14 +69,14 @@ func (d Daily) judged() []judgedDay {
 	for _, c := range d.Clusters {
 		clusters = append(clusters, c.judge(d.now()))
 	}
-	rank := func(c judgedDay) int {
+	rank := func(c judgedDay) problem.Rank {
 		switch {
 		case len(c.problems) == 0:
 			return rankGood
 		case !needSomebody(c.problems):
 			return rankUnknown
 		}
-		return c.problems[0].Rank()
+		return c.problems[0].Rank
 	}
 	slices.SortStableFunc(clusters, func(a, b judgedDay) int { return cmp.Compare(rank(a), rank(b)) })
 	return clusters
@@ -158,5 +163,7 @@ func (c judgedDay) explains(r Run, now time.Time) bool {
 	case c.IsHosts() && c.Roles != nil && c.Roles.Down > 0 && r.Cluster == c.Name && r.Effect == model.Read:
 		return true
 	}
-	return slices.Contains(c.Lost, r.ID) || c.hasItemOf(r.ID, machine.Unfinished)
+
+	isLost := slices.ContainsFunc(c.Lost, func(lost problem.Run) bool { return lost.ID == r.ID })
+	return isLost || c.hasItemOf(r.ID, machine.Unfinished)
 }

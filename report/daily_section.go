@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,22 +15,10 @@ import (
 
 // This file writes a cluster's section of the daily report: its worst problem, further problems, its backup and its patches.
 
-const (
-	urgentIcon  = "❌"
-	concernIcon = "⚠️"
-	unknownIcon = "❓"
-	chosenIcon  = "•" // The cluster is frozen or in maintenance mode, and has no other problem.
-	goodIcon    = "✅"
-)
-
-// topic names the line of a section that states a problem anyway.
-type topic int
-
-const (
-	noTopic topic = iota
-	topicBackup
-	topicPatches
-)
+// isOfBackup reports whether a section's line about the backup states a problem anyway.
+func isOfBackup(line problem.Line) bool {
+	return line.Kind == problem.BackupOverdue || line.Kind == problem.BackupFailed
+}
 
 // sectionWriter writes the sections of one message, in their order.
 type sectionWriter struct {
@@ -48,38 +35,38 @@ type sectionWriter struct {
 // section returns the lines of one cluster. A problem that the backup's or the patches' line states gets no line of its own.
 // If it is the worst, it is in the headline instead.
 func (w *sectionWriter) section(c judgedDay) []model.Line {
-	head := model.Line{Icon: goodIcon, Head: "@" + c.Name, Text: "@" + c.Name, Opens: true}
+	head := model.Line{Icon: model.IconGood, Head: "@" + c.Name, Text: "@" + c.Name, Opens: true}
 	problems := w.problemsOf(c)
 	if len(problems) == 0 {
 		if c.isMuted() {
-			head.Icon = problem.IconKnown
+			head.Icon = model.IconKnown
 		}
-		return append([]model.Line{head}, w.topicLines(c, Concern{})...)
+		return append([]model.Line{head}, w.topicLines(c, problem.Line{})...)
 	}
 	worst := problems[0]
-	head.Icon = iconOf(worst)
+	head.Icon = worst.Level.Icon()
 	head.Wrong = true
-	head.Urgent = worst.Urgent()
-	if worst.Kind == Unreachable {
+	head.Urgent = worst.Level == problem.Urgent
+	if worst.Kind == problem.Unreachable {
 		head.Text += " is unreachable since " + shortTime(c.Contact.Since, w.now)
 	} else {
-		head.Text += ": " + worst.briefly()
+		head.Text += ": " + briefly(worst)
 	}
 
 	lines := []model.Line{head}
-	visible := []Concern{worst}
+	visible := []problem.Line{worst}
 	shown, counted := 0, 0
 	for _, about := range problems[1:] {
 		switch {
-		case about.topic != noTopic:
+		case isOfBackup(about), about.IsAboutUpdates:
 		// A drained machine is easy to forget, and a freeze explains why a button is missing. No layout leaves them out.
-		case about.Kind == Drained, about.Kind == Frozen, about.isAlwaysShown:
-			lines = append(lines, model.Line{Text: "Also: " + about.briefly(), Wrong: true})
+		case about.Kind == problem.Drained, about.Kind == problem.Frozen, about.IsAlwaysShown:
+			lines = append(lines, model.Line{Text: "Also: " + briefly(about), Wrong: true})
 		case shown < w.problems:
 			shown++
-			lines = append(lines, model.Line{Text: "Also: " + about.briefly(), Wrong: true})
+			lines = append(lines, model.Line{Text: "Also: " + briefly(about), Wrong: true})
 		default:
-			counted++
+			counted += problem.Count(about.All)
 			continue
 		}
 		visible = append(visible, about)
@@ -87,21 +74,21 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 	if counted > 0 {
 		lines[len(lines)-1].Text += " (+" + prose.Count(counted, "problem") + ")"
 	}
-	hasNewStep := func(about Concern) bool { return about.Do != "" && !slices.Contains(w.offered, about.Do) }
+	hasNewStep := func(about problem.Line) bool { return about.Next != "" && !slices.Contains(w.offered, about.Next) }
 	if i := slices.IndexFunc(visible, hasNewStep); i >= 0 && len(w.offered) < w.buttons {
-		w.offered = append(w.offered, visible[i].Do)
-		lines[0].Do = visible[i].Do
+		w.offered = append(w.offered, visible[i].Next)
+		lines[0].Do = visible[i].Next
 	}
 	lines = append(lines, w.topicLines(c, worst)...)
-	if worst.byHand != "" && !w.hasAdvised {
-		lines = append(lines, model.Line{Text: "To do: " + worst.byHand})
+	if worst.ByHand != "" && !w.hasAdvised {
+		lines = append(lines, model.Line{Text: "To do: " + worst.ByHand})
 	}
 	w.hasAdvised = true
 	return lines
 }
 
 // topicLines returns the lines about a cluster's backup and patches, without what its headline says.
-func (w *sectionWriter) topicLines(c judgedDay, headline Concern) (lines []model.Line) {
+func (w *sectionWriter) topicLines(c judgedDay, headline problem.Line) (lines []model.Line) {
 	plain := c.list.Plain()
 	for _, text := range plain[:min(len(plain), max(w.problems, 1))] {
 		lines = append(lines, model.Line{Text: text})
@@ -124,24 +111,26 @@ func (w *sectionWriter) topicLines(c judgedDay, headline Concern) (lines []model
 func (w *sectionWriter) hasProblem(c judgedDay) bool { return len(w.problemsOf(c)) > 0 }
 
 // problemsOf returns the problems of a cluster as its section states them: each fact once, and what people have chosen last.
-func (w *sectionWriter) problemsOf(c judgedDay) (list []Concern) {
+func (w *sectionWriter) problemsOf(c judgedDay) (list []problem.Line) {
 	for _, about := range c.problems {
 		switch {
-		case about.Kind == Frozen && !w.commonFreeze.IsZero():
+		case about.Kind == problem.Frozen && !w.commonFreeze.IsZero():
 			continue
-		case about.Kind == Frozen:
-			about.brief = "frozen until " + shortTime(c.Freezes[0].Until, w.now)
-		case about.Kind == Backup, about.Kind == export:
-			about.brief = c.backupTrouble(w.now).headline
-			about.topic = topicBackup
-		case about.Kind == service && len(list) > 0 && list[len(list)-1].Kind == Roles && c.servicesExplainChecks():
-			list[len(list)-1].brief, list[len(list)-1].byHand = about.briefly(), about.byHand
+		case about.Kind == problem.Frozen:
+			about.Brief = "frozen until " + shortTime(c.Freezes[0].Until, w.now)
+		case isOfBackup(about):
+			about.Brief = c.backupTrouble(w.now).headline
+		case about.Kind == problem.ServiceDown && len(list) > 0 && list[len(list)-1].Kind.Group() == problem.RoleDown &&
+			c.servicesExplainChecks():
+			list[len(list)-1].Brief, list[len(list)-1].ByHand = briefly(about), about.ByHand
 			continue
 		}
 		list = append(list, about)
 	}
-	chosen := slices.DeleteFunc(slices.Clone(list), func(about Concern) bool { return !about.Intended() })
-	return append(slices.DeleteFunc(list, Concern.Intended), chosen...)
+
+	isChosen := func(line problem.Line) bool { return line.Level == problem.Chosen }
+	chosen := slices.DeleteFunc(slices.Clone(list), func(line problem.Line) bool { return !isChosen(line) })
+	return append(slices.DeleteFunc(list, isChosen), chosen...)
 }
 
 // servicesExplainChecks reports whether each host that isn't healthy answers, and has a failed service.
@@ -156,20 +145,8 @@ func (d Day) servicesExplainChecks() bool {
 	})
 }
 
-// briefly returns the concern as the daily report's message has it.
-func (c Concern) briefly() string { return printed.Printable(cmp.Or(c.brief, c.Text), 2*maxHeadline) }
-
-func iconOf(worst Concern) string {
-	switch {
-	case worst.Urgent():
-		return urgentIcon
-	case worst.doubt:
-		return unknownIcon
-	case worst.Intended():
-		return chosenIcon
-	}
-	return concernIcon
-}
+// briefly returns a line as the daily report's message has it.
+func briefly(line problem.Line) string { return printed.Printable(line.Briefly(), 2*maxHeadline) }
 
 // commonFreeze returns the end of the freeze that several clusters all have, or the zero time.
 func commonFreeze(clusters []judgedDay) time.Time {
@@ -196,12 +173,12 @@ func (w *sectionWriter) shared(clusters []judgedDay) []model.Line {
 	for _, c := range clusters {
 		names = append(names, c.Name)
 	}
-	head := model.Line{Icon: goodIcon, Head: NameClusters(names), Text: NameClusters(names), Opens: true}
+	head := model.Line{Icon: model.IconGood, Head: NameClusters(names), Text: NameClusters(names), Opens: true}
 	if problems := w.problemsOf(clusters[0]); len(problems) > 0 {
-		head.Icon = iconOf(problems[0])
+		head.Icon = problems[0].Level.Icon()
 		head.Text += ": see the details"
 		head.Wrong = true
-		head.Urgent = problems[0].Urgent()
+		head.Urgent = problems[0].Level == problem.Urgent
 	}
 	return []model.Line{head, {Text: "Backups: " + sharedBackups(clusters, w.now)}, {Text: "Patches: " + w.sharedPatches(clusters)}}
 }

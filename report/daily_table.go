@@ -15,7 +15,7 @@ import (
 	"alsbot/runs"
 )
 
-// table has a row for each cluster, those with the most concerns first. Programs read it as `verdict.table`, so its columns
+// table has a row for each cluster, those with the most problems first. Programs read it as `verdict.table`, so its columns
 // keep their names and their order.
 func (d Daily) table() [][]string {
 	var clusters []judgedDay

@@ -83,7 +83,8 @@ func TestAFortnightOfReports(t *testing.T) {
 		}
 		v, text := n.Verdict(), message(n)
 		lacks := slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
-		if lacks || v.Concern != wrong || (len(v.Charts) > 0) != (i+1 == 9) {
+		needsSomebody := wrong && !strings.Contains(parts[0], "nothing needs you")
+		if lacks || v.Concern != needsSomebody || (len(v.Charts) > 0) != (i+1 == 9) {
 			t.Errorf("day %d: %q, concern %t, %d charts, not %q", i+1, text, v.Concern, len(v.Charts), parts)
 		}
 	}
@@ -119,31 +120,31 @@ func TestConcerns(t *testing.T) {
 		change           func(c *report.Cluster)
 	}{
 		{"all well", "", "", func(*report.Cluster) {}},
-		{"old", "backup", "its last backup is 28 h 50 min old, the limit is 26 h", func(c *report.Cluster) { c.Backup = &c.Exports[12] }},
-		{"no copy", "copies", "backup run14 has 0 of 2 copies", func(c *report.Cluster) { c.Places = 2 }},
-		{"a copy on a disk that is away", "copies", "backup run14 has 1 of 2 copies within reach", func(c *report.Cluster) {
+		{"old", "backup-overdue", "its last backup is 28 h 50 min old, the limit is 26 h", func(c *report.Cluster) { c.Backup = &c.Exports[12] }},
+		{"no copy", "copy-missing", "backup run14 has 0 of 2 copies", func(c *report.Cluster) { c.Places = 2 }},
+		{"a copy on a disk that is away", "copy-missing", "backup run14 has 1 of 2 copies within reach", func(c *report.Cluster) {
 			c.Places, c.Backup = 2, last(c)
 			c.Backup.Copies = []backups.Copy{{Place: "/nas/a.tgz", Away: eight}, {Place: "s3://b/a.tgz"}}
 		}},
-		{"the copies are on their way", "copies", "backup run14 has 0 of 2 copies", func(c *report.Cluster) {
+		{"the copies are on their way", "copy-missing", "backup run14 has 0 of 2 copies", func(c *report.Cluster) {
 			c.Places, last(c).At, last(c).Begun, c.Backup = 2, now, now.Add(-10*time.Minute), last(c)
 		}},
 		{"twice the size", "", "", func(c *report.Cluster) { last(c).Size = 2 * c.Exports[9].Size }},
-		{"more than that", "size", "its last backup has 3.0 GiB, and 1010 MiB are usual", func(c *report.Cluster) { last(c).Size = 3 << 30 }},
-		{"a narrow band", "size", "its last backup has 900 MiB, and 1010 MiB are usual", func(c *report.Cluster) { c.Band, last(c).Size = 0.95, 900<<20 }},
+		{"more than that", "backup-size", "its last backup has 3.0 GiB, and 1010 MiB are usual", func(c *report.Cluster) { last(c).Size = 3 << 30 }},
+		{"a narrow band", "backup-size", "its last backup has 900 MiB, and 1010 MiB are usual", func(c *report.Cluster) { c.Band, last(c).Size = 0.95, 900<<20 }},
 		{"an accepted size", "", "", func(c *report.Cluster) { last(c).Size, last(c).AcceptedBy = 1, "@bob" }},
 		{"too few to compare", "", "", func(c *report.Cluster) { c.Exports = c.Exports[11:]; last(c).Size = 1 }},
-		{"slow", "duration", "its last export took 1 h, and 10 min are usual", func(c *report.Cluster) { last(c).Begun = last(c).At.Add(-time.Hour) }},
-		{"no rehearsal", "rehearsal", "its backups haven't been rehearsed for 50 days", func(c *report.Cluster) { c.Restored = now.AddDate(0, 0, -50) }},
-		{"kato counts more than it lists", "patches", "kato counts 5 updates but lists 0", func(c *report.Cluster) {
+		{"slow", "backup-duration", "its last export took 1 h, and 10 min are usual", func(c *report.Cluster) { last(c).Begun = last(c).At.Add(-time.Hour) }},
+		{"no rehearsal", "unrestorable", "its backups haven't been rehearsed for 50 days", func(c *report.Cluster) { c.Restored = now.AddDate(0, 0, -50) }},
+		{"kato counts more than it lists", "updates", "kato counts 5 updates but lists 0", func(c *report.Cluster) {
 			c.Patches = &report.Reading{Data: model.Data{Patches: &model.PatchCount{Doubt: "kato counts 5 updates but lists 0"}}}
 		}},
 	} {
 		c := fortnight(nil)[13].Clusters[0].Cluster
 		tt.change(&c)
 		var found []string
-		for _, about := range c.Concerns(now) {
-			found = append(found, about.Kind+": "+about.Text)
+		for _, about := range c.Health(now).Problems {
+			found = append(found, string(about.Kind)+": "+about.Text)
 		}
 		if want := strings.TrimPrefix(tt.kind+": "+tt.want, ": "); strings.Join(found, "; ") != want {
 			t.Errorf("%s: %q, not %q", tt.name, found, want)

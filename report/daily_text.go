@@ -21,12 +21,12 @@ func (d Daily) Text() string {
 		say("%s", c.details(d.now()))
 		for _, w := range c.problems {
 			advice := ""
-			if !strings.HasSuffix(w.Text, string(w.Do)) { // A text that ends with "in run ID" doesn't repeat that command.
-				advice = ": " + string(w.Do)
+			if !strings.HasSuffix(w.Text, string(w.Next)) { // A text that ends with "in run ID" doesn't repeat that command.
+				advice = ": " + string(w.Next)
 			}
-			say("  %s %s%s", iconOf(w), w.Text, advice)
-			if w.byHand != "" {
-				say("    %s", w.byHand)
+			say("  %s %s%s", w.Level.Icon(), w.Text, advice)
+			if w.ByHand != "" {
+				say("    %s", w.ByHand)
 			}
 		}
 		for _, line := range c.list.Plain() {

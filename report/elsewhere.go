@@ -112,7 +112,7 @@ func otherClusters(all []Holding, besides string) string {
 // howHealthy returns a sentence about the health of some clusters, which names the worst. Good health is given with its time,
 // because the message may stay as it is for hours.
 func howHealthy(have []Holding, health map[string]Health, now time.Time) string {
-	worst := slices.MinFunc(have, func(a, b Holding) int { return health[a.Cluster].Rank() - health[b.Cluster].Rank() })
+	worst := slices.MinFunc(have, func(a, b Holding) int { return cmp.Compare(health[a.Cluster].Rank(), health[b.Cluster].Rank()) })
 	h := health[worst.Cluster]
 	who := "@" + worst.Cluster
 	alike := slices.DeleteFunc(slices.Clone(have), func(other Holding) bool { return health[other.Cluster].State() != h.State() })

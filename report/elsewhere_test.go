@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 )
 
 func TestTheLineAboutOtherClustersStaysShort(t *testing.T) {
@@ -28,10 +29,11 @@ func TestTheLineAboutOtherClustersStaysShort(t *testing.T) {
 	const since = "Already on @c49 since 2027-01-09 08:00 UTC, and "
 	says(have[:1], "Already on @c0 since 2027-01-11 09:00 UTC. Healthy at 2027-01-11 09:00 UTC.")
 	says(have, since+"on 49 other clusters. All healthy at 2027-01-11 09:00 UTC.")
-	health["c0"], health["c8"] = Health{}, Health{}
+	unread := Health{Roles: Part{Why: "not checked yet"}}
+	health["c0"], health["c8"] = unread, unread
 	says(have[:1], "Already on @c0 since 2027-01-11 09:00 UTC. Its health is unknown.")
 	says(have, since+"on 49 other clusters. Health unknown: @c0 and @c8.")
-	health["c7"], have[7].Whole = Health{Problems: []Concern{{Kind: Roles, Text: "dea is down"}}}, false
+	health["c7"], have[7].Whole = Health{Problems: []problem.Line{{Rank: problem.RankDown, Text: "dea is down"}}}, false
 	says(have, since+"at least partly on 49 other clusters. ⚠️ @c7 isn't healthy: dea is down.")
 	says(have[7:8], "Partly on @c7 since 2027-01-11 02:00 UTC. ⚠️ @c7 isn't healthy: dea is down.")
 }

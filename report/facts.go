@@ -1,8 +1,6 @@
 package report
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -11,6 +9,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
+	"alsbot/internal/records/copystore"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/records/readings"
@@ -19,36 +18,69 @@ import (
 
 // This file hands what is known of a cluster to package problem.
 
-// forPeople has the facts that only ReadAll reads, because monitoring does without them.
-type forPeople struct {
-	problem.People
-	// away has the muted hosts that don't answer, and os is the reading of the others.
-	away []string
-	os   *Reading
+// firstDay is how long a new cluster may be without a backup before that is reported.
+const firstDay = 24 * time.Hour
+
+// readFacts adds the facts that only the list of problems needs. all has the current records of the cluster's backups.
+func (c *Cluster) readFacts(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Archive, now time.Time) (err error) {
+	f := &c.stored
+	if f.Told, err = problem.ReadTold(tx, c.Name, now); err != nil {
+		return err
+	}
+	if f.MaintenanceLeft, err = problemstore.FindingOf(tx, c.Name, problemstore.MaintenanceLeft); err != nil {
+		return err
+	}
+	if f.AbandonedNode, err = problemstore.FindingOf(tx, c.Name, problemstore.AbandonedNode); err != nil {
+		return err
+	}
+	if len(c.Freezes) > 0 {
+		f.IsFrozenOut = frozenOut(cfg, in, c.Freezes)
+	}
+
+	if err := c.readBackupFacts(tx, in, all); err != nil {
+		return err
+	}
+	return c.readSightings(tx, now)
 }
 
-// readForPeople adds those facts. all has the current records of the cluster's backups.
-func (c *Cluster) readForPeople(tx store.Tx, in config.Cluster, all []backups.Archive, now time.Time) error {
-	people, err := problem.ReadTold(tx, c.Name, now)
-	sightings, unsighted := problemstore.SightingsOf(tx, c.Name)
-	stored, unread := problemstore.BackupsOf(tx, c.Name)
-	err = errors.Join(err, unsighted, unread)
-	people.Stored, people.Losses = stored, series.Losses(in, all, stored.Ended)
-	people.Sightings = slices.DeleteFunc(sightings.All, func(s machine.Sighting) bool {
+func (c *Cluster) readBackupFacts(tx store.Tx, in config.Cluster, all []backups.Archive) (err error) {
+	f := &c.stored
+	if f.Stored, err = problemstore.BackupsOf(tx, c.Name); err != nil {
+		return err
+	}
+	f.Losses = series.Losses(in, all, f.Stored.Ended)
+
+	f.Backups.Vanished = map[string]copystore.Episode{}
+	for _, where := range in.Backup.Fetch {
+		location, err := copystore.Get(tx, c.Name, where)
+		if err != nil {
+			return err
+		}
+		f.Backups.Vanished[where] = location.Episode
+	}
+	return nil
+}
+
+// readSightings adds what the last check has seen. If a muted host doesn't answer, it also reads the updates of the others.
+func (c *Cluster) readSightings(tx store.Tx, now time.Time) error {
+	sightings, err := problemstore.SightingsOf(tx, c.Name)
+	if err != nil {
+		return err
+	}
+	c.stored.Sightings = slices.DeleteFunc(sightings.All, func(s machine.Sighting) bool {
 		return s.Host != "" && c.IsHosts() && !slices.Contains(c.Hosts, s.Host) // The host has left the config.
 	})
-	people.SupportEnds, people.Patched = c.releases, c.patched
-	people.Unchecked = c.unchecked
-	c.people = &forPeople{People: people, away: people.KnownAway()}
-	if len(c.people.away) > 0 {
-		machines, unread := machinestore.States(tx, c.Name)
-		var failed readings.Event
-		if c.OS != nil {
-			failed = readings.Event{Run: c.OS.Failed, At: c.OS.FailedAt}
-		}
-		c.people.os = osReading(machines, c.hostsBesides(c.people.away), failed, now)
-		err = errors.Join(err, unread)
+
+	if c.away = c.stored.KnownAway(); len(c.away) == 0 {
+		return nil
 	}
+
+	machines, err := machinestore.States(tx, c.Name)
+	var failed readings.Event
+	if c.OS != nil {
+		failed = readings.Event{Run: c.OS.Failed, At: c.OS.FailedAt}
+	}
+	c.answeringOS = osReading(machines, c.hostsBesides(c.away), failed, now)
 	return err
 }
 
@@ -57,95 +89,100 @@ func (c Cluster) hostsBesides(away []string) []string {
 }
 
 // isKnownAway reports whether a host is muted and doesn't answer. Nothing can be known of its updates, or done about them.
-func (c Cluster) isKnownAway(host string) bool {
-	return c.people != nil && slices.Contains(c.people.away, host)
-}
+func (c Cluster) isKnownAway(host string) bool { return slices.Contains(c.away, host) }
 
 // answering returns the cluster as far as its updates can be read.
 func (c Cluster) answering() Cluster {
-	if c.people != nil && len(c.people.away) > 0 && len(c.people.away) < len(c.Hosts) {
+	if len(c.away) > 0 && len(c.away) < len(c.Hosts) {
 		c.Items = slices.DeleteFunc(slices.Clone(c.Items), func(item machine.Shown) bool { return c.isKnownAway(item.Node) })
-		c.Hosts, c.OS = c.hostsBesides(c.people.away), c.people.os
+		c.Hosts, c.OS = c.hostsBesides(c.away), c.answeringOS
 	}
 	return c
 }
 
-// recordedFacts returns the facts that follow from the store's records, without any reading.
-func (c Cluster) recordedFacts(now time.Time) problem.Facts {
-	f := problem.Facts{Cluster: c.Name, Hosts: c.Hosts, Now: now, Unheard: c.Unheard, Broken: c.Broken,
-		Items: withoutOutlook(c.items()), OldCode: c.OldCode,
-		Backups: problem.Backups{Standing: c.Standing(now), Take: c.BackUp(), Places: c.Places, Former: c.Former, Damage: c.Archives,
-			IsUndecided: c.Undecided, IsFirstDay: now.Sub(c.Met) < firstDay}}
-	if c.Backup != nil {
-		f.Backups.Size, f.Backups.Duration = c.unusualFigures()
-	}
-	return f
-}
-
-// monitoredFacts returns the facts that the released checks follow.
-func (c Cluster) monitoredFacts(now time.Time) problem.Facts {
-	f := c.recordedFacts(now)
-	f.Lost = c.Lost
-	f.Roles = c.Roles.roles()
-	f.Patches = c.Patches.patches()
-	f.Late = c.lateFix(now)
-	if c.Contact.Lost() {
-		f.Contact = problem.Contact{Clause: fmt.Sprintf("unreachable since %s: %s", clock(c.Contact.Since, now), c.Contact.Cause),
-			Headline: "unreachable since " + clock(c.Contact.Since, now), Detail: c.Contact.Detail(now), Since: c.Contact.Since}
-		if c.Contact.Login && !c.Contact.Fix.Empty() {
-			f.Contact.Fix = c.Contact.Fix.AsSentence().Text
-		}
-	}
-	if w, isBroken := f.Items.Way(); isBroken {
-		f.Way = &w
-	}
-	for _, r := range c.Unreviewed {
-		f.Unreviewed = append(f.Unreviewed, problem.Review{ID: r.ID, By: r.By, Command: r.Text, IsOwn: c.SelfReview})
-	}
-	if len(c.Freezes) > 0 {
-		f.Freeze = c.Freezes[0].String()
-		f.AreBackupsFrozen = slices.ContainsFunc(c.Freezes, func(one Freeze) bool { return !one.Backups })
-	}
-	// A reading's Since names a run that may have switched the mode after the reading.
-	f.Maintenance = c.Mode != nil && c.Mode.Data.Maintenance == "on" && c.Mode.Since == ""
-	for _, w := range c.Watches {
-		isOver := w.Kind == Maintenance && c.Mode != nil && c.Mode.Data.Maintenance == "off" && c.Mode.At.After(w.Since)
-		if kind := problem.KindMonitoredAs(w.Kind); kind != "" && !isOver {
-			f.Watched = append(f.Watched, problem.Problem{Kind: kind, Since: w.Since,
-				Text: w.Text, Next: w.Do, Critical: w.Critical, Reported: w.Reported})
-		}
-	}
-	if c.IsHosts() {
-		f.OS = c.Updates().facts()
-		f.OS.Items = withoutOutlook(f.OS.Items)
-	}
-	return f
-}
-
-// withPeoplesFacts adds what only people get to the facts of monitoring. h has the parts of the cluster's health.
-func (c Cluster) withPeoplesFacts(f problem.Facts, h Health) problem.Facts {
-	if c.people != nil {
-		f.People = c.people.People
-		// The records say the same more recently, apart from these two kinds.
-		f.Watched = slices.DeleteFunc(slices.Clone(f.Watched), func(w problem.Problem) bool {
-			return w.Kind != problem.Maintenance && w.Kind != problem.SilentNode
-		})
-	}
+// facts returns all that the list of problems is made from. h says which readings still count.
+func (c Cluster) facts(now time.Time, h Health) problem.Facts {
+	f := c.stored
+	f.Cluster, f.Hosts = c.Name, c.Hosts
+	f.Now = now
+	f.Contact = c.contactFacts(now)
+	f.Roles, f.Patches = c.Roles.roles(), c.Patches.patches()
 	f.Outlook, f.Coverage = c.Outlook, c.Coverage
-	answering := c.answering()
-	answering.suspectsAreJudged = c.Outlook != nil
-	f.Items, f.Late = c.items(), answering.lateFix(f.Now)
-	f.Items = f.Items.Where(func(item machine.Shown) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
-	if c.IsHosts() {
-		f.OS = answering.Updates().facts()
-		f.OS.Unsorted = nil // People get those updates as unrated ones.
-	}
+	f.Broken = c.Broken
+	f.Backups = c.backupFacts(now)
+
+	c.addRuns(&f)
+	c.addMode(&f)
+	c.addUpdates(&f)
+
 	f.Doubts, f.Check = h.Doubts(), CheckAgain(c.Name)
 	f.IsAtWork = len(f.Doubts) == 1 && h.AtWork != ""
-	if c.IsHosts() && h.Patches.isInDoubt() {
+	if c.IsHosts() && h.Patches.IsInDoubt() {
 		f.Check, f.DoubtsUpdates = h.Patches.Check, true
 	}
 	return f
+}
+
+func (c Cluster) contactFacts(now time.Time) problem.Contact {
+	if !c.Contact.Lost() {
+		return problem.Contact{}
+	}
+
+	headline := "unreachable since " + clock(c.Contact.Since, now)
+	contact := problem.Contact{Clause: headline + ": " + c.Contact.Cause, Headline: headline, Detail: c.Contact.Detail(now), Since: c.Contact.Since}
+	if c.Contact.Login && !c.Contact.Fix.Empty() {
+		contact.Fix = c.Contact.Fix.AsSentence().Text
+	}
+	return contact
+}
+
+func (c Cluster) backupFacts(now time.Time) problem.Backups {
+	b := problem.Backups{Standing: c.Standing(now), Take: c.BackUp(), Places: c.Places, Former: c.Former, Damage: c.Archives,
+		IsUndecided: c.Undecided, IsFirstDay: now.Sub(c.Met) < firstDay, Running: c.BackingUp, Vanished: c.stored.Backups.Vanished}
+	if c.Backup != nil {
+		b.Size, b.Duration = c.unusualFigures()
+	}
+	return b
+}
+
+// addRuns adds what runs have left behind.
+func (c Cluster) addRuns(f *problem.Facts) {
+	f.Lost, f.Unheard = c.Lost, c.Unheard
+	f.OldCode = c.OldCode
+	f.Items = c.items().Where(func(item machine.Shown) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
+	if way, isBroken := f.Items.Way(); isBroken {
+		f.Way = &way
+	}
+
+	for _, r := range c.Unreviewed {
+		f.Unreviewed = append(f.Unreviewed, problem.Review{ID: r.ID, By: r.By, Command: r.Text, IsOwn: c.SelfReview})
+	}
+}
+
+// addMode adds the freeze and maintenance mode.
+func (c Cluster) addMode(f *problem.Facts) {
+	if len(c.Freezes) > 0 {
+		f.Freeze = c.Freezes[0].String()
+	}
+	if c.Mode == nil {
+		return
+	}
+
+	// A reading's Since names a run that may have switched the mode after the reading.
+	f.Maintenance = c.Mode.Data.Maintenance == "on" && c.Mode.Since == ""
+	if c.Mode.Data.Maintenance == "off" && c.Mode.At.After(f.MaintenanceLeft.Since) {
+		f.MaintenanceLeft = problemstore.Finding{}
+	}
+}
+
+func (c Cluster) addUpdates(f *problem.Facts) {
+	answering := c.answering()
+	answering.suspectsAreJudged = c.Outlook != nil
+
+	f.Late = answering.lateFix(f.Now)
+	if c.IsHosts() {
+		f.OS = answering.Updates().facts()
+	}
 }
 
 // brokenSchedules returns the first mistake of each of a cluster's schedules. One that names no known cluster counts for the first.

@@ -9,10 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/config"
+	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/present/audience"
+	"alsbot/internal/present/series"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/runs"
 	"alsbot/store"
@@ -158,4 +161,31 @@ func (f Freeze) String() string {
 		frozen = "frozen with @" + f.Through + " until"
 	}
 	return fmt.Sprintf("%s %s by %s: %s", frozen, when.Full(f.Until), f.By, model.Code(f.Reason))
+}
+
+// frozenOut returns a function that reports whether some freezes would refuse a command that alsbot suggests on a cluster.
+func frozenOut(cfg *config.Config, in config.Cluster, freezes []Freeze) func(model.Typed) bool {
+	stopsBackups := slices.ContainsFunc(freezes, func(one Freeze) bool { return !one.Backups })
+	backupProcedures := series.Procedures(cfg, in)
+
+	return func(command model.Typed) bool {
+		text := strings.TrimSuffix(string(command), " @"+in.Name)
+		if name, isScheduled := strings.CutPrefix(text, "schedule run "); isScheduled {
+			if i := cfg.ScheduleOn(name, in.Name); i >= 0 {
+				text = cfg.Schedules[i].Command
+			}
+		}
+
+		switch {
+		case strings.HasPrefix(text, "retry "): // Only a change is offered again.
+			return true
+		case slices.Contains(backupProcedures, text):
+			return stopsBackups
+		}
+
+		req, err := grammar.ParseForAnyKind(text, als.Operations)
+		op, isKnown := als.Operations.Find(req.Operation)
+		isChange := err == nil && isKnown && op.Effect(req) != model.Read
+		return isChange && (stopsBackups || !als.BacksUp(req))
+	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/report"
 )
 
@@ -29,19 +30,18 @@ func TestThePartsOfHealth(t *testing.T) {
 		change func(*report.Cluster)
 		want   string // the parts that aren't good
 	}{
-		"all is well":          {func(*report.Cluster) {}, ""},
-		"never contacted":      {func(c *report.Cluster) { c.Contact = report.Contact{} }, "contact unknown"},
-		"a run's read failed":  {func(c *report.Cluster) { c.Patches.Failed = "x" }, "patches unknown"},
-		"a check failed":       {func(c *report.Cluster) { c.Mode.FailedAt = eight }, "maintenance unknown"},
-		"an old reading":       {func(c *report.Cluster) { c.Roles.At = eight.Add(-2 * time.Hour) }, "roles unknown"},
-		"a change since":       {func(c *report.Cluster) { c.Roles.Since = "x" }, "roles unknown"},
-		"an outage since":      {func(c *report.Cluster) { c.Contact.Since = eight }, "roles unknown"},
-		"a role is down":       {func(c *report.Cluster) { c.Roles.Data.Roles.Down = 1 }, "roles bad"},
-		"no backup":            {func(c *report.Cluster) { c.Backup = nil }, "backup bad"},
-		"a lost run":           {func(c *report.Cluster) { c.Lost = []string{"x"} }, "queue bad"},
-		"a freeze":             {func(c *report.Cluster) { c.Freezes = []report.Freeze{{Until: eight}} }, "freeze bad"},
-		"maintenance mode":     {func(c *report.Cluster) { c.Mode.Data.Maintenance = "on" }, "maintenance bad"},
-		"turned off meanwhile": {func(c *report.Cluster) { c.Watches = []report.Concern{{Kind: report.Maintenance}} }, ""},
+		"all is well":         {func(*report.Cluster) {}, ""},
+		"never contacted":     {func(c *report.Cluster) { c.Contact = report.Contact{} }, "contact unknown"},
+		"a run's read failed": {func(c *report.Cluster) { c.Patches.Failed = "x" }, "patches unknown"},
+		"a check failed":      {func(c *report.Cluster) { c.Mode.FailedAt = eight }, "maintenance unknown"},
+		"an old reading":      {func(c *report.Cluster) { c.Roles.At = eight.Add(-2 * time.Hour) }, "roles unknown"},
+		"a change since":      {func(c *report.Cluster) { c.Roles.Since = "x" }, "roles unknown"},
+		"an outage since":     {func(c *report.Cluster) { c.Contact.Since = eight }, "roles unknown"},
+		"a role is down":      {func(c *report.Cluster) { c.Roles.Data.Roles.Down = 1 }, "roles bad"},
+		"no backup":           {func(c *report.Cluster) { c.Backup = nil }, "backup bad"},
+		"a lost run":          {func(c *report.Cluster) { c.Lost = []problem.Run{{ID: "x"}} }, "queue bad"},
+		"a freeze":            {func(c *report.Cluster) { c.Freezes = []report.Freeze{{Until: eight}} }, "freeze bad"},
+		"maintenance mode":    {func(c *report.Cluster) { c.Mode.Data.Maintenance = "on" }, "maintenance bad"},
 		"unreachable": {func(c *report.Cluster) { c.Contact.Cause = "10.0.0.10 doesn't answer" },
 			"contact bad, roles unknown, patches unknown, maintenance unknown"},
 	} {
@@ -51,7 +51,7 @@ func TestThePartsOfHealth(t *testing.T) {
 		var got []string
 		for _, p := range h.Parts() {
 			if p.State != report.Good {
-				got = append(got, p.Name+" "+p.State.String())
+				got = append(got, string(p.Name)+" "+p.State.String())
 			}
 		}
 		if strings.Join(got, ", ") != tt.want || (h.State() == report.Good) != (tt.want == "") {
@@ -60,28 +60,23 @@ func TestThePartsOfHealth(t *testing.T) {
 	}
 }
 
-// Problems have one order. Without contact, that is the only problem, and only an overdue backup gets an alert beside it.
+// Problems have one order. Without contact, that is the only problem.
 func TestTheOrderOfProblems(t *testing.T) {
 	t.Parallel()
 	c := healthy()
-	c.Backup, c.Lost, c.Freezes = nil, []string{"x"}, []report.Freeze{{Until: eight}}
+	c.Backup, c.Lost, c.Freezes = nil, []problem.Run{{ID: "x"}}, []report.Freeze{{Until: eight}}
 	c.Unfinished = []report.Run{{ID: "y", State: "failed"}}
 	c.Roles.Data.Roles.Down, c.Patches.Data.Patches.Urgent = 1, 1
-	var kinds []string
+	var kinds []problem.Kind
 	for _, about := range c.Health(eight).Problems {
 		kinds = append(kinds, about.Kind)
 	}
-	if want := []string{report.Lost, report.Roles, report.Backup, report.Change, report.Patches, report.Frozen}; !slices.Equal(kinds, want) {
+	want := []problem.Kind{problem.LostRun, problem.RoleDown, problem.BackupOverdue, problem.Unfinished, problem.Updates, problem.Frozen}
+	if !slices.Equal(kinds, want) {
 		t.Errorf("%q, not %q", kinds, want)
 	}
 	c.Contact = report.Contact{Cause: "10.0.0.10 refuses connections", Since: eight.Add(-7 * time.Minute)}
 	if p := c.Health(eight).Problems; len(p) != 1 || p[0].Text != "unreachable since 07:53 UTC: 10.0.0.10 refuses connections" {
 		t.Errorf("%+v", p)
-	}
-	if _, due := c.Alert(report.Concern{Kind: report.Change}); due {
-		t.Error("a second problem gets an alert")
-	}
-	if about, due := c.Alert(report.Concern{Kind: report.Backup, Do: "export cluster @prod"}); !due || about.Do != "status @prod" {
-		t.Errorf("the alert about the backup: %t, %+v", due, about)
 	}
 }

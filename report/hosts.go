@@ -7,6 +7,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/prose"
 )
 
@@ -33,11 +34,11 @@ func (c Cluster) BackUp() model.Typed {
 }
 
 // forHosts adapts the parts of a cluster's health to plain hosts.
-func (h *Health) forHosts(c Cluster) {
+func (h *Health) forHosts(c Cluster, now time.Time) {
 	h.Roles.word = "hosts"
-	h.Patches.word = "updates"
-	h.Patches.Check = model.Typed(readOS + " @" + c.Name)
-	h.Maintenance = Part{Name: h.Maintenance.Name, State: Good, absent: true}
+	h.Patches = Part{Name: problem.OfPatches, At: c.Updates().At, Why: c.osDoubt(now), Check: model.Typed(readOS + " @" + c.Name),
+		word: "updates", busy: c.outdatedByWork(c.OS)}
+	h.Maintenance = Part{Name: problem.OfMaintenance, absent: true}
 	h.Backup.absent = !c.HasBackups() && len(c.Series) == 0
 }
 

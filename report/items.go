@@ -5,12 +5,15 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
+	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/ops/status"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/repair"
@@ -83,6 +86,24 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 	}
 	unread = errors.Join(addWays(tx, cfg, in, list.Items), addRestartHazards(tx, cfg, in, machines, list.Items))
 	return list.WithSpread().WithNext(), errors.Join(err, unread)
+}
+
+// ItemsFor returns the open items with which a request is judged. Those of `status` and `nodes` also say what is on plan or muted.
+// Without that, their screens would warn of each item.
+func ItemsFor(tx store.Tx, cfg *config.Config, in config.Cluster, req model.Request) ([]machine.Shown, error) {
+	op := als.OperationOf(req)
+	showsStatus := op.Family == status.Status.Family && op.Effect(req) == model.Read
+
+	items, err := OpenItems(tx, cfg, in)
+	if err != nil || len(items) == 0 || !showsStatus {
+		return items, err
+	}
+
+	known, err := ReadWhole(tx, cfg, in, time.Now())
+	if err != nil {
+		return items, nil //nolint:nilerr // A damaged record of a backup mustn't keep anybody from seeing the hosts.
+	}
+	return known.Health(in.Now()).List.WithMutes(known.Items), nil
 }
 
 // addWays gives the items of each victim its way back, also if the victim has failed under another name that the cluster's viewers
@@ -191,15 +212,4 @@ func (c Cluster) isRebooting() bool {
 // outdatedByWork reports whether a run that atWork names is the reason why a reading is out of date.
 func (c Cluster) outdatedByWork(l *Reading) bool {
 	return l != nil && slices.ContainsFunc(c.Items, func(item machine.Shown) bool { return item.AtWork && item.Run == l.Since })
-}
-
-// withoutOutlook returns the items as monitoring has them, for which nothing is on plan.
-func withoutOutlook(l openitem.List) openitem.List {
-	if slices.ContainsFunc(l.Items, func(item machine.Shown) bool { return item.Outlook != machine.Outlook{} }) {
-		l.Items = slices.Clone(l.Items)
-		for i := range l.Items {
-			l.Items[i].Outlook = machine.Outlook{}
-		}
-	}
-	return l
 }

@@ -52,10 +52,6 @@ func (c Cluster) Updates() Updates {
 		heldBack := item.Kind == machine.Updates && item.ByHand // Held has those nodes.
 		return item.Kind == machine.NeedsReboot || item.Kind == machine.Updates && !heldBack
 	})
-	if c.OS != nil && !c.OS.InRecords {
-		u.adopt(machine.NeedsReboot, u.Reboot)
-		u.adopt(machine.Updates, u.Insecure)
-	}
 	u.Reboot = u.nodesWith(machine.NeedsReboot)
 	u.Insecure = u.nodesWith(machine.Updates)
 	if len(u.Insecure) == 0 {
@@ -78,16 +74,6 @@ func (c Cluster) Updates() Updates {
 
 func (u Updates) nodesWith(kind machine.Kind) []string {
 	return u.items.Where(func(item machine.Shown) bool { return item.Kind == kind }).Nodes()
-}
-
-// adopt adds an item for each node that has a need according to a reading of an earlier alsbot, which kept no records of machines.
-func (u *Updates) adopt(kind machine.Kind, nodes []string) {
-	recorded := u.nodesWith(kind)
-	for _, node := range nodes {
-		if !slices.Contains(recorded, node) {
-			u.items.Items = append(u.items.Items, machine.Shown{Node: node, Kind: kind, Since: u.At})
-		}
-	}
 }
 
 // lastUpdates sums up the last reading of the operating system. It is the zero value if there is none.
@@ -160,13 +146,15 @@ func (u *Updates) add(n model.OSNode) {
 }
 
 func (u Updates) facts() problem.OS {
-	return problem.OS{Items: u.items, Unsupported: u.Unsupported, Held: u.Held, Unsorted: u.unsorted}
+	return problem.OS{Items: u.items, Unsupported: u.Unsupported, Held: u.Held}
 }
 
 // String says all that the reading has found, as a clause without its age.
 func (u Updates) String() string {
-	u.items = withoutOutlook(u.items)
 	clauses := u.facts().Clauses()
+	if len(u.unsorted) > 0 {
+		clauses = append(clauses, "updates from "+prose.UpToThree(u.unsorted)+" are waiting, and may be security updates")
+	}
 	if len(u.Unknown) > 0 {
 		clauses = append(clauses, "updates unknown ("+named(u.Unknown, len(u.Unknown), 1, "")+")")
 	}

@@ -60,7 +60,7 @@ func (rd *routineReader) addUnrated(in config.Cluster, c *Cluster) {
 		}
 	}
 	if len(nodes) > 0 {
-		c.people.Unrated = outlook.JudgeUnrated(rd.cluster(in), nodes, rd.now.In(in.Now().Location()))
+		c.stored.Unrated = outlook.JudgeUnrated(rd.cluster(in), nodes, rd.now.In(in.Now().Location()))
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 type Row struct {
 	Name  string
 	State State
-	Rank  int // Rank is the Rank of the cluster's Health.
+	Rank  problem.Rank // Rank is the Rank of the cluster's Health.
 	// Text is a clause with the worst problem, or with what is unknown. For a healthy cluster it has the work that waits, if any.
 	Text string
 	// Unreachable is when the contact was lost, and is zero for a cluster that can be reached. Text then has only the cause.
@@ -38,13 +38,13 @@ func (h Health) Headline() string {
 	switch h.State() {
 	case Bad:
 		worst := printed.Printable(h.Problems[0].Text, maxHeadline)
-		more := len(h.Problems) - 1
+		others := slices.Clone(h.Problems[1:])
 		// A drained machine is easy to forget, so no worse problem hides it.
-		if i := slices.IndexFunc(h.Problems, func(about Concern) bool { return about.Kind == Drained }); i > 0 {
-			worst += "; " + printed.Printable(h.Problems[i].Text, maxHeadline)
-			more--
+		if i := slices.IndexFunc(others, func(line problem.Line) bool { return line.Kind == problem.Drained }); i >= 0 {
+			worst += "; " + printed.Printable(others[i].Text, maxHeadline)
+			others = slices.Delete(others, i, i+1)
 		}
-		if more > 0 {
+		if more := countIn(others); more > 0 {
 			worst += " (and " + prose.Count(more, "other problem") + ")"
 		}
 		return worst
@@ -55,14 +55,23 @@ func (h Health) Headline() string {
 	}
 }
 
+// countIn counts the problems of some lines.
+func countIn(lines []problem.Line) int {
+	var all []problem.Problem
+	for _, line := range lines {
+		all = append(all, line.All...)
+	}
+	return problem.Count(all)
+}
+
 // Row returns the line of a cluster whose health is h.
 func (c Cluster) Row(h Health) Row {
 	row := Row{Name: c.Name, State: h.State(), Rank: h.Rank(), Text: h.Headline()}
-	row.Intended = row.State == Bad && !slices.ContainsFunc(h.Problems, func(about Concern) bool { return !about.Intended() })
-	row.Frozen = len(h.Freeze.Concerns) > 0
-	row.InMaintenance = len(h.Maintenance.Concerns) > 0
-	row.isUrgent = slices.ContainsFunc(h.Problems, Concern.Urgent)
-	known := problem.Of(h).WithoutConsequences().At(problem.Known)
+	row.Intended = row.State == Bad && !needSomebody(h.Problems)
+	row.Frozen = len(h.List.In(problem.OfFreeze).All) > 0
+	row.InMaintenance = len(h.List.In(problem.OfMaintenance).All) > 0
+	row.isUrgent = slices.ContainsFunc(h.Problems, func(line problem.Line) bool { return line.Level == problem.Urgent })
+	known := h.List.WithoutConsequences().At(problem.Known)
 	switch patches := c.Patches.patches(); {
 	case row.State == Good && len(known.All) > 0:
 		row.Intended = true
@@ -86,7 +95,7 @@ func (r Row) Compare(other Row) int {
 }
 
 // Urgent reports whether the cluster is unreachable, has a run with an unknown outcome, or has something down.
-func (r Row) Urgent() bool { return r.isUrgent || r.Rank <= number(problem.RankDown) }
+func (r Row) Urgent() bool { return r.isUrgent }
 
 // NeedsAttention reports whether the cluster has a problem that nobody has chosen.
 func (r Row) NeedsAttention() bool { return r.State == Bad && !r.Intended }
@@ -94,7 +103,7 @@ func (r Row) NeedsAttention() bool { return r.State == Bad && !r.Intended }
 // class orders the rows of one rank, the worst first.
 func (r Row) class() int {
 	switch {
-	case r.Rank == number(problem.RankUnreachable):
+	case r.Rank == problem.RankUnreachable:
 		return 0
 	case r.NeedsAttention():
 		return 1
@@ -124,8 +133,8 @@ func Tally(rows []Row) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, words))
 		}
 	}
-	count("unreachable", func(r Row) bool { return r.Rank == number(problem.RankUnreachable) })
-	count("with a problem", func(r Row) bool { return r.Rank != number(problem.RankUnreachable) && r.NeedsAttention() })
+	count("unreachable", func(r Row) bool { return r.Rank == problem.RankUnreachable })
+	count("with a problem", func(r Row) bool { return r.Rank != problem.RankUnreachable && r.NeedsAttention() })
 	count("frozen", func(r Row) bool { return r.Frozen })
 	count("in maintenance mode", func(r Row) bool { return r.InMaintenance })
 	count("unknown", func(r Row) bool { return r.State == Unknown })

@@ -6,7 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/als"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
 	"alsbot/internal/present/problem"
 	"alsbot/internal/records/machinestore"
@@ -27,9 +30,6 @@ type Reading struct {
 	Failed string `json:"failed,omitempty"`
 	// FailedAt is when the failed attempt began. It is also set for alsbot's periodic checks, which have no run.
 	FailedAt time.Time `json:"failed_at,omitzero"`
-	// InRecords is true if the records of the machines have what this reading of the operating system has found. It is false
-	// only in the answer of an alsbot before 1.2.0.
-	InRecords bool `json:"in_records,omitempty"`
 	// Unwell names a host that has failed a later check, in a request or under another of its names, although this reading is good.
 	Unwell string `json:"unwell,omitempty"`
 }
@@ -110,12 +110,7 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 	c.Patches = shownReading(stored(model.SubjectPatches), now)
 	c.Mode = shownReading(stored(readings.Mode), now)
 	c.OS = osReading(machines, c.Hosts, stored(readings.OS).Failed(now), now)
-	c.releases, c.patched = map[string]problem.Release{}, map[string]time.Time{}
-	for _, host := range c.Hosts {
-		c.patched[host] = machines[host].LastPatch()
-		c.releases[host] = problem.Release{Name: machines[host].Updates.Release, End: machines[host].Updates.SupportEnd}
-	}
-	c.unchecked = newHosts(machines, c.Hosts)
+	c.noteHosts(machines)
 	c.sources = waitingSources(machines, c.Hosts)
 	if count := c.Roles.roles(); count != nil && count.Down == 0 {
 		hasFailedSince := func(host string) bool { return machine.IsNewer(machines[host].FailedCheck, c.Roles.At, now) }
@@ -124,6 +119,23 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 		}
 	}
 	return errors.Join(err, unread, c.noteRunningChange(tx))
+}
+
+// noteHosts adds the facts about single hosts.
+func (c *Cluster) noteHosts(machines machine.Cluster) {
+	f := &c.stored
+	f.SupportEnds, f.Patched = map[string]problem.Release{}, map[string]time.Time{}
+	f.Sites = map[string]baseline.Sites{}
+	f.Unchecked = newHosts(machines, c.Hosts)
+
+	for _, host := range c.Hosts {
+		s := machines[host]
+		f.SupportEnds[host] = problem.Release{Name: s.Updates.Release, End: s.Updates.SupportEnd}
+		f.Patched[host], f.Sites[host] = s.Patched, s.Services.Sites
+		if ownhost.Has(s.Services.Boots.ID) || ownhost.Has(s.Reboot.BootID) {
+			f.OwnHost = host
+		}
+	}
 }
 
 // shownReading returns a stored reading as screens get it. It returns nil for one that is too old, or dated in the future.
@@ -140,7 +152,7 @@ func shownReading(r readings.Reading, now time.Time) *Reading {
 func osReading(machines machine.Cluster, hosts []string, failed readings.Event, now time.Time) *Reading {
 	listed := machines[model.Core].Nodes
 	all := &model.OSReading{Partial: len(hosts)+len(listed.Names) == 0}
-	joined := &Reading{Data: model.Data{OS: all}, InRecords: true, Failed: failed.Run, FailedAt: failed.At}
+	joined := &Reading{Data: model.Data{OS: all}, Failed: failed.Run, FailedAt: failed.At}
 	for _, node := range machines.Present(hosts) {
 		s := machines[node]
 		if s.Updates.At.IsZero() || !machine.IsPlausible(s.Updates.At, now) {
@@ -173,7 +185,12 @@ func (c *Cluster) noteRunningChange(tx store.Tx) error {
 	if id == "" || err != nil {
 		return err
 	}
+
 	r, _, err := runs.Get(tx, id)
+	if r.State == runs.Running && (als.TakesBackup(r.Request) || slices.Contains(c.BackupProcedures, r.Request.Operation)) {
+		c.BackingUp = id
+	}
+
 	outdate := func(l *Reading, changes bool) {
 		if l != nil && changes && r.State == runs.Running {
 			l.Since = id

@@ -4,8 +4,11 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/katopatch"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/present/problem"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
@@ -156,4 +159,11 @@ func patchesSince(tx store.Tx, cluster string) (since map[string]time.Time, err 
 		since[e.Name] = e.Since
 	}
 	return since, err
+}
+
+// ReadsWaitingUpdates reports whether a read warns of nothing but the updates or patches that the list of problems has.
+func ReadsWaitingUpdates(req model.Request, in config.Cluster, v model.Verdict) bool {
+	readsAllUpdates := req.Operation == ospatch.Status.Name && in.IsHosts() && len(req.Args) == 0
+	isRead := req.Definition == "" && (readsAllUpdates || req.Operation == katopatch.Status.Name)
+	return isRead && v.Concern && len(v.Warnings) == 0
 }

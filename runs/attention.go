@@ -5,7 +5,7 @@ import (
 	"alsbot/store"
 )
 
-// Attention says how much the warning of a successful run needs people. Programs get the verdict as it is.
+// Attention says how much the warning of a successful run needs people.
 type Attention struct {
 	// OnPlan is true if the run warns only of updates that a schedule will take care of.
 	OnPlan bool `json:"on_plan,omitempty"`

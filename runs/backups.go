@@ -166,19 +166,25 @@ func RecordBackupReadings(tx store.Tx, cluster string, found []Backup, at time.T
 	return nil
 }
 
-// NewBackups returns the IDs of the verified backups that a run has made: its own for an
-// archive, and one derived from it for each file of a hook or a procedure.
+// NewBackups returns the IDs of the verified backups that a run has made.
 func NewBackups(r *Run) (ids []string) {
-	if r.Verdict == nil {
-		return nil
-	}
-	for _, b := range r.Verdict.Archives {
-		// A new backup has no ID yet. One with an ID was only checked by the run.
-		if b.Run == "" && b.Verdict == "verified" {
-			ids = append(ids, idOf(r, b))
+	for _, b := range BackupsMadeBy(r) {
+		if b.Verdict == backups.Verified {
+			ids = append(ids, b.Run)
 		}
 	}
 	return ids
+}
+
+// BackupsMadeBy returns the backups that a run has made or tried, each with its ID and the time of its end.
+func BackupsMadeBy(r *Run) (made []Backup) {
+	for _, b := range r.archives() {
+		if b.Run == "" { // One that has an ID was only checked by the run.
+			b.Run, b.At = idOf(r, b), r.workedUntil()
+			made = append(made, b)
+		}
+	}
+	return made
 }
 
 // idOf returns the ID of a backup that a run has made. An archive has the run's ID, and each file gets an ID derived from it.

@@ -200,7 +200,7 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 	if err := errors.Join(recordChange(tx, r), recordLeftovers(tx, r), recordResults(tx, r)); err != nil {
 		return err
 	}
-	if err := errors.Join(renewAdvice(tx, r), continueRepair(tx, r)); err != nil {
+	if err := errors.Join(renewAdvice(tx, r), noteBackInService(tx, r), continueRepair(tx, r)); err != nil {
 		return err
 	}
 	for _, hook := range l.onEnd {

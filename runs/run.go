@@ -146,6 +146,8 @@ type Run struct {
 	LookedAgain *Later `json:"looked_again,omitempty"`
 	// Repair is set if the run has failed at a host that an update has broken. LookedAgain has the outcome of an automatic repair.
 	Repair repair.Progress `json:"repair,omitzero"`
+	// Back is set once the hosts that a failed roll has left out of service are back.
+	Back *Back `json:"back,omitempty"`
 	// Attention is set if the verdict's concern needs nobody, is no news, or has a cause in the schedules.
 	Attention Attention `json:"attention,omitzero"`
 	// Waited is true when the run could not start at once, so its plan has to

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/present/problem"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
@@ -157,10 +158,7 @@ func TestASilentClusterDelaysNoOther(t *testing.T) {
 		c.Clusters, c.Watch.Every = []config.Cluster{dead, c.Clusters[0]}, 50*time.Millisecond
 	})}
 	c.role("10.0.0.11", "mysql", "FATAL")
-	c.Eventually("alerts", "the alert about @prod", func(tx store.Tx) (bool, error) {
-		state, err := tx.Get("alerts", "prod")
-		return strings.Contains(string(state), "roles_down"), err
-	})
+	awaitAlert(c.Rig, problem.RoleDown, true)
 	if first := c.alerts()[0]; !strings.Contains(first, "@prod") {
 		t.Errorf("the first alert is %q", first)
 	}

@@ -18,13 +18,11 @@ import (
 
 // This file has the periodic check of contact and roles. Something counts as down once two checks in a row have found it so.
 
-// alertState is what the checks of a cluster remember. It is written in one transaction with the messages that it causes, so
+// lastCheck is what the checks of a cluster remember. It is written in one transaction with the messages that it causes, so
 // a restart or another replica neither repeats an alert nor forgets its end.
-type alertState struct {
+type lastCheck struct {
 	// Missed is true if the last check had no contact.
 	Missed bool `json:"missed,omitempty"`
-	// Unreachable is when the outage began. It is set while the outage's alert is open.
-	Unreachable time.Time `json:"unreachable,omitzero"`
 
 	// Checked is when the last check with contact began.
 	Checked time.Time `json:"checked,omitzero"`
@@ -32,21 +30,13 @@ type alertState struct {
 	Stopped []string `json:"stopped,omitempty"`
 	// Found has the roles that were unexpectedly down at the last check.
 	Found []string `json:"found,omitempty"`
-	// Told has the roles that an alert has named and that haven't run since.
-	Told []string `json:"told,omitempty"`
 	// Reported has the roles that were down right after a run had failed on their hosts. That run's result has told the channel.
 	Reported []string `json:"reported,omitempty"`
-	// Quiet is true if the open alert has named only such roles. It has then gone only to those who don't hear of failed runs.
-	Quiet bool `json:"quiet,omitempty"`
-	// RolesDown is true while an alert about roles is open.
-	RolesDown bool `json:"roles_down,omitempty"`
-	// ServicesDown is true if that alert has named a service or a container of a plain host.
-	ServicesDown bool `json:"services_down,omitempty"`
 }
 
-var alerts = store.Bucket[alertState]{Name: clusterkeys.Alerts} // The key is the cluster's name.
+var lastChecks = store.Bucket[lastCheck]{Name: clusterkeys.Alerts} // The key is the cluster's name.
 
-// unreadable takes the place of a role in Found and Told if the core answers and the roles can't be read.
+// unreadable takes the place of a role in Found if the core answers and the roles can't be read.
 const unreadable = "?"
 
 // checkClusters checks each cluster at the config's interval until ctx ends, for the first time after one interval.
@@ -93,11 +83,11 @@ func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error)
 	if check.verdict.Data.Roles != nil {
 		check.down = downIn(check.verdict.Data)
 	}
-	var was alertState
+	var was lastCheck
 	var contact report.Contact
 	if err := u.st.View(ctx, func(tx store.Tx) error { // Searching the runs can take long, and must not hold up writes.
-		var alertsErr, contactErr, changesErr, workErr error
-		was, _, alertsErr = alerts.Get(tx, c.Name)
+		var lastErr, contactErr, changesErr, workErr error
+		was, _, lastErr = lastChecks.Get(tx, c.Name)
 		contact, contactErr = report.ReadContact(tx, c.Name)
 		// The runs are searched only if they may explain something: roles that can't be read (nil), or roles that are down.
 		if !contact.Lost() && (check.down == nil || len(check.down) > 0) {
@@ -110,7 +100,7 @@ func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error)
 		if contact.Lost() || check.down == nil || len(check.down) > 0 {
 			check.work, workErr = atWorkOn(tx, u.cfg, c)
 		}
-		return errors.Join(alertsErr, contactErr, changesErr, workErr)
+		return errors.Join(lastErr, contactErr, changesErr, workErr)
 	}); err != nil {
 		return err
 	}
@@ -118,21 +108,42 @@ func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error)
 		if contact.Lost() && check.work.rebooting { // The machine still has time to return.
 			return nil
 		}
-		err := adoptOnce(tx, u.cfg, c)
-		a := alerter{cfg: u.cfg, tx: tx, cluster: c, alertState: was, now: c.Now()}
-		err = errors.Join(err, a.noteContact(contact))
-		if !contact.Lost() {
-			err = errors.Join(err, a.noteRoles(check))
+
+		now := check.after(was, c, contact.Lost())
+		if err := lastChecks.Put(tx, c.Name, now); err != nil {
+			return err
 		}
-		return errors.Join(err, alerts.Put(tx, c.Name, a.alertState), u.follow(tx, c, confirmed(was, a.alertState, check)))
+		return u.follow(tx, c, alert.Pass{Check: confirmed(was, now, check)})
 	})
 }
 
+// after returns what is remembered after a check.
+func (c rolesCheck) after(was lastCheck, in config.Cluster, isMissed bool) lastCheck {
+	if isMissed {
+		was.Missed, was.Found = true, nil
+		return was
+	}
+
+	now := lastCheck{Checked: c.began, Reported: c.reported(in, was.Reported)}
+	now.Stopped = stoppedOnPurpose(was.Stopped, c.changes, c.down)
+	if c.down != nil { // The roles could be read.
+		now.Stopped = stillStopped(now.Stopped, c.down)
+	}
+	now.Found = c.unexpected(now.Stopped)
+	return now
+}
+
 // confirmed returns what two checks in a row say of the things that are down.
-func confirmed(was, now alertState, check rolesCheck) *alert.Check {
-	before := setOf(was.Found)
-	found := setOf(now.Found)
+func confirmed(was, now lastCheck, check rolesCheck) *alert.Check {
+	before, found := setOf(was.Found), setOf(now.Found)
 	reported := setOf(now.Reported)
+	for _, role := range now.Found { // A silent node of ALS is known only by its roles.
+		if before[role] && check.down[role].Silent() {
+			node := checkOfContact + " on " + nodeOf(role)
+			before[node], found[node] = true, true
+		}
+	}
+
 	return &alert.Check{
 		IsRead: !now.Missed && check.down != nil,
 		Confirms: func(p problem.Problem) bool {

@@ -17,7 +17,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies/s3test"
-	"alsbot/report"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
@@ -322,8 +322,8 @@ func TestASlowDiskHoldsUpNoWatch(t *testing.T) {
 				return b, b.Run == first.Run
 			})
 		})
-		v.Eventually(report.Watches.Name, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
-			w, err := tx.Get(report.Watches.Name, "prod/maintenance")
+		v.Eventually(clusterkeys.Watches, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
+			w, err := tx.Get(clusterkeys.Watches, "prod/maintenance")
 			return w != nil, err
 		})
 	})

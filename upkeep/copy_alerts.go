@@ -16,8 +16,8 @@ import (
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/present/alert"
 	"alsbot/internal/present/problem"
-	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/problemstore"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -36,8 +36,22 @@ func raiseCopyAlert(tx store.Tx, cfg *config.Config, c config.Cluster, why strin
 		return err
 	}
 	words := problem.Words{Text: why, Next: model.Cluster{Name: c.Name}.Command("backups"), ByHand: triesAgain}
-	facts := problem.Facts{Cluster: c.Name, Now: c.Now(), People: told}
+	facts := problem.Facts{Cluster: c.Name, Now: c.Now(), Told: told}
 	return alert.Raise(tx, cfg, problem.Alone(facts, problem.CopyMissing, words), isReported)
+}
+
+// keptKind returns CopyMissing if that alert has to stay open although the list lacks its problem, and otherwise "".
+func keptKind(tx store.Tx, c config.Cluster, list problem.List) (problem.Kind, error) {
+	open, err := alert.OpenAbout(tx, c.Name, subjectOfCopies)
+	isListed := slices.ContainsFunc(list.All, func(p problem.Problem) bool { return p.Kind == problem.CopyMissing })
+	if err != nil || open == nil || isListed {
+		return "", err
+	}
+
+	if isBehind, err := isAnyLocationBehind(tx, c); isBehind || err != nil {
+		return problem.CopyMissing, nil //nolint:nilerr // What can't be read isn't known to be solved.
+	}
+	return "", nil
 }
 
 // isAnyLocationBehind reports whether one of a cluster's locations is unreachable, or lacks a copy that alsbot is going to make.
@@ -60,39 +74,40 @@ func isAnyLocationBehind(tx store.Tx, c config.Cluster) (bool, error) {
 // databasesDir stands for the data of a host's database servers and volumes.
 const databasesDir = "/var/lib"
 
-// noteExposed records whether alsbot's own host is among a cluster's, and has all its copies on a disk with their data.
+// noteExposed records which of a cluster's hosts would have all their copies on a disk with their data, if alsbot ran on them. So the
+// list has that problem from the moment at which it learns which host that is.
 func (u *copyKeeper) noteExposed(ctx context.Context, c config.Cluster) error {
-	sources := configured.Sources(c)
-	var own config.Host
-	var stored problemstore.Backups
-	err := u.st.View(ctx, func(tx store.Tx) error {
-		machines, err := machinestore.States(tx, c.Name)
+	var exposed []string
+	for _, s := range configured.Sources(c) {
+		if !sharesDisk(s, c.Backup.Fetch) {
+			continue
+		}
 		for _, h := range c.Hosts {
-			if s := machines[h.Name]; ownhost.Has(s.Services.Boots.ID) || ownhost.Has(s.Reboot.BootID) {
-				own = h
+			if s.IsOn(h.Name, h.Roles) {
+				exposed = append(exposed, h.Name)
 			}
 		}
-		var unread error
-		stored, unread = problemstore.BackupsOf(tx, c.Name)
-		return errors.Join(err, unread)
-	})
-	exposed := ""
-	for _, s := range sources {
-		data := s.Names
-		if s.Kind != source.Paths {
-			data = []string{databasesDir}
-		}
-		isElsewhere := func(place string) bool {
-			return !filepath.IsAbs(place) || !slices.ContainsFunc(data, func(path string) bool { return ownhost.SameDisk(place, path) })
-		}
-		if own.Name != "" && s.IsOn(own.Name, own.Roles) && len(c.Backup.Fetch) > 0 && !slices.ContainsFunc(c.Backup.Fetch, isElsewhere) {
-			exposed = own.Name
-		}
 	}
-	if err != nil || exposed == stored.Exposed {
-		return err
-	}
+	exposed = prose.Unique(exposed)
+
 	return u.st.Update(ctx, func(tx store.Tx) error {
-		return problemstore.UpdateBackups(tx, c.Name, func(b *problemstore.Backups) { b.Exposed = exposed })
+		stored, err := problemstore.BackupsOf(tx, c.Name)
+		if err != nil || slices.Equal(exposed, stored.ExposedIfOwn) {
+			return err
+		}
+		return problemstore.UpdateBackups(tx, c.Name, func(b *problemstore.Backups) { b.ExposedIfOwn = exposed })
 	})
+}
+
+// sharesDisk reports whether each location is on a disk of this machine on which a source's data would be.
+func sharesDisk(s source.Source, locations []string) bool {
+	data := s.Names
+	if s.Kind != source.Paths {
+		data = []string{databasesDir}
+	}
+
+	isElsewhere := func(place string) bool {
+		return !filepath.IsAbs(place) || !slices.ContainsFunc(data, func(path string) bool { return ownhost.SameDisk(place, path) })
+	}
+	return len(locations) > 0 && !slices.ContainsFunc(locations, isElsewhere)
 }

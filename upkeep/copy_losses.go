@@ -2,8 +2,6 @@ package upkeep
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -13,19 +11,14 @@ import (
 	"alsbot/config"
 	"alsbot/internal/offsite"
 	"alsbot/internal/records/copystore"
-	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// This file decides what the absence of a copy means, and when people are notified of it.
+// This file decides what the absence of a copy means. The list of problems has the losses that it records.
 
-const (
-	// episodeGap is the time without a fault after which the next one is news. A rule may only meet the monthly copies.
-	episodeGap = 40 * 24 * time.Hour
-	// lostEvery is the least time between two reports of backups that have lost their last copy for the same cause.
-	lostEvery = 7 * 24 * time.Hour
-)
+// episodeGap is the time without a fault after which the next one has a new cause. A rule may only meet the monthly copies.
+const episodeGap = 40 * 24 * time.Hour
 
 // census is what one check has found in a location.
 type census struct {
@@ -48,9 +41,9 @@ func (s *census) unwanted() map[string]backups.Fate {
 	return backups.Retain(backups.Keep(s.cluster.Backup.Keep), all, s.by)
 }
 
-// settleAbsent records and reports the copies that have vanished. It returns the places of the absent copies that nobody misses.
+// settleAbsent records the copies that have vanished. It returns the places of the absent copies that nobody misses.
 func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []string, err error) {
-	if len(s.absent)+len(s.known.Vanished)+len(s.known.Episode.Untold) == 0 {
+	if len(s.absent)+len(s.known.Vanished) == 0 {
 		return nil, nil
 	}
 	fates := s.unwanted()
@@ -78,14 +71,14 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 			fresh[b.Run] = one
 		}
 	}
-	if len(fresh) == 0 && !s.owesReport() {
+	if len(fresh) == 0 {
 		return forget, nil
 	}
 	next := *s
 	if err := u.st.Update(ctx, func(tx store.Tx) error {
 		next.known = s.known
 		next.known.Vanished = maps.Clone(s.known.Vanished)
-		return u.recordLosses(tx, &next, fresh, fates)
+		return recordLosses(tx, &next, fresh, fates)
 	}); err != nil {
 		return nil, err
 	}
@@ -96,15 +89,10 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 	return forget, nil
 }
 
-func (s *census) owesReport() bool {
-	return len(s.known.Episode.Untold) > 0 && s.now.Sub(s.known.Episode.Told).Abs() >= lostEvery
-}
-
-// recordLosses marks copies as missing, and posts the alert if one is due. fresh has the copies by the IDs of their backups.
-func (u *copyKeeper) recordLosses(tx store.Tx, s *census, fresh map[string]backups.Copy, fates map[string]backups.Fate) error {
+// recordLosses marks copies as missing. fresh has the copies by the IDs of their backups.
+func recordLosses(tx store.Tx, s *census, fresh map[string]backups.Copy, fates map[string]backups.Fate) error {
 	var missed []backups.Copy
 	var lost []string
-	replaceable := map[string]bool{}
 	err := runs.UpdateBackups(tx, s.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
 		one, isFresh := fresh[b.Run]
 		// A run may have replaced the copy since the check.
@@ -117,69 +105,52 @@ func (u *copyKeeper) recordLosses(tx store.Tx, s *census, fresh map[string]backu
 			return b, true
 		}
 		missed = append(missed, one)
-		replaceable[one.Place] = b.OnNode()
 		if !slices.ContainsFunc(b.Places(), backups.Copy.Good) {
 			lost = append(lost, b.Run)
 		}
 		return b, true
 	})
-	isNew := s.noteLosses(missed)
-	episode := &s.known.Episode
-	episode.Untold = slices.Concat(episode.Untold, lost)
-	if isNew || s.owesReport() {
-		replaces := slices.ContainsFunc(missed, func(c backups.Copy) bool { return replaceable[c.Place] && !s.known.Vanished[c.Place].GivenUp })
-		text := s.lossAlert(isNew, len(missed), replaces)
-		err = errors.Join(err, tellChannel(tx, u.cfg, s.cluster, runs.Outgoing{Text: "⚠️ " + text}),
-			runs.Notify(tx, runs.Notification{Cluster: s.cluster.Name, Text: text}, u.cfg.Notified(config.OnOverdue, s.cluster.Name)...))
-		if len(episode.Untold) > 0 {
-			episode.Untold, episode.Told = nil, s.now
-		}
+	if err != nil {
+		return err
 	}
-	return errors.Join(err, copystore.Put(tx, s.cluster.Name, s.place.Where, s.known))
+
+	s.noteLosses(missed, lost)
+	return copystore.Put(tx, s.cluster.Name, s.place.Where, s.known)
 }
 
-// noteLosses adds vanished copies to the location's record, and reports whether they seem to have a new cause. A rule deletes copies
-// at about the same age each time, so the loss of much younger or older ones is news.
-func (s *census) noteLosses(missed []backups.Copy) (isNew bool) {
+// maxLost keeps the record of a location small.
+const maxLost = 1000
+
+// noteLosses adds vanished copies to the location's record. lost has the backups of which nothing is left.
+func (s *census) noteLosses(missed []backups.Copy, lost []string) {
 	if len(missed) == 0 {
-		return false
+		return
 	}
+
+	// A rule deletes copies at about the same age each time, so the loss of much younger or older ones has another cause.
 	episode := &s.known.Episode
 	age := s.now.Sub(slices.MaxFunc(missed, func(a, b backups.Copy) int { return a.At.Compare(b.At) }).At)
-	isNew = s.now.Sub(episode.Last) > episodeGap || age < episode.Age/2 || age > 2*(episode.Age+24*time.Hour)
+	isNew := s.now.Sub(episode.Last) > episodeGap || age < episode.Age/2 || age > 2*(episode.Age+24*time.Hour)
 	if isNew {
-		*episode = copystore.Episode{Age: age, Untold: episode.Untold}
+		episode.Age, episode.Repeats = age, false
+	}
+
+	if !episode.Lasts(s.now) {
+		episode.Began = s.now
+		episode.Count, episode.Lost = 0, nil
 	}
 	episode.Last = s.now
+	episode.Count += len(missed)
+	episode.Lost = slices.Concat(episode.Lost, lost[:min(len(lost), maxLost-len(episode.Lost))])
+
 	isRepeated := func(one backups.Copy) bool {
 		before, has := s.known.Vanished[one.Place]
 		return has && !before.Made.Equal(one.At)
 	}
-	episode.Repeats = episode.Repeats || !isNew && slices.ContainsFunc(missed, isRepeated)
+	if !isNew && slices.ContainsFunc(missed, isRepeated) {
+		episode.Repeats = true
+	}
 	for _, one := range missed {
 		s.known.Vanished[one.Place] = copystore.Loss{Made: one.At, GivenUp: episode.Repeats || isRepeated(one)}
 	}
-	return isNew
-}
-
-func (s *census) lossAlert(isNew bool, missed int, replaces bool) string {
-	what := "more copies have"
-	if isNew && missed == 1 {
-		what = "1 copy has"
-	} else if isNew {
-		what = fmt.Sprintf("%d copies have", missed)
-	}
-	text := fmt.Sprintf("Backups of @%s: %s vanished from %s.", s.cluster.Name, what, s.place.Where)
-	if lost := s.known.Episode.Untold; len(lost) > 0 {
-		text += fmt.Sprintf(" Nothing is left of %s: %s.", prose.Count(len(lost), "backup"), prose.UpToThree(lost))
-	}
-	if replaces {
-		text += " alsbot copies once more what the nodes still have."
-	}
-	cause := "a cleanup job"
-	if _, _, remote := config.Bucket(s.place.Where); remote {
-		cause = "a lifecycle rule"
-	}
-	return text + fmt.Sprintf(" Look for %s that deletes sooner than backup.keep. To see what is missing, type `backups --all @%s`.",
-		cause, s.cluster.Name)
 }

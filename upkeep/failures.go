@@ -36,11 +36,11 @@ func relateFailure(cfg *config.Config) runs.EndHook {
 		case r.State != runs.Failed || r.Repair.Host != "":
 			return problemstore.FurtherTries.Delete(tx, cfg.ScheduleKey(r.By.ID, c.Name))
 		}
-		_, list, err := listOf(tx, cfg, c)
+		h, err := healthOf(tx, cfg, c)
 		if err != nil {
 			return nil //nolint:nilerr // If the list can't be read, people hear of the failure as usual.
 		}
-		return alert.NoteFailure(tx, cfg, alert.Failure{Run: *r, List: list, Nodes: calls.FailedNodes(*r), Unreached: unreachedBy(*r),
+		return noteFailure(tx, cfg, failure{Run: *r, List: h.List, Nodes: calls.FailedNodes(*r), Unreached: unreachedBy(*r),
 			LacksLists: ospatch.LacksLists(r.Plan, r.Verdict)})
 	}
 }
@@ -119,7 +119,7 @@ func noteFailedCopy(tx store.Tx, cfg *config.Config, c config.Cluster, r *runs.R
 	case err != nil || !call.Due:
 		return err
 	case open != nil:
-		return problemstore.Hushes.Put(tx, r.ID, problemstore.Hush{Thread: open.Thread, Mailed: open.Mailed})
+		return problemstore.Hushes.Put(tx, r.ID, problemstore.Hush{Thread: open.Thread, Informed: open.Informed})
 	}
 	const isReported = true
 	return raiseCopyAlert(tx, cfg, c, r.Why(), isReported)

@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/report"
+	"alsbot/internal/records/clusterkeys"
+	"alsbot/internal/records/problemstore"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
@@ -93,14 +94,10 @@ func TestGivingUpBringsNoNodeBack(t *testing.T) {
 		if says := strings.Join(h.Posted(), "\n"); !strings.Contains(says, "the node of run "+id+" doesn't answer") {
 			t.Errorf("before anybody gave up, the channel heard %q", says)
 		}
-		h.Eventually(report.Watches.Name, "the watch of the node", func(tx store.Tx) (bool, error) {
-			_, there, err := report.Watches.Get(tx, "prod/node")
-			return there, err
-		})
 		h.Restart()
-		h.Eventually(report.Watches.Name, "another look", func(tx store.Tx) (bool, error) {
-			w, there, err := report.Watches.Get(tx, "prod/node")
-			return !there || strings.Contains(w.Text, "gave up"), err
+		h.Eventually(clusterkeys.Watches, "another look", func(tx store.Tx) (bool, error) {
+			found, err := problemstore.FindingOf(tx, "prod", problemstore.AbandonedNode)
+			return strings.Contains(found.Text, "gave up"), err
 		})
 		if says := strings.Join(h.Posted(), "\n"); strings.Contains(says, "✅") || !strings.Contains(says, id) {
 			t.Errorf("the channel hears %s", says)
@@ -147,7 +144,7 @@ func TestWhatBecameOfALostRunIsFound(t *testing.T) {
 	t.Parallel()
 	h, id := enginetest.Lost(t)
 	name := h.Config.Clusters[0].Name
-	if w, err := h.Engine.Watched(t.Context(), name); err != nil || len(w.Lost) != 1 || w.Lost[0] != id {
+	if w, err := h.Engine.Watched(t.Context(), name); err != nil || len(w.Lost) != 1 || w.Lost[0].ID != id {
 		t.Errorf("monitoring sees as lost: %v, %v", w.Lost, err)
 	}
 	h.Ask("U0ANN", "acknowledge "+id)

@@ -13,7 +13,9 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/present/alert"
 	"alsbot/internal/records/clusterkeys"
+	"alsbot/internal/records/problemstore"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -54,10 +56,10 @@ func (u *Upkeep) watchMaintenance(ctx context.Context) error {
 				if err := report.RecordMode(tx, noRun, c.Name, mode, began.UTC().Round(0)); err != nil || mode == "on" && needed {
 					return err
 				}
-				if err := u.noteMaintenance(tx, c, mode == "on", began); err != nil {
+				if err := noteMaintenance(tx, c, mode == "on", began); err != nil {
 					return err
 				}
-				return u.follow(tx, c, nil)
+				return u.follow(tx, c, alert.Pass{})
 			})
 			return nil
 		})
@@ -94,13 +96,13 @@ func (u *Upkeep) maintenance(ctx context.Context, c config.Cluster) (mode string
 }
 
 // noteMaintenance records the maintenance mode that a probe has found. began is the start of the probe.
-func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began time.Time) error {
-	about := report.Concern{Kind: report.Maintenance}
+func noteMaintenance(tx store.Tx, c config.Cluster, on bool, began time.Time) error {
+	found := problemstore.Finding{Since: began.UTC().Round(0)}
 	if !on {
 		if err := seenOff.Put(tx, c.Name, began.UTC().Round(0)); err != nil {
 			return err
 		}
-		return u.observe(tx, c, about, began) // A concern without a text has ended.
+		return problemstore.NoteFinding(tx, c.Name, problemstore.MaintenanceLeft, found) // Without a text, it has ended.
 	}
 	who, since, held, err := turnedOn(tx, c.Name, began)
 	if err != nil || held || who != nil && began.Sub(since) < mayStay {
@@ -111,8 +113,8 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 		by = fmt.Sprintf("run %s (`%s`, requested by %s) turned it on at %s", who.ID, who.Text, who.By.Name(),
 			since.UTC().Format("2006-01-02 15:04 MST"))
 	}
-	about.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
-	about.Do = model.Typed("maintenance off @" + c.Name)
+	found.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
+	found.Next = model.Typed("maintenance off @" + c.Name)
 	if who != nil && who.State == runs.Lost {
 		// A lost run keeps this record until alsbot has cleaned its nodes. Until then, its command may still be running.
 		_, mayRun, err := remoteFilesOf.Get(tx, who.ID)
@@ -120,12 +122,12 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 			return err
 		}
 		if mayRun {
-			about.Text = "maintenance mode is on: " + by +
+			found.Text = "maintenance mode is on: " + by +
 				", and that run, whose outcome is unknown, may still need it. No one can deploy or change anything"
-			about.Do = model.Typed("run " + who.ID)
+			found.Next = model.Typed("run " + who.ID)
 		}
 	}
-	return u.observe(tx, c, about, began)
+	return problemstore.NoteFinding(tx, c.Name, problemstore.MaintenanceLeft, found)
 }
 
 // turnedOn returns the run that turned maintenance mode on, or nil, and when it did so. held is true if a run that may need the

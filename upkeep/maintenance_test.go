@@ -8,7 +8,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
-	"alsbot/report"
+	"alsbot/internal/records/clusterkeys"
+	"alsbot/internal/records/problemstore"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
@@ -65,14 +66,14 @@ func TestWhoTurnedMaintenanceModeOn(t *testing.T) {
 			State: runs.Succeeded, Asked: now.Add(-7 * time.Hour), Ended: now.Add(-7 * time.Hour), Verdict: &model.Verdict{Data: model.Data{Maintenance: "off"}}}}},
 	} {
 		h.Offline(func(tx store.Tx) error {
-			err := report.Watches.Delete(tx, "prod/maintenance")
+			err := store.Bucket[problemstore.Finding]{Name: clusterkeys.Watches}.Delete(tx, "prod/maintenance")
 			for _, r := range tt.all {
 				err = errors.Join(err, runs.Create(tx, &r), store.Bucket[runs.State]{Name: "runs.active"}.Delete(tx, r.ID))
 			}
 			return err
 		})
-		h.Eventually(report.Watches.Name, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
-			w, there, err := report.Watches.Get(tx, "prod/maintenance")
+		h.Eventually(clusterkeys.Watches, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
+			w, there, err := store.Bucket[problemstore.Finding]{Name: clusterkeys.Watches}.Get(tx, "prod/maintenance")
 			if there && !strings.Contains(w.Text, tt.want) {
 				t.Errorf("%s: %s", tt.name, w.Text)
 			}
@@ -87,8 +88,8 @@ func TestAGivenUpRunMayNeedMaintenanceMode(t *testing.T) {
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
 		givenUp(h, "export cluster --maintenance")
 		h.Away(2 * time.Hour)
-		h.Eventually(report.Watches.Name, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
-			v, err := tx.Get(report.Watches.Name, "prod/maintenance")
+		h.Eventually(clusterkeys.Watches, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
+			v, err := tx.Get(clusterkeys.Watches, "prod/maintenance")
 			return v != nil, err
 		})
 		if says := strings.Join(h.Posted(), "\n"); strings.Contains(says, "no run needs it") || strings.Contains(says, "type `maintenance off") {
@@ -105,8 +106,8 @@ func TestMaintenanceModeIsWatchedWithoutAChannel(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.Restart()
-	h.Eventually(report.Watches.Name, "the watch", func(tx store.Tx) (bool, error) {
-		v, err := tx.Get(report.Watches.Name, "prod/maintenance")
+	h.Eventually(clusterkeys.Watches, "the watch", func(tx store.Tx) (bool, error) {
+		v, err := tx.Get(clusterkeys.Watches, "prod/maintenance")
 		return v != nil, err
 	})
 }
@@ -123,7 +124,7 @@ func TestWorkByHandNeedsMaintenanceMode(t *testing.T) {
 	h.Restart()
 	time.Sleep(time.Second) // for the look at the start
 	h.Offline(func(tx store.Tx) error {
-		if v, err := tx.Get(report.Watches.Name, "prod/maintenance"); v != nil || err != nil {
+		if v, err := tx.Get(clusterkeys.Watches, "prod/maintenance"); v != nil || err != nil {
 			t.Errorf("it is said to be left on: %s %v", v, err)
 		}
 		return nil

@@ -98,7 +98,7 @@ func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster, complete map[
 		if open, err := alert.OpenAbout(tx, c.Name, subjectOfCopies); open == nil || err != nil {
 			return err
 		}
-		return u.follow(tx, c, nil)
+		return u.follow(tx, c, alert.Pass{})
 	})
 	if id != "" && bad == nil {
 		u.engine.Kick(id)

@@ -2,18 +2,20 @@ package upkeep
 
 import (
 	"errors"
-	"regexp"
 	"slices"
-	"strings"
+	"strconv"
 
+	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate/followup"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/omit"
 	"alsbot/internal/present/alert"
 	"alsbot/internal/present/problem"
+	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -41,13 +43,13 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 		warnings, isNews := warningsOf(r), r.Verdict.News
 		if isAboutWaitingUpdates(r, in) && (isScheduled || isTested || r.Effect == model.Read) {
 			// If the list can't be read, the run keeps its own warning.
-			if _, list, unread := listOf(tx, cfg, in); unread == nil {
-				showUpdates(&r, list, isScheduled || isTested)
+			if h, unread := healthOf(tx, cfg, in); unread == nil {
+				showUpdates(&r, h.List, isScheduled || isTested)
 				var carries bool
-				carries, err = alert.Carry(tx, cfg, list.On(problem.OnUpdates), isScheduled)
-				warnings, isNews = nil, isNews || carries
-				if list.Facts.DoubtsUpdates {
-					warnings = withoutFigures(list.Facts.Doubts, r.ID)
+				carries, err = alert.Carry(tx, cfg, h.List.In(problem.OfPatches), isScheduled)
+				isNews = isNews || carries
+				if !h.List.Facts.DoubtsUpdates {
+					warnings = nil
 				}
 			}
 		}
@@ -78,35 +80,49 @@ func judgePrune(tx store.Tx, r runs.Run) error {
 // noteWarnings stores the warnings of a schedule's run, and reports whether the run before it lacked one of them.
 func noteWarnings(tx store.Tx, schedule string, warnings []string) (isNews bool, err error) {
 	before, _, err := announced.Get(tx, schedule)
-	if slices.Equal(before, warnings) {
+	if err != nil || slices.Equal(before, warnings) {
 		return false, err
 	}
-	isNews = slices.ContainsFunc(warnings, func(one string) bool { return !slices.Contains(before, one) })
-	return isNews, errors.Join(err, announced.Put(tx, schedule, warnings))
+
+	// 1.6.0 has stored sentences, which can't be compared.
+	areComparable := len(before) == 0 || slices.Contains(before, anyWarning)
+	isNews = areComparable && slices.ContainsFunc(warnings, func(one string) bool { return !slices.Contains(before, one) })
+	return isNews, announced.Put(tx, schedule, warnings)
 }
 
-// figure matches a size, a count or an age with its unit, and the time in a file's name. Those differ from night to night.
-var figure = regexp.MustCompile(`(^|[ (])\d+(\.\d+)? \pL+|\d{4}-?\d\d-?\d\d[\dTZ: -]*`)
+const anyWarning = "warns"
 
-// warningsOf returns what tells the warnings of a run from those of another.
+// warningsOf returns keys that tell the warnings of a run from those of another night. Their words can't, because figures change.
 func warningsOf(r runs.Run) []string {
-	texts := r.Verdict.Warnings
-	switch {
-	case !r.Verdict.Concern:
+	v := r.Verdict
+	if !v.Concern {
 		return nil
-	case r.Request.Operation == ospatch.Status.Name && len(r.Request.Args) == 0 && len(texts) == 0:
-		return []string{r.Request.Operation} // Its summary names each day's updates.
-	case len(texts) == 0 || !ospatch.IsPatch(r.Request): // Other operations also warn in their own words, so each sentence counts.
-		texts = strings.SplitAfter(r.Verdict.Summary+" ", ". ")
 	}
-	return withoutFigures(texts, r.ID)
-}
 
-func withoutFigures(texts []string, run string) (all []string) {
-	for _, text := range texts {
-		all = append(all, figure.ReplaceAllString(strings.ReplaceAll(text, run, ""), ""))
+	keys := []string{anyWarning}
+	for i := range v.Warnings {
+		keys = append(keys, "remark "+strconv.Itoa(i))
 	}
-	return all
+	if v.Lasting != "" {
+		keys = append(keys, "lasting")
+	}
+
+	for _, row := range v.Screen {
+		if row.Head != "" && row.Icon != "" && row.Icon != model.IconGood {
+			keys = append(keys, "row "+row.Head+" "+row.Icon)
+		}
+	}
+	for _, a := range v.Archives {
+		for _, n := range a.Notes.AtLeast(source.Concern) {
+			keys = append(keys, "note "+a.Series()+" "+string(n.Kind))
+		}
+	}
+	if r.Plan != nil {
+		for _, f := range r.Plan.Warnings() {
+			keys = append(keys, "finding "+f.Key)
+		}
+	}
+	return keys
 }
 
 // isAboutWaitingUpdates reports whether a run warns of nothing but the updates or patches that the list of problems has.
@@ -115,10 +131,8 @@ func isAboutWaitingUpdates(r runs.Run, in config.Cluster) bool {
 		return false
 	}
 	switch r.Request.Operation {
-	case katopatch.Status.Name:
-		return true
-	case ospatch.Status.Name:
-		return in.IsHosts() && len(r.Request.Args) == 0
+	case katopatch.Status.Name, ospatch.Status.Name:
+		return report.ReadsWaitingUpdates(r.Request, in, *r.Verdict)
 	case ospatch.Patch.Name:
 		return in.IsHosts() && omit.Waits(*r.Plan)
 	}
@@ -127,44 +141,18 @@ func isAboutWaitingUpdates(r runs.Run, in config.Cluster) bool {
 
 // showUpdates gives such a run what the list says of the updates. If replacesNext, the list's step takes the place of the run's own.
 func showUpdates(r *runs.Run, list problem.List, replacesNext bool) {
-	list = list.Where(func(p problem.Problem) bool {
-		return p.Kind.Screen() == problem.OnUpdates || p.Kind == problem.Unfinished
-	})
-	needy, plan := list.Needy().Lines(), list.Facts.Outlook.Plan(0)
-	next := r.Next
-	switch {
-	case list.Facts.DoubtsUpdates:
-	case len(needy) == 0 && len(list.At(problem.Known).All) > 0:
-		known := list.At(problem.Known)
-		r.Attention = runs.Attention{OnPlan: true, Text: known.Lines()[0].Plainly(known) + "."}
-	case len(needy) == 0 && plan != "":
-		r.Attention = runs.Attention{OnPlan: true, Text: "All is on plan: " + plan + "."}
-		if len(next.Offers) > 0 { // Work on plan gets no button. The command for a fix that can't wait may stay.
-			next = model.Advice{}
-		}
-	case len(needy) == 0 && len(list.Facts.Unrated) > 0:
-		r.Attention = runs.Attention{OnPlan: true, Text: "Nothing needs you yet."}
-		if len(list.At(problem.Noted).All) == 0 {
-			r.Attention.Text = "All is on plan."
-		}
-		next = model.Advice{}
-	case len(needy) > 0 && needy[0].Why != "":
-		r.Attention.Text = "This needs you: " + needy[0].Why + "."
-		next = model.Advice{Text: needy[0].ByHand}
-		if needy[0].Next != "" && list.Facts.Freeze == "" {
-			next = model.Offer("Type %s.", needy[0].Next).And(next)
-		}
-	}
+	said := list.OnUpdates(r.Next)
+	r.Attention = runs.Attention{OnPlan: said.NeedsNobody, Text: said.Text}
 	if replacesNext {
-		r.Next = next
+		r.Next = said.Next
 	}
 }
 
 // isAboutGoneDatabases reports whether a backup warns of nothing but databases that have vanished. Those get an alert with buttons.
 func isAboutGoneDatabases(tx store.Tx, cfg *config.Config, in config.Cluster, r runs.Run) bool {
-	if v := r.Verdict; !alert.IsBackup(r.Request) || !v.Concern || len(v.Warnings) > 0 || v.Lasting != "" {
+	if v := r.Verdict; !als.TakesBackup(r.Request) || !v.Concern || len(v.Warnings) > 0 || v.Lasting != "" {
 		return false
 	}
-	_, list, err := listOf(tx, cfg, in)
-	return err == nil && slices.ContainsFunc(list.All, func(p problem.Problem) bool { return p.Kind == problem.DataGone })
+	h, err := healthOf(tx, cfg, in)
+	return err == nil && slices.ContainsFunc(h.List.All, func(p problem.Problem) bool { return p.Kind == problem.DataGone })
 }

@@ -238,3 +238,13 @@ func reportReading(cfg *config.Config) runs.EndHook {
 			Text: fmt.Sprintf("Backup of @%s: %s To see more, type `run %s`.", c.Name, r.Verdict.Summary, r.ID)})
 	}
 }
+
+// tellChannel posts a message in a cluster's channel, if the cluster has one. Without Slack, the message goes into the log.
+func tellChannel(tx store.Tx, cfg *config.Config, c config.Cluster, row runs.Outgoing) error {
+	if c.Channel == "" && cfg.HasSlack() {
+		return nil
+	}
+	row.Kind = runs.TellChannel
+	row.Cluster = c.Name
+	return runs.Tell(tx, row)
+}

@@ -6,7 +6,6 @@
 package upkeep
 
 import (
-	"alsbot/internal/records/problemstore"
 	"context"
 	"log/slog"
 	"time"
@@ -15,7 +14,9 @@ import (
 
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
+	"alsbot/internal/records/problemstore"
 	"alsbot/jobs"
 	"alsbot/report"
 	"alsbot/runs"
@@ -81,6 +82,10 @@ func (u *Upkeep) Ended(ctx context.Context, r runs.Run) {
 	if r.State != runs.Lost {
 		u.clean(ctx, r, unreachable{})
 	}
+
+	if c, isConfigured := u.cfg.Cluster(r.Request.Cluster); isConfigured && r.Effect != model.Read && !r.Request.Dry {
+		u.logUnlessDone(ctx, "updating the alerts of @"+c.Name, u.refresh(ctx, c))
+	}
 }
 
 const (
@@ -102,6 +107,7 @@ func (u *Upkeep) Run(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error { u.makeUpCopies(gctx); return nil })
+	g.Go(func() error { u.refreshAfterMutes(gctx); return nil })
 	tokens := u.st.Watch(gctx, problemstore.RefusedTokens.Name)
 	g.Go(func() error {
 		for range tokens {
@@ -179,7 +185,7 @@ func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
 		err = u.prune(ctx, by)
 	}
 	u.logUnlessDone(ctx, "removing old records", err)
-	u.logUnlessDone(ctx, "looking at backups and nodes", u.watch(ctx, time.Now()))
+	u.logUnlessDone(ctx, "looking at backups and nodes", u.followAll(ctx))
 	u.logUnlessDone(ctx, "removing old packages from hosts", u.expireKept(ctx, time.Now()))
 	u.logUnlessDone(ctx, "looking for maintenance mode that was left on", u.watchMaintenance(ctx))
 }

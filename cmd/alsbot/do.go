@@ -16,6 +16,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/present/changes"
+	"alsbot/internal/present/runjson"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -92,10 +93,10 @@ func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
 
 // done is what do prints with --json.
 type done struct {
-	Answer string     `json:"answer"`
-	Report string     `json:"report,omitempty"`
-	Table  [][]string `json:"table,omitempty"`
-	Run    *runs.Run  `json:"run,omitempty"`
+	Answer string       `json:"answer"`
+	Report string       `json:"report,omitempty"`
+	Table  [][]string   `json:"table,omitempty"`
+	Run    *runjson.Run `json:"run,omitempty"`
 }
 
 // giveCommand sends a command to the bot, and prints what follows from it.
@@ -159,10 +160,11 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 	}
 	d := done{Answer: said, Report: ans.Pre, Table: ans.Table}
 	if ans.Run != "" {
-		d.Run = new(runs.Run)
-		if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(ans.Run), nil, d.Run); err != nil {
+		var r runs.Run
+		if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(ans.Run)+"?brief", nil, &r); err != nil {
 			return err
 		}
+		d.Run = new(runjson.Of(r))
 	}
 	return errors.Join(end, printJSON(cmd.OutOrStdout(), d))
 }

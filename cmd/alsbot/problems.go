@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -48,47 +47,4 @@ func (c *cli) problems() *cobra.Command {
 func (l *local) problems(ctx context.Context, cluster string) (all []problem.Entry, err error) {
 	err = l.decode(ctx, http.MethodGet, "/problems?cluster="+url.QueryEscape(strings.TrimPrefix(cluster, "@")), nil, &all)
 	return all, err
-}
-
-// checkHealth is the check of Nagios that follows the list of problems.
-const checkHealth = "health"
-
-// health makes that check. Without a cluster, it covers all clusters and alsbot itself.
-func (c *cli) health(ctx context.Context, cluster, socket string) finding {
-	if socket == "" {
-		cfg, err := c.loadBare()
-		if err != nil {
-			return finding{state: nagiosUnknown, text: err.Error()}
-		}
-		socket = cfg.Admin.Socket
-	}
-	all, err := newLocal(socket).problems(ctx, cluster)
-	if err != nil {
-		return finding{state: nagiosUnknown, text: err.Error()}
-	}
-	return healthFinding(all)
-}
-
-// healthFinding names the worst problems, and those that are known. all has the most urgent first.
-func healthFinding(all []problem.Entry) finding {
-	count := map[problem.Level]int{}
-	var clauses []string
-	for _, e := range all {
-		level := e.AsLevel()
-		count[level]++
-		if level <= problem.Unknown || level == problem.Known && e.Follows == "" {
-			clauses = append(clauses, e.Where()+": "+e.Sentence())
-		}
-	}
-	f := finding{text: strings.TrimSpace(problem.Headline(all).Text + " " + problem.Some(clauses)),
-		perf: fmt.Sprintf("urgent=%d;;0;0 needs_you=%d;0;;0 known=%d;;;0", count[problem.Urgent], count[problem.NeedsYou], count[problem.Known])}
-	switch {
-	case count[problem.Urgent] > 0:
-		f.state = nagiosCritical
-	case count[problem.NeedsYou] > 0:
-		f.state = nagiosWarning
-	case count[problem.Unknown] > 0:
-		f.state = nagiosUnknown
-	}
-	return f
 }

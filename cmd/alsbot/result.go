@@ -10,13 +10,11 @@ import (
 	"net/url"
 	"strings"
 
-	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/text/dpkglines"
-
 	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/text/dpkglines"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
@@ -54,12 +52,12 @@ func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	}
 }
 
-// resultForPipe prints what scripts read. Its order and its raw output must not change.
+// resultForPipe prints the same result as a terminal gets, with a table in the place of a screen, and with the raw output.
 func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	said := runview.Of(r)
 	if r.Verdict != nil {
-		show(out, said.Summary.Recorded)
-		showRaw(out, cmp.Or(r.Verdict.Sheet, runview.ReportForPipes(*r.Verdict, r.Request.Operation)))
+		show(out, cmp.Or(said.Outcome, said.Summary.Recorded))
+		showRaw(out, cmp.Or(r.Verdict.Sheet, model.ReportForPeople(*r.Verdict)))
 	}
 	show(out, said.Trouble.Recorded)
 	if reportLacksOutput(r) {
@@ -102,7 +100,7 @@ func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer)
 		return nil
 	}
 	if groupresult.HasScreens(r) && r.Verdict != nil && l.cfg != nil && !l.verbose {
-		showClusters(out, l, groupresult.ForPeople(r))
+		showClusters(out, l, r)
 		return nil
 	}
 	if hasSections(r) && !l.verbose {
@@ -163,7 +161,7 @@ func showClusters(out io.Writer, l *local, r runs.Run) {
 			_, _ = io.WriteString(out, "\n")
 		}
 		icon := map[groupresult.State]string{groupresult.Fine: model.IconGood, groupresult.Failed: model.IconBad}[row.State]
-		head := model.Line{Text: row.Cluster + ": " + row.Text}
+		head := model.Line{Text: row.Cluster + ": " + row.Headline()}
 		if len(row.Lines()) == 0 {
 			line(out, s.mark(marksOfIcons[cmp.Or(icon, model.IconWarn)])+" "+wrap(s.oneLine(head.Text), s.columns-len(rowIndent), len(rowIndent)))
 			continue
@@ -174,7 +172,7 @@ func showClusters(out io.Writer, l *local, r runs.Run) {
 }
 
 func showNext(out io.Writer, a advisor, r runs.Run) {
-	if next := ospatch.AdviceOnATerminal(r.Request, runview.Of(r).Next); next.Text != "" {
+	if next := runview.Of(r).Next; next.Text != "" {
 		_, _ = io.WriteString(out, "\n")
 		a.advise(out, next)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/internal/model"
+	"alsbot/internal/present/runjson"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
@@ -76,10 +77,7 @@ func (c *cli) runs() *cobra.Command {
 			}
 			var list []runs.Run
 			q := url.Values{"n": {fmt.Sprint(n)}, "cluster": {strings.TrimPrefix(cluster, "@")},
-				"state": args, "by": {strings.TrimPrefix(by, "@")}, "since": {since}}
-			if !asJSON {
-				q.Set("brief", "")
-			}
+				"state": args, "by": {strings.TrimPrefix(by, "@")}, "since": {since}, "brief": {""}}
 			if err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+q.Encode(), nil, &list); err != nil {
 				return err
 			}
@@ -90,7 +88,11 @@ func (c *cli) runs() *cobra.Command {
 				}
 			}
 			if asJSON {
-				return printJSON(cmd.OutOrStdout(), append([]runs.Run{}, list...))
+				all := []runjson.Run{}
+				for _, r := range list {
+					all = append(all, runjson.Of(r))
+				}
+				return printJSON(cmd.OutOrStdout(), all)
 			}
 			if len(list) == 0 {
 				text := "no run matches"
@@ -100,14 +102,7 @@ func (c *cli) runs() *cobra.Command {
 				show(cmd.ErrOrStderr(), text)
 				return nil
 			}
-			if isTerminal(cmd.OutOrStdout()) {
-				return table(cmd.OutOrStdout(), runsForPeople(list, time.Now()))
-			}
-			var rows [][]string
-			for _, r := range list {
-				rows = append(rows, []string{r.ID, string(r.State), r.Asked.Format(time.RFC3339), r.By.Name(), r.Text})
-			}
-			return table(cmd.OutOrStdout(), rows)
+			return table(cmd.OutOrStdout(), rowsOfRuns(list, isTerminal(cmd.OutOrStdout()), time.Now()))
 		},
 	}
 	cmd.Flags().IntVarP(&n, "number", "n", 20, "the number of runs to list")
@@ -118,15 +113,22 @@ func (c *cli) runs() *cobra.Command {
 	return cmd
 }
 
-// runsForPeople returns runs as a table with a header. Its cells are short, so that the commands have room in 80 columns.
-func runsForPeople(list []runs.Run, now time.Time) [][]string {
-	rows := [][]string{{"RUN", "STATE", "AGE", "BY", "COMMAND"}}
+// rowsOfRuns returns a row for each run. A terminal gets a header and short cells, so that the commands have room in 80 columns.
+func rowsOfRuns(list []runs.Run, isTerminal bool, now time.Time) (rows [][]string) {
+	if isTerminal {
+		rows = [][]string{{"RUN", "STATE", "AGE", "BY", "COMMAND"}}
+	}
+
 	for _, r := range list {
+		state, asked := string(r.State), r.Asked.Format(time.RFC3339)
 		by := r.By.Name()
-		if r.By.Source == runs.FromLocal {
+		if isTerminal {
+			state, asked = runview.Of(r).State, prose.Age(now, r.Asked)
+		}
+		if isTerminal && r.By.Source == runs.FromLocal {
 			by = r.By.ID
 		}
-		rows = append(rows, []string{r.ID, runview.Of(r).State, prose.Age(now, r.Asked), by, r.Text})
+		rows = append(rows, []string{r.ID, state, asked, by, r.Text})
 	}
 	return rows
 }

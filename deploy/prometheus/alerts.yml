@@ -1,6 +1,7 @@
 # Alert rules for Prometheus. They expect a scrape job with the name alsbot.
 # docs/metrics.md has that scrape config, and describes the metrics.
 #
+# The rules about clusters follow alsbot's list of problems, so they are quiet about what is on plan or muted.
 # An alert with the severity `critical` is worth waking somebody. A `warning` can wait until morning.
 # Each runbook is a section of alsbot's manual. To make it a link, put the address of your copy of the manual in front.
 groups:
@@ -21,75 +22,46 @@ groups:
         annotations:
           summary: "alsbot can't accept commands, because {{ $labels.part }} isn't ready. /readyz gives the reason."
           runbook: docs/troubleshooting.md#alsbot-doesnt-answer-in-slack
-      - alert: AlsbotNoGoodBackup
+      - alert: AlsbotUrgent
+        # After 330 s, a second check has seen the same. A host is expected to be away during its turn of a roll.
         expr: |
-          max by (cluster) (alsbot_backup_age_seconds) > 2 * max by (cluster) (alsbot_backup_max_age_seconds)
-            unless max by (cluster) (alsbot_health{part="backup", state="good"})
-          or max by (cluster) (alsbot_backup_max_age_seconds) and max by (cluster) (alsbot_backup_max_age_seconds offset 1d)
-            unless max by (cluster) (alsbot_backup_age_seconds)
-        for: 1h
+          alsbot_problem_seconds{level="urgent"} > 330
+            unless on (cluster, host) label_replace(alsbot_open_item_seconds{state="in_progress"}, "host", "$1", "node", "(.+)")
         labels: {severity: critical}
         annotations:
-          summary: "@{{ $labels.cluster }} has no verified backup, or the last one is older than twice backup.max_age."
-          runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
-      - alert: AlsbotBackupOld
-        # A weekly backup is older than the limit for days, and isn't overdue.
-        expr: alsbot_backup_age_seconds > alsbot_backup_max_age_seconds unless on (cluster) alsbot_health{part="backup", state="good"}
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "The last verified backup of @{{ $labels.cluster }} is {{ $value | humanizeDuration }} old."
-          runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
-      - alert: AlsbotSeriesOverdue
-        expr: alsbot_backup_series_overdue == 1
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "The backup of {{ $labels.series }} on {{ $labels.node }} of @{{ $labels.cluster }} is overdue."
-          runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
-      - alert: AlsbotSnapshotTrouble
-        expr: alsbot_snapshot_trouble == 1
-        for: 1h
-        labels: {severity: warning}
-        annotations:
-          summary: "The snapshot of alsbot's store has failed or is overdue."
-          runbook: docs/troubleshooting.md#alsbot-reports-a-problem-with-its-store
-      - alert: AlsbotBackupNotVerified
-        expr: alsbot_backup_level < 2
-        labels: {severity: warning}
-        annotations:
-          summary: "The newest backup of @{{ $labels.cluster }} has failed, or is suspect, incomplete or damaged."
-          runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
-      - alert: AlsbotClusterConcern
-        expr: alsbot_watch_seconds{kind!~"backup|node"} > 3600
-        labels: {severity: warning}
-        annotations:
-          summary:
-            "@{{ $labels.cluster }} has a problem of the kind {{ $labels.kind }}. For details, type /als daily @{{ $labels.cluster }}."
+          summary: "{{ $labels.subject }} on @{{ $labels.cluster }} is urgent ({{ $labels.kind }}). For the next step, type /als problems."
           runbook: docs/troubleshooting.md#alsbot-keeps-reporting-a-problem
-      - alert: AlsbotRunLost
-        expr: alsbot_queue_lost > 0
-        for: 5m
+      - alert: AlsbotNeedsYou
+        # The absence of a host or a cluster speaks for what follows from it.
+        expr: |
+          alsbot_problem_seconds{level="needs you"}
+            unless on (cluster, host) alsbot_problem_seconds{level="urgent", kind="host-down"}
+            unless on (cluster) alsbot_problem_seconds{level="urgent", kind="unreachable"}
+        for: 10m
         labels: {severity: warning}
         annotations:
           summary:
-            "The outcome of a run on @{{ $labels.cluster }} is unknown. No other change starts there until you acknowledge the run."
-          runbook: docs/troubleshooting.md#the-outcome-of-a-run-is-unknown
-      - alert: AlsbotClusterUnreachable
-        expr: alsbot_unreachable_seconds > 600
+            "{{ $labels.subject }}{{ with $labels.cluster }} on @{{ . }}{{ end }} needs you ({{ $labels.kind }}). For the next step, type /als problems."
+          runbook: docs/troubleshooting.md#alsbot-keeps-reporting-a-problem
+      - alert: AlsbotNoGoodBackup
+        expr: alsbot_problem_seconds{level="needs you", kind="backup-overdue"} > 86400
         labels: {severity: critical}
         annotations:
-          summary: "@{{ $labels.cluster }} is unreachable. To see the cause, type /als clusters."
-          runbook: docs/troubleshooting.md#a-cluster-is-unreachable
-      - alert: AlsbotNodeUnreachable
-        expr: alsbot_runs_unreachable > 0
-        for: 15m
+          summary: "A backup of @{{ $labels.cluster }} has been missing or overdue for more than a day: {{ $labels.subject }}."
+          runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
+      - alert: AlsbotUnknown
+        expr: alsbot_problem_seconds{level="unknown"}
+        for: 2h
         labels: {severity: warning}
         annotations:
-          summary: "A node of @{{ $labels.cluster }} has stopped answering during a run."
-          runbook: docs/troubleshooting.md#a-node-stops-answering-during-a-run
+          summary: "alsbot can't tell whether @{{ $labels.cluster }} is well. To see why, type /als problems."
+          runbook: docs/troubleshooting.md#alsbot-keeps-reporting-a-problem
       - alert: AlsbotScheduleFailing
-        expr: alsbot_schedule_failures > 1
+        # A muted problem of the schedule's cluster may be the cause.
+        expr: |
+          alsbot_schedule_failures > 1
+            unless on (cluster) alsbot_problem_seconds{level="known", cluster!=""}
+            unless on (schedule) (alsbot_schedule_cluster and on (cluster) alsbot_problem_seconds{level="known"})
         labels: {severity: warning}
         annotations:
           summary: "The last {{ $value }} runs of the schedule {{ $labels.schedule }} didn't succeed, or weren't confirmed."

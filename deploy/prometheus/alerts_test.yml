@@ -2,81 +2,77 @@
 rule_files: [alerts.yml]
 evaluation_interval: 5m
 tests:
-  - name: a core stays unreachable
+  - name: a host stays down, and speaks for its failed backup
     interval: 5m
     input_series:
-      - {series: 'alsbot_unreachable_seconds{cluster="prod"}', values: 0+300x4}
+      - {series: 'alsbot_problem_seconds{cluster="web", host="web1", kind="host-down", subject="web1", level="urgent"}', values: 0+300x12}
+      - {series: 'alsbot_problem_seconds{cluster="web", host="web1", kind="backup-failed", subject="web1:backup:/etc", level="needs you"}', values: 0+300x12}
     alert_rule_test:
-      - {eval_time: 5m, alertname: AlsbotClusterUnreachable}
+      - {eval_time: 5m, alertname: AlsbotUrgent}
+      - eval_time: 10m
+        alertname: AlsbotUrgent
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: web, host: web1, kind: host-down, subject: web1, level: urgent}
+            exp_annotations:
+              summary: "web1 on @web is urgent (host-down). For the next step, type /als problems."
+              runbook: docs/troubleshooting.md#alsbot-keeps-reporting-a-problem
+      - {eval_time: 1h, alertname: AlsbotNeedsYou}
+  - name: a host is away during its turn of a roll
+    interval: 5m
+    input_series:
+      - {series: 'alsbot_problem_seconds{cluster="web", host="web1", kind="host-down", subject="web1", level="urgent"}', values: 0+300x12}
+      - {series: 'alsbot_open_item_seconds{cluster="web", node="web1", kind="drained", state="in_progress"}', values: 0+300x12}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: AlsbotUrgent}
+  - name: the snapshots of alsbot's store fail
+    interval: 5m
+    input_series:
+      - {series: 'alsbot_problem_seconds{cluster="", host="", kind="snapshots", subject="alsbot:snapshots", level="needs you"}', values: 0+300x12}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: AlsbotNeedsYou}
       - eval_time: 15m
-        alertname: AlsbotClusterUnreachable
+        alertname: AlsbotNeedsYou
         exp_alerts:
-          - exp_labels: {severity: critical, cluster: prod}
+          - exp_labels: {severity: warning, kind: snapshots, subject: "alsbot:snapshots", level: needs you}
             exp_annotations:
-              summary: "@prod is unreachable. To see the cause, type /als clusters."
-              runbook: docs/troubleshooting.md#a-cluster-is-unreachable
-  - name: a backup grows too old, and then far too old
+              summary: "alsbot:snapshots needs you (snapshots). For the next step, type /als problems."
+              runbook: docs/troubleshooting.md#alsbot-keeps-reporting-a-problem
+  - name: a backup stays overdue
     interval: 5m
     input_series:
-      - {series: 'alsbot_backup_max_age_seconds{cluster="prod"}', values: 93600x800}
-      - {series: 'alsbot_backup_age_seconds{cluster="prod"}', values: 0+300x800}
-    alert_rule_test:
-      - {eval_time: 26h, alertname: AlsbotBackupOld}
-      - eval_time: 27h
-        alertname: AlsbotBackupOld
-        exp_alerts:
-          - exp_labels: {severity: warning, cluster: prod}
-            exp_annotations:
-              summary: The last verified backup of @prod is 1d 3h 0m 0s old.
-              runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
-      - {eval_time: 52h, alertname: AlsbotNoGoodBackup}
-      - eval_time: 54h
-        alertname: AlsbotNoGoodBackup
-        exp_alerts:
-          - exp_labels: {severity: critical, cluster: prod}
-            exp_annotations:
-              summary: "@prod has no verified backup, or the last one is older than twice backup.max_age."
-              runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
-  - name: a weekly backup is in time, until its series is overdue and the snapshots fail
-    interval: 5m
-    input_series:
-      - {series: 'alsbot_backup_max_age_seconds{cluster="web"}', values: 93600x60}
-      - {series: 'alsbot_backup_age_seconds{cluster="web"}', values: 400000x60}
-      - {series: 'alsbot_health{cluster="web", part="backup", state="good"}', values: 1x30 _x30}
-      - {series: 'alsbot_backup_series_overdue{cluster="web", node="db1", series="shop"}', values: 0x30 1x30}
-      - {series: alsbot_snapshot_trouble, values: 0x30 1x30}
-    alert_rule_test:
-      - {eval_time: 2h, alertname: AlsbotBackupOld}
-      - {eval_time: 2h, alertname: AlsbotNoGoodBackup}
-      - eval_time: 4h
-        alertname: AlsbotSeriesOverdue
-        exp_alerts:
-          - exp_labels: {severity: warning, cluster: web, node: db1, series: shop}
-            exp_annotations:
-              summary: The backup of shop on db1 of @web is overdue.
-              runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
-      - eval_time: 4h
-        alertname: AlsbotSnapshotTrouble
-        exp_alerts:
-          - exp_labels: {severity: warning}
-            exp_annotations:
-              summary: The snapshot of alsbot's store has failed or is overdue.
-              runbook: docs/troubleshooting.md#alsbot-reports-a-problem-with-its-store
-  - name: a cluster that alsbot has known for a day has no backup
-    interval: 5m
-    input_series:
-      - {series: 'alsbot_backup_max_age_seconds{cluster="prod"}', values: 93600x320}
-      - {series: 'alsbot_backup_age_seconds{cluster="prod"}', values: 0+300x320}
-      - {series: 'alsbot_backup_max_age_seconds{cluster="fresh"}', values: 93600x320}
+      - {series: 'alsbot_problem_seconds{cluster="web", host="", kind="backup-overdue", subject="cluster:overdue", level="needs you"}', values: 0+300x400}
     alert_rule_test:
       - {eval_time: 23h, alertname: AlsbotNoGoodBackup}
-      - eval_time: 26h
+      - eval_time: 25h
         alertname: AlsbotNoGoodBackup
         exp_alerts:
-          - exp_labels: {severity: critical, cluster: fresh}
+          - exp_labels: {severity: critical, cluster: web, kind: backup-overdue, subject: "cluster:overdue", level: needs you}
             exp_annotations:
-              summary: "@fresh has no verified backup, or the last one is older than twice backup.max_age."
+              summary: "A backup of @web has been missing or overdue for more than a day: cluster:overdue."
               runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
+  - name: a muted host is quiet, and so is the schedule that fails because of it
+    interval: 5m
+    input_series:
+      - {series: 'alsbot_problem_seconds{cluster="web", host="web1", kind="host-down", subject="web1", level="known"}', values: 0+300x48}
+      - {series: 'alsbot_schedule_failures{schedule="backup"}', values: 3x48}
+      - {series: 'alsbot_schedule_cluster{schedule="backup", cluster="web"}', values: 1x48}
+      - {series: 'alsbot_schedule_failures{schedule="updates", cluster="web"}', values: 3x48}
+    alert_rule_test:
+      - {eval_time: 3h, alertname: AlsbotUrgent}
+      - {eval_time: 3h, alertname: AlsbotScheduleFailing}
+  - name: the updates stay unknown
+    interval: 5m
+    input_series:
+      - {series: 'alsbot_problem_seconds{cluster="web", host="", kind="unknown", subject="cluster:unknown", level="unknown"}', values: 0x48}
+    alert_rule_test:
+      - {eval_time: 1h, alertname: AlsbotUnknown}
+      - eval_time: 3h
+        alertname: AlsbotUnknown
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: web, kind: unknown, subject: "cluster:unknown", level: unknown}
+            exp_annotations:
+              summary: "alsbot can't tell whether @web is well. To see why, type /als problems."
+              runbook: docs/troubleshooting.md#alsbot-keeps-reporting-a-problem
   - name: alsbot was down at 03:00, and says so when it is back
     interval: 1m
     input_series:
@@ -100,20 +96,11 @@ tests:
               summary: "The schedule nightly missed a run in the last 24 hours."
               runbook: docs/troubleshooting.md#a-schedule-didnt-run-or-keeps-failing
       - {eval_time: 30h, alertname: AlsbotScheduleMissed}
-  - name: alsbot that is down says nothing of backups
-    interval: 5m
-    input_series:
-      - {series: 'alsbot_backup_max_age_seconds{cluster="prod"}', values: 93600x300 _x60}
-      - {series: 'alsbot_backup_age_seconds{cluster="prod"}', values: 3600x300 _x60}
-    alert_rule_test:
-      - {eval_time: 28h, alertname: AlsbotNoGoodBackup}
   - name: of several replicas, only the one that serves has metrics
     interval: 5m
     input_series:
       - {series: 'up{job="alsbot", instance="a"}', values: 1x288 0x40}
       - {series: 'up{job="alsbot", instance="b"}', values: 0x288 1x10 0x30}
-      - {series: 'alsbot_backup_max_age_seconds{cluster="prod", instance="a"}', values: 93600x288 _x40}
-      - {series: 'alsbot_backup_max_age_seconds{cluster="prod", instance="b"}', values: _x288 93600x40}
       - {series: 'alsbot_schedule_missed_total{schedule="nightly", instance="a"}', values: 4x280 _x48}
       - {series: 'alsbot_schedule_missed_total{schedule="nightly", instance="b"}', values: _x288 5x40}
     alert_rule_test:
@@ -133,13 +120,6 @@ tests:
             exp_annotations:
               summary: "The schedule nightly missed a run in the last 24 hours."
               runbook: docs/troubleshooting.md#a-schedule-didnt-run-or-keeps-failing
-      - eval_time: 26h
-        alertname: AlsbotNoGoodBackup
-        exp_alerts:
-          - exp_labels: {severity: critical, cluster: prod}
-            exp_annotations:
-              summary: "@prod has no verified backup, or the last one is older than twice backup.max_age."
-              runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
   - name: Kubernetes has no place for alsbot, so there is nothing to scrape
     interval: 5m
     input_series:

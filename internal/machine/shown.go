@@ -1,6 +1,12 @@
 package machine
 
-import "alsbot/internal/machine/baseline"
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/machine/baseline"
+)
 
 // Shown is an open item of one node, with what a screen needs to know besides the record. Package openitem puts it into words.
 type Shown struct {
@@ -40,6 +46,8 @@ type Shown struct {
 	// causes for which the node is offered a newer version.
 	Hazard    *baseline.Hazard `json:"hazard,omitempty"`
 	Corrected []string         `json:"corrected,omitempty"`
+	// Sources has the source of each package of suspect updates whose source has another name.
+	Sources map[string]string `json:"-"`
 	// Spread has the other hosts that have suspect updates too.
 	Spread []Spread `json:"-"`
 	// Leak is set for a pin that doesn't hold.
@@ -52,7 +60,7 @@ type Shown struct {
 	Way *Way `json:"way_back,omitempty"`
 	// Next is the command to type next.
 	Next string `json:"next,omitempty"`
-	// Outlook is set only for the screens of people.
+	// Outlook says whether the item is on plan. A plan doesn't get it.
 	Outlook Outlook `json:"-"`
 }
 
@@ -62,6 +70,18 @@ type Outlook struct {
 	Plan string
 	// Why says why the schedules won't end the item in time, and Do is the command that helps. Both may be "".
 	Why, Do string
+}
+
+// BySource returns the versions of suspect updates under the names of their sources, as screens name every fix.
+func (s Shown) BySource() (versions []string) {
+	for _, subject := range s.Subjects {
+		name, version, _ := strings.Cut(subject, " ")
+		one := strings.TrimSpace(cmp.Or(s.Sources[name], name) + " " + version)
+		if !slices.Contains(versions, one) {
+			versions = append(versions, one)
+		}
+	}
+	return versions
 }
 
 // OutOfService reports whether a run has begun a turn on the item's node, and hasn't brought it to a good end.

@@ -25,6 +25,8 @@ type Sighting struct {
 	Name string `json:"name,omitempty"`
 	// Cause is what the host or the check has said, or the state of the role.
 	Cause string `json:"cause,omitempty"`
+	// Service is the failed service that a failed check asks for, if any.
+	Service string `json:"service,omitempty"`
 	// Percent says how full a disk is. LacksRoom is true if the next backup won't fit there.
 	Percent   int  `json:"percent,omitempty"`
 	LacksRoom bool `json:"lacks_room,omitempty"`

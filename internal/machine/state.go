@@ -13,7 +13,7 @@ type State struct {
 	Left Record `json:"left,omitzero"`
 	// Worked is when a run last drained, changed or rebooted the machine, or put it back.
 	Worked time.Time `json:"worked,omitzero"`
-	// Patched is when `os patch` last changed the machine. Read it with LastPatch.
+	// Patched is when `os patch` last changed the machine.
 	Patched time.Time `json:"patched,omitzero"`
 
 	Updates   UpdateReading  `json:"updates,omitzero"`
@@ -80,14 +80,6 @@ func (s State) ModuleUpdates() (all []ModuleUpdate) {
 	return slices.DeleteFunc(append(all, s.Modules...), func(u ModuleUpdate) bool {
 		return !s.Keeps(u.Run)
 	})
-}
-
-// LastPatch returns when alsbot last patched the machine, or the zero time. Up to release 1.5.0, only the kept packages tell that.
-func (s State) LastPatch() time.Time {
-	if s.Patched.IsZero() && len(s.Kept) > 0 {
-		return s.Kept[len(s.Kept)-1].At
-	}
-	return s.Patched
 }
 
 // clockTolerance is how far ahead of the clock a stored time may be. A later one comes from a clock that was wrong.

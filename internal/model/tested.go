@@ -243,8 +243,6 @@ type Stage struct {
 	Test *Tested
 	// Limits has the flags with which that schedule spares hosts or reboots.
 	Limits map[string][]string
-	// IsForCommandLine is true if a script may read the answer.
-	IsForCommandLine bool
 }
 
 // StageOf returns the stage of a cluster. It is nil for a run whose answer offers no fix to a person.

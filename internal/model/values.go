@@ -203,8 +203,11 @@ func checkText(name string, k Kind, v string) error {
 	if err := CheckMention(v); err != nil {
 		return err
 	}
+
+	isOfAnyScript := k == KindListed || k == KindSubject
 	for _, r := range v {
-		if r > unicode.MaxASCII && r != 'ˋ' && k != KindListed || prose.Untypable(r) { // 'ˋ' was a backtick, which CheckForm refuses.
+		isForeign := r > unicode.MaxASCII && r != 'ˋ' && !isOfAnyScript // 'ˋ' was a backtick, which CheckForm refuses.
+		if isForeign || prose.Untypable(r) {
 			return Refuse(Advise("Names are plain ASCII: type it again by hand."), "%s contains %s", name, prose.DescribeRune(r))
 		}
 	}

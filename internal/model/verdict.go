@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -54,7 +55,7 @@ type Verdict struct {
 	// Sheet is a table with a row for each host of a large cluster, as plain text. Report then counts the hosts that are alike.
 	// Slack gets it as a file.
 	Sheet string `json:"sheet,omitempty"`
-	// Abridged is what people get in the place of Report, if that has more rows than they need. Programs get Report.
+	// Abridged takes the place of Report in a message and on a terminal, if that has too many rows.
 	Abridged *string `json:"abridged,omitempty"`
 	// Whole is true if Report has all that the output says. The output need not
 	// be shown then.
@@ -72,8 +73,8 @@ type Verdict struct {
 	File *File `json:"file,omitempty"`
 	// Lines are a message of their own, which begins with its title; nil if Summary and Report are the answer.
 	Lines []Line `json:"lines,omitempty"`
-	// Screen is what people get in the place of Summary and Report: a headline, a row for each thing with its name as Head, and
-	// notes. Programs and pipes get Summary and Report. It is nil if those serve people too.
+	// Screen lays the answer out for a message or a terminal: a headline, a row for each thing with its name as Head, and notes.
+	// Set it with Show, so that Summary and Concern say the same. It is nil if Summary and Report need no other layout.
 	Screen []Line `json:"screen,omitempty"`
 	// Charts are shown below the report.
 	Charts []Chart `json:"charts,omitempty"`
@@ -90,7 +91,31 @@ const (
 	IconWarn = "⚠️"
 	IconBad  = "❌"
 	IconBusy = "⏳"
+	// IconKnown stands before a problem that somebody has muted.
+	IconKnown = "🔇"
 )
+
+// Show gives a verdict its screen. The summary has the headline and the first lines that are news, and a warning among them is a concern.
+func (v *Verdict) Show(screen []Line) {
+	const maxLines = 5
+
+	var news []string
+	for _, l := range screen[1:] {
+		switch isNote := l.Head == "" && !l.Small; {
+		case isNote:
+			news = append(news, Advice{Text: l.Text}.Ended().Text)
+		case l.Icon != "" && l.Icon != IconGood:
+			news = append(news, Advice{Text: l.Head + ": " + l.Text}.Ended().Text)
+		}
+	}
+	if more := len(news) - maxLines; more > 0 {
+		news = append(news[:maxLines], fmt.Sprintf("There %s %d more.", prose.IsOrAre(more), more))
+	}
+
+	v.Screen = screen
+	v.Summary = strings.Join(append([]string{screen[0].Text}, news...), " ")
+	v.Concern = slices.ContainsFunc(screen, func(l Line) bool { return l.Icon == IconBad || l.Icon == IconWarn })
+}
 
 // ReportForPeople returns a verdict's report as messages and terminals show it.
 func ReportForPeople(v Verdict) string {

@@ -2,6 +2,8 @@ package bubble
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
@@ -111,6 +113,17 @@ func (b *Bubble) Do(command string) jobs.Answer {
 	b.must(err)
 	synctest.Wait()
 	return answer
+}
+
+// Get returns alsbot's answer to a request on its socket, such as /metrics.
+func (b *Bubble) Get(path string) []byte {
+	b.t.Helper()
+	answer := httptest.NewRecorder()
+	b.process().Local.ServeHTTP(answer, httptest.NewRequestWithContext(b.t.Context(), http.MethodGet, path, nil))
+	if answer.Code != http.StatusOK {
+		b.t.Fatalf("%s: %d %s", path, answer.Code, answer.Body)
+	}
+	return answer.Body.Bytes()
 }
 
 // SetGroup sets the members of a user group: S0OPS or S0LEADS.

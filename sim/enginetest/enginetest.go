@@ -326,7 +326,7 @@ func (h *Rig) Posted() (texts []string) {
 	for _, row := range rows {
 		if row.Kind == runs.TellChannel {
 			texts = append(texts, row.Text)
-		} else if m, err := alert.MessageIn(row); row.Kind == alert.Tell && err == nil {
+		} else if m, err := alert.MessageIn(row); row.Kind == alert.Tell && err == nil && !m.IsEdit {
 			texts = append(texts, m.Icon+" "+m.String())
 		}
 	}

@@ -1,5 +1,5 @@
 // Package troubles plays a small team's hosts in simulated time, and has the troubles that such a team meets. The team has Slack and
-// a staging host, as in the README, or only mail, as after `alsbot setup`. It also has a webhook for all released events.
+// a staging host, as in the README, or only mail, as after `alsbot setup`. It also has a webhook with the default events.
 package troubles
 
 import (
@@ -107,7 +107,7 @@ schedules:
   - {name: report, cron: "0 7 * * *", timezone: Europe/Berlin, command: daily} #mail
 notify:
   - {name: mail, url: "smtp://MAIL/?from=alsbot@example.com&to=ann@example.com", on: [daily, EVENTS]}
-  - {name: hook, url: "HOOK", on: [EVENTS]}
+  - {name: hook, url: "HOOK"}
 approval: {effects: []} #mail
 watch: {every: WATCH}
 `

@@ -15,17 +15,24 @@ import (
 func listOfManyProblems(b *testing.B, f *figures) {
 	program := filepath.Join(b.TempDir(), "crowds")
 	timeOf(b, exec.Command("go", "test", "-c", "-vet=off", "-tags", "full", "-o", program, "../simulated/crowds"))
-	list := func(hosts int) (processor float64) {
+	measure := func(hosts int) (list, scrape float64) {
 		cmd := exec.Command(program, "-test.v", "-test.run", "^TestManyHostsThatFailAtOnceMakeOneMessage$", "-hosts", fmt.Sprint(hosts))
 		cmd.Env = append(os.Environ(), "GOGC=100")
 		out, err := cmd.CombinedOutput()
-		_, figure, _ := strings.Cut(string(out), "the list takes ")
-		if _, unread := fmt.Sscanf(figure, "%f s", &processor); err != nil || unread != nil {
-			b.Fatalf("%v, %v\n%s", err, unread, out)
+
+		for words, processor := range map[string]*float64{"the list takes ": &list, "a scrape takes ": &scrape} {
+			_, figure, _ := strings.Cut(string(out), words)
+			if _, unread := fmt.Sscanf(figure, "%f s", processor); err != nil || unread != nil {
+				b.Fatalf("%v, %v\n%s", err, unread, out)
+			}
 		}
-		return processor
+		return list, scrape
 	}
+
 	for range rounds() {
-		f.add("`problems` with 1,000 simulated hosts down, processor time", seconds, list(1000))("100 hosts", list(100), goal{most: 12})
+		list, scrape := measure(1000)
+		shortList, _ := measure(100)
+		f.add("`problems` with 1,000 simulated hosts down, processor time", seconds, list)("100 hosts", shortList, goal{most: 12})
+		f.add("a scrape of the metrics of those hosts, processor time", seconds, scrape)("1 s", 1, goal{most: 1})
 	}
 }

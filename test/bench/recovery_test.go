@@ -57,9 +57,9 @@ clusters:
 	b.Cleanup(func() { must(b, st.Close()) })
 	return recovery, func() {
 		must(b, st.View(context.Background(), func(tx store.Tx) error {
-			known, err := report.Read(tx, cfg, cfg.Clusters[0], time.Now())
+			known, err := report.ReadWhole(tx, cfg, cfg.Clusters[0], time.Now())
 			if len(known.Series) != series || known.Health(time.Now()).Backup.State != report.Good {
-				b.Errorf("%d series: %v", len(known.Series), known.Concerns(time.Now()))
+				b.Errorf("%d series: %v", len(known.Series), known.Health(time.Now()).Problems)
 			}
 			return err
 		}))

@@ -9,7 +9,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"alsbot/internal/present/runjson"
 	"alsbot/report"
 )
 
@@ -87,11 +89,12 @@ func jsonWords(t *testing.T) map[string][]string {
 	return all
 }
 
-// comingHeading begins the last table of jsonPage. No entry has all of its fields at once.
+// comingHeading begins the tables of jsonPage whose fields never occur all at once.
 const comingHeading = "An entry of `coming`"
 
 func TestAnEntryOfComingHasItsDocumentedFields(t *testing.T) {
 	_, table, _ := strings.Cut(text(t, jsonPage), comingHeading)
+	table, _, _ = strings.Cut(table, "\n## ")
 	documented := find(t, quotedWord, strings.Join(find(t, `(?m)^\|([^|]*)`, table), "\n"))
 	var fields []string
 	for field := range reflect.TypeFor[report.Event]().Fields() {
@@ -103,6 +106,32 @@ func TestAnEntryOfComingHasItsDocumentedFields(t *testing.T) {
 	if slices.Sort(fields); !slices.Equal(documented, fields) {
 		t.Errorf("the documents have the fields %v, and an entry has %v", documented, fields)
 	}
+}
+
+func TestTheJSONHasOnlyDocumentedFields(t *testing.T) {
+	documented := find(t, "`([a-z_0-9]+)`", text(t, jsonPage))
+
+	var check func(reflect.Type)
+	check = func(of reflect.Type) {
+		switch {
+		case of.Kind() == reflect.Pointer, of.Kind() == reflect.Slice:
+			check(of.Elem())
+		case of.Kind() == reflect.Struct && of != reflect.TypeFor[time.Time]():
+			for field := range of.Fields() {
+				name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+				if !field.IsExported() || name == "-" {
+					continue
+				}
+				if !slices.Contains(documented, name) {
+					t.Errorf("%s has the field %q, which %s lacks", of, name, jsonPage)
+				}
+				check(field.Type)
+			}
+		}
+	}
+
+	check(reflect.TypeFor[runjson.Run]())
+	check(reflect.TypeFor[report.Figures]())
 }
 
 // documentedWords returns the quoted words for the JSON of one subcommand.

@@ -1,7 +1,7 @@
 // Package metrics exposes alsbot's Prometheus metrics: those that it counts as things happen, and those that a scrape reads from the
 // store. docs/metrics.md lists them, and a test keeps that list equal to the code.
 //
-// A label is a name from the config or one of alsbot's own words. It is never what a node prints or a person types.
+// A label is a name or one of alsbot's own words. It is never a text that a node prints or a person types.
 package metrics
 
 import (

@@ -12,6 +12,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
 	"alsbot/report"
 	"alsbot/runs"
@@ -54,7 +55,8 @@ var (
 
 	ofSchedule = newScheduleDescs("schedule")
 	// The members of a schedule on a group have one more label. Describe leaves them out, because it allows one set of labels for a name.
-	ofMember = newScheduleDescs("schedule", "cluster")
+	ofMember        = newScheduleDescs("schedule", "cluster")
+	scheduleCluster = desc("schedule_cluster", "1 for the `cluster` of a schedule that has one. A rule can join the two with it.", "schedule", "cluster")
 
 	backupAge = desc("backup_age_seconds", "Age of the last verified backup, or of the most overdue series on plain hosts. "+
 		"Absent if the cluster has no verified backup.", "cluster")
@@ -75,8 +77,6 @@ var (
 		"The age of the newest snapshot of alsbot's store that was read back. Absent if there is none.")
 	snapshotBad = desc("snapshot_trouble", "1 if that snapshot is overdue, has failed or is missing in a location, and else 0. "+
 		"Absent without store.snapshots.")
-	watched = desc("watch_seconds", "How long a cluster has had a problem. Absent if there is no problem. "+
-		"`kind` is backup, copies, size, duration, rehearsal, drained, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
 	openItem = desc("open_item_seconds", "How long a node has had an open item. Absent if it has none. "+
 		"`kind` is drained, unfinished, service, left_out, pin, suspect, reboot, old_code or updates. "+
 		"`state` is in_progress while the item's run is at work, and else open.",
@@ -119,7 +119,7 @@ func (recorded) Describe(ch chan<- *prometheus.Desc) {
 		runsOpen, runsUnreachable, queueWaiting, queueLost, approvals, approvalAge,
 		ofSchedule.age, ofSchedule.failures, ofSchedule.missed,
 		backupAge, backupMax, backupLevel, backupSize, backupCopies, seriesAge, seriesOverdue, seriesFailed, seriesUncopied,
-		watched, openItem, health, healthAge, coreUnreachable,
+		scheduleCluster, problemAge, watched, openItem, health, healthAge, coreUnreachable,
 		fixAge, fixMax, outboxRows, outboxAge, storeSize, snapshotAge, snapshotBad,
 	} {
 		ch <- d
@@ -133,7 +133,7 @@ func (c recorded) Collect(ch chan<- prometheus.Metric) {
 		s.gauge(storeSize, float64(info.Size()))
 	}
 	err := c.st.View(context.Background(), func(tx store.Tx) error {
-		err := errors.Join(s.runs(tx, c.cfg.Clusters), s.outbox(tx), s.snapshots(tx))
+		err := errors.Join(s.runs(tx, c.cfg.Clusters), s.outbox(tx), s.snapshots(tx), s.own(tx))
 		for _, cl := range c.cfg.Clusters {
 			err = errors.Join(err, s.cluster(tx, cl), s.queue(tx, cl.Name))
 		}
@@ -219,7 +219,10 @@ func (s scrape) schedule(tx store.Tx, sched config.Schedule) error {
 	if sched.IsMember() {
 		of = ofMember
 		labels = []string{sched.Name, sched.Cluster}
+	} else if sched.Cluster != "" {
+		s.gauge(scheduleCluster, 1, sched.Name, sched.Cluster)
 	}
+
 	known, _, err := runs.Schedules.Get(tx, sched.Key())
 	lastSuccess := known.Good
 	if !lastSuccess.IsZero() && lastSuccess.Sub(s.now) < time.Minute { // A time in the future comes from a wrong clock, and has no age.
@@ -232,8 +235,11 @@ func (s scrape) schedule(tx store.Tx, sched config.Schedule) error {
 
 // cluster reports a cluster's health, and the figures of its backups.
 func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
-	known, err := report.Read(tx, s.cfg, c, s.now)
-	err = errors.Join(err, known.ReadLooks(tx))
+	known, err := report.ReadWhole(tx, s.cfg, c, s.now)
+	if err != nil {
+		return err
+	}
+
 	if known.HasBackups() {
 		s.gauge(backupMax, c.Backup.MaxAge.Seconds(), c.Name)
 	}
@@ -253,18 +259,24 @@ func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
 		s.gauge(backupLevel, worstLevel(known, standing), c.Name)
 	}
 	s.series(c.Name, standing)
-	for _, w := range known.Watches {
-		s.gauge(watched, s.since(w.Since), c.Name, w.Kind)
-	}
+	return nil
+}
+
+// own reports the problems of alsbot itself.
+func (s scrape) own(tx store.Tx) error {
+	list, err := problem.ReadOwn(tx, s.cfg, s.now)
+	s.problems(list)
 	return err
 }
 
 func (s scrape) health(c report.Cluster) {
 	h := c.Health(s.now)
+	s.problems(h.List)
+
 	for _, p := range h.Parts() {
-		s.gauge(health, 1, c.Name, p.Name, p.State.String())
+		s.gauge(health, 1, c.Name, string(p.Name), p.State.String())
 		if !p.At.IsZero() {
-			s.gauge(healthAge, s.since(p.At), c.Name, p.Name)
+			s.gauge(healthAge, s.since(p.At), c.Name, string(p.Name))
 		}
 	}
 	var since time.Time

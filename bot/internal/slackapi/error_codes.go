@@ -57,6 +57,8 @@ var errorMeanings = map[string]errorMeaning{
 	"not_in_channel":                        {ScopeChannel, notInvited},
 	"channel_not_found":                     {ScopeChannel, notInvited + ". If there is no such channel, correct its ID in the config"},
 	"is_archived":                           {ScopeChannel, "the channel is archived. Use another one, or unarchive it"},
+	"is_inactive":                           {ScopeChannel, "the channel is frozen, archived or deleted. Use another one"},
+	"no_permission":                         {ScopeChannel, "the app may not post there. Invite it to the channel, or ask a Slack admin"},
 	"restricted_action":                     {ScopeChannel, closedToApps},
 	"restricted_action_read_only_channel":   {ScopeChannel, closedToApps},
 	"restricted_action_thread_only_channel": {ScopeChannel, closedToApps},

@@ -15,8 +15,12 @@ import (
 const (
 	buttonMute = "Mute…"
 	muteTitle  = "Mute for 14 days?"
-	muteText   = "The daily report then lists this as known, and nobody is called for it. Monitoring still sees it. To end that, type unmute."
-	muteYes    = "Mute"
+	muteText   = "The daily report then lists this as known. Nobody is called for it, and monitoring is quiet about it. To end that, type unmute."
+	// The mute of an outage ends with it.
+	muteOutageTitle = "Mute this outage?"
+	muteOutageText  = "Nobody is called for it, and monitoring is quiet about it. The mute ends with this outage, or after 14 days. " +
+		"The next outage calls again."
+	muteYes = "Mute"
 	// maxStepValue is the length of the longest command that Slack takes as the value of a button.
 	maxStepValue = 1990
 )
@@ -26,6 +30,9 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 	card := rd.newCard()
 	first, rest := phrase.FirstSentence(m.Text)
 	card.line(card.text(m.Icon+" "), card.boldText(first), card.text(rest+asOf))
+	if m.Was != "" {
+		card.line(card.text("It was: "), card.struck(m.Was))
+	}
 	if m.ByHand != "" {
 		card.line(card.text("To do: " + m.ByHand))
 	}
@@ -44,8 +51,11 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 	}
 	if m.Mute != "" && len(m.Mute) <= maxStepValue {
 		mute := button(action.ChoicePrefix+"mute", action.NoRun+" "+string(m.Mute), buttonMute, false)
-		mute.Confirm = slack.NewConfirmationBlockObject(plainText(muteTitle, 100), plainText(muteText, 300),
-			plainText(muteYes, 30), plainText(wordNotNow, 30))
+		title, text := muteTitle, muteText
+		if m.MutesUntilSolved {
+			title, text = muteOutageTitle, muteOutageText
+		}
+		mute.Confirm = slack.NewConfirmationBlockObject(plainText(title, 100), plainText(text, 300), plainText(muteYes, 30), plainText(wordNotNow, 30))
 		buttons = append(buttons, mute)
 	}
 	if len(m.Steps) > 0 {

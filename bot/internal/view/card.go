@@ -99,6 +99,11 @@ func (c *card) boldText(s string) span {
 	return c.styledText(s, &slack.RichTextSectionTextStyle{Bold: true})
 }
 
+// struck is text that is no longer true.
+func (c *card) struck(s string) span {
+	return c.styledText(s, &slack.RichTextSectionTextStyle{Strike: true})
+}
+
 func (c *card) styledText(s string, words *slack.RichTextSectionTextStyle) span {
 	lead, trail := "", ""
 	if strings.HasPrefix(s, " ") || strings.HasPrefix(s, "\n") {

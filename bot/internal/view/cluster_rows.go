@@ -8,7 +8,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/present/problem"
+	"alsbot/internal/model"
 	"alsbot/report"
 )
 
@@ -82,7 +82,7 @@ func clusterRow(card *card, r report.Row) []span {
 func rowIcon(r report.Row) string {
 	switch {
 	case r.State == report.Good && r.Intended:
-		return problem.IconKnown
+		return model.IconKnown
 	case r.State == report.Good:
 		return "✅"
 	case r.State == report.Unknown:

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/bot/internal/bottest"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
@@ -32,7 +33,8 @@ func healthyClusters(n int) (all []report.Cluster) {
 func troubledClusters(n int) []report.Cluster {
 	all := healthyClusters(n)
 	for i := range all {
-		all[i].Watches = []report.Concern{{Text: strings.Repeat("`something` is wrong ", 10)}, {Kind: "more", Text: "so is this"}}
+		all[i].Broken = []problem.Mistake{{Schedule: "night", Text: strings.Repeat("`something` is wrong ", 10)}}
+		all[i].Archives = []string{"so is this"}
 	}
 	all[n-1].Contact = report.Contact{Cause: "10.0.0.10 doesn't answer", Since: time.Now()}
 	return all

@@ -29,7 +29,6 @@ var rowIcons = map[groupresult.State]string{
 // answers that have arrived.
 func groupRead(card *card, r runs.Run) Message {
 	fallback := fallbackText(r)
-	r = groupresult.ForPeople(r)
 	icon, words := runLabel(r)
 	summary := groupresult.Summary(r)
 	rows := groupresult.Rows(r)
@@ -99,7 +98,7 @@ func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 			lines = append(lines, []span{card.text(fmt.Sprintf(moreRows, len(rows)-i, r.ID))})
 			break
 		}
-		lines = append(lines, []span{card.text(rowIcons[row.State] + " "), card.bold(row.Cluster), card.text(" " + row.Text)})
+		lines = append(lines, []span{card.text(rowIcons[row.State] + " "), card.bold(row.Cluster), card.text(" " + row.Headline())})
 		if len(row.Lines()) > 0 { // A cluster with its rows is a paragraph.
 			card.within(maxReport/2, func() { lines = append(lines, screenLines(card, row.Lines())...) })
 			card.lines(lines...)

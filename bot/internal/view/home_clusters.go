@@ -126,11 +126,16 @@ func homeLabel(card *card, command string) string {
 }
 
 // commandFor returns the command that helps with a problem. A person who may not patch gets the list of patches.
-func (c clusterHealth) commandFor(about report.Concern) string {
-	if about.Kind == report.Patches && !c.operator {
+func (c clusterHealth) commandFor(about problem.Line) string {
+	if isOfWaitingFixes(about) && !c.operator {
 		return string(c.health.Patches.Check)
 	}
-	return string(about.Do)
+	return string(about.Next)
+}
+
+// isOfWaitingFixes reports whether a line says what the last reading of the patches has found.
+func isOfWaitingFixes(about problem.Line) bool {
+	return about.Kind.Part() == problem.OfPatches && about.Kind != problem.OldCode
 }
 
 // isUnreachable reports whether a cluster is unreachable. Such a cluster gets no buttons except "Check again".
@@ -208,22 +213,18 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		}
 		lines = append(lines, append(line, more...))
 	}
-	showRoles := c.health.Roles.State != report.Unknown && c.RolesSummary() != ""
-	showPatches := c.health.Patches.State != report.Unknown
-	showRoles = showRoles && !slices.ContainsFunc(problem.Of(c.health).On(problem.OnStatus).All, func(p problem.Problem) bool {
-		return p.Level == problem.Known || p.Kind == problem.ServiceMissing
-	})
+	showRoles := c.health.Roles.Why == "" && c.health.AreRolesWell() && c.RolesSummary() != ""
+	showPatches := c.health.Patches.Why == ""
 	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
 		var seen []span
-		switch about.Kind {
-		case report.Roles:
+		switch {
+		case about.Kind.Group() == problem.RoleDown:
 			seen = seenAt(card, c.health.Roles)
-			showRoles = false
-		case report.Patches:
+		case isOfWaitingFixes(about):
 			seen = seenAt(card, c.health.Patches)
 			showPatches = false
 		}
-		add(problemIcon(about), about.Text, seen...)
+		add(min(about.Level, problem.NeedsYou).Icon(), about.Text, seen...)
 	}
 	if more := len(c.health.Problems) - maxHomeProblems; more > 0 {
 		lines = append(lines, []span{card.text(fmt.Sprintf("and %d more", more) + seeDaily)})
@@ -238,7 +239,7 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 	if c.health.State() == report.Good {
 		lines = [][]span{{card.text(rowIcon(c.row) + " "), card.bold("@" + c.Name)}}
 	}
-	plain := problem.Of(c.health).Plain()
+	plain := c.health.List.Plain()
 	for _, text := range plain[:min(len(plain), maxHomeProblems)] {
 		lines = append(lines, []span{card.text(text + ".")})
 	}
@@ -253,13 +254,6 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		lines = append(lines, append([]span{card.text(c.waitingPatches())}, seenAt(card, c.health.Patches)...))
 	}
 	return lines
-}
-
-func problemIcon(about report.Concern) string {
-	if about.Urgent() {
-		return urgentIcon
-	}
-	return concernIcon
 }
 
 // waitingPatches names the first patches that aren't installed, and counts the others.

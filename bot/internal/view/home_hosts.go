@@ -5,7 +5,6 @@ import (
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
-	"alsbot/internal/present/problem"
 	"alsbot/internal/text/prose"
 )
 
@@ -14,7 +13,7 @@ const maxHomeHosts = 8
 
 // hostLines returns a row for each plain host, the worst first. Of a large cluster, the hosts that work are counted.
 func (c clusterHealth) hostLines(card *card) (lines [][]span) {
-	worst, working, others := problem.Of(c.health).Hosts(maxHomeHosts)
+	worst, working, others := c.health.List.Hosts(maxHomeHosts)
 	for _, h := range worst {
 		line := []span{card.text(h.Icon + " "), card.bold(h.Name), card.text("  " + phrase.Shorten(h.State, maxRowText))}
 		if h.Fixes != "" {

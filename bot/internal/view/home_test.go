@@ -38,7 +38,7 @@ func TestHomeHasNoButtonsWithoutWords(t *testing.T) {
 	for i := range 12 {
 		w := report.Cluster{Name: fmt.Sprintf("cluster-%02d", i)}
 		for range 7 {
-			w.Watches = append(w.Watches, report.Concern{Text: strings.Repeat("something is wrong ", 10)})
+			w.Unreviewed = append(w.Unreviewed, report.Run{ID: "r1", Text: strings.Repeat("something is wrong ", 10)})
 		}
 		h.Clusters = append(h.Clusters, w)
 	}

@@ -16,6 +16,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/precheck"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 	"alsbot/jobs/reply"
@@ -76,7 +77,7 @@ func TestViewsGolden(t *testing.T) {
 			{At: at(90), Schedule: "nightly-backup", Skipped: "@prod is frozen until Mon 2026-11-23 08:00 UTC by @ann: `audit`", Resumes: at(1530)},
 			{At: at(120), Schedule: "patch-check", Paused: true, Skipped: "paused by @ann"},
 		},
-		Clusters: []report.Cluster{{Name: "prod", Lost: []string{"a7q4k2m9xw"}, Backup: &runs.Backup{At: at(0).Add(-5 * time.Hour)},
+		Clusters: []report.Cluster{{Name: "prod", Lost: []problem.Run{{ID: "a7q4k2m9xw"}}, Backup: &runs.Backup{At: at(0).Add(-5 * time.Hour)},
 			Roles: &report.Reading{At: at(0), Summary: "All 15 roles on 4 nodes are running"}}},
 		Schedules: []reply.NextRun{{Name: "nightly-backup", Command: "export cluster", Next: at(90)}, {Name: "patch-check", Command: "patch status", Paused: true}},
 		Mine:      []runs.Run{run(runs.Failed, func(r *runs.Run) { r.Ended = at(4) })},

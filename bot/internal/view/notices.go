@@ -15,16 +15,9 @@ import (
 	"alsbot/runs"
 )
 
-// maxApprovers is how many people and groups one message mentions.
-const maxApprovers = 5
-
 // mentionsOf mentions people and groups by their IDs. It mentions nobody if the list stands for everyone.
 func mentionsOf(ids []string) (mentions []span) {
 	for _, id := range ids {
-		// Each mention takes two spans: the name and a blank.
-		if len(mentions) == 2*maxApprovers {
-			break
-		}
 		switch {
 		case id == "*":
 			return nil

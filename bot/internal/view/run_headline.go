@@ -22,6 +22,7 @@ func addHeadline(card *card, r runs.Run, mentions ...span) {
 			return
 		}
 		first, rest = phrase.SplitLongSentence(first, rest)
+		rest = cmp.Or(v.Since, rest)
 		card.line(slices.Concat([]span{card.text(icon + " ")}, mentions, []span{card.boldText(first)})...)
 		card.line(card.text(strings.TrimSpace(rest)))
 		return

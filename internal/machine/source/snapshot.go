@@ -66,6 +66,8 @@ type Snapshot struct {
 	// Each backup passes these facts about its repository on to the next. PruneAt is zero while no space waits to be freed.
 	PruneAt     time.Time `json:"prune_at,omitzero"`
 	OnlyAppends bool      `json:"only_appends,omitempty"`
+	// UncheckedSince is the first of the backups in a row after which the repository couldn't be checked, or zero.
+	UncheckedSince time.Time `json:"unchecked_since,omitzero"`
 }
 
 // State says how a snapshot stands.

@@ -207,6 +207,7 @@ func judgeNights(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 		n.flaw, n.wasFlawed = flawOf(all)
 		if last := lastSnapshot(all); last.RepositoryID == n.id || n.id == "" {
 			n.next.PruneAt, n.next.OnlyAppends = last.PruneAt, last.OnlyAppends
+			n.next.UncheckedSince = last.UncheckedSince
 		}
 		released := n.judgeRetention(v, c)
 		n.readings(v, c, all, func(a backups.Archive, s *source.Snapshot) {
@@ -298,6 +299,10 @@ func (n *night) complete(a *backups.Archive, seen map[string]string, c model.Clu
 	s.Repository, s.RepositoryID = n.address, seen["repository"]
 	s.ID = seen["snapshot"]
 	s.Bytes, s.Since = prose.ParseBytes(seen["bytes"]), c.PlannedAt()
+	s.UncheckedSince = time.Time{}
+	if n.why.isSet() && !n.isDamaged {
+		s.UncheckedSince = cmp.Or(n.next.UncheckedSince, c.PlannedAt())
+	}
 	if n.wasFlawed {
 		s.State, s.Flaw = source.Flawed, n.flaw
 	}

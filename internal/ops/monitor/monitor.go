@@ -19,7 +19,16 @@ var monitorProbe = nodescript.Load("als/monitor_probe.sh")
 
 // NagiosChecks lists the checks of `alsbot nagios CHECK` that the Nagios
 // configuration calls.
-var NagiosChecks = []string{"backup", "patches", "roles", "alsbot"}
+var NagiosChecks = []string{CheckHealth, CheckBackup, CheckPatches, CheckRoles, CheckOwn}
+
+// The checks.
+const (
+	CheckHealth  = "health"
+	CheckBackup  = "backup"
+	CheckPatches = "patches"
+	CheckRoles   = "roles"
+	CheckOwn     = "alsbot"
+)
 
 var stepAgents = model.StepID{Key: "agents", Label: "look for monitoring agents"}
 

@@ -25,28 +25,12 @@ func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(
 	if len(args) == 0 {
 		direct = model.ScheduleOr(c, direct)
 	}
-	plain, stage := model.Offer("To install, type %s.", direct), model.StageOf(c)
+	stage := model.StageOf(c)
 	if stage == nil || len(updates) == 0 {
-		return plain
+		return model.Offer("To install, type %s.", direct)
 	}
 	install := model.Request{Operation: patchName, Args: args, Cluster: c.Name, Flags: model.FlagsOf(r, model.FlagNode, model.FlagSkip)}
-	way := hurry.Next(install, *stage, updates).Advice()
-	if !stage.IsForCommandLine {
-		return way
-	}
-	// A script may run the offered command, so that stays on its cluster. Only a terminal shows the way through staging.
-	if way.Text != plain.Text {
-		plain.Buttons = &model.Buttons{Text: way.Text}
-	}
-	return plain
-}
-
-// AdviceOnATerminal returns what a person at a terminal reads of the advice of `os status`.
-func AdviceOnATerminal(r model.Request, a model.Advice) model.Advice {
-	if NeedsStage(r) && a.Buttons != nil && len(a.Buttons.Labels) == 0 {
-		return model.Advice{Text: a.Buttons.Text}
-	}
-	return a
+	return hurry.Next(install, *stage, updates).Advice()
 }
 
 func isSecurity(_ node, u apt.Update) bool { return u.Security }

@@ -156,7 +156,7 @@ func TestAnExclusionThatMatchesOnOneNodeIsNoWarning(t *testing.T) {
 	}
 }
 
-func TestBothFormsOfTheStatusNameTheFailedSources(t *testing.T) {
+func TestTheStatusNamesSourcePackagesAndFailedSources(t *testing.T) {
 	c := hosts(1)
 	req := model.Request{Operation: Status.Name}
 	p, err := Status.Plan(req, c, nil)
@@ -166,11 +166,7 @@ func TestBothFormsOfTheStatusNameTheFailedSources(t *testing.T) {
 	read := "apt:update lib000 1 2 security\napt:source lib000 zlib 2\napt:unrefreshed https://vendor.example/deb 404\n"
 	outputs := map[string]string{stepRead.Key: healthyNode + read}
 	v := Status.Judge(req, c, p, answer(p.Steps, outputs))
-	short := model.ReportForPeople(v)
-	if !strings.Contains(v.Report, "lib000") || strings.Contains(short, "lib000") {
-		t.Errorf("only the whole report should name lib000:\n%s\n%s", v.Report, short)
-	}
-	if !strings.Contains(v.Report, "vendor.example") || !strings.Contains(short, "vendor.example") {
-		t.Errorf("both reports should name the failed source:\n%s\n%s", v.Report, short)
+	if !strings.Contains(v.Report, "zlib") || strings.Contains(v.Report, "lib000") || !strings.Contains(v.Report, "vendor.example") {
+		t.Errorf("the report is:\n%s", v.Report)
 	}
 }

@@ -73,7 +73,6 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 	}
 	var found []string
 	var rows [][]string
-	var wholeTop, shortTop string // The list of all updates has two forms. Both are followed by v.Report.
 	_, asksForCVE := changelog.ParseCVE(r.Arg(0))
 	switch {
 	case asksForCVE:
@@ -92,10 +91,8 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		found, v.Next = waiting(r, c, nodes)
 		found = append(found, oldCodeClauses(c, nodes)...)
 		v.Next = v.Next.Or(oldCodeAdvice(r, c, nodes))
-		rows = statusRows(c, nodes, forPeople)
-		wholeTop = statusTable(statusRows(c, nodes, forPrograms)) + updateLists(c, nodes, forPrograms)
-		shortTop = statusTable(rows) + updateLists(c, nodes, forPeople)
-		v.Report = oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
+		rows = statusRows(c, nodes)
+		v.Report = statusTable(rows) + updateLists(c, nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
 		v.Concern = needsAttention(c, nodes, v.Data.OS)
 	}
 	if ended := endedClause(c, nodes); ended != "" && !asksForCVE {
@@ -114,13 +111,8 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		found = append(found, adviseOnHeld(&v, c, nodes)...)
 		found = append(found, adviseOnRestarts(&v, c, nodes)...)
 	}
-	if shortTop != wholeTop {
-		v.Abridged = new(shortTop + v.Report)
-	}
-	v.Report = wholeTop + v.Report
 	if len(nodes) > model.FewHosts && c.IsHosts() {
 		v.Sheet = v.Report
-		v.Abridged = nil
 		counted := countAlike(rows)
 		if r.Arg(0) == "" {
 			counted = slices.Insert(counted, 0, statusHeads)
@@ -257,25 +249,14 @@ func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, ne
 // statusHeads has only as many columns as fit on a phone. The lists below the table have the rest.
 var statusHeads = []string{"node", "security", "other", "reboot due"}
 
-// audience says who reads a report. A suspect security update is held back for people, and missing for programs.
-type audience int
-
-const (
-	forPeople audience = iota
-	forPrograms
-)
-
 func statusTable(rows [][]string) string {
 	return prose.Table(slices.Concat([][]string{statusHeads}, rows))
 }
 
 // statusRows returns a row for each node.
-func statusRows(c model.Cluster, nodes []node, reader audience) (rows [][]string) {
+func statusRows(c model.Cluster, nodes []node) (rows [][]string) {
 	for _, n := range nodes {
-		counted := n.counted(c)
-		if reader == forPeople {
-			counted = model.WithSuspectsHeld(counted)
-		}
+		counted := model.WithSuspectsHeld(n.counted(c))
 		row := []string{n.name(), strconv.Itoa(counted.Security), strconv.Itoa(counted.Other), string(n.Reboot)}
 		switch {
 		case !n.Described: // Not even the node's need for a reboot was read.

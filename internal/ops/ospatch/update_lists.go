@@ -30,15 +30,12 @@ type updateDetails struct {
 	clock    machine.Fix // clock is that of the node that has waited longest. It is zero for an update that is no security update.
 }
 
-// updateLists lists each update of a source once, with the nodes that have it unless all do. People get only a count of the
-// binary packages of each source. Programs also get the names, because scripts search for those.
-func updateLists(c model.Cluster, nodes []node, reader audience) string {
+// updateLists lists each update of a source once, with the nodes that have it unless all do. The binary packages of a source are counted.
+func updateLists(c model.Cluster, nodes []node) string {
 	var security, other, held updateList
 	for _, n := range nodes {
 		for _, u := range n.Updates {
 			switch {
-			case u.Suspect && u.Security && reader == forPrograms:
-				security.addUpdate(c, n, u, " (held back): "+u.Held)
 			case u.Held != "" && u.Security:
 				held.addUpdate(c, n, u, " (security): "+u.Held)
 			case u.Held != "":
@@ -47,16 +44,15 @@ func updateLists(c model.Cluster, nodes []node, reader audience) string {
 				security.addUpdate(c, n, u, "")
 			case isUnsorted(u):
 				other.addUpdate(c, n, u, " from "+u.Unsorted+": may be a security update")
-			case n.isUnrated(u) && reader == forPeople:
+			case n.isUnrated(u):
 				other.addUpdate(c, n, u, ": unrated")
 			default:
 				other.addUpdate(c, n, u, "")
 			}
 		}
 	}
-	withNames := reader == forPrograms
-	return security.show(c, "Security updates", len(nodes), withNames) + held.show(c, "Held back", len(nodes), withNames) +
-		other.show(c, "Other updates", len(nodes), withNames)
+	return security.show(c, "Security updates", len(nodes)) + held.show(c, "Held back", len(nodes)) +
+		other.show(c, "Other updates", len(nodes))
 }
 
 // addUpdate adds a node's update. remark follows its versions.
@@ -82,15 +78,12 @@ func (l *updateList) addUpdate(c model.Cluster, n node, u apt.Update, remark str
 }
 
 // show returns the section. An update whose changelog names nothing, and that is no security update, has no further lines.
-func (l *updateList) show(c model.Cluster, heading string, all int, withNames bool) string {
+func (l *updateList) show(c model.Cluster, heading string, all int) string {
 	l.below = map[string][]string{}
 	for text, d := range l.details {
 		var lines []string
 		if len(d.packages) > 1 { // The table counts each of them.
 			lines = append(lines, prose.Count(len(d.packages), "package"))
-		}
-		if withNames && !slices.Equal(d.packages, []string{d.source}) {
-			lines = append(lines, prose.JoinAll(d.packages))
 		}
 		if d.clock.Source != "" {
 			lines = append(lines, d.clock.Waited(c.PlannedAt()))

@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
@@ -15,7 +14,7 @@ import (
 // This file adds the open items of a cluster's machines to the answers of `status` and `nodes`.
 
 const (
-	// maxItemSentences is how many sentences a summary has about open items.
+	// maxItemSentences is how many sentences a screen has about open items.
 	maxItemSentences = 5
 	// maxStoredItems is how many items a verdict keeps for programs. More might not fit into the record of a run.
 	maxStoredItems = 500
@@ -32,26 +31,13 @@ func itemsOf(c model.Cluster) openitem.List {
 	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
 }
 
-// withItems adds open items to a verdict. What keeps a node from being healthy is a concern, and comes before the verdict's own
-// summary. Items about patches come after it. No item changes the outcome.
+// withItems adds open items to a verdict, with their next step. No item changes the outcome.
 func withItems(v model.Verdict, items openitem.List) model.Verdict {
-	statements := items.Statements()
-	var before, after []string
-	for _, s := range statements[:min(len(statements), maxItemSentences)] {
-		if s.Kind.IsUnwell() {
-			before = append(before, s.Sentence())
-		} else {
-			after = append(after, s.Sentence())
-		}
-	}
-	if more := len(statements) - maxItemSentences; more > 0 {
-		after = append(after, moreToDo(more))
-	}
-	v.Summary = strings.Join(slices.Concat(before, slices.DeleteFunc([]string{v.Summary}, isEmpty), after), " ")
-	statements = items.Unplanned().Statements()
+	statements := items.Unplanned().Statements()
+	isUnwell := len(items.Where(machine.Shown.IsUnwell).Items) > 0
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
 		hazards := items.Hazardous().Statements()
-		v.Concern = v.Concern || statements[i].Kind.IsUnwell() || len(hazards) > 0
+		v.Concern = v.Concern || len(hazards) > 0
 		// What is down has to be repaired first. Unless an update is to blame, the verdict's own advice says how.
 		switch w, hasWay := items.Way(); {
 		case hasWay && w.Silent:
@@ -64,7 +50,7 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 			v.Next = model.Offer("To go on, type %s.", model.Typed(needOf(items).Do))
 		case v.Next.Empty():
 			v.Next = statements[i].Advice
-		case len(before) > 0 && !statements[i].OnlyShows:
+		case isUnwell && !statements[i].OnlyShows:
 			v.Next = v.Next.And(model.Advise("After the repair, type %s.", statements[i].Do))
 		}
 	}
@@ -81,8 +67,6 @@ func needOf(items openitem.List) machine.Outlook {
 	}
 	return machine.Outlook{}
 }
-
-func isEmpty(text string) bool { return text == "" }
 
 // stillOpen returns the open items of plain hosts as this reading leaves them. An acknowledged change is over once its host passes
 // the checks, and the failed services are those of now.
@@ -179,7 +163,7 @@ func (t hostTable) listsAll(hosts int) bool {
 }
 
 // fill sets the table and the report of a verdict. If there are open items, each host's first row has them, with the next step.
-// Programs get every host. Of a large cluster, people get the worst hosts and a count of the others.
+// The abridged report of a large cluster has the worst hosts, and a count of the others.
 func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List) {
 	heads := t.heads
 	if len(items.Items) > 0 {

@@ -50,12 +50,17 @@ func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
 
 func TestTheOperatingSystemOfALSNodesIsShownAndIsNoConcern(t *testing.T) {
 	items := openitem.List{Cluster: "prod", Items: []machine.Shown{item(model.Core, machine.NeedsReboot), item("10.0.0.12", machine.Updates)}}
-	v := withItems(model.Verdict{Summary: "All run."}, items)
-	if v.Concern || v.Summary != "All run. A reboot is needed on the core. Security updates missing on 10.0.0.12." {
+	answer := func() (v model.Verdict) {
+		v.Show(append([]model.Line{{Text: "All run."}}, notesOf(items)...))
+		return withItems(v, items)
+	}
+
+	if v := answer(); v.Concern || v.Summary != "All run. A reboot is needed on the core. Security updates missing on 10.0.0.12." {
 		t.Errorf("the concern is %t, and the summary %q", v.Concern, v.Summary)
 	}
+
 	items.Items = append(items.Items, item("10.0.0.13", machine.Drained))
-	if v := withItems(model.Verdict{}, items); !v.Concern || v.Next.Offers[0] != "undrain 10.0.0.13 @prod" {
+	if v := answer(); !v.Concern || v.Next.Offers[0] != "undrain 10.0.0.13 @prod" {
 		t.Errorf("with a drained node, the concern is %t, and the advice %q", v.Concern, v.Next)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/text/statewords"
 )
 
-// This file writes what people read of `status` and `nodes`: one row for each node, with its worst problem.
+// This file writes the answers of `status` and `nodes`: one row for each node, with its worst problem.
 
 const (
 	maxCause     = 160 // A row has this many bytes of what a host or a check has said.
@@ -36,7 +36,7 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 		case row.Icon == model.IconWarn:
 			warned++
 		}
-		isOdd := h.rank <= rareItems || h.isUnknown || len(h.remarks)+len(h.missing) > 0
+		isOdd := h.rank <= rareItems || h.isOdd()
 		if !listsAll && (!isOdd || len(rows) >= maxOddHosts) {
 			counted = append(counted, row)
 			continue
@@ -223,7 +223,7 @@ func notesOnHosts(items openitem.List) (notes []model.Line) {
 	var held []string
 	for _, item := range items.Items {
 		if item.Kind == machine.Suspect {
-			held = append(held, item.Subjects...)
+			held = append(held, item.BySource()...)
 		}
 	}
 	if held = prose.Unique(held); len(held) > 1 {
@@ -239,16 +239,16 @@ func notesOnHosts(items openitem.List) (notes []model.Line) {
 func notesOf(items openitem.List) (notes []model.Line) {
 	statements := items.Statements()
 	for _, s := range statements[:min(len(statements), maxItemSentences)] {
-		notes = append(notes, model.Line{Text: s.Sentence()})
+		note := model.Line{Text: s.Sentence()}
+		if s.Problem && s.Kind.IsUnwell() {
+			note.Icon = model.IconWarn
+		}
+		notes = append(notes, note)
 	}
 	if more := len(statements) - len(notes); more > 0 {
-		notes = append(notes, model.Line{Text: moreToDo(more)})
+		notes = append(notes, model.Line{Text: "There " + prose.IsOrAre(more) + " " + prose.Count(more, "more thing") + " to do."})
 	}
 	return notes
-}
-
-func moreToDo(count int) string {
-	return "There " + prose.IsOrAre(count) + " " + prose.Count(count, "more thing") + " to do."
 }
 
 // screenOfRoles returns the headline and the rows of an ALS cluster.
@@ -265,6 +265,10 @@ func screenOfRoles(status kato.Status, count model.RoleCount) []model.Line {
 				down = append(down, role+" is "+string(state))
 			}
 		}
+		if isSilent := !slices.ContainsFunc(status.Roles(node), func(role string) bool { return !status.Of(node, role).Silent() }); isSilent {
+			down = []string{"unreachable"}
+		}
+
 		if len(down) > 0 {
 			bad = append(bad, model.Line{Icon: model.IconBad, Head: model.NodeName(node), Text: prose.JoinAll(down), Wrong: true})
 		} else {

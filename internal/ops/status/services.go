@@ -1,7 +1,6 @@
 package status
 
 import (
-	"fmt"
 	"slices"
 
 	"alsbot/internal/machine"
@@ -22,15 +21,17 @@ type glance struct {
 	isUnknown, lacksDocker, lacksSites bool
 	// failures is the host's open item after this reading, if it has any Subjects.
 	failures machine.Item
-	// remarks has clauses about what is only named, each without the host. unread has those about what couldn't be read.
-	remarks, unread []string
-	disks           []baseline.Disk
+	// unread has clauses about what couldn't be read, each without the host.
+	unread []string
+	disks  []baseline.Disk
 	// missing has the services that a reboot has lost, and failedUnits the failed units that alsbot has never seen running.
 	missing, failedUnits []string
 }
 
-func (g *glance) noteUnread(clause string) {
-	g.remarks, g.unread = append(g.remarks, clause), append(g.unread, clause)
+// isOdd reports whether the list of problems may have something to say about the host.
+func (g glance) isOdd() bool {
+	isFull := slices.ContainsFunc(g.disks, func(d baseline.Disk) bool { return d.Percent >= baseline.NearlyFull })
+	return isFull || g.isUnknown || len(g.unread)+len(g.missing)+len(g.failedUnits) > 0
 }
 
 func readGlance(c model.Cluster, answer model.Result) (g glance) {
@@ -40,18 +41,13 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	look := roll.LookIn(answer)
 	ignore := roll.RulesOf(c).Ignore
 	g.disks = look.Disks
-	for _, disk := range look.Disks {
-		if disk.Percent >= baseline.NearlyFull {
-			g.remarks = append(g.remarks, fmt.Sprintf("%s is %d %% full", disk.Point, disk.Percent))
-		}
-	}
 	if !look.HasUnits() {
 		switch {
 		case slices.Contains(look.Gaps, baseline.NoSystemd):
 		case len(c.History.Services[answer.Node].Lasting) > 0:
 			g.isUnknown = true
 		default:
-			g.noteUnread("the services couldn't be read")
+			g.unread = append(g.unread, "the services couldn't be read")
 		}
 		return g
 	}
@@ -64,7 +60,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	case slices.Contains(gaps, baseline.DockerHangs), slices.Contains(gaps, baseline.DockerFails) && hadContainers:
 		g.lacksDocker = true
 	case slices.Contains(gaps, baseline.DockerFails):
-		g.noteUnread("the containers couldn't be read")
+		g.unread = append(g.unread, "the containers couldn't be read")
 	}
 	if slices.Contains(look.GapsFor(ignore), baseline.NoSites) {
 		g.lacksSites = len(now.Sites) > 0
@@ -72,8 +68,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	for _, unit := range seen.Failed {
 		// Hosts keep many containers that have ended long ago.
 		if !slices.Contains(now.Failed, unit) && !ignore.HasUnit(unit) && !baseline.IsContainer(unit) {
-			name := printed.Printable(baseline.Short(unit), 60)
-			g.failedUnits, g.remarks = append(g.failedUnits, name), append(g.remarks, name+" is a failed unit")
+			g.failedUnits = append(g.failedUnits, printed.Printable(baseline.Short(unit), 60))
 		}
 	}
 	for _, unit := range now.Boots.Missing {
@@ -128,27 +123,4 @@ func doubtAbout(hosts []hostState) (clause string, check model.Typed) {
 		return "the sites of " + prose.NameOrCount(noSites, "host") + " couldn't be asked", "sudo perl -v"
 	}
 	return "", ""
-}
-
-// maxRemarks is how many things a summary names that are no problem.
-const maxRemarks = 3
-
-// withRemarks ends a summary with what is only named: full disks, and failed units that alsbot has never seen running.
-func withRemarks(v model.Verdict, hosts []hostState) model.Verdict {
-	var remarks []string
-	on := map[string][]string{}
-	for _, h := range hosts {
-		for _, remark := range h.remarks {
-			remarks = append(remarks, remark)
-			on[remark] = append(on[remark], h.name)
-		}
-	}
-	remarks = prose.Unique(remarks)
-	for _, remark := range remarks[:min(len(remarks), maxRemarks)] {
-		v.Summary += " On " + prose.NameOrCount(on[remark], "host") + ", " + remark + "."
-	}
-	if more := len(remarks) - maxRemarks; more > 0 {
-		v.Summary += " The output has " + prose.Count(more, "more such finding") + "."
-	}
-	return v
 }

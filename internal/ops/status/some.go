@@ -80,6 +80,8 @@ func onlyNode(name string, c model.Cluster, status kato.Status) model.Verdict {
 	for _, role := range own.Roles(name) {
 		rows = append(rows, []string{model.NodeName(name), role, string(own.Of(name, role))})
 	}
-	return model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: count.Text, Concern: count.Down > 0, Report: prose.Table(rows),
-		Table: rows, Screen: screenOfRoles(own, *count), Next: probe.StatusAdvice(c, own)}
+
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Next: probe.StatusAdvice(c, own)}
+	v.Show(screenOfRoles(own, *count))
+	return v
 }

@@ -65,21 +65,20 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	}
 	v.Data.Roles = judge.CountRoles(status)
 	model.SetSights(v.Data.Roles, sightsOfRoles(status))
-	v.Summary = v.Data.Roles.Text
-	v.Concern = v.Data.Roles.Down > 0
-	if v.Concern && onlyReboots(c, status) {
+	if v.Data.Roles.Down > 0 && onlyReboots(c, status) {
 		v.Data.Roles.Doubt = "a node rebooted during the last check"
 	}
-	var notes []model.Line
+
+	screen := screenOfRoles(status, *v.Data.Roles)
 	if nodes, unread := probe.IfComplete(probe.NodeListIn(rs, probe.NodesID)); unread == nil {
 		if more := probe.UnlistedNodes(nodes, status); len(more) > 0 {
-			v.Concern = true
-			notes = []model.Line{{Text: "In kato's status but not in its list of nodes: " + prose.List(more) + "."}}
-			v.Summary += " " + notes[0].Text
+			screen = append(screen, model.Line{Icon: model.IconWarn, Text: "In kato's status but not in its list of nodes: " + prose.List(more) + "."})
 		}
 	}
-	if v.Whole { // With --all, people want kato's own list.
-		v.Screen = slices.Concat(screenOfRoles(status, *v.Data.Roles), notes, notesOf(itemsOf(c)))
+
+	v.Show(append(screen, notesOf(itemsOf(c))...))
+	if !v.Whole { // With --all, people want kato's own list.
+		v.Screen = nil
 	}
 	return withItems(v, itemsOf(c))
 }
@@ -169,17 +168,17 @@ var nodesOnALS = model.Operation{
 			rows = append(rows, []string{n.IP, mark, roleList(n.Roles)})
 			screen = append(screen, model.Line{Head: strings.TrimSpace(n.IP + " " + mark), Text: roleList(n.Roles)})
 		}
-		v := model.Verdict{Outcome: model.Succeeded, Summary: prose.Count(len(nodes), "node") + ".", Report: prose.Table(rows),
-			Table: rows, Whole: true}
+		v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(rows), Table: rows, Whole: true}
+		headline := model.Line{Text: prose.Count(len(nodes), "node") + "."}
 		switch {
 		case err != nil:
 			return probe.PartialVerdict(err, prose.Count(len(nodes), "node"), v)
 		// The core's line may be missing from kato's output.
 		case core != 1:
-			v.Concern = true
-			v.Summary = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"), core)
+			headline.Icon = model.IconWarn
+			headline.Text = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"), core)
 		}
-		v.Screen = slices.Concat([]model.Line{{Text: v.Summary}}, screen, notesOf(itemsOf(c)))
+		v.Show(slices.Concat([]model.Line{headline}, screen, notesOf(itemsOf(c))))
 		return withItems(v, itemsOf(c))
 	},
 }

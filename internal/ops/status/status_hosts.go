@@ -10,7 +10,6 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/failure"
-	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/printed"
@@ -101,11 +100,12 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 		state := model.CheckPassed
 		if f, bad := failure.Why(res, failure.ExpectationOf(model.Step{Expect: &t.Expect})); bad {
 			state = "failed"
+			service := askedService(check, host, slices.Concat(h.failures.Subjects, h.missing))
 			h.failedChecks = append(h.failedChecks,
-				machine.Sighting{What: machine.FailedCheck, Host: host, Name: t.Name, Cause: printed.Printable(f.Reason, maxCause)})
+				machine.Sighting{What: machine.FailedCheck, Host: host, Name: t.Name, Cause: printed.Printable(f.Reason, maxCause), Service: service})
 			h.failed = cmp.Or(h.failed, t.Name)
 			h.cause = cmp.Or(h.cause, f.Reason)
-			h.failsOtherwise = h.failsOtherwise || !asksForService(check, host, h.failures.Subjects)
+			h.failsOtherwise = h.failsOtherwise || !slices.Contains(h.failures.Subjects, service)
 		}
 		h.rows = append(h.rows, []string{host, t.Name, state})
 	}
@@ -115,22 +115,13 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 	return h
 }
 
-// asksForService reports whether a check only asks systemd about one of some services of a host.
-func asksForService(check model.Step, host string, services []string) bool {
-	isOne := func(word string) bool { return slices.Contains(services, baseline.Short(word)) }
-	return check.Node == host && slices.Contains(check.Argv, "systemctl") && slices.ContainsFunc(check.Argv, isOne)
-}
-
-// failedServicesSayAll reports whether the sentences about failed services already say all that is wrong with some hosts.
-func failedServicesSayAll(bad []hostState, items openitem.List) bool {
-	statements := items.Statements()
-	var said []string
-	for _, s := range statements[:min(len(statements), maxItemSentences)] {
-		if s.Kind == machine.FailedService {
-			said = append(said, s.Nodes...)
-		}
+// askedService returns the one of a host's services about which a check asks systemd, or "".
+func askedService(check model.Step, host string, services []string) string {
+	i := slices.IndexFunc(check.Argv, func(word string) bool { return slices.Contains(services, baseline.Short(word)) })
+	if i < 0 || check.Node != host || !slices.Contains(check.Argv, "systemctl") {
+		return ""
 	}
-	return !slices.ContainsFunc(bad, func(h hostState) bool { return h.silent || h.failsOtherwise || !slices.Contains(said, h.name) })
+	return baseline.Short(check.Argv[i])
 }
 
 // bad reports whether the host is unreachable or fails a check.
@@ -179,64 +170,49 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	if len(rs) > 0 {
 		count.At = rs[0].Began
 	}
-	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: count.Text, Concern: len(bad) > 0, Data: model.Data{Roles: count}}
+
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Data: model.Data{Roles: count}}
 	table.fill(&v, hosts, items)
-	v.Screen = table.screen(c, hosts, items, count.Text)
+	screen := table.screen(c, hosts, items, count.Text)
 	if table.whole != nil && len(hosts) == 1 {
-		v.Screen = append(v.Screen, hosts[0].details()...)
+		screen = append(screen, hosts[0].details()...)
 	}
-	if count.Doubt != "" {
-		v.Concern = true
+	v.Show(screen)
+
+	switch {
+	case len(bad) > 0:
+		v.Next = bad[0].advice(c)
+	case count.Doubt != "":
 		v.Next = model.Advise("Check that %s answers there. Then type %s.", check, c.Command("status"))
+	case len(away) > 0:
+		count.Doubt = prose.NameOrCount(away, "host") + " rebooted during the last check"
+		count.Text = screen[0].Text
 	}
-	if len(bad) == 0 {
-		if out := items.Where(machine.Shown.IsUnwell).Nodes(); len(out) > 0 && count.Doubt == "" {
-			v.Summary = othersSentence(c, len(hosts)-len(out))
-		}
-		if len(away) > 0 && count.Doubt == "" {
-			count.Doubt = prose.NameOrCount(away, "host") + " rebooted during the last check"
-			count.Text = v.Summary
-		}
-		return withRemarks(withItems(v, items), hosts)
-	}
-	if doubt != "" {
-		v.Summary += " " + prose.Sentence(doubt)
-	}
-	cause := prose.Sentence("On " + bad[0].name + ": " + bad[0].cause)
-	v.Summary += " " + cause
-	if failedServicesSayAll(bad, items) { // The table still has the failed checks.
-		v.Summary = ""
-	}
-	unit := "UNIT"
-	if failed := bad[0].failures.Subjects; len(failed) > 0 {
-		unit = failed[0]
-	}
-	v.Next = bad[0].fix.Or(model.Advise("To read the log of a service, type %s.", c.Command("logs", unit, "--node", bad[0].name)))
+
 	allSilent := !slices.ContainsFunc(hosts, func(h hostState) bool { return !h.silent })
-	if allSilent && table.whole == nil {
-		state := "@" + c.Name + " is unreachable"
-		if c.InList {
-			state = "Unreachable"
-		}
-		return model.Verdict{Outcome: model.Failed, Summary: state + ": no host answers. " + cause, Next: v.Next}
+	if len(bad) > 0 && allSilent && table.whole == nil {
+		return noHostAnswers(c, bad[0])
 	}
-	return withRemarks(withItems(v, items), hosts)
+	return withItems(v, items)
 }
 
-// othersSentence says that the hosts without an open item are well. It returns "" if there is none.
-func othersSentence(c model.Cluster, others int) string {
-	checked := len(c.Roll.Healthy) > 0
-	switch {
-	case others == 0:
-		return ""
-	case others == 1 && checked:
-		return "The other host is healthy."
-	case others == 1:
-		return "The other host answers."
-	case checked:
-		return fmt.Sprintf("The other %d hosts are healthy.", others)
+// advice says what to do about a host that is unreachable, or fails a check.
+func (h hostState) advice(c model.Cluster) model.Advice {
+	unit := "UNIT"
+	if failed := h.failures.Subjects; len(failed) > 0 {
+		unit = failed[0]
 	}
-	return fmt.Sprintf("The other %d hosts answer.", others)
+	return h.fix.Or(model.Advise("To read the log of a service, type %s.", c.Command("logs", unit, "--node", h.name)))
+}
+
+func noHostAnswers(c model.Cluster, first hostState) model.Verdict {
+	state := "@" + c.Name + " is unreachable"
+	if c.InList {
+		state = "Unreachable"
+	}
+
+	cause := prose.Sentence("On " + first.name + ": " + first.cause)
+	return model.Verdict{Outcome: model.Failed, Summary: state + ": no host answers. " + cause, Next: first.advice(c)}
 }
 
 // maxNamedHosts is how many unhealthy hosts a sentence names.

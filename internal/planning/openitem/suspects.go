@@ -51,6 +51,7 @@ func HowToRelease(cluster string, versions []string) model.Advice {
 func (l List) wordSuspects(s *Statement, g group) {
 	first, nodes := g.first, g.nodes
 	first.Subjects = g.subjects
+	first.Subjects = first.BySource()
 	s.Label = "suspect update"
 	s.Text = SuspectClause(first.Item, first.Undone, nodes)
 	s.Brief = suspects(first.Subjects) + " suspect"
@@ -67,7 +68,7 @@ func (l List) wordSuspects(s *Statement, g group) {
 		s.show("To find out which of them are innocent", updates)
 	default:
 		s.show("To see why", model.Typed("run "+first.Run))
-		s.Advice = model.Advise("%s %s", s.Advice, HowToRelease(l.Cluster, first.Subjects))
+		s.Advice = model.Advise("%s %s", s.Advice, HowToRelease(l.Cluster, g.subjects))
 	}
 }
 

@@ -200,7 +200,7 @@ func Only(c Case, keep func(version string) bool) Case {
 
 // Shown returns a case as screens show it. Once its host is back in service, the unproven versions stand apart from the others.
 func Shown(c Case, isOut bool) []machine.Shown {
-	held := machine.Shown{Node: c.Victim, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode()}
+	held := machine.Shown{Node: c.Victim, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode(), Sources: c.Blame.Sources}
 	if isOut && !c.Blame.Works {
 		return []machine.Shown{held}
 	}

@@ -1,5 +1,6 @@
 // Package alert tells people of problems. It compares a cluster's list with what they have been told, and decides about the message,
-// its thread, its mention and its mail. One cause makes one message, and one more when it ends.
+// its thread, its mention, and the mails and webhooks that get it. One cause makes one message, which follows its
+// problems, and one more when they end.
 //
 // A pass writes its alerts in one transaction with their messages, so a restart or another replica neither repeats nor loses one.
 package alert
@@ -42,6 +43,10 @@ type Pass struct {
 	Reminds bool
 	// Within is the alert of another cluster that explains all new problems, if any.
 	Within *problemstore.Alert
+	// IsMakingUp is true if alsbot is about to make up a backup that a problem has cost.
+	IsMakingUp bool
+	// BeginsNothing is true for a pass that only brings the open alerts up to date.
+	BeginsNothing bool
 }
 
 // Check is what a periodic check says of the things that are down.
@@ -86,18 +91,46 @@ func newFollower(tx store.Tx, p Pass) (*follower, error) {
 	return f, err
 }
 
-// Follow tells people what has begun and what has ended since the last pass.
+// Follow tells people what has begun, changed and ended since the last pass.
 func Follow(tx store.Tx, p Pass) error {
 	f, err := newFollower(tx, p)
 	if err != nil {
 		return err
 	}
-	isMakingUp, err := f.releaseTries()
-	return errors.Join(err, f.end(isMakingUp), f.begin(), f.remind(), f.save())
+
+	steps := []func() error{f.end, f.begin, f.remind, f.edit, f.endMutes, f.save}
+	if p.BeginsNothing {
+		steps = []func() error{f.end, f.edit, f.save}
+	}
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// endMutes ends the mutes that were meant for one outage, once that is over.
+func (f *follower) endMutes() error {
+	for _, p := range f.List.All {
+		// Without periodic checks, the list has to do.
+		isOver := f.mayEnd(problem.Kind(p.Mute.Kind)) || f.Config.Watch.Every == 0
+		if p.Kind != problem.IdleMute || !p.Mute.EndsWhenSolved || !isOver {
+			continue
+		}
+
+		if err := problemstore.DeleteMute(f.tx, f.cluster, p.Subject); err != nil {
+			return err
+		}
+		if err := runs.Note(f.tx, runs.Entry{By: runs.System, Action: "unmuted", Cluster: f.cluster, Detail: p.Subject + ": solved"}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // end takes the problems that are gone or muted out of their alerts, and announces the alerts that are over.
-func (f *follower) end(isMakingUp bool) (err error) {
+func (f *follower) end() (err error) {
 	muted := map[string]bool{}
 	for _, p := range f.List.At(problem.Known).All {
 		muted[p.Subject] = true
@@ -124,7 +157,7 @@ func (f *follower) end(isMakingUp bool) (err error) {
 		}
 	}
 	for _, a := range over {
-		err = errors.Join(err, f.tellEnd(a, isMakingUp))
+		err = errors.Join(err, f.tellEnd(a))
 	}
 	return err
 }
@@ -189,9 +222,8 @@ func (f *follower) beginAll(list problem.List) (err error) {
 		a := f.open(w, list.All)
 		if a.HasThread() {
 			err = errors.Join(err, f.tellBeginning(a, list))
-		} else if followsFailure(list.All[0]) { // A mail target may list the event overdue, and not failed.
-			a.Mailed = f.mailTargets(string(runs.Failed))
-			err = errors.Join(err, f.notify(a, list, f.messageOf(a, list)))
+		} else if a.Voice == problemstore.ByRun {
+			err = errors.Join(err, f.notifyBesideRun(a, list))
 		}
 	}
 	return err
@@ -230,7 +262,7 @@ func (f *follower) wayOf(p problem.Problem) (w way, isDue bool) {
 	switch {
 	case p.Level == problem.Urgent && p.Kind != problem.Unreachable && p.Kind != problem.SilentNode:
 		w.group = problem.RoleDown
-	case p.Kind.Screen() == problem.OnUpdates && p.Level.NeedsPerson():
+	case p.Kind.Part() == problem.OfPatches && p.Level.NeedsPerson():
 		w.group = problem.Updates
 	}
 	cause, hasCause := f.present[p.Follows]
@@ -276,7 +308,7 @@ func (f *follower) open(w way, all []problem.Problem) *problemstore.Alert {
 	a.ID = runs.TimeKey(f.now) + "-" + runs.NewID(f.cluster+"/"+all[0].Subject+"/"+string(w.voice))
 	a.Thread = a.ID
 	if w.behind != nil {
-		a.Thread, a.Mailed = w.behind.Thread, w.behind.Mailed
+		a.Thread, a.Informed = w.behind.Thread, w.behind.Informed
 	}
 	if w.isReturn {
 		a.Returned = f.now
@@ -290,6 +322,7 @@ func (f *follower) open(w way, all []problem.Problem) *problemstore.Alert {
 			a.Since = p.Since
 		}
 	}
+	a.About = slices.Sorted(maps.Keys(a.Open))
 	f.alerts, f.changed[a] = append(f.alerts, a), true
 	return a
 }
@@ -320,8 +353,13 @@ func (f *follower) remind() (err error) {
 func (f *follower) save() (err error) {
 	for _, a := range f.alerts {
 		last := slices.MaxFunc(append(slices.Collect(maps.Values(a.Gone)), a.Told), time.Time.Compare)
+		kept := keptFor
+		if !a.HasThread() {
+			kept = returnsWithin
+		}
+
 		switch key := f.cluster + "/" + a.ID; {
-		case !a.IsOpen() && (f.now.Sub(last).Abs() > keptFor || !a.HasThread() && f.now.Sub(last).Abs() > returnsWithin):
+		case !a.IsOpen() && a.Shown == nil && f.now.Sub(last).Abs() > kept:
 			err = errors.Join(err, problemstore.AlertsBucket.Delete(f.tx, key))
 		case f.changed[a]:
 			err = errors.Join(err, problemstore.AlertsBucket.Put(f.tx, key, *a))

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/present/problem"
@@ -22,8 +20,12 @@ import (
 // Tell is the kind of the outbox's rows whose Text is a Message in JSON.
 const Tell runs.Kind = "alert"
 
-// Message is one message of an alert.
+// Message is one message of an alert, or a new form of it.
 type Message struct {
+	// ID identifies the message. That of an alert's first one is the alert's own.
+	ID string `json:"id,omitempty"`
+	// IsEdit is true if the message with that ID has been posted, and is to be changed.
+	IsEdit bool `json:"edit,omitempty"`
 	// Thread identifies the alert's thread. Opens is true for its first message, and IsLoud for a reply that the channel shows too.
 	Thread string `json:"thread"`
 	Opens  bool   `json:"opens,omitempty"`
@@ -33,11 +35,21 @@ type Message struct {
 	// Text has the sentences about the problem, and ByHand says what to do outside alsbot.
 	Text   string `json:"text"`
 	ByHand string `json:"by_hand,omitempty"`
+	// Was has the sentences that Text has replaced, because they call for nobody any more.
+	Was string `json:"was,omitempty"`
 	// Steps has the commands that help, the best first, and Mute is the command that mutes the problems.
 	Steps []model.Typed `json:"steps,omitempty"`
 	Mute  model.Typed   `json:"mute,omitempty"`
+	// MutesUntilSolved is true if that mute ends with the outage.
+	MutesUntilSolved bool `json:"mutes_until_solved,omitempty"`
 	// Mention has the IDs of people and groups in Slack.
 	Mention []string `json:"mention,omitempty"`
+
+	// IsReminder is true if the text ends with the time since which the problems have lasted.
+	IsReminder bool `json:"reminder,omitempty"`
+	// Left is the subject that the message about an end names as left behind, and End is its text without that.
+	Left string `json:"left,omitempty"`
+	End  string `json:"end,omitempty"`
 }
 
 // MessageIn returns the message of an outbox row of the kind Tell.
@@ -55,8 +67,8 @@ func (m Message) String() string {
 }
 
 const (
-	// MuteFor is how long the button of an alert mutes.
-	MuteFor = "14d"
+	// muteFor is how long the button mutes a problem that is no outage.
+	muteFor = "14d"
 	// A button mutes at most maxMuted subjects. The alert about more leads to their list.
 	maxMuted = 10
 	maxText  = 700
@@ -73,53 +85,55 @@ func (f *follower) where() string {
 func (f *follower) messageOf(a *problemstore.Alert, list problem.List) Message {
 	lines := list.Lines()
 	first := lines[0]
-	var clauses, subjects []string
+	var clauses []string
 	for _, line := range lines {
 		clauses = append(clauses, line.Text)
 	}
+
 	m := Message{Thread: a.Thread, Icon: min(first.Level, problem.NeedsYou).Icon(), ByHand: first.ByHand,
 		Text: f.where() + ": " + printed.Within(problem.Some(clauses), maxText) + "."}
 	if first.Kind == problem.Unreachable {
 		m.Text = f.where() + " is " + first.Brief + "."
 	}
 	m.Text = strings.TrimSpace(m.Text + " " + first.Cause)
+
 	for _, step := range []model.Typed{first.Next, first.Also} {
-		switch {
-		case step == "":
-		case isFrozen(step, list.Facts):
-			m.ByHand = "Lift the freeze, or wait for its end. Then type " + step.String() + "."
-		default:
+		if step != "" {
 			m.Steps = append(m.Steps, step)
 		}
 	}
+	f.offerMute(&m, list)
+	return m
+}
+
+// offerMute gives a message the command that mutes its problems. The mute of an outage ends with it, so that the next one calls again.
+func (f *follower) offerMute(m *Message, list problem.List) {
+	var subjects []string
 	for _, p := range list.All {
 		if p.Kind.CanBeMuted() {
 			subjects = append(subjects, p.Subject)
 		}
 	}
-	words := append([]string{"mute"}, prose.Unique(subjects)...)
-	switch in := (model.Cluster{Name: f.cluster}); {
-	case len(words) == 1:
-	case len(words) > 1+maxMuted:
+	subjects = prose.Unique(subjects)
+
+	in := model.Cluster{Name: f.cluster}
+	if len(subjects) > maxMuted {
 		m.Steps = append(m.Steps, in.Command("problems"))
-	case f.cluster == problemstore.Itself:
-		m.Mute = model.Typed(strings.Join(append(words, "--for", MuteFor), " "))
-	default:
-		m.Mute = in.Command(append(words, "--for", MuteFor)...)
 	}
-	return m
-}
-
-// isFrozen reports whether a command is one of alsbot's operations that the cluster's freezes refuse.
-func isFrozen(command model.Typed, facts problem.Facts) bool {
-	if facts.Freeze == "" {
-		return false
+	if len(subjects) == 0 || len(subjects) > maxMuted {
+		return
 	}
 
-	req, err := grammar.Parse(string(command), als.Operations)
-	op, isKnown := als.Operations.Find(req.Operation)
-	isChange := err == nil && isKnown && op.Effect != nil && op.Effect(req) != model.Read
-	return isChange && (facts.AreBackupsFrozen || !als.BacksUp(req))
+	end := []string{"--for", muteFor}
+	if m.MutesUntilSolved = list.All[0].Level == problem.Urgent; m.MutesUntilSolved {
+		end = []string{"--until-solved"}
+	}
+
+	words := slices.Concat([]string{"mute"}, subjects, end)
+	m.Mute = in.Command(words...)
+	if f.cluster == problemstore.Itself {
+		m.Mute = model.Typed(strings.Join(words, " "))
+	}
 }
 
 func (f *follower) tellBeginning(a *problemstore.Alert, list problem.List) error {
@@ -128,46 +142,85 @@ func (f *follower) tellBeginning(a *problemstore.Alert, list problem.List) error
 	if m.Opens && list.All[0].Level == problem.Urgent {
 		m.Mention = f.called()
 	}
-	return errors.Join(f.post(m, false), f.notify(a, list, m))
+
+	if err := f.postAndFollow(a, m); err != nil {
+		return err
+	}
+	return f.notify(a, list, m)
+}
+
+// reminderOf is messageOf for problems of which people have heard before.
+func (f *follower) reminderOf(a *problemstore.Alert, list problem.List) Message {
+	m := f.messageOf(a, list)
+	m.IsLoud, m.IsReminder = true, true
+	m.Text = strings.TrimSuffix(m.Text, ".") + ", since " + prose.Written(a.Since) + "."
+	return m
 }
 
 func (f *follower) tellAgain(a *problemstore.Alert, list problem.List) error {
-	m := f.messageOf(a, list)
-	m.IsLoud = true
-	m.Text = strings.TrimSuffix(m.Text, ".") + ", since " + prose.Written(a.Since) + "."
-	return errors.Join(f.post(m, false), f.send(m, a.Sent))
+	if err := f.close(a, problem.Noted.Icon(), replaced); err != nil {
+		return err
+	}
+
+	m := f.reminderOf(a, list)
+	if err := f.postAndFollow(a, m); err != nil {
+		return err
+	}
+	return f.send(m, a.Sent)
 }
 
-// tellEnd says that an alert is over, and names what its cause has left behind, unless alsbot is about to make that up.
-func (f *follower) tellEnd(a *problemstore.Alert, isMakingUp bool) error {
+// tellEnd says that an alert is over.
+func (f *follower) tellEnd(a *problemstore.Alert) error {
+	m := f.endOf(a)
+	if err := f.send(m, a.Sent); err != nil || !a.HasThread() {
+		return err
+	}
+
+	if err := f.close(a, model.IconGood, solved); err != nil {
+		return err
+	}
+	if m.Left != "" {
+		return f.postAndFollow(a, m)
+	}
+	return f.post(m, true)
+}
+
+// endOf words the end of an alert. It names what its cause has left behind, unless alsbot is about to make that up.
+func (f *follower) endOf(a *problemstore.Alert) Message {
 	m := Message{Thread: a.Thread, IsLoud: a.Voice == problemstore.Aloud, Icon: model.IconGood}
+	kind := problem.Kind(a.Kind)
+	wasOutage := kind.Telling() == problem.ByCheck
 	lasted := " after " + prose.Duration(max(f.now.Sub(a.Since), 0))
-	switch kind := problem.Kind(a.Kind); {
+
+	switch {
 	case kind == problem.Unreachable:
 		m.Text = f.where() + " is reachable again" + lasted + "."
-	case kind.Telling() == problem.ByCheck && len(f.List.At(problem.Urgent).All) == 0:
+	case wasOutage && len(f.List.At(problem.Urgent).All) == 0:
 		m.Text = f.where() + " has recovered" + lasted + ": " + a.Over + "."
 	case f.cluster == problemstore.Itself:
 		m.Text = "Solved: " + a.Over + "."
 	default:
 		m.Text = "Solved on " + f.where() + ": " + a.Over + "."
 	}
+
 	left := f.List.Needy().Where(func(p problem.Problem) bool {
 		other := f.holding[p.Subject]
-		isLeftByRun := p.Kind == problem.Drained || p.Kind == problem.Unfinished
-		return other != nil && other.Thread == a.Thread || isLeftByRun && problem.Kind(a.Kind).Telling() == problem.ByCheck
-	})
-	if lines := left.Lines(); len(lines) > 0 && m.IsLoud && !isMakingUp {
-		m.Icon = model.IconWarn
-		m.Text += " But " + printed.Within(lines[0].Text, maxText) + "."
-		if lines[0].Next != "" {
-			m.Steps = []model.Typed{lines[0].Next}
-		}
+		isInThread := other != nil && other.Thread == a.Thread
+		isLeftByRun := wasOutage && (p.Kind == problem.Drained || p.Kind == problem.Unfinished)
+		return isInThread || isLeftByRun
+	}).Lines()
+	isHeardAlone := m.IsLoud || !a.HasThread()
+	if len(left) == 0 || !isHeardAlone || f.IsMakingUp {
+		return m
 	}
-	if !a.HasThread() {
-		return f.send(m, a.Sent)
+
+	m.Left, m.End = left[0].Subject, m.Text
+	m.Icon = model.IconWarn
+	m.Text += " But " + printed.Within(left[0].Text, maxText) + "."
+	if left[0].Next != "" {
+		m.Steps = []model.Typed{left[0].Next}
 	}
-	return errors.Join(f.post(m, true), f.send(m, a.Sent))
+	return m
 }
 
 // called returns whom an urgent alert mentions.

@@ -2,7 +2,6 @@ package alert
 
 import (
 	"errors"
-	"slices"
 
 	"alsbot/config"
 	"alsbot/internal/present/problem"
@@ -42,22 +41,6 @@ func Raise(tx store.Tx, cfg *config.Config, list problem.List, isReported bool) 
 		err = f.begin()
 	}
 	return errors.Join(err, f.save())
-}
-
-// Adopt records an alert that an earlier release has posted. A pass then neither repeats it, nor forgets its end.
-// all has its problems, of which only kind, subject, host, name and time count.
-func Adopt(tx store.Tx, cfg *config.Config, facts problem.Facts, all []problem.Problem, voice problemstore.Voice) error {
-	f, err := newFollower(tx, Pass{Config: cfg, List: problem.List{Facts: facts}})
-	all = slices.DeleteFunc(slices.Clone(all), func(p problem.Problem) bool { return f.holding[p.Subject] != nil })
-	if err != nil || len(all) == 0 {
-		return err
-	}
-	a := f.open(way{voice: voice}, all)
-	if event := all[0].Kind.Event(); voice == problemstore.Aloud && event != problem.EventProblem {
-		a.Mailed = f.mailTargets(event)
-		a.Sent = a.Mailed
-	}
-	return f.save()
 }
 
 // OpenAbout returns the open alert about a subject if it has a thread, and otherwise nil.

@@ -12,8 +12,7 @@ import (
 	"alsbot/runs"
 )
 
-// This file decides which targets of notify hear of an alert. Mail is for people, and follows the channel. A webhook gets only the events
-// problem and slack_away from here, because its other events are released: package upkeep sends those.
+// This file decides which targets of notify hear of an alert. Mail and webhooks follow the channel.
 
 // IsMail reports whether a target of notify gets mail.
 func IsMail(cfg *config.Config, target string) bool {
@@ -23,38 +22,48 @@ func IsMail(cfg *config.Config, target string) bool {
 	})
 }
 
-// Webhooks returns the webhooks that get an event.
-func Webhooks(cfg *config.Config, event, cluster string) []string {
-	return slices.DeleteFunc(cfg.Notified(event, cluster), func(target string) bool { return IsMail(cfg, target) })
-}
-
-// mailTargets returns the mail targets that get an event. Whoever gets the daily report also gets the problems without an event.
-func (f *follower) mailTargets(event string) []string {
-	targets := f.Config.Notified(event, f.cluster)
-	if event == problem.EventProblem {
-		targets = append(targets, f.Config.Notified(config.OnDaily, f.cluster)...)
-	}
-	return slices.DeleteFunc(targets, func(target string) bool { return !IsMail(f.Config, target) })
-}
-
-// notify sends the beginning of an alert. A mail target that has heard of the thread's cause is left out.
-func (f *follower) notify(a *problemstore.Alert, list problem.List, m Message) error {
-	var events, mails, hooks []string
-	for _, p := range list.All {
+// targetsOf returns the targets that get the events of some problems.
+func (f *follower) targetsOf(all []problem.Problem) (targets []string) {
+	var events []string
+	for _, p := range all {
 		events = append(events, p.Kind.Event())
 		if p.Kind == problem.TokenRefused { // This alert takes the place of the notifier's message about Slack.
 			events = append(events, config.OnSlackAway)
 		}
 	}
+
 	for _, event := range prose.Unique(events) {
-		mails = append(mails, f.mailTargets(event)...)
-		if event == problem.EventProblem || event == config.OnSlackAway {
-			hooks = prose.Unique(append(hooks, Webhooks(f.Config, event, f.cluster)...))
-		}
+		targets = append(targets, f.Config.Notified(event, f.cluster)...)
 	}
-	mails = slices.DeleteFunc(prose.Unique(mails), func(target string) bool { return slices.Contains(a.Mailed, target) })
-	a.Mailed, a.Sent = slices.Concat(a.Mailed, mails), slices.Concat(mails, hooks)
+
+	if slices.Contains(events, problem.EventProblem) { // Whoever has the daily report mailed also gets the problems without an event.
+		isWebhook := func(target string) bool { return !IsMail(f.Config, target) }
+		targets = append(targets, slices.DeleteFunc(f.Config.Notified(config.OnDaily, f.cluster), isWebhook)...)
+	}
+	return prose.Unique(targets)
+}
+
+// notify sends the beginning of an alert. A target that has heard of the thread's cause is left out.
+func (f *follower) notify(a *problemstore.Alert, list problem.List, m Message) error {
+	a.Sent = slices.DeleteFunc(f.targetsOf(list.All), func(target string) bool { return slices.Contains(a.Informed, target) })
+	a.Informed = slices.Concat(a.Informed, a.Sent)
 	return f.send(m, a.Sent)
+}
+
+// notifyBesideRun sends problems that a run has reported to the targets that don't hear of such runs.
+func (f *follower) notifyBesideRun(a *problemstore.Alert, list problem.List) error {
+	kind := list.All[0].Kind
+	if event := kind.ReportedAs(); event != "" {
+		a.Informed = f.Config.Notified(event, f.cluster)
+	}
+	if err := f.notify(a, list, f.messageOf(a, list)); err != nil {
+		return err
+	}
+
+	if kind.Telling() == problem.ByCheck { // No target hears of a successful repair otherwise.
+		a.Sent = f.targetsOf(list.All)
+	}
+	return nil
 }
 
 // send sends a message to those of some targets that the config still has.
@@ -67,7 +76,7 @@ func (f *follower) send(m Message, targets []string) error {
 		details = append(details, model.Advise("If you know of this and it can wait, type %s.", m.Mute).Text)
 	}
 	if !f.Config.HasSlack() && (m.Mute != "" || len(m.Steps) > 0) {
-		details = append(details, "To run a command of this mail, put `alsbot` before it on the alsbot host.")
+		details = append(details, "To run a command of this notice, put `alsbot` before it on the alsbot host.")
 	}
 	const anyEvent = ""
 	configured := f.Config.Notified(anyEvent, f.cluster)

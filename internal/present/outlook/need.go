@@ -123,17 +123,10 @@ func (o *Outlook) whyHeld(fixes []string) string {
 		held += since.Format("Mon 2 Jan ")
 	}
 	held += since.Format("15:04")
-	if others := slices.DeleteFunc(namesOf(suspects), func(name string) bool { return o.belongsTo(name, fixes) }); len(others) > 0 {
+	if others := slices.DeleteFunc(namesOf(suspects), func(name string) bool { return slices.Contains(fixes, name) }); len(others) > 0 {
 		held += ", together with " + prose.Series(others)
 	}
 	return held
-}
-
-// belongsTo reports whether a package is one of some fixes, which are named by their sources.
-func (o *Outlook) belongsTo(name string, fixes []string) bool {
-	return slices.Contains(fixes, name) || slices.ContainsFunc(o.Fates, func(f Fate) bool {
-		return slices.Contains(fixes, f.Name) && slices.ContainsFunc(f.Software, func(one model.Software) bool { return one.Name == name })
-	})
 }
 
 func (o *Outlook) mayBeInnocent(f Fate) bool {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/machine"
 	"alsbot/internal/text/prose"
 )
 
@@ -50,13 +51,13 @@ func (o *Outlook) fixesClause(fixes []Fate, most int) string {
 	if first != last {
 		split = slices.IndexFunc(fixes, func(f Fate) bool { return !f.At.Equal(fixes[0].At) && day(f.At, o.now) != first })
 	}
-	soon := namesOf(fixes[:split])
-	text := fmt.Sprintf("%d fixes go out %s", len(soon), first)
-	if len(soon) == 1 {
+	soon, count := namesOf(fixes[:split]), countOf(fixes[:split])
+	text := fmt.Sprintf("%d fixes go out %s", count, first)
+	if count == 1 {
 		text = "1 fix goes out " + first
 	}
 	if fixes[0].isAtWork() {
-		text = prose.CountIs(len(soon), "fix") + " being installed"
+		text = prose.CountIs(count, "fix") + " being installed"
 	}
 	if fixes[0].by.AwaitsApproval {
 		text += " if somebody approves"
@@ -66,8 +67,8 @@ func (o *Outlook) fixesClause(fixes []Fate, most int) string {
 	} else if most > 0 {
 		text += " (" + named + ")"
 	}
-	if later := namesOf(fixes[split:]); len(later) > 0 {
-		text += fmt.Sprintf(", and %d by %s", len(later), strings.TrimPrefix(last, "on "))
+	if later := countOf(fixes[split:]); later > 0 {
+		text += fmt.Sprintf(", and %d by %s", later, strings.TrimPrefix(last, "on "))
 	}
 	return text
 }
@@ -82,6 +83,20 @@ func day(t, now time.Time) string {
 		return "on " + t.Weekday().String()
 	}
 	return "on " + t.Format("Monday 2 Jan")
+}
+
+// countOf counts fixes as `status` and `os status` do: one for each binary package.
+func countOf(fixes []Fate) int {
+	packages := map[string]bool{}
+	for _, f := range fixes {
+		for _, one := range f.Software {
+			packages[one.Name] = true
+		}
+		if len(f.Software) == 0 {
+			packages[f.Name] = true
+		}
+	}
+	return len(packages)
 }
 
 func namesOf(fates []Fate) (names []string) {
@@ -105,9 +120,11 @@ func (o *Outlook) OfHost(host string) string {
 	if o == nil {
 		return ""
 	}
-	own := Outlook{cluster: o.cluster, now: o.now, Fates: o.where(func(f Fate) bool { return f.Node == host && f.Kind == Fix })}
-	if count := len(namesOf(own.Fates)); !own.IsOnPlan() {
-		return prose.CountIs(count, "fix") + " waiting"
+
+	fixes := o.where(func(f Fate) bool { return f.Node == host && f.Item == machine.Updates })
+	own := Outlook{cluster: o.cluster, now: o.now, Fates: fixes}
+	if !own.IsOnPlan() {
+		return prose.CountIs(countOf(fixes), "fix") + " waiting"
 	}
 	return own.Plan(0)
 }

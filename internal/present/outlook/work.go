@@ -40,7 +40,7 @@ func WorkOf(item machine.Shown, s machine.State) (all []Work) {
 		}
 		for _, version := range item.Subjects {
 			w.Software = []model.Software{softwareOf(version)}
-			w.Name = w.Software[0].Name
+			w.Name = cmp.Or(item.Sources[w.Software[0].Name], w.Software[0].Name)
 			all = append(all, w)
 		}
 		return all

@@ -25,14 +25,14 @@ func (s *search) relate() {
 		} else if at := slices.IndexFunc(causes[p.Host], p.followsFrom); at >= 0 {
 			cause := causes[p.Host][at]
 			p.Follows = cause.Subject
-			if s.Sightings != nil && p.Kind != Drained && p.Kind != Unfinished { // Monitoring keeps each problem's own step.
+			if p.Kind != Drained && p.Kind != Unfinished {
 				p.Next, p.Also = cause.Next, cause.Also
 			}
 		}
 	}
 }
 
-// followsFrom reports whether another problem of the same host explains this one.
+// followsFrom reports whether another problem of the same host explains this one. That both are there at once proves no link.
 func (p Problem) followsFrom(cause Problem) bool {
 	isBackup := (p.Kind == BackupFailed || p.Kind == BackupOverdue) && p.series != nil
 	switch cause.Kind {
@@ -42,7 +42,7 @@ func (p Problem) followsFrom(cause Problem) bool {
 		return cause.hasBackups && isBackup
 	default:
 		isDump := isBackup && p.series.Good != nil && p.series.Good.Source != nil && cause.stops(p.series.Good.Source.Kind)
-		return isDump || p.Kind == CheckFails || p.Kind == ServiceDown && baseline.IsSite(p.Name)
+		return isDump || p.service == cause.Name
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Entry is a problem as `problems` and `alsbot nagios health` get it. Its JSON is documented.
+// Entry is a problem as `problems`, Nagios and the metrics get it. Its JSON is documented.
 type Entry struct {
 	// Cluster is "" for a problem of alsbot itself.
 	Cluster string    `json:"cluster"`
@@ -20,26 +20,50 @@ type Entry struct {
 	Subject string    `json:"subject"`
 	Host    string    `json:"host,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
-	Text    string    `json:"text"`
-	Cause   string    `json:"cause,omitempty"`
-	Follows string    `json:"follows,omitempty"`
-	Next    string    `json:"next,omitempty"`
-	ByHand  string    `json:"by_hand,omitempty"`
-	// MutedUntil is set at the level "known".
-	MutedUntil time.Time `json:"muted_until,omitzero"`
+	// AgeSeconds is 0 if nothing tells when the problem began.
+	AgeSeconds int64  `json:"age_seconds"`
+	Text       string `json:"text"`
+	Cause      string `json:"cause,omitempty"`
+	Follows    string `json:"follows,omitempty"`
+	Next       string `json:"next,omitempty"`
+	ByHand     string `json:"by_hand,omitempty"`
+	// MutedUntil is the latest end of a mute. IsMutedUntilSolved is true if the mute ends earlier, with its problem.
+	MutedUntil         time.Time `json:"muted_until,omitzero"`
+	IsMutedUntilSolved bool      `json:"muted_until_solved,omitempty"`
 }
 
-// Entries returns the problems of some lists, the most urgent first.
+// Entries returns an entry for each subject of some lists, the most urgent first.
 func Entries(lists ...List) []Entry {
 	all := []Entry{}
 	for _, l := range lists {
-		for _, p := range l.All {
-			all = append(all, Entry{Cluster: l.Facts.Cluster, Kind: p.Kind, Level: p.Level.String(), Subject: p.Subject, Host: p.Host,
-				Since: p.Since.UTC(), Text: p.Text, Cause: p.Cause, Follows: p.Follows, Next: string(p.Next), ByHand: p.ByHand,
-				MutedUntil: p.MutedUntil.UTC()})
+		all = append(all, l.entries()...)
+	}
+
+	slices.SortStableFunc(all, func(a, b Entry) int { return cmp.Compare(a.AsLevel(), b.AsLevel()) })
+	return all
+}
+
+// entries joins the problems of one subject, such as two kinds of missing updates. Those at its worst level speak for it.
+func (l List) entries() (all []Entry) {
+	at := map[string]int{}
+	for _, p := range l.All {
+		e := Entry{Cluster: l.Facts.Cluster, Kind: p.Kind, Level: p.Level.String(), Subject: p.Subject, Host: p.Host,
+			Since: p.Since.UTC(), Text: p.Text, Cause: p.Cause, Follows: p.Follows, Next: string(p.Next), ByHand: p.ByHand,
+			MutedUntil: p.Mute.Until.UTC(), IsMutedUntilSolved: p.Mute.EndsWhenSolved}
+		if !p.Since.IsZero() {
+			e.AgeSeconds = max(int64(l.Facts.Now.Sub(p.Since).Seconds()), 0)
+		}
+
+		switch i, isListed := at[p.Subject]; {
+		case !isListed:
+			at[p.Subject] = len(all)
+			all = append(all, e)
+		case p.Level < all[i].AsLevel():
+			all[i] = e
+		case p.Level == all[i].AsLevel():
+			all[i].Text += "; " + e.Text
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Entry) int { return cmp.Compare(a.AsLevel(), b.AsLevel()) })
 	return all
 }
 
@@ -66,8 +90,11 @@ func (e Entry) Where() string {
 
 // Sentence returns the text, with the end of its mute.
 func (e Entry) Sentence() string {
-	if e.MutedUntil.IsZero() {
+	switch {
+	case e.AsLevel() != Known:
 		return e.Text
+	case e.IsMutedUntilSolved:
+		return e.Text + " (muted until it is solved)"
 	}
 	return e.Text + " (muted until " + prose.Written(e.MutedUntil) + ")"
 }
@@ -76,7 +103,7 @@ func (e Entry) Sentence() string {
 func (e Entry) Row() model.Line {
 	const maxText = 300
 	row := model.Line{Icon: e.AsLevel().Icon(), Head: e.Where(), Text: printed.Within(e.Sentence(), maxText), Wrong: e.NeedsPerson()}
-	if e.Kind.CanBeMuted() && e.AsLevel() != OnPlan {
+	if e.Kind.CanBeMuted() && e.Kind != IdleMute && e.AsLevel() != OnPlan {
 		row.Text += " · `" + e.Subject + "`"
 	}
 	return row

@@ -1,16 +1,17 @@
 package problem
 
 import (
-	"slices"
 	"time"
 
 	"alsbot/backups"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/openitem"
 	"alsbot/internal/present/outlook"
 	"alsbot/internal/present/series"
+	"alsbot/internal/records/copystore"
 	"alsbot/internal/records/problemstore"
 )
 
@@ -22,40 +23,38 @@ type Facts struct {
 
 	Contact Contact
 	// Lost has the runs whose outcome is unknown, and Unheard is a run whose node doesn't answer.
-	Lost    []string
-	Unheard string
+	Lost    []Run
+	Unheard Run
 	Roles   *model.RoleCount
 	Items   openitem.List
 	// Way is set if an update has broken a host.
 	Way        *machine.Way
 	OldCode    []model.OldCode
 	Unreviewed []Review
-	// Freeze describes the freeze that holds, if any. AreBackupsFrozen is true if a freeze stops the backups too.
-	Freeze           string
-	AreBackupsFrozen bool
+	// Freeze describes the freeze that holds, if any. IsFrozenOut is set then, and reports whether a freeze refuses a command.
+	Freeze      string
+	IsFrozenOut func(model.Typed) bool
 	// Broken has the schedules that don't run because of a mistake, with one entry for each.
 	Broken []Mistake
 	// Maintenance is true if the last reading has found that mode on.
 	Maintenance bool
-	// Watched has what the hourly watch has found. Only a kind that the other facts lack is added.
-	Watched []Problem
-	Backups Backups
-	Patches *model.PatchCount
-	OS      OS
+	// MaintenanceLeft and AbandonedNode are what the hourly probes have found.
+	MaintenanceLeft, AbandonedNode problemstore.Finding
+	Backups                        Backups
+	Patches                        *model.PatchCount
+	OS                             OS
 	// Late is the fix that has waited beyond os.max_age, if any.
 	Late *Words
 
-	// People has the further facts, and is the zero value for monitoring.
-	People
-}
-
-// People has the facts that only the screens of people get.
-type People struct {
 	Sightings []machine.Sighting
-	Outlook   *outlook.Outlook
-	Unrated   []outlook.Vendor
-	Coverage  coverage.Cluster
-	Stored    problemstore.Backups
+	// Sites has the sites of each host.
+	Sites map[string]baseline.Sites
+	// OwnHost is the host on which alsbot runs, or "".
+	OwnHost  string
+	Outlook  *outlook.Outlook
+	Unrated  []outlook.Vendor
+	Coverage coverage.Cluster
+	Stored   problemstore.Backups
 	// Losses has the data that the last backups of the hosts haven't found.
 	Losses []series.Loss
 	// SupportEnds has the last day of updates for the release of each host.
@@ -68,8 +67,20 @@ type People struct {
 	Doubts                  []string
 	Check                   model.Typed
 	IsAtWork, DoubtsUpdates bool
-	// Mutes has until when each subject is muted, and FirstTold since when each has had an alert.
-	Mutes, FirstTold map[string]time.Time
+
+	Told
+}
+
+// Told is what people have muted on a cluster, and since when each subject has had an alert.
+type Told struct {
+	Mutes     map[string]problemstore.Mute
+	FirstTold map[string]time.Time
+}
+
+// Run is a run with the time at which it has become a problem.
+type Run struct {
+	ID    string
+	Since time.Time
 }
 
 // Contact says why a cluster is unreachable. It is the zero value for one that isn't.
@@ -108,14 +119,18 @@ type Backups struct {
 	// Size and Duration are clauses about an unusual export, and Damage has one for each file that a reading has found wrong.
 	Size, Duration string
 	Damage         []string
+	// Running is the run that is backing the cluster up, or "".
+	Running string
+	// Vanished has the last losses of copies, by location.
+	Vanished map[string]copystore.Episode
 }
 
 // OS has the facts about the operating system of plain hosts.
 type OS struct {
 	// Items has the reboots and the security updates that the hosts need.
 	Items openitem.List
-	// Unsupported and Held name hosts, and Unsorted names for monitoring the archives whose updates may be security updates.
-	Unsupported, Held, Unsorted []string
+	// Unsupported and Held name hosts.
+	Unsupported, Held []string
 }
 
 // Release is the release of an operating system, with the first day without updates.
@@ -126,23 +141,3 @@ type Release struct {
 
 // IsHosts reports whether the cluster consists of plain hosts.
 func (f Facts) IsHosts() bool { return len(f.Hosts) > 0 }
-
-const subjectOfContact = wholeCluster + ":contact"
-
-// ContactMutedUntil returns until when it is known that the whole cluster is unreachable. The mutes of all its hosts do too.
-func (f Facts) ContactMutedUntil() time.Time {
-	if until := f.Mutes[subjectOfContact]; !until.IsZero() || !f.IsHosts() {
-		return until
-	}
-	return f.Mutes[slices.MinFunc(f.Hosts, func(a, b string) int { return f.Mutes[a].Compare(f.Mutes[b]) })]
-}
-
-// KnownAway returns the muted hosts that don't answer.
-func (p People) KnownAway() (hosts []string) {
-	for _, s := range p.Sightings {
-		if s.What == machine.Silent && !p.Mutes[s.Host].IsZero() {
-			hosts = append(hosts, s.Host)
-		}
-	}
-	return hosts
-}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"alsbot/backups"
 	"alsbot/internal/machine/source"
@@ -40,6 +41,31 @@ func findBackups(s *search) {
 	s.findUnrestorable()
 	s.addClause(BackupDamaged, Some(b.Damage))
 	s.findUnreachableRepositories()
+	s.findUncheckedRepositories()
+}
+
+// uncheckedFor is how long the backups of a host may go without the check of their repository. It is less than two nights are apart.
+const uncheckedFor = 20 * time.Hour
+
+// findUncheckedRepositories finds the hosts whose backups have missed that check for a day, as when another restic keeps the lock.
+func (s *search) findUncheckedRepositories() {
+	isFound := map[string]bool{}
+	for _, one := range s.Backups.Series {
+		if one.Good == nil || isFound[one.Host] {
+			continue
+		}
+		snapshot := source.SnapshotOf(one.Good.Source)
+		if snapshot == nil || snapshot.UncheckedSince.IsZero() || one.Good.At.Sub(snapshot.UncheckedSince) < uncheckedFor {
+			continue
+		}
+		isFound[one.Host] = true
+
+		s.add(Unchecked, one.Host, "", Words{
+			Text:   "the repository of " + one.Host + " hasn't been checked for " + prose.Age(s.Now, snapshot.UncheckedSince),
+			ByHand: "That run names the cause, such as the lock of another restic. Remove it, and back up again.",
+			Next:   model.Typed("run " + one.Good.Of),
+		}).Since = snapshot.UncheckedSince
+	}
 }
 
 // findUnreachableRepositories finds the hosts whose repository restic couldn't open. The next backup or rehearsal tries again.
@@ -167,41 +193,60 @@ func joinFailed(_ List, all []Problem) Words {
 func (s *search) findOverdue() {
 	b := s.Backups
 	late := b.With(series.Overdue)
-	switch whole := slices.IndexFunc(late, func(one series.State) bool { return one.Good != nil && b.StandsAlone(one) }); {
-	case b.Lacks && b.Former != nil:
-		s.add(BackupOverdue, "", "", Words{Text: b.Former.OfFormerCore(), Next: "backups", Critical: true})
+	whole := slices.IndexFunc(late, func(one series.State) bool { return one.Good != nil && b.StandsAlone(one) })
+
+	switch {
 	case b.Lacks:
-		s.add(BackupOverdue, "", "", Words{Text: "no backup", Next: b.Take, Critical: true}).IsEarly = b.IsFirstDay
+		s.findNoBackup()
 	case whole >= 0:
 		text := fmt.Sprintf("its last backup is %s old, the limit is %s", prose.Age(b.Now, late[whole].Good.At), prose.Duration(b.Limit))
-		s.addSeries(BackupOverdue, late[whole], Words{Text: text, Next: b.Take, Critical: b.IsCritical(late[whole])})
+		s.addSeries(BackupOverdue, late[whole], Words{Text: text, Next: b.Take, Critical: b.IsCritical(late[whole])}).isOfAllSeries = true
 		late = slices.Delete(late, whole, whole+1)
 	}
 	if b.Lacks && s.IsHosts() {
 		return
 	}
+
 	for _, one := range late {
 		s.addSeries(BackupOverdue, one, Words{Text: b.Lateness(one), Next: model.Typed(cmp.Or(one.Command, "backups") + " @" + s.Cluster),
-			Critical: b.IsCritical(one), Series: one.String()})
+			Critical: b.IsCritical(one)})
+	}
+}
+
+// findNoBackup words the lack of any backup. A first backup that runs on a cluster's first day needs nobody.
+func (s *search) findNoBackup() {
+	b := s.Backups
+	p := s.add(BackupOverdue, "", "", Words{Text: "no backup", Next: b.Take, Critical: true})
+	p.isOfAllSeries = true
+
+	if b.Former != nil {
+		p.Text, p.Next = b.Former.OfFormerCore(), "backups"
+		return
+	}
+
+	p.IsEarly = b.IsFirstDay
+	if b.Running != "" {
+		p.Text, p.Next = "its first backup is still running", model.Typed("run "+b.Running)
+	}
+	if b.Running != "" && b.IsFirstDay {
+		p.Level = OnPlan
 	}
 }
 
 func joinOverdue(_ List, all []Problem) Words {
 	w := all[0].Words
-	if w.Series == "" {
+	if all[0].isOfAllSeries {
 		if all = all[1:]; len(all) == 0 {
 			return w
 		}
 		w.Text += "; " + all[0].Text
 	}
+
 	var late []series.State
-	var names []string
 	for _, p := range all {
-		late, names = append(late, *p.series), append(names, p.Series)
-		w.Critical = w.Critical || p.Critical
+		late = append(late, *p.series)
 	}
 	w.Text += andMore(late)
-	w.Series = strings.Join(names, "\n")
 	return w
 }
 

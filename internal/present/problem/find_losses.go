@@ -3,9 +3,11 @@ package problem
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"alsbot/config"
 	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
@@ -20,9 +22,36 @@ func findLosses(s *search) {
 	s.findFailedRehearsals()
 	s.findUnprotected()
 	s.findExposedBackups()
-	if host := s.Stored.Exposed; host != "" {
+	s.findVanishingCopies()
+
+	if host := s.OwnHost; slices.Contains(s.Stored.ExposedIfOwn, host) {
 		s.add(CopiesExposed, host, "", Words{Text: "the only copies of " + host + "'s backups are on the same disk as its data",
 			Next: s.command("backups"), ByHand: "Add a bucket, or a directory on another machine, to backup.fetch."})
+	}
+}
+
+// findVanishingCopies finds the locations in which something else than alsbot deletes copies.
+func (s *search) findVanishingCopies() {
+	for _, where := range slices.Sorted(maps.Keys(s.Backups.Vanished)) {
+		episode := s.Backups.Vanished[where]
+		if !episode.Lasts(s.Now) {
+			continue
+		}
+
+		w := Words{Text: fmt.Sprintf("%d copies have vanished from %s", episode.Count, where), Next: s.command("backups", "--all"),
+			ByHand: "Look for a cleanup job that deletes sooner than backup.keep."}
+		if episode.Count == 1 {
+			w.Text = "1 copy has vanished from " + where
+		}
+		if _, _, isBucket := config.Bucket(where); isBucket {
+			w.ByHand = "Look for a lifecycle rule that deletes sooner than backup.keep."
+		}
+		if lost := episode.Lost; len(lost) > 0 {
+			w.Text += ", and nothing is left of " + prose.Count(len(lost), "backup") + ": " + prose.UpToThree(lost)
+		}
+
+		p := s.add(CopiesVanish, "", where, w)
+		p.Since, p.Stage = episode.Began, min(len(episode.Lost), 1)
 	}
 }
 
@@ -51,7 +80,7 @@ func (s *search) findVanished() {
 		accept := s.command("backups", "accept", loss.ID)
 		w := Words{Also: accept, IsAlwaysShown: true, Next: s.command("backups", "restore", model.Latest, "--missing", "--node", a.Node)}
 		w.ByHand = model.Advise("Restore it while its backups are kept. If it was removed on purpose, type %s.", accept).Text
-		var name string
+		var name, server string
 		switch {
 		case loss.Places != nil && loss.Places[0].Lost.IsUnmounted:
 			first := loss.Places[0]
@@ -71,11 +100,13 @@ func (s *search) findVanished() {
 			w.Text, w.Next = name+" on "+a.Node+" has stopped or is gone, so its databases get no backup", s.command("backups")
 			w.ByHand = model.Advise("Start that server. If it was retired, type %s.", accept).Text
 		default:
-			name = a.Source.Database
+			name, server = a.Source.Database, string(a.Source.Kind)+" "+a.Source.Server
 			w.Text, w.Next = "the database "+a.Series()+" is gone", s.command("backups", "restore", a.Run)
 			w.ByHand = model.Advise("Restore it while its backups are kept. If it was dropped on purpose, type %s.", accept).Text
 		}
-		s.add(DataGone, a.Node, name, w)
+
+		p := s.add(DataGone, a.Node, name, w)
+		p.Subject = withPart(p.Subject, plainWord(server))
 	}
 }
 
@@ -116,6 +147,9 @@ func (s *search) findUnprotected() {
 		p := s.add(NoBackup, host, nameOfFind(f), Words{Text: "no backup of " + f.String(), Cause: f.Cure(), Next: s.command("backups"),
 			ByHand: f.BySetup(), IsAlwaysShown: true})
 		p.Since, p.row = f.Since, f.String()
+		if len(f.Databases) > 0 {
+			p.Subject = withPart(p.Subject, plainWord(f.Name()))
+		}
 	}
 	for _, d := range s.Coverage.Doubts {
 		if d.NeedsYou(s.Now) {

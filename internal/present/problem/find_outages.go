@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/als/kato"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
@@ -16,7 +17,7 @@ import (
 
 func findLostContact(s *search) {
 	if c := s.Contact; c.Clause != "" {
-		s.add(Unreachable, "", "", Words{Text: c.Clause, Brief: c.Headline, Cause: c.Detail, Next: s.command("status"), Critical: true,
+		s.add(Unreachable, "", "", Words{Text: c.Clause, Brief: c.Headline, Cause: c.Detail, Next: s.command("status"),
 			ByHand: cmp.Or(c.Fix, "Check the machines, the network and the login.")}).Since = c.Since
 	}
 }
@@ -28,7 +29,7 @@ func (s *search) sighted(what ...machine.Sight) []machine.Sighting {
 // outageWords returns the words for all hosts or roles that are down.
 func (f Facts) outageWords() Words {
 	w := Words{Text: strings.TrimSuffix(f.Roles.Text, "."), Brief: f.Roles.Brief, Next: model.Cluster{Name: f.Cluster}.Command("status"),
-		Critical: true, ByHand: "Find out what has stopped the roles, and start them."}
+		ByHand: "Find out what has stopped the roles, and start them."}
 	if f.IsHosts() {
 		w.ByHand = "Start or repair the host. If it is gone, remove it from the config."
 	}
@@ -46,42 +47,61 @@ func findOutages(s *search) {
 	if s.Roles == nil || s.Roles.Down == 0 || s.Roles.Doubt != "" {
 		return
 	}
-	outages := s.sighted(machine.Silent, machine.FailedCheck, machine.RoleDown)
+
+	outages := s.outages()
 	if len(outages) == 0 { // Only `status` says which they are.
 		s.add(RoleDown, "", "", s.outageWords())
 	}
 	for _, one := range outages {
-		w := s.outageWords()
-		kind := RoleDown
-		name := one.Name
-		w.Brief = ""
-		switch one.What {
-		case machine.Silent:
-			kind = HostDown
-			name = ""
-			w.Text = one.Host + " is unreachable"
-		case machine.FailedCheck:
-			kind, w.Text = CheckFails, fmt.Sprintf("%s fails the check %q", one.Host, one.Name)
-			w.ByHand = "Repair what the check tests."
-		default:
-			w.Text = one.Name + " on " + one.Host + " is " + one.Cause
-		}
-		if kind != RoleDown && one.Cause != "" {
-			w.Cause = prose.Sentence("On " + one.Host + ": " + one.Cause)
-		}
-		s.add(kind, one.Host, name, w).Since = one.Since
+		s.addOutage(one)
 	}
+}
+
+// outages returns the hosts, checks and roles that are down. The roles of a silent node of ALS count as one silent host.
+func (f Facts) outages() (all []machine.Sighting) {
+	isSilent := map[string]bool{}
+	for _, one := range f.Sightings {
+		switch {
+		case !one.IsOutage():
+		case one.What != machine.RoleDown || !kato.Condition(one.Cause).Silent():
+			all = append(all, one)
+		case !isSilent[one.Host]:
+			isSilent[one.Host] = true
+			all = append(all, machine.Sighting{What: machine.Silent, Host: one.Host, Since: one.Since})
+		}
+	}
+	return all
+}
+
+func (s *search) addOutage(one machine.Sighting) {
+	w := s.outageWords()
+	w.Brief = ""
+	kind, name := RoleDown, one.Name
+
+	switch one.What {
+	case machine.Silent:
+		kind, name = HostDown, ""
+		w.Text = one.Host + " is unreachable"
+		if !s.IsHosts() {
+			w.ByHand = "Start or repair that node."
+		}
+	case machine.FailedCheck:
+		kind, w.Text = CheckFails, fmt.Sprintf("%s fails the check %q", one.Host, one.Name)
+		w.ByHand = "Repair what the check tests."
+	default:
+		w.Text = one.Name + " on " + one.Host + " is " + one.Cause
+	}
+	if kind != RoleDown && one.Cause != "" {
+		w.Cause = prose.Sentence("On " + one.Host + ": " + one.Cause)
+	}
+
+	p := s.add(kind, one.Host, name, w)
+	p.Since, p.service = one.Since, one.Service
 }
 
 func joinOutages(l List, all []Problem) Words {
 	w := joinTexts(l, all)
-	outages := 0
-	for _, one := range l.Facts.Sightings {
-		if one.IsOutage() {
-			outages++
-		}
-	}
-	if len(all) >= outages {
+	if len(all) >= len(l.Facts.outages()) {
 		whole := l.Facts.outageWords()
 		w.Text, w.Brief = whole.Text, whole.Brief
 	}
@@ -101,6 +121,9 @@ func findServices(s *search) {
 			one := item
 			one.Subjects = []string{name}
 			p := s.addItem(ServiceDown, name, one)
+			if sites := s.Sites[item.Node].Named(name); len(sites) > 0 {
+				p.service = sites[0].Server
+			}
 			// A service that keeps restarting, or that an update has broken, would only fail again.
 			if !item.Looping && item.Way == nil && s.Way == nil && baseline.Plain(name) == name {
 				p.Also = s.command("restart", name, "--"+model.FlagNode, item.Node)

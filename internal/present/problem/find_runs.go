@@ -9,20 +9,28 @@ import (
 	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/repair"
+	"alsbot/internal/records/problemstore"
 )
 
 // This file finds what runs and people have left behind.
 
 func findLostRuns(s *search) {
-	for _, id := range s.Lost {
-		s.add(LostRun, "", id, Words{Text: "nobody knows how run " + id + " ended, so changes wait", Next: model.Typed("run " + id)}).Run = id
+	for _, r := range s.Lost {
+		p := s.add(LostRun, "", r.ID, Words{Text: "nobody knows how run " + r.ID + " ended, so changes wait", Next: model.Typed("run " + r.ID)})
+		p.Run, p.Since = r.ID, r.Since
 	}
 }
 
 func findSilentNode(s *search) {
-	if id := s.Unheard; id != "" {
-		s.add(SilentNode, "", "", Words{Text: "the node of run " + id + " doesn't answer", Next: model.Typed("run " + id)})
+	if r := s.Unheard; r.ID != "" {
+		s.add(SilentNode, "", "", Words{Text: "the node of run " + r.ID + " doesn't answer", Next: model.Typed("run " + r.ID)}).Since = r.Since
+	} else if s.AbandonedNode.Text != "" {
+		s.addFinding(SilentNode, s.AbandonedNode)
 	}
+}
+
+func (s *search) addFinding(kind Kind, found problemstore.Finding) {
+	s.add(kind, "", "", Words{Text: found.Text, Next: found.Next}).Since = found.Since
 }
 
 func findUnreviewed(s *search) {
@@ -50,24 +58,11 @@ func findBrokenSchedules(s *search) {
 	}
 }
 
-// findWatched adds what only the hourly watch knows, and dates the rest by it.
-func findWatched(s *search) {
-	for _, w := range s.Watched {
-		isFound := false
-		for i, p := range s.all {
-			if p.Kind == w.Kind {
-				isFound, s.all[i].Since = true, w.Since
-			}
-		}
-		if !isFound {
-			s.add(w.Kind, "", "", w.Words).Since = w.Since
-		}
-	}
-}
-
-// findMaintenance adds maintenance mode that the hourly watch hasn't found left on.
+// findMaintenance takes maintenance mode for chosen, until the hourly probe has found that no run needs it.
 func findMaintenance(s *search) {
-	if s.Maintenance && !slices.ContainsFunc(s.all, func(p Problem) bool { return p.Kind == Maintenance }) {
+	if s.MaintenanceLeft.Text != "" {
+		s.addFinding(Maintenance, s.MaintenanceLeft)
+	} else if s.Maintenance {
 		s.add(Maintenance, "", "", Words{Text: "maintenance mode is on", Next: s.command("maintenance", "status")}).Level = Chosen
 	}
 }
@@ -136,7 +131,7 @@ func findLeftByRuns(s *search) {
 	}
 	_, isBroken := s.Items.Way()
 	onNodes := map[string]bool{}
-	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.LeakingPin, machine.Suspect} {
+	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.Suspect} {
 		for _, item := range s.itemsOf(kind) {
 			// The problem of the updates speaks for a suspect version that the outlook has judged.
 			if kind == machine.Suspect && item.Outlook.Why != "" || item.Node == "" && kind == machine.Unfinished && onNodes[item.Run] {
@@ -146,20 +141,32 @@ func findLeftByRuns(s *search) {
 			s.addItem(Unfinished, item.Run, item).IsAlwaysShown = isBroken
 		}
 	}
+
+	for _, item := range s.itemsOf(machine.LeakingPin) {
+		s.addItem(LeakingPin, "", item).IsAlwaysShown = isBroken
+	}
 }
 
-// withRepair gives the words about a cluster's hosts the first step of its repair, if an update has broken a host.
-func (f Facts) withRepair(kind Kind, w Words) Words {
+// withPossibleSteps gives the words about a cluster's hosts the first step of its repair, if an update has broken a host.
+// It takes out a step that a freeze would refuse.
+func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
 	if f.Way != nil && kinds[kind].isOfRepair {
 		w.Next = repair.Next(*f.Way).Command()
 		if !f.Way.Silent {
 			w.ByHand = repair.ToDo(*f.Way)
 		}
 	}
+
+	for _, step := range []*model.Typed{&w.Also, &w.Next} {
+		if f.IsFrozenOut != nil && f.IsFrozenOut(*step) {
+			w.ByHand = "Lift the freeze, or wait for its end. Then type " + step.String() + "."
+			*step = ""
+		}
+	}
 	return w
 }
 
-// findOldCode finds the services and roles that run old code. The answer of an earlier alsbot has those roles only in OldCode.
+// findOldCode finds the services and roles that run old code. An earlier release has recorded those roles only in OldCode.
 func findOldCode(s *search) {
 	items := s.itemsOf(machine.OldCode)
 	for _, item := range items {

@@ -83,9 +83,6 @@ func (s *search) findOSUpdates() {
 		s.add(UpdatesHeld, "", "", Words{Text: "security updates are held back on " + FewNames(held), Next: read,
 			ByHand: "Lift the hold, or install the updates by hand."})
 	}
-	if from := s.OS.Unsorted; len(from) > 0 {
-		s.add(UpdatesHeld, "", "unsorted", Words{Text: "updates from " + prose.UpToThree(from) + " are waiting, and may be security updates", Next: read})
-	}
 	for _, item := range s.OS.Items.Items {
 		if item.Kind == machine.NeedsReboot && !item.AtWork {
 			s.addItem(Reboot, "", item)

@@ -1,6 +1,9 @@
 package problem
 
-import "alsbot/config"
+import (
+	"alsbot/config"
+	"alsbot/runs"
+)
 
 // Kind is a kind of problem. Its value is stored, and is part of the JSON of `problems`.
 type Kind string
@@ -23,6 +26,7 @@ const (
 	Maintenance    Kind = "maintenance"
 	Drained        Kind = "drained"
 	Unfinished     Kind = "unfinished"
+	LeakingPin     Kind = "leaking-pin"
 
 	BackupFailed    Kind = "backup-failed"
 	BackupOverdue   Kind = "backup-overdue"
@@ -36,6 +40,8 @@ const (
 	NoBackup        Kind = "no-backup"
 	Unsearched      Kind = "unsearched"
 	CopiesExposed   Kind = "copies-exposed"
+	CopiesVanish    Kind = "copies-vanish"
+	Unchecked       Kind = "repository-unchecked"
 
 	Updates     Kind = "updates"
 	UpdatesHeld Kind = "updates-held"
@@ -48,7 +54,9 @@ const (
 	Doubt        Kind = "unknown"
 	Snapshots    Kind = "snapshots"
 	MailRefused  Kind = "mail-refused"
+	HookRefused  Kind = "webhook-refused"
 	TokenRefused Kind = "token-refused"
+	IdleMute     Kind = "mute"
 
 	Unencrypted    Kind = "unencrypted"
 	KeysUnsaved    Kind = "keys-unsaved"
@@ -72,14 +80,18 @@ const (
 	RankRest
 )
 
-// Screen names the command whose answer shows a kind of problem.
-type Screen int
+// Part is a part of a cluster's health. Its value is a label of the metrics. The problems of alsbot itself have none.
+type Part string
 
-// The screens. The daily report, the Home tab, `clusters` and `problems` show all kinds.
+// The parts. `status` shows OfRoles, `backups` shows OfBackup, and the reads of patches and updates show OfPatches.
 const (
-	OnStatus Screen = iota + 1
-	OnBackups
-	OnUpdates
+	OfContact     Part = "contact"
+	OfRoles       Part = "roles"
+	OfBackup      Part = "backup"
+	OfPatches     Part = "patches"
+	OfQueue       Part = "queue"
+	OfFreeze      Part = "freeze"
+	OfMaintenance Part = "maintenance"
 )
 
 // EventProblem is the event of notify for the kinds without an event of their own.
@@ -102,19 +114,19 @@ type row struct {
 	word    string
 	level   Level
 	rank    Rank
-	screen  Screen
+	part    Part
 	telling Telling
 	// event is the event of notify. The default is EventProblem.
 	event string
 	// over says what is true when the problem has ended. %s stands for the hosts and names. Without it, no message tells the end.
 	over string
-	// monitored is the kind under which the released checks know the problem. It is "" for a kind that only people get.
-	monitored string
 	// join words several problems in one line. Without it, each has its own. Kinds with the same group share a line.
 	join  func(List, []Problem) Words
 	group Kind
 	// isOfRepair is true if the repair after a bad update is the next step. blocks is true if changes wait, so that no mute helps.
 	isOfRepair, blocks bool
+	// namesData is true if the name is that of somebody's data, so that each of its characters counts.
+	namesData bool
 }
 
 const cameBack = "%s came back"
@@ -123,82 +135,82 @@ const cameBack = "%s came back"
 var kinds map[Kind]row
 
 func init() {
-	down := row{level: Urgent, rank: RankDown, screen: OnStatus, telling: ByCheck, event: config.OnRolesDown, over: cameBack,
-		monitored: "roles", join: joinOutages, group: RoleDown, isOfRepair: true}
+	down := row{level: Urgent, rank: RankDown, part: OfRoles, telling: ByCheck, event: config.OnRolesDown, over: cameBack, join: joinOutages, group: RoleDown, isOfRepair: true}
 	failing := down
 	down.word = "role"
 	failing.word = "role"
 	failing.over = "%s passed again"
 	kinds = map[Kind]row{
-		Unreachable: {word: "contact", level: Urgent, rank: RankUnreachable, telling: ByCheck, event: config.OnUnreachable,
-			over: "it is reachable again", monitored: "unreachable"},
-		LostRun: {word: "lost", level: Urgent, rank: RankLost, telling: ByRun, monitored: "lost", blocks: true},
-		SilentNode: {word: "node", level: Urgent, rank: RankLost, over: "no run waits for a silent node any more", monitored: "node",
+		Unreachable: {word: "contact", level: Urgent, rank: RankUnreachable, part: OfContact, telling: ByCheck, event: config.OnUnreachable,
+			over: "it is reachable again"},
+		LostRun: {word: "lost", level: Urgent, rank: RankLost, part: OfQueue, telling: ByRun, blocks: true},
+		SilentNode: {word: "node", level: Urgent, rank: RankLost, part: OfQueue, over: "no run waits for a silent node any more",
 			blocks: true},
 		HostDown: down, RoleDown: down, CheckFails: failing,
-		Unreadable: {word: "status", level: Unknown, rank: RankRest, telling: ByCheck, event: config.OnRolesDown,
+		Unreadable: {word: "status", level: Unknown, rank: RankRest, part: OfRoles, telling: ByCheck, event: config.OnRolesDown,
 			over: "its status can be read again"},
-		ServiceDown: {word: "service", level: Urgent, rank: RankDrained, screen: OnStatus, telling: ByCheck, event: config.OnRolesDown,
-			over: cameBack, monitored: "service", join: joinItems, isOfRepair: true},
-		ServiceMissing: {word: "missing", level: Urgent, rank: RankDrained, screen: OnStatus, over: cameBack, join: joinTexts},
-		FailedUnit:     {word: "unit", level: Noted, rank: RankRest, screen: OnStatus, telling: Never, join: joinTexts},
-		DiskFull:       {word: "disk", level: NeedsYou, rank: RankDrained, screen: OnStatus, over: "there is room again in %s", join: joinTexts},
-		Unreviewed:     {word: "review", level: NeedsYou, rank: RankRest, telling: ByRun, monitored: "other", blocks: true},
-		Frozen:         {word: "freeze", level: Chosen, rank: RankRest, telling: Never, monitored: "freeze"},
-		Maintenance:    {word: "maintenance", level: NeedsYou, rank: RankRest, over: "maintenance is off", monitored: "maintenance"},
-		Drained: {word: "drained", level: NeedsYou, rank: RankDrained, screen: OnStatus, over: "nothing is drained any more",
-			monitored: "drained", join: joinItems, isOfRepair: true},
-		Unfinished: {word: "change", level: NeedsYou, rank: RankChange, screen: OnStatus, telling: ByRun, monitored: "change",
+		ServiceDown: {word: "service", level: Urgent, rank: RankDrained, part: OfRoles, telling: ByCheck, event: config.OnRolesDown,
+			over: cameBack, join: joinItems, isOfRepair: true},
+		ServiceMissing: {word: "missing", level: Urgent, rank: RankDrained, part: OfRoles, over: cameBack, join: joinTexts},
+		FailedUnit:     {word: "unit", level: Noted, rank: RankRest, part: OfRoles, telling: Never, join: joinTexts},
+		DiskFull: {word: "disk", level: NeedsYou, rank: RankDrained, part: OfRoles, over: "there is room again in %s",
+			join: joinTexts, namesData: true},
+		Unreviewed:  {word: "review", level: NeedsYou, rank: RankRest, part: OfQueue, telling: ByRun, blocks: true},
+		Frozen:      {word: "freeze", level: Chosen, rank: RankRest, part: OfFreeze, telling: Never},
+		Maintenance: {word: "maintenance", level: NeedsYou, rank: RankRest, part: OfMaintenance, over: "maintenance is off"},
+		Drained:     {word: "drained", level: NeedsYou, rank: RankDrained, part: OfRoles, over: "nothing is drained any more", join: joinItems, isOfRepair: true},
+		Unfinished: {word: "change", level: NeedsYou, rank: RankChange, part: OfRoles, telling: ByRun,
 			join: joinItems, isOfRepair: true},
+		LeakingPin: {word: "pin", level: NeedsYou, rank: RankChange, part: OfRoles, over: "alsbot's pins hold again", join: joinItems},
 
-		BackupFailed: {word: "backup", level: NeedsYou, rank: RankBackup, screen: OnBackups, telling: ByRun, monitored: "export",
+		BackupFailed: {word: "backup", level: NeedsYou, rank: RankBackup, part: OfBackup, telling: ByRun,
 			join: joinFailed},
-		BackupOverdue: {word: "overdue", level: NeedsYou, rank: RankBackup, screen: OnBackups, event: config.OnOverdue,
-			over: "no backup is overdue any more", monitored: "backup", join: joinOverdue},
-		CopyMissing: {word: "copies", level: NeedsYou, rank: RankLoss, screen: OnBackups, over: "the backups have their copies",
-			monitored: "copies"},
-		BackupSize: {word: "size", level: NeedsYou, rank: RankRest, screen: OnBackups, over: "the size of the backups is normal",
-			monitored: "size"},
-		BackupDuration: {word: "duration", level: NeedsYou, rank: RankRest, screen: OnBackups, over: "backups take their usual time",
-			monitored: "duration"},
-		Unrestorable:    {word: "rehearsals", level: NeedsYou, rank: RankRest, screen: OnBackups, over: rehearsed, monitored: "rehearsal"},
-		RehearsalFailed: {word: "rehearsal", level: NeedsYou, rank: RankLoss, screen: OnBackups, telling: ByRun, join: joinRehearsals},
-		BackupDamaged: {word: "files", level: NeedsYou, rank: RankLoss, screen: OnBackups, telling: ByRun, monitored: "archives",
+		BackupOverdue: {word: "overdue", level: NeedsYou, rank: RankBackup, part: OfBackup, event: config.OnOverdue,
+			over: "no backup is overdue any more", join: joinOverdue},
+		CopyMissing:     {word: "copies", level: NeedsYou, rank: RankLoss, part: OfBackup, over: "the backups have their copies"},
+		BackupSize:      {word: "size", level: NeedsYou, rank: RankRest, part: OfBackup, over: "the size of the backups is normal"},
+		BackupDuration:  {word: "duration", level: NeedsYou, rank: RankRest, part: OfBackup, over: "backups take their usual time"},
+		Unrestorable:    {word: "rehearsals", level: NeedsYou, rank: RankRest, part: OfBackup, over: rehearsed},
+		RehearsalFailed: {word: "rehearsal", level: NeedsYou, rank: RankLoss, part: OfBackup, telling: ByRun, join: joinRehearsals},
+		BackupDamaged: {word: "files", level: NeedsYou, rank: RankLoss, part: OfBackup, telling: ByRun,
 			join: joinTexts},
-		DataGone: {word: "gone", level: NeedsYou, rank: RankBackup, screen: OnBackups, over: "no data is missing any more",
+		DataGone: {word: "gone", level: NeedsYou, rank: RankBackup, part: OfBackup, over: "no data is missing any more",
+			join: joinTexts, namesData: true},
+		NoBackup: {word: "no-backup", level: NeedsYou, rank: RankLoss, part: OfBackup, over: "the config covers %s now",
+			join: joinFinds, namesData: true},
+		Unsearched:    {word: "search", level: NeedsYou, rank: RankRest, part: OfBackup, over: "%s can be searched again", join: joinTexts},
+		CopiesExposed: {word: "exposed", level: NeedsYou, rank: RankLoss, part: OfBackup, over: "the backups are in a safe place"},
+		CopiesVanish:  {word: "vanished", level: NeedsYou, rank: RankLoss, part: OfBackup, event: config.OnOverdue, join: joinTexts},
+		Unchecked: {word: "repository", level: NeedsYou, rank: RankRest, part: OfBackup, over: "the repository of %s was checked again",
 			join: joinTexts},
-		NoBackup: {word: "no-backup", level: NeedsYou, rank: RankLoss, screen: OnBackups, over: "the config covers %s now",
-			join: joinFinds},
-		Unsearched:    {word: "search", level: NeedsYou, rank: RankRest, screen: OnBackups, over: "%s can be searched again", join: joinTexts},
-		CopiesExposed: {word: "exposed", level: NeedsYou, rank: RankLoss, screen: OnBackups, over: "the backups are in a safe place"},
 
-		Updates:     {word: "updates", level: NeedsYou, rank: RankUpdates, screen: OnUpdates, monitored: "patches"},
-		UpdatesHeld: {word: "held", level: NeedsYou, rank: RankRest, screen: OnUpdates, monitored: "patches"},
-		Unrated:     {word: "unrated", level: NeedsYou, rank: RankRest, screen: OnUpdates, join: joinTexts},
-		Reboot:      {word: "reboot", level: NeedsYou, rank: RankRest, screen: OnUpdates, monitored: "patches", join: joinItems},
-		OldCode:     {word: "old-code", level: NeedsYou, rank: RankRest, screen: OnUpdates, monitored: "old-code", join: joinItems},
-		Unsupported: {word: "release", level: NeedsYou, rank: RankUpdates, screen: OnUpdates, monitored: "patches", join: joinUnsupported},
-		SupportEnds: {word: "support", level: Noted, rank: RankRest, screen: OnUpdates, join: joinTexts},
+		Updates:     {word: "updates", level: NeedsYou, rank: RankUpdates, part: OfPatches},
+		UpdatesHeld: {word: "held", level: NeedsYou, rank: RankRest, part: OfPatches},
+		Unrated:     {word: "unrated", level: NeedsYou, rank: RankRest, part: OfPatches, join: joinTexts},
+		Reboot:      {word: "reboot", level: NeedsYou, rank: RankRest, part: OfPatches, join: joinItems},
+		OldCode:     {word: "old-code", level: NeedsYou, rank: RankRest, part: OfPatches, join: joinItems},
+		Unsupported: {word: "release", level: NeedsYou, rank: RankUpdates, part: OfPatches, join: joinUnsupported},
+		SupportEnds: {word: "support", level: Noted, rank: RankRest, part: OfPatches, join: joinTexts},
 
 		Doubt: {word: "unknown", level: Unknown, rank: RankRest, telling: Never},
 		Snapshots: {word: "snapshots", level: NeedsYou, rank: RankLoss, event: config.OnOverdue,
 			over: "alsbot's store has a snapshot again"},
 		MailRefused:  {word: "mail", level: NeedsYou, rank: RankRest, telling: ByRun},
+		HookRefused:  {word: "webhook", level: NeedsYou, rank: RankRest, telling: ByRun},
+		IdleMute:     {level: Noted, rank: RankRest, telling: Never},
 		TokenRefused: {word: "token", level: NeedsYou, rank: RankUnreachable, over: "Slack accepts alsbot's token again"},
 
-		Unencrypted:    {word: "encryption", level: NeedsYou, rank: RankLoss, over: "the config has chosen about encryption"},
-		KeysUnsaved:    {word: "keys", level: NeedsYou, rank: RankLoss, over: "alsbot's keys are saved elsewhere"},
-		BrokenSchedule: {word: "schedule", level: NeedsYou, rank: RankBackup, over: "no schedule has a mistake any more", join: joinTexts},
+		Unencrypted: {word: "encryption", level: NeedsYou, rank: RankLoss, over: "the config has chosen about encryption"},
+		KeysUnsaved: {word: "keys", level: NeedsYou, rank: RankLoss, over: "alsbot's keys are saved elsewhere"},
+		BrokenSchedule: {word: "schedule", level: NeedsYou, rank: RankBackup, part: OfQueue, over: "no schedule has a mistake any more",
+			join: joinTexts},
 	}
 }
 
 const rehearsed = "no rehearsal has failed or is overdue any more"
 
-// Monitored returns the kind under which the released checks know this kind, or "".
-func (k Kind) Monitored() string { return kinds[k].monitored }
-
-// Screen returns the screen that shows the kind, or 0.
-func (k Kind) Screen() Screen { return kinds[k].screen }
+// Part returns the part of a cluster's health to which the kind belongs, or "".
+func (k Kind) Part() Part { return kinds[k].part }
 
 // Telling returns how people learn of the kind.
 func (k Kind) Telling() Telling { return kinds[k].telling }
@@ -212,7 +224,23 @@ func (k Kind) CanBeMuted() bool {
 // and the scheduled reads speak for the updates.
 func (k Kind) IsReminded() bool {
 	r := kinds[k]
-	return k == SilentNode || r.level == NeedsYou && !r.blocks && k != MailRefused && (r.screen != OnUpdates || k == OldCode)
+	isOfUpdates := r.part == OfPatches && k != OldCode
+	isOfNotifier := k == MailRefused || k == HookRefused
+	lasts := r.level == NeedsYou && !r.blocks && !isOfUpdates && !isOfNotifier
+	return k == SilentNode || lasts
+}
+
+// ReportedAs returns the event with which the targets of notify have heard of the run that has caused a problem of the kind.
+// It is "" if only the channel has heard of it.
+func (k Kind) ReportedAs() string {
+	switch k {
+	case LostRun:
+		return string(runs.Lost)
+	case Unreviewed, MailRefused, HookRefused:
+		return ""
+	default:
+		return string(runs.Failed)
+	}
 }
 
 // Event returns the event of notify that announces the kind.
@@ -229,25 +257,4 @@ func (k Kind) Group() Kind {
 		return group
 	}
 	return k
-}
-
-// KindMonitoredAs returns the kind that stands for one of the released checks, or "".
-func KindMonitoredAs(monitored string) Kind {
-	if monitored == kinds[Updates].monitored {
-		return Updates
-	}
-	for kind, r := range kinds {
-		if r.monitored == monitored && monitored != "" {
-			return kind.Group()
-		}
-	}
-	return ""
-}
-
-// Rank returns the usual rank of the kind.
-func (k Kind) Rank() Rank {
-	if r, isKnown := kinds[k]; isKnown {
-		return r.rank
-	}
-	return RankRest
 }

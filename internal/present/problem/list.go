@@ -29,9 +29,18 @@ func (l List) Where(keep func(Problem) bool) List {
 	return l
 }
 
-// On returns the part of the list that a screen shows.
-func (l List) On(screen Screen) List {
-	return l.Where(func(p Problem) bool { return p.Kind.Screen() == screen })
+// In returns the problems of some parts of a cluster's health.
+func (l List) In(parts ...Part) List {
+	return l.Where(func(p Problem) bool { return slices.Contains(parts, p.Kind.Part()) })
+}
+
+// Count returns the number of problems, as every answer counts them: one for each subject.
+func Count(all []Problem) int {
+	subjects := map[string]bool{}
+	for _, p := range all {
+		subjects[p.Subject] = true
+	}
+	return len(subjects)
 }
 
 // At returns the part of the list with some levels.
@@ -68,7 +77,7 @@ func (l List) Lines() (lines []Line) {
 			key.part = fmt.Sprint(p.item.ByHand, p.item.Futile, p.item.RunsAlsbot, p.item.Blockers, p.item.Hazard != nil)
 		}
 		if p.Level == Known {
-			key.part += p.MutedUntil.String()
+			key.part += l.Facts.until(p.Mute)
 		}
 		if i, has := at[key]; has && kinds[p.Kind].join != nil {
 			lines[i].All = append(lines[i].All, p)
@@ -90,7 +99,7 @@ func (line *Line) join(l List) {
 	if join == nil {
 		return
 	}
-	line.Words = l.Facts.withRepair(first.Kind, join(l, line.All))
+	line.Words = l.Facts.withPossibleSteps(first.Kind, join(l, line.All))
 	line.Rank = first.Rank
 	if i := slices.IndexFunc(line.All, func(p Problem) bool { return p.Follows == "" }); i < 0 {
 		line.Next, line.Also = first.Next, first.Also
@@ -104,7 +113,8 @@ func (line *Line) join(l List) {
 func (l List) Plain() (lines []string) {
 	const maxText = 240
 	rest := l.At(OnPlan, Noted, Known).Where(func(p Problem) bool {
-		return (p.Level != OnPlan || p.Kind == Unrated) && (p.Follows == "" || !l.Facts.Mutes[p.Subject].IsZero())
+		_, isMuted := l.Facts.Mutes[p.Subject]
+		return (p.Level != OnPlan || p.Kind == Unrated) && (p.Follows == "" || isMuted)
 	})
 	for _, line := range rest.Lines() {
 		lines = append(lines, printed.Within(line.Plainly(l), maxText))
@@ -115,14 +125,13 @@ func (l List) Plain() (lines []string) {
 // Plainly returns the plain line about problems that need nobody.
 func (line Line) Plainly(l List) string {
 	if line.Level == Known {
-		return prose.Capitalized(l.knownUntil(line.Problem)) + ": " + line.Briefly()
+		return prose.Capitalized(l.KnownUntil(line.Problem)) + ": " + line.Briefly()
 	}
 	return prose.Capitalized(line.Level.String()) + ": " + line.Briefly()
 }
 
-func (l List) knownUntil(p Problem) string {
-	return "known until " + p.MutedUntil.In(l.Facts.Now.Location()).Format("2 Jan")
-}
+// KnownUntil says in a clause for how long a problem is muted.
+func (l List) KnownUntil(p Problem) string { return "known " + l.Facts.until(p.Mute) }
 
 // Over says in a clause what is true once some problems have ended. It is "" if nobody needs to hear that.
 func Over(all []Problem) string {
@@ -186,16 +195,3 @@ func FewNames(names []string) string {
 	}
 	return text
 }
-
-// Holder carries a list inside a type of a released package, whose exported names are frozen. Such a type embeds it under a private name.
-type Holder struct{ list *List }
-
-func (h Holder) held() *List { return h.list }
-
-func (h *Holder) hold(l *List) { h.list = l }
-
-// Of returns the list that a value carries, such as a report.Health.
-func Of(v interface{ held() *List }) List { return *cmp.Or(v.held(), &List{}) }
-
-// Attach gives a value its list.
-func Attach(v interface{ hold(*List) }, l List) { v.hold(&l) }

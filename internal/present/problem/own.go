@@ -1,7 +1,6 @@
 package problem
 
 import (
-	"errors"
 	"strings"
 	"time"
 
@@ -17,22 +16,19 @@ import (
 
 // This file finds the problems of alsbot itself. It is the only one here that reads the store.
 
-// refusedFor is how long a recipient has to miss all mail before that is a problem.
+// refusedFor is how long a recipient has to miss all notices before that is a problem.
 const refusedFor = 24 * time.Hour
-
-// SubjectOfSnapshots is the subject of the problem with the snapshots of alsbot's store.
-const SubjectOfSnapshots = itself + ":snapshots"
 
 // ReadOwn returns the problems of alsbot itself.
 func ReadOwn(tx store.Tx, cfg *config.Config, now time.Time) (List, error) {
-	people, err := ReadTold(tx, problemstore.Itself, now)
+	told, err := ReadTold(tx, problemstore.Itself, now)
 	if err != nil {
 		return List{}, err
 	}
 
-	s := ownSearch{search: newSearch(Facts{Now: now, People: people}), tx: tx, cfg: cfg}
+	s := ownSearch{search: newSearch(Facts{Now: now, Told: told}), tx: tx, cfg: cfg}
 	s.findUnsavedKeys()
-	for _, find := range []func() error{s.findUndecided, s.findFailedSnapshots, s.findRefusedMail, s.findRefusedTokens} {
+	for _, find := range []func() error{s.findUndecided, s.findFailedSnapshots, s.findRefusedNotices, s.findRefusedTokens} {
 		if err := find(); err != nil {
 			return List{}, err
 		}
@@ -89,26 +85,36 @@ func (s ownSearch) findFailedSnapshots() error {
 	return nil
 }
 
-func (s ownSearch) findRefusedMail() error {
+func (s ownSearch) findRefusedNotices() error {
 	for _, target := range s.cfg.Notify {
-		mail, _, _ := target.Mail() // A webhook has no recipients.
-		for _, to := range mail.To {
-			outage, isOut, err := problemstore.Outages.Get(s.tx, runs.RecipientOf(target.Name, to))
-			if err != nil {
+		mail, isMail, _ := target.Mail() // The config has checked the URL.
+		if !isMail {
+			if err := s.findRefusal(HookRefused, target.Name, target.Name, "the webhook "+target.Name+" has got no notice"); err != nil {
 				return err
 			}
-			if !isOut || s.Now.Sub(outage.Since) < refusedFor {
-				continue
-			}
+		}
 
-			w := Words{Text: "mail to " + to + " has been refused for " + prose.Age(s.Now, outage.Since),
-				ByHand: "Repair that, and run `alsbot check --notify` on the alsbot host."}
-			if outage.Why != "" {
-				w.Text += " (" + strings.TrimSuffix(outage.Why, ".") + ")"
+		for _, to := range mail.To {
+			if err := s.findRefusal(MailRefused, to, runs.RecipientOf(target.Name, to), "mail to "+to+" has been refused"); err != nil {
+				return err
 			}
-			s.addOwn(MailRefused, to, w).Since = outage.Since
 		}
 	}
+	return nil
+}
+
+// findRefusal adds a problem if the receiver with a key has missed a day of notices. what is the beginning of its text.
+func (s ownSearch) findRefusal(kind Kind, name, key, what string) error {
+	outage, isOut, err := problemstore.Outages.Get(s.tx, key)
+	if err != nil || !isOut || s.Now.Sub(outage.Since) < refusedFor {
+		return err
+	}
+
+	w := Words{Text: what + " for " + prose.Age(s.Now, outage.Since), ByHand: "Repair that, and run `alsbot check --notify` on the alsbot host."}
+	if outage.Why != "" {
+		w.Text += " (" + strings.TrimSuffix(outage.Why, ".") + ")"
+	}
+	s.addOwn(kind, name, w).Since = outage.Since
 	return nil
 }
 
@@ -124,18 +130,19 @@ func (s ownSearch) findRefusedTokens() error {
 	})
 }
 
-// ReadTold returns the facts about what people have muted on a cluster, and have been told.
-func ReadTold(tx store.Tx, cluster string, now time.Time) (People, error) {
-	p := People{Mutes: map[string]time.Time{}, FirstTold: map[string]time.Time{}}
+// ReadTold returns what people have muted on a cluster, and have been told.
+func ReadTold(tx store.Tx, cluster string, now time.Time) (Told, error) {
 	mutes, err := problemstore.Mutes(tx, cluster, now)
-	for subject, m := range mutes {
-		p.Mutes[subject] = m.Until
+	if err != nil {
+		return Told{}, err
 	}
-	alerts, unread := problemstore.Alerts(tx, cluster)
+
+	alerts, err := problemstore.Alerts(tx, cluster)
+	told := Told{Mutes: mutes, FirstTold: map[string]time.Time{}}
 	for _, a := range alerts {
 		for subject := range a.Open {
-			p.FirstTold[subject] = a.Since
+			told.FirstTold[subject] = a.Since
 		}
 	}
-	return p, errors.Join(err, unread)
+	return told, err
 }

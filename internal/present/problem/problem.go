@@ -1,20 +1,18 @@
 // Package problem makes the list of a cluster's problems. It alone decides what needs a person, how urgently, and what the next step is.
-// The daily report, the Home tab, `clusters`, `status`, `backups`, `problems` and the alerts show parts of that list.
+// Every other answer is a view of that list: the screens, the daily report, the alerts, the JSON, the metrics and the checks of Nagios.
 //
-// The package is pure: package report gathers the facts, and package alert tells people. Monitoring gets the list that follows from the
-// released facts alone, so a new kind of problem changes no released check.
+// The package is pure: package report gathers the facts, and package alert tells people.
 package problem
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/present/series"
+	"alsbot/internal/records/problemstore"
 )
 
 // Level says how much a problem needs people. The lowest value needs them most.
@@ -40,11 +38,8 @@ func (l Level) NeedsPerson() bool { return l <= NeedsYou }
 
 // Icon returns the sign that screens put before a problem of the level.
 func (l Level) Icon() string {
-	return [...]string{model.IconBad, model.IconWarn, "❓", "•", "•", "•", IconKnown}[l]
+	return [...]string{model.IconBad, model.IconWarn, "❓", "•", "•", "•", model.IconKnown}[l]
 }
-
-// IconKnown stands before a problem that somebody has muted.
-const IconKnown = "🔇"
 
 // Words is what people read of one problem, or of several of one kind.
 type Words struct {
@@ -62,9 +57,8 @@ type Words struct {
 	ByHand string
 	Rank   Rank
 
-	// Critical, Late and Series are what the released checks make of a problem.
+	// Critical is true if Nagios wakes somebody for a problem that isn't urgent. Late is true for a fix that has waited beyond os.max_age.
 	Critical, Late bool
-	Series         string
 	// Reported is true if the message of a run or a schedule has said the same.
 	Reported bool
 	// IsAboutUpdates is true if the report's line about updates states it anyway. No layout leaves out one that IsAlwaysShown.
@@ -73,6 +67,14 @@ type Words struct {
 
 // Briefly returns the short form of the text.
 func (w Words) Briefly() string { return cmp.Or(w.Brief, w.Text) }
+
+// Advice returns the next step for the answer to a command, which doesn't offer itself again.
+func (w Words) Advice(answered model.Typed) model.Advice {
+	if w.Next == "" || w.Next == answered {
+		return model.Advice{Text: w.ByHand}
+	}
+	return model.Offer("Type %s.", w.Next)
+}
 
 // Problem is one thing that is wrong, or that waits.
 type Problem struct {
@@ -93,8 +95,8 @@ type Problem struct {
 	Stage int
 	// IsEarly is true while the problem may well end by itself, so that it is shown and not yet announced.
 	IsEarly bool
-	// MutedUntil is set at the level Known.
-	MutedUntil time.Time
+	// Mute is set at the level Known, and for a mute without a problem.
+	Mute problemstore.Mute
 
 	item   *machine.Shown
 	series *series.State
@@ -102,35 +104,15 @@ type Problem struct {
 	row string
 	// hasBackups is true for the disk to which backups are written.
 	hasBackups bool
+	// service is the one behind a site or a check, if alsbot knows it.
+	service string
+	// isOfAllSeries is true if a problem stands for all backups of its cluster.
+	isOfAllSeries bool
 }
 
 // IsWorthTelling reports whether people hear of the problem without asking, in an alert or in the message of a run.
 func (p Problem) IsWorthTelling() bool {
 	return p.Kind.Telling() != Never && (p.Level.NeedsPerson() || p.Level == kinds[p.Kind].level)
-}
-
-// These stand in a subject in the place of a host.
-const (
-	wholeCluster = "cluster"
-	itself       = "alsbot"
-)
-
-// untypable matches what a subject leaves out of a name, so that it needs no quotes.
-var untypable = regexp.MustCompile(`[^A-Za-z0-9._/@-]+`)
-
-// maxNameInSubject keeps a subject within what the parser accepts.
-const maxNameInSubject = 120
-
-// SubjectOf returns the subject of a problem, as in db1:disk:/data. The absence of a host has the host's name alone.
-func SubjectOf(kind Kind, host, name string) string {
-	if kind == HostDown {
-		return host
-	}
-	parts := []string{untypable.ReplaceAllString(cmp.Or(host, wholeCluster), "-"), kinds[kind].word}
-	if name = strings.Trim(untypable.ReplaceAllString(name, "-"), "-"); name != "" {
-		parts = append(parts, name[:min(len(name), maxNameInSubject)])
-	}
-	return strings.Join(parts, ":")
 }
 
 // Find returns the problems that follow from some facts, the worst first.
@@ -152,7 +134,7 @@ func Alone(f Facts, kind Kind, w Words) List {
 // finders has a function for each family of kinds. Their order is that of problems with the same rank.
 var finders = []func(*search){
 	findLostContact, findLostRuns, findOutages, findServices, findDisks, findUnreviewed, findFreeze, findLeftByRuns,
-	findBrokenSchedules, findBackups, findOldCode, findSilentNode, findWatched, findMaintenance, findUpdates, findUnrated, findReleases,
+	findBrokenSchedules, findBackups, findOldCode, findSilentNode, findMaintenance, findUpdates, findUnrated, findReleases,
 	findLosses, findDoubts,
 }
 
@@ -205,30 +187,16 @@ func (s *search) finish() List {
 	s.relate()
 	for i := range s.all {
 		p := &s.all[i]
-		p.Words = s.withRepair(p.Kind, p.Words)
+		p.Words = s.withPossibleSteps(p.Kind, p.Words)
 		p.Since = cmp.Or(p.Since, s.FirstTold[p.Subject])
-		if until := s.mutedUntil(*p); !until.IsZero() && p.Level != Chosen && !kinds[p.Kind].blocks && p.Kind != KeysUnsaved {
-			p.Level, p.MutedUntil = Known, until
-		}
 	}
+	s.applyMutes()
+
 	// Whatever is unknown beside a real problem is seldom worth a line of its own.
 	if slices.ContainsFunc(s.all, func(p Problem) bool { return p.Level.NeedsPerson() }) {
 		s.all = slices.DeleteFunc(s.all, func(p Problem) bool { return p.Kind == Doubt })
 	}
+
 	slices.SortStableFunc(s.all, func(a, b Problem) int { return cmp.Compare(a.Rank, b.Rank) })
 	return List{All: s.all, Facts: s.Facts}
-}
-
-// mutedUntil returns the end of the mute that covers a problem, or the zero time. Only the mute of an absence covers consequences too.
-func (s *search) mutedUntil(p Problem) time.Time {
-	own := s.Mutes[p.Subject]
-	switch {
-	case !own.IsZero():
-		return own
-	case p.Kind == Unreachable || p.Follows == subjectOfContact:
-		return s.ContactMutedUntil()
-	case p.Follows == p.Host:
-		return s.Mutes[p.Host]
-	}
-	return own
 }

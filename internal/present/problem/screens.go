@@ -18,7 +18,7 @@ const nothingNeedsYou = "Nothing needs you."
 
 // MarkStatus changes the verdict of `status` or `nodes`.
 func (l List) MarkStatus(v *model.Verdict) {
-	l = l.On(OnStatus).Where(func(p Problem) bool { return p.Host != "" && (p.item == nil || p.item.Kind != machine.Suspect) })
+	l = l.In(OfRoles).Where(func(p Problem) bool { return p.Host != "" && (p.item == nil || p.item.Kind != machine.Suspect) })
 	if len(v.Screen) == 0 || !slices.ContainsFunc(l.All, func(p Problem) bool { return p.Label != "" || p.Level == Known }) {
 		return
 	}
@@ -48,13 +48,19 @@ func (l List) MarkStatus(v *model.Verdict) {
 	case needy > 0 && l.Facts.IsHosts():
 		screen[0] = model.Line{Text: status.NeedYou(needy, len(l.Facts.Hosts))}
 	case needy == 0 && len(l.At(Known).All) > 0 && !slices.ContainsFunc(screen[1:], isWarning):
-		screen[0] = model.Line{Icon: IconKnown, Text: nothingNeedsYou}
+		screen[0] = model.Line{Icon: model.IconKnown, Text: nothingNeedsYou}
 	}
 	// The worst rows come first, also those that have only now turned out to need somebody.
 	slices.SortStableFunc(screen[1:], func(a, b model.Line) int { return badness(b) - badness(a) })
-	v.Screen = screen
-	if all := l.Needy().All; len(all) > 0 && all[0].Kind == ServiceMissing {
+	v.Show(screen)
+
+	switch all := l.Needy().All; {
+	case !v.Concern:
+		v.Next = model.Advice{}
+	case len(all) > 0 && all[0].Kind == ServiceMissing && all[0].Next != "":
 		v.Next = model.Offer("To start it, type %s.", all[0].Next)
+	case len(all) > 0 && all[0].Kind == DiskFull:
+		v.Next = model.Advice{Text: all[0].ByHand}.And(model.Advise("Then type %s.", all[0].Next))
 	}
 }
 
@@ -76,14 +82,14 @@ func (l List) markHost(row *model.Line, all []Problem, worst Problem) {
 	case worst.Level.NeedsPerson():
 		row.Icon, row.Wrong = worst.Level.Icon(), true
 	case known >= 0 && (row.Wrong || row.Icon == model.IconGood):
-		row.Icon, row.Wrong = IconKnown, false
-		row.Text += "; " + l.knownUntil(all[known])
+		row.Icon, row.Wrong = model.IconKnown, false
+		row.Text += "; " + l.KnownUntil(all[known])
 	}
 }
 
 // MarkBackups changes the verdict of `backups` on plain hosts.
 func (l List) MarkBackups(v *model.Verdict) {
-	l = l.Where(func(p Problem) bool { return p.Kind.Screen() == OnBackups || p.hasBackups })
+	l = l.Where(func(p Problem) bool { return p.Kind.Part() == OfBackup || p.hasBackups })
 	if len(v.Screen) == 0 {
 		return
 	}
@@ -98,11 +104,11 @@ func (l List) MarkBackups(v *model.Verdict) {
 		isEased = true
 		screen[i].Icon, screen[i].Wrong = own.All[0].Level.Icon(), false
 		if own.All[0].Level == Known {
-			screen[i].Text += " (" + l.knownUntil(own.All[0]) + ")"
+			screen[i].Text += " (" + l.KnownUntil(own.All[0]) + ")"
 		}
 	}
 	further := l.Where(func(p Problem) bool {
-		return slices.Contains([]Kind{DiskFull, DataGone, RehearsalFailed, CopiesExposed}, p.Kind)
+		return slices.Contains([]Kind{DiskFull, DataGone, RehearsalFailed, CopiesExposed, CopiesVanish, Unchecked}, p.Kind)
 	})
 	lines := further.Lines()
 	for i, line := range lines[:min(len(lines), maxAddedRows)] {
@@ -119,10 +125,54 @@ func (l List) MarkBackups(v *model.Verdict) {
 			v.Next = model.Offer("Type %s.", needy[0].Next)
 		}
 	case (isEased || len(lines) > 0) && len(l.Needy().All) == 0:
-		screen[0] = model.Line{Icon: IconKnown, Text: nothingNeedsYou}
+		screen[0] = model.Line{Icon: model.IconKnown, Text: nothingNeedsYou}
 		if len(l.At(Known).All) == 0 {
 			screen[0].Icon = Noted.Icon()
 		}
+		for i, note := range screen { // What is left says why the backups have those problems.
+			if isWarning(note) {
+				screen[i].Icon, screen[i].Wrong = screen[0].Icon, false
+			}
+		}
 	}
-	v.Screen = screen
+	v.Show(screen)
+}
+
+// OnUpdates is what the list says beside a result that has found waiting updates.
+type OnUpdates struct {
+	// NeedsNobody is true if all of them are on plan or muted.
+	NeedsNobody bool
+	// Text says in a sentence when the updates go out, or why they won't. It is "" if the result's own words say all.
+	Text string
+	Next model.Advice
+}
+
+// OnUpdates judges the updates that wait. next is the step that the result itself offers.
+func (l List) OnUpdates(next model.Advice) OnUpdates {
+	l = l.Where(func(p Problem) bool { return p.Kind.Part() == OfPatches || p.Kind == Unfinished })
+	needy, known := l.Needy().Lines(), l.At(Known)
+	plan := l.Facts.Outlook.Plan(0)
+
+	switch {
+	case l.Facts.DoubtsUpdates:
+	case len(needy) > 0 && needy[0].Why != "":
+		next = model.Advice{Text: needy[0].ByHand}
+		if needy[0].Next != "" {
+			next = model.Offer("Type %s.", needy[0].Next).And(next)
+		}
+		return OnUpdates{Text: "This needs you: " + needy[0].Why + ".", Next: next}
+	case len(needy) > 0:
+	case len(known.All) > 0:
+		return OnUpdates{NeedsNobody: true, Text: known.Lines()[0].Plainly(known) + ".", Next: next}
+	case plan != "":
+		if len(next.Offers) > 0 { // Work on plan gets no button. The command for a fix that can't wait may stay.
+			next = model.Advice{}
+		}
+		return OnUpdates{NeedsNobody: true, Text: "All is on plan: " + plan + ".", Next: next}
+	case len(l.At(Noted).All) > 0 && len(l.Facts.Unrated) > 0:
+		return OnUpdates{NeedsNobody: true, Text: "Nothing needs you yet."}
+	case len(l.Facts.Unrated) > 0:
+		return OnUpdates{NeedsNobody: true, Text: "All is on plan."}
+	}
+	return OnUpdates{Next: next}
 }

@@ -35,6 +35,8 @@ type View struct {
 	Summary, Trouble, Later Statement
 	// Outcome says what has come of an automatic undo of the run. It is the headline then, and the summary is out of date.
 	Outcome string
+	// Since says that the hosts which the run has left out of service are back, or is "". What the headline says of them is out of date then.
+	Since string
 	// LogLine is the last entry in the log of a service that an update has cost, or "".
 	LogLine string
 
@@ -47,7 +49,7 @@ type View struct {
 
 // Statement is a text about a run. Both fields are "" if there is nothing to say.
 type Statement struct {
-	Recorded string // Recorded is the text as pipes and programs get it.
+	Recorded string // Recorded is the text as the store has it, which may begin in lower case.
 	Sentence string
 }
 
@@ -66,11 +68,15 @@ func Of(r runs.Run) View {
 		}
 	}
 	if r.Attention.Text != "" {
+		v.Summary.Recorded += " " + r.Attention.Text
 		v.Summary.Sentence += " " + r.Attention.Text
 		v.Next = r.Next
 	}
 	if r.LookedAgain != nil {
 		v.Later = about(r, r.LookedAgain.Text)
+	}
+	if back := r.Back; back != nil {
+		v.Since = prose.NameOrCount(back.Nodes, "host") + " came back into service at " + prose.Written(back.At) + "."
 	}
 	v.LogLine = logLine(r)
 	switch {
@@ -117,9 +123,14 @@ func about(r runs.Run, text string) Statement {
 	return Statement{Recorded: text, Sentence: prose.SentenceKeeping(names, text)}
 }
 
+// HasConcern reports whether a run's result needs somebody's attention. Updates that are on plan or muted don't.
+func HasConcern(r runs.Run) bool {
+	warns := r.Verdict != nil && r.Verdict.Concern && !r.Attention.OnPlan
+	return warns || r.LookedAgain != nil
+}
+
 func labelOf(r runs.Run) (icon, label string) {
 	words := statewords.Of(r.State)
-	hasConcern := r.LookedAgain != nil || (r.Verdict != nil && r.Verdict.Concern && !r.Attention.OnPlan)
 	switch {
 	case r.Verifying():
 		return "🔎", "Steps finished, verifying"
@@ -133,7 +144,7 @@ func labelOf(r runs.Run) (icon, label string) {
 		return "⛔", "Plan only: it wouldn't start"
 	case r.MayHaveRun: // The store was restored, so the record of a start may be lost.
 		return words.Icon, words.Label
-	case r.State == runs.Succeeded && hasConcern, r.Repair.Works:
+	case r.State == runs.Succeeded && HasConcern(r), r.Repair.Works:
 		return Concern, words.Label
 	}
 	return OfState(r.State)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/backups"
+	"alsbot/internal/model"
 	"alsbot/internal/records/backupstore"
 	"alsbot/store"
 )
@@ -75,3 +76,15 @@ func signOf(a backups.Archive) string {
 
 // OfExports returns the signs of an ALS cluster's exports, or "".
 func (n Nights) OfExports() string { return n[[2]string{}] }
+
+// AddTo puts the signs of each series before the text of its row.
+func (n Nights) AddTo(screen []model.Line, all []State) {
+	signs := map[string]string{}
+	for _, s := range all {
+		signs[s.String()] = n[[2]string{s.Host, s.Name}]
+	}
+
+	for i, row := range screen {
+		screen[i].Text = strings.TrimSpace(signs[row.Head] + " " + row.Text)
+	}
+}

@@ -17,16 +17,14 @@ import (
 // maxRows is how many rows fit on a phone. The others are counted.
 const maxRows = 8
 
-// Screen returns the headline and the rows of a standing, the worst first. It reports whether any series has a fault.
+// Screen returns the headline and the rows of a standing, the worst first.
 // rest has the data outside of the series.
-func (st Standing) Screen(rest coverage.Cluster, nights Nights) (screen []model.Line, hasFault bool) {
+func (st Standing) Screen(rest coverage.Cluster) (screen []model.Line) {
 	var bad, doubtful, good []model.Line
 	uncopied := 0
 	isOutOfReach := map[string]bool{} // The rows of these hosts already say that they don't answer.
 	for _, s := range st.Series {
 		row := st.row(s)
-		row.Text = strings.TrimSpace(nights[[2]string{s.Host, s.Name}] + " " + row.Text)
-		hasFault = hasFault || row.Wrong
 		switch row.Icon {
 		case model.IconBad:
 			bad = append(bad, row)
@@ -69,7 +67,7 @@ func (st Standing) Screen(rest coverage.Cluster, nights Nights) (screen []model.
 		screen = append(screen, model.Line{Icon: model.IconWarn, Head: fmt.Sprintf("%d more", more),
 			Text: fmt.Sprintf("%d of them good", len(good))})
 	}
-	return screen, hasFault
+	return screen
 }
 
 // row returns the row of a series. It is Wrong if the series has a fault. Its Do makes the copies that are missing.

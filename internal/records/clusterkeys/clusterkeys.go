@@ -13,7 +13,6 @@ var (
 	Changed        = declare("runs.changed")
 	ClusterItems   = declare("clusters.items")
 	Contacts       = declare("contacts")
-	CopyAlerts     = declare("alerts.copies")
 	CopyLocations  = declare("copies.locations")
 	Cores          = declare("cores")
 	CoresHosts     = declare("cores.hosts")
@@ -38,7 +37,9 @@ var (
 	Unreviewed     = declare("unreviewed")
 	Watches        = declare("watches")
 
-	_ = declare("daily.history") // Only earlier releases have written this bucket.
+	// Only earlier releases have written these buckets.
+	_ = declare("alerts.copies")
+	_ = declare("daily.history")
 )
 
 var all []string

@@ -19,7 +19,7 @@ type Location struct {
 	Read time.Time `json:"read,omitzero"`
 	// Vanished has the copies that have vanished at least once, for as long as their backups list them.
 	Vanished map[string]Loss `json:"vanished,omitempty"`
-	// Episode describes the losses since the last alert about a new cause.
+	// Episode describes the losses that have the present cause.
 	Episode Episode `json:"episode,omitzero"`
 }
 
@@ -38,10 +38,18 @@ type Episode struct {
 	Age  time.Duration `json:"age,omitempty"`
 	// Repeats is true once a replacement has vanished too.
 	Repeats bool `json:"repeats,omitempty"`
-	// Untold has the IDs of backups that have lost their last copy since Told, when such backups were last reported.
-	Untold []string  `json:"untold,omitempty"`
-	Told   time.Time `json:"told,omitzero"`
+
+	// Count has the copies that have vanished since Began, without a pause. Lost has the IDs of the backups that had no other.
+	Began time.Time `json:"began,omitzero"`
+	Count int       `json:"count,omitempty"`
+	Lost  []string  `json:"lost,omitempty"`
 }
+
+// pause is the time without a loss after which the losses are over. It is longer than a weekly cleanup takes to come back.
+const pause = 8 * 24 * time.Hour
+
+// Lasts reports whether copies have vanished lately.
+func (e Episode) Lasts(now time.Time) bool { return e.Count > 0 && now.Sub(e.Last).Abs() < pause }
 
 var bucket = store.Bucket[Location]{Name: clusterkeys.CopyLocations}
 

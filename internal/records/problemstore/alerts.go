@@ -1,6 +1,7 @@
 package problemstore
 
 import (
+	"encoding/json"
 	"time"
 
 	"alsbot/internal/records/clusterkeys"
@@ -34,12 +35,19 @@ type Alert struct {
 	Told  time.Time `json:"told"`
 	// Returned is set while the problems continue the thread in which they had ended.
 	Returned time.Time `json:"returned,omitzero"`
-	// Mailed has the mail targets that have heard of the thread's cause.
-	Mailed []string `json:"mailed,omitempty"`
+	// Informed has the targets of notify that have heard of the thread's cause.
+	Informed []string `json:"mailed,omitempty"`
 	// Sent has the targets that have got this alert, and so get its end.
 	Sent []string `json:"sent,omitempty"`
 	// Over says in a clause what is true when the problems have ended.
 	Over string `json:"over,omitempty"`
+
+	// About has the subjects with which the alert has begun. 1.6.0 didn't store them.
+	About []string `json:"about,omitempty"`
+	// Shown is the message in Slack that follows the problems, in JSON. It is empty once that message needs no further edit.
+	Shown json.RawMessage `json:"shown,omitempty"`
+	// Posted counts the alert's messages.
+	Posted int `json:"posted,omitempty"`
 }
 
 // IsOpen reports whether one of the alert's problems lasts.
@@ -65,8 +73,8 @@ type Hush struct {
 	// Thread is the thread of the alert about the failure's cause, or the ID of the run that has met it first.
 	// Without one, the run gets no message.
 	Thread string `json:"thread,omitempty"`
-	// Mailed has the mail targets that have heard of that cause.
-	Mailed []string `json:"mailed,omitempty"`
+	// Informed has the targets of notify that have heard of that cause.
+	Informed []string `json:"mailed,omitempty"`
 }
 
 // Hushes has the ID of a run as its key.

@@ -13,6 +13,10 @@ import (
 type Mute struct {
 	Until time.Time `json:"until"`
 	By    string    `json:"by"`
+	// Kind is that of the muted problem. 1.6.0 didn't store it.
+	Kind string `json:"kind,omitempty"`
+	// EndsWhenSolved is true if the mute ends earlier, with its problem.
+	EndsWhenSolved bool `json:"ends_when_solved,omitempty"`
 }
 
 // MutesBucket has the key cluster/subject.

@@ -20,8 +20,8 @@ type Backups struct {
 	Ended map[string]string `json:"ended,omitempty"`
 	// Rehearsals has the last rehearsal that has failed, by the name of its series. The name "" stands for all series.
 	Rehearsals map[string]Failure `json:"rehearsals,omitempty"`
-	// Exposed has the host whose only copies are on the disk of its data.
-	Exposed string `json:"exposed,omitempty"`
+	// ExposedIfOwn has the hosts that have their only copies on the disk of their data, if alsbot runs on them.
+	ExposedIfOwn []string `json:"exposed_if_own,omitempty"`
 }
 
 // Failure is a run that has failed.

@@ -2,7 +2,6 @@ package builtin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,7 +10,6 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
-	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
@@ -41,8 +39,6 @@ type listedCluster struct {
 	row   report.Row
 	cells []string
 	todo  []string // sentences that say what a person has to do
-	// forPrograms is the same cluster with its planned work as a problem, as pipes and JSON have it.
-	forPrograms *listedCluster
 }
 
 // listClusters lists the clusters that a person may see, the worst first: where each is, what is in its queue, how old
@@ -53,7 +49,7 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 	head, where := whereColumn(seen)
-	list, err := c.listings.get(fmt.Sprint(c.By.Source, seen.Names()), func() (list []listedCluster, err error) {
+	list, err := c.listings.get(fmt.Sprint(seen.Names()), func() (list []listedCluster, err error) {
 		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
 			list, err = c.readClusters(tx, seen, where)
 			return err
@@ -62,10 +58,6 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	})
 	if err != nil {
 		return reply.Answer{}, err
-	}
-	var screen []model.Line
-	if c.By.Source != runs.FromSlack {
-		screen, list = screenOfClusters(list), listForPrograms(list, seen)
 	}
 	t := newTable("CLUSTER", head, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
 	var rows []report.Row
@@ -76,7 +68,6 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 		lines = append(lines, one.todo...)
 	}
 	ans := t.answer("")
-	ans.Screen = screen
 	if len(rows) > reply.FewClusters {
 		ans.Clusters = rows
 		lines = append([]string{report.Tally(rows)}, lines[:min(len(lines), maxTodo)]...)
@@ -119,13 +110,8 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 		if next != "" {
 			one.todo = append(one.todo, next)
 		}
-		for _, id := range known.Lost { // This includes lost runs in the separate queue of copies.
-			one.todo = append(one.todo, "The "+queue.BlockedText(known.Name, id)+".")
-		}
-		if c.By.Source != runs.FromSlack {
-			if one.forPrograms, err = c.asMonitored(tx, seen[i], one); err != nil {
-				return nil, err
-			}
+		for _, lost := range known.Lost { // This includes lost runs in the separate queue of copies.
+			one.todo = append(one.todo, "The "+queue.BlockedText(known.Name, lost.ID)+".")
 		}
 		list = append(list, one)
 	}
@@ -133,56 +119,8 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 	return list, nil
 }
 
-// asMonitored returns a listed cluster with the health that monitoring reads.
-func (c call) asMonitored(tx store.Tx, in config.Cluster, one listedCluster) (*listedCluster, error) {
-	known, err := report.Read(tx, c.Config, in, time.Now())
-	err = errors.Join(err, known.ReadLooks(tx))
-	h := known.Health(in.Now())
-	return &listedCluster{row: known.Row(h), cells: append(slices.Clone(one.cells[:healthCell]), h.Headline()), todo: one.todo}, err
-}
-
-// These are the positions of some cells in a cluster's row.
-const queueCell, backupCell, healthCell = 2, 3, 4
-
-// listForPrograms returns the clusters as pipes and JSON list them, the worst first.
-func listForPrograms(list []listedCluster, seen access.Clusters) (theirs []listedCluster) {
-	byName := map[string]listedCluster{}
-	for _, one := range list {
-		byName["@"+one.row.Name] = *one.forPrograms
-	}
-	for _, name := range seen.Names() {
-		theirs = append(theirs, byName[name])
-	}
-	slices.SortStableFunc(theirs, func(a, b listedCluster) int { return a.row.Compare(b.row) })
-	return theirs
-}
-
-// screenOfClusters returns what a terminal shows, if the table for programs doesn't say the same.
-func screenOfClusters(list []listedCluster) (screen []model.Line) {
-	if !slices.ContainsFunc(list, func(one listedCluster) bool { return !slices.Equal(one.cells, one.forPrograms.cells) }) {
-		return nil
-	}
-	var rows []report.Row
-	var notes []model.Line
-	for _, one := range list {
-		line := model.Line{Icon: model.IconWarn, Head: "@" + one.row.Name,
-			Text: one.cells[healthCell] + ". Backup: " + one.cells[backupCell] + ". Queue: " + one.cells[queueCell]}
-		if one.row.State == report.Good && one.row.Intended {
-			line.Icon = problem.IconKnown
-		} else if one.row.State == report.Good {
-			line.Icon = model.IconGood
-		} else if one.row.Urgent() {
-			line.Icon = model.IconBad
-		} else if one.row.State == report.Unknown {
-			line.Icon = problem.Unknown.Icon()
-		}
-		rows, screen = append(rows, one.row), append(screen, line)
-		for _, todo := range one.todo {
-			notes = append(notes, model.Line{Text: todo})
-		}
-	}
-	return slices.Concat([]model.Line{{Text: report.Tally(rows)}}, screen, notes)
-}
+// healthCell is the position of the health in a cluster's row.
+const healthCell = 4
 
 // groupsSentence lists the groups with those of their clusters that the person may see. If the call names a group, it lists all
 // clusters of that group in their order, because the rows are sorted by health. It returns "" if there is nothing to list.

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/present/groupresult"
+	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
 	"alsbot/jobs/internal/access"
@@ -129,6 +130,9 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere, releases string
 	}
 	if r.Verdict != nil {
 		d.add("verdict", r.Verdict.Summary)
+	}
+	if since := runview.Of(r).Since; since != "" {
+		d.add("later", since)
 	}
 	if r.LookedAgain != nil {
 		d.add("later", r.LookedAgain.Text)

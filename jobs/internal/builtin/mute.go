@@ -27,8 +27,8 @@ var muteCommand = definition{reply: call.mute, effect: model.Change, op: model.O
 	Name: "mute", Overridable: true,
 	Summary: "make a problem known, so that nobody is called for it until a date",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 36, Text: "silence a known problem"},
-	Detail: "The daily report lists a muted problem in a plain line. " +
-		"A mute lasts a year at most, and changes no released check, metric or webhook, and no check of a roll.\n" +
+	Detail: "`problems`, Home and the daily report list each mute in a plain line. Alerts, webhooks and monitoring are quiet about it. " +
+		"A mute lasts a year at most, and changes no check of a roll.\n" +
 		"A host's name stands for its absence and what follows from that, and may be muted beforehand. " +
 		"While a muted host doesn't answer, scheduled runs leave it out.",
 	Example: "mute web1 --for 14d @prod",
@@ -37,6 +37,7 @@ var muteCommand = definition{reply: call.mute, effect: model.Change, op: model.O
 	Flags: []model.Flag{
 		{Name: flagFor, Kind: model.KindDuration, Help: "for how long: 14d, 36h"},
 		{Name: flagUntil, Kind: model.KindTime, Help: `until when: "Monday", "1 Mar"`},
+		{Name: flagUntilSolved, Help: "until the problem is solved, and for 14 days at most"},
 	},
 }}
 
@@ -49,14 +50,18 @@ var unmuteCommand = definition{reply: call.unmute, effect: model.Change, op: mod
 	Params:  []model.Param{{Name: "SUBJECT", Kind: model.KindSubject, Many: true, Help: "what was muted"}},
 }}
 
-const flagFor, flagUntil = "for", "until"
+const flagFor, flagUntil, flagUntilSolved = "for", "until", "until-solved"
+
+// longestUntilSolved limits a mute that ends with its problem.
+const longestUntilSolved = 14 * 24 * time.Hour
 
 // subject is something that can be muted.
 type subject struct {
 	cluster, name string
-	// isHost is true for the absence of a plain host, and isBlocking for a problem that no mute can end.
-	isHost, isBlocking bool
-	now                time.Time // now is in the cluster's zone.
+	kind          problem.Kind
+	// isHost is true for the absence of a plain host, and isPresent if the list has the problem now.
+	isHost, isPresent bool
+	now               time.Time // now is in the cluster's zone.
 }
 
 func (s subject) String() string {
@@ -90,22 +95,43 @@ func (c call) mute(ctx context.Context) (reply.Answer, error) {
 			return err
 		}
 		chosen, err := c.choose(mutable(lists, mayMuteOwn), "problem or host")
-		for _, s := range chosen {
-			until, refusal := c.muteEnd(s)
-			if refusal != nil {
-				return refusal
-			}
-			text := fmt.Sprintf("%s is muted until %s", s, when.Full(until.In(s.now.Location())))
-			if s.isHost {
-				text += ". While it doesn't answer, scheduled runs leave it out"
-			}
-			said = append(said, text+".")
-			err = errors.Join(err, problemstore.PutMute(tx, s.cluster, s.name, problemstore.Mute{Until: until.UTC(), By: c.By.Name()}, s.now),
-				c.noteMute(tx, "muted", s, "until "+prose.Written(until)))
+		if err != nil {
+			return err
 		}
-		return err
+
+		for _, s := range chosen {
+			sentence, err := c.muteOne(tx, s)
+			if err != nil {
+				return err
+			}
+			said = append(said, sentence)
+		}
+		return nil
 	})
-	return reply.Answer{Text: problem.IconKnown + " " + strings.Join(said, "\n")}, err
+	return reply.Answer{Text: model.IconKnown + " " + strings.Join(said, "\n")}, err
+}
+
+// muteOne mutes a subject, and says so.
+func (c call) muteOne(tx store.Tx, s subject) (sentence string, err error) {
+	until, err := c.muteEnd(s)
+	if err != nil {
+		return "", err
+	}
+
+	m := problemstore.Mute{Until: until.UTC(), By: c.By.Name(), Kind: string(s.kind), EndsWhenSolved: c.req.Has(flagUntilSolved)}
+	if err := problemstore.PutMute(tx, s.cluster, s.name, m, s.now); err != nil {
+		return "", err
+	}
+
+	lasts := "until "
+	if m.EndsWhenSolved {
+		lasts = "until it is solved, and at most until "
+	}
+	sentence = fmt.Sprintf("%s is muted %s%s.", s, lasts, when.Full(until.In(s.now.Location())))
+	if s.isHost {
+		sentence += " While it doesn't answer, scheduled runs leave it out."
+	}
+	return sentence, c.noteMute(tx, "muted", s, lasts+prose.Written(until))
 }
 
 // mutable returns the subjects of some lists' problems, and their hosts.
@@ -114,37 +140,48 @@ func mutable(lists []problem.List, withOwn bool) (all []subject) {
 		if l.Facts.Cluster == problemstore.Itself && !withOwn {
 			continue
 		}
-		seen := map[string]bool{}
+
+		at := map[string]int{}
 		for _, host := range l.Facts.Hosts {
-			seen[host] = true
-			all = append(all, subject{cluster: l.Facts.Cluster, name: host, isHost: true, now: l.Facts.Now})
+			at[host] = len(all)
+			all = append(all, subject{cluster: l.Facts.Cluster, name: host, kind: problem.HostDown, isHost: true, now: l.Facts.Now})
 		}
+
 		for _, p := range l.All {
-			if !seen[p.Subject] && p.Level != problem.OnPlan && p.Level != problem.Chosen && p.Kind != problem.Doubt {
-				seen[p.Subject] = true
-				all = append(all, subject{cluster: l.Facts.Cluster, name: p.Subject, isBlocking: !p.Kind.CanBeMuted(), now: l.Facts.Now})
+			one := subject{cluster: l.Facts.Cluster, name: p.Subject, kind: p.Kind, isPresent: p.Kind != problem.IdleMute, now: l.Facts.Now}
+			if i, isListed := at[p.Subject]; isListed {
+				all[i].isPresent = all[i].isPresent || one.isPresent
+			} else if p.Level != problem.OnPlan && p.Level != problem.Chosen && p.Kind != problem.Doubt {
+				at[p.Subject] = len(all)
+				all = append(all, one)
 			}
 		}
 	}
 	return all
 }
 
-const needsEnd = "Nothing changed: a mute needs either --for or --until"
+const needsEnd = "Nothing changed: a mute needs either --for or --until, or else --until-solved"
 
 func exampleOf(mute model.Request, lasts string) model.Advice {
 	mute.Flags = map[string][]string{flagFor: {lasts}}
 	return model.Advise("Type, for example, %s", model.Typed(model.Command(mute)))
 }
 
-// muteEnd reads --for or --until.
+// muteEnd reads --for, --until or --until-solved.
 func (c call) muteEnd(s subject) (until time.Time, err error) {
 	again := exampleOf(c.req, "14d")
+	ends := slices.DeleteFunc([]string{flagFor, flagUntil, flagUntilSolved}, func(flag string) bool { return !c.req.Has(flag) })
+
 	switch {
-	case s.isBlocking:
+	case !s.kind.CanBeMuted():
 		return until, &model.Refusal{Text: "Nothing changed: " + model.Code(s.name) + " can't be muted, because only a person can end it",
 			Next: model.Advise("To see the next step, type %s", model.Typed("problems"))}
-	case c.req.Has(flagFor) == c.req.Has(flagUntil):
+	case len(ends) != 1:
 		return until, &model.Refusal{Text: needsEnd, Next: again}
+	case c.req.Has(flagUntilSolved) && !s.isPresent:
+		return until, &model.Refusal{Text: "Nothing changed: " + model.Code(s.name) + " has no problem now, so none can be solved", Next: again}
+	case c.req.Has(flagUntilSolved):
+		until = s.now.Add(longestUntilSolved).Truncate(time.Minute)
 	case c.req.Has(flagUntil):
 		until, err = policy.FlagTime(c.req, flagUntil, when.End, s.now)
 	default:
@@ -216,7 +253,7 @@ func (c call) noteMute(tx store.Tx, action string, s subject, until string) erro
 	}
 	err := runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: s.cluster, Detail: detail})
 	row := runs.Outgoing{Kind: runs.TellChannel, Cluster: s.cluster, Solved: true,
-		Text: strings.TrimSpace(fmt.Sprintf("%s %s has %s %s %s", problem.IconKnown, c.By.Name(), action, s, until)) + "."}
+		Text: strings.TrimSpace(fmt.Sprintf("%s %s has %s %s %s", model.IconKnown, c.By.Name(), action, s, until)) + "."}
 	if in, _ := c.Config.Cluster(s.cluster); in.Channel != "" {
 		return errors.Join(err, runs.Tell(tx, row))
 	}

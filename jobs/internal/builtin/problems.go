@@ -2,10 +2,8 @@ package builtin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"alsbot/internal/model"
 	"alsbot/internal/present/problem"
@@ -34,16 +32,8 @@ const (
 )
 
 // listsOf returns the problems of some clusters. Those of alsbot itself come last, unless the call names a cluster or a group.
-func (c call) listsOf(tx store.Tx, clusters access.Clusters) (lists []problem.List, err error) {
-	all, err := report.ReadAll(tx, c.Config, clusters, time.Now())
-	for i, known := range all {
-		lists = append(lists, problem.Of(known.Health(clusters[i].Now())))
-	}
-	if c.named() != "" || len(clusters) == 0 {
-		return lists, err
-	}
-	own, unread := problem.ReadOwn(tx, c.Config, clusters[0].Now())
-	return append(lists, own), errors.Join(err, unread)
+func (c call) listsOf(tx store.Tx, clusters access.Clusters) ([]problem.List, error) {
+	return report.Lists(tx, c.Config, clusters, c.named() == "")
 }
 
 func (c call) listProblems(ctx context.Context) (reply.Answer, error) {
@@ -63,7 +53,7 @@ func (c call) listProblems(ctx context.Context) (reply.Answer, error) {
 	if len(all) == 0 {
 		return reply.Answer{Text: headline.Text, Screen: []model.Line{headline}}, nil
 	}
-	t := newTable("CLUSTER", "LEVEL", "SUBJECT", "SINCE", "PROBLEM", "NEXT")
+	t := newTable("CLUSTER", "LEVEL", "SUBJECT", "SINCE", "PROBLEM", "NEXT", "BY HAND")
 	screen := []model.Line{headline}
 	var steps []reply.Filled
 	for _, e := range all[:min(len(all), maxListedProblems)] {
@@ -71,7 +61,7 @@ func (c call) listProblems(ctx context.Context) (reply.Answer, error) {
 		if !e.Since.IsZero() {
 			since = prose.Written(e.Since)
 		}
-		t.row(e.Where(), e.Level, e.Subject, since, printed.Printable(e.Sentence(), maxProblemText), e.Next)
+		t.row(e.Where(), e.Level, e.Subject, since, printed.Printable(e.Sentence(), maxProblemText), e.Next, e.ByHand)
 		if len(screen) <= maxProblemRows {
 			screen = append(screen, e.Row())
 		}

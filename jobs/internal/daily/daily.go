@@ -16,12 +16,9 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/config"
-	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/present/outlook"
-	"alsbot/internal/present/problem"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
@@ -92,7 +89,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 		return err
 	}
 	verdict := day.Verdict()
-	if verdict.Data.Night, err = json.Marshal(day); err != nil {
+	if verdict.Data.Night, err = json.Marshal(day.Figures()); err != nil {
 		return fmt.Errorf("writing the daily report: %w", err)
 	}
 	details := day.Text()
@@ -124,7 +121,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 // notePromises records the days that a report names for the fixes that wait.
 func notePromises(tx store.Tx, day report.Daily) (err error) {
 	for _, c := range day.Clusters {
-		isInDoubt := c.Outlook != nil && problem.Of(c.Cluster.Health(day.To)).Facts.DoubtsUpdates
+		isInDoubt := c.Outlook != nil && c.Cluster.Health(day.To).List.Facts.DoubtsUpdates
 		err = errors.Join(err, problemstore.PutPromises(tx, c.Name, outlook.Promises(c.Outlook, isInDoubt)))
 	}
 	return err
@@ -176,9 +173,6 @@ func (rp *Reporter) addHealth(ctx context.Context, seen access.Clusters, day *re
 			if own != nil && c.Roles != nil && own.At.Equal(c.Roles.At) { // The store doesn't keep which hosts have passed.
 				c.Roles = own
 			}
-			if c.Forbidden, err = rp.forbidden(tx, c.Cluster, day.To); err != nil {
-				return err
-			}
 		}
 		return nil
 	})
@@ -225,9 +219,8 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 			c.Unread = append(c.Unread, "its last verified backup can't be seen: "+why)
 		}
 		// A warning of `status` is listed here unless the cluster's health has its cause: roles that are down, or an open item.
-		items := openitem.List{Cluster: c.Name, Hosts: in.IsHosts(), Items: v.Data.OpenItems}
-		inHealth := v.Data.Roles != nil && v.Data.Roles.Down > 0 || items.Where(machine.Shown.NeedsRepair).HasProblem()
-		if commands[i] == "status" && v.Concern && !inHealth {
+		isDown := v.Data.Roles != nil && v.Data.Roles.Down > 0
+		if commands[i] == "status" && v.Concern && !isDown && len(v.Data.OpenItems) == 0 {
 			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
 		}
 	}

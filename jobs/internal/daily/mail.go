@@ -26,9 +26,9 @@ const (
 // subjectOf returns the subject of a report's mail. It names a problem that is new, or else the worst one, so that a new problem doesn't
 // hide behind a lasting one. A report without problems has its title.
 func subjectOf(title string, day report.Daily) string {
-	lists := []problem.List{problem.Of(day).Needy()}
+	lists := []problem.List{day.OwnList.Needy()}
 	for _, c := range day.Clusters {
-		lists = append(lists, problem.Of(c.Health(day.To)).Needy().WithoutConsequences())
+		lists = append(lists, c.Health(day.To).List.Needy().WithoutConsequences())
 	}
 	isNew := func(p problem.Problem) bool { return p.Since.IsZero() || p.Since.After(day.From) }
 	var named *problem.Line
@@ -36,7 +36,7 @@ func subjectOf(title string, day report.Daily) string {
 	where := ""
 	namesNew := false
 	for _, l := range lists {
-		count += len(l.Lines())
+		count += problem.Count(l.All)
 		fresh := l.Where(isNew).Lines()
 		for _, line := range slices.Concat(fresh, l.Lines()) {
 			if isFresh := isNew(line.Problem); named == nil || isFresh && !namesNew || isFresh == namesNew && line.Rank < named.Rank {
@@ -56,8 +56,8 @@ func subjectOf(title string, day report.Daily) string {
 	if namesNew {
 		text += " (new)"
 	}
-	if count > 1 {
-		text += fmt.Sprintf(", and %d more", count-1)
+	if more := count - problem.Count(named.All); more > 0 {
+		text += fmt.Sprintf(", and %d more", more)
 	}
 	date, _, _ := strings.Cut(title, ": ")
 	return date + ": " + text

@@ -62,7 +62,7 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		d.Snapshot = snapshots.Words()
 		own, unread := problem.ReadOwn(tx, rp.Config, time.Now().In(to.Location()))
 		err = errors.Join(err, unread)
-		problem.Attach(&d, own)
+		d.OwnList = own
 		for _, p := range own.Needy().All {
 			d.Own = strings.TrimPrefix(d.Own+"; "+p.Text, "; ")
 		}

@@ -9,7 +9,6 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
-	"alsbot/internal/present/series"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/schedule"
 	"alsbot/jobs/reply"
@@ -24,14 +23,12 @@ func (b *Builder) Watched(ctx context.Context, cluster string) (w report.Cluster
 	if !ok {
 		return w, &NotClusterError{cluster}
 	}
-	return w, b.Store.View(ctx, func(tx store.Tx) (err error) {
-		if w, err = report.ReadWhole(tx, b.Config, c, time.Now()); err != nil {
-			return err
-		}
-		snapshots, err := series.ReadSnapshots(tx, b.Config, time.Now())
-		w.Own = snapshots.Trouble()
+
+	err = b.Store.View(ctx, func(tx store.Tx) (err error) {
+		w, err = report.ReadWhole(tx, b.Config, c, time.Now())
 		return err
 	})
+	return w, err
 }
 
 // NotClusterError says that the config has no cluster of a name.

@@ -13,13 +13,13 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/model"
 	"alsbot/internal/present/groupresult"
-	"alsbot/internal/present/runview"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/internal/reader"
 	"alsbot/jobs/internal/screens"
 	"alsbot/runs"
 )
@@ -51,7 +51,7 @@ func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
 	if err != nil && got.verdict.Outcome == "" {
 		got.verdict = failure(r.ID, err)
 	}
-	details := got.details(r.Request.Operation)
+	details := got.details()
 	a.member.Verdict = got.row()
 	a.member.Installed = got.installed
 	a.step.Size = int64(len(details))
@@ -95,13 +95,20 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 	case req.Operation == groupresult.PatchStatus:
 		return p.readPatches(ctx, r, req)
 	}
-	reading, err := p.Reader.Read(ctx, r, req)
-	if err == nil && reading.Run.Plan != nil {
-		forPeople := reading.Verdict // Programs keep the row that the read itself has made.
-		err = screens.Writer{Config: p.Config, Store: p.Store}.Complete(ctx, reading.Run, reading.Results, &forPeople)
-		reading.Verdict.Screen = groupresult.ScreenToKeep(r, forPeople.Screen)
-	}
+	reading, err := p.read(ctx, r, req)
 	return answer{verdict: reading.Verdict, results: reading.Results, guarded: len(op.Who) > 0}, err
+}
+
+// read reads one cluster, and gives its verdict what the list of problems says.
+func (p *Poller) read(ctx context.Context, r runs.Run, req model.Request) (reader.Reading, error) {
+	reading, err := p.Reader.Read(ctx, r, req)
+	if err != nil || reading.Run.Plan == nil {
+		return reading, err
+	}
+
+	err = screens.Writer{Config: p.Config, Store: p.Store}.CompleteRow(ctx, reading.Run, reading.Results, &reading.Verdict)
+	reading.Verdict.Screen = groupresult.ScreenToKeep(r, reading.Verdict.Screen)
+	return reading, err
 }
 
 // requestOf returns a member's request. The config may have been reloaded since the run was requested.
@@ -183,10 +190,10 @@ func (a answer) onlyLine() string {
 }
 
 // details returns what a read of this cluster alone would have shown.
-func (a answer) details(operation string) []byte {
+func (a answer) details() []byte {
 	v := a.verdict
 	text := bytes.NewBufferString(v.Summary + "\n")
-	for _, part := range []string{runview.ReportForPipes(v, operation), v.Next.Specific().Text} {
+	for _, part := range []string{model.ReportForPeople(v), v.Next.Specific().Text} {
 		if part != "" {
 			text.WriteString(strings.TrimRight(part, "\n") + "\n")
 		}

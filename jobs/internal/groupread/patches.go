@@ -34,7 +34,7 @@ func (p *Poller) readPatches(ctx context.Context, r runs.Run, req model.Request)
 		known, listed = p.knownPatches(ctx, r, req)
 		return nil
 	})
-	waiting, err := p.Reader.Read(ctx, r, req)
+	waiting, err := p.read(ctx, r, req)
 	_ = both.Wait() // Without the list of all patches, the table says "unknown".
 	got := answer{verdict: waiting.Verdict, results: waiting.Results}
 	if err != nil {

@@ -115,7 +115,7 @@ func appsOf(tx store.Tx, cluster string) (a apps, err error) {
 	now := time.Now()
 	c := report.Cluster{Name: cluster}
 	err = c.ReadLooks(tx)
-	a.read = c.Health(now).Roles.State != report.Unknown
+	a.read = c.Health(now).Roles.Why == ""
 	if c.Roles != nil && c.Roles.Data.Roles.Outage != "" {
 		a.lack = append(a.lack, c.Roles.Data.Roles.Outage)
 	}

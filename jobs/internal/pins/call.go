@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/planning/openitem"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/reach"
@@ -60,22 +58,15 @@ func (k *Keeper) followOn(ctx context.Context, cluster string, p pass) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // The answers that came in time still count.
 		ctx = context.WithoutCancel(ctx)
 	}
-	var news []machine.Shown
+
 	for first := 0; first < len(due) && err == nil; first += hostsPerCommit {
-		told := news
-		err = k.st.Update(ctx, func(tx store.Tx) (err error) {
-			news = slices.Clip(told)
+		err = k.st.Update(ctx, func(tx store.Tx) error {
 			for i := first; i < min(len(due), first+hostsPerCommit); i++ {
-				leak, unwritten := record(tx, p, due[i], apt.Read(results[i]))
-				err = errors.Join(err, unwritten)
-				if leak.Lasts() && !p.isShownFor(due[i]) {
-					news = append(news, leak.Shown(due[i].names[0].Node))
+				if err := record(tx, p, due[i], apt.Read(results[i])); err != nil {
+					return err
 				}
 			}
-			if len(told) > 0 { // One message is enough for a large cluster. It leads to `status`, which has all hosts.
-				return err
-			}
-			return errors.Join(err, k.announce(tx, cluster, news))
+			return nil
 		})
 	}
 	return err
@@ -125,8 +116,8 @@ func holdOf(version string, c machine.ClusterItem, r runs.Run) apt.Hold {
 	return h
 }
 
-// record stores a host's answer with its entries in the audit log. It returns the host's leak if that is new.
-func record(tx store.Tx, p pass, h host, read apt.Reading) (news machine.Leak, err error) {
+// record stores a host's answer with its entries in the audit log.
+func record(tx store.Tx, p pass, h host, read apt.Reading) error {
 	name := h.names[0]
 	before, err := machinestore.Get(tx, name)
 	now, facts := before.Pinning, read.Pins
@@ -136,15 +127,12 @@ func record(tx store.Tx, p pass, h host, read apt.Reading) (news machine.Leak, e
 		if len(h.keys) == 0 {
 			now.Leak = machine.Leak{}
 		}
-		return news, errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Pinning = now }))
+		return errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Pinning = now }))
 	}
 	now = machine.Pinning{At: time.Now().UTC().Round(0), Holds: h.keys, Run: p.ending.ID, OnlyAdded: h.onlyAdds,
 		Versions: facts.Versions, Stamp: facts.Stamp, Has: facts.Has, Leak: facts.Leak}
 	if now.Leak.Lasts() {
 		now.Leak.Since = cmp.Or(before.Pinning.Leak.Since, now.At)
-	}
-	if len(without(now.Leak.Versions, before.Pinning.Leak.Versions)) > 0 {
-		news = now.Leak
 	}
 	note := func(action string, versions []string) error {
 		if len(versions) == 0 {
@@ -153,7 +141,7 @@ func record(tx store.Tx, p pass, h host, read apt.Reading) (news machine.Leak, e
 		return runs.Note(tx, runs.Entry{By: runs.System, Action: action, Cluster: name.Cluster,
 			Detail: name.Node + ": " + prose.JoinAll(versions)})
 	}
-	return news, errors.Join(err,
+	return errors.Join(err,
 		note("pinned", without(now.Versions, before.Pinning.Versions)),
 		note("unpinned", without(prose.Unique(slices.Concat(before.Pinning.Versions, before.Pins)), now.Versions)),
 		machinestore.Update(tx, name, func(s *machine.State) {
@@ -164,18 +152,4 @@ func record(tx store.Tx, p pass, h host, read apt.Reading) (news machine.Leak, e
 
 func without(list, unwanted []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(one string) bool { return slices.Contains(unwanted, one) })
-}
-
-// announce reports new leaks in a cluster's channel, and to those who are notified of its failures.
-func (k *Keeper) announce(tx store.Tx, cluster string, leaks []machine.Shown) error {
-	if len(leaks) == 0 {
-		return nil
-	}
-	s := openitem.List{Cluster: cluster, Hosts: true, Items: leaks}.Statements()[0]
-	text := fmt.Sprintf("@%s: %s. %s", cluster, s.Text, s.Advice)
-	err := runs.Notify(tx, runs.Notification{Cluster: cluster, Text: text}, k.cfg.Notified(string(runs.Failed), cluster)...)
-	if in, _ := k.cfg.Cluster(cluster); in.Channel == "" && k.cfg.HasSlack() {
-		return err
-	}
-	return errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: cluster, Text: "⚠️ " + text}))
 }

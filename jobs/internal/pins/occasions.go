@@ -64,12 +64,6 @@ func (k *Keeper) mayChangeList(r runs.Run, v model.Verdict) bool {
 	return v.Outcome != model.Succeeded || r.Cancel != nil || ospatch.IsUndo(r.Request) || len(held.Held)+len(held.Allowed) > 0
 }
 
-// isShownFor reports whether a person is waiting for a result that will name the leak of a host.
-func (p pass) isShownFor(h host) bool {
-	r := p.ending
-	return ospatch.IsUndo(r.Request) && r.By != runs.System && r.At.IsZero() && r.Request.Cluster == h.names[0].Cluster
-}
-
 // remark adds to a run's result the leaks of its cluster that its end has found.
 func remark(tx store.Tx, r *runs.Run) error {
 	machines, err := machinestore.States(tx, r.Request.Cluster)

@@ -14,13 +14,14 @@ import (
 	"alsbot/store"
 )
 
-// FindingOverdue is the key of the warning that a host should have a newer backup.
-const FindingOverdue = "backup-overdue"
+// findingOverdue is the key of the warning that a host should have a newer backup.
+const findingOverdue = "backup-overdue"
 
-// warnOfOverdue tells the approvers of a roll which of its hosts should have a newer backup. `backups` says that of all hosts.
+// warnOfOverdue tells the approvers of a roll which of its hosts should have a newer backup. A list of files says that of all hosts.
 func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error {
 	c, _ := p.Config.Cluster(r.Request.Cluster)
-	isList := r.Request.Operation == backup.List.Name && c.IsHosts()
+	showsSeries := backup.ShowsSeries(r.Request, model.Cluster{Kind: model.HostsCluster}) // That screen follows the list of problems.
+	isList := r.Request.Operation == backup.List.Name && c.IsHosts() && !showsSeries
 	if (plan.Roll == nil && !isList) || plan.Nothing != "" || (len(c.Backup.Sources) == 0 && len(series.Procedures(p.Config, c)) == 0) {
 		return nil
 	}
@@ -39,7 +40,7 @@ func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error
 	if len(late) > 1 {
 		text += " (and " + prose.Count(len(late)-1, "other backup") + ")"
 	}
-	plan.Findings.Add(model.Finding{Level: model.Warn, Key: FindingOverdue, Volatile: true, Text: text,
+	plan.Findings.Add(model.Finding{Level: model.Warn, Key: findingOverdue, Volatile: true, Text: text,
 		Fix: model.Advise("To take one, type %s.", model.Typed(cmp.Or(late[0].Command, "backups")+" @"+c.Name))})
 	return err
 }

@@ -36,6 +36,7 @@ import (
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/planning/suspect"
 	"alsbot/internal/planning/work"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/records/leftroles"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/changelogs"
@@ -373,11 +374,11 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 				Fix:  model.Advise("Find out how that run ended, then type %s.", model.Typed("acknowledge "+lost[0]))})
 		}
 		if err == nil && plan.Nothing == "" && (r.Effect == model.Restart || r.Effect == model.Destroy) {
-			var half report.Concern
-			half, err = report.HalfChangedBesides(tx, r.Request.Cluster, continued, time.Now())
+			var half problem.Words
+			half, err = report.HalfChanged(tx, r.Request.Cluster, continued, time.Now())
 			if half.Text != "" {
-				plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
-					Fix: model.Advise("To see what it did, type %s.", half.Do)})
+				plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "change", Volatile: true, Text: half.Text,
+					Fix: model.Advise("To see what it did, type %s.", half.Next)})
 			}
 		}
 		err = errors.Join(err, p.warnOfOverdue(tx, r, plan))

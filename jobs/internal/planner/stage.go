@@ -20,7 +20,6 @@ func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) er
 	}
 	p.findStages.Do(func() { p.stages = configured.Stages(p.Config) })
 	stage := new(p.stages[c.Name])
-	stage.IsForCommandLine = r.By.Source == runs.FromLocal
 	model.SetStage(c, stage)
 	if stage.Test == nil {
 		return nil

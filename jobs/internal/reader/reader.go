@@ -39,7 +39,7 @@ type Reading struct {
 // success. A failure is recorded too, unless ctx was cancelled.
 func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Reading, error) {
 	one := runs.Run{ID: of.ID, By: of.By, Asked: of.Asked, Request: req, Effect: model.Read, Started: time.Now().UTC().Round(0)}
-	got, failure := rd.read(ctx, &one)
+	got, failure := rd.read(ctx, &one, of.OnGroup())
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return got, ctx.Err()
 	}
@@ -53,8 +53,8 @@ func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Rea
 	return got, failure
 }
 
-// read plans a read, runs its steps and judges them. It sets the run's cluster.
-func (rd *Reader) read(ctx context.Context, one *runs.Run) (got Reading, err error) {
+// read plans a read, runs its steps and judges them. It sets the run's cluster. isShown is true if people get its verdict.
+func (rd *Reader) read(ctx context.Context, one *runs.Run, isShown bool) (got Reading, err error) {
 	var plan model.Plan
 	if one.Cluster, plan, err = rd.Planner.Build(ctx, *one); err != nil {
 		return got, err
@@ -75,6 +75,11 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run) (got Reading, err err
 	}
 	if got.Results, err = rd.runSteps(ctx, one.Cluster, plan.Steps); err != nil {
 		return got, err
+	}
+	if isShown {
+		if err := rd.Planner.AddOpenItems(ctx, one); err != nil {
+			return got, err
+		}
 	}
 	verdict, err := rd.judge(ctx, op, *one, plan, got.Results)
 	if err != nil {

@@ -16,7 +16,6 @@ import (
 	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
 	"alsbot/internal/records/backupstore"
-	"alsbot/jobs/internal/planner"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -45,9 +44,11 @@ func (w Writer) addSeries(ctx context.Context, r runs.Run, results model.Results
 	}); err != nil {
 		return err
 	}
+
+	list := known.Health(in.Now()).List
 	switch {
 	case v.Table != nil && len(known.Series) > 0:
-		showSeries(v, r, known, nights, now)
+		showSeries(v, r, known, list)
 		if missing := configured.MissingBackupSchedule(w.Config, in); !missing.Empty() && v.Screen[0].Icon == "" {
 			v.Screen[0] = unscheduled(known.Series)
 			v.Screen = append(v.Screen, model.Line{Text: missing.Text})
@@ -58,22 +59,18 @@ func (w Writer) addSeries(ctx context.Context, r runs.Run, results model.Results
 		v.Screen = nil
 	}
 	adviseOnFinds(v, known.Coverage)
-	problem.Of(known.Health(in.Now())).MarkBackups(v)
+	list.MarkBackups(v)
+	nights.AddTo(v.Screen, known.Series) // The summary has no use for them.
 	return nil
 }
 
-func showSeries(v *model.Verdict, r runs.Run, known report.Cluster, nights series.Nights, now time.Time) {
-	rows, hasFault := known.Standing(now).Screen(known.Coverage, nights)
+func showSeries(v *model.Verdict, r runs.Run, known report.Cluster, list problem.List) {
+	rows := list.Facts.Backups.Screen(known.Coverage)
 	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: series.NightsLegend},
 		{Small: true, Text: "For each backup and its ID, add --all"}})
-	v.Concern = v.Concern || hasFault
-	for _, f := range r.Plan.Findings {
-		if f.Key == planner.FindingOverdue {
-			v.Said = append(v.Said, f.Text)
-		}
-	}
-	if concerns := known.Health(now).Backup.Concerns; len(concerns) > 0 && v.Next.Empty() {
-		v.Next = model.Offer("Type %s.", concerns[0].Do)
+
+	if needy := list.In(problem.OfBackup).Needy().Lines(); len(needy) > 0 && v.Next.Empty() {
+		v.Next = needy[0].Advice(r.Cluster.Command("backups"))
 	}
 	if i := slices.IndexFunc(known.Series, func(s series.State) bool { return s.Last == "" && s.Command != "" }); i >= 0 && v.Next.Empty() {
 		v.Next = model.Offer("To take the first backup, type %s.", r.Cluster.Command(known.Series[i].Command))
@@ -83,7 +80,7 @@ func showSeries(v *model.Verdict, r runs.Run, known report.Cluster, nights serie
 	}
 }
 
-// adviseOnFinds completes a list of backups for pipes, and says what follows a change of the config.
+// adviseOnFinds completes the report of a list of backups, and says what follows a change of the config.
 func adviseOnFinds(v *model.Verdict, found coverage.Cluster) {
 	if sentences := found.Sentences(); len(sentences) > 0 {
 		v.Report += "\n" + strings.Join(sentences, "\n") + "\n"

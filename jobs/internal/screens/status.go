@@ -30,7 +30,7 @@ func (w Writer) markProblems(ctx context.Context, r runs.Run, v *model.Verdict) 
 	f := problem.Facts{Cluster: in.Name, Hosts: in.HostNames(), Now: in.Now(), Roles: v.Data.Roles,
 		Items: openitem.List{Cluster: in.Name, Hosts: in.IsHosts(), Items: v.Data.OpenItems}}
 	err := w.Store.View(ctx, func(tx store.Tx) (err error) {
-		f.People, err = problem.ReadTold(tx, in.Name, time.Now())
+		f.Told, err = problem.ReadTold(tx, in.Name, time.Now())
 		before, unread := problemstore.SightingsOf(tx, in.Name)
 		check := problemstore.Check{Cluster: in.Name, At: time.Now(), Sights: sights, IsBackingUp: func() bool { return r.Cluster.Busy != "" }}
 		all, unknown := check.After(tx, before.All)
@@ -62,9 +62,9 @@ func (w Writer) describeHost(ctx context.Context, r runs.Run, v *model.Verdict) 
 	return w.Store.View(ctx, func(tx store.Tx) error {
 		known, err := report.ReadWhole(tx, w.Config, in, time.Now())
 		health := known.Health(in.Now())
-		h := problem.Of(health).Host(hostsRead(r)[0])
+		h := health.List.Host(hostsRead(r)[0])
 		updates, backup := cmp.Or(h.Fixes, "no fix is waiting"), "none"
-		if h.Fixes == "" && health.Patches.State == report.Unknown {
+		if h.Fixes == "" && health.Patches.Why != "" {
 			updates = "unknown"
 		}
 		if !h.Patched.IsZero() {

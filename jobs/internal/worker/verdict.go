@@ -28,14 +28,14 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	if err != nil {
 		return err
 	}
-	if err := w.addOpenItems(ctx, &r); err != nil {
+	if err := w.Recheck.Planner.AddOpenItems(ctx, &r); err != nil {
 		return err
 	}
 	probing, stop := d.CancelOnDecision(ctx, w.Ledger, r)
 	defer stop()
 	verdict, err := w.verify(ctx, probing, op, r, results, ahead)
 	if err == nil && r.Effect == model.Read && w.Pins.AfterReading(probing, r.Request.Cluster, verdict.Data, results.Unreached()) {
-		if err = w.addOpenItems(ctx, &r); err == nil {
+		if err = w.Recheck.Planner.AddOpenItems(ctx, &r); err == nil {
 			verdict, err = w.verify(ctx, probing, op, r, results, ahead)
 		}
 	}

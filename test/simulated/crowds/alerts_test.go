@@ -1,6 +1,7 @@
 package crowds
 
 import (
+	"bytes"
 	"fmt"
 	"regexp"
 	"syscall"
@@ -49,7 +50,7 @@ func TestTheOnlyHostRaisesAnAlertOnceItsRebootIsOverdue(t *testing.T) {
 	})
 }
 
-// `make bench` reads the processor time of the list from the log.
+// `make bench` reads the processor times of the list and of a scrape from the log.
 func TestManyHostsThatFailAtOnceMakeOneMessage(t *testing.T) {
 	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(*manyHosts, "web"), more: "watch: {every: 5m}\n"}, func(s site) {
@@ -79,6 +80,12 @@ func TestManyHostsThatFailAtOnceMakeOneMessage(t *testing.T) {
 			}
 		}
 		t.Logf("the list takes %f s", (processor()-before)/lists)
+
+		before = processor()
+		if series := bytes.Count(s.Get("/metrics"), []byte(`kind="host-down"`)); series != *manyHosts-1 {
+			t.Errorf("the metrics have %d hosts that are down", series)
+		}
+		t.Logf("a scrape takes %f s", processor()-before)
 
 		switchOthers(func(h *crowd.Host) { h.Down = false })
 		if all := s.Slack.Messages(scene.Prod); len(all) != 2 || len(all[1].Text()) > 1000 {

@@ -27,7 +27,7 @@ schedules: [{name: nightly, cluster: web, cron: "10 9 * * *", command: dump, cat
 		b.Sleep(40 * time.Minute)
 		b.Web.SetDown("web2", false)
 		b.Sleep(10 * time.Minute)
-		ends(t, b, "backups", runs.Succeeded, `The last good backup is.*node, alsbot \(from web2\)`)
+		ends(t, b, "backups", runs.Succeeded, `The backups are good.*node, alsbot \(from web2\)`)
 		ends(t, b, "backups verify latest --copy host", runs.Succeeded, "Intact")
 		ends(t, b, "load latest", runs.Succeeded, "verified")
 		if made, _ := filepath.Glob(copies + "/alsbot-backup-web-*.dump"); len(made) != 1 {

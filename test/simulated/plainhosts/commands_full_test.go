@@ -22,7 +22,7 @@ func TestOneDeadHostHindersNoRead(t *testing.T) {
 		if err := b.Web.Fault("unhealthy@web2", "1"); err != nil {
 			t.Fatal(err)
 		}
-		ends(t, b, "status", runs.Succeeded, `web1 is unreachable, and web2 fails the check "nginx runs".*web3 +nginx runs +ok`)
+		ends(t, b, "status", runs.Succeeded, `web1: unreachable: .* web2: nginx failed.*web3 +nginx runs +ok`)
 		ends(t, b, "uptime", runs.Failed, `1 node didn't answer.*web3 .*load`)
 		ends(t, b, "logs nginx", runs.Succeeded, `nginx on web2, web3. Not read: web1.*Address already in use`)
 		ends(t, b, "logs ngnix --node web3", runs.Succeeded, "no entries of ngnix on web3")

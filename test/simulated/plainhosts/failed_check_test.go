@@ -35,7 +35,7 @@ func TestAFailedCheckOutdatesTheHealthUnderEveryName(t *testing.T) {
 					}
 				}
 				healthAfter("status @web", "", report.Good)
-				healthAfter(command, "yes", report.Unknown)
+				healthAfter(command, "yes", report.Bad)
 				healthAfter("status @web", "", report.Good)
 			})
 		})

@@ -3,6 +3,7 @@ package plainhosts
 import (
 	"errors"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -25,7 +26,7 @@ func TestScreensShowOldCodeAndAreNotGreenWhileItIsUnknown(t *testing.T) {
 		ends(t, b, "os status", runs.Succeeded, "Old code still runs in nginx on web2")
 		said := screens(t, b)
 		for _, name := range []string{"status", "daily", "clusters", "Home"} {
-			if !strings.Contains(said[name], "ld code still runs in nginx on web2") {
+			if !regexp.MustCompile("ld code still runs in nginx on web2|web2: works; old code in nginx").MatchString(said[name]) {
 				t.Errorf("%s doesn't name the old code:\n%s", name, said[name])
 			}
 			lacks(t, said[name], "✅ .?@web")

@@ -60,6 +60,8 @@ func dailyDetails(b *bubble.Bubble) string {
 	return b.Ended(b.Do("daily").Run, runs.Succeeded).Verdict.Report
 }
 
+var saysDrained = regexp.MustCompile(`web2(: [^.]*| is) still drained`)
+
 func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
 	sweep.Slow(t)
 	bubble.Test(t, onlyHosts(noApproval+"watch: {every: 0}"), func(t *testing.T, b *bubble.Bubble) {
@@ -68,7 +70,7 @@ func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
 			t.Helper()
 			for name, text := range screens(t, b) {
 				hasRows := name == "status @all" || name == "Home" // The row of a host repeats the worst problem of its cluster.
-				if n := strings.Count(text, "web2 is still drained"); n != 1 && !hasRows || n == 0 {
+				if n := len(saysDrained.FindAllString(text, -1)); (n != 1 && !hasRows) || n == 0 {
 					t.Errorf("%s says %d times that web2 is drained:\n%s", name, n, text)
 				}
 				lacks(t, text, "All 3 hosts|: 3 hosts healthy|✅ .?@web")
@@ -83,7 +85,7 @@ func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
 		fault(t, b, "unhealthy@web2", "")
 		b.Say(scene.Ann, "acknowledge "+roll.ID)
 		showDrained()
-		status := ends(t, b, "status", runs.Succeeded, `The other 2 hosts are healthy.*NEXT\nweb2 .*ok +drained[^\n]* undrain web2 @web`)
+		status := ends(t, b, "status", runs.Succeeded, `1 of 3 hosts needs you.*NEXT\nweb2 .*ok +drained[^\n]* undrain web2 @web`)
 		if v := status.Verdict; !v.Concern || len(v.Data.OpenItems) == 0 || v.Data.OpenItems[0].Next != "undrain web2 @web" {
 			t.Errorf("the verdict has the concern %t and the items %+v", v.Concern, v.Data.OpenItems)
 		}
@@ -97,6 +99,10 @@ func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
 		for _, text := range screens(t, b) {
 			lacks(t, text, "drained|failed on web2")
 		}
+
+		b.Sleep(time.Minute)
+		matches(t, b.See("os reboot --all @web +failed").Text(), "web2 came back into service at")
+		matches(t, b.See("It was: @web: web2 is still drained").Text(), `^✅ Solved[^[]*$`)
 	})
 }
 
@@ -112,7 +118,7 @@ func TestUndrainDoesNotFinishTheChange(t *testing.T) {
 		b.Sleep(6 * time.Minute)
 		b.See(`⚠️ @web: web2 is still drained`)
 		ends(t, b, "undrain web2", runs.Succeeded, "web2 is back in service.*"+roll.ID+".* failed on web2")
-		if v := ends(t, b, "status", runs.Succeeded, "failed on web2").Verdict; !v.Concern {
+		if v := ends(t, b, "status", runs.Succeeded, "web2: os reboot --all failed here").Verdict; !v.Concern {
 			t.Error("status is green")
 		}
 	})
@@ -125,13 +131,13 @@ procedures: [{name: wait, summary: s, effect: restart, roll: true, steps: [{name
 		run := b.Say(scene.Ann, "wait").Run
 		b.Sleep(time.Minute)
 		atWork := "web1 is drained while run " + run + ".* is at work"
-		if v := ends(t, b, "status", runs.Succeeded, atWork).Verdict; v.Concern {
+		if v := ends(t, b, "status", runs.Succeeded, "A run is at work on 1 host. web1: drained, in progress .run "+run).Verdict; v.Concern {
 			t.Error("work in progress is a concern")
 		}
 		matches(t, b.Home(scene.Ann), "⏳[^\n]*"+atWork)
 		known, err := b.Engine().Watched(t.Context(), "web")
-		if problems := known.Concerns(time.Now()); err != nil || len(problems)+len(known.Watches) > 0 {
-			t.Errorf("the problems are %v, and the alerts %v: %v", problems, known.Watches, err)
+		if problems := known.Health(time.Now()).Problems; err != nil || len(problems) > 0 {
+			t.Errorf("the problems are %v: %v", problems, err)
 		}
 		b.Say(scene.Ann, "cancel "+run)
 		b.Ended(run, runs.Cancelled)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/present/problem"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
@@ -24,7 +25,7 @@ func backupConcerns(t *testing.T, b *bubble.Bubble) (text string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, about := range known.Health(time.Now()).Backup.Concerns {
+	for _, about := range known.Health(time.Now()).List.In(problem.OfBackup).Needy().Lines() {
 		text += about.Text + "\n"
 	}
 	return text

@@ -1,14 +1,13 @@
 package problems
 
 import (
-	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"alsbot/internal/records/clusterkeys"
+	"alsbot/internal/records/problemstore"
 	"alsbot/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/troubles"
@@ -73,8 +72,9 @@ func TestAFlappingServiceKeepsItsThreadUntilItStaysDown(t *testing.T) {
 			t.Errorf("the thread has %d ends:\n%s", ends, m.thread(alert))
 		}
 		began = time.Now()
-		flap(40 * time.Minute)
-		if again := m.hears(began, "nginx", "has recovered")[0]; !mentionsApprovers(again) {
+		m.Must(m.Web.StopService("web1", "nginx"))
+		m.Sleep(40 * time.Minute)
+		if again := m.hears(began, "nginx")[0]; !mentionsApprovers(again) {
 			t.Errorf("the lasting return mentions nobody: %s", again.Blocks)
 		}
 	})
@@ -141,8 +141,8 @@ func TestWhatFollowsFromADeadHostIsInItsThreadAndIsMadeUp(t *testing.T) {
 			t.Errorf("the backup of the night is %s, and the one after the host's return is %s", failed.State, again.State)
 		}
 		m.lists()
-		if hooks := m.Post.Hooks(); !slices.ContainsFunc(hooks, func(text string) bool { return strings.Contains(text, failed.ID) }) {
-			t.Errorf("the webhook hasn't heard of the failed backup: %q", hooks)
+		if hooks := m.Post.Hooks(); len(hooks) != 2 {
+			t.Errorf("the webhook has heard %q", hooks)
 		}
 	})
 }
@@ -162,34 +162,64 @@ func TestAScheduledReadIsTriedAgainBeforeAnybodyHears(t *testing.T) {
 	})
 }
 
-// Without the buckets that later releases have added, the store is as 1.5.0 has left it.
+// Without the fields that later releases have added, the alerts are as 1.6.0 has stored them.
 func TestTheOpenAlertsOfAnEarlierReleaseAreNeitherRepeatedNorLost(t *testing.T) {
 	play(t, troubles.Options{}, func(m team) {
 		m.Do("schedule pause backup")
 		m.Web.SetDown("stage1", true)
 		m.Must(m.Web.StopService("web1", "nginx"))
 		m.Morning()
-		m.UpdateStore(func(tx store.Tx) (err error) {
-			for _, name := range []string{clusterkeys.Problems, clusterkeys.BackupFacts, clusterkeys.Sightings, "messages.alerts"} {
-				all := store.Bucket[json.RawMessage]{Name: name}
-				err = errors.Join(err, all.DeleteFunc(tx, store.Range{}, 1000, func(string, json.RawMessage) bool { return true }))
-			}
-			return err
-		})
-		began := time.Now()
+		m.UpdateStore(func(tx store.Tx) error { return errors.Join(asIn160(tx, "production"), asIn160(tx, "staging")) })
+
+		began, hooks := time.Now(), len(m.Post.Hooks())
 		m.Start()
 		m.Sleep(3 * time.Hour)
 		m.hears(began)
+
 		m.Web.SetDown("stage1", false)
 		m.Sleep(time.Hour)
 		m.Must(m.Web.StartService("web1", "nginx"))
 		m.Sleep(time.Hour)
 		m.Do("backup @production")
 		m.Sleep(time.Hour)
+
 		_, mails := m.heard(began)
-		m.contains("the mail", m.transcript(nil, mails), "@staging is reachable again", "nginx on web1 came back", "no backup is overdue")
-		if len(mails) != 3 {
+		ends := []string{"@staging is reachable again", "nginx on web1 came back", "no backup is overdue"}
+		m.contains("the mail", m.transcript(nil, mails), ends...)
+		m.contains("the webhook", strings.Join(m.Post.Hooks()[hooks:], "\n"), ends...)
+		if len(mails) != len(ends) {
 			t.Errorf("people hear:\n%s", m.transcript(m.heard(began)))
 		}
+		m.See(`Solved\.\s+It was: @production: nginx failed`)
 	})
+}
+
+func asIn160(tx store.Tx, cluster string) error {
+	all, err := problemstore.Alerts(tx, cluster)
+	isHook := func(target string) bool { return target == "hook" }
+	for _, a := range all {
+		a.About, a.Shown, a.Posted = nil, nil, 0
+		a.Sent, a.Informed = slices.DeleteFunc(a.Sent, isHook), slices.DeleteFunc(a.Informed, isHook)
+		err = errors.Join(err, problemstore.AlertsBucket.Put(tx, cluster+"/"+a.ID, a))
+	}
+	return err
+}
+
+// The fix is released on Monday, so the night's backup, the staging patch and the read of the updates all meet the absent host.
+func TestAHostThatIsAwayForANightMakesTwoMessages(t *testing.T) {
+	for _, host := range []string{"web1", "db1", "stage1"} {
+		t.Run(host, func(t *testing.T) {
+			play(t, troubles.Options{}, func(m team) {
+				m.Release("curl", "")
+				m.SleepUntil(time.Now().Truncate(troubles.Day).Add(21 * time.Hour))
+				began := time.Now()
+				m.Web.SetDown(host, true)
+				m.Morning()
+				m.Sleep(time.Hour)
+				m.Web.SetDown(host, false)
+				m.Morning()
+				m.hears(began, "unreachable", "after")
+			})
+		})
+	}
 }

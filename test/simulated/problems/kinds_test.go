@@ -37,7 +37,7 @@ func TestADroppedDatabaseNeedsSomebodyUntilItsLossIsAccepted(t *testing.T) {
 		m.morningSays("shop", "is gone")
 		report := m.morningSays("shop", "is gone")
 		m.hears(began, "shop")
-		m.lists("db1:gone:shop", "needs you")
+		m.lists("db1:gone:shop:postgresql-15/main", "needs you")
 		_, accept, _ := strings.Cut(report, "on purpose, type `")
 		accept, _, _ = strings.Cut(accept, "`")
 		m.Do(accept)

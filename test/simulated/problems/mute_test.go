@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/report"
+	"alsbot/report/nagios"
 	"alsbot/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/troubles"
@@ -41,10 +41,8 @@ func TestTheOtherHostsGoOnWhileAMutedOneIsOff(t *testing.T) {
 		if got := m.version("web1", "curl") + " " + m.version("db1", "curl") + " " + m.version("web2", "curl"); got != "1.1 1.1 1" {
 			t.Errorf("web1, db1 and web2 have %s. The patch says: %s", got, m.last("weekly").Why())
 		}
-		known, err := m.Engine().Watched(m.Context(), "production")
-		m.Must(err)
-		if health := known.Health(time.Now()); health.Roles.State == report.Good || health.Backup.State == report.Good {
-			t.Errorf("monitoring gets %+v and %+v", health.Roles, health.Backup)
+		if f := m.finding("roles", "production"); f.State != nagios.OK || !strings.Contains(f.Text, "known until 17 Jan: web2 is unreachable") {
+			t.Errorf("Nagios says %+v", f)
 		}
 
 		m.Sleep(54 * time.Hour)
@@ -92,6 +90,43 @@ func TestTheButtonMutesOneProblemAndUnmuteBringsItBack(t *testing.T) {
 			t.Errorf("people hear:\n%s", m.transcript(messages, mails))
 		}
 		m.contains("the audit log", m.Do("audit").Pre, "muted", "unmuted")
+	})
+}
+
+func TestTheButtonsMuteEndsWithItsOutage(t *testing.T) {
+	playQuickly(t, troubles.Options{}, func(m team) {
+		began := time.Now()
+		m.Web.SetDown("web1", true)
+		m.Sleep(15 * time.Minute)
+		m.PressOn(scene.Ann, "Mute…", m.hears(began, "web1 is unreachable")[0])
+		m.Sleep(time.Minute)
+		m.See("has muted web1 @production until it is solved")
+		if alert := m.See("Known until it is solved"); len(alert.Buttons()) > 0 {
+			t.Errorf("the muted alert has the buttons %q", alert.Buttons())
+		}
+
+		m.Web.SetDown("web1", false)
+		m.Sleep(10 * time.Minute)
+		m.lists()
+
+		began = time.Now()
+		m.Web.SetDown("web1", true)
+		m.Sleep(15 * time.Minute)
+		if again := m.hears(began, "web1 is unreachable")[0]; !mentionsApprovers(again) {
+			t.Errorf("the next outage calls nobody: %s", again.Blocks)
+		}
+	})
+}
+
+func TestAMuteIsListedWhileAllIsWell(t *testing.T) {
+	play(t, troubles.Options{NoBackups: true}, func(m team) {
+		const line = "web1 is muted until 17 Jan"
+		m.Do("mute web1 --for 6d")
+		m.contains("the refusal", m.Do("mute db1 --until-solved").Text, "has no problem now")
+
+		m.morningSays("all is well", line)
+		m.contains("Home", m.Home(scene.Ann), line)
+		m.contains("`problems`", m.Say(scene.Ann, "problems").Text, "All is well", line)
 	})
 }
 

@@ -121,7 +121,7 @@ func TestAServiceThatDiesAfterItsTurnMakesTheUpdateSuspect(t *testing.T) {
 		f.untilTurnOf(id, "web2")
 		f.Fault("unhealthy@web1", "yes")
 		f.ends(id, runs.Failed, "nginx went down on web1 after its turn")
-		f.ends(f.Run("U0ANN", "status"), runs.Succeeded, "are held back as suspect")
+		f.ends(f.Run("U0ANN", "status"), runs.Succeeded, "Updates that are held back")
 	})
 }
 

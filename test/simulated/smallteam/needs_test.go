@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/report"
+	"alsbot/report/nagios"
 	"alsbot/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
@@ -68,10 +68,10 @@ func TestAFixOnPlanIsGreenForPeopleAndMissingForPrograms(t *testing.T) {
 
 		const missing = "1 security update missing"
 		l.shows(status.Verdict.Report, missing)
-		l.shows(l.Do("clusters").Pre, missing)
+		l.shows(l.Do("clusters").Pre, "good; 1 fix goes out on Thursday")
 		known, err := l.Engine().Watched(t.Context(), "production")
 		l.must(err)
-		if part := known.Health(time.Now()).Patches; part.State != report.Bad || !part.Concerns[0].Critical {
+		if part := nagios.Patches(known, known.Health(time.Now())); part.State != nagios.OK || !strings.HasPrefix(part.Data, "security=1;") {
 			t.Errorf("monitoring gets %+v", part)
 		}
 

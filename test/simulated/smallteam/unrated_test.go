@@ -46,8 +46,8 @@ func TestAnUnratedUpdateNeedsSomebodyAfterThirtyDays(t *testing.T) {
 		l.Start()
 		l.morning(31, "need you.*os patch --all.*nginx from Acme has an unrated update on db1, .* in 30 days")
 		l.shows(l.Do("problems @production").Pre+l.Do("problems @production").Text, "cluster:unrated:Acme")
-		if !l.monitoringIsGood() {
-			t.Error("the released check has changed")
+		if l.monitoringIsGood() {
+			t.Error("monitoring doesn't see what needs a person")
 		}
 		onStaging := l.press(l.report(), "Install nginx now")
 		l.agree(l.press(onStaging, "Install on @production now"), "Install nginx on @production")

@@ -111,7 +111,7 @@ func TestALockedBucketGetsOneWarningAndItsCopies(t *testing.T) {
 	play(t, withSnapshots(withBucket(s3, inBucket+keep), `to: "s3://als/store", keep: 1`), func(m team) {
 		m.Sleep(4 * day)
 		m.told(1, "can write to s3://als/web, but not delete there.*locked")
-		m.matches(m.concerns()+m.known().Own, "^$")
+		m.matches(m.concerns()+m.ownProblems(), "^$")
 
 		// This is what a crash right after a removal leaves. The next config would have kept that copy.
 		m.must(s3.Expire(m.recorded()[1].Copies[0].Place))

@@ -44,7 +44,7 @@ func TestAMissingCopyStaysAProblemUntilItIsMade(t *testing.T) {
 		m.Start()
 		m.Sleep(time.Minute)
 		m.makeUps(0)
-		m.told(2, "tries missing copies again by itself")
+		m.told(1, "has 0 of 1 copies")
 
 		m.Say(scene.Ann, `freeze --until Friday --stop-backups --reason sale`)
 		m.Sleep(time.Minute)
@@ -61,7 +61,7 @@ func TestAMissingCopyStaysAProblemUntilItIsMade(t *testing.T) {
 		m.matches(m.concerns(), "^$")
 		m.Sleep(2 * time.Hour)
 		m.makeUps(6)
-		m.told(1, "Solved")
+		m.told(1, "Solved on")
 		m.told(before+4, "")
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/present/problem"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
@@ -103,8 +104,8 @@ func (m team) known() report.Cluster {
 
 // concerns returns a line for each concern about backups, with its advice.
 func (m team) concerns() (text string) {
-	for _, about := range m.known().Health(time.Now()).Backup.Concerns {
-		text += about.Text + " [" + string(about.Do) + "]\n"
+	for _, about := range m.known().Health(time.Now()).List.In(problem.OfBackup).Needy().Lines() {
+		text += about.Text + " [" + string(about.Next) + "]\n"
 	}
 	return text
 }
@@ -121,4 +122,14 @@ func (m team) told(want int, pattern string) {
 	if got != want {
 		m.t.Errorf("%d messages match %s, and not %d", got, pattern, want)
 	}
+}
+
+// ownProblems returns the rows of `problems` that are about alsbot itself.
+func (m team) ownProblems() (text string) {
+	for _, row := range m.Do("problems").Table {
+		if row[0] == "alsbot" {
+			text += row[4]
+		}
+	}
+	return text
 }

@@ -85,11 +85,11 @@ func TestALostServiceHasToRunForFiveMinutes(t *testing.T) {
 		m.breakStaging()
 		m.repair("web1")
 		for range 2 { // Somebody starts the service anew before each reading.
-			m.do("status @staging", runs.Succeeded, "nginx 2 is held back")
+			m.do("status @staging", runs.Succeeded, "held back: nginx 2")
 			m.Sleep(10 * time.Minute)
 			m.must(m.Web.StartService("web1", "nginx"))
 		}
-		m.do("status @staging", runs.Succeeded, "nginx 2 is held back")
+		m.do("status @staging", runs.Succeeded, "held back: nginx 2")
 		m.do("status @staging", runs.Succeeded, "nginx 2 is held back")
 		m.Sleep(5 * time.Minute)
 		if r := m.do("status @staging", runs.Succeeded); strings.Contains(r.Verdict.Summary, "suspect") {

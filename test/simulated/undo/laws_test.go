@@ -39,7 +39,7 @@ func (m team) firstSteps(results ...runs.Run) map[string]string {
 	}
 	known, err := m.Engine().Watched(m.t.Context(), "web")
 	m.must(err)
-	steps["the Home tab"] = string(known.Health(time.Now()).Problems[0].Do)
+	steps["the Home tab"] = string(known.Health(time.Now()).Problems[0].Next)
 	return steps
 }
 
@@ -87,7 +87,7 @@ func TestOnlyTheCulpritStaysHeld(t *testing.T) {
 				m.do("os patch", runs.Succeeded)
 				m.has("web1", want)
 				m.has("web2", want)
-				m.says(m.concerns("web"), "^the update "+culprit+" 2 is held back[^;]*$")
+				m.says(m.concerns("web"), "^the update "+culprit+" 2 is held back[^;]*; "+culprit+" is held back until")
 			})
 		})
 	}

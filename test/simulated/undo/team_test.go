@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/present/problem"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
@@ -226,7 +227,7 @@ func (m team) first(r runs.Run) string {
 func (m team) concerns(cluster string) (text string) {
 	known, err := m.Engine().Watched(m.t.Context(), cluster)
 	m.must(err)
-	for _, c := range known.Health(time.Now()).Roles.Concerns {
+	for _, c := range known.Health(time.Now()).List.In(problem.OfRoles).At(problem.Urgent, problem.NeedsYou, problem.OnPlan).Lines() {
 		text += c.Text + "\n"
 	}
 	return text

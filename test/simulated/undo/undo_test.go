@@ -20,7 +20,7 @@ func TestOnePressBringsTheVictimBack(t *testing.T) {
 		bad := m.do("os patch", runs.Failed, "nginx didn't come back on web1", "web1 got nginx 1 → 2 and curl")
 		m.has("web1", "2 2 1 without nginx drained")
 		undo := "os undo " + bad.ID + " nginx --node web1 @web"
-		for _, r := range []runs.Run{bad, m.do("status", runs.Succeeded, "curl and nginx"), m.do("os patch", runs.Failed, "nginx 2")} {
+		for _, r := range []runs.Run{bad, m.do("status", runs.Succeeded, "held back: curl, nginx"), m.do("os patch", runs.Failed, "nginx 2")} {
 			if got := m.first(r); got != undo {
 				t.Errorf("%s offers %q first", r.Text, got)
 			}
@@ -35,7 +35,7 @@ func TestOnePressBringsTheVictimBack(t *testing.T) {
 		m.See("nginx 2 → 1 · reopens .*CVE-2027-1001")
 		m.ended(m.finish(m.Runs()[0]), runs.Succeeded, "Put nginx 1 back on web1, and nginx runs again", "web1 is back in service")
 		m.has("web1", "2 1 1")
-		m.says(m.concerns("web"), `^the update nginx 2 is held back[^;]*$`)
+		m.says(m.concerns("web"), `^the update nginx 2 is held back[^;]*; nginx is held back until`)
 		m.do(undo, runs.Succeeded, "already back on web1")
 
 		m.do("os patch", runs.Succeeded, "Installed curl on web2")

@@ -1,4 +1,4 @@
-package main
+package nagios
 
 import (
 	"strings"
@@ -101,7 +101,7 @@ func TestAllScreensAgreeOnBackups(t *testing.T) {
 			for screen, isHealthy := range map[string]bool{
 				"the standing":       fault == series.Fine,
 				"health":             c.Health(now).Backup.State == report.Good,
-				"nagios":             judged("backup", c, now).state == nagiosOK,
+				"nagios":             judged("backup", c, now).State == OK,
 				"the report's table": row[1] == "5 h, read" && row[4] == "2 of 2",
 				"its backup's cell":  row[1] == "5 h, read",
 				"the report's text":  !strings.Contains(strings.ReplaceAll(daily.Text(), "⚠️ contact", ""), "⚠️"),

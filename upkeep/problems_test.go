@@ -2,11 +2,14 @@ package upkeep_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/present/problem"
+	"alsbot/internal/records/problemstore"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
@@ -25,12 +28,17 @@ func oldBackup(h *enginetest.Rig) {
 	watched(h, true)
 }
 
-// watched waits until the backups of @prod are under watch, or no longer.
+// watched waits until an alert about the overdue backup of @prod is open, or no longer.
 func watched(h *enginetest.Rig, on bool) {
 	h.T.Helper()
-	h.Eventually(report.Watches.Name, "the watch", func(tx store.Tx) (bool, error) {
-		_, there, err := report.Watches.Get(tx, "prod/backup")
-		return there == on, err
+	awaitAlert(h, problem.BackupOverdue, on)
+}
+
+func awaitAlert(h *enginetest.Rig, kind problem.Kind, isOpen bool) {
+	h.T.Helper()
+	h.Eventually(problemstore.AlertsBucket.Name, "the alert", func(tx store.Tx) (bool, error) {
+		all, err := problemstore.Alerts(tx, "prod")
+		return slices.ContainsFunc(all, func(a problemstore.Alert) bool { return a.Kind == string(kind) && a.IsOpen() }) == isOpen, err
 	})
 }
 
@@ -114,12 +122,8 @@ func TestTheChannelHearsOfWhatNobodyHasTold(t *testing.T) {
 		h.Fault("pretend", "yes:config set")
 		h.Until(h.Run("U0ANN", "maintenance on"), runs.Failed)
 		h.Away(25 * time.Hour)
-		for _, kind := range []string{"backup", "change"} {
-			h.Eventually(report.Watches.Name, "the watch", func(tx store.Tx) (bool, error) {
-				_, there, err := report.Watches.Get(tx, "prod/"+kind)
-				return there, err
-			})
-		}
+		awaitAlert(h, problem.BackupOverdue, true)
+		awaitAlert(h, problem.Unfinished, true)
 		said := strings.Join(h.Posted(), "\n")
 		if !strings.Contains(said, "@prod: no backup. Next, type `export cluster @prod`") || strings.Contains(said, "failed") {
 			t.Errorf("the channel hears %s", said)
@@ -133,10 +137,14 @@ func TestAClusterThatIsNotRecordedYetHasNoAlert(t *testing.T) {
 	enginetest.Bubble(t, func(*config.Config) {}, func(t *testing.T, h *enginetest.Rig) {
 		var known report.Cluster
 		if err := h.Store.View(t.Context(), func(tx store.Tx) (err error) {
-			known, err = report.Read(tx, h.Config, config.Cluster{Name: "new"}, time.Now())
+			known, err = report.ReadWhole(tx, h.Config, config.Cluster{Name: "new"}, time.Now())
 			return err
-		}); err != nil || len(known.Watches) > 0 {
-			t.Errorf("the alerts are %v, and the error is %v", known.Watches, err)
+		}); err != nil {
+			t.Fatal(err)
+		}
+
+		if all := known.Health(time.Now()).List.Needy().All; len(all) != 1 || !all[0].IsEarly {
+			t.Errorf("the problems are %+v", all)
 		}
 	})
 }

@@ -1,13 +1,14 @@
-package alert
+package upkeep
 
 import (
 	"errors"
 	"slices"
 	"time"
 
+	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/archives"
+	"alsbot/internal/present/alert"
 	"alsbot/internal/present/problem"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/text/prose"
@@ -24,35 +25,8 @@ const (
 	tryFor   = 25 * time.Minute
 )
 
-// HushOf returns why people hear little or nothing of a run. The run that ends a schedule's failures is as quiet as the first of them.
-func HushOf(tx store.Tx, r runs.Run) (h problemstore.Hush, isHushed bool, err error) {
-	if r.ID == "" || r.By.Source != runs.FromSchedule && r.By != runs.System {
-		return h, false, nil
-	}
-	h, isHushed, err = problemstore.Hushes.Get(tx, r.ID)
-	if isHushed || err != nil || r.Series == "" || r.State.Final() && r.State != runs.Succeeded {
-		return h, isHushed, err
-	}
-	return problemstore.Hushes.Get(tx, r.Series)
-}
-
-// IsMadeUp reports whether a run is a further try of a scheduled time.
-func IsMadeUp(tx store.Tx, cfg *config.Config, r runs.Run) (bool, error) {
-	if r.By.Source != runs.FromSchedule || r.Slot.IsZero() || r.Series == "" {
-		return false, nil
-	}
-	key := cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
-	slot, _, err := runs.LastSlot(tx, key)
-	return slot.Run != "" && slot.Run != r.ID && slot.At.Equal(r.Slot), err
-}
-
-// IsBackup reports whether a request only takes backups.
-func IsBackup(req model.Request) bool {
-	return req.Definition == "" && slices.Contains([]string{archives.TakeSources, "export cluster", "export node"}, req.Operation)
-}
-
-// Failure is a scheduled run that has just failed.
-type Failure struct {
+// failure is a scheduled run that has just failed.
+type failure struct {
 	Run  runs.Run
 	List problem.List
 	// Nodes has the nodes on which it has failed, and Unreached those that it couldn't reach. "" stands for a failure without a node.
@@ -61,8 +35,8 @@ type Failure struct {
 	LacksLists bool
 }
 
-// NoteFailure decides how people hear of a failure, and whether the run is made up.
-func NoteFailure(tx store.Tx, cfg *config.Config, f Failure) error {
+// noteFailure decides how people hear of a failure, and whether the run is made up.
+func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 	r := f.Run
 	i := cfg.ScheduleOn(r.By.ID, r.Request.Cluster)
 	if i < 0 {
@@ -70,7 +44,7 @@ func NoteFailure(tx store.Tx, cfg *config.Config, f Failure) error {
 	}
 	s := cfg.Schedules[i]
 	before, wasTried, err := problemstore.FurtherTries.Get(tx, s.Key())
-	isMadeUp, unread := IsMadeUp(tx, cfg, r)
+	isMadeUp, unread := alert.IsMadeUp(tx, cfg, r)
 	causes := f.causes()
 	hush, isHushed, unknown := f.hush(tx, causes)
 	if err = errors.Join(err, unread, unknown); err != nil {
@@ -87,7 +61,7 @@ func NoteFailure(tx store.Tx, cfg *config.Config, f Failure) error {
 		again.Causes, again.Due = nil, r.Asked.Add(tryEvery)
 		hush, isHushed = problemstore.Hush{}, true
 		err = problemstore.FurtherTries.Put(tx, s.Key(), again)
-	case len(causes) > 0 && (isRead || IsBackup(r.Request) && s.Ask == 0) && (!isMadeUp || isTrying):
+	case len(causes) > 0 && (isRead || als.TakesBackup(r.Request) && s.Ask == 0) && (!isMadeUp || isTrying):
 		err = problemstore.FurtherTries.Put(tx, s.Key(), again)
 	default:
 		err = problemstore.FurtherTries.Delete(tx, s.Key())
@@ -114,8 +88,7 @@ func shareMirror(tx store.Tx, cfg *config.Config, s config.Schedule, r runs.Run)
 			return first.Hush, first.Schedule != s.Key() && r.Effect == model.Read, err
 		}
 	}
-	mailed := slices.DeleteFunc(cfg.Notified(string(runs.Failed), c.Name), func(target string) bool { return !IsMail(cfg, target) })
-	first = problemstore.Mirror{Thread: r.ID, Mailed: mailed, Schedule: s.Key()}
+	first = problemstore.Mirror{Thread: r.ID, Informed: cfg.Notified(string(runs.Failed), c.Name), Schedule: s.Key()}
 	return h, false, errors.Join(err, problemstore.Mirrors.Put(tx, key, first))
 }
 
@@ -128,9 +101,9 @@ func mayWait(s config.Schedule, r runs.Run) bool {
 
 // causes returns the subjects of the problems that explain the whole failure, or nil. A host that the run couldn't reach counts
 // before any check has missed it.
-func (f Failure) causes() (subjects []string) {
+func (f failure) causes() (subjects []string) {
 	for _, node := range f.Nodes {
-		cause := f.List.CauseOfFailure(node, IsBackup(f.Run.Request))
+		cause := f.List.CauseOfFailure(node, als.TakesBackup(f.Run.Request))
 		if cause == "" && node != "" && f.List.Facts.IsHosts() && slices.Contains(f.Unreached, node) {
 			cause = problem.SubjectOf(problem.HostDown, node, "")
 		}
@@ -143,21 +116,34 @@ func (f Failure) causes() (subjects []string) {
 }
 
 // hush returns the thread of a failure whose causes people knew before the run began. One whose causes are all muted gets no message.
-func (f Failure) hush(tx store.Tx, causes []string) (h problemstore.Hush, isHushed bool, err error) {
+func (f failure) hush(tx store.Tx, causes []string) (h problemstore.Hush, isHushed bool, err error) {
+	if f.isKnown() {
+		return h, true, nil
+	}
+
 	alerts, err := problemstore.Alerts(tx, f.Run.Request.Cluster)
 	for _, subject := range causes {
 		i := slices.IndexFunc(alerts, func(a problemstore.Alert) bool {
 			_, isOpen := a.Open[subject]
-			return isOpen && a.HasThread() && (f.Run.Effect == model.Read || IsBackup(f.Run.Request) || !a.Since.After(f.Run.Asked))
+			return isOpen && a.HasThread() && (f.Run.Effect == model.Read || als.TakesBackup(f.Run.Request) || !a.Since.After(f.Run.Asked))
 		})
 		switch {
 		case i >= 0 && h.Thread == "":
-			h = problemstore.Hush{Thread: alerts[i].Thread, Mailed: alerts[i].Mailed}
+			h = problemstore.Hush{Thread: alerts[i].Thread, Informed: alerts[i].Informed}
 		case i < 0 && !isKnownAbsence(f.List, subject):
 			return h, false, err
 		}
 	}
 	return h, len(causes) > 0, err
+}
+
+// isKnown reports whether the failure is a problem of its own on each of its nodes, and somebody has muted all of those.
+func (f failure) isKnown() bool {
+	own := f.List.Where(func(p problem.Problem) bool { return p.Run == f.Run.ID })
+	isUnexplained := func(node string) bool {
+		return !slices.ContainsFunc(own.All, func(p problem.Problem) bool { return p.Host == node || p.Host == "" })
+	}
+	return len(own.All) > 0 && len(own.At(problem.Known).All) == len(own.All) && !slices.ContainsFunc(f.Nodes, isUnexplained)
 }
 
 func isKnownAbsence(list problem.List, subject string) bool {
@@ -166,34 +152,53 @@ func isKnownAbsence(list problem.List, subject string) bool {
 	})
 }
 
-// releaseTries makes the runs due whose causes have ended, and reports whether a backup is among them. A muted host is no obstacle,
-// because the new run leaves it out.
-func (f *follower) releaseTries() (isMakingUp bool, err error) {
-	for _, s := range f.Config.Schedules {
-		if s.Cluster != f.cluster || f.List.Facts.Contact.Clause != "" {
+// releaseTries makes the runs due whose causes have ended, and reports whether a backup is among them.
+func releaseTries(tx store.Tx, cfg *config.Config, list problem.List) (isMakingUp bool, err error) {
+	for _, s := range cfg.Schedules {
+		if s.Cluster != list.Facts.Cluster || list.Facts.Contact.Clause != "" {
 			continue
 		}
-		again, _, unread := problemstore.FurtherTries.Get(f.tx, s.Key())
-		err = errors.Join(err, unread)
-		if len(again.Causes) == 0 {
-			continue
+
+		isBackup, err := releaseTry(tx, s, list)
+		if err != nil {
+			return false, err
 		}
-		r, _, unread := runs.Get(f.tx, again.Run)
-		err = errors.Join(err, unread)
-		lasts := slices.ContainsFunc(f.List.All, func(p problem.Problem) bool {
-			return slices.Contains(again.Causes, p.Subject) && !isKnownAbsence(f.List, p.Subject)
-		})
-		switch roles := f.List.Facts.Roles; {
-		case r.ID == "" || r.Effect != model.Read && f.now.Sub(again.Slot) > s.CatchUp:
-			err = errors.Join(err, problemstore.FurtherTries.Delete(f.tx, s.Key()))
-		case lasts, roles == nil || !roles.At.After(r.Ended): // Only a check after the failure shows that the cause has ended.
-		default:
-			isMakingUp = isMakingUp || r.Effect != model.Read
-			if again.Due.IsZero() {
-				again.Due = f.now
-				err = errors.Join(err, problemstore.FurtherTries.Put(f.tx, s.Key(), again))
-			}
-		}
+		isMakingUp = isMakingUp || isBackup
 	}
-	return isMakingUp, err
+	return isMakingUp, nil
+}
+
+// releaseTry does that for one schedule. A muted host is no obstacle, because the new run leaves it out.
+func releaseTry(tx store.Tx, s config.Schedule, list problem.List) (isBackup bool, err error) {
+	again, _, err := problemstore.FurtherTries.Get(tx, s.Key())
+	if err != nil || len(again.Causes) == 0 {
+		return false, err
+	}
+
+	r, isKept, err := runs.Get(tx, again.Run)
+	if err != nil {
+		return false, err
+	}
+
+	now := list.Facts.Now.UTC().Round(0)
+	isBackup = r.Effect != model.Read
+	isTooLate := isBackup && now.Sub(again.Slot) > s.CatchUp
+	if !isKept || isTooLate {
+		return false, problemstore.FurtherTries.Delete(tx, s.Key())
+	}
+
+	lasts := slices.ContainsFunc(list.All, func(p problem.Problem) bool {
+		return slices.Contains(again.Causes, p.Subject) && p.Kind != problem.IdleMute && !isKnownAbsence(list, p.Subject)
+	})
+	// Only a check after the failure shows that the cause has ended.
+	isCheckedSince := list.Facts.Roles != nil && list.Facts.Roles.At.After(r.Ended)
+	if lasts || !isCheckedSince {
+		return false, nil
+	}
+
+	if !again.Due.IsZero() {
+		return isBackup, nil
+	}
+	again.Due = now
+	return isBackup, problemstore.FurtherTries.Put(tx, s.Key(), again)
 }

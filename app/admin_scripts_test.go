@@ -9,20 +9,7 @@ import (
 	"alsbot/runs"
 )
 
-func TestProgramsGetAReportWithEveryHost(t *testing.T) {
-	t.Parallel()
-	for _, tt := range []struct{ report, sheet, want string }{
-		{report: "40 hosts: ok", sheet: "web1 ok\nweb2 ok", want: "web1 ok\nweb2 ok"},
-		{report: "web1 ok", want: "web1 ok"},
-	} {
-		sent := withWholeReport(runs.Run{Verdict: &model.Verdict{Report: tt.report, Sheet: tt.sheet}})
-		if sent.Verdict.Report != tt.want {
-			t.Errorf("the report is %q, want %q", sent.Verdict.Report, tt.want)
-		}
-	}
-}
-
-func TestProgramsGetTheScriptsOfAllButHugeRolls(t *testing.T) {
+func TestTheCommandLineGetsTheScriptsOfAllButHugeRolls(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name         string
