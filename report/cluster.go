@@ -12,6 +12,7 @@ package report
 import (
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/config"
@@ -26,6 +27,7 @@ import (
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/surveystore"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -132,8 +134,14 @@ func RunOf(r runs.Run) Run {
 	if r.By.Source == runs.FromSchedule && r.State == runs.Failed && r.Request.Cluster != "" {
 		again = model.Cluster{Name: r.Request.Cluster}.Command("schedule", "run", r.By.ID)
 	}
+
+	why := r.Why()
+	if r.Back != nil { // The rest of the run's own account is out of date.
+		cause, _, _ := strings.Cut(why, ". ")
+		why = cause + ". " + prose.NameOrCount(r.Back.Nodes, "host") + " came back into service."
+	}
 	return Run{again: again, ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
-		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why(), After: r.After, ownReboot: ownReboot(r)}
+		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: why, After: r.After, ownReboot: ownReboot(r)}
 }
 
 func ownReboot(r runs.Run) string {

@@ -101,8 +101,9 @@ func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
 		}
 
 		b.Sleep(time.Minute)
-		matches(t, b.See("os reboot --all @web +failed").Text(), "web2 came back into service at")
+		matches(t, b.See(`os reboot --all @web +failed · `).Text(), "web2 came back into service at")
 		matches(t, b.See("It was: @web: web2 is still drained").Text(), `^✅ Solved[^[]*$`)
+		lacks(t, b.Transcript()[strings.LastIndex(b.Transcript(), "Last 24 h"):], "still drained")
 	})
 }
 

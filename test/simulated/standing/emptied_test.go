@@ -96,7 +96,7 @@ func TestASeriesThatHasEndedRaisesNoWarning(t *testing.T) {
 	play(t, site(2, "sources: [{paths: [/srv/shop, /srv/shpo]}, {paths: /srv/none, on: web2}]", ""), func(m team) {
 		m.do("backup", runs.Failed)
 		m.matches(m.do("backups --all", runs.Succeeded).Verdict.Summary, "lacks data")
-		m.Reload(site(2, "sources: [{paths: /srv/shop, on: web1}], ignore: [\"web2:*\"]", ""))
+		m.Reload(site(2, "sources: [{paths: /srv/shop, on: web1}], ignore: [\"web2:*\"]", nightly))
 		m.do("backup", runs.Succeeded)
 		for _, command := range []string{"backups", "backups --all"} {
 			if v := m.do(command, runs.Succeeded).Verdict; v.Concern {
