@@ -104,10 +104,12 @@ func noteMaintenance(tx store.Tx, c config.Cluster, on bool, began time.Time) er
 		}
 		return problemstore.NoteFinding(tx, c.Name, problemstore.MaintenanceLeft, found) // Without a text, it has ended.
 	}
+
 	who, since, held, err := turnedOn(tx, c.Name, began)
-	if err != nil || held || who != nil && began.Sub(since) < mayStay {
+	if err != nil || held || (who != nil && began.Sub(since) < mayStay) {
 		return err
 	}
+
 	by := "no alsbot run turned it on"
 	if who != nil {
 		by = fmt.Sprintf("run %s (`%s`, requested by %s) turned it on at %s", who.ID, who.Text, who.By.Name(),
@@ -115,6 +117,7 @@ func noteMaintenance(tx store.Tx, c config.Cluster, on bool, began time.Time) er
 	}
 	found.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
 	found.Next = model.Typed("maintenance off @" + c.Name)
+
 	if who != nil && who.State == runs.Lost {
 		// A lost run keeps this record until alsbot has cleaned its nodes. Until then, its command may still be running.
 		_, mayRun, err := remoteFilesOf.Get(tx, who.ID)

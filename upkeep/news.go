@@ -39,6 +39,7 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 		if r.State != runs.Succeeded || r.Verdict == nil || r.Verdict.Lines != nil || !isConfigured || r.Request.Dry {
 			return nil
 		}
+
 		isTested := r.By.Source == runs.FromSlack && r.Cluster.Tested != nil && !r.Started.IsZero()
 		warnings, isNews := warningsOf(r), r.Verdict.News
 		if isAboutWaitingUpdates(r, in) && (isScheduled || isTested || r.Effect == model.Read) {
@@ -53,6 +54,7 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 				}
 			}
 		}
+
 		if isScheduled && isAboutGoneDatabases(tx, cfg, in, r) {
 			warnings = nil
 		}
@@ -61,6 +63,7 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 			err = errors.Join(err, unwritten)
 			r.Attention.Announced = r.Verdict.Concern && !isNews && !warnsAnew
 		}
+
 		if r.Attention == (runs.Attention{}) {
 			return err
 		}

@@ -43,6 +43,7 @@ func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 		return nil
 	}
 	s := cfg.Schedules[i]
+
 	before, wasTried, err := problemstore.FurtherTries.Get(tx, s.Key())
 	isMadeUp, unread := alert.IsMadeUp(tx, cfg, r)
 	causes := f.causes()
@@ -50,22 +51,28 @@ func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 	if err = errors.Join(err, unread, unknown); err != nil {
 		return err
 	}
+
 	isRead := r.Effect == model.Read && !s.Daily()
 	isTrying := wasTried && len(before.Causes) == 0
 	again := problemstore.Again{Run: r.ID, Since: r.Asked, Slot: r.Slot, Causes: causes}
 	if isTrying {
 		again.Since = before.Since
 	}
+
+	hasTriesLeft := (r.Series == "" || isTrying) && r.Asked.Sub(again.Since) < tryFor-time.Minute
+	isUnguardedBackup := als.TakesBackup(r.Request) && s.Ask == 0
+	mayBeMadeUp := (isRead || isUnguardedBackup) && (!isMadeUp || isTrying)
 	switch {
-	case isRead && !isHushed && (r.Series == "" || isTrying) && r.Asked.Sub(again.Since) < tryFor-time.Minute && mayWait(s, r):
+	case isRead && !isHushed && hasTriesLeft && mayWait(s, r):
 		again.Causes, again.Due = nil, r.Asked.Add(tryEvery)
 		hush, isHushed = problemstore.Hush{}, true
 		err = problemstore.FurtherTries.Put(tx, s.Key(), again)
-	case len(causes) > 0 && (isRead || als.TakesBackup(r.Request) && s.Ask == 0) && (!isMadeUp || isTrying):
+	case len(causes) > 0 && mayBeMadeUp:
 		err = problemstore.FurtherTries.Put(tx, s.Key(), again)
 	default:
 		err = problemstore.FurtherTries.Delete(tx, s.Key())
 	}
+
 	if !isHushed && f.LacksLists && err == nil {
 		hush, isHushed, err = shareMirror(tx, cfg, s, r)
 	}

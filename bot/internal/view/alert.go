@@ -39,6 +39,7 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 	if mentions := callTo(m.Mention); len(mentions) > 0 {
 		card.line(mentions...)
 	}
+
 	var buttons []slack.BlockElement
 	for i, step := range m.Steps {
 		words := label.Button{Command: string(step), Here: cluster, SaysWhen: true}
@@ -49,6 +50,7 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 			buttons = append(buttons, button(action.StepPrefix+strconv.Itoa(i), action.NoRun+" "+string(step), card.labelFor(words), i == 0))
 		}
 	}
+
 	if m.Mute != "" && len(m.Mute) <= maxStepValue {
 		mute := button(action.ChoicePrefix+"mute", action.NoRun+" "+string(m.Mute), buttonMute, false)
 		title, text := muteTitle, muteText
@@ -58,6 +60,7 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 		mute.Confirm = slack.NewConfirmationBlockObject(plainText(title, 100), plainText(text, 300), plainText(muteYes, 30), plainText(wordNotNow, 30))
 		buttons = append(buttons, mute)
 	}
+
 	if len(m.Steps) > 0 {
 		card.noButtonsHint = card.Cleaner.Line(model.Advise("Next, type %s.", m.Steps[0]).Text)
 	}

@@ -11,11 +11,14 @@ import (
 
 // HushOf returns why people hear little or nothing of a run. The run that ends a schedule's failures is as quiet as the first of them.
 func HushOf(tx store.Tx, r runs.Run) (h problemstore.Hush, isHushed bool, err error) {
-	if r.ID == "" || r.By.Source != runs.FromSchedule && r.By != runs.System {
+	isUnattended := r.By.Source == runs.FromSchedule || r.By == runs.System
+	if r.ID == "" || !isUnattended {
 		return h, false, nil
 	}
+
+	hasEndedBadly := r.State.Final() && r.State != runs.Succeeded
 	h, isHushed, err = problemstore.Hushes.Get(tx, r.ID)
-	if isHushed || err != nil || r.Series == "" || r.State.Final() && r.State != runs.Succeeded {
+	if isHushed || err != nil || r.Series == "" || hasEndedBadly {
 		return h, isHushed, err
 	}
 	return problemstore.Hushes.Get(tx, r.Series)

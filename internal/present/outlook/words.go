@@ -51,6 +51,7 @@ func (o *Outlook) fixesClause(fixes []Fate, most int) string {
 	if first != last {
 		split = slices.IndexFunc(fixes, func(f Fate) bool { return !f.At.Equal(fixes[0].At) && day(f.At, o.now) != first })
 	}
+
 	soon, count := namesOf(fixes[:split]), countOf(fixes[:split])
 	text := fmt.Sprintf("%d fixes go out %s", count, first)
 	if count == 1 {
@@ -62,6 +63,7 @@ func (o *Outlook) fixesClause(fixes []Fate, most int) string {
 	if fixes[0].by.AwaitsApproval {
 		text += " if somebody approves"
 	}
+
 	if named := strings.Join(soon[:min(len(soon), most)], ", "); len(soon) > most && most > 0 {
 		text += fmt.Sprintf(" (%s and %d more)", named, len(soon)-most)
 	} else if most > 0 {

@@ -93,10 +93,13 @@ func (l List) MarkBackups(v *model.Verdict) {
 	if len(v.Screen) == 0 {
 		return
 	}
+
 	screen := slices.Clone(v.Screen)
 	isEased := false
 	for i, row := range screen {
-		isOfRow := func(p Problem) bool { return p.row != "" && p.row == row.Head || p.Kind == CopyMissing && row.Do != "" }
+		isOfRow := func(p Problem) bool {
+			return (p.row != "" && p.row == row.Head) || (p.Kind == CopyMissing && row.Do != "")
+		}
 		own := l.Where(isOfRow)
 		if i == 0 || len(own.All) == 0 || len(own.Needy().All) > 0 || !isWarning(row) {
 			continue
@@ -107,6 +110,7 @@ func (l List) MarkBackups(v *model.Verdict) {
 			screen[i].Text += " (" + l.KnownUntil(own.All[0]) + ")"
 		}
 	}
+
 	further := l.Where(func(p Problem) bool {
 		return slices.Contains([]Kind{DiskFull, DataGone, RehearsalFailed, CopiesExposed, CopiesVanish, Unchecked}, p.Kind)
 	})
@@ -118,6 +122,7 @@ func (l List) MarkBackups(v *model.Verdict) {
 		}
 		screen = slices.Insert(screen, 1+i, row)
 	}
+
 	switch needy := further.Needy().Lines(); {
 	case len(needy) > 0 && !isWarning(screen[0]):
 		screen[0] = model.Line{Icon: model.IconWarn, Text: "The backups need you."}

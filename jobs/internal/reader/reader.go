@@ -63,6 +63,7 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run, isShown bool) (got Re
 	if err != nil {
 		return got, err
 	}
+
 	one.Cluster.InList = true
 	if f, stopped := plan.Stopped(); stopped {
 		return got, &model.Refusal{Text: f.Text, Next: f.Fix}
@@ -73,6 +74,7 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run, isShown bool) (got Re
 	if plan.Nothing != "" {
 		return Reading{Verdict: model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + plan.Nothing, Whole: true}}, nil
 	}
+
 	if got.Results, err = rd.runSteps(ctx, one.Cluster, plan.Steps); err != nil {
 		return got, err
 	}
@@ -81,6 +83,7 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run, isShown bool) (got Re
 			return got, err
 		}
 	}
+
 	verdict, err := rd.judge(ctx, op, *one, plan, got.Results)
 	if err != nil {
 		return got, err
