@@ -104,9 +104,9 @@ func (f *follower) renamedFrom(subject string) []problem.Problem {
 			return !f.List.Facts.IsHosts() && strings.HasPrefix(subject, problem.SubjectOf(problem.RoleDown, p.Host, "")+":")
 		case problem.LeakingPin:
 			return subject == problem.SubjectOf(problem.Unfinished, p.Host, p.Run)
+		default:
+			name := strings.Trim(untypableIn160.ReplaceAllString(p.Name, "-"), "-")
+			return p.Name != "" && subject == strings.TrimSuffix(problem.SubjectOf(p.Kind, p.Host, "")+":"+name[:min(len(name), maxName)], ":")
 		}
-
-		name := strings.Trim(untypableIn160.ReplaceAllString(p.Name, "-"), "-")
-		return p.Name != "" && subject == strings.TrimSuffix(problem.SubjectOf(p.Kind, p.Host, "")+":"+name[:min(len(name), maxName)], ":")
 	}).All
 }
