@@ -31,7 +31,7 @@ func TestAHostThatTheSchedulesSkipBecomesOverdue(t *testing.T) {
 		m.matches(m.concerns(), "^$")
 		m.Sleep(4 * time.Hour)
 		m.matches(m.concerns(), `^/srv/shop on web2 has no backup \[backups take @web\]`)
-		m.matches(m.do("backups", runs.Succeeded).Verdict.Summary, "/srv/shop on web2 has no backup")
+		m.matches(m.do("backups", runs.Succeeded).Verdict.Summary, "needs you. /srv/shop on web2: no good backup")
 		m.do("backups take @web", runs.Succeeded)
 		m.matches(m.concerns(), "^$")
 		m.Sleep(27 * time.Hour)
