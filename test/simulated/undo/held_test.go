@@ -90,9 +90,9 @@ func TestALostServiceHasToRunForFiveMinutes(t *testing.T) {
 			m.must(m.Web.StartService("web1", "nginx"))
 		}
 		m.do("status @staging", runs.Succeeded, "held back: nginx 2")
-		m.do("status @staging", runs.Succeeded, "nginx 2 is held back")
+		m.do("status @staging", runs.Succeeded, "held back: nginx 2")
 		m.Sleep(5 * time.Minute)
-		if r := m.do("status @staging", runs.Succeeded); strings.Contains(r.Verdict.Summary, "suspect") {
+		if r := m.do("status @staging", runs.Succeeded); strings.Contains(r.Verdict.Summary, "held back") {
 			t.Errorf("nginx has run for five minutes: %s", r.Verdict.Summary)
 		}
 	})
