@@ -68,12 +68,12 @@ func (d Daily) Figures() Figures {
 	f := Figures{From: d.From, To: d.To, Runs: runFigures(d.Runs), Slots: d.Slots, Waiting: runFigures(d.Waiting), Coming: d.Coming,
 		Audit: d.Audit}
 
-	lists := []problem.List{d.OwnList}
+	var lists []problem.List
 	for _, c := range d.Clusters {
 		f.Clusters = append(f.Clusters, c.figures(d.To))
 		lists = append(lists, c.Health(d.now()).List)
 	}
-	f.Problems = problem.Entries(lists...)
+	f.Problems = problem.Entries(append(lists, d.OwnList)...) // `problems` has the same order.
 	return f
 }
 

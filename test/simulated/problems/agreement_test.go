@@ -76,7 +76,11 @@ func (m team) compareAnswers(trouble troubles.Trouble) (scrapes []scrape) {
 
 	before := m.truthOf("")
 	scrapes = append(scrapes, m.compareOnMorning(daily, before))
-	m.compareNotices(before, began, hooks, trouble.Name == "mail")
+	if trouble.Name == "bad" { // The run that has failed and was undone is an event, which everybody hears of once.
+		m.hearsOnlyOfTheRun(began, hooks)
+	} else {
+		m.compareNotices(before, began, hooks, trouble.Name == "mail")
+	}
 	if !before.acts() {
 		return scrapes
 	}
@@ -204,6 +208,14 @@ func (m team) compareNotices(tr truth, from time.Time, hooks int, isMailRefused 
 		m.t.Errorf("the webhook has heard nothing of %+v", tr.needy)
 	} else if isCalm && len(notices) > 0 {
 		m.t.Errorf("nothing needs anybody, and the webhook has got %q", notices)
+	}
+}
+
+func (m team) hearsOnlyOfTheRun(from time.Time, hooks int) {
+	_, mails := m.heard(from)
+	notices := m.Post.Hooks()[hooks:]
+	if len(mails) != 1 || len(notices) != 1 || !strings.HasPrefix(notices[0], "Failed: os patch") {
+		m.t.Errorf("the webhook has got %q, and by mail:\n%s", notices, m.transcript(nil, mails))
 	}
 }
 
