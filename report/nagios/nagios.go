@@ -102,6 +102,9 @@ func Patches(c report.Cluster, h report.Health) Finding {
 // Roles is the check of a cluster's roles or hosts.
 func Roles(c report.Cluster, h report.Health) Finding {
 	f := roleFigures(c, h).with(h.List.In(problem.OfContact, problem.OfRoles, problem.OfMaintenance).WithoutConsequences())
+	if last := h.List.Facts.Roles; h.Unreachable() && (last == nil || last.Down == 0) { // Nobody knows whether that still holds.
+		f.Data = ""
+	}
 	return f.withDoubt(h, h.Roles, report.RolesFresh)
 }
 

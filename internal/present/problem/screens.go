@@ -2,6 +2,7 @@ package problem
 
 import (
 	"slices"
+	"strings"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
@@ -27,8 +28,10 @@ func (l List) MarkStatus(v *model.Verdict) {
 	for _, p := range l.All {
 		hosts, ofHost[p.Host] = append(hosts, p.Host), append(ofHost[p.Host], p)
 	}
+
 	screen := slices.Clone(v.Screen)
 	added, needy := 0, 0
+	var remarks []string // A summary leaves out the good rows, so it needs what is only named in them.
 	for _, host := range prose.Unique(hosts) {
 		all := ofHost[host]
 		worst := slices.MinFunc(all, func(a, b Problem) int { return int(a.Level - b.Level) })
@@ -40,10 +43,16 @@ func (l List) MarkStatus(v *model.Verdict) {
 			added++
 			screen, i = slices.Insert(screen, added, model.Line{Icon: model.IconGood, Head: host, Text: "works"}), added
 		}
-		if i >= 0 {
-			l.markHost(&screen[i], all, worst)
+		if i < 0 {
+			continue
+		}
+
+		l.markHost(&screen[i], all, worst)
+		if screen[i].Icon == model.IconGood && worst.Label != "" {
+			remarks = append(remarks, host+": "+screen[i].Text+".")
 		}
 	}
+
 	switch {
 	case needy > 0 && l.Facts.IsHosts():
 		screen[0] = model.Line{Text: status.NeedYou(needy, len(l.Facts.Hosts))}
@@ -53,6 +62,7 @@ func (l List) MarkStatus(v *model.Verdict) {
 	// The worst rows come first, also those that have only now turned out to need somebody.
 	slices.SortStableFunc(screen[1:], func(a, b model.Line) int { return badness(b) - badness(a) })
 	v.Show(screen)
+	v.Summary = strings.Join(append([]string{v.Summary}, remarks[:min(len(remarks), maxAddedRows)]...), " ")
 
 	switch all := l.Needy().All; {
 	case !v.Concern:
