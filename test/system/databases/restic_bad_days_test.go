@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"alsbot/internal/nodescript"
 	"alsbot/runs"
@@ -92,6 +93,11 @@ func TestASnapshotHasWhatAnArchiveWouldHave(t *testing.T) {
 	})
 }
 
+// uncheckedSince returns the time from which the list of problems counts, if a backup of one tree couldn't check its repository.
+func uncheckedSince(r runs.Run) time.Time {
+	return r.Verdict.Archives[0].Source.Snapshot.UncheckedSince
+}
+
 func TestARepositoryOnItsBadNights(t *testing.T) {
 	withEachRestic(t, 1, toTheNAS+photoTree, func(s resticSite) {
 		n := s.web1
@@ -130,10 +136,15 @@ func TestARepositoryOnItsBadNights(t *testing.T) {
 		// Somebody's own backup keeps alsbot from checking. Its lock stays when it is killed.
 		s.byHand(`mkfifo /tmp/never; restic backup --stdin <>/tmp/never >/dev/null 2>&1 &
 			until ls ` + onTheNAS + `/locks | grep -qx '[0-9a-f]*'; do sleep 0.1; done`)
-		s.do("backup", runs.Succeeded, "wasn't checked.* is in use")
+		since := uncheckedSince(s.do("backup", runs.Succeeded, "wasn't checked.* is in use"))
+		if next := uncheckedSince(s.do("backup", runs.Succeeded, "wasn't checked")); since.IsZero() || !next.Equal(since) {
+			s.t.Errorf("the repository is unchecked since %s, and after the next backup since %s", since, next)
+		}
 		s.do("backups rehearse latest", runs.Failed, "is in use")
 		n.Run("pkill -9 -x restic; while pgrep -x restic; do sleep 0.1; done")
-		s.quietly("backup")
+		if r := s.do("backup", runs.Succeeded); r.Verdict.Concern || !uncheckedSince(r).IsZero() {
+			s.t.Errorf("the lock is gone, and the backup says: %s", r.Verdict.Summary)
+		}
 
 		// A tag changes a snapshot's ID.
 		s.byHand("restic tag --add mine latest")
