@@ -74,8 +74,8 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	if len(chosen) == 0 {
 		v.Screen[0] = model.Line{Icon: model.IconWarn, Text: noneFits(r, c)}
 	}
-	if silent := noteSeries(&v, c); ShowsSeries(r, c) { // The engine adds the rows, because only it knows what is due.
-		v.Screen = silent
+	if notes := noteSeries(&v, c); ShowsSeries(r, c) { // The engine adds the rows, because only it knows what is due.
+		v.Screen = notes
 	} else {
 		for _, remark := range v.Account.Remarks {
 			v.Screen = append(v.Screen, model.Line{Icon: model.IconWarn, Text: prose.Sentence(remark)})
@@ -115,8 +115,8 @@ func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
 	return rows
 }
 
-// noteSeries names the present series whose last backup isn't good, and the hosts that couldn't be asked. It returns a screen's note
-// about those hosts.
+// noteSeries names the present series whose last backup isn't good, and the hosts that couldn't be asked or have left the config.
+// It returns a screen's notes about those hosts.
 func noteSeries(v *model.Verdict, c model.Cluster) (notes []model.Line) {
 	var bad, silent, gone []string
 	for _, a := range archives.OfPresentSeries(c, archives.LastRound(c.History.Archives)) {
@@ -154,7 +154,9 @@ func noteSeries(v *model.Verdict, c model.Cluster) (notes []model.Line) {
 		notes = []model.Line{{Icon: model.IconWarn, Text: clause + "."}}
 	}
 	if len(gone) > 0 {
-		v.Account.Remarks = append(v.Account.Remarks, "No longer in the config: "+prose.UpToThree(prose.Unique(gone)))
+		clause := "No longer in the config: " + prose.UpToThree(prose.Unique(gone))
+		v.Account.Remarks = append(v.Account.Remarks, clause)
+		notes = append(notes, model.Line{Text: clause + ". Add --all to see the backups that are left."})
 	}
 	return notes
 }

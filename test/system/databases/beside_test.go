@@ -85,7 +85,7 @@ func TestOneObjectDoesNotCostTheDatabase(t *testing.T) {
 	psql(n, "shop", "drop owned by visitor; drop role visitor")
 
 	s.do("backups rehearse latest", runs.Failed, "rows of public.odd: value for domain", "view abroad")
-	s.do("backups", runs.Succeeded, "Didn't load in a rehearsal: .*"+id[shop], id[shop]+" .* unloadable")
+	s.do("backups", runs.Succeeded, "on web1: the newest didn't load in a rehearsal", id[shop]+" .* unloadable")
 	s.says("didn't load in its rehearsal", "nagios", "backup")
 
 	n.Run("rm /var/backups/alsbot/*roles-of*")

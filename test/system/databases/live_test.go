@@ -54,7 +54,7 @@ func TestTheAdviceForAContainerAndForMongoDBWorks(t *testing.T) {
 	o.Config = configOn(t, "../../../"+s.advised(r, `docs/reference/\S+\.md`), "hooks")
 	s.Reconfigure(o)
 	s.quietly("backup")
-	s.quietly("backups")
+	s.do("backups", runs.Succeeded, `Then add ."web1:mongodb". to backup.ignore`) // alsbot can't see what a hook saves.
 	n.Run("docker exec shop-db-1 psql -U postgres -c 'drop table orders'")
 	s.do("restore latest --of postgres", runs.Succeeded)
 	s.equal("the rows that come back", n.Run(`cd /var/backups/alsbot; docker exec shop-db-1 psql -U postgres -Atc 'table orders'

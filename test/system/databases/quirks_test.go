@@ -31,7 +31,7 @@ func TestADatabaseThatIsEmptyAfterAnUpgradeIsSuspect(t *testing.T) {
 
 	n.Run("pg_renamecluster $(cat /tmp/version) main live")
 	s.quietly("backup")
-	s.quietly("backups")
+	s.do("backups", runs.Succeeded, "PostgreSQL 14/main on web1 has stopped or is gone", "If it was retired, type `backups accept")
 }
 
 func TestRootOfMySQLHasAPassword(t *testing.T) {

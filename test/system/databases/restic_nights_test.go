@@ -198,7 +198,7 @@ func TestARepositoryThatARehearsalMissesIsNotGood(t *testing.T) {
 
 		n.Run("mv /mnt/nas/restic /mnt/nas/away")
 		s.do("backups rehearse latest", runs.Failed, "there is no repository")
-		listed := s.do("backups", runs.Succeeded, "The last verified backup", "MiB +unreachable")
+		listed := s.do("backups", runs.Succeeded, "/srv/photos on web1: .* out of reach", "MiB +unreachable")
 		if !slices.ContainsFunc(listed.Verdict.Screen, func(row model.Line) bool { return row.Icon == model.IconBad && row.Head != "" }) {
 			s.t.Errorf("the list doesn't call the backup bad: %+v", listed.Verdict.Screen)
 		}
