@@ -157,7 +157,7 @@ func TestAnImportLooksForTheLastBackup(t *testing.T) {
 	}
 	asked := func(backup, want string) string {
 		t.Helper()
-		id := v.Run("U0ANN", "import cluster "+source)
+		id := v.Run("U0ANN", "import cluster "+source+" --no-backup")
 		if r := v.Until(id, runs.Awaiting); r.Plan.Backup != backup || !strings.Contains(fmt.Sprint(r.Plan.Findings), want) {
 			t.Errorf("want backup %s and %q, got %s and %+v", backup, want, r.Plan.Backup, r.Plan.Findings)
 		}

@@ -62,7 +62,7 @@ func TestADrainedHostStaysVisibleUntilItIsBack(t *testing.T) {
 	f.control("Repair web2")
 	for _, screen := range [][2]string{{"hosts @web", "but is still"}, {"clusters", "Groups:"}, {"status @all", "needs attention"}, {"daily @web", "Daily report"}} {
 		f.say("/als " + screen[0])
-		if text := f.newestWith(screen[1], screen[0]); !regexp.MustCompile(`web2\s.*still drained`).MatchString(text) {
+		if text := f.newestWith(screen[1], screen[0]); !regexp.MustCompile(`web2[\s:].*still drained`).MatchString(text) {
 			t.Errorf("%s says:\n%s", screen[0], text)
 		}
 	}

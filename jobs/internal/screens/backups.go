@@ -69,8 +69,9 @@ func showSeries(v *model.Verdict, r runs.Run, known report.Cluster, list problem
 	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: series.NightsLegend},
 		{Small: true, Text: "For each backup and its ID, add --all"}})
 
-	if needy := list.In(problem.OfBackup).Needy().Lines(); len(needy) > 0 && v.Next.Empty() {
-		v.Next = needy[0].Advice(r.Cluster.Command("backups"))
+	thisScreen := r.Cluster.Command("backups") // It has the cure of the problems that lead to it.
+	if needy := list.In(problem.OfBackup).Needy().Lines(); len(needy) > 0 && needy[0].Next != thisScreen && v.Next.Empty() {
+		v.Next = needy[0].Advice(thisScreen)
 	}
 	if i := slices.IndexFunc(known.Series, func(s series.State) bool { return s.Last == "" && s.Command != "" }); i >= 0 && v.Next.Empty() {
 		v.Next = model.Offer("To take the first backup, type %s.", r.Cluster.Command(known.Series[i].Command))

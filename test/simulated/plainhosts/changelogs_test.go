@@ -253,7 +253,7 @@ func TestOSStatusCallsAPackageByItsSource(t *testing.T) {
 		forPeople := all.Summary + model.ReportForPeople(*all)
 		lacks(t, forPeople, "libc6")
 		lacks(t, forPeople, "libssl3")
-		matches(t, all.Report, "libssl3, openssl") // Programs get the binary packages too.
+		matches(t, strings.Join(all.Data.OS.Nodes[0].Names, " "), "libssl3") // JSON has the binary packages.
 		one := ends(t, b, "os status openssl", runs.Succeeded, "openssl on web1, web2 and web3: 1, security update 2 is waiting")
 		matches(t, one.Verdict.Next.Text, "os patch libssl3 openssl @web")
 		ends(t, b, "os status glibc", runs.Succeeded, "glibc on web1, web2 and web3: 1, security update 2 is waiting")

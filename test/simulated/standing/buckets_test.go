@@ -54,6 +54,7 @@ func (m team) loseOriginal(b runs.Backup) {
 
 func TestALifecycleRuleRaisesOneAlert(t *testing.T) {
 	sweep.Nightly(t)
+	const onlyVanished = `^\d+ copies have vanished from s3://als/web \[backups --all @web\]\s*$`
 	for name, days := range map[string]int{"days": 5, "weeks": 70} {
 		t.Run(name, func(t *testing.T) {
 			s3 := s3test.StartForBubble(t)
@@ -63,17 +64,17 @@ func TestALifecycleRuleRaisesOneAlert(t *testing.T) {
 					m.expire(s3, day)
 					m.Sleep(day)
 				}
-				m.told(1, "3 copies have vanished from s3://als/web. alsbot copies once more.*lifecycle rule")
+				m.told(1, `copies have vanished from s3://als/web\.\s+To do: Look for a lifecycle rule`)
 				m.told(1, "vanished|Solved|⚠️")
 				m.makeUps(4)
-				m.matches(m.concerns(), "^$")
+				m.matches(m.concerns(), onlyVanished)
 				m.do("backups --all @web", runs.Succeeded)
 				m.See("missing in s3://als/web")
 
 				m.expire(s3, 0) // Somebody empties the bucket.
 				m.Sleep(2 * time.Hour)
-				m.told(2, "vanished")
-				m.matches(m.concerns(), "^$")
+				m.told(1, "vanished")
+				m.matches(m.concerns(), onlyVanished)
 				old := m.recorded()[days]
 				m.do("backups fetch "+old.Run, runs.Succeeded)
 				m.do("backups verify "+old.Run+" --copy s3", runs.Succeeded)

@@ -143,7 +143,7 @@ func TestAPinThatDoesNotHoldNeedsSomebody(t *testing.T) {
 		}
 		m.do("daily @production", runs.Succeeded)
 		m.See("(?s)Daily report.*" + leak + ".*To do: Run sudo mv")
-		m.do("status @production", runs.Succeeded, leak, "sudo mv")
+		m.do("status @production", runs.Succeeded, "web2: works; the pin against nginx 2 doesn't hold", "sudo mv")
 		m.must(os.Rename(rival, rival+".d/00-local-preferences"))
 		if text := m.do("status @production", runs.Succeeded).Verdict.Summary; strings.Contains(text, "pin") {
 			t.Errorf("after the cure, status says: %s", text)

@@ -52,11 +52,12 @@ func TestUnderItsUnitAlsbotKnowsItsHost(t *testing.T) {
 	bed.Install(hostbed.Package{Name: "app", Version: "1"})
 	bed.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: "2", Reboot: true})
 
-	for _, command := range []string{"os patch", "os status", "status"} {
-		answer := s.web1.Run("alsbot do " + command + " 2>&1 || :")
-		s.says(answer, "alsbot runs (on it|there)")
+	const reason = "alsbot runs (on it|there)"
+	for _, step := range []struct{ command, says string }{{"os patch", reason}, {"os status", reason}, {"status", "needs a reboot by hand"}} {
+		answer := s.web1.Run("alsbot do " + step.command + " 2>&1 || :")
+		s.says(answer, step.says)
 		if strings.Contains(answer, "os reboot") {
-			t.Errorf("%s advises a reboot that alsbot wouldn't do:\n%s", command, answer)
+			t.Errorf("%s advises a reboot that alsbot wouldn't do:\n%s", step.command, answer)
 		}
 	}
 	if reboots := bed.Reboots(); len(reboots) > 0 {
