@@ -74,7 +74,9 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	if len(chosen) == 0 {
 		v.Screen[0] = model.Line{Icon: model.IconWarn, Text: noneFits(r, c)}
 	}
-	if notes := noteSeries(&v, c); ShowsSeries(r, c) { // The engine adds the rows, because only it knows what is due.
+
+	noteSeries(&v, c)
+	if notes := noteHosts(&v, c); ShowsSeries(r, c) { // The engine adds the rows, because only it knows what is due.
 		v.Screen = notes
 	} else {
 		for _, remark := range v.Account.Remarks {
@@ -115,25 +117,15 @@ func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
 	return rows
 }
 
-// noteSeries names the present series whose last backup isn't good, and the hosts that couldn't be asked or have left the config.
-// It returns a screen's notes about those hosts.
-func noteSeries(v *model.Verdict, c model.Cluster) (notes []model.Line) {
-	var bad, silent, gone []string
+// noteSeries names the present series whose last backup isn't good.
+func noteSeries(v *model.Verdict, c model.Cluster) {
+	var bad []string
 	for _, a := range archives.OfPresentSeries(c, archives.LastRound(c.History.Archives)) {
 		if a.Verdict != backups.Verified {
 			bad = append(bad, a.Series())
 		}
 	}
-	for _, a := range backups.OnNodes(c.History.Archives) {
-		if archives.HasLeft(c, a) {
-			gone = append(gone, a.Node)
-		} else if !a.Away.IsZero() {
-			silent = append(silent, a.Node)
-		}
-	}
-	if len(bad) > 0 {
-		v.AddRemark("Failed or suspect last time: "+prose.UpToThree(bad), model.Advice{})
-	}
+
 	var unloadable, lacking []string
 	for _, a := range archives.OfPresentSeries(c, archives.NewestUsable(c)) {
 		if a.FailedRehearsal() {
@@ -142,21 +134,39 @@ func noteSeries(v *model.Verdict, c model.Cluster) (notes []model.Line) {
 			lacking = append(lacking, a.Series())
 		}
 	}
+
+	if len(bad) > 0 {
+		v.AddRemark("Failed or suspect last time: "+prose.UpToThree(bad), model.Advice{})
+	}
 	if len(unloadable) > 0 {
 		v.AddRemark("Didn't load in a rehearsal: "+prose.UpToThree(unloadable), model.Advice{})
 	}
 	if len(lacking) > 0 {
 		v.AddRemark("The last backup lacks data: "+prose.UpToThree(lacking), model.Advice{})
 	}
+}
+
+// noteHosts names the hosts with backups that couldn't be asked, or have left the config. It returns the same as lines of a screen.
+func noteHosts(v *model.Verdict, c model.Cluster) (notes []model.Line) {
+	var silent, gone []string
+	for _, a := range backups.OnNodes(c.History.Archives) {
+		if archives.HasLeft(c, a) {
+			gone = append(gone, a.Node)
+		} else if !a.Away.IsZero() {
+			silent = append(silent, a.Node)
+		}
+	}
+
 	if len(silent) > 0 {
 		clause := "The files on " + prose.NameOrCount(prose.Unique(silent), "host") + " can't be reached"
 		v.AddRemark(clause, model.Advice{})
-		notes = []model.Line{{Icon: model.IconWarn, Text: clause + "."}}
+		notes = append(notes, model.Line{Icon: model.IconWarn, Text: clause + "."})
 	}
+
 	if len(gone) > 0 {
 		clause := "No longer in the config: " + prose.UpToThree(prose.Unique(gone))
 		v.Account.Remarks = append(v.Account.Remarks, clause)
-		notes = append(notes, model.Line{Text: clause + ". Add --all to see the backups that are left."})
+		notes = append(notes, model.Line{Text: clause + "."})
 	}
 	return notes
 }

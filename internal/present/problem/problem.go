@@ -68,14 +68,6 @@ type Words struct {
 // Briefly returns the short form of the text.
 func (w Words) Briefly() string { return cmp.Or(w.Brief, w.Text) }
 
-// Advice returns the next step for the answer to a command, which doesn't offer itself again.
-func (w Words) Advice(answered model.Typed) model.Advice {
-	if w.Next == "" || w.Next == answered {
-		return model.Advice{Text: w.ByHand}
-	}
-	return model.Offer("Type %s.", w.Next)
-}
-
 // Problem is one thing that is wrong, or that waits.
 type Problem struct {
 	Kind  Kind

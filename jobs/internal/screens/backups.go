@@ -69,9 +69,14 @@ func showSeries(v *model.Verdict, r runs.Run, known report.Cluster, list problem
 	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: series.NightsLegend},
 		{Small: true, Text: "For each backup and its ID, add --all"}})
 
-	thisScreen := r.Cluster.Command("backups") // It has the cure of the problems that lead to it.
-	if needy := list.In(problem.OfBackup).Needy().Lines(); len(needy) > 0 && needy[0].Next != thisScreen && v.Next.Empty() {
-		v.Next = needy[0].Advice(thisScreen)
+	if needy := list.In(problem.OfBackup).Needy().Lines(); len(needy) > 0 && v.Next.Empty() {
+		switch worst := needy[0]; worst.Next {
+		case r.Cluster.Command("backups"): // This screen has the cure in a row.
+		case "":
+			v.Next = model.Advice{Text: worst.ByHand}
+		default:
+			v.Next = model.Offer("Type %s.", worst.Next)
+		}
 	}
 	if i := slices.IndexFunc(known.Series, func(s series.State) bool { return s.Last == "" && s.Command != "" }); i >= 0 && v.Next.Empty() {
 		v.Next = model.Offer("To take the first backup, type %s.", r.Cluster.Command(known.Series[i].Command))
