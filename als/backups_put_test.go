@@ -15,6 +15,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/verdicts"
 	"alsbot/sim/node"
 )
 
@@ -201,7 +202,7 @@ func TestImportOfABackup(t *testing.T) {
 		}
 	}
 	req, op := asked(t, "import cluster "+id)
-	v := op.Conclude(req, b.c, plan, model.Results{{Key: "put", Node: model.Core, Exit: 1, Output: []byte("c0=altered\nc1=missing\nnode=missing\n")}})
+	v := verdicts.Conclude(op, req, b.c, plan, model.Results{{Key: "put", Node: model.Core, Exit: 1, Output: []byte("c0=altered\nc1=missing\nnode=missing\n")}})
 	if v.Outcome != model.Failed || !strings.Contains(v.Summary, "/var/backups/a.tgz is altered") || !strings.Contains(v.Summary, "nothing was wiped") ||
 		len(v.Archives) != 1 || len(v.Archives[0].Copies) != 2 || v.Archives[0].Cluster != "old" {
 		t.Errorf("%s: %s, %+v", v.Outcome, v.Summary, v.Archives)

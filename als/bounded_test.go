@@ -38,7 +38,7 @@ func TestVerdictsAreBounded(t *testing.T) {
 		req, err := grammar.Parse(text, als.Operations)
 		must(t, err)
 		op, _ := als.Operations.Find(req.Operation)
-		_, v := tellWith(t, testCluster(), text, s, op.Conclude)
+		_, v := tellWith(t, testCluster(), text, s, concluding(op))
 		if len(v.Summary) > 4<<10 || len(v.Report) > 256<<10 {
 			t.Errorf("%s: a summary of %d bytes, a report of %d: %.100s", text, len(v.Summary), len(v.Report), v.Summary)
 		}

@@ -5,7 +5,6 @@
 package als
 
 import (
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/hostbackup"
@@ -20,12 +19,6 @@ import (
 	"alsbot/internal/ops/storage"
 	"alsbot/internal/ops/undrain"
 	"alsbot/internal/ops/upgrade"
-	"alsbot/internal/planning/archives"
-	"alsbot/internal/planning/impact"
-	"alsbot/internal/planning/judge"
-	"alsbot/internal/planning/probe"
-	"alsbot/internal/planning/procedure"
-	"alsbot/internal/planning/verdicts"
 )
 
 // Operations is everything that can be asked, in the order of help. The list
@@ -86,25 +79,24 @@ var Operations = model.Catalogue{
 	monitor.Nagios,
 	logs.Report,
 	logs.Logs,
-	grammar.HelpCommand,
-	grammar.PlanCommand,
+	HelpCommand,
+	PlanCommand,
 }
 
-// init connects package model to the catalogue and to the code that knows kato.
-func init() {
-	model.Register(model.Platform{
-		Operations:         &Operations,
-		Conclude:           verdicts.Conclude,
-		Counts:             judge.Counts,
-		Impact:             impact.Of,
-		ImpactLine:         impact.Line,
-		NoteElsewhere:      impact.AddRestart,
-		SayUnreachableOnce: probe.MergeUnreachable,
-		SecondSources:      probe.SecondSources,
-		AnswerProbes:       probe.AnswerProbes,
-		Answers:            probe.CheckAnswers,
-		LogProbes:          judge.LogProbes,
-		WithHooks:          procedure.WithHooks,
-		WithBackupID:       archives.WithBackupID,
-	})
+// Lookup returns the operation with a name, as a kind of cluster has it. For a procedure or a command of alsbot itself, it returns
+// the zero Operation, whose fields all mean "nothing special".
+func Lookup(kind model.ClusterKind, name string) model.Operation {
+	op, _ := Operations.Find(name)
+	return op.OnKind(kind)
 }
+
+// OperationOn is Lookup for a request. A procedure that has taken the name of an operation has none of that operation's traits.
+func OperationOn(kind model.ClusterKind, r model.Request) model.Operation {
+	if r.Definition != "" {
+		return model.Operation{}
+	}
+	return Lookup(kind, r.Operation)
+}
+
+// OperationOf is OperationOn for traits that both kinds of cluster share, or that only ALS has.
+func OperationOf(r model.Request) model.Operation { return OperationOn(model.ALSCluster, r) }

@@ -41,6 +41,21 @@ func golden(t *testing.T, name, got string) {
 	}
 }
 
+func TestEachActionBelongsToAnOperation(t *testing.T) {
+	var names []string
+	for _, op := range als.Operations {
+		if model.ActionOf(op.Name) != (model.Action{}) {
+			names = append(names, op.Name)
+		}
+	}
+
+	want := []string{"patch install", "patch revert", "patch reset", "maintenance on", "maintenance off",
+		"start", "stop", "restart", "role add", "role remove"}
+	if !slices.Equal(names, want) {
+		t.Errorf("these operations have an action: %q, want %q", names, want)
+	}
+}
+
 func TestHelp(t *testing.T) {
 	for _, topic := range []string{"patch install", "export cluster", "patch", "stop"} {
 		text, err := grammar.Help(als.Operations, " "+strings.ToUpper(topic)+" ")
@@ -57,7 +72,7 @@ func TestHelp(t *testing.T) {
 func TestMarkdownNamesEveryCommand(t *testing.T) {
 	doc := grammar.Markdown(als.Operations)
 	for _, op := range als.Operations {
-		op = model.OnKind(op, model.HostsCluster) // The section of a shared command begins with its form for plain hosts.
+		op = op.OnKind(model.HostsCluster) // The section of a shared command begins with its form for plain hosts.
 		if !strings.Contains(doc, "| ["+op.Name+"](#") || !strings.Contains(doc, "\n### "+op.Name+"\n\n    "+grammar.Usage(op)+"\n") {
 			t.Errorf("%s is missing", op.Name)
 		}

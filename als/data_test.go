@@ -8,6 +8,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/verdicts"
 )
 
 // Data that earlier versions stored is read, and data is read as it was
@@ -59,7 +60,7 @@ func TestAPartOfTheRolesIsNotCounted(t *testing.T) {
 	} {
 		req, op := asked(t, "start router")
 		plan := model.Plan{Operation: op.Name, Format: 1, Effect: model.Restart}
-		v := op.Conclude(req, tt.c, plan, model.Results{{Key: "roles-after", Node: model.Core, Output: []byte(tt.after)}})
+		v := verdicts.Conclude(op, req, tt.c, plan, model.Results{{Key: "roles-after", Node: model.Core, Output: []byte(tt.after)}})
 		got := ""
 		if v.Data.Roles != nil {
 			got = v.Data.Roles.Text

@@ -33,7 +33,7 @@ func TestDifferencesOfLongLists(t *testing.T) {
 		"none":          {model.Plan{Operation: "patch install", Format: 1}, "it no longer installs patch-with-a-long-name-0000,"},
 		"one long word": {plan(strings.Repeat("x", 1<<20)), "a new patch has appeared: xxx"},
 	} {
-		diff := strings.Join(model.Differences(plan(many...), c.now), "; ")
+		diff := strings.Join(model.Operation{}.Differences(plan(many...), c.now), "; ")
 		if !strings.HasPrefix(diff, c.want) || len(diff) > 1500 {
 			t.Errorf("%s: %d bytes: %.200s", name, len(diff), diff)
 		}
@@ -46,7 +46,7 @@ func TestDifferencesSayWhatIsNew(t *testing.T) {
 		return model.Plan{Operation: "patch install", Format: 1, Facts: []model.Fact{
 			{Key: "patches", Name: "patches", Value: patches}, {Key: "restarting-roles", Name: "roles that restart", Value: roles}}}
 	}
-	got := model.Differences(plan("a, b", "dea on 10.0.0.12"), plan("a, b, c", "dea on 10.0.0.12, 10.0.0.13; router on 10.0.0.10, 10.0.0.11"))
+	got := model.Operation{}.Differences(plan("a, b", "dea on 10.0.0.12"), plan("a, b, c", "dea on 10.0.0.12, 10.0.0.13; router on 10.0.0.10, 10.0.0.11"))
 	want := []string{"a new patch has appeared: c", "it also restarts dea on 10.0.0.13, router on 10.0.0.10, 10.0.0.11"}
 	if !slices.Equal(got, want) {
 		t.Errorf("%q, not %q", got, want)

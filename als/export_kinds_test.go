@@ -302,7 +302,7 @@ func TestExportSuspectBySaying(t *testing.T) {
 					must(t, os.WriteFile(s.Argv[len(s.Argv)-1], good, 0o644))
 					rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(tt.said), Exit: tt.exit, Cut: tt.cut})
 				} else if !bad || s.Always {
-					r := run(t, []string{"sh"}, s.Weighed(req, c, rs))
+					r := run(t, []string{"sh"}, s.Weighed(op, req, c, rs))
 					rs, bad = append(rs, r), bad || !r.OK()
 				}
 			}
@@ -361,7 +361,7 @@ func TestExportWithoutModes(t *testing.T) {
 		case "kato":
 			must(t, os.WriteFile(s.Argv[len(s.Argv)-1], holding(t, "export/x"), 0o600))
 		default:
-			r = run(t, []string{"sh"}, s.Weighed(req, c, rs))
+			r = run(t, []string{"sh"}, s.Weighed(op, req, c, rs))
 			r.Output = []byte(strings.NewReplacer("mode=drwx------", "mode=drwxrwxrwx", "mode=-rw-------", "mode=-rwxrwxrwx").Replace(string(r.Output)))
 		}
 		rs = append(rs, r)

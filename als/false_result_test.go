@@ -10,6 +10,7 @@ import (
 	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/planning/verdicts"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 )
@@ -194,7 +195,7 @@ func (b *bench) readAll(t *testing.T, steps []model.Step) reading {
 	for _, s := range steps {
 		silent = append(silent, s.Result())
 	}
-	for _, s := range slices.Concat(steps, b.c.SecondSources(steps, silent)) {
+	for _, s := range slices.Concat(steps, probe.SecondSources(b.c, steps, silent)) {
 		r.answers[s.Key+"@"+s.Node] = b.run(t, s)
 	}
 	return r
@@ -212,7 +213,7 @@ func (r reading) results(steps []model.Step, source string, spoil func(*model.Re
 		}
 	}
 	add(steps)
-	add(r.b.c.SecondSources(steps, rs))
+	add(probe.SecondSources(r.b.c, steps, rs))
 	return rs
 }
 
@@ -244,7 +245,7 @@ func spoiled(rs model.Results, source string, spoil func(*model.Result)) model.R
 }
 
 // tryChange runs a change once, and judges it with each source spoiled in each way. It returns how many verdicts it saw.
-func tryChange(t *testing.T, b *bench, c change, lie string) (verdicts int) {
+func tryChange(t *testing.T, b *bench, c change, lie string) (judged int) {
 	t.Helper()
 	works := lie == honest
 	req, op := asked(t, c.text)
@@ -288,14 +289,14 @@ func tryChange(t *testing.T, b *bench, c change, lie string) (verdicts int) {
 				}
 				continue // The run that was made here wouldn't have started.
 			}
-			verdicts++
-			v := op.Conclude(req, b.c, p, slices.Concat(spoiled(ran, source, spoil), after.results(p.Verify, source, spoil)))
+			judged++
+			v := verdicts.Conclude(op, req, b.c, p, slices.Concat(spoiled(ran, source, spoil), after.results(p.Verify, source, spoil)))
 			if problem := falseResult(v, works, source); problem != "" {
 				t.Errorf("%s, lie %q, when %q %s: %s: %s: %s\nnext: %s", c.text, lie, source, how, problem, v.Outcome, v.Summary, v.Next.Text)
 			}
 		}
 	}
-	return verdicts
+	return judged
 }
 
 // dispensable are the sources for which another one always stands in.
@@ -329,7 +330,7 @@ func TestNoFalseResult(t *testing.T) {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, style)
-			tried, verdicts := slices.Clone(notTried), 0
+			tried, judged := slices.Clone(notTried), 0
 			for i, c := range slices.Concat(changes(b), scriptedChanges(t, b), []change{systemPatch(t, b)}) {
 				if c.prepare != nil {
 					c.prepare(t, b)
@@ -349,7 +350,7 @@ func TestNoFalseResult(t *testing.T) {
 						fault = lie + ":" + c.fault
 					}
 					must(t, b.sim.Fault("pretend", fault))
-					verdicts += tryChange(t, b, c, lie)
+					judged += tryChange(t, b, c, lie)
 				}
 			}
 			for _, op := range als.Operations {
@@ -358,7 +359,7 @@ func TestNoFalseResult(t *testing.T) {
 					t.Errorf("%s is not tried", op.Name)
 				}
 			}
-			t.Logf("%d verdicts", verdicts)
+			t.Logf("%d verdicts", judged)
 		})
 	}
 }

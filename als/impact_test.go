@@ -6,8 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/impact"
 )
 
 // manyDEAs returns a cluster of a core and n DEAs.
@@ -55,11 +57,11 @@ func TestMaintenanceModeStopsSomething(t *testing.T) {
 	read.Output = []byte("false\n")
 	p, err := op.Plan(req, c, model.Results{read})
 	must(t, err)
-	if line := p.ImpactLine(); !strings.Contains(line, "Stops deployments") {
+	if line := impactLine(p); !strings.Contains(line, "Stops deployments") {
 		t.Error(line)
 	}
 	p.Steps = []model.Step{{Key: "hook-before:drain"}}
-	if line := p.ImpactLine(); line != "Stops nothing, unless a hook does." {
+	if line := impactLine(p); line != "Stops nothing, unless a hook does." {
 		t.Error(line)
 	}
 }
@@ -67,14 +69,14 @@ func TestMaintenanceModeStopsSomething(t *testing.T) {
 func TestImpact(t *testing.T) {
 	t.Parallel()
 	p := restartDEAs(t, manyDEAs(3))
-	i := p.Impact()
+	i := impact.Of(p)
 	if len(i.Stops) != 1 || i.Stops[0].Role != "dea" || len(i.Stops[0].Nodes) != 3 || !strings.Contains(i.Stops[0].For, "all apps are down") || !i.Known {
 		t.Errorf("what stops: %+v", i)
 	}
 	if got := fmt.Sprint(i.Nodes); got != "[10.0.1.1 10.0.1.2 10.0.1.3]" {
 		t.Errorf("nodes: %s", got)
 	}
-	if one := restartDEAs(t, manyDEAs(1)).Impact().Stops; len(one) != 1 || !strings.Contains(one[0].For, "all apps are down") {
+	if one := impact.Of(restartDEAs(t, manyDEAs(1))).Stops; len(one) != 1 || !strings.Contains(one[0].For, "all apps are down") {
 		t.Errorf("on one node: %+v", one)
 	}
 	if i.Last != "" {
@@ -82,15 +84,15 @@ func TestImpact(t *testing.T) {
 	}
 	c := manyDEAs(3)
 	c.History.Last = 4*60e9 + 12e9
-	if got := restartDEAs(t, c).Impact().Last; got != "It took 4 min last time." {
+	if got := impact.Of(restartDEAs(t, c)).Last; got != "It took 4 min last time." {
 		t.Errorf("last time: %q", got)
 	}
 	p.Roles = nil
-	if p.Impact().Known {
+	if impact.Of(p).Known {
 		t.Error("a restart of roles that nobody named counts as known")
 	}
 	p.Effect = model.Change
-	if i := p.Impact(); len(i.Stops) > 0 || !i.Known || fmt.Sprint(i.Nodes) != "[the core]" {
+	if i := impact.Of(p); len(i.Stops) > 0 || !i.Known || fmt.Sprint(i.Nodes) != "[the core]" {
 		t.Errorf("a change stops %+v", i)
 	}
 }
@@ -169,8 +171,8 @@ func TestARoleThatOtherNodesHaveToo(t *testing.T) {
 		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(idle)}, {Key: "jobs", Node: "10.0.0.14", Output: []byte(idle)}}
 		plan, err := op.Plan(req, c, seen)
 		must(t, err)
-		plan.NoteElsewhere(c, seen)
-		for _, said := range []string{plan.ImpactLine(), plan.Findings[0].Text} {
+		impact.AddRestart(&plan, c, seen)
+		for _, said := range []string{impactLine(plan), plan.Findings[0].Text} {
 			if strings.Contains(said, "no app can be reached") == tt.reached {
 				t.Errorf("%s, reached %t: %s", tt.text, tt.reached, said)
 			}
@@ -193,14 +195,14 @@ func TestTheLastDEAHasNoOthers(t *testing.T) {
 		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(idle)}, {Key: "jobs", Node: "10.0.0.12", Output: []byte(idle)}}
 		plan, err := op.Plan(req, testCluster(), seen)
 		must(t, err)
-		plan.NoteElsewhere(testCluster(), seen)
-		if tt.text == "restart dea" && strings.Contains(plan.ImpactLine(), "Other DEAs") {
-			t.Errorf("DEAs that restart in turn are counted as absent: %s", plan.ImpactLine())
+		impact.AddRestart(&plan, testCluster(), seen)
+		if tt.text == "restart dea" && strings.Contains(impactLine(plan), "Other DEAs") {
+			t.Errorf("DEAs that restart in turn are counted as absent: %s", impactLine(plan))
 		}
-		if one := tt.others && req.Has("node"); strings.Contains(plan.ImpactLine(), "Other DEAs known to run: 1.") != one {
-			t.Errorf("%s: %s", tt.text, plan.ImpactLine())
+		if one := tt.others && req.Has("node"); strings.Contains(impactLine(plan), "Other DEAs known to run: 1.") != one {
+			t.Errorf("%s: %s", tt.text, impactLine(plan))
 		}
-		for _, said := range []string{plan.ImpactLine(), plan.Findings[0].Text} {
+		for _, said := range []string{impactLine(plan), plan.Findings[0].Text} {
 			if strings.Contains(said, "another DEA has room") != tt.others {
 				t.Errorf("%s, others %t: %s", tt.text, tt.others, said)
 			}
@@ -219,8 +221,10 @@ func TestTheGravestStandsFirst(t *testing.T) {
 		req, op := asked(t, command)
 		p, err := op.Plan(req, testCluster(), nil)
 		must(t, err)
-		if line := p.ImpactLine(); !strings.Contains(line, "From then on, "+first) {
+		if line := impactLine(p); !strings.Contains(line, "From then on, "+first) {
 			t.Errorf("%s: %s", command, line)
 		}
 	}
 }
+
+func impactLine(p model.Plan) string { return impact.Line(als.Lookup(p.ClusterKind(), p.Operation), p) }

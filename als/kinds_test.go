@@ -11,8 +11,8 @@ import (
 
 func TestPlainHostsInheritNoTraitOfALS(t *testing.T) {
 	for _, op := range als.Operations.For(model.HostsCluster) {
-		hasRoles := op.RoleAction != "" || op.Wide || op.Holds != nil || op.NotRestarted != nil || op.EarlierWants != nil
-		if hasRoles || op.Scratch || op.PatchAction != "" || op.SetsMode != "" {
+		hasRoles := op.Wide || op.Holds != nil || op.NotRestarted != nil || op.EarlierWants != nil
+		if hasRoles || op.Scratch {
 			t.Errorf("`%s` has a trait of ALS on plain hosts", op.Name)
 		}
 		for _, f := range op.Flags {
@@ -25,7 +25,7 @@ func TestPlainHostsInheritNoTraitOfALS(t *testing.T) {
 
 func TestBothFormsOfACommandHaveItsNameAndItsPlaceInHelp(t *testing.T) {
 	for _, onALS := range als.Operations {
-		onHosts := model.OnKind(onALS, model.HostsCluster)
+		onHosts := onALS.OnKind(model.HostsCluster)
 		if onHosts.Name != onALS.Name || onHosts.Listing.Topic != onALS.Listing.Topic || onHosts.Listing.Rank != onALS.Listing.Rank ||
 			onHosts.Overridable != onALS.Overridable {
 			t.Errorf("`%s` on ALS is `%s` on plain hosts, or stands elsewhere in help", onALS.Name, onHosts.Name)

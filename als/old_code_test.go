@@ -22,7 +22,7 @@ func TestWhatAnInterruptedRunLeavesWithTheOldCode(t *testing.T) {
 		t.Helper()
 		d, err := begin(t, c, install, before)
 		must(t, err)
-		d.op.Judge = d.op.Conclude
+		d.op.Judge = concluding(d.op)
 		v := d.judge(t, after)
 		c.History.OldCode = katopatch.OldCodeAfter(c, c.History.OldCode, "run"+fmt.Sprint(len(c.History.OldCode)), time.Time{}, d.plan, v)
 		return v
@@ -59,7 +59,7 @@ func TestWhatARunWithoutARestartLeaves(t *testing.T) {
 	c := testCluster()
 	d, err := begin(t, c, install, fresh().with(replies{"core$ kato patch install --no-restart dea-memory": {"", 0}}))
 	must(t, err)
-	d.op.Judge = d.op.Conclude
+	d.op.Judge = concluding(d.op)
 	v := d.judge(t, patched())
 	c.History.OldCode = katopatch.OldCodeAfter(c, nil, "run0", time.Time{}, d.plan, v)
 	if v.Outcome != model.Succeeded || len(c.History.OldCode) != 1 {

@@ -8,6 +8,7 @@ import (
 	"alsbot/als"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/impact"
 )
 
 func TestPatchInstall(t *testing.T) {
@@ -138,7 +139,7 @@ func planned(t *testing.T, c model.Cluster, text string, before replies) string 
 	if err != nil || again.Digest() != plan.Digest() {
 		t.Errorf("planned again, the digest is another one: %v", err)
 	}
-	plan.NoteElsewhere(c, rs)
+	impact.AddRestart(&plan, c, rs)
 	var b strings.Builder
 	b.WriteString("effect " + string(plan.Effect) + "\n")
 	if plan.Effect != op.Effect(req) {

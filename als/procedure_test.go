@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/procedure"
+	"alsbot/internal/planning/verdicts"
 )
 
 func dump() procedure.Procedure {
@@ -55,7 +56,7 @@ func TestProcedureIsJudgedByWhatItExpects(t *testing.T) {
 		good[2+i].Output = []byte("; an archive\nTABLE customers\n")
 	}
 	judge := func(change func(model.Results) model.Results) model.Verdict {
-		return op.Conclude(req, dumpCluster, plan, change(append(model.Results{}, good...)))
+		return verdicts.Conclude(op, req, dumpCluster, plan, change(append(model.Results{}, good...)))
 	}
 	if v := judge(func(rs model.Results) model.Results { return rs }); v.Outcome != model.Succeeded {
 		t.Errorf("all is as expected: %+v", v)
@@ -142,7 +143,7 @@ func TestATolerableFailureIsTold(t *testing.T) {
 		for _, s := range plan.Verify {
 			rs = append(rs, s.Result())
 		}
-		v := op.Conclude(req, dumpCluster, plan, rs)
+		v := verdicts.Conclude(op, req, dumpCluster, plan, rs)
 		if strings.Contains(v.Summary, "Every step ended with status 0") || !strings.Contains(v.Summary, "step failed: drain on the core: it ended with status 5") || !v.Concern {
 			t.Errorf("%s: %s", v.Outcome, v.Summary)
 		}

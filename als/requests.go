@@ -7,28 +7,15 @@ import (
 	"alsbot/internal/ops/upgrade"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/precheck"
-	"alsbot/internal/planning/work"
 )
 
 // BacksUp reports whether a request only makes or maintains backups.
-func BacksUp(r model.Request) bool { return model.OnlyHandlesBackups(OperationOf(r).Purpose) }
+func BacksUp(r model.Request) bool { return OperationOf(r).Purpose.OnlyHandlesBackups() }
 
 // TakesBackup reports whether a request only takes backups.
 func TakesBackup(r model.Request) bool {
 	return r.Definition == "" && slices.Contains([]string{archives.TakeSources, "export cluster", "export node"}, r.Operation)
 }
-
-// OperationOf returns the catalogue's entry for a request, which has the traits of ALS if the kinds of cluster differ.
-// For a procedure or a command of alsbot itself, it returns the zero Operation.
-func OperationOf(r model.Request) model.Operation { return model.OperationOf(r, model.ALSCluster) }
-
-// About names the roles, nodes, contents and arguments that a request is about; "" is the whole cluster. The archive of an
-// import is left out.
-func About(r model.Request) string { return work.OfRequest(r).Target() }
-
-// PartOf names the roles, nodes or contents that a request chooses; "" is the whole
-// cluster. How long an operation takes depends on it.
-func PartOf(r model.Request) string { return work.OfRequest(r).Extent() }
 
 // Preconditions returns every check on every node where it applies: those that
 // `alsbot check --connect` makes. They only warn, since no operation waits for

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/als"
 	"alsbot/als/state"
 	"alsbot/executor"
 	"alsbot/internal/model"
@@ -84,7 +85,7 @@ func (b *bench) probe(t *testing.T, steps []model.Step) (rs model.Results) {
 	for _, s := range steps {
 		rs = append(rs, b.run(t, s))
 	}
-	for _, s := range b.c.SecondSources(steps, rs) {
+	for _, s := range probe.SecondSources(b.c, steps, rs) {
 		rs = append(rs, b.run(t, s))
 	}
 	return rs
@@ -102,7 +103,7 @@ func (b *bench) runSteps(t *testing.T, req model.Request, plan model.Plan, rs mo
 			rs = append(rs, s.Result())
 			continue
 		}
-		r := b.run(t, s.Weighed(req, b.c, rs))
+		r := b.run(t, s.Weighed(als.OperationOn(b.c.Kind, req), req, b.c, rs))
 		rs = append(rs, r)
 		broken = broken || !r.OK() && !s.Tolerate
 	}
@@ -129,12 +130,12 @@ func (b *bench) do(t *testing.T, text string) (model.Plan, model.Verdict) {
 		return plan, model.Verdict{}
 	}
 	rs = b.runSteps(t, req, plan, rs)
-	rs = append(rs, b.probe(t, b.c.SecondSources(plan.Steps, rs))...)
+	rs = append(rs, b.probe(t, probe.SecondSources(b.c, plan.Steps, rs))...)
 	judge := op.Judge
 	if b.earlier {
 		plan.Earlier.History, plan.Earlier.Roles = plan.Before[state.Subject{Kind: "kato's history"}].Value, plan.Roles
 		plan.Verify = slices.DeleteFunc(plan.Verify, func(s model.Step) bool { return s.Key == "log-after" || s.Key == "supervised-after" })
-		plan.Format, plan.Wants, plan.Before, plan.Roles, judge = 1, nil, nil, nil, op.Conclude
+		plan.Format, plan.Wants, plan.Before, plan.Roles, judge = 1, nil, nil, nil, concluding(op)
 	}
 	var v model.Verdict
 	for range 300 { // roles are starting for a moment

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/planning/verdicts"
 )
 
 // storedPlan is a file of testdata/plans0: a plan that the last version
@@ -133,7 +134,7 @@ func TestStoredPlanIsJudgedAsBefore(t *testing.T) {
 			s.Verdict.Outcome = model.Failed
 		}
 		for _, plan := range plans {
-			v := op.Conclude(req, s.Cluster, plan, rs)
+			v := verdicts.Conclude(op, req, s.Cluster, plan, rs)
 			if v.Outcome != s.Verdict.Outcome || v.Summary != cmp.Or(reworded[s.Verdict.Summary], s.Verdict.Summary) {
 				t.Errorf("format %d: %s: %s\nwas %s: %s", plan.Format, v.Outcome, v.Summary, s.Verdict.Outcome, s.Verdict.Summary)
 			}

@@ -10,6 +10,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/verdicts"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 )
@@ -76,7 +77,7 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		first := plan.Steps[0]
 		for _, mend := range []string{"splice the wire", ""} {
 			rs := append(model.Results{{Key: first.Key, Node: first.Node, Trouble: "the wire is cut", Fix: model.Advice{Text: mend}}}, seen...)
-			v := op.Conclude(req, b.c, plan, rs)
+			v := verdicts.Conclude(op, req, b.c, plan, rs)
 			said := v.Summary
 			if !strings.Contains(said, "wire is cut") {
 				said += v.Report

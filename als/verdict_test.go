@@ -6,6 +6,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/planning/verdicts"
 )
 
 // After a stop of everything, kato may list the core alone: the others are still stopped then,
@@ -16,7 +18,7 @@ func TestAStartThatCannotSeeAllNodes(t *testing.T) {
 	c.Nodes = c.Nodes[:1]
 	stopped := strings.ReplaceAll(running, "RUNNING", "STOPPED")
 	after := strings.Replace(stopped, "base STOPPED\n  controller STOPPED\n  primary STOPPED\n  router STOPPED", "base RUNNING\n  controller RUNNING\n  primary RUNNING\n  router RUNNING", 1)
-	_, v := tellWith(t, c, "start", said{"jobs": out(idle), "roles": {Exit: 1}, "start:10.0.0.10": out(""), "roles-after": out(after)}, op.Conclude)
+	_, v := tellWith(t, c, "start", said{"jobs": out(idle), "roles": {Exit: 1}, "start:10.0.0.10": out(""), "roles-after": out(after)}, concluding(op))
 	if v.Outcome != model.Failed || !strings.Contains(v.Summary, "base didn't start on 10.0.0.11") {
 		t.Errorf("%s: %s", v.Outcome, v.Summary)
 	}
@@ -35,11 +37,11 @@ func TestWhatElseDoesNotRun(t *testing.T) {
 	}
 	op, _ := als.Operations.Find("restart")
 	for state, want := range map[string]string{"RUNNING": "", "STOPPED": "dea on 10.0.0.13 is stopped", "FATAL": "dea on 10.0.0.13 is FATAL"} {
-		_, v := tellWith(t, testCluster(), "restart router", after(state), op.Conclude)
+		_, v := tellWith(t, testCluster(), "restart router", after(state), concluding(op))
 		if v.Outcome != model.Succeeded || !strings.Contains(v.Summary, want) || v.Concern != (want != "") {
 			t.Errorf("%s: %s %t %s; %s", state, v.Outcome, v.Concern, v.Summary, v.Next.Text)
 		}
-		_, v = tellWith(t, testCluster(), "restart router", after(state).with(said{"restart:10.0.0.10": failed(1, "boom\n"), "history-after": out(started)}), op.Conclude)
+		_, v = tellWith(t, testCluster(), "restart router", after(state).with(said{"restart:10.0.0.10": failed(1, "boom\n"), "history-after": out(started)}), concluding(op))
 		if v.Outcome != model.Failed || !strings.Contains(v.Summary, want) {
 			t.Errorf("%s, after a failure: %s %s", state, v.Outcome, v.Summary)
 		}
@@ -67,8 +69,8 @@ func TestRolesThatAreGone(t *testing.T) {
 	} {
 		d, err := begin(t, testCluster(), "restart dea --node 10.0.0.12", all.with(tt.before))
 		must(t, err)
-		d.plan.NoteElsewhere(d.c, d.rs)
-		d.op.Judge = d.op.Conclude
+		impact.AddRestart(&d.plan, d.c, d.rs)
+		d.op.Judge = concluding(d.op)
 		v := d.judge(t, all.with(tt.after).with(replies{historyLine: {history(restart, "succeeded"), 0}}))
 		if !strings.Contains(v.Summary, tt.want) || v.Outcome != model.Succeeded || v.Concern != (tt.want != "") {
 			t.Errorf("%s: %t: %s", tt.name, v.Concern, v.Summary)
@@ -87,8 +89,8 @@ func TestRolesThatARunHasStarted(t *testing.T) {
 	}{{nil, ""}, {unlisted, ""}, {stopped, "Started along, though stopped before: dea on 10.0.0.13."}} {
 		d, err := begin(t, testCluster(), "patch install dea-memory", fresh().with(tt.before))
 		must(t, err)
-		d.plan.NoteElsewhere(d.c, d.rs)
-		d.op.Judge = d.op.Conclude
+		impact.AddRestart(&d.plan, d.c, d.rs)
+		d.op.Judge = concluding(d.op)
 		v := d.judge(t, patched().with(replies{historyLine: {history("kato patch install dea-memory", "succeeded"), 0}}))
 		if v.Outcome != model.Succeeded || !strings.Contains(v.Summary, tt.want) {
 			t.Errorf("%s: %s", v.Outcome, v.Summary)
@@ -110,5 +112,12 @@ func TestRelocationUnderARoleThatWasStarted(t *testing.T) {
 		if why != want {
 			t.Errorf("%s: %q", state, why)
 		}
+	}
+}
+
+// concluding returns a Judge that gives an operation's whole verdict, as the worker does.
+func concluding(op model.Operation) func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict {
+	return func(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+		return verdicts.Conclude(op, r, c, p, rs)
 	}
 }

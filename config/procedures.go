@@ -15,7 +15,7 @@ import (
 	"alsbot/config/internal/source"
 )
 
-// Procedure is a command that the config defines. als.Procedure says how it is
+// Procedure is a command that the config defines. procedure.Procedure says how it is
 // run.
 type Procedure struct {
 	Name     string   `koanf:"name"` // Name has the words that people type.

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
@@ -269,7 +268,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		text = run + r.Text
 	}
 	needsApproval := e.rules.NeedsApproval(r) && !r.Request.Dry
-	stopsAllRoles := als.OperationOf(r.Request).RoleAction == model.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node")
+	stopsAllRoles := r.Request.Action().Roles == model.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node")
 	switch {
 	case (r.Private || policy.ReadOnly(r) && r.At.IsZero()) && r.By.Source == runs.FromSlack: // The result follows in a moment, and has the run's ID.
 		text = "Checking " + where + "…"

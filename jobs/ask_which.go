@@ -8,7 +8,6 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
@@ -64,7 +63,7 @@ func withUnknownHost(all fits) placed {
 	no := &model.Refusal{Text: "Nothing started: these hosts are in different clusters", Next: model.Advise("Give one command for each cluster")}
 	if i := slices.IndexFunc(p.hosts(), func(name string) bool { return !slices.Contains(known, name) }); i >= 0 {
 		no.Text = "Nothing started: there is no host " + model.Code(p.hosts()[i]) + " that you can see"
-		no.Next = model.Advise("%s", cmp.Or(grammar.DidYouMean(p.hosts()[i], known), "The hosts are "+prose.List(prose.Unique(known))))
+		no.Next = model.Advise("%s", cmp.Or(prose.DidYouMean(p.hosts()[i], known), "The hosts are "+prose.List(prose.Unique(known))))
 	}
 	answer, _ := reply.Refused(no) // A refusal leaves no error.
 	p.unclear = &answer

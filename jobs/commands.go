@@ -65,7 +65,7 @@ func asOperation(cfg *config.Config, p config.Procedure) model.Operation {
 	case onALS && !onHosts:
 		op.Kinds = model.OnALS
 	case onHosts && !onALS:
-		op = model.OnKind(op, model.HostsCluster)
+		op = op.OnKind(model.HostsCluster)
 	}
 	return op
 }

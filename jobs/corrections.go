@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/reply"
@@ -39,7 +38,7 @@ func (e *Engine) crontab(ctx context.Context, a reply.Ask, all model.Catalogue, 
 
 // stopsRun corrects a person who types `stop` with the ID of a run. `stop` stops roles, and `cancel` ends a run.
 func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req model.Request) (ans reply.Answer, meant bool) {
-	if als.OperationOf(req).RoleAction != model.StopsRoles || len(req.Args) != 1 {
+	if req.Action().Roles != model.StopsRoles || len(req.Args) != 1 {
 		return ans, false
 	}
 	r, _, err := e.builtins.VisibleRun(ctx, by, req.Arg(0))

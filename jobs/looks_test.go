@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/planning/impact"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
@@ -119,8 +120,8 @@ func TestHowLongItTookLastTimeIsOfTheSame(t *testing.T) {
 	h.Press("U0BOB", one, true)
 	h.Until(one, runs.Succeeded)
 	for text, known := range map[string]bool{"plan restart router": true, "plan restart": false, "plan restart dea": false} {
-		if r := h.Until(h.Run("U0ANN", text), runs.Succeeded); strings.HasPrefix(r.Plan.Impact().Last, "It took ") != known {
-			t.Errorf("%s: %q", text, r.Plan.Impact().Last)
+		if r := h.Until(h.Run("U0ANN", text), runs.Succeeded); strings.HasPrefix(impact.Of(*r.Plan).Last, "It took ") != known {
+			t.Errorf("%s: %q", text, impact.Of(*r.Plan).Last)
 		}
 	}
 }

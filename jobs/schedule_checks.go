@@ -52,7 +52,7 @@ func scheduleProblem(cfg *config.Config, all model.Catalogue, entry config.Sched
 	}
 	for _, s := range lacking {
 		lacks := "command `" + req.Operation + "`"
-		if model.Lookup(req.Operation, model.ALSCluster).RoleAction == model.RestartsRoles {
+		if model.ActionOf(req.Operation).Roles == model.RestartsRoles {
 			lacks = "ALS roles"
 		}
 		cfg.LeaveOut(s, "which has no "+lacks+": to end this warning, name a group without it")

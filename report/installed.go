@@ -76,7 +76,7 @@ func RecordInstalled(tx store.Tx, r *runs.Run) error {
 	if r.Verdict != nil {
 		d = r.Verdict.Data
 	}
-	if als.OperationOf(r.Request).PatchAction == model.RevertsPatches && d.PatchInventory == nil {
+	if r.Request.Action().Patches == model.RevertsPatches && d.PatchInventory == nil {
 		d.PatchInventory = &model.Inventory{Missing: als.SoftwareOf(*r.Plan)} // Nobody knows whether the patches are still there.
 	}
 	if seen := d.PatchInventory; seen != nil && r.Cluster.Generation == model.ALS10 && r.Request.Has("only-this-node") {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/als"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/work"
@@ -24,6 +25,9 @@ func recordLeftovers(tx store.Tx, r *Run) error {
 	}
 	return errors.Join(updateClusterItems(tx, r), recordLeftOut(tx, r), redirectRetries(tx, r), recordRoles(tx, r))
 }
+
+// Operation returns the catalogue's entry for the run. That of a procedure, or of a command of alsbot itself, is the zero value.
+func (r Run) Operation() model.Operation { return als.OperationOn(r.Cluster.Kind, r.Request) }
 
 // work returns what the run works on.
 func (r *Run) work() work.Work { return work.Of(r.Request, r.Cluster, r.Plan) }
@@ -90,7 +94,7 @@ func unfinishedWork(tx store.Tx, item machine.ClusterItem) work.Work {
 // bring from its source. Only an import can lack some. It is complete if its source is an old core, or a verified and complete
 // backup. That backup may exclude nothing, or the same parts as the unfinished run's backup.
 func completeness(tx store.Tx, r *Run, source string) (func(earlier string) bool, error) {
-	op := model.OperationOf(r.Request, r.Cluster.Kind)
+	op := r.Operation()
 	if takesExport := len(op.Params) > 0 && op.Params[0].Kind == model.KindSource; !takesExport || source == "" {
 		return func(string) bool { return true }, nil
 	}
@@ -121,9 +125,13 @@ func completeness(tx store.Tx, r *Run, source string) (func(earlier string) bool
 // Unfinished reports whether a run may have left a partial change on its cluster. It is false for a lost run, whose outcome is
 // unknown, and for a run that somebody has acknowledged.
 func (r Run) Unfinished() bool {
-	// Halves is true for a step that may leave the cluster half changed if it is interrupted.
-	return r.State.Final() && r.State != Succeeded && r.State != Lost && r.Settled == nil && !r.Request.Dry &&
-		slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Begun && s.Step.Halves(r.Request.Operation, r.Effect) })
+	hasBrokenOff := r.State.Final() && r.State != Succeeded && r.State != Lost
+	if !hasBrokenOff || r.Settled != nil || r.Request.Dry {
+		return false
+	}
+
+	op := r.Operation()
+	return slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Begun && s.Step.Halves(op, r.Effect) })
 }
 
 // Unfinished returns the runs that may have left a partial change on a cluster and haven't been repeated successfully. The run with

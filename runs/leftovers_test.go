@@ -60,7 +60,7 @@ func endAs(t *testing.T, l *runs.Ledger, id, command string, end runs.State) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan := model.NewPlan(req, model.OperationOf(req, cluster.Kind).Effect(req))
+	plan := model.NewPlan(req, als.OperationOn(cluster.Kind, req).Effect(req))
 	if plan.Effect == model.Destroy {
 		part := source.Part{Kind: source.MariaDB, Database: req.Arg(0)[:4]}
 		plan.Series = []model.SeriesWork{{Node: cmp.Or(req.Flag(model.FlagNode), "db1"), Part: part, Backup: req.Arg(0)}}

@@ -63,7 +63,7 @@ func (r *Run) LostStep() int {
 // ShownBy returns a phrase with the commands that show what a run has changed.
 func (r *Run) ShownBy() model.Advice {
 	words := []string{"status"}
-	if op := model.OperationOf(r.Request, r.Cluster.Kind); op.Shows != nil {
+	if op := r.Operation(); op.Shows != nil {
 		words = op.Shows(r.Request)
 	}
 	commands := make([]model.Typed, len(words))

@@ -217,7 +217,7 @@ func Changes(r Run) []model.Subject {
 	if r.Effect == model.Read || r.Started.IsZero() {
 		return nil
 	}
-	op := model.OperationOf(r.Request, r.Cluster.Kind) // A procedure isn't in the catalogue, so only its effect counts.
+	op := r.Operation() // A procedure isn't in the catalogue, so only its effect counts.
 	if r.Effect == model.Restart || r.Effect == model.Destroy {
 		return append([]model.Subject{model.SubjectRoles}, op.Changes...)
 	}

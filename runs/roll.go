@@ -1,14 +1,13 @@
 package runs
 
 import (
-	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
 )
 
 // RollProgress says what the run's roll has done to each node so far. It returns nil for a run that is no roll.
-func (r Run) RollProgress() []als.NodeProgress {
+func (r Run) RollProgress() []turn.Progress {
 	if r.Plan == nil {
 		return nil
 	}

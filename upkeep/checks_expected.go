@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/internal/machine"
@@ -208,7 +207,7 @@ func changesSince(tx store.Tx, cluster string, since time.Time) (changes []runs.
 func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []string {
 	stopped := slices.Clone(before)
 	for _, r := range changes {
-		switch als.OperationOf(r.Request).RoleAction {
+		switch r.Request.Action().Roles {
 		case model.StopsRoles:
 			stopped = append(stopped, plannedRoles(r)...)
 		case model.StartsRoles, model.RestartsRoles:

@@ -38,7 +38,7 @@ func (w *warner) showRequest(l *local, r runs.Run) {
 		return
 	}
 	w.warned = append(w.warned, r.ID)
-	if risk := impact.Risk(*r.Plan); risk != "" {
+	if risk := impact.Risk(r.Operation(), *r.Plan); risk != "" {
 		show(w.out, risk)
 	}
 	for _, f := range r.Plan.Warnings() {

@@ -47,7 +47,7 @@ func TestEachSectionHasTheFlagsOfItsCommand(t *testing.T) {
 	for _, entry := range jobs.Operations {
 		printed := flags.FindAllString(sections[entry.Name], -1)
 		var inHelp []string
-		for _, op := range []model.Operation{entry, model.OnKind(entry, model.HostsCluster)} {
+		for _, op := range []model.Operation{entry, entry.OnKind(model.HostsCluster)} {
 			help, _ := grammar.Help(model.Catalogue{op}, op.Name)
 			inHelp = append(inHelp, flags.FindAllString(help, -1)...)
 			for _, f := range op.Flags {

@@ -88,7 +88,7 @@ func (q question) samePlan() *Answer {
 	}
 	shown := *q.run.Plan
 	current := q.Reading.Plan
-	diff := model.InSentences(model.Differences(shown, current))
+	diff := model.InSentences(als.Lookup(shown.ClusterKind(), shown.Operation).Differences(shown, current))
 	_, stopped := current.Stopped()
 	timed := !q.run.At.IsZero()
 	hasDroppedAll := q.Reading.Cluster.Later && current.Nothing != "" && !stopped && omit.Waits(current)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/work"
 	"alsbot/internal/text/prose"
@@ -126,7 +125,7 @@ func (n Night) leavesDown(cluster string) string {
 	for _, e := range n.Earlier {
 		switch {
 		case !e.IsUndone || e.Run.Started.IsZero():
-		case als.OperationOf(e.Run.Request).SetsMode != "":
+		case e.Run.Request.Action().Maintenance != "":
 			return fmt.Sprintf("@%s stays in maintenance mode after run %s", cluster, e.Run.ID)
 		default:
 			return fmt.Sprintf("@%s is down, because run %s (`%s`) has stopped its roles", cluster, e.Run.ID, e.Run.BriefWithoutTime())

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
@@ -45,10 +46,10 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 	if err != nil || len(words) == 0 || hasLostName(words) {
 		return Guess{}, false
 	}
-	if p.req.Dry = strings.EqualFold(words[0].text, PlanCommand.Name) && len(words) > 1; p.req.Dry {
+	if p.req.Dry = strings.EqualFold(words[0].text, als.PlanCommand.Name) && len(words) > 1; p.req.Dry {
 		words = words[1:]
 	}
-	for _, question := range []string{HelpCommand.Name, "how do i", "how can i", "how to"} {
+	for _, question := range []string{als.HelpCommand.Name, "how do i", "how can i", "how to"} {
 		if topic, isAsked := cutWords(words, strings.Fields(question)); isAsked && len(topic) > 0 {
 			return p.guessTopic(topic, around)
 		}
@@ -64,7 +65,7 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 // guessTopic returns the help on the command that some words mean.
 func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	s := readSentence(words, around)
-	topic := model.Request{Operation: HelpCommand.Name, Cluster: p.req.Cluster}
+	topic := model.Request{Operation: als.HelpCommand.Name, Cluster: p.req.Cluster}
 	w, found := s.wish(p.catalogue)
 	op, _, _ := findByName(p.catalogue, asWords(w.commandIn(p.catalogue)))
 	topic.Args = strings.Fields(op.Name)
@@ -84,12 +85,12 @@ func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 func IsMisread(text string, r model.Request, c model.Catalogue) bool {
 	op, _ := c.Find(r.Operation)
 	switch {
-	case op.Name == HelpCommand.Name && len(r.Args) == 0: // Parse makes this of any unknown command with -h or --help.
+	case op.Name == als.HelpCommand.Name && len(r.Args) == 0: // Parse makes this of any unknown command with -h or --help.
 		words := LooseWords(text)
-		return len(words) > 1 && words[0] != HelpCommand.Name && !strings.ContainsAny(words[0], "@-")
+		return len(words) > 1 && words[0] != als.HelpCommand.Name && !strings.ContainsAny(words[0], "@-")
 	case op.Definition != "" || len(r.Args) == 0:
 		return false
-	case op.Name == HelpCommand.Name:
+	case op.Name == als.HelpCommand.Name:
 		_, unknown := Help(c, strings.Join(r.Args, " "))
 		return unknown != nil
 	}
@@ -197,7 +198,7 @@ func (p *parser) fulfil(w wish, s sentence, typed []word, around Surroundings) (
 	flags, foreign, isDry := flagsFor(op, s.flags)
 	isDry = isDry || p.req.Dry
 	if isDry && op.Builtin { // The button would do what was only to be tried.
-		foreign = append(foreign, PlanCommand.Name)
+		foreign = append(foreign, als.PlanCommand.Name)
 	}
 	whole := parser{catalogue: p.catalogue, req: model.Request{Operation: op.Name, Cluster: p.req.Cluster, Dry: isDry && !op.Builtin}}
 	arguments, unplaced := w.arguments(op, s, names, around)
@@ -279,16 +280,16 @@ func (p *parser) saysMore(typed []word, op model.Operation, s sentence, names []
 		return strings.Contains(other.Name, " ") && prose.Nearest(firstTwo(typed), []string{other.Name}) != nil
 	}
 	beginsUnknown := slices.ContainsFunc(typed[:min(2, len(typed))], func(w word) bool { return slices.Contains(names, strings.ToLower(w.text)) })
-	if !found && beginsUnknown && slices.ContainsFunc(slices.Concat(p.catalogue, model.Registered()), isSlip) {
+	if !found && beginsUnknown && slices.ContainsFunc(slices.Concat(p.catalogue, als.Operations), isSlip) {
 		return true
 	}
 	// A command of the other kind of cluster is no guess if it has several words, or a first word that the table doesn't know.
 	first := strings.ToLower(typed[0].text)
 	beginsSo := func(other model.Operation) bool { return strings.HasPrefix(other.Name+" ", first+" ") }
-	if !found && slices.Contains(names, first) && slices.ContainsFunc(model.Registered(), beginsSo) {
+	if !found && slices.Contains(names, first) && slices.ContainsFunc(als.Operations, beginsSo) {
 		return true
 	}
-	if other, _, exists := findByName(model.Registered(), typed); exists && strings.Contains(other.Name, " ") && other.Name != own.Name {
+	if other, _, exists := findByName(als.Operations, typed); exists && strings.Contains(other.Name, " ") && other.Name != own.Name {
 		return true
 	}
 	if !found {

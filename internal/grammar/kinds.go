@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
@@ -47,7 +48,7 @@ func (p *parser) absentOnHosts(words []word) error {
 	if !p.catalogue.IsForHosts() {
 		return nil
 	}
-	everything := parser{catalogue: model.Registered()}
+	everything := parser{catalogue: als.Operations}
 	op, _, err := everything.operation(words)
 	if err != nil || isOnAllHosts(op) {
 		return nil //nolint:nilerr // The caller refuses words that are no command at all.
@@ -62,7 +63,7 @@ func (p *parser) absentSubcommand(op model.Operation, rest []word) error {
 	if len(rest) == 0 || len(op.Params) > 0 || op.Definition != "" || !p.catalogue.IsForHosts() {
 		return nil
 	}
-	if longer, ok := model.Registered().Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !isOnAllHosts(longer) {
+	if longer, ok := als.Operations.Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !isOnAllHosts(longer) {
 		return p.refuseOnHosts(longer, op.Name)
 	}
 	return nil
@@ -92,7 +93,7 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 	case isForBackups:
 		return model.Refuse(addSources, "%s no backup.sources, so alsbot doesn't know what to back up", subject)
 	}
-	if op.RoleAction != "" {
+	if model.ActionOf(op.Name).Roles != "" {
 		next = strings.Replace(next, "They have", "Plain hosts have", 1)
 		next = "To " + op.Name + " a service, define a procedure with that name: see docs/procedures.md. " +
 			"`restart UNIT` restarts a service, or starts one that has failed. " + next

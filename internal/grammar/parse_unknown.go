@@ -120,16 +120,6 @@ func withoutName(op model.Operation, words []word) (rest []word) {
 	return rest
 }
 
-// DidYouMean returns a sentence with the names that s may have meant, or "" if
-// none is near.
-func DidYouMean(s string, names []string) string {
-	near := prose.Nearest(s, names)
-	if len(near) == 0 {
-		return ""
-	}
-	return "Did you mean " + strings.Join(near, " or ") + "?"
-}
-
 // meantCommands returns the commands for which people type these words: other words for them, their own
 // in another order, or a misspelling.
 func meantCommands(c model.Catalogue, typed string) []string {

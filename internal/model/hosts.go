@@ -100,9 +100,11 @@ func IsHostName(node string) bool {
 	return node != "" && node != Core && node != Here && !kato.IsIP(node) && !kato.IsLoopback(node)
 }
 
-// kindOf returns the kind of cluster that some steps are for. A roll of ALS may drain its nodes on a host of another cluster.
-func kindOf(steps ...Step) ClusterKind {
-	if slices.ContainsFunc(steps, func(s Step) bool { return IsHostName(s.Node) && !strings.Contains(s.Node, "@") }) {
+// ClusterKind returns the kind of cluster that the plan's steps are for. A roll of ALS may drain its nodes on a host of another
+// cluster, whose name then has an @.
+func (p Plan) ClusterKind() ClusterKind {
+	isOnPlainHost := func(s Step) bool { return IsHostName(s.Node) && !strings.Contains(s.Node, "@") }
+	if slices.ContainsFunc(p.Steps, isOnPlainHost) {
 		return HostsCluster
 	}
 	return ALSCluster

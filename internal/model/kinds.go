@@ -64,7 +64,7 @@ func OnHostsAs(command string, op Operation) Operation {
 // OnKind returns onHosts for plain hosts. Who may use the command where, and under which alias, is set in the entry for both.
 func Both(onALS, onHosts Operation) Operation {
 	onHosts.Kinds = OnHosts
-	entry := withFunctionsOfBoth(onALS, onHosts)
+	entry := onALS
 	entry.Kinds = OnBoth
 	entry.NeedsSources = onHosts.NeedsSources
 	entry.AdaptToHosts = func(op *Operation) {
@@ -80,36 +80,8 @@ func Both(onALS, onHosts Operation) Operation {
 	return entry
 }
 
-// withFunctionsOfBoth returns onALS with functions that also take plain hosts. alsbot itself calls OnKind first, but other programs
-// may call the functions of a catalogue's entry with any cluster.
-func withFunctionsOfBoth(onALS, onHosts Operation) Operation {
-	of := func(c Cluster) *Operation {
-		if c.IsHosts() {
-			return &onHosts
-		}
-		return &onALS
-	}
-	entry := onALS
-	if onALS.Plan != nil {
-		entry.Plan = func(r Request, c Cluster, rs Results) (Plan, error) { return of(c).Plan(r, c, rs) }
-		entry.Judge = func(r Request, c Cluster, p Plan, rs Results) Verdict { return of(c).Judge(r, c, p, rs) }
-	}
-	if onALS.ChooseLatest != nil {
-		entry.ChooseLatest = func(r Request, c Cluster) (Request, error) { return of(c).ChooseLatest(r, c) }
-	}
-	if onALS.Checks != nil || onHosts.Checks != nil {
-		entry.Checks = func(r Request, c Cluster) ([]Step, error) {
-			if checks := of(c).Checks; checks != nil {
-				return checks(r, c)
-			}
-			return nil, nil
-		}
-	}
-	return entry
-}
-
 // OnKind returns an operation as a kind of cluster has it.
-func OnKind(op Operation, kind ClusterKind) Operation {
+func (op Operation) OnKind(kind ClusterKind) Operation {
 	if kind == HostsCluster && op.Kinds == OnBoth {
 		return op.forHosts()
 	}
@@ -127,8 +99,8 @@ func (op Operation) AvailableOn(kind ClusterKind) bool {
 	return op.Family == FamilyBuiltin || op.Kinds.Has(kind)
 }
 
-// forHosts returns the operation as plain hosts have it. An operation of another program may have one form for both kinds of
-// cluster. Its --node then takes a host's name.
+// forHosts returns the operation as plain hosts have it. If it has one form for both kinds of cluster, its --node then takes a
+// host's name.
 func (op Operation) forHosts() Operation {
 	op.Kinds = OnHosts
 	op.Flags = slices.Clone(op.Flags)
@@ -144,9 +116,6 @@ func (op Operation) forHosts() Operation {
 	}
 	return op
 }
-
-// Registered returns alsbot's operations for all kinds of cluster, without procedures.
-func Registered() Catalogue { return *platform.Operations }
 
 // HostsFlags returns the flags --node and --skip of an operation that works on several plain hosts.
 func HostsFlags() []Flag {

@@ -9,9 +9,6 @@
 // Operation.Kinds says on which kinds of cluster a command exists, and Node.Name returns a plain host's name or an ALS node's address.
 // Each kind has its own form of an operation. A form is a whole value, and inherits nothing. The planner's OperationOf chooses the form,
 // so no operation begins by asking for the kind.
-//
-// Register is the one place where a package calls upwards. A stored plan has no functions, so it finds its operation through that
-// registry. The registry's functions serve only other programs.
 package model
 
 import (
@@ -185,14 +182,8 @@ type Operation struct {
 	Automatic bool
 	// PostsOnlyNews is true if a schedule posts the operation's answer only when the answer has changed.
 	PostsOnlyNews bool
-	// RoleAction is what the operation does to the roles that a request names; "" if it names none.
-	RoleAction RoleAction
-	// SetsMode is the maintenance mode, "on" or "off", that the operation exists to set; "" for all other operations.
-	SetsMode string
 	// Purpose is what the operation does with backups; "" if it isn't about any.
 	Purpose Purpose
-	// PatchAction is what the operation does to patches; "" if it is about none.
-	PatchAction PatchAction
 	// Restores names the export whose archives have all that this import needs, although they don't cover the cluster.
 	Restores string
 
@@ -257,9 +248,6 @@ type Operation struct {
 	// a run's outcome is unknown.
 	Shows func(Request) []string
 
-	// Undo returns the words of the command that takes back a successful run, without the node and the cluster. It is nil,
-	// or returns nil, if there is no such command.
-	Undo func(Request, Cluster, Plan) []string
 	// LeavesPartialChange reports whether an interrupted step may leave the cluster half changed; nil stands for yes.
 	LeavesPartialChange func(Step) bool
 	// ComputeFigures returns the Figures of a step that has Weigh set, from the results of the steps before it.

@@ -12,7 +12,7 @@ import (
 // nodes or accounts, and findings that are new or worse. Better findings, volatile warnings and the time in an archive's name
 // don't count. If the list is empty, the approval still holds. A newer version of alsbot may report more than the one that made
 // the shown plan, so between versions only the commands, the targets and the shared facts are compared.
-func Differences(shown, now Plan) []string {
+func (op Operation) Differences(shown, now Plan) []string {
 	if f, stops := now.Stopped(); stops {
 		return []string{f.Text}
 	}
@@ -20,8 +20,8 @@ func Differences(shown, now Plan) []string {
 		return []string{now.Nothing}
 	}
 	// An operation may let some details change without a new approval. They are copied into the shown plan.
-	if align := OperationOfPlan(shown).AlignPlan; align != nil {
-		shown = align(shown, now)
+	if op.AlignPlan != nil {
+		shown = op.AlignPlan(shown, now)
 	}
 	shown, now = onSharedHosts(shown, now)
 	shownFacts := shown.Facts

@@ -68,7 +68,7 @@ func (f Fact) words(members []string) string {
 func listDifference(operation string, before, now Fact) (clauses []string) {
 	added, removed := now.beyond(before), before.beyond(now)
 	gain, loss := now.Name+" now include %s", now.Name+" no longer include %s"
-	installs := Lookup(operation, ALSCluster).PatchAction == InstallsPatches
+	installs := ActionOf(operation).Patches == InstallsPatches
 	switch key := now.StableKey(); {
 	case key == "restarting-roles":
 		gain, loss = "it also restarts %s", "it no longer restarts %s"

@@ -57,7 +57,7 @@ func TestDifferences(t *testing.T) {
 	} {
 		now := clonePlan(shown)
 		c.change(&now)
-		diff := strings.Join(model.Differences(shown, now), "; ")
+		diff := strings.Join(model.Operation{}.Differences(shown, now), "; ")
 		if c.says == "" && diff != "" || !strings.Contains(diff, c.says) {
 			t.Errorf("%s: %q, not %q", name, diff, c.says)
 		}
@@ -74,12 +74,12 @@ func TestDifferencesFromAnEarlierVersion(t *testing.T) {
 	now.Format, now.Version = 1, "2"
 	now.Findings = []model.Finding{{Level: model.Warn, Text: "a sentence"}}
 	now.Facts = []model.Fact{{Key: "roles", Name: "the roles", Value: "router"}, {Key: "new", Name: "new", Value: "2"}}
-	if diff := model.Differences(shown, now); len(diff) > 0 {
+	if diff := new(model.Operation).Differences(shown, now); len(diff) > 0 {
 		t.Errorf("%q", diff)
 	}
 	now.Facts = []model.Fact{{Key: "roles", Name: "the roles", Value: "dea"}}
 	now.Steps = []model.Step{{Name: "restart", Node: "10.0.0.11", Argv: []string{"kato", "restart"}}}
-	if diff := strings.Join(model.Differences(shown, now), "; "); diff != "the roles now include dea; the roles no longer include router" {
+	if diff := strings.Join(model.Operation{}.Differences(shown, now), "; "); diff != "the roles now include dea; the roles no longer include router" {
 		t.Errorf("%q", diff)
 	}
 }

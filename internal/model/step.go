@@ -131,21 +131,20 @@ func (s Step) Command() []string {
 }
 
 // Weighed returns a step that is about to begin, with the Figures that its operation computes from the results so far.
-func (s Step) Weighed(r Request, c Cluster, rs Results) Step {
-	if compute := OperationOf(r, c.Kind).ComputeFigures; s.Weigh && compute != nil {
-		s.Figures = compute(r, c, rs)
+func (s Step) Weighed(op Operation, r Request, c Cluster, rs Results) Step {
+	if s.Weigh && op.ComputeFigures != nil {
+		s.Figures = op.ComputeFigures(r, c, rs)
 	}
 	return s
 }
 
 // Halves reports whether the step, if it is interrupted, may leave the cluster half changed. Reads, hooks and steps that
 // only handle temporary files never do.
-func (s Step) Halves(operation string, effect Effect) bool {
+func (s Step) Halves(op Operation, effect Effect) bool {
 	if effect == Read || s.Repeatable || s.Harmless || s.OfHook() || s.Key == StepPrepare.Key || s.Key == StepClean.Key {
 		return false
 	}
-	partial := Lookup(operation, kindOf(s)).LeavesPartialChange
-	return partial == nil || partial(s)
+	return op.LeavesPartialChange == nil || op.LeavesPartialChange(s)
 }
 
 // RemovesTemporary reports whether the step only removes temporary files that

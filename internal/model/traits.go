@@ -30,34 +30,6 @@ func (op Operation) WithListing(topic Topic, rank int, text string) Operation {
 	return op
 }
 
-// RoleAction is what an operation does to the roles that its request names.
-type RoleAction string
-
-// The actions on roles. An operation that restarts roles only as a side effect, as a patch does, has none.
-const (
-	StartsRoles   RoleAction = "start"
-	StopsRoles    RoleAction = "stop"
-	RestartsRoles RoleAction = "restart"
-	AddsRoles     RoleAction = "add"
-	RemovesRoles  RoleAction = "remove"
-)
-
-// OnlyStarts reports whether the action starts roles and stops none.
-func (a RoleAction) OnlyStarts() bool { return a == StartsRoles || a == AddsRoles }
-
-// OnlyStops reports whether the action leaves its roles stopped.
-func (a RoleAction) OnlyStops() bool { return a == StopsRoles || a == RemovesRoles }
-
-// PatchAction is what an operation does to patches.
-type PatchAction string
-
-// The actions on patches.
-const (
-	InstallsPatches PatchAction = "install"
-	RevertsPatches  PatchAction = "revert"
-	ForgetsPatches  PatchAction = "forget" // The patches stay on the nodes, and only their record is erased.
-)
-
 // Purpose is what an operation does with backups.
 type Purpose string
 
@@ -69,12 +41,7 @@ const (
 )
 
 // OnlyHandlesBackups reports whether the purpose is to take or to keep backups.
-func OnlyHandlesBackups(p Purpose) bool { return p == TakesBackup || p == KeepsBackups }
-
-// UndoneBy returns the Undo of an operation that another one takes back with the same arguments.
-func UndoneBy(operation string) func(Request, Cluster, Plan) []string {
-	return func(r Request, _ Cluster, _ Plan) []string { return append([]string{operation}, r.Args...) }
-}
+func (p Purpose) OnlyHandlesBackups() bool { return p == TakesBackup || p == KeepsBackups }
 
 // NoStep is the LeavesPartialChange of an operation that only handles backups.
 func NoStep(Step) bool { return false }

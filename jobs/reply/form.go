@@ -110,7 +110,7 @@ func ForAllClusters(req model.Request) bool {
 
 // NeedsName reports whether an approver must type the name of the run's cluster to confirm the approval.
 func NeedsName(r runs.Run) bool {
-	if op := model.OperationOf(r.Request, r.Cluster.Kind); op.Name != "" {
+	if op := r.Operation(); op.Name != "" {
 		return op.NeedsName(r.Request)
 	}
 	return r.Effect == model.Destroy // The operation is a procedure from the config.

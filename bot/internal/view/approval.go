@@ -102,7 +102,7 @@ func impactText(r runs.Run) string {
 	if r.Plan == nil {
 		return prose.Sentence(effectText(r.Effect, r.Cluster.IsHosts()))
 	}
-	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), impact.Line(*r.Plan))
+	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), impact.Line(r.Operation(), *r.Plan))
 }
 
 // addApprovedPlan adds everything that an approval of the run covers, and reports whether all of it fits. Whether it fits depends
@@ -115,7 +115,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	if nothing := nothingToDoYet(r); nothing != "" {
 		card.line(card.text(nothing))
 	} else {
-		addRiskAndExtent(card, plan)
+		addRiskAndExtent(card, r.Operation(), plan)
 	}
 	whole = card.within(headRoom, func() { addRequest(card, r) })
 	room := planRoom
@@ -142,9 +142,9 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 const maxBoldRisk = 160
 
 // addRiskAndExtent adds what approvers read first. A list of changes keeps its lines.
-func addRiskAndExtent(card *card, plan model.Plan) {
+func addRiskAndExtent(card *card, op model.Operation, plan model.Plan) {
 	extent := extentLines(card, plan)
-	stressed, rest := impact.Risk(plan), ""
+	stressed, rest := impact.Risk(op, plan), ""
 	if len(stressed) > maxBoldRisk {
 		stressed, rest = phrase.FirstSentence(stressed)
 	}

@@ -44,7 +44,7 @@ func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request 
 		}
 		req.Flags[name] = []string{value}
 	}
-	for _, fl := range slices.Concat(op.Flags, model.OnKind(op, model.HostsCluster).Flags) { // The form of plain hosts has further flags.
+	for _, fl := range slices.Concat(op.Flags, op.OnKind(model.HostsCluster).Flags) { // The form of plain hosts has further flags.
 		group := cmp.Or(fl.Group, ungrouped)
 		takesValue := fl.Kind != ""
 		if !takesValue && slices.Contains(values[partGroup+" "+group+" "+op.Name], fl.Name) {

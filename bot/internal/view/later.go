@@ -16,7 +16,7 @@ import (
 // requestHeadline says in at most room code points what a request does, and when. Slack can't show the reader's time zone in a
 // header, so the time is in the cluster's zone.
 func requestHeadline(r runs.Run, room int) string {
-	question := impact.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &model.Plan{}))
+	question := impact.Question(r.Operation(), r.Request, r.Cluster, *cmp.Or(r.Plan, &model.Plan{}))
 	at := ""
 	if !r.At.IsZero() {
 		at = ", " + r.Cluster.TitleTime(r.At)

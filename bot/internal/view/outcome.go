@@ -38,7 +38,7 @@ func addApproved(card *card, r runs.Run, a runs.Approval) {
 		card.within(headRoom, func() {
 			card.line(card.bold(requestHeadline(r, maxLine)))
 			if nothingToDoYet(r) == "" {
-				addRiskAndExtent(card, *r.Plan)
+				addRiskAndExtent(card, r.Operation(), *r.Plan)
 			}
 			const isOpen = false
 			addVotes(card, r, a, isOpen)

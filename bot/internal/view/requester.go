@@ -18,7 +18,7 @@ func addWarningsForRequester(card *card, v RunStatus) {
 	if !repeatsWarnings(v) {
 		return
 	}
-	if risk := impact.Risk(*v.Run.Plan); risk != "" && nothingToDoYet(v.Run) == "" {
+	if risk := impact.Risk(v.Run.Operation(), *v.Run.Plan); risk != "" && nothingToDoYet(v.Run) == "" {
 		card.line(card.text(risk))
 	}
 	addWarnings(card, *v.Run.Plan)

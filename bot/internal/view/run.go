@@ -105,7 +105,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 		addElsewhere(card)
 	}
 	if r.Request.Dry && r.State == runs.Succeeded && r.Plan != nil && r.Plan.Nothing == "" && r.Effect != model.Read {
-		addRiskAndExtent(card, *r.Plan)
+		addRiskAndExtent(card, r.Operation(), *r.Plan)
 	}
 	addRollProgress(card, r)
 	addOutcome(card, r)

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"
@@ -172,7 +171,7 @@ func notInstalledWords(p kato.Patch, target string) string {
 func unknownPatch(name string, have []string) model.Finding {
 	slices.Sort(have)
 	have = slices.Compact(have)
-	fix := model.Advice{Text: grammar.DidYouMean(name, have)}.And(model.Advise("Choose from kato's list: %s.", prose.ListOrNone(have)))
+	fix := model.Advice{Text: prose.DidYouMean(name, have)}.And(model.Advise("Choose from kato's list: %s.", prose.ListOrNone(have)))
 	return model.Finding{Level: model.Stop, Text: "there is no patch " + name, Fix: fix.NeedingOtherWords()}
 }
 

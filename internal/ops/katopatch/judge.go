@@ -73,6 +73,9 @@ func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	end := judge.Wording{Done: patchDone[r.Operation] + ": " + prose.List(p.PatchNames()), Facts: patchesByRecord(p, said, seen, now)}
 	end.Facts[state.Subject{Kind: r.Operation}] = said
 	end.Facts[judge.RestartOf("")] = patchRestart(seen, said)
+	if r.Operation == opInstallName {
+		end.Undo = undoInstall(c, p)
+	}
 	end.Besides = unplannedPatches(c, p, rs, now)
 	end.Wants = completeListWants(p.Before, now)
 	now = judge.WithFacts(now, end.Facts)

@@ -79,7 +79,7 @@ func untouchedRoles(c model.Cluster, p model.Plan, rs model.Results, outcome mod
 func OldCodeAfter(c model.Cluster, before []model.OldCode, run string, started time.Time, p model.Plan,
 	v model.Verdict) (left []model.OldCode) {
 	patched := slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == stepPatch.Key })
-	restarted := p.Effect == model.Restart && !p.RoleAction().OnlyStarts() && (patched || v.Outcome == model.Succeeded)
+	restarted := p.Effect == model.Restart && !p.Action().Roles.OnlyStarts() && (patched || v.Outcome == model.Succeeded)
 	// A role leaves the earlier records if this run has restarted it, or gets a record of this run.
 	// The verdict's Untouched roles have missed their restart, and its Unturned roles were patched without one.
 	superseded := func(on model.RoleOnNode) bool {

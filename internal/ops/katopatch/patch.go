@@ -62,12 +62,11 @@ var Install = model.Operation{
 	Asks:    "Install {patches} on {target}",
 	Params: []model.Param{{Name: "NAME", Kind: model.KindName, Names: model.NamesPatch, Optional: true,
 		Help: patchNameHelp + "; default: all missing patches"}},
-	Flags:  slices.Concat(patchFlags, []model.Flag{firstFlag, likeFlag}, model.TestedFlags),
-	Checks: patchChecks,
-	Shows:  showsPatches,
-	Plan:   planPatch,
-	Holds:  checkBetweenCalls,
-	Undo:   undoInstall, PatchAction: model.InstallsPatches,
+	Flags:        slices.Concat(patchFlags, []model.Flag{firstFlag, likeFlag}, model.TestedFlags),
+	Checks:       patchChecks,
+	Shows:        showsPatches,
+	Plan:         planPatch,
+	Holds:        checkBetweenCalls,
 	AlignPlan:    alignNarrowed,
 	Judge:        judge.ByWants(patchWording),
 	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
@@ -104,7 +103,7 @@ var Revert = model.Operation{
 		"The reason is that the next restart, by anyone, loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, and " + probe.NewProcessesWords + ".",
 	Example: "patch revert dea-memory-usage-reporting @prod",
-	Asks:    "Uninstall {patches} from {target}", PatchAction: model.RevertsPatches,
+	Asks:    "Uninstall {patches} from {target}",
 	Params: []model.Param{{Name: "NAME", Kind: model.KindName, Optional: true,
 		Help: "the name of an installed patch; default: all installed patches"}},
 	Flags:        []model.Flag{patchFlags[0], patchFlags[2]},
@@ -147,12 +146,11 @@ var Reset = model.Operation{
 	Plan:         planReset,
 	Judge:        judge.ByWants(resetWording),
 	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
-	PatchAction: model.ForgetsPatches,
 }
 
 // undoInstall returns the command that reverts an installed patch. kato reverts all patches or one, so an installation of
 // several has no such command. ALS 1.0 reverts nothing.
-func undoInstall(_ model.Request, c model.Cluster, p model.Plan) []string {
+func undoInstall(c model.Cluster, p model.Plan) []string {
 	i := slices.IndexFunc(p.Facts, func(f model.Fact) bool { return f.Key == "patches" })
 	if i < 0 || len(p.Facts[i].Items()) != 1 || c.Generation == model.ALS10 {
 		return nil

@@ -55,18 +55,13 @@ var Off = maintenanceSwitch("off", false).
 // maintenanceSwitch returns `maintenance on` or `off`. It is proven by reading
 // the mode again.
 func maintenanceSwitch(word string, on bool) model.Operation {
-	var undo func(model.Request, model.Cluster, model.Plan) []string
-	if on {
-		undo = model.UndoneBy("maintenance off")
-	}
 	return model.Operation{
-		Name: "maintenance " + word, Family: familyMaintenance, Effect: model.FixedEffect(model.Change), Resumes: !on, SetsMode: word,
+		Name: "maintenance " + word, Family: familyMaintenance, Effect: model.FixedEffect(model.Change), Resumes: !on,
 		Shell:   []string{"config set cloud_controller_ng maintenance_mode " + strconv.FormatBool(on)},
 		Summary: "turn maintenance mode " + word, Detail: maintenanceDetail, Proof: "a new check shows that the mode is " + word + ".",
 		Example: "maintenance " + word + " @prod",
 		Asks:    "Turn maintenance mode " + word + " for {@}",
 		Shows:   model.FixedShows("maintenance status"),
-		Undo:    undo,
 		EarlierWants: func(model.Request, model.Cluster, model.Plan) []state.Want {
 			return []state.Want{judge.ModeWant(word)}
 		},

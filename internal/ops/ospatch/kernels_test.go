@@ -78,7 +78,7 @@ func TestALaterPlanIsBoundToTheKernelsOfTheFirst(t *testing.T) {
 		nil, {stepKernels.Key: firstKernel + secondKernel, stepCheck.Key: "apt:problem full /boot 60 100\n"},
 	} {
 		if later := planned(t, c, now); later.Digest() != first.Digest() {
-			t.Errorf("%q: %v", now, model.Differences(first, later))
+			t.Errorf("%q: %v", now, Patch.OnKind(model.HostsCluster).Differences(first, later))
 		}
 	}
 	stops := func(want string, now map[string]string) {

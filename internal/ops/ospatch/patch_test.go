@@ -87,7 +87,7 @@ func TestALaterPlanIsBoundToTheVersionsOfTheFirst(t *testing.T) {
 	c.Planned = &first
 	for name, now := range map[string]map[string]string{"a newer version": offering("3", 2), "the version is there": offering("", 0)} {
 		if later := planned(t, c, now); later.Digest() != first.Digest() {
-			t.Errorf("%s: %v", name, model.Differences(first, later))
+			t.Errorf("%s: %v", name, Patch.OnKind(model.HostsCluster).Differences(first, later))
 		}
 	}
 	gone := planned(t, c, map[string]string{stepCheck.Key: "apt:problem gone lib000=2\n"})

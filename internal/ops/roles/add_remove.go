@@ -7,7 +7,6 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/judge"
@@ -26,14 +25,14 @@ const (
 )
 
 // addRemoveOperation returns the operation that adds roles to a node, or removes them.
-func addRemoveOperation(name string, action model.RoleAction, summary, detail, proof string) model.Operation {
+func addRemoveOperation(name, summary, detail, proof string) model.Operation {
 	asks := "Add {roles} to {target}"
 	if name == opRoleRemoveName {
 		asks = "Remove {roles} from {target}"
 	}
-	op := model.Operation{
+	return model.Operation{
 		Name: name, Family: familyRoles, Effect: model.FixedEffect(model.Restart), Survey: true,
-		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
+		Summary: summary, Detail: detail, Proof: proof,
 		Example: name + " dea --node 10.0.0.12 @prod",
 		Asks:    asks,
 		Params:  []model.Param{{Name: "ROLE", Kind: model.KindRole, Many: true, Help: "roles or role groups (data-services, microcloud)"}},
@@ -54,20 +53,16 @@ func addRemoveOperation(name string, action model.RoleAction, summary, detail, p
 			return addRemoveWants(c, name, p.Roles)
 		},
 	}
-	if action == model.AddsRoles {
-		op.Undo = model.UndoneBy(opRoleRemoveName)
-	}
-	return op
 }
 
 // Add is `role add`. A new list of nodes and a new status prove success.
-var Add = addRemoveOperation(opRoleAddName, model.AddsRoles, "add roles to a node and start them",
+var Add = addRemoveOperation(opRoleAddName, "add roles to a node and start them",
 	"A new data service starts empty. Applications can use it when its role is running.",
 	"a new `kato node list` has the roles on the node, and a new `kato status` shows them running.").
 	WithListing(model.TopicSetup, 10, "add roles to a node")
 
 // Remove is `role remove`. A new list of nodes and a new status prove success.
-var Remove = addRemoveOperation(opRoleRemoveName, model.RemovesRoles, "stop roles on a node and remove them from it",
+var Remove = addRemoveOperation(opRoleRemoveName, "stop roles on a node and remove them from it",
 	"The data of the roles stays on the node. `role add` adds a role again.",
 	"a new `kato node list` doesn't have the roles on the node, and a new `kato status` doesn't show them running there.").
 	WithListing(model.TopicSetup, 20, "remove roles from a node")
@@ -142,7 +137,7 @@ func addRemoveFindings(c model.Cluster, s kato.Status, pairs []model.RoleOnNode,
 		case !remove && !known && len(hosts) == 0:
 			out = append(out, model.Finding{Level: model.Warn, Key: "unknown-role", Subjects: []string{role},
 				Text: "alsbot doesn't know the role " + role,
-				Fix: model.Advice{Text: grammar.DidYouMean(role, slices.Sorted(maps.Keys(impact.OutageByRole)))}.And(
+				Fix: model.Advice{Text: prose.DidYouMean(role, slices.Sorted(maps.Keys(impact.OutageByRole)))}.And(
 					model.Advise("To see all roles, type %s.", c.Command("roles")))})
 		case remove && (role == "base" || role == "primary"):
 			out.Stop("a node can't lose the role "+role, model.Advise("Leave it out.").NeedingOtherWords())
@@ -181,6 +176,8 @@ func addRemoveWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 	if r.Operation == opRoleRemoveName {
 		end.Done = "Removed: " + model.RoleWords(p.Roles)
 		gone.Value = "stopped"
+	} else {
+		end.Undo = append([]string{opRoleRemoveName}, r.Args...)
 	}
 	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
 	for _, on := range p.Roles {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/grammar"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
@@ -173,7 +172,7 @@ func unitTurn(host string, u baseline.Unit) roll.Turn {
 // refuseAbsentUnit refuses a service that runs on no host. off has the hosts on which it is switched off.
 func refuseAbsentUnit(r model.Request, c model.Cluster, off, running []string) error {
 	name := baseline.Short(unitOf(r))
-	fix := model.Advice{Text: grammar.DidYouMean(name, running)}.Or(model.Advise("These run: %s.", prose.List(running)))
+	fix := model.Advice{Text: prose.DidYouMean(name, running)}.Or(model.Advise("These run: %s.", prose.List(running)))
 	_, isHost := c.Node(name)
 	switch {
 	case len(off) > 0:

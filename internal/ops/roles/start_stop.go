@@ -8,7 +8,6 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/judge"
@@ -21,11 +20,11 @@ import (
 const familyRoles = "roles"
 
 // startStopOperation returns the operation start, stop or restart.
-func startStopOperation(name string, action model.RoleAction, summary, detail, proof string) model.Operation {
+func startStopOperation(name, summary, detail, proof string) model.Operation {
 	op := model.Operation{
 		Name: name, Family: familyRoles, Effect: model.FixedEffect(model.Restart), Survey: true, Wide: name != opStartName,
 		Resumes: name == opStartName,
-		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
+		Summary: summary, Detail: detail, Proof: proof,
 		Example: name + " dea --node 10.0.0.12 @prod",
 		Asks:    prose.Capitalized(name) + " {roles} on {target}",
 		Params: []model.Param{{Name: "ROLE", Kind: model.KindRole, Optional: true, Many: true,
@@ -49,21 +48,18 @@ func startStopOperation(name string, action model.RoleAction, summary, detail, p
 			return startStopWants(name, p.Roles)
 		},
 	}
-	switch name {
-	case opRestartName:
+	if name == opRestartName {
 		op.Holds = checkRestartedNode
-	case opStopName:
-		op.Undo = model.UndoneBy(opStartName)
 	}
 	return op
 }
 
 // Start is `start`, which starts roles. A new status proves success.
-var Start = startStopOperation(opStartName, model.StartsRoles, "start roles", "", "a new `kato status` shows the roles running.").
+var Start = startStopOperation(opStartName, "start roles", "", "a new `kato status` shows the roles running.").
 	WithListing(model.TopicStartStop, 20, "start roles")
 
 // Stop is `stop`, which stops roles. A new status proves success.
-var Stop = startStopOperation(opStopName, model.StopsRoles, "stop roles",
+var Stop = startStopOperation(opStopName, "stop roles",
 	"Without ROLE and --node, everything on every node stops, including applications.",
 	"a new `kato status` says that the roles are stopped.").
 	WithListing(model.TopicStartStop, 30, "stop roles")
@@ -78,7 +74,7 @@ const (
 var Restart = model.Both(restartOnALS, restartOnHosts)
 
 // New processes and a new status prove the restart of roles. The status alone proves nothing, since the roles ran before too.
-var restartOnALS = startStopOperation(opRestartName, model.RestartsRoles, "stop roles and start them again",
+var restartOnALS = startStopOperation(opRestartName, "stop roles and start them again",
 	"alsbot restarts one node at a time. It stops if kato reports an error, or if a role isn't running again within 2 minutes. "+
 		"The remaining nodes stay untouched.",
 	probe.NewProcessesWords+", and a new `kato status` shows them running.\n"+
@@ -182,7 +178,7 @@ func unknownRoleError(role, node string, have []model.RoleOnNode) error {
 	if node != "" {
 		place = "node " + node + " doesn't have"
 	}
-	return model.Refuse(model.Advice{Text: grammar.DidYouMean(role, roles)}.And(model.Advise("Roles: %s.", prose.ListOrNone(roles))),
+	return model.Refuse(model.Advice{Text: prose.DidYouMean(role, roles)}.And(model.Advise("Roles: %s.", prose.ListOrNone(roles))),
 		"%s the role %s", place, role)
 }
 
@@ -265,7 +261,7 @@ func stopFindings(c model.Cluster, operation string, pairs []model.RoleOnNode, s
 	}
 	roles, _ := model.GroupByRole(pairs)
 	for _, role := range roles {
-		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, model.Lookup(operation, model.ALSCluster).RoleAction, pairs, s)); w != "" {
+		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, model.ActionOf(operation).Roles, pairs, s)); w != "" {
 			out = append(out, model.Finding{Level: model.Warn, Text: role + " stops: " + w + until, Stops: true})
 		}
 	}

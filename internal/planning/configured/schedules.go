@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/internal/grammar"
@@ -37,7 +38,7 @@ func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (foun
 			return p.Name == name && (len(p.Clusters) == 0 || slices.Contains(p.Clusters, c.Name))
 		}
 		if !slices.ContainsFunc(cfg.Procedures, replaces) {
-			catalogue = append(catalogue, model.Lookup(name, Kind(c)))
+			catalogue = append(catalogue, als.Lookup(Kind(c), name))
 		}
 	}
 	for i := range cfg.Schedules {

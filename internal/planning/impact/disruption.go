@@ -21,14 +21,14 @@ type Disruption struct {
 // DisruptionOf returns what the owners of apps notice of a plan. It leaves out roles whose work other nodes take over.
 func DisruptionOf(p model.Plan) Disruption {
 	stops := Of(p)
-	mode := model.OperationOfPlan(p).SetsMode
-	d := Disruption{Lasts: stops.Last, Stays: p.RoleAction().OnlyStops() || mode == "on",
-		Ends: p.RoleAction() == model.StartsRoles || mode == "off"}
+	mode := p.Action().Maintenance
+	d := Disruption{Lasts: stops.Last, Stays: p.Action().Roles.OnlyStops() || mode == "on",
+		Ends: p.Action().Roles == model.StartsRoles || mode == "off"}
 	var clauses []string
 	roles, _ := model.GroupByRole(p.Roles)
 	for _, role := range roles {
 		switch others := slices.Contains(rolesCovered(p), role); {
-		case p.Effect != model.Restart || p.RoleAction() == model.AddsRoles:
+		case p.Effect != model.Restart || p.Action().Roles == model.AddsRoles:
 		case others && role == "dea":
 			clauses = append(clauses, "some apps restart")
 		case !others && role != "base" && OutageByRole[role] != "":

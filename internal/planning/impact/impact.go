@@ -23,7 +23,7 @@ func AddRestart(p *model.Plan, c model.Cluster, seen model.Results) {
 	p.Findings.Add(oldcode.Warnings(c, *p, seen)...)
 	// The error is ignored: a plan that depends on the status has already reported it.
 	status, _ := probe.ReadStatus(c, seen, probe.RolesID)
-	p.Note(factElsewhere, strings.Join(RolesElsewhere(c, p.RoleAction(), p.Roles, status), " "))
+	p.Note(factElsewhere, strings.Join(RolesElsewhere(c, p.Action().Roles, p.Roles, status), " "))
 }
 
 const factElsewhere = "roles that other nodes go on with"
@@ -34,7 +34,7 @@ func rolesCovered(p model.Plan) []string { return strings.Fields(p.Noted(factEls
 // Of returns what the plan stops, the most severe outage first.
 func Of(p model.Plan) model.Impact {
 	i := model.Impact{Known: true, Last: model.DurationNoteOf(p), Else: otherOutage(p)}
-	stopping := p.Effect == model.Restart && !p.RoleAction().OnlyStarts()
+	stopping := p.Effect == model.Restart && !p.Action().Roles.OnlyStarts()
 	if stopping {
 		roles, nodes := model.GroupByRole(p.Roles)
 		slices.SortStableFunc(roles, func(a, b string) int { return severityRank(p, a) - severityRank(p, b) })

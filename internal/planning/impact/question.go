@@ -16,8 +16,7 @@ import (
 // Question says in one line what a request does, such as "Install dea-fix on @prod". It fills in the template Operation.Asks: {@}
 // is the cluster, {target} is the cluster or one of its nodes, {backup} and the name of the first parameter are the argument, and
 // {KEY} is the plan's fact with that key.
-func Question(r model.Request, c model.Cluster, p model.Plan) string {
-	op := model.OperationOf(r, c.Kind)
+func Question(op model.Operation, r model.Request, c model.Cluster, p model.Plan) string {
 	values := model.Placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{backup}": {"from " + r.Arg(0)}}
 	if len(op.Params) > 0 {
 		values["{"+op.Params[0].Name+"}"] = r.Args
@@ -62,12 +61,12 @@ func Question(r model.Request, c model.Cluster, p model.Plan) string {
 var placeholderPattern = regexp.MustCompile(`\{.*?\}`)
 
 // Risk says in one sentence what the worst consequence of a plan is for users.
-func Risk(p model.Plan) string {
+func Risk(op model.Operation, p model.Plan) string {
 	if p.Brief.Risk != "" {
 		return p.Brief.Risk
 	}
 	impact := Of(p)
-	switch op := model.OperationOfPlan(p); {
+	switch {
 	case p.Effect == model.Destroy, op.Loses != "":
 		return cmp.Or(op.Loses, "Overwrites or discards data") + "."
 	// Known is false if the plan restarts something without naming roles. On plain hosts, the sentence names hosts instead.
@@ -85,7 +84,7 @@ func Risk(p model.Plan) string {
 	if role := impact.Stops[0].Role; (role == "dea" || role == "router") && !slices.Contains(rolesCovered(p), role) {
 		worst += ": no other " + role + " runs"
 	}
-	if p.RoleAction().OnlyStops() {
+	if p.Action().Roles.OnlyStops() {
 		return "From then on, " + worst + "."
 	}
 	return "While this runs, " + worst + "."
@@ -110,13 +109,13 @@ func Extent(p model.Plan) string {
 	impact := Of(p)
 	if roles, _ := model.GroupByRole(p.Roles); len(impact.Stops) > 0 {
 		verb := "Restarts "
-		if p.RoleAction().OnlyStops() {
+		if p.Action().Roles.OnlyStops() {
 			verb = "Stops "
 		}
 		sentences = append(sentences, verb+prose.NameOrCount(roles, "role")+" on "+prose.NameOrCount(model.NodesOf(p.Roles), "node")+".")
 	}
 	// DEAs that restart in turn take over each other's apps, so the number of untouched DEAs would mislead.
-	inTurn := p.RoleAction() == model.RestartsRoles && len(impact.Nodes) > 1
+	inTurn := p.Action().Roles == model.RestartsRoles && len(impact.Nodes) > 1
 	if len(impact.Stops) > 0 && impact.Stops[0].Role == "dea" && (!inTurn || len(impact.Stops[0].Nodes) == 1) {
 		sentences = append(sentences, fmt.Sprintf("Other DEAs known to run: %d.", otherDEAs(p)))
 	}
@@ -136,9 +135,9 @@ func Extent(p model.Plan) string {
 }
 
 // Line joins Risk and the first line of Extent, for messages that already show the command.
-func Line(p model.Plan) string {
+func Line(op model.Operation, p model.Plan) string {
 	extent, _, _ := strings.Cut(Extent(p), "\n")
-	return strings.TrimSpace(Risk(p) + " " + extent)
+	return strings.TrimSpace(Risk(op, p) + " " + extent)
 }
 
 // otherDEAs counts the running DEAs that a plan leaves alone.
@@ -163,14 +162,14 @@ func NothingYet(r model.Request, p model.Plan) string {
 		them = "it"
 		theyAre = "it is"
 	}
-	switch op := model.OperationOf(r, model.ALSCluster); {
-	case op.RoleAction == model.StartsRoles:
+	switch action := r.Action(); {
+	case action.Roles == model.StartsRoles:
 		now, then = rolesAre+" running now", "starts "+them+" if "+theyAre+" stopped"
-	case op.RoleAction == model.StopsRoles:
+	case action.Roles == model.StopsRoles:
 		now, then = rolesAre+" stopped now", "stops "+them+" if "+theyAre+" running"
-	case op.SetsMode == "on":
+	case action.Maintenance == "on":
 		now, then = "Maintenance mode is on now", "turns it on if it is off"
-	case op.SetsMode == "off":
+	case action.Maintenance == "off":
 		now, then = "Maintenance mode is off now", "turns it off if it is on"
 	}
 	return now + ". alsbot checks again at that time, and " + then + "."

@@ -13,11 +13,7 @@ import (
 )
 
 // undoAdvice offers the command that undoes a request, if there is one.
-func undoAdvice(r model.Request, c model.Cluster, p model.Plan) model.Advice {
-	var words []string
-	if undo := model.OperationOf(r, c.Kind).Undo; undo != nil {
-		words = undo(r, c, p)
-	}
+func undoAdvice(r model.Request, c model.Cluster, words []string) model.Advice {
 	if words == nil {
 		return model.Advice{}
 	}
@@ -58,7 +54,7 @@ func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, end Wording) m
 	switch down := roles["running"]; {
 	case len(silent) > 0:
 		return model.Offer("Check the connection to "+prose.UpToThree(prose.Unique(silent))+", then type %s.", c.Command("status")).And(mode)
-	case len(down) > 0 && p.RoleAction() == model.StartsRoles:
+	case len(down) > 0 && p.Action().Roles == model.StartsRoles:
 		return model.Offer("To try again, type %s.", model.RoleCommands(c, "start", down)...).And(mode)
 	case len(down) > 0:
 		start := model.RoleCommands(c, "start", down)

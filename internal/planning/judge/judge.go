@@ -29,6 +29,7 @@ type Wording struct {
 	More   string       // More follows Done in the summary.
 	Report string       // Report is shown below the summary of a success.
 	Next   model.Advice // Next is the advice after a success.
+	Undo   []string     // Undo has the words of the command that takes the run back. It is offered if Next is empty.
 
 	Halted  string       // Halted says why the change didn't begin or continue. It fails the run, and hides all misses but roles.
 	Touched string       // Touched says what a failed run has and hasn't changed.
@@ -88,7 +89,7 @@ func ByWants(
 		slices.SortFunc(found.Besides, func(a, b state.Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
 		v := verdictOf(c, p, rs, now, found, wording)
 		if v.Outcome == model.Succeeded && !v.Idle && !v.Concern {
-			v.Next = v.Next.Or(undoAdvice(r, c, p))
+			v.Next = v.Next.Or(undoAdvice(r, c, wording.Undo))
 		}
 		v.Next = v.Next.And(wording.WayBack)
 		if wording.WayBack.Empty() && !v.Idle {
@@ -218,7 +219,7 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 	case groups[0].Proven && groups[0].Found.Value != "" && !groups[0].silent() && !groups[0].Found.Moving:
 		worst := groups[0]
 		// A role that went down by itself doesn't show that kato's report was wrong.
-		roleFell := worst.Want.Value == "running" && (worst.Found.Value != "stopped" || !p.RoleAction().OnlyStarts())
+		roleFell := worst.Want.Value == "running" && (worst.Found.Value != "stopped" || !p.Action().Roles.OnlyStarts())
 		blamesKato := !roleFell && worst.Found.Value != probe.CommandFailed && worst.Want.Subject.Kind != SubjectRestored
 		account.Claimed = blamesKato && katoClaimedSuccess(p, rs)
 	}
@@ -272,7 +273,7 @@ func startedAlong(p model.Plan, now state.State) (started []model.RoleOnNode) {
 	for _, w := range p.Wants {
 		on := w.Subject
 		cameUp := p.Before[on].Value == "stopped" && now[on].Value == "running"
-		if on.Kind == model.SubjectRole && cameUp && !p.RoleAction().OnlyStarts() {
+		if on.Kind == model.SubjectRole && cameUp && !p.Action().Roles.OnlyStarts() {
 			started = append(started, model.RoleOnNode{Role: on.Name, Node: on.Node})
 		}
 	}
@@ -323,7 +324,7 @@ func withEarlierWants(r model.Request, c model.Cluster, p model.Plan) model.Plan
 	p.Note(probe.SubjectHistory, p.Earlier.History)
 	p.Note(probe.SubjectClock, p.Earlier.Clock)
 	p.Note(SubjectWithout, p.Earlier.Without)
-	if derive := model.OperationOf(r, c.Kind).EarlierWants; derive != nil {
+	if derive := (model.Operation{}).EarlierWants; derive != nil {
 		p.Wants = derive(r, c, p)
 	}
 	switch {

@@ -157,9 +157,9 @@ func (g missGroup) ofRoles(p model.Plan) string {
 		return roles + " didn't stop" + g.on()
 	case g.Found.Moving:
 		return roles + " " + prose.IsOrAre(len(g.names)) + " still " + found + g.on()
-	case p.RoleAction().OnlyStarts():
+	case p.Action().Roles.OnlyStarts():
 		return roles + " didn't start" + g.on() + " (" + found + ")"
-	case p.RoleAction() == model.RemovesRoles:
+	case p.Action().Roles == model.RemovesRoles:
 		return roles + " " + prose.IsOrAre(len(g.names)) + " " + found + g.on()
 	default:
 		return roles + " didn't come back" + g.on() + " (" + found + ")"
@@ -170,7 +170,7 @@ func (g missGroup) ofRoles(p model.Plan) string {
 func (g missGroup) ofPatches(p model.Plan) string {
 	patches := prose.UpToThree(g.names) + " " + prose.IsOrAre(len(g.names))
 	switch where := strings.TrimPrefix(g.Found.Value, PatchMissing); {
-	case model.OperationOfPlan(p).PatchAction == model.ForgetsPatches:
+	case p.Action().Patches == model.ForgetsPatches:
 		return patches + " still on record as installed" + g.on()
 	// The patch was to be reverted, and the value "missing on NODES" says that only those nodes have lost it.
 	case g.Want.Value == PatchMissing && g.Found.Value != PatchInstalled:
@@ -214,7 +214,7 @@ func (g missGroup) ofRoleList(p model.Plan) string {
 	if lacking := without(wanted, has); len(lacking) > 0 {
 		return prose.UpToThree(g.nodes) + " doesn't have the role " + prose.UpToThree(lacking)
 	}
-	if p.RoleAction() == model.RemovesRoles {
+	if p.Action().Roles == model.RemovesRoles {
 		return prose.UpToThree(g.nodes) + " still has the role " + prose.UpToThree(without(has, wanted))
 	}
 	return prose.UpToThree(g.nodes) + " has the role " + prose.UpToThree(without(has, wanted))

@@ -19,7 +19,7 @@ import (
 func Describe(o model.OldCode) string {
 	code := "old"
 	// After a revert, the code that still runs is the patched one.
-	if operation, _ := commandOf(o); operation.PatchAction == model.RevertsPatches {
+	if action, _ := commandOf(o); action == model.RevertsPatches {
 		code = "patched"
 	}
 	if o.Unsure {

@@ -51,14 +51,14 @@ func OwnProcesses(processes []string, role string) []string {
 
 // wasNotReached reports whether kato's list shows that a run whose result nobody has seen didn't change a node.
 func wasNotReached(o model.OldCode, list kato.PatchList, node string) bool {
-	operation, names := commandOf(o)
+	action, names := commandOf(o)
 	if !o.Unsure || len(names) == 0 {
 		return false
 	}
 	for _, name := range names {
 		patch, listed := list.Find(name)
 		var changed bool
-		switch operation.PatchAction {
+		switch action {
 		case model.InstallsPatches:
 			changed = slices.Contains(patch.InstalledOn, node)
 		case model.RevertsPatches:
@@ -73,11 +73,12 @@ func wasNotReached(o model.OldCode, list kato.PatchList, node string) bool {
 	return true
 }
 
-// commandOf returns the operation of a record and the names of its patches. What has the two words of the operation, and then the names.
-func commandOf(o model.OldCode) (operation model.Operation, patches []string) {
+// commandOf returns what the operation of a record does, and the names of its patches.
+// What has the two words of the operation, and then the names.
+func commandOf(o model.OldCode) (action model.PatchAction, patches []string) {
 	words := strings.Fields(o.What)
 	if len(words) < 2 {
-		return operation, nil
+		return "", nil
 	}
-	return model.Lookup(words[0]+" "+words[1], model.ALSCluster), words[2:]
+	return model.ActionOf(words[0] + " " + words[1]).Patches, words[2:]
 }

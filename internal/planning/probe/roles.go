@@ -107,7 +107,7 @@ func RoleProbes(c model.Cluster) []model.Step { return []model.Step{Roles(c)} }
 // Fallen names, as a clause, the roles that a plan has started or restarted and that are down again. It returns "" if all of
 // them run or are starting, or if the plan stops roles. It returns an error if the probes could not be read.
 func Fallen(c model.Cluster, p model.Plan, rs model.Results) (string, error) {
-	if p.RoleAction().OnlyStops() {
+	if p.Action().Roles.OnlyStops() {
 		return "", nil
 	}
 	status, err := ReadStatus(c, rs, RolesID)

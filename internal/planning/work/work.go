@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/probe"
@@ -34,7 +35,7 @@ type Work struct {
 
 // Of returns the work of a request on a cluster. The plan is nil before the run has one.
 func Of(r model.Request, c model.Cluster, plan *model.Plan) Work {
-	w := Work{Verb: VerbOf(r), op: model.OperationOf(r, c.Kind), request: r}
+	w := Work{Verb: VerbOf(r), op: als.OperationOn(c.Kind, r), request: r}
 	if plan != nil {
 		w.plan = *plan
 	}

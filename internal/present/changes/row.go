@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/als"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
@@ -161,7 +162,7 @@ func isRoutine(tx store.Tx, change runs.Change, r Row) bool {
 		return true
 	}
 	// The entries of earlier releases don't say it. For alsbot's own commands the name is enough, and a procedure needs its record.
-	if model.Lookup(change.Operation, model.ALSCluster).Name != "" {
+	if als.Lookup(model.ALSCluster, change.Operation).Name != "" {
 		return work.OfRequest(model.Request{Operation: change.Operation}).OnlyBacksUp()
 	}
 	recorded, _ := fromRecord(tx, r.Run)

@@ -11,7 +11,7 @@ import (
 // extent and the warnings.
 func Request(r runs.Run) (headline string, lines []string) {
 	p := *r.Plan
-	headline = impact.Question(r.Request, r.Cluster, p)
+	headline = impact.Question(r.Operation(), r.Request, r.Cluster, p)
 	if !r.At.IsZero() {
 		headline += ", " + r.Cluster.TitleTime(r.At)
 	}
@@ -19,7 +19,7 @@ func Request(r runs.Run) (headline string, lines []string) {
 		return headline, []string{impact.NothingYet(r.Request, p)}
 	}
 	extent := strings.Split(impact.Extent(p), "\n")
-	lines = append([]string{strings.TrimSpace(impact.Risk(p) + " " + extent[0])}, extent[1:]...)
+	lines = append([]string{strings.TrimSpace(impact.Risk(r.Operation(), p) + " " + extent[0])}, extent[1:]...)
 	for _, f := range p.Warnings() {
 		lines = append(lines, strings.TrimSpace(Concern+" "+about(r, f.Text).Sentence+" "+f.Fix.Text))
 	}

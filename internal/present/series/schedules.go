@@ -51,7 +51,7 @@ func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (all []sche
 		}
 		req, refused := grammar.Parse(s.Command, commands)
 		times, wrong := timetable.Parse(s.Cron, s.Timezone)
-		mayMakeFiles := req.Definition != "" || model.OperationOf(req, c.Kind).Purpose == model.TakesBackup
+		mayMakeFiles := req.Definition != "" || als.OperationOn(c.Kind, req).Purpose == model.TakesBackup
 		if refused != nil || wrong != nil || req.Dry || !mayMakeFiles {
 			continue
 		}

@@ -37,3 +37,13 @@ func Nearest(s string, names []string) []string {
 	}
 	return out
 }
+
+// DidYouMean returns a sentence with the names that s may have meant, or "" if
+// none is near.
+func DidYouMean(s string, names []string) string {
+	near := Nearest(s, names)
+	if len(near) == 0 {
+		return ""
+	}
+	return "Did you mean " + strings.Join(near, " or ") + "?"
+}

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"alsbot/config"
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/configured"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -79,7 +79,7 @@ func ambiguousCluster(named string, seen, here Clusters, groups []string) *model
 		no.Text = "This channel belongs to several clusters"
 		names = here.Names()
 	}
-	near := grammar.DidYouMean("@"+named, slices.Concat(names, groups))
+	near := prose.DidYouMean("@"+named, slices.Concat(names, groups))
 	switch {
 	case len(names) == 0:
 		no.Next = model.Advise("To see your access, type %s", model.Typed("whoami"))

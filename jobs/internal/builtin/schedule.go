@@ -322,6 +322,6 @@ func (c call) visibleSchedules(ctx context.Context) (meant []config.Schedule, er
 	if c.named() != "" {
 		where = " of @" + c.named()
 	}
-	next := model.Advice{Text: grammar.DidYouMean(name, names)}.Or(model.Advise("To see them, type %s", model.Typed("schedule list")))
+	next := model.Advice{Text: prose.DidYouMean(name, names)}.Or(model.Advise("To see them, type %s", model.Typed("schedule list")))
 	return nil, &model.Refusal{Text: fmt.Sprintf("There is no schedule %s%s", model.Code(name), where), Next: next}
 }

@@ -32,7 +32,7 @@ func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op
 		return answer{verdict: v}, nil
 	}
 	one.Request.Dry = false
-	v.Summary = sentence(impact.Question(one.Request, c, plan)) + " " + p.conditions(one)
+	v.Summary = sentence(impact.Question(one.Operation(), one.Request, c, plan)) + " " + p.conditions(one)
 	v.Report = queue.DescribePlan(plan)
 	if found := plan.Warnings(); len(found) > 0 {
 		v.Summary += " Warning: " + sentence(found[0].Text)

@@ -79,7 +79,7 @@ func OperationOf(all model.Catalogue, req model.Request, kind model.ClusterKind)
 		return op, &model.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", req.Operation),
 			Next: model.Advise("To see all commands, type %s", model.Typed("help"))}
 	}
-	return model.OnKind(op, kind), nil
+	return op.OnKind(kind), nil
 }
 
 // operationOf returns the operation of a run, as its cluster has it in the present config.

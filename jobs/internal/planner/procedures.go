@@ -17,7 +17,7 @@ func HookApplies(cfg *config.Config, h config.Hook, c config.Cluster) bool {
 // MeansRoles reports whether a cluster of plain hosts is no target of an operation on roles, because ALS clusters are meant too.
 func MeansRoles(cfg *config.Config, operation string, c config.Cluster, isMeant func(cluster string) bool) bool {
 	isALS := func(other config.Cluster) bool { return !other.IsHosts() && isMeant(other.Name) }
-	return c.IsHosts() && model.Lookup(operation, model.ALSCluster).RoleAction != "" && slices.ContainsFunc(cfg.Clusters, isALS)
+	return c.IsHosts() && model.ActionOf(operation).Roles != "" && slices.ContainsFunc(cfg.Clusters, isALS)
 }
 
 // hooksOf returns the config's hooks around an operation.

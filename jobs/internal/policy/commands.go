@@ -24,5 +24,5 @@ func CommandsOn(cfg *config.Config, all model.Catalogue, cluster string) model.C
 func (p Rules) OperationOf(req model.Request) model.Operation {
 	op, _ := p.Commands.Find(req.Operation)
 	c, _ := p.Config.Cluster(req.Cluster)
-	return model.OnKind(op, configured.Kind(c))
+	return op.OnKind(configured.Kind(c))
 }

@@ -29,7 +29,7 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	op := p.OperationOf(r.Request)
 	out := gate.Policy{
 		NeedsApproval: p.NeedsApproval(r), Quorum: p.ApprovalFor(r).Quorum, BreaksGlass: p.breaksGlass(r),
-		Backup: model.OnlyHandlesBackups(op.Purpose), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == model.Destroy,
+		Backup: op.Purpose.OnlyHandlesBackups(), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == model.Destroy,
 	}
 	out.Cluster = p.WithWindows(r.Request.Cluster)
 	if i := p.ScheduleOf(r); i >= 0 {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
@@ -29,7 +30,7 @@ type Rules struct {
 // cluster needs none.
 func (p Rules) Guards(req model.Request, effect model.Effect) bool {
 	c, _ := p.Config.Cluster(req.Cluster)
-	op := model.OperationOf(req, configured.Kind(c)) // No procedure is guarded, or limited to scratch clusters.
+	op := als.OperationOn(configured.Kind(c), req) // No procedure is guarded, or limited to scratch clusters.
 	// Some operations need approval whatever the config says: always, or with the flag that GuardedWith names.
 	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) {
 		return true

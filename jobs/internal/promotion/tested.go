@@ -107,7 +107,7 @@ func AddOffers(tx store.Tx, t *model.Tested, cluster string, at time.Time) error
 
 // KindOf says which record has the software that a request installs.
 func KindOf(req model.Request) running.Kind {
-	if als.OperationOf(req).PatchAction == model.InstallsPatches {
+	if req.Action().Patches == model.InstallsPatches {
 		return running.Patches
 	}
 	return running.Packages

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
@@ -151,12 +150,13 @@ func (q *Manager) laterFacts(tx store.Tx, r runs.Run, later []runs.Run) (facts [
 
 // resumes reports whether a request starts a role that an earlier one stops, or ends the maintenance that it begins.
 func resumes(later, earlier model.Request) bool {
-	undo, do := als.OperationOf(later), als.OperationOf(earlier)
-	if do.SetsMode != "" {
-		return !do.Resumes && undo.SetsMode != "" && undo.Resumes
+	undo, do := later.Action(), earlier.Action()
+	if do.Maintenance != "" {
+		return do.Maintenance == "on" && undo.Maintenance == "off"
 	}
+
 	sameRoles := work.OfRequest(later).Overlaps(work.OfRequest(earlier))
-	return do.RoleAction == model.StopsRoles && undo.RoleAction == model.StartsRoles && sameRoles
+	return do.Roles == model.StopsRoles && undo.Roles == model.StartsRoles && sameRoles
 }
 
 // othersInNight returns the runs that come before and after a run in its night and in its queue, in their order.

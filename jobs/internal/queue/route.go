@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
@@ -105,7 +104,7 @@ func EndWithNothingToDo(r *runs.Run) {
 		v = installedNothing(*r.Plan)
 		r.Next = v.Next
 	}
-	v.Data.Maintenance = als.OperationOf(r.Request).SetsMode // The checks found this mode.
+	v.Data.Maintenance = r.Request.Action().Maintenance // The checks found this mode.
 	r.State = runs.Succeeded
 	r.Verdict = &v
 }

@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/work"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
 )
@@ -143,12 +144,12 @@ func TestTheStoredWordsForWhatARequestWorksOn(t *testing.T) {
 		{"restore shop000001 --node db2 @web", "db2", "db2"},
 	} {
 		req := plannedRun(t, "", c.command).Request
-		if about, part := als.About(req), als.PartOf(req); about != c.about || part != c.part {
+		if about, part := work.OfRequest(req).Target(), work.OfRequest(req).Extent(); about != c.about || part != c.part {
 			t.Errorf("`%s` is about %q, and its part is %q", c.command, about, part)
 		}
 	}
 	procedure := model.Request{Operation: "dump", Args: []string{"wiki", "now"}, Definition: "1"}
-	if about, part := als.About(procedure), als.PartOf(procedure); about != "wiki now" || part != "now wiki" {
+	if about, part := work.OfRequest(procedure).Target(), work.OfRequest(procedure).Extent(); about != "wiki now" || part != "now wiki" {
 		t.Errorf("a procedure is about %q, and its part is %q", about, part)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
@@ -105,7 +104,7 @@ func Accepted(seq runs.Run) reply.Answer {
 	if seq.Changed != "" {
 		text += " " + seq.Changed + "."
 	}
-	if als.OperationOf(seq.Request).RoleAction == model.StopsRoles && len(seq.Request.Args) == 0 {
+	if seq.Request.Action().Roles == model.StopsRoles && len(seq.Request.Args) == 0 {
 		text += " This will stop all roles on each cluster. To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + seq.ID + "`."
 	}
 	if seq.Remark != "" {

@@ -47,7 +47,7 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 		plan = *r.Plan
 		plan.Version = rc.Planner.Version
 	}
-	diff := model.Differences(*r.Plan, plan)
+	diff := r.Operation().Differences(*r.Plan, plan)
 	_, err = rc.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
 		if now.State != r.State || now.Digest != r.Digest {
 			return runs.ErrUnchanged
@@ -284,7 +284,7 @@ func missingNodes(r runs.Run, plan model.Plan) (says string, core bool) {
 			return slices.Contains(r.Plan.Unreached, node) || isExcluded && !planner.IsStopped(plan) && !leavesOutMore(r, plan)
 		})
 	}
-	switch differs := planner.IsStopped(plan) || leavesOutMore(r, plan) || r.Plan != nil && len(model.Differences(*r.Plan, plan)) > 0; {
+	switch differs := planner.IsStopped(plan) || leavesOutMore(r, plan) || r.Plan != nil && len(r.Operation().Differences(*r.Plan, plan)) > 0; {
 	case !differs || len(missing) == 0:
 		return "", false
 	case slices.Contains(missing, model.Core):

@@ -172,7 +172,7 @@ func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i 
 		if err != nil {
 			return nil, err
 		}
-		s.Step = s.Step.Weighed(r.Request, r.Cluster, results)
+		s.Step = s.Step.Weighed(r.Operation(), r.Request, r.Cluster, results)
 	}
 	var exit executor.Exit
 	if n := together(*r, i); n > 1 {

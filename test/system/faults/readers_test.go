@@ -12,6 +12,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/verdicts"
 )
 
 // sick is an output of kato that has bad news in every line that says anything,
@@ -86,7 +87,7 @@ func (s sick) judge(text string) (model.Verdict, error) {
 		}
 		rs = append(rs, res)
 	}
-	return op.Conclude(req, c, plan, rs), nil
+	return verdicts.Conclude(op, req, c, plan, rs), nil
 }
 
 // goodNews says what is good in a verdict that must not be; "" if nothing is.
