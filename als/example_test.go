@@ -13,7 +13,7 @@ import (
 func ExampleParse() {
 	req, err := grammar.Parse(`patch install dea-memory --no-restart --reason "ticket 4711" @prod`, als.Operations)
 	fmt.Println(req.Operation, req.Args, req.Has("no-restart"), req.Cluster, err)
-	fmt.Println(model.Command(req))
+	fmt.Println(req.Command())
 
 	var refusal *model.Refusal
 	_, err = grammar.Parse("patch instal @prod", als.Operations)

@@ -225,10 +225,10 @@ func staysInScope(t *testing.T, req model.Request, a model.Advice) {
 			return slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == flag })
 		}
 		if req.Has("node") && takes("node") && !next.Has("node") {
-			t.Errorf("%q advises %q, which changes other nodes", model.Command(req), command)
+			t.Errorf("%q advises %q, which changes other nodes", req.Command(), command)
 		}
 		if len(req.Args) > 0 && len(next.Args) == 0 && len(op.Params) > 0 && op.Params[0].Kind == model.KindRole && !next.Has("node") {
-			t.Errorf("%q advises %q, which changes all roles", model.Command(req), command)
+			t.Errorf("%q advises %q, which changes all roles", req.Command(), command)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		words := model.Command(req)
+		words := req.Command()
 		again, err := grammar.Parse(words, als.Operations)
 		if err != nil || !reflect.DeepEqual(req, again) {
 			t.Fatalf("%q is %+v, written %q, and read back as %+v, %v", text, req, words, again, err)

@@ -153,7 +153,7 @@ func (ad *admin) local() http.Handler {
 			return
 		}
 		ans, err := e.Ask(r.Context(), jobs.Ask{Key: "local/" + q.Key, By: peer(r), Text: q.Text})
-		reply(w, ans, err)
+		respond(w, ans, err)
 	})
 	mux.HandleFunc("POST /propose", ad.propose)
 	mux.HandleFunc("GET /runs", ad.listRuns)
@@ -168,32 +168,32 @@ func (ad *admin) local() http.Handler {
 				return err
 			})
 		}
-		reply(w, withoutScriptsIfHuge(ad.masked(run), r.URL.Query().Has("brief")), err)
+		respond(w, withoutScriptsIfHuge(ad.masked(run), r.URL.Query().Has("brief")), err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", ad.output)
 	mux.HandleFunc("GET /runs/{id}/written", func(w http.ResponseWriter, r *http.Request) {
 		bytes, err := e.Written(r.Context(), r.PathValue("id"))
-		reply(w, bytes, err)
+		respond(w, bytes, err)
 	})
 	mux.HandleFunc("GET /runs/{id}/promotion", func(w http.ResponseWriter, r *http.Request) {
 		run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
-		reply(w, e.Promotion(r.Context(), run), err)
+		respond(w, e.Promotion(r.Context(), run), err)
 	})
 	mux.HandleFunc("GET /known", func(w http.ResponseWriter, r *http.Request) {
 		f, err := e.Form(r.Context(), peer(r), model.Request{Cluster: r.URL.Query().Get("cluster")}, "")
-		reply(w, f.Names, err)
+		respond(w, f.Names, err)
 	})
 	mux.HandleFunc("GET /cores", func(w http.ResponseWriter, r *http.Request) {
 		cores, err := ad.app.cores(r.Context())
-		reply(w, cores, err)
+		respond(w, cores, err)
 	})
 	mux.HandleFunc("GET /plain", func(w http.ResponseWriter, r *http.Request) {
 		plain, err := readPlainFiles(r.Context(), ad.app.cfg, ad.app.store)
-		reply(w, plain, err)
+		respond(w, plain, err)
 	})
 	mux.HandleFunc("GET /installation", func(w http.ResponseWriter, r *http.Request) {
 		id, err := runs.Installation(r.Context(), ad.app.store)
-		reply(w, id, err)
+		respond(w, id, err)
 	})
 	mux.HandleFunc("POST /reload", reloading(ad.reload))
 	mux.HandleFunc("GET /snapshot", ad.snapshot)
@@ -204,7 +204,7 @@ func (ad *admin) local() http.Handler {
 	mux.HandleFunc("GET /doctor", ad.doctor)
 	mux.HandleFunc("GET /reconcile", func(w http.ResponseWriter, r *http.Request) {
 		found, err := ad.app.upkeep.Reconcile(r.Context())
-		reply(w, found, err)
+		respond(w, found, err)
 	})
 	mux.Handle("GET /metrics", ad.metrics.Handler())
 	ad.auditRoutes(mux)
@@ -219,7 +219,7 @@ func reloading(reload func() error) http.HandlerFunc {
 		if err := reload(); err != nil {
 			mistakes = err.Error()
 		}
-		reply(w, mistakes, nil)
+		respond(w, mistakes, nil)
 	}
 }
 
@@ -240,11 +240,11 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 		found.Runs[i] = withoutScriptsIfHuge(ad.masked(found.Runs[i]), q.Has("brief"))
 		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
-	reply(w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
+	respond(w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
 }
 
-// reply answers with v as JSON or, if err isn't nil, with the error's text and a fitting HTTP status.
-func reply(w http.ResponseWriter, v any, err error) {
+// respond answers with v as JSON or, if err isn't nil, with the error's text and a fitting HTTP status.
+func respond(w http.ResponseWriter, v any, err error) {
 	if errors.Is(err, context.Canceled) {
 		panic(http.ErrAbortHandler) // The bot is stopping or the client is gone, so there is no answer.
 	}

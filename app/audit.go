@@ -80,7 +80,7 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 			}
 		}
 		found, err := VerifyAudit(r.Context(), ad.app.cfg, ad.app.store, head)
-		reply(w, found, err)
+		respond(w, found, err)
 	})
 	mux.HandleFunc("GET /audit/export", func(w http.ResponseWriter, r *http.Request) {
 		if err := runs.ExportAudit(r.Context(), ad.app.store, w); err != nil {
@@ -95,7 +95,7 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 			say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
 			return
 		}
-		reply(w, true, ad.app.note(r.Context(), t.Entry(peer(r))))
+		respond(w, true, ad.app.note(r.Context(), t.Entry(peer(r))))
 	})
 }
 
@@ -119,12 +119,12 @@ func (ad *admin) takeSnapshots(w http.ResponseWriter, r *http.Request) {
 	}
 	taken, err := snapshots.Take(r.Context(), ad.app.cfg, ad.app.store, peer(r), to)
 	if !r.URL.Query().Has("details") || len(taken.Places) == 0 { // Earlier command lines expect a list or an error.
-		reply(w, taken.Places, err)
+		respond(w, taken.Places, err)
 		return
 	}
 	answer := snapshots.Answer{Taken: taken}
 	if err != nil {
 		answer.Failure = err.Error()
 	}
-	reply(w, answer, nil)
+	respond(w, answer, nil)
 }

@@ -87,12 +87,12 @@ func (ad *admin) backupRoutes(mux *http.ServeMux) {
 	}
 	mux.HandleFunc("GET /backups/{id}", func(w http.ResponseWriter, r *http.Request) {
 		b, err := find(r)
-		reply(w, b, err)
+		respond(w, b, err)
 	})
 	mux.HandleFunc("GET /backups/{id}/archive", func(w http.ResponseWriter, r *http.Request) {
 		b, err := find(r)
 		if err != nil {
-			reply(w, nil, err)
+			respond(w, nil, err)
 			return
 		}
 		out := &begun{Writer: w}
@@ -100,7 +100,7 @@ func (ad *admin) backupRoutes(mux *http.ServeMux) {
 			return
 		}
 		if !out.yes { // Nothing was sent yet, so the error can still be the answer.
-			reply(w, nil, err)
+			respond(w, nil, err)
 			return
 		}
 		ad.app.log.Error("sending a backup to the command line", "run", b.Run, "error", err)

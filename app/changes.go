@@ -43,7 +43,7 @@ func (ad *admin) listChanges(w http.ResponseWriter, r *http.Request) {
 	}
 	report, err := Changes(r.Context(), ad.app.cfg, ad.app.store, req)
 	if err != nil {
-		reply(w, nil, err)
+		respond(w, nil, err)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -22,7 +22,7 @@ func (ad *admin) masked(r runs.Run) runs.Run {
 func (ad *admin) output(w http.ResponseWriter, r *http.Request) {
 	run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
 	if err != nil {
-		reply(w, nil, err)
+		respond(w, nil, err)
 		return
 	}
 

@@ -38,19 +38,19 @@ func (ad *admin) lists(ctx context.Context, name string) (lists []problem.List, 
 
 func (ad *admin) problems(w http.ResponseWriter, r *http.Request) {
 	lists, err := ad.lists(r.Context(), r.URL.Query().Get("cluster"))
-	reply(w, problem.Entries(lists...), err)
+	respond(w, problem.Entries(lists...), err)
 }
 
 func (ad *admin) nagios(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	if query.Get("check") == monitor.CheckHealth {
 		lists, err := ad.lists(r.Context(), query.Get("cluster"))
-		reply(w, nagios.Health(lists...), err)
+		respond(w, nagios.Health(lists...), err)
 		return
 	}
 
 	f, err := ad.checkPart(r.Context(), query.Get("check"), query.Get("cluster"))
-	reply(w, f, err)
+	respond(w, f, err)
 }
 
 // checkPart makes a check of Nagios on one cluster. It takes no group, because one cluster's alarm would hide the next one's.
@@ -99,5 +99,5 @@ func (ad *admin) whyNotReady() string {
 func (ad *admin) watch(w http.ResponseWriter, r *http.Request) {
 	seen, err := ad.app.engine.Watched(r.Context(), r.URL.Query().Get("cluster"))
 	seen.NotReady = ad.whyNotReady()
-	reply(w, seen, err)
+	respond(w, seen, err)
 }

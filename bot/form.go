@@ -69,7 +69,7 @@ func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) model.Request {
 		if r.By.ID != d.User {
 			r.Request.Reason = ""
 		}
-		text = model.Command(r.Request.Plain())
+		text = r.Request.Plain().Command()
 	}
 	req, _ := grammar.ParseForAnyKind(text, b.engine.Commands()) // What can't be parsed is not filled in.
 	return req
@@ -102,7 +102,7 @@ func (b *Bot) suggest(ctx context.Context, d inbox.Delivery) json.RawMessage {
 
 // submitForm handles a submitted form. It runs a read or a built-in command at once, and shows the plan of any other command.
 func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
-	typed := model.Command(view.FormRequest(d.Inputs, b.engine.Commands()))
+	typed := view.FormRequest(d.Inputs, b.engine.Commands()).Command()
 	req, err := grammar.ParseForAnyKind(typed, b.engine.Commands())
 	if err != nil {
 		why := err.Error()

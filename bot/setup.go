@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/setup/chat"
 )
 
-// OpenForSetup connects `alsbot setup` to Slack in Socket Mode. The result's type is internal, and not meant for other programs.
+// OpenForSetup connects `alsbot setup` to Slack in Socket Mode.
 func OpenForSetup(ctx context.Context, cfg config.Slack) (chat.Workspace, error) {
 	return setupchat.Open(ctx, cfg)
 }

@@ -38,6 +38,19 @@ type Place interface {
 	// Try returns an error if copies can't be made there, or, in a bucket, not read or removed.
 	// The error is ErrUndeletable if only the removal was refused.
 	Try(ctx context.Context) error
+	// TryWriting returns an error if no file can be made there.
+	TryWriting(ctx context.Context) error
+	// CheckMount returns an error if the place's disk isn't mounted.
+	CheckMount(ctx context.Context) error
+	// Room returns what is known of the free space.
+	Room(ctx context.Context) (model.Host, error)
+
+	// List returns the sizes of the regular files in a folder by their names. "" is the place itself.
+	List(ctx context.Context, folder string) (map[string]int64, error)
+	// ReadNote, WriteNote and RemoveNote handle the small records beside the copies.
+	ReadNote(ctx context.Context, name string, most int64) ([]byte, error)
+	WriteNote(ctx context.Context, name string, content []byte) error
+	RemoveNote(ctx context.Context, name string) error
 }
 
 // Draft is a file that is being written.

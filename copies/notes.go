@@ -16,7 +16,6 @@ import (
 )
 
 // This file lists places, and keeps small files in a folder of theirs. Package offsite uses these methods for the records of copies.
-// They are no part of Place, because other programs may implement that.
 
 // List returns the sizes of the regular files in a folder by their names. "" is the place itself. A missing folder is empty.
 func (d directory) List(ctx context.Context, folder string) (map[string]int64, error) {

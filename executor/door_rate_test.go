@@ -187,7 +187,7 @@ func TestEveryKindOfConnectionCounts(t *testing.T) {
 			checkRefused(t, ask(t, x, s.target()), executor.Unreachable, "closed the connection")
 		},
 		"host keys": func(t *testing.T, s *server, x *executor.Executor) {
-			_, err := x.HostKeys(t.Context(), s.target())
+			_, err := x.HostKeys(t.Context(), s.target(), executor.EachKey)
 			must(t, err)
 		},
 	} {

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"alsbot/executor"
-	"alsbot/internal/keylookup"
 )
 
 // A host certificate counts as it does for ssh, for a connection and for HostKeys.
@@ -74,7 +73,7 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 			} else {
 				likeSSH(t, s.target(), executor.HostKey, c.refusal, "alsbot sent nothing")
 			}
-			keys, err := newExecutor(t).HostKeys(testContext(t), s.target())
+			keys, err := newExecutor(t).HostKeys(testContext(t), s.target(), executor.EachKey)
 			if c.standing == "" {
 				checkRefused(t, err, executor.HostKey, c.refusal)
 			} else if err != nil || len(keys) != 1 || keys[0].Standing != c.standing {
@@ -89,7 +88,7 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 func TestOneConnectionShowsAKeyUnlessAnotherMayBeRevoked(t *testing.T) {
 	t.Parallel()
 	s := startSSHD(t, "", "ecdsa", "ecdsa", "rsa", "ed25519")
-	ctx, lines := keylookup.With(testContext(t), keylookup.OneKey), strings.SplitAfter(read(t, s.known), "\n")
+	ctx, lines := testContext(t), strings.SplitAfter(read(t, s.known), "\n")
 	for known, want := range map[string]executor.Standing{lines[2]: executor.Trusted, "": executor.Unknown} {
 		write(t, s.known, known, 0o644)
 		x, connections := newExecutor(t), 0
@@ -97,12 +96,12 @@ func TestOneConnectionShowsAKeyUnlessAnotherMayBeRevoked(t *testing.T) {
 			connections++
 			return new(net.Dialer).DialContext(ctx, "tcp", addr)
 		})
-		if keys, err := x.HostKeys(ctx, s.target()); err != nil || len(keys) != 1 || keys[0].Standing != want || connections != 1 {
+		if keys, err := x.HostKeys(ctx, s.target(), executor.OneKey); err != nil || len(keys) != 1 || keys[0].Standing != want || connections != 1 {
 			t.Errorf("after %d connections: %+v, %v", connections, keys, err)
 		}
 	}
 	write(t, s.known, "@revoked "+lines[2], 0o644)
-	if keys, err := newExecutor(t).HostKeys(ctx, s.target()); err == nil || !strings.Contains(err.Error(), "revoked") {
+	if keys, err := newExecutor(t).HostKeys(ctx, s.target(), executor.OneKey); err == nil || !strings.Contains(err.Error(), "revoked") {
 		t.Errorf("%+v, %v", keys, err)
 	}
 }

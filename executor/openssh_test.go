@@ -119,7 +119,7 @@ func TestOpenSSHAlgorithms(t *testing.T) {
 			var out bytes.Buffer
 			x := newExecutor(t)
 			status, err := x.Exec(ctx, node, sh("echo hello"), &out)
-			keys, bad := x.HostKeys(ctx, node)
+			keys, bad := x.HostKeys(ctx, node, executor.EachKey)
 			if c.kind != "" {
 				checkRefused(t, err, c.kind, c.words...)
 				checkRefused(t, bad, c.kind, c.words...)

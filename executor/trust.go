@@ -12,8 +12,6 @@ import (
 
 	"github.com/skeema/knownhosts"
 	"golang.org/x/crypto/ssh"
-
-	"alsbot/internal/keylookup"
 )
 
 // Standing says whether a known_hosts file has a key.
@@ -45,16 +43,30 @@ var keyFamilies = [][]string{
 
 var errKeySeen = errors.New("the key was shown")
 
+// Effort says how many connections HostKeys makes. sshd and firewalls hold each of them against the caller's address.
+type Effort int
+
+// These are the efforts.
+const (
+	// EachKey makes a connection for each type of key.
+	EachKey Effort = iota
+	// OneKey returns the key that a login would be shown. If the host has no key of a listed type, that is the first of its keys.
+	OneKey
+	// BeforeLogin is OneKey for a caller that logs in next. If known_hosts has keys for the host, HostKeys logs in and returns those
+	// keys. The executor keeps that connection for later calls.
+	BeforeLogin
+)
+
 // HostKeys asks a node for its host keys without logging in: the handshake ends
 // when the node has shown the key. A node with a valid certificate has just that
 // one, which is trusted. Its bastions have to be trusted already. The file
 // KnownHosts need not exist yet.
-func (x *Executor) HostKeys(ctx context.Context, t Target) ([]HostKeyOf, error) {
-	keys, err := x.hostKeys(ctx, t.endpoint())
+func (x *Executor) HostKeys(ctx context.Context, t Target, effort Effort) ([]HostKeyOf, error) {
+	keys, err := x.hostKeys(ctx, t.endpoint(), effort)
 	return keys, withNode(t, err)
 }
 
-func (x *Executor) hostKeys(ctx context.Context, ep endpoint) (keys []HostKeyOf, err error) {
+func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (keys []HostKeyOf, err error) {
 	hosts, err := readKnown(ep.KnownHosts)
 	if errors.Is(err, os.ErrNotExist) {
 		hosts.HostKeyDB, err = knownhosts.NewDB()
@@ -74,18 +86,18 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint) (keys []HostKeyOf,
 			Line: knownhosts.Line([]string{ep.Addr}, cert.Key), Note: note}}, nil
 	}
 	families := keyFamilies
-	switch keylookup.Of(ctx) {
-	case keylookup.BeforeLogin:
+	switch effort {
+	case BeforeLogin:
 		if listed, err := x.listedKeys(ctx, ep, hosts); len(listed) > 0 || err != nil {
 			return listed, err
 		}
 		families = [][]string{slices.Concat(keyFamilies...)}
-	case keylookup.OneKey:
+	case OneKey:
 		// A host that is about to be trusted may have a revoked key of any type.
 		if listed := hosts.keyAlgorithms(ep.Addr); len(listed) > 0 || !bytes.Contains(hosts.text, []byte("@revoked")) {
 			families = [][]string{append(listed, slices.Concat(keyFamilies...)...)}
 		}
-	case keylookup.EachKey:
+	case EachKey:
 	}
 	var last error
 	for _, types := range families {

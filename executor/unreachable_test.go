@@ -79,7 +79,7 @@ func TestServerThatCloses(t *testing.T) {
 		}
 	}()
 	node := executor.Target{Name: "node 1", Addr: l.Addr().String(), User: "helion", KnownHosts: filepath.Join(t.TempDir(), "known_hosts")}
-	_, err = newExecutor(t).HostKeys(testContext(t), node)
+	_, err = newExecutor(t).HostKeys(testContext(t), node, executor.EachKey)
 	checkRefused(t, err, executor.Unreachable, "closed the connection during the SSH handshake")
 	checkRefused(t, err, executor.Unreachable, "check that the port is sshd's")
 }

@@ -113,11 +113,11 @@ func (e *Engine) request(ctx context.Context, ask reply.Ask, typed placed, p *pl
 	if err != nil {
 		return reply.Refused(err)
 	}
-	run.Text = model.Command(run.Request)
+	run.Text = run.Request.Command()
 	run = e.planner.WithEffectOfBackup(ctx, run)
 	lateNote := e.dropPassedTime(ask, &run)
 	e.chooseReaders(ctx, ask, &run, isUnnamed || run.ForSchedule != "" && chosen != run.Request.Cluster)
-	if err := e.requireConsent(ctx, &run); err != nil {
+	if err := e.requireConsent(ctx, ask, &run); err != nil {
 		return reply.Refused(err)
 	}
 
@@ -137,7 +137,7 @@ func tooOld(by runs.Principal, req model.Request) reply.Answer {
 	}
 	return reply.Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
 		" ago. Open the form again to see the current plan.",
-		Forms: []reply.Filled{{Label: "Open the form", Command: model.Command(req)}}}
+		Forms: []reply.Filled{{Label: "Open the form", Command: req.Command()}}}
 }
 
 // dropPassedTime lets a button that is pressed after the time of its command request that command for now, and returns a sentence
@@ -148,7 +148,7 @@ func (e *Engine) dropPassedTime(ask reply.Ask, r *runs.Run) (note string) {
 	}
 	note = r.Request.Flag(model.FlagAt) + " has passed, so this request is for now. It needs its own approval."
 	r.Request = r.Request.Plain()
-	r.Text = model.Command(r.Request)
+	r.Text = r.Request.Command()
 	return note
 }
 

@@ -4,18 +4,18 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/internal/gate/consent"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
 	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 )
 
-// requireConsent returns a *consent.Question if a person at a terminal has to agree to a new run. A run that needs no question because
+// requireConsent returns a *reply.Question if a person at a terminal has to agree to a new run. A run that needs no question because
 // its plan does nothing is bound to that plan.
-func (e *Engine) requireConsent(ctx context.Context, r *runs.Run) error {
-	if !consent.IsRequired(ctx) || !e.interruptsUnapproved(*r) {
+func (e *Engine) requireConsent(ctx context.Context, ask reply.Ask, r *runs.Run) error {
+	if !ask.NeedsConsent || !e.interruptsUnapproved(*r) {
 		return nil
 	}
 	trial := *r
@@ -24,7 +24,7 @@ func (e *Engine) requireConsent(ctx context.Context, r *runs.Run) error {
 		if err := e.sequences.Admit(ctx, &trial); err != nil {
 			return err
 		}
-		return &consent.Question{At: r.Asked, Headline: "Run " + r.Request.Operation + " on " + report.NameClusters(clustersOf(trial)),
+		return &reply.Question{At: r.Asked, Headline: "Run " + r.Request.Operation + " on " + report.NameClusters(clustersOf(trial)),
 			Lines: []string{"One cluster goes after the other, and is planned at its turn. To see the plans now, add --dry-run."}}
 	}
 	trial.ID = planner.PreviewID(r.By, r.Asked)
@@ -37,10 +37,10 @@ func (e *Engine) requireConsent(ctx context.Context, r *runs.Run) error {
 		r.Shown = trial.Plan.Digest()
 	case isIdle: // Behind another run in the queue, a real one could find work after all.
 		r.Request.Dry = true
-		r.Text = model.Command(r.Request)
+		r.Text = r.Request.Command()
 	default:
 		headline, lines := runview.Request(trial)
-		return &consent.Question{Headline: headline, Lines: lines, At: trial.Asked, Digest: trial.Plan.Digest()}
+		return &reply.Question{Headline: headline, Lines: lines, At: trial.Asked, Digest: trial.Plan.Digest()}
 	}
 	return nil
 }

@@ -23,11 +23,11 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) 
 	r.Request.Cluster, r.Request.Group = "", g.Name
 	switch {
 	case r.Effect == model.Destroy:
-		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group", r.Request.Operation),
-			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)})
+		return model.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group", r.Request.Operation),
+			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}.AndNothingStarted()
 	case g.Partial && !policy.ReadOnly(*r):
-		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s", g.Name),
-			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)})
+		return model.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s", g.Name),
+			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}.AndNothingStarted()
 	}
 	for _, c := range g.Clusters {
 		req, op, err := e.requestOn(c, r.Request)
@@ -37,7 +37,7 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) 
 		if err != nil {
 			return err
 		}
-		r.Members = append(r.Members, runs.Member{Cluster: c.Name, Command: model.Command(req)})
+		r.Members = append(r.Members, runs.Member{Cluster: c.Name, Command: req.Command()})
 	}
 	return nil
 }
@@ -47,7 +47,7 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup model.Request) (model.Reque
 	one := groupread.WithoutTableFlags(ofGroup)
 	one.Cluster, one.Group = c.Name, ""
 	commands := policy.CommandsOn(e.cfg, e.all, c.Name)
-	req, op, err := planner.Parse(commands, model.Command(one))
+	req, op, err := planner.Parse(commands, one.Command())
 	_, has := grammar.Meant(commands, one.Operation)
 	lacksCommand := err != nil && !has
 	forOtherClusters := err == nil && len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
@@ -58,12 +58,12 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup model.Request) (model.Reque
 	var no *model.Refusal
 	switch {
 	case lacksCommand || forOtherClusters:
-		err = model.AndNothingStarted(model.Refusal{
+		err = model.Refusal{
 			Text: fmt.Sprintf("@%s belongs to @%s, and has no command `%s`", c.Name, ofGroup.Group, one.Operation),
-			Next: model.Advise("Name a cluster or a group that has it. To see them, type %s", model.Typed("clusters"))})
+			Next: model.Advise("Name a cluster or a group that has it. To see them, type %s", model.Typed("clusters"))}.AndNothingStarted()
 	case planner.MeansRoles(e.cfg, one.Operation, c, isMember):
-		err = model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` means roles on ALS, and a service on @%s", one.Operation, c.Name),
-			Next: model.Advise("Name a cluster, or a group of one kind. To see them, type %s", model.Typed("clusters"))})
+		err = model.Refusal{Text: fmt.Sprintf("`%s` means roles on ALS, and a service on @%s", one.Operation, c.Name),
+			Next: model.Advise("Name a cluster, or a group of one kind. To see them, type %s", model.Typed("clusters"))}.AndNothingStarted()
 	case errors.As(err, &no):
 		err = &model.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
 	}

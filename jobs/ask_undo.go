@@ -22,7 +22,7 @@ func (e *Engine) withLastUpdate(ctx context.Context, a reply.Ask, req model.Requ
 	}
 	lacksRun := ospatch.IsUndo(req) && len(req.Args) == 0
 	req.Cluster = cmp.Or(grammar.NamedCluster(a.Text), req.Cluster)
-	bare := model.Command(model.Request{Operation: ospatch.Undo.Name, Cluster: req.Cluster})
+	bare := model.Request{Operation: ospatch.Undo.Name, Cluster: req.Cluster}.Command()
 	if op, _ := e.all.Find(ospatch.Undo.Name); !lacksRun && !slices.Contains(refusal.Next.Commands, bare) || op.Name == "" || op.Definition != "" {
 		return why
 	}

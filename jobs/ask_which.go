@@ -37,7 +37,7 @@ func (e *Engine) askWhich(ctx context.Context, by runs.Principal, all fits) plac
 	var names []string
 	var buttons []reply.Filled
 	for _, f := range all {
-		command := model.Command(f.there().req)
+		command := f.there().req.Command()
 		names, buttons = append(names, "@"+f.in.Name), append(buttons, reply.Filled{Label: command, Command: command})
 	}
 	no := &model.Refusal{Text: "Nothing started: the command needs a cluster", Next: model.Advise("Add %s", english.WordSeries(names, "or"))}
@@ -45,7 +45,7 @@ func (e *Engine) askWhich(ctx context.Context, by runs.Principal, all fits) plac
 		no = access.MissingRole(reply.Operator, "")
 	} else if len(all) > maxClusterButtons {
 		no.Next = model.Advise("Add one, such as %s. To list them, type %s", names[0], model.Typed("clusters"))
-		no.Next.Offers, buttons = []string{model.Command(p.req)}, nil
+		no.Next.Offers, buttons = []string{p.req.Command()}, nil
 	}
 	answer, _ := reply.Refused(no) // A refusal leaves no error.
 	answer.Buttons = buttons

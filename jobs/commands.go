@@ -19,7 +19,7 @@ import (
 func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Problem) {
 	all = slices.Clone(builtin.Operations)
 	if !configured.HaveSources(cfg.Clusters...) {
-		all = model.WithoutSources(all)
+		all = all.WithoutSources()
 	}
 	for i, p := range cfg.Procedures {
 		own := asOperation(cfg, p)

@@ -20,7 +20,7 @@ func (e *Engine) crontab(ctx context.Context, a reply.Ask, all model.Catalogue, 
 	if err != nil {
 		return reply.Refused(err)
 	}
-	command := model.Command(req)
+	command := req.Command()
 	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing started. For this line, type `%s`.", command),
 		Forms: []reply.Filled{{Label: command, Command: command}}}
 	if times == "" {

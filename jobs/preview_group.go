@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/reply"
@@ -22,7 +21,7 @@ func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text strin
 	if err := e.addressGroup(ctx, &r, g); err != nil {
 		return reply.Preview{}, err
 	}
-	r.Text = model.Command(r.Request)
+	r.Text = r.Request.Command()
 	trial := r // Admit rewrites the commands of the members.
 	trial.Members = slices.Clone(r.Members)
 	trial.Asked = time.Now()

@@ -117,7 +117,7 @@ func (u *Updates) add(n model.OSNode) {
 	}
 	if n.SuspectSecurity > 0 { // Like other missing updates, these still count after a reading that has failed.
 		u.Security = max(u.Security, n.Security)
-		n = model.WithSuspectsHeld(n)
+		n = n.WithSuspectsHeld()
 	}
 	note(&u.Unsupported, n.Unsupported)
 	note(&u.Reboot, n.Reboot == model.RebootNeeded)

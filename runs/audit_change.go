@@ -60,7 +60,7 @@ func ChangeOf(tx store.Tx, r Run) (c Change, err error) {
 	bare := r.Request
 	bare.Reason = ""
 	bare.Cluster = ""
-	c = Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: model.Command(bare),
+	c = Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: bare.Command(),
 		Reason: r.Request.Reason, OnlyBacksUp: r.work().OnlyBacksUp()}
 	if r.Plan != nil {
 		for _, s := range als.SoftwareOf(*r.Plan) {

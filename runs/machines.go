@@ -27,7 +27,7 @@ func itemCommand(req model.Request) string {
 	req.Reason = ""
 	req.Dry = false
 	delete(req.Flags, model.FlagSkip)
-	return model.Command(req)
+	return req.Command()
 }
 
 // rollsLeft returns what a plan needs to tell its own items in the records of a cluster's machines from those of others.

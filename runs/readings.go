@@ -119,7 +119,7 @@ func RecordMachines(tx store.Tx, c model.Cluster, d model.Data) error {
 	if d.Roles.Services != nil {
 		err = errors.Join(err, machinestore.SeeServices(tx, c.Name, *d.Roles.Services, d.Roles.At))
 	}
-	if sights, has := model.SightsOf(d.Roles); has {
+	if sights, has := d.Sights(); has {
 		check := problemstore.Check{Cluster: c.Name, At: cmp.Or(d.Roles.At, c.PlannedAt()), Sights: sights}
 		check.IsBackingUp = func() bool { return isChanging(tx, c.Name) }
 		err = errors.Join(err, problemstore.See(tx, check))

@@ -90,7 +90,7 @@ func requestStep(tx store.Tx, patch, before *Run, a repair.Action) (err error) {
 	}
 	req.Reason = "run " + patch.ID + " has failed"
 	step := Run{
-		ID: NewID(fmt.Sprint(patch.ID, "/undo/", len(patch.Repair.Steps))), Text: model.Command(req), Request: req, Effect: model.Restart,
+		ID: NewID(fmt.Sprint(patch.ID, "/undo/", len(patch.Repair.Steps))), Text: req.Command(), Request: req, Effect: model.Restart,
 		By: System, State: Planned, Asked: time.Now().UTC().Round(0), After: patch.ID,
 		Origin: Origin{Channel: patch.Origin.Channel, Thread: patch.Origin.Thread},
 	}

@@ -180,7 +180,7 @@ type Run struct {
 func (r Run) Brief() string {
 	req := r.Request
 	req.Reason = ""
-	return model.Command(req)
+	return req.Command()
 }
 
 // BriefWithoutTime is Brief without --at, for a place that shows the time beside the command.

@@ -156,7 +156,7 @@ func recordProofs(tx store.Tx, r *Run) (err error) {
 			case slices.Contains(r.sparedOn(host), version):
 			case r.Cluster.Suspects.Trials[version] == host:
 				proved.Tried = append(proved.Tried, version)
-			case model.NamesPackages(r.Request) && r.State == Succeeded:
+			case r.Request.NamesPackages() && r.State == Succeeded:
 				proved.Named = append(proved.Named, version)
 			}
 		}

@@ -52,7 +52,7 @@ func nameOf(p problem.Problem) string {
 // downIn returns what a `status` has found down. For plain hosts, checks and services take the place of roles.
 func downIn(d model.Data) roleStates {
 	down := failedServices(d.OpenItems)
-	sights, _ := model.SightsOf(d.Roles)
+	sights, _ := d.Sights()
 	for _, s := range sights.Found {
 		switch {
 		case s.What == machine.RoleDown:

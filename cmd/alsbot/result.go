@@ -57,7 +57,7 @@ func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) err
 	said := runview.Of(r)
 	if r.Verdict != nil {
 		show(out, cmp.Or(said.Outcome, said.Summary.Recorded))
-		showRaw(out, cmp.Or(r.Verdict.Sheet, model.ReportForPeople(*r.Verdict)))
+		showRaw(out, cmp.Or(r.Verdict.Sheet, r.Verdict.ReportForPeople()))
 	}
 	show(out, said.Trouble.Recorded)
 	if reportLacksOutput(r) {
@@ -143,7 +143,7 @@ func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer)
 // showPlan prints the steps of a dry run, and below them all that an approver would read.
 func showPlan(out io.Writer, a advisor, r runs.Run) {
 	p := *r.Plan
-	p.Steps = model.SharedSteps(p)
+	p.Steps = p.SharedSteps()
 	showRaw(out, prose.InZone(p.Text(), r.Cluster.Zone))
 	_, _ = io.WriteString(out, "\n")
 	headline, lines := runview.Request(r)
@@ -196,10 +196,10 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	if r.Verdict == nil {
 		return
 	}
-	report := cmp.Or(r.Verdict.Sheet, model.ReportForPeople(*r.Verdict))
+	report := cmp.Or(r.Verdict.Sheet, r.Verdict.ReportForPeople())
 	// The sheet of a roll has a table of all hosts, which the rows have summed up.
 	if r.Plan != nil && r.Plan.Roll != nil && !r.Started.IsZero() && !verbose {
-		report = model.ReportForPeople(*r.Verdict)
+		report = r.Verdict.ReportForPeople()
 	}
 	if r.Request.Dry { // A plan has commands for the nodes, which people may copy.
 		showRaw(out, prose.InZone(report, r.Cluster.Zone))

@@ -15,10 +15,10 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"alsbot/internal/gate/consent"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 // This file has the questions of the short form.
@@ -26,13 +26,13 @@ import (
 // proposed is the answer to POST /propose.
 type proposed struct {
 	jobs.Answer
-	Question *consent.Question
+	Question *reply.Question
 }
 
 // propose sends a command, asks what the bot wants to know, and follows the run.
 func (c *cli) propose(cmd *cobra.Command, l *local, text string, f shortFlags) error {
 	ask := newAsker(cmd, f.asJSON)
-	p := consent.Proposal{Text: text}
+	p := reply.Proposal{Text: text}
 	for {
 		ans, err := l.send(cmd, p, f)
 		if err != nil {
@@ -55,7 +55,7 @@ func (c *cli) propose(cmd *cobra.Command, l *local, text string, f shortFlags) e
 		if p.Text, err = ask.pick(cmd.Context(), l.advisor, offered); err != nil {
 			return err
 		}
-		p = consent.Proposal{Text: inFull(p.Text, l.advisor.commands(), f.dryRun)}
+		p = reply.Proposal{Text: inFull(p.Text, l.advisor.commands(), f.dryRun)}
 	}
 }
 
@@ -78,7 +78,7 @@ func offeredCommands(ans jobs.Answer, all model.Catalogue) (commands []string) {
 }
 
 // send gives the bot a command. With --yes, it is the same as for `do`.
-func (l *local) send(cmd *cobra.Command, p consent.Proposal, f shortFlags) (ans proposed, err error) {
+func (l *local) send(cmd *cobra.Command, p reply.Proposal, f shortFlags) (ans proposed, err error) {
 	p.Key = rand.Text()
 	if f.yes {
 		err = l.decode(cmd.Context(), http.MethodPost, "/ask", p, &ans)
@@ -143,7 +143,7 @@ func (a asker) agree(ctx context.Context, question string) error {
 }
 
 // confirm shows what a command is going to do, and returns an error unless the person agrees.
-func (a asker) confirm(ctx context.Context, l *local, q consent.Question) error {
+func (a asker) confirm(ctx context.Context, l *local, q reply.Question) error {
 	showRequest(a.out, l.advisor, q.Headline, q.Lines)
 	if !a.hasTerminal {
 		return usageError{advised{errors.New("nothing started, because there is no terminal to ask"), "To answer yes, add --yes"}}

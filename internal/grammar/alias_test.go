@@ -6,7 +6,6 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/model"
 )
 
 func TestAliases(t *testing.T) {
@@ -20,8 +19,8 @@ func TestAliases(t *testing.T) {
 		"restore /mnt/b.tgz --mysql":  "import cluster /mnt/b.tgz --mysql",
 		"backups verify latest @prod": "backups verify latest @prod",
 	} {
-		if req, err := grammar.Parse(text, als.Operations); err != nil || model.Command(req) != want {
-			t.Errorf("%s: %s, %v", text, model.Command(req), err)
+		if req, err := grammar.Parse(text, als.Operations); err != nil || req.Command() != want {
+			t.Errorf("%s: %s, %v", text, req.Command(), err)
 		}
 	}
 	for text, want := range map[string]string{

@@ -76,9 +76,9 @@ func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	case w.advice != "" && onlyReads(op): // alsbot has no command for the wish.
 		return p.fulfil(w, s, words, around)
 	case len(unused) > 0 && (w.names == nowhere || onlyReads(op)):
-		return refused(model.Offer("The nearest is %s.", model.Typed(model.Command(topic))), "There is no help on %q", s.spelled(unused[0]))
+		return refused(model.Offer("The nearest is %s.", model.Typed(topic.Command())), "There is no help on %q", s.spelled(unused[0]))
 	}
-	return Guess{Command: model.Command(topic)}, true
+	return Guess{Command: topic.Command()}, true
 }
 
 // IsMisread reports whether a request has words in the place of an ID or a topic, as `run backup` has. It could only fail.
@@ -210,7 +210,7 @@ func (p *parser) fulfil(w wish, s sentence, typed []word, around Surroundings) (
 	unused = slices.Concat(unplaced, unused, s.lost, foreign)
 	isSure := !slices.ContainsFunc(names, func(name string) bool { return !s.isName(name, w.names, around) })
 	if err == nil && len(unused) == 0 && isSure && (whole.req.Dry && !w.doesMore && !s.has(negations) || onlyReads(op) && w.advice == "") {
-		return Guess{Command: model.Command(whole.req)}, true
+		return Guess{Command: whole.req.Command()}, true
 	}
 	next := w.offer(s, whole.req, onlyReads(op) || whole.req.Dry, len(unused) == 0 || w.names == harmless && len(unused) == len(names))
 	switch {
@@ -360,7 +360,7 @@ func (w wish) arguments(op model.Operation, s sentence, names []string, around S
 
 // offer returns the advice that names the command of a wish. It has a button only if the command does no more than was typed.
 func (w wish) offer(s sentence, req model.Request, reads, fits bool) model.Advice {
-	command := model.Typed(model.Command(req))
+	command := model.Typed(req.Command())
 	advice := w.advice
 	if advice == "" && fits {
 		advice = "Did you mean %s?"
@@ -374,7 +374,7 @@ func (w wish) offer(s sentence, req model.Request, reads, fits bool) model.Advic
 		next = next.WithOffers(command)
 	case w.names == asSeries && s.has(earlier) && req.Has(flagFile):
 		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: map[string][]string{"of": req.Flags[flagFile]}}
-		next = model.Offer("To choose a backup, type %s.", model.Typed(model.Command(list))).
+		next = model.Offer("To choose a backup, type %s.", model.Typed(list.Command())).
 			And(model.Advise("Then put its ID in the place of latest in %s.", command))
 	case w.names == asSeries && s.has(earlier):
 		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: req.Flags}
@@ -384,7 +384,7 @@ func (w wish) offer(s sentence, req model.Request, reads, fits bool) model.Advic
 		if len(list.Flags) == 0 {
 			list.Flags = map[string][]string{"all": {""}}
 		}
-		next = model.Offer("To choose a backup, type %s. Then type `restore ID`.", model.Typed(model.Command(list)))
+		next = model.Offer("To choose a backup, type %s. Then type `restore ID`.", model.Typed(list.Command()))
 	case isLater && w.names != asSchedule:
 		next = next.And(model.Advise("For a later time, add --at and the time."))
 	case fits && !w.doesMore && !s.has(negations):

@@ -40,7 +40,7 @@ func (p *parser) looseRefusal(op model.Operation, wrong error) error {
 		no.Next = model.Advise("If that word is part of the reason, put the reason in quotation marks.").And(no.Next)
 		return no
 	}
-	return model.Refuse(model.Offer("To put the reason in quotation marks, type %s.", model.Typed(model.Command(quoted.req))),
+	return model.Refuse(model.Offer("To put the reason in quotation marks, type %s.", model.Typed(quoted.req.Command())),
 		"alsbot can't tell where the reason ends")
 }
 

@@ -84,7 +84,7 @@ func TestParse(t *testing.T) {
 		if !reflect.DeepEqual(got, tt.want) {
 			t.Errorf("%q:\n got %+v\nwant %+v", tt.text, got, tt.want)
 		}
-		words := model.Command(got)
+		words := got.Command()
 		again, err := grammar.Parse(words, als.Operations)
 		if err != nil || !reflect.DeepEqual(again, got) {
 			t.Errorf("%q written as %q is read as %+v, %v", tt.text, words, again, err)

@@ -24,7 +24,7 @@ func TestATimeNeedsNoQuotationMarks(t *testing.T) {
 		"restart at dea":         "restart at dea",
 	} {
 		req, err := grammar.Parse(text, catalogue)
-		if got := model.Command(req); err != nil || got != want {
+		if got := req.Command(); err != nil || got != want {
 			t.Errorf("%s is read as %s: %v", text, got, err)
 		}
 	}

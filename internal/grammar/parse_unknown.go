@@ -90,8 +90,8 @@ func (p *parser) corrections(sentence string, names []string, words []word) mode
 			shown = append(shown, model.Typed(name))
 			continue
 		}
-		shown = append(shown, model.Typed(model.Command(req)))
-		offered = append(offered, model.Typed(model.Command(req)))
+		shown = append(shown, model.Typed(req.Command()))
+		offered = append(offered, model.Typed(req.Command()))
 	}
 	return model.Advise(sentence, shown).WithOffers(offered...)
 }

@@ -7,7 +7,6 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
 
@@ -75,11 +74,11 @@ func TestEveryKindOfBlankSeparatesWords(t *testing.T) {
 			t.Errorf("%q: %v", text, err)
 			continue
 		}
-		if got := model.Command(r); strings.Join(strings.Fields(got), " ") != `stop dea --node 10.0.0.12 --reason "a b" @prod` {
+		if got := r.Command(); strings.Join(strings.Fields(got), " ") != `stop dea --node 10.0.0.12 --reason "a b" @prod` {
 			t.Errorf("%q was read as %s", text, got)
 		}
-		if strings.Contains(model.Command(r), "\u00a0") {
-			t.Errorf("%q keeps the odd blank: %q", text, model.Command(r))
+		if strings.Contains(r.Command(), "\u00a0") {
+			t.Errorf("%q keeps the odd blank: %q", text, r.Command())
 		}
 	}
 	if _, err := grammar.Parse("stop dea\u0085@prod", als.Operations); err == nil {

@@ -77,11 +77,11 @@ func (v *Verdict) ReportGap(what string, fix Advice) {
 // AddRemark adds something that people should know to the account, and marks the verdict as a Concern.
 func (v *Verdict) AddRemark(text string, next Advice) {
 	v.Warnings = append(v.Warnings, text)
-	RemarkOnWaiting(v, text, next)
+	v.RemarkOnWaiting(text, next)
 }
 
 // RemarkOnWaiting is AddRemark for updates that a later run may install. The cluster's health decides whether they need a person.
-func RemarkOnWaiting(v *Verdict, text string, next Advice) {
+func (v *Verdict) RemarkOnWaiting(text string, next Advice) {
 	v.Account.Remarks = append(v.Account.Remarks, text)
 	v.Concern = true
 	if v.Outcome == Succeeded {

@@ -53,12 +53,12 @@ var onlyOffers = regexp.MustCompile("(^|[.?] )(?:To (?:[^`.,]|[.][^ `])+, type|T
 
 // Besides returns the text of an advice for a place where some of its commands have buttons. It leaves out the sentences that only
 // offer one of those. Advice is stored as text, so it is the text that is searched.
-func Besides(a Advice, buttoned []string) string {
+func (a Advice) Besides(buttoned []string) string {
 	for _, at := range onlyOffers.FindAllStringSubmatchIndex(a.Text, -1) {
 		after := a.Text[at[1]:]
 		standsAlone := after == "" || strings.HasPrefix(after, "To ") // Any other sentence may refer to the one before it.
 		if standsAlone && slices.Contains(buttoned, a.Text[at[4]:at[5]]) {
-			return Besides(Advice{Text: strings.TrimSpace(a.Text[:at[3]] + after)}, buttoned)
+			return Advice{Text: strings.TrimSpace(a.Text[:at[3]] + after)}.Besides(buttoned)
 		}
 	}
 	return a.Text

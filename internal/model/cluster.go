@@ -132,8 +132,10 @@ type Cluster struct {
 	// History is what the store knows of this operation on this cluster.
 	History History `json:"history"`
 
-	stage      *Stage
-	selfReboot SelfReboot
+	// Stage is nil for a run whose answer offers no fix to a person.
+	Stage *Stage `json:"-"`
+	// SelfReboot is os.reboot_self. It isn't stored, because the present config decides.
+	SelfReboot SelfReboot `json:"-"`
 }
 
 const clockForm = "2006-01-02 15:04 MST"
@@ -202,8 +204,8 @@ func (c Cluster) RequireNode(name string) error {
 // is enough where the address is only passed to kato.
 func (c Cluster) RequireListedNode(name string) error {
 	if !c.HasNodeList() {
-		return Unanswered(*Refuse(Advise("Type %s to see why.", c.Command("nodes")),
-			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name))
+		return Refuse(Advise("Type %s to see why.", c.Command("nodes")),
+			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name).Unanswered()
 	}
 	return c.RequireNode(name)
 }
@@ -332,7 +334,7 @@ type Agent struct {
 
 // NamedNode returns the node that a request is about. It must name one if there are
 // several.
-func NamedNode(r Request, c Cluster) (string, error) {
+func (r Request) NamedNode(c Cluster) (string, error) {
 	switch {
 	case r.Has(FlagNode):
 		if err := c.RequireListedNode(r.Flag(FlagNode)); err != nil {
@@ -358,7 +360,7 @@ func AskForNode(r Request, nodes []string) Advice {
 		there := r
 		there.Flags = map[string][]string{FlagNode: {node}}
 		maps.Copy(there.Flags, r.Flags)
-		commands = append(commands, Typed(Command(there)))
+		commands = append(commands, Typed(there.Command()))
 	}
 	return Offer("To choose one, type %s.", commands...).NeedingOtherWords()
 }

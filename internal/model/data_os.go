@@ -82,13 +82,14 @@ type OSNode struct {
 	PinStamp string `json:"-"`
 	// Blame is set if the node has failed after it got packages.
 	Blame *machine.Blame `json:"-"`
-
-	supportEnd time.Time
-	lacksLists bool
+	// SupportEnd is when the node's release gets its last updates.
+	SupportEnd time.Time `json:"-"`
+	// LacksLists is true if the node's updates are unknown because it couldn't refresh its package lists.
+	LacksLists bool `json:"-"`
 }
 
 // WithSuspectsHeld returns a node as screens for people count it: its suspect security updates are among those that are held back.
-func WithSuspectsHeld(n OSNode) OSNode {
+func (n OSNode) WithSuspectsHeld() OSNode {
 	if n.SuspectSecurity == 0 {
 		return n
 	}

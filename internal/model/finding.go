@@ -97,7 +97,7 @@ func (p Plan) Stopped() (Finding, bool) {
 
 // IsSeen reports whether a person sees a warning about a subject before the run starts. People see only the first plan of their
 // own request, so a later plan must have had the warning before.
-func IsSeen(c Cluster, key, subject string) bool {
+func (c Cluster) IsSeen(key, subject string) bool {
 	if c.Scheduled || c.Unattended {
 		return false
 	}

@@ -49,7 +49,7 @@ func (r Request) Plain() Request {
 func NodeFlag(help string) []Flag { return []Flag{{Name: FlagNode, Kind: KindIP, Help: help}} }
 
 // WithNode adds the --node of a request to a kato command. Without it, kato would act on another node.
-func WithNode(r Request, argv ...string) []string {
+func (r Request) WithNode(argv ...string) []string {
 	if r.Has(FlagNode) {
 		argv = append(argv, "--node", r.Flag(FlagNode))
 	}

@@ -99,6 +99,6 @@ func (o OldCode) WithProcesses(node string, processes []string) OldCode {
 }
 
 // HidesCommandOf reports whether the run of an open item belongs to a cluster that this cluster's viewers may not see.
-func HidesCommandOf(h History, run string) bool {
+func (h History) HidesCommandOf(run string) bool {
 	return slices.ContainsFunc(h.Open, func(shown machine.Shown) bool { return shown.Run == run && shown.Command == "" })
 }

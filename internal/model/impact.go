@@ -38,9 +38,9 @@ type Outage struct {
 	For   string   // what stops working, and for whom; "" if that isn't known
 }
 
-// DurationNoteOf returns the plan's note on how long it took last time, "" if it
+// LastDurationNote returns the plan's note on how long it took last time, "" if it
 // has none.
-func DurationNoteOf(p Plan) string {
+func (p Plan) LastDurationNote() string {
 	i := slices.IndexFunc(p.Notes, func(n string) bool { return strings.HasPrefix(n, tookBefore) && strings.HasSuffix(n, tookAfter) })
 	if i < 0 {
 		return ""

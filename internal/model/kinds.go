@@ -41,7 +41,7 @@ func (c Catalogue) For(kind ClusterKind) Catalogue {
 }
 
 // WithoutSources returns a catalogue in which plain hosts lack the operations that need backup.sources.
-func WithoutSources(c Catalogue) Catalogue {
+func (c Catalogue) WithoutSources() Catalogue {
 	if !slices.ContainsFunc(c, func(op Operation) bool { return op.NeedsSources && op.Kinds != OnALS }) {
 		return c
 	}
@@ -135,7 +135,7 @@ func checkHosts(name, list string) error {
 		var err error
 		switch {
 		case role == "":
-			err = Refuse(Advise("Type %s.", DescribeKind(KindHosts)), "%s lacks a name: %q", name, list)
+			err = Refuse(Advise("Type %s.", KindHosts.Describe()), "%s lacks a name: %q", name, list)
 		case isRole:
 			err = CheckForm(name, KindHostRole, role)
 		default:

@@ -3,7 +3,7 @@ package model
 import "strings"
 
 // WarnUntilCured adds a warning that lasts until a person acts to a verdict whose summary is already written.
-func WarnUntilCured(v *Verdict, f Finding) {
+func (v *Verdict) WarnUntilCured(f Finding) {
 	v.Lasting = strings.TrimSuffix(f.Text, ".") + "."
 	v.Summary += " " + v.Lasting
 	v.Said = append(v.Said, f.Text)

@@ -11,9 +11,3 @@ type SelfReboot struct {
 
 // HoldsOn reports whether the key is set under all names of a node.
 func (s SelfReboot) HoldsOn(node string) bool { return s.IsSet && !slices.Contains(s.Except, node) }
-
-// SelfRebootOf returns what SetSelfReboot has given a cluster.
-func SelfRebootOf(c Cluster) SelfReboot { return c.selfReboot }
-
-// SetSelfReboot gives a cluster its os.reboot_self. That is no part of a record, because the present config decides.
-func SetSelfReboot(c *Cluster, s SelfReboot) { c.selfReboot = s }

@@ -29,14 +29,14 @@ func onSharedHosts(shown, now Plan) (Plan, Plan) {
 	if len(leftOut)+len(changed) == 0 {
 		return shown, now
 	}
-	isOfChanged := func(check Step) bool { return slices.Contains(changed, SubjectOfCheck(check)) }
+	isOfChanged := func(check Step) bool { return slices.Contains(changed, check.SubjectOfCheck()) }
 	shown.Health = slices.DeleteFunc(slices.Clone(shown.Health), isOfChanged)
 	now.Health = slices.DeleteFunc(slices.Clone(now.Health), isOfChanged)
 	return withoutHosts(shown, slices.Concat(leftOut, changed)), withoutHosts(now, leftOut)
 }
 
 // SubjectOfCheck returns the node that a health check is about, as steps name it.
-func SubjectOfCheck(check Step) string {
+func (check Step) SubjectOfCheck() string {
 	if _, node, delegated := strings.Cut(check.Key, turn.ForNode); delegated {
 		return node
 	}

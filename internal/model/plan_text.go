@@ -76,7 +76,7 @@ func (p Plan) WithoutScripts() Plan {
 }
 
 // WithoutOwnScripts returns a plan with alsbot's own scripts by name only. That is all that approvers have to see of them.
-func WithoutOwnScripts(p Plan) Plan {
+func (p Plan) WithoutOwnScripts() Plan {
 	isOwn := func(s Step) bool { return nodescript.IsOwn(s.Argv) }
 	p.Steps = byName(p.Steps, isOwn)
 	p.Health = byName(p.Health, isOwn)
@@ -188,7 +188,7 @@ func (f Fact) whole() string {
 
 // whole shows a step's command, a script by its name.
 func (s Step) whole() string {
-	return "   " + strings.Join(append([]string{s.Line()}, TermsOf(s)...), "\n   ") + "\n"
+	return "   " + strings.Join(append([]string{s.Line()}, s.TermLines()...), "\n   ") + "\n"
 }
 
 // shownScripts says, for the text of each script, where a plan has shown it.
@@ -207,8 +207,8 @@ func (shown shownScripts) show(s Step, here string) string {
 	return "   the script is:\n     | " + strings.ReplaceAll(strings.Trim(text, "\n"), "\n", "\n     | ") + "\n"
 }
 
-// TermsOf says when and how alsbot runs a step, a line each. An approval covers that, besides the command.
-func TermsOf(s Step) (lines []string) {
+// TermLines says when and how alsbot runs a step, a line each. An approval covers that, besides the command.
+func (s Step) TermLines() (lines []string) {
 	add := func(set bool, line string) {
 		if set {
 			lines = append(lines, line)
@@ -249,7 +249,7 @@ func (p Plan) Text() string {
 	}
 	b.WriteString(prose.Table(rows))
 	for i, s := range p.Steps {
-		fmt.Fprintf(&b, "%d. %s, on %s\n   %s\n", i+1, s.Name, s.Node, LineInLists(s))
+		fmt.Fprintf(&b, "%d. %s, on %s\n   %s\n", i+1, s.Name, s.Node, s.LineInLists())
 		if s.If != "" {
 			b.WriteString("   only if the node needs a reboot\n")
 		}

@@ -48,7 +48,7 @@ func (r Request) Arg(i int) string {
 
 // Command returns a request in normalised words. Parse reads them back to the
 // same request.
-func Command(r Request) string {
+func (r Request) Command() string {
 	var b strings.Builder
 	if r.Dry {
 		b.WriteString("plan ")
@@ -109,20 +109,20 @@ func (op Operation) LatestArg(r Request) int {
 // none.
 func (op Operation) OldCore(r Request) string {
 	// The source of an import is an archive, a backup or a host. It is a host if it has none of the other forms.
-	if len(op.Params) == 0 || op.Params[0].Kind != KindSource || FromArchive(r) || FromBackup(r) || r.Arg(0) == Latest {
+	if len(op.Params) == 0 || op.Params[0].Kind != KindSource || r.FromArchive() || r.FromBackup() || r.Arg(0) == Latest {
 		return ""
 	}
 	return r.Arg(0)
 }
 
 // FromArchive reports whether the first argument of a request is the path of an archive.
-func FromArchive(r Request) bool { return strings.HasPrefix(r.Arg(0), "/") }
+func (r Request) FromArchive() bool { return strings.HasPrefix(r.Arg(0), "/") }
 
 // IDPattern matches the ID of a run. A host name doesn't match if it is written with its domain.
 var IDPattern = regexp.MustCompile(`^[a-z0-9]{10}$`)
 
 // FromBackup reports whether the first argument of a request is the ID of a backup.
-func FromBackup(r Request) bool { return IDPattern.MatchString(r.Arg(0)) }
+func (r Request) FromBackup() bool { return IDPattern.MatchString(r.Arg(0)) }
 
 // The size limit of a command, and the characters that the parser treats as quotes or markup.
 const (
@@ -174,10 +174,12 @@ func Quote(s string) string {
 }
 
 // NamesPackages reports whether a request of `os patch` names packages, which may release their suspect versions. A CVE ID names none.
-func NamesPackages(r Request) bool { return len(r.Args) > 0 && len(changelog.CVEsAmong(r.Args)) == 0 }
+func (r Request) NamesPackages() bool {
+	return len(r.Args) > 0 && len(changelog.CVEsAmong(r.Args)) == 0
+}
 
-// FlagsOf returns those of some flags that a request has.
-func FlagsOf(r Request, names ...string) map[string][]string {
+// FlagsAmong returns those of some flags that a request has.
+func (r Request) FlagsAmong(names ...string) map[string][]string {
 	flags := map[string][]string{}
 	for _, name := range names {
 		if r.Has(name) {

@@ -74,7 +74,7 @@ const AnyRole = ""
 
 // NodesWithRole returns the nodes that have a role, according to the survey or
 // to `kato status`.
-func NodesWithRole(c Cluster, s kato.Status, role string) []string {
+func (c Cluster) NodesWithRole(s kato.Status, role string) []string {
 	var out []string
 	for _, n := range c.NodesWith(role) {
 		out = append(out, n.Name())
@@ -100,14 +100,14 @@ func NodesOf(pairs []RoleOnNode) []string {
 }
 
 // RolesOnNodes returns every role of the nodes.
-func RolesOnNodes(c Cluster, nodes []string, s kato.Status) []RoleOnNode {
-	return slices.DeleteFunc(AllRoles(c, s), func(p RoleOnNode) bool { return !slices.Contains(nodes, p.Node) })
+func (c Cluster) RolesOnNodes(nodes []string, s kato.Status) []RoleOnNode {
+	return slices.DeleteFunc(c.AllRoles(s), func(p RoleOnNode) bool { return !slices.Contains(nodes, p.Node) })
 }
 
 // RoleCommands returns the commands that start or restart exactly these roles:
 // one command, or one for each node if a single one would touch other nodes
 // too.
-func RoleCommands(c Cluster, word string, pairs []RoleOnNode) []Typed {
+func (c Cluster) RoleCommands(word string, pairs []RoleOnNode) []Typed {
 	words := []string{word}
 	var nodes []string
 	touchesOthers := false // touchesOthers is true if a command without --node would touch other nodes.
@@ -149,7 +149,7 @@ func (o RoleOnNode) Subject() state.Subject {
 
 // AllRoles returns the roles of every node, each once: those that the survey
 // found, or else those in the status.
-func AllRoles(c Cluster, s kato.Status) []RoleOnNode {
+func (c Cluster) AllRoles(s kato.Status) []RoleOnNode {
 	var have []RoleOnNode
 	known := map[RoleOnNode]bool{}
 	add := func(node string, roles []string) {

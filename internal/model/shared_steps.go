@@ -8,7 +8,7 @@ import (
 
 // SharedSteps returns the steps of a plan as people read them. In a roll, the steps that differ only in their host are one, whose Node
 // lists those hosts. The steps of each host keep their order.
-func SharedSteps(p Plan) []Step {
+func (p Plan) SharedSteps() []Step {
 	if p.Roll == nil {
 		return p.Steps
 	}
@@ -25,7 +25,7 @@ func SharedSteps(p Plan) []Step {
 	last := map[string]*Step{}  // last has the step that each host has reached.
 	for _, s := range p.Steps {
 		host := cmp.Or(s.Turn.Node, s.Node)
-		k := kind{name: s.Name, argv: strings.Join(s.Argv, "\x00"), terms: strings.Join(TermsOf(s), "\x00")}
+		k := kind{name: s.Name, argv: strings.Join(s.Argv, "\x00"), terms: strings.Join(s.TermLines(), "\x00")}
 		if host != s.Node {
 			k.delegate = "on " + s.Node
 		}

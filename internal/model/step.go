@@ -180,7 +180,7 @@ func (s Step) Line() string {
 }
 
 // LineInLists is Step.Line without the empty arguments of a script, which only keep a place. The whole plan still has them.
-func LineInLists(s Step) string {
+func (s Step) LineInLists() string {
 	if s.IsScript() {
 		s.Argv = slices.Concat(s.Argv[:4], slices.DeleteFunc(slices.Clone(s.Argv[4:]), func(arg string) bool { return arg == "" }))
 	}

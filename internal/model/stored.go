@@ -140,8 +140,8 @@ func EarlierRoles(p Plan) (pairs []RoleOnNode) {
 	return pairs
 }
 
-// CauseOf returns the code of a result's trouble. A step that a release before 1.3.0 has ended has only its sentence.
-func CauseOf(r Result) cause.Code {
+// CauseCode returns the code of a result's trouble. A step that a release before 1.3.0 has ended has only its sentence.
+func (r Result) CauseCode() cause.Code {
 	if r.Cause == "" && strings.HasPrefix(r.Trouble, "cancelled") {
 		return cause.Cancelled
 	}

@@ -219,7 +219,7 @@ func (t *Tested) NoLonger(names []string) error {
 }
 
 // ScheduleOr returns the command that runs the schedule which patches a cluster now. Without such a schedule, it returns install.
-func ScheduleOr(c Cluster, install Typed) Typed {
+func (c Cluster) ScheduleOr(install Typed) Typed {
 	if c.PatchedBy == "" {
 		return install
 	}
@@ -244,9 +244,3 @@ type Stage struct {
 	// Limits has the flags with which that schedule spares hosts or reboots.
 	Limits map[string][]string
 }
-
-// StageOf returns the stage of a cluster. It is nil for a run whose answer offers no fix to a person.
-func StageOf(c Cluster) *Stage { return c.stage }
-
-// SetStage gives a cluster its stage, which is no part of a record.
-func SetStage(c *Cluster, s *Stage) { c.stage = s }

@@ -45,8 +45,8 @@ func maxLength(k Kind) int {
 	}
 }
 
-// DescribeKind says in words what a kind of value looks like.
-func DescribeKind(k Kind) Advice {
+// Describe says in words what a kind of value looks like.
+func (k Kind) Describe() Advice {
 	switch k {
 	case KindRole:
 		return Advise("a role such as dea or mysql")
@@ -100,7 +100,7 @@ var HowToTypeACVE = Advise("Type the whole ID, as in CVE-2026-1234. Its number h
 // is what the usage calls the value.
 func CheckValue(name string, k Kind, v string) error {
 	if k != KindWords && k != KindTime && tokenPattern.MatchString(v) { // Approvers could not read a masked value.
-		return Refuse(Advise("Type %s.", DescribeKind(k)), "%s looks like an access token, which is masked wherever it is shown", name)
+		return Refuse(Advise("Type %s.", k.Describe()), "%s looks like an access token, which is masked wherever it is shown", name)
 	}
 	return CheckForm(name, k, v)
 }
@@ -110,7 +110,7 @@ func CheckForm(name string, k Kind, v string) error {
 	if err := checkText(name, k, v); err != nil || k == KindWords || k == KindTime || k == KindListed {
 		return err
 	}
-	next := Advise("Type %s.", DescribeKind(k))
+	next := Advise("Type %s.", k.Describe())
 	if k == KindDuration { // It may have blanks, and never reaches a node.
 		if _, err := span.ParseDuration(v); err != nil {
 			return Refuse(next, "%s isn't a duration: %q", name, v)
@@ -164,7 +164,7 @@ func CheckForm(name string, k Kind, v string) error {
 	case KindPath, KindArchive, KindSource, KindFile:
 		return checkTypedPath(name, k, v, next)
 	default:
-		return checkPattern(kato.NamePattern, Advise("Use %s.", DescribeKind(k)), name, "isn't a name", v)
+		return checkPattern(kato.NamePattern, Advise("Use %s.", k.Describe()), name, "isn't a name", v)
 	}
 }
 
@@ -196,7 +196,7 @@ var numbersOnly = regexp.MustCompile(`^(0[xX][0-9a-fA-F]*|[0-9]+)(\.(0[xX][0-9a-
 func checkText(name string, k Kind, v string) error {
 	switch {
 	case v == "":
-		return Refuse(Advise("Type %s.", DescribeKind(k)), "%s is empty", name)
+		return Refuse(Advise("Type %s.", k.Describe()), "%s is empty", name)
 	case len(v) > maxLength(k):
 		return Refuse(Advise("Type a shorter one."), "%s has %d characters; %d are allowed", name, len(v), maxLength(k))
 	}
@@ -227,12 +227,12 @@ func checkPattern(pattern *regexp.Regexp, next Advice, name, complaint, v string
 func CheckPath(name string, k Kind, v string) error {
 	switch {
 	case !strings.HasPrefix(v, "/"):
-		return Refuse(Advise("Type %s.", DescribeKind(k)), "%s must be an absolute path, and %q is relative", name, v)
+		return Refuse(Advise("Type %s.", k.Describe()), "%s must be an absolute path, and %q is relative", name, v)
 	case path.Clean(v) != v:
 		return Refuse(Advise("Type %s if that is what you mean.", path.Clean(v)),
 			"%s must be a clean path, without //, /./, /../ or a slash at its end: %q", name, v)
 	case !PathPattern.MatchString(v):
-		return Refuse(Advise("Type %s.", DescribeKind(k)), "%s contains characters that aren't allowed in a path: %q", name, v)
+		return Refuse(Advise("Type %s.", k.Describe()), "%s contains characters that aren't allowed in a path: %q", name, v)
 	}
 	return nil
 }
@@ -243,7 +243,7 @@ func checkArchive(name string, k Kind, v string) error {
 		return err
 	}
 	if !strings.HasSuffix(v, ".tgz") || strings.HasPrefix(path.Base(v), ".") {
-		return Refuse(Advise("Type %s.", DescribeKind(KindArchive)), "%s must end in .tgz and not begin with a dot: %q", name, v)
+		return Refuse(Advise("Type %s.", KindArchive.Describe()), "%s must end in .tgz and not begin with a dot: %q", name, v)
 	}
 	return nil
 }

@@ -118,7 +118,7 @@ func (v *Verdict) Show(screen []Line) {
 }
 
 // ReportForPeople returns a verdict's report as messages and terminals show it.
-func ReportForPeople(v Verdict) string {
+func (v Verdict) ReportForPeople() string {
 	if v.Abridged != nil {
 		return *v.Abridged
 	}
@@ -176,7 +176,7 @@ func (v Verdict) Truncated() Verdict {
 	if len(v.Table) > maxTableRows || len(v.Report) > maxReportBytes {
 		v.Table = nil
 	}
-	v.Whole = v.Whole && len(ReportForPeople(v)) <= maxReportBytes
+	v.Whole = v.Whole && len(v.ReportForPeople()) <= maxReportBytes
 	v.Report = cutReport(v.Report)
 	if v.Abridged != nil {
 		v.Abridged = new(cutReport(*v.Abridged))

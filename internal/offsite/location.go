@@ -16,7 +16,6 @@ import (
 
 	"alsbot/config"
 	"alsbot/copies"
-	"alsbot/internal/model"
 )
 
 // Folder has the records of a location. A record's name is that of its copy, followed by recordEnding.
@@ -31,21 +30,9 @@ const (
 	listLimit = 10 * time.Minute
 )
 
-// place is what the directories and the buckets of package copies can do.
-type place interface {
-	copies.Place
-	List(ctx context.Context, folder string) (map[string]int64, error)
-	ReadNote(ctx context.Context, name string, most int64) ([]byte, error)
-	WriteNote(ctx context.Context, name string, content []byte) error
-	RemoveNote(ctx context.Context, name string) error
-	Room(ctx context.Context) (model.Host, error)
-	TryWriting(ctx context.Context) error
-	CheckMount(ctx context.Context) error
-}
-
 // Location is a directory of the alsbot host, or a bucket with a prefix.
 type Location struct {
-	place
+	copies.Place
 	Where string
 }
 
@@ -55,7 +42,7 @@ func Open(cfg *config.Config, where string) (Location, error) {
 	if err != nil {
 		return Location{}, err
 	}
-	return Location{p.(place), strings.TrimSuffix(where, "/")}, nil
+	return Location{p, strings.TrimSuffix(where, "/")}, nil
 }
 
 // PlaceOf returns the path or the URL of a file.

@@ -25,6 +25,9 @@ type Ask struct {
 	Shown Shown
 	// Offered is true if the command is that of a button which a run has offered.
 	Offered bool
+	// NeedsConsent makes a restart or a replacement of data that nobody else approves end in a *Question. The engine decides which
+	// commands those are, so a mistake of the command line can't start one unasked.
+	NeedsConsent bool
 }
 
 // Shown identifies the plan of a Preview.

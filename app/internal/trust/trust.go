@@ -2,7 +2,6 @@
 package trust
 
 import (
-	"alsbot/internal/keylookup"
 	"context"
 	"errors"
 	"fmt"
@@ -137,7 +136,7 @@ func (s *keySurvey) hosts(ctx context.Context, targets []executor.Target) (bad e
 
 // host asks a host for one key, and reports whether that is trusted.
 func (s *keySurvey) host(ctx context.Context, t executor.Target) (trusted bool, bad error) {
-	keys, bad := s.exec.HostKeys(keylookup.With(ctx, keylookup.OneKey), t)
+	keys, bad := s.exec.HostKeys(ctx, t, executor.OneKey)
 	// A failed lookup in known_hosts, such as that of a revoked key, is no executor.Error.
 	if failure, ok := errors.AsType[*executor.Error](bad); bad != nil && (!ok || failure.Kind == executor.HostKey) {
 		s.hasBadKey = true

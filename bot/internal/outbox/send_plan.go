@@ -11,7 +11,6 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
-	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -82,7 +81,7 @@ const maxPostedPlan = 400_000
 // withoutOwnScripts returns a run for a plan in messages, of which alsbot's own scripts would fill dozens.
 func withoutOwnScripts(r runs.Run) runs.Run {
 	if r.Plan != nil {
-		r.Plan = new(model.WithoutOwnScripts(*r.Plan))
+		r.Plan = new(r.Plan.WithoutOwnScripts())
 	}
 	return r
 }

@@ -123,7 +123,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	if nothingToDoYet(r) != "" && len(plan.Steps) == 0 {
 		return whole
 	}
-	card.folded("Plan: "+phrase.Plural(len(model.SharedSteps(plan)), "step", "steps"), func() {
+	card.folded("Plan: "+phrase.Plural(len(plan.SharedSteps()), "step", "steps"), func() {
 		whole = card.within(maxImpact, func() { addImpact(card, plan) }) && whole
 		whole = card.within(room, func() { addPlan(card, plan, room) }) && whole
 		addFoldedExtent(card, plan)

@@ -49,7 +49,7 @@ func addNext(card *card, r runs.Run, next model.Advice) {
 			card.line(card.text(next.Buttons.Text))
 		}
 	case !next.Empty():
-		rest := model.Besides(next, buttonedOffers(card, r))
+		rest := next.Besides(buttonedOffers(card, r))
 		if rest != next.Text {
 			card.noButtonsHint = card.Cleaner.Line(next.Text)
 		}

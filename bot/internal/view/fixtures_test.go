@@ -52,7 +52,7 @@ func startBehindAStop(r *runs.Run) {
 	r.Request = model.Request{Operation: "start", Args: []string{"mysql"}, Cluster: "prod"}
 	r.Plan = &model.Plan{Operation: "start", Effect: model.Restart, Nothing: "these roles run already: mysql on 10.0.0.13"}
 	forLater(r)
-	r.Text = model.Command(r.Request)
+	r.Text = r.Request.Command()
 }
 
 func answer(a reply.Answer) view.Message { return render.Answer(a, view.MaxMessage) }

@@ -9,7 +9,6 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
@@ -90,7 +89,7 @@ func (rd Renderer) BesideOutcome(r runs.Run, a *runs.Approval) Message {
 	first, _ := phrase.FirstSentence(v.Summary.Sentence)
 	card.line(card.text(v.Icon+" "), card.boldText(first), card.text(outcomeFollows))
 	addRequester(card, r, a)
-	card.folded(wordDetails, func() { card.pre(v.Summary.Sentence+"\n\n"+model.ReportForPeople(*r.Verdict), maxReport) })
+	card.folded(wordDetails, func() { card.pre(v.Summary.Sentence+"\n\n"+r.Verdict.ReportForPeople(), maxReport) })
 	card.context(smallPrint(r)...)
 	if !r.Repair.Works {
 		addNext(card, r, v.Next)

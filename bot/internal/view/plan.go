@@ -131,7 +131,7 @@ func (c *card) fitFindings(found []string, room int) [][]span {
 
 // stepTexts returns a text for each step of a plan, and then for each of its checks of health.
 func stepTexts(c *card, p model.Plan, room int) (texts []string) {
-	steps := model.SharedSteps(p)
+	steps := p.SharedSteps()
 	for i, s := range slices.Concat(steps, joinedChecks(p.Health)) {
 		text := "…" // A step beyond the room is only counted.
 		switch {
@@ -152,7 +152,7 @@ func stepTexts(c *card, p model.Plan, room int) (texts []string) {
 func joinedChecks(checks []model.Step) (joined []model.Step) {
 	indexOf := map[string]int{}
 	for _, s := range checks {
-		what := fmt.Sprintf("%q %q %q", s.Name, s.Argv, model.TermsOf(s))
+		what := fmt.Sprintf("%q %q %q", s.Name, s.Argv, s.TermLines())
 		if i, known := indexOf[what]; known {
 			joined[i].Node += ", " + s.Node
 			continue
@@ -168,9 +168,9 @@ func stepText(c *card, s model.Step) string {
 	if s.IsScript() && !nodescript.IsOwn(s.Argv) {
 		c.truncated = true
 	}
-	command := strings.ReplaceAll(c.Cleaner.Command(model.LineInLists(s)), "\n", "⏎")
+	command := strings.ReplaceAll(c.Cleaner.Command(s.LineInLists()), "\n", "⏎")
 	text := c.oneLine(s.Name+", on "+s.Node) + "\n   " + command
-	for _, term := range model.TermsOf(s) {
+	for _, term := range s.TermLines() {
 		text += "\n   " + c.oneLine(term)
 	}
 	return text

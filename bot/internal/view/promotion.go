@@ -52,13 +52,13 @@ func extentLines(card *card, plan model.Plan) []string {
 		return whole
 	}
 	if plan.Updates.NamesCVEs() && len(plan.Warnings()) == 0 {
-		return append([]string{model.DurationNoteOf(plan)}, whole[1:]...)
+		return append([]string{plan.LastDurationNote()}, whole[1:]...)
 	}
 	var names []string
 	for _, one := range als.SoftwareOf(plan) {
 		names = append(names, one.Name)
 	}
-	lines := []string{model.DurationNoteOf(plan)}
+	lines := []string{plan.LastDurationNote()}
 	if plan.Updates.NamesCVEs() {
 		lines[0] = strings.TrimSpace("The changelogs name " + plan.Updates.Together().Listed(0) + ". " + lines[0])
 	}

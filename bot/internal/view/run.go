@@ -237,7 +237,7 @@ func addOutcome(card *card, r runs.Run) {
 		if v.Summary != "" && said.Headline == "" {
 			card.line(card.text(said.Summary.Sentence))
 		}
-		report = model.ReportForPeople(*v)
+		report = v.ReportForPeople()
 		if r.Request.Dry { // Slack converts no time in a block of code.
 			report = prose.InZone(report, r.Cluster.Zone)
 		}

@@ -12,7 +12,7 @@ import (
 
 func TestARunShowsItsReasonOnce(t *testing.T) {
 	for _, state := range []runs.State{runs.Awaiting, runs.Running, runs.Cancelled} {
-		r := run(state, func(r *runs.Run) { r.Text = model.Command(r.Request) })
+		r := run(state, func(r *runs.Run) { r.Text = r.Request.Command() })
 		if _, _, text := parts(render.Run(view.RunStatus{Run: r})); strings.Count(text, r.Request.Reason) != 1 {
 			t.Errorf("%s: %s", state, text)
 		}

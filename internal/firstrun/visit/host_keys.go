@@ -11,7 +11,6 @@ import (
 	"github.com/skeema/knownhosts"
 
 	"alsbot/executor"
-	"alsbot/internal/keylookup"
 	"alsbot/internal/text/shell"
 )
 
@@ -47,7 +46,7 @@ func (v *Visit) trust(ctx context.Context, targets []executor.Target) error {
 	}
 	chosen := make([][]executor.HostKeyOf, len(targets))
 	err := each(targets, func(i int, t executor.Target) error {
-		offered, err := v.exec.HostKeys(keylookup.With(ctx, keylookup.BeforeLogin), t)
+		offered, err := v.exec.HostKeys(ctx, t, executor.BeforeLogin)
 		if err == nil {
 			chosen[i], err = v.choose(offered, isKnown[i])
 		}

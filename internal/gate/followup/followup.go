@@ -89,7 +89,7 @@ func (b Backups) run(operation string, args ...string) *runs.Run {
 	req := model.Request{Operation: operation, Args: args, Cluster: b.of.Request.Cluster}
 	op, _ := als.Operations.Find(operation)
 	return &runs.Run{
-		ID: b.runID(operation, args...), Text: model.Command(req), Request: req, Effect: op.Effect(req), By: runs.System, State: runs.Planned,
+		ID: b.runID(operation, args...), Text: req.Command(), Request: req, Effect: op.Effect(req), By: runs.System, State: runs.Planned,
 		Asked: time.Now().UTC().Round(0), After: b.of.ID, Origin: runs.Origin{Channel: b.of.Origin.Channel, Thread: b.of.Origin.Thread},
 	}
 }

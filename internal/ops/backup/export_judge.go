@@ -274,7 +274,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	end.Facts = state.State{file: {Value: became}}
 	end.Touched = lastBackupAge(c)
 	export, exported := rs.Of(model.StepExport, "")
-	cancelled := model.CauseOf(export) == cause.Cancelled
+	cancelled := export.CauseCode() == cause.Cancelled
 	if (began || exported) && a.Verdict != backups.Verified && !cancelled {
 		end.Cause = "Cause: " + why
 	}

@@ -117,7 +117,7 @@ func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Clu
 		seen := model.KeyValues(probe.Output)
 		for _, a := range some {
 			file := r.Arg(0)
-			if model.FromBackup(r) {
+			if r.FromBackup() {
 				file = path.Join(c.BackupDir, archives.LocalName(a))
 			}
 			switch {

@@ -165,7 +165,7 @@ func noteSpared(v *model.Verdict, c model.Cluster, p model.Plan, spared []backup
 		warnings.Add(p.Findings[i])
 	}
 	if len(warnings) > 0 {
-		model.WarnUntilCured(v, warnings[0])
+		v.WarnUntilCured(warnings[0])
 	}
 	return rows
 }

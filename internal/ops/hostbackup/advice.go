@@ -18,7 +18,7 @@ func commandWith(r model.Request, c model.Cluster, flag, value string, without .
 		delete(flags, name)
 	}
 	flags[flag] = []string{value}
-	return model.Typed(model.Command(model.Request{Operation: r.Operation, Args: r.Args, Flags: flags, Cluster: c.Name}))
+	return model.Typed(model.Request{Operation: r.Operation, Args: r.Args, Flags: flags, Cluster: c.Name}.Command())
 }
 
 // undoCommand returns the command that puts back what a request's run has replaced.

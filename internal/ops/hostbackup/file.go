@@ -132,7 +132,7 @@ func chooseHost(r model.Request, c model.Cluster, hosts []string) model.Advice {
 		maps.Copy(flags, r.Plain().Flags)
 		flags[model.FlagNode] = []string{host}
 		onHost := model.Request{Operation: r.Operation, Args: r.Args, Flags: flags, Cluster: c.Name}
-		commands = append(commands, model.Typed(model.Command(onHost)))
+		commands = append(commands, model.Typed(onHost.Command()))
 	}
 	next := model.Offer("Choose the host: %s.", commands...)
 	next.Buttons = &model.Buttons{Labels: hosts, Text: "Choose the host."}

@@ -205,7 +205,7 @@ func (s *searched) chooseOlder(a backups.Archive) model.Advice {
 // listOf returns the command that lists the backups which may have a path.
 func listOf(cluster, file string) model.Typed {
 	list := model.Request{Operation: "backups", Cluster: cluster, Flags: map[string][]string{archives.FlagOf: {file}}}
-	return model.Typed(model.Command(list))
+	return model.Typed(list.Command())
 }
 
 // notesAbout returns the warnings of a backup that concern a path, under one of its names.

@@ -36,7 +36,7 @@ func judgeReplace(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		}
 		v.Next = model.Advise("To put the old data back and start what was stopped, type %s.", undo).And(why.fix)
 		if r.Has(flagUndo) {
-			v.Next = why.fix.And(model.Advise("Then type %s again.", model.Typed(model.Command(r))))
+			v.Next = why.fix.And(model.Advise("Then type %s again.", model.Typed(r.Command())))
 		}
 	case down.isSet():
 		v.Account.Wrong = []string{what + " didn't come back: " + down.why}

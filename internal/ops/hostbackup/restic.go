@@ -94,7 +94,7 @@ func lacksOrOffers(r model.Request, a backups.Archive, c model.Cluster, from str
 		isEarlier := older.Cluster == a.Cluster && older.Series() == a.Series() && backups.Older(older, a) < 0
 		if isEarlier && archives.IsUsable(older) && !found.hasForgotten(older) {
 			again := model.Request{Operation: r.Operation, Args: []string{older.Run}, Flags: r.Plain().Flags, Cluster: c.Name}
-			why.fix = model.Offer("For the backup before it, of "+c.FormatTime(older.Taken())+", type %s.", model.Typed(model.Command(again)))
+			why.fix = model.Offer("For the backup before it, of "+c.FormatTime(older.Taken())+", type %s.", model.Typed(again.Command()))
 			break
 		}
 	}

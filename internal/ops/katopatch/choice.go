@@ -241,7 +241,7 @@ func affectedRoles(r model.Request, c model.Cluster, s kato.Status, patches []ka
 			nodes = p.InstalledOn
 		}
 		for _, role := range p.Roles {
-			for _, ip := range model.NodesWithRole(c, s, role) {
+			for _, ip := range c.NodesWithRole(s, role) {
 				pair := model.RoleOnNode{Role: role, Node: ip}
 				// If kato doesn't tell on which nodes the patch is, every node with the role counts.
 				if (target == "" || target == ip) && (!p.Nodes || slices.Contains(nodes, ip)) && !slices.Contains(out, pair) {

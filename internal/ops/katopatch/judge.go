@@ -98,7 +98,7 @@ func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	end.More = " No role restarted."
 	if len(old) > 0 {
 		end.More = " Still running the old code: " + model.RoleWords(old) + "."
-		end.Next = model.Offer("To load the new code, type %s.", model.RoleCommands(c, "restart", old)...)
+		end.Next = model.Offer("To load the new code, type %s.", c.RoleCommands("restart", old)...)
 	}
 	remarkOnOmitted(&end, p)
 	return end
@@ -255,7 +255,7 @@ func patchAdvice(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 
 // restartAdvice offers to restart roles that may run old code. whose begins the sentence, as in "Their".
 func restartAdvice(whose string, c model.Cluster, old []model.RoleOnNode) model.Advice {
-	return model.Offer(whose+" roles may still run the old code. To load the new code, type %s.", model.RoleCommands(c, "restart", old)...)
+	return model.Offer(whose+" roles may still run the old code. To load the new code, type %s.", c.RoleCommands("restart", old)...)
 }
 
 // missingPatches returns the patches that aren't where they should be.
@@ -267,7 +267,7 @@ func missingPatches(now state.State, p model.Plan) []state.Miss {
 // nodes. It is always `patch install`: kato does not reinstall a patch that
 // its record lacks.
 func installAgain(r model.Request, c model.Cluster) model.Typed {
-	words := model.WithNode(r, append([]string{opInstallName}, r.Args...)...)
+	words := r.WithNode(append([]string{opInstallName}, r.Args...)...)
 	for _, flag := range []string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor} {
 		if r.Has(flag) {
 			words = append(words, "--"+flag, r.Flag(flag))
@@ -305,7 +305,7 @@ func updateWording(_ model.Request, c model.Cluster, p model.Plan, rs model.Resu
 		Report: patchTable(missing), Facts: state.State{{Kind: judge.SubjectFetched}: fetched}, Besides: unplannedPatches(c, p, rs, now),
 		Again: model.Advise("Check that the core reaches the patch server (a proxy may be needed), then try again.")}
 	if len(missing) > 0 {
-		end.Next = model.Offer("To install, type %s.", model.ScheduleOr(c, c.Command("patch", "install")))
+		end.Next = model.Offer("To install, type %s.", c.ScheduleOr(c.Command("patch", "install")))
 	}
 	return end
 }

@@ -149,7 +149,7 @@ func noteOldCode(p *model.Plan, c model.Cluster, rs model.Results, target string
 	if len(all) == 0 {
 		return
 	}
-	next := model.Offer("To restart them, type %s.", model.RoleCommands(c, "restart", all)...)
+	next := model.Offer("To restart them, type %s.", c.RoleCommands("restart", all)...)
 	text := strings.Join(said, ". Also, ")
 	p.Findings.Add(model.Finding{Level: model.Warn, Key: oldcode.FindingKey, Subjects: []string{model.AllRoleWords(all)},
 		Text: text, Fix: next})

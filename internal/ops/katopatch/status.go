@@ -82,7 +82,7 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 			v.Summary += ": " + prose.UpToThree(judge.CountPatches(list).Names)
 		}
 		v.Summary += "." + partlyInstalled(pending)
-		v.Next = model.Offer("To install, type %s.", model.ScheduleOr(c, c.Command("patch", "install")))
+		v.Next = model.Offer("To install, type %s.", c.ScheduleOr(c.Command("patch", "install")))
 	}
 	shown := pending
 	if r.Has("all") {

@@ -114,7 +114,7 @@ func installer(r model.Request, c model.Cluster, out omit.List) omit.Installer {
 		if len(names) == 1 || len(out[model.Harmful]) > 0 {
 			again.Args = names[:1]
 		}
-		return model.Typed(model.Command(again))
+		return model.Typed(again.Command())
 	}
 }
 

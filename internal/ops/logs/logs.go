@@ -147,7 +147,7 @@ func noLog(r model.Request, c model.Cluster, res model.Result) model.Verdict {
 	if kato.IsIP(res.Node) {
 		again = append(again, "--node", res.Node)
 	} else {
-		again = model.WithNode(r, again...)
+		again = r.WithNode(again...)
 	}
 	return model.Verdict{Outcome: model.Failed,
 		Summary: fmt.Sprintf("There is no log %s on %s. Existing logs: %s.", r.Arg(0), model.NodeName(res.Node), strings.Join(names, ", ")),

@@ -102,7 +102,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 	}
 	switch {
 	case len(w) > 0, len(omit.Of(*p)) > 0:
-		if stage := model.StageOf(c); stage != nil && stage.Test != nil && c.Tested == nil {
+		if stage := c.Stage; stage != nil && stage.Test != nil && c.Tested == nil {
 			warn(keySkipsTest, "This skips the test on @"+stage.Test.On,
 				model.Advise("To test the fix first, type %s.", c.Command(Status.Name, id)))
 		}

@@ -28,7 +28,7 @@ func (n node) unknown() (clause string, fix model.Advice) {
 func (n node) counted(c model.Cluster) model.OSNode {
 	out := model.OSNode{Node: n.listedName, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
 		ListsAge: max(n.ListsAge, 0), RebootFor: n.RebootReason, BootID: n.BootID, RebootBlockers: n.rebootBlockers()}
-	model.SetSupportEnd(&out, n.Release.End())
+	out.SupportEnd = n.Release.End()
 	if n.Described && n.OldCode.Looked {
 		names := n.OldCode.Names()
 		out.OldCode = names[:min(len(names), model.MaxOSNames)]
@@ -41,7 +41,7 @@ func (n node) counted(c model.Cluster) model.OSNode {
 	out.Suspects, out.SuspectsInstalled = n.suspectsSeen(c)
 	out.Unknown, _ = n.unknown()
 	if out.Unknown != "" {
-		model.SetLacksLists(&out, len(n.Problems) > 0 && n.Problems[0].IsOfTheMirror())
+		out.LacksLists = len(n.Problems) > 0 && n.Problems[0].IsOfTheMirror()
 		return out
 	}
 	out.Fixes = n.fixes

@@ -57,7 +57,7 @@ func LacksLists(p *model.Plan, v *model.Verdict) bool {
 	if v != nil && v.Data.OS != nil {
 		for _, n := range v.Data.OS.Nodes {
 			if n.Unknown != "" {
-				isOfLists = append(isOfLists, model.LacksLists(n))
+				isOfLists = append(isOfLists, n.LacksLists)
 			}
 		}
 	}
@@ -141,13 +141,13 @@ func notInstalled(r model.Request, c model.Cluster, nodes []node, name string) (
 	meant := r
 	meant.Cluster = c.Name
 	meant.Args = prose.Unique(slices.Concat(slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return arg == name }), packages))
-	return name + " is a source package", model.Offer("To update its packages, type %s.", model.Typed(model.Command(meant)))
+	return name + " is a source package", model.Offer("To update its packages, type %s.", model.Typed(meant.Command()))
 }
 
 // checkNamed stops a plan if a package that the request names can be updated on no node, unless it is up to date.
 func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	for _, name := range r.Args {
-		if isMisplacedNode(r, c, nodes, name) || !model.NamesPackages(r) {
+		if isMisplacedNode(r, c, nodes, name) || !r.NamesPackages() {
 			continue
 		}
 		// A node whose installed packages weren't read may have the package.

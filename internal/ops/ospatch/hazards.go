@@ -194,7 +194,7 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 	if !isBroken && (!hasTrials || first.ByHand == "") && v.Outcome == model.Succeeded {
 		v.Next, v.Concern = first.Advice, true
 		if canInstall && first.ByHand != "" {
-			v.Next = v.Next.And(model.Offer("To install the other updates, type %s.", model.ScheduleOr(c, c.Command(patchName))))
+			v.Next = v.Next.And(model.Offer("To install the other updates, type %s.", c.ScheduleOr(c.Command(patchName))))
 		}
 	}
 	return []string{prose.Capitalized(first.Text)}

@@ -62,7 +62,7 @@ func offerNodeFlag(r model.Request, c model.Cluster, named []string) model.Advic
 	var commands []model.Typed
 	for _, name := range named {
 		meant.Flags[model.FlagNode] = []string{name}
-		commands = append(commands, model.Typed(model.Command(meant)))
+		commands = append(commands, model.Typed(meant.Command()))
 	}
 	return model.Offer("Type %s.", commands...).NeedingOtherWords()
 }

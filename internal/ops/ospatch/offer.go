@@ -23,13 +23,13 @@ func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(
 	}
 	direct := command(r, c, append([]string{patchName}, args...)...)
 	if len(args) == 0 {
-		direct = model.ScheduleOr(c, direct)
+		direct = c.ScheduleOr(direct)
 	}
-	stage := model.StageOf(c)
+	stage := c.Stage
 	if stage == nil || len(updates) == 0 {
 		return model.Offer("To install, type %s.", direct)
 	}
-	install := model.Request{Operation: patchName, Args: args, Cluster: c.Name, Flags: model.FlagsOf(r, model.FlagNode, model.FlagSkip)}
+	install := model.Request{Operation: patchName, Args: args, Cluster: c.Name, Flags: r.FlagsAmong(model.FlagNode, model.FlagSkip)}
 	return hurry.Next(install, *stage, updates).Advice()
 }
 

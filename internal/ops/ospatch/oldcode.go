@@ -37,7 +37,7 @@ func limitsOf(r model.Request, c model.Cluster, name string, installed []apt.Pac
 		limits.Only = append(limits.Only, p.Name)
 	}
 	if len(installed) == 0 { // The turn finishes what an earlier run of the same command has installed.
-		if model.NamesPackages(r) { // With a CVE ID and nothing else, all old code counts.
+		if r.NamesPackages() { // With a CVE ID and nothing else, all old code counts.
 			limits.Only = slices.Clone(r.Args)
 		}
 		for _, one := range c.History.Attempted {
@@ -260,7 +260,7 @@ func oldCodeAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice 
 	}) {
 		return model.Advice{}
 	}
-	return model.Offer("To run the new code, type %s.", model.ScheduleOr(c, command(r, c, "os", "patch")))
+	return model.Offer("To run the new code, type %s.", c.ScheduleOr(command(r, c, "os", "patch")))
 }
 
 // oldCodeList lists what runs old code, with the reason why alsbot leaves it, and counts the processes that are no reason for anything.

@@ -99,7 +99,7 @@ func command(r model.Request, c model.Cluster, words ...string) model.Typed {
 	if r.Has(model.FlagSkip) {
 		words = append(words, "--"+model.FlagSkip, r.Flag(model.FlagSkip))
 	}
-	return c.Command(model.WithNode(r, words...)...)
+	return c.Command(r.WithNode(words...)...)
 }
 
 // groups collects the nodes for which the same is true, in the order in which each text has first come.

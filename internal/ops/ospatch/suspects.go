@@ -88,7 +88,7 @@ func noteHeldBack(p *model.Plan, c model.Cluster, held []model.Software) {
 // remarkOnHeldBack repeats in a result what its plan has held back, because people may take the cluster for up to date.
 func remarkOnHeldBack(v *model.Verdict, p model.Plan) {
 	if held := p.FactByKey(model.FactHeldBack); held.Value != "" {
-		model.RemarkOnWaiting(v, "Held back as suspect: "+prose.UpToThree(held.Items()), model.Advice{})
+		v.RemarkOnWaiting("Held back as suspect: "+prose.UpToThree(held.Items()), model.Advice{})
 	}
 }
 

@@ -78,7 +78,7 @@ func remarkOnOmitted(v *model.Verdict, r model.Request, c model.Cluster, p model
 	}
 	for _, f := range still.Findings(c, install) {
 		if still.OnlyAwaitsTests() {
-			model.RemarkOnWaiting(v, f.Text, f.Fix)
+			v.RemarkOnWaiting(f.Text, f.Fix)
 		} else {
 			v.AddRemark(f.Text, f.Fix)
 		}

@@ -87,7 +87,7 @@ func importOp(name, summary, restores, wayBack string, flags []model.Flag) model
 		Effect:  model.FixedEffect(model.Destroy), Survey: true, Archives: true,
 		Relies: true, AnyCluster: true, Restores: restores,
 		Leaves: func(r model.Request) bool {
-			return !model.FromArchive(r) && !model.FromBackup(r) && r.Arg(0) != model.Latest
+			return !r.FromArchive() && !r.FromBackup() && r.Arg(0) != model.Latest
 		},
 		Summary: summary, Detail: wayBack + importDetail,
 		Loses:   importLoses,
@@ -130,12 +130,12 @@ func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	on := importNode(r, c)
 	source := []model.Step{archiveProbe(on, r.Arg(0))}
 	switch {
-	case model.FromBackup(r):
+	case r.FromBackup():
 		var err error
 		if source, err = sourceProbes(r, c); err != nil {
 			return nil, err
 		}
-	case !model.FromArchive(r):
+	case !r.FromArchive():
 		source = oldCoreProbes(r.Arg(0), on)
 	}
 	probes := append(source, precheck.RoomProbe(on), probe.Kato(c, probeAdmins, "config", "get", "cloud_controller_ng", "admins"))
@@ -176,9 +176,9 @@ func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	var delivery []model.Step
 	source := r.Arg(0)
 	switch {
-	case model.FromBackup(r):
+	case r.FromBackup():
 		source, size, delivery = backupFindings(r, c, rs, &p)
-	case model.FromArchive(r):
+	case r.FromArchive():
 		source, size, delivery = archiveFindings(r, c, rs, &p)
 	default:
 		size = oldCoreFindings(r, c, rs, &p)
@@ -264,7 +264,7 @@ func wipeWarning(c model.Cluster) model.Finding {
 // request names no path or the archive wasn't read.
 func ReadAtPath(r model.Request, rs model.Results) string {
 	probe, _ := rs.Of(archives.ReadID, "")
-	if !model.FromArchive(r) {
+	if !r.FromArchive() {
 		return ""
 	}
 	return model.KeyValues(probe.Output)["sha256"]

@@ -213,7 +213,7 @@ func serviceFindings(r model.Request, c model.Cluster, held []string, who string
 	empty := slices.DeleteFunc(slices.Clone(archives.Services), func(s string) bool {
 		return s == "memcached" || slices.Contains(held, s) || !archives.Covers(r, s) || !here(s)
 	})
-	if len(empty) > 0 && held != nil && (model.FromArchive(r) || model.FromBackup(r)) && !isRehearsal(r) {
+	if len(empty) > 0 && held != nil && (r.FromArchive() || r.FromBackup()) && !isRehearsal(r) {
 		p.Findings.Warn(who+" seems to hold no data of "+prose.List(empty)+
 			", although this cluster has such roles: these services will be empty",
 			model.Advise("If anyone needs their data, use an archive that has it."))

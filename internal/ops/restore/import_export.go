@@ -60,7 +60,7 @@ func adviseNoBackup(r model.Request) model.Advice {
 	maps.Copy(flags, r.Flags)
 	r.Flags = flags
 
-	return model.Advise("To restore without a way back, type %s.", model.Typed(model.Command(r)))
+	return model.Advise("To restore without a way back, type %s.", model.Typed(r.Command()))
 }
 
 // addExportOutcome adds to the wording what became of the export, and names the way back.
@@ -91,7 +91,7 @@ func addExportOutcome(end *judge.Wording, r model.Request, c model.Cluster, p mo
 
 // hasExportFailed reports whether a run without a verified export was stopped by that export, and not by a hook or a person.
 func hasExportFailed(rs model.Results) bool {
-	isCancelled := func(result model.Result) bool { return model.CauseOf(result) == cause.Cancelled }
+	isCancelled := func(result model.Result) bool { return result.CauseCode() == cause.Cancelled }
 	return backup.HasBegunBeforeRestore(rs) && !slices.ContainsFunc(rs, isCancelled)
 }
 

@@ -71,7 +71,7 @@ func rehearsal(r model.Request, c model.Cluster) (model.Request, error) {
 			model.Typed("scratch: true")), "@%s isn't a scratch cluster, and a rehearsal wipes a cluster's data", c.Name)
 	}
 	if r.Arg(0) != model.Latest {
-		if !model.FromBackup(r) {
+		if !r.FromBackup() {
 			return r, model.Refuse(model.Advise("Give the ID of a backup, as %s shows it, or %s.", model.Typed("backups"),
 				model.Typed(model.Latest)), "%q isn't a backup's ID", r.Arg(0))
 		}

@@ -38,7 +38,7 @@ func addRemoveOperation(name, summary, detail, proof string) model.Operation {
 		Params:  []model.Param{{Name: "ROLE", Kind: model.KindRole, Many: true, Help: "roles or role groups (data-services, microcloud)"}},
 		Flags:   model.NodeFlag("the node; required if the cluster has several"),
 		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
-			if _, err := model.NamedNode(r, c); err != nil {
+			if _, err := r.NamedNode(c); err != nil {
 				return nil, err
 			}
 			return append([]model.Step{probe.Roles(c)}, precheck.Probes(c, roleNeeds(r, c))...), nil
@@ -70,7 +70,7 @@ var Remove = addRemoveOperation(opRoleRemoveName, "stop roles on a node and remo
 func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	p.Patience = probe.RolePatience
-	ip, err := model.NamedNode(r, c)
+	ip, err := r.NamedNode(c)
 	if err != nil {
 		return p, err
 	}
@@ -79,7 +79,7 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 		p.Findings.Add(model.FindingOf(model.Warn, err))
 	}
 	var have []string
-	for _, w := range model.AllRoles(c, status) {
+	for _, w := range c.AllRoles(status) {
 		if w.Node == ip {
 			have = append(have, w.Role)
 		}

@@ -23,7 +23,7 @@ func heedFailedRestarts(p *model.Plan, c model.Cluster, foreseen roll.Foresight,
 		inTheWay[t.Node] = baseline.Check{Hazards: hazards}
 		switch {
 		case len(hazards) == 0:
-		case model.IsSeen(c, suspect.FindingKey, t.Node) && !c.History.Rolls.Retry:
+		case c.IsSeen(suspect.FindingKey, t.Node) && !c.History.Rolls.Retry:
 			obeyed = append(obeyed, t.Node)
 			w.Accepted[t.Node] = hazards
 		default:

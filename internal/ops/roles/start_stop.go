@@ -145,7 +145,7 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 // requestedRoles returns the roles that a request is about, node by node. It
 // refuses a role that no node has, and a cluster whose roles are not known.
 func requestedRoles(r model.Request, c model.Cluster, s kato.Status) ([]model.RoleOnNode, error) {
-	have := model.AllRoles(c, s)
+	have := c.AllRoles(s)
 	wanted := probe.ExpandGroups(r.Args)
 	var out []model.RoleOnNode
 	for _, pair := range have {

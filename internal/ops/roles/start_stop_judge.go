@@ -33,7 +33,7 @@ func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		}
 	case opStopName:
 		end.Done = "Stopped: " + model.RoleWords(pairs)
-		end.Next = model.Offer("To start again, type %s.", model.RoleCommands(c, opStartName, pairs)...)
+		end.Next = model.Offer("To start again, type %s.", c.RoleCommands(opStartName, pairs)...)
 		var failed []model.RoleOnNode
 		end.Facts, failed = afterStop(now, pairs)
 		if len(failed) > 0 {
@@ -52,7 +52,7 @@ func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		end.Facts, end.Wants = restartWants(c, p, rs)
 		end.Again = model.Advise("To check, type %s.", c.Command("logs", "supervisord"))
 		if left := stillToRestart(pairs, end.Facts); len(left) > 0 {
-			end.Again = model.Offer("To try again, type %s.", model.RoleCommands(c, opRestartName, left)...)
+			end.Again = model.Offer("To try again, type %s.", c.RoleCommands(opRestartName, left)...)
 		}
 		done := slices.DeleteFunc(slices.Clone(pairs), func(on model.RoleOnNode) bool {
 			is := now[on.Subject()].Value

@@ -21,7 +21,7 @@ var History = model.Operation{
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 120, Text: "who ran which kato command"},
 	Example: "history @prod",
 	Flags:   model.NodeFlag("only this node"),
-	Plan:    probe.PlanKatoRead(stepHistory, func(r model.Request) []string { return model.WithNode(r, "history", "--json") }),
+	Plan:    probe.PlanKatoRead(stepHistory, func(r model.Request) []string { return r.WithNode("history", "--json") }),
 	Judge:   probe.JudgeAnswer(stepHistory, judgeHistory),
 }
 

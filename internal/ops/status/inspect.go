@@ -51,7 +51,7 @@ var Processes = model.Operation{
 // planProcesses also lists the nodes if the request is for the whole cluster, so that a node which kato leaves out is noticed.
 func planProcesses(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	if r.Has(model.FlagNode) {
-		return model.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, model.WithNode(r, "process", "list")...)), nil
+		return model.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, r.WithNode("process", "list")...)), nil
 	}
 	return model.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, "process", "list", "--cluster"), probe.Nodes(c)), nil
 }
@@ -121,7 +121,7 @@ var Info = model.Operation{
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 80, Text: "a node's roles and endpoint"},
 	Example: "info --node 10.0.0.12 @prod",
 	Flags:   model.NodeFlag("the node; default: the core"),
-	Plan:    probe.PlanKatoRead(stepInfo, func(r model.Request) []string { return model.WithNode(r, "info") }),
+	Plan:    probe.PlanKatoRead(stepInfo, func(r model.Request) []string { return r.WithNode("info") }),
 	Judge:   probe.JudgeAnswer(stepInfo, probe.ShowAnswer),
 }
 

@@ -36,7 +36,7 @@ func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
 		"36 other hosts: ok, with no open item",
 	}
 	v := judgeHostStatus(model.Request{}, c, model.Plan{}, answers)
-	lines := strings.Split(strings.TrimSpace(model.ReportForPeople(v)), "\n")[1:]
+	lines := strings.Split(strings.TrimSpace(v.ReportForPeople()), "\n")[1:]
 	for i, line := range lines {
 		lines[i] = strings.Join(strings.Fields(line), " ")
 	}

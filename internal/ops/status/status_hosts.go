@@ -161,7 +161,7 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 			*count.Healthy = append(*count.Healthy, h.name)
 		}
 	}
-	model.SetSights(count, sightsOfHosts(hosts))
+	count.Sights = new(sightsOfHosts(hosts))
 	doubt, check := doubtAbout(hosts)
 	if doubt != "" && len(bad) == 0 {
 		count.Doubt = doubt

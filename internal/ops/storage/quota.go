@@ -56,7 +56,7 @@ var QuotaEnable = model.Operation{
 	Params:  quotaTasks.Params,
 	Flags:   quotaNode,
 	Shows: func(r model.Request) []string {
-		return []string{model.Command(model.Request{Operation: "quota status", Args: r.Args, Flags: r.Plain().Flags})}
+		return []string{model.Request{Operation: "quota status", Args: r.Args, Flags: r.Plain().Flags}.Command()}
 	},
 	Checks: procedure.Checks(quotaTasks),
 	Plan:   procedure.Plan(quotaTasks),
@@ -68,7 +68,7 @@ var quotaTasks = procedure.Procedure{
 	Params: quotaParam,
 	Once:   true,
 	Words: func(r model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
-		node, err := model.NamedNode(r, c)
+		node, err := r.NamedNode(c)
 		seen, _ := rs.Find(quotasOn.Key, c.StepNode(node))
 		return model.Placeholders{"{NODE}": {node}, "{MOUNT}": {model.KeyValues(seen.Output)["mount"]}}, err
 	},
@@ -97,7 +97,7 @@ var QuotaStatus = model.Operation{
 	Params:  quotaParam,
 	Flags:   quotaNode,
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
-		node, err := model.NamedNode(r, c)
+		node, err := r.NamedNode(c)
 		return model.NewReadPlan(r, model.StepID{Key: quotasOn.Key, Label: "look at the filesystem"}.Probe(c.StepNode(node),
 			placeProbe.Command(r.Arg(0)))), err
 	},
@@ -117,7 +117,7 @@ var QuotaStatus = model.Operation{
 			v.Concern = true
 			v.Summary = prose.Sentence(f.Reason)
 			v.Next = model.Offer("To turn them on, type %s.",
-				c.Command(model.Command(model.Request{Operation: "quota enable", Args: r.Args, Flags: r.Flags})))
+				c.Command(model.Request{Operation: "quota enable", Args: r.Args, Flags: r.Flags}.Command()))
 		}
 		return v
 	},

@@ -161,7 +161,7 @@ func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 	if err != nil {
 		p.Findings.Add(model.FindingOf(model.Warn, err))
 	}
-	all := model.RolesOnNodes(c, []string{ip}, status)
+	all := c.RolesOnNodes([]string{ip}, status)
 	if len(all) == 0 {
 		p.Findings.Stop("alsbot doesn't know which roles "+model.NodeName(ip)+" has, and all of them would stop",
 			model.Advise("To check, type %s and %s.", c.Command("nodes"), c.Command("status")))
@@ -243,7 +243,7 @@ func checkRolesStopped(c model.Cluster, p model.Plan, after model.Step, rs model
 	pairs := p.Roles
 	// Check all roles of the node: somebody may have started others since the plan was made.
 	if len(pairs) > 0 {
-		pairs = model.RolesOnNodes(c, []string{pairs[0].Node}, status)
+		pairs = c.RolesOnNodes([]string{pairs[0].Node}, status)
 	}
 	st := judge.StopStateOf(status, pairs)
 	if left := slices.Concat(st.Running, st.Moving); len(left) > 0 {

@@ -77,7 +77,7 @@ func upgradeAgain(r model.Request, c model.Cluster, rs model.Results) model.Advi
 		return model.Advise("To check its progress, type %s. To continue, type %s; alsbot skips what is already done.",
 			c.Command("upgrade", "status"), model.Typed("retry "+c.Run))
 	}
-	return model.Advise("kato asks to resume: fix the cause, then type %s.", c.Command(model.WithNode(r, r.Operation, "--resume")...))
+	return model.Advise("kato asks to resume: fix the cause, then type %s.", c.Command(r.WithNode(r.Operation, "--resume")...))
 }
 
 // earlierUpgradeWants derives the wants of an old plan from the versions that its approvers saw.
@@ -88,5 +88,5 @@ func earlierUpgradeWants(r model.Request, c model.Cluster, p model.Plan) []state
 		}
 	}
 	nodes := upgradeNodes(r, c)
-	return append(upgradeWants(r, nodes, p.Before, model.RolesOnNodes(c, nodes, nil)), judge.ModeWants(p)...)
+	return append(upgradeWants(r, nodes, p.Before, c.RolesOnNodes(nodes, nil)), judge.ModeWants(p)...)
 }

@@ -227,7 +227,7 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	p.Findings.Add(upgradeFindings(c, nodes, status)...)
 	if under, err := probe.ReadStep(rs, probe.UpgradeID, kato.ReadUpgrade); r.Has("resume") && err == nil && len(under) == 0 {
 		p.Findings.Stop("no upgrade is in progress, so there is none to resume",
-			model.Advise("To begin one, type %s.", c.Command(model.WithNode(r, r.Operation)...)).NeedingOtherWords())
+			model.Advise("To begin one, type %s.", c.Command(r.WithNode(r.Operation)...)).NeedingOtherWords())
 	}
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
@@ -251,7 +251,7 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	for _, ip := range otherNodes(c, nodes) {
 		p.Verify = append(p.Verify, versionStep(c, probe.VersionAfterID, ip))
 	}
-	p.Roles = model.RolesOnNodes(c, nodes, status)
+	p.Roles = c.RolesOnNodes(nodes, status)
 	p.Facts = []model.Fact{{Key: "upgrade-order", Name: "nodes, in this order", Value: prose.JoinAll(versions)},
 		{Key: "to", Name: "to", Value: targetVersion(r)},
 		{Key: "restarting-roles", Name: "roles that restart", Value: prose.TextOrNone(model.AllRoleWords(p.Roles))}}
@@ -304,7 +304,7 @@ func targetVersion(r model.Request) string {
 // upgradeFindings warns if the only DEA is upgraded, and says how old the backup is that could undo the upgrade.
 func upgradeFindings(c model.Cluster, nodes []string, s kato.Status) []model.Finding {
 	var out model.Findings
-	if deas := model.NodesWithRole(c, s, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
+	if deas := c.NodesWithRole(s, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
 		out.Warn("there is only one DEA: applications stop while it is upgraded", model.Advise("Add a DEA first if that matters."))
 	}
 	why := "only a backup can undo this"

@@ -45,7 +45,7 @@ func LatestBackupOr(r model.Request, c model.Cluster, next model.Advice) (string
 		byID := r.Plain()
 		byID.Args = []string{a.Run}
 		byID.Reason = ""
-		return "", model.Refuse(model.Advise("To use that backup, type %s.", model.Typed(model.Command(byID))),
+		return "", model.Refuse(model.Advise("To use that backup, type %s.", model.Typed(byID.Command())),
 			"@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
 	}
 	if last := LastGood(c); last != nil {

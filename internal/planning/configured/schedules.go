@@ -102,7 +102,7 @@ func Stages(cfg *config.Config) map[string]model.Stage {
 		own.Test = &model.Tested{On: staging.Name, WithUntestable: r.Has(model.FlagWithUntestable)}
 		own.Test.For, _ = span.ParseDuration(r.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
 		if len(all) == 1 {                                                // Otherwise another schedule may do the rest.
-			own.Limits = model.FlagsOf(r, model.FlagNode, model.FlagSkip, "no-reboot")
+			own.Limits = r.FlagsAmong(model.FlagNode, model.FlagSkip, "no-reboot")
 		}
 		other.IsStaging = true
 		stages[staging.Name], stages[c.Name] = other, own

@@ -139,13 +139,13 @@ func choosesHosts(r model.Request) bool { return r.Has(model.FlagNode) || r.Has(
 // onStaging returns the same request for all of staging. A name that staging lacks would stop it.
 func onStaging(install model.Request, t *model.Tested) model.Request {
 	args := install.Args
-	if model.NamesPackages(install) && t.Known && !t.Partial {
+	if install.NamesPackages() && t.Known && !t.Partial {
 		args = slices.DeleteFunc(slices.Clone(args), func(name string) bool { return !t.Has(name) })
 	}
 	return model.Request{Operation: install.Operation, Args: args, Cluster: t.On}
 }
 
-func typed(r model.Request) model.Typed { return model.Typed(model.Command(r)) }
+func typed(r model.Request) model.Typed { return model.Typed(r.Command()) }
 
 // what names the sources of some updates, as `os status` does.
 func what(updates []Update) string {

@@ -33,7 +33,7 @@ func rolesCovered(p model.Plan) []string { return strings.Fields(p.Noted(factEls
 
 // Of returns what the plan stops, the most severe outage first.
 func Of(p model.Plan) model.Impact {
-	i := model.Impact{Known: true, Last: model.DurationNoteOf(p), Else: otherOutage(p)}
+	i := model.Impact{Known: true, Last: p.LastDurationNote(), Else: otherOutage(p)}
 	stopping := p.Effect == model.Restart && !p.Action().Roles.OnlyStarts()
 	if stopping {
 		roles, nodes := model.GroupByRole(p.Roles)
@@ -126,7 +126,7 @@ func OutageOfRole(role string, elsewhere []string) string {
 func RolesElsewhere(c model.Cluster, action model.RoleAction, pairs []model.RoleOnNode, s kato.Status) (roles []string) {
 	for _, role := range interchangeable {
 		stopping := 0
-		goesOn := slices.ContainsFunc(model.NodesWithRole(c, s, role), func(node string) bool {
+		goesOn := slices.ContainsFunc(c.NodesWithRole(s, role), func(node string) bool {
 			if slices.Contains(pairs, model.RoleOnNode{Role: role, Node: node}) {
 				stopping++
 				return false

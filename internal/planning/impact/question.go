@@ -41,7 +41,7 @@ func Question(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 		values["{target}"] = []string{"the core of @" + r.Cluster}
 	}
 	for _, a := range c.History.Archives {
-		if a.Run == r.Arg(0) || model.FromArchive(r) && a.SHA256 != "" && a.SHA256 == p.FactByKey("sha256").Value {
+		if a.Run == r.Arg(0) || r.FromArchive() && a.SHA256 != "" && a.SHA256 == p.FactByKey("sha256").Value {
 			values["{backup}"] = []string{"@" + a.Cluster + "'s backup of " + c.FormatTime(a.Taken())}
 		}
 	}

@@ -17,7 +17,7 @@ func undoAdvice(r model.Request, c model.Cluster, words []string) model.Advice {
 	if words == nil {
 		return model.Advice{}
 	}
-	next := model.Offer("To undo this, type %s.", c.Command(model.WithNode(r, words...)...))
+	next := model.Offer("To undo this, type %s.", c.Command(r.WithNode(words...)...))
 	next.Undo = true
 	return next
 }
@@ -55,13 +55,13 @@ func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, end Wording) m
 	case len(silent) > 0:
 		return model.Offer("Check the connection to "+prose.UpToThree(prose.Unique(silent))+", then type %s.", c.Command("status")).And(mode)
 	case len(down) > 0 && p.Action().Roles == model.StartsRoles:
-		return model.Offer("To try again, type %s.", model.RoleCommands(c, "start", down)...).And(mode)
+		return model.Offer("To try again, type %s.", c.RoleCommands("start", down)...).And(mode)
 	case len(down) > 0:
-		start := model.RoleCommands(c, "start", down)
+		start := c.RoleCommands("start", down)
 		logs := probe.LogsCommand(c, down[0])
 		return model.Advise("Type %s, or first %s to see why.", start, logs).WithOffers(append(start, logs)...).And(mode)
 	case len(roles["stopped"]) > 0:
-		return model.Offer("To try again, type %s.", model.RoleCommands(c, "stop", roles["stopped"])...)
+		return model.Offer("To try again, type %s.", c.RoleCommands("stop", roles["stopped"])...)
 	case len(roles[""]) > 0 && onlyRoles(misses):
 		return model.Offer("To check, type %s.", c.Command("status"))
 	}
@@ -85,7 +85,7 @@ func causeFirst(next model.Advice, c model.Cluster, p model.Plan, rs model.Resul
 	return model.Offer("Find the cause first: type %s.", logs).And(next)
 }
 
-func wasCancelled(r model.Result) bool { return model.CauseOf(r) == cause.Cancelled }
+func wasCancelled(r model.Result) bool { return r.CauseCode() == cause.Cancelled }
 
 // fixKatoGone is the handbook's advice if an upgrade removed kato and did not
 // install the new one.

@@ -126,7 +126,7 @@ func Warnings(c model.Cluster, p model.Plan, rs model.Results) (out model.Findin
 		if len(o.Roles) == 0 || waitsOnlyFor(o, p.PatchNames()) {
 			continue
 		}
-		if model.HidesCommandOf(c.History, o.Run) {
+		if c.History.HidesCommandOf(o.Run) {
 			o.What = ""
 		}
 		text := fmt.Sprintf("%s will load other code when started again: run %s changed their patches (%s) and didn't restart them",

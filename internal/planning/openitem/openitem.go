@@ -275,7 +275,7 @@ func (l List) gather(items []machine.Shown) (Statement, group) {
 // patch returns the command that patches the cluster of an item: its schedule, if it has one.
 func (l List) patch(item machine.Shown) model.Typed {
 	c := model.Cluster{Name: l.Cluster, PatchedBy: item.Schedule}
-	return model.ScheduleOr(c, c.Command("os", "patch"))
+	return c.ScheduleOr(c.Command("os", "patch"))
 }
 
 // undrain returns the command that puts a drained node back in service. For a hidden cluster, only its run can be named.

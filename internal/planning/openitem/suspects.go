@@ -100,7 +100,7 @@ func (l List) wordHazard(s *Statement, g group) {
 	}
 	if len(g.first.Corrected) > 0 {
 		install := l.command(append([]string{"os", "patch"}, g.first.Corrected...)...)
-		s.next("To install the newer version", model.ScheduleOr(model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}, install))
+		s.next("To install the newer version", model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}.ScheduleOr(install))
 		return
 	}
 	cure := repair.Cure(h, s.Nodes)

@@ -33,7 +33,7 @@ func helpOnHosts(param model.Param) string {
 	case model.KindArchive:
 		return "an absolute path that ends in .tgz"
 	default:
-		return model.DescribeKind(param.Kind).Text
+		return param.Kind.Describe().Text
 	}
 }
 

@@ -60,7 +60,7 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 		v.Summary = prose.Sentence(failed[0])
 		v.Next = model.ReadOutput
 		if !stepFix.Empty() {
-			v.Next = stepFix.And(model.Advise("When that is fixed, type %s.", model.Typed(model.Command(r.Plain()))))
+			v.Next = stepFix.And(model.Advise("When that is fixed, type %s.", model.Typed(r.Plain().Command())))
 		}
 	case len(unmet) > 0:
 		v.Outcome = model.Outcome(v.Found.Outcome())

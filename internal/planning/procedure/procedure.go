@@ -56,7 +56,7 @@ func (p Procedure) Operation() model.Operation {
 	return model.Both(p.form(p.Params, nil, helpOnALS), p.form(p.paramsOnHosts(), hostsFlags, helpOnHosts))
 }
 
-func helpOnALS(param model.Param) string { return model.DescribeKind(param.Kind).Text }
+func helpOnALS(param model.Param) string { return param.Kind.Describe().Text }
 
 // form returns the procedure for one kind of cluster. usualHelp describes a parameter that has no help in the config.
 func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func(model.Param) string) model.Operation {

@@ -60,7 +60,7 @@ func rolled(out model.Plan, c model.Cluster, rs model.Results, choice roll.Choic
 	out.Steps = nil
 	roll.Plan(&out, c, rs, work)
 	if pace := roll.Pace(out); pace != "" {
-		out.Brief.Extent = strings.TrimSpace(pace + " " + model.DurationNoteOf(out))
+		out.Brief.Extent = strings.TrimSpace(pace + " " + out.LastDurationNote())
 	}
 	if len(out.Steps) == 0 {
 		out.Nothing = strings.TrimSpace("no node is left to work on. " + strings.Join(roll.NeedingReboot(c, out, nil), " "))

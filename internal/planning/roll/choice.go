@@ -67,8 +67,8 @@ func Choose(r model.Request, c model.Cluster) (Choice, error) {
 // the list of nodes is unknown, because the core alone would then be taken for the whole cluster.
 func ChooseForWork(r model.Request, c model.Cluster) (Choice, error) {
 	if !c.HasNodeList() {
-		return Choice{}, model.Unanswered(*model.Refuse(model.Advise("Type %s to see why.", c.Command("nodes")),
-			"alsbot couldn't read which nodes @%s has", c.Name))
+		return Choice{}, model.Refuse(model.Advise("Type %s to see why.", c.Command("nodes")),
+			"alsbot couldn't read which nodes @%s has", c.Name).Unanswered()
 	}
 	choice, err := Choose(r, c)
 	if len(choice.Nodes) > machine.MaxHosts {
@@ -119,7 +119,7 @@ func withoutHosts(r model.Request) string {
 	bare := model.Request{Operation: r.Operation, Args: r.Args, Flags: r.Plain().Flags}
 	delete(bare.Flags, model.FlagNode)
 	delete(bare.Flags, model.FlagSkip)
-	return model.Command(bare)
+	return bare.Command()
 }
 
 // Excludes reports whether the request must do without a host, because it is skipped, is unfit, or has changed in the config.
@@ -245,7 +245,7 @@ func OfferSkip(r model.Request, c model.Cluster, hosts []string) (offer model.Ad
 		delete(r.Flags, model.FlagAt)
 		words = "To go on now without "
 	}
-	return model.Offer(words+nodeList(dead)+", type %s.", model.Typed(model.Command(r)))
+	return model.Offer(words+nodeList(dead)+", type %s.", model.Typed(r.Command()))
 }
 
 // isTooLateToAsk reports whether a run's time will have passed when people read its advice. Nobody waits for a schedule's message.

@@ -37,10 +37,10 @@ func mayReturn(c model.Cluster, node string) bool {
 		return true
 	}
 	if !drained {
-		return !undrains(c, node) || model.IsSeen(c, findingUnwellBefore, node)
+		return !undrains(c, node) || c.IsSeen(findingUnwellBefore, node)
 	}
 	isOwn := item.Command == c.History.Rolls.Command && !item.WasUnwell && !isForeign(c, item)
-	return isOwn || model.IsSeen(c, findingDrained, node) || (!undrains(c, node) && !c.Scheduled)
+	return isOwn || c.IsSeen(findingDrained, node) || (!undrains(c, node) && !c.Scheduled)
 }
 
 // isOwnVictim reports whether the same command has stopped at a node, and the run must not go on without that node. Only a
@@ -57,7 +57,7 @@ func isOwnVictim(c model.Cluster, node string) bool {
 		return false
 	}
 	isAcknowledged := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool { return item.Run == run && item.Acknowledged })
-	return slices.Contains(c.History.Rolls.Continued, run) || (!isAcknowledged && !model.IsSeen(c, findingLeftOut, node))
+	return slices.Contains(c.History.Rolls.Continued, run) || (!isAcknowledged && !c.IsSeen(findingLeftOut, node))
 }
 
 // Fit returns the choice without the plain hosts that can't have a turn, if the budget has room for them and for one turn.

@@ -99,7 +99,7 @@ func ChecklistOf(c model.Cluster, checks []model.Step) Checklist {
 		if check.Key == probe.RolesID.Key {
 			list.roles = append(list.roles, check)
 		} else {
-			list.ofNode[model.SubjectOfCheck(check)] = append(list.ofNode[model.SubjectOfCheck(check)], check)
+			list.ofNode[check.SubjectOfCheck()] = append(list.ofNode[check.SubjectOfCheck()], check)
 		}
 	}
 	return list
@@ -139,14 +139,14 @@ func (list Checklist) FollowUps(rs model.Results) (probes []model.Step) {
 func isContact(s model.Step) bool { return s.Key == probeBoot.Key }
 
 // isOwnCheck reports whether a step is a check of the config that runs on the node which it is about.
-func isOwnCheck(s model.Step) bool { return !isContact(s) && s.Node == model.SubjectOfCheck(s) }
+func isOwnCheck(s model.Step) bool { return !isContact(s) && s.Node == s.SubjectOfCheck() }
 
 // Read returns the health of some nodes, from the results of their Probes.
 func (list Checklist) Read(rs model.Results, nodes ...string) map[string]Health {
 	c := list.cluster
 	about := map[string]model.Results{}
 	for _, r := range rs {
-		subject := model.SubjectOfCheck(model.Step{Key: r.Key, Node: r.Node})
+		subject := model.Step{Key: r.Key, Node: r.Node}.SubjectOfCheck()
 		about[subject] = append(about[subject], r)
 	}
 	checked := make(map[string]Health, len(nodes))
@@ -188,7 +188,7 @@ func rolesDown(c model.Cluster, node string, rs model.Results) string {
 		return "its roles can't be read (" + printed.Printable(err.Error(), 150) + ")"
 	}
 	var down []string
-	for _, on := range model.AllRoles(c, status) {
+	for _, on := range c.AllRoles(status) {
 		if state := status.Of(on.Node, on.Role); on.Node == node && !state.Healthy() {
 			down = append(down, fmt.Sprintf("%s is %s", on.Role, state))
 		}

@@ -154,7 +154,7 @@ func stillDrained(c model.Cluster, node string, item machine.Item) string {
 	text := model.NodeName(node) + " is still drained"
 	switch {
 	case item.Run == "":
-	case model.HidesCommandOf(c.History, item.Run):
+	case c.History.HidesCommandOf(item.Run):
 		text += " after run " + item.Run
 	default:
 		text += " after " + model.Code(item.Command) + " in run " + item.Run

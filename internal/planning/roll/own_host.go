@@ -14,7 +14,7 @@ func isOwnHost(c model.Cluster, id string) bool {
 }
 
 func rebootsSelf(c model.Cluster, node string) bool {
-	return model.SelfRebootOf(c).HoldsOn(c.StepNode(node))
+	return c.SelfReboot.HoldsOn(c.StepNode(node))
 }
 
 // withOwnHostLast moves the turn that may reboot the alsbot host to the end, and lets it go alone.
@@ -53,7 +53,7 @@ func AllowSelf(c model.Cluster, node string) model.Advice {
 	switch {
 	case neverReboots(c, node), rebootsSelf(c, node):
 		return model.Advice{}
-	case model.SelfRebootOf(c).IsSet:
+	case c.SelfReboot.IsSet:
 		return model.Advise("To let alsbot reboot it, set os.reboot_self: true in every cluster that lists it.")
 	}
 	return model.Advise("To let alsbot reboot it, set os.reboot_self: true.")

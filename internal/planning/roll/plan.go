@@ -183,12 +183,12 @@ func Pace(p model.Plan) string {
 func Extent(p model.Plan) string {
 	order := p.FactByKey(FactOrder).Items()
 	if len(order) == 1 {
-		return strings.TrimSpace("Only on " + order[0] + ". " + model.DurationNoteOf(p))
+		return strings.TrimSpace("Only on " + order[0] + ". " + p.LastDurationNote())
 	}
 	if Pace(p) != "" { // The risk has the pace.
-		return model.DurationNoteOf(p)
+		return p.LastDurationNote()
 	}
-	return strings.TrimSpace("One after the other: " + prose.UpToThree(order) + ". " + model.DurationNoteOf(p))
+	return strings.TrimSpace("One after the other: " + prose.UpToThree(order) + ". " + p.LastDurationNote())
 }
 
 // turnSteps returns all steps of a turn. A turn without steps of its own only brings its node back into service.

@@ -42,14 +42,14 @@ type Update struct {
 // Any request may install an unproven version, if it begins with the victim.
 func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s model.Suspects) {
 	isTyped := installs && !c.Scheduled && !c.Unattended
-	s.Unpins = isTyped && model.NamesPackages(r) && !c.History.Rolls.Retry
+	s.Unpins = isTyped && r.NamesPackages() && !c.History.Rolls.Retry
 	names := func(version string) bool {
 		return slices.ContainsFunc(r.Args, func(arg string) bool { return bare(arg) == bare(machine.PackageOf(version)) })
 	}
 	allowed := map[string]bool{}
 	for _, u := range all {
 		switch {
-		case !u.IsAboutPackages() || !isTyped || !model.IsSeen(c, FindingKey, u.Run):
+		case !u.IsAboutPackages() || !isTyped || !c.IsSeen(FindingKey, u.Run):
 		case s.Unpins && slices.ContainsFunc(u.Subjects, names): // The package may need others that the same run has installed.
 			for _, version := range u.Subjects {
 				allowed[version] = true
@@ -58,7 +58,7 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 			for _, version := range u.OnVictim() {
 				allowed[version] = allowed[version] || !wasUndoneSince(all, u, version)
 			}
-			s.Unpins = model.NamesPackages(r)
+			s.Unpins = r.NamesPackages()
 		}
 	}
 	if installs {
@@ -69,7 +69,7 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 		s.Restarts = append(s.Restarts, u.failedRestarts(r, c, installs)...)
 		for _, version := range u.Subjects {
 			name, number, isPackage := strings.Cut(version, " ")
-			isNews := !model.IsSeen(c, FindingKey, u.Run)
+			isNews := !c.IsSeen(FindingKey, u.Run)
 			switch one := (model.Software{Name: name, Version: number}); {
 			case isPackage && allowed[version] && !isNews, s.Trials[version] != "":
 				s.Allowed = append(s.Allowed, one)
@@ -165,7 +165,7 @@ func Note(p *model.Plan, c model.Cluster, all []Update) {
 // ignored that.
 func mayInstall(c model.Cluster, u Update) bool {
 	if !u.IsAboutPackages() {
-		return model.IsSeen(c, FindingKey, u.Run)
+		return c.IsSeen(FindingKey, u.Run)
 	}
 	return !slices.ContainsFunc(c.Suspects.Held, func(one model.Software) bool { return slices.Contains(u.Subjects, one.String()) })
 }

@@ -80,7 +80,7 @@ func nodesOf(p model.Plan) (nodes []string) {
 func typedAlike(a, b model.Request) bool {
 	a.Reason = b.Reason
 	a.Dry = b.Dry
-	return model.Command(a.Plain()) == model.Command(b.Plain())
+	return a.Plain().Command() == b.Plain().Command()
 }
 
 // FactWindow is the key of the fact that has a plan's maintenance windows.

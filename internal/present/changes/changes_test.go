@@ -55,7 +55,7 @@ func (in installation) update(fn func(store.Tx) error) {
 // request records a run, and takes it through states.
 func (in installation) request(id string, req model.Request, effect model.Effect, states ...runs.State) {
 	in.t.Helper()
-	in.must(in.ledger.Begin(in.t.Context(), runs.Run{ID: id, Text: model.Command(req), Request: req, Effect: effect, By: ann,
+	in.must(in.ledger.Begin(in.t.Context(), runs.Run{ID: id, Text: req.Command(), Request: req, Effect: effect, By: ann,
 		State: runs.Planned, Asked: time.Now()}))
 	in.enter(id, states...)
 }

@@ -11,7 +11,6 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/model"
 	"alsbot/internal/present/mask"
 	"alsbot/jobs"
 )
@@ -222,7 +221,7 @@ func TestWhatIsApprovedIsNotMasked(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		if typed := model.Command(req); clean(typed) != typed {
+		if typed := req.Command(); clean(typed) != typed {
 			t.Errorf("%s is shown as %s", typed, clean(typed))
 		}
 	}

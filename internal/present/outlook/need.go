@@ -203,7 +203,7 @@ func (o *Outlook) sooner(f Fate) (do model.Typed, byHand string) {
 		return f.by.command("run"), ""
 	case bringer == nil && f.by.Schedule != "":
 		if night := f.by.Night(f.ready.at); !night.IsZero() && (f.At.IsZero() || night.Before(f.At)) {
-			return model.Typed(model.Command(withFlag(f.by.Request, model.FlagAt, when.Full(night.In(o.now.Location()))))), byHand
+			return model.Typed(withFlag(f.by.Request, model.FlagAt, when.Full(night.In(o.now.Location()))).Command()), byHand
 		}
 	}
 	return "", model.Advise("Decide whether it can wait for its test. If not, type %s.", o.untested(f)).Text
@@ -212,7 +212,7 @@ func (o *Outlook) sooner(f Fate) (do model.Typed, byHand string) {
 // command returns the command that runs or resumes a schedule. For a request, it returns the same without a time.
 func (r *Routine) command(verb string) model.Typed {
 	if r.Schedule == "" {
-		return model.Typed(model.Command(r.Request.Plain()))
+		return model.Typed(r.Request.Plain().Command())
 	}
 	return model.Cluster{Name: r.Request.Cluster}.Command("schedule", verb, r.Schedule)
 }
@@ -243,7 +243,7 @@ func onNodes(r model.Request, nodes []string) model.Typed {
 		r = withFlag(r, model.FlagNode, strings.Join(nodes[:min(len(nodes), maxNamed)], ","))
 		delete(r.Flags, model.FlagSkip)
 	}
-	return model.Typed(model.Command(r))
+	return model.Typed(r.Command())
 }
 
 func withFlag(r model.Request, name, value string) model.Request {

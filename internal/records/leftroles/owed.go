@@ -63,7 +63,7 @@ func stillDown(p model.Plan, c model.Cluster) (down []model.RoleOnNode, run stri
 func downFinding(c model.Cluster, seen model.Results, down []model.RoleOnNode, run string) model.Finding {
 	finding := model.Finding{Level: model.Warn, Key: "left-down", Subjects: []string{model.AllRoleWords(down)},
 		Text: fmt.Sprintf("run %s left %s down", run, model.RoleWords(down)),
-		Fix:  model.Offer("Fix the cause, then type %s.", model.RoleCommands(c, "start", down)...)}
+		Fix:  model.Offer("Fix the cause, then type %s.", c.RoleCommands("start", down)...)}
 	if _, err := probe.ReadStatus(c, seen, probe.RolesID); err != nil {
 		finding.Text = fmt.Sprintf("nobody has seen %s running since run %s", model.RoleWords(down), run)
 		finding.Fix = model.Offer("To check the roles, type %s.", c.Command("status"))
@@ -77,7 +77,7 @@ func missedRestarts(p model.Plan, c model.Cluster) (found model.Findings) {
 		old = oldcode.Without(old, func(on model.RoleOnNode) bool { return restarts(p, on) })
 		if old.Owed && len(old.Roles) > 0 && finishes(p, old.What) {
 			found = append(found, model.Finding{Level: model.Warn, Key: "missed-restart", Text: oldcode.Describe(old),
-				Fix: model.Offer("Restart them first: type %s.", model.RoleCommands(c, "restart", old.Roles)...)})
+				Fix: model.Offer("Restart them first: type %s.", c.RoleCommands("restart", old.Roles)...)})
 		}
 	}
 	return found

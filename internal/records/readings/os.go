@@ -34,7 +34,7 @@ func SeeNode(s *machine.State, n model.OSNode, read Event, rebooted bool) {
 func UpdatesOf(n model.OSNode, read Event) machine.UpdateReading {
 	return machine.UpdateReading{
 		Run: read.Run, At: read.At, Unknown: n.Unknown, Release: n.Release, Unsupported: n.Unsupported, ListsAge: n.ListsAge,
-		SupportEnd: model.SupportEnd(n),
+		SupportEnd: n.SupportEnd,
 		UpdateList: machine.UpdateList{
 			Security: n.Security, Other: n.Other, Held: n.Held, HeldSecurity: n.HeldSecurity, Unread: n.Unread, Names: n.Names,
 			Unsorted: n.Unsorted, Unrefreshed: n.Unrefreshed, Packages: n.SecurityNames, Pending: n.Fixes.Pending, Suspects: n.Suspects,

@@ -1,5 +1,5 @@
 // Package chat describes what `alsbot setup` needs from Slack before there is a config. Package bot provides it, and package
-// pairing uses it. The types are here so that they are promised to no other program.
+// pairing uses it.
 package chat
 
 import "context"

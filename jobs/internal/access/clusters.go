@@ -133,7 +133,7 @@ func (rs *Rights) Shows(seen Clusters, cluster string) bool {
 // plain hosts, it returns only their operations.
 func (cs Clusters) Catalogue(all model.Catalogue) model.Catalogue {
 	if !configured.HaveSources(cs...) {
-		all = model.WithoutSources(all)
+		all = all.WithoutSources()
 	}
 	if cs.onlyHosts() {
 		all = all.For(model.HostsCluster)

@@ -180,7 +180,7 @@ func (h *Handler) call(ctx context.Context, command definition, c call) (ans rep
 // request's.
 func (c call) insteadOf(req model.Request) string {
 	req.Reason = cmp.Or(c.req.Reason, req.Reason)
-	return model.Command(req)
+	return req.Command()
 }
 
 // ForgetAnswers removes stored answers that are older than limit. It removes no more than most.

@@ -75,7 +75,7 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 		// A change that was planned for the night, and never had its turn, must not start by day unnoticed.
 		req.Reason = ""
 		return "", &model.Refusal{Text: "Run " + r.ID + " was meant for " + cmp.Or(r.Request.Flag(model.FlagAt), when.Full(at)),
-			Next: model.Offer("To start it now, type %s. For another time, add --at.", model.Typed(model.Command(req)))}
+			Next: model.Offer("To start it now, type %s. For another time, add --at.", model.Typed(req.Command()))}
 	}
 	if r.By.Source != runs.FromSchedule && !c.Rights.SamePerson(c.By, r.By) {
 		req.Reason = "" // Don't reuse another person's reason.

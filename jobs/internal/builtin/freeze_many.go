@@ -47,7 +47,7 @@ func (c call) operated(ctx context.Context) (access.Clusters, error) {
 	one.Cluster, one.Group = mine[0].Name, ""
 	return nil, &model.Refusal{
 		Text: fmt.Sprintf("Nothing changed: of @%s, you operate only %s", c.req.Group, report.NameClusters(namesOf(mine))),
-		Next: model.Advise("For one cluster, type %s", model.Typed(model.Command(one)))}
+		Next: model.Advise("For one cluster, type %s", model.Typed(one.Command()))}
 }
 
 func namesOf(clusters access.Clusters) (names []string) {
@@ -145,7 +145,7 @@ func (c call) sumOfFreeze(all []freezeNews) string {
 	if end.Group == config.GroupAll || slices.ContainsFunc(all, func(n freezeNews) bool { return len(n.others) > 0 }) {
 		end.Flags = map[string][]string{"id": {f.ID}}
 	}
-	return strings.Join(append(lines, fmt.Sprintf("%s To end this freeze, type `%s`.", holds, model.Command(end))), "\n")
+	return strings.Join(append(lines, fmt.Sprintf("%s To end this freeze, type `%s`.", holds, end.Command())), "\n")
 }
 
 // sumOfUnfreeze says which freezes have ended on several clusters, in a line for each freeze, and where another one still holds.

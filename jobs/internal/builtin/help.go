@@ -76,9 +76,9 @@ func (c call) helpByTask(ctx context.Context, yours model.Catalogue) reply.Answe
 		if op.Name == "restart" && yours.IsForHosts() {
 			f.Label = "Restart a service"
 		}
-		forms = append(forms, reply.Filled{Label: f.Label, Command: model.Command(model.Request{Operation: f.Command, Cluster: c.named()})})
+		forms = append(forms, reply.Filled{Label: f.Label, Command: model.Request{Operation: f.Command, Cluster: c.named()}.Command()})
 	}
-	more := model.Command(model.Request{Operation: "help", Args: []string{grammar.TopicAll}, Cluster: c.named()})
+	more := model.Request{Operation: "help", Args: []string{grammar.TopicAll}, Cluster: c.named()}.Command()
 	return reply.Answer{Text: text, Groups: grammar.EveryDay(yours), Forms: forms,
 		Buttons: []reply.Filled{{Label: fmt.Sprintf("All %d commands", len(yours)), Command: more}},
 		Small:   "The other buttons open forms. Nothing runs until you submit one."}

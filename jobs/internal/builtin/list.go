@@ -136,7 +136,7 @@ type RunList struct {
 // FindRuns returns up to n runs that match a request for `runs`. It serves the alsbot host, so it checks no access and searches all
 // runs.
 func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req model.Request, n int) (RunList, error) {
-	if _, err := grammar.Parse(model.Command(model.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
+	if _, err := grammar.Parse(model.Request{Operation: req.Operation, Args: req.Args}.Command(), Operations); err != nil {
 		return RunList{}, err
 	}
 	if _, isGroup := h.Config.Group(req.Cluster); isGroup {

@@ -164,7 +164,7 @@ const needsEnd = "Nothing changed: a mute needs either --for or --until, or else
 
 func exampleOf(mute model.Request, lasts string) model.Advice {
 	mute.Flags = map[string][]string{flagFor: {lasts}}
-	return model.Advise("Type, for example, %s", model.Typed(model.Command(mute)))
+	return model.Advise("Type, for example, %s", model.Typed(mute.Command()))
 }
 
 // muteEnd reads --for, --until or --until-solved.
@@ -240,7 +240,7 @@ func (c call) choices(all []subject) (commands []model.Typed) {
 		one.Args = []string{s.name}
 		one.Cluster = s.cluster
 		one.Group = ""
-		commands = append(commands, model.Typed(model.Command(one)))
+		commands = append(commands, model.Typed(one.Command()))
 	}
 	return commands
 }

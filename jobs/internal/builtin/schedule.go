@@ -272,7 +272,7 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 		r.Request.Reason = ""
 		// Only the schedule's own report goes to its targets, so a typed `daily` doesn't take its place.
 		standsForIt := !s.Daily() || r.ForSchedule == s.Name
-		found = r.By.Source != runs.FromSchedule && standsForIt && model.Command(r.Request) == model.Command(own.Request)
+		found = r.By.Source != runs.FromSchedule && standsForIt && r.Request.Command() == own.Request.Command()
 		return !found
 	})
 	return last, found, err

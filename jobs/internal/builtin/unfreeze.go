@@ -222,7 +222,7 @@ func (c call) endButtons(freezes []spreadFreeze) (buttons []reply.Filled) {
 				label += ": " + f.Reason
 			}
 			req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Cluster: where}
-			buttons = append(buttons, reply.Filled{Label: label, Command: model.Command(req)})
+			buttons = append(buttons, reply.Filled{Label: label, Command: req.Command()})
 		}
 		if len(f.on) > 1 && hasGroupAll {
 			add(namesOf(f.on), config.GroupAll)
@@ -248,7 +248,7 @@ func (c call) chooseFreeze(found []spreadFreeze) reply.Answer {
 		if len(f.on) == 1 {
 			req.Cluster = f.on[0].Name
 		}
-		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: model.Command(req)})
+		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: req.Command()})
 	}
 	if more := len(found) - freezesListed; more > 0 {
 		ans.Small = fmt.Sprintf("To see the other %d, name a cluster.", more)

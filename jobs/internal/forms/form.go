@@ -263,7 +263,7 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 		return reply.Preview{}, err
 	}
 	now := time.Now().UTC().Round(0)
-	r := runs.Run{ID: planner.PreviewID(by, now), Text: model.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
+	r := runs.Run{ID: planner.PreviewID(by, now), Text: req.Command(), Request: req, Effect: op.Effect(req), By: by, Asked: now,
 		State: runs.Planned}
 	r, err = b.Plan(ctx, b.Planner.WithEffectOfBackup(ctx, r))
 	if ctx.Err() != nil {

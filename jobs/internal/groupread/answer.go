@@ -157,7 +157,7 @@ func (a answer) row() *model.Verdict {
 	}
 	row.Outcome = model.Succeeded
 	row.Screen = v.Screen
-	row.Whole = hasFigures || v.Whole && model.ReportForPeople(v) == ""
+	row.Whole = hasFigures || v.Whole && v.ReportForPeople() == ""
 	// A single short line of output replaces the summary, unless the verdict already has the whole answer or a warning.
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
 		row.Summary = line
@@ -193,7 +193,7 @@ func (a answer) onlyLine() string {
 func (a answer) details() []byte {
 	v := a.verdict
 	text := bytes.NewBufferString(v.Summary + "\n")
-	for _, part := range []string{model.ReportForPeople(v), v.Next.Specific().Text} {
+	for _, part := range []string{v.ReportForPeople(), v.Next.Specific().Text} {
 		if part != "" {
 			text.WriteString(strings.TrimRight(part, "\n") + "\n")
 		}

@@ -12,7 +12,7 @@ import (
 
 // forecast plans a dry run on one cluster. Its row says what the command would do, when, and which approval it needs.
 func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op model.Operation) (answer, error) {
-	one := runs.Run{ID: r.ID, Text: model.Command(req), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
+	one := runs.Run{ID: r.ID, Text: req.Command(), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
 	err := p.Queues.Admit(ctx, &one)
 	if err == nil {
 		one, err = p.Planner.WithBackupID(ctx, one)

@@ -39,7 +39,7 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 		return r, err
 	}
 	r.Typed = r.Text
-	r.Text = model.Command(req)
+	r.Text = req.Command()
 	r.Request = req
 	return r, nil
 }
@@ -57,7 +57,7 @@ func (p *Planner) withoutOwnHost(ctx context.Context, r runs.Run) runs.Run {
 	}
 	if req, isOwn := hostbackup.WithoutOwnHost(r.Request, cluster); isOwn {
 		r.Request = req
-		r.Text = model.Command(req)
+		r.Text = req.Command()
 		r.Effect = op.Effect(req)
 	}
 	return r

@@ -57,7 +57,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		OwnBootID: ownhost.BootID(), SystemdBootID: ownhost.SystemdBootID(),
 		Unattended: r.Sequence != nil && r.Sequence.Unattended,
 	}
-	model.SetSelfReboot(&cluster, configured.SelfReboot(p.Config, c))
+	cluster.SelfReboot = configured.SelfReboot(p.Config, c)
 	if c.IsHosts() {
 		cluster.Kato = ""
 	}

@@ -20,7 +20,7 @@ func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) er
 	}
 	p.findStages.Do(func() { p.stages = configured.Stages(p.Config) })
 	stage := new(p.stages[c.Name])
-	model.SetStage(c, stage)
+	c.Stage = stage
 	if stage.Test == nil {
 		return nil
 	}

@@ -22,7 +22,7 @@ func (p Rules) RequestFor(s config.Schedule, slot time.Time) (runs.Run, error) {
 	if s.Ask > 0 && err == nil {
 		r.At = r.Slot
 		r.Request = withTime(r.Request, model.FlagAt, slot)
-		r.Text = model.Command(r.Request)
+		r.Text = r.Request.Command()
 		r.Quorum = p.ApprovalFor(r).Quorum
 	}
 	return r, err

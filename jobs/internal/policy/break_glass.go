@@ -29,7 +29,7 @@ func (p Rules) CheckGlassNeeded(r runs.Run) error {
 }
 
 func requestAsUsual(r runs.Run) model.Advice {
-	return model.Offer("To request it as usual, type %s.", model.Typed(model.Command(r.Request.Plain())))
+	return model.Offer("To request it as usual, type %s.", model.Typed(r.Request.Plain().Command()))
 }
 
 // CheckGlassRequest refuses --break-glass together with --at, or without a reason.

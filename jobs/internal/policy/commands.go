@@ -12,7 +12,7 @@ func CommandsOn(cfg *config.Config, all model.Catalogue, cluster string) model.C
 	case !ok:
 		return all
 	case c.IsHosts() && !configured.HaveSources(c):
-		return model.WithoutSources(all).For(model.HostsCluster)
+		return all.WithoutSources().For(model.HostsCluster)
 	case c.IsHosts():
 		return all.For(model.HostsCluster)
 	}

@@ -104,7 +104,7 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 	case op.Name == ospatch.Undo.Name && op.Definition == "":
 		return runs.Run{}, fmt.Errorf("%q takes back one run, so it can't be scheduled: remove the schedule, and see os.on_failure", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
-		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", model.Command(req.Plain()))
+		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", req.Plain().Command())
 	case req.Cluster != "" && s.Cluster == "" && s.Group == "":
 		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule has no cluster: add `cluster: %[2]s`", s.Command, req.Cluster)
 	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:
@@ -116,7 +116,7 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 	if s.Group != "" && !s.IsMember() { // The daily report on a group is one run.
 		req.Group = s.Group
 		for _, name := range cfg.ClustersOf(s) {
-			members = append(members, runs.Member{Cluster: name, Command: model.Command(model.Request{Operation: req.Operation, Cluster: name})})
+			members = append(members, runs.Member{Cluster: name, Command: model.Request{Operation: req.Operation, Cluster: name}.Command()})
 		}
 	}
 	effect := op.Effect(req)
@@ -126,7 +126,7 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 			s.Command)
 	}
 	return runs.Run{
-		Text: model.Command(req), Request: req, Effect: effect, State: runs.Planned, Members: members,
+		Text: req.Command(), Request: req, Effect: effect, State: runs.Planned, Members: members,
 		By: runs.Principal{Source: runs.FromSchedule, ID: s.Name}, Origin: runs.Origin{Channel: s.Channel},
 	}, nil
 }

@@ -22,7 +22,7 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 	}
 	next := p.adviseBeside(r).And(p.adviseFile(r)).And(p.AdviseNoApproval(r)).And(p.adviseBreakGlass(r)).
 		And(model.Advise("Connect Slack to get approvals: see docs/slack.md"))
-	return model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next})
+	return model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next}.NothingStarted()
 }
 
 // adviseBeside offers the restore that replaces nothing, if that needs no approval.
@@ -105,7 +105,7 @@ var plainForShell = regexp.MustCompile(`^[\w@%+=:,./ -]+ --reason "[\w@%+=:,./ -
 
 // forShell returns a request as a line to paste into a shell.
 func forShell(req model.Request) string {
-	command := model.Command(req)
+	command := req.Command()
 	if !plainForShell.MatchString(command) {
 		command = shell.Quote(command)
 	}

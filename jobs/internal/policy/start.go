@@ -21,15 +21,15 @@ const maxAhead = 31 * 24 * time.Hour
 func (p Rules) Refusal(r runs.Run, ans gate.Answer) *model.Refusal {
 	switch c := p.WithWindows(r.Request.Cluster); {
 	case ans.Rule == gate.GlassAllowed:
-		return model.NothingStarted(model.Refusal{Text: ans.Why, Next: requestAsUsual(r)})
+		return model.Refusal{Text: ans.Why, Next: requestAsUsual(r)}.NothingStarted()
 	case ans.Rule == gate.TimeInWindow:
 		next := withTime(r.Request, model.FlagAt, r.At.Add(c.Opens(r.At)).In(c.Now().Location()))
-		return &model.Refusal{Text: ans.Why, Next: model.Offer("For the next one, type %s.", model.Typed(model.Command(next)))}
+		return &model.Refusal{Text: ans.Why, Next: model.Offer("For the next one, type %s.", model.Typed(next.Command()))}
 	case p.StartsIn(r) > 0:
 		return &model.Refusal{Text: "When this would start, " + ans.Why, Next: model.Advise("Choose another time with --at.")}
 	}
-	return model.NothingStarted(model.Refusal{Text: ans.Why,
-		Next: model.Offer("If it can't wait, type %s.", model.Typed("unfreeze @"+cmp.Or(ans.Frozen, r.Request.Cluster)))})
+	return model.Refusal{Text: ans.Why,
+		Next: model.Offer("If it can't wait, type %s.", model.Typed("unfreeze @"+cmp.Or(ans.Frozen, r.Request.Cluster)))}.NothingStarted()
 }
 
 // SetStart reads --at into the start time of a run, and writes that time in full into the run's command.
@@ -41,7 +41,7 @@ func (p Rules) SetStart(r *runs.Run) error {
 	at, err := FlagTime(r.Request, model.FlagAt, when.Start, c.Now())
 	switch no, refused := errors.AsType[*model.Refusal](err); {
 	case refused && p.TimeHasPassed(r.Request):
-		no.Next = model.Offer("To start it now, type %s. For another time, change --at.", model.Typed(model.Command(r.Request.Plain())))
+		no.Next = model.Offer("To start it now, type %s. For another time, change --at.", model.Typed(r.Request.Plain().Command()))
 		return no
 	case err != nil:
 		return err
@@ -50,7 +50,7 @@ func (p Rules) SetStart(r *runs.Run) error {
 	}
 	r.At = at.UTC()
 	r.Request = withTime(r.Request, model.FlagAt, at)
-	r.Text = model.Command(r.Request)
+	r.Text = r.Request.Command()
 	return nil
 }
 
@@ -75,7 +75,7 @@ func FlagTime(req model.Request, flag string, read func(string, time.Time) (time
 		var commands []model.Typed
 		for _, t := range doubt.Readings {
 			if t.After(now) {
-				commands = append(commands, model.Typed(model.Command(withTime(req, flag, t))))
+				commands = append(commands, model.Typed(withTime(req, flag, t).Command()))
 				no.Next = model.Offer("Type it in full: %s.", commands...)
 			}
 		}

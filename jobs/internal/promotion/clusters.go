@@ -93,7 +93,7 @@ func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, li
 		return nil
 	})
 	if p.Next != "" {
-		p.Command = model.Command(model.Request{Operation: r.Request.Operation, Flags: map[string][]string{model.FlagLike: {r.ID}}})
+		p.Command = model.Request{Operation: r.Request.Operation, Flags: map[string][]string{model.FlagLike: {r.ID}}}.Command()
 	}
 	return p, err
 }

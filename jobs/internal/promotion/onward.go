@@ -55,7 +55,7 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 	if err != nil || len(waiting) == 0 {
 		return p, err
 	}
-	same := model.Request{Operation: r.Request.Operation, Args: r.Request.Args, Flags: model.FlagsOf(r.Request, "all")}
+	same := model.Request{Operation: r.Request.Operation, Args: r.Request.Args, Flags: r.Request.FlagsAmong("all")}
 	stage := stages[waiting[0].Name]
 	if visible, _ := f.Rights.SeenByViewersOf(ctx, r.Request.Cluster, waiting); len(waiting) == 1 && len(visible) == 1 {
 		same.Cluster = waiting[0].Name
@@ -67,7 +67,7 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 	if withUntestable && !same.Has("all") { // The flag would puzzle an approver if it had no effect.
 		withUntestable, err = f.hasUntestableFix(ctx, waiting[0].Name, r.Request.Cluster)
 	}
-	return reply.Promotion{Command: model.Command(hurry.Promoted(same, stage, withUntestable)), Next: waiting[0].Name}, err
+	return reply.Promotion{Command: hurry.Promoted(same, stage, withUntestable).Command(), Next: waiting[0].Name}, err
 }
 
 // hasUntestableFix reports whether a cluster waits for the fix of a package that staging lacks.

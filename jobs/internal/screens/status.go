@@ -23,7 +23,7 @@ import (
 // markProblems gives the screen of `status` the levels of the problems that its reading leaves. The store gets that reading only later.
 func (w Writer) markProblems(ctx context.Context, r runs.Run, v *model.Verdict) error {
 	in, isConfigured := w.Config.Cluster(r.Request.Cluster)
-	sights, isStatus := model.SightsOf(v.Data.Roles)
+	sights, isStatus := v.Data.Sights()
 	if !isConfigured || !isStatus || len(v.Screen) == 0 {
 		return nil
 	}

@@ -28,13 +28,13 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 			return err
 		}
 		if what := forOneCluster(*seq, op, r.Request); what != "" {
-			return model.AndNothingStarted(model.Refusal{Text: what + ", so it takes no group",
-				Next: model.Advise("Name one cluster, such as @%s", m.Cluster)})
+			return model.Refusal{Text: what + ", so it takes no group",
+				Next: model.Advise("Name one cluster, such as @%s", m.Cluster)}.AndNothingStarted()
 		}
 		if i < len(seq.Members)-1 && c.isNeverConfirmed(op) {
-			return model.NothingStarted(model.Refusal{
+			return model.Refusal{
 				Text: fmt.Sprintf("`%s` verifies nothing, so alsbot would never go on after @%s", op.Name, m.Cluster),
-				Next: model.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")})
+				Next: model.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")}.NothingStarted()
 		}
 		if err := c.Queues.Rules.CheckApprovable(r); err != nil {
 			return err
@@ -52,7 +52,7 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 		m.Note = untouched
 	}
 	seq.State = runs.Running
-	seq.Text = model.Command(seq.Request)
+	seq.Text = seq.Request.Command()
 	return c.Store.View(ctx, func(tx store.Tx) (err error) {
 		seq.Remark, err = c.frozenLater(tx, *seq)
 		return err
@@ -95,7 +95,7 @@ func actOf(req model.Request) string {
 	req.Cluster = ""
 	req.Group = ""
 	req.Reason = ""
-	return model.Command(req.Plain())
+	return req.Plain().Command()
 }
 
 // Create stores a new sequence. It refuses one that would repeat what an open sequence has yet to do on some cluster.
@@ -122,8 +122,8 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 
 // underWay returns the refusal of a member's command because another run is going to do the same.
 func underWay(run string, m runs.Member) error {
-	return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
-		Next: model.Advise("To see where it stands, type %s", model.Typed("run "+run))})
+	return model.Refusal{Text: fmt.Sprintf("run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
+		Next: model.Advise("To see where it stands, type %s", model.Typed("run "+run))}.NothingStarted()
 }
 
 // frozenLater warns of the first freeze that would stop a sequence at a later member. It returns "" if there is none.

@@ -160,7 +160,7 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error
 		origin = runs.Origin{}
 	}
 	return runs.Run{
-		ID: memberID(seq, i), Text: model.Command(req), Request: req, Effect: op.Effect(req), By: seq.By, Origin: origin,
+		ID: memberID(seq, i), Text: req.Command(), Request: req, Effect: op.Effect(req), By: seq.By, Origin: origin,
 		State: runs.Planned, Asked: time.Now().UTC().Round(0), Retry: m.Retry, RetryOf: m.RetryOf, Sequence: place,
 	}, op, nil
 }

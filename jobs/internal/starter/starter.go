@@ -162,7 +162,7 @@ func endUnstarted(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 	}
 	err := end(tx, r, ans.Why)
 	if als.InstallsSoftware(r.Request) && !r.At.IsZero() && !r.At.After(time.Now()) && r.Sequence == nil { // A retry keeps the time.
-		r.Next = model.Offer("To request it for now, type %s.", model.Typed(model.Command(r.Request.Plain())))
+		r.Next = model.Offer("To request it for now, type %s.", model.Typed(r.Request.Plain().Command()))
 	}
 	if ans.LeavesDown != "" {
 		r.Trouble += ". " + ans.LeavesDown

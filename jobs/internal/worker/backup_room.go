@@ -36,7 +36,7 @@ func (w *Worker) warnOfRoom(ctx context.Context, r runs.Run, results model.Resul
 		}
 	}
 	for _, f := range capacity.Findings(in.Backup, round.Nodes(backup.RoomAfter(r.Request, results)), directories) {
-		model.WarnUntilCured(v, f)
+		v.WarnUntilCured(f)
 	}
 	return nil
 }

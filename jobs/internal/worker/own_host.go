@@ -32,14 +32,14 @@ const (
 // adoptSelfReboot gives a run the os.reboot_self of the present config.
 func (w *Worker) adoptSelfReboot(r *runs.Run) {
 	c, _ := w.Config.Cluster(r.Request.Cluster)
-	model.SetSelfReboot(&r.Cluster, configured.SelfReboot(w.Config, c))
+	r.Cluster.SelfReboot = configured.SelfReboot(w.Config, c)
 }
 
 // mayReboot reports whether the step may reboot its node in the boot with a certain ID. The alsbot host may have booted since the
 // plan, so the run's record of its ID isn't enough. It reboots only if the plan has said so.
 func (b *reboot) mayReboot(id string) bool {
 	node := b.recorder.rec.Step.Node
-	isPlanned := queue.OwnReboot(*b.r) == b.step && model.SelfRebootOf(b.r.Cluster).HoldsOn(node)
+	isPlanned := queue.OwnReboot(*b.r) == b.step && b.r.Cluster.SelfReboot.HoldsOn(node)
 	return roll.MayReboot(b.r.Cluster, node, id) && (isPlanned || !ownhost.Has(id))
 }
 

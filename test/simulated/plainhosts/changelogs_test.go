@@ -11,7 +11,6 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/machine/changelog"
-	"alsbot/internal/model"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
@@ -250,7 +249,7 @@ func TestOSStatusCallsAPackageByItsSource(t *testing.T) {
 			node.Package{Name: "libssl3", Source: "openssl", Installed: "1", Candidate: "2", Security: true},
 			node.Package{Name: "openssl", Installed: "1", Candidate: "2", Security: true})
 		all := ends(t, b, "os status", runs.Succeeded, "3 security updates are waiting on web1, web2 and web3, for glibc and openssl").Verdict
-		forPeople := all.Summary + model.ReportForPeople(*all)
+		forPeople := all.Summary + all.ReportForPeople()
 		lacks(t, forPeople, "libc6")
 		lacks(t, forPeople, "libssl3")
 		matches(t, strings.Join(all.Data.OS.Nodes[0].Names, " "), "libssl3") // JSON has the binary packages.
