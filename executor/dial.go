@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
 	"golang.org/x/crypto/ssh"
 )
 
@@ -63,19 +63,18 @@ func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityCon
 	var nc *activityConn
 	d := p.doorTo(ep)
 	err = d.admit(ctx, newVisitor(ep, l, hosts), func() (err error) {
-		pause := firstRedialPause
-		for attempt := 0; ; attempt++ {
+		pauses := backoff.ExponentialBackOff{InitialInterval: firstRedialPause, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: time.Second}
+		attempt := func() (struct{}, error) {
 			client, nc, err = p.logIn(ctx, ep, l, hosts)
-			if attempt == redials || !wasDropped(err) || !d.mayConnectNow() {
-				return err
+			if wasDropped(err) && d.mayConnectNow() {
+				return struct{}{}, err
 			}
-			select {
-			case <-time.After(pause/2 + rand.N(pause)): //nolint:gosec // The pause is no secret.
-				pause *= 2
-			case <-ctx.Done():
-				return err
-			}
+			return struct{}{}, nil
 		}
+
+		// The result is that of the last attempt, also if ctx ends during a pause.
+		_, _ = backoff.Retry(ctx, attempt, backoff.WithBackOff(&pauses), backoff.WithMaxTries(1+redials))
+		return err
 	})
 	return client, nc, err
 }

@@ -2,7 +2,6 @@
 package phrase
 
 import (
-	"fmt"
 	"strings"
 )
 
@@ -25,12 +24,4 @@ func SplitLongSentence(first, rest string) (string, string) {
 		return first, rest
 	}
 	return head + ":", tail + rest
-}
-
-// Plural returns n followed by the matching form of a noun.
-func Plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/bot/internal/phrase"
 	"alsbot/config"
+	"alsbot/internal/text/prose"
 )
 
 // Finding is the result of one check.
@@ -105,7 +105,7 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) (found []F
 			members[id] = nil
 			f.Err = errors.New("has no members, so it gives no one access")
 		default:
-			f.Text = phrase.Plural(len(users), "member", "members")
+			f.Text = prose.Count(len(users), "member")
 			members[id] = users
 		}
 		found = append(found, f)

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/bot/internal/phrase"
 	"alsbot/config"
+	"alsbot/internal/text/prose"
 )
 
 // checkQuorums finds the clusters that have fewer approvers in Slack than a request needs. members has the user groups that could be
@@ -25,7 +25,7 @@ func checkQuorums(cfg *config.Config, members map[string][]string, refused []str
 			return IsGroup(id) || slices.Contains(refused, id)
 		})
 		f := Finding{What: "slack approvers of @" + cl.Name, Warn: true}
-		count := phrase.Plural(len(approvers), "approver", "approvers")
+		count := prose.Count(len(approvers), "approver")
 		switch {
 		case len(approvers) == 0:
 			f.Text = "nobody can approve a request, because no approver is a full member of the workspace. Add one to access.approver"

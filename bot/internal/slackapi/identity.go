@@ -9,9 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
 	"github.com/slack-go/slack"
-
-	"alsbot/bot/internal/grace"
 )
 
 // identifyLimit is how long a delivery waits if it arrives before Slack has said which workspace the bot belongs to.
@@ -91,20 +90,17 @@ func (id *identity) IsOrgWide() bool { return orgWide(id.self.Load()) }
 // Identify asks Slack who the bot is, until Slack answers or ctx ends. The pause between attempts starts at wait and doubles.
 // report gets the result of each attempt.
 func (c *Client) Identify(ctx context.Context, wait time.Duration, report func(error)) {
-	for {
+	attempt := func() (struct{}, error) {
 		err := c.AuthTest(ctx)
 		report(err)
-		if err == nil {
-			c.Outages.Recovered()
-		}
-		if err == nil || ctx.Err() != nil {
-			return
-		}
-		c.Outages.Failed(err)
-		if !grace.Sleep(ctx, wait) {
-			return
-		}
-		wait = min(wait*2, RetryMax)
+		return struct{}{}, err
+	}
+	noteFailure := func(err error, _ time.Duration) { c.Outages.Failed(err) }
+	pauses := &backoff.ExponentialBackOff{InitialInterval: wait, Multiplier: 2, MaxInterval: RetryMax}
+
+	_, err := backoff.Retry(ctx, attempt, backoff.WithBackOff(pauses), backoff.WithMaxElapsedTime(0), backoff.WithNotify(noteFailure))
+	if err == nil {
+		c.Outages.Recovered()
 	}
 }
 

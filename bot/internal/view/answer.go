@@ -6,13 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/present/runview"
-
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/grammar"
+	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 )
@@ -105,7 +104,7 @@ func addCommandGroups(card *card, groups []grammar.HelpGroup) {
 		card.lines(lines...)
 	}
 	if omitted > 0 {
-		card.context("… and " + phrase.Plural(omitted, "more command", "more commands") + seeForm)
+		card.context("… and " + prose.Count(omitted, "more command") + seeForm)
 	}
 }
 

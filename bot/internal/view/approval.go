@@ -123,7 +123,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	if nothingToDoYet(r) != "" && len(plan.Steps) == 0 {
 		return whole
 	}
-	card.folded("Plan: "+phrase.Plural(len(plan.SharedSteps()), "step", "steps"), func() {
+	card.folded("Plan: "+prose.Count(len(plan.SharedSteps()), "step"), func() {
 		whole = card.within(maxImpact, func() { addImpact(card, plan) }) && whole
 		whole = card.within(room, func() { addPlan(card, plan, room) }) && whole
 		addFoldedExtent(card, plan)
@@ -187,7 +187,7 @@ func addVotes(card *card, r runs.Run, a runs.Approval, open bool) {
 		}
 		return
 	}
-	line := []span{card.text(fmt.Sprintf("%d of %s", len(a.Votes), phrase.Plural(a.Quorum, "approval", "approvals")))}
+	line := []span{card.text(fmt.Sprintf("%d of %s", len(a.Votes), prose.Count(a.Quorum, "approval")))}
 	for i, v := range a.Votes {
 		if i == maxVotes {
 			line = append(line, card.text(fmt.Sprintf(" and %d more", len(a.Votes)-i)))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
@@ -80,12 +81,12 @@ func foldedTitle(rows []groupresult.Row) string {
 		}
 	}
 	if fine == len(rows) {
-		return "✅ " + phrase.Plural(fine, "cluster is fine", "clusters are fine")
+		return "✅ " + english.Plural(fine, "cluster is fine", "clusters are fine")
 	}
 	title := rowIcons[rows[0].State] + " " +
-		phrase.Plural(len(rows)-fine, "more needs attention or has no answer", "more need attention or have no answer")
+		english.Plural(len(rows)-fine, "more needs attention or has no answer", "more need attention or have no answer")
 	if fine > 0 {
-		title += ", and " + phrase.Plural(fine, "is fine", "are fine")
+		title += ", and " + english.Plural(fine, "is fine", "are fine")
 	}
 	return title
 }
@@ -125,7 +126,7 @@ func addPatchTable(card *card, r runs.Run) {
 		card.pre(prose.Table(shown), maxReport/2)
 	}
 	if more := table[len(shown):]; len(more) > 0 {
-		card.folded(phrase.Plural(len(more), "more patch", "more patches"), func() {
+		card.folded(prose.Count(len(more), "more patch"), func() {
 			card.pre(prose.Table(slices.Concat(table[:1], more)), maxReport/2)
 		})
 	}

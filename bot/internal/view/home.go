@@ -69,7 +69,7 @@ func (rd Renderer) WithTimestamp(home slack.HomeTabViewRequest, now time.Time) s
 // addOmitted adds a line that counts the n entries which a list leaves out, and says how to see them.
 func addOmitted(card *card, n int, noun, see string) {
 	if n > 0 {
-		card.line(card.text("and " + phrase.Plural(n, "more "+noun, "more "+noun+"s") + see))
+		card.line(card.text("and " + prose.Count(n, "more "+noun) + see))
 	}
 }
 

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/label"
-	"alsbot/bot/internal/phrase"
 	"alsbot/internal/present/problem"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
@@ -264,7 +264,7 @@ func (c clusterHealth) waitingPatches() string {
 	case n.Waiting == 0:
 		return "No patches are waiting."
 	case len(names) == 0:
-		return phrase.Plural(n.Waiting, "patch is", "patches are") + " waiting."
+		return english.Plural(n.Waiting, "patch is", "patches are") + " waiting."
 	case n.Waiting > len(names):
 		return fmt.Sprintf("Waiting patches: %s and %d more.", strings.Join(names, ", "), n.Waiting-len(names))
 	}

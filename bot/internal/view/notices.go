@@ -41,7 +41,7 @@ func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 			on = " on @" + r.Request.Cluster
 		}
 		failuresBefore := r.Nth - 1
-		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, on, phrase.Plural(failuresBefore, "run", "runs")) + asOf))
+		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, on, prose.Count(failuresBefore, "run")) + asOf))
 		return card.finish(fallbackText(r))
 	}
 	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(phrase.Shorten(r.Text, maxLine))}

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/omit"
+	"alsbot/internal/text/prose"
 )
 
 // An approval request shows a plan in three parts. First come the warnings of the checks, the worst first (addWarnings). A folded
@@ -120,7 +121,7 @@ func (c *card) fitFindings(found []string, room int) [][]span {
 	for i, f := range found {
 		if share[i] < min(needs[i], minFinding) {
 			c.truncated = true
-			return append(lines, []span{c.text("… and " + phrase.Plural(len(found)-i, "more finding", "more findings"))})
+			return append(lines, []span{c.text("… and " + prose.Count(len(found)-i, "more finding"))})
 		}
 		short := phrase.Shorten(f, share[i]-1)
 		c.truncated = c.truncated || short != f

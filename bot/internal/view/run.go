@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/text/dpkglines"
-
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
@@ -19,6 +17,7 @@ import (
 	"alsbot/internal/planning/suspect"
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/text/dpkglines"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
@@ -307,7 +306,7 @@ func stepProgress(r runs.Run) string {
 	total := len(r.Plan.Steps)
 	switch {
 	case begun == 0:
-		return phrase.Plural(total, "step", "steps")
+		return prose.Count(total, "step")
 	case r.State == runs.Succeeded, begun == total && r.State.Final():
 		return ""
 	case r.State.Final() || r.Verifying():

@@ -7,6 +7,7 @@ import (
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -44,7 +45,7 @@ func screenLines(card *card, rows []model.Line) (lines [][]span) {
 	for i, l := range rows {
 		if card.remaining < len(l.Head)+len(l.Text)+roomForOmission {
 			card.truncated = true
-			return append(lines, []span{card.text("… and " + phrase.Plural(len(rows)-i, "more row", "more rows"))})
+			return append(lines, []span{card.text("… and " + prose.Count(len(rows)-i, "more row"))})
 		}
 		var line []span
 		if l.Icon != "" {

@@ -101,7 +101,7 @@ func sequenceLabel(r runs.Run) (icon, words string) {
 		if slices.ContainsFunc(r.Members, hasWarning) {
 			icon = concernIcon
 		}
-		return icon, "Done on " + phrase.Plural(i, "cluster", "clusters")
+		return icon, "Done on " + prose.Count(i, "cluster")
 	}
 	at := fmt.Sprintf("%s, %d of %d", memberName(r.Members[i]), i+1, len(r.Members))
 	switch {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/bot/internal/phrase"
 	"alsbot/internal/text/prose"
 )
 
@@ -129,7 +128,7 @@ func (c *card) rowList(rows [][]string) bool {
 	for n, row := range rows[1:] {
 		need := utf8.RuneCountInString(strings.Join(slices.Concat(row, rows[0]), " · "))
 		if n > 0 && c.remaining < need+roomForOmission {
-			items = append(items, slack.NewRichTextSection(c.text("… and "+phrase.Plural(len(rows)-1-n, "more row", "more rows"))...))
+			items = append(items, slack.NewRichTextSection(c.text("… and "+prose.Count(len(rows)-1-n, "more row"))...))
 			c.truncated = true
 			break
 		}

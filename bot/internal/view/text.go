@@ -3,10 +3,10 @@ package view
 import (
 	"cmp"
 
-	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -79,7 +79,7 @@ const digestHint = "To see one, type `run ID`; for its output, `output ID`."
 // digestTitle is the headline of a digest. It doesn't blame an outage, because the messages may also have waited for Slack's rate
 // limit.
 func digestTitle(n int) string {
-	return phrase.Plural(n, "run", "runs") + " ended while messages had to wait"
+	return prose.Count(n, "run") + " ended while messages had to wait"
 }
 
 // These texts say where the details of a short report are.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/text/spelling"
+	"github.com/hbollon/go-edlib"
 )
 
 // Problem is one mistake in the configuration.
@@ -54,7 +54,7 @@ func Nearest(typed string, known []string) string {
 		if len(typed) > longestCompared || len(word) > longestCompared {
 			continue
 		}
-		if distance := spelling.Distance(typed, word, spelling.SwapIsTwoEdits); distance < bestDistance && distance < len(candidate) {
+		if distance := edlib.LevenshteinDistance(typed, word); distance < bestDistance && distance < len(candidate) {
 			best, bestDistance = candidate, distance
 		}
 	}

@@ -2,28 +2,24 @@
 package plaintext
 
 import (
-	"bytes"
-	"unicode"
-	"unicode/utf8"
+	"regexp"
 
-	encoding "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
 
+var (
+	blank = regexp.MustCompile(`[^\P{Zs} ]`)
+	// invisible leaves the two joiners alone, which emoji and some scripts need.
+	invisible = regexp.MustCompile(`[^\P{Cf}\x{200C}\x{200D}]`)
+)
+
 // Of returns the text of a file in UTF-8. It removes a byte-order mark and invisible characters, and replaces unusual blanks.
-// A text in an unknown encoding stays as it is, so that its reader can report the position of the mistake.
+// Bytes of an unknown encoding stay as they are, so that the text's reader can report their position.
 func Of(raw []byte) ([]byte, error) {
-	text, _, err := transform.Bytes(encoding.BOMOverride(transform.Nop), raw)
-	if err != nil || !utf8.Valid(text) {
-		return text, err
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), raw)
+	if err != nil {
+		return nil, err
 	}
-	return bytes.Map(func(c rune) rune {
-		switch {
-		case unicode.Is(unicode.Zs, c):
-			return ' '
-		case unicode.Is(unicode.Cf, c) && !unicode.Is(unicode.Join_Control, c):
-			return -1
-		}
-		return c
-	}, text), nil
+	return blank.ReplaceAll(invisible.ReplaceAll(text, nil), []byte(" ")), nil
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/text/spelling"
+	"github.com/hbollon/go-edlib"
 )
 
 // Nearest returns at most three names that s is probably a misspelling of, the
@@ -20,7 +20,7 @@ func Nearest(s string, names []string) []string {
 	}
 	var found []near
 	for _, n := range names {
-		far := spelling.Distance(s, strings.ToLower(n), spelling.SwapIsOneEdit)
+		far := edlib.OSADamerauLevenshteinDistance(s, strings.ToLower(n))
 		if len(s) >= 3 && strings.HasPrefix(strings.ToLower(n), s) {
 			far = min(far, 1)
 		}

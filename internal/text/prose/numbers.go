@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"math"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
 )
 
 // ParseBytes reads a number of bytes. It returns 0 if the text is not a number that fits in an int64.
@@ -21,17 +21,7 @@ func ParseBytes(size string) int64 {
 
 // Count writes a number with its noun: "1 patch", "2 patches".
 func Count(n int, noun string) string {
-	switch {
-	case n == 1:
-		return "1 " + noun
-	case strings.HasSuffix(noun, "ch"), strings.HasSuffix(noun, "process"), strings.HasSuffix(noun, "fix"):
-		noun += "es"
-	case strings.HasSuffix(noun, "copy"):
-		noun = strings.TrimSuffix(noun, "y") + "ies"
-	default:
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
+	return fmt.Sprintf("%d %s", n, english.PluralWord(n, noun, ""))
 }
 
 // Duration writes a duration as people say it: 40 s, 4 min, 1 h 30 min.
