@@ -200,9 +200,6 @@ func WithLowPriority(ctx context.Context) context.Context {
 	return context.WithValue(ctx, lowPriorityKey{}, true)
 }
 
-// Patient is the former name of WithLowPriority.
-func Patient(ctx context.Context) context.Context { return WithLowPriority(ctx) }
-
 // acquireSession waits for a free session.
 func (c *conn) acquireSession(ctx context.Context) (release func(), err error) {
 	freeLowPriority := func() {}

@@ -38,12 +38,6 @@ const usualAuthTries = 6
 
 const fewerKeys = "list only the right keys in identities.files, and set identities.only to true"
 
-// LoginWith returns how alsbot would log in with an identity_file, or with the SSH
-// agent if that is "". It connects to no host.
-func LoginWith(ctx context.Context, identityFile string) (Login, error) {
-	return Target{IdentityFile: identityFile}.Login(ctx)
-}
-
 // Login returns how alsbot would log in to the target. It connects to no host.
 func (t Target) Login(ctx context.Context) (Login, error) {
 	l, err := readLogin(ctx, t)

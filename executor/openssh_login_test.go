@@ -202,7 +202,7 @@ func TestOpenSSHUserCertificate(t *testing.T) {
 	likeSSH(t, node, "")
 }
 
-// A key that the node accepts works whatever lies beside it, and LoginWith warns of that.
+// A key that the node accepts works whatever lies beside it, and Login warns of that.
 func TestOpenSSHKeyBesideUselessCertificate(t *testing.T) {
 	t.Parallel()
 	s := startSSHD(t, "MaxAuthTries 1\n", "ecdsa", "ecdsa")
@@ -218,7 +218,7 @@ func TestOpenSSHKeyBesideUselessCertificate(t *testing.T) {
 	} {
 		write(t, file, text, 0o644)
 		must(t, logIn(t, node))
-		if l, err := executor.LoginWith(t.Context(), node.IdentityFile); err != nil || !strings.Contains(fmt.Sprint(l.Warnings), want) {
+		if l, err := node.Login(t.Context()); err != nil || !strings.Contains(fmt.Sprint(l.Warnings), want) {
 			t.Errorf("%s: %+v, %v", want, l, err)
 		}
 	}

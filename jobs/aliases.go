@@ -129,19 +129,9 @@ func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found 
 	return reach.Machines(c, nodes)
 }
 
-// Meet stores the address and the host keys of each cluster's core, and when alsbot first saw the cluster.
-func Meet(ctx context.Context, st store.Store, seen []config.Cluster, now time.Time) error {
-	return identity.RegisterClusters(ctx, st, seen, now)
-}
-
-// NewProber returns a Prober that records nothing. Engine.Prober returns one that records contact with the cores.
-func NewProber(cfg *config.Config, exec *executor.Executor) *Prober {
+// NewProber is NewProber for any Runner.
+func NewProber(cfg *config.Config, exec executor.Runner) *Prober {
 	return reach.NewProber(cfg, exec)
-}
-
-// NewProberOn is NewProber for any Runner.
-func NewProberOn(cfg *config.Config, exec executor.Runner) *Prober {
-	return reach.NewProberOn(cfg, exec)
 }
 
 // NextTimes returns the next n times of a schedule, as text in the schedule's time zone.

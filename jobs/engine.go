@@ -121,7 +121,7 @@ func (e *Engine) assemble(o Options) {
 	e.rights = &access.Rights{Config: e.cfg, Directory: o.Directory, Log: e.log}
 	e.prober = reach.NewRecordingProber(o.Runner, contacts)
 	// A download that fails in the background says nothing about a cluster's health, so its prober records no contact.
-	e.library = changelogs.New(e.st, reach.NewProberOn(e.cfg, o.Runner), e.log)
+	e.library = changelogs.New(e.st, reach.NewProber(e.cfg, o.Runner), e.log)
 	e.queues = &queue.Manager{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Kick: e.Kick,
 	}
@@ -129,7 +129,7 @@ func (e *Engine) assemble(o Options) {
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rules: e.rules, Rights: e.rights,
 		Queues: e.queues, Prober: e.prober, Version: o.Version, Changelogs: e.library,
 	}
-	e.pins = pins.New(e.planner, reach.NewProberOn(e.cfg, o.Runner), e.log)
+	e.pins = pins.New(e.planner, reach.NewProber(e.cfg, o.Runner), e.log)
 	e.planner.Checked = e.pins.AfterReading
 	e.recheck = &starter.Rechecker{
 		Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Rights: e.rights, Queues: e.queues,

@@ -80,12 +80,6 @@ func (c Contact) Sentence(cluster string) string {
 	return "@" + cluster + " is unreachable: " + c.Cause
 }
 
-// Headline says since when a cluster is unreachable, without a full stop: "@prod is unreachable since 01:53 UTC".
-// The time is in the zone of now.
-func (c Contact) Headline(cluster string, now time.Time) string {
-	return "@" + cluster + " is unreachable since " + clock(c.Since, now)
-}
-
 // Detail is the line below the headline: "10.0.0.10 refuses connections. Last reached at 01:50 UTC."
 func (c Contact) Detail(now time.Time) string {
 	if c.Reached.IsZero() {

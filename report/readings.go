@@ -79,17 +79,6 @@ func RecordFailure(tx store.Tx, run, cluster, command string, began time.Time) e
 	return errors.Join(err, of.Fail(tx, command, readings.Event{Run: run, At: began}))
 }
 
-// RecordOS records what a run has read of the operating system's updates. The ledger does that by itself when a run ends.
-func RecordOS(tx store.Tx, r *runs.Run) error {
-	if r.Verdict == nil {
-		return nil
-	}
-	c := r.Cluster
-	c.Name = r.Request.Cluster
-	c.Run = r.ID
-	return runs.RecordMachines(tx, c, model.Data{OS: r.Verdict.Data.OS})
-}
-
 // readingsOf returns the readings of the machines that have a cluster's name now.
 func readingsOf(tx store.Tx, cluster string) (readings.Cluster, error) {
 	core, err := runs.Core(tx, cluster)

@@ -413,24 +413,6 @@ func lastBackup(tx store.Tx, cluster string) (*Backup, error) {
 	return found, errors.Join(err, bad)
 }
 
-// FormerBackup is like LastBackup, but also considers backups from a former core of the cluster.
-func FormerBackup(tx store.Tx, cluster string) (*Backup, error) {
-	var anyCore []string
-	last, err := newest(tx, cluster, anyCore, Backup.Good)
-	if last != nil {
-		last.Members = nil
-	}
-	return last, err
-}
-
-// NewestBackup returns the newest backup of the whole cluster, whatever its
-// verdict; nil if there is none.
-func NewestBackup(tx store.Tx, cluster string) (*Backup, error) {
-	core, bad := Core(tx, cluster)
-	last, err := newest(tx, cluster, core, func(Backup) bool { return true })
-	return last, errors.Join(err, bad)
-}
-
 // newest returns the newest wanted backup of a whole cluster, or nil. It ignores a backup that a wrong clock has dated in the
 // future, which would never become too old. If core is given, it also ignores the backups of other cores.
 func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool) (found *Backup, err error) {

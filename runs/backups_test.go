@@ -63,11 +63,10 @@ func TestLastBackup(t *testing.T) {
 				t.Errorf("%s: the last backup is %+v, %v", c.name, last, ok)
 			}
 			night, worse := report.Read(tx, h.Config, config.Cluster{Name: cluster}, now)
-			newest, bad := runs.NewestBackup(tx, cluster)
-			if ahead := c.name == "dated in the future"; ahead && (newest.Run != want || night.Newest.Run != want) {
-				t.Errorf("the newest is of a clock that was ahead: %+v, %+v", newest, night.Newest)
+			if ahead := c.name == "dated in the future"; ahead && night.Newest.Run != want {
+				t.Errorf("the newest is of a clock that was ahead: %+v", night.Newest)
 			}
-			return errors.Join(err, bad, worse)
+			return errors.Join(err, worse)
 		}); err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,6 @@ import (
 	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/records/clusterkeys"
-	"alsbot/internal/records/readings"
 	"alsbot/store"
 )
 
@@ -186,30 +185,6 @@ func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 		}
 	}
 	return came, err
-}
-
-// ChangedBy returns the run that may be changing a cluster now, and the last run that changed each subject. These runs may have
-// been requested long ago, and have waited for a window.
-func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
-	const exceptNoRun = ""
-	now, err := Holder(tx, cluster, exceptNoRun)
-	ids := []string{now}
-	for _, of := range []model.Subject{model.SubjectRoles, model.SubjectPatches} {
-		last, bad := readings.Cluster{Name: cluster}.Get(tx, of)
-		ids = append(ids, last.Change.Run)
-		err = errors.Join(err, bad)
-	}
-	for _, id := range ids {
-		if id == "" {
-			continue
-		}
-		r, ok, bad := records.Get(tx, id)
-		err = errors.Join(err, bad)
-		if ok {
-			list = append(list, r)
-		}
-	}
-	return list, err
 }
 
 // Changes lists the subjects that a run may have changed on its cluster.

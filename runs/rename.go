@@ -14,13 +14,6 @@ import (
 	"alsbot/store"
 )
 
-// Rename moves everything on record of a cluster from its former name to the present one, and
-// reports whether there was anything. See RenameAll.
-func Rename(tx store.Tx, from, to string) (found bool, err error) {
-	moved, err := RenameAll(tx, map[string]string{from: to})
-	return len(moved) > 0, err
-}
-
 // RenameAll moves all records of clusters to new names. present maps each former name to the present name. All clusters move at
 // once, so one cluster may take the name that another gives up. A record that already exists under the present name is newer, and
 // is kept. IDs and the commands that were sent to nodes don't change. The audit log keeps its entries, and gets a new entry for

@@ -46,8 +46,8 @@ func TestNothingKeepsAFormerName(t *testing.T) {
 	rename := func(want bool) {
 		t.Helper()
 		if err := st.Update(t.Context(), func(tx store.Tx) error {
-			found, err := runs.Rename(tx, "prod", "prod-eu")
-			if found != want {
+			moved, err := runs.RenameAll(tx, map[string]string{"prod": "prod-eu"})
+			if found := len(moved) > 0; found != want {
 				t.Errorf("it found something: %v", found)
 			}
 			return err
@@ -132,7 +132,7 @@ func TestRecordsOfBothNames(t *testing.T) {
 		if err := runs.Schedules.Put(tx, "nightly", runs.Schedule{Name: "nightly", Command: "export cluster @prod", Failures: 2}); err != nil {
 			return err
 		}
-		_, err := runs.Rename(tx, "prod", "prod-eu")
+		_, err := runs.RenameAll(tx, map[string]string{"prod": "prod-eu"})
 		return err
 	}); err != nil {
 		t.Fatal(err)

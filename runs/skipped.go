@@ -1,18 +1,11 @@
 package runs
 
 import (
-	"slices"
-
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/archives"
 )
 
 // This file says which steps of a run are left to do after a failure or a cancel.
-
-// Broken reports whether a failure before step i, or a cancel, keeps it from running.
-func (r *Run) Broken(i int) bool {
-	return r.Cancel != nil || slices.ContainsFunc(r.Steps[:i], StepRecord.Bad)
-}
 
 // Skips reports whether step i is skipped. See Skipped.
 func (r *Run) Skips(i int) bool { return r.Skipped()[i] }

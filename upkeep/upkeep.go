@@ -54,7 +54,7 @@ func New(o Options) *Upkeep {
 	if o.Runner == nil {
 		o.Runner = o.Executor
 	}
-	prober := jobs.NewProberOn(o.Config, o.Runner)
+	prober := jobs.NewProber(o.Config, o.Runner)
 	if o.Engine != nil {
 		prober = o.Engine.Prober()
 	}

@@ -19,24 +19,24 @@ func TestJudge(t *testing.T) {
 		want   Outcome
 		says   string
 	}{
-		{"as wanted", State{version: {Value: "3.4.10"}}, []Want{above}, true, Succeeded, "Upgraded."},
-		{"a lie", before, []Want{above, running}, false, Failed, "Not done: version on 10.0.0.12 is still 3.4.1."},
-		{"silence", State{}, []Want{running}, false, Unconfirmed, "Not confirmed: dea on 10.0.0.12 is unknown: nothing tells it."},
-		{"silence after a failure", State{}, []Want{running}, true, Failed, "Not done: dea on 10.0.0.12 is unknown: nothing tells it."},
-		{"a node reboots", State{version: {Unread: "connection refused", Moving: true}}, []Want{above}, false, Unconfirmed, "Not yet: version on 10.0.0.12 is unknown: connection refused."},
+		{"as wanted", State{version: {Value: "3.4.10"}}, []Want{above}, true, Succeeded, ""},
+		{"a lie", before, []Want{above, running}, false, Failed, "version on 10.0.0.12 is still 3.4.1"},
+		{"silence", State{}, []Want{running}, false, Unconfirmed, "dea on 10.0.0.12 is unknown: nothing tells it"},
+		{"silence after a failure", State{}, []Want{running}, true, Failed, "dea on 10.0.0.12 is unknown: nothing tells it"},
+		{"a node reboots", State{version: {Unread: "connection refused", Moving: true}}, []Want{above}, false, Unconfirmed, "version on 10.0.0.12 is unknown: connection refused"},
 		{"the proven miss comes first", State{dea: {Value: "FATAL"}}, []Want{above, running}, false, Failed,
-			"Not done: dea on 10.0.0.12 is FATAL, not running; version on 10.0.0.12 is unknown: nothing tells it."},
+			"dea on 10.0.0.12 is FATAL, not running; version on 10.0.0.12 is unknown: nothing tells it"},
 		{"on two nodes", State{dea: {Value: "FATAL"}, {"role", "dea", "10.0.0.13"}: {Value: "FATAL"}}, []Want{running, {Subject: Subject{"role", "dea", "10.0.0.13"}, Value: "running"}}, false, Failed,
-			"Not done: dea on 10.0.0.12, 10.0.0.13 is FATAL, not running."},
-		{"no number isn't a low one", State{version: {Value: "none"}}, []Want{{Subject: version, Relation: Below, Value: "3.4.1"}}, false, Failed, "Not done: version on 10.0.0.12 is none, not below 3.4.1."},
-		{"other numbers", State{version: {Value: "ALS 1.2"}}, []Want{above}, false, Succeeded, "Upgraded."},
-		{"other numbers than asked for", State{version: {Value: "ALS 1.2"}}, []Want{{Subject: version, Relation: Within, Value: "3.4.2"}}, false, Unconfirmed, "Not confirmed: version on 10.0.0.12 is ALS 1.2, not 3.4.2."},
-		{"a doubt", State{dea: {Value: "FATAL"}}, []Want{{Subject: dea, Value: "running", Doubt: true}}, true, Unconfirmed, "Not confirmed: dea on 10.0.0.12 is FATAL, not running."},
+			"dea on 10.0.0.12, 10.0.0.13 is FATAL, not running"},
+		{"no number isn't a low one", State{version: {Value: "none"}}, []Want{{Subject: version, Relation: Below, Value: "3.4.1"}}, false, Failed, "version on 10.0.0.12 is none, not below 3.4.1"},
+		{"other numbers", State{version: {Value: "ALS 1.2"}}, []Want{above}, false, Succeeded, ""},
+		{"other numbers than asked for", State{version: {Value: "ALS 1.2"}}, []Want{{Subject: version, Relation: Within, Value: "3.4.2"}}, false, Unconfirmed, "version on 10.0.0.12 is ALS 1.2, not 3.4.2"},
+		{"a doubt", State{dea: {Value: "FATAL"}}, []Want{{Subject: dea, Value: "running", Doubt: true}}, true, Unconfirmed, "dea on 10.0.0.12 is FATAL, not running"},
 		{"what nobody asked for", State{version: {Value: "3.4.2"}, mode: {Value: "on"}}, []Want{above}, false, Succeeded,
-			"Upgraded. Changed, though nobody asked for it: maintenance mode is on, was off."},
+			" Changed, though nobody asked for it: maintenance mode is on, was off."},
 	} {
 		v := Judge(before, tt.after, tt.wants, tt.broken)
-		if got := v.Sentence("Upgraded"); v.Outcome() != tt.want || got != tt.says {
+		if got := v.Missing() + v.Beyond(); v.Outcome() != tt.want || got != tt.says || v.Moving() != (tt.name == "a node reboots") {
 			t.Errorf("%s: %s %s", tt.name, v.Outcome(), got)
 		}
 	}

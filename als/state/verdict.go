@@ -59,22 +59,6 @@ func (v Verdict) Moving() bool {
 	return slices.ContainsFunc(v.Misses, func(m Miss) bool { return m.Found.Moving })
 }
 
-// Sentence says in one line what became of the run: done if all is as wanted, or else what isn't.
-func (v Verdict) Sentence(done string) string {
-	var opening string
-	switch {
-	case v.Moving():
-		opening = "Not yet: "
-	case v.Outcome() == Succeeded:
-		opening = done
-	case v.Outcome() == Failed:
-		opening = "Not done: "
-	default:
-		opening = "Not confirmed: "
-	}
-	return opening + v.Missing() + "." + v.Beyond()
-}
-
 // Beyond returns a sentence about the changes that nobody asked for, or "" if there are none.
 func (v Verdict) Beyond() string {
 	if len(v.Besides) == 0 {

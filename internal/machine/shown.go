@@ -87,9 +87,6 @@ func (s Shown) BySource() (versions []string) {
 // OutOfService reports whether a run has begun a turn on the item's node, and hasn't brought it to a good end.
 func (s Shown) OutOfService() bool { return s.Kind == Drained || s.Kind == Unfinished }
 
-// NeedsRepair reports whether the item's node is unwell, or would be after a restart.
-func (s Shown) NeedsRepair() bool { return s.IsUnwell() || s.Hazard != nil }
-
 // IsUnwell is Kind.IsUnwell, as a filter for lists.
 func (s Shown) IsUnwell() bool { return s.Kind.IsUnwell() }
 

@@ -13,9 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"alsbot/crashpoint"
-
 	"alsbot/config"
+	"alsbot/crashpoint"
 	"alsbot/executor"
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
@@ -120,7 +119,7 @@ func (r *recovery) lookAtNodes(ctx context.Context) {
 }
 
 func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (all []*node) {
-	listed, err := jobs.NewProberOn(r.Config, r.exec).Nodes(ctx, c)
+	listed, err := jobs.NewProber(r.Config, r.exec).Nodes(ctx, c)
 	var names []string
 	for _, n := range listed {
 		names = append(names, n.Name())

@@ -4,7 +4,6 @@ package troubles
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -212,9 +211,6 @@ func (m *Team) Heard(from time.Time) (messages []workspace.Message, mails []Mail
 	}
 	return messages, slices.DeleteFunc(m.Post.MailsSince(from), func(one Mail) bool { return strings.Contains(one.Subject, "Daily report") })
 }
-
-// Context returns the context of the team's test.
-func (m *Team) Context() context.Context { return m.t.Context() }
 
 // ReleaseAsVendor publishes the next version of a package in a vendor's archive, with a changelog that names no CVE.
 func (m *Team) ReleaseAsVendor(name string) {

@@ -2,7 +2,6 @@ package coverage
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"regexp"
 	"strconv"
@@ -112,14 +111,6 @@ func (f Find) entries() []string {
 		}
 		return source.Literal(name)
 	})
-}
-
-// Names names the first find, and counts the others.
-func (c Cluster) Names() string {
-	if len(c.Finds) == 1 {
-		return c.Finds[0].String()
-	}
-	return fmt.Sprintf("%s, and %d more", c.Finds[0], len(c.Finds)-1)
 }
 
 // Sentences returns a line for each find with its cure, and one for each reason of a doubt.

@@ -99,11 +99,6 @@ func (l List) Say(items ...machine.Shown) []Statement {
 	return all
 }
 
-// HasProblem reports whether an item affects the cluster's health.
-func (l List) HasProblem() bool {
-	return slices.ContainsFunc(l.Statements(), func(s Statement) bool { return s.Problem })
-}
-
 // Sorted returns the items in the order of their statements.
 func (l List) Sorted() []machine.Shown {
 	urgency := func(item machine.Shown) int {

@@ -102,7 +102,8 @@ func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string
 // else tells that rename from the removal of a second name.
 func successorMark(present string) string { return "now @" + present }
 
-// Register stores which machine each name of a whole config stands for, and does what RegisterClusters does.
+// Register stores which machine each name of a whole config stands for, and the address and the host keys of each cluster's core.
+// For a new cluster it also stores now as the time at which alsbot first saw it.
 func Register(ctx context.Context, st store.Store, cfg *config.Config, now time.Time) error {
 	ids := cfg.Machines().IDs()
 	registerClusters := registration(cfg.Clusters, now)
@@ -125,13 +126,7 @@ func RenameAdvice(former, present string) string {
 		"%s` below `name: %s`", former, present, former, present)
 }
 
-// RegisterClusters stores the address and the host keys of each cluster's core. For a new cluster it also stores now as the time
-// at which alsbot first saw it.
-func RegisterClusters(ctx context.Context, st store.Store, seen []config.Cluster, now time.Time) error {
-	return st.Update(ctx, registration(seen, now))
-}
-
-// registration reads the host keys of some clusters, and returns the transaction of RegisterClusters.
+// registration reads the host keys of some clusters, and returns the transaction that stores them.
 func registration(seen []config.Cluster, now time.Time) func(store.Tx) error {
 	var marks [][]string
 	for _, c := range seen {

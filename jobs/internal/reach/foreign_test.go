@@ -23,7 +23,7 @@ func (r refusing) List(_ context.Context, t executor.Target) ([]executor.Held, e
 func TestOnlyTheMarkOfAnotherInstallationMakesANodeForeign(t *testing.T) {
 	cfg := &config.Config{Clusters: []config.Cluster{{Name: "web", Kind: "hosts",
 		Hosts: []config.Host{{Name: "own", Address: "a:22"}, {Name: "theirs", Address: "b:22"}, {Name: "dead", Address: "c:22"}}}}}
-	p := NewProberOn(cfg, refusing{errs: map[string]error{
+	p := NewProber(cfg, refusing{errs: map[string]error{
 		"b:22": &executor.Error{Kind: executor.Foreign}, "c:22": &executor.Error{Kind: executor.Unreachable},
 	}})
 	got := Foreign(t.Context(), p, model.Cluster{Name: "web", Kind: model.HostsCluster}, []string{"own", "theirs", "dead"})

@@ -34,10 +34,7 @@ type Prober struct {
 }
 
 // NewProber returns a Prober that records nothing. Engine.Prober returns one that records contact with the cores.
-func NewProber(cfg *config.Config, exec *executor.Executor) *Prober { return NewProberOn(cfg, exec) }
-
-// NewProberOn is NewProber for any Runner.
-func NewProberOn(cfg *config.Config, exec executor.Runner) *Prober {
+func NewProber(cfg *config.Config, exec executor.Runner) *Prober {
 	return &Prober{cfg: cfg, exec: exec}
 }
 
