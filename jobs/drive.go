@@ -101,6 +101,9 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 	if damaged, err := e.ledger.EndIfDamaged(ctx, r); damaged {
 		return 0, err
 	}
+	if tooOld, err := e.ledger.EndIfTooOld(ctx, r, e.planner.Version); tooOld {
+		return 0, err
+	}
 	// The daily report reads its clusters itself, so on a group it takes the path of an ordinary read.
 	if r.OnGroup() && r.Request.Operation != reply.Daily {
 		return e.advanceGroup(ctx, d, r)

@@ -162,3 +162,22 @@ func TestMonitoringSeesALostCopy(t *testing.T) {
 		t.Errorf("monitoring sees as lost: %v, %v", w.Lost, err)
 	}
 }
+
+func TestAStartedRunOfAnOldReleaseIsLost(t *testing.T) {
+	t.Parallel()
+	h, id := enginetest.Installing(t)
+	h.Offline(func(tx store.Tx) error {
+		r, _, err := runs.Get(tx, id)
+		if err != nil {
+			return err
+		}
+
+		r.Plan.Version = "1.5.0+5ca27bdb66f2"
+		return store.Bucket[runs.Run]{Name: "runs"}.Put(tx, id, r)
+	})
+
+	r := h.Until(id, runs.Lost)
+	if !strings.Contains(r.Trouble, "alsbot 1.5.0 started this run") || !strings.Contains(r.Next.Text, "`acknowledge "+id+"`") {
+		t.Errorf("%s\nNext: %s", r.Trouble, r.Next.Text)
+	}
+}

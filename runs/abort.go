@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -37,6 +38,70 @@ func (l *Ledger) EndIfDamaged(ctx context.Context, seen Run) (damaged bool, err 
 		return r.abort(tx, why, verify)
 	})
 	return true, err
+}
+
+// The oldest release whose started runs this program can carry on and judge.
+const oldestMajor, oldestMinor = 1, 6
+
+// EndIfTooOld ends a run that a release before the oldest supported one has started. own is the version of this program.
+// If tooOld is true, the caller must not carry seen out.
+func (l *Ledger) EndIfTooOld(ctx context.Context, seen Run, own string) (tooOld bool, err error) {
+	// A run on a group has no plan. Its members have runs of their own.
+	isStarted := seen.State == Running && seen.Plan != nil
+	if !isStarted || seen.Plan.Version == own || !isTooOld(*seen.Plan) {
+		return false, nil
+	}
+
+	release, _, _ := strings.Cut(seen.Plan.Version, "+")
+	why := fmt.Sprintf("alsbot %s started this run, and this version continues only the runs of %d.%d.0 or later",
+		cmp.Or(release, "before 1.0.0"), oldestMajor, oldestMinor)
+
+	_, err = l.Transition(ctx, seen.ID, System, func(tx store.Tx, r *Run) error {
+		if r.State != Running {
+			return ErrUnchanged
+		}
+
+		if r.Effect == model.Read || r.Request.Dry { // It leaves nothing for a person to check.
+			return r.abort(tx, why, model.Advise("Type %s.", model.Typed("retry "+r.ID)))
+		}
+
+		r.abandon(why)
+		return nil
+	})
+	return true, err
+}
+
+// isTooOld reports whether a release before the oldest supported one made a plan. A development build counts as the release before it.
+func isTooOld(p model.Plan) bool {
+	if p.Version == "" { // Plans have had a version and their wants since 1.0.0.
+		return p.Format < model.PlanFormat
+	}
+
+	var major, minor int
+	if _, err := fmt.Sscanf(p.Version, "%d.%d.", &major, &minor); err != nil {
+		return false
+	}
+	return cmp.Or(cmp.Compare(major, oldestMajor), cmp.Compare(minor, oldestMinor)) < 0
+}
+
+// abandon ends a started change as lost, even if none of its commands is at work. why is a clause.
+func (r *Run) abandon(why string) {
+	r.Unstall()
+	r.Remark = ""
+
+	cleanUp := ""
+	if i := r.InFlight(); i >= 0 {
+		r.Lose(i, why)
+	} else {
+		r.becomeLost()
+		r.Trouble = why + ". alsbot sends no further step, and hasn't checked the result"
+		if last := r.lastChange(); last >= 0 {
+			r.Trouble += fmt.Sprintf(". The last command was %q on %s", r.Steps[last].Step.Name, r.Steps[last].Step.Node)
+			cleanUp = r.notCleaned(last)
+		}
+	}
+
+	r.Trouble = strings.Join(append([]string{r.Trouble}, roll.Touched(r.RollProgress())...), ". ") + cleanUp
 }
 
 // abort ends an open run in the state that says how far it has come. why is a clause, and fix is what people can do about it.

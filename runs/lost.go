@@ -29,14 +29,19 @@ func (r *Run) Lose(i int, why string) {
 		s.Ended = now
 		s.Unknown = true
 	}
-	r.State = Lost
-	r.Troubled = nil
+	r.becomeLost()
 	r.Trouble = fmt.Sprintf("alsbot can't tell whether %q on %s finished: %s. Its output until then is kept. ",
 		r.Steps[i].Step.Name, r.Steps[i].Step.Node, why)
 	if len(others) > 0 {
 		r.Trouble += "The outcome on " + prose.Series(others) + " is unknown too. "
 	}
 	r.Trouble += "The later steps didn't run, and alsbot won't rerun anything" + r.notCleaned(i)
+}
+
+// becomeLost gives a run the state Lost, and the advice that goes with it.
+func (r *Run) becomeLost() {
+	r.State = Lost
+	r.Troubled = nil
 	r.Next = model.Advise("check %s and the output (type %s). Once you know the outcome, type %s: other runs can then start",
 		r.ShownBy(), model.Typed("output "+r.ID), model.Typed("acknowledge "+r.ID))
 	if r.Plan != nil && !r.Plan.IfLost.Empty() {

@@ -13,7 +13,11 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// What was open when alsbot was updated goes on: commands that run, approved ones, and requests.
+// continued has the releases whose started runs go on.
+var continued = []string{"1.6.0", lastRelease}
+
+// What was open when alsbot was updated goes on: approved commands, requests, and the commands that a recent release has started.
+// Those that an older one has started end as lost.
 func TestOpenRunsGoOn(t *testing.T) {
 	sweep.Slow(t)
 	for _, release := range releases(t) {
@@ -31,7 +35,11 @@ func TestOpenRunsGoOn(t *testing.T) {
 			s.mountAtBoot()
 			s.start()
 			paused := s.paused()
-			for _, r := range open {
+			rest := open
+			if !slices.Contains(continued, release) {
+				rest = s.losesStarted(open)
+			}
+			for _, r := range rest {
 				s.goesOn(r)
 			}
 			if n := s.paused(); n > paused {
@@ -41,6 +49,34 @@ func TestOpenRunsGoOn(t *testing.T) {
 				t.Errorf("the fixture has runs that are %s", states)
 			}
 		})
+	}
+}
+
+// losesStarted checks that the started runs are lost, acknowledges them, and returns the other runs.
+func (s *stage) losesStarted(open []record) (rest []record) {
+	s.t.Helper()
+	for _, r := range open {
+		if r.State != "running" || len(r.Members) > 0 {
+			rest = append(rest, r)
+			continue
+		}
+
+		s.isLostForItsAge(r.ID)
+		_, err := s.Workspace.Say(s.t.Context(), scene.Ann, scene.Fresh, "/als acknowledge "+r.ID)
+		s.check(err)
+	}
+
+	if len(rest) == len(open) {
+		s.t.Error("the fixture has no started run")
+	}
+	return rest
+}
+
+// isLostForItsAge waits until a run is lost, because the release that started it is too old.
+func (s *stage) isLostForItsAge(id string) {
+	s.t.Helper()
+	if r := s.reaches(id, "lost"); !strings.Contains(r.Trouble, "continues only the runs of 1.6.0 or later") {
+		s.t.Errorf("%s is lost for another reason: %s", r.Text, r.Trouble)
 	}
 }
 

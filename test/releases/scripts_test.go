@@ -16,7 +16,7 @@ import (
 // lastWithOwnTexts is the last release whose runs have the texts of their scripts in their own records.
 const lastWithOwnTexts = "1.4.0"
 
-func TestAStartedRunEndsWithItsOwnScripts(t *testing.T) {
+func TestALostRunKeepsItsOwnScripts(t *testing.T) {
 	sweep.Slow(t)
 	s := play(t, lastWithOwnTexts)
 	started := s.startedRun()
@@ -52,16 +52,16 @@ func (s *stage) startedRun() runs.Run {
 	return runs.Run{}
 }
 
-// endsWithItsScripts waits for the success of a run, which must keep its digest and its commands, also in a snapshot.
+// endsWithItsScripts waits until a run is lost. It must send no further step, and keep its digest and its commands, also in a snapshot.
 func (s *stage) endsWithItsScripts(was runs.Run) {
-	s.reaches(was.ID, "succeeded")
+	s.isLostForItsAge(was.ID)
 	_, answer, err := s.request("GET", "/runs/"+was.ID, "")
 	s.check(err)
 	var now runs.Run
 	s.check(json.Unmarshal(answer, &now))
-	hasRun := func(a, b runs.StepRecord) bool { return b.Begun && slices.Equal(a.Step.Argv, b.Step.Argv) }
-	if !slices.EqualFunc(was.Steps, now.Steps, hasRun) || now.Plan.Digest() != was.Plan.Digest() {
-		s.t.Errorf("%s has ended with other commands, or another digest", was.Text)
+	isAsBefore := func(a, b runs.StepRecord) bool { return a.Sent == b.Sent && slices.Equal(a.Step.Argv, b.Step.Argv) }
+	if !slices.EqualFunc(was.Steps, now.Steps, isAsBefore) || now.Plan.Digest() != was.Plan.Digest() {
+		s.t.Errorf("%s has ended with other or further commands, or another digest", was.Text)
 	}
 	s.succeeds("snapshot", s.path("copy.db"))
 	s.sharesScripts(stored(s.t, s.path("copy.db")), was)

@@ -139,18 +139,18 @@ func TestAWorkersTypoCostsNoOtherService(t *testing.T) {
 	s.have("other", "2")
 }
 
-// Release 1.5.0 begins with the web server's packages.
+// Release 1.6.0 begins the repair.
 func TestARepairThatAnEarlierReleaseHasBegunGoesOn(t *testing.T) {
 	sweep.Nightly(t)
 	s := newInUse(t, brief+undoing)
-	s.BeginAs(hostbot.Released(t, "36c3e8ee"))
+	s.BeginAs(hostbot.Released(t, "216014b9"))
 	before := s.web1.Working()
 	s.Publish(hostbed.Security, s.Cart("2", false))
 	s.Publish(hostbed.Security, s.web1.Repack("nginx", ""), s.web1.Repack("nginx-common", ""), s.web1.Repack("rsyslog", ""))
 	id := s.request("os patch")
 	s.Await("the first undo", func() bool { return len(s.downgraded()) > 0 })
 	s.Become(hostbot.Program(t))
-	s.outcome(id, "php-cart 2 broke shop.example.com on web1, and was undone", "undo of nginx didn't help")
-	s.equal(s.downgraded(), "nginx", "nginx-common", "php-cart")
+	s.outcome(id, "php-cart 2 broke shop.example.com on web1, and was undone")
+	s.equal(s.downgraded(), "php-cart")
 	s.stillWork(before)
 }
