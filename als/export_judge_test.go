@@ -5,14 +5,25 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/als/state"
+	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/judge"
 )
 
-// An export that an earlier release has started is judged by its archive. Early plans read it and named it in one step.
-func TestArchivesOfEarlierPlans(t *testing.T) {
+// exportOn returns the plan of an export on a node.
+func exportOn(node string) model.Plan {
+	return model.Plan{
+		Operation: "export cluster",
+		Steps:     []model.Step{{Key: "export", Node: node}, {Key: "settle", Node: node}, {Key: "keep", Node: node}},
+		Wants:     []state.Want{{Subject: state.Subject{Kind: judge.SubjectFile, Node: node}, Value: backups.Verified}},
+	}
+}
+
+func TestAnExportIsJudgedByItsArchive(t *testing.T) {
 	t.Parallel()
 	op, _ := als.Operations.Find("export cluster")
-	verified := "verdict=verified\npath=/mnt/b.tgz\nsize=1000\nfiles=12\nsha256=" + strings.Repeat("ab", 32) + "\n"
+	verified := "size=1000\nfiles=12\nsha256=" + strings.Repeat("ab", 32) + "\n"
 	for _, tt := range []struct {
 		name         string
 		settle       model.Result
@@ -27,8 +38,9 @@ func TestArchivesOfEarlierPlans(t *testing.T) {
 		{"not read", model.Result{Trouble: "the connection was lost"}, "target=absent\n", "failed", "the connection was lost"},
 	} {
 		tt.settle.Key, tt.settle.Node = "settle", model.Core
-		p := model.Plan{Operation: op.Name, Steps: []model.Step{{Key: "export", Node: model.Core}, {Key: "settle", Node: model.Core}}}
-		v := op.Judge(model.Request{Operation: op.Name}, testCluster(), p, model.Results{{Key: "export", Node: model.Core}, tt.settle, {Key: "target-after", Output: []byte(tt.there)}})
+		rs := model.Results{{Key: "export", Node: model.Core}, tt.settle, {Key: "keep", Node: model.Core, Output: []byte("path=/mnt/b.tgz\n")},
+			{Key: "target-after", Output: []byte(tt.there)}}
+		v := op.Judge(model.Request{Operation: op.Name}, testCluster(), exportOn(model.Core), rs)
 		if (v.Outcome == model.Succeeded) != (tt.verdict == "verified") || len(v.Archives) != 1 || v.Archives[0].Verdict != tt.verdict || !strings.Contains(v.Summary, tt.why) {
 			t.Errorf("%s: %s, %+v: %s", tt.name, v.Outcome, v.Archives, v.Summary)
 		}
@@ -42,9 +54,10 @@ func TestAnExportOfOneOfTwoFilesystemNodes(t *testing.T) {
 	op, _ := als.Operations.Find("export cluster")
 	c := testCluster()
 	c.Nodes[3].Roles = append(c.Nodes[3].Roles, "filesystem")
-	p := model.Plan{Operation: op.Name, Steps: []model.Step{{Key: "export", Node: "10.0.0.11"}, {Key: "settle", Node: "10.0.0.11"}}}
+	p := exportOn("10.0.0.11")
 	rs := model.Results{{Key: "export", Node: "10.0.0.11"},
-		{Key: "settle", Node: "10.0.0.11", Output: []byte("verdict=verified\npath=/mnt/b.tgz\nsize=1000\nfiles=12\nsha256=" + strings.Repeat("ab", 32) + "\n")},
+		{Key: "settle", Node: "10.0.0.11", Output: []byte("size=1000\nfiles=12\nsha256=" + strings.Repeat("ab", 32) + "\n")},
+		{Key: "keep", Node: "10.0.0.11", Output: []byte("path=/mnt/b.tgz\n")},
 		{Key: "target-after", Output: []byte("target=file\nsize=1000\n")}}
 	for flag, want := range map[string]bool{"": true, "exclude-filesystem": false, "mysql": false} {
 		v := op.Judge(model.Request{Operation: op.Name, Flags: map[string][]string{flag: {""}}}, c, p, rs)

@@ -67,11 +67,11 @@ func TestArchivesAreWeighed(t *testing.T) {
 		{"an impossible size", said("", 0), with("size=1000", "size=99999999999999999999"), said(verified, 0), "failed"},
 		{"no sum", said("", 0), with(sum, ""), said(verified, 0), "failed"},
 	} {
-		p := model.Plan{Operation: op.Name}
+		p := exportOn(model.Core)
 		var rs model.Results
 		for i, r := range []model.Result{tt.export, tt.settle, tt.keep} {
 			r.Key, r.Node = []string{"export", "settle", "keep"}[i], model.Core
-			rs, p.Steps = append(rs, r), append(p.Steps, model.Step{Key: r.Key, Node: model.Core})
+			rs = append(rs, r)
 		}
 		v := op.Judge(model.Request{Operation: op.Name}, testCluster(), p, rs)
 		if (v.Outcome == model.Succeeded) != (tt.verdict == "verified") || len(v.Archives) != 1 || v.Archives[0].Verdict != tt.verdict {

@@ -11,7 +11,7 @@ import (
 
 func TestPlainHostsInheritNoTraitOfALS(t *testing.T) {
 	for _, op := range als.Operations.For(model.HostsCluster) {
-		hasRoles := op.Wide || op.Holds != nil || op.NotRestarted != nil || op.EarlierWants != nil
+		hasRoles := op.Wide || op.Holds != nil || op.NotRestarted != nil
 		if hasRoles || op.Scratch {
 			t.Errorf("`%s` has a trait of ALS on plain hosts", op.Name)
 		}

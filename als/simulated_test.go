@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/als/state"
 	"alsbot/executor"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
@@ -38,8 +37,6 @@ type bench struct {
 	sim *node.Cluster
 	x   *executor.Executor
 	c   model.Cluster
-	// earlier has runs judged with no more of their plans than the releases up to 2026-12-24 stored.
-	earlier bool
 }
 
 // foreign, behind a profile, has its kato print in the simulator's second style.
@@ -131,15 +128,9 @@ func (b *bench) do(t *testing.T, text string) (model.Plan, model.Verdict) {
 	}
 	rs = b.runSteps(t, req, plan, rs)
 	rs = append(rs, b.probe(t, probe.SecondSources(b.c, plan.Steps, rs))...)
-	judge := op.Judge
-	if b.earlier {
-		plan.Earlier.History, plan.Earlier.Roles = plan.Before[state.Subject{Kind: "kato's history"}].Value, plan.Roles
-		plan.Verify = slices.DeleteFunc(plan.Verify, func(s model.Step) bool { return s.Key == "log-after" || s.Key == "supervised-after" })
-		plan.Format, plan.Wants, plan.Before, plan.Roles, judge = 1, nil, nil, nil, concluding(op)
-	}
 	var v model.Verdict
 	for range 300 { // roles are starting for a moment
-		if v = judge(req, b.c, plan, slices.Concat(rs, b.probe(t, plan.Verify))); v.Outcome != model.Waiting {
+		if v = op.Judge(req, b.c, plan, slices.Concat(rs, b.probe(t, plan.Verify))); v.Outcome != model.Waiting {
 			break
 		}
 	}
@@ -214,33 +205,6 @@ func TestLifeOfACluster(t *testing.T) {
 			b.good(t, "upgrade status", ifRead("complete"))
 		})
 	}
-}
-
-func TestARunOfAnEarlierReleaseIsJudgedByTheState(t *testing.T) {
-	sweep.Slow(t)
-	t.Parallel()
-	b := newBench(t, node.ALS13)
-	b.earlier = true
-	ends := func(text string, want model.Outcome) {
-		if _, v := b.do(t, text); v.Outcome != want || want == model.Succeeded && v.Concern {
-			t.Errorf("%s: %s: %s", text, v.Outcome, v.Summary)
-		}
-	}
-	must(t, b.sim.Fault("core-only", "yes"))
-	ends("patch install", model.Failed)
-	must(t, b.sim.Fault("core-only", ""))
-	for _, text := range []string{"patch install", "patch revert", "stop dea", "start dea", "role add router --node 10.0.0.12", "upgrade cluster"} {
-		ends(text, model.Succeeded)
-	}
-	ends("restart dea", model.Succeeded)
-	archive := b.sim.Home(b.sim.Core) + "/b.tgz"
-	must(t, os.Rename(b.good(t, "export cluster", "is good").Archives[0].Path, archive))
-	ends("import cluster "+archive, model.Succeeded)
-	must(t, b.sim.Fault("pretend", "yes"))
-	ends("restart dea", model.Failed)
-	ends("import cluster "+archive, model.Failed)
-	must(t, b.sim.Fault("pretend", ""))
-	b.relocate(t)
 }
 
 func TestSimulatedLies(t *testing.T) {

@@ -44,7 +44,7 @@ type Stale struct {
 
 // OldCode is what a script has seen of a node's processes.
 type OldCode struct {
-	// Looked is false if the script didn't get that far, or is the stored script of an earlier alsbot.
+	// Looked is false if the script didn't get that far.
 	Looked bool
 	// Unknown says, as a clause, why Stale may be incomplete; "" if it is complete.
 	Unknown string

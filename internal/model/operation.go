@@ -12,7 +12,6 @@
 package model
 
 import (
-	"alsbot/als/state"
 	"alsbot/internal/machine/changelog"
 )
 
@@ -259,9 +258,6 @@ type Operation struct {
 	AlignPlan func(shown, later Plan) Plan
 	// NotRestarted returns Unturned and Untouched for the verdict on a run; nil if the operation leaves no role with old code.
 	NotRestarted func(Request, Cluster, Plan, Results, Outcome) (unturned, untouched RolePairs)
-	// EarlierWants derives the wants of a plan that a release before 1.0.0 stored without any. It may add to the plan's
-	// Before. A new operation has no such plans, and leaves it nil.
-	EarlierWants func(Request, Cluster, Plan) []state.Want
 
 	// Checks returns the read-only probes that Plan needs; nil stands for none.
 	Checks func(Request, Cluster) ([]Step, error)

@@ -84,8 +84,6 @@ type Plan struct {
 	Series []SeriesWork `json:"series,omitempty"`
 	// IfLost says where the data is, and how to get it back, if the run's outcome is unknown.
 	IfLost Advice `json:"if_lost,omitzero"`
-	// Earlier is what a release before 1.0.0 noted for the verdict, in place of Before.
-	Earlier earlierNotes `json:"hints,omitzero"`
 }
 
 // SeriesWork is what a plan does about one part of a source on one host.

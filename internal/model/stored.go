@@ -1,7 +1,6 @@
 package model
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -112,32 +111,6 @@ func (d *Data) UnmarshalJSON(b []byte) error {
 		}
 	}
 	return nil
-}
-
-// earlierNotes are those notes of the releases before 1.0.0 that the facts of their plans can't replace.
-type earlierNotes struct {
-	History string    `json:"history,omitempty"` // the baseline of kato's history
-	Clock   string    `json:"clock,omitempty"`
-	Roles   RolePairs `json:"restarts,omitempty"`
-	Without string    `json:"without,omitempty"` // services of an import for which no node has a role
-	Listed  *string   `json:"before,omitempty"`  // the patches on kato's list before an update, if it could be read
-}
-
-// EarlierRoles returns the roles of a plan that a release before 1.0.0 stored. It reads them from the fact that AllRoleWords has
-// written, or else from the plan's notes.
-func EarlierRoles(p Plan) (pairs []RoleOnNode) {
-	f := cmp.Or(p.FactByKey("roles"), p.FactByKey("restarting-roles"), p.FactByKey("old-code-roles"), p.FactByKey("stopping-roles"))
-	for item := range strings.SplitSeq(f.Value, "; ") {
-		if role, nodes, ok := strings.Cut(item, " on "); ok {
-			for node := range strings.SplitSeq(nodes, ", ") {
-				pairs = append(pairs, RoleOnNode{role, node})
-			}
-		}
-	}
-	if pairs == nil {
-		return p.Earlier.Roles
-	}
-	return pairs
 }
 
 // CauseCode returns the code of a result's trouble. A step that a release before 1.3.0 has ended has only its sentence.

@@ -87,7 +87,7 @@ func exportOp(name, summary string, flags []model.Flag) model.Operation {
 		Plan:   planExport,
 		Judge:  judgeExport,
 
-		LeavesPartialChange: model.NoStep, ComputeFigures: exportFigures, AlignPlan: withArchiveNameOf, EarlierWants: earlierExportWants,
+		LeavesPartialChange: model.NoStep, ComputeFigures: exportFigures, AlignPlan: withArchiveNameOf,
 	}
 }
 

@@ -210,11 +210,7 @@ func judgeExport(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 // exportWording judges the archive, and words the result of the export.
 func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, _ state.State) judge.Wording {
 	a, found := newArchive(r, c, rs)
-	keep, ran := rs.Of(stepKeep, "")
-	// Early versions read an archive and named it in one step.
-	if !ran {
-		keep, _ = rs.Of(stepSettle, "")
-	}
+	keep, _ := rs.Of(stepKeep, "")
 	probe, _ := rs.Of(probeTargetAfter, "")
 	named := model.KeyValues(keep.Output)
 	again := fileFact(model.KeyValues(probe.Output))
@@ -327,9 +323,4 @@ func displacedArchives(c model.Cluster, a backups.Archive, was, aside string) (n
 func exportReport(a backups.Archive) string {
 	return prose.Table([][]string{{"verdict", a.VerdictWord()}, {"archive", a.Path}, {"node", model.NodeName(a.Node)},
 		{"size", prose.Size(a.Size)}, {"files", a.Files}, {"sha256", a.SHA256}, {"filesystem", cmp.Or(a.Mount, new(backups.Mount)).String()}})
-}
-
-// earlierExportWants derives the wants of an old plan from its request.
-func earlierExportWants(r model.Request, c model.Cluster, p model.Plan) []state.Want {
-	return append([]state.Want{exportWant(c.StepNode(archives.ExportNode(r, c)), r.Arg(0))}, judge.ModeWants(p)...)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
@@ -327,25 +326,4 @@ func resetWording(r model.Request, c model.Cluster, _ model.Plan, rs model.Resul
 	return judge.Wording{Done: "The record of installed patches is gone; kato offers " + prose.Count(len(after.Pending()), "patch"),
 		Report: patchTable(after.Pending()),
 		Next:   model.Offer("To install them again, type %s.", installAgain(r, c)), Again: model.ReadOutput}
-}
-
-// earlierPatchWants derives the wants of an old plan from the patches that its approvers saw.
-func earlierPatchWants(r model.Request, c model.Cluster, p model.Plan) []state.Want {
-	patches := cmp.Or(p.FactByKey("patches"), p.FactByKey("recorded-patches"))
-	if patches.Value == "" {
-		return nil
-	}
-	return patchWants(r, patches.Items(), patchTarget(r, c), p.Roles)
-}
-
-// earlierUpdateWants returns the wants of an old plan of `patch update`, and restores the list of patches that it noted.
-func earlierUpdateWants(r model.Request, _ model.Cluster, p model.Plan) []state.Want {
-	// Plans from before 1.0.0 have only the names on kato's list. The note of SubjectCounted marks that list as read.
-	if listed := p.Earlier.Listed; listed != nil {
-		p.Note(judge.SubjectCounted, state.None)
-		for name := range strings.FieldsSeq(*listed) {
-			p.Before[judge.PatchOn(name, "")] = state.Fact{Unread: "it wasn't noted whether it is installed"}
-		}
-	}
-	return patchWants(r, nil, "", nil)
 }

@@ -69,7 +69,7 @@ var Install = model.Operation{
 	Holds:        checkBetweenCalls,
 	AlignPlan:    alignNarrowed,
 	Judge:        judge.ByWants(patchWording),
-	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
+	NotRestarted: notRestartedBy,
 }
 
 // Reinstall is `patch reinstall`. The list of patches is the same before and after, so a new entry in kato's history and the running
@@ -88,7 +88,7 @@ var Reinstall = model.Operation{
 	Shows:        showsPatches,
 	Plan:         planPatch,
 	Judge:        judge.ByWants(patchWording),
-	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
+	NotRestarted: notRestartedBy,
 }
 
 // Revert is `patch revert`. A new list of patches and the restarted roles prove success.
@@ -111,7 +111,7 @@ var Revert = model.Operation{
 	Shows:        showsPatches,
 	Plan:         planPatch,
 	Judge:        judge.ByWants(patchWording),
-	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
+	NotRestarted: notRestartedBy,
 }
 
 // Update is `patch update`. A changed list of patches or a new entry in kato's history proves success.
@@ -126,7 +126,7 @@ var Update = model.Operation{
 	Shows:        showsPatches,
 	Plan:         planUpdate,
 	Judge:        judge.ByWants(updateWording),
-	NotRestarted: notRestartedBy, EarlierWants: earlierUpdateWants,
+	NotRestarted: notRestartedBy,
 }
 
 // Reset is `patch reset`. It succeeds if a new list offers every recorded patch again.
@@ -145,7 +145,7 @@ var Reset = model.Operation{
 	Shows:        showsPatches,
 	Plan:         planReset,
 	Judge:        judge.ByWants(resetWording),
-	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
+	NotRestarted: notRestartedBy,
 }
 
 // undoInstall returns the command that reverts an installed patch. kato reverts all patches or one, so an installation of

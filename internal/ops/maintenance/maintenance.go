@@ -62,9 +62,6 @@ func maintenanceSwitch(word string, on bool) model.Operation {
 		Example: "maintenance " + word + " @prod",
 		Asks:    "Turn maintenance mode " + word + " for {@}",
 		Shows:   model.FixedShows("maintenance status"),
-		EarlierWants: func(model.Request, model.Cluster, model.Plan) []state.Want {
-			return []state.Want{judge.ModeWant(word)}
-		},
 		Checks: func(_ model.Request, c model.Cluster) ([]model.Step, error) {
 			steps := []model.Step{probe.Maintenance(c, probe.MaintenanceID)}
 			if !on {

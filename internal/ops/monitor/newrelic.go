@@ -34,7 +34,7 @@ var NewRelicInstall = model.Operation{
 	Shows:   model.FixedShows("monitor status"),
 	Checks:  procedure.Checks(newRelicTasks),
 	Plan:    procedure.Plan(newRelicTasks),
-	Judge:   procedure.Judge(newRelicTasks),
+	Judge:   procedure.Judge,
 }
 
 var newRelicTasks = procedure.Procedure{

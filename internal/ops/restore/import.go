@@ -103,7 +103,7 @@ func importOp(name, summary, restores, wayBack string, flags []model.Flag) model
 		Plan:   planImport,
 		Judge:  judge.ByWants(importWording),
 
-		ChooseLatest: chooseImport, LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
+		ChooseLatest: chooseImport, LeavesPartialChange: isImportStep,
 		ComputeFigures: backup.FiguresBeforeRestore, AlignPlan: backup.AlignBeforeRestore,
 	}
 }

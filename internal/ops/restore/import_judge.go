@@ -182,8 +182,3 @@ func addSourceOutcome(end *judge.Wording, c model.Cluster, p model.Plan, rs mode
 		}
 	}
 }
-
-// earlierImportWants derives the wants of an old plan from its roles.
-func earlierImportWants(_ model.Request, _ model.Cluster, p model.Plan) []state.Want {
-	return importWants(p.Roles)
-}

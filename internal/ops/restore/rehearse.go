@@ -55,7 +55,7 @@ var rehearseOnALS = model.Operation{
 	},
 	Judge: judgeRehearsal,
 
-	ChooseLatest: rehearsal, LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
+	ChooseLatest: rehearsal, LeavesPartialChange: isImportStep,
 }
 
 // isRehearsal reports whether a request is a rehearsal.

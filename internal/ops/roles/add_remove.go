@@ -46,12 +46,6 @@ func addRemoveOperation(name, summary, detail, proof string) model.Operation {
 		Plan:  planAddRemove,
 		Judge: judge.ByWants(addRemoveWording),
 		Shows: func(model.Request) []string { return []string{"nodes", "status"} },
-		EarlierWants: func(_ model.Request, c model.Cluster, p model.Plan) []state.Want {
-			if len(p.Roles) == 0 {
-				return nil
-			}
-			return addRemoveWants(c, name, p.Roles)
-		},
 	}
 }
 

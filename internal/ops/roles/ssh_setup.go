@@ -53,7 +53,7 @@ var SSHSetup = model.Operation{
 	Asks:    "Let the core of {@} log in to every node without a password",
 	Checks:  procedure.Checks(sshSetupTasks),
 	Plan:    procedure.Plan(sshSetupTasks),
-	Judge:   procedure.Judge(sshSetupTasks),
+	Judge:   procedure.Judge,
 }
 
 var sshSetupTasks = procedure.Procedure{

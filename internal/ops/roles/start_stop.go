@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"alsbot/als/kato"
-	"alsbot/als/state"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/judge"
@@ -44,9 +43,6 @@ func startStopOperation(name, summary, detail, proof string) model.Operation {
 		},
 		Plan:  planStartStop,
 		Judge: judge.ByWants(startStopWording),
-		EarlierWants: func(_ model.Request, _ model.Cluster, p model.Plan) []state.Want {
-			return startStopWants(name, p.Roles)
-		},
 	}
 	if name == opRestartName {
 		op.Holds = checkRestartedNode

@@ -106,7 +106,7 @@ func runningCount(status kato.Status, noun string) string {
 // read. If roles is true, a missing role is an error too.
 func missingInStatus(p model.Plan, rs model.Results, status kato.Status, roles bool) error {
 	if !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == probe.NodesID.Key }) {
-		// Plans of earlier versions don't list the nodes.
+		// A plan for a single node doesn't list the nodes.
 		return nil
 	}
 	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))

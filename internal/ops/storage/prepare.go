@@ -47,7 +47,7 @@ var Prepare = model.Operation{
 		quotaNode...),
 	Checks: procedure.Checks(storageTasks),
 	Plan:   procedure.Plan(storageTasks),
-	Judge:  procedure.Judge(storageTasks),
+	Judge:  procedure.Judge,
 }
 
 var storageTasks = procedure.Procedure{

@@ -60,7 +60,7 @@ var QuotaEnable = model.Operation{
 	},
 	Checks: procedure.Checks(quotaTasks),
 	Plan:   procedure.Plan(quotaTasks),
-	Judge:  procedure.Judge(quotaTasks),
+	Judge:  procedure.Judge,
 }
 
 var quotaTasks = procedure.Procedure{

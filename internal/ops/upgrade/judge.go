@@ -79,14 +79,3 @@ func upgradeAgain(r model.Request, c model.Cluster, rs model.Results) model.Advi
 	}
 	return model.Advise("kato asks to resume: fix the cause, then type %s.", c.Command(r.WithNode(r.Operation, "--resume")...))
 }
-
-// earlierUpgradeWants derives the wants of an old plan from the versions that its approvers saw.
-func earlierUpgradeWants(r model.Request, c model.Cluster, p model.Plan) []state.Want {
-	for _, item := range p.FactByKey("upgrade-order").Items() {
-		if ip, version, ok := strings.Cut(item, " "); ok && version != "unknown" {
-			p.Before[state.Subject{Kind: judge.SubjectVersion, Node: ip}] = state.Fact{Value: judge.WithNumbering(version)}
-		}
-	}
-	nodes := upgradeNodes(r, c)
-	return append(upgradeWants(r, nodes, p.Before, c.RolesOnNodes(nodes, nil)), judge.ModeWants(p)...)
-}

@@ -69,8 +69,6 @@ func upgradeOp(name, summary string, flags []model.Flag) model.Operation {
 		Plan:   planUpgrade,
 		Judge:  judge.ByWants(upgradeWording),
 		Shows:  model.FixedShows("upgrade status", "status"),
-
-		EarlierWants: earlierUpgradeWants,
 	}
 }
 

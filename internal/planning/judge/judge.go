@@ -70,10 +70,11 @@ func ByWants(
 	describe func(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) Wording,
 ) func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict {
 	return func(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-		// Only a plan that an earlier release stored has no wants.
-		if p.Wants == nil {
-			p = withEarlierWants(r, c, p)
+		// No reading meets a want without a value, so a plan that wants nothing is never shown as a success.
+		if len(p.Wants) == 0 {
+			p.Wants = []state.Want{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
 		}
+
 		now := ReadState(c, rs, ReadingAfter, p.Wants)
 		noteGone(p.Before, now)
 		wording := describe(r, c, p, rs, now)
@@ -315,25 +316,4 @@ func missTable(misses []state.Miss) string {
 		rows = append(rows, []string{m.Want.Subject.String(), m.Found.String()})
 	}
 	return prose.Table(rows)
-}
-
-// withEarlierWants completes the plan of a run that was started by a release which stored no wants. They follow from the
-// facts that its approvers saw. kato's history proves a restart or an import, as it did in that release.
-func withEarlierWants(r model.Request, c model.Cluster, p model.Plan) model.Plan {
-	p.Before = state.State{}
-	p.Note(probe.SubjectHistory, p.Earlier.History)
-	p.Note(probe.SubjectClock, p.Earlier.Clock)
-	p.Note(SubjectWithout, p.Earlier.Without)
-	if derive := (model.Operation{}).EarlierWants; derive != nil {
-		p.Wants = derive(r, c, p)
-	}
-	switch {
-	case len(p.Wants) > 0:
-	case len(p.Roles) == 0:
-		// No reading meets a want without a value, so such a run is never shown as a success.
-		p.Wants = []state.Want{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
-	default:
-		p.Wants = RoleWants(p.Roles, "running")
-	}
-	return p
 }

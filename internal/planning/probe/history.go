@@ -201,7 +201,7 @@ func newEntries(p model.Plan, rs model.Results, command string) (fresh []kato.Ac
 	before := p.Noted(SubjectHistory)
 	now, known := readHistory(rs, probeHistoryAfter, command)
 	count, newest, _ := strings.Cut(before, " ")
-	count, _, hasDigest := strings.Cut(count, ":")
+	count, _, _ = strings.Cut(count, ":")
 	had, err := strconv.Atoi(count)
 	if !known || err != nil || had < 0 {
 		return nil, false
@@ -209,8 +209,7 @@ func newEntries(p model.Plan, rs model.Results, command string) (fresh []kato.Ac
 	switch at := lastMarked(now, newest); {
 	case had == 0:
 		fresh = now
-	case len(now) >= had && (fingerprint(now[:had]) == before || !hasDigest && now[had-1].Mark() == newest):
-		// An earlier version stored only the newest entry, without a digest.
+	case len(now) >= had && fingerprint(now[:had]) == before:
 		fresh = now[had:]
 	case at >= 0 && at < had && now[at].When != "" && p.Noted(SubjectClock) != "": // kato has dropped old entries since
 		fresh = now[at+1:]

@@ -20,22 +20,10 @@ func Plan(p Procedure) func(model.Request, model.Cluster, model.Results) (model.
 	return p.plan
 }
 
-// Judge returns the Judge that compares each result with what its task expects. Every verification must print at
-// least one key=value line, or the outcome is unconfirmed.
-func Judge(p Procedure) func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict {
-	return func(r model.Request, c model.Cluster, plan model.Plan, rs model.Results) model.Verdict {
-		plan.Verify = slices.Clone(plan.Verify)
-		values, _ := p.placeholders(r, c, nil)
-		// A plan that an earlier release has stored has no expectations. Take them from the procedure.
-		for i, s := range plan.Verify {
-			for _, t := range p.Verify {
-				if s.Expect == nil && s.ResultKey() == taskKey(t, "verify") {
-					plan.Verify[i].Expect = FillExpect(t.Expect, values)
-				}
-			}
-		}
-		return judgeProcedure(r, c, plan, markUnreadable(plan.Verify, rs))
-	}
+// Judge compares each result with what its step expects. Every verification must print at least one key=value line, or the
+// outcome is unconfirmed.
+func Judge(r model.Request, c model.Cluster, plan model.Plan, rs model.Results) model.Verdict {
+	return judgeProcedure(r, c, plan, markUnreadable(plan.Verify, rs))
 }
 
 // markUnreadable sets Trouble in the results of verifications that have no key=value line, which all of alsbot's scripts print.

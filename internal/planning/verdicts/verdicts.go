@@ -17,10 +17,6 @@ import (
 // counts the patches and roles that the verification has read completely, and notes the maintenance mode, so that monitoring
 // needs no read of its own.
 func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	// An earlier release stored the plan's roles only in its facts or notes.
-	if p.Format < model.PlanFormat && p.Roles == nil {
-		p.Roles = model.EarlierRoles(p)
-	}
 	ownPlan := procedure.PlanWithoutHooks(p)
 	ownResults := procedure.ResultsWithoutHooks(rs)
 	v := op.Judge(r, c, ownPlan, ownResults).WithAccount()
