@@ -45,7 +45,7 @@ func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest s
 		return reply.Answer{}, err
 	}
 	isShown := func(full string) bool { return action.DigestPrefix(full) == digest }
-	// An old button may carry the digest that an earlier version of alsbot gave the same plan, which is approval.Same.
+	// After an update of alsbot, the button may still carry the former digest of the same plan, which is approval.Same.
 	if approval != nil && !isShown(approval.Digest) && (approval.Same == "" || !isShown(approval.Same)) {
 		return b.filter.auditRefusal(ctx, d, reply.Answer{Bad: true, Text: textStaleButton}), nil
 	}

@@ -131,19 +131,20 @@ func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sh
 }
 
 // pressHome handles a button on the Home tab that is about a cluster or a schedule.
-func (b *Bot) pressHome(ctx context.Context, d inbox.Delivery, name string) (reply.Answer, error) {
-	shown := "" // The buttons of earlier versions carry no digest.
-	if d.Action == action.RunNow {
-		name, shown, _ = strings.Cut(name, " ")
-	}
-	if name == "" || strings.ContainsAny(name, " \t\n") {
+func (b *Bot) pressHome(ctx context.Context, d inbox.Delivery, value string) (reply.Answer, error) {
+	name, shown, hasDigest := strings.Cut(value, " ")
+	needsDigest := d.Action == action.RunNow
+	if name == "" || strings.ContainsAny(name, "\t\n") || hasDigest != needsDigest {
 		return reply.Answer{}, errUnknownButton
 	}
-	if shown != "" && !slices.ContainsFunc(b.cfg.SchedulesAsWritten(), func(s config.Schedule) bool {
+
+	isShown := func(s config.Schedule) bool {
 		return s.Name == name && action.CommandDigest(jobs.CommandOf(s)) == shown
-	}) {
+	}
+	if needsDigest && !slices.ContainsFunc(b.cfg.SchedulesAsWritten(), isShown) {
 		return reply.Answer{Bad: true, Text: fmt.Sprintf(textOldSchedule, name)}, nil
 	}
+
 	return b.ask(ctx, d, action.HomeCommand(d.Action, name)), nil
 }
 

@@ -39,6 +39,25 @@ func TestRunNowRunsWhatHomeShows(t *testing.T) {
 	}
 }
 
+func TestRunNowWithoutItsCommandStartsNothing(t *testing.T) {
+	t.Parallel()
+	s := newStage(t, func(c *config.Config) {
+		httpMode(c)
+		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Command: "maintenance on"}}
+	})
+
+	const payload = `{"type":"block_actions","trigger_id":"1.2.3","team":{"id":"T0SIM"},"user":{"id":"U0ANN"},"channel":{"id":"C0PROD"},` +
+		`"view":{"type":"home"},"actions":[{"action_id":"run-now","value":"- nightly","type":"button"}]}`
+	if code := s.post("/slack/interactions", form, "payload="+url.QueryEscape(payload), nil); code != 200 {
+		t.Fatal(code)
+	}
+
+	s.until("it is answered", func() bool { return len(s.ws.Ephemerals(ann, prod)) == 1 })
+	if said := s.ws.Ephemerals(ann, prod)[0].Text(); len(s.engine.asks()) > 0 || !strings.Contains(said, "know this button") {
+		t.Errorf("the answer is %q, and the engine heard %+v", said, s.engine.asks())
+	}
+}
+
 // alsbot keeps a Home tab up to date only for a while, so the tab says when it was made.
 func TestHomeSaysOfWhenItIs(t *testing.T) {
 	t.Parallel()

@@ -26,7 +26,7 @@ type Approval struct {
 	Run     string `json:"run"`
 	Cluster string `json:"cluster"`
 	Digest  string `json:"digest"` // Digest identifies the plan that approvers saw. It is never empty.
-	// Same is the digest that an earlier version of alsbot gave the same plan. An old button may still carry it.
+	// Same is the digest that the same plan had before an update of alsbot. The posted buttons may still carry it.
 	Same    string        `json:"same,omitempty"`
 	State   ApprovalState `json:"state"`
 	Quorum  int           `json:"quorum"`

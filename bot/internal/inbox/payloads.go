@@ -182,7 +182,7 @@ func (in interaction) readForm(d *Delivery) {
 	case "view_submission " + action.CallbackSend:
 		d.Kind = KindForm
 		d.Step = FormSend
-		// The forms of earlier versions don't say which plan they show.
+		// The form of a sequence names no plan, because each of its clusters gets its own.
 		if strings.HasPrefix(d.Text, action.ShownPrefix) {
 			d.ShownPlan, d.Text, _ = strings.Cut(d.Text, " ")
 		}

@@ -127,7 +127,7 @@ func recordFiled(tx store.Tx, run, digest string, at slackapi.MessageRef) error 
 		return err
 	}
 	a, _, err := runs.GetApproval(tx, run)
-	// a.Same is the digest that an earlier version of alsbot gave the same plan.
+	// a.Same is the digest that the same plan had before an update of alsbot.
 	if err != nil || a.Digest != digest && a.Same != digest {
 		return errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: run}))
 	}
