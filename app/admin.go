@@ -38,9 +38,6 @@ func newAdmin(a *App, m *metrics.Set) *admin {
 	return &admin{app: a, metrics: m, cleaner: mask.NewCleaner(a.cfg.Secrets()...)}
 }
 
-// VersionHeader is the header in which a command line says its version.
-const VersionHeader = "Alsbot-Version"
-
 // stopWait is how long requests in progress may take when alsbot stops.
 const stopWait = 2 * time.Second
 
@@ -209,7 +206,7 @@ func (ad *admin) local() http.Handler {
 	mux.Handle("GET /metrics", ad.metrics.Handler())
 	ad.auditRoutes(mux)
 	ad.backupRoutes(mux)
-	return mux
+	return onlyOwnRelease(mux)
 }
 
 // reloading answers with the mistakes that keep alsbot from reloading its config.

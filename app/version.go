@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"runtime/debug"
 	"strings"
@@ -50,6 +51,24 @@ func versionOf(commit, program string) string {
 		_ = f.Close()
 	}
 	return fmt.Sprintf("%s+%s.%.4x", alsbot.Release(), cmp.Or(commit, "build"), mark.Sum(nil))
+}
+
+// VersionHeader is the header in which a command line says its version. A request without it is meant for any release.
+const VersionHeader = "Alsbot-Version"
+
+// onlyOwnRelease refuses the requests of a command line of another release, because releases don't share the socket's protocol.
+func onlyOwnRelease(next http.Handler) http.Handler {
+	own := alsbot.Release()
+
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		theirs, _, _ := strings.Cut(r.Header.Get(VersionHeader), "+")
+		if theirs != "" && theirs != own {
+			say(w, http.StatusConflict, fmt.Sprintf("the running alsbot is version %s, but this command is version %s\n", own, theirs))
+			return
+		}
+
+		next.ServeHTTP(w, r)
+	})
 }
 
 // Manifest returns the manifest of the Slack app for the config at path, or

@@ -60,3 +60,24 @@ func TestDoWithoutAnAnswer(t *testing.T) {
 		t.Error(said)
 	}
 }
+
+func TestDoWithABotOfAnotherRelease(t *testing.T) {
+	t.Parallel()
+	refuse := func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "it is version 9.0.0", http.StatusConflict)
+	}
+	if said := asksA(t, refuse); !strings.Contains(said, "9.0.0") || !strings.Contains(said, "systemctl restart alsbot") {
+		t.Error(said)
+	}
+
+	said := asksA(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			_, _ = io.WriteString(w, `{"Text": "Run abc: restart @prod", "Run": "abc"}`)
+			return
+		}
+		refuse(w, r)
+	})
+	if !strings.Contains(said, "taken over run abc") || !strings.Contains(said, "Do not request it again") {
+		t.Errorf("after an upgrade during the run: %s", said)
+	}
+}

@@ -66,7 +66,7 @@ func (c *cli) examine(ctx context.Context, connect bool) string {
 	return app.Doctor(ctx, app.DoctorInput{Config: cfg, Unread: err, Ask: func(ctx context.Context, path string) (string, error) {
 		ctx, cancel := context.WithTimeout(ctx, botPatience)
 		defer cancel()
-		body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodGet, path, nil)
+		body, err := newLocalOfAnyRelease(cfg.Admin.Socket).ask(ctx, http.MethodGet, path, nil)
 		if err != nil {
 			return "", err
 		}

@@ -58,6 +58,9 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		case errors.As(err, &standsByError{}):
 			return fmt.Errorf("run %s isn't lost: the replica that serves continues it. Do not request it again; "+
 				"on the host that serves, run `alsbot do \"run %s\"`. Here, %w", id, id, err)
+		case errors.As(err, &otherReleaseError{}):
+			return fmt.Errorf("another version of alsbot has taken over run %s. Do not request it again; "+
+				"to see it, run `alsbot do \"run %s\"`", id, id)
 		case errors.As(err, &cut):
 			continue
 		case err != nil:

@@ -24,6 +24,8 @@ import (
 type local struct {
 	http *http.Client
 	path string
+	// anyRelease keeps a bot of another release from refusing the requests.
+	anyRelease bool
 
 	cfg     *config.Config // cfg may be nil. It says in which zone a terminal gets times.
 	advisor advisor
@@ -35,8 +37,18 @@ var errNotRunning = errors.New("the bot isn't running")
 // standsByError is the answer of a replica that doesn't serve, or not yet.
 type standsByError struct{ error }
 
+// otherReleaseError is the answer of a bot whose release isn't that of this program.
+type otherReleaseError struct{ error }
+
 func newLocal(path string) *local {
 	return &local{path: path, http: app.AtSocket(path)}
+}
+
+// newLocalOfAnyRelease is newLocal for the commands that have to work between an upgrade and the restart of the bot.
+func newLocalOfAnyRelease(path string) *local {
+	l := newLocal(path)
+	l.anyRelease = true
+	return l
 }
 
 // ask sends a request and returns the body. The caller must close it.
@@ -53,7 +65,9 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 	if err != nil {
 		return nil, fmt.Errorf("preparing the request: %w", err)
 	}
-	req.Header.Set(app.VersionHeader, app.Version())
+	if !l.anyRelease {
+		req.Header.Set(app.VersionHeader, app.Version())
+	}
 	resp, err := l.http.Do(req)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
 		return nil, advised{fmt.Errorf("%w: no answer at %s (admin.socket)", errNotRunning, l.path),
@@ -82,6 +96,10 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 		err := errors.New(strings.TrimSpace(string(text)))
 		if resp.StatusCode == http.StatusNotFound {
 			return nil, advised{err, "To see the latest runs, run `alsbot runs`"}
+		}
+		if resp.StatusCode == http.StatusConflict {
+			return nil, advised{otherReleaseError{err},
+				"Restart alsbot with `systemctl restart alsbot`, or use the `alsbot` command of the running version"}
 		}
 		if resp.StatusCode == http.StatusServiceUnavailable {
 			return nil, standsByError{err}

@@ -28,7 +28,7 @@ func (c *cli) reload() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			l := newLocal(cfg.Admin.Socket)
+			l := newLocalOfAnyRelease(cfg.Admin.Socket)
 			old := l.predecessor(cmd.Context(), cfg.Store.Engine == "etcd")
 			var mistakes string
 			err = l.decode(cmd.Context(), http.MethodPost, "/reload", nil, &mistakes)
@@ -63,8 +63,8 @@ const (
 	reloadPoll = 50 * time.Millisecond // how often it checks
 )
 
-// predecessor describes the bot before a reload. Every start creates the socket anew, in all releases, so the socket's file tells
-// that bot from the bot after the reload.
+// predecessor describes the bot before a reload. Every start creates the socket anew, so the socket's file tells that bot
+// from the bot after the reload.
 type predecessor struct {
 	socket   os.FileInfo // nil if there is no socket
 	standsBy bool

@@ -106,7 +106,7 @@ func (c *cli) setupAsRoot() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			root := service.Root{Show: func(text string) { show(cmd.OutOrStdout(), text) }, NoteTrust: noteTrust}
 			root.Connect = func(cfg *config.Config) service.Bot {
-				l := newLocal(cfg.Admin.Socket)
+				l := newLocalOfAnyRelease(cfg.Admin.Socket)
 				l.cfg, l.advisor = cfg, c.advisor()
 				return newService{c, cmd, l}
 			}

@@ -98,7 +98,7 @@ func takeSnapshot(ctx context.Context, cfg *config.Config, file string, p *progr
 	if err != nil {
 		return err
 	}
-	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/snapshot?"+url.Values{"file": {whole}}.Encode(), nil)
+	body, err := newLocalOfAnyRelease(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/snapshot?"+url.Values{"file": {whole}}.Encode(), nil)
 	switch {
 	case errors.Is(err, errNotRunning):
 		err = copyStore(ctx, cfg, io.MultiWriter(f, p))

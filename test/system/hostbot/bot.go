@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
 	"alsbot/test/system/hostbed"
@@ -277,7 +278,7 @@ func (b *Bot) get(path string, into any) error {
 	if err != nil {
 		return err
 	}
-	request.Header.Set("Alsbot-Version", "test") // Without a version, alsbot answers in the form of its first releases.
+	request.Header.Set("Alsbot-Version", alsbot.Release()) // Without a version, releases up to 1.6.0 answer in an older form.
 	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true, DialContext: dial}}
 	response, err := client.Do(request)
 	if err != nil {
