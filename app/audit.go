@@ -118,10 +118,11 @@ func (ad *admin) takeSnapshots(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	taken, err := snapshots.Take(r.Context(), ad.app.cfg, ad.app.store, peer(r), to)
-	if !r.URL.Query().Has("details") || len(taken.Places) == 0 { // Earlier command lines expect a list or an error.
-		respond(w, taken.Places, err)
+	if err != nil && len(taken.Places) == 0 {
+		respond(w, nil, err)
 		return
 	}
+
 	answer := snapshots.Answer{Taken: taken}
 	if err != nil {
 		answer.Failure = err.Error()

@@ -115,19 +115,21 @@ func TestConcerns(t *testing.T) {
 	t.Parallel()
 	now := eight.AddDate(0, 0, 14)
 	last := func(c *report.Cluster) *backups.Archive { return &c.Exports[len(c.Exports)-1] }
+	twoPlaces := []string{"/nas", "s3://b"}
 	for _, tt := range []struct {
 		name, kind, want string
 		change           func(c *report.Cluster)
 	}{
 		{"all well", "", "", func(*report.Cluster) {}},
 		{"old", "backup-overdue", "its last backup is 28 h 50 min old, the limit is 26 h", func(c *report.Cluster) { c.Backup = &c.Exports[12] }},
-		{"no copy", "copy-missing", "backup run14 has 0 of 2 copies", func(c *report.Cluster) { c.Places = 2 }},
+		{"no copy", "copy-missing", "backup run14 has 0 of 2 copies", func(c *report.Cluster) { c.Places, c.Locations = 2, twoPlaces }},
 		{"a copy on a disk that is away", "copy-missing", "backup run14 has 1 of 2 copies within reach", func(c *report.Cluster) {
-			c.Places, c.Backup = 2, last(c)
+			c.Places, c.Locations, c.Backup = 2, twoPlaces, last(c)
 			c.Backup.Copies = []backups.Copy{{Place: "/nas/a.tgz", Away: eight}, {Place: "s3://b/a.tgz"}}
 		}},
 		{"the copies are on their way", "copy-missing", "backup run14 has 0 of 2 copies", func(c *report.Cluster) {
-			c.Places, last(c).At, last(c).Begun, c.Backup = 2, now, now.Add(-10*time.Minute), last(c)
+			c.Places, c.Locations = 2, twoPlaces
+			last(c).At, last(c).Begun, c.Backup = now, now.Add(-10*time.Minute), last(c)
 		}},
 		{"twice the size", "", "", func(c *report.Cluster) { last(c).Size = 2 * c.Exports[9].Size }},
 		{"more than that", "backup-size", "its last backup has 3.0 GiB, and 1010 MiB are usual", func(c *report.Cluster) { last(c).Size = 3 << 30 }},

@@ -62,11 +62,6 @@ func RecordReading(tx store.Tx, run string, c model.Cluster, d model.Data) error
 		recordInventories(tx, c.Name, d, source{at: time.Now().UTC().Round(0)}))
 }
 
-// RecordLook is the former name of RecordReading.
-func RecordLook(tx store.Tx, run string, c model.Cluster, d model.Data) error {
-	return RecordReading(tx, run, c, d)
-}
-
 // RecordMode records whether maintenance mode was "on" or "off" in a reading that began at a time.
 func RecordMode(tx store.Tx, run, cluster, mode string, began time.Time) error {
 	of, err := readingsOf(tx, cluster)

@@ -18,11 +18,6 @@ import (
 // Standing returns how the cluster's backups stand. Every screen prints this value.
 func (c Cluster) Standing(now time.Time) series.Standing {
 	st := series.Standing{Series: slices.Clone(c.Series), Now: now, Limit: c.Limit, Lacks: c.HasBackups() && c.Backup == nil}
-	for i, s := range st.Series {
-		if s.Locations == nil && s.Good != nil { // An earlier alsbot has answered.
-			st.Series[i].Locations = series.Locate([]runs.Backup{*s.Good}, c.locations(s.Good))
-		}
-	}
 	if !c.IsHosts() || (len(c.Series) == 0 && c.HasBackups()) {
 		st.Series = slices.Insert(st.Series, 0, c.wholeSeries())
 	} else {
@@ -49,20 +44,8 @@ func (c Cluster) wholeSeries() series.State {
 		s.Due = c.Backup.At.Add(c.Limit)
 	}
 	earlier := slices.DeleteFunc(slices.Clone(c.Exports), func(b runs.Backup) bool { return !b.At.Before(c.Backup.At) })
-	s.Locations = series.Locate(append(earlier, *c.Backup), c.locations(c.Backup))
+	s.Locations = series.Locate(append(earlier, *c.Backup), c.Locations)
 	return s
-}
-
-// locations returns the config's locations of copies. An earlier alsbot tells only their number, so those of a backup stand in.
-func (c Cluster) locations(of *runs.Backup) []string {
-	if len(c.Locations) == c.Places {
-		return c.Locations
-	}
-	all := make([]string, c.Places)
-	for i, one := range of.GoodCopies()[:min(len(of.GoodCopies()), c.Places)] {
-		all[i] = one.Dir()
-	}
-	return all
 }
 
 // isDated reports whether a backup has a time that can be true. One from the future would never become too old.

@@ -60,7 +60,7 @@ func watchHeap(most uint64) {
 	}, most)
 }
 
-// The child prints these marks before its answer. They are blanks to the JSON parser of an earlier version, which may be the parent.
+// The child prints these marks before its answer. They are blanks, which the parent's JSON parser skips.
 const (
 	readPiece = " "
 	readAllOf = "\t"

@@ -127,10 +127,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 	out := cmd.OutOrStdout()
 	said := strings.Join(append([]string{ans.Text}, ans.Channels...), " ")
 	if ans.Bad && asJSON {
-		why := ans.Why
-		if why == "" { // Bots up to 1.3.0 send the cause only together with the advice.
-			why = strings.TrimSuffix(said, ". "+ans.Next)
-		}
+		why := cmp.Or(ans.Why, said) // Only a refusal has its cause apart from its advice.
 		return advised{errors.New(why), cmp.Or(ans.Next, "To see all commands, run `alsbot do help`")}
 	}
 	if asJSON {

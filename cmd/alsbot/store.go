@@ -60,7 +60,7 @@ func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
 	}
 	var answer snapshots.Answer
 	p := working(cmd.ErrOrStderr(), "copying the store")
-	err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots?details", nil, &answer)
+	err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots", nil, &answer)
 	p.end()
 	for _, place := range answer.Places {
 		show(cmd.OutOrStdout(), "Written and read back: "+place)

@@ -40,8 +40,8 @@ const maxOrders = 3
 
 // orderChanges checks the request, and puts it into the outbox. Reading the audit log may take longer than Slack waits for an answer.
 func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
-	if c.By.Source == runs.FromLocal { // Only a command line of an earlier version prints the text.
-		return reply.Answer{Text: "To list the changes, run `alsbot changes` with the bot's own version.", Changes: &c.req}, nil
+	if c.By.Source == runs.FromLocal { // The command line fetches the list itself.
+		return reply.Answer{Changes: &c.req}, nil
 	}
 	if c.By.Source != runs.FromSlack {
 		return ans, &model.Refusal{Text: "`changes` sends a file to a person in Slack",
