@@ -1,8 +1,21 @@
 #: name apt-modules
-# Reports what may use the sources of the packages after $2, if they have modules. has_modules.sh takes the first two arguments.
-# shellcheck disable=SC2154
+# Reports what may use the sources of the packages after $2, if they have modules.
+# $1 matches the file names of interpreters, and $2 those of modules. users.sh reads the variables.
+# shellcheck disable=SC2016,SC2034,SC2154
 . apt/parts/shell.sh
-. apt/parts/has_modules.sh
+
+interpreters=$1 endings=$2 users=''
+shift 2
+
+has_modules() {
+  (feed "$(dpkg-query -L "$@" 2>/dev/null)" awk -v endings="$endings" '
+    !/^.usr.share.doc\// && $0 ~ endings { found = 1 }
+    END { exit !found }')
+}
+
+# Most packages have no modules, so the script ends before the shell reads its other parts.
+has_modules "$@" || { say end; exit; }
+
 . apt/parts/apt.sh
 . apt/parts/processes.sh
 . apt/parts/oldcode.sh
