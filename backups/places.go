@@ -26,7 +26,7 @@ type Copy struct {
 	Encrypted bool      `json:"encrypted,omitempty"`
 	File      bool      `json:"file,omitempty"` // File is true for the copy of a file that isn't an archive.
 	At        time.Time `json:"at,omitzero"`    // At is when the copy was made.
-	Read      bool      `json:"read,omitempty"` // Read says that the archive was read to its end. Earlier releases expect the field.
+	Read      bool      `json:"read,omitempty"` // Read says that the archive was read to its end.
 	// Host is the alsbot host that made it, if several share the records: others may
 	// not have it.
 	Host string `json:"host,omitempty"`

@@ -35,8 +35,8 @@ func (r *report) checkApproval(c *Config) {
 	}
 }
 
-// checkReachable reports rules that the approvers of a cluster can't meet, at the key that is most likely wrong. Releases have accepted
-// a config without approvers, so that is a mistake only where a cluster asks for approvals itself.
+// checkReachable reports rules that the approvers of a cluster can't meet, at the key that is most likely wrong. A config needn't
+// have approvers, so their lack is a mistake only where a cluster asks for approvals itself.
 func (r *report) checkReachable(c *Config, p string, cl Cluster) {
 	rules := c.ApprovalOf(cl.Name)
 	own := cl.Approval.over(c.Approval)

@@ -36,7 +36,7 @@ func (r *report) checkMembers(c *Config, list string, members, clusters []string
 		cl, known := c.Cluster(name)
 		_, isGroup := c.Groups[name]
 		twins := c.sharing(cl.Name, func(other *Cluster) bool { return before[other.Name] })
-		// Releases have accepted a core that is also a plain host, and a core in two spellings.
+		// Only the same core in the same spelling is refused. A core may also be a plain host.
 		refused := slices.IndexFunc(twins, func(other Cluster) bool { return other.Core == cl.Core })
 		switch {
 		case !known && (isGroup || name == GroupAll):

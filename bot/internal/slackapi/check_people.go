@@ -54,7 +54,7 @@ func grantsOf(cfg *config.Config) grants {
 }
 
 // checkPeople warns of the listed people whom alsbot would refuse, and returns their IDs. members has the config's user groups.
-// Its findings are warnings, because releases have passed such a config.
+// Its findings are warnings, because alsbot still works for everybody else.
 func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members map[string][]string) (found []Finding, refused []string) {
 	const what = "slack people"
 	g := grantsOf(cfg)

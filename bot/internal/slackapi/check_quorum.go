@@ -9,8 +9,7 @@ import (
 )
 
 // checkQuorums finds the clusters that have fewer approvers in Slack than a request needs. members has the user groups that could be
-// looked up, and refused has the users without access. The result is a warning, because releases have passed such a config, and a
-// group may grow at any time.
+// looked up, and refused has the users without access. The result is a warning, because a group may grow at any time.
 func checkQuorums(cfg *config.Config, members map[string][]string, refused []string) (found []Finding) {
 	for _, cl := range cfg.Clusters {
 		rules, access := cfg.ApprovalOf(cl.Name), cl.AccessOf(cfg.Access)
