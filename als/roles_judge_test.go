@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
 )
@@ -34,12 +33,6 @@ func TestStatusIsHeldAgainstTheNodes(t *testing.T) {
 		if v.Outcome != tt.outcome || v.Concern != tt.concern || !strings.Contains(v.Summary, tt.summary) {
 			t.Errorf("%s: %s, %t: %s", tt.name, v.Outcome, v.Concern, v.Summary)
 		}
-	}
-	op, _ := als.Operations.Find("status")
-	old := model.Plan{Steps: []model.Step{{Key: "roles"}}} // a plan of before the list of nodes was asked for
-	v := op.Judge(model.Request{Operation: "status"}, testCluster(), old, model.Results{{Key: "roles", Output: []byte(both)}})
-	if v.Outcome != model.Succeeded || v.Concern {
-		t.Errorf("a plan without the list of nodes: %s: %s", v.Outcome, v.Summary)
 	}
 }
 

@@ -18,7 +18,7 @@ func goodDay(name string, patches ...string) report.Day {
 	at := eight.Add(-5*time.Hour + 4*time.Minute)
 	b := &backups.Archive{Run: "b-" + name, Verdict: "verified", Path: "/a.tgz", Size: 1200 << 20, Begun: at, At: at.Add(time.Minute),
 		Copies: []backups.Copy{{Place: "/nas/a.tgz"}, {Place: "s3://b/a.tgz"}}}
-	return read(report.Day{Name: name, Limit: 26 * time.Hour, Places: 2, Backup: b, Newest: b,
+	return read(report.Day{Name: name, Limit: 26 * time.Hour, Places: 2, Locations: []string{"/nas", "s3://b"}, Backup: b, Newest: b,
 		Patches: &model.PatchCount{Waiting: len(patches), Names: patches}}, eight)
 }
 
