@@ -52,7 +52,7 @@ func TestOpenRunsGoOn(t *testing.T) {
 	}
 }
 
-// losesStarted checks that the started runs are lost, acknowledges them, and returns the other runs.
+// losesStarted checks that the started runs have ended, acknowledges the lost ones, and returns the other runs.
 func (s *stage) losesStarted(open []record) (rest []record) {
 	s.t.Helper()
 	for _, r := range open {
@@ -61,7 +61,12 @@ func (s *stage) losesStarted(open []record) (rest []record) {
 			continue
 		}
 
-		s.isLostForItsAge(r.ID)
+		if r.Effect == "read" { // A read leaves nothing to acknowledge.
+			s.endsForItsAge(r.ID, "failed")
+			continue
+		}
+
+		s.endsForItsAge(r.ID, "lost")
 		_, err := s.Workspace.Say(s.t.Context(), scene.Ann, scene.Fresh, "/als acknowledge "+r.ID)
 		s.check(err)
 	}
@@ -72,11 +77,11 @@ func (s *stage) losesStarted(open []record) (rest []record) {
 	return rest
 }
 
-// isLostForItsAge waits until a run is lost, because the release that started it is too old.
-func (s *stage) isLostForItsAge(id string) {
+// endsForItsAge waits until a run has ended in a state, because the release that started it is too old.
+func (s *stage) endsForItsAge(id, state string) {
 	s.t.Helper()
-	if r := s.reaches(id, "lost"); !strings.Contains(r.Trouble, "continues only the runs of 1.6.0 or later") {
-		s.t.Errorf("%s is lost for another reason: %s", r.Text, r.Trouble)
+	if r := s.reaches(id, state); !strings.Contains(r.Trouble, "continues only the runs of 1.6.0 or later") {
+		s.t.Errorf("%s has ended for another reason: %s", r.Text, r.Trouble)
 	}
 }
 

@@ -12,10 +12,11 @@ import (
 
 // record is what the tests read of a run, by the names that every release uses.
 type record struct {
-	ID    string
-	Text  string
-	State string
-	By    struct{ Source, ID string }
+	ID     string
+	Text   string
+	State  string
+	Effect string
+	By     struct{ Source, ID string }
 
 	Plan struct {
 		Steps []struct {

@@ -54,7 +54,7 @@ func (s *stage) startedRun() runs.Run {
 
 // endsWithItsScripts waits until a run is lost. It must send no further step, and keep its digest and its commands, also in a snapshot.
 func (s *stage) endsWithItsScripts(was runs.Run) {
-	s.isLostForItsAge(was.ID)
+	s.endsForItsAge(was.ID, "lost")
 	_, answer, err := s.request("GET", "/runs/"+was.ID, "")
 	s.check(err)
 	var now runs.Run

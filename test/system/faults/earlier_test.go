@@ -113,9 +113,29 @@ func earlier(t *testing.T, r *report) {
 		must(t, err)
 		running, waiting, _ := strings.Cut(strings.TrimSpace(string(ids)), " ")
 		h.start()
-		_, err = h.checkRun(running)
+		if schema < firstContinuedSchema {
+			err = h.acknowledgeTooOld(running)
+		} else {
+			_, err = h.checkRun(running)
+		}
 		r.trial(errors.Join(err, h.stillWaits(waiting), h.checkAudit(), h.verify(h.ask(0))))
 	}
+}
+
+// firstContinuedSchema is the first file of testdata that 1.6.0 or a later version has left.
+const firstContinuedSchema = 7
+
+// acknowledgeTooOld returns an error unless a run is lost for the age of the version that started it. It then opens the run's queue.
+func (h *testbed) acknowledgeTooOld(id string) error {
+	r, err := h.until(id, "ended", func(r runs.Run) bool { return r.State.Final() })
+	if err != nil {
+		return err
+	}
+	if r.State != runs.Lost || !strings.Contains(r.Trouble, "continues only the runs of 1.6.0 or later") {
+		return fmt.Errorf("run %s is %s: %s", id, r.State, r.Trouble)
+	}
+
+	return h.say(0, "/als acknowledge "+id)
 }
 
 // stillWaits returns an error unless an approval request is open, or has
