@@ -13,9 +13,6 @@ import (
 // Trusted describes host keys that a person adds to known_hosts.
 type Trusted = trust.Addition
 
-// Patient is the former name of DoctorInput.
-type Patient = DoctorInput
-
 // Trust calls each with the host keys that a cluster's bastions and nodes offer, and prints what to do next. With add, it writes the
 // unknown keys to known_hosts, after note has recorded them in the audit log. It never writes a changed key.
 func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note func(Trusted) error, each func(executor.HostKeyOf),

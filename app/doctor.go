@@ -31,7 +31,7 @@ type DoctorInput struct {
 // Doctor returns a report for people who look for a mistake in alsbot or its
 // setup. It masks secrets, says what it leaves out, and changes no record. It
 // asks each cluster's core for kato's answers, and with connect also Slack and every node.
-func Doctor(ctx context.Context, p Patient, connect bool) string {
+func Doctor(ctx context.Context, p DoctorInput, connect bool) string {
 	r := &sections{}
 	r.WriteString("A report of `alsbot doctor`. Secrets are masked; hosts, channels and people are not: read it before you share it.\n")
 	r.section("Versions", versions(), nil)

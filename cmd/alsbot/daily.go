@@ -63,7 +63,7 @@ func (c *cli) daily() *cobra.Command {
 	return cmd
 }
 
-// hasSections reports whether a run's result is a daily report with a title and sections. That of an older bot has neither.
+// hasSections reports whether a run's result is a daily report with a title and sections.
 func hasSections(r runs.Run) bool {
 	return r.Verdict != nil && len(r.Verdict.Lines) > 0 && r.Verdict.Lines[0].Opens
 }

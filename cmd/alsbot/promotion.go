@@ -16,7 +16,7 @@ import (
 // showPromotion prints where the patches of a request are already installed, or how to do the same as a successful run elsewhere.
 func showPromotion(ctx context.Context, l *local, r runs.Run, out io.Writer) {
 	var p jobs.Promotion
-	// An older bot doesn't know the question, and the run's own result doesn't depend on the answer.
+	// The run's own result doesn't depend on the answer, so an error is ignored.
 	if !als.InstallsSoftware(r.Request) || l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/promotion", nil, &p) != nil {
 		return
 	}

@@ -210,7 +210,6 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 
 // printFailure prints the last lines of the steps that have failed, and how to get all output.
 func printFailure(ctx context.Context, l *local, id string, out io.Writer) error {
-	// An older bot ignores "failed". It sends the output of all steps, which usually ends with that of the failed step.
 	body, err := l.ask(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"/output?marked&failed", nil)
 	if err != nil {
 		return err

@@ -12,8 +12,7 @@ import (
 
 // NoteRestarts remarks on the roles that kato's output names as stopped or restarted, although the plan didn't show them.
 func NoteRestarts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
-	// A plan of an earlier format may not say which roles it restarts, so there is nothing to compare.
-	if p.Effect != model.Restart || p.Format != model.PlanFormat && p.Roles == nil {
+	if p.Effect != model.Restart {
 		return
 	}
 	roles := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, p.Roles), func(on model.RoleOnNode) bool {
