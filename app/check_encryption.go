@@ -11,8 +11,8 @@ import (
 
 	"alsbot/backups"
 	"alsbot/config"
-	"alsbot/internal/offsite"
 	"alsbot/internal/present/problem"
+	"alsbot/internal/records/plainfiles"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
 )
@@ -47,7 +47,7 @@ func (c *checker) encryption(ctx context.Context, cfg *config.Config) {
 }
 
 // plainFilesOnRecord asks the running bot where it has written plain files. If no bot runs, it reads a copy of the store.
-func plainFilesOnRecord(ctx context.Context, cfg *config.Config) (offsite.PlainFiles, error) {
+func plainFilesOnRecord(ctx context.Context, cfg *config.Config) (plainfiles.Locations, error) {
 	plain, err := askForPlainFiles(ctx, cfg.Admin.Socket)
 	isRunning := !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ECONNREFUSED)
 	if isRunning || cfg.Store.Engine == "etcd" {
@@ -55,17 +55,17 @@ func plainFilesOnRecord(ctx context.Context, cfg *config.Config) (offsite.PlainF
 	}
 
 	if _, err := os.Stat(cfg.Store.Path); errors.Is(err, os.ErrNotExist) {
-		return offsite.PlainFiles{}, nil
+		return plainfiles.Locations{}, nil
 	}
 	st, err := OpenSparingCopy(cfg)
 	if err != nil {
-		return offsite.PlainFiles{}, err
+		return plainfiles.Locations{}, err
 	}
 	plain, err = readPlainFiles(ctx, cfg, st)
 	return plain, errors.Join(err, st.Close())
 }
 
-func askForPlainFiles(ctx context.Context, socket string) (plain offsite.PlainFiles, err error) {
+func askForPlainFiles(ctx context.Context, socket string) (plain plainfiles.Locations, err error) {
 	ctx, cancel := context.WithTimeout(ctx, ownAnswer)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://alsbot/plain", nil)
@@ -86,14 +86,14 @@ func askForPlainFiles(ctx context.Context, socket string) (plain offsite.PlainFi
 	return plain, err
 }
 
-func readPlainFiles(ctx context.Context, cfg *config.Config, st store.Store) (plain offsite.PlainFiles, err error) {
+func readPlainFiles(ctx context.Context, cfg *config.Config, st store.Store) (plain plainfiles.Locations, err error) {
 	var clusters []string
 	for _, cl := range cfg.Clusters {
 		clusters = append(clusters, cl.Name)
 	}
 
 	err = st.View(ctx, func(tx store.Tx) (err error) {
-		plain, err = offsite.ReadPlainFiles(tx, clusters)
+		plain, err = plainfiles.Read(tx, clusters)
 		return err
 	})
 	return plain, err

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/alert"
 	"alsbot/internal/records/backupstore"
+	"alsbot/internal/records/plainfiles"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -55,7 +56,7 @@ func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster, complete map[
 		if err != nil || digest == complete[c.Name] {
 			return err
 		}
-		closed, err := offsite.ClosedToCopies(tx, u.cfg, c)
+		closed, err := plainfiles.ClosedToCopies(tx, u.cfg, c)
 		if err != nil {
 			return err
 		}

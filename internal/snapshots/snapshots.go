@@ -22,6 +22,7 @@ import (
 	"alsbot/internal/offsite"
 	"alsbot/internal/present/changes"
 	"alsbot/internal/records/installation"
+	"alsbot/internal/records/plainfiles"
 	"alsbot/internal/records/snapshotstore"
 	"alsbot/internal/text/printed"
 	"alsbot/runs"
@@ -39,7 +40,7 @@ const (
 
 // Due returns the locations that need a new snapshot now.
 func Due(tx store.Tx, cfg *config.Config, now time.Time) (due []string, err error) {
-	closed, err := offsite.ClosedToSnapshots(tx, cfg)
+	closed, err := plainfiles.ClosedToSnapshots(tx, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +98,7 @@ func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Princ
 
 	var closed []string
 	err = st.View(ctx, func(tx store.Tx) (err error) {
-		closed, err = offsite.ClosedToSnapshots(tx, cfg)
+		closed, err = plainfiles.ClosedToSnapshots(tx, cfg)
 		return err
 	})
 	if err != nil {
@@ -109,7 +110,7 @@ func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Princ
 	unmade := s.make(ctx, st, by, to)
 	for _, where := range to {
 		if slices.Contains(closed, where) {
-			u := offsite.Undecided{Location: where}
+			u := plainfiles.Undecided{Location: where}
 			err = errors.Join(err, fmt.Errorf("%s. %s", u, backups.ChooseEncryption(u.Section())))
 			continue
 		}

@@ -6,8 +6,8 @@ import (
 
 	"alsbot/backups"
 	"alsbot/config"
-	"alsbot/internal/offsite"
 	"alsbot/internal/present/series"
+	"alsbot/internal/records/plainfiles"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
@@ -61,7 +61,7 @@ const SaveKeys = "Move the file alsbot-keys-….tgz, which setup has written, to
 
 // findUndecided makes one problem of all locations for which the config hasn't chosen about encryption.
 func (s ownSearch) findUndecided() error {
-	undecided, err := offsite.ReadUndecided(s.tx, s.cfg)
+	undecided, err := plainfiles.ReadUndecided(s.tx, s.cfg)
 	if err != nil || len(undecided) == 0 {
 		return err
 	}
@@ -70,7 +70,7 @@ func (s ownSearch) findUndecided() error {
 	for _, u := range undecided {
 		sections = prose.Unique(append(sections, u.Section()))
 	}
-	s.addOwn(Unencrypted, "", Words{Text: Some(offsite.Clauses(undecided)), ByHand: backups.ChooseEncryption(prose.Series(sections))})
+	s.addOwn(Unencrypted, "", Words{Text: Some(plainfiles.Clauses(undecided)), ByHand: backups.ChooseEncryption(prose.Series(sections))})
 	return nil
 }
 

@@ -20,6 +20,7 @@ import (
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/undrain"
 	"alsbot/internal/planning/configured"
+	"alsbot/internal/records/plainfiles"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/promotion"
@@ -138,7 +139,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 func (p *Planner) destinations(ctx context.Context, c config.Cluster) (all []model.Host, err error) {
 	var closed []string
 	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
-		closed, err = offsite.ClosedToCopies(tx, p.Config, c)
+		closed, err = plainfiles.ClosedToCopies(tx, p.Config, c)
 		return err
 	})
 	if err != nil {

@@ -1,4 +1,7 @@
-package offsite
+// Package plainfiles decides what a location gets while the config hasn't chosen about encryption. Plain files never begin without
+// that choice. Where they have begun, they go on: to stop them would lose backups, and nobody would have saved a key that alsbot had
+// made by itself.
+package plainfiles
 
 import (
 	"slices"
@@ -11,9 +14,6 @@ import (
 	"alsbot/store"
 )
 
-// This file decides what a location gets while the config hasn't chosen about encryption. Plain files never begin without that choice.
-// Where they have begun, they go on: to stop them would lose backups, and nobody would have saved a key that alsbot had made by itself.
-
 // Undecided is a location that waits for a choice about encryption.
 type Undecided struct {
 	config.Undecided
@@ -21,16 +21,16 @@ type Undecided struct {
 	GetsPlain bool
 }
 
-// PlainFiles has the locations whose newest recorded file is plain. It is what the store knows, whatever the config says.
-type PlainFiles struct {
+// Locations has the locations whose newest recorded file is plain. It is what the store knows, whatever the config says.
+type Locations struct {
 	// Copies has the locations of each cluster.
 	Copies    map[string][]string `json:"copies"`
 	Snapshots []string            `json:"snapshots"`
 }
 
-// ReadPlainFiles returns those locations for some clusters, and for the snapshots.
-func ReadPlainFiles(tx store.Tx, clusters []string) (PlainFiles, error) {
-	plain := PlainFiles{Copies: map[string][]string{}}
+// Read returns those locations for some clusters, and for the snapshots.
+func Read(tx store.Tx, clusters []string) (Locations, error) {
+	plain := Locations{Copies: map[string][]string{}}
 	for _, cluster := range clusters {
 		newest := map[string]backups.Copy{}
 		err := backupstore.Scan(tx, store.Range{Prefix: cluster + "/"}, backupstore.WithCopies, func(_ string, a backups.Archive) bool {
@@ -42,7 +42,7 @@ func ReadPlainFiles(tx store.Tx, clusters []string) (PlainFiles, error) {
 			return true
 		})
 		if err != nil {
-			return PlainFiles{}, err
+			return Locations{}, err
 		}
 
 		for location, one := range newest {
@@ -54,7 +54,7 @@ func ReadPlainFiles(tx store.Tx, clusters []string) (PlainFiles, error) {
 
 	status, err := snapshotstore.Get(tx)
 	if err != nil {
-		return PlainFiles{}, err
+		return Locations{}, err
 	}
 	for location, last := range status.Locations {
 		if !last.Good.IsZero() && !last.Encrypted {
@@ -65,7 +65,7 @@ func ReadPlainFiles(tx store.Tx, clusters []string) (PlainFiles, error) {
 }
 
 // Decide says what each undecided location of a config gets.
-func (plain PlainFiles) Decide(cfg *config.Config) (all []Undecided) {
+func (plain Locations) Decide(cfg *config.Config) (all []Undecided) {
 	for _, u := range cfg.Undecided() {
 		getsPlain := u.IsForSnapshots() && slices.Contains(plain.Snapshots, u.Location)
 		for _, cluster := range u.Clusters {
@@ -87,7 +87,7 @@ func ReadUndecided(tx store.Tx, cfg *config.Config) ([]Undecided, error) {
 	for _, u := range undecided {
 		clusters = prose.Unique(append(clusters, u.Clusters...))
 	}
-	plain, err := ReadPlainFiles(tx, clusters)
+	plain, err := Read(tx, clusters)
 	if err != nil {
 		return nil, err
 	}

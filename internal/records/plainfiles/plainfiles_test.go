@@ -1,4 +1,4 @@
-package offsite
+package plainfiles
 
 import (
 	"path/filepath"
