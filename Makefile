@@ -55,8 +55,8 @@ test: simnode ## the quick tests of every package; they need only Go, and instal
 	go test -count=1 -vet=off -p 4 $(JSON) ./...
 	@[ -n '$(JSON)' ] || echo "Left out: the slow tests, most conversations, and all that needs root or other programs. See 'make help'."
 
-QUICK = $(patsubst %,./%/...,als backups bot config internal jobs report runs)
-quick: simnode ## while you work: the quick tests of the operations, the engine, the config and the bot; ONLY=./runs names other packages
+QUICK = $(patsubst %,./%/...,bot internal jobs)
+quick: simnode ## while you work: the quick tests of the operations, the engine, the config and the bot; ONLY=./internal/runs names other packages
 	go test -vet=off $(or $(ONLY),$(QUICK))
 
 suites: simnode

@@ -14,13 +14,13 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"alsbot/app/internal/metrics"
-	"alsbot/config"
+	"alsbot/app/metrics"
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
 	"alsbot/internal/model"
 	"alsbot/internal/present/mask"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/report"
-	"alsbot/runs"
 	"alsbot/store"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 func TestTheCommandLineGetsTheScriptsOfAllButHugeRolls(t *testing.T) {

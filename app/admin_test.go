@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"alsbot/app"
-	"alsbot/config"
-	"alsbot/copies/s3test"
+	"alsbot/internal/backup/copies/s3test"
+	"alsbot/internal/config"
 	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

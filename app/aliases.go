@@ -4,10 +4,10 @@ import (
 	"context"
 	"io"
 
-	"alsbot/app/internal/trial"
-	"alsbot/app/internal/trust"
-	"alsbot/config"
+	"alsbot/app/trial"
+	"alsbot/app/trust"
 	"alsbot/executor"
+	"alsbot/internal/config"
 )
 
 // Trusted describes host keys that a person adds to known_hosts.

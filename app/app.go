@@ -17,16 +17,16 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/app/internal/metrics"
+	"alsbot/app/metrics"
 	"alsbot/bot"
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
+	"alsbot/internal/notify"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/shell"
 	"alsbot/jobs"
-	"alsbot/notify"
-	"alsbot/runs"
+	"alsbot/jobs/housekeeping"
 	"alsbot/store"
-	"alsbot/upkeep"
 )
 
 // App is a whole bot: New builds it, Run runs it.
@@ -37,7 +37,7 @@ type App struct {
 	exec     *executor.Executor
 	ledger   *runs.Ledger
 	engine   *jobs.Engine
-	upkeep   *upkeep.Upkeep
+	upkeep   *housekeeping.Upkeep
 	bot      *bot.Bot
 	chat     chat // chat is bot, unless the config has no Slack.
 	notifier *notify.Notifier
@@ -105,7 +105,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 		return nil, err
 	}
 	a := &App{cfg: cfg, log: log, store: st, exec: exec, head: headOf(cfg), recent: recent, replica: how.replica,
-		offline: how.InProcess != nil, ledger: runs.NewLedger(st, append(upkeep.Hooks(cfg), notify.Ended(cfg))...)}
+		offline: how.InProcess != nil, ledger: runs.NewLedger(st, append(housekeeping.Hooks(cfg), notify.Ended(cfg))...)}
 	a.engine, err = jobs.New(jobs.Options{
 		Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Directory: client, Log: log, Version: Version(),
 		Ended: func(ctx context.Context, r runs.Run) {
@@ -116,7 +116,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	if err != nil {
 		return nil, err
 	}
-	a.upkeep = upkeep.New(upkeep.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
+	a.upkeep = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
 	a.bot = bot.New(cfg, client, desk{a.engine, a.ledger}, st, log)
 	a.chat = a.bot
 	if !cfg.HasSlack() {

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"alsbot/app"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

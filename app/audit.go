@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"os"
 
-	"alsbot/internal/snapshots"
-	"alsbot/runs"
+	"alsbot/internal/runs"
+	"alsbot/jobs/housekeeping/snapshots"
 	"alsbot/store"
 )
 

@@ -10,11 +10,11 @@ import (
 	"net/http"
 	"time"
 
-	"alsbot/backups"
-	"alsbot/config"
-	"alsbot/copies"
-	"alsbot/internal/planning/archives"
-	"alsbot/runs"
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/backup/copies"
+	"alsbot/internal/config"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

@@ -6,10 +6,10 @@ import (
 	"net/http"
 
 	"alsbot/bot"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/changes"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

@@ -18,16 +18,16 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/app/internal/trust"
+	"alsbot/app/survey"
+	"alsbot/app/trust"
 	"alsbot/bot"
-	"alsbot/config"
-	"alsbot/copies"
 	"alsbot/executor"
-	"alsbot/internal/offsite"
-	"alsbot/internal/survey"
+	"alsbot/internal/backup/copies"
+	"alsbot/internal/backup/offsite"
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
+	"alsbot/internal/notify"
 	"alsbot/internal/text/prose"
-	"alsbot/notify"
-	"alsbot/report"
 	"alsbot/store"
 )
 

@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/config"
+	"alsbot/app/survey"
 	"alsbot/executor"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
-	"alsbot/internal/survey"
 	"alsbot/internal/text/printed"
 )
 

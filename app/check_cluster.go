@@ -9,15 +9,15 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
-	"alsbot/config"
+	"alsbot/app/survey"
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/config"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/planning/archives"
+	"alsbot/internal/ops"
+	"alsbot/internal/patch/ospatch"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/probe"
-	"alsbot/internal/survey"
 )
 
 // maxSkew is the largest allowed error of a node's clock. Beyond it, the
@@ -42,7 +42,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r survey.Read
 	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
 	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
 	probes := append(probe.AnswerProbes(cluster), ospatch.ExclusionProbes(cluster)...)
-	for _, need := range als.Preconditions(cluster) {
+	for _, need := range ops.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)
 	}
 	var results model.Results
@@ -136,7 +136,7 @@ func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, 
 // preconditions judges the checks that several operations share. An unmet one is
 // a warning: the operations that need it refuse.
 func (c *checker) preconditions(cluster model.Cluster, rs model.Results) {
-	for _, need := range als.Preconditions(cluster) {
+	for _, need := range ops.Preconditions(cluster) {
 		what := "@" + cluster.Name + " " + need.Node
 		switch f, amiss := need.Finding(cluster, rs); {
 		case amiss && f.Key == precheck.SudoAsksNothing.Key:

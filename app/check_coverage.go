@@ -4,14 +4,14 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/config"
+	"alsbot/app/survey"
+	"alsbot/internal/backup/hostbackup"
+	"alsbot/internal/config"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
-	"alsbot/internal/ops/hostbackup"
-	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/planning/configured"
-	"alsbot/internal/survey"
+	"alsbot/internal/model/coverage"
+	"alsbot/internal/ops/configured"
+	"alsbot/internal/patch/ospatch"
 	"alsbot/internal/text/prose"
 )
 

@@ -9,9 +9,9 @@ import (
 	"os"
 	"syscall"
 
-	"alsbot/backups"
-	"alsbot/config"
-	"alsbot/internal/present/problem"
+	"alsbot/internal/config"
+	"alsbot/internal/health/problem"
+	"alsbot/internal/model/backups"
 	"alsbot/internal/records/plainfiles"
 	"alsbot/internal/text/prose"
 	"alsbot/store"

@@ -5,16 +5,16 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/backup"
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/backup/hostbackup"
+	"alsbot/internal/config"
+	"alsbot/internal/config/timetable"
 	"alsbot/internal/model"
-	"alsbot/internal/ops/backup"
-	"alsbot/internal/ops/hostbackup"
-	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/planning/archives"
-	"alsbot/internal/planning/configured"
-	"alsbot/internal/planning/roll"
+	"alsbot/internal/ops/configured"
+	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/roll"
 	"alsbot/internal/text/prose"
-	"alsbot/internal/timetable"
 )
 
 // This file says which schedules will fail because of what `check --connect` has found. If in doubt, it names no schedule.

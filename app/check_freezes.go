@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // mostOfAYear is the number of days from which a freeze is more likely a mistake, such as a first and a last day that are swapped.

@@ -4,14 +4,14 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/als/kato"
-	"alsbot/config"
-	"alsbot/internal/fanout"
+	"alsbot/app/survey"
+	"alsbot/executor/fanout"
+	"alsbot/internal/backup/hostbackup"
+	"alsbot/internal/config"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/ops/hostbackup"
-	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/planning/configured"
-	"alsbot/internal/survey"
+	"alsbot/internal/ops/configured"
+	"alsbot/internal/patch/ospatch"
 )
 
 // hosts checks every host of a cluster of plain hosts. No host waits for another.

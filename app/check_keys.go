@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
 	"alsbot/internal/text/shell"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/configured"
+	"alsbot/internal/ops/configured"
 	"alsbot/internal/text/prose"
 )
 

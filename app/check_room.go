@@ -4,12 +4,12 @@ import (
 	"context"
 	"strings"
 
+	"alsbot/app/survey"
+	"alsbot/internal/backup"
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/backup/capacity"
+	"alsbot/internal/backup/offsite"
 	"alsbot/internal/model"
-	"alsbot/internal/offsite"
-	"alsbot/internal/ops/backup"
-	"alsbot/internal/planning/archives"
-	"alsbot/internal/planning/capacity"
-	"alsbot/internal/survey"
 )
 
 // room warns if retention won't fit on the nodes of a cluster, or in its directories of copies.

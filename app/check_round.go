@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sync"
 
-	"alsbot/internal/fanout"
+	"alsbot/app/survey"
+	"alsbot/executor/fanout"
 	"alsbot/internal/model"
-	"alsbot/internal/survey"
 )
 
 // nodeReading is what `check` asks of one node, and what it has found there.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"alsbot/app"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/sim/node"
 	"alsbot/sim/workspace"
 )

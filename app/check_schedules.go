@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 )

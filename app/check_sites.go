@@ -3,10 +3,10 @@ package app
 import (
 	"context"
 
+	"alsbot/app/survey"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/roll"
-	"alsbot/internal/survey"
+	"alsbot/internal/patch/roll"
 )
 
 // unreadServers warns of the web servers whose sites no roll can ask by name.

@@ -9,7 +9,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/app"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/sim/workspace"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"alsbot/config"
-	"alsbot/copies"
-	"alsbot/runs"
+	"alsbot/internal/backup/copies"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/store"
 	"alsbot/store/etcd"
 )

@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"alsbot/app/internal/metrics"
+	"alsbot/app/metrics"
 	"alsbot/bot"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

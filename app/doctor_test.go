@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"alsbot/app"
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // plant gives every secret of a config that isn't set a value of its own, those

@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"os"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/store/etcd"
 )
 

@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/present/changes"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

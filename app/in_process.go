@@ -4,8 +4,8 @@ import (
 	"net/http"
 
 	"alsbot/executor"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 )
 
 // InProcess replaces the network by calls within the process, so that a whole alsbot can run on the clock of

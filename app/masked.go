@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"alsbot/internal/ops/logs"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // This file masks what the command line gets of a run, because cron mails it, and people paste it. A procedure's output stays as it is:

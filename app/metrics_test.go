@@ -14,11 +14,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"alsbot/app"
-	"alsbot/backups"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/machine"
+	"alsbot/internal/model/backups"
 	"alsbot/internal/records/machinestore"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/faraway"
 	"alsbot/store"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/copies/s3test"
-	"alsbot/runs"
+	"alsbot/internal/backup/copies/s3test"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

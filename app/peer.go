@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // peerKey is the key under which a request's context has the name of the person at the other end of the socket.

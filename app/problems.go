@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"net/http"
 
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/health/nagios"
+	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
 	"alsbot/internal/ops/monitor"
-	"alsbot/internal/present/problem"
-	"alsbot/report"
-	"alsbot/report/nagios"
 	"alsbot/store"
 )
 

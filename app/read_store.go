@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/store"
 )
 

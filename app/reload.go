@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // ErrReload is why a bot's context ends if it is to start again at once.

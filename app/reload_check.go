@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"alsbot/bot"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

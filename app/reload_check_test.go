@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/store"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // port is an address that alsbot listens on, and its key in the config.

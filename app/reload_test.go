@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"alsbot/app"
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // A config that alsbot couldn't start with isn't taken up: the bot would be gone.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/store"
 )
 

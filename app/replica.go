@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/config"
-	"alsbot/copies"
-	"alsbot/runs"
+	"alsbot/internal/backup/copies"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/store"
 	"alsbot/store/etcd"
 )

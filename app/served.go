@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"os"
 
-	"alsbot/config"
-	"alsbot/internal/present/announce"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/notify/announce"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

@@ -6,8 +6,8 @@ import (
 	"log/slog"
 	"time"
 
-	"alsbot/internal/present/alert"
-	"alsbot/runs"
+	"alsbot/internal/notify/alert"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

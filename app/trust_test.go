@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"alsbot/app"
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
 	"alsbot/sim/node"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"alsbot"
 	"alsbot/bot"
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // version is the commit as git told it to the Makefile.

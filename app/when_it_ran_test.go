@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"alsbot/executor"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/bot/internal/bottest"
-	"alsbot/runs"
+	"alsbot/bot/bottest"
+	"alsbot/internal/runs"
 	"alsbot/sim/workspace"
 	"alsbot/store"
 )

@@ -25,14 +25,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/outbox"
-	"alsbot/bot/internal/slackapi"
-	"alsbot/bot/internal/view"
-	"alsbot/config"
+	"alsbot/bot/inbox"
+	"alsbot/bot/outbox"
+	"alsbot/bot/slackapi"
+	"alsbot/bot/view"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 	"alsbot/store"
 )
 

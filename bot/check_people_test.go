@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/sim/workspace"
 )
 

@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"net/http"
 
-	"alsbot/bot/internal/slackapi"
-	"alsbot/config"
+	"alsbot/bot/slackapi"
+	"alsbot/internal/config"
 	"alsbot/internal/present/mask"
 	"alsbot/jobs"
 )

@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"alsbot/bot"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/jobs"
 	"alsbot/sim/workspace"
 )

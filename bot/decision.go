@@ -8,11 +8,11 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/bot/internal/action"
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/action"
+	"alsbot/bot/inbox"
+	"alsbot/bot/slackapi"
+	"alsbot/internal/runs"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 )
 
 // closeAll acknowledges a decision and closes all modals. A request in a modal below would otherwise still show as waiting.

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/bot/internal/action"
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/phrase"
+	"alsbot/bot/action"
+	"alsbot/bot/inbox"
+	"alsbot/bot/phrase"
 	"alsbot/store"
 )
 

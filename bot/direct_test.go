@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/bot/internal/bottest"
-	"alsbot/config"
+	"alsbot/bot/bottest"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )

@@ -12,13 +12,13 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/bot/internal/action"
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/slackapi"
-	"alsbot/bot/internal/view"
+	"alsbot/bot/action"
+	"alsbot/bot/inbox"
+	"alsbot/bot/slackapi"
+	"alsbot/bot/view"
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 	"alsbot/store"
 )
 

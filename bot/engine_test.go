@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/store"
 )
 

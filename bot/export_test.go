@@ -7,9 +7,9 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/slackapi"
-	"alsbot/bot/internal/view"
+	"alsbot/bot/inbox"
+	"alsbot/bot/slackapi"
+	"alsbot/bot/view"
 	"alsbot/jobs"
 )
 

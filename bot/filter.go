@@ -7,10 +7,10 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/inbox"
+	"alsbot/bot/slackapi"
+	"alsbot/internal/runs"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 )
 
 // senderFilter decides whether a delivery is handled at all. The delivery must be new, and its sender must belong to the bot's

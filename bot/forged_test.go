@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/bot/internal/bottest"
-	"alsbot/runs"
+	"alsbot/bot/bottest"
+	"alsbot/internal/runs"
 )
 
 // Only the real button of the present plan decides a request. Presses with the values of other requests, of older plans or of no

@@ -8,12 +8,12 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/bot/internal/grace"
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/slackapi"
-	"alsbot/bot/internal/view"
-	"alsbot/internal/grammar"
+	"alsbot/bot/grace"
+	"alsbot/bot/inbox"
+	"alsbot/bot/slackapi"
+	"alsbot/bot/view"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 )

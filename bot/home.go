@@ -14,18 +14,18 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/bot/internal/action"
-	"alsbot/bot/internal/grace"
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/view"
-	"alsbot/config"
+	"alsbot/bot/action"
+	"alsbot/bot/grace"
+	"alsbot/bot/inbox"
+	"alsbot/bot/view"
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
 	"alsbot/internal/model"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/internal/records/problemstore"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
 	"alsbot/jobs/reply"
-	"alsbot/report"
-	"alsbot/runs"
 )
 
 const (

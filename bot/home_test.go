@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/bot/internal/bottest"
-	"alsbot/bot/internal/view"
-	"alsbot/config"
+	"alsbot/bot/bottest"
+	"alsbot/bot/view"
+	"alsbot/internal/config"
 )
 
 // A Home tab can stay open for days. "Run now" means the command that is shown beside it, and not a command that the config has

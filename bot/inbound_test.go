@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"alsbot/bot"
-	"alsbot/bot/internal/bottest"
-	"alsbot/config"
+	"alsbot/bot/bottest"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/workspace"
 	"alsbot/store"
 )

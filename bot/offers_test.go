@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/bot/internal/bottest"
+	"alsbot/bot/bottest"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 const (

@@ -1,7 +1,6 @@
 package bot_test
 
 import (
-	"alsbot/jobs"
 	"context"
 	"errors"
 	"log/slog"
@@ -13,9 +12,10 @@ import (
 	"time"
 
 	"alsbot/bot"
-	"alsbot/bot/internal/bottest"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/bot/bottest"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
+	"alsbot/jobs"
 	"alsbot/sim/workspace"
 	"alsbot/store"
 )

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/bot/internal/bottest"
+	"alsbot/bot/bottest"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/workspace"
 	"alsbot/store"
 )

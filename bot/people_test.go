@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/bot/internal/bottest"
+	"alsbot/bot/bottest"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
 

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"alsbot/bot/internal/grace"
-	"alsbot/bot/internal/inbox"
+	"alsbot/bot/grace"
+	"alsbot/bot/inbox"
 	"alsbot/jobs/reply"
 )
 

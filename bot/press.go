@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/bot/internal/action"
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/slackapi"
-	"alsbot/internal/grammar"
+	"alsbot/bot/action"
+	"alsbot/bot/inbox"
+	"alsbot/bot/slackapi"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/jobs/reply"
 )
 

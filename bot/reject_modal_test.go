@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/bot/internal/bottest"
-	"alsbot/runs"
+	"alsbot/bot/bottest"
+	"alsbot/internal/runs"
 	"alsbot/sim/workspace"
 )
 

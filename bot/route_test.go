@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/bot"
-	"alsbot/bot/internal/bottest"
+	"alsbot/bot/bottest"
 )
 
 func TestBotWorksThroughAProxy(t *testing.T) {

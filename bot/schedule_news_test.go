@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/bot/internal/bottest"
-	"alsbot/config"
+	"alsbot/bot/bottest"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/workspace"
 )
 

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/bot/internal/bottest"
-	"alsbot/config"
+	"alsbot/bot/bottest"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
 

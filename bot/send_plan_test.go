@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/bot/internal/bottest"
+	"alsbot/bot/bottest"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/bot/internal/setupchat"
-	"alsbot/config"
+	"alsbot/bot/chat"
+	"alsbot/bot/setupchat"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/internal/setup/chat"
 )
 
 // OpenForSetup connects `alsbot setup` to Slack in Socket Mode.

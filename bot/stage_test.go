@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"alsbot/bot"
-	"alsbot/bot/internal/bottest"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/bot/bottest"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/sim/loopback"
 	"alsbot/sim/workspace"
 	"alsbot/store"

@@ -16,7 +16,7 @@ func TestTextsAreInOnePlace(t *testing.T) {
 	shows := []string{"text", "bold", "header", "context", "plainText", "button", "inputBlock", "Note"}
 	sentence := regexp.MustCompile(`[a-z']+ [a-z']+ [a-z']+`)
 	files, _ := filepath.Glob("*.go")
-	inRooms, err := filepath.Glob("internal/*/*.go")
+	inRooms, err := filepath.Glob("*/*.go")
 	if files = append(files, inRooms...); err != nil || len(files) < 80 {
 		t.Fatal(files, err)
 	}

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/outbox"
-	"alsbot/bot/internal/slackapi"
-	"alsbot/internal/grammar"
+	"alsbot/bot/inbox"
+	"alsbot/bot/outbox"
+	"alsbot/bot/slackapi"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/runs"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 	"alsbot/store"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"alsbot/bot/internal/grace"
-	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/grace"
+	"alsbot/bot/slackapi"
 	"alsbot/internal/records/problemstore"
 	"alsbot/store"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 	"golang.org/x/time/rate"
 
-	"alsbot/crashpoint"
+	"alsbot/store/crashpoint"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/crashpoint"
+	"alsbot/store/crashpoint"
 )
 
 // read processes one reply. It reports to the sink, in order, that the node is

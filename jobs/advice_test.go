@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )

@@ -7,8 +7,8 @@ import (
 	"reflect"
 	"testing"
 
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
 	"alsbot/jobs"
 	"alsbot/sim/enginetest"
 	"alsbot/store"

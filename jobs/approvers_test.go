@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )

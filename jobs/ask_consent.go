@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
+	"alsbot/internal/health/report"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
-	"alsbot/jobs/internal/planner"
+	"alsbot/internal/runs"
+	"alsbot/jobs/planner"
 	"alsbot/jobs/reply"
-	"alsbot/report"
-	"alsbot/runs"
 )
 
 // requireConsent returns a *reply.Question if a person at a terminal has to agree to a new run. A run that needs no question because

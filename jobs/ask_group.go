@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/jobs/internal/access"
-	"alsbot/jobs/internal/groupread"
-	"alsbot/jobs/internal/planner"
-	"alsbot/jobs/internal/policy"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/runs"
+	"alsbot/jobs/access"
+	"alsbot/jobs/groupread"
+	"alsbot/jobs/planner"
+	"alsbot/jobs/policy"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 )
 
 // addressGroup turns a new run into one on a group. It refuses the command unless every cluster of the group has it, and the

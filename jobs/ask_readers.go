@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"alsbot/internal/present/audience"
-	"alsbot/jobs/internal/policy"
+	"alsbot/internal/runs"
+	"alsbot/jobs/policy"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 )
 
 // This file keeps hidden clusters out of the channel in which a command was typed.

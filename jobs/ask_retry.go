@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // addressRetry is address for a run that `retry` requests in place of the run with the ID old. The retry of a sequence goes on

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 )
 

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"slices"
 
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
-	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/patch/ospatch"
 	"alsbot/jobs/reply"
 )
 

@@ -9,10 +9,10 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs/internal/access"
+	"alsbot/jobs/access"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 )
 
 // This file answers a command whose cluster the person has to choose.

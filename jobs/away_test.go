@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"

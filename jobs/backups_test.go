@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/backups"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als/state"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/model/state"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"

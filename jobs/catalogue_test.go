@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/jobs"
 )
 

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 	"alsbot/sim/enginetest"
 )
 

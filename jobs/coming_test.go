@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
-	"alsbot/report"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/faraway"

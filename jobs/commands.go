@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/configured"
-	"alsbot/jobs/internal/builtin"
-	"alsbot/jobs/internal/planner"
-	"alsbot/jobs/internal/policy"
+	"alsbot/internal/ops/configured"
+	"alsbot/internal/ops/grammar"
+	"alsbot/jobs/builtin"
+	"alsbot/jobs/planner"
+	"alsbot/jobs/policy"
 )
 
 // Commands returns all commands of a config: Operations and the config's procedures. It reports procedures whose name is taken, and

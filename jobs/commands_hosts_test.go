@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/jobs"
 )
 

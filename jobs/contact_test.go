@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/present/problem"
-	"alsbot/report"
-	"alsbot/runs"
+	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"

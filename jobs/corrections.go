@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/jobs/internal/planner"
+	"alsbot/internal/runs"
+	"alsbot/jobs/planner"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 	"alsbot/store"
 )
 

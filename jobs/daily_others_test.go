@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"

@@ -6,8 +6,8 @@ import (
 	"os"
 	"testing"
 
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"alsbot/jobs/internal/driver"
-	"alsbot/jobs/internal/policy"
-	"alsbot/runs"
+	"alsbot/internal/runs"
+	"alsbot/jobs/driver"
+	"alsbot/jobs/policy"
 )
 
 // advanceGroup is advance for a run on a group. A read asks all clusters at once, and a change takes one after the other.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/sim/enginetest"
 )
 

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
-	"alsbot/internal/present/problem"
-	"alsbot/report"
+	"alsbot/internal/config"
+	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
 	"alsbot/sim/bubble"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/scene"

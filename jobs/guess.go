@@ -8,12 +8,12 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/machinestore"
-	"alsbot/jobs/internal/access"
+	"alsbot/jobs/access"
 	"alsbot/jobs/reply"
 	"alsbot/store"
 )

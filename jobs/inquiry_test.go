@@ -10,10 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/backups"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"

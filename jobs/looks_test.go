@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/planning/impact"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"

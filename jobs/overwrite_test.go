@@ -7,8 +7,8 @@ import (
 
 	"filippo.io/age"
 
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/jobs/internal/access"
-	"alsbot/jobs/internal/planner"
+	"alsbot/internal/runs"
+	"alsbot/jobs/access"
+	"alsbot/jobs/planner"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 )
 
 // previewGroup checks a command on a group as Ask would, and plans it for the group's first cluster.

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"alsbot/internal/model"
-	"alsbot/jobs/internal/policy"
+	"alsbot/internal/runs"
+	"alsbot/jobs/policy"
 	"alsbot/jobs/reply"
-	"alsbot/runs"
 )
 
 // Promotion relates a run that installs patches or packages to the other clusters.

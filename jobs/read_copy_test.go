@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/backups"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 )

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/jobs/internal/policy"
-	"alsbot/jobs/internal/reach"
-	"alsbot/runs"
+	"alsbot/internal/runs"
+	"alsbot/jobs/policy"
+	"alsbot/jobs/reach"
 )
 
 // readsAtOnce is how many reads of one cluster run at the same time, and readsPerPerson is how many of them one person can have, so

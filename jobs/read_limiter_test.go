@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // 20 reads of a person and 200 of a cluster have places. These pass to who has waited longest and is still there; the

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )

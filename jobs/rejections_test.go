@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 )

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
 	"alsbot/jobs"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/jobs"
 	"alsbot/sim/enginetest"
 )

@@ -11,11 +11,11 @@ import (
 
 	"filippo.io/age"
 
-	"alsbot/backups"
-	"alsbot/config"
-	"alsbot/copies"
-	"alsbot/copies/s3test"
-	"alsbot/runs"
+	"alsbot/internal/backup/copies"
+	"alsbot/internal/backup/copies/s3test"
+	"alsbot/internal/config"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"

@@ -6,16 +6,16 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/roll"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/patch/roll"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs/internal/planner"
-	"alsbot/jobs/internal/policy"
-	"alsbot/jobs/internal/promotion"
-	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/planner"
+	"alsbot/jobs/policy"
+	"alsbot/jobs/promotion"
+	"alsbot/jobs/reach"
 )
 
 // scheduleProblem says why an entry of the config's schedules can't run. A cluster of a group that lacks the command is left out

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/jobs"
 )
 

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/config/timetable"
 	"alsbot/internal/model"
-	"alsbot/internal/timetable"
-	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/policy"
 )
 
 // withDefaultOrder returns an entry of the config's schedules with the default of one_at_a_time. The default moves no scheduled time,

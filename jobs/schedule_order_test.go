@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/jobs"
 )
 

@@ -7,14 +7,14 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
-	"alsbot/internal/grammar"
+	"alsbot/internal/health/report"
 	"alsbot/internal/model"
-	"alsbot/jobs/internal/builtin"
-	"alsbot/jobs/internal/output"
-	"alsbot/jobs/internal/reach"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/runs"
+	"alsbot/jobs/builtin"
+	"alsbot/jobs/output"
+	"alsbot/jobs/reach"
 	"alsbot/jobs/reply"
-	"alsbot/report"
-	"alsbot/runs"
 )
 
 // The methods in this file pass a call on to the part of the engine that does the work.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 )
 

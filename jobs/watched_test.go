@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
-	"alsbot/jobs/internal/identity"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
+	"alsbot/jobs/identity"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"

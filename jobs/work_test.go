@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"

@@ -3,8 +3,8 @@ package jobs_test
 import (
 	"testing"
 
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
+	"alsbot/internal/ops/grammar"
 	"alsbot/jobs"
 )
 

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"alsbot/crashpoint"
+	"alsbot/store/crashpoint"
 )
 
 // blobDir keeps each blob in a file of its own. Every call opens and closes

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strconv"
 
-	"alsbot/crashpoint"
-
 	bolt "go.etcd.io/bbolt"
+
+	"alsbot/store/crashpoint"
 )
 
 // Migration is one step of the schema. It reads and writes like an update.

@@ -16,7 +16,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"alsbot/crashpoint"
+	"alsbot/store/crashpoint"
 )
 
 // maxGroup limits the updates in one commit, and so how long a commit takes.

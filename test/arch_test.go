@@ -133,10 +133,10 @@ func TestImportsRunDownwards(t *testing.T) {
 
 func TestTheFloorsRefuseWhatCouldCloseACircle(t *testing.T) {
 	for _, c := range []struct{ why, pkg, imported string }{
-		{"upwards", "internal/text/prose", "config"},
-		{"sideways", "internal/gate/pings", "internal/present/series"},
-		{"to the folder around it", "als/kato", "als"},
-		{"a higher room", "jobs/internal/queue", "jobs/internal/planner"},
+		{"upwards", "internal/text/prose", "internal/config"},
+		{"sideways", "internal/gate", "internal/present/runview"},
+		{"to the folder around it", "jobs/queue", "jobs"},
+		{"a higher room", "jobs/queue", "jobs/planner"},
 		{"another family", "internal/ops/logs", "internal/ops/status"},
 		{"a folder without a floor", "internal/util", "internal/text/prose"},
 	} {
@@ -147,26 +147,29 @@ func TestTheFloorsRefuseWhatCouldCloseACircle(t *testing.T) {
 	}
 }
 
-func TestTheArchitectureDrawsTheFloors(t *testing.T) {
-	var drawn, listed []string
-	for _, row := range regexp.MustCompile(`(?m)^    │ (.*?)  +.*│$`).FindAllStringSubmatch(read(t, "ARCHITECTURE.md"), -1) {
-		drawn = append(drawn, row[1])
+func TestTheArchitectureShowsTheLayers(t *testing.T) {
+	var shown []string
+	for _, row := range regexp.MustCompile(`(?m)^    ([a-z/]+)/  +\S`).FindAllStringSubmatch(read(t, "ARCHITECTURE.md"), -1) {
+		shown = append(shown, row[1])
 	}
-	// The drawing leaves out the module's own package, and the rigs for tests that are below other folders.
-	isLeftOut := func(folder string) bool {
-		return folder == "." || folder != "test" && strings.HasSuffix(folder, "test")
+
+	// The tree leaves out the module's own package, and the rigs for tests that are below other folders.
+	var listed []string
+	for _, folder := range slices.Concat(houses(t)[0].floors...) {
+		isRig := folder != "test" && strings.HasSuffix(folder, "test")
+		if folder != "." && !isRig {
+			listed = append(listed, folder)
+		}
 	}
-	for _, floor := range houses(t)[0].floors {
-		listed = append(listed, strings.ReplaceAll(strings.Join(slices.DeleteFunc(floor, isLeftOut), ", "), "internal/", "·"))
-	}
-	if !slices.Equal(drawn, listed) {
-		t.Errorf("ARCHITECTURE.md draws these floors:\n%s\n\n%s has:\n%s", strings.Join(drawn, "\n"), floorList, strings.Join(listed, "\n"))
+
+	if !slices.Equal(shown, listed) {
+		t.Errorf("ARCHITECTURE.md shows the folders\n%s\nand %s has\n%s", shown, floorList, listed)
 	}
 }
 
 // The rooms of jobs and bot are private: other packages import only the faces.
 func TestOthersImportOnlyTheFaces(t *testing.T) {
-	faces := []string{"jobs", "jobs/reply", "bot"}
+	faces := []string{"jobs", "jobs/reply", "jobs/housekeeping/...", "bot", "bot/chat"}
 	for _, p := range list(t, "./...") {
 		for _, imported := range p.ownImports() {
 			for _, house := range []string{"jobs/...", "bot/..."} {
@@ -190,7 +193,7 @@ func TestTheProductLinksWhatItNeeds(t *testing.T) {
 
 // The catalogue, and every package that it is made of, uses no network and no files.
 func TestTheOperationsArePure(t *testing.T) {
-	for _, p := range list(t, "-deps", "./als/...") {
+	for _, p := range list(t, "-deps", "./internal/ops/grammar", "./internal/ops/verdicts", "./internal/ops/work") {
 		if !strings.HasPrefix(p.ImportPath, module) {
 			continue
 		}

@@ -134,7 +134,7 @@ func TestQuotedMessages(t *testing.T) {
 // Every page that the program, its packages or its examples name exists.
 func TestPagesThatAreNamedExist(t *testing.T) {
 	named := strings.Fields(sh(t, `grep -rhoE 'docs/[a-z/-]+\.md' --exclude='*.md' --exclude='*_test.go' \
-		als app bot cmd config deploy internal jobs scripts store config.example.yaml Makefile`))
+		app bot cmd deploy internal jobs scripts store config.example.yaml Makefile`))
 	if len(named) < 50 {
 		t.Errorf("only %d pages are named", len(named))
 	}

@@ -66,7 +66,7 @@ func TestInstalledDocuments(t *testing.T) {
 // The tree builds after the line of ARCHITECTURE.md that gives the module a home.
 func TestTheModuleCanMove(t *testing.T) {
 	sweep.Nightly(t)
-	built := "./config" // All imports are resolved in any case. Compiling all packages once more takes long.
+	built := "./internal/config" // All imports are resolved in any case. Compiling all packages once more takes long.
 	if sweep.Whole() {
 		built = "./..."
 	}

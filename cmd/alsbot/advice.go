@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/internal/text/shell"
 	"alsbot/jobs"
 )

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

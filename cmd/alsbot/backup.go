@@ -15,10 +15,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
-	"alsbot/config"
-	"alsbot/copies"
+	"alsbot/internal/backup/copies"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/changes"
 	"alsbot/store"

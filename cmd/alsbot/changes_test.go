@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
 )
 

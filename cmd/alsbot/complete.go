@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 )

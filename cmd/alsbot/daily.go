@@ -13,8 +13,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 )
 
 // daily prints the daily report. With --json it prints the facts behind it, for

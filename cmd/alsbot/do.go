@@ -13,13 +13,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
+	"alsbot/internal/ops/grammar"
 	"alsbot/internal/present/changes"
 	"alsbot/internal/present/runjson"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
-	"alsbot/runs"
 )
 
 // do requests a command and, if it becomes a run, follows the run to its end.

@@ -9,8 +9,8 @@ import (
 	"net/url"
 	"time"
 
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 const (

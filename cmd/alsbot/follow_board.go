@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"alsbot/internal/present/runview"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // board is the teller for a terminal. It redraws a few lines that say where the run stands, and removes them at the run's end.

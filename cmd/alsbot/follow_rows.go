@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"alsbot/internal/present/groupresult"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // earlyRows prints the rows of a read on a group while some of its clusters keep the person waiting.

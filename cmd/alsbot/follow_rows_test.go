@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/present/groupresult"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 func TestEarlyRowsArePrintedOnceAfterAMoment(t *testing.T) {

@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // members prints where each member of a sequence stands, if that has changed. The result of an ended sequence has all members.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 var askedAt = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)

@@ -8,8 +8,8 @@ import (
 
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // warner prints the warnings of a run's plan, once for each run. The requester gets all that the approvers get.

@@ -15,10 +15,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"alsbot/als"
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/ops"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
@@ -317,7 +317,7 @@ func TestGallery(t *testing.T) {
 	g, dir := &gallery{messages: map[string]string{}, kept: map[*stage]*node.State{}}, t.TempDir()
 	shown := append(writeHostExhibits(t, dir), notExhibited...)
 	for i, e := range exhibits() {
-		req, err := grammar.Parse(strings.NewReplacer("$ID", "k3v9t2k3v9", "$N", "/n").Replace(e.command), als.Operations)
+		req, err := grammar.Parse(strings.NewReplacer("$ID", "k3v9t2k3v9", "$N", "/n").Replace(e.command), ops.Operations)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -327,7 +327,7 @@ func TestGallery(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, op := range als.Operations {
+	for _, op := range ops.Operations {
 		if !op.Builtin && op.Effect(model.Request{}) != model.Read && !slices.Contains(shown, op.Name) {
 			t.Errorf("%s isn't in the gallery", op.Name)
 		}

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"alsbot/app"
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
 	"alsbot/internal/model"
-	"alsbot/report"
+	"alsbot/internal/ops/grammar"
 )
 
 // namesOneCluster is completed with the clusters alone. model.NamesCluster is completed with the groups too.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/config"
-	"alsbot/internal/setup/firstconfig"
+	"alsbot/app/setup/firstconfig"
+	"alsbot/internal/config"
 	"alsbot/internal/text/hostform"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/shell"

@@ -15,7 +15,7 @@ import (
 	"syscall"
 
 	"alsbot/app"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/jobs"
 )

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // logHandler returns the handler that the config asks for.

@@ -21,10 +21,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
-	"alsbot/config"
-	"alsbot/internal/setup/firstconfig"
+	"alsbot/app/setup/firstconfig"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/store"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"alsbot/internal/health/nagios"
 	"alsbot/internal/ops/monitor"
-	"alsbot/report/nagios"
 )
 
 // nagiosPatience limits a check. Nagios and NRPE may kill a plugin after 10 s, and then nobody learns why.

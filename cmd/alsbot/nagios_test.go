@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/report/nagios"
+	"alsbot/internal/health/nagios"
 )
 
 // A plugin that is killed after 10 s tells nobody that alsbot doesn't answer.

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // closedDirectory returns a directory with the file sub/config.yaml. The test's goroutine can't enter it, even as root.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/internal/present/problem"
+	"alsbot/internal/health/problem"
 )
 
 func (c *cli) problems() *cobra.Command {

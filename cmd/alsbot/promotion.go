@@ -6,18 +6,18 @@ import (
 	"net/http"
 	"net/url"
 
-	"alsbot/als"
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 )
 
 // showPromotion prints where the patches of a request are already installed, or how to do the same as a successful run elsewhere.
 func showPromotion(ctx context.Context, l *local, r runs.Run, out io.Writer) {
 	var p jobs.Promotion
 	// The run's own result doesn't depend on the answer, so an error is ignored.
-	if !als.InstallsSoftware(r.Request) || l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/promotion", nil, &p) != nil {
+	if !ops.InstallsSoftware(r.Request) || l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/promotion", nil, &p) != nil {
 		return
 	}
 	show(out, p.Elsewhere)

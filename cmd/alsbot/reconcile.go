@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/executor"
-	"alsbot/upkeep"
+	"alsbot/jobs/housekeeping"
 )
 
 // reconcile compares the nodes with the store; see docs/reference/operating.md.
@@ -25,7 +25,7 @@ func (c *cli) reconcile() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var found upkeep.Reconciled
+			var found housekeeping.Reconciled
 			p := working(cmd.ErrOrStderr(), "asking every node")
 			err = l.decode(cmd.Context(), http.MethodGet, "/reconcile", nil, &found)
 			p.end()
@@ -44,7 +44,7 @@ func (c *cli) reconcile() *cobra.Command {
 }
 
 // reconciled prints the result. It exits with 1 unless everything is known.
-func reconciled(out io.Writer, found upkeep.Reconciled) error {
+func reconciled(out io.Writer, found housekeeping.Reconciled) error {
 	// Each of these sentences is about a cluster that didn't list its nodes, and so may have more than were asked.
 	for _, s := range found.Unnamed {
 		show(out, s)
@@ -93,7 +93,7 @@ func reconciled(out io.Writer, found upkeep.Reconciled) error {
 }
 
 // again prints advice if the list is incomplete, and reports whether it is.
-func again(out io.Writer, found upkeep.Reconciled) bool {
+func again(out io.Writer, found housekeeping.Reconciled) bool {
 	// The list is complete if every node has answered and every cluster has listed its nodes.
 	if len(found.Silent)+len(found.Unnamed) == 0 {
 		return false
@@ -103,7 +103,7 @@ func again(out io.Writer, found upkeep.Reconciled) bool {
 }
 
 // advise prints what a person can do about the result.
-func advise(out io.Writer, found upkeep.Reconciled) {
+func advise(out io.Writer, found housekeeping.Reconciled) {
 	show(out, "Next: check each cluster (`alsbot do \"status @CLUSTER\"`). For the outcome of a run that the store doesn't know, "+
 		"see its message in Slack: search for its ID, without the dash and what follows")
 	show(out, "`backups` doesn't list archives that such runs exported. They may still be on their nodes: look in the backup directory")

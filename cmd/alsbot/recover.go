@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/internal/recovery"
+	"alsbot/app/recovery"
 	"alsbot/internal/text/prose"
 )
 

@@ -8,10 +8,10 @@ import (
 	"os"
 	"time"
 
-	"alsbot/config"
-	"alsbot/jobs"
-
 	"github.com/spf13/cobra"
+
+	"alsbot/internal/config"
+	"alsbot/jobs"
 )
 
 // reload tells the running bot to take up a changed config.

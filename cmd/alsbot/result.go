@@ -10,14 +10,14 @@ import (
 	"net/url"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/internal/model"
+	"alsbot/internal/ops"
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/dpkglines"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // unconfirmedStatus is the exit status of do for a run whose steps ended and
@@ -72,7 +72,7 @@ func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) err
 // printOutputForPipe prints the output below a result. That of a failed installation loses its escape sequences, because it is for
 // people, who get it from cron or from a CI job. `alsbot output` has every byte.
 func printOutputForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
-	if r.State == runs.Succeeded || !als.InstallsSoftware(r.Request) {
+	if r.State == runs.Succeeded || !ops.InstallsSoftware(r.Request) {
 		return printOutput(ctx, l, r.ID, out, outputMark)
 	}
 	body, err := l.ask(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/output?plain", nil)
@@ -118,7 +118,7 @@ func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer)
 		hosts = nil
 	}
 	// What an installer prints is only of interest if it has failed. The output of other commands may be their answer.
-	noisy := !r.Request.Dry && (len(hosts) > 0 || r.IsSequence() || als.InstallsSoftware(r.Request))
+	noisy := !r.Request.Dry && (len(hosts) > 0 || r.IsSequence() || ops.InstallsSoftware(r.Request))
 	var err error
 	switch {
 	case l.verbose, !noisy && reportLacksOutput(r):

@@ -9,8 +9,8 @@ import (
 
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // mark says at a glance how a host, a cluster or a run stands. The marks are sorted by how much they need a reader's attention.

@@ -13,9 +13,9 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/present/runjson"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
-	"alsbot/runs"
 )
 
 func (c *cli) output() *cobra.Command {

@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"alsbot/internal/runs"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // screen is what the terminal behind an output can show. A file or a pipe has

@@ -12,8 +12,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"alsbot/copies/s3test"
-	"alsbot/runs"
+	"alsbot/internal/backup/copies/s3test"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/store"
 )

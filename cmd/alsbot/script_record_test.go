@@ -6,7 +6,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // record returns the record of the run requested last.

@@ -17,7 +17,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"alsbot/app"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
 )

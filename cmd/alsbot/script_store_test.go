@@ -8,7 +8,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

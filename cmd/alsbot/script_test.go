@@ -18,7 +18,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"alsbot/app"
-	"alsbot/copies/s3test"
+	"alsbot/internal/backup/copies/s3test"
 	"alsbot/sim/faraway"
 	"alsbot/sim/loopback"
 	"alsbot/sim/node"

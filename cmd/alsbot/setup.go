@@ -9,17 +9,17 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/config"
-	"alsbot/internal/firstrun"
-	"alsbot/internal/firstrun/dialog"
-	"alsbot/internal/firstrun/service"
-	"alsbot/internal/setup/firstconfig"
+	"alsbot/app/setup"
+	"alsbot/app/setup/dialog"
+	"alsbot/app/setup/firstconfig"
+	"alsbot/app/setup/service"
+	"alsbot/internal/config"
 )
 
 func (c *cli) setup() *cobra.Command {
 	var o initOptions
 	var installsAll bool
-	s := firstrun.Setup{Dialog: &dialog.Dialog{In: os.Stdin, Out: os.Stdout, Show: func(text string) { show(os.Stdout, text) }}}
+	s := setup.Setup{Dialog: &dialog.Dialog{In: os.Stdin, Out: os.Stdout, Show: func(text string) { show(os.Stdout, text) }}}
 	cmd := &cobra.Command{
 		Use: "setup [HOST…]", Short: "set up the service, or change its hosts and settings", Args: cobra.ArbitraryArgs,
 		Long: "Set up alsbot as a service for the hosts that you reach with ssh. Run this as yourself: it calls sudo when it needs to.\n" +
@@ -87,7 +87,7 @@ func endOfSetup(out io.Writer, err error, hasBegun bool) error {
 	status := exitError(1)
 	if errors.Is(err, context.Canceled) {
 		status, err = service.Interrupted, errors.New("setup was interrupted")
-	} else if errors.As(err, new(firstrun.InputError)) {
+	} else if errors.As(err, new(setup.InputError)) {
 		status = exitConfig
 	}
 	next := "Nothing was changed."

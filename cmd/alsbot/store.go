@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
-	"alsbot/config"
-	"alsbot/internal/snapshots"
+	"alsbot/internal/config"
+	"alsbot/jobs/housekeeping/snapshots"
 	"alsbot/store"
 )
 

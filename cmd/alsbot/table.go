@@ -8,7 +8,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"alsbot/internal/grammar"
+	"alsbot/internal/ops/grammar"
 	"alsbot/internal/text/prose"
 )
 

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"alsbot/app"
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/jobs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

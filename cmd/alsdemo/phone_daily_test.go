@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

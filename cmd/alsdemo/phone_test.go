@@ -15,9 +15,9 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"alsbot/als"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/ops"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
@@ -175,7 +175,7 @@ func TestRequestsFitOnAPhone(t *testing.T) {
 	p := newPhone(t)
 	p.become(scene.Bob, inApprove)
 	arguments := p.arguments()
-	for _, op := range als.Operations {
+	for _, op := range ops.Operations {
 		if op.Builtin || op.Scratch || op.Effect(model.Request{Operation: op.Name}) == model.Read { // never a request
 			continue
 		}
@@ -217,7 +217,7 @@ func (p phone) forms() {
 	p.become(scene.Ann, inProd)
 	p.say("/als")
 	for _, name := range []string{"patch install", "patch revert", "export cluster", "upgrade node", "backups put", "import cluster"} {
-		op, _ := als.Operations.Find(name)
+		op, _ := ops.Operations.Find(name)
 		p.choose(name)
 		p.until("document.querySelector('dialog[open]')?.innerText.includes(" + quote(op.Summary[1:]+".") + ")")
 		_, text := p.measure("dialog[open]", "form "+name)

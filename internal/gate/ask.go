@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // This file has the rules for the request of a schedule with `ask`. All other rules treat it as a run with --at.

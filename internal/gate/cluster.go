@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/omit"
-	"alsbot/internal/planning/suspect"
+	"alsbot/internal/ops"
+	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/suspect"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 const (
@@ -88,7 +88,7 @@ func (q question) samePlan() *Answer {
 	}
 	shown := *q.run.Plan
 	current := q.Reading.Plan
-	diff := model.InSentences(als.Lookup(shown.ClusterKind(), shown.Operation).Differences(shown, current))
+	diff := model.InSentences(ops.Lookup(shown.ClusterKind(), shown.Operation).Differences(shown, current))
 	_, stopped := current.Stopped()
 	timed := !q.run.At.IsZero()
 	hasDroppedAll := q.Reading.Cluster.Later && current.Nothing != "" && !stopped && omit.Waits(current)
@@ -96,7 +96,7 @@ func (q question) samePlan() *Answer {
 		diff = cmp.Or(diff, "it would now leave out "+prose.Series(hosts))
 	}
 	onSameNode := func(a, b model.Step) bool { return a.Node == b.Node }
-	if q.Moment == AfterHooks && als.InstallsSoftware(q.run.Request) && !slices.EqualFunc(shown.Steps, current.Steps, onSameNode) {
+	if q.Moment == AfterHooks && ops.InstallsSoftware(q.run.Request) && !slices.EqualFunc(shown.Steps, current.Steps, onSameNode) {
 		diff = cmp.Or(diff, "other updates are waiting now")
 	}
 	switch {

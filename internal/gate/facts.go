@@ -3,10 +3,10 @@ package gate
 import (
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/internal/ops/ospatch"
-	"alsbot/runs"
+	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/runs"
 )
 
 // Facts are all that the gate knows beside the run and the time.

@@ -9,7 +9,7 @@ package gate
 import (
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // Moment is the point in a run's life at which the gate is asked.

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 var two = time.Date(2027, time.January, 16, 2, 0, 0, 0, time.UTC) // a Saturday

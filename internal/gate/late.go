@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // A run that begins too late surprises people: roles stop at a time that nobody has chosen.

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/planning/work"
+	"alsbot/internal/ops/work"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
-	"alsbot/runs"
 )
 
 // Night is what has to happen before a run that has --at or a schedule.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // Position is what decides the order of runs that join a queue.

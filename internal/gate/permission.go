@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // glassAllowed ends a run with --break-glass, unless the config allows that flag for the run.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"alsbot/internal/model/turn"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // inGuardedRoll reports whether the step that is to be sent belongs to a roll that checks the health of its nodes.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine/baseline"
 )
 

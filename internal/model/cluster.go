@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/kato"
-	"alsbot/backups"
-	"alsbot/internal/machine/source"
+	"alsbot/internal/kato"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/model/source"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/shell"

@@ -3,7 +3,7 @@ package model
 import (
 	"testing"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/text/prose"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/backups"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/changelog"
+	"alsbot/internal/model/backups"
 	"alsbot/internal/model/turn"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 )
 
 // ClusterKind says what a cluster consists of.

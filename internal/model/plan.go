@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/state"
-	"alsbot/backups"
 	"alsbot/internal/machine/changelog"
-	"alsbot/internal/machine/source"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/model/source"
+	"alsbot/internal/model/state"
 	"alsbot/internal/model/turn"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/state"
+	"alsbot/internal/model/state"
 	"alsbot/internal/model/turn"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
+	"alsbot/internal/model/state"
 	"alsbot/internal/text/prose"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/backups"
+	"alsbot/internal/model/backups"
 	"alsbot/internal/model/turn"
 )
 

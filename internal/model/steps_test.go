@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 )
 

@@ -10,7 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/span"

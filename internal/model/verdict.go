@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/state"
-	"alsbot/backups"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/model/state"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )

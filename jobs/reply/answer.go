@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/grammar"
+	"alsbot/internal/health/report"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/report"
-	"alsbot/runs"
 )
 
 // Ask is a command as a person or a schedule gave it.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // MaxChoices is the most choices that a form offers for one input.

@@ -3,8 +3,8 @@ package reply
 import (
 	"time"
 
-	"alsbot/report"
-	"alsbot/runs"
+	"alsbot/internal/health/report"
+	"alsbot/internal/runs"
 )
 
 // Role is the access that a person has to a cluster. Operators and approvers can also view. An approver is not an operator.

@@ -32,10 +32,10 @@ import (
 	"time"
 
 	"alsbot/app"
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

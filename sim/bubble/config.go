@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/jobs"
 	"alsbot/sim/scene"
 )

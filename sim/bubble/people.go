@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
 )

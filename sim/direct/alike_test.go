@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/sim/direct"

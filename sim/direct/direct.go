@@ -24,8 +24,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
 	"alsbot/sim/node"
 )
 

@@ -17,8 +17,8 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/internal/apt"
 	"alsbot/internal/machine/ownhost"
+	"alsbot/internal/patch/apt"
 	"alsbot/sim/node"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
 	"alsbot/store"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"alsbot/executor"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

@@ -16,15 +16,15 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/present/alert"
+	"alsbot/internal/config"
+	"alsbot/internal/notify/alert"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
+	"alsbot/jobs/housekeeping"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
 	"alsbot/store"
-	"alsbot/upkeep"
 )
 
 // Safety is how long a test waits for what must come: a machine may have other
@@ -55,7 +55,7 @@ type Parts struct {
 	Exec   *executor.Executor
 	Ledger *runs.Ledger
 	Engine *jobs.Engine
-	Upkeep *upkeep.Upkeep
+	Upkeep *housekeeping.Upkeep
 }
 
 // Assemble puts the parts together on a store and runs them until halt. Close
@@ -68,14 +68,14 @@ func Assemble(t *testing.T, cfg *config.Config, st store.Store, dir jobs.Directo
 func assemble(t *testing.T, o jobs.Options, ended func(runs.Run)) (p Parts, halt func() error) {
 	t.Helper()
 	cfg, st, log := o.Config, o.Store, o.Log
-	p.Store, p.Exec, p.Ledger = st, executor.New(log), runs.NewLedger(st, upkeep.Hooks(cfg)...)
+	p.Store, p.Exec, p.Ledger = st, executor.New(log), runs.NewLedger(st, housekeeping.Hooks(cfg)...)
 	o.Ledger, o.Executor = p.Ledger, p.Exec
 	o.Ended = func(ctx context.Context, r runs.Run) { ended(r); p.Upkeep.Ended(ctx, r) }
 	var err error
 	if p.Engine, err = jobs.New(o); err != nil {
 		t.Fatal(err)
 	}
-	p.Upkeep = upkeep.New(upkeep.Options{Config: cfg, Store: st, Ledger: p.Ledger, Executor: p.Exec, Runner: o.Runner, Engine: p.Engine, Log: log})
+	p.Upkeep = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: p.Ledger, Executor: p.Exec, Runner: o.Runner, Engine: p.Engine, Log: log})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 2)
 	go func() { done <- p.Engine.Run(ctx) }()

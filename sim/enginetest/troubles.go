@@ -3,7 +3,7 @@ package enginetest
 import (
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // Installing returns a rig on which `patch install` runs and does not end.

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/store"
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/slack-go/slack"
 
 	alsbot "alsbot/app"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

@@ -18,7 +18,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

@@ -19,10 +19,10 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/robfig/cron/v3"
 
-	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/store"

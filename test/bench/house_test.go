@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

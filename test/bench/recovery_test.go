@@ -12,15 +12,15 @@ import (
 	"time"
 
 	"alsbot/app"
-	archive "alsbot/backups"
-	"alsbot/config"
-	"alsbot/internal/machine/source"
-	"alsbot/internal/offsite"
-	"alsbot/internal/planning/archives"
-	"alsbot/internal/records/installation"
-	"alsbot/report"
-	"alsbot/runs"
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/backup/offsite"
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
+	archive "alsbot/internal/model/backups"
+	"alsbot/internal/model/source"
+	"alsbot/internal/runs"
 	"alsbot/store"
+	"alsbot/store/installation"
 )
 
 // recovered returns how long `alsbot recover` takes for the copies of some series and nights, and a function that reads health afterwards.

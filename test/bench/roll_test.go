@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine/baseline"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/apt"
-	"alsbot/runs"
+	"alsbot/internal/patch/apt"
+	"alsbot/internal/runs"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )

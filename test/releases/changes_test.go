@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"alsbot/internal/present/changes"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

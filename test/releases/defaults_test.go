@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // leastConfig has one element in each list, with only the keys that are required. It is only loaded: nothing connects to its

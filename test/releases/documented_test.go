@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/health/report"
 	"alsbot/internal/present/runjson"
-	"alsbot/report"
 )
 
 // coverDocuments fails the test for whatever the documents promise and the suite doesn't observe. Such a promise would be missing

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
-	"alsbot/report"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

@@ -13,10 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
 	"alsbot/internal/records/machinestore"
-	"alsbot/report"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/store"
 )

@@ -13,9 +13,9 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"alsbot/crashpoint"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
+	"alsbot/store/crashpoint"
 )
 
 // A bot that is killed in its migration leaves the earlier store or the migrated one, and both give the same health.

@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/records/machinestore"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/store"
 )

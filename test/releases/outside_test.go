@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/jobs"
 	"alsbot/sim/sweep"
 )

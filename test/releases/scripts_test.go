@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"alsbot/internal/nodescript"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 )
 

@@ -20,24 +20,24 @@ var documents = []string{"*.md", "docs"}
 // readers says which documents, and which tests of other packages, the tests of a package read.
 // TestEachFileThatATestNamesCounts finds what is missing here.
 var readers = map[string][]string{
-	"als":                        {"internal/ops"},
-	"app":                        {"docs/metrics.md", "docs/troubleshooting.md"},
-	"cmd/alsbot":                 {"docs/*.md", "docs/reference", "CONTRIBUTING.md", "test/testdata", "test/releases/1.0.0"},
-	"cmd/alsdemo":                {"docs/tutorial.md", "docs/reference/commands.md"},
-	"deploy":                     documents,
-	"internal/firstrun/change":   {"README.md", "test/releases"},
-	"internal/setup/firstconfig": {"README.md"},
-	"internal/setup/yamledit":    {"README.md", "docs", "test/releases"},
-	"test":                       {"*"},
-	"test/bench":                 {"docs/reference/performance.md"},
-	"test/releases":              {"docs/command-line.md", "docs/reference/json.md", "docs/reference/operating.md"},
-	"test/simulated/promotion":   {"README.md"},
-	"test/simulated/smallteam":   {"README.md"},
-	"test/suites":                {"*"},
-	"test/system/databases":      {"docs/large-trees.md", "docs/reference/containers.md", "docs/reference/host-backups.md", "docs/reference/restores.md"},
-	"test/system/faults":         {"als", "bot/internal/inbox", "config", "executor", "internal/timetable"}, // F32 runs their fuzz tests.
-	"test/system/guide":          {"README.md", "docs/*.md", "docs/reference/by-hand.md"},
-	"test/system/vm":             {"docs/cluster.md"}, // The package's config comes from that page.
+	"internal/ops":             {"internal/backup", "internal/ops", "internal/patch"},
+	"app":                      {"docs/metrics.md", "docs/troubleshooting.md"},
+	"cmd/alsbot":               {"docs/*.md", "docs/reference", "CONTRIBUTING.md", "test/testdata", "test/releases/1.0.0"},
+	"cmd/alsdemo":              {"docs/tutorial.md", "docs/reference/commands.md"},
+	"deploy":                   documents,
+	"app/setup/change":         {"README.md", "test/releases"},
+	"app/setup/firstconfig":    {"README.md"},
+	"app/setup/yamledit":       {"README.md", "docs", "test/releases"},
+	"test":                     {"*"},
+	"test/bench":               {"docs/reference/performance.md"},
+	"test/releases":            {"docs/command-line.md", "docs/reference/json.md", "docs/reference/operating.md"},
+	"test/simulated/promotion": {"README.md"},
+	"test/simulated/smallteam": {"README.md"},
+	"test/suites":              {"*"},
+	"test/system/databases":    {"docs/large-trees.md", "docs/reference/containers.md", "docs/reference/host-backups.md", "docs/reference/restores.md"},
+	"test/system/faults":       {"bot/inbox", "executor", "internal/config", "internal/ops"}, // F32 runs their fuzz tests.
+	"test/system/guide":        {"README.md", "docs/*.md", "docs/reference/by-hand.md"},
+	"test/system/vm":           {"docs/cluster.md"}, // The package's config comes from that page.
 }
 
 // inputsOf returns a function that reports whether a file can change the result of a job.

@@ -57,7 +57,7 @@ func suites(packages packages, isNightly bool) []suite {
 	}
 	vm := suite{name: "vm", lane: foreground, jobs: []job{{name: "vm", dirs: take("test/system/vm"), target: "test-vm"}}}
 	faults := suite{name: "faults", lane: foreground, jobs: each(take("test/system/faults"))}
-	hosts := each(take("test/system/*", "internal/apt"), "-parallel=5")
+	hosts := each(take("test/system/*", "internal/patch/apt"), "-parallel=5")
 	screens := each(take("cmd/alsdemo"), "-parallel=6")
 	conversations := each(take("cmd/alsbot"))
 	simulated := each(take("test/simulated/*"))
@@ -98,13 +98,13 @@ func raceJobs(tested []string, isNightly bool) []job {
 	}
 	if !isNightly {
 		return []job{
-			raced("core", "", []string{"executor", "store", "bot/internal/inbox", "bot/internal/outbox", "internal/fanout"}),
+			raced("core", "", []string{"executor", "store", "bot/inbox", "bot/outbox", "executor/fanout"}),
 			raced("stories", "", []string{"bot", "jobs", "cmd/alsbot"},
 				"-run=(Commands|Reads)AtOnce|Together|NothingTwice|TestScripts/^(approvals|cancel|crash|presses|schedule)$"),
 		}
 	}
 	// These packages start no goroutines, or test a program that is built without the detector.
-	plain := []string{"als", "config", "deploy", "report", "test", "internal/apt", "internal/grammar", "internal/model", "internal/ops"}
+	plain := []string{"deploy", "test", "internal/config", "internal/health", "internal/model", "internal/ops", "internal/patch"}
 	return []job{
 		raced("packages", "full", except(tested, append(plain, "cmd/alsbot")...)),
 		raced("simulated", "", only(tested, "test/simulated/*")),

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 )
 
 // pick returns one of some choices, which have ¦ between them.

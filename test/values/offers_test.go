@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/grammar"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/grammar"
 	"alsbot/internal/ops/logs"
 	"alsbot/internal/ops/roles"
-	"alsbot/internal/planning/repair"
-	"alsbot/internal/planning/roll"
+	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/roll"
 	"alsbot/internal/present/mask"
 	"alsbot/internal/text/shell"
 )

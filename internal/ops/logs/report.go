@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"time"
 
-	"alsbot/als/kato"
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
-	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"

@@ -5,9 +5,9 @@ package maintenance
 import (
 	"strconv"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/probe"

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
-	"alsbot/internal/planning/procedure"
+	"alsbot/internal/ops/procedure"
 )
 
 // The ALS handbook installs New Relic's server agent on every node. The vendor

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/precheck"

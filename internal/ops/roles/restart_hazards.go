@@ -6,8 +6,8 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/planning/roll"
-	"alsbot/internal/planning/suspect"
+	"alsbot/internal/patch/roll"
+	"alsbot/internal/patch/suspect"
 )
 
 // heedFailedRestarts deals with the hosts on which a restart would load a version that another host has failed with. A person who

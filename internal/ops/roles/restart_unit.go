@@ -10,8 +10,8 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/planning/openitem"
-	"alsbot/internal/planning/roll"
+	"alsbot/internal/patch/openitem"
+	"alsbot/internal/patch/roll"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/patch/roll"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/probe"
-	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
 

@@ -3,9 +3,9 @@ package roles
 import (
 	"slices"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"

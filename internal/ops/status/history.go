@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/printed"

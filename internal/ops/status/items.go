@@ -6,8 +6,8 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/openitem"
-	"alsbot/internal/planning/repair"
+	"alsbot/internal/patch/openitem"
+	"alsbot/internal/patch/repair"
 	"alsbot/internal/text/prose"
 )
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/openitem"
+	"alsbot/internal/patch/openitem"
 	"alsbot/internal/planning/probe"
 )
 

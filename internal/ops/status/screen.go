@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/openitem"
+	"alsbot/internal/patch/openitem"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"

@@ -6,7 +6,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/roll"
+	"alsbot/internal/patch/roll"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )

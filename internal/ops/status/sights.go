@@ -1,7 +1,7 @@
 package status
 
 import (
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"

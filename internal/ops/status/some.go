@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/patch/roll"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"
-	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )

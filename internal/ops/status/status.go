@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"

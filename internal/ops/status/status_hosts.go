@@ -9,9 +9,9 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/patch/roll"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/probe"
-	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )

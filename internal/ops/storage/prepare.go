@@ -8,8 +8,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
+	"alsbot/internal/ops/procedure"
 	"alsbot/internal/planning/precheck"
-	"alsbot/internal/planning/procedure"
 )
 
 var storageProbe = nodescript.Load("als/storage_probe.sh")

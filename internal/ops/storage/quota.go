@@ -7,8 +7,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
+	"alsbot/internal/ops/procedure"
 	"alsbot/internal/planning/failure"
-	"alsbot/internal/planning/procedure"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )

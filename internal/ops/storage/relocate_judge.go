@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"alsbot/als/state"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"

@@ -6,8 +6,8 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/openitem"
-	"alsbot/internal/planning/roll"
+	"alsbot/internal/patch/openitem"
+	"alsbot/internal/patch/roll"
 )
 
 // Undrain is `undrain`. It ends the turn of a node that a roll has left drained.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/kato"
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/precheck"

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"

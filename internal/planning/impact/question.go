@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
 )

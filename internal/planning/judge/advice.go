@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
 )

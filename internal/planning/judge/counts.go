@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/probe"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/printed"

@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 )
 

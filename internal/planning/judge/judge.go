@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/state"
-	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/probe"

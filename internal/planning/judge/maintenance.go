@@ -3,9 +3,9 @@ package judge
 import (
 	"slices"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/probe"
 )
 

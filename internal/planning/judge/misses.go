@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/state"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
 )

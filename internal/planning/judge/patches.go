@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
 )

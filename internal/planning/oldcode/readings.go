@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/failure"

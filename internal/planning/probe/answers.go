@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 )
 

@@ -3,7 +3,7 @@ package probe
 import (
 	"slices"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/text/prose"

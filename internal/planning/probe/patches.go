@@ -1,7 +1,7 @@
 package probe
 
 import (
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )

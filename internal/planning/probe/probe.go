@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"strings"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/text/printed"

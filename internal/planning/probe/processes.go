@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"

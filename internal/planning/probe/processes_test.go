@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als/state"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 )
 
 // The processes decide where they can, and kato's word where they can't.

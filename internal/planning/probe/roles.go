@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 	"alsbot/internal/text/prose"
 )
 

@@ -3,7 +3,7 @@ package probe
 import (
 	"testing"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 )
 

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als/kato"
-	"alsbot/als/state"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/state"
 )
 
 // The script that lists processes, against a real supervisord and a real ps.

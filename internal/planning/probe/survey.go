@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/failure"
 )

@@ -5,7 +5,7 @@ package audience
 import (
 	"slices"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // Audience is the people who can read a message.

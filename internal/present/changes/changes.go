@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

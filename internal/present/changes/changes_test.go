@@ -11,10 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/changes"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/ops"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 
@@ -73,8 +73,8 @@ func (x *index) operationOf(command string) (name, effect string) {
 	if begins("daily") || begins("plan") { // These reads have no operation in the catalogue.
 		return "", string(model.Read)
 	}
-	for i := range als.Operations { // An operation is too large to copy.
-		if op := &als.Operations[i]; len(op.Name) > len(name) && begins(op.Name) {
+	for i := range ops.Operations { // An operation is too large to copy.
+		if op := &ops.Operations[i]; len(op.Name) > len(name) && begins(op.Name) {
 			name, effect = op.Name, string(op.Effect(model.Request{Operation: op.Name}))
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"alsbot/internal/machine/changelog"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // This file lists the changes by host: one row for each package that `os patch` has installed on a host.

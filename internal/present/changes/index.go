@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/statewords"
-	"alsbot/runs"
 )
 
 // The actions of audit entries that a report reads, besides the states of runs. They are stored, and never change.

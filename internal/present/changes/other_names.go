@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/kato"
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/when"
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
+	"alsbot/internal/text/when"
 	"alsbot/store"
 )
 

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
-	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/planning/work"
+	"alsbot/internal/ops"
+	"alsbot/internal/ops/work"
+	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/statewords"
-	"alsbot/runs"
 	"alsbot/store"
 )
 
@@ -162,7 +162,7 @@ func isRoutine(tx store.Tx, change runs.Change, r Row) bool {
 		return true
 	}
 	// The entries of earlier releases don't say it. For alsbot's own commands the name is enough, and a procedure needs its record.
-	if als.Lookup(model.ALSCluster, change.Operation).Name != "" {
+	if ops.Lookup(model.ALSCluster, change.Operation).Name != "" {
 		return work.OfRequest(model.Request{Operation: change.Operation}).OnlyBacksUp()
 	}
 	recorded, _ := fromRecord(tx, r.Run)

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/runs"
 	"alsbot/internal/text/calendar"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // This file has the words of a report, which all formats share.

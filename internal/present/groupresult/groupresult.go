@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/internal/model"
+	"alsbot/internal/ops"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // ShowAfter is how long the first answers wait for the others, before a person sees them.
@@ -197,7 +197,7 @@ func Verdict(r runs.Run) model.Verdict {
 		v.Report += "\n" + prose.Table(patches.Table(columnsInTerminal))
 	}
 	// The output needn't be shown for a dry run, for an operation on archives, or if each cluster's report has all its output.
-	v.Whole = r.Request.Dry || als.OperationOf(r.Request).Archives ||
+	v.Whole = r.Request.Dry || ops.OperationOf(r.Request).Archives ||
 		!slices.ContainsFunc(rows, func(row Row) bool { return !row.verdict.Whole })
 	if rows[0].State == Failed {
 		v.Outcome = model.Failed

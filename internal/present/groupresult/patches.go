@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // PatchStatus is the read whose answer on a group includes a table of patches and clusters.

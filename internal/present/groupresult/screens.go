@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // This file lays out the screens of a few clusters, such as the hosts of `status`, in the place of a sentence for each.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
-	"alsbot/internal/grammar"
+	"alsbot/internal/config"
+	"alsbot/internal/ops/grammar"
 	"alsbot/internal/present/mask"
 	"alsbot/jobs"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // Run returns a run without the secrets in what it quotes from its hosts. The caller's run stays as it is.

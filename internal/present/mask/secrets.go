@@ -15,7 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // placeholder replaces a secret.

@@ -3,11 +3,11 @@ package runjson
 import (
 	"time"
 
-	"alsbot/backups"
+	"alsbot/internal/backup/archives"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/archives"
-	"alsbot/runs"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/runs"
 )
 
 // This file has the figures of a verdict.

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // Run is a run.

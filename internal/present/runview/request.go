@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"alsbot/internal/planning/impact"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // Request returns what an approver reads of a planned run, for places without Slack: what it does, and below that the risk, the

@@ -8,16 +8,16 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
-	"alsbot/internal/planning/roll"
-	"alsbot/internal/planning/suspect"
+	"alsbot/internal/ops"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/patch/roll"
+	"alsbot/internal/patch/suspect"
 	"alsbot/internal/records/machinestore"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
-	"alsbot/runs"
 	"alsbot/store"
 )
 
@@ -179,8 +179,8 @@ func (v *View) addCommands(r runs.Run) {
 // suggested change is the better way to go on.
 func suggestsChange(r runs.Run) bool {
 	return r.Verdict != nil && slices.ContainsFunc(r.Offers(), func(command string) bool {
-		req, err := grammar.ParseForAnyKind(command, als.Operations)
-		op, known := als.Operations.Find(req.Operation)
+		req, err := grammar.ParseForAnyKind(command, ops.Operations)
+		op, known := ops.Operations.Find(req.Operation)
 		return err == nil && known && op.Effect(req) != model.Read
 	})
 }

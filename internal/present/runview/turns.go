@@ -10,8 +10,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // Standing says how a node's turn in a roll is going.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/backups"
+	"alsbot/internal/model/backups"
 )
 
 // Health lists the exports of the last ExportsBack, and what readings have found wrong in the last TroubleBack.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/backups"
+	"alsbot/internal/model/backups"
 	"alsbot/store"
 )
 

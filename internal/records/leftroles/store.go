@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/records/machinestore"

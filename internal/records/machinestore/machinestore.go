@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/records/changelogstore"

@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"slices"
 
-	"alsbot/als/kato"
+	"alsbot/internal/kato"
 	"alsbot/internal/machine"
-	"alsbot/internal/planning/repair"
+	"alsbot/internal/patch/repair"
 	"alsbot/store"
 )
 

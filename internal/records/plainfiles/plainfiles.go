@@ -6,8 +6,8 @@ package plainfiles
 import (
 	"slices"
 
-	"alsbot/backups"
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/model/backups"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/snapshotstore"
 	"alsbot/internal/text/prose"

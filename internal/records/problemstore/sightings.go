@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/backups"
+	"alsbot/internal/backup/archives"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/archives"
+	"alsbot/internal/model/backups"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/records/machinestore"

@@ -16,9 +16,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/apt"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/patch/apt"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"

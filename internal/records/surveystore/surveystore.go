@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/config"
-	"alsbot/internal/machine/coverage"
-	"alsbot/internal/planning/configured"
+	"alsbot/internal/config"
+	"alsbot/internal/model/coverage"
+	"alsbot/internal/ops/configured"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

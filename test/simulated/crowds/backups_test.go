@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/sweep"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/executor"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

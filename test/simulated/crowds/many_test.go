@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

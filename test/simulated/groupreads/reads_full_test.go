@@ -5,7 +5,7 @@ package groupreads_test
 import (
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/grammar"
-	"alsbot/runs"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"alsbot/internal/model/turn"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"

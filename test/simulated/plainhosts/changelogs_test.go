@@ -12,7 +12,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/records/changelogstore"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/copies/s3test"
-	"alsbot/internal/grammar"
+	"alsbot/internal/backup/copies/s3test"
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

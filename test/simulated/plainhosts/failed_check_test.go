@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/report"
+	"alsbot/internal/health/report"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

@@ -15,9 +15,9 @@ import (
 
 	"filippo.io/age"
 
-	"alsbot/copies/s3test"
 	"alsbot/executor"
-	"alsbot/runs"
+	"alsbot/internal/backup/copies/s3test"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

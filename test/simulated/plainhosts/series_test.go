@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/present/problem"
-	"alsbot/runs"
+	"alsbot/internal/health/problem"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/records/problemstore"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/troubles"
 	"alsbot/store"

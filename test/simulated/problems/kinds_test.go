@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine/ownhost"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

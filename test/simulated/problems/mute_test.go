@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/report/nagios"
-	"alsbot/runs"
+	"alsbot/internal/health/nagios"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/troubles"
 )

@@ -3,7 +3,7 @@ package promotion
 import (
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"

@@ -3,8 +3,8 @@ package rolls_test
 import (
 	"testing"
 
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 )
 

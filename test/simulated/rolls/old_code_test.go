@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/machine"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

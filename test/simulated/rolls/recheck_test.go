@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model/turn"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // diesAt approves `renew`, and stops alsbot at the first commit after which a step is as described.

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/records/machinestore"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 	"alsbot/store"

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
-	"alsbot/internal/ops/ospatch"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 )

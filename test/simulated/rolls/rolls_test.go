@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 )
 

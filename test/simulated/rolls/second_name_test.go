@@ -3,8 +3,8 @@ package rolls_test
 import (
 	"testing"
 
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 )
 
 // addCanary adds a cluster that has web2 under the name first.

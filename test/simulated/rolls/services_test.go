@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/planning/roll"
-	"alsbot/runs"
+	"alsbot/internal/patch/roll"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 )

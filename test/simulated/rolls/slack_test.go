@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/executor"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als/when"
-	"alsbot/runs"
+	"alsbot/internal/runs"
+	"alsbot/internal/text/when"
 	"alsbot/sim/bubble"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/backups"
-	"alsbot/runs"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/runs"
 	"alsbot/sim/postgres"
 	"alsbot/sim/scene"
 )

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/backups"
-	"alsbot/copies/s3test"
-	"alsbot/runs"
+	"alsbot/internal/backup/copies/s3test"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/sweep"
 	"alsbot/store"

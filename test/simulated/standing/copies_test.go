@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/copies/s3test"
-	"alsbot/runs"
+	"alsbot/internal/backup/copies/s3test"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/present/problem"
-	"alsbot/report"
-	"alsbot/runs"
+	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

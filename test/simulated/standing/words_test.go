@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 )

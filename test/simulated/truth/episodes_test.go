@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // episodes are the things that happen in a week. Each begins and ends without an open run.

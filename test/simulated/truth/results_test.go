@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 )

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/health/report"
 	"alsbot/internal/model"
-	"alsbot/report"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 )
 

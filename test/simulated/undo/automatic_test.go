@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/apt"
 	"alsbot/internal/model/turn"
-	"alsbot/runs"
+	"alsbot/internal/patch/apt"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/apt"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model/turn"
-	"alsbot/runs"
+	"alsbot/internal/patch/apt"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model/turn"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/apt"
-	"alsbot/runs"
+	"alsbot/internal/patch/apt"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

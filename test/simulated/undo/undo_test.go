@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // This file checks what may be requested and what may start in a fleet.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/report"
-	"alsbot/runs"
+	"alsbot/internal/health/report"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 )
 

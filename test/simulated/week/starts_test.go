@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // This file checks the first two properties: what may start, and in which order.

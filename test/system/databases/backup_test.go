@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/machine/source"
-	"alsbot/runs"
+	"alsbot/internal/model/source"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )

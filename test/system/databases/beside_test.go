@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"

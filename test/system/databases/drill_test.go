@@ -20,8 +20,8 @@ import (
 	"filippo.io/age"
 	"github.com/minio/minio-go/v7"
 
-	"alsbot/copies/s3test"
-	"alsbot/runs"
+	"alsbot/internal/backup/copies/s3test"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/store/etcdtest"
 	"alsbot/test/system/hostbed"

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbot"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"alsbot/internal/nodescript"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )

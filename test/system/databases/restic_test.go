@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/gate/followup"
-	"alsbot/runs"
+	"alsbot/internal/runs"
+	"alsbot/internal/runs/followup"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"

@@ -12,8 +12,8 @@ import (
 	"filippo.io/age"
 	"github.com/google/go-cmp/cmp"
 
-	"alsbot/backups"
-	"alsbot/runs"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/runs"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )

@@ -5,7 +5,7 @@ package databases
 import (
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 )
 
 // approvers tests presses at the same moment. A trial is a request.

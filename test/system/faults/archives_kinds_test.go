@@ -16,11 +16,11 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
-	"alsbot/als/kato"
-	"alsbot/backups"
-	"alsbot/internal/grammar"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/ops"
+	"alsbot/internal/ops/grammar"
 )
 
 // falseArchives tests archives that can be read to their end and are still not
@@ -207,11 +207,11 @@ func claimed(size, free int64, limited bool) error {
 		"export cluster":    fmt.Sprintf("dir=/mnt\nreal=/mnt\nstate=writable\ntarget=absent\ntemp=absent\nfree=%d\n", free),
 	}
 	for text, answer := range answers {
-		req, err := grammar.Parse(text, als.Operations)
+		req, err := grammar.Parse(text, ops.Operations)
 		if err != nil {
 			return err
 		}
-		op, _ := als.Operations.Find(req.Operation)
+		op, _ := ops.Operations.Find(req.Operation)
 		checks, err := op.Checks(req, c)
 		if err != nil {
 			return err

@@ -19,10 +19,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
-	"alsbot/internal/grammar"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/ops"
+	"alsbot/internal/ops/grammar"
 )
 
 // archives tests exports that end in damaged and hostile archives. The
@@ -88,9 +88,9 @@ func newExport(t *testing.T) *exporting {
 		Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary", "filesystem"}}}}}
 	var err error
 	x.target = filepath.Join(x.dir, "backup.tgz")
-	x.req, err = grammar.Parse("export cluster "+x.target, als.Operations)
+	x.req, err = grammar.Parse("export cluster "+x.target, ops.Operations)
 	must(t, err)
-	op, ok := als.Operations.Find(x.req.Operation)
+	op, ok := ops.Operations.Find(x.req.Operation)
 	if !ok {
 		t.Fatal("there is no export")
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // ask types `patch update` into the channel of cluster i, as an operator, and

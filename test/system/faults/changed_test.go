@@ -9,7 +9,7 @@ import (
 	"os"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/store"
 )

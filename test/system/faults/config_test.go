@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
 )
 
 // badConfig writes bad configs while the bot runs: half-written ones, ones with

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/crashpoint"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store"
+	"alsbot/store/crashpoint"
 )
 
 // place is a named place at which the bot dies on its nth pass.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"alsbot/app"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // leave makes TestEarlierVersions store what this version leaves behind when it

@@ -17,12 +17,12 @@ import (
 func fuzzed(t *testing.T, r *report) {
 	inputs := 0
 	for _, reader := range []struct{ dir, target string }{
-		{"./als", "FuzzParse"},                   // commands
-		{"./bot/internal/inbox", "FuzzPayloads"}, // what Slack sends
-		{"./executor", "FuzzReadReply"},          // what a node answers
-		{"./executor", "FuzzQuote"},              // the quoter
-		{"./internal/timetable", "FuzzSlots"},    // cron lines
-		{"./config", "FuzzLoad"},                 // the config
+		{"./internal/ops", "FuzzParse"},              // commands
+		{"./bot/inbox", "FuzzPayloads"},              // what Slack sends
+		{"./executor", "FuzzReadReply"},              // what a node answers
+		{"./executor", "FuzzQuote"},                  // the quoter
+		{"./internal/config/timetable", "FuzzSlots"}, // cron lines
+		{"./internal/config", "FuzzLoad"},            // the config
 	} {
 		cmd := exec.Command("go", "test", "-tags", "full", "-run", "^$", "-fuzz", "^"+reader.target+"$",
 			"-fuzztime", strconv.Itoa(r.n)+"s", "-fuzzminimizetime", "5x", reader.dir)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // hostKeys gives the core node a host key that known_hosts lacks, and

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // netCase is one way in which the network between bot and node breaks.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // nodeDisk fills the node's disk before a start, during the output, and to the

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // huge makes a command print a gigabyte (50 MB in the short profile): in one

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/config"
-	"alsbot/runs"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/store"
 )
 

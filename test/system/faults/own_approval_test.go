@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"alsbot/app"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/faraway"
 	"alsbot/sim/workspace"
 )

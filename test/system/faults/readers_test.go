@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
-	"alsbot/als/kato"
-	"alsbot/internal/grammar"
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/verdicts"
+	"alsbot/internal/ops"
+	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/verdicts"
 )
 
 // sick is an output of kato that has bad news in every line that says anything,
@@ -68,11 +68,11 @@ func readers(t *testing.T, r *report) {
 
 // judge returns the verdict on an output. The list of nodes is as it should be.
 func (s sick) judge(text string) (model.Verdict, error) {
-	req, err := grammar.Parse(s.command, als.Operations)
+	req, err := grammar.Parse(s.command, ops.Operations)
 	if err != nil {
 		return model.Verdict{}, err
 	}
-	op, _ := als.Operations.Find(req.Operation)
+	op, _ := ops.Operations.Find(req.Operation)
 	c := model.Cluster{Name: "c0", Kato: "kato", Generation: model.ALS11, Nodes: []kato.Node{
 		{IP: "10.0.0.10", Roles: []string{"base", "controller", "primary", "router"}}, {IP: "10.0.0.11", Roles: []string{"base", "filesystem", "mysql"}}, {IP: "10.0.0.12", Roles: []string{"base", "dea"}}}}
 	plan, err := op.Plan(req, c, nil)

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // otherBoot is a boot ID that this machine doesn't have.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // rights takes rights away from the requester: before the approval, while the

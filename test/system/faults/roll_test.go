@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"alsbot/internal/model/turn"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/store/etcdtest"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"

@@ -14,9 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"alsbot/config"
+	"alsbot/internal/config"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
-	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )

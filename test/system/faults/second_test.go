@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // second starts a second bot on the same store, and one with a store of its own

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // sshDown kills a real sshd with all its sessions while runs go on and starts

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // startLimit is how long after its approval a run may still start.

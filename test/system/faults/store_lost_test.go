@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // harms are what happens to a store's file under the running bot. older is a

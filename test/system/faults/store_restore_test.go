@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
-	"alsbot/upkeep"
+	"alsbot/internal/runs"
+	"alsbot/jobs/housekeeping"
 )
 
 // restore takes a snapshot while runs come and go, runs more, restores the
@@ -130,11 +130,11 @@ func (h *testbed) reconciles(ids []string) error {
 	if err != nil {
 		return err
 	}
-	var all upkeep.Reconciled
+	var all housekeeping.Reconciled
 	if err := json.Unmarshal(b, &all); err != nil {
 		return err
 	}
-	unknown := map[string]upkeep.NodeCommand{}
+	unknown := map[string]housekeeping.NodeCommand{}
 	for _, f := range all.Found {
 		unknown[f.Run] = f
 	}

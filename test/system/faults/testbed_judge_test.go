@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/workspace"
 )
 

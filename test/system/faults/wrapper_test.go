@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 )
 
 // wrapper harms the process in charge of a run on its node: its process ID goes

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/grammar"
+	"alsbot/internal/ops/grammar"
 	"alsbot/jobs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"

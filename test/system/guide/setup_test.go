@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/copies/s3test"
+	"alsbot/internal/backup/copies/s3test"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
 )

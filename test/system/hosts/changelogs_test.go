@@ -5,7 +5,7 @@ package hosts
 import (
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )

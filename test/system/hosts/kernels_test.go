@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/planning/suspect"
-	"alsbot/runs"
+	"alsbot/internal/patch/suspect"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/store/etcdtest"
 	"alsbot/test/system/hostbed"

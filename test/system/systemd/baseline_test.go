@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/store/etcdtest"
 	"alsbot/test/system/hostbed"

@@ -5,7 +5,7 @@ package systemd
 import (
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"alsbot/executor"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"

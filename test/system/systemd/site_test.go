@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"

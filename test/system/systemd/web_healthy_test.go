@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbot"
 )

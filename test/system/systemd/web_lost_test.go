@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"alsbot/internal/machine/baseline"
-	"alsbot/runs"
+	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"

@@ -1,0 +1,142 @@
+package change
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"filippo.io/age"
+
+	"alsbot/app/setup/firstconfig"
+	"alsbot/app/setup/yamledit"
+	"alsbot/internal/config"
+)
+
+// This file writes the choice about the encryption of copies and snapshots.
+
+var (
+	sharedBackup = at("defaults", "backup")
+	keysUnsaved  = at("admin", "keys_unsaved")
+)
+
+func (e *editor) setEncryption() error {
+	if e.KeysSaved {
+		e.doc.Delete(keysUnsaved)
+		e.deleteIfEmpty(at("admin"))
+	}
+
+	switch {
+	case e.Encrypt == "" && !e.NoEncrypt:
+		return e.refuseNewUndecided()
+	case copiesOf(e.Config) == "" && (e.Old == nil || e.NoEncrypt): // The first call asks for the location later.
+		return nil
+	case copiesOf(e.Config) == "":
+		return errors.New("the config has no copies to encrypt. Add --copies")
+	case e.NoEncrypt:
+		return e.allowPlain()
+	}
+	return e.encrypt()
+}
+
+// refuseNewUndecided refuses a change that would add a location to which alsbot then writes nothing.
+func (e *editor) refuseNewUndecided() error {
+	if e.Old == nil {
+		return nil
+	}
+
+	before := e.Old.Undecided()
+	for _, u := range e.Config.Undecided() {
+		isKnown := slices.ContainsFunc(before, func(old config.Undecided) bool {
+			return old.Location == u.Location && old.IsForSnapshots() == u.IsForSnapshots()
+		})
+		if !isKnown {
+			return fmt.Errorf("the config hasn't chosen whether to encrypt what goes to %s. Add --encrypt or --no-encrypt", u.Location)
+		}
+	}
+	return nil
+}
+
+// sectionsWithoutKey returns the parts of the config that name a location, and no key. If no cluster has a key, the defaults stand for
+// all clusters, so that later ones inherit the choice.
+func (e *editor) sectionsWithoutKey() (sections []yamledit.Path) {
+	anyHasKey := false
+	for _, cl := range e.Config.Clusters {
+		hasKey := len(cl.Backup.AgeRecipients) > 0
+		anyHasKey = anyHasKey || hasKey
+		if !hasKey && len(cl.Backup.Fetch) > 0 {
+			sections = append(sections, e.pathOf(cl, "backup"))
+		}
+	}
+	if len(sections) > 0 && !anyHasKey {
+		sections = []yamledit.Path{sharedBackup}
+	}
+
+	if snapshots := e.Config.Store.Snapshots; len(snapshots.To) > 0 && len(snapshots.AgeRecipients) == 0 {
+		sections = append(sections, at("store", "snapshots"))
+	}
+	return sections
+}
+
+// setIn sets a key, and begins a missing section as a block.
+func (e *editor) setIn(section yamledit.Path, key, value string) {
+	if e.doc.Get(section) == nil {
+		e.doc.Set(section, "\n"+key+": "+value)
+	}
+	e.doc.Set(section.To(key), value)
+}
+
+func (e *editor) allowPlain() error {
+	sections := e.sectionsWithoutKey()
+	if len(sections) == 0 {
+		return errors.New("the copies are encrypted, and setup removes no key. " +
+			"To stop that, replace age_recipients by `encrypt: false` in the config, and keep age_identity for the earlier copies")
+	}
+	if len(e.Config.Undecided()) == 0 {
+		return nil
+	}
+
+	for _, section := range sections {
+		e.setIn(section, "encrypt", "false")
+	}
+	e.Notes = append(e.Notes, "The copies aren't encrypted. Whoever can read "+copiesOf(e.Config)+" has your hosts' passwords and keys.")
+	return nil
+}
+
+// encrypt gives a key to the copies and the snapshots that have none. The service keeps the identity, so that restores need no person.
+func (e *editor) encrypt() error {
+	sections := e.sectionsWithoutKey()
+	if len(sections) == 0 {
+		return nil
+	}
+
+	identities, err := age.ParseIdentities(strings.NewReader(cmp.Or(e.present.Identity, e.Encrypt)))
+	if err != nil {
+		return fmt.Errorf("%s has no age identity. Move it away", firstconfig.OfAge)
+	}
+	identity, isUsual := identities[0].(*age.X25519Identity)
+	if !isUsual {
+		return fmt.Errorf("%s has a kind of key that setup doesn't know. Go on by hand, as docs/reference/copies.md shows", firstconfig.OfAge)
+	}
+
+	for _, section := range sections {
+		e.setIn(section, "age_recipients", yamledit.List(identity.Recipient().String()))
+		e.doc.Set(section.To("age_identity"), "file:"+firstconfig.OfAge)
+		e.doc.Delete(section.To("encrypt"))
+	}
+	for _, cl := range e.Config.Clusters {
+		e.doc.Delete(e.pathOf(cl, "backup", "encrypt"))
+	}
+	e.Secrets[firstconfig.OfAge] = cmp.Or(e.present.Identity, e.Encrypt+"\n")
+
+	if e.KeysUnsaved {
+		e.doc.Set(keysUnsaved, "true")
+	}
+	if e.Old == nil {
+		e.Notes = append(e.Notes, "Copies are encrypted. Without their key, nobody can read them.")
+	} else {
+		e.Notes = append(e.Notes, "New copies and snapshots are encrypted. Earlier ones stay as they are, until retention removes them.")
+	}
+	return nil
+}

@@ -1,0 +1,190 @@
+package inbox
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/slack-go/slack"
+	"golang.org/x/sync/errgroup"
+
+	"alsbot/bot/grace"
+)
+
+const (
+	maxBody        = 1 << 20
+	maxHeaderBytes = 16 << 10
+	readTimeout    = 5 * time.Second
+	writeTimeout   = 10 * time.Second
+)
+
+// listen serves what Slack delivers over HTTP, until ctx ends.
+func (l Listener) listen(ctx context.Context) error {
+	port, err := (&net.ListenConfig{}).Listen(ctx, "tcp", l.Config.HTTP.Listen)
+	if err != nil {
+		return fmt.Errorf("listening for Slack on %s (http.listen): %w", l.Config.HTTP.Listen, err)
+	}
+	server := &http.Server{
+		Handler:        l.Handler(),
+		ReadTimeout:    readTimeout,
+		WriteTimeout:   writeTimeout,
+		IdleTimeout:    time.Minute,
+		MaxHeaderBytes: maxHeaderBytes,
+		ErrorLog:       slog.NewLogLogger(l.Log.Handler(), slog.LevelWarn),
+		BaseContext:    func(net.Listener) context.Context { return context.WithoutCancel(ctx) },
+	}
+	l.Health.Connected()
+	g, gctx := errgroup.WithContext(ctx)
+	g.Go(func() error {
+		<-gctx.Done()
+		l.Health.Disconnected()
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace.Period)
+		defer cancel()
+		if err := server.Shutdown(last); err != nil {
+			return server.Close()
+		}
+		return nil
+	})
+	g.Go(func() error {
+		if err := server.Serve(port); !errors.Is(err, http.ErrServerClosed) {
+			return fmt.Errorf("listening for Slack on %s (http.listen): %w", l.Config.HTTP.Listen, err)
+		}
+		return nil
+	})
+	return g.Wait()
+}
+
+// Handler serves the three addresses that Slack calls in HTTP mode.
+func (l Listener) Handler() http.Handler {
+	mux := http.NewServeMux()
+	// Slack checks the certificate with a GET request, and wants status 200.
+	mux.HandleFunc("GET /slack/commands", func(http.ResponseWriter, *http.Request) {})
+	mux.HandleFunc("POST /slack/commands", l.signedOnly(parseHTTPCommand))
+	mux.HandleFunc("POST /slack/interactions", l.signedOnly(func(body []byte, fallbackID string) (Delivery, error) {
+		v, err := url.ParseQuery(string(body))
+		if err != nil {
+			return Delivery{}, errPayload
+		}
+		return parseInteraction([]byte(v.Get("payload")), fallbackID)
+	}))
+	mux.HandleFunc("POST /slack/events", l.events)
+	return mux
+}
+
+// signedOnly passes a body to parse only if Slack has signed it.
+func (l Listener) signedOnly(parse func(body []byte, fallbackID string) (Delivery, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		body, ok := l.signedBody(w, r)
+		if !ok {
+			return
+		}
+		d, err := parse(body, r.Header.Get(signatureHeader))
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		l.serve(r.Context(), w, d)
+	}
+}
+
+func (l Listener) events(w http.ResponseWriter, r *http.Request) {
+	body, ok := l.signedBody(w, r)
+	if !ok {
+		return
+	}
+	d, challenge, err := parseEvent(body)
+	switch {
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusBadRequest)
+	case challenge != "":
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		_, _ = io.WriteString(w, challenge) // If the write fails, Slack asks again.
+	default:
+		l.serve(r.Context(), w, d)
+	}
+}
+
+const (
+	signatureHeader = "X-Slack-Signature"
+	timestampHeader = "X-Slack-Request-Timestamp"
+)
+
+// signedBody reads the body and verifies Slack's signature before anything parses the body. If it returns false, it has answered
+// the request: the signature was wrong, or Slack was only checking the certificate.
+func (l Listener) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	var long *http.MaxBytesError
+	switch {
+	case errors.As(err, &long):
+		http.Error(w, "the body is too long", http.StatusRequestEntityTooLarge)
+		return nil, false
+	case err != nil:
+		return nil, false // The connection is closed or too slow, so no answer would arrive.
+	}
+	if isCertificateCheck(r, body) {
+		return nil, false
+	}
+	if err := checkSignature(r.Header, body, l.Config.Slack.SigningSecret.Reveal()); err != nil {
+		l.Log.Warn("a request that Slack has not signed", "from", r.RemoteAddr, "path", r.URL.Path, "error", err)
+		http.Error(w, "not signed by Slack", http.StatusUnauthorized)
+		return nil, false
+	}
+	return body, true
+}
+
+// isCertificateCheck reports whether Slack is only checking the TLS certificate. Slack expects status 200, and doesn't sign all
+// of these requests. They have no effect, so they need no signature.
+func isCertificateCheck(r *http.Request, body []byte) bool {
+	if !bytes.Contains(body, []byte("ssl_check")) || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
+		return false
+	}
+	form, err := url.ParseQuery(string(body))
+	return err == nil && form.Get("ssl_check") != ""
+}
+
+// checkSignature verifies the signature of a request. Each header must have one value, the timestamp must be at most five minutes
+// old, and the signature must cover exactly this body.
+func checkSignature(h http.Header, body []byte, secret string) error {
+	if len(h.Values(signatureHeader)) != 1 || len(h.Values(timestampHeader)) != 1 {
+		return errors.New("each signature header must appear exactly once")
+	}
+	if strings.ContainsAny(h.Get(timestampHeader), "+- ") {
+		return errors.New("the timestamp is not a number")
+	}
+	v, err := slack.NewSecretsVerifier(h, secret)
+	if err != nil {
+		return err
+	}
+	if _, err := v.Write(body); err != nil {
+		return err
+	}
+	return v.Ensure()
+}
+
+// serve passes a delivery on, and answers the HTTP request with the acknowledgement.
+func (l Listener) serve(ctx context.Context, w http.ResponseWriter, d Delivery) {
+	acked := make(chan json.RawMessage, 1)
+	if !l.Accept(ctx, d, func(payload json.RawMessage) bool { acked <- payload; return true }) {
+		http.Error(w, TextBusy, http.StatusServiceUnavailable)
+		return
+	}
+	select {
+	case payload := <-acked:
+		if len(payload) > 0 {
+			w.Header().Set("Content-Type", "application/json; charset=utf-8")
+		}
+		_, _ = w.Write(payload) // A caller that has hung up needs no answer.
+	case <-time.After(AskLimit + readTimeout):
+		http.Error(w, TextBusy, http.StatusServiceUnavailable)
+	}
+}

@@ -1,0 +1,173 @@
+package label
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/ops"
+	"alsbot/internal/patch/repair"
+	"alsbot/internal/text/prose"
+)
+
+// wording has the words of an operation. ARGS stands for the arguments, and HOSTS for the value of --node.
+// WHERE stands for those hosts, or else for the cluster. Arguments and hosts without a placeholder follow the words.
+type wording struct {
+	words    string
+	withArgs string // replaces words if the request has arguments
+	noun     string // what the arguments are counted as if there are many; "" if they are no list
+}
+
+var wordings = map[string]wording{
+	"status":    {words: "check WHERE"},
+	"logs":      {words: "logs of WHERE", withArgs: "log of ARGS"},
+	"daily":     {words: "daily report"},
+	"clusters":  {words: "list the clusters"},
+	"problems":  {words: "list the problems"},
+	"mute":      {words: "mute", noun: "problem"},
+	"unmute":    {words: "unmute", noun: "problem"},
+	"nodes":     {words: "nodes of WHERE"},
+	"processes": {words: "processes of WHERE"},
+	"roles":     {words: "roles of WHERE", withArgs: "show ARGS", noun: "role"},
+	"info":      {words: "details of WHERE"},
+	"version":   {words: "version of WHERE"},
+	"uptime":    {words: "uptime of WHERE"},
+	"inspect":   {words: "inspect WHERE"},
+	"history":   {words: "history of WHERE"},
+	"report":    {words: "collect the logs of WHERE"},
+
+	"patch status":    {words: "patches of WHERE"},
+	"patch install":   {words: "patch WHERE", withArgs: "install ARGS"},
+	"patch revert":    {words: "revert patches on WHERE", withArgs: "revert ARGS"},
+	"patch reinstall": {words: "reinstall"},
+	"patch update":    {words: "refresh the patch list"},
+	"patch reset":     {words: "reset patches on WHERE"},
+	"os status":       {words: "updates of WHERE", withArgs: "check ARGS"},
+	"os patch":        {words: "patch WHERE", withArgs: "install ARGS", noun: "package"},
+	"os undo":         {words: "undo on HOSTS"},
+	"os reboot":       {words: "reboot WHERE"},
+	"undrain":         {words: "undrain"},
+	"upgrade status":  {words: "check the upgrade"},
+	"upgrade cluster": {words: "upgrade WHERE"},
+	"upgrade node":    {words: "upgrade one node"},
+
+	"export cluster":   {words: "back up WHERE", withArgs: "back up to ARGS"},
+	"export node":      {words: "export one node", withArgs: "export one node to ARGS"},
+	"import cluster":   {words: "restore WHERE from ARGS"},
+	"import node":      {words: "restore one node from ARGS"},
+	"backups":          {words: "backups of WHERE"},
+	"backups take":     {words: "back up WHERE"},
+	"backups restore":  {words: "restore"},
+	"backups verify":   {words: "verify backup"},
+	"backups rehearse": {words: "rehearse"},
+	"backups fetch":    {words: "copy backup"},
+	"backups put":      {words: "upload backup"},
+	"backups prune":    {words: "delete old backups"},
+	"backups accept":   {words: "accept backup"},
+
+	"restart":            {words: "restart all of WHERE", withArgs: "restart ARGS", noun: "service"},
+	"start":              {words: "start all of WHERE", withArgs: "start ARGS", noun: "role"},
+	"stop":               {words: "stop all of WHERE", withArgs: "stop ARGS", noun: "role"},
+	"maintenance on":     {words: "turn maintenance on"},
+	"maintenance off":    {words: "turn maintenance off"},
+	"maintenance status": {words: "check maintenance mode"},
+
+	"runs":        {words: "list the runs", withArgs: "list ARGS runs"},
+	"run":         {words: "show run"},
+	"output":      {words: "output of run"},
+	"approvals":   {words: "list open requests"},
+	"plan":        {words: "plan"},
+	"cancel":      {words: "cancel run"},
+	"retry":       {words: "retry run"},
+	"acknowledge": {words: "acknowledge run"},
+	"audit":       {words: "audit log", withArgs: "audit log of run ARGS"},
+	"changes":     {words: "list the changes", withArgs: "changes of ARGS"},
+
+	"schedule list":   {words: "list the schedules"},
+	"schedule run":    {words: "run ARGS now"},
+	"schedule pause":  {words: "pause"},
+	"schedule resume": {words: "resume"},
+	"freeze":          {words: "freeze WHERE"},
+	"unfreeze":        {words: "end the freeze"},
+
+	"role add":                 {words: "add", noun: "role"},
+	"role remove":              {words: "remove", noun: "role"},
+	"ssh setup":                {words: "set up SSH"},
+	"storage prepare":          {words: "prepare storage at"},
+	"relocate services":        {words: "move services to"},
+	"relocate droplets":        {words: "move droplets to"},
+	"relocate containers":      {words: "move containers to"},
+	"quota status":             {words: "quotas of"},
+	"quota enable":             {words: "enable quotas for"},
+	"monitor status":           {words: "check the monitoring"},
+	"monitor newrelic install": {words: "install New Relic"},
+	"monitor nagios":           {words: "show the Nagios setup"},
+
+	"help":   {words: "help", withArgs: "help with ARGS"},
+	"whoami": {words: "show my access"},
+}
+
+// flagWords has the words of the flags whose names don't read well in a label.
+var flagWords = map[string]string{
+	model.FlagAt: "on", model.FlagLike: "like run", "skip": "except", "undo": "undoing run", "version": "to", "device": "with",
+}
+
+// wordsOf returns the words for a request, beginning in lower case.
+func wordsOf(op model.Operation, req model.Request, saysWhen bool) string {
+	w, known := wordings[op.Name]
+	if !known || op.Definition != "" { // A procedure may have the name of one of alsbot's operations.
+		w = wording{words: "run " + op.Name}
+	} else if op.Name == repair.UndoName { // The text beside the button names the run and the packages.
+		req.Args, saysWhen = nil, false
+	}
+	words := w.fill(req)
+	if saysWhen && !req.Dry && !req.Has(model.FlagAt) && !op.Builtin && (ops.InstallsSoftware(req) || op.Effect(req) == model.Restart) {
+		words += " now"
+	}
+	return words + flagsOf(req)
+}
+
+// fill puts the arguments, the hosts and the cluster of a request into the words.
+func (w wording) fill(req model.Request) string {
+	words, args := w.words, strings.Join(req.Args, " ")
+	if args != "" {
+		if words = cmp.Or(w.withArgs, words); !strings.Contains(words, "ARGS") {
+			words += " ARGS"
+		}
+	}
+	if w.noun != "" {
+		args = prose.NameOrCount(req.Args, w.noun)
+	}
+	named := strings.FieldsFunc(strings.Join(req.Flags[model.FlagNode], ","), func(r rune) bool { return r == ',' })
+	hosts, cluster := prose.NameOrCount(named, "host"), "the cluster"
+	if hosts != "" && !strings.Contains(words, "WHERE") && !strings.Contains(words, "HOSTS") {
+		words += " on HOSTS"
+	}
+	if req.Cluster != "" {
+		cluster = "@" + req.Cluster
+	} else if hosts == "" {
+		words = strings.Replace(strings.TrimSuffix(words, " of WHERE"), "check WHERE", "status", 1)
+	}
+	return strings.NewReplacer("ARGS", args, "HOSTS", cmp.Or(hosts, "all hosts"), "WHERE", cmp.Or(hosts, cluster)).Replace(words)
+}
+
+// flagsOf words the flags that the rest of a label doesn't cover. None is left out, because a flag can reverse a command's meaning.
+func flagsOf(req model.Request) (words string) {
+	var switches []string
+	for _, name := range slices.Sorted(maps.Keys(req.Flags)) {
+		said := cmp.Or(flagWords[name], strings.ReplaceAll(name, "-", " "))
+		switch {
+		case name == model.FlagNode, name == model.FlagBreakGlass:
+		case req.Flag(name) == "":
+			switches = append(switches, said)
+		default:
+			words += " " + said + " " + strings.Join(req.Flags[name], ", ")
+		}
+	}
+	if len(switches) > 0 {
+		words += " (" + strings.Join(switches, ", ") + ")"
+	}
+	return words
+}

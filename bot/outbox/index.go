@@ -1,0 +1,133 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/bot/grace"
+	"alsbot/bot/slackapi"
+	"alsbot/internal/runs"
+	"alsbot/store"
+	"alsbot/store/crashpoint"
+)
+
+// messageIndex stores where each message is in Slack.
+type messageIndex struct {
+	st     store.Store
+	engine Engine
+}
+
+// messages is the bucket that maps the keys "run/ID" and "approval/ID" to the location of the message.
+var messages = store.Bucket[slackapi.MessageRef]{Name: "messages"}
+
+// runKey and approvalKey return the keys of a run's message and of its approval
+// request.
+func runKey(id string) string      { return string(runs.TellRun) + "/" + id }
+func approvalKey(id string) string { return string(runs.TellApproval) + "/" + id }
+
+// find returns where a message is, and whether it was ever sent.
+func (x messageIndex) find(ctx context.Context, key string) (at slackapi.MessageRef, ok bool, err error) {
+	err = x.st.View(ctx, func(tx store.Tx) (err error) {
+		at, ok, err = messages.Get(tx, key)
+		return err
+	})
+	return at, ok, err
+}
+
+// lastPosted returns the digest of the answer that a schedule has posted last.
+func (x messageIndex) lastPosted(ctx context.Context, schedule string) (what string, err error) {
+	err = x.st.View(ctx, func(tx store.Tx) (err error) { what, _, err = lastAnswers.Get(tx, schedule); return err })
+	return what, err
+}
+
+// ackRows deletes a message's rows from the outbox. The same transaction stores the message's location and runs its inTx. ackRows
+// retries until ctx ends, because a message that Slack has but the store doesn't know of would be sent again.
+func (x messageIndex) ackRows(ctx context.Context, msg *message) error {
+	if len(msg.rows) == 0 {
+		return nil // A progress update has no rows.
+	}
+	for {
+		err := x.st.Update(ctx, func(tx store.Tx) error {
+			if msg.at != nil {
+				if err := messages.Put(tx, msg.key, *msg.at); err != nil {
+					return err
+				}
+			}
+			if msg.inTx != nil {
+				if err := msg.inTx(tx); err != nil {
+					return err
+				}
+			}
+			for _, row := range msg.rows {
+				if err := x.engine.Sent(tx, row); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err == nil {
+			crashpoint.Point(crashpoint.AfterAck)
+		}
+		if err == nil || !grace.Sleep(ctx, storePause) {
+			return err
+		}
+	}
+}
+
+const (
+	sweepEvery = 24 * time.Hour
+	sweepPage  = 200 // how many keys one transaction deletes
+)
+
+// sweepDaily calls Sweep once a day, until ctx ends.
+func (s *Sender) sweepDaily(ctx context.Context) {
+	for grace.Sleep(ctx, sweepEvery) {
+		if err := s.Sweep(ctx); err != nil && ctx.Err() == nil {
+			s.log.Error("deleting the message records of old runs", "error", err)
+		}
+	}
+}
+
+// runsBucket has a record for each run. Sweep only looks whether that exists, because decoding all runs would take long.
+const runsBucket = "runs"
+
+// Sweep deletes the locations of the messages whose runs are no longer in the store.
+func (s *Sender) Sweep(ctx context.Context) error {
+	var keys []string
+	err := s.st.View(ctx, func(tx store.Tx) error {
+		return tx.Scan(messages.Name, "", "", false, func(key string, _ []byte) bool {
+			_, run, _ := strings.Cut(key, "/")
+			if record, err := tx.Get(runsBucket, run); record == nil && err == nil {
+				keys = append(keys, key)
+			}
+			return true
+		})
+	})
+	if err == nil {
+		err = s.st.Update(ctx, sweepAlerts)
+	}
+	for page := range slices.Chunk(keys, sweepPage) {
+		if err := s.st.Update(ctx, func(tx store.Tx) error { return deleteLocations(tx, page) }); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func deleteLocations(tx store.Tx, keys []string) (err error) {
+	for _, key := range keys {
+		err = errors.Join(err, messages.Delete(tx, key))
+	}
+	return err
+}
+
+// EachMessage calls visit with the run and the location of each message that was sent, until visit returns false.
+func EachMessage(tx store.Tx, visit func(run string, at slackapi.MessageRef) bool) error {
+	return messages.Scan(tx, store.Range{}, func(key string, at slackapi.MessageRef) bool {
+		_, run, _ := strings.Cut(key, "/")
+		return visit(run, at)
+	})
+}

@@ -1,0 +1,111 @@
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"alsbot/internal/notify/alert"
+	"alsbot/internal/runs"
+)
+
+// messageKind says how the rows of one kind become messages, and how those are
+// sent.
+type messageKind struct {
+	// send sends a message. It sets the message's at, inTx and afterCommit to what must be recorded when the rows are deleted.
+	// After any error other than a refusal by Slack, the message is sent again.
+	send func(s *attempt, ctx context.Context, r runs.Run, a *runs.Approval) error
+	// route returns the key of the message that a row belongs to, and the name of its queue.
+	route func(ctx context.Context, s *Sender, row runs.Outgoing, known map[string]string) (key, queue string)
+	// maxTexts is how many rows are merged into one message, for kinds whose rows each have their own text. It is 0 for kinds
+	// that show the present state, of which any number of rows are merged.
+	maxTexts int
+}
+
+// These kinds of messages have no rows of their own in the outbox.
+const (
+	kindProgress runs.Kind = "progress"
+	kindDigest   runs.Kind = "digest" // lists many runs
+)
+
+// maxTextsPerMessage is how many texts people can read in one message.
+const maxTextsPerMessage = 20
+
+// messageKinds has an entry for each kind of message.
+var messageKinds = map[runs.Kind]messageKind{
+	runs.TellRun:      {send: (*attempt).sendRun, route: toOwnChannel},
+	runs.TellApproval: {send: (*attempt).sendApproval, route: toOwnChannel},
+	runs.TellPlan:     {send: (*attempt).sendPlan, route: toOwnQueue},
+	runs.TellOutput:   {send: (*attempt).sendOutput, route: toThread},
+	runs.TellSheet:    {send: (*attempt).sendSheet, route: toThread},
+	runs.TellFile:     {send: (*attempt).sendAttachment, route: toOwnQueue}, // A slow node must not delay other messages.
+	runs.TellFollowUp: {send: (*attempt).sendFollowUp, route: toThread, maxTexts: maxTextsPerMessage},
+	runs.TellNotice:   {send: (*attempt).sendEndNotice, route: toThread},
+	runs.TellFailure:  {send: (*attempt).sendFailure, route: toThread},
+	runs.TellReminder: {send: (*attempt).sendReminder, route: toOwnChannel},
+	runs.TellAlarm:    {send: (*attempt).sendAlarm, route: toOwnQueue},
+	runs.TellChannel:  {send: (*attempt).sendChannelNews, route: toClusterChannel, maxTexts: maxTextsPerMessage},
+	alert.Tell:        {send: (*attempt).sendAlert, route: toAlertChannel},
+	runs.TellChanges:  {send: (*attempt).sendChanges, route: toChangesQueue},
+	kindProgress:      {send: (*attempt).showProgress},
+	kindDigest:        {send: (*attempt).sendDigest},
+}
+
+// kindOf returns how the rows of a kind are sent.
+func kindOf(k runs.Kind) messageKind {
+	if kind, ok := messageKinds[k]; ok {
+		return kind
+	}
+	// A later version of alsbot has written the row.
+	return messageKind{send: (*attempt).sendUnknown, route: toOwnChannel}
+}
+
+// toOwnChannel routes a message to the channel where it is posted, or will be posted.
+func toOwnChannel(ctx context.Context, s *Sender, row runs.Outgoing, known map[string]string) (key, queue string) {
+	key = string(row.Kind) + "/" + row.Run
+	return key, s.queueName(ctx, key, row, known)
+}
+
+// toThread routes a reply to the queue of the run's message, so that it is sent after that message.
+func toThread(ctx context.Context, s *Sender, row runs.Outgoing, known map[string]string) (key, queue string) {
+	return string(row.Kind) + "/" + row.Run, s.queueName(ctx, runKey(row.Run), row, known)
+}
+
+// toOwnQueue gives a message a queue of its own, so that no other message waits for it.
+func toOwnQueue(_ context.Context, _ *Sender, row runs.Outgoing, _ map[string]string) (key, queue string) {
+	key = string(row.Kind) + "/" + row.Run
+	return key, key
+}
+
+// toClusterChannel routes a message to the channel that the row names, or else to the channel of the row's cluster.
+func toClusterChannel(_ context.Context, s *Sender, row runs.Outgoing, _ map[string]string) (key, queue string) {
+	channel := cmp.Or(row.Origin.Channel, s.clusterChannel(row.Cluster))
+	return "say/" + row.Cluster + "/" + channel, channel
+}
+
+// queueName returns the queue of a run's message. The name is cached for as long as rows of the message wait.
+func (s *Sender) queueName(ctx context.Context, key string, row runs.Outgoing, known map[string]string) string {
+	name, ok := known[key]
+	if !ok {
+		if name, ok = s.queueOf[key]; !ok {
+			name = s.channelOf(ctx, key, row)
+		}
+		known[key] = name
+	}
+	return name
+}
+
+// sendUnknown drops a row that a later version has written.
+func (s *attempt) sendUnknown(context.Context, runs.Run, *runs.Approval) error {
+	s.log.Error("the outbox has a message of a kind that this version doesn't know", "kind", s.msg.kind, "row", s.msg.rows[0].Seq)
+	return nil
+}
+
+// texts returns one line for each row of the message.
+func (m *message) texts() []string {
+	var lines []string
+	for _, row := range m.rows {
+		lines = append(lines, strings.ReplaceAll(row.Text, "\n", " ")+runs.AsOf(row.At))
+	}
+	return lines
+}

@@ -1,0 +1,117 @@
+// Package setupchat is the connection to Slack during `alsbot setup`, when there is no config, store or engine yet.
+package setupchat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"alsbot/bot/chat"
+	"alsbot/bot/grace"
+	"alsbot/bot/inbox"
+	"alsbot/bot/slackapi"
+	"alsbot/bot/view"
+	"alsbot/internal/config"
+)
+
+// maxWaiting is how many commands may wait for their answers. Slack tells the typist of a further one that it has failed.
+const maxWaiting = 32
+
+// connection implements chat.Workspace.
+type connection struct {
+	client   *slackapi.Client
+	render   view.Renderer
+	app      slackapi.NewApp
+	health   slackapi.Health
+	commands chan chat.Command
+	seen     sync.Map // has the keys of the deliveries so far, and the IDs of the people who have got a hint
+	stop     context.CancelFunc
+	work     sync.WaitGroup
+}
+
+// Open checks the tokens, and returns once commands can arrive. The connection outlasts ctx.
+func Open(ctx context.Context, cfg config.Slack) (chat.Workspace, error) {
+	log := slog.New(slog.DiscardHandler)
+	client, err := slackapi.Dial(cfg, log)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*slackapi.CallLimit)
+	defer cancel()
+	app, err := client.CheckNewApp(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	life, stop := context.WithCancel(context.WithoutCancel(ctx))
+	c := &connection{client: client, render: view.Renderer{Cleaner: client.Cleaner, Slash: cfg.Command}, app: app,
+		commands: make(chan chat.Command, maxWaiting), stop: stop}
+	listener := inbox.Listener{Config: &config.Config{Slack: cfg}, Client: client, Log: log, Health: &c.health,
+		Timing: inbox.DefaultTiming(), Accept: c.accept}
+	c.work.Go(func() { _ = listener.Run(life) }) // Only HTTP mode can fail.
+	for err := c.Ready(); err != nil; err = c.Ready() {
+		if !grace.Sleep(ctx, 10*time.Millisecond) {
+			c.Close()
+			return nil, fmt.Errorf("%w. Check that this host reaches wss-primary.slack.com", err)
+		}
+	}
+	return c, nil
+}
+
+func (c *connection) Name() string                  { return c.app.Workspace }
+func (c *connection) Commands() <-chan chat.Command { return c.commands }
+func (c *connection) Ready() error                  { return c.clean(c.health.Ready()) }
+
+func (c *connection) Close() {
+	c.stop()
+	c.work.Wait()
+}
+
+// accept acknowledges at once, because the look-ups for a command can take longer than Slack waits.
+func (c *connection) accept(ctx context.Context, d inbox.Delivery, ack inbox.Ack) bool {
+	command := chat.Command{User: d.User, Channel: d.Channel, ChannelName: d.ChannelName, ResponseURL: d.ResponseURL, Slash: d.Command,
+		IsForeign: !c.client.IsOwnWorkspace(d.Team, d.Enterprise)}
+	command.Mentions, command.Text = d.CutMentions()
+	switch {
+	case d.Kind == inbox.KindCommand && c.isFirst(d.Key()):
+		select {
+		case c.commands <- command:
+		default:
+			return false
+		}
+	case d.Kind == inbox.KindMention && c.isFirst(d.User):
+		c.work.Go(func() {
+			_ = c.Answer(ctx, command, "alsbot isn't set up yet. Type the line that the terminal shows, beginning with its slash.")
+		})
+	}
+	ack(nil)
+	return true
+}
+
+func (c *connection) isFirst(key string) bool {
+	_, seen := c.seen.LoadOrStore(key, true)
+	return !seen
+}
+
+func (c *connection) Answer(ctx context.Context, to chat.Command, text string) error {
+	m := c.render.Text(text)
+	if c.client.Respond(ctx, to.ResponseURL, m) == nil || c.client.PostEphemeral(ctx, to.Channel, to.User, m) == nil {
+		return nil
+	}
+	return c.clean(c.client.PostDirect(ctx, to.User, m))
+}
+
+// clean makes an error safe for a terminal. It accepts nil.
+func (c *connection) clean(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(c.client.Cleaner.Line(err.Error()))
+}
+
+// failed is the error for a call that says nothing about the person or the channel.
+func (c *connection) failed(err error) error {
+	return fmt.Errorf("a request to Slack has failed: %w. Wait a moment", c.clean(err))
+}

@@ -1,0 +1,212 @@
+package slackapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/bot/grace"
+	"alsbot/bot/view"
+)
+
+// MessageRef is the location of a message: a channel and a timestamp. It is stored as JSON.
+type MessageRef struct {
+	Channel string `json:"channel"`
+	TS      string `json:"ts,omitempty"`
+	// Refused is Slack's error code if nothing could be posted there.
+	Refused string `json:"refused,omitempty"`
+}
+
+// options returns the options with which every message is sent: links aren't unfurled, and the text isn't parsed. The list of
+// blocks is sent even if it is empty, because an update without it would keep the old blocks and their buttons.
+func options(m view.Message) []slack.MsgOption {
+	blocks := m.Blocks
+	if blocks == nil {
+		blocks = []slack.Block{}
+	}
+	opts := []slack.MsgOption{
+		slack.MsgOptionText(m.Text, false),
+		slack.MsgOptionBlocks(blocks...),
+		slack.MsgOptionDisableLinkUnfurl(),
+		slack.MsgOptionDisableMediaUnfurl(),
+		slack.MsgOptionParse(false),
+	}
+	if m.Run != "" {
+		opts = append(opts, slack.MsgOptionMetadata(slack.SlackMetadata{
+			EventType:    "alsbot",
+			EventPayload: map[string]any{"run": m.Run, "kind": m.Kind},
+		}))
+	}
+	return opts
+}
+
+// Post posts a new message. If to has a timestamp, the message is a reply in that thread. If the thread is locked or its first
+// message was deleted, the message goes to the channel instead.
+func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at MessageRef, err error) {
+	err = c.send(ctx, MethodPost, m, func(ctx context.Context, m view.Message) (err error) {
+		opts := options(m)
+		if to.TS != "" {
+			opts = append(opts, slack.MsgOptionTS(to.TS))
+		}
+		if to.TS != "" && m.Broadcast {
+			opts = append(opts, slack.MsgOptionBroadcast())
+		}
+		at.Channel, at.TS, err = c.api.PostMessageContext(ctx, to.Channel, opts...)
+		if err == nil && at.TS == "" {
+			return errors.New("nothing in Slack's answer says where the message is")
+		}
+		return err
+	})
+	if to.TS != "" && Classify(err).Scope() == ScopeTarget {
+		return c.Post(ctx, MessageRef{Channel: to.Channel}, m)
+	}
+	c.recordChannel(to.Channel, err)
+	return at, err
+}
+
+// recordChannel records whether a channel accepts messages, for Closed.
+func (c *Client) recordChannel(channel string, err error) {
+	switch t := Classify(err); {
+	case err == nil:
+		c.closedChannels.Delete(channel)
+	case t.Scope() == ScopeChannel:
+		c.closedChannels.Store(channel, t.Code)
+	}
+}
+
+// Closed explains why a channel has refused the last message. It returns "" if the channel hasn't refused it.
+func (c *Client) Closed(channel string) string {
+	code, closed := c.closedChannels.Load(channel)
+	if !closed {
+		return ""
+	}
+	return fmt.Sprintf("channel %s gets no messages: %s", channel, Advice(fmt.Sprint(code)))
+}
+
+// Update replaces an earlier message with m.
+func (c *Client) Update(ctx context.Context, at MessageRef, m view.Message) error {
+	err := c.send(ctx, MethodUpdate, m, func(ctx context.Context, m view.Message) error {
+		_, _, _, err := c.api.UpdateMessageContext(ctx, at.Channel, at.TS, options(m)...)
+		return err
+	})
+	c.recordChannel(at.Channel, err)
+	return err
+}
+
+// classicFor is how long a workspace gets only classic blocks after it has refused newer ones.
+const classicFor = 24 * time.Hour
+
+// send sends m through request. If Slack refuses the layout, send tries simpler ones: first without charts, tables and folded
+// parts, then as plain text with buttons, and at last without any blocks.
+func (c *Client) send(ctx context.Context, method string, m view.Message, request func(context.Context, view.Message) error) error {
+	send := func(m view.Message) error {
+		return c.call(ctx, method, CallLimit, func(ctx context.Context) error { return request(ctx, m) })
+	}
+	classic, newer := m.WithClassicBlocks()
+	if newer && time.Now().UnixNano() < c.classicUntil.Load() {
+		m = classic
+		newer = false
+	}
+	err := send(m)
+	if !c.refusesLayout(err) {
+		return err
+	}
+	if newer {
+		if err = send(classic); !c.refusesLayout(err) {
+			c.classicUntil.Store(time.Now().Add(classicFor).UnixNano())
+			return err
+		}
+	}
+	if bare, ok := m.WithBasicBlocks(); ok {
+		if err = send(bare); !c.refusesLayout(err) {
+			return err
+		}
+	}
+	return send(m.WithoutBlocks())
+}
+
+// refusesLayout reports whether Slack has refused the layout of a message, and logs Slack's reasons.
+func (c *Client) refusesLayout(err error) bool {
+	t := Classify(err)
+	if t.Scope() != ScopeLayout {
+		return false
+	}
+	var said slack.SlackErrorResponse
+	errors.As(err, &said)
+	c.log.Error("Slack rejected the layout of a message; sending a simpler one", "code", t.Code, "details", said.ResponseMetadata.Messages)
+	return true
+}
+
+// PostEphemeral shows m to one person in a channel.
+func (c *Client) PostEphemeral(ctx context.Context, channel, who string, m view.Message) error {
+	return c.send(ctx, methodEphemeral, m, func(ctx context.Context, m view.Message) error {
+		_, err := c.api.PostEphemeralContext(ctx, channel, who, options(m)...)
+		return err
+	})
+}
+
+// Upload streams what write produces into a new file, in the channel or thread that at names.
+func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFileParameters,
+	write func(context.Context, io.Writer) error,
+) error {
+	// Wait for the rate limit before the upload's time limit begins.
+	if !grace.Sleep(ctx, c.limits.remaining(methodUpload)) {
+		return ctx.Err()
+	}
+	copying, stop := context.WithTimeout(ctx, uploadLimit)
+	defer stop()
+	pr, pw := io.Pipe()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		pw.CloseWithError(write(copying, pw))
+	}()
+	const maxSnippet = 1_000_000 // Slack shows a snippet in the thread, and refuses one above 1 MB.
+	if strings.HasSuffix(file.Filename, ".txt") && file.FileSize < maxSnippet {
+		file.SnippetType = "text"
+	}
+	file.Reader = pr
+	file.Channel = at.Channel
+	file.ThreadTimestamp = at.TS
+	err := c.call(ctx, methodUpload, uploadLimit, func(ctx context.Context) error {
+		_, err := c.api.UploadFileContext(ctx, file)
+		return err
+	})
+	stop()
+	pr.CloseWithError(io.ErrClosedPipe) // This stops the copying if Slack hasn't read everything.
+	<-done
+	return err
+}
+
+// OpenDirect returns the channel for direct messages with a person.
+func (c *Client) OpenDirect(ctx context.Context, user string) (at MessageRef, err error) {
+	err = c.call(ctx, methodOpenDirect, CallLimit, func(ctx context.Context) error {
+		ch, _, _, err := c.api.OpenConversationContext(ctx, &slack.OpenConversationParameters{Users: []string{user}})
+		if err == nil {
+			at.Channel = ch.ID
+		}
+		return err
+	})
+	return at, err
+}
+
+// PostDirect sends m to a person as a direct message.
+func (c *Client) PostDirect(ctx context.Context, user string, m view.Message) error {
+	at, err := c.OpenDirect(ctx, user)
+	if err == nil {
+		_, err = c.Post(ctx, at, m)
+	}
+	return err
+}
+
+// ChannelInfo looks up a channel. It needs the optional scope channels:read or groups:read.
+func (c *Client) ChannelInfo(ctx context.Context, id string) (*slack.Channel, error) {
+	ctx, cancel := context.WithTimeout(ctx, CallLimit)
+	defer cancel()
+	return c.retrying.GetConversationInfoContext(ctx, &slack.GetConversationInfoInput{ChannelID: id})
+}

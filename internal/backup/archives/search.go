@@ -1,0 +1,66 @@
+package archives
+
+import (
+	"strconv"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
+)
+
+// A search looks for one file in several backups, with a step for each. Such a step reads its archive as a stream, on the host or from
+// a copy. Its command gets two more arguments, which internal/nodescript/backup/paths/file.sh describes.
+
+// FlagFile makes a restore unpack only one file or folder.
+const FlagFile = "file"
+
+// NamesDump is the list of a form that has only the backups of databases.
+const NamesDump model.Named = "backup of a database"
+
+// SearchGoesOn is the exit status of a step whose backup lacks the file, or can't be read. Any other end skips the further backups.
+const SearchGoesOn = 3
+
+// These are the states that a step of a search prints when it has read its archive.
+const (
+	SearchListed    = "listed"    // The archive has the file, which isn't unpacked yet.
+	SearchFound     = "found"     // The file is unpacked.
+	SearchLink      = "link"      // The path, or a folder above it, is a link.
+	SearchAmbiguous = "ambiguous" // Several names look like the typed one.
+	SearchAbsent    = "absent"    // The archive lacks the path.
+	SearchEmpty     = "empty"     // The path is a folder without files.
+	SearchElsewhere = "elsewhere" // The source's path was a link, and nothing shows where it led.
+)
+
+const searchKey = "search:"
+
+// SearchID returns the ID of the step that searches a backup.
+func SearchID(backup, label string) model.StepID {
+	return model.StepID{Key: searchKey + backup, Label: label}
+}
+
+// SearchStep returns the step that gives a backup to a command on a node.
+func SearchStep(a backups.Archive, label, node string, argv []string) model.Step {
+	s := SearchID(a.Run, label).Probe(node, argv).Tolerated().WithLimit(FetchLimit)
+	s.Load = Delivery{Archive: a}.LoadStep().Load
+	return s
+}
+
+// IsSearch reports whether a step is one of a search.
+func IsSearch(s model.Step) bool { return strings.HasPrefix(s.Key, searchKey) }
+
+const unpackKey = "unpack:"
+
+// UnpackID returns the ID of one of a plan's steps that unpack a backup.
+func UnpackID(nth int, label string) model.StepID {
+	return model.StepID{Key: unpackKey + strconv.Itoa(nth), Label: label}
+}
+
+// UnpackStep is SearchStep for a command that mostly unpacks what it needs in its first pass. Its end skips no other step.
+func UnpackStep(nth int, a backups.Archive, label, node string, argv []string) model.Step {
+	s := SearchStep(a, label, node, argv)
+	s.Key = UnpackID(nth, label).Key
+	return s
+}
+
+// IsStream reports whether a step reads its archive as a stream.
+func IsStream(s model.Step) bool { return IsSearch(s) || strings.HasPrefix(s.Key, unpackKey) }

@@ -1,0 +1,200 @@
+package backup
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/text/prose"
+)
+
+// A restore exports the cluster before it wipes anything. This file has the parts of that export, which run inside the restore's run.
+// The archive isn't compared with earlier ones, because people restore a cluster that has lost data.
+
+// wholeExport is the request whose checks and commands the export uses.
+var wholeExport = model.Request{Operation: "export cluster"}
+
+const (
+	// keySuffix keeps the keys of the export's steps apart from those of the steps that bring a backup to the node.
+	keySuffix = ":" + backups.BeforeRestore
+	// factWayBack is the key of the plan's fact that has the archive's path.
+	factWayBack = "way-back"
+)
+
+// BeforeRestore is the plan of the export that precedes a restore.
+type BeforeRestore struct {
+	Steps    []model.Step // Steps is empty if a finding stops the export.
+	Fact     model.Fact
+	Findings model.Findings
+	// CoreBytes is the space that the archive is expected to take on the core's own disks.
+	CoreBytes int64
+}
+
+// ChecksBeforeRestore returns the probes that PlanBeforeRestore needs, besides those of the import. They tolerate failures, so that the
+// plan can offer a restore without the export.
+func ChecksBeforeRestore(c model.Cluster) []model.Step {
+	dir, _, temp, err := exportNames(wholeExport, c)
+	if err != nil {
+		return nil // PlanBeforeRestore reports the error.
+	}
+
+	node := c.StepNode(archives.ExportNode(wholeExport, c))
+	probes := append(precheck.Probes(c, needsBeforeRestore(c)), targetProbe(archives.TargetID, node, dir, nameBeforeRestore(c), temp))
+	for i := range probes {
+		probes[i].Tolerate = true
+	}
+	return probes
+}
+
+// needsBeforeRestore returns the preconditions of the export. The import already checks the core for other jobs.
+func needsBeforeRestore(c model.Cluster) []precheck.Need {
+	needs := []precheck.Need{{Check: precheck.FilesystemNode, Node: model.Core}}
+	if node := c.StepNode(archives.ExportNode(wholeExport, c)); node != model.Core {
+		needs = append(needs, precheck.Need{Check: precheck.NoOtherJob, Node: node},
+			precheck.Need{Check: precheck.CoreReaches, Node: node, Warn: true})
+	}
+	return needs
+}
+
+func nameBeforeRestore(c model.Cluster) string {
+	const withRunID = true
+	return strings.TrimSuffix(archiveName(c, withRunID), ".tgz") + "-" + backups.BeforeRestore + ".tgz"
+}
+
+// PlanBeforeRestore plans the export from the results of ChecksBeforeRestore.
+func PlanBeforeRestore(c model.Cluster, rs model.Results) BeforeRestore {
+	_, _, temp, err := exportNames(wholeExport, c)
+	if err != nil {
+		return BeforeRestore{Findings: model.Findings{model.FindingOf(model.Stop, err)}}
+	}
+
+	var checked model.Plan
+	precheck.Apply(&checked, c, needsBeforeRestore(c), rs)
+
+	base := nameBeforeRestore(c)
+	target, _ := rs.Of(archives.TargetID, "")
+	seen := model.KeyValues(target.Output)
+	if f, isBad := (archives.TargetArg{Value: c.BackupDir, Word: "backup.directory"}).Finding(target, seen, base); isBad {
+		return BeforeRestore{Findings: append(checked.Findings, f)}
+	}
+
+	c.History = historyOfBackups(c)
+	node := archives.ExportNode(wholeExport, c)
+	dest := destinationOf(c, c.StepNode(node), base, temp, seen)
+	checked.Findings.Add(spaceFindings(c, seen, node)...)
+	checked.Findings.Add(archives.MountFindings(c, dest.node, dest.dir, dest.mount)...)
+	if _, isStopped := checked.Stopped(); isStopped {
+		return BeforeRestore{Findings: checked.Findings}
+	}
+
+	export := BeforeRestore{
+		Steps:    stepsBeforeRestore(c, dest),
+		Fact:     model.Fact{Key: factWayBack, Name: "export before the restore", Value: dest.target},
+		Findings: checked.Findings,
+	}
+	if dest.node == model.Core && !dest.mount.Remote() {
+		export.CoreBytes = archives.UsualSize(c.History)
+	}
+	return export
+}
+
+// historyOfBackups returns what the checks of an export's directory need: the cluster's own archives, and the size of its last backup.
+func historyOfBackups(c model.Cluster) (h model.History) {
+	for _, a := range archives.Listed(c) {
+		if a.Cluster == c.Name && a.File == "" {
+			h.Earlier = append(h.Earlier, a)
+		}
+	}
+	if last := c.History.Backup; last != nil {
+		h.Sizes = []int64{last.Size}
+	}
+	return h
+}
+
+func stepsBeforeRestore(c model.Cluster, dest destination) []model.Step {
+	steps := exportSteps(wholeExport, c, dest)
+	for i := range steps {
+		step := &steps[i]
+		// A suspect archive is kept, and its step exits with 0. It is no way back, so the restore must stop there.
+		if step.Key == stepKeep.Key {
+			step.Enforced = true
+			step.Expect = &model.Expect{Match: "^verdict=" + backups.Verified + "$", Else: "the archive is suspect"}
+		}
+		if step.Key != model.StepExport.Key {
+			step.Key += keySuffix
+		}
+	}
+	return steps
+}
+
+// ExportsFirst reports whether the plan of a restore has the export.
+func ExportsFirst(p model.Plan) bool { return slices.ContainsFunc(p.Steps, NamesArchiveBeforeRestore) }
+
+// NamesArchiveBeforeRestore reports whether a step gives the archive its name. After that step, the archive is complete.
+func NamesArchiveBeforeRestore(s model.Step) bool { return s.Key == stepKeep.Key+keySuffix }
+
+// AlignBeforeRestore is the AlignPlan of a restore. The time in the archive's name needs no new approval.
+func AlignBeforeRestore(shown, later model.Plan) model.Plan {
+	return withTimedName(factWayBack, shown, later)
+}
+
+// resultsBeforeRestore returns the results of the export's steps, under the keys that they have in a plain export.
+func resultsBeforeRestore(rs model.Results) (own model.Results) {
+	for _, result := range rs {
+		key, hasSuffix := strings.CutSuffix(result.Key, keySuffix)
+		if hasSuffix || key == model.StepExport.Key {
+			result.Key = key
+			own = append(own, result)
+		}
+	}
+	return own
+}
+
+// HasBegunBeforeRestore reports whether a restore has reached its export.
+func HasBegunBeforeRestore(rs model.Results) bool { return len(resultsBeforeRestore(rs)) > 0 }
+
+// FixBeforeRestore returns the fix for a failed export. It is empty if alsbot knows none.
+func FixBeforeRestore(rs model.Results) model.Advice {
+	return exportAdvice(backups.Archive{}, resultsBeforeRestore(rs)).Specific()
+}
+
+// FiguresBeforeRestore is the ComputeFigures of a restore.
+func FiguresBeforeRestore(_ model.Request, c model.Cluster, rs model.Results) []int64 {
+	c.History = model.History{}
+	return exportFigures(wholeExport, c, resultsBeforeRestore(rs))
+}
+
+// ArchiveBeforeRestore returns the archive that a restore has exported. Its Path is empty if the export has left none. why is a clause
+// that says what went wrong, and is empty for a verified archive.
+func ArchiveBeforeRestore(c model.Cluster, rs model.Results) (a backups.Archive, why string) {
+	c.History = model.History{}
+	rs = resultsBeforeRestore(rs)
+	keep, _ := rs.Of(stepKeep, "")
+	named := model.KeyValues(keep.Output)
+
+	// The worker fails the step that keeps a suspect archive, although its command has worked.
+	if named["path"] != "" {
+		keep.Trouble = ""
+		rs = append(rs, keep)
+	}
+
+	a, found := newArchive(wholeExport, c, rs)
+	if a.Verdict == backups.Failed {
+		return backups.Archive{}, found.Misses[0].Found.Value
+	}
+	if named["path"] == "" {
+		return backups.Archive{}, cmp.Or(prose.Uncapitalized(keep.Trouble), "the archive didn't get its name")
+	}
+
+	a.Path = named["path"]
+	a.Operation = wholeExport.Operation
+	a.Contents = backups.BeforeRestore
+	if a.Verdict == backups.Suspect {
+		return a, "the archive is suspect: " + found.Missing()
+	}
+	return a, ""
+}

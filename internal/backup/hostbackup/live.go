@@ -1,0 +1,143 @@
+package hostbackup
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/model/coverage"
+	"alsbot/internal/model/source"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// This file is about running database servers whose files are below the paths of an archive. A server that the run dumps stays out of
+// the archive. Any other one is paused if pause.go allows that, and otherwise makes the backup incomplete.
+
+// claimDataDirectories keeps the files of each server that the run dumps out of all archives. Call it after all series are listed.
+func (l *listing) claimDataDirectories(sources []source.Source) {
+	for _, s := range l.servers {
+		if directory := l.directoryOf(s); directory != "" && l.dumpsAll(s, sources) {
+			l.claims = append(l.claims, claim{directory, s.Part})
+		}
+	}
+}
+
+// directoryOf returns the real path on the host in which a running server works, or "".
+func (l *listing) directoryOf(s server) string {
+	if s.Container() == "" {
+		return s.directory
+	}
+
+	c, _ := l.facts.containerOf("", "", s.Container())
+	for _, p := range l.facts.processes {
+		if m := c.mountOf(p.directory); p.where == "/"+c.name && s.Kind.StandsFor(source.Kind(p.product)) && m.source != "" {
+			return l.facts.Real(m.source) + strings.TrimPrefix(p.directory, m.target)
+		}
+	}
+	return ""
+}
+
+// dumpsAll reports whether the run dumps all databases of a server, apart from those that are left out on purpose.
+func (l *listing) dumpsAll(s server, sources []source.Source) bool {
+	dumped := map[string]bool{}
+	for _, work := range l.series {
+		if s.Includes(work.Part) {
+			if work.Obstacle != "" {
+				return false
+			}
+			dumped[work.Part.Database] = true
+		}
+	}
+
+	// A source of all databases lacks only those that it excludes.
+	isAll := slices.ContainsFunc(sources, func(one source.Source) bool { return len(one.Names) == 0 && one.Covers(s.Part) })
+	for _, name := range s.databases {
+		isNeedless := ofRestore.MatchString(name) || s.Kind == source.PostgreSQL && name == "postgres"
+		isExcluded := isAll && !slices.Contains(s.closed, name)
+		if !dumped[name] && !isNeedless && !isExcluded {
+			return false
+		}
+	}
+	return !s.obstacle.isSet() && len(dumped) > 0
+}
+
+// liveServer is a server whose files an archive has read while it ran, as live.sh has printed it.
+type liveServer struct {
+	source.Part
+	isReachable bool // A source can dump the server.
+	container   string
+	dir         string
+}
+
+var liveLine = regexp.MustCompile(`^live=(postgresql|mariadb|mysql|mongodb) (source|container|other):([\w./,-]*) (/.*)$`)
+
+func readLiveServers(output []byte) (found []liveServer) {
+	for _, line := range printed.Lines(output) {
+		m := liveLine.FindStringSubmatch(line)
+		if m == nil {
+			continue
+		}
+
+		s := liveServer{Kind: source.Kind(m[1]), isReachable: m[2] == "source", dir: m[4]}
+		switch name := m[3]; {
+		case s.isReachable:
+			s.Server = name
+		case s.Kind.HasServers() && isLastingName(name):
+			s.Server, s.container = source.ServerIn(name), name
+			s.isReachable = true
+		default:
+			s.container = name
+		}
+		found = append(found, s)
+	}
+	return found
+}
+
+// noteLiveServers gives a new archive the gap of its running servers. That gap is intended if backup.ignore names them all.
+func noteLiveServers(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) {
+	gap := source.Note{Kind: source.Live, IsIntended: true}
+	var fixes []string
+	for _, s := range readLiveServers(res.Output) {
+		gap.Subjects = append(gap.Subjects, s.title()+" in "+s.dir)
+
+		item := coverage.Item{Product: string(s.Kind), Server: s.Server, Container: s.container, Stack: work.Part.Stack, Path: s.dir}
+		if !termsOn(c, work.Node).IgnoresServer(item) {
+			gap.IsIntended = false
+			fixes = append(fixes, cmp.Or(whyNotPaused(s.container, res, c), s.fix(work)))
+		}
+	}
+
+	if len(gap.Subjects) > 0 {
+		fixes = prose.Unique(fixes)
+		gap.Fix = strings.Join(fixes[:min(len(fixes), maxRemarks)], " ")
+		a.Notes = append(a.Notes, gap)
+	}
+}
+
+// title names the server. MongoDB is the only product here that is no kind of source.
+func (s liveServer) title() string {
+	title := cmp.Or(s.Kind.Title(), "MongoDB")
+	if s.container != "" {
+		return title + " of the container " + s.container
+	}
+	return strings.TrimSpace(title + " " + s.Server)
+}
+
+// fix says how the server gets a backup that can be trusted.
+func (s liveServer) fix(work model.SeriesWork) string {
+	if s.isReachable {
+		return "Add `" + coverage.Line(source.Source{Kind: s.Kind, Container: s.container, On: []string{work.Node}}) + "` to backup.sources."
+	}
+
+	leaveOut := "add " + printed.QuotedName(s.dir, maxQuoted) + " to `exclude`"
+	isListed := func(path string) bool { return source.IsWithin(path, s.dir) }
+	if i := slices.IndexFunc(work.Part.Paths, isListed); i >= 0 && work.Part.Kind == source.Paths {
+		leaveOut = "remove " + source.Quoted(work.Part.Paths[i]) + " from `paths`"
+	}
+	return fmt.Sprintf("Dump %s with a hook, as %s shows. Then %s.", s.title(), source.PageOfDumps, leaveOut)
+}

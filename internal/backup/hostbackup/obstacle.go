@@ -1,0 +1,262 @@
+package hostbackup
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
+	"alsbot/internal/model/coverage"
+	"alsbot/internal/model/source"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
+)
+
+// obstacle says, as a clause, why something can't be done or has failed, and what to do about that.
+type obstacle struct {
+	why string
+	fix model.Advice
+}
+
+func (o obstacle) isSet() bool { return o.why != "" }
+
+// maxQuoted is how many characters of a program's error a message has.
+const maxQuoted = 220
+
+var makeRoom = model.Advise("Make room there. alsbot leaves a tenth of each disk free, up to 5 GiB.")
+
+// problems has the words for each problem that the scripts print. What the script has printed as `why` follows them.
+var problems = map[string]obstacle{
+	"sudo":      {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
+	"directory": {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
+	"cleanup":   {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
+	"throwaway": {"the throw-away container couldn't be removed", model.Advise("Check Docker there. The next backup tries again.")},
+	"path":      {"a path doesn't exist", model.Advise("If it is lost, restore it. Otherwise correct `paths` or `on` in backup.sources.")},
+	"inside":    {"a path leads into the backup directory", model.Advise("Correct backup.sources, or change backup.directory.")},
+	"secret": {"alsbot's own secrets stay out of every backup",
+		model.Advise("Remove that path from backup.sources, and save it as docs/host-backups.md#save-alsbots-own-keys shows.")},
+	"excluded":   {"a pattern of exclude matches a whole path", model.Advise("Correct backup.sources.")},
+	"switch":     {why: "it couldn't be put in its place"},
+	"set_beside": {why: "it couldn't get its name"},
+	"replica":    {"the server has become a replica", model.Advise("Restore on its primary, with --node.")},
+	"limit":      {"the server's sql_select_limit would hide a part of the database from the dump", model.Advise("Raise it.")},
+	"room":       {"the disk has too little room", makeRoom.And(archives.RemoveOld)},
+	"size":       {"the file would be larger than backup.max_size", model.Advise("If that size is right, raise the limit.")},
+	"dump":       {why: "the data couldn't be saved"},
+	"damaged":    {why: "the new file can't be read to its end"},
+	"missing":    {"a file is gone", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
+	"altered":    {"a file has changed", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
+	"unreadable": {"a file can't be read now", model.Advise("Check its disk, and its owner.")},
+	"scratch":    {why: "the throw-away server didn't start"},
+	"volume":     {why: "Docker couldn't create the volume"},
+	"stop":       {why: "Docker couldn't stop the containers"},
+	"start":      {why: "its containers don't start"},
+	"replace":    {why: "the database couldn't be put in its place"},
+	"fill":       {why: "it doesn't load"},
+	"search":     {why: "the archive couldn't be searched"},
+	"unpack":     {why: "it couldn't be unpacked"},
+	problemLoad:  {why: "it doesn't load"},
+}
+
+const problemLoad = "load"
+
+// obstacleOf says why a script hasn't succeeded.
+func obstacleOf(res model.Result) obstacle {
+	seen := model.KeyValues(res.Output)
+	problem, isKnown := problems[seen["problem"]]
+	notes := readNotes(res)
+	broken, isBroken := notes.Of(source.Broken)
+	if profile, ok := notes.Of(source.AppArmor); ok {
+		problem.fix = model.Advise("AppArmor may forbid its directory in /var/tmp. Check the profile %s.", profile.Names())
+	}
+	switch {
+	case res.Key == "":
+		return obstacle{why: "its step didn't run"}
+	case res.Unreachable, res.Cause == cause.Unreachable:
+		return obstacle{"the host is unreachable", model.Advise("Check that the host is up. If it is gone, remove it from the config.")}
+	case res.Trouble != "":
+		return obstacle{printed.Printable(res.Trouble, maxQuoted), res.Fix.AsSentence()}
+	case seen["full"] != "":
+		return problems["room"]
+	case containerTrouble(seen).isSet():
+		return containerTrouble(seen)
+	case res.Exit > 128:
+		return obstacle{why: "the command was killed"}
+	case !isKnown:
+		return obstacle{why: fmt.Sprintf("the command ended with status %d%s", res.Exit, failure.LastWords(res.Output))}
+	case isBroken:
+		return obstacle{why: problems[problemLoad].why + ": " + broken.Names()}
+	case immovable(notes).isSet():
+		return immovable(notes)
+	case seen["why"] != "":
+		problem.why += ": " + printed.Quotation(seen["why"], maxQuoted)
+	}
+	if seen["problem"] == "dump" { // The dumper doesn't read a password that is only in the group [mysql].
+		problem.fix = allowLogin(seen["why"])
+	}
+	return problem
+}
+
+// refusedLogin matches the errors with which MariaDB and MySQL refuse a login.
+var refusedLogin = regexp.MustCompile(`(?i)\berror:? (1045|1698)\b`)
+
+// allowLogin says what to do if a program's error is a refused login. For any other error, the advice is empty.
+func allowLogin(complaint string) model.Advice {
+	if !refusedLogin.MatchString(complaint) {
+		return model.Advice{}
+	}
+	return model.Advise("Write the lines `[client]` and `password=\"…\"` with root's database password into /root/.my.cnf there, " +
+		"with mode 600.")
+}
+
+// immovable returns the obstacle of the live tables that a switch can't move, if some notes have any.
+func immovable(notes source.Notes) obstacle {
+	if tables, ok := notes.Of(source.Damaged); ok {
+		return obstacle{"the live table " + tables.Names() + " is damaged, and the server can't move it aside",
+			model.Advise("If you want to repair it later, copy its files from the server's data directory. " +
+				"Then drop it with DROP TABLE, and restore again.")}
+	}
+	if tables, ok := notes.Of(source.Outside); ok {
+		return obstacle{"the live table " + tables.Names() + " has a DATA DIRECTORY, and the server would lose it in the switch",
+			model.Advise("Restore with --beside. Or dump the table if you need its rows, drop it with DROP TABLE, and restore again.")}
+	}
+	if keys, ok := notes.Of(source.Referrer); ok {
+		return obstacle{"the foreign key " + keys.Names() + " would follow its table into the old database",
+			model.Advise("Restore with --beside. Or drop that key with ALTER TABLE, restore again, and add the key afterwards.")}
+	}
+	return obstacle{}
+}
+
+// resultOf returns the result of the step of a series, and whether that has run. rs has the results of its host.
+func resultOf(work model.SeriesWork, rs model.Results) (model.Result, bool) {
+	return rs.Of(stepOf("", work.Part), work.Node)
+}
+
+// outcomeOf returns what the step of a series has printed, or why it has no result. rs has the results of its host.
+func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[string]string, obstacle) {
+	if work.Obstacle != "" {
+		return nil, obstacle{work.Obstacle, work.Fix}
+	}
+	res, ran := resultOf(work, rs)
+	seen := model.KeyValues(res.Output)
+	if ran && res.OK() {
+		return seen, obstacle{}
+	}
+	// A failed preparation or a lost contact explains all later failures.
+	for _, earlier := range rs {
+		if (earlier.Key == stepPrepare.Key && !earlier.OK()) || (!ran && earlier.Cause == cause.Unreachable) {
+			return nil, obstacleOf(earlier)
+		}
+	}
+	o := obstacleOf(res)
+	if s := work.Part.Snapshot; s != nil {
+		o = repository{c.Name, work.Node, s.Repository}.obstacleOf(res)
+	}
+	if problem := seen["problem"]; (problem == "room" || problem == "size") && work.Path != "" && work.Part.Ending() == ".tgz" {
+		o.fix = o.fix.And(archives.UseRestic(slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Incremental })))
+	}
+	if seen["problem"] == "path" && len(work.Part.Paths) == 1 {
+		o.fix = ifLost(work.Node, work.Part.Paths[0])
+	}
+	return seen, o
+}
+
+// failures collects the series that have failed, so that a message says each cause once.
+type failures struct {
+	causes []obstacle
+	of     map[string][]model.SeriesWork
+}
+
+func (f *failures) add(work model.SeriesWork, o obstacle) {
+	if f.of == nil {
+		f.of = map[string][]model.SeriesWork{}
+	}
+	if f.of[o.why] == nil {
+		f.causes = append(f.causes, o)
+	}
+	f.of[o.why] = append(f.of[o.why], work)
+}
+
+// sentence says which series have failed for a cause. It begins with the given words.
+func (f *failures) sentence(lead string, o obstacle) string {
+	var names, hosts []string
+	for _, work := range f.of[o.why] {
+		names = append(names, work.Part.Name())
+		hosts = append(hosts, work.Node)
+	}
+	names = prose.Unique(names)
+	if len(names) > 2 {
+		names = []string{fmt.Sprintf("%d series", len(f.of[o.why]))}
+	}
+	return fmt.Sprintf("%s %s on %s: %s", lead, strings.Join(names, " and "), prose.NameOrCount(prose.Unique(hosts), "host"), o.why)
+}
+
+// report fails a verdict if any series has failed.
+func (f *failures) report(v *model.Verdict, lead string) {
+	for _, o := range f.causes {
+		v.Outcome = model.Failed
+		v.Account.Wrong = append(v.Account.Wrong, f.sentence(lead, o))
+		v.Next = v.Next.Or(o.fix)
+	}
+}
+
+// details lists each series with its cause, unless the summary has all of them.
+func (f *failures) details() string {
+	isCounted := func(o obstacle) bool { return len(f.of[o.why]) > 2 }
+	if len(f.causes) < 2 || (len(f.causes) <= model.MaxProblems && !slices.ContainsFunc(f.causes, isCounted)) {
+		return ""
+	}
+	var b strings.Builder
+	for _, o := range f.causes {
+		b.WriteString("\n" + prose.Sentence(o.why) + "\n")
+		for _, work := range f.of[o.why] {
+			b.WriteString("  " + work.Part.Name() + " on " + work.Node + "\n")
+		}
+	}
+	return b.String()
+}
+
+// noteSweeps remarks on the hosts that still have temporary data.
+func noteSweeps(v *model.Verdict, rs model.Results) {
+	var hosts []string
+	for _, res := range rs {
+		if isSweep(res) && !res.OK() {
+			hosts = append(hosts, res.Node)
+		}
+	}
+	if len(hosts) > 0 {
+		v.AddRemark("Temporary data may be left on "+prose.NameOrCount(prose.Unique(hosts), "host")+", until this command runs again",
+			model.Advice{})
+	}
+}
+
+// withTable adds a table with a row for each series to a verdict, and some details below it. A long one goes into a file.
+func withTable(v model.Verdict, rows [][]string, details string) model.Verdict {
+	v.Report = prose.Table(rows) + details
+	if len(rows) > model.FewHosts+1 {
+		v.Sheet = v.Report
+		v.Abridged = new(string)
+	} else {
+		v.Table = rows
+	}
+	return v.WithSummary()
+}
+
+// ifRetired names the call of setup that takes some data out of a host's sources.
+func ifRetired(host, data string) model.Advice {
+	return model.Advise("If it is gone for good, run %s on the alsbot host.", model.Code("alsbot setup --ignore "+shell.Quote(host+":"+data)))
+}
+
+// ifLost is the advice for a path that a host no longer has.
+func ifLost(host, path string) model.Advice {
+	if slices.ContainsFunc(coverage.Roots, func(root string) bool { return root != path && source.IsWithin(path, root) }) {
+		return model.Advise("If it is lost, restore it. Otherwise run %s on the alsbot host, which then follows the folder around it.",
+			model.Code("alsbot setup "+shell.Quote(host)))
+	}
+	return model.Advise("If it is lost, restore it.").And(ifRetired(host, path))
+}

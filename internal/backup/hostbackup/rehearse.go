@@ -1,0 +1,242 @@
+package hostbackup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/model/source"
+	"alsbot/internal/text/prose"
+)
+
+const rehearseName = "backups rehearse"
+
+// Rehearsal returns `backups rehearse` for plain hosts. There it needs no scratch cluster, and destroys nothing.
+func Rehearsal() model.Operation {
+	return model.Operation{
+		Name: rehearseName, Family: archives.Family, Effect: model.FixedEffect(model.Change),
+		NeedsSources: true, Survey: true, Archives: true,
+		Summary: "load a backup into a throw-away server or directory, and count what is there",
+		Listing: model.Listing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
+		Detail: "`latest` stands for the last verified backup of every series. A schedule can run it.\n" +
+			"The rehearsal runs on the backup's own host. It checks for room first, touches no live data, and removes what it has loaded.\n" +
+			"For an incremental source, restic reads the repository's data: all of it, or above 10 GiB one quarter after the other.",
+		Proof:   "the backup loads without an error. `backups` then shows it as `restored`.",
+		Example: "backups rehearse latest @web",
+		Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
+			Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
+		Flags: []model.Flag{
+			{Name: model.FlagNode, Kind: model.KindHost, Help: "with an ID, the host that rehearses it; with `latest`, only this host's backups"},
+			serverFlag,
+		},
+		// `latest` stays in the request, and means every series.
+		ChooseLatest: func(r model.Request, _ model.Cluster) (model.Request, error) { return r, nil },
+		Checks:       checksOfRehearsal,
+		Plan: func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+			if r.Arg(0) == model.Latest {
+				return planRehearsalOfAll(r, c, rs)
+			}
+			return planRehearsal(r, c, rs)
+		},
+		Judge: judgeRehearsal,
+
+		LeavesPartialChange: model.NoStep, AlignPlan: withPresentSeries,
+	}
+}
+
+// checksOfRehearsal keeps a container's dump away from the host's programs. Its SQL would run under the account of the host's live data.
+func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
+	named := r.Flag(flagServer)
+	if r.Arg(0) == model.Latest {
+		hasContainer := slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Container != "" || s.Kind == source.Compose })
+		if hasContainer && named != "" && !ofCluster.MatchString(named) {
+			return nil, model.Refuse(model.Advise("Leave --server out, or write an ID in the place of latest.").NeedingOtherWords(),
+				"`latest` rehearses each container's backups on its own image")
+		}
+		return lookAtSources(r, c)
+	}
+	if a, _, err := namedBackup(r, c); err == nil && a.Source.Container() != "" && containerFor(*a.Source, named) == "" {
+		return nil, model.Refuse(model.Advise("Name a container with --server, or leave it out.").NeedingOtherWords(),
+			"backup %s is from a container, so it is rehearsed only in one", a.Run)
+	}
+	return lookAtTarget(r, c)
+}
+
+// lookAtSources lists the servers of all series that `latest` stands for.
+func lookAtSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
+	hosts, err := HostsWithSources(r, c)
+	round := archives.LastRound(c.History.Archives)
+	for _, host := range hosts {
+		scopes := scopesOf(sourcesOn(c, host), r.Flag(flagServer))
+		for _, part := range partsToRehearse(sourcesOn(c, host), host, round) {
+			if part.Stack != "" {
+				scopes = append(scopes, part)
+			}
+		}
+		probes = append(probes, siteOf(c, host).look(scopes, ""))
+	}
+	return probes, err
+}
+
+// emptyServer is the room that a throw-away database server takes with its logs.
+const emptyServer = 200 << 20
+
+// rehearse returns the step that rehearses one file. accounts is the zero Archive if the file needs none.
+func (s site) rehearse(part source.Part, file, accounts backups.Archive) model.Step {
+	need := unpackedSize(file)
+	if part.Kind.HasServers() {
+		need = prose.AddSizes(need, emptyServer)
+	}
+	return s.act(stepOf("rehearse", *file.Source), rehearse, part, strconv.FormatInt(need, 10), file.Path, file.SHA256,
+		accounts.Path, accounts.SHA256)
+}
+
+func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
+	t, err := findTarget(&p, r, c, rs)
+	if err != nil || isStopped(p) {
+		return p, err
+	}
+	t.supply(&p, r, c, rs)
+	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.backup.Source.Lasting(), Backup: t.backup.Run}}
+	if s := archives.SnapshotOf(t.backup); s != nil {
+		p.Series[0].Part.Snapshot = s
+		p.Steps = []model.Step{readData(c, t.backup, t.site.host)}
+		return p, requireRepository(c, t.backup, t.site.host)
+	}
+	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}, t.part), t.after)
+	return p, nil
+}
+
+// requireRepository refuses to rehearse a snapshot on a host that doesn't have the keys anyway, because a rehearsal needs no approval.
+func requireRepository(c model.Cluster, a backups.Archive, host string) error {
+	if repositoryOf(a).probe(c, host).Secret != "" {
+		return nil
+	}
+	return model.Refuse(model.Advise("Rehearse it on its own host, or run %s.",
+		archives.ResticCommand(repositoryOf(a).address, "check --read-data")).NeedingOtherWords(),
+		"backup %s is in restic, and %s doesn't get that repository's password", a.Run, host)
+}
+
+func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
+	hosts, err := HostsWithSources(r, c)
+	if err != nil {
+		return p, err
+	}
+	p.Facts = []model.Fact{sourcesFact(c)}
+	newest := map[string]backups.Archive{}
+	for _, a := range archives.NewestUsable(c) {
+		newest[a.Series()] = a
+	}
+	round := archives.LastRound(c.History.Archives)
+	byNode := rs.ByNode()
+	var checks []model.Step
+	for _, name := range hosts {
+		h := readHost(c, name, byNode[name])
+		var steps []model.Step
+		var parts []source.Part
+		for _, part := range partsToRehearse(sourcesOn(c, name), name, round) {
+			a, isGood := newest[backups.Archive{Source: &part, File: part.Name(), Node: name}.Series()]
+			into, why := h.serverFor(part, cmp.Or(source.ServerIn(part.Container()), r.Flag(flagServer)))
+			var accounts backups.Archive
+			if isGood {
+				accounts = append(AccountsOf(c.History.Archives, a), backups.Archive{})[0]
+			}
+			switch {
+			case !isGood:
+				why = obstacle{"it has no verified backup", archives.TakeOneOnHosts(c)}
+			case c.Scheduled && a.AdoptedFrom+accounts.AdoptedFrom != "":
+				why = obstacle{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
+			}
+			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part.Lasting(), Backup: a.Run, Obstacle: why.why, Fix: why.fix})
+			switch s := archives.SnapshotOf(a); {
+			case why.isSet():
+			case s != nil:
+				p.Series[len(p.Series)-1].Part.Snapshot = s
+				checks = append(checks, readData(c, a, name))
+			default:
+				part.Server = into.Server
+				steps = append(steps, h.rehearse(part, a, accounts))
+				parts = append(parts, part)
+			}
+		}
+		if len(steps) > 0 {
+			p.Steps = append(p.Steps, h.lane(steps, parts...)...)
+		}
+	}
+	p.Steps = withChecks(p.Steps, c, model.UniqueSteps(checks))
+	warnOfObstacles(&p, "No test restore of")
+	return p, nil
+}
+
+// partsToRehearse returns the series that a host's sources had in its last backup, and those that no backup has had yet.
+func partsToRehearse(sources []source.Source, host string, round []backups.Archive) (parts []source.Part) {
+	for _, a := range round {
+		if a.Node == host {
+			parts = append(parts, *a.Source)
+		}
+	}
+	return source.Present(sources, parts)
+}
+
+func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
+	rows := [][]string{{"HOST", "WHAT", "RESULT", "BACKUP"}}
+	byNode := rs.ByNode()
+	var failed failures
+	var noted noteWriter
+	restored := 0
+	for _, work := range p.Series {
+		a, _ := archives.Recorded(c, work.Backup) // A series without a backup has an obstacle.
+		judge := judgeLoad
+		if work.Part.Snapshot != nil {
+			judge = judgeReading
+		}
+		result, why := judge(&v, c, p, work, byNode[work.Node])
+		if why.isSet() {
+			result = backups.Failed
+			failed.add(work, why)
+		} else {
+			restored++
+			res, _ := resultOf(work, byNode[work.Node])
+			noted.write(&v, "Test of "+work.Part.Name()+" on "+work.Node+": ", append(a.Notes.Gaps(), readNotes(res)...))
+			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Restored: c.PlannedAt()})
+		}
+		rows = append(rows, []string{work.Node, work.Part.Name(), result, work.Backup})
+	}
+	if restored > 0 {
+		v.Account.Result = fmt.Sprintf("%d of %s restored in a test", restored, prose.Count(len(p.Series), "backup"))
+	}
+	v.Account.Touched = []string{v.Account.Result, "No live data was touched"}
+	failed.report(&v, "No test restore of")
+	noteSweeps(&v, rs)
+	return archives.WithSupply(withTable(v, rows, failed.details()+noted.details.String()), c, p, rs)
+}
+
+// judgeLoad returns what a rehearsal has loaded of one file, or why it has failed. It records what is wrong with that file.
+func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.SeriesWork, rs model.Results) (string, obstacle) {
+	seen, why := outcomeOf(c, work, rs)
+	a, _ := archives.Recorded(c, work.Backup) // A series without a backup has an obstacle.
+	if !why.isSet() && (seen["state"] != "restored" || seen["count"] == "" || (seen["count"] == "0" && !isEmpty(a))) {
+		why = obstacle{why: "nothing was there after it was loaded"}
+	}
+	res, _ := resultOf(work, rs)
+	_, isBroken := readNotes(res).Of(source.Broken)
+	if isBroken && work.Part.Database != "" {
+		why.fix = model.Advise("Repair that in the live database, and take a new backup. To get the rest of this one, type %s.",
+			c.Command(Restore.Name, a.Run, "--"+flagBeside, "--"+flagPartial))
+	}
+	switch problem := seen["problem"]; {
+	case res.Trouble != "": // A time limit says nothing about the file.
+	case problem == problemLoad && seen["full"]+seen["container"] == "":
+		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, NotRestored: c.PlannedAt()})
+	case (problem == backups.Missing || problem == backups.Altered) && seen["why"] == a.Path && work.Node == a.Node:
+		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: problem})
+	}
+	return contents(work.Part, seen), why
+}

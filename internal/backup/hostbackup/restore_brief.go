@@ -1,0 +1,101 @@
+package hostbackup
+
+import (
+	"fmt"
+	"slices"
+
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/model/source"
+	"alsbot/internal/text/prose"
+)
+
+// brief tells approvers what comes from where, what it replaces, and where that stays.
+func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
+	a := t.backup
+	where := t.part.Name() + " on " + t.site.host + " of @" + c.Name
+	origin := originOf(c, a)
+	if a.Source.Container() != t.part.Container() {
+		p.Findings.Warn("Backup "+a.Run+" is from another server: "+a.File, model.Advice{})
+	}
+	proof, _ := a.Proof()
+	p.Brief = model.Brief{What: "Restore " + where + " from " + origin,
+		Extent: fmt.Sprintf("Backup %s: %s, %s old, %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()),
+			prose.Size(archives.DataSize(a)))}
+	if proof == backups.ProofRestored {
+		p.Brief.Extent += " It has passed a rehearsal" + archives.WhatWasRead(a) + "."
+	}
+	accounts := "Missing " + t.part.Kind.Traits().Account + "s are created."
+	kept := source.Quoted(keptName(t.part.Database, c.Run))
+	switch {
+	case !t.part.Kind.HasServers():
+		into := t.restoredDir()
+		p.Facts = append(p.Facts, model.Fact{Key: factInto, Name: "unpacks into", Value: into})
+		p.Brief.Risk = "No live file changes: the files go to " + source.Quoted(into) + "."
+	case t.part.Accounts:
+		p.Brief.Risk = accounts + " Existing ones keep their passwords."
+	case r.Has(flagBeside):
+		beside := source.Quoted(besideName(t.part.Database, c.Run))
+		p.Facts = append(p.Facts, model.Fact{Key: factBeside, Name: "loads it as", Value: beside})
+		p.Brief.What = "Load " + origin + " beside " + where
+		p.Brief.Risk = "Nothing is replaced: the backup becomes the database " + beside + "."
+	case !slices.Contains(t.server.databases, t.part.Database):
+		p.Brief.Risk = t.site.host + " has no such database now, so nothing is replaced."
+		p.Brief.Extent += " " + accounts
+	default:
+		p.Facts = append(p.Facts, model.Fact{Key: factKept, Name: "keeps the old data as", Value: kept})
+		p.Brief.Risk = "Replaces the whole live database, and ends its connections. The present data stays as " + kept + "."
+		p.Brief.Extent += " " + accounts
+		p.IfLost = model.Advise("The old data is whole. If the database %s exists, %s puts it back. Otherwise it is still live",
+			kept, undoCommand(r, c))
+	}
+	if r.Has(flagUndo) {
+		p.Brief.What = "Undo the restore of " + where
+		p.Brief.Extent = "Puts back the data that run " + r.Flag(flagUndo) + " has replaced."
+		return
+	}
+	if r.Has(flagPartial) {
+		p.Brief.Extent += " What doesn't load is left out."
+	}
+	t.warnOfBackup(p, r, c)
+	if p.FactByKey(factKept).Value != "" {
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingNewerRows,
+			Text: "Rows that are newer than the backup leave " + source.Quoted(t.part.Database),
+			Fix:  model.Advise("To keep them and get single tables back, type %s.", commandWith(r, c, flagBeside, ""))})
+	}
+}
+
+// originOf names a backup by its host and its time.
+func originOf(c model.Cluster, a backups.Archive) string {
+	return archives.HostOf(c, a) + "'s backup of " + c.FormatTime(a.Taken())
+}
+
+// findingNewerRows is the key of the warning that offers --beside.
+const findingNewerRows = "newer-rows"
+
+// warnOfBackup says what is wrong with the backup, and names an older one of its series that is better.
+func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
+	a := t.backup
+	var better model.Advice
+	older := archives.Listed(c)
+	if i := slices.IndexFunc(older, func(o backups.Archive) bool {
+		return o.Cluster == a.Cluster && o.Series() == a.Series() && o.At.Before(a.At) && o.Good() && len(o.Notes.Gaps()) == 0
+	}); i >= 0 {
+		better = model.Advise("The newest backup without that fault is %s, of %s.", older[i].Run, c.FormatTime(older[i].Taken()))
+	}
+	warnOfSnapshot(p, a, a.Node != t.site.host || a.Cluster != c.Name || a.AdoptedFrom != "", !isInPlace)
+	if a.FailedRehearsal() && !r.Has(flagPartial) {
+		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", better)
+	}
+	if lost, lacks := a.Notes.Of(source.Departed); lacks {
+		p.Findings.Warn("Backup "+a.Run+": "+lost.String(), model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node)))
+	}
+	for _, n := range a.Notes.AtLeast(source.Concern) {
+		var fix model.Advice
+		if n.Kind.Class() == source.Gap {
+			fix = better
+		}
+		warnOfNote(p, a, n, a.Source.Kind.HasServers() && !r.Has(flagBeside), fix)
+	}
+}

@@ -1,0 +1,133 @@
+// Package hostbackup backs up, rehearses and restores the sources of plain hosts: the databases, paths and stacks of package source.
+// Each database is a series of its own. The package backup lists, copies and prunes the files.
+//
+// A rehearsal runs the code of a restore: the script's `load` works beside the live data, and only `switch` touches that. The name of the
+// old data has the run's ID, so --undo works after a run whose outcome is unknown. MySQL is a dialect of MariaDB's script. Scripts print
+// typed notes, which package source weighs and words. A container is one more way to reach a server, and has the same scripts.
+// restic is one more way to take an archive: its snapshots belong to the same series, and have the same retention.
+package hostbackup
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/source"
+	"alsbot/internal/nodescript"
+	"alsbot/internal/text/prose"
+)
+
+var (
+	lookScript    = nodescript.Load("backup/look.sh")
+	prepareScript = nodescript.Load("backup/prepare.sh")
+	sweepScript   = nodescript.Load("backup/sweep.sh")
+)
+
+// action is a script that works on one part of a source. Each kind of source has an entry file with that name.
+type action string
+
+const (
+	take     action = "take.sh"
+	rehearse action = "rehearse.sh"
+	restore  action = "restore.sh"
+	release  action = "release.sh" // Only servers in containers need this action.
+)
+
+var (
+	probeLook   = model.StepID{Key: "sources", Label: "list the databases and check the disks"}
+	stepPrepare = model.StepID{Key: "source-prepare", Label: "prepare the backup directory"}
+	stepSweep   = model.StepID{Key: "source-sweep", Label: "remove the temporary data"}
+)
+
+// site is one host in one run.
+type site struct {
+	host, cluster, run string
+	dir                string // dir is the backup directory.
+}
+
+func siteOf(c model.Cluster, host string) site { return site{host, c.Name, c.Run, c.BackupDir} }
+
+// tag stands for the host in the names of temporary files. Several hosts may share a directory.
+func (s site) tag() string { return model.DigestOf([]string{s.cluster, s.host})[:8] }
+
+// argv returns the command that runs a script with the arguments of common.sh, and further ones.
+func (s site) argv(script nodescript.Script, part source.Part, args ...string) []string {
+	return script.Command(append([]string{s.dir, s.tag(), s.run, string(part.Kind), part.Server, part.Database}, args...)...)
+}
+
+// step returns a step that changes no live data.
+func (s site) step(id model.StepID, script nodescript.Script, part source.Part, args ...string) model.Step {
+	step := id.Step(s.host, s.argv(script, part, args...))
+	step.Harmless = true
+	return step
+}
+
+// act returns the step that runs an action on one part of a source.
+func (s site) act(id model.StepID, a action, part source.Part, args ...string) model.Step {
+	return s.step(id, nodescript.Load(path.Join("backup", part.Kind.Traits().Script, string(a))), part, args...)
+}
+
+// look returns the probe whose result readHost reads. It lists the servers that some parts may be on, checks one of their databases
+// unless that is "", and checks that some paths exist.
+func (s site) look(scopes []source.Part, database string, paths ...string) model.Step {
+	return s.lookWith(lookScript, scopes, database, paths)
+}
+
+// lookWith is look for a script that ends like look.sh.
+func (s site) lookWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
+	var folders, containers []string
+	for _, part := range scopes {
+		if part.Container() == "" {
+			folders = append(folders, part.Kind.Traits().Script)
+		} else {
+			containers = append(containers, containerWord(part))
+		}
+	}
+	words := func(all []string) string { return strings.Join(prose.Unique(all), " ") }
+	subject := source.Part{Kind: source.Kind(words(folders)), Server: words(containers), Database: database}
+	return probeLook.Probe(s.host, s.argv(script, subject, args...)).Tolerated()
+}
+
+// containerWord returns the argument with which a script looks into the container of a part.
+func containerWord(part source.Part) string {
+	return part.Kind.Traits().Script + ":" + part.Container()
+}
+
+// keyRelease begins the keys of the steps that releases returns. The container's word follows.
+const keyRelease = "source-release:"
+
+// releases returns a clean-up for each container of some parts. A cancel ends the programs on the host, but none in a container.
+func (s site) releases(parts ...source.Part) (steps []model.Step) {
+	for _, part := range parts {
+		id := model.StepID{Key: keyRelease + containerWord(part), Label: "clean up in the container " + part.Container()}
+		if part.Container() != "" && !slices.ContainsFunc(steps, func(step model.Step) bool { return step.Key == id.Key }) {
+			steps = append(steps, s.act(id, release, source.Part{Kind: part.Kind, Server: part.Server}).AsCleanup().Tolerated())
+		}
+	}
+	return steps
+}
+
+// isSweep reports whether a result is that of a clean-up.
+func isSweep(res model.Result) bool {
+	return strings.HasPrefix(res.Key, stepSweep.Key) || strings.HasPrefix(res.Key, keyRelease)
+}
+
+func (s site) prepare() model.Step { return s.step(stepPrepare, prepareScript, source.Part{}) }
+
+// lane returns a host's steps between their preparation and their clean-up. Hosts work at once, and no failure stops a later step.
+// parts has what the steps work on.
+func (s site) lane(work []model.Step, parts ...source.Part) []model.Step {
+	steps := slices.Concat([]model.Step{s.prepare()}, work, s.releases(parts...),
+		[]model.Step{s.step(stepSweep, sweepScript, source.Part{}).AsCleanup()})
+	for i := range steps {
+		steps[i].Parallel = true
+		steps[i].Tolerate = true
+	}
+	return steps
+}
+
+// stepOf returns the ID of the step that works on a part.
+func stepOf(verb string, part source.Part) model.StepID {
+	return model.StepID{Key: "source:" + model.DigestOf(part.Lasting())[:12], Label: verb + " " + part.Name()}
+}

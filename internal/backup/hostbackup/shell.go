@@ -1,0 +1,82 @@
+package hostbackup
+
+import (
+	"regexp"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/source"
+	"alsbot/internal/text/shell"
+)
+
+// This file writes the commands for a database server that people paste into the shell of its host.
+
+// programInTemplate matches the name of a client in one of the commands of a kind of source.
+var programInTemplate = regexp.MustCompile(`<[\w-]+>`)
+
+// command fills in one of the commands of a kind of source. The values follow their placeholders, and are words for a shell.
+func (s server) command(template string, values ...string) model.Typed {
+	text := programInTemplate.ReplaceAllStringFunc(template, func(program string) string {
+		isFirstOfPipe := strings.Index(template, program) < strings.Index(template, " | ")
+		return s.client(strings.Trim(program, "<>"), !isFirstOfPipe)
+	})
+	return model.Typed(strings.NewReplacer(values...).Replace(text))
+}
+
+var socketOfPostgreSQL = regexp.MustCompile(`^(/[\w/.-]+)/\.s\.PGSQL\.(\d+)$`)
+
+// client returns the beginning of a command that runs a program against the server. A password is read inside its container.
+func (s server) client(program string, needsInput bool) string {
+	isPostgreSQL := s.Kind == source.PostgreSQL
+	switch {
+	case s.Container() == "" && isPostgreSQL:
+		return "sudo -u postgres " + program + " --cluster " + shell.Names(s.Server)
+	case s.Container() == "":
+		return "sudo " + program
+	}
+	words := []string{"sudo docker exec"}
+	if needsInput {
+		words = append(words, "-i")
+	}
+	if s.login.account != "" {
+		words = append(words, "-u", shell.Names(s.login.account))
+	}
+	words = append(words, shell.Names(s.Container()))
+	if password := "$" + s.login.variable; s.login.variable != "" {
+		if strings.HasSuffix(password, "_FILE") {
+			password = `$(cat "` + password + `")`
+		}
+		// A message would mask all that follows PGPASSWORD=, so the variable's name is an argument.
+		words = append(words, `sh -c 'export "$0=`+password+`"; exec "$@"'`, s.Kind.Traits().LoginVariable)
+	}
+	words = append(words, program)
+	if m := socketOfPostgreSQL.FindStringSubmatch(s.login.socket); m != nil {
+		words = append(words, "-h", m[1], "-p", m[2])
+	}
+	option := "-h localhost -u"
+	if isPostgreSQL {
+		option = "-U"
+	}
+	return strings.Join(append(words, option, clientWord(s.login.user, "USER")), " ")
+}
+
+// promotion returns the command that makes a replica a primary. Debian's command also works before PostgreSQL 12.
+func (s server) promotion() model.Typed {
+	if s.Kind == source.PostgreSQL && s.Container() == "" {
+		return model.Typed("sudo pg_ctlcluster " + shell.Names(s.Server) + " promote")
+	}
+	return s.command(s.Kind.Traits().Promote)
+}
+
+func databaseWord(name string) string { return clientWord(name, "DATABASE") }
+
+var plainForClients = regexp.MustCompile(`^[\pL\d_][\pL\d_.-]*$`)
+
+// clientWord returns a name if a database's client takes it as it is, and otherwise a placeholder. Quotes wouldn't help: a client reads
+// some names as options or as addresses, and whoever can create a database chooses its name.
+func clientWord(name, placeholder string) string {
+	if plainForClients.MatchString(name) {
+		return shell.Names(name)
+	}
+	return placeholder
+}

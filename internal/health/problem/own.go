@@ -1,0 +1,148 @@
+package problem
+
+import (
+	"strings"
+	"time"
+
+	"alsbot/internal/config"
+	"alsbot/internal/health/series"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/records/plainfiles"
+	"alsbot/internal/records/problemstore"
+	"alsbot/internal/runs"
+	"alsbot/internal/text/prose"
+	"alsbot/store"
+)
+
+// This file finds the problems of alsbot itself. It is the only one here that reads the store.
+
+// refusedFor is how long a recipient has to miss all notices before that is a problem.
+const refusedFor = 24 * time.Hour
+
+// ReadOwn returns the problems of alsbot itself.
+func ReadOwn(tx store.Tx, cfg *config.Config, now time.Time) (List, error) {
+	told, err := ReadTold(tx, problemstore.Itself, now)
+	if err != nil {
+		return List{}, err
+	}
+
+	s := ownSearch{search: newSearch(Facts{Now: now, Told: told}), tx: tx, cfg: cfg}
+	s.findUnsavedKeys()
+	for _, find := range []func() error{s.findUndecided, s.findFailedSnapshots, s.findRefusedNotices, s.findRefusedTokens} {
+		if err := find(); err != nil {
+			return List{}, err
+		}
+	}
+	return s.finish(), nil
+}
+
+// ownSearch collects the problems of alsbot itself.
+type ownSearch struct {
+	*search
+	tx  store.Tx
+	cfg *config.Config
+}
+
+func (s ownSearch) addOwn(kind Kind, name string, w Words) *Problem {
+	p := s.add(kind, itself, name, w)
+	p.Host = ""
+	return p
+}
+
+func (s ownSearch) findUnsavedKeys() {
+	if s.cfg.Admin.KeysUnsaved {
+		s.addOwn(KeysUnsaved, "", Words{Text: "the key of the encrypted copies may exist only on the alsbot host", ByHand: SaveKeys})
+	}
+}
+
+// SaveKeys says how to end the problem KeysUnsaved.
+const SaveKeys = "Move the file alsbot-keys-….tgz, which setup has written, to a safe place on another machine. " +
+	"Then run `alsbot setup --keys-saved` on the alsbot host."
+
+// findUndecided makes one problem of all locations for which the config hasn't chosen about encryption.
+func (s ownSearch) findUndecided() error {
+	undecided, err := plainfiles.ReadUndecided(s.tx, s.cfg)
+	if err != nil || len(undecided) == 0 {
+		return err
+	}
+
+	var sections []string
+	for _, u := range undecided {
+		sections = prose.Unique(append(sections, u.Section()))
+	}
+	s.addOwn(Unencrypted, "", Words{Text: Some(plainfiles.Clauses(undecided)), ByHand: backups.ChooseEncryption(prose.Series(sections))})
+	return nil
+}
+
+func (s ownSearch) findFailedSnapshots() error {
+	snapshots, err := series.ReadSnapshots(s.tx, s.cfg, s.Now)
+	if err != nil {
+		return err
+	}
+	if trouble := snapshots.Trouble(); trouble != "" {
+		s.addOwn(Snapshots, "", Words{Text: trouble, ByHand: "When that is fixed, run `alsbot snapshot` on the alsbot host."})
+	}
+	return nil
+}
+
+func (s ownSearch) findRefusedNotices() error {
+	for _, target := range s.cfg.Notify {
+		mail, isMail, _ := target.Mail() // The config has checked the URL.
+		if !isMail {
+			if err := s.findRefusal(HookRefused, target.Name, target.Name, "the webhook "+target.Name+" has got no notice"); err != nil {
+				return err
+			}
+		}
+
+		for _, to := range mail.To {
+			if err := s.findRefusal(MailRefused, to, runs.RecipientOf(target.Name, to), "mail to "+to+" has been refused"); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// findRefusal adds a problem if the receiver with a key has missed a day of notices. what is the beginning of its text.
+func (s ownSearch) findRefusal(kind Kind, name, key, what string) error {
+	outage, isOut, err := problemstore.Outages.Get(s.tx, key)
+	if err != nil || !isOut || s.Now.Sub(outage.Since) < refusedFor {
+		return err
+	}
+
+	w := Words{Text: what + " for " + prose.Age(s.Now, outage.Since), ByHand: "Repair that, and run `alsbot check --notify` on the alsbot host."}
+	if outage.Why != "" {
+		w.Text += " (" + strings.TrimSuffix(outage.Why, ".") + ")"
+	}
+	s.addOwn(kind, name, w).Since = outage.Since
+	return nil
+}
+
+func (s ownSearch) findRefusedTokens() error {
+	if !s.cfg.HasSlack() {
+		return nil
+	}
+	return problemstore.RefusedTokens.Scan(s.tx, store.Range{}, func(key string, o problemstore.Outage) bool {
+		s.addOwn(TokenRefused, key, Words{Text: "Slack refuses " + key + " (" + o.Why + "), so alsbot doesn't work in Slack",
+			ByHand: "Run `alsbot check --connect` on the alsbot host, which names the fix. Until then, `alsbot do` takes commands " +
+				"that need no approval."}).Since = o.Since
+		return true
+	})
+}
+
+// ReadTold returns what people have muted on a cluster, and have been told.
+func ReadTold(tx store.Tx, cluster string, now time.Time) (Told, error) {
+	mutes, err := problemstore.Mutes(tx, cluster, now)
+	if err != nil {
+		return Told{}, err
+	}
+
+	alerts, err := problemstore.Alerts(tx, cluster)
+	told := Told{Mutes: mutes, FirstTold: map[string]time.Time{}}
+	for _, a := range alerts {
+		for subject := range a.Open {
+			told.FirstTold[subject] = a.Since
+		}
+	}
+	return told, err
+}

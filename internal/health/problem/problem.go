@@ -1,0 +1,194 @@
+// Package problem makes the list of a cluster's problems. It alone decides what needs a person, how urgently, and what the next step is.
+// Every other answer is a view of that list: the screens, the daily report, the alerts, the JSON, the metrics and the checks of Nagios.
+//
+// The package is pure: package report gathers the facts, and package alert tells people.
+package problem
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"alsbot/internal/health/series"
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/records/problemstore"
+)
+
+// Level says how much a problem needs people. The lowest value needs them most.
+type Level int
+
+// The levels.
+const (
+	Urgent   Level = iota // Something is down, or an outcome is unknown.
+	NeedsYou              // It won't end by itself.
+	Unknown               // alsbot can't tell whether all is well.
+	Chosen                // People want this state for now, as with a freeze.
+	OnPlan                // A schedule will do it in time.
+	Noted                 // It is worth a plain line, and no more.
+	Known                 // Somebody has muted it.
+)
+
+func (l Level) String() string {
+	return [...]string{"urgent", "needs you", "unknown", "chosen", "on plan", "noted", "known"}[l]
+}
+
+// NeedsPerson reports whether somebody has to act.
+func (l Level) NeedsPerson() bool { return l <= NeedsYou }
+
+// Icon returns the sign that screens put before a problem of the level.
+func (l Level) Icon() string {
+	return [...]string{model.IconBad, model.IconWarn, "❓", "•", "•", "•", model.IconKnown}[l]
+}
+
+// Words is what people read of one problem, or of several of one kind.
+type Words struct {
+	// Text is a clause. Brief takes its place where there is little room, unless it is "".
+	Text, Brief string
+	// Label names a sighting in the row of its host. It is "" for what `status` words itself.
+	Label string
+	// Cause has sentences with what alsbot knows of the cause.
+	Cause string
+	// Why is a clause that says why the schedules won't install an update in time.
+	Why string
+	// Next is the command to type next. Also is another one that may help.
+	Next, Also model.Typed
+	// ByHand says in a sentence what to do outside alsbot, if Next doesn't end the problem.
+	ByHand string
+	Rank   Rank
+
+	// Critical is true if Nagios wakes somebody for a problem that isn't urgent. Late is true for a fix that has waited beyond os.max_age.
+	Critical, Late bool
+	// Reported is true if the message of a run or a schedule has said the same.
+	Reported bool
+	// IsAboutUpdates is true if the report's line about updates states it anyway. No layout leaves out one that IsAlwaysShown.
+	IsAboutUpdates, IsAlwaysShown bool
+}
+
+// Briefly returns the short form of the text.
+func (w Words) Briefly() string { return cmp.Or(w.Brief, w.Text) }
+
+// Problem is one thing that is wrong, or that waits.
+type Problem struct {
+	Kind  Kind
+	Level Level
+	// Host is "" for a problem of the whole cluster. Name is that of the service, disk, series or run, if there can be several.
+	Host, Name string
+	// Subject identifies the problem in its cluster. People type it to mute the problem.
+	Subject string
+	// Since is zero if the facts don't tell, and nobody has been told yet.
+	Since time.Time
+	Words
+	// Follows is the subject of the problem that causes this one.
+	Follows string
+	// Run is the run whose failure is this problem.
+	Run string
+	// Stage rises when the problem gets worse.
+	Stage int
+	// IsEarly is true while the problem may well end by itself, so that it is shown and not yet announced.
+	IsEarly bool
+	// Mute is set at the level Known, and for a mute without a problem.
+	Mute problemstore.Mute
+
+	item   *machine.Shown
+	series *series.State
+	// row is the head of the problem's row in `backups`.
+	row string
+	// hasBackups is true for the disk to which backups are written.
+	hasBackups bool
+	// service is the one behind a site or a check, if alsbot knows it.
+	service string
+	// isOfAllSeries is true if a problem stands for all backups of its cluster.
+	isOfAllSeries bool
+}
+
+// IsWorthTelling reports whether people hear of the problem without asking, in an alert or in the message of a run.
+func (p Problem) IsWorthTelling() bool {
+	return p.Kind.Telling() != Never && (p.Level.NeedsPerson() || p.Level == kinds[p.Kind].level)
+}
+
+// Find returns the problems that follow from some facts, the worst first.
+func Find(f Facts) List {
+	s := newSearch(f)
+	for _, find := range finders {
+		find(s)
+	}
+	return s.finish()
+}
+
+// Alone returns a list with one problem of a whole cluster, which its caller has found.
+func Alone(f Facts, kind Kind, w Words) List {
+	s := newSearch(f)
+	s.add(kind, "", "", w)
+	return s.finish()
+}
+
+// finders has a function for each family of kinds. Their order is that of problems with the same rank.
+var finders = []func(*search){
+	findLostContact, findLostRuns, findOutages, findServices, findDisks, findUnreviewed, findFreeze, findLeftByRuns,
+	findBrokenSchedules, findBackups, findOldCode, findSilentNode, findMaintenance, findUpdates, findUnrated, findReleases,
+	findLosses, findDoubts,
+}
+
+// search collects the problems of one cluster.
+type search struct {
+	Facts
+	all []Problem
+	// items has the open items in the order of their statements, and ofNode has them by their nodes.
+	items  []machine.Shown
+	ofNode map[string][]machine.Shown
+	// leftBySchedule has the items that wait because a schedule has stopped, failed or been missed. That had its own message.
+	leftBySchedule map[place]bool
+}
+
+type place struct {
+	node string
+	item machine.Kind
+}
+
+func newSearch(f Facts) *search {
+	s := &search{Facts: f, items: f.Items.Sorted(), ofNode: map[string][]machine.Shown{}}
+	for _, item := range f.Items.Items {
+		s.ofNode[item.Node] = append(s.ofNode[item.Node], item)
+	}
+	if f.Outlook != nil {
+		s.leftBySchedule = map[place]bool{}
+		for _, fate := range f.Outlook.Fates {
+			if fate.Cause.IsReported() {
+				s.leftBySchedule[place{fate.Node, fate.Item}] = true
+			}
+		}
+	}
+	return s
+}
+
+// add adds a problem with the level and the rank of its kind. The result is valid until the next call.
+func (s *search) add(kind Kind, host, name string, w Words) *Problem {
+	w.Rank = cmp.Or(w.Rank, kinds[kind].rank)
+	s.all = append(s.all, Problem{Kind: kind, Level: kinds[kind].level, Host: host, Name: name,
+		Subject: SubjectOf(kind, host, name), Words: w})
+	return &s.all[len(s.all)-1]
+}
+
+func (s *search) command(words ...string) model.Typed {
+	return model.Cluster{Name: s.Cluster}.Command(words...)
+}
+
+// finish relates the problems to their causes and their mutes, and sorts them.
+func (s *search) finish() List {
+	s.relate()
+	for i := range s.all {
+		p := &s.all[i]
+		p.Words = s.withPossibleSteps(p.Kind, p.Words)
+		p.Since = cmp.Or(p.Since, s.FirstTold[p.Subject])
+	}
+	s.applyMutes()
+
+	// Whatever is unknown beside a real problem is seldom worth a line of its own.
+	if slices.ContainsFunc(s.all, func(p Problem) bool { return p.Level.NeedsPerson() }) {
+		s.all = slices.DeleteFunc(s.all, func(p Problem) bool { return p.Kind == Doubt })
+	}
+
+	slices.SortStableFunc(s.all, func(a, b Problem) int { return cmp.Compare(a.Rank, b.Rank) })
+	return List{All: s.all, Facts: s.Facts}
+}

@@ -1,0 +1,327 @@
+// Package report reads what is known of a cluster, and derives its Health from the list that package problem makes of that.
+// The daily report, the Home tab, `clusters`, Nagios and the metrics all print that Health.
+//
+// Health reads no history. A run that reads, fails to read or changes a subject updates that subject's one reading. Health reads only
+// those readings, the runs that are open or lost, and the runs that an item names. While updates wait, it also reads the last run of
+// each schedule that patches, and what has made up for a failure of that run.
+//
+// What other clusters have installed is no part of a plan. installed.go records it, and each message reads those records again. A message
+// mentions another cluster only if package audience finds that all its readers may see that cluster.
+package report
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/config"
+	"alsbot/internal/health/forecast"
+	"alsbot/internal/health/problem"
+	"alsbot/internal/health/series"
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/model/coverage"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/records/backupstore"
+	"alsbot/internal/records/clusterkeys"
+	"alsbot/internal/records/surveystore"
+	"alsbot/internal/runs"
+	"alsbot/internal/text/prose"
+	"alsbot/store"
+)
+
+// Cluster is what the store knows of a cluster.
+type Cluster struct {
+	Name  string        `json:"name"`
+	Met   time.Time     `json:"known"` // Met is when alsbot first saw the cluster in its config.
+	Limit time.Duration `json:"limit"` // Limit is the maximum age of the last good backup.
+	// MaxFixAge is how long a security fix or an urgent patch may wait.
+	MaxFixAge time.Duration `json:"max_fix_age,omitempty"`
+	// PatchesSince has when alsbot first saw each of kato's patches that are missing.
+	PatchesSince map[string]time.Time `json:"patches_since,omitempty"`
+
+	// Hosts has the names of plain hosts, and is empty for ALS. BackupProcedures has the procedures that back those hosts up.
+	Hosts            []string `json:"hosts,omitempty"`
+	BackupProcedures []string `json:"backup_procedures,omitempty"`
+	// Sources is true if the hosts have backup.sources.
+	Sources bool `json:"sources,omitempty"`
+	// Series has the series of files that sources, procedures and hooks make.
+	Series []series.State `json:"series,omitempty"`
+
+	// Backup is the last good backup of the whole cluster. On plain hosts, it is that of the most overdue series, or else the newest.
+	Backup *runs.Backup `json:"backup"`
+	// Former is the last good backup of a former core. It is set only if Backup is nil.
+	Former *runs.Backup `json:"former,omitempty"`
+	// Newest is the last export of the whole cluster, whatever its verdict.
+	Newest *runs.Backup `json:"newest"`
+	// Exports has the verified exports of the whole cluster from the last 30 days, oldest first.
+	Exports []runs.Backup `json:"exports,omitempty"`
+	// Places is the number of locations that the config has for copies.
+	Places int `json:"places"`
+	// Locations has those locations.
+	Locations []string `json:"locations,omitempty"`
+	// Undecided is true if the config hasn't chosen whether to encrypt the copies.
+	Undecided bool `json:"-"`
+	// Broken has the cluster's schedules that don't run.
+	Broken []problem.Mistake `json:"-"`
+	// Band sets the normal range: a size or duration below Band times the usual value, or above the usual value divided by Band, is
+	// reported.
+	Band float64 `json:"band,omitempty"`
+	// Restored is the time of the last rehearsal. It is zero if there was none, or if the config has no scratch cluster.
+	Restored time.Time `json:"restored,omitzero"`
+	// Archives has a clause for each problem that was found with the cluster's backups in the last day.
+	Archives []string `json:"archives,omitempty"`
+
+	Freezes []Freeze        `json:"freezes,omitempty"`
+	Lost    []problem.Run   `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
+	Unheard problem.Run     `json:"unheard,omitzero"`   // Unheard is a run whose node doesn't answer.
+	OldCode []model.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
+	// Items has the open items of the cluster's machines, the most urgent first.
+	Items []machine.Shown `json:"open_items,omitempty"`
+	// Unfinished has the open items of the cluster as a whole, each as the run that began a change and didn't succeed.
+	Unfinished []Run `json:"unfinished,omitempty"`
+	Unreviewed []Run `json:"unreviewed,omitempty"`
+	// SelfReview is true if the requesters of those runs may review them, because the config has no Slack.
+	SelfReview bool `json:"self_review,omitempty"`
+
+	Contact  Contact  `json:"contact,omitzero"`
+	Mode     *Reading `json:"mode,omitempty"`     // Mode is the last reading of maintenance mode.
+	Patches  *Reading `json:"patches,omitempty"`  // Patches is the last successful reading of patches.
+	Roles    *Reading `json:"roles,omitempty"`    // Roles is the last successful reading of roles.
+	OS       *Reading `json:"os,omitempty"`       // OS is the last reading of the operating system's updates.
+	NotReady string   `json:"notready,omitempty"` // NotReady says why alsbot itself isn't ready.
+	// BackingUp is the run that is backing the cluster up, or "".
+	BackingUp string `json:"-"`
+
+	// Outlook says which of the waiting work is on plan. Only ReadAll sets it. Without it, all such work is a problem.
+	Outlook *forecast.Outlook `json:"-"`
+	// Coverage has the data that no source covers. Only ReadAll sets it.
+	Coverage coverage.Cluster `json:"-"`
+
+	// stored has the facts that the list of problems gets as they were read.
+	stored problem.Facts
+	// away has the muted hosts that don't answer, and answeringOS is the reading of the others.
+	away        []string
+	answeringOS *Reading
+	// suspectsAreJudged is true if Outlook speaks for the updates that are held back as suspect.
+	suspectsAreJudged bool
+	sources           []string // sources has the source packages whose security updates wait on plain hosts, the longest waiting first.
+}
+
+// Run is a run in a report.
+type Run struct {
+	ID      string       `json:"id"`
+	Text    string       `json:"text"`
+	By      string       `json:"by"`
+	Cluster string       `json:"cluster"`
+	State   string       `json:"state"`
+	Good    bool         `json:"good"`
+	Effect  model.Effect `json:"effect"`
+	Why     string       `json:"why,omitempty"`
+	// After is the run that this one has followed without a request, to copy its backup or to remove old ones.
+	After string `json:"after,omitempty"`
+
+	again model.Typed // again runs the run's schedule once more.
+	// ownReboot is a sentence, if the run has succeeded and has rebooted the alsbot host.
+	ownReboot string
+}
+
+// RunOf returns what a report says of a run.
+func RunOf(r runs.Run) Run {
+	var again model.Typed
+	if r.By.Source == runs.FromSchedule && r.State == runs.Failed && r.Request.Cluster != "" {
+		again = model.Cluster{Name: r.Request.Cluster}.Command("schedule", "run", r.By.ID)
+	}
+
+	why := r.Why()
+	if r.Back != nil { // The rest of the run's own account is out of date.
+		cause, _, _ := strings.Cut(why, ". ")
+		why = cause + ". " + prose.NameOrCount(r.Back.Nodes, "host") + " came back into service."
+	}
+	return Run{again: again, ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
+		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: why, After: r.After, ownReboot: ownReboot(r)}
+}
+
+func ownReboot(r runs.Run) string {
+	if r.State != runs.Succeeded || r.Plan == nil || r.Plan.Roll == nil || r.Plan.Roll.OwnHost == "" {
+		return ""
+	}
+	var rebooted, patched bool
+	for _, s := range r.Steps {
+		if s.Step.Turn.Node == r.Plan.Roll.OwnHost {
+			rebooted = rebooted || s.Reboot.State == turn.Rebooted
+			patched = patched || ospatch.IsPatch(r.Request) && len(ospatch.ChangedBy(s.Step)) > 0
+		}
+	}
+	switch host := model.NodeName(r.Plan.Roll.OwnHost); {
+	case rebooted && patched:
+		return "alsbot patched and rebooted its own host " + host + "."
+	case rebooted:
+		return "alsbot rebooted its own host " + host + "."
+	}
+	return ""
+}
+
+// Unreviewed holds the runs that somebody started without approval, until an approver has reviewed them. The key is cluster/ID.
+var Unreviewed = store.Bucket[Run]{Name: clusterkeys.Unreviewed}
+
+// Met holds when alsbot first saw each cluster in its config.
+var Met = store.Bucket[time.Time]{Name: clusterkeys.DailyMet}
+
+// unheardFor is how long a node may not answer before it is reported.
+const unheardFor = 15 * time.Minute
+
+// Read returns the records of a cluster's runs and backups. Its health needs ReadWhole.
+func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
+	unheard, err := unheardRuns(tx, now)
+	c, _, bad := readRecords(tx, cfg, in, unheard[in.Name], now)
+	return c, errors.Join(err, bad)
+}
+
+// ReadWhole is ReadAll for one cluster.
+func ReadWhole(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
+	all, err := ReadAll(tx, cfg, []config.Cluster{in}, now)
+	if err != nil {
+		return Cluster{}, err
+	}
+	return all[0], nil
+}
+
+// ReadAll is Read and ReadLooks for several clusters, with the outlook and the coverage of each.
+// It goes through the open runs once, however many clusters there are.
+func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now time.Time) ([]Cluster, error) {
+	unheard, err := unheardRuns(tx, now)
+	if err != nil {
+		return nil, err
+	}
+	routines := routineReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*forecast.Staging{}}
+	all := make([]Cluster, 0, len(clusters))
+	for _, in := range clusters {
+		c, archives, err := readRecords(tx, cfg, in, unheard[in.Name], now)
+		if err = errors.Join(err, c.ReadLooks(tx)); err != nil {
+			return nil, err
+		}
+		c.Coverage, err = surveystore.Read(tx, cfg, in)
+		routines.note(errors.Join(err, c.readFacts(tx, cfg, in, archives, now)))
+		routines.addOutlook(in, &c)
+		routines.addUnrated(in, &c)
+		all = append(all, c)
+	}
+	return all, routines.err
+}
+
+// Lists returns the lists of problems of some clusters. If withOwn is true, that of alsbot itself comes last.
+func Lists(tx store.Tx, cfg *config.Config, clusters []config.Cluster, withOwn bool) (lists []problem.List, err error) {
+	all, err := ReadAll(tx, cfg, clusters, time.Now())
+	if err != nil {
+		return nil, err
+	}
+
+	for i, known := range all {
+		lists = append(lists, known.Health(clusters[i].Now()).List)
+	}
+	if !withOwn || len(clusters) == 0 {
+		return lists, nil
+	}
+
+	own, err := problem.ReadOwn(tx, cfg, clusters[0].Now())
+	return append(lists, own), err
+}
+
+// unheardRuns returns, by cluster, a run whose node hasn't answered for a long time.
+func unheardRuns(tx store.Tx, now time.Time) (map[string]problem.Run, error) {
+	unheard := map[string]problem.Run{}
+	return unheard, runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
+		if !r.Unheard.IsZero() && now.Sub(r.Unheard) > unheardFor {
+			unheard[r.Request.Cluster] = problem.Run{ID: r.ID, Since: r.Unheard}
+		}
+		return nil
+	})
+}
+
+// readRecords returns what the store keeps under a cluster's name. unheard is the cluster's entry in the result of unheardRuns.
+// It also returns the current records of the cluster's backups.
+func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard problem.Run, now time.Time) (Cluster, []runs.Backup, error) {
+	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unheard: unheard,
+		MaxFixAge: in.OS.MaxAge, Locations: in.Backup.Fetch, Undecided: !in.Backup.HasChosenEncryption(),
+		Broken: brokenSchedules(cfg, in.Name)}
+	var err error
+	c.Met, _, err = Met.Get(tx, c.Name)
+	errs := []error{err} // A record that can't be read doesn't hide the others.
+	if c.Met.IsZero() {
+		c.Met = now.UTC().Round(0) // The first check for alerts can come before the engine has recorded a new cluster.
+	}
+	c.Lost, err = lostOn(tx, c.Name)
+	errs = append(errs, err)
+	c.OldCode, err = runs.OldCode(tx, c.Name)
+	errs = append(errs, err)
+	c.Items, err = OpenItems(tx, cfg, in)
+	errs = append(errs, err)
+	c.Unfinished, err = unfinished(tx, c.Name, now)
+	errs = append(errs, err)
+	c.Contact, err = ReadContact(tx, c.Name)
+	errs = append(errs, err)
+	all, err := backupstore.Current(tx, c.Name, now)
+	errs = append(errs, err)
+	c.Series, err = series.Read(tx, cfg, in, all, now)
+	errs = append(errs, err)
+	if in.IsHosts() {
+		c.Hosts = in.HostNames()
+		c.BackupProcedures = series.Procedures(cfg, in)
+		c.Sources = len(in.Backup.Sources) > 0
+		c.readProduced(all, now)
+	} else {
+		c.PatchesSince, err = patchesSince(tx, c.Name)
+		errs = append(errs, err, c.readExports(tx, cfg, all, now))
+	}
+	if c.isRebooting() && !c.Contact.Login {
+		c.Contact.Cause, c.Contact.Fix = "", model.Advice{}
+	}
+	c.Freezes, err = FreezesOn(tx, cfg, in, now)
+	errs = append(errs, err)
+	err = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
+		if _, kept, _ := runs.Get(tx, r.ID); kept { // Nobody can review a run that retention has removed.
+			c.Unreviewed = append(c.Unreviewed, r)
+			c.SelfReview = !cfg.HasSlack()
+		}
+		return true
+	})
+	return c, all, errors.Join(append(errs, err)...)
+}
+
+// lostOn returns the runs on a cluster whose outcome is unknown.
+func lostOn(tx store.Tx, cluster string) (lost []problem.Run, err error) {
+	ids, err := runs.LostOn(tx, cluster)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, id := range ids {
+		r, _, err := runs.Head(tx, id)
+		if err != nil {
+			return nil, err
+		}
+		lost = append(lost, problem.Run{ID: id, Since: r.Ended})
+	}
+	return lost, nil
+}
+
+// HalfChanged words the runs that may have left a partial change on a cluster, apart from one. Without such runs, the words are empty.
+func HalfChanged(tx store.Tx, cluster, besides string, now time.Time) (problem.Words, error) {
+	half, err := unfinished(tx, cluster, now)
+	c := Cluster{Name: cluster, Unfinished: slices.DeleteFunc(half, func(r Run) bool { return r.ID == besides })}
+	if len(c.Unfinished) == 0 {
+		return problem.Words{}, err
+	}
+	return problem.Find(problem.Facts{Cluster: cluster, Now: now, Items: c.items()}).Lines()[0].Words, err
+}
+
+func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {
+	half, err := runs.Unfinished(tx, cluster, now)
+	for _, r := range half {
+		list = append(list, RunOf(r))
+	}
+	return list, err
+}

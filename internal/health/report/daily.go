@@ -1,0 +1,119 @@
+package report
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"alsbot/internal/health/problem"
+	"alsbot/internal/kato"
+	"alsbot/internal/model"
+	"alsbot/internal/runs"
+	"alsbot/store"
+)
+
+// Daily is the content of a daily report: what happened between two times, and the state of the clusters at the end.
+type Daily struct {
+	From     time.Time
+	To       time.Time
+	Late     time.Duration // Late is how long after its scheduled time the report was made.
+	Clusters []Day
+	Runs     []Run // Runs has the runs that changed something or didn't succeed.
+	Looks    int   // Looks counts the reads that succeeded.
+	Slots    Slots
+	Waiting  []Run   // Waiting has the requests that wait for approval.
+	Coming   []Event // Coming has the waiting runs, and the next day's schedules and windows, in order.
+	Audit    string  // Audit is the head of the audit log, as SEQ:HASH.
+	Own      string  // Own says what is wrong with alsbot itself.
+	// Snapshot describes the newest snapshot of alsbot's store, if store.snapshots has one.
+	Snapshot string
+
+	// Settled has the IDs of the unsuccessful runs, and the schedules with a missed time, that need nobody any more.
+	Settled []string
+	// Lasting has the successful runs that got no message, because their warning is no news. Why has that warning.
+	Lasting []Run
+	// Zone is the time zone of the report's texts. If it is nil, the zone of To is used.
+	Zone *time.Location
+
+	// OwnList has the problems of alsbot itself.
+	OwnList problem.List
+}
+
+// now returns the end of the report's day in the zone of its texts.
+func (d Daily) now() time.Time {
+	if d.Zone == nil {
+		return d.To
+	}
+	return d.To.In(d.Zone)
+}
+
+// Day is the part of a daily report about one cluster.
+type Day struct {
+	Cluster
+
+	// These fields were read from the cluster. Each is nil or "" if it could not be read, and Unread says why.
+	Roles       *model.RoleCount
+	Patches     *model.PatchCount
+	Maintenance string
+	Others      []kato.Action // Others has the kato commands that somebody ran without alsbot.
+	Unread      []string
+
+	Closed []string // Closed has a clause for each of the cluster's channels that refuses messages.
+}
+
+// Slots counts the outcomes of the scheduled times. Came is the number of times according to the cron lines, so the other counts
+// should add up to it.
+type Slots struct {
+	Came    int `json:"came"`
+	Ran     int `json:"ran"`
+	Skipped int `json:"skipped"`
+	Missed  int `json:"missed"`
+	Idle    int `json:"idle,omitzero"` // Idle counts runs that were requested in time and haven't begun.
+	// Misses has the schedules that missed a time.
+	Misses []string `json:"misses,omitempty"`
+	Paused []string `json:"paused,omitempty"` // Paused has the names of the paused schedules.
+}
+
+// Count adds the outcomes of a schedule's times to d.Slots. Times before since belong to an earlier cron line, so they are also
+// added to Came.
+func (d *Daily) Count(tx store.Tx, schedule string, since time.Time) error {
+	rows, err := runs.SlotsBetween(tx, schedule, d.From, d.To)
+	for _, row := range rows {
+		n := 1 + row.More // A row also stands for earlier times that had the same outcome.
+		if row.At.Before(since) {
+			d.Slots.Came += n
+		}
+		var r runs.Run
+		if row.Run != "" { // A skipped or missed time has no run.
+			var bad error
+			r, _, bad = runs.Get(tx, row.Run)
+			err = errors.Join(err, bad)
+		}
+		switch {
+		// The run still waits, or ended before its turn. A run that had nothing to do has succeeded without a start.
+		case r.ID != "" && r.Effect != model.Read && r.Started.IsZero() && r.State != runs.Succeeded:
+			d.Slots.Idle += n
+		case row.Outcome == runs.SlotRan:
+			d.Slots.Ran += n
+		case row.Outcome == runs.SlotSkipped:
+			d.Slots.Skipped += n
+		case row.Outcome == runs.SlotMissed:
+			d.Slots.Missed += n
+			if !slices.Contains(d.Slots.Misses, schedule) {
+				d.Slots.Misses = append(d.Slots.Misses, schedule)
+			}
+		}
+	}
+	return err
+}
+
+// SeenSince returns the roles and patches that were read since a time, each nil if the last attempt failed.
+func (d Day) SeenSince(at time.Time) (roles *model.RoleCount, patches *model.PatchCount) {
+	if l := d.Cluster.Roles; l != nil && l.Failed == "" && !l.At.Before(at) {
+		roles = l.Data.Roles
+	}
+	if l := d.Cluster.Patches; l != nil && l.Failed == "" && !l.At.Before(at) {
+		patches = l.Data.Patches
+	}
+	return roles, patches
+}

@@ -1,0 +1,101 @@
+package report
+
+import (
+	"time"
+
+	"alsbot/internal/health/problem"
+	"alsbot/internal/present/runjson"
+)
+
+// This file has the daily report as `alsbot daily --json` prints it. docs/reference/json.md lists the fields.
+
+// Figures is that report.
+type Figures struct {
+	From     time.Time        `json:"from"`
+	To       time.Time        `json:"to"`
+	Clusters []ClusterFigures `json:"clusters"`
+	Problems []problem.Entry  `json:"problems"`
+	Runs     []RunFigures     `json:"runs"`
+	Slots    Slots            `json:"slots"`
+	Waiting  []RunFigures     `json:"waiting"`
+	Coming   []Event          `json:"coming"`
+	Audit    string           `json:"audit"`
+}
+
+// ClusterFigures is one cluster in it.
+type ClusterFigures struct {
+	Name          string           `json:"name"`
+	Backup        *runjson.Backup  `json:"backup"`
+	Newest        *runjson.Backup  `json:"newest"`
+	Series        []SeriesFigures  `json:"series,omitempty"`
+	Roles         *runjson.Roles   `json:"roles"`
+	Patches       *runjson.Patches `json:"patches"`
+	FixAgeSeconds int64            `json:"fix_age_seconds"`
+	Maintenance   string           `json:"maintenance"`
+	OpenItems     []runjson.Item   `json:"open_items,omitempty"`
+	Others        []OtherCommand   `json:"others,omitempty"`
+	Unread        []string         `json:"unread,omitempty"`
+}
+
+// OtherCommand is a command of kato that somebody has run without alsbot, as kato's history has it.
+type OtherCommand struct {
+	When    string `json:"when"`
+	Node    string `json:"node"`
+	Command string `json:"command"`
+	Status  string `json:"status"`
+}
+
+// SeriesFigures is one series of backups on a host.
+type SeriesFigures struct {
+	Host   string          `json:"host"`
+	Name   string          `json:"name"`
+	Backup *runjson.Backup `json:"backup"`
+	Copies int             `json:"copies"`
+}
+
+// RunFigures is one run in it.
+type RunFigures struct {
+	ID      string `json:"id"`
+	Text    string `json:"text"`
+	By      string `json:"by"`
+	Cluster string `json:"cluster"`
+	State   string `json:"state"`
+	Why     string `json:"why,omitempty"`
+}
+
+// Figures returns the report for programs.
+func (d Daily) Figures() Figures {
+	f := Figures{From: d.From, To: d.To, Runs: runFigures(d.Runs), Slots: d.Slots, Waiting: runFigures(d.Waiting), Coming: d.Coming,
+		Audit: d.Audit}
+
+	var lists []problem.List
+	for _, c := range d.Clusters {
+		f.Clusters = append(f.Clusters, c.figures(d.To))
+		lists = append(lists, c.Health(d.now()).List)
+	}
+	f.Problems = problem.Entries(append(lists, d.OwnList)...) // `problems` has the same order.
+	return f
+}
+
+func (d Day) figures(now time.Time) ClusterFigures {
+	f := ClusterFigures{Name: d.Name, Backup: runjson.BackupOf(d.Backup, now), Newest: runjson.BackupOf(d.Newest, now),
+		Roles: runjson.RolesOf(d.Roles), Patches: runjson.PatchesOf(d.Patches), FixAgeSeconds: int64(d.OldestFix().Age(now).Seconds()),
+		Maintenance: d.Maintenance, OpenItems: runjson.ItemsOf(d.Items, now), Unread: d.Unread}
+
+	for _, a := range d.Others {
+		f.Others = append(f.Others, OtherCommand{When: a.When, Node: a.Node, Command: a.Command, Status: a.Status})
+	}
+	for _, s := range d.Series {
+		if !s.IsWhole() {
+			f.Series = append(f.Series, SeriesFigures{Host: s.Host, Name: s.Name, Backup: runjson.BackupOf(s.Good, now), Copies: s.Copies()})
+		}
+	}
+	return f
+}
+
+func runFigures(all []Run) (figures []RunFigures) {
+	for _, r := range all {
+		figures = append(figures, RunFigures{ID: r.ID, Text: r.Text, By: r.By, Cluster: r.Cluster, State: r.State, Why: r.Why})
+	}
+	return figures
+}

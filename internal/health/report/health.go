@@ -1,0 +1,258 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/health/problem"
+	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
+)
+
+// State is the condition of a cluster, or of one part of its health. The zero value is Unknown.
+type State int
+
+// The states. Unknown is never shown as good.
+const (
+	Unknown State = iota
+	Good
+	Bad
+)
+
+func (s State) String() string { return [...]string{"unknown", "good", "bad"}[s] }
+
+// Part is one part of a cluster's health.
+type Part struct {
+	Name  problem.Part
+	State State
+	At    time.Time // At is when the part was last read, or zero if it never was.
+	// Why says, as a clause, why the last reading may not describe the part now. It is "" if that reading is current.
+	Why string
+	// Check is the command that reads the part; "" if alsbot knows the part from its own records.
+	Check model.Typed
+
+	word   string // word is what texts call the part, if that isn't Name.
+	busy   bool   // busy is true if the run in Health.AtWork is the reason for Why.
+	absent bool   // absent is true if the cluster has no such part.
+	// excused is true if the only reason for Why is a problem that the list has, such as a muted host that doesn't answer.
+	excused bool
+}
+
+// IsInDoubt reports whether the part's reading is missing or out of date, and no problem explains that.
+func (p Part) IsInDoubt() bool { return p.Why != "" && !p.excused }
+
+// Health is the condition of a cluster: its list of problems, and what that says of each part.
+type Health struct {
+	List problem.List
+
+	Contact, Roles, Backup, Patches, Queue, Freeze, Maintenance Part
+
+	// Problems has the lines of the list that need a person, or that people have chosen, the worst first. For an unreachable cluster,
+	// that is the lost contact alone.
+	Problems []problem.Line
+	// AtWork says, as a clause, on which machines a run is at work; "" if on none. That is no problem, and raises no alert.
+	AtWork string
+}
+
+// The buckets in which a cluster's health can change without a run or a message. A screen that stays open watches them.
+const (
+	ContactsBucket = "contacts"
+	ReadingsBucket = "readings"
+)
+
+// A part of the health becomes unknown when its last reading is older than these limits.
+const (
+	RolesFresh   = time.Hour
+	PatchesFresh = 26 * time.Hour // This allows for a daily schedule, with a margin.
+	hourlyFresh  = 3 * time.Hour  // alsbot reads maintenance mode every hour, which also proves contact.
+)
+
+// Parts returns the parts that the cluster has, in a fixed order.
+func (h Health) Parts() []Part {
+	all := []Part{h.Contact, h.Roles, h.Backup, h.Patches, h.Queue, h.Freeze, h.Maintenance}
+	return slices.DeleteFunc(all, func(p Part) bool { return p.absent })
+}
+
+// Unreachable reports whether there is no contact with the cluster's core, or with any of its plain hosts.
+func (h Health) Unreachable() bool { return h.Contact.State == Bad }
+
+// AreRolesWell reports whether the list has nothing that contradicts a sentence such as "All hosts are healthy".
+func (h Health) AreRolesWell() bool {
+	contradicts := func(p problem.Problem) bool { return p.Level.NeedsPerson() || p.Level == problem.Known }
+	return !slices.ContainsFunc(h.List.In(problem.OfContact, problem.OfRoles).All, contradicts)
+}
+
+// State is Bad if there is a problem, Good if every part is known and no run is at work on a machine, and Unknown otherwise.
+func (h Health) State() State {
+	switch {
+	case len(h.Problems) > 0:
+		return Bad
+	case h.AtWork != "", slices.ContainsFunc(h.Parts(), Part.IsInDoubt):
+		return Unknown
+	}
+	return Good
+}
+
+// Doubts returns clauses that say which parts are unknown and why, after AtWork if that is set. For an unreachable cluster it returns
+// none, because the lost contact explains them all.
+func (h Health) Doubts() (clauses []string) {
+	if h.Unreachable() {
+		return nil
+	}
+	if h.AtWork != "" {
+		clauses = append(clauses, h.AtWork)
+	}
+	var reasons []string
+	names := map[string][]string{}
+	for _, p := range h.Parts() {
+		if !p.IsInDoubt() || p.busy {
+			continue
+		}
+		why := "unknown: " + p.Why
+		if p.At.IsZero() {
+			why = "not read yet"
+		}
+		names[why] = append(names[why], cmp.Or(p.word, string(p.Name)))
+		if len(names[why]) == 1 {
+			reasons = append(reasons, why)
+		}
+	}
+	for _, why := range reasons {
+		clauses = append(clauses, strings.Join(names[why], ", ")+" "+why)
+	}
+	return clauses
+}
+
+// Rank orders clusters, the lowest first: by their worst problem, then those with an unknown part, then the healthy ones.
+func (h Health) Rank() problem.Rank {
+	switch h.State() {
+	case Bad:
+		return h.Problems[0].Rank
+	case Unknown:
+		return rankUnknown
+	default:
+		return rankGood
+	}
+}
+
+// These ranks are for clusters without a problem. The first is shared with the least of the problems.
+const (
+	rankUnknown = problem.RankRest + iota
+	rankGood
+)
+
+// Health judges what is known of a cluster. Times in its texts are in the zone of now.
+func (c Cluster) Health(now time.Time) Health {
+	h := c.parts(now)
+	h.List = problem.Find(c.facts(now, h))
+
+	for _, p := range []*Part{&h.Contact, &h.Roles, &h.Backup, &h.Patches, &h.Queue, &h.Freeze, &h.Maintenance} {
+		p.State = p.stateIn(h.List)
+	}
+	h.Problems = h.List.WithoutConsequences().Where(isShown).Lines()
+	return h
+}
+
+// isShown reports whether a problem needs a person, or is a state that people have chosen.
+func isShown(p problem.Problem) bool {
+	isChosen := p.Level == problem.Chosen && p.Kind != problem.Doubt
+	return p.Level.NeedsPerson() || isChosen
+}
+
+// stateIn returns what the list says of a part. While the cluster is unreachable, the problems of its last readings may be over.
+func (p Part) stateIn(list problem.List) State {
+	isOutOfSight := p.Why != "" && list.Facts.Contact.Clause != ""
+	switch {
+	case slices.ContainsFunc(list.In(p.Name).All, isShown) && !isOutOfSight:
+		return Bad
+	case p.Why != "":
+		return Unknown
+	}
+	return Good
+}
+
+// parts returns when each part was read, and whether that reading still counts.
+func (c Cluster) parts(now time.Time) Health {
+	h := Health{
+		Contact: Part{Name: problem.OfContact, At: c.Contact.At, Why: c.contactDoubt(now), Check: CheckAgain(c.Name), busy: c.isRebooting()},
+		Roles: Part{Name: problem.OfRoles, At: c.Roles.at(), Why: c.doubt(c.Roles, "status", RolesFresh, now), Check: CheckAgain(c.Name),
+			busy: c.outdatedByWork(c.Roles) || len(c.items().Rebooting()) > 0},
+		Backup: Part{Name: problem.OfBackup},
+		Patches: Part{Name: problem.OfPatches, At: c.Patches.at(), Why: c.doubt(c.Patches, "patch status", PatchesFresh, now),
+			Check: model.Typed("patch status @" + c.Name)},
+		Queue:  Part{Name: problem.OfQueue, At: now},
+		Freeze: Part{Name: problem.OfFreeze, At: now},
+		Maintenance: Part{Name: problem.OfMaintenance, At: c.Mode.at(), Why: c.doubt(c.Mode, "maintenance status", hourlyFresh, now),
+			Check: model.Typed("maintenance status @" + c.Name), word: "maintenance mode"},
+		AtWork: c.atWork(),
+	}
+	if c.Backup != nil {
+		h.Backup.At = c.Backup.At
+	}
+
+	if c.IsHosts() {
+		h.forHosts(c, now)
+	}
+	c.excuse(&h, now)
+	return h
+}
+
+// excuse marks the parts that are unknown only because a muted host or cluster doesn't answer.
+func (c Cluster) excuse(h *Health, now time.Time) {
+	switch {
+	case c.Contact.Lost(): // The lost contact is a problem itself, unless it is muted.
+		h.Roles.excused = true
+		h.Patches.excused = true
+		h.Maintenance.excused = true
+	case len(c.away) > 0:
+		h.Patches.excused = c.answering().osDoubt(now) == ""
+	}
+}
+
+// contactDoubt says why it is unknown whether the core can be reached; "" if it is known.
+func (c Cluster) contactDoubt(now time.Time) string {
+	switch {
+	case c.Contact.Lost():
+		return ""
+	case c.isRebooting():
+		return "a reboot is under way"
+	case c.Contact.At.IsZero():
+		return "not checked yet"
+	case now.Sub(c.Contact.At) > hourlyFresh:
+		return olderThan(hourlyFresh)
+	}
+	return ""
+}
+
+// doubt says why the last reading of a command may not describe the cluster now. It returns "" if the reading is current.
+func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time.Time) string {
+	switch {
+	case c.Contact.Lost():
+		return c.Contact.Sentence(c.Name)
+	case l == nil:
+		return "no `" + command + "` has succeeded yet"
+	case l.Failed != "":
+		return fmt.Sprintf("the last `%s` failed, in run %s", command, l.Failed)
+	case !l.FailedAt.IsZero():
+		return fmt.Sprintf("the last `%s` failed", command)
+	case l.Unwell != "":
+		return l.Unwell + " has failed a check since the last `status`"
+	case l == c.Roles && l.roles() != nil && l.roles().Doubt != "":
+		return l.roles().Doubt
+	case now.Sub(l.At) > fresh:
+		return olderThan(fresh)
+	case l.Since != "":
+		return fmt.Sprintf("run %s may have changed the cluster since the last check", l.Since)
+	case l == c.Roles && c.Contact.Since.After(l.At): // The core may have restarted.
+		return "the cluster was unreachable after the last check"
+	}
+	return ""
+}
+
+// olderThan says that a check is outdated, in words that stay true on a page that is open for hours.
+func olderThan(fresh time.Duration) string {
+	return "the last check is more than " + prose.Duration(fresh) + " old"
+}

@@ -1,0 +1,61 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"alsbot/internal/backup/hostbackup"
+	"alsbot/internal/health/problem"
+	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
+)
+
+// This file has what differs for a cluster of plain hosts. Its part Roles says whether the hosts are healthy, and its part Patches
+// is about the operating system. It has no maintenance mode, and only sources and procedures back it up.
+
+// IsHosts reports whether the cluster consists of plain hosts.
+func (c Cluster) IsHosts() bool { return len(c.Hosts) > 0 }
+
+// HasBackups reports whether alsbot can back the cluster up.
+func (c Cluster) HasBackups() bool { return !c.IsHosts() || c.Sources || len(c.BackupProcedures) > 0 }
+
+// BackUp returns the command that backs the cluster up; "" if there is none.
+func (c Cluster) BackUp() model.Typed {
+	switch {
+	case !c.IsHosts():
+		return model.Typed("export cluster @" + c.Name)
+	case c.Sources:
+		return model.Typed(hostbackup.Take.Name + " @" + c.Name)
+	case c.HasBackups():
+		return model.Typed(c.BackupProcedures[0] + " @" + c.Name)
+	}
+	return ""
+}
+
+// forHosts adapts the parts of a cluster's health to plain hosts.
+func (h *Health) forHosts(c Cluster, now time.Time) {
+	h.Roles.word = "hosts"
+	h.Patches = Part{Name: problem.OfPatches, At: c.Updates().At, Why: c.osDoubt(now), Check: model.Typed(readOS + " @" + c.Name),
+		word: "updates", busy: c.outdatedByWork(c.OS)}
+	h.Maintenance = Part{Name: problem.OfMaintenance, absent: true}
+	h.Backup.absent = !c.HasBackups() && len(c.Series) == 0
+}
+
+// hostsLine returns the line of plain hosts in the daily report's details.
+func (d Day) hostsLine(now time.Time) string {
+	hosts := "hosts unknown"
+	switch {
+	case d.Roles == nil, d.Roles.Doubt != "":
+	case d.Roles.Down > 0:
+		hosts = prose.Count(d.Roles.Down, "host") + " not healthy"
+	case len(d.unwell()) > 0:
+		hosts = fmt.Sprintf("%d of %s healthy", len(d.Hosts)-len(d.unwell()), prose.Count(len(d.Hosts), "host"))
+	default:
+		hosts = prose.Count(len(d.Hosts), "host") + " healthy"
+	}
+	if d.HasBackups() {
+		hosts = d.backupWords(now) + " · " + hosts
+	}
+	return "@" + d.Name + ": " + d.OldestFix().lead(now) + hosts + " · " + cmp.Or(d.osWords(now), "updates not read yet")
+}

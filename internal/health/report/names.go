@@ -1,0 +1,33 @@
+package report
+
+import (
+	"slices"
+
+	"alsbot/internal/config"
+)
+
+// NameClusters names some clusters for a message: up to four by name, and of more the first three with a count of the others.
+func NameClusters(clusters []string) string {
+	var names []string
+	for _, name := range clusters {
+		names = append(names, "@"+name)
+	}
+	if len(names) == maxNames+1 { // "And 1 more" is no shorter than a name.
+		return named(names, len(names), len(names), ", ")
+	}
+	return named(names, len(names), maxNames, ", ")
+}
+
+// IsWholeGroup reports whether some clusters include every member of a group.
+func IsWholeGroup(cfg *config.Config, group string, clusters []string) bool {
+	members, ok := cfg.Group(group)
+	return ok && !slices.ContainsFunc(members, func(m config.Cluster) bool { return !slices.Contains(clusters, m.Name) })
+}
+
+// NamePart names some clusters of a group. It uses the group's name if they are several, and the group has no others.
+func NamePart(cfg *config.Config, group string, clusters []string) string {
+	if len(clusters) > 1 && IsWholeGroup(cfg, group, clusters) {
+		return "@" + group
+	}
+	return NameClusters(clusters)
+}

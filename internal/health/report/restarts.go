@@ -1,0 +1,63 @@
+package report
+
+import (
+	"maps"
+	"slices"
+
+	"alsbot/internal/config"
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/patch/repair"
+	"alsbot/internal/present/audience"
+	"alsbot/internal/records/machinestore"
+	"alsbot/store"
+)
+
+// addRestartHazards marks the old code and the reboots of the hosts on which a restart would repeat one that has failed.
+// If a host wasn't read since somebody else's update has failed, it may have that version unless it was still offered it.
+func addRestartHazards(tx store.Tx, cfg *config.Config, in config.Cluster, machines machine.Cluster, items []machine.Shown) error {
+	if !in.IsHosts() || !slices.ContainsFunc(items, machine.Shown.IsOldService) {
+		return nil
+	}
+	all, err := machinestore.Suspects(tx)
+	var failed []baseline.FailedRestart
+	var held, ofOthers []string
+	for _, cluster := range slices.Sorted(maps.Keys(all)) {
+		_, isConfigured := cfg.Cluster(cluster)
+		for _, c := range all[cluster] {
+			victim := c.Victim
+			switch {
+			case cluster == in.Name:
+			case !isConfigured:
+				victim = "a machine of another cluster"
+			case audience.OfCluster(cfg, in.Name).MaySee(cluster):
+				victim += " of @" + cluster
+			default:
+				continue
+			}
+			failed, held = append(failed, repair.FailedRestarts(c, in.Name, victim)...), append(held, c.Subjects...)
+			if c.IsAboutOldCode() {
+				ofOthers = append(ofOthers, c.Subjects...)
+			}
+		}
+	}
+	for i, item := range items {
+		if len(failed) == 0 || !item.IsOldService() && item.Kind != machine.NeedsReboot {
+			continue
+		}
+		s := machines[item.Node]
+		offered := s.Updates.Offers.Versions()
+		hazards := repair.HazardsOf(failed, s.Processes.Old, func(version string) bool {
+			lacks := slices.Contains(s.Processes.Lacks, version) || slices.Contains(offered, version)
+			return !lacks && (slices.Contains(ofOthers, version) || slices.Contains(s.Updates.Suspects, version))
+		})
+		if len(hazards) > 0 {
+			items[i].Hazard = &hazards[0]
+			items[i].Corrected = repair.Corrections(hazards[0].Versions(), offered, held)
+			if !slices.ContainsFunc(items[i].Corrected, func(name string) bool { return slices.Contains(s.Updates.Packages, name) }) {
+				items[i].Schedule = "" // A schedule may install only security updates.
+			}
+		}
+	}
+	return err
+}

@@ -1,0 +1,28 @@
+package report
+
+import (
+	"alsbot/internal/config"
+	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
+	"alsbot/internal/runs"
+	"alsbot/store"
+)
+
+// NextWithReview returns what to do after a run. While a finished break-glass run has no review, that ends with how to give one.
+// The run doesn't store this advice, because a review or a new config outdates it.
+func NextWithReview(tx store.Tx, cfg *config.Config, r runs.Run) (model.Advice, error) {
+	_, unreviewed, err := Unreviewed.Get(tx, r.Request.Cluster+"/"+r.ID)
+	if err != nil || !unreviewed || !r.State.Final() {
+		return r.Next, err
+	}
+	next := r.Next
+	if r.Verdict != nil {
+		next = next.Or(r.Verdict.Next)
+	}
+	review := model.Typed("acknowledge " + r.ID)
+	if cfg.HasSlack() { // An approver's review releases nothing.
+		return next.Ended().And(model.Advise("It started without approval, so another approver has to read it and type %s.", review)), nil
+	}
+	releases, err := runview.WhatAcknowledgingReleases(tx, r)
+	return next.Ended().And(model.Advise("It started without approval, so the daily report lists it until you type %s.", review)).And(releases), err
+}

@@ -1,0 +1,50 @@
+package series
+
+import (
+	"fmt"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/coverage"
+	"alsbot/internal/text/prose"
+)
+
+const (
+	maxFindRows = 5
+	rowsOfAFind = 3 // On a phone, a find takes the room of this many good series.
+)
+
+// FindRows returns the rows about the data that no series has, each with its line of config.
+func FindRows(c coverage.Cluster) (rows []model.Line) {
+	for _, f := range c.Finds[:min(len(c.Finds), maxFindRows)] {
+		rows = append(rows, model.Line{Icon: model.IconWarn, Head: f.String(), Text: "no backup. " + f.Cure()})
+	}
+	if len(c.Finds) > 0 {
+		rows = append(rows, model.Line{Small: true, Text: c.Finds[0].BySetup()})
+	}
+	if more := len(c.Finds) - maxFindRows; more > 0 {
+		rows = append(rows, model.Line{Icon: model.IconWarn, Head: fmt.Sprintf("%d more", more), Text: "`alsbot check --connect` lists all."})
+	}
+	for _, doubt := range c.DoubtSentences() {
+		rows = append(rows, model.Line{Icon: model.IconWarn, Text: doubt})
+	}
+	if c.IsSurveyed {
+		rows = append(rows, model.Line{Small: true, Text: "Searched: databases, Docker, services, mail, " + prose.JoinAll(coverage.Roots)})
+	}
+	if len(c.LeftOut) > 0 {
+		rows = append(rows, model.Line{Small: true, Text: "Left out on purpose: " + prose.UpToThree(c.LeftOut)})
+	}
+	return rows
+}
+
+// headlineOfGood returns the headline for series that are all good. It says "everything" only if no data is left.
+func headlineOfGood(c coverage.Cluster) model.Line {
+	switch {
+	case len(c.Finds) > 0:
+		return model.Line{Icon: model.IconWarn, Text: "Some data has no backup."}
+	case len(c.Doubts) > 0:
+		return model.Line{Icon: model.IconWarn, Text: "The backups are good, but other data may have none."}
+	case !c.IsSurveyed:
+		return model.Line{Text: "The backups are good."}
+	}
+	return model.Line{Text: "Everything has a good backup."}
+}

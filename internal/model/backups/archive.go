@@ -1,0 +1,353 @@
+// Package backups says what a backup is: its record, the places where it is, whether it is good there, and which ones
+// retention keeps. It is pure. The commands are in internal/ops, the ledger of records in runs, the files in copies.
+package backups
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/kato"
+	"alsbot/internal/model/source"
+)
+
+// Archive describes the archive that an export made, and what alsbot knows of
+// it. Its ID is that of the run. Operations receive archives in History, and
+// report what they learned in Verdict.Archives.
+type Archive struct {
+	Run string `json:"run"`
+	// Operation is `export cluster` or `export node`.
+	Operation string `json:"operation"`
+	Cluster   string `json:"cluster"`
+	// Former is the cluster's name when the archive was made, if the cluster was renamed since.
+	Former string `json:"former,omitempty"`
+	// Core identifies the cluster's core when the archive was made: see model.Cluster.Core.
+	Core []string `json:"core,omitempty"`
+	// Contents has the flags that chose the contents, and is "" for everything. For a File, it has the command's arguments.
+	// It is BeforeRestore for the export that a restore has made.
+	Contents string `json:"contents,omitempty"`
+	// Path is the path on the node, or "" if there is no archive.
+	Path string `json:"path"`
+	// Node is a host's name, an ALS node's address, or the word for the core. Early versions left it empty.
+	Node   string `json:"node"`
+	Size   int64  `json:"size"`   // Size is in bytes.
+	SHA256 string `json:"sha256"` // SHA256 is in hex.
+	// Verdict is verified, suspect or failed. See also AcceptedBy.
+	Verdict string `json:"verdict"`
+	// Begun is when the export began, which is the age of the data.
+	Begun time.Time `json:"begun,omitzero"`
+	// At is when the archive was verified.
+	At time.Time `json:"at"`
+
+	// OnlySmall is true if its size was the sole reason to call it suspect. AcceptedBy names the approver
+	// who has accepted that size. The archive is verified then, and earlier sizes no longer say what is usual.
+	OnlySmall  bool   `json:"only_small,omitempty"`
+	AcceptedBy string `json:"accepted_by,omitempty"`
+
+	// Scheduled is true if a schedule requested the export. Early versions
+	// didn't record that.
+	Scheduled bool `json:"scheduled,omitempty"`
+	// By is who requested the export; "" if that isn't on record. Replaced is true once that
+	// person has exported to the same FILE again: the archive then has a name from alsbot.
+	By       string `json:"by,omitempty"`
+	Replaced bool   `json:"replaced,omitempty"`
+
+	// File names the step that made the file if it is no archive: a hook's, or a
+	// procedure's. Of is then the run's ID.
+	File string `json:"file,omitempty"`
+	Of   string `json:"of,omitempty"`
+	// Source is set for the file of one of backup.sources. File then has the part's name, and Files counts its tables, accounts
+	// or files. Unpacked is how many bytes the data took on its host.
+	Source   *source.Part `json:"source,omitempty"`
+	Unpacked int64        `json:"unpacked,omitempty"`
+	// Notes says what the file of a source lacks, and what else people should know before they restore it.
+	Notes source.Notes `json:"notes,omitempty"`
+	// AcceptedGaps has the gaps that somebody has accepted for the series, whether or not this backup has them.
+	AcceptedGaps source.AcceptedGaps `json:"accepted_gaps,omitempty"`
+	// Overruns has the time that a pause or a lock would have needed, for each that didn't fit. The key is a container, or "tables".
+	Overruns map[string]time.Duration `json:"overruns,omitempty"`
+	// Rows counts the rows of a database, up to source.MaxCounted in each table. It is nil if they weren't counted.
+	Rows *int64 `json:"rows,omitempty"`
+	// Trouble says, as a clause, why a backup couldn't even be tried. Fix says in whole sentences what to do about that.
+	Trouble string `json:"trouble,omitempty"`
+	Fix     string `json:"fix,omitempty"`
+	// Leftover is the path at which a failed step may have left an unfinished file.
+	Leftover string `json:"leftover,omitempty"`
+
+	// Later exports are compared with these fields. Members has the first two parts of the members' paths. It is nil if they are
+	// unknown or too many.
+	Version string   `json:"version,omitempty"` // Version is kato's version.
+	Mount   *Mount   `json:"mount,omitempty"`   // Mount is the filesystem of the archive's directory.
+	Members []string `json:"members,omitempty"`
+	// Files counts its files; "" if that isn't on record, or "unknown".
+	Files string `json:"files,omitempty"`
+	// Lacks names the members that it doesn't have although the last archive of an earlier
+	// version of kato had them.
+	Lacks []string `json:"lacks,omitempty"`
+	// Services are those whose data it has; nil if that isn't on record.
+	Services []string `json:"services"`
+
+	// Seen is what the last later reading found: Sound, Missing, Altered or
+	// Damaged; "" if there was none.
+	Seen   string    `json:"seen,omitempty"`
+	SeenAt time.Time `json:"seen_at,omitzero"`
+	// Restored is when a rehearsal last restored it; zero if none has.
+	Restored    time.Time     `json:"restored,omitzero"`
+	RestoreTook time.Duration `json:"restore_took,omitempty"`
+	// NotRestored is when a rehearsal on a plain host has last failed to load the file.
+	NotRestored time.Time `json:"not_restored,omitzero"`
+	// Copies are the other places where the archive is.
+	Copies []Copy `json:"copies,omitempty"`
+	// Held is true if retention must keep the archive because a run needs it: an open run names it, it is the source of the last
+	// import, or it is the last backup from before that import. Only runs store this field.
+	Held bool `json:"held,omitempty"`
+	// Named is true of a copy whose archive has its name from a person. The copy's own name is
+	// alsbot's. It isn't on record.
+	Named bool `json:"-"`
+	// Away is when a check couldn't tell whether the archive is on its node. It isn't on record.
+	Away time.Time `json:"-"`
+	// AdoptedFrom is the location or the directory in which `alsbot recover` has found the archive, and AdoptedAt is when.
+	// Nobody knows who wrote such an archive.
+	AdoptedFrom string    `json:"adopted_from,omitempty"`
+	AdoptedAt   time.Time `json:"adopted_at,omitzero"`
+	// Unsorted is true if nobody knows the series of an adopted archive, so that no other one can take its place.
+	Unsorted bool `json:"unsorted,omitempty"`
+	// Gone says why the archive is no longer on its node, if alsbot knows why.
+	Gone   string    `json:"gone,omitempty"`
+	GoneAt time.Time `json:"gone_at,omitzero"`
+}
+
+// Results of reading an archive.
+const (
+	Sound   = "sound"   // The archive is unchanged.
+	Present = "present" // A file of the recorded size is there again, and wasn't read.
+	Missing = "missing" // There is no file at the path.
+	Altered = "altered" // A different file is at the path.
+	Damaged = "damaged" // The archive can't be read to its end.
+)
+
+// Verdicts on an export.
+const (
+	Verified = "verified"
+	Suspect  = "suspect"
+	Failed   = "failed"
+)
+
+// Incomplete is the word for a verified backup with a gap. It is no verdict, because retention, copies and `latest` treat such a backup
+// like any verified one.
+const Incomplete = "incomplete"
+
+// IsIncomplete reports whether the backup is verified, and lacks data that nobody has given up.
+func (a Archive) IsIncomplete() bool { return a.Verdict == Verified && len(a.Notes.Gaps()) > 0 }
+
+// With returns the archive with the fields that are set in news replaced. A copy in news is a new copy if it has a SHA-256, and
+// otherwise a reading of a known copy.
+func (a Archive) With(news Archive) Archive {
+	if news.Seen != "" {
+		a.Seen, a.SeenAt = news.Seen, news.SeenAt
+	}
+	if news.Restored.After(a.Restored) {
+		a.Restored, a.RestoreTook = news.Restored, news.RestoreTook
+	}
+	if news.NotRestored.After(a.NotRestored) {
+		a.NotRestored = news.NotRestored
+	}
+
+	if news.Path != "" { // The archive was moved.
+		a.Path = news.Path
+		// The person who made the archive has exported to the same file again, and so no longer claims the old one.
+		if a.By != "" && a.By == news.By {
+			a.Replaced = true
+		}
+	}
+
+	if found := news.snapshot(); found != nil && a.snapshot() != nil {
+		part := *a.Source
+		part.Snapshot = found
+		a.Source = &part
+	}
+	if a.snapshot() != nil && news.Verdict == Verified { // A check of the repository has cleared a suspect snapshot.
+		a.Verdict = Verified
+	}
+
+	a.Copies = slices.Clone(a.Copies)
+	for _, c := range news.Copies {
+		i := slices.IndexFunc(a.Copies, func(old Copy) bool { return old.Place == c.Place })
+		switch {
+		case c.SHA256 == "" && i >= 0:
+			a.Copies[i] = a.Copies[i].with(c)
+		case c.SHA256 == "": // The copy was removed while it was being read.
+		case i >= 0:
+			a.Copies = append(slices.Delete(a.Copies, i, i+1), c)
+		default:
+			a.Copies = append(a.Copies, c)
+		}
+	}
+
+	if news.Gone != "" && a.Gone == "" {
+		a.Gone, a.GoneAt = news.Gone, news.GoneAt
+	}
+	return a
+}
+
+// ReadingTrouble says, as a clause, what a check since a time has found wrong with the archive
+// on its node; "" if nothing.
+func (a Archive) ReadingTrouble(since time.Time) string {
+	if s := a.snapshot(); s != nil && s.State == source.Vanished && !s.Since.Before(since) {
+		return "backup " + a.Run + " is missing in " + s.Repository
+	}
+	if a.Gone != "" || !a.Spoiled() || a.SeenAt.Before(since) {
+		return ""
+	}
+	return "backup " + a.Run + " is " + a.Seen + " on " + kato.NodeName(a.Node)
+}
+
+// BeforeRestore is the Contents of the export that a restore makes before it wipes the cluster.
+const BeforeRestore = "before-restore"
+
+// IsBeforeRestore reports whether a restore has exported the archive, as its way back.
+func (a Archive) IsBeforeRestore() bool { return a.File == "" && a.Contents == BeforeRestore }
+
+// Whole reports whether the archive counts as a backup of the whole cluster. An `export node` doesn't, and neither does an export of
+// chosen contents. An export that excludes something does. The export before a restore doesn't: it has the state that people wanted to
+// get rid of, so it must never be `latest`, or count as the night's backup.
+func (a Archive) Whole() bool {
+	chosen := func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") }
+	// File is set for a file that a hook or a procedure made, which is no export.
+	isClusterExport := a.File == "" && a.Operation == "export cluster"
+	return isClusterExport && !a.IsBeforeRestore() && !slices.ContainsFunc(strings.Fields(a.Contents), chosen)
+}
+
+// HasEverything reports whether the archive is an export of the whole cluster that excludes nothing.
+func (a Archive) HasEverything() bool { return a.IsBeforeRestore() || (a.Whole() && a.Contents == "") }
+
+// LeftOut says, behind the age of a backup, what its export was told to leave out; "" if
+// nothing.
+func (a Archive) LeftOut() string {
+	var words []string
+	for _, flag := range strings.Fields(a.Contents) {
+		if name, ok := strings.CutPrefix(flag, "--exclude-"); ok {
+			words = append(words, name)
+		}
+	}
+	if words == nil {
+		return ""
+	}
+	return ", without " + strings.Join(words, ", ")
+}
+
+// Word returns the one word for the archive's state: the result of the last
+// reading, "unloadable" after a failed rehearsal, "incomplete", or else the verdict.
+func (a Archive) Word() string {
+	switch s := a.snapshot(); {
+	case s != nil && !placeOf(s).Good():
+		return placeOf(s).Seen
+	case a.Verdict == Verified && a.IsInUnreachableRepository():
+		return string(source.Unreachable)
+	case s == nil && a.Spoiled():
+		return a.Seen
+	}
+	if a.Verdict == Verified && a.FailedRehearsal() {
+		return "unloadable"
+	}
+	return a.VerdictWord()
+}
+
+// Quality returns the adjective for a backup that is Good, as in "the last good one".
+func (a Archive) Quality() string {
+	if a.IsIncomplete() {
+		return "usable"
+	}
+	return "good"
+}
+
+// VerdictWord returns the verdict as people read it, which tells an incomplete backup from a verified one.
+func (a Archive) VerdictWord() string {
+	if a.IsIncomplete() {
+		return Incomplete
+	}
+	return a.Verdict
+}
+
+// FailedRehearsal reports whether the file didn't load in its last rehearsal.
+func (a Archive) FailedRehearsal() bool { return a.NotRestored.After(a.Restored) }
+
+// OfFormerCore says, as a clause, that a cluster has no backup but this one of another core.
+func (a Archive) OfFormerCore() string {
+	return fmt.Sprintf("its last verified backup is of another core, from %s: "+
+		"`import cluster %s` restores it, and `export cluster` takes a new one", a.Taken().UTC().Format("2006-01-02 15:04 MST"), a.Run)
+}
+
+// Taken returns the time that the archive's data is of. Archives of early
+// versions have only the time of their verification.
+func (a Archive) Taken() time.Time {
+	if a.Begun.IsZero() {
+		return a.At
+	}
+	return a.Begun
+}
+
+// Series names the group of archives that can replace one another. Retention
+// removes an archive only in favour of a later one of its series.
+func (a Archive) Series() string {
+	if a.Source != nil {
+		return a.File + " on " + a.Node
+	}
+	if a.File != "" {
+		return strings.TrimSpace(a.File+" of "+a.Operation+" "+a.Contents) + " on " + kato.NodeName(a.Node)
+	}
+	if a.IsBeforeRestore() {
+		return "export before a restore"
+	}
+	name := a.Operation
+	if name == "export node" {
+		name += " of " + kato.NodeName(a.Node)
+	}
+	return strings.TrimSpace(name + " " + a.Contents)
+}
+
+// Origin names the run that made the archive, and the export's contents or
+// node if they were chosen. For a file, it names the backup's own ID and its node.
+func (a Archive) Origin() string {
+	if a.File != "" {
+		return "backup " + a.Run + ", " + a.File + " on " + kato.NodeName(a.Node)
+	}
+	if a.Operation == "export cluster" && a.Contents == "" {
+		return "run " + a.Run
+	}
+	return "run " + a.Run + ", " + a.Series()
+}
+
+// Place returns the archive's path and node, for people.
+func (a Archive) Place() string { return a.Path + " on " + kato.NodeName(a.Node) }
+
+var ownName = regexp.MustCompile(
+	`^(?:helion-export|alsbot-backup|alsbot-snapshot)-.+-[0-9]{8}T[0-9]{6}Z` +
+		`(-before-[a-z0-9]+)?((-[a-z0-9]{10})?\.suspect)?\.[A-Za-z0-9]{1,16}$`)
+
+// OwnName reports whether a file name has the form that alsbot gives to
+// archives.
+func OwnName(base string) bool { return ownName.MatchString(base) }
+
+// SealedSuffix is the end of an encrypted copy's name.
+const SealedSuffix = ".age"
+
+// OwnCopy reports whether a file name has the form that alsbot gives to copies
+// of archives.
+func OwnCopy(base string) bool { return OwnName(strings.TrimSuffix(base, SealedSuffix)) }
+
+// namedByAlsbot reports whether alsbot chose the archive's name. If a person
+// chose it, that person wants to keep the archive.
+func (a Archive) namedByAlsbot() bool {
+	// If the cluster was renamed after the export, the file has the cluster's former name.
+	return OwnCopy(path.Base(a.Path)) && strings.HasPrefix(path.Base(a.Path), "helion-export-"+cmp.Or(a.Former, a.Cluster)+"-")
+}
+
+// Older orders archives, the oldest first.
+func Older(a, b Archive) int {
+	return cmp.Or(a.Taken().Compare(b.Taken()), strings.Compare(a.Run, b.Run))
+}

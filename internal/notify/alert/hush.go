@@ -1,0 +1,35 @@
+package alert
+
+import (
+	"alsbot/internal/config"
+	"alsbot/internal/records/problemstore"
+	"alsbot/internal/runs"
+	"alsbot/store"
+)
+
+// This file says how much people hear of a scheduled run whose failure is no news. Package upkeep decides that when the run ends.
+
+// HushOf returns why people hear little or nothing of a run. The run that ends a schedule's failures is as quiet as the first of them.
+func HushOf(tx store.Tx, r runs.Run) (h problemstore.Hush, isHushed bool, err error) {
+	isUnattended := r.By.Source == runs.FromSchedule || r.By == runs.System
+	if r.ID == "" || !isUnattended {
+		return h, false, nil
+	}
+
+	hasEndedBadly := r.State.Final() && r.State != runs.Succeeded
+	h, isHushed, err = problemstore.Hushes.Get(tx, r.ID)
+	if isHushed || err != nil || r.Series == "" || hasEndedBadly {
+		return h, isHushed, err
+	}
+	return problemstore.Hushes.Get(tx, r.Series)
+}
+
+// IsMadeUp reports whether a run is a further try of a scheduled time.
+func IsMadeUp(tx store.Tx, cfg *config.Config, r runs.Run) (bool, error) {
+	if r.By.Source != runs.FromSchedule || r.Slot.IsZero() || r.Series == "" {
+		return false, nil
+	}
+	key := cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
+	slot, _, err := runs.LastSlot(tx, key)
+	return slot.Run != "" && slot.Run != r.ID && slot.At.Equal(r.Slot), err
+}

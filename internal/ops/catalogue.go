@@ -1,0 +1,102 @@
+// Package ops has the catalogue of all operations, on ALS and Stackato clusters and on plain hosts, and answers the questions that
+// need the catalogue. It is pure: it uses no network, no clock and no store.
+//
+// The operations' shared types are in internal/model, and each family of operations has a package below internal/ops.
+package ops
+
+import (
+	"alsbot/internal/backup"
+	"alsbot/internal/backup/hostbackup"
+	"alsbot/internal/backup/katorestore"
+	"alsbot/internal/model"
+	"alsbot/internal/ops/logs"
+	"alsbot/internal/ops/maintenance"
+	"alsbot/internal/ops/monitor"
+	"alsbot/internal/ops/roles"
+	"alsbot/internal/ops/status"
+	"alsbot/internal/ops/storage"
+	"alsbot/internal/ops/undrain"
+	"alsbot/internal/ops/upgrade"
+	"alsbot/internal/patch/katopatch"
+	"alsbot/internal/patch/ospatch"
+)
+
+// Operations is everything that can be asked, in the order of help. The list
+// is written out; a test finds an operation that is declared and not listed.
+var Operations = model.Catalogue{
+	katopatch.Status,
+	katopatch.Install,
+	katopatch.Reinstall,
+	katopatch.Update,
+	katopatch.Revert,
+	katopatch.Reset,
+	ospatch.Status,
+	ospatch.Patch,
+	ospatch.Undo,
+	ospatch.Reboot,
+	undrain.Undrain,
+	backup.ExportCluster,
+	backup.ExportNode,
+	katorestore.ImportCluster,
+	katorestore.ImportNode,
+	hostbackup.Take,
+	hostbackup.Restore,
+	backup.List,
+	backup.Verify,
+	backup.Fetch,
+	katorestore.Put,
+	katorestore.Rehearse,
+	backup.Prune,
+	maintenance.Status,
+	maintenance.On,
+	maintenance.Off,
+	upgrade.Status,
+	upgrade.Cluster,
+	upgrade.Node,
+	storage.RelocateServices,
+	storage.RelocateDroplets,
+	storage.RelocateContainers,
+	storage.Prepare,
+	storage.QuotaStatus,
+	storage.QuotaEnable,
+	status.Status,
+	status.Nodes,
+	status.Roles,
+	status.Processes,
+	status.Version,
+	status.Info,
+	status.Inspect,
+	status.Uptime,
+	status.History,
+	roles.Start,
+	roles.Stop,
+	roles.Restart,
+	roles.Add,
+	roles.Remove,
+	roles.SSHSetup,
+	monitor.Status,
+	monitor.NewRelicInstall,
+	monitor.Nagios,
+	logs.Report,
+	logs.Logs,
+	HelpCommand,
+	PlanCommand,
+}
+
+// Lookup returns the operation with a name, as a kind of cluster has it. For a procedure or a command of alsbot itself, it returns
+// the zero Operation, whose fields all mean "nothing special".
+func Lookup(kind model.ClusterKind, name string) model.Operation {
+	op, _ := Operations.Find(name)
+	return op.OnKind(kind)
+}
+
+// OperationOn is Lookup for a request. A procedure that has taken the name of an operation has none of that operation's traits.
+func OperationOn(kind model.ClusterKind, r model.Request) model.Operation {
+	if r.Definition != "" {
+		return model.Operation{}
+	}
+	return Lookup(kind, r.Operation)
+}
+
+// OperationOf is OperationOn for traits that both kinds of cluster share, or that only ALS has.
+func OperationOf(r model.Request) model.Operation { return OperationOn(model.ALSCluster, r) }

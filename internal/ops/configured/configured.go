@@ -1,0 +1,83 @@
+// Package configured converts the procedures, steps and sources of the config to the types that operations use.
+package configured
+
+import (
+	"cmp"
+
+	"alsbot/internal/config"
+	"alsbot/internal/model"
+	"alsbot/internal/model/source"
+	"alsbot/internal/ops/procedure"
+)
+
+// Procedure converts a procedure of the config to the type that operations use.
+func Procedure(p config.Procedure) procedure.Procedure {
+	out := procedure.Procedure{Name: p.Name, Summary: p.Summary, Effect: model.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who,
+		Parallel: p.Parallel, Roll: p.Roll}
+	for _, param := range p.Params {
+		out.Params = append(out.Params, parameter(param))
+	}
+	for _, c := range p.Checks {
+		out.Checks = append(out.Checks, model.Task{
+			Name: c.Name, On: c.On, Run: c.Run, Limit: c.Limit, Expect: model.Expect{Exit: c.Expect.Exit, Match: c.Expect.Match},
+			Level: model.Level(c.Level), Why: c.Why, Fix: c.Mend,
+		})
+	}
+	for _, s := range p.Steps {
+		out.Steps = append(out.Steps, Task(s, p.SecretOf(s)))
+	}
+	for _, v := range p.Verify {
+		out.Verify = append(out.Verify, model.Task{Name: v.Name, On: v.On, Run: v.Run, Limit: v.Limit,
+			Expect: model.Expect{Exit: v.Expect.Exit, Match: v.Expect.Match}, Patience: v.Patience})
+	}
+	return out
+}
+
+func parameter(p config.Param) model.Param {
+	out := model.Param{Name: p.Name, Kind: model.Kind(p.Kind), OneOf: p.Values, Pattern: p.Pattern, Files: p.Files, Help: p.Help}
+	if len(p.Values) > 0 {
+		out.Kind = model.KindName
+	}
+	if p.Files != "" {
+		out.Kind = model.KindName
+		out.Names = model.NamesBackup
+		out.Help = cmp.Or(p.Help, "the ID of a backup, as `backups` shows it")
+	}
+	return out
+}
+
+// Task converts a step. secret is the path of its secret in the config.
+func Task(s config.Step, secret string) model.Task {
+	return model.Task{Name: s.Name, On: s.On, Run: s.Run, Limit: s.Limit, Always: s.Always, Tolerate: s.Tolerate, Secret: secret,
+		Produces: s.Produces, Reboots: s.Reboots, Expect: model.Expect{Exit: s.Expect.Exit, Match: s.Expect.Match}, Patience: s.Patience}
+}
+
+// Sources converts a cluster's backup.sources. It sorts the paths, so that their order in the config doesn't begin a new series.
+func Sources(c config.Cluster) (all []source.Source) {
+	for _, s := range c.Backup.Sources {
+		one := s.Resolved()
+		if one.Incremental {
+			one.Repository = source.WithoutLogin(c.Backup.Restic.Repository)
+		}
+		all = append(all, one)
+	}
+	return all
+}
+
+// HaveSources reports whether any of some clusters has backup.sources.
+func HaveSources(clusters ...config.Cluster) bool {
+	for i := range clusters { // A config.Cluster is too large to copy.
+		if len(clusters[i].Backup.Sources) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// Kind returns the kind of a configured cluster.
+func Kind(c config.Cluster) model.ClusterKind {
+	if c.IsHosts() {
+		return model.HostsCluster
+	}
+	return model.ALSCluster
+}

@@ -1,0 +1,98 @@
+package ops_test
+
+import (
+	"strings"
+	"testing"
+
+	"alsbot/internal/model"
+	"alsbot/internal/ops"
+	"alsbot/internal/ops/grammar"
+	"alsbot/sim/katotest"
+)
+
+// An interrupted run of health tests has not passed, and names only tests that
+// failed.
+func TestInspectCut(t *testing.T) {
+	inspect, _ := ops.Operations.Find("inspect")
+	judge := func(out string, exit int) model.Verdict {
+		return inspect.Judge(model.Request{}, testCluster(), model.Plan{}, model.Results{{Key: "kato:inspect", Output: []byte(out), Exit: exit}})
+	}
+	const failing, passing = "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n", "system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n"
+	if v := judge(failing, 137); v.Outcome != model.Failed || !strings.Contains(v.Summary, "status 137") {
+		t.Errorf("%s: %s", v.Outcome, v.Summary)
+	}
+	katotest.Cuts(failing, func(cut string, all bool) {
+		v := judge(cut, 1)
+		if (v.Outcome == model.Succeeded) != all || all && (!v.Concern || v.Summary != "1 of 2 tests failed: system/disk_space.") {
+			t.Errorf("%q: %s: %s", cut, v.Outcome, v.Summary)
+		}
+	})
+	katotest.Cuts(passing, func(cut string, all bool) {
+		if v := judge(cut, 137); v.Outcome == model.Succeeded {
+			t.Errorf("%q: %s: %s", cut, v.Outcome, v.Summary)
+		}
+		if v := judge(cut, 0); all && (v.Concern || v.Summary != "All 2 tests passed.") {
+			t.Errorf("%q: %s", cut, v.Summary)
+		}
+	})
+}
+
+// FuzzJudges answers every step of every operation with one text. The verdict
+// has no invisible characters, and a failure says what to do.
+func FuzzJudges(f *testing.F) {
+	for _, s := range []string{katotest.PatchesA, katotest.PatchesB, katotest.PatchesC, katotest.PatchesJ, katotest.StatusText, katotest.ImportText, "10.0.0.10 base primary\n", "true\n", "3.4.2\n", "bad= 10.0.0.12\n",
+		"system/disk_space      FAILED\n", "state=read\nsize=1\nfiles=1\ntar=0\nholds=mysql\n", "ssh=ok\nsudo=ok\n", "ssh=ok\n10.0.0.10 base primary\n30\t/var/helion/services/\npartly\nfree=9\n", "ssh=away\nsaid=\x1b[31mx\n", "", "\x1b[31mx\r\n", "agents=\u202enrpe\n"} {
+		f.Add([]byte(s))
+	}
+	f.Fuzz(func(t *testing.T, out []byte) {
+		for _, op := range ops.Operations {
+			if !op.Builtin {
+				judged(t, op.Example, out)
+			}
+		}
+		judged(t, "import cluster old.example.com", out)
+	})
+}
+
+// judged plans and judges a command with one text as every answer.
+func judged(t *testing.T, text string, out []byte) {
+	t.Helper()
+	req, err := grammar.Parse(text, ops.Operations)
+	must(t, err)
+	op, _ := ops.Operations.Find(req.Operation)
+	c := testCluster()
+	answers := func(steps []model.Step) (rs model.Results) {
+		for _, s := range steps {
+			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out})
+		}
+		return rs
+	}
+	var rs model.Results
+	if op.Checks != nil {
+		steps, err := op.Checks(req, c)
+		if err != nil {
+			return
+		}
+		rs = answers(steps)
+	}
+	plan, err := op.Plan(req, c, rs)
+	if err != nil {
+		return
+	}
+	for _, found := range plan.Findings {
+		checkText(t, found.Text)
+		checkText(t, found.Fix.Text)
+		checkAdvice(t, found.Fix)
+	}
+	if _, stopped := plan.Stopped(); stopped || plan.Nothing != "" {
+		return
+	}
+	v := op.Judge(req, c, plan, append(answers(plan.Steps), answers(plan.Verify)...))
+	checkText(t, v.Summary)
+	checkText(t, v.Next.Text)
+	checkOffers(t, v)
+	checkText(t, strings.ReplaceAll(v.Report, "\n", ""))
+	if v.Outcome == model.Failed && v.Next.Text == "" {
+		t.Fatalf("%s failed, and nothing says what to do: %s", text, v.Summary)
+	}
+}

@@ -1,0 +1,64 @@
+package ops_test
+
+import (
+	"errors"
+	"fmt"
+
+	"alsbot/internal/kato"
+	"alsbot/internal/model"
+	"alsbot/internal/ops"
+	"alsbot/internal/ops/grammar"
+)
+
+func ExampleParse() {
+	req, err := grammar.Parse(`patch install dea-memory --no-restart --reason "ticket 4711" @prod`, ops.Operations)
+	fmt.Println(req.Operation, req.Args, req.Has("no-restart"), req.Cluster, err)
+	fmt.Println(req.Command())
+
+	var refusal *model.Refusal
+	_, err = grammar.Parse("patch instal @prod", ops.Operations)
+	fmt.Println(errors.As(err, &refusal), err)
+	// Output:
+	// patch install [dea-memory] true prod <nil>
+	// patch install dea-memory --no-restart --reason "ticket 4711" @prod
+	// true there is no command `patch instal`. Did you mean `patch install @prod`, `patch reinstall @prod`?
+}
+
+// A plan is made from a request, a cluster and the results of the checks. It is
+// data: nothing has run on a node but the checks.
+func ExampleOperation_plan() {
+	cluster := model.Cluster{Name: "prod", Kato: "kato", Generation: model.ALS13, Nodes: []kato.Node{
+		{IP: "10.0.0.10", Roles: []string{"base", "primary", "router"}},
+		{IP: "10.0.0.12", Roles: []string{"base", "dea"}},
+	}}
+	answers := map[string]string{ // by the key of the step
+		"roles":   "Node 10.0.0.10\n  base RUNNING\n  primary RUNNING\n  router RUNNING\nNode 10.0.0.12\n  base RUNNING\n  dea RUNNING\n",
+		"history": "[]\n",
+		"jobs":    "    1 /sbin/init\n",
+	}
+	req, _ := grammar.Parse("restart dea @prod", ops.Operations)
+	op, _ := ops.Operations.Find(req.Operation)
+	checks, _ := op.Checks(req, cluster)
+	var seen model.Results
+	for _, step := range checks {
+		r := step.Result()
+		r.Output = []byte(answers[step.Key])
+		seen = append(seen, r)
+	}
+	plan, err := op.Plan(req, cluster, seen)
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	fmt.Println(plan.Effect, plan.Findings[0].Text)
+	fmt.Println(plan.Text())
+	// Output:
+	// restart dea stops: all apps are down, while it restarts
+	// roles  dea on 10.0.0.12
+	// 1. restart roles on 10.0.0.12, on core
+	//    kato restart dea --node 10.0.0.12
+	// Afterwards:
+	//  - dea on 10.0.0.12: running
+	//
+	// Checked: no other kato job is running on the core.
+}

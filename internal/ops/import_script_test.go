@@ -1,0 +1,205 @@
+package ops_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"alsbot/internal/backup"
+	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
+)
+
+// In every shell the probe tells how much an archive unpacks to, and does not
+// accept an archive that gzip cannot read to its end.
+func TestArchiveLook(t *testing.T) {
+	whole := archive(t, 3)
+	z, err := gzip.NewReader(bytes.NewReader(whole))
+	must(t, err)
+	unpacked, err := io.Copy(io.Discard, z)
+	must(t, err)
+	file := t.TempDir() + "/b.tgz"
+	req, op := asked(t, "import cluster "+file+" --no-backup")
+	checks, err := op.Checks(req, testCluster())
+	must(t, err)
+	for name, shell := range shells(t) {
+		for text, want := range map[string]string{
+			string(whole):                  fmt.Sprintf("unpacked=%d\n", unpacked),
+			string(whole[:len(whole)*2/3]): "state=damaged\n",
+			string(whole[:len(whole)-1]):   "state=damaged\n",
+			"no archive":                   "state=damaged\n",
+			"":                             "state=damaged\n",
+		} {
+			must(t, os.WriteFile(file, []byte(text), 0o600))
+			got := string(run(t, shell, checks[0]).Output)
+			if !strings.Contains(got, want) || strings.Contains(got, "state=read") != (text == string(whole)) {
+				t.Errorf("%s, %d bytes: no %q in\n%s", name, len(text), want, got)
+			}
+		}
+	}
+}
+
+// In every shell the words for the old core measure the first directory of
+// each kind that exists, once.
+func TestOldCoreData(t *testing.T) {
+	dir := t.TempDir()
+	for _, d := range []string{"/var/helion/services", "/var/stackato/services", "/var/stackato/droplets"} {
+		must(t, os.MkdirAll(dir+d, 0o755))
+		must(t, os.WriteFile(dir+d+"/data", make([]byte, 100<<10), 0o600))
+	}
+	req, op := asked(t, "import cluster old.example.com")
+	checks, err := op.Checks(req, testCluster())
+	must(t, err)
+	i := slices.IndexFunc(checks, func(s model.Step) bool { return s.Key == "old-data" })
+	words, ok := strings.CutPrefix(checks[i].Argv[len(checks[i].Argv)-1], "exec sh -c '")
+	words, quoted := strings.CutSuffix(words, "'")
+	if !ok || !quoted || strings.Contains(words, "'") {
+		t.Fatalf("not one word for the other side's shell: %q", checks[i].Argv)
+	}
+	words = strings.ReplaceAll(words, "/var/", dir+"/var/")
+	for name, shell := range shells(t) {
+		got := string(run(t, shell, model.Step{Argv: []string{"sh", "-c", words}}).Output)
+		var places []string
+		for line := range strings.Lines(got) {
+			kb, place, _ := strings.Cut(strings.TrimSpace(line), "\t")
+			if n, err := strconv.Atoi(kb); err != nil || n < 100 {
+				t.Errorf("%s: %q", name, line)
+			}
+			places = append(places, strings.TrimPrefix(place, dir))
+		}
+		if !slices.Equal(places, []string{"/var/helion/services/", "/var/stackato/droplets/"}) {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
+
+// importable is what a cluster says that can import the archive.
+func importable(archive model.Result) said {
+	return said{"archive": archive, "room": out("free=500000000\nmemory=1\n"), "jobs": out(idle), "roles": out(running), "admins": out("- a@example.com\n"),
+		"maintenance": out("false\n"), "ssh": out("bad=\n"), "sudo": out(""), "history": out(started), "clock": out("2026-11-23T03:30:00Z\n")}
+}
+
+// place is what a node says of a directory to which an archive can come.
+func place(dir string) model.Result {
+	return out("dir=" + dir + "\nreal=" + dir + "\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")
+}
+
+// Another archive than the approved one isn't imported: a nightly export may have replaced it.
+func TestImportOfAnotherArchive(t *testing.T) {
+	approved, other := archive(t, 3), archive(t, 4)
+	for name, shell := range shells(t) {
+		for _, tt := range []struct {
+			name, want string
+			then       []byte // what the archive is from the approval on
+		}{
+			{"unchanged", "Imported.", approved},
+			{"overwritten", "Nothing was imported, and nothing was wiped. The archive is no longer the one that was approved. Its SHA-256 is now ", other},
+			{"gone", "Nothing was imported, and nothing was wiped. Compare the archive's SHA-256", nil},
+		} {
+			file := t.TempDir() + "/b.tgz"
+			req, op := asked(t, "import cluster "+file+" --no-backup")
+			c := testCluster()
+			c.History.Archives = []backups.Archive{{Run: "abc", Cluster: "prod", Operation: "export cluster", Node: "10.0.0.10", Path: file, SHA256: fmt.Sprintf("%x", sha256.Sum256(approved)), Verdict: "verified"}}
+			checks, err := op.Checks(req, c)
+			must(t, err)
+			must(t, os.WriteFile(file, approved, 0o600))
+			good := importable(run(t, shell, checks[0])).with(said{"import": out("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": out(running), "history-after": out(imported("succeeded"))})
+			var rs model.Results
+			for _, s := range checks {
+				rs = append(rs, good.of(t, s))
+			}
+			plan, err := op.Plan(req, c, rs)
+			must(t, err)
+			if must(t, os.WriteFile(file, tt.then, 0o600)); tt.then == nil {
+				must(t, os.Remove(file))
+			}
+			if rs = append(rs, run(t, shell, plan.Steps[0])); rs[len(rs)-1].OK() {
+				for _, s := range slices.Concat(plan.Steps[1:], plan.Verify) {
+					rs = append(rs, good.of(t, s))
+				}
+			}
+			v := op.Judge(req, c, plan, rs)
+			if altered := len(v.Archives) == 1 && v.Archives[0].Run == "abc" && v.Archives[0].Seen == backups.Altered; !strings.HasPrefix(v.Summary, tt.want) || altered != strings.Contains(tt.want, "no longer") {
+				t.Errorf("%s, %s: %s: %s\n%+v", name, tt.name, v.Outcome, v.Summary, v.Archives)
+			}
+		}
+	}
+}
+
+// An archive on a server's filesystem is the same file on each node that mounts it.
+func TestChangedArchiveIsFoundThroughAnotherNode(t *testing.T) {
+	sum, other := strings.Repeat("a", 64), strings.Repeat("b", 64)
+	nas, disk := "point=/mnt/nas\nsource=nas:/backup\ntype=nfs\n", "point=/\nsource=/dev/sda1\ntype=ext4\n"
+	const file = "/mnt/nas/helion-export-prod-20261122T030000Z.tgz"
+	for _, tt := range []struct {
+		name, mount, found string
+		altered            bool
+	}{
+		{"unchanged", nas, "sha256=" + sum + "\ntar=0\nstate=read", false},
+		{"changed", nas, "sha256=" + other + "\ntar=0\nstate=read", true},
+		{"damaged", nas, "sha256=" + other + "\nwhy=gzip failed\nstate=damaged", true},
+		{"this node can't read it", nas, "sha256=" + sum + "\nwhy=gzip failed\nstate=damaged", false},
+		{"not seen yet", nas, "state=missing", false},
+		{"another disk", disk, "sha256=" + other + "\ntar=0\nstate=read", false},
+	} {
+		for _, source := range []string{"k3v9t2m7xq", file} {
+			req, _ := asked(t, "import cluster "+source)
+			a := backups.Archive{Run: "k3v9t2m7xq", Cluster: "prod", Operation: "export cluster", Node: "10.0.0.11", Path: file, SHA256: sum, Verdict: "verified",
+				Mount: &backups.Mount{Point: "/mnt/nas", Source: "nas:/backup", Type: "nfs"}}
+			c := keeping("/mnt/nas", a)
+			c.History.Backup = &a
+			probe := out(tt.mount + tt.found)
+			probe.Key, probe.Node = "archive", model.Core
+			now, news := backup.WithReadings(req, c, model.Results{probe})
+			if (len(news) == 1 && news[0].Seen == backups.Altered) != tt.altered || (now.History.Backup == nil) != tt.altered {
+				t.Errorf("%s, %s: %+v, the last backup is %+v", tt.name, source, news, now.History.Backup)
+			}
+		}
+	}
+}
+
+// A file in a directory that kato's user can't search isn't missing: nobody knows.
+func TestUnsearchableDirectory(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.Chmod(filepath.Dir(dir), 0o755))
+	for name, shell := range shells(t) {
+		if os.Getuid() == 0 { // whom nothing stops
+			shell = append([]string{"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"}, shell...)
+		}
+		for mode, unknown := range map[os.FileMode]bool{0o755: false, 0o644: true} {
+			must(t, os.Chmod(dir, mode))
+			for _, text := range []string{"import cluster " + dir + "/b.tgz", "backups prune"} {
+				a := taken(today)
+				a.Run, a.Node, a.Path = "abc", "10.0.0.11", dir+"/b.tgz"
+				req, op := asked(t, text)
+				checks, err := op.Checks(req, keeping(dir, a))
+				must(t, err)
+				if got := string(run(t, shell, checks[0]).Output); strings.Contains(got, "=unreadable") != unknown {
+					t.Errorf("%s, %s, %v: %s", name, text, mode, got)
+				}
+			}
+		}
+	}
+}
+
+// An archive that is on record isn't compared with others that had its path.
+func TestImportOfAKnownArchive(t *testing.T) {
+	c, sum := testCluster(), strings.Repeat("ab", 32)
+	for i, of := range []string{strings.Repeat("cd", 32), sum} {
+		c.History.Archives = append(c.History.Archives, backups.Archive{Run: "run" + strconv.Itoa(i), Operation: "export cluster", Cluster: "prod", Node: "10.0.0.1" + strconv.Itoa(i+1), Path: "/mnt/nas/b.tgz", SHA256: of, Verdict: "verified", At: c.Asked})
+	}
+	read := out("size=1000\nfiles=12\ntar=0\nholds=mysql\nsha256=" + sum + "\nunpacked=40000\nstate=read\n")
+	plan, _ := tell(t, c, "import cluster /mnt/nas/b.tgz --no-backup", importable(read).with(said{"same-archive": out(""),
+		"import": out("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": out(running), "history-after": out(imported("succeeded"))}))
+	if !strings.Contains(plan, "archive=of run run1") || strings.Contains(plan, "its SHA-256 is different") {
+		t.Error(plan)
+	}
+}

@@ -1,0 +1,59 @@
+package ops_test
+
+import (
+	"slices"
+	"testing"
+
+	"alsbot/internal/kato"
+	"alsbot/internal/model"
+	"alsbot/internal/ops"
+)
+
+func TestPlainHostsInheritNoTraitOfALS(t *testing.T) {
+	for _, op := range ops.Operations.For(model.HostsCluster) {
+		hasRoles := op.Wide || op.Holds != nil || op.NotRestarted != nil
+		if hasRoles || op.Scratch {
+			t.Errorf("`%s` has a trait of ALS on plain hosts", op.Name)
+		}
+		for _, f := range op.Flags {
+			if f.Kind == model.KindIP {
+				t.Errorf("`%s --%s` takes an address on plain hosts", op.Name, f.Name)
+			}
+		}
+	}
+}
+
+func TestBothFormsOfACommandHaveItsNameAndItsPlaceInHelp(t *testing.T) {
+	for _, onALS := range ops.Operations {
+		onHosts := onALS.OnKind(model.HostsCluster)
+		if onHosts.Name != onALS.Name || onHosts.Listing.Topic != onALS.Listing.Topic || onHosts.Listing.Rank != onALS.Listing.Rank ||
+			onHosts.Overridable != onALS.Overridable {
+			t.Errorf("`%s` on ALS is `%s` on plain hosts, or stands elsewhere in help", onALS.Name, onHosts.Name)
+		}
+	}
+}
+
+// Other programs take an entry from the catalogue, and call it with a cluster of either kind.
+func TestAnEntryOfTheCataloguePlansForPlainHostsToo(t *testing.T) {
+	web := model.Cluster{Name: "web", Kind: model.HostsCluster, Nodes: []kato.Node{{IP: "web1"}}}
+	logs, _ := ops.Operations.Find("logs")
+	req := model.Request{Operation: "logs", Args: []string{"nginx"}}
+	checks, err := logs.Checks(req, web)
+	must(t, err)
+	p, err := logs.Plan(req, web, nil)
+	must(t, err)
+	if len(checks) > 0 || len(p.Steps) != 1 || p.Steps[0].Node != "web1" || !slices.Contains(p.Steps[0].Argv, "alsbot-journal") {
+		t.Errorf("`logs nginx` has the checks %v and the steps %v", checks, p.Steps)
+	}
+}
+
+func TestWhatRestrictsAnEntryHoldsOnPlainHostsToo(t *testing.T) {
+	restart, _ := ops.Operations.Find("restart")
+	restart.Who = []string{"U1"}
+	restart.Clusters = []string{"web"}
+	got := model.Catalogue{restart.WithCommonFlags()}.For(model.HostsCluster)[0]
+	hasAt := slices.ContainsFunc(got.Flags, func(f model.Flag) bool { return f.Name == model.FlagAt })
+	if !slices.Equal(got.Who, restart.Who) || !slices.Equal(got.Clusters, restart.Clusters) || !hasAt {
+		t.Errorf("on plain hosts, it is for %v on %v, with the flags %v", got.Who, got.Clusters, got.Flags)
+	}
+}

@@ -1,0 +1,287 @@
+// Package procedure plans and judges lists of commands: the procedures and hooks of the config, and the procedures that alsbot
+// brings itself.
+package procedure
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/state"
+	"alsbot/internal/patch/roll"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/text/prose"
+)
+
+// Procedures are operations that a team defines in alsbot's config, for the work
+// that kato leaves to people: dumps of external databases, certificates, drains.
+// They are planned, approved, run and judged as kato's operations are. Their
+// commands are argvs from end to end: no argument meets a shell.
+
+// Procedure is an operation as lists of commands. Most come from the config, which has checked their values.
+//
+// The names and the order of the fields are hashed into Operation.Definition. Changing them voids open requests.
+type Procedure struct {
+	Name     string
+	Summary  string
+	Effect   model.Effect
+	Clusters []string // Only these clusters have the procedure. An empty list means all.
+	Who      []string // Only these Slack IDs may request the procedure. An empty list means everyone.
+	Params   []model.Param
+	Checks   []model.Task // Checks run before the approval, and only read.
+	Steps    []model.Task
+	Verify   []model.Task // Verifications run after the steps, and only read.
+	// Parallel runs each step of a read on all its nodes at once. If false, it is left out of the JSON, and so of the Definition.
+	Parallel bool `json:",omitempty"`
+	// Roll runs all steps on one node before the next node begins. If false, it is left out of the Definition.
+	Roll bool `json:",omitempty"`
+
+	// The config can't set the remaining fields. They are for alsbot's own procedures.
+
+	// Facts are shown to approvers. Their values may have placeholders.
+	Facts []model.Fact `json:",omitempty"`
+	// Once is true if there is nothing to do when all verifications are met before the run.
+	Once bool `json:",omitempty"`
+	// Words returns the values of further placeholders, such as {NODE}. It is called before the checks with nil, and after
+	// them with their results. An error refuses the request.
+	Words func(model.Request, model.Cluster, model.Results) (model.Placeholders, error) `json:"-"`
+}
+
+// Operation returns the procedure as an operation of the catalogue.
+func (p Procedure) Operation() model.Operation {
+	var hostsFlags []model.Flag
+	if p.Roll {
+		hostsFlags = model.HostsFlags()
+	}
+	return model.Both(p.form(p.Params, nil, helpOnALS), p.form(p.paramsOnHosts(), hostsFlags, helpOnHosts))
+}
+
+func helpOnALS(param model.Param) string { return param.Kind.Describe().Text }
+
+// form returns the procedure for one kind of cluster. usualHelp describes a parameter that has no help in the config.
+func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func(model.Param) string) model.Operation {
+	op := model.Operation{
+		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: model.FamilyProcedures, Effect: model.FixedEffect(p.Effect),
+		Params: slices.Clone(params), Flags: flags,
+		Survey:  p.Roll || needsSurvey(p.Checks, p.Steps, p.Verify),
+		Summary: p.Summary, Detail: "alsbot's config defines this command.",
+		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
+			if len(p.Clusters) > 0 && !slices.Contains(p.Clusters, c.Name) {
+				return nil, model.Refuse(model.Advise("To see the commands that it has, type %s.", model.Typed("help")),
+					"@%s has no command `%s`", c.Name, p.Name)
+			}
+			return p.probes(r, c)
+		},
+		Plan: p.plan, Definition: model.DigestOf(p)[:12], Leaves: func(model.Request) bool { return p.checksParams() },
+		Archives: slices.ContainsFunc(p.Params, model.Param.TakesBackup),
+		Judge:    judgeConfigured, ChooseLatest: p.chooseLatest,
+	}
+	// A procedure that also restarts or destroys does more than take a backup.
+	if p.Effect == model.Change && slices.ContainsFunc(p.Steps, func(t model.Task) bool { return t.Produces != "" }) {
+		op.Purpose = model.TakesBackup
+	}
+	words := []string{p.Name}
+	for i, param := range params {
+		words = append(words, param.Example())
+		if param.Help == "" && len(param.OneOf) > 0 {
+			op.Params[i].Help = "one of " + prose.JoinAll(param.OneOf)
+		} else if param.Help == "" {
+			op.Params[i].Help = usualHelp(param)
+		}
+		if param.TakesBackup() {
+			op.Params[i].Help = strings.TrimSuffix(op.Params[i].Help, ".") + "; or `latest`"
+		}
+	}
+	op.Example = strings.Join(words, " ")
+	if len(p.Clusters) > 0 { // The clusters aren't named, because not everyone may know of them.
+		op.Detail += " Not every cluster has it."
+	}
+	if p.Effect != model.Read && len(p.Verify) > 0 {
+		op.Proof = "these commands end as the config expects: " + taskNames(p.Verify) + "."
+	}
+	return op
+}
+
+// checksParams reports whether a check runs with what the requester has typed.
+func (p Procedure) checksParams() bool {
+	return slices.ContainsFunc(p.Checks, func(t model.Task) bool {
+		return slices.ContainsFunc(p.Params, func(param model.Param) bool { return taskUses(t, "{"+param.Name+"}") })
+	})
+}
+
+// taskUses reports whether a task's command contains a placeholder.
+func taskUses(t model.Task, placeholder string) bool {
+	return strings.Contains(strings.Join(t.Run, " "), placeholder)
+}
+
+func taskNames(tasks []model.Task) string {
+	var names []string
+	for _, t := range tasks {
+		names = append(names, t.Name)
+	}
+	return prose.JoinAll(names)
+}
+
+// needsSurvey reports whether a task needs the cluster's list of nodes.
+func needsSurvey(lists ...[]model.Task) bool {
+	return slices.ContainsFunc(slices.Concat(lists...), func(t model.Task) bool { return t.On != model.Core })
+}
+
+// probes returns the read-only steps whose results the plan needs, each once.
+func (p Procedure) probes(r model.Request, c model.Cluster) ([]model.Step, error) {
+	values, err := p.placeholders(r, c, nil)
+	if err != nil {
+		return nil, err
+	}
+	file, err := p.neededFile(r, c, values)
+	if err != nil {
+		return nil, err
+	}
+	tasks := p.Checks
+	if p.Once {
+		tasks = slices.Concat(tasks, p.Verify)
+	}
+	choice, err := p.choose(r, c, nil)
+	if err != nil {
+		return nil, err
+	}
+	needs, err := p.needs(tasks, c, values, choice)
+	probes := append(precheck.Probes(c, needs), file.probes()...)
+	if p.Roll {
+		probes = append(probes, roll.Checks(c)...)
+	}
+	return probes, err
+}
+
+// needs turns tasks into preconditions, one for each node of each task.
+func (p Procedure) needs(tasks []model.Task, c model.Cluster, values model.Placeholders, choice roll.Choice) ([]precheck.Need, error) {
+	var needs []precheck.Need
+	isConcerned := p.concerned(c, values, choice)
+	for _, t := range tasks {
+		steps, err := p.steps("check", []model.Task{t}, c, values)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range steps {
+			if isConcerned(s.Node) {
+				needs = append(needs, precheck.CommandNeed(s, t.Level, t.Why, t.Fix))
+			}
+		}
+	}
+	return needs, nil
+}
+
+// alreadyDone returns the names of the verifications if the procedure has Once set and all of them are met before it runs.
+// Otherwise it returns "".
+func (p Procedure) alreadyDone(r model.Request, c model.Cluster, rs model.Results) string {
+	if !p.Once {
+		return ""
+	}
+	values, _ := p.placeholders(r, c, nil) // The probes were made without results too, so this gives the same steps.
+	needs, err := p.needs(p.Verify, c, values, roll.Choice{})
+	findings, met := precheck.Evaluate(c, needs, rs)
+	if err != nil || len(findings) > 0 {
+		return ""
+	}
+	return strings.Join(met, ", and ")
+}
+
+// plan returns the plan of a request: the findings of the checks, and the steps, with the delivery of a backup around them.
+func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	out := model.NewPlan(r, p.Effect)
+	out.Nothing = p.alreadyDone(r, c, rs)
+	if out.Nothing != "" {
+		return out, nil
+	}
+	values, err := p.placeholders(r, c, rs)
+	if err != nil {
+		return out, err
+	}
+	if r.Definition != "" { // The definition also says how the steps are judged, so the approval must cover it.
+		out.Facts = []model.Fact{{Key: "definition", Name: "definition", Value: r.Definition}}
+	}
+	for _, f := range p.Facts {
+		f.Value = strings.Join(values.Expand(f.Value), ", ")
+		if f.Value != "" {
+			out.Facts = append(out.Facts, f)
+		}
+	}
+	choice, err := p.choose(r, c, rs)
+	if err != nil {
+		return out, err
+	}
+	if err := p.check(&out, c, values, rs, choice); err != nil {
+		return out, err
+	}
+	file, err := p.neededFile(r, c, values)
+	if err != nil {
+		return out, err
+	}
+	values, before, after := file.provide(&out, c, values, rs)
+	if _, stopped := out.Stopped(); stopped {
+		return out, nil
+	}
+	if out, err = p.withSteps(out, c, values, choice); err != nil {
+		return out, err
+	}
+	if p.Roll {
+		out = rolled(out, c, rs, choice)
+		if out.Nothing != "" {
+			return out, nil
+		}
+	}
+	if !p.Roll && len(c.Covered) > 0 { // A sequence changes each machine once.
+		out.Steps = slices.DeleteFunc(out.Steps, func(s model.Step) bool { return c.Covers(s.Node) })
+		out.Facts = append(out.Facts, c.CoveredFact())
+		if len(out.Steps) == 0 {
+			out.Nothing = c.AllCovered()
+			return out, nil
+		}
+	}
+	out.Steps = slices.Concat(before, out.Steps, after)
+	return out, nil
+}
+
+// withSteps returns a plan with the procedure's steps and verifications.
+func (p Procedure) withSteps(out model.Plan, c model.Cluster, values model.Placeholders, choice roll.Choice) (_ model.Plan, err error) {
+	if out.Steps, err = p.steps("step", p.Steps, c, values); err != nil {
+		return out, err
+	}
+	if out.Verify, err = p.steps("verify", p.Verify, c, values); err != nil {
+		return out, err
+	}
+	isConcerned := p.concerned(c, values, choice)
+	out.Verify = slices.DeleteFunc(out.Verify, func(s model.Step) bool { return !isConcerned(s.Node) })
+	for _, t := range p.Verify {
+		out.Patience = max(out.Patience, t.Patience)
+	}
+	for _, s := range out.Verify {
+		out.Wants = append(out.Wants, wantOf(s))
+	}
+	if p.Effect != model.Read {
+		out.Notes = append(out.Notes, out.DurationNote(c)...)
+		return out, nil
+	}
+	for i := range out.Steps {
+		out.Steps[i].Repeatable = true
+		out.Steps[i].Parallel = p.Parallel
+		out.Steps[i].Tolerate = out.Steps[i].Tolerate || c.IsHosts() // One dead host must not keep the others from being read.
+	}
+	return out, nil
+}
+
+// check adds a finding to the plan for each check that has failed, and one note that names the others.
+func (p Procedure) check(out *model.Plan, c model.Cluster, values model.Placeholders, rs model.Results, choice roll.Choice) error {
+	needs, err := p.needs(p.Checks, c, values, choice)
+	findings, met := precheck.Evaluate(c, needs, rs)
+	out.Findings = append(out.Findings, findings...)
+	if len(met) > 0 {
+		out.Notes = append(out.Notes, "Checked: "+prose.JoinAll(met)+".")
+	}
+	return err
+}
+
+// wantOf returns the wanted state of a procedure's verification: its command ends as expected.
+func wantOf(s model.Step) state.Want {
+	return state.Want{Subject: state.Subject{Kind: s.Name, Node: model.NodeName(s.Node)}, Value: asExpected}
+}

@@ -1,0 +1,40 @@
+package ops_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"alsbot/internal/model"
+	"alsbot/internal/planning/precheck"
+)
+
+// waitsForAll is an ssh that gets in only if all 40 tries are under way at once.
+const waitsForAll = `#!/bin/sh
+echo >>"$TRIES"
+for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do
+  [ "$(wc -l <"$TRIES")" -ge 40 ] && case "$*" in *'.3 true' | *'.31 true') exit 255 ;; *) exit 0 ;; esac
+  sleep 1
+done
+yes | head -n 40 >>"$TRIES" # The test has failed, so the other tries needn't wait.
+exit 255
+`
+
+func TestSSHScriptTriesAllNodesAtOnce(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	t.Setenv("TRIES", filepath.Join(dir, "tries"))
+	must(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte(waitsForAll), 0o700))
+	var nodes []string
+	for i := range 40 {
+		nodes = append(nodes, fmt.Sprintf("10.0.0.%d", i+1))
+	}
+	for name, shell := range shells(t) {
+		must(t, os.WriteFile(filepath.Join(dir, "tries"), nil, 0o600))
+		step := model.Step{Argv: precheck.SSHScript.Command(nodes...)}
+		if r := run(t, shell, step); string(r.Output) != "bad= 10.0.0.3 10.0.0.31\ndown=\n" {
+			t.Errorf("%s: %q", name, r.Output)
+		}
+	}
+}

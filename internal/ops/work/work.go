@@ -1,0 +1,159 @@
+// Package work says what a run works on: its verb, its machines and its data. That value says whether two runs work on the same.
+//
+// Five questions differ on purpose:
+//
+//	Same       Would the second run only repeat the first?
+//	Displaces  Does one restore replace the data that the other one was meant for?
+//	Overlaps   Do two runs have a machine and some data in common?
+//	Covers     Does a success make up for a run that didn't finish?
+//	Reaches    Does a run work on all machines of another one?
+package work
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/backup/archives"
+	"alsbot/internal/model"
+	"alsbot/internal/ops"
+	"alsbot/internal/planning/probe"
+)
+
+// Work is what one run does, and to what.
+type Work struct {
+	// Verb is the operation without the word that chooses between a cluster and a node, such as "import".
+	Verb string
+	// Machines has the nodes that the run is limited to. It is empty for the whole cluster. Skipped has those that --skip leaves out.
+	Machines, Skipped []string
+	// Data has the roles, packages, databases or other things that the run is limited to. It is empty for all.
+	Data []string
+
+	op      model.Operation
+	request model.Request
+	plan    model.Plan
+}
+
+// Of returns the work of a request on a cluster. The plan is nil before the run has one.
+func Of(r model.Request, c model.Cluster, plan *model.Plan) Work {
+	w := Work{Verb: VerbOf(r), op: ops.OperationOn(c.Kind, r), request: r}
+	if plan != nil {
+		w.plan = *plan
+	}
+	if w.restoresSource() {
+		into := w.plan.Series[0]
+		w.Machines = []string{into.Node}
+		w.Data = []string{restoredData(r, into)}
+		return w
+	}
+	w.Machines = machinesOf(c, r.Flag(model.FlagNode))
+	w.Skipped = machinesOf(c, r.Flag(model.FlagSkip))
+	if len(w.Machines) == 0 {
+		w.Machines = w.usualMachines(c)
+	}
+	w.Data = w.named()
+	if isList := len(w.op.Params) > 0 && w.op.Params[0].Many; !isList && len(w.Data) > 0 {
+		w.Data = []string{strings.Join(w.Data, " ")} // The words mean something only together.
+	}
+	return w
+}
+
+// OfRequest returns what a request alone says of its work.
+func OfRequest(r model.Request) Work { return Of(r, model.Cluster{}, nil) }
+
+// VerbOf returns the Verb of a request's work.
+func VerbOf(r model.Request) string {
+	return strings.TrimSuffix(strings.TrimSuffix(r.Operation, " cluster"), " node")
+}
+
+// machinesOf returns the nodes that the value of --node or --skip stands for, as steps name them. A word that the cluster doesn't
+// know stays as it is.
+func machinesOf(c model.Cluster, list string) (machines []string) {
+	for word := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+		role, isRole := strings.CutPrefix(word, model.RolePrefix)
+		if !isRole || len(c.NodesWith(role)) == 0 {
+			machines = append(machines, c.StepNode(c.CanonicalName(word)))
+			continue
+		}
+		for _, n := range c.NodesWith(role) {
+			machines = append(machines, n.Name())
+		}
+	}
+	return machines
+}
+
+// usualMachines returns the Machines of a request without --node.
+func (w Work) usualMachines(c model.Cluster) []string {
+	isForOneNode := strings.HasSuffix(w.op.Name, " node") || w.request.Has(probe.FlagOnlyThis)
+	switch {
+	case !isForOneNode, w.restores(): // A restore of the core replaces the data of the whole cluster.
+		return nil
+	case w.op.Purpose == model.TakesBackup:
+		return []string{c.StepNode(archives.ExportNode(w.request, c))}
+	}
+	return []string{model.Core}
+}
+
+// restoredData names what a restore on a plain host writes. A database takes the place of the live one, whichever backup it comes
+// from. Files, accounts and a database beside the live one replace nothing, so each of their backups is other data.
+func restoredData(r model.Request, into model.SeriesWork) string {
+	if r.Has(archives.FlagFile) {
+		return r.Flag(archives.FlagFile) + " from " + r.Arg(0)
+	}
+	if into.Part.Database != "" && !r.Has(archives.FlagBeside) {
+		return into.Part.Name()
+	}
+	return into.Part.Name() + " from " + into.Backup
+}
+
+// named returns the contents and the arguments that the request names.
+func (w Work) named() []string { return slices.Concat(archives.ExportFlags(w.request), w.arguments()) }
+
+// arguments returns the arguments of the request, unless they only say where the data of a restore comes from.
+func (w Work) arguments() []string {
+	if w.restores() {
+		return nil
+	}
+	return w.request.Args
+}
+
+// restores reports whether the run loads a backup into its cluster.
+func (w Work) restores() bool { return w.op.Purpose == model.RestoresBackup }
+
+// restoresSource reports whether the run has a plan to restore a source of a plain host. Only that plan says where the backup goes.
+func (w Work) restoresSource() bool { return w.restores() && len(w.plan.Series) > 0 }
+
+// OnlyBacksUp reports whether the run does nothing but take a backup, or copy or prune backups as alsbot does by itself.
+// A procedure counts only if each step of its plan produces a file.
+func (w Work) OnlyBacksUp() bool {
+	if w.request.Definition == "" {
+		return w.op.Purpose == model.TakesBackup || w.op.Automatic
+	}
+	// A step that makes a file is followed by the one that reads it, which has the file's path in Produces.
+	readings := len(slices.DeleteFunc(slices.Clone(w.plan.Steps), func(s model.Step) bool { return s.Produces == "" }))
+	return w.plan.Effect == model.Change && readings > 0 && len(w.plan.Steps) == 2*readings
+}
+
+// Target returns the machines and the data as one text, which is "" for the whole cluster. The store has this form.
+func (w Work) Target() string {
+	if w.restoresSource() {
+		return strings.Join(slices.Concat(w.Machines, w.Data), " ")
+	}
+	return strings.Join(slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode], w.arguments()), " ")
+}
+
+// Extent returns those choices of the request on which the run's duration depends, as one text. The store has this form.
+func (w Work) Extent() string {
+	words := slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode])
+	if w.request.Has(probe.FlagNoRestart) {
+		words = append(words, probe.FlagNoRestart)
+	}
+	if w.request.Has(archives.FlagFile) {
+		words = append(words, archives.FlagFile)
+	}
+	isProcedure := w.op.Name == ""
+	if isProcedure || len(w.op.Params) > 0 && slices.Contains([]model.Kind{model.KindRole, model.KindUnit}, w.op.Params[0].Kind) {
+		words = append(words, w.request.Args...)
+	}
+	slices.Sort(words)
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,369 @@
+// Package openitem puts the open items of machines into words, and names the next step for each. Every screen uses it, so all say
+// the same. The package is pure.
+package openitem
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize/english"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model"
+	"alsbot/internal/patch/repair"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// maxCommand is how many characters of a run's command a statement quotes.
+const maxCommand = 60
+
+// List has the open items of one cluster.
+type List struct {
+	Cluster string
+	Hosts   bool // Hosts is true for plain hosts, and false for ALS.
+	Items   []machine.Shown
+}
+
+// Statement is what a screen says of the nodes that have the same open item.
+type Statement struct {
+	Kind  machine.Kind
+	Nodes []string
+	Since time.Time // Since is the age of the oldest item.
+	// Label names the item in a few words, for a table that has the node in another column.
+	Label string
+	// Text is a clause that names the nodes. It has no age in it, so it stays true on a page that is open for hours.
+	Text string
+	// Brief is Text without addresses and IDs of runs; "" if Text is as short as it can be.
+	Brief string
+	// Do is the command to type next, and Advice is a sentence that offers it.
+	Do     model.Typed
+	Advice model.Advice
+	// ByHand says in a sentence what a person has to do on the machine, if no command can end the item.
+	ByHand string
+	// OnlyShows is true if Do only shows or accepts the item, and is no step of a repair.
+	OnlyShows bool
+	// Installable is true for security updates that are known to wait, and that `os patch` would install.
+	Installable bool
+	// AtWork is true for work in progress.
+	AtWork bool
+	// Problem is true if the item affects the cluster's health. Work in progress and the operating system of ALS nodes don't.
+	Problem bool
+
+	beginsWithName bool
+}
+
+// Statements returns a statement for each set of nodes that have the same item. The most urgent is first, and work in progress is last.
+func (l List) Statements() []Statement { return l.Say(l.Sorted()...) }
+
+// Say is Statements for some of the list's items, in their given order.
+func (l List) Say(items ...machine.Shown) []Statement {
+	type sameness struct {
+		kind                   machine.Kind
+		run, services          string
+		atWork, byHand, futile bool
+		unread, runsAlsbot     bool
+		unproven               bool
+		remedy                 machine.Remedy
+	}
+	var order []sameness
+	groups := map[sameness][]machine.Shown{}
+	for _, item := range items {
+		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
+			services: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot, unproven: item.Unproven}
+		switch {
+		case item.AtWork:
+			key = sameness{run: item.Run, atWork: true}
+		case item.Hazard != nil:
+			key = sameness{kind: item.Kind, run: item.Hazard.Causes[0].Run, services: item.Hazard.Name + prose.JoinAll(item.Corrected)}
+		case item.Kind == machine.Unfinished, item.Kind == machine.LeftOut, item.Kind == machine.Suspect, item.Foreign, item.ALS != nil:
+			key.run = item.Run
+		case item.Kind == machine.LeakingPin:
+			key.services = fmt.Sprint(item.Leak.Rival, item.Leak.Unwritten, item.Leak.Unchecked)
+		case item.Kind == machine.FailedService:
+			key.services = failedLabel(item.Subjects, item.Item) + prose.JoinAll(item.Subjects)
+		}
+		if groups[key] == nil {
+			order = append(order, key)
+		}
+		groups[key] = append(groups[key], item)
+	}
+	var all []Statement
+	for _, key := range order {
+		all = append(all, l.word(groups[key]))
+	}
+	return all
+}
+
+// Sorted returns the items in the order of their statements.
+func (l List) Sorted() []machine.Shown {
+	urgency := func(item machine.Shown) int {
+		rank := slices.Index(machine.Kinds, item.Kind)
+		if item.AtWork {
+			rank += len(machine.Kinds)
+		}
+		return rank
+	}
+	busy := map[string]bool{}
+	for _, item := range l.Items {
+		busy[item.Node] = busy[item.Node] || item.AtWork
+	}
+	// A service may be down for a moment in its host's turn. The turn's own comparison decides about that.
+	items := l.Where(func(item machine.Shown) bool { return item.Kind != machine.FailedService || !busy[item.Node] }).Items
+	return slices.SortedStableFunc(slices.Values(items), func(a, b machine.Shown) int { return cmp.Compare(urgency(a), urgency(b)) })
+}
+
+// Where returns the list with only the items for which keep is true.
+func (l List) Where(keep func(machine.Shown) bool) List {
+	l.Items = slices.DeleteFunc(slices.Clone(l.Items), func(item machine.Shown) bool { return !keep(item) })
+	return l
+}
+
+// Unplanned returns the list without the items that are on plan.
+func (l List) Unplanned() List {
+	return l.Where(func(item machine.Shown) bool { return item.Outlook.Plan == "" })
+}
+
+// Rebooting returns the nodes that a run has told to reboot, and still waits for.
+func (l List) Rebooting() []string {
+	return l.Where(func(item machine.Shown) bool { return item.Rebooting }).Nodes()
+}
+
+// failedLabel says that some services, containers and sites have failed in the way of an item.
+func failedLabel(subjects []string, item machine.Item) string {
+	services := slices.DeleteFunc(slices.Clone(subjects), baseline.IsSite)
+	sites := slices.DeleteFunc(slices.Clone(subjects), func(name string) bool { return !baseline.IsSite(name) })
+	var clauses []string
+	if len(services) > 0 {
+		clauses = append(clauses, servicesLabel(services, item.Looping))
+	}
+	if len(sites) > 0 {
+		fate := prose.IsOrAre(len(sites)) + " down"
+		if item.Status != 0 {
+			fate = fmt.Sprint(english.PluralWord(len(sites), "answers ", "answer "), item.Status)
+		}
+		clauses = append(clauses, printed.Printable(baseline.CalledSites(sites), 2*maxCommand)+" "+fate)
+	}
+	return strings.Join(clauses, ", and ")
+}
+
+func servicesLabel(subjects []string, isLooping bool) string {
+	var names, containers []string
+	for _, subject := range subjects {
+		if baseline.IsContainer(subject) {
+			containers = append(containers, baseline.Plain(subject))
+		} else {
+			names = append(names, subject)
+		}
+	}
+	list := prose.UpToThree(names)
+	if len(names) > 0 && len(containers) > 0 {
+		list += " and "
+	}
+	if len(containers) == 1 {
+		list += "the container " + containers[0]
+	} else if len(containers) > 1 {
+		list += "the containers " + prose.Series(containers)
+	}
+	list = printed.Printable(list, 2*maxCommand)
+	switch {
+	case !isLooping:
+		return list + " failed"
+	case len(subjects) == 1:
+		return list + " keeps restarting"
+	}
+	return list + " keep restarting"
+}
+
+// Of returns the list with only the items of one node.
+func (l List) Of(node string) List {
+	return l.Where(func(item machine.Shown) bool { return item.Node == node })
+}
+
+// Nodes returns the nodes that have items, each once.
+func (l List) Nodes() (nodes []string) {
+	for _, item := range l.Sorted() {
+		if item.Node != "" {
+			nodes = append(nodes, item.Node)
+		}
+	}
+	return prose.Unique(nodes)
+}
+
+// WithNext returns the items, the most urgent first, each with its next step.
+func (l List) WithNext() []machine.Shown {
+	items := l.Sorted()
+	for i := range items {
+		items[i].Next = string(l.word(items[i : i+1]).Do)
+	}
+	return items
+}
+
+// word is the one place that words an item and names its next step. The items are of one kind, or of one run that is at work.
+func (l List) word(items []machine.Shown) Statement {
+	s, g := l.gather(items)
+	switch first := g.first; {
+	case first.AtWork:
+		l.wordWork(&s, g)
+	case first.Hazard != nil:
+		l.wordHazard(&s, g)
+	case first.Kind == machine.Drained:
+		l.wordDrained(&s, g)
+	case first.Kind == machine.Suspect:
+		l.wordSuspects(&s, g)
+	case first.Node == "", first.Kind == machine.LeftOut, first.Kind == machine.Unfinished:
+		l.wordUnfinished(&s, g)
+	case first.Kind == machine.FailedService:
+		l.wordFailedService(&s, g)
+	case first.Kind == machine.LeakingPin:
+		l.wordLeak(&s, g)
+	case first.Kind == machine.NeedsReboot:
+		l.wordReboot(&s, g)
+	case first.Kind == machine.OldCode && first.ALS != nil:
+		l.wordOldRoles(&s, g)
+	case first.Kind == machine.OldCode:
+		l.wordOldCode(&s, g)
+	default:
+		l.wordUpdates(&s, g)
+	}
+	if w, found := (List{Items: items}).Way(); found {
+		s.Do = repair.Next(w).Command()
+		s.Advice = repair.Advice(w, model.Advice{})
+		s.OnlyShows = false
+	} else if other := l.workingOn(g.first); other != "" {
+		s.show("To follow the run that is at work there", model.Typed("run "+other))
+	}
+	return s
+}
+
+// gather returns the statement about some items without its words, and what those are made from.
+func (l List) gather(items []machine.Shown) (Statement, group) {
+	g := group{items: items, first: items[0]}
+	s := Statement{Kind: g.first.Kind, Since: g.first.Since, AtWork: g.first.AtWork, Problem: !g.first.AtWork}
+	for _, item := range items {
+		if item.Node == "" { // The cluster's own item adds nothing to those that its run has left on machines.
+			continue
+		}
+		s.Nodes = append(s.Nodes, item.Node)
+		g.names = append(g.names, nameOf(item))
+		g.subjects = append(g.subjects, item.Subjects...)
+		g.count = max(g.count, item.Count)
+		if item.Since.Before(s.Since) {
+			s.Since = item.Since
+		}
+	}
+	s.Nodes = prose.Unique(s.Nodes)
+	g.names = prose.Unique(g.names)
+	g.subjects = prose.Unique(g.subjects)
+	g.nodes = prose.UpToThree(g.names)
+	g.fewNodes = g.nodes
+	if !l.Hosts { // ALS nodes have no names but their addresses.
+		g.fewNodes = prose.Count(len(g.names), "node")
+	}
+	return s, g
+}
+
+// patch returns the command that patches the cluster of an item: its schedule, if it has one.
+func (l List) patch(item machine.Shown) model.Typed {
+	c := model.Cluster{Name: l.Cluster, PatchedBy: item.Schedule}
+	return c.ScheduleOr(c.Command("os", "patch"))
+}
+
+// undrain returns the command that puts a drained node back in service. For a hidden cluster, only its run can be named.
+func (l List) undrain(item machine.Shown) model.Typed {
+	switch {
+	case !item.Foreign || item.Abandoned:
+		return model.Cluster{Name: l.Cluster}.Command("undrain", item.Node)
+	case item.DrainedAs.Cluster != "":
+		return model.Cluster{Name: item.DrainedAs.Cluster}.Command("undrain", item.DrainedAs.Node)
+	}
+	return model.Typed("retry " + item.Run)
+}
+
+// workingOn returns another run that is at work on the node which an item keeps out of service, or "". It may be the repair.
+func (l List) workingOn(item machine.Shown) (run string) {
+	if item.AtWork || item.Node == "" || !item.OutOfService() {
+		return ""
+	}
+	if i := slices.IndexFunc(l.Items, func(other machine.Shown) bool { return other.AtWork && other.Node == item.Node }); i >= 0 {
+		return l.Items[i].Run
+	}
+	return ""
+}
+
+// finish returns the command that completes the turn of an item's run.
+func (l List) finish(item machine.Shown) model.Typed {
+	if item.CatchUp != "" {
+		return l.catchUp(item, item.Node)
+	}
+	return model.Typed("retry " + item.Run)
+}
+
+// catchUp returns the command that runs a procedure on the nodes that it has left out, or on the first of very many.
+func (l List) catchUp(missed machine.Shown, nodes ...string) model.Typed {
+	some := strings.Join(nodes[:min(len(nodes), model.FewHosts)], ",")
+	return model.Typed(missed.CatchUp+" ") + model.Cluster{Name: l.Cluster}.Command("--"+model.FlagNode, some)
+}
+
+func itOrThem(count int) string {
+	if count == 1 {
+		return "it"
+	}
+	return "them"
+}
+
+// nameOf returns the name of an item's node for a sentence.
+func nameOf(item machine.Shown) string {
+	if item.ALS != nil {
+		return model.NodeName(item.ALS.Node)
+	}
+	return model.NodeName(item.Node)
+}
+
+// oldRoles joins the items of ALS roles that one run has patched and not restarted.
+func oldRoles(items []machine.Shown) model.OldCode {
+	old := model.OldCode{Run: items[0].Run, What: items[0].Command, Unsure: items[0].ALS.Unsure}
+	for _, item := range items {
+		for _, role := range item.Subjects {
+			old.Roles = append(old.Roles, model.RoleOnNode{Role: role, Node: item.ALS.Node})
+		}
+	}
+	return old
+}
+
+func isDrained(item machine.Shown) bool { return item.Kind == machine.Drained }
+
+// awaitsRetry reports whether the run that has drained a node is also unfinished there, and nobody has acknowledged it.
+func (l List) awaitsRetry(drained machine.Shown) bool {
+	return slices.ContainsFunc(l.Items, func(item machine.Shown) bool {
+		return item.Kind == machine.Unfinished && item.Node == drained.Node && item.Run == drained.Run && !item.Acknowledged
+	})
+}
+
+// runWords names the run of an item, with its command.
+func runWords(item machine.Shown) string {
+	command := cmp.Or(item.RunText, item.Command)
+	if command == "" {
+		return "run " + item.Run
+	}
+	return fmt.Sprintf("run %s (%s)", item.Run, printed.Printable(command, maxCommand))
+}
+
+func nodeNames(nodes []string) (names []string) {
+	for _, node := range nodes {
+		names = append(names, model.NodeName(node))
+	}
+	return names
+}
+
+// Sentence returns the statement as a sentence. The name of a node or a role keeps its spelling at the beginning.
+func (s Statement) Sentence() string {
+	if s.beginsWithName {
+		return s.Text + "."
+	}
+	return prose.Sentence(s.Text)
+}

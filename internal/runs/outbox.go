@@ -1,0 +1,145 @@
+package runs
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"alsbot/internal/runs/auditlog"
+	"alsbot/store"
+)
+
+// Kind is the subject of an outbox row.
+type Kind string
+
+// The kinds of outbox rows.
+const (
+	TellRun      Kind = "run"      // Update the run's message.
+	TellApproval Kind = "approval" // Update the message of the approval request.
+	TellSheet    Kind = "sheet"    // Post the table of all hosts as a file in the run's thread.
+	TellOutput   Kind = "output"   // Post the run's output in its thread.
+	TellFile     Kind = "file"     // Send the file of the run's verdict to the requester.
+	TellPlan     Kind = "plan"     // Post the whole plan as a file in the thread of the approval request.
+	TellFollowUp Kind = "followup" // Post Text in the thread of a run that has ended.
+	TellNotice   Kind = "notice"   // Mention the requester in the run's thread.
+	TellFailure  Kind = "failure"  // Mention those who answer for a run that has failed unattended. Text may replace its result.
+	TellReminder Kind = "reminder" // Mention the approvers in the request's thread.
+	TellAlarm    Kind = "alarm"    // Post Text where approvers read, and mention them and the requester.
+	TellChannel  Kind = "channel"  // Post Text in the cluster's channel.
+	TellChanges  Kind = "changes"  // Send a person the list of changes that Text describes.
+)
+
+// Outgoing is one row of the outbox: a message to send, committed together with the change that it reports. The sender deletes the
+// row once the message is sent.
+type Outgoing struct {
+	Seq     uint64    `json:"seq"`
+	Kind    Kind      `json:"kind"`
+	Run     string    `json:"run,omitempty"`
+	Cluster string    `json:"cluster,omitempty"`
+	Origin  Origin    `json:"origin,omitzero"`
+	Text    string    `json:"text,omitempty"`
+	At      time.Time `json:"at"`
+	// Solved is true if Text says that a problem is over.
+	Solved bool `json:"solved,omitempty"`
+}
+
+var outbox = store.Bucket[Outgoing]{Name: "outbox"} // The key is the sequence number.
+
+// Tell adds a row to the outbox and gives it its sequence number and time.
+func Tell(tx store.Tx, row Outgoing) (err error) {
+	if row.Seq, err = nextSeq(tx, outbox.Name, ""); err != nil {
+		return err
+	}
+	row.At = time.Now()
+	return outbox.Put(tx, outboxKey(row.Seq), row)
+}
+
+// Alarm notifies a run's requester and approvers in Slack, and the given targets outside Slack.
+func Alarm(tx store.Tx, r *Run, text string, targets []string) error {
+	return errors.Join(Tell(tx, Outgoing{Kind: TellAlarm, Run: r.ID, Cluster: r.Request.Cluster, Text: text}),
+		Notify(tx, Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: text}, targets...))
+}
+
+// nextSeq returns a number above those of the keys that begin with prefix. It starts from the clock, so that no number is used
+// again after the bucket was empty.
+func nextSeq(tx store.Tx, bucket, prefix string) (uint64, error) {
+	next := uint64(time.Now().UnixNano())
+	var bad error
+	err := tx.Scan(bucket, prefix, "", true, func(key string, _ []byte) bool {
+		var last uint64
+		last, bad = strconv.ParseUint(key[len(prefix):], 16, 64)
+		next = max(next, last+1)
+		return false
+	})
+	return next, errors.Join(err, bad)
+}
+
+func outboxKey(seq uint64) string { return fmt.Sprintf("%016x", seq) }
+
+// Sent deletes a row from the outbox. The caller records in the same
+// transaction where it sent the message.
+func (l *Ledger) Sent(tx store.Tx, row Outgoing) error { return outbox.Delete(tx, outboxKey(row.Seq)) }
+
+// Unsent counts the rows of the outbox, and returns when the oldest was added.
+func Unsent(tx store.Tx) (n int, since time.Time, err error) {
+	err = outbox.Scan(tx, store.Range{}, func(_ string, row Outgoing) bool {
+		n++
+		if n == 1 {
+			since = row.At
+		}
+		return true
+	})
+	return n, since, err
+}
+
+// EachUnsent calls fn with the rows of one kind that wait in the outbox.
+func EachUnsent(tx store.Tx, kind Kind, fn func(Outgoing)) error {
+	return outbox.Scan(tx, store.Range{}, func(_ string, row Outgoing) bool {
+		if row.Kind == kind {
+			fn(row)
+		}
+		return true
+	})
+}
+
+// approvalsWithin is how far Outbox searches for approval requests, as a multiple of the rows that were asked for.
+const approvalsWithin = 20
+
+// Outbox returns the first n rows, oldest first, and the approval requests behind them. A backlog in one channel must not delay
+// approvals in another channel.
+func (l *Ledger) Outbox(ctx context.Context, n int) ([]Outgoing, error) {
+	var rows []Outgoing
+	err := l.st.View(ctx, func(tx store.Tx) error {
+		var bad error
+		read := 0
+		err := tx.Scan(outbox.Name, "", "", false, func(_ string, raw []byte) bool {
+			read++
+			if read <= n || Kind(auditlog.Field(raw, "kind")) == TellApproval {
+				rows = append(rows, Outgoing{})
+				bad = json.Unmarshal(raw, &rows[len(rows)-1])
+			}
+			return bad == nil && read < n*approvalsWithin
+		})
+		return errors.Join(err, bad)
+	})
+	return rows, err
+}
+
+// OutboxChanged receives when rows may have been added, until ctx ends.
+func (l *Ledger) OutboxChanged(ctx context.Context) <-chan struct{} {
+	return l.st.Watch(ctx, outbox.Name)
+}
+
+// lateNews is the age from which a message needs a timestamp.
+const lateNews = 10 * time.Minute
+
+// AsOf returns a timestamp to append to a message that is sent late, or "" if the message is still fresh.
+func AsOf(at time.Time) string {
+	if time.Since(at) <= lateNews {
+		return ""
+	}
+	return " (As of " + at.UTC().Format("2006-01-02 15:04 MST") + ".)"
+}

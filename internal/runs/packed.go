@@ -1,0 +1,189 @@
+package runs
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"alsbot/internal/runs/scriptstore"
+	"alsbot/store"
+)
+
+// packAbove is the size of a run's commands, in bytes, above which the run is stored packed. Smaller runs keep the plain form.
+const packAbove = 256 << 10
+
+// plainRun is a Run without its own UnmarshalJSON.
+type plainRun Run
+
+// packedRun is a run whose commands share their words. A run on many nodes has the same packages in each node's steps,
+// and would outgrow a record. If there are Words, each Argv has a single element, which lists the indexes of its words.
+type packedRun struct {
+	*plainRun
+	Words []string `json:"argv_words,omitempty"`
+	// Compressed has the bulk of a run that has ended, if the record couldn't hold it otherwise.
+	Compressed []byte `json:"compressed,omitempty"`
+	// Layout is set if this is only the outline of a run on a large cluster.
+	Layout *layout `json:"layout,omitempty"`
+}
+
+// UnmarshalJSON reads a stored run, and restores what pack or compress has taken out of it.
+func (p *packedRun) UnmarshalJSON(b []byte) error {
+	type fields packedRun // This type has no methods, so decoding it doesn't lead here again.
+	if p.plainRun == nil {
+		p.plainRun = &plainRun{}
+	}
+	err := json.Unmarshal(b, (*fields)(p))
+	if err == nil {
+		err = p.unpack()
+	}
+	if err != nil {
+		return fmt.Errorf("reading a run: %w", err)
+	}
+	p.Words = nil
+	p.Compressed = nil
+	if p.Layout == nil { // An outline lacks its plan.
+		(*Run)(p.plainRun).deriveEarlierCause()
+	}
+	// Earlier versions stored offers only in the verdict. Those become the run's if the run and the verdict have the same advice.
+	if v := p.Verdict; v != nil && len(v.Next.Offers) > 0 && p.Next.Text == v.Next.Text {
+		p.Next = v.Next
+	}
+	return nil
+}
+
+// run returns the run, or the zero Run if none was read.
+func (p packedRun) run() Run {
+	if p.plainRun == nil {
+		return Run{}
+	}
+	return Run(*p.plainRun)
+}
+
+// storedRuns has the runs in the form in which they are stored. The key is the run's ID.
+var storedRuns = store.Bucket[packedRun]{Name: "runs"}
+
+// runBucket reads and writes whole runs, in whichever form the store has them.
+type runBucket struct{ Name string }
+
+// Get returns a run, and whether it exists.
+func (runBucket) Get(tx store.Tx, id string) (Run, bool, error) {
+	outline, ok, err := storedRuns.Get(tx, id)
+	if !ok || err != nil {
+		return outline.run(), false, err
+	}
+	r, err := complete(tx, outline)
+	return r, err == nil, err
+}
+
+// Put stores a run. A run that has ended is compressed if it doesn't fit otherwise, so that a full record has room for its end.
+func (runBucket) Put(tx store.Tx, id string, r Run) error {
+	r, scripts := withReferences(r)
+	if err := scriptstore.Set(tx, id, scripts); err != nil {
+		return err
+	}
+	if r.isStoredInParts() {
+		return putLarge(tx, r)
+	}
+	err := storedRuns.Put(tx, id, storedForm(r))
+	if !errors.Is(err, store.ErrTooLong) || !r.State.Final() {
+		return err
+	}
+	compressed, err := compress(r)
+	if err != nil {
+		return err
+	}
+	return storedRuns.Put(tx, id, compressed)
+}
+
+// Delete removes a run with all its records.
+func (runBucket) Delete(tx store.Tx, id string) error {
+	return errors.Join(storedRuns.Delete(tx, id), deleteParts(tx, id), scriptstore.Set(tx, id, nil))
+}
+
+// storedForm returns a run as the store gets it, which is packed if its commands are large.
+func storedForm(r Run) packedRun {
+	size := 0
+	for _, argv := range r.commands() {
+		for _, word := range *argv {
+			size += len(word)
+		}
+	}
+	if size <= packAbove {
+		return packedRun{plainRun: (*plainRun)(&r)}
+	}
+	return pack(r)
+}
+
+// RecordSize returns how many bytes the largest record of an open run takes in the store, which keeps up to store.MaxValue.
+func (r Run) RecordSize() (int, error) {
+	r, _ = withReferences(r)
+	if r.isStoredInParts() {
+		return largestRecord(r)
+	}
+	record, err := json.Marshal(storedForm(r))
+	if err != nil {
+		return 0, fmt.Errorf("measuring the record of run %s: %w", r.ID, err)
+	}
+	return len(record), nil
+}
+
+// commands returns each Argv that pack replaces. Stored records depend on this choice.
+func (r *Run) commands() (all []*[]string) {
+	for i := range r.Steps {
+		all = append(all, &r.Steps[i].Step.Argv)
+	}
+	if p := r.Plan; p != nil {
+		for i := range p.Steps {
+			all = append(all, &p.Steps[i].Argv)
+		}
+		for i := range p.Verify {
+			all = append(all, &p.Verify[i].Argv)
+		}
+	}
+	return all
+}
+
+// pack returns a packed copy of a run.
+func pack(r Run) packedRun {
+	r = withOwnSteps(r)
+	packed := packedRun{plainRun: (*plainRun)(&r)}
+	indexOf := map[string]string{}
+	for _, argv := range r.commands() {
+		var indexes []string
+		for _, word := range *argv {
+			if indexOf[word] == "" {
+				indexOf[word] = strconv.Itoa(len(packed.Words))
+				packed.Words = append(packed.Words, word)
+			}
+			indexes = append(indexes, indexOf[word])
+		}
+		if len(indexes) > 0 {
+			*argv = []string{strings.Join(indexes, " ")}
+		}
+	}
+	return packed
+}
+
+// unpack restores what pack or compress has taken out of a run.
+func (p packedRun) unpack() error {
+	if len(p.Compressed) > 0 {
+		return p.decompress()
+	}
+	if len(p.Words) == 0 {
+		return nil
+	}
+	for _, argv := range (*Run)(p.plainRun).commands() {
+		indexes := strings.Fields(strings.Join(*argv, " "))
+		*argv = (*argv)[:0]
+		for _, index := range indexes {
+			i, err := strconv.Atoi(index)
+			if err != nil || i < 0 || i >= len(p.Words) {
+				return fmt.Errorf("a step refers to the word %.20q, which the record lacks", index)
+			}
+			*argv = append(*argv, p.Words[i])
+		}
+	}
+	return nil
+}

@@ -1,0 +1,189 @@
+// Package builtin answers alsbot's own commands, such as `runs`, `cancel` and `freeze`. They use the store and the config, and
+// contact no cluster.
+package builtin
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/config"
+	"alsbot/internal/model"
+	"alsbot/internal/ops"
+	"alsbot/internal/runs"
+	"alsbot/jobs/access"
+	"alsbot/jobs/output"
+	"alsbot/jobs/queue"
+	"alsbot/jobs/reply"
+	"alsbot/store"
+)
+
+// RecordRefused writes to the audit log a command that was understood and refused, or a decision that was typed. It doesn't record
+// typing mistakes.
+func (h *Handler) RecordRefused(ctx context.Context, a reply.Ask, req model.Request, ans reply.Answer) {
+	if !ans.Bad {
+		return
+	}
+	about := ""
+	switch words := decisionWords(a.Text); {
+	case len(words) > 1:
+		about = strings.ToLower(words[1])
+	case words == nil && req.Operation == "":
+		return
+	}
+	if op, ok := h.Commands.Find(req.Operation); ok && op.Builtin {
+		about = req.Arg(0)
+	}
+	f := runs.Refusal{By: a.By, Cluster: req.Cluster, What: reply.OneLine(a.Text), Why: ans.Text}
+	if r, _, err := h.Ledger.Load(ctx, about); err == nil {
+		f.Run, f.Cluster = r.ID, r.Request.Cluster
+	}
+	access.RecordRefusal(ctx, h.Ledger, h.Log, f)
+}
+
+// Handler answers the built-in commands from the store and the config.
+type Handler struct {
+	Config   *config.Config
+	Store    store.Store
+	Ledger   *runs.Ledger
+	Log      *slog.Logger
+	Commands model.Catalogue
+	Rights   *access.Rights
+	Queues   *queue.Manager
+	Outputs  *output.Reader
+	Kick     func(run string) // wakes the driver of a run
+	// ReviewSuspects reads the victims of suspect updates, as Planner.ReviewSuspects does.
+	ReviewSuspects func(context.Context, runs.Run) error
+
+	listings sharedRead[[]listedCluster] // The health of a cluster is computed from its recent runs, which takes milliseconds.
+	notables sharedRead[notable]         // After a bad night, the first line of `runs` counts hundreds of runs.
+}
+
+// definition is a built-in command: its grammar, its help and its answer. reply answers at once, and instead returns another
+// command to request in its place. A command with neither becomes a run.
+type definition struct {
+	op      model.Operation
+	onHosts model.Operation // onHosts is set if the help differs for plain hosts.
+	effect  model.Effect
+	reply   func(call, context.Context) (reply.Answer, error)
+	instead func(call, context.Context) (command string, err error)
+	// takesRemoved is true for a command that may name a cluster which has left the config. It calls resolve itself.
+	takesRemoved bool
+}
+
+// call is one use of a built-in command.
+type call struct {
+	*Handler
+	reply.Ask
+	req model.Request
+}
+
+// definitions lists the built-in commands in the order of help.
+var definitions = []definition{
+	helpCommand, clustersCommand, problemsCommand, muteCommand, unmuteCommand, whoamiCommand, dailyCommand,
+	runsCommand, runCommand, outputCommand, cancelCommand, retryCommand, acknowledgeCommand, approvalsCommand, auditCommand, changesCommand,
+	scheduleListCommand, scheduleRunCommand, schedulePauseCommand, scheduleResumeCommand, freezeCommand, unfreezeCommand,
+	acceptCommand,
+}
+
+// Operations lists the operations of als and the built-in commands, in the order of help.
+var Operations = catalogue(definitions)
+
+func catalogue(own []definition) model.Catalogue {
+	var all model.Catalogue
+	for _, op := range ops.Operations {
+		all = append(all, op.WithCommonFlags())
+	}
+	for _, b := range own {
+		if _, known := all.Find(b.op.Name); known {
+			continue // The parser defines this command itself.
+		}
+		op := b.completed(b.op)
+		if b.onHosts.Name != "" {
+			op = model.Both(op, b.completed(b.onHosts))
+		}
+		all = append(all, op)
+	}
+	return all
+}
+
+// completed returns a form of the command with the fields that follow from its definition.
+func (b definition) completed(op model.Operation) model.Operation {
+	op.Family = model.FamilyBuiltin
+	op.Builtin = b.reply != nil || b.instead != nil
+	op.Effect = model.FixedEffect(b.effect)
+	return op
+}
+
+// storedAnswer is the answer to a delivery, so the same delivery gets the same
+// answer and has no second effect.
+type storedAnswer struct {
+	At     time.Time    `json:"at"`
+	Answer reply.Answer `json:"answer"`
+}
+
+var storedAnswers = store.Bucket[storedAnswer]{Name: "deliveries"} // by the key of the delivery
+
+// Answer answers a built-in command, or returns the command to request in its place. A command that changes something stores its
+// answer, so that a repeated delivery has no second effect.
+func (h *Handler) Answer(ctx context.Context, a reply.Ask, req model.Request) (ans reply.Answer, instead string, err error) {
+	command := h.find(req.Operation)
+	changes := command.effect != model.Read
+	if changes {
+		var done storedAnswer
+		var again bool
+		if err := h.Store.View(ctx, func(tx store.Tx) (err error) {
+			done, again, err = storedAnswers.Get(tx, a.Key)
+			return err
+		}); err != nil || again {
+			return done.Answer, "", err
+		}
+	}
+	ans, instead, err = h.call(ctx, command, call{h, a, req})
+	if err != nil {
+		ans, err = reply.Refused(err)
+		return ans, "", err
+	}
+	if ans.Bad || !changes || instead != "" {
+		return ans, instead, nil
+	}
+	return ans, "", h.Store.Update(ctx, func(tx store.Tx) error {
+		return storedAnswers.Put(tx, a.Key, storedAnswer{At: time.Now(), Answer: ans})
+	})
+}
+
+// find returns the definition of a built-in command. The name must be one that the parser has accepted.
+func (h *Handler) find(name string) definition {
+	i := slices.IndexFunc(definitions, func(c definition) bool { return c.op.Name == name })
+	return definitions[i]
+}
+
+// call runs a built-in command, after it has resolved the cluster or the group that the command names.
+func (h *Handler) call(ctx context.Context, command definition, c call) (ans reply.Answer, instead string, err error) {
+	if !command.takesRemoved {
+		if c.req, err = c.resolve(ctx); err != nil {
+			return ans, "", err
+		}
+	}
+	if command.instead != nil {
+		instead, err = command.instead(c, ctx)
+		return ans, instead, err
+	}
+	ans, err = command.reply(c, ctx)
+	return ans, "", err
+}
+
+// insteadOf returns a request as the command to request in place of the call. A reason that was typed with the call replaces the
+// request's.
+func (c call) insteadOf(req model.Request) string {
+	req.Reason = cmp.Or(c.req.Reason, req.Reason)
+	return req.Command()
+}
+
+// ForgetAnswers removes stored answers that are older than limit. It removes no more than most.
+func ForgetAnswers(tx store.Tx, limit time.Time, most int) error {
+	return storedAnswers.DeleteFunc(tx, store.Range{}, most, func(_ string, d storedAnswer) bool { return d.At.Before(limit) })
+}

@@ -1,0 +1,151 @@
+package builtin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+
+	"alsbot/internal/gate"
+	"alsbot/internal/model"
+	"alsbot/internal/runs"
+	"alsbot/internal/text/statewords"
+	"alsbot/internal/text/when"
+	"alsbot/jobs/policy"
+	"alsbot/jobs/reply"
+	"alsbot/jobs/worker"
+	"alsbot/store"
+)
+
+var cancelCommand = definition{reply: call.cancel, effect: model.Change, op: model.Operation{
+	Name:    "cancel",
+	Also:    "abort kill",
+	Summary: "stop a run, or withdraw it before it starts",
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
+	Detail: "alsbot ends the command and its child processes on the node. Clean-up steps still run. " +
+		"A process that started its own session, such as a daemon, keeps running, so check the cluster afterwards.\n" +
+		"If you cancel a change on a group, the remaining clusters stay untouched.",
+	Example: "cancel k3v9t2",
+	Params:  []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesOpenRun, Help: "the ID of a run that hasn't ended"}},
+}}
+
+var retryCommand = definition{instead: call.retry, effect: model.Change, op: model.Operation{
+	Name:    "retry",
+	Summary: "request a finished run's command again",
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 70, Text: "request a run again"},
+	Detail: "This makes a new request, with new checks and, if needed, a new approval. " +
+		"A time from --at is kept if it is still in the future.\n" +
+		"A change on a group continues at the cluster where it stopped. " +
+		"If you retry the run of one cluster, only that cluster is repeated.",
+	Example: "retry k3v9t2",
+	Params:  runParam,
+}}
+
+// runToEnd returns the run that a command names, if the person may end it. Requesters may end their own reads and dry runs. Ending
+// a change needs an operator, even for its requester, who may have lost that role.
+func (c call) runToEnd(ctx context.Context) (runs.Run, error) {
+	r, _, err := c.namedRun(ctx)
+	if err != nil || c.Rights.SamePerson(c.By, r.By) && policy.ReadOnly(r) {
+		return r, err
+	}
+	return r, c.Rights.RequireRole(ctx, c.By, reply.Operator, r.Request.Cluster)
+}
+
+// retry returns the command of an ended run, to be requested again by the person who typed `retry`.
+func (c call) retry(ctx context.Context) (command string, err error) {
+	r, _, err := c.namedRun(ctx)
+	if err != nil {
+		return "", err
+	}
+	if !r.State.Final() {
+		return "", &model.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, statewords.Plain(r.State)),
+			Next: model.Advise("Wait for it to end, or type %s.", model.Typed("cancel "+r.ID))}
+	}
+	// The flags that say how a run starts, such as --at, are repeated only while its time is still to come.
+	req := r.Request.Plain()
+	hadItsTurn := hasUsedItsTime(r) || !r.Started.IsZero() || r.State == runs.Failed && !r.Queued.IsZero() && r.Ended.After(r.At)
+	if time.Now().Before(r.At) {
+		req = r.Request
+	} else if at := gate.TimeOf(r); time.Now().Before(at) {
+		req.Flags = map[string][]string{model.FlagAt: {when.Full(at)}}
+		maps.Copy(req.Flags, r.Request.Flags)
+	} else if !at.IsZero() && time.Since(at) > time.Hour && !hadItsTurn {
+		// A change that was planned for the night, and never had its turn, must not start by day unnoticed.
+		req.Reason = ""
+		return "", &model.Refusal{Text: "Run " + r.ID + " was meant for " + cmp.Or(r.Request.Flag(model.FlagAt), when.Full(at)),
+			Next: model.Offer("To start it now, type %s. For another time, add --at.", model.Typed(req.Command()))}
+	}
+	if r.By.Source != runs.FromSchedule && !c.Rights.SamePerson(c.By, r.By) {
+		req.Reason = "" // Don't reuse another person's reason.
+	}
+	return c.insteadOf(req), nil
+}
+
+// cancel ends a run: at once if it hasn't started, and otherwise by ending its commands on the nodes.
+func (c call) cancel(ctx context.Context) (reply.Answer, error) {
+	if r, _, err := c.namedRun(ctx); err == nil && r.IsSequence() {
+		return c.cancelSequence(ctx, r)
+	}
+	r, err := c.runToEnd(ctx)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	return c.cancelStored(ctx, r.ID, runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
+}
+
+// cancelStored cancels the run with an ID, and wakes its driver. The caller has checked the person's access.
+func (h *Handler) cancelStored(ctx context.Context, id string, d runs.Decision) (ans reply.Answer, err error) {
+	_, err = h.Ledger.Transition(ctx, id, d.By, func(tx store.Tx, r *runs.Run) (err error) {
+		ans, err = cancelRun(tx, r, &d)
+		return err
+	})
+	if err == nil {
+		h.Kick(id)
+	}
+	return ans, err
+}
+
+// cancelRun ends a run that hasn't started, and asks a running one to stop. If there is nothing to cancel, the error is
+// runs.ErrUnchanged and the answer says why.
+func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (reply.Answer, error) {
+	switch {
+	case r.State == runs.Lost:
+		return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, "+
+			"and its command may still run on the node. To see what you can do, type `run %s`.", r.ID, r.ID)}, runs.ErrUnchanged
+	case r.State.Final():
+		return reply.Answer{Bad: true,
+				Text: fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)},
+			runs.ErrUnchanged
+	case r.Cancel != nil:
+		return reply.Answer{Text: fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID,
+				r.ID)},
+			runs.ErrUnchanged
+	case r.State == runs.Running:
+		ans := reply.Answer{Text: fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID,
+			worker.CancelGrace)}
+		verifying := r.Verifying()
+		r.Cancel = d
+		if verifying {
+			ans.Text = fmt.Sprintf("Stopping run %s. Its steps have ended and aren't undone; alsbot only stops verifying them.", r.ID)
+		} else if i := r.InFlight(); i >= 0 && r.Steps[i].Step.Finishes {
+			ans.Text = fmt.Sprintf("Stopping run %s after its present step, because an interruption would damage the node.", r.ID)
+		} else if !r.Unheard.IsZero() {
+			ans.Text += " Its node is unreachable: alsbot will stop it once the node is back."
+		}
+		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+	}
+	ans := reply.Answer{Text: fmt.Sprintf("Run %s is cancelled. Nothing ran.", r.ID)}
+	r.State = runs.Cancelled
+	r.Cancel = d
+	r.Trouble = "cancelled by " + d.By.Name()
+	a, ok, err := runs.GetApproval(tx, r.ID)
+	if err != nil || !ok {
+		return ans, err
+	}
+	a.State = runs.ApprovalVoid
+	a.Why = "the request was cancelled"
+	a.Closed = d
+	return ans, runs.PutApproval(tx, a)
+}

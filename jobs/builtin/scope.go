@@ -1,0 +1,35 @@
+package builtin
+
+import (
+	"cmp"
+	"context"
+
+	"alsbot/internal/model"
+	"alsbot/jobs/access"
+)
+
+// resolve returns the call's request with the present name of its cluster. If the name is that of a group, it moves to Group. A
+// name that the person may not see is refused like an unknown one.
+func (c call) resolve(ctx context.Context) (req model.Request, err error) {
+	req = c.req
+	if req.Cluster == "" {
+		return req, nil
+	}
+	g, isGroup, err := c.Rights.ResolveGroup(ctx, c.By, req.Cluster)
+	if isGroup || err != nil {
+		req.Cluster, req.Group = "", g.Name
+		return req, err
+	}
+	const noChannel = "" // The request names its cluster.
+	req.Cluster, err = c.Rights.ResolveCluster(ctx, c.By, req.Cluster, noChannel)
+	return req, err
+}
+
+// clusters returns the clusters that the call means and the person may see: the named cluster, the members of the named group, or
+// else all.
+func (c call) clusters(ctx context.Context) (access.Clusters, error) {
+	return c.Rights.Meant(ctx, c.By, c.req)
+}
+
+// named returns the name of the cluster or the group that the call names, or "".
+func (c call) named() string { return cmp.Or(c.req.Cluster, c.req.Group) }

@@ -1,0 +1,85 @@
+package housekeeping
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	"alsbot/internal/backup/copies"
+	"alsbot/internal/model/backups"
+	"alsbot/internal/records/copystore"
+	"alsbot/internal/runs"
+	"alsbot/internal/text/prose"
+	"alsbot/store"
+)
+
+// This file reads copies back. A file server can damage a copy and keep its size, which the hourly check doesn't see.
+
+// readEvery is the time between two readings of a location. It is a little less than a week, because the check comes only each hour.
+const readEvery = 7*24*time.Hour - 2*time.Hour
+
+// readWeekly reads the newest copy of each series in a location, if that is due. The first week begins with the location's first copy.
+func (u *copyKeeper) readWeekly(ctx context.Context, s *census) error {
+	isFirst := s.known.Read.IsZero()
+	isDue := isFirst || s.now.Sub(s.known.Read).Abs() >= readEvery
+	if !isDue || len(s.there) == 0 {
+		return nil
+	}
+
+	if !isFirst {
+		// What was found before an error is recorded too.
+		found, err := readNewest(ctx, s)
+		if err := errors.Join(err, u.tellOfCopies(ctx, s.cluster, found, damageAlert(s, found), "", s.now)); err != nil {
+			return err
+		}
+	}
+
+	s.known.Read = s.now
+	return u.st.Update(ctx, func(tx store.Tx) error { return copystore.Put(tx, s.cluster.Name, s.place.Where, s.known) })
+}
+
+// readNewest returns the readings of each series' copies, from the newest back to the first sound one. It updates the census too.
+func readNewest(ctx context.Context, s *census) (found []runs.Backup, err error) {
+	hasSoundCopy := map[string]bool{}
+	for i, b := range slices.Backward(s.there) {
+		one := b.Copies[0]
+		if hasSoundCopy[b.Series()] || !one.Good() {
+			continue
+		}
+
+		seen := backups.Sound
+		switch err := copies.Compare(ctx, s.place, path.Base(one.Place), one); {
+		case errors.As(err, new(*copies.ArchivedError)): // Nothing can be read without a thaw, which costs money.
+			hasSoundCopy[b.Series()] = true
+			continue
+		case errors.Is(err, copies.ErrOther):
+			seen = backups.Damaged
+		case err != nil:
+			return found, err
+		}
+
+		hasSoundCopy[b.Series()] = seen == backups.Sound
+		s.there[i].Seen, s.there[i].Copies[0].Seen = seen, seen
+		found = append(found, runs.Backup{Run: b.Run, Copies: []backups.Copy{{Place: one.Place, Seen: seen, SeenAt: s.now}}})
+	}
+	return found, nil
+}
+
+// damageAlert says which of some readings have found damage. It is "" if none has.
+func damageAlert(s *census, readings []runs.Backup) string {
+	var damaged []string
+	for _, b := range readings {
+		if !b.Copies[0].Good() {
+			damaged = append(damaged, b.Run)
+		}
+	}
+	if len(damaged) == 0 {
+		return ""
+	}
+
+	return fmt.Sprintf("%s has damaged the copies of %s: %s. alsbot copies again what the hosts still have. Check that location's disks",
+		s.place.Where, prose.Count(len(damaged), "backup"), prose.UpToThree(damaged))
+}

@@ -1,0 +1,9 @@
+package housekeeping_test
+
+import (
+	"testing"
+
+	"alsbot/sim/enginetest"
+)
+
+func TestMain(m *testing.M) { enginetest.Main(m) }

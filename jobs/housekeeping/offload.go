@@ -1,0 +1,37 @@
+package housekeeping
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
+	"alsbot/internal/runs"
+	"alsbot/internal/runs/followup"
+	"alsbot/store"
+)
+
+// offload starts the prune that backup.keep_on_host needs, if one is due. It may come days after its backup, so it obeys a freeze.
+func (u *Upkeep) offload(ctx context.Context, c config.Cluster) error {
+	if u.cfg.KeepOnHostNow(c) == 0 {
+		return nil
+	}
+	id := ""
+	err := u.st.Update(ctx, func(tx store.Tx) error {
+		freezes, err := report.FreezesOn(tx, u.cfg, c, time.Now())
+		if err != nil || slices.ContainsFunc(freezes, func(f report.Freeze) bool { return !f.Backups }) {
+			return err
+		}
+		r, isDue, err := followup.Offload(tx, c, time.Now())
+		if !isDue || err != nil {
+			return err
+		}
+		id = r.ID
+		return runs.Create(tx, r)
+	})
+	if id != "" && err == nil {
+		u.engine.Kick(id)
+	}
+	return err
+}

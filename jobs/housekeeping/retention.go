@@ -1,0 +1,114 @@
+package housekeeping
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"alsbot/internal/records/backupstore"
+	"alsbot/internal/records/changelogstore"
+	"alsbot/internal/runs"
+	"alsbot/jobs"
+	"alsbot/store"
+)
+
+const (
+	keepAnswers = 24 * time.Hour
+	keepSlots   = 20_000 // Each schedule keeps this many slots: two years of an hourly schedule.
+	pruneAtOnce = 200
+)
+
+// lastPrune holds one row: the last result of retentionTime.
+var lastPrune = store.Bucket[time.Time]{Name: "house"}
+
+// retentionTime returns the time from which retention measures age. That is now, but it advances by at most twice the time that has
+// passed for alsbot since the last call. A clock that jumps a year ahead therefore can't make records expire early by more than an
+// hour. After a long stop, the time catches up gradually.
+func (u *Upkeep) retentionTime(ctx context.Context, now time.Time, passed time.Duration) (by time.Time, err error) {
+	err = u.st.Update(ctx, func(tx store.Tx) error {
+		last, ok, err := lastPrune.Get(tx, "old by")
+		if err != nil {
+			return err
+		}
+		if !ok {
+			if last, err = lastRequest(tx, now); err != nil {
+				return err
+			}
+		}
+		by = last.Add(2 * passed)
+		if now.Before(by) {
+			by = now
+		}
+		if ok && !by.After(last) {
+			return nil // A clock that is behind must not move the stored time back.
+		}
+		return lastPrune.Put(tx, "old by", by.UTC().Round(0))
+	})
+	return by, err
+}
+
+// lastRequest returns when the last run was requested, now if there is none.
+func lastRequest(tx store.Tx, now time.Time) (at time.Time, err error) {
+	at = now
+	const allClusters = ""
+	err = runs.Latest(tx, allClusters, func(r runs.Run) bool {
+		at = r.Asked
+		return false
+	})
+	return at, err
+}
+
+// prune removes runs that ended longer ago than keep_runs, with their output,
+// old answers, old backups and old slots. The audit log is kept for ever, and
+// has an entry for each run that was removed.
+func (u *Upkeep) prune(ctx context.Context, now time.Time) error {
+	limit := now.Add(-u.cfg.Store.KeepRuns)
+	for {
+		old, err := u.ledger.EndedBefore(ctx, limit, pruneAtOnce)
+		if err != nil || len(old) == 0 {
+			return errors.Join(err, u.pruneRest(ctx, now, limit))
+		}
+		for _, r := range old {
+			for _, s := range r.Steps {
+				if err := u.st.DeleteBlob(ctx, s.Blob); err != nil {
+					return err
+				}
+			}
+		}
+		if err := u.st.Update(ctx, func(tx store.Tx) error { return forgetRuns(tx, old) }); err != nil {
+			return err
+		}
+	}
+}
+
+func forgetRuns(tx store.Tx, old []runs.Run) error {
+	for _, r := range old {
+		if err := errors.Join(remoteFilesOf.Delete(tx, r.ID), rechecks.Delete(tx, r.ID)); err != nil {
+			return err
+		}
+	}
+	return runs.Forget(tx, old)
+}
+
+// pruneRest removes old answers, records of backups and slots, a limited number in each call.
+func (u *Upkeep) pruneRest(ctx context.Context, now, limit time.Time) error {
+	update := func(fn func(store.Tx) error) error { return u.st.Update(ctx, fn) }
+	bad := []error{
+		update(func(tx store.Tx) error { return jobs.ForgetAnswers(tx, now.Add(-keepAnswers), 10*pruneAtOnce) }),
+		update(func(tx store.Tx) error { return runs.ForgetBackups(tx, limit, pruneAtOnce) }),
+		update(func(tx store.Tx) error { return forgetHushes(tx, pruneAtOnce) }),
+		update(func(tx store.Tx) error { return changelogstore.Forget(tx, now) }),
+	}
+	for _, s := range u.cfg.Schedules {
+		bad = append(bad, update(func(tx store.Tx) error { return runs.ForgetSlots(tx, s.Key(), keepSlots, 10*pruneAtOnce) }))
+	}
+	return errors.Join(bad...)
+}
+
+// indexBackups renews the index of the backups' records. An earlier release may have changed the records, and keeps no index.
+func (u *Upkeep) indexBackups(ctx context.Context) (err error) {
+	for _, c := range u.cfg.Clusters {
+		err = errors.Join(err, u.st.Update(ctx, func(tx store.Tx) error { return backupstore.Index(tx, c.Name) }))
+	}
+	return err
+}

@@ -1,0 +1,197 @@
+// Package housekeeping does what needs no request: it removes old records and
+// copies, cleans up what runs leave on nodes, checks contact and roles, follows
+// the list of problems, starts what follows an
+// export, makes up missing copies, and compares the nodes with the store.
+// It changes a cluster only by runs.
+package housekeeping
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"alsbot/executor"
+	"alsbot/internal/backup"
+	"alsbot/internal/config"
+	"alsbot/internal/health/report"
+	"alsbot/internal/model"
+	"alsbot/internal/records/problemstore"
+	"alsbot/internal/runs"
+	"alsbot/jobs"
+	"alsbot/store"
+)
+
+// Upkeep looks after records, nodes and copies. New makes it and Run starts it.
+type Upkeep struct {
+	reconciler
+	cfg    *config.Config
+	st     store.Store
+	ledger *runs.Ledger
+	exec   executor.Runner
+	engine *jobs.Engine
+	prober *jobs.Prober
+	log    *slog.Logger
+	logged logOnce
+	// copiesChanged wakes the goroutine that makes up missing copies.
+	copiesChanged chan struct{}
+}
+
+// Options are the parts of an Upkeep.
+type Options struct {
+	Config   *config.Config
+	Store    store.Store
+	Ledger   *runs.Ledger // The ledger must have been created with Hooks.
+	Executor *executor.Executor
+	Runner   executor.Runner // If Runner is set, it replaces Executor.
+	Engine   *jobs.Engine    // The engine's Ended option must call Upkeep.Ended.
+	Log      *slog.Logger
+}
+
+// New returns an Upkeep that has not started anything.
+func New(o Options) *Upkeep {
+	if o.Runner == nil {
+		o.Runner = o.Executor
+	}
+	prober := jobs.NewProber(o.Config, o.Runner)
+	if o.Engine != nil {
+		prober = o.Engine.Prober()
+	}
+	return &Upkeep{
+		reconciler: reconciler{o.Config, o.Store, o.Runner, prober},
+		cfg:        o.Config, st: o.Store, ledger: o.Ledger, exec: o.Runner, engine: o.Engine,
+		prober: prober, log: o.Log, logged: logOnce{said: map[string]string{}}, copiesChanged: make(chan struct{}, 1),
+	}
+}
+
+// Hooks returns the hooks that the ledger calls in the transaction that ends a run.
+func Hooks(cfg *config.Config) []runs.EndHook {
+	return []runs.EndHook{followUp(cfg), noteRehearsal(cfg), relateFailure(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
+		reportStoppedSequence(cfg), reportDropped(cfg), mentionPeople(cfg), countFailures(cfg),
+		report.RecordInstalled, judgeNews(cfg), jobs.TellOwners(cfg)}
+}
+
+// Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that
+// people can inspect them.
+func (u *Upkeep) Ended(ctx context.Context, r runs.Run) {
+	u.kickFollowers(r)
+	if r.Request.Operation == backup.Fetch.Name && r.State == runs.Succeeded {
+		u.lookForMissingCopies()
+	}
+	if r.State != runs.Lost {
+		u.clean(ctx, r, unreachable{})
+	}
+
+	if c, isConfigured := u.cfg.Cluster(r.Request.Cluster); isConfigured && r.Effect != model.Read && !r.Request.Dry {
+		u.logUnlessDone(ctx, "updating the alerts of @"+c.Name, u.refresh(ctx, c))
+	}
+}
+
+const (
+	housekeepingEvery = time.Hour
+	cleanupEvery      = 10 * time.Minute
+)
+
+// Run works at once and then at intervals, until ctx ends. Only the check of contact and roles waits for its first interval.
+func (u *Upkeep) Run(ctx context.Context) error {
+	g, gctx := errgroup.WithContext(ctx)
+	g.Go(func() error { every(gctx, housekeepingEvery, u.housekeeping); return nil })
+	g.Go(func() error { u.checkClusters(gctx); return nil })
+	g.Go(func() error { // Copies have their own goroutine, because a disk may be slow or may hang.
+		keeper := &copyKeeper{cfg: u.cfg, st: u.st, log: u.log, logged: &u.logged}
+		every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
+			u.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
+			u.lookForMissingCopies()
+		})
+		return nil
+	})
+	g.Go(func() error { u.makeUpCopies(gctx); return nil })
+	g.Go(func() error { u.refreshAfterMutes(gctx); return nil })
+	tokens := u.st.Watch(gctx, problemstore.RefusedTokens.Name)
+	g.Go(func() error {
+		for range tokens {
+			u.logUnlessDone(gctx, "following the problems of alsbot itself", u.followOwn(gctx))
+		}
+		return nil
+	})
+	if len(u.cfg.Store.Snapshots.To) > 0 {
+		g.Go(func() error {
+			every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
+				u.logUnlessDone(ctx, "taking a snapshot of the store", u.takeSnapshots(ctx))
+			})
+			return nil
+		})
+	}
+	g.Go(func() error {
+		every(gctx, cleanupEvery, func(ctx context.Context, _ time.Duration) {
+			u.logUnlessDone(ctx, "cleaning up after runs on nodes", u.cleanup(ctx))
+			u.logUnlessDone(ctx, "looking for automatic undos that take long", u.reportSlowRepairs(ctx))
+			const onlyIfDue = false
+			u.logUnlessDone(ctx, "counting refusals in the audit log", u.ledger.FlushRefusals(ctx, onlyIfDue))
+		})
+		return nil
+	})
+	g.Go(func() error {
+		u.whilePending(gctx, rechecks.Name, recheckEvery, "looking again at what runs have restarted", u.recheckRoles)
+		return nil
+	})
+	g.Go(func() error {
+		u.whilePending(gctx, runs.ApprovalsBucket, remindEvery, "reminding approvers", u.remindApprovers)
+		return nil
+	})
+	return g.Wait()
+}
+
+// every calls fn at once and then at each interval, until ctx ends. fn gets the
+// time since its last call, 0 at first.
+func every(ctx context.Context, interval time.Duration, fn func(ctx context.Context, passed time.Duration)) {
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for passed := time.Duration(0); ; passed = interval {
+		fn(ctx, passed)
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+// whilePending calls fn at each interval until ctx ends. When fn reports that no work is pending, the next call waits for a
+// change of the bucket, so that an idle alsbot doesn't wake up. doing names the work in the log.
+func (u *Upkeep) whilePending(ctx context.Context, bucket string, interval time.Duration, doing string,
+	fn func(context.Context) (pending bool, err error)) {
+	changed := u.st.Watch(ctx, bucket)
+	every(ctx, interval, func(ctx context.Context, _ time.Duration) {
+		pending, err := fn(ctx)
+		u.logUnlessDone(ctx, doing, err)
+		if !pending && err == nil {
+			<-changed // The channel closes when ctx ends.
+		}
+	})
+}
+
+// housekeeping removes what is old and warns of what is overdue. passed is the
+// time since the last call.
+func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
+	if passed == 0 {
+		u.logUnlessDone(ctx, "indexing the records of backups", u.indexBackups(ctx))
+	} else { // After a start, the snapshot that is due gets its chance first.
+		u.logUnlessDone(ctx, "following the problems of alsbot itself", u.followOwn(ctx))
+	}
+	by, err := u.retentionTime(ctx, time.Now(), passed)
+	if err == nil {
+		err = u.prune(ctx, by)
+	}
+	u.logUnlessDone(ctx, "removing old records", err)
+	u.logUnlessDone(ctx, "looking at backups and nodes", u.followAll(ctx))
+	u.logUnlessDone(ctx, "removing old packages from hosts", u.expireKept(ctx, time.Now()))
+	u.logUnlessDone(ctx, "looking for maintenance mode that was left on", u.watchMaintenance(ctx))
+}
+
+func (u *Upkeep) logUnlessDone(ctx context.Context, doing string, err error) {
+	if err != nil && ctx.Err() == nil {
+		u.log.Error(doing, "error", err)
+	}
+}

@@ -1,0 +1,57 @@
+package output
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+
+	"alsbot/internal/runs"
+)
+
+// withoutMarkers returns the output of a run's step i without the lines that are meant for alsbot.
+func withoutMarkers(r runs.Run, i int, from io.Reader) io.Reader {
+	isMarker := r.Steps[i].Step.MarkerTest()
+	isProcedure := r.Request.Definition != ""
+	if r.OnGroup() && r.Request.Operation == "os status" && !isProcedure {
+		// A step of a read on a group has the output of all steps on one cluster, indented.
+		isMarker = func(line []byte) bool { return bytes.HasPrefix(line, []byte("  apt:")) }
+	}
+	if isMarker == nil {
+		return from
+	}
+	return &markerFilter{from: bufio.NewReader(from), isMarker: isMarker}
+}
+
+// markerFilter drops whole lines from a stream. It decides by the start of a line, so a line of any length takes little memory.
+type markerFilter struct {
+	from     *bufio.Reader
+	isMarker func(line []byte) bool
+
+	pending  []byte // pending has passed the filter, and hasn't been read yet.
+	inLine   bool   // inLine is true if the next bytes continue a line.
+	dropping bool
+	err      error
+}
+
+func (f *markerFilter) Read(p []byte) (int, error) {
+	for len(f.pending) == 0 && f.err == nil {
+		piece, err := f.from.ReadSlice('\n')
+		if !f.inLine {
+			f.dropping = f.isMarker(piece)
+		}
+		if !f.dropping {
+			f.pending = piece
+		}
+		f.inLine = errors.Is(err, bufio.ErrBufferFull)
+		if !f.inLine {
+			f.err = err
+		}
+	}
+	if len(f.pending) == 0 {
+		return 0, f.err
+	}
+	n := copy(p, f.pending)
+	f.pending = f.pending[n:]
+	return n, nil
+}

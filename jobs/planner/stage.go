@@ -1,0 +1,33 @@
+package planner
+
+import (
+	"context"
+	"time"
+
+	"alsbot/internal/model"
+	"alsbot/internal/ops/configured"
+	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/records/running"
+	"alsbot/internal/runs"
+	"alsbot/jobs/access"
+	"alsbot/store"
+)
+
+// AddStage tells an answer that may offer updates to a person what staging runs. A schedule's answer offers the schedule instead.
+func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) error {
+	if !ospatch.NeedsStage(r.Request) || c.Scheduled {
+		return nil
+	}
+	p.findStages.Do(func() { p.stages = configured.Stages(p.Config) })
+	stage := new(p.stages[c.Name])
+	c.Stage = stage
+	if stage.Test == nil {
+		return nil
+	}
+	staging, _ := p.Config.Cluster(stage.Test.On)
+	visible, _ := p.Rights.SeenByViewersOf(ctx, c.Name, access.Clusters{staging}) // After a failed lookup, it is hidden.
+	stage.Test = &model.Tested{On: staging.Name, Hidden: len(visible) == 0}
+	return p.Store.View(ctx, func(tx store.Tx) error {
+		return p.Promotions().AddTrials(tx, stage.Test, running.Packages, time.Now(), running.AnyNode)
+	})
+}

@@ -1,0 +1,63 @@
+package policy
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"alsbot/internal/health/report"
+	"alsbot/internal/model"
+	"alsbot/internal/runs"
+	"alsbot/store"
+)
+
+// breaksGlass reports whether a run starts without the approval that it would need, and outside the cluster's windows. A run that
+// has had to ask for approval breaks no glass any more.
+func (p Rules) breaksGlass(r runs.Run) bool {
+	neverNeededApproval := r.Quorum == 0
+	return r.Request.Has(model.FlagBreakGlass) && neverNeededApproval && slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect))
+}
+
+// CheckGlassNeeded refuses --break-glass for a run that needs neither approval nor a maintenance window.
+func (p Rules) CheckGlassNeeded(r runs.Run) error {
+	usual := r
+	usual.Request = r.Request.Plain()
+	if !r.Request.Has(model.FlagBreakGlass) || p.Guards(r.Request, r.Effect) || p.GatePolicy(usual).Windowed(usual) {
+		return nil
+	}
+	return &model.Refusal{Text: "This needs no approval, so there is no glass to break", Next: requestAsUsual(r)}
+}
+
+func requestAsUsual(r runs.Run) model.Advice {
+	return model.Offer("To request it as usual, type %s.", model.Typed(r.Request.Plain().Command()))
+}
+
+// CheckGlassRequest refuses --break-glass together with --at, or without a reason.
+func CheckGlassRequest(r runs.Run) error {
+	switch {
+	case !r.Request.Has(model.FlagBreakGlass):
+	case r.Request.Has(model.FlagAt):
+		return &model.Refusal{Text: "What starts later can wait for an approver", Next: model.Advise("Leave out --break-glass or --at.")}
+	case r.Request.Reason == "":
+		return &model.Refusal{Text: "Starting alone needs a reason, which everybody will read", Next: model.Advise(`Add --reason "…".`)}
+	}
+	return nil
+}
+
+// AnnounceBreakGlass announces the start of a break-glass run, and marks the run for review by an approver. It does nothing for
+// other runs.
+func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
+	if !p.breaksGlass(*r) {
+		return nil
+	}
+	review := "Approvers: read `run %s`, then type `acknowledge %[1]s`."
+	if !p.Config.HasSlack() {
+		review = "When it has ended, read `alsbot do run %s`, then run `alsbot do acknowledge %[1]s`."
+	}
+	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. ", r.By.Name(), r.Brief(), model.Code(r.Request.Reason)) +
+		fmt.Sprintf(review, r.ID)
+	const anyEvent = ""
+	return errors.Join(runs.Record(tx, r.By, "broke_glass", r.ID, r.Request.Reason),
+		report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)),
+		runs.Alarm(tx, r, text, p.Config.Notified(anyEvent, r.Request.Cluster)))
+}

@@ -1,0 +1,146 @@
+package reach
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+
+	"alsbot/executor"
+	"alsbot/internal/config"
+	"alsbot/internal/kato"
+	"alsbot/internal/model"
+)
+
+// Target returns how a node of a cluster is reached. It looks the cluster up in the config, and calls the function Target.
+// The node may be a host of another cluster, as model.OfCluster names it.
+func (p *Prober) Target(cluster model.Cluster, node string) (executor.Target, error) {
+	if host, other, foreign := strings.Cut(node, "@"); foreign && runsStepsOn(cluster.Roll, node) {
+		cluster = model.Cluster{Name: other}
+		node = host
+	}
+	c, ok := p.cfg.Cluster(cluster.Name)
+	if !ok {
+		return executor.Target{}, fmt.Errorf("cluster @%s is no longer in alsbot's config", cluster.Name)
+	}
+	return Target(c, cluster.Nodes, node)
+}
+
+// runsStepsOn reports whether the config has chosen a host for steps of a roll. No other name may lead to another cluster.
+func runsStepsOn(roll model.Roll, host string) bool {
+	return slices.ContainsFunc(slices.Concat(roll.Drain, roll.Healthy, roll.Undrain), func(t model.Task) bool { return t.On == host })
+}
+
+// Target returns how a node of a configured cluster is reached. Everything that
+// alsbot dials goes through here. The core is dialled at its own address;
+// another node at the address configured for it, else at its IP on the core's
+// port. A node that the config doesn't allow is an error, of type *model.Refusal.
+func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, error) {
+	if c.IsHosts() {
+		return hostTarget(c, node)
+	}
+	_, port, err := net.SplitHostPort(c.Core)
+	if err != nil {
+		return executor.Target{}, fmt.Errorf("clusters.%s.core: %w", c.Name, err)
+	}
+	t := CoreTarget(c)
+	host := CoreHost(c)
+	t.Name = node + " (@" + c.Name + ")"
+	if node == model.Core || node == host || kato.IsLoopback(node) || node == model.CoreOf(nodes, host) {
+		return t, nil
+	}
+	t.Addr = net.JoinHostPort(node, port)
+	if addr, ok := c.Addresses[node]; ok {
+		t.Addr = addr
+	}
+	return t, checkNode(c, node)
+}
+
+// CoreTarget returns how the core of a cluster is reached.
+func CoreTarget(c config.Cluster) executor.Target {
+	return targetAt(c, config.Host{Address: c.Core})
+}
+
+// targetAt returns how a machine is reached. What the host leaves open comes from its cluster.
+func targetAt(c config.Cluster, h config.Host) executor.Target {
+	keysOf := func(file string, own *config.Identities) (string, *executor.Identities) {
+		if file == "" && own == nil {
+			return c.IdentityFile, (*executor.Identities)(c.Identities)
+		}
+		return file, (*executor.Identities)(own)
+	}
+	viaFiles := make([]string, len(c.Bastions))
+	viaIdentities := make([]*executor.Identities, len(c.Bastions))
+	for i, b := range c.Bastions {
+		viaFiles[i], viaIdentities[i] = keysOf(b.IdentityFile, b.Identities)
+	}
+	file, identities := keysOf(h.IdentityFile, h.Identities)
+	return executor.Target{
+		Addr: h.Address, User: cmp.Or(h.User, c.User), IdentityFile: file, KnownHosts: c.KnownHosts,
+		Via: c.Via, RunAs: c.RunAs, Legacy: c.LegacySSH, RunsDir: c.RunsDir,
+	}.Through(viaFiles...).Offering(identities, viaIdentities...).InCluster(c.Name)
+}
+
+// CoreHost returns the name by which kato may know a cluster's core: that of the node whose
+// configured address is the core's, else the core's host.
+func CoreHost(c config.Cluster) string {
+	for _, node := range slices.Sorted(maps.Keys(c.Addresses)) {
+		if c.Addresses[node] == c.Core {
+			return node
+		}
+	}
+	host, _, _ := net.SplitHostPort(c.Core)
+	return host
+}
+
+// Machines merges the nodes that alsbot dials at the same address, so that nothing runs twice on one machine. It returns a warning
+// for each merged node, and the findings of ForeignNodes.
+func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []model.Finding) {
+	at := map[string]int{} // the index in machines, by address
+	for _, n := range nodes {
+		t, _ := Target(c, nodes, n.IP)
+		i, twice := at[t.Addr]
+		if !twice {
+			at[t.Addr] = len(machines)
+			machines = append(machines, n)
+			continue
+		}
+		kept := machines[i]
+		other := n
+		if other.IP == model.CoreOf(nodes, CoreHost(c)) {
+			kept, other = other, kept
+		}
+		machines[i] = kept.Merge(other)
+		found = append(found, model.Finding{Level: model.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
+			Text: fmt.Sprintf("alsbot reaches %s and %s at the same address, so they count as one node, %[1]s", kept.IP, other.IP),
+			Fix:  model.Advise("If they are two nodes, correct %s of the cluster in alsbot's config.", model.Typed("addresses"))})
+	}
+	return machines, append(found, ForeignNodes(c, nodes)...)
+}
+
+// ForeignNodes returns a stopping finding for each node that the config doesn't allow. The core of a cloned cluster still lists the
+// nodes of the original.
+func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []model.Finding) {
+	for _, n := range nodes {
+		var refusal *model.Refusal
+		if _, err := Target(c, nodes, n.IP); errors.As(err, &refusal) {
+			found = append(found, model.Finding{
+				Level: model.Stop, Key: "foreign-node", Subjects: []string{n.IP}, Text: refusal.Text, Fix: refusal.Next,
+			})
+		}
+	}
+	return found
+}
+
+// TargetOf returns the machine and the account that a target leads to.
+func TargetOf(node string, t executor.Target) model.Target {
+	return model.Target{Node: node, Addr: t.Addr, User: t.User, RunAs: t.RunAs, Via: t.Via}
+}
+
+// RunsDirID identifies the directory in which a target keeps its commands.
+func RunsDirID(t executor.Target) string {
+	return t.RunsDir + " of " + t.User + " at " + t.Addr
+}

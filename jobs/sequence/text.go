@@ -1,0 +1,140 @@
+package sequence
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/runs"
+	"alsbot/internal/text/prose"
+	"alsbot/jobs/reply"
+)
+
+// untouched is the note on a member whose turn hasn't come.
+const untouched = "untouched"
+
+// standing returns a member with the present state of its run. waits says what a queued run waits for.
+func standing(m runs.Member, r runs.Run, a *runs.Approval, waits string) runs.Member {
+	m.Run = r.ID
+	m.State = r.State
+	m.Note = noteOn(r, a, waits)
+	m.Began = !r.Started.IsZero()
+	m.Warned = r.Verdict != nil && r.Verdict.Concern
+	m.IsIncomplete = r.IsIncompleteBackup()
+	return m
+}
+
+// noteOn says where the run of a member stands.
+func noteOn(r runs.Run, a *runs.Approval, waits string) string {
+	switch {
+	case r.State == runs.Succeeded && r.Verdict != nil && r.Verdict.Concern:
+		return "done, with a warning: " + clause(r.Verdict.Summary)
+	case r.State == runs.Succeeded && r.Started.IsZero():
+		return "nothing to do"
+	case r.State == runs.Succeeded:
+		return "done"
+	case r.State == runs.Lost:
+		return "outcome unknown"
+	case r.Cause.ChangedNothing(): // The sequence may have changed other clusters.
+		return r.Cause.Clause + ". Nothing changed there"
+	case r.State.Final():
+		return clause(cmp.Or(r.Cause.Clause, r.Why(), string(r.State)))
+	case r.Cancel != nil:
+		return "being cancelled"
+	case r.Stalled() || !r.Unheard.IsZero(): // Slack or a node doesn't answer.
+		return "waiting: " + cmp.Or(clause(r.Remark), "a node is unreachable")
+	case r.State == runs.Running:
+		return "running"
+	case r.State == runs.Queued:
+		return cmp.Or(waits, "next in the queue")
+	case r.State == runs.Awaiting && a != nil && a.State == runs.ApprovalWaiting:
+		return "waiting for " + prose.Count(max(a.Quorum-len(a.Votes), 1), "approval")
+	}
+	return "checking the cluster"
+}
+
+// clause returns a text without its full stop, as a part of another sentence.
+func clause(text string) string { return strings.TrimSuffix(text, ".") }
+
+// wayOn returns the next step after a sequence has stopped at a member.
+func wayOn(seq runs.Run, m runs.Member) model.Advice {
+	retry := model.Typed("retry " + seq.ID)
+	switch {
+	case m.State == runs.Lost:
+		return model.Advise("Check @%s, then type %s. To repeat it there and go on, type %s.", m.Cluster,
+			model.Typed("acknowledge "+m.Run), retry)
+	case m.Began || m.State == runs.Failed:
+		return model.Advise("To see what happened on @%s, type %s. To repeat it there and go on, type %s.", m.Cluster,
+			model.Typed("run "+m.Run), retry)
+	}
+	return model.Advise("To go on where it stopped, type %s.", retry)
+}
+
+// Progress says on how many clusters a sequence is done.
+func Progress(seq runs.Run) string {
+	done := 0
+	for _, m := range seq.Members {
+		if m.State == runs.Succeeded {
+			done++
+		}
+	}
+	return fmt.Sprintf("Done on %d of %s of @%s.", done, prose.Count(len(seq.Members), "cluster"), seq.Request.Group)
+}
+
+// Table returns a row for each member of a sequence, below a row of headings.
+func Table(seq runs.Run) [][]string {
+	rows := [][]string{{"CLUSTER", "RUN", "STATE"}}
+	for _, m := range seq.Members {
+		rows = append(rows, []string{"@" + m.Cluster, cmp.Or(m.Run, "-"), m.Note})
+	}
+	return rows
+}
+
+// maxNamed is how many clusters the answer to a command names. It counts the others.
+const maxNamed = 3
+
+// Accepted returns the answer to the command that has made a sequence.
+func Accepted(seq runs.Run) reply.Answer {
+	text := fmt.Sprintf("Run `%s`: ", seq.ID)
+	if seq.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
+		text += seq.Text + ". It "
+	}
+	text += order(seq) + "."
+	if seq.Changed != "" {
+		text += " " + seq.Changed + "."
+	}
+	if seq.Request.Action().Roles == model.StopsRoles && len(seq.Request.Args) == 0 {
+		text += " This will stop all roles on each cluster. To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + seq.ID + "`."
+	}
+	if seq.Remark != "" {
+		text += " ⚠️ " + seq.Remark + "."
+	}
+	return reply.Answer{Text: text, Run: seq.ID}
+}
+
+// order says with which cluster a sequence begins, when it does, and which clusters follow.
+func order(seq runs.Run) string {
+	var left []string
+	for i, m := range seq.Members {
+		if m.State != runs.Succeeded || m.Run == memberID(seq, i) { // A repeated delivery gets the same answer.
+			left = append(left, "@"+m.Cluster)
+		}
+	}
+	text := "begins with " + left[0]
+	if seq.Continues != "" {
+		text = "goes on with " + left[0]
+	}
+	if !seq.At.IsZero() {
+		text += " on " + seq.Request.Flag(model.FlagAt)
+	}
+	switch later := left[1:]; {
+	case len(later) == 1:
+		text += ". " + later[0] + " follows when that has succeeded"
+	case len(later) > maxNamed:
+		text += fmt.Sprintf(". %d more clusters follow, each when the one before has succeeded", len(later))
+	case len(later) > 0:
+		text += ". " + strings.Join(later, ", ") + " follow, each when the one before has succeeded"
+	}
+	return text
+}

@@ -1,0 +1,28 @@
+package worker
+
+import (
+	"context"
+
+	"alsbot/internal/backup"
+	"alsbot/internal/runs"
+	"alsbot/store"
+)
+
+// recordWayBack stores the export of a restore if step i has completed it. The record can't wait for the verdict: a run whose import is
+// lost gets none, and people need the export most then.
+func (w *Worker) recordWayBack(ctx context.Context, r runs.Run, i int) error {
+	if !backup.NamesArchiveBeforeRestore(r.Steps[i].Step) {
+		return nil
+	}
+
+	results, err := w.results(ctx, r)
+	if err != nil {
+		return err
+	}
+	archive, _ := backup.ArchiveBeforeRestore(r.Cluster, results)
+	if archive.Path == "" {
+		return nil
+	}
+
+	return w.Store.Update(ctx, func(tx store.Tx) error { return runs.AddExportBeforeRestore(tx, &r, archive) })
+}

@@ -1,9 +1,0 @@
-package upkeep_test
-
-import (
-	"testing"
-
-	"alsbot/sim/enginetest"
-)
-
-func TestMain(m *testing.M) { enginetest.Main(m) }
