@@ -98,7 +98,9 @@ func (t trial) run(cfg *config.Config, all model.Catalogue) (ended, says string,
 	if !slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return p.Name == op.Name }) {
 		return "", "", errors.New("only procedures in the config can be tested")
 	}
+
 	c := t.cluster(cfg, req.Cluster)
+	op = op.OnKind(c.Kind)
 	checks, err := op.Checks(req, c)
 	if err != nil {
 		return "", "", err

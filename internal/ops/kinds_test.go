@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 )
@@ -30,20 +29,6 @@ func TestBothFormsOfACommandHaveItsNameAndItsPlaceInHelp(t *testing.T) {
 			onHosts.Overridable != onALS.Overridable {
 			t.Errorf("`%s` on ALS is `%s` on plain hosts, or stands elsewhere in help", onALS.Name, onHosts.Name)
 		}
-	}
-}
-
-// Other programs take an entry from the catalogue, and call it with a cluster of either kind.
-func TestAnEntryOfTheCataloguePlansForPlainHostsToo(t *testing.T) {
-	web := model.Cluster{Name: "web", Kind: model.HostsCluster, Nodes: []kato.Node{{IP: "web1"}}}
-	logs, _ := ops.Operations.Find("logs")
-	req := model.Request{Operation: "logs", Args: []string{"nginx"}}
-	checks, err := logs.Checks(req, web)
-	must(t, err)
-	p, err := logs.Plan(req, web, nil)
-	must(t, err)
-	if len(checks) > 0 || len(p.Steps) != 1 || p.Steps[0].Node != "web1" || !slices.Contains(p.Steps[0].Argv, "alsbot-journal") {
-		t.Errorf("`logs nginx` has the checks %v and the steps %v", checks, p.Steps)
 	}
 }
 
