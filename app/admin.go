@@ -20,7 +20,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/present/mask"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/store"
 )
 
@@ -149,7 +149,7 @@ func (ad *admin) local() http.Handler {
 			say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
 			return
 		}
-		ans, err := e.Ask(r.Context(), jobs.Ask{Key: "local/" + q.Key, By: peer(r), Text: q.Text})
+		ans, err := e.Ask(r.Context(), reply.Ask{Key: "local/" + q.Key, By: peer(r), Text: q.Text})
 		respond(w, ans, err)
 	})
 	mux.HandleFunc("POST /propose", ad.propose)

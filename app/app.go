@@ -19,10 +19,13 @@ import (
 
 	"alsbot/app/metrics"
 	"alsbot/bot"
+	"alsbot/bot/slackapi"
 	"alsbot/executor"
 	"alsbot/internal/config"
 	"alsbot/internal/notify"
+	"alsbot/internal/present/mask"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/shell"
 	"alsbot/jobs"
 	"alsbot/jobs/housekeeping"
@@ -42,7 +45,7 @@ type App struct {
 	chat     chat // chat is bot, unless the config has no Slack.
 	notifier *notify.Notifier
 	admin    *admin
-	head     runs.HeadFile
+	head     auditlog.HeadFile
 	recent   *recentLog
 	replica  *replica // replica is nil with the engine bolt.
 	offline  bool     // An offline App opens no socket: see InProcess.
@@ -90,7 +93,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	if err := applyRenames(context.Background(), cfg, st, log); err != nil {
 		return nil, err
 	}
-	client, err := bot.Dial(cfg.Slack, log, cfg.Secrets()...)
+	client, err := slackapi.Dial(cfg.Slack, log, cfg.Secrets()...)
 	if err != nil {
 		return nil, err
 	}
@@ -120,10 +123,10 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	a.bot = bot.New(cfg, client, desk{a.engine, a.ledger}, st, log)
 	a.chat = a.bot
 	if !cfg.HasSlack() {
-		a.chat = &noSlack{store: st, ledger: a.ledger, log: log, clean: client.Clean, logged: map[uint64]bool{}}
+		a.chat = &noSlack{store: st, ledger: a.ledger, log: log, clean: client.Cleaner.Line, logged: map[uint64]bool{}}
 	}
-	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Clean, Away: a.chat.Away,
-		CleanLines: func(text string) string { return bot.Masked(text, cfg.Secrets()...) }})
+	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Cleaner.Line, Away: a.chat.Away,
+		CleanLines: func(text string) string { return mask.NewCleaner(cfg.Secrets()...).Text(text) }})
 	m.Watch(cfg, st, a.chat.Ready, exec.Connections)
 	a.admin = newAdmin(a, m)
 	a.admin.reload = how.Reload

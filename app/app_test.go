@@ -12,7 +12,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/internal/config"
-	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -57,7 +57,7 @@ func TestACopyOfAnEarlierStore(t *testing.T) {
 	if st, err = app.OpenCopy(cfg); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := app.VerifyAudit(t.Context(), cfg, st, runs.AuditHead{}); err != nil {
+	if _, err := app.VerifyAudit(t.Context(), cfg, st, auditlog.AuditHead{}); err != nil {
 		t.Error(err)
 	}
 	if err := st.Close(); err != nil {

@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"os"
 
+	"alsbot/app/trust"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/housekeeping/snapshots"
 	"alsbot/store"
 )
@@ -27,7 +29,7 @@ func (a *App) noteStart(ctx context.Context) {
 
 	digest, err := a.cfg.Digest()
 	if err == nil {
-		err = a.note(ctx, runs.Entry{By: runs.System, Action: "started", Detail: fmt.Sprintf("version %s, config sha256 %s", Version(), digest)})
+		err = a.note(ctx, auditlog.Entry{By: runs.System, Action: "started", Detail: fmt.Sprintf("version %s, config sha256 %s", Version(), digest)})
 	}
 	err = errors.Join(err, a.noteConfig(ctx))
 	if err != nil && ctx.Err() == nil {
@@ -49,32 +51,32 @@ func (a *App) noteStop(cause, why error) {
 	const evenIfNotDue = true
 	err := errors.Join(
 		a.ledger.FlushRefusals(ctx, evenIfNotDue),
-		a.note(ctx, runs.Entry{By: runs.System, Action: "stopped", Detail: detail}),
+		a.note(ctx, auditlog.Entry{By: runs.System, Action: "stopped", Detail: detail}),
 	)
 	if err != nil {
 		a.log.Error("noting the stop in the audit log", "error", err)
 	}
 }
 
-func (a *App) note(ctx context.Context, en runs.Entry) error { return NoteIn(ctx, a.store, en) }
+func (a *App) note(ctx context.Context, en auditlog.Entry) error { return NoteIn(ctx, a.store, en) }
 
 // NoteIn appends an entry to the audit log of a store.
-func NoteIn(ctx context.Context, st store.Store, en runs.Entry) error {
-	return st.Update(ctx, func(tx store.Tx) error { return runs.Note(tx, en) })
+func NoteIn(ctx context.Context, st store.Store, en auditlog.Entry) error {
+	return st.Update(ctx, func(tx store.Tx) error { return auditlog.Note(tx, en) })
 }
 
 // SnapshotEntry returns the audit entry for taking a snapshot. The snapshot contains its own entry.
-func SnapshotEntry(by runs.Principal, file string) runs.Entry {
-	return runs.Entry{By: by, Action: runs.ActionSnapshot, Detail: file}
+func SnapshotEntry(by runs.Principal, file string) auditlog.Entry {
+	return auditlog.Entry{By: by, Action: auditlog.ActionSnapshot, Detail: file}
 }
 
 // auditRoutes answers the command line about the audit log.
 func (ad *admin) auditRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /audit", func(w http.ResponseWriter, r *http.Request) {
-		var head runs.AuditHead
+		var head auditlog.AuditHead
 		if text := r.URL.Query().Get("head"); text != "" {
 			var err error
-			if head, err = runs.ParseHead(text); err != nil {
+			if head, err = auditlog.ParseHead(text); err != nil {
 				say(w, http.StatusBadRequest, err.Error()+"\n")
 				return
 			}
@@ -83,14 +85,14 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 		respond(w, found, err)
 	})
 	mux.HandleFunc("GET /audit/export", func(w http.ResponseWriter, r *http.Request) {
-		if err := runs.ExportAudit(r.Context(), ad.app.store, w); err != nil {
+		if err := auditlog.ExportAudit(r.Context(), ad.app.store, w); err != nil {
 			ad.app.log.Error("sending the audit log to the command line", "error", err)
 			panic(http.ErrAbortHandler) // A partial export must not look complete.
 		}
 	})
 	mux.HandleFunc("POST /changes", ad.listChanges)
 	mux.HandleFunc("POST /audit/trusted", func(w http.ResponseWriter, r *http.Request) {
-		var t Trusted
+		var t trust.Addition
 		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 64<<10)).Decode(&t); err != nil {
 			say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
 			return

@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -58,7 +59,7 @@ func WriteBackup(ctx context.Context, st store.Store, cfg *config.Config, by run
 		return err
 	}
 	defer r.Close()
-	if err := NoteIn(ctx, st, runs.Entry{By: by, Action: "backup read", Run: b.Run, Cluster: b.Cluster, Detail: c.Place}); err != nil {
+	if err := NoteIn(ctx, st, auditlog.Entry{By: by, Action: "backup read", Run: b.Run, Cluster: b.Cluster, Detail: c.Place}); err != nil {
 		return err
 	}
 	sum := sha256.New()

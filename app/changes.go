@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"alsbot/bot"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/changes"
+	"alsbot/internal/present/mask"
 	"alsbot/internal/runs"
 	"alsbot/store"
 )
@@ -31,7 +31,7 @@ func Changes(ctx context.Context, cfg *config.Config, st store.Store, req model.
 	if err != nil {
 		return changes.Report{}, err
 	}
-	return changes.Source{Config: cfg, Store: st, Clean: bot.LineCleaner(cfg.Secrets()...)}.Find(ctx, q)
+	return changes.Source{Config: cfg, Store: st, Clean: mask.NewCleaner(cfg.Secrets()...).Line}.Find(ctx, q)
 }
 
 // listChanges answers `alsbot changes`.

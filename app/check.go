@@ -20,7 +20,7 @@ import (
 
 	"alsbot/app/survey"
 	"alsbot/app/trust"
-	"alsbot/bot"
+	"alsbot/bot/slackapi"
 	"alsbot/executor"
 	"alsbot/internal/backup/copies"
 	"alsbot/internal/backup/offsite"
@@ -279,7 +279,7 @@ func tryPlace(ctx context.Context, cfg *config.Config, where string) error {
 }
 
 func (c *checker) slack(ctx context.Context, cfg *config.Config) {
-	client, err := bot.Dial(cfg.Slack, slog.New(slog.DiscardHandler))
+	client, err := slackapi.Dial(cfg.Slack, slog.New(slog.DiscardHandler))
 	if err != nil {
 		c.bad("slack", err)
 		return

@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
+	"alsbot/jobs/schedule"
 )
 
 // schedules reports the mistakes in schedules, and prints the next times of the others. A schedule on a group gets a line for each
@@ -21,12 +22,12 @@ func (c *checker) schedules(cfg *config.Config) {
 	for _, entry := range cfg.SchedulesAsWritten() {
 		members := slices.DeleteFunc(slices.Clone(cfg.Schedules), func(s config.Schedule) bool { return s.Name != entry.Name })
 		what := "schedules " + entry.Name
-		command := jobs.CommandOf(entry)
+		command := schedule.CommandOf(entry)
 
 		told := map[string]bool{}
 		for _, s := range members {
 			if !told[s.Timezone] {
-				c.say("ok", what, "`%s` runs next on %s, %s time%s", command, strings.Join(jobs.NextTimes(s, time.Now(), 3), ", "),
+				c.say("ok", what, "`%s` runs next on %s, %s time%s", command, strings.Join(schedule.NextTimes(s, time.Now(), 3), ", "),
 					s.Timezone, membersIn(members, s.Timezone))
 			}
 			told[s.Timezone] = true

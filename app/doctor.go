@@ -14,9 +14,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"alsbot/app/metrics"
-	"alsbot/bot"
 	"alsbot/internal/config"
+	"alsbot/internal/present/mask"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -63,7 +64,7 @@ func Doctor(ctx context.Context, p DoctorInput, connect bool) string {
 }
 
 func masked(text string, secrets ...config.Secret) string {
-	return config.MaskURLs(bot.Masked(text, secrets...))
+	return config.MaskURLs(mask.NewCleaner(secrets...).Text(text))
 }
 
 type sections struct{ strings.Builder }
@@ -141,7 +142,7 @@ func records(ctx context.Context, st store.Store) (string, error) {
 		counts, err := runs.Counts(tx)
 		fmt.Fprintln(&b, counts)
 		var found, read int
-		return errors.Join(err, runs.EachEntry(tx, func(en runs.Entry) bool {
+		return errors.Join(err, auditlog.EachEntry(tx, func(en auditlog.Entry) bool {
 			if en.By == runs.System && (en.Action == "started" || en.Action == "stopped") {
 				fmt.Fprintf(&b, "%s %s: %s\n", en.At.UTC().Format(time.RFC3339), en.Action, en.Detail)
 				found++

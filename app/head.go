@@ -10,10 +10,11 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/present/changes"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
-func headOf(cfg *config.Config) runs.HeadFile { return changes.HeadFile(cfg) }
+func headOf(cfg *config.Config) auditlog.HeadFile { return changes.HeadFile(cfg) }
 
 // noteRestored reports in the log, the audit log and the channels if the store isn't the one that alsbot last used. lost is true if
 // the store's file was missing. After a restore, the engine requires a new approval for earlier requests.
@@ -23,9 +24,9 @@ func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logge
 	// The error wraps ErrHead if the audit log lacks the entry that the head file names.
 	err := head.Check(ctx, st)
 	if lost && err == nil {
-		err = fmt.Errorf("%w: its file was gone", runs.ErrHead)
+		err = fmt.Errorf("%w: its file was gone", auditlog.ErrHead)
 	}
-	if !errors.Is(err, runs.ErrHead) {
+	if !errors.Is(err, auditlog.ErrHead) {
 		return err
 	}
 	return head.Restored(ctx, st, err.Error(), func(tx store.Tx, last time.Time) error {
@@ -42,7 +43,7 @@ func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logge
 
 // VerifyAudit checks the audit log against the records, the head given and
 // the head kept beside the store.
-func VerifyAudit(ctx context.Context, cfg *config.Config, st store.Store, head runs.AuditHead) (runs.Verified, error) {
+func VerifyAudit(ctx context.Context, cfg *config.Config, st store.Store, head auditlog.AuditHead) (runs.Verified, error) {
 	found, err := runs.VerifyAudit(ctx, st, head)
 	return found, errors.Join(err, headOf(cfg).Check(ctx, st))
 }
@@ -51,7 +52,7 @@ func VerifyAudit(ctx context.Context, cfg *config.Config, st store.Store, head r
 // next start to report.
 func KeepHead(cfg *config.Config, st store.Store) error {
 	err := headOf(cfg).Keep(context.Background(), st)
-	if errors.Is(err, runs.ErrHead) {
+	if errors.Is(err, auditlog.ErrHead) {
 		return nil
 	}
 	return err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 
-	"alsbot/jobs"
 	"alsbot/jobs/reply"
 )
 
@@ -17,7 +16,7 @@ func (ad *admin) propose(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	ask := jobs.Ask{Key: "local/" + p.Key, By: peer(r), Text: p.Text, Shown: jobs.Shown{At: p.At, Digest: p.Digest}}
+	ask := reply.Ask{Key: "local/" + p.Key, By: peer(r), Text: p.Text, Shown: reply.Shown{At: p.At, Digest: p.Digest}}
 	ask.NeedsConsent = p.At.IsZero()
 	answer, err := ad.app.engine.Ask(r.Context(), ask)
 	question, isAsked := errors.AsType[*reply.Question](err)
@@ -25,7 +24,7 @@ func (ad *admin) propose(w http.ResponseWriter, r *http.Request) {
 		err = nil
 	}
 	respond(w, struct {
-		jobs.Answer
+		reply.Answer
 		Question *reply.Question `json:",omitempty"`
 	}{answer, question}, err)
 }

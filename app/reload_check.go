@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"alsbot/bot"
+	"alsbot/bot/slackapi"
 	"alsbot/internal/config"
-	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -26,7 +26,7 @@ type restart struct {
 
 // check returns every error that would make the start fail or open another store. It changes nothing.
 func (s restart) check(ctx context.Context) error {
-	_, err := bot.Dial(s.next.Slack, slog.New(slog.DiscardHandler))
+	_, err := slackapi.Dial(s.next.Slack, slog.New(slog.DiscardHandler))
 	return errors.Join(err, checkProgram(), s.checkPorts(ctx), s.checkSocket(ctx), s.checkStore(ctx))
 }
 
@@ -62,7 +62,7 @@ func (s restart) checkStore(ctx context.Context) error {
 		return err
 	}
 	// A head file with damaged content (ErrHead) doesn't stop a start, but a file that can't be opened does.
-	if _, err := headOf(s.next).Read(); err != nil && !errors.Is(err, runs.ErrHead) {
+	if _, err := headOf(s.next).Read(); err != nil && !errors.Is(err, auditlog.ErrHead) {
 		return fmt.Errorf("store.path: %w", ownership(err, next.Path, os.Getuid()))
 	}
 	if s.serving == nil {

@@ -12,7 +12,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/identity"
 	"alsbot/store"
 	"alsbot/store/etcd"
 )
@@ -94,7 +94,7 @@ func (s restart) checkNamesInEtcd(ctx context.Context) error {
 	if err != nil {
 		return etcdError{fmt.Errorf("store.etcd: %w", err)}
 	}
-	if _, problems := jobs.Renames(s.next, cores); len(problems) > 0 {
+	if _, problems := identity.Renames(s.next, cores); len(problems) > 0 {
 		return &config.Error{Problems: problems}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"alsbot/app"
+	"alsbot/app/trust"
 	"alsbot/executor"
 	"alsbot/internal/config"
 	"alsbot/sim/node"
@@ -52,12 +53,12 @@ func TestTrustIsInTheAuditLogFirst(t *testing.T) {
 		Kato: "kato", Generation: "als13", RunsDir: ".alsbot/runs",
 	}}}
 	full := errors.New("the disk is full")
-	err = app.Trust(t.Context(), cfg, "prod", true, func(app.Trusted) error { return full }, func(executor.HostKeyOf) {}, io.Discard)
+	err = app.Trust(t.Context(), cfg, "prod", true, func(trust.Addition) error { return full }, func(executor.HostKeyOf) {}, io.Discard)
 	if _, missing := os.Stat(cfg.Clusters[0].KnownHosts); !errors.Is(err, full) || !strings.Contains(err.Error(), "no key was added") || !errors.Is(missing, os.ErrNotExist) {
 		t.Errorf("the log cannot be written: %v, %v", err, missing)
 	}
-	var told []app.Trusted
-	note := func(k app.Trusted) error { told = append(told, k); return nil }
+	var told []trust.Addition
+	note := func(k trust.Addition) error { told = append(told, k); return nil }
 	file := cfg.Clusters[0].KnownHosts
 	cfg.Clusters[0].KnownHosts = filepath.Join(file, "no", "directory")
 	if err := app.Trust(t.Context(), cfg, "prod", true, note, func(executor.HostKeyOf) {}, io.Discard); err == nil || len(told) != 2 || told[0].Failed != "" || told[1].Failed == "" {

@@ -13,7 +13,7 @@ import (
 	"sync"
 
 	"alsbot"
-	"alsbot/bot"
+	"alsbot/bot/slackapi"
 	"alsbot/internal/config"
 )
 
@@ -82,5 +82,5 @@ func Manifest(path string, environ []string) ([]byte, error) {
 	case !errors.Is(err, os.ErrNotExist):
 		return nil, err
 	}
-	return bot.Manifest(command, mode)
+	return slackapi.Manifest(command, mode)
 }

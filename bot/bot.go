@@ -74,10 +74,10 @@ type services struct {
 }
 
 // New returns a bot that has started nothing yet.
-func New(cfg *config.Config, client *Client, engine engine, st store.Store, log *slog.Logger) *Bot {
+func New(cfg *config.Config, client *slackapi.Client, engine engine, st store.Store, log *slog.Logger) *Bot {
 	s := &services{
-		cfg: cfg, client: client.api, engine: engine, st: st, log: log,
-		render: view.Renderer{Cleaner: client.api.Cleaner, Slash: cfg.Slack.Command, Commands: engine.Commands()},
+		cfg: cfg, client: client, engine: engine, st: st, log: log,
+		render: view.Renderer{Cleaner: client.Cleaner, Slash: cfg.Slack.Command, Commands: engine.Commands()},
 		timing: inbox.DefaultTiming(),
 	}
 	return &Bot{

@@ -10,23 +10,23 @@ import (
 	"github.com/slack-go/slack"
 	"go.yaml.in/yaml/v3"
 
-	"alsbot/bot"
+	"alsbot/bot/slackapi"
 	"alsbot/internal/config"
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 	"alsbot/sim/workspace"
 )
 
 func TestMembersComeFromSlack(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	if got, err := s.client.Members(s.ctx, "S0LEADS", jobs.Fresh); err != nil || len(got) != 1 || got[0] != ben {
+	if got, err := s.client.Members(s.ctx, "S0LEADS", access.Fresh); err != nil || len(got) != 1 || got[0] != ben {
 		t.Errorf("got %v, %v", got, err)
 	}
-	if _, err := s.client.Members(s.ctx, "S0NONE", jobs.Fresh); err == nil {
+	if _, err := s.client.Members(s.ctx, "S0NONE", access.Fresh); err == nil {
 		t.Error("a group that does not exist has members")
 	}
 	s.ws.Fail("usergroups.users.list", 1, workspace.Status(503))
-	if _, err := s.client.Members(s.ctx, "S0LEADS", jobs.Fresh); err != nil {
+	if _, err := s.client.Members(s.ctx, "S0LEADS", access.Fresh); err != nil {
 		t.Errorf("one failure is too much for a look-up: %v", err)
 	}
 }
@@ -34,7 +34,7 @@ func TestMembersComeFromSlack(t *testing.T) {
 func TestDialRefusesBadURL(t *testing.T) {
 	t.Parallel()
 	for _, raw := range []string{"", "slack.com/api/", "ftp://slack.com/", "https://"} {
-		if _, err := bot.Dial(config.Slack{APIURL: raw}, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "https://slack.com/api/") {
+		if _, err := slackapi.Dial(config.Slack{APIURL: raw}, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "https://slack.com/api/") {
 			t.Errorf("%q: %v", raw, err)
 		}
 	}
@@ -101,7 +101,7 @@ func TestCheckReportsMissingScopes(t *testing.T) {
 func TestManifest(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{"socket", "http"} {
-		raw, err := bot.Manifest("/als", mode)
+		raw, err := slackapi.Manifest("/als", mode)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -134,7 +134,7 @@ func TestManifest(t *testing.T) {
 		}
 	}
 	for _, command := range []string{"als", "/", "/ALS", "/als\nx: y", "/" + strings.Repeat("a", 32)} {
-		if _, err := bot.Manifest(command, "socket"); err == nil {
+		if _, err := slackapi.Manifest(command, "socket"); err == nil {
 			t.Errorf("%q makes a manifest", command)
 		}
 	}

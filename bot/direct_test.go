@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )
@@ -83,11 +83,11 @@ func TestAnswerToAPressWhenItsResponseURLFails(t *testing.T) {
 func TestFormInAChannelWithoutAlsbot(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.answer = func(a jobs.Ask) (jobs.Answer, error) {
+	s.engine.answer = func(a reply.Ask) (reply.Answer, error) {
 		if a.Text == "open" {
-			return jobs.Answer{Form: &model.Request{Operation: "version", Cluster: "prod"}}, nil
+			return reply.Answer{Form: &model.Request{Operation: "version", Cluster: "prod"}}, nil
 		}
-		return jobs.Answer{Text: "heard " + a.Text}, nil
+		return reply.Answer{Text: "heard " + a.Text}, nil
 	}
 	if _, err := s.ws.Say(s.ctx, ann, away, "/als open"); err != nil {
 		t.Fatal(err)
@@ -170,9 +170,9 @@ func TestAnAnswerThatSlackNoLongerWaitsForStillComes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newStageWith(t, stageOptions{config: mode, tune: quickRetries, workspace: func(o *workspace.Options) { o.AckTimeout = 3 * time.Second }})
-			s.engine.answer = func(jobs.Ask) (jobs.Answer, error) {
+			s.engine.answer = func(reply.Ask) (reply.Answer, error) {
 				time.Sleep(3200 * time.Millisecond)
-				return jobs.Answer{Text: "Stopping run r1."}, nil
+				return reply.Answer{Text: "Stopping run r1."}, nil
 			}
 			if ack, err := s.ws.Say(s.ctx, ann, prod, "/als cancel r1"); err == nil {
 				t.Fatalf("Slack has waited: %+v", ack)

@@ -14,7 +14,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
+	"alsbot/jobs/reply"
 	"alsbot/store"
 )
 
@@ -25,11 +26,11 @@ type engine struct {
 	progress chan string
 
 	mu        sync.Mutex
-	asked     []jobs.Ask
+	asked     []reply.Ask
 	pressed   []string
 	refused   []runs.Refusal
-	answer    func(jobs.Ask) (jobs.Answer, error)
-	press     func(run string, approve bool, by runs.Principal) (jobs.Answer, error)
+	answer    func(reply.Ask) (reply.Answer, error)
+	press     func(run string, approve bool, by runs.Principal) (reply.Answer, error)
 	seq       uint64
 	file      nodeFile
 	clusters  int            // more than one, for forms
@@ -38,33 +39,33 @@ type engine struct {
 	unreadable error // what reading a run's output returns
 }
 
-func (e *engine) Ask(_ context.Context, a jobs.Ask) (jobs.Answer, error) {
+func (e *engine) Ask(_ context.Context, a reply.Ask) (reply.Answer, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	known := slices.ContainsFunc(e.asked, func(b jobs.Ask) bool { return b.Key == a.Key })
+	known := slices.ContainsFunc(e.asked, func(b reply.Ask) bool { return b.Key == a.Key })
 	if !known {
 		e.asked = append(e.asked, a)
 	}
 	if e.answer == nil {
-		return jobs.Answer{Text: "heard " + a.Text}, nil
+		return reply.Answer{Text: "heard " + a.Text}, nil
 	}
 	return e.answer(a)
 }
 
-func (e *engine) Decide(_ context.Context, run string, approve bool, why string, by runs.Principal) (jobs.Answer, error) {
+func (e *engine) Decide(_ context.Context, run string, approve bool, why string, by runs.Principal) (reply.Answer, error) {
 	e.mu.Lock()
 	e.pressed = append(e.pressed, strings.TrimSpace(fmt.Sprint(run, " ", approve, " ", by.ID, " ", why)))
 	press := e.press
 	e.mu.Unlock()
 	if press == nil {
-		return jobs.Answer{Text: "Your decision counts."}, nil
+		return reply.Answer{Text: "Your decision counts."}, nil
 	}
 	return press(run, approve, by)
 }
 
-func (e *engine) MayDecide(ctx context.Context, run string, _ bool, _ runs.Principal) (runs.Run, jobs.Answer, error) {
+func (e *engine) MayDecide(ctx context.Context, run string, _ bool, _ runs.Principal) (runs.Run, reply.Answer, error) {
 	r, _, err := e.Load(ctx, run)
-	return r, jobs.Answer{}, err
+	return r, reply.Answer{}, err
 }
 
 func (e *engine) Visible(ctx context.Context, _ runs.Principal, id string) (runs.Run, *runs.Approval, error) {
@@ -134,7 +135,7 @@ func (e *engine) UnderWay(ctx context.Context) (open []runs.Run, err error) {
 	return open, err
 }
 
-func (e *engine) Promotion(context.Context, runs.Run) jobs.Promotion { return jobs.Promotion{} }
+func (e *engine) Promotion(context.Context, runs.Run) reply.Promotion { return reply.Promotion{} }
 
 func (e *engine) Waiting(ctx context.Context, id string) (string, error) {
 	if r, _, err := e.Load(ctx, id); err != nil || r.State != runs.Queued {
@@ -226,7 +227,7 @@ func (e *engine) put(tx store.Tx, row runs.Outgoing) error {
 // rowKey returns the key of a row as runs.Tell writes it.
 func rowKey(seq uint64) string { return fmt.Sprintf("%016x", seq) }
 
-func (e *engine) asks() []jobs.Ask {
+func (e *engine) asks() []reply.Ask {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return slices.Clone(e.asked)
@@ -238,24 +239,24 @@ func (e *engine) presses() []string {
 	return slices.Clone(e.pressed)
 }
 
-func (e *engine) Commands() model.Catalogue { return jobs.Operations }
+func (e *engine) Commands() model.Catalogue { return builtin.Operations }
 
-func (e *engine) Form(_ context.Context, _ runs.Principal, req model.Request, _ string) (jobs.Form, error) {
-	f := jobs.Form{Request: req, Operations: jobs.Operations, Clusters: []string{"prod"}}
+func (e *engine) Form(_ context.Context, _ runs.Principal, req model.Request, _ string) (reply.Form, error) {
+	f := reply.Form{Request: req, Operations: builtin.Operations, Clusters: []string{"prod"}}
 	for i := range e.clusters {
 		f.Clusters, f.Several = append(f.Clusters, fmt.Sprintf("cluster-%03d", i)), true
 	}
 	return f, nil
 }
 
-func (e *engine) Preview(_ context.Context, by runs.Principal, text, _ string) (jobs.Preview, error) {
-	return jobs.Preview{Run: runs.Run{ID: "preview", Text: text, By: by, Plan: &model.Plan{}}}, nil
+func (e *engine) Preview(_ context.Context, by runs.Principal, text, _ string) (reply.Preview, error) {
+	return reply.Preview{Run: runs.Run{ID: "preview", Text: text, By: by, Plan: &model.Plan{}}}, nil
 }
 
-func (e *engine) Home(context.Context, runs.Principal) (jobs.Home, error) { return jobs.Home{}, nil }
+func (e *engine) Home(context.Context, runs.Principal) (reply.Home, error) { return reply.Home{}, nil }
 
-func (e *engine) Share(context.Context, string, runs.Principal) (jobs.Answer, error) {
-	return jobs.Answer{}, nil
+func (e *engine) Share(context.Context, string, runs.Principal) (reply.Answer, error) {
+	return reply.Answer{}, nil
 }
 
 func (e *engine) StartsOnTime(context.Context, runs.Run) (bool, error) { return false, nil }

@@ -10,12 +10,10 @@ import (
 	"alsbot/bot/inbox"
 	"alsbot/bot/slackapi"
 	"alsbot/bot/view"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 // These methods give the tests what they need of the bot's inside.
-
-func (c *Client) API() *slackapi.Client { return c.api }
 
 func (b *Bot) API() *slackapi.Client { return b.client }
 
@@ -39,7 +37,7 @@ func (b *Bot) SetStagger(d time.Duration) { b.timing.Stagger = d }
 // waiting.
 func (b *Bot) SetBacklog(n int) { b.others = newPool(1, n) }
 
-func (b *Bot) AckPayload(a jobs.Answer) (json.RawMessage, error) { return b.ackPayload(a) }
+func (b *Bot) AckPayload(a reply.Answer) (json.RawMessage, error) { return b.ackPayload(a) }
 
 // Sweep deletes the message locations of runs that are no longer in the store.
 func (b *Bot) Sweep(ctx context.Context) error {

@@ -24,8 +24,8 @@ import (
 	"alsbot/internal/records/changelogstore"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
 	"alsbot/jobs/reply"
+	"alsbot/jobs/schedule"
 )
 
 const (
@@ -139,7 +139,7 @@ func (b *Bot) pressHome(ctx context.Context, d inbox.Delivery, value string) (re
 	}
 
 	isShown := func(s config.Schedule) bool {
-		return s.Name == name && action.CommandDigest(jobs.CommandOf(s)) == shown
+		return s.Name == name && action.CommandDigest(schedule.CommandOf(s)) == shown
 	}
 	if needsDigest && !slices.ContainsFunc(b.cfg.SchedulesAsWritten(), isShown) {
 		return reply.Answer{Bad: true, Text: fmt.Sprintf(textOldSchedule, name)}, nil

@@ -200,7 +200,7 @@ func TestCheckResponseURL(t *testing.T) {
 		"//hooks.slack.com/x":                         false,
 		"":                                            false,
 	} {
-		if err := s.client.API().CheckResponseURL(raw); (err == nil) != want {
+		if err := s.client.CheckResponseURL(raw); (err == nil) != want {
 			t.Errorf("%q: %v", raw, err)
 		}
 	}

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/bot"
+	"alsbot/bot/slackapi"
 	"alsbot/sim/workspace"
 )
 
 // failures returns the errors of a check, a line each.
-func failures(found []bot.Finding) (lines string) {
+func failures(found []slackapi.Finding) (lines string) {
 	for _, f := range found {
 		if f.Err != nil {
 			lines += f.Err.Error() + "\n"

@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/workspace"
 	"alsbot/store"
 )
@@ -49,8 +49,8 @@ func TestCommandIsAnsweredInItsAcknowledgement(t *testing.T) {
 func TestPublicAnswerIsPostedInChannel(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.answer = func(jobs.Ask) (jobs.Answer, error) {
-		return jobs.Answer{Text: "Type `help`", Pre: "a\nb", Public: true}, nil
+	s.engine.answer = func(reply.Ask) (reply.Answer, error) {
+		return reply.Answer{Text: "Type `help`", Pre: "a\nb", Public: true}, nil
 	}
 	ack, err := s.ws.Say(s.ctx, ann, prod, "/als x")
 	if err != nil || !strings.Contains(string(ack.Payload), `"in_channel"`) || !strings.Contains(ack.Text, "a\nb") {
@@ -61,9 +61,9 @@ func TestPublicAnswerIsPostedInChannel(t *testing.T) {
 func TestInternalErrorIsAnsweredInWords(t *testing.T) {
 	t.Parallel()
 	bothModes(t, func(t *testing.T, s *stage) {
-		for name, answer := range map[string]func(jobs.Ask) (jobs.Answer, error){
-			"error": func(jobs.Ask) (jobs.Answer, error) { return jobs.Answer{}, errors.New("disk full at /secret/path") },
-			"panic": func(jobs.Ask) (jobs.Answer, error) { panic("nil map in /secret/path") },
+		for name, answer := range map[string]func(reply.Ask) (reply.Answer, error){
+			"error": func(reply.Ask) (reply.Answer, error) { return reply.Answer{}, errors.New("disk full at /secret/path") },
+			"panic": func(reply.Ask) (reply.Answer, error) { panic("nil map in /secret/path") },
 		} {
 			s.engine.mu.Lock()
 			s.engine.answer = answer
@@ -227,7 +227,7 @@ func TestMentionIsAcknowledgedAfterEngineHasIt(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
 	acked := make(chan struct{})
-	s.engine.answer = func(jobs.Ask) (jobs.Answer, error) {
+	s.engine.answer = func(reply.Ask) (reply.Answer, error) {
 		select {
 		case <-acked:
 			t.Error("it was acknowledged before")
@@ -241,7 +241,7 @@ func TestMentionIsAcknowledgedAfterEngineHasIt(t *testing.T) {
 		}); err != nil {
 			t.Error(err)
 		}
-		return jobs.Answer{Text: "heard"}, nil
+		return reply.Answer{Text: "heard"}, nil
 	}
 	body := `{"type":"event_callback","team_id":"T0SIM","event_id":"Ev1","event":{"type":"app_mention","user":"U0ANN","text":"<@U0ALSBOT> status","ts":"1795400000.000100","channel":"C0PROD"}}`
 	if code := s.post("/slack/events", "application/json", body, nil); code != http.StatusOK {
@@ -260,12 +260,12 @@ func TestMentionsBeyondPoolAreRedelivered(t *testing.T) {
 		workspace: func(o *workspace.Options) { o.AckTimeout = 3 * time.Second }, // After this time, Slack delivers a mention again.
 	})
 	full, release := make(chan struct{}), make(chan struct{})
-	s.engine.answer = func(a jobs.Ask) (jobs.Answer, error) {
+	s.engine.answer = func(a reply.Ask) (reply.Answer, error) {
 		if a.Text == "first" {
 			close(full)
 			<-release
 		}
-		return jobs.Answer{Text: "heard " + a.Text}, nil
+		return reply.Answer{Text: "heard " + a.Text}, nil
 	}
 	acked := make(chan string, 4)
 	say := func(text string) {
@@ -316,9 +316,9 @@ func TestSlowPressIsAcknowledgedFirst(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	release := make(chan struct{})
-	s.engine.press = func(string, bool, runs.Principal) (jobs.Answer, error) {
+	s.engine.press = func(string, bool, runs.Principal) (reply.Answer, error) {
 		<-release
-		return jobs.Answer{Text: "Approved."}, nil
+		return reply.Answer{Text: "Approved."}, nil
 	}
 	r := bottest.NewRun("r1", runs.Awaiting, prod)
 	s.engine.setApproval(t, r, runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalWaiting, Quorum: 1, Expires: asked})
@@ -365,7 +365,7 @@ func TestLongAnswersFitIntoAnAcknowledgement(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	for _, pre := range []string{strings.Repeat("x", 100000), strings.Repeat("<é&\n", 20000), strings.Repeat("<@", 50000)} {
-		payload, err := s.bot.AckPayload(jobs.Answer{Text: "Here:", Pre: pre})
+		payload, err := s.bot.AckPayload(reply.Answer{Text: "Here:", Pre: pre})
 		if err != nil || len(payload) > 16<<10 || len(payload) < 1000 {
 			t.Errorf("%d bytes, %v", len(payload), err)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 // One person's presses are limited, and the person is told; those of others go
@@ -54,7 +54,7 @@ func TestOnePersonsMentionsAreLimited(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.until("the other is heard", func() bool {
-			return slices.ContainsFunc(s.engine.asks(), func(a jobs.Ask) bool { return a.By.ID == ben })
+			return slices.ContainsFunc(s.engine.asks(), func(a reply.Ask) bool { return a.By.ID == ben })
 		})
 		if n, told := len(s.engine.asks())-1, len(s.ws.Ephemerals(ann, prod)); n < 20 || n > 26 || told > 3 {
 			t.Errorf("%d mentions counted, told %d times", n, told)

@@ -13,9 +13,10 @@ import (
 
 	"alsbot/bot"
 	"alsbot/bot/bottest"
+	"alsbot/bot/slackapi"
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 	"alsbot/sim/workspace"
 	"alsbot/store"
 )
@@ -28,7 +29,7 @@ func TestAStartDoesNotEndAnOutage(t *testing.T) {
 	s.stop()
 	s.ws.Fail("auth.test", 1000, workspace.NoAnswer())
 	log := slog.New(slog.DiscardHandler)
-	client, err := bot.Dial(s.cfg.Slack, log)
+	client, err := slackapi.Dial(s.cfg.Slack, log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +137,7 @@ func TestALookupThatFindsTheTokenRefusedEndsReadiness(t *testing.T) {
 		if c.code != "" {
 			s.ws.Fail("users.info", 1, workspace.Refused(c.code))
 		}
-		_, err := s.client.Person(s.ctx, "U0ANN", jobs.Fresh)
+		_, err := s.client.Person(s.ctx, "U0ANN", access.Fresh)
 		if ready := s.bot.Ready(); (ready == nil) != c.isReady || s.bot.Away() == c.isReady {
 			t.Errorf("after %v, the bot's readiness is %v", err, ready)
 		}

@@ -17,7 +17,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/worker"
 	"alsbot/sim/workspace"
 )
 
@@ -74,7 +74,7 @@ func (s *stage) threadFiles(ts string) (files []workspace.File, text string) {
 // doesn't give it, stays there. A message in the run's thread says where.
 func TestFileOfARun(t *testing.T) {
 	t.Parallel()
-	away, gone := errors.New("10.0.0.10: it cannot be reached"), &jobs.NotThereError{Place: "/tmp/x.tgz on the core"}
+	away, gone := errors.New("10.0.0.10: it cannot be reached"), &worker.NotThereError{Place: "/tmp/x.tgz on the core"}
 	for name, c := range map[string]struct {
 		failures []error
 		slack    string // the method that always fails

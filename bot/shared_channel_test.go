@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 	"alsbot/sim/workspace"
 )
 
@@ -39,7 +39,7 @@ func TestASharedChannelAdmitsOnlyMembers(t *testing.T) {
 				}
 				for _, user := range []string{stranger, ann} {
 					// The lookup of a sender has a short time limit, which a busy machine would exceed.
-					if _, err := s.client.Person(s.ctx, user, jobs.Cached); err != nil {
+					if _, err := s.client.Person(s.ctx, user, access.Cached); err != nil {
 						t.Fatal(err)
 					}
 					if _, err := say(s.ws, s.ctx, user, prod, root.TS, "@alsbot status"); err != nil {

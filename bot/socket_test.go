@@ -125,12 +125,12 @@ func TestASecondBotIsNoticed(t *testing.T) {
 	}
 	s.until("the second bot has a socket", func() bool { return s.ws.Opened() == 2 })
 	s.ws.Disconnect("refresh_requested")
-	s.until("the second bot is noticed", func() bool { return s.client.Company() != "" && s.bot.Posts() != nil })
+	s.until("the second bot is noticed", func() bool { return s.client.SharedAppWarning() != "" && s.bot.Posts() != nil })
 	before := s.ws.Sockets()
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
 	}
 	s.until("its socket is gone", func() bool { return s.ws.Sockets() == before-1 })
 	s.ws.Disconnect("refresh_requested")
-	s.until("its end is noticed", func() bool { return s.client.Company() == "" })
+	s.until("its end is noticed", func() bool { return s.client.SharedAppWarning() == "" })
 }

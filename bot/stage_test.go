@@ -10,6 +10,7 @@ import (
 
 	"alsbot/bot"
 	"alsbot/bot/bottest"
+	"alsbot/bot/slackapi"
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
 	"alsbot/sim/loopback"
@@ -41,7 +42,7 @@ type stage struct {
 	ws     *workspace.Workspace
 	engine *engine
 	bot    *bot.Bot
-	client *bot.Client
+	client *slackapi.Client
 	cfg    *config.Config
 	ctx    context.Context
 	stop   func()
@@ -119,7 +120,7 @@ func newStageWith(t *testing.T, o stageOptions) *stage {
 	s.ctx = patience(t)
 	s.start()
 	// The bot connects and asks who it is at the same time, so it can be ready before it has the answer.
-	s.until("Slack has said who the bot is", s.client.API().HasIdentity)
+	s.until("Slack has said who the bot is", s.client.HasIdentity)
 	return s
 }
 
@@ -131,7 +132,7 @@ func (s *stage) start() {
 		log = slog.New(s.log)
 	}
 	var err error
-	if s.client, err = bot.Dial(s.cfg.Slack, log); err != nil {
+	if s.client, err = slackapi.Dial(s.cfg.Slack, log); err != nil {
 		s.Fatal(err)
 	}
 	s.bot = bot.New(s.cfg, s.client, s.engine, s.engine.st, log)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -49,7 +50,7 @@ func TestACancelledRunOnANodeThatIsGoneIsGivenUp(t *testing.T) {
 		}
 		h.Until(next, runs.Succeeded)
 		h.Called(1, "data", "export")
-		if _, err := runs.VerifyAudit(t.Context(), h.Store, runs.AuditHead{}); err != nil {
+		if _, err := runs.VerifyAudit(t.Context(), h.Store, auditlog.AuditHead{}); err != nil {
 			t.Error(err)
 		}
 	})

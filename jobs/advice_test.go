@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -28,7 +29,7 @@ func TestATroubleAndItsAdviceAreSaidOnce(t *testing.T) {
 	}
 	why := ""
 	if err := h.Store.View(t.Context(), func(tx store.Tx) error {
-		return store.Bucket[runs.Entry]{Name: "audit"}.Scan(tx, store.Range{}, func(_ string, en runs.Entry) bool {
+		return store.Bucket[auditlog.Entry]{Name: "audit"}.Scan(tx, store.Range{}, func(_ string, en auditlog.Entry) bool {
 			if en.Run == r.ID && en.Action == "failed" {
 				why = en.Detail
 			}

@@ -10,6 +10,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/config"
 	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -35,8 +36,8 @@ func TestTheSameDeliveryWhileAlsbotStops(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ask := func(key string) jobs.Answer {
-		ans, err := e.Ask(t.Context(), jobs.Ask{Key: key, By: enginetest.Slack("U0ANN"), Text: "export cluster"})
+	ask := func(key string) reply.Answer {
+		ans, err := e.Ask(t.Context(), reply.Ask{Key: key, By: enginetest.Slack("U0ANN"), Text: "export cluster"})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/internal/runs/auditlog"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"
@@ -51,7 +52,7 @@ func TestARejectionSaysWhy(t *testing.T) {
 	}
 	kept := false
 	if err := h.Store.View(t.Context(), func(tx store.Tx) error {
-		return store.Bucket[runs.Entry]{Name: "audit"}.Scan(tx, store.Range{}, func(_ string, en runs.Entry) bool {
+		return store.Bucket[auditlog.Entry]{Name: "audit"}.Scan(tx, store.Range{}, func(_ string, en auditlog.Entry) bool {
 			kept = kept || en.Run == id && en.Action == "rejected" && en.Detail == r.Trouble && en.By == enginetest.Slack("U0BOB")
 			return true
 		})
@@ -87,7 +88,7 @@ func TestUnshownRequestIsNotApproved(t *testing.T) {
 	if r, a, err := h.Ledger.Load(t.Context(), id); err != nil || r.State != runs.Awaiting || len(a.Votes) > 0 {
 		t.Errorf("it is %s with %+v, %v", r.State, a, err)
 	}
-	shown, err := h.Engine.Ask(t.Context(), jobs.Ask{Key: "look", By: enginetest.Slack("U0BOB"), Text: "run " + id})
+	shown, err := h.Engine.Ask(t.Context(), reply.Ask{Key: "look", By: enginetest.Slack("U0BOB"), Text: "run " + id})
 	if err != nil || !strings.Contains(shown.Pre, "no Approve button: its file") || !strings.Contains(shown.Pre, "kato patch install") {
 		t.Errorf("run shows\n%s\n%v", shown.Pre, err)
 	}
@@ -147,7 +148,7 @@ func TestARequestIsNamedWhereItIs(t *testing.T) {
 	id := h.Run("U0ANN", "patch install")
 	h.Until(id, runs.Awaiting)
 	h.Offline(func(tx store.Tx) error { return runs.SetPosted(tx, id, "C0OTHER") })
-	for _, ans := range []jobs.Answer{h.Ask("U0ANN", "approvals"), h.Ask("U0BOB", "approve "+id)} {
+	for _, ans := range []reply.Answer{h.Ask("U0ANN", "approvals"), h.Ask("U0BOB", "approve "+id)} {
 		if len(ans.Channels) != 1 || ans.Channels[0] != "C0OTHER" {
 			t.Errorf("%s %q", ans.Text, ans.Channels)
 		}

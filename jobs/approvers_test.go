@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -26,7 +26,7 @@ func TestARequestThatNobodyCanApproveSaysSo(t *testing.T) {
 		c.Clusters[3].Access.Approver = []string{}
 	})
 	h.Groups.Set("S0GUESTS", "U0GUS")
-	h.Groups.SetPerson("U0GUS", jobs.Person{Standing: jobs.Guest})
+	h.Groups.SetPerson("U0GUS", access.Person{Standing: access.Guest})
 	for cluster, want := range map[string]string{
 		"own":    "no one else can approve this: the requester is the only approver on @own. It will expire unless",
 		"guests": "no one else can approve this: the requester is the only approver on @guests",

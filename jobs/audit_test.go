@@ -7,7 +7,8 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/internal/runs/auditlog"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -32,7 +33,7 @@ func TestWhoMayReadTheAuditLog(t *testing.T) {
 		h.UntilEnded(id)
 	}
 	if err := h.Store.Update(t.Context(), func(tx store.Tx) error {
-		return runs.Note(tx, runs.Entry{By: runs.System, Action: "started", Detail: "the config"})
+		return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "started", Detail: "the config"})
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -105,13 +106,13 @@ func TestTheAuditLogOutlivesARun(t *testing.T) {
 }
 
 // refused lists the audit entries of refusals, oldest first.
-func refused(h *enginetest.Rig) (list []runs.Entry) {
+func refused(h *enginetest.Rig) (list []auditlog.Entry) {
 	h.T.Helper()
 	if err := h.Store.View(h.T.Context(), func(tx store.Tx) error {
 		list = nil
-		return runs.EachEntry(tx, func(en runs.Entry) bool {
+		return auditlog.EachEntry(tx, func(en auditlog.Entry) bool {
 			if en.Action == "refused" {
-				list = append([]runs.Entry{en}, list...)
+				list = append([]auditlog.Entry{en}, list...)
 			}
 			return true
 		})
@@ -129,25 +130,25 @@ func TestRefusalsAreInTheAuditLog(t *testing.T) {
 	id := h.Run("U0ANN", "patch install")
 	h.Until(id, runs.Awaiting)
 	for _, c := range []struct {
-		try           func() jobs.Answer
+		try           func() reply.Answer
 		by, run, text string
 	}{
-		{func() jobs.Answer { return h.Ask("U0DAN", "patch install") }, "U0DAN", "", "patch install: You need operator access on @prod"},
-		{func() jobs.Answer { return h.Ask("U0DAN", "cancel "+id) }, "U0DAN", id, "cancel " + id + ": You need operator access"},
-		{func() jobs.Answer { return h.Ask("U0DAN", "acknowledge "+id) }, "U0DAN", id, "acknowledge " + id + ": You need"},
-		{func() jobs.Answer { return h.Ask("U0ANN", "retry "+id) }, "U0ANN", id, "retry " + id + ": Run " + id + " is still"},
-		{func() jobs.Answer { return h.Ask("U0BOB", "approve "+id) }, "U0BOB", id, "approve " + id + ": Nothing changed"},
-		{func() jobs.Answer { return h.Ask("U0DAN", "audit") }, "U0DAN", "", "audit: You need operator access"},
-		{func() jobs.Answer { return h.Press("U0DAN", id, true) }, "U0DAN", id, "Approve: To decide this, you need approver access"},
-		{func() jobs.Answer { return h.Press("U0DAN", id, false) }, "U0DAN", id, "Reject: To decide this, you need approver access"},
-		{func() jobs.Answer {
+		{func() reply.Answer { return h.Ask("U0DAN", "patch install") }, "U0DAN", "", "patch install: You need operator access on @prod"},
+		{func() reply.Answer { return h.Ask("U0DAN", "cancel "+id) }, "U0DAN", id, "cancel " + id + ": You need operator access"},
+		{func() reply.Answer { return h.Ask("U0DAN", "acknowledge "+id) }, "U0DAN", id, "acknowledge " + id + ": You need"},
+		{func() reply.Answer { return h.Ask("U0ANN", "retry "+id) }, "U0ANN", id, "retry " + id + ": Run " + id + " is still"},
+		{func() reply.Answer { return h.Ask("U0BOB", "approve "+id) }, "U0BOB", id, "approve " + id + ": Nothing changed"},
+		{func() reply.Answer { return h.Ask("U0DAN", "audit") }, "U0DAN", "", "audit: You need operator access"},
+		{func() reply.Answer { return h.Press("U0DAN", id, true) }, "U0DAN", id, "Approve: To decide this, you need approver access"},
+		{func() reply.Answer { return h.Press("U0DAN", id, false) }, "U0DAN", id, "Reject: To decide this, you need approver access"},
+		{func() reply.Answer {
 			ans, err := h.Engine.Decide(t.Context(), id, false, "no", enginetest.Slack("U0EVE"))
 			if err != nil {
 				t.Error(err)
 			}
 			return ans
 		}, "U0EVE", id, "Reject: To decide this"},
-		{func() jobs.Answer { return h.Press("U0DAN", "zzzzzzzzzz", true) }, "U0DAN", "", "Approve of zzzzzzzzzz: there is no run"},
+		{func() reply.Answer { return h.Press("U0DAN", "zzzzzzzzzz", true) }, "U0DAN", "", "Approve of zzzzzzzzzz: there is no run"},
 	} {
 		before := len(refused(h))
 		for range 3 {
@@ -183,7 +184,7 @@ func TestRefusalsAreInTheAuditLog(t *testing.T) {
 	if got := refused(h); !strings.HasPrefix(got[len(got)-1].Detail, "Approve: This request was already decided") {
 		t.Errorf("a late press: %+v", got[len(got)-1])
 	}
-	if v, err := runs.VerifyAudit(t.Context(), h.Store, runs.AuditHead{}); err != nil {
+	if v, err := runs.VerifyAudit(t.Context(), h.Store, auditlog.AuditHead{}); err != nil {
 		t.Errorf("%+v, %v", v, err)
 	}
 }

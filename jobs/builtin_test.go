@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/faraway"
 )
@@ -200,7 +200,7 @@ func TestALongIDIsNoRun(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	long := strings.Repeat("x", 1990)
-	for _, ans := range []jobs.Answer{h.Ask("U0BOB", "approve "+long), h.Ask("U0BOB", "reject "+long+" why"), h.Press("U0BOB", long, true), h.Press("U0BOB", "", false)} {
+	for _, ans := range []reply.Answer{h.Ask("U0BOB", "approve "+long), h.Ask("U0BOB", "reject "+long+" why"), h.Press("U0BOB", long, true), h.Press("U0BOB", "", false)} {
 		if !ans.Bad || !strings.Contains(ans.Text, "there is no run") || len(ans.Text) > 500 {
 			t.Errorf("%+v", ans)
 		}

@@ -10,14 +10,14 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
 
 func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 	t.Parallel()
-	overview, err := grammar.Help(jobs.Operations, "")
+	overview, err := grammar.Help(builtin.Operations, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 		t.Errorf("%s (run the test with -update to accept):\n%s", file, diff)
 	}
 	listed := 0
-	for _, group := range grammar.Overview(jobs.Operations) {
+	for _, group := range grammar.Overview(builtin.Operations) {
 		for _, line := range group.Commands {
 			listed++
 			if strings.Contains(group.Title, "procedures") {
@@ -46,8 +46,8 @@ func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 			}
 		}
 	}
-	if listed != len(jobs.Operations) {
-		t.Errorf("help lists %d of %d commands", listed, len(jobs.Operations))
+	if listed != len(builtin.Operations) {
+		t.Errorf("help lists %d of %d commands", listed, len(builtin.Operations))
 	}
 }
 
@@ -57,7 +57,7 @@ func TestBuiltinsAreParsed(t *testing.T) {
 		"run k3v9t2":                    {Operation: "run", Args: []string{"k3v9t2"}},
 		"schedule pause nightly-backup": {Operation: "schedule pause", Args: []string{"nightly-backup"}},
 	} {
-		if got, err := grammar.Parse(text, jobs.Operations); err != nil || cmp.Diff(want, got) != "" {
+		if got, err := grammar.Parse(text, builtin.Operations); err != nil || cmp.Diff(want, got) != "" {
 			t.Errorf("%q: %+v, %v", text, got, err)
 		}
 	}
@@ -65,7 +65,7 @@ func TestBuiltinsAreParsed(t *testing.T) {
 		"run":       "`run` needs ID, the ID of a run",
 		"plan runs": "nothing to plan",
 	} {
-		if _, err := grammar.Parse(text, jobs.Operations); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := grammar.Parse(text, builtin.Operations); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

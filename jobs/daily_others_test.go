@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
@@ -61,7 +61,7 @@ func slowMaintenance(h *enginetest.Rig, takes time.Duration) string {
 
 // runByHand has somebody run the kato command of a run on the core.
 func runByHand(h *enginetest.Rig, r runs.Run) {
-	core, err := jobs.Target(h.Config.Clusters[0], nil, model.Core)
+	core, err := reach.Target(h.Config.Clusters[0], nil, model.Core)
 	must(h.T, err)
 	i := slices.IndexFunc(r.Steps, func(s runs.StepRecord) bool { return slices.Contains(s.Step.Command(), "config") })
 	_, err = h.Direct.Exec(h.T.Context(), core, r.Steps[i].Step.Command(), io.Discard)

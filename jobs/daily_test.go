@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
@@ -53,7 +54,7 @@ func TestARestoredStoreDoesNotKnowWhoseCommandsTheyAre(t *testing.T) {
 	h.Offline(func(tx store.Tx) error {
 		r, _, err := enginetest.Records.Get(tx, id)
 		r.Steps = nil
-		return errors.Join(err, enginetest.Records.Put(tx, id, r), runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}))
+		return errors.Join(err, enginetest.Records.Put(tx, id, r), auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}))
 	})
 	if c := night(h); len(c.Others) > 0 || !strings.Contains(strings.Join(c.Unread, "; "), "alsbot's store was restored, so alsbot can't tell") {
 		t.Errorf("run by others, not by alsbot: %v; unread: %s", c.Others, c.Unread)

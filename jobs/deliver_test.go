@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/worker"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -47,7 +47,7 @@ func TestFileOfARun(t *testing.T) {
 		if err := os.WriteFile(file, data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		var missing *jobs.NotThereError
+		var missing *worker.NotThereError
 		if err := h.Engine.WriteFile(t.Context(), r.ID, &got); !errors.As(err, &missing) {
 			t.Errorf("another file came, of %d bytes: %v", len(data), err)
 		}

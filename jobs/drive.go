@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/driver"
 	"alsbot/jobs/planner"
 	"alsbot/jobs/policy"
@@ -171,7 +172,7 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 		Changed: "alsbot's store was restored, so this may have run already. To find out, run `alsbot reconcile` on the alsbot host",
 	}
 	_, err = e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
-		restored, err := runs.RestoredSince(tx, r.Asked)
+		restored, err := auditlog.RestoredSince(tx, r.Asked)
 		ok = !restored
 		if ok || err != nil {
 			return cmp.Or(err, runs.ErrUnchanged)

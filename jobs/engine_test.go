@@ -9,7 +9,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 )
@@ -166,8 +166,8 @@ func TestExpiry(t *testing.T) {
 func TestSameDeliveryOnce(t *testing.T) {
 	enginetest.Long(t)
 	h := enginetest.New(t, nil)
-	ask := jobs.Ask{Key: "one", By: enginetest.Slack("U0ANN"), Text: "export cluster", Origin: runs.Origin{Channel: "C0PROD"}}
-	var first jobs.Answer
+	ask := reply.Ask{Key: "one", By: enginetest.Slack("U0ANN"), Text: "export cluster", Origin: runs.Origin{Channel: "C0PROD"}}
+	var first reply.Answer
 	for i := range 5 {
 		if i == 3 {
 			h.Restart()

@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 )
 
@@ -24,7 +24,7 @@ func TestAFormShowsWhatItsPersonMaySee(t *testing.T) {
 		c.Clusters = append(c.Clusters, other)
 	})
 	h.UntilEnded(h.Run("U0ANN", "status @prod"))
-	form := func(user string) jobs.Form {
+	form := func(user string) reply.Form {
 		t.Helper()
 		f, err := h.Engine.Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: user}, model.Request{Operation: "output"}, h.Config.Clusters[0].Channel)
 		if err != nil {
@@ -32,7 +32,7 @@ func TestAFormShowsWhatItsPersonMaySee(t *testing.T) {
 		}
 		return f
 	}
-	can := func(f jobs.Form, name string) bool {
+	can := func(f reply.Form, name string) bool {
 		return slices.ContainsFunc(f.Operations, func(op model.Operation) bool { return op.Name == name })
 	}
 	if f := form("U0ANN"); f.Request.Cluster != "prod" || len(f.Choices(model.KindName, model.NamesRun)) != 1 || !can(f, "patch install") {

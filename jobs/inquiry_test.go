@@ -14,6 +14,8 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
 	"alsbot/jobs"
+	"alsbot/jobs/access"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -30,7 +32,7 @@ func answerAfter(ctx context.Context, delay time.Duration) error {
 	}
 }
 
-func (*farDirectory) Members(ctx context.Context, group string, _ jobs.Freshness) ([]string, error) {
+func (*farDirectory) Members(ctx context.Context, group string, _ access.Freshness) ([]string, error) {
 	delay := 400 * time.Millisecond
 	if group == "S0STUCK" {
 		delay = time.Hour
@@ -41,8 +43,8 @@ func (*farDirectory) Members(ctx context.Context, group string, _ jobs.Freshness
 	return []string{"U0ANN"}, nil
 }
 
-func (*farDirectory) Person(ctx context.Context, _ string, _ jobs.Freshness) (jobs.Person, error) {
-	return jobs.Person{Standing: jobs.FullMember}, answerAfter(ctx, 400*time.Millisecond)
+func (*farDirectory) Person(ctx context.Context, _ string, _ access.Freshness) (access.Person, error) {
+	return access.Person{Standing: access.FullMember}, answerAfter(ctx, 400*time.Millisecond)
 }
 
 func TestAllGroupsAndThePersonAreLookedUpAtOnce(t *testing.T) {
@@ -73,7 +75,7 @@ func TestAllGroupsAndThePersonAreLookedUpAtOnce(t *testing.T) {
 			{"U0EVE", "unfreeze", "couldn't look up your access"}, // she may be in the group that doesn't answer
 		} {
 			typed := time.Now()
-			ans, err := e.Ask(t.Context(), jobs.Ask{Key: tt.command, By: enginetest.Slack(tt.user), Text: tt.command})
+			ans, err := e.Ask(t.Context(), reply.Ask{Key: tt.command, By: enginetest.Slack(tt.user), Text: tt.command})
 			if took := time.Since(typed); err != nil || took > 1500*time.Millisecond || !strings.Contains(ans.Text+ans.Pre, tt.want) {
 				t.Errorf("`%s` of %s after %s: %+v, %v", tt.command, tt.user, took, ans, err)
 			}

@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"alsbot/internal/config"
+	"alsbot/internal/config/window"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 )
@@ -170,7 +171,7 @@ func TestTheWindowClosesDuringHooks(t *testing.T) {
 	})
 	id := approved(h, "restart router")
 	changed(h, func(c *config.Config) { // as if hours had passed
-		w, err := config.ParseWindow(time.Now().UTC().Add(48*time.Hour).Format("Mon") + " 02:00-05:00 UTC")
+		w, err := window.Parse(time.Now().UTC().Add(48*time.Hour).Format("Mon") + " 02:00-05:00 UTC")
 		must(t, err)
 		c.Clusters[0].Windows = append(c.Clusters[0].Windows, w)
 	})
@@ -230,7 +231,7 @@ func TestRightsEndWhileHooksRun(t *testing.T) {
 	})
 	id := approved(h, "restart router")
 	h.Groups.Set("S0LEADS")
-	h.Groups.SetPerson("U0ANN", jobs.Person{Standing: jobs.Deactivated})
+	h.Groups.SetPerson("U0ANN", access.Person{Standing: access.Deactivated})
 	open()
 	r := h.Until(id, runs.Succeeded, runs.Failed, runs.Unconfirmed)
 	if !strings.Contains(r.Why(), "access changed while the hooks ran") {

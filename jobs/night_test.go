@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
@@ -94,7 +95,7 @@ func TestARestoredStoreCatchesUpOnNothing(t *testing.T) {
 		v.Until(id, runs.Succeeded)
 		v.Stop()
 		must(t, os.WriteFile(v.Config.Store.Path, snapshot.Bytes(), 0o600))
-		v.Offline(func(tx store.Tx) error { return runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}) })
+		v.Offline(func(tx store.Tx) error { return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}) })
 		rows := settled(v.Rig, "nightly", midnight.Add(-time.Second))
 		if rows[0].Run != "" {
 			r := v.Until(id, runs.Succeeded, runs.Failed, runs.Unconfirmed, runs.Lost)

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 	"alsbot/sim/enginetest"
 )
 
@@ -14,7 +14,7 @@ import (
 func TestTheLastChecksWaitForTheOthers(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
-	p := jobs.NewProber(h.Config, h.Exec)
+	p := reach.NewProber(h.Config, h.Exec)
 	step := func(key, script string, last bool) model.Step {
 		return model.Step{Key: key, Name: key, Node: model.Core, Argv: []string{"sh", "-c", script}, Repeatable: true, Last: last}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 )
 
@@ -42,7 +42,7 @@ func newDumps(t *testing.T, on string) dumps {
 func (d dumps) dump(name string) (run, file string) {
 	d.T.Helper()
 	by := runs.Principal{Source: runs.FromSchedule, ID: "nightly"}
-	ans, err := d.Engine.Ask(d.T.Context(), jobs.Ask{Key: rand.Text(), By: by, Text: "db dump " + name + " @prod"})
+	ans, err := d.Engine.Ask(d.T.Context(), reply.Ask{Key: rand.Text(), By: by, Text: "db dump " + name + " @prod"})
 	if err != nil || ans.Run == "" {
 		d.T.Fatalf("%+v, %v", ans, err)
 	}

@@ -9,9 +9,6 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// Promotion relates a run that installs patches or packages to the other clusters.
-type Promotion = reply.Promotion
-
 // Promotion returns what the messages of a run say about other clusters, from the store alone. A failure is only logged, because
 // the message has to go out anyway.
 func (e *Engine) Promotion(ctx context.Context, r runs.Run) reply.Promotion {

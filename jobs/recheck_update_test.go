@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/config"
+	"alsbot/internal/config/window"
 	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
@@ -21,7 +22,7 @@ func TestAnUpdateLosesNoRequest(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			h := enginetest.New(t, func(c *config.Config) {
-				w, err := config.ParseWindow(time.Now().UTC().AddDate(0, 0, 3).Format("Mon") + " 02:00-03:00")
+				w, err := window.Parse(time.Now().UTC().AddDate(0, 0, 3).Format("Mon") + " 02:00-03:00")
 				if err != nil {
 					t.Fatal(err)
 				}

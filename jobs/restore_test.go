@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -121,7 +122,7 @@ func putBack(h *enginetest.Rig, id, snapshot string, was func(first *runs.StepRe
 	h.Offline(func(tx store.Tx) error {
 		r, _, err := enginetest.Records.Get(tx, id)
 		was(&r.Steps[0])
-		return errors.Join(err, enginetest.Records.Put(tx, id, r), runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}))
+		return errors.Join(err, enginetest.Records.Put(tx, id, r), auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}))
 	})
 	r := h.Until(id, runs.Lost, runs.Unconfirmed, runs.Failed, runs.Succeeded, runs.Void)
 	if r.State != want || r.State == runs.Void && r.Repeats() || strings.Contains(r.Next.Text, "retry") ||
@@ -173,7 +174,7 @@ func TestARestoredRequestMayHaveRun(t *testing.T) {
 	h := enginetest.New(t, nil)
 	id := h.Run("U0ANN", "patch install")
 	h.Until(id, runs.Awaiting)
-	h.Offline(func(tx store.Tx) error { return runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}) })
+	h.Offline(func(tx store.Tx) error { return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}) })
 	r := h.Until(id, runs.Void)
 	if strings.Contains(r.Next.Text, "`retry") || len(r.Next.Offers) != 1 || r.Repeats() || !r.MayHaveRun {
 		t.Fatalf("%s\nNext: %s", r.Why(), r.Next)
@@ -198,7 +199,7 @@ func TestARestoredChangeBeginsNothing(t *testing.T) {
 	h.Until(queued, runs.Queued)
 	h.Fault("hang", "session")
 	planned := h.Run("U0ANN", "patch install --no-restart")
-	h.Offline(func(tx store.Tx) error { return runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}) })
+	h.Offline(func(tx store.Tx) error { return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}) })
 	h.Fault("hang", "")
 	for _, id := range []string{queued, planned} {
 		if r := h.Until(id, runs.Void, runs.Succeeded); r.State != runs.Void || !r.MayHaveRun {

@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 	"alsbot/sim/enginetest"
 )
 
@@ -18,13 +18,13 @@ func TestEveryCommandNeedsItsRole(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) { c.Access.Viewer = []string{"U0DAN"} })
 	tried := 0
-	for _, op := range jobs.Operations {
+	for _, op := range builtin.Operations {
 		if op.Builtin {
 			continue
 		}
 		tried++
 		text := regexp.MustCompile(`@[a-z]+`).ReplaceAllString(op.Example, "") + " @prod"
-		req, err := grammar.Parse(text, jobs.Operations)
+		req, err := grammar.Parse(text, builtin.Operations)
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}

@@ -10,7 +10,8 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/internal/runs/auditlog"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/faraway"
 	"alsbot/store"
@@ -198,7 +199,7 @@ func TestARestoredStoreDoesNotKnowWhatRan(t *testing.T) {
 		settled(h, "nightly", time.Now().Add(-time.Hour))
 		h.Stop()
 		h.Pass(3 * 24 * time.Hour)
-		h.Offline(func(tx store.Tx) error { return runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}) })
+		h.Offline(func(tx store.Tx) error { return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}) })
 		settled(h, "nightly", time.Now().AddDate(0, 0, -2))
 		if says := strings.Join(h.Posted(), "\n"); !strings.Contains(says, "alsbot's store was restored since, so it may have run all the same") {
 			t.Errorf("the channel hears %q", says)
@@ -221,7 +222,7 @@ func TestAPauseIsToldWhereTheScheduleReports(t *testing.T) {
 		command, channel string
 		told             int
 	}{{"pause", "", 1}, {"pause", "", 1}, {"resume", "D0ANN", 2}, {"pause", "C0PROD", 3}} { // a form there answers only the person
-		ans, err := h.Engine.Ask(t.Context(), jobs.Ask{
+		ans, err := h.Engine.Ask(t.Context(), reply.Ask{
 			Key: fmt.Sprint(tt), By: enginetest.Slack("U0ANN"), Text: "schedule " + tt.command + " nightly",
 			Origin: runs.Origin{Channel: tt.channel},
 		})

@@ -16,6 +16,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
 	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/store"
 )
 
@@ -64,7 +65,7 @@ func TestASlotThatCameWhileTheDiskWasFull(t *testing.T) {
 		time.Sleep(30 * time.Minute) // synctest begins at midnight
 		st.full.Store(true)
 		time.Sleep(time.Hour)
-		ans, err := e.Ask(ctx, jobs.Ask{By: runs.Principal{Source: runs.FromSchedule, ID: "hourly"}, Key: "k", Text: "version"})
+		ans, err := e.Ask(ctx, reply.Ask{By: runs.Principal{Source: runs.FromSchedule, ID: "hourly"}, Key: "k", Text: "version"})
 		if err != nil || !ans.Bad || strings.Count(ans.Text, "ake room") != 1 || !strings.Contains(ans.Text, "Nothing started") {
 			t.Errorf("a command is answered %+v, %v", ans, err)
 		}

@@ -8,6 +8,8 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
 	"alsbot/jobs"
+	"alsbot/jobs/access"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 )
 
@@ -21,14 +23,14 @@ func TestOnlyFullMembersCount(t *testing.T) {
 	h.Groups.Set("S0LEADS", "U0BOB", "U0X")
 	id := h.Run("U0ANN", "patch install")
 	h.Until(id, runs.Awaiting)
-	for standing, words := range map[jobs.Standing]string{
-		jobs.Guest:       "Your Slack account is a guest account, and only full members of alsbot's own workspace can use alsbot. Nothing changed. Ask a full member of the workspace",
-		jobs.Stranger:    "Your Slack account belongs to another organization (Slack Connect), and",
-		jobs.BotAccount:  "Your Slack account is a bot, and",
-		jobs.Deactivated: "Your Slack account is deactivated, and",
-		jobs.Nobody:      "Your Slack account is unknown to Slack, and",
+	for standing, words := range map[access.Standing]string{
+		access.Guest:       "Your Slack account is a guest account, and only full members of alsbot's own workspace can use alsbot. Nothing changed. Ask a full member of the workspace",
+		access.Stranger:    "Your Slack account belongs to another organization (Slack Connect), and",
+		access.BotAccount:  "Your Slack account is a bot, and",
+		access.Deactivated: "Your Slack account is deactivated, and",
+		access.Nobody:      "Your Slack account is unknown to Slack, and",
 	} {
-		h.Groups.SetPerson("U0X", jobs.Person{Standing: standing})
+		h.Groups.SetPerson("U0X", access.Person{Standing: standing})
 		for _, command := range []string{"status", "patch status", "restart router", "help", "runs", "run " + id, "output " + id, "cancel " + id, "approvals", "clusters", "plan patch install", "approve " + id, "whoami"} {
 			if ans := h.Ask("U0X", command); !strings.Contains(ans.Text, words) || ans.Run != "" || ans.Pre != "" {
 				t.Errorf("%s, %d: %q %q, run %q", command, standing, ans.Text, ans.Pre, ans.Run)
@@ -47,7 +49,7 @@ func TestOnlyFullMembersCount(t *testing.T) {
 	if r, a, err := h.Ledger.Load(t.Context(), id); err != nil || r.State != runs.Awaiting || len(a.Votes) != 0 {
 		t.Errorf("the run is %s with %d votes, %v", r.State, len(a.Votes), err)
 	}
-	h.Groups.SetPerson("U0X", jobs.Person{Standing: jobs.NotLookedUp})
+	h.Groups.SetPerson("U0X", access.Person{Standing: access.NotLookedUp})
 	if ans := h.Ask("U0X", "runs"); ans.Bad {
 		t.Errorf("without users:read: %+v", ans)
 	}
@@ -59,7 +61,7 @@ func TestAGuestsApprovedRequestIsVoid(t *testing.T) {
 	h := enginetest.New(t, nil)
 	id := h.Run("U0ANN", "restart router")
 	h.Until(id, runs.Awaiting)
-	h.Groups.SetPerson("U0ANN", jobs.Person{Standing: jobs.Guest})
+	h.Groups.SetPerson("U0ANN", access.Person{Standing: access.Guest})
 	h.Press("U0BOB", id, true)
 	if r := h.Until(id, runs.Void); !strings.Contains(r.Trouble, "@U0ANN no longer has operator access") {
 		t.Errorf("void: %s", r.Trouble)
@@ -71,10 +73,10 @@ func TestAGuestsApprovedRequestIsVoid(t *testing.T) {
 func TestNamesComeFromTheID(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
-	h.Groups.SetPerson("U0ANN", jobs.Person{Standing: jobs.FullMember, Name: "ann"})
-	h.Groups.SetPerson("U0BOB", jobs.Person{Standing: jobs.FullMember, Name: "bob"})
+	h.Groups.SetPerson("U0ANN", access.Person{Standing: access.FullMember, Name: "ann"})
+	h.Groups.SetPerson("U0BOB", access.Person{Standing: access.FullMember, Name: "bob"})
 	liar := runs.Principal{Source: runs.FromSlack, ID: "U0ANN", Handle: "boss"}
-	ans, err := h.Engine.Ask(t.Context(), jobs.Ask{Key: "k", By: liar, Text: "restart router", Origin: runs.Origin{Channel: "C0PROD"}})
+	ans, err := h.Engine.Ask(t.Context(), reply.Ask{Key: "k", By: liar, Text: "restart router", Origin: runs.Origin{Channel: "C0PROD"}})
 	if err != nil || ans.Run == "" {
 		t.Fatalf("%+v, %v", ans, err)
 	}
@@ -126,8 +128,8 @@ func TestADryRunThatLeavesTheClusterNeedsAnOperator(t *testing.T) {
 func TestReportIsForOneOperator(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) { c.Admin.Users = map[string]string{"annie": "U0ANN"} })
-	local := func(user string) jobs.Answer {
-		ans, err := h.Engine.Ask(t.Context(), jobs.Ask{Key: "local/" + user, By: runs.Principal{Source: runs.FromLocal, ID: user}, Text: "report @prod"})
+	local := func(user string) reply.Answer {
+		ans, err := h.Engine.Ask(t.Context(), reply.Ask{Key: "local/" + user, By: runs.Principal{Source: runs.FromLocal, ID: user}, Text: "report @prod"})
 		if err != nil {
 			t.Fatal(err)
 		}

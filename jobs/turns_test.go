@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/config"
+	"alsbot/internal/config/window"
 	"alsbot/internal/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
@@ -16,7 +17,7 @@ import (
 func closedNow(t *testing.T) []config.Window {
 	t.Helper()
 	day := time.Now().UTC().AddDate(0, 0, 3).Weekday().String()[:3]
-	w, err := config.ParseWindow(day + " 00:00-01:00")
+	w, err := window.Parse(day + " 00:00-01:00")
 	if err != nil {
 		t.Fatal(err)
 	}

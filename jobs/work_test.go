@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"
@@ -138,7 +138,7 @@ func TestStopsBesideAHangingNode(t *testing.T) {
 	case <-time.After(enginetest.Safety):
 		t.Fatal("it does not stop")
 	}
-	ans, err := first.Ask(t.Context(), jobs.Ask{Key: "late", By: enginetest.Slack("U0DAN"), Text: "version"})
+	ans, err := first.Ask(t.Context(), reply.Ask{Key: "late", By: enginetest.Slack("U0DAN"), Text: "version"})
 	if err != nil || !ans.Bad || ans.Run != "" {
 		t.Errorf("asked after the end: %+v, %v", ans, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/ops/grammar"
 	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 // A config that a release accepted goes on working when alsbot gets a command of the same name.
@@ -28,7 +29,7 @@ func TestAnAliasGivesWayToAProcedure(t *testing.T) {
 	if req, err := grammar.Parse("backup", all); err == nil {
 		t.Errorf("half of a procedure's name is %s", req.Operation)
 	}
-	if _, err := grammar.Parse("backup", jobs.Operations); err != nil {
+	if _, err := grammar.Parse("backup", builtin.Operations); err != nil {
 		t.Errorf("without the procedure: %v", err)
 	}
 }

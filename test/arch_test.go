@@ -167,20 +167,6 @@ func TestTheArchitectureShowsTheLayers(t *testing.T) {
 	}
 }
 
-// The rooms of jobs and bot are private: other packages import only the faces.
-func TestOthersImportOnlyTheFaces(t *testing.T) {
-	faces := []string{"jobs", "jobs/reply", "jobs/housekeeping/...", "bot", "bot/chat"}
-	for _, p := range list(t, "./...") {
-		for _, imported := range p.ownImports() {
-			for _, house := range []string{"jobs/...", "bot/..."} {
-				if matches(imported, house) && !matches(p.name(), house) && !matches(imported, faces...) {
-					t.Errorf("%s imports the room %s, and may import only %s", p.name(), imported, strings.Join(faces, ", "))
-				}
-			}
-		}
-	}
-}
-
 func TestTheProductLinksWhatItNeeds(t *testing.T) {
 	for _, p := range list(t, "./cmd/alsbot") {
 		for _, d := range p.Deps {

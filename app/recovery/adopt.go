@@ -16,6 +16,7 @@ import (
 	"alsbot/internal/model/backups"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
 )
@@ -201,9 +202,9 @@ func (r *recovery) write(ctx context.Context, st store.Store, changed []*entry) 
 				}
 				return a, false
 			})
-			note := runs.Entry{By: runs.System, Action: "adopted", Cluster: cluster,
+			note := auditlog.Entry{By: runs.System, Action: "adopted", Cluster: cluster,
 				Detail: fmt.Sprintf("`alsbot recover` has found files of %s", prose.Count(counts[cluster], "backup"))}
-			return errors.Join(err, backupstore.Index(tx, cluster), runs.Note(tx, note))
+			return errors.Join(err, backupstore.Index(tx, cluster), auditlog.Note(tx, note))
 		}); err != nil {
 			return err
 		}

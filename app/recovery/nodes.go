@@ -19,7 +19,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 	"alsbot/store/crashpoint"
 	"alsbot/store/installation"
 )
@@ -119,7 +119,7 @@ func (r *recovery) lookAtNodes(ctx context.Context) {
 }
 
 func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (all []*node) {
-	listed, err := jobs.NewProber(r.Config, r.exec).Nodes(ctx, c)
+	listed, err := reach.NewProber(r.Config, r.exec).Nodes(ctx, c)
 	var names []string
 	for _, n := range listed {
 		names = append(names, n.Name())
@@ -129,7 +129,7 @@ func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (all []*node) 
 		names = []string{model.Core}
 	}
 	for _, name := range names {
-		t, err := jobs.Target(c, listed, name)
+		t, err := reach.Target(c, listed, name)
 		if err != nil {
 			r.note(silentNode, "%v", err)
 			continue

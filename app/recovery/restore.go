@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/notify/announce"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/printed"
 	"alsbot/jobs/housekeeping"
 	"alsbot/store"
@@ -57,7 +58,7 @@ func (r *recovery) restore(ctx context.Context, c *candidate) error {
 func (r *recovery) prepare(ctx context.Context, st store.Store, c *candidate) (ended []runs.Run, err error) {
 	var open []string
 	path := r.preparedConfig().Store.Path
-	head := runs.HeadFile{Path: store.HeadPath(path), Store: path}
+	head := auditlog.HeadFile{Path: store.HeadPath(path), Store: path}
 	err = head.Restored(ctx, st, "`alsbot recover` has restored "+c.place(), func(tx store.Tx, last time.Time) (err error) {
 		open, err = openRuns(tx)
 		text := "⚠️ alsbot was recovered from its snapshot of " + moment(last) + ". No request or run of that time goes on. " +

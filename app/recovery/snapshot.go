@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/backup/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/housekeeping/snapshots"
 	"alsbot/store"
 )
@@ -27,7 +28,7 @@ type candidate struct {
 	at     time.Time
 	writer string
 	// The method try sets these. head is the last entry of the audit log, and broken says what is wrong with that log.
-	head   runs.Entry
+	head   auditlog.Entry
 	broken error
 }
 
@@ -174,9 +175,9 @@ func (r *recovery) try(ctx context.Context, c *candidate) (err error) {
 		return fmt.Errorf("%w: %w", snapshots.ErrUnreadable, err)
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
-	_, c.broken = runs.VerifyAudit(ctx, st, runs.AuditHead{})
+	_, c.broken = runs.VerifyAudit(ctx, st, auditlog.AuditHead{})
 	return st.View(ctx, func(tx store.Tx) (err error) {
-		c.head, err = runs.LastEntry(tx)
+		c.head, err = auditlog.LastEntry(tx)
 		c.at = cmp.Or(c.at, c.head.At)
 		return err
 	})

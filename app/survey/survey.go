@@ -17,7 +17,7 @@ import (
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 )
 
 const (
@@ -64,7 +64,7 @@ func (r Reader) Survey(ctx context.Context) (Result, error) {
 	}
 	var findings, more []model.Finding
 	c.Generation, c.Version, c.Nodes, findings = probe.ReadSurvey(results, c.Generation)
-	c.Nodes, more = jobs.Machines(r.Cluster, c.Nodes)
+	c.Nodes, more = reach.Machines(r.Cluster, c.Nodes)
 	for _, f := range append(findings, more...) {
 		err := fmt.Errorf("%s. %s", f.Text, f.Fix)
 		if f.Level == model.Stop {
@@ -103,7 +103,7 @@ func (r Reader) Probe(ctx context.Context, cluster model.Cluster, steps []model.
 
 // Read runs one step on its node, and returns the output and the exit status.
 func (r Reader) Read(ctx context.Context, nodes []kato.Node, s model.Step) ([]byte, int, error) {
-	t, err := jobs.Target(r.Cluster, nodes, s.Node)
+	t, err := reach.Target(r.Cluster, nodes, s.Node)
 	if err != nil {
 		return nil, 0, err
 	}

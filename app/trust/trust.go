@@ -17,9 +17,10 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/shell"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 )
 
 // Addition describes host keys that a person adds to known_hosts.
@@ -31,8 +32,8 @@ type Addition struct {
 }
 
 // Entry returns the audit entry for the keys.
-func (t Addition) Entry(by runs.Principal) runs.Entry {
-	en := runs.Entry{By: by, Action: "trusted", Cluster: t.Cluster, Detail: fmt.Sprintf("into %s: %s", t.File, strings.Join(t.Keys, ", "))}
+func (t Addition) Entry(by runs.Principal) auditlog.Entry {
+	en := auditlog.Entry{By: by, Action: "trusted", Cluster: t.Cluster, Detail: fmt.Sprintf("into %s: %s", t.File, strings.Join(t.Keys, ", "))}
 	if t.Failed != "" {
 		en.Action = "not trusted"
 		en.Detail = t.Failed + ": " + en.Detail
@@ -194,13 +195,13 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 	if cl.IsHosts() {
 		return configuredHosts(cl)
 	}
-	core, err := jobs.Target(cl, nil, model.Core)
+	core, err := reach.Target(cl, nil, model.Core)
 	if err != nil {
 		return nil, err
 	}
 	targets := []executor.Target{core}
 	for ip := range cl.Addresses {
-		t, err := jobs.Target(cl, nil, ip)
+		t, err := reach.Target(cl, nil, ip)
 		if err != nil {
 			return nil, err
 		}
@@ -214,7 +215,7 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 
 func configuredHosts(cl config.Cluster) (targets []executor.Target, err error) {
 	for _, name := range cl.HostNames() {
-		t, bad := jobs.Target(cl, nil, name)
+		t, bad := reach.Target(cl, nil, name)
 		targets = append(targets, t)
 		err = errors.Join(err, bad)
 	}
@@ -229,7 +230,7 @@ func otherNodes(ctx context.Context, exec *executor.Executor, cl config.Cluster,
 	}
 	var more []executor.Target
 	for _, n := range seen.Cluster.Nodes {
-		t, err := jobs.Target(cl, seen.Cluster.Nodes, n.IP)
+		t, err := reach.Target(cl, seen.Cluster.Nodes, n.IP)
 		if err != nil {
 			return nil, err
 		}

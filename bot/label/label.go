@@ -16,7 +16,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 const (
@@ -59,7 +59,7 @@ type draft struct{ warning, words, cluster string }
 
 func (s *Set) draft(b Button) draft {
 	if s.Commands == nil {
-		s.Commands = jobs.Operations
+		s.Commands = builtin.Operations
 	}
 	if b.Words == b.Command { // Refusals and stored advice repeat the command where they have no words.
 		b.Words = ""

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"alsbot/internal/model"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 func TestLabels(t *testing.T) {
@@ -34,7 +34,7 @@ func TestLabels(t *testing.T) {
 func TestEveryOperationHasWords(t *testing.T) {
 	const maxOnPhone = 35
 	for _, kind := range []model.ClusterKind{model.ALSCluster, model.HostsCluster} {
-		for _, op := range jobs.Operations.For(kind) {
+		for _, op := range builtin.Operations.For(kind) {
 			w, known := wordings[op.Name]
 			if short := w.fill(model.Request{Cluster: "production"}); !known || len(short) > maxOnPhone {
 				t.Errorf("%s needs short words in words.go, and has %q", op.Name, short)

@@ -24,7 +24,7 @@ import (
 	"alsbot/bot/view"
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/store"
 )
 
@@ -37,7 +37,7 @@ type Engine interface {
 	Delivered(ctx context.Context, id string)
 	Waiting(ctx context.Context, id string) (string, error)
 	StartsOnTime(ctx context.Context, r runs.Run) (bool, error)
-	Promotion(ctx context.Context, r runs.Run) jobs.Promotion
+	Promotion(ctx context.Context, r runs.Run) reply.Promotion
 	Progress() <-chan string
 	UnderWay(ctx context.Context) ([]runs.Run, error)
 	Outbox(ctx context.Context, n int) ([]runs.Outgoing, error)

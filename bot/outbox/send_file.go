@@ -15,7 +15,7 @@ import (
 	"alsbot/bot/view"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/worker"
 	"alsbot/store"
 )
 
@@ -107,7 +107,7 @@ func (s *attempt) uploadAttachment(ctx context.Context, at slackapi.MessageRef, 
 	if errors.Is(lost, io.ErrClosedPipe) {
 		lost = nil // Slack has stopped reading, so the node is not at fault.
 	}
-	var missing *jobs.NotThereError
+	var missing *worker.NotThereError
 	hopeless := errors.As(lost, &missing) || lost == nil && failure.Class == slackapi.Refused
 	if !hopeless && s.counts.failed < maxAttempts {
 		return cmp.Or(lost, err) // Slack refuses a file that breaks off, but the next attempt may succeed.

@@ -8,7 +8,7 @@ import (
 	"alsbot/bot/chat"
 	"alsbot/bot/slackapi"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 )
 
 func (c *connection) Typist(ctx context.Context, command chat.Command) (string, error) {
@@ -24,7 +24,7 @@ func (c *connection) Colleague(ctx context.Context, command chat.Command, id str
 		return c.member(ctx, id, fix)
 	}
 	name := c.client.GroupLabel(ctx, id)
-	users, err := c.client.Members(ctx, id, jobs.Fresh)
+	users, err := c.client.Members(ctx, id, access.Fresh)
 	if slackapi.IsPermanent(err) {
 		return "", fmt.Errorf("alsbot can't read the user group %s: %w. %s", name, c.clean(err), fix)
 	} else if err != nil {
@@ -35,7 +35,7 @@ func (c *connection) Colleague(ctx context.Context, command chat.Command, id str
 		if err != nil {
 			return "", c.failed(err)
 		}
-		if a.Standing == jobs.FullMember && user != command.User {
+		if a.Standing == access.FullMember && user != command.User {
 			return fmt.Sprintf("%s (user group with %s)", name, prose.Count(len(users), "member")), nil
 		}
 	}
@@ -48,7 +48,7 @@ func (c *connection) member(ctx context.Context, user, fix string) (string, erro
 	if err != nil {
 		return "", c.failed(err)
 	}
-	if a.Standing != jobs.FullMember {
+	if a.Standing != access.FullMember {
 		return "", fmt.Errorf("%s, and only full members of the workspace can use alsbot. %s", a.Describe(), fix)
 	}
 	return a.Label, nil

@@ -9,12 +9,12 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/internal/text/printed"
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 )
 
 // Account is a user as an admin needs to see one.
 type Account struct {
-	jobs.Person
+	access.Person
 	// Label is safe for a terminal. It begins with the user name or the ID, because only those are unique.
 	Label     string
 	isUnknown bool
@@ -35,12 +35,12 @@ func (c *Client) Account(ctx context.Context, user string) (Account, error) {
 	c.Outages.tried(botToken, err)
 	switch code := Classify(err).Code; {
 	case err == nil:
-		a.Person = jobs.Person{Name: userHandle(u.Name), Standing: standing(*u, *c.self.Load())}
+		a.Person = access.Person{Name: userHandle(u.Name), Standing: standing(*u, *c.self.Load())}
 		a.Label = label(*u)
 	case code == "missing_scope":
-		a.Standing = jobs.NotLookedUp
+		a.Standing = access.NotLookedUp
 	case code == "user_not_found", code == "user_not_visible":
-		a.Standing, a.isUnknown = jobs.Stranger, true
+		a.Standing, a.isUnknown = access.Stranger, true
 	default:
 		return a, fmt.Errorf("looking up user %s: %w", user, Explain(err))
 	}
@@ -64,15 +64,15 @@ func (a Account) Describe() string {
 		return a.Label + " is unknown in this workspace"
 	}
 	switch a.Standing {
-	case jobs.FullMember:
+	case access.FullMember:
 		return a.Label + " is a full member"
-	case jobs.Guest:
+	case access.Guest:
 		return a.Label + " is a guest"
-	case jobs.Stranger:
+	case access.Stranger:
 		return a.Label + " belongs to another organization"
-	case jobs.BotAccount:
+	case access.BotAccount:
 		return a.Label + " is a bot"
-	case jobs.Deactivated:
+	case access.Deactivated:
 		return a.Label + " is deactivated"
 	default:
 		return a.Label + " can't be looked up without the scope users:read"

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/singleflight"
 	"golang.org/x/time/rate"
 
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 )
 
 const (
@@ -45,16 +45,16 @@ type cacheEntry[T any] struct {
 
 // get returns what Slack says about an ID. If Slack doesn't answer, it returns an error and never an expired value. If one caller
 // gives up, the shared call continues for the others.
-func (l *cache[T]) get(ctx context.Context, id string, f jobs.Freshness) (T, error) {
+func (l *cache[T]) get(ctx context.Context, id string, f access.Freshness) (T, error) {
 	l.mu.Lock()
 	last, ok := l.known[id]
 	l.mu.Unlock()
-	if ok && f == jobs.Cached && time.Since(last.at) < cacheAge {
+	if ok && f == access.Cached && time.Since(last.at) < cacheAge {
 		return last.value, nil
 	}
 	// Fresh answers are needed for people who have rights. They get their own calls, so that other look-ups don't delay them.
 	answer := l.flights.DoChan(fmt.Sprint(f, id), func() (any, error) {
-		if f == jobs.Cached && !l.limit.Allow() {
+		if f == access.Cached && !l.limit.Allow() {
 			return nil, errTooMany
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), CallLimit)

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 )
 
 // slackGroup counts how often Slack is asked for its members.
@@ -36,7 +36,7 @@ func TestMembersAreCachedForFiveMinutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &slackGroup{users: []string{"U1"}}
 		of := memberCache(g.fetch).Members
-		want := func(fresh jobs.Freshness, asked int, members string) {
+		want := func(fresh access.Freshness, asked int, members string) {
 			t.Helper()
 			got, err := of(t.Context(), "S1", fresh)
 			if err != nil || strings.Join(got, " ") != members || g.asked != asked {
@@ -71,7 +71,7 @@ func TestMembersAreNotGuessedWithoutSlack(t *testing.T) {
 		}
 		time.Sleep(6 * time.Minute)
 		g.err = errors.New("no answer")
-		for _, fresh := range []jobs.Freshness{jobs.Fresh, jobs.Cached} {
+		for _, fresh := range []access.Freshness{access.Fresh, access.Cached} {
 			if got, err := of(t.Context(), "S1", fresh); err == nil || got != nil {
 				t.Errorf("fresh %v: an old list was used: %v", fresh, got)
 			}
@@ -129,7 +129,7 @@ func TestLookUpsHaveALimit(t *testing.T) {
 		c := memberCache(g.fetch)
 		var wg sync.WaitGroup
 		for range 50 {
-			wg.Go(func() { _, _ = c.Members(t.Context(), "S1", jobs.Cached) })
+			wg.Go(func() { _, _ = c.Members(t.Context(), "S1", access.Cached) })
 		}
 		wg.Wait()
 		if g.count() != 1 {
@@ -137,18 +137,18 @@ func TestLookUpsHaveALimit(t *testing.T) {
 		}
 		g.set(func() { g.err, g.asked = errors.New("503"), 0 })
 		for i := range 600 {
-			_, _ = c.Members(t.Context(), fmt.Sprint("S", i+2), jobs.Cached)
+			_, _ = c.Members(t.Context(), fmt.Sprint("S", i+2), access.Cached)
 		}
 		if n := g.count(); n < 60 || n > 100 {
 			t.Errorf("Slack was asked %d times in a minute", n)
 		}
 		g.set(func() { g.err, g.delay = nil, time.Hour })
 		time.Sleep(6 * time.Minute)
-		wg.Go(func() { _, _ = c.Members(t.Context(), "S1", jobs.Cached) })
+		wg.Go(func() { _, _ = c.Members(t.Context(), "S1", access.Cached) })
 		synctest.Wait()
 		g.set(func() { g.delay = 0 })
 		began := time.Now()
-		if users, err := c.Members(t.Context(), "S1", jobs.Fresh); err != nil || len(users) != 1 || time.Since(began) > 0 {
+		if users, err := c.Members(t.Context(), "S1", access.Fresh); err != nil || len(users) != 1 || time.Since(began) > 0 {
 			t.Errorf("an approver waits: %v, %v, after %s", users, err, time.Since(began))
 		}
 		wg.Wait()

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 )
 
 // maxChecked is how many people a check looks up, unless the config itself lists more. The running bot shares Slack's rate limit.
@@ -73,7 +73,7 @@ func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members ma
 				text += ". Try again in a minute"
 			}
 			return append(found, Finding{What: what, Warn: true, Text: text}), refused
-		case a.Standing == jobs.NotLookedUp: // checkScopes warns of the missing scope.
+		case a.Standing == access.NotLookedUp: // checkScopes warns of the missing scope.
 			return found, refused
 		case !a.Standing.Counts():
 			refused = append(refused, id)

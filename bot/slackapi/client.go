@@ -16,7 +16,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/present/mask"
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 )
 
 // Client calls Slack: the Web API and the response URLs that Slack hands out.
@@ -34,7 +34,7 @@ type Client struct {
 	Cleaner        mask.Cleaner
 	limits         rateLimits
 	members        *cache[[]string]
-	people         *cache[jobs.Person]
+	people         *cache[access.Person]
 	Sockets        SocketCount
 	closedChannels sync.Map     // maps each channel that refuses messages to Slack's error code
 	classicUntil   atomic.Int64 // Until this time, in Unix nanoseconds, messages are sent with classic blocks.
@@ -73,7 +73,7 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 	c.retrying = slack.New(cfg.BotToken.Reveal(), address, via, slack.OptionRetryConfig(retry))
 	limit := newLookupLimit()
 	c.members = &cache[[]string]{fetch: c.fetchMembers, limit: limit}
-	c.people = &cache[jobs.Person]{fetch: c.fetchPerson, limit: limit}
+	c.people = &cache[access.Person]{fetch: c.fetchPerson, limit: limit}
 	return c, nil
 }
 

@@ -8,11 +8,11 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 )
 
 // Members returns the user IDs of a group.
-func (c *Client) Members(ctx context.Context, group string, f jobs.Freshness) ([]string, error) {
+func (c *Client) Members(ctx context.Context, group string, f access.Freshness) ([]string, error) {
 	users, err := c.members.get(ctx, group, f)
 	return slices.Clone(users), err
 }
@@ -26,31 +26,31 @@ func (c *Client) fetchMembers(ctx context.Context, group string) ([]string, erro
 	return users, nil
 }
 
-// Person looks up a user by ID. If the app lacks the permission users:read, the person's standing is jobs.NotLookedUp.
-func (c *Client) Person(ctx context.Context, user string, f jobs.Freshness) (jobs.Person, error) {
+// Person looks up a user by ID. If the app lacks the permission users:read, the person's standing is access.NotLookedUp.
+func (c *Client) Person(ctx context.Context, user string, f access.Freshness) (access.Person, error) {
 	return c.people.get(ctx, user, f)
 }
 
-func (c *Client) fetchPerson(ctx context.Context, user string) (jobs.Person, error) {
+func (c *Client) fetchPerson(ctx context.Context, user string) (access.Person, error) {
 	a, err := c.Account(ctx, user)
 	return a.Person, err
 }
 
 // standing says what a user is in the bot's own workspace, or in the
 // organization that the workspace belongs to.
-func standing(u slack.User, self slack.AuthTestResponse) jobs.Standing {
+func standing(u slack.User, self slack.AuthTestResponse) access.Standing {
 	own := u.TeamID != "" && u.TeamID == self.TeamID || self.EnterpriseID != "" && u.Enterprise.EnterpriseID == self.EnterpriseID
 	switch {
 	case u.Deleted:
-		return jobs.Deactivated
+		return access.Deactivated
 	case u.IsBot || u.IsWorkflowBot || u.IsConnectorBot || u.ID == slackbotUser:
-		return jobs.BotAccount
+		return access.BotAccount
 	case !own || u.IsStranger:
-		return jobs.Stranger
+		return access.Stranger
 	case u.IsRestricted || u.IsUltraRestricted:
-		return jobs.Guest
+		return access.Guest
 	}
-	return jobs.FullMember
+	return access.FullMember
 }
 
 // slackbotUser is Slack's own user, whom users.info does not call a bot.
@@ -79,6 +79,6 @@ func (c *Client) IsStranger(ctx context.Context, user string, teams []string) (b
 	if !elsewhere && !slices.Contains(teams, UnknownTeam) {
 		return false, nil
 	}
-	p, err := c.Person(ctx, user, jobs.Cached)
-	return p.Standing == jobs.Stranger || p.Standing == jobs.NotLookedUp, err
+	p, err := c.Person(ctx, user, access.Cached)
+	return p.Standing == access.Stranger || p.Standing == access.NotLookedUp, err
 }

@@ -15,7 +15,7 @@ import (
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 	"alsbot/jobs/reply"
 )
 
@@ -163,8 +163,8 @@ func addChoices(card *card, commands []reply.Filled) {
 }
 
 func isBuiltin(command string) bool {
-	req, _ := grammar.Parse(command, jobs.Operations) // A procedure is none of those operations.
-	op, _ := jobs.Operations.Find(req.Operation)
+	req, _ := grammar.Parse(command, builtin.Operations) // A procedure is none of those operations.
+	op, _ := builtin.Operations.Find(req.Operation)
 	return op.Builtin
 }
 

@@ -8,7 +8,7 @@ import (
 	"alsbot/bot/bottest"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 	"alsbot/jobs/reply"
 )
 
@@ -16,7 +16,7 @@ import (
 func TestAFormPromisesNothingOfAnotherCommand(t *testing.T) {
 	t.Parallel()
 	for _, operation := range []string{"schedule run", "retry"} {
-		raw, err := json.Marshal(form(reply.Form{Operations: jobs.Operations, Request: model.Request{Operation: operation}}))
+		raw, err := json.Marshal(form(reply.Form{Operations: builtin.Operations, Request: model.Request{Operation: operation}}))
 		if err != nil || strings.Contains(string(raw), "restarts no roles") || !strings.Contains(string(raw), "command") {
 			t.Errorf("%s: %v, %s", operation, err, raw[max(0, len(raw)-600):])
 		}

@@ -20,7 +20,7 @@ import (
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 	"alsbot/jobs/reply"
 	"alsbot/sim/workspace"
 )
@@ -84,8 +84,8 @@ func TestViewsGolden(t *testing.T) {
 		Roles:     map[string][]reply.Role{"prod": {reply.Operator}},
 	}
 	form := func(command string) slack.ModalViewRequest {
-		req, _ := grammar.Parse(command, jobs.Operations) // what is missing is asked for
-		return form(reply.Form{Request: req, Operations: jobs.Operations, Clusters: []string{"prod", "test"}, Several: true})
+		req, _ := grammar.Parse(command, builtin.Operations) // what is missing is asked for
+		return form(reply.Form{Request: req, Operations: builtin.Operations, Clusters: []string{"prod", "test"}, Several: true})
 	}
 	wipe := run(runs.Awaiting, func(r *runs.Run) {
 		r.Text, r.Effect, r.Request = "import cluster /mnt/nas/b.tgz @prod", model.Destroy, model.Request{Operation: "import cluster", Args: []string{"/mnt/nas/b.tgz"}, Cluster: "prod"}

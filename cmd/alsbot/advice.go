@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/text/shell"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 // advisor prints texts that suggest commands. On a terminal, each such command gets a line of its own, which can be pasted into
@@ -146,7 +146,7 @@ func init() { subcommands = sync.OnceValue(new(cli).root) }
 
 func (a advisor) catalogue() model.Catalogue {
 	if a.commands == nil {
-		return jobs.Operations
+		return builtin.Operations
 	}
-	return slices.Concat(jobs.Operations, a.commands())
+	return slices.Concat(builtin.Operations, a.commands())
 }

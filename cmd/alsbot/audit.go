@@ -12,8 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
+	"alsbot/app/trust"
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -32,10 +34,10 @@ func (c *cli) auditVerify() *cobra.Command {
 		Example: `  alsbot audit verify
   alsbot audit verify --head "$(cat noted-head)"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var witness runs.AuditHead
+			var witness auditlog.AuditHead
 			if head != "" {
 				var err error
-				if witness, err = runs.ParseHead(head); err != nil {
+				if witness, err = auditlog.ParseHead(head); err != nil {
 					return usageError{fmt.Errorf("--head: %w", err)}
 				}
 			}
@@ -64,9 +66,9 @@ func (c *cli) auditVerify() *cobra.Command {
 }
 
 // verifyAudit checks the log through the bot or, if no bot runs, on the file.
-func verifyAudit(ctx context.Context, cfg *config.Config, head runs.AuditHead) (found runs.Verified, err error) {
+func verifyAudit(ctx context.Context, cfg *config.Config, head auditlog.AuditHead) (found runs.Verified, err error) {
 	path := "/audit"
-	if head != (runs.AuditHead{}) {
+	if head != (auditlog.AuditHead{}) {
 		path += "?" + url.Values{"head": {head.String()}}.Encode()
 	}
 	err = newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &found)
@@ -114,7 +116,7 @@ func (c *cli) auditExport() *cobra.Command {
 				show(cmd.ErrOrStderr(), "the audit log has no entry yet")
 				return nil
 			}
-			head, err := runs.HeadOf(out.last)
+			head, err := auditlog.HeadOf(out.last)
 			if err != nil {
 				return err
 			}
@@ -129,7 +131,7 @@ func (c *cli) auditExport() *cobra.Command {
 func exportAudit(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/audit/export", nil)
 	if errors.Is(err, errNotRunning) {
-		return offlineCopy(cfg, func(st store.Store) error { return runs.ExportAudit(ctx, st, out) })
+		return offlineCopy(cfg, func(st store.Store) error { return auditlog.ExportAudit(ctx, st, out) })
 	}
 	if err != nil {
 		return err
@@ -157,7 +159,7 @@ func (l *lastLine) Write(p []byte) (int, error) {
 }
 
 // noteTrust records host keys in the audit log before they are added. Before alsbot's first start, there is no log to write to.
-func noteTrust(ctx context.Context, cfg *config.Config, t app.Trusted) error {
+func noteTrust(ctx context.Context, cfg *config.Config, t trust.Addition) error {
 	var done bool
 	err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodPost, "/audit/trusted", t, &done)
 	if !errors.Is(err, errNotRunning) {

@@ -14,6 +14,8 @@ import (
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
+	"alsbot/jobs/builtin"
+	"alsbot/jobs/reply"
 )
 
 // completeWait is how long a person who pressed Tab waits for the bot.
@@ -32,7 +34,7 @@ type names func(model.Kind, model.Named) []grammar.Suggestion
 func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catalogue, names) {
 	cfg, err := c.loadBare()
 	if err != nil {
-		return jobs.Operations, func(model.Kind, model.Named) []grammar.Suggestion { return nil }
+		return builtin.Operations, func(model.Kind, model.Named) []grammar.Suggestion { return nil }
 	}
 	commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
 	if cl, ok := cfg.Cluster(cluster); ok && cl.IsHosts() {
@@ -42,7 +44,7 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catal
 	}
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
-	var k jobs.Names
+	var k reply.Names
 	if err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, "/known?"+url.Values{"cluster": {cluster}}.Encode(), nil, &k); err != nil {
 		k = configured(cfg, cluster)
 	}
@@ -66,10 +68,10 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catal
 }
 
 // configured returns the schedules and nodes that the config names. If cluster isn't "", it returns only that cluster's nodes.
-func configured(cfg *config.Config, cluster string) jobs.Names {
-	k := jobs.Names{Named: map[model.Named][]jobs.Choice{}}
+func configured(cfg *config.Config, cluster string) reply.Names {
+	k := reply.Names{Named: map[model.Named][]reply.Choice{}}
 	for _, s := range cfg.SchedulesAsWritten() {
-		k.Named[model.NamesSchedule] = append(k.Named[model.NamesSchedule], jobs.Choice{Value: s.Name, Label: s.Command})
+		k.Named[model.NamesSchedule] = append(k.Named[model.NamesSchedule], reply.Choice{Value: s.Name, Label: s.Command})
 	}
 	for _, cl := range cfg.Clusters {
 		if cluster != "" && cl.Name != cluster {
@@ -79,7 +81,7 @@ func configured(cfg *config.Config, cluster string) jobs.Names {
 			k.AddHost(h.Name, h.Roles)
 		}
 		for ip := range cl.Addresses {
-			k.Nodes = append(k.Nodes, jobs.Choice{Value: ip, Label: "node of " + cl.Name})
+			k.Nodes = append(k.Nodes, reply.Choice{Value: ip, Label: "node of " + cl.Name})
 		}
 	}
 	return k

@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 // daily prints the daily report. With --json it prints the facts behind it, for
@@ -34,7 +34,7 @@ func (c *cli) daily() *cobra.Command {
 			l.verbose = verbose
 			ctx := cmd.Context()
 			out := cmd.OutOrStdout()
-			var ans jobs.Answer
+			var ans reply.Answer
 			q := map[string]string{"Key": rand.Text(), "Text": strings.Join(append([]string{"daily"}, args...), " ")}
 			if err := l.decode(ctx, http.MethodPost, "/ask", q, &ans); err != nil {
 				return err

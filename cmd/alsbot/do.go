@@ -19,7 +19,8 @@ import (
 	"alsbot/internal/present/runjson"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
+	"alsbot/jobs/reply"
 )
 
 // do requests a command and, if it becomes a run, follows the run to its end.
@@ -101,7 +102,7 @@ type done struct {
 
 // giveCommand sends a command to the bot, and prints what follows from it.
 func (c *cli) giveCommand(cmd *cobra.Command, l *local, text string, wait, asJSON bool) error {
-	var ans jobs.Answer
+	var ans reply.Answer
 	question := map[string]string{"Key": rand.Text(), "Text": text}
 	if err := l.decode(cmd.Context(), http.MethodPost, "/ask", question, &ans); err != nil {
 		return err
@@ -110,7 +111,7 @@ func (c *cli) giveCommand(cmd *cobra.Command, l *local, text string, wait, asJSO
 }
 
 // printAnswered prints what follows from the bot's answer to a command.
-func (c *cli) printAnswered(cmd *cobra.Command, l *local, text string, ans jobs.Answer, wait, asJSON bool) error {
+func (c *cli) printAnswered(cmd *cobra.Command, l *local, text string, ans reply.Answer, wait, asJSON bool) error {
 	switch {
 	// The bot answers the command `changes` with only its request, and the list is fetched separately.
 	case ans.Changes != nil && asJSON:
@@ -122,7 +123,7 @@ func (c *cli) printAnswered(cmd *cobra.Command, l *local, text string, ans jobs.
 }
 
 // printAnswer prints the answer to a command. With wait, it follows the command's run to its end.
-func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wait, asJSON bool) error {
+func (l *local) printAnswer(cmd *cobra.Command, text string, ans reply.Answer, wait, asJSON bool) error {
 	ctx := cmd.Context()
 	out := cmd.OutOrStdout()
 	said := strings.Join(append([]string{ans.Text}, ans.Channels...), " ")
@@ -139,7 +140,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 	var end error
 	if ans.Run != "" && wait && !ans.Bad {
 		accepted := said
-		if grammar.ReasonNote(text, jobs.Operations) != "" { // The command is ambiguous, so even a quick run shows how it was read.
+		if grammar.ReasonNote(text, builtin.Operations) != "" { // The command is ambiguous, so even a quick run shows how it was read.
 			show(out, said)
 			accepted = ""
 		}
@@ -167,7 +168,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 }
 
 // showAnswer prints an answer that is complete. A terminal gets its times in the zone of a cluster.
-func (l *local) showAnswer(out io.Writer, said string, ans jobs.Answer, cluster string) {
+func (l *local) showAnswer(out io.Writer, said string, ans reply.Answer, cluster string) {
 	if isTerminal(out) && l.cfg != nil {
 		zone := zoneOf(l.cfg, cluster)
 		if len(ans.Screen) > 0 {

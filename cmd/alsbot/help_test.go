@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 func TestEveryHelpHasAnExample(t *testing.T) {
@@ -31,7 +31,7 @@ func TestDoHidesNoFlagOfACommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	do.InitDefaultHelpFlag()
-	for _, op := range jobs.Operations {
+	for _, op := range builtin.Operations {
 		for _, f := range op.Flags {
 			if do.Flags().Lookup(f.Name) != nil {
 				t.Errorf("`%s` has a flag --%s, and so has do", op.Name, f.Name)

@@ -10,12 +10,12 @@ import (
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 // showPromotion prints where the patches of a request are already installed, or how to do the same as a successful run elsewhere.
 func showPromotion(ctx context.Context, l *local, r runs.Run, out io.Writer) {
-	var p jobs.Promotion
+	var p reply.Promotion
 	// The run's own result doesn't depend on the answer, so an error is ignored.
 	if !ops.InstallsSoftware(r.Request) || l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/promotion", nil, &p) != nil {
 		return

@@ -15,7 +15,7 @@ import (
 	"alsbot/internal/present/runview"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 func (c *cli) output() *cobra.Command {
@@ -67,7 +67,7 @@ func (c *cli) runs() *cobra.Command {
 	var cluster, by, since string
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: "runs [STATE]", Short: "list the last runs", Args: cobra.MaximumNArgs(1), ValidArgs: jobs.RunStates,
+		Use: "runs [STATE]", Short: "list the last runs", Args: cobra.MaximumNArgs(1), ValidArgs: builtin.RunStates,
 		Example: `  alsbot runs failed --by schedules --since Monday --cluster prod
   alsbot runs --json -n 100 | jq -r '.[] | select(.state == "failed") | .id'`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 // This file has the short form, in which the bot's commands work without `do`. Unlike `do`, it asks before a restart or a replacement
@@ -153,10 +154,10 @@ func commandsOf(path string) model.Catalogue {
 	file := configFile{cmp.Or(path, where(localConfig, systemConfig))}
 	cfg, err := file.loadBare()
 	if err != nil {
-		return jobs.Operations
+		return builtin.Operations
 	}
 	own, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
-	return slices.Concat(own, jobs.Operations)
+	return slices.Concat(own, builtin.Operations)
 }
 
 // runShort gives the bot a command in the short form.
@@ -215,7 +216,7 @@ func inFull(text string, commands model.Catalogue, isDry bool) string {
 		name := strings.Fields(op.Name)
 		return name[0] == "patch" && (len(name) == 1 || len(words) > 1 && len(prose.Nearest(words[1], name[1:2])) > 0)
 	}
-	if len(words) > 0 && words[0] == "patch" && !slices.ContainsFunc(slices.Concat(commands, jobs.Operations), isLonger) {
+	if len(words) > 0 && words[0] == "patch" && !slices.ContainsFunc(slices.Concat(commands, builtin.Operations), isLonger) {
 		text = strings.Replace(text, "patch", "patch install", 1)
 	}
 	if isDry && !strings.HasPrefix(text, "plan ") {
@@ -226,7 +227,7 @@ func inFull(text string, commands model.Catalogue, isDry bool) string {
 
 // showHelp explains a command of the bot, which needn't be running. Without a config, it explains the command for plain hosts.
 func (c *cli) showHelp(cmd *cobra.Command, words []string) error {
-	commands := jobs.Operations.For(model.HostsCluster)
+	commands := builtin.Operations.For(model.HostsCluster)
 	if cfg, err := c.loadBare(); err == nil {
 		commands, _ = jobs.Commands(cfg) // A procedure with a mistake is left out.
 		named, isNamed := cfg.Cluster(grammar.NamedCluster(grammar.Join(words)))
@@ -240,7 +241,7 @@ func (c *cli) showHelp(cmd *cobra.Command, words []string) error {
 	}
 	text, err := grammar.Help(commands, topic)
 	if err != nil {
-		if text, _ = grammar.Help(jobs.Operations, topic); text == "" {
+		if text, _ = grammar.Help(builtin.Operations, topic); text == "" {
 			return usageError{err}
 		}
 	}

@@ -17,7 +17,6 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
-	"alsbot/jobs"
 	"alsbot/jobs/reply"
 )
 
@@ -25,7 +24,7 @@ import (
 
 // proposed is the answer to POST /propose.
 type proposed struct {
-	jobs.Answer
+	reply.Answer
 	Question *reply.Question
 }
 
@@ -61,7 +60,7 @@ func (c *cli) propose(cmd *cobra.Command, l *local, text string, f shortFlags) e
 
 // offeredCommands returns the commands of which a person can choose one in the place of a refused command. An offer that only fills a
 // form is none.
-func offeredCommands(ans jobs.Answer, all model.Catalogue) (commands []string) {
+func offeredCommands(ans reply.Answer, all model.Catalogue) (commands []string) {
 	if !ans.Bad {
 		return nil
 	}

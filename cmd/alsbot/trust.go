@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
+	"alsbot/app/trust"
 	"alsbot/executor"
 )
 
@@ -24,7 +25,7 @@ func (c *cli) trust() *cobra.Command {
 				return err
 			}
 			hasAdded := false
-			note := func(t app.Trusted) error {
+			note := func(t trust.Addition) error {
 				err := noteTrust(cmd.Context(), cfg, t)
 				hasAdded = err == nil && t.Failed == ""
 				return err

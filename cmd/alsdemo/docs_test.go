@@ -9,7 +9,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 // `make generate` writes the table of commands from the catalogue.
@@ -18,7 +18,7 @@ func TestCommandsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if string(have) != grammar.Markdown(jobs.Operations) {
+	if string(have) != grammar.Markdown(builtin.Operations) {
 		t.Error("docs/reference/commands.md is not what the catalogue says: run `make generate`")
 	}
 }
@@ -27,15 +27,15 @@ func TestCommandsAreDocumented(t *testing.T) {
 func sectionsOfCommands(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, section := range strings.Split(grammar.Markdown(jobs.Operations), "\n### ")[1:] {
+	for _, section := range strings.Split(grammar.Markdown(builtin.Operations), "\n### ")[1:] {
 		name, text, _ := strings.Cut(section, "\n")
 		if all[name] != "" {
 			t.Errorf("%s has two sections", name)
 		}
 		all[name] = text
 	}
-	if len(all) != len(jobs.Operations) {
-		t.Errorf("%d commands have %d sections", len(jobs.Operations), len(all))
+	if len(all) != len(builtin.Operations) {
+		t.Errorf("%d commands have %d sections", len(builtin.Operations), len(all))
 	}
 	return all
 }
@@ -44,7 +44,7 @@ func sectionsOfCommands(t *testing.T) map[string]string {
 func TestEachSectionHasTheFlagsOfItsCommand(t *testing.T) {
 	sections := sectionsOfCommands(t)
 	flags := regexp.MustCompile(`--[a-z][a-z0-9-]*`)
-	for _, entry := range jobs.Operations {
+	for _, entry := range builtin.Operations {
 		printed := flags.FindAllString(sections[entry.Name], -1)
 		var inHelp []string
 		for _, op := range []model.Operation{entry, entry.OnKind(model.HostsCluster)} {
@@ -66,7 +66,7 @@ func TestEachSectionHasTheFlagsOfItsCommand(t *testing.T) {
 
 func TestTheCommandsOfPlainHostsDoNotMentionKato(t *testing.T) {
 	sections := sectionsOfCommands(t)
-	for _, op := range jobs.Operations.For(model.HostsCluster) {
+	for _, op := range builtin.Operations.For(model.HostsCluster) {
 		if own, _, _ := strings.Cut(sections[op.Name], "**On ALS"); strings.Contains(own, "kato") {
 			t.Errorf("the section of %s mentions kato:%s", op.Name, own)
 		}

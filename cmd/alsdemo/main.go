@@ -20,6 +20,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
 	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
@@ -42,7 +43,7 @@ func run(ctx context.Context, args []string) error {
 	case len(args) == 2 && args[0] == "bot":
 		return bot(ctx, args[1])
 	case len(args) == 1 && args[0] == "commands":
-		_, err := fmt.Print(grammar.Markdown(jobs.Operations))
+		_, err := fmt.Print(grammar.Markdown(builtin.Operations))
 		return err
 	}
 	flags := flag.NewFlagSet("alsdemo", flag.ContinueOnError)
@@ -157,7 +158,7 @@ func suggest(text string) (out []workspace.Suggestion) {
 			{Text: "web-staging", Help: "a plain Ubuntu host that needs no approval"},
 			{Text: "production", Help: "the group of prod and prod-us"}, {Text: "all", Help: "the group of all clusters"}}}[names]
 	}
-	for _, s := range grammar.CompleteWord(strings.Fields(done), text[len(done):], jobs.Operations, values) {
+	for _, s := range grammar.CompleteWord(strings.Fields(done), text[len(done):], builtin.Operations, values) {
 		out = append(out, workspace.Suggestion{Text: done + s.Text, Help: s.Help})
 	}
 	return out[:min(len(out), 12)]

@@ -6,16 +6,18 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"alsbot/internal/config/window"
 )
 
 // Every value that decides what alsbot does changes the digest; a secret, the
 // file's name and the warnings do not.
 func TestDigest(t *testing.T) {
-	window, err := ParseWindow("Sat 02:00-05:00 Europe/Berlin")
+	saturday, err := window.Parse("Sat 02:00-05:00 Europe/Berlin")
 	if err != nil {
 		t.Fatal(err)
 	}
-	other, err := ParseWindow("Sun 02:00-05:00 Europe/Berlin")
+	other, err := window.Parse("Sun 02:00-05:00 Europe/Berlin")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +26,7 @@ func TestDigest(t *testing.T) {
 			Slack:     Slack{BotToken: "xoxb-one"},
 			Store:     Store{Etcd: Etcd{Endpoints: []string{"https://me:one@10.0.0.2:2379"}}},
 			Access:    Access{Operator: []string{"U1"}},
-			Clusters:  []Cluster{{Name: "prod", Core: "10.0.0.10:22", Windows: []Window{window}}},
+			Clusters:  []Cluster{{Name: "prod", Core: "10.0.0.10:22", Windows: []Window{saturday}}},
 			Schedules: []Schedule{{Name: "nightly", Command: "export cluster"}},
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/internal/config"
+	"alsbot/internal/config/window"
 )
 
 // FuzzLoad checks that any file and variable yield a configuration or a list
@@ -50,7 +51,7 @@ func FuzzParseWindow(f *testing.F) {
 	f.Add("Mon-Fri,Sun 22:00-02:00", int64(0))
 	f.Add("00:00-24:00 Africa/Monrovia", int64(-3_000_000_000))
 	f.Fuzz(func(t *testing.T, text string, sec int64) {
-		w, err := config.ParseWindow(text)
+		w, err := window.Parse(text)
 		if err != nil {
 			return
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"alsbot/internal/config"
+	"alsbot/internal/config/window"
 )
 
 func TestWindow(t *testing.T) {
@@ -31,7 +32,7 @@ func TestWindow(t *testing.T) {
 		{"Sun 02:10-02:20 America/Havana", "2023-03-11 05:16:08Z", "2023-03-12 06:10:00Z"},
 	}
 	for _, tt := range tests {
-		w, err := config.ParseWindow(tt.window)
+		w, err := window.Parse(tt.window)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +55,7 @@ func TestWindow(t *testing.T) {
 func TestWindowRefused(t *testing.T) {
 	for _, text := range []string{"", "Sat", "02:00", "02:00-", "2:00-5:00", "02:00-25:00", "24:00-02:00", "02:00-02:00", "Sat-Funday 02:00-03:00",
 		"Sat, 02:00-03:00", "02:00-03:00 Mars/Base", "02:00-03:00 Local", "Sat 02:00-03:00 UTC again", "02:00-03:00 ../../etc/passwd"} {
-		if w, err := config.ParseWindow(text); err == nil {
+		if w, err := window.Parse(text); err == nil {
 			t.Errorf("%q was read as %v", text, w)
 		}
 	}
@@ -67,7 +68,7 @@ func TestOpens(t *testing.T) {
 		t.Errorf("without windows: %v", got)
 	}
 	for _, text := range []string{"Mon 00:00-01:00", "20:00-21:00"} {
-		w, err := config.ParseWindow(text)
+		w, err := window.Parse(text)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/config"
+	"alsbot/internal/config/window"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
@@ -50,7 +51,7 @@ func (s *situation) behind(state runs.State, ended time.Duration) *situation {
 }
 
 func (s *situation) window(text string) *situation {
-	w, err := config.ParseWindow(text)
+	w, err := window.Parse(text)
 	if err != nil {
 		panic(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"alsbot/internal/config"
+	"alsbot/internal/config/cronline"
 	"alsbot/internal/runs"
 	"alsbot/store"
 )
@@ -161,7 +162,7 @@ func pingsOf(cfg *config.Config) (list []target) {
 // would credit the wrong run.
 func (nf *Notifier) outdated(n runs.Notification) bool {
 	return slices.ContainsFunc(nf.Config.Schedules, func(s config.Schedule) bool {
-		line, err := config.ParseCron(s.Cron)
+		line, err := cronline.Parse(s.Cron)
 		zone, bad := time.LoadLocation(s.Timezone)
 		if runs.PingOf(s.Name) != n.To || err != nil || bad != nil {
 			return false

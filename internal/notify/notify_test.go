@@ -18,6 +18,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/notify"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/bubble"
 	"alsbot/sim/faraway"
 	"alsbot/store"
@@ -273,7 +274,7 @@ func TestGivingUpIsOnRecord(t *testing.T) {
 	}
 	var said []string
 	if err := h.st.View(t.Context(), func(tx store.Tx) error {
-		return runs.EachEntry(tx, func(en runs.Entry) bool { said = append(said, en.Action+" "+en.Run+" "+en.Detail); return true })
+		return auditlog.EachEntry(tx, func(en auditlog.Entry) bool { said = append(said, en.Action+" "+en.Run+" "+en.Detail); return true })
 	}); err != nil {
 		t.Fatal(err)
 	}

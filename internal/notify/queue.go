@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -161,7 +162,7 @@ func (nf *Notifier) giveUp(ctx context.Context, n runs.Notification, why string,
 		if tell {
 			err = nf.tellMissed(tx, n, why)
 		}
-		return errors.Join(err, runs.Notified(tx, n), runs.Note(tx, runs.Entry{
+		return errors.Join(err, runs.Notified(tx, n), auditlog.Note(tx, auditlog.Entry{
 			By: runs.System, Action: "not notified", Run: n.Run, Cluster: n.Cluster, Detail: fmt.Sprintf("%s: %s", n.To, why)}))
 	})
 }

@@ -11,13 +11,13 @@ import (
 // Record appends a decision about a run to the audit log, in the transaction that makes the decision. Within a transition of that
 // run, the entry covers everything that the transition changes.
 func Record(tx store.Tx, by Principal, action, run, detail string) error {
-	en := Entry{By: by, Action: action, Detail: detail}
+	en := auditlog.Entry{By: by, Action: action, Detail: detail}
 	// A transition wraps its transaction in a revision, which writes the entries once the record is stored.
 	if rev, ok := tx.(*revision); ok && rev.run == run {
 		rev.decisions = append(rev.decisions, en)
 		return nil
 	}
-	return (&revision{Tx: tx, run: run, decisions: []Entry{en}}).close(by)
+	return (&revision{Tx: tx, run: run, decisions: []auditlog.Entry{en}}).close(by)
 }
 
 // recordAsked appends the first entry of a run that has just been stored. The digest covers the stored form. A bare request has
@@ -31,7 +31,7 @@ func recordAsked(tx store.Tx, r *Run) error {
 	if !bare || bytes.Contains(raw, []byte(`\ufffd`)) || bytes.ContainsRune(raw, utf8.RuneError) {
 		return Record(tx, r.By, auditlog.ActionAsked, r.ID, r.Text)
 	}
-	rev := revision{Tx: tx, run: r.ID, decisions: []Entry{{By: r.By, Action: auditlog.ActionAsked, Detail: r.Text}}}
+	rev := revision{Tx: tx, run: r.ID, decisions: []auditlog.Entry{{By: r.By, Action: auditlog.ActionAsked, Detail: r.Text}}}
 	return rev.closeWith(*r, r.By)
 }
 
@@ -40,7 +40,7 @@ type revision struct {
 	store.Tx
 	run       string
 	was       string // was is the run's digest before the change.
-	decisions []Entry
+	decisions []auditlog.Entry
 }
 
 // revise lets fn change the stored run r and its approval, and then writes the entries that fn has recorded. If the digest changes
@@ -72,7 +72,7 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 		return err
 	}
 	if now != rev.was && len(rev.decisions) == 0 {
-		rev.decisions = []Entry{{By: by, Action: auditlog.ActionChanged}}
+		rev.decisions = []auditlog.Entry{{By: by, Action: auditlog.ActionChanged}}
 	}
 	for _, en := range rev.decisions {
 		en.Run = r.ID

@@ -1,8 +1,6 @@
 package runs
 
 import (
-	"context"
-
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/patch/ospatch"
@@ -10,24 +8,9 @@ import (
 	"alsbot/store"
 )
 
-type (
-	// Change is what the entries of a run's start and end record for the list of changes.
-	Change = auditlog.Change
-	// Chain is what WalkAudit has found of the hash chain.
-	Chain = auditlog.Chain
-)
-
-// WalkAudit checks the hash chain, and calls fn with each readable entry, oldest first. Its memory doesn't grow with the log.
-func WalkAudit(ctx context.Context, st store.Store, fn func(Entry)) (Chain, error) {
-	return auditlog.Walk(ctx, st, fn)
-}
-
-// EntryAt returns the entry with a sequence number that WalkAudit has given.
-func EntryAt(tx store.Tx, seq uint64) (Entry, error) { return auditlog.EntryAt(tx, seq) }
-
 // changeAt returns what an entry with this action records of a run. It is nil unless the action is the run's start, or the end of a
 // change that has a verdict.
-func changeAt(tx store.Tx, r Run, action string) (*Change, error) {
+func changeAt(tx store.Tx, r Run, action string) (*auditlog.Change, error) {
 	switch {
 	case action != string(r.State): // Only the entry of a new state has that state as its action.
 	case r.State == Running:
@@ -35,7 +18,7 @@ func changeAt(tx store.Tx, r Run, action string) (*Change, error) {
 		c.ByHost = r.patchesOS()
 		return &c, err
 	case r.State.Final() && r.Effect != model.Read && !r.Started.IsZero() && r.Verdict != nil:
-		c := &Change{}
+		c := &auditlog.Change{}
 		if r.State == Succeeded {
 			c.Summary = auditlog.Cut(r.Verdict.Summary, maxSummaryBytes)
 		}
@@ -53,14 +36,14 @@ func changeAt(tx store.Tx, r Run, action string) (*Change, error) {
 const maxSummaryBytes = 2000
 
 // ChangeOf returns what the audit log records when a run starts.
-func ChangeOf(tx store.Tx, r Run) (c Change, err error) {
+func ChangeOf(tx store.Tx, r Run) (c auditlog.Change, err error) {
 	if r.Effect == model.Read || r.Request.Dry {
-		return Change{Effect: string(model.Read)}, nil
+		return auditlog.Change{Effect: string(model.Read)}, nil
 	}
 	bare := r.Request
 	bare.Reason = ""
 	bare.Cluster = ""
-	c = Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: bare.Command(),
+	c = auditlog.Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: bare.Command(),
 		Reason: r.Request.Reason, OnlyBacksUp: r.work().OnlyBacksUp()}
 	if r.Plan != nil {
 		for _, s := range ops.SoftwareOf(*r.Plan) {

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -16,7 +17,7 @@ var approvals = store.Bucket[runs.Approval]{Name: "approvals"}
 
 // verify checks the audit log of a rig.
 func verify(h *enginetest.Rig) (runs.Verified, error) {
-	return runs.VerifyAudit(h.T.Context(), h.Store, runs.AuditHead{})
+	return runs.VerifyAudit(h.T.Context(), h.Store, auditlog.AuditHead{})
 }
 
 // update changes the store as something else than alsbot would.

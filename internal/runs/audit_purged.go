@@ -21,8 +21,8 @@ func notePurged(tx store.Tx, r Run) error {
 		if len(purged) == 0 {
 			continue
 		}
-		err := auditlog.Note(tx, Entry{By: System, Action: auditlog.ActionPurged, Run: r.ID, Cluster: r.Request.Cluster,
-			Detail: "on " + model.NodeName(s.Step.Turn.Node) + ": " + prose.UpToThree(purged), Change: &Change{Software: purged}})
+		err := auditlog.Note(tx, auditlog.Entry{By: System, Action: auditlog.ActionPurged, Run: r.ID, Cluster: r.Request.Cluster,
+			Detail: "on " + model.NodeName(s.Step.Turn.Node) + ": " + prose.UpToThree(purged), Change: &auditlog.Change{Software: purged}})
 		if err != nil {
 			return err
 		}

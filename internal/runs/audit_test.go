@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/store"
 )
@@ -17,7 +18,7 @@ import (
 func TestAuditChain(t *testing.T) {
 	h := enginetest.New(t, nil)
 	h.Until(h.Run("U0DAN", "version"), runs.Succeeded)
-	v, err := runs.VerifyAudit(t.Context(), h.Store, runs.AuditHead{})
+	v, err := runs.VerifyAudit(t.Context(), h.Store, auditlog.AuditHead{})
 	if err != nil || v.Entries < 3 {
 		t.Fatalf("%d entries, %v", v.Entries, err)
 	}
@@ -34,7 +35,7 @@ func TestAuditChain(t *testing.T) {
 			bad := append([]byte{}, v...)
 			bad[i] ^= 1
 			put(bad)
-			if _, err := runs.VerifyAudit(t.Context(), h.Store, runs.AuditHead{}); err == nil || !strings.Contains(err.Error(), "alsbot snapshot FILE") {
+			if _, err := runs.VerifyAudit(t.Context(), h.Store, auditlog.AuditHead{}); err == nil || !strings.Contains(err.Error(), "alsbot snapshot FILE") {
 				t.Fatalf("a changed byte %d of entry %s was not noticed: %s", i, k, bad)
 			}
 		}
@@ -55,7 +56,7 @@ func chained(t *testing.T) (h *enginetest.Rig, lines []string) {
 func exported(h *enginetest.Rig) []string {
 	h.T.Helper()
 	var b strings.Builder
-	if err := runs.ExportAudit(h.T.Context(), h.Store, &b); err != nil {
+	if err := auditlog.ExportAudit(h.T.Context(), h.Store, &b); err != nil {
 		h.T.Fatal(err)
 	}
 	return strings.Split(strings.TrimSuffix(b.String(), "\n"), "\n")
@@ -66,10 +67,10 @@ func exported(h *enginetest.Rig) []string {
 func TestHead(t *testing.T) {
 	t.Parallel()
 	h, lines := chained(t)
-	heads := make([]runs.AuditHead, len(lines))
+	heads := make([]auditlog.AuditHead, len(lines))
 	for i, line := range lines {
 		var err error
-		if heads[i], err = runs.HeadOf([]byte(line)); err != nil {
+		if heads[i], err = auditlog.HeadOf([]byte(line)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := runs.VerifyAudit(t.Context(), h.Store, heads[i]); err != nil {
@@ -80,21 +81,21 @@ func TestHead(t *testing.T) {
 	if v, err := verify(h); err != nil || v.Head != last || v.Entries != last.Seq {
 		t.Errorf("%+v, %v", v, err)
 	}
-	if read, err := runs.ParseHead(last.String()); err != nil || read != last {
+	if read, err := auditlog.ParseHead(last.String()); err != nil || read != last {
 		t.Errorf("%v, %v", read, err)
 	}
-	says := func(head runs.AuditHead, text string) {
+	says := func(head auditlog.AuditHead, text string) {
 		t.Helper()
 		if _, err := runs.VerifyAudit(t.Context(), h.Store, head); err == nil || !strings.Contains(err.Error(), text) || !strings.Contains(err.Error(), "alsbot snapshot FILE") {
 			t.Errorf("%s: %v", head, err)
 		}
 	}
-	says(runs.AuditHead{Seq: 1, Hash: last.Hash}, "Entry 1 of its log (asked, ")
-	says(runs.AuditHead{Seq: last.Seq + 1, Hash: last.Hash}, "Its log ends at entry "+strconv.FormatUint(last.Seq, 10))
+	says(auditlog.AuditHead{Seq: 1, Hash: last.Hash}, "Entry 1 of its log (asked, ")
+	says(auditlog.AuditHead{Seq: last.Seq + 1, Hash: last.Hash}, "Its log ends at entry "+strconv.FormatUint(last.Seq, 10))
 	update(h, func(tx store.Tx) error { return tx.Delete("audit", fmt.Sprintf("%016x", last.Seq)) })
 	says(last, "and doesn't have entry "+strconv.FormatUint(last.Seq, 10))
 	for _, bad := range []string{"", "1", "x:" + last.Hash, "0:" + last.Hash, "-1:" + last.Hash, "1:" + last.Hash[1:], "1:" + strings.ToUpper(last.Hash), "1:" + last.Hash + " ", "99999999999999999999:" + last.Hash} {
-		if _, err := runs.ParseHead(bad); err == nil || !strings.Contains(err.Error(), "write SEQ:HASH") {
+		if _, err := auditlog.ParseHead(bad); err == nil || !strings.Contains(err.Error(), "write SEQ:HASH") {
 			t.Errorf("%q is taken for a head: %v", bad, err)
 		}
 	}
@@ -142,7 +143,7 @@ func TestExport(t *testing.T) {
 	odd := "a \u202eb\u009b31m\x1b[31m \xff\xfe <!channel>\n\u0085\u007f"
 	update(h, func(tx store.Tx) error {
 		for range 2500 {
-			if err := runs.Note(tx, runs.Entry{By: runs.Principal{ID: odd, Handle: odd}, Action: "tested", Cluster: odd, Run: odd, Detail: odd}); err != nil {
+			if err := auditlog.Note(tx, auditlog.Entry{By: runs.Principal{ID: odd, Handle: odd}, Action: "tested", Cluster: odd, Run: odd, Detail: odd}); err != nil {
 				return err
 			}
 		}
@@ -158,7 +159,7 @@ func TestExport(t *testing.T) {
 	}
 	prev := ""
 	for i, line := range lines {
-		var en runs.Entry
+		var en auditlog.Entry
 		if err := json.Unmarshal([]byte(line), &en); err != nil || en.Seq != uint64(i+1) || en.Prev != prev {
 			t.Fatalf("line %d: %+v, %v", i+1, en, err)
 		}

@@ -15,17 +15,17 @@ import (
 
 // Verified describes what VerifyAudit has found intact.
 type Verified struct {
-	Entries uint64    `json:"entries"`
-	Head    AuditHead `json:"head"`    // Head is the newest entry.
-	Runs    int       `json:"runs"`    // Runs counts the records that match their newest entries.
-	Earlier int       `json:"earlier"` // Earlier counts the runs whose entries come from a version without digests.
+	Entries uint64             `json:"entries"`
+	Head    auditlog.AuditHead `json:"head"`    // Head is the newest entry.
+	Runs    int                `json:"runs"`    // Runs counts the records that match their newest entries.
+	Earlier int                `json:"earlier"` // Earlier counts the runs whose entries come from a version without digests.
 }
 
 // VerifyAudit checks the hash chain of the audit log, and compares the records of runs and approvals with it. The error names the
 // first entry that was changed, removed or inserted. If the chain is intact, it names the runs whose records were tampered with. If
 // head is not zero, the log must contain exactly that entry.
-func VerifyAudit(ctx context.Context, st store.Store, head AuditHead) (Verified, error) {
-	v := verifier{newest: map[string]Entry{}}
+func VerifyAudit(ctx context.Context, st store.Store, head auditlog.AuditHead) (Verified, error) {
+	v := verifier{newest: map[string]auditlog.Entry{}}
 	err := st.View(ctx, func(tx store.Tx) error {
 		if err := tx.Scan(auditlog.Bucket.Name, "", "", false, v.link); err != nil || v.broken {
 			return err // After a break in the chain, nothing can be verified.
@@ -54,9 +54,9 @@ const maxComplaints = 20
 // verifier is one reading of the log and of the records.
 type verifier struct {
 	Verified
-	last       Entry            // last is the end of the intact part of the chain.
-	broken     bool             // broken is true if the entry after last is damaged.
-	newest     map[string]Entry // newest has the newest decision about each run.
+	last       auditlog.Entry            // last is the end of the intact part of the chain.
+	broken     bool                      // broken is true if the entry after last is damaged.
+	newest     map[string]auditlog.Entry // newest has the newest decision about each run.
 	complaints []string
 }
 
@@ -78,7 +78,7 @@ func (v *verifier) link(key string, raw []byte) bool {
 }
 
 // decision follows the digest of a run from one entry to the next.
-func (v *verifier) decision(en Entry) {
+func (v *verifier) decision(en auditlog.Entry) {
 	// Covers is the run's digest. The first release, whose entries have Form 0, recorded decisions without it.
 	if en.Run == "" || en.Form != 0 && en.Covers == "" {
 		return // A note has no digest.
@@ -87,7 +87,7 @@ func (v *verifier) decision(en Entry) {
 		v.complain("run %s: its record was changed between audit entry %d (%s) and entry %d (%s)",
 			en.Run, before.Seq, auditlog.Describe(before), en.Seq, auditlog.Describe(en))
 	}
-	v.newest[en.Run] = Entry{Seq: en.Seq, At: en.At, Action: en.Action, Covers: en.Covers}
+	v.newest[en.Run] = auditlog.Entry{Seq: en.Seq, At: en.At, Action: en.Action, Covers: en.Covers}
 	if en.Action == auditlog.ActionRemoved {
 		delete(v.newest, en.Run)
 	}

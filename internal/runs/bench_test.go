@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -34,7 +35,7 @@ func BenchmarkVerifyAudit(b *testing.B) {
 					return err
 				}
 				for range 5 {
-					if err := runs.Note(tx, runs.Entry{By: r.By, Action: "approved", Run: r.ID, Detail: r.Digest}); err != nil {
+					if err := auditlog.Note(tx, auditlog.Entry{By: r.By, Action: "approved", Run: r.ID, Detail: r.Digest}); err != nil {
 						return err
 					}
 				}
@@ -45,7 +46,7 @@ func BenchmarkVerifyAudit(b *testing.B) {
 		}
 	}
 	for b.Loop() {
-		if v, err := runs.VerifyAudit(b.Context(), st, runs.AuditHead{}); err != nil || v.Runs != 10_000 || v.Entries != 60_000 {
+		if v, err := runs.VerifyAudit(b.Context(), st, auditlog.AuditHead{}); err != nil || v.Runs != 10_000 || v.Entries != 60_000 {
 			b.Fatalf("%+v, %v", v, err)
 		}
 	}
@@ -63,7 +64,7 @@ func BenchmarkEntriesOf(b *testing.B) {
 	defer st.Close()
 	if err := st.Update(b.Context(), func(tx store.Tx) error {
 		for i := range 60_000 {
-			if err := runs.Note(tx, runs.Entry{Action: "asked", Run: fmt.Sprint(i), Detail: "patch install @prod"}); err != nil {
+			if err := auditlog.Note(tx, auditlog.Entry{Action: "asked", Run: fmt.Sprint(i), Detail: "patch install @prod"}); err != nil {
 				return err
 			}
 		}
@@ -73,7 +74,7 @@ func BenchmarkEntriesOf(b *testing.B) {
 	}
 	for b.Loop() {
 		if err := st.View(b.Context(), func(tx store.Tx) error {
-			list, _, err := runs.EntriesOf(tx, "0", 40)
+			list, _, err := auditlog.EntriesOf(tx, "0", 40)
 			if len(list) != 1 {
 				b.Fatalf("%+v", list)
 			}

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -31,7 +31,7 @@ func TestTheHeadBelongsToTheStoresOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	note(t, st, "one")
-	head := runs.HeadFile{Path: filepath.Join(dir, "head"), Store: path}
+	head := auditlog.HeadFile{Path: filepath.Join(dir, "head"), Store: path}
 	if err := head.Keep(t.Context(), st); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -22,15 +23,15 @@ func TestTheHeadBesideTheStore(t *testing.T) {
 	open := func(name string, entries ...string) store.Store {
 		return noted(t, filepath.Join(dir, name), entries...)
 	}
-	head := runs.HeadFile{Path: filepath.Join(dir, "head")}
+	head := auditlog.HeadFile{Path: filepath.Join(dir, "head")}
 	st, older, snapshot := open("present", "one", "two"), open("older", "one"), open("snapshot", "one", "snapshot")
 	if err := head.Check(t.Context(), st); err != nil {
 		t.Errorf("without a file: %v", err)
 	}
-	if err := head.Check(t.Context(), snapshot); !errors.Is(err, runs.ErrHead) {
+	if err := head.Check(t.Context(), snapshot); !errors.Is(err, auditlog.ErrHead) {
 		t.Errorf("a snapshot without a file: %v", err)
 	}
-	if err := (runs.HeadFile{Path: head.Path, Shared: true}).Check(t.Context(), snapshot); err != nil {
+	if err := (auditlog.HeadFile{Path: head.Path, Shared: true}).Check(t.Context(), snapshot); err != nil {
 		t.Errorf("another replica took a snapshot: %v", err)
 	}
 	if err := head.Keep(t.Context(), st); err != nil {
@@ -45,7 +46,7 @@ func TestTheHeadBesideTheStore(t *testing.T) {
 		want string
 	}{{older, "the store is older. Its log ends at entry 1 (one"}, {open("other", "a", "b", "c"), "it is a different store, or it was rewritten"}} {
 		for _, err := range []error{head.Check(t.Context(), c.st), head.Keep(t.Context(), c.st)} {
-			if !errors.Is(err, runs.ErrHead) || !strings.Contains(err.Error(), c.want) {
+			if !errors.Is(err, auditlog.ErrHead) || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("not %q: %v", c.want, err)
 			}
 		}
@@ -74,7 +75,7 @@ func TestTheHeadBesideTheStore(t *testing.T) {
 	if err := os.WriteFile(head.Path, []byte("12:abc\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := head.Check(t.Context(), st); !errors.Is(err, runs.ErrHead) || !strings.Contains(err.Error(), "cannot be read") {
+	if err := head.Check(t.Context(), st); !errors.Is(err, auditlog.ErrHead) || !strings.Contains(err.Error(), "cannot be read") {
 		t.Errorf("an unreadable file: %v", err)
 	}
 }
@@ -85,7 +86,7 @@ func TestTheHeadIsKeptFromTheStart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	st := noted(t, filepath.Join(dir, "a.db"), "one")
-	head := runs.HeadFile{Path: filepath.Join(dir, "head")}
+	head := auditlog.HeadFile{Path: filepath.Join(dir, "head")}
 	follow(t, head, st)
 	awaitHead(t, head, 1)
 }
@@ -95,7 +96,7 @@ func TestTheHeadIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	st := noted(t, filepath.Join(dir, "a.db"), "one")
-	head := runs.HeadFile{Path: filepath.Join(dir, "later", "head")}
+	head := auditlog.HeadFile{Path: filepath.Join(dir, "later", "head")}
 	said := follow(t, head, st)
 	if err := <-said; err == nil {
 		t.Error("no trouble was reported")
@@ -110,7 +111,7 @@ func TestTheHeadIsTriedAgain(t *testing.T) {
 }
 
 // follow runs Follow until the test ends, and returns what it reports.
-func follow(t *testing.T, head runs.HeadFile, st store.Store) <-chan error {
+func follow(t *testing.T, head auditlog.HeadFile, st store.Store) <-chan error {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	said, done := make(chan error, 10), make(chan struct{})
@@ -125,7 +126,7 @@ func follow(t *testing.T, head runs.HeadFile, st store.Store) <-chan error {
 	return said
 }
 
-func awaitHead(t *testing.T, head runs.HeadFile, seq uint64) {
+func awaitHead(t *testing.T, head auditlog.HeadFile, seq uint64) {
 	t.Helper()
 	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
 		kept, err := head.Read()
@@ -154,7 +155,7 @@ func note(t *testing.T, st store.Store, actions ...string) {
 	t.Helper()
 	for _, action := range actions {
 		if err := st.Update(t.Context(), func(tx store.Tx) error {
-			return runs.Note(tx, runs.Entry{By: runs.System, Action: action})
+			return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: action})
 		}); err != nil {
 			t.Fatal(err)
 		}

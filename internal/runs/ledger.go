@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/records/clusterkeys"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -334,7 +335,7 @@ func (r *Run) doubtRestored(tx store.Tx) (err error) {
 	if r.State != Void || slices.ContainsFunc(r.Steps, StepRecord.OnNode) {
 		return nil
 	}
-	r.MayHaveRun, err = RestoredSince(tx, r.Asked)
+	r.MayHaveRun, err = auditlog.RestoredSince(tx, r.Asked)
 	// A run that offers a new request keeps its own advice.
 	if r.MayHaveRun && len(r.Next.Offers) == 0 {
 		r.Next = model.Advise("It may have run before the store was restored, and may still run. To find out, run %s on the alsbot host.", model.Typed("alsbot reconcile"))

@@ -33,7 +33,7 @@ func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) err
 			ids = append(ids, id)
 		}
 	}
-	err := EachEntry(tx, func(en Entry) bool {
+	err := auditlog.EachEntry(tx, func(en auditlog.Entry) bool {
 		// Entries of early versions name no cluster.
 		if cluster == "" || en.Cluster == "" || en.Cluster == cluster {
 			add(en.Run)

@@ -62,13 +62,13 @@ func (l *Ledger) FlushRefusals(ctx context.Context, all bool) error {
 	return l.noteAll(ctx, entries)
 }
 
-func (l *Ledger) noteAll(ctx context.Context, entries []Entry) error {
+func (l *Ledger) noteAll(ctx context.Context, entries []auditlog.Entry) error {
 	if len(entries) == 0 {
 		return nil
 	}
 	return l.st.Update(ctx, func(tx store.Tx) error {
 		for _, en := range entries {
-			if err := Note(tx, en); err != nil {
+			if err := auditlog.Note(tx, en); err != nil {
 				return err
 			}
 		}
@@ -77,7 +77,7 @@ func (l *Ledger) noteAll(ctx context.Context, entries []Entry) error {
 }
 
 // count counts one refusal and returns the entries that are due.
-func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
+func (rs *refusals) count(f Refusal, now time.Time) (due []auditlog.Entry) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	const onlyIfDue = false
@@ -115,7 +115,7 @@ func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
 }
 
 // flush ends a window that is over, or with all any window, and returns what it has counted beyond its entries.
-func (rs *refusals) flush(now time.Time, all bool) (due []Entry) {
+func (rs *refusals) flush(now time.Time, all bool) (due []auditlog.Entry) {
 	if !all && now.Before(rs.until) {
 		return nil
 	}
@@ -139,6 +139,6 @@ func times(n int) string {
 	return fmt.Sprintf("%d more times", n)
 }
 
-func (f Refusal) entry(detail string) Entry {
-	return Entry{By: f.By, Action: auditlog.ActionRefused, Run: f.Run, Cluster: f.Cluster, Detail: detail}
+func (f Refusal) entry(detail string) auditlog.Entry {
+	return auditlog.Entry{By: f.By, Action: auditlog.ActionRefused, Run: f.Run, Cluster: f.Cluster, Detail: detail}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -32,7 +33,7 @@ func details(t *testing.T, st store.Store) (list []string) {
 	t.Helper()
 	if err := st.View(t.Context(), func(tx store.Tx) error {
 		list = nil
-		return runs.EachEntry(tx, func(en runs.Entry) bool {
+		return auditlog.EachEntry(tx, func(en auditlog.Entry) bool {
 			list = append([]string{en.By.ID + " " + en.Action + " " + en.Detail}, list...)
 			return true
 		})
@@ -86,7 +87,7 @@ func TestRefusalsFold(t *testing.T) {
 			t.Fatalf("the next window, at a stop: %q", got)
 		}
 		flush(true)
-		if _, err := runs.VerifyAudit(t.Context(), st, runs.AuditHead{}); err != nil || len(details(t, st)) != 5 {
+		if _, err := runs.VerifyAudit(t.Context(), st, auditlog.AuditHead{}); err != nil || len(details(t, st)) != 5 {
 			t.Errorf("%q, %v", details(t, st), err)
 		}
 	})

@@ -43,8 +43,8 @@ func RenameAll(tx store.Tx, present map[string]string) (found []string, err erro
 	found = slices.Sorted(maps.Keys(names))
 	for _, from := range found {
 		to := names[from]
-		entry := Entry{By: System, Action: auditlog.ActionRenamed, Cluster: to, Detail: names.say(from)}
-		err = errors.Join(err, renameBackups(tx, from, to), Note(tx, entry))
+		entry := auditlog.Entry{By: System, Action: auditlog.ActionRenamed, Cluster: to, Detail: names.say(from)}
+		err = errors.Join(err, renameBackups(tx, from, to), auditlog.Note(tx, entry))
 	}
 	return found, err
 }

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/records/leftroles"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/faraway"
 	"alsbot/sim/sweep"
@@ -57,7 +58,7 @@ func TestNothingKeepsAFormerName(t *testing.T) {
 	}
 	rename(true)
 	rename(false)
-	if v, err := runs.VerifyAudit(t.Context(), st, runs.AuditHead{}); err != nil || v.Runs < len(ids) {
+	if v, err := runs.VerifyAudit(t.Context(), st, auditlog.AuditHead{}); err != nil || v.Runs < len(ids) {
 		t.Errorf("the audit log: %+v, %v", v, err)
 	}
 	patches, _, err := runs.NewLedger(st).Load(t.Context(), ids[1])

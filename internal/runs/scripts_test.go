@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -93,7 +94,7 @@ func TestAScriptIsStoredOnceForAsLongAsARunHasIt(t *testing.T) {
 	if n := recordsWith(t, st, ""); n != 0 {
 		t.Errorf("%d records have outlasted the last run", n)
 	}
-	if _, err := runs.VerifyAudit(t.Context(), st, runs.AuditHead{}); err != nil {
+	if _, err := runs.VerifyAudit(t.Context(), st, auditlog.AuditHead{}); err != nil {
 		t.Error(err)
 	}
 }
@@ -111,7 +112,7 @@ func TestTheAuditNamesADamagedScript(t *testing.T) {
 			hit := createWithScript(t, st, "hit", text, 11)
 			spared := createWithScript(t, st, "spared", scriptThatSays("goodbye"), 1)
 			commit(t, st, damage)
-			found, err := runs.VerifyAudit(t.Context(), st, runs.AuditHead{})
+			found, err := runs.VerifyAudit(t.Context(), st, auditlog.AuditHead{})
 			if err == nil || !strings.Contains(err.Error(), "run hit: the script greet ("+hash[:12]) || found.Runs != 1 {
 				t.Errorf("%d runs match: %v", found.Runs, err)
 			}
@@ -120,7 +121,7 @@ func TestTheAuditNamesADamagedScript(t *testing.T) {
 			readsBack(t, l, createWithScript(t, st, "new", text, 1))
 			readsBack(t, l, hit)
 			var log strings.Builder
-			if err := runs.ExportAudit(t.Context(), st, &log); err != nil || strings.Count(log.String(), hash+" was "+name) != 1 {
+			if err := auditlog.ExportAudit(t.Context(), st, &log); err != nil || strings.Count(log.String(), hash+" was "+name) != 1 {
 				t.Errorf("the repair isn't in the audit log once: %v\n%s", err, &log)
 			}
 		})

@@ -15,8 +15,8 @@ type Directory interface {
 	Person(ctx context.Context, user string, f Freshness) (Person, error)
 	// Closed returns a clause that says why a channel accepts no messages. It returns "" if the last message was accepted.
 	Closed(channel string) string
-	// Company returns a warning if another program shares the Slack app and receives some of its commands, and otherwise "".
-	Company() string
+	// SharedAppWarning returns a warning if another program shares the Slack app and receives some of its commands, and otherwise "".
+	SharedAppWarning() string
 }
 
 // Freshness says how old an answer of the directory may be.

@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/store"
@@ -52,7 +53,7 @@ func (c call) acceptLoss(ctx context.Context, cluster, id string) (ans reply.Ans
 		if c.req.Reason != "" {
 			detail += ": " + c.req.Reason
 		}
-		return errors.Join(err, runs.Note(tx, runs.Entry{By: c.By, Action: "loss_accepted", Cluster: in.Name, Detail: detail}))
+		return errors.Join(err, auditlog.Note(tx, auditlog.Entry{By: c.By, Action: "loss_accepted", Cluster: in.Name, Detail: detail}))
 	})
 	return ans, err
 }

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/access"
 	"alsbot/jobs/reply"
 	"alsbot/store"
@@ -44,14 +45,14 @@ func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 	if id := c.req.Arg(0); id != "" {
 		return c.auditOf(ctx, seen, id)
 	}
-	var list []runs.Entry
-	var head runs.Entry
+	var list []auditlog.Entry
+	var head auditlog.Entry
 	more := false
 	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
-		if head, err = runs.LastEntry(tx); err != nil {
+		if head, err = auditlog.LastEntry(tx); err != nil {
 			return err
 		}
-		return runs.EachEntry(tx, func(en runs.Entry) bool {
+		return auditlog.EachEntry(tx, func(en auditlog.Entry) bool {
 			if (seen.shows(c.clusterOf(tx, en)) || seen.showsGroupRun(tx, en)) && !en.OfRenaming() {
 				list = append(list, en)
 			}
@@ -79,12 +80,12 @@ func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 
 // auditOf shows the entries of one run, also of one that retention has removed.
 func (h *Handler) auditOf(ctx context.Context, seen auditScope, id string) (reply.Answer, error) {
-	var list []runs.Entry
+	var list []auditlog.Entry
 	older := false
 	ofGroup := false
 	cluster := ""
 	err := h.Store.View(ctx, func(tx store.Tx) (err error) {
-		list, older, err = runs.EntriesOf(tx, id, maxEntriesOfRun)
+		list, older, err = auditlog.EntriesOf(tx, id, maxEntriesOfRun)
 		for _, en := range list {
 			cluster = cmp.Or(cluster, h.clusterOf(tx, en))
 			ofGroup = ofGroup || seen.showsGroupRun(tx, en)
@@ -117,7 +118,7 @@ type auditScope struct {
 func (s auditScope) shows(cluster string) bool { return s.operates[cluster] || s.all }
 
 // showsGroupRun reports whether an entry belongs to a run on a group, all of whose members are shown.
-func (s auditScope) showsGroupRun(tx store.Tx, en runs.Entry) bool {
+func (s auditScope) showsGroupRun(tx store.Tx, en auditlog.Entry) bool {
 	if en.Cluster != "" || en.Run == "" {
 		return false
 	}
@@ -150,7 +151,7 @@ func (c call) auditScope(ctx context.Context) (auditScope, error) {
 
 // clusterOf returns the cluster of an entry, which may have got another name since. An entry of an
 // earlier version names only its run.
-func (h *Handler) clusterOf(tx store.Tx, en runs.Entry) string {
+func (h *Handler) clusterOf(tx store.Tx, en auditlog.Entry) string {
 	if c, ok := h.Config.Cluster(en.Cluster); ok {
 		return c.Name
 	}
@@ -161,7 +162,7 @@ func (h *Handler) clusterOf(tx store.Tx, en runs.Entry) string {
 	return r.Request.Cluster
 }
 
-func entryTable(list []runs.Entry, detail int) *table {
+func entryTable(list []auditlog.Entry, detail int) *table {
 	t := newTable("ENTRY", "AT", "BY", "WHAT", "RUN", "DETAIL")
 	for _, en := range list {
 		text := reply.OneLine(en.Detail)

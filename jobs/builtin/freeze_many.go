@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/health/report"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/when"
 	"alsbot/jobs/access"
 	"alsbot/jobs/reply"
@@ -91,7 +92,7 @@ func (c call) announce(tx store.Tx, action string, all []freezeNews, sum func([]
 	told := map[string]bool{}
 	for _, n := range all {
 		said = append(said, n.says)
-		err = errors.Join(err, runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: n.in.Name, Detail: n.says}))
+		err = errors.Join(err, auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: n.in.Name, Detail: n.says}))
 		together := slices.DeleteFunc(slices.Clone(all), func(o freezeNews) bool { return o.in.Channel != n.in.Channel })
 		text := n.says
 		if sum != nil && len(together) > 1 {

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/notify/announce"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/span"
 	"alsbot/internal/text/when"
@@ -251,7 +252,7 @@ func (c call) noteMute(tx store.Tx, action string, s subject, until string) erro
 	if c.req.Reason != "" {
 		detail += ": " + c.req.Reason
 	}
-	err := runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: s.cluster, Detail: detail})
+	err := auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: s.cluster, Detail: detail})
 	row := runs.Outgoing{Kind: runs.TellChannel, Cluster: s.cluster, Solved: true,
 		Text: strings.TrimSpace(fmt.Sprintf("%s %s has %s %s %s", model.IconKnown, c.By.Name(), action, s, until)) + "."}
 	if in, _ := c.Config.Cluster(s.cluster); in.Channel != "" {

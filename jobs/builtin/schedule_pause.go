@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/access"
 	"alsbot/jobs/reply"
 	"alsbot/store"
@@ -130,7 +131,7 @@ func (c call) storePause(tx store.Tx, s config.Schedule, st runs.Schedule) (one 
 		}
 	}
 	return one, errors.Join(err, runs.Schedules.Put(tx, s.Key(), st),
-		runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: s.Cluster, Detail: "schedule " + s.Name}))
+		auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: s.Cluster, Detail: "schedule " + s.Name}))
 }
 
 // tellSwitched posts one message in each channel whose reports stop or resume. It names only that channel's clusters.

@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/access"
 	"alsbot/store"
 )
@@ -37,13 +38,13 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		return seen.Has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(seen, access.AllClusters)
 	}
 	err = rp.Store.View(ctx, func(tx store.Tx) error {
-		d = report.Daily{From: from, To: to, Late: late, Own: rp.Rights.Directory.Company()}
+		d = report.Daily{From: from, To: to, Late: late, Own: rp.Rights.Directory.SharedAppWarning()}
 		ours = map[string][]report.Ran{}
 		if r.Slot.IsZero() { // A schedule has its own zone.
 			d.Zone = sharedZone(seen)
 		}
 		// These times enclose the period whose records a restore of the store has lost.
-		lostFrom, lostTo, err := runs.Forgotten(tx, from)
+		lostFrom, lostTo, err := auditlog.Forgotten(tx, from)
 		for _, c := range seen {
 			day := report.Day{Name: c.Name}
 			for _, channel := range rp.Config.ChannelsOf(c) {
@@ -66,7 +67,7 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		for _, p := range own.Needy().All {
 			d.Own = strings.TrimPrefix(d.Own+"; "+p.Text, "; ")
 		}
-		head, bad := runs.LastEntry(tx)
+		head, bad := auditlog.LastEntry(tx)
 		d.Audit = fmt.Sprintf("%d:%s", head.Seq, head.Hash)
 		return errors.Join(err, bad, rp.runsOf(tx, r.ID, &d, ours, covered), rp.slotsOf(ctx, tx, &d, covered),
 			rp.comingOf(tx, &d, seen, covered))

@@ -16,7 +16,7 @@ import (
 	"alsbot/executor/fanout"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/worker"
 	"alsbot/store"
 )
 
@@ -107,7 +107,7 @@ func (u *Upkeep) cleanNode(ctx context.Context, r *runs.Run, steps []runs.StepRe
 // are gone.
 func (u *Upkeep) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
-	t = jobs.Sent(t, s) // Use the runs directory to which the step was sent, whatever the config says now.
+	t = worker.TargetAsSent(t, s) // Use the runs directory to which the step was sent, whatever the config says now.
 	if err == nil && down[t.InCluster("")] {
 		return false
 	}

@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/model/backups"
 	"alsbot/internal/records/copystore"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -251,7 +252,7 @@ func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Place, cluster
 	}
 	u.log.Info("retention has removed a copy", "run", b.Run, "file", b.Path)
 	return true, u.st.Update(ctx, func(tx store.Tx) error {
-		return runs.Note(tx, runs.Entry{By: runs.System, Action: "copy removed", Run: b.Run, Cluster: cluster, Detail: "retention: " + b.Path})
+		return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "copy removed", Run: b.Run, Cluster: cluster, Detail: "retention: " + b.Path})
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/worker"
 	"alsbot/store"
 )
 
@@ -18,12 +18,12 @@ import (
 func (u *Upkeep) resolveLostStep(ctx context.Context, r *runs.Run, i int, down unreachable) (known bool, err error) {
 	s := r.Steps[i]
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
-	t = jobs.Sent(t, s) // Use the runs directory to which the step was sent.
+	t = worker.TargetAsSent(t, s) // Use the runs directory to which the step was sent.
 	if err != nil || down[t] {
 		return false, err
 	}
 	// The config now leads to another runs directory, which knows nothing about the step.
-	if now := jobs.Place(t); s.Place != "" && s.Place != now {
+	if now := worker.RunsDirID(t); s.Place != "" && s.Place != now {
 		return false, u.tellOnce(ctx, *r, fmt.Sprintf("alsbot sent run %s (%s) to %s, but the config now names %s. "+
 			"It may still be running at the old place: check that before you change anything on @%s.",
 			r.ID, r.Brief(), s.Place, now, r.Request.Cluster))

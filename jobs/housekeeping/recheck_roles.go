@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/records/readings"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 	"alsbot/store"
 )
 
@@ -97,7 +97,7 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 // fallenSince says which roles have failed since a run ended, or returns "".
 func (u *Upkeep) fallenSince(ctx context.Context, r runs.Run) (string, error) {
 	t, err := u.prober.Target(r.Cluster, model.Core)
-	if err != nil || r.Plan.Moved(jobs.TargetOf(model.Core, t)) != "" { // The config may now name another machine.
+	if err != nil || r.Plan.Moved(reach.TargetOf(model.Core, t)) != "" { // The config may now name another machine.
 		return "", err
 	}
 	seen, err := u.prober.Probe(ctx, r.Cluster, probe.RoleProbes(r.Cluster))

@@ -16,7 +16,7 @@ import (
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 	"alsbot/store"
 )
 
@@ -51,7 +51,7 @@ type reconciler struct {
 	cfg    *config.Config
 	st     store.Store
 	exec   executor.Runner
-	prober *jobs.Prober
+	prober *reach.Prober
 }
 
 // Reconcile asks every node of every cluster which durable commands it holds,
@@ -113,7 +113,7 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 			names = append(names, n.Name())
 		}
 		for _, name := range names {
-			t, err := jobs.Target(c, nodes, name)
+			t, err := reach.Target(c, nodes, name)
 			if err != nil {
 				found.Silent = append(found.Silent, err.Error())
 				continue

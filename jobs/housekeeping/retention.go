@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 	"alsbot/store"
 )
 
@@ -94,7 +94,7 @@ func forgetRuns(tx store.Tx, old []runs.Run) error {
 func (u *Upkeep) pruneRest(ctx context.Context, now, limit time.Time) error {
 	update := func(fn func(store.Tx) error) error { return u.st.Update(ctx, fn) }
 	bad := []error{
-		update(func(tx store.Tx) error { return jobs.ForgetAnswers(tx, now.Add(-keepAnswers), 10*pruneAtOnce) }),
+		update(func(tx store.Tx) error { return builtin.ForgetAnswers(tx, now.Add(-keepAnswers), 10*pruneAtOnce) }),
 		update(func(tx store.Tx) error { return runs.ForgetBackups(tx, limit, pruneAtOnce) }),
 		update(func(tx store.Tx) error { return forgetHushes(tx, pruneAtOnce) }),
 		update(func(tx store.Tx) error { return changelogstore.Forget(tx, now) }),

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/faraway"
 	"alsbot/sim/sweep"
@@ -56,12 +57,12 @@ func TestRetentionIsInTheAuditLog(t *testing.T) {
 		_, there, err := runs.Get(tx, old)
 		return !there, err
 	})
-	v, err := runs.VerifyAudit(t.Context(), h.Store, runs.AuditHead{})
+	v, err := runs.VerifyAudit(t.Context(), h.Store, auditlog.AuditHead{})
 	if err != nil || v.Runs != 0 {
 		t.Errorf("%+v, %v", v, err)
 	}
 	if err := h.Store.View(t.Context(), func(tx store.Tx) error {
-		list, _, err := runs.EntriesOf(tx, old, 10)
+		list, _, err := auditlog.EntriesOf(tx, old, 10)
 		if n := len(list); n != 4 || list[0].Action != "asked" || list[n-1].Action != "removed" || list[n-1].Cluster != "prod" {
 			t.Errorf("the entries of the removed run: %+v", list)
 		}

@@ -20,6 +20,8 @@ import (
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/runs"
 	"alsbot/jobs"
+	"alsbot/jobs/owners"
+	"alsbot/jobs/reach"
 	"alsbot/store"
 )
 
@@ -31,7 +33,7 @@ type Upkeep struct {
 	ledger *runs.Ledger
 	exec   executor.Runner
 	engine *jobs.Engine
-	prober *jobs.Prober
+	prober *reach.Prober
 	log    *slog.Logger
 	logged logOnce
 	// copiesChanged wakes the goroutine that makes up missing copies.
@@ -54,7 +56,7 @@ func New(o Options) *Upkeep {
 	if o.Runner == nil {
 		o.Runner = o.Executor
 	}
-	prober := jobs.NewProber(o.Config, o.Runner)
+	prober := reach.NewProber(o.Config, o.Runner)
 	if o.Engine != nil {
 		prober = o.Engine.Prober()
 	}
@@ -69,7 +71,7 @@ func New(o Options) *Upkeep {
 func Hooks(cfg *config.Config) []runs.EndHook {
 	return []runs.EndHook{followUp(cfg), noteRehearsal(cfg), relateFailure(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
 		reportStoppedSequence(cfg), reportDropped(cfg), mentionPeople(cfg), countFailures(cfg),
-		report.RecordInstalled, judgeNews(cfg), jobs.TellOwners(cfg)}
+		report.RecordInstalled, judgeNews(cfg), owners.TellOwners(cfg)}
 }
 
 // Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that

@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/patch/ospatch"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reach"
 	"alsbot/store"
@@ -138,7 +139,7 @@ func record(tx store.Tx, p pass, h host, read apt.Reading) error {
 		if len(versions) == 0 {
 			return nil
 		}
-		return runs.Note(tx, runs.Entry{By: runs.System, Action: action, Cluster: name.Cluster,
+		return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: action, Cluster: name.Cluster,
 			Detail: name.Node + ": " + prose.JoinAll(versions)})
 	}
 	return errors.Join(err,

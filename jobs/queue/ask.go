@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -40,11 +41,11 @@ func (q *Manager) askAgain(tx store.Tx, r *runs.Run) error {
 		return cmp.Or(err, error(&model.Refusal{Text: "Schedule " + old.By.ID + " has already asked again",
 			Next: model.Advise("To see that request, type %s.", model.Typed("run "+st.Request))}))
 	}
-	entry := runs.Entry{By: r.By, Action: "asked again", Cluster: old.Request.Cluster, Detail: "schedule " + old.By.ID + ", run " + r.ID}
+	entry := auditlog.Entry{By: r.By, Action: "asked again", Cluster: old.Request.Cluster, Detail: "schedule " + old.By.ID + ", run " + r.ID}
 	*r = runs.Run{ID: r.ID, Asked: r.Asked, State: runs.Planned, Text: old.Text, Typed: old.Typed, Request: old.Request, Effect: old.Effect,
 		By: old.By, Origin: old.Origin, At: old.At, Slot: old.Slot, Quorum: old.Quorum, Series: old.Series, Nth: old.Nth}
 	st.Request = r.ID
-	return errors.Join(runs.Note(tx, entry), runs.Schedules.Put(tx, st.Name, st))
+	return errors.Join(auditlog.Note(tx, entry), runs.Schedules.Put(tx, st.Name, st))
 }
 
 // withoutRetried removes from a night the ended requests for which their schedule has asked again. It keeps the run own.

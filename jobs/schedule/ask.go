@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/notify/pings"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/statewords"
 	"alsbot/store"
 )
@@ -114,7 +115,7 @@ func (sc *Scheduler) slotOfRequest(tx store.Tx, s config.Schedule, st runs.Sched
 	}
 	r, kept, err := runs.Get(tx, st.Request)
 	a, _, unread := runs.GetApproval(tx, st.Request)
-	restored, unknown := runs.RestoredSince(tx, r.Asked)
+	restored, unknown := auditlog.RestoredSince(tx, r.Asked)
 	err = errors.Join(err, unread, unknown)
 	switch {
 	case !kept:

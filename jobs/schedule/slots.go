@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/policy"
 	"alsbot/store"
 )
@@ -165,7 +166,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 		} else if id != "" && newest.After(since.Add(-onTime)) { // alsbot's own reboot costs no schedule its run.
 			s.CatchUp = max(s.CatchUp, roll.RebootPatience+gate.StartBy)
 		}
-		if restored, err := runs.RestoredSince(tx, st.Last); err != nil {
+		if restored, err := auditlog.RestoredSince(tx, st.Last); err != nil {
 			return "", err
 		} else if restored {
 			why = func(time.Time, time.Time) string {

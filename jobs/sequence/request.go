@@ -11,6 +11,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/access"
 	"alsbot/jobs/identity"
 	"alsbot/jobs/planner"
@@ -88,7 +89,7 @@ func (c *Conductor) admitted(ctx context.Context, seq runs.Run, i int) (runs.Run
 
 // checkUnbroken refuses to request member i if the store was restored since the sequence began, or if the member's turn came long ago.
 func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
-	if restored, err := runs.RestoredSince(tx, seq.Asked); err != nil {
+	if restored, err := auditlog.RestoredSince(tx, seq.Asked); err != nil {
 		return err
 	} else if restored {
 		return &model.Refusal{Text: "alsbot's store was restored since this was requested"}

@@ -19,6 +19,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/access"
 	"alsbot/jobs/driver"
@@ -191,7 +192,7 @@ func stop(tx store.Tx, seq *runs.Run) error {
 	if seq.State == runs.Unconfirmed {
 		seq.Verdict.Outcome = model.Unconfirmed
 	}
-	restored, err := runs.RestoredSince(tx, seq.Asked)
+	restored, err := auditlog.RestoredSince(tx, seq.Asked)
 	if restored { // The ledger then advises to reconcile, because the lost records may have shown further runs.
 		seq.State = runs.Void
 	}

@@ -29,6 +29,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/changelogs"
 	"alsbot/jobs/driver"
 	"alsbot/jobs/output"
@@ -221,7 +222,7 @@ func (w *Worker) markLost(ctx context.Context, run runs.Run, lost lostStep) erro
 
 func (w *Worker) restoredSince(ctx context.Context, since time.Time) (restored bool, err error) {
 	err = w.Store.View(ctx, func(tx store.Tx) error {
-		restored, err = runs.RestoredSince(tx, since)
+		restored, err = auditlog.RestoredSince(tx, since)
 		return err
 	})
 	return restored, err

@@ -34,7 +34,7 @@ import (
 	"alsbot/app"
 	"alsbot/executor"
 	"alsbot/internal/config"
-	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
@@ -264,7 +264,7 @@ func (b *Bubble) TryReload(c Config) error {
 func (b *Bubble) VerifyAudit() {
 	b.t.Helper()
 	cfg, st := b.stopAndOpenStore()
-	_, err := app.VerifyAudit(b.t.Context(), cfg, st, runs.AuditHead{})
+	_, err := app.VerifyAudit(b.t.Context(), cfg, st, auditlog.AuditHead{})
 	b.must(errors.Join(err, st.Close()))
 }
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
 )
@@ -105,11 +105,11 @@ func (b *Bubble) answer(person, channel string, act func() (workspace.Ack, error
 }
 
 // Do types a command on the command line of the alsbot host, as root. It doesn't wait for the run.
-func (b *Bubble) Do(command string) jobs.Answer {
+func (b *Bubble) Do(command string) reply.Answer {
 	b.t.Helper()
 	b.typed++
 	by := runs.Principal{Source: runs.FromLocal, ID: "root"}
-	answer, err := b.Engine().Ask(b.t.Context(), jobs.Ask{Key: fmt.Sprint("local/", b.typed), By: by, Text: command})
+	answer, err := b.Engine().Ask(b.t.Context(), reply.Ask{Key: fmt.Sprint("local/", b.typed), By: by, Text: command})
 	b.must(err)
 	synctest.Wait()
 	return answer

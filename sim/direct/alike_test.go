@@ -14,7 +14,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
 )
@@ -127,7 +127,7 @@ type caller struct {
 }
 
 func record(t *testing.T, r executor.Runner, cluster config.Cluster, fault func(name, value string) error, calls func(*caller)) string {
-	core, err := jobs.Target(cluster, nil, model.Core)
+	core, err := reach.Target(cluster, nil, model.Core)
 	must(t, err)
 	c := &caller{Runner: r, t: t, core: core, fault: func(name, value string) { must(t, fault(name, value)) }}
 	calls(c)

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 	"alsbot/sim/enginetest"
 )
 
@@ -65,7 +65,7 @@ func TestACommandOutlivesAlsbotAndAnOutage(t *testing.T) {
 func TestRememberedOutputFollowsTheCluster(t *testing.T) {
 	t.Parallel()
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
-		core, err := jobs.Target(h.Config.Clusters[0], nil, model.Core)
+		core, err := reach.Target(h.Config.Clusters[0], nil, model.Core)
 		must(t, err)
 		processes := func() string {
 			var out strings.Builder

@@ -21,7 +21,9 @@ import (
 	"alsbot/internal/notify/alert"
 	"alsbot/internal/runs"
 	"alsbot/jobs"
+	"alsbot/jobs/access"
 	"alsbot/jobs/housekeeping"
+	"alsbot/jobs/reply"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
 	"alsbot/store"
@@ -60,7 +62,7 @@ type Parts struct {
 
 // Assemble puts the parts together on a store and runs them until halt. Close
 // then closes the executor and the store.
-func Assemble(t *testing.T, cfg *config.Config, st store.Store, dir jobs.Directory, log *slog.Logger, ended func(runs.Run)) (p Parts, halt func() error) {
+func Assemble(t *testing.T, cfg *config.Config, st store.Store, dir access.Directory, log *slog.Logger, ended func(runs.Run)) (p Parts, halt func() error) {
 	t.Helper()
 	return assemble(t, jobs.Options{Config: cfg, Store: st, Directory: dir, Log: log}, ended)
 }
@@ -197,9 +199,9 @@ func Slack(user string) runs.Principal {
 var deliveries atomic.Int64
 
 // Ask gives a command.
-func (h *Rig) Ask(user, text string) jobs.Answer {
+func (h *Rig) Ask(user, text string) reply.Answer {
 	h.T.Helper()
-	ans, err := h.Engine.Ask(h.T.Context(), jobs.Ask{
+	ans, err := h.Engine.Ask(h.T.Context(), reply.Ask{
 		Key: fmt.Sprintf("%s-%d", h.T.Name(), deliveries.Add(1)), By: Slack(user), Text: text, Origin: runs.Origin{Channel: "C0PROD"},
 	})
 	if err != nil {
@@ -219,7 +221,7 @@ func (h *Rig) Run(user, text string) string {
 }
 
 // Press presses a button of a run's approval request.
-func (h *Rig) Press(user, run string, approve bool) jobs.Answer {
+func (h *Rig) Press(user, run string, approve bool) reply.Answer {
 	h.T.Helper()
 	ans, err := h.Engine.Decide(h.T.Context(), run, approve, "", Slack(user))
 	if err != nil {

@@ -5,19 +5,19 @@ import (
 	"errors"
 	"sync"
 
-	"alsbot/jobs"
+	"alsbot/jobs/access"
 )
 
 // Groups is a directory whose members can be changed.
 type Groups struct {
 	mu      sync.Mutex
 	members map[string][]string
-	people  map[string]jobs.Person
+	people  map[string]access.Person
 	down    bool
 }
 
-// Members implements jobs.Directory.
-func (g *Groups) Members(_ context.Context, group string, _ jobs.Freshness) ([]string, error) {
+// Members implements access.Directory.
+func (g *Groups) Members(_ context.Context, group string, _ access.Freshness) ([]string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.down {
@@ -26,32 +26,32 @@ func (g *Groups) Members(_ context.Context, group string, _ jobs.Freshness) ([]s
 	return g.members[group], nil
 }
 
-// Person implements jobs.Directory: everyone is a full member, unless SetPerson
+// Person implements access.Directory: everyone is a full member, unless SetPerson
 // says something else. Who somebody is stays in the cache while Slack is down.
-func (g *Groups) Person(_ context.Context, user string, f jobs.Freshness) (jobs.Person, error) {
+func (g *Groups) Person(_ context.Context, user string, f access.Freshness) (access.Person, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.down && f != jobs.Cached {
-		return jobs.Person{}, errors.New("slack does not answer")
+	if g.down && f != access.Cached {
+		return access.Person{}, errors.New("slack does not answer")
 	}
 	if p, ok := g.people[user]; ok {
 		return p, nil
 	}
-	return jobs.Person{Standing: jobs.FullMember}, nil
+	return access.Person{Standing: access.FullMember}, nil
 }
 
-// Closed implements jobs.Directory: every channel takes messages.
+// Closed implements access.Directory: every channel takes messages.
 func (g *Groups) Closed(string) string { return "" }
 
-// Company implements jobs.Directory: no other program uses the Slack app.
-func (g *Groups) Company() string { return "" }
+// SharedAppWarning implements access.Directory: no other program uses the Slack app.
+func (g *Groups) SharedAppWarning() string { return "" }
 
 // SetPerson says who a user is.
-func (g *Groups) SetPerson(user string, p jobs.Person) {
+func (g *Groups) SetPerson(user string, p access.Person) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.people == nil {
-		g.people = map[string]jobs.Person{}
+		g.people = map[string]access.Person{}
 	}
 	g.people[user] = p
 }

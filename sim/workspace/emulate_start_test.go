@@ -21,7 +21,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"alsbot/bot"
+	"alsbot/bot/slackapi"
 	"alsbot/sim/loopback"
 )
 
@@ -93,7 +93,7 @@ func translate(r *httputil.ProxyRequest) {
 // YAML. It leaves out the optional ones.
 func manifestScopes(t *testing.T) string {
 	t.Helper()
-	raw, err := bot.Manifest("/als", "http")
+	raw, err := slackapi.Manifest("/als", "http")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -58,10 +59,10 @@ func (n *lineCounter) Write(p []byte) (int, error) {
 // writeChanges fills an empty audit log with n changes of three entries each, one a minute, until yesterday.
 func writeChanges(b *testing.B, st store.Store, n int) {
 	const atOnce = 2000
-	var head runs.AuditHead
+	var head auditlog.AuditHead
 	first := time.Now().UTC().AddDate(0, 0, -1).Add(-time.Duration(n) * time.Minute)
 	for done := 0; done < n; done += atOnce {
-		var next runs.AuditHead
+		var next auditlog.AuditHead
 		must(b, st.Update(b.Context(), func(tx store.Tx) (err error) {
 			next = head
 			for i := done; i < min(n, done+atOnce); i++ {
@@ -78,18 +79,18 @@ func writeChanges(b *testing.B, st store.Store, n int) {
 	}
 }
 
-func entriesOfChange() []runs.Entry {
+func entriesOfChange() []auditlog.Entry {
 	ann, bob := runs.Principal{Source: runs.FromSlack, ID: "U0ANN", Handle: "ann"}, runs.Principal{Source: runs.FromSlack, ID: "U0BOB"}
-	return []runs.Entry{
+	return []auditlog.Entry{
 		{By: ann, Action: "asked", Detail: `os patch --reason "advisory 12" @prod`},
-		{By: runs.System, Action: "running", Change: &runs.Change{Effect: "restart", Operation: "os patch", Command: "os patch",
+		{By: runs.System, Action: "running", Change: &auditlog.Change{Effect: "restart", Operation: "os patch", Command: "os patch",
 			Reason: "advisory 12", Approvers: []runs.Principal{bob}, Software: []string{"libssl3 3.0.15-1", "openssl 3.0.15-1"}}},
-		{By: runs.System, Action: "succeeded", Change: &runs.Change{Summary: "Installed 2 packages on 4 nodes."}},
+		{By: runs.System, Action: "succeeded", Change: &auditlog.Change{Summary: "Installed 2 packages on 4 nodes."}},
 	}
 }
 
 // appendAfter writes the entry that follows a head, with the entry's own time, and returns the new head.
-func appendAfter(tx store.Tx, head runs.AuditHead, en runs.Entry) (runs.AuditHead, error) {
+func appendAfter(tx store.Tx, head auditlog.AuditHead, en auditlog.Entry) (auditlog.AuditHead, error) {
 	digest := strings.Repeat("d", 2*sha256.Size)
 	en.Seq, en.Prev, en.Cluster, en.Form, en.Was, en.Covers = head.Seq+1, head.Hash, "prod", 1, digest, digest
 	raw, err := json.Marshal(en)

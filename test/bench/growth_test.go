@@ -22,6 +22,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -183,7 +184,7 @@ func put(tx store.Tx, r runs.Run, i int, asked time.Time) error {
 		}
 	}
 	for k := range 3 {
-		e, err := json.Marshal(runs.Entry{
+		e, err := json.Marshal(auditlog.Entry{
 			Seq: uint64(1000 + 3*i + k), At: asked, By: r.By, Action: "succeeded", Run: r.ID, Detail: r.Text,
 			Prev: strings.Repeat("a", 64), Hash: strings.Repeat("b", 64),
 		})

@@ -14,7 +14,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 	"alsbot/sim/sweep"
 )
 
@@ -36,7 +36,7 @@ func TestOutsideStays(t *testing.T) {
 	}
 
 	// A command may have flags that it takes only on plain hosts.
-	for _, catalogue := range []model.Catalogue{jobs.Operations, jobs.Operations.For(model.HostsCluster)} {
+	for _, catalogue := range []model.Catalogue{builtin.Operations, builtin.Operations.For(model.HostsCluster)} {
 		for _, op := range catalogue {
 			help, err := grammar.Help(catalogue, op.Name)
 			s.check(err)

@@ -17,7 +17,7 @@ import (
 	"alsbot/internal/model/source"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 )
 
 // This file describes a config for the person's process, which may read neither that file nor its secrets.
@@ -91,7 +91,7 @@ func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 		}
 		terms := configured.Terms(cfg, cl)
 		for _, h := range cl.Hosts {
-			t, _ := jobs.Target(cl, nil, h.Name) // The cluster has the host.
+			t, _ := reach.Target(cl, nil, h.Name) // The cluster has the host.
 			o.Hosts = append(o.Hosts, Host{Cluster: cl.Name, KnownHosts: cl.KnownHosts, Terms: terms[h.Name], IsStaging: staging,
 				IsOwn: isOwn(t), RebootsSelf: cl.OS.RebootSelf,
 				Name: h.Name, Address: h.Address, User: cmp.Or(h.User, cl.User), Via: cl.Via, KeyFile: t.IdentityFile})

@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/model/coverage"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 )
 
 // This file takes hosts out of the config.
@@ -70,7 +70,7 @@ func (e *editor) noSuchHost(name string) error {
 }
 
 func (e *editor) noteLeaver(cl config.Cluster, name string) error {
-	t, err := jobs.Target(cl, nil, name)
+	t, err := reach.Target(cl, nil, name)
 	bastions, _ := t.Bastions() // Load has checked them.
 	l := Leaver{Name: name, Cluster: cl.Name, Login: t}
 	for _, b := range bastions {

@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/model/source"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 )
 
 // This file gives the data of plain hosts its sources.
@@ -45,7 +45,7 @@ func (e *editor) ownHosts(cl config.Cluster) []string {
 		if s, isWished := e.servers[name]; isWished {
 			return !s.IsOwn
 		}
-		t, err := jobs.Target(cl, nil, name)
+		t, err := reach.Target(cl, nil, name)
 		return err != nil || !e.present.IsOwn(t)
 	})
 }

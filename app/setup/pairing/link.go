@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"alsbot/bot"
+	"alsbot/bot/slackapi"
 )
 
 // inQuery restores the signs that a URL's query may contain. It writes blanks in the form that every decoder knows.
@@ -16,7 +16,7 @@ var inQuery = strings.NewReplacer("%3A", ":", "%2C", ",", "%2F", "/", "+", "%20"
 // Link returns the URL that creates the Slack app from the default manifest.
 // To be short, it leaves out the long description, and the manifest's version, which is Slack's default.
 func Link() (string, error) {
-	text, err := bot.Manifest(slash, mode)
+	text, err := slackapi.Manifest(slash, mode)
 	if err != nil {
 		return "", err
 	}

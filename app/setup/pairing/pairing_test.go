@@ -14,7 +14,7 @@ import (
 	"github.com/slack-go/slack"
 	"go.yaml.in/yaml/v3"
 
-	"alsbot/bot"
+	"alsbot/bot/slackapi"
 	"alsbot/internal/config"
 	"alsbot/sim/workspace"
 )
@@ -269,7 +269,7 @@ func TestLinkHasTheManifest(t *testing.T) {
 	}
 	t.Log(len(link), link)
 	query, errQuery := url.ParseQuery(strings.TrimPrefix(link, "https://api.slack.com/apps?"))
-	text, err := bot.Manifest("/als", "socket")
+	text, err := slackapi.Manifest("/als", "socket")
 	var got, want slack.Manifest
 	if err := errors.Join(err, errQuery, json.Unmarshal([]byte(query.Get("manifest_json")), &got), yaml.Unmarshal(text, &want)); err != nil {
 		t.Fatal(err)

@@ -14,10 +14,10 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"alsbot/app"
 	"alsbot/app/setup/change"
 	"alsbot/app/setup/firstconfig"
 	"alsbot/app/setup/visit"
+	"alsbot/app/trust"
 	"alsbot/executor"
 	"alsbot/internal/text/prose"
 )
@@ -81,7 +81,7 @@ func (a account) makeDirectory(path string) error {
 
 // addHostKeys adds the keys of the hosts that the service doesn't know. Like `alsbot trust`, it never replaces a key.
 func (root Root) addHostKeys(ctx context.Context, file string, keys []executor.HostKeyOf) error {
-	added := app.Trusted{File: file}
+	added := trust.Addition{File: file}
 	text, err := readIfAny(added.File)
 	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
 	for _, k := range keys {

@@ -16,7 +16,7 @@ import (
 	"alsbot/executor/fanout"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 )
 
 // This file reaches the servers of the config with the service's own logins.
@@ -65,7 +65,7 @@ func loginsOf(cl config.Cluster, seen model.Cluster) (all []login) {
 		names = append([]string{model.Core}, seen.NodeNames()...)
 	}
 	for i, name := range names {
-		t, err := jobs.Target(cl, seen.Nodes, name)
+		t, err := reach.Target(cl, seen.Nodes, name)
 		if i == 0 {
 			bastions, _ := t.Bastions() // Load has checked them.
 			for _, b := range bastions {

@@ -13,9 +13,9 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/app"
 	"alsbot/app/setup/change"
 	"alsbot/app/setup/visit"
+	"alsbot/app/trust"
 	"alsbot/internal/config"
 )
 
@@ -114,7 +114,7 @@ func Start(ctx context.Context, known []string) error {
 // Root does the steps. Its functions are those of the command line.
 type Root struct {
 	Show      func(text string)
-	NoteTrust func(context.Context, *config.Config, app.Trusted) error
+	NoteTrust func(context.Context, *config.Config, trust.Addition) error
 	// Connect returns the running bot.
 	Connect func(*config.Config) Bot
 }

@@ -19,7 +19,7 @@ import (
 	"alsbot/executor/fanout"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/jobs"
+	"alsbot/jobs/reach"
 )
 
 // Visit has the connections to the servers, and what was found there.
@@ -113,7 +113,7 @@ func (v *Visit) cluster(ctx context.Context, cl config.Cluster, servers []change
 func (v *Visit) newTargets(cl config.Cluster, seen model.Cluster, names []string, servers []change.Server) ([]executor.Target, error) {
 	var added []executor.Target
 	for i, name := range names {
-		t, err := jobs.Target(cl, seen.Nodes, name)
+		t, err := reach.Target(cl, seen.Nodes, name)
 		if err != nil {
 			return nil, err
 		}

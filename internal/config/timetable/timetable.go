@@ -13,7 +13,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"alsbot/internal/config"
+	"alsbot/internal/config/cronline"
 	"alsbot/internal/config/zones"
 )
 
@@ -43,7 +43,7 @@ func Parse(line, zone string) (Timetable, error) {
 	if strings.Contains(line, "=") {
 		return Timetable{}, fmt.Errorf("cron line %q has a time zone: move it to `timezone`", line)
 	}
-	parsed, err := config.ParseCron(line)
+	parsed, err := cronline.Parse(line)
 	if err != nil {
 		return Timetable{}, fmt.Errorf("invalid cron line %q: %w", line, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"alsbot/internal/health/problem"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -122,7 +123,7 @@ func (f *follower) endMutes() error {
 		if err := problemstore.DeleteMute(f.tx, f.cluster, p.Subject); err != nil {
 			return err
 		}
-		if err := runs.Note(f.tx, runs.Entry{By: runs.System, Action: "unmuted", Cluster: f.cluster, Detail: p.Subject + ": solved"}); err != nil {
+		if err := auditlog.Note(f.tx, auditlog.Entry{By: runs.System, Action: "unmuted", Cluster: f.cluster, Detail: p.Subject + ": solved"}); err != nil {
 			return err
 		}
 	}

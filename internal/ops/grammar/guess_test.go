@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 var around = grammar.Surroundings{Hosts: []string{"web1", "web2"}, Schedules: []string{"weekly-patch"},
@@ -138,7 +138,7 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"pathc status":       "",
 		"xyzzy":              "",
 	} {
-		if got := outcome(text, jobs.Operations.For(model.HostsCluster)); got != want {
+		if got := outcome(text, builtin.Operations.For(model.HostsCluster)); got != want {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
 	}
@@ -147,7 +147,7 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 // Each pair of words of the table either reads, or waits for a person. On ALS, it names no command of plain hosts.
 func TestNoGuessChangesAServer(t *testing.T) {
 	words := strings.Fields("backup restore undo patch update install reboot restart stop pause resume run now all web1 nginx os apt status")
-	for _, c := range []model.Catalogue{jobs.Operations.For(model.HostsCluster), jobs.Operations.For(model.ALSCluster)} {
+	for _, c := range []model.Catalogue{builtin.Operations.For(model.HostsCluster), builtin.Operations.For(model.ALSCluster)} {
 		guessed := 0
 		for _, first := range words {
 			for _, second := range words {
@@ -172,7 +172,7 @@ func TestAProcedureWinsOverAGuess(t *testing.T) {
 	own := func(name string) model.Operation {
 		return model.Operation{Name: name, Definition: "x", Kinds: model.OnHosts, Effect: model.FixedEffect(model.Change)}
 	}
-	c := slices.DeleteFunc(slices.Clone(jobs.Operations.For(model.HostsCluster)), func(op model.Operation) bool { return op.Name == "os reboot" })
+	c := slices.DeleteFunc(slices.Clone(builtin.Operations.For(model.HostsCluster)), func(op model.Operation) bool { return op.Name == "os reboot" })
 	c = append(c, own("backup db"), own("report"), own("os reboot"))
 	for _, text := range []string{"backup dbs", "backup db now", "report please", "reboot web1"} {
 		if got := outcome(text, c); got != "" {
@@ -189,7 +189,7 @@ func TestNoGuessDropsAWordOfMeaning(t *testing.T) {
 	added := strings.Fields("xyzzy encrypt certificate web7 2h 50 web1 web2 10.0.0.11 k3v9t2abcd yesterday not --force -f " +
 		"delete remove install restart deploy mute stop disable clean")
 	verbs := added[slices.Index(added, "delete"):]
-	for _, c := range []model.Catalogue{jobs.Operations.For(model.HostsCluster), jobs.Operations.For(model.ALSCluster)} {
+	for _, c := range []model.Catalogue{builtin.Operations.For(model.HostsCluster), builtin.Operations.For(model.ALSCluster)} {
 		questions := 0
 		for range 1500 {
 			var words []string
@@ -227,7 +227,7 @@ func TestMigrateOffersTheMove(t *testing.T) {
 		"export cluster --bogus --reason migration @prod": "",
 		"move droplets @prod":                             "",
 	} {
-		if got := outcome(text, jobs.Operations.For(model.ALSCluster)); got != want {
+		if got := outcome(text, builtin.Operations.For(model.ALSCluster)); got != want {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"alsbot/internal/config"
-	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -41,12 +41,12 @@ type Header struct {
 	// ByHost is true if the report has only the runs of `os patch`, and is written with a row for each host and package.
 	ByHost bool `json:"by_host,omitempty"`
 
-	Verified bool           `json:"verified"`
-	Problem  string         `json:"problem,omitempty"` // Problem says why the log isn't verified.
-	Entries  uint64         `json:"entries"`
-	Head     runs.AuditHead `json:"head"`            // Head is the end of the intact part of the chain.
-	Begins   time.Time      `json:"begins,omitzero"` // Begins is the time of the log's first entry.
-	Gaps     []Gap          `json:"gaps,omitempty"`
+	Verified bool               `json:"verified"`
+	Problem  string             `json:"problem,omitempty"` // Problem says why the log isn't verified.
+	Entries  uint64             `json:"entries"`
+	Head     auditlog.AuditHead `json:"head"`            // Head is the end of the intact part of the chain.
+	Begins   time.Time          `json:"begins,omitzero"` // Begins is the time of the log's first entry.
+	Gaps     []Gap              `json:"gaps,omitempty"`
 
 	Count       int            `json:"count"`
 	Results     map[string]int `json:"results"`      // Results counts the changes by the state of their runs.
@@ -115,13 +115,13 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 
 // verify checks the chain while it fills the index. The head beside the store reveals a log whose end was cut off.
 func (s Source) verify(ctx context.Context, x *index, h *Header) error {
-	chain, err := runs.WalkAudit(ctx, s.Store, x.add)
+	chain, err := auditlog.Walk(ctx, s.Store, x.add)
 	if err != nil {
 		return err
 	}
 	headErr := HeadFile(s.Config).Check(ctx, s.Store)
 	// ErrHead means that the log doesn't match the head file, which the header reports like a broken chain.
-	if headErr != nil && chain.Broken == nil && !errors.Is(headErr, runs.ErrHead) {
+	if headErr != nil && chain.Broken == nil && !errors.Is(headErr, auditlog.ErrHead) {
 		return headErr
 	}
 	problem := cmp.Or(chain.Broken, headErr)
@@ -135,8 +135,8 @@ func (s Source) verify(ctx context.Context, x *index, h *Header) error {
 }
 
 // HeadFile returns the file in which an installation keeps the head of its audit log.
-func HeadFile(cfg *config.Config) runs.HeadFile {
-	return runs.HeadFile{Path: store.HeadPath(cfg.Store.Path), Store: cfg.Store.Path, Shared: cfg.Store.Engine == "etcd"}
+func HeadFile(cfg *config.Config) auditlog.HeadFile {
+	return auditlog.HeadFile{Path: store.HeadPath(cfg.Store.Path), Store: cfg.Store.Path, Shared: cfg.Store.Engine == "etcd"}
 }
 
 // count adds a change to the header's numbers. all is true if routine backups are listed.

@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
 
@@ -19,8 +20,8 @@ var namesSoftware = []string{"patch install", "patch reinstall", "patch revert",
 
 // earlier returns what a later version would have recorded at a run's start, and the name of its cluster at that time. It prefers
 // the log, which the chain protects, to the run's record. It notes in r what comes from the record, and what is not recorded.
-func (x *index) earlier(tx store.Tx, s story, r *Row) (change *runs.Change, cluster string) {
-	change = &runs.Change{Approvers: s.approvers}
+func (x *index) earlier(tx store.Tx, s story, r *Row) (change *auditlog.Change, cluster string) {
+	change = &auditlog.Change{Approvers: s.approvers}
 	change.Command, change.Reason, cluster = splitCommand(s.asked.Detail)
 	cluster = cmp.Or(s.start.Cluster, cluster)
 	if cluster == "" {
@@ -49,7 +50,7 @@ func (x *index) earlier(tx store.Tx, s story, r *Row) (change *runs.Change, clus
 }
 
 // fromRecord returns what the record of a run says. ok is false if the record is gone or can't be read.
-func fromRecord(tx store.Tx, id string) (c runs.Change, ok bool) {
+func fromRecord(tx store.Tx, id string) (c auditlog.Change, ok bool) {
 	record, ok, err := runs.Get(tx, id)
 	if ok && err == nil {
 		c, err = runs.ChangeOf(tx, record)

@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/statewords"
 )
 
@@ -64,7 +65,7 @@ func newIndex(cfg *config.Config, q Query) *index {
 }
 
 // add indexes the next entry of the audit log.
-func (x *index) add(en runs.Entry) {
+func (x *index) add(en auditlog.Entry) {
 	switch {
 	case en.Action == actionRestored:
 		if !en.At.Before(x.query.Since) && x.last.Before(x.query.Until) {
@@ -82,7 +83,7 @@ func (x *index) add(en runs.Entry) {
 }
 
 // addOfRun takes an entry that belongs to a run. When the run ends within or after the period, its entries go into the index.
-func (x *index) addOfRun(en runs.Entry) {
+func (x *index) addOfRun(en auditlog.Entry) {
 	seq := uint32(en.Seq)
 	switch state := runs.State(en.Action); {
 	case afterwards[en.Action] != "":
@@ -108,7 +109,7 @@ func (x *index) addOfRun(en runs.Entry) {
 
 // isChange reports whether a run that has started belongs in a report. A run on a group doesn't, because each of its clusters has a
 // run of its own.
-func isChange(c runs.Change) bool { return c.Effect != string(model.Read) && c.Group == "" }
+func isChange(c auditlog.Change) bool { return c.Effect != string(model.Read) && c.Group == "" }
 
 // run returns the open run with this ID, and creates it if it is new.
 func (x *index) run(id string) *openRun {
@@ -148,7 +149,7 @@ func cutChange(links []link) (own, rest []link) {
 var renamedForm = regexp.MustCompile(`^@(\S+) is now @(\S+)$`)
 
 // addRenaming notes a cluster's new name. The entries of one renaming follow each other directly.
-func (x *index) addRenaming(en runs.Entry) {
+func (x *index) addRenaming(en auditlog.Entry) {
 	m := renamedForm.FindStringSubmatch(en.Detail)
 	if m == nil {
 		return

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/when"
 	"alsbot/store"
 )
@@ -47,7 +48,7 @@ type Order struct {
 
 // NewQuery returns the query of a request for some clusters, or with nil for all. An error in the request is a *model.Refusal.
 func NewQuery(tx store.Tx, cfg *config.Config, req model.Request, clusters []string) (Query, error) {
-	last, _ := runs.LastEntry(tx) // The report names an entry that can't be read.
+	last, _ := auditlog.LastEntry(tx) // The report names an entry that can't be read.
 	now := localNow(cfg, clusters)
 	q := Query{Zone: now.Location().String(), Clusters: clusters, Seen: last.Seq, All: req.Has(FlagAll), ByHost: req.Has(FlagHosts)}
 	others, err := otherNamesOf(tx, cfg, clusters)

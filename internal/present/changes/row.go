@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/ops/work"
 	"alsbot/internal/patch/ospatch"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/statewords"
 	"alsbot/store"
 )
@@ -60,7 +61,7 @@ func resultWords(state runs.State) string {
 
 // story has the entries of one run.
 type story struct {
-	asked, start runs.Entry
+	asked, start auditlog.Entry
 	approvers    []runs.Principal
 }
 
@@ -69,14 +70,14 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	r = Row{Result: runs.Running, Entry: uint64(links[0].start)}
 	var s story
 	for _, l := range links {
-		en, err := runs.EntryAt(tx, uint64(l.entry))
+		en, err := auditlog.EntryAt(tx, uint64(l.entry))
 		if err != nil {
 			return r, false, err
 		}
 		r.read(en, &s)
 	}
 	for _, seq := range x.later[r.Run] {
-		en, err := runs.EntryAt(tx, uint64(seq))
+		en, err := auditlog.EntryAt(tx, uint64(seq))
 		if err != nil {
 			return r, false, err
 		}
@@ -112,7 +113,7 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 }
 
 // read copies what the next audit entry of the run says into the row and the story.
-func (r *Row) read(en runs.Entry, s *story) {
+func (r *Row) read(en auditlog.Entry, s *story) {
 	switch en.Action {
 	case actionAsked:
 		s.asked = en
@@ -133,7 +134,7 @@ func (r *Row) read(en runs.Entry, s *story) {
 		r.Run = en.Run
 		r.Started = en.At
 	default:
-		end := cmp.Or(en.Change, &runs.Change{})
+		end := cmp.Or(en.Change, &auditlog.Change{})
 		r.Result = runs.State(en.Action)
 		r.Ended = en.At
 		r.Unplanned = end.Unplanned
@@ -154,7 +155,7 @@ func (r *Row) addDetail(sentence string) {
 
 // isRoutine reports whether a change is a backup by a schedule, or the copying or pruning that alsbot does after a backup, and has
 // succeeded. There are several each night, which would hide the other changes.
-func isRoutine(tx store.Tx, change runs.Change, r Row) bool {
+func isRoutine(tx store.Tx, change auditlog.Change, r Row) bool {
 	if r.Result != runs.Succeeded || r.Requester.Source != runs.FromSchedule && r.Requester != runs.System {
 		return false
 	}

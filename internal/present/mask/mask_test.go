@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/present/mask"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 )
 
 const secret = "s3cr3t/Va+lue&42"
@@ -217,7 +217,7 @@ func TestWhatIsApprovedIsNotMasked(t *testing.T) {
 		"patch install xoxb-1234567890", "patch install a.xapp-1-A0B1C2", "patch install AKIAABCDEFGHIJKLMNOP", "patch install xoxe.xoxp-1-abcdef",
 		"import cluster /mnt/xoxp-abcdef/b.tgz", "import cluster xoxb-abcdef.example.com",
 	} {
-		req, err := grammar.Parse(text, jobs.Operations)
+		req, err := grammar.Parse(text, builtin.Operations)
 		if err != nil {
 			continue
 		}

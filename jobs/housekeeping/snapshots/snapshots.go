@@ -24,6 +24,7 @@ import (
 	"alsbot/internal/records/plainfiles"
 	"alsbot/internal/records/snapshotstore"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/printed"
 	"alsbot/store"
 	"alsbot/store/installation"
@@ -165,9 +166,9 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 		about.Empty = !hasRuns
 		id, unnamed := installation.Ensure(tx)
 		s.record.Identity = id
-		last, unlogged := runs.LastEntry(tx)
+		last, unlogged := auditlog.LastEntry(tx)
 		if last.Seq > 0 { // An empty log has no head yet.
-			unlogged = runs.Note(tx, runs.Entry{By: by, Action: runs.ActionSnapshot, Detail: strings.Join(to, ", ")})
+			unlogged = auditlog.Note(tx, auditlog.Entry{By: by, Action: auditlog.ActionSnapshot, Detail: strings.Join(to, ", ")})
 		}
 		return errors.Join(err, unread, unnamed, unlogged, snapshotstore.Put(tx, status))
 	})

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"
@@ -101,7 +102,7 @@ func TestARestoredStoreStopsASequence(t *testing.T) {
 		h.DiesWhen("none", func(runs.Run, runs.Approval) bool { return true })
 		id := h.Run("U0ANN", "mark @pair")
 		h.Pass(time.Minute)
-		h.Offline(func(tx store.Tx) error { return runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}) })
+		h.Offline(func(tx store.Tx) error { return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}) })
 		if r := h.Until(id, runs.Void); !strings.Contains(r.Next.Text, "alsbot reconcile") || marks() > 0 {
 			t.Errorf("%d commands ran, and the advice is %q", marks(), r.Next)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
@@ -61,7 +62,7 @@ func TestSnapshotsAreDailyAndWatched(t *testing.T) {
 func TestARestoredStoreDropsNoWaitingChangeInSilence(t *testing.T) {
 	play(t, site(1, shop, ""), func(m team) {
 		planned := m.do(`backup --at "2027-01-09 23:00 UTC"`, runs.Queued)
-		m.UpdateStore(func(tx store.Tx) error { return runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}) })
+		m.UpdateStore(func(tx store.Tx) error { return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}) })
 		m.Start()
 		m.Sleep(time.Minute)
 		m.told(1, "won't start, because alsbot's store was restored.*retry "+planned.ID)

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/patch/apt"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
@@ -41,7 +42,7 @@ func (m team) pinned(want string) {
 // audit stops alsbot, and returns its audit log.
 func (m team) audit() (text string) {
 	m.ViewStore(func(tx store.Tx) error {
-		return runs.EachEntry(tx, func(e runs.Entry) bool {
+		return auditlog.EachEntry(tx, func(e auditlog.Entry) bool {
 			text += e.Action + " " + e.Detail + "\n"
 			return true
 		})

@@ -13,7 +13,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 // approvers tests presses at the same moment. A trial is a request.
@@ -30,7 +30,7 @@ func approvers(t *testing.T, r *report) {
 }
 
 // press presses once; the caller judges the answer.
-func (d *engineBed) press(user, id string, approve bool, ans *jobs.Answer) func() error {
+func (d *engineBed) press(user, id string, approve bool, ans *reply.Answer) func() error {
 	return func() error {
 		got, err := d.engine.Decide(context.Background(), id, approve, "", person(user))
 		if ans != nil {
@@ -83,7 +83,7 @@ func (d *engineBed) approveOrDeny(cluster, _ int) error {
 	if err != nil {
 		return err
 	}
-	var yes, no jobs.Answer
+	var yes, no reply.Answer
 	if err := together(d.press(bob, id, true, &yes), d.press(cat, id, false, &no)); err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (d *engineBed) approveOrCancel(cluster, _ int) error {
 	if err != nil {
 		return err
 	}
-	var yes, cancel jobs.Answer
+	var yes, cancel reply.Answer
 	err = together(d.press(bob, id, true, &yes), func() (err error) {
 		time.Sleep(time.Duration(rand.Int64N(int64(40 * time.Millisecond)))) // before, during and after the second check
 		cancel, err = d.say(ann, "cancel "+id)
@@ -169,7 +169,7 @@ func (d *engineBed) pressAtExpiry(cluster int) (approved bool, err error) {
 		return false, err
 	}
 	time.Sleep(time.Until(a.Expires) + time.Duration(rand.Int64N(int64(10*time.Millisecond))) - 5*time.Millisecond)
-	var ans jobs.Answer
+	var ans reply.Answer
 	if err := d.press(bob, id, true, &ans)(); err != nil {
 		return false, err
 	}

@@ -17,7 +17,10 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
+	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs"
+	"alsbot/jobs/access"
+	"alsbot/jobs/reply"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/store"
@@ -45,19 +48,19 @@ type groups struct {
 	members map[string][]string
 }
 
-func (g *groups) Members(_ context.Context, group string, _ jobs.Freshness) ([]string, error) {
+func (g *groups) Members(_ context.Context, group string, _ access.Freshness) ([]string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.members[group], nil
 }
 
-func (g *groups) Person(context.Context, string, jobs.Freshness) (jobs.Person, error) {
-	return jobs.Person{Standing: jobs.FullMember}, nil
+func (g *groups) Person(context.Context, string, access.Freshness) (access.Person, error) {
+	return access.Person{Standing: access.FullMember}, nil
 }
 
 func (g *groups) Closed(string) string { return "" }
 
-func (g *groups) Company() string { return "" }
+func (g *groups) SharedAppWarning() string { return "" }
 
 func (g *groups) set(group string, users ...string) {
 	g.mu.Lock()
@@ -174,9 +177,9 @@ func (d *engineBed) open() {
 func person(id string) runs.Principal { return runs.Principal{Source: runs.FromSlack, ID: id} }
 
 // say types a text as a user.
-func (d *engineBed) say(user, text string) (jobs.Answer, error) {
+func (d *engineBed) say(user, text string) (reply.Answer, error) {
 	key := fmt.Sprintf("%s-%d", d.t.Name(), d.keys.Add(1))
-	return d.engine.Ask(context.Background(), jobs.Ask{Key: key, By: person(user), Text: text})
+	return d.engine.Ask(context.Background(), reply.Ask{Key: key, By: person(user), Text: text})
 }
 
 // request requests an update of cluster i as ann.
@@ -241,7 +244,7 @@ func (d *engineBed) recorded(id, action string) (n int, err error) {
 
 // checkAudit returns an error if the audit log is damaged.
 func (d *engineBed) checkAudit() error {
-	_, err := runs.VerifyAudit(context.Background(), d.st, runs.AuditHead{})
+	_, err := runs.VerifyAudit(context.Background(), d.st, auditlog.AuditHead{})
 	return err
 }
 

@@ -19,7 +19,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/internal/runs"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/sim/faraway"
 	"alsbot/sim/workspace"
 )
@@ -216,7 +216,7 @@ func (h *testbed) localSays(text string) error {
 }
 
 // askLocal types something at the local socket, as the command line does.
-func (h *testbed) askLocal(text string) (ans jobs.Answer, err error) {
+func (h *testbed) askLocal(text string) (ans reply.Answer, err error) {
 	client := &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {

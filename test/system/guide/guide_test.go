@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"alsbot/internal/ops/grammar"
-	"alsbot/jobs"
+	"alsbot/jobs/builtin"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
@@ -148,7 +148,7 @@ func TestTheChapterOnALS(t *testing.T) {
 		t.Errorf("the table has %d commands", len(commands))
 	}
 	for _, c := range commands {
-		if _, err := grammar.Parse(c[1], jobs.Operations); err != nil {
+		if _, err := grammar.Parse(c[1], builtin.Operations); err != nil {
 			t.Errorf("%s: %v", c[1], err)
 		}
 	}
