@@ -6,7 +6,6 @@ import (
 	"errors"
 	"strings"
 
-	"alsbot/bot/chat"
 	"alsbot/bot/slackapi"
 	"alsbot/internal/text/printed"
 )
@@ -16,7 +15,7 @@ var (
 	errNotInvited = errors.New("alsbot isn't in the channel. Type `/invite @alsbot` there")
 )
 
-func (c *connection) Announce(ctx context.Context, command chat.Command, text string) (chat.Channel, error) {
+func (c *connection) Announce(ctx context.Context, command Command, text string) (Channel, error) {
 	channel, err := c.inspect(ctx, command)
 	if err != nil {
 		return channel, err
@@ -26,10 +25,10 @@ func (c *connection) Announce(ctx context.Context, command chat.Command, text st
 }
 
 // inspect finds out about a command's channel without posting. The scopes for that are optional.
-func (c *connection) inspect(ctx context.Context, command chat.Command) (chat.Channel, error) {
+func (c *connection) inspect(ctx context.Context, command Command) (Channel, error) {
 	name := command.ChannelName
 	if strings.HasPrefix(command.Channel, "D") || strings.HasPrefix(name, "mpdm-") {
-		return chat.Channel{}, errDirect
+		return Channel{}, errDirect
 	}
 	if name == "privategroup" { // Slack may send this word in the place of a private channel's name.
 		name = ""
@@ -42,16 +41,16 @@ func (c *connection) inspect(ctx context.Context, command chat.Command) (chat.Ch
 			warning = "Slack doesn't say whether alsbot is in the channel. To make sure, type `/invite @alsbot` there."
 		}
 	case err != nil:
-		return chat.Channel{}, c.explainChannel(err)
+		return Channel{}, c.explainChannel(err)
 	case !info.IsMember:
-		return chat.Channel{}, errNotInvited
+		return Channel{}, errNotInvited
 	default:
 		name = info.Name
 		if info.IsExtShared || info.IsPendingExtShared {
 			warning = "The channel is shared with another organization, whose people will read everything that alsbot posts there."
 		}
 	}
-	return chat.Channel{Name: printed.Printable(cmp.Or(name, command.Channel), 80), Warning: warning}, nil
+	return Channel{Name: printed.Printable(cmp.Or(name, command.Channel), 80), Warning: warning}, nil
 }
 
 // explainChannel explains the error of a call about a channel that is known to exist. It accepts nil.

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/bot/chat"
 	"alsbot/bot/grace"
 	"alsbot/bot/inbox"
 	"alsbot/bot/slackapi"
@@ -20,20 +19,20 @@ import (
 // maxWaiting is how many commands may wait for their answers. Slack tells the typist of a further one that it has failed.
 const maxWaiting = 32
 
-// connection implements chat.Workspace.
+// connection implements Workspace.
 type connection struct {
 	client   *slackapi.Client
 	render   view.Renderer
 	app      slackapi.NewApp
 	health   slackapi.Health
-	commands chan chat.Command
+	commands chan Command
 	seen     sync.Map // has the keys of the deliveries so far, and the IDs of the people who have got a hint
 	stop     context.CancelFunc
 	work     sync.WaitGroup
 }
 
 // Open checks the tokens, and returns once commands can arrive. The connection outlasts ctx.
-func Open(ctx context.Context, cfg config.Slack) (chat.Workspace, error) {
+func Open(ctx context.Context, cfg config.Slack) (Workspace, error) {
 	log := slog.New(slog.DiscardHandler)
 	client, err := slackapi.Dial(cfg, log)
 	if err != nil {
@@ -47,7 +46,7 @@ func Open(ctx context.Context, cfg config.Slack) (chat.Workspace, error) {
 	}
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &connection{client: client, render: view.Renderer{Cleaner: client.Cleaner, Slash: cfg.Command}, app: app,
-		commands: make(chan chat.Command, maxWaiting), stop: stop}
+		commands: make(chan Command, maxWaiting), stop: stop}
 	listener := inbox.Listener{Config: &config.Config{Slack: cfg}, Client: client, Log: log, Health: &c.health,
 		Timing: inbox.DefaultTiming(), Accept: c.accept}
 	c.work.Go(func() { _ = listener.Run(life) }) // Only HTTP mode can fail.
@@ -60,9 +59,9 @@ func Open(ctx context.Context, cfg config.Slack) (chat.Workspace, error) {
 	return c, nil
 }
 
-func (c *connection) Name() string                  { return c.app.Workspace }
-func (c *connection) Commands() <-chan chat.Command { return c.commands }
-func (c *connection) Ready() error                  { return c.clean(c.health.Ready()) }
+func (c *connection) Name() string             { return c.app.Workspace }
+func (c *connection) Commands() <-chan Command { return c.commands }
+func (c *connection) Ready() error             { return c.clean(c.health.Ready()) }
 
 func (c *connection) Close() {
 	c.stop()
@@ -71,7 +70,7 @@ func (c *connection) Close() {
 
 // accept acknowledges at once, because the look-ups for a command can take longer than Slack waits.
 func (c *connection) accept(ctx context.Context, d inbox.Delivery, ack inbox.Ack) bool {
-	command := chat.Command{User: d.User, Channel: d.Channel, ChannelName: d.ChannelName, ResponseURL: d.ResponseURL, Slash: d.Command,
+	command := Command{User: d.User, Channel: d.Channel, ChannelName: d.ChannelName, ResponseURL: d.ResponseURL, Slash: d.Command,
 		IsForeign: !c.client.IsOwnWorkspace(d.Team, d.Enterprise)}
 	command.Mentions, command.Text = d.CutMentions()
 	switch {
@@ -95,7 +94,7 @@ func (c *connection) isFirst(key string) bool {
 	return !seen
 }
 
-func (c *connection) Answer(ctx context.Context, to chat.Command, text string) error {
+func (c *connection) Answer(ctx context.Context, to Command, text string) error {
 	m := c.render.Text(text)
 	if c.client.Respond(ctx, to.ResponseURL, m) == nil || c.client.PostEphemeral(ctx, to.Channel, to.User, m) == nil {
 		return nil

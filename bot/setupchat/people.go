@@ -5,20 +5,19 @@ import (
 	"errors"
 	"fmt"
 
-	"alsbot/bot/chat"
 	"alsbot/bot/slackapi"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/access"
 )
 
-func (c *connection) Typist(ctx context.Context, command chat.Command) (string, error) {
+func (c *connection) Typist(ctx context.Context, command Command) (string, error) {
 	if command.IsForeign {
 		return "", errors.New("the line was typed in another workspace. Switch to " + c.Name())
 	}
 	return c.member(ctx, command.User, "Let a full member take over")
 }
 
-func (c *connection) Colleague(ctx context.Context, command chat.Command, id string) (string, error) {
+func (c *connection) Colleague(ctx context.Context, command Command, id string) (string, error) {
 	const fix = "Leave that mention out"
 	if !slackapi.IsGroup(id) {
 		return c.member(ctx, id, fix)

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/bot/phrase"
 	"alsbot/internal/runs"
-	"alsbot/internal/text/dpkglines"
+	"alsbot/internal/text/printed"
 )
 
 // maxPiece is how many code points of output one message shows.
@@ -18,7 +18,7 @@ const maxPiece = 3500
 // SplitOutput splits cleaned text into pieces that fit into one message each,
 // between lines. It leaves out dpkg's progress.
 func SplitOutput(text string) []string {
-	text = dpkglines.WithoutProgress(text)
+	text = printed.WithoutDpkgProgress(text)
 	var out []string
 	for text != "" {
 		if utf8.RuneCountInString(text) <= maxPiece {

@@ -15,7 +15,6 @@ import (
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/runs"
-	"alsbot/internal/text/dpkglines"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
@@ -227,7 +226,7 @@ func printFailure(ctx context.Context, l *local, id string, out io.Writer) error
 // lastLines returns the end of an output. Of a line that overwrites itself, as apt's progress does, it keeps the last state.
 func lastLines(output string, n int) string {
 	var lines []string
-	for l := range strings.Lines(dpkglines.WithoutProgress(output)) {
+	for l := range strings.Lines(printed.WithoutDpkgProgress(output)) {
 		if l = strings.TrimRight(l, "\r\n"); l != "" {
 			lines = append(lines, l[strings.LastIndexByte(l, '\r')+1:])
 		}

@@ -4,12 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/internal/config/freeze"
 	"alsbot/internal/text/calendar"
 )
-
-// Freeze is a span of days on which no change starts.
-type Freeze = freeze.Freeze
 
 // day reads a day. It reports a text that has no reading, or several.
 func (r *report) day(p, text string) (d time.Time, ok bool) {

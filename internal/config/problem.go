@@ -5,17 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"alsbot/internal/config/problem"
 )
-
-// Problem is one mistake in the configuration.
-type Problem = problem.Problem
-
-// Error lists every mistake in the configuration.
-type Error = problem.Error
-
-func suggest(typed string, known []string) string { return problem.Suggest(typed, known) }
 
 // report collects problems and knows where each key was set.
 type report struct {

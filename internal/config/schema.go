@@ -15,7 +15,6 @@ import (
 	"github.com/knadh/koanf/providers/confmap"
 	"github.com/knadh/koanf/v2"
 
-	"alsbot/internal/config/problem"
 	"alsbot/internal/text/span"
 )
 
@@ -122,7 +121,7 @@ func (r *reader) key(place, path, key string, t reflect.Type) reflect.Type {
 			return f.Type
 		}
 	}
-	r.meant = append(r.meant, path+"."+problem.Nearest(key, names))
+	r.meant = append(r.meant, path+"."+nearest(key, names))
 	text := fmt.Sprintf("isn't a key%s; use one of %s", suggest(key, names), strings.Join(names, ", "))
 	if isOwnKey(join(path, key)) {
 		text = "identifies one cluster or its machines, so clusters can't share it: move it to its cluster"

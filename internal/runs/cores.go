@@ -12,7 +12,6 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/records/clusterkeys"
-	"alsbot/internal/records/pieces"
 	"alsbot/store"
 )
 
@@ -76,7 +75,7 @@ func withMoreHosts(core, more []string) []string {
 // SetCore records the address and host keys of a cluster's core, or the marks of all its hosts.
 func SetCore(tx store.Tx, cluster string, marks []string) error {
 	core, more := SplitMarks(marks)
-	err := errors.Join(cores.Put(tx, cluster, core), pieces.DeleteBelow(tx, moreHosts.Name, cluster))
+	err := errors.Join(cores.Put(tx, cluster, core), deleteBelow(tx, moreHosts.Name, cluster))
 	for number, some := range slices.Collect(slices.Chunk(more, marksPerRecord)) {
 		err = errors.Join(err, moreHosts.Put(tx, fmt.Sprintf("%s/%06d", cluster, number), some))
 	}

@@ -10,7 +10,6 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/records/pieces"
 	"alsbot/store"
 )
 
@@ -21,7 +20,7 @@ import (
 //   - its steps, in one record for each host. A step then changes only the record of its host.
 
 var (
-	largeParts  = pieces.Bucket[packedRun]{Name: "runs.parts"}   // The key is the run's ID.
+	largeParts  = piecesBucket[packedRun]{Name: "runs.parts"}    // The key is the run's ID.
 	stepsByHost = store.Bucket[[]placedStep]{Name: "runs.steps"} // The key is ID/host.
 )
 
@@ -30,7 +29,7 @@ var (
 func (r *Run) isStoredInParts() bool {
 	const fewBackups, fewSeries = 100, 10
 	manyBackups := len(r.Cluster.History.Archives) > fewBackups || (r.Plan != nil && len(r.Plan.Series) > fewSeries)
-	return r.Cluster.IsLarge() || (r.Cluster.IsHosts() && manyBackups) || r.Verdict != nil && len(r.Verdict.Data.Night) > pieces.Size
+	return r.Cluster.IsLarge() || (r.Cluster.IsHosts() && manyBackups) || r.Verdict != nil && len(r.Verdict.Data.Night) > pieceSize
 }
 
 // layout is in the outline of a run whose other parts have their own records.
@@ -182,7 +181,7 @@ func readSteps(tx store.Tx, r Run, count int) ([]StepRecord, error) {
 
 // deleteParts removes the records that a large run has besides its outline.
 func deleteParts(tx store.Tx, id string) error {
-	return errors.Join(largeParts.Delete(tx, id), pieces.DeleteBelow(tx, stepsByHost.Name, id))
+	return errors.Join(largeParts.Delete(tx, id), deleteBelow(tx, stepsByHost.Name, id))
 }
 
 // largestRecord returns the size in bytes of the largest record of a run that is stored in parts.

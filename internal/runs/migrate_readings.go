@@ -11,7 +11,6 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/records/machinestore"
-	"alsbot/internal/records/pieces"
 	"alsbot/internal/records/readings"
 	"alsbot/store"
 )
@@ -39,7 +38,7 @@ func readingsAreRecords(tx store.Tx) error {
 }
 
 // hostsOfLooks had the nodes of a large cluster's reading of the operating system.
-var hostsOfLooks = pieces.Bucket[[]model.OSNode]{Name: "looks.hosts"}
+var hostsOfLooks = piecesBucket[[]model.OSNode]{Name: "looks.hosts"}
 
 // takeAll empties a bucket, and returns what it had.
 func takeAll[T any](tx store.Tx, bucket string) (map[string]T, error) {

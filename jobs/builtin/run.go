@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/present/mask"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/runs"
-	"alsbot/internal/text/dpkglines"
+	"alsbot/internal/text/printed"
 	"alsbot/jobs/access"
 	"alsbot/jobs/promotion"
 	"alsbot/jobs/reply"
@@ -187,7 +187,7 @@ func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 	var says []string
 	if c.By.Source != runs.FromLocal { // On the command line, programs read the output, so it gets no title.
 		says = append(says, r.OutputTitle()+".")
-		out = []byte(dpkglines.WithoutProgress(string(out)))
+		out = []byte(printed.WithoutDpkgProgress(string(out)))
 	}
 	if !whole {
 		says = append(says, fmt.Sprintf("Long output is cut: only its end is shown. "+

@@ -7,7 +7,6 @@ import (
 
 	"alsbot/internal/backup"
 	"alsbot/internal/config"
-	"alsbot/internal/health/madeup"
 	"alsbot/internal/health/report"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/status"
@@ -34,7 +33,7 @@ func isSettled(tx store.Tx, r runs.Run) (bool, error) {
 		return true, nil
 	}
 	isHeldBack, unread := machinestore.HasSuspects(tx, r.ID) // The health shows a bad update and its victim, whoever undoes it.
-	_, found, err := madeup.By(tx, r.Request, r.Ended)
+	_, found, err := runs.MadeUpBy(tx, r.Request, r.Ended)
 	return found || isHeldBack && r.State == runs.Failed, errors.Join(err, unread)
 }
 
@@ -54,7 +53,7 @@ func (rp *Reporter) isMadeUp(tx store.Tx, s config.Schedule, st runs.Schedule, d
 			return true, errors.Join(err, unread)
 		}
 	}
-	_, found, unread := madeup.By(tx, own.Request, slots[i].At)
+	_, found, unread := runs.MadeUpBy(tx, own.Request, slots[i].At)
 	return found, errors.Join(err, unread)
 }
 

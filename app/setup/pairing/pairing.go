@@ -10,8 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/bot"
-	"alsbot/bot/chat"
+	"alsbot/bot/setupchat"
 	"alsbot/internal/config"
 	"alsbot/internal/text/prose"
 )
@@ -46,7 +45,7 @@ type Person struct{ ID, Name string }
 
 // Session is a connection to Slack that waits for one code. It isn't safe for concurrent use.
 type Session struct {
-	slack       chat.Workspace
+	slack       setupchat.Workspace
 	code        code
 	expires     time.Time
 	wrongCodes  int
@@ -58,7 +57,7 @@ type Session struct {
 func Connect(ctx context.Context, cfg config.Slack) (*Session, error) {
 	cfg.Mode, cfg.Command = mode, slash
 	cfg.APIURL = cmp.Or(cfg.APIURL, apiURL)
-	slack, err := bot.OpenForSetup(ctx, cfg)
+	slack, err := setupchat.Open(ctx, cfg)
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), err)
 	}
@@ -66,7 +65,7 @@ func Connect(ctx context.Context, cfg config.Slack) (*Session, error) {
 }
 
 // Line returns what the person has to type in Slack, without the mentions.
-func (s *Session) Line() string { return slash + " " + chat.Verb + " " + s.code.String() }
+func (s *Session) Line() string { return slash + " " + setupchat.Verb + " " + s.code.String() }
 
 // Wait returns the team of the first try that counts. tell gets whole sentences about the other tries, and warnings about the channel.
 // However Wait ends, the code no longer works afterwards.
@@ -106,7 +105,7 @@ func (s *Session) expired() error {
 	return fmt.Errorf("the code has expired after %.0f minutes. %s", Lifetime.Minutes(), forNewCode)
 }
 
-func (s *Session) answer(ctx context.Context, command chat.Command, text string, tell func(string)) {
+func (s *Session) answer(ctx context.Context, command setupchat.Command, text string, tell func(string)) {
 	if err := s.slack.Answer(ctx, command, text); err != nil && ctx.Err() == nil {
 		tell(fmt.Sprintf("The answer didn't reach Slack: %v.", err))
 	}

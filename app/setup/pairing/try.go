@@ -8,12 +8,12 @@ import (
 	"strings"
 	"unicode"
 
-	"alsbot/bot/chat"
+	"alsbot/bot/setupchat"
 	"alsbot/internal/text/printed"
 )
 
 // try returns the team that a command names, and confirms it in the channel. An error gives cause and fix.
-func (s *Session) try(ctx context.Context, command chat.Command, tell func(string)) (Team, error) {
+func (s *Session) try(ctx context.Context, command setupchat.Command, tell func(string)) (Team, error) {
 	ctx, cancel := context.WithTimeout(ctx, tryLimit)
 	defer cancel()
 	// The typist comes first, so that a guest can neither test codes nor use up the tries.
@@ -46,13 +46,13 @@ func (s *Session) try(ctx context.Context, command chat.Command, tell func(strin
 }
 
 // checkLine checks that a command has the code, and no name that Slack hasn't turned into a mention. It counts wrong codes.
-func (s *Session) checkLine(command chat.Command, typist string) error {
+func (s *Session) checkLine(command setupchat.Command, typist string) error {
 	// Text that is pasted from a terminal may arrive as code or in bold.
 	words := strings.FieldsFunc(command.Text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",;&`*", r) })
 	switch {
 	case command.Slash != slash:
 		return errors.New("the app has another slash command. Rename it to " + slash + " under Slash Commands in the app's settings")
-	case len(words) < 2 || !strings.EqualFold(words[0], chat.Verb):
+	case len(words) < 2 || !strings.EqualFold(words[0], setupchat.Verb):
 		return errors.New("alsbot isn't set up yet, and waits for a line with a code. Find that line in the terminal")
 	case !s.code.matches(strings.TrimSuffix(words[1], ".")):
 		s.wrongCodes++

@@ -9,7 +9,6 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/config/timetable"
 	"alsbot/internal/health/forecast"
-	"alsbot/internal/health/madeup"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
@@ -219,7 +218,7 @@ func (rd *routineReader) last(s configured.Schedule, st runs.Schedule) forecast.
 		last.Asked = last.Asked.Add(planningTime)
 	}
 	if last.Cause != forecast.OnPlan && last.Cause != forecast.PassedOver {
-		again, isMadeUp, err := madeup.By(rd.tx, s.Request, last.Asked)
+		again, isMadeUp, err := runs.MadeUpBy(rd.tx, s.Request, last.Asked)
 		rd.note(err)
 		if isMadeUp {
 			r = rd.run(again)

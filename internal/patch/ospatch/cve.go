@@ -6,7 +6,6 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/apt/evidence"
 	"alsbot/internal/text/prose"
 )
 
@@ -39,7 +38,7 @@ func searchSteps(r model.Request, c model.Cluster, names []string) ([]model.Step
 
 // fixAnswer is what a node says about a CVE.
 type fixAnswer struct {
-	evidence.Finding
+	Evidence
 	node node
 	// reasons names the packages, or says why the answer is unknown.
 	reasons []string
@@ -96,9 +95,9 @@ func mayHaveFix(c model.Cluster, n node, fixed []string) []string {
 func installedAnswer(n node, search apt.Search) fixAnswer {
 	worst := fixAnswer{State: model.FixUnnamed, node: n}
 	for i, hit := range search.Hits {
-		found := evidence.Judge(hit, search, n.StaleSources())
+		found := WeighEvidence(hit, search, n.StaleSources())
 		if i == 0 || isWorse(found.State, worst.State) {
-			worst = fixAnswer{Finding: found, node: n}
+			worst = fixAnswer{Evidence: found, node: n}
 		}
 		if found.State == worst.State {
 			worst.sources = append(worst.sources, hit.Source)
@@ -137,7 +136,7 @@ func cveStatus(v *model.Verdict, r model.Request, c model.Cluster, nodes []node,
 			reasons.add(fixCells[answer.State]+": "+reason, n.name())
 		}
 		switch {
-		case answer.Cause != evidence.None:
+		case answer.Cause != NoCause:
 			causes.add(answer.causeClause(), n.name())
 		case answer.State == model.FixRuns:
 			reading.RunsIn = prose.Unique(append(reading.RunsIn, answer.sources...))

@@ -7,7 +7,6 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/apt/evidence"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/text/prose"
 )
@@ -17,14 +16,14 @@ import (
 // causeClause says why an installed fix doesn't run, or may not.
 func (a fixAnswer) causeClause() string {
 	source, users := a.sources[0], a.users()
-	return map[evidence.Cause]string{
-		evidence.ReplacedFile: "an older " + source + " still runs in " + prose.Series(users),
-		evidence.Interpreter:  prose.Series(users) + " started before " + source + " was installed",
-		evidence.AnyProgram:   "running programs may have read the old files of " + source,
-		evidence.NeedsBoot:    source + " takes effect at the next boot",
-		evidence.OtherKernel:  "only a kernel that doesn't run names the ID",
-		evidence.Guest:        "the microcode comes from the machine that hosts it",
-		evidence.Unread:       "not all processes could be read",
+	return map[Cause]string{
+		ReplacedFile:    "an older " + source + " still runs in " + prose.Series(users),
+		Interpreter:     prose.Series(users) + " started before " + source + " was installed",
+		AnyProgram:      "running programs may have read the old files of " + source,
+		NeedsBoot:       source + " takes effect at the next boot",
+		OtherKernel:     "only a kernel that doesn't run names the ID",
+		Guest:           "the microcode comes from the machine that hosts it",
+		UnreadProcesses: "not all processes could be read",
 	}[a.Cause]
 }
 
@@ -129,9 +128,9 @@ func adviceToRun(r model.Request, c model.Cluster, behind []fixAnswer) model.Adv
 		return slices.ContainsFunc(first.users(), func(user string) bool { return slices.Contains(services, user) })
 	}
 	switch units := first.restartableUnits(c); {
-	case first.Cause == evidence.OtherKernel:
+	case first.Cause == OtherKernel:
 		return askTheTracker
-	case first.Cause == evidence.Guest:
+	case first.Cause == Guest:
 		return model.Advise("Update the microcode of that machine.")
 	case usedBy(n.restartable()):
 		return oldCodeAdvice(r, c, []node{n})
@@ -141,7 +140,7 @@ func adviceToRun(r model.Request, c model.Cluster, behind []fixAnswer) model.Adv
 		return rebootAnyway(c, n)
 	case !slices.ContainsFunc(first.In, func(p apt.Process) bool { return !p.Job }):
 		return model.Advise("Let the job end, and ask again.")
-	case first.Cause == evidence.Interpreter && len(units) > 0:
+	case first.Cause == Interpreter && len(units) > 0:
 		unit := slices.Min(units)
 		var hosts []string
 		for _, a := range behind {

@@ -9,7 +9,6 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/apt/evidence"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/shell"
 )
@@ -46,7 +45,7 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 		found := apt.ReadSearch(results[host])
 		for _, hit := range found.Hits {
 			answer := fixAnswer{node: node{listedName: host}}
-			answer.In = slices.DeleteFunc(evidence.MayRunOldModules(hit), func(p apt.Process) bool {
+			answer.In = slices.DeleteFunc(mayRunOldModules(hit), func(p apt.Process) bool {
 				return p.Job || !isService(p) && !strings.Contains(p.Unit, "/")
 			})
 			if len(answer.In) == 0 {

@@ -8,7 +8,6 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/apt/evidence"
 	"alsbot/internal/text/prose"
 )
 
@@ -83,7 +82,7 @@ func Unproved(sources []string, rs model.Results) []string {
 	for _, r := range rs {
 		found := apt.ReadSearch(r)
 		for _, hit := range found.Hits {
-			runs[hit.Source] = runs[hit.Source] || found.Whole && evidence.Judge(hit, found, nil).State == model.FixRuns
+			runs[hit.Source] = runs[hit.Source] || found.Whole && WeighEvidence(hit, found, nil).State == model.FixRuns
 		}
 	}
 	return slices.DeleteFunc(sources, func(source string) bool { return runs[source] })

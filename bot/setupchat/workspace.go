@@ -1,6 +1,4 @@
-// Package chat describes what `alsbot setup` needs from Slack before there is a config. Package bot provides it, and package
-// pairing uses it.
-package chat
+package setupchat
 
 import "context"
 

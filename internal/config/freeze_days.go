@@ -1,5 +1,4 @@
-// Package freeze computes the days of the freezes that the config has.
-package freeze
+package config
 
 import (
 	"slices"
@@ -7,6 +6,8 @@ import (
 
 	"alsbot/internal/text/calendar"
 )
+
+// This file computes the days of a freeze.
 
 // Freeze is a span of days on which no change starts.
 type Freeze struct {

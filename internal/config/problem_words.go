@@ -1,5 +1,4 @@
-// Package problem has the mistakes of a config as people read them.
-package problem
+package config
 
 import (
 	"fmt"
@@ -8,6 +7,8 @@ import (
 
 	"github.com/hbollon/go-edlib"
 )
+
+// This file has the mistakes of a config as people read them.
 
 // Problem is one mistake in the configuration.
 type Problem struct {
@@ -32,20 +33,20 @@ func (e *Error) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// longestCompared is the length of the longest word that Suggest compares, which limits the time that it takes.
+// longestCompared is the length of the longest word that suggest compares, which limits the time that it takes.
 const longestCompared = 64
 
-// Suggest returns " (did you mean X?)" with the known word nearest to typed,
+// suggest returns " (did you mean X?)" with the known word nearest to typed,
 // or "".
-func Suggest(typed string, known []string) string {
-	if best := Nearest(typed, known); best != "" {
+func suggest(typed string, known []string) string {
+	if best := nearest(typed, known); best != "" {
 		return fmt.Sprintf(" (did you mean %s?)", best)
 	}
 	return ""
 }
 
-// Nearest returns the known word of which typed may be a misspelling, or "".
-func Nearest(typed string, known []string) string {
+// nearest returns the known word of which typed may be a misspelling, or "".
+func nearest(typed string, known []string) string {
 	best := ""
 	bestDistance := max(2, len(typed)/3) + 1
 	typed = strings.ToLower(typed)

@@ -1,5 +1,4 @@
-// Package madeup finds the run that has made up for one that failed or never started.
-package madeup
+package runs
 
 import (
 	"maps"
@@ -7,17 +6,18 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/runs"
 	"alsbot/store"
 )
+
+// This file finds the run that has made up for one that failed or never started.
 
 // maxSearched is how many of a cluster's runs are searched.
 const maxSearched = 500
 
-// By returns the newest run that has done the work of a request, and has succeeded after a time.
-func By(tx store.Tx, req model.Request, since time.Time) (id string, found bool, err error) {
+// MadeUpBy returns the newest run that has done the work of a request, and has succeeded after a time.
+func MadeUpBy(tx store.Tx, req model.Request, since time.Time) (id string, found bool, err error) {
 	searched := 0
-	err = runs.LatestHeads(tx, req.Cluster, func(r runs.Run) bool {
+	err = LatestHeads(tx, req.Cluster, func(r Run) bool {
 		if r.HasDoneItsWork() && r.Ended.After(since) && includes(r.Request, req) {
 			id = r.ID
 		}

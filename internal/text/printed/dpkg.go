@@ -1,5 +1,4 @@
-// Package dpkglines removes dpkg's progress from the output that messages show. The stored output, files and pipes keep it.
-package dpkglines
+package printed
 
 import "regexp"
 
@@ -8,5 +7,6 @@ import "regexp"
 var progress = regexp.MustCompile(
 	`(?m)^((\S* ?\| )?\(Reading database \.\.\. ?(\d+%|\d+ files? (and|or) director(y|ies) currently installed\.\))?\r*)+(\n|\z)`)
 
-// WithoutProgress returns an output without dpkg's "Reading database" lines.
-func WithoutProgress(output string) string { return progress.ReplaceAllString(output, "") }
+// WithoutDpkgProgress returns an output without dpkg's "Reading database" lines. It is for messages: the stored
+// output, files and pipes keep them.
+func WithoutDpkgProgress(output string) string { return progress.ReplaceAllString(output, "") }

@@ -1,6 +1,4 @@
-// Package pieces stores a value that grows with the number of hosts. The value is compressed and cut into records of a fixed size,
-// so no record grows with it.
-package pieces
+package runs
 
 import (
 	"bytes"
@@ -14,16 +12,19 @@ import (
 	"alsbot/store"
 )
 
-// Size is the most bytes that a piece has, before JSON encodes them.
-const Size = 32 << 10
+// This file stores a value that grows with the number of hosts. The value is compressed and cut into records of a fixed size,
+// so no record grows with it.
 
-// Bucket holds values of one type. The pieces of a value have the keys KEY/000000, KEY/000001, and so on.
-type Bucket[T any] struct{ Name string }
+// pieceSize is the most bytes that a piece has, before JSON encodes them.
+const pieceSize = 32 << 10
 
-func (b Bucket[T]) records() store.Bucket[[]byte] { return store.Bucket[[]byte]{Name: b.Name} }
+// piecesBucket holds values of one type. The pieces of a value have the keys KEY/000000, KEY/000001, and so on.
+type piecesBucket[T any] struct{ Name string }
+
+func (b piecesBucket[T]) records() store.Bucket[[]byte] { return store.Bucket[[]byte]{Name: b.Name} }
 
 // Put stores a value in place of the one that the key had.
-func (b Bucket[T]) Put(tx store.Tx, key string, value T) error {
+func (b piecesBucket[T]) Put(tx store.Tx, key string, value T) error {
 	var compressed bytes.Buffer
 	writer, _ := gzip.NewWriterLevel(&compressed, gzip.BestSpeed) // The level is valid.
 	if err := errors.Join(json.NewEncoder(writer).Encode(value), writer.Close()); err != nil {
@@ -33,7 +34,7 @@ func (b Bucket[T]) Put(tx store.Tx, key string, value T) error {
 		return err
 	}
 	number := 0
-	for piece := range slices.Chunk(compressed.Bytes(), Size) {
+	for piece := range slices.Chunk(compressed.Bytes(), pieceSize) {
 		if err := b.records().Put(tx, fmt.Sprintf("%s/%06d", key, number), piece); err != nil {
 			return err
 		}
@@ -43,7 +44,7 @@ func (b Bucket[T]) Put(tx store.Tx, key string, value T) error {
 }
 
 // Get returns the value of a key. It is an error if the value is missing, or lacks a piece.
-func (b Bucket[T]) Get(tx store.Tx, key string) (value T, err error) {
+func (b piecesBucket[T]) Get(tx store.Tx, key string) (value T, err error) {
 	var all []io.Reader
 	err = b.records().Scan(tx, store.Range{Prefix: key + "/"}, func(_ string, piece []byte) bool {
 		all = append(all, bytes.NewReader(piece))
@@ -67,10 +68,10 @@ func (b Bucket[T]) Get(tx store.Tx, key string) (value T, err error) {
 }
 
 // Delete removes the value of a key. A missing value is no error.
-func (b Bucket[T]) Delete(tx store.Tx, key string) error { return DeleteBelow(tx, b.Name, key) }
+func (b piecesBucket[T]) Delete(tx store.Tx, key string) error { return deleteBelow(tx, b.Name, key) }
 
-// DeleteBelow removes the records of a bucket whose keys begin with a key and a slash.
-func DeleteBelow(tx store.Tx, bucket, key string) error {
+// deleteBelow removes the records of a bucket whose keys begin with a key and a slash.
+func deleteBelow(tx store.Tx, bucket, key string) error {
 	var keys []string
 	err := tx.Scan(bucket, key+"/", "", false, func(found string, _ []byte) bool {
 		keys = append(keys, found)

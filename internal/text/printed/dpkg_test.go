@@ -1,4 +1,4 @@
-package dpkglines
+package printed
 
 import "testing"
 
@@ -13,7 +13,7 @@ func TestOnlyProgressIsRemoved(t *testing.T) {
 		"a\n(Reading database ... 5%": "a\n",
 		broken:                        broken,
 	} {
-		if got := WithoutProgress(output); got != want {
+		if got := WithoutDpkgProgress(output); got != want {
 			t.Errorf("%q became %q", output, got)
 		}
 	}
