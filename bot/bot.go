@@ -3,13 +3,14 @@
 // message is, which mentions it has answered, and what each schedule has posted last.
 //
 // This package decides what a delivery from Slack means: filter.go and dedup.go admit it, and dispatch.go handles it. The
-// rest is in the packages below internal:
+// rest is in the packages below it:
 //
 //   - inbox receives and parses deliveries, over Socket Mode or HTTP.
 //   - outbox sends the rows of the engine's outbox as messages.
 //   - setupchat is the connection during `alsbot setup`.
 //   - slackapi calls Slack and classifies its errors.
 //   - view renders messages, modals and the Home tab.
+//   - label words the buttons that stand for commands.
 //   - action has the IDs of buttons and modals, and the commands behind the buttons.
 //   - phrase cuts text to the room that Slack has for it.
 //   - grace lets goroutines wait and finish their work during a shutdown.

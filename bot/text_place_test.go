@@ -11,13 +11,13 @@ import (
 	"testing"
 )
 
-// The sentences that people read are in the text.go of each room, where it is easy to keep them consistent.
+// The sentences that people read are in the text.go of each package, where it is easy to keep them consistent.
 func TestTextsAreInOnePlace(t *testing.T) {
 	shows := []string{"text", "bold", "header", "context", "plainText", "button", "inputBlock", "Note"}
 	sentence := regexp.MustCompile(`[a-z']+ [a-z']+ [a-z']+`)
 	files, _ := filepath.Glob("*.go")
-	inRooms, err := filepath.Glob("*/*.go")
-	if files = append(files, inRooms...); err != nil || len(files) < 80 {
+	below, err := filepath.Glob("*/*.go")
+	if files = append(files, below...); err != nil || len(files) < 80 {
 		t.Fatal(files, err)
 	}
 	for _, file := range files {

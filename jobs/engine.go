@@ -1,9 +1,9 @@
 // Package jobs is the engine: it decides when and whether work is done, and carries each run to its end. It knows nothing about
 // Slack. Everything that it knows of a run is on the ledger of package runs, so it can stop at any moment and continue later.
 //
-// Engine.Ask takes a command, and Engine.advance moves its run through the packages below internal: access and policy check the
+// Engine.Ask takes a command, and Engine.advance moves its run through the packages below this one: access and policy check the
 // request, planner makes the plan, approval records decisions, queue and starter wait until the gate lets the run start, and worker
-// runs the steps. Other packages import only jobs and jobs/reply.
+// runs the steps. Package schedule starts the runs of cron lines, and package housekeeping does what needs no request.
 package jobs
 
 import (

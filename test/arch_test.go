@@ -13,61 +13,61 @@ import (
 
 const (
 	module    = "alsbot/"
-	floorList = "test/imports.txt"
+	layerList = "test/imports.txt"
 )
 
-// house is a folder whose subfolders stand on floors. Each floor lists its folders, and the top floor comes first.
-type house struct {
+// stack is a folder whose subfolders lie in layers. Each layer lists its folders, and the top layer comes first.
+type stack struct {
 	folder string
-	floors [][]string
+	layers [][]string
 }
 
-// houses reads the list of floors. The first house is the module.
-func houses(t *testing.T) []house {
+// stacks reads the list of layers. The first stack is the module.
+func stacks(t *testing.T) []stack {
 	t.Helper()
-	all := []house{{folder: "."}}
-	for line := range strings.Lines(read(t, floorList)) {
+	all := []stack{{folder: "."}}
+	for line := range strings.Lines(read(t, layerList)) {
 		line, _, _ = strings.Cut(line, "#")
 		switch folders := strings.Fields(line); {
 		case len(folders) == 0:
 		case strings.HasPrefix(line, "["):
-			all = append(all, house{folder: strings.Trim(folders[0], "[]")})
+			all = append(all, stack{folder: strings.Trim(folders[0], "[]")})
 		default:
 			last := &all[len(all)-1]
-			last.floors = append(last.floors, folders)
+			last.layers = append(last.layers, folders)
 		}
 	}
 	return all
 }
 
-func (h house) has(pkg string) bool { return h.folder == "." || matches(pkg, h.folder+"/...") }
+func (s stack) has(pkg string) bool { return s.folder == "." || matches(pkg, s.folder+"/...") }
 
-// find returns the innermost listed folder that has a package, and its floor, counted from the top. The folder is "" if there is none.
-func (h house) find(pkg string) (folder string, floor int) {
-	for i, folders := range h.floors {
+// find returns the innermost listed folder that has a package, and its layer, counted from the top. The folder is "" if there is none.
+func (s stack) find(pkg string) (folder string, layer int) {
+	for i, folders := range s.layers {
 		for _, name := range folders {
-			full := path.Join(h.folder, name)
+			full := path.Join(s.folder, name)
 			hasIt := pkg == full || name != "." && matches(pkg, full+"/...")
 			if hasIt && len(full) > len(folder) {
-				folder, floor = full, i
+				folder, layer = full, i
 			}
 		}
 	}
-	return folder, floor
+	return folder, layer
 }
 
-// objections returns what is wrong with the place of a package in a house, and with its imports.
-func (h house) objections(pkg string, imports []string) (wrong []string) {
-	if !h.has(pkg) {
+// objections returns what is wrong with the place of a package in a stack, and with its imports.
+func (s stack) objections(pkg string, imports []string) (wrong []string) {
+	if !s.has(pkg) {
 		return nil
 	}
-	own, ownFloor := h.find(pkg)
+	own, ownLayer := s.find(pkg)
 	if own == "" {
-		return []string{pkg + " is in a new folder: give it a floor in " + floorList}
+		return []string{pkg + " is in a new folder: give it a layer in " + layerList}
 	}
 	for _, imported := range imports {
-		if folder, floor := h.find(imported); h.has(imported) && folder != own && floor <= ownFloor {
-			wrong = append(wrong, pkg+" imports "+imported+", which isn't on a lower floor of "+floorList)
+		if folder, layer := s.find(imported); s.has(imported) && folder != own && layer <= ownLayer {
+			wrong = append(wrong, pkg+" imports "+imported+", which isn't in a lower layer of "+layerList)
 		}
 	}
 	return wrong
@@ -122,26 +122,26 @@ func list(t *testing.T, args ...string) []listed {
 
 func TestImportsRunDownwards(t *testing.T) {
 	packages := list(t, "-tags", "full", "./...")
-	for _, h := range houses(t) {
+	for _, s := range stacks(t) {
 		for _, p := range packages {
-			for _, wrong := range h.objections(p.name(), p.ownImports()) {
+			for _, wrong := range s.objections(p.name(), p.ownImports()) {
 				t.Error(wrong)
 			}
 		}
 	}
 }
 
-func TestTheFloorsRefuseWhatCouldCloseACircle(t *testing.T) {
+func TestTheLayersRefuseWhatCouldCloseACircle(t *testing.T) {
 	for _, c := range []struct{ why, pkg, imported string }{
 		{"upwards", "internal/text/prose", "internal/config"},
 		{"sideways", "internal/gate", "internal/present/runview"},
 		{"to the folder around it", "jobs/queue", "jobs"},
-		{"a higher room", "jobs/queue", "jobs/planner"},
+		{"a higher layer within a folder", "jobs/queue", "jobs/planner"},
 		{"another family", "internal/ops/logs", "internal/ops/status"},
-		{"a folder without a floor", "internal/util", "internal/text/prose"},
+		{"a folder without a layer", "internal/util", "internal/text/prose"},
 	} {
-		objects := func(h house) bool { return len(h.objections(c.pkg, []string{c.imported})) > 0 }
-		if !slices.ContainsFunc(houses(t), objects) {
+		objects := func(s stack) bool { return len(s.objections(c.pkg, []string{c.imported})) > 0 }
+		if !slices.ContainsFunc(stacks(t), objects) {
 			t.Errorf("%s: %s may import %s", c.why, c.pkg, c.imported)
 		}
 	}
@@ -155,7 +155,7 @@ func TestTheArchitectureShowsTheLayers(t *testing.T) {
 
 	// The tree leaves out the module's own package, and the rigs for tests that are below other folders.
 	var listed []string
-	for _, folder := range slices.Concat(houses(t)[0].floors...) {
+	for _, folder := range slices.Concat(stacks(t)[0].layers...) {
 		isRig := folder != "test" && strings.HasSuffix(folder, "test")
 		if folder != "." && !isRig {
 			listed = append(listed, folder)
@@ -163,7 +163,7 @@ func TestTheArchitectureShowsTheLayers(t *testing.T) {
 	}
 
 	if !slices.Equal(shown, listed) {
-		t.Errorf("ARCHITECTURE.md shows the folders\n%s\nand %s has\n%s", shown, floorList, listed)
+		t.Errorf("ARCHITECTURE.md shows the folders\n%s\nand %s has\n%s", shown, layerList, listed)
 	}
 }
 

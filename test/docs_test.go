@@ -44,15 +44,20 @@ func anchor(text string) string {
 	}, text)
 }
 
-// The ten functions that a command passes are where ARCHITECTURE.md says.
-func TestTheWayOfACommandExists(t *testing.T) {
-	steps := regexp.MustCompile("`(\\w+)` in `([\\w/]+\\.go)`").FindAllStringSubmatch(read(t, "ARCHITECTURE.md"), -1)
-	if len(steps) < 10 {
-		t.Errorf("%d functions", len(steps))
-	}
-	for _, s := range steps {
-		if !regexp.MustCompile(`(?m)^func (\([^)]*\) )?` + s[1] + `\(`).MatchString(read(t, s[2])) {
-			t.Errorf("%s has no function %s", s[2], s[1])
+// Each folder and file that the pages for developers name exists.
+func TestPathsForDevelopersExist(t *testing.T) {
+	path := regexp.MustCompile("(?:`|\\./)((?:app|bot|cmd|executor|internal|jobs|scripts|sim|store|test)/[\\w/.-]*\\w)[` ]")
+	ofTheExample := []string{"internal/ops/status/linux.go", "test/testdata/linux.txtar"}
+
+	for _, page := range []string{"ARCHITECTURE.md", "CONTRIBUTING.md"} {
+		named := path.FindAllStringSubmatch(read(t, page), -1)
+		if len(named) == 0 {
+			t.Errorf("%s names no path", page)
+		}
+		for _, m := range named {
+			if _, err := os.Stat(m[1]); err != nil && !slices.Contains(ofTheExample, m[1]) {
+				t.Errorf("%s: %v", page, err)
+			}
 		}
 	}
 }

@@ -64,7 +64,7 @@ type Shown struct {
 	Outlook Outlook `json:"-"`
 }
 
-// Outlook is what package outlook has decided about an item.
+// Outlook is what package forecast has decided about an item.
 type Outlook struct {
 	// Plan says in a clause when the item will end. It is "" unless the item is on plan.
 	Plan string

@@ -1,7 +1,7 @@
 // Package model defines what is requested, planned, run and stored: Request, Operation, Cluster, Step, Plan, Result, Verdict
 // and Advice.
 //
-// It knows no operation by name. What differs between operations is a field of Operation.
+// What differs between operations is a field of Operation. Only the table in actions.go knows some of them by name.
 //
 // A plan is data. Its digest covers keys and commands but no labels, so texts can be reworded. A stored plan records which formula its
 // digest has, so that approvals survive an upgrade. A person has seen only the warnings of a request's first plan: see IsSeen.

@@ -1,7 +1,8 @@
 // Package ops has the catalogue of all operations, on ALS and Stackato clusters and on plain hosts, and answers the questions that
 // need the catalogue. It is pure: it uses no network, no clock and no store.
 //
-// The operations' shared types are in internal/model, and each family of operations has a package below internal/ops.
+// The operations' shared types are in internal/model, and each family of operations has a package of its own: in internal/backup,
+// in internal/patch, or below this one.
 package ops
 
 import (

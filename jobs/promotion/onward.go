@@ -25,7 +25,7 @@ import (
 	"alsbot/store"
 )
 
-// This file has the second half of the way that package hurry begins: from a patch of staging to the cluster that tests there.
+// This file has the second half of the way that package expedite begins: from a patch of staging to the cluster that tests there.
 
 // onward offers what a person has patched on staging for the clusters whose schedules test there. It also does so if staging had all
 // of that already. The command names no cluster if there are several, or if some readers of the run may not see the only one.

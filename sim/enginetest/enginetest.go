@@ -1,5 +1,5 @@
 // Package enginetest runs an engine and its upkeep on a simulated cluster,
-// without Slack, for the tests of several rooms.
+// without Slack, for the tests of several packages.
 package enginetest
 
 import (

@@ -1,4 +1,4 @@
-// Package katorestore has the operations that bring a backup back: they copy it to a node, import it, or rehearse the import on a
+// Package katorestore has the operations that bring a backup of ALS back: they copy it to a node, import it, or rehearse the import on a
 // scratch cluster.
 package katorestore
 

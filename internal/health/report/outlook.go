@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/records/machinestore"
 )
 
-// This file hands the work that waits on a cluster to package outlook.
+// This file hands the work that waits on a cluster to package forecast.
 
 // addOutlook decides about the work that waits on a cluster whose readings are complete. Without such work, it reads nothing.
 func (rd *routineReader) addOutlook(in config.Cluster, c *Cluster) {

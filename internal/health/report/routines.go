@@ -24,7 +24,7 @@ import (
 	"alsbot/store"
 )
 
-// This file reads the schedules and open requests that patch a cluster, for package outlook.
+// This file reads the schedules and open requests that patch a cluster, for package forecast.
 
 // routineReader serves one transaction. It reads the open runs and each staging cluster once, however many clusters ask.
 type routineReader struct {

@@ -1,5 +1,5 @@
 // Package backups says what a backup is: its record, the places where it is, whether it is good there, and which ones
-// retention keeps. It is pure. The commands are in internal/ops, the ledger of records in runs, the files in copies.
+// retention keeps. It is pure. The commands are in internal/backup, the ledger in package runs, and the files in package copies.
 package backups
 
 import (

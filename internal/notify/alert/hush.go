@@ -7,7 +7,7 @@ import (
 	"alsbot/store"
 )
 
-// This file says how much people hear of a scheduled run whose failure is no news. Package upkeep decides that when the run ends.
+// This file says how much people hear of a scheduled run whose failure is no news. Package housekeeping decides that when the run ends.
 
 // HushOf returns why people hear little or nothing of a run. The run that ends a schedule's failures is as quiet as the first of them.
 func HushOf(tx store.Tx, r runs.Run) (h problemstore.Hush, isHushed bool, err error) {

@@ -8,7 +8,7 @@ import (
 	"alsbot/store"
 )
 
-// promises has, by cluster, the time that a daily report has named for each fix that still waits. Package outlook makes the inner keys.
+// promises has, by cluster, the time that a daily report has named for each fix that still waits. Package forecast makes the inner keys.
 var promises = store.Bucket[map[string]time.Time]{Name: clusterkeys.Promises}
 
 // PromisesOf returns the promises about a cluster's fixes.
