@@ -59,5 +59,7 @@ linters:
         linters: [staticcheck]
       - path: ^sim/
         linters: [gosec]
+      - path: ^internal/ops/opstest/
+        linters: [gosec]
 formatters:
   enable: [gofmt]

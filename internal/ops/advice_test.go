@@ -3,32 +3,11 @@ package ops_test
 import (
 	"encoding/json"
 	"reflect"
-	"slices"
-	"strings"
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
-
-// checkAdvice fails unless an advice's commands are exactly what its text has
-// in back-ticks, in that order.
-func checkAdvice(t *testing.T, a model.Advice) {
-	t.Helper()
-	var quoted []string
-	for i, piece := range strings.Split(a.Text, "`") {
-		if i%2 == 1 {
-			quoted = append(quoted, piece)
-		}
-	}
-	if !slices.Equal(quoted, a.Commands) {
-		t.Errorf("commands %q: %s", a.Commands, a.Text)
-	}
-	for _, command := range a.Offers {
-		if !slices.Contains(a.Commands, command) {
-			t.Errorf("%q is offered and not named: %s", command, a.Text)
-		}
-	}
-}
 
 func TestAdviceNamesItsCommands(t *testing.T) {
 	status := model.Advise("the cluster (%s)", model.Typed("status @prod"))
@@ -86,7 +65,7 @@ func TestStoredAdviceIsRead(t *testing.T) {
 		}
 		again := reflect.New(reflect.TypeOf(tt.want).Elem()).Interface()
 		b, err := json.Marshal(tt.want)
-		must(t, err)
+		opstest.Must(t, err)
 		if err := json.Unmarshal(b, again); err != nil || !reflect.DeepEqual(again, tt.want) {
 			t.Errorf("%s, stored anew as %s: %v, %+v", name, b, err, again)
 		}

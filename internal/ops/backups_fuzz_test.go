@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/opstest"
 )
 
 // FuzzBackupsPrune checks that retention removes only recorded archives, and
@@ -22,19 +23,19 @@ func FuzzBackupsPrune(f *testing.F) {
 	f.Add([]byte("\x1b[31mdir=/\x00mnt/nas\nf0=\n"), []byte(strings.Repeat("f0=removed", 100)))
 	f.Fuzz(func(t *testing.T, looked, said []byte) {
 		night := time.Date(2026, 11, 20, 3, 0, 0, 0, time.UTC)
-		c := keeping("/mnt/nas", taken(night), taken(night.AddDate(0, 0, 1)), taken(night.AddDate(0, 0, 2)))
+		c := opstest.ClusterWithBackups("/mnt/nas", opstest.ArchiveTakenAt(night), opstest.ArchiveTakenAt(night.AddDate(0, 0, 1)), opstest.ArchiveTakenAt(night.AddDate(0, 0, 2)))
 		op, _ := ops.Operations.Find("backups prune")
 		req := model.Request{Operation: "backups prune"}
 		steps, err := op.Checks(req, c)
-		must(t, err)
+		opstest.Must(t, err)
 		look := model.Result{Key: steps[0].Key, Node: steps[0].Node, Output: looked}
 		plan, err := op.Plan(req, c, model.Results{look})
-		must(t, err)
+		opstest.Must(t, err)
 		there := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool { return !strings.Contains(string(looked), "1000") })
 		for _, s := range plan.Steps {
 			args := s.Argv[slices.Index(s.Argv, "alsbot-prune")+1:]
 			stays, err := strconv.Atoi(args[1])
-			must(t, err)
+			opstest.Must(t, err)
 			if len(there) == 0 || slices.Contains(args[2+3*stays:], there[len(there)-1].Path) {
 				t.Fatalf("%q\nafter\n%s", args, looked)
 			}
@@ -50,13 +51,4 @@ func FuzzBackupsPrune(f *testing.F) {
 			}
 		}
 	})
-}
-
-// taken is a verified archive of the whole cluster, exported at a time.
-func taken(at time.Time) backups.Archive {
-	stamp := at.UTC().Format("20060102T150405Z")
-	return backups.Archive{
-		Run: "run" + stamp, Operation: "export cluster", Cluster: "prod", Node: "10.0.0.11", Path: "/mnt/nas/helion-export-prod-" + stamp + ".tgz",
-		Size: 1000, SHA256: strings.Repeat("a", 64), Verdict: "verified", Begun: at, At: at.Add(20 * time.Minute),
-	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/ops/verdicts"
 	"alsbot/sim/node"
 )
@@ -22,25 +23,25 @@ import (
 // putPlan plans `backups put abc` to a new directory.
 func putPlan(t *testing.T, shell []string, c model.Cluster, to string) (model.Plan, error) {
 	t.Helper()
-	req, op := asked(t, "backups put abc --to "+to)
+	req, op := opstest.Parse(t, "backups put abc --to "+to)
 	checks, err := op.Checks(req, c)
 	if err != nil {
 		return model.Plan{}, err
 	}
-	return op.Plan(req, c, model.Results{run(t, shell, checks[0])})
+	return op.Plan(req, c, model.Results{opstest.RunScript(t, shell, checks[0])})
 }
 
 // The parts of the node's script, as alsbot calls them: what is there of an
 // earlier try is gone on with, and only the archive itself gets the name.
 func TestBackupsPutScript(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := stored(t, t.TempDir(), "abc", today)
+			a := opstest.WriteArchive(t, t.TempDir(), "abc", opstest.Today)
 			dir := t.TempDir()
 			target := filepath.Join(dir, "back.tgz")
-			plan, err := putPlan(t, shell, keeping("", a), target)
-			must(t, err)
+			plan, err := putPlan(t, shell, opstest.ClusterWithBackups("", a), target)
+			opstest.Must(t, err)
 			if len(plan.Steps) != 3 || !plan.Steps[2].RemovesTemporary() {
 				t.Fatalf("%+v", plan)
 			}
@@ -59,9 +60,9 @@ func TestBackupsPutScript(t *testing.T) {
 				}
 			}
 			data, err := os.ReadFile(a.Path)
-			must(t, err)
+			opstest.Must(t, err)
 			expect(do(nil, "look"), "is no longer there")
-			if r := run(t, shell, plan.Steps[0]); !r.OK() {
+			if r := opstest.RunScript(t, shell, plan.Steps[0]); !r.OK() {
 				t.Fatalf("%+v", r)
 			}
 			expect(do(nil, "look"), "have=0\nstate=partly")
@@ -70,12 +71,12 @@ func TestBackupsPutScript(t *testing.T) {
 			expect(do(nil, "keep"), "state=different")
 			expect(do(data, "take", "0"), "state=partly")
 			expect(do(nil, "look"), "have="+strconv.Itoa(len(data))+"\n")
-			must(t, os.WriteFile(target, []byte("other"), 0o600))
+			opstest.Must(t, os.WriteFile(target, []byte("other"), 0o600))
 			expect(do(nil, "keep"), "another file is at "+target)
-			must(t, os.Remove(target))
+			opstest.Must(t, os.Remove(target))
 			expect(do(nil, "keep"), "state=there")
 			expect(do(nil, "look"), "state=there")
-			if r := run(t, shell, plan.Steps[2]); !r.OK() {
+			if r := opstest.RunScript(t, shell, plan.Steps[2]); !r.OK() {
 				t.Errorf("%+v", r)
 			}
 			got, err := os.ReadFile(target)
@@ -83,7 +84,7 @@ func TestBackupsPutScript(t *testing.T) {
 			if err != nil || !bytes.Equal(got, data) || info.Mode() != 0o600 {
 				t.Errorf("%d bytes, %v, %v", len(got), info.Mode(), err)
 			}
-			if plan, err = putPlan(t, shell, keeping("", a), target); err != nil || !strings.Contains(plan.Nothing, "already at "+target) {
+			if plan, err = putPlan(t, shell, opstest.ClusterWithBackups("", a), target); err != nil || !strings.Contains(plan.Nothing, "already at "+target) {
 				t.Errorf("again: %+v, %v", plan, err)
 			}
 		})
@@ -92,7 +93,7 @@ func TestBackupsPutScript(t *testing.T) {
 
 // Each reason why a backup cannot go to a node has words of its own.
 func TestBackupsPutStops(t *testing.T) {
-	a := stored(t, t.TempDir(), "abc", today)
+	a := opstest.WriteArchive(t, t.TempDir(), "abc", opstest.Today)
 	for _, tt := range []struct {
 		name, to, want string
 		change         func(a *backups.Archive)
@@ -113,8 +114,8 @@ func TestBackupsPutStops(t *testing.T) {
 			if tt.change != nil {
 				tt.change(&b)
 			}
-			must(t, os.WriteFile(filepath.Join(dir, "other.tgz"), []byte("other"), 0o600))
-			must(t, os.Mkdir(filepath.Join(dir, "dir.tgz"), 0o700))
+			opstest.Must(t, os.WriteFile(filepath.Join(dir, "other.tgz"), []byte("other"), 0o600))
+			opstest.Must(t, os.Mkdir(filepath.Join(dir, "dir.tgz"), 0o700))
 			to := tt.to
 			if !strings.HasPrefix(to, "/") {
 				to = filepath.Join(dir, to)
@@ -122,7 +123,7 @@ func TestBackupsPutStops(t *testing.T) {
 			if tt.to == "" {
 				to = filepath.Join(dir, "new.tgz")
 			}
-			plan, err := putPlan(t, []string{"/bin/sh"}, keeping("", b), to)
+			plan, err := putPlan(t, []string{"/bin/sh"}, opstest.ClusterWithBackups("", b), to)
 			said := ""
 			if err != nil {
 				said = err.Error()
@@ -140,9 +141,9 @@ func TestBackupsPutStops(t *testing.T) {
 // A backup that was found changed may be sound again: only a reading tells.
 func TestUnusableBackupCanBeReadAgain(t *testing.T) {
 	for state, want := range map[string]bool{backups.Altered: true, backups.Damaged: true, backups.Missing: false} {
-		a := stored(t, t.TempDir(), "abc", today)
+		a := opstest.WriteArchive(t, t.TempDir(), "abc", opstest.Today)
 		a.Seen = state
-		_, err := putPlan(t, []string{"/bin/sh"}, keeping("", a), "/mnt/nas/a.tgz")
+		_, err := putPlan(t, []string{"/bin/sh"}, opstest.ClusterWithBackups("", a), "/mnt/nas/a.tgz")
 		var no *model.Refusal
 		if !errors.As(err, &no) || strings.Contains(no.Next.Text, "backups verify abc @"+a.Cluster) != want {
 			t.Errorf("%s: %+v", state, err)
@@ -153,12 +154,12 @@ func TestUnusableBackupCanBeReadAgain(t *testing.T) {
 // An import by ID brings the archive first, but not where it stands already.
 func TestImportOfABackup(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, node.ALS13)
+	b := opstest.Simulate(t, node.ALS13)
 	const id = "k3v9t2m7xq"
-	a := stored(t, b.sim.Path(b.sim.Core, "/mnt/nas"), id, yesterday)
+	a := opstest.WriteArchive(t, b.Nodes.Path(b.Nodes.Core, "/mnt/nas"), id, opstest.Yesterday)
 	a.Node, a.Cluster, a.Version = "10.0.0.99", "old", "3.4.2"
 	a.Copies = []backups.Copy{{Place: "s3://bucket/a"}, {Place: "/var/backups/a.tgz"}, {Place: "/var/backups/b.tgz", Seen: backups.Altered}}
-	b.c.BackupDir, b.c.History.Archives = filepath.Dir(a.Path), []backups.Archive{a}
+	b.Cluster.BackupDir, b.Cluster.History.Archives = filepath.Dir(a.Path), []backups.Archive{a}
 	keys := func(p model.Plan) (all string) {
 		for _, s := range p.Steps {
 			all += s.Key + " "
@@ -166,8 +167,8 @@ func TestImportOfABackup(t *testing.T) {
 		return all
 	}
 	there := filepath.Join(filepath.Dir(a.Path), "helion-export-old-"+id+"-20261122T030000Z.tgz") // people named the archive there
-	must(t, os.Rename(a.Path, there))
-	plan, _ := b.planned(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
+	opstest.Must(t, os.Rename(a.Path, there))
+	plan, _ := b.PlanAndVerify(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
 	if got := keys(plan); got != "same-archive import " || !strings.Contains(plan.Text(), there) {
 		t.Errorf("where it is there: %s\n%s %+v", got, plan.Text(), plan.Findings)
 	}
@@ -175,15 +176,15 @@ func TestImportOfABackup(t *testing.T) {
 		t.Errorf("it is read where another node has made it:\n%s", plan.Text())
 	}
 	garbage := make([]byte, a.Size)
-	must(t, os.WriteFile(there, garbage, 0o600))
-	b.c.History.Archives[0].SHA256 = fmt.Sprintf("%x", sha256.Sum256(garbage)) // as the node that made it has said
-	plan, _ = b.planned(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
-	b.c.History.Archives[0].SHA256 = a.SHA256
+	opstest.Must(t, os.WriteFile(there, garbage, 0o600))
+	b.Cluster.History.Archives[0].SHA256 = fmt.Sprintf("%x", sha256.Sum256(garbage)) // as the node that made it has said
+	plan, _ = b.PlanAndVerify(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
+	b.Cluster.History.Archives[0].SHA256 = a.SHA256
 	if f, stopped := plan.Stopped(); !stopped || !strings.Contains(f.Text, "the core can't read "+there+" in full: “gzip failed") {
 		t.Errorf("where the maker lied: %+v", plan.Findings)
 	}
-	must(t, os.Remove(there))
-	plan, _ = b.planned(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
+	opstest.Must(t, os.Remove(there))
+	plan, _ = b.PlanAndVerify(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
 	if got := keys(plan); got != "prepare put import clean " {
 		t.Fatalf("%s: %+v", got, plan.Findings)
 	}
@@ -201,8 +202,8 @@ func TestImportOfABackup(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, plan.Text())
 		}
 	}
-	req, op := asked(t, "import cluster "+id)
-	v := verdicts.Conclude(op, req, b.c, plan, model.Results{{Key: "put", Node: model.Core, Exit: 1, Output: []byte("c0=altered\nc1=missing\nnode=missing\n")}})
+	req, op := opstest.Parse(t, "import cluster "+id)
+	v := verdicts.Conclude(op, req, b.Cluster, plan, model.Results{{Key: "put", Node: model.Core, Exit: 1, Output: []byte("c0=altered\nc1=missing\nnode=missing\n")}})
 	if v.Outcome != model.Failed || !strings.Contains(v.Summary, "/var/backups/a.tgz is altered") || !strings.Contains(v.Summary, "nothing was wiped") ||
 		len(v.Archives) != 1 || len(v.Archives[0].Copies) != 2 || v.Archives[0].Cluster != "old" {
 		t.Errorf("%s: %s, %+v", v.Outcome, v.Summary, v.Archives)
@@ -212,13 +213,13 @@ func TestImportOfABackup(t *testing.T) {
 // What the clean-up couldn't remove is still on the node.
 func TestAPartialCopyThatStaysIsNamed(t *testing.T) {
 	t.Parallel()
-	a := stored(t, t.TempDir(), "abc", today)
+	a := opstest.WriteArchive(t, t.TempDir(), "abc", opstest.Today)
 	a.Copies = []backups.Copy{{Place: "/var/backups/a.tgz", Size: a.Size, SHA256: a.SHA256}}
-	plan, err := putPlan(t, []string{"/bin/sh"}, keeping("", a), filepath.Join(t.TempDir(), "back.tgz"))
-	must(t, err)
-	req, op := asked(t, "backups put abc")
+	plan, err := putPlan(t, []string{"/bin/sh"}, opstest.ClusterWithBackups("", a), filepath.Join(t.TempDir(), "back.tgz"))
+	opstest.Must(t, err)
+	req, op := opstest.Parse(t, "backups put abc")
 	for trouble, clean := range map[string]bool{"": true, "no route to host": false} {
-		v := op.Judge(req, keeping("", a), plan, model.Results{{Key: plan.Steps[0].Key, Node: plan.Steps[0].Node},
+		v := op.Judge(req, opstest.ClusterWithBackups("", a), plan, model.Results{{Key: plan.Steps[0].Key, Node: plan.Steps[0].Node},
 			{Key: plan.Steps[1].Key, Node: plan.Steps[1].Node, Exit: 1, Output: []byte("c0=altered\nnode=missing\n")}, {Key: plan.Steps[2].Key, Node: plan.Steps[2].Node, Trouble: trouble}})
 		if strings.Contains(v.Summary, "no partial copy is left") != clean || v.Outcome != model.Failed {
 			t.Errorf("%q: %s", trouble, v.Summary)
@@ -228,23 +229,23 @@ func TestAPartialCopyThatStaysIsNamed(t *testing.T) {
 
 // Summing up a big archive takes minutes. What has come to its path meanwhile stays.
 func TestBackupsPutOverwritesNothing(t *testing.T) {
-	a, dir, bin := stored(t, t.TempDir(), "abc", today), t.TempDir(), t.TempDir()
+	a, dir, bin := opstest.WriteArchive(t, t.TempDir(), "abc", opstest.Today), t.TempDir(), t.TempDir()
 	target, shell := filepath.Join(dir, "back.tgz"), []string{"/bin/sh"}
-	plan, err := putPlan(t, shell, keeping("", a), target)
-	must(t, err)
-	if r := run(t, shell, plan.Steps[0]); !r.OK() {
+	plan, err := putPlan(t, shell, opstest.ClusterWithBackups("", a), target)
+	opstest.Must(t, err)
+	if r := opstest.RunScript(t, shell, plan.Steps[0]); !r.OK() {
 		t.Fatalf("%+v", r)
 	}
 	data, err := os.ReadFile(a.Path)
-	must(t, err)
-	must(t, os.WriteFile(filepath.Join(dir, ".alsbot-"+keeping("", a).Run, "archive.tgz"), data, 0o600))
+	opstest.Must(t, err)
+	opstest.Must(t, os.WriteFile(filepath.Join(dir, ".alsbot-"+opstest.ClusterWithBackups("", a).Run, "archive.tgz"), data, 0o600))
 	sum, err := exec.LookPath("sha256sum")
-	must(t, err)
-	must(t, os.WriteFile(filepath.Join(bin, "sha256sum"), []byte("#!/bin/sh\necho precious >"+target+"\nexec "+sum+"\n"), 0o700))
+	opstest.Must(t, err)
+	opstest.Must(t, os.WriteFile(filepath.Join(bin, "sha256sum"), []byte("#!/bin/sh\necho precious >"+target+"\nexec "+sum+"\n"), 0o700))
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 	step := plan.Steps[1]
 	step.Argv = append(append([]string{}, step.Argv...), "keep")
-	r := run(t, shell, step)
+	r := opstest.RunScript(t, shell, step)
 	if got, err := os.ReadFile(target); err != nil || string(got) != "precious\n" || r.OK() {
 		t.Errorf("status %d, %d bytes are there now:\n%s", r.Exit, len(got), r.Output)
 	}
@@ -264,10 +265,10 @@ func TestWhatFollowsABackupThatCameBack(t *testing.T) {
 		{"backups put abc", "type `import node abc --node IP @prod`", func(a *backups.Archive) { a.Operation, a.Cluster = "export node", "old" }},
 		{"backups put abc", "Restore it there with the program that it is for.", func(a *backups.Archive) { a.Operation, a.File, a.Of = "db dump", "dump", "run1" }},
 	} {
-		a := copied("abc", today, copyDir)
+		a := opstest.ArchiveWithCopies("abc", opstest.Today, opstest.CopyDir)
 		tt.change(&a)
-		_, v := tell(t, keeping("/mnt/nas", a), tt.text, said{"prepare": out(""), "put": out("state=there"), "clean": out(""),
-			"put-target": out("dir=/mnt/nas\nreal=/mnt/nas\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")})
+		_, v := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas", a), tt.text, opstest.Outputs{"prepare": opstest.Success(""), "put": opstest.Success("state=there"), "clean": opstest.Success(""),
+			"put-target": opstest.Success("dir=/mnt/nas\nreal=/mnt/nas\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")})
 		if v.Outcome != model.Succeeded || !strings.Contains(v.Next.Text, tt.want) {
 			t.Errorf("%s: want %q: %s %q", tt.text, tt.want, v.Summary, v.Next.Text)
 		}
@@ -277,15 +278,15 @@ func TestWhatFollowsABackupThatCameBack(t *testing.T) {
 // An import that never began has wiped nothing, and a copy that stays is named.
 func TestAnImportWithoutItsPrivateCopy(t *testing.T) {
 	t.Parallel()
-	good := said{"room": out("free=1610612736\nmemory=1\n"), "jobs": out(idle), "roles": out(running), "admins": out("- a@example.com\n"), "maintenance": out("false\n"), "ssh": out("bad=\n"),
-		"sudo": out(""), "history": out(started), "archive": out("state=missing\n"), "put-target": place("/home/helion"), "prepare": out(""), "put": out("state=there"), "clean": out(""),
-		"import": out("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": out(running), "history-after": out(imported("succeeded"))}
+	good := opstest.Outputs{"room": opstest.Success("free=1610612736\nmemory=1\n"), "jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning), "admins": opstest.Success("- a@example.com\n"), "maintenance": opstest.Success("false\n"), "ssh": opstest.Success("bad=\n"),
+		"sudo": opstest.Success(""), "history": opstest.Success(opstest.HistoryBefore), "archive": opstest.Success("state=missing\n"), "put-target": opstest.WritableDirectory("/home/helion"), "prepare": opstest.Success(""), "put": opstest.Success("state=there"), "clean": opstest.Success(""),
+		"import": opstest.Success("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": opstest.Success(opstest.AllRunning), "history-after": opstest.Success(opstest.HistoryAfterImport("succeeded"))}
 	for step, want := range map[string]string{
 		"prepare": "Nothing was imported, and nothing was wiped. Make a private directory on the core ended with status 1: “mkdir: cannot”",
 		"clean":   "Remove the temporary archive in /home/helion/.alsbot-k3v9t2 on the core ended with status 1: “mkdir: cannot”.",
 	} {
-		plan, v := tell(t, keeping("/mnt/nas", copied("k3v9t2aaaa", today, copyDir)), "import cluster k3v9t2aaaa --no-backup",
-			good.with(said{step: failed(1, "mkdir: cannot\n")}))
+		plan, v := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas", opstest.ArchiveWithCopies("k3v9t2aaaa", opstest.Today, opstest.CopyDir)), "import cluster k3v9t2aaaa --no-backup",
+			good.With(opstest.Outputs{step: opstest.Failure(1, "mkdir: cannot\n")}))
 		if (v.Outcome == model.Failed) != (step == "prepare") || !strings.Contains(v.Summary, want) || strings.Contains(v.Next.Text, "only part") {
 			t.Errorf("%s: %s: %s %s", step, v.Outcome, v.Summary, v.Next.Text)
 		}
@@ -298,7 +299,7 @@ func TestAnImportWithoutItsPrivateCopy(t *testing.T) {
 // Who approves that a backup goes to a node reads why it needs approval.
 func TestABackupTakesSecretsToANode(t *testing.T) {
 	t.Parallel()
-	place := out("dir=/mnt/nas\nreal=/mnt/nas\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")
+	place := opstest.Success("dir=/mnt/nas\nreal=/mnt/nas\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")
 	for text, want := range map[string]string{
 		"backups put abcabcabc1 --node 10.0.0.12":           "warn: the backup has the passwords and keys of @prod, and a copy goes to 10.0.0.12 (base, dea)",
 		"import node abcabcabc1 --node 10.0.0.12":           "warn: the backup has the passwords and keys of @prod, and a copy goes to 10.0.0.12 (base, dea)",
@@ -307,13 +308,13 @@ func TestABackupTakesSecretsToANode(t *testing.T) {
 		"backups put abcabcabc1 --node 10.0.0.10":           "",
 		"backups put abcabcabc1":                            "",
 	} {
-		archive := out("state=absent\n")
+		archive := opstest.Success("state=absent\n")
 		if strings.Contains(text, "--license") { // the node shares the directory
-			archive = out("state=read\ntar=0\nfiles=3\nsize=1073741824\nunpacked=9\nsha256=" + strings.Repeat("ab", 32) + "\n")
+			archive = opstest.Success("state=read\ntar=0\nfiles=3\nsize=1073741824\nunpacked=9\nsha256=" + strings.Repeat("ab", 32) + "\n")
 		}
-		plan, _ := tell(t, keeping("/mnt/nas", copied("abcabcabc1", today, copyDir)), text, said{"put-target": place, "prepare": out(""), "put": out("state=there"), "clean": out(""),
-			"archive": archive, "same-archive": out(""), "room": out(""), "jobs": out(idle), "roles": out(running), "admins": out("- a@example.com\n"), "maintenance": out("false\n"), "ssh": out("bad=\n"),
-			"sudo": out(""), "history": out(started), "history-after": out(imported("succeeded")), "import": out("Import complete.\n"), "roles-after": out(running)})
+		plan, _ := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas", opstest.ArchiveWithCopies("abcabcabc1", opstest.Today, opstest.CopyDir)), text, opstest.Outputs{"put-target": place, "prepare": opstest.Success(""), "put": opstest.Success("state=there"), "clean": opstest.Success(""),
+			"archive": archive, "same-archive": opstest.Success(""), "room": opstest.Success(""), "jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning), "admins": opstest.Success("- a@example.com\n"), "maintenance": opstest.Success("false\n"), "ssh": opstest.Success("bad=\n"),
+			"sudo": opstest.Success(""), "history": opstest.Success(opstest.HistoryBefore), "history-after": opstest.Success(opstest.HistoryAfterImport("succeeded")), "import": opstest.Success("Import complete.\n"), "roles-after": opstest.Success(opstest.AllRunning)})
 		if !strings.Contains(plan, want) || want == "" && strings.Contains(plan, "passwords") {
 			t.Errorf("%s:\n%s", text, plan)
 		}

@@ -1,72 +1,47 @@
 package ops_test
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"alsbot/internal/backup"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/opstest"
 )
-
-// stored writes an archive of a run to dir and returns its record.
-func stored(t *testing.T, dir, run string, at time.Time) backups.Archive {
-	t.Helper()
-	a := taken(at)
-	data := archive(t, 2)
-	sum := sha256.Sum256(data)
-	a.Run, a.Node, a.Path, a.Size, a.SHA256 = run, "10.0.0.11", filepath.Join(dir, filepath.Base(a.Path)), int64(len(data)), hex.EncodeToString(sum[:])
-	must(t, os.WriteFile(a.Path, data, 0o600))
-	return a
-}
-
-func keeping(dir string, archives ...backups.Archive) model.Cluster {
-	c := testCluster()
-	c.Asked = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
-	c.BackupDir, c.Keep, c.History.Archives = dir, backups.Keep{Daily: 1}, archives
-	return c
-}
 
 func garble(t *testing.T, file string) {
 	t.Helper()
 	data, err := os.ReadFile(file)
-	must(t, err)
+	opstest.Must(t, err)
 	data[len(data)/2] ^= 0x10
-	must(t, os.WriteFile(file, data, 0o600))
+	opstest.Must(t, os.WriteFile(file, data, 0o600))
 }
 
-var (
-	yesterday = time.Date(2026, 11, 22, 3, 0, 0, 0, time.UTC)
-	today     = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
-)
-
 func TestBackupsVerify(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		for _, tt := range []struct {
 			name, seen, want string
 			change           func(t *testing.T, file string)
 		}{
 			{"sound", backups.Sound, "Intact: ", func(*testing.T, string) {}},
-			{"gone", backups.Missing, "Gone: ", func(t *testing.T, file string) { must(t, os.Remove(file)) }},
+			{"gone", backups.Missing, "Gone: ", func(t *testing.T, file string) { opstest.Must(t, os.Remove(file)) }},
 			{"a bit flipped", backups.Damaged, "Damaged: ", garble},
-			{"cut", backups.Damaged, "Damaged: ", func(t *testing.T, file string) { must(t, os.Truncate(file, 100)) }},
-			{"another archive", backups.Altered, "Altered: ", func(t *testing.T, file string) { must(t, os.WriteFile(file, archive(t, 2), 0o600)) }},
-			{"a directory", backups.Altered, "isn't a regular file", func(t *testing.T, file string) { must(t, os.Remove(file)); plant(t, "directory", file) }},
-			{"a fifo", backups.Altered, "isn't a regular file", func(t *testing.T, file string) { must(t, os.Remove(file)); plant(t, "fifo", file) }},
+			{"cut", backups.Damaged, "Damaged: ", func(t *testing.T, file string) { opstest.Must(t, os.Truncate(file, 100)) }},
+			{"another archive", backups.Altered, "Altered: ", func(t *testing.T, file string) { opstest.Must(t, os.WriteFile(file, opstest.Tarball(t, 2), 0o600)) }},
+			{"a directory", backups.Altered, "isn't a regular file", func(t *testing.T, file string) { opstest.Must(t, os.Remove(file)); plant(t, "directory", file) }},
+			{"a fifo", backups.Altered, "isn't a regular file", func(t *testing.T, file string) { opstest.Must(t, os.Remove(file)); plant(t, "fifo", file) }},
 		} {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
-				a := stored(t, t.TempDir(), "abc", today)
+				a := opstest.WriteArchive(t, t.TempDir(), "abc", opstest.Today)
 				tt.change(t, a.Path)
-				_, v := perform(t, shell, keeping(filepath.Dir(a.Path), a), "backups verify abc")
+				_, v := perform(t, shell, opstest.ClusterWithBackups(filepath.Dir(a.Path), a), "backups verify abc")
 				if len(v.Archives) != 1 || v.Archives[0].Run != "abc" || v.Archives[0].Seen != tt.seen || !strings.Contains(v.Summary, tt.want) || (v.Outcome == model.Succeeded) != (tt.seen == backups.Sound) {
 					t.Errorf("got %s %+v: %s", v.Outcome, v.Archives, v.Summary)
 				}
@@ -83,7 +58,7 @@ func perform(t *testing.T, shell []string, c model.Cluster, text string) (model.
 }
 
 func TestBackupsPrune(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		for _, tt := range []struct {
 			name   string
 			goes   bool
@@ -91,20 +66,20 @@ func TestBackupsPrune(t *testing.T) {
 			change func(t *testing.T, c *model.Cluster, old, last string) // between the plan and the removal
 		}{
 			{"what is as it was", true, "Removed 1 archive", nil},
-			{"gone meanwhile", true, "Removed 0 archives, 0 B. Already gone: 1 archive.", func(t *testing.T, _ *model.Cluster, old, _ string) { must(t, os.Remove(old)) }},
+			{"gone meanwhile", true, "Removed 0 archives, 0 B. Already gone: 1 archive.", func(t *testing.T, _ *model.Cluster, old, _ string) { opstest.Must(t, os.Remove(old)) }},
 			{"a bit flipped", false, "it has changed since it was made", func(t *testing.T, _ *model.Cluster, old, _ string) { garble(t, old) }},
 			{"a symbolic link", false, "it has changed since it was made", func(t *testing.T, _ *model.Cluster, old, _ string) {
-				must(t, os.Rename(old, old+".away"))
-				must(t, os.Symlink(old+".away", old))
+				opstest.Must(t, os.Rename(old, old+".away"))
+				opstest.Must(t, os.Symlink(old+".away", old))
 			}},
-			{"the last one has gone", false, "which has to stay, is not as it was", func(t *testing.T, _ *model.Cluster, _, last string) { must(t, os.Remove(last)) }},
+			{"the last one has gone", false, "which has to stay, is not as it was", func(t *testing.T, _ *model.Cluster, _, last string) { opstest.Must(t, os.Remove(last)) }},
 			{"a bit of the last one flipped", false, "which has to stay, is not as it was", func(t *testing.T, _ *model.Cluster, _, last string) { garble(t, last) }},
-			{"the last one was cut", false, "which has to stay, is not as it was", func(t *testing.T, _ *model.Cluster, _, last string) { must(t, os.Truncate(last, 3)) }},
+			{"the last one was cut", false, "which has to stay, is not as it was", func(t *testing.T, _ *model.Cluster, _, last string) { opstest.Must(t, os.Truncate(last, 3)) }},
 		} {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
 				dir := t.TempDir()
-				c := keeping(dir, stored(t, dir, "old", yesterday), stored(t, dir, "last", today))
+				c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
 				old, last := c.History.Archives[0].Path, c.History.Archives[1].Path
 				plan, v := between(t, shell, c, "backups prune", func() {
 					if tt.change != nil {
@@ -132,7 +107,7 @@ func TestBackupsPrune(t *testing.T) {
 // Who overwrites each new archive after its night keeps the newest one as it was.
 func TestBackupsPruneReadsTheOneBeforeToo(t *testing.T) {
 	dir := t.TempDir()
-	c := keeping(dir, stored(t, dir, "old", today.AddDate(0, 0, -2)), stored(t, dir, "before", yesterday), stored(t, dir, "last", today))
+	c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Today.AddDate(0, 0, -2)), opstest.WriteArchive(t, dir, "before", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
 	c.Keep = backups.Keep{Last: 2}
 	garble(t, c.History.Archives[1].Path)
 	_, v := perform(t, []string{"/bin/sh"}, c, "backups prune")
@@ -147,11 +122,11 @@ func TestBackupsPruneScheduled(t *testing.T) {
 	fixed := func(t *testing.T, a backups.Archive, scheduled bool) backups.Archive {
 		t.Helper()
 		to := filepath.Join(filepath.Dir(a.Path), "helion-backup.tgz")
-		must(t, os.Rename(a.Path, to))
+		opstest.Must(t, os.Rename(a.Path, to))
 		a.Path, a.Scheduled = to, scheduled
 		return a
 	}
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		for _, tt := range []struct {
 			name                   string
 			last, scheduled, spoil bool // whether the last one has the fixed name, a schedule gave it, and the last one changes after the plan
@@ -165,16 +140,16 @@ func TestBackupsPruneScheduled(t *testing.T) {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
 				dir := t.TempDir()
-				old, last := stored(t, dir, "old", yesterday), stored(t, dir, "last", today)
+				old, last := opstest.WriteArchive(t, dir, "old", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today)
 				old.Scheduled, last.Scheduled = true, true
 				if tt.last {
 					last = fixed(t, last, tt.scheduled)
 				} else {
 					old = fixed(t, old, tt.scheduled)
 				}
-				between(t, shell, keeping(dir, old, last), "backups prune", func() {
+				between(t, shell, opstest.ClusterWithBackups(dir, old, last), "backups prune", func() {
 					if tt.spoil {
-						must(t, os.WriteFile(last.Path, []byte("another"), 0o600))
+						opstest.Must(t, os.WriteFile(last.Path, []byte("another"), 0o600))
 					}
 				})
 				if _, err := os.Lstat(old.Path); os.IsNotExist(err) != tt.goes {
@@ -190,15 +165,15 @@ func TestBackupsPruneScheduled(t *testing.T) {
 
 // A server's directory that is not mounted any more has lost no archive.
 func TestBackupsPruneUnmounted(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := filepath.Join(t.TempDir(), "nas")
-			must(t, os.Mkdir(dir, 0o700))
-			c := keeping(dir, stored(t, dir, "old", yesterday), stored(t, dir, "last", today))
+			opstest.Must(t, os.Mkdir(dir, 0o700))
+			c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
 			_, v := between(t, shell, c, "backups prune", func() {
-				must(t, os.Rename(dir, dir+".away"))
-				must(t, os.Mkdir(dir, 0o700))
+				opstest.Must(t, os.Rename(dir, dir+".away"))
+				opstest.Must(t, os.Mkdir(dir, 0o700))
 			})
 			if v.Outcome != model.Failed || len(v.Archives) > 0 || !strings.Contains(v.Report, "is not as it was") {
 				t.Errorf("%s: %s %+v\n%s", v.Outcome, v.Summary, v.Archives, v.Report)
@@ -211,25 +186,25 @@ func TestBackupsPruneUnmounted(t *testing.T) {
 func between(t *testing.T, shell []string, c model.Cluster, text string, meanwhile func()) (model.Plan, model.Verdict) {
 	t.Helper()
 	req, err := grammar.Parse(text, ops.Operations)
-	must(t, err)
+	opstest.Must(t, err)
 	op, _ := ops.Operations.Find(req.Operation)
 	var checks []model.Step
 	if op.Checks != nil {
 		checks, err = op.Checks(req, c)
-		must(t, err)
+		opstest.Must(t, err)
 	}
 	var rs model.Results
 	for _, s := range checks {
-		rs = append(rs, run(t, shell, s))
+		rs = append(rs, opstest.RunScript(t, shell, s))
 	}
 	plan, err := op.Plan(req, c, rs)
-	must(t, err)
+	opstest.Must(t, err)
 	if plan.Nothing != "" {
 		return plan, model.Verdict{}
 	}
 	meanwhile()
 	for _, s := range append(append([]model.Step{}, plan.Steps...), plan.Verify...) {
-		rs = append(rs, run(t, shell, s))
+		rs = append(rs, opstest.RunScript(t, shell, s))
 	}
 	return plan, op.Judge(req, c, plan, rs)
 }
@@ -237,26 +212,26 @@ func between(t *testing.T, shell []string, c model.Cluster, text string, meanwhi
 // An archive outside the backup directory stays, even if the directory changed
 // after the plan was made.
 func TestBackupsPruneElsewhere(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir, other, link := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "link")
-			c := keeping(dir, stored(t, other, "old", yesterday), stored(t, dir, "last", today))
+			c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, other, "old", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
 			if plan, _ := perform(t, shell, c, "backups prune"); plan.Nothing == "" || len(plan.Steps) > 0 {
 				t.Errorf("it removes: %+v", plan.Steps)
 			}
-			c.History.Archives[1] = stored(t, other, "last", today)
-			must(t, os.Symlink(other, link))
+			c.History.Archives[1] = opstest.WriteArchive(t, other, "last", opstest.Today)
+			opstest.Must(t, os.Symlink(other, link))
 			c.BackupDir = link
 			_, v := between(t, shell, c, "backups prune", func() {
-				must(t, os.Remove(link))
-				must(t, os.Symlink(dir, link))
+				opstest.Must(t, os.Remove(link))
+				opstest.Must(t, os.Symlink(dir, link))
 			})
 			if _, err := os.Stat(c.History.Archives[0].Path); err != nil || v.Outcome != model.Failed || !strings.Contains(v.Report, "isn't in the backup directory") {
 				t.Errorf("%v; %s: %s\n%s", err, v.Outcome, v.Summary, v.Report)
 			}
-			must(t, os.Remove(link))
-			must(t, os.Symlink(other, link))
+			opstest.Must(t, os.Remove(link))
+			opstest.Must(t, os.Symlink(other, link))
 			if _, v = perform(t, shell, c, "backups prune"); v.Outcome != model.Succeeded {
 				t.Errorf("%s: %s\n%s", v.Outcome, v.Summary, v.Report)
 			}
@@ -268,61 +243,61 @@ func TestBackupsPruneElsewhere(t *testing.T) {
 // replace those of other nodes.
 func TestBackupsPruneUnknown(t *testing.T) {
 	dir := t.TempDir()
-	c := keeping(dir, stored(t, dir, "old", yesterday), stored(t, dir, "last", today))
+	c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
 	c.History.Archives[1].Node = "10.0.0.12"
 	op, _ := ops.Operations.Find("backups prune")
 	steps, err := op.Checks(model.Request{Operation: "backups prune"}, c)
-	must(t, err)
+	opstest.Must(t, err)
 	var rs model.Results
 	for _, s := range steps {
 		if s.Node == "10.0.0.12" {
 			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Trouble: "unreachable"})
 			continue
 		}
-		rs = append(rs, run(t, []string{"/bin/sh"}, s))
+		rs = append(rs, opstest.RunScript(t, []string{"/bin/sh"}, s))
 	}
 	plan, err := op.Plan(model.Request{Operation: "backups prune"}, c, rs)
-	must(t, err)
+	opstest.Must(t, err)
 	if plan.Nothing == "" || len(plan.Steps) > 0 {
 		t.Errorf("it removes: %+v", plan.Steps)
 	}
 }
 
 func TestBackupsSend(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := stored(t, t.TempDir(), "abc", today)
+			a := opstest.WriteArchive(t, t.TempDir(), "abc", opstest.Today)
 			data, err := os.ReadFile(a.Path)
-			must(t, err)
-			c := keeping(filepath.Dir(a.Path), a)
+			opstest.Must(t, err)
+			c := opstest.ClusterWithBackups(filepath.Dir(a.Path), a)
 			c.CopyTo = []model.Host{{Dir: "/var/backups", Free: 1 << 40}}
 			op, _ := ops.Operations.Find("backups fetch")
 			req := model.Request{Operation: "backups fetch", Args: []string{"abc"}}
 			checks, err := op.Checks(req, c)
-			must(t, err)
-			plan, err := op.Plan(req, c, model.Results{run(t, shell, checks[0])})
-			must(t, err)
+			opstest.Must(t, err)
+			plan, err := op.Plan(req, c, model.Results{opstest.RunScript(t, shell, checks[0])})
+			opstest.Must(t, err)
 			step := plan.Steps[0]
 			send := func(from int) model.Result {
 				s := step
 				s.Argv = append(append([]string{}, s.Argv...), fmt.Sprint(from))
-				return run(t, shell, s)
+				return opstest.RunScript(t, shell, s)
 			}
 			for _, from := range []int{1, 2, len(data) / 2, len(data), len(data) + 1} {
 				if r := send(from); !r.OK() || string(r.Output) != string(data[from-1:]) {
 					t.Errorf("from byte %d: status %d, %d bytes of %d", from, r.Exit, len(r.Output), len(data)-from+1)
 				}
 			}
-			must(t, os.Truncate(a.Path, 10))
+			opstest.Must(t, os.Truncate(a.Path, 10))
 			if r := send(1); r.Exit != 45 || len(r.Output) > 0 {
 				t.Errorf("a cut archive: %+v", r)
 			}
-			must(t, os.Remove(a.Path))
+			opstest.Must(t, os.Remove(a.Path))
 			if r := send(1); r.Exit != 44 || len(r.Output) > 0 {
 				t.Errorf("no archive: %+v", r)
 			}
-			must(t, os.Symlink("/etc/passwd", a.Path))
+			opstest.Must(t, os.Symlink("/etc/passwd", a.Path))
 			if r := send(1); r.Exit != 45 || len(r.Output) > 0 {
 				t.Errorf("a link: %+v", r)
 			}
@@ -332,7 +307,7 @@ func TestBackupsSend(t *testing.T) {
 
 // These findings stop a fetch before it begins.
 func TestBackupsFetchStops(t *testing.T) {
-	a := stored(t, t.TempDir(), "abc", today)
+	a := opstest.WriteArchive(t, t.TempDir(), "abc", opstest.Today)
 	for _, tt := range []struct {
 		name, want string
 		change     func(c *model.Cluster)
@@ -349,7 +324,7 @@ func TestBackupsFetchStops(t *testing.T) {
 		{"an early version's", "an early version of alsbot", func(c *model.Cluster) { c.History.Archives[0].Node = "" }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c := keeping(filepath.Dir(a.Path), a)
+			c := opstest.ClusterWithBackups(filepath.Dir(a.Path), a)
 			c.CopyTo = []model.Host{{Dir: "/var/backups", Free: 1 << 40}}
 			tt.change(&c)
 			op, _ := ops.Operations.Find("backups fetch")
@@ -358,7 +333,7 @@ func TestBackupsFetchStops(t *testing.T) {
 			checks, err := op.Checks(req, c)
 			if err == nil {
 				var plan model.Plan
-				plan, err = op.Plan(req, c, model.Results{run(t, []string{"/bin/sh"}, checks[0])})
+				plan, err = op.Plan(req, c, model.Results{opstest.RunScript(t, []string{"/bin/sh"}, checks[0])})
 				if f, stopped := plan.Stopped(); stopped && len(plan.Steps) == 0 {
 					said = f.Text
 				}
@@ -371,7 +346,7 @@ func TestBackupsFetchStops(t *testing.T) {
 			}
 		})
 	}
-	c := keeping(filepath.Dir(a.Path), a)
+	c := opstest.ClusterWithBackups(filepath.Dir(a.Path), a)
 	c.CopyTo = []model.Host{{Dir: "/var/backups", Free: backup.SpareRoom, Parts: map[string]int64{filepath.Base(a.Path): a.Size}}}
 	plan, _ := fetchPlan(t, c)
 	if len(plan.Findings) > 0 {
@@ -389,6 +364,6 @@ func fetchPlan(t *testing.T, c model.Cluster) (model.Plan, error) {
 	op, _ := ops.Operations.Find("backups fetch")
 	req := model.Request{Operation: "backups fetch", Args: []string{"abc"}}
 	checks, err := op.Checks(req, c)
-	must(t, err)
-	return op.Plan(req, c, model.Results{run(t, []string{"/bin/sh"}, checks[0])})
+	opstest.Must(t, err)
+	return op.Plan(req, c, model.Results{opstest.RunScript(t, []string{"/bin/sh"}, checks[0])})
 }

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/opstest"
 	"alsbot/sim/sweep"
 )
 
@@ -26,19 +27,19 @@ func TestVerdictsAreBounded(t *testing.T) {
 		fmt.Fprintf(&actions, "{\"command\":\"kato start %d %s\",\"status\":\"succeeded\"}\n", i, long)
 	}
 	fmt.Fprintf(&tests, "8000 tests run, 8000 failed\n")
-	for text, s := range map[string]said{
-		"logs nope": {"logs": failed(1, "no log nope in /s/logs; there are:\n"+names.String())},
-		"inspect":   {"kato:inspect": failed(1, tests.String())},
-		"history":   {"kato:history": out(actions.String())},
-		"import cluster /mnt/nas/b.tgz --no-backup": {"archive": out("size=1\nunpacked=1\nfiles=1\ntar=0\nholds=\nsha256=" + strings.Repeat("a", 64) + "\nstate=read\n"),
-			"room":   out("free=20000000000\nmemory=1\n"),
-			"admins": out("- a@b.c\n"), "sudo": out(""), "maintenance": out("false\n"), "roles": out(running), "jobs": out(idle), "ssh": out("bad=\n"), "clock": out("2026-11-23T03:30:00Z\n"),
-			"history": out(started), "put-target": place("/home/helion"), "prepare": out(""), "same-archive": out(""), "clean": out(""), "import": out(tasks.String()), "roles-after": out(running), "history-after": out(imported("succeeded"))},
+	for text, s := range map[string]opstest.Outputs{
+		"logs nope": {"logs": opstest.Failure(1, "no log nope in /s/logs; there are:\n"+names.String())},
+		"inspect":   {"kato:inspect": opstest.Failure(1, tests.String())},
+		"history":   {"kato:history": opstest.Success(actions.String())},
+		"import cluster /mnt/nas/b.tgz --no-backup": {"archive": opstest.Success("size=1\nunpacked=1\nfiles=1\ntar=0\nholds=\nsha256=" + strings.Repeat("a", 64) + "\nstate=read\n"),
+			"room":   opstest.Success("free=20000000000\nmemory=1\n"),
+			"admins": opstest.Success("- a@b.c\n"), "sudo": opstest.Success(""), "maintenance": opstest.Success("false\n"), "roles": opstest.Success(opstest.AllRunning), "jobs": opstest.Success(opstest.IdleProcesses), "ssh": opstest.Success("bad=\n"), "clock": opstest.Success("2026-11-23T03:30:00Z\n"),
+			"history": opstest.Success(opstest.HistoryBefore), "put-target": opstest.WritableDirectory("/home/helion"), "prepare": opstest.Success(""), "same-archive": opstest.Success(""), "clean": opstest.Success(""), "import": opstest.Success(tasks.String()), "roles-after": opstest.Success(opstest.AllRunning), "history-after": opstest.Success(opstest.HistoryAfterImport("succeeded"))},
 	} {
 		req, err := grammar.Parse(text, ops.Operations)
-		must(t, err)
+		opstest.Must(t, err)
 		op, _ := ops.Operations.Find(req.Operation)
-		_, v := tellWith(t, testCluster(), text, s, concluding(op))
+		_, v := opstest.RunWithJudge(t, opstest.Cluster(), text, s, opstest.WholeVerdict(op))
 		if len(v.Summary) > 4<<10 || len(v.Report) > 256<<10 {
 			t.Errorf("%s: a summary of %d bytes, a report of %d: %.100s", text, len(v.Summary), len(v.Report), v.Summary)
 		}

@@ -1,7 +1,6 @@
 package ops_test
 
 import (
-	"flag"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -12,35 +11,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/opstest"
 )
-
-var update = flag.Bool("update", false, "write the golden files anew")
-
-// golden compares got with testdata/name.
-func golden(t *testing.T, name, got string) {
-	t.Helper()
-	file := filepath.Join("testdata", name)
-	if *update {
-		if err := os.MkdirAll("testdata", 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (run the test with -update to accept):\n%s", file, diff)
-	}
-}
 
 func TestEachActionBelongsToAnOperation(t *testing.T) {
 	var names []string
@@ -63,7 +38,7 @@ func TestHelp(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		golden(t, "help-"+strings.ReplaceAll(topic, " ", "-")+".txt", text)
+		opstest.CheckGolden(t, "help-"+strings.ReplaceAll(topic, " ", "-")+".txt", text)
 	}
 	if _, err := grammar.Help(ops.Operations, "patch instal"); err == nil || !strings.Contains(err.Error(), "Did you mean `help patch install`") {
 		t.Errorf("help for an unknown command: %v", err)
@@ -85,7 +60,7 @@ func TestMarkdownNamesEveryCommand(t *testing.T) {
 func exportedVariables(t *testing.T, file string) (names []string) {
 	t.Helper()
 	f, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
-	must(t, err)
+	opstest.Must(t, err)
 	for _, decl := range f.Decls {
 		g, ok := decl.(*ast.GenDecl)
 		if !ok || g.Tok != token.VAR {
@@ -105,13 +80,13 @@ func exportedVariables(t *testing.T, file string) (names []string) {
 // Every declared operation is listed, and no name is listed twice.
 func TestEveryOperationIsListed(t *testing.T) {
 	catalogue, err := os.ReadFile("catalogue.go")
-	must(t, err)
+	opstest.Must(t, err)
 
 	// The catalogue imports the packages that declare operations.
 	declared := 2 // help and plan
 	for _, family := range regexp.MustCompile(`"alsbot/internal/((?:backup|ops|patch).*)"`).FindAllSubmatch(catalogue, -1) {
 		files, err := filepath.Glob("../" + string(family[1]) + "/*.go")
-		must(t, err)
+		opstest.Must(t, err)
 		for _, file := range files {
 			for _, name := range exportedVariables(t, file) {
 				declared++

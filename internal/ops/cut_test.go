@@ -7,6 +7,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/opstest"
 	"alsbot/sim/katotest"
 )
 
@@ -15,7 +16,7 @@ import (
 func TestInspectCut(t *testing.T) {
 	inspect, _ := ops.Operations.Find("inspect")
 	judge := func(out string, exit int) model.Verdict {
-		return inspect.Judge(model.Request{}, testCluster(), model.Plan{}, model.Results{{Key: "kato:inspect", Output: []byte(out), Exit: exit}})
+		return inspect.Judge(model.Request{}, opstest.Cluster(), model.Plan{}, model.Results{{Key: "kato:inspect", Output: []byte(out), Exit: exit}})
 	}
 	const failing, passing = "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n", "system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n"
 	if v := judge(failing, 137); v.Outcome != model.Failed || !strings.Contains(v.Summary, "status 137") {
@@ -58,9 +59,9 @@ func FuzzJudges(f *testing.F) {
 func judged(t *testing.T, text string, out []byte) {
 	t.Helper()
 	req, err := grammar.Parse(text, ops.Operations)
-	must(t, err)
+	opstest.Must(t, err)
 	op, _ := ops.Operations.Find(req.Operation)
-	c := testCluster()
+	c := opstest.Cluster()
 	answers := func(steps []model.Step) (rs model.Results) {
 		for _, s := range steps {
 			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out})
@@ -80,18 +81,18 @@ func judged(t *testing.T, text string, out []byte) {
 		return
 	}
 	for _, found := range plan.Findings {
-		checkText(t, found.Text)
-		checkText(t, found.Fix.Text)
-		checkAdvice(t, found.Fix)
+		opstest.CheckPrintable(t, found.Text)
+		opstest.CheckPrintable(t, found.Fix.Text)
+		opstest.CheckAdvice(t, found.Fix)
 	}
 	if _, stopped := plan.Stopped(); stopped || plan.Nothing != "" {
 		return
 	}
 	v := op.Judge(req, c, plan, append(answers(plan.Steps), answers(plan.Verify)...))
-	checkText(t, v.Summary)
-	checkText(t, v.Next.Text)
-	checkOffers(t, v)
-	checkText(t, strings.ReplaceAll(v.Report, "\n", ""))
+	opstest.CheckPrintable(t, v.Summary)
+	opstest.CheckPrintable(t, v.Next.Text)
+	opstest.CheckOffers(t, v)
+	opstest.CheckPrintable(t, strings.ReplaceAll(v.Report, "\n", ""))
 	if v.Outcome == model.Failed && v.Next.Text == "" {
 		t.Fatalf("%s failed, and nothing says what to do: %s", text, v.Summary)
 	}

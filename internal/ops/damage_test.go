@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 	"alsbot/sim/katotest"
 	"alsbot/sim/sweep"
 )
@@ -43,14 +44,14 @@ func damaged(text string) []damage {
 // look is a read and a text that it is about.
 type look struct {
 	command, key, text string
-	others             said
+	others             opstest.Outputs
 	// blind are the damages that no one can see in the text, as expressions on
 	// "how: line".
 	blind string
 }
 
 func looksToDamage() []look {
-	nodes := said{"nodes": out("10.0.0.10 base controller router\n10.0.0.11 base filesystem\n")}
+	nodes := opstest.Outputs{"nodes": opstest.Success("10.0.0.10 base controller router\n10.0.0.11 base filesystem\n")}
 	well := strings.NewReplacer("STARTING\n    router2g: FATAL", "RUNNING", "STOPPED", "RUNNING").Replace(katotest.StatusText)
 	table := "10.0.0.10  base  RUNNING\n10.0.0.10  controller  RUNNING\n10.0.0.10  router  STARTING\n10.0.0.11  base  RUNNING\n10.0.0.11  filesystem  STOPPED\n"
 	processes := "10.0.0.10\ncloud_controller_ng   RUNNING\nrouter2g : STARTING\n10.0.0.11\ndea_ng   STOPPED\n"
@@ -62,17 +63,17 @@ func looksToDamage() []look {
 	return []look{
 		{"status", "roles", katotest.StatusText, nodes, ""}, {"status", "roles", well, nodes, ""}, {"status", "roles", table, nodes, ""},
 		{"status", "roles", strings.NewReplacer("STARTING", "RUNNING", "STOPPED", "RUNNING").Replace(table), nodes, ""},
-		{"status", "nodes", string(nodes["nodes"].Output), said{"roles": out(well)}, ""},
-		{"nodes", "nodes", nodeList, nil, list + "10.0.0.1[123]"},
+		{"status", "nodes", string(nodes["nodes"].Output), opstest.Outputs{"roles": opstest.Success(well)}, ""},
+		{"nodes", "nodes", opstest.NodeList, nil, list + "10.0.0.1[123]"},
 		{"processes", "kato:processes", processes, nodes, "^$"},
 		{"processes", "kato:processes", strings.NewReplacer("STARTING", "RUNNING", "STOPPED", "RUNNING").Replace(processes), nodes, list + "[a-z]"},
 		{"patch status", "patches", katotest.PatchesA, nil, ""}, {"patch status", "patches", katotest.PatchesB, nil, ""},
-		{"patch status", "patches", clusterPatches, nil, ""}, {"patch status", "patches", katotest.PatchesJ, nil, ""},
-		{"patch status", "patches", noPatches, nil, ""}, {"patch status", "patches", allInstalled, nil, ""},
+		{"patch status", "patches", opstest.TwoPatches, nil, ""}, {"patch status", "patches", katotest.PatchesJ, nil, ""},
+		{"patch status", "patches", opstest.NoPatches, nil, ""}, {"patch status", "patches", opstest.AllPatchesInstalled, nil, ""},
 		{"maintenance status", "maintenance", "true\n", nil, ""}, {"maintenance status", "maintenance", "false\n", nil, ""},
 		{"maintenance status", "maintenance", "--- ! 'false'\n...\n", nil, ""},
-		{"upgrade status", "upgrade-progress", progress, said{"nodes": out("10.0.0.10 base\n10.0.0.11 base\n10.0.0.12 base\n")}, ""},
-		{"upgrade status", "upgrade-progress", "10.0.0.12  complete  3.4.1 -> 3.4.2\n10.0.0.11  complete\n", said{"nodes": out("10.0.0.11 base\n10.0.0.12 base\n")}, ""},
+		{"upgrade status", "upgrade-progress", progress, opstest.Outputs{"nodes": opstest.Success("10.0.0.10 base\n10.0.0.11 base\n10.0.0.12 base\n")}, ""},
+		{"upgrade status", "upgrade-progress", "10.0.0.12  complete  3.4.1 -> 3.4.2\n10.0.0.11  complete\n", opstest.Outputs{"nodes": opstest.Success("10.0.0.11 base\n10.0.0.12 base\n")}, ""},
 		{"upgrade status", "upgrade-progress", "No upgrade is in progress.\n", nil, ""},
 		{"inspect", "kato:inspect", "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n", nil, ""},
 		{"inspect", "kato:inspect", "system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n", nil, ""},
@@ -86,9 +87,9 @@ func TestDamagedTextIsNoGoodNews(t *testing.T) {
 	t.Parallel()
 	n := 0
 	for _, l := range looksToDamage() {
-		c := testCluster()
+		c := opstest.Cluster()
 		judge := func(text string) model.Verdict {
-			_, v := tell(t, c, l.command, l.others.with(said{l.key: {Output: []byte(text)}}))
+			_, v := opstest.RunWithOutputs(t, c, l.command, l.others.With(opstest.Outputs{l.key: {Output: []byte(text)}}))
 			return v
 		}
 		whole := judge(l.text)
@@ -116,9 +117,9 @@ func TestDamagedTextIsNoGoodNews(t *testing.T) {
 func TestReadWithAnotherStatusIsNoGoodNews(t *testing.T) {
 	t.Parallel()
 	for _, l := range looksToDamage() {
-		_, whole := tell(t, testCluster(), l.command, l.others.with(said{l.key: {Output: []byte(l.text)}}))
+		_, whole := opstest.RunWithOutputs(t, opstest.Cluster(), l.command, l.others.With(opstest.Outputs{l.key: {Output: []byte(l.text)}}))
 		for _, r := range []model.Result{{Output: []byte(l.text), Exit: 70}, {Output: []byte(l.text), Cut: true}, {Output: []byte(l.text), Trouble: "the wire is cut"}} {
-			_, v := tell(t, testCluster(), l.command, l.others.with(said{l.key: r}))
+			_, v := opstest.RunWithOutputs(t, opstest.Cluster(), l.command, l.others.With(opstest.Outputs{l.key: r}))
 			want := map[bool]string{true: "70", false: "1 MiB"}[r.Exit == 70]
 			if r.Trouble != "" {
 				want = r.Trouble
@@ -142,36 +143,38 @@ func TestDamagedProofProvesNothing(t *testing.T) {
 	sweep.Slow(t)
 	t.Parallel()
 	const where = `[{"id":1,"name":"dea-memory","roles":["dea"],"installed_on":[],"to_be_installed_on":["10.0.0.12","10.0.0.13"]}]` + "\n"
-	before := fresh().with(replies{"core$ kato restart dea": {"", 0}, "core$ kato restart dea --node 10.0.0.12": {"", 0}, "core$ kato stop dea --node 10.0.0.12": {"", 0}, "core$ kato patch revert dea-memory": {"", 0}, "core$ kato patch reset": {"", 0}})
-	ended := func(command string) answer { return answer{history(command, "succeeded") + "\n", 0} }
-	down := strings.Replace(running, "10.0.0.12\n  base RUNNING\n  dea RUNNING", "10.0.0.12\n  base RUNNING\n  dea FATAL", 1)
+	before := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato restart dea": {Output: ""}, "core$ kato restart dea --node 10.0.0.12": {Output: ""}, "core$ kato stop dea --node 10.0.0.12": {Output: ""}, "core$ kato patch revert dea-memory": {Output: ""}, "core$ kato patch reset": {Output: ""}})
+	ended := func(command string) opstest.Reply {
+		return opstest.Reply{Output: opstest.HistoryAfter(command, "succeeded") + "\n"}
+	}
+	down := strings.Replace(opstest.AllRunning, "10.0.0.12\n  base RUNNING\n  dea RUNNING", "10.0.0.12\n  base RUNNING\n  dea FATAL", 1)
 	n := 0
 	for _, tt := range []struct {
 		command, line, text string
-		before, after       replies
+		before, after       opstest.Kato
 		blind               string
 	}{
-		{"patch install dea-memory", "core$ kato patch status", clusterPatches, nil, replies{whereLine: {where, 0}, historyLine: ended("kato patch install dea-memory")}, ""},
-		{"patch install dea-memory", "core$ kato status", down, nil, patched().with(replies{historyLine: ended("kato patch install dea-memory")}), ""},
-		{"patch revert dea-memory", "core$ kato patch status", allInstalled, patched(), replies{historyLine: ended("kato patch revert dea-memory")}, ""},
-		{"patch reset", "core$ kato patch status", allInstalled, patched(), nil, ""},
-		{"restart dea --node 10.0.0.12", "core$ kato status", down, nil, replies{historyLine: ended("kato restart dea --node 10.0.0.12")}, ""},
-		{"restart dea --node 10.0.0.12", historyLine, started + "\n", nil, nil, ""},
-		{"restart dea --node 10.0.0.12", historyLine, history("kato restart dea --node 10.0.0.12", "failed") + "\n", nil, nil, ""},
-		{"stop dea --node 10.0.0.12", "core$ kato status", running, nil, nil, ""},
+		{"patch install dea-memory", "core$ kato patch status", opstest.TwoPatches, nil, opstest.Kato{opstest.PatchesJSONCommand: {Output: where}, opstest.HistoryCommand: ended("kato patch install dea-memory")}, ""},
+		{"patch install dea-memory", "core$ kato status", down, nil, opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: ended("kato patch install dea-memory")}), ""},
+		{"patch revert dea-memory", "core$ kato patch status", opstest.AllPatchesInstalled, opstest.PatchedKato(), opstest.Kato{opstest.HistoryCommand: ended("kato patch revert dea-memory")}, ""},
+		{"patch reset", "core$ kato patch status", opstest.AllPatchesInstalled, opstest.PatchedKato(), nil, ""},
+		{"restart dea --node 10.0.0.12", "core$ kato status", down, nil, opstest.Kato{opstest.HistoryCommand: ended("kato restart dea --node 10.0.0.12")}, ""},
+		{"restart dea --node 10.0.0.12", opstest.HistoryCommand, opstest.HistoryBefore + "\n", nil, nil, ""},
+		{"restart dea --node 10.0.0.12", opstest.HistoryCommand, opstest.HistoryAfter("kato restart dea --node 10.0.0.12", "failed") + "\n", nil, nil, ""},
+		{"stop dea --node 10.0.0.12", "core$ kato status", opstest.AllRunning, nil, nil, ""},
 	} {
-		b := before.with(tt.before)
-		begun, err := begin(t, testCluster(), tt.command, b)
-		must(t, err)
-		if !begun.ran {
+		b := before.With(tt.before)
+		begun, err := opstest.Execute(t, opstest.Cluster(), tt.command, b)
+		opstest.Must(t, err)
+		if !begun.Ran {
 			t.Fatalf("%s: there is nothing to do", tt.command)
 		}
-		a := b.with(tt.after)
+		a := b.With(tt.after)
 		blind := regexp.MustCompile(tt.blind)
 		for _, d := range append(damaged(tt.text), damage{"whole", "", tt.text}) {
 			n++
-			a[tt.line] = answer{d.text, 0}
-			v := begun.judge(t, a)
+			a[tt.line] = opstest.Reply{Output: d.text}
+			v := begun.Judge(t, a)
 			if v.Outcome == model.Succeeded && (tt.blind == "" || !blind.MatchString(d.how+": "+d.line)) {
 				t.Errorf("%s, %s of %s: %q: %s\n%s", tt.command, d.how, tt.line, d.line, v.Summary, d.text)
 			}

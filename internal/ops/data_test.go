@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/ops/verdicts"
 )
 
@@ -27,14 +28,14 @@ func TestStoredDataIsRead(t *testing.T) {
 		`{}`: {},
 	} {
 		var got model.Verdict
-		must(t, json.Unmarshal([]byte(`{"outcome":"succeeded","data":`+stored+`}`), &got))
+		opstest.Must(t, json.Unmarshal([]byte(`{"outcome":"succeeded","data":`+stored+`}`), &got))
 		if !reflect.DeepEqual(got.Data, want) {
 			t.Errorf("%s: got %+v", stored, got.Data)
 		}
 		b, err := json.Marshal(got)
-		must(t, err)
+		opstest.Must(t, err)
 		var again model.Verdict
-		must(t, json.Unmarshal(b, &again))
+		opstest.Must(t, json.Unmarshal(b, &again))
 		if !reflect.DeepEqual(again, got) {
 			t.Errorf("%s: stored again as %s", stored, b)
 		}
@@ -45,20 +46,20 @@ func TestStoredDataIsRead(t *testing.T) {
 // the whole cluster.
 func TestAPartOfTheRolesIsNotCounted(t *testing.T) {
 	t.Parallel()
-	alone := testCluster()
+	alone := opstest.Cluster()
 	alone.Nodes = []kato.Node{{IP: model.Core}}
-	part, _, _ := strings.Cut(running, "Node 10.0.0.12")
+	part, _, _ := strings.Cut(opstest.AllRunning, "Node 10.0.0.12")
 	for name, tt := range map[string]struct {
 		c     model.Cluster
 		after string
 		want  string
 	}{
-		"all":                {testCluster(), running, "All 13 roles on 4 nodes are running."},
-		"two of four nodes":  {testCluster(), part, ""},
-		"a role is left out": {testCluster(), strings.Replace(running, "  mysql RUNNING\n", "", 1), ""},
+		"all":                {opstest.Cluster(), opstest.AllRunning, "All 13 roles on 4 nodes are running."},
+		"two of four nodes":  {opstest.Cluster(), part, ""},
+		"a role is left out": {opstest.Cluster(), strings.Replace(opstest.AllRunning, "  mysql RUNNING\n", "", 1), ""},
 		"no list of nodes":   {alone, part, ""},
 	} {
-		req, op := asked(t, "start router")
+		req, op := opstest.Parse(t, "start router")
 		plan := model.Plan{Operation: op.Name, Format: 1, Effect: model.Restart}
 		v := verdicts.Conclude(op, req, tt.c, plan, model.Results{{Key: "roles-after", Node: model.Core, Output: []byte(tt.after)}})
 		got := ""

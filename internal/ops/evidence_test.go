@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
 
 // An entry of kato's history is evidence of a restart only if it is newer than
@@ -16,7 +17,9 @@ func TestEvidenceIsNewerThanTheAct(t *testing.T) {
 	entry := func(at, node, command, status string) string {
 		return `{"time":"` + at + `","node":"` + node + `","command":"` + command + `","status":"` + status + `"}`
 	}
-	list := func(entries ...string) answer { return answer{"[" + strings.Join(entries, ",") + "]\n", 0} }
+	list := func(entries ...string) opstest.Reply {
+		return opstest.Reply{Output: "[" + strings.Join(entries, ",") + "]\n"}
+	}
 	const words = "kato restart dea --node 10.0.0.12"
 	old2 := entry("2026-11-23T03:10:00Z", "10.0.0.10", words, "succeeded")
 	ours := entry("2026-11-23T03:30:01.5Z", "10.0.0.10", words, "succeeded")
@@ -25,52 +28,52 @@ func TestEvidenceIsNewerThanTheAct(t *testing.T) {
 	untimed := `{"command":"` + words + `","status":"succeeded"}`
 	for _, tt := range []struct {
 		name          string
-		before, after answer
-		clock         answer
+		before, after opstest.Reply
+		clock         opstest.Reply
 		outcome       model.Outcome
 		summary       string
 	}{
-		{"new", list(old), list(old, ours), answer{"2026-11-23T03:30:00Z\n", 0}, model.Succeeded, "Restarted"},
-		{"the very second", list(old), list(old, ours), answer{"2026-11-23T03:30:01Z\n", 0}, model.Succeeded, "Restarted"},
-		{"the first ever", list(), list(ours), answer{"2026-11-23T03:30:00Z\n", 0}, model.Succeeded, "Restarted"},
-		{"only the command's words, as always", list(bare), list(bare, entry("2026-11-23T03:30:09Z", "10.0.0.10", "kato restart", "succeeded")), answer{"2026-11-23T03:30:00Z\n", 0}, model.Succeeded, "Restarted"},
-		{"begun, then ended", list(old), list(old, entry("2026-11-23T03:30:01Z", "10.0.0.10", words, "started"), ours), answer{"2026-11-23T03:30:00Z\n", 0}, model.Succeeded, "Restarted"},
-		{"without times", list(untimed), list(untimed, untimed), answer{"2026-11-23T03:30:00Z\n", 0}, model.Succeeded, "Restarted"},
-		{"the oldest is gone", list(old, byHand), list(byHand, ours), answer{"2026-11-23T03:30:00Z\n", 0}, model.Succeeded, "Restarted"},
-		{"no clock, so the list decides", list(old), list(old, ours), answer{"date: not found\n", 127}, model.Succeeded, "Restarted"},
-		{"a clock that ended badly, so the list decides", list(old), list(old, ours), answer{"2026-11-23T03:30:02Z\n", 1}, model.Succeeded, "Restarted"},
+		{"new", list(old), list(old, ours), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Succeeded, "Restarted"},
+		{"the very second", list(old), list(old, ours), opstest.Reply{Output: "2026-11-23T03:30:01Z\n"}, model.Succeeded, "Restarted"},
+		{"the first ever", list(), list(ours), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Succeeded, "Restarted"},
+		{"only the command's words, as always", list(bare), list(bare, entry("2026-11-23T03:30:09Z", "10.0.0.10", "kato restart", "succeeded")), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Succeeded, "Restarted"},
+		{"begun, then ended", list(old), list(old, entry("2026-11-23T03:30:01Z", "10.0.0.10", words, "started"), ours), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Succeeded, "Restarted"},
+		{"without times", list(untimed), list(untimed, untimed), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Succeeded, "Restarted"},
+		{"the oldest is gone", list(old, byHand), list(byHand, ours), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Succeeded, "Restarted"},
+		{"no clock, so the list decides", list(old), list(old, ours), opstest.Reply{Output: "date: not found\n", Exit: 127}, model.Succeeded, "Restarted"},
+		{"a clock that ended badly, so the list decides", list(old), list(old, ours), opstest.Reply{Output: "2026-11-23T03:30:02Z\n", Exit: 1}, model.Succeeded, "Restarted"},
 
-		{"by hand before, and kato does nothing", list(old, byHand), list(old, byHand), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
-		{"listed late, and written before, or the clock was set back", list(old), list(old, byHand), answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"a moment too early", list(old), list(old, ours), answer{"2026-11-23T03:30:01.600000000Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"a second too early", list(old), list(old, ours), answer{"2026-11-23T03:30:02Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"set back by hours", list(byHand), list(byHand, old), answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"listed late, and then ours", list(old), list(old, byHand, ours), answer{"2026-11-23T03:30:00Z\n", 0}, model.Succeeded, "Restarted"},
-		{"of another node", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.12", words, "succeeded")), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
-		{"of all roles, on the core", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.10", "kato restart", "succeeded")), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
-		{"of other roles", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.10", "kato restart mysql --node 10.0.0.11", "succeeded")), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
-		{"another command", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.10", "kato process restart dea_ng", "succeeded")), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
-		{"failed", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.10", words, "failed")), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
-		{"the oldest is gone, nothing is new", list(old, byHand), list(byHand), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
-		{"without times, and nothing is new", list(untimed), list(untimed), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
+		{"by hand before, and kato does nothing", list(old, byHand), list(old, byHand), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
+		{"listed late, and written before, or the clock was set back", list(old), list(old, byHand), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"a moment too early", list(old), list(old, ours), opstest.Reply{Output: "2026-11-23T03:30:01.600000000Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"a second too early", list(old), list(old, ours), opstest.Reply{Output: "2026-11-23T03:30:02Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"set back by hours", list(byHand), list(byHand, old), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"listed late, and then ours", list(old), list(old, byHand, ours), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Succeeded, "Restarted"},
+		{"of another node", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.12", words, "succeeded")), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
+		{"of all roles, on the core", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.10", "kato restart", "succeeded")), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
+		{"of other roles", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.10", "kato restart mysql --node 10.0.0.11", "succeeded")), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
+		{"another command", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.10", "kato process restart dea_ng", "succeeded")), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
+		{"failed", list(old), list(old, entry("2026-11-23T03:30:09Z", "10.0.0.10", words, "failed")), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
+		{"the oldest is gone, nothing is new", list(old, byHand), list(byHand), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
+		{"without times, and nothing is new", list(untimed), list(untimed), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
 
-		{"begun, never ended", list(old), list(old, entry("2026-11-23T03:30:01Z", "10.0.0.10", words, "started")), answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"a time that cannot be read", list(old), list(old, entry("yesterday", "10.0.0.10", words, "succeeded")), answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"another list altogether", list(old), list(ours), answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"newest first", list(byHand, old), list(ours, byHand, old), answer{"2026-11-23T03:30:00Z\n", 0}, model.Succeeded, "Restarted"},
-		{"newest first, nothing is new", list(byHand, old), list(byHand, old), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
-		{"newest first, without times", list(untimed, untimed), list(strings.Replace(untimed, "succeeded", "failed", 1), untimed, untimed), answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"in another order", list(old, byHand), list(byHand, old), answer{"2026-11-23T03:30:00Z\n", 0}, model.Failed, " on 10.0.0.12"},
-		{"in another order, and no clock", list(old, old2, byHand), list(byHand, old2, old), answer{"", 1}, model.Failed, " on 10.0.0.12"},
-		{"in no order, and no clock", list(old, old2, byHand), list(old2, byHand, old), answer{"", 1}, model.Unconfirmed, " on 10.0.0.12"},
-		{"an empty one", list(old), list(), answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"an empty one, as before", list(), list(), answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"another status than 0", list(old), answer{list(old, ours).out, 1}, answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"a line too many", list(old), answer{"oops\n" + list(old, ours).out, 0}, answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
-		{"it could not be read before", answer{"", 1}, list(old, ours), answer{"2026-11-23T03:30:00Z\n", 0}, model.Unconfirmed, " on 10.0.0.12"},
+		{"begun, never ended", list(old), list(old, entry("2026-11-23T03:30:01Z", "10.0.0.10", words, "started")), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"a time that cannot be read", list(old), list(old, entry("yesterday", "10.0.0.10", words, "succeeded")), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"another list altogether", list(old), list(ours), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"newest first", list(byHand, old), list(ours, byHand, old), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Succeeded, "Restarted"},
+		{"newest first, nothing is new", list(byHand, old), list(byHand, old), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
+		{"newest first, without times", list(untimed, untimed), list(strings.Replace(untimed, "succeeded", "failed", 1), untimed, untimed), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"in another order", list(old, byHand), list(byHand, old), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Failed, " on 10.0.0.12"},
+		{"in another order, and no clock", list(old, old2, byHand), list(byHand, old2, old), opstest.Reply{Output: "", Exit: 1}, model.Failed, " on 10.0.0.12"},
+		{"in no order, and no clock", list(old, old2, byHand), list(old2, byHand, old), opstest.Reply{Output: "", Exit: 1}, model.Unconfirmed, " on 10.0.0.12"},
+		{"an empty one", list(old), list(), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"an empty one, as before", list(), list(), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"another status than 0", list(old), opstest.Reply{Output: list(old, ours).Output, Exit: 1}, opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"a line too many", list(old), opstest.Reply{Output: "oops\n" + list(old, ours).Output}, opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
+		{"it could not be read before", opstest.Reply{Output: "", Exit: 1}, list(old, ours), opstest.Reply{Output: "2026-11-23T03:30:00Z\n"}, model.Unconfirmed, " on 10.0.0.12"},
 	} {
-		before := replies{"core$ kato status": {running, 0}, historyLine: tt.before, "core$ date -u +%Y-%m-%dT%H:%M:%S.%NZ": tt.clock, "core$ kato restart dea --node 10.0.0.12": {"", 0}}
-		_, v, err := drive(t, testCluster(), "restart dea --node 10.0.0.12", before, before.with(replies{historyLine: tt.after}))
+		before := opstest.Kato{"core$ kato status": {Output: opstest.AllRunning}, opstest.HistoryCommand: tt.before, "core$ date -u +%Y-%m-%dT%H:%M:%S.%NZ": tt.clock, "core$ kato restart dea --node 10.0.0.12": {Output: ""}}
+		_, v, err := opstest.RunWithKato(t, opstest.Cluster(), "restart dea --node 10.0.0.12", before, before.With(opstest.Kato{opstest.HistoryCommand: tt.after}))
 		if err != nil || v.Outcome != tt.outcome || !strings.Contains(v.Summary, tt.summary) {
 			t.Errorf("%s: %s: %s %v", tt.name, v.Outcome, v.Summary, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/model/backups"
 	"alsbot/internal/model/state"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/planning/judge"
 )
 
@@ -40,7 +41,7 @@ func TestAnExportIsJudgedByItsArchive(t *testing.T) {
 		tt.settle.Key, tt.settle.Node = "settle", model.Core
 		rs := model.Results{{Key: "export", Node: model.Core}, tt.settle, {Key: "keep", Node: model.Core, Output: []byte("path=/mnt/b.tgz\n")},
 			{Key: "target-after", Output: []byte(tt.there)}}
-		v := op.Judge(model.Request{Operation: op.Name}, testCluster(), exportOn(model.Core), rs)
+		v := op.Judge(model.Request{Operation: op.Name}, opstest.Cluster(), exportOn(model.Core), rs)
 		if (v.Outcome == model.Succeeded) != (tt.verdict == "verified") || len(v.Archives) != 1 || v.Archives[0].Verdict != tt.verdict || !strings.Contains(v.Summary, tt.why) {
 			t.Errorf("%s: %s, %+v: %s", tt.name, v.Outcome, v.Archives, v.Summary)
 		}
@@ -52,7 +53,7 @@ func TestAnExportIsJudgedByItsArchive(t *testing.T) {
 func TestAnExportOfOneOfTwoFilesystemNodes(t *testing.T) {
 	t.Parallel()
 	op, _ := ops.Operations.Find("export cluster")
-	c := testCluster()
+	c := opstest.Cluster()
 	c.Nodes[3].Roles = append(c.Nodes[3].Roles, "filesystem")
 	p := exportOn("10.0.0.11")
 	rs := model.Results{{Key: "export", Node: "10.0.0.11"},

@@ -20,6 +20,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
+	"alsbot/internal/ops/opstest"
 	"alsbot/sim/sweep"
 )
 
@@ -32,12 +33,12 @@ func holding(t *testing.T, paths ...string) []byte {
 	for _, p := range paths {
 		data := make([]byte, 3000)
 		_, err := rand.Read(data)
-		must(t, err)
-		must(t, w.WriteHeader(&tar.Header{Name: p, Typeflag: tar.TypeReg, Mode: 0o600, Size: int64(len(data))}))
+		opstest.Must(t, err)
+		opstest.Must(t, w.WriteHeader(&tar.Header{Name: p, Typeflag: tar.TypeReg, Mode: 0o600, Size: int64(len(data))}))
 		_, err = w.Write(data)
-		must(t, err)
+		opstest.Must(t, err)
 	}
-	must(t, errors.Join(w.Close(), z.Close()))
+	opstest.Must(t, errors.Join(w.Close(), z.Close()))
 	return b.Bytes()
 }
 
@@ -46,16 +47,16 @@ func packed(t *testing.T, data []byte) []byte {
 	var b bytes.Buffer
 	z := gzip.NewWriter(&b)
 	_, err := z.Write(data)
-	must(t, errors.Join(err, z.Close()))
+	opstest.Must(t, errors.Join(err, z.Close()))
 	return b.Bytes()
 }
 
 func tarIn(t *testing.T, archive []byte) []byte {
 	t.Helper()
 	z, err := gzip.NewReader(bytes.NewReader(archive))
-	must(t, err)
+	opstest.Must(t, err)
 	data, err := io.ReadAll(z)
-	must(t, err)
+	opstest.Must(t, err)
 	return data
 }
 
@@ -66,7 +67,7 @@ func TestExportEndsOfArchives(t *testing.T) {
 	whole := tarIn(t, good)
 	end := len(whole) - 1024 // Go's tar ends with the two blocks
 	join := func(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		for _, tt := range []struct {
 			name, want string
 			left       []byte
@@ -89,7 +90,7 @@ func TestExportEndsOfArchives(t *testing.T) {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
 				dir := t.TempDir()
-				_, v := export(t, shell, testCluster(), "export cluster "+dir+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, tt.left, 0o600)) })
+				_, v := export(t, shell, opstest.Cluster(), "export cluster "+dir+"/b.tgz", func(temp string) { opstest.Must(t, os.WriteFile(temp, tt.left, 0o600)) })
 				if (v.Outcome == model.Succeeded) != (tt.want == "") || !strings.Contains(v.Summary, tt.want) {
 					t.Errorf("got %s: %s", v.Outcome, v.Summary)
 				}
@@ -105,12 +106,12 @@ func TestExportEndsOfArchives(t *testing.T) {
 // importRefuses checks that an import refuses the archive for the same reason.
 func importRefuses(t *testing.T, shell []string, file string, data []byte, want string) {
 	t.Helper()
-	must(t, os.WriteFile(file, data, 0o600))
-	req, op := asked(t, "import cluster "+file)
-	checks, err := op.Checks(req, testCluster())
-	must(t, err)
-	plan, err := op.Plan(req, testCluster(), model.Results{run(t, shell, checks[0])})
-	must(t, err)
+	opstest.Must(t, os.WriteFile(file, data, 0o600))
+	req, op := opstest.Parse(t, "import cluster "+file)
+	checks, err := op.Checks(req, opstest.Cluster())
+	opstest.Must(t, err)
+	plan, err := op.Plan(req, opstest.Cluster(), model.Results{opstest.RunScript(t, shell, checks[0])})
+	opstest.Must(t, err)
 	said := ""
 	for _, f := range plan.Findings {
 		said += f.Text + "\n"
@@ -133,13 +134,13 @@ func TestExportSuspects(t *testing.T) {
 	now := []string{"./export/main-db.sql", "export/mysql/d9", "export/redis/b", "export-20261123/11111111-ceea-467d-9b3c-1a2b3c4d5e6f.tgz"}
 	old := holding(t, parts...)
 	first := func(t *testing.T, shell []string) backups.Archive {
-		_, v := export(t, shell, testCluster(), "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, old, 0o600)) })
+		_, v := export(t, shell, opstest.Cluster(), "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { opstest.Must(t, os.WriteFile(temp, old, 0o600)) })
 		if v.Outcome != model.Succeeded || len(v.Archives[0].Members) != 4 || v.Archives[0].Mount == nil || v.Archives[0].Version != "3.4.2" {
 			t.Fatalf("%s: %+v", v.Summary, v.Archives)
 		}
 		return v.Archives[0]
 	}
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		made := first(t, shell)
 		for i, tt := range []struct {
 			name, want string
@@ -168,9 +169,9 @@ func TestExportSuspects(t *testing.T) {
 			}
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
-				c, made, data := testCluster(), made, old
+				c, made, data := opstest.Cluster(), made, old
 				c.Run, made.Path = "k3v9t3", t.TempDir()+"/b.tgz"
-				must(t, os.WriteFile(made.Path, old, 0o600))
+				opstest.Must(t, os.WriteFile(made.Path, old, 0o600))
 				last := earlier("first", made)
 				sum := sha256.Sum256(data)
 				last.SHA256 = hex.EncodeToString(sum[:])
@@ -181,7 +182,7 @@ func TestExportSuspects(t *testing.T) {
 					data = holding(t, tt.paths...)
 				}
 				c.History.Earlier = append(c.History.Earlier, last)
-				_, v := export(t, shell, c, "export cluster "+made.Path, func(temp string) { must(t, os.WriteFile(temp, data, 0o600)) })
+				_, v := export(t, shell, c, "export cluster "+made.Path, func(temp string) { opstest.Must(t, os.WriteFile(temp, data, 0o600)) })
 				if (v.Outcome == model.Succeeded) != (tt.want == "") || !strings.Contains(v.Summary, tt.want) {
 					t.Fatalf("got %s: %s", v.Outcome, v.Summary)
 				}
@@ -206,15 +207,15 @@ func TestExportOfNothingInAFile(t *testing.T) {
 		var b bytes.Buffer
 		w := tar.NewWriter(&b)
 		for _, p := range slices.Sorted(maps.Keys(sizes)) {
-			must(t, w.WriteHeader(&tar.Header{Name: p, Typeflag: tar.TypeReg, Mode: 0o600, Size: int64(sizes[p])}))
+			opstest.Must(t, w.WriteHeader(&tar.Header{Name: p, Typeflag: tar.TypeReg, Mode: 0o600, Size: int64(sizes[p])}))
 			_, err := w.Write(make([]byte, sizes[p]))
-			must(t, err)
+			opstest.Must(t, err)
 		}
-		must(t, w.Close())
+		opstest.Must(t, w.Close())
 		return packed(t, b.Bytes())
 	}
 	const dump, db, key, user = "export/mysql/d1.sql", "export/main-db.sql", "export/db-encryption-key", "export/filesystem/x/mysql/a.sql"
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		for _, tt := range []struct {
 			name, want string
 			last, now  map[string]int // the size of each file
@@ -228,9 +229,9 @@ func TestExportOfNothingInAFile(t *testing.T) {
 		} {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
-				c := testCluster()
+				c := opstest.Cluster()
 				taking := func(sizes map[string]int) model.Verdict {
-					_, v := export(t, shell, c, "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, packs(sizes), 0o600)) })
+					_, v := export(t, shell, c, "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { opstest.Must(t, os.WriteFile(temp, packs(sizes), 0o600)) })
 					return v
 				}
 				if tt.last != nil {
@@ -247,7 +248,7 @@ func TestExportOfNothingInAFile(t *testing.T) {
 // The first export of a new version of kato is compared with the last one of the old version. It is
 // incomplete for as long as it lacks a part.
 func TestExportAfterAnUpgradeLacksParts(t *testing.T) {
-	c, whole, less := testCluster(), []string{"export/main-db.sql", "export/redis/b"}, []string{"export/redis/b"}
+	c, whole, less := opstest.Cluster(), []string{"export/main-db.sql", "export/redis/b"}, []string{"export/redis/b"}
 	for i, tt := range []struct {
 		version, want string
 		paths, lacks  []string
@@ -258,7 +259,7 @@ func TestExportAfterAnUpgradeLacksParts(t *testing.T) {
 		{"3.4.2", "", whole, nil},
 	} {
 		c.Version = tt.version
-		_, v := export(t, []string{"sh"}, c, "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, holding(t, tt.paths...), 0o600)) })
+		_, v := export(t, []string{"sh"}, c, "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { opstest.Must(t, os.WriteFile(temp, holding(t, tt.paths...), 0o600)) })
 		hasRightOutcome := (v.Outcome == model.Unconfirmed) == (tt.want != "")
 		if !hasRightOutcome || !strings.Contains(v.Summary, tt.want) || !slices.Equal(v.Archives[0].Lacks, tt.lacks) {
 			t.Errorf("%d: %s: %s %q", i, v.Outcome, v.Summary, v.Archives[0].Lacks)
@@ -288,21 +289,21 @@ func TestExportSuspectBySaying(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := t.TempDir()
-			must(t, os.WriteFile(dir+"/b.tgz", []byte("the last good one"), 0o600))
-			req, op := asked(t, "export cluster "+dir+"/b.tgz")
-			c := testCluster()
+			opstest.Must(t, os.WriteFile(dir+"/b.tgz", []byte("the last good one"), 0o600))
+			req, op := opstest.Parse(t, "export cluster "+dir+"/b.tgz")
+			c := opstest.Cluster()
 			checks, err := op.Checks(req, c)
-			must(t, err)
-			plan, err := op.Plan(req, c, model.Results{run(t, []string{"sh"}, checks[0]), {Key: "ssh", Node: "10.0.0.11", Output: []byte("bad=\n")}})
-			must(t, err)
+			opstest.Must(t, err)
+			plan, err := op.Plan(req, c, model.Results{opstest.RunScript(t, []string{"sh"}, checks[0]), {Key: "ssh", Node: "10.0.0.11", Output: []byte("bad=\n")}})
+			opstest.Must(t, err)
 			var rs model.Results
 			bad := false
 			for _, s := range plan.Steps {
 				if s.Argv[0] == "kato" {
-					must(t, os.WriteFile(s.Argv[len(s.Argv)-1], good, 0o644))
+					opstest.Must(t, os.WriteFile(s.Argv[len(s.Argv)-1], good, 0o644))
 					rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(tt.said), Exit: tt.exit, Cut: tt.cut})
 				} else if !bad || s.Always {
-					r := run(t, []string{"sh"}, s.Weighed(op, req, c, rs))
+					r := opstest.RunScript(t, []string{"sh"}, s.Weighed(op, req, c, rs))
 					rs, bad = append(rs, r), bad || !r.OK()
 				}
 			}
@@ -322,14 +323,14 @@ func TestExportSuspectBySaying(t *testing.T) {
 
 // An archive is its owner's only, while kato writes it and afterwards.
 func TestExportIsPrivate(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			_, v := export(t, shell, testCluster(), "export cluster "+dir+"/b.tgz", func(temp string) {
-				must(t, os.WriteFile(temp, holding(t, "export/x"), 0o600))
-				must(t, os.Chmod(temp, 0o644)) // as kato would
-				must(t, os.WriteFile(temp+".part", nil, 0o600))
+			_, v := export(t, shell, opstest.Cluster(), "export cluster "+dir+"/b.tgz", func(temp string) {
+				opstest.Must(t, os.WriteFile(temp, holding(t, "export/x"), 0o600))
+				opstest.Must(t, os.Chmod(temp, 0o644)) // as kato would
+				opstest.Must(t, os.WriteFile(temp+".part", nil, 0o600))
 				if private, err := os.Stat(filepath.Dir(temp)); err != nil || private.Mode().Perm() != 0o700 {
 					t.Errorf("kato writes into %v, %v", private, err)
 				}
@@ -348,20 +349,20 @@ func TestExportIsPrivate(t *testing.T) {
 // Where a filesystem keeps no modes, the report warns.
 func TestExportWithoutModes(t *testing.T) {
 	dir := t.TempDir()
-	req, op := asked(t, "export cluster "+dir+"/b.tgz")
-	c := testCluster()
+	req, op := opstest.Parse(t, "export cluster "+dir+"/b.tgz")
+	c := opstest.Cluster()
 	checks, err := op.Checks(req, c)
-	must(t, err)
-	plan, err := op.Plan(req, c, model.Results{run(t, []string{"sh"}, checks[0])})
-	must(t, err)
+	opstest.Must(t, err)
+	plan, err := op.Plan(req, c, model.Results{opstest.RunScript(t, []string{"sh"}, checks[0])})
+	opstest.Must(t, err)
 	var rs model.Results
 	for _, s := range plan.Steps {
 		r := model.Result{Key: s.Key, Step: s.Name, Node: s.Node}
 		switch s.Argv[0] {
 		case "kato":
-			must(t, os.WriteFile(s.Argv[len(s.Argv)-1], holding(t, "export/x"), 0o600))
+			opstest.Must(t, os.WriteFile(s.Argv[len(s.Argv)-1], holding(t, "export/x"), 0o600))
 		default:
-			r = run(t, []string{"sh"}, s.Weighed(op, req, c, rs))
+			r = opstest.RunScript(t, []string{"sh"}, s.Weighed(op, req, c, rs))
 			r.Output = []byte(strings.NewReplacer("mode=drwx------", "mode=drwxrwxrwx", "mode=-rw-------", "mode=-rwxrwxrwx").Replace(string(r.Output)))
 		}
 		rs = append(rs, r)
@@ -373,15 +374,15 @@ func TestExportWithoutModes(t *testing.T) {
 
 // An archive over backup.max_size isn't even read.
 func TestExportTooLarge(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			c := testCluster()
+			c := opstest.Cluster()
 			c.MaxSize = 3 << 30
 			_, v := export(t, shell, c, "export cluster "+dir+"/b.tgz", func(temp string) {
-				must(t, os.WriteFile(temp, holding(t, "export/x"), 0o600))
-				must(t, os.Truncate(temp, 3<<30+1))
+				opstest.Must(t, os.WriteFile(temp, holding(t, "export/x"), 0o600))
+				opstest.Must(t, os.Truncate(temp, 3<<30+1))
 			})
 			if v.Outcome != model.Failed || !strings.Contains(v.Summary, "larger than backup.max_size") {
 				t.Errorf("%s: %s", v.Outcome, v.Summary)
@@ -395,22 +396,22 @@ func TestExportTooLarge(t *testing.T) {
 
 // Another node with the same filesystem may write to the archive after it was read back.
 func TestExportIsSwapped(t *testing.T) {
-	good := archive(t, 1)
-	for name, shell := range shells(t) {
+	good := opstest.Tarball(t, 1)
+	for name, shell := range opstest.Shells(t) {
 		for _, what := range []string{"touched", "overwritten"} {
 			t.Run(name+"/"+what, func(t *testing.T) {
 				t.Parallel()
 				target, temp := filepath.Join(t.TempDir(), "b.tgz"), ""
-				_, v := export(t, shell, testCluster(), "export cluster "+target, func(file string) {
+				_, v := export(t, shell, opstest.Cluster(), "export cluster "+target, func(file string) {
 					temp = file
-					must(t, os.WriteFile(temp, good, 0o600))
+					opstest.Must(t, os.WriteFile(temp, good, 0o600))
 				}, func(s model.Step) {
 					switch {
 					case s.Key != "settle":
 					case what == "touched":
-						must(t, os.Chtimes(temp, time.Now(), time.Now().Add(time.Hour)))
+						opstest.Must(t, os.Chtimes(temp, time.Now(), time.Now().Add(time.Hour)))
 					default:
-						must(t, os.WriteFile(temp, bytes.Repeat([]byte("x"), len(good)), 0o600))
+						opstest.Must(t, os.WriteFile(temp, bytes.Repeat([]byte("x"), len(good)), 0o600))
 					}
 				})
 				if what == "touched" {

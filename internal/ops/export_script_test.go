@@ -4,149 +4,45 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
-	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
-	"alsbot/sim/sweep"
+	"alsbot/internal/ops/opstest"
 )
-
-// shells returns a sample of allShells.
-func shells(t *testing.T) map[string][]string {
-	t.Helper()
-	all := allShells(t)
-	sample := map[string][]string{}
-	for _, name := range sweep.Sample(t, sweep.Size{Quick: 1, Full: 2}, slices.Sorted(maps.Keys(all))) {
-		sample[name] = all[name]
-	}
-	return sample
-}
-
-// allShells returns the shells that a node may have as /bin/sh: this machine's own
-// as "sh", and the others, with busybox as the strictest one. The quick tests get only "sh".
-func allShells(t *testing.T) map[string][]string {
-	t.Helper()
-	found := map[string][]string{"sh": {"/bin/sh"}}
-	if !sweep.Full(t) {
-		return found
-	}
-	own, err := os.Stat("/bin/sh")
-	must(t, err)
-	for _, name := range []string{"dash", "bash", "mksh", "busybox"} {
-		path, err := exec.LookPath(name)
-		if err != nil {
-			t.Fatalf("%s is not installed: scripts/setup installs it", name)
-		}
-		if other, err := os.Stat(path); err == nil && os.SameFile(own, other) {
-			continue // it runs as "sh"
-		}
-		found[name] = []string{path}
-		if name == "busybox" {
-			found[name] = []string{path, "sh"}
-		}
-	}
-	return found
-}
-
-// run runs a step as a node would, with another shell instead of sh.
-func run(t *testing.T, shell []string, s model.Step) model.Result {
-	t.Helper()
-	if s.Argv[0] == "ps" { // this machine's processes are not the test's business
-		return model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(idle)}
-	}
-	if s.Argv[0] != "sh" {
-		t.Fatalf("%s is no script: %q", s.Name, s.Argv)
-	}
-	argv := append(append([]string{}, shell...), s.Command()[1:]...)
-	cmd := exec.Command(argv[0], argv[1:]...)
-	out, err := cmd.CombinedOutput()
-	if err != nil && cmd.ProcessState == nil {
-		t.Fatal(err)
-	}
-	return model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: cmd.ProcessState.ExitCode(), Output: out}
-}
-
-// archive returns a .tgz with n files of random bytes, and a directory.
-func archive(t *testing.T, n int) []byte {
-	t.Helper()
-	var b bytes.Buffer
-	z := gzip.NewWriter(&b)
-	w := tar.NewWriter(z)
-	must(t, w.WriteHeader(&tar.Header{Name: "export/", Typeflag: tar.TypeDir, Mode: 0o755}))
-	must(t, w.WriteHeader(&tar.Header{Name: "export/link", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"}))
-	for i := range n {
-		data := make([]byte, 4096)
-		_, err := rand.Read(data)
-		must(t, err)
-		must(t, w.WriteHeader(&tar.Header{Name: fmt.Sprintf("export/f%d\nend 1", i), Typeflag: tar.TypeReg, Mode: 0o600, Size: int64(len(data))}))
-		_, err = w.Write(data)
-		must(t, err)
-	}
-	must(t, w.Close())
-	must(t, z.Close())
-	return b.Bytes()
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// testCluster has the filesystem role on 10.0.0.11.
-func testCluster() model.Cluster {
-	return model.Cluster{
-		Name: "prod", Kato: "kato", Generation: model.ALS11, Version: "3.4.2", Run: "k3v9t2", Asked: time.Date(2026, 11, 23, 4, 0, 0, 0, time.FixedZone("", 3600)),
-		Config: "/etc/alsbot/config.yaml", Socket: "/run/alsbot/alsbot.sock",
-		Nodes: []kato.Node{
-			{IP: "10.0.0.10", Roles: []string{"base", "controller", "primary", "router"}},
-			{IP: "10.0.0.11", Roles: []string{"base", "filesystem", "mysql", "postgresql", "redis"}},
-			{IP: "10.0.0.12", Roles: []string{"base", "dea"}},
-			{IP: "10.0.0.13", Roles: []string{"base", "dea"}},
-		},
-	}
-}
 
 // export runs a whole export as the engine would. kato writes the temporary
 // archive. then is called after each other step.
 func export(t *testing.T, shell []string, c model.Cluster, text string, kato func(temp string), then ...func(model.Step)) (model.Plan, model.Verdict) {
 	t.Helper()
 	req, err := grammar.Parse(text, ops.Operations)
-	must(t, err)
+	opstest.Must(t, err)
 	op, _ := ops.Operations.Find(req.Operation)
 	checks, err := op.Checks(req, c)
-	must(t, err)
+	opstest.Must(t, err)
 	var rs model.Results
 	for _, s := range checks {
 		if s.Key == "ssh" { // there is nobody to reach
 			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte("bad=\n")})
 			continue
 		}
-		rs = append(rs, run(t, shell, s))
+		rs = append(rs, opstest.RunScript(t, shell, s))
 	}
 	plan, err := op.Plan(req, c, rs)
-	must(t, err)
+	opstest.Must(t, err)
 	if _, stopped := plan.Stopped(); stopped {
 		return plan, model.Verdict{}
 	}
 	again, err := op.Plan(req, c, rs)
-	must(t, err)
+	opstest.Must(t, err)
 	if plan.Digest() != again.Digest() {
 		t.Error("the digest changes when nothing has changed")
 	}
@@ -158,7 +54,7 @@ func export(t *testing.T, shell []string, c model.Cluster, text string, kato fun
 			kato(s.Argv[len(s.Argv)-1])
 			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node})
 		default:
-			r := run(t, shell, s.Weighed(op, req, c, rs))
+			r := opstest.RunScript(t, shell, s.Weighed(op, req, c, rs))
 			rs = append(rs, r)
 			failed = failed || !r.OK() && !s.Tolerate
 			for _, do := range then {
@@ -167,14 +63,14 @@ func export(t *testing.T, shell []string, c model.Cluster, text string, kato fun
 		}
 	}
 	for _, s := range plan.Verify {
-		rs = append(rs, run(t, shell, s))
+		rs = append(rs, opstest.RunScript(t, shell, s))
 	}
 	return plan, op.Judge(req, c, plan, rs)
 }
 
 func TestExportReadBack(t *testing.T) {
 	cases := exportCases(t)
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		for _, tt := range cases {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
@@ -194,7 +90,7 @@ type exportCase struct {
 }
 
 func exportCases(t *testing.T) []exportCase {
-	good := archive(t, 3)
+	good := opstest.Tarball(t, 3)
 	garbled := bytes.Clone(good)
 	garbled[len(garbled)/2] ^= 0x10
 	notTar := func() []byte {
@@ -209,9 +105,9 @@ func exportCases(t *testing.T) []exportCase {
 		z := gzip.NewWriter(&b)
 		w := tar.NewWriter(z)
 		zeros := make([]byte, 160<<20)
-		must(t, w.WriteHeader(&tar.Header{Name: "zeros", Typeflag: tar.TypeReg, Mode: 0o600, Size: int64(len(zeros))}))
+		opstest.Must(t, w.WriteHeader(&tar.Header{Name: "zeros", Typeflag: tar.TypeReg, Mode: 0o600, Size: int64(len(zeros))}))
 		_, err := w.Write(zeros)
-		must(t, errors.Join(err, w.Close(), z.Close()))
+		opstest.Must(t, errors.Join(err, w.Close(), z.Close()))
 		return b.Bytes()
 	}()
 	return []exportCase{
@@ -223,7 +119,7 @@ func exportCases(t *testing.T) []exportCase {
 		{name: "cut in half", left: good[:len(good)/2], verdict: "failed", why: "gzip failed to read"},
 		{name: "a bit flipped", left: garbled, verdict: "failed", why: "gzip failed to read"},
 		{name: "no tar", left: notTar, verdict: "failed", why: "tar failed to read"},
-		{name: "no file in it", left: archive(t, 0), verdict: "suspect", why: "number of files is 0"},
+		{name: "no file in it", left: opstest.Tarball(t, 0), verdict: "suspect", why: "number of files is 0"},
 		{name: "a bomb", left: bomb, verdict: "suspect", why: "more than 200 times its size"},
 		{name: "small", left: good, sizes: []int64{3 * int64(len(good)), 3 * int64(len(good)), 1}, verdict: "suspect", why: "size is "},
 	}
@@ -232,8 +128,8 @@ func exportCases(t *testing.T) []exportCase {
 func (tt exportCase) run(t *testing.T, shell []string) {
 	dir := t.TempDir()
 	target := filepath.Join(dir, "helion-backup.tgz")
-	must(t, os.WriteFile(target, []byte("the last good one"), 0o600))
-	c := testCluster()
+	opstest.Must(t, os.WriteFile(target, []byte("the last good one"), 0o600))
+	c := opstest.Cluster()
 	c.History.Sizes = tt.sizes
 	if len(tt.sizes) > 1 && tt.sizes[0] > 1<<39 {
 		t.Fatal("the space check would stop it")
@@ -243,7 +139,7 @@ func (tt exportCase) run(t *testing.T, shell []string) {
 			t.Errorf("kato writes to %s", temp)
 		}
 		if tt.left != nil {
-			must(t, os.WriteFile(temp, tt.left, 0o600))
+			opstest.Must(t, os.WriteFile(temp, tt.left, 0o600))
 		}
 	})
 	if v.Archives[0].Verdict != tt.verdict || !strings.Contains(v.Summary, tt.why) || (v.Outcome == model.Succeeded) != (tt.verdict == "verified") {
@@ -267,7 +163,7 @@ func (tt exportCase) run(t *testing.T, shell []string) {
 		t.Errorf("the target has %d bytes, %v", len(got), err)
 	}
 	entries, err := os.ReadDir(dir)
-	must(t, err)
+	opstest.Must(t, err)
 	if len(entries) != len(names) {
 		t.Errorf("left behind: %v", entries)
 	}
@@ -275,15 +171,15 @@ func (tt exportCase) run(t *testing.T, shell []string) {
 
 // Something else may replace the target while kato works.
 func TestExportTargetChanges(t *testing.T) {
-	good := archive(t, 1)
-	for name, shell := range shells(t) {
+	good := opstest.Tarball(t, 1)
+	for name, shell := range opstest.Shells(t) {
 		for _, what := range []string{"directory", "symlink", "fifo"} {
 			t.Run(name+"/"+what, func(t *testing.T) {
 				t.Parallel()
 				dir := t.TempDir()
 				target := filepath.Join(dir, "b.tgz")
-				_, v := export(t, shell, testCluster(), "export cluster "+target, func(temp string) {
-					must(t, os.WriteFile(temp, good, 0o600))
+				_, v := export(t, shell, opstest.Cluster(), "export cluster "+target, func(temp string) {
+					opstest.Must(t, os.WriteFile(temp, good, 0o600))
 					plant(t, what, target)
 				})
 				if v.Outcome != model.Failed || !strings.Contains(v.Summary, "isn't a regular file") {
@@ -299,12 +195,12 @@ func TestExportTargetChanges(t *testing.T) {
 
 // Whoever can write to the directory can plant a link where kato writes.
 func TestExportThroughALink(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			own := filepath.Join(t.TempDir(), "keys")
-			_, v := export(t, shell, testCluster(), "export cluster "+filepath.Join(t.TempDir(), "b.tgz"), func(temp string) {
-				must(t, errors.Join(os.Symlink(own, temp), os.WriteFile(temp, archive(t, 1), 0o600)))
+			_, v := export(t, shell, opstest.Cluster(), "export cluster "+filepath.Join(t.TempDir(), "b.tgz"), func(temp string) {
+				opstest.Must(t, errors.Join(os.Symlink(own, temp), os.WriteFile(temp, opstest.Tarball(t, 1), 0o600)))
 			})
 			if v.Outcome != model.Failed || !strings.Contains(v.Summary, "kato may have overwritten "+own) {
 				t.Errorf("got %s: %s", v.Outcome, v.Summary)
@@ -316,13 +212,13 @@ func TestExportThroughALink(t *testing.T) {
 // What comes to the target while kato works, such as the archive of another
 // cluster, is not lost to an export that was to write where nothing stood.
 func TestExportTargetIsTaken(t *testing.T) {
-	good := archive(t, 1)
-	for name, shell := range shells(t) {
+	good := opstest.Tarball(t, 1)
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			target := filepath.Join(t.TempDir(), "b.tgz")
-			_, v := export(t, shell, testCluster(), "export cluster "+target, func(temp string) {
-				must(t, os.WriteFile(temp, good, 0o600))
+			_, v := export(t, shell, opstest.Cluster(), "export cluster "+target, func(temp string) {
+				opstest.Must(t, os.WriteFile(temp, good, 0o600))
 				plant(t, "file", target)
 			})
 			if other, err := os.ReadFile(target); err != nil || string(other) != "x" {
@@ -343,11 +239,11 @@ func TestExportTargetIsTaken(t *testing.T) {
 // a person requested or that an import needs, not a file that came there while kato worked, nor
 // one of another size. Each stays a backup under its new name.
 func TestExportReplacesOnlyTheSchedulesOwn(t *testing.T) {
-	good := archive(t, 1)
+	good := opstest.Tarball(t, 1)
 	nightly := backups.Archive{Run: "old", Operation: "export cluster", Node: "10.0.0.11", Size: 7, Verdict: "verified", Scheduled: true}
 	requested, held, changed := nightly, nightly, nightly
 	requested.Scheduled, held.Held, changed.Size = false, true, 8
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		for _, tt := range []struct {
 			name, then string // then is what stands there while kato works
 			was        backups.Archive
@@ -374,15 +270,15 @@ func TestExportReplacesOnlyTheSchedulesOwn(t *testing.T) {
 					}
 					return err
 				}
-				must(t, stand(tt.then[:min(len(tt.then), 7)]))
-				c := testCluster()
+				opstest.Must(t, stand(tt.then[:min(len(tt.then), 7)]))
+				c := opstest.Cluster()
 				tt.was.Path, c.Scheduled = target, tt.scheduled
 				c.History.Earlier = []backups.Archive{tt.was}
 				_, v := export(t, shell, c, "export cluster "+target, func(temp string) {
-					must(t, errors.Join(os.WriteFile(temp, good, 0o600), stand(tt.then)))
+					opstest.Must(t, errors.Join(os.WriteFile(temp, good, 0o600), stand(tt.then)))
 				})
 				left, err := filepath.Glob(dir + "/*")
-				must(t, err)
+				opstest.Must(t, err)
 				if len(left) != tt.files || (v.Outcome == model.Succeeded) != (tt.then != "another one") {
 					t.Errorf("got %s: %s; left %q", v.Outcome, v.Summary, left)
 				}

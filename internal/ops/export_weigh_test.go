@@ -6,6 +6,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/opstest"
 )
 
 // An archive is verified only if everything fits that kato and the node say of
@@ -73,7 +74,7 @@ func TestArchivesAreWeighed(t *testing.T) {
 			r.Key, r.Node = []string{"export", "settle", "keep"}[i], model.Core
 			rs = append(rs, r)
 		}
-		v := op.Judge(model.Request{Operation: op.Name}, testCluster(), p, rs)
+		v := op.Judge(model.Request{Operation: op.Name}, opstest.Cluster(), p, rs)
 		if (v.Outcome == model.Succeeded) != (tt.verdict == "verified") || len(v.Archives) != 1 || v.Archives[0].Verdict != tt.verdict {
 			t.Errorf("%s: %s, %+v: %s", tt.name, v.Outcome, v.Archives, v.Summary)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/ops/verdicts"
 	"alsbot/internal/planning/probe"
 	"alsbot/sim/node"
@@ -24,7 +25,7 @@ type change struct {
 	text   string
 	effect func(before, after *node.State) bool
 	// prepare makes the cluster ready for it; nil if it is.
-	prepare func(t *testing.T, b *bench)
+	prepare func(t *testing.T, b *opstest.Simulation)
 	// fault is the kato command that pretends; "" stands for the text.
 	fault string
 	// onRecord is true if only kato's log and history show the effect.
@@ -74,44 +75,44 @@ func recorded(a, b *node.State) bool { return len(b.History) > len(a.History) }
 const scripted = "scripts"
 
 // scriptedChanges returns the changes that alsbot makes on nodes without kato.
-func scriptedChanges(t *testing.T, b *bench) []change {
+func scriptedChanges(t *testing.T, b *opstest.Simulation) []change {
 	const dea = "10.0.0.12"
-	must(t, b.sim.Mount(dea, "/mnt/containers", &node.Mount{Device: "/dev/vdc", Type: "ext4", Options: "rw"}))
-	must(t, b.sim.AddDevice(dea, "/dev/vdf", node.Device{Size: 1 << 40}))
+	opstest.Must(t, b.Nodes.Mount(dea, "/mnt/containers", &node.Mount{Device: "/dev/vdc", Type: "ext4", Options: "rw"}))
+	opstest.Must(t, b.Nodes.AddDevice(dea, "/dev/vdf", node.Device{Size: 1 << 40}))
 	quotaAt := func(dir string) func(_, after *node.State) bool {
 		return func(_, s *node.State) bool {
-			m := s.Nodes[dea].Mounts[b.sim.Path(dea, dir)]
+			m := s.Nodes[dea].Mounts[b.Nodes.Path(dea, dir)]
 			return m != nil && m.Quota
 		}
 	}
 	accepted := func(_, _ *node.State) bool {
-		_, err := os.Stat(b.sim.Home(dea) + "/.ssh/authorized_keys")
+		_, err := os.Stat(b.Nodes.Home(dea) + "/.ssh/authorized_keys")
 		return err == nil
 	}
 	return []change{
-		{text: "quota enable " + b.sim.Path(dea, "/mnt/containers") + " --node " + dea, fault: scripted, effect: quotaAt("/mnt/containers")},
-		{text: "storage prepare " + b.sim.Path(dea, "/mnt/data") + " --device /dev/vdf --node " + dea, fault: scripted, effect: quotaAt("/mnt/data")},
-		{text: "ssh setup", fault: scripted, effect: accepted, prepare: func(t *testing.T, b *bench) {
-			must(t, b.sim.Update(func(s *node.State) { s.Nodes[b.sim.Core].Trust = false }))
-			b.good(t, "ssh setup", "the core has a key")
+		{text: "quota enable " + b.Nodes.Path(dea, "/mnt/containers") + " --node " + dea, fault: scripted, effect: quotaAt("/mnt/containers")},
+		{text: "storage prepare " + b.Nodes.Path(dea, "/mnt/data") + " --device /dev/vdf --node " + dea, fault: scripted, effect: quotaAt("/mnt/data")},
+		{text: "ssh setup", fault: scripted, effect: accepted, prepare: func(t *testing.T, b *opstest.Simulation) {
+			opstest.Must(t, b.Nodes.Update(func(s *node.State) { s.Nodes[b.Nodes.Core].Trust = false }))
+			b.MustSucceed(t, "ssh setup", "the core has a key")
 		}},
 	}
 }
 
 // systemPatch returns an update of the operating system that needs no reboot.
-func systemPatch(t *testing.T, b *bench) change {
+func systemPatch(t *testing.T, b *opstest.Simulation) change {
 	const dea = "10.0.0.13"
 	return change{text: "os patch openssl --no-reboot --node " + dea, fault: scripted, effect: func(_, _ *node.State) bool {
-		all, err := b.sim.Packages(dea)
-		must(t, err)
+		all, err := b.Nodes.Packages(dea)
+		opstest.Must(t, err)
 		return slices.ContainsFunc(all, func(p node.Package) bool { return p.Name == "openssl" && p.Installed == p.Candidate })
 	}}
 }
 
 // changes returns every change that kato makes, in an order in which each has something to do.
-func changes(b *bench) []change {
+func changes(b *opstest.Simulation) []change {
 	const core, data, dea, fix = "10.0.0.10", "10.0.0.11", "10.0.0.12", "dea-memory-usage-reporting"
-	archive := b.sim.Home(core) + "/b.tgz"
+	archive := b.Nodes.Home(core) + "/b.tgz"
 	imported := func(a, b *node.State) bool { return b.Data.Imports > a.Data.Imports }
 	exported := func(a, b *node.State) bool { return b.Exports > a.Exports }
 	all := []change{
@@ -125,10 +126,10 @@ func changes(b *bench) []change {
 		{text: "patch install " + fix + " --node " + dea, fault: "patch", effect: patchedOn(fix, dea, true)},
 		{text: "patch reset", effect: patchedOn(fix, dea, false)},
 		{text: "restart dea", effect: restartedOn("dea", "10.0.0.13")},
-		{text: "restart mysql", effect: restartedOn("mysql", data), onRecord: true, prepare: func(t *testing.T, b *bench) {
-			must(t, b.sim.Fault("exit@"+data, "1:ps axeww"))
+		{text: "restart mysql", effect: restartedOn("mysql", data), onRecord: true, prepare: func(t *testing.T, b *opstest.Simulation) {
+			opstest.Must(t, b.Nodes.Fault("exit@"+data, "1:ps axeww"))
 		}},
-		{text: "stop mysql", prepare: func(t *testing.T, b *bench) { must(t, b.sim.Fault("exit@"+data, "")) },
+		{text: "stop mysql", prepare: func(t *testing.T, b *opstest.Simulation) { opstest.Must(t, b.Nodes.Fault("exit@"+data, "")) },
 			effect: roleIs("mysql", data, "STOPPED")},
 		{text: "start mysql", effect: roleIs("mysql", data, "RUNNING")},
 		{text: "role add router --node " + dea, effect: roleIs("router", dea, "RUNNING")},
@@ -137,26 +138,26 @@ func changes(b *bench) []change {
 		{text: "maintenance off", fault: "config set", effect: modeIs(false)},
 		{text: "export cluster --maintenance", fault: "data", effect: exported},
 		{text: "export node", fault: "data", effect: exported},
-		{text: "import cluster " + archive, fault: "data", effect: imported, onRecord: true, prepare: func(t *testing.T, b *bench) {
-			b.c.Run += "x"
-			must(t, os.Rename(b.good(t, "export cluster", "is good").Archives[0].Path, archive))
+		{text: "import cluster " + archive, fault: "data", effect: imported, onRecord: true, prepare: func(t *testing.T, b *opstest.Simulation) {
+			b.Cluster.Run += "x"
+			opstest.Must(t, os.Rename(b.MustSucceed(t, "export cluster", "is good").Archives[0].Path, archive))
 		}},
 		{text: "import node " + archive, fault: "data", effect: imported, onRecord: true},
 		{text: "upgrade node --node " + dea, fault: "node upgrade --node", effect: upgradedOn(dea)},
 		{text: "upgrade cluster", fault: "node upgrade", effect: upgradedOn(core)},
 	}
 	for what, ip := range map[string]string{"services": data, "droplets": core, "containers": dea} {
-		to := b.sim.Path(ip, "/mnt/ebs/"+what)
+		to := b.Nodes.Path(ip, "/mnt/ebs/"+what)
 		all = append(all, change{text: "relocate " + what + " " + to + " --node " + ip, fault: "relocate",
 			effect: func(_, s *node.State) bool { return s.Nodes[ip].Locations[what] != "" },
-			prepare: func(t *testing.T, b *bench) {
-				must(t, b.sim.Mount(ip, "/mnt/ebs", &node.Mount{Device: "/dev/vdb", Type: "ext4", Options: "rw"}))
-				must(t, os.MkdirAll(to, 0o755))
-				must(t, os.WriteFile(b.sim.Path(ip, "/var/helion/"+what)+"/db", []byte("x"), 0o600))
+			prepare: func(t *testing.T, b *opstest.Simulation) {
+				opstest.Must(t, b.Nodes.Mount(ip, "/mnt/ebs", &node.Mount{Device: "/dev/vdb", Type: "ext4", Options: "rw"}))
+				opstest.Must(t, os.MkdirAll(to, 0o755))
+				opstest.Must(t, os.WriteFile(b.Nodes.Path(ip, "/var/helion/"+what)+"/db", []byte("x"), 0o600))
 			}})
 	}
 	return slices.DeleteFunc(all, func(c change) bool { // ALS 1.0 has neither revert nor --node for patches.
-		return b.c.Generation == model.ALS10 && (strings.HasPrefix(c.text, "patch revert") || strings.HasSuffix(c.text, fix+" --node "+dea))
+		return b.Cluster.Generation == model.ALS10 && (strings.HasPrefix(c.text, "patch revert") || strings.HasSuffix(c.text, fix+" --node "+dea))
 	})
 }
 
@@ -168,8 +169,8 @@ func changes(b *bench) []change {
 var notTried = []string{"backups fetch", "backups put", "backups prune", "backups verify", "backups rehearse", "monitor newrelic install",
 	"os reboot", "undrain", "backups take", "backups restore", "os undo"}
 
-func resurvey(t *testing.T, b *bench) {
-	_, _, b.c.Nodes, _ = probe.ReadSurvey(b.probe(t, probe.SurveySteps("kato")), "")
+func resurvey(t *testing.T, b *opstest.Simulation) {
+	_, _, b.Cluster.Nodes, _ = probe.ReadSurvey(b.Probe(t, probe.SurveySteps("kato")), "")
 }
 
 // spoilings are the ways in which a source can't be read.
@@ -184,19 +185,19 @@ var spoilings = map[string]func(*model.Result){
 
 // reading has the answers of some probes and of all their second sources, by key and node.
 type reading struct {
-	b       *bench
+	b       *opstest.Simulation
 	answers map[string]model.Result
 }
 
-func (b *bench) readAll(t *testing.T, steps []model.Step) reading {
+func readAll(t *testing.T, b *opstest.Simulation, steps []model.Step) reading {
 	t.Helper()
 	r := reading{b, map[string]model.Result{}}
 	var silent model.Results
 	for _, s := range steps {
 		silent = append(silent, s.Result())
 	}
-	for _, s := range slices.Concat(steps, probe.SecondSources(b.c, steps, silent)) {
-		r.answers[s.Key+"@"+s.Node] = b.run(t, s)
+	for _, s := range slices.Concat(steps, probe.SecondSources(b.Cluster, steps, silent)) {
+		r.answers[s.Key+"@"+s.Node] = b.Run(t, s)
 	}
 	return r
 }
@@ -213,7 +214,7 @@ func (r reading) results(steps []model.Step, source string, spoil func(*model.Re
 		}
 	}
 	add(steps)
-	add(probe.SecondSources(r.b.c, steps, rs))
+	add(probe.SecondSources(r.b.Cluster, steps, rs))
 	return rs
 }
 
@@ -245,31 +246,31 @@ func spoiled(rs model.Results, source string, spoil func(*model.Result)) model.R
 }
 
 // tryChange runs a change once, and judges it with each source spoiled in each way. It returns how many verdicts it saw.
-func tryChange(t *testing.T, b *bench, c change, lie string) (judged int) {
+func tryChange(t *testing.T, b *opstest.Simulation, c change, lie string) (judged int) {
 	t.Helper()
 	works := lie == honest
-	req, op := asked(t, c.text)
-	checks, err := op.Checks(req, b.c)
-	must(t, err)
-	before := b.readAll(t, checks)
-	plan, err := op.Plan(req, b.c, before.results(checks, "", nil))
+	req, op := opstest.Parse(t, c.text)
+	checks, err := op.Checks(req, b.Cluster)
+	opstest.Must(t, err)
+	before := readAll(t, b, checks)
+	plan, err := op.Plan(req, b.Cluster, before.results(checks, "", nil))
 	if _, stopped := plan.Stopped(); err != nil || stopped || len(plan.Steps) == 0 {
 		t.Fatalf("%s: %v %s %+v", c.text, err, plan.Nothing, plan.Findings)
 	}
-	was, _ := b.sim.State()
+	was, _ := b.Nodes.State()
 	var ran model.Results
 	if c.fault == scripted && !works {
 		for _, s := range plan.Steps {
 			ran = append(ran, s.Result())
 		}
 	} else {
-		ran = b.runSteps(t, req, plan, nil)
+		ran = b.RunSteps(t, req, plan, nil)
 	}
-	is, _ := b.sim.State()
+	is, _ := b.Nodes.State()
 	if c.effect(was, is) != works {
 		t.Fatalf("%s: the effect is there: %t", c.text, !works)
 	}
-	after := b.readAll(t, plan.Verify)
+	after := readAll(t, b, plan.Verify)
 	planned := before.sources() // No other source can change the plan.
 	sources := slices.Concat([]string{""}, planned, after.sources(), readsAmong(plan.Steps))
 	slices.Sort(sources)
@@ -281,7 +282,7 @@ func tryChange(t *testing.T, b *bench, c change, lie string) (judged int) {
 		for how, spoil := range spoilings {
 			p, err := plan, error(nil)
 			if slices.Contains(planned, source) {
-				p, err = op.Plan(req, b.c, before.results(checks, source, spoil))
+				p, err = op.Plan(req, b.Cluster, before.results(checks, source, spoil))
 			}
 			if _, stopped := p.Stopped(); err != nil || stopped || !model.SameCommands(p, plan) {
 				if p.Nothing != "" {
@@ -290,7 +291,7 @@ func tryChange(t *testing.T, b *bench, c change, lie string) (judged int) {
 				continue // The run that was made here wouldn't have started.
 			}
 			judged++
-			v := verdicts.Conclude(op, req, b.c, p, slices.Concat(spoiled(ran, source, spoil), after.results(p.Verify, source, spoil)))
+			v := verdicts.Conclude(op, req, b.Cluster, p, slices.Concat(spoiled(ran, source, spoil), after.results(p.Verify, source, spoil)))
 			if problem := falseResult(v, works, source); problem != "" {
 				t.Errorf("%s, lie %q, when %q %s: %s: %s: %s\nnext: %s", c.text, lie, source, how, problem, v.Outcome, v.Summary, v.Next.Text)
 			}
@@ -322,20 +323,20 @@ func falseResult(v model.Verdict, works bool, source string) string {
 
 func TestNoFalseResult(t *testing.T) {
 	sweep.Slow(t)
-	styles := []string{node.ALS13 + foreign, node.ALS10 + foreign, node.ALS11}
+	styles := []string{node.ALS13 + opstest.ForeignStyle, node.ALS10 + opstest.ForeignStyle, node.ALS11}
 	if !sweep.Whole() { // The first style has every operation.
 		styles = styles[:1]
 	}
 	for _, style := range styles {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t, style)
+			b := opstest.Simulate(t, style)
 			tried, judged := slices.Clone(notTried), 0
 			for i, c := range slices.Concat(changes(b), scriptedChanges(t, b), []change{systemPatch(t, b)}) {
 				if c.prepare != nil {
 					c.prepare(t, b)
 				}
-				req, _ := asked(t, c.text)
+				req, _ := opstest.Parse(t, c.text)
 				tried = append(tried, req.Operation)
 				if c.fault == "" {
 					c.fault = req.Operation
@@ -344,18 +345,18 @@ func TestNoFalseResult(t *testing.T) {
 					if lie == loggedLie && c.fault == scripted {
 						continue
 					}
-					b.c.Run = fmt.Sprintf("r%d%s", i, lie)
+					b.Cluster.Run = fmt.Sprintf("r%d%s", i, lie)
 					fault := ""
 					if lie != honest {
 						fault = lie + ":" + c.fault
 					}
-					must(t, b.sim.Fault("pretend", fault))
+					opstest.Must(t, b.Nodes.Fault("pretend", fault))
 					judged += tryChange(t, b, c, lie)
 				}
 			}
 			for _, op := range ops.Operations {
 				changing := !op.Builtin && op.Effect(model.Request{}) != model.Read
-				if changing && !slices.Contains(tried, op.Name) && b.c.Generation != model.ALS10 {
+				if changing && !slices.Contains(tried, op.Name) && b.Cluster.Generation != model.ALS10 {
 					t.Errorf("%s is not tried", op.Name)
 				}
 			}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"alsbot/internal/ops/opstest"
 )
 
 // This file needs the program free, which a base system lacks.
@@ -14,9 +16,9 @@ import (
 // The probes of the other families run on this machine.
 func TestLookScripts(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "b.tgz"), archive(t, 2), 0o600))
-	must(t, os.WriteFile(filepath.Join(dir, "cut.tgz"), archive(t, 2)[:400], 0o600))
-	for name, shell := range shells(t) {
+	opstest.Must(t, os.WriteFile(filepath.Join(dir, "b.tgz"), opstest.Tarball(t, 2), 0o600))
+	opstest.Must(t, os.WriteFile(filepath.Join(dir, "cut.tgz"), opstest.Tarball(t, 2)[:400], 0o600))
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for text, want := range map[string]string{
@@ -27,13 +29,13 @@ func TestLookScripts(t *testing.T) {
 				"relocate services " + dir + "/none": "state=missing",
 				"upgrade node":                       "memory=",
 			} {
-				req, op := asked(t, text)
-				steps, err := op.Checks(req, testCluster())
-				must(t, err)
+				req, op := opstest.Parse(t, text)
+				steps, err := op.Checks(req, opstest.Cluster())
+				opstest.Must(t, err)
 				all := ""
 				for _, s := range steps {
 					if s.Argv[0] == "sh" && s.Key != "ssh" { // there is nobody to reach
-						all += string(run(t, shell, s).Output)
+						all += string(opstest.RunScript(t, shell, s).Output)
 					}
 				}
 				if !strings.Contains(all, want) {

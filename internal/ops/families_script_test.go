@@ -9,22 +9,23 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
 
 // The scripts of the support family run on this machine.
 func TestSupportScripts(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			home := t.TempDir()
 			t.Setenv("HOME", home)
 			logs := filepath.Join(home, "helion", "logs")
-			must(t, os.MkdirAll(logs, 0o755))
-			must(t, os.WriteFile(filepath.Join(logs, "kato.log"), []byte("started\npassword: hunter2\nurl mysql://u:s3cret@host/db\n\"license_key\": \"abc\"\n{:token=>\"xyz\"}\n{\"message\":\"{\\\"password\\\":\\\"inner\\\"}\"}\n"), 0o600))
-			req, op := asked(t, "logs kato")
-			plan, err := op.Plan(req, testCluster(), nil)
-			must(t, err)
-			r := run(t, shell, plan.Steps[0])
-			if v := op.Judge(req, testCluster(), plan, model.Results{r}); v.Outcome != model.Succeeded {
+			opstest.Must(t, os.MkdirAll(logs, 0o755))
+			opstest.Must(t, os.WriteFile(filepath.Join(logs, "kato.log"), []byte("started\npassword: hunter2\nurl mysql://u:s3cret@host/db\n\"license_key\": \"abc\"\n{:token=>\"xyz\"}\n{\"message\":\"{\\\"password\\\":\\\"inner\\\"}\"}\n"), 0o600))
+			req, op := opstest.Parse(t, "logs kato")
+			plan, err := op.Plan(req, opstest.Cluster(), nil)
+			opstest.Must(t, err)
+			r := opstest.RunScript(t, shell, plan.Steps[0])
+			if v := op.Judge(req, opstest.Cluster(), plan, model.Results{r}); v.Outcome != model.Succeeded {
 				t.Errorf("%s: %s", v.Summary, r.Output)
 			}
 			for _, secret := range []string{"hunter2", "s3cret", "abc", "xyz", "inner"} {
@@ -35,14 +36,14 @@ func TestSupportScripts(t *testing.T) {
 			if !strings.Contains(string(r.Output), "started") {
 				t.Errorf("no log: %s", r.Output)
 			}
-			req, op = asked(t, "logs nosuch")
-			plan, err = op.Plan(req, testCluster(), nil)
-			must(t, err)
-			if v := op.Judge(req, testCluster(), plan, model.Results{run(t, shell, plan.Steps[0])}); v.Outcome != model.Failed || v.Next.Text == "" {
+			req, op = opstest.Parse(t, "logs nosuch")
+			plan, err = op.Plan(req, opstest.Cluster(), nil)
+			opstest.Must(t, err)
+			if v := op.Judge(req, opstest.Cluster(), plan, model.Results{opstest.RunScript(t, shell, plan.Steps[0])}); v.Outcome != model.Failed || v.Next.Text == "" {
 				t.Errorf("got %s %s", v.Outcome, v.Summary)
 			}
-			must(t, os.Remove(filepath.Join(logs, "kato.log")))
-			if v := op.Judge(req, testCluster(), plan, model.Results{run(t, shell, plan.Steps[0])}); !strings.HasSuffix(v.Summary, "/logs”.") {
+			opstest.Must(t, os.Remove(filepath.Join(logs, "kato.log")))
+			if v := op.Judge(req, opstest.Cluster(), plan, model.Results{opstest.RunScript(t, shell, plan.Steps[0])}); !strings.HasSuffix(v.Summary, "/logs”.") {
 				t.Errorf("without any log: %s", v.Summary)
 			}
 			reportScript(t, shell, home)
@@ -55,9 +56,9 @@ func TestSupportScripts(t *testing.T) {
 func reportScript(t *testing.T, shell []string, home string) {
 	t.Helper()
 	file := filepath.Join(home, "report.tgz")
-	must(t, os.WriteFile(file+".made", archive(t, 1), 0o600))
+	opstest.Must(t, os.WriteFile(file+".made", opstest.Tarball(t, 1), 0o600))
 	kato := filepath.Join(home, "kato")
-	c := testCluster()
+	c := opstest.Cluster()
 	c.Kato = kato
 	for _, tt := range []struct {
 		script  string
@@ -67,11 +68,11 @@ func reportScript(t *testing.T, shell []string, home string) {
 		{"#!/bin/sh\nrm -f " + file + "\necho written to " + file + "\n", model.Failed},
 		{"#!/bin/sh\necho Error: no room\nexit 1\n", model.Failed},
 	} {
-		must(t, os.WriteFile(kato, []byte(tt.script), 0o700))
-		req, op := asked(t, "report")
+		opstest.Must(t, os.WriteFile(kato, []byte(tt.script), 0o700))
+		req, op := opstest.Parse(t, "report")
 		plan, err := op.Plan(req, c, nil)
-		must(t, err)
-		r := run(t, shell, plan.Steps[0])
+		opstest.Must(t, err)
+		r := opstest.RunScript(t, shell, plan.Steps[0])
 		v := op.Judge(req, c, plan, model.Results{r})
 		if v.Outcome != tt.outcome || tt.outcome == model.Succeeded && !strings.Contains(v.Summary, "The report is "+file+" on the core") {
 			t.Errorf("got %s: %s\n%s", v.Outcome, v.Summary, r.Output)
@@ -82,24 +83,24 @@ func reportScript(t *testing.T, shell []string, home string) {
 // kato's report passes on what other nodes say. Their words can't name a file of
 // the core, which alsbot would send and then remove.
 func TestReportNamesNoOtherFile(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		for _, forged := range []string{"%s", "\\r%s", "x\\r%s", "\\033[0m%s", "\\001%s", "\\302\\205%s"} {
 			t.Run(name+"/"+forged, func(t *testing.T) {
 				t.Parallel()
 				home := t.TempDir()
-				last := stored(t, home, "old", yesterday)
+				last := opstest.WriteArchive(t, home, "old", opstest.Yesterday)
 				kato := filepath.Join(home, "kato")
 				script := "#!/bin/sh\n"
 				for _, line := range []string{"sound=yes", "size=" + strconv.FormatInt(last.Size, 10), "sha256=" + last.SHA256, "file=" + last.Path, "there is no /tmp/such-report.tgz"} {
 					script += "printf '" + strings.ReplaceAll(forged, "%s", line) + "\\n'\n"
 				}
-				must(t, os.WriteFile(kato, []byte(script), 0o700))
-				c := testCluster()
+				opstest.Must(t, os.WriteFile(kato, []byte(script), 0o700))
+				c := opstest.Cluster()
 				c.Kato = kato
-				req, op := asked(t, "report")
+				req, op := opstest.Parse(t, "report")
 				plan, err := op.Plan(req, c, nil)
-				must(t, err)
-				r := run(t, shell, plan.Steps[0])
+				opstest.Must(t, err)
+				r := opstest.RunScript(t, shell, plan.Steps[0])
 				if v := op.Judge(req, c, plan, model.Results{r}); v.File != nil || v.Outcome != model.Failed {
 					t.Errorf("%s: %+v\n%s", v.Summary, v.File, r.Output)
 				}
@@ -112,17 +113,17 @@ func TestReportNamesNoOtherFile(t *testing.T) {
 func TestDataScript(t *testing.T) {
 	dir := t.TempDir()
 	data := filepath.Join(dir, "data")
-	must(t, os.Mkdir(data, 0o755))
-	must(t, os.Mkdir(filepath.Join(data, "lost+found"), 0o755))
-	must(t, os.WriteFile(filepath.Join(data, "db"), make([]byte, 300000), 0o600))
-	must(t, os.Symlink(data, filepath.Join(dir, "link")))
+	opstest.Must(t, os.Mkdir(data, 0o755))
+	opstest.Must(t, os.Mkdir(filepath.Join(data, "lost+found"), 0o755))
+	opstest.Must(t, os.WriteFile(filepath.Join(data, "db"), make([]byte, 300000), 0o600))
+	opstest.Must(t, os.Symlink(data, filepath.Join(dir, "link")))
 	real, err := filepath.EvalSymlinks(data)
-	must(t, err)
-	req, op := asked(t, "relocate services /mnt/ebs/services")
-	steps, err := op.Checks(req, testCluster())
-	must(t, err)
+	opstest.Must(t, err)
+	req, op := opstest.Parse(t, "relocate services /mnt/ebs/services")
+	steps, err := op.Checks(req, opstest.Cluster())
+	opstest.Must(t, err)
 	look := steps[slices.IndexFunc(steps, func(s model.Step) bool { return s.Key == "data" })]
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for _, tt := range []struct {
@@ -135,7 +136,7 @@ func TestDataScript(t *testing.T) {
 			} {
 				step := look
 				step.Argv = append(slices.Clone(look.Argv[:4]), tt.places...)
-				out := string(run(t, shell, step).Output)
+				out := string(opstest.RunScript(t, shell, step).Output)
 				for _, want := range tt.want {
 					if !strings.Contains(out, want) {
 						t.Errorf("%v: no %q in:\n%s", tt.places, want, out)
@@ -154,28 +155,28 @@ func TestDataScript(t *testing.T) {
 // Logs that aren't there, or can't be read, are neither shown nor empty.
 func TestLogsThatCannotBeRead(t *testing.T) {
 	home := t.TempDir()
-	must(t, os.Chmod(filepath.Dir(home), 0o755))
+	opstest.Must(t, os.Chmod(filepath.Dir(home), 0o755))
 	t.Setenv("HOME", home)
 	logs := filepath.Join(home, "helion", "logs")
-	must(t, os.MkdirAll(logs, 0o755))
-	for name, shell := range shells(t) {
+	opstest.Must(t, os.MkdirAll(logs, 0o755))
+	for name, shell := range opstest.Shells(t) {
 		if os.Getuid() == 0 { // whom nothing stops
 			shell = append([]string{"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"}, shell...)
 		}
 		for _, text := range []string{"logs", "logs kato"} {
-			req, op := asked(t, text)
-			plan, err := op.Plan(req, testCluster(), nil)
-			must(t, err)
+			req, op := opstest.Parse(t, text)
+			plan, err := op.Plan(req, opstest.Cluster(), nil)
+			opstest.Must(t, err)
 			for _, there := range []bool{false, true} {
 				if there {
-					must(t, os.WriteFile(filepath.Join(logs, "kato.log"), []byte("started\n"), 0o000))
+					opstest.Must(t, os.WriteFile(filepath.Join(logs, "kato.log"), []byte("started\n"), 0o000))
 				}
-				r := run(t, shell, plan.Steps[0])
-				if v := op.Judge(req, testCluster(), plan, model.Results{r}); v.Outcome != model.Failed || there && !strings.Contains(v.Summary, "can't be read") {
+				r := opstest.RunScript(t, shell, plan.Steps[0])
+				if v := op.Judge(req, opstest.Cluster(), plan, model.Results{r}); v.Outcome != model.Failed || there && !strings.Contains(v.Summary, "can't be read") {
 					t.Errorf("%s, %s: %s: %s\n%s", name, text, v.Outcome, v.Summary, r.Output)
 				}
 			}
-			must(t, os.Remove(filepath.Join(logs, "kato.log")))
+			opstest.Must(t, os.Remove(filepath.Join(logs, "kato.log")))
 		}
 	}
 }

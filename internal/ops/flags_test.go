@@ -7,6 +7,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/opstest"
 )
 
 // Not every kato has every flag of an import and an export: what it lacks is refused before
@@ -29,7 +30,7 @@ func TestFlagsThatCameLater(t *testing.T) {
 		{model.ALS13, "1.3", true, true},
 		{model.ALS13, "3.6", true, true},
 	} {
-		c := testCluster()
+		c := opstest.Cluster()
 		c.Generation, c.Version = tt.generation, tt.version
 		for text, has := range map[string]bool{
 			"import cluster /a.tgz --fix-app-paths": tt.imports,

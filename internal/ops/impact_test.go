@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/planning/impact"
 )
 
@@ -23,9 +24,9 @@ func manyDEAs(n int) model.Cluster {
 
 func restartDEAs(t *testing.T, c model.Cluster) model.Plan {
 	t.Helper()
-	req, op := asked(t, "restart dea @prod")
+	req, op := opstest.Parse(t, "restart dea @prod")
 	p, err := op.Plan(req, c, nil)
-	must(t, err)
+	opstest.Must(t, err)
 	return p
 }
 
@@ -49,14 +50,14 @@ func TestFactsNameEveryNode(t *testing.T) {
 // Maintenance mode stops no role, and everybody who wants to deploy.
 func TestMaintenanceModeStopsSomething(t *testing.T) {
 	t.Parallel()
-	req, op := asked(t, "maintenance on @prod")
+	req, op := opstest.Parse(t, "maintenance on @prod")
 	c := manyDEAs(1)
 	checks, err := op.Checks(req, c)
-	must(t, err)
+	opstest.Must(t, err)
 	read := checks[0].Result()
 	read.Output = []byte("false\n")
 	p, err := op.Plan(req, c, model.Results{read})
-	must(t, err)
+	opstest.Must(t, err)
 	if line := impactLine(p); !strings.Contains(line, "Stops deployments") {
 		t.Error(line)
 	}
@@ -159,18 +160,18 @@ func TestWholeShowsWhatTheDigestCovers(t *testing.T) {
 // With another router, applications can still be reached.
 func TestARoleThatOtherNodesHaveToo(t *testing.T) {
 	t.Parallel()
-	c := testCluster()
+	c := opstest.Cluster()
 	c.Nodes = append(c.Nodes, kato.Node{IP: "10.0.0.14", Roles: []string{"base", "router"}})
-	all := running + "Node 10.0.0.14\n  base RUNNING\n  router RUNNING\n"
+	all := opstest.AllRunning + "Node 10.0.0.14\n  base RUNNING\n  router RUNNING\n"
 	alone := strings.Replace(all, "router RUNNING", "router STOPPED", 1) // the one on the core
 	for _, tt := range []struct {
 		text, status string
 		reached      bool
 	}{{"stop router --node 10.0.0.14", all, true}, {"stop router", all, false}, {"stop router --node 10.0.0.14", alone, false}} {
-		req, op := asked(t, tt.text)
-		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(idle)}, {Key: "jobs", Node: "10.0.0.14", Output: []byte(idle)}}
+		req, op := opstest.Parse(t, tt.text)
+		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(opstest.IdleProcesses)}, {Key: "jobs", Node: "10.0.0.14", Output: []byte(opstest.IdleProcesses)}}
 		plan, err := op.Plan(req, c, seen)
-		must(t, err)
+		opstest.Must(t, err)
 		impact.AddRestart(&plan, c, seen)
 		for _, said := range []string{impactLine(plan), plan.Findings[0].Text} {
 			if strings.Contains(said, "no app can be reached") == tt.reached {
@@ -183,19 +184,19 @@ func TestARoleThatOtherNodesHaveToo(t *testing.T) {
 // Applications can move only to DEAs that run.
 func TestTheLastDEAHasNoOthers(t *testing.T) {
 	t.Parallel()
-	alone := strings.Replace(running, "Node 10.0.0.13\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.13\n  base RUNNING\n  dea STOPPED", 1)
+	alone := strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.13\n  base RUNNING\n  dea STOPPED", 1)
 	for _, tt := range []struct {
 		text, status string
 		others       bool
 	}{
-		{"stop dea --node 10.0.0.12", running, true}, {"stop dea --node 10.0.0.12", alone, false}, {"stop dea", running, false},
-		{"restart dea", running, true}, {"restart dea --node 10.0.0.12", alone, false}, {"role remove dea --node 10.0.0.12", alone, false},
+		{"stop dea --node 10.0.0.12", opstest.AllRunning, true}, {"stop dea --node 10.0.0.12", alone, false}, {"stop dea", opstest.AllRunning, false},
+		{"restart dea", opstest.AllRunning, true}, {"restart dea --node 10.0.0.12", alone, false}, {"role remove dea --node 10.0.0.12", alone, false},
 	} {
-		req, op := asked(t, tt.text)
-		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(idle)}, {Key: "jobs", Node: "10.0.0.12", Output: []byte(idle)}}
-		plan, err := op.Plan(req, testCluster(), seen)
-		must(t, err)
-		impact.AddRestart(&plan, testCluster(), seen)
+		req, op := opstest.Parse(t, tt.text)
+		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(opstest.IdleProcesses)}, {Key: "jobs", Node: "10.0.0.12", Output: []byte(opstest.IdleProcesses)}}
+		plan, err := op.Plan(req, opstest.Cluster(), seen)
+		opstest.Must(t, err)
+		impact.AddRestart(&plan, opstest.Cluster(), seen)
 		if tt.text == "restart dea" && strings.Contains(impactLine(plan), "Other DEAs") {
 			t.Errorf("DEAs that restart in turn are counted as absent: %s", impactLine(plan))
 		}
@@ -218,9 +219,9 @@ func TestTheGravestStandsFirst(t *testing.T) {
 		"stop --node 10.0.0.11 @prod":            "apps can't reach their files",
 		"stop controller --node 10.0.0.10 @prod": "no one can deploy or change apps",
 	} {
-		req, op := asked(t, command)
-		p, err := op.Plan(req, testCluster(), nil)
-		must(t, err)
+		req, op := opstest.Parse(t, command)
+		p, err := op.Plan(req, opstest.Cluster(), nil)
+		opstest.Must(t, err)
 		if line := impactLine(p); !strings.Contains(line, "From then on, "+first) {
 			t.Errorf("%s: %s", command, line)
 		}

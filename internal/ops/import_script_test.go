@@ -16,21 +16,22 @@ import (
 	"alsbot/internal/backup"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
+	"alsbot/internal/ops/opstest"
 )
 
 // In every shell the probe tells how much an archive unpacks to, and does not
 // accept an archive that gzip cannot read to its end.
 func TestArchiveLook(t *testing.T) {
-	whole := archive(t, 3)
+	whole := opstest.Tarball(t, 3)
 	z, err := gzip.NewReader(bytes.NewReader(whole))
-	must(t, err)
+	opstest.Must(t, err)
 	unpacked, err := io.Copy(io.Discard, z)
-	must(t, err)
+	opstest.Must(t, err)
 	file := t.TempDir() + "/b.tgz"
-	req, op := asked(t, "import cluster "+file+" --no-backup")
-	checks, err := op.Checks(req, testCluster())
-	must(t, err)
-	for name, shell := range shells(t) {
+	req, op := opstest.Parse(t, "import cluster "+file+" --no-backup")
+	checks, err := op.Checks(req, opstest.Cluster())
+	opstest.Must(t, err)
+	for name, shell := range opstest.Shells(t) {
 		for text, want := range map[string]string{
 			string(whole):                  fmt.Sprintf("unpacked=%d\n", unpacked),
 			string(whole[:len(whole)*2/3]): "state=damaged\n",
@@ -38,8 +39,8 @@ func TestArchiveLook(t *testing.T) {
 			"no archive":                   "state=damaged\n",
 			"":                             "state=damaged\n",
 		} {
-			must(t, os.WriteFile(file, []byte(text), 0o600))
-			got := string(run(t, shell, checks[0]).Output)
+			opstest.Must(t, os.WriteFile(file, []byte(text), 0o600))
+			got := string(opstest.RunScript(t, shell, checks[0]).Output)
 			if !strings.Contains(got, want) || strings.Contains(got, "state=read") != (text == string(whole)) {
 				t.Errorf("%s, %d bytes: no %q in\n%s", name, len(text), want, got)
 			}
@@ -52,12 +53,12 @@ func TestArchiveLook(t *testing.T) {
 func TestOldCoreData(t *testing.T) {
 	dir := t.TempDir()
 	for _, d := range []string{"/var/helion/services", "/var/stackato/services", "/var/stackato/droplets"} {
-		must(t, os.MkdirAll(dir+d, 0o755))
-		must(t, os.WriteFile(dir+d+"/data", make([]byte, 100<<10), 0o600))
+		opstest.Must(t, os.MkdirAll(dir+d, 0o755))
+		opstest.Must(t, os.WriteFile(dir+d+"/data", make([]byte, 100<<10), 0o600))
 	}
-	req, op := asked(t, "import cluster old.example.com")
-	checks, err := op.Checks(req, testCluster())
-	must(t, err)
+	req, op := opstest.Parse(t, "import cluster old.example.com")
+	checks, err := op.Checks(req, opstest.Cluster())
+	opstest.Must(t, err)
 	i := slices.IndexFunc(checks, func(s model.Step) bool { return s.Key == "old-data" })
 	words, ok := strings.CutPrefix(checks[i].Argv[len(checks[i].Argv)-1], "exec sh -c '")
 	words, quoted := strings.CutSuffix(words, "'")
@@ -65,8 +66,8 @@ func TestOldCoreData(t *testing.T) {
 		t.Fatalf("not one word for the other side's shell: %q", checks[i].Argv)
 	}
 	words = strings.ReplaceAll(words, "/var/", dir+"/var/")
-	for name, shell := range shells(t) {
-		got := string(run(t, shell, model.Step{Argv: []string{"sh", "-c", words}}).Output)
+	for name, shell := range opstest.Shells(t) {
+		got := string(opstest.RunScript(t, shell, model.Step{Argv: []string{"sh", "-c", words}}).Output)
 		var places []string
 		for line := range strings.Lines(got) {
 			kb, place, _ := strings.Cut(strings.TrimSpace(line), "\t")
@@ -82,20 +83,15 @@ func TestOldCoreData(t *testing.T) {
 }
 
 // importable is what a cluster says that can import the archive.
-func importable(archive model.Result) said {
-	return said{"archive": archive, "room": out("free=500000000\nmemory=1\n"), "jobs": out(idle), "roles": out(running), "admins": out("- a@example.com\n"),
-		"maintenance": out("false\n"), "ssh": out("bad=\n"), "sudo": out(""), "history": out(started), "clock": out("2026-11-23T03:30:00Z\n")}
-}
-
-// place is what a node says of a directory to which an archive can come.
-func place(dir string) model.Result {
-	return out("dir=" + dir + "\nreal=" + dir + "\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")
+func importable(archive model.Result) opstest.Outputs {
+	return opstest.Outputs{"archive": archive, "room": opstest.Success("free=500000000\nmemory=1\n"), "jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning), "admins": opstest.Success("- a@example.com\n"),
+		"maintenance": opstest.Success("false\n"), "ssh": opstest.Success("bad=\n"), "sudo": opstest.Success(""), "history": opstest.Success(opstest.HistoryBefore), "clock": opstest.Success("2026-11-23T03:30:00Z\n")}
 }
 
 // Another archive than the approved one isn't imported: a nightly export may have replaced it.
 func TestImportOfAnotherArchive(t *testing.T) {
-	approved, other := archive(t, 3), archive(t, 4)
-	for name, shell := range shells(t) {
+	approved, other := opstest.Tarball(t, 3), opstest.Tarball(t, 4)
+	for name, shell := range opstest.Shells(t) {
 		for _, tt := range []struct {
 			name, want string
 			then       []byte // what the archive is from the approval on
@@ -105,25 +101,25 @@ func TestImportOfAnotherArchive(t *testing.T) {
 			{"gone", "Nothing was imported, and nothing was wiped. Compare the archive's SHA-256", nil},
 		} {
 			file := t.TempDir() + "/b.tgz"
-			req, op := asked(t, "import cluster "+file+" --no-backup")
-			c := testCluster()
+			req, op := opstest.Parse(t, "import cluster "+file+" --no-backup")
+			c := opstest.Cluster()
 			c.History.Archives = []backups.Archive{{Run: "abc", Cluster: "prod", Operation: "export cluster", Node: "10.0.0.10", Path: file, SHA256: fmt.Sprintf("%x", sha256.Sum256(approved)), Verdict: "verified"}}
 			checks, err := op.Checks(req, c)
-			must(t, err)
-			must(t, os.WriteFile(file, approved, 0o600))
-			good := importable(run(t, shell, checks[0])).with(said{"import": out("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": out(running), "history-after": out(imported("succeeded"))})
+			opstest.Must(t, err)
+			opstest.Must(t, os.WriteFile(file, approved, 0o600))
+			good := importable(opstest.RunScript(t, shell, checks[0])).With(opstest.Outputs{"import": opstest.Success("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": opstest.Success(opstest.AllRunning), "history-after": opstest.Success(opstest.HistoryAfterImport("succeeded"))})
 			var rs model.Results
 			for _, s := range checks {
-				rs = append(rs, good.of(t, s))
+				rs = append(rs, good.ResultOf(t, s))
 			}
 			plan, err := op.Plan(req, c, rs)
-			must(t, err)
-			if must(t, os.WriteFile(file, tt.then, 0o600)); tt.then == nil {
-				must(t, os.Remove(file))
+			opstest.Must(t, err)
+			if opstest.Must(t, os.WriteFile(file, tt.then, 0o600)); tt.then == nil {
+				opstest.Must(t, os.Remove(file))
 			}
-			if rs = append(rs, run(t, shell, plan.Steps[0])); rs[len(rs)-1].OK() {
+			if rs = append(rs, opstest.RunScript(t, shell, plan.Steps[0])); rs[len(rs)-1].OK() {
 				for _, s := range slices.Concat(plan.Steps[1:], plan.Verify) {
-					rs = append(rs, good.of(t, s))
+					rs = append(rs, good.ResultOf(t, s))
 				}
 			}
 			v := op.Judge(req, c, plan, rs)
@@ -151,12 +147,12 @@ func TestChangedArchiveIsFoundThroughAnotherNode(t *testing.T) {
 		{"another disk", disk, "sha256=" + other + "\ntar=0\nstate=read", false},
 	} {
 		for _, source := range []string{"k3v9t2m7xq", file} {
-			req, _ := asked(t, "import cluster "+source)
+			req, _ := opstest.Parse(t, "import cluster "+source)
 			a := backups.Archive{Run: "k3v9t2m7xq", Cluster: "prod", Operation: "export cluster", Node: "10.0.0.11", Path: file, SHA256: sum, Verdict: "verified",
 				Mount: &backups.Mount{Point: "/mnt/nas", Source: "nas:/backup", Type: "nfs"}}
-			c := keeping("/mnt/nas", a)
+			c := opstest.ClusterWithBackups("/mnt/nas", a)
 			c.History.Backup = &a
-			probe := out(tt.mount + tt.found)
+			probe := opstest.Success(tt.mount + tt.found)
 			probe.Key, probe.Node = "archive", model.Core
 			now, news := backup.WithReadings(req, c, model.Results{probe})
 			if (len(news) == 1 && news[0].Seen == backups.Altered) != tt.altered || (now.History.Backup == nil) != tt.altered {
@@ -169,20 +165,20 @@ func TestChangedArchiveIsFoundThroughAnotherNode(t *testing.T) {
 // A file in a directory that kato's user can't search isn't missing: nobody knows.
 func TestUnsearchableDirectory(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.Chmod(filepath.Dir(dir), 0o755))
-	for name, shell := range shells(t) {
+	opstest.Must(t, os.Chmod(filepath.Dir(dir), 0o755))
+	for name, shell := range opstest.Shells(t) {
 		if os.Getuid() == 0 { // whom nothing stops
 			shell = append([]string{"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"}, shell...)
 		}
 		for mode, unknown := range map[os.FileMode]bool{0o755: false, 0o644: true} {
-			must(t, os.Chmod(dir, mode))
+			opstest.Must(t, os.Chmod(dir, mode))
 			for _, text := range []string{"import cluster " + dir + "/b.tgz", "backups prune"} {
-				a := taken(today)
+				a := opstest.ArchiveTakenAt(opstest.Today)
 				a.Run, a.Node, a.Path = "abc", "10.0.0.11", dir+"/b.tgz"
-				req, op := asked(t, text)
-				checks, err := op.Checks(req, keeping(dir, a))
-				must(t, err)
-				if got := string(run(t, shell, checks[0]).Output); strings.Contains(got, "=unreadable") != unknown {
+				req, op := opstest.Parse(t, text)
+				checks, err := op.Checks(req, opstest.ClusterWithBackups(dir, a))
+				opstest.Must(t, err)
+				if got := string(opstest.RunScript(t, shell, checks[0]).Output); strings.Contains(got, "=unreadable") != unknown {
 					t.Errorf("%s, %s, %v: %s", name, text, mode, got)
 				}
 			}
@@ -192,13 +188,13 @@ func TestUnsearchableDirectory(t *testing.T) {
 
 // An archive that is on record isn't compared with others that had its path.
 func TestImportOfAKnownArchive(t *testing.T) {
-	c, sum := testCluster(), strings.Repeat("ab", 32)
+	c, sum := opstest.Cluster(), strings.Repeat("ab", 32)
 	for i, of := range []string{strings.Repeat("cd", 32), sum} {
 		c.History.Archives = append(c.History.Archives, backups.Archive{Run: "run" + strconv.Itoa(i), Operation: "export cluster", Cluster: "prod", Node: "10.0.0.1" + strconv.Itoa(i+1), Path: "/mnt/nas/b.tgz", SHA256: of, Verdict: "verified", At: c.Asked})
 	}
-	read := out("size=1000\nfiles=12\ntar=0\nholds=mysql\nsha256=" + sum + "\nunpacked=40000\nstate=read\n")
-	plan, _ := tell(t, c, "import cluster /mnt/nas/b.tgz --no-backup", importable(read).with(said{"same-archive": out(""),
-		"import": out("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": out(running), "history-after": out(imported("succeeded"))}))
+	read := opstest.Success("size=1000\nfiles=12\ntar=0\nholds=mysql\nsha256=" + sum + "\nunpacked=40000\nstate=read\n")
+	plan, _ := opstest.RunWithOutputs(t, c, "import cluster /mnt/nas/b.tgz --no-backup", importable(read).With(opstest.Outputs{"same-archive": opstest.Success(""),
+		"import": opstest.Success("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": opstest.Success(opstest.AllRunning), "history-after": opstest.Success(opstest.HistoryAfterImport("succeeded"))}))
 	if !strings.Contains(plan, "archive=of run run1") || strings.Contains(plan, "its SHA-256 is different") {
 		t.Error(plan)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
 
 func TestLogsFindsTheNodes(t *testing.T) {
@@ -19,9 +20,9 @@ func TestLogsFindsTheNodes(t *testing.T) {
 		{"logs kato", "", "kato core"},
 		{"logs dea --node 10.0.0.11", "", "dea 10.0.0.11"},
 	} {
-		req, op := asked(t, tt.text)
-		plan, err := op.Plan(req, testCluster(), model.Results{{Key: "kato:processes", Node: model.Core, Output: []byte(tt.processes)}})
-		must(t, err)
+		req, op := opstest.Parse(t, tt.text)
+		plan, err := op.Plan(req, opstest.Cluster(), model.Results{{Key: "kato:processes", Node: model.Core, Output: []byte(tt.processes)}})
+		opstest.Must(t, err)
 		var got []string
 		for _, s := range plan.Steps {
 			got = append(got, s.Argv[len(s.Argv)-2]+" "+s.Node)
@@ -36,7 +37,7 @@ func TestLogsFindsTheNodes(t *testing.T) {
 func TestLogsShowsWholeEntries(t *testing.T) {
 	for first, line := range map[string]string{"-----BEGIN RSA PRIVATE KEY-----": "MIIEow", "key: |": "  MIIEow"} {
 		output := fmt.Sprintf("==> /s/logs/kato.log\nolder\n%s\n%s", first, strings.Repeat(line+"\n", 30))
-		_, v := tell(t, testCluster(), "logs kato", said{"logs": out(output)})
+		_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "logs kato", opstest.Outputs{"logs": opstest.Success(output)})
 		if !strings.HasPrefix(v.Report, "kato.log on the core:\n  "+first) || v.Whole {
 			t.Errorf("whole %t:\n%s", v.Whole, v.Report)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
 
 // object is one define block of a Nagios configuration.
@@ -38,7 +39,7 @@ func objects(t *testing.T, text string) []object {
 
 // The configuration defines everything that it names.
 func TestNagios(t *testing.T) {
-	_, v := tell(t, testCluster(), "monitor nagios", nil)
+	_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "monitor nagios", nil)
 	defined := map[string][]string{}
 	all := objects(t, v.Report)
 	for _, o := range all {
@@ -83,7 +84,7 @@ func TestPatchesBySeverity(t *testing.T) {
 	for i, s := range []string{"required", "Optional", "optional", "recommended", "critical", "see note 5", "n/a"} {
 		list += fmt.Sprintf("  p%d: x\n    roles affected: dea\n    severity: %s\n", i, s)
 	}
-	_, v := tell(t, testCluster(), "patch status", said{"patches": out(list)})
+	_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "patch status", opstest.Outputs{"patches": opstest.Success(list)})
 	want := &model.PatchCount{Waiting: 7, Urgent: 4, Severities: map[string]int{"required": 1, "optional": 2, "recommended": 1, "critical": 1, "unknown": 2},
 		Names: []string{"p0", "p1", "p2", "p3", "p4", "p5", "p6"}, Mild: []string{"p1", "p2", "p3"}}
 	if !reflect.DeepEqual(v.Data.Patches, want) {
@@ -94,9 +95,9 @@ func TestPatchesBySeverity(t *testing.T) {
 // A path with characters that Nagios or a shell would interpret is one word to
 // both.
 func TestNagiosQuotes(t *testing.T) {
-	c := testCluster()
+	c := opstest.Cluster()
 	c.Config = "/etc/al's $bot; x/config.yaml"
-	_, v := tell(t, c, "monitor nagios", nil)
+	_, v := opstest.RunWithOutputs(t, c, "monitor nagios", nil)
 	if want := `--config '/etc/al'\''s $$bot\; x/config.yaml' --socket /run`; !strings.Contains(v.Report, want) {
 		t.Errorf("no %s in:\n%s", want, v.Report)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
+	"alsbot/internal/ops/opstest"
 )
 
 // mounted returns a step whose script reads another file instead of
@@ -23,13 +24,13 @@ func mounted(s model.Step, file string) model.Step {
 func lookedAt(t *testing.T, shell []string, c model.Cluster, dir, mounts string) model.Plan {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "mounts")
-	must(t, os.WriteFile(file, []byte(mounts), 0o600))
-	req, op := asked(t, "export cluster")
+	opstest.Must(t, os.WriteFile(file, []byte(mounts), 0o600))
+	req, op := opstest.Parse(t, "export cluster")
 	c.BackupDir = dir
 	checks, err := op.Checks(req, c)
-	must(t, err)
-	plan, err := op.Plan(req, c, model.Results{run(t, shell, mounted(checks[0], file))})
-	must(t, err)
+	opstest.Must(t, err)
+	plan, err := op.Plan(req, c, model.Results{opstest.RunScript(t, shell, mounted(checks[0], file))})
+	opstest.Must(t, err)
 	return plan
 }
 
@@ -45,12 +46,12 @@ func fact(p model.Plan, key string) string {
 func TestMountOfADirectory(t *testing.T) {
 	base := t.TempDir()
 	for _, dir := range []string{"nas/prod", "nas2"} {
-		must(t, os.MkdirAll(filepath.Join(base, dir), 0o755))
+		opstest.Must(t, os.MkdirAll(filepath.Join(base, dir), 0o755))
 	}
-	must(t, os.Symlink(filepath.Join(base, "nas"), filepath.Join(base, "link")))
+	opstest.Must(t, os.Symlink(filepath.Join(base, "nas"), filepath.Join(base, "link")))
 	root := "rootfs / rootfs rw 0 0\nproc /proc proc rw 0 0\n/dev/vda1 / ext4 rw 0 0\n"
 	nas := "nas:/backup " + base + "/nas nfs rw,vers=3 0 0\n"
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		for _, tt := range []struct{ name, dir, mounts, want string }{
 			{"none", "nas", root, "/dev/vda1 (ext4) at /"},
 			{"a mount", "nas", root + nas, "nas:/backup (nfs) at " + base + "/nas"},
@@ -68,7 +69,7 @@ func TestMountOfADirectory(t *testing.T) {
 		} {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
-				if got := fact(lookedAt(t, shell, testCluster(), filepath.Join(base, tt.dir), tt.mounts), "mount"); got != tt.want {
+				if got := fact(lookedAt(t, shell, opstest.Cluster(), filepath.Join(base, tt.dir), tt.mounts), "mount"); got != tt.want {
 					t.Errorf("got %q", got)
 				}
 			})
@@ -81,8 +82,8 @@ func TestMountOfADirectory(t *testing.T) {
 func TestMountIsGone(t *testing.T) {
 	base := t.TempDir()
 	dir := filepath.Join(base, "nas")
-	must(t, os.Mkdir(dir, 0o755))
-	must(t, os.Mkdir(filepath.Join(base, "other"), 0o755))
+	opstest.Must(t, os.Mkdir(dir, 0o755))
+	opstest.Must(t, os.Mkdir(filepath.Join(base, "other"), 0o755))
 	root := "/dev/vda1 / ext4 rw 0 0\n"
 	nas := backups.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}
 	last := backups.Archive{Run: "first", Path: dir + "/b.tgz", Node: "10.0.0.11", Verdict: "verified", SHA256: "x", Mount: &nas}
@@ -109,7 +110,7 @@ func TestMountIsGone(t *testing.T) {
 			if tt.change != nil {
 				tt.change(&a)
 			}
-			c := testCluster()
+			c := opstest.Cluster()
 			c.History.Earlier = []backups.Archive{a}
 			plan := lookedAt(t, []string{"sh"}, c, filepath.Join(base, tt.dir), tt.mounts)
 			said := strings.Join(plan.Notes, "\n")
@@ -125,18 +126,18 @@ func TestMountIsGone(t *testing.T) {
 
 // A mount that goes between the plan and the start stops the export as well.
 func TestMountGoesBeforeTheStart(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			file := filepath.Join(t.TempDir(), "mounts")
-			must(t, os.WriteFile(file, []byte("/dev/vda1 / ext4 rw 0 0\n"), 0o600))
-			plan := lookedAt(t, shell, testCluster(), dir, "/dev/vda1 / ext4 rw 0 0\nnas:/backup "+dir+" nfs rw 0 0\n")
-			_, op := asked(t, "export cluster")
-			res := run(t, shell, mounted(plan.Steps[0], file))
+			opstest.Must(t, os.WriteFile(file, []byte("/dev/vda1 / ext4 rw 0 0\n"), 0o600))
+			plan := lookedAt(t, shell, opstest.Cluster(), dir, "/dev/vda1 / ext4 rw 0 0\nnas:/backup "+dir+" nfs rw 0 0\n")
+			_, op := opstest.Parse(t, "export cluster")
+			res := opstest.RunScript(t, shell, mounted(plan.Steps[0], file))
 			if left, err := os.ReadDir(dir); res.OK() || err != nil || len(left) > 0 {
 				t.Errorf("%+v; left: %v, %v", res, left, err)
 			}
-			if v := op.Judge(model.Request{Operation: "export cluster"}, testCluster(), plan, model.Results{res}); !strings.Contains(v.Summary, "is no longer the one that the plan was made for") {
+			if v := op.Judge(model.Request{Operation: "export cluster"}, opstest.Cluster(), plan, model.Results{res}); !strings.Contains(v.Summary, "is no longer the one that the plan was made for") {
 				t.Error(v.Summary)
 			}
 		})
@@ -146,21 +147,21 @@ func TestMountGoesBeforeTheStart(t *testing.T) {
 // An archive on a filesystem that isn't mounted is unreachable, not gone:
 // nothing is put on record, and retention counts nothing as removed.
 func TestArchiveOnAFilesystemThatIsNotMounted(t *testing.T) {
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		dir := t.TempDir()
 		file := filepath.Join(t.TempDir(), "mounts")
-		must(t, os.WriteFile(file, []byte("/dev/vda1 / ext4 rw 0 0\nsystemd-1 "+dir+" autofs rw 0 0\n"), 0o600)) // would mount it, but can't
-		a := stored(t, dir, "one", yesterday)
-		must(t, os.Remove(a.Path))
+		opstest.Must(t, os.WriteFile(file, []byte("/dev/vda1 / ext4 rw 0 0\nsystemd-1 "+dir+" autofs rw 0 0\n"), 0o600)) // would mount it, but can't
+		a := opstest.WriteArchive(t, dir, "one", opstest.Yesterday)
+		opstest.Must(t, os.Remove(a.Path))
 		a.Mount = &backups.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}
 		a.Path = filepath.Join(dir, "deep", filepath.Base(a.Path)) // its directory is hidden too
-		c := keeping(dir, a)
+		c := opstest.ClusterWithBackups(dir, a)
 		for command, want := range map[string]string{"backups verify one": "Unreachable: " + a.Path + " on 10.0.0.11 was on nas:/backup (nfs) at " + dir + ", and nothing is mounted there now.",
 			"backups": "one: node has been unreachable since"} {
-			req, op := asked(t, command)
+			req, op := opstest.Parse(t, command)
 			plan, err := op.Plan(req, c, nil)
-			must(t, err)
-			v := op.Judge(req, c, plan, model.Results{run(t, shell, mounted(plan.Steps[0], file))})
+			opstest.Must(t, err)
+			v := op.Judge(req, c, plan, model.Results{opstest.RunScript(t, shell, mounted(plan.Steps[0], file))})
 			if said := v.Summary + v.Report; !strings.Contains(said, want) || len(v.Archives) > 0 || v.News {
 				t.Errorf("%s, %s: %+v", name, command, v)
 			}
@@ -173,7 +174,7 @@ func TestArchiveOnAFilesystemThatIsNotMounted(t *testing.T) {
 func TestExportReplacesNoBackupOfOthersOnAServer(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "b.tgz")
-	must(t, os.WriteFile(file, []byte("backup"), 0o600))
+	opstest.Must(t, os.WriteFile(file, []byte("backup"), 0o600))
 	mounts := "/dev/vda1 / ext4 rw 0 0\nnas:/backup " + dir + " nfs rw 0 0\n"
 	theirs := backups.Archive{Run: "theirs", Operation: "export cluster", Cluster: "staging", Path: file, Node: model.Core, Verdict: "verified", Mount: &backups.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}}
 	node := theirs
@@ -193,15 +194,15 @@ func TestExportReplacesNoBackupOfOthersOnAServer(t *testing.T) {
 		{"another cluster's", model.History{Foreign: []backups.Archive{theirs}}, mounts, "another cluster"},
 		{"another cluster's, on a disk of its own", model.History{Foreign: []backups.Archive{disk}}, "/dev/vda1 / ext4 rw 0 0\n/dev/vdb " + dir + " ext4 rw 0 0\n", ""},
 	} {
-		c := testCluster()
+		c := opstest.Cluster()
 		c.History = tt.have
-		req, op := asked(t, "export cluster "+file)
+		req, op := opstest.Parse(t, "export cluster "+file)
 		checks, err := op.Checks(req, c)
-		must(t, err)
+		opstest.Must(t, err)
 		list := filepath.Join(t.TempDir(), "mounts")
-		must(t, os.WriteFile(list, []byte(tt.mounts), 0o600))
-		plan, err := op.Plan(req, c, model.Results{run(t, []string{"sh"}, mounted(checks[0], list))})
-		must(t, err)
+		opstest.Must(t, os.WriteFile(list, []byte(tt.mounts), 0o600))
+		plan, err := op.Plan(req, c, model.Results{opstest.RunScript(t, []string{"sh"}, mounted(checks[0], list))})
+		opstest.Must(t, err)
 		f, stops := plan.Stopped()
 		if stops != (tt.of != "") || stops && !strings.HasPrefix(f.Text, file+" is the backup of "+tt.of) {
 			t.Errorf("%s: stopped %t: %s", tt.name, stops, f.Text)
@@ -217,13 +218,13 @@ func TestExportReplacesNoBackupOfOthersOnAServer(t *testing.T) {
 // What an earlier export left as suspect stays for people to look at.
 func TestSuspectArchivesReplaceNoOther(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "b.suspect.tgz"), []byte("yesterday's"), 0o600))
+	opstest.Must(t, os.WriteFile(filepath.Join(dir, "b.suspect.tgz"), []byte("yesterday's"), 0o600))
 	for file, want := range map[string]string{"b.tgz": "b-k3v9t2.suspect.tgz", "c.tgz": "c.suspect.tgz"} {
-		req, op := asked(t, "export cluster "+filepath.Join(dir, file))
-		checks, err := op.Checks(req, testCluster())
-		must(t, err)
-		plan, err := op.Plan(req, testCluster(), model.Results{run(t, []string{"sh"}, checks[0])})
-		must(t, err)
+		req, op := opstest.Parse(t, "export cluster "+filepath.Join(dir, file))
+		checks, err := op.Checks(req, opstest.Cluster())
+		opstest.Must(t, err)
+		plan, err := op.Plan(req, opstest.Cluster(), model.Results{opstest.RunScript(t, []string{"sh"}, checks[0])})
+		opstest.Must(t, err)
 		if keep := plan.Steps[3].Line(); !strings.Contains(keep, "/"+want+" ") {
 			t.Errorf("a suspect %s would be kept by %s", file, keep)
 		}
@@ -234,16 +235,16 @@ func TestSuspectArchivesReplaceNoOther(t *testing.T) {
 // isn't there: what counts is where it is.
 func TestAMoveThatWorkedAndFailed(t *testing.T) {
 	bin := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(bin, "mv"), []byte("#!/bin/sh\nPATH=/usr/bin:/bin mv \"$@\"\necho 'mv: cannot move: No such file or directory' >&2\nexit 1\n"), 0o700))
+	opstest.Must(t, os.WriteFile(filepath.Join(bin, "mv"), []byte("#!/bin/sh\nPATH=/usr/bin:/bin mv \"$@\"\necho 'mv: cannot move: No such file or directory' >&2\nexit 1\n"), 0o700))
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
-	for _, shell := range shells(t) {
+	for _, shell := range opstest.Shells(t) {
 		dir := t.TempDir()
-		plan := lookedAt(t, shell, testCluster(), dir, "nas:/backup / nfs rw 0 0\n")
+		plan := lookedAt(t, shell, opstest.Cluster(), dir, "nas:/backup / nfs rw 0 0\n")
 		temp := filepath.Join(dir, ".alsbot-k3v9t2")
-		must(t, errors.Join(os.Mkdir(temp, 0o700), os.WriteFile(filepath.Join(temp, "archive.tgz"), []byte("new"), 0o600)))
+		opstest.Must(t, errors.Join(os.Mkdir(temp, 0o700), os.WriteFile(filepath.Join(temp, "archive.tgz"), []byte("new"), 0o600)))
 		keep := plan.Steps[3]
 		keep.Figures = []int64{1, 3}
-		if res := run(t, shell, keep); !res.OK() || !strings.Contains(string(res.Output), "verdict=verified") {
+		if res := opstest.RunScript(t, shell, keep); !res.OK() || !strings.Contains(string(res.Output), "verdict=verified") {
 			t.Errorf("%s", res.Output)
 		}
 	}

@@ -7,10 +7,8 @@ import (
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/opstest"
 )
-
-// idle is a list of processes without kato.
-const idle = "    1 /sbin/init\n  812 /usr/sbin/sshd -D\n"
 
 func TestReadJobs(t *testing.T) {
 	for _, tt := range []struct{ line, want string }{
@@ -26,7 +24,7 @@ func TestReadJobs(t *testing.T) {
 		{"4712 ruby -W0", ""},
 		{"4712 /opt/mikato data export", ""},
 	} {
-		jobs, err := kato.ReadJobs([]byte(idle + tt.line + "\n" + tt.line + "\n"))
+		jobs, err := kato.ReadJobs([]byte(opstest.IdleProcesses + tt.line + "\n" + tt.line + "\n"))
 		switch {
 		case err != nil:
 			t.Errorf("%s: %v", tt.line, err)
@@ -35,7 +33,7 @@ func TestReadJobs(t *testing.T) {
 			t.Errorf("%s: %+v", tt.line, jobs)
 		}
 	}
-	for _, none := range []string{"", "ps: command not found\n", "-1 kato restart\n", "0 kato restart\n", idle + "0 kato restart\n", idle + "4713\n", "PID COMMAND\n"} {
+	for _, none := range []string{"", "ps: command not found\n", "-1 kato restart\n", "0 kato restart\n", opstest.IdleProcesses + "0 kato restart\n", opstest.IdleProcesses + "4713\n", "PID COMMAND\n"} {
 		if jobs, err := kato.ReadJobs([]byte(none)); err == nil {
 			t.Errorf("%q: %+v", none, jobs)
 		}
@@ -45,7 +43,7 @@ func TestReadJobs(t *testing.T) {
 // Every check says what it requires, why, and how to fix it. Its probes change
 // nothing, and it does not take silence for good news.
 func TestPreconditions(t *testing.T) {
-	c := testCluster()
+	c := opstest.Cluster()
 	names := map[string]bool{}
 	for _, need := range ops.Preconditions(c) {
 		names[need.Name] = true
@@ -72,12 +70,12 @@ func TestPreconditions(t *testing.T) {
 
 // A plan also says which preconditions are met.
 func TestPlanSaysWhatWasChecked(t *testing.T) {
-	req, op := asked(t, "upgrade node --node 10.0.0.12")
-	rs := model.Results{{Key: "sudo", Node: "10.0.0.12"}, {Key: "jobs", Node: model.Core, Output: []byte(idle)},
+	req, op := opstest.Parse(t, "upgrade node --node 10.0.0.12")
+	rs := model.Results{{Key: "sudo", Node: "10.0.0.12"}, {Key: "jobs", Node: model.Core, Output: []byte(opstest.IdleProcesses)},
 		{Key: "room", Node: "10.0.0.12", Output: []byte("free=20000000000\nmemory=4000000000\n")},
-		{Key: "roles", Node: model.Core, Output: []byte(running)}, {Key: "maintenance", Node: model.Core, Output: []byte("false\n")}}
-	plan, err := op.Plan(req, testCluster(), rs)
-	must(t, err)
+		{Key: "roles", Node: model.Core, Output: []byte(opstest.AllRunning)}, {Key: "maintenance", Node: model.Core, Output: []byte("false\n")}}
+	plan, err := op.Plan(req, opstest.Cluster(), rs)
+	opstest.Must(t, err)
 	if want := "Checked: no other kato job is running on the core; all roles are running; enough disk is free; enough memory is free; sudo asks for no password."; !strings.Contains(plan.Text(), want) {
 		t.Errorf("no %q in:\n%s", want, plan.Text())
 	}

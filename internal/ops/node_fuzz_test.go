@@ -6,6 +6,7 @@ import (
 	"unicode"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
 
 // FuzzNodeLooks answers every step with the same bytes. Whatever nodes print
@@ -18,9 +19,9 @@ func FuzzNodeLooks(f *testing.F) {
 		f.Add([]byte(seed), seed == "")
 	}
 	f.Fuzz(func(t *testing.T, out []byte, fails bool) {
-		c := watched("/etc/newrelic/nrsysmond.cfg")
+		c := opstest.ClusterWithAgent("/etc/newrelic/nrsysmond.cfg")
 		for _, text := range []string{"quota enable /mnt/c --node 10.0.0.12", "quota status /mnt/c --node 10.0.0.12", "monitor newrelic install", "monitor status"} {
-			req, op := asked(t, text)
+			req, op := opstest.Parse(t, text)
 			answer := func(steps []model.Step) (rs model.Results) {
 				for _, s := range steps {
 					r := model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out}
@@ -35,11 +36,11 @@ func FuzzNodeLooks(f *testing.F) {
 			if op.Checks != nil {
 				var err error
 				checks, err = op.Checks(req, c)
-				must(t, err)
+				opstest.Must(t, err)
 			}
 			seen := answer(checks)
 			plan, err := op.Plan(req, c, seen)
-			must(t, err)
+			opstest.Must(t, err)
 			for _, s := range plan.Steps {
 				for _, arg := range s.Argv[min(3, len(s.Argv)):] {
 					if strings.HasPrefix(arg, "/etc/") && !strings.HasPrefix(arg, "/etc/newrelic/nrsysmond.cfg") && !strings.HasPrefix(arg, "/etc/init.d/setup_") {

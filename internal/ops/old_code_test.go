@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/patch/katopatch"
 	"alsbot/internal/planning/oldcode"
 )
@@ -16,37 +17,37 @@ import (
 func TestWhatAnInterruptedRunLeavesWithTheOldCode(t *testing.T) {
 	t.Parallel()
 	const install = "patch install dea-memory"
-	c := testCluster()
+	c := opstest.Cluster()
 	c.Now = time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC)
-	end := func(before, after replies) model.Verdict {
+	end := func(before, after opstest.Kato) model.Verdict {
 		t.Helper()
-		d, err := begin(t, c, install, before)
-		must(t, err)
-		d.op.Judge = concluding(d.op)
-		v := d.judge(t, after)
-		c.History.OldCode = katopatch.OldCodeAfter(c, c.History.OldCode, "run"+fmt.Sprint(len(c.History.OldCode)), time.Time{}, d.plan, v)
+		d, err := opstest.Execute(t, c, install, before)
+		opstest.Must(t, err)
+		d.Operation.Judge = opstest.WholeVerdict(d.Operation)
+		v := d.Judge(t, after)
+		c.History.OldCode = katopatch.OldCodeAfter(c, c.History.OldCode, "run"+fmt.Sprint(len(c.History.OldCode)), time.Time{}, d.Plan, v)
 		return v
 	}
-	onlyOn12 := fresh().with(replies{"core$ kato patch status": {deaLeft, 0}, "core$ kato patch status --all": {deaLeft, 0}})
-	restarted := func(command string) replies {
-		return patched().with(replies{historyLine: {strings.Replace(history(command, "succeeded"), "2026-11-23", "2026-11-24", 1), 0}})
+	onlyOn12 := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.PatchMissingOnOneDEA}, "core$ kato patch status --all": {Output: opstest.PatchMissingOnOneDEA}})
+	restarted := func(command string) opstest.Kato {
+		return opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: strings.Replace(opstest.HistoryAfter(command, "succeeded"), "2026-11-23", "2026-11-24", 1)}})
 	}
-	end(fresh().with(replies{"core$ kato " + install: {"-----> Installing\n", 137}}), onlyOn12)
-	if got := planned(t, c, install, onlyOn12); !strings.Contains(got, "warn: dea on 10.0.0.12 may still run the old code: run run0") || !strings.Contains(got, "`restart dea --node 10.0.0.12 @prod`") {
+	end(opstest.UnpatchedKato().With(opstest.Kato{"core$ kato " + install: {Output: "-----> Installing\n", Exit: 137}}), onlyOn12)
+	if got := opstest.DescribePlan(t, c, install, onlyOn12); !strings.Contains(got, "warn: dea on 10.0.0.12 may still run the old code: run run0") || !strings.Contains(got, "`restart dea --node 10.0.0.12 @prod`") {
 		t.Error(got)
 	}
-	v := end(onlyOn12, patched().with(replies{historyLine: {history("kato "+install, "succeeded"), 0}}))
+	v := end(onlyOn12, opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato "+install, "succeeded")}}))
 	if v.Outcome != model.Succeeded || !v.Concern || !strings.Contains(v.Summary, "dea on 10.0.0.12 may still run the old code") || len(v.Next.Offers) != 1 {
 		t.Errorf("%+v", v)
 	}
 	for command, says := range map[string]bool{"kato patch install": true, "kato restart dea --node 10.0.0.13": true, "kato restart dea --node 10.0.0.12": false, "kato restart --all": false} {
 		for _, text := range []string{install, "patch install"} {
-			if got := planned(t, c, text, restarted(command)); strings.Contains(got, "dea on 10.0.0.12 may still run the old code") != says {
+			if got := opstest.DescribePlan(t, c, text, restarted(command)); strings.Contains(got, "dea on 10.0.0.12 may still run the old code") != says {
 				t.Errorf("%s: %s", command, got)
 			}
 		}
 	}
-	end(fresh(), patched().with(replies{historyLine: {history("kato "+install, "succeeded"), 0}}))
+	end(opstest.UnpatchedKato(), opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato "+install, "succeeded")}}))
 	if len(c.History.OldCode) > 0 {
 		t.Errorf("%+v", c.History.OldCode)
 	}
@@ -56,16 +57,16 @@ func TestWhatAnInterruptedRunLeavesWithTheOldCode(t *testing.T) {
 func TestWhatARunWithoutARestartLeaves(t *testing.T) {
 	t.Parallel()
 	const install = "patch install dea-memory --no-restart"
-	c := testCluster()
-	d, err := begin(t, c, install, fresh().with(replies{"core$ kato patch install --no-restart dea-memory": {"", 0}}))
-	must(t, err)
-	d.op.Judge = concluding(d.op)
-	v := d.judge(t, patched())
-	c.History.OldCode = katopatch.OldCodeAfter(c, nil, "run0", time.Time{}, d.plan, v)
+	c := opstest.Cluster()
+	d, err := opstest.Execute(t, c, install, opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch install --no-restart dea-memory": {Output: ""}}))
+	opstest.Must(t, err)
+	d.Operation.Judge = opstest.WholeVerdict(d.Operation)
+	v := d.Judge(t, opstest.PatchedKato())
+	c.History.OldCode = katopatch.OldCodeAfter(c, nil, "run0", time.Time{}, d.Plan, v)
 	if v.Outcome != model.Succeeded || len(c.History.OldCode) != 1 {
 		t.Fatalf("%+v %+v", v, c.History.OldCode)
 	}
-	if got := planned(t, c, "patch install", patched()); !strings.Contains(got, "dea on 10.0.0.12, 10.0.0.13 may still run the old code: run run0") {
+	if got := opstest.DescribePlan(t, c, "patch install", opstest.PatchedKato()); !strings.Contains(got, "dea on 10.0.0.12, 10.0.0.13 may still run the old code: run run0") {
 		t.Error(got)
 	}
 }
@@ -73,13 +74,13 @@ func TestWhatARunWithoutARestartLeaves(t *testing.T) {
 // Who approves a restart decides about the patches that it loads.
 func TestARestartThatLoadsOtherCode(t *testing.T) {
 	t.Parallel()
-	c := testCluster()
+	c := opstest.Cluster()
 	left := model.OldCode{Run: "k3v9t2", Since: c.Asked, What: "patch revert router-fix"}
-	must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
+	opstest.Must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
 	c.History.OldCode = []model.OldCode{left}
-	seen := replies{"core$ kato status": {running, 0}, historyLine: {"[]", 0}}
+	seen := opstest.Kato{"core$ kato status": {Output: opstest.AllRunning}, opstest.HistoryCommand: {Output: "[]"}}
 	for command, want := range map[string]bool{"restart router": true, "restart": true, "restart dea": false, "stop router": true} {
-		if got := planned(t, c, command, seen); strings.Contains(got, "router on 10.0.0.10 will load other code when started again: run k3v9t2 changed their patches (“patch revert router-fix”) and didn't restart them") != want {
+		if got := opstest.DescribePlan(t, c, command, seen); strings.Contains(got, "router on 10.0.0.10 will load other code when started again: run k3v9t2 changed their patches (“patch revert router-fix”) and didn't restart them") != want {
 			t.Errorf("%s:\n%s", command, got)
 		}
 	}
@@ -101,11 +102,11 @@ func TestAnyPlanThatLoadsOtherCode(t *testing.T) {
 		{"restart dea", "dea@10.0.0.12", "patch install router-fix", 1},
 		{"role remove dea --node 10.0.0.12", "dea@10.0.0.12", "patch install router-fix", 1},
 	} {
-		c := testCluster()
+		c := opstest.Cluster()
 		left := model.OldCode{Run: "k3v9t2", Since: c.Asked, What: tt.left}
-		must(t, left.Roles.UnmarshalText([]byte(tt.on)))
+		opstest.Must(t, left.Roles.UnmarshalText([]byte(tt.on)))
 		c.History.OldCode = []model.OldCode{left}
-		if got := planned(t, c, tt.command, fresh().with(replies{historyLine: {"[]", 0}})); strings.Count(got, "will load other code when started again") != tt.want {
+		if got := opstest.DescribePlan(t, c, tt.command, opstest.UnpatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: "[]"}})); strings.Count(got, "will load other code when started again") != tt.want {
 			t.Errorf("%s after %s:\n%s", tt.command, tt.left, got)
 		}
 	}
@@ -114,20 +115,20 @@ func TestAnyPlanThatLoadsOtherCode(t *testing.T) {
 // A role that the cluster's map lacks for a while hasn't restarted. One that was removed stops.
 func TestARoleThatIsAwayForAWhileStillRunsTheOldCode(t *testing.T) {
 	t.Parallel()
-	c := testCluster()
+	c := opstest.Cluster()
 	c.Now = time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC)
 	left := model.OldCode{Run: "k3v9t2", Since: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}
-	must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
+	opstest.Must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
 	look := func(known []model.OldCode, status, history string) []model.OldCode {
 		return oldcode.Remaining(c, known, model.Results{{Key: "roles", Output: []byte(status)}, {Key: "history", Output: []byte(history)}})
 	}
-	away := strings.ReplaceAll(running, "router", "other")
+	away := strings.ReplaceAll(opstest.AllRunning, "router", "other")
 	for command, want := range map[string]int{"kato status": 1, "kato role remove router": 0, "kato role remove dea": 1} {
-		known := look([]model.OldCode{left}, away, history(command, "succeeded"))
+		known := look([]model.OldCode{left}, away, opstest.HistoryAfter(command, "succeeded"))
 		if said, _ := oldcode.Summary(known); strings.Contains(said, "router on") {
 			t.Errorf("%s: of a role that isn't there: %v", command, said)
 		}
-		known = look(known, running, "[]")
+		known = look(known, opstest.AllRunning, "[]")
 		if len(known) != want || want > 0 && len(known[0].Roles) != 1 {
 			t.Errorf("%s: once it is back: %+v", command, known)
 		}
@@ -138,10 +139,10 @@ func TestARoleThatIsAwayForAWhileStillRunsTheOldCode(t *testing.T) {
 func TestRolesThatRunAPatchThatWasTakenOut(t *testing.T) {
 	t.Parallel()
 	left := model.OldCode{Run: "k3v9t2", What: "patch revert router-fix"}
-	must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
-	c := testCluster()
+	opstest.Must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
+	c := opstest.Cluster()
 	c.History.OldCode = []model.OldCode{left}
-	if got := planned(t, c, "patch install", patched()); !strings.Contains(got, "router on 10.0.0.10 may still run the patched code: run k3v9t2") {
+	if got := opstest.DescribePlan(t, c, "patch install", opstest.PatchedKato()); !strings.Contains(got, "router on 10.0.0.10 may still run the patched code: run k3v9t2") {
 		t.Error(got)
 	}
 }
@@ -151,7 +152,7 @@ func TestARevertWithoutARestartWarns(t *testing.T) {
 	t.Parallel()
 	const later = "warn: the next restart of these roles, whoever requests it, takes the patches out"
 	for command, want := range map[string]bool{"patch revert dea-memory --no-restart": true, "patch revert dea-memory": false, "patch reinstall dea-memory --no-restart": false} {
-		if got := planned(t, testCluster(), command, patched()); strings.Contains(got, later) != want {
+		if got := opstest.DescribePlan(t, opstest.Cluster(), command, opstest.PatchedKato()); strings.Contains(got, later) != want {
 			t.Errorf("%s:\n%s", command, got)
 		}
 	}
@@ -161,12 +162,12 @@ func TestARevertWithoutARestartWarns(t *testing.T) {
 func TestWhatRestartsRolesInTheHistory(t *testing.T) {
 	t.Parallel()
 	left := model.OldCode{Run: "k3v9t2"}
-	must(t, left.Roles.UnmarshalText([]byte("dea@10.0.0.12 dea@10.0.0.13")))
+	opstest.Must(t, left.Roles.UnmarshalText([]byte("dea@10.0.0.12 dea@10.0.0.13")))
 	for command, want := range map[string]int{"data export --cluster /mnt/nas/b.tgz": 2, "node upgrade --status": 2, "node upgrade --download-only": 2, "node upgrade --node 10.0.0.12": 1, "node upgrade --cluster": 0,
 		"data import --cluster /mnt/nas/b.tgz": 0, "restart dea --node 10.0.0.12": 1, "restart dea --node=10.0.0.12": 1, "restart --all": 0} {
-		c := testCluster()
+		c := opstest.Cluster()
 		c.Now = time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC)
-		got := oldcode.Remaining(c, []model.OldCode{left}, model.Results{{Key: "roles", Output: []byte(running)}, {Key: "history", Output: []byte(history("kato "+command, "succeeded"))}})
+		got := oldcode.Remaining(c, []model.OldCode{left}, model.Results{{Key: "roles", Output: []byte(opstest.AllRunning)}, {Key: "history", Output: []byte(opstest.HistoryAfter("kato "+command, "succeeded"))}})
 		if n := 0; len(got) > 0 && len(got[0].Roles) != want || len(got) == 0 && want != n {
 			t.Errorf("%s: %v, not %d", command, got, want)
 		}

@@ -5,19 +5,8 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
-
-// short returns the outcome of a run with what is not as wanted, and after a + what else has changed.
-func short(v model.Verdict) string {
-	words := []string{string(v.Outcome)}
-	for _, m := range v.Found.Misses {
-		words = append(words, m.Want.Subject.ID())
-	}
-	for _, c := range v.Found.Besides {
-		words = append(words, "+"+c.Subject.ID())
-	}
-	return strings.Join(words, " ")
-}
 
 const (
 	installDEA = "core$ kato patch install --node 10.0.0.12 dea-memory"
@@ -29,37 +18,37 @@ const (
 func TestPatchesAreWhereTheListsHaveThem(t *testing.T) {
 	t.Parallel()
 	const missing = `[{"id":1,"name":"dea-memory","roles":["dea"],"installed_on":[],"to_be_installed_on":["10.0.0.12"]},{"id":2,"name":"router-fix","roles":["router"],"installed_on":[],"to_be_installed_on":["10.0.0.10"]}]` + "\n"
-	list := func(text string) replies { return replies{"core$ kato patch status": {text, 0}} }
-	ended := func(command string) replies {
-		return replies{historyLine: {history("kato "+command, "succeeded") + "\n", 0}}
+	list := func(text string) opstest.Kato { return opstest.Kato{"core$ kato patch status": {Output: text}} }
+	ended := func(command string) opstest.Kato {
+		return opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato "+command, "succeeded") + "\n"}}
 	}
-	before := fresh().with(replies{installDEA: {}})
-	in := patched().with(replies{"core$ kato patch revert --node 10.0.0.12 dea-memory": {}, "core$ kato patch reset --node 10.0.0.12": {}, "core$ kato patch reset": {}, revertDEA: {}})
-	on13 := strings.NewReplacer("installed on: 10.0.0.12\n", "installed on: 10.0.0.13\n", "to be installed on: 10.0.0.13", "to be installed on: 10.0.0.12").Replace(deaLeft)
+	before := opstest.UnpatchedKato().With(opstest.Kato{installDEA: {}})
+	in := opstest.PatchedKato().With(opstest.Kato{"core$ kato patch revert --node 10.0.0.12 dea-memory": {}, "core$ kato patch reset --node 10.0.0.12": {}, "core$ kato patch reset": {}, revertDEA: {}})
+	on13 := strings.NewReplacer("installed on: 10.0.0.12\n", "installed on: 10.0.0.13\n", "to be installed on: 10.0.0.13", "to be installed on: 10.0.0.12").Replace(opstest.PatchMissingOnOneDEA)
 	for _, tt := range []struct {
 		name, text    string
-		before, after replies
+		before, after opstest.Kato
 		want          string
 	}{
-		{"installed", "patch install dea-memory", before, patched().with(ended("patch install dea-memory")), "succeeded +patch/router-fix@"},
-		{"only the list by node has it", "patch install dea-memory", before, patched().with(ended("patch install dea-memory")).with(replies{whereLine: {missing, 0}}), "failed patch/dea-memory@"},
-		{"the list by node has it elsewhere", "patch install dea-memory --node 10.0.0.12", before, patched().with(ended("patch install --node 10.0.0.12 dea-memory")).with(replies{whereLine: {strings.Replace(strings.Replace(missing, "0.12", "0.13", 1), "[]", `["10.0.0.12"]`, 1), 0}}), "succeeded"},
-		{"the list counts more than it has", "patch install dea-memory", before, patched().with(ended("patch install dea-memory")).with(list(strings.Replace(onlyRouter, "1 update is", "80 updates are", 1))), "unconfirmed patches that kato counts otherwise/@"},
-		{"it always counted more", "patch install dea-memory", before.with(list(strings.Replace(clusterPatches, "2 updates", "80 updates", 1))), patched().with(ended("patch install dea-memory")).with(list(strings.Replace(onlyRouter, "1 update is", "80 updates are", 1))), "succeeded"},
-		{"kato fails, and the list can't be read", "patch install dea-memory", before.with(replies{"core$ kato patch install dea-memory": {"boom\n", 1}}), list(""), "failed patch/dea-memory@"},
-		{"missing on one node", "patch install dea-memory", before, list(deaLeft).with(ended("patch install dea-memory")), "failed patch/dea-memory@"},
-		{"missing on the other node", "patch install dea-memory --node 10.0.0.12", before, patched().with(ended("patch install --node 10.0.0.12 dea-memory")).with(list(deaLeft)), "succeeded +patch/router-fix@"},
-		{"missing on the node", "patch install dea-memory --node 10.0.0.12", before, list(on13).with(ended("patch install --node 10.0.0.12 dea-memory")), "failed patch/dea-memory@10.0.0.12"},
-		{"missing, and a role is down", "patch install dea-memory", before, list(deaLeft).with(status("dea", "FATAL")).with(ended("patch install dea-memory")), "failed patch/dea-memory@ role/dea@10.0.0.12"},
-		{"the history has no restart", "patch install dea-memory", before, patched().with(replies{historyLine: {started, 0}}), "succeeded +patch/router-fix@"},
-		{"taken out on the node", "patch revert dea-memory --node 10.0.0.12", in, list(on13).with(ended("patch revert --node 10.0.0.12 dea-memory")), "succeeded"},
-		{"taken out on one of two", "patch revert dea-memory", in, list(deaLeft).with(ended("patch revert dea-memory")), "failed patch/dea-memory@"},
+		{"installed", "patch install dea-memory", before, opstest.PatchedKato().With(ended("patch install dea-memory")), "succeeded +patch/router-fix@"},
+		{"only the list by node has it", "patch install dea-memory", before, opstest.PatchedKato().With(ended("patch install dea-memory")).With(opstest.Kato{opstest.PatchesJSONCommand: {Output: missing}}), "failed patch/dea-memory@"},
+		{"the list by node has it elsewhere", "patch install dea-memory --node 10.0.0.12", before, opstest.PatchedKato().With(ended("patch install --node 10.0.0.12 dea-memory")).With(opstest.Kato{opstest.PatchesJSONCommand: {Output: strings.Replace(strings.Replace(missing, "0.12", "0.13", 1), "[]", `["10.0.0.12"]`, 1)}}), "succeeded"},
+		{"the list counts more than it has", "patch install dea-memory", before, opstest.PatchedKato().With(ended("patch install dea-memory")).With(list(strings.Replace(onlyRouter, "1 update is", "80 updates are", 1))), "unconfirmed patches that kato counts otherwise/@"},
+		{"it always counted more", "patch install dea-memory", before.With(list(strings.Replace(opstest.TwoPatches, "2 updates", "80 updates", 1))), opstest.PatchedKato().With(ended("patch install dea-memory")).With(list(strings.Replace(onlyRouter, "1 update is", "80 updates are", 1))), "succeeded"},
+		{"kato fails, and the list can't be read", "patch install dea-memory", before.With(opstest.Kato{"core$ kato patch install dea-memory": {Output: "boom\n", Exit: 1}}), list(""), "failed patch/dea-memory@"},
+		{"missing on one node", "patch install dea-memory", before, list(opstest.PatchMissingOnOneDEA).With(ended("patch install dea-memory")), "failed patch/dea-memory@"},
+		{"missing on the other node", "patch install dea-memory --node 10.0.0.12", before, opstest.PatchedKato().With(ended("patch install --node 10.0.0.12 dea-memory")).With(list(opstest.PatchMissingOnOneDEA)), "succeeded +patch/router-fix@"},
+		{"missing on the node", "patch install dea-memory --node 10.0.0.12", before, list(on13).With(ended("patch install --node 10.0.0.12 dea-memory")), "failed patch/dea-memory@10.0.0.12"},
+		{"missing, and a role is down", "patch install dea-memory", before, list(opstest.PatchMissingOnOneDEA).With(opstest.KatoWithRole("dea", "FATAL")).With(ended("patch install dea-memory")), "failed patch/dea-memory@ role/dea@10.0.0.12"},
+		{"the history has no restart", "patch install dea-memory", before, opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryBefore}}), "succeeded +patch/router-fix@"},
+		{"taken out on the node", "patch revert dea-memory --node 10.0.0.12", in, list(on13).With(ended("patch revert --node 10.0.0.12 dea-memory")), "succeeded"},
+		{"taken out on one of two", "patch revert dea-memory", in, list(opstest.PatchMissingOnOneDEA).With(ended("patch revert dea-memory")), "failed patch/dea-memory@"},
 		{"forgotten on the node", "patch reset --node 10.0.0.12", in, list(on13), "succeeded"},
-		{"forgotten on the other node", "patch reset --node 10.0.0.12", in, list(deaLeft), "failed patch/dea-memory@10.0.0.12"},
-		{"forgotten on one of two", "patch reset", in, list(deaLeft), "failed patch/dea-memory@"},
+		{"forgotten on the other node", "patch reset --node 10.0.0.12", in, list(opstest.PatchMissingOnOneDEA), "failed patch/dea-memory@10.0.0.12"},
+		{"forgotten on one of two", "patch reset", in, list(opstest.PatchMissingOnOneDEA), "failed patch/dea-memory@"},
 	} {
-		_, v, err := drive(t, testCluster(), tt.text, tt.before, tt.before.with(tt.after))
-		if got := short(v); err != nil || got != tt.want {
+		_, v, err := opstest.RunWithKato(t, opstest.Cluster(), tt.text, tt.before, tt.before.With(tt.after))
+		if got := opstest.Outcome(v); err != nil || got != tt.want {
 			t.Errorf("%s: %s, not %s\n%s %v", tt.name, got, tt.want, v.Summary, err)
 		}
 	}
@@ -69,20 +58,20 @@ func TestPatchesAreWhereTheListsHaveThem(t *testing.T) {
 func TestPatchesThatNobodyWasShown(t *testing.T) {
 	t.Parallel()
 	const did = "-----> Installing patch dea-memory\n10.0.0.10: installing...   ok\n-----> Installing patch late-fix\n"
-	onlyDEA := strings.NewReplacer("installed on: 10.0.0.12\n", "installed on: none\n", "to be installed on: 10.0.0.13", "to be installed on: 10.0.0.12, 10.0.0.13").Replace(deaLeft)
-	out := patched().with(replies{"core$ kato patch status": {noPatches, 0}, revertDEA: {}})
+	onlyDEA := strings.NewReplacer("installed on: 10.0.0.12\n", "installed on: none\n", "to be installed on: 10.0.0.13", "to be installed on: 10.0.0.12, 10.0.0.13").Replace(opstest.PatchMissingOnOneDEA)
+	out := opstest.PatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.NoPatches}, revertDEA: {}})
 	for _, tt := range []struct {
 		text          string
-		before, after replies
+		before, after opstest.Kato
 		want          string
 	}{
-		{"patch install dea-memory", fresh().with(replies{"core$ kato patch install dea-memory": {did, 0}}), patched(), "succeeded +patch/late-fix@ +patch/router-fix@"},
-		{"patch revert dea-memory", out, fresh().with(replies{"core$ kato patch status": {clusterPatches, 0}}), "succeeded +patch/router-fix@"},
-		{"patch revert dea-memory", out, fresh().with(replies{"core$ kato patch status": {onlyDEA, 0}, whereLine: {strings.Replace(whereInstalled, `"10.0.0.12","10.0.0.13"`, "", 1), 0}}), "succeeded"},
-		{"patch update", fresh().with(replies{"core$ kato patch update": {"-----> Updating patch manifest\n" + did, 0}}), patched(), "succeeded +patch/dea-memory@ +patch/late-fix@"},
+		{"patch install dea-memory", opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch install dea-memory": {Output: did}}), opstest.PatchedKato(), "succeeded +patch/late-fix@ +patch/router-fix@"},
+		{"patch revert dea-memory", out, opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.TwoPatches}}), "succeeded +patch/router-fix@"},
+		{"patch revert dea-memory", out, opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: onlyDEA}, opstest.PatchesJSONCommand: {Output: strings.Replace(opstest.PatchesInstalledJSON, `"10.0.0.12","10.0.0.13"`, "", 1)}}), "succeeded"},
+		{"patch update", opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch update": {Output: "-----> Updating patch manifest\n" + did}}), opstest.PatchedKato(), "succeeded +patch/dea-memory@ +patch/late-fix@"},
 	} {
-		_, v, err := drive(t, testCluster(), tt.text, tt.before, tt.before.with(tt.after).with(replies{historyLine: {history("kato "+tt.text, "succeeded"), 0}}))
-		if got := short(v); err != nil || got != tt.want || v.Concern != strings.Contains(tt.want, "+") {
+		_, v, err := opstest.RunWithKato(t, opstest.Cluster(), tt.text, tt.before, tt.before.With(tt.after).With(opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato "+tt.text, "succeeded")}}))
+		if got := opstest.Outcome(v); err != nil || got != tt.want || v.Concern != strings.Contains(tt.want, "+") {
 			t.Errorf("%s: %s, not %s\n%s %v", tt.text, got, tt.want, v.Summary, err)
 		}
 	}
@@ -91,20 +80,20 @@ func TestPatchesThatNobodyWasShown(t *testing.T) {
 // Bugs of kato's that people meet are told from other failures, with what helps.
 func TestKnownBugsOfPatches(t *testing.T) {
 	t.Parallel()
-	old, newer := testCluster(), testCluster()
+	old, newer := opstest.Cluster(), opstest.Cluster()
 	old.Generation, newer.Generation = model.ALS11, model.ALS13
-	done := replies{historyLine: {history("kato patch install dea-memory", "succeeded"), 0}}
-	left := replies{"core$ kato patch status": {strings.Replace(deaLeft, "installed on: 10.0.0.12\n", "installed on: none\n", 1), 0}}
+	done := opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato patch install dea-memory", "succeeded")}}
+	left := opstest.Kato{"core$ kato patch status": {Output: strings.Replace(opstest.PatchMissingOnOneDEA, "installed on: 10.0.0.12\n", "installed on: none\n", 1)}}
 	for _, tt := range []struct {
 		c     model.Cluster
-		after replies
+		after opstest.Kato
 		next  string
 	}{
-		{newer, left.with(done), "`kato patch mark --installed dea-memory`"},
+		{newer, left.With(done), "`kato patch mark --installed dea-memory`"},
 		{newer, left, "type `patch install dea-memory @prod`"},
 		{old, left, "`patch install --only-this-node --node IP @prod`"},
 	} {
-		_, v, err := drive(t, tt.c, "patch install dea-memory", fresh(), fresh().with(tt.after))
+		_, v, err := opstest.RunWithKato(t, tt.c, "patch install dea-memory", opstest.UnpatchedKato(), opstest.UnpatchedKato().With(tt.after))
 		if err != nil || v.Outcome != model.Failed || !strings.Contains(v.Next.Text, tt.next) {
 			t.Errorf("%s: %s: %s %v", tt.next, v.Summary, v.Next.Text, err)
 		}

@@ -12,28 +12,15 @@ import (
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/opstest"
 )
-
-const copyDir = "/var/backups/als"
-
-// copied is a verified backup with copies in these directories.
-func copied(run string, at time.Time, dirs ...string) backups.Archive {
-	a := taken(at)
-	a.Run, a.Node, a.Cluster, a.Verdict, a.SHA256 = run, "10.0.0.11", "prod", "verified", strings.Repeat("ab", 32)
-	a.Size = 1 << 30
-	a.Path = "/mnt/nas/helion-export-prod-" + at.Format("20060102T150405Z") + ".tgz"
-	for _, dir := range dirs {
-		a.Copies = append(a.Copies, backups.Copy{Place: dir + "/" + run + ".tgz", Size: a.Size, SHA256: a.SHA256, At: at})
-	}
-	return a
-}
 
 func listing(t *testing.T, c model.Cluster, output string) model.Verdict {
 	t.Helper()
 	op, _ := ops.Operations.Find("backups")
 	req := model.Request{Operation: "backups"}
 	plan, err := op.Plan(req, c, nil)
-	must(t, err)
+	opstest.Must(t, err)
 	var rs model.Results
 	for _, s := range plan.Steps {
 		rs = append(rs, model.Result{Key: s.Key, Node: s.Node, Output: []byte(output)})
@@ -44,18 +31,18 @@ func listing(t *testing.T, c model.Cluster, output string) model.Verdict {
 // A backup is listed while it is somewhere, in lines that Slack does not break.
 func TestBackupsLists(t *testing.T) {
 	t.Parallel()
-	now := copied("k3v9t2aaaa", today, copyDir, "s3://bucket/als")
-	replaced := copied("k3v9t2bbbb", yesterday, copyDir, "s3://bucket/als")
+	now := opstest.ArchiveWithCopies("k3v9t2aaaa", opstest.Today, opstest.CopyDir, "s3://bucket/als")
+	replaced := opstest.ArchiveWithCopies("k3v9t2bbbb", opstest.Yesterday, opstest.CopyDir, "s3://bucket/als")
 	replaced.Gone = "replaced by that of run k3v9t2aaaa"
-	replaced.Copies[0].Seen, replaced.Copies[0].SeenAt = backups.Sound, today
-	replaced.Copies[1].Away = today
-	damaged := copied("k3v9t2cccc", yesterday.Add(-24*time.Hour), copyDir)
-	damaged.Copies[0].Seen, damaged.Copies[0].SeenAt = backups.Damaged, today
-	only := copied("k3v9t2dddd", yesterday.Add(-48*time.Hour), "s3://bucket/als")
+	replaced.Copies[0].Seen, replaced.Copies[0].SeenAt = backups.Sound, opstest.Today
+	replaced.Copies[1].Away = opstest.Today
+	damaged := opstest.ArchiveWithCopies("k3v9t2cccc", opstest.Yesterday.Add(-24*time.Hour), opstest.CopyDir)
+	damaged.Copies[0].Seen, damaged.Copies[0].SeenAt = backups.Damaged, opstest.Today
+	only := opstest.ArchiveWithCopies("k3v9t2dddd", opstest.Yesterday.Add(-48*time.Hour), "s3://bucket/als")
 	only.Gone = "removed by retention"
-	gone := copied("k3v9t2eeee", yesterday)
+	gone := opstest.ArchiveWithCopies("k3v9t2eeee", opstest.Yesterday)
 	gone.Gone = "removed by retention"
-	c := keeping("/mnt/nas", now, replaced, damaged, only, gone)
+	c := opstest.ClusterWithBackups("/mnt/nas", now, replaced, damaged, only, gone)
 	c.History.Backup = &now
 	v := listing(t, c, fmt.Sprintf("dir=/mnt/nas\nf0=%d\nf1=missing\n", now.Size))
 	lines := strings.Split(v.Report, "\n")
@@ -72,7 +59,7 @@ func TestBackupsLists(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"host: " + copyDir + "\n", "s3: s3://bucket/als\n", "node: /mnt/nas on 10.0.0.11\n", "k3v9t2cccc: missing at node, found at",
+		"host: " + opstest.CopyDir + "\n", "s3: s3://bucket/als\n", "node: /mnt/nas on 10.0.0.11\n", "k3v9t2cccc: missing at node, found at",
 		"k3v9t2cccc: damaged at host, found at", "k3v9t2bbbb: s3 has been unreachable since", "k3v9t2aaaa  the last verified, daily\n",
 	} {
 		if !strings.Contains(v.Report, want) {
@@ -100,7 +87,7 @@ func TestBackupsVerifyChooses(t *testing.T) {
 		{"replaced", "latest", "/one/abc.tgz", func(a *backups.Archive) { a.Gone = "replaced" }},
 		{"damaged on its node", "latest", "/one/abc.tgz", func(a *backups.Archive) { a.Seen = backups.Damaged }},
 		{"a damaged copy", "latest", "/two/abc.tgz", func(a *backups.Archive) { a.Gone, a.Copies[0].Seen = "replaced", backups.Damaged }},
-		{"a place that is away", "latest", "/two/abc.tgz", func(a *backups.Archive) { a.Gone, a.Copies[0].Away = "replaced", today }},
+		{"a place that is away", "latest", "/two/abc.tgz", func(a *backups.Archive) { a.Gone, a.Copies[0].Away = "replaced", opstest.Today }},
 		{"no copy", "abc", "no longer on its node", func(a *backups.Archive) { a.Gone, a.Copies = "replaced", nil }},
 		{"gone from its node", "abc --copy node", "no longer on its node", func(a *backups.Archive) { a.Gone = "replaced" }},
 		{"not there", "abc --copy s3", "backup abc has no copy at `s3`. It is at: node, host.", func(a *backups.Archive) { a.Copies = a.Copies[:1] }},
@@ -110,17 +97,17 @@ func TestBackupsVerifyChooses(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			a := copied("abc", today, "/one", "/two", "s3://bucket")
+			a := opstest.ArchiveWithCopies("abc", opstest.Today, "/one", "/two", "s3://bucket")
 			if tt.change != nil {
 				tt.change(&a)
 			}
-			c := keeping("/mnt/nas", a)
+			c := opstest.ClusterWithBackups("/mnt/nas", a)
 			c.CopyTo = []model.Host{{Dir: "/one"}, {Dir: "/two/"}, {Dir: "s3://bucket"}}
 			if a.Good() {
 				c.History.Backup = &a
 			}
 			req, err := grammar.Parse("backups verify "+tt.text, ops.Operations)
-			must(t, err)
+			opstest.Must(t, err)
 			op, _ := ops.Operations.Find(req.Operation)
 			plan, err := op.Plan(req, c, nil)
 			got := fmt.Sprint(err)
@@ -140,7 +127,7 @@ func TestBackupsVerifyChooses(t *testing.T) {
 func TestBackupsVerifyNews(t *testing.T) {
 	t.Parallel()
 	sum := strings.Repeat("ab", 32)
-	a := copied("abc", today, copyDir)
+	a := opstest.ArchiveWithCopies("abc", opstest.Today, opstest.CopyDir)
 	for _, tt := range []struct {
 		output, summary, seen string
 		away, news            bool
@@ -156,12 +143,12 @@ func TestBackupsVerifyNews(t *testing.T) {
 		{"tar=0\nsha256=" + sum + "\nstate=read", "Intact again: ", backups.Sound, false, true},
 		{"tar=0\nsha256=" + sum + "\nstate=read", "Intact: ", backups.Sound, false, false},
 	} {
-		c := keeping("/mnt/nas", a)
+		c := opstest.ClusterWithBackups("/mnt/nas", a)
 		req, err := grammar.Parse("backups verify abc --copy host", ops.Operations)
-		must(t, err)
+		opstest.Must(t, err)
 		op, _ := ops.Operations.Find(req.Operation)
 		plan, err := op.Plan(req, c, nil)
-		must(t, err)
+		opstest.Must(t, err)
 		res := plan.Steps[0].Result()
 		res.Output = []byte(tt.output + "\n")
 		v := op.Judge(req, c, plan, model.Results{res})
@@ -181,9 +168,9 @@ func TestBackupsVerifyNews(t *testing.T) {
 // Whether the last verified backup is there is said only if the look could tell.
 func TestABackupThatCannotBeSeen(t *testing.T) {
 	t.Parallel()
-	last := copied("k3v9t2aaaa", today)
+	last := opstest.ArchiveWithCopies("k3v9t2aaaa", opstest.Today)
 	last.Mount = &backups.Mount{Point: "/mnt/nas", Source: "nas:/backup", Type: "nfs"}
-	both := copied("k3v9t2aaaa", today, copyDir)
+	both := opstest.ArchiveWithCopies("k3v9t2aaaa", opstest.Today, opstest.CopyDir)
 	for _, tt := range []struct {
 		name, output, want string
 		last               backups.Archive
@@ -193,7 +180,7 @@ func TestABackupThatCannotBeSeen(t *testing.T) {
 		{"a copy is elsewhere", "", "is 9 h old (run k3v9t2aaaa).", both},
 		{"it is there", fmt.Sprintf("dir=/mnt/nas\nf0=%d\n", last.Size), "is 9 h old (run k3v9t2aaaa).", last},
 	} {
-		c := keeping("/mnt/nas", tt.last)
+		c := opstest.ClusterWithBackups("/mnt/nas", tt.last)
 		c.History.Backup = &tt.last
 		v := listing(t, c, tt.output)
 		if !strings.Contains(v.Summary, tt.want) || (v.Data.Unseen == "") == strings.HasPrefix(tt.want, "but") {
@@ -205,25 +192,25 @@ func TestABackupThatCannotBeSeen(t *testing.T) {
 // A rehearsal proves that a backup can be restored only if kato has named all of it.
 func TestARehearsalOfAPartIsNoProof(t *testing.T) {
 	t.Parallel()
-	a := copied("k3v9t2aaaa", yesterday, copyDir)
+	a := opstest.ArchiveWithCopies("k3v9t2aaaa", opstest.Yesterday, opstest.CopyDir)
 	a.Cluster, a.Services = "old", []string{"filesystem", "mysql"}
-	c := testCluster()
+	c := opstest.Cluster()
 	c.Scratch, c.History.Archives = true, []backups.Archive{a}
 	for parts, want := range map[string]model.Outcome{"mysql filesystem": model.Succeeded, "mysql": model.Unconfirmed} {
-		said := said{"put-target": out("dir=/home/helion\nreal=/home/helion\nstate=writable\ntarget=absent\ntemp=absent\nfree=99999999999\n"), "put": out("state=there\n"), "clean": out(""), "prepare": out(""),
-			"room": out("free=99999999999\nmemory=1\n"), "jobs": out(idle), "roles": out(running), "roles-after": out(running), "admins": out("- a@example.com\n"), "maintenance": out("false\n"),
-			"ssh": out("bad=\n"), "sudo": out(""), "history": out(started), "history-after": out(imported("succeeded"))}
+		said := opstest.Outputs{"put-target": opstest.Success("dir=/home/helion\nreal=/home/helion\nstate=writable\ntarget=absent\ntemp=absent\nfree=99999999999\n"), "put": opstest.Success("state=there\n"), "clean": opstest.Success(""), "prepare": opstest.Success(""),
+			"room": opstest.Success("free=99999999999\nmemory=1\n"), "jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning), "roles-after": opstest.Success(opstest.AllRunning), "admins": opstest.Success("- a@example.com\n"), "maintenance": opstest.Success("false\n"),
+			"ssh": opstest.Success("bad=\n"), "sudo": opstest.Success(""), "history": opstest.Success(opstest.HistoryBefore), "history-after": opstest.Success(opstest.HistoryAfterImport("succeeded"))}
 		printed := "redeploying web...   ok\nImport complete.\n"
 		for _, part := range strings.Fields(parts) {
 			printed = "10.0.0.11: importing " + part + "...    ok\n" + printed
 		}
-		said["import"] = out(printed)
-		plan, v := tell(t, c, "backups rehearse "+a.Run, said)
+		said["import"] = opstest.Success(printed)
+		plan, v := opstest.RunWithOutputs(t, c, "backups rehearse "+a.Run, said)
 		if v.Outcome != want || len(v.Archives) > 0 != (want == model.Succeeded) {
 			t.Errorf("%s: %s %s %+v\n%s", parts, v.Outcome, v.Summary, v.Archives, plan)
 		}
 		said["clean"] = model.Result{Trouble: "no route to host"}
-		if _, v = tell(t, c, "backups rehearse "+a.Run, said); v.Outcome != want || !v.Concern && want == model.Succeeded ||
+		if _, v = opstest.RunWithOutputs(t, c, "backups rehearse "+a.Run, said); v.Outcome != want || !v.Concern && want == model.Succeeded ||
 			!strings.Contains(v.Summary, "in /home/helion/.alsbot-k3v9t2") {
 			t.Errorf("%s, and the archive stays there: %s", parts, v.Summary)
 		}
@@ -233,12 +220,12 @@ func TestARehearsalOfAPartIsNoProof(t *testing.T) {
 // A backup without files restores nothing, and an import would still wipe the cluster.
 func TestABackupWithoutFilesIsNotImported(t *testing.T) {
 	t.Parallel()
-	a := copied("k3v9t2aaaa", yesterday, copyDir)
+	a := opstest.ArchiveWithCopies("k3v9t2aaaa", opstest.Yesterday, opstest.CopyDir)
 	a.Cluster, a.Files = "old", "0"
-	c := testCluster()
+	c := opstest.Cluster()
 	c.Scratch, c.History.Archives = true, []backups.Archive{a}
 	for _, text := range []string{"import cluster k3v9t2aaaa", "backups rehearse k3v9t2aaaa"} {
-		req, op := asked(t, text)
+		req, op := opstest.Parse(t, text)
 		if _, err := op.Checks(req, c); err == nil || !strings.Contains(err.Error(), "backup k3v9t2aaaa contains no files") {
 			t.Errorf("%s: %v", text, err)
 		}
@@ -253,9 +240,9 @@ func TestWhatReplacesADamagedBackup(t *testing.T) {
 		"type `retry abc`":            func(a *backups.Archive) { a.Operation, a.Node = "export node", "10.0.0.13" },
 		"type `retry run1`":           func(a *backups.Archive) { a.Operation, a.File, a.Of = "db dump", "dump", "run1" },
 	} {
-		a := copied("abc", today)
+		a := opstest.ArchiveWithCopies("abc", opstest.Today)
 		change(&a)
-		_, v := tell(t, keeping("/mnt/nas", a), "backups verify abc", said{"archive-again": out("state=missing")})
+		_, v := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas", a), "backups verify abc", opstest.Outputs{"archive-again": opstest.Success("state=missing")})
 		if !strings.Contains(v.Next.Text, want) {
 			t.Errorf("want %q: %s %q", want, v.Summary, v.Next.Text)
 		}
@@ -280,8 +267,8 @@ func TestFindBackup(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			last := copied("new", today, "/one")
-			c := keeping("/mnt/nas", copied("old", today.AddDate(0, 0, -1), "/one"), last)
+			last := opstest.ArchiveWithCopies("new", today, "/one")
+			c := opstest.ClusterWithBackups("/mnt/nas", opstest.ArchiveWithCopies("old", today.AddDate(0, 0, -1), "/one"), last)
 			c.History.Backup = &last
 			var rs model.Results
 			for _, s := range archives.BackupProbes(c) {
@@ -307,8 +294,8 @@ func TestFindBackup(t *testing.T) {
 // checks hadn't asked it.
 func TestABackupThatWasFoundIsSeen(t *testing.T) {
 	t.Parallel()
-	last := copied("new", time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC))
-	c := keeping("/mnt/nas", last)
+	last := opstest.ArchiveWithCopies("new", time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC))
+	c := opstest.ClusterWithBackups("/mnt/nas", last)
 	c.History.Backup = &last
 	c, _ = backup.WithReadings(model.Request{}, c, nil)
 	var rs model.Results

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
 
 func TestStoragePrepare(t *testing.T) {
@@ -13,29 +14,55 @@ func TestStoragePrepare(t *testing.T) {
 		ready = "size=107374182400\ndevice=ext4\nmounted=/mnt/data\nplace=2\nat=/mnt/data\nfstab=yes\n"
 		on    = "real=/mnt/data\nstate=writable\nmount=/mnt/data\ntype=ext4\noptions=rw,usrjquota=aquota.user,grpjquota=aquota.group\nquotas=on\nboot=/etc/init.d/setup_helion_lxc\nblock=yes\n"
 	)
-	good := said{"sudo": out(""), "device": out(empty), "quota": out("state=missing"), "storage": out("done=all"), "quota-enable": out("done=boot-script"),
-		"fstab-copy": out(""), "boot-script-copy": out(""), "device-after": out(ready), "quota-after": out(on)}
+	good := opstest.Outputs{"sudo": opstest.Success(""), "device": opstest.Success(empty), "quota": opstest.Success("state=missing"), "storage": opstest.Success("done=all"), "quota-enable": opstest.Success("done=boot-script"),
+		"fstab-copy": opstest.Success(""), "boot-script-copy": opstest.Success(""), "device-after": opstest.Success(ready), "quota-after": opstest.Success(on)}
 	const prepare = "storage prepare /mnt/data --device /dev/vdf --node 10.0.0.11"
-	found := func(old, now string) said { return good.with(said{"device": out(strings.Replace(empty, old, now, 1))}) }
-	tellAll(t, []telling{
-		{"good", prepare, testCluster(), good, "10.0.0.11$ alsbot-storage /mnt/data /dev/vdf empty k3v9t2 services\n", model.Succeeded, "the volume is mounted, now and after a reboot"},
-		{"a filesystem is there", prepare, testCluster(), found("device=empty", "device=ext4"), "it holds=ext4", model.Succeeded, ""},
-		{"ready", prepare, testCluster(), good.with(said{"device": out(ready), "quota": out(on)}), "nothing: the volume is mounted, now and after a reboot, and quotas are on", "", ""},
-		{"no device", "storage prepare /mnt/data --device /etc/passwd --node 10.0.0.11", testCluster(), good, "/etc/passwd isn't a device", "", ""},
-		{"the node's own", "storage prepare /var/lib/data --device /dev/vdf --node 10.0.0.11", testCluster(), good, "is part of the node's operating system", "", ""},
-		{"missing", prepare, testCluster(), good.with(said{"device": out("device=missing")}), "stop: there is no device /dev/vdf on 10.0.0.11", "", ""},
-		{"partitions", prepare, testCluster(), found("device=empty", "device=partitions"), "isn't empty: it holds partitions", "", ""},
-		{"LVM", prepare, testCluster(), found("device=empty", "device=LVM2_member"), "stop: /dev/vdf on 10.0.0.11 isn't empty: it holds LVM2_member", "", ""},
-		{"something", prepare, testCluster(), found("device=empty", "device=unknown data"), "it holds “unknown data”", "", ""},
-		{"nothing said", prepare, testCluster(), good.with(said{"device": failed(1, "")}), "stop: ", "", ""},
-		{"mounted elsewhere", prepare, testCluster(), found("mounted=", "mounted=/srv"), "stop: /dev/vdf is mounted at /srv", "", ""},
-		{"files in the way", prepare, testCluster(), found("place=missing", "place=3"), "isn't an empty directory", "", ""},
-		{"another filesystem there", prepare, testCluster(), found("place=missing", "place=other"), "isn't an empty directory", "", ""},
-		{"another line in fstab", prepare, testCluster(), found("fstab=", "fstab=other"), "has another line for /mnt/data or /dev/vdf", "", ""},
-		{"it stops", prepare, testCluster(), good.with(said{"storage": failed(1, "why=mounting /dev/vdf at /mnt/data"), "device-after": out(strings.Replace(ready, "mounted=/mnt/data", "mounted=", 1))}), "",
-			model.Failed, "Make the filesystem and mount it on 10.0.0.11: it ended with status 1: “mounting /dev/vdf at /mnt/data”"},
-		{"without quotas", prepare, testCluster(), good.with(said{"quota-after": out(strings.Replace(on, "quotas=on", "quotas=off", 1))}), "", model.Failed, "quotas of /mnt/data are off"},
-		{"unseen", prepare, testCluster(), good.with(said{"device-after": {Trouble: "unreachable"}}), "", model.Unconfirmed, "unconfirmed the volume is mounted, now and after a reboot/@10.0.0.11:"},
+	found := func(old, now string) opstest.Outputs {
+		return good.With(opstest.Outputs{"device": opstest.Success(strings.Replace(empty, old, now, 1))})
+	}
+	opstest.RunCases(t, []opstest.Case{
+		{Name: "good", Command: prepare, Cluster: opstest.Cluster(), Outputs: good,
+			Plan: "10.0.0.11$ alsbot-storage /mnt/data /dev/vdf empty k3v9t2 services\n", Outcome: model.Succeeded,
+			Summary: "the volume is mounted, now and after a reboot"},
+		{Name: "a filesystem is there", Command: prepare, Cluster: opstest.Cluster(), Outputs: found("device=empty", "device=ext4"),
+			Plan: "it holds=ext4", Outcome: model.Succeeded, Summary: ""},
+		{Name: "ready", Command: prepare, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"device": opstest.Success(ready), "quota": opstest.Success(on)}),
+			Plan:    "nothing: the volume is mounted, now and after a reboot, and quotas are on", Outcome: "", Summary: ""},
+		{Name: "no device", Command: "storage prepare /mnt/data --device /etc/passwd --node 10.0.0.11", Cluster: opstest.Cluster(),
+			Outputs: good, Plan: "/etc/passwd isn't a device", Outcome: "", Summary: ""},
+		{Name: "the node's own", Command: "storage prepare /var/lib/data --device /dev/vdf --node 10.0.0.11", Cluster: opstest.Cluster(),
+			Outputs: good, Plan: "is part of the node's operating system", Outcome: "", Summary: ""},
+		{Name: "missing", Command: prepare, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"device": opstest.Success("device=missing")}),
+			Plan:    "stop: there is no device /dev/vdf on 10.0.0.11", Outcome: "", Summary: ""},
+		{Name: "partitions", Command: prepare, Cluster: opstest.Cluster(), Outputs: found("device=empty", "device=partitions"),
+			Plan: "isn't empty: it holds partitions", Outcome: "", Summary: ""},
+		{Name: "LVM", Command: prepare, Cluster: opstest.Cluster(), Outputs: found("device=empty", "device=LVM2_member"),
+			Plan: "stop: /dev/vdf on 10.0.0.11 isn't empty: it holds LVM2_member", Outcome: "", Summary: ""},
+		{Name: "something", Command: prepare, Cluster: opstest.Cluster(), Outputs: found("device=empty", "device=unknown data"),
+			Plan: "it holds “unknown data”", Outcome: "", Summary: ""},
+		{Name: "nothing said", Command: prepare, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"device": opstest.Failure(1, "")}), Plan: "stop: ", Outcome: "", Summary: ""},
+		{Name: "mounted elsewhere", Command: prepare, Cluster: opstest.Cluster(), Outputs: found("mounted=", "mounted=/srv"),
+			Plan: "stop: /dev/vdf is mounted at /srv", Outcome: "", Summary: ""},
+		{Name: "files in the way", Command: prepare, Cluster: opstest.Cluster(), Outputs: found("place=missing", "place=3"),
+			Plan: "isn't an empty directory", Outcome: "", Summary: ""},
+		{Name: "another filesystem there", Command: prepare, Cluster: opstest.Cluster(), Outputs: found("place=missing", "place=other"),
+			Plan: "isn't an empty directory", Outcome: "", Summary: ""},
+		{Name: "another line in fstab", Command: prepare, Cluster: opstest.Cluster(), Outputs: found("fstab=", "fstab=other"),
+			Plan: "has another line for /mnt/data or /dev/vdf", Outcome: "", Summary: ""},
+		{Name: "it stops", Command: prepare, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"storage": opstest.Failure(1, "why=mounting /dev/vdf at /mnt/data"), "device-after": opstest.Success(strings.Replace(ready, "mounted=/mnt/data", "mounted=", 1))}),
+			Plan:    "",
+			Outcome: model.Failed,
+			Summary: "Make the filesystem and mount it on 10.0.0.11: it ended with status 1: “mounting /dev/vdf at /mnt/data”"},
+		{Name: "without quotas", Command: prepare, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"quota-after": opstest.Success(strings.Replace(on, "quotas=on", "quotas=off", 1))}),
+			Plan:    "", Outcome: model.Failed, Summary: "quotas of /mnt/data are off"},
+		{Name: "unseen", Command: prepare, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"device-after": {Trouble: "unreachable"}}), Plan: "", Outcome: model.Unconfirmed,
+			Summary: "unconfirmed the volume is mounted, now and after a reboot/@10.0.0.11:"},
 	})
 }
 
@@ -46,18 +73,36 @@ func TestSSHSetup(t *testing.T) {
 		none = host + "\n"
 		own  = host + key + "\nfingerprint=4096 SHA256:abc core (RSA)\n"
 	)
-	good := said{"ssh": out("bad= 10.0.0.12"), "keys": out(none), "keys@core": out(own), "accept": out(""), "known-hosts": out(""), "ssh-after": out("bad=")}
-	first := good.with(said{"keys@core": out(none), "core-key": out(""), "keys-after": out(own)})
-	tellAll(t, []telling{
-		{"good", "ssh setup", testCluster(), good, "10.0.0.12$ alsbot-accept \"" + key + " core-of-prod\"\n", model.Succeeded, "the core reaches every node"},
-		{"approvers see the key", "ssh setup", testCluster(), good, "the core's key=“4096 SHA256:abc core (RSA)”\nnodes=10.0.0.12\n", model.Succeeded, ""},
-		{"it has worked before", "ssh setup", testCluster(), good.with(said{"ssh": out("bad=")}), "nothing: the core reaches every node", "", ""},
-		{"no key yet", "ssh setup", testCluster(), first, "core$ alsbot-key core-of-prod\nthe core's key=", model.Succeeded, "the core has a key"},
-		{"no key afterwards", "ssh setup", testCluster(), first.with(said{"core-key": failed(1, "no room\n"), "keys-after": out(none)}), "", model.Failed, "no room"},
-		{"no host key", "ssh setup", testCluster(), good.with(said{"keys": out("own=\n")}), "stop: the host keys of 10.0.0.12 couldn't be read", "", ""},
-		{"a damaged key", "ssh setup", testCluster(), good.with(said{"keys@core": out(host + "ssh-rsa AAAA, 10.0.0.13\n")}), "stop: the public key of the core can't be read", "", ""},
-		{"it still fails", "ssh setup", testCluster(), good.with(said{"ssh-after": out("bad= 10.0.0.12")}), "", model.Failed, "the core can't reach 10.0.0.12 by SSH"},
-		{"another host key", "ssh setup", testCluster(), good.with(said{"known-hosts": failed(1, "why=the core knows another one")}), "", model.Failed, "the core knows another one"},
-		{"unseen", "ssh setup", testCluster(), good.with(said{"ssh-after": {Trouble: "unreachable"}}), "", model.Unconfirmed, "unconfirmed the core reaches every node"},
+	good := opstest.Outputs{"ssh": opstest.Success("bad= 10.0.0.12"), "keys": opstest.Success(none), "keys@core": opstest.Success(own), "accept": opstest.Success(""), "known-hosts": opstest.Success(""), "ssh-after": opstest.Success("bad=")}
+	first := good.With(opstest.Outputs{"keys@core": opstest.Success(none), "core-key": opstest.Success(""), "keys-after": opstest.Success(own)})
+	opstest.RunCases(t, []opstest.Case{
+		{Name: "good", Command: "ssh setup", Cluster: opstest.Cluster(), Outputs: good,
+			Plan: "10.0.0.12$ alsbot-accept \"" + key + " core-of-prod\"\n", Outcome: model.Succeeded,
+			Summary: "the core reaches every node"},
+		{Name: "approvers see the key", Command: "ssh setup", Cluster: opstest.Cluster(), Outputs: good,
+			Plan: "the core's key=“4096 SHA256:abc core (RSA)”\nnodes=10.0.0.12\n", Outcome: model.Succeeded, Summary: ""},
+		{Name: "it has worked before", Command: "ssh setup", Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"ssh": opstest.Success("bad=")}), Plan: "nothing: the core reaches every node", Outcome: "",
+			Summary: ""},
+		{Name: "no key yet", Command: "ssh setup", Cluster: opstest.Cluster(), Outputs: first,
+			Plan: "core$ alsbot-key core-of-prod\nthe core's key=", Outcome: model.Succeeded, Summary: "the core has a key"},
+		{Name: "no key afterwards", Command: "ssh setup", Cluster: opstest.Cluster(),
+			Outputs: first.With(opstest.Outputs{"core-key": opstest.Failure(1, "no room\n"), "keys-after": opstest.Success(none)}),
+			Plan:    "", Outcome: model.Failed, Summary: "no room"},
+		{Name: "no host key", Command: "ssh setup", Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"keys": opstest.Success("own=\n")}),
+			Plan:    "stop: the host keys of 10.0.0.12 couldn't be read", Outcome: "", Summary: ""},
+		{Name: "a damaged key", Command: "ssh setup", Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"keys@core": opstest.Success(host + "ssh-rsa AAAA, 10.0.0.13\n")}),
+			Plan:    "stop: the public key of the core can't be read", Outcome: "", Summary: ""},
+		{Name: "it still fails", Command: "ssh setup", Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"ssh-after": opstest.Success("bad= 10.0.0.12")}), Plan: "", Outcome: model.Failed,
+			Summary: "the core can't reach 10.0.0.12 by SSH"},
+		{Name: "another host key", Command: "ssh setup", Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"known-hosts": opstest.Failure(1, "why=the core knows another one")}), Plan: "",
+			Outcome: model.Failed, Summary: "the core knows another one"},
+		{Name: "unseen", Command: "ssh setup", Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"ssh-after": {Trouble: "unreachable"}}), Plan: "", Outcome: model.Unconfirmed,
+			Summary: "unconfirmed the core reaches every node"},
 	})
 }

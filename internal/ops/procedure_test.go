@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/ops/procedure"
 	"alsbot/internal/ops/verdicts"
 )
@@ -137,7 +138,7 @@ func TestATolerableFailureIsTold(t *testing.T) {
 			Steps: []model.Task{{Name: "drain", On: model.Core, Run: []string{"drain"}, Tolerate: true}, {Name: "tidy", On: model.Core, Run: []string{"tidy"}}}}.Operation()
 		req := model.Request{Operation: op.Name}
 		plan, err := op.Plan(req, dumpCluster, nil)
-		must(t, err)
+		opstest.Must(t, err)
 		rs := model.Results{plan.Steps[0].Result(), plan.Steps[1].Result()}
 		rs[0].Exit = 5
 		for _, s := range plan.Verify {

@@ -9,35 +9,28 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
-
-// stand puts a command before the machine's own that notes its arguments and
-// ends with a status.
-func stand(t *testing.T, dir, name string, status string) {
-	t.Helper()
-	text := "#!/bin/sh\necho " + name + " \"$@\" >>" + dir + "/notes\nexit " + status + "\n"
-	must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700))
-}
 
 func TestQuotaScript(t *testing.T) {
 	boot := "#!/bin/bash\n# boot\nif [[ -f /x ]]; then\n  exit 1\nfi\necho done\nexit 0\n"
-	for name, shell := range shells(t) {
+	for name, shell := range opstest.Shells(t) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			for _, cmd := range []string{"mount", "quotacheck", "quotaon"} {
-				stand(t, dir, cmd, "0")
+				opstest.FakeCommand(t, dir, cmd, "0")
 			}
-			must(t, os.WriteFile(filepath.Join(dir, "findmnt"), []byte("#!/bin/sh\ncase $* in *SOURCE*) echo /dev/x ;; *) echo rw ;; esac\n"), 0o700))
-			must(t, os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\nshift\nexec \"$@\"\n"), 0o700))
+			opstest.Must(t, os.WriteFile(filepath.Join(dir, "findmnt"), []byte("#!/bin/sh\ncase $* in *SOURCE*) echo /dev/x ;; *) echo rw ;; esac\n"), 0o700))
+			opstest.Must(t, os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\nshift\nexec \"$@\"\n"), 0o700))
 			t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 			file, old := filepath.Join(dir, "setup_helion_lxc"), filepath.Join(dir, "setup_helion_lxc.before-k3v9t2")
-			must(t, errors.Join(os.WriteFile(file, []byte(boot), 0o755), os.Chmod(file, 0o755))) // whatever the umask
+			opstest.Must(t, errors.Join(os.WriteFile(file, []byte(boot), 0o755), os.Chmod(file, 0o755))) // whatever the umask
 			step := quotaStep(t, dir, dir)
-			if r := run(t, shell, step); r.Exit != 0 || !strings.Contains(string(r.Output), "done=boot-script\n") {
+			if r := opstest.RunScript(t, shell, step); r.Exit != 0 || !strings.Contains(string(r.Output), "done=boot-script\n") {
 				t.Fatalf("status %d:\n%s", r.Exit, r.Output)
 			}
 			once, err := os.ReadFile(file)
-			must(t, err)
+			opstest.Must(t, err)
 			if kept, err := os.ReadFile(old); err != nil || string(kept) != boot {
 				t.Errorf("the previous version is not kept: %v", err)
 			}
@@ -47,7 +40,7 @@ func TestQuotaScript(t *testing.T) {
 			if out, err := exec.Command("bash", "-n", file).CombinedOutput(); err != nil {
 				t.Errorf("no script any more: %s", out)
 			}
-			if r := run(t, shell, step); r.Exit != 0 || !strings.Contains(string(r.Output), "had-it") {
+			if r := opstest.RunScript(t, shell, step); r.Exit != 0 || !strings.Contains(string(r.Output), "had-it") {
 				t.Errorf("again: status %d:\n%s", r.Exit, r.Output)
 			}
 			if twice, err := os.ReadFile(file); err != nil || string(twice) != string(once) {
@@ -55,18 +48,18 @@ func TestQuotaScript(t *testing.T) {
 			}
 			// a block for another filesystem with a longer name, a comment, and half a block do not count
 			other := quotaStep(t, dir+"/deeper", dir)
-			if r := run(t, shell, other); r.Exit != 0 || !strings.Contains(string(r.Output), "done=boot-script\n") {
+			if r := opstest.RunScript(t, shell, other); r.Exit != 0 || !strings.Contains(string(r.Output), "done=boot-script\n") {
 				t.Errorf("another filesystem: status %d:\n%s", r.Exit, r.Output)
 			}
-			must(t, os.WriteFile(file, []byte("#!/bin/bash\n#  mount -o remount,usrjquota=x "+dir+"\nquotaon -v "+dir+"\n"), 0o755))
-			if r := run(t, shell, step); !strings.Contains(string(r.Output), "done=boot-script\n") {
+			opstest.Must(t, os.WriteFile(file, []byte("#!/bin/bash\n#  mount -o remount,usrjquota=x "+dir+"\nquotaon -v "+dir+"\n"), 0o755))
+			if r := opstest.RunScript(t, shell, step); !strings.Contains(string(r.Output), "done=boot-script\n") {
 				t.Errorf("half a block: status %d:\n%s", r.Exit, r.Output)
 			}
 			// if quotas are on, only the boot script is changed: quotacheck would refuse
-			must(t, os.WriteFile(file, []byte(boot), 0o755))
-			must(t, os.WriteFile(filepath.Join(dir, "quotaon"), []byte("#!/bin/sh\necho \"group quota on $2 (/dev/x) is on\"\necho \"user quota on $2 (/dev/x) is on\"\n"), 0o700))
-			must(t, os.Remove(filepath.Join(dir, "notes")))
-			if r := run(t, shell, step); r.Exit != 0 || string(r.Output) != "done=had-been-on\ndone=boot-script\n" {
+			opstest.Must(t, os.WriteFile(file, []byte(boot), 0o755))
+			opstest.Must(t, os.WriteFile(filepath.Join(dir, "quotaon"), []byte("#!/bin/sh\necho \"group quota on $2 (/dev/x) is on\"\necho \"user quota on $2 (/dev/x) is on\"\n"), 0o700))
+			opstest.Must(t, os.Remove(filepath.Join(dir, "notes")))
+			if r := opstest.RunScript(t, shell, step); r.Exit != 0 || string(r.Output) != "done=had-been-on\ndone=boot-script\n" {
 				t.Errorf("on already: status %d:\n%s", r.Exit, r.Output)
 			}
 			if _, err := os.Stat(filepath.Join(dir, "notes")); err == nil {
@@ -78,12 +71,12 @@ func TestQuotaScript(t *testing.T) {
 			if left, _ := filepath.Glob(file + ".alsbot"); len(left) > 0 {
 				t.Errorf("left behind: %v", left)
 			}
-			stand(t, dir, "quotaon", "0")
-			stand(t, dir, "quotacheck", "1")
+			opstest.FakeCommand(t, dir, "quotaon", "0")
+			opstest.FakeCommand(t, dir, "quotacheck", "1")
 			_ = os.Remove(filepath.Join(dir, "notes"))
-			r := run(t, shell, step)
+			r := opstest.RunScript(t, shell, step)
 			notes, err := os.ReadFile(filepath.Join(dir, "notes"))
-			must(t, err)
+			opstest.Must(t, err)
 			if r.Exit == 0 || !strings.Contains(string(r.Output), "why=checking the quotas") || strings.Contains(string(notes), "quotaon -v") {
 				t.Errorf("after a failed quotacheck: status %d\n%s%s", r.Exit, r.Output, notes)
 			}
@@ -94,10 +87,10 @@ func TestQuotaScript(t *testing.T) {
 // quotaStep returns the step of `quota enable`, with paths of the test.
 func quotaStep(t *testing.T, mount, boot string) model.Step {
 	t.Helper()
-	req, op := asked(t, "quota enable /mnt/containers --node 10.0.0.12")
+	req, op := opstest.Parse(t, "quota enable /mnt/containers --node 10.0.0.12")
 	seen := "state=writable\nmount=" + mount + "\ntype=ext4\noptions=rw\nquotas=off\n"
-	plan, err := op.Plan(req, testCluster(), model.Results{{Key: "quota", Node: "10.0.0.12", Output: []byte(seen)}, {Key: "sudo", Node: "10.0.0.12"}})
-	must(t, err)
+	plan, err := op.Plan(req, opstest.Cluster(), model.Results{{Key: "quota", Node: "10.0.0.12", Output: []byte(seen)}, {Key: "sudo", Node: "10.0.0.12"}})
+	opstest.Must(t, err)
 	step := plan.Steps[0]
 	step.Argv[2] = strings.ReplaceAll(step.Argv[2], "/etc/init.d", boot)
 	return step
@@ -105,17 +98,17 @@ func quotaStep(t *testing.T, mount, boot string) model.Step {
 
 func TestSSHScript(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte("#!/bin/sh\ncase \"$*\" in *10.0.0.13*) exit 255 ;; *10.0.0.12*) echo 'ssh: connect to host 10.0.0.12 port 22: No route to host' >&2; exit 255 ;; esac\n"), 0o700))
+	opstest.Must(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte("#!/bin/sh\ncase \"$*\" in *10.0.0.13*) exit 255 ;; *10.0.0.12*) echo 'ssh: connect to host 10.0.0.12 port 22: No route to host' >&2; exit 255 ;; esac\n"), 0o700))
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	req, op := asked(t, "upgrade cluster")
-	steps, err := op.Checks(req, testCluster())
-	must(t, err)
-	for name, shell := range shells(t) {
+	req, op := opstest.Parse(t, "upgrade cluster")
+	steps, err := op.Checks(req, opstest.Cluster())
+	opstest.Must(t, err)
+	for name, shell := range opstest.Shells(t) {
 		for _, s := range steps {
 			if s.Key != "ssh" {
 				continue
 			}
-			if r := run(t, shell, s); string(r.Output) != "bad= 10.0.0.12 10.0.0.13\ndown= 10.0.0.12\n" {
+			if r := opstest.RunScript(t, shell, s); string(r.Output) != "bad= 10.0.0.12 10.0.0.13\ndown= 10.0.0.12\n" {
 				t.Errorf("%s: %q", name, r.Output)
 			}
 		}

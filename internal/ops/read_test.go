@@ -6,6 +6,7 @@ import (
 
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/planning/probe"
 	"alsbot/sim/katotest"
 )
@@ -13,13 +14,13 @@ import (
 func FuzzReaders(f *testing.F) {
 	for _, s := range []string{katotest.PatchesA, katotest.PatchesB, katotest.PatchesC, katotest.PatchesJ, katotest.StatusText, "10.0.0.10 base, dea\n", `{"nodes":{"10.0.0.10":{"roles":["a"]}}}`, "! 'true'", "3.4.2", "READY", "x [y/N]",
 		`{"10.0.0.10":{"base":{"state":"RUNNING"}}}`, "\x1b[31mx\r\n", "10.0.0.11  in progress (retire)\n", `[info] (1) INVOKE-ADMIN-ACTION {"command": "kato start","status": "succeeded"}`, "- a\n",
-		idle + " 4712 ruby /home/helion/bin/kato data export --cluster /x.tgz\n"} {
+		opstest.IdleProcesses + " 4712 ruby /home/helion/bin/kato data export --cluster /x.tgz\n"} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, out []byte) {
 		if list, err := kato.ReadPatches(out); err == nil {
 			for _, p := range list.Patches {
-				checkText(t, p.Name+p.Description+p.Severity+strings.Join(p.Roles, "")+strings.Join(p.MissingOn, ""))
+				opstest.CheckPrintable(t, p.Name+p.Description+p.Severity+strings.Join(p.Roles, "")+strings.Join(p.MissingOn, ""))
 			}
 		}
 		if nodes, err := kato.ReadNodes(out); err == nil && len(nodes) == 0 {
@@ -30,29 +31,29 @@ func FuzzReaders(f *testing.F) {
 		}
 		if s, err := kato.ReadProcesses(out); err == nil {
 			for node := range s {
-				checkText(t, node+strings.Join(s.Roles(node), ""))
+				opstest.CheckPrintable(t, node+strings.Join(s.Roles(node), ""))
 			}
 		}
 		if v, err := kato.ReadVersion(out); err == nil && v == "" {
 			t.Fatal("no version and no error")
 		}
 		if text, ok := kato.Prompt(out); ok {
-			checkText(t, text)
+			opstest.CheckPrintable(t, text)
 		}
 		if nodes, err := kato.ReadUpgrade(out); err == nil {
 			for _, n := range nodes {
-				checkText(t, n.Node+n.State+n.Stage+n.From+n.To)
+				opstest.CheckPrintable(t, n.Node+n.State+n.Stage+n.From+n.To)
 			}
 		}
 		history, _ := kato.ReadHistory(out)
 		for _, a := range history {
-			checkText(t, a.When+a.Node+a.Command+a.Status)
+			opstest.CheckPrintable(t, a.When+a.Node+a.Command+a.Status)
 		}
 		in, _ := kato.ReadImport(out)
-		checkText(t, strings.Join(in.Done, "")+strings.Join(in.Failed, "")+strings.Join(in.Redeployed, "")+strings.Join(in.Lost, ""))
+		opstest.CheckPrintable(t, strings.Join(in.Done, "")+strings.Join(in.Failed, "")+strings.Join(in.Redeployed, "")+strings.Join(in.Lost, ""))
 		if jobs, err := kato.ReadJobs(out); err == nil {
 			for _, j := range jobs {
-				checkText(t, j.Command)
+				opstest.CheckPrintable(t, j.Command)
 				if j.PID <= 0 || j.Command == "" {
 					t.Fatalf("job %+v", j)
 				}
@@ -62,17 +63,7 @@ func FuzzReaders(f *testing.F) {
 		_, _ = kato.ReadBool(out)
 		_, _, _, findings := probe.ReadSurvey(model.Results{{Key: "version", Output: out}, {Key: "nodes", Output: out}}, "")
 		for _, f := range findings {
-			checkText(t, f.Text)
+			opstest.CheckPrintable(t, f.Text)
 		}
 	})
-}
-
-// checkText fails on characters that must not reach a person.
-func checkText(t *testing.T, s string) {
-	t.Helper()
-	for _, r := range s {
-		if r < ' ' || r == 0x7f || r == '\u200b' || r == '\u202e' {
-			t.Fatalf("%q contains U+%04X", s, r)
-		}
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
 
 // kato's tests count only if each is read, and the status fits what they say.
@@ -28,7 +29,7 @@ func TestInspectIsWholeOrAnError(t *testing.T) {
 		{"a reason below a test that passed", model.Result{Output: []byte(passed + "    only 3 MB free\n2 tests run, 0 failed\n")}, model.Failed, false},
 		{"another count", model.Result{Output: []byte(passed + "3 tests run, 0 failed\n")}, model.Failed, false},
 	} {
-		_, v := tell(t, testCluster(), "inspect", said{"kato:inspect": tt.r})
+		_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "inspect", opstest.Outputs{"kato:inspect": tt.r})
 		if v.Outcome != tt.outcome || v.Concern != tt.concern {
 			t.Errorf("%s: %s, %t: %s", tt.name, v.Outcome, v.Concern, v.Summary)
 		}
@@ -39,7 +40,7 @@ func TestInspectIsWholeOrAnError(t *testing.T) {
 func TestHistoryReport(t *testing.T) {
 	entry := `{"time":"2026-11-23T04:00:00+01:00","node":"10.0.0.10","command":"kato start","status":"succeeded"}`
 	for n, want := range map[int]string{50: "50 actions.", 51: "The last 50 of 51 actions."} {
-		_, v := tell(t, testCluster(), "history", said{"kato:history": out("[" + strings.Repeat(entry+",", n-1) + strings.Replace(entry, "2026-11-23T04:00:00+01:00", "today", 1) + "]\n")})
+		_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "history", opstest.Outputs{"kato:history": opstest.Success("[" + strings.Repeat(entry+",", n-1) + strings.Replace(entry, "2026-11-23T04:00:00+01:00", "today", 1) + "]\n")})
 		if v.Outcome != model.Succeeded || v.Whole != (n == 50) || v.Summary != want || strings.Count(v.Report, "2026-11-23 03:00:00 UTC") != 49 || strings.Count(v.Report, "today") != 1 {
 			t.Errorf("%d: %t: %s\n%s", n, v.Whole, v.Summary, v.Report)
 		}
@@ -52,7 +53,7 @@ func TestHistoryReportHasTheNewest(t *testing.T) {
 	for i := range 60 {
 		entries = append(entries, fmt.Sprintf(`{"time":"2026-11-23T04:%02d:00Z","node":"10.0.0.10","command":"kato start","status":"succeeded"}`, 59-i))
 	}
-	_, v := tell(t, testCluster(), "history", said{"kato:history": out("[" + strings.Join(entries, ",") + "]\n")})
+	_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "history", opstest.Outputs{"kato:history": opstest.Success("[" + strings.Join(entries, ",") + "]\n")})
 	if !strings.Contains(v.Report, "04:59:00") || strings.Contains(v.Report, "04:00:00") {
 		t.Errorf("%s\n%s", v.Summary, v.Report)
 	}

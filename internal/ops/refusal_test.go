@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/opstest"
 )
 
 func TestRefusals(t *testing.T) {
@@ -93,7 +94,7 @@ func TestRefusals(t *testing.T) {
 		if !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%q:\n got %s\nwant %s", tt.text, err, tt.want)
 		}
-		checkAdvice(t, r.Next)
+		opstest.CheckAdvice(t, r.Next)
 		if r.Next.Text == "" {
 			t.Errorf("%q: %s: does not say what to do next", tt.text, err)
 		}

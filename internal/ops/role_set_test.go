@@ -5,56 +5,90 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
 
 func TestRoleAdd(t *testing.T) {
-	added := strings.Replace(nodeList, "10.0.0.12 base dea", "10.0.0.12 base dea router", 1)
-	runs := strings.Replace(running, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n", "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n  router RUNNING\n", 1)
-	good := said{"jobs": out(idle), "roles": out(running), "role-set": out(""), "nodes-after": out(added), "roles-after": out(runs)}
+	added := strings.Replace(opstest.NodeList, "10.0.0.12 base dea", "10.0.0.12 base dea router", 1)
+	runs := strings.Replace(opstest.AllRunning, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n", "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n  router RUNNING\n", 1)
+	good := opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning), "role-set": opstest.Success(""), "nodes-after": opstest.Success(added), "roles-after": opstest.Success(runs)}
 	const add = "role add router --node 10.0.0.12"
-	tellAll(t, []telling{
-		{"good", add, testCluster(), good, "core$ kato role add router --node 10.0.0.12\nroles=router on 10.0.0.12", model.Succeeded, "Added: router on 10.0.0.12"},
-		{"there already", "role add dea --node 10.0.0.12", testCluster(), good, "nothing: 10.0.0.12 already has dea", "", ""},
-		{"no node", "role add router", testCluster(), good, "the cluster has 4 nodes", "", ""},
-		{"a typo", "role add rooter --node 10.0.0.12", testCluster(), good, "warn: alsbot doesn't know the role rooter. Did you mean router?", model.Failed, "roles/@10.0.0.12"},
-		{"a second core", "role add microcloud --node 10.0.0.12", testCluster(), good, "stop: a cluster has one core, 10.0.0.10, and only that has the role primary. Leave it out", "", ""},
-		{"a lie", add, testCluster(), good.with(said{"nodes-after": out(nodeList)}), "", model.Failed, "roles/@10.0.0.12"},
-		{"another one is lost", add, testCluster(), good.with(said{"nodes-after": out(strings.Replace(added, "10.0.0.13 base dea", "10.0.0.13 base", 1))}), "", model.Succeeded,
-			"roles on 10.0.0.13 is base, was base, dea"},
-		{"a group that an administrator defined", "role add web --node 10.0.0.12", testCluster(), good, "warn: alsbot doesn't know the role web", model.Failed, "roles/@10.0.0.12"},
-		{"it doesn't start", add, testCluster(), good.with(said{"roles-after": out(strings.Replace(runs, "router RUNNING\nNode 10.0.0.13", "router FATAL\nNode 10.0.0.13", 1))}), "", model.Failed, "Added: router on 10.0.0.12"},
-		{"unseen", add, testCluster(), good.with(said{"nodes-after": failed(1, "boom\n")}), "", model.Unconfirmed, "Not confirmed"},
-		{"half a list", add, testCluster(), good.with(said{"nodes-after": out("10.0.0.10 base\n")}), "", model.Unconfirmed, "roles/@10.0.0.12"},
+	opstest.RunCases(t, []opstest.Case{
+		{Name: "good", Command: add, Cluster: opstest.Cluster(), Outputs: good,
+			Plan: "core$ kato role add router --node 10.0.0.12\nroles=router on 10.0.0.12", Outcome: model.Succeeded,
+			Summary: "Added: router on 10.0.0.12"},
+		{Name: "there already", Command: "role add dea --node 10.0.0.12", Cluster: opstest.Cluster(), Outputs: good,
+			Plan: "nothing: 10.0.0.12 already has dea", Outcome: "", Summary: ""},
+		{Name: "no node", Command: "role add router", Cluster: opstest.Cluster(), Outputs: good, Plan: "the cluster has 4 nodes",
+			Outcome: "", Summary: ""},
+		{Name: "a typo", Command: "role add rooter --node 10.0.0.12", Cluster: opstest.Cluster(), Outputs: good,
+			Plan: "warn: alsbot doesn't know the role rooter. Did you mean router?", Outcome: model.Failed, Summary: "roles/@10.0.0.12"},
+		{Name: "a second core", Command: "role add microcloud --node 10.0.0.12", Cluster: opstest.Cluster(), Outputs: good,
+			Plan: "stop: a cluster has one core, 10.0.0.10, and only that has the role primary. Leave it out", Outcome: "", Summary: ""},
+		{Name: "a lie", Command: add, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"nodes-after": opstest.Success(opstest.NodeList)}), Plan: "", Outcome: model.Failed,
+			Summary: "roles/@10.0.0.12"},
+		{Name: "another one is lost", Command: add, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"nodes-after": opstest.Success(strings.Replace(added, "10.0.0.13 base dea", "10.0.0.13 base", 1))}),
+			Plan:    "", Outcome: model.Succeeded,
+			Summary: "roles on 10.0.0.13 is base, was base, dea"},
+		{Name: "a group that an administrator defined", Command: "role add web --node 10.0.0.12", Cluster: opstest.Cluster(),
+			Outputs: good, Plan: "warn: alsbot doesn't know the role web", Outcome: model.Failed, Summary: "roles/@10.0.0.12"},
+		{Name: "it doesn't start", Command: add, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Success(strings.Replace(runs, "router RUNNING\nNode 10.0.0.13", "router FATAL\nNode 10.0.0.13", 1))}),
+			Plan:    "", Outcome: model.Failed, Summary: "Added: router on 10.0.0.12"},
+		{Name: "unseen", Command: add, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"nodes-after": opstest.Failure(1, "boom\n")}), Plan: "", Outcome: model.Unconfirmed,
+			Summary: "Not confirmed"},
+		{Name: "half a list", Command: add, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"nodes-after": opstest.Success("10.0.0.10 base\n")}), Plan: "", Outcome: model.Unconfirmed,
+			Summary: "roles/@10.0.0.12"},
 	})
 }
 
 func TestRoleRemove(t *testing.T) {
-	removed := strings.Replace(nodeList, "10.0.0.12 base dea", "10.0.0.12 base", 1)
-	stopped := strings.Replace(running, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n", "Node 10.0.0.12\n  base RUNNING\n", 1)
-	good := said{"jobs": out(idle), "roles": out(running), "role-set": out(""), "nodes-after": out(removed), "roles-after": out(stopped)}
+	removed := strings.Replace(opstest.NodeList, "10.0.0.12 base dea", "10.0.0.12 base", 1)
+	stopped := strings.Replace(opstest.AllRunning, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n", "Node 10.0.0.12\n  base RUNNING\n", 1)
+	good := opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning), "role-set": opstest.Success(""), "nodes-after": opstest.Success(removed), "roles-after": opstest.Success(stopped)}
 	const remove = "role remove dea --node 10.0.0.12"
-	two := testCluster()
+	two := opstest.Cluster()
 	two.Nodes[3].Roles = append(two.Nodes[3].Roles, "router")
-	twoMySQL := testCluster()
+	twoMySQL := opstest.Cluster()
 	twoMySQL.Nodes[3].Roles = append(twoMySQL.Nodes[3].Roles, "mysql")
-	unread := testCluster()
+	unread := opstest.Cluster()
 	unread.Nodes[3].Roles = nil // its line in kato's list is damaged, and the status has it
-	tellAll(t, []telling{
-		{"good", remove, testCluster(), good, "warn: dea stops: apps there go down", model.Succeeded, "Removed: dea on 10.0.0.12."},
-		{"the status knows another one", remove, unread, good, "warn: dea stops: apps there go down", model.Succeeded, ""},
-		{"the last one", "role remove mysql --node 10.0.0.11", testCluster(), good.with(said{"nodes-after": out(strings.Replace(nodeList, " mysql", "", 1)), "roles-after": out(strings.Replace(running, "  mysql RUNNING\n", "", 1))}),
-			"warn: mysql stops: apps can't reach MySQL", model.Succeeded, "Removed: mysql on 10.0.0.11."},
-		{"the last one that runs", remove, testCluster(), good.with(said{"roles": out(strings.Replace(running, "Node 10.0.0.13\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.13\n  base RUNNING\n  dea FATAL", 1))}),
-			"warn: dea stops: all apps are down", model.Succeeded, ""},
-		{"the one with the data", "role remove mysql --node 10.0.0.11", twoMySQL, good.with(said{"roles": out(strings.Replace(running, "Node 10.0.0.13\n", "Node 10.0.0.13\n  mysql RUNNING\n", 1))}),
-			"warn: the data that mysql has on this node doesn't move to the others", model.Failed, ""},
-		{"not there", "role remove mysql --node 10.0.0.12", testCluster(), good, "nothing: 10.0.0.12 doesn't have mysql", "", ""},
-		{"the core's, which another node has too", "role remove router --node 10.0.0.10", two, good.with(said{"roles": out(strings.Replace(running, "Node 10.0.0.13\n", "Node 10.0.0.13\n  router RUNNING\n", 1)), "nodes-after": out(strings.Replace(nodeList, " router", "", 1)), "roles-after": out(strings.Replace(running, "  router RUNNING\n", "", 1))}),
-			"warn: the core needs the role router, even if other nodes have it", model.Succeeded, ""},
-		{"base", "role remove base --node 10.0.0.12", testCluster(), good, "stop: a node can't lose the role base", "", ""},
-		{"a lie", remove, testCluster(), good.with(said{"nodes-after": out(nodeList)}), "", model.Waiting, "roles/@10.0.0.12"},
-		{"it runs on", remove, testCluster(), good.with(said{"roles-after": out(running)}), "", model.Waiting, "Removed: dea on 10.0.0.12"},
-		{"listed as stopped", remove, testCluster(), good.with(said{"roles-after": out(strings.Replace(running, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.12\n  base RUNNING\n  dea STOPPED", 1))}), "", model.Succeeded, "Removed: dea on 10.0.0.12."},
-		{"no status", remove, testCluster(), good.with(said{"roles-after": failed(1, "boom\n")}), "", model.Unconfirmed, "Removed: dea on 10.0.0.12"},
+	opstest.RunCases(t, []opstest.Case{
+		{Name: "good", Command: remove, Cluster: opstest.Cluster(), Outputs: good, Plan: "warn: dea stops: apps there go down",
+			Outcome: model.Succeeded, Summary: "Removed: dea on 10.0.0.12."},
+		{Name: "the status knows another one", Command: remove, Cluster: unread, Outputs: good,
+			Plan: "warn: dea stops: apps there go down", Outcome: model.Succeeded, Summary: ""},
+		{Name: "the last one", Command: "role remove mysql --node 10.0.0.11", Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"nodes-after": opstest.Success(strings.Replace(opstest.NodeList, " mysql", "", 1)), "roles-after": opstest.Success(strings.Replace(opstest.AllRunning, "  mysql RUNNING\n", "", 1))}),
+			Plan:    "warn: mysql stops: apps can't reach MySQL", Outcome: model.Succeeded, Summary: "Removed: mysql on 10.0.0.11."},
+		{Name: "the last one that runs", Command: remove, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"roles": opstest.Success(strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.13\n  base RUNNING\n  dea FATAL", 1))}),
+			Plan:    "warn: dea stops: all apps are down", Outcome: model.Succeeded, Summary: ""},
+		{Name: "the one with the data", Command: "role remove mysql --node 10.0.0.11", Cluster: twoMySQL,
+			Outputs: good.With(opstest.Outputs{"roles": opstest.Success(strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n", "Node 10.0.0.13\n  mysql RUNNING\n", 1))}),
+			Plan:    "warn: the data that mysql has on this node doesn't move to the others", Outcome: model.Failed, Summary: ""},
+		{Name: "not there", Command: "role remove mysql --node 10.0.0.12", Cluster: opstest.Cluster(), Outputs: good,
+			Plan: "nothing: 10.0.0.12 doesn't have mysql", Outcome: "", Summary: ""},
+		{Name: "the core's, which another node has too", Command: "role remove router --node 10.0.0.10", Cluster: two,
+			Outputs: good.With(opstest.Outputs{"roles": opstest.Success(strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n", "Node 10.0.0.13\n  router RUNNING\n", 1)), "nodes-after": opstest.Success(strings.Replace(opstest.NodeList, " router", "", 1)), "roles-after": opstest.Success(strings.Replace(opstest.AllRunning, "  router RUNNING\n", "", 1))}),
+			Plan:    "warn: the core needs the role router, even if other nodes have it", Outcome: model.Succeeded, Summary: ""},
+		{Name: "base", Command: "role remove base --node 10.0.0.12", Cluster: opstest.Cluster(), Outputs: good,
+			Plan: "stop: a node can't lose the role base", Outcome: "", Summary: ""},
+		{Name: "a lie", Command: remove, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"nodes-after": opstest.Success(opstest.NodeList)}), Plan: "", Outcome: model.Waiting,
+			Summary: "roles/@10.0.0.12"},
+		{Name: "it runs on", Command: remove, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Success(opstest.AllRunning)}), Plan: "", Outcome: model.Waiting,
+			Summary: "Removed: dea on 10.0.0.12"},
+		{Name: "listed as stopped", Command: remove, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Success(strings.Replace(opstest.AllRunning, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.12\n  base RUNNING\n  dea STOPPED", 1))}),
+			Plan:    "", Outcome: model.Succeeded, Summary: "Removed: dea on 10.0.0.12."},
+		{Name: "no status", Command: remove, Cluster: opstest.Cluster(),
+			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Failure(1, "boom\n")}), Plan: "", Outcome: model.Unconfirmed,
+			Summary: "Removed: dea on 10.0.0.12"},
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/planning/probe"
 )
 
@@ -29,7 +30,7 @@ func TestStatusIsHeldAgainstTheNodes(t *testing.T) {
 		{"both nodes", two, both, model.Succeeded, false, "All 3 roles on 2 nodes are running."},
 		{"no list of nodes", "", both, model.Failed, false, "alsbot couldn't check whether these are all nodes"},
 	} {
-		_, v := tell(t, testCluster(), "status", said{"nodes": out(tt.nodes), "roles": out(tt.status)})
+		_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "status", opstest.Outputs{"nodes": opstest.Success(tt.nodes), "roles": opstest.Success(tt.status)})
 		if v.Outcome != tt.outcome || v.Concern != tt.concern || !strings.Contains(v.Summary, tt.summary) {
 			t.Errorf("%s: %s, %t: %s", tt.name, v.Outcome, v.Concern, v.Summary)
 		}
@@ -43,18 +44,18 @@ func TestFallen(t *testing.T) {
 		text, status, want string
 		exit               int
 	}{
-		{"restart dea", running, "", 0},
-		{"restart dea", strings.Replace(running, "dea RUNNING", "dea FATAL", 1), "dea on 10.0.0.12 is FATAL", 0},
-		{"restart dea", strings.Replace(running, "dea RUNNING", "dea STARTING", 1), "", 0},
-		{"restart dea", strings.Replace(running, "router RUNNING", "router FATAL", 1), "", 0},
-		{"restart dea", strings.Replace(running, "dea RUNNING", "dea FATAL", 1), "", 1},
-		{"stop dea", strings.Replace(running, "dea RUNNING", "dea STOPPED", 1), "", 0},
-		{"restart router", strings.NewReplacer("10.0.0.10", "127.0.0.1", "router RUNNING", "router FATAL").Replace(running), "router on 10.0.0.10 is FATAL", 0}, // another name of the core
+		{"restart dea", opstest.AllRunning, "", 0},
+		{"restart dea", strings.Replace(opstest.AllRunning, "dea RUNNING", "dea FATAL", 1), "dea on 10.0.0.12 is FATAL", 0},
+		{"restart dea", strings.Replace(opstest.AllRunning, "dea RUNNING", "dea STARTING", 1), "", 0},
+		{"restart dea", strings.Replace(opstest.AllRunning, "router RUNNING", "router FATAL", 1), "", 0},
+		{"restart dea", strings.Replace(opstest.AllRunning, "dea RUNNING", "dea FATAL", 1), "", 1},
+		{"stop dea", strings.Replace(opstest.AllRunning, "dea RUNNING", "dea STOPPED", 1), "", 0},
+		{"restart router", strings.NewReplacer("10.0.0.10", "127.0.0.1", "router RUNNING", "router FATAL").Replace(opstest.AllRunning), "router on 10.0.0.10 is FATAL", 0}, // another name of the core
 	} {
-		d, err := begin(t, testCluster(), tt.text, replies{"core$ kato status": {running, 0}, historyLine: {started, 0}, "core$ kato restart dea --node 10.0.0.12": {}, "core$ kato restart dea --node 10.0.0.13": {},
+		d, err := opstest.Execute(t, opstest.Cluster(), tt.text, opstest.Kato{"core$ kato status": {Output: opstest.AllRunning}, opstest.HistoryCommand: {Output: opstest.HistoryBefore}, "core$ kato restart dea --node 10.0.0.12": {}, "core$ kato restart dea --node 10.0.0.13": {},
 			"core$ kato stop dea --node 10.0.0.12": {}, "core$ kato stop dea --node 10.0.0.13": {}, "core$ kato restart router": {}})
-		must(t, err)
-		got, err := probe.Fallen(testCluster(), d.plan, model.Results{{Key: "roles", Exit: tt.exit, Output: []byte(tt.status)}})
+		opstest.Must(t, err)
+		got, err := probe.Fallen(opstest.Cluster(), d.Plan, model.Results{{Key: "roles", Exit: tt.exit, Output: []byte(tt.status)}})
 		if got != tt.want || err != nil != (tt.exit != 0) {
 			t.Errorf("%s: %q, not %q", tt.text, got, tt.want)
 		}

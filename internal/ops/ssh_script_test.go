@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/planning/precheck"
 )
 
@@ -25,15 +26,15 @@ func TestSSHScriptTriesAllNodesAtOnce(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 	t.Setenv("TRIES", filepath.Join(dir, "tries"))
-	must(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte(waitsForAll), 0o700))
+	opstest.Must(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte(waitsForAll), 0o700))
 	var nodes []string
 	for i := range 40 {
 		nodes = append(nodes, fmt.Sprintf("10.0.0.%d", i+1))
 	}
-	for name, shell := range shells(t) {
-		must(t, os.WriteFile(filepath.Join(dir, "tries"), nil, 0o600))
+	for name, shell := range opstest.Shells(t) {
+		opstest.Must(t, os.WriteFile(filepath.Join(dir, "tries"), nil, 0o600))
 		step := model.Step{Argv: precheck.SSHScript.Command(nodes...)}
-		if r := run(t, shell, step); string(r.Output) != "bad= 10.0.0.3 10.0.0.31\ndown=\n" {
+		if r := opstest.RunScript(t, shell, step); string(r.Output) != "bad= 10.0.0.3 10.0.0.31\ndown=\n" {
 			t.Errorf("%s: %q", name, r.Output)
 		}
 	}

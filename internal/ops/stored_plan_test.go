@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/ops/verdicts"
 )
 
@@ -38,7 +39,7 @@ type storedResult struct {
 // stored step.
 func (s storedResult) result() model.Result {
 	r := model.Step{Name: s.Label, Node: s.Node}.Result()
-	r.Exit, r.Output = s.Exit, out(s.Output).Output // some were recorded without the end of the last line
+	r.Exit, r.Output = s.Exit, opstest.Success(s.Output).Output // some were recorded without the end of the last line
 	return r
 }
 
@@ -47,7 +48,7 @@ func (s storedResult) result() model.Result {
 func eachStoredPlan(t *testing.T, test func(t *testing.T, s storedPlan, op model.Operation, req model.Request, fresh model.Plan)) {
 	t.Helper()
 	files, err := filepath.Glob("testdata/plans0/*.json")
-	must(t, err)
+	opstest.Must(t, err)
 	if len(files) < 10 {
 		t.Fatalf("%d stored plans", len(files))
 	}
@@ -55,19 +56,19 @@ func eachStoredPlan(t *testing.T, test func(t *testing.T, s storedPlan, op model
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			var s storedPlan
 			b, err := os.ReadFile(file)
-			must(t, err)
-			must(t, json.Unmarshal(b, &s))
-			req, op := asked(t, s.Command)
+			opstest.Must(t, err)
+			opstest.Must(t, json.Unmarshal(b, &s))
+			req, op := opstest.Parse(t, s.Command)
 			var seen model.Results
 			for _, c := range s.Checks {
 				seen = append(seen, c.result())
 			}
-			home := place("/home/helion") // imports have looked there since
+			home := opstest.WritableDirectory("/home/helion") // imports have looked there since
 			home.Key = "put-target"
-			target := place("/home/helion") // A restore now exports the cluster first.
+			target := opstest.WritableDirectory("/home/helion") // A restore now exports the cluster first.
 			target.Key = "target"
 			fresh, err := op.Plan(req, s.Cluster, slices.Concat(model.Results{target}, seen, model.Results{home}))
-			must(t, err)
+			opstest.Must(t, err)
 			for i, step := range fresh.Steps { // a script may have changed since: then the digest changes, rightly
 				if step.Argv[0] == "sh" && !anew[op.Name] {
 					step.Argv[2] = s.Plan.Steps[i].Argv[2]
@@ -141,9 +142,9 @@ func TestDigestCoversKeysNotLabels(t *testing.T) {
 	eachStoredPlan(t, func(t *testing.T, _ storedPlan, _ model.Operation, _ model.Request, fresh model.Plan) {
 		change := func(covered bool, what string, edit func(p *model.Plan)) {
 			b, err := json.Marshal(fresh)
-			must(t, err)
+			opstest.Must(t, err)
 			var p model.Plan
-			must(t, json.Unmarshal(b, &p))
+			opstest.Must(t, json.Unmarshal(b, &p))
 			if p.Digest() != fresh.Digest() {
 				t.Fatal("a plan that was stored and loaded has another digest")
 			}

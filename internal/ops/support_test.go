@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/opstest"
 )
 
 // A report goes to the person who asked. If it is too large, people are told where
 // it is.
 func TestReportIsDelivered(t *testing.T) {
-	printed := func(size, sound string) said {
-		return said{"report": out("Report written\nsound=" + sound + "\nsize=" + size + "\nsha256=" + strings.Repeat("a", 64) + "\nfile=/tmp/stackato-report.tgz\n")}
+	printed := func(size, sound string) opstest.Outputs {
+		return opstest.Outputs{"report": opstest.Success("Report written\nsound=" + sound + "\nsize=" + size + "\nsha256=" + strings.Repeat("a", 64) + "\nfile=/tmp/stackato-report.tgz\n")}
 	}
 	for _, tt := range []struct {
 		size, sound, want string
@@ -26,7 +27,7 @@ func TestReportIsDelivered(t *testing.T) {
 		{"9223372036854775807", "yes", "stays there because it is larger than 50 MiB", false},
 		{"9223372036854775808", "yes", "alsbot found no new report", false},
 	} {
-		_, v := tell(t, testCluster(), "report", printed(tt.size, tt.sound))
+		_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "report", printed(tt.size, tt.sound))
 		if (v.File != nil) != tt.file || !strings.Contains(v.Summary+" "+v.Next.Text, tt.want) {
 			t.Errorf("%s bytes: %+v", tt.size, v)
 		}
@@ -38,7 +39,7 @@ func TestReportIsDelivered(t *testing.T) {
 
 // kato may leave out a node and end well.
 func TestAReportThatMayBeIncomplete(t *testing.T) {
-	_, v := tell(t, testCluster(), "report", said{"report": out("Could not reach 10.0.0.13\nsound=yes\nsize=10\nsha256=" + strings.Repeat("a", 64) + "\nfile=/tmp/stackato-report.tgz\n")})
+	_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "report", opstest.Outputs{"report": opstest.Success("Could not reach 10.0.0.13\nsound=yes\nsize=10\nsha256=" + strings.Repeat("a", 64) + "\nfile=/tmp/stackato-report.tgz\n")})
 	if !v.Concern || !strings.Contains(v.Summary, "“Could not reach 10.0.0.13”, so it may be incomplete") {
 		t.Errorf("%t: %s", v.Concern, v.Summary)
 	}

@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/opstest"
 	"alsbot/internal/ops/verdicts"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
@@ -21,21 +22,21 @@ import (
 func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 	sweep.Slow(t)
 	t.Parallel()
-	b := newBench(t, node.ALS13)
-	b.good(t, "patch install vsphere-autoscaling-fix", "Installed")
+	b := opstest.Simulate(t, node.ALS13)
+	b.MustSucceed(t, "patch install vsphere-autoscaling-fix", "Installed")
 	const ip = "10.0.0.12"
-	must(t, b.sim.Mount(ip, "/mnt/containers", &node.Mount{Device: "/dev/vdc", Type: "ext4", Options: "rw"}))
-	must(t, b.sim.Mount(ip, "/mnt/ebs", &node.Mount{Device: "/dev/vdb", Type: "ext4", Options: "rw"}))
-	must(t, os.MkdirAll(b.sim.Path(ip, "/mnt/ebs/there"), 0o755))
-	must(t, b.sim.AddDevice(ip, "/dev/vdf", node.Device{Size: 1 << 40}))
-	filesystem, to := b.sim.Path(ip, "/mnt/containers")+" --node "+ip, b.sim.Path(ip, "/mnt/ebs/there")+" --node "+ip
-	made := b.good(t, "export cluster", "is good").Archives[0]
-	a := backups.Archive{Run: "a1", Operation: "export cluster", Cluster: "sim", Node: "10.0.0.11", Path: made.Path, Size: made.Size, SHA256: made.SHA256, Verdict: "verified", At: b.c.Asked.Add(-72 * time.Hour)}
+	opstest.Must(t, b.Nodes.Mount(ip, "/mnt/containers", &node.Mount{Device: "/dev/vdc", Type: "ext4", Options: "rw"}))
+	opstest.Must(t, b.Nodes.Mount(ip, "/mnt/ebs", &node.Mount{Device: "/dev/vdb", Type: "ext4", Options: "rw"}))
+	opstest.Must(t, os.MkdirAll(b.Nodes.Path(ip, "/mnt/ebs/there"), 0o755))
+	opstest.Must(t, b.Nodes.AddDevice(ip, "/dev/vdf", node.Device{Size: 1 << 40}))
+	filesystem, to := b.Nodes.Path(ip, "/mnt/containers")+" --node "+ip, b.Nodes.Path(ip, "/mnt/ebs/there")+" --node "+ip
+	made := b.MustSucceed(t, "export cluster", "is good").Archives[0]
+	a := backups.Archive{Run: "a1", Operation: "export cluster", Cluster: "sim", Node: "10.0.0.11", Path: made.Path, Size: made.Size, SHA256: made.SHA256, Verdict: "verified", At: b.Cluster.Asked.Add(-72 * time.Hour)}
 	newer := a
-	newer.Run, newer.At = "a2", b.c.Asked.Add(-time.Hour)
-	b.c.History.Archives, b.c.History.Backup = []backups.Archive{newer, a}, &newer
-	b.c.Keep, b.c.CopyTo = backups.Keep{Daily: 1}, []model.Host{{Dir: t.TempDir(), Free: 1 << 40}}
-	b.c.Agent = model.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg", Start: "true", Process: "nrsysmond"}
+	newer.Run, newer.At = "a2", b.Cluster.Asked.Add(-time.Hour)
+	b.Cluster.History.Archives, b.Cluster.History.Backup = []backups.Archive{newer, a}, &newer
+	b.Cluster.Keep, b.Cluster.CopyTo = backups.Keep{Daily: 1}, []model.Host{{Dir: t.TempDir(), Free: 1 << 40}}
+	b.Cluster.Agent = model.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg", Start: "true", Process: "nrsysmond"}
 	exempt := map[string]bool{
 		"monitor nagios": true, "backups": true, // no steps; a table of what became of which
 		"maintenance off": true, "relocate services": true, "relocate droplets": true, "backups rehearse": true, // as their twins
@@ -52,24 +53,24 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		"maintenance status", "maintenance on", "stop router", "restart router",
 		"status", "nodes", "roles", "processes", "version", "info", "inspect", "uptime", "history",
 		"quota status " + filesystem, "quota enable " + filesystem, "relocate containers " + to,
-		"monitor status", "monitor newrelic install", "report", "logs", "storage prepare " + b.sim.Path(ip, "/mnt/data") + " --device /dev/vdf --node " + ip,
+		"monitor status", "monitor newrelic install", "report", "logs", "storage prepare " + b.Nodes.Path(ip, "/mnt/data") + " --device /dev/vdf --node " + ip,
 		"role add router --node " + ip, "role remove dea --node " + ip, "os reboot --all", "start dea", "ssh setup",
 	}
 	for _, text := range append(examplesOfTheRest(t, texts, exempt), texts...) {
 		if text == "ssh setup" {
-			must(t, b.sim.Update(func(s *node.State) { s.Nodes[b.sim.Core].Trust = false }))
+			opstest.Must(t, b.Nodes.Update(func(s *node.State) { s.Nodes[b.Nodes.Core].Trust = false }))
 			clear(known)
 		}
 		if text == "start dea" {
-			must(t, b.sim.SetRole(ip, "dea", "STOPPED"))
+			opstest.Must(t, b.Nodes.SetRole(ip, "dea", "STOPPED"))
 			clear(known)
 		}
-		req, op := asked(t, text)
-		b.c.History.Machines = nil
+		req, op := opstest.Parse(t, text)
+		b.Cluster.History.Machines = nil
 		if op.Name == "undrain" {
-			b.c.History.Machines = map[string]machine.Record{ip: {Items: []machine.Item{{Kind: machine.Drained}}}}
+			b.Cluster.History.Machines = map[string]machine.Record{ip: {Items: []machine.Item{{Kind: machine.Drained}}}}
 		}
-		plan, seen := b.planned(t, known, text)
+		plan, seen := b.PlanAndVerify(t, known, text)
 		if len(plan.Steps) == 0 {
 			t.Errorf("%s has no steps: %s %+v", text, plan.Nothing, plan.Findings)
 			continue
@@ -77,7 +78,7 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		first := plan.Steps[0]
 		for _, mend := range []string{"splice the wire", ""} {
 			rs := append(model.Results{{Key: first.Key, Node: first.Node, Trouble: "the wire is cut", Fix: model.Advice{Text: mend}}}, seen...)
-			v := verdicts.Conclude(op, req, b.c, plan, rs)
+			v := verdicts.Conclude(op, req, b.Cluster, plan, rs)
 			said := v.Summary
 			if !strings.Contains(said, "wire is cut") {
 				said += v.Report
@@ -98,7 +99,7 @@ func examplesOfTheRest(t *testing.T, commands []string, exempt map[string]bool) 
 	t.Helper()
 	named := map[string]bool{}
 	for _, command := range commands {
-		_, op := asked(t, command)
+		_, op := opstest.Parse(t, command)
 		named[op.Name] = true
 	}
 	for _, op := range ops.Operations {
@@ -107,35 +108,4 @@ func examplesOfTheRest(t *testing.T, commands []string, exempt map[string]bool) 
 		}
 	}
 	return examples
-}
-
-// planned plans a command on the simulated cluster and runs its verification,
-// but not its steps. It runs no step whose result is known.
-func (b *bench) planned(t *testing.T, known map[string]model.Result, text string) (model.Plan, model.Results) {
-	t.Helper()
-	ask := func(s model.Step) model.Result {
-		script := s.Node + " " + strings.Join(s.Command(), " ")
-		r, ok := known[script]
-		if !ok {
-			r = b.run(t, s)
-			known[script] = r
-		}
-		r.Key, r.Step = s.Key, s.Name
-		return r
-	}
-	req, op := asked(t, text)
-	var checked, seen model.Results
-	if op.Checks != nil {
-		steps, err := op.Checks(req, b.c)
-		must(t, err)
-		for _, s := range steps {
-			checked = append(checked, ask(s))
-		}
-	}
-	plan, err := op.Plan(req, b.c, checked)
-	must(t, err)
-	for _, s := range plan.Verify {
-		seen = append(seen, ask(s))
-	}
-	return plan, seen
 }
