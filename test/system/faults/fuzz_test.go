@@ -17,7 +17,7 @@ import (
 func fuzzed(t *testing.T, r *report) {
 	inputs := 0
 	for _, reader := range []struct{ dir, target string }{
-		{"./internal/ops", "FuzzParse"},              // commands
+		{"./internal/ops/grammar", "FuzzParse"},      // commands
 		{"./bot/inbox", "FuzzPayloads"},              // what Slack sends
 		{"./executor", "FuzzReadReply"},              // what a node answers
 		{"./executor", "FuzzQuote"},                  // the quoter
