@@ -29,7 +29,8 @@ func (a *App) noteStart(ctx context.Context) {
 
 	digest, err := a.cfg.Digest()
 	if err == nil {
-		err = a.note(ctx, auditlog.Entry{By: runs.System, Action: "started", Detail: fmt.Sprintf("version %s, config sha256 %s", Version(), digest)})
+		err = a.note(ctx, auditlog.Entry{By: runs.System, Action: "started",
+			Detail: fmt.Sprintf("version %s, config sha256 %s", Version(), digest)})
 	}
 	err = errors.Join(err, a.noteConfig(ctx))
 	if err != nil && ctx.Err() == nil {

@@ -23,11 +23,11 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) 
 	r.Request.Cluster, r.Request.Group = "", g.Name
 	switch {
 	case r.Effect == model.Destroy:
-		return model.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group", r.Request.Operation),
-			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}.AndNothingStarted()
+		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group", r.Request.Operation),
+			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)})
 	case g.Partial && !policy.ReadOnly(*r):
-		return model.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s", g.Name),
-			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}.AndNothingStarted()
+		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s", g.Name),
+			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)})
 	}
 	for _, c := range g.Clusters {
 		req, op, err := e.requestOn(c, r.Request)
@@ -58,12 +58,12 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup model.Request) (model.Reque
 	var no *model.Refusal
 	switch {
 	case lacksCommand || forOtherClusters:
-		err = model.Refusal{
+		err = model.AndNothingStarted(model.Refusal{
 			Text: fmt.Sprintf("@%s belongs to @%s, and has no command `%s`", c.Name, ofGroup.Group, one.Operation),
-			Next: model.Advise("Name a cluster or a group that has it. To see them, type %s", model.Typed("clusters"))}.AndNothingStarted()
+			Next: model.Advise("Name a cluster or a group that has it. To see them, type %s", model.Typed("clusters"))})
 	case planner.MeansRoles(e.cfg, one.Operation, c, isMember):
-		err = model.Refusal{Text: fmt.Sprintf("`%s` means roles on ALS, and a service on @%s", one.Operation, c.Name),
-			Next: model.Advise("Name a cluster, or a group of one kind. To see them, type %s", model.Typed("clusters"))}.AndNothingStarted()
+		err = model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` means roles on ALS, and a service on @%s", one.Operation, c.Name),
+			Next: model.Advise("Name a cluster, or a group of one kind. To see them, type %s", model.Typed("clusters"))})
 	case errors.As(err, &no):
 		err = &model.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
 	}

@@ -79,8 +79,7 @@ type Options struct {
 	Config    *config.Config
 	Store     store.Store
 	Ledger    *runs.Ledger // if nil, New makes a ledger on Store, without hooks
-	Executor  *executor.Executor
-	Runner    executor.Runner // if set, used in place of Executor
+	Runner    executor.Runner
 	Directory access.Directory
 	Log       *slog.Logger
 	Version   string // the version of this alsbot
@@ -93,9 +92,6 @@ type Options struct {
 func New(o Options) (*Engine, error) {
 	if o.Ledger == nil {
 		o.Ledger = runs.NewLedger(o.Store)
-	}
-	if o.Runner == nil {
-		o.Runner = o.Executor
 	}
 	if o.Ended == nil {
 		o.Ended = func(context.Context, runs.Run) {}

@@ -63,7 +63,7 @@ func TestAllGroupsAndThePersonAreLookedUpAtOnce(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)
 		exec := executor.New(log)
 		defer exec.Close()
-		e, err := jobs.New(jobs.Options{Config: cfg, Store: st, Ledger: runs.NewLedger(st), Executor: exec, Directory: &farDirectory{}, Log: log})
+		e, err := jobs.New(jobs.Options{Config: cfg, Store: st, Ledger: runs.NewLedger(st), Runner: exec, Directory: &farDirectory{}, Log: log})
 		if err != nil {
 			t.Fatal(err)
 		}

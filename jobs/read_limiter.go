@@ -75,9 +75,9 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	if !w.late {
 		return false, nil
 	}
-	return false, model.Refusal{Next: model.Advise("Check that the cluster's nodes are up, then try again"),
+	return false, model.Unanswered(model.Refusal{Next: model.Advise("Check that the cluster's nodes are up, then try again"),
 		Text: fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
-			w.needs[w.has].size, where, reach.ProbeLimit)}.Unanswered()
+			w.needs[w.has].size, where, reach.ProbeLimit)})
 }
 
 // of returns the semaphore with a key. If there is none yet, it makes one of the given size.

@@ -55,7 +55,7 @@ func TestASlotThatCameWhileTheDiskWasFull(t *testing.T) {
 			Schedules: []config.Schedule{{Name: "hourly", Cluster: "prod", Cron: "0 * * * *", Timezone: "UTC", Command: "version"}},
 			Notify:    []config.Notify{{Name: "oncall", On: []string{config.OnMissed}}, {Name: "other", On: []string{config.OnOverdue}}},
 		}
-		e, err := jobs.New(jobs.Options{Config: cfg, Store: st, Executor: exec, Log: log})
+		e, err := jobs.New(jobs.Options{Config: cfg, Store: st, Runner: exec, Log: log})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -204,8 +204,8 @@ func (c Cluster) RequireNode(name string) error {
 // is enough where the address is only passed to kato.
 func (c Cluster) RequireListedNode(name string) error {
 	if !c.HasNodeList() {
-		return Refuse(Advise("Type %s to see why.", c.Command("nodes")),
-			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name).Unanswered()
+		return Unanswered(*Refuse(Advise("Type %s to see why.", c.Command("nodes")),
+			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name))
 	}
 	return c.RequireNode(name)
 }

@@ -22,21 +22,21 @@ type Refusal struct { //nolint:errname // people see its text as it is
 }
 
 // NothingStarted returns a refusal whose text, which is a clause, follows the words "Nothing started".
-func (r Refusal) NothingStarted() *Refusal {
+func NothingStarted(r Refusal) *Refusal {
 	r.Cause.Clause = r.Text
 	r.Text = "Nothing started: " + r.Text
 	return &r
 }
 
 // AndNothingStarted returns a refusal whose text is followed by the sentence "Nothing started".
-func (r Refusal) AndNothingStarted() *Refusal {
+func AndNothingStarted(r Refusal) *Refusal {
 	r.Cause.Clause = r.Text
 	r.Text += ". Nothing started"
 	return &r
 }
 
 // Unanswered returns a refusal that is no fault of the command: a node has given no usable answer.
-func (r Refusal) Unanswered() *Refusal {
+func Unanswered(r Refusal) *Refusal {
 	r.Cause.Code = cause.NoAnswer
 	return &r
 }

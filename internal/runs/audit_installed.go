@@ -35,8 +35,8 @@ func noteInstalled(tx store.Tx, r Run) error {
 		return nil
 	}
 	note := func(detail string, what changelog.Installation) error {
-		return auditlog.Note(tx, auditlog.Entry{By: System, Action: auditlog.ActionInstalled, Run: r.ID, Cluster: r.Request.Cluster, Detail: detail,
-			Change: &auditlog.Change{Installed: &what}})
+		return auditlog.Note(tx, auditlog.Entry{By: System, Action: auditlog.ActionInstalled, Run: r.ID, Cluster: r.Request.Cluster,
+			Detail: detail, Change: &auditlog.Change{Installed: &what}})
 	}
 	var err error
 	for _, named := range fixesOf(tx, planned) {

@@ -50,7 +50,7 @@ func (cs Clusters) group(name string, members []config.Cluster) Group {
 func (rs *Rights) AuthorizeMember(ctx context.Context, by runs.Principal, op model.Operation, req model.Request) error {
 	err := rs.Authorize(ctx, by, op, req)
 	if no, refused := errors.AsType[*model.Refusal](err); refused && no.Cause.Code == cause.NoReason {
-		return model.Refusal{Text: "the approvers of @" + req.Cluster + " need a reason", Next: no.Next}.NothingStarted()
+		return model.NothingStarted(model.Refusal{Text: "the approvers of @" + req.Cluster + " need a reason", Next: no.Next})
 	}
 	return err
 }

@@ -266,14 +266,14 @@ func (rs *Rights) unmapped(by runs.Principal, why string) error {
 			Next: model.Advise("Have someone request it in Slack")}
 	}
 	if by.ID == runs.UnknownAccount {
-		return model.Refusal{Text: why + ", and the kernel didn't say whose command this is",
-			Next: model.Advise("Request it in Slack, or let alsbot's user read /proc/PID/loginuid (no hidepid, the same PID namespace)")}.AndNothingStarted()
+		return model.AndNothingStarted(model.Refusal{Text: why + ", and the kernel didn't say whose command this is",
+			Next: model.Advise("Request it in Slack, or let alsbot's user read /proc/PID/loginuid (no hidepid, the same PID namespace)")})
 	}
-	return model.Refusal{
+	return model.AndNothingStarted(model.Refusal{
 		Text: fmt.Sprintf("%s, and alsbot doesn't know who %s is in Slack", why, by.ID),
 		Next: model.Advise("Request it in Slack, or add `%s` with the person's Slack user ID (U…) to `admin.users` in alsbot's config and "+
 			"restart alsbot", by.ID),
-	}.AndNothingStarted()
+	})
 }
 
 // RequireRole returns a refusal unless the person has the role. It uses cached answers.
@@ -293,8 +293,8 @@ func (rs *Rights) RequireRole(ctx context.Context, by runs.Principal, role reply
 // LookupFailed logs a failed lookup, and returns the refusal for the person.
 func (rs *Rights) LookupFailed(by runs.Principal, err error) error {
 	rs.Log.Warn("looking up rights", "user", by.ID, "error", err)
-	return model.Refusal{Text: "alsbot couldn't look up your access in Slack",
-		Next: AfterFailedLookup(err, "Try again in a minute"), Cause: cause.Cause{Code: cause.NoAnswer}}.NothingStarted()
+	return model.NothingStarted(model.Refusal{Text: "alsbot couldn't look up your access in Slack",
+		Next: AfterFailedLookup(err, "Try again in a minute"), Cause: cause.Cause{Code: cause.NoAnswer}})
 }
 
 // AfterFailedLookup returns the fix of a lasting fault, and otherwise some advice to try again.

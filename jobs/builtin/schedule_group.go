@@ -84,6 +84,6 @@ func (c call) groupToRun(meant []config.Schedule) (string, error) {
 		// The schedule covers every cluster of the named group.
 		return c.req.Group, nil
 	}
-	return "", model.Refusal{Text: fmt.Sprintf("schedule %s covers only a part of @%s", meant[0].Name, c.req.Group),
-		Next: model.Advise("For one cluster, type %s", model.Typed("schedule run "+meant[0].Key()))}.NothingStarted()
+	return "", model.NothingStarted(model.Refusal{Text: fmt.Sprintf("schedule %s covers only a part of @%s", meant[0].Name, c.req.Group),
+		Next: model.Advise("For one cluster, type %s", model.Typed("schedule run "+meant[0].Key()))})
 }

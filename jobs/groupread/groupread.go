@@ -46,8 +46,8 @@ func Prepare(r *runs.Run, op model.Operation) error {
 	single := r.Request
 	single.Cluster, single.Group = r.Members[0].Cluster, ""
 	if why := WhySingle(r.Request, op); why != "" {
-		return model.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group", op.Name, why),
-			Next: model.Advise("Name one cluster, as in %s", model.Typed(single.Command()))}.AndNothingStarted()
+		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group", op.Name, why),
+			Next: model.Advise("Name one cluster, as in %s", model.Typed(single.Command()))})
 	}
 	for i, m := range r.Members {
 		id := fmt.Sprintf("%s-%d", r.ID, i+1)

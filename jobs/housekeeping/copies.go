@@ -252,7 +252,8 @@ func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Place, cluster
 	}
 	u.log.Info("retention has removed a copy", "run", b.Run, "file", b.Path)
 	return true, u.st.Update(ctx, func(tx store.Tx) error {
-		return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "copy removed", Run: b.Run, Cluster: cluster, Detail: "retention: " + b.Path})
+		return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "copy removed", Run: b.Run, Cluster: cluster,
+			Detail: "retention: " + b.Path})
 	})
 }
 

@@ -42,20 +42,16 @@ type Upkeep struct {
 
 // Options are the parts of an Upkeep.
 type Options struct {
-	Config   *config.Config
-	Store    store.Store
-	Ledger   *runs.Ledger // The ledger must have been created with Hooks.
-	Executor *executor.Executor
-	Runner   executor.Runner // If Runner is set, it replaces Executor.
-	Engine   *jobs.Engine    // The engine's Ended option must call Upkeep.Ended.
-	Log      *slog.Logger
+	Config *config.Config
+	Store  store.Store
+	Ledger *runs.Ledger // The ledger must have been created with Hooks.
+	Runner executor.Runner
+	Engine *jobs.Engine // The engine's Ended option must call Upkeep.Ended.
+	Log    *slog.Logger
 }
 
 // New returns an Upkeep that has not started anything.
 func New(o Options) *Upkeep {
-	if o.Runner == nil {
-		o.Runner = o.Executor
-	}
 	prober := reach.NewProber(o.Config, o.Runner)
 	if o.Engine != nil {
 		prober = o.Engine.Prober()

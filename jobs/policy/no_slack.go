@@ -22,7 +22,7 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 	}
 	next := p.adviseBeside(r).And(p.adviseFile(r)).And(p.AdviseNoApproval(r)).And(p.adviseBreakGlass(r)).
 		And(model.Advise("Connect Slack to get approvals: see docs/slack.md"))
-	return model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next}.NothingStarted()
+	return model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next})
 }
 
 // adviseBeside offers the restore that replaces nothing, if that needs no approval.

@@ -21,15 +21,15 @@ const maxAhead = 31 * 24 * time.Hour
 func (p Rules) Refusal(r runs.Run, ans gate.Answer) *model.Refusal {
 	switch c := p.WithWindows(r.Request.Cluster); {
 	case ans.Rule == gate.GlassAllowed:
-		return model.Refusal{Text: ans.Why, Next: requestAsUsual(r)}.NothingStarted()
+		return model.NothingStarted(model.Refusal{Text: ans.Why, Next: requestAsUsual(r)})
 	case ans.Rule == gate.TimeInWindow:
 		next := withTime(r.Request, model.FlagAt, r.At.Add(c.Opens(r.At)).In(c.Now().Location()))
 		return &model.Refusal{Text: ans.Why, Next: model.Offer("For the next one, type %s.", model.Typed(next.Command()))}
 	case p.StartsIn(r) > 0:
 		return &model.Refusal{Text: "When this would start, " + ans.Why, Next: model.Advise("Choose another time with --at.")}
 	}
-	return model.Refusal{Text: ans.Why,
-		Next: model.Offer("If it can't wait, type %s.", model.Typed("unfreeze @"+cmp.Or(ans.Frozen, r.Request.Cluster)))}.NothingStarted()
+	return model.NothingStarted(model.Refusal{Text: ans.Why,
+		Next: model.Offer("If it can't wait, type %s.", model.Typed("unfreeze @"+cmp.Or(ans.Frozen, r.Request.Cluster)))})
 }
 
 // SetStart reads --at into the start time of a run, and writes that time in full into the run's command.

@@ -135,7 +135,7 @@ func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step)
 		res.Cause = cause.NoLogin
 	}
 	if slow, ok := errors.AsType[*model.Refusal](err); ok {
-		err = model.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next}.Unanswered()
+		err = model.Unanswered(model.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next})
 	}
 	return res, AsUnreachable(p.cfg, cluster.Name, t, err)
 }
@@ -171,15 +171,15 @@ func AtPrompt(out []byte) bool {
 // prompt.
 func TooSlow(limit time.Duration, out []byte) error {
 	if q, ok := kato.Prompt(out); ok {
-		return model.Refusal{
+		return model.Unanswered(model.Refusal{
 			Text: fmt.Sprintf("it waited at a prompt (%s), and alsbot never answers prompts", q),
 			Next: model.Advise("Set up what it asks for (passwordless sudo or SSH keys between the nodes), then try again"),
-		}.Unanswered()
+		})
 	}
-	return model.Refusal{
+	return model.Unanswered(model.Refusal{
 		Text: fmt.Sprintf("it didn't end within %s", limit),
 		Next: model.Advise("Check whether the node is overloaded or the command hangs there, then try again"),
-	}.Unanswered()
+	})
 }
 
 // NewRecordingProber returns a Prober that records in contacts whether it reaches the cores.

@@ -14,10 +14,10 @@ const MaxReadSize = 64 << 20
 
 // TooMuchOutput returns the error for a command that printed more than alsbot keeps.
 func TooMuchOutput(most int64) error {
-	return model.Refusal{
+	return model.Unanswered(model.Refusal{
 		Text: fmt.Sprintf("it printed more than the %s that alsbot keeps", humanize.IBytes(uint64(most))),
 		Next: model.Advise("Find out on the node what prints so much"),
-	}.Unanswered()
+	})
 }
 
 // Tail is a writer that keeps only the end of what is written to it.

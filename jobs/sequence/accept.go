@@ -28,13 +28,13 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 			return err
 		}
 		if what := forOneCluster(*seq, op, r.Request); what != "" {
-			return model.Refusal{Text: what + ", so it takes no group",
-				Next: model.Advise("Name one cluster, such as @%s", m.Cluster)}.AndNothingStarted()
+			return model.AndNothingStarted(model.Refusal{Text: what + ", so it takes no group",
+				Next: model.Advise("Name one cluster, such as @%s", m.Cluster)})
 		}
 		if i < len(seq.Members)-1 && c.isNeverConfirmed(op) {
-			return model.Refusal{
+			return model.NothingStarted(model.Refusal{
 				Text: fmt.Sprintf("`%s` verifies nothing, so alsbot would never go on after @%s", op.Name, m.Cluster),
-				Next: model.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")}.NothingStarted()
+				Next: model.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")})
 		}
 		if err := c.Queues.Rules.CheckApprovable(r); err != nil {
 			return err
@@ -122,8 +122,8 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 
 // underWay returns the refusal of a member's command because another run is going to do the same.
 func underWay(run string, m runs.Member) error {
-	return model.Refusal{Text: fmt.Sprintf("run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
-		Next: model.Advise("To see where it stands, type %s", model.Typed("run "+run))}.NothingStarted()
+	return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
+		Next: model.Advise("To see where it stands, type %s", model.Typed("run "+run))})
 }
 
 // frozenLater warns of the first freeze that would stop a sequence at a later member. It returns "" if there is none.

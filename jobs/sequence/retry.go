@@ -23,8 +23,8 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 	seq.Request.Group = old.Request.Group
 	seq.Continues = old.ID
 	if !seq.IsSequence() {
-		return model.Refusal{Text: fmt.Sprintf("the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
-			Next: model.Advise("To run it as it is now, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))}.NothingStarted()
+		return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
+			Next: model.Advise("To run it as it is now, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))})
 	}
 	var gone []string
 	for _, m := range old.Members {
@@ -48,8 +48,8 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 		seq.Changed = "This leaves out " + prose.UpToThree(gone) + ", which the config no longer has"
 	}
 	if seq.Turn() == len(seq.Members) {
-		return model.Refusal{Text: fmt.Sprintf("no cluster of run %s is left to do", old.ID),
-			Next: model.Advise("To repeat it on all of them, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))}.NothingStarted()
+		return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("no cluster of run %s is left to do", old.ID),
+			Next: model.Advise("To repeat it on all of them, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))})
 	}
 	return c.authorize(ctx, *seq)
 }
@@ -78,8 +78,8 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 	}
 	if gate.IsEarly(old) && !c.Queues.Rules.GatePolicy(old).Resumes {
 		if seq, _, err := c.Ledger.Load(ctx, old.Sequence.Run); err == nil && !seq.State.Final() {
-			return model.Refusal{Text: "by itself, this wouldn't wait for the earlier clusters of run " + seq.ID,
-				Next: model.Advise("To ask for all of them again, type %s and then %s", model.Typed("cancel "+seq.ID), model.Typed("retry "+seq.ID))}.NothingStarted()
+			return model.NothingStarted(model.Refusal{Text: "by itself, this wouldn't wait for the earlier clusters of run " + seq.ID,
+				Next: model.Advise("To ask for all of them again, type %s and then %s", model.Typed("cancel "+seq.ID), model.Typed("retry "+seq.ID))})
 		}
 	}
 	m := runs.Member{Cluster: old.Request.Cluster, Command: actOf(old.Request)}
@@ -87,8 +87,8 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 	if err != nil || done.ID == "" {
 		return err
 	}
-	return model.Refusal{Text: fmt.Sprintf("run %s has done this on @%s since", done.ID, m.Cluster),
-		Next: model.Advise("To do it once more, type %s", model.Typed(m.Command+" @"+m.Cluster))}.NothingStarted()
+	return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("run %s has done this on @%s since", done.ID, m.Cluster),
+		Next: model.Advise("To do it once more, type %s", model.Typed(m.Command+" @"+m.Cluster))})
 }
 
 // doneSince returns a run of a member's command that was requested since a time and has succeeded, or the zero Run. A success
@@ -113,8 +113,8 @@ func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Tim
 		case !r.State.Final():
 			return done, underWay(r.ID, m)
 		case r.State == runs.Lost && r.Settled == nil:
-			return done, model.Refusal{Text: fmt.Sprintf("the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
-				Next: model.Advise("Check the cluster, then type %s", model.Typed("acknowledge "+r.ID))}.NothingStarted()
+			return done, model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
+				Next: model.Advise("Check the cluster, then type %s", model.Typed("acknowledge "+r.ID))})
 		case r.State == runs.Succeeded && !owes(machines, r.Request.Operation):
 			done = r
 		}

@@ -71,13 +71,16 @@ func assemble(t *testing.T, o jobs.Options, ended func(runs.Run)) (p Parts, halt
 	t.Helper()
 	cfg, st, log := o.Config, o.Store, o.Log
 	p.Store, p.Exec, p.Ledger = st, executor.New(log), runs.NewLedger(st, housekeeping.Hooks(cfg)...)
-	o.Ledger, o.Executor = p.Ledger, p.Exec
+	o.Ledger = p.Ledger
+	if o.Runner == nil {
+		o.Runner = p.Exec
+	}
 	o.Ended = func(ctx context.Context, r runs.Run) { ended(r); p.Upkeep.Ended(ctx, r) }
 	var err error
 	if p.Engine, err = jobs.New(o); err != nil {
 		t.Fatal(err)
 	}
-	p.Upkeep = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: p.Ledger, Executor: p.Exec, Runner: o.Runner, Engine: p.Engine, Log: log})
+	p.Upkeep = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: p.Ledger, Runner: o.Runner, Engine: p.Engine, Log: log})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 2)
 	go func() { done <- p.Engine.Run(ctx) }()

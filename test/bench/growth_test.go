@@ -105,7 +105,7 @@ func due(b *testing.B, n int) float64 {
 		cfg.Schedules = append(cfg.Schedules,
 			config.Schedule{Name: fmt.Sprint("s", i), Cluster: "prod", Cron: line, Timezone: "UTC", Command: "version"})
 	}
-	engine, err := jobs.New(jobs.Options{Config: cfg, Store: st, Executor: x, Log: log})
+	engine, err := jobs.New(jobs.Options{Config: cfg, Store: st, Runner: x, Log: log})
 	must(b, err)
 	ctx, stop := context.WithTimeout(b.Context(), patience)
 	changed, ended := st.Watch(ctx, "slots"), make(chan error)

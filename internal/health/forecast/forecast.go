@@ -1,5 +1,5 @@
 // Package forecast decides whether the work that waits on a cluster is on plan, or needs a person. Work is on plan if an active schedule
-// or an open request will do it before it is late. Every screen for people prints this decision, and monitoring ignores it.
+// or an open request will do it before it is late. Every screen prints this decision.
 //
 // The package is pure. Package report reads its facts from the store.
 package forecast

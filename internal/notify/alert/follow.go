@@ -123,7 +123,8 @@ func (f *follower) endMutes() error {
 		if err := problemstore.DeleteMute(f.tx, f.cluster, p.Subject); err != nil {
 			return err
 		}
-		if err := auditlog.Note(f.tx, auditlog.Entry{By: runs.System, Action: "unmuted", Cluster: f.cluster, Detail: p.Subject + ": solved"}); err != nil {
+		entry := auditlog.Entry{By: runs.System, Action: "unmuted", Cluster: f.cluster, Detail: p.Subject + ": solved"}
+		if err := auditlog.Note(f.tx, entry); err != nil {
 			return err
 		}
 	}

@@ -67,8 +67,8 @@ func Choose(r model.Request, c model.Cluster) (Choice, error) {
 // the list of nodes is unknown, because the core alone would then be taken for the whole cluster.
 func ChooseForWork(r model.Request, c model.Cluster) (Choice, error) {
 	if !c.HasNodeList() {
-		return Choice{}, model.Refuse(model.Advise("Type %s to see why.", c.Command("nodes")),
-			"alsbot couldn't read which nodes @%s has", c.Name).Unanswered()
+		return Choice{}, model.Unanswered(*model.Refuse(model.Advise("Type %s to see why.", c.Command("nodes")),
+			"alsbot couldn't read which nodes @%s has", c.Name))
 	}
 	choice, err := Choose(r, c)
 	if len(choice.Nodes) > machine.MaxHosts {

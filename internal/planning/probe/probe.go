@@ -42,10 +42,10 @@ func ReadAnswer[T any](r model.Result, label string, read func([]byte) (T, error
 	v, err := read(r.Output)
 	if r.Trouble != "" || failure.MissingKato(r) {
 		f, _ := failure.Why(r, failure.CleanExit)
-		return v, model.Refusal{Text: f.Text, Next: f.Fix}.Unanswered()
+		return v, model.Unanswered(model.Refusal{Text: f.Text, Next: f.Fix})
 	}
 	if p, asks := kato.Prompt(r.Output); asks && (err != nil || r.Exit != 0) {
-		return v, model.Refusal{Text: label + " hung at a prompt: " + p, Next: failure.PromptFix(p)}.Unanswered()
+		return v, model.Unanswered(model.Refusal{Text: label + " hung at a prompt: " + p, Next: failure.PromptFix(p)})
 	}
 	var why []string
 	if err != nil {
