@@ -18,7 +18,7 @@ const NodeList = "10.0.0.10 base controller primary router\n10.0.0.11 base files
 // IdleProcesses is a list of processes without kato.
 const IdleProcesses = "    1 /sbin/init\n  812 /usr/sbin/sshd -D\n"
 
-// ProcessesCommand, after the name of a node, is the key of a Kato for listing the processes.
+// ProcessesCommand follows the name of a node in the key of a Kato for listing the processes.
 const ProcessesCommand = "$ ps -e -ww -o pid= -o args="
 
 // ExportProcess is a line of that list for a job that alsbot did not start.

@@ -16,7 +16,7 @@ import (
 	"alsbot/sim/node"
 )
 
-// ForeignStyle, appended to a profile, makes the simulated kato print in its second style.
+// ForeignStyle makes the simulated kato print in its second style, if it is appended to a profile.
 const ForeignStyle = "-foreign"
 
 // Simulation is a simulated cluster and an executor that reaches it over SSH.
