@@ -18,12 +18,12 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/app/trust"
 	"alsbot/bot/slackapi"
 	"alsbot/executor"
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/health/report"
 	"alsbot/internal/notify"
@@ -129,7 +129,7 @@ func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCo
 		results[i] = make(chan findings, 1)
 		go func() {
 			var found findings
-			found.checker().cluster(ctx, cfg, survey.Reader{Exec: exec, Cluster: cl}, count)
+			found.checker().cluster(ctx, cfg, directread.Reader{Exec: exec, Cluster: cl}, count)
 			results[i] <- found
 		}()
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/executor"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
@@ -67,7 +67,7 @@ func unreadAnswers(ctx context.Context, cfg *config.Config) string {
 }
 
 func unreadAnswersOf(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster) string {
-	r := survey.Reader{Exec: exec, Cluster: cl}
+	r := directread.Reader{Exec: exec, Cluster: cl}
 	seen, err := r.Survey(ctx)
 	if !seen.Answered {
 		return fmt.Sprintf("@%s couldn't be asked: %v\n", cl.Name, err)

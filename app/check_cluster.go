@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/config"
 	"alsbot/internal/kato"
@@ -24,7 +24,7 @@ import (
 // node's cron lines and certificates disagree with the times that people see.
 const maxSkew = 30 * time.Second
 
-func (c *checker) cluster(ctx context.Context, cfg *config.Config, r survey.Reader, count *nodeCount) {
+func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.Reader, count *nodeCount) {
 	if r.Cluster.IsHosts() {
 		c.hosts(ctx, cfg, r, count)
 		return
@@ -72,7 +72,7 @@ func (c *checker) warnOf(cluster model.Cluster, found []model.Finding) {
 }
 
 // backupDirectory looks for the directory in which exports go, on the node that makes them.
-func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, cluster model.Cluster) {
+func (c *checker) backupDirectory(ctx context.Context, r directread.Reader, cluster model.Cluster) {
 	cl := r.Cluster
 	if cl.Backup.Directory == "" {
 		return
@@ -97,7 +97,7 @@ func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, cluster 
 
 // node checks the login and the clock of one node, and how fast it answers once alsbot is connected. name is the
 // address of an ALS node, or the name of a plain host.
-func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, name string) {
+func (c *checker) node(ctx context.Context, r directread.Reader, nodes []kato.Node, name string) {
 	what := "@" + r.Cluster.Name + " " + name
 	probe := model.Step{Node: name, Argv: []string{"sh", "-c", "id -un; date +%s"}}
 	if _, _, err := r.Read(ctx, nodes, probe); err != nil {

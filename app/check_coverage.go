@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/internal/backup/hostbackup"
 	"alsbot/internal/config"
 	"alsbot/internal/machine"
@@ -18,7 +18,7 @@ import (
 // This file names what the config leaves unprotected on plain hosts. All of it is warnings.
 
 // unprotected names the data that no source covers, on the hosts that have answered.
-func (c *checker) unprotected(ctx context.Context, cfg *config.Config, r survey.Reader, reached model.Cluster) {
+func (c *checker) unprotected(ctx context.Context, cfg *config.Config, r directread.Reader, reached model.Cluster) {
 	if !configured.HaveSources(r.Cluster) {
 		return
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/executor/fanout"
 	"alsbot/internal/backup/hostbackup"
 	"alsbot/internal/config"
@@ -15,7 +15,7 @@ import (
 )
 
 // hosts checks every host of a cluster of plain hosts. No host waits for another.
-func (c *checker) hosts(ctx context.Context, cfg *config.Config, r survey.Reader, progress *nodeCount) {
+func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Reader, progress *nodeCount) {
 	names := r.Cluster.HostNames()
 	found := make([]findings, len(names))
 	faults := make([][]fault, len(names))
@@ -64,7 +64,7 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r survey.Reader
 }
 
 // hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.
-func (c *checker) hostNeeds(ctx context.Context, r survey.Reader, name string) {
+func (c *checker) hostNeeds(ctx context.Context, r directread.Reader, name string) {
 	what := "@" + r.Cluster.Name + " " + name
 	has, err := r.Needs(ctx, name)
 	switch {

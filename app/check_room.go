@@ -4,16 +4,16 @@ import (
 	"context"
 	"strings"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/internal/backup"
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/backup/capacity"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/model"
 )
 
 // room warns if retention won't fit on the nodes of a cluster, or in its directories of copies.
-func (c *checker) room(ctx context.Context, r survey.Reader, cluster model.Cluster) {
+func (c *checker) room(ctx context.Context, r directread.Reader, cluster model.Cluster) {
 	cluster.BackupDir = r.Cluster.Backup.Directory
 	nodes := backupDisks(ctx, r, cluster)
 	var series []capacity.Series
@@ -40,7 +40,7 @@ func (c *checker) room(ctx context.Context, r survey.Reader, cluster model.Clust
 }
 
 // backupDisks reads the disks of the nodes that make backups. Other checks report a node that doesn't answer.
-func backupDisks(ctx context.Context, r survey.Reader, cluster model.Cluster) (disks []capacity.Disk) {
+func backupDisks(ctx context.Context, r directread.Reader, cluster model.Cluster) (disks []capacity.Disk) {
 	var probes, weighings []model.Step
 	if !cluster.IsHosts() {
 		probes = append(probes, capacity.RoomProbe(cluster, archives.ExportNode(model.Request{}, cluster)))

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/executor/fanout"
 	"alsbot/internal/model"
 )
@@ -22,7 +22,7 @@ type nodeReading struct {
 
 // readNodes checks the login of every node and then runs the node's probes. No node waits for another. The readings are in the
 // order of the nodes.
-func readNodes(ctx context.Context, r survey.Reader, cluster model.Cluster, probes []model.Step, count *nodeCount) []*nodeReading {
+func readNodes(ctx context.Context, r directread.Reader, cluster model.Cluster, probes []model.Step, count *nodeCount) []*nodeReading {
 	readings := probesByNode(cluster, probes)
 	count.add(0, len(readings))
 	fanout.Each(readings, func(n *nodeReading) string { return n.node }, func(_ int, n *nodeReading) {

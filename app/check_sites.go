@@ -3,14 +3,14 @@ package app
 import (
 	"context"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/roll"
 )
 
 // unreadServers warns of the web servers whose sites no roll can ask by name.
-func (c *checker) unreadServers(ctx context.Context, r survey.Reader, cluster model.Cluster) {
+func (c *checker) unreadServers(ctx context.Context, r directread.Reader, cluster model.Cluster) {
 	cluster.Roll.Ignore = r.Cluster.Roll.Ignore
 	for _, check := range r.Cluster.Roll.Healthy {
 		cluster.Roll.Healthy = append(cluster.Roll.Healthy, model.Task{For: check.For})

@@ -12,7 +12,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs/identity"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/store"
 	"alsbot/store/etcd"
 )
@@ -94,7 +94,7 @@ func (s restart) checkNamesInEtcd(ctx context.Context) error {
 	if err != nil {
 		return etcdError{fmt.Errorf("store.etcd: %w", err)}
 	}
-	if _, problems := identity.Renames(s.next, cores); len(problems) > 0 {
+	if _, problems := clusteridentity.Renames(s.next, cores); len(problems) > 0 {
 		return &config.Error{Problems: problems}
 	}
 	return nil

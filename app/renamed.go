@@ -11,7 +11,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs/identity"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/store"
 )
 
@@ -41,12 +41,12 @@ func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *
 				err = errors.Join(err, tell(c, came[len(came)-1]))
 			}
 		}
-		left = identity.UndeclaredRenames(cfg, cores)
+		left = clusteridentity.UndeclaredRenames(cfg, cores)
 		for _, c := range cfg.Clusters {
 			for _, name := range slices.Sorted(maps.Keys(left)) {
 				// If the new name is already on record, an earlier start has given the warning.
 				if left[name] == c.Name && cores[c.Name] == nil {
-					stay = append(stay, identity.RenameAdvice(name, c.Name))
+					stay = append(stay, clusteridentity.RenameAdvice(name, c.Name))
 					err = errors.Join(err, tell(c, "⚠️ "+stay[len(stay)-1]))
 				}
 			}
@@ -69,7 +69,7 @@ func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	present, problems := identity.Renames(cfg, cores)
+	present, problems := clusteridentity.Renames(cfg, cores)
 	if len(problems) > 0 {
 		return nil, &config.Error{Problems: problems}
 	}
@@ -84,13 +84,13 @@ func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 // there are none. cores is the result of runs.Cores.
 func CheckNames(cfg *config.Config, cores map[string][]string, tell func(Checked)) bool {
 	c := &checker{tell: tell, good: true}
-	_, problems := identity.Renames(cfg, cores)
+	_, problems := clusteridentity.Renames(cfg, cores)
 	for _, p := range problems {
 		c.bad("config", errors.New(p.String()))
 	}
-	left := identity.UndeclaredRenames(cfg, cores)
+	left := clusteridentity.UndeclaredRenames(cfg, cores)
 	for _, name := range slices.Sorted(maps.Keys(left)) {
-		c.bad("clusters "+left[name], errors.New(identity.RenameAdvice(name, left[name])))
+		c.bad("clusters "+left[name], errors.New(clusteridentity.RenameAdvice(name, left[name])))
 	}
 	return c.good
 }
@@ -99,7 +99,7 @@ func CheckNames(cfg *config.Config, cores map[string][]string, tell func(Checked
 // former name, or if a run is running on a cluster that the new config lacks.
 func (a *App) namesFit(cfg *config.Config) error {
 	cores, err := a.cores(context.Background())
-	left := identity.UndeclaredRenames(cfg, cores)
+	left := clusteridentity.UndeclaredRenames(cfg, cores)
 	maps.DeleteFunc(cores, func(name string, _ []string) bool {
 		c, known := a.cfg.Cluster(name)
 		return known && c.Name != name && left[name] != "" // These records were already left behind.

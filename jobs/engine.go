@@ -2,7 +2,7 @@
 // Slack. Everything that it knows of a run is on the ledger of package runs, so it can stop at any moment and continue later.
 //
 // Engine.Ask takes a command, and Engine.advance moves its run through the packages below this one: access and policy check the
-// request, planner makes the plan, approval records decisions, queue and starter wait until the gate lets the run start, and worker
+// request, planner makes the plan, votes records decisions, queue and starter wait until the gate lets the run start, and worker
 // runs the steps. Package schedule starts the runs of cron lines, and package housekeeping does what needs no request.
 package jobs
 
@@ -18,16 +18,15 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
-	"alsbot/jobs/approval"
+	"alsbot/jobs/aptpins"
 	"alsbot/jobs/builtin"
 	"alsbot/jobs/changelogs"
-	"alsbot/jobs/daily"
+	"alsbot/jobs/clusteridentity"
+	"alsbot/jobs/dailyrun"
 	"alsbot/jobs/driver"
 	"alsbot/jobs/forms"
 	"alsbot/jobs/groupread"
-	"alsbot/jobs/identity"
 	"alsbot/jobs/output"
-	"alsbot/jobs/pins"
 	"alsbot/jobs/planner"
 	"alsbot/jobs/policy"
 	"alsbot/jobs/queue"
@@ -37,6 +36,7 @@ import (
 	"alsbot/jobs/sequence"
 	"alsbot/jobs/starter"
 	"alsbot/jobs/surveyor"
+	"alsbot/jobs/votes"
 	"alsbot/jobs/worker"
 	"alsbot/store"
 )
@@ -59,13 +59,13 @@ type Engine struct {
 	planner   *planner.Planner
 	recheck   *starter.Rechecker
 	starter   *starter.Starter
-	approver  *approval.Desk
+	approver  *votes.Desk
 	outputs   *output.Reader
 	courier   worker.Courier
 	worker    *worker.Worker
-	pins      *pins.Keeper
+	pins      *aptpins.Keeper
 	scheduler *schedule.Scheduler
-	reporter  *daily.Reporter
+	reporter  *dailyrun.Reporter
 	poller    *groupread.Poller
 	builtins  *builtin.Handler
 	sequences *sequence.Conductor
@@ -125,7 +125,7 @@ func (e *Engine) assemble(o Options) {
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rules: e.rules, Rights: e.rights,
 		Queues: e.queues, Prober: e.prober, Version: o.Version, Changelogs: e.library,
 	}
-	e.pins = pins.New(e.planner, reach.NewProber(e.cfg, o.Runner), e.log)
+	e.pins = aptpins.New(e.planner, reach.NewProber(e.cfg, o.Runner), e.log)
 	e.planner.Checked = e.pins.AfterReading
 	e.recheck = &starter.Rechecker{
 		Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Rights: e.rights, Queues: e.queues,
@@ -135,7 +135,7 @@ func (e *Engine) assemble(o Options) {
 		Config: e.cfg, Ledger: e.ledger, Rules: e.rules, Queues: e.queues, Recheck: e.recheck,
 		Signal: e.signal, CaughtUp: caughtUp,
 	}
-	e.approver = &approval.Desk{
+	e.approver = &votes.Desk{
 		Config: e.cfg, Ledger: e.ledger, Log: e.log, Rules: e.rules, Rights: e.rights, Queues: e.queues,
 		Kick: e.Kick,
 	}
@@ -156,7 +156,7 @@ func (e *Engine) assemble(o Options) {
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Queues: e.queues,
 		Planner: e.planner, Reader: reads, Signal: e.signal,
 	}
-	e.reporter = &daily.Reporter{
+	e.reporter = &dailyrun.Reporter{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rights: e.rights, Queues: e.queues,
 		Reader: reads, Prober: e.prober, Surveyor: surveys,
 	}
@@ -206,7 +206,7 @@ func (e *Engine) Commands() model.Catalogue { return e.all }
 // resume starts a driver for every run that is not final.
 func (e *Engine) resume(ctx context.Context) error {
 	// Register the clusters before a run needs them.
-	if err := identity.Register(ctx, e.st, e.cfg, time.Now()); err != nil {
+	if err := clusteridentity.Register(ctx, e.st, e.cfg, time.Now()); err != nil {
 		return err
 	}
 	var ids []string

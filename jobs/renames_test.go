@@ -13,7 +13,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/config"
-	"alsbot/jobs/identity"
+	"alsbot/jobs/clusteridentity"
 )
 
 // clustersOf reads words of the form NAME=HOST/KEY<FORMERLY. Without a KEY, known_hosts has none for the host.
@@ -72,7 +72,7 @@ func TestRecordsStayWithTheirCluster(t *testing.T) {
 			for _, c := range clustersOf(t, tt.before) {
 				cores[c.Name] = append([]string{c.Core}, executor.OwnKeys(executor.Target{Addr: c.Core, KnownHosts: c.KnownHosts})...)
 			}
-			moves, problems := identity.Renames(&config.Config{Clusters: clustersOf(t, tt.now)}, cores)
+			moves, problems := clusteridentity.Renames(&config.Config{Clusters: clustersOf(t, tt.now)}, cores)
 			if got := fmt.Sprint(moves); got != "map["+tt.moves+"]" {
 				t.Errorf("the moves are %s, want %s", got, tt.moves)
 			}

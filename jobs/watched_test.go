@@ -9,7 +9,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
-	"alsbot/jobs/identity"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"
@@ -123,7 +123,7 @@ func TestAnotherClusterOfTheSameName(t *testing.T) {
 			v.Config.Clusters[0].Core = tt.core
 			return os.WriteFile(keys, []byte(tt.known), 0o600)
 		})
-		must(t, identity.Register(t.Context(), v.Store, v.Config, time.Now()))
+		must(t, clusteridentity.Register(t.Context(), v.Store, v.Config, time.Now()))
 		w, err := v.Engine.Watched(t.Context(), "prod")
 		if err != nil || (w.Backup != nil) != tt.same || (w.Former == nil) != tt.same || (w.Newest != nil) != tt.same || (w.Roles != nil) != tt.same {
 			t.Errorf("%s: %v, backup %v, newest %v, roles %+v", tt.core, err, w.Backup, w.Newest, w.Roles)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/records/backupstore"

@@ -14,7 +14,7 @@ import (
 
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"

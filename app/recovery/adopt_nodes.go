@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"alsbot/internal/backup/archives"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/backup/hostbackup"
-	"alsbot/internal/backup/offsite"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/model/source"

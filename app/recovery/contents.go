@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"alsbot/internal/backup/archives"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/model/source"
 	"alsbot/internal/text/prose"
 )

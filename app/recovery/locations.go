@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/jobs/housekeeping/snapshots"
 )

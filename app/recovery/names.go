@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/backup/archives"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model/backups"
 )

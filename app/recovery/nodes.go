@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"alsbot/executor"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"

@@ -20,7 +20,7 @@ import (
 	"alsbot/app"
 	"alsbot/app/recovery"
 	"alsbot/internal/backup/archives"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"alsbot/app"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/auditlog"

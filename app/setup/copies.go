@@ -17,7 +17,7 @@ import (
 	"alsbot/app/setup/dialog"
 	"alsbot/app/setup/firstconfig"
 	"alsbot/app/setup/service"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/text/prose"
 )

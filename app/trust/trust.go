@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/executor"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
@@ -224,7 +224,7 @@ func configuredHosts(cl config.Cluster) (targets []executor.Target, err error) {
 
 // otherNodes returns the nodes that the core names and the config doesn't.
 func otherNodes(ctx context.Context, exec *executor.Executor, cl config.Cluster, known []executor.Target) ([]executor.Target, error) {
-	seen, err := survey.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
+	seen, err := directread.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"alsbot/app/trial"
+	"alsbot/app/proceduretrial"
 )
 
 // procedures are the commands about the config's own commands.
@@ -18,7 +18,7 @@ func (c *cli) procedures() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			good, err := trial.Run(cfg, args[0], cmd.OutOrStdout())
+			good, err := proceduretrial.Run(cfg, args[0], cmd.OutOrStdout())
 			if err != nil {
 				return err
 			}

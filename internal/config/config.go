@@ -3,7 +3,8 @@
 // contract; config.example.yaml documents them.
 //
 // Config.Machines says which names are one machine, so no other code compares addresses. Config.ApprovalOf and Config.WindowsOf return
-// the strictest rules of all those names, as identity.OSOf and report.FreezesOn do. Don't read Config.Approval directly.
+// the strictest rules of all those names, as clusteridentity.OSOf and report.FreezesOn do.
+// Don't read Config.Approval directly.
 //
 // Only this package knows `defaults`: it copies that section into each cluster before it decodes the file. Expand turns a schedule on a
 // group into one schedule for each cluster. Those share a name, and their records are stored under Key, such as "nightly @prod-eu".

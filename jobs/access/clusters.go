@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs/identity"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/jobs/policy"
 	"alsbot/jobs/reply"
 )
@@ -21,7 +21,7 @@ import (
 // ResolveCluster returns the cluster that a command means: the named one, otherwise the channel's, otherwise the only one. A
 // refusal names only clusters that the person may see, and doesn't reveal whether another name exists.
 func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, channel string) (string, error) {
-	if c, ok := identity.Listed(rs.Config, named); ok {
+	if c, ok := clusteridentity.Listed(rs.Config, named); ok {
 		if err := rs.RequireRole(ctx, by, reply.Viewer, c.Name); !IsHidden(err) {
 			return c.Name, err
 		}

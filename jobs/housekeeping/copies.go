@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/records/copystore"

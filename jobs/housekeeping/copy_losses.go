@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/records/copystore"

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"

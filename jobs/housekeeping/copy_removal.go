@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/records/copystore"
 	"alsbot/internal/runs"

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/backup"
 	"alsbot/internal/backup/archives"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/notify/alert"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/health/report"
@@ -23,7 +23,7 @@ import (
 	"alsbot/internal/records/plainfiles"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/followup"
-	"alsbot/jobs/identity"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/jobs/policy"
 	"alsbot/jobs/promotion"
 	"alsbot/jobs/reach"
@@ -54,7 +54,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
 		MaxSize: int64(c.Backup.MaxSize), KeepOnHost: p.Config.KeepOnHostNow(c),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
-		Kind: configured.Kind(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: identity.OSOf(p.Config, c),
+		Kind: configured.Kind(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: clusteridentity.OSOf(p.Config, c),
 		OwnBootID: ownhost.BootID(), SystemdBootID: ownhost.SystemdBootID(),
 		Unattended: r.Sequence != nil && r.Sequence.Unattended,
 	}
@@ -72,7 +72,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if cluster.Socket, err = filepath.Abs(p.Config.Admin.Socket); err != nil {
 		return cluster, fmt.Errorf("finding the socket %s: %w", p.Config.Admin.Socket, err)
 	}
-	if cluster.Core, err = identity.RecordCore(ctx, p.Store, c); err != nil {
+	if cluster.Core, err = clusteridentity.RecordCore(ctx, p.Store, c); err != nil {
 		return cluster, err
 	}
 	if err := p.AddStage(ctx, r, &cluster); err != nil {

@@ -7,7 +7,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/records/running"
+	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
 	"alsbot/store"
@@ -28,6 +28,6 @@ func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) er
 	visible, _ := p.Rights.SeenByViewersOf(ctx, c.Name, access.Clusters{staging}) // After a failed lookup, it is hidden.
 	stage.Test = &model.Tested{On: staging.Name, Hidden: len(visible) == 0}
 	return p.Store.View(ctx, func(tx store.Tx) error {
-		return p.Promotions().AddTrials(tx, stage.Test, running.Packages, time.Now(), running.AnyNode)
+		return p.Promotions().AddTrials(tx, stage.Test, versionage.Packages, time.Now(), versionage.AnyNode)
 	})
 }

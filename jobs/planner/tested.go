@@ -17,7 +17,7 @@ import (
 	"alsbot/internal/patch/ospatch"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/records/machinestore"
-	"alsbot/internal/records/running"
+	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/span"
@@ -62,7 +62,7 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	var read []string
 	if !s.isBound || p.isForLater(r) {
 		read, err = p.checkStaging(ctx, r, &s, kind)
-	} else if kind == running.Packages && p.findCluster(ctx, r, &s) == nil {
+	} else if kind == versionage.Packages && p.findCluster(ctx, r, &s) == nil {
 		err = p.readNeeds(ctx, s.cluster, 2*s.tested.For) // A service may have failed since the request.
 	}
 	if err != nil {
@@ -73,7 +73,7 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		return errors.Join(finder.AddTrials(tx, s.tested, kind, at, counts), promotion.AddOffers(tx, s.tested, r.Request.Cluster, at))
 	})
-	if kind == running.Patches {
+	if kind == versionage.Patches {
 		s.tested.Releases = map[string]model.Trials{s.cluster.Version: s.tested.Releases[""]}
 	}
 	if err == nil && s.isBound && p.outwaitsFault(ctx, r, s.tested) {
@@ -129,7 +129,7 @@ func (p *Planner) awaitChanges(ctx context.Context, cluster string, patience tim
 }
 
 // checkStaging reads staging's health and software, and records both. It returns the nodes that were read.
-func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind running.Kind) (read []string, err error) {
+func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind versionage.Kind) (read []string, err error) {
 	other, isConfigured := p.Config.Cluster(s.tested.On)
 	if !isConfigured {
 		return nil, nil
@@ -144,7 +144,7 @@ func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind
 		return nil, ctx.Err()
 	}
 	const noRun = "" // The run belongs to another cluster.
-	if err := p.RecordReading(ctx, noRun, s.cluster, found, seen); err != nil || kind == running.Patches {
+	if err := p.RecordReading(ctx, noRun, s.cluster, found, seen); err != nil || kind == versionage.Patches {
 		return []string{model.Core}, err
 	}
 	for _, w := range found.PackageInventory.Witnesses {
@@ -172,9 +172,9 @@ func (p *Planner) readNeedsAhead(ctx context.Context, c model.Cluster) error {
 
 // readNeeds records which packages the services with recent faults on staging belong to or load.
 func (p *Planner) readNeeds(ctx context.Context, c model.Cluster, within time.Duration) error {
-	var benches []running.Bench
+	var benches []versionage.Bench
 	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
-		_, benches, err = p.Promotions().Benches(tx, c.Name, running.Packages)
+		_, benches, err = p.Promotions().Benches(tx, c.Name, versionage.Packages)
 		return err
 	})
 	var probes []model.Step
@@ -204,7 +204,7 @@ func (p *Planner) findCluster(ctx context.Context, r runs.Run, s *staging) (err 
 }
 
 // readSoftware reads staging's packages or patches, and sets its cluster.
-func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind running.Kind) (
+func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind versionage.Kind) (
 	found model.Data, seen model.Results, ok bool) {
 	err := p.findCluster(ctx, r, s)
 	if err == nil && !s.cluster.IsHosts() {
@@ -214,7 +214,7 @@ func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind
 		return found, nil, false
 	}
 	c := s.cluster
-	if kind == running.Packages {
+	if kind == versionage.Packages {
 		seen, err = p.Prober.Probe(ctx, c, ospatch.InventoryProbes(c))
 		return model.Data{PackageInventory: ospatch.ReadInventory(c, seen)}, seen, err == nil
 	}

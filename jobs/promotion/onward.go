@@ -18,7 +18,7 @@ import (
 	"alsbot/internal/patch/omit"
 	"alsbot/internal/patch/ospatch"
 	"alsbot/internal/records/machinestore"
-	"alsbot/internal/records/running"
+	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
 	"alsbot/jobs/reply"
@@ -74,7 +74,7 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 func (f Finder) hasUntestableFix(ctx context.Context, cluster, staging string) (found bool, err error) {
 	err = f.Store.View(ctx, func(tx store.Tx) error {
 		t := &model.Tested{On: staging}
-		err := f.AddTrials(tx, t, running.Packages, time.Now(), running.AnyNode)
+		err := f.AddTrials(tx, t, versionage.Packages, time.Now(), versionage.AnyNode)
 		states, unread := machinestore.States(tx, cluster)
 		for _, s := range states {
 			found = found || slices.ContainsFunc(s.Updates.Packages, func(name string) bool { return !t.Has(name) })

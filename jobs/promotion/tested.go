@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/records/machinestore"
-	"alsbot/internal/records/running"
+	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
 	"alsbot/jobs/reply"
@@ -71,18 +71,18 @@ func (f Finder) CheckTested(ctx context.Context, r runs.Run) error {
 }
 
 // Benches returns the nodes of the cluster that --tested-on names, and what the store knows of each one's machine.
-func (f Finder) Benches(tx store.Tx, cluster string, kind running.Kind) ([]running.Node, []running.Bench, error) {
+func (f Finder) Benches(tx store.Tx, cluster string, kind versionage.Kind) ([]versionage.Node, []versionage.Bench, error) {
 	c, _ := f.Config.Cluster(cluster)
 	items, err := report.OpenItems(tx, f.Config, c)
-	nodes, benches, unread := running.Benches(tx, c, kind, items)
+	nodes, benches, unread := versionage.Benches(tx, c, kind, items)
 	return nodes, benches, errors.Join(err, unread)
 }
 
 // AddTrials fills in how the software of the other cluster will stand at a time. Only the nodes that counts accepts can pass a version.
-func (f Finder) AddTrials(tx store.Tx, t *model.Tested, kind running.Kind, at time.Time, counts func(node string) bool) error {
+func (f Finder) AddTrials(tx store.Tx, t *model.Tested, kind versionage.Kind, at time.Time, counts func(node string) bool) error {
 	c, _ := f.Config.Cluster(t.On)
 	items, err := report.OpenItems(tx, f.Config, c)
-	staging, unread := running.StagingOf(tx, c, kind, items)
+	staging, unread := versionage.StagingOf(tx, c, kind, items)
 	staging.AddTrials(t, at, counts)
 	return errors.Join(err, unread)
 }
@@ -106,11 +106,11 @@ func AddOffers(tx store.Tx, t *model.Tested, cluster string, at time.Time) error
 }
 
 // KindOf says which record has the software that a request installs.
-func KindOf(req model.Request) running.Kind {
+func KindOf(req model.Request) versionage.Kind {
 	if req.Action().Patches == model.InstallsPatches {
-		return running.Patches
+		return versionage.Patches
 	}
-	return running.Packages
+	return versionage.Packages
 }
 
 // testedSince says since when the other cluster has run all that a request installs, if the request's readers may see that cluster.

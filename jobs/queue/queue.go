@@ -15,8 +15,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/runs"
-	"alsbot/jobs/identity"
-	"alsbot/jobs/owners"
+	"alsbot/jobs/appowners"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/jobs/policy"
 	"alsbot/jobs/reply"
 	"alsbot/store"
@@ -62,7 +62,7 @@ func (q *Manager) Enqueue(tx store.Tx, r *runs.Run) error {
 	r.State = runs.Queued
 	r.Unstall()
 	if q.Rules.StartsIn(*r) > 0 {
-		return errors.Join(Leave(tx, r), owners.TellOwners(q.Config)(tx, r))
+		return errors.Join(Leave(tx, r), appowners.TellOwners(q.Config)(tx, r))
 	}
 	return q.Join(tx, r)
 }
@@ -160,7 +160,7 @@ func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 		return "", nil
 	case ans.Rule == gate.SameName:
 		c, _ := q.Config.Cluster(r.Request.Cluster)
-		return "waiting: " + identity.RenameAdvice(r.Request.Cluster, c.Name), nil
+		return "waiting: " + clusteridentity.RenameAdvice(r.Request.Cluster, c.Name), nil
 	case ans.Ends():
 		return "won't start: " + ans.Why, nil
 	case ans.For == gate.Time && gate.IsEarly(r):

@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/auditlog"
 	"alsbot/jobs/access"
-	"alsbot/jobs/identity"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/jobs/planner"
 	"alsbot/jobs/policy"
 	"alsbot/jobs/reply"
@@ -136,7 +136,7 @@ func isFirst(seq runs.Run, i int) bool { return i == seq.Turn() && lastRequested
 // runOf returns the new run of member i, with its operation. The error is a refusal if the config no longer allows that run.
 func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error) {
 	m := seq.Members[i]
-	in, known := identity.Listed(c.Config, m.Cluster)
+	in, known := clusteridentity.Listed(c.Config, m.Cluster)
 	if !known {
 		return runs.Run{}, model.Operation{}, &model.Refusal{Text: "@" + m.Cluster + " is no longer in the config"}
 	}

@@ -15,8 +15,8 @@ import (
 	"alsbot/internal/model/cause"
 	"alsbot/internal/ops"
 	"alsbot/internal/runs"
+	"alsbot/jobs/appowners"
 	"alsbot/jobs/driver"
-	"alsbot/jobs/owners"
 	"alsbot/jobs/policy"
 	"alsbot/jobs/queue"
 	"alsbot/store"
@@ -146,7 +146,7 @@ func (s *Starter) Apply(ctx context.Context, seen runs.Run, moment gate.Moment, 
 		case moment == gate.Queued:
 			AdoptPlan(r, found.Reading)
 			queue.MarkRunning(r)
-			return errors.Join(s.Rules.AnnounceBreakGlass(tx, r), owners.TellOwners(s.Config)(tx, r))
+			return errors.Join(s.Rules.AnnounceBreakGlass(tx, r), appowners.TellOwners(s.Config)(tx, r))
 		}
 		return runs.ErrUnchanged
 	})

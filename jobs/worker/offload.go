@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/backup"
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/runs"

@@ -15,8 +15,8 @@ import (
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/jobs/driver"
-	"alsbot/jobs/identity"
 	"alsbot/jobs/reach"
 )
 
@@ -144,7 +144,7 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 func (w *Worker) adoptNeverReboot(ctx context.Context, r *runs.Run) error {
 	configured, _ := w.Config.Cluster(r.Request.Cluster)
 	spared := slices.Clone(r.Cluster.OS.NeverReboot)
-	for _, node := range identity.OSOf(w.Config, configured).NeverReboot {
+	for _, node := range clusteridentity.OSOf(w.Config, configured).NeverReboot {
 		if !slices.Contains(spared, node) {
 			spared = append(spared, node)
 		}

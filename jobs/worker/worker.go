@@ -30,10 +30,10 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/auditlog"
+	"alsbot/jobs/aptpins"
 	"alsbot/jobs/changelogs"
 	"alsbot/jobs/driver"
 	"alsbot/jobs/output"
-	"alsbot/jobs/pins"
 	"alsbot/jobs/planner"
 	"alsbot/jobs/policy"
 	"alsbot/jobs/reach"
@@ -81,7 +81,7 @@ type Worker struct {
 	Contacts   *reach.ContactLog
 	Outputs    *output.Reader
 	Recheck    *starter.Rechecker
-	Pins       *pins.Keeper
+	Pins       *aptpins.Keeper
 	Surveyor   surveyor.Surveyor
 	Courier    Courier
 	Signal     func(run string) // reports that a run has new output or a new step

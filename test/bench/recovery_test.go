@@ -13,7 +13,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/internal/backup/archives"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/health/report"
 	archive "alsbot/internal/model/backups"

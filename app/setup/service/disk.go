@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"alsbot/app/setup/firstconfig"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model/source"

@@ -19,10 +19,10 @@ import (
 	"github.com/skeema/knownhosts"
 	"golang.org/x/crypto/ssh"
 
+	"alsbot/app/directread"
 	"alsbot/app/setup/change"
 	"alsbot/app/setup/firstconfig"
 	"alsbot/app/setup/visit"
-	"alsbot/app/survey"
 	"alsbot/executor"
 	"alsbot/internal/config"
 	"alsbot/internal/text/hostform"
@@ -135,11 +135,11 @@ func lookHere(ctx context.Context, _ struct{}) (h Here, err error) {
 		h.HostKeys = append(h.HostKeys, executor.HostKeyOf{Addr: h.Address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key),
 			Standing: executor.Trusted, Line: knownhosts.Line([]string{h.Address}, key)})
 	}
-	err = visit.Inspect(ctx, survey.Reader{Exec: local{"root"}, Cluster: clusterOf(h.Name)}, &h.Server, known.Terms)
+	err = visit.Inspect(ctx, directread.Reader{Exec: local{"root"}, Cluster: clusterOf(h.Name)}, &h.Server, known.Terms)
 	return h, err
 }
 
-// clusterOf returns a cluster for a survey.Reader whose Exec knows the way to its one host.
+// clusterOf returns a cluster for a directread.Reader whose Exec knows the way to its one host.
 func clusterOf(host string) config.Cluster {
 	return config.Cluster{Kind: config.KindHosts, Hosts: []config.Host{{Name: host, Address: "localhost:22"}}}
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 
+	"alsbot/app/directread"
 	"alsbot/app/setup/change"
 	"alsbot/app/setup/visit"
-	"alsbot/app/survey"
 	"alsbot/executor"
 	"alsbot/executor/fanout"
 	"alsbot/internal/config"
@@ -88,10 +88,10 @@ func loginsOf(cl config.Cluster, seen model.Cluster) (all []login) {
 func allLogins(ctx context.Context, exec *executor.Executor, clusters []config.Cluster) (all []login) {
 	isListed := map[[4]string]bool{}
 	for _, cl := range clusters {
-		var seen survey.Result
+		var seen directread.Result
 		var err error
 		if !cl.IsHosts() {
-			seen, err = survey.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
+			seen, err = directread.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
 		}
 		for _, t := range loginsOf(cl, seen.Cluster) {
 			if !t.isBastion {
@@ -152,7 +152,7 @@ func lookAtKnown(ctx context.Context, names []string) (found []change.Server, er
 		if k := slices.IndexFunc(hosts, func(h change.Host) bool { return h.Name == name && !h.IsCore }); k >= 0 {
 			cl, _ := cfg.Cluster(hosts[k].Cluster)
 			s := change.Server{Server: hosts[k].Server}
-			if visit.Inspect(ctx, survey.Reader{Exec: exec, Cluster: cl}, &s, hosts[k].Terms) == nil {
+			if visit.Inspect(ctx, directread.Reader{Exec: exec, Cluster: cl}, &s, hosts[k].Terms) == nil {
 				servers[i] = s
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"slices"
 
-	"alsbot/app/survey"
+	"alsbot/app/directread"
 	"alsbot/executor"
 	"alsbot/internal/backup/hostbackup"
 	"alsbot/internal/kato"
@@ -35,7 +35,7 @@ func prepareRestic(ctx context.Context, hosts ResticHosts) (failures []string, e
 			if !isNeeded || !creates && !slices.Contains(hosts.Install, name) {
 				continue
 			}
-			results, _ := survey.Reader{Exec: exec, Cluster: cl}.Probe(ctx, c, []model.Step{step}) // A failed probe has its cause in results.
+			results, _ := directread.Reader{Exec: exec, Cluster: cl}.Probe(ctx, c, []model.Step{step}) // A failed probe has its cause in results.
 			if !results[0].OK() {
 				why := hostbackup.WhyUnprepared(c, results[0])
 				failures = append(failures, "On "+name+", "+why.Text+". "+why.Fix.Text)

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/app/directread"
 	"alsbot/app/setup/change"
 	"alsbot/app/setup/visit"
-	"alsbot/app/survey"
 	"alsbot/executor"
 	"alsbot/executor/fanout"
 	"alsbot/internal/config"
@@ -102,7 +102,7 @@ func retire(ctx context.Context, exec *executor.Executor, l change.Leaver, stayi
 			return nil, err
 		}
 	}
-	has, err := survey.Reader{Exec: loggedIn{exec, t}, Cluster: clusterOf(l.Name)}.Needs(ctx, l.Name)
+	has, err := directread.Reader{Exec: loggedIn{exec, t}, Cluster: clusterOf(l.Name)}.Needs(ctx, l.Name)
 	lines = []string{l.Name + " is retired, and alsbot's key is gone there. Its backups stay."}
 	if !change.IsOwnKey(t.IdentityFile) {
 		lines = []string{l.Name + " is retired, and its backups stay. The key for its login stays too, because it may be somebody else's."}

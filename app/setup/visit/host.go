@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/app/directread"
 	"alsbot/app/setup/change"
-	"alsbot/app/survey"
 	"alsbot/executor"
 	"alsbot/internal/backup/capacity"
 	"alsbot/internal/backup/hostbackup"
@@ -25,7 +25,7 @@ import (
 // This file has the commands that setup runs on one host, with whichever login.
 
 // Inspect finds out what a plain host has, and refuses one that alsbot can't work with. terms is what the config says of its data.
-func Inspect(ctx context.Context, r survey.Reader, s *change.Server, terms coverage.Terms) error {
+func Inspect(ctx context.Context, r directread.Reader, s *change.Server, terms coverage.Terms) error {
 	has, err := r.Needs(ctx, s.Name)
 	switch {
 	case err != nil:
@@ -86,7 +86,7 @@ func vendorsIn(policy string) (vendors []string) {
 }
 
 // Run runs a short command that may be repeated, and returns the end of its output.
-func Run(ctx context.Context, exec survey.Execer, t executor.Target, argv ...string) ([]byte, error) {
+func Run(ctx context.Context, exec directread.Execer, t executor.Target, argv ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	var out lastWrite

@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"alsbot/app/directread"
 	"alsbot/app/setup/change"
 	"alsbot/app/setup/firstconfig"
-	"alsbot/app/survey"
 	"alsbot/executor"
 	"alsbot/executor/fanout"
 	"alsbot/internal/config"
@@ -85,7 +85,7 @@ func (v *Visit) cluster(ctx context.Context, cl config.Cluster, servers []change
 	if cl.KnownHosts, err = v.copyOf(cl.KnownHosts); err != nil {
 		return err
 	}
-	r := survey.Reader{Exec: v.exec, Cluster: cl}
+	r := directread.Reader{Exec: v.exec, Cluster: cl}
 	names := cl.HostNames()
 	if !cl.IsHosts() {
 		names = []string{model.Core}
@@ -145,7 +145,7 @@ func (v *Visit) passBastions(ctx context.Context, to executor.Target, server fir
 }
 
 // nodesOfALS logs in to the nodes that a core names.
-func (v *Visit) nodesOfALS(ctx context.Context, r survey.Reader, core []change.Server) error {
+func (v *Visit) nodesOfALS(ctx context.Context, r directread.Reader, core []change.Server) error {
 	seen, err := r.Survey(ctx)
 	if err != nil {
 		return explained(v.Nodes[len(v.Nodes)-1].Target, err)

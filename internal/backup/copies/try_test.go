@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"alsbot/internal/backup/copies"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/backup/copies/s3test"
-	"alsbot/internal/backup/offsite"
 	"alsbot/internal/config"
 )
 

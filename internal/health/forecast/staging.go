@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/records/running"
+	"alsbot/internal/records/versionage"
 )
 
 // This file forecasts when a version will have passed its test, if nothing goes wrong on staging.
@@ -27,7 +27,7 @@ type Test struct {
 // Staging is a cluster that --tested-on names.
 type Staging struct {
 	Cluster
-	running.Staging
+	versionage.Staging
 }
 
 type question struct {
@@ -111,7 +111,7 @@ func (t *Test) forecast(q question, now time.Time) readiness {
 }
 
 // versionOn returns the version of a package that a node has.
-func versionOn(n running.Node, name string) (model.Software, bool) {
+func versionOn(n versionage.Node, name string) (model.Software, bool) {
 	for one, stay := range n.Stays {
 		if one.Name == name && stay.Until.IsZero() {
 			return one, true

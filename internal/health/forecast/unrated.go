@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/patch/expedite"
-	"alsbot/internal/records/running"
+	"alsbot/internal/records/versionage"
 )
 
 // This file decides about the unrated updates. They stay apart from the fixes, because `os patch` installs them only on request.
@@ -77,7 +77,7 @@ func (c Cluster) wayFor(fates []Fate, now time.Time) (do model.Typed, byHand str
 	if i := slices.IndexFunc(c.Routines, func(r *Routine) bool { return r.Schedule != "" && r.Test != nil }); i >= 0 {
 		test := c.Routines[i].Test
 		stage.Test = &model.Tested{On: test.Staging.Name, Hidden: test.Hidden}
-		test.Staging.AddTrials(stage.Test, now, running.AnyNode)
+		test.Staging.AddTrials(stage.Test, now, versionage.AnyNode)
 	}
 	return expedite.Next(install, stage, updates).Do, c.forLaterUpdates(fates[0], stage)
 }

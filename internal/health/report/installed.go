@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/ops"
 	"alsbot/internal/patch/apt"
 	"alsbot/internal/records/clusterkeys"
-	"alsbot/internal/records/running"
+	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
 	"alsbot/store"
 )
@@ -70,7 +70,7 @@ func RecordInstalled(tx store.Tx, r *runs.Run) error {
 	if op := ops.OperationOf(r.Request); r.Effect != model.Read && strings.HasPrefix(op.Name, "upgrade ") {
 		// The new release has other patches.
 		return errors.Join(inventories.Delete(tx, inventoryKey(r.Request.Cluster, ofPatches)),
-			running.Forget(tx, r.Request.Cluster, running.Patches))
+			versionage.Forget(tx, r.Request.Cluster, versionage.Patches))
 	}
 	var d model.Data
 	if r.Verdict != nil {
@@ -122,9 +122,9 @@ func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inve
 	}
 	entries := inv.after(seen, packages, from)
 	if packages {
-		err = running.See(tx, cluster, running.Packages, seen.Witnesses, running.Installation{Versions: from.planned, Began: from.began})
+		err = versionage.See(tx, cluster, versionage.Packages, seen.Witnesses, versionage.Installation{Versions: from.planned, Began: from.began})
 	} else {
-		err = running.See(tx, cluster, running.Patches, []model.Witness{patchWitness(entries)}, running.Installation{})
+		err = versionage.See(tx, cluster, versionage.Patches, []model.Witness{patchWitness(entries)}, versionage.Installation{})
 	}
 	if err != nil || slices.Equal(entries, inv.Entries) {
 		return err

@@ -18,7 +18,7 @@ import (
 	"alsbot/internal/present/audience"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/problemstore"
-	"alsbot/internal/records/running"
+	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/span"
 	"alsbot/store"
@@ -264,13 +264,13 @@ func (rd *routineReader) staging(in config.Cluster) *forecast.Staging {
 	}
 	s := &forecast.Staging{}
 	rd.stagings[in.Name] = s // Staging's own schedules may name a cluster that is being read.
-	kind := running.Patches
+	kind := versionage.Patches
 	if in.IsHosts() {
-		kind = running.Packages
+		kind = versionage.Packages
 	}
 	items, err := OpenItems(rd.tx, rd.cfg, in)
 	rd.note(err)
-	s.Staging, err = running.StagingOf(rd.tx, in, kind, items)
+	s.Staging, err = versionage.StagingOf(rd.tx, in, kind, items)
 	rd.note(err)
 	s.Cluster = rd.cluster(in)
 	return s

@@ -13,7 +13,7 @@ import (
 
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/model/backups"
 )
 

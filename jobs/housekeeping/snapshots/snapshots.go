@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"alsbot/internal/backup/copies"
-	"alsbot/internal/backup/offsite"
+	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"

@@ -1,0 +1,134 @@
+// Package directread reads a cluster over SSH without the engine and the store, for the commands check, doctor and trust.
+package directread
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"time"
+
+	"alsbot/executor"
+	"alsbot/executor/fanout"
+	"alsbot/internal/config"
+	"alsbot/internal/kato"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/probe"
+	"alsbot/jobs/reach"
+)
+
+const (
+	probeLimit = time.Minute // A probe may take this long, unless it sets a longer limit.
+	maxOutput  = 1 << 20     // A probe may print this many bytes.
+)
+
+// Execer runs a command that only reads, as executor.Executor does.
+type Execer interface {
+	Exec(ctx context.Context, t executor.Target, argv []string, out io.Writer) (status int, err error)
+}
+
+// Reader runs read-only commands on the nodes of one cluster.
+type Reader struct {
+	Exec    Execer
+	Cluster config.Cluster
+}
+
+// feeder is an Execer that can give a command some input.
+type feeder interface {
+	Feed(ctx context.Context, t executor.Target, argv []string, in io.Reader, out io.Writer) (status int, err error)
+}
+
+// Result is what a cluster's core reports about the cluster.
+type Result struct {
+	Cluster  model.Cluster
+	Warnings []error
+	Answered bool // The core was reached, even if its answers were unusable.
+}
+
+// Survey asks the core for its version, generation and nodes. An error says why alsbot can't plan anything on the cluster, and how
+// to fix that.
+func (r Reader) Survey(ctx context.Context) (Result, error) {
+	seen := Result{Cluster: model.Cluster{Name: r.Cluster.Name, Kato: r.Cluster.Kato}}
+	c := &seen.Cluster
+	c.Host, _, _ = net.SplitHostPort(r.Cluster.Core)
+	results, err := r.Probe(ctx, model.Cluster{}, probe.SurveySteps(r.Cluster.Kato))
+	if err != nil {
+		return seen, err
+	}
+	seen.Answered = true
+	if r.Cluster.Generation != "auto" {
+		c.Generation = model.Generation(r.Cluster.Generation)
+	}
+	var findings, more []model.Finding
+	c.Generation, c.Version, c.Nodes, findings = probe.ReadSurvey(results, c.Generation)
+	c.Nodes, more = reach.Machines(r.Cluster, c.Nodes)
+	for _, f := range append(findings, more...) {
+		err := fmt.Errorf("%s. %s", f.Text, f.Fix)
+		if f.Level == model.Stop {
+			return seen, err
+		}
+		seen.Warnings = append(seen.Warnings, err)
+	}
+	return seen, nil
+}
+
+// Answers runs every kato command whose output alsbot parses. An answer that is missing or isn't understood has a Problem.
+func (r Reader) Answers(ctx context.Context, cluster model.Cluster) []model.Answer {
+	results, _ := r.Probe(ctx, cluster, probe.AnswerProbes(cluster)) // Each result has its own error.
+	return probe.CheckAnswers(cluster, results)
+}
+
+// Probe runs steps in parallel, and then the second sources of the answers that can't be parsed. The result of a step that
+// didn't finish has the reason, and the first such reason is also returned as the error.
+func (r Reader) Probe(ctx context.Context, cluster model.Cluster, steps []model.Step) (model.Results, error) {
+	if len(steps) == 0 {
+		return nil, nil
+	}
+	results := make(model.Results, len(steps))
+	errs := make([]error, len(steps))
+	fanout.Each(steps, func(s model.Step) string { return cluster.StepNode(s.Node) }, func(i int, s model.Step) {
+		result := s.Result()
+		result.Output, result.Exit, errs[i] = r.Read(ctx, cluster.Nodes, s)
+		if errs[i] != nil {
+			result.Trouble = errs[i].Error()
+		}
+		results[i] = result
+	})
+	second, _ := r.Probe(ctx, cluster, probe.SecondSources(cluster, steps, results))
+	return append(results, second...), cmp.Or(errs...)
+}
+
+// Read runs one step on its node, and returns the output and the exit status.
+func (r Reader) Read(ctx context.Context, nodes []kato.Node, s model.Step) ([]byte, int, error) {
+	t, err := reach.Target(r.Cluster, nodes, s.Node)
+	if err != nil {
+		return nil, 0, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, max(probeLimit, s.Limit))
+	defer cancel()
+	out := boundedBuffer{left: maxOutput}
+	if exec, canFeed := r.Exec.(feeder); canFeed && s.Secret != "" {
+		secret := (&config.Config{Clusters: []config.Cluster{r.Cluster}}).Secret(s.Secret)
+		status, err := exec.Feed(ctx, t, s.Command(), strings.NewReader(secret.Reveal()+"\n"), &out)
+		return out.Bytes(), status, err
+	}
+	status, err := r.Exec.Exec(ctx, t, s.Command(), &out)
+	return out.Bytes(), status, err
+}
+
+// boundedBuffer is a buffer that refuses more than a given number of bytes.
+type boundedBuffer struct {
+	bytes.Buffer
+	left int
+}
+
+func (b *boundedBuffer) Write(p []byte) (int, error) {
+	b.left -= len(p)
+	if b.left < 0 {
+		return 0, fmt.Errorf("the answer is longer than %d bytes", maxOutput)
+	}
+	return b.Buffer.Write(p)
+}
