@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"alsbot/internal/config"
-	"alsbot/internal/health/report"
+	"alsbot/internal/health/daily"
 	"alsbot/internal/machine"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
@@ -22,8 +22,8 @@ import (
 	"alsbot/store"
 )
 
-// daily returns a new daily report, and its run.
-func daily(h *enginetest.Rig) (d report.Daily, r runs.Run) {
+// dailyReport returns a new daily report, and its run.
+func dailyReport(h *enginetest.Rig) (d daily.Report, r runs.Run) {
 	h.T.Helper()
 	r = h.Until(h.Run("U0DAN", "daily"), runs.Succeeded)
 	must(h.T, json.Unmarshal(r.Verdict.Data.Night, &d))
@@ -39,9 +39,9 @@ func details(h *enginetest.Rig, r runs.Run) string {
 }
 
 // night returns the only cluster of a new daily report.
-func night(h *enginetest.Rig) report.Day {
+func night(h *enginetest.Rig) daily.Day {
 	h.T.Helper()
-	d, _ := daily(h)
+	d, _ := dailyReport(h)
 	return d.Clusters[0]
 }
 
@@ -180,7 +180,7 @@ func TestALateDailyReportLeavesLaterRunsToTheNext(t *testing.T) {
 		h.Until(id, runs.Succeeded)
 	})
 	enginetest.BubbleAt(t, enginetest.Monday, dir, nil, func(t *testing.T, h *enginetest.Rig) {
-		if n, _ := daily(h); len(n.Runs) > 0 {
+		if n, _ := dailyReport(h); len(n.Runs) > 0 {
 			t.Errorf("up to %s, it counts %+v", n.To, n.Runs)
 		}
 	})
@@ -193,7 +193,7 @@ func TestTheDailyReportWantsNoApprovalTwice(t *testing.T) {
 	id := h.Run("U0ANN", "restart dea")
 	approvedWithoutSlack(h, id)
 	h.Remarked(id, "couldn't look up")
-	if n, _ := daily(h); len(n.Waiting) > 0 {
+	if n, _ := dailyReport(h); len(n.Waiting) > 0 {
 		t.Errorf("it wants approval for %+v", n.Waiting)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"alsbot/bot/phrase"
 	"alsbot/bot/view"
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/problem"
 	"alsbot/internal/health/report"
 	"alsbot/internal/model"
@@ -30,10 +31,10 @@ func TestMessagesGolden(t *testing.T) {
 	t.Parallel()
 	failed := run(runs.Failed, func(r *runs.Run) { r.Started, r.Ended, r.Trouble = at(1), at(4), "kato ended with exit status 3" })
 	table := [][]string{{"RUN", "STATE", "REQUESTED", "BY", "COMMAND"}, {"7q4k2m9xw1", "failed", "2026-11-23 03:00 UTC", "@ann", "patch install dea-memory-usage-reporting @prod"}}
-	night := report.Daily{From: at(0).AddDate(0, 0, -1), To: at(0), Looks: 6, Slots: report.Slots{Came: 2, Ran: 1, Missed: 1, Misses: []string{"nightly-backup"}}, Audit: "7:abc",
+	night := daily.Report{From: at(0).AddDate(0, 0, -1), To: at(0), Looks: 6, Slots: daily.Slots{Came: 2, Ran: 1, Missed: 1, Misses: []string{"nightly-backup"}}, Audit: "7:abc",
 		Runs:     []report.Run{{ID: "7q4k2m9xw1", Text: "patch install @prod", By: "@ann", State: "failed", Why: "the disk is full"}},
 		Coming:   []report.Event{{At: at(60), What: "nightly-backup: export cluster", Schedule: "nightly-backup", Command: "export cluster"}},
-		Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod", Patches: &report.Reading{Data: model.Data{Patches: &model.PatchCount{Urgent: 1}}}}, Roles: &model.RoleCount{Text: "All 15 roles are up."}}}}
+		Clusters: []daily.Day{{Cluster: report.Cluster{Name: "prod", Patches: &report.Reading{Data: model.Data{Patches: &model.PatchCount{Urgent: 1}}}}, Roles: &model.RoleCount{Text: "All 15 roles are up."}}}}
 	daily := run(runs.Succeeded, func(r *runs.Run) {
 		v := night.Verdict()
 		r.Text, r.Effect, r.Plan, r.Request = "daily", model.Read, nil, model.Request{Operation: "daily"}

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"alsbot/internal/config"
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/forecast"
 	"alsbot/internal/health/report"
 	"alsbot/internal/kato"
@@ -120,7 +121,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 }
 
 // notePromises records the days that a report names for the fixes that wait.
-func notePromises(tx store.Tx, day report.Daily) (err error) {
+func notePromises(tx store.Tx, day daily.Report) (err error) {
 	for _, c := range day.Clusters {
 		isInDoubt := c.Outlook != nil && c.Health(day.To).List.Facts.DoubtsUpdates
 		err = errors.Join(err, problemstore.PutPromises(tx, c.Name, forecast.Promises(c.Outlook, isInDoubt)))
@@ -130,7 +131,7 @@ func notePromises(tx store.Tx, day report.Daily) (err error) {
 
 // survey looks for data without a backup. It follows the reads, so that it takes none of their time.
 // silent has the hosts of each cluster that those reads couldn't reach.
-func (rp *Reporter) survey(ctx, probing context.Context, day report.Daily, silent [][]string) error {
+func (rp *Reporter) survey(ctx, probing context.Context, day daily.Report, silent [][]string) error {
 	g := errgroup.Group{}
 	g.SetLimit(clustersAtOnce)
 	for i, c := range day.Clusters {
@@ -160,7 +161,7 @@ func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.
 
 // addHealth completes the report from the store, where the reads have recorded what they found. Another run may have read a cluster
 // in the meantime.
-func (rp *Reporter) addHealth(ctx context.Context, seen access.Clusters, day *report.Daily, began time.Time) error {
+func (rp *Reporter) addHealth(ctx context.Context, seen access.Clusters, day *daily.Report, began time.Time) error {
 	return rp.Store.View(ctx, func(tx store.Tx) (err error) {
 		all, err := report.ReadAll(tx, rp.Config, seen, day.To)
 		if err != nil {
@@ -190,14 +191,14 @@ func commandsFor(c config.Cluster) []string {
 // reading is the result of one of the commands.
 type reading struct {
 	verdict model.Verdict
-	history report.Day // what noteOthers has found
-	silent  []string   // the nodes that are unreachable
+	history daily.Day // what noteOthers has found
+	silent  []string  // the nodes that are unreachable
 	err     error
 	final   bool // the error says that the core is unreachable or the time is up, which holds for all reads of the cluster
 }
 
 // readCluster reads the state of a cluster into c. It lists failed reads in c.Unread, and returns the nodes that are unreachable.
-func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran, since time.Time) (silent []string) {
+func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *daily.Day, ours []report.Ran, since time.Time) (silent []string) {
 	explained := false
 	in, _ := rp.Config.Cluster(c.Name)
 	commands := commandsFor(in)
@@ -258,7 +259,7 @@ const (
 )
 
 // noteOthers adds to c the commands in kato's history that alsbot doesn't seem to have sent.
-func (rp *Reporter) noteOthers(ctx context.Context, c *report.Day, history []byte, ours []report.Ran, since time.Time) error {
+func (rp *Reporter) noteOthers(ctx context.Context, c *daily.Day, history []byte, ours []report.Ran, since time.Time) error {
 	all, err := kato.ReadHistory(history)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/problem"
 	"alsbot/internal/health/report"
 	"alsbot/internal/model"
@@ -25,7 +26,7 @@ const (
 
 // subjectOf returns the subject of a report's mail. It names a problem that is new, or else the worst one, so that a new problem doesn't
 // hide behind a lasting one. A report without problems has its title.
-func subjectOf(title string, day report.Daily) string {
+func subjectOf(title string, day daily.Report) string {
 	lists := []problem.List{day.OwnList.Needy()}
 	for _, c := range day.Clusters {
 		lists = append(lists, c.Health(day.To).List.Needy().WithoutConsequences())
@@ -64,7 +65,7 @@ func subjectOf(title string, day report.Daily) string {
 }
 
 // workOf returns a line for what each run of the day has installed, and one for the hosts that it has rebooted.
-func workOf(tx store.Tx, day report.Daily) (lines []string, err error) {
+func workOf(tx store.Tx, day daily.Report) (lines []string, err error) {
 	for _, told := range day.Runs {
 		if told.Effect != model.Restart && told.Effect != model.Change || told.After != "" {
 			continue

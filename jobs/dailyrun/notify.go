@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"alsbot/internal/config"
-	"alsbot/internal/health/report"
+	"alsbot/internal/health/daily"
 	"alsbot/internal/model"
 	"alsbot/internal/notify/alert"
 	"alsbot/internal/present/runview"
@@ -26,7 +26,7 @@ type notifications []runs.Notification
 
 // notificationsOf returns a scheduled report as each target gets it that lists the event daily. A report that a person has
 // requested goes to no target, unless they have typed `schedule run`.
-func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access.Clusters, day report.Daily) (notifications, error) {
+func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access.Clusters, day daily.Report) (notifications, error) {
 	if r.By.Source != runs.FromSchedule && r.ForSchedule == "" || r.Request.Dry {
 		return nil, nil
 	}
@@ -63,12 +63,12 @@ func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access
 }
 
 // limitedTo returns the report that a person would get who may see only some of its clusters. It reads no cluster again.
-func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, own access.Clusters, day report.Daily) (report.Daily, error) {
+func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, own access.Clusters, day daily.Report) (daily.Report, error) {
 	if len(own) == len(day.Clusters) {
 		return day, nil
 	}
 	part, _, err := rp.recorded(ctx, r, own)
-	part.Clusters = slices.DeleteFunc(slices.Clone(day.Clusters), func(c report.Day) bool { return !own.Has(c.Name) })
+	part.Clusters = slices.DeleteFunc(slices.Clone(day.Clusters), func(c daily.Day) bool { return !own.Has(c.Name) })
 	return part, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/config"
 	"alsbot/internal/config/timetable"
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/problem"
 	"alsbot/internal/health/report"
 	"alsbot/internal/health/series"
@@ -30,7 +31,7 @@ const touchedBefore = time.Hour
 
 // recorded returns the day as far as the store knows it, and the commands that
 // alsbot has sent to each cluster.
-func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Clusters) (d report.Daily, ours map[string][]report.Ran,
+func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Clusters) (d daily.Report, ours map[string][]report.Ran,
 	err error) {
 	from, to, late := rp.span(r)
 	covered := func(cluster string) bool {
@@ -38,7 +39,7 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		return seen.Has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(seen, access.AllClusters)
 	}
 	err = rp.Store.View(ctx, func(tx store.Tx) error {
-		d = report.Daily{From: from, To: to, Late: late, Own: rp.Rights.Directory.SharedAppWarning()}
+		d = daily.Report{From: from, To: to, Late: late, Own: rp.Rights.Directory.SharedAppWarning()}
 		ours = map[string][]report.Ran{}
 		if r.Slot.IsZero() { // A schedule has its own zone.
 			d.Zone = sharedZone(seen)
@@ -46,7 +47,7 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		// These times enclose the period whose records a restore of the store has lost.
 		lostFrom, lostTo, err := auditlog.Forgotten(tx, from)
 		for _, c := range seen {
-			day := report.Day{Name: c.Name}
+			day := daily.Day{Name: c.Name}
 			for _, channel := range rp.Config.ChannelsOf(c) {
 				if closed := rp.Rights.Directory.Closed(channel); closed != "" {
 					day.Closed = append(day.Closed, closed)
@@ -76,11 +77,11 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 }
 
 // comingOf adds what is coming, without the schedules that are more than a day away, and the windows that open within a day.
-func (rp *Reporter) comingOf(tx store.Tx, d *report.Daily, seen access.Clusters, covered func(string) bool) error {
+func (rp *Reporter) comingOf(tx store.Tx, d *daily.Report, seen access.Clusters, covered func(string) bool) error {
 	events, err := rp.Queues.Coming(tx, covered)
-	d.Coming = slices.DeleteFunc(events, func(e report.Event) bool { return e.Schedule != "" && e.At.Sub(d.To) > report.ComingWithin })
+	d.Coming = slices.DeleteFunc(events, func(e report.Event) bool { return e.Schedule != "" && e.At.Sub(d.To) > daily.ComingWithin })
 	for _, c := range seen {
-		if wait := rp.Queues.Rules.WithWindows(c.Name).Opens(d.To); wait > 0 && wait < report.ComingWithin {
+		if wait := rp.Queues.Rules.WithWindows(c.Name).Opens(d.To); wait > 0 && wait < daily.ComingWithin {
 			opens := report.Event{At: d.To.Add(wait), What: "window of @" + c.Name, Cluster: c.Name}
 			d.Coming = report.InsertEvent(d.Coming, opens)
 		}
@@ -118,7 +119,7 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 
 // runsOf adds the runs of the day, and those that wait for approval. They may have been
 // requested weeks before, and there may be any number of reads among them.
-func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[string][]report.Ran, covered func(string) bool) error {
+func (rp *Reporter) runsOf(tx store.Tx, self string, d *daily.Report, ours map[string][]report.Ran, covered func(string) bool) error {
 	const everyCluster = ""
 	newest := map[string]time.Time{}
 	lasting := uncured{}
@@ -190,7 +191,7 @@ func lastSeen(r runs.Run, s runs.StepRecord) time.Time {
 }
 
 // slotsOf counts what became of the scheduled times.
-func (rp *Reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, covered func(string) bool) error {
+func (rp *Reporter) slotsOf(ctx context.Context, tx store.Tx, d *daily.Report, covered func(string) bool) error {
 	for _, s := range rp.Config.Schedules {
 		if !rp.Config.ScheduleWithin(s, covered) {
 			continue

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/internal/backup"
 	"alsbot/internal/config"
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/report"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/status"
@@ -38,7 +39,7 @@ func isSettled(tx store.Tx, r runs.Run) (bool, error) {
 }
 
 // isMadeUp reports whether a schedule's command has succeeded since its last missed time, or somebody has rejected that time.
-func (rp *Reporter) isMadeUp(tx store.Tx, s config.Schedule, st runs.Schedule, d report.Daily) (bool, error) {
+func (rp *Reporter) isMadeUp(tx store.Tx, s config.Schedule, st runs.Schedule, d daily.Report) (bool, error) {
 	slots, err := runs.SlotsBetween(tx, s.Key(), d.From, d.To)
 	own, invalid := policy.ScheduledRun(rp.Config, rp.Commands, s)
 	i := slices.IndexFunc(slots, func(slot runs.Slot) bool { return slot.Outcome == runs.SlotMissed })
@@ -59,7 +60,7 @@ func (rp *Reporter) isMadeUp(tx store.Tx, s config.Schedule, st runs.Schedule, d
 
 // noteLasting keeps in a report the warning that a schedule with `report: daily` no longer posts. Only a schedule's newest run counts,
 // whose time newest has. The health speaks for updates and patches.
-func (rp *Reporter) noteLasting(d *report.Daily, r runs.Run, newest map[string]time.Time) {
+func (rp *Reporter) noteLasting(d *daily.Report, r runs.Run, newest map[string]time.Time) {
 	key := r.By.ID + " @" + r.Request.Cluster
 	if r.By.Source != runs.FromSchedule || r.Ended.Before(newest[key]) {
 		return

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/report"
 	"alsbot/internal/present/runjson"
 )
@@ -131,7 +132,7 @@ func TestTheJSONHasOnlyDocumentedFields(t *testing.T) {
 	}
 
 	check(reflect.TypeFor[runjson.Run]())
-	check(reflect.TypeFor[report.Figures]())
+	check(reflect.TypeFor[daily.Figures]())
 }
 
 // documentedWords returns the quoted words for the JSON of one subcommand.

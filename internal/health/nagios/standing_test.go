@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/report"
 	"alsbot/internal/health/series"
 	"alsbot/internal/model/backups"
@@ -96,7 +97,7 @@ func TestAllScreensAgreeOnBackups(t *testing.T) {
 		for _, one := range cases {
 			c := one.cluster(layout, now)
 			fault, _ := c.Standing(now).Worst()
-			daily := report.Daily{From: now.Add(-24 * time.Hour), To: now, Clusters: []report.Day{{Cluster: c}}}
+			daily := daily.Report{From: now.Add(-24 * time.Hour), To: now, Clusters: []daily.Day{{Cluster: c}}}
 			row := daily.Verdict().Table[1]
 			for screen, isHealthy := range map[string]bool{
 				"the standing":       fault == series.Fine,

@@ -107,7 +107,8 @@ type Cluster struct {
 	answeringOS *Reading
 	// suspectsAreJudged is true if Outlook speaks for the updates that are held back as suspect.
 	suspectsAreJudged bool
-	sources           []string // sources has the source packages whose security updates wait on plain hosts, the longest waiting first.
+	// SourcePackages has those whose security updates wait on plain hosts, the longest waiting first.
+	SourcePackages []string `json:"-"`
 }
 
 // Run is a run in a report.
@@ -123,9 +124,9 @@ type Run struct {
 	// After is the run that this one has followed without a request, to copy its backup or to remove old ones.
 	After string `json:"after,omitempty"`
 
-	again model.Typed // again runs the run's schedule once more.
-	// ownReboot is a sentence, if the run has succeeded and has rebooted the alsbot host.
-	ownReboot string
+	Again model.Typed `json:"-"` // Again runs the run's schedule once more.
+	// OwnReboot is a sentence, if the run has succeeded and has rebooted the alsbot host.
+	OwnReboot string `json:"-"`
 }
 
 // RunOf returns what a report says of a run.
@@ -140,8 +141,8 @@ func RunOf(r runs.Run) Run {
 		cause, _, _ := strings.Cut(why, ". ")
 		why = cause + ". " + prose.NameOrCount(r.Back.Nodes, "host") + " came back into service."
 	}
-	return Run{again: again, ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
-		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: why, After: r.After, ownReboot: ownReboot(r)}
+	return Run{Again: again, ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
+		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: why, After: r.After, OwnReboot: ownReboot(r)}
 }
 
 func ownReboot(r runs.Run) string {
@@ -315,7 +316,7 @@ func HalfChanged(tx store.Tx, cluster, besides string, now time.Time) (problem.W
 	if len(c.Unfinished) == 0 {
 		return problem.Words{}, err
 	}
-	return problem.Find(problem.Facts{Cluster: cluster, Now: now, Items: c.items()}).Lines()[0].Words, err
+	return problem.Find(problem.Facts{Cluster: cluster, Now: now, Items: c.OpenItems()}).Lines()[0].Words, err
 }
 
 func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {

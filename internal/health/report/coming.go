@@ -70,14 +70,14 @@ type Reasons map[string]bool
 // Of returns why an event is skipped: in full the first time, and in short after that.
 func (shown Reasons) Of(e Event) string {
 	if shown[e.Skipped] {
-		return e.shortReason()
+		return e.ShortReason()
 	}
 	shown[e.Skipped] = true
 	return e.Skipped
 }
 
-// shortReason returns why an event is skipped, without the end, the author and the reason of a freeze.
-func (e Event) shortReason() string {
+// ShortReason returns why an event is skipped, without the end, the author and the reason of a freeze.
+func (e Event) ShortReason() string {
 	switch {
 	case e.eachFrozen:
 		return "each is frozen"

@@ -48,8 +48,8 @@ func HoldingOf(tx store.Tx, cluster string, list []model.Software) (Holding, err
 	return h, err
 }
 
-// maxProblem is how many characters of a cluster's problem fit into the line of a request.
-const maxProblem = 50
+// MaxProblem is how many characters of a cluster's problem fit into the line of a request.
+const MaxProblem = 50
 
 // Elsewhere says in two short sentences which of some clusters have these patches or package versions, since when, and how healthy
 // those clusters are. It names the cluster that has had all of them the longest, and the one in the worst health.
@@ -130,7 +130,7 @@ func howHealthy(have []Holding, health map[string]Health, now time.Time) string 
 		return "Health unknown: " + who + "."
 	case len(alike) == 1 && len(h.Problems) > 0:
 		// Name the cluster, or the problem would seem to be one of the cluster that the request is for.
-		return "⚠️ " + who + " isn't healthy: " + printed.Printable(strings.TrimSuffix(h.Problems[0].Text, "."), maxProblem) + "."
+		return "⚠️ " + who + " isn't healthy: " + printed.Printable(strings.TrimSuffix(h.Problems[0].Text, "."), MaxProblem) + "."
 	}
 	return "⚠️ Not healthy: " + who + "."
 }

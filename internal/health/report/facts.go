@@ -91,8 +91,8 @@ func (c Cluster) hostsBesides(away []string) []string {
 // isKnownAway reports whether a host is muted and doesn't answer. Nothing can be known of its updates, or done about them.
 func (c Cluster) isKnownAway(host string) bool { return slices.Contains(c.away, host) }
 
-// answering returns the cluster as far as its updates can be read.
-func (c Cluster) answering() Cluster {
+// Answering returns the cluster as far as its updates can be read.
+func (c Cluster) Answering() Cluster {
 	if len(c.away) > 0 && len(c.away) < len(c.Hosts) {
 		c.Items = slices.DeleteFunc(slices.Clone(c.Items), func(item machine.Shown) bool { return c.isKnownAway(item.Node) })
 		c.Hosts, c.OS = c.hostsBesides(c.away), c.answeringOS
@@ -149,7 +149,7 @@ func (c Cluster) backupFacts(now time.Time) problem.Backups {
 func (c Cluster) addRuns(f *problem.Facts) {
 	f.Lost, f.Unheard = c.Lost, c.Unheard
 	f.OldCode = c.OldCode
-	f.Items = c.items().Where(func(item machine.Shown) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
+	f.Items = c.OpenItems().Where(func(item machine.Shown) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
 	if way, isBroken := f.Items.Way(); isBroken {
 		f.Way = &way
 	}
@@ -176,7 +176,7 @@ func (c Cluster) addMode(f *problem.Facts) {
 }
 
 func (c Cluster) addUpdates(f *problem.Facts) {
-	answering := c.answering()
+	answering := c.Answering()
 	answering.suspectsAreJudged = c.Outlook != nil
 
 	f.Late = answering.lateFix(f.Now)

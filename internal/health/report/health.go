@@ -132,16 +132,16 @@ func (h Health) Rank() problem.Rank {
 	case Bad:
 		return h.Problems[0].Rank
 	case Unknown:
-		return rankUnknown
+		return RankUnknown
 	default:
-		return rankGood
+		return RankGood
 	}
 }
 
 // These ranks are for clusters without a problem. The first is shared with the least of the problems.
 const (
-	rankUnknown = problem.RankRest + iota
-	rankGood
+	RankUnknown = problem.RankRest + iota
+	RankGood
 )
 
 // Health judges what is known of a cluster. Times in its texts are in the zone of now.
@@ -179,7 +179,7 @@ func (c Cluster) parts(now time.Time) Health {
 	h := Health{
 		Contact: Part{Name: problem.OfContact, At: c.Contact.At, Why: c.contactDoubt(now), Check: CheckAgain(c.Name), busy: c.isRebooting()},
 		Roles: Part{Name: problem.OfRoles, At: c.Roles.at(), Why: c.doubt(c.Roles, "status", RolesFresh, now), Check: CheckAgain(c.Name),
-			busy: c.outdatedByWork(c.Roles) || len(c.items().Rebooting()) > 0},
+			busy: c.outdatedByWork(c.Roles) || len(c.OpenItems().Rebooting()) > 0},
 		Backup: Part{Name: problem.OfBackup},
 		Patches: Part{Name: problem.OfPatches, At: c.Patches.at(), Why: c.doubt(c.Patches, "patch status", PatchesFresh, now),
 			Check: model.Typed("patch status @" + c.Name)},
@@ -208,7 +208,7 @@ func (c Cluster) excuse(h *Health, now time.Time) {
 		h.Patches.excused = true
 		h.Maintenance.excused = true
 	case len(c.away) > 0:
-		h.Patches.excused = c.answering().osDoubt(now) == ""
+		h.Patches.excused = c.Answering().OSDoubt(now) == ""
 	}
 }
 

@@ -80,3 +80,5 @@ func TestTheOrderOfProblems(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 }
+
+var eight = time.Date(2026, 11, 15, 8, 0, 0, 0, time.UTC)

@@ -1,14 +1,11 @@
 package report
 
 import (
-	"cmp"
-	"fmt"
 	"time"
 
 	"alsbot/internal/backup/hostbackup"
 	"alsbot/internal/health/problem"
 	"alsbot/internal/model"
-	"alsbot/internal/text/prose"
 )
 
 // This file has what differs for a cluster of plain hosts. Its part Roles says whether the hosts are healthy, and its part Patches
@@ -36,26 +33,8 @@ func (c Cluster) BackUp() model.Typed {
 // forHosts adapts the parts of a cluster's health to plain hosts.
 func (h *Health) forHosts(c Cluster, now time.Time) {
 	h.Roles.word = "hosts"
-	h.Patches = Part{Name: problem.OfPatches, At: c.Updates().At, Why: c.osDoubt(now), Check: model.Typed(readOS + " @" + c.Name),
+	h.Patches = Part{Name: problem.OfPatches, At: c.Updates().At, Why: c.OSDoubt(now), Check: model.Typed(readOS + " @" + c.Name),
 		word: "updates", busy: c.outdatedByWork(c.OS)}
 	h.Maintenance = Part{Name: problem.OfMaintenance, absent: true}
 	h.Backup.absent = !c.HasBackups() && len(c.Series) == 0
-}
-
-// hostsLine returns the line of plain hosts in the daily report's details.
-func (d Day) hostsLine(now time.Time) string {
-	hosts := "hosts unknown"
-	switch {
-	case d.Roles == nil, d.Roles.Doubt != "":
-	case d.Roles.Down > 0:
-		hosts = prose.Count(d.Roles.Down, "host") + " not healthy"
-	case len(d.unwell()) > 0:
-		hosts = fmt.Sprintf("%d of %s healthy", len(d.Hosts)-len(d.unwell()), prose.Count(len(d.Hosts), "host"))
-	default:
-		hosts = prose.Count(len(d.Hosts), "host") + " healthy"
-	}
-	if d.HasBackups() {
-		hosts = d.backupWords(now) + " · " + hosts
-	}
-	return "@" + d.Name + ": " + d.OldestFix().lead(now) + hosts + " · " + cmp.Or(d.osWords(now), "updates not read yet")
 }

@@ -165,8 +165,8 @@ func neverReboots(cfg *config.Config, node machine.Name) bool {
 	})
 }
 
-// items returns all open items: those of the machines, and those of the cluster as a whole.
-func (c Cluster) items() openitem.List {
+// OpenItems returns all open items: those of the machines, and those of the cluster as a whole.
+func (c Cluster) OpenItems() openitem.List {
 	all := slices.Clip(c.Items)
 	for _, r := range c.Unfinished {
 		all = append(all, machine.Shown{Kind: machine.Unfinished, Run: r.ID, RunText: r.Text, RunState: r.State})
@@ -174,28 +174,28 @@ func (c Cluster) items() openitem.List {
 	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: all}
 }
 
-// unwell returns the machines that an open item keeps from counting as healthy.
-func (c Cluster) unwell() []string { return c.items().Where(machine.Shown.IsUnwell).Nodes() }
+// Unwell returns the machines that an open item keeps from counting as healthy.
+func (c Cluster) Unwell() []string { return c.OpenItems().Where(machine.Shown.IsUnwell).Nodes() }
 
 // RolesSummary returns the last reading of the roles or hosts as a sentence. It returns "" in place of "All hosts are healthy" while
 // an open item says otherwise.
 func (c Cluster) RolesSummary() string {
 	count := c.Roles.roles()
-	if c.Roles == nil || c.IsHosts() && count != nil && count.Down == 0 && len(c.unwell()) > 0 {
+	if c.Roles == nil || c.IsHosts() && count != nil && count.Down == 0 && len(c.Unwell()) > 0 {
 		return ""
 	}
 	return c.Roles.Summary
 }
 
-// hasItemOf reports whether a run has left an item of a kind.
-func (c Cluster) hasItemOf(run string, kind machine.Kind) bool {
-	return slices.ContainsFunc(c.items().Items, func(item machine.Shown) bool { return item.Run == run && item.Kind == kind })
+// HasItemOf reports whether a run has left an item of a kind.
+func (c Cluster) HasItemOf(run string, kind machine.Kind) bool {
+	return slices.ContainsFunc(c.OpenItems().Items, func(item machine.Shown) bool { return item.Run == run && item.Kind == kind })
 }
 
 // atWork returns a clause about the runs that are at work on the cluster's machines; "" if there is none.
 func (c Cluster) atWork() string {
 	var clauses []string
-	for _, s := range c.items().Statements() {
+	for _, s := range c.OpenItems().Statements() {
 		if s.AtWork {
 			clauses = append(clauses, s.Text)
 		}
@@ -205,7 +205,7 @@ func (c Cluster) atWork() string {
 
 // isRebooting reports whether a run is rebooting the core, or the only plain host. It is no outage that the cluster doesn't answer then.
 func (c Cluster) isRebooting() bool {
-	rebooting := c.items().Rebooting()
+	rebooting := c.OpenItems().Rebooting()
 	return slices.Contains(rebooting, model.Core) || len(rebooting) > 0 && len(rebooting) == len(c.Hosts)
 }
 

@@ -4,7 +4,11 @@ import (
 	"slices"
 
 	"alsbot/internal/config"
+	"alsbot/internal/text/prose"
 )
+
+// MaxNames is how many patches or clusters a line names at most.
+const MaxNames = 3
 
 // NameClusters names some clusters for a message: up to four by name, and of more the first three with a count of the others.
 func NameClusters(clusters []string) string {
@@ -12,10 +16,10 @@ func NameClusters(clusters []string) string {
 	for _, name := range clusters {
 		names = append(names, "@"+name)
 	}
-	if len(names) == maxNames+1 { // "And 1 more" is no shorter than a name.
-		return named(names, len(names), len(names), ", ")
+	if len(names) == MaxNames+1 { // "And 1 more" is no shorter than a name.
+		return prose.FirstNames(names, len(names), len(names), ", ")
 	}
-	return named(names, len(names), maxNames, ", ")
+	return prose.FirstNames(names, len(names), MaxNames, ", ")
 }
 
 // IsWholeGroup reports whether some clusters include every member of a group.

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -35,12 +34,12 @@ type Updates struct {
 	// At is when the oldest part was read.
 	At time.Time
 
-	// installable is Security without the suspect updates.
-	installable int
-	// unread counts the other updates whose changelogs aren't known, on the node that has the most.
-	unread int
-	// unsorted names the archives without a security suite from which updates are waiting.
-	unsorted []string
+	// Installable is Security without the suspect updates.
+	Installable int `json:"-"`
+	// Unread counts the other updates whose changelogs aren't known, on the node that has the most.
+	Unread int `json:"-"`
+	// Unsorted names the archives without a security suite from which updates are waiting.
+	Unsorted []string `json:"-"`
 	// items has the reboots and the security updates that the machines need.
 	items openitem.List
 }
@@ -48,27 +47,27 @@ type Updates struct {
 // Updates sums up the last reading of the operating system, and the machines' open items about it.
 func (c Cluster) Updates() Updates {
 	u := c.lastUpdates()
-	u.items = c.items().Where(func(item machine.Shown) bool {
+	u.items = c.OpenItems().Where(func(item machine.Shown) bool {
 		heldBack := item.Kind == machine.Updates && item.ByHand // Held has those nodes.
 		return item.Kind == machine.NeedsReboot || item.Kind == machine.Updates && !heldBack
 	})
 	u.Reboot = u.nodesWith(machine.NeedsReboot)
 	u.Insecure = u.nodesWith(machine.Updates)
 	if len(u.Insecure) == 0 {
-		u.installable = 0
+		u.Installable = 0
 		u.Names = nil
 	}
 	for i, item := range u.items.Items {
 		if item.Kind != machine.Updates {
 			continue
 		}
-		u.installable = max(u.installable, item.Count)
+		u.Installable = max(u.Installable, item.Count)
 		if item.Count == 0 { // An earlier alsbot has kept only the names.
-			u.installable = max(u.installable, len(item.Subjects))
+			u.Installable = max(u.Installable, len(item.Subjects))
 		}
-		u.items.Items[i].Count = max(u.installable, len(u.Names))
+		u.items.Items[i].Count = max(u.Installable, len(u.Names))
 	}
-	u.Security = max(u.Security, u.installable)
+	u.Security = max(u.Security, u.Installable)
 	return u
 }
 
@@ -135,13 +134,13 @@ func (u *Updates) add(n model.OSNode) {
 	if len(n.Unrefreshed) > 0 {
 		u.Unknown = append(u.Unknown, n.Node+" couldn't refresh "+prose.UpToThree(n.Unrefreshed))
 	}
-	u.unsorted = prose.Unique(append(u.unsorted, n.Unsorted...))
+	u.Unsorted = prose.Unique(append(u.Unsorted, n.Unsorted...))
 	note(&u.Insecure, n.Security > 0)
 	note(&u.Held, n.HeldSecurity > 0)
 	note(&u.RebootUnknown, n.Reboot == model.RebootUnknown)
-	u.installable = max(u.installable, n.Security)
+	u.Installable = max(u.Installable, n.Security)
 	u.Other = max(u.Other, n.Other)
-	u.unread = max(u.unread, n.Unread)
+	u.Unread = max(u.Unread, n.Unread)
 	u.Names = append(u.Names, n.Names...)
 }
 
@@ -152,28 +151,28 @@ func (u Updates) facts() problem.OS {
 // String says all that the reading has found, as a clause without its age.
 func (u Updates) String() string {
 	clauses := u.facts().Clauses()
-	if len(u.unsorted) > 0 {
-		clauses = append(clauses, "updates from "+prose.UpToThree(u.unsorted)+" are waiting, and may be security updates")
+	if len(u.Unsorted) > 0 {
+		clauses = append(clauses, "updates from "+prose.UpToThree(u.Unsorted)+" are waiting, and may be security updates")
 	}
 	if len(u.Unknown) > 0 {
-		clauses = append(clauses, "updates unknown ("+named(u.Unknown, len(u.Unknown), 1, "")+")")
+		clauses = append(clauses, "updates unknown ("+prose.FirstNames(u.Unknown, len(u.Unknown), 1, "")+")")
 	}
 	if len(clauses) == 0 {
 		clauses = append(clauses, "no security updates waiting")
 	}
-	if u.unread > 0 {
-		clauses = append(clauses, prose.Count(u.Other, "other update")+", "+prose.Count(u.unread, "changelog")+" not read")
+	if u.Unread > 0 {
+		clauses = append(clauses, prose.Count(u.Other, "other update")+", "+prose.Count(u.Unread, "changelog")+" not read")
 	} else if u.Other > 0 {
 		clauses = append(clauses, prose.Count(u.Other, "other update"))
 	}
 	if n := len(u.RebootUnknown); n > 0 {
-		clauses = append(clauses, named(u.RebootUnknown, n, maxNames, ", ")+" may need a reboot")
+		clauses = append(clauses, prose.FirstNames(u.RebootUnknown, n, MaxNames, ", ")+" may need a reboot")
 	}
 	return strings.Join(clauses, "; ")
 }
 
-// osDoubt says why the last reading may not describe the operating system now; "" if it does.
-func (c Cluster) osDoubt(now time.Time) string {
+// OSDoubt says why the last reading may not describe the operating system now; "" if it does.
+func (c Cluster) OSDoubt(now time.Time) string {
 	if why := c.doubt(c.OS, readOS, PatchesFresh, now); why != "" {
 		return why
 	}
@@ -181,18 +180,5 @@ func (c Cluster) osDoubt(now time.Time) string {
 	if now.Sub(u.At) > PatchesFresh {
 		return olderThan(PatchesFresh)
 	}
-	return named(u.Unknown, len(u.Unknown), 1, "")
-}
-
-// osWords returns the last reading with its age, for the daily report; "" if there is none.
-func (c Cluster) osWords(now time.Time) string {
-	if c.OS == nil {
-		return ""
-	}
-	u := c.Updates()
-	after := ""
-	if c.OS.Since != "" { // That run may have changed the nodes after the reading.
-		after = ", before run " + c.OS.Since
-	}
-	return fmt.Sprintf("%s (read %s ago%s)", u, prose.Age(now, u.At), after)
+	return prose.FirstNames(u.Unknown, len(u.Unknown), 1, "")
 }

@@ -46,7 +46,7 @@ func (rd *routineReader) addOutlook(in config.Cluster, c *Cluster) {
 
 // addUnrated decides about the unrated updates on the plain hosts that answer. Without such updates, it reads nothing.
 func (rd *routineReader) addUnrated(in config.Cluster, c *Cluster) {
-	reading := c.answering().OS
+	reading := c.Answering().OS
 	if !c.IsHosts() || reading == nil || reading.Data.OS == nil {
 		return
 	}

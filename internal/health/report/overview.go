@@ -30,18 +30,18 @@ type Row struct {
 	isUrgent bool
 }
 
-// maxHeadline is how many characters of a cluster's worst problem a list shows.
-const maxHeadline = 120
+// MaxHeadline is how many characters of a cluster's worst problem a list shows.
+const MaxHeadline = 120
 
 // Headline says a cluster's worst problem and counts the others. Without a problem, it says what is unknown, or "good".
 func (h Health) Headline() string {
 	switch h.State() {
 	case Bad:
-		worst := printed.Printable(h.Problems[0].Text, maxHeadline)
+		worst := printed.Printable(h.Problems[0].Text, MaxHeadline)
 		others := slices.Clone(h.Problems[1:])
 		// A drained machine is easy to forget, so no worse problem hides it.
 		if i := slices.IndexFunc(others, func(line problem.Line) bool { return line.Kind == problem.Drained }); i >= 0 {
-			worst += "; " + printed.Printable(others[i].Text, maxHeadline)
+			worst += "; " + printed.Printable(others[i].Text, MaxHeadline)
 			others = slices.Delete(others, i, i+1)
 		}
 		if more := countIn(others); more > 0 {
@@ -67,7 +67,7 @@ func countIn(lines []problem.Line) int {
 // Row returns the line of a cluster whose health is h.
 func (c Cluster) Row(h Health) Row {
 	row := Row{Name: c.Name, State: h.State(), Rank: h.Rank(), Text: h.Headline()}
-	row.Intended = row.State == Bad && !needSomebody(h.Problems)
+	row.Intended = row.State == Bad && !NeedSomebody(h.Problems)
 	row.Frozen = len(h.List.In(problem.OfFreeze).All) > 0
 	row.InMaintenance = len(h.List.In(problem.OfMaintenance).All) > 0
 	row.isUrgent = slices.ContainsFunc(h.Problems, func(line problem.Line) bool { return line.Level == problem.Urgent })
@@ -75,12 +75,12 @@ func (c Cluster) Row(h Health) Row {
 	switch patches := c.Patches.patches(); {
 	case row.State == Good && len(known.All) > 0:
 		row.Intended = true
-		row.Text = printed.Printable(prose.Uncapitalized(known.Lines()[0].Plainly(known)), maxHeadline)
+		row.Text = printed.Printable(prose.Uncapitalized(known.Lines()[0].Plainly(known)), MaxHeadline)
 	case h.Unreachable():
 		row.Unreachable = c.Contact.Since
-		row.Text = printed.Printable(c.Contact.Cause, maxHeadline)
+		row.Text = printed.Printable(c.Contact.Cause, MaxHeadline)
 	case row.State == Good && c.Outlook.Plan(0) != "":
-		row.Text = printed.Printable(c.Outlook.Plan(0), maxHeadline)
+		row.Text = printed.Printable(c.Outlook.Plan(0), MaxHeadline)
 	case row.State == Good && patches != nil && patches.Waiting > 0:
 		row.Text = prose.Count(patches.Waiting, "patch") + " waiting"
 	case row.State == Good:
@@ -141,4 +141,9 @@ func Tally(rows []Row) string {
 	count("with a muted problem", func(r Row) bool { return r.State == Good && r.Intended })
 	count("healthy", func(r Row) bool { return r.State == Good && !r.Intended })
 	return prose.Count(len(rows), "cluster") + ": " + strings.Join(parts, ", ") + "."
+}
+
+// NeedSomebody reports whether somebody has to act on one of some lines.
+func NeedSomebody(lines []problem.Line) bool {
+	return slices.ContainsFunc(lines, func(line problem.Line) bool { return line.Level.NeedsPerson() })
 }

@@ -95,7 +95,7 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 	c.Mode = shownReading(stored(readings.Mode), now)
 	c.OS = osReading(machines, c.Hosts, stored(readings.OS).Failed(now), now)
 	c.noteHosts(machines)
-	c.sources = waitingSources(machines, c.Hosts)
+	c.SourcePackages = waitingSources(machines, c.Hosts)
 	if count := c.Roles.roles(); count != nil && count.Down == 0 {
 		hasFailedSince := func(host string) bool { return machine.IsNewer(machines[host].FailedCheck, c.Roles.At, now) }
 		if i := slices.IndexFunc(c.Hosts, hasFailedSince); i >= 0 {

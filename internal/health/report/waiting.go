@@ -21,10 +21,11 @@ type Wait struct {
 	// Name is a source package, or one of kato's patches.
 	Name  string
 	Since time.Time
+	// State says what the fix waits for, unless that is its installation.
+	State string
 
 	nodes []string // nodes has those on which the fix has waited that long. It is empty for one of kato's patches.
 	noun  string   // noun is what the cluster calls its nodes.
-	state string   // state says what the fix waits for, unless that is its installation.
 	mild  bool     // mild is true for a patch that can wait.
 	do    model.Typed
 }
@@ -43,15 +44,15 @@ func (w Wait) Words(now time.Time) string {
 	if w.Name == "" || days == 0 {
 		return ""
 	}
-	text := w.Name + " has waited " + machine.DaysInWords(days) + w.state
+	text := w.Name + " has waited " + machine.DaysInWords(days) + w.State
 	if len(w.nodes) > 0 {
 		text += " on " + prose.NameOrCount(w.nodes, w.noun)
 	}
 	return text
 }
 
-// lead returns the beginning of a cluster's line in the daily report's details.
-func (w Wait) lead(now time.Time) string {
+// Lead returns the beginning of a cluster's line in the daily report's details.
+func (w Wait) Lead(now time.Time) string {
 	if words := w.Words(now); words != "" {
 		return words + " · "
 	}
@@ -62,7 +63,7 @@ func (w Wait) lead(now time.Time) string {
 // before one that can wait.
 func (c Cluster) OldestFix() (oldest Wait) {
 	if c.IsHosts() {
-		return c.oldestUpdate()
+		return c.OldestUpdate()
 	}
 	count := c.Patches.patches()
 	if count == nil {
@@ -79,8 +80,8 @@ func (c Cluster) OldestFix() (oldest Wait) {
 	return oldest
 }
 
-// oldestUpdate returns the security fix of the operating system that has waited longest.
-func (c Cluster) oldestUpdate() Wait {
+// OldestUpdate returns the security fix of the operating system that has waited longest.
+func (c Cluster) OldestUpdate() Wait {
 	var oldest machine.Shown
 	for _, item := range c.Items {
 		if item.Oldest != nil && (oldest.Oldest == nil || item.Oldest.Since.Before(oldest.Oldest.Since)) {
@@ -97,9 +98,9 @@ func (c Cluster) oldestUpdate() Wait {
 	}
 	switch {
 	case fix.Installed:
-		w.state = " to run"
+		w.State = " to run"
 	case fix.Held:
-		w.state = ", held back,"
+		w.State = ", held back,"
 		w.do = model.Typed(readOS + " @" + c.Name)
 	}
 	for _, item := range c.Items {
@@ -139,7 +140,7 @@ func (c Cluster) lateFix(now time.Time) *problem.Words {
 	}
 	late := &problem.Words{Text: text + ", the limit is " + prose.Age(now, now.Add(-c.MaxFixAge)), Brief: w.Words(now), Next: w.do,
 		Critical: true, Late: true}
-	if w.state == "" && late.Brief != "" { // The line of the patches names the fix.
+	if w.State == "" && late.Brief != "" { // The line of the patches names the fix.
 		late.Brief = "a fix has waited " + machine.DaysInWords(machine.Fix{Since: w.Since}.Days(now))
 		late.IsAboutUpdates = true
 	}

@@ -148,3 +148,13 @@ func SentenceKeeping(names []string, s string) string {
 	}
 	return Sentence(s)
 }
+
+// FirstNames joins the first most names, and counts the rest of total.
+func FirstNames(names []string, total, most int, separator string) string {
+	names = names[:min(len(names), most)]
+	text := strings.Join(names, separator)
+	if more := total - len(names); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/nagios"
 	"alsbot/internal/health/problem"
-	"alsbot/internal/health/report"
 	"alsbot/internal/ops/monitor"
 	"alsbot/internal/present/runjson"
 	"alsbot/internal/runs"
@@ -154,15 +154,15 @@ func (m team) compareCount(where, text string, tr truth) {
 	}
 }
 
-func (m team) compareReport(daily runs.Run, tr truth) {
-	title, _, _ := strings.Cut(daily.Verdict.Summary, ". ")
+func (m team) compareReport(morning runs.Run, tr truth) {
+	title, _, _ := strings.Cut(morning.Verdict.Summary, ". ")
 	acts := regexp.MustCompile(`(cluster|clusters|itself) needs? you`).MatchString(title)
 	if acts != tr.acts() {
 		m.t.Errorf("the report says %q, and the list has %+v", title, tr.needy)
 	}
 
-	var figures report.Figures
-	m.Must(json.Unmarshal(daily.Verdict.Data.Night, &figures))
+	var figures daily.Figures
+	m.Must(json.Unmarshal(morning.Verdict.Data.Night, &figures))
 	needy := slices.DeleteFunc(figures.Problems, func(e problem.Entry) bool { return !e.NeedsPerson() })
 	if len(needy) != len(tr.needy) || (truth{needy: needy}).next() != tr.next() {
 		m.t.Errorf("the report's JSON has %+v, and the list %+v", needy, tr.needy)

@@ -1,20 +1,20 @@
-package report_test
+package daily_test
 
 import (
 	"reflect"
 	"testing"
 
-	"alsbot/internal/health/report"
+	"alsbot/internal/health/daily"
 	"alsbot/internal/model"
 )
 
 // The table has the columns that programs read, the cluster with the most concerns first, and "?" for what is unknown.
 func TestTheTableOfTheDailyReport(t *testing.T) {
 	t.Parallel()
-	day := fortnight(map[int]func(*report.Daily, *report.Day){
-		14: func(_ *report.Daily, c *report.Day) { c.Newest.Size = 1111 << 20 },
+	day := fortnight(map[int]func(*daily.Report, *daily.Day){
+		14: func(_ *daily.Report, c *daily.Day) { c.Newest.Size = 1111 << 20 },
 	})[13]
-	unread := report.Day{Name: "us", Met: eight, Unread: []string{"it is unreachable"}}
+	unread := daily.Day{Name: "us", Met: eight, Unread: []string{"it is unreachable"}}
 	troubled := unread
 	troubled.Name, troubled.Maintenance = "eu", "on"
 	troubled.Roles, troubled.Patches = &model.RoleCount{Down: 2}, &model.PatchCount{Waiting: 3, Urgent: 1}

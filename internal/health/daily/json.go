@@ -1,9 +1,10 @@
-package report
+package daily
 
 import (
 	"time"
 
 	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
 	"alsbot/internal/present/runjson"
 )
 
@@ -18,7 +19,7 @@ type Figures struct {
 	Runs     []RunFigures     `json:"runs"`
 	Slots    Slots            `json:"slots"`
 	Waiting  []RunFigures     `json:"waiting"`
-	Coming   []Event          `json:"coming"`
+	Coming   []report.Event   `json:"coming"`
 	Audit    string           `json:"audit"`
 }
 
@@ -64,7 +65,7 @@ type RunFigures struct {
 }
 
 // Figures returns the report for programs.
-func (d Daily) Figures() Figures {
+func (d Report) Figures() Figures {
 	f := Figures{From: d.From, To: d.To, Runs: runFigures(d.Runs), Slots: d.Slots, Waiting: runFigures(d.Waiting), Coming: d.Coming,
 		Audit: d.Audit}
 
@@ -93,7 +94,7 @@ func (d Day) figures(now time.Time) ClusterFigures {
 	return f
 }
 
-func runFigures(all []Run) (figures []RunFigures) {
+func runFigures(all []report.Run) (figures []RunFigures) {
 	for _, r := range all {
 		figures = append(figures, RunFigures{ID: r.ID, Text: r.Text, By: r.By, Cluster: r.Cluster, State: r.State, Why: r.Why})
 	}

@@ -1,4 +1,4 @@
-package report
+package daily
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 const maxListedUpdates = 1000
 
 // Text returns the details of the report, with the worst clusters first.
-func (d Daily) Text() string {
+func (d Report) Text() string {
 	var b strings.Builder
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	for _, c := range d.judged() {

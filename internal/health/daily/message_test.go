@@ -1,4 +1,4 @@
-package report_test
+package daily_test
 
 import (
 	"fmt"
@@ -8,21 +8,22 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/report"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 )
 
 // goodDay returns a cluster whose backup of 03:04 has both its copies, and on which some optional patches wait.
-func goodDay(name string, patches ...string) report.Day {
+func goodDay(name string, patches ...string) daily.Day {
 	at := eight.Add(-5*time.Hour + 4*time.Minute)
 	b := &backups.Archive{Run: "b-" + name, Verdict: "verified", Path: "/a.tgz", Size: 1200 << 20, Begun: at, At: at.Add(time.Minute),
 		Copies: []backups.Copy{{Place: "/nas/a.tgz"}, {Place: "s3://b/a.tgz"}}}
-	return read(report.Day{Name: name, Limit: 26 * time.Hour, Places: 2, Locations: []string{"/nas", "s3://b"}, Backup: b, Newest: b,
+	return read(daily.Day{Name: name, Limit: 26 * time.Hour, Places: 2, Locations: []string{"/nas", "s3://b"}, Backup: b, Newest: b,
 		Patches: &model.PatchCount{Waiting: len(patches), Names: patches}}, eight)
 }
 
-func unreachable(name string) report.Day {
+func unreachable(name string) daily.Day {
 	c := goodDay(name)
 	c.Contact = report.Contact{Cause: "10.0.0.10 refuses connections", At: eight, Since: eight.Add(-6*time.Hour - 7*time.Minute)}
 	c.Roles, c.Patches, c.Unread = nil, nil, []string{"`status` couldn't be read: connection refused"}
@@ -30,7 +31,7 @@ func unreachable(name string) report.Day {
 }
 
 // message returns the report's message as plain text, with each button in brackets.
-func message(d report.Daily) string {
+func message(d daily.Report) string {
 	var lines []string
 	for _, l := range d.Verdict().Lines {
 		text := strings.TrimSpace(l.Icon + " " + l.Text)
@@ -44,7 +45,7 @@ func message(d report.Daily) string {
 	return strings.Join(lines, "\n")
 }
 
-func wantLines(t *testing.T, d report.Daily, want ...string) {
+func wantLines(t *testing.T, d daily.Report, want ...string) {
 	t.Helper()
 	if got := message(d); got != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", got, strings.Join(want, "\n"))
@@ -53,8 +54,8 @@ func wantLines(t *testing.T, d report.Daily, want ...string) {
 
 func TestAGoodDayNamesBackupsAndPatches(t *testing.T) {
 	t.Parallel()
-	d := report.Daily{To: eight, Zone: time.FixedZone("CET", 3600),
-		Clusters: []report.Day{goodDay("prod", "a", "b", "c", "d"), goodDay("test")},
+	d := daily.Report{To: eight, Zone: time.FixedZone("CET", 3600),
+		Clusters: []daily.Day{goodDay("prod", "a", "b", "c", "d"), goodDay("test")},
 		Coming:   []report.Event{{At: eight.Add(19 * time.Hour), What: "nightly: export cluster", Schedule: "nightly", Command: "export cluster"}}}
 	const backup = "Backup: verified at 04:04, 1.2 GiB, 2 copies"
 	wantLines(t, d, "Daily report, Sun 15 Nov: all is well",
@@ -70,7 +71,7 @@ func TestAGoodDayNamesBackupsAndPatches(t *testing.T) {
 }
 
 // failBackup has a cluster's backup of 03:00 fail. The good one is a day older.
-func failBackup(c *report.Day) report.Run {
+func failBackup(c *daily.Day) report.Run {
 	c.Backup.Begun, c.Backup.At = eight.Add(-29*time.Hour), eight.Add(-29*time.Hour)
 	c.Newest = &backups.Archive{Run: "f-" + c.Name, Verdict: "failed", At: eight.Add(-5 * time.Hour)}
 	return report.Run{ID: c.Newest.Run, Cluster: c.Name, State: "failed", Effect: model.Change}
@@ -82,7 +83,7 @@ func TestABadDayBeginsWithTheWorst(t *testing.T) {
 	test, prod, us := goodDay("test"), goodDay("prod", "fix"), unreachable("us")
 	prod.Patches.Urgent = 1
 	day := []report.Run{{Cluster: "us", State: "failed", Effect: model.Read}, failBackup(&us), failBackup(&test)}
-	d := report.Daily{From: eight.AddDate(0, 0, -1), To: eight, Clusters: []report.Day{prod, test, us, goodDay("eu")}, Runs: day}
+	d := daily.Report{From: eight.AddDate(0, 0, -1), To: eight, Clusters: []daily.Day{prod, test, us, goodDay("eu")}, Runs: day}
 	wantLines(t, d, "Daily report, Sun 15 Nov: 3 of 4 clusters need you",
 		"❌ @us is unreachable since 01:53 [status @us]", "Backup: failed at 03:00; last good one 29 h old", "Patches: unknown",
 		"To do: Check the machines, the network and the login.",
@@ -100,7 +101,7 @@ func TestABadDayBeginsWithTheWorst(t *testing.T) {
 // If the problems don't fit, the message counts some. It never drops a cluster's backup or patches, or the first button.
 func TestAVeryBadDayKeepsBackupsPatchesAndTheFirstButton(t *testing.T) {
 	t.Parallel()
-	d := report.Daily{To: eight,
+	d := daily.Report{To: eight,
 		Coming: []report.Event{{At: eight.Add(19 * time.Hour), What: "nightly: export cluster", Schedule: "nightly", Command: "export cluster"}}}
 	for i := range 5 {
 		c := goodDay(fmt.Sprint("prod-", i), "dea-memory-usage-reporting", "vsphere-autoscaling-fix")
@@ -124,7 +125,7 @@ func TestAVeryBadDayKeepsBackupsPatchesAndTheFirstButton(t *testing.T) {
 
 func TestAFreezeOfAllClustersStandsOnce(t *testing.T) {
 	t.Parallel()
-	d := report.Daily{To: eight, Clusters: []report.Day{goodDay("prod"), goodDay("test")}}
+	d := daily.Report{To: eight, Clusters: []daily.Day{goodDay("prod"), goodDay("test")}}
 	freeze := []report.Freeze{{Until: eight.AddDate(0, 0, 2), By: "@ann", Reason: "closing"}}
 	d.Clusters[1].Freezes = freeze
 	const backup = "Backup: verified at 03:04, 1.2 GiB, 2 copies"
@@ -142,7 +143,7 @@ func TestUnknownIsNotFine(t *testing.T) {
 		c := goodDay("prod")
 		c.Freezes = freezes
 		c.Cluster.Roles = &report.Reading{At: eight, Since: "abc"}
-		d := report.Daily{To: eight, Clusters: []report.Day{c}}
+		d := daily.Report{To: eight, Clusters: []daily.Day{c}}
 		if text := message(d); !d.Verdict().Concern || !strings.Contains(text, "not everything could be checked\n❓ @prod: roles unknown: run abc") {
 			t.Errorf("concern: %t, %s", d.Verdict().Concern, text)
 		}
@@ -151,7 +152,7 @@ func TestUnknownIsNotFine(t *testing.T) {
 
 func TestTheDetailsCountFetchesAndPrunes(t *testing.T) {
 	t.Parallel()
-	d := report.Daily{To: eight, Runs: []report.Run{
+	d := daily.Report{To: eight, Runs: []report.Run{
 		{ID: "a", Text: "export cluster", State: "succeeded", Good: true},
 		{ID: "b", Text: "backups fetch a", State: "succeeded", Good: true, After: "a"},
 		{ID: "c", Text: "backups prune", State: "succeeded", Good: true, After: "a"},
@@ -169,7 +170,7 @@ func TestTheDetailsCountFetchesAndPrunes(t *testing.T) {
 // Of a large fleet, the healthy clusters share a section, and so do those for which there is no room. The details have them all.
 func TestAReportOfManyClusters(t *testing.T) {
 	t.Parallel()
-	d := report.Daily{To: eight}
+	d := daily.Report{To: eight}
 	for i := range 200 {
 		d.Clusters = append(d.Clusters, goodDay(fmt.Sprintf("c%03d", i), fmt.Sprint("fix-", i%2)))
 	}

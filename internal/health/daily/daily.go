@@ -1,4 +1,6 @@
-package report
+// Package daily words the daily report: its message, its details, its table and its JSON. It also decides whether all is well.
+// The facts and the problems of each cluster come from package report.
+package daily
 
 import (
 	"errors"
@@ -6,32 +8,33 @@ import (
 	"time"
 
 	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
 	"alsbot/store"
 )
 
-// Daily is the content of a daily report: what happened between two times, and the state of the clusters at the end.
-type Daily struct {
+// Report is the content of a daily report: what happened between two times, and the state of the clusters at the end.
+type Report struct {
 	From     time.Time
 	To       time.Time
 	Late     time.Duration // Late is how long after its scheduled time the report was made.
 	Clusters []Day
-	Runs     []Run // Runs has the runs that changed something or didn't succeed.
-	Looks    int   // Looks counts the reads that succeeded.
+	Runs     []report.Run // Runs has the runs that changed something or didn't succeed.
+	Looks    int          // Looks counts the reads that succeeded.
 	Slots    Slots
-	Waiting  []Run   // Waiting has the requests that wait for approval.
-	Coming   []Event // Coming has the waiting runs, and the next day's schedules and windows, in order.
-	Audit    string  // Audit is the head of the audit log, as SEQ:HASH.
-	Own      string  // Own says what is wrong with alsbot itself.
+	Waiting  []report.Run   // Waiting has the requests that wait for approval.
+	Coming   []report.Event // Coming has the waiting runs, and the next day's schedules and windows, in order.
+	Audit    string         // Audit is the head of the audit log, as SEQ:HASH.
+	Own      string         // Own says what is wrong with alsbot itself.
 	// Snapshot describes the newest snapshot of alsbot's store, if store.snapshots has one.
 	Snapshot string
 
 	// Settled has the IDs of the unsuccessful runs, and the schedules with a missed time, that need nobody any more.
 	Settled []string
 	// Lasting has the successful runs that got no message, because their warning is no news. Why has that warning.
-	Lasting []Run
+	Lasting []report.Run
 	// Zone is the time zone of the report's texts. If it is nil, the zone of To is used.
 	Zone *time.Location
 
@@ -40,7 +43,7 @@ type Daily struct {
 }
 
 // now returns the end of the report's day in the zone of its texts.
-func (d Daily) now() time.Time {
+func (d Report) now() time.Time {
 	if d.Zone == nil {
 		return d.To
 	}
@@ -49,7 +52,7 @@ func (d Daily) now() time.Time {
 
 // Day is the part of a daily report about one cluster.
 type Day struct {
-	Cluster
+	report.Cluster
 
 	// These fields were read from the cluster. Each is nil or "" if it could not be read, and Unread says why.
 	Roles       *model.RoleCount
@@ -76,7 +79,7 @@ type Slots struct {
 
 // Count adds the outcomes of a schedule's times to d.Slots. Times before since belong to an earlier cron line, so they are also
 // added to Came.
-func (d *Daily) Count(tx store.Tx, schedule string, since time.Time) error {
+func (d *Report) Count(tx store.Tx, schedule string, since time.Time) error {
 	rows, err := runs.SlotsBetween(tx, schedule, d.From, d.To)
 	for _, row := range rows {
 		n := 1 + row.More // A row also stands for earlier times that had the same outcome.

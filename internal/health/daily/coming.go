@@ -1,4 +1,4 @@
-package report
+package daily
 
 import (
 	"cmp"
@@ -6,9 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/health/report"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 	"alsbot/internal/text/when"
 )
 
@@ -18,8 +20,8 @@ const ComingWithin = 24 * time.Hour
 const maxReasons = 2 // A message has at most this many lines of skipped events.
 
 // nextLines names the first events that will start, up to a limit.
-func (d Daily) nextLines(limit int) (lines []model.Line) {
-	starting := slices.DeleteFunc(Fold(Starting(d.comingOnce())), func(e Folded) bool {
+func (d Report) nextLines(limit int) (lines []model.Line) {
+	starting := slices.DeleteFunc(report.Fold(report.Starting(d.comingOnce())), func(e report.Folded) bool {
 		return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin
 	})
 	for i, e := range starting[:min(len(starting), limit)] {
@@ -48,21 +50,21 @@ func (d Daily) nextLines(limit int) (lines []model.Line) {
 }
 
 // comingOnce returns the events without the time of a schedule whose approved run is among them.
-func (d Daily) comingOnce() []Event {
-	return slices.DeleteFunc(slices.Clone(d.Coming), func(e Event) bool {
+func (d Report) comingOnce() []report.Event {
+	return slices.DeleteFunc(slices.Clone(d.Coming), func(e report.Event) bool {
 		requester := runs.Principal{Source: runs.FromSchedule, ID: e.Schedule}.Name()
-		return slices.ContainsFunc(d.Coming, func(run Event) bool {
+		return slices.ContainsFunc(d.Coming, func(run report.Event) bool {
 			return run.By == requester && run.Cluster == e.Cluster && run.At.Equal(e.At)
 		})
 	})
 }
 
 // skippedLines names the events that won't start, in one line for each reason.
-func (d Daily) skippedLines() (lines []model.Line) {
+func (d Report) skippedLines() (lines []model.Line) {
 	var reasons []string
 	names := map[string][]string{}
-	for _, e := range Fold(d.Coming) {
-		if why := e.shortReason(); why != "" {
+	for _, e := range report.Fold(d.Coming) {
+		if why := e.ShortReason(); why != "" {
 			if names[why] == nil {
 				reasons = append(reasons, why)
 			}
@@ -75,7 +77,7 @@ func (d Daily) skippedLines() (lines []model.Line) {
 			more += len(names[why])
 			continue
 		}
-		lines = append(lines, model.Line{Text: fmt.Sprintf("Won't start: %s (%s)", named(names[why], len(names[why]), maxNames, ", "), why)})
+		lines = append(lines, model.Line{Text: fmt.Sprintf("Won't start: %s (%s)", prose.FirstNames(names[why], len(names[why]), report.MaxNames, ", "), why)})
 	}
 	if more > 0 {
 		lines = append(lines, model.Line{Text: fmt.Sprintf("The details have %d more that won't start.", more)})
@@ -84,10 +86,10 @@ func (d Daily) skippedLines() (lines []model.Line) {
 }
 
 // comingText returns a line of the details for each event.
-func (d Daily) comingText() (lines []string) {
+func (d Report) comingText() (lines []string) {
 	zone := d.now().Location()
-	reasons := Reasons{}
-	for _, e := range Fold(d.comingOnce()) {
+	reasons := report.Reasons{}
+	for _, e := range report.Fold(d.comingOnce()) {
 		at := e.At.In(zone).Format("Mon 15:04 MST")
 		switch {
 		case e.InQueue:
@@ -113,8 +115,8 @@ func (d Daily) comingText() (lines []string) {
 }
 
 // pausedBesides returns the paused schedules that the list of what is coming doesn't name.
-func (d Daily) pausedBesides() []string {
+func (d Report) pausedBesides() []string {
 	return slices.DeleteFunc(slices.Clone(d.Slots.Paused), func(name string) bool {
-		return slices.ContainsFunc(d.Coming, func(e Event) bool { return e.Schedule == name || e.Schedule+" @"+e.Cluster == name })
+		return slices.ContainsFunc(d.Coming, func(e report.Event) bool { return e.Schedule == name || e.Schedule+" @"+e.Cluster == name })
 	})
 }

@@ -1,4 +1,4 @@
-package report
+package daily
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
 	"alsbot/internal/health/series"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -77,11 +78,11 @@ func sumUp(st series.Standing) goodSeries {
 	return good
 }
 
-func (c Cluster) hasSeveralSeries() bool { return c.IsHosts() && len(c.Series) > 1 }
+func (d Day) hasSeveralSeries() bool { return d.IsHosts() && len(d.Series) > 1 }
 
 // nameSeries names the first of some series, and counts the others.
 func nameSeries(all []series.State) string {
-	return named([]string{printed.Printable(all[0].String(), maxHeadline)}, len(all), 1, "")
+	return prose.FirstNames([]string{printed.Printable(all[0].String(), report.MaxHeadline)}, len(all), 1, "")
 }
 
 // backupLine says how a cluster's backup stands, without what the headline says. It returns "" if nothing is left to say.
@@ -153,13 +154,13 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 	}
 	var parts []string
 	if len(bad) > 0 {
-		parts = append(parts, "failed or missing on "+NameClusters(bad))
+		parts = append(parts, "failed or missing on "+report.NameClusters(bad))
 	}
 	if verified > 0 {
 		parts = append(parts, fmt.Sprintf("%d verified, at most %s old", verified, prose.Age(now, oldest)))
 	}
 	if len(partial) > 0 {
-		parts = append(parts, "some data has none on "+NameClusters(partial))
+		parts = append(parts, "some data has none on "+report.NameClusters(partial))
 	}
 	if without > 0 && len(parts) > 0 {
 		parts = append(parts, fmt.Sprintf("%d not set up", without))

@@ -1,18 +1,18 @@
-package report
+package daily
 
 import (
 	"time"
 )
 
 // coverageLine returns the daily report's line about a search for data that has failed today, which needs nobody yet.
-func (c Cluster) coverageLine(now time.Time) string {
+func (d Day) coverageLine(now time.Time) string {
 	var unsearched []string
-	for _, d := range c.Coverage.Doubts {
+	for _, d := range d.Coverage.Doubts {
 		if !d.IsUnreachable && !d.NeedsYou(now) {
 			unsearched = append(unsearched, d.Host)
 		}
 	}
-	if len(unsearched) > 0 && len(c.Coverage.Finds) == 0 {
+	if len(unsearched) > 0 && len(d.Coverage.Finds) == 0 {
 		return "Not backed up: unknown " + onHosts(unsearched)
 	}
 	return ""

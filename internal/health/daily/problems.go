@@ -1,13 +1,13 @@
-package report
+package daily
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
 	"alsbot/internal/health/series"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
@@ -34,16 +34,11 @@ func (d Day) judge(now time.Time) judgedDay {
 	switch {
 	case h.Unreachable():
 	case len(d.Unread) > 0:
-		add(problem.Unknown, problem.Words{Text: problem.Some(d.Unread), Next: CheckAgain(d.Name)})
-	case !needSomebody(lines): // A cluster with an unknown part must not count as fine.
+		add(problem.Unknown, problem.Words{Text: problem.Some(d.Unread), Next: report.CheckAgain(d.Name)})
+	case !report.NeedSomebody(lines): // A cluster with an unknown part must not count as fine.
 		lines = append(lines, h.List.Where(func(p problem.Problem) bool { return p.Kind == problem.Doubt }).Lines()...)
 	}
 	return judgedDay{Day: d, problems: lines, list: h.List, updatesInDoubt: h.Patches.IsInDoubt() || h.Unreachable()}
-}
-
-// needSomebody reports whether somebody has to act on one of some lines.
-func needSomebody(lines []problem.Line) bool {
-	return slices.ContainsFunc(lines, func(line problem.Line) bool { return line.Level.NeedsPerson() })
 }
 
 // isInDoubt reports whether something about the cluster couldn't be checked.
@@ -64,7 +59,7 @@ type judgedDay struct {
 func (c judgedDay) isMuted() bool { return len(c.list.At(problem.Known).All) > 0 }
 
 // judged returns the clusters in the order of their worst problems. Those without one come last.
-func (d Daily) judged() []judgedDay {
+func (d Report) judged() []judgedDay {
 	var clusters []judgedDay
 	for _, c := range d.Clusters {
 		clusters = append(clusters, c.judge(d.now()))
@@ -72,9 +67,9 @@ func (d Daily) judged() []judgedDay {
 	rank := func(c judgedDay) problem.Rank {
 		switch {
 		case len(c.problems) == 0:
-			return rankGood
-		case !needSomebody(c.problems):
-			return rankUnknown
+			return report.RankGood
+		case !report.NeedSomebody(c.problems):
+			return report.RankUnknown
 		}
 		return c.problems[0].Rank
 	}
@@ -87,16 +82,6 @@ func fineOf(clusters []judgedDay) []judgedDay {
 	return slices.DeleteFunc(slices.Clone(clusters), func(c judgedDay) bool { return len(c.problems) > 0 })
 }
 
-// named joins the first most names, and counts the rest of total.
-func named(names []string, total, most int, separator string) string {
-	names = names[:min(len(names), most)]
-	text := strings.Join(names, separator)
-	if more := total - len(names); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}
-
 // setbacks is what went wrong during the day, and isn't a current problem of any cluster.
 type setbacks struct {
 	// open has a clause for each kind that needs somebody, and settled for each that doesn't.
@@ -104,7 +89,7 @@ type setbacks struct {
 	do            model.Typed
 }
 
-func (d Daily) setbacks(clusters []judgedDay) (s setbacks) {
+func (d Report) setbacks(clusters []judgedDay) (s setbacks) {
 	var failed, unconfirmed int
 	var settled []string
 	for _, r := range d.Runs {
@@ -114,14 +99,14 @@ func (d Daily) setbacks(clusters []judgedDay) (s setbacks) {
 			slices.ContainsFunc(clusters, func(c judgedDay) bool { return c.explains(r, d.To) }):
 			continue
 		case slices.Contains(d.Settled, r.ID):
-			settled = append(settled, printed.Printable(r.Text, maxProblem))
+			settled = append(settled, printed.Printable(r.Text, report.MaxProblem))
 			continue
 		case mayHaveWorked:
 			unconfirmed++
 		default:
 			failed++
 		}
-		s.do = cmp.Or(s.do, r.again, model.Typed("run "+r.ID))
+		s.do = cmp.Or(s.do, r.Again, model.Typed("run "+r.ID))
 	}
 	note := func(clauses *[]string, count int, noun, what string) {
 		if count > 0 {
@@ -130,7 +115,7 @@ func (d Daily) setbacks(clusters []judgedDay) (s setbacks) {
 	}
 	note(&s.open, failed, "run", " failed")
 	note(&s.open, unconfirmed, "run", " not confirmed")
-	note(&s.settled, len(settled), "run", " failed ("+named(settled, len(settled), 1, "")+")")
+	note(&s.settled, len(settled), "run", " failed ("+prose.FirstNames(settled, len(settled), 1, "")+")")
 	missed := &s.open
 	if i := slices.IndexFunc(d.Slots.Misses, func(name string) bool { return !slices.Contains(d.Settled, name) }); i >= 0 {
 		s.do = cmp.Or(s.do, model.Typed("schedule run "+d.Slots.Misses[i]))
@@ -140,7 +125,7 @@ func (d Daily) setbacks(clusters []judgedDay) (s setbacks) {
 	note(missed, d.Slots.Missed, "scheduled run", " didn't start")
 	if len(d.Lasting) > 0 {
 		first := d.Lasting[0]
-		s.open = append(s.open, first.By+" still warns: "+strings.TrimSuffix(printed.Printable(first.Why, maxHeadline), "."))
+		s.open = append(s.open, first.By+" still warns: "+strings.TrimSuffix(printed.Printable(first.Why, report.MaxHeadline), "."))
 		note(&s.open, len(d.Lasting)-1, "other schedule", " too")
 		s.do = cmp.Or(s.do, model.Typed("run "+first.ID))
 	}
@@ -151,7 +136,7 @@ func (d Daily) setbacks(clusters []judgedDay) (s setbacks) {
 }
 
 // explains reports whether the cluster's section already accounts for a run that didn't succeed.
-func (c judgedDay) explains(r Run, now time.Time) bool {
+func (c judgedDay) explains(r report.Run, now time.Time) bool {
 	switch failed := c.Standing(now).With(series.Failed, series.Suspect, series.Incomplete); {
 	case slices.ContainsFunc(failed, func(s series.State) bool { return s.Run == r.ID }):
 		return true
@@ -165,5 +150,5 @@ func (c judgedDay) explains(r Run, now time.Time) bool {
 	}
 
 	isLost := slices.ContainsFunc(c.Lost, func(lost problem.Run) bool { return lost.ID == r.ID })
-	return isLost || c.hasItemOf(r.ID, machine.Unfinished)
+	return isLost || c.HasItemOf(r.ID, machine.Unfinished)
 }

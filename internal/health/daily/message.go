@@ -1,4 +1,4 @@
-package report
+package daily
 
 import (
 	"fmt"
@@ -8,15 +8,14 @@ import (
 	"unicode/utf8"
 
 	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
 	"alsbot/internal/model"
-	"alsbot/internal/model/backups"
 	"alsbot/internal/text/prose"
 )
 
 // This file lays the daily report out as a message: a title, a section for each cluster, and what comes next.
 
 const (
-	maxNames = 3 // A line names at most this many patches or clusters.
 	// Up to fewClusters, each cluster has its own section, and the message has one screen of a phone. With more, it has two.
 	fewClusters = 5
 
@@ -39,22 +38,22 @@ type layout struct {
 
 // layouts go from the longest to the shortest, and a message takes the first that fits on a phone. The details leave nothing out.
 var layouts = []layout{
-	{problems: 4, buttons: model.MaxOffers, names: maxNames, events: 2, urgency: true, extras: true},
-	{problems: 1, buttons: model.MaxOffers, names: maxNames, events: 2, urgency: true, extras: true},
-	{problems: 1, buttons: model.MaxOffers, names: maxNames, events: 1, urgency: true},
-	{problems: 1, buttons: 1, names: maxNames, events: 1, urgency: true},
-	{buttons: 1, names: maxNames, events: 1, urgency: true},
-	{buttons: 1, names: maxNames, events: 1},
+	{problems: 4, buttons: model.MaxOffers, names: report.MaxNames, events: 2, urgency: true, extras: true},
+	{problems: 1, buttons: model.MaxOffers, names: report.MaxNames, events: 2, urgency: true, extras: true},
+	{problems: 1, buttons: model.MaxOffers, names: report.MaxNames, events: 1, urgency: true},
+	{problems: 1, buttons: 1, names: report.MaxNames, events: 1, urgency: true},
+	{buttons: 1, names: report.MaxNames, events: 1, urgency: true},
+	{buttons: 1, names: report.MaxNames, events: 1},
 	{buttons: 1, names: 1, events: 1},
 	{buttons: 1, names: 1},
 }
 
 // Verdict writes the report as a message. Its summary has the title and the worst problem, for a notification. Text has the details.
-func (d Daily) Verdict() model.Verdict {
+func (d Report) Verdict() model.Verdict {
 	clusters := d.judged()
 	title := d.title(clusters)
 	v := model.Verdict{Outcome: model.Succeeded, Summary: title + ".", Table: d.table()}
-	warns := func(c judgedDay) bool { return needSomebody(c.problems) || c.isInDoubt() }
+	warns := func(c judgedDay) bool { return report.NeedSomebody(c.problems) || c.isInDoubt() }
 	v.Concern = slices.ContainsFunc(clusters, warns) || len(d.setbacks(clusters).open) > 0
 	v.Report = prose.Table(v.Table)
 
@@ -85,10 +84,10 @@ func (d Daily) Verdict() model.Verdict {
 }
 
 // title names the day, and says how many clusters need somebody.
-func (d Daily) title(clusters []judgedDay) string {
+func (d Report) title(clusters []judgedDay) string {
 	needy := 0
 	for _, c := range clusters {
-		if needSomebody(c.problems) {
+		if report.NeedSomebody(c.problems) {
 			needy++
 		}
 	}
@@ -114,7 +113,7 @@ func (d Daily) title(clusters []judgedDay) string {
 }
 
 // lines returns the whole message in one layout.
-func (d Daily) lines(title string, clusters []judgedDay, l layout, room int) []model.Line {
+func (d Report) lines(title string, clusters []judgedDay, l layout, room int) []model.Line {
 	lines := []model.Line{{Text: title, Head: title, Opens: true}}
 	w := sectionWriter{layout: l, now: d.now(), commonFreeze: commonFreeze(clusters)}
 	closing := d.closingLines(w, clusters)
@@ -138,7 +137,7 @@ func (d Daily) lines(title string, clusters []judgedDay, l layout, room int) []m
 }
 
 // closingLines says what else has happened, and what comes next. They get a button only if all clusters are fine.
-func (d Daily) closingLines(w sectionWriter, clusters []judgedDay) (lines []model.Line) {
+func (d Report) closingLines(w sectionWriter, clusters []judgedDay) (lines []model.Line) {
 	areFine := len(fineOf(clusters)) == len(clusters)
 	say := func(format string, args ...any) {
 		lines = append(lines, model.Line{Text: fmt.Sprintf(format, args...)})
@@ -156,8 +155,8 @@ func (d Daily) closingLines(w sectionWriter, clusters []judgedDay) (lines []mode
 	for _, line := range d.OwnList.Plain() {
 		say("%s.", line)
 	}
-	if i := slices.IndexFunc(d.Runs, func(r Run) bool { return r.ownReboot != "" }); i >= 0 {
-		say("%s", d.Runs[i].ownReboot)
+	if i := slices.IndexFunc(d.Runs, func(r report.Run) bool { return r.OwnReboot != "" }); i >= 0 {
+		say("%s", d.Runs[i].OwnReboot)
 	}
 	if d.Late > time.Minute {
 		say("This report is %s late.", prose.Duration(d.Late))
@@ -232,13 +231,13 @@ func pixels(lines []model.Line) (height int) {
 }
 
 // charts returns a chart of recent backup sizes for up to two clusters whose last backup has an unusual size.
-func (d Daily) charts() (out []model.Chart) {
+func (d Report) charts() (out []model.Chart) {
 	for _, c := range d.Clusters {
-		if last, usual, ok := c.usual(func(b backups.Archive) int64 { return b.Size }); !ok || !c.outside(last, usual) || len(out) == 2 {
+		if last, usual, ok := c.UsualSize(); !ok || !c.IsUnusual(last, usual) || len(out) == 2 {
 			continue
 		}
 		ch := model.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}
-		for _, b := range c.Exports[max(len(c.Exports)-usualOf-1, 0):] {
+		for _, b := range c.Exports[max(len(c.Exports)-report.UsualOf-1, 0):] {
 			ch.Labels = append(ch.Labels, b.At.Format("2 Jan 15:04"))
 			ch.Values = append(ch.Values, float64(b.Size>>20))
 		}

@@ -1,6 +1,7 @@
-package report
+package daily
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -20,7 +21,7 @@ func (d Day) details(now time.Time) string {
 	if d.Roles != nil {
 		roles = prose.Count(d.Roles.Down, "role") + " down"
 	}
-	return "@" + d.Name + ": " + d.OldestFix().lead(now) + d.backupWords(now) + " · " + patchWords(d.Patches) + " · " + roles + d.osSuffix(now)
+	return "@" + d.Name + ": " + d.OldestFix().Lead(now) + d.backupWords(now) + " · " + patchWords(d.Patches) + " · " + roles + d.osSuffix(now)
 }
 
 // osSuffix returns the end of an ALS cluster's line, which is about the operating system; "" if nobody has read that.
@@ -28,7 +29,7 @@ func (d Day) osSuffix(now time.Time) string {
 	if d.OS == nil {
 		return ""
 	}
-	return " · OS: " + d.oldestUpdate().lead(now) + d.osWords(now)
+	return " · OS: " + d.OldestUpdate().Lead(now) + d.osWords(now)
 }
 
 // backupWords says how the last backup went: "backup 03:04 UTC, 5 h old, 1.2 GiB, verified, 2 copies".
@@ -99,7 +100,7 @@ func patchWords(p *model.PatchCount) string {
 	case len(p.Names) == 0:
 		return prose.Count(p.Waiting, "patch") + " waiting"
 	}
-	return "patches: " + named(p.Names, p.Waiting, len(p.Names), ", ")
+	return "patches: " + prose.FirstNames(p.Names, p.Waiting, len(p.Names), ", ")
 }
 
 // copiesWords counts the copies of a backup, behind other words about it.
@@ -113,4 +114,35 @@ func copiesWords(have, places int) string {
 		return fmt.Sprintf(", %d copies", have)
 	}
 	return ""
+}
+
+// hostsLine returns the line of plain hosts in the daily report's details.
+func (d Day) hostsLine(now time.Time) string {
+	hosts := "hosts unknown"
+	switch {
+	case d.Roles == nil, d.Roles.Doubt != "":
+	case d.Roles.Down > 0:
+		hosts = prose.Count(d.Roles.Down, "host") + " not healthy"
+	case len(d.Unwell()) > 0:
+		hosts = fmt.Sprintf("%d of %s healthy", len(d.Hosts)-len(d.Unwell()), prose.Count(len(d.Hosts), "host"))
+	default:
+		hosts = prose.Count(len(d.Hosts), "host") + " healthy"
+	}
+	if d.HasBackups() {
+		hosts = d.backupWords(now) + " · " + hosts
+	}
+	return "@" + d.Name + ": " + d.OldestFix().Lead(now) + hosts + " · " + cmp.Or(d.osWords(now), "updates not read yet")
+}
+
+// osWords returns the last reading with its age, for the daily report; "" if there is none.
+func (d Day) osWords(now time.Time) string {
+	if d.OS == nil {
+		return ""
+	}
+	u := d.Updates()
+	after := ""
+	if d.OS.Since != "" { // That run may have changed the nodes after the reading.
+		after = ", before run " + d.OS.Since
+	}
+	return fmt.Sprintf("%s (read %s ago%s)", u, prose.Age(now, u.At), after)
 }

@@ -1,4 +1,4 @@
-package report
+package daily
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
 	"alsbot/internal/machine"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -13,8 +14,8 @@ import (
 
 // This file writes the line about a cluster's patches or updates in the daily report's message.
 
-func (c Cluster) patchesLabel() string {
-	if c.IsHosts() {
+func (d Day) patchesLabel() string {
+	if d.IsHosts() {
 		return "Updates: "
 	}
 	return "Patches: "
@@ -25,7 +26,7 @@ func (d Day) waiting() (names []string, count int) {
 	switch {
 	case d.IsHosts() && len(d.Updates().Insecure) == 0:
 	case d.IsHosts():
-		names = d.sources
+		names = d.SourcePackages
 		if len(names) == 0 { // A reading of an earlier alsbot has only the binary packages.
 			names = d.Updates().Names
 		}
@@ -39,13 +40,13 @@ func (d Day) waiting() (names []string, count int) {
 // patchesLine says what waits on a cluster, without what the headline says. It returns "" if nothing is left to say.
 func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	d := c.Day
-	d.Cluster = d.answering()
+	d.Cluster = d.Answering()
 	names, count := d.waiting()
 	above := w.patchesAbove
 	w.patchesAbove = names
 	if plan := d.Outlook.Plan(w.names); plan != "" && d.Outlook.IsOnPlan() && !c.updatesInDoubt {
 		w.patchesAbove = nil
-		return printed.Printable(plan, 2*maxHeadline)
+		return printed.Printable(plan, 2*report.MaxHeadline)
 	}
 	if count == 0 {
 		return w.nothingWaits(d, headline)
@@ -63,10 +64,10 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	}
 	oldest := d.OldestFix()
 	days := machine.Fix{Since: oldest.Since}.Days(w.now)
-	if w.urgency && oldest.Name != "" && oldest.state == "" && days > 0 && !headline.Late {
+	if w.urgency && oldest.Name != "" && oldest.State == "" && days > 0 && !headline.Late {
 		text += "; waited " + machine.DaysInWords(days)
 	}
-	if d.IsHosts() && d.osDoubt(w.now) != "" {
+	if d.IsHosts() && d.OSDoubt(w.now) != "" {
 		text += "; there may be more"
 	}
 	return text
@@ -77,7 +78,7 @@ func (w *sectionWriter) namePatches(names []string, count int) string {
 	if len(names) == 0 {
 		return fmt.Sprintf("%d waiting", count)
 	}
-	return printed.Printable(named(names, count, w.names, ", "), 2*maxHeadline)
+	return printed.Printable(prose.FirstNames(names, count, w.names, ", "), 2*report.MaxHeadline)
 }
 
 // nothingWaits returns the line of a cluster on which alsbot knows of nothing to install.
@@ -89,7 +90,7 @@ func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 		return "none"
 	}
 	u := d.Updates()
-	switch isUnknown := d.osDoubt(w.now) != ""; {
+	switch isUnknown := d.OSDoubt(w.now) != ""; {
 	case isUnknown && headline.IsAboutUpdates:
 		return ""
 	case d.OS == nil:
@@ -98,7 +99,7 @@ func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 		return "unknown"
 	case len(u.Held) > 0:
 		return "none that alsbot may install"
-	case u.unread > 0, len(u.unsorted) > 0:
+	case u.Unread > 0, len(u.Unsorted) > 0:
 		return prose.Count(u.Other, "update") + ", of unknown urgency"
 	case u.Other > 0:
 		return fmt.Sprintf("none for security, %d other", u.Other)

@@ -1,4 +1,4 @@
-package report_test
+package daily_test
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/health/daily"
 	"alsbot/internal/health/report"
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
@@ -17,7 +18,7 @@ import (
 var eight = time.Date(2026, 11, 15, 8, 0, 0, 0, time.UTC)
 
 // read returns a cluster whose roles, patches and maintenance mode the report has read at a time. What isn't set is good.
-func read(c report.Day, at time.Time) report.Day {
+func read(c daily.Day, at time.Time) daily.Day {
 	c.Roles, c.Patches = cmp.Or(c.Roles, &model.RoleCount{}), cmp.Or(c.Patches, &model.PatchCount{})
 	all := &report.Reading{At: at, Data: model.Data{Roles: c.Roles, Patches: c.Patches, Maintenance: cmp.Or(c.Maintenance, "off")}}
 	c.Contact.At, c.Cluster.Roles, c.Cluster.Patches, c.Mode = at, all, all, all
@@ -26,13 +27,13 @@ func read(c report.Day, at time.Time) report.Day {
 
 // fortnight returns the daily reports of two weeks: a nightly backup that grows a
 // little, and what tell changes on a day.
-func fortnight(tell map[int]func(n *report.Daily, c *report.Day)) []report.Daily {
-	var nights []report.Daily
+func fortnight(tell map[int]func(n *daily.Report, c *daily.Day)) []daily.Report {
+	var nights []daily.Report
 	var kept []backups.Archive
 	for day := 1; day <= 14; day++ {
 		to := eight.AddDate(0, 0, day)
-		c := report.Day{Name: "prod", Met: eight, Limit: 26 * time.Hour, Roles: &model.RoleCount{}, Patches: &model.PatchCount{}, Maintenance: "off"}
-		n := report.Daily{From: to.AddDate(0, 0, -1), To: to, Slots: report.Slots{Came: 1, Ran: 1}, Audit: "7:abc"}
+		c := daily.Day{Name: "prod", Met: eight, Limit: 26 * time.Hour, Roles: &model.RoleCount{}, Patches: &model.PatchCount{}, Maintenance: "off"}
+		n := daily.Report{From: to.AddDate(0, 0, -1), To: to, Slots: daily.Slots{Came: 1, Ran: 1}, Audit: "7:abc"}
 		made := backups.Archive{Run: fmt.Sprintf("run%d", day), Operation: "export cluster", Verdict: "verified", Path: "/a.tgz",
 			Size: int64(1000+day) << 20, Begun: to.Add(-5 * time.Hour), At: to.Add(-5*time.Hour + 10*time.Minute)}
 		c.Newest = &made
@@ -45,7 +46,7 @@ func fortnight(tell map[int]func(n *report.Daily, c *report.Day)) []report.Daily
 		if c.Exports = append([]backups.Archive{}, kept...); len(kept) > 0 {
 			c.Backup = &kept[len(kept)-1]
 		}
-		n.Clusters = []report.Day{read(c, to)}
+		n.Clusters = []daily.Day{read(c, to)}
 		nights = append(nights, n)
 	}
 	return nights
@@ -63,17 +64,17 @@ func TestAFortnightOfReports(t *testing.T) {
 		13: {unplanned, "⚠️ 1 run failed. 2 runs not confirmed"},
 		14: {unplanned, "⚠️ 1 scheduled run didn't start [schedule run nightly]\nThis report is 3 h late"},
 	}
-	nights := fortnight(map[int]func(*report.Daily, *report.Day){
-		3:  func(_ *report.Daily, c *report.Day) { c.Newest.Verdict = "failed" },
-		5:  func(n *report.Daily, _ *report.Day) { n.Slots = report.Slots{Came: 1, Missed: 1} },
-		9:  func(_ *report.Daily, c *report.Day) { c.Newest.Size = 100 << 20 },
-		12: func(_ *report.Daily, c *report.Day) { c.Maintenance = "on" },
-		13: func(n *report.Daily, _ *report.Day) {
+	nights := fortnight(map[int]func(*daily.Report, *daily.Day){
+		3:  func(_ *daily.Report, c *daily.Day) { c.Newest.Verdict = "failed" },
+		5:  func(n *daily.Report, _ *daily.Day) { n.Slots = daily.Slots{Came: 1, Missed: 1} },
+		9:  func(_ *daily.Report, c *daily.Day) { c.Newest.Size = 100 << 20 },
+		12: func(_ *daily.Report, c *daily.Day) { c.Maintenance = "on" },
+		13: func(n *daily.Report, _ *daily.Day) {
 			n.Runs = []report.Run{{State: "lost"}, {State: "failed"}, {State: "unconfirmed"}}
 		},
-		14: func(n *report.Daily, _ *report.Day) {
+		14: func(n *daily.Report, _ *daily.Day) {
 			n.Late = 3 * time.Hour
-			n.Slots = report.Slots{Came: 1, Missed: 1, Misses: []string{"nightly"}}
+			n.Slots = daily.Slots{Came: 1, Missed: 1, Misses: []string{"nightly"}}
 		},
 	})
 	for i, n := range nights {
@@ -93,7 +94,7 @@ func TestAFortnightOfReports(t *testing.T) {
 // A cluster without a backup isn't fine, not even on its first day.
 func TestNoBackupYet(t *testing.T) {
 	t.Parallel()
-	n := report.Daily{To: eight, Clusters: []report.Day{{Name: "new", Met: eight}}}
+	n := daily.Report{To: eight, Clusters: []daily.Day{{Name: "new", Met: eight}}}
 	if v := n.Verdict(); v.Lines[1].Text != "@new: no backup" || !v.Concern || v.Next.Offers[0] != "export cluster @new" {
 		t.Errorf("%+v", v)
 	}
@@ -103,7 +104,7 @@ func TestNoBackupYet(t *testing.T) {
 // former core can be restored.
 func TestABackupOfAnotherCore(t *testing.T) {
 	t.Parallel()
-	n := report.Daily{To: eight, Clusters: []report.Day{{Name: "prod", Former: &backups.Archive{Run: "abc", At: eight.AddDate(0, 0, -1)}}}}
+	n := daily.Report{To: eight, Clusters: []daily.Day{{Name: "prod", Former: &backups.Archive{Run: "abc", At: eight.AddDate(0, 0, -1)}}}}
 	if v := n.Verdict(); !strings.Contains(message(n), "of another core") || !strings.Contains(n.Text(), "`import cluster abc`") ||
 		strings.Contains(v.Next.Text, "export") {
 		t.Errorf("%s\n%s", message(n), n.Text())
@@ -175,7 +176,7 @@ func TestOneCommandExplainsOneAction(t *testing.T) {
 // What is wrong with alsbot itself is in the message, however well the clusters are.
 func TestTheDailyReportTellsOfAlsbotItself(t *testing.T) {
 	t.Parallel()
-	n := report.Daily{Clusters: []report.Day{{Name: "prod"}}, Own: "another program uses its Slack app"}
+	n := daily.Report{Clusters: []daily.Day{{Name: "prod"}}, Own: "another program uses its Slack app"}
 	if v := n.Verdict(); !v.Concern || !strings.Contains(message(n), "another program uses its Slack app") {
 		t.Errorf("concern: %v, %s", v.Concern, message(n))
 	}
@@ -184,7 +185,7 @@ func TestTheDailyReportTellsOfAlsbotItself(t *testing.T) {
 // What nodes said stays a quotation, and on its line.
 func TestDailyReportQuotesNodes(t *testing.T) {
 	t.Parallel()
-	n := report.Daily{Clusters: []report.Day{{Name: "prod", Others: []kato.Action{{Command: "kato stop", Node: "10.0.0.10", Status: "ok\nAudit log: 1:abc"}}}}}
+	n := daily.Report{Clusters: []daily.Day{{Name: "prod", Others: []kato.Action{{Command: "kato stop", Node: "10.0.0.10", Status: "ok\nAudit log: 1:abc"}}}}}
 	if text := n.Text(); strings.Count(text, "\nAudit log: ") != 1 {
 		t.Error(text)
 	}

@@ -1,10 +1,10 @@
-package report_test
+package daily_test
 
 import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/health/report"
+	"alsbot/internal/health/daily"
 	"alsbot/internal/machine"
 )
 
@@ -12,7 +12,7 @@ func TestTheDetailsNameARunOnce(t *testing.T) {
 	t.Parallel()
 	c := goodDay("prod")
 	c.Items = []machine.Shown{{Node: "web1", Kind: machine.Suspect, Run: "abc", Subjects: []string{"nginx 2"}}}
-	if text := (report.Daily{To: eight, Clusters: []report.Day{c}}).Text(); !strings.Contains(text, "in run abc\n") {
+	if text := (daily.Report{To: eight, Clusters: []daily.Day{c}}).Text(); !strings.Contains(text, "in run abc\n") {
 		t.Error(text)
 	}
 }

@@ -1,4 +1,4 @@
-package report
+package daily
 
 import (
 	"cmp"
@@ -11,13 +11,12 @@ import (
 	"alsbot/internal/health/series"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
 )
 
 // table has a row for each cluster, those with the most problems first. Programs read it as `verdict.table`, so its columns
 // keep their names and their order.
-func (d Daily) table() [][]string {
+func (d Report) table() [][]string {
 	var clusters []judgedDay
 	for _, c := range d.Clusters {
 		clusters = append(clusters, c.judge(d.To))
@@ -50,7 +49,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	if fault != series.Fine {
 		backup += ", " + fault.String()
 	}
-	if last, usual, ok := d.usual(func(b runs.Backup) int64 { return b.Size }); ok && d.Exports[len(d.Exports)-1].Run == b.Run {
+	if last, usual, ok := d.UsualSize(); ok && d.Exports[len(d.Exports)-1].Run == b.Run {
 		size += fmt.Sprintf(" %+d%%", (last-usual)*100/usual)
 	}
 	if d.Places > 0 {
@@ -61,8 +60,8 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 
 func (d Day) patchesCell(now time.Time) string {
 	p := d.Patches
-	if u := d.Updates(); d.IsHosts() && d.osDoubt(now) == "" && len(u.Unsupported) == 0 {
-		p = &model.PatchCount{Waiting: u.installable + u.Other, Urgent: u.installable}
+	if u := d.Updates(); d.IsHosts() && d.OSDoubt(now) == "" && len(u.Unsupported) == 0 {
+		p = &model.PatchCount{Waiting: u.Installable + u.Other, Urgent: u.Installable}
 	}
 	if p == nil {
 		return "?"
@@ -81,7 +80,7 @@ func (d Day) patchesCell(now time.Time) string {
 }
 
 func (d Day) rolesCell() string {
-	drained := d.items().Where(func(item machine.Shown) bool { return item.Kind == machine.Drained }).Nodes()
+	drained := d.OpenItems().Where(func(item machine.Shown) bool { return item.Kind == machine.Drained }).Nodes()
 	switch {
 	case d.Roles == nil:
 		return "?"

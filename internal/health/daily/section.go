@@ -1,4 +1,4 @@
-package report
+package daily
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/health/problem"
+	"alsbot/internal/health/report"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
@@ -138,7 +139,7 @@ func (d Day) servicesExplainChecks() bool {
 	if d.Roles == nil || d.Roles.Healthy == nil || d.Roles.Services == nil {
 		return false
 	}
-	failed := d.items().Where(func(item machine.Shown) bool { return item.Kind == machine.FailedService }).Nodes()
+	failed := d.OpenItems().Where(func(item machine.Shown) bool { return item.Kind == machine.FailedService }).Nodes()
 	return !slices.ContainsFunc(d.Hosts, func(host string) bool {
 		_, answers := (*d.Roles.Services)[host]
 		return !slices.Contains(*d.Roles.Healthy, host) && (!answers || !slices.Contains(failed, host))
@@ -146,7 +147,9 @@ func (d Day) servicesExplainChecks() bool {
 }
 
 // briefly returns a line as the daily report's message has it.
-func briefly(line problem.Line) string { return printed.Printable(line.Briefly(), 2*maxHeadline) }
+func briefly(line problem.Line) string {
+	return printed.Printable(line.Briefly(), 2*report.MaxHeadline)
+}
 
 // commonFreeze returns the end of the freeze that several clusters all have, or the zero time.
 func commonFreeze(clusters []judgedDay) time.Time {
@@ -173,7 +176,7 @@ func (w *sectionWriter) shared(clusters []judgedDay) []model.Line {
 	for _, c := range clusters {
 		names = append(names, c.Name)
 	}
-	head := model.Line{Icon: model.IconGood, Head: NameClusters(names), Text: NameClusters(names), Opens: true}
+	head := model.Line{Icon: model.IconGood, Head: report.NameClusters(names), Text: report.NameClusters(names), Opens: true}
 	if problems := w.problemsOf(clusters[0]); len(problems) > 0 {
 		head.Icon = problems[0].Level.Icon()
 		head.Text += ": see the details"
