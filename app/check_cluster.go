@@ -15,7 +15,7 @@ import (
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/probe"
 )
@@ -41,7 +41,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.
 	cluster := seen.Cluster
 	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
 	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
-	probes := append(probe.AnswerProbes(cluster), ospatch.ExclusionProbes(cluster)...)
+	probes := append(probe.AnswerProbes(cluster), osupdates.ExclusionProbes(cluster)...)
 	for _, need := range ops.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)
 	}
@@ -62,7 +62,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.
 
 // exclusions warns of the patterns of os.exclude that protect no package.
 func (c *checker) exclusions(cluster model.Cluster, rs model.Results) {
-	c.warnOf(cluster, ospatch.ExclusionFindings(cluster, rs))
+	c.warnOf(cluster, osupdates.ExclusionFindings(cluster, rs))
 }
 
 func (c *checker) warnOf(cluster model.Cluster, found []model.Finding) {

@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/coverage"
 	"alsbot/internal/ops/configured"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/text/prose"
 )
 
@@ -40,7 +40,7 @@ func (c *checker) unscheduled(cfg *config.Config) {
 	ids := machines.IDs()
 	isPatched := map[machine.ID]bool{}
 	for _, in := range cfg.Clusters {
-		for _, s := range configured.Schedules(cfg, in, ospatch.Patch.Name) {
+		for _, s := range configured.Schedules(cfg, in, osupdates.Patch.Name) {
 			for _, host := range s.Hosts(in) {
 				id := ids[machine.Name{Cluster: in.Name, Node: host}]
 				isPatched[id] = isPatched[id] || len(s.Request.Args) == 0

@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/config/timetable"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/configured"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/text/prose"
 )
@@ -109,7 +109,7 @@ func routinesOf(cfg *config.Config, in config.Cluster, cluster model.Cluster) (r
 	if in.IsHosts() {
 		operations = []string{archives.TakeSources}
 	}
-	for _, s := range configured.Schedules(cfg, in, append(operations, ospatch.Patch.Name, ospatch.Reboot.Name, ospatch.Status.Name)...) {
+	for _, s := range configured.Schedules(cfg, in, append(operations, osupdates.Patch.Name, osupdates.Reboot.Name, osupdates.Status.Name)...) {
 		r := routine{Schedule: s, budget: 1}
 		r.hasHooks = slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool {
 			return r.is(h.Around) && h.AppliesTo(in.Name) && len(h.Before) > 0
@@ -119,7 +119,7 @@ func routinesOf(cfg *config.Config, in config.Cluster, cluster model.Cluster) (r
 			r.nodes, _ = hostbackup.HostsWithSources(s.Request, cluster) // A wrong choice has no nodes.
 		case r.exports():
 			r.nodes = []string{archives.ExportNode(s.Request, cluster)}
-		case r.rolls(), r.is(ospatch.Status.Name):
+		case r.rolls(), r.is(osupdates.Status.Name):
 			choice, _ := roll.Choose(s.Request, cluster)
 			r.nodes = choice.Nodes
 		}
@@ -137,7 +137,7 @@ func (r routine) is(operations ...string) bool {
 
 func (r routine) exports() bool { return r.is(backup.ExportCluster.Name, backup.ExportNode.Name) }
 
-func (r routine) rolls() bool { return r.is(ospatch.Patch.Name, ospatch.Reboot.Name) }
+func (r routine) rolls() bool { return r.is(osupdates.Patch.Name, osupdates.Reboot.Name) }
 
 // among returns those of some nodes that the routine works on.
 func (r routine) among(nodes []string) []string {
@@ -153,7 +153,7 @@ func (r routine) harmedBy(f fault) []string {
 	case noSudo:
 		matters = !r.exports()
 	case noApt:
-		matters = r.rolls() || r.is(ospatch.Status.Name)
+		matters = r.rolls() || r.is(osupdates.Status.Name)
 	case noSource:
 		matters = r.is(archives.TakeSources) && !r.hasHooks
 	case noDirectory:

@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/configured"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 )
 
 // hosts checks every host of a cluster of plain hosts. No host waits for another.
@@ -49,7 +49,7 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Re
 			withSudo.Nodes = append(withSudo.Nodes, host)
 		}
 	}
-	results, _ := r.Probe(ctx, cluster, ospatch.ExclusionProbes(cluster)) // Each result has its own error.
+	results, _ := r.Probe(ctx, cluster, osupdates.ExclusionProbes(cluster)) // Each result has its own error.
 	c.exclusions(cluster, results)
 	c.unreadServers(ctx, r, withSudo)
 	c.room(ctx, r, cluster)

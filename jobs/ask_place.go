@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/ops/grammar"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
 	"alsbot/jobs/groupread"
@@ -51,7 +51,7 @@ func (e *Engine) place(ctx context.Context, a reply.Ask, text string) placed {
 	switch {
 	case len(e.cfg.Clusters) < 2, grammar.NamedCluster(text) != "", p.op.Builtin, reply.CoversAll(p.op):
 		return p
-	case len(here) == 1 && p.err == nil && len(p.hosts()) == 0 && !ospatch.IsUndo(p.req):
+	case len(here) == 1 && p.err == nil && len(p.hosts()) == 0 && !osupdates.IsUndo(p.req):
 		return p
 	}
 	seen, err := e.rights.Visible(ctx, a.By, access.AllClusters)
@@ -63,7 +63,7 @@ func (e *Engine) place(ctx context.Context, a reply.Ask, text string) placed {
 	all := e.fitsOf(text)
 	near := all.where(isNear)
 	own := e.withNamedID(ctx, a.By, all.where(isSeen))
-	if len(own) == 1 && ospatch.IsUndo(own[0].req) {
+	if len(own) == 1 && osupdates.IsUndo(own[0].req) {
 		return own[0].chosen()
 	}
 	if slices.ContainsFunc(all, func(f fit) bool { return len(f.hosts()) > 0 }) {

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/jobs/reply"
 )
 
@@ -20,10 +20,10 @@ func (e *Engine) withLastUpdate(ctx context.Context, a reply.Ask, req model.Requ
 	if !errors.As(why, &refusal) {
 		return why
 	}
-	lacksRun := ospatch.IsUndo(req) && len(req.Args) == 0
+	lacksRun := osupdates.IsUndo(req) && len(req.Args) == 0
 	req.Cluster = cmp.Or(grammar.NamedCluster(a.Text), req.Cluster)
-	bare := model.Request{Operation: ospatch.Undo.Name, Cluster: req.Cluster}.Command()
-	if op, _ := e.all.Find(ospatch.Undo.Name); !lacksRun && !slices.Contains(refusal.Next.Commands, bare) || op.Name == "" || op.Definition != "" {
+	bare := model.Request{Operation: osupdates.Undo.Name, Cluster: req.Cluster}.Command()
+	if op, _ := e.all.Find(osupdates.Undo.Name); !lacksRun && !slices.Contains(refusal.Next.Commands, bare) || op.Name == "" || op.Definition != "" {
 		return why
 	}
 	cluster, err := e.rights.ResolveCluster(ctx, a.By, req.Cluster, a.Origin.Channel)

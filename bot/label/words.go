@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/text/prose"
 )
 
@@ -119,7 +119,7 @@ func wordsOf(op model.Operation, req model.Request, saysWhen bool) string {
 	w, known := wordings[op.Name]
 	if !known || op.Definition != "" { // A procedure may have the name of one of alsbot's operations.
 		w = wording{words: "run " + op.Name}
-	} else if op.Name == repair.UndoName { // The text beside the button names the run and the packages.
+	} else if op.Name == failedhost.UndoName { // The text beside the button names the run and the packages.
 		req.Args, saysWhen = nil, false
 	}
 	words := w.fill(req)

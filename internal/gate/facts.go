@@ -5,7 +5,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 )
 
@@ -99,7 +99,7 @@ func (p Policy) Windowed(r runs.Run) bool {
 // a freeze which would stop it refuses it at once.
 func rescues(r runs.Run) bool {
 	if r.Plan == nil {
-		return ospatch.IsUndo(r.Request) && r.At.IsZero() || r.By == runs.System && ospatch.IsPatch(r.Request)
+		return osupdates.IsUndo(r.Request) && r.At.IsZero() || r.By == runs.System && osupdates.IsPatch(r.Request)
 	}
 	return r.Plan.Roll != nil && r.Plan.Roll.Rescues
 }

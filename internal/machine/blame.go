@@ -11,7 +11,7 @@ import (
 
 // Blame is what alsbot knows about the suspect package versions of one victim. A version is written "NAME VERSION".
 // An item about ALS patches has the zero Blame, and so has one that release 1.3.0 stored.
-// A run's verdict has the first group of fields. From then on, only package repair changes a Blame.
+// A run's verdict has the first group of fields. From then on, only package failedhost changes a Blame.
 type Blame struct {
 	// Lost has the services and containers that the victim has lost.
 	Lost []string `json:"lost,omitempty"`
@@ -160,7 +160,7 @@ func (item *ClusterItem) Release(over func(version string) bool) {
 // IsOut reports whether a run has left the machine drained, or hasn't finished a change there.
 func (r Record) IsOut() bool { return r.Has(Drained) || r.Has(Unfinished) }
 
-// Way is the way back for victims that are out of service. Every screen offers its first step, which repair.Next returns.
+// Way is the way back for victims that are out of service. Every screen offers its first step, which failedhost.Next returns.
 type Way struct {
 	Cluster string   `json:"cluster"`
 	Nodes   []string `json:"nodes"`

@@ -3,7 +3,7 @@
 // The package is pure: package machinestore keeps the states.
 //
 // Items makes a cluster's open items from its present nodes and their states, to which the changelogs have been applied. An item whose
-// run is still open is work in progress, and plans ignore it. Package repair derives the way back from a victim's items.
+// run is still open is work in progress, and plans ignore it. Package failedhost derives the way back from a victim's items.
 package machine
 
 import (

@@ -7,8 +7,8 @@ package ops
 
 import (
 	"alsbot/internal/backup"
+	"alsbot/internal/backup/alsrestore"
 	"alsbot/internal/backup/hostbackup"
-	"alsbot/internal/backup/katorestore"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/logs"
 	"alsbot/internal/ops/maintenance"
@@ -18,35 +18,35 @@ import (
 	"alsbot/internal/ops/storage"
 	"alsbot/internal/ops/undrain"
 	"alsbot/internal/ops/upgrade"
-	"alsbot/internal/patch/katopatch"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/alspatch"
+	"alsbot/internal/patch/osupdates"
 )
 
 // Operations is everything that can be asked, in the order of help. The list
 // is written out; a test finds an operation that is declared and not listed.
 var Operations = model.Catalogue{
-	katopatch.Status,
-	katopatch.Install,
-	katopatch.Reinstall,
-	katopatch.Update,
-	katopatch.Revert,
-	katopatch.Reset,
-	ospatch.Status,
-	ospatch.Patch,
-	ospatch.Undo,
-	ospatch.Reboot,
+	alspatch.Status,
+	alspatch.Install,
+	alspatch.Reinstall,
+	alspatch.Update,
+	alspatch.Revert,
+	alspatch.Reset,
+	osupdates.Status,
+	osupdates.Patch,
+	osupdates.Undo,
+	osupdates.Reboot,
 	undrain.Undrain,
 	backup.ExportCluster,
 	backup.ExportNode,
-	katorestore.ImportCluster,
-	katorestore.ImportNode,
+	alsrestore.ImportCluster,
+	alsrestore.ImportNode,
 	hostbackup.Take,
 	hostbackup.Restore,
 	backup.List,
 	backup.Verify,
 	backup.Fetch,
-	katorestore.Put,
-	katorestore.Rehearse,
+	alsrestore.Put,
+	alsrestore.Rehearse,
 	backup.Prune,
 	maintenance.Status,
 	maintenance.On,

@@ -2,16 +2,16 @@ package ops
 
 import (
 	"alsbot/internal/model"
-	"alsbot/internal/patch/katopatch"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/alspatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/planning/judge"
 )
 
 // SoftwareOf returns the patches or package versions that a plan installs, installs again, reverts or forgets, sorted. It returns nil
 // for a plan that is about none. Only the run's result says whether the plan came true.
 func SoftwareOf(p model.Plan) (list []model.Software) {
-	if p.Operation == ospatch.Patch.Name {
-		return ospatch.PlannedPackages(p)
+	if p.Operation == osupdates.Patch.Name {
+		return osupdates.PlannedPackages(p)
 	}
 	for _, name := range p.PatchNames() {
 		list = append(list, model.Software{Name: name})
@@ -34,10 +34,10 @@ func UnplannedPatches(v model.Verdict) (list []model.Software) {
 func ProofOf(c model.Cluster, p model.Plan, v model.Verdict) (proof model.Proof, ok bool) {
 	switch {
 	case v.Outcome != model.Succeeded || len(p.Steps) == 0:
-	case p.Operation == katopatch.Install.Name:
+	case p.Operation == alspatch.Install.Name:
 		proof.Releases = map[string][]model.Software{c.Version: SoftwareOf(p)}
-	case p.Operation == ospatch.Patch.Name && v.Data.OS != nil:
-		proof.Releases = ospatch.ProvedPackages(p, *v.Data.OS)
+	case p.Operation == osupdates.Patch.Name && v.Data.OS != nil:
+		proof.Releases = osupdates.ProvedPackages(p, *v.Data.OS)
 	}
 	return proof, len(proof.Software()) > 0
 }
@@ -45,5 +45,5 @@ func ProofOf(c model.Cluster, p model.Plan, v model.Verdict) (proof model.Proof,
 // InstallsSoftware reports whether a request is `patch install` or `os patch`, which take --like. A procedure of that name isn't.
 func InstallsSoftware(r model.Request) bool {
 	// Only the request for a procedure of the config has a Definition.
-	return r.Definition == "" && (r.Operation == katopatch.Install.Name || r.Operation == ospatch.Patch.Name)
+	return r.Definition == "" && (r.Operation == alspatch.Install.Name || r.Operation == osupdates.Patch.Name)
 }

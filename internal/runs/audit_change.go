@@ -3,7 +3,7 @@ package runs
 import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs/auditlog"
 	"alsbot/store"
 )
@@ -50,7 +50,7 @@ func ChangeOf(tx store.Tx, r Run) (c auditlog.Change, err error) {
 			c.Software = append(c.Software, s.String())
 		}
 	}
-	if ospatch.IsUndo(r.Request) && r.Plan != nil && r.Plan.Updates != nil {
+	if osupdates.IsUndo(r.Request) && r.Plan != nil && r.Plan.Updates != nil {
 		for _, p := range r.Plan.Updates.Packages {
 			c.Software = append(c.Software, model.Software{Name: p.Name, Version: p.New}.String())
 		}

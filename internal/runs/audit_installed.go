@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/prose"
@@ -21,7 +21,7 @@ const hostsInEntry = 100
 
 // patchesOS reports whether a run is one of alsbot's own `os patch` or `os undo` that has started.
 func (r *Run) patchesOS() bool {
-	return (ospatch.IsPatch(r.Request) || ospatch.IsUndo(r.Request)) && r.Plan != nil && !r.Started.IsZero()
+	return (osupdates.IsPatch(r.Request) || osupdates.IsUndo(r.Request)) && r.Plan != nil && !r.Started.IsZero()
 }
 
 // noteInstalled appends the entries of a run that ends. Hosts that got the same packages share one.
@@ -29,7 +29,7 @@ func noteInstalled(tx store.Tx, r Run) error {
 	if !r.patchesOS() {
 		return nil
 	}
-	planned := ospatch.UpdatesOf(r.Cluster, *r.Plan)
+	planned := osupdates.UpdatesOf(r.Cluster, *r.Plan)
 	installations := r.installations(planned)
 	if len(installations) == 0 {
 		return nil
@@ -71,7 +71,7 @@ func (r *Run) installations(planned *changelog.Planned) (all []changelog.Install
 		}
 	}
 	for _, s := range r.Steps {
-		if !ospatch.IsInstallation(s.Step) && !ospatch.IsUndoing(s.Step) || !s.Sent {
+		if !osupdates.IsInstallation(s.Step) && !osupdates.IsUndoing(s.Step) || !s.Sent {
 			continue
 		}
 		node := s.Step.Turn.Node

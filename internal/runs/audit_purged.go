@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"alsbot/internal/model"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
@@ -33,7 +33,7 @@ func notePurged(tx store.Tx, r Run) error {
 // purgedBy returns the packages that a step has removed, with their versions. Where the verdict doesn't know them, the step's exit
 // status counts, which is 0 only if dpkg lists none of the planned packages.
 func (r *Run) purgedBy(s StepRecord) (purged []string) {
-	planned := ospatch.PurgedBy(s.Step)
+	planned := osupdates.PurgedBy(s.Step)
 	if len(planned) == 0 || !s.Sent {
 		return nil
 	}

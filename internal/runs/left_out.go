@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
@@ -24,7 +24,7 @@ func recordLeftOut(tx store.Tx, r *Run) (err error) {
 		item.Kind = machine.LeftOut
 		item.Command = itemCommand(r.Request)
 		item.CatchUp = r.catchUp()
-	case item.Procedure == "" && r.Request.Operation == ospatch.Patch.Name && (!r.Started.IsZero() || r.State == Succeeded):
+	case item.Procedure == "" && r.Request.Operation == osupdates.Patch.Name && (!r.Started.IsZero() || r.State == Succeeded):
 		item.Kind = machine.Updates
 		item.Unread = true
 	default:

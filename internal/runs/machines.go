@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
@@ -73,7 +73,7 @@ func (r *Run) machineName(node string) machine.Name {
 // owedItem returns an item that the run opens now.
 func (r *Run) owedItem(kind machine.Kind) machine.Item {
 	return machine.Item{Kind: kind, Since: time.Now().UTC().Round(0), Run: r.ID, Command: itemCommand(r.Request),
-		Procedure: r.procedure(), Owed: true, OfRepair: r.By == System && ospatch.IsPatch(r.Request)}
+		Procedure: r.procedure(), Owed: true, OfRepair: r.By == System && osupdates.IsPatch(r.Request)}
 }
 
 // procedure returns the name of the run's procedure, or "" for one of alsbot's own commands.
@@ -159,7 +159,7 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 	}
 	if now.Healthy && !was.Healthy {
 		at := time.Now().UTC().Round(0)
-		if ospatch.IsUndo(r.Request) {
+		if osupdates.IsUndo(r.Request) {
 			s.NoteUndo(at)
 		}
 		record.Baseline = nil
@@ -239,7 +239,7 @@ func (r *Run) completes(item machine.Item, hasWorked bool) bool {
 		return redone
 	}
 	// A patch ends a failed undo even without work, because a repaired host may have nothing left to install.
-	redone = redone || (hasWorked || ospatch.IsPatch(r.Request)) && r.repairs(item)
+	redone = redone || (hasWorked || osupdates.IsPatch(r.Request)) && r.repairs(item)
 	return isUnfinishedTurn(item) && (redone || item.Command == itemCommand(r.Request))
 }
 

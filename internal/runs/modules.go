@@ -10,8 +10,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/work"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
@@ -44,7 +44,7 @@ func recordOldModules(tx store.Tx, r *Run) (err error) {
 
 // modulesMetBy returns a failure for each earlier run with whose modules a lost service has just started for the first time.
 // own is the case of the run's own updates on that host.
-func (r *Run) modulesMetBy(tx store.Tx, own repair.Case) (met []repair.Failure, err error) {
+func (r *Run) modulesMetBy(tx store.Tx, own failedhost.Case) (met []failedhost.Failure, err error) {
 	if r.State != Failed || r.Plan.Roll == nil {
 		return nil, nil
 	}
@@ -61,15 +61,15 @@ func (r *Run) modulesMetBy(tx store.Tx, own repair.Case) (met []repair.Failure, 
 		}
 		if len(met) == 0 || met[len(met)-1].Blame.From != u.Run {
 			b := earlier.blameOf(model.OSNode{}, own.Victim)
-			met = append(met, repair.Failure{Item: r.suspectItem(), Victim: own.Victim, Blame: machine.Blame{
+			met = append(met, failedhost.Failure{Item: r.suspectItem(), Victim: own.Victim, Blame: machine.Blame{
 				From: u.Run, Kept: b.Kept, Sources: b.Sources, Installed: true, Silent: own.Blame.Silent,
 				Everywhere: r.undoesEverywhere(),
 			}})
 		}
 		c := &met[len(met)-1]
 		c.Blame.Lost = prose.Unique(append(c.Blame.Lost, u.Unit))
-		for _, p := range ospatch.UpdatesOf(earlier.Cluster, *earlier.Plan).On(own.Victim) {
-			if slices.Contains(ospatch.KeptOfSource(c.Blame, u.Source), p.Name) {
+		for _, p := range osupdates.UpdatesOf(earlier.Cluster, *earlier.Plan).On(own.Victim) {
+			if slices.Contains(osupdates.KeptOfSource(c.Blame, u.Source), p.Name) {
 				c.Subjects = prose.Unique(append(c.Subjects, model.Software{Name: p.Name, Version: p.New}.String()))
 			}
 		}

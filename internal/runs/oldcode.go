@@ -7,8 +7,8 @@ import (
 
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
@@ -20,11 +20,11 @@ func recordOldCode(tx store.Tx, r *Run) (err error) {
 	if r.State == Succeeded || !r.Cluster.IsHosts() {
 		return nil
 	}
-	var failed repair.Failed
+	var failed failedhost.Failed
 	earlier, err := machinestore.SuspectsOf(tx, r.Request.Cluster)
 	read := r.readNodes()
 	for _, victim := range slices.Sorted(maps.Keys(r.packagesOfVictims())) {
-		whole := repair.Case{Item: r.suspectItem(), Victim: victim, Blame: r.blameOf(read[victim], victim)}
+		whole := failedhost.Case{Item: r.suspectItem(), Victim: victim, Blame: r.blameOf(read[victim], victim)}
 		// Without a loss, only a health check that has passed before the turn says something about the restarts.
 		if len(whole.Blame.Lost) == 0 && (r.State != Failed || r.wasUnhealthy(victim)) {
 			continue
@@ -32,7 +32,7 @@ func recordOldCode(tx store.Tx, r *Run) (err error) {
 		if r.wasUnhealthy(victim) {
 			whole.Blame.OldCode = earlier.Of(victim).Unexplained(whole.Blame)
 		}
-		if ospatch.IsUndo(r.Request) {
+		if osupdates.IsUndo(r.Request) {
 			gone := r.attempts()[victim].Gone
 			whole.Blame.Cleared = nil
 			whole.Blame.OldCode = slices.DeleteFunc(slices.Clone(whole.Blame.OldCode), func(o baseline.OldCode) bool {
@@ -46,7 +46,7 @@ func recordOldCode(tx store.Tx, r *Run) (err error) {
 }
 
 // byInstaller divides the old code of a failure into a case for each earlier run that can take its part back, and one for the rest.
-func (r *Run) byInstaller(tx store.Tx, whole repair.Case) (cases []repair.Failure, err error) {
+func (r *Run) byInstaller(tx store.Tx, whole failedhost.Case) (cases []failedhost.Failure, err error) {
 	rest := whole.Blame.OldCode
 	state, err := machinestore.Get(tx, r.machineName(whole.Victim))
 	for _, set := range slices.Backward(state.Kept) {
@@ -65,16 +65,16 @@ func (r *Run) byInstaller(tx store.Tx, whole repair.Case) (cases []repair.Failur
 		isOwn := func(o baseline.OldCode) bool {
 			return slices.Contains(installed, o.Version) && slices.Contains(kept, o.Package())
 		}
-		c := repair.OfOldCode(whole, slices.DeleteFunc(slices.Clone(rest), func(o baseline.OldCode) bool { return !isOwn(o) }))
+		c := failedhost.OfOldCode(whole, slices.DeleteFunc(slices.Clone(rest), func(o baseline.OldCode) bool { return !isOwn(o) }))
 		c.Blame.From, c.Blame.Kept = earlier.ID, kept
 		c.Blame.Everywhere = r.undoesEverywhere()
 		rest = slices.DeleteFunc(slices.Clone(rest), isOwn)
 		if len(c.Subjects) > 0 {
-			cases = slices.Insert(cases, 0, repair.Failure{Case: c})
+			cases = slices.Insert(cases, 0, failedhost.Failure{Case: c})
 		}
 	}
 	if len(rest) > 0 {
-		cases = append(cases, repair.Failure{Case: repair.OfOldCode(whole, rest)})
+		cases = append(cases, failedhost.Failure{Case: failedhost.OfOldCode(whole, rest)})
 	}
 	return cases, err
 }
@@ -82,8 +82,8 @@ func (r *Run) byInstaller(tx store.Tx, whole repair.Case) (cases []repair.Failur
 // installedOn returns the versions of the installation that a run has sent to a host.
 func (r *Run) installedOn(host string) (versions []string) {
 	for _, s := range r.Steps {
-		if s.Step.Turn.Node == host && ospatch.IsInstallation(s.Step) && s.Sent {
-			for _, one := range ospatch.InstalledBy(s.Step) {
+		if s.Step.Turn.Node == host && osupdates.IsInstallation(s.Step) && s.Sent {
+			for _, one := range osupdates.InstalledBy(s.Step) {
 				versions = append(versions, one.String())
 			}
 		}
@@ -107,7 +107,7 @@ func recordRestartsAnyway(tx store.Tx, r *Run) (err error) {
 		}
 		tried = slices.DeleteFunc(tried, func(version string) bool { return slices.Contains(untried, version) })
 		if b := s.Services.Baseline; b != nil && len(tried) > 0 {
-			err = errors.Join(err, machinestore.ApplyEverywhere(tx, repair.Proved{Began: r.Started, Named: tried, Runs: b.Has}))
+			err = errors.Join(err, machinestore.ApplyEverywhere(tx, failedhost.Proved{Began: r.Started, Named: tried, Runs: b.Has}))
 		}
 	}
 	return err

@@ -7,8 +7,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
@@ -31,11 +31,11 @@ func adviseRepair(tx store.Tx, r *Run) error {
 	w := ways[hosts[0]]
 	r.Repair.Host = hosts[0]
 	if r.Next.Buttons == nil { // Otherwise the plan has stopped at the host, and has this advice already.
-		r.advise(repair.AfterRoll(w, r.Next, roll.GoOn(r.ID)))
+		r.advise(failedhost.AfterRoll(w, r.Next, roll.GoOn(r.ID)))
 	}
 	cases, unread := machinestore.SuspectsOf(tx, r.Request.Cluster)
-	if r.Verdict != nil && !ospatch.IsUndo(r.Request) {
-		r.Verdict.Summary = strings.Join(append([]string{r.Verdict.Summary}, repair.Consequences(w, cases.HeldBy(r.ID, w.Works))...), " ")
+	if r.Verdict != nil && !osupdates.IsUndo(r.Request) {
+		r.Verdict.Summary = strings.Join(append([]string{r.Verdict.Summary}, failedhost.Consequences(w, cases.HeldBy(r.ID, w.Works))...), " ")
 	}
 	return errors.Join(err, unread)
 }
@@ -64,7 +64,7 @@ const recentRuns = 200
 // renewAdvice gives the earlier failures of a repair its present step, once an undo or a patch has ended. Their messages would
 // otherwise offer a step that was taken already.
 func renewAdvice(tx store.Tx, ended *Run) error {
-	if ended.Request.Dry || !ospatch.IsUndo(ended.Request) && (!ospatch.IsPatch(ended.Request) || ended.Started.IsZero()) {
+	if ended.Request.Dry || !osupdates.IsUndo(ended.Request) && (!osupdates.IsPatch(ended.Request) || ended.Started.IsZero()) {
 		return nil
 	}
 	if held := ended.Cluster.Suspects; len(held.Held)+len(held.Allowed) == 0 {
@@ -88,9 +88,9 @@ func renewAdvice(tx store.Tx, ended *Run) error {
 		if old.Repair.Host == "" || old.Repair.UnderWay() {
 			continue
 		}
-		next, host := repair.AfterRepair(old.Request.Cluster, old.Repair.Host), ""
+		next, host := failedhost.AfterRepair(old.Request.Cluster, old.Repair.Host), ""
 		if w, isBroken := ways[old.Repair.Host]; isBroken {
-			next, host = repair.Advice(w, model.Advice{}), old.Repair.Host
+			next, host = failedhost.Advice(w, model.Advice{}), old.Repair.Host
 		}
 		if !slices.Equal(next.Offers, old.Next.Offers) {
 			err = errors.Join(err, Tell(tx, Outgoing{Kind: TellRun, Run: id}), amend(tx, id, func(r *Run) {

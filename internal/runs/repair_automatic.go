@@ -9,8 +9,8 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
@@ -23,11 +23,11 @@ import (
 // continueRepair requests the next automatic step after a run that has ended, or records that none follows.
 func continueRepair(tx store.Tx, ended *Run) (err error) {
 	patch := *ended
-	if isStep := ended.After != "" && (ospatch.IsUndo(ended.Request) || ospatch.IsPatch(ended.Request)); isStep {
+	if isStep := ended.After != "" && (osupdates.IsUndo(ended.Request) || osupdates.IsPatch(ended.Request)); isStep {
 		if patch, _, err = Get(tx, ended.After); err != nil || !patch.Repair.UnderWay() {
 			return err
 		}
-	} else if ended.Repair.Host == "" || ended.Verdict == nil || !ospatch.UndoesFailures(*ended.Plan) {
+	} else if ended.Repair.Host == "" || ended.Verdict == nil || !osupdates.UndoesFailures(*ended.Plan) {
 		return nil
 	}
 	ways, err := machinestore.Ways(tx, patch.Request.Cluster)
@@ -35,7 +35,7 @@ func continueRepair(tx store.Tx, ended *Run) (err error) {
 	if err = errors.Join(err, unread); err != nil {
 		return err
 	}
-	switch next, found := repair.Automatic(ways, patch.ID, patch.brokenHosts(), taken); {
+	switch next, found := failedhost.Automatic(ways, patch.ID, patch.brokenHosts(), taken); {
 	case found && ended.mayBeFollowed():
 		err = requestStep(tx, &patch, ended, next)
 	case len(taken) == 0:
@@ -59,7 +59,7 @@ func (r *Run) mayBeFollowed() bool {
 		return false
 	}
 	for _, a := range r.attempts() {
-		if a.Result == repair.NeedsMore || a.Result == repair.Needless || a.Result == repair.AllSpared {
+		if a.Result == failedhost.NeedsMore || a.Result == failedhost.Needless || a.Result == failedhost.AllSpared {
 			return true
 		}
 	}
@@ -80,13 +80,13 @@ func (r *Run) brokenHosts() (hosts []string) {
 }
 
 // requestStep creates the run of a step. It takes the place in the queue that the run before it had, so no other change comes between.
-func requestStep(tx store.Tx, patch, before *Run, a repair.Action) (err error) {
+func requestStep(tx store.Tx, patch, before *Run, a failedhost.Action) (err error) {
 	req := model.Request{
-		Operation: ospatch.Undo.Name, Cluster: a.Cluster, Args: append([]string{a.Run}, a.Packages...),
+		Operation: osupdates.Undo.Name, Cluster: a.Cluster, Args: append([]string{a.Run}, a.Packages...),
 		Flags: map[string][]string{model.FlagNode: {strings.Join(a.Hosts, ",")}},
 	}
-	if a.Verb == repair.Install {
-		req = ospatch.PutBackRequest(a.Cluster, a.Packages, a.Hosts)
+	if a.Verb == failedhost.Install {
+		req = osupdates.PutBackRequest(a.Cluster, a.Packages, a.Hosts)
 	}
 	req.Reason = "run " + patch.ID + " has failed"
 	step := Run{
@@ -95,18 +95,18 @@ func requestStep(tx store.Tx, patch, before *Run, a repair.Action) (err error) {
 		Origin: Origin{Channel: patch.Origin.Channel, Thread: patch.Origin.Thread},
 	}
 	patch.Repair.Steps = append(slices.Clip(patch.Repair.Steps), step.ID)
-	patch.Next = repair.WhileUnderWay(step.ID)
+	patch.Next = failedhost.WhileUnderWay(step.ID)
 	if before.ID != patch.ID {
 		err = amend(tx, before.ID, func(r *Run) {
 			r.Repair.Host = ""
-			r.advise(repair.AfterStep(step.ID))
+			r.advise(failedhost.AfterStep(step.ID))
 		})
 	}
 	return errors.Join(err, EnqueueAt(tx, &step, before.Queued), Create(tx, &step))
 }
 
 // stepsTaken returns what the automatic steps after a patch have done.
-func stepsTaken(tx store.Tx, patch Run) (all []repair.Taken, _ error) {
+func stepsTaken(tx store.Tx, patch Run) (all []failedhost.Taken, _ error) {
 	lost := patch.lostNames()
 	for _, id := range patch.Repair.Steps {
 		step, isKept, err := Get(tx, id)
@@ -116,8 +116,8 @@ func stepsTaken(tx store.Tx, patch Run) (all []repair.Taken, _ error) {
 		if !isKept { // Retention has removed it while a later step was waiting.
 			continue
 		}
-		t := repair.Taken{Packages: step.Request.Args[1:], Hosts: strings.Split(step.Request.Flag(model.FlagNode), ",")}
-		if ospatch.IsPatch(step.Request) {
+		t := failedhost.Taken{Packages: step.Request.Args[1:], Hosts: strings.Split(step.Request.Flag(model.FlagNode), ",")}
+		if osupdates.IsPatch(step.Request) {
 			t.Packages, t.PutsBack = step.Request.Args, true
 			t.Lost = step.lostNames()
 			t.HasPutBack = !slices.ContainsFunc(t.Hosts, func(host string) bool { return !step.wasFailing(host) })
@@ -127,10 +127,10 @@ func stepsTaken(tx store.Tx, patch Run) (all []repair.Taken, _ error) {
 			if traces[host].Drained || traces[host].Changed {
 				t.Reached = append(t.Reached, host)
 			}
-			if a := attempts[host]; a.Result == repair.Helped || t.PutsBack && traces[host].Healthy {
+			if a := attempts[host]; a.Result == failedhost.Helped || t.PutsBack && traces[host].Healthy {
 				t.Passed = append(t.Passed, host)
 				t.Helped = prose.Unique(append(t.Helped, a.Gone...))
-			} else if a.Result == repair.DidNotHelp {
+			} else if a.Result == failedhost.DidNotHelp {
 				t.InVain = prose.Unique(append(t.InVain, a.Gone...))
 				t.Cost = prose.Unique(append(t.Cost, slices.DeleteFunc(a.Cost, func(name string) bool { return slices.Contains(lost, name) })...))
 			}
@@ -151,16 +151,16 @@ func (r *Run) lostNames() (names []string) {
 }
 
 // concludeRepair gives a patch the outcome of its automatic steps, the last of which has just ended.
-func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, taken []repair.Taken) error {
+func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, taken []failedhost.Taken) error {
 	machines, err := machinestore.Of(tx, patch.Request.Cluster)
 	cases, unread := machinestore.SuspectsOf(tx, patch.Request.Cluster)
-	o := repair.Outcome{Taken: taken, Lost: cases.LostIn(patch.ID), Sources: cases.SourcesIn(patch.ID), Down: downtime(patch, last)}
+	o := failedhost.Outcome{Taken: taken, Lost: cases.LostIn(patch.ID), Sources: cases.SourcesIn(patch.ID), Down: downtime(patch, last)}
 	attempts, isAnyOut := last.attempts(), false
 	for _, host := range patch.leftHosts(machines) {
 		isOut := machines[host].IsOut()
 		// A host that has left the config has no record, which says nothing about its health.
-		isBack := !isOut && slices.ContainsFunc(taken, func(t repair.Taken) bool { return slices.Contains(t.Passed, host) })
-		if !isBack && !ways[host].Works && attempts[host].Result != repair.Needless {
+		isBack := !isOut && slices.ContainsFunc(taken, func(t failedhost.Taken) bool { return slices.Contains(t.Passed, host) })
+		if !isBack && !ways[host].Works && attempts[host].Result != failedhost.Needless {
 			o.Broken = append(o.Broken, host)
 		} else {
 			o.Repaired = append(o.Repaired, host)
@@ -170,7 +170,7 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, 
 	o.Held = cases.HeldBy(patch.ID, !isAnyOut)
 	o.Lacking, o.Missing = patch.missing(o)
 	o.Keeping = patch.passedWith(o.Held)
-	patch.Repair = repair.Progress{Steps: patch.Repair.Steps, Over: true, Works: len(o.Broken) == 0}
+	patch.Repair = failedhost.Progress{Steps: patch.Repair.Steps, Over: true, Works: len(o.Broken) == 0}
 	switch place := patch.Sequence; {
 	case len(o.Broken) > 0:
 		patch.handOver(&o, last, ways, machines[o.Broken[0]])
@@ -186,16 +186,16 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, 
 }
 
 // handOver gives a patch the step that a person has to take for the first host that is still broken. record is that host's.
-func (r *Run) handOver(o *repair.Outcome, last *Run, ways map[string]machine.Way, record machine.Record) {
+func (r *Run) handOver(o *failedhost.Outcome, last *Run, ways map[string]machine.Way, record machine.Record) {
 	host := o.Broken[0]
-	hasPutBack := ospatch.IsPatch(last.Request) && last.wasFailing(host)
-	if result := last.attempts()[host].Result; result != repair.DidNotHelp && result != repair.AllSpared && !hasPutBack {
+	hasPutBack := osupdates.IsPatch(last.Request) && last.wasFailing(host)
+	if result := last.attempts()[host].Result; result != failedhost.DidNotHelp && result != failedhost.AllSpared && !hasPutBack {
 		o.Obstacle = last.Why()
 	}
 	switch w, found := ways[host]; {
 	case last.State != Lost && found:
 		r.Repair.Host = host
-		o.Way, r.Next = w, repair.Advice(w, model.Advice{})
+		o.Way, r.Next = w, failedhost.Advice(w, model.Advice{})
 	case last.State != Lost && record.Has(machine.Drained) && !record.Has(machine.Unfinished):
 		o.OnlyDrained = true
 		r.Next = model.Offer("To put "+host+" back in service, type %s.", r.Cluster.Command("undrain", host))
@@ -210,7 +210,7 @@ func (r *Run) passedWith(versions []string) (hosts []string) {
 	isAmong := func(one model.Software) bool { return slices.Contains(versions, one.String()) }
 	for _, s := range r.Steps {
 		_, hasFailed := failed[s.Step.Node]
-		if !hasFailed && ospatch.IsInstallation(s.Step) && s.Begun && slices.ContainsFunc(ospatch.InstalledBy(s.Step), isAmong) {
+		if !hasFailed && osupdates.IsInstallation(s.Step) && s.Begun && slices.ContainsFunc(osupdates.InstalledBy(s.Step), isAmong) {
 			hosts = append(hosts, s.Step.Node)
 		}
 	}
@@ -230,7 +230,7 @@ func (r *Run) leftHosts(machines map[string]machine.Record) []string {
 func downtime(patch, last *Run) (longest time.Duration) {
 	broken := patch.brokenHosts()
 	for _, s := range patch.Steps {
-		if ospatch.IsInstallation(s.Step) && slices.Contains(broken, s.Step.Node) && !s.Started.IsZero() {
+		if osupdates.IsInstallation(s.Step) && slices.Contains(broken, s.Step.Node) && !s.Started.IsZero() {
 			longest = max(longest, last.Ended.Sub(s.Started))
 		}
 	}
@@ -238,16 +238,16 @@ func downtime(patch, last *Run) (longest time.Duration) {
 }
 
 // missing returns the hosts that lack updates of a patch after its repair, and how many of those a new run may install.
-func (r *Run) missing(o repair.Outcome) (hosts []string, count int) {
+func (r *Run) missing(o failedhost.Outcome) (hosts []string, count int) {
 	var undone, versions []string
 	for _, t := range o.Taken {
 		undone = append(undone, t.InVain...)
 	}
 	for _, s := range r.Steps {
-		if !ospatch.IsInstallation(s.Step) {
+		if !osupdates.IsInstallation(s.Step) {
 			continue
 		}
-		for _, one := range ospatch.InstalledBy(s.Step) {
+		for _, one := range osupdates.InstalledBy(s.Step) {
 			lacks := !s.Sent || slices.Contains(o.Repaired, s.Step.Node) && slices.Contains(undone, one.String())
 			if lacks && !slices.Contains(o.Held, one.String()) {
 				hosts, versions = append(hosts, s.Step.Node), append(versions, one.String())

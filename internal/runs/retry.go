@@ -7,7 +7,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/store"
 )
 
@@ -55,7 +55,7 @@ func AddContinued(tx store.Tx, r Run, h *model.History) error {
 		return !before.hasBegunRoll() || before.Request.Definition != r.Request.Definition
 	})
 	for _, before := range earlier {
-		if before.Plan.Operation == ospatch.Patch.Name {
+		if before.Plan.Operation == osupdates.Patch.Name {
 			h.Attempted = append(h.Attempted, ops.SoftwareOf(*before.Plan)...)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"alsbot/internal/model"
-	"alsbot/internal/patch/katopatch"
+	"alsbot/internal/patch/alspatch"
 	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/records/leftroles"
 	"alsbot/internal/records/machinestore"
@@ -37,13 +37,13 @@ func recordRoles(tx store.Tx, r *Run) (err error) {
 	if sent {
 		err = leftroles.RecordRun(tx, r.Cluster, r.ID, r.Ended, *r.Plan, r.Verdict)
 	}
-	patchSent := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && katopatch.Patches(s.Step) })
+	patchSent := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.Patches(s.Step) })
 	return errors.Join(err, leftroles.UpdateOldCode(tx, r.Request.Cluster, func(before []model.OldCode) []model.OldCode {
 		switch {
 		case r.Verdict != nil:
-			return katopatch.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)
+			return alspatch.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)
 		case patchSent:
-			return append(before, katopatch.OldCodeIfLost(r.Cluster, r.ID, r.Started, *r.Plan))
+			return append(before, alspatch.OldCodeIfLost(r.Cluster, r.ID, r.Started, *r.Plan))
 		}
 		return before
 	}))

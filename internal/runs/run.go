@@ -16,7 +16,7 @@
 // the config.
 //
 // A run's end makes versions suspect (suspects.go). Those items belong to the cluster, so they outlast their victims, and follow a
-// machine that gets another name. Package repair decides what follows from each event. A failed run offers the next step of the repair
+// machine that gets another name. Package failedhost decides what follows from each event. A failed run offers the next step of the repair
 // (repair.go), and alsbot may request that step by itself (repair_automatic.go).
 //
 // Each backup records every series of its hosts, also those that fail (failed_files.go). So the last run says which series exist, and no
@@ -32,7 +32,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/roll"
 )
 
@@ -145,7 +145,7 @@ type Run struct {
 	// LookedAgain is the result of a check after the run's end, if that result differs from the verdict.
 	LookedAgain *Later `json:"looked_again,omitempty"`
 	// Repair is set if the run has failed at a host that an update has broken. LookedAgain has the outcome of an automatic repair.
-	Repair repair.Progress `json:"repair,omitzero"`
+	Repair failedhost.Progress `json:"repair,omitzero"`
 	// Back is set once the hosts that a failed roll has left out of service are back.
 	Back *Back `json:"back,omitempty"`
 	// Attention is set if the verdict's concern needs nobody, is no news, or has a cause in the schedules.

@@ -10,15 +10,15 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
-	"alsbot/internal/patch/katopatch"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/alspatch"
+	"alsbot/internal/patch/failedhost"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/leftroles"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 
-// This file makes the events of package repair from a run that ends.
+// This file makes the events of package failedhost from a run that ends.
 
 // recordSuspects records what a run that ends has shown about updates. It comes before the run is written, because the next step of
 // a repair becomes the run's advice.
@@ -26,7 +26,7 @@ func recordSuspects(tx store.Tx, r *Run) (err error) {
 	switch {
 	case r.Effect == model.Read || r.Request.Dry || r.Plan == nil || r.Request.Cluster == "":
 		return nil
-	case ospatch.IsUndo(r.Request):
+	case osupdates.IsUndo(r.Request):
 		err = errors.Join(recordUndo(tx, r), recordOldCode(tx, r))
 	case r.State == Succeeded:
 		err = errors.Join(recordProofs(tx, r), recordRestartsAnyway(tx, r))
@@ -56,15 +56,15 @@ func (r *Run) suspectItem() machine.Item {
 
 // recordFailures records each machine that a run has changed, and that wasn't healthy at its end.
 func recordFailures(tx store.Tx, r *Run) (err error) {
-	if r.State == Failed && r.Started.IsZero() && ospatch.IsPatch(r.Request) {
-		return machinestore.Apply(tx, r.Request.Cluster, repair.NotReinstalled(r.Request.Args))
+	if r.State == Failed && r.Started.IsZero() && osupdates.IsPatch(r.Request) {
+		return machinestore.Apply(tx, r.Request.Cluster, failedhost.NotReinstalled(r.Request.Args))
 	}
 	got := r.packagesOfVictims()
 	maps.Copy(got, r.patchesOfVictims())
-	var failed repair.Failed
+	var failed failedhost.Failed
 	traces, read := r.traces(), r.readNodes()
 	for _, victim := range slices.Sorted(maps.Keys(got)) {
-		c := repair.Case{Item: r.suspectItem(), Victim: victim}
+		c := failedhost.Case{Item: r.suspectItem(), Victim: victim}
 		c.Unchecked = r.State != Failed && !traces[victim].Relapsed
 		for _, one := range got[victim] {
 			c.Subjects = append(c.Subjects, one.String())
@@ -74,7 +74,7 @@ func recordFailures(tx store.Tx, r *Run) (err error) {
 		}
 		modules, unread := r.modulesMetBy(tx, c)
 		err = errors.Join(err, unread)
-		failed = append(append(failed, modules...), repair.Failure{Case: repair.WithoutOldCode(c), WasFailing: r.wasFailing(victim)})
+		failed = append(append(failed, modules...), failedhost.Failure{Case: failedhost.WithoutOldCode(c), WasFailing: r.wasFailing(victim)})
 	}
 	return errors.Join(err, machinestore.Apply(tx, r.Request.Cluster, failed))
 }
@@ -84,7 +84,7 @@ func (r *Run) blameOf(read model.OSNode, host string) machine.Blame {
 	if read.Blame != nil {
 		return *read.Blame
 	}
-	return ospatch.BlameOf(r.Cluster, *r.Plan, r.resultsOf(r.Steps), host)
+	return osupdates.BlameOf(r.Cluster, *r.Plan, r.resultsOf(r.Steps), host)
 }
 
 // wasUnhealthy reports whether a host had already failed before its turn.
@@ -96,7 +96,7 @@ func (r *Run) wasUnhealthy(host string) bool {
 // wasFailing reports whether a host had already failed before its turn, and the installation itself has gone well.
 func (r *Run) wasFailing(host string) bool {
 	return r.wasUnhealthy(host) && slices.ContainsFunc(r.Steps, func(s StepRecord) bool {
-		return s.Step.Turn.Node == host && ospatch.IsInstallation(s.Step) && s.Exit != nil && *s.Exit == 0
+		return s.Step.Turn.Node == host && osupdates.IsInstallation(s.Step) && s.Exit != nil && *s.Exit == 0
 	})
 }
 
@@ -112,9 +112,9 @@ func (r *Run) packagesOfVictims() map[string][]model.Software {
 	read := r.readNodes()
 	for _, s := range r.Steps {
 		node := s.Step.Turn.Node
-		if _, hasFailed := got[node]; hasFailed && ospatch.IsInstallation(s.Step) && s.Sent {
+		if _, hasFailed := got[node]; hasFailed && osupdates.IsInstallation(s.Step) && s.Sent {
 			refused := cmp.Or(read[node].Blame, &machine.Blame{}).Refused
-			got[node] = slices.DeleteFunc(ospatch.InstalledBy(s.Step), func(one model.Software) bool {
+			got[node] = slices.DeleteFunc(osupdates.InstalledBy(s.Step), func(one model.Software) bool {
 				return slices.Contains(read[node].Untouched, one.Name) && !slices.Contains(refused, one.Name)
 			})
 		}
@@ -124,7 +124,7 @@ func (r *Run) packagesOfVictims() map[string][]model.Software {
 
 // patchesOfVictims returns the patches that each ALS node may have got, if the run has left one of its roles down.
 func (r *Run) patchesOfVictims() map[string][]model.Software {
-	hasPatched := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && katopatch.Patches(s.Step) })
+	hasPatched := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.Patches(s.Step) })
 	if !hasPatched || !ops.InstallsSoftware(r.Request) {
 		return nil
 	}
@@ -149,7 +149,7 @@ func recordProofs(tx store.Tx, r *Run) (err error) {
 	traces := r.traces()
 	for host, n := range r.readNodes() {
 		b := r.baselineOf(host)
-		proved := repair.Proved{Began: r.Started, Runs: func(service string) bool { return b == nil || b.Has(service) }}
+		proved := failedhost.Proved{Began: r.Started, Runs: func(service string) bool { return b == nil || b.Has(service) }}
 		for _, one := range r.Cluster.Suspects.Allowed {
 			switch version := one.String(); {
 			case !traces[host].Healthy || traces[host].Relapsed || !slices.Contains(n.SuspectsInstalled, version):
@@ -170,7 +170,7 @@ func recordProofs(tx store.Tx, r *Run) (err error) {
 // recordKept notes on which machines a run has kept old packages, so that those expire.
 func recordKept(tx store.Tx, r *Run) (err error) {
 	for _, s := range r.Steps {
-		if set := ospatch.KeptSetOf(s.Step); set != "" && s.Sent {
+		if set := osupdates.KeptSetOf(s.Step); set != "" && s.Sent {
 			kept := machine.KeptSet{Name: set, Run: r.ID, At: time.Now().UTC().Round(0)}
 			err = errors.Join(err, machinestore.Update(tx, r.machineName(s.Step.Node), func(state *machine.State) { state.Keep(kept) }))
 		}
@@ -180,7 +180,7 @@ func recordKept(tx store.Tx, r *Run) (err error) {
 
 // hasSuspects reports whether updates are still suspect because of the run.
 func (r *Run) hasSuspects(tx store.Tx) (bool, error) {
-	if r.Effect == model.Read || ospatch.IsUndo(r.Request) {
+	if r.Effect == model.Read || osupdates.IsUndo(r.Request) {
 		return false, nil
 	}
 	return machinestore.HasSuspects(tx, r.ID)

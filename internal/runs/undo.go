@@ -8,8 +8,8 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
@@ -20,19 +20,19 @@ import (
 // recordUndo gives what an undo has done on each host to the cluster in which that machine has failed, or else to the undo's own.
 func recordUndo(tx store.Tx, r *Run) error {
 	attempts := r.attempts()
-	event := func(hosts map[string]repair.Attempt) repair.Undone {
-		return repair.Undone{By: r.suspectItem(), Of: r.Request.Arg(0), Packages: r.Request.Args[1:], Hosts: hosts}
+	event := func(hosts map[string]failedhost.Attempt) failedhost.Undone {
+		return failedhost.Undone{By: r.suspectItem(), Of: r.Request.Arg(0), Packages: r.Request.Args[1:], Hosts: hosts}
 	}
 	own := maps.Clone(attempts)
 	ownName, err := r.ownNames(tx)
 	all, unread := machinestore.Suspects(tx)
 	for cluster, cases := range all {
-		there := map[string]repair.Attempt{}
-		for _, victim := range repair.State(cases).Hosts() {
+		there := map[string]failedhost.Attempt{}
+		for _, victim := range failedhost.State(cases).Hosts() {
 			host := ownName(machine.Name{Cluster: cluster, Node: victim})
-			if a, found := attempts[host]; found && cluster != r.Request.Cluster && len(repair.State(cases).Of(victim)) > 0 {
+			if a, found := attempts[host]; found && cluster != r.Request.Cluster && len(failedhost.State(cases).Of(victim)) > 0 {
 				there[victim] = a
-				if len(repair.State(all[r.Request.Cluster]).Of(host)) == 0 {
+				if len(failedhost.State(all[r.Request.Cluster]).Of(host)) == 0 {
 					delete(own, host)
 				}
 			}
@@ -43,35 +43,35 @@ func recordUndo(tx store.Tx, r *Run) error {
 }
 
 // attempts returns what an undo has done on each host that it has reached, or what has kept it from beginning there.
-func (r *Run) attempts() map[string]repair.Attempt {
+func (r *Run) attempts() map[string]failedhost.Attempt {
 	if r.Plan == nil {
 		return nil
 	}
-	attempts := ospatch.Refusals(*r.Plan)
+	attempts := osupdates.Refusals(*r.Plan)
 	traces := r.traces()
 	read := r.readNodes()
 	results := r.resultsOf(r.Steps)
 	for _, s := range r.Steps {
 		host := s.Step.Node
-		if !ospatch.IsUndoing(s.Step) || !s.Sent || !traces[host].Changed {
+		if !osupdates.IsUndoing(s.Step) || !s.Sent || !traces[host].Changed {
 			continue
 		}
-		a := repair.Attempt{Result: repair.Unknown}
-		for _, one := range ospatch.UndoneBy(s.Step) {
+		a := failedhost.Attempt{Result: failedhost.Unknown}
+		for _, one := range osupdates.UndoneBy(s.Step) {
 			if !slices.Contains(read[host].Untouched, one.Name) {
 				a.Gone = append(a.Gone, one.String())
 			}
 		}
 		switch {
 		case traces[host].Healthy && !traces[host].Relapsed:
-			a.Result = repair.Helped
+			a.Result = failedhost.Helped
 		case r.State != Failed:
 		case s.Bad():
-			a.Result = repair.AptFailed
+			a.Result = failedhost.AptFailed
 		default:
 			blame := r.blameOf(read[host], host)
 			compared, ran := roll.Compared(results, host)
-			a.Result = repair.DidNotHelp
+			a.Result = failedhost.DidNotHelp
 			a.Lost = blame.Lost
 			a.Silent = blame.Silent
 			a.Compared = ran && (compared.OK() || len(compared.Services.LostServices()) > 0)
@@ -81,7 +81,7 @@ func (r *Run) attempts() map[string]repair.Attempt {
 		attempts[host] = a
 	}
 	for host, a := range attempts {
-		a.Spared = ospatch.SparedOn(*r.Plan, host)
+		a.Spared = osupdates.SparedOn(*r.Plan, host)
 		attempts[host] = a
 	}
 	return attempts
@@ -103,7 +103,7 @@ func (r *Run) ownNames(tx store.Tx) (nameOf func(machine.Name) string, err error
 
 // closeRepaired ends the cluster's unfinished changes that a run makes up for, once no machine is unfinished.
 func closeRepaired(tx store.Tx, r *Run) error {
-	if r.State != Succeeded || r.Started.IsZero() || !ospatch.IsUndo(r.Request) && !ospatch.IsPatch(r.Request) {
+	if r.State != Succeeded || r.Started.IsZero() || !osupdates.IsUndo(r.Request) && !osupdates.IsPatch(r.Request) {
 		return nil
 	}
 	machines, err := machinestore.Of(tx, r.Request.Cluster)
@@ -122,10 +122,10 @@ func (r *Run) repairs(item machine.Item) bool {
 	var operations []string
 	switch {
 	case item.Procedure != "":
-	case ospatch.IsUndo(r.Request):
-		operations = []string{ospatch.Patch.Name, ospatch.Undo.Name, ospatch.Reboot.Name, "restart"}
-	case ospatch.IsPatch(r.Request):
-		operations = []string{ospatch.Undo.Name}
+	case osupdates.IsUndo(r.Request):
+		operations = []string{osupdates.Patch.Name, osupdates.Undo.Name, osupdates.Reboot.Name, "restart"}
+	case osupdates.IsPatch(r.Request):
+		operations = []string{osupdates.Undo.Name}
 		if item.OfRepair {
 			return true
 		}

@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/auditlog"
@@ -106,7 +106,7 @@ func holdOf(version string, c machine.ClusterItem, r runs.Run) apt.Hold {
 	if r.Plan == nil {
 		return h
 	}
-	for _, p := range ospatch.UpdatesOf(r.Cluster, *r.Plan).On(c.Victim) {
+	for _, p := range osupdates.UpdatesOf(r.Cluster, *r.Plan).On(c.Victim) {
 		switch {
 		case p.Name == name && p.New == bad:
 			h.Old, h.Source = p.Old, cmp.Or(p.Span.Source, h.Source)

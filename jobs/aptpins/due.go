@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/store"
@@ -153,7 +153,7 @@ func (p pass) decide(tx store.Tx, h *host, s machine.State) (isDue bool, err err
 		id, unread := runs.Holder(tx, name.Cluster, "")
 		holder, isAtWork, unknown := p.running(tx, id)
 		err = errors.Join(err, unread, unknown)
-		h.onlyAdds = h.onlyAdds || isAtWork && ospatch.IsUndo(holder.Request)
+		h.onlyAdds = h.onlyAdds || isAtWork && osupdates.IsUndo(holder.Request)
 	}
 	return isDue || !h.onlyAdds && !last.Silent, err
 }

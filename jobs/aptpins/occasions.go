@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/openitem"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/store"
@@ -61,7 +61,7 @@ func (k *Keeper) mayChangeList(r runs.Run, v model.Verdict) bool {
 		return false
 	}
 	held := r.Cluster.Suspects
-	return v.Outcome != model.Succeeded || r.Cancel != nil || ospatch.IsUndo(r.Request) || len(held.Held)+len(held.Allowed) > 0
+	return v.Outcome != model.Succeeded || r.Cancel != nil || osupdates.IsUndo(r.Request) || len(held.Held)+len(held.Allowed) > 0
 }
 
 // remark adds to a run's result the leaks of its cluster that its end has found.
@@ -69,7 +69,7 @@ func remark(tx store.Tx, r *runs.Run) error {
 	machines, err := machinestore.States(tx, r.Request.Cluster)
 	list := openitem.List{Cluster: r.Request.Cluster, Hosts: true}
 	for _, host := range r.Cluster.NodeNames() {
-		if leak := machines[host].Pinning.Leak; leak.Lasts() && (ospatch.IsUndo(r.Request) || !leak.Since.Before(r.Started)) {
+		if leak := machines[host].Pinning.Leak; leak.Lasts() && (osupdates.IsUndo(r.Request) || !leak.Since.Before(r.Started)) {
 			list.Items = append(list.Items, leak.Shown(host))
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
@@ -47,7 +47,7 @@ func suspectsOf(tx store.Tx, r runs.Run) ([]machine.ClusterItem, error) {
 func acceptSuspects(tx store.Tx, r *runs.Run) (hadAny bool, sentence string, err error) {
 	isOwn, err := isOf(tx, *r)
 	var patches []string
-	var accepted repair.Acknowledged
+	var accepted failedhost.Acknowledged
 	err = errors.Join(err, machinestore.ReviseSuspects(tx, func(_ string, item *machine.ClusterItem) {
 		switch {
 		case !isOwn(*item):
@@ -127,7 +127,7 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 	}
 	for _, item := range after {
 		if w, isOut := ways[item.Victim]; isOut && w.CanUndo && !item.Blame.Accepted {
-			return sentences + " " + repair.Advice(w, model.Advice{}).Text, err
+			return sentences + " " + failedhost.Advice(w, model.Advice{}).Text, err
 		}
 	}
 	return sentences, err

@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 )
 
 // OSOf returns the limits on changes to the operating system of a cluster's nodes. A machine has the limits of all its names.
@@ -16,7 +16,7 @@ func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 	limits := model.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot, NeverRestart: c.OS.NeverRestart,
 		NoChangelogs: c.OS.Changelogs != nil && !*c.OS.Changelogs, RemoveOldKernels: c.OS.RemoveOldKernels}
 	// A procedure that replaces `os undo` couldn't use the old packages, and no button may lead to it.
-	if !slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return strings.HasPrefix(p.Name+" ", repair.UndoName+" ") }) {
+	if !slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return strings.HasPrefix(p.Name+" ", failedhost.UndoName+" ") }) {
 		limits.UndoWithin = c.OS.UndoWithin
 		limits.UndoesFailures = c.OS.UndoesFailures() && c.IsHosts() && c.OS.UndoWithin > 0
 	}

@@ -11,8 +11,8 @@ import (
 	"alsbot/internal/health/report"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/status"
-	"alsbot/internal/patch/katopatch"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/alspatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/runs"
@@ -23,7 +23,7 @@ import (
 // This file finds the failed and missed runs of a day that need nobody any more, and the warnings that still do.
 
 // inHealth has the operations whose failure the health shows for as long as it matters: as unknown, as a broken host, or as a missing copy.
-var inHealth = []string{status.Status.Name, ospatch.Status.Name, katopatch.Status.Name, ospatch.Undo.Name, backup.Fetch.Name}
+var inHealth = []string{status.Status.Name, osupdates.Status.Name, alspatch.Status.Name, osupdates.Undo.Name, backup.Fetch.Name}
 
 // isSettled reports whether an unsuccessful run needs nothing beyond what its cluster's health shows.
 func isSettled(tx store.Tx, r runs.Run) (bool, error) {
@@ -68,7 +68,7 @@ func (rp *Reporter) noteLasting(d *daily.Report, r runs.Run, newest map[string]t
 	newest[key] = r.Ended
 	told := report.RunOf(r)
 	d.Lasting = slices.DeleteFunc(d.Lasting, func(old report.Run) bool { return old.By == told.By && old.Cluster == told.Cluster })
-	isShown := slices.Contains([]string{ospatch.Patch.Family, katopatch.Status.Family}, ops.OperationOf(r.Request).Family) ||
+	isShown := slices.Contains([]string{osupdates.Patch.Family, alspatch.Status.Family}, ops.OperationOf(r.Request).Family) ||
 		r.Request.Operation == status.Status.Name
 	if !r.Attention.Announced || isShown || r.Verdict.Lasting != "" {
 		return

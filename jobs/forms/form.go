@@ -11,13 +11,13 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"alsbot/internal/backup/alsrestore"
 	"alsbot/internal/backup/archives"
-	"alsbot/internal/backup/katorestore"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops/grammar"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/access"
@@ -130,7 +130,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		}
 	}
 	const noPrefix = ""
-	if op, _ := f.Operations.Find(f.Request.Operation); op.Name == katorestore.Rehearse.Name && op.Kinds == model.OnHosts {
+	if op, _ := f.Operations.Find(f.Request.Operation); op.Name == alsrestore.Rehearse.Name && op.Kinds == model.OnHosts {
 		addChoice(f, model.NamesBackup, model.Latest, "the latest of every series")
 	} else if op.Name == archives.RestoreSource && op.Definition == "" {
 		addChoice(f, model.NamesBackup, model.Latest, "the newest that has it")
@@ -149,7 +149,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		if seen.Has(r.Request.Cluster) {
 			label := fmt.Sprintf("%s, %s: %s", r.ID, r.State, r.Text)
 			addChoice(f, model.NamesRun, r.ID, label)
-			if ospatch.IsPatch(r.Request) && r.State.Final() && !r.Started.IsZero() {
+			if osupdates.IsPatch(r.Request) && r.State.Final() && !r.Started.IsZero() {
 				addChoice(f, model.NamesUpdate, r.ID, fmt.Sprintf("%s, %s: %s", r.ID, r.State, cmp.Or(updatedBy(r), r.Text)))
 			}
 			if !r.State.Final() {
@@ -175,7 +175,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 // updatedBy names the packages of a run's plan, with the day of its start. It returns "" if the plan has none.
 func updatedBy(r runs.Run) string {
 	var names []string
-	for _, one := range ospatch.PlannedPackages(*r.Plan) {
+	for _, one := range osupdates.PlannedPackages(*r.Plan) {
 		names = append(names, one.Name)
 	}
 	if len(names) == 0 {

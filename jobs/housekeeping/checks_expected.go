@@ -16,7 +16,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 	"alsbot/store"
 )
@@ -128,7 +128,7 @@ func (c rolesCheck) reported(in config.Cluster, before []string) (known []string
 // lostAny reports whether a run's result is about a service or a check that is down, and not only about a command.
 func lostAny(r runs.Run) bool {
 	return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool {
-		return s.Bad() && (len(s.Services.Lost) > 0 || s.Cause == cause.Unhealthy || ospatch.IsRestarting(s.Step))
+		return s.Bad() && (len(s.Services.Lost) > 0 || s.Cause == cause.Unhealthy || osupdates.IsRestarting(s.Step))
 	})
 }
 

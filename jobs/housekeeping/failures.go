@@ -5,13 +5,13 @@ import (
 	"maps"
 	"slices"
 
-	"alsbot/internal/backup/katorestore"
+	"alsbot/internal/backup/alsrestore"
 	"alsbot/internal/config"
 	"alsbot/internal/health/series"
 	"alsbot/internal/model"
 	"alsbot/internal/notify/alert"
 	"alsbot/internal/notify/escalation"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/followup"
@@ -41,7 +41,7 @@ func relateFailure(cfg *config.Config) runs.EndHook {
 			return nil //nolint:nilerr // If the list can't be read, people hear of the failure as usual.
 		}
 		return noteFailure(tx, cfg, failure{Run: *r, List: h.List, Nodes: escalation.FailedNodes(*r), Unreached: unreachedBy(*r),
-			LacksLists: ospatch.LacksLists(r.Plan, r.Verdict)})
+			LacksLists: osupdates.LacksLists(r.Plan, r.Verdict)})
 	}
 }
 
@@ -65,7 +65,7 @@ const maxFailedRehearsals = 300
 func noteRehearsal(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		isMeant := !r.Started.IsZero() || r.By.Source == runs.FromSchedule
-		if r.Request.Operation != katorestore.Rehearse.Name || r.Request.Definition != "" || r.Request.Dry || r.State != runs.Failed || !isMeant {
+		if r.Request.Operation != alsrestore.Rehearse.Name || r.Request.Definition != "" || r.Request.Dry || r.State != runs.Failed || !isMeant {
 			return nil
 		}
 		cluster := rehearsedCluster(cfg, *r)

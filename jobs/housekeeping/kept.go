@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/store"
@@ -54,7 +54,7 @@ func (u *Upkeep) currentSuspects(ctx context.Context, now time.Time) (current ma
 		return current, err
 	}
 	return current, u.st.Update(ctx, func(tx store.Tx) error {
-		return machinestore.ApplyEverywhere(tx, repair.Aged{At: now, Current: current})
+		return machinestore.ApplyEverywhere(tx, failedhost.Aged{At: now, Current: current})
 	})
 }
 

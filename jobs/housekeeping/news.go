@@ -12,9 +12,9 @@ import (
 	"alsbot/internal/model/source"
 	"alsbot/internal/notify/alert"
 	"alsbot/internal/ops"
-	"alsbot/internal/patch/katopatch"
+	"alsbot/internal/patch/alspatch"
 	"alsbot/internal/patch/omit"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/followup"
 	"alsbot/store"
@@ -134,9 +134,9 @@ func isAboutWaitingUpdates(r runs.Run, in config.Cluster) bool {
 		return false
 	}
 	switch r.Request.Operation {
-	case katopatch.Status.Name, ospatch.Status.Name:
+	case alspatch.Status.Name, osupdates.Status.Name:
 		return report.ReadsWaitingUpdates(r.Request, in, *r.Verdict)
-	case ospatch.Patch.Name:
+	case osupdates.Patch.Name:
 		return in.IsHosts() && omit.Waits(*r.Plan)
 	}
 	return omit.Waits(*r.Plan) && r.Started.IsZero()

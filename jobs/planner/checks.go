@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/internal/backup/katorestore"
+	"alsbot/internal/backup/alsrestore"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/runs"
@@ -40,11 +40,11 @@ func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run,
 	}
 	if err == nil && (r.Request.Dry || p.Rules.NeedsApproval(r) || r.ID == PreviewID(r.By, r.Asked) && r.Shown == "") {
 		var forecasts model.Results // Only a person who reads the plan has a use for them.
-		forecasts, err = p.Prober.Probe(ctx, *cluster, ospatch.ForecastProbes(r.Request, *cluster, seen))
+		forecasts, err = p.Prober.Probe(ctx, *cluster, osupdates.ForecastProbes(r.Request, *cluster, seen))
 		seen = append(seen, forecasts...)
 	}
 	if err == nil {
-		err = p.addBackupsAtPath(ctx, r, katorestore.ReadAtPath(r.Request, seen), &cluster.History)
+		err = p.addBackupsAtPath(ctx, r, alsrestore.ReadAtPath(r.Request, seen), &cluster.History)
 	}
 	// Busy is the ID of another run that is at work on the cluster.
 	if err != nil || cluster.Busy != "" {

@@ -19,7 +19,7 @@ import (
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/ops/undrain"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/plainfiles"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/followup"
@@ -65,7 +65,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	// In Slack, an offer is a button, which mustn't lead around a test.
 	s := p.patchSchedule(c)
 	hasButton := r.By.Source == runs.FromSlack && !r.Request.Has(model.FlagNode) && !r.Request.Has(model.FlagSkip)
-	readsItsWork := !ops.InstallsSoftware(r.Request) && (c.IsHosts() || op.Family != ospatch.Patch.Family) // kato installs no packages.
+	readsItsWork := !ops.InstallsSoftware(r.Request) && (c.IsHosts() || op.Family != osupdates.Patch.Family) // kato installs no packages.
 	if readsItsWork && (cluster.Scheduled || hasButton && s.Request.Has(model.FlagTestedOn)) {
 		cluster.PatchedBy = s.Name
 	}

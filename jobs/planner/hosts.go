@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/configured"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/runs"
@@ -92,7 +92,7 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, see
 	takesSkip := slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
 	var offer model.Advice
 	switch {
-	case takesSkip && plan.Effect != model.Read && !op.Archives && !ospatch.IsUndo(req): // The operation is a roll, and no repair.
+	case takesSkip && plan.Effect != model.Read && !op.Archives && !osupdates.IsUndo(req): // The operation is a roll, and no repair.
 		offer = roll.OfferSkipOfDead(req, c, seen, plan.Findings[0].Subjects)
 	case takesSkip:
 		offer = roll.OfferSkip(req, c, plan.Findings[0].Subjects)

@@ -32,7 +32,7 @@ import (
 	"alsbot/internal/ops/roles"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/ops/work"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/patch/suspect"
 	"alsbot/internal/planning/impact"
@@ -150,7 +150,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 				Next: model.Advise("To see what it does now, type %s.", model.Typed("help "+op.Name))}
 	}
 	installs := ops.InstallsSoftware(r.Request)
-	if installs || ospatch.IsUndo(r.Request) || op.Name == status.Status.Name {
+	if installs || osupdates.IsUndo(r.Request) || op.Name == status.Status.Name {
 		if err := p.ReviewSuspects(ctx, r); err != nil {
 			return model.Cluster{}, model.Plan{}, err
 		}
@@ -161,7 +161,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	}
 	r.Cluster.Tested = other.tested
 	var suspects []suspect.Update
-	if installs || op.Family == ospatch.Patch.Family || roles.IsRestart(r.Request) {
+	if installs || op.Family == osupdates.Patch.Family || roles.IsRestart(r.Request) {
 		if suspects, err = p.SuspectsFor(ctx, r.Request.Cluster); err != nil {
 			return model.Cluster{}, model.Plan{}, err
 		}
@@ -172,7 +172,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 			cluster, plan, err = p.readAndPlan(ctx, op, r, suspects)
 		}
 	}
-	if err == nil && cluster.Scheduled && op.Family == ospatch.Patch.Family {
+	if err == nil && cluster.Scheduled && op.Family == osupdates.Patch.Family {
 		err = p.readNeedsAhead(ctx, cluster)
 	}
 	if err == nil && installs {
@@ -180,7 +180,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 		suspect.Note(&plan, cluster, suspects)
 	}
 	roll.WarnOfDeadFirst(&plan)
-	if !ospatch.IsUndo(r.Request) { // What stops an undo changes the next step, so the run's end gives that advice.
+	if !osupdates.IsUndo(r.Request) { // What stops an undo changes the next step, so the run's end gives that advice.
 		stopAtBrokenHosts(&plan, cluster)
 	}
 	return cluster, plan, err
@@ -204,12 +204,12 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if cluster.HostChanges.Muted, err = p.mutedAway(ctx, op, cluster); err != nil {
 		return cluster, model.Plan{}, err
 	}
-	if ospatch.IsUndo(r.Request) {
+	if osupdates.IsUndo(r.Request) {
 		if cluster.Undoable, err = p.undoable(ctx, r, cluster); err != nil {
 			return cluster, model.Plan{}, err
 		}
 	}
-	if ospatch.IsPatch(r.Request) && r.By == runs.System {
+	if osupdates.IsPatch(r.Request) && r.By == runs.System {
 		cluster.Undoable.Automatic = true
 		cluster.History.Rolls.Victims = strings.Split(r.Request.Flag(model.FlagNode), ",")
 	}
@@ -323,7 +323,7 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 		return err
 	}
 	continued := cluster.History.Rolls.Run
-	if ospatch.IsUndo(r.Request) {
+	if osupdates.IsUndo(r.Request) {
 		continued = r.Request.Arg(0)
 	}
 	return p.addWarnings(ctx, r, continued, plan)

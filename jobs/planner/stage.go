@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/configured"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
@@ -15,7 +15,7 @@ import (
 
 // AddStage tells an answer that may offer updates to a person what staging runs. A schedule's answer offers the schedule instead.
 func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) error {
-	if !ospatch.NeedsStage(r.Request) || c.Scheduled {
+	if !osupdates.NeedsStage(r.Request) || c.Scheduled {
 		return nil
 	}
 	p.findStages.Do(func() { p.stages = configured.Stages(p.Config) })

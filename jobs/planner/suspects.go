@@ -11,9 +11,9 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/status"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/openitem"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/suspect"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
@@ -156,8 +156,8 @@ func (p *Planner) SuspectsAmong(ctx context.Context, cluster string, all map[str
 // hold says which suspect versions a run leaves out. The pins on hosts follow that list, and may be out of date, so they count only
 // where the list can lack something: after an undo, and on a machine that has failed in a cluster which this one may not see.
 func (p *Planner) hold(ctx context.Context, op model.Operation, r runs.Run, c model.Cluster, visible []suspect.Update) (model.Suspects, error) {
-	s := suspect.Hold(r.Request, c, visible, ospatch.IsPatch(r.Request))
-	if !c.IsHosts() || op.Family != ospatch.Patch.Family || ospatch.IsUndo(r.Request) {
+	s := suspect.Hold(r.Request, c, visible, osupdates.IsPatch(r.Request))
+	if !c.IsHosts() || op.Family != osupdates.Patch.Family || osupdates.IsUndo(r.Request) {
 		return s, nil
 	}
 	all, err := p.storedSuspects(ctx)
@@ -177,7 +177,7 @@ func stopAtBrokenHosts(p *model.Plan, c model.Cluster) {
 			return slices.Contains(f.Subjects, item.Node) || slices.Contains(f.Nodes, item.Node)
 		}
 		if w, found := (openitem.List{Items: c.History.Open}).Where(isAbout).Way(); found && f.Level == model.Stop {
-			p.Findings[i] = repair.Finding(w, f)
+			p.Findings[i] = failedhost.Finding(w, f)
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/status"
-	"alsbot/internal/patch/katopatch"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/alspatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/versionage"
@@ -215,10 +215,10 @@ func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind
 	}
 	c := s.cluster
 	if kind == versionage.Packages {
-		seen, err = p.Prober.Probe(ctx, c, ospatch.InventoryProbes(c))
-		return model.Data{PackageInventory: ospatch.ReadInventory(c, seen)}, seen, err == nil
+		seen, err = p.Prober.Probe(ctx, c, osupdates.InventoryProbes(c))
+		return model.Data{PackageInventory: osupdates.ReadInventory(c, seen)}, seen, err == nil
 	}
-	seen, err = p.Prober.Probe(ctx, c, katopatch.InventoryProbes(c))
+	seen, err = p.Prober.Probe(ctx, c, alspatch.InventoryProbes(c))
 	found = judge.Counts(c, seen)
 	if all, _ := judge.AllPatches(c, seen, judge.ReadingBefore); len(all.Patches) > 0 {
 		s.tested.Roles = map[string][]string{}
@@ -255,8 +255,8 @@ func (p *Planner) findUse(ctx context.Context, s staging, plan model.Plan) {
 			}
 		}
 	}
-	if probes, sources := ospatch.UseProbes(t, plan); len(probes) > 0 {
+	if probes, sources := osupdates.UseProbes(t, plan); len(probes) > 0 {
 		seen, _ := p.Prober.Probe(ctx, s.cluster, probes) // A failed read is no evidence.
-		t.Unsure = ospatch.Unproved(sources, seen)
+		t.Unsure = osupdates.Unproved(sources, seen)
 	}
 }

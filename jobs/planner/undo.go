@@ -10,8 +10,8 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
@@ -28,7 +28,7 @@ const maxRunsSearched = 2000
 // OfferLastUndo offers the undo of a cluster's last update. The advice is empty if there is none.
 func (p *Planner) OfferLastUndo(ctx context.Context, cluster string) (offer model.Advice, err error) {
 	last, err := p.LastUpdate(ctx, cluster)
-	return ospatch.OfferUndo(cluster, last), err
+	return osupdates.OfferUndo(cluster, last), err
 }
 
 // LastUpdate returns the ID of the run that an undo on a cluster usually means, or "".
@@ -45,7 +45,7 @@ func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 	var candidates []string
 	searched := 0
 	err = runs.LatestHeads(tx, cluster, func(r runs.Run) bool {
-		if ospatch.IsPatch(r.Request) && !r.Started.IsZero() && r.State.Final() {
+		if osupdates.IsPatch(r.Request) && !r.Started.IsZero() && r.State.Final() {
 			candidates = append(candidates, r.ID)
 		}
 		searched++
@@ -64,7 +64,7 @@ func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 // reachedBy returns the nodes to which a run has sent an installation of packages.
 func reachedBy(r runs.Run) (nodes []string) {
 	for _, s := range r.Steps {
-		if ospatch.IsInstallation(s.Step) && s.Sent {
+		if osupdates.IsInstallation(s.Step) && s.Sent {
 			nodes = append(nodes, s.Step.Turn.Node)
 		}
 	}
@@ -91,7 +91,7 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 		if last != id {
 			u.Last = last
 		}
-		other := ospatch.OfferUndo(c.Name, u.Last).Or(model.Advise("To see the latest runs, type %s.", c.Command("runs")))
+		other := osupdates.OfferUndo(c.Name, u.Last).Or(model.Advise("To see the latest runs, type %s.", c.Command("runs")))
 		if err := requireUpdate(id, named, kept && p.Rights.ShowsRun(seen, named), other); err != nil {
 			return err
 		}
@@ -131,7 +131,7 @@ func requireUpdate(id string, r runs.Run, isVisible bool, other model.Advice) er
 		return model.Refuse(other, "there is no run %s", model.Code(id))
 	case r.OnGroup():
 		return model.Refuse(model.Advise("Name the run of one cluster. To list them, type %s.", show), "run %s was for a group of clusters", id)
-	case !ospatch.IsPatch(r.Request):
+	case !osupdates.IsPatch(r.Request):
 		return model.Refuse(other, "run %s was %s, and only `os patch` can be undone", id, model.Code(r.Request.Operation))
 	case !r.State.Final():
 		return model.Refuse(model.Advise("Wait for its end, or type %s.", model.Typed("cancel "+id)), "run %s hasn't ended yet", id)
@@ -145,7 +145,7 @@ func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, o
 	if len(reached) == 0 {
 		return
 	}
-	planned := ospatch.UpdatesOf(r.Cluster, *r.Plan)
+	planned := osupdates.UpdatesOf(r.Cluster, *r.Plan)
 	u.Sources = append(u.Sources, planned.Sources...)
 	names := p.presentNames(c, r)
 	for _, group := range planned.Groups {
@@ -165,18 +165,18 @@ func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, o
 }
 
 // addUnreached adds the hosts on which a run has kept the old packages, and has installed nothing.
-func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, cases repair.State) {
+func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, cases failedhost.State) {
 	if r.Plan == nil {
 		return
 	}
-	planned, names := ospatch.UpdatesOf(r.Cluster, *r.Plan), p.presentNames(c, r)
+	planned, names := osupdates.UpdatesOf(r.Cluster, *r.Plan), p.presentNames(c, r)
 	u.Unreached, u.Sites = map[string][]changelog.Package{}, map[string]baseline.Sites{}
 	for _, s := range r.Steps {
 		if len(s.Services.Lost) > 0 {
-			_, apps := ospatch.Serving(resultsOfTurn(r, s.Step.Turn.Node))
+			_, apps := osupdates.Serving(resultsOfTurn(r, s.Step.Turn.Node))
 			u.Apps = prose.Unique(append(u.Apps, apps...))
 		}
-		if host, isListed := names[s.Step.Node]; isListed && s.Sent && u.Hosts[host] == nil && ospatch.KeptSetOf(s.Step) != "" {
+		if host, isListed := names[s.Step.Node]; isListed && s.Sent && u.Hosts[host] == nil && osupdates.KeptSetOf(s.Step) != "" {
 			u.Unreached[host], u.Sites[host] = planned.On(s.Step.Node), r.Plan.Roll.SitesOn(s.Step.Node)
 		}
 	}
@@ -213,7 +213,7 @@ func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string
 		}
 	}
 	results := resultsOfTurn(r, node)
-	serving, apps := ospatch.Serving(results)
+	serving, apps := osupdates.Serving(results)
 	blame.Lost = prose.Unique(append(blame.Lost, apps...))
 	if slices.ContainsFunc(results, func(r model.Result) bool { return len(r.Services.Lost) > 0 }) {
 		u.Serving[host] = prose.Unique(append(u.Serving[host], serving...))
@@ -233,11 +233,11 @@ func resultsOfTurn(r runs.Run, node string) (rs model.Results) {
 }
 
 // addCases adds what the open cases of a cluster know of the victims.
-func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, cases repair.State) (err error) {
+func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, cases failedhost.State) (err error) {
 	for host := range u.Hosts {
 		open := cases.Of(host)
 		blame, isVictim := u.Victims[host]
-		hasCase := slices.ContainsFunc(open, func(one repair.Case) bool { return one.InstalledBy() == named.ID })
+		hasCase := slices.ContainsFunc(open, func(one failedhost.Case) bool { return one.InstalledBy() == named.ID })
 		if !isVictim && (!hasCase || !c.History.Machines[c.StepNode(host)].IsOut()) {
 			continue
 		}
@@ -249,7 +249,7 @@ func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, name
 			blame.Withdrawn = slices.Concat(blame.Withdrawn, one.Blame.Withdrawn)
 			blame.Tried = slices.Concat(blame.Tried, one.Blame.Tried)
 			if one.Victim == host && one.InstalledBy() == named.ID {
-				blame.Works, blame.Silent = repair.Works(one), one.Blame.Silent
+				blame.Works, blame.Silent = failedhost.Works(one), one.Blame.Silent
 			}
 		}
 		u.Victims[host] = blame
@@ -259,7 +259,7 @@ func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, name
 
 // addEarlier adds all that a host has got since it failed, if that was before the named run. The undo would otherwise end at a
 // suspect version.
-func (p *Planner) addEarlier(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, one repair.Case, host string) error {
+func (p *Planner) addEarlier(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, one failedhost.Case, host string) error {
 	if one.Blame.From != "" {
 		return nil
 	}

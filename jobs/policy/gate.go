@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 )
 
@@ -101,7 +101,7 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 	case ops.InstallsSoftware(req) && req.Has(model.FlagLike):
 		return runs.Run{}, fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
 			"use --tested-on, or request it once with --at", s.Command)
-	case op.Name == ospatch.Undo.Name && op.Definition == "":
+	case op.Name == osupdates.Undo.Name && op.Definition == "":
 		return runs.Run{}, fmt.Errorf("%q takes back one run, so it can't be scheduled: remove the schedule, and see os.on_failure", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
 		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", req.Plain().Command())

@@ -16,7 +16,7 @@ import (
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/patch/expedite"
 	"alsbot/internal/patch/omit"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
@@ -97,13 +97,13 @@ func namesASuspect(tx store.Tx, req model.Request) (bool, error) {
 
 // isByHand reports whether a person has asked for the newest packages of one cluster.
 func isByHand(r runs.Run) bool {
-	return ospatch.IsPatch(r.Request) && !r.Request.Dry && r.By.Source != runs.FromSchedule && r.By != runs.System &&
+	return osupdates.IsPatch(r.Request) && !r.Request.Dry && r.By.Source != runs.FromSchedule && r.By != runs.System &&
 		r.Sequence == nil && r.Cluster.Like == nil
 }
 
 // hasWorked reports whether a run has succeeded, and has either changed something or has found all done.
 func hasWorked(r runs.Run) bool {
-	return r.State == runs.Succeeded && (r.Plan.Nothing == "" || !omit.Waits(*r.Plan) && !ospatch.LeavesFixInDoubt(*r.Plan))
+	return r.State == runs.Succeeded && (r.Plan.Nothing == "" || !omit.Waits(*r.Plan) && !osupdates.LeavesFixInDoubt(*r.Plan))
 }
 
 // mayLack reports whether a cluster may still need what a run on staging has asked for.
@@ -123,7 +123,7 @@ func mayLack(tx store.Tx, cluster string, r runs.Run) (bool, error) {
 
 // shorterTest says that a request gives its updates less time on staging than the cluster's schedule does; "" if it doesn't.
 func (f Finder) shorterTest(r runs.Run) string {
-	if !ospatch.IsPatch(r.Request) || r.By.Source == runs.FromSchedule {
+	if !osupdates.IsPatch(r.Request) || r.By.Source == runs.FromSchedule {
 		return ""
 	}
 	usual, own := cmp.Or(configured.Stages(f.Config)[r.Request.Cluster].Test, &model.Tested{}), r.Cluster.Tested

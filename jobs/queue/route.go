@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/omit"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/suspect"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/runs"
@@ -118,7 +118,7 @@ func installedNothing(p model.Plan) model.Verdict {
 		if f.Level == model.Warn && !onlyWaits {
 			v.Warnings = append(v.Warnings, f.Text)
 		}
-		if i == 0 || omit.IsKey(f.Key) || f.Key == ospatch.FindingOldCode {
+		if i == 0 || omit.IsKey(f.Key) || f.Key == osupdates.FindingOldCode {
 			sentences = append(sentences, prose.Sentence(f.Text))
 			v.Said = append(v.Said, f.Text)
 			v.Next = v.Next.And(f.Fix)

@@ -17,7 +17,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/patch/omit"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/suspect"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
@@ -306,7 +306,7 @@ func unreadBeforeAsking(c model.Cluster, plan model.Plan) (says string, skipsDea
 	case len(missing) > 0:
 		return missing[0] + " is unreachable", plan.Nothing == ""
 	}
-	return ospatch.Unanswered(plan), false
+	return osupdates.Unanswered(plan), false
 }
 
 // leavesOutMore reports whether a new plan leaves out a host that the run's plan has.

@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/runs"
@@ -57,7 +57,7 @@ func (w *Worker) hasWork(ctx context.Context, r *runs.Run, i int) (bool, error) 
 	if asked >= 0 && r.Steps[asked].Reboot.State == turn.Needless {
 		asked--
 	}
-	if s.Sent || !ospatch.IsRestart(s.Step) || asked < 0 || !roll.IsRebootQuestion(r.Steps[asked].Result()) {
+	if s.Sent || !osupdates.IsRestart(s.Step) || asked < 0 || !roll.IsRebootQuestion(r.Steps[asked].Result()) {
 		return true, nil
 	}
 	answers, err := w.results(ctx, runs.Run{Steps: r.Steps[asked : asked+1]})

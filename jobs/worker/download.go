@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/runs"
 	"alsbot/jobs/driver"
@@ -72,7 +72,7 @@ func (w *Worker) dispensable(ctx context.Context, r *runs.Run, downloads []runs.
 		}
 	}
 	results, err := w.results(ctx, failed)
-	concernsAll := slices.ContainsFunc(results, func(res model.Result) bool { return !ospatch.FailedByItself(res) })
+	concernsAll := slices.ContainsFunc(results, func(res model.Result) bool { return !osupdates.FailedByItself(res) })
 	if len(hosts) == 0 || concernsAll || r.Cancel != nil || r.Plan.Roll == nil ||
 		!roll.MayLeaveOut(r.Cluster, *r.Plan, slices.Concat(earlier, hosts)) {
 		return nil, err

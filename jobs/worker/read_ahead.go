@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 )
 
@@ -28,8 +28,8 @@ func (a *readAhead) begin(ctx context.Context, w *Worker, r *runs.Run, hosts []s
 	}
 	var stamps, readings []model.Step
 	for _, s := range tolerant(r.Plan.Verify) {
-		if ospatch.HoldsWithStamp(s) && slices.Contains(hosts, s.Node) {
-			stamps = append(stamps, ospatch.StampProbe(s.Node))
+		if osupdates.HoldsWithStamp(s) && slices.Contains(hosts, s.Node) {
+			stamps = append(stamps, osupdates.StampProbe(s.Node))
 			s.Last = true
 			readings = append(readings, s)
 		}
@@ -61,7 +61,7 @@ func (a *readAhead) end() map[string]model.Results {
 func (w *Worker) probeForVerdict(ctx context.Context, r runs.Run, ahead *readAhead) (model.Results, error) {
 	probes := tolerant(r.Plan.Verify)
 	early := ahead.end()
-	isUseless := func(res model.Result) bool { return !ospatch.IsSettled(res) || time.Since(res.Began) > healthHolds }
+	isUseless := func(res model.Result) bool { return !osupdates.IsSettled(res) || time.Since(res.Began) > healthHolds }
 	if len(early) == 0 || r.Cancel != nil || slices.ContainsFunc(r.Steps, runs.StepRecord.Bad) {
 		return w.Prober.Probe(ctx, r.Cluster, probes)
 	}
@@ -70,7 +70,7 @@ func (w *Worker) probeForVerdict(ctx context.Context, r runs.Run, ahead *readAhe
 		if slices.ContainsFunc(results, isUseless) {
 			delete(early, host)
 		} else {
-			stamps = append(stamps, ospatch.StampProbe(host))
+			stamps = append(stamps, osupdates.StampProbe(host))
 		}
 	}
 	now, _ := w.Prober.Probe(ctx, r.Cluster, stamps) // The probes tolerate every failure.

@@ -9,8 +9,8 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 )
 
@@ -37,11 +37,11 @@ func (ro *rolling) failedRestartsFor(host string) (all []baseline.FailedRestart)
 		return version
 	}
 	for _, u := range ro.suspects {
-		for _, f := range repair.FailedRestarts(u.ClusterItem, c.Name, u.Where) {
+		for _, f := range failedhost.FailedRestarts(u.ClusterItem, c.Name, u.Where) {
 			own := gets(host, f.Package())
 			isAllowed := own.String() == f.Version && slices.Contains(c.Suspects.Allowed, own)
 			// The plan of a patch has just read which versions the victim has.
-			isOnVictim := ospatch.IsPatch(ro.run.Request) && slices.Contains(u.OnVictim(), f.Version) && gets(u.Host, f.Package()).Name == ""
+			isOnVictim := osupdates.IsPatch(ro.run.Request) && slices.Contains(u.OnVictim(), f.Version) && gets(u.Host, f.Package()).Name == ""
 			if !isAllowed && (!isOnVictim || !ro.hasRun(u.Host, f)) {
 				all = append(all, f)
 			}
@@ -89,7 +89,7 @@ func noteBeforeRestart(r *runs.Run, s *runs.StepRecord, before baseline.Check, l
 	for _, one := range cmp.Or(r.Plan.Updates, &changelog.Planned{}).On(s.Step.Node) {
 		known = append(known, one.Name)
 	}
-	if ospatch.IsPatch(r.Request) {
+	if osupdates.IsPatch(r.Request) {
 		s.Services.OldCode = slices.DeleteFunc(look.OldCode(), func(old baseline.OldCode) bool { return slices.Contains(known, old.Package()) })
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
@@ -172,7 +172,7 @@ func (l *lane) watchOf(compare *runs.StepRecord, b baseline.Baseline) *baseline.
 	watch.Check.Revivals = compare.Services.Revivals
 	for _, s := range l.run.Steps {
 		watch.HasRebooted = watch.HasRebooted || s.Reboot.State == turn.Rebooted
-		watch.Packages = append(watch.Packages, ospatch.ChangedBy(s.Step)...)
+		watch.Packages = append(watch.Packages, osupdates.ChangedBy(s.Step)...)
 		if unit, isRestart := baseline.RestartedBy(s.Step.Argv); isRestart {
 			watch.RestartedBefore = append(watch.RestartedBefore, unit)
 		}
@@ -186,8 +186,8 @@ func (l *lane) watchOf(compare *runs.StepRecord, b baseline.Baseline) *baseline.
 // it shows what that step has cost or brought back.
 func comparesAfterFailure(r *runs.Run, steps []runs.StepRecord, i int) bool {
 	wasRefused := slices.ContainsFunc(steps, func(s runs.StepRecord) bool {
-		return s.Step.If != "" && s.Reboot.State == turn.Refused || ospatch.LeftDpkgWhole(s.Result()) ||
-			r.Plan.Roll.Rescues && ospatch.HasLostARestart(s.Result())
+		return s.Step.If != "" && s.Reboot.State == turn.Refused || osupdates.LeftDpkgWhole(s.Result()) ||
+			r.Plan.Roll.Rescues && osupdates.HasLostARestart(s.Result())
 	})
 	return steps[i].Step.Turn.Phase == turn.Compare && steps[i].Ended.IsZero() && wasRefused && r.Cancel == nil
 }

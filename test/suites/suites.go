@@ -104,7 +104,7 @@ func raceJobs(tested []string, isNightly bool) []job {
 		}
 	}
 	// These packages start no goroutines, or test a program that is built without the detector.
-	plain := []string{"deploy", "test", "internal/backup/hostbackup", "internal/backup/katorestore", "internal/config", "internal/health",
+	plain := []string{"deploy", "test", "internal/backup/hostbackup", "internal/backup/alsrestore", "internal/config", "internal/health",
 		"internal/model", "internal/ops", "internal/patch"}
 	return []job{
 		raced("packages", "full", except(tested, append(plain, "cmd/alsbot")...)),

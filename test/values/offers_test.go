@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/ops/logs"
 	"alsbot/internal/ops/roles"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/present/mask"
 	"alsbot/internal/text/shell"
@@ -115,7 +115,7 @@ func TestOfferedCommandsAreAccepted(t *testing.T) {
 		}
 	}
 	log := func(name string) string {
-		return string(repair.Action{Verb: repair.Log, Cluster: "web", Service: name, Hosts: []string{"web1"}}.Command())
+		return string(failedhost.Action{Verb: failedhost.Log, Cluster: "web", Service: name, Hosts: []string{"web1"}}.Command())
 	}
 	for _, unit := range oddUnits() {
 		check(log(unit+".service"), unit)

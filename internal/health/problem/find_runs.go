@@ -6,8 +6,8 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/openitem"
-	"alsbot/internal/patch/repair"
 	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/records/problemstore"
 )
@@ -151,9 +151,9 @@ func findLeftByRuns(s *search) {
 // It takes out a step that a freeze would refuse.
 func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
 	if f.Way != nil && kinds[kind].isOfRepair {
-		w.Next = repair.Next(*f.Way).Command()
+		w.Next = failedhost.Next(*f.Way).Command()
 		if !f.Way.Silent {
-			w.ByHand = repair.ToDo(*f.Way)
+			w.ByHand = failedhost.ToDo(*f.Way)
 		}
 	}
 

@@ -23,7 +23,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/coverage"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/surveystore"
@@ -153,7 +153,7 @@ func ownReboot(r runs.Run) string {
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == r.Plan.Roll.OwnHost {
 			rebooted = rebooted || s.Reboot.State == turn.Rebooted
-			patched = patched || ospatch.IsPatch(r.Request) && len(ospatch.ChangedBy(s.Step)) > 0
+			patched = patched || osupdates.IsPatch(r.Request) && len(osupdates.ChangedBy(s.Step)) > 0
 		}
 	}
 	switch host := model.NodeName(r.Plan.Roll.OwnHost); {

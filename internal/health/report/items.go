@@ -15,9 +15,9 @@ import (
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/ops/status"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/openitem"
-	"alsbot/internal/patch/ospatch"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
@@ -38,7 +38,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 	suspects, unread = machinestore.Current(tx, in.Name, suspects)
 	err = errors.Join(err, unread)
 	for _, item := range suspects {
-		for _, shown := range repair.Shown(item, machines[item.Victim].Left.IsOut()) {
+		for _, shown := range failedhost.Shown(item, machines[item.Victim].Left.IsOut()) {
 			shown.Spread = machines.SpreadOf(in.Name, in.HostNames(), item)
 			items = append(items, shown)
 		}
@@ -59,7 +59,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		}
 		item.RunText = run.Brief()
 		item.RunState = string(run.State)
-		item.OfUndo = ospatch.IsUndo(run.Request)
+		item.OfUndo = osupdates.IsUndo(run.Request)
 		item.AtWork = run.ID != "" && !run.State.Final()
 		item.Rebooting = item.AtWork && machines[item.Node].RebootingIn == item.Run
 		item.Acknowledged = run.Settled != nil && machines[item.Node].Left.Baseline == nil

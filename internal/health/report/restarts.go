@@ -7,7 +7,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
@@ -35,7 +35,7 @@ func addRestartHazards(tx store.Tx, cfg *config.Config, in config.Cluster, machi
 			default:
 				continue
 			}
-			failed, held = append(failed, repair.FailedRestarts(c, in.Name, victim)...), append(held, c.Subjects...)
+			failed, held = append(failed, failedhost.FailedRestarts(c, in.Name, victim)...), append(held, c.Subjects...)
 			if c.IsAboutOldCode() {
 				ofOthers = append(ofOthers, c.Subjects...)
 			}
@@ -47,13 +47,13 @@ func addRestartHazards(tx store.Tx, cfg *config.Config, in config.Cluster, machi
 		}
 		s := machines[item.Node]
 		offered := s.Updates.Offers.Versions()
-		hazards := repair.HazardsOf(failed, s.Processes.Old, func(version string) bool {
+		hazards := failedhost.HazardsOf(failed, s.Processes.Old, func(version string) bool {
 			lacks := slices.Contains(s.Processes.Lacks, version) || slices.Contains(offered, version)
 			return !lacks && (slices.Contains(ofOthers, version) || slices.Contains(s.Updates.Suspects, version))
 		})
 		if len(hazards) > 0 {
 			items[i].Hazard = &hazards[0]
-			items[i].Corrected = repair.Corrections(hazards[0].Versions(), offered, held)
+			items[i].Corrected = failedhost.Corrections(hazards[0].Versions(), offered, held)
 			if !slices.ContainsFunc(items[i].Corrected, func(name string) bool { return slices.Contains(s.Updates.Packages, name) }) {
 				items[i].Schedule = "" // A schedule may install only security updates.
 			}

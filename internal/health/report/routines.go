@@ -13,8 +13,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/configured"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/omit"
-	"alsbot/internal/patch/repair"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/problemstore"
@@ -44,7 +44,7 @@ func (rd *routineReader) cluster(in config.Cluster) forecast.Cluster {
 	cases, err := machinestore.SuspectsOf(rd.tx, in.Name)
 	rd.note(err)
 	for _, one := range cases {
-		c.HeldTogether = append(c.HeldTogether, repair.HeldTogether(one)...)
+		c.HeldTogether = append(c.HeldTogether, failedhost.HeldTogether(one)...)
 	}
 	c.Promised, err = problemstore.PromisesOf(rd.tx, in.Name)
 	rd.note(err)

@@ -8,8 +8,8 @@ import (
 	"alsbot/internal/health/problem"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/katopatch"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/alspatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
 )
@@ -164,7 +164,7 @@ func patchesSince(tx store.Tx, cluster string) (since map[string]time.Time, err 
 
 // ReadsWaitingUpdates reports whether a read warns of nothing but the updates or patches that the list of problems has.
 func ReadsWaitingUpdates(req model.Request, in config.Cluster, v model.Verdict) bool {
-	readsAllUpdates := req.Operation == ospatch.Status.Name && in.IsHosts() && len(req.Args) == 0
-	isRead := req.Definition == "" && (readsAllUpdates || req.Operation == katopatch.Status.Name)
+	readsAllUpdates := req.Operation == osupdates.Status.Name && in.IsHosts() && len(req.Args) == 0
+	isRead := req.Definition == "" && (readsAllUpdates || req.Operation == alspatch.Status.Name)
 	return isRead && v.Concern && len(v.Warnings) == 0
 }

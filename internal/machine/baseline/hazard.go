@@ -19,7 +19,7 @@ type Hazard struct {
 	Units []string `json:"units,omitempty"`
 	// Packages has the packages whose installation would lose the service or the container.
 	Packages []string `json:"packages,omitempty"`
-	// Causes has at least one entry for the kind BadRestart, whose words package repair has.
+	// Causes has at least one entry for the kind BadRestart, whose words package failedhost has.
 	Causes []FailedRestart `json:"causes,omitempty"`
 }
 

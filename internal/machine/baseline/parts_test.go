@@ -24,7 +24,7 @@ func TestEachKindHasItsWords(t *testing.T) {
 		}
 	}
 	for _, kind := range hazardKinds {
-		if kind == BadRestart { // Its cure has commands of alsbot, so package repair words it.
+		if kind == BadRestart { // Its cure has commands of alsbot, so package failedhost words it.
 			continue
 		}
 		if words := (Hazard{Kind: kind, Name: "shop.service"}).Words("there"); words.Clause == "" || words.Cure == "" {

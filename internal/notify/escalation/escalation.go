@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
@@ -35,7 +35,7 @@ type Call struct {
 
 // IsRepairStep reports whether a run is a step of a repair that alsbot has requested by itself.
 func IsRepairStep(r runs.Run) bool {
-	return r.By == runs.System && (ospatch.IsUndo(r.Request) || ospatch.IsPatch(r.Request) && r.After != "")
+	return r.By == runs.System && (osupdates.IsUndo(r.Request) || osupdates.IsPatch(r.Request) && r.After != "")
 }
 
 // After returns the call for a run that has just ended.

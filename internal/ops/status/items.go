@@ -6,8 +6,8 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/openitem"
-	"alsbot/internal/patch/repair"
 	"alsbot/internal/text/prose"
 )
 
@@ -41,9 +41,9 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 		// What is down has to be repaired first. Unless an update is to blame, the verdict's own advice says how.
 		switch w, hasWay := items.Way(); {
 		case hasWay && w.Silent:
-			v.Next = repair.Advice(w, v.Next)
+			v.Next = failedhost.Advice(w, v.Next)
 		case hasWay:
-			v.Next = repair.Advice(w, model.Advice{})
+			v.Next = failedhost.Advice(w, model.Advice{})
 		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && len(hazards) > 0:
 			v.Next = hazards[0].Advice
 		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && statements[i].Kind != machine.LeakingPin && needOf(items).Do != "":

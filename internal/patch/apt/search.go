@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// This file searches the changelogs of the installed packages for a CVE ID, and reads the facts that package ospatch weighs.
+// This file searches the changelogs of the installed packages for a CVE ID, and reads the facts that package osupdates weighs.
 
 var (
 	searchScript  = nodescript.Load("apt/search.sh")

@@ -11,7 +11,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/test/system/hostbed"
 )
 
@@ -38,13 +38,13 @@ func fixed(name string, files ...string) hostbed.Package {
 }
 
 // wantCauses checks what the fix of each source waits for.
-func wantCauses(t *testing.T, n *hostbed.Node, want map[string]ospatch.Cause) {
+func wantCauses(t *testing.T, n *hostbed.Node, want map[string]osupdates.Cause) {
 	t.Helper()
-	found, got := search(t, n), map[string]ospatch.Cause{}
+	found, got := search(t, n), map[string]osupdates.Cause{}
 	for _, hit := range found.Hits {
-		finding := ospatch.WeighEvidence(hit, found, nil)
+		finding := osupdates.WeighEvidence(hit, found, nil)
 		got[hit.Source] = finding.Cause
-		if (finding.State == model.FixRuns) != (finding.Cause == ospatch.NoCause) {
+		if (finding.State == model.FixRuns) != (finding.Cause == osupdates.NoCause) {
 			t.Errorf("%s: %+v", hit.Source, finding)
 		}
 	}
@@ -84,23 +84,23 @@ func TestAFixRunsOnlyIfNothingOlderCouldHaveLoadedIt(t *testing.T) {
 		b.Install(script, fixed("module", "/usr/local/share/Mail.pm"), fixed("django", "/usr/local/share/django.py"),
 			fixed("library", "/usr/local/lib/libone.so.1", "/usr/share/doc/library/example.pl"), fixed("roots", "/usr/local/share/roots.crt"),
 			fixed("loader", "/boot/loader.efi"))
-		want := map[string]ospatch.Cause{"script": ospatch.Interpreter, "module": ospatch.Interpreter, "django": ospatch.NoCause,
-			"library": ospatch.NoCause, "roots": ospatch.AnyProgram, "loader": ospatch.NeedsBoot}
+		want := map[string]osupdates.Cause{"script": osupdates.Interpreter, "module": osupdates.Interpreter, "django": osupdates.NoCause,
+			"library": osupdates.NoCause, "roots": osupdates.AnyProgram, "loader": osupdates.NeedsBoot}
 		wantCauses(t, n, want)
 
 		n.Run("kill -9 $1; "+startPerl, perl)
-		want["script"], want["module"] = ospatch.NoCause, ospatch.NoCause
+		want["script"], want["module"] = osupdates.NoCause, osupdates.NoCause
 		wantCauses(t, n, want)
 
 		n.Write("/usr/local/bin/sudo", "#!/bin/sh\nshift\nexec /usr/bin/sudo -n setpriv --bounding-set=-all --inh-caps=-all \"$@\"\n")
 		for name := range want {
-			want[name] = ospatch.UnreadProcesses
+			want[name] = osupdates.UnreadProcesses
 		}
 		wantCauses(t, n, want)
 
 		n.Run("touch -d yesterday /var/lib/dpkg/info/*.list") // The node has booted since.
 		for name := range want {
-			want[name] = ospatch.NoCause
+			want[name] = osupdates.NoCause
 		}
 		wantCauses(t, n, want)
 	})
@@ -113,7 +113,7 @@ func TestNewMicrocodeNeedsARebootOnHardware(t *testing.T) {
 	check := func(reason string, state model.FixState) {
 		t.Helper()
 		r, found := run(t, n, apt.ReadCommand(apt.State, nil)), search(t, n)
-		if got := ospatch.WeighEvidence(found.Hits[0], found, r.StaleSources()); r.RebootFor != reason || got.State != state {
+		if got := osupdates.WeighEvidence(found.Hits[0], found, r.StaleSources()); r.RebootFor != reason || got.State != state {
 			t.Errorf("the reboot is needed for %q, and the fix is %+v; want %q and %s", r.RebootFor, got, reason, state)
 		}
 		if inTurn := apt.RebootReasonOf(resultOn(n, apt.RebootNeedCommand(apt.Limits{}))); strings.Join(inTurn, "") != reason {
@@ -165,7 +165,7 @@ func TestKernelsAreComparedByTheirVersions(t *testing.T) {
 		n.Run(`echo "$1" >/run/uname-r; echo "#1 SMP Debian $2 (2024-02-01)" >/run/uname-v`, c.running, c.build)
 		found := search(t, n)
 		worst := slices.IndexFunc(model.FixStates, func(state model.FixState) bool {
-			return slices.ContainsFunc(found.Hits, func(hit apt.Hit) bool { return ospatch.WeighEvidence(hit, found, nil).State == state })
+			return slices.ContainsFunc(found.Hits, func(hit apt.Hit) bool { return osupdates.WeighEvidence(hit, found, nil).State == state })
 		})
 		if worst != slices.Index(model.FixStates, c.want) {
 			t.Errorf("with %s %s running, the fix isn't %q: %+v", c.running, c.build, c.want, found)
@@ -178,5 +178,5 @@ func TestAProgramThatAnUpdateHasMovedIsStillOldCode(t *testing.T) {
 	n.Run(`mkfifo /run/ready /run/never; install -D /bin/sh /usr/local/app-1.0/app
 		setsid /usr/local/app-1.0/app -c 'echo >/run/ready; read x </run/never' >/dev/null 2>&1 & cat /run/ready; rm -r /usr/local/app-1.0`)
 	n.Install(fixed("app", "/usr/local/app-2.0/app", "/usr/local/app-2.0/libapp.so"))
-	wantCauses(t, n, map[string]ospatch.Cause{"app": ospatch.ReplacedFile})
+	wantCauses(t, n, map[string]osupdates.Cause{"app": osupdates.ReplacedFile})
 }

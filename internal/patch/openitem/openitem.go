@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
@@ -231,8 +231,8 @@ func (l List) word(items []machine.Shown) Statement {
 		l.wordUpdates(&s, g)
 	}
 	if w, found := (List{Items: items}).Way(); found {
-		s.Do = repair.Next(w).Command()
-		s.Advice = repair.Advice(w, model.Advice{})
+		s.Do = failedhost.Next(w).Command()
+		s.Advice = failedhost.Advice(w, model.Advice{})
 		s.OnlyShows = false
 	} else if other := l.workingOn(g.first); other != "" {
 		s.show("To follow the run that is at work there", model.Typed("run "+other))

@@ -7,7 +7,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/text/shell"
 )
 
@@ -17,7 +17,7 @@ const pinDirectory = "/etc/apt/preferences.d"
 
 // wordLeak words the pins that don't hold for one reason.
 func (l List) wordLeak(s *Statement, g group) {
-	pin, leak := "the pin against "+repair.Named(g.subjects), g.first.Leak
+	pin, leak := "the pin against "+failedhost.Named(g.subjects), g.first.Leak
 	s.Label = pin + " doesn't hold"
 	s.Text = s.Label + " on " + g.nodes
 	policy := model.Typed("apt-cache policy " + shell.Names(machine.PackageOf(g.subjects[0])))

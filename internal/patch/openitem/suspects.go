@@ -6,7 +6,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/text/prose"
 )
 
@@ -92,8 +92,8 @@ func (l List) Passed() List {
 // wordHazard words the old code or the reboot of hosts on which a restart would repeat one that has failed.
 func (l List) wordHazard(s *Statement, g group) {
 	h := *g.first.Hazard
-	s.Label = baseline.Short(h.Name) + " must not restart with " + repair.Named(h.Versions())
-	s.Text = repair.HazardClause(h, g.nodes)
+	s.Label = baseline.Short(h.Name) + " must not restart with " + failedhost.Named(h.Versions())
+	s.Text = failedhost.HazardClause(h, g.nodes)
 	if g.first.Kind == machine.NeedsReboot {
 		s.Label = "reboot left out"
 		s.Text = "a reboot has to wait, because " + s.Text
@@ -103,7 +103,7 @@ func (l List) wordHazard(s *Statement, g group) {
 		s.next("To install the newer version", model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}.ScheduleOr(install))
 		return
 	}
-	cure := repair.Cure(h, s.Nodes)
+	cure := failedhost.Cure(h, s.Nodes)
 	s.show("To check again", l.command("os", "status"))
 	s.ByHand, s.Advice = cure.Text, cure.And(s.Advice)
 }

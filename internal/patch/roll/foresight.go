@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/text/prose"
 )
 
@@ -119,7 +119,7 @@ func IfRebooted(h baseline.Hazard) string { return h.Words("").IfRebooted }
 
 func hazardClause(h baseline.Hazard, hosts string) string {
 	if h.Kind == baseline.BadRestart {
-		return prose.Capitalized(repair.HazardClause(h, hosts))
+		return prose.Capitalized(failedhost.HazardClause(h, hosts))
 	}
 	return h.Words("on " + hosts).Clause
 }
@@ -127,7 +127,7 @@ func hazardClause(h baseline.Hazard, hosts string) string {
 // cureOfHazard offers roll.ignore too, because the usual cure is wrong for what a cluster manager owns.
 func cureOfHazard(h baseline.Hazard, hosts ...string) model.Advice {
 	if h.Kind == baseline.BadRestart {
-		return repair.Cure(h, hosts)
+		return failedhost.Cure(h, hosts)
 	}
 	words := h.Words("")
 	return model.Advise("%s, or add %s to roll.ignore.", cureOf(words), words.Entry)

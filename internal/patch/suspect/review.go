@@ -8,13 +8,13 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 )
 
-// This file reads a victim, and gives that reading to package repair.
+// This file reads a victim, and gives that reading to package failedhost.
 
 var (
 	probeVersions = model.StepID{Key: "suspect-versions", Label: "read the versions of the suspect packages"}
@@ -31,7 +31,7 @@ func idFor(id model.StepID, item machine.ClusterItem) model.StepID {
 // Probes returns what Review needs for an item. It returns none if the victim has left the cluster, or has nothing left to show.
 func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
 	on := c.StepNode(item.Victim)
-	mayReturn := len(repair.Unproven(item)) > 0 || item.IsAboutOldCode() && len(item.Blame.Withdrawn) > 0
+	mayReturn := len(failedhost.Unproven(item)) > 0 || item.IsAboutOldCode() && len(item.Blame.Withdrawn) > 0
 	if _, present := c.Node(item.Victim); !present || len(item.OnVictim()) == 0 && !mayReturn && !c.History.Machines[on].IsOut() {
 		return nil
 	}
@@ -64,7 +64,7 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 		starts, allRun := roll.LookIn(look).Starts(item.Blame.Lost)
 		// A complete turn has left out only the restarts and the reboot that nobody has asked for.
 		runsOldCode := read.Reboot == model.RebootNeeded || len(read.OldCode.Names(apt.Restartable)) > 0
-		item = after(item, repair.Read{
+		item = after(item, failedhost.Read{
 			At: c.Now, Silent: read.IsLockedOut(), Has: presence(item.Subjects, read), Starts: starts, Observed: observed,
 			Healthy: allRun && len(read.Problems)+len(read.OldCode.Down) == 0 && roll.HasRecovered(c, item.Victim, rs),
 			Untried: runsOldCode && c.History.Machines[on].Has(machine.Unfinished),
@@ -74,14 +74,14 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 		})
 	}
 	if !c.History.Machines[on].IsOut() {
-		item = after(item, repair.InService{Host: item.Victim})
+		item = after(item, failedhost.InService{Host: item.Victim})
 	}
 	return Settle(c, item)
 }
 
 // after returns an item as an event leaves it. An item that has ended has no subjects.
-func after(item machine.ClusterItem, e repair.Event) machine.ClusterItem {
-	if s := repair.Apply(repair.State{item}, e); len(s) > 0 {
+func after(item machine.ClusterItem, e failedhost.Event) machine.ClusterItem {
+	if s := failedhost.Apply(failedhost.State{item}, e); len(s) > 0 {
 		return s[0]
 	}
 	item.Subjects = nil
@@ -90,25 +90,25 @@ func after(item machine.ClusterItem, e repair.Event) machine.ClusterItem {
 
 // Settle carries out the acknowledgement of an item, if it has one.
 func Settle(c model.Cluster, item machine.ClusterItem) machine.ClusterItem {
-	return after(item, repair.Settled{Excludes: func(name string) bool {
+	return after(item, failedhost.Settled{Excludes: func(name string) bool {
 		return slices.ContainsFunc(c.OS.Exclude, func(pattern string) bool { return apt.Reading{}.Excludes([]string{bare(pattern)}, name) })
 	}})
 }
 
 // presence says what a host has in the place of some versions.
-func presence(versions []string, read apt.Reading) map[string]repair.Presence {
-	has := map[string]repair.Presence{}
+func presence(versions []string, read apt.Reading) map[string]failedhost.Presence {
+	has := map[string]failedhost.Presence{}
 	for _, version := range versions {
 		name, number, _ := strings.Cut(version, " ")
 		installed, exists := read.Installed[name]
 		switch order := apt.CompareVersions(installed.Version, number); {
 		case !read.Described, exists && installed.State != "installed":
 		case exists && order == 0:
-			has[version] = repair.Same
+			has[version] = failedhost.Same
 		case exists && order > 0:
-			has[version] = repair.Newer
+			has[version] = failedhost.Newer
 		default:
-			has[version] = repair.Older
+			has[version] = failedhost.Older
 		}
 	}
 	return has

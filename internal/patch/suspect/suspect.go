@@ -13,8 +13,8 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/openitem"
-	"alsbot/internal/patch/repair"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/text/prose"
 )
@@ -93,8 +93,8 @@ func wasUndoneSince(all []Update, failure Update, version string) bool {
 // failedRestarts returns the restarts that a plan leaves out. If a patch begins with a victim that seems to work with a version, it
 // plans the restarts for that version. The roll still leaves them out unless the victim has passed its turn.
 func (u Update) failedRestarts(r model.Request, c model.Cluster, installs bool) []baseline.FailedRestart {
-	isTried := installs && u.Host != "" && repair.Works(u.ClusterItem) && beginsWith(r, c, u.Host)
-	return slices.DeleteFunc(repair.FailedRestarts(u.ClusterItem, c.Name, u.Where), func(f baseline.FailedRestart) bool {
+	isTried := installs && u.Host != "" && failedhost.Works(u.ClusterItem) && beginsWith(r, c, u.Host)
+	return slices.DeleteFunc(failedhost.FailedRestarts(u.ClusterItem, c.Name, u.Where), func(f baseline.FailedRestart) bool {
 		return isTried && slices.Contains(u.OnVictim(), f.Version)
 	})
 }

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/text/prose"
 )
@@ -19,8 +19,8 @@ func trials(r model.Request, c model.Cluster, all []Update) map[string]string {
 	hosts := map[string]string{}
 	isBound := roll.IsBound(c)
 	for _, u := range slices.Backward(all) {
-		unproven := repair.Unproven(u.ClusterItem)
-		works := !u.Blame.Silent && repair.Works(u.ClusterItem)
+		unproven := failedhost.Unproven(u.ClusterItem)
+		works := !u.Blame.Silent && failedhost.Works(u.ClusterItem)
 		if len(unproven) == 0 || !works || isBound && !slices.Contains(c.Planned.Roll.First, u.Host) {
 			continue
 		}
@@ -32,7 +32,7 @@ func trials(r model.Request, c model.Cluster, all []Update) map[string]string {
 	}
 	for _, u := range all {
 		maps.DeleteFunc(hosts, func(version, _ string) bool {
-			return slices.Contains(u.Subjects, version) && !slices.Contains(repair.Unproven(u.ClusterItem), version)
+			return slices.Contains(u.Subjects, version) && !slices.Contains(failedhost.Unproven(u.ClusterItem), version)
 		})
 	}
 	return hosts
@@ -80,7 +80,7 @@ func withoutTrials(p *model.Plan, c model.Cluster, found []Update) (others []Upd
 	}
 	if len(versions) > 0 {
 		p.Findings = slices.Insert(p.Findings, 0, model.Finding{Level: model.Warn, Key: keyTrial, Volatile: true,
-			Text: repair.TheUpdate(prose.Unique(versions)) + " was part of a failed run, so it is tried on " +
+			Text: failedhost.TheUpdate(prose.Unique(versions)) + " was part of a failed run, so it is tried on " +
 				prose.Series(prose.Unique(hosts)) + " first"})
 	}
 	return others

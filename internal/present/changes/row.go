@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/work"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/auditlog"
 	"alsbot/internal/text/statewords"
@@ -104,7 +104,7 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	}
 	r.CVEs = r.namedCVEs()
 	isRecorded := len(r.Installed) > 0 || change.ByHost && r.Result != runs.Running
-	r.HostsUnknown = change.Operation == ospatch.Patch.Name && len(r.Software) > 0 && !isRecorded
+	r.HostsUnknown = change.Operation == osupdates.Patch.Name && len(r.Software) > 0 && !isRecorded
 	if !x.query.ByHost {
 		r.Installed = nil
 	}

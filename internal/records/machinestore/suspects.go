@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/kato"
 	"alsbot/internal/machine"
-	"alsbot/internal/patch/repair"
+	"alsbot/internal/patch/failedhost"
 	"alsbot/store"
 )
 
@@ -27,7 +27,7 @@ func Suspects(tx store.Tx) (map[string][]machine.ClusterItem, error) {
 }
 
 // SuspectsOf returns one cluster's items about suspect updates, the oldest first.
-func SuspectsOf(tx store.Tx, cluster string) (repair.State, error) {
+func SuspectsOf(tx store.Tx, cluster string) (failedhost.State, error) {
 	items, _, err := ClusterItems.Get(tx, cluster)
 	return slices.DeleteFunc(items, func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }), err
 }
@@ -44,12 +44,12 @@ func HasSuspects(tx store.Tx, run string) (bool, error) {
 }
 
 // Apply records an event of a repair for one cluster.
-func Apply(tx store.Tx, cluster string, e repair.Event) error {
-	return update(tx, cluster, func(s repair.State) repair.State { return repair.Apply(s, e) })
+func Apply(tx store.Tx, cluster string, e failedhost.Event) error {
+	return update(tx, cluster, func(s failedhost.State) failedhost.State { return failedhost.Apply(s, e) })
 }
 
 // ApplyEverywhere records an event for all clusters.
-func ApplyEverywhere(tx store.Tx, e repair.Event) error {
+func ApplyEverywhere(tx store.Tx, e failedhost.Event) error {
 	all, err := Suspects(tx)
 	for cluster := range all {
 		err = errors.Join(err, Apply(tx, cluster, e))
@@ -58,9 +58,9 @@ func ApplyEverywhere(tx store.Tx, e repair.Event) error {
 }
 
 // update replaces a cluster's items about suspect updates. It writes nothing if they stay the same.
-func update(tx store.Tx, cluster string, change func(repair.State) repair.State) error {
+func update(tx store.Tx, cluster string, change func(failedhost.State) failedhost.State) error {
 	all, _, err := ClusterItems.Get(tx, cluster)
-	before := repair.State(slices.DeleteFunc(slices.Clone(all), func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }))
+	before := failedhost.State(slices.DeleteFunc(slices.Clone(all), func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }))
 	after := change(slices.Clone(before))
 	if err != nil || reflect.DeepEqual(after, before) {
 		return err
@@ -74,7 +74,7 @@ func update(tx store.Tx, cluster string, change func(repair.State) repair.State)
 func ReviseSuspects(tx store.Tx, revise func(cluster string, item *machine.ClusterItem)) error {
 	all, err := Suspects(tx)
 	for cluster := range all {
-		err = errors.Join(err, update(tx, cluster, func(s repair.State) repair.State {
+		err = errors.Join(err, update(tx, cluster, func(s failedhost.State) failedhost.State {
 			for i := range s {
 				revise(cluster, &s[i])
 			}
@@ -105,7 +105,7 @@ func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current 
 			victim, unread := Get(tx, machine.Name{Cluster: cluster, Node: item.Victim})
 			err = errors.Join(err, unread)
 			mayBeOffered := !victim.Updates.At.IsZero() && victim.Updates.At.Before(item.Blame.WithdrawnAt)
-			item = repair.Only(item, func(version string) bool {
+			item = failedhost.Only(item, func(version string) bool {
 				return seen[version] || slices.Contains(onVictim, version) || mayBeOffered && slices.Contains(item.Blame.Withdrawn, version)
 			})
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/config"
-	"alsbot/internal/patch/ospatch"
+	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
@@ -17,7 +17,7 @@ func TestACrashNeitherLosesNorRepeatsAnAutomaticUndo(t *testing.T) {
 	sweep.Slow(t)
 	hasEnded := func(r runs.Run) bool { return r.State.Final() }
 	isSent := func(r runs.Run) bool {
-		return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return ospatch.IsUndoing(s.Step) && s.Sent })
+		return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return osupdates.IsUndoing(s.Step) && s.Sent })
 	}
 	for name, crash := range map[string]struct {
 		step string // step is "" for the patch itself.

@@ -1,0 +1,9 @@
+package alsrestore_test
+
+import (
+	"testing"
+
+	"alsbot/internal/ops/opstest"
+)
+
+func TestMain(m *testing.M) { opstest.Main(m) }

@@ -1,9 +1,0 @@
-package katorestore_test
-
-import (
-	"testing"
-
-	"alsbot/internal/ops/opstest"
-)
-
-func TestMain(m *testing.M) { opstest.Main(m) }

@@ -1,0 +1,120 @@
+package osupdates
+
+import (
+	"maps"
+	"time"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/changelog"
+	"alsbot/internal/model"
+	"alsbot/internal/patch/apt"
+	"alsbot/internal/patch/roll"
+)
+
+const family = "operating system"
+
+// readLimit leaves a read the time to refresh the package lists from a slow mirror.
+const readLimit = 5 * time.Minute
+
+var stepRead = model.StepID{Key: "os", Label: "read the updates"}
+
+// node is a node with what a script has printed there.
+type node struct {
+	apt.Reading
+	listedName string // This is the name in Cluster.Nodes: an IP address on ALS, and the host's name on plain hosts.
+
+	changelogs map[changelog.Span]changelog.Fixes // All nodes share this map.
+
+	fixes  machine.FixReading
+	clocks []machine.Fix // clocks has since when each fix has been waiting, the oldest first.
+	// hazards has what a restart or a reboot would run into. It is empty where nobody has looked.
+	hazards []baseline.Hazard
+}
+
+// name returns the node's name for messages.
+func (n node) name() string { return model.NodeName(n.listedName) }
+
+// chosen returns the nodes that a request is about, in the cluster's order.
+func chosen(r model.Request, c model.Cluster) ([]string, error) {
+	choice, err := roll.Choose(r, c)
+	return choice.Nodes, err
+}
+
+// probes returns the same read for some nodes. The reads run together, and a node that fails hinders no other.
+func probes(c model.Cluster, id model.StepID, names []string, argv []string) (steps []model.Step) {
+	for _, name := range names {
+		steps = append(steps, id.Probe(c.StepNode(name), argv).Tolerated().WithLimit(readLimit))
+	}
+	return steps
+}
+
+// readNodes reads the results of one step on some nodes. A node without a result has a problem.
+func readNodes(c model.Cluster, rs model.Results, id model.StepID, names []string) (nodes []node) {
+	results := resultsOf(rs, id)
+	for i, name := range names {
+		reading := apt.Read(results[c.StepNode(name)])
+		// The list of installed packages is most of a reading, so hosts that are alike share it.
+		if i > 0 && maps.Equal(reading.Installed, nodes[i-1].Installed) {
+			reading.Installed = nodes[i-1].Installed
+		}
+		nodes = append(nodes, node{Reading: reading, listedName: name}.withChangelogs(c))
+	}
+	return nodes
+}
+
+// resultsOf returns the last result of a step on each node, by the node as steps name it.
+func resultsOf(rs model.Results, id model.StepID) map[string]model.Result {
+	results := map[string]model.Result{}
+	for i := range rs {
+		if rs[i].Key == id.Key {
+			results[rs[i].Node] = rs[i]
+		}
+	}
+	return results
+}
+
+// namesOf returns the names of the nodes for which a condition holds.
+func namesOf(nodes []node, holds func(node) bool) (names []string) {
+	for _, n := range nodes {
+		if holds(n) {
+			names = append(names, n.name())
+		}
+	}
+	return names
+}
+
+func anyNode(node) bool { return true }
+
+// agree returns the verb for a subject that names one thing, or several.
+func agree(names []string, one, several string) string {
+	if len(names) == 1 {
+		return one
+	}
+	return several
+}
+
+// command returns a command for people to type, with the cluster, the --node and the --skip of a request.
+func command(r model.Request, c model.Cluster, words ...string) model.Typed {
+	if r.Has(model.FlagSkip) {
+		words = append(words, "--"+model.FlagSkip, r.Flag(model.FlagSkip))
+	}
+	return c.Command(r.WithNode(words...)...)
+}
+
+// groups collects the nodes for which the same is true, in the order in which each text has first come.
+type groups struct {
+	texts []string
+	nodes map[string][]string
+	below map[string][]string // below has further lines for some of the texts.
+}
+
+func (g *groups) add(text, node string) {
+	if g.nodes == nil {
+		g.nodes = map[string][]string{}
+	}
+	if g.nodes[text] == nil {
+		g.texts = append(g.texts, text)
+	}
+	g.nodes[text] = append(g.nodes[text], node)
+}

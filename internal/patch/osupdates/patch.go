@@ -1,0 +1,318 @@
+package osupdates
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/patch/apt"
+	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/roll"
+	"alsbot/internal/text/prose"
+)
+
+const (
+	patchName = "os patch"
+
+	flagAll      = "all"
+	flagNoReboot = "no-reboot"
+
+	downloadLimit = 2 * time.Hour
+)
+
+var (
+	stepCheck    = model.StepID{Key: "os-check", Label: "check the planned versions"}
+	stepDownload = model.StepID{Key: "os-download", Label: "download the packages"}
+	stepInstall  = model.StepID{Key: "os-install", Label: "install the packages"}
+	stepAfter    = model.StepID{Key: "os-after", Label: "read the updates again"}
+)
+
+// Patch is `os patch`. dpkg's list of each node proves success.
+var Patch = model.Both(patchOperation(model.NodeFlag(nodeHelp)), patchOperation(model.HostsFlags()))
+
+func patchOperation(nodeFlags []model.Flag) model.Operation {
+	return model.Operation{
+		Name: patchName, Family: family, Effect: model.FixedEffect(model.Restart), // Packages restart their services.
+		Survey: true, Overridable: true,
+		Summary: "install security updates node by node, and restart or reboot as needed",
+		Listing: model.Listing{Topic: model.TopicPatch, Rank: 64, Text: "install security updates"},
+		Detail: "alsbot updates one node at a time, or as many hosts as roll.max_unavailable allows, and stops at the first failure. " +
+			"Each node gets exactly the planned versions, or no update at all. " +
+			"Local config files are kept.\n" +
+			"With os.remove_old_kernels, a node that gets updates first loses the kernels that apt no longer needs, " +
+			"but never the running or the newest one. No other package is removed.\n" +
+			"A security update comes from a security source, or has a changelog that names a CVE.\n" +
+			"On plain hosts, alsbot then restarts the services that still run old code or old scripts, unless os.never_restart lists them. " +
+			"If a service can't be restarted safely, the host reboots. " +
+			"alsbot leaves out a restart or a reboot after which a service wouldn't start.\n" +
+			"A version with which a machine has failed is held back, unless you name its package. A CVE ID releases none. " +
+			"Plain hosts keep the old packages, and `os undo` puts those back. " +
+			"With os.on_failure: undo, alsbot does that by itself for a host that the run breaks.\n" +
+			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
+		Proof: "dpkg lists the planned versions as installed, each restarted service runs, each rebooted node has a new boot ID, " +
+			"and each node is healthy. A plain host has its services, containers, ports, firewall and mounts back.",
+		Example: "os patch @prod",
+		Asks:    "Install {what} on {target}",
+		Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackageOrCVE, Optional: true, Many: true,
+			Help: "update only these packages and their dependencies; with an ID such as CVE-2026-1234, those whose changelogs name it"}},
+		Flags: slices.Concat([]model.Flag{
+			{Name: flagAll, Help: "install all updates, not only the security updates"},
+			{Name: flagNoReboot, Help: "don't reboot; restart services, and report which nodes need a reboot"},
+			likeFlag,
+		}, model.TestedFlags, []model.Flag{untestableFlag}, nodeFlags),
+		Shows:               model.FixedShows("os status", "status"),
+		LeavesPartialChange: func(s model.Step) bool { return s.Key != stepDownload.Key },
+		Checks:              patchChecks,
+		Changelogs:          changelogNeeds,
+		Rechecks:            replan,
+		AlignPlan:           alignNarrowed,
+		Plan:                planPatch,
+		Judge:               judgePatch,
+	}
+}
+
+// work has the packages for each node of a roll. A node without packages is only there for its reboot or its restarts.
+type work map[string][]apt.Package
+
+// workOf returns the work of a plan.
+func workOf(p model.Plan) work {
+	w := work{}
+	// A node that is spared its reboot may have no step, and still belongs to the work.
+	if p.Roll != nil {
+		for _, name := range p.Roll.Spared {
+			w[name] = nil
+		}
+	}
+	for _, s := range p.Steps {
+		if s.Key == stepInstall.Key || s.Key == stepIdle.Key {
+			w[s.Turn.Node] = apt.PackagesOf(s.Argv)
+		}
+	}
+	return w
+}
+
+// boundWork returns the work that a run is bound to: that of its first plan with something to do. Approvers have seen those
+// versions, or a schedule has planned them, so a later plan only checks that they can still be installed.
+func boundWork(c model.Cluster) (w work, bound bool) {
+	if c.Planned == nil || len(c.Planned.Steps) == 0 {
+		return nil, false
+	}
+	w = workOf(*c.Planned)
+	for _, host := range c.HostChanges.All() {
+		delete(w, host)
+	}
+	return w, true
+}
+
+// nodes returns the nodes of the work, in the order of a roll.
+func (w work) nodes(c model.Cluster) []string {
+	return slices.DeleteFunc(roll.Order(c), func(name string) bool {
+		_, has := w[name]
+		return !has
+	})
+}
+
+// patchChecks returns the reads that planPatch needs. A first plan asks apt what it would install. A later plan only checks that
+// the planned versions can still be installed.
+func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
+	choice, err := roll.ChooseForWork(r, c)
+	if err != nil {
+		return nil, err
+	}
+	names := choice.Nodes
+	checks := slices.Concat(roll.Checks(c), roll.ForesightProbes(c, names), kernelProbes(c, names))
+	if w, bound := boundWork(c); bound {
+		for _, name := range w.nodes(c) {
+			checks = append(checks, probes(c, stepCheck, []string{name}, boundCheck(c, name, w[name]))...)
+		}
+		if lacksOldVersions(*c.Planned) {
+			checks = append(checks, readsOf(c, stepRead, w.nodes(c), apt.List)...)
+		}
+		return append(checks, architectureProbes(c, w)...), nil
+	}
+	if len(r.Args) > 0 && r.Has(flagAll) && c.Like == nil {
+		if named := nodesAmongArgs(r, c); len(named) == len(r.Args) {
+			return nil, model.Refuse(offerNodeFlag(r, c, named), "--all takes no packages, and %s", areNodes(c, named))
+		}
+		return nil, model.Refuse(model.Advise("Leave out --all, or the names."), "--all installs every update, so it takes no packages")
+	}
+	for _, name := range names {
+		checks = append(checks, planningRead(r, c, name, nil, nil, nil)...)
+	}
+	return checks, refuseCVEs(r, c)
+}
+
+// planningRead asks apt what it would install on a node. held has packages that stay as they are, besides those of os.exclude.
+// security has further versions that count as security updates. first is the result of the first such read, or nil.
+func planningRead(r model.Request, c model.Cluster, name string, held, security []string, first *node) []model.Step {
+	exclude := append(exclusionsOf(c, name), held...)
+	read := apt.ReadCommand(apt.PlanSecurity, exclude, security...)
+	switch {
+	case c.Like != nil:
+		read = apt.LikeCommand(*c.Like, exclude)
+	case c.Tested != nil && first == nil:
+		read = apt.ReadCommand(apt.PlanAll, exclude)
+	case len(r.Args) > 0 && first != nil:
+		read = apt.ReadCommand(apt.PlanNamed, exclude, first.packagesFor(r)...)
+	case len(r.Args) > 0:
+		read = apt.ReadCommand(apt.PlanNamed, exclude, r.Args...)
+	case r.Has(flagAll):
+		read = apt.ReadCommand(apt.PlanAll, exclude)
+	}
+	if c.Tested != nil && first != nil {
+		read = apt.OnlyTested(read, first.testedVersions(c.Tested))
+	}
+	return probes(c, stepRead, []string{name}, apt.WithNeverRestart(holdingBack(c, read), roll.NeverRestarted(c, name)))
+}
+
+// planPatch plans the downloads, and then the installation and reboot of one node after the other.
+func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Restart)
+	choice, err := roll.ChooseForWork(r, c)
+	if err != nil {
+		return p, err
+	}
+	w, bound := boundWork(c)
+	read, asked := stepRead, choice.Nodes
+	if bound {
+		read, asked = stepCheck, w.nodes(c)
+	}
+	nodes := readNodes(c, rs, read, asked)
+	old := planPurges(&p, c, rs, nodes)
+	choice, nodes = withoutUnfit(&p, c, rs, choice, nodes)
+	names := choice.Nodes
+	for _, name := range choice.LeftOut {
+		delete(w, name)
+	}
+	var restarts []string
+	var nothing string
+	keepsBrief := bound && !lacksOldVersions(*c.Planned) && len(c.HostChanges.All()) == 0
+	foreseen := roll.Foresee(c, rs)
+	if bound {
+		checkNodes(&p, r, c, nodes)
+		checkBound(&p, c, w, rs)
+		restarts = restartsOf(*c.Planned)
+		p.Updates = c.Planned.Updates
+		if lacksOldVersions(*c.Planned) {
+			p.Updates = completeUpdates(c, w, rs)
+		}
+		dropped := w.narrow(c, nodes)
+		if !dropped.isEmpty() || hasUpdatesForExcluded(p, choice) {
+			keepsBrief = false
+			restate(&p, c, w, old)
+		}
+		if err := dropped.note(&p, r, c); err != nil {
+			return p, err
+		}
+	} else {
+		nodes = withHazards(c, nodes, foreseen)
+		checkFresh(&p, r, c, nodes)
+		stopIfDown(&p, c, nodes)
+		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
+		restarts = dueForRestart(r, c, nodes)
+		w = freshWork(r, c, nodes, restarts)
+		if c.Undoable.Automatic {
+			stopAtOtherVersions(&p, c, w)
+		}
+		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes), undoFact(c, w), untestableFact(c, w))
+		untestedOf(r, c.Tested, nodes).Note(&p, c, installer(r, c))
+		noteHeldBack(&p, c, heldAsSuspect(r, c, nodes))
+		p.Updates = plannedUpdates(c, w, nodes)
+		nothing = explainCVEs(&p, r, c, nodes, w, rs)
+	}
+	if done := model.NewPlan(r, model.Restart); roll.EndIfCompleted(&done, c) {
+		done.OS = p.OS
+		done.Next = model.Offer("To see what waits now, type %s.", c.Command("os", "status"))
+		return done, nil
+	}
+	warnOfHazards(&p, r, c, foreseen, nodes, names, w)
+	if _, stopped := p.Stopped(); stopped {
+		return p, nil
+	}
+	addRoll(&p, r, c, rs, choice, w, old, restarts)
+	foreseen.StopIfInTheWay(&p)
+	if p.FactByKey(roll.FactOrder).Value == "" {
+		p.Steps = nil // A download is of no use to a host that gets no turn.
+		p.Updates = nil
+		p.Nothing = withSpared(cmp.Or(nothing, nothingToInstall(r, c, p, nodes)), c, p)
+		warnOfOldCode(&p, r, c, nodes)
+		return p, nil
+	}
+	p.Verify = append(readsOf(c, stepAfter, names, apt.Proof), moduleProbes(c, w)...)
+	p.Notes = p.DurationNote(c)
+	brief := patchBrief(r, c, p, w, expect(r, c, p, w, nodes, rs))
+	p.Brief = withChecks(withPurges(brief, c, p), foreseen.CheckLine(c, p))
+	if keepsBrief && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
+		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
+	}
+	return p, nil
+}
+
+// freshWork returns what apt would install on each node. It adds the nodes that only need a reboot, and those in restarts.
+func freshWork(r model.Request, c model.Cluster, nodes []node, restarts []string) work {
+	w := work{}
+	for _, n := range nodes {
+		mayReboot := !r.Has(flagNoReboot) && finishes(r, c, n) && len(n.rebootBlockers()) == 0
+		if len(n.Plan) > 0 || mayReboot && rebootHelps(c, n) || slices.Contains(restarts, n.listedName) {
+			w[n.listedName] = n.Plan
+		}
+	}
+	return w
+}
+
+// addRoll adds the steps. All downloads come before the roll, so that no node is touched unless every node has its packages.
+// restarts has the nodes that have services to restart even if they get no packages.
+func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, w work, old purges, restarts []string) {
+	var turns []roll.Turn
+	byNode := rs.ByNode()
+	kept := keepable(c, p.Updates)
+	for _, name := range w.nodes(c) {
+		limits := limitsOf(r, c, name, w[name])
+		if len(w[name]) == 0 && !slices.Contains(restarts, name) {
+			turns = append(turns, rebootTurn(c, byNode[c.StepNode(name)], name, apt.RebootNeedCommand(limits)))
+			continue
+		}
+		steps := []model.Step{idleStep(c, name)}
+		if len(w[name]) > 0 {
+			on := c.StepNode(name)
+			download := stepDownload.Step(on, apt.Keeping(old.downloadCommand(name, w[name]), kept[name])).WithLimit(downloadLimit)
+			download.Parallel = c.IsHosts()
+			p.Steps = append(p.Steps, download)
+			install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
+			// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
+			install.Finishes = true
+			install.Guard = turn.StopsTurn
+			steps = append(old.steps(c, name), install)
+		}
+		turns = append(turns, roll.Turn{Node: name, Steps: steps, Reboot: !r.Has(flagNoReboot),
+			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
+	}
+	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns, Compares: true, First: goingFirst(c, w)})
+	p.Steps = slices.DeleteFunc(p.Steps, func(s model.Step) bool { return s.Parallel && slices.Contains(p.Roll.LeftOut, s.Node) })
+}
+
+// nothingToInstall says why a request leads to no installation.
+func nothingToInstall(r model.Request, c model.Cluster, p model.Plan, nodes []node) string {
+	_, bound := boundWork(c)
+	switch omits := len(omit.Of(p)) > 0; {
+	case omits && bound:
+		return omit.NothingLeft
+	case omits:
+		return c.Tested.Nothing()
+	case slices.ContainsFunc(nodes, node.holdsBack), p.FactByKey(model.FactHeldBack).Value != "":
+		return nothingSafe
+	case len(p.Roll.SkippedAs(turn.Down))+len(p.Roll.SkippedAs(turn.LastOfRole)) > 0,
+		slices.ContainsFunc(p.Roll.LeftOut, func(host string) bool { return !slices.Contains(p.Roll.Skipped, host) }):
+		return "apt has none of these updates for the hosts that can have a turn"
+	case c.Like != nil: // With --like, only the versions of another run count.
+		return nothingLike(c, p.Facts)
+	case len(r.Args) > 0:
+		return "apt has no update for " + prose.UpToThree(r.Args)
+	case r.Has(flagAll):
+		return "apt has no updates to install"
+	}
+	return strings.TrimSuffix("apt has no security updates to install. "+unratedClause(nodes), ". ")
+}
