@@ -23,7 +23,10 @@ func (e *Engine) withLastUpdate(ctx context.Context, a reply.Ask, req model.Requ
 	lacksRun := osupdates.IsUndo(req) && len(req.Args) == 0
 	req.Cluster = cmp.Or(grammar.NamedCluster(a.Text), req.Cluster)
 	bare := model.Request{Operation: osupdates.Undo.Name, Cluster: req.Cluster}.Command()
-	if op, _ := e.all.Find(osupdates.Undo.Name); !lacksRun && !slices.Contains(refusal.Next.Commands, bare) || op.Name == "" || op.Definition != "" {
+	op, exists := e.all.Find(osupdates.Undo.Name)
+	isOwnCommand := exists && op.Definition == ""
+	needsRun := lacksRun || slices.Contains(refusal.Next.Commands, bare)
+	if !needsRun || !isOwnCommand {
 		return why
 	}
 	cluster, err := e.rights.ResolveCluster(ctx, a.By, req.Cluster, a.Origin.Channel)

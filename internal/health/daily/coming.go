@@ -77,7 +77,8 @@ func (d Report) skippedLines() (lines []model.Line) {
 			more += len(names[why])
 			continue
 		}
-		lines = append(lines, model.Line{Text: fmt.Sprintf("Won't start: %s (%s)", prose.FirstNames(names[why], len(names[why]), report.MaxNames, ", "), why)})
+		which := prose.FirstNames(names[why], len(names[why]), report.MaxNames, ", ")
+		lines = append(lines, model.Line{Text: fmt.Sprintf("Won't start: %s (%s)", which, why)})
 	}
 	if more > 0 {
 		lines = append(lines, model.Line{Text: fmt.Sprintf("The details have %d more that won't start.", more)})

@@ -3,7 +3,7 @@
 // Events go in, an action comes out, and text is made last:
 //
 //	s = failedhost.Apply(s, failedhost.Undone{…})    // failed.go, undone.go and release.go have the events
-//	way := s.Ways(cluster, isOut)["web1"]    // steps.go has the order of the steps
+//	way := s.Ways(cluster, isOut)["web1"]            // steps.go has the order of the steps
 //	action := failedhost.Next(way)
 //	advice := failedhost.Advice(way, model.Advice{})
 //

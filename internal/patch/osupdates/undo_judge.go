@@ -95,7 +95,8 @@ func whatWentBack(returned, removed []string) string {
 
 // Refusals returns what the plan of an undo has found in its way, by host.
 func Refusals(p model.Plan) map[string]failedhost.Attempt {
-	results := map[string]failedhost.Result{findingStuck: failedhost.Blocked, findingStays: failedhost.CannotGoBack, findingWider: failedhost.NeedsMore,
+	results := map[string]failedhost.Result{findingStuck: failedhost.Blocked, findingStays: failedhost.CannotGoBack,
+		findingWider:    failedhost.NeedsMore,
 		findingNeedless: failedhost.Needless, findingAllSpared: failedhost.AllSpared}
 	refused := map[string]failedhost.Attempt{}
 	for _, f := range p.Findings {
