@@ -5,11 +5,11 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/label"
 	"alsbot/bot/phrase"
+	"alsbot/internal/text/prose"
 )
 
 // These limits keep a message within what Slack accepts. Lengths are in code points.
@@ -248,7 +248,7 @@ func (c *card) fitLines(lines []string, room int, one, many string) []string {
 		n := utf8.RuneCountInString(l) + 1
 		room -= n
 		if room < roomForOmission && i > 0 {
-			return append(out, "… and "+english.Plural(len(lines)-i, one, many))
+			return append(out, "… and "+prose.CountAs(len(lines)-i, one, many))
 		}
 		if room < roomForOmission {
 			l = phrase.Shorten(l, max(n+room-roomForOmission, roomForOmission))

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/action"
@@ -81,12 +80,12 @@ func foldedTitle(rows []groupresult.Row) string {
 		}
 	}
 	if fine == len(rows) {
-		return "✅ " + english.Plural(fine, "cluster is fine", "clusters are fine")
+		return "✅ " + prose.CountAs(fine, "cluster is fine", "clusters are fine")
 	}
 	title := rowIcons[rows[0].State] + " " +
-		english.Plural(len(rows)-fine, "more needs attention or has no answer", "more need attention or have no answer")
+		prose.CountAs(len(rows)-fine, "more needs attention or has no answer", "more need attention or have no answer")
 	if fine > 0 {
-		title += ", and " + english.Plural(fine, "is fine", "are fine")
+		title += ", and " + prose.CountAs(fine, "is fine", "are fine")
 	}
 	return title
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/action"
@@ -264,7 +263,7 @@ func (c clusterHealth) waitingPatches() string {
 	case n.Waiting == 0:
 		return "No patches are waiting."
 	case len(names) == 0:
-		return english.Plural(n.Waiting, "patch is", "patches are") + " waiting."
+		return prose.CountAs(n.Waiting, "patch is", "patches are") + " waiting."
 	case n.Waiting > len(names):
 		return fmt.Sprintf("Waiting patches: %s and %d more.", strings.Join(names, ", "), n.Waiting-len(names))
 	}

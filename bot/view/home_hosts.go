@@ -3,8 +3,6 @@ package view
 import (
 	"fmt"
 
-	"github.com/dustin/go-humanize/english"
-
 	"alsbot/bot/phrase"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
@@ -33,7 +31,7 @@ func (c clusterHealth) hostLines(card *card) (lines [][]span) {
 		lines = append(lines, []span{card.text(fmt.Sprintf(moreHosts, prose.Count(others, "more host"), c.Name))})
 	}
 	if working > 0 {
-		lines = append(lines, []span{card.text(model.IconGood + " " + english.Plural(working, "host works", "hosts work"))})
+		lines = append(lines, []span{card.text(model.IconGood + " " + prose.CountAs(working, "host works", "hosts work"))})
 	}
 	return lines
 }

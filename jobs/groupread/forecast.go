@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/runs"
 	"alsbot/jobs/queue"
@@ -32,7 +33,7 @@ func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op
 		return answer{verdict: v}, nil
 	}
 	one.Request.Dry = false
-	v.Summary = sentence(impact.Question(one.Operation(), one.Request, c, plan)) + " " + p.conditions(one)
+	v.Summary = sentence(impact.Question(ops.OperationOn(c.Kind, req), one.Request, c, plan)) + " " + p.conditions(one)
 	v.Report = queue.DescribePlan(plan)
 	if found := plan.Warnings(); len(found) > 0 {
 		v.Summary += " Warning: " + sentence(found[0].Text)

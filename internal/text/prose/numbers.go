@@ -20,8 +20,11 @@ func ParseBytes(size string) int64 {
 }
 
 // Count writes a number with its noun: "1 patch", "2 patches".
-func Count(n int, noun string) string {
-	return fmt.Sprintf("%d %s", n, english.PluralWord(n, noun, ""))
+func Count(n int, noun string) string { return CountAs(n, noun, "") }
+
+// CountAs is Count for words whose plural follows no rule: "1 host works", "2 hosts work".
+func CountAs(n int, one, many string) string {
+	return fmt.Sprintf("%d %s", n, english.PluralWord(n, one, many))
 }
 
 // Duration writes a duration as people say it: 40 s, 4 min, 1 h 30 min.
