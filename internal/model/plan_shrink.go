@@ -36,11 +36,11 @@ func onSharedHosts(shown, now Plan) (Plan, Plan) {
 }
 
 // SubjectOfCheck returns the node that a health check is about, as steps name it.
-func (check Step) SubjectOfCheck() string {
-	if _, node, delegated := strings.Cut(check.Key, turn.ForNode); delegated {
+func (s Step) SubjectOfCheck() string {
+	if _, node, delegated := strings.Cut(s.Key, turn.ForNode); delegated {
 		return node
 	}
-	return check.Node
+	return s.Node
 }
 
 // withoutHosts returns a plan without the steps for some hosts, and without all that depends on which hosts have turns.
