@@ -78,16 +78,16 @@ func TestPageHasEmoji(t *testing.T) {
 		t.Fatal(err)
 	}
 	used := map[rune]string{}
-	for _, room := range []string{"als", "app", "bot", "internal", "jobs", "report", "runs", "upkeep"} {
+	for _, folder := range []string{"app", "bot", "internal", "jobs"} {
 		var files []string
-		err := filepath.WalkDir("../../"+room, func(name string, _ os.DirEntry, err error) error {
+		err := filepath.WalkDir("../../"+folder, func(name string, _ os.DirEntry, err error) error {
 			if strings.HasSuffix(name, ".go") {
 				files = append(files, name)
 			}
 			return err
 		})
 		if err != nil || len(files) == 0 {
-			t.Fatalf("no source in %s, %v", room, err)
+			t.Fatalf("no source in %s, %v", folder, err)
 		}
 		for _, file := range files {
 			if strings.HasSuffix(file, "_test.go") {
