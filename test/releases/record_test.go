@@ -96,20 +96,18 @@ func (f facts) sorted() []byte { return []byte(strings.Join(slices.Sorted(maps.K
 // printsConfig is a program that prints a config as the package config beside it understands it.
 const printsConfig = `package main
 
-import ("fmt"; "os"; "alsbot/config")
+import ("fmt"; "os"; "alsbot/internal/config")
 
 func main() {
 	cfg, err := config.LoadWithoutSecrets(os.Args[1], nil)
 	if err != nil {
 		panic(err)
 	}
-	if printer, ok := any(cfg).(interface{ Masked() (string, error) }); ok { // the first release can't print its config
-		text, err := printer.Masked()
-		if err != nil {
-			panic(err)
-		}
-		fmt.Print(text)
+	text, err := cfg.Masked()
+	if err != nil {
+		panic(err)
 	}
+	fmt.Print(text)
 }
 `
 

@@ -179,7 +179,7 @@ func (h *testbed) judge(id string, noted, dead bool) (bool, int, error) {
 
 // The shipped program can't be told to die.
 func TestReleaseHasNoCrashPoints(t *testing.T) {
-	marks := []string{"ALSBOT_CRASH", crashpoint.BeforeCommit, crashpoint.AfterReply, "alsbot/crashpoint.Point"}
+	marks := []string{"ALSBOT_CRASH", crashpoint.BeforeCommit, crashpoint.AfterReply, "alsbot/store/crashpoint.Point"}
 	shipped, err := os.ReadFile(buildBot(t))
 	must(t, err)
 	crashing, err := os.ReadFile(buildCrashing(t))
