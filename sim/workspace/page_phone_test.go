@@ -90,7 +90,8 @@ func TestPageHasEmoji(t *testing.T) {
 			t.Fatalf("no source in %s, %v", folder, err)
 		}
 		for _, file := range files {
-			if strings.HasSuffix(file, "_test.go") {
+			isOfTests := strings.HasSuffix(file, "_test.go") || strings.HasSuffix(filepath.Dir(file), "test")
+			if isOfTests {
 				continue
 			}
 			text, err := os.ReadFile(file)
