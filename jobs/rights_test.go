@@ -93,7 +93,8 @@ func TestAnOwnApprovalIsFoundBeforeTheStart(t *testing.T) {
 	h := enginetest.New(t, func(c *config.Config) {
 		c.Approval.Quorum, c.Admin.Users = 2, map[string]string{"mallory": "U0ANN"}
 	})
-	ans, err := h.Engine.Ask(t.Context(), reply.Ask{Key: "local/1", By: runs.Principal{Source: runs.FromLocal, ID: "mallory"}, Text: "restart router @prod"})
+	ans, err := h.Engine.Ask(t.Context(), reply.Ask{Key: "local/1", By: runs.Principal{Source: runs.FromLocal, ID: "mallory"},
+		Text: "restart router @prod"})
 	if err != nil || ans.Run == "" {
 		t.Fatalf("%+v, %v", ans, err)
 	}

@@ -129,7 +129,8 @@ func TestReportIsForOneOperator(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) { c.Admin.Users = map[string]string{"annie": "U0ANN"} })
 	local := func(user string) reply.Answer {
-		ans, err := h.Engine.Ask(t.Context(), reply.Ask{Key: "local/" + user, By: runs.Principal{Source: runs.FromLocal, ID: user}, Text: "report @prod"})
+		ans, err := h.Engine.Ask(t.Context(), reply.Ask{Key: "local/" + user, By: runs.Principal{Source: runs.FromLocal, ID: user},
+			Text: "report @prod"})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -79,7 +79,8 @@ func TestBackupsPrune(t *testing.T) {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
 				dir := t.TempDir()
-				c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
+				c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Yesterday),
+					opstest.WriteArchive(t, dir, "last", opstest.Today))
 				old, last := c.History.Archives[0].Path, c.History.Archives[1].Path
 				plan, v := between(t, shell, c, "backups prune", func() {
 					if tt.change != nil {
@@ -107,7 +108,8 @@ func TestBackupsPrune(t *testing.T) {
 // Who overwrites each new archive after its night keeps the newest one as it was.
 func TestBackupsPruneReadsTheOneBeforeToo(t *testing.T) {
 	dir := t.TempDir()
-	c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Today.AddDate(0, 0, -2)), opstest.WriteArchive(t, dir, "before", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
+	c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Today.AddDate(0, 0, -2)),
+		opstest.WriteArchive(t, dir, "before", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
 	c.Keep = backups.Keep{Last: 2}
 	garble(t, c.History.Archives[1].Path)
 	_, v := perform(t, []string{"/bin/sh"}, c, "backups prune")
@@ -170,7 +172,8 @@ func TestBackupsPruneUnmounted(t *testing.T) {
 			t.Parallel()
 			dir := filepath.Join(t.TempDir(), "nas")
 			opstest.Must(t, os.Mkdir(dir, 0o700))
-			c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
+			c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Yesterday),
+				opstest.WriteArchive(t, dir, "last", opstest.Today))
 			_, v := between(t, shell, c, "backups prune", func() {
 				opstest.Must(t, os.Rename(dir, dir+".away"))
 				opstest.Must(t, os.Mkdir(dir, 0o700))
@@ -216,7 +219,8 @@ func TestBackupsPruneElsewhere(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir, other, link := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "link")
-			c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, other, "old", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
+			c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, other, "old", opstest.Yesterday),
+				opstest.WriteArchive(t, dir, "last", opstest.Today))
 			if plan, _ := perform(t, shell, c, "backups prune"); plan.Nothing == "" || len(plan.Steps) > 0 {
 				t.Errorf("it removes: %+v", plan.Steps)
 			}
@@ -243,7 +247,8 @@ func TestBackupsPruneElsewhere(t *testing.T) {
 // replace those of other nodes.
 func TestBackupsPruneUnknown(t *testing.T) {
 	dir := t.TempDir()
-	c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Yesterday), opstest.WriteArchive(t, dir, "last", opstest.Today))
+	c := opstest.ClusterWithBackups(dir, opstest.WriteArchive(t, dir, "old", opstest.Yesterday),
+		opstest.WriteArchive(t, dir, "last", opstest.Today))
 	c.History.Archives[1].Node = "10.0.0.12"
 	op, _ := ops.Operations.Find("backups prune")
 	steps, err := op.Checks(model.Request{Operation: "backups prune"}, c)

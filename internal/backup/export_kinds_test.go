@@ -294,7 +294,8 @@ func TestExportSuspectBySaying(t *testing.T) {
 			c := opstest.Cluster()
 			checks, err := op.Checks(req, c)
 			opstest.Must(t, err)
-			plan, err := op.Plan(req, c, model.Results{opstest.RunScript(t, []string{"sh"}, checks[0]), {Key: "ssh", Node: "10.0.0.11", Output: []byte("bad=\n")}})
+			plan, err := op.Plan(req, c, model.Results{opstest.RunScript(t, []string{"sh"}, checks[0]),
+				{Key: "ssh", Node: "10.0.0.11", Output: []byte("bad=\n")}})
 			opstest.Must(t, err)
 			var rs model.Results
 			bad := false

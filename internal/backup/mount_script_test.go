@@ -150,7 +150,8 @@ func TestArchiveOnAFilesystemThatIsNotMounted(t *testing.T) {
 	for name, shell := range opstest.Shells(t) {
 		dir := t.TempDir()
 		file := filepath.Join(t.TempDir(), "mounts")
-		opstest.Must(t, os.WriteFile(file, []byte("/dev/vda1 / ext4 rw 0 0\nsystemd-1 "+dir+" autofs rw 0 0\n"), 0o600)) // would mount it, but can't
+		opstest.Must(t, os.WriteFile(file, []byte("/dev/vda1 / ext4 rw 0 0\nsystemd-1 "+dir+" autofs rw 0 0\n"),
+			0o600)) // would mount it, but can't
 		a := opstest.WriteArchive(t, dir, "one", opstest.Yesterday)
 		opstest.Must(t, os.Remove(a.Path))
 		a.Mount = &backups.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}
@@ -235,7 +236,8 @@ func TestSuspectArchivesReplaceNoOther(t *testing.T) {
 // isn't there: what counts is where it is.
 func TestAMoveThatWorkedAndFailed(t *testing.T) {
 	bin := t.TempDir()
-	opstest.Must(t, os.WriteFile(filepath.Join(bin, "mv"), []byte("#!/bin/sh\nPATH=/usr/bin:/bin mv \"$@\"\necho 'mv: cannot move: No such file or directory' >&2\nexit 1\n"), 0o700))
+	opstest.Must(t, os.WriteFile(filepath.Join(bin, "mv"),
+		[]byte("#!/bin/sh\nPATH=/usr/bin:/bin mv \"$@\"\necho 'mv: cannot move: No such file or directory' >&2\nexit 1\n"), 0o700))
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 	for _, shell := range opstest.Shells(t) {
 		dir := t.TempDir()

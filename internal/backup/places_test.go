@@ -199,7 +199,8 @@ func TestWhatReplacesADamagedBackup(t *testing.T) {
 	} {
 		a := opstest.ArchiveWithCopies("abc", opstest.Today)
 		change(&a)
-		_, v := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas", a), "backups verify abc", opstest.Outputs{"archive-again": opstest.Success("state=missing")})
+		_, v := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas", a), "backups verify abc",
+			opstest.Outputs{"archive-again": opstest.Success("state=missing")})
 		if !strings.Contains(v.Next.Text, want) {
 			t.Errorf("want %q: %s %q", want, v.Summary, v.Next.Text)
 		}

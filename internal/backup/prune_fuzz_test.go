@@ -23,7 +23,8 @@ func FuzzBackupsPrune(f *testing.F) {
 	f.Add([]byte("\x1b[31mdir=/\x00mnt/nas\nf0=\n"), []byte(strings.Repeat("f0=removed", 100)))
 	f.Fuzz(func(t *testing.T, looked, said []byte) {
 		night := time.Date(2026, 11, 20, 3, 0, 0, 0, time.UTC)
-		c := opstest.ClusterWithBackups("/mnt/nas", opstest.ArchiveTakenAt(night), opstest.ArchiveTakenAt(night.AddDate(0, 0, 1)), opstest.ArchiveTakenAt(night.AddDate(0, 0, 2)))
+		c := opstest.ClusterWithBackups("/mnt/nas", opstest.ArchiveTakenAt(night), opstest.ArchiveTakenAt(night.AddDate(0, 0, 1)),
+			opstest.ArchiveTakenAt(night.AddDate(0, 0, 2)))
 		op, _ := ops.Operations.Find("backups prune")
 		req := model.Request{Operation: "backups prune"}
 		steps, err := op.Checks(req, c)

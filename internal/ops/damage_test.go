@@ -72,8 +72,10 @@ func looksToDamage() []look {
 		{"patch status", "patches", opstest.NoPatches, nil, ""}, {"patch status", "patches", opstest.AllPatchesInstalled, nil, ""},
 		{"maintenance status", "maintenance", "true\n", nil, ""}, {"maintenance status", "maintenance", "false\n", nil, ""},
 		{"maintenance status", "maintenance", "--- ! 'false'\n...\n", nil, ""},
-		{"upgrade status", "upgrade-progress", progress, opstest.Outputs{"nodes": opstest.Success("10.0.0.10 base\n10.0.0.11 base\n10.0.0.12 base\n")}, ""},
-		{"upgrade status", "upgrade-progress", "10.0.0.12  complete  3.4.1 -> 3.4.2\n10.0.0.11  complete\n", opstest.Outputs{"nodes": opstest.Success("10.0.0.11 base\n10.0.0.12 base\n")}, ""},
+		{"upgrade status", "upgrade-progress", progress,
+			opstest.Outputs{"nodes": opstest.Success("10.0.0.10 base\n10.0.0.11 base\n10.0.0.12 base\n")}, ""},
+		{"upgrade status", "upgrade-progress", "10.0.0.12  complete  3.4.1 -> 3.4.2\n10.0.0.11  complete\n",
+			opstest.Outputs{"nodes": opstest.Success("10.0.0.11 base\n10.0.0.12 base\n")}, ""},
 		{"upgrade status", "upgrade-progress", "No upgrade is in progress.\n", nil, ""},
 		{"inspect", "kato:inspect", "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n", nil, ""},
 		{"inspect", "kato:inspect", "system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n", nil, ""},
@@ -155,12 +157,16 @@ func TestDamagedProofProvesNothing(t *testing.T) {
 		blind               string
 	}{
 		{"patch install dea-memory", "core$ kato patch status", opstest.TwoPatches, nil, opstest.Kato{opstest.PatchesJSONCommand: {Output: where}, opstest.HistoryCommand: ended("kato patch install dea-memory")}, ""},
-		{"patch install dea-memory", "core$ kato status", down, nil, opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: ended("kato patch install dea-memory")}), ""},
-		{"patch revert dea-memory", "core$ kato patch status", opstest.AllPatchesInstalled, opstest.PatchedKato(), opstest.Kato{opstest.HistoryCommand: ended("kato patch revert dea-memory")}, ""},
+		{"patch install dea-memory", "core$ kato status", down, nil,
+			opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: ended("kato patch install dea-memory")}), ""},
+		{"patch revert dea-memory", "core$ kato patch status", opstest.AllPatchesInstalled, opstest.PatchedKato(),
+			opstest.Kato{opstest.HistoryCommand: ended("kato patch revert dea-memory")}, ""},
 		{"patch reset", "core$ kato patch status", opstest.AllPatchesInstalled, opstest.PatchedKato(), nil, ""},
-		{"restart dea --node 10.0.0.12", "core$ kato status", down, nil, opstest.Kato{opstest.HistoryCommand: ended("kato restart dea --node 10.0.0.12")}, ""},
+		{"restart dea --node 10.0.0.12", "core$ kato status", down, nil,
+			opstest.Kato{opstest.HistoryCommand: ended("kato restart dea --node 10.0.0.12")}, ""},
 		{"restart dea --node 10.0.0.12", opstest.HistoryCommand, opstest.HistoryBefore + "\n", nil, nil, ""},
-		{"restart dea --node 10.0.0.12", opstest.HistoryCommand, opstest.HistoryAfter("kato restart dea --node 10.0.0.12", "failed") + "\n", nil, nil, ""},
+		{"restart dea --node 10.0.0.12", opstest.HistoryCommand, opstest.HistoryAfter("kato restart dea --node 10.0.0.12", "failed") + "\n",
+			nil, nil, ""},
 		{"stop dea --node 10.0.0.12", "core$ kato status", opstest.AllRunning, nil, nil, ""},
 	} {
 		b := before.With(tt.before)

@@ -91,7 +91,8 @@ func scriptedChanges(t *testing.T, b *opstest.Simulation) []change {
 	}
 	return []change{
 		{text: "quota enable " + b.Nodes.Path(dea, "/mnt/containers") + " --node " + dea, fault: scripted, effect: quotaAt("/mnt/containers")},
-		{text: "storage prepare " + b.Nodes.Path(dea, "/mnt/data") + " --device /dev/vdf --node " + dea, fault: scripted, effect: quotaAt("/mnt/data")},
+		{text: "storage prepare " + b.Nodes.Path(dea, "/mnt/data") + " --device /dev/vdf --node " + dea, fault: scripted,
+			effect: quotaAt("/mnt/data")},
 		{text: "ssh setup", fault: scripted, effect: accepted, prepare: func(t *testing.T, b *opstest.Simulation) {
 			opstest.Must(t, b.Nodes.Update(func(s *node.State) { s.Nodes[b.Nodes.Core].Trust = false }))
 			b.MustSucceed(t, "ssh setup", "the core has a key")

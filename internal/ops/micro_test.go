@@ -19,7 +19,8 @@ func TestMicroCloud(t *testing.T) {
 		t.Errorf("micro %v, core %s", c.Micro(), c.CoreIP())
 	}
 	status := "Node 127.0.0.1\n  base RUNNING\n  controller RUNNING\n  dea RUNNING\n  filesystem RUNNING\n  mysql RUNNING\n  primary RUNNING\n  router RUNNING\n"
-	k := opstest.Kato{opstest.PatchesJSONCommand: {Output: "[]"}, "core$ kato status": {Output: status}, "core$ kato patch status": {Output: katotest.PatchesC}, opstest.HistoryCommand: {Output: opstest.HistoryBefore}}
+	k := opstest.Kato{opstest.PatchesJSONCommand: {Output: "[]"}, "core$ kato status": {Output: status},
+		"core$ kato patch status": {Output: katotest.PatchesC}, opstest.HistoryCommand: {Output: opstest.HistoryBefore}}
 	for text, want := range map[string]string{
 		"restart dea":                    "core$ kato restart dea\n",
 		"restart dea --node 127.0.0.1":   "core$ kato restart dea\n",

@@ -18,11 +18,15 @@ func TestNothingSaysWhy(t *testing.T) {
 	const get = "core$ kato config get cloud_controller_ng maintenance_mode"
 	mode := func(on string) opstest.Kato { return opstest.Kato{get: {Output: on + "\n"}} }
 	stopped := opstest.Kato{"core$ kato status": {Output: strings.ReplaceAll(opstest.AllRunning, "dea RUNNING", "dea STOPPED")}}
-	partly := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.PatchMissingOnOneDEA}, "core$ kato patch status --all": {Output: opstest.PatchMissingOnOneDEA}})
-	byRole := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.TwoPatchesWithoutNodes}, "core$ kato patch status --all": {Output: opstest.TwoPatchesWithoutNodes}})
-	none := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.NoPatches}, "core$ kato patch status --all": {Output: opstest.NoPatches}})
+	partly := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.PatchMissingOnOneDEA},
+		"core$ kato patch status --all": {Output: opstest.PatchMissingOnOneDEA}})
+	byRole := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.TwoPatchesWithoutNodes},
+		"core$ kato patch status --all": {Output: opstest.TwoPatchesWithoutNodes}})
+	none := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.NoPatches},
+		"core$ kato patch status --all": {Output: opstest.NoPatches}})
 	forNone := strings.Replace(opstest.AllPatchesInstalled, "10.0.0.12, 10.0.0.13", "none", 1)
-	nowhere := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: forNone}, "core$ kato patch status --all": {Output: forNone}})
+	nowhere := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: forNone},
+		"core$ kato patch status --all": {Output: forNone}})
 	for _, tt := range []struct {
 		text   string
 		c      model.Cluster
@@ -34,18 +38,26 @@ func TestNothingSaysWhy(t *testing.T) {
 		{"maintenance on", opstest.Cluster(), mode("true"), "nothing: maintenance mode is on already"},
 		{"maintenance off", opstest.Cluster(), mode("false"), "nothing: maintenance mode is off already"},
 		{"patch install", opstest.Cluster(), opstest.PatchedKato(), "nothing: no patch is missing"},
-		{"patch install --node 10.0.0.11", opstest.Cluster(), opstest.UnpatchedKato(), "nothing: no patch is missing on 10.0.0.11; on other nodes 2 patches are: dea-memory, router-fix"},
+		{"patch install --node 10.0.0.11", opstest.Cluster(), opstest.UnpatchedKato(),
+			"nothing: no patch is missing on 10.0.0.11; on other nodes 2 patches are: dea-memory, router-fix"},
 		{"patch install dea-memory", opstest.Cluster(), opstest.PatchedKato(), "nothing: dea-memory is installed already"},
-		{"patch install dea-memory", opstest.Cluster(), nowhere, "nothing: kato lists dea-memory for no node, although some have its roles (dea)"},
-		{"patch install dea-memory --only-this-node", opstest.Cluster(), opstest.UnpatchedKato(), "nothing: dea-memory is not meant for 10.0.0.10, which has none of its roles (dea); it is missing on 10.0.0.12, 10.0.0.13"},
-		{"patch install dea-memory --node 10.0.0.12", opstest.Cluster(), partly, "nothing: dea-memory is installed on 10.0.0.12 already; it is missing on 10.0.0.13"},
-		{"patch install dea-memory --node 10.0.0.12", opstest.Cluster(), opstest.PatchedKato(), "nothing: dea-memory is installed on 10.0.0.12 already"},
-		{"patch install dea-memory --node 10.0.0.11", opstest.Cluster(), opstest.PatchedKato(), "nothing: dea-memory is not meant for 10.0.0.11, which has none of its roles (dea); it is missing nowhere"},
+		{"patch install dea-memory", opstest.Cluster(), nowhere,
+			"nothing: kato lists dea-memory for no node, although some have its roles (dea)"},
+		{"patch install dea-memory --only-this-node", opstest.Cluster(), opstest.UnpatchedKato(),
+			"nothing: dea-memory is not meant for 10.0.0.10, which has none of its roles (dea); it is missing on 10.0.0.12, 10.0.0.13"},
+		{"patch install dea-memory --node 10.0.0.12", opstest.Cluster(), partly,
+			"nothing: dea-memory is installed on 10.0.0.12 already; it is missing on 10.0.0.13"},
+		{"patch install dea-memory --node 10.0.0.12", opstest.Cluster(), opstest.PatchedKato(),
+			"nothing: dea-memory is installed on 10.0.0.12 already"},
+		{"patch install dea-memory --node 10.0.0.11", opstest.Cluster(), opstest.PatchedKato(),
+			"nothing: dea-memory is not meant for 10.0.0.11, which has none of its roles (dea); it is missing nowhere"},
 		{"patch install dea-memory --only-this-node", c10, byRole, "nothing: dea-memory is not meant for 10.0.0.10, which has none of its roles (dea); kato does not tell on which nodes it is missing"},
 		{"patch revert", opstest.Cluster(), none, "nothing: no patch is installed"},
-		{"patch revert --node 10.0.0.13", opstest.Cluster(), partly, "nothing: no patch is installed on 10.0.0.13; on other nodes 1 patch is: dea-memory"},
+		{"patch revert --node 10.0.0.13", opstest.Cluster(), partly,
+			"nothing: no patch is installed on 10.0.0.13; on other nodes 1 patch is: dea-memory"},
 		{"patch revert router-fix", opstest.Cluster(), opstest.UnpatchedKato(), "nothing: router-fix is not installed"},
-		{"patch revert dea-memory --node 10.0.0.13", opstest.Cluster(), partly, "nothing: dea-memory is not installed on 10.0.0.13; it is installed on 10.0.0.12"},
+		{"patch revert dea-memory --node 10.0.0.13", opstest.Cluster(), partly,
+			"nothing: dea-memory is not installed on 10.0.0.13; it is installed on 10.0.0.12"},
 		{"patch reset", opstest.Cluster(), none, "nothing: kato has no patch on record as installed"},
 		{"patch reset --node 10.0.0.13", opstest.Cluster(), partly, "nothing: kato has no patch on record as installed on 10.0.0.13"},
 

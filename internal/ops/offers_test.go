@@ -30,7 +30,8 @@ func TestOffers(t *testing.T) {
 		}
 		before["core$ kato status"], after["core$ kato status"] = opstest.Reply{Output: all}, opstest.Reply{Output: all}
 		before["core$ kato patch status"] = opstest.Reply{Output: strings.Replace(opstest.TwoPatches, "10.0.0.12, 10.0.0.13", where, 1)}
-		after[opstest.PatchesJSONCommand] = opstest.Reply{Output: strings.Replace(opstest.PatchesInstalledJSON, `"10.0.0.12","10.0.0.13"`, `"`+strings.ReplaceAll(where, ", ", `","`)+`"`, 1)}
+		after[opstest.PatchesJSONCommand] = opstest.Reply{Output: strings.Replace(opstest.PatchesInstalledJSON, `"10.0.0.12","10.0.0.13"`,
+			`"`+strings.ReplaceAll(where, ", ", `","`)+`"`, 1)}
 		return before, after
 	}
 	three := cluster("10.0.0.12", "10.0.0.13", "10.0.0.14")

@@ -16,7 +16,8 @@ func profiles(t *testing.T) []string {
 	if !sweep.Full(t) {
 		return []string{node.ALS13, node.ALS13 + opstest.ForeignStyle}
 	}
-	others := []string{node.ALS10, node.ALS11, node.ALS10 + opstest.ForeignStyle, node.ALS11 + opstest.ForeignStyle, node.ALS13 + opstest.ForeignStyle}
+	others := []string{node.ALS10, node.ALS11, node.ALS10 + opstest.ForeignStyle, node.ALS11 + opstest.ForeignStyle,
+		node.ALS13 + opstest.ForeignStyle}
 	return append([]string{node.ALS13}, sweep.Sample(t, sweep.Size{Full: 1}, others)...)
 }
 

@@ -31,12 +31,14 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 	opstest.Must(t, b.Nodes.AddDevice(ip, "/dev/vdf", node.Device{Size: 1 << 40}))
 	filesystem, to := b.Nodes.Path(ip, "/mnt/containers")+" --node "+ip, b.Nodes.Path(ip, "/mnt/ebs/there")+" --node "+ip
 	made := b.MustSucceed(t, "export cluster", "is good").Archives[0]
-	a := backups.Archive{Run: "a1", Operation: "export cluster", Cluster: "sim", Node: "10.0.0.11", Path: made.Path, Size: made.Size, SHA256: made.SHA256, Verdict: "verified", At: b.Cluster.Asked.Add(-72 * time.Hour)}
+	a := backups.Archive{Run: "a1", Operation: "export cluster", Cluster: "sim", Node: "10.0.0.11", Path: made.Path, Size: made.Size,
+		SHA256: made.SHA256, Verdict: "verified", At: b.Cluster.Asked.Add(-72 * time.Hour)}
 	newer := a
 	newer.Run, newer.At = "a2", b.Cluster.Asked.Add(-time.Hour)
 	b.Cluster.History.Archives, b.Cluster.History.Backup = []backups.Archive{newer, a}, &newer
 	b.Cluster.Keep, b.Cluster.CopyTo = backups.Keep{Daily: 1}, []model.Host{{Dir: t.TempDir(), Free: 1 << 40}}
-	b.Cluster.Agent = model.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg", Start: "true", Process: "nrsysmond"}
+	b.Cluster.Agent = model.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg",
+		Start: "true", Process: "nrsysmond"}
 	exempt := map[string]bool{
 		"monitor nagios": true, "backups": true, // no steps; a table of what became of which
 		"maintenance off": true, "relocate services": true, "relocate droplets": true, "backups rehearse": true, // as their twins
@@ -53,7 +55,8 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		"maintenance status", "maintenance on", "stop router", "restart router",
 		"status", "nodes", "roles", "processes", "version", "info", "inspect", "uptime", "history",
 		"quota status " + filesystem, "quota enable " + filesystem, "relocate containers " + to,
-		"monitor status", "monitor newrelic install", "report", "logs", "storage prepare " + b.Nodes.Path(ip, "/mnt/data") + " --device /dev/vdf --node " + ip,
+		"monitor status", "monitor newrelic install", "report", "logs",
+		"storage prepare " + b.Nodes.Path(ip, "/mnt/data") + " --device /dev/vdf --node " + ip,
 		"role add router --node " + ip, "role remove dea --node " + ip, "os reboot --all", "start dea", "ssh setup",
 	}
 	for _, text := range append(examplesOfTheRest(t, texts, exempt), texts...) {

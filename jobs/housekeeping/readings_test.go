@@ -21,7 +21,8 @@ func TestAReadingIsToldOnce(t *testing.T) {
 	b := v.Export("export cluster")
 	verify := func(key, channel string, state runs.State) {
 		t.Helper()
-		ans, err := v.Engine.Ask(t.Context(), reply.Ask{Key: key, By: enginetest.Slack("U0DAN"), Text: "backups verify " + b.Run + " @prod", Origin: runs.Origin{Channel: channel}})
+		ans, err := v.Engine.Ask(t.Context(), reply.Ask{Key: key, By: enginetest.Slack("U0DAN"), Text: "backups verify " + b.Run + " @prod",
+			Origin: runs.Origin{Channel: channel}})
 		if err != nil {
 			t.Fatal(err)
 		}

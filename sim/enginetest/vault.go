@@ -60,7 +60,8 @@ func (v *Vault) Export(command string) runs.Backup {
 func (v *Vault) Nightly(command string) runs.Backup {
 	v.T.Helper()
 	v.nights++
-	ans, err := v.Engine.Ask(v.T.Context(), reply.Ask{Key: fmt.Sprint("nightly ", v.nights), By: runs.Principal{Source: runs.FromSchedule, ID: "nightly"}, Text: command + " @prod"})
+	ans, err := v.Engine.Ask(v.T.Context(), reply.Ask{Key: fmt.Sprint("nightly ", v.nights),
+		By: runs.Principal{Source: runs.FromSchedule, ID: "nightly"}, Text: command + " @prod"})
 	if err != nil || ans.Run == "" {
 		v.T.Fatalf("%+v, %v", ans, err)
 	}

@@ -34,10 +34,11 @@ var readers = map[string][]string{
 	"test/simulated/promotion": {"README.md"},
 	"test/simulated/smallteam": {"README.md"},
 	"test/suites":              {"*"},
-	"test/system/databases":    {"docs/large-trees.md", "docs/reference/containers.md", "docs/reference/host-backups.md", "docs/reference/restores.md"},
-	"test/system/faults":       {"bot/inbox", "executor", "internal/config", "internal/ops/grammar"}, // F32 runs their fuzz tests.
-	"test/system/guide":        {"README.md", "docs/*.md", "docs/reference/by-hand.md"},
-	"test/system/vm":           {"docs/cluster.md"}, // The package's config comes from that page.
+	"test/system/databases": {"docs/large-trees.md", "docs/reference/containers.md", "docs/reference/host-backups.md",
+		"docs/reference/restores.md"},
+	"test/system/faults": {"bot/inbox", "executor", "internal/config", "internal/ops/grammar"}, // F32 runs their fuzz tests.
+	"test/system/guide":  {"README.md", "docs/*.md", "docs/reference/by-hand.md"},
+	"test/system/vm":     {"docs/cluster.md"}, // The package's config comes from that page.
 }
 
 // inputsOf returns a function that reports whether a file can change the result of a job.

@@ -168,8 +168,9 @@ func TestImportOfAKnownArchive(t *testing.T) {
 		c.History.Archives = append(c.History.Archives, backups.Archive{Run: "run" + strconv.Itoa(i), Operation: "export cluster", Cluster: "prod", Node: "10.0.0.1" + strconv.Itoa(i+1), Path: "/mnt/nas/b.tgz", SHA256: of, Verdict: "verified", At: c.Asked})
 	}
 	read := opstest.Success("size=1000\nfiles=12\ntar=0\nholds=mysql\nsha256=" + sum + "\nunpacked=40000\nstate=read\n")
-	plan, _ := opstest.RunWithOutputs(t, c, "import cluster /mnt/nas/b.tgz --no-backup", importable(read).With(opstest.Outputs{"same-archive": opstest.Success(""),
-		"import": opstest.Success("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": opstest.Success(opstest.AllRunning), "history-after": opstest.Success(opstest.HistoryAfterImport("succeeded"))}))
+	plan, _ := opstest.RunWithOutputs(t, c, "import cluster /mnt/nas/b.tgz --no-backup",
+		importable(read).With(opstest.Outputs{"same-archive": opstest.Success(""),
+			"import": opstest.Success("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": opstest.Success(opstest.AllRunning), "history-after": opstest.Success(opstest.HistoryAfterImport("succeeded"))}))
 	if !strings.Contains(plan, "archive=of run run1") || strings.Contains(plan, "its SHA-256 is different") {
 		t.Error(plan)
 	}

@@ -15,12 +15,17 @@ func TestImport(t *testing.T) {
 	sum := strings.Repeat("ab", 32)
 	archive := "size=1000\nfiles=12\ntar=0\nholds=mysql \nsha256=" + sum + "\nunpacked=40000\nstate=read\n"
 	good := opstest.Outputs{"room": opstest.Success("free=50000\nmemory=1\n"), "old-data": opstest.Success("30\t/var/helion/services/\n10\t/var/helion/droplets/\n"), "jobs": opstest.Success(opstest.IdleProcesses), "archive": opstest.Success(archive), "roles": opstest.Success(opstest.AllRunning), "admins": opstest.Success("- a@example.com\n"),
-		"maintenance": opstest.Success("false\n"), "ssh": opstest.Success("bad=\n"), "put-target": opstest.WritableDirectory("/home/helion"), "prepare": opstest.Success(""), "same-archive": opstest.Success(""), "clean": opstest.Success(""),
-		"sudo": opstest.Success(""), "history": opstest.Success(opstest.HistoryBefore), "history-after": opstest.Success(opstest.HistoryAfterImport("succeeded")),
-		"import": opstest.Success("10.0.0.11: importing mysql...    ok\nredeploying web...   ok\nImport complete.\n"), "roles-after": opstest.Success(opstest.AllRunning),
-		"old-core": opstest.Success("ssh=ok\nsudo=ok\n"), "old-version": opstest.Success("3.4.2\n"), "old-nodes": opstest.Success("10.1.0.1 base primary mysql\n"),
+		"maintenance": opstest.Success("false\n"), "ssh": opstest.Success("bad=\n"), "put-target": opstest.WritableDirectory("/home/helion"),
+		"prepare": opstest.Success(""), "same-archive": opstest.Success(""), "clean": opstest.Success(""),
+		"sudo": opstest.Success(""), "history": opstest.Success(opstest.HistoryBefore),
+		"history-after": opstest.Success(opstest.HistoryAfterImport("succeeded")),
+		"import":        opstest.Success("10.0.0.11: importing mysql...    ok\nredeploying web...   ok\nImport complete.\n"),
+		"roles-after":   opstest.Success(opstest.AllRunning),
+		"old-core":      opstest.Success("ssh=ok\nsudo=ok\n"), "old-version": opstest.Success("3.4.2\n"),
+		"old-nodes": opstest.Success("10.1.0.1 base primary mysql\n"),
 		"old-roles": opstest.Success("Node 10.1.0.1\n  base RUNNING\n  primary RUNNING\n  mysql RUNNING\n")}
-	withMongoDB := good.With(opstest.Outputs{"archive": opstest.Success(strings.Replace(archive, "holds=mysql ", "holds=mysql mongodb memcached ", 1))})
+	withMongoDB := good.With(opstest.Outputs{"archive": opstest.Success(strings.Replace(archive, "holds=mysql ",
+		"holds=mysql mongodb memcached ", 1))})
 	core := func(reach string) opstest.Outputs {
 		return good.With(opstest.Outputs{"old-core": opstest.Success(reach)})
 	}
@@ -192,14 +197,16 @@ func TestImport(t *testing.T) {
 			Outputs: good.With(opstest.Outputs{"history-after": opstest.Success(opstest.HistoryBefore)}), Plan: "", Outcome: model.Failed,
 			Summary: "failed data import/@:"},
 		{Name: "the history has the core's other name", Command: "import cluster /mnt/nas/b.tgz", Cluster: opstest.Cluster(),
-			Outputs: good.With(opstest.Outputs{"history-after": opstest.Success(strings.Replace(opstest.HistoryAfterImport("succeeded"), `"command":"kato data import"`, `"node":"127.0.0.1","command":"kato data import"`, 1))}),
-			Plan:    "", Outcome: model.Succeeded, Summary: "succeeded:"},
+			Outputs: good.With(opstest.Outputs{"history-after": opstest.Success(strings.Replace(opstest.HistoryAfterImport("succeeded"),
+				`"command":"kato data import"`, `"node":"127.0.0.1","command":"kato data import"`, 1))}),
+			Plan: "", Outcome: model.Succeeded, Summary: "succeeded:"},
 		{Name: "the history says otherwise", Command: "import cluster /mnt/nas/b.tgz", Cluster: opstest.Cluster(),
 			Outputs: good.With(opstest.Outputs{"history-after": opstest.Success(opstest.HistoryAfterImport("failed"))}), Plan: "",
 			Outcome: model.Failed, Summary: "failed data import/@:"},
 		{Name: "a long command", Command: "import cluster /mnt/nas/b.tgz" + many, Cluster: opstest.Cluster(),
-			Outputs: good.With(opstest.Outputs{"history-after": opstest.Success(strings.Replace(opstest.HistoryAfterImport("succeeded"), "kato data import", "kato data import --cluster"+many+" /mnt/nas/b.tgz", 1))}),
-			Plan:    "", Outcome: model.Succeeded, Summary: "succeeded:"},
+			Outputs: good.With(opstest.Outputs{"history-after": opstest.Success(strings.Replace(opstest.HistoryAfterImport("succeeded"),
+				"kato data import", "kato data import --cluster"+many+" /mnt/nas/b.tgz", 1))}),
+			Plan: "", Outcome: model.Succeeded, Summary: "succeeded:"},
 		{Name: "no history", Command: "import cluster /mnt/nas/b.tgz", Cluster: opstest.Cluster(),
 			Outputs: good.With(opstest.Outputs{"history-after": opstest.Failure(1, "Usage: kato\n")}), Plan: "",
 			Outcome: model.Unconfirmed, Summary: "unconfirmed data import/@:"},
@@ -276,7 +283,8 @@ func TestImport(t *testing.T) {
 		{Name: "the export's node gives no answer", Command: restore, Cluster: opstest.Cluster(),
 			Outputs: exported.With(opstest.Outputs{"target": opstest.Failure(255, "")}), Plan: offer, Outcome: "", Summary: ""},
 		{Name: "kato can't export", Command: restore, Cluster: opstest.Cluster(),
-			Outputs: exported.With(opstest.Outputs{"export": opstest.Failure(1, "Export failed.\n"), "settle:before-restore": opstest.Failure(1, "why=the export left no archive\n")}),
-			Plan:    "", Outcome: model.Failed, Summary: "nothing was wiped"},
+			Outputs: exported.With(opstest.Outputs{"export": opstest.Failure(1, "Export failed.\n"),
+				"settle:before-restore": opstest.Failure(1, "why=the export left no archive\n")}),
+			Plan: "", Outcome: model.Failed, Summary: "nothing was wiped"},
 	}...))
 }

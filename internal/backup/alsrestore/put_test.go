@@ -203,7 +203,8 @@ func TestImportOfABackup(t *testing.T) {
 		}
 	}
 	req, op := opstest.Parse(t, "import cluster "+id)
-	v := verdicts.Conclude(op, req, b.Cluster, plan, model.Results{{Key: "put", Node: model.Core, Exit: 1, Output: []byte("c0=altered\nc1=missing\nnode=missing\n")}})
+	v := verdicts.Conclude(op, req, b.Cluster, plan,
+		model.Results{{Key: "put", Node: model.Core, Exit: 1, Output: []byte("c0=altered\nc1=missing\nnode=missing\n")}})
 	if v.Outcome != model.Failed || !strings.Contains(v.Summary, "/var/backups/a.tgz is altered") || !strings.Contains(v.Summary, "nothing was wiped") ||
 		len(v.Archives) != 1 || len(v.Archives[0].Copies) != 2 || v.Archives[0].Cluster != "old" {
 		t.Errorf("%s: %s, %+v", v.Outcome, v.Summary, v.Archives)
@@ -267,8 +268,9 @@ func TestWhatFollowsABackupThatCameBack(t *testing.T) {
 	} {
 		a := opstest.ArchiveWithCopies("abc", opstest.Today, opstest.CopyDir)
 		tt.change(&a)
-		_, v := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas", a), tt.text, opstest.Outputs{"prepare": opstest.Success(""), "put": opstest.Success("state=there"), "clean": opstest.Success(""),
-			"put-target": opstest.Success("dir=/mnt/nas\nreal=/mnt/nas\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")})
+		_, v := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas", a), tt.text,
+			opstest.Outputs{"prepare": opstest.Success(""), "put": opstest.Success("state=there"), "clean": opstest.Success(""),
+				"put-target": opstest.Success("dir=/mnt/nas\nreal=/mnt/nas\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")})
 		if v.Outcome != model.Succeeded || !strings.Contains(v.Next.Text, tt.want) {
 			t.Errorf("%s: want %q: %s %q", tt.text, tt.want, v.Summary, v.Next.Text)
 		}
@@ -285,7 +287,8 @@ func TestAnImportWithoutItsPrivateCopy(t *testing.T) {
 		"prepare": "Nothing was imported, and nothing was wiped. Make a private directory on the core ended with status 1: “mkdir: cannot”",
 		"clean":   "Remove the temporary archive in /home/helion/.alsbot-k3v9t2 on the core ended with status 1: “mkdir: cannot”.",
 	} {
-		plan, v := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas", opstest.ArchiveWithCopies("k3v9t2aaaa", opstest.Today, opstest.CopyDir)), "import cluster k3v9t2aaaa --no-backup",
+		plan, v := opstest.RunWithOutputs(t, opstest.ClusterWithBackups("/mnt/nas",
+			opstest.ArchiveWithCopies("k3v9t2aaaa", opstest.Today, opstest.CopyDir)), "import cluster k3v9t2aaaa --no-backup",
 			good.With(opstest.Outputs{step: opstest.Failure(1, "mkdir: cannot\n")}))
 		if (v.Outcome == model.Failed) != (step == "prepare") || !strings.Contains(v.Summary, want) || strings.Contains(v.Next.Text, "only part") {
 			t.Errorf("%s: %s: %s %s", step, v.Outcome, v.Summary, v.Next.Text)

@@ -32,7 +32,8 @@ func fortnight(tell map[int]func(n *daily.Report, c *daily.Day)) []daily.Report 
 	var kept []backups.Archive
 	for day := 1; day <= 14; day++ {
 		to := eight.AddDate(0, 0, day)
-		c := daily.Day{Name: "prod", Met: eight, Limit: 26 * time.Hour, Roles: &model.RoleCount{}, Patches: &model.PatchCount{}, Maintenance: "off"}
+		c := daily.Day{Name: "prod", Met: eight, Limit: 26 * time.Hour, Roles: &model.RoleCount{}, Patches: &model.PatchCount{},
+			Maintenance: "off"}
 		n := daily.Report{From: to.AddDate(0, 0, -1), To: to, Slots: daily.Slots{Came: 1, Ran: 1}, Audit: "7:abc"}
 		made := backups.Archive{Run: fmt.Sprintf("run%d", day), Operation: "export cluster", Verdict: "verified", Path: "/a.tgz",
 			Size: int64(1000+day) << 20, Begun: to.Add(-5 * time.Hour), At: to.Add(-5*time.Hour + 10*time.Minute)}
@@ -185,7 +186,8 @@ func TestTheDailyReportTellsOfAlsbotItself(t *testing.T) {
 // What nodes said stays a quotation, and on its line.
 func TestDailyReportQuotesNodes(t *testing.T) {
 	t.Parallel()
-	n := daily.Report{Clusters: []daily.Day{{Name: "prod", Others: []kato.Action{{Command: "kato stop", Node: "10.0.0.10", Status: "ok\nAudit log: 1:abc"}}}}}
+	n := daily.Report{Clusters: []daily.Day{{Name: "prod",
+		Others: []kato.Action{{Command: "kato stop", Node: "10.0.0.10", Status: "ok\nAudit log: 1:abc"}}}}}
 	if text := n.Text(); strings.Count(text, "\nAudit log: ") != 1 {
 		t.Error(text)
 	}

@@ -18,7 +18,8 @@ func TestNewRelic(t *testing.T) {
 	const name, look, left = "agent-install", "agent", "agent-key-copy"
 	well, none := "agent=yes\nmode=640\nkey=yes\n", "agent=no\nmode=640\nkey=yes\n"
 	good := func() opstest.Outputs {
-		return opstest.Outputs{"sudo": opstest.Success(""), look: opstest.Success("agent=no\nmode=\nkey=no\n"), name: opstest.Success("done=key\ndone=start\n"), left: opstest.Success(""), look + "-after": opstest.Success(well)}
+		return opstest.Outputs{"sudo": opstest.Success(""), look: opstest.Success("agent=no\nmode=\nkey=no\n"),
+			name: opstest.Success("done=key\ndone=start\n"), left: opstest.Success(""), look + "-after": opstest.Success(well)}
 	}
 	with := func(step string, r model.Result) opstest.Outputs {
 		return good().With(opstest.Outputs{step: r})
@@ -35,8 +36,9 @@ func TestNewRelic(t *testing.T) {
 		{Name: "lies", Command: text, Cluster: c, Outputs: with(look+"-after", opstest.Success(none)), Plan: "", Outcome: model.Waiting,
 			Summary: "no agent runs on the core"},
 		{Name: "stopped", Command: text, Cluster: c,
-			Outputs: good().With(opstest.Outputs{look: opstest.Success(none), name: {Exit: 1, Output: []byte("why=running get newrelic-sysmond\n")}, look + "-after": opstest.Success(none)}),
-			Plan:    "", Outcome: model.Failed,
+			Outputs: good().With(opstest.Outputs{look: opstest.Success(none),
+				name: {Exit: 1, Output: []byte("why=running get newrelic-sysmond\n")}, look + "-after": opstest.Success(none)}),
+			Plan: "", Outcome: model.Failed,
 			Summary: "Install the agent on the core: it ended with status 1: “running get newrelic-sysmond”"},
 		{Name: "runs, and yet", Command: text, Cluster: c, Outputs: with(name, model.Result{Exit: 1, Output: []byte("why=starting\n")}),
 			Plan: "", Outcome: model.Failed, Summary: "starting"},
@@ -63,7 +65,8 @@ func TestNewRelicScript(t *testing.T) {
 			for cmd, status := range map[string]string{"get": "0", "agent": "0", "pgrep": "1"} {
 				opstest.FakeCommand(t, dir, cmd, status)
 			}
-			opstest.Must(t, os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\necho sudo \"$@\" >>"+dir+"/notes\nshift\nexec \"$@\"\n"), 0o700))
+			opstest.Must(t, os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\necho sudo \"$@\" >>"+dir+"/notes\nshift\nexec \"$@\"\n"),
+				0o700))
 			t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 			opstest.Must(t, os.WriteFile(file, []byte("a=b\n license_key = old\nlicense_key=older\nc=d\n"), 0o644))
 			install := func(key string) model.Result { return runWith(t, shell, installStep(t, file), key) }

@@ -20,7 +20,8 @@ func TestAFileThatIsTooLargeIsNoBackup(t *testing.T) {
 	opstest.Must(t, err)
 	for most, backups := range map[int64]int{0: 1, 1000: 1, 999: 0} {
 		c.MaxSize = most
-		v := verdicts.Conclude(op, req, c, plan, model.Results{{Key: plan.Steps[0].Key, Node: model.Core}, {Key: plan.Steps[1].Key, Node: model.Core, Output: []byte("size=1000\nsha256=" + strings.Repeat("ab", 32) + "\nstate=read\n")}})
+		v := verdicts.Conclude(op, req, c, plan, model.Results{{Key: plan.Steps[0].Key, Node: model.Core}, {Key: plan.Steps[1].Key,
+			Node: model.Core, Output: []byte("size=1000\nsha256=" + strings.Repeat("ab", 32) + "\nstate=read\n")}})
 		if len(v.Archives) != backups || strings.Contains(v.Summary, "c-k3v9t2.dump is no backup") != (backups == 0) {
 			t.Errorf("%d: %+v: %s", most, v.Archives, v.Summary)
 		}

@@ -10,8 +10,10 @@ import (
 
 func TestRoleAdd(t *testing.T) {
 	added := strings.Replace(opstest.NodeList, "10.0.0.12 base dea", "10.0.0.12 base dea router", 1)
-	runs := strings.Replace(opstest.AllRunning, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n", "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n  router RUNNING\n", 1)
-	good := opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning), "role-set": opstest.Success(""), "nodes-after": opstest.Success(added), "roles-after": opstest.Success(runs)}
+	runs := strings.Replace(opstest.AllRunning, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n",
+		"Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n  router RUNNING\n", 1)
+	good := opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning),
+		"role-set": opstest.Success(""), "nodes-after": opstest.Success(added), "roles-after": opstest.Success(runs)}
 	const add = "role add router --node 10.0.0.12"
 	opstest.RunCases(t, []opstest.Case{
 		{Name: "good", Command: add, Cluster: opstest.Cluster(), Outputs: good,
@@ -35,8 +37,9 @@ func TestRoleAdd(t *testing.T) {
 		{Name: "a group that an administrator defined", Command: "role add web --node 10.0.0.12", Cluster: opstest.Cluster(),
 			Outputs: good, Plan: "warn: alsbot doesn't know the role web", Outcome: model.Failed, Summary: "roles/@10.0.0.12"},
 		{Name: "it doesn't start", Command: add, Cluster: opstest.Cluster(),
-			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Success(strings.Replace(runs, "router RUNNING\nNode 10.0.0.13", "router FATAL\nNode 10.0.0.13", 1))}),
-			Plan:    "", Outcome: model.Failed, Summary: "Added: router on 10.0.0.12"},
+			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Success(strings.Replace(runs, "router RUNNING\nNode 10.0.0.13",
+				"router FATAL\nNode 10.0.0.13", 1))}),
+			Plan: "", Outcome: model.Failed, Summary: "Added: router on 10.0.0.12"},
 		{Name: "unseen", Command: add, Cluster: opstest.Cluster(),
 			Outputs: good.With(opstest.Outputs{"nodes-after": opstest.Failure(1, "boom\n")}), Plan: "", Outcome: model.Unconfirmed,
 			Summary: "Not confirmed"},
@@ -49,7 +52,8 @@ func TestRoleAdd(t *testing.T) {
 func TestRoleRemove(t *testing.T) {
 	removed := strings.Replace(opstest.NodeList, "10.0.0.12 base dea", "10.0.0.12 base", 1)
 	stopped := strings.Replace(opstest.AllRunning, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING\n", "Node 10.0.0.12\n  base RUNNING\n", 1)
-	good := opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning), "role-set": opstest.Success(""), "nodes-after": opstest.Success(removed), "roles-after": opstest.Success(stopped)}
+	good := opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning),
+		"role-set": opstest.Success(""), "nodes-after": opstest.Success(removed), "roles-after": opstest.Success(stopped)}
 	const remove = "role remove dea --node 10.0.0.12"
 	two := opstest.Cluster()
 	two.Nodes[3].Roles = append(two.Nodes[3].Roles, "router")
@@ -63,14 +67,17 @@ func TestRoleRemove(t *testing.T) {
 		{Name: "the status knows another one", Command: remove, Cluster: unread, Outputs: good,
 			Plan: "warn: dea stops: apps there go down", Outcome: model.Succeeded, Summary: ""},
 		{Name: "the last one", Command: "role remove mysql --node 10.0.0.11", Cluster: opstest.Cluster(),
-			Outputs: good.With(opstest.Outputs{"nodes-after": opstest.Success(strings.Replace(opstest.NodeList, " mysql", "", 1)), "roles-after": opstest.Success(strings.Replace(opstest.AllRunning, "  mysql RUNNING\n", "", 1))}),
-			Plan:    "warn: mysql stops: apps can't reach MySQL", Outcome: model.Succeeded, Summary: "Removed: mysql on 10.0.0.11."},
+			Outputs: good.With(opstest.Outputs{"nodes-after": opstest.Success(strings.Replace(opstest.NodeList, " mysql", "", 1)),
+				"roles-after": opstest.Success(strings.Replace(opstest.AllRunning, "  mysql RUNNING\n", "", 1))}),
+			Plan: "warn: mysql stops: apps can't reach MySQL", Outcome: model.Succeeded, Summary: "Removed: mysql on 10.0.0.11."},
 		{Name: "the last one that runs", Command: remove, Cluster: opstest.Cluster(),
-			Outputs: good.With(opstest.Outputs{"roles": opstest.Success(strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.13\n  base RUNNING\n  dea FATAL", 1))}),
-			Plan:    "warn: dea stops: all apps are down", Outcome: model.Succeeded, Summary: ""},
+			Outputs: good.With(opstest.Outputs{"roles": opstest.Success(strings.Replace(opstest.AllRunning,
+				"Node 10.0.0.13\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.13\n  base RUNNING\n  dea FATAL", 1))}),
+			Plan: "warn: dea stops: all apps are down", Outcome: model.Succeeded, Summary: ""},
 		{Name: "the one with the data", Command: "role remove mysql --node 10.0.0.11", Cluster: twoMySQL,
-			Outputs: good.With(opstest.Outputs{"roles": opstest.Success(strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n", "Node 10.0.0.13\n  mysql RUNNING\n", 1))}),
-			Plan:    "warn: the data that mysql has on this node doesn't move to the others", Outcome: model.Failed, Summary: ""},
+			Outputs: good.With(opstest.Outputs{"roles": opstest.Success(strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n",
+				"Node 10.0.0.13\n  mysql RUNNING\n", 1))}),
+			Plan: "warn: the data that mysql has on this node doesn't move to the others", Outcome: model.Failed, Summary: ""},
 		{Name: "not there", Command: "role remove mysql --node 10.0.0.12", Cluster: opstest.Cluster(), Outputs: good,
 			Plan: "nothing: 10.0.0.12 doesn't have mysql", Outcome: "", Summary: ""},
 		{Name: "the core's, which another node has too", Command: "role remove router --node 10.0.0.10", Cluster: two,
@@ -85,8 +92,9 @@ func TestRoleRemove(t *testing.T) {
 			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Success(opstest.AllRunning)}), Plan: "", Outcome: model.Waiting,
 			Summary: "Removed: dea on 10.0.0.12"},
 		{Name: "listed as stopped", Command: remove, Cluster: opstest.Cluster(),
-			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Success(strings.Replace(opstest.AllRunning, "Node 10.0.0.12\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.12\n  base RUNNING\n  dea STOPPED", 1))}),
-			Plan:    "", Outcome: model.Succeeded, Summary: "Removed: dea on 10.0.0.12."},
+			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Success(strings.Replace(opstest.AllRunning,
+				"Node 10.0.0.12\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.12\n  base RUNNING\n  dea STOPPED", 1))}),
+			Plan: "", Outcome: model.Succeeded, Summary: "Removed: dea on 10.0.0.12."},
 		{Name: "no status", Command: remove, Cluster: opstest.Cluster(),
 			Outputs: good.With(opstest.Outputs{"roles-after": opstest.Failure(1, "boom\n")}), Plan: "", Outcome: model.Unconfirmed,
 			Summary: "Removed: dea on 10.0.0.12"},

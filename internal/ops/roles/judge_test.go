@@ -22,7 +22,8 @@ func TestFallen(t *testing.T) {
 		{"restart dea", strings.Replace(opstest.AllRunning, "router RUNNING", "router FATAL", 1), "", 0},
 		{"restart dea", strings.Replace(opstest.AllRunning, "dea RUNNING", "dea FATAL", 1), "", 1},
 		{"stop dea", strings.Replace(opstest.AllRunning, "dea RUNNING", "dea STOPPED", 1), "", 0},
-		{"restart router", strings.NewReplacer("10.0.0.10", "127.0.0.1", "router RUNNING", "router FATAL").Replace(opstest.AllRunning), "router on 10.0.0.10 is FATAL", 0}, // another name of the core
+		{"restart router", strings.NewReplacer("10.0.0.10", "127.0.0.1", "router RUNNING", "router FATAL").Replace(opstest.AllRunning),
+			"router on 10.0.0.10 is FATAL", 0}, // another name of the core
 	} {
 		d, err := opstest.Execute(t, opstest.Cluster(), tt.text, opstest.Kato{"core$ kato status": {Output: opstest.AllRunning}, opstest.HistoryCommand: {Output: opstest.HistoryBefore}, "core$ kato restart dea --node 10.0.0.12": {}, "core$ kato restart dea --node 10.0.0.13": {},
 			"core$ kato stop dea --node 10.0.0.12": {}, "core$ kato stop dea --node 10.0.0.13": {}, "core$ kato restart router": {}})

@@ -14,8 +14,10 @@ func TestSSHSetup(t *testing.T) {
 		none = host + "\n"
 		own  = host + key + "\nfingerprint=4096 SHA256:abc core (RSA)\n"
 	)
-	good := opstest.Outputs{"ssh": opstest.Success("bad= 10.0.0.12"), "keys": opstest.Success(none), "keys@core": opstest.Success(own), "accept": opstest.Success(""), "known-hosts": opstest.Success(""), "ssh-after": opstest.Success("bad=")}
-	first := good.With(opstest.Outputs{"keys@core": opstest.Success(none), "core-key": opstest.Success(""), "keys-after": opstest.Success(own)})
+	good := opstest.Outputs{"ssh": opstest.Success("bad= 10.0.0.12"), "keys": opstest.Success(none), "keys@core": opstest.Success(own),
+		"accept": opstest.Success(""), "known-hosts": opstest.Success(""), "ssh-after": opstest.Success("bad=")}
+	first := good.With(opstest.Outputs{"keys@core": opstest.Success(none), "core-key": opstest.Success(""),
+		"keys-after": opstest.Success(own)})
 	opstest.RunCases(t, []opstest.Case{
 		{Name: "good", Command: "ssh setup", Cluster: opstest.Cluster(), Outputs: good,
 			Plan: "10.0.0.12$ alsbot-accept \"" + key + " core-of-prod\"\n", Outcome: model.Succeeded,

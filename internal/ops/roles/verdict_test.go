@@ -18,7 +18,8 @@ func TestAStartThatCannotSeeAllNodes(t *testing.T) {
 	c.Nodes = c.Nodes[:1]
 	stopped := strings.ReplaceAll(opstest.AllRunning, "RUNNING", "STOPPED")
 	after := strings.Replace(stopped, "base STOPPED\n  controller STOPPED\n  primary STOPPED\n  router STOPPED", "base RUNNING\n  controller RUNNING\n  primary RUNNING\n  router RUNNING", 1)
-	_, v := opstest.RunWithJudge(t, c, "start", opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": {Exit: 1}, "start:10.0.0.10": opstest.Success(""), "roles-after": opstest.Success(after)}, opstest.WholeVerdict(op))
+	_, v := opstest.RunWithJudge(t, c, "start", opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": {Exit: 1},
+		"start:10.0.0.10": opstest.Success(""), "roles-after": opstest.Success(after)}, opstest.WholeVerdict(op))
 	if v.Outcome != model.Failed || !strings.Contains(v.Summary, "base didn't start on 10.0.0.11") {
 		t.Errorf("%s: %s", v.Outcome, v.Summary)
 	}
@@ -32,7 +33,8 @@ func TestAStartThatCannotSeeAllNodes(t *testing.T) {
 // news then. What is stopped stays unsaid: somebody has stopped it.
 func TestWhatElseDoesNotRun(t *testing.T) {
 	after := func(state string) opstest.Outputs {
-		return opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning), "history": opstest.Success(opstest.HistoryBefore), "restart:10.0.0.10": opstest.Success(""),
+		return opstest.Outputs{"jobs": opstest.Success(opstest.IdleProcesses), "roles": opstest.Success(opstest.AllRunning),
+			"history": opstest.Success(opstest.HistoryBefore), "restart:10.0.0.10": opstest.Success(""),
 			"history-after": opstest.Success(opstest.HistoryAfter("kato restart router", "succeeded")), "roles-after": opstest.Success(strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.13\n  base RUNNING\n  dea "+state, 1))}
 	}
 	op, _ := ops.Operations.Find("restart")
@@ -56,7 +58,8 @@ func TestRolesThatAreGone(t *testing.T) {
 		return opstest.Kato{"core$ kato status": {Output: strings.Replace(opstest.AllRunning, lines, "", 1)}}
 	}
 	const restart = "kato restart dea --node 10.0.0.12"
-	all := opstest.Kato{"core$ kato status": {Output: opstest.AllRunning}, opstest.HistoryCommand: {Output: opstest.HistoryBefore}, "core$ " + restart: {}}
+	all := opstest.Kato{"core$ kato status": {Output: opstest.AllRunning}, opstest.HistoryCommand: {Output: opstest.HistoryBefore},
+		"core$ " + restart: {}}
 	for _, tt := range []struct {
 		name          string
 		before, after opstest.Kato

@@ -55,7 +55,8 @@ func TestHistoryReportHasTheNewest(t *testing.T) {
 	for i := range 60 {
 		entries = append(entries, fmt.Sprintf(`{"time":"2026-11-23T04:%02d:00Z","node":"10.0.0.10","command":"kato start","status":"succeeded"}`, 59-i))
 	}
-	_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "history", opstest.Outputs{"kato:history": opstest.Success("[" + strings.Join(entries, ",") + "]\n")})
+	_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "history",
+		opstest.Outputs{"kato:history": opstest.Success("[" + strings.Join(entries, ",") + "]\n")})
 	if !strings.Contains(v.Report, "04:59:00") || strings.Contains(v.Report, "04:00:00") {
 		t.Errorf("%s\n%s", v.Summary, v.Report)
 	}
@@ -66,7 +67,8 @@ func TestHistoryReportHasTheNewest(t *testing.T) {
 func TestInspectCut(t *testing.T) {
 	inspect, _ := ops.Operations.Find("inspect")
 	judge := func(out string, exit int) model.Verdict {
-		return inspect.Judge(model.Request{}, opstest.Cluster(), model.Plan{}, model.Results{{Key: "kato:inspect", Output: []byte(out), Exit: exit}})
+		return inspect.Judge(model.Request{}, opstest.Cluster(), model.Plan{},
+			model.Results{{Key: "kato:inspect", Output: []byte(out), Exit: exit}})
 	}
 	const failing, passing = "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n", "system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n"
 	if v := judge(failing, 137); v.Outcome != model.Failed || !strings.Contains(v.Summary, "status 137") {

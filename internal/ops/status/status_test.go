@@ -14,8 +14,9 @@ func TestLooks(t *testing.T) {
 			Outputs: opstest.Outputs{"kato:inspect": opstest.Success("system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n")},
 			Plan:    "", Outcome: model.Succeeded, Summary: "All 2 tests passed."},
 		{Name: "inspect, failed", Command: "inspect", Cluster: opstest.Cluster(),
-			Outputs: opstest.Outputs{"kato:inspect": opstest.Failure(1, "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n")},
-			Plan:    "", Outcome: model.Succeeded, Summary: "1 of 2 tests failed: system/disk_space."},
+			Outputs: opstest.Outputs{"kato:inspect": opstest.Failure(1,
+				"system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n")},
+			Plan: "", Outcome: model.Succeeded, Summary: "1 of 2 tests failed: system/disk_space."},
 		{Name: "inspect, nothing", Command: "inspect", Cluster: opstest.Cluster(),
 			Outputs: opstest.Outputs{"kato:inspect": opstest.Success("")}, Plan: "", Outcome: model.Failed, Summary: "couldn't be read"},
 		{Name: "history", Command: "history", Cluster: opstest.Cluster(),
@@ -92,7 +93,8 @@ func TestStatusIsHeldAgainstTheNodes(t *testing.T) {
 		{"both nodes", two, both, model.Succeeded, false, "All 3 roles on 2 nodes are running."},
 		{"no list of nodes", "", both, model.Failed, false, "alsbot couldn't check whether these are all nodes"},
 	} {
-		_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "status", opstest.Outputs{"nodes": opstest.Success(tt.nodes), "roles": opstest.Success(tt.status)})
+		_, v := opstest.RunWithOutputs(t, opstest.Cluster(), "status",
+			opstest.Outputs{"nodes": opstest.Success(tt.nodes), "roles": opstest.Success(tt.status)})
 		if v.Outcome != tt.outcome || v.Concern != tt.concern || !strings.Contains(v.Summary, tt.summary) {
 			t.Errorf("%s: %s, %t: %s", tt.name, v.Outcome, v.Concern, v.Summary)
 		}

@@ -14,7 +14,8 @@ func TestStoragePrepare(t *testing.T) {
 		ready = "size=107374182400\ndevice=ext4\nmounted=/mnt/data\nplace=2\nat=/mnt/data\nfstab=yes\n"
 		on    = "real=/mnt/data\nstate=writable\nmount=/mnt/data\ntype=ext4\noptions=rw,usrjquota=aquota.user,grpjquota=aquota.group\nquotas=on\nboot=/etc/init.d/setup_helion_lxc\nblock=yes\n"
 	)
-	good := opstest.Outputs{"sudo": opstest.Success(""), "device": opstest.Success(empty), "quota": opstest.Success("state=missing"), "storage": opstest.Success("done=all"), "quota-enable": opstest.Success("done=boot-script"),
+	good := opstest.Outputs{"sudo": opstest.Success(""), "device": opstest.Success(empty), "quota": opstest.Success("state=missing"),
+		"storage": opstest.Success("done=all"), "quota-enable": opstest.Success("done=boot-script"),
 		"fstab-copy": opstest.Success(""), "boot-script-copy": opstest.Success(""), "device-after": opstest.Success(ready), "quota-after": opstest.Success(on)}
 	const prepare = "storage prepare /mnt/data --device /dev/vdf --node 10.0.0.11"
 	found := func(old, now string) opstest.Outputs {
@@ -53,7 +54,8 @@ func TestStoragePrepare(t *testing.T) {
 		{Name: "another line in fstab", Command: prepare, Cluster: opstest.Cluster(), Outputs: found("fstab=", "fstab=other"),
 			Plan: "has another line for /mnt/data or /dev/vdf", Outcome: "", Summary: ""},
 		{Name: "it stops", Command: prepare, Cluster: opstest.Cluster(),
-			Outputs: good.With(opstest.Outputs{"storage": opstest.Failure(1, "why=mounting /dev/vdf at /mnt/data"), "device-after": opstest.Success(strings.Replace(ready, "mounted=/mnt/data", "mounted=", 1))}),
+			Outputs: good.With(opstest.Outputs{"storage": opstest.Failure(1, "why=mounting /dev/vdf at /mnt/data"),
+				"device-after": opstest.Success(strings.Replace(ready, "mounted=/mnt/data", "mounted=", 1))}),
 			Plan:    "",
 			Outcome: model.Failed,
 			Summary: "Make the filesystem and mount it on 10.0.0.11: it ended with status 1: “mounting /dev/vdf at /mnt/data”"},

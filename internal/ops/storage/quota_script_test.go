@@ -20,7 +20,8 @@ func TestQuotaScript(t *testing.T) {
 			for _, cmd := range []string{"mount", "quotacheck", "quotaon"} {
 				opstest.FakeCommand(t, dir, cmd, "0")
 			}
-			opstest.Must(t, os.WriteFile(filepath.Join(dir, "findmnt"), []byte("#!/bin/sh\ncase $* in *SOURCE*) echo /dev/x ;; *) echo rw ;; esac\n"), 0o700))
+			opstest.Must(t, os.WriteFile(filepath.Join(dir, "findmnt"),
+				[]byte("#!/bin/sh\ncase $* in *SOURCE*) echo /dev/x ;; *) echo rw ;; esac\n"), 0o700))
 			opstest.Must(t, os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\nshift\nexec \"$@\"\n"), 0o700))
 			t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 			file, old := filepath.Join(dir, "setup_helion_lxc"), filepath.Join(dir, "setup_helion_lxc.before-k3v9t2")
@@ -57,7 +58,8 @@ func TestQuotaScript(t *testing.T) {
 			}
 			// if quotas are on, only the boot script is changed: quotacheck would refuse
 			opstest.Must(t, os.WriteFile(file, []byte(boot), 0o755))
-			opstest.Must(t, os.WriteFile(filepath.Join(dir, "quotaon"), []byte("#!/bin/sh\necho \"group quota on $2 (/dev/x) is on\"\necho \"user quota on $2 (/dev/x) is on\"\n"), 0o700))
+			opstest.Must(t, os.WriteFile(filepath.Join(dir, "quotaon"),
+				[]byte("#!/bin/sh\necho \"group quota on $2 (/dev/x) is on\"\necho \"user quota on $2 (/dev/x) is on\"\n"), 0o700))
 			opstest.Must(t, os.Remove(filepath.Join(dir, "notes")))
 			if r := opstest.RunScript(t, shell, step); r.Exit != 0 || string(r.Output) != "done=had-been-on\ndone=boot-script\n" {
 				t.Errorf("on already: status %d:\n%s", r.Exit, r.Output)
@@ -89,7 +91,8 @@ func quotaStep(t *testing.T, mount, boot string) model.Step {
 	t.Helper()
 	req, op := opstest.Parse(t, "quota enable /mnt/containers --node 10.0.0.12")
 	seen := "state=writable\nmount=" + mount + "\ntype=ext4\noptions=rw\nquotas=off\n"
-	plan, err := op.Plan(req, opstest.Cluster(), model.Results{{Key: "quota", Node: "10.0.0.12", Output: []byte(seen)}, {Key: "sudo", Node: "10.0.0.12"}})
+	plan, err := op.Plan(req, opstest.Cluster(), model.Results{{Key: "quota", Node: "10.0.0.12", Output: []byte(seen)},
+		{Key: "sudo", Node: "10.0.0.12"}})
 	opstest.Must(t, err)
 	step := plan.Steps[0]
 	step.Argv[2] = strings.ReplaceAll(step.Argv[2], "/etc/init.d", boot)
@@ -105,8 +108,9 @@ func TestQuota(t *testing.T) {
 			Plan: "10.0.0.12$ alsbot-quota /mnt/containers k3v9t2\n", Outcome: model.Succeeded,
 			Summary: "quotas are on, and set in the boot script"},
 		{Name: "half done", Command: "quota enable /mnt/containers --node 10.0.0.12", Cluster: opstest.Cluster(),
-			Outputs: good.With(opstest.Outputs{"quota-enable": opstest.Failure(1, "why=checking the quotas of /mnt/containers\n"), "quota-after": opstest.Success(off)}),
-			Plan:    "", Outcome: model.Failed,
+			Outputs: good.With(opstest.Outputs{"quota-enable": opstest.Failure(1, "why=checking the quotas of /mnt/containers\n"),
+				"quota-after": opstest.Success(off)}),
+			Plan: "", Outcome: model.Failed,
 			Summary: "failed quotas are on, and set in the boot script/@10.0.0.12: Enable quotas on 10.0.0.12"},
 		{Name: "a lie", Command: "quota enable /mnt/containers --node 10.0.0.12", Cluster: opstest.Cluster(),
 			Outputs: good.With(opstest.Outputs{"quota-after": opstest.Success(off)}), Plan: "", Outcome: model.Failed,

@@ -46,7 +46,8 @@ func TestDifferencesSayWhatIsNew(t *testing.T) {
 		return model.Plan{Operation: "patch install", Format: 1, Facts: []model.Fact{
 			{Key: "patches", Name: "patches", Value: patches}, {Key: "restarting-roles", Name: "roles that restart", Value: roles}}}
 	}
-	got := model.Operation{}.Differences(plan("a, b", "dea on 10.0.0.12"), plan("a, b, c", "dea on 10.0.0.12, 10.0.0.13; router on 10.0.0.10, 10.0.0.11"))
+	got := model.Operation{}.Differences(plan("a, b", "dea on 10.0.0.12"),
+		plan("a, b, c", "dea on 10.0.0.12, 10.0.0.13; router on 10.0.0.10, 10.0.0.11"))
 	want := []string{"a new patch has appeared: c", "it also restarts dea on 10.0.0.13, router on 10.0.0.10, 10.0.0.11"}
 	if !slices.Equal(got, want) {
 		t.Errorf("%q, not %q", got, want)

@@ -27,15 +27,18 @@ func TestWhatAnInterruptedRunLeavesWithTheOldCode(t *testing.T) {
 		c.History.OldCode = alspatch.OldCodeAfter(c, c.History.OldCode, "run"+fmt.Sprint(len(c.History.OldCode)), time.Time{}, d.Plan, v)
 		return v
 	}
-	onlyOn12 := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.PatchMissingOnOneDEA}, "core$ kato patch status --all": {Output: opstest.PatchMissingOnOneDEA}})
+	onlyOn12 := opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.PatchMissingOnOneDEA},
+		"core$ kato patch status --all": {Output: opstest.PatchMissingOnOneDEA}})
 	restarted := func(command string) opstest.Kato {
-		return opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: strings.Replace(opstest.HistoryAfter(command, "succeeded"), "2026-11-23", "2026-11-24", 1)}})
+		return opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: strings.Replace(opstest.HistoryAfter(command,
+			"succeeded"), "2026-11-23", "2026-11-24", 1)}})
 	}
 	end(opstest.UnpatchedKato().With(opstest.Kato{"core$ kato " + install: {Output: "-----> Installing\n", Exit: 137}}), onlyOn12)
 	if got := opstest.DescribePlan(t, c, install, onlyOn12); !strings.Contains(got, "warn: dea on 10.0.0.12 may still run the old code: run run0") || !strings.Contains(got, "`restart dea --node 10.0.0.12 @prod`") {
 		t.Error(got)
 	}
-	v := end(onlyOn12, opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato "+install, "succeeded")}}))
+	v := end(onlyOn12, opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato "+install,
+		"succeeded")}}))
 	if v.Outcome != model.Succeeded || !v.Concern || !strings.Contains(v.Summary, "dea on 10.0.0.12 may still run the old code") || len(v.Next.Offers) != 1 {
 		t.Errorf("%+v", v)
 	}

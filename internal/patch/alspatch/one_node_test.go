@@ -16,16 +16,19 @@ func TestPatchOneNode(t *testing.T) {
 	c10.Generation, c10.Version = model.ALS10, "1.0"
 	const here = "10.0.0.12$ kato patch install --only-this-node"
 	before13 := opstest.Kato{"core$ kato patch status": {Output: opstest.TwoPatchesWithoutNodes}, "core$ kato status": {Output: opstest.AllRunning}, opstest.PatchesJSONCommand: {Output: opstest.PatchesJSON(opstest.MissingOnBothDEAs)}, opstest.HistoryCommand: {Output: opstest.HistoryBefore},
-		"core$ kato patch install --node 10.0.0.12": {Output: ""}, "core$ kato patch install": {Output: ""}, "core$ kato patch install --node 10.0.0.12 --no-restart": {Output: ""},
+		"core$ kato patch install --node 10.0.0.12": {Output: ""}, "core$ kato patch install": {Output: ""},
+		"core$ kato patch install --node 10.0.0.12 --no-restart": {Output: ""},
 		"core$ kato patch install --no-restart --node 10.0.0.12": {Output: ""}}
 	after13 := opstest.Kato{"core$ kato patch status": {Output: opstest.TwoPatchesWithoutNodes}, "core$ kato status": {Output: opstest.AllRunning}, opstest.PatchesJSONCommand: {Output: opstest.PatchesJSON(opstest.MissingOnOneDEA)}, opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato patch install", "succeeded")}}
 	before10 := opstest.Kato{"10.0.0.12$ kato patch status": {Output: opstest.TwoPatchesWithoutNodes}, "core$ kato patch status": {Output: opstest.TwoPatchesWithoutNodes}, "core$ kato patch status --all": {Output: opstest.TwoPatchesWithoutNodes}, "core$ kato status": {Output: opstest.AllRunning}, "core$ kato history --json": {Output: opstest.HistoryBefore},
 		here: {Output: ""}, "core$ kato patch install --only-this-node": {Output: ""}}
 	after10 := func(list, history string) opstest.Kato {
-		return opstest.Kato{"10.0.0.12$ kato patch status": {Output: list}, "core$ kato patch status": {Output: list}, "core$ kato status": {Output: opstest.AllRunning}, "core$ kato history --json": {Output: history}}
+		return opstest.Kato{"10.0.0.12$ kato patch status": {Output: list}, "core$ kato patch status": {Output: list},
+			"core$ kato status": {Output: opstest.AllRunning}, "core$ kato history --json": {Output: history}}
 	}
 	of := func(node string) string {
-		return strings.Replace(opstest.HistoryAfter("kato patch install --only-this-node", "succeeded"), `"command":"kato patch`, `"node":"`+node+`","command":"kato patch`, 1)
+		return strings.Replace(opstest.HistoryAfter("kato patch install --only-this-node", "succeeded"), `"command":"kato patch`,
+			`"node":"`+node+`","command":"kato patch`, 1)
 	}
 	for _, tt := range []struct {
 		name, text    string
@@ -42,15 +45,19 @@ func TestPatchOneNode(t *testing.T) {
 		{"the JSON is broken, the history tells", "patch install --node 10.0.0.12", c13, before13.With(opstest.Kato{opstest.PatchesJSONCommand: {Output: "", Exit: 1}}), after13.With(opstest.Kato{opstest.PatchesJSONCommand: {Output: "", Exit: 1}}), model.Succeeded, "dea-memory", "succeeded:", ""},
 		{"no restart on one of two", "patch install --node 10.0.0.12 --no-restart", c13, before13, after13, model.Succeeded, "dea-memory", "succeeded:", "`restart dea --node 10.0.0.12 @prod`"},
 		{"als10, by the history", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, opstest.HistoryAfter("kato patch install --only-this-node", "succeeded")), model.Succeeded, "dea-memory", "succeeded +patch/router-fix@:", ""},
-		{"als10, a lie", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, opstest.HistoryBefore), model.Failed, "dea-memory", "failed patch/dea-memory@10.0.0.12 +patch/router-fix@:", ""},
+		{"als10, a lie", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, opstest.HistoryBefore),
+			model.Failed, "dea-memory", "failed patch/dea-memory@10.0.0.12 +patch/router-fix@:", ""},
 		{"als10, by the history of the node", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, of("10.0.0.12")), model.Succeeded, "dea-memory", "succeeded +patch/router-fix@:", ""},
 		{"als10, by the history of another node", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, of("10.0.0.13")), model.Failed, "dea-memory", "failed patch/dea-memory@10.0.0.12 +patch/router-fix@:", ""},
 		{"als10, by the history of the core", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, of("10.0.0.10")), model.Failed, "dea-memory", "failed patch/dea-memory@10.0.0.12 +patch/router-fix@:", ""},
 		{"als10, it failed", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, opstest.HistoryAfter("kato patch install --only-this-node", "failed")), model.Failed, "dea-memory", "failed patch/dea-memory@10.0.0.12 +patch/router-fix@:", ""},
 		{"als10, no history", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, "none\n"), model.Unconfirmed, "dea-memory", "unconfirmed patch/dea-memory@10.0.0.12 +patch/router-fix@:", ""},
-		{"als10, the last node that lacked it", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(opstest.NoPatches, opstest.HistoryBefore), model.Succeeded, "dea-memory", "succeeded +patch/router-fix@:", ""},
-		{"als10, a role that one node has", "patch install --only-this-node", c10, before10, after10(deaListed, opstest.HistoryBefore), model.Succeeded, "router-fix", "succeeded:", ""},
-		{"als10, a role that one node has, a lie", "patch install --only-this-node", c10, before10, after10(opstest.TwoPatchesWithoutNodes, opstest.HistoryBefore), model.Failed, "router-fix", "failed patch/router-fix@10.0.0.10:", ""},
+		{"als10, the last node that lacked it", "patch install --only-this-node --node 10.0.0.12", c10, before10,
+			after10(opstest.NoPatches, opstest.HistoryBefore), model.Succeeded, "dea-memory", "succeeded +patch/router-fix@:", ""},
+		{"als10, a role that one node has", "patch install --only-this-node", c10, before10, after10(deaListed, opstest.HistoryBefore),
+			model.Succeeded, "router-fix", "succeeded:", ""},
+		{"als10, a role that one node has, a lie", "patch install --only-this-node", c10, before10, after10(opstest.TwoPatchesWithoutNodes,
+			opstest.HistoryBefore), model.Failed, "router-fix", "failed patch/router-fix@10.0.0.10:", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			plan, v, err := opstest.RunWithKato(t, tt.c, tt.text, tt.before, tt.after)

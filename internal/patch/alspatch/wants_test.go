@@ -23,28 +23,37 @@ func TestPatchesAreWhereTheListsHaveThem(t *testing.T) {
 		return opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato "+command, "succeeded") + "\n"}}
 	}
 	before := opstest.UnpatchedKato().With(opstest.Kato{installDEA: {}})
-	in := opstest.PatchedKato().With(opstest.Kato{"core$ kato patch revert --node 10.0.0.12 dea-memory": {}, "core$ kato patch reset --node 10.0.0.12": {}, "core$ kato patch reset": {}, revertDEA: {}})
-	on13 := strings.NewReplacer("installed on: 10.0.0.12\n", "installed on: 10.0.0.13\n", "to be installed on: 10.0.0.13", "to be installed on: 10.0.0.12").Replace(opstest.PatchMissingOnOneDEA)
+	in := opstest.PatchedKato().With(opstest.Kato{"core$ kato patch revert --node 10.0.0.12 dea-memory": {},
+		"core$ kato patch reset --node 10.0.0.12": {}, "core$ kato patch reset": {}, revertDEA: {}})
+	on13 := strings.NewReplacer("installed on: 10.0.0.12\n", "installed on: 10.0.0.13\n", "to be installed on: 10.0.0.13",
+		"to be installed on: 10.0.0.12").Replace(opstest.PatchMissingOnOneDEA)
 	for _, tt := range []struct {
 		name, text    string
 		before, after opstest.Kato
 		want          string
 	}{
-		{"installed", "patch install dea-memory", before, opstest.PatchedKato().With(ended("patch install dea-memory")), "succeeded +patch/router-fix@"},
+		{"installed", "patch install dea-memory", before, opstest.PatchedKato().With(ended("patch install dea-memory")),
+			"succeeded +patch/router-fix@"},
 		{"only the list by node has it", "patch install dea-memory", before, opstest.PatchedKato().With(ended("patch install dea-memory")).With(opstest.Kato{opstest.PatchesJSONCommand: {Output: missing}}), "failed patch/dea-memory@"},
 		{"the list by node has it elsewhere", "patch install dea-memory --node 10.0.0.12", before, opstest.PatchedKato().With(ended("patch install --node 10.0.0.12 dea-memory")).With(opstest.Kato{opstest.PatchesJSONCommand: {Output: strings.Replace(strings.Replace(missing, "0.12", "0.13", 1), "[]", `["10.0.0.12"]`, 1)}}), "succeeded"},
 		{"the list counts more than it has", "patch install dea-memory", before, opstest.PatchedKato().With(ended("patch install dea-memory")).With(list(strings.Replace(onlyRouter, "1 update is", "80 updates are", 1))), "unconfirmed patches that kato counts otherwise/@"},
 		{"it always counted more", "patch install dea-memory", before.With(list(strings.Replace(opstest.TwoPatches, "2 updates", "80 updates", 1))), opstest.PatchedKato().With(ended("patch install dea-memory")).With(list(strings.Replace(onlyRouter, "1 update is", "80 updates are", 1))), "succeeded"},
 		{"kato fails, and the list can't be read", "patch install dea-memory", before.With(opstest.Kato{"core$ kato patch install dea-memory": {Output: "boom\n", Exit: 1}}), list(""), "failed patch/dea-memory@"},
-		{"missing on one node", "patch install dea-memory", before, list(opstest.PatchMissingOnOneDEA).With(ended("patch install dea-memory")), "failed patch/dea-memory@"},
+		{"missing on one node", "patch install dea-memory", before, list(opstest.PatchMissingOnOneDEA).With(ended("patch install dea-memory")),
+			"failed patch/dea-memory@"},
 		{"missing on the other node", "patch install dea-memory --node 10.0.0.12", before, opstest.PatchedKato().With(ended("patch install --node 10.0.0.12 dea-memory")).With(list(opstest.PatchMissingOnOneDEA)), "succeeded +patch/router-fix@"},
-		{"missing on the node", "patch install dea-memory --node 10.0.0.12", before, list(on13).With(ended("patch install --node 10.0.0.12 dea-memory")), "failed patch/dea-memory@10.0.0.12"},
-		{"missing, and a role is down", "patch install dea-memory", before, list(opstest.PatchMissingOnOneDEA).With(opstest.KatoWithRole("dea", "FATAL")).With(ended("patch install dea-memory")), "failed patch/dea-memory@ role/dea@10.0.0.12"},
+		{"missing on the node", "patch install dea-memory --node 10.0.0.12", before,
+			list(on13).With(ended("patch install --node 10.0.0.12 dea-memory")), "failed patch/dea-memory@10.0.0.12"},
+		{"missing, and a role is down", "patch install dea-memory", before, list(opstest.PatchMissingOnOneDEA).With(opstest.KatoWithRole("dea",
+			"FATAL")).With(ended("patch install dea-memory")), "failed patch/dea-memory@ role/dea@10.0.0.12"},
 		{"the history has no restart", "patch install dea-memory", before, opstest.PatchedKato().With(opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryBefore}}), "succeeded +patch/router-fix@"},
-		{"taken out on the node", "patch revert dea-memory --node 10.0.0.12", in, list(on13).With(ended("patch revert --node 10.0.0.12 dea-memory")), "succeeded"},
-		{"taken out on one of two", "patch revert dea-memory", in, list(opstest.PatchMissingOnOneDEA).With(ended("patch revert dea-memory")), "failed patch/dea-memory@"},
+		{"taken out on the node", "patch revert dea-memory --node 10.0.0.12", in,
+			list(on13).With(ended("patch revert --node 10.0.0.12 dea-memory")), "succeeded"},
+		{"taken out on one of two", "patch revert dea-memory", in, list(opstest.PatchMissingOnOneDEA).With(ended("patch revert dea-memory")),
+			"failed patch/dea-memory@"},
 		{"forgotten on the node", "patch reset --node 10.0.0.12", in, list(on13), "succeeded"},
-		{"forgotten on the other node", "patch reset --node 10.0.0.12", in, list(opstest.PatchMissingOnOneDEA), "failed patch/dea-memory@10.0.0.12"},
+		{"forgotten on the other node", "patch reset --node 10.0.0.12", in, list(opstest.PatchMissingOnOneDEA),
+			"failed patch/dea-memory@10.0.0.12"},
 		{"forgotten on one of two", "patch reset", in, list(opstest.PatchMissingOnOneDEA), "failed patch/dea-memory@"},
 	} {
 		_, v, err := opstest.RunWithKato(t, opstest.Cluster(), tt.text, tt.before, tt.before.With(tt.after))
@@ -58,15 +67,18 @@ func TestPatchesAreWhereTheListsHaveThem(t *testing.T) {
 func TestPatchesThatNobodyWasShown(t *testing.T) {
 	t.Parallel()
 	const did = "-----> Installing patch dea-memory\n10.0.0.10: installing...   ok\n-----> Installing patch late-fix\n"
-	onlyDEA := strings.NewReplacer("installed on: 10.0.0.12\n", "installed on: none\n", "to be installed on: 10.0.0.13", "to be installed on: 10.0.0.12, 10.0.0.13").Replace(opstest.PatchMissingOnOneDEA)
+	onlyDEA := strings.NewReplacer("installed on: 10.0.0.12\n", "installed on: none\n", "to be installed on: 10.0.0.13",
+		"to be installed on: 10.0.0.12, 10.0.0.13").Replace(opstest.PatchMissingOnOneDEA)
 	out := opstest.PatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.NoPatches}, revertDEA: {}})
 	for _, tt := range []struct {
 		text          string
 		before, after opstest.Kato
 		want          string
 	}{
-		{"patch install dea-memory", opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch install dea-memory": {Output: did}}), opstest.PatchedKato(), "succeeded +patch/late-fix@ +patch/router-fix@"},
-		{"patch revert dea-memory", out, opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.TwoPatches}}), "succeeded +patch/router-fix@"},
+		{"patch install dea-memory", opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch install dea-memory": {Output: did}}),
+			opstest.PatchedKato(), "succeeded +patch/late-fix@ +patch/router-fix@"},
+		{"patch revert dea-memory", out, opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: opstest.TwoPatches}}),
+			"succeeded +patch/router-fix@"},
 		{"patch revert dea-memory", out, opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch status": {Output: onlyDEA}, opstest.PatchesJSONCommand: {Output: strings.Replace(opstest.PatchesInstalledJSON, `"10.0.0.12","10.0.0.13"`, "", 1)}}), "succeeded"},
 		{"patch update", opstest.UnpatchedKato().With(opstest.Kato{"core$ kato patch update": {Output: "-----> Updating patch manifest\n" + did}}), opstest.PatchedKato(), "succeeded +patch/dea-memory@ +patch/late-fix@"},
 	} {
@@ -83,7 +95,8 @@ func TestKnownBugsOfPatches(t *testing.T) {
 	old, newer := opstest.Cluster(), opstest.Cluster()
 	old.Generation, newer.Generation = model.ALS11, model.ALS13
 	done := opstest.Kato{opstest.HistoryCommand: {Output: opstest.HistoryAfter("kato patch install dea-memory", "succeeded")}}
-	left := opstest.Kato{"core$ kato patch status": {Output: strings.Replace(opstest.PatchMissingOnOneDEA, "installed on: 10.0.0.12\n", "installed on: none\n", 1)}}
+	left := opstest.Kato{"core$ kato patch status": {Output: strings.Replace(opstest.PatchMissingOnOneDEA, "installed on: 10.0.0.12\n",
+		"installed on: none\n", 1)}}
 	for _, tt := range []struct {
 		c     model.Cluster
 		after opstest.Kato

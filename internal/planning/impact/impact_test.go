@@ -169,7 +169,8 @@ func TestARoleThatOtherNodesHaveToo(t *testing.T) {
 		reached      bool
 	}{{"stop router --node 10.0.0.14", all, true}, {"stop router", all, false}, {"stop router --node 10.0.0.14", alone, false}} {
 		req, op := opstest.Parse(t, tt.text)
-		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(opstest.IdleProcesses)}, {Key: "jobs", Node: "10.0.0.14", Output: []byte(opstest.IdleProcesses)}}
+		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core,
+			Output: []byte(opstest.IdleProcesses)}, {Key: "jobs", Node: "10.0.0.14", Output: []byte(opstest.IdleProcesses)}}
 		plan, err := op.Plan(req, c, seen)
 		opstest.Must(t, err)
 		impact.AddRestart(&plan, c, seen)
@@ -184,16 +185,20 @@ func TestARoleThatOtherNodesHaveToo(t *testing.T) {
 // Applications can move only to DEAs that run.
 func TestTheLastDEAHasNoOthers(t *testing.T) {
 	t.Parallel()
-	alone := strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.13\n  base RUNNING\n  dea STOPPED", 1)
+	alone := strings.Replace(opstest.AllRunning, "Node 10.0.0.13\n  base RUNNING\n  dea RUNNING",
+		"Node 10.0.0.13\n  base RUNNING\n  dea STOPPED", 1)
 	for _, tt := range []struct {
 		text, status string
 		others       bool
 	}{
-		{"stop dea --node 10.0.0.12", opstest.AllRunning, true}, {"stop dea --node 10.0.0.12", alone, false}, {"stop dea", opstest.AllRunning, false},
-		{"restart dea", opstest.AllRunning, true}, {"restart dea --node 10.0.0.12", alone, false}, {"role remove dea --node 10.0.0.12", alone, false},
+		{"stop dea --node 10.0.0.12", opstest.AllRunning, true}, {"stop dea --node 10.0.0.12", alone, false},
+		{"stop dea", opstest.AllRunning, false},
+		{"restart dea", opstest.AllRunning, true}, {"restart dea --node 10.0.0.12", alone, false},
+		{"role remove dea --node 10.0.0.12", alone, false},
 	} {
 		req, op := opstest.Parse(t, tt.text)
-		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(opstest.IdleProcesses)}, {Key: "jobs", Node: "10.0.0.12", Output: []byte(opstest.IdleProcesses)}}
+		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core,
+			Output: []byte(opstest.IdleProcesses)}, {Key: "jobs", Node: "10.0.0.12", Output: []byte(opstest.IdleProcesses)}}
 		plan, err := op.Plan(req, opstest.Cluster(), seen)
 		opstest.Must(t, err)
 		impact.AddRestart(&plan, opstest.Cluster(), seen)

@@ -83,7 +83,8 @@ func TestWhatRestartsRolesInTheHistory(t *testing.T) {
 		"data import --cluster /mnt/nas/b.tgz": 0, "restart dea --node 10.0.0.12": 1, "restart dea --node=10.0.0.12": 1, "restart --all": 0} {
 		c := opstest.Cluster()
 		c.Now = time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC)
-		got := oldcode.Remaining(c, []model.OldCode{left}, model.Results{{Key: "roles", Output: []byte(opstest.AllRunning)}, {Key: "history", Output: []byte(opstest.HistoryAfter("kato "+command, "succeeded"))}})
+		got := oldcode.Remaining(c, []model.OldCode{left}, model.Results{{Key: "roles", Output: []byte(opstest.AllRunning)},
+			{Key: "history", Output: []byte(opstest.HistoryAfter("kato "+command, "succeeded"))}})
 		if n := 0; len(got) > 0 && len(got[0].Roles) != want || len(got) == 0 && want != n {
 			t.Errorf("%s: %v, not %d", command, got, want)
 		}
