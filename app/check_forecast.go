@@ -109,7 +109,9 @@ func routinesOf(cfg *config.Config, in config.Cluster, cluster model.Cluster) (r
 	if in.IsHosts() {
 		operations = []string{archives.TakeSources}
 	}
-	for _, s := range configured.Schedules(cfg, in, append(operations, osupdates.Patch.Name, osupdates.Reboot.Name, osupdates.Status.Name)...) {
+	operations = append(operations, osupdates.Patch.Name, osupdates.Reboot.Name, osupdates.Status.Name)
+
+	for _, s := range configured.Schedules(cfg, in, operations...) {
 		r := routine{Schedule: s, budget: 1}
 		r.hasHooks = slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool {
 			return r.is(h.Around) && h.AppliesTo(in.Name) && len(h.Before) > 0

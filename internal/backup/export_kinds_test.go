@@ -330,7 +330,7 @@ func TestExportIsPrivate(t *testing.T) {
 			dir := t.TempDir()
 			_, v := export(t, shell, opstest.Cluster(), "export cluster "+dir+"/b.tgz", func(temp string) {
 				opstest.Must(t, os.WriteFile(temp, holding(t, "export/x"), 0o600))
-				opstest.Must(t, os.Chmod(temp, 0o644)) // as kato would
+				opstest.Must(t, os.Chmod(temp, 0o644)) // kato leaves its archive readable by everybody.
 				opstest.Must(t, os.WriteFile(temp+".part", nil, 0o600))
 				if private, err := os.Stat(filepath.Dir(temp)); err != nil || private.Mode().Perm() != 0o700 {
 					t.Errorf("kato writes into %v, %v", private, err)

@@ -284,7 +284,10 @@ func missingNodes(r runs.Run, plan model.Plan) (says string, core bool) {
 			return slices.Contains(r.Plan.Unreached, node) || isExcluded && !planner.IsStopped(plan) && !leavesOutMore(r, plan)
 		})
 	}
-	switch differs := planner.IsStopped(plan) || leavesOutMore(r, plan) || r.Plan != nil && len(r.Operation().Differences(*r.Plan, plan)) > 0; {
+
+	hasChanged := r.Plan != nil && len(r.Operation().Differences(*r.Plan, plan)) > 0
+	differs := planner.IsStopped(plan) || leavesOutMore(r, plan) || hasChanged
+	switch {
 	case !differs || len(missing) == 0:
 		return "", false
 	case slices.Contains(missing, model.Core):

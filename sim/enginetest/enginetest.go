@@ -62,7 +62,8 @@ type Parts struct {
 
 // Assemble puts the parts together on a store and runs them until halt. Close
 // then closes the executor and the store.
-func Assemble(t *testing.T, cfg *config.Config, st store.Store, dir access.Directory, log *slog.Logger, ended func(runs.Run)) (p Parts, halt func() error) {
+func Assemble(t *testing.T, cfg *config.Config, st store.Store, dir access.Directory, log *slog.Logger,
+	ended func(runs.Run)) (p Parts, halt func() error) {
 	t.Helper()
 	return assemble(t, jobs.Options{Config: cfg, Store: st, Directory: dir, Log: log}, ended)
 }

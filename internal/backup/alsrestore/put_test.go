@@ -177,7 +177,8 @@ func TestImportOfABackup(t *testing.T) {
 	}
 	garbage := make([]byte, a.Size)
 	opstest.Must(t, os.WriteFile(there, garbage, 0o600))
-	b.Cluster.History.Archives[0].SHA256 = fmt.Sprintf("%x", sha256.Sum256(garbage)) // as the node that made it has said
+	// The record has the checksum of the garbage, as if the export itself had written that.
+	b.Cluster.History.Archives[0].SHA256 = fmt.Sprintf("%x", sha256.Sum256(garbage))
 	plan, _ = b.PlanAndVerify(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
 	b.Cluster.History.Archives[0].SHA256 = a.SHA256
 	if f, stopped := plan.Stopped(); !stopped || !strings.Contains(f.Text, "the core can't read "+there+" in full: “gzip failed") {

@@ -78,7 +78,7 @@ func TestNewRelicScript(t *testing.T) {
 			if strings.Contains(notes, licence) || !strings.Contains(notes, "get newrelic-sysmond\n") || !strings.Contains(notes, "agent restart\n") {
 				t.Errorf("it called:\n%s", notes)
 			}
-			opstest.FakeCommand(t, dir, "pgrep", "0") // it runs now
+			opstest.FakeCommand(t, dir, "pgrep", "0") // From here on, pgrep finds the agent.
 			if r := install(licence + "\n"); r.Exit != 0 || string(r.Output) != "done=had-it\n" {
 				t.Errorf("again: status %d:\n%s", r.Exit, r.Output)
 			}

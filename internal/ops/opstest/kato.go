@@ -125,7 +125,9 @@ func Execute(t *testing.T, c model.Cluster, text string, answers Kato) (Executio
 
 		r := answers.run(t, s)
 		rs = append(rs, r)
-		failed = failed || !r.OK() && !s.Tolerate
+		if !r.OK() && !s.Tolerate {
+			failed = true
+		}
 	}
 
 	return Execution{Operation: op, req: req, Cluster: c, Plan: plan, Results: rs, Ran: true}, nil

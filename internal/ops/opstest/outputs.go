@@ -123,7 +123,9 @@ func RunWithJudge(t *testing.T, c model.Cluster, text string, s Outputs, judge J
 
 		r := s.ResultOf(t, step)
 		rs = append(rs, r)
-		broken = broken || !r.OK() && !step.Tolerate
+		if !r.OK() && !step.Tolerate {
+			broken = true
+		}
 	}
 
 	for _, f := range plan.Facts {

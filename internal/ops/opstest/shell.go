@@ -45,7 +45,7 @@ func allShells(t *testing.T) map[string][]string {
 		}
 
 		if other, err := os.Stat(path); err == nil && os.SameFile(own, other) {
-			continue // it runs as "sh"
+			continue // This shell is /bin/sh, which is in the list already.
 		}
 
 		found[name] = []string{path}

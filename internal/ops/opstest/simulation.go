@@ -105,7 +105,9 @@ func (sim *Simulation) RunSteps(t *testing.T, req model.Request, plan model.Plan
 
 		r := sim.Run(t, s.Weighed(ops.OperationOn(sim.Cluster.Kind, req), req, sim.Cluster, rs))
 		rs = append(rs, r)
-		broken = broken || !r.OK() && !s.Tolerate
+		if !r.OK() && !s.Tolerate {
+			broken = true
+		}
 	}
 
 	return rs

@@ -60,7 +60,8 @@ func ApplyEverywhere(tx store.Tx, e failedhost.Event) error {
 // update replaces a cluster's items about suspect updates. It writes nothing if they stay the same.
 func update(tx store.Tx, cluster string, change func(failedhost.State) failedhost.State) error {
 	all, _, err := ClusterItems.Get(tx, cluster)
-	before := failedhost.State(slices.DeleteFunc(slices.Clone(all), func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }))
+	isOfOtherKind := func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }
+	before := failedhost.State(slices.DeleteFunc(slices.Clone(all), isOfOtherKind))
 	after := change(slices.Clone(before))
 	if err != nil || reflect.DeepEqual(after, before) {
 		return err
