@@ -19,7 +19,8 @@ type head struct {
 	By                    Principal
 	State                 State
 	Asked, Started, Ended time.Time
-	Queued, Unheard       time.Time
+	Queued                time.Time
+	Unheard               time.Time `json:"unheard"`
 	Settled               *Decision
 	Members               []Member
 	Trouble               string
