@@ -43,7 +43,7 @@ const stopWait = 2 * time.Second
 
 func (ad *admin) run(ctx context.Context) error {
 	return listen(ctx, ad.app.cfg.Admin, ad.health(), ad.local(), func(ctx context.Context) error {
-		return tellSystemd(ctx, ad.app.log, ad.app.readsStore)
+		return notifySystemd(ctx, ad.app.log, ad.app.readsStore)
 	})
 }
 

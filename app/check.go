@@ -61,7 +61,7 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 // CheckWithProgress is Check, and reports to progress how many of the nodes that are known so far have been checked. Calls of
 // progress don't overlap each other, but may overlap those of tell.
 func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, tell func(Checked), progress func(done, all int)) bool {
-	c := &checker{tell: tell, good: true}
+	c := &checker{print: tell, good: true}
 	c.say("ok", "config", "%s, %s", count(len(cfg.Clusters), "cluster"), count(len(cfg.SchedulesAsWritten()), "schedule"))
 	for _, w := range cfg.Warnings {
 		c.say("warn", "config", "%s", w)
@@ -137,14 +137,14 @@ func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCo
 		c.slack(ctx, cfg)
 	}
 	for _, found := range results {
-		c.retell(<-found)
+		c.printAll(<-found)
 	}
 }
 
 // CheckNotify sends a test message to every notify target, and reports each result. It returns true if all targets accepted the
 // message.
 func CheckNotify(ctx context.Context, cfg *config.Config, tell func(Checked)) bool {
-	c := &checker{tell: tell, good: true}
+	c := &checker{print: tell, good: true}
 	notify.Try(ctx, cfg, "Test: `alsbot check --notify` was run on the alsbot host", func(target string, err error) {
 		if err != nil {
 			c.bad("notify "+target, err)
@@ -156,14 +156,14 @@ func CheckNotify(ctx context.Context, cfg *config.Config, tell func(Checked)) bo
 }
 
 type checker struct {
-	tell func(Checked)
-	good bool
+	print func(Checked)
+	good  bool
 	// faults has the results that wait for forecast.
 	faults []fault
 }
 
 func (c *checker) say(verdict, what, format string, args ...any) {
-	c.tell(Checked{Result: verdict, What: what, Text: fmt.Sprintf(format, args...)})
+	c.print(Checked{Result: verdict, What: what, Text: fmt.Sprintf(format, args...)})
 }
 
 func (c *checker) bad(what string, err error) {

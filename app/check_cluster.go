@@ -53,7 +53,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.
 		c.faults = append(c.faults, n.faults...)
 	}
 	c.answers(cluster, results)
-	c.retell(logins)
+	c.printAll(logins)
 	c.preconditions(cluster, results)
 	c.exclusions(cluster, results)
 	c.backupDirectory(ctx, r, cluster)

@@ -75,7 +75,7 @@ func (c *checker) forecast(cfg *config.Config, in config.Cluster, cluster model.
 		if len(names) > 0 {
 			f.Text = willFail(names) + ": " + f.Text
 		}
-		c.tell(f.Checked)
+		c.print(f.Checked)
 	}
 	for i, r := range routines {
 		if at := slices.IndexFunc(routines[:i], r.isStoppedBy); at >= 0 && !r.fails {

@@ -38,7 +38,7 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Re
 	cluster.BackupDir = r.Cluster.Backup.Directory
 	all, withSudo := cluster, cluster
 	for i, name := range names {
-		c.retell(found[i])
+		c.printAll(found[i])
 		c.faults = append(c.faults, faults[i]...)
 		host := kato.Node{IP: name, Roles: r.Cluster.Hosts[i].Roles}
 		all.Nodes = append(all.Nodes, host)

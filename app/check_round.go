@@ -61,14 +61,14 @@ type findings []Checked
 
 // checker returns a checker that appends its results to f.
 func (f *findings) checker() *checker {
-	return &checker{tell: func(c Checked) { *f = append(*f, c) }}
+	return &checker{print: func(c Checked) { *f = append(*f, c) }}
 }
 
-// retell reports results that were collected earlier.
-func (c *checker) retell(found findings) {
+// printAll reports results that were collected earlier.
+func (c *checker) printAll(found findings) {
 	for _, f := range found {
 		c.good = c.good && f.Result != "bad"
-		c.tell(f)
+		c.print(f)
 	}
 }
 

@@ -53,7 +53,7 @@ func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace
 	if err != nil {
 		return n, err
 	}
-	c := storeCopy{ctx: ctx, from: st, told: w, replace: replace}
+	c := storeCopy{ctx: ctx, from: st, progress: w, replace: replace}
 	c.blobs, err = blobNames(ctx, st)
 	switch {
 	case err != nil:
@@ -95,11 +95,11 @@ func atStore(cfg *config.Config, where string) (*config.Config, error) {
 
 type storeCopy struct {
 	Copied
-	ctx     context.Context
-	from    store.Store
-	blobs   []string  // blobs has the names of the outputs to copy.
-	told    io.Writer // told receives every copied byte, to show progress.
-	replace bool
+	ctx      context.Context
+	from     store.Store
+	blobs    []string  // blobs has the names of the outputs to copy.
+	progress io.Writer // progress receives every copied byte, to show progress.
+	replace  bool
 }
 
 // snapshot writes the records into a new file.
@@ -108,7 +108,7 @@ func (c *storeCopy) snapshot(path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(c.from.Snapshot(c.ctx, io.MultiWriter(f, c.told)), f.Sync(), f.Close())
+	return errors.Join(c.from.Snapshot(c.ctx, io.MultiWriter(f, c.progress)), f.Sync(), f.Close())
 }
 
 func (c *storeCopy) intoFile(path string) error {
@@ -220,7 +220,7 @@ func (c *storeCopy) output(to store.Output, name string) error {
 		if !bytes.Equal(readBack[:read], piece[:n]) {
 			return fmt.Errorf("%w: output %s isn't what was written", store.ErrDamaged, name)
 		}
-		_, _ = c.told.Write(piece[:n]) // The writer only counts bytes, and can't fail.
+		_, _ = c.progress.Write(piece[:n]) // The writer only counts bytes, and can't fail.
 		at += int64(n)
 	}
 	c.Outputs++

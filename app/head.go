@@ -37,7 +37,7 @@ func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logge
 				last.UTC().Format("2006-01-02 15:04 MST"))
 		}
 		log.Warn(text, "why", err)
-		return tellChannels(tx, cfg, text)
+		return postInChannels(tx, cfg, text)
 	})
 }
 

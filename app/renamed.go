@@ -28,7 +28,7 @@ func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *
 			if c.Channel == "" {
 				return nil
 			}
-			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: c.Name, Text: text + "."})
+			return runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: c.Name, Text: text + "."})
 		}
 		moved, err := moveRecords(tx, cfg)
 		if err != nil {
@@ -83,7 +83,7 @@ func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 // CheckNames reports the records that would stay behind under former cluster names, or pass to another cluster. It returns true if
 // there are none. cores is the result of runs.Cores.
 func CheckNames(cfg *config.Config, cores map[string][]string, tell func(Checked)) bool {
-	c := &checker{tell: tell, good: true}
+	c := &checker{print: tell, good: true}
 	_, problems := clusteridentity.Renames(cfg, cores)
 	for _, p := range problems {
 		c.bad("config", errors.New(p.String()))

@@ -83,7 +83,7 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 		answered <- listen(waiting, cfg.Admin, s.health(), s.local(), func(ctx context.Context) error {
 			g, ctx := errgroup.WithContext(ctx)
 			g.Go(func() error { return s.passOn(ctx, cfg) })
-			g.Go(func() error { return tellSystemd(ctx, log, func(context.Context) {}) })
+			g.Go(func() error { return notifySystemd(ctx, log, func(context.Context) {}) })
 			return g.Wait()
 		})
 		done(nil) // Without a socket, waiting is pointless.

@@ -49,11 +49,11 @@ func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 	if !known || before.Host == host || before.Config == digest {
 		return err
 	}
-	return tellChannels(tx, cfg, fmt.Sprintf(
+	return postInChannels(tx, cfg, fmt.Sprintf(
 		"⚠️ alsbot now runs on %s, where its config differs from that on %s: access, approvals or schedules may be different. If no one has changed the config, copy the right one to %s and run `alsbot reload` there.", host, before.Host, host))
 }
 
-// tellChannels posts a text once in every channel that belongs to a cluster. Without Slack, the text goes into the log.
-func tellChannels(tx store.Tx, cfg *config.Config, text string) error {
+// postInChannels posts a text once in every channel that belongs to a cluster. Without Slack, the text goes into the log.
+func postInChannels(tx store.Tx, cfg *config.Config, text string) error {
 	return announce.Everywhere(tx, cfg, runs.Outgoing{Text: text})
 }

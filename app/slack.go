@@ -88,10 +88,10 @@ func (n *noSlack) discard(ctx context.Context) (empty bool, err error) {
 
 // logAlert logs an alert as a warning, and its end as information.
 func (n *noSlack) logAlert(ctx context.Context, row runs.Outgoing) {
-	if m, err := alert.MessageIn(row); row.Kind == alert.Tell && err == nil {
-		row.Kind, row.Text = runs.TellChannel, m.Icon+" "+m.String()
+	if m, err := alert.MessageIn(row); row.Kind == alert.PostAlert && err == nil {
+		row.Kind, row.Text = runs.PostChannel, m.Icon+" "+m.String()
 	}
-	isAlert := row.Kind == runs.TellChannel || row.Kind == runs.TellAlarm || row.Kind == runs.TellFollowUp
+	isAlert := row.Kind == runs.PostChannel || row.Kind == runs.PostAlarm || row.Kind == runs.PostFollowUp
 	if !isAlert || n.logged[row.Seq] {
 		return
 	}

@@ -11,9 +11,9 @@ import (
 	"alsbot/store"
 )
 
-// tellSystemd tells systemd that alsbot has started. It then calls alive as often as the unit's watchdog asks, and confirms each
+// notifySystemd tells systemd that alsbot has started. It then calls alive as often as the unit's watchdog asks, and confirms each
 // return to systemd. It returns when ctx ends. Without systemd it only waits.
-func tellSystemd(ctx context.Context, log *slog.Logger, alive func(context.Context)) error {
+func notifySystemd(ctx context.Context, log *slog.Logger, alive func(context.Context)) error {
 	notify := func(state string) {
 		if _, err := daemon.SdNotify(false, state); err != nil {
 			log.Warn("alsbot can't report its state to systemd", "state", state, "error", err)

@@ -43,7 +43,7 @@ const inAnHour = "; expires 2026-11-23 04:00 UTC."
 // whichever message is sent first.
 func TestRunNamesApprovalChannel(t *testing.T) {
 	t.Parallel()
-	for _, order := range [][]runs.Kind{{runs.TellApproval, runs.TellRun}, {runs.TellRun, runs.TellApproval}} {
+	for _, order := range [][]runs.Kind{{runs.PostApproval, runs.PostRun}, {runs.PostRun, runs.PostApproval}} {
 		s := newStage(t, nil)
 		s.sendAwaitingRun(order...)
 		if got, want := s.approvalLine(), "Approval requested in #approve"+inAnHour; got != want {
@@ -56,7 +56,7 @@ func TestRunNamesApprovalChannel(t *testing.T) {
 // channel that has it. If every channel refuses it, the message says so.
 func TestRunNamesActualApprovalChannel(t *testing.T) {
 	t.Parallel()
-	for _, order := range [][]runs.Kind{{runs.TellApproval, runs.TellRun}, {runs.TellRun, runs.TellApproval}} {
+	for _, order := range [][]runs.Kind{{runs.PostApproval, runs.PostRun}, {runs.PostRun, runs.PostApproval}} {
 		s := newStage(t, nil)
 		s.cfg.Clusters[0].Approvals = away
 		s.sendAwaitingRun(order...)
@@ -66,9 +66,9 @@ func TestRunNamesActualApprovalChannel(t *testing.T) {
 		}
 	}
 	s := newStage(t, nil)
-	s.sendAwaitingRun(runs.TellRun)
+	s.sendAwaitingRun(runs.PostRun)
 	s.ws.Fail("chat.postMessage", 9, workspace.Refused("restricted_action"))
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellApproval, Run: "r1"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostApproval, Run: "r1"})
 	s.waitAllSent()
 	s.until("it says that nobody was asked", func() bool {
 		return strings.HasPrefix(s.approvalLine(), "Couldn't request approval: the channel's settings don't let apps post")

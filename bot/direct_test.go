@@ -54,7 +54,7 @@ func TestPrivateAnswerWhenItsResponseURLFails(t *testing.T) {
 			s.stop() // waits for the command's own answer, which goes to the response URL if the machine is slow
 			s.start()
 			s.ws.Fail("response_url", c.times, c.fault)
-			s.engine.set(t, r, runs.TellRun)
+			s.engine.set(t, r, runs.PostRun)
 			s.waitAllSent()
 			direct, inPlace := s.ws.Messages(s.ws.Direct(ann)), 0
 			for _, m := range s.ws.Ephemerals(ann, prod) {
@@ -70,7 +70,7 @@ func TestPrivateAnswerWhenItsResponseURLFails(t *testing.T) {
 func TestAnswerToAPressWhenItsResponseURLFails(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.PostRun)
 	s.waitAllSent()
 	s.ws.Fail("response_url", 1<<30, workspace.Status(500))
 	if _, err := s.ws.Press(s.ctx, ann, prod, s.ws.Messages(prod)[0].TS, "cancel"); err != nil {
@@ -101,7 +101,7 @@ func TestFormInAChannelWithoutAlsbot(t *testing.T) {
 	for id, private := range map[string]bool{"r1": true, "r2": false} {
 		r := bottest.NewRun(id, runs.Succeeded, away)
 		r.Effect, r.Private, r.Ended = model.Read, private, r.Asked
-		s.engine.set(t, r, runs.TellRun)
+		s.engine.set(t, r, runs.PostRun)
 		s.waitDirect(id)
 	}
 	if len(s.ws.Messages(prod)) > 0 {
@@ -119,8 +119,8 @@ func TestFileOfTheCommandLineThatWasNotSent(t *testing.T) {
 		r.Effect, r.Private, r.By = model.Read, true, runs.Principal{Source: runs.FromLocal, ID: "root"}
 		r.Verdict = &model.Verdict{File: &model.File{Name: "report.tgz"}}
 		s.ws.Fail("conversations.open", 1, workspace.Refused(code))
-		s.engine.set(t, r, runs.TellRun)
-		s.engine.tell(t, runs.Outgoing{Kind: runs.TellFollowUp, Run: r.ID, Text: "The file is at /srv/report.tgz."})
+		s.engine.set(t, r, runs.PostRun)
+		s.engine.tell(t, runs.Outgoing{Kind: runs.PostFollowUp, Run: r.ID, Text: "The file is at /srv/report.tgz."})
 		s.waitAllSent()
 		if channel, direct := len(s.ws.Messages(prod)), len(s.ws.Messages(s.ws.Direct(ann))); channel != inChannel || direct != 1-inChannel {
 			t.Errorf("%s: %d messages in the channel, %d direct ones", code, channel, direct)

@@ -196,7 +196,7 @@ func (e *engine) set(t *testing.T, r runs.Run, kinds ...runs.Kind) {
 func (e *engine) setApproval(t *testing.T, r runs.Run, a runs.Approval) {
 	t.Helper()
 	if err := e.st.Update(t.Context(), func(tx store.Tx) error {
-		return errors.Join(runsOf.Put(tx, r.ID, r), approvalsOf.Put(tx, r.ID, a), e.put(tx, runs.Outgoing{Kind: runs.TellApproval, Run: r.ID}))
+		return errors.Join(runsOf.Put(tx, r.ID, r), approvalsOf.Put(tx, r.ID, a), e.put(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}))
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +224,7 @@ func (e *engine) put(tx store.Tx, row runs.Outgoing) error {
 	return rowsOf.Put(tx, rowKey(row.Seq), row)
 }
 
-// rowKey returns the key of a row as runs.Tell writes it.
+// rowKey returns the key of a row as runs.Post writes it.
 func rowKey(seq uint64) string { return fmt.Sprintf("%016x", seq) }
 
 func (e *engine) asks() []reply.Ask {

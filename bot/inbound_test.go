@@ -110,7 +110,7 @@ func TestDuplicatesHaveOneEffectAndOneAnswer(t *testing.T) {
 func TestAWordInARunsThreadMeansThatRun(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
-	s.engine.set(t, bottest.NewRun("r1", runs.Failed, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Failed, prod), runs.PostRun)
 	s.waitAllSent()
 	m, err := s.ws.WaitMessage(s.ctx, prod, func(m workspaceMessage) bool { return strings.Contains(m.Text(), "run r1") })
 	if err != nil {
@@ -131,7 +131,7 @@ func TestAWordInARunsThreadMeansThatRun(t *testing.T) {
 func TestAWordInAThreadOfSeveralRunsEndsNone(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
-	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.PostRun)
 	s.waitAllSent()
 	thread := s.ws.Messages(prod)[0].TS
 	say := func(i int, text, want string) {
@@ -146,10 +146,10 @@ func TestAWordInAThreadOfSeveralRunsEndsNone(t *testing.T) {
 	}
 	look, change := bottest.NewRun("r2", runs.Succeeded, prod), bottest.NewRun("r3", runs.Awaiting, prod)
 	look.Effect, look.Origin.Thread, change.Origin.Thread = model.Read, thread, thread
-	s.engine.set(t, look, runs.TellRun)
+	s.engine.set(t, look, runs.PostRun)
 	s.waitAllSent()
 	say(1, "cancel", "cancel r1")
-	s.engine.set(t, change, runs.TellRun)
+	s.engine.set(t, change, runs.PostRun)
 	s.waitAllSent()
 	say(2, "cancel", "cancel")
 	say(3, "retry", "retry")
@@ -163,9 +163,9 @@ func TestAWordInTheThreadOfAScheduleMeansTheLastRun(t *testing.T) {
 	nightly := runs.Principal{Source: runs.FromSchedule, ID: "nightly"}
 	first, last := bottest.NewRun("r1", runs.Failed, prod), bottest.NewRun("r2", runs.Failed, prod)
 	first.By, last.By, last.Series, last.Nth = nightly, nightly, "r1", 2
-	s.engine.set(t, first, runs.TellRun)
+	s.engine.set(t, first, runs.PostRun)
 	s.waitAllSent()
-	s.engine.set(t, last, runs.TellRun)
+	s.engine.set(t, last, runs.PostRun)
 	s.waitAllSent()
 	if err := s.engine.st.Update(s.ctx, func(tx store.Tx) error {
 		return runs.Schedules.Put(tx, "nightly", runs.Schedule{Name: "nightly", Run: "r2"})
@@ -300,7 +300,7 @@ func TestMentionsBeyondPoolAreRedelivered(t *testing.T) {
 func TestCancelButton(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.PostRun)
 	s.waitAllSent()
 	if _, err := s.ws.Press(s.ctx, ann, prod, s.ws.Messages(prod)[0].TS, "cancel"); err != nil {
 		t.Fatal(err)

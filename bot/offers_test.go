@@ -19,7 +19,7 @@ func TestOfferIsRequestedByPresser(t *testing.T) {
 	t.Parallel()
 	bothModes(t, func(t *testing.T, s *stage) {
 		s.until("both sockets are open", func() bool { return s.cfg.Slack.Mode == "http" || s.ws.Sockets() == 2 })
-		s.engine.set(t, bottest.RunWithOffers("status @prod", restartDea), runs.TellRun)
+		s.engine.set(t, bottest.RunWithOffers("status @prod", restartDea), runs.PostRun)
 		s.waitAllSent()
 		on := s.ws.Messages(prod)[0]
 		if got := on.Buttons(); strings.Join(got, "; ") != "Check @prod; "+restartLabel ||
@@ -78,7 +78,7 @@ func TestOfferHasSameKeyAfterRestart(t *testing.T) {
 func TestUnknownOfferIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, bottest.RunWithOffers(restartDea), runs.TellRun)
+	s.engine.set(t, bottest.RunWithOffers(restartDea), runs.PostRun)
 	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod)) // Older versions stored a run without offers.
 	running := bottest.RunWithOffers(restartDea)
 	running.ID, running.State = "r3", runs.Running

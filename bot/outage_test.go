@@ -76,10 +76,10 @@ func TestAReplicaThatHasLostItsStoreSaysNothing(t *testing.T) {
 	s.engine.st = st
 	s.start()
 	s.ws.Fail("chat.postMessage", 1, workspace.RateLimited(3))
-	s.engine.set(t, bottest.NewRun("r1", runs.Running, approve), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, approve), runs.PostRun)
 	s.until("Slack asks to wait", func() bool { return s.ws.Calls("chat.postMessage") == 1 })
 	time.Sleep(500 * time.Millisecond) // The sender reads the rate limit from the answer.
-	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.PostRun)
 	time.Sleep(500 * time.Millisecond) // The sender waits.
 	st.lost.Store(true)
 	time.Sleep(3000 * time.Millisecond)
@@ -100,9 +100,9 @@ func TestStartResyncsOpenMessages(t *testing.T) {
 	a := runs.Approval{Run: "r1", Cluster: "prod", Digest: waits.Digest, State: runs.ApprovalWaiting, Quorum: 1, Posted: asked, Expires: asked.Add(time.Hour)}
 	given, over := a, waits
 	given.State, over.State = runs.ApprovalGiven, runs.Succeeded
-	s.engine.set(t, over, runs.TellRun)
+	s.engine.set(t, over, runs.PostRun)
 	s.engine.setApproval(t, over, given)
-	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod), runs.PostRun)
 	s.waitAllSent()
 	if b := s.ws.Messages(approve)[0].Buttons(); len(b) != 0 {
 		t.Fatalf("an approved request has the buttons %v", b)

@@ -16,7 +16,7 @@ import (
 func TestRunHasOneMessage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, bottest.NewRun("r1", runs.Queued, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Queued, prod), runs.PostRun)
 	s.until("it is told", func() bool { return len(s.ws.Messages(prod)) == 1 })
 	s.waitAllSent()
 	m := s.ws.Messages(prod)[0]
@@ -27,7 +27,7 @@ func TestRunHasOneMessage(t *testing.T) {
 	}
 	done := bottest.NewRun("r1", runs.Succeeded, prod)
 	done.Started, done.Ended = asked, asked.Add(252*time.Second)
-	s.engine.set(t, done, runs.TellRun)
+	s.engine.set(t, done, runs.PostRun)
 	s.waitAllSent()
 	all := s.ws.Messages(prod)
 	if len(all) != 1 || all[0].TS != m.TS || all[0].Edits == 0 {
@@ -42,10 +42,10 @@ func TestRunHasOneMessage(t *testing.T) {
 func TestMessageIsUpdatedAfterRestart(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.PostRun)
 	s.waitAllSent()
 	s.stop()
-	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.PostRun)
 	s.start()
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "succeeded") {
@@ -88,7 +88,7 @@ func TestScheduledRunGoesToItsClustersChannel(t *testing.T) {
 	s := newStage(t, nil)
 	r := bottest.NewRun("r1", runs.Running, "")
 	r.By = runs.Principal{Source: runs.FromSchedule, ID: "nightly"}
-	s.engine.set(t, r, runs.TellRun)
+	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "schedule nightly") {
 		t.Errorf("the channel reads\n%s", s.ws.Transcript(prod))
@@ -102,9 +102,9 @@ func TestFollowUpRunIsPostedInThread(t *testing.T) {
 	for _, origin := range []runs.Origin{{}, {Channel: prod}} {
 		first, next := bottest.NewRun("first"+origin.Channel, runs.Succeeded, prod), bottest.NewRun("next"+origin.Channel, runs.Succeeded, prod)
 		first.Origin, next.Origin, next.After = origin, origin, first.ID
-		s.engine.set(t, first, runs.TellRun)
+		s.engine.set(t, first, runs.PostRun)
 		s.waitAllSent()
-		s.engine.set(t, next, runs.TellRun)
+		s.engine.set(t, next, runs.PostRun)
 		s.waitAllSent()
 		told := false
 		for _, m := range s.ws.Messages(prod) {
@@ -193,8 +193,8 @@ func TestSlackErrorsLoseNoMessage(t *testing.T) {
 			t.Parallel()
 			s := newStage(t, nil)
 			s.ws.Fail("chat.postMessage", c.times, c.fault)
-			s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
-			s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Text: "second"})
+			s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.PostRun)
+			s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "prod", Text: "second"})
 			s.waitAllSent()
 			all := s.ws.Messages(prod)
 			if len(all) != 2+c.repeats {
@@ -229,12 +229,12 @@ func TestSlowChannelDelaysNobody(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	r := bottest.NewRun("r1", runs.Running, approve)
-	s.engine.set(t, r, runs.TellRun)
+	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
 	s.ws.Fail("chat.update", 1, workspace.RateLimited(3600))
-	s.engine.set(t, r, runs.TellRun)
+	s.engine.set(t, r, runs.PostRun)
 	s.until("the channel is asked for patience", func() bool { return s.ws.Calls("chat.update") == 1 })
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Text: "not delayed"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "prod", Text: "not delayed"})
 	s.until("the other channel is told", func() bool { return len(s.ws.Messages(prod)) == 1 })
 }
 
@@ -244,11 +244,11 @@ func TestBacklogIsMerged(t *testing.T) {
 	s.stop()
 	for _, state := range []runs.State{runs.Planned, runs.Queued, runs.Running, runs.Succeeded} {
 		for i := range 10 {
-			s.engine.set(t, bottest.NewRun(fmt.Sprint("r", i), state, prod), runs.TellRun)
+			s.engine.set(t, bottest.NewRun(fmt.Sprint("r", i), state, prod), runs.PostRun)
 		}
 	}
 	for i := range 60 {
-		s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Text: fmt.Sprint("news ", i)})
+		s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "prod", Text: fmt.Sprint("news ", i)})
 	}
 	before := s.ws.Calls("")
 	s.start()
@@ -276,10 +276,10 @@ func TestDigestAfterOutage(t *testing.T) {
 		}
 		s.engine.set(t, bottest.NewRun(id, state, prod))
 		s.engine.tell(t,
-			runs.Outgoing{Kind: runs.TellRun, Run: id, At: time.Now().Add(-10 * time.Minute)},
-			runs.Outgoing{Kind: runs.TellOutput, Run: id, At: time.Now().Add(-10 * time.Minute)})
+			runs.Outgoing{Kind: runs.PostRun, Run: id, At: time.Now().Add(-10 * time.Minute)},
+			runs.Outgoing{Kind: runs.PostOutput, Run: id, At: time.Now().Add(-10 * time.Minute)})
 	}
-	s.engine.set(t, bottest.NewRun("live", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("live", runs.Running, prod), runs.PostRun)
 	s.start()
 	s.waitAllSent()
 	all := s.ws.Messages(prod)
@@ -302,12 +302,12 @@ func TestMessagesThatSlackRefuses(t *testing.T) {
 	s := newStage(t, nil)
 	r := bottest.NewRun("r1", runs.Running, away)
 	r.Request.Cluster = "elsewhere" // The cluster has no channel.
-	s.engine.set(t, r, runs.TellRun)
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellRun, Run: "unknown"})
+	s.engine.set(t, r, runs.PostRun)
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostRun, Run: "unknown"})
 	s.waitAllSent() // nothing blocks the queue
 
 	s.ws.Fail("chat.postMessage", 2, workspace.Refused("invalid_blocks"))
-	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.PostRun)
 	s.waitAllSent()
 	all := s.ws.Messages(prod)
 	if len(all) != 1 || string(all[0].Blocks) != "" && string(all[0].Blocks) != "[]" || !strings.Contains(all[0].Fallback, "patch install") || !strings.Contains(all[0].Fallback, "type `/als cancel r2`") {
@@ -315,14 +315,14 @@ func TestMessagesThatSlackRefuses(t *testing.T) {
 	}
 
 	s.ws.Fail("chat.update", 1, workspace.Refused("update_failed"))
-	s.engine.set(t, bottest.NewRun("r2", runs.Cancelled, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Cancelled, prod), runs.PostRun)
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "cancelled") {
 		t.Errorf("after an update that Slack failed to make the channel reads\n%s", s.ws.Transcript(prod))
 	}
 
 	s.ws.Fail("chat.update", 1, workspace.Refused("message_not_found"))
-	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod), runs.PostRun)
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 2 || !strings.Contains(all[1].Text(), "succeeded") {
 		t.Errorf("after its message was deleted the channel reads\n%s", s.ws.Transcript(prod))
@@ -335,15 +335,15 @@ func TestAChangeThatItsChannelRefuses(t *testing.T) {
 	s := newStage(t, nil)
 	look := bottest.NewRun("r1", runs.Succeeded, away)
 	look.Effect = model.Read
-	s.engine.set(t, look, runs.TellRun)
+	s.engine.set(t, look, runs.PostRun)
 	for _, state := range []runs.State{runs.Running, runs.Failed} {
-		s.engine.set(t, bottest.NewRun("r2", state, away), runs.TellRun)
+		s.engine.set(t, bottest.NewRun("r2", state, away), runs.PostRun)
 		s.waitAllSent()
 		if all := s.ws.Messages(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "run r2") || !strings.Contains(all[0].Text(), string(state)) {
 			t.Errorf("%s: the cluster's channel reads\n%s", state, s.ws.Transcript(prod))
 		}
 	}
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Origin: runs.Origin{Channel: away}, Text: "Schedule nightly missed its run"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "prod", Origin: runs.Origin{Channel: away}, Text: "Schedule nightly missed its run"})
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 2 || !strings.Contains(all[1].Text(), "missed its run") {
 		t.Errorf("of a schedule, the cluster's channel reads\n%s", s.ws.Transcript(prod))
@@ -355,7 +355,7 @@ func TestAChangeOfADirectMessage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	for _, state := range []runs.State{runs.Running, runs.Failed} {
-		s.engine.set(t, bottest.NewRun("r1", state, s.ws.Direct(ann)), runs.TellRun)
+		s.engine.set(t, bottest.NewRun("r1", state, s.ws.Direct(ann)), runs.PostRun)
 		s.waitAllSent()
 		if all := s.ws.Messages(prod); len(all) != 1 || !strings.Contains(all[0].Text(), string(state)) {
 			t.Errorf("%s: the cluster's channel reads\n%s", state, s.ws.Transcript(prod))
@@ -370,7 +370,7 @@ func TestARequestForApprovalComesFirst(t *testing.T) {
 	s := newStage(t, nil)
 	s.stop()
 	for i := range 12 {
-		s.engine.set(t, bottest.NewRun(fmt.Sprintf("r%d", 10+i), runs.Running, approve), runs.TellRun)
+		s.engine.set(t, bottest.NewRun(fmt.Sprintf("r%d", 10+i), runs.Running, approve), runs.PostRun)
 	}
 	s.setOpenRequest()
 	s.start()
@@ -385,7 +385,7 @@ func TestLateNewsSaysOfWhenItIs(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	at := time.Now().Add(-8 * time.Hour)
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Text: "maintenance mode is on.", At: at})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "prod", Text: "maintenance mode is on.", At: at})
 	s.waitAllSent()
 	if says := s.ws.Transcript(prod); !strings.Contains(says, "maintenance mode is on. (As of "+at.UTC().Format("2006-01-02 15:04 UTC")+".)") {
 		t.Error(says)

@@ -17,7 +17,7 @@ func TestProgress(t *testing.T) {
 	s := newStage(t, nil)
 	r := bottest.NewRun("r1", runs.Running, prod)
 	r.Started = asked
-	s.engine.set(t, r, runs.TellRun)
+	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
 	if err := s.engine.st.WriteBlob(s.ctx, "r1", 0, []byte("installing patch 7\n")); err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestNewsDuringSendIsShownLater(t *testing.T) {
 			runtime.Gosched()
 		}
 	}
-	s.engine.set(t, r, runs.TellRun)
+	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
 	s.until("the news are shown", func() bool { return strings.Contains(s.ws.Messages(prod)[0].Text(), "out of reach") })
 }
@@ -59,7 +59,7 @@ func TestNewsIsShownAfterFailedUpdate(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	r := bottest.NewRun("r1", runs.Running, prod)
-	s.engine.set(t, r, runs.TellRun)
+	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
 	r.Remark = "it is out of reach"
 	s.engine.set(t, r)

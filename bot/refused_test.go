@@ -40,10 +40,10 @@ func TestLogSaysHowToFixRefusal(t *testing.T) {
 	s.log = slog.NewTextHandler(&log, nil)
 	s.cfg.Clusters[0].Channel, s.cfg.Clusters[0].Approvals = away, away
 	s.start()
-	s.engine.set(t, bottest.NewRun("r1", runs.Queued, away), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Queued, away), runs.PostRun)
 	s.engine.setApproval(t, bottest.NewRun("r2", runs.Awaiting, away), runs.Approval{Run: "r2", Cluster: "prod", State: runs.ApprovalWaiting, Quorum: 1, Expires: asked})
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Text: "a backup is old"})
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "gone", Text: "a backup is old"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "prod", Text: "a backup is old"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "gone", Text: "a backup is old"})
 	s.waitAllSent()
 	for _, of := range []string{"kind=run", "kind=approval", "kind=channel"} {
 		s.checkLogLine(log.String(), of, "/invite @alsbot", "channel="+away)
@@ -85,10 +85,10 @@ func TestUpdateWithOtherBlocks(t *testing.T) {
 	t.Parallel()
 	for refusals, messages := range map[int]int{1: 1, 2: 2} {
 		s := newStage(t, nil)
-		s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
+		s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.PostRun)
 		s.waitAllSent()
 		s.ws.Fail("chat.update", refusals, workspace.Refused("block_mismatch"))
-		s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.TellRun)
+		s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.PostRun)
 		s.waitAllSent()
 		all := s.ws.Messages(prod)
 		if len(all) != messages || !strings.Contains(all[len(all)-1].Text(), "succeeded") {
@@ -102,7 +102,7 @@ func TestOneClosedChannelDelaysNoOther(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	s.ws.Fail("chat.postMessage", 1, workspace.Refused("ekm_access_denied"))
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Text: "a backup is old"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "prod", Text: "a backup is old"})
 	s.waitAllSent()
 	if bad := s.bot.Posts(); s.bot.Ready() != nil || bad == nil || !strings.Contains(bad.Error(), "key management") {
 		t.Errorf("ready: %v; the channel: %v", s.bot.Ready(), bad)
@@ -116,12 +116,12 @@ func TestAThreadThatTakesNothingHidesNoFailure(t *testing.T) {
 	s := newStage(t, func(c *config.Config) { c.Schedules = []config.Schedule{{Name: "nightly"}} })
 	first := scheduled("r1", "nightly", "export cluster", "")
 	first.Effect, first.State, first.Verdict = model.Change, runs.Failed, nil
-	s.engine.set(t, first, runs.TellRun)
+	s.engine.set(t, first, runs.PostRun)
 	s.waitAllSent()
 	second := first
 	second.ID, second.Series, second.Nth = "r2", "r1", 2
 	s.ws.Fail("chat.postMessage", 1, workspace.Refused("restricted_action_thread_locked"))
-	s.engine.set(t, second, runs.TellRun)
+	s.engine.set(t, second, runs.PostRun)
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 2 || all[1].Thread != "" {
 		t.Errorf("the second failure isn't in the channel:\n%s", s.ws.Transcript(prod))

@@ -33,7 +33,7 @@ func TestSchedulesPostNews(t *testing.T) {
 	posted := func(r runs.Run) int {
 		t.Helper()
 		before := len(s.ws.Messages(prod))
-		s.engine.set(t, r, runs.TellRun)
+		s.engine.set(t, r, runs.PostRun)
 		s.waitAllSent()
 		return len(s.ws.Messages(prod)) - before
 	}
@@ -61,7 +61,7 @@ func TestAListThatSlackRefusedIsStillNews(t *testing.T) {
 	s := newStage(t, func(c *config.Config) { c.Schedules = []config.Schedule{{Name: "patches"}} })
 	s.ws.Fail("chat.postMessage", 1, workspace.Refused("not_in_channel"))
 	for _, id := range []string{"r0", "r1"} {
-		s.engine.set(t, scheduled(id, "patches", "patch status", "a, b"), runs.TellRun)
+		s.engine.set(t, scheduled(id, "patches", "patch status", "a, b"), runs.PostRun)
 		s.waitAllSent()
 	}
 	if n := len(s.ws.Messages(prod)); n != 1 {
@@ -76,7 +76,7 @@ func TestAListIsNewsInAnotherChannel(t *testing.T) {
 	for id, channel := range map[string]string{"r0": prod, "r1": approve} {
 		r := scheduled(id, "patches", "patch status", "a, b")
 		r.Origin.Channel = channel
-		s.engine.set(t, r, runs.TellRun)
+		s.engine.set(t, r, runs.PostRun)
 		s.waitAllSent()
 		if n := len(s.ws.Messages(channel)); n != 1 {
 			t.Errorf("%d messages tell %s of the patches, not 1", n, channel)
@@ -93,7 +93,7 @@ func TestAChannelThatGetsNoMessagesIsKnown(t *testing.T) {
 		says  string
 	}{{0, ""}, {1, "@prod's channel C0PROD gets no messages: alsbot isn't in the channel. Invite it"}, {0, ""}} {
 		s.ws.Fail("chat.postMessage", tt.fails, workspace.Refused("not_in_channel"))
-		s.engine.set(t, bottest.NewRun(fmt.Sprint("r", i), runs.Failed, prod), runs.TellRun)
+		s.engine.set(t, bottest.NewRun(fmt.Sprint("r", i), runs.Failed, prod), runs.PostRun)
 		s.waitAllSent()
 		if got := fmt.Sprint(s.bot.Posts()); tt.says == "" && got != "<nil>" || !strings.Contains(got, tt.says) {
 			t.Errorf("%d: %s", i, got)
@@ -123,7 +123,7 @@ func TestReportChanges(t *testing.T) {
 		r := scheduled(fmt.Sprint("r", i), "roles", "status", tt.answer)
 		r.State, r.Series, r.Verdict.Whole = tt.state, tt.series, true
 		before := len(s.ws.Messages(prod))
-		s.engine.set(t, r, runs.TellRun)
+		s.engine.set(t, r, runs.PostRun)
 		s.waitAllSent()
 		if got := len(s.ws.Messages(prod)) - before; got != tt.want {
 			t.Errorf("%s: %d messages, not %d", tt.name, got, tt.want)

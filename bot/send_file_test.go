@@ -108,7 +108,7 @@ func TestFileOfARun(t *testing.T) {
 			}
 			r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "made", File: &model.File{
 				Name: "report-prod-r1.tgz", Place: "/tmp/x.tgz on the core", Node: model.Core, Size: int64(len(s.engine.file.content)), SHA256: strings.Repeat("a", 64)}}
-			s.engine.set(t, r, runs.TellRun, runs.TellFile)
+			s.engine.set(t, r, runs.PostRun, runs.PostFile)
 			s.waitAllSent()
 			got, text := s.threadFiles(s.ws.Messages(prod)[0].TS)
 			if c.says != "" {
@@ -152,9 +152,9 @@ func TestASlowFileDelaysNothing(t *testing.T) {
 	defer comes()
 	r := bottest.NewRun("r1", runs.Succeeded, prod)
 	r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "made", File: &model.File{Name: "report-prod-r1.tgz", Place: "/tmp/x.tgz on the core", Node: model.Core, Size: 5, SHA256: strings.Repeat("a", 64)}}
-	s.engine.set(t, r, runs.TellRun, runs.TellFile)
+	s.engine.set(t, r, runs.PostRun, runs.PostFile)
 	s.until("the run's message", func() bool { return len(s.ws.Messages(prod)) == 1 })
-	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.PostRun)
 	s.until("the other run's message", func() bool { return len(s.ws.Messages(prod)) == 2 })
 	comes()
 	s.waitAllSent()
@@ -171,10 +171,10 @@ func TestManySlowFilesDelayNothing(t *testing.T) {
 	for i := range 64 {
 		r := bottest.NewRun(fmt.Sprintf("r%d", i), runs.Succeeded, prod)
 		r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "made", File: &model.File{Name: "report.tgz", Place: "/tmp/x.tgz on the core", Node: model.Core, Size: 5, SHA256: strings.Repeat("a", 64)}}
-		s.engine.set(t, r, runs.TellFile)
+		s.engine.set(t, r, runs.PostFile)
 	}
 	time.Sleep(3 * time.Second)
-	s.engine.set(t, bottest.NewRun("other", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("other", runs.Running, prod), runs.PostRun)
 	for end := time.Now().Add(20 * time.Second); len(s.ws.Messages(prod)) == 0; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("after 20 s, the message of another run hasn't come")
@@ -195,7 +195,7 @@ func TestAnAnswerThatNoDirectMessageTakes(t *testing.T) {
 	r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "The last lines of the latest logs on the core"}
 	r.Steps = []runs.StepRecord{{Size: 1000}}
 	s.ws.Fail("conversations.open", 1, workspace.Refused("missing_scope"))
-	s.engine.set(t, r, runs.TellRun)
+	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
 	said := s.ws.Ephemerals(ann, prod)
 	if len(said) == 0 || !strings.Contains(said[len(said)-1].Text(), "The last lines of the latest logs") {

@@ -14,9 +14,9 @@ import (
 func TestFollowUpGoesIntoThread(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.TellRun)
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellFollowUp, Run: "r1", Text: "router on 10.0.0.10 has fallen <!channel>"},
-		runs.Outgoing{Kind: runs.TellFollowUp, Run: "r1", Text: "dea on 10.0.0.12 has fallen"})
+	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.PostRun)
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostFollowUp, Run: "r1", Text: "router on 10.0.0.10 has fallen <!channel>"},
+		runs.Outgoing{Kind: runs.PostFollowUp, Run: "r1", Text: "dea on 10.0.0.12 has fallen"})
 	s.waitAllSent()
 	all := s.roots(prod)
 	if len(all) != 1 {
@@ -42,16 +42,16 @@ func TestFollowUpWithoutThread(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod))
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellFollowUp, Run: "gone", Text: "x"}, runs.Outgoing{Kind: runs.TellFollowUp, Run: "r1", Text: "a role has fallen"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostFollowUp, Run: "gone", Text: "x"}, runs.Outgoing{Kind: runs.PostFollowUp, Run: "r1", Text: "a role has fallen"})
 	s.waitAllSent()
 	if all := s.roots(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "A role has fallen") {
 		t.Errorf("the channel reads\n%s", s.ws.Transcript(prod))
 	}
 	s.ws.Fail("chat.postMessage", 1, workspace.Refused("is_archived"))
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellFollowUp, Run: "r1", Text: "refused"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostFollowUp, Run: "r1", Text: "refused"})
 	s.waitAllSent()
 	s.ws.Fail("chat.postMessage", 1, workspace.Status(500))
-	s.engine.tell(t, runs.Outgoing{Kind: runs.TellFollowUp, Run: "r1", Text: "comes at the second try"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostFollowUp, Run: "r1", Text: "comes at the second try"})
 	s.waitAllSent()
 	if m := s.card(prod); !strings.Contains(m, "Comes at the second try") {
 		t.Errorf("it reads\n%s", m)
@@ -64,10 +64,10 @@ func TestARoleThatHasFallenStandsOnTheRunsMessage(t *testing.T) {
 	s := newStage(t, nil)
 	r := bottest.NewRun("r1", runs.Succeeded, prod)
 	r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "All roles run."}
-	s.engine.set(t, r, runs.TellRun)
+	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
 	r.LookedAgain = &runs.Later{Text: "35s after run r1 ended, router on 10.0.0.10 is FATAL."}
-	s.engine.set(t, r, runs.TellRun)
+	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
 	if m := s.ws.Messages(prod)[0]; strings.Contains(m.Text(), "✅") || !strings.Contains(m.Text(), "router on 10.0.0.10 is FATAL") || !strings.Contains(m.Fallback, "FATAL") {
 		t.Errorf("it reads %s\n%s", m.Fallback, m.Text())

@@ -55,7 +55,7 @@ func TestOutput(t *testing.T) {
 			}
 			r := bottest.NewRun("r1", runs.Succeeded, prod)
 			r.Steps = []runs.StepRecord{{Step: model.Step{Node: model.Core}}}
-			s.engine.set(t, r, runs.TellRun, runs.TellOutput)
+			s.engine.set(t, r, runs.PostRun, runs.PostOutput)
 			s.waitAllSent()
 			shown, pieces, files := s.threadContent(s.ws.Messages(prod)[0].TS)
 			if pieces != c.pieces || (files == 1) != c.file {
@@ -73,8 +73,8 @@ func TestOutput(t *testing.T) {
 func TestUnreadableOutputIsReported(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, bottest.NewRun(".r1", runs.Failed, prod), runs.TellRun, runs.TellOutput) // no valid name of a blob
-	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun(".r1", runs.Failed, prod), runs.PostRun, runs.PostOutput) // no valid name of a blob
+	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.PostRun)
 	s.waitAllSent()
 	if all := s.ws.Transcript(prod); !strings.Contains(all, "couldn't be read on the alsbot host") || !strings.Contains(all, "run r2") {
 		t.Errorf("people see:\n%s", all)
@@ -88,7 +88,7 @@ func TestOutputWhereFilesAreRefused(t *testing.T) {
 	if err := s.engine.st.WriteBlob(s.ctx, "r1", 0, []byte(strings.Repeat("noise\n", 5000)+"the end\n")); err != nil {
 		t.Fatal(err)
 	}
-	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.TellRun, runs.TellOutput)
+	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.PostRun, runs.PostOutput)
 	s.waitAllSent()
 	thread := s.ws.Thread(prod, s.ws.Messages(prod)[0].TS)
 	last := thread[len(thread)-1].Text()
@@ -103,8 +103,8 @@ func TestRunWithUnreadableOutputIsShown(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	s.engine.unreadable = errors.New("input/output error")
-	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
-	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.PostRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod), runs.PostRun)
 	s.until("both are told", func() bool { return len(s.ws.Messages(prod)) == 2 })
 	if text := s.ws.Messages(prod)[0].Text(); !strings.Contains(text, "run r1") || !strings.Contains(text, "running") {
 		t.Errorf("it reads\n%s", text)

@@ -340,7 +340,7 @@ func (s *stage) files(channel, ts string) (text string) {
 func TestRowOfLaterVersionDelaysNothing(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), "of a later version", runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), "of a later version", runs.PostRun)
 	s.waitAllSent()
 	if n := len(s.ws.Messages(prod)); n != 1 {
 		t.Errorf("%d messages", n)

@@ -190,7 +190,7 @@ func TestTheRunHearsOfItsApproval(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, row := range rows {
-			if row.Kind == runs.TellRun {
+			if row.Kind == runs.PostRun {
 				n++
 			}
 		}

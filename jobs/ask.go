@@ -319,7 +319,7 @@ func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (reply
 			return runs.ErrUnchanged
 		}
 		r.Shared = &runs.Decision{By: by, At: time.Now().UTC().Round(0)}
-		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id})
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id})
 	})
 	return reply.Answer{}, err
 }

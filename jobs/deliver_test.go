@@ -33,7 +33,7 @@ func TestFileOfARun(t *testing.T) {
 	asked := 0
 	h.Eventually("outbox", "the row that asks for it to be told", func(tx store.Tx) (bool, error) {
 		err := store.Bucket[runs.Outgoing]{Name: "outbox"}.Scan(tx, store.Range{}, func(_ string, row runs.Outgoing) bool {
-			if row.Kind == runs.TellFile && row.Run == r.ID {
+			if row.Kind == runs.PostFile && row.Run == r.ID {
 				asked++
 			}
 			return true

@@ -57,7 +57,7 @@ func TestAnUpdateLosesNoRequest(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, row := range rows {
-				if row.Kind == runs.TellReminder {
+				if row.Kind == runs.PostReminder {
 					reminders = append(reminders, row.Run)
 				}
 			}

@@ -66,7 +66,7 @@ func TestAnotherCommandIsNoRecovery(t *testing.T) {
 	rows, err := h.Ledger.Outbox(t.Context(), 1000)
 	must(t, err)
 	for _, row := range rows {
-		if row.Kind == runs.TellNotice {
+		if row.Kind == runs.PostNotice {
 			t.Errorf("it is said that run %s, of %q, works again; failures in a row: %d", row.Run, r.Text, r.Nth-1)
 			break
 		}

@@ -32,7 +32,7 @@ func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgo
 	if isPrivate(r) {
 		return r.By.ID
 	}
-	if row.Kind == runs.TellApproval {
+	if row.Kind == runs.PostApproval {
 		for _, channel := range ds.approvalChannels(r) {
 			return channel
 		}

@@ -25,8 +25,8 @@ var messages = store.Bucket[slackapi.MessageRef]{Name: "messages"}
 
 // runKey and approvalKey return the keys of a run's message and of its approval
 // request.
-func runKey(id string) string      { return string(runs.TellRun) + "/" + id }
-func approvalKey(id string) string { return string(runs.TellApproval) + "/" + id }
+func runKey(id string) string      { return string(runs.PostRun) + "/" + id }
+func approvalKey(id string) string { return string(runs.PostApproval) + "/" + id }
 
 // find returns where a message is, and whether it was ever sent.
 func (x messageIndex) find(ctx context.Context, key string) (at slackapi.MessageRef, ok bool, err error) {

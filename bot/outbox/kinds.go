@@ -33,20 +33,20 @@ const maxTextsPerMessage = 20
 
 // messageKinds has an entry for each kind of message.
 var messageKinds = map[runs.Kind]messageKind{
-	runs.TellRun:      {send: (*attempt).sendRun, route: toOwnChannel},
-	runs.TellApproval: {send: (*attempt).sendApproval, route: toOwnChannel},
-	runs.TellPlan:     {send: (*attempt).sendPlan, route: toOwnQueue},
-	runs.TellOutput:   {send: (*attempt).sendOutput, route: toThread},
-	runs.TellSheet:    {send: (*attempt).sendSheet, route: toThread},
-	runs.TellFile:     {send: (*attempt).sendAttachment, route: toOwnQueue}, // A slow node must not delay other messages.
-	runs.TellFollowUp: {send: (*attempt).sendFollowUp, route: toThread, maxTexts: maxTextsPerMessage},
-	runs.TellNotice:   {send: (*attempt).sendEndNotice, route: toThread},
-	runs.TellFailure:  {send: (*attempt).sendFailure, route: toThread},
-	runs.TellReminder: {send: (*attempt).sendReminder, route: toOwnChannel},
-	runs.TellAlarm:    {send: (*attempt).sendAlarm, route: toOwnQueue},
-	runs.TellChannel:  {send: (*attempt).sendChannelNews, route: toClusterChannel, maxTexts: maxTextsPerMessage},
-	alert.Tell:        {send: (*attempt).sendAlert, route: toAlertChannel},
-	runs.TellChanges:  {send: (*attempt).sendChanges, route: toChangesQueue},
+	runs.PostRun:      {send: (*attempt).sendRun, route: toOwnChannel},
+	runs.PostApproval: {send: (*attempt).sendApproval, route: toOwnChannel},
+	runs.PostPlan:     {send: (*attempt).sendPlan, route: toOwnQueue},
+	runs.PostOutput:   {send: (*attempt).sendOutput, route: toThread},
+	runs.PostSheet:    {send: (*attempt).sendSheet, route: toThread},
+	runs.PostFile:     {send: (*attempt).sendAttachment, route: toOwnQueue}, // A slow node must not delay other messages.
+	runs.PostFollowUp: {send: (*attempt).sendFollowUp, route: toThread, maxTexts: maxTextsPerMessage},
+	runs.PostNotice:   {send: (*attempt).sendEndNotice, route: toThread},
+	runs.PostFailure:  {send: (*attempt).sendFailure, route: toThread},
+	runs.PostReminder: {send: (*attempt).sendReminder, route: toOwnChannel},
+	runs.PostAlarm:    {send: (*attempt).sendAlarm, route: toOwnQueue},
+	runs.PostChannel:  {send: (*attempt).sendChannelNews, route: toClusterChannel, maxTexts: maxTextsPerMessage},
+	alert.PostAlert:   {send: (*attempt).sendAlert, route: toAlertChannel},
+	runs.PostChanges:  {send: (*attempt).sendChanges, route: toChangesQueue},
 	kindProgress:      {send: (*attempt).showProgress},
 	kindDigest:        {send: (*attempt).sendDigest},
 }

@@ -55,7 +55,7 @@ func (s *attempt) closeRequest(ctx context.Context, r runs.Run, a *runs.Approval
 	isOne, err := s.index.hasOneMessage(ctx, r.ID)
 	request, _, unread := s.index.find(ctx, approvalKey(r.ID))
 	if !isOne && request.TS != "" {
-		s.msg.andThen(func(tx store.Tx) error { return runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: r.ID}) })
+		s.msg.andThen(func(tx store.Tx) error { return runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}) })
 	}
 	return errors.Join(err, unread)
 }

@@ -242,7 +242,7 @@ func (s *Sender) startNext(ctx context.Context, q *channelQueue) {
 	if s.active >= maxActive {
 		return
 	}
-	if msg.kind == runs.TellFile && (s.files[allClusters] >= maxFiles || s.files[msg.rows[0].Cluster] >= maxFilesPerCluster) {
+	if msg.kind == runs.PostFile && (s.files[allClusters] >= maxFiles || s.files[msg.rows[0].Cluster] >= maxFilesPerCluster) {
 		return
 	}
 	s.start(ctx, q, msg)
@@ -307,7 +307,7 @@ func (s *Sender) messageOf(ctx context.Context, row runs.Outgoing, known map[str
 
 // countFile adds n to the numbers of running uploads from nodes, if the message is such an upload.
 func (s *Sender) countFile(msg *message, n int) {
-	if msg.kind != runs.TellFile {
+	if msg.kind != runs.PostFile {
 		return
 	}
 	s.files[allClusters] += n
@@ -377,7 +377,7 @@ func (s *Sender) finish(done result) {
 	q.answerLost = q.answerLost || failure.Class == slackapi.Unanswered
 	// A failure of the store says nothing about Slack, and neither does a failed upload.
 	storeFailed := errors.Is(done.err, store.ErrUnavailable) || errors.Is(done.err, store.ErrLost)
-	isUpload := done.msg.kind == runs.TellPlan || done.msg.kind == runs.TellFile || done.msg.kind == runs.TellChanges
+	isUpload := done.msg.kind == runs.PostPlan || done.msg.kind == runs.PostFile || done.msg.kind == runs.PostChanges
 	if !storeFailed && !isUpload {
 		s.health.SetSendError(slackapi.Explain(done.err))
 	}

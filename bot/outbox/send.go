@@ -42,7 +42,7 @@ func (s *attempt) send(ctx context.Context) error {
 	var a *runs.Approval
 	var err error
 	// News for a channel is posted even if its run is no longer in the store.
-	if s.msg.run != "" && s.msg.kind != runs.TellChannel {
+	if s.msg.run != "" && s.msg.kind != runs.PostChannel {
 		r, a, err = s.engine.Load(ctx, s.msg.run)
 	}
 	if err == nil {
@@ -81,7 +81,7 @@ func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Messa
 	if err := s.waitFor(ctx, slackapi.MethodPost); err != nil {
 		return slackapi.MessageRef{}, err
 	}
-	if s.msg.kind != runs.TellChannel && s.msg.kind != alert.Tell {
+	if s.msg.kind != runs.PostChannel && s.msg.kind != alert.PostAlert {
 		m.Run, m.Kind = s.msg.run, s.msg.kind
 	}
 	return s.client.Post(s.graceCtx, to, m)

@@ -34,7 +34,7 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 		isOne = s.joinsRequest(ctx, r, expected.Channel)
 	}
 	if isOne && !view.IsOpenRequest(r, *a) { // The request has been decided before Slack got it.
-		s.msg.inTx = func(tx store.Tx) error { return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}) }
+		s.msg.inTx = func(tx store.Tx) error { return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}) }
 		return nil
 	}
 	channels := s.approvalChannels(r)
@@ -87,7 +87,7 @@ func recordUnshown(tx store.Tx, shown runs.Approval) error {
 	if _, err := runs.SetShown(tx, shown.Run, shown.Unshown, filed); err != nil || shown.Unshown == "" {
 		return err
 	}
-	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: shown.Run})
+	return runs.Post(tx, runs.Outgoing{Kind: runs.PostPlan, Run: shown.Run})
 }
 
 // approvers returns the IDs of the people and groups who can approve a run.
@@ -113,6 +113,6 @@ func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approva
 	if isOne {
 		m = m.WithCancelButton(r)
 	}
-	m.Kind = runs.TellApproval
+	m.Kind = runs.PostApproval
 	return m
 }

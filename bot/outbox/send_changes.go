@@ -39,7 +39,7 @@ func (s *attempt) sendChanges(ctx context.Context, _ runs.Run, _ *runs.Approval)
 	if openErr != nil && slackapi.Classify(openErr).Class != slackapi.Refused {
 		return openErr
 	}
-	tell := func(text string) error { return s.tellAsker(ctx, order.By, direct, text) }
+	tell := func(text string) error { return s.postToAsker(ctx, order.By, direct, text) }
 	report, err := changes.Source{Config: s.cfg, Store: s.st, Clean: s.render.Cleaner.Line}.Find(ctx, order.Query)
 	if err != nil {
 		s.counts.unread++
@@ -88,9 +88,9 @@ func (s *attempt) uploadChanges(ctx context.Context, to slackapi.MessageRef, rep
 	})
 }
 
-// tellAsker sends a text to the person who asked for a list of changes, and to nobody else. Without a direct conversation, it
+// postToAsker sends a text to the person who asked for a list of changes, and to nobody else. Without a direct conversation, it
 // answers where the person asked.
-func (s *attempt) tellAsker(ctx context.Context, by runs.Principal, direct slackapi.MessageRef, text string) error {
+func (s *attempt) postToAsker(ctx context.Context, by runs.Principal, direct slackapi.MessageRef, text string) error {
 	m := s.render.Text(text)
 	origin := s.msg.rows[0].Origin
 	if direct.Channel != "" {

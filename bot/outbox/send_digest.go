@@ -22,11 +22,11 @@ const (
 // nextMessage returns what the queue sends next. Approval requests come first. Otherwise it is the oldest message or, after an
 // outage, a digest.
 func (q *channelQueue) nextMessage(now time.Time) *message {
-	if i := slices.IndexFunc(q.messages, func(m *message) bool { return m.kind == runs.TellApproval }); i >= 0 {
+	if i := slices.IndexFunc(q.messages, func(m *message) bool { return m.kind == runs.PostApproval }); i >= 0 {
 		return q.messages[i]
 	}
 	head := q.messages[0]
-	if len(q.messages) < digestFrom || now.Sub(head.rows[0].At) < digestAge || head.kind != runs.TellRun || q.notDigested == head.key {
+	if len(q.messages) < digestFrom || now.Sub(head.rows[0].At) < digestAge || head.kind != runs.PostRun || q.notDigested == head.key {
 		return head
 	}
 	return &message{queue: head.queue, key: string(kindDigest), kind: kindDigest, rows: head.rows, candidates: q.messages}
@@ -38,7 +38,7 @@ func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 	var ended []runs.Run
 	digested := make(map[string]bool)
 	for _, other := range s.msg.candidates {
-		if other.kind != runs.TellRun || len(ended) == digestRuns {
+		if other.kind != runs.PostRun || len(ended) == digestRuns {
 			continue
 		}
 		r, ok, err := s.digestible(ctx, other)
@@ -66,7 +66,7 @@ func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 	}
 	s.msg.rows = nil
 	for _, other := range s.msg.candidates {
-		if digested[other.run] && (other.kind == runs.TellRun || other.kind == runs.TellOutput) {
+		if digested[other.run] && (other.kind == runs.PostRun || other.kind == runs.PostOutput) {
 			s.msg.rows = append(s.msg.rows, other.rows...)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // This file calls people to a run that has failed unattended. They get one new message: the run's own if it has none yet, and otherwise
 // a short one beside it.
 
-func failureKey(id string) string { return string(runs.TellFailure) + "/" + id }
+func failureKey(id string) string { return string(runs.PostFailure) + "/" + id }
 
 // called returns those who have requested or approved a run in Slack, or else its cluster's approvers, or else its operators.
 func (s *Sender) called(r runs.Run, a *runs.Approval) (ids []string) {
@@ -70,7 +70,7 @@ func (s *attempt) waitingCalls(ctx context.Context, r runs.Run) (waiting []runs.
 		return nil, nil
 	}
 	err = s.st.View(ctx, func(tx store.Tx) error {
-		return runs.EachUnsent(tx, runs.TellFailure, func(row runs.Outgoing) {
+		return runs.EachUnsent(tx, runs.PostFailure, func(row runs.Outgoing) {
 			if row.Run == r.ID {
 				waiting = append(waiting, row)
 			}

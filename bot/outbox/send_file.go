@@ -65,7 +65,7 @@ func (s *attempt) keepFile(ctx context.Context, r runs.Run, cause error) {
 	s.log.Error("a run's file could not be sent", "run", r.ID, "file", place, "error", errors.Join(cause, err))
 	text := fmt.Sprintf(fileNotSent, r.ID, why, place)
 	s.msg.inTx = func(tx store.Tx) error {
-		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellFollowUp, Run: r.ID, Text: text})
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostFollowUp, Run: r.ID, Text: text})
 	}
 }
 

@@ -114,7 +114,7 @@ func (s *Sender) planRefused(ctx context.Context, r runs.Run, refusal error) err
 		if err != nil || !changed {
 			return err
 		}
-		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: r.ID})
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID})
 	})
 	return errors.Join(fmt.Errorf("the file with the plan of run %s: %v", r.ID, refusal), err) //nolint:errorlint // see above
 }
@@ -129,12 +129,12 @@ func recordFiled(tx store.Tx, run, digest string, at slackapi.MessageRef) error 
 	a, _, err := runs.GetApproval(tx, run)
 	// a.Same is the digest that the same plan had before an update of alsbot.
 	if err != nil || a.Digest != digest && a.Same != digest {
-		return errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: run}))
+		return errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostPlan, Run: run}))
 	}
 	const nothingUnshown = ""
 	const filed = true
 	if _, err := runs.SetShown(tx, run, nothingUnshown, filed); err != nil {
 		return err
 	}
-	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: run})
+	return runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: run})
 }

@@ -35,7 +35,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	out = p.above(out)
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
-	var story teller = &narrator{out: out, advisor: l.advisor, accepted: accepted}
+	var story progressView = &narrator{out: out, advisor: l.advisor, accepted: accepted}
 	if isTerminal(out) && screenOf(errOut).redraws {
 		story = &board{out: out, progress: p, accepted: accepted}
 	}
@@ -68,8 +68,8 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		}
 		answered = time.Now()
 		tick.Reset(pollEvery + time.Duration(len(r.Steps))*pollPerStep)
-		story.tell(ctx, l, r, answered)
-		warnings.tell(ctx, l, r)
+		story.update(ctx, l, r, answered)
+		warnings.update(ctx, l, r)
 		if r.State.Final() {
 			p.end()
 			return ended(ctx, l, r, out)
@@ -81,10 +81,10 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	}
 }
 
-// teller shows what happens to a run before its result.
-type teller interface {
-	// tell gets each reading of the run, also the last.
-	tell(ctx context.Context, l *local, r runs.Run, now time.Time)
+// progressView shows what happens to a run before its result.
+type progressView interface {
+	// update gets each reading of the run, also the last.
+	update(ctx context.Context, l *local, r runs.Run, now time.Time)
 	// step gets the step that takes long, or "", and the size of its archive.
 	step(id, step string, bytes int64, now time.Time)
 	// unanswered is called while the bot is away.
@@ -108,7 +108,7 @@ type narrator struct {
 	rows earlyRows
 }
 
-func (n *narrator) tell(ctx context.Context, l *local, r runs.Run, now time.Time) {
+func (n *narrator) update(ctx context.Context, l *local, r runs.Run, now time.Time) {
 	if r.IsSequence() {
 		n.members(ctx, l, r)
 		return

@@ -32,7 +32,7 @@ type standing struct {
 	noun                string // noun is "host" or "node".
 }
 
-func (b *board) tell(ctx context.Context, l *local, r runs.Run, now time.Time) {
+func (b *board) update(ctx context.Context, l *local, r runs.Run, now time.Time) {
 	if !quick(r, now) && b.accepted != "" {
 		show(b.out, b.accepted)
 		b.accepted = ""

@@ -19,7 +19,7 @@ type warner struct {
 	early  string   // early is the warning that was printed without a request.
 }
 
-func (w *warner) tell(ctx context.Context, l *local, r runs.Run) {
+func (w *warner) update(ctx context.Context, l *local, r runs.Run) {
 	for _, m := range r.Members {
 		if m.State == runs.Awaiting && !slices.Contains(w.warned, m.Run) {
 			w.showRequest(l, currentMember(ctx, l, r))

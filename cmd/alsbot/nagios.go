@@ -42,13 +42,13 @@ func (c *cli) nagios() *cobra.Command {
 	c.oneClusterFlag(cmd, &cluster, "the cluster's `name`; optional if there is only one")
 	cmd.Flags().StringVar(&socket, "socket", "", "the running bot's `socket`; with this flag, alsbot needs no config")
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return tell(cmd.OutOrStdout(), "", nagios.Finding{State: nagios.Unknown, Text: err.Error()})
+		return printFinding(cmd.OutOrStdout(), "", nagios.Finding{State: nagios.Unknown, Text: err.Error()})
 	})
 	return cmd
 }
 
-// tell prints a finding's line, and returns its state as the exit status.
-func tell(out io.Writer, check string, f nagios.Finding) error {
+// printFinding prints a finding's line, and returns its state as the exit status.
+func printFinding(out io.Writer, check string, f nagios.Finding) error {
 	show(out, f.Line(check))
 	if f.State == nagios.OK {
 		return nil
@@ -58,7 +58,7 @@ func tell(out io.Writer, check string, f nagios.Finding) error {
 
 func (c *cli) plugin(ctx context.Context, out io.Writer, args []string, cluster, socket string) error {
 	if len(args) != 1 || !slices.Contains(monitor.NagiosChecks, args[0]) {
-		return tell(out, "", nagios.Finding{State: nagios.Unknown, Text: "name one check: " + strings.Join(monitor.NagiosChecks, ", ")})
+		return printFinding(out, "", nagios.Finding{State: nagios.Unknown, Text: "name one check: " + strings.Join(monitor.NagiosChecks, ", ")})
 	}
 
 	check := args[0]
@@ -69,7 +69,7 @@ func (c *cli) plugin(ctx context.Context, out io.Writer, args []string, cluster,
 	if errors.Is(err, errNotRunning) && check == monitor.CheckOwn {
 		f.State = nagios.Critical
 	}
-	return tell(out, check, f)
+	return printFinding(out, check, f)
 }
 
 // findingOf asks the bot. Nagios's user need not be able to read the config, which may hold tokens, nor have the bot's environment:

@@ -218,7 +218,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	file := p.Wants[0].Subject
 	_, began := rs.Of(model.StepPrepare, "")
 	// Once the export has begun, this wording describes a failed step itself.
-	end := judge.Wording{Told: began, Again: exportAdvice(a, rs)}
+	end := judge.Wording{DescribesFailedStep: began, Again: exportAdvice(a, rs)}
 	a.Path = named["path"]
 	switch {
 	case a.Verdict == backups.Failed:

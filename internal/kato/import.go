@@ -60,18 +60,18 @@ func ImportDoubt(out []byte) string {
 	if err := Ended(out); err != nil {
 		return err.Error()
 	}
-	if i := slices.IndexFunc(lines, tellsOfFailure); i >= 0 {
+	if i := slices.IndexFunc(lines, failurePattern); i >= 0 {
 		return "kato printed " + printed.Quotation(lines[i], 120)
 	}
 	return ""
 }
 
-func tellsOfFailure(line string) bool {
+func failurePattern(line string) bool {
 	return !isNoise(line) && (failure.MatchString(line) || doubtful.MatchString(line))
 }
 
-// TellsOfFailure reports whether an output, in whatever layout, has a word of failure.
-func TellsOfFailure(out []byte) bool { return slices.ContainsFunc(printed.Lines(out), tellsOfFailure) }
+// MentionsFailure reports whether an output, in whatever layout, has a word of failure.
+func MentionsFailure(out []byte) bool { return slices.ContainsFunc(printed.Lines(out), failurePattern) }
 
 // LastError quotes the last line of a log that has a word of failure; "" if none has.
 func LastError(log []byte) string {

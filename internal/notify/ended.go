@@ -43,7 +43,7 @@ func Ended(cfg *config.Config) runs.EndHook {
 		})
 		r = call.About
 		if !cfg.HasSlack() && (!isHushed || hush.Thread != "") {
-			bad = errors.Join(bad, tellLog(tx, r))
+			bad = errors.Join(bad, logResult(tx, r))
 		}
 		if r.By.Source == runs.FromSchedule {
 			return errors.Join(bad, notifyOfSchedule(tx, cfg, call, targets))
@@ -65,10 +65,10 @@ func notificationOf(r *runs.Run) runs.Notification {
 	return n
 }
 
-// tellLog reports that a run has failed, or that its schedule works again. Without Slack, no message of the run says so, and the
+// logResult reports that a run has failed, or that its schedule works again. Without Slack, no message of the run says so, and the
 // alerts of the outbox go into the log.
-func tellLog(tx store.Tx, r *runs.Run) error {
-	row := runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster}
+func logResult(tx store.Tx, r *runs.Run) error {
+	row := runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster}
 	switch {
 	case r.After != "": // A follow-up run has its own alert.
 		return nil
@@ -80,7 +80,7 @@ func tellLog(tx store.Tx, r *runs.Run) error {
 	default:
 		return nil
 	}
-	return runs.Tell(tx, row)
+	return runs.Post(tx, row)
 }
 
 func worksAgain(r *runs.Run) string {

@@ -42,14 +42,14 @@ type Options struct {
 type timing struct {
 	retryFirst time.Duration // retryFirst is the wait before the first retry. It doubles up to retryMost.
 	sendLimit  time.Duration // sendLimit is the time limit of one attempt.
-	tellAfter  time.Duration // After tellAfter, the channel is told of a message that is still being retried.
+	warnAfter  time.Duration // After warnAfter, the channel is told of a message that is still being retried.
 }
 
 const (
 	retryFirst = time.Second
 	retryMost  = 5 * time.Minute
 	sendLimit  = 30 * time.Second
-	tellAfter  = 2 * time.Minute
+	warnAfter  = 2 * time.Minute
 	giveUpTime = 24 * time.Hour
 	lookEvery  = 15 * time.Second // Slack's reachability is checked this often.
 	textMost   = 950              // Every chat service accepts 1,000 characters.
@@ -60,7 +60,7 @@ func New(o Options) *Notifier {
 	if o.CleanLines == nil {
 		o.CleanLines = o.Clean
 	}
-	return &Notifier{Options: o, timing: timing{retryFirst: retryFirst, sendLimit: sendLimit, tellAfter: tellAfter}}
+	return &Notifier{Options: o, timing: timing{retryFirst: retryFirst, sendLimit: sendLimit, warnAfter: warnAfter}}
 }
 
 // target is where notifications are sent.

@@ -17,13 +17,13 @@ import (
 // a target that has missed a day of notices, it adds a count once a day.
 
 const (
-	tellAgain = 24 * time.Hour
+	warnAgain = 24 * time.Hour
 	// briefly is how long an outage may last that is over before anyone has read of it.
 	briefly = time.Minute
 )
 
-// tellMissed tells the channel that a target didn't get a notification.
-func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) error {
+// postMissed tells the channel that a target didn't get a notification.
+func (nf *Notifier) postMissed(tx store.Tx, n runs.Notification, why string) error {
 	now := time.Now()
 	was, known, err := problemstore.Outages.Get(tx, n.To)
 	if err != nil {
@@ -31,7 +31,7 @@ func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) err
 	}
 	isPing := n.Signal != ""
 	isInReport := !isPing && slices.ContainsFunc(nf.Config.Schedules, config.Schedule.Daily)
-	if known && (isInReport || now.Sub(was.Told).Abs() < tellAgain) {
+	if known && (isInReport || now.Sub(was.Notified).Abs() < warnAgain) {
 		was.More++
 		return problemstore.Outages.Put(tx, n.To, was)
 	}
@@ -40,7 +40,7 @@ func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) err
 	}
 	more := ""
 	if was.More > 0 {
-		more = fmt.Sprintf(" Since %s, it has missed %d more.", clock(was.Told), was.More)
+		more = fmt.Sprintf(" Since %s, it has missed %d more.", clock(was.Notified), was.More)
 	}
 	missed := strings.TrimSuffix(n.Text, ".")
 	if n.Report != "" { // The title may name clusters that the channel must not see.
@@ -51,26 +51,26 @@ func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) err
 	if isPing {
 		text = fmt.Sprintf("⚠️ %s heard nothing of run %s: %s.%s Check the schedule's `ping` in alsbot's config.", nf.nameOf(n.To), n.Run, why, more)
 	}
-	return errors.Join(nf.tell(tx, n, runs.Outgoing{Text: text}),
-		problemstore.Outages.Put(tx, n.To, problemstore.Outage{Since: was.Since, Told: now, Why: why}))
+	return errors.Join(nf.post(tx, n, runs.Outgoing{Text: text}),
+		problemstore.Outages.Put(tx, n.To, problemstore.Outage{Since: was.Since, Notified: now, Why: why}))
 }
 
-// tellReached tells the channel that a target gets messages again.
-func (nf *Notifier) tellReached(tx store.Tx, n runs.Notification) error {
+// postReached tells the channel that a target gets messages again.
+func (nf *Notifier) postReached(tx store.Tx, n runs.Notification) error {
 	was, known, err := problemstore.Outages.Get(tx, n.To)
 	if err != nil || !known {
 		return err
 	}
 	if was.More > 0 || time.Since(was.Since) > briefly {
-		err = nf.tell(tx, n, runs.Outgoing{Text: "✅ " + nf.nameOf(n.To) + " gets messages again.", Solved: true})
+		err = nf.post(tx, n, runs.Outgoing{Text: "✅ " + nf.nameOf(n.To) + " gets messages again.", Solved: true})
 	}
 	return errors.Join(err, problemstore.Outages.Delete(tx, n.To))
 }
 
-// tell says something in the channel that a notification is about: that of its cluster or
+// post says something in the channel that a notification is about: that of its cluster or
 // schedule, or else of the first cluster.
-func (nf *Notifier) tell(tx store.Tx, n runs.Notification, row runs.Outgoing) error {
-	row.Kind = runs.TellChannel
+func (nf *Notifier) post(tx store.Tx, n runs.Notification, row runs.Outgoing) error {
+	row.Kind = runs.PostChannel
 	row.Cluster = n.Cluster
 	for _, s := range nf.Config.Schedules {
 		if runs.PingOf(s.Name) == n.To {
@@ -80,7 +80,7 @@ func (nf *Notifier) tell(tx store.Tx, n runs.Notification, row runs.Outgoing) er
 	if row.Cluster == "" && row.Origin.Channel == "" && len(nf.Config.Clusters) > 0 {
 		row.Cluster = nf.Config.Clusters[0].Name
 	}
-	return runs.Tell(tx, row)
+	return runs.Post(tx, row)
 }
 
 // nameOf returns the words for a target.

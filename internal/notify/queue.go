@@ -21,9 +21,9 @@ type queue struct {
 
 // try says when a notification is sent again.
 type try struct {
-	pause time.Duration
-	at    time.Time
-	told  bool // told is true once the channel knows of the failure.
+	pause    time.Duration
+	at       time.Time
+	notified bool // notified is true once the channel knows of the failure.
 }
 
 const (
@@ -88,7 +88,7 @@ func (nf *Notifier) next(ctx context.Context, q *queue) (n runs.Notification, du
 // handle sends a notification, gives it up, or says when to try again.
 func (nf *Notifier) handle(ctx context.Context, q *queue, n runs.Notification) {
 	retry := q.tries[n.Seq]
-	err := nf.send(ctx, q, n, retry.told)
+	err := nf.send(ctx, q, n, retry.notified)
 	if ctx.Err() != nil {
 		return
 	}
@@ -107,9 +107,9 @@ func (nf *Notifier) handle(ctx context.Context, q *queue, n runs.Notification) {
 		q.rest = time.Now().Add(rest)
 	}
 	nf.Log.Warn("a notification was not sent, trying again", "target", q.name, "in", retry.pause, "error", err)
-	if !retry.told && time.Since(n.At) > nf.timing.tellAfter && !nf.Away() {
-		bad := nf.Store.Update(ctx, func(tx store.Tx) error { return nf.tellMissed(tx, n, err.Error()+". alsbot keeps trying for a day") })
-		retry.told = bad == nil
+	if !retry.notified && time.Since(n.At) > nf.timing.warnAfter && !nf.Away() {
+		bad := nf.Store.Update(ctx, func(tx store.Tx) error { return nf.postMissed(tx, n, err.Error()+". alsbot keeps trying for a day") })
+		retry.notified = bad == nil
 	}
 	q.tries[n.Seq] = retry
 }
@@ -151,7 +151,7 @@ func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, tol
 		other.at = time.Time{}
 		q.tries[seq] = other
 	}
-	return nf.Store.Update(context.WithoutCancel(ctx), func(tx store.Tx) error { return errors.Join(runs.Notified(tx, n), nf.tellReached(tx, n)) })
+	return nf.Store.Update(context.WithoutCancel(ctx), func(tx store.Tx) error { return errors.Join(runs.Notified(tx, n), nf.postReached(tx, n)) })
 }
 
 // giveUp deletes an unsent notification, and records that. With tell, it also reports it in the channel, because nobody else would
@@ -160,7 +160,7 @@ func (nf *Notifier) giveUp(ctx context.Context, n runs.Notification, why string,
 	nf.Log.Error("gave up on a notification", "target", n.To, "run", n.Run, "why", why, "text", nf.Clean(n.Text))
 	return nf.Store.Update(ctx, func(tx store.Tx) (err error) {
 		if tell {
-			err = nf.tellMissed(tx, n, why)
+			err = nf.postMissed(tx, n, why)
 		}
 		return errors.Join(err, runs.Notified(tx, n), auditlog.Note(tx, auditlog.Entry{
 			By: runs.System, Action: "not notified", Run: n.Run, Cluster: n.Cluster, Detail: fmt.Sprintf("%s: %s", n.To, why)}))

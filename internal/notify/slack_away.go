@@ -14,8 +14,8 @@ import (
 // awayLeast is how long Slack must be unreachable before the targets are notified. Short interruptions are normal.
 const awayLeast = 5 * time.Minute
 
-// toldAway holds the start of an outage of Slack, once the targets were notified of that outage.
-var toldAway = store.Bucket[time.Time]{Name: "slack_away"}
+// notifiedSlackOutage holds the start of an outage of Slack, once the targets were notified of that outage.
+var notifiedSlackOutage = store.Bucket[time.Time]{Name: "slack_away"}
 
 const awayKey = "since"
 
@@ -50,7 +50,7 @@ func (nf *Notifier) lookAtSlack(ctx context.Context, now time.Time) error {
 	var told, isRefused bool
 	err := nf.Store.View(ctx, func(tx store.Tx) (err error) {
 		var unread error
-		since, told, err = toldAway.Get(tx, awayKey)
+		since, told, err = notifiedSlackOutage.Get(tx, awayKey)
 		isRefused, unread = problemstore.IsTokenRefused(tx)
 		return errors.Join(err, unread)
 	})
@@ -69,14 +69,14 @@ func (nf *Notifier) lookAtSlack(ctx context.Context, now time.Time) error {
 	}
 	return nf.Store.Update(ctx, func(tx store.Tx) error {
 		if away {
-			return errors.Join(toldAway.Put(tx, awayKey, nf.awaySince.UTC()), nf.tellAll(tx, "alsbot hasn't reached Slack since "+clock(nf.awaySince)+
+			return errors.Join(notifiedSlackOutage.Put(tx, awayKey, nf.awaySince.UTC()), nf.notifyAll(tx, "alsbot hasn't reached Slack since "+clock(nf.awaySince)+
 				". Running commands continue; messages wait. On the alsbot host, `alsbot do` takes commands that need no approval."))
 		}
-		return errors.Join(toldAway.Delete(tx, awayKey), nf.tellAll(tx, "alsbot can reach Slack again. The outage began at "+clock(since)+"."))
+		return errors.Join(notifiedSlackOutage.Delete(tx, awayKey), nf.notifyAll(tx, "alsbot can reach Slack again. The outage began at "+clock(since)+"."))
 	})
 }
 
-func (nf *Notifier) tellAll(tx store.Tx, text string) error {
+func (nf *Notifier) notifyAll(tx store.Tx, text string) error {
 	return runs.Notify(tx, runs.Notification{Text: text}, nf.Config.Notified(config.OnSlackAway, anyCluster)...)
 }
 

@@ -101,7 +101,7 @@ func EachWaiting(tx store.Tx, fn func(Approval)) error {
 
 // PutApproval writes an approval, and the outbox row that updates its message.
 func PutApproval(tx store.Tx, a Approval) error {
-	return errors.Join(approvals.Put(tx, a.Run, a), Tell(tx, Outgoing{Kind: TellApproval, Run: a.Run}))
+	return errors.Join(approvals.Put(tx, a.Run, a), Post(tx, Outgoing{Kind: PostApproval, Run: a.Run}))
 }
 
 // RequestApproval makes a run wait for approval of its plan.

@@ -69,7 +69,7 @@ func noteBack(tx store.Tx, id string, now time.Time) error {
 	if err := amend(tx, id, func(r *Run) { r.Back = &Back{At: now, Nodes: left} }); err != nil {
 		return err
 	}
-	return Tell(tx, Outgoing{Kind: TellRun, Run: id})
+	return Post(tx, Outgoing{Kind: PostRun, Run: id})
 }
 
 // leftOutOfService returns the nodes whose turn a roll has begun, and hasn't brought to a good end.

@@ -67,7 +67,7 @@ func Create(tx store.Tx, r *Run) error {
 	if err != nil || r.Private {
 		return err
 	}
-	return Tell(tx, Outgoing{Kind: TellRun, Run: r.ID})
+	return Post(tx, Outgoing{Kind: PostRun, Run: r.ID})
 }
 
 // Get reads a run; ok is false if the store has none with this ID.
@@ -174,7 +174,7 @@ func write(tx store.Tx, by Principal, before State, r *Run) error {
 func (l *Ledger) enter(tx store.Tx, r *Run) error {
 	// A read goes from planned to running at once, so its message is sent only at the end, or as a progress update.
 	if r.Effect != model.Read || r.State.Final() {
-		if err := Tell(tx, Outgoing{Kind: TellRun, Run: r.ID}); err != nil {
+		if err := Post(tx, Outgoing{Kind: PostRun, Run: r.ID}); err != nil {
 			return err
 		}
 	}
@@ -210,12 +210,12 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 		}
 	}
 	if r.Verdict != nil && r.Verdict.Sheet != "" {
-		if err := Tell(tx, Outgoing{Kind: TellSheet, Run: r.ID}); err != nil {
+		if err := Post(tx, Outgoing{Kind: PostSheet, Run: r.ID}); err != nil {
 			return err
 		}
 	}
 	if r.Verdict != nil && r.Verdict.File != nil && r.State == Succeeded {
-		if err := Tell(tx, Outgoing{Kind: TellFile, Run: r.ID, Cluster: r.Request.Cluster}); err != nil {
+		if err := Post(tx, Outgoing{Kind: PostFile, Run: r.ID, Cluster: r.Request.Cluster}); err != nil {
 			return err
 		}
 	}
@@ -223,7 +223,7 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 	if r.Printed() == 0 || reportIsWhole {
 		return nil
 	}
-	return Tell(tx, Outgoing{Kind: TellOutput, Run: r.ID})
+	return Post(tx, Outgoing{Kind: PostOutput, Run: r.ID})
 }
 
 // Amend changes a run's details without changing its state or its message. It writes an audit entry only if the run's digest

@@ -32,11 +32,11 @@ func TestARequestIsReadBehindABacklog(t *testing.T) {
 	h := enginetest.New(t, nil)
 	h.Offline(func(tx store.Tx) error {
 		for i := range 30 {
-			kind := runs.TellRun
+			kind := runs.PostRun
 			if i == 29 {
-				kind = runs.TellApproval
+				kind = runs.PostApproval
 			}
-			if err := runs.Tell(tx, runs.Outgoing{Kind: kind, Run: fmt.Sprint("r", i)}); err != nil {
+			if err := runs.Post(tx, runs.Outgoing{Kind: kind, Run: fmt.Sprint("r", i)}); err != nil {
 				return err
 			}
 		}

@@ -17,19 +17,19 @@ type Kind string
 
 // The kinds of outbox rows.
 const (
-	TellRun      Kind = "run"      // Update the run's message.
-	TellApproval Kind = "approval" // Update the message of the approval request.
-	TellSheet    Kind = "sheet"    // Post the table of all hosts as a file in the run's thread.
-	TellOutput   Kind = "output"   // Post the run's output in its thread.
-	TellFile     Kind = "file"     // Send the file of the run's verdict to the requester.
-	TellPlan     Kind = "plan"     // Post the whole plan as a file in the thread of the approval request.
-	TellFollowUp Kind = "followup" // Post Text in the thread of a run that has ended.
-	TellNotice   Kind = "notice"   // Mention the requester in the run's thread.
-	TellFailure  Kind = "failure"  // Mention those who answer for a run that has failed unattended. Text may replace its result.
-	TellReminder Kind = "reminder" // Mention the approvers in the request's thread.
-	TellAlarm    Kind = "alarm"    // Post Text where approvers read, and mention them and the requester.
-	TellChannel  Kind = "channel"  // Post Text in the cluster's channel.
-	TellChanges  Kind = "changes"  // Send a person the list of changes that Text describes.
+	PostRun      Kind = "run"      // Update the run's message.
+	PostApproval Kind = "approval" // Update the message of the approval request.
+	PostSheet    Kind = "sheet"    // Post the table of all hosts as a file in the run's thread.
+	PostOutput   Kind = "output"   // Post the run's output in its thread.
+	PostFile     Kind = "file"     // Send the file of the run's verdict to the requester.
+	PostPlan     Kind = "plan"     // Post the whole plan as a file in the thread of the approval request.
+	PostFollowUp Kind = "followup" // Post Text in the thread of a run that has ended.
+	PostNotice   Kind = "notice"   // Mention the requester in the run's thread.
+	PostFailure  Kind = "failure"  // Mention those who answer for a run that has failed unattended. Text may replace its result.
+	PostReminder Kind = "reminder" // Mention the approvers in the request's thread.
+	PostAlarm    Kind = "alarm"    // Post Text where approvers read, and mention them and the requester.
+	PostChannel  Kind = "channel"  // Post Text in the cluster's channel.
+	PostChanges  Kind = "changes"  // Send a person the list of changes that Text describes.
 )
 
 // Outgoing is one row of the outbox: a message to send, committed together with the change that it reports. The sender deletes the
@@ -48,8 +48,8 @@ type Outgoing struct {
 
 var outbox = store.Bucket[Outgoing]{Name: "outbox"} // The key is the sequence number.
 
-// Tell adds a row to the outbox and gives it its sequence number and time.
-func Tell(tx store.Tx, row Outgoing) (err error) {
+// Post adds a row to the outbox and gives it its sequence number and time.
+func Post(tx store.Tx, row Outgoing) (err error) {
 	if row.Seq, err = nextSeq(tx, outbox.Name, ""); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func Tell(tx store.Tx, row Outgoing) (err error) {
 
 // Alarm notifies a run's requester and approvers in Slack, and the given targets outside Slack.
 func Alarm(tx store.Tx, r *Run, text string, targets []string) error {
-	return errors.Join(Tell(tx, Outgoing{Kind: TellAlarm, Run: r.ID, Cluster: r.Request.Cluster, Text: text}),
+	return errors.Join(Post(tx, Outgoing{Kind: PostAlarm, Run: r.ID, Cluster: r.Request.Cluster, Text: text}),
 		Notify(tx, Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: text}, targets...))
 }
 
@@ -117,7 +117,7 @@ func (l *Ledger) Outbox(ctx context.Context, n int) ([]Outgoing, error) {
 		read := 0
 		err := tx.Scan(outbox.Name, "", "", false, func(_ string, raw []byte) bool {
 			read++
-			if read <= n || Kind(auditlog.Field(raw, "kind")) == TellApproval {
+			if read <= n || Kind(auditlog.Field(raw, "kind")) == PostApproval {
 				rows = append(rows, Outgoing{})
 				bad = json.Unmarshal(raw, &rows[len(rows)-1])
 			}

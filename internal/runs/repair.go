@@ -93,7 +93,7 @@ func renewAdvice(tx store.Tx, ended *Run) error {
 			next, host = failedhost.Advice(w, model.Advice{}), old.Repair.Host
 		}
 		if !slices.Equal(next.Offers, old.Next.Offers) {
-			err = errors.Join(err, Tell(tx, Outgoing{Kind: TellRun, Run: id}), amend(tx, id, func(r *Run) {
+			err = errors.Join(err, Post(tx, Outgoing{Kind: PostRun, Run: id}), amend(tx, id, func(r *Run) {
 				r.Repair.Host = host
 				r.advise(next)
 			}))

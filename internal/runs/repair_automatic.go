@@ -46,7 +46,7 @@ func continueRepair(tx store.Tx, ended *Run) (err error) {
 	if patch.ID == ended.ID {
 		*ended = patch
 	}
-	return errors.Join(err, Tell(tx, Outgoing{Kind: TellRun, Run: patch.ID}), amend(tx, patch.ID, func(r *Run) {
+	return errors.Join(err, Post(tx, Outgoing{Kind: PostRun, Run: patch.ID}), amend(tx, patch.ID, func(r *Run) {
 		r.Repair, r.LookedAgain = patch.Repair, patch.LookedAgain
 		r.advise(patch.Next)
 	}))

@@ -24,9 +24,9 @@ import (
 // ownersWait has the clusters whose app owners were told of an outage that outlasts its run, and wait to hear that it is over.
 var ownersWait = store.Bucket[time.Time]{Name: clusterkeys.OwnersWaiting} // cluster → since when
 
-// TellOwners returns the hook that tells the owners of a cluster's apps what a run means for them. Its messages name no nodes or
+// NotifyOwners returns the hook that tells the owners of a cluster's apps what a run means for them. Its messages name no nodes or
 // commands. They are sent when a run is queued for later, when it starts, and when it ends.
-func TellOwners(cfg *config.Config) runs.EndHook {
+func NotifyOwners(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) (err error) {
 		channels := cfg.OwnersOf(r.Request.Cluster)
 		if len(channels) == 0 || r.Plan == nil || r.Request.Dry {
@@ -41,8 +41,8 @@ func TellOwners(cfg *config.Config) runs.EndHook {
 		}
 		r.Announced = true
 		for _, channel := range channels {
-			row := runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster, Origin: runs.Origin{Channel: channel}, Text: text}
-			err = errors.Join(err, runs.Tell(tx, row))
+			row := runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster, Origin: runs.Origin{Channel: channel}, Text: text}
+			err = errors.Join(err, runs.Post(tx, row))
 		}
 		return err
 	}

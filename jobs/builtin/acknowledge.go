@@ -121,7 +121,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 		r.Next = model.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), model.Typed("output "+r.ID))
 	}
 	return reply.Answer{Text: text + released, Public: true}, errors.Join(runs.Dequeue(tx, r),
-		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
 }
 
 // queueWithout says whether a cluster's queue stays blocked once a run is acknowledged.

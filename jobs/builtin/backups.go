@@ -101,7 +101,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 			detail += ": " + c.req.Reason
 		}
 		return errors.Join(runs.Record(tx, c.By, "backup_accepted", r.ID, detail), counted.Create(tx, c.Config),
-			runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+			runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
 	})
 	if err != nil {
 		return reply.Answer{}, err

@@ -134,7 +134,7 @@ func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (reply.Answer, error)
 		} else if !r.Unheard.IsZero() {
 			ans.Text += " Its node is unreachable: alsbot will stop it once the node is back."
 		}
-		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
 	}
 	ans := reply.Answer{Text: fmt.Sprintf("Run %s is cancelled. Nothing ran.", r.ID)}
 	r.State = runs.Cancelled

@@ -77,7 +77,7 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 // addOrder puts a person's order for a list of changes into the outbox. It refuses a person who already waits for too many lists.
 func (c call) addOrder(tx store.Tx, q changes.Query) error {
 	waiting := 0
-	err := runs.EachUnsent(tx, runs.TellChanges, func(row runs.Outgoing) {
+	err := runs.EachUnsent(tx, runs.PostChanges, func(row runs.Outgoing) {
 		if o := (changes.Order{}); json.Unmarshal([]byte(row.Text), &o) == nil && o.By.ID == c.By.ID {
 			waiting++
 		}
@@ -87,7 +87,7 @@ func (c call) addOrder(tx store.Tx, q changes.Query) error {
 			Next: model.Advise("Ask again when they have arrived")}
 	}
 	order, bad := json.Marshal(changes.Order{By: c.By, Query: q})
-	return errors.Join(err, bad, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChanges, Origin: c.Origin, Text: string(order)}))
+	return errors.Join(err, bad, runs.Post(tx, runs.Outgoing{Kind: runs.PostChanges, Origin: c.Origin, Text: string(order)}))
 }
 
 // readableClusters returns the clusters that the person approves or operates.

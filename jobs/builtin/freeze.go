@@ -181,16 +181,16 @@ func (h *Handler) showWaiting(tx store.Tx, on access.Clusters) (stopped []string
 	})
 	for _, r := range waiting {
 		if r.State == runs.Awaiting {
-			err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: r.ID}))
+			err = errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}))
 		}
 		ans, unread := h.Queues.Forecast(tx, r)
 		if ans.Rule == gate.NotFrozen && on.Has(r.Request.Cluster) { // The person may not see the cluster's other names.
 			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
 		}
-		err = errors.Join(err, unread, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+		err = errors.Join(err, unread, runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
 	}
-	if more := len(stopped) - maxToldSingly; more > 1 {
-		stopped = append(stopped[:maxToldSingly], fmt.Sprintf("%d more runs won't start. To see them, type `approvals`.", more))
+	if more := len(stopped) - maxListedSingly; more > 1 {
+		stopped = append(stopped[:maxListedSingly], fmt.Sprintf("%d more runs won't start. To see them, type `approvals`.", more))
 	}
 	return stopped, err
 }

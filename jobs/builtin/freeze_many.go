@@ -21,8 +21,8 @@ import (
 
 // This file has what `freeze` and `unfreeze` need for a group, or for many clusters.
 
-// maxToldSingly is how many clusters or runs get a line of their own in an answer.
-const maxToldSingly = 3
+// maxListedSingly is how many clusters or runs get a line of their own in an answer.
+const maxListedSingly = 3
 
 // operated returns the clusters that the call means, for a command that changes all of them or none. It refuses a person who
 // doesn't operate every member of a named group. `@all`, like no name, means all that the person operates.
@@ -60,7 +60,7 @@ func namesOf(clusters access.Clusters) (names []string) {
 
 // sumsUp reports whether the answer speaks of some clusters together, and not of each.
 func (c call) sumsUp(on access.Clusters) bool {
-	return len(on) > maxToldSingly || len(on) > 1 && c.req.Group != ""
+	return len(on) > maxListedSingly || len(on) > 1 && c.req.Group != ""
 }
 
 // part names some of the clusters that the call means.
@@ -102,7 +102,7 @@ func (c call) announce(tx store.Tx, action string, all []freezeNews, sum func([]
 			text = sum(together)
 			told[n.in.Channel] = true
 		}
-		err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: n.in.Name, Text: text}))
+		err = errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: n.in.Name, Text: text}))
 	}
 	if sum != nil && len(all) > 1 {
 		said = []string{sum(all)}

@@ -253,10 +253,10 @@ func (c call) noteMute(tx store.Tx, action string, s subject, until string) erro
 		detail += ": " + c.req.Reason
 	}
 	err := auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: s.cluster, Detail: detail})
-	row := runs.Outgoing{Kind: runs.TellChannel, Cluster: s.cluster, Solved: true,
+	row := runs.Outgoing{Kind: runs.PostChannel, Cluster: s.cluster, Solved: true,
 		Text: strings.TrimSpace(fmt.Sprintf("%s %s has %s %s %s", model.IconKnown, c.By.Name(), action, s, until)) + "."}
 	if in, _ := c.Config.Cluster(s.cluster); in.Channel != "" {
-		return errors.Join(err, runs.Tell(tx, row))
+		return errors.Join(err, runs.Post(tx, row))
 	}
 	if s.cluster == problemstore.Itself {
 		return errors.Join(err, announce.Everywhere(tx, c.Config, row))

@@ -77,7 +77,7 @@ func (c call) setPaused(ctx context.Context, pause *runs.Decision) (ans reply.An
 		isUntold := slices.ContainsFunc(changed, func(s switched) bool { return s.channel == "" })
 		isHidden := slices.ContainsFunc(changed, func(s switched) bool { return !readers.MaySee(s.Cluster) })
 		ans = reply.Answer{Text: c.switchedText(changed, wantPaused), Public: isUntold && !isHidden}
-		return c.tellSwitched(tx, changed, wantPaused)
+		return c.postSwitched(tx, changed, wantPaused)
 	})
 	for _, s := range changed {
 		if s.withdrawn != "" {
@@ -134,13 +134,13 @@ func (c call) storePause(tx store.Tx, s config.Schedule, st runs.Schedule) (one 
 		auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: s.Cluster, Detail: "schedule " + s.Name}))
 }
 
-// tellSwitched posts one message in each channel whose reports stop or resume. It names only that channel's clusters.
-func (c call) tellSwitched(tx store.Tx, changed []switched, paused bool) (err error) {
+// postSwitched posts one message in each channel whose reports stop or resume. It names only that channel's clusters.
+func (c call) postSwitched(tx store.Tx, changed []switched, paused bool) (err error) {
 	told := map[string]bool{"": true} // A schedule without a channel gets no message.
 	for _, s := range changed {
 		if !told[s.channel] {
 			here := slices.DeleteFunc(slices.Clone(changed), func(o switched) bool { return o.channel != s.channel })
-			err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster,
+			err = errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: s.Cluster,
 				Origin: runs.Origin{Channel: s.channel}, Text: c.switchedText(here, paused)}))
 		}
 		told[s.channel] = true

@@ -31,7 +31,7 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 			return err
 		}
 		r.Cancel = &d
-		return errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+		return errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
 	})
 	if err != nil || ans.Text != "" {
 		return ans, err

@@ -202,7 +202,7 @@ func (c call) stillFrozen(tx store.Tx, on access.Clusters) (lines []string, err 
 			frozen = append(frozen, in.Name)
 		}
 	}
-	if len(frozen) > maxToldSingly {
+	if len(frozen) > maxListedSingly {
 		lines = []string{stillFrozenLine(frozen)}
 	}
 	return lines, err

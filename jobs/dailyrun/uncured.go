@@ -16,8 +16,8 @@ import (
 type uncured map[string]success
 
 type success struct {
-	ended time.Time
-	told  report.Run
+	ended    time.Time
+	notified report.Run
 }
 
 func (u uncured) note(r runs.Run) {
@@ -35,8 +35,8 @@ func (u uncured) note(r runs.Run) {
 
 func (u uncured) warnings() (all []report.Run) {
 	for _, key := range slices.Sorted(maps.Keys(u)) {
-		if u[key].told.Why != "" {
-			all = append(all, u[key].told)
+		if u[key].notified.Why != "" {
+			all = append(all, u[key].notified)
 		}
 	}
 	return all

@@ -128,7 +128,7 @@ func (p *Poller) collect(ctx context.Context, r runs.Run, arrivals chan arrival)
 		select {
 		case <-ctx.Done():
 		case <-overdue:
-			err = p.Store.Update(ctx, func(tx store.Tx) error { return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}) })
+			err = p.Store.Update(ctx, func(tx store.Tx) error { return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}) })
 		case first := <-arrivals:
 			some := []arrival{first}
 			for len(arrivals) > 0 {

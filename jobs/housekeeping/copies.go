@@ -194,7 +194,7 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 	if unreachableErr != nil {
 		away = where
 	}
-	return there, absent, errors.Join(unreachableErr, u.tellOfCopies(ctx, c, news, message, away, now))
+	return there, absent, errors.Join(unreachableErr, u.postAboutCopies(ctx, c, news, message, away, now))
 }
 
 // opens reports whether alsbot can open a copy. An encrypted copy can't be opened without its key.
@@ -206,9 +206,9 @@ func (u *copyKeeper) opens(ctx context.Context, c config.Cluster, one backups.Co
 	return err == nil
 }
 
-// tellOfCopies records news of a cluster's copies, and posts what is said of them. away is the location if it is unreachable, which is
+// postAboutCopies records news of a cluster's copies, and posts what is said of them. away is the location if it is unreachable, which is
 // announced only once.
-func (u *copyKeeper) tellOfCopies(ctx context.Context, c config.Cluster, news []runs.Backup, said, away string, now time.Time) error {
+func (u *copyKeeper) postAboutCopies(ctx context.Context, c config.Cluster, news []runs.Backup, said, away string, now time.Time) error {
 	if news == nil {
 		return nil
 	}
@@ -221,7 +221,7 @@ func (u *copyKeeper) tellOfCopies(ctx context.Context, c config.Cluster, news []
 			return raiseCopyAlert(tx, u.cfg, c, said, isReported)
 		}
 		text := fmt.Sprintf("Backups of @%s: %s. To see them, type `backups @%s`.", c.Name, said, c.Name)
-		return tellChannel(tx, u.cfg, c, runs.Outgoing{Text: text})
+		return postInChannel(tx, u.cfg, c, runs.Outgoing{Text: text})
 	})
 }
 
@@ -233,7 +233,7 @@ func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place 
 		return err
 	}
 	return errors.Join(fmt.Errorf("%w. Retention removes no copies now", err),
-		u.tellOfCopies(ctx, c, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{{Place: b.Path, Seen: backups.Damaged, SeenAt: now}}}},
+		u.postAboutCopies(ctx, c, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{{Place: b.Path, Seen: backups.Damaged, SeenAt: now}}}},
 			b.Path+" isn't the copy of backup "+b.Run+" any more: its content has changed", "", now))
 }
 

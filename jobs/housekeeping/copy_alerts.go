@@ -31,12 +31,12 @@ const triesAgain = "Check that location. When it is back, alsbot tries missing c
 
 // raiseCopyAlert opens that alert, unless it is open or muted. why is a clause.
 func raiseCopyAlert(tx store.Tx, cfg *config.Config, c config.Cluster, why string, isReported bool) error {
-	told, err := problem.ReadTold(tx, c.Name, time.Now())
+	told, err := problem.ReadAlertHistory(tx, c.Name, time.Now())
 	if err != nil {
 		return err
 	}
 	words := problem.Words{Text: why, Next: model.Cluster{Name: c.Name}.Command("backups"), ByHand: triesAgain}
-	facts := problem.Facts{Cluster: c.Name, Now: c.Now(), Told: told}
+	facts := problem.Facts{Cluster: c.Name, Now: c.Now(), AlertHistory: told}
 	return alert.Raise(tx, cfg, problem.Alone(facts, problem.CopyMissing, words), isReported)
 }
 

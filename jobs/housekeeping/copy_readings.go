@@ -32,7 +32,7 @@ func (u *copyKeeper) readWeekly(ctx context.Context, s *census) error {
 	if !isFirst {
 		// What was found before an error is recorded too.
 		found, err := readNewest(ctx, s)
-		if err := errors.Join(err, u.tellOfCopies(ctx, s.cluster, found, damageAlert(s, found), "", s.now)); err != nil {
+		if err := errors.Join(err, u.postAboutCopies(ctx, s.cluster, found, damageAlert(s, found), "", s.now)); err != nil {
 			return err
 		}
 	}

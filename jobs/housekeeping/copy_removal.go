@@ -76,6 +76,6 @@ func (u *copyKeeper) noteRefusal(ctx context.Context, s *census, refusal error) 
 			return err
 		}
 		text := fmt.Sprintf("⚠️ Backups of @%s: %s.", s.cluster.Name, offsite.Undeletable(s.place.Where, refusal))
-		return tellChannel(tx, u.cfg, s.cluster, runs.Outgoing{Text: text})
+		return postInChannel(tx, u.cfg, s.cluster, runs.Outgoing{Text: text})
 	})
 }

@@ -24,14 +24,14 @@ func reportFailedFollower(tx store.Tx, r *runs.Run, mentions bool) error {
 	if r.State == runs.Succeeded {
 		return nil
 	}
-	row := runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster,
+	row := runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster,
 		Text: fmt.Sprintf("`%s`, which alsbot started after run %s, didn't succeed (%s): %s. To see it, type `run %s`.", r.Brief(), r.After,
 			r.State, strings.TrimSuffix(r.Why(), "."), r.ID)}
 	if followup.IsCopy(*r) && r.State == runs.Failed {
 		row.Text += " " + triesAgain
 	}
 	if mentions {
-		row.Kind, row.Run = runs.TellFailure, r.ID
+		row.Kind, row.Run = runs.PostFailure, r.ID
 	}
-	return runs.Tell(tx, row)
+	return runs.Post(tx, row)
 }

@@ -24,7 +24,7 @@ func (u *Upkeep) resolveLostStep(ctx context.Context, r *runs.Run, i int, down u
 	}
 	// The config now leads to another runs directory, which knows nothing about the step.
 	if now := worker.RunsDirID(t); s.Place != "" && s.Place != now {
-		return false, u.tellOnce(ctx, *r, fmt.Sprintf("alsbot sent run %s (%s) to %s, but the config now names %s. "+
+		return false, u.warnOnce(ctx, *r, fmt.Sprintf("alsbot sent run %s (%s) to %s, but the config now names %s. "+
 			"It may still be running at the old place: check that before you change anything on @%s.",
 			r.ID, r.Brief(), s.Place, now, r.Request.Cluster))
 	}
@@ -36,7 +36,7 @@ func (u *Upkeep) resolveLostStep(ctx context.Context, r *runs.Run, i int, down u
 	u.logNode(r, s, nil)
 	switch stateOf(held, s.ID) {
 	case executor.Running, executor.Orphan: // An orphan is alive without the wrapper that started it.
-		return false, u.tellOnce(ctx, *r, fmt.Sprintf("%s answers, and run %s (%s) still runs there. "+
+		return false, u.warnOnce(ctx, *r, fmt.Sprintf("%s answers, and run %s (%s) still runs there. "+
 			"Do not change anything on @%s until it ends; alsbot will post that here. To end it, stop its processes on the node.",
 			t.Name, r.ID, r.Brief(), r.Request.Cluster))
 	case executor.Finished:
@@ -84,14 +84,14 @@ func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what str
 		return errors.Join(
 			remoteFilesOf.Put(tx, r.ID, remoteFiles{Notified: true, Found: allFound}),
 			runs.Record(tx, runs.System, "found", r.ID, what),
-			runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}), runs.Tell(tx, runs.Outgoing{Kind: runs.TellOutput, Run: r.ID}),
-			runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster, Text: text}))
+			runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}), runs.Post(tx, runs.Outgoing{Kind: runs.PostOutput, Run: r.ID}),
+			runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster, Text: text}))
 	})
 	return err
 }
 
-// tellOnce warns the cluster's channel, once for each run, that an acknowledged run may still be running.
-func (u *Upkeep) tellOnce(ctx context.Context, r runs.Run, text string) error {
+// warnOnce warns the cluster's channel, once for each run, that an acknowledged run may still be running.
+func (u *Upkeep) warnOnce(ctx context.Context, r runs.Run, text string) error {
 	return u.st.Update(ctx, func(tx store.Tx) error {
 		l, _, err := remoteFilesOf.Get(tx, r.ID)
 		if err != nil || l.Notified {
@@ -99,6 +99,6 @@ func (u *Upkeep) tellOnce(ctx context.Context, r runs.Run, text string) error {
 		}
 		l.Notified = true
 		return errors.Join(remoteFilesOf.Put(tx, r.ID, l),
-			runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster, Text: text}))
+			runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster, Text: text}))
 	})
 }

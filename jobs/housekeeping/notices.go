@@ -30,7 +30,7 @@ func mentionPeople(cfg *config.Config) runs.EndHook {
 		case err != nil || call.Waits:
 			return err
 		case call.About.Repair.Over:
-			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellFailure, Run: call.About.ID})
+			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: call.About.ID})
 		case isHushed && alarm == "": // The run's own message is in the thread of its cause.
 			return nil
 		case r.After != "":
@@ -38,7 +38,7 @@ func mentionPeople(cfg *config.Config) runs.EndHook {
 		case alarm != "":
 			err = runs.Alarm(tx, r, alarm, cfg.Notified(string(runs.Failed), r.Request.Cluster))
 		case call.Due:
-			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellFailure, Run: r.ID})
+			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: r.ID})
 		}
 		return errors.Join(err, mentionRequester(tx, cfg, r))
 	}
@@ -63,12 +63,12 @@ func mentionRequester(tx store.Tx, cfg *config.Config, r *runs.Run) error {
 	mentions := func(s runs.State) bool { return slices.Contains(n.Mention, string(s)) }
 	// A sequence that stopped is also judged by the state of the member at which it stopped.
 	if r.IsSequence() && r.Turn() < len(r.Members) && mentions(r.Members[r.Turn()].State) {
-		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostNotice, Run: r.ID})
 	}
 	if !late && (!began || !mentions(r.State)) {
 		return nil
 	}
-	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
+	return runs.Post(tx, runs.Outgoing{Kind: runs.PostNotice, Run: r.ID})
 }
 
 // alarmAbout returns the alarm about a run that people rely on and aren't watching, if it hasn't done its work; otherwise "".
@@ -150,7 +150,7 @@ func countFailures(cfg *config.Config) runs.EndHook {
 		}
 		if r.State == runs.Succeeded {
 			if s.Failing != "" { // This success ends a series of failures.
-				err = runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
+				err = runs.Post(tx, runs.Outgoing{Kind: runs.PostNotice, Run: r.ID})
 			}
 			s.Failing = ""
 			s.Failures = 0
@@ -218,7 +218,7 @@ func (u *Upkeep) remindApprovers(ctx context.Context) (pending bool, err error) 
 		const noLimit = 0
 		err = errors.Join(err, reminded.DeleteFunc(tx, store.Range{}, noLimit, func(id string, _ time.Time) bool { return !open[id] }))
 		for _, id := range due {
-			err = errors.Join(err, reminded.Put(tx, id, now), runs.Tell(tx, runs.Outgoing{Kind: runs.TellReminder, Run: id}))
+			err = errors.Join(err, reminded.Put(tx, id, now), runs.Post(tx, runs.Outgoing{Kind: runs.PostReminder, Run: id}))
 		}
 		return err
 	})
@@ -234,17 +234,17 @@ func reportReading(cfg *config.Config) runs.EndHook {
 		if r.Verdict == nil || !r.Verdict.News || said {
 			return nil
 		}
-		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: c.Name,
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: c.Name,
 			Text: fmt.Sprintf("Backup of @%s: %s To see more, type `run %s`.", c.Name, r.Verdict.Summary, r.ID)})
 	}
 }
 
-// tellChannel posts a message in a cluster's channel, if the cluster has one. Without Slack, the message goes into the log.
-func tellChannel(tx store.Tx, cfg *config.Config, c config.Cluster, row runs.Outgoing) error {
+// postInChannel posts a message in a cluster's channel, if the cluster has one. Without Slack, the message goes into the log.
+func postInChannel(tx store.Tx, cfg *config.Config, c config.Cluster, row runs.Outgoing) error {
 	if c.Channel == "" && cfg.HasSlack() {
 		return nil
 	}
-	row.Kind = runs.TellChannel
+	row.Kind = runs.PostChannel
 	row.Cluster = c.Name
-	return runs.Tell(tx, row)
+	return runs.Post(tx, row)
 }

@@ -101,7 +101,7 @@ func TestApproversAreReminded(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, row := range rows {
-				if row.Kind == runs.TellReminder && row.Run == id {
+				if row.Kind == runs.PostReminder && row.Run == id {
 					n++
 				}
 			}

@@ -88,8 +88,8 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 		cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
 		return errors.Join(err, cluster.SeeFallen(tx, readings.Event{Run: id, At: began}, text),
 			runs.Record(tx, runs.System, "looked again", id, text),
-			runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id}),
-			runs.Tell(tx, runs.Outgoing{Kind: runs.TellFollowUp, Run: id, Text: text}))
+			runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id}),
+			runs.Post(tx, runs.Outgoing{Kind: runs.PostFollowUp, Run: id, Text: text}))
 	})
 	return err
 }

@@ -70,7 +70,7 @@ func TestARoleThatFallsAfterARestartIsTold(t *testing.T) {
 		}
 		told := 0
 		for _, row := range rows {
-			if row.Kind == runs.TellFollowUp && row.Run == id && row.Text == r.LookedAgain.Text {
+			if row.Kind == runs.PostFollowUp && row.Run == id && row.Text == r.LookedAgain.Text {
 				told++
 			}
 		}

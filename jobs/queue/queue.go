@@ -62,7 +62,7 @@ func (q *Manager) Enqueue(tx store.Tx, r *runs.Run) error {
 	r.State = runs.Queued
 	r.Unstall()
 	if q.Rules.StartsIn(*r) > 0 {
-		return errors.Join(Leave(tx, r), appowners.TellOwners(q.Config)(tx, r))
+		return errors.Join(Leave(tx, r), appowners.NotifyOwners(q.Config)(tx, r))
 	}
 	return q.Join(tx, r)
 }

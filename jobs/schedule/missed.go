@@ -63,7 +63,7 @@ func (sc *Scheduler) reportMissed(tx store.Tx, s config.Schedule, zone *time.Loc
 		return nil
 	}
 	text := MissedText(row, s.Key(), zone, n-1)
-	err := runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: s.Channel}, Text: text})
+	err := runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: s.Channel}, Text: text})
 	if row.Outcome == runs.SlotMissed {
 		err = errors.Join(err, runs.Notify(tx, runs.Notification{Cluster: s.Cluster, Text: text},
 			sc.Config.Notified(config.OnMissed, s.Cluster)...))

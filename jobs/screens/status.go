@@ -30,7 +30,7 @@ func (w Writer) markProblems(ctx context.Context, r runs.Run, v *model.Verdict) 
 	f := problem.Facts{Cluster: in.Name, Hosts: in.HostNames(), Now: in.Now(), Roles: v.Data.Roles,
 		Items: openitem.List{Cluster: in.Name, Hosts: in.IsHosts(), Items: v.Data.OpenItems}}
 	err := w.Store.View(ctx, func(tx store.Tx) (err error) {
-		f.Told, err = problem.ReadTold(tx, in.Name, time.Now())
+		f.AlertHistory, err = problem.ReadAlertHistory(tx, in.Name, time.Now())
 		before, unread := problemstore.SightingsOf(tx, in.Name)
 		check := problemstore.Check{Cluster: in.Name, At: time.Now(), Sights: sights, IsBackingUp: func() bool { return r.Cluster.Busy != "" }}
 		all, unknown := check.After(tx, before.All)

@@ -122,7 +122,7 @@ func (c *Conductor) change(ctx context.Context, seen runs.Run, fn func(store.Tx,
 		if err := fn(tx, seq); err != nil || seq.State.Final() { // The ledger reports a new state by itself.
 			return err
 		}
-		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: seq.ID})
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: seq.ID})
 	})
 	return err
 }

@@ -72,7 +72,7 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 		}
 		now.Changed = "alsbot was updated: " + strings.Join(diff, "; ")
 		a.Votes = nil
-		return errors.Join(rc.Rules.RequestMore(tx, now, a), runs.Tell(tx, runs.Outgoing{Kind: runs.TellReminder, Run: r.ID}))
+		return errors.Join(rc.Rules.RequestMore(tx, now, a), runs.Post(tx, runs.Outgoing{Kind: runs.PostReminder, Run: r.ID}))
 	})
 	return true, err
 }

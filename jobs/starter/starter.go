@@ -146,7 +146,7 @@ func (s *Starter) Apply(ctx context.Context, seen runs.Run, moment gate.Moment, 
 		case moment == gate.Queued:
 			AdoptPlan(r, found.Reading)
 			queue.MarkRunning(r)
-			return errors.Join(s.Rules.AnnounceBreakGlass(tx, r), appowners.TellOwners(s.Config)(tx, r))
+			return errors.Join(s.Rules.AnnounceBreakGlass(tx, r), appowners.NotifyOwners(s.Config)(tx, r))
 		}
 		return runs.ErrUnchanged
 	})
@@ -228,7 +228,7 @@ func (s *Starter) handleWait(tx store.Tx, r *runs.Run, a runs.Approval, ans gate
 }
 
 func updateMessage(tx store.Tx, r *runs.Run) error {
-	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID})
+	return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID})
 }
 
 // waitOutsideQueue takes a run out of its queue if it can't start for a long time: the next window may open in a week,

@@ -133,7 +133,7 @@ func (desk *Desk) record(ctx context.Context, id string, approve bool, why strin
 			a.State = runs.ApprovalChecking
 			ans.Text = "Approved. alsbot will check the cluster again, then start"
 			before, err := runs.Holder(tx, runs.QueueOf(r.Request), r.ID)
-			err = errors.Join(err, desk.Queues.JoinIfDue(tx, r), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id}))
+			err = errors.Join(err, desk.Queues.JoinIfDue(tx, r), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id}))
 			if err != nil {
 				return err
 			}
@@ -189,7 +189,7 @@ func (desk *Desk) RaiseQuorum(ctx context.Context, id string) error {
 		}
 		desk.Rules.KeepRules(r)
 		a.Quorum = desk.Rules.Quorum(*r, a)
-		return errors.Join(runs.PutApproval(tx, a), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id}))
+		return errors.Join(runs.PutApproval(tx, a), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id}))
 	})
 	return err
 }
@@ -213,8 +213,8 @@ func (desk *Desk) RecountApprovers(ctx context.Context, r runs.Run) error {
 			return runs.ErrUnchanged
 		}
 		now.Remark = says
-		return errors.Join(runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}),
-			runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: r.ID}))
+		return errors.Join(runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}),
+			runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}))
 	})
 	return err
 }

@@ -121,7 +121,7 @@ func (b *reboot) announce(ctx context.Context, from string) error {
 		}
 		r.Steps[slices.IndexFunc(r.Steps, func(o runs.StepRecord) bool { return o.ID == s.ID })] = s
 		r.Remark = "alsbot is away while " + host + " reboots"
-		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster, Text: notice})
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster, Text: notice})
 	})
 	if err != nil || !stored {
 		return err
@@ -135,7 +135,7 @@ func (b *reboot) announce(ctx context.Context, from string) error {
 func (b *reboot) awaitNotice(ctx context.Context, notice string) error {
 	_, err := await(ctx, noticePatience, func() (unsent string, waits bool, err error) {
 		err = b.w.Store.View(ctx, func(tx store.Tx) error {
-			return runs.EachUnsent(tx, runs.TellChannel, func(row runs.Outgoing) {
+			return runs.EachUnsent(tx, runs.PostChannel, func(row runs.Outgoing) {
 				if row.Text == notice {
 					unsent = notice
 				}

@@ -330,9 +330,9 @@ func (h *Rig) Posted() (texts []string) {
 		h.T.Fatal(err)
 	}
 	for _, row := range rows {
-		if row.Kind == runs.TellChannel {
+		if row.Kind == runs.PostChannel {
 			texts = append(texts, row.Text)
-		} else if m, err := alert.MessageIn(row); row.Kind == alert.Tell && err == nil && !m.IsEdit {
+		} else if m, err := alert.MessageIn(row); row.Kind == alert.PostAlert && err == nil && !m.IsEdit {
 			texts = append(texts, m.Icon+" "+m.String())
 		}
 	}

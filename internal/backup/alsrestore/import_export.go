@@ -83,7 +83,7 @@ func addExportOutcome(end *judge.Wording, r model.Request, c model.Cluster, p mo
 		// This advice names no command. It must not take the place of the next step, which is rarely to wipe the cluster again.
 		end.WayBack = model.Advise("The way back is backup %s, which has the data from just before this restore.", c.Run).And(end.WayBack)
 	case why != "" && hasExportFailed(rs):
-		end.Told = true
+		end.DescribesFailedStep = true
 		end.Cause = "The export before the restore failed: " + why
 		end.Again = backup.FixBeforeRestore(rs).Or(fixAndRepeat).And(adviseNoBackup(r))
 	}

@@ -172,7 +172,7 @@ func addSourceOutcome(end *judge.Wording, c model.Cluster, p model.Plan, rs mode
 	check, _ := rs.Of(archives.StepSame, "")
 	// The step prints "now" only if the SHA-256 differs. Told keeps that failed step from being described twice.
 	if now := printed.QuotedName(model.KeyValues(check.Output)["now"], 64); now != "" {
-		end.Told = true
+		end.DescribesFailedStep = true
 		end.Again = model.Advise("Find out what wrote to it, then make the request again.")
 		end.Remarks = append(end.Remarks, "The archive is no longer the one that was approved. Its SHA-256 is now "+now)
 		for _, run := range strings.Fields(p.Noted(factRecorded)) {

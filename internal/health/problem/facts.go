@@ -68,13 +68,13 @@ type Facts struct {
 	Check                   model.Typed
 	IsAtWork, DoubtsUpdates bool
 
-	Told
+	AlertHistory
 }
 
-// Told is what people have muted on a cluster, and since when each subject has had an alert.
-type Told struct {
-	Mutes     map[string]problemstore.Mute
-	FirstTold map[string]time.Time
+// AlertHistory is what people have muted on a cluster, and since when each subject has had an alert.
+type AlertHistory struct {
+	Mutes         map[string]problemstore.Mute
+	FirstNotified map[string]time.Time
 }
 
 // Run is a run with the time at which it has become a problem.

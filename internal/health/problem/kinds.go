@@ -97,25 +97,25 @@ const (
 // EventProblem is the event of notify for the kinds without an event of their own.
 const EventProblem = "problem"
 
-// Telling says how people learn of a kind of problem.
-type Telling int
+// Delivery says how people learn of a kind of problem.
+type Delivery int
 
 // The ways of telling.
 const (
-	ByAlert Telling = iota // It gets an alert, unless a run has reported it.
-	ByCheck                // It gets an alert when two periodic checks in a row have found it, and no run explains it.
-	ByRun                  // The message of a run says it, or the notifier's.
-	Never                  // Only screens have it.
+	ByAlert Delivery = iota // It gets an alert, unless a run has reported it.
+	ByCheck                 // It gets an alert when two periodic checks in a row have found it, and no run explains it.
+	ByRun                   // The message of a run says it, or the notifier's.
+	Never                   // Only screens have it.
 )
 
 // row has all that depends on a problem's kind.
 type row struct {
 	// word stands in the subject.
-	word    string
-	level   Level
-	rank    Rank
-	part    Part
-	telling Telling
+	word     string
+	level    Level
+	rank     Rank
+	part     Part
+	delivery Delivery
 	// event is the event of notify. The default is EventProblem.
 	event string
 	// over says what is true when the problem has ended. %s stands for the hosts and names. Without it, no message tells the end.
@@ -135,35 +135,35 @@ const cameBack = "%s came back"
 var kinds map[Kind]row
 
 func init() {
-	down := row{level: Urgent, rank: RankDown, part: OfRoles, telling: ByCheck, event: config.OnRolesDown, over: cameBack, join: joinOutages, group: RoleDown, isOfRepair: true}
+	down := row{level: Urgent, rank: RankDown, part: OfRoles, delivery: ByCheck, event: config.OnRolesDown, over: cameBack, join: joinOutages, group: RoleDown, isOfRepair: true}
 	failing := down
 	down.word = "role"
 	failing.word = "role"
 	failing.over = "%s passed again"
 	kinds = map[Kind]row{
-		Unreachable: {word: "contact", level: Urgent, rank: RankUnreachable, part: OfContact, telling: ByCheck, event: config.OnUnreachable,
+		Unreachable: {word: "contact", level: Urgent, rank: RankUnreachable, part: OfContact, delivery: ByCheck, event: config.OnUnreachable,
 			over: "it is reachable again"},
-		LostRun: {word: "lost", level: Urgent, rank: RankLost, part: OfQueue, telling: ByRun, blocks: true},
+		LostRun: {word: "lost", level: Urgent, rank: RankLost, part: OfQueue, delivery: ByRun, blocks: true},
 		SilentNode: {word: "node", level: Urgent, rank: RankLost, part: OfQueue, over: "no run waits for a silent node any more",
 			blocks: true},
 		HostDown: down, RoleDown: down, CheckFails: failing,
-		Unreadable: {word: "status", level: Unknown, rank: RankRest, part: OfRoles, telling: ByCheck, event: config.OnRolesDown,
+		Unreadable: {word: "status", level: Unknown, rank: RankRest, part: OfRoles, delivery: ByCheck, event: config.OnRolesDown,
 			over: "its status can be read again"},
-		ServiceDown: {word: "service", level: Urgent, rank: RankDrained, part: OfRoles, telling: ByCheck, event: config.OnRolesDown,
+		ServiceDown: {word: "service", level: Urgent, rank: RankDrained, part: OfRoles, delivery: ByCheck, event: config.OnRolesDown,
 			over: cameBack, join: joinItems, isOfRepair: true},
 		ServiceMissing: {word: "missing", level: Urgent, rank: RankDrained, part: OfRoles, over: cameBack, join: joinTexts},
-		FailedUnit:     {word: "unit", level: Noted, rank: RankRest, part: OfRoles, telling: Never, join: joinTexts},
+		FailedUnit:     {word: "unit", level: Noted, rank: RankRest, part: OfRoles, delivery: Never, join: joinTexts},
 		DiskFull: {word: "disk", level: NeedsYou, rank: RankDrained, part: OfRoles, over: "there is room again in %s",
 			join: joinTexts, namesData: true},
-		Unreviewed:  {word: "review", level: NeedsYou, rank: RankRest, part: OfQueue, telling: ByRun, blocks: true},
-		Frozen:      {word: "freeze", level: Chosen, rank: RankRest, part: OfFreeze, telling: Never},
+		Unreviewed:  {word: "review", level: NeedsYou, rank: RankRest, part: OfQueue, delivery: ByRun, blocks: true},
+		Frozen:      {word: "freeze", level: Chosen, rank: RankRest, part: OfFreeze, delivery: Never},
 		Maintenance: {word: "maintenance", level: NeedsYou, rank: RankRest, part: OfMaintenance, over: "maintenance is off"},
 		Drained:     {word: "drained", level: NeedsYou, rank: RankDrained, part: OfRoles, over: "nothing is drained any more", join: joinItems, isOfRepair: true},
-		Unfinished: {word: "change", level: NeedsYou, rank: RankChange, part: OfRoles, telling: ByRun,
+		Unfinished: {word: "change", level: NeedsYou, rank: RankChange, part: OfRoles, delivery: ByRun,
 			join: joinItems, isOfRepair: true},
 		LeakingPin: {word: "pin", level: NeedsYou, rank: RankChange, part: OfRoles, over: "alsbot's pins hold again", join: joinItems},
 
-		BackupFailed: {word: "backup", level: NeedsYou, rank: RankBackup, part: OfBackup, telling: ByRun,
+		BackupFailed: {word: "backup", level: NeedsYou, rank: RankBackup, part: OfBackup, delivery: ByRun,
 			join: joinFailed},
 		BackupOverdue: {word: "overdue", level: NeedsYou, rank: RankBackup, part: OfBackup, event: config.OnOverdue,
 			over: "no backup is overdue any more", join: joinOverdue},
@@ -171,8 +171,8 @@ func init() {
 		BackupSize:      {word: "size", level: NeedsYou, rank: RankRest, part: OfBackup, over: "the size of the backups is normal"},
 		BackupDuration:  {word: "duration", level: NeedsYou, rank: RankRest, part: OfBackup, over: "backups take their usual time"},
 		Unrestorable:    {word: "rehearsals", level: NeedsYou, rank: RankRest, part: OfBackup, over: rehearsed},
-		RehearsalFailed: {word: "rehearsal", level: NeedsYou, rank: RankLoss, part: OfBackup, telling: ByRun, join: joinRehearsals},
-		BackupDamaged: {word: "files", level: NeedsYou, rank: RankLoss, part: OfBackup, telling: ByRun,
+		RehearsalFailed: {word: "rehearsal", level: NeedsYou, rank: RankLoss, part: OfBackup, delivery: ByRun, join: joinRehearsals},
+		BackupDamaged: {word: "files", level: NeedsYou, rank: RankLoss, part: OfBackup, delivery: ByRun,
 			join: joinTexts},
 		DataGone: {word: "gone", level: NeedsYou, rank: RankBackup, part: OfBackup, over: "no data is missing any more",
 			join: joinTexts, namesData: true},
@@ -192,12 +192,12 @@ func init() {
 		Unsupported: {word: "release", level: NeedsYou, rank: RankUpdates, part: OfPatches, join: joinUnsupported},
 		SupportEnds: {word: "support", level: Noted, rank: RankRest, part: OfPatches, join: joinTexts},
 
-		Doubt: {word: "unknown", level: Unknown, rank: RankRest, telling: Never},
+		Doubt: {word: "unknown", level: Unknown, rank: RankRest, delivery: Never},
 		Snapshots: {word: "snapshots", level: NeedsYou, rank: RankLoss, event: config.OnOverdue,
 			over: "alsbot's store has a snapshot again"},
-		MailRefused:  {word: "mail", level: NeedsYou, rank: RankRest, telling: ByRun},
-		HookRefused:  {word: "webhook", level: NeedsYou, rank: RankRest, telling: ByRun},
-		IdleMute:     {level: Noted, rank: RankRest, telling: Never},
+		MailRefused:  {word: "mail", level: NeedsYou, rank: RankRest, delivery: ByRun},
+		HookRefused:  {word: "webhook", level: NeedsYou, rank: RankRest, delivery: ByRun},
+		IdleMute:     {level: Noted, rank: RankRest, delivery: Never},
 		TokenRefused: {word: "token", level: NeedsYou, rank: RankUnreachable, over: "Slack accepts alsbot's token again"},
 
 		Unencrypted: {word: "encryption", level: NeedsYou, rank: RankLoss, over: "the config has chosen about encryption"},
@@ -212,8 +212,8 @@ const rehearsed = "no rehearsal has failed or is overdue any more"
 // Part returns the part of a cluster's health to which the kind belongs, or "".
 func (k Kind) Part() Part { return kinds[k].part }
 
-// Telling returns how people learn of the kind.
-func (k Kind) Telling() Telling { return kinds[k].telling }
+// Delivery returns how people learn of the kind.
+func (k Kind) Delivery() Delivery { return kinds[k].delivery }
 
 // CanBeMuted is false for a kind that keeps changes waiting until a person has acted, and for keys whose loss would cost all copies.
 func (k Kind) CanBeMuted() bool {

@@ -21,12 +21,12 @@ const refusedFor = 24 * time.Hour
 
 // ReadOwn returns the problems of alsbot itself.
 func ReadOwn(tx store.Tx, cfg *config.Config, now time.Time) (List, error) {
-	told, err := ReadTold(tx, problemstore.Itself, now)
+	told, err := ReadAlertHistory(tx, problemstore.Itself, now)
 	if err != nil {
 		return List{}, err
 	}
 
-	s := ownSearch{search: newSearch(Facts{Now: now, Told: told}), tx: tx, cfg: cfg}
+	s := ownSearch{search: newSearch(Facts{Now: now, AlertHistory: told}), tx: tx, cfg: cfg}
 	s.findUnsavedKeys()
 	for _, find := range []func() error{s.findUndecided, s.findFailedSnapshots, s.findRefusedNotices, s.findRefusedTokens} {
 		if err := find(); err != nil {
@@ -130,18 +130,18 @@ func (s ownSearch) findRefusedTokens() error {
 	})
 }
 
-// ReadTold returns what people have muted on a cluster, and have been told.
-func ReadTold(tx store.Tx, cluster string, now time.Time) (Told, error) {
+// ReadAlertHistory returns what people have muted on a cluster, and have been told.
+func ReadAlertHistory(tx store.Tx, cluster string, now time.Time) (AlertHistory, error) {
 	mutes, err := problemstore.Mutes(tx, cluster, now)
 	if err != nil {
-		return Told{}, err
+		return AlertHistory{}, err
 	}
 
 	alerts, err := problemstore.Alerts(tx, cluster)
-	told := Told{Mutes: mutes, FirstTold: map[string]time.Time{}}
+	told := AlertHistory{Mutes: mutes, FirstNotified: map[string]time.Time{}}
 	for _, a := range alerts {
 		for subject := range a.Open {
-			told.FirstTold[subject] = a.Since
+			told.FirstNotified[subject] = a.Since
 		}
 	}
 	return told, err

@@ -102,9 +102,9 @@ type Problem struct {
 	isOfAllSeries bool
 }
 
-// IsWorthTelling reports whether people hear of the problem without asking, in an alert or in the message of a run.
-func (p Problem) IsWorthTelling() bool {
-	return p.Kind.Telling() != Never && (p.Level.NeedsPerson() || p.Level == kinds[p.Kind].level)
+// ShouldNotify reports whether people hear of the problem without asking, in an alert or in the message of a run.
+func (p Problem) ShouldNotify() bool {
+	return p.Kind.Delivery() != Never && (p.Level.NeedsPerson() || p.Level == kinds[p.Kind].level)
 }
 
 // Find returns the problems that follow from some facts, the worst first.
@@ -180,7 +180,7 @@ func (s *search) finish() List {
 	for i := range s.all {
 		p := &s.all[i]
 		p.Words = s.withPossibleSteps(p.Kind, p.Words)
-		p.Since = cmp.Or(p.Since, s.FirstTold[p.Subject])
+		p.Since = cmp.Or(p.Since, s.FirstNotified[p.Subject])
 	}
 	s.applyMutes()
 

@@ -24,7 +24,7 @@ const firstDay = 24 * time.Hour
 // readFacts adds the facts that only the list of problems needs. all has the current records of the cluster's backups.
 func (c *Cluster) readFacts(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Archive, now time.Time) (err error) {
 	f := &c.stored
-	if f.Told, err = problem.ReadTold(tx, c.Name, now); err != nil {
+	if f.AlertHistory, err = problem.ReadAlertHistory(tx, c.Name, now); err != nil {
 		return err
 	}
 	if f.MaintenanceLeft, err = problemstore.FindingOf(tx, c.Name, problemstore.MaintenanceLeft); err != nil {

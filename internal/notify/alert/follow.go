@@ -85,7 +85,7 @@ func newFollower(tx store.Tx, p Pass) (*follower, error) {
 		}
 	}
 	for _, one := range slices.Backward(p.List.All) { // Of several problems with one subject, the worst counts.
-		if one.IsWorthTelling() {
+		if one.ShouldNotify() {
 			f.present[one.Subject] = one
 		}
 	}
@@ -159,7 +159,7 @@ func (f *follower) end() (err error) {
 		}
 	}
 	for _, a := range over {
-		err = errors.Join(err, f.tellEnd(a))
+		err = errors.Join(err, f.postEnd(a))
 	}
 	return err
 }
@@ -168,7 +168,7 @@ func (f *follower) mayEnd(kind problem.Kind) bool {
 	switch {
 	case kind == problem.Unreachable:
 		return f.Check != nil
-	case kind.Telling() == problem.ByCheck && (f.Check == nil || !f.Check.IsRead):
+	case kind.Delivery() == problem.ByCheck && (f.Check == nil || !f.Check.IsRead):
 		return false
 	}
 	return !f.IsAtWork && kind != f.Keeps
@@ -184,7 +184,7 @@ func (f *follower) release(subject string) {
 }
 
 func (f *follower) problemsOf(a *problemstore.Alert) problem.List {
-	return f.List.Where(func(p problem.Problem) bool { return f.holding[p.Subject] == a && p.IsWorthTelling() })
+	return f.List.Where(func(p problem.Problem) bool { return f.holding[p.Subject] == a && p.ShouldNotify() })
 }
 
 // way says how people hear of a new problem. Problems with the same way share an alert.
@@ -207,7 +207,7 @@ func (f *follower) beginAll(list problem.List) (err error) {
 	var order []way
 	batches := map[way][]problem.Problem{}
 	for _, p := range list.All {
-		if !p.IsWorthTelling() || !f.isNews(p) {
+		if !p.ShouldNotify() || !f.isNews(p) {
 			continue
 		}
 		w, isDue := f.wayOf(p)
@@ -223,7 +223,7 @@ func (f *follower) beginAll(list problem.List) (err error) {
 		list.All = batches[w]
 		a := f.open(w, list.All)
 		if a.HasThread() {
-			err = errors.Join(err, f.tellBeginning(a, list))
+			err = errors.Join(err, f.postBeginning(a, list))
 		} else if a.Voice == problemstore.ByRun {
 			err = errors.Join(err, f.notifyBesideRun(a, list))
 		}
@@ -233,7 +233,7 @@ func (f *follower) beginAll(list problem.List) (err error) {
 
 // isNews reports whether people have yet to hear of a problem as it is now.
 func (f *follower) isNews(p problem.Problem) bool {
-	isOfCheck := p.Kind.Telling() == problem.ByCheck
+	isOfCheck := p.Kind.Delivery() == problem.ByCheck
 	if p.IsEarly || isOfCheck && (f.Check == nil || !f.Check.Confirms(p)) {
 		return false
 	}
@@ -250,7 +250,7 @@ func (f *follower) isNews(p problem.Problem) bool {
 }
 
 func (f *follower) isReported(p problem.Problem) bool {
-	return p.Reported || followsFailure(p) || p.Kind.Telling() == problem.ByRun || p.Kind.Telling() == problem.ByCheck && f.Check.IsReported(p)
+	return p.Reported || followsFailure(p) || p.Kind.Delivery() == problem.ByRun || p.Kind.Delivery() == problem.ByCheck && f.Check.IsReported(p)
 }
 
 // followsFailure reports whether a backup is overdue because its last run has failed, for a reason that only that run has told.
@@ -305,7 +305,7 @@ func (f *follower) endedLately(subject string) *problemstore.Alert {
 
 // open makes the alert of some problems.
 func (f *follower) open(w way, all []problem.Problem) *problemstore.Alert {
-	a := &problemstore.Alert{Voice: w.voice, Kind: string(all[0].Kind), Open: map[string]int{}, Since: f.now, Told: f.now,
+	a := &problemstore.Alert{Voice: w.voice, Kind: string(all[0].Kind), Open: map[string]int{}, Since: f.now, Notified: f.now,
 		Over: problem.Over(all)}
 	a.ID = runs.TimeKey(f.now) + "-" + runs.NewID(f.cluster+"/"+all[0].Subject+"/"+string(w.voice))
 	a.Thread = a.ID
@@ -332,7 +332,7 @@ func (f *follower) open(w way, all []problem.Problem) *problemstore.Alert {
 // remind repeats once a day what a daily report would have listed. A time in the future comes from a wrong clock.
 func (f *follower) remind() (err error) {
 	for _, a := range f.alerts {
-		isRecent := !a.Told.After(f.now.Add(time.Minute)) && f.now.Sub(a.Told) < remindEvery
+		isRecent := !a.Notified.After(f.now.Add(time.Minute)) && f.now.Sub(a.Notified) < remindEvery
 		if !f.Reminds || !a.IsOpen() || isRecent {
 			continue
 		}
@@ -345,8 +345,8 @@ func (f *follower) remind() (err error) {
 		if a.Since.After(f.now) {
 			a.Since = f.now
 		}
-		a.Told, f.changed[a] = f.now, true
-		err = errors.Join(err, f.tellAgain(a, list))
+		a.Notified, f.changed[a] = f.now, true
+		err = errors.Join(err, f.postAgain(a, list))
 	}
 	return err
 }
@@ -354,7 +354,7 @@ func (f *follower) remind() (err error) {
 // save writes the alerts that have changed, and forgets those that have long been over.
 func (f *follower) save() (err error) {
 	for _, a := range f.alerts {
-		last := slices.MaxFunc(append(slices.Collect(maps.Values(a.Gone)), a.Told), time.Time.Compare)
+		last := slices.MaxFunc(append(slices.Collect(maps.Values(a.Gone)), a.Notified), time.Time.Compare)
 		kept := keptFor
 		if !a.HasThread() {
 			kept = returnsWithin

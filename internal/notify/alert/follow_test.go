@@ -97,7 +97,7 @@ func (r *rig) listOf(tx store.Tx, sees string) problem.List {
 	f.Now = r.now
 
 	var err error
-	if f.Told, err = problem.ReadTold(tx, "web", r.now); err != nil {
+	if f.AlertHistory, err = problem.ReadAlertHistory(tx, "web", r.now); err != nil {
 		r.t.Error(err)
 	}
 	return problem.Find(f)
@@ -128,7 +128,7 @@ func (r *rig) heard() (lines []string) {
 	var targets []string
 	r.update(func(tx store.Tx) error {
 		var rows []runs.Outgoing
-		if err := runs.EachUnsent(tx, Tell, func(row runs.Outgoing) { rows = append(rows, row) }); err != nil {
+		if err := runs.EachUnsent(tx, PostAlert, func(row runs.Outgoing) { rows = append(rows, row) }); err != nil {
 			return err
 		}
 		for _, row := range rows[r.rows:] {

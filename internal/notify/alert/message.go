@@ -17,8 +17,8 @@ import (
 
 // This file words the messages of alerts, and sends them.
 
-// Tell is the kind of the outbox's rows whose Text is a Message in JSON.
-const Tell runs.Kind = "alert"
+// PostAlert is the kind of the outbox's rows whose Text is a Message in JSON.
+const PostAlert runs.Kind = "alert"
 
 // Message is one message of an alert, or a new form of it.
 type Message struct {
@@ -52,7 +52,7 @@ type Message struct {
 	End  string `json:"end,omitempty"`
 }
 
-// MessageIn returns the message of an outbox row of the kind Tell.
+// MessageIn returns the message of an outbox row of the kind PostAlert.
 func MessageIn(row runs.Outgoing) (m Message, err error) {
 	err = json.Unmarshal([]byte(row.Text), &m)
 	return m, err
@@ -136,7 +136,7 @@ func (f *follower) offerMute(m *Message, list problem.List) {
 	}
 }
 
-func (f *follower) tellBeginning(a *problemstore.Alert, list problem.List) error {
+func (f *follower) postBeginning(a *problemstore.Alert, list problem.List) error {
 	m := f.messageOf(a, list)
 	m.Opens = a.Voice == problemstore.Aloud
 	if m.Opens && list.All[0].Level == problem.Urgent {
@@ -157,7 +157,7 @@ func (f *follower) reminderOf(a *problemstore.Alert, list problem.List) Message 
 	return m
 }
 
-func (f *follower) tellAgain(a *problemstore.Alert, list problem.List) error {
+func (f *follower) postAgain(a *problemstore.Alert, list problem.List) error {
 	if err := f.close(a, problem.Noted.Icon(), replaced); err != nil {
 		return err
 	}
@@ -169,8 +169,8 @@ func (f *follower) tellAgain(a *problemstore.Alert, list problem.List) error {
 	return f.send(m, a.Sent)
 }
 
-// tellEnd says that an alert is over.
-func (f *follower) tellEnd(a *problemstore.Alert) error {
+// postEnd says that an alert is over.
+func (f *follower) postEnd(a *problemstore.Alert) error {
 	m := f.endOf(a)
 	if err := f.send(m, a.Sent); err != nil || !a.HasThread() {
 		return err
@@ -189,7 +189,7 @@ func (f *follower) tellEnd(a *problemstore.Alert) error {
 func (f *follower) endOf(a *problemstore.Alert) Message {
 	m := Message{Thread: a.Thread, IsLoud: a.Voice == problemstore.Aloud, Icon: model.IconGood}
 	kind := problem.Kind(a.Kind)
-	wasOutage := kind.Telling() == problem.ByCheck
+	wasOutage := kind.Delivery() == problem.ByCheck
 	lasted := " after " + prose.Duration(max(f.now.Sub(a.Since), 0))
 
 	switch {
@@ -247,7 +247,7 @@ func (f *follower) post(m Message, isSolved bool) error {
 		isMeant := c.Name == f.cluster || f.cluster == problemstore.Itself && !slices.Contains(channels, c.Channel)
 		if isMeant && (c.Channel != "" || !f.Config.HasSlack()) {
 			channels = append(channels, c.Channel)
-			err = errors.Join(err, runs.Tell(f.tx, runs.Outgoing{Kind: Tell, Cluster: c.Name, Text: string(text), Solved: isSolved}))
+			err = errors.Join(err, runs.Post(f.tx, runs.Outgoing{Kind: PostAlert, Cluster: c.Name, Text: string(text), Solved: isSolved}))
 		}
 	}
 	return err

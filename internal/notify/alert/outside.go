@@ -16,7 +16,7 @@ import (
 func Carry(tx store.Tx, cfg *config.Config, list problem.List, mails bool) (isNews bool, err error) {
 	f, err := newFollower(tx, Pass{Config: cfg, List: list})
 	list = list.Where(func(p problem.Problem) bool {
-		return p.IsWorthTelling() && p.Kind.Telling() == problem.ByAlert && !p.Reported && f.isNews(p)
+		return p.ShouldNotify() && p.Kind.Delivery() == problem.ByAlert && !p.Reported && f.isNews(p)
 	})
 	if err != nil || len(list.All) == 0 {
 		return false, err

@@ -60,7 +60,7 @@ func (f *follower) notifyBesideRun(a *problemstore.Alert, list problem.List) err
 		return err
 	}
 
-	if kind.Telling() == problem.ByCheck { // No target hears of a successful repair otherwise.
+	if kind.Delivery() == problem.ByCheck { // No target hears of a successful repair otherwise.
 		a.Sent = f.targetsOf(list.All)
 	}
 	return nil

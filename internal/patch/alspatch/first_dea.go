@@ -169,7 +169,7 @@ func haltedAtFirst(end *judge.Wording, c model.Cluster, p model.Plan, rs model.R
 		// kato ended well, and the check after it stopped the run. Told keeps the failed step from being described twice.
 		if first.Exit == 0 && first.Cause == cause.Held && kato.Complaint(first.Output) == "" {
 			names := p.PatchNames()
-			end.Told = true
+			end.DescribesFailedStep = true
 			end.Cause = "kato reported success, but " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " missing there"
 		}
 	case c.Generation == model.ALS10: // ALS 1.0 has no revert.

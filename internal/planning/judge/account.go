@@ -58,7 +58,7 @@ func katoClaimedSuccess(p model.Plan, rs model.Results) (claimed bool) {
 			continue
 		}
 		r, ran := rs.Find(s.ResultKey(), s.Node)
-		if !ran || failure.Occurred(r, failure.CleanExit) || kato.TellsOfFailure(r.Output) {
+		if !ran || failure.Occurred(r, failure.CleanExit) || kato.MentionsFailure(r.Output) {
 			return false
 		}
 		claimed = true

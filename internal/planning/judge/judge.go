@@ -31,11 +31,11 @@ type Wording struct {
 	Next   model.Advice // Next is the advice after a success.
 	Undo   []string     // Undo has the words of the command that takes the run back. It is offered if Next is empty.
 
-	Halted  string       // Halted says why the change didn't begin or continue. It fails the run, and hides all misses but roles.
-	Touched string       // Touched says what a failed run has and hasn't changed.
-	Again   model.Advice // Again is the advice after a failure, unless a role or maintenance mode needs attention first.
-	Cause   string       // Cause explains a failure, if the operation knows more than the failed step shows.
-	Told    bool         // Told is true if these texts already describe the failed step.
+	Halted              string       // Halted says why the change didn't begin or continue. It fails the run, and hides all misses but roles.
+	Touched             string       // Touched says what a failed run has and hasn't changed.
+	Again               model.Advice // Again is the advice after a failure, unless a role or maintenance mode needs attention first.
+	Cause               string       // Cause explains a failure, if the operation knows more than the failed step shows.
+	DescribesFailedStep bool         // DescribesFailedStep is true if these texts already describe the failed step.
 
 	WayBack  model.Advice      // WayBack says how to undo the run, whatever the outcome is. It replaces the advice about the last backup.
 	Remarks  []string          // Remarks are added whatever the outcome is.
@@ -160,8 +160,8 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 	}
 	failedStep, failedToo, anyFailed := stepFailure(p, rs)
 	// Whole means that people needn't see the output. Told means that the operation's own texts describe the failed step.
-	v.Whole = !anyFailed && (!wording.Told || v.Outcome == model.Succeeded)
-	if wording.Told {
+	v.Whole = !anyFailed && (!wording.DescribesFailedStep || v.Outcome == model.Succeeded)
+	if wording.DescribesFailedStep {
 		failedStep = model.Finding{}
 		failedToo = nil
 	}

@@ -30,9 +30,9 @@ type Alert struct {
 	// Open has the subjects of the problems that last, each with its stage. Gone has when each of the others has ended.
 	Open map[string]int       `json:"open,omitempty"`
 	Gone map[string]time.Time `json:"gone,omitempty"`
-	// Since is when the first problem began, and Told is the last message about them.
-	Since time.Time `json:"since"`
-	Told  time.Time `json:"told"`
+	// Since is when the first problem began, and Notified is the last message about them.
+	Since    time.Time `json:"since"`
+	Notified time.Time `json:"told"`
 	// Returned is set while the problems continue the thread in which they had ended.
 	Returned time.Time `json:"returned,omitzero"`
 	// Informed has the targets of notify that have heard of the thread's cause.

@@ -57,10 +57,10 @@ func UpdateBackups(tx store.Tx, cluster string, change func(*Backups)) error {
 
 // Outage is the time from the first message that a target of notify has missed to the next message that it gets.
 type Outage struct {
-	Since time.Time `json:"since"`
-	Told  time.Time `json:"told"`
-	More  int       `json:"more,omitempty"` // More counts the messages missed since Told.
-	Why   string    `json:"why,omitempty"`
+	Since    time.Time `json:"since"`
+	Notified time.Time `json:"told"`
+	More     int       `json:"more,omitempty"` // More counts the messages missed since Notified.
+	Why      string    `json:"why,omitempty"`
 }
 
 // Outages has the name of a target or of one of its recipients as its key.

@@ -56,7 +56,7 @@ func TestACrashNeitherLosesNorRepeatsAnAutomaticUndo(t *testing.T) {
 				f.did(want)
 				rows, err := f.Ledger.Outbox(t.Context(), 1000)
 				f.must(err)
-				rows = slices.DeleteFunc(rows, func(row runs.Outgoing) bool { return row.Kind != runs.TellFailure })
+				rows = slices.DeleteFunc(rows, func(row runs.Outgoing) bool { return row.Kind != runs.PostFailure })
 				if repair, lost := f.load(id).Repair, f.Cluster.LostServices("web1"); len(rows) != 1 || repair.Works != (len(lost) == 0) {
 					t.Errorf("people are called %d times with %+v, and web1 lacks %v", len(rows), repair, lost)
 				}
