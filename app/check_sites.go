@@ -18,12 +18,12 @@ func (c *checker) unreadServers(ctx context.Context, r directread.Reader, cluste
 	var probes []model.Step
 	for _, host := range cluster.NodeNames() {
 		if sites := roll.AllSites(cluster, host); len(sites) > 0 && !roll.HasHealthCheck(cluster, host) {
-			probes = append(probes, roll.LookProbe(host, baseline.GlanceCommand(sites...)))
+			probes = append(probes, roll.InspectProbe(host, baseline.GlanceCommand(sites...)))
 		}
 	}
 	results, _ := r.Probe(ctx, cluster, probes) // The check of each host has reported its errors.
 	for _, result := range results {
-		if f, found := roll.UnreadServersFinding(cluster, result.Node, roll.LookIn(result)); found {
+		if f, found := roll.UnreadServersFinding(cluster, result.Node, roll.ObservationIn(result)); found {
 			c.say("warn", "@"+cluster.Name+" "+result.Node, "%s", findingText(f))
 		}
 	}

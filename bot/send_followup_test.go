@@ -66,7 +66,7 @@ func TestARoleThatHasFallenStandsOnTheRunsMessage(t *testing.T) {
 	r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "All roles run."}
 	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
-	r.LookedAgain = &runs.Later{Text: "35s after run r1 ended, router on 10.0.0.10 is FATAL."}
+	r.Rechecked = &runs.Later{Text: "35s after run r1 ended, router on 10.0.0.10 is FATAL."}
 	s.engine.set(t, r, runs.PostRun)
 	s.waitAllSent()
 	if m := s.ws.Messages(prod)[0]; strings.Contains(m.Text(), "✅") || !strings.Contains(m.Text(), "router on 10.0.0.10 is FATAL") || !strings.Contains(m.Fallback, "FATAL") {

@@ -53,8 +53,8 @@ type nodeFile struct {
 	written time.Time
 }
 
-// lookLimit is how long a node may take for a list.
-const lookLimit = 2 * time.Minute
+// listTimeout is how long a node may take for a list.
+const listTimeout = 2 * time.Minute
 
 // maxAnswer is the most that a node may print.
 const maxAnswer = 16 << 20
@@ -84,7 +84,7 @@ func (r *recovery) call(ctx context.Context, n *node, limit time.Duration, scrip
 
 // askHolder reads who has a node. The arguments OLD MARK NEW of owner.sh may follow.
 func (r *recovery) askHolder(ctx context.Context, n *node, handOver ...string) (holder, error) {
-	out, err := r.call(ctx, n, lookLimit, ownerScript, append([]string{n.target.RunsDir}, handOver...)...)
+	out, err := r.call(ctx, n, listTimeout, ownerScript, append([]string{n.target.RunsDir}, handOver...)...)
 	seen := model.KeyValues(out)
 	h := holder{name: seen["owner"], mark: seen["mark"], idle: -1}
 	if last := prose.ParseBytes(seen["last"]); last > 0 {
@@ -96,8 +96,8 @@ func (r *recovery) askHolder(ctx context.Context, n *node, handOver ...string) (
 	return h, err
 }
 
-// lookAtNodes finds the nodes of all clusters, and reads their owners and their backup directories.
-func (r *recovery) lookAtNodes(ctx context.Context) {
+// inspectNodes finds the nodes of all clusters, and reads their owners and their backup directories.
+func (r *recovery) inspectNodes(ctx context.Context) {
 	found := make([][]*node, len(r.Config.Clusters))
 	var indexes []int
 	for i := range found {
@@ -140,7 +140,7 @@ func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (all []*node) 
 }
 
 func (r *recovery) list(ctx context.Context, n *node) error {
-	out, err := r.call(ctx, n, lookLimit, listScript, n.cluster.Backup.Directory)
+	out, err := r.call(ctx, n, listTimeout, listScript, n.cluster.Backup.Directory)
 	entries := strings.Split(string(out), "\x00")
 	n.dir = entries[0]
 	for _, entry := range entries[1:] {

@@ -71,7 +71,7 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	defer r.cleanUp()
-	r.lookAtNodes(ctx)
+	r.inspectNodes(ctx)
 	r.readLocations(ctx)
 	snapshot, err := r.survey(ctx)
 	if err == nil {

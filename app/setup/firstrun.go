@@ -66,7 +66,7 @@ func (s *Setup) Run(ctx context.Context) (err error) {
 	}
 	defer os.RemoveAll(s.visit.Scratch) //nolint:errcheck // The directory has no secret.
 	defer s.visit.Close()
-	for _, step := range []func(context.Context) error{s.takeFlags, service.CanRun, s.recall, s.look, s.nameThisMachine, s.ask,
+	for _, step := range []func(context.Context) error{s.takeFlags, service.CanRun, s.recall, s.inspect, s.nameThisMachine, s.ask,
 		s.install, s.prepareRestic, s.start} {
 		if err := step(ctx); err != nil {
 			return cmp.Or(ctx.Err(), err)

@@ -21,22 +21,22 @@ import (
 // thisMachine is the name for the alsbot host.
 var thisMachine = hostform.Host{Host: "localhost"}
 
-// look uses the service's login for the hosts that the config has, root for this machine, and the person's login for the rest.
-func (s *Setup) look(ctx context.Context) error {
-	if err := s.lookAtNamedData(ctx); err != nil {
+// inspect uses the service's login for the hosts that the config has, root for this machine, and the person's login for the rest.
+func (s *Setup) inspect(ctx context.Context) error {
+	if err := s.inspectNamedData(ctx); err != nil {
 		return err
 	}
-	if len(s.Wanted) == 0 && !slices.ContainsFunc(s.present().Hosts, s.needsLook) {
+	if len(s.Wanted) == 0 && !slices.ContainsFunc(s.present().Hosts, s.needsInspection) {
 		return nil
 	}
 	s.Show("Looking at your servers. That changes nothing.")
-	rest, err := s.lookAtKnown(ctx)
+	rest, err := s.inspectKnown(ctx)
 	if err != nil {
 		return err
 	}
 	isHere := slices.ContainsFunc(rest, isThisMachine)
 	if rest = slices.DeleteFunc(rest, isThisMachine); len(rest) > 0 {
-		if err := s.lookWithLogin(ctx, rest); err != nil {
+		if err := s.inspectWithLogin(ctx, rest); err != nil {
 			return err
 		}
 	}
@@ -47,14 +47,14 @@ func (s *Setup) look(ctx context.Context) error {
 	if !isHere {
 		return nil
 	}
-	here, err := service.LookHere.Run(ctx, struct{}{})
+	here, err := service.InspectHere.Run(ctx, struct{}{})
 	s.wishes.Servers = append(s.wishes.Servers, here.Server)
 	s.visit.Keys = append(s.visit.Keys, here.HostKeys...)
 	return err
 }
 
-// lookAtNamedData looks at the known hosts on which the sources for --paths or --ignore depend on what is there.
-func (s *Setup) lookAtNamedData(ctx context.Context) error {
+// inspectNamedData looks at the known hosts on which the sources for --paths or --ignore depend on what is there.
+func (s *Setup) inspectNamedData(ctx context.Context) error {
 	var names []string
 	for _, h := range s.present().Hosts {
 		isAbout := func(entry string) bool { host, _ := coverage.SplitEntry(entry); return host == "" || host == h.Name }
@@ -66,7 +66,7 @@ func (s *Setup) lookAtNamedData(ctx context.Context) error {
 	if len(names) == 0 {
 		return nil
 	}
-	found, err := service.LookAtKnown.Run(ctx, names)
+	found, err := service.InspectKnown.Run(ctx, names)
 	s.wishes.Seen = map[string]coverage.Survey{}
 	for _, h := range found {
 		s.wishes.Seen[h.Name] = h.Data
@@ -74,9 +74,9 @@ func (s *Setup) lookAtNamedData(ctx context.Context) error {
 	return err
 }
 
-// needsLook reports whether a flag depends on a host's data. `--staging none` and `--ignore none` may give it a source, and --restic
+// needsInspection reports whether a flag depends on a host's data. `--staging none` and `--ignore none` may give it a source, and --restic
 // goes by its size.
-func (s *Setup) needsLook(h change.Host) bool {
+func (s *Setup) needsInspection(h change.Host) bool {
 	return h.IsStaging && s.wishes.Staging.Clears || len(h.Terms.Ignore) > 0 && s.wishes.Ignore.Clears ||
 		h.HasBackups() && s.Restic != "" && len(s.Wanted) == 0
 }
@@ -106,26 +106,26 @@ func (s *Setup) nameThisMachine(context.Context) error {
 
 func isThisMachine(w firstconfig.Wanted) bool { return w.IsOnlyName() && w.Host == thisMachine }
 
-// lookAtKnown looks at the hosts that are named as the config names them. It returns the others, and those that the service can't reach.
-func (s *Setup) lookAtKnown(ctx context.Context) (rest []firstconfig.Wanted, err error) {
+// inspectKnown looks at the hosts that are named as the config names them. It returns the others, and those that the service can't reach.
+func (s *Setup) inspectKnown(ctx context.Context) (rest []firstconfig.Wanted, err error) {
 	stands := func(w firstconfig.Wanted, name string, isOwn bool) bool {
 		return w.IsOnlyName() && w.Host.Host == name || isThisMachine(w) && isOwn
 	}
 	var names []string
 	for _, h := range s.present().Hosts {
-		if s.needsLook(h) || slices.ContainsFunc(s.Wanted, func(w firstconfig.Wanted) bool { return stands(w, h.Name, h.IsOwn) }) {
+		if s.needsInspection(h) || slices.ContainsFunc(s.Wanted, func(w firstconfig.Wanted) bool { return stands(w, h.Name, h.IsOwn) }) {
 			names = prose.Unique(append(names, h.Name))
 		}
 	}
 	if len(names) > 0 {
-		s.wishes.Servers, err = service.LookAtKnown.Run(ctx, names)
+		s.wishes.Servers, err = service.InspectKnown.Run(ctx, names)
 	}
 	return slices.DeleteFunc(slices.Clone(s.Wanted), func(w firstconfig.Wanted) bool {
 		return slices.ContainsFunc(s.wishes.Servers, func(h change.Server) bool { return stands(w, h.Name, h.IsOwn) })
 	}), err
 }
 
-func (s *Setup) lookWithLogin(ctx context.Context, wanted []firstconfig.Wanted) error {
+func (s *Setup) inspectWithLogin(ctx context.Context, wanted []firstconfig.Wanted) error {
 	draft, err := s.Resolve(wanted)
 	if err != nil {
 		return InputError{err}
@@ -133,7 +133,7 @@ func (s *Setup) lookWithLogin(ctx context.Context, wanted []firstconfig.Wanted) 
 	s.visit.Accepted = s.state.KnownHosts
 	s.visit.Present = s.present()
 	s.visit.Accept = func(keys []executor.HostKeyOf) error { return s.acceptHostKeys(ctx, keys) }
-	err = s.visit.Look(ctx, draft)
+	err = s.visit.Inspect(ctx, draft)
 	s.wishes.Servers = append(s.wishes.Servers, s.visit.Servers...)
 	return err
 }

@@ -31,7 +31,7 @@ func TestMessagesGolden(t *testing.T) {
 	t.Parallel()
 	failed := run(runs.Failed, func(r *runs.Run) { r.Started, r.Ended, r.Trouble = at(1), at(4), "kato ended with exit status 3" })
 	table := [][]string{{"RUN", "STATE", "REQUESTED", "BY", "COMMAND"}, {"7q4k2m9xw1", "failed", "2026-11-23 03:00 UTC", "@ann", "patch install dea-memory-usage-reporting @prod"}}
-	night := daily.Report{From: at(0).AddDate(0, 0, -1), To: at(0), Looks: 6,
+	night := daily.Report{From: at(0).AddDate(0, 0, -1), To: at(0), Reads: 6,
 		Slots: daily.Slots{Came: 2, Ran: 1, Missed: 1, Misses: []string{"nightly-backup"}}, Audit: "7:abc",
 		Runs:     []report.Run{{ID: "7q4k2m9xw1", Text: "patch install @prod", By: "@ann", State: "failed", Why: "the disk is full"}},
 		Coming:   []report.Event{{At: at(60), What: "nightly-backup: export cluster", Schedule: "nightly-backup", Command: "export cluster"}},

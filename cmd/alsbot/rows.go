@@ -24,13 +24,13 @@ const (
 	markIdle
 )
 
-var markLooks = map[mark]struct{ sign, ascii, style string }{
+var markStyles = map[mark]struct{ sign, ascii, style string }{
 	markBad: {"✗", "x", red}, markWarning: {"!", "!", yellow}, markBusy: {"›", ">", bold}, markGood: {"✓", "+", green},
 	markIdle: {"·", "-", faint},
 }
 
 func (s screen) mark(m mark) string {
-	look := markLooks[m]
+	look := markStyles[m]
 	if s.ascii {
 		return s.styled(look.style, look.ascii)
 	}

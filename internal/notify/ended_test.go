@@ -104,7 +104,7 @@ func TestTargetsHearOnlyTheOutcomeOfAnAutomaticUndo(t *testing.T) {
 	ends(&patch)
 	ends(&step)
 	step.State = runs.Succeeded
-	patch.Repair.Over, patch.LookedAgain = true, &runs.Later{Text: "It was undone."}
+	patch.Repair.Over, patch.Rechecked = true, &runs.Later{Text: "It was undone."}
 	ends(&step)
 	if got, want := h.left(""), []string{"all Failed: os patch @web, run p1. It was undone."}; !slices.Equal(got, want) {
 		t.Errorf("they hear %q, want %q", got, want)

@@ -17,7 +17,7 @@ func (nf *Notifier) TellAtOnce() { nf.timing.warnAfter = 0 }
 
 // LookAtSlack looks once.
 func (nf *Notifier) LookAtSlack(ctx context.Context, now time.Time) error {
-	return nf.lookAtSlack(ctx, now)
+	return nf.checkSlack(ctx, now)
 }
 
 // Literal is how a webhook gets a text.

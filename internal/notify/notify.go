@@ -46,13 +46,13 @@ type timing struct {
 }
 
 const (
-	retryFirst = time.Second
-	retryMost  = 5 * time.Minute
-	sendLimit  = 30 * time.Second
-	warnAfter  = 2 * time.Minute
-	giveUpTime = 24 * time.Hour
-	lookEvery  = 15 * time.Second // Slack's reachability is checked this often.
-	textMost   = 950              // Every chat service accepts 1,000 characters.
+	retryFirst         = time.Second
+	retryMost          = 5 * time.Minute
+	sendLimit          = 30 * time.Second
+	warnAfter          = 2 * time.Minute
+	giveUpTime         = 24 * time.Hour
+	slackCheckInterval = 15 * time.Second // Slack's reachability is checked this often.
+	textMost           = 950              // Every chat service accepts 1,000 characters.
 )
 
 // New returns a Notifier that has started nothing.

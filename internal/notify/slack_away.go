@@ -23,10 +23,10 @@ const awayKey = "since"
 const anyCluster = ""
 
 func (nf *Notifier) watchSlack(ctx context.Context) {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(slackCheckInterval)
 	defer tick.Stop()
 	for {
-		if err := nf.lookAtSlack(ctx, time.Now()); err != nil && ctx.Err() == nil {
+		if err := nf.checkSlack(ctx, time.Now()); err != nil && ctx.Err() == nil {
 			nf.Log.Error("noting whether Slack can be reached", "error", err)
 		}
 		select {
@@ -37,9 +37,9 @@ func (nf *Notifier) watchSlack(ctx context.Context) {
 	}
 }
 
-// lookAtSlack notifies the targets once when Slack becomes unreachable, and once when it is back. A restart of alsbot repeats
+// checkSlack notifies the targets once when Slack becomes unreachable, and once when it is back. A restart of alsbot repeats
 // neither.
-func (nf *Notifier) lookAtSlack(ctx context.Context, now time.Time) error {
+func (nf *Notifier) checkSlack(ctx context.Context, now time.Time) error {
 	away := nf.Away()
 	if !away {
 		nf.awaySince = time.Time{}

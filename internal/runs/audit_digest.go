@@ -168,8 +168,8 @@ func coveredVerdict(r Run) any {
 		return nil
 	}
 	v := []string{string(r.Verdict.Outcome), r.Verdict.Summary, r.Verdict.Report}
-	if r.LookedAgain != nil {
-		v = append(v, stamp(r.LookedAgain.At), r.LookedAgain.Text)
+	if r.Rechecked != nil {
+		v = append(v, stamp(r.Rechecked.At), r.Rechecked.Text)
 	}
 	if r.Verdict.Sheet != "" {
 		v = append(v, r.Verdict.Sheet)

@@ -33,12 +33,12 @@ func readingsAreRecords(tx store.Tx) error {
 			err = errors.Join(err, moveOS(tx, key, look, osChanges[look.Request.Cluster]))
 		}
 	}
-	_, unremoved := takeAll[[]byte](tx, hostsOfLooks.Name)
+	_, unremoved := takeAll[[]byte](tx, hostsOfReadings.Name)
 	return errors.Join(err, unremoved)
 }
 
-// hostsOfLooks had the nodes of a large cluster's reading of the operating system.
-var hostsOfLooks = piecesBucket[[]model.OSNode]{Name: "looks.hosts"}
+// hostsOfReadings had the nodes of a large cluster's reading of the operating system.
+var hostsOfReadings = piecesBucket[[]model.OSNode]{Name: "looks.hosts"}
 
 // takeAll empties a bucket, and returns what it had.
 func takeAll[T any](tx store.Tx, bucket string) (map[string]T, error) {
@@ -133,7 +133,7 @@ func replayRuns(tx store.Tx) (osChanges map[string]readings.Event, err error) {
 			continue
 		}
 		err = errors.Join(err, recordClusterReadings(tx, &r), closeRedone(tx, &r))
-		if later := r.LookedAgain; later != nil {
+		if later := r.Rechecked; later != nil {
 			cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
 			err = errors.Join(err, cluster.SeeFallen(tx, readings.Event{Run: r.ID, At: later.At}, later.Text))
 		}
@@ -177,7 +177,7 @@ func closeRedone(tx store.Tx, r *Run) (err error) {
 func moveOS(tx store.Tx, key string, look Run, change readings.Event) (err error) {
 	seen := *look.Verdict.Data.OS
 	if len(seen.Nodes) == 0 {
-		seen.Nodes, _ = hostsOfLooks.Get(tx, key) // Hosts whose reading is damaged count as not read.
+		seen.Nodes, _ = hostsOfReadings.Get(tx, key) // Hosts whose reading is damaged count as not read.
 	}
 	cluster := readings.Cluster{Name: look.Request.Cluster, Core: look.Cluster.Core}
 	err = cluster.SeeSubject(tx, readings.OS, readings.Seen{Run: look.ID, At: look.Started})

@@ -47,7 +47,7 @@ func continueRepair(tx store.Tx, ended *Run) (err error) {
 		*ended = patch
 	}
 	return errors.Join(err, Post(tx, Outgoing{Kind: PostRun, Run: patch.ID}), amend(tx, patch.ID, func(r *Run) {
-		r.Repair, r.LookedAgain = patch.Repair, patch.LookedAgain
+		r.Repair, r.Rechecked = patch.Repair, patch.Rechecked
 		r.advise(patch.Next)
 	}))
 }
@@ -181,7 +181,7 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, 
 	default:
 		patch.Next = o.Advice(patch.Request.Cluster, patch.ID, "")
 	}
-	patch.LookedAgain = &Later{At: last.Ended, Text: o.String()}
+	patch.Rechecked = &Later{At: last.Ended, Text: o.String()}
 	return errors.Join(err, unread)
 }
 

@@ -142,9 +142,9 @@ type Run struct {
 	// Private is true if only the requester sees the result. Shared records who has shown it to the channel, and when.
 	Private bool      `json:"private,omitempty"`
 	Shared  *Decision `json:"shared,omitempty"`
-	// LookedAgain is the result of a check after the run's end, if that result differs from the verdict.
-	LookedAgain *Later `json:"looked_again,omitempty"`
-	// Repair is set if the run has failed at a host that an update has broken. LookedAgain has the outcome of an automatic repair.
+	// Rechecked is the result of a check after the run's end, if that result differs from the verdict.
+	Rechecked *Later `json:"looked_again,omitempty"`
+	// Repair is set if the run has failed at a host that an update has broken. Rechecked has the outcome of an automatic repair.
 	Repair failedhost.Progress `json:"repair,omitzero"`
 	// Back is set once the hosts that a failed roll has left out of service are back.
 	Back *Back `json:"back,omitempty"`

@@ -114,7 +114,7 @@ type apps struct {
 func appsOf(tx store.Tx, cluster string) (a apps, err error) {
 	now := time.Now()
 	c := report.Cluster{Name: cluster}
-	err = c.ReadLooks(tx)
+	err = c.AddReadings(tx)
 	a.read = c.Health(now).Roles.Why == ""
 	if c.Roles != nil && c.Roles.Data.Roles.Outage != "" {
 		a.lack = append(a.lack, c.Roles.Data.Roles.Outage)

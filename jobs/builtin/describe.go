@@ -134,8 +134,8 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere, releases string
 	if since := runview.Of(r).Since; since != "" {
 		d.add("later", since)
 	}
-	if r.LookedAgain != nil {
-		d.add("later", r.LookedAgain.Text)
+	if r.Rechecked != nil {
+		d.add("later", r.Rechecked.Text)
 	}
 	d.add("trouble", r.Trouble)
 	d.add("outcome", signed("acknowledged", r.Settled))

@@ -149,7 +149,7 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *daily.Report, ours map[s
 		case r.State == runs.Failed && isUnheard(tx, r):
 		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // A run that ended later belongs to the next report.
 		case r.Effect == model.Read && told.Good:
-			d.Looks++
+			d.Reads++
 		default:
 			d.Runs = append(d.Runs, told)
 			if settled, _ := isSettled(tx, r); settled { // Without an answer, the run still needs somebody.

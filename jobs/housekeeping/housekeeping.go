@@ -75,7 +75,7 @@ func Hooks(cfg *config.Config) []runs.EndHook {
 func (u *Upkeep) Ended(ctx context.Context, r runs.Run) {
 	u.kickFollowers(r)
 	if r.Request.Operation == backup.Fetch.Name && r.State == runs.Succeeded {
-		u.lookForMissingCopies()
+		u.findMissingCopies()
 	}
 	if r.State != runs.Lost {
 		u.clean(ctx, r, unreachable{})
@@ -100,7 +100,7 @@ func (u *Upkeep) Run(ctx context.Context) error {
 		keeper := &copyKeeper{cfg: u.cfg, st: u.st, log: u.log, logged: &u.logged}
 		every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
 			u.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
-			u.lookForMissingCopies()
+			u.findMissingCopies()
 		})
 		return nil
 	})

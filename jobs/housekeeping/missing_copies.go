@@ -21,7 +21,7 @@ import (
 
 // This file starts the runs that make up missing copies. A cluster has one at a time, and each success leads to the next.
 
-func (u *Upkeep) lookForMissingCopies() {
+func (u *Upkeep) findMissingCopies() {
 	select {
 	case u.copiesChanged <- struct{}{}:
 	default: // A look is already due.

@@ -84,7 +84,7 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 		}
 		text := fmt.Sprintf("%s after run %s (%s) ended, %s. To see all roles, type `status @%s`; for the cause, `logs @%s`.",
 			began.Sub(r.Ended).Round(time.Second), id, r.Brief(), fallen, r.Request.Cluster, r.Request.Cluster)
-		r.LookedAgain = &runs.Later{At: began, Text: text}
+		r.Rechecked = &runs.Later{At: began, Text: text}
 		cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
 		return errors.Join(err, cluster.SeeFallen(tx, readings.Event{Run: id, At: began}, text),
 			runs.Record(tx, runs.System, "looked again", id, text),

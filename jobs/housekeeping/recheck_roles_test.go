@@ -55,8 +55,8 @@ func TestARoleThatFallsAfterARestartIsTold(t *testing.T) {
 		h.Restart()
 		lookedAgain(h, id, 35*time.Second)
 		r := h.Until(id, runs.Succeeded)
-		if r.LookedAgain == nil || !strings.Contains(r.LookedAgain.Text, "router") || !strings.Contains(r.LookedAgain.Text, "FATAL") {
-			t.Errorf("kept with the run: %+v", r.LookedAgain)
+		if r.Rechecked == nil || !strings.Contains(r.Rechecked.Text, "router") || !strings.Contains(r.Rechecked.Text, "FATAL") {
+			t.Errorf("kept with the run: %+v", r.Rechecked)
 		}
 		if says := h.Ask("U0ANN", "run "+id).Pre; !strings.Contains(says, "FATAL") {
 			t.Errorf("`run` says nothing of it:\n%s", says)
@@ -70,7 +70,7 @@ func TestARoleThatFallsAfterARestartIsTold(t *testing.T) {
 		}
 		told := 0
 		for _, row := range rows {
-			if row.Kind == runs.PostFollowUp && row.Run == id && row.Text == r.LookedAgain.Text {
+			if row.Kind == runs.PostFollowUp && row.Run == id && row.Text == r.Rechecked.Text {
 				told++
 			}
 		}
@@ -93,8 +93,8 @@ func TestASecondLookThatFindsNothingSaysNothing(t *testing.T) {
 		fall(h, "RUNNING")
 		lookedAgain(h, last, 20*time.Second)
 		for _, id := range []string{first, last} {
-			if r := h.Until(id, runs.Succeeded); r.LookedAgain != nil {
-				t.Errorf("%+v", r.LookedAgain)
+			if r := h.Until(id, runs.Succeeded); r.Rechecked != nil {
+				t.Errorf("%+v", r.Rechecked)
 			}
 		}
 	})
@@ -110,8 +110,8 @@ func TestASecondLookAsksTheMachineOfTheRun(t *testing.T) {
 		fall(h, "FATAL")
 		h.Open()
 		lookedAgain(h, id, 35*time.Second)
-		if r := h.Until(id, runs.Succeeded); r.LookedAgain != nil {
-			t.Errorf("%+v", r.LookedAgain)
+		if r := h.Until(id, runs.Succeeded); r.Rechecked != nil {
+			t.Errorf("%+v", r.Rechecked)
 		}
 	})
 }

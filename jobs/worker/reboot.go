@@ -127,7 +127,7 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 	}
 	for again := true; again && err == nil; {
 		_, err = await(waiting, s.Step.Patience, func() (why string, waits bool, err error) {
-			trouble, waits = b.look(waiting)
+			trouble, waits = b.inspect(waiting)
 			if trouble == nil {
 				return "", false, nil
 			}
@@ -187,9 +187,9 @@ func hasOtherHostKey(err error) bool {
 	return errors.As(err, &e) && e.Kind == executor.HostKey
 }
 
-// look reads the boot ID, and sends or follows the order while the node has its old one. It returns nil once the node has rebooted.
+// inspect reads the boot ID, and sends or follows the order while the node has its old one. It returns nil once the node has rebooted.
 // Otherwise it returns the trouble with which the step ends if alsbot stops waiting now.
-func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
+func (b *reboot) inspect(ctx context.Context) (trouble error, waits bool) {
 	s := b.recorder.rec
 	id, err := b.bootID(ctx)
 	b.running = false

@@ -74,18 +74,18 @@ func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
 	return passed
 }
 
-func looksAt(hosts []checkedHost) (probes []model.Step) {
+func inspects(hosts []checkedHost) (probes []model.Step) {
 	for _, h := range hosts {
-		probes = append(probes, roll.LookProbe(h.name, baseline.OnlyActive(baseline.LookCommand(h.baseline.Subjects()...))))
+		probes = append(probes, roll.InspectProbe(h.name, baseline.OnlyActive(baseline.InspectCommand(h.baseline.Subjects()...))))
 	}
 	return probes
 }
 
-// relapsedAmong returns those of some hosts that have lost something, with their losses. seen has the results of looksAt.
+// relapsedAmong returns those of some hosts that have lost something, with their losses. seen has the results of inspects.
 func (ro *rolling) relapsedAmong(ctx context.Context, hosts []checkedHost, seen model.Results) (relapsed []checkedHost) {
 	byNode := seen.ByNode()
 	for _, h := range hosts {
-		look, rules := roll.LookOf(byNode[h.name], h.name), roll.RulesOf(ro.run.Cluster)
+		look, rules := roll.ObservationOf(byNode[h.name], h.name), roll.RulesOf(ro.run.Cluster)
 		h.baseline = h.baseline.Without(h.baseline.SwitchedOff(look)) // No package's script is at work after a turn.
 		h.lost = h.baseline.Recheck(look, rules)
 		if moved := ro.w.movesAmong(ctx, ro.run, h.name, h.lost); len(moved) > 0 {
@@ -130,7 +130,7 @@ func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
 	hosts := ro.passedAmong(ro.run.Cluster.NodeNames())
 	for began := time.Now(); len(hosts) > 0 && ro.run.Cancel == nil; {
 		looking, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
-		seen, err := ro.w.Prober.Probe(looking, ro.run.Cluster, looksAt(hosts))
+		seen, err := ro.w.Prober.Probe(looking, ro.run.Cluster, inspects(hosts))
 		hosts = ro.relapsedAmong(looking, hosts, seen)
 		stop()
 		if err := cmp.Or(ctx.Err(), err, ro.w.refresh(ctx, ro.run)); err != nil || ro.run.Cancel != nil {

@@ -72,7 +72,7 @@ func subjectsBeforeRestart(before baseline.Check) []string {
 
 // noteBeforeRestart notes in a guarded step what tells the turn's own updates from those of other installers as the cause of a loss.
 // Another installer may have been at work since the baseline.
-func noteBeforeRestart(r *runs.Run, s *runs.StepRecord, before baseline.Check, look baseline.Look) {
+func noteBeforeRestart(r *runs.Run, s *runs.StepRecord, before baseline.Check, look baseline.Observation) {
 	if slices.ContainsFunc(r.Steps, func(other runs.StepRecord) bool { return other.Reboot.State == turn.Rebooted }) {
 		return
 	}

@@ -47,13 +47,13 @@ func (ro *rolling) revive(ctx context.Context, failed []checkedHost) (hasWaited 
 	}
 	var orders []model.Step
 	for _, p := range ro.probations() {
-		orders = append(orders, roll.LookProbe(p.name, baseline.StartCommand(p.watch.Baseline.Names()...)))
+		orders = append(orders, roll.InspectProbe(p.name, baseline.StartCommand(p.watch.Baseline.Names()...)))
 	}
 	ro.askEach(ctx, orders) // The next look shows what came of them.
 	return true, ro.awaitProbations(ctx)
 }
 
-// askEach runs some probes from roll.LookProbe, and returns their results by host. It runs none if one of the hosts has moved.
+// askEach runs some probes from roll.InspectProbe, and returns their results by host. It runs none if one of the hosts has moved.
 func (ro *rolling) askEach(ctx context.Context, probes []model.Step) map[string]model.Results {
 	if len(probes) == 0 || ro.w.movedNode(*ro.run, probes) != "" {
 		return nil
@@ -112,19 +112,19 @@ func (ro *rolling) revivable(ctx context.Context, hosts []string) (due []baselin
 	bystanders := ro.bystandersAmong(hosts)
 	var probes []model.Step
 	for _, h := range bystanders {
-		probes = append(probes, h.look())
+		probes = append(probes, h.observation())
 	}
 	seen := ro.askEach(ctx, probes)
 	for _, h := range bystanders {
-		for _, loss := range h.watch.Revivable(roll.LookOf(seen[h.name], h.name)) {
+		for _, loss := range h.watch.Revivable(roll.ObservationOf(seen[h.name], h.name)) {
 			due = append(due, baseline.Revival{Host: h.name, Loss: loss})
 		}
 	}
 	return due
 }
 
-func (h bystander) look() model.Step {
-	return roll.LookProbe(h.name, baseline.LookCommand(h.watch.Subjects()...))
+func (h bystander) observation() model.Step {
+	return roll.InspectProbe(h.name, baseline.InspectCommand(h.watch.Subjects()...))
 }
 
 // recordOfRevivals returns the step that keeps new revivals. A roll has bystanders only once a turn is complete.
@@ -238,7 +238,7 @@ func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*prob
 	defer stop()
 	var probes []model.Step
 	for _, p := range open {
-		probes = append(probes, p.look())
+		probes = append(probes, p.observation())
 	}
 	seen := ro.askEach(waiting, probes)
 	if waiting.Err() != nil {
@@ -247,7 +247,7 @@ func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*prob
 	var lasted []string
 	pause := baseline.ProbationPause
 	for _, p := range open {
-		wait := p.see(roll.LookOf(seen[p.name], p.name))
+		wait := p.see(roll.ObservationOf(seen[p.name], p.name))
 		switch {
 		case wait > 0:
 		case len(p.watch.Check.Lost) > 0:
@@ -269,7 +269,7 @@ func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*prob
 }
 
 // see returns the time until the next look, or 0 if the watch has its result. A short loss of contact says nothing about a service.
-func (p *probation) see(look baseline.Look) time.Duration {
+func (p *probation) see(look baseline.Observation) time.Duration {
 	if look.HasUnits() {
 		p.answered = time.Now()
 	} else if time.Since(p.answered) < p.watch.Patience+baseline.ProbationPause {

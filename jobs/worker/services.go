@@ -49,7 +49,7 @@ func (ro *rolling) runOwnStep(ctx context.Context, l *lane, i int, work ownWork)
 
 // ask runs a command of package baseline on a host of a run. The result says what has gone wrong, if anything.
 func (w *Worker) ask(ctx context.Context, r *runs.Run, host string, argv []string) model.Result {
-	probes := []model.Step{roll.LookProbe(host, argv)}
+	probes := []model.Step{roll.InspectProbe(host, argv)}
 	if moved := w.movedNode(*r, probes); moved != "" {
 		return model.Result{Key: probes[0].Key, Trouble: "the config has changed: " + moved}
 	}
@@ -57,8 +57,8 @@ func (w *Worker) ask(ctx context.Context, r *runs.Run, host string, argv []strin
 	return seen[0]
 }
 
-func (s ownStep) look(ctx context.Context, argv []string) baseline.Look {
-	return roll.LookIn(s.w.ask(ctx, &s.run, s.record.Step.Node, argv))
+func (s ownStep) observation(ctx context.Context, argv []string) baseline.Observation {
+	return roll.ObservationIn(s.w.ask(ctx, &s.run, s.record.Step.Node, argv))
 }
 
 // inPhase returns the index of the first of a turn's steps that is in a phase, or -1.
@@ -94,9 +94,9 @@ func (s ownStep) takeBaseline(ctx, waiting context.Context) (why string, err err
 	}
 	command := baseline.ForeseeCommand(append(strings.Fields(plan.Unit), subjects...)...)
 	return await(waiting, s.record.Step.Patience, func() (string, bool, error) {
-		look := s.look(waiting, command)
+		look := s.observation(waiting, command)
 		if wait := look.Immaturity(roll.RulesOf(s.run.Cluster)); wait > 0 && sleep(waiting, wait) {
-			look = s.look(waiting, command)
+			look = s.observation(waiting, command)
 		}
 		s.record.Services = roll.TakeBaseline(s.run.Cluster, plan, host, look, known.Left.Baseline)
 		if b := s.record.Services.Baseline; b != nil && known.Left.Baseline == nil {
@@ -126,19 +126,19 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 		return before.Inherited || slices.ContainsFunc(trialsOf(s.run.Steps, restarted), func(trial string) bool { return !s.survived[trial] })
 	}
 	// The configs are tested again only if one of them is in doubt.
-	command := baseline.LookCommand
+	command := baseline.InspectCommand
 	if before.Inherited || slices.ContainsFunc(s.run.Steps, func(other runs.StepRecord) bool { return len(other.Step.Exempt) > 0 }) {
 		command = baseline.ForeseeCommand
 	}
 	for isWhole := true; ; {
 		// The inactive units matter only once something is down. The quick look comes first, because usually nothing is.
-		var look baseline.Look
+		var look baseline.Observation
 		if isWhole {
-			look = s.look(waiting, baseline.OnlyActive(command(watch.Subjects()...)))
+			look = s.observation(waiting, baseline.OnlyActive(command(watch.Subjects()...)))
 			isWhole = watch.Baseline.IsWhole(look, watch.Ignore)
 		}
 		if !isWhole {
-			look = s.look(waiting, command(watch.Subjects()...))
+			look = s.observation(waiting, command(watch.Subjects()...))
 		}
 		next := watch.See(look, time.Now())
 		s.showOthersTo(watch, host)
@@ -235,7 +235,7 @@ func (w *Worker) explainLosses(ctx context.Context, r *runs.Run, host string, ch
 		}
 	}
 	if slices.ContainsFunc(check.LostServices(), baseline.IsSite) {
-		check.Backends = w.lookBehindSites(ctx, r, host).Backends(check.Lost)
+		check.Backends = w.inspectBehindSites(ctx, r, host).Backends(check.Lost)
 	}
 	return roll.LostClause("on "+host, check.Lost)
 }
@@ -246,7 +246,7 @@ func (w *Worker) movesAmong(ctx context.Context, r *runs.Run, host string, lost 
 	if slices.ContainsFunc(lost, func(loss baseline.Loss) bool { return loss.MayHaveMoved }) {
 		for _, other := range r.Cluster.NodeNames() {
 			if other != host {
-				probes = append(probes, roll.LookProbe(other, baseline.OnlyActive(baseline.LookCommand())))
+				probes = append(probes, roll.InspectProbe(other, baseline.OnlyActive(baseline.InspectCommand())))
 			}
 		}
 	}
@@ -271,7 +271,7 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 			command = baseline.OnlyActive(command)
 		}
 		// If the host gives no answer, the hazards of the baseline still hold.
-		if look := roll.LookIn(w.ask(ctx, r, s.Step.Node, command)); look.HasUnits() {
+		if look := roll.ObservationIn(w.ask(ctx, r, s.Step.Node, command)); look.HasUnits() {
 			hazards = look.Hazards(roll.RulesOf(r.Cluster))
 			noteBeforeRestart(r, s, before, look)
 			if s.Step.Reboots { // After the reboot, nothing would show that a container had ended by itself.

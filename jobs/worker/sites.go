@@ -85,7 +85,7 @@ func (ro *rolling) askSites(ctx context.Context, open []*siteWait) (left []*site
 	defer stop()
 	var probes []model.Step
 	for _, h := range open {
-		probes = append(probes, roll.LookProbe(h.name, baseline.GlanceCommand(h.watch.Subjects()...)))
+		probes = append(probes, roll.InspectProbe(h.name, baseline.GlanceCommand(h.watch.Subjects()...)))
 	}
 	seen := ro.askEach(waiting, probes)
 	if waiting.Err() != nil {
@@ -93,7 +93,7 @@ func (ro *rolling) askSites(ctx context.Context, open []*siteWait) (left []*site
 	}
 	var pause time.Duration
 	for _, h := range open {
-		next := h.watch.See(roll.LookOf(seen[h.name], h.name), time.Now())
+		next := h.watch.See(roll.ObservationOf(seen[h.name], h.name), time.Now())
 		if baseline.OnlySites(h.watch.Check.Lost) { // A host that doesn't answer keeps the losses that it had.
 			h.lost = h.watch.Check.Lost
 		}
@@ -116,7 +116,7 @@ func (ro *rolling) restartBetweenTurns(ctx context.Context, h *siteWait, next ba
 	if len(next.LostSites) == 0 || ro.halted.Load() {
 		return false, nil
 	}
-	due := h.watch.RestartsFor(next, h.name, ro.w.lookBehindSites(ctx, ro.run, h.name), 0)
+	due := h.watch.RestartsFor(next, h.name, ro.w.inspectBehindSites(ctx, ro.run, h.name), 0)
 	if open, err := ro.isOpen(ctx); !open || err != nil || len(due) == 0 {
 		return false, err
 	}

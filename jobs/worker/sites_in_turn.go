@@ -30,9 +30,9 @@ func (l *lane) showOthersTo(watch *baseline.Watch, host string) {
 	watch.SeeOthers(others, isChanging, time.Now())
 }
 
-// lookBehindSites takes the look that shows which services are behind a host's sites, and whether those may be restarted.
-func (w *Worker) lookBehindSites(ctx context.Context, r *runs.Run, host string) baseline.Look {
-	return roll.LookIn(w.ask(ctx, r, host, baseline.ForeseeCommand(baseline.AllSites(r.Cluster.Roll.Ignore, nil)...)))
+// inspectBehindSites takes the look that shows which services are behind a host's sites, and whether those may be restarted.
+func (w *Worker) inspectBehindSites(ctx context.Context, r *runs.Run, host string) baseline.Observation {
+	return roll.ObservationIn(w.ask(ctx, r, host, baseline.ForeseeCommand(baseline.AllSites(r.Cluster.Roll.Ignore, nil)...)))
 }
 
 // restartInTurn restarts the services behind the lost sites, if a lane's watch asks for that. They are on record with the comparison
@@ -43,7 +43,7 @@ func (w *Worker) restartInTurn(ctx, waiting context.Context, l *lane, compare *r
 		return nil
 	}
 	host := compare.Step.Node
-	look := w.lookBehindSites(waiting, &l.run, host)
+	look := w.inspectBehindSites(waiting, &l.run, host)
 	due := watch.RestartsFor(next, host, look, time.Since(l.run.Steps[inPhase(l.run.Steps, turn.Baseline)].Started))
 	if len(due) == 0 || waiting.Err() != nil {
 		return nil
@@ -91,7 +91,7 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.S
 	waiting, stop := l.driver.CancelOnDecision(ctx, ro.w.Ledger, l.run)
 	defer stop()
 	for {
-		next := watch.See(roll.LookIn(ro.w.ask(ctx, &l.run, host, baseline.GlanceCommand(watch.Subjects()...))), time.Now())
+		next := watch.See(roll.ObservationIn(ro.w.ask(ctx, &l.run, host, baseline.GlanceCommand(watch.Subjects()...))), time.Now())
 		l.showOthersTo(watch, host)
 		if err := ro.w.restartInTurn(ctx, waiting, l, compared, watch, next); err != nil {
 			return err

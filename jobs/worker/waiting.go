@@ -32,7 +32,7 @@ func (ro *rolling) waitingAmong(hosts []string) (waiting []int) {
 func (ro *rolling) glancesAt(waiting []int) (probes []model.Step) {
 	for _, host := range waiting {
 		name := ro.fleet.Hosts[host].Name
-		probes = append(probes, roll.LookProbe(name, baseline.GlanceCommand(ro.run.Plan.Roll.SitesOn(name).Subjects()...)))
+		probes = append(probes, roll.InspectProbe(name, baseline.GlanceCommand(ro.run.Plan.Roll.SitesOn(name).Subjects()...)))
 	}
 	return probes
 }
@@ -42,7 +42,7 @@ func (ro *rolling) failedAmong(waiting []int, seen model.Results) (failed []chec
 	byNode := seen.ByNode()
 	for _, host := range waiting {
 		name := ro.fleet.Hosts[host].Name
-		if lost := roll.FailedWhileWaiting(ro.run.Cluster, ro.run.Plan.Roll, name, roll.LookOf(byNode[name], name)); len(lost) > 0 {
+		if lost := roll.FailedWhileWaiting(ro.run.Cluster, ro.run.Plan.Roll, name, roll.ObservationOf(byNode[name], name)); len(lost) > 0 {
 			sites := baseline.Baseline{Sites: ro.run.Plan.Roll.SitesOn(name)}.BetweenTurns()
 			failed = append(failed, checkedHost{name: name, host: host, lost: lost, baseline: sites})
 		}

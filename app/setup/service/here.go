@@ -104,7 +104,7 @@ type Here struct {
 	HostKeys []executor.HostKeyOf
 }
 
-func lookHere(ctx context.Context, _ struct{}) (h Here, err error) {
+func inspectHere(ctx context.Context, _ struct{}) (h Here, err error) {
 	server := readSSHD(ctx)
 	name, _ := os.Hostname() // Without a name, it is host-localhost.
 	short, _, _ := strings.Cut(cmp.Or(name, "localhost"), ".")

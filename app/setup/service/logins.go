@@ -138,8 +138,8 @@ func eachLogin(all []login, do func(login) error) (failed failures) {
 	return failed
 }
 
-// lookAtKnown inspects some plain hosts of the config. It leaves out those at which the service's login doesn't work.
-func lookAtKnown(ctx context.Context, names []string) (found []change.Server, err error) {
+// inspectKnown inspects some plain hosts of the config. It leaves out those at which the service's login doesn't work.
+func inspectKnown(ctx context.Context, names []string) (found []change.Server, err error) {
 	cfg, err := Load()
 	if err != nil {
 		return nil, err

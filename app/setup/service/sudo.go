@@ -33,8 +33,8 @@ type Step[In, Out any] string
 // These are the steps, in their order. Start comes before the last one. Prepare is the first that changes anything.
 const (
 	ReadState     Step[struct{}, State]                   = "state"
-	LookAtKnown   Step[[]string, []change.Server]         = "known"
-	LookHere      Step[struct{}, Here]                    = "here"
+	InspectKnown  Step[[]string, []change.Server]         = "known"
+	InspectHere   Step[struct{}, Here]                    = "here"
 	Examine       Step[Wish, Place]                       = "examine"
 	Plan          Step[change.Wishes, Preview]            = "plan"
 	Prepare       Step[Preparation, map[string]visit.Key] = "prepare" // The result has an entry for each key file.
@@ -124,10 +124,10 @@ func (root Root) Do(ctx context.Context, step string, args ...string) error {
 	switch step {
 	case string(ReadState):
 		return ReadState.answer(ctx, readState)
-	case string(LookAtKnown):
-		return LookAtKnown.answer(ctx, lookAtKnown)
-	case string(LookHere):
-		return LookHere.answer(ctx, lookHere)
+	case string(InspectKnown):
+		return InspectKnown.answer(ctx, inspectKnown)
+	case string(InspectHere):
+		return InspectHere.answer(ctx, inspectHere)
 	case string(Plan):
 		return Plan.answer(ctx, root.plan)
 	case string(Pack):

@@ -55,8 +55,8 @@ func (v *Visit) Close() {
 	}
 }
 
-// Look logs in to the servers of a draft, and looks for their data. The error has a line for each server that alsbot can't work with.
-func (v *Visit) Look(ctx context.Context, draft *firstconfig.Draft) error {
+// Inspect logs in to the servers of a draft, and looks for their data. The error has a line for each server that alsbot can't work with.
+func (v *Visit) Inspect(ctx context.Context, draft *firstconfig.Draft) error {
 	path := filepath.Join(v.Scratch, "login.yaml")
 	if err := os.WriteFile(path, draft.Text(firstconfig.Places{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}),
 		0o600); err != nil {

@@ -58,7 +58,7 @@ func (b *bucket) archived(name string, info minio.ObjectInfo) *ArchivedError {
 // Dependable returns nil if alsbot can open a copy now, and can expect to do so later. Unlike Open, it also returns an
 // *ArchivedError for a thawed copy, which is readable only for some days. It doesn't compare the content.
 func Dependable(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy) error {
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	ctx, cancel := context.WithTimeout(ctx, statTimeout)
 	defer cancel()
 	f, err := Open(ctx, cfg, cluster, c, 0)
 	if err != nil {

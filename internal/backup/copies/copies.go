@@ -98,8 +98,8 @@ func away(c backups.Copy) error {
 	return Elsewhere(c)
 }
 
-// lookLimit is how long a place may take to say whether it has a copy.
-const lookLimit = 20 * time.Second
+// statTimeout is how long a place may take to say whether it has a copy.
+const statTimeout = 20 * time.Second
 
 // ErrOther is the error for a file that isn't the copy on record.
 var ErrOther = errors.New("another file is there")
@@ -108,7 +108,7 @@ var ErrOther = errors.New("another file is there")
 // Missing only if its bucket says so, or if its directory has another copy from all. An empty directory is more likely to be
 // unmounted.
 func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backups.Copy) (backups.Copy, error) {
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	ctx, cancel := context.WithTimeout(ctx, statTimeout)
 	defer cancel()
 	found := backups.Copy{Place: c.Place, SeenAt: time.Now().UTC().Round(0)}
 	where, name := split(c.Place)

@@ -18,15 +18,15 @@ import (
 // file is a copy that is being written to a directory of this host. It has a temporary name until it is complete.
 type file struct {
 	*os.File
-	guard  *guard // Every call on the open file goes through guard.
-	dir    *os.Root
-	want   model.Save
-	whole  bool       // whole is true if the complete copy already existed.
-	off    int64      // off counts the bytes in the file.
-	look   int64      // At this offset, the free space is checked again.
-	loose  int64      // loose counts the bytes since the last sync began.
-	synced chan error // synced receives the result of the running sync. It is nil if none runs.
-	done   bool
+	guard          *guard // Every call on the open file goes through guard.
+	dir            *os.Root
+	want           model.Save
+	whole          bool       // whole is true if the complete copy already existed.
+	off            int64      // off counts the bytes in the file.
+	nextSpaceCheck int64      // At this offset, the free space is checked again.
+	loose          int64      // loose counts the bytes since the last sync began.
+	synced         chan error // synced receives the result of the running sync. It is nil if none runs.
+	done           bool
 }
 
 // Begin holds the file, so that no other run writes it.
@@ -110,7 +110,7 @@ func (f *file) restart() error {
 		return f.other(f.want.Name)
 	}
 	f.off = 0
-	f.look = 0
+	f.nextSpaceCheck = 0
 	_, err := f.Seek(0, io.SeekStart)
 	return errors.Join(err, f.Truncate(0))
 }
@@ -129,8 +129,8 @@ const (
 // write appends bytes. If the disk has no room for the file, the partial file is removed, because others need the disk, including
 // alsbot's store.
 func (f *file) write(p []byte) (int, error) {
-	if f.off >= f.look {
-		f.look = f.off + roomEvery
+	if f.off >= f.nextSpaceCheck {
+		f.nextSpaceCheck = f.off + roomEvery
 		if err := f.room(); err != nil {
 			return 0, errors.Join(err, f.drop())
 		}

@@ -63,7 +63,7 @@ func TestRoomIsLookedAtWhileWriting(t *testing.T) {
 	if _, err := w.Write([]byte("some")); err != nil {
 		t.Errorf("it is looked at for every few bytes: %v", err)
 	}
-	f.look = f.off
+	f.nextSpaceCheck = f.off
 	if _, err := w.Write([]byte("more")); err == nil {
 		t.Error("the free space is not looked at again")
 	}

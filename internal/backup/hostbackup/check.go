@@ -23,7 +23,7 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 			paths = append(paths, s.Scope().Paths...)
 		}
 		if len(sources) > 0 {
-			probes = append(probes, siteOf(c, host).lookForBackup(c, nil, paths...))
+			probes = append(probes, siteOf(c, host).inspectForBackup(c, nil, paths...))
 		}
 		if r, isUsed := repositoryOn(c, host); isUsed {
 			probes = append(probes, r.probe(c, host))

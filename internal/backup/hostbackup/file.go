@@ -144,7 +144,7 @@ func checksOfFile(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(probesOfRepository(c, host, all[0]), siteOf(c, host).look([]source.Part{{Kind: source.Paths}}, "")), nil
+	return append(probesOfRepository(c, host, all[0]), siteOf(c, host).inspect([]source.Part{{Kind: source.Paths}}, "")), nil
 }
 
 func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {

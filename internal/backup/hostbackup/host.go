@@ -59,7 +59,7 @@ type server struct {
 }
 
 func readHost(c model.Cluster, name string, rs model.Results) host {
-	res, _ := rs.Of(probeLook, name)
+	res, _ := rs.Of(probeInspect, name)
 	seen := model.KeyValues(res.Output)
 	h := host{site: siteOf(c, name), mount: archives.ReadMount(seen), unpackIn: seen["local"], facts: readFacts(res),
 		room: prose.ParseBytes(seen["room"]), homeRoom: prose.ParseBytes(seen["homeroom"])}

@@ -17,7 +17,7 @@ import (
 // This file expands a source of stacks into archives and dumps. Nothing is saved twice: a file belongs to the innermost path that any
 // series has, and a data directory to its server's dumps.
 
-var lookStacksScript = nodescript.Load("backup/look_stacks.sh")
+var inspectStacksScript = nodescript.Load("backup/look_stacks.sh")
 
 // claim is a path that one series saves, and that the archives around it leave out.
 type claim struct {
@@ -43,11 +43,11 @@ func lastLayouts(recorded []backups.Archive) map[string]source.Layout {
 	return known
 }
 
-// lookForBackup is look for all sources of a host. The paths are those that should exist.
-func (s site) lookForBackup(c model.Cluster, recorded []backups.Archive, paths ...string) model.Step {
+// inspectForBackup is look for all sources of a host. The paths are those that should exist.
+func (s site) inspectForBackup(c model.Cluster, recorded []backups.Archive, paths ...string) model.Step {
 	sources := sourcesOn(c, s.host)
 	if !slices.ContainsFunc(sources, func(one source.Source) bool { return !one.Kind.HasServers() }) {
-		return s.look(scopesOf(sources, ""), "", paths...)
+		return s.inspect(scopesOf(sources, ""), "", paths...)
 	}
 
 	var asked []string
@@ -68,7 +68,7 @@ func (s site) lookForBackup(c model.Cluster, recorded []backups.Archive, paths .
 	if hasStacks(sources) {
 		words += " references"
 	}
-	return s.lookWith(lookStacksScript, scopesOf(sources, ""), "", append([]string{words}, paths...))
+	return s.inspectWith(inspectStacksScript, scopesOf(sources, ""), "", append([]string{words}, paths...))
 }
 
 // placeWords returns the arguments that make places.pl find the database servers, followed by a word KEY=PATH for each of some paths.

@@ -18,10 +18,10 @@ import (
 // so the same request goes on after a failure, and after people have created the containers.
 
 var (
-	missingLookScript   = nodescript.Load("backup/missing/look.sh")
-	missingUnpackScript = nodescript.Load("backup/missing/unpack.sh")
-	missingPutScript    = nodescript.Load("backup/missing/put.sh")
-	missingCleanScript  = nodescript.Load("backup/missing/clean.sh")
+	inspectMissingScript = nodescript.Load("backup/missing/look.sh")
+	missingUnpackScript  = nodescript.Load("backup/missing/unpack.sh")
+	missingPutScript     = nodescript.Load("backup/missing/put.sh")
+	missingCleanScript   = nodescript.Load("backup/missing/clean.sh")
 )
 
 // stepOfGap returns the ID of the step that puts back the entry of a plan's series with an index.
@@ -71,7 +71,7 @@ func (w wanted) probes(c model.Cluster, further ...string) []model.Step {
 		words = slices.Concat(words, keyed("spot", roots), keyed("children", roots), []string{"since=" + strconv.FormatInt(oldest.Unix(), 10)})
 	}
 
-	look := siteOf(c, w.host).lookWith(missingLookScript, scopes, "", []string{strings.Join(words, " ")})
+	look := siteOf(c, w.host).inspectWith(inspectMissingScript, scopes, "", []string{strings.Join(words, " ")})
 	probes := []model.Step{look.WithLimit(model.ReadLimit)}
 	for _, probe := range w.supply(c).Probes() {
 		probes = append(probes, probe.Tolerated())
@@ -123,7 +123,7 @@ type refill struct {
 
 // newRefill reads the results of the probes. It stops the plan if nothing can be done on the host.
 func newRefill(r model.Request, c model.Cluster, w wanted, rs model.Results) *refill {
-	looked, _ := rs.Of(probeLook, w.host)
+	looked, _ := rs.Of(probeInspect, w.host)
 	f := &refill{wanted: w, host: readHost(c, w.host, rs), cluster: c, plan: model.NewPlan(r, model.Destroy), spots: readSpots(looked.Output),
 		results: rs, waits: map[string]*wait{}, isStuck: map[string]bool{}, isRefilled: map[string]bool{}}
 

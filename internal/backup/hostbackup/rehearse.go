@@ -57,17 +57,17 @@ func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
 			return nil, model.Refuse(model.Advise("Leave --server out, or write an ID in the place of latest.").NeedingOtherWords(),
 				"`latest` rehearses each container's backups on its own image")
 		}
-		return lookAtSources(r, c)
+		return inspectSources(r, c)
 	}
 	if a, _, err := namedBackup(r, c); err == nil && a.Source.Container() != "" && containerFor(*a.Source, named) == "" {
 		return nil, model.Refuse(model.Advise("Name a container with --server, or leave it out.").NeedingOtherWords(),
 			"backup %s is from a container, so it is rehearsed only in one", a.Run)
 	}
-	return lookAtTarget(r, c)
+	return inspectTarget(r, c)
 }
 
-// lookAtSources lists the servers of all series that `latest` stands for.
-func lookAtSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
+// inspectSources lists the servers of all series that `latest` stands for.
+func inspectSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
 	hosts, err := HostsWithSources(r, c)
 	round := archives.LastRound(c.History.Archives)
 	for _, host := range hosts {
@@ -77,7 +77,7 @@ func lookAtSources(r model.Request, c model.Cluster) (probes []model.Step, err e
 				scopes = append(scopes, part)
 			}
 		}
-		probes = append(probes, siteOf(c, host).look(scopes, ""))
+		probes = append(probes, siteOf(c, host).inspect(scopes, ""))
 	}
 	return probes, err
 }

@@ -18,8 +18,8 @@ import (
 // repository's address and keys on their input.
 
 var (
-	resticLookScript   = nodescript.Load("backup/restic/look.sh")
-	resticCreateScript = nodescript.Load("backup/restic/create.sh")
+	inspectResticScript = nodescript.Load("backup/restic/look.sh")
+	resticCreateScript  = nodescript.Load("backup/restic/create.sh")
 
 	probeRepository = model.StepID{Key: "repository", Label: "open the repository"}
 )
@@ -57,7 +57,7 @@ func (r repository) open(s model.Step) model.Step {
 // probe returns the step that lists the snapshots from a host. A plan is made before its approval, so only a host that has the keys
 // anyway gets them. Any other host only says whether it has restic.
 func (r repository) probe(c model.Cluster, from string) model.Step {
-	s := probeRepository.Probe(from, siteOf(c, from).argv(resticLookScript, source.Part{})).Tolerated().WithLimit(3 * time.Minute)
+	s := probeRepository.Probe(from, siteOf(c, from).argv(inspectResticScript, source.Part{})).Tolerated().WithLimit(3 * time.Minute)
 	if _, isUsed := repositoryOn(c, from); r.cluster != c.Name || from != r.host && !isUsed {
 		return s
 	}

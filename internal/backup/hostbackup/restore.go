@@ -182,7 +182,7 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 		return nil, model.Refuse(model.Advise("Type %s.", commandWith(r, c, flagServer, ownServer)).NeedingOtherWords(),
 			"backup %s is from a container, so loading it into the host's own server needs approval", a.Run)
 	}
-	return lookAtTarget(r, c)
+	return inspectTarget(r, c)
 }
 
 // These marks stand between the name of a database and the ID of the run that has replaced it, or has set a backup beside it.
@@ -267,7 +267,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	}
 	last.Finishes = t.part.Kind.HasServers()
 	p.Steps = slices.Concat(t.before, []model.Step{t.prepare()}, load, []model.Step{last}, t.releases(t.part), []model.Step{clean}, t.after)
-	p.Verify = []model.Step{t.look([]source.Part{t.part}, ""),
+	p.Verify = []model.Step{t.inspect([]source.Part{t.part}, ""),
 		probeCount.Probe(t.site.host, call(probeCount, "count").Argv).WithLimit(model.ReadLimit)}
 	return p, nil
 }

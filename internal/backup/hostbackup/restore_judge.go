@@ -144,7 +144,7 @@ func (s server) howToCopyTable(host, beside string) model.Advice {
 func firstFailure(rs model.Results) obstacle {
 	for _, res := range rs {
 		switch {
-		case res.OK(), isSweep(res), slices.Contains([]string{model.StepClean.Key, probeLook.Key, probeCount.Key}, res.Key):
+		case res.OK(), isSweep(res), slices.Contains([]string{model.StepClean.Key, probeInspect.Key, probeCount.Key}, res.Key):
 		case strings.HasPrefix(res.Key, archives.StepSame.Key) && res.Trouble == "":
 			return obstacle{"the backup's file is no longer the one that was approved", model.Advise("Find out what wrote to it.")}
 		default:

@@ -19,7 +19,7 @@ import (
 )
 
 var (
-	lookScript    = nodescript.Load("backup/look.sh")
+	inspectScript = nodescript.Load("backup/look.sh")
 	prepareScript = nodescript.Load("backup/prepare.sh")
 	sweepScript   = nodescript.Load("backup/sweep.sh")
 )
@@ -35,9 +35,9 @@ const (
 )
 
 var (
-	probeLook   = model.StepID{Key: "sources", Label: "list the databases and check the disks"}
-	stepPrepare = model.StepID{Key: "source-prepare", Label: "prepare the backup directory"}
-	stepSweep   = model.StepID{Key: "source-sweep", Label: "remove the temporary data"}
+	probeInspect = model.StepID{Key: "sources", Label: "list the databases and check the disks"}
+	stepPrepare  = model.StepID{Key: "source-prepare", Label: "prepare the backup directory"}
+	stepSweep    = model.StepID{Key: "source-sweep", Label: "remove the temporary data"}
 )
 
 // site is one host in one run.
@@ -68,14 +68,14 @@ func (s site) act(id model.StepID, a action, part source.Part, args ...string) m
 	return s.step(id, nodescript.Load(path.Join("backup", part.Kind.Traits().Script, string(a))), part, args...)
 }
 
-// look returns the probe whose result readHost reads. It lists the servers that some parts may be on, checks one of their databases
+// inspect returns the probe whose result readHost reads. It lists the servers that some parts may be on, checks one of their databases
 // unless that is "", and checks that some paths exist.
-func (s site) look(scopes []source.Part, database string, paths ...string) model.Step {
-	return s.lookWith(lookScript, scopes, database, paths)
+func (s site) inspect(scopes []source.Part, database string, paths ...string) model.Step {
+	return s.inspectWith(inspectScript, scopes, database, paths)
 }
 
-// lookWith is look for a script that ends like look.sh.
-func (s site) lookWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
+// inspectWith is look for a script that ends like look.sh.
+func (s site) inspectWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
 	var folders, containers []string
 	for _, part := range scopes {
 		if part.Container() == "" {
@@ -86,7 +86,7 @@ func (s site) lookWith(script nodescript.Script, scopes []source.Part, database 
 	}
 	words := func(all []string) string { return strings.Join(prose.Unique(all), " ") }
 	subject := source.Part{Kind: source.Kind(words(folders)), Server: words(containers), Database: database}
-	return probeLook.Probe(s.host, s.argv(script, subject, args...)).Tolerated()
+	return probeInspect.Probe(s.host, s.argv(script, subject, args...)).Tolerated()
 }
 
 // containerWord returns the argument with which a script looks into the container of a part.

@@ -86,12 +86,12 @@ func supplyOf(r model.Request, c model.Cluster, a backups.Archive, host string) 
 	return archives.NewSupply(c, host, append([]backups.Archive{a}, AccountsOf(c.History.Archives, a)...)...)
 }
 
-func lookAtTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
+func inspectTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 	a, host, err := namedBackup(r, c)
 	if err != nil {
 		return nil, err
 	}
-	probes := []model.Step{siteOf(c, host).look(scopesFor(*a.Source, r.Flag(flagServer)), a.Source.Database)}
+	probes := []model.Step{siteOf(c, host).inspect(scopesFor(*a.Source, r.Flag(flagServer)), a.Source.Database)}
 	if archives.HasSnapshot(a) {
 		return append(probes, probesOfRepository(c, host, a)...), nil
 	}
@@ -117,7 +117,7 @@ type target struct {
 	copied         int64 // copied is the size of the copies that have to come to the host.
 }
 
-// findTarget reads the results of lookAtTarget. If the backup can't go there, it stops the plan.
+// findTarget reads the results of inspectTarget. If the backup can't go there, it stops the plan.
 func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) (*target, error) {
 	a, name, err := namedBackup(r, c)
 	if err != nil {

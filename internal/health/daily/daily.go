@@ -22,7 +22,7 @@ type Report struct {
 	Late     time.Duration // Late is how long after its scheduled time the report was made.
 	Clusters []Day
 	Runs     []report.Run // Runs has the runs that changed something or didn't succeed.
-	Looks    int          // Looks counts the reads that succeeded.
+	Reads    int          // Reads counts the reads that succeeded.
 	Slots    Slots
 	Waiting  []report.Run   // Waiting has the requests that wait for approval.
 	Coming   []report.Event // Coming has the waiting runs, and the next day's schedules and windows, in order.

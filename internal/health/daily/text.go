@@ -43,7 +43,7 @@ func (d Report) Text() string {
 				printed.Printable(a.Status, 40), printed.Printable(a.When, 40))
 		}
 	}
-	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"), prose.Count(d.Looks, "check"))
+	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"), prose.Count(d.Reads, "check"))
 	routine := 0
 	for _, r := range d.Runs {
 		if r.After != "" && r.Good && r.Effect != model.Restart { // An automatic undo also follows another run.

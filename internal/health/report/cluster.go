@@ -190,7 +190,7 @@ func ReadWhole(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time
 	return all[0], nil
 }
 
-// ReadAll is Read and ReadLooks for several clusters, with the outlook and the coverage of each.
+// ReadAll is Read and AddReadings for several clusters, with the outlook and the coverage of each.
 // It goes through the open runs once, however many clusters there are.
 func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now time.Time) ([]Cluster, error) {
 	unheard, err := unheardRuns(tx, now)
@@ -201,7 +201,7 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 	all := make([]Cluster, 0, len(clusters))
 	for _, in := range clusters {
 		c, archives, err := readRecords(tx, cfg, in, unheard[in.Name], now)
-		if err = errors.Join(err, c.ReadLooks(tx)); err != nil {
+		if err = errors.Join(err, c.AddReadings(tx)); err != nil {
 			return nil, err
 		}
 		c.Coverage, err = surveystore.Read(tx, cfg, in)

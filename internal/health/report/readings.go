@@ -80,8 +80,8 @@ func readingsOf(tx store.Tx, cluster string) (readings.Cluster, error) {
 	return readings.Cluster{Name: cluster, Core: core}, err
 }
 
-// ReadLooks adds the last readings of roles, patches, the operating system and maintenance mode.
-func (c *Cluster) ReadLooks(tx store.Tx) error {
+// AddReadings adds the last readings of roles, patches, the operating system and maintenance mode.
+func (c *Cluster) AddReadings(tx store.Tx) error {
 	now := time.Now()
 	cluster, err := readingsOf(tx, c.Name)
 	stored := func(of model.Subject) readings.Reading {

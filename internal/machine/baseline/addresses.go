@@ -47,7 +47,7 @@ func listenAddress(local string) netip.Addr {
 }
 
 // readAddresses reads the output of `ip -o address show`. It leaves out the addresses that can't be used yet.
-func (l *Look) readAddresses(all sections) {
+func (l *Observation) readAddresses(all sections) {
 	for _, line := range all["addresses"] {
 		words := strings.Fields(line)
 		if len(words) < 4 || slices.Contains(words, "tentative") {
@@ -73,7 +73,7 @@ func (a hostAddress) isLasting(device string, like netip.Addr) bool {
 }
 
 // findAddress returns one of the host's addresses. All of 127.0.0.0/8 is the host's, although ip lists only one of them.
-func (l Look) findAddress(ip netip.Addr) (found hostAddress, exists bool) {
+func (l Observation) findAddress(ip netip.Addr) (found hostAddress, exists bool) {
 	for _, a := range l.addresses {
 		if a.ip == ip {
 			return a, true
@@ -83,7 +83,7 @@ func (l Look) findAddress(ip netip.Addr) (found hostAddress, exists bool) {
 	return hostAddress{ip: ip}, ip.Is4() && ip.IsLoopback()
 }
 
-func (b *Baseline) takeAddresses(l Look, _ Rules) {
+func (b *Baseline) takeAddresses(l Observation, _ Rules) {
 	hasManager := slices.ContainsFunc(l.units, func(u *Unit) bool { return u.runs() && movesAddresses.HasUnit(u.Name) })
 
 	for _, on := range l.listeners {
@@ -109,7 +109,7 @@ func (a Address) port() Port {
 }
 
 // checkAddresses returns those of a service's addresses that the host lacks, and those that it has and on which nothing listens.
-func (l Look) checkAddresses(s Service, ignore Patterns) (absent, unbound []Address) {
+func (l Observation) checkAddresses(s Service, ignore Patterns) (absent, unbound []Address) {
 	if len(l.addresses) == 0 || slices.Contains(l.Gaps, NoPorts) || ignore.hasPart(PartAddresses) {
 		return nil, nil
 	}
@@ -139,7 +139,7 @@ func (l Look) checkAddresses(s Service, ignore Patterns) (absent, unbound []Addr
 }
 
 // compareAddresses leaves a port that is closed to all its former clients to comparePorts.
-func (b Baseline) compareAddresses(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareAddresses(l Observation, ignore Patterns) (losses []Loss) {
 	for _, s := range b.watched(l, ignore) {
 		absent, _ := l.checkAddresses(s, ignore)
 		for _, a := range absent {

@@ -15,7 +15,7 @@ const (
 )
 
 // listening returns a look at a host with some addresses, on which shop has some properties and listens on port 5432 of some.
-func listening(shop, bound, addresses, rest string) Look {
+func listening(shop, bound, addresses, rest string) Observation {
 	var ports strings.Builder
 	for address := range strings.FieldsSeq(bound) {
 		fmt.Fprintf(&ports, "LISTEN 0 1 %s:5432 *:* cgroup:/system.slice/shop.service\n", address)
@@ -138,7 +138,9 @@ func TestARestartedServiceIsObservedAfterACrashOfAlsbot(t *testing.T) {
 }
 
 func TestForwardingIsLostOnlyIfItWasOn(t *testing.T) {
-	with := func(value string) Look { return Read(answer(enabled, "host:forwarding\nnet.ipv4.ip_forward "+value)) }
+	with := func(value string) Observation {
+		return Read(answer(enabled, "host:forwarding\nnet.ipv4.ip_forward "+value))
+	}
 
 	for _, row := range []struct {
 		was, is string

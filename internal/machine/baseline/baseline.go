@@ -1,6 +1,6 @@
 // Package baseline says whether a host with systemd still does its job after a change.
 //
-// A host prints facts, which Read turns into a Look. Before the change, Take keeps the lasting part of a look as the host's Baseline.
+// A host prints facts, which Read turns into a Observation. Before the change, Take keeps the lasting part of a look as the host's Baseline.
 // Afterwards, a Watch compares further looks with it. Look.Hazards says beforehand which restart or reboot would fail.
 // Each part of a baseline is one row of the table in parts.go. The package is pure.
 //
@@ -68,7 +68,7 @@ func Of(services ...string) (b Baseline) {
 }
 
 // Take returns the baseline of a look from ForeseeCommand. It also has the services in due, whether or not they run.
-func Take(l Look, rules Rules, due ...string) Baseline {
+func Take(l Observation, rules Rules, due ...string) Baseline {
 	b := Of(due...)
 	for i, name := range due {
 		b.Services[i].Worker = l.Unit(name).exits == Clean
@@ -89,7 +89,7 @@ func (b Baseline) index(service string) int {
 // Has reports whether a service or a site belongs to the baseline.
 func (b Baseline) Has(name string) bool { return b.index(name) >= 0 || len(b.Sites.Named(name)) > 0 }
 
-// Subjects returns the subjects with which LookCommand reads all that Compare needs.
+// Subjects returns the subjects with which InspectCommand reads all that Compare needs.
 func (b Baseline) Subjects() []string {
 	subjects := append(b.Names(), b.Sites.Subjects()...)
 	for _, s := range b.Hidden() {
@@ -107,7 +107,7 @@ func (b Baseline) Names() (names []string) {
 }
 
 // Keep adds what an earlier baseline has, so that the damage of a failed change doesn't pass for normal.
-func (b *Baseline) Keep(earlier Baseline, now Look) {
+func (b *Baseline) Keep(earlier Baseline, now Observation) {
 	for _, s := range earlier.Services {
 		s.Invocation = now.Unit(s.Name).invocation()
 		s.PID = now.Unit(s.Name).mainPID()
@@ -142,7 +142,7 @@ func union[S ~[]T, T comparable](all, more S) S {
 
 // Request adds a service that is to be restarted, whether or not it runs. If it only groups others, as postgresql does, those
 // that a boot starts are added too.
-func (b *Baseline) Request(service string, now Look) {
+func (b *Baseline) Request(service string, now Observation) {
 	asked := now.Unit(service)
 	for _, name := range asked.units("Id", "ConsistsOf") {
 		u := now.Unit(name)

@@ -47,7 +47,7 @@ func (s Services) Excusing(isExcused func(Site) bool) Services {
 }
 
 // Services returns the states of the host's services.
-func (l Look) Services() Services {
+func (l Observation) Services() Services {
 	s := Services{HasContainers: l.hasDocker, DockerIsBusy: !l.hasDocker && (l.docker().IsActive() || l.docker().isStarting())}
 	s.HasSites = l.hasSites
 	s.Sites = l.sites
@@ -94,7 +94,7 @@ func (u Unit) isGone() bool {
 
 // Starts returns a text that changes with each new start of some services. allRun is false if one of them is down, or if
 // a site that the look has asked doesn't work.
-func (l Look) Starts(services []string) (starts string, allRun bool) {
+func (l Observation) Starts(services []string) (starts string, allRun bool) {
 	for _, name := range services {
 		u := l.Unit(name)
 		isUnknown := !l.HasUnits() || IsContainer(name) && !l.hasDocker

@@ -34,7 +34,7 @@ const maxBindMounts = 20
 var ofTheKernel = Patterns{"/proc", "/sys", "/dev", "/var/lib/docker/*", "/var/snap/docker/common/var-lib-docker/*"}
 
 // readBindMounts reads lines "OWNER DEVICE STATE ROOT POINT". The owner is the process ID of a container, or hostTable.
-func (l *Look) readBindMounts(all sections) {
+func (l *Observation) readBindMounts(all sections) {
 	l.mountTables = map[string][]mountEntry{}
 	for _, line := range all["bind-mounts"] {
 		if f := strings.Fields(line); len(f) == 5 {
@@ -50,7 +50,7 @@ func below(dir, file string) (rest string, isBelow bool) {
 }
 
 // sourceOf returns the path at which the host sees what a container has mounted, or "" if it doesn't see that.
-func (l Look) sourceOf(mounted mountEntry) string {
+func (l Observation) sourceOf(mounted mountEntry) string {
 	host := l.mountTables[hostTable]
 	for _, own := range host {
 		rest, contains := below(own.root, mounted.root)
@@ -75,7 +75,7 @@ func (m mountEntry) covers(other mountEntry, file string) bool {
 }
 
 // bindMountsOf returns what a container shares with the host now. isRead is false if the look lacks one of their tables.
-func (l Look) bindMountsOf(u Unit) (shared []BindMount, isRead bool) {
+func (l Observation) bindMountsOf(u Unit) (shared []BindMount, isRead bool) {
 	table := l.mountTables[u.container.PID.String()]
 	for _, mounted := range table {
 		if source := l.sourceOf(mounted); source != "" && mounted.point != "/" {
@@ -87,7 +87,7 @@ func (l Look) bindMountsOf(u Unit) (shared []BindMount, isRead bool) {
 }
 
 // takeBindMounts leaves out the host's mounts that come and go, which a container gets with a directory above them.
-func (b *Baseline) takeBindMounts(l Look, _ Rules) {
+func (b *Baseline) takeBindMounts(l Observation, _ Rules) {
 	for i, s := range b.Services {
 		shared, _ := l.bindMountsOf(l.Unit(s.Name))
 		for _, m := range shared {
@@ -103,7 +103,7 @@ func (b *Baseline) takeBindMounts(l Look, _ Rules) {
 }
 
 // compareBindMounts skips a container that somebody has created anew, because it may have other mounts on purpose.
-func (b Baseline) compareBindMounts(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareBindMounts(l Observation, ignore Patterns) (losses []Loss) {
 	for s, u := range b.back(l, ignore) {
 		shared, isRead := l.bindMountsOf(u)
 		if !isRead || u.container.shortID() != s.ContainerID {

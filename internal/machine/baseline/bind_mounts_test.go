@@ -8,7 +8,7 @@ import (
 )
 
 // mounting returns a look at a host whose container db has some mounts. The host has some besides its root and /run.
-func mounting(id, host, container string) Look {
+func mounting(id, host, container string) Observation {
 	return withContainer(`,"PID":812,"ID":"`+id+`"`, "host:mounts\n/ ext4\n/run tmpfs\n/run/user/1 tmpfs\n/srv/share nfs\n"+
 		"host:fstab\n/srv/share auto\nhost:bind-mounts\nhost 8:1 - / /\nhost 0:24 - / /run\n"+host+"\n812 0:60 - / /\n"+container)
 }
@@ -49,7 +49,7 @@ func TestWhichContainersGetOneRestart(t *testing.T) {
 	stale := mounting("1f", "", "812 0:24 deleted /docker.sock /run/docker.sock")
 
 	for name, row := range map[string]struct {
-		look     Look
+		look     Observation
 		never    Patterns
 		restarts int
 	}{

@@ -100,7 +100,7 @@ func NeedsPerson(lost []Loss) bool {
 func BlamesNoPackage(lost []Loss) bool { return len(lost) > 0 && lost[0].Kind == StaleMount }
 
 // Compare returns the losses that fail a host, the likeliest cause first, and those that are only reported.
-func (b Baseline) Compare(l Look, ignore Patterns) (lost, reported []Loss) {
+func (b Baseline) Compare(l Observation, ignore Patterns) (lost, reported []Loss) {
 	if !l.HasUnits() {
 		return []Loss{{Kind: Unreadable, Detail: l.Unread}}, nil
 	}
@@ -124,7 +124,7 @@ func (b Baseline) Compare(l Look, ignore Patterns) (lost, reported []Loss) {
 }
 
 // IsWhole reports whether each service is active, and nothing but sites is lost.
-func (b Baseline) IsWhole(l Look, ignore Patterns) bool {
+func (b Baseline) IsWhole(l Observation, ignore Patterns) bool {
 	lost, _ := b.Compare(l, ignore)
 	isDown := func(s Service) bool { return !l.Unit(s.Name).IsActive() }
 	return (len(lost) == 0 || OnlySites(lost)) && !slices.ContainsFunc(b.Services, isDown)
@@ -132,7 +132,7 @@ func (b Baseline) IsWhole(l Look, ignore Patterns) bool {
 
 // Recheck returns the losses of a host that has passed. A service in a crash loop runs at most looks, so a service also counts as
 // lost while it has only just restarted by itself. The caller looks again until Rules.Recovery could have passed.
-func (b Baseline) Recheck(l Look, rules Rules) []Loss {
+func (b Baseline) Recheck(l Observation, rules Rules) []Loss {
 	lost, _ := b.Compare(l, rules.Ignore)
 	for _, s := range b.watched(l, rules.Ignore) {
 		if u := l.Unit(s.Name); u.runs() && !s.Restless && !s.worksAs(u) && u.hasRestarted() && u.age < rules.Recovery() {

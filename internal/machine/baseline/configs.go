@@ -56,7 +56,7 @@ func (u Unit) complaint() string {
 }
 
 // readPrograms reads the tests of the configs. A line "runs UNIT PROGRAM" begins each service's lines.
-func (l *Look) readPrograms(all sections) {
+func (l *Observation) readPrograms(all sections) {
 	var u *Unit
 	for _, line := range all["programs"] {
 		word, rest, _ := strings.Cut(line, " ")
@@ -88,7 +88,7 @@ func (l *Look) readPrograms(all sections) {
 	}
 }
 
-func (b Baseline) compareConfigs(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareConfigs(l Observation, ignore Patterns) (losses []Loss) {
 	for s, u := range b.back(l, ignore) {
 		if s.ConfigPassed && u.complaint() != "" {
 			losses = append(losses, Loss{Kind: ConfigFails, Name: s.Name, Detail: u.complaint()})
@@ -97,7 +97,7 @@ func (b Baseline) compareConfigs(l Look, ignore Patterns) (losses []Loss) {
 	return losses
 }
 
-func (l Look) foreseeConfigs(rules Rules) (found []Hazard) {
+func (l Observation) foreseeConfigs(rules Rules) (found []Hazard) {
 	for _, u := range l.units {
 		if complaint := u.complaint(); complaint != "" && u.runs() && !rules.Ignore.hasUnit(*u) {
 			found = append(found,
@@ -108,7 +108,7 @@ func (l Look) foreseeConfigs(rules Rules) (found []Hazard) {
 }
 
 // restarters returns the services whose restart would restart a unit.
-func (l Look) restarters(unit string) (names []string) {
+func (l Observation) restarters(unit string) (names []string) {
 	for _, u := range l.units {
 		if u.isService() && u.IsActive() && slices.ContainsFunc(l.RestartsWith(u.Name), func(other Unit) bool { return other.Name == unit }) {
 			names = append(names, u.Name)

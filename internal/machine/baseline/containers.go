@@ -77,7 +77,7 @@ func (c container) hasDied() bool {
 }
 
 // docker returns the service of Docker's daemon.
-func (l Look) docker() Unit {
+func (l Observation) docker() Unit {
 	if snap := l.Unit(dockerUnits[1]); snap.Exists() && !l.Unit(dockerUnits[0]).IsActive() {
 		return snap
 	}
@@ -88,7 +88,7 @@ func (l Look) docker() Unit {
 const timedOut = "status 124"
 
 // readContainers reads Docker's answer. The section is missing if Docker is off, or wasn't asked.
-func (l *Look) readContainers(all sections) {
+func (l *Observation) readContainers(all sections) {
 	lines := all["containers"]
 	var found []container
 	var now time.Time
@@ -119,7 +119,7 @@ func (l *Look) readContainers(all sections) {
 }
 
 // addContainers adds a unit for each container that is meant to last.
-func (l *Look) addContainers(found []container, now time.Time, all sections) {
+func (l *Observation) addContainers(found []container, now time.Time, all sections) {
 	started := map[string]bool{}
 	for _, line := range all["starters"] { // Each line has a unit, and a word of its command.
 		if unit, word, _ := strings.Cut(line, " "); l.Unit(unit).Boots && word != "" {
@@ -166,7 +166,7 @@ func (c container) unit(now time.Time) *Unit {
 }
 
 // compareContainers returns no loss for the containers of a Docker that is down and lost itself, because that loss says it all.
-func (b Baseline) compareContainers(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareContainers(l Observation, ignore Patterns) (losses []Loss) {
 	watched := b.watched(l, ignore)
 	docker := l.docker()
 	watchesDocker := slices.ContainsFunc(watched, func(s Service) bool { return s.Name == docker.Name })
@@ -207,7 +207,7 @@ func (s Service) fateOf(u Unit) LossKind {
 	return u.whyDown()
 }
 
-func (l Look) foreseeContainers(rules Rules) (found []Hazard) {
+func (l Observation) foreseeContainers(rules Rules) (found []Hazard) {
 	for _, u := range l.units {
 		if l.partOf(*u) == PartContainers && !u.Boots && u.age >= rules.Maturity() && !rules.Ignore.hasUnit(*u) {
 			found = append(found, Hazard{Kind: NoPolicy, Name: u.Name, Packages: restartsDocker})
@@ -218,7 +218,7 @@ func (l Look) foreseeContainers(rules Rules) (found []Hazard) {
 
 // ownerOfPort returns the unit to which a port of Docker's daemon belongs. It returns "" for the port of a container that somebody
 // else manages. The port of a container with --rm stays the daemon's, because a unit may start that container again.
-func (l Look) ownerOfPort(port int, daemon string) string {
+func (l Observation) ownerOfPort(port int, daemon string) string {
 	for _, c := range l.containers {
 		for _, bindings := range c.Ports {
 			switch {
@@ -234,7 +234,7 @@ func (l Look) ownerOfPort(port int, daemon string) string {
 }
 
 // containerWithID returns the unit of a container, or "".
-func (l Look) containerWithID(id string) string {
+func (l Observation) containerWithID(id string) string {
 	if i := slices.IndexFunc(l.containers, func(c container) bool { return c.ID == id }); i >= 0 {
 		return strings.TrimPrefix(l.containers[i].Name, "/") + containerSuffix
 	}

@@ -25,7 +25,7 @@ func exitsOf(wasClean []bool) Exits {
 }
 
 // readExits reads the lines of exits.sh.
-func (l *Look) readExits(lines []string) {
+func (l *Observation) readExits(lines []string) {
 	wasClean := map[string][]bool{}
 	for _, line := range lines {
 		name, how, _ := strings.Cut(line, " ")

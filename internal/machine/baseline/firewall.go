@@ -28,7 +28,7 @@ var (
 // maxTables limits the tables of a baseline.
 const maxTables = 100
 
-func (l *Look) readTables(all sections) {
+func (l *Observation) readTables(all sections) {
 	if slices.Contains(all["firewall"], "failed") {
 		l.Gaps = append(l.Gaps, NoFirewall)
 		return
@@ -50,7 +50,7 @@ func (l *Look) readTables(all sections) {
 
 func (t Table) is(other Table) bool { return t.Family == other.Family && t.Name == other.Name }
 
-func (b *Baseline) takeTables(l Look, rules Rules) {
+func (b *Baseline) takeTables(l Observation, rules Rules) {
 	// From version 28 on, Docker has rules in the table raw only while some container runs.
 	b.Tables = slices.DeleteFunc(slices.Clone(l.tables[:min(len(l.tables), maxTables)]), func(t Table) bool {
 		return t.Name == "raw" && l.docker().IsActive()
@@ -64,7 +64,7 @@ func (b *Baseline) takeTables(l Look, rules Rules) {
 	}
 }
 
-func (b Baseline) compareTables(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareTables(l Observation, ignore Patterns) (losses []Loss) {
 	for _, t := range b.Tables {
 		loss := Loss{Kind: TableGone, Name: t.Name, Detail: t.Family}
 		switch i := slices.IndexFunc(l.tables, t.is); {

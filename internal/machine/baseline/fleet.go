@@ -8,7 +8,7 @@ import (
 // This file has what a roll needs to know about the hosts whose turn it isn't.
 
 // Steady returns the lasting services and containers that don't keep restarting. A roll notes those of all its hosts when it starts.
-func (l Look) Steady(rules Rules) (names []string) {
+func (l Observation) Steady(rules Rules) (names []string) {
 	for _, u := range l.units {
 		mayBeAJob := u.isContainer() && u.age < rules.Maturity()
 		if l.isLasting(*u) && !mayBeAJob && !u.isRestless(rules) && !rules.Ignore.hasUnit(*u) && !rules.Ignore.hasPart(l.partOf(*u)) {
@@ -19,12 +19,12 @@ func (l Look) Steady(rules Rules) (names []string) {
 }
 
 // FailedAmong returns those of some noted services that have failed. One that was stopped, or has ended well, doesn't count.
-func (l Look) FailedAmong(noted []string) []string {
+func (l Observation) FailedAmong(noted []string) []string {
 	return slices.DeleteFunc(slices.Clone(noted), func(name string) bool { return !l.Unit(name).hasFailed() })
 }
 
 // CrashingAmong returns those of some noted services that keep restarting.
-func (l Look) CrashingAmong(noted []string, rules Rules) []string {
+func (l Observation) CrashingAmong(noted []string, rules Rules) []string {
 	return slices.DeleteFunc(slices.Clone(noted), func(name string) bool {
 		u := l.Unit(name)
 		return !u.awaitsRestart() && (!u.runs() || !u.hasRestarted() || u.age >= rules.Maturity())
@@ -32,7 +32,7 @@ func (l Look) CrashingAmong(noted []string, rules Rules) []string {
 }
 
 // Runs reports whether a service is active, and for how long it has been.
-func (l Look) Runs(service string) (age time.Duration, runs bool) {
+func (l Observation) Runs(service string) (age time.Duration, runs bool) {
 	u := l.Unit(service)
 	return u.age, u.IsActive()
 }

@@ -10,7 +10,7 @@ import (
 var forwardingSettings = []string{"net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding"}
 
 // readForwarding reads lines "SETTING VALUE". A setting that the kernel lacks has no value.
-func (l *Look) readForwarding(all sections) {
+func (l *Observation) readForwarding(all sections) {
 	l.forwards = map[string]bool{}
 	for _, line := range all["forwarding"] {
 		if setting, value, _ := strings.Cut(line, " "); value != "" {
@@ -19,7 +19,7 @@ func (l *Look) readForwarding(all sections) {
 	}
 }
 
-func (b *Baseline) takeForwarding(l Look, _ Rules) {
+func (b *Baseline) takeForwarding(l Observation, _ Rules) {
 	for _, setting := range forwardingSettings {
 		if l.forwards[setting] {
 			b.Forwarding = append(b.Forwarding, setting)
@@ -27,7 +27,7 @@ func (b *Baseline) takeForwarding(l Look, _ Rules) {
 	}
 }
 
-func (b Baseline) compareForwarding(l Look, _ Patterns) (losses []Loss) {
+func (b Baseline) compareForwarding(l Observation, _ Patterns) (losses []Loss) {
 	for _, setting := range b.Forwarding {
 		if isOn, isRead := l.forwards[setting]; isRead && !isOn {
 			losses = append(losses, Loss{Kind: ForwardingOff, Name: setting})

@@ -65,7 +65,7 @@ func (h Hazard) Is(other Hazard) bool {
 const maxHazards = 500
 
 // Hazards returns the hazards in a look from ForeseeCommand, the worst first.
-func (l Look) Hazards(rules Rules) (found []Hazard) {
+func (l Observation) Hazards(rules Rules) (found []Hazard) {
 	found = l.foreseeRestarts(rules)
 	for _, p := range parts {
 		if p.foresee != nil && !rules.Ignore.hasPart(p.name) {
@@ -78,7 +78,7 @@ func (l Look) Hazards(rules Rules) (found []Hazard) {
 }
 
 // Foresee returns what a plan says about a host: its hazards, and what can't be compared or tested there.
-func (l Look) Foresee(rules Rules) Check {
+func (l Observation) Foresee(rules Rules) Check {
 	check := Check{Hazards: l.Hazards(rules), Gaps: l.GapsFor(rules.Ignore)}
 	check.UnaskedSites, check.BrokenSites = l.unseenSites(rules.Ignore)
 	for _, name := range l.Untested {
@@ -90,7 +90,7 @@ func (l Look) Foresee(rules Rules) Check {
 }
 
 // GapsFor returns the gaps in the parts that aren't ignored.
-func (l Look) GapsFor(ignore Patterns) []Gap {
+func (l Observation) GapsFor(ignore Patterns) []Gap {
 	return slices.DeleteFunc(slices.Clone(l.Gaps), func(gap Gap) bool {
 		return slices.ContainsFunc(parts, func(p part) bool { return p.gaps[gap] != "" && ignore.hasPart(p.name) })
 	})

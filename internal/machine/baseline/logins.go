@@ -42,7 +42,7 @@ func (h holder) isOfLogin() bool {
 var switchesUser = Patterns{"su", "su-l", "runuser", "runuser-l", "sudo", "sudo-i", "cron"}
 
 // readUsers reads lines "UID user NAME", "UID boots UNIT" and "UID SERVICE SCOPE".
-func (l *Look) readUsers(all sections) {
+func (l *Observation) readUsers(all sections) {
 	l.users = map[string]user{}
 	for _, line := range all["users"] {
 		f := strings.Fields(line)
@@ -66,7 +66,7 @@ type loginProgram struct {
 	user   string
 }
 
-func (l Look) loginPrograms() (all []loginProgram) {
+func (l Observation) loginPrograms() (all []loginProgram) {
 	for _, h := range l.holders {
 		isKnown := slices.ContainsFunc(all, func(p loginProgram) bool { return p.Port == h.port.Number })
 		if !h.isOfLogin() || !h.port.Public || h.port.Number >= firstRandomPort || isKnown {
@@ -96,13 +96,13 @@ func (p Program) isIgnored(ignore Patterns) bool {
 	return ignore.hasPort(p.Port) || ignore.HasUnit(p.Name)
 }
 
-func (b *Baseline) takePrograms(l Look, _ Rules) {
+func (b *Baseline) takePrograms(l Observation, _ Rules) {
 	for _, p := range l.loginPrograms() {
 		b.Programs = append(b.Programs, p.Program)
 	}
 }
 
-func (b Baseline) comparePrograms(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) comparePrograms(l Observation, ignore Patterns) (losses []Loss) {
 	for _, p := range b.Programs {
 		if l.lacks(Port{Number: p.Port, Public: true}) && !p.isIgnored(ignore) {
 			losses = append(losses, Loss{Kind: ProgramGone, Name: p.Name, Port: p.Port})
@@ -111,7 +111,7 @@ func (b Baseline) comparePrograms(l Look, ignore Patterns) (losses []Loss) {
 	return losses
 }
 
-func (l Look) foreseePrograms(rules Rules) (found []Hazard) {
+func (l Observation) foreseePrograms(rules Rules) (found []Hazard) {
 	for _, p := range l.loginPrograms() {
 		if p.hazard != "" && !p.isIgnored(rules.Ignore) {
 			found = append(found, Hazard{Kind: p.hazard, Name: p.Name, Port: p.Port, User: p.user})

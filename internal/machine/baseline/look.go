@@ -11,8 +11,8 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// Look is what a host has said about the parts of a baseline at one moment.
-type Look struct {
+// Observation is what a host has said about the parts of a baseline at one moment.
+type Observation struct {
 	// Unread says, as a clause, why the host gave no usable answer. Nothing else is known then.
 	Unread string
 	// Gaps has what can't be compared on this host.
@@ -69,8 +69,8 @@ const (
 // sections has the lines of an answer, by the name in the line "host:NAME" above them. A section that is missing is nil.
 type sections map[string][]string
 
-// Read reads the output of LookCommand, ForeseeCommand or GlanceCommand.
-func Read(output []byte) Look {
+// Read reads the output of InspectCommand, ForeseeCommand or GlanceCommand.
+func Read(output []byte) Observation {
 	all := sections{}
 	section := ""
 	for _, line := range printed.Lines(output) {
@@ -81,13 +81,13 @@ func Read(output []byte) Look {
 		all[section] = append(all[section], line)
 	}
 	if all["no-systemd"] != nil {
-		return Look{Gaps: []Gap{NoSystemd}, Disks: readDisks(all)}
+		return Observation{Gaps: []Gap{NoSystemd}, Disks: readDisks(all)}
 	}
-	l := Look{byName: map[string]*Unit{}, owners: map[string]string{}}
+	l := Observation{byName: map[string]*Unit{}, owners: map[string]string{}}
 	seconds, err := strconv.ParseInt(strings.Join(all["clock"], ""), 10, 64)
 	l.readUnits(all["units"], time.Unix(seconds, 0))
 	if err != nil || all["end"] == nil || len(l.units) == 0 {
-		return Look{Unread: "the answer is incomplete"}
+		return Observation{Unread: "the answer is incomplete"}
 	}
 	l.Disks, l.boot = readDisks(all), printed.Printable(strings.Join(all["boot"], ""), 40)
 	l.readExits(all["exits"])
@@ -111,10 +111,10 @@ func Read(output []byte) Look {
 var ownerLine = regexp.MustCompile(`^([a-z0-9][a-z0-9+.-]{0,199})(?::[a-z0-9-]+)?: (/.*)$`)
 
 // HasUnits reports whether systemd has answered.
-func (l Look) HasUnits() bool { return len(l.units) > 0 }
+func (l Observation) HasUnits() bool { return len(l.units) > 0 }
 
 // Unit returns the unit that has a name or an alias.
-func (l Look) Unit(name string) Unit {
+func (l Observation) Unit(name string) Unit {
 	if u := l.byName[name]; u != nil {
 		return *u
 	}
@@ -122,7 +122,7 @@ func (l Look) Unit(name string) Unit {
 }
 
 // Running returns the short names of the services that run.
-func (l Look) Running() (names []string) {
+func (l Observation) Running() (names []string) {
 	for _, u := range l.units {
 		if u.runs() && u.isService() {
 			names = append(names, Short(u.Name))
@@ -132,7 +132,7 @@ func (l Look) Running() (names []string) {
 }
 
 // RestartsWith returns a service, and the active services that systemd restarts with it.
-func (l Look) RestartsWith(name string) []Unit {
+func (l Observation) RestartsWith(name string) []Unit {
 	all := []Unit{l.Unit(name)}
 	seen := map[string]bool{all[0].Name: true}
 	for i := 0; i < len(all); i++ {
@@ -147,7 +147,7 @@ func (l Look) RestartsWith(name string) []Unit {
 }
 
 // readUnits reads the output of `systemctl show`, in which an empty line ends each unit. now is the time on the host.
-func (l *Look) readUnits(lines []string, now time.Time) {
+func (l *Observation) readUnits(lines []string, now time.Time) {
 	found := map[string]*Unit{}
 	for block := range strings.SplitSeq(strings.Join(lines, "\n"), "\n\n") {
 		u := &Unit{properties: map[string]string{}, age: old}
@@ -175,7 +175,7 @@ func (l *Look) readUnits(lines []string, now time.Time) {
 }
 
 // markBootSet marks the default target, and all units that it starts directly or through others.
-func (l *Look) markBootSet() {
+func (l *Observation) markBootSet() {
 	starts := map[string][]*Unit{}
 	for _, u := range l.units {
 		for _, starter := range u.starters() {

@@ -22,7 +22,7 @@ type Mount struct {
 const MaxMounts = 500
 
 // readMounts reads the outputs of findmnt.
-func (l *Look) readMounts(all sections) {
+func (l *Observation) readMounts(all sections) {
 	mounted := all["mounts"] // It is nil if the host has no findmnt.
 	l.mounts = map[string]string{}
 	for _, line := range mounted {
@@ -69,7 +69,7 @@ var (
 )
 
 // lastingMounts returns the mounts that are meant to stay. The root is left out, because a host without it doesn't answer.
-func (l Look) lastingMounts() (mounts []Mount) {
+func (l Observation) lastingMounts() (mounts []Mount) {
 	hasUnit := map[string]bool{}
 	for _, u := range l.units {
 		if u.Boots && u.file() != "" {
@@ -89,9 +89,9 @@ func (l Look) lastingMounts() (mounts []Mount) {
 	return mounts
 }
 
-func (b *Baseline) takeMounts(l Look, _ Rules) { b.Mounts = l.lastingMounts() }
+func (b *Baseline) takeMounts(l Observation, _ Rules) { b.Mounts = l.lastingMounts() }
 
-func (b Baseline) compareMounts(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareMounts(l Observation, ignore Patterns) (losses []Loss) {
 	for _, m := range b.Mounts {
 		isComing := func(u *Unit) bool { return u.is("Where", m.Point) && u.isStarting() }
 		switch {
@@ -105,7 +105,7 @@ func (b Baseline) compareMounts(l Look, ignore Patterns) (losses []Loss) {
 	return losses
 }
 
-func (l Look) foreseeMounts(rules Rules) (found []Hazard) {
+func (l Observation) foreseeMounts(rules Rules) (found []Hazard) {
 	for _, m := range l.lastingMounts() {
 		if m.ByHand && !rules.Ignore.hasPath(m.Point) {
 			found = append(found, Hazard{Kind: HandMount, Name: m.Point})
@@ -118,7 +118,7 @@ func (l Look) foreseeMounts(rules Rules) (found []Hazard) {
 var asksNobody = regexp.MustCompile(`(^|,)(noauto|keyscript|tpm2-device)\b`)
 
 // readCrypttab reads lines with the name, the key and the options of each encrypted disk.
-func (l *Look) readCrypttab(all sections) {
+func (l *Observation) readCrypttab(all sections) {
 	for _, line := range all["crypttab"] {
 		name, rest, _ := strings.Cut(line, " ")
 		key, options, _ := strings.Cut(rest, " ")
@@ -128,7 +128,7 @@ func (l *Look) readCrypttab(all sections) {
 	}
 }
 
-func (l Look) foreseePrompts(rules Rules) (found []Hazard) {
+func (l Observation) foreseePrompts(rules Rules) (found []Hazard) {
 	for _, disk := range l.prompts {
 		if !rules.Ignore.match(disk) {
 			found = append(found, Hazard{Kind: Passphrase, Name: disk})

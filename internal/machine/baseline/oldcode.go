@@ -162,7 +162,7 @@ func (r replacements) wayBack(name string, started time.Time) (back []string) {
 }
 
 // OldCode returns the old code in a look from ForeseeCommand. The versions that the fewest services load come first.
-func (l Look) OldCode() (all []OldCode) {
+func (l Observation) OldCode() (all []OldCode) {
 	r := l.replaced
 	users := map[string][]string{}
 	for path, units := range r.users {
@@ -211,7 +211,7 @@ func RestartHazards(old []OldCode, failed []FailedRestart) (found []Hazard) {
 }
 
 // foreseeRestarts returns the hazards of the kind BadRestart. A package is no hazard if its update would replace all their causes.
-func (l Look) foreseeRestarts(rules Rules) []Hazard {
+func (l Observation) foreseeRestarts(rules Rules) []Hazard {
 	if len(rules.FailedRestarts) == 0 {
 		return nil
 	}

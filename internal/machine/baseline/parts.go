@@ -30,10 +30,10 @@ const (
 // part says how one part of a baseline is read, taken, compared, foreseen and worded. A function is nil if it has nothing to do.
 type part struct {
 	name    Part
-	read    func(*Look, sections)
-	take    func(*Baseline, Look, Rules)
-	compare func(Baseline, Look, Patterns) []Loss
-	foresee func(Look, Rules) []Hazard
+	read    func(*Observation, sections)
+	take    func(*Baseline, Observation, Rules)
+	compare func(Baseline, Observation, Patterns) []Loss
+	foresee func(Observation, Rules) []Hazard
 
 	// losses has the words for the part's losses. A kind that it lacks has the words of the first part that has the kind.
 	losses  map[LossKind]Words
@@ -64,8 +64,8 @@ var parts = []part{{
 		TooMany:   "Services, ports and mounts can't be compared {where}: too many units",
 	},
 }, {
-	name: PartContainers, read: (*Look).readContainers, take: takeAs(PartContainers), compare: Baseline.compareContainers,
-	foresee: Look.foreseeContainers,
+	name: PartContainers, read: (*Observation).readContainers, take: takeAs(PartContainers), compare: Baseline.compareContainers,
+	foresee: Observation.foreseeContainers,
 	losses: map[LossKind]Words{
 		Silent:   {Clause: "Docker doesn't answer {where}", Cure: "Check Docker on {host}.", Key: Observe},
 		Crashing: {Clause: "{name} keeps restarting {where}", Cure: "Repair {name} on {host}."},
@@ -89,29 +89,29 @@ var parts = []part{{
 }, {
 	name: PartOneshots, take: takeAs(PartOneshots), compare: compareAs(PartOneshots), foresee: foreseeDisabled(PartOneshots),
 }, {
-	name: PartOnDemand, take: takeAs(PartOnDemand), compare: compareAs(PartOnDemand), foresee: Look.foreseeSocketUnits,
+	name: PartOnDemand, take: takeAs(PartOnDemand), compare: compareAs(PartOnDemand), foresee: Observation.foreseeSocketUnits,
 }, {
 	name: PartUnits, take: (*Baseline).takeUnits, compare: Baseline.compareUnits,
 }, {
-	name: PartPorts, read: (*Look).readPorts, take: (*Baseline).takePorts, compare: Baseline.comparePorts,
+	name: PartPorts, read: (*Observation).readPorts, take: (*Baseline).takePorts, compare: Baseline.comparePorts,
 	losses: map[LossKind]Words{
 		PortClosed: {Clause: "{name} no longer accepts connections to port {port} {where}", Entry: "{port}"},
 	},
 	gaps: map[Gap]string{NoPorts: "Ports can't be compared {where}: no ss that names their services"},
 }, {
-	name: PartAddresses, read: (*Look).readAddresses, take: (*Baseline).takeAddresses, compare: Baseline.compareAddresses,
+	name: PartAddresses, read: (*Observation).readAddresses, take: (*Baseline).takeAddresses, compare: Baseline.compareAddresses,
 	losses: map[LossKind]Words{
 		AddressGone: {Clause: "the address {name} is missing {where}", Cure: "Bring it up on {host}, and restart what listens on it."},
 		AddressClosed: {Clause: "{name} no longer listens on port {port} of {detail} {where}", Entry: "{detail}",
 			Retried: "had started before its address was up"},
 	},
 }, {
-	name: PartSockets, read: (*Look).readSockets, take: (*Baseline).takeSockets, compare: Baseline.compareSockets,
+	name: PartSockets, read: (*Observation).readSockets, take: (*Baseline).takeSockets, compare: Baseline.compareSockets,
 	losses: map[LossKind]Words{
 		SocketGone: {Clause: "{name} no longer listens on {detail} {where}", Entry: "{detail}"},
 	},
 }, {
-	name: PartConfigs, read: (*Look).readPrograms, compare: Baseline.compareConfigs, foresee: Look.foreseeConfigs,
+	name: PartConfigs, read: (*Observation).readPrograms, compare: Baseline.compareConfigs, foresee: Observation.foreseeConfigs,
 	losses: map[LossKind]Words{
 		ConfigFails: {Clause: "{name} no longer passes its config test {where}: {quotation}",
 			Cure: "Repair the config on {host}. Do not restart {name} before that."},
@@ -120,8 +120,8 @@ var parts = []part{{
 		BadConfig: {Clause: "The config of {name} fails its test {where}: {quotation}", Cure: "Repair the config"},
 	},
 }, {
-	name: PartLogins, read: (*Look).readUsers, take: (*Baseline).takePrograms, compare: Baseline.comparePrograms,
-	foresee: Look.foreseePrograms,
+	name: PartLogins, read: (*Observation).readUsers, take: (*Baseline).takePrograms, compare: Baseline.comparePrograms,
+	foresee: Observation.foreseePrograms,
 	losses: map[LossKind]Words{
 		ProgramGone: {Clause: "the program {name} no longer listens on port {port} {where}", Cure: "Start it again on {host}.",
 			Entry: "{port}"},
@@ -134,7 +134,7 @@ var parts = []part{{
 				"runuser -u {detail} -- env XDG_RUNTIME_DIR=/run/user/$(id -u {detail}) systemctl --user enable {plain}", Entry: "{port}"},
 	},
 }, {
-	name: PartSites, read: (*Look).readSites, take: (*Baseline).takeSites, compare: Baseline.compareSites,
+	name: PartSites, read: (*Observation).readSites, take: (*Baseline).takeSites, compare: Baseline.compareSites,
 	losses: map[LossKind]Words{
 		SiteFails:   {Clause: "{name} answers {is}{path} {where}, and answered {was} before", Cure: repairSite},
 		SiteSilent:  {Clause: "{name} doesn't answer {where}, and answered {was} before", Cure: repairSite},
@@ -145,21 +145,21 @@ var parts = []part{{
 	},
 	gaps: map[Gap]string{NoSites: "Sites can't be asked {where}: perl has failed"},
 }, {
-	name: PartFirewall, read: (*Look).readTables, take: (*Baseline).takeTables, compare: Baseline.compareTables,
+	name: PartFirewall, read: (*Observation).readTables, take: (*Baseline).takeTables, compare: Baseline.compareTables,
 	losses: map[LossKind]Words{
 		TableGone: {Clause: "the firewall has lost its table {detail} {name} {where}", Cure: reloadRules},
 		InputGone: {Clause: "the firewall's table {detail} {name} has lost its rules for input {where}", Cure: reloadRules},
 	},
 	gaps: map[Gap]string{NoFirewall: "The firewall can't be compared {where}: nft or iptables-save failed"},
 }, {
-	name: PartForwarding, read: (*Look).readForwarding, take: (*Baseline).takeForwarding, compare: Baseline.compareForwarding,
+	name: PartForwarding, read: (*Observation).readForwarding, take: (*Baseline).takeForwarding, compare: Baseline.compareForwarding,
 	losses: map[LossKind]Words{
 		ForwardingOff: {Clause: "forwarding is off {where}, and was on before", Entry: string(PartForwarding),
 			Cure:    "Run %s on {host}. Set that in /etc/sysctl.d on each host, and remove any line there that sets it to 0.",
 			Command: "sysctl -w {plain}=1"},
 	},
 }, {
-	name: PartMounts, read: (*Look).readMounts, take: (*Baseline).takeMounts, compare: Baseline.compareMounts, foresee: Look.foreseeMounts,
+	name: PartMounts, read: (*Observation).readMounts, take: (*Baseline).takeMounts, compare: Baseline.compareMounts, foresee: Observation.foreseeMounts,
 	losses: map[LossKind]Words{
 		Unmounted: {Clause: "{name} isn't mounted {where}",
 			Cure: "Mount {name} on {host}, restart the services that use it, and check its line in /etc/fstab."},
@@ -170,13 +170,13 @@ var parts = []part{{
 	},
 	gaps: map[Gap]string{NoMounts: fmt.Sprint("Mounts can't be compared {where}: no findmnt, or more than ", MaxMounts)},
 }, {
-	name: PartBindMounts, read: (*Look).readBindMounts, take: (*Baseline).takeBindMounts, compare: Baseline.compareBindMounts,
+	name: PartBindMounts, read: (*Observation).readBindMounts, take: (*Baseline).takeBindMounts, compare: Baseline.compareBindMounts,
 	losses: map[LossKind]Words{
 		StaleMount: {Clause: "{name} no longer sees the host's {detail} {where}", Cure: "Run %s on {host}.",
 			Command: "docker restart {plain}", Entry: "{detail}", Retried: "had a stale mount"},
 	},
 }, {
-	name: PartDisks, read: (*Look).readCrypttab, foresee: Look.foreseePrompts,
+	name: PartDisks, read: (*Observation).readCrypttab, foresee: Observation.foreseePrompts,
 	hazards: map[HazardKind]Words{
 		Passphrase: {Clause: "The disk {name} may ask for a passphrase {where}", Cure: "Give it a key in /etc/crypttab",
 			IfRebooted: "A reboot may then wait at the console"},

@@ -80,7 +80,7 @@ func TestAServiceThatOnlyLacksItsPortGetsFifteenMinutes(t *testing.T) {
 }
 
 // withContainer returns a look at a host whose Docker has one container. The fields replace those of one that runs.
-func withContainer(fields, rest string) Look {
+func withContainer(fields, rest string) Observation {
 	return Read(answer(enabled+" Id=docker.service", `host:containers
 {"Name":"/db","Status":"running","Started":"1970-01-01T00:00:01Z","Policy":"always"`+fields+"}\nnow 1000\nstatus 0\n"+rest))
 }
@@ -137,7 +137,7 @@ func TestAPartOfDockersAnswerIsNoAnswer(t *testing.T) {
 }
 
 func TestASocketMayHaveAProcessIDInItsName(t *testing.T) {
-	with := func(path string) Look {
+	with := func(path string) Observation {
 		return Read(answer(enabled, "host:ports\nhost:sockets\n"+path+"\nhost:holders\nu_str "+path+" /system.slice/shop.service shop"))
 	}
 	b := Take(with("/var/run/shop/control.812"), usual)

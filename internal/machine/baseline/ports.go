@@ -53,7 +53,7 @@ func portOf(address string) Port {
 }
 
 // unitIn returns the service or the container to which a cgroup belongs, or "".
-func (l Look) unitIn(cgroup string) string {
+func (l Observation) unitIn(cgroup string) string {
 	if m := ownerContainer.FindStringSubmatch(cgroup); m != nil {
 		return l.containerWithID(m[1])
 	}
@@ -64,7 +64,7 @@ func (l Look) unitIn(cgroup string) string {
 }
 
 // readPorts reads the outputs of ss.
-func (l *Look) readPorts(all sections) {
+func (l *Observation) readPorts(all sections) {
 	for _, line := range all["holders"] {
 		switch f := strings.SplitN(line, " ", 4); {
 		case len(f) < 4:
@@ -105,7 +105,7 @@ func (l *Look) readPorts(all sections) {
 	}
 }
 
-func (l Look) portsOf(unit string) (ports []Port) {
+func (l Observation) portsOf(unit string) (ports []Port) {
 	public := map[int]bool{}
 	for _, on := range l.listeners {
 		if on.unit == unit && on.Number < firstRandomPort {
@@ -118,19 +118,19 @@ func (l Look) portsOf(unit string) (ports []Port) {
 	return ports
 }
 
-func (b *Baseline) takePorts(l Look, _ Rules) {
+func (b *Baseline) takePorts(l Observation, _ Rules) {
 	for i, s := range b.Services {
 		b.Services[i].Ports = l.portsOf(s.Name)
 	}
 }
 
 // lacks reports whether a port is known not to listen as widely as it did.
-func (l Look) lacks(port Port) bool {
+func (l Observation) lacks(port Port) bool {
 	serves := func(on listener) bool { return on.Number == port.Number && (on.Public || !port.Public) }
 	return !slices.ContainsFunc(l.listeners, serves) && !slices.Contains(l.Gaps, NoPorts)
 }
 
-func (b Baseline) comparePorts(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) comparePorts(l Observation, ignore Patterns) (losses []Loss) {
 	for s := range b.back(l, ignore) {
 		for _, port := range s.Ports {
 			if l.lacks(port) && !ignore.hasPort(port.Number) {
@@ -166,7 +166,7 @@ func belowRun(file string) string {
 	return file
 }
 
-func (l *Look) readSockets(all sections) {
+func (l *Observation) readSockets(all sections) {
 	for _, file := range all["sockets"] {
 		if pattern := socketPattern(file); strings.HasPrefix(pattern, "/") && !passingSockets.hasPath(pattern) {
 			l.sockets = append(l.sockets, pattern)
@@ -176,7 +176,7 @@ func (l *Look) readSockets(all sections) {
 }
 
 // takeSockets leaves out the services that have a socket for each guest, such as Docker and libvirt.
-func (b *Baseline) takeSockets(l Look, _ Rules) {
+func (b *Baseline) takeSockets(l Observation, _ Rules) {
 	var taken, dirs []string
 	for _, h := range l.holders {
 		i := b.index(l.unitIn(h.cgroup))
@@ -199,7 +199,7 @@ func (b *Baseline) takeSockets(l Look, _ Rules) {
 }
 
 // compareSockets takes a new socket beside a missing one as a sign that the service has moved it, and isn't just slow.
-func (b Baseline) compareSockets(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareSockets(l Observation, ignore Patterns) (losses []Loss) {
 	isNew := func(socket string) bool {
 		has := func(s Service) bool { return slices.Contains(s.Sockets, socket) }
 		return !slices.Contains(b.Neighbours, socket) && !slices.ContainsFunc(b.Services, has)

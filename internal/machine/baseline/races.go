@@ -29,7 +29,7 @@ func (w *Watch) awaitsAddress(now time.Time) bool {
 
 // isTooEarlyFor reports whether a start of a service would be wasted, because an address or a filesystem is still missing.
 // A service doesn't wait for a mount that no boot makes, because that may be its own work.
-func (w *Watch) isTooEarlyFor(s Service, l Look) bool {
+func (w *Watch) isTooEarlyFor(s Service, l Observation) bool {
 	absent, _ := l.checkAddresses(s, w.Ignore)
 	lacksMount := slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool {
 		waitsForIt := IsContainer(s.Name) || slices.Contains(w.Baseline.Mounts, Mount{Point: loss.Name})
@@ -40,7 +40,7 @@ func (w *Watch) isTooEarlyFor(s Service, l Look) bool {
 }
 
 // retry returns the losses whose services and containers get their restart now, and notes them in the check.
-func (w *Watch) retry(l Look, now time.Time, isLastChance bool) (due []Loss) {
+func (w *Watch) retry(l Observation, now time.Time, isLastChance bool) (due []Loss) {
 	for _, s := range w.Baseline.Without(w.Settled).watched(l, w.Ignore) {
 		loss, hasLost := w.lostRace(s, l, now, isLastChance)
 		hadItsRestart := slices.Contains(NamesOf(w.Check.Retried), s.Name) || s.Requested
@@ -56,7 +56,7 @@ func (w *Watch) retry(l Look, now time.Time, isLastChance bool) (due []Loss) {
 }
 
 // lostRace returns the loss that a restart of a service may end.
-func (w *Watch) lostRace(s Service, l Look, now time.Time, isLastChance bool) (loss Loss, hasLost bool) {
+func (w *Watch) lostRace(s Service, l Observation, now time.Time, isLastChance bool) (loss Loss, hasLost bool) {
 	u := l.Unit(s.Name)
 	unbound, since := w.followAddresses(s, l, now)
 
@@ -90,7 +90,7 @@ func (w *Watch) lostRace(s Service, l Look, now time.Time, isLastChance bool) (l
 }
 
 // followAddresses returns the addresses that the host has and on which a service doesn't listen, and since when there are some.
-func (w *Watch) followAddresses(s Service, l Look, now time.Time) (unbound []Address, since time.Time) {
+func (w *Watch) followAddresses(s Service, l Observation, now time.Time) (unbound []Address, since time.Time) {
 	absent, unbound := l.checkAddresses(s, w.Ignore)
 	w.races.late = union(w.races.late, absent)
 
@@ -115,7 +115,7 @@ func (w *Watch) lossOf(service string, kinds ...LossKind) (found Loss, exists bo
 }
 
 // maySafelyRestart reports whether alsbot may restart a container, or a service with all that systemd restarts with it.
-func (l Look) maySafelyRestart(name string, never Patterns) bool {
+func (l Observation) maySafelyRestart(name string, never Patterns) bool {
 	if IsContainer(name) {
 		return !never.HasUnit(name, Plain(name)) && !(Patterns{"alsbot*"}).match(name)
 	}
@@ -127,7 +127,7 @@ func (l Look) maySafelyRestart(name string, never Patterns) bool {
 }
 
 // MayLoseRaces returns the services and containers that depend on an address or a bind mount, and that alsbot would restart for it.
-func (l Look) MayLoseRaces(rules Rules, never Patterns) (names []string) {
+func (l Observation) MayLoseRaces(rules Rules, never Patterns) (names []string) {
 	for _, s := range Take(l, rules).watched(l, rules.Ignore) {
 		hasAddress := slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.port().Public })
 		mayLose := hasAddress || len(s.BindMounts) > 0

@@ -36,7 +36,7 @@ func Revived(all []Revival) (services []string) {
 }
 
 // Revivable returns the losses in a look whose services alsbot may start now. The look must have the inactive units too.
-func (w *Watch) Revivable(l Look) []Loss {
+func (w *Watch) Revivable(l Observation) []Loss {
 	lost, _ := w.Baseline.Compare(l, w.Ignore)
 	if slices.ContainsFunc(lost, func(loss Loss) bool { return loss.Kind == Starting }) {
 		return nil

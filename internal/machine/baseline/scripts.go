@@ -8,7 +8,7 @@ import (
 )
 
 var (
-	lookScript    = nodescript.Load("baseline/look.sh")
+	inspectScript = nodescript.Load("baseline/look.sh")
 	foreseeScript = nodescript.Load("baseline/foresee.sh")
 	glanceScript  = nodescript.Load("baseline/glance.sh")
 	startScript   = nodescript.Load("baseline/start.sh")
@@ -17,14 +17,14 @@ var (
 	journalScript = nodescript.Load("baseline/last_words.sh")
 )
 
-// LookCommand returns the command whose output Read takes. A subject is a unit to read even if systemd hasn't loaded it, or a
+// InspectCommand returns the command whose output Read takes. A subject is a unit to read even if systemd hasn't loaded it, or a
 // unit's file whose package is wanted. Docker is asked only if a subject is a container. Sites are asked only for the subjects from
 // Sites.Subjects and AllSites.
-func LookCommand(subjects ...string) []string {
-	return lookScript.Command(arguments(subjects, slices.ContainsFunc(subjects, IsContainer))...)
+func InspectCommand(subjects ...string) []string {
+	return inspectScript.Command(arguments(subjects, slices.ContainsFunc(subjects, IsContainer))...)
 }
 
-// OnlyActive makes LookCommand or ForeseeCommand several times quicker. The look then lacks the inactive units that are no subjects,
+// OnlyActive makes InspectCommand or ForeseeCommand several times quicker. The look then lacks the inactive units that are no subjects,
 // so it shows what runs and which configs fail, but may be wrong about what a boot would start.
 func OnlyActive(command []string) []string { return append(command, "active") }
 
@@ -39,12 +39,12 @@ func arguments(subjects []string, asksDocker bool) []string {
 	return args
 }
 
-// ForeseeCommand is LookCommand with what Take and Look.Hazards need besides. It runs the tests of the services' configs.
+// ForeseeCommand is InspectCommand with what Take and Observation.Hazards need besides. It runs the tests of the services' configs.
 func ForeseeCommand(subjects ...string) []string {
 	return foreseeScript.Command(arguments(subjects, true)...)
 }
 
-// GlanceCommand returns a command that is cheap enough for every few minutes. Its output serves only Look.Services and Look.Disks.
+// GlanceCommand returns a command that is cheap enough for every few minutes. Its output serves only Observation.Services and Observation.Disks.
 // The subjects are those of sites, whose comparison it serves too, and units to read even if they are inactive.
 func GlanceCommand(subjects ...string) []string { return glanceScript.Command(subjects...) }
 

@@ -54,7 +54,7 @@ func (s Service) part() Part {
 
 func (s Service) loss(kind LossKind) Loss { return Loss{Kind: kind, Part: s.part(), Name: s.Name} }
 
-func (l Look) serviceOf(u Unit) Service {
+func (l Observation) serviceOf(u Unit) Service {
 	return Service{Name: u.Name, Invocation: u.invocation(), PID: u.mainPID(), ConfigPassed: u.config.passed,
 		Healthy: u.container.Health == healthy, MayExit: !u.runs() && (u.IsActive() || u.is("RemainAfterExit", "yes")),
 		OnDemand: l.partOf(u) == PartOnDemand, Worker: u.exits == Clean, ByHand: !u.Boots}
@@ -68,7 +68,7 @@ var (
 )
 
 // partOf returns the part in which a unit is a Service, as it is now. It returns "" if the unit is none.
-func (l Look) partOf(u Unit) Part {
+func (l Observation) partOf(u Unit) Part {
 	switch {
 	case u.isContainer() && u.runs():
 		return PartContainers
@@ -86,10 +86,10 @@ func (l Look) partOf(u Unit) Part {
 }
 
 // isLasting reports whether a service or a container runs, and is meant to be there all the time.
-func (l Look) isLasting(u Unit) bool { return u.runs() && l.partOf(u) != "" }
+func (l Observation) isLasting(u Unit) bool { return u.runs() && l.partOf(u) != "" }
 
 // isStartedByHand reports whether nothing that systemd knows would start a service again.
-func (l Look) isStartedByHand(u Unit) bool {
+func (l Observation) isStartedByHand(u Unit) bool {
 	comesByItself := func(starter string) bool {
 		other := l.Unit(starter)
 		return strings.HasSuffix(starter, ".device") || other.isOnDemand() || other.is("UnitFileState", "enabled")
@@ -99,7 +99,7 @@ func (l Look) isStartedByHand(u Unit) bool {
 }
 
 // socketsOf returns the active socket units that start a service, and that a boot or a person has started.
-func (l Look) socketsOf(u Unit) (sockets []Unit) {
+func (l Observation) socketsOf(u Unit) (sockets []Unit) {
 	for _, name := range u.units("TriggeredBy") {
 		if socket := l.Unit(name); strings.HasSuffix(name, ".socket") && socket.IsActive() && (socket.Boots || socket.IsDisabled()) {
 			sockets = append(sockets, socket)
@@ -109,12 +109,12 @@ func (l Look) socketsOf(u Unit) (sockets []Unit) {
 }
 
 // servesOneConnection reports whether a socket has started a service for a single client.
-func (l Look) servesOneConnection(u Unit) bool {
+func (l Observation) servesOneConnection(u Unit) bool {
 	return slices.ContainsFunc(u.units("TriggeredBy"), func(name string) bool { return l.Unit(name).is("Accept", "yes") })
 }
 
 // Immaturity returns how much longer the youngest service has to run before Take counts it. It is 0 if Take counts all.
-func (l Look) Immaturity(rules Rules) (longest time.Duration) {
+func (l Observation) Immaturity(rules Rules) (longest time.Duration) {
 	for _, u := range l.units {
 		if l.isLasting(*u) && !rules.Ignore.hasUnit(*u) && !rules.Ignore.hasPart(l.partOf(*u)) {
 			longest = max(longest, rules.Maturity()-u.age)
@@ -124,8 +124,8 @@ func (l Look) Immaturity(rules Rules) (longest time.Duration) {
 }
 
 // takeAs returns the function that takes the services of a part.
-func takeAs(p Part) func(*Baseline, Look, Rules) {
-	return func(b *Baseline, l Look, rules Rules) {
+func takeAs(p Part) func(*Baseline, Observation, Rules) {
+	return func(b *Baseline, l Observation, rules Rules) {
 		for _, u := range l.units {
 			if l.partOf(*u) == p && (u.age >= rules.Maturity() || !u.runs()) && !b.Has(u.Name) {
 				s := l.serviceOf(*u)
@@ -139,7 +139,7 @@ func takeAs(p Part) func(*Baseline, Look, Rules) {
 func (u Unit) isRestless(rules Rules) bool { return u.hasRestarted() && u.age < 2*rules.Observe }
 
 // watched returns the services that the config doesn't ignore.
-func (b Baseline) watched(l Look, ignore Patterns) []Service {
+func (b Baseline) watched(l Observation, ignore Patterns) []Service {
 	return slices.DeleteFunc(slices.Clone(b.Services), func(s Service) bool {
 		u := l.Unit(s.Name)
 		isIgnored := ignore.HasUnit(s.Name, Plain(s.Name)) || ignore.hasUnit(u) || ignore.hasPart(s.part()) ||
@@ -149,7 +149,7 @@ func (b Baseline) watched(l Look, ignore Patterns) []Service {
 }
 
 // back yields the watched services that are up again, each with the unit that does its work now.
-func (b Baseline) back(l Look, ignore Patterns) iter.Seq2[Service, Unit] {
+func (b Baseline) back(l Observation, ignore Patterns) iter.Seq2[Service, Unit] {
 	return func(yield func(Service, Unit) bool) {
 		for _, s := range b.watched(l, ignore) {
 			u := l.Unit(s.Name)
@@ -171,8 +171,8 @@ func (s Service) hasNewProcessIn(u Unit) bool {
 func (s Service) isUpAs(u Unit) bool { return u.runs() || u.IsActive() && s.MayExit }
 
 // compareAs returns the function that compares the services of a part.
-func compareAs(p Part) func(Baseline, Look, Patterns) []Loss {
-	return func(b Baseline, l Look, ignore Patterns) (losses []Loss) {
+func compareAs(p Part) func(Baseline, Observation, Patterns) []Loss {
+	return func(b Baseline, l Observation, ignore Patterns) (losses []Loss) {
 		for _, s := range b.watched(l, ignore) {
 			if s.part() != p {
 				continue
@@ -186,7 +186,7 @@ func compareAs(p Part) func(Baseline, Look, Patterns) []Loss {
 }
 
 // compareService returns the zero Loss for a service that is back.
-func (b Baseline) compareService(s Service, l Look) Loss {
+func (b Baseline) compareService(s Service, l Observation) Loss {
 	u := l.Unit(s.Name)
 	heir, hasHeir := b.heirOf(u, l)
 	switch {
@@ -209,7 +209,7 @@ func (b Baseline) compareService(s Service, l Look) Loss {
 }
 
 // isServedIn reports whether a service had ports or sockets, and all of them listen.
-func (s Service) isServedIn(l Look) bool {
+func (s Service) isServedIn(l Observation) bool {
 	lacksSocket := func(socket string) bool { return !slices.Contains(l.sockets, socket) }
 	return s.listens() && !slices.ContainsFunc(s.Ports, l.lacks) && !slices.ContainsFunc(s.Sockets, lacksSocket)
 }
@@ -227,16 +227,16 @@ func (u Unit) whyDown() LossKind {
 }
 
 // isIdle reports whether a service has ended in good order, and will be started when it is needed.
-func (l Look) isIdle(u Unit) bool {
+func (l Observation) isIdle(u Unit) bool {
 	return u.IsStopped() && !u.isStarting() && (l.hasActiveTrigger(u) || (!u.Boots && !u.is("BusName", "")))
 }
 
-func (l Look) hasActiveTrigger(u Unit) bool {
+func (l Observation) hasActiveTrigger(u Unit) bool {
 	return slices.ContainsFunc(u.units("TriggeredBy"), func(trigger string) bool { return l.Unit(trigger).IsActive() })
 }
 
 // possibleHeirs returns the new services that may have taken the place of one which is switched off.
-func (b Baseline) possibleHeirs(former Unit, l Look) (heirs []Unit) {
+func (b Baseline) possibleHeirs(former Unit, l Observation) (heirs []Unit) {
 	if former.Boots || !former.IsStopped() || !former.isService() {
 		return nil
 	}
@@ -249,7 +249,7 @@ func (b Baseline) possibleHeirs(former Unit, l Look) (heirs []Unit) {
 }
 
 // heirOf returns the new service of the same package that has taken the place of one which is switched off.
-func (b Baseline) heirOf(former Unit, l Look) (heir Unit, exists bool) {
+func (b Baseline) heirOf(former Unit, l Observation) (heir Unit, exists bool) {
 	for _, heir := range b.possibleHeirs(former, l) {
 		if owner := l.owners[former.file()]; owner != "" && owner == l.owners[heir.file()] {
 			return heir, true
@@ -259,8 +259,8 @@ func (b Baseline) heirOf(former Unit, l Look) (heir Unit, exists bool) {
 }
 
 // foreseeDisabled returns the function that finds the units of a part which no boot would start.
-func foreseeDisabled(p Part) func(Look, Rules) []Hazard {
-	return func(l Look, rules Rules) (found []Hazard) {
+func foreseeDisabled(p Part) func(Observation, Rules) []Hazard {
+	return func(l Observation, rules Rules) (found []Hazard) {
 		for _, u := range l.units {
 			if l.partOf(*u) == p && l.isStartedByHand(*u) && !rules.Ignore.hasUnit(*u) {
 				found = append(found, Hazard{Kind: NotEnabled, Name: u.Name})
@@ -270,7 +270,7 @@ func foreseeDisabled(p Part) func(Look, Rules) []Hazard {
 	}
 }
 
-func (l Look) foreseeSocketUnits(rules Rules) (found []Hazard) {
+func (l Observation) foreseeSocketUnits(rules Rules) (found []Hazard) {
 	for _, u := range l.units {
 		if l.partOf(*u) != PartOnDemand || rules.Ignore.hasUnit(*u) {
 			continue
@@ -283,7 +283,7 @@ func (l Look) foreseeSocketUnits(rules Rules) (found []Hazard) {
 	return found
 }
 
-func (b *Baseline) takeUnits(l Look, _ Rules) {
+func (b *Baseline) takeUnits(l Observation, _ Rules) {
 	for _, u := range l.units {
 		onlyGroups := strings.HasSuffix(u.Name, ".target")
 		isMount := !u.is("Where", "")
@@ -293,7 +293,7 @@ func (b *Baseline) takeUnits(l Look, _ Rules) {
 	}
 }
 
-func (b Baseline) compareUnits(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareUnits(l Observation, ignore Patterns) (losses []Loss) {
 	for _, name := range b.Units {
 		if u := l.Unit(name); u.Exists() && (u.hasFailed() || u.isStarting()) && !b.Has(name) && !ignore.hasUnit(u) {
 			losses = append(losses, Loss{Kind: u.whyDown(), Name: name})

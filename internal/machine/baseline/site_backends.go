@@ -55,7 +55,7 @@ func AppsFirst(services []string) []string {
 }
 
 // readTargets reads the lines "behind" and "targets".
-func (l *Look) readTargets(lines []string) {
+func (l *Observation) readTargets(lines []string) {
 	l.passes = map[string][]string{}
 	for _, line := range lines {
 		words := strings.Fields(line)
@@ -69,7 +69,7 @@ func (l *Look) readTargets(lines []string) {
 }
 
 // listeningOn returns the services and containers that listen on some targets.
-func (l Look) listeningOn(targets []string) (units []string) {
+func (l Observation) listeningOn(targets []string) (units []string) {
 	add := func(unit string) {
 		if l.Unit(unit).Exists() && (MayServeSites(unit) || slices.Contains(dockerUnits, unit)) {
 			units = union(units, []string{unit})
@@ -92,7 +92,7 @@ func (l Look) listeningOn(targets []string) (units []string) {
 }
 
 // behind returns the services that may be behind a site. isCertain is true if that is one, which gets all of the site's requests.
-func (l Look) behind(site string) (units []string, isCertain bool) {
+func (l Observation) behind(site string) (units []string, isCertain bool) {
 	targets := l.passes[site]
 	if slices.Contains(targets, targetUnknown) {
 		return l.listeningOn(l.targets), false
@@ -105,7 +105,7 @@ func (l Look) behind(site string) (units []string, isCertain bool) {
 type Backends map[string][]string
 
 // Backends returns those of the sites among some losses. The look is from ForeseeCommand with AllSites.
-func (l Look) Backends(lost []Loss) Backends {
+func (l Observation) Backends(lost []Loss) Backends {
 	found := Backends{}
 	for _, loss := range lost {
 		if _, isKnown := l.passes[loss.Name]; isKnown {
@@ -116,7 +116,7 @@ func (l Look) Backends(lost []Loss) Backends {
 }
 
 // restartableBehind returns the service that alsbot may restart for a site, or "".
-func (l Look) restartableBehind(site string, never Patterns, hazards []Hazard) string {
+func (l Observation) restartableBehind(site string, never Patterns, hazards []Hazard) string {
 	units, isCertain := l.behind(site)
 	if !isCertain || !l.Unit(units[0]).runs() {
 		return ""
@@ -130,7 +130,7 @@ func (l Look) restartableBehind(site string, never Patterns, hazards []Hazard) s
 }
 
 // Restartable returns the services that alsbot would restart if their sites were lost.
-func (l Look) Restartable(rules Rules, never Patterns) (units []string) {
+func (l Observation) Restartable(rules Rules, never Patterns) (units []string) {
 	hazards := l.Hazards(rules)
 	for _, site := range l.Answering(rules.Ignore).Names() {
 		if unit := l.restartableBehind(site, never, hazards); unit != "" {
@@ -143,7 +143,7 @@ func (l Look) Restartable(rules Rules, never Patterns) (units []string) {
 
 // RestartsFor returns the restarts that a watch has asked about, and that are due on a host. The look is from ForeseeCommand with
 // AllSites. A service that is younger than underWay may still be starting, so only an error or the last chance counts against it.
-func (w *Watch) RestartsFor(asked Next, host string, l Look, underWay time.Duration) (due []Revival) {
+func (w *Watch) RestartsFor(asked Next, host string, l Observation, underWay time.Duration) (due []Revival) {
 	hazards := l.Hazards(w.Rules)
 	for _, loss := range asked.LostSites {
 		unit := l.restartableBehind(loss.Name, w.NeverStart, hazards)
@@ -196,7 +196,7 @@ func (b Baseline) Serving(c Check, hasRebooted bool) (all, apps []string) {
 
 // UnreadServers returns what listens on port 80 or 443 with a config that alsbot can't read, so that it knows no names of sites there.
 // A server is "" if the look doesn't name it.
-func (l Look) UnreadServers(ignore Patterns) (servers []string) {
+func (l Observation) UnreadServers(ignore Patterns) (servers []string) {
 	for _, s := range l.sites {
 		if _, isRead := l.passes[s.Name]; !isRead && !ignore.HasSite(s) {
 			servers = union(servers, []string{s.Server})

@@ -17,7 +17,7 @@ const briefly = "repeat=1,11"
 var repeatsLine = regexp.MustCompile(`^repeats ` + requestPattern + `((?: (?:[2-5]\d\d|[a-z]+))+)$`)
 
 // readRepeats reads the answers to repeated requests.
-func (l *Look) readRepeats(lines []string) {
+func (l *Observation) readRepeats(lines []string) {
 	l.repeats = map[Request][]Status{}
 	for _, line := range lines {
 		m := repeatsLine.FindStringSubmatch(strings.Clone(line))
@@ -39,7 +39,7 @@ func requestOf(m []string) Request {
 }
 
 // failuresOf returns the answers to the repetitions of a site's request that are worse than the site's own.
-func (l Look) failuresOf(s Site) (failures []Status) {
+func (l Observation) failuresOf(s Site) (failures []Status) {
 	for _, status := range l.repeats[s.Request] {
 		if s.IsLostIn(Site{Status: status}) {
 			failures = append(failures, status)
@@ -50,7 +50,7 @@ func (l Look) failuresOf(s Site) (failures []Status) {
 }
 
 // withSteadiness returns a site of the look with what its repetitions say. One request that is unsteady makes its whole site so.
-func (l Look) withSteadiness(s Site) Site {
+func (l Observation) withSteadiness(s Site) Site {
 	for _, same := range l.sites.Named(s.Name) {
 		s.Unsteady = s.Unsteady || len(l.failuresOf(same)) > 0
 	}
@@ -67,7 +67,7 @@ func (s Site) isSteady() bool { return s.Worked > 0 && !s.Unsteady }
 
 // failsOften returns a failure of a steady site, if it fails so often that it would have done so twice in the requests before the turn.
 // A third of the requests is always enough.
-func (l Look) failsOften(s Site) (failure Status, fails bool) {
+func (l Observation) failsOften(s Site) (failure Status, fails bool) {
 	failures := l.failuresOf(s)
 	asked := 1 + len(l.repeats[s.Request])
 	if !s.isSteady() || len(failures)*max(s.Worked, 6) < 2*asked {

@@ -166,7 +166,7 @@ var (
 	reasons      = map[string]Status{"closed": Closed, "hangs": Hangs, "away": Away}
 )
 
-func (l *Look) readSites(all sections) {
+func (l *Observation) readSites(all sections) {
 	lines := all["sites"]
 	l.hasSites = slices.Contains(lines, "end")
 	if lines != nil && !l.hasSites {
@@ -201,7 +201,7 @@ func statusOf(answer string) Status {
 }
 
 // serverOn returns the service, container or program that listens on a port, or "".
-func (l Look) serverOn(port int) string {
+func (l Observation) serverOn(port int) string {
 	for _, p := range l.loginPrograms() {
 		if p.Port == port {
 			return p.Name

@@ -18,16 +18,16 @@ const (
 	unsteadyLimit  = time.Minute
 )
 
-// looksAfterError is how many good looks in a row end an error. A load balancer may pass only some requests to a broken upstream.
-const looksAfterError = 6
+// passesAfterError is how many good looks in a row end an error. A load balancer may pass only some requests to a broken upstream.
+const passesAfterError = 6
 
 // siteWatch is what a Watch remembers of its sites.
 type siteWatch struct {
 	answers map[Request]Site // answers has the last answer to each request that no rate limit has given.
 	streaks map[Request]streak
-	// looksOwed is how many good looks the sites still need after an error, and wasLost is true if that error counts as a loss.
-	looksOwed int
-	wasLost   bool
+	// passesPending is how many good looks the sites still need after an error, and wasLost is true if that error counts as a loss.
+	passesPending int
+	wasLost       bool
 	// doubtSince is when the present series of looks with single failures began.
 	doubtSince time.Time
 	// asked counts the times that the caller was asked for restarts, and restarted is when it last made one.
@@ -40,11 +40,11 @@ type streak struct {
 	length      int // length counts the looks with failures since the last one without, the first of which was at since.
 	since       time.Time
 	withoutGood int // withoutGood counts the looks since the last one with any good answer.
-	errors      int // errors counts the errors that followed a good answer, until the sites have had looksAfterError clean looks.
+	errors      int // errors counts the errors that followed a good answer, until the sites have had passesAfterError clean looks.
 }
 
 // followSites counts the failures in a look. It reports whether the look has lost only sites, and none of them counts as lost yet.
-func (w *Watch) followSites(l Look, now time.Time) (isInDoubt bool) {
+func (w *Watch) followSites(l Observation, now time.Time) (isInDoubt bool) {
 	memory := &w.sites
 	isLost, hasError := false, false
 	for _, s := range w.Baseline.Sites {
@@ -69,23 +69,23 @@ func (w *Watch) followSites(l Look, now time.Time) (isInDoubt bool) {
 	}
 	switch {
 	case hasError && (isLost || now.Before(w.deadline)):
-		memory.looksOwed = looksAfterError
+		memory.passesPending = passesAfterError
 	case len(w.Check.Lost) == 0:
-		memory.looksOwed--
+		memory.passesPending--
 	}
-	memory.wasLost = memory.looksOwed > 0 && (memory.wasLost || isLost && hasError)
+	memory.wasLost = memory.passesPending > 0 && (memory.wasLost || isLost && hasError)
 	return isInDoubt
 }
 
 // followRequest notes the answer to one request, and returns its streak. isError is true for a failure that no slow start explains.
-func (w *Watch) followRequest(s Site, l Look, now time.Time) (own streak, isError bool) {
+func (w *Watch) followRequest(s Site, l Observation, now time.Time) (own streak, isError bool) {
 	answer, _ := l.sites.Find(s.Request)
 	_, failsOften := l.failsOften(s)
 	named := slices.IndexFunc(w.Check.Lost, func(loss Loss) bool { return loss.Name == s.Name })
 	isKept := s.isKeptBy(answer) && !answer.isRefused && !failsOften
 
 	own = w.sites.streaks[s.Request]
-	if w.sites.looksOwed <= 0 {
+	if w.sites.passesPending <= 0 {
 		own.errors = 0
 	}
 	if own.length++; named < 0 || isKept {
@@ -176,7 +176,7 @@ func (w *Watch) awaitsAnswer(now time.Time) bool {
 }
 
 // withLastAnswers replaces each refusal by a rate limit in a look with the last answer that the site itself has given.
-func (w *Watch) withLastAnswers(l Look) Look {
+func (w *Watch) withLastAnswers(l Observation) Observation {
 	if w.sites.answers == nil {
 		w.sites.answers, w.sites.streaks = map[Request]Site{}, map[Request]streak{}
 	}
@@ -192,7 +192,7 @@ func (w *Watch) withLastAnswers(l Look) Look {
 }
 
 // refusedIn returns a loss for each site that has only been refused so far. 429 is below 500, so the watch accepts it in the end.
-func (w *Watch) refusedIn(l Look, now time.Time) (losses []Loss) {
+func (w *Watch) refusedIn(l Observation, now time.Time) (losses []Loss) {
 	for _, s := range w.Baseline.Sites {
 		answer, _ := l.sites.Find(s.Request)
 		isAccepted := answer.Status.IsGood() && (answer.Status == s.Status || now.Sub(w.began) >= w.Patience)
@@ -218,7 +218,7 @@ func (w *Watch) OfSites(sites Sites, found Check) *Watch {
 	own := &Watch{Rules: w.Rules, Baseline: only, Patience: w.Patience, Check: found,
 		NeverStart: w.NeverStart, MayRestart: w.MayRestart, RestartedBefore: w.RestartedBefore, IsTrial: func([]string) bool { return false }}
 	if slices.ContainsFunc(found.Lost, func(loss Loss) bool { return loss.IsError() && !sites.Named(loss.Name)[0].Unsteady }) {
-		own.sites.looksOwed = looksAfterError
+		own.sites.passesPending = passesAfterError
 	}
 	return own
 }

@@ -42,7 +42,7 @@ func (all Patterns) HasSite(s Site) bool {
 }
 
 // Answering returns the sites that answer below 500, and that the config doesn't ignore.
-func (l Look) Answering(ignore Patterns) (answering Sites) {
+func (l Observation) Answering(ignore Patterns) (answering Sites) {
 	for _, s := range l.sites {
 		if s.Status.IsGood() && !ignore.HasSite(s) {
 			answering = append(answering, l.withSteadiness(s))
@@ -52,7 +52,7 @@ func (l Look) Answering(ignore Patterns) (answering Sites) {
 	return answering
 }
 
-func (b *Baseline) takeSites(l Look, rules Rules) { b.Sites = l.Answering(rules.Ignore) }
+func (b *Baseline) takeSites(l Observation, rules Rules) { b.Sites = l.Answering(rules.Ignore) }
 
 // NoteUnsteady marks the sites that are known to fail from time to time.
 func (b *Baseline) NoteUnsteady(hasFailed func(site string) bool) {
@@ -75,7 +75,7 @@ func (b Baseline) BetweenTurns() Baseline {
 
 // AddNoted adds the sites that answered when the roll started, and that don't in the baseline's look. A page of maintenance may hide
 // a working site as well as a broken one.
-func (b *Baseline) AddNoted(noted Sites, l Look, hasDrain bool) {
+func (b *Baseline) AddNoted(noted Sites, l Observation, hasDrain bool) {
 	for i, s := range b.Sites {
 		switch before, isNoted := noted.Find(s.Request); {
 		case !isNoted && hasDrain:
@@ -102,7 +102,7 @@ func (b *Baseline) AddNoted(noted Sites, l Look, hasDrain bool) {
 }
 
 // compareSites returns the worst loss of each site.
-func (b Baseline) compareSites(l Look, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareSites(l Observation, ignore Patterns) (losses []Loss) {
 	for _, s := range b.Sites {
 		now, _ := l.sites.Find(s.Request)
 		loss := s.loss(now.Status)
@@ -177,7 +177,7 @@ func (s Service) listens() bool { return len(s.Ports)+len(s.Sockets) > 0 }
 
 // unseenSites returns the names of the sites whose loss no comparison would show: those that can't be asked, and those that fail
 // already. Many hosts refuse a request without a name on purpose, so that one counts only if no site answers on its port.
-func (l Look) unseenSites(ignore Patterns) (unasked, broken []string) {
+func (l Observation) unseenSites(ignore Patterns) (unasked, broken []string) {
 	answering := l.Answering(ignore)
 	for _, s := range l.sites {
 		switch {

@@ -12,7 +12,7 @@ import (
 const shopListens = "LISTEN 0 1 *:8000 *:* cgroup:/system.slice/shop.service\n"
 
 // withSite returns a look at a host whose nginx gives an answer for the service shop, which has some properties.
-func withSite(said, shop string) Look {
+func withSite(said, shop string) Observation {
 	const request = "a.example,a.example,127.0.0.1,80 "
 	said, repeats, _ := strings.Cut(said, ",")
 	ports := "LISTEN 0 1 *:80 *:* cgroup:/system.slice/nginx.service\n"

@@ -10,7 +10,7 @@ import (
 // scriptsSubject begins the subject of a look that asks which packages could have disabled a unit.
 const scriptsSubject = "+"
 
-func (l *Look) readScripts(lines []string) {
+func (l *Observation) readScripts(lines []string) {
 	l.scripts = map[string][]string{}
 	for _, line := range lines {
 		if words := strings.Fields(line); len(words) > 1 && words[0] == "scripts" {
@@ -20,7 +20,7 @@ func (l *Look) readScripts(lines []string) {
 }
 
 // SwitchedOff returns a reported loss for each service that a boot used to start, and that is now down and disabled.
-func (b Baseline) SwitchedOff(l Look) (losses []Loss) {
+func (b Baseline) SwitchedOff(l Observation) (losses []Loss) {
 	for _, s := range b.Services {
 		u := l.Unit(s.Name)
 		isOff := (u.IsStopped() || u.hasFailed()) && !u.isStarting() && !u.Boots && u.is("UnitFileState", "disabled", "indirect", "masked")
@@ -34,7 +34,7 @@ func (b Baseline) SwitchedOff(l Look) (losses []Loss) {
 }
 
 // successorOf returns a new instance of the same template that runs, or "".
-func (b Baseline) successorOf(name string, l Look) string {
+func (b Baseline) successorOf(name string, l Observation) string {
 	template, _, isInstance := strings.Cut(name, "@")
 	for _, u := range l.units {
 		if isInstance && strings.HasPrefix(u.Name, template+"@") && u.runs() && !b.Has(u.Name) {
@@ -46,7 +46,7 @@ func (b Baseline) successorOf(name string, l Look) string {
 
 // settleSwitchedOff settles the services that were switched off by no package of the turn. It returns the others about which the next
 // look has to ask first.
-func (w *Watch) settleSwitchedOff(l Look) (undecided []string) {
+func (w *Watch) settleSwitchedOff(l Observation) (undecided []string) {
 	asked := w.disabled
 	w.disabled = nil
 	for _, loss := range w.Baseline.Without(w.Settled).SwitchedOff(l) {

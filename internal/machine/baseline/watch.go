@@ -24,7 +24,7 @@ type Check struct {
 	BrokenSites  []string `json:"-"`
 	// Restartable is only for plans too. It has the services that would be restarted for a lost site.
 	Restartable []string `json:"-"`
-	// MayLoseRaces is only for plans too: see Look.MayLoseRaces.
+	// MayLoseRaces is only for plans too: see Observation.MayLoseRaces.
 	MayLoseRaces []string `json:"-"`
 
 	// The other fields are set by the step that compares. Lost has the losses that have failed the host.
@@ -135,7 +135,7 @@ func (w *Watch) Subjects() []string {
 }
 
 // See takes the next look.
-func (w *Watch) See(l Look, now time.Time) Next {
+func (w *Watch) See(l Observation, now time.Time) Next {
 	if w.began.IsZero() {
 		w.began, w.slowSince = now, now
 		w.deadline = now.Add(w.Patience)
@@ -200,7 +200,7 @@ func (w *Watch) observe(now time.Time) Next {
 	hadTrouble := w.sawCrash || len(w.Check.Retried) > 0
 
 	switch {
-	case w.sites.looksOwed > 0:
+	case w.sites.passesPending > 0:
 		return Next{Wait: time.Second}
 	case len(w.Check.Revivals) > 0, w.Baseline.NeedsProbation && len(w.Baseline.Sites) > 0:
 		needed, pause = max(needed, Probation), ProbationPause
@@ -218,7 +218,7 @@ func (w *Watch) observe(now time.Time) Next {
 
 // awaitsFirstTry reports whether Docker hasn't tried a lost container since the watch began. Its crashes so far say nothing about the
 // change, which may be the repair.
-func (w *Watch) awaitsFirstTry(l Look, now time.Time) bool {
+func (w *Watch) awaitsFirstTry(l Observation, now time.Time) bool {
 	return now.Sub(w.began) <= longestBackoff && slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool {
 		return IsContainer(loss.Name) && l.Unit(loss.Name).awaitsRestart() && len(w.invocations[loss.Name]) <= 1
 	})
@@ -228,7 +228,7 @@ func (w *Watch) awaitsFirstTry(l Look, now time.Time) bool {
 const loopingStarts = 3
 
 // follow notes what a look says about the starts of the services. It returns a loss for each that has restarted since the last look.
-func (w *Watch) follow(l Look) (restartedAgain []Loss) {
+func (w *Watch) follow(l Observation) (restartedAgain []Loss) {
 	w.files = nil
 	w.Check.Restarted = nil
 	for _, s := range w.Baseline.Services {
@@ -262,7 +262,7 @@ func (w *Watch) follow(l Look) (restartedAgain []Loss) {
 
 // startable returns the services that are down, and that alsbot may start. It starts only what a boot or the next client would,
 // because a person or a cluster manager may want any other service off. Containers are left to retry.
-func (w *Watch) startable(l Look) (names []string) {
+func (w *Watch) startable(l Observation) (names []string) {
 	for _, s := range w.Baseline.Without(w.Settled).watched(l, w.Ignore) {
 		u := l.Unit(s.Name)
 		isDown := u.IsStopped() || u.hasFailed()

@@ -56,7 +56,7 @@ func unitChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	choice, err := roll.ChooseForWork(r, c)
 	checks := roll.Checks(c)
 	for _, host := range choice.Nodes {
-		checks = append(checks, roll.LookProbe(host, roll.ForesightCommand(c, host, unitOf(r))))
+		checks = append(checks, roll.InspectProbe(host, roll.ForesightCommand(c, host, unitOf(r))))
 	}
 	return checks, err
 }
@@ -74,7 +74,7 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	var off, running, followers []string
 	byNode := rs.ByNode()
 	for _, host := range choice.Nodes {
-		look := roll.LookOf(byNode[host], host)
+		look := roll.ObservationOf(byNode[host], host)
 		u := look.Unit(unitOf(r))
 		running = prose.Unique(append(running, look.Running()...))
 		why, fix := whyNotRestart(c, host, look, u)
@@ -121,7 +121,7 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 
 // whyNotRestart says, as a predicate, why alsbot refuses to restart a unit; "" if it doesn't.
 // An unsafe service that is down may be started, if a boot would start it too.
-func whyNotRestart(c model.Cluster, host string, look baseline.Look, asked baseline.Unit) (why string, fix model.Advice) {
+func whyNotRestart(c model.Cluster, host string, look baseline.Observation, asked baseline.Unit) (why string, fix model.Advice) {
 	byHand := model.Advise("Do that by hand on %s.", host)
 	if asked.IsJob() {
 		return "would repeat a job", byHand
@@ -155,7 +155,7 @@ func shouldRun(r model.Request, c model.Cluster, host string, u baseline.Unit) b
 }
 
 // followersOf returns the other services that systemd restarts with a unit.
-func followersOf(look baseline.Look, u baseline.Unit) (names []string) {
+func followersOf(look baseline.Observation, u baseline.Unit) (names []string) {
 	for _, follower := range look.RestartsWith(u.Name)[1:] {
 		names = append(names, baseline.Short(follower.Name))
 	}

@@ -17,7 +17,7 @@ import (
 // setup to the administrator (see "Exporting the Data").
 
 var (
-	sshLook   = nodescript.Load("als/ssh_look.sh")
+	sshCheck  = nodescript.Load("als/ssh_look.sh")
 	sshKey    = nodescript.Load("als/ssh_key.sh")
 	sshAccept = nodescript.Load("als/ssh_accept.sh")
 	sshKnow   = nodescript.Load("als/ssh_know.sh")
@@ -61,7 +61,7 @@ var sshSetupTasks = procedure.Procedure{
 	Once:   true, Words: sshPlaceholders,
 	Facts: []model.Fact{{Key: "key", Name: "the core's key", Value: "{FINGERPRINT}"}, {Key: "nodes", Name: "nodes", Value: "{AWAY}"}},
 	Checks: []model.Task{{
-		Name: "every node has a host key", Key: "keys", On: "all", Run: sshLook.Command(), Level: model.Stop,
+		Name: "every node has a host key", Key: "keys", On: "all", Run: sshCheck.Command(), Level: model.Stop,
 		Expect: model.Expect{Match: "^(rsa|ecdsa|ed25519)=" + publicKey + "$", Else: "the host keys of {HERE} couldn't be read",
 			Fix: "Check that the node is reachable, then try again", Also: []model.Expect{
 				{Match: "^own=(" + publicKey + ")?$", Else: "the public key of {HERE} can't be read", Fix: "Look at ~/.ssh there"}}},
@@ -72,7 +72,7 @@ var sshSetupTasks = procedure.Procedure{
 		{Name: "tell the core the nodes' host keys", Key: "known-hosts", On: "{ASKING}", Run: sshKnow.Command("{HOSTS}")},
 	},
 	Verify: []model.Task{coreReachesAll, {
-		Name: "the core has a key, which the nodes don't accept yet", Key: "keys", On: "{KEYLESS}", Run: sshLook.Command(),
+		Name: "the core has a key, which the nodes don't accept yet", Key: "keys", On: "{KEYLESS}", Run: sshCheck.Command(),
 		Expect: model.Expect{Match: "^own=" + publicKey + "$", Else: "the core has no key", Then: "ssh setup"},
 	}},
 }

@@ -38,7 +38,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	if !roll.Compares(c) {
 		return g
 	}
-	look := roll.LookIn(answer)
+	look := roll.ObservationIn(answer)
 	ignore := roll.RulesOf(c).Ignore
 	g.disks = look.Disks
 	if !look.HasUnits() {

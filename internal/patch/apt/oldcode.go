@@ -44,8 +44,8 @@ type Stale struct {
 
 // OldCode is what a script has seen of a node's processes.
 type OldCode struct {
-	// Looked is false if the script didn't get that far.
-	Looked bool
+	// Inspected is false if the script didn't get that far.
+	Inspected bool
 	// Unknown says, as a clause, why Stale may be incomplete; "" if it is complete.
 	Unknown string
 	Stale   []Stale
@@ -90,7 +90,7 @@ func (o *OldCode) take(line string) {
 	count, _ := strconv.Atoi(name) // Only two kinds of line have a number.
 	switch {
 	case class == "looked":
-		o.Looked = true
+		o.Inspected = true
 	case class == "sessions":
 		o.Sessions += count
 	case class == "containers":

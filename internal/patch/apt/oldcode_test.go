@@ -36,7 +36,7 @@ func TestRealProcessesOnReplacedFilesAreOnlyReportedWithoutSystemd(t *testing.T)
 	for _, argv := range [][]string{apt.ReadCommand(apt.State, nil), apt.RestartCommand(apt.Limits{})} {
 		r := run(t, n, argv)
 		wantProblem(t, r, "")
-		if !maps.Equal(classesOf(r), want) || r.OldCode.Unknown != "" || !r.OldCode.Looked {
+		if !maps.Equal(classesOf(r), want) || r.OldCode.Unknown != "" || !r.OldCode.Inspected {
 			t.Errorf("%s: %+v", argv[3], r)
 		}
 	}

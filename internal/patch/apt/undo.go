@@ -51,7 +51,7 @@ type UndoStage string
 
 // Only the last stage changes anything.
 const (
-	Look    UndoStage = "look"  // reads the installed versions, and checks the kept debs
+	Inspect UndoStage = "look"  // reads the installed versions, and checks the kept debs
 	Try     UndoStage = "try"   // asks apt what it would do. It may remove any of the packages that are New
 	Sweep   UndoStage = "sweep" // is Try, and removes as many of those packages as it can
 	PutBack UndoStage = "undo"  // removes all packages that are New. It must not be ended
@@ -80,7 +80,7 @@ func UndoneBy(argv []string) (packages []Package) {
 // DebState says what has become of the old version of a package.
 type DebState string
 
-// Keeping reports the first three states, and Look the others.
+// Keeping reports the first three states, and Inspect the others.
 const (
 	DebKept         DebState = "kept"
 	DebNoRoom       DebState = "full"

@@ -68,7 +68,7 @@ func anUndoLeavesFilesMarksAndEditsAsTheyWere(t *testing.T, b *hostbed.Bed, n *h
 	planned, installed := update(t, n)
 	wantProblem(t, installed, "")
 
-	look := run(t, n, apt.UndoCommand(apt.Look, nil, planned))
+	look := run(t, n, apt.UndoCommand(apt.Inspect, nil, planned))
 	want := map[string]apt.DebState{"shop": apt.DebSound, "shop-lib++": apt.DebSound, "shop-tool": apt.DebOtherScripts}
 	if !maps.Equal(look.Undo.Debs, want) || look.Installed["shop"].Version != "1:2.0" {
 		t.Errorf("the look has found %v and %v", look.Undo.Debs, look.Installed)

@@ -29,7 +29,7 @@ func (n node) counted(c model.Cluster) model.OSNode {
 	out := model.OSNode{Node: n.listedName, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
 		ListsAge: max(n.ListsAge, 0), RebootFor: n.RebootReason, BootID: n.BootID, RebootBlockers: n.rebootBlockers()}
 	out.SupportEnd = n.Release.End()
-	if n.Described && n.OldCode.Looked {
+	if n.Described && n.OldCode.Inspected {
 		names := n.OldCode.Names()
 		out.OldCode = names[:min(len(names), model.MaxOSNames)]
 		out.OldCodeUnknown = n.OldCode.Unknown

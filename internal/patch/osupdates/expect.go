@@ -73,7 +73,7 @@ func expect(r model.Request, c model.Cluster, p model.Plan, w work, nodes []node
 			continue
 		}
 		after := forecasts[likeness(c, n.listedName, packages)]
-		e.isWhole = e.isWhole && (len(packages) == 0 || after.Looked && after.Unknown == "")
+		e.isWhole = e.isWhole && (len(packages) == 0 || after.Inspected && after.Unknown == "")
 		services := after.Names(apt.Restartable)
 		if finishes(r, c, n) {
 			services = append(services, n.restartable()...)

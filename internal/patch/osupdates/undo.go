@@ -19,7 +19,7 @@ import (
 const undoName = failedhost.UndoName
 
 var (
-	stepLook    = model.StepID{Key: "os-undo-look", Label: "check the kept packages"}
+	stepInspect = model.StepID{Key: "os-undo-look", Label: "check the kept packages"}
 	stepTry     = model.StepID{Key: "os-undo-try", Label: "ask apt what the undo would do"}
 	stepUndo    = model.StepID{Key: "os-undo", Label: "put the old packages back"}
 	stepRestore = model.StepID{Key: "os-undo-restart", Label: "restart"}
@@ -152,7 +152,7 @@ func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	}
 	checks := slices.Concat(roll.Checks(c), roll.ForesightProbes(c, choice.Nodes))
 	for _, host := range choice.Nodes {
-		checks = append(checks, probes(c, stepLook, []string{host}, apt.UndoCommand(apt.Look, nil, packagesOf(c.Undoable.Hosts[host])))...)
+		checks = append(checks, probes(c, stepInspect, []string{host}, apt.UndoCommand(apt.Inspect, nil, packagesOf(c.Undoable.Hosts[host])))...)
 	}
 	return checks, nil
 }
@@ -160,7 +160,7 @@ func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 // tryUndo asks apt on each host whether the chosen packages can go back without others.
 func tryUndo(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
 	choice, c, _ := chooseForUndo(r, withSpread(r, c, rs)) // The plan refuses a wrong choice.
-	for _, n := range readNodes(c, rs, stepLook, choice.Nodes) {
+	for _, n := range readNodes(c, rs, stepInspect, choice.Nodes) {
 		if back := chooseBack(r, c, n); back.trial() != "" {
 			steps = append(steps, probes(c, stepTry, []string{n.listedName}, apt.UndoCommand(back.trial(), nil, packagesOf(back.due, back.added)))...)
 		}
@@ -177,7 +177,7 @@ func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	if c.Undoable.Automatic && stopIfNotDue(&p, c, choice.Nodes) {
 		return p, nil
 	}
-	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, stepLook, choice.Nodes))
+	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, stepInspect, choice.Nodes))
 	if checkNodes(&p, r, c, nodes); slices.ContainsFunc(nodes, func(n node) bool { return len(n.Problems) > 0 }) {
 		return p, nil
 	}

@@ -28,7 +28,7 @@ func withUnreached(c model.Cluster) model.Cluster {
 func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluster {
 	u := &c.Undoable
 	u.Hosts, u.Victims = maps.Clone(u.Hosts), maps.Clone(u.Victims)
-	looks := resultsOf(rs, stepLook)
+	looks := resultsOf(rs, stepInspect)
 	unhealthy, services := roll.FailedHosts(c, rs), roll.ServicesIn(rs)
 	for host, planned := range u.Unreached {
 		look, wasAsked := looks[host]
@@ -60,7 +60,7 @@ func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluste
 // sitesDown returns the sites that the run has cost another host, and that fail on an unreached one now.
 func sitesDown(c model.Cluster, rs model.Results, host string) baseline.Sites {
 	return c.Undoable.Sites[host].Named(c.Undoable.Blame.Lost...).Where(func(s baseline.Site) bool {
-		now, _ := roll.LookOf(rs, host).Services().Sites.Find(s.Request)
+		now, _ := roll.ObservationOf(rs, host).Services().Sites.Find(s.Request)
 		return s.IsLostIn(now)
 	})
 }

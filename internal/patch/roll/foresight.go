@@ -23,7 +23,7 @@ func ForesightProbes(c model.Cluster, hosts []string) (probes []model.Step) {
 		return nil
 	}
 	for _, host := range hosts {
-		probes = append(probes, LookProbe(host, ForesightCommand(c, host)))
+		probes = append(probes, InspectProbe(host, ForesightCommand(c, host)))
 	}
 	return probes
 }
@@ -35,8 +35,8 @@ type Foresight map[string]baseline.Check
 func Foresee(c model.Cluster, rs model.Results) Foresight {
 	f := Foresight{}
 	for _, r := range rs {
-		if r.Key == probeLook.Key {
-			look := LookIn(r)
+		if r.Key == probeInspect.Key {
+			look := ObservationIn(r)
 			check := look.Foresee(RulesOf(c))
 			check.Restartable = look.Restartable(RulesOf(c), NeverRestarted(c, r.Node))
 			check.MayLoseRaces = look.MayLoseRaces(RulesOf(c), NeverRestarted(c, r.Node))
@@ -51,12 +51,12 @@ func Foresee(c model.Cluster, rs model.Results) Foresight {
 func ServicesIn(rs model.Results) map[string]baseline.Services {
 	seen := map[string]baseline.Services{}
 	for _, r := range rs {
-		if r.Key != probeLook.Key && r.Key != probeHeld.Key {
+		if r.Key != probeInspect.Key && r.Key != probeHeld.Key {
 			continue
 		}
-		if l := LookIn(r); l.HasUnits() {
+		if l := ObservationIn(r); l.HasUnits() {
 			services := l.Services().Excusing(func(baseline.Site) bool { return true })
-			services.HasSites = services.HasSites && r.Key == probeLook.Key // The other look has asked only a baseline's sites.
+			services.HasSites = services.HasSites && r.Key == probeInspect.Key // The other look has asked only a baseline's sites.
 			seen[r.Node] = services
 		}
 	}

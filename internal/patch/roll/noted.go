@@ -19,10 +19,10 @@ func noteServices(p *model.Plan, c model.Cluster, rs model.Results) {
 	}
 	group := map[string]int{}
 	for _, r := range rs {
-		if r.Key != probeLook.Key {
+		if r.Key != probeInspect.Key {
 			continue
 		}
-		look := LookIn(r)
+		look := ObservationIn(r)
 		noteSites(p.Roll, r.Node, look.Answering(c.Roll.Ignore))
 		services := look.Steady(RulesOf(c))
 		same := strings.Join(services, " ")
@@ -35,7 +35,7 @@ func noteServices(p *model.Plan, c model.Cluster, rs model.Results) {
 }
 
 // FailedWhileWaiting returns a loss for each noted service or site that has failed on a host which waits for its turn.
-func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, l baseline.Look) (lost []baseline.Loss) {
+func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, l baseline.Observation) (lost []baseline.Loss) {
 	if l.HasUnits() {
 		b := baseline.Of(l.FailedAmong(r.NotedOn(host))...)
 		b.Sites = r.SitesOn(host)
@@ -48,9 +48,9 @@ func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, l baseline.L
 // has been under way for a while. A service has moved if it runs on as many hosts as it did when the roll started, so a host that
 // has always run it is no replacement.
 func Moves(r *turn.Roll, lost []baseline.Loss, seen model.Results, underWay time.Duration) (moved []baseline.Loss) {
-	looks := map[string]baseline.Look{}
+	looks := map[string]baseline.Observation{}
 	for _, result := range seen {
-		looks[result.Node] = LookIn(result)
+		looks[result.Node] = ObservationIn(result)
 	}
 	for _, loss := range lost {
 		before, now := 0, 0

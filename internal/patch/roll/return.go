@@ -31,7 +31,7 @@ func HasRecovered(c model.Cluster, node string, rs model.Results) bool {
 		return false
 	}
 	look, _ := rs.Of(probeHeld, node)
-	return held == nil || len(held.Recheck(LookIn(look), RulesOf(c))) == 0
+	return held == nil || len(held.Recheck(ObservationIn(look), RulesOf(c))) == 0
 }
 
 // PlanReturn adds the end of a node's turn to a plan: the health check and the undrain steps. The other nodes don't matter.

@@ -17,7 +17,7 @@ import (
 var (
 	stepBaseline = model.StepID{Key: "roll-baseline", Label: "note the services, ports and mounts"}
 	stepCompare  = model.StepID{Key: "roll-compare", Label: "wait until the services, ports and mounts are back"}
-	probeLook    = model.StepID{Key: "roll-look", Label: "read the services"}
+	probeInspect = model.StepID{Key: "roll-look", Label: "read the services"}
 	probeHeld    = model.StepID{Key: "roll-held", Label: "read the services that a run has left"}
 )
 
@@ -65,30 +65,30 @@ func WatchOf(c model.Cluster, s model.Step, b baseline.Baseline) *baseline.Watch
 		NeverStart: NeverRestarted(c, s.Node), OnlyTries: !starts, MayRestart: starts}
 }
 
-// LookProbe returns the probe that runs a command of package baseline on a host.
-func LookProbe(host string, argv []string) model.Step {
-	return probeLook.Probe(host, argv).Tolerated()
+// InspectProbe returns the probe that runs a command of package baseline on a host.
+func InspectProbe(host string, argv []string) model.Step {
+	return probeInspect.Probe(host, argv).Tolerated()
 }
 
-// LookIn reads the result of a LookProbe.
-func LookIn(r model.Result) baseline.Look {
+// ObservationIn reads the result of a InspectProbe.
+func ObservationIn(r model.Result) baseline.Observation {
 	if f, failed := failure.Why(r, failure.ExpectationOf(model.Step{})); failed {
-		return baseline.Look{Unread: f.Reason}
+		return baseline.Observation{Unread: f.Reason}
 	}
 	if r.Cut {
-		return baseline.Look{Gaps: []baseline.Gap{baseline.TooMany}}
+		return baseline.Observation{Gaps: []baseline.Gap{baseline.TooMany}}
 	}
 	return baseline.Read(r.Output)
 }
 
-// LookOf returns what the LookProbe of a host has seen.
-func LookOf(rs model.Results, host string) baseline.Look {
-	r, _ := rs.Of(probeLook, host)
-	return LookIn(r)
+// ObservationOf returns what the InspectProbe of a host has seen.
+func ObservationOf(rs model.Results, host string) baseline.Observation {
+	r, _ := rs.Of(probeInspect, host)
+	return ObservationIn(r)
 }
 
 // TakeBaseline returns the result of a step of the phase Baseline. held is the baseline in the host's record, or nil.
-func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Look, held *baseline.Baseline) baseline.Check {
+func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Observation, held *baseline.Baseline) baseline.Check {
 	check := l.Foresee(RulesOf(c))
 	check.Inherited = held != nil
 	check.OldCode = l.OldCode()
@@ -145,7 +145,7 @@ func victimsAmong(c model.Cluster, rs model.Results, hosts []string) (victims []
 		if r.Trouble != "" { // A host that doesn't answer has a finding of its own.
 			continue
 		}
-		if lost, _ := held.Compare(LookIn(r), c.Roll.Ignore); len(lost) > 0 {
+		if lost, _ := held.Compare(ObservationIn(r), c.Roll.Ignore); len(lost) > 0 {
 			victims = append(victims, victim{host, lost})
 		}
 	}

@@ -116,7 +116,7 @@ func HasHealthCheck(c model.Cluster, host string) bool {
 }
 
 // UnreadServersFinding warns that rolls don't see the named sites of a host. The look is from GlanceCommand with AllSites.
-func UnreadServersFinding(c model.Cluster, host string, l baseline.Look) (f model.Finding, found bool) {
+func UnreadServersFinding(c model.Cluster, host string, l baseline.Observation) (f model.Finding, found bool) {
 	servers := l.UnreadServers(c.Roll.Ignore)
 	if len(servers) == 0 {
 		return f, false

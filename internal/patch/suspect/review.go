@@ -42,7 +42,7 @@ func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
 	}
 	if lost := item.Blame.Lost; len(lost) > 0 {
 		sites := c.History.Services[on].Sites.Named(lost...).Subjects()
-		probes = append(probes, idFor(probeLost, item).Probe(on, baseline.LookCommand(slices.Concat(lost, sites)...)).Tolerated())
+		probes = append(probes, idFor(probeLost, item).Probe(on, baseline.InspectCommand(slices.Concat(lost, sites)...)).Tolerated())
 	}
 	read := apt.ReadCommand(apt.State, c.OS.Exclude, machine.PackagesOf(item.Subjects)...)
 	return append(probes, idFor(probeVersions, item).Probe(on, apt.WithNeverRestart(read, roll.NeverRestarted(c, item.Victim))).Tolerated())
@@ -61,7 +61,7 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 	if result, wasRead := rs.Of(idFor(probeVersions, item), on); wasRead {
 		read := apt.Read(result)
 		look, _ := rs.Of(idFor(probeLost, item), on)
-		starts, allRun := roll.LookIn(look).Starts(item.Blame.Lost)
+		starts, allRun := roll.ObservationIn(look).Starts(item.Blame.Lost)
 		// A complete turn has left out only the restarts and the reboot that nobody has asked for.
 		runsOldCode := read.Reboot == model.RebootNeeded || len(read.OldCode.Names(apt.Restartable)) > 0
 		item = after(item, failedhost.Read{

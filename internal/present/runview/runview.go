@@ -72,8 +72,8 @@ func Of(r runs.Run) View {
 		v.Summary.Sentence += " " + r.Attention.Text
 		v.Next = r.Next
 	}
-	if r.LookedAgain != nil {
-		v.Later = about(r, r.LookedAgain.Text)
+	if r.Rechecked != nil {
+		v.Later = about(r, r.Rechecked.Text)
 	}
 	if back := r.Back; back != nil {
 		v.Since = prose.NameOrCount(back.Nodes, "host") + " came back into service at " + prose.Written(back.At) + "."
@@ -126,7 +126,7 @@ func about(r runs.Run, text string) Statement {
 // HasConcern reports whether a run's result needs somebody's attention. Updates that are on plan or muted don't.
 func HasConcern(r runs.Run) bool {
 	warns := r.Verdict != nil && r.Verdict.Concern && !r.Attention.OnPlan
-	return warns || r.LookedAgain != nil
+	return warns || r.Rechecked != nil
 }
 
 func labelOf(r runs.Run) (icon, label string) {
