@@ -110,7 +110,7 @@ func NewPlan() *model.Plan {
 			{Name: "restart roles", Node: "10.0.0.11", Argv: []string{"kato", "restart", "router"}},
 		},
 		Verify:   []model.Step{{Name: "list patches", Node: "core"}},
-		Wants:    []state.Want{{Subject: state.Subject{Kind: "role", Name: "router", Node: "10.0.0.11"}, Value: "running"}},
+		Desired:  []state.Desired{{Subject: state.Subject{Kind: "role", Name: "router", Node: "10.0.0.11"}, Value: "running"}},
 		Facts:    []model.Fact{{Name: "patches", Value: "it's-one"}, {Name: "roles that restart", Value: "router"}},
 		Notes:    []string{"took 4m last time"},
 		Findings: []model.Finding{{Level: model.Warn, Text: "the last verified backup is 40 hours old", Fix: model.Advise("export cluster @prod")}},

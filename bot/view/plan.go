@@ -49,9 +49,9 @@ func addWarnings(c *card, p model.Plan) (room int) {
 // addPlan adds the facts, steps, expected results and notes of a plan, in at most room code points.
 func addPlan(c *card, p model.Plan, room int) {
 	steps := stepTexts(c, p, room)
-	var wants, notes []string
+	var desired, notes []string
 	for _, w := range p.Afterwards() {
-		wants = append(wants, c.oneLine(" - "+w))
+		desired = append(desired, c.oneLine(" - "+w))
 	}
 	for _, n := range p.Notes {
 		// The note on how long the last run took belongs to the plan's impact, and isn't repeated here.
@@ -60,7 +60,7 @@ func addPlan(c *card, p model.Plan, room int) {
 		}
 	}
 	rows := factRows(c, p.Bound())
-	needs := []int{phrase.TotalLength(rows), phrase.TotalLength(steps), phrase.TotalLength(wants), phrase.TotalLength(notes)}
+	needs := []int{phrase.TotalLength(rows), phrase.TotalLength(steps), phrase.TotalLength(desired), phrase.TotalLength(notes)}
 	room -= roomForOmission
 	if needs[0]+needs[1]+needs[2]+needs[3] > room {
 		needs[3] = min(needs[3], maxNotes) // The approval doesn't cover the notes, so they give way first.
@@ -68,8 +68,8 @@ func addPlan(c *card, p model.Plan, room int) {
 	share := phrase.DivideRoom(needs, room)
 	text := c.fitLines(rows, share[0], "more fact", "more facts")
 	text = append(text, c.fitLines(steps, share[1], "more command", "more commands")...)
-	if len(wants) > 0 {
-		text = append(append(text, "Afterwards:"), c.fitLines(wants, share[2], "more", "more")...)
+	if len(desired) > 0 {
+		text = append(append(text, "Afterwards:"), c.fitLines(desired, share[2], "more", "more")...)
 	}
 	text = append(text, c.fitLines(notes, share[3], "more note", "more notes")...)
 	c.monospaced(strings.Join(text, "\n"), room, phrase.Cut)

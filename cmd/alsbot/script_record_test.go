@@ -22,7 +22,7 @@ func cmdEnded(ts *testscript.TestScript, _ bool, args []string) {
 	var about []string
 	if r.Verdict != nil {
 		for _, m := range r.Verdict.Found.Misses {
-			about = append(about, m.Want.Subject.ID())
+			about = append(about, m.Desired.Subject.ID())
 		}
 		for _, c := range r.Verdict.Found.Besides {
 			about = append(about, c.Subject.ID())

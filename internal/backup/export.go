@@ -185,8 +185,8 @@ func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if r.Has("maintenance") && !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
 	}
-	want := exportWant(dest.node, dest.target)
-	judge.SetWants(&p, c, rs, "", append([]state.Want{want}, judge.ModeWants(p)...)...)
+	want := desiredExport(dest.node, dest.target)
+	judge.SetDesiredState(&p, c, rs, "", append([]state.Desired{want}, judge.DesiredModes(p)...)...)
 	p.Before[want.Subject] = fileFact(seen)
 	if other := archives.OtherMount(c, dest.node, dest.dir, dest.mount); other != "" {
 		p.Notes = append(p.Notes, other)

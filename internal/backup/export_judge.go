@@ -35,9 +35,9 @@ const (
 	factTaken   = "FILE"
 )
 
-// exportWant wants the file at a path on a node to be a verified archive.
-func exportWant(node, file string) state.Want {
-	return state.Want{Subject: state.Subject{Kind: judge.SubjectFile, Name: file, Node: node}, Value: backups.Verified}
+// desiredExport wants the file at a path on a node to be a verified archive.
+func desiredExport(node, file string) state.Desired {
+	return state.Desired{Subject: state.Subject{Kind: judge.SubjectFile, Name: file, Node: node}, Value: backups.Verified}
 }
 
 // newArchive returns the archive that an export has made, as far as its steps have come, and what is wrong with it.
@@ -51,9 +51,9 @@ func newArchive(r model.Request, c model.Cluster, rs model.Results) (a backups.A
 		a.Mount = &mount
 	}
 	c.History = comparableHistory(r, c)
-	now, wants := archiveState(c, a, seen, rs)
+	now, desired := archiveState(c, a, seen, rs)
 	// The archive has no earlier state. A failed step is one of its facts, so Judge is not told of it separately.
-	found = state.Judge(nil, now, wants, false)
+	found = state.Judge(nil, now, desired, false)
 	switch found.Outcome() {
 	case state.Succeeded:
 		a.Verdict = backups.Verified
@@ -62,7 +62,7 @@ func newArchive(r model.Request, c model.Cluster, rs model.Results) (a backups.A
 	case state.Failed:
 		a.Verdict = backups.Failed
 	}
-	a.OnlySmall = len(found.Misses) == 1 && found.Misses[0].Want.Subject.Kind == factSize
+	a.OnlySmall = len(found.Misses) == 1 && found.Misses[0].Desired.Subject.Kind == factSize
 	if a.Verdict == backups.Verified || a.OnlySmall {
 		a.Lacks = lackingParts(c, a)
 		noteExport(&a, r, c, rs)
@@ -80,7 +80,7 @@ func exportAdvice(a backups.Archive, rs model.Results) model.Advice {
 }
 
 // archiveState returns what is known of an archive, and what is wanted of one that counts as a backup.
-func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs model.Results) (now state.State, wants []state.Want) {
+func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs model.Results) (now state.State, desired []state.Desired) {
 	export, _ := rs.Of(model.StepExport, "")
 	keep, _ := rs.Of(stepKeep, "")
 	now = state.State{
@@ -90,7 +90,7 @@ func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs
 	if a.Files == "unknown" {
 		now[state.Subject{Kind: factFiles}] = state.Fact{Unread: "it unpacks to more than 200 times its size, so the node stopped reading it"}
 	}
-	wants = []state.Want{
+	desired = []state.Desired{
 		{Subject: state.Subject{Kind: factFiles}, Relation: state.AtLeast, Value: "1", Doubt: true},
 		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", archives.MinSize(c)), Doubt: true},
 	}
@@ -114,9 +114,9 @@ func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs
 		{factTaken, taken, true},
 	} {
 		now[state.Subject{Kind: wrong.kind}] = state.Fact{Value: prose.TextOrNone(wrong.value)}
-		wants = append(wants, judge.WantNone(wrong.kind, wrong.doubt))
+		desired = append(desired, judge.DesiredNone(wrong.kind, wrong.doubt))
 	}
-	return now, wants
+	return now, desired
 }
 
 // exportFailure says why the export produced no usable archive, or returns the zero Finding. If kato names the part that failed,
@@ -189,7 +189,7 @@ func exportFigures(r model.Request, c model.Cluster, rs model.Results) []int64 {
 
 // judgeExport adds the notes about a verified archive to the verdict on an export.
 func judgeExport(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	v := judge.ByWants(exportWording)(r, c, p, rs)
+	v := judge.ByDesiredState(exportWording)(r, c, p, rs)
 	if len(v.Archives) == 0 || v.Archives[0].Verdict != backups.Verified {
 		return v
 	}
@@ -215,7 +215,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	named := model.KeyValues(keep.Output)
 	again := fileFact(model.KeyValues(probe.Output))
 	why := found.Missing()
-	file := p.Wants[0].Subject
+	file := p.Desired[0].Subject
 	_, began := rs.Of(model.StepPrepare, "")
 	// Once the export has begun, this wording describes a failed step itself.
 	end := judge.Wording{DescribesFailedStep: began, Again: exportAdvice(a, rs)}

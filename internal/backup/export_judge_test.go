@@ -17,7 +17,7 @@ func exportOn(node string) model.Plan {
 	return model.Plan{
 		Operation: "export cluster",
 		Steps:     []model.Step{{Key: "export", Node: node}, {Key: "settle", Node: node}, {Key: "keep", Node: node}},
-		Wants:     []state.Want{{Subject: state.Subject{Kind: judge.SubjectFile, Node: node}, Value: backups.Verified}},
+		Desired:   []state.Desired{{Subject: state.Subject{Kind: judge.SubjectFile, Node: node}, Value: backups.Verified}},
 	}
 }
 

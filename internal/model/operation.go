@@ -130,7 +130,7 @@ type Flag struct {
 //
 //	one kato command that reads   Plan: probe.PlanKatoRead, Judge: probe.JudgeAnswer
 //	one read on every node        Plan: probe.PlanOnEveryNode, Judge: probe.JudgeEveryNode
-//	a change to a wanted state    Judge: judge.ByWants, with a Plan that calls judge.SetWants
+//	a change to a wanted state    Judge: judge.ByDesiredState, with a Plan that calls judge.SetDesiredState
 //	a list of commands            Checks: procedure.Checks, Plan: procedure.Plan, Judge: procedure.Judge
 type Operation struct {
 	Name string // the words to type, e.g. "patch install"

@@ -58,9 +58,9 @@ type Plan struct {
 	Next Advice `json:"next,omitzero"`
 	// Patience is how long Verify is repeated while Judge returns Waiting.
 	Patience time.Duration `json:"patience,omitempty"`
-	// Before is what the checks have found, and Wants is what has to be true after the run.
-	Before state.State  `json:"before,omitempty"`
-	Wants  []state.Want `json:"wants,omitempty"`
+	// Before is what the checks have found, and Desired is what has to be true after the run.
+	Before  state.State     `json:"before,omitempty"`
+	Desired []state.Desired `json:"wants,omitempty"`
 	// Roles are those that the plan starts, restarts or stops, or leaves with the old code.
 	Roles RolePairs `json:"roles,omitempty"`
 	// Targets are where the steps run and as whom, by node.
@@ -219,10 +219,10 @@ func (p Plan) DigestAs(format int) string {
 	slices.SortFunc(findings, func(a, b finding) int {
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Subjects, b.Subjects), cmp.Compare(a.Level, b.Level))
 	})
-	var wants []string
+	var desired []string
 	// The digests of earlier formats don't cover the wants.
 	if format >= 2 {
-		wants = p.Afterwards()
+		desired = p.Afterwards()
 	}
 	return DigestOf(struct {
 		Format    int
@@ -237,7 +237,7 @@ func (p Plan) DigestAs(format int) string {
 		Wants     []string   `json:",omitempty"`
 		Health    []digested `json:",omitempty"`
 	}{format, p.Operation, p.Effect, digestible(AsDigested(format, p.Steps)), facts, findings, p.Targets, p.Backup, p.Nothing != "",
-		wants, digestible(p.Health)})
+		desired, digestible(p.Health)})
 }
 
 // digested is what the digest covers of a step. The last two fields are left out where they aren't set, as in earlier releases.
@@ -263,7 +263,7 @@ func digestible(steps []Step) []digested {
 }
 
 // Afterwards says what has to be true after the run, a line each.
-func (p Plan) Afterwards() []string { return state.Listed(p.Wants) }
+func (p Plan) Afterwards() []string { return state.Listed(p.Desired) }
 
 // Items returns the parts of a fact that lists several things, else its value
 // alone. Roles are listed with all their nodes: "dea on 10.0.0.12, 10.0.0.13".
@@ -295,7 +295,7 @@ const SubjectPatch = "patch"
 
 // PatchNames returns the patches that the plan is about.
 func (p Plan) PatchNames() (names []string) {
-	for _, w := range p.Wants {
+	for _, w := range p.Desired {
 		if w.Subject.Kind == SubjectPatch {
 			names = append(names, w.Subject.Name)
 		}

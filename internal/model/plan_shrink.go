@@ -49,7 +49,7 @@ func withoutHosts(p Plan, hosts []string) Plan {
 	p.Facts = slices.DeleteFunc(slices.Clone(p.Facts), func(f Fact) bool { return slices.Contains(changing, f.Key) })
 	p.Findings = slices.DeleteFunc(slices.Clone(p.Findings), func(f Finding) bool { return slices.Contains(changing, f.Key) })
 	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s Step) bool { return slices.Contains(hosts, cmp.Or(s.Turn.Node, s.Node)) })
-	p.Wants = slices.DeleteFunc(slices.Clone(p.Wants), func(w state.Want) bool { return slices.Contains(hosts, w.Subject.Node) })
+	p.Desired = slices.DeleteFunc(slices.Clone(p.Desired), func(w state.Desired) bool { return slices.Contains(hosts, w.Subject.Node) })
 	for i, s := range slices.Backward(p.Steps) {
 		if s.Turn.Phase == turn.Pause { // The turn that is now the last has no pause.
 			p.Steps = slices.Delete(p.Steps, i, i+1)

@@ -48,7 +48,7 @@ func (p Plan) Shown(said, command func(string) string) string {
 		check := s.Name + ", on " + NodeName(s.Node)
 		fmt.Fprintf(&b, " - %s\n%s", check, command(s.whole()+scripts.show(s, "“"+check+"”")))
 	}
-	if len(p.Wants) > 0 {
+	if len(p.Desired) > 0 {
 		head("Afterwards")
 	}
 	for _, w := range p.Afterwards() {

@@ -160,8 +160,8 @@ func TestDigestCoversKeysNotLabels(t *testing.T) {
 		change(false, "a verification's label", func(p *model.Plan) { p.Verify[0].Name = "reworded" })
 		change(false, "a note", func(p *model.Plan) { p.Notes = nil })
 		change(true, "a step's key", func(p *model.Plan) { p.Steps[0].Key = "other" })
-		if len(fresh.Wants) > 0 {
-			change(true, "what is wanted", func(p *model.Plan) { p.Wants[0].Value = "other" })
+		if len(fresh.Desired) > 0 {
+			change(true, "what is wanted", func(p *model.Plan) { p.Desired[0].Value = "other" })
 		}
 		change(true, "a step's node", func(p *model.Plan) { p.Steps[0].Node = "10.9.9.9" })
 		change(true, "a step's argv", func(p *model.Plan) { p.Steps[0].Argv[0] = "rm" })

@@ -50,7 +50,7 @@ func TestWhatStaysUnseenIsUnconfirmed(t *testing.T) {
 	op, _ := ops.Operations.Find("upgrade node")
 	req := model.Request{Operation: op.Name}
 	plan := model.Plan{Operation: op.Name, Steps: []model.Step{{Key: "upgrade", Node: model.Core, Argv: []string{"kato"}}},
-		Wants: []state.Want{{Subject: state.Subject{Kind: "version", Node: "10.0.0.12"}, Relation: state.Above, Value: "3.4.1"}}}
+		Desired: []state.Desired{{Subject: state.Subject{Kind: "version", Node: "10.0.0.12"}, Relation: state.Above, Value: "3.4.1"}}}
 	for status, want := range map[int]runs.State{0: runs.Unconfirmed, 1: runs.Failed} {
 		r := runs.Run{Effect: model.Restart, Plan: &plan}
 		conclude(&r, op.Judge(req, model.Cluster{}, plan, model.Results{{Key: "upgrade", Node: model.Core, Exit: status}, {Key: "version-after:10.0.0.12", Node: model.Core, Trouble: "connection refused"}}))

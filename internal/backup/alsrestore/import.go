@@ -101,7 +101,7 @@ func importOp(name, summary, restores, wayBack string, flags []model.Flag) model
 		})...),
 		Checks: importChecks,
 		Plan:   planImport,
-		Judge:  judge.ByWants(importWording),
+		Judge:  judge.ByDesiredState(importWording),
 
 		ChooseLatest: chooseImport, LeavesPartialChange: isImportStep,
 		ComputeFigures: backup.FiguresBeforeRestore, AlignPlan: backup.AlignBeforeRestore,
@@ -237,7 +237,7 @@ func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 		"The import doesn't include external databases or DEAs. "+
 			"Applications that got database settings when they were built must be built again (restaged).")
 	probe.NoteHistory(&p, rs, judge.SubjectImport)
-	judge.SetWants(&p, c, rs, "", importWants(pairs)...)
+	judge.SetDesiredState(&p, c, rs, "", desiredAfterImport(pairs)...)
 	return p, nil
 }
 

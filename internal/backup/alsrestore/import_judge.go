@@ -20,16 +20,16 @@ import (
 
 const factRecorded = "runs that made the archive"
 
-// importWants returns the goal of an import: kato has finished it, no part or application has failed, and the roles run.
+// desiredAfterImport returns the goal of an import: kato has finished it, no part or application has failed, and the roles run.
 // Gaps in kato's report only leave the run unconfirmed.
-func importWants(pairs []model.RoleOnNode) []state.Want {
-	wants := []state.Want{
+func desiredAfterImport(pairs []model.RoleOnNode) []state.Desired {
+	desired := []state.Desired{
 		{Subject: state.Subject{Kind: judge.SubjectImport}, Value: probe.CommandDone},
-		judge.WantNone(judge.SubjectParts, false),
-		judge.WantNone(judge.SubjectApps, false),
-		judge.WantNone(judge.SubjectNothing, true),
+		judge.DesiredNone(judge.SubjectParts, false),
+		judge.DesiredNone(judge.SubjectApps, false),
+		judge.DesiredNone(judge.SubjectNothing, true),
 	}
-	return append(wants, judge.RoleWants(pairs, "running")...)
+	return append(desired, judge.DesiredRoles(pairs, "running")...)
 }
 
 // importWording reads kato's report, and words the result of an import.
@@ -91,8 +91,8 @@ func addSkippedServices(end *judge.Wording, c model.Cluster, skipped []string, i
 		return
 	}
 
-	want := judge.WantNone(judge.SubjectRestored, false)
-	end.Wants = append(end.Wants, want)
+	want := judge.DesiredNone(judge.SubjectRestored, false)
+	end.Desired = append(end.Desired, want)
 	end.Facts[want.Subject] = state.Fact{Value: "the data of " + prose.List(skipped) + " wasn't imported, because the role is missing"}
 
 	addRole := model.Advise("Add the role with %s, and import again. If nobody needs that data, type %s.",
@@ -154,7 +154,7 @@ func addSourceOutcome(end *judge.Wording, c model.Cluster, p model.Plan, rs mode
 		end.Touched = ""
 		end.Again = model.Advise("When that is fixed, request it again.")
 		// The first want is the import itself. Since that never began, the misses of the others say nothing.
-		for _, w := range p.Wants[1:] {
+		for _, w := range p.Desired[1:] {
 			end.Moot = append(end.Moot, w.Subject)
 		}
 	}

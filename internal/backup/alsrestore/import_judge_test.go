@@ -19,7 +19,7 @@ func TestHistoryThatRepeatsItself(t *testing.T) {
 	req := model.Request{Operation: op.Name, Args: []string{"/mnt/nas/b.tgz"}}
 	c := model.Cluster{Name: "prod", Kato: "kato", Nodes: []kato.Node{{IP: model.Core}}}
 	plan := model.Plan{Steps: []model.Step{{Key: "import", Node: model.Core, Argv: []string{"kato", "data", "import", "/mnt/nas/b.tgz"}}}, Before: state.State{{Kind: "kato's history"}: {Value: "0: "}},
-		Wants: []state.Want{{Subject: state.Subject{Kind: "data import"}, Value: "done"}}}
+		Desired: []state.Desired{{Subject: state.Subject{Kind: "data import"}, Value: "done"}}}
 	history := "[" + strings.TrimSuffix(strings.Repeat(`{"command":"kato data import","status":"begun"},`, entries), ",") + "]\n"
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -36,9 +36,9 @@ func TestARestoreThatWasPlannedWithoutAnExport(t *testing.T) {
 	req := model.Request{Operation: op.Name, Args: []string{"/mnt/nas/b.tgz"}}
 	c := model.Cluster{Name: "prod", Run: "r1", Kato: "kato", Nodes: []kato.Node{{IP: model.Core}}}
 	plan := model.Plan{
-		Steps:  []model.Step{{Key: "import", Node: model.Core, Argv: []string{"kato", "data", "import", "/mnt/nas/b.tgz"}}},
-		Before: state.State{{Kind: "kato's history"}: {Value: "0: "}},
-		Wants:  []state.Want{{Subject: state.Subject{Kind: "data import"}, Value: "done"}},
+		Steps:   []model.Step{{Key: "import", Node: model.Core, Argv: []string{"kato", "data", "import", "/mnt/nas/b.tgz"}}},
+		Before:  state.State{{Kind: "kato's history"}: {Value: "0: "}},
+		Desired: []state.Desired{{Subject: state.Subject{Kind: "data import"}, Value: "done"}},
 	}
 
 	v := op.Judge(req, c, plan, model.Results{

@@ -86,7 +86,7 @@ func judgeRehearsal(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
-	v := judge.ByWants(rehearsalWording)(r, c, p, rs)
+	v := judge.ByDesiredState(rehearsalWording)(r, c, p, rs)
 	if a, _ := archives.Usable(c, r.Arg(0)); v.Outcome == model.Succeeded {
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Restored: c.Asked})
 	}
@@ -99,13 +99,13 @@ func rehearsalWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 	a, _ := archives.Usable(c, r.Arg(0))
 	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.FormatTime(a.Taken()))
 	// The import itself has missed a want, or never began.
-	if len(judge.WithFacts(now, end.Facts).Misses(p.Wants)) > 0 || end.Halted != "" {
+	if len(judge.WithFacts(now, end.Facts).Misses(p.Desired)) > 0 || end.Halted != "" {
 		end.Remarks = append(end.Remarks, "Not restored: "+what)
 		return end
 	}
 	gap := ""
 	// A gap leaves the rehearsal unconfirmed. Only data that kato is known to have skipped makes it fail.
-	want := judge.WantNone(judge.SubjectRestored, true)
+	want := judge.DesiredNone(judge.SubjectRestored, true)
 	switch without := strings.Fields(p.Noted(judge.SubjectWithout)); {
 	case len(without) > 0:
 		gap = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, prose.List(without))
@@ -120,7 +120,7 @@ func rehearsalWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		end.Again = model.ReadOutput
 	}
 	end.Facts[want.Subject] = state.Fact{Value: prose.TextOrNone(gap)}
-	end.Wants = append(end.Wants, want)
+	end.Desired = append(end.Desired, want)
 	end.Done = "Restored: " + what + ". " + end.Done
 	end.Touched = "Imported: " + what
 	end.Next = model.Advice{}

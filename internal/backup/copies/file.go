@@ -20,7 +20,7 @@ type file struct {
 	*os.File
 	guard          *guard // Every call on the open file goes through guard.
 	dir            *os.Root
-	want           model.Save
+	expectedSize   model.Save
 	whole          bool       // whole is true if the complete copy already existed.
 	off            int64      // off counts the bytes in the file.
 	nextSpaceCheck int64      // At this offset, the free space is checked again.
@@ -31,7 +31,7 @@ type file struct {
 
 // Begin holds the file, so that no other run writes it.
 func (d directory) Begin(ctx context.Context, s model.Save) (Draft, error) {
-	f := &file{want: s}
+	f := &file{expectedSize: s}
 	f.guard = &guard{ctx: ctx, disk: d, release: f.close}
 	return ask(ctx, d, func() (_ Draft, err error) {
 		if err := d.checkMount(); err != nil {
@@ -53,12 +53,12 @@ func (f *file) Drop() error                 { return f.guard.do(f.drop) }
 
 // open opens and locks the partial file. If an unencrypted copy of the wanted size already exists, it opens that copy instead.
 func (f *file) open() (err error) {
-	name := PartName(f.want.Name)
-	if len(f.want.Recipients) == 0 && !f.want.Replaces { // An encrypted copy can't be compared, and is replaced.
-		if info, err := f.dir.Lstat(f.want.Name); err == nil {
-			name = f.want.Name
+	name := PartName(f.expectedSize.Name)
+	if len(f.expectedSize.Recipients) == 0 && !f.expectedSize.Replaces { // An encrypted copy can't be compared, and is replaced.
+		if info, err := f.dir.Lstat(f.expectedSize.Name); err == nil {
+			name = f.expectedSize.Name
 			f.whole = true
-			if info.Size() != f.want.Size {
+			if info.Size() != f.expectedSize.Size {
 				return f.other(name)
 			}
 		}
@@ -67,12 +67,12 @@ func (f *file) open() (err error) {
 		return f.other(name)
 	}
 	if f.File, err = f.dir.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-		return fmt.Errorf("on the alsbot host: %w", withRemedy(err, f.want.Dir))
+		return fmt.Errorf("on the alsbot host: %w", withRemedy(err, f.expectedSize.Dir))
 	}
 	if !f.whole {
 		err = hold(f.dir, f.File, name)
 	}
-	if err == nil && len(f.want.Recipients) > 0 {
+	if err == nil && len(f.expectedSize.Recipients) > 0 {
 		err = f.Truncate(0)
 	}
 	if err != nil {
@@ -83,15 +83,15 @@ func (f *file) open() (err error) {
 
 // other returns the error for an unrelated file that has the copy's name.
 func (f *file) other(name string) error {
-	return fmt.Errorf("%s on the alsbot host is a different file: move it away", filepath.Join(f.want.Dir, name))
+	return fmt.Errorf("%s on the alsbot host is a different file: move it away", filepath.Join(f.expectedSize.Dir, name))
 }
 
 // resume copies the file's present content to sum, and returns its length. Writing continues at that offset.
 func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
 	err = f.guard.do(func() error {
 		info, err := f.Stat()
-		if err == nil && info.Size() > f.want.Size {
-			err = f.Truncate(f.want.Size)
+		if err == nil && info.Size() > f.expectedSize.Size {
+			err = f.Truncate(f.expectedSize.Size)
 		}
 		return err
 	})
@@ -99,7 +99,7 @@ func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
 		f.off, err = io.CopyBuffer(sum, Unhurried(ctx, reader{f.guard, f.File}), make([]byte, 1<<20))
 	}
 	if err != nil {
-		return 0, fmt.Errorf("reading what is in %s on the alsbot host: %w", f.want.Dir, err)
+		return 0, fmt.Errorf("reading what is in %s on the alsbot host: %w", f.expectedSize.Dir, err)
 	}
 	return f.off, nil
 }
@@ -107,7 +107,7 @@ func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
 // restart empties the partial file. It refuses to empty a complete copy that already existed.
 func (f *file) restart() error {
 	if f.whole {
-		return f.other(f.want.Name)
+		return f.other(f.expectedSize.Name)
 	}
 	f.off = 0
 	f.nextSpaceCheck = 0
@@ -161,10 +161,10 @@ func (f *file) trouble(err error) error {
 
 // room returns an error if the rest would make the disk too full.
 func (f *file) room() error {
-	free := freeIn(f.want.Dir)
-	if still := f.want.Size - f.off; free >= 0 && free-backup.SpareRoom < still {
+	free := freeIn(f.expectedSize.Dir)
+	if still := f.expectedSize.Size - f.off; free >= 0 && free-backup.SpareRoom < still {
 		return fmt.Errorf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free. alsbot removed the partial copy",
-			humanize.IBytes(uint64(free)), f.want.Dir, humanize.IBytes(uint64(still)), humanize.IBytes(backup.SpareRoom))
+			humanize.IBytes(uint64(free)), f.expectedSize.Dir, humanize.IBytes(uint64(still)), humanize.IBytes(backup.SpareRoom))
 	}
 	return nil
 }
@@ -187,9 +187,9 @@ func (f *file) keep() error {
 	if err := f.trouble(errors.Join(f.awaitSync(), f.Sync())); err != nil {
 		return err
 	}
-	err := hold(f.dir, f.File, PartName(f.want.Name))
+	err := hold(f.dir, f.File, PartName(f.expectedSize.Name))
 	if err == nil {
-		err = f.dir.Rename(PartName(f.want.Name), f.want.Name)
+		err = f.dir.Rename(PartName(f.expectedSize.Name), f.expectedSize.Name)
 	}
 	if err == nil {
 		err = syncDir(f.dir)
@@ -206,8 +206,8 @@ func (f *file) drop() error {
 		return nil
 	}
 	var err error
-	if !f.whole && hold(f.dir, f.File, PartName(f.want.Name)) == nil {
-		err = f.dir.Remove(PartName(f.want.Name))
+	if !f.whole && hold(f.dir, f.File, PartName(f.expectedSize.Name)) == nil {
+		err = f.dir.Remove(PartName(f.expectedSize.Name))
 	}
 	return errors.Join(err, f.close())
 }

@@ -19,11 +19,11 @@ import (
 
 // Writer stores an archive whose bytes arrive in order. It encrypts the archive if the copy has recipients.
 type Writer struct {
-	want  model.Save
-	draft Draft
-	seal  io.WriteCloser // seal is nil if the copy isn't encrypted.
-	sum   hash.Hash      // sum and size describe the encrypted bytes.
-	size  int64
+	expected model.Save
+	draft    Draft
+	seal     io.WriteCloser // seal is nil if the copy isn't encrypted.
+	sum      hash.Hash      // sum and size describe the encrypted bytes.
+	size     int64
 }
 
 // Create begins a copy. Close must follow.
@@ -38,7 +38,7 @@ func Create(ctx context.Context, cfg *config.Config, s model.Save) (*Writer, err
 			return nil, fmt.Errorf("reading the recipients of an encrypted copy: %w", err)
 		}
 	}
-	w := &Writer{want: s, sum: sha256.New()}
+	w := &Writer{expected: s, sum: sha256.New()}
 	w.draft, err = place.Begin(ctx, s)
 	if err != nil || to == nil {
 		return w, err
@@ -86,7 +86,7 @@ func (w *Writer) Restart() error {
 // wanted values, so the caller must have checked that the written bytes match them.
 func (w *Writer) Keep() (size int64, sum string, err error) {
 	if w.seal == nil {
-		return w.want.Size, w.want.SHA256, w.draft.Keep()
+		return w.expected.Size, w.expected.SHA256, w.draft.Keep()
 	}
 	if err := w.seal.Close(); err != nil {
 		return 0, "", errors.Join(err, w.draft.Drop())

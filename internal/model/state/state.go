@@ -75,10 +75,10 @@ func (c Change) String() string { return c.Subject.String() + " is " + c.After +
 
 // Changes returns the subjects whose values differ in a later reading, except those that a want names. A subject that either
 // reading couldn't read doesn't count as changed.
-func (s State) Changes(later State, wants []Want) (out []Change) {
+func (s State) Changes(later State, desired []Desired) (out []Change) {
 	for subject, before := range s {
 		after := later[subject]
-		wanted := slices.ContainsFunc(wants, func(w Want) bool { return w.Subject == subject })
+		wanted := slices.ContainsFunc(desired, func(w Desired) bool { return w.Subject == subject })
 		if !wanted && before.Value != "" && after.Value != "" && before.Value != after.Value {
 			out = append(out, Change{subject, before.Value, after.Value})
 		}

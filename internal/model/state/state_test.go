@@ -8,35 +8,35 @@ import (
 
 func TestJudge(t *testing.T) {
 	version, mode, dea := Subject{Kind: "version", Node: "10.0.0.12"}, Subject{Kind: "maintenance mode"}, Subject{"role", "dea", "10.0.0.12"}
-	above := Want{Subject: version, Relation: Above, Value: "3.4.1"}
-	running := Want{Subject: dea, Value: "running"}
+	above := Desired{Subject: version, Relation: Above, Value: "3.4.1"}
+	running := Desired{Subject: dea, Value: "running"}
 	before := State{version: {Value: "3.4.1"}, mode: {Value: "off"}, dea: {Value: "running"}}
 	for _, tt := range []struct {
 		name   string
 		after  State
-		wants  []Want
+		wants  []Desired
 		broken bool
 		want   Outcome
 		says   string
 	}{
-		{"as wanted", State{version: {Value: "3.4.10"}}, []Want{above}, true, Succeeded, ""},
-		{"a lie", before, []Want{above, running}, false, Failed, "version on 10.0.0.12 is still 3.4.1"},
-		{"silence", State{}, []Want{running}, false, Unconfirmed, "dea on 10.0.0.12 is unknown: nothing tells it"},
-		{"silence after a failure", State{}, []Want{running}, true, Failed, "dea on 10.0.0.12 is unknown: nothing tells it"},
-		{"a node reboots", State{version: {Unread: "connection refused", Moving: true}}, []Want{above}, false, Unconfirmed,
+		{"as wanted", State{version: {Value: "3.4.10"}}, []Desired{above}, true, Succeeded, ""},
+		{"a lie", before, []Desired{above, running}, false, Failed, "version on 10.0.0.12 is still 3.4.1"},
+		{"silence", State{}, []Desired{running}, false, Unconfirmed, "dea on 10.0.0.12 is unknown: nothing tells it"},
+		{"silence after a failure", State{}, []Desired{running}, true, Failed, "dea on 10.0.0.12 is unknown: nothing tells it"},
+		{"a node reboots", State{version: {Unread: "connection refused", Moving: true}}, []Desired{above}, false, Unconfirmed,
 			"version on 10.0.0.12 is unknown: connection refused"},
-		{"the proven miss comes first", State{dea: {Value: "FATAL"}}, []Want{above, running}, false, Failed,
+		{"the proven miss comes first", State{dea: {Value: "FATAL"}}, []Desired{above, running}, false, Failed,
 			"dea on 10.0.0.12 is FATAL, not running; version on 10.0.0.12 is unknown: nothing tells it"},
-		{"on two nodes", State{dea: {Value: "FATAL"}, {"role", "dea", "10.0.0.13"}: {Value: "FATAL"}}, []Want{running, {Subject: Subject{"role", "dea", "10.0.0.13"}, Value: "running"}}, false, Failed,
+		{"on two nodes", State{dea: {Value: "FATAL"}, {"role", "dea", "10.0.0.13"}: {Value: "FATAL"}}, []Desired{running, {Subject: Subject{"role", "dea", "10.0.0.13"}, Value: "running"}}, false, Failed,
 			"dea on 10.0.0.12, 10.0.0.13 is FATAL, not running"},
-		{"no number isn't a low one", State{version: {Value: "none"}}, []Want{{Subject: version, Relation: Below, Value: "3.4.1"}}, false,
+		{"no number isn't a low one", State{version: {Value: "none"}}, []Desired{{Subject: version, Relation: Below, Value: "3.4.1"}}, false,
 			Failed, "version on 10.0.0.12 is none, not below 3.4.1"},
-		{"other numbers", State{version: {Value: "ALS 1.2"}}, []Want{above}, false, Succeeded, ""},
-		{"other numbers than asked for", State{version: {Value: "ALS 1.2"}}, []Want{{Subject: version, Relation: Within, Value: "3.4.2"}},
+		{"other numbers", State{version: {Value: "ALS 1.2"}}, []Desired{above}, false, Succeeded, ""},
+		{"other numbers than asked for", State{version: {Value: "ALS 1.2"}}, []Desired{{Subject: version, Relation: Within, Value: "3.4.2"}},
 			false, Unconfirmed, "version on 10.0.0.12 is ALS 1.2, not 3.4.2"},
-		{"a doubt", State{dea: {Value: "FATAL"}}, []Want{{Subject: dea, Value: "running", Doubt: true}}, true, Unconfirmed,
+		{"a doubt", State{dea: {Value: "FATAL"}}, []Desired{{Subject: dea, Value: "running", Doubt: true}}, true, Unconfirmed,
 			"dea on 10.0.0.12 is FATAL, not running"},
-		{"what nobody asked for", State{version: {Value: "3.4.2"}, mode: {Value: "on"}}, []Want{above}, false, Succeeded,
+		{"what nobody asked for", State{version: {Value: "3.4.2"}, mode: {Value: "on"}}, []Desired{above}, false, Succeeded,
 			" Changed, though nobody asked for it: maintenance mode is on, was off."},
 	} {
 		v := Judge(before, tt.after, tt.wants, tt.broken)

@@ -15,10 +15,10 @@ type Verdict struct {
 
 // Judge compares the states before and after a run with its wants. The argument "broken" is true if a step failed. A want that is
 // met stays met then, but a want that couldn't be read counts as failed.
-func Judge(before, after State, wants []Want, broken bool) Verdict {
-	v := Verdict{Misses: after.Misses(wants), Besides: before.Changes(after, wants)}
+func Judge(before, after State, desired []Desired, broken bool) Verdict {
+	v := Verdict{Misses: after.Misses(desired), Besides: before.Changes(after, desired)}
 	for i, m := range v.Misses {
-		v.Misses[i].Proven = m.Proven || broken && !m.Want.Doubt
+		v.Misses[i].Proven = m.Proven || broken && !m.Desired.Doubt
 	}
 	slices.SortStableFunc(v.Misses, func(a, b Miss) int {
 		switch {
@@ -75,14 +75,14 @@ func merged(misses []Miss) (out []Miss) {
 	nodes := map[Miss][]string{}
 	for _, m := range misses {
 		like := m
-		like.Want.Subject.Node = ""
+		like.Desired.Subject.Node = ""
 		if nodes[like] == nil {
 			out = append(out, like)
 		}
-		nodes[like] = append(nodes[like], m.Want.Subject.Node)
+		nodes[like] = append(nodes[like], m.Desired.Subject.Node)
 	}
 	for i, m := range out {
-		out[i].Want.Subject.Node = join(nodes[m], ", ", 4)
+		out[i].Desired.Subject.Node = join(nodes[m], ", ", 4)
 	}
 	return out
 }

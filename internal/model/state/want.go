@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Want is a fact that a run is to bring about. It is data, so people can see it before they approve, and
+// Desired is a fact that a run is to bring about. It is data, so people can see it before they approve, and
 // the digest of what they approve covers it.
-type Want struct {
+type Desired struct {
 	Subject  Subject  `json:"subject"`
 	Relation Relation `json:"relation,omitempty"`
 	Value    string   `json:"value"` // Value is "" if it depends on something that couldn't be read.
@@ -19,10 +19,10 @@ type Want struct {
 }
 
 // Listed describes the wants, one in each line. Wants that differ only in the node share a line.
-func Listed(wants []Want) (lines []string) {
-	nodes := map[Want][]string{}
-	var order []Want
-	for _, w := range wants {
+func Listed(desired []Desired) (lines []string) {
+	nodes := map[Desired][]string{}
+	var order []Desired
+	for _, w := range desired {
 		shared := w
 		shared.Subject.Node = ""
 		shared.Doubt = false
@@ -58,31 +58,31 @@ const (
 
 // Miss is a want that a state doesn't have, and what it has instead.
 type Miss struct {
-	Want  Want `json:"want"`
-	Found Fact `json:"found,omitzero"`
+	Desired Desired `json:"want"`
+	Found   Fact    `json:"found,omitzero"`
 	// Proven is false if nobody can tell whether the state has it.
 	Proven bool `json:"proven,omitempty"`
 }
 
 func (m Miss) String() string {
-	subject := m.Want.Subject.String()
+	subject := m.Desired.Subject.String()
 	found := m.Found.String()
 	switch {
-	case slices.Contains(results, m.Want.Value):
+	case slices.Contains(results, m.Desired.Value):
 		return subject + ": " + found
-	case m.Found.Value == "" || m.Want.Value == "":
+	case m.Found.Value == "" || m.Desired.Value == "":
 		return subject + " is " + found
-	case m.Found.Value == m.Want.Value:
+	case m.Found.Value == m.Desired.Value:
 		return subject + " is still " + found
 	}
 	return subject + " is " + found + ", not " +
-		strings.TrimSpace(strings.TrimPrefix(string(m.Want.Relation), string(Within))+" "+m.Want.Value)
+		strings.TrimSpace(strings.TrimPrefix(string(m.Desired.Relation), string(Within))+" "+m.Desired.Value)
 }
 
 // Misses returns the wants that the state doesn't have. If it has them all before a run, there is nothing
 // to do.
-func (s State) Misses(wants []Want) (out []Miss) {
-	for _, w := range wants {
+func (s State) Misses(desired []Desired) (out []Miss) {
+	for _, w := range desired {
 		found := s[w.Subject]
 		if held, known := w.holds(found); !held {
 			out = append(out, Miss{w, found, known && !w.Doubt})
@@ -92,7 +92,7 @@ func (s State) Misses(wants []Want) (out []Miss) {
 }
 
 // holds reports whether a fact is the wanted one. known is false if nobody can tell.
-func (w Want) holds(f Fact) (held, known bool) {
+func (w Desired) holds(f Fact) (held, known bool) {
 	if f.Value == "" || w.Value == "" {
 		return false, false
 	}

@@ -76,7 +76,7 @@ func maintenanceSwitch(word string, on bool) model.Operation {
 				p.Findings.Add(probe.ModeUnread(err))
 				return p, nil
 			}
-			judge.SetWants(&p, c, rs, "maintenance mode is "+word+" already", judge.ModeWant(word))
+			judge.SetDesiredState(&p, c, rs, "maintenance mode is "+word+" already", judge.DesiredMode(word))
 			if p.Nothing != "" {
 				return p, nil
 			}
@@ -88,7 +88,7 @@ func maintenanceSwitch(word string, on bool) model.Operation {
 			}
 			return p, nil
 		},
-		Judge: judge.ByWants(func(_ model.Request, c model.Cluster, _ model.Plan, _ model.Results, _ state.State) judge.Wording {
+		Judge: judge.ByDesiredState(func(_ model.Request, c model.Cluster, _ model.Plan, _ model.Results, _ state.State) judge.Wording {
 			end := judge.Wording{Done: "Maintenance mode is " + word, Again: model.ReadOutput}
 			if on {
 				end.Next = model.Offer("When the work is done, type %s.", c.Command("maintenance", "off"))

@@ -42,7 +42,7 @@ func RunCases(t *testing.T, cases []Case) {
 func Outcome(v model.Verdict) string {
 	words := []string{string(v.Outcome)}
 	for _, m := range v.Found.Misses {
-		words = append(words, m.Want.Subject.ID())
+		words = append(words, m.Desired.Subject.ID())
 	}
 
 	for _, c := range v.Found.Besides {

@@ -30,9 +30,9 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 			f, _ := failure.Why(result, failure.ExpectationOf(s))
 			why := f.Reason
 			rows = append(rows, []string{s.Name, model.NodeName(s.Node), cmp.Or(why, good)})
-			now[wantOf(s).Subject] = state.Fact{Value: cmp.Or(why, asExpected)}
+			now[desiredOf(s).Subject] = state.Fact{Value: cmp.Or(why, asExpected)}
 			if !ran || result.Trouble != "" {
-				now[wantOf(s).Subject] = state.Fact{Unread: why}
+				now[desiredOf(s).Subject] = state.Fact{Unread: why}
 			}
 			switch {
 			case why == "":
@@ -48,12 +48,12 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 	failed := record(p.Steps, "done")
 	stepFix := fix
 	unmet := record(p.Verify, asExpected)
-	wants := []state.Want{}
+	desired := []state.Desired{}
 	for _, s := range p.Verify {
-		wants = append(wants, wantOf(s))
+		desired = append(desired, desiredOf(s))
 	}
 	v := model.Verdict{Outcome: model.Succeeded, Table: rows, Report: prose.Table(rows),
-		Found: state.Judge(nil, now, wants, len(failed) > 0)}
+		Found: state.Judge(nil, now, desired, len(failed) > 0)}
 	switch {
 	case len(failed) > 0:
 		v.Outcome = model.Failed

@@ -256,7 +256,7 @@ func (p Procedure) withSteps(out model.Plan, c model.Cluster, values model.Place
 		out.Patience = max(out.Patience, t.Patience)
 	}
 	for _, s := range out.Verify {
-		out.Wants = append(out.Wants, wantOf(s))
+		out.Desired = append(out.Desired, desiredOf(s))
 	}
 	if p.Effect != model.Read {
 		out.Notes = append(out.Notes, out.DurationNote(c)...)
@@ -281,7 +281,7 @@ func (p Procedure) check(out *model.Plan, c model.Cluster, values model.Placehol
 	return err
 }
 
-// wantOf returns the wanted state of a procedure's verification: its command ends as expected.
-func wantOf(s model.Step) state.Want {
-	return state.Want{Subject: state.Subject{Kind: s.Name, Node: model.NodeName(s.Node)}, Value: asExpected}
+// desiredOf returns the wanted state of a procedure's verification: its command ends as expected.
+func desiredOf(s model.Step) state.Desired {
+	return state.Desired{Subject: state.Subject{Kind: s.Name, Node: model.NodeName(s.Node)}, Value: asExpected}
 }

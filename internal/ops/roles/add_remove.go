@@ -44,7 +44,7 @@ func addRemoveOperation(name, summary, detail, proof string) model.Operation {
 			return append([]model.Step{probe.Roles(c)}, precheck.Probes(c, roleNeeds(r, c))...), nil
 		},
 		Plan:  planAddRemove,
-		Judge: judge.ByWants(addRemoveWording),
+		Judge: judge.ByDesiredState(addRemoveWording),
 		Shows: func(model.Request) []string { return []string{"nodes", "status"} },
 	}
 }
@@ -113,7 +113,7 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	p.Steps = []model.Step{stepSetRoles.Step(model.Core, argv)}
 	p.Verify = []model.Step{probe.Kato(c, probe.NodesAfterID, "node", "list"), probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
-	judge.SetWants(&p, c, rs, "", addRemoveWants(c, r.Operation, pairs)...)
+	judge.SetDesiredState(&p, c, rs, "", desiredAfterAddRemove(c, r.Operation, pairs)...)
 	p.Notes = p.DurationNote(c)
 	precheck.Apply(&p, c, roleNeeds(r, c), rs)
 	return p, nil
@@ -147,9 +147,9 @@ func addRemoveFindings(c model.Cluster, s kato.Status, pairs []model.RoleOnNode,
 	return out
 }
 
-// addRemoveWants returns the goal of the change: kato lists the node with its new set of roles, added roles run, and removed roles
+// desiredAfterAddRemove returns the goal of the change: kato lists the node with its new set of roles, added roles run, and removed roles
 // have stopped.
-func addRemoveWants(c model.Cluster, operation string, pairs []model.RoleOnNode) []state.Want {
+func desiredAfterAddRemove(c model.Cluster, operation string, pairs []model.RoleOnNode) []state.Desired {
 	node, _ := c.Node(pairs[0].Node)
 	roles := slices.Clone(node.Roles)
 	value := "running"
@@ -160,8 +160,8 @@ func addRemoveWants(c model.Cluster, operation string, pairs []model.RoleOnNode)
 		value = "stopped"
 		roles = slices.DeleteFunc(roles, func(role string) bool { return slices.Contains(pairs, model.RoleOnNode{Role: role, Node: node.IP}) })
 	}
-	list := state.Want{Subject: state.Subject{Kind: judge.SubjectRoleList, Node: node.IP}, Value: judge.RolesValue(roles)}
-	return append([]state.Want{list}, judge.RoleWants(pairs, value)...)
+	list := state.Desired{Subject: state.Subject{Kind: judge.SubjectRoleList, Node: node.IP}, Value: judge.RolesValue(roles)}
+	return append([]state.Desired{list}, judge.DesiredRoles(pairs, value)...)
 }
 
 func addRemoveWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
@@ -183,7 +183,7 @@ func addRemoveWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		case slices.Contains(has, on.Role):
 			// kato stops a role before it removes it. If the removal failed, the role must still run.
 			if r.Operation == opRoleRemoveName {
-				end.Wants = append(end.Wants, judge.RoleWants([]model.RoleOnNode{on}, "running")...)
+				end.Desired = append(end.Desired, judge.DesiredRoles([]model.RoleOnNode{on}, "running")...)
 			}
 		// The status doesn't list a role that the node no longer has.
 		case unread == nil && !shown:

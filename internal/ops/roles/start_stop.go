@@ -42,7 +42,7 @@ func startStopOperation(name, summary, detail, proof string) model.Operation {
 			return append(probes, precheck.Probes(c, roleNeeds(r, c))...), nil
 		},
 		Plan:  planStartStop,
-		Judge: judge.ByWants(startStopWording),
+		Judge: judge.ByDesiredState(startStopWording),
 	}
 	if name == opRestartName {
 		op.Holds = checkRestartedNode
@@ -117,8 +117,8 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	if r.Operation == opStopName {
 		already = "these roles are stopped already: "
 	}
-	judge.SetWants(&p, c, rs, already+model.RoleWords(pairs), startStopWants(r.Operation, pairs)...)
-	// SetWants sets Nothing if the roles are as wanted already. A restart has work to do even then.
+	judge.SetDesiredState(&p, c, rs, already+model.RoleWords(pairs), desiredAfterStartStop(r.Operation, pairs)...)
+	// SetDesiredState sets Nothing if the roles are as wanted already. A restart has work to do even then.
 	if p.Nothing != "" && r.Operation != opRestartName {
 		return p, nil
 	}

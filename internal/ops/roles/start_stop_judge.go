@@ -15,11 +15,11 @@ import (
 // This file judges start, stop and restart. The roles' state proves a start or a stop. It doesn't prove a
 // restart, since the roles ran before too: their processes must be new, or else kato must have recorded it.
 
-func startStopWants(operation string, pairs []model.RoleOnNode) []state.Want {
+func desiredAfterStartStop(operation string, pairs []model.RoleOnNode) []state.Desired {
 	if operation == opStopName {
-		return judge.RoleWants(pairs, "stopped")
+		return judge.DesiredRoles(pairs, "stopped")
 	}
-	return judge.RoleWants(pairs, "running")
+	return judge.DesiredRoles(pairs, "running")
 }
 
 func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
@@ -29,7 +29,7 @@ func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 	case opStartName:
 		// After a stop of everything, kato may have listed only the core, so the other roles must run too.
 		if len(r.Args) == 0 && !r.Has(model.FlagNode) {
-			end.Wants = startStopWants(opStartName, probe.OtherRoles(now, pairs))
+			end.Desired = desiredAfterStartStop(opStartName, probe.OtherRoles(now, pairs))
 		}
 	case opStopName:
 		end.Done = "Stopped: " + model.RoleWords(pairs)
@@ -49,7 +49,7 @@ func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		}
 	case opRestartName:
 		end.Done = "Restarted: " + model.RoleWords(pairs)
-		end.Facts, end.Wants = restartWants(c, p, rs)
+		end.Facts, end.Desired = desiredAfterRestart(c, p, rs)
 		end.Again = model.Advise("To check, type %s.", c.Command("logs", "supervisord"))
 		if left := stillToRestart(pairs, end.Facts); len(left) > 0 {
 			end.Again = model.Offer("To try again, type %s.", c.RoleCommands(opRestartName, left)...)
@@ -80,8 +80,8 @@ func afterStop(now state.State, pairs []model.RoleOnNode) (facts state.State, fa
 	return facts, failed
 }
 
-// restartWants wants the roles of each node to have restarted.
-func restartWants(c model.Cluster, p model.Plan, rs model.Results) (facts state.State, wants []state.Want) {
+// desiredAfterRestart wants the roles of each node to have restarted.
+func desiredAfterRestart(c model.Cluster, p model.Plan, rs model.Results) (facts state.State, desired []state.Desired) {
 	facts = state.State{}
 	for i, s := range p.Steps {
 		r, _ := rs.Find(s.ResultKey(), s.Node)
@@ -91,9 +91,9 @@ func restartWants(c model.Cluster, p model.Plan, rs model.Results) (facts state.
 		saidByKato := judge.CommandFact(c, p, rs, p.Steps, i, p.Operation, bad)
 		seenInProcesses := probe.RestartsOf(c, p, rs, there)
 		facts[judge.RestartOf(node)] = seenInProcesses.Fact(saidByKato)
-		wants = append(wants, state.Want{Subject: judge.RestartOf(node), Value: probe.CommandDone})
+		desired = append(desired, state.Desired{Subject: judge.RestartOf(node), Value: probe.CommandDone})
 	}
-	return facts, wants
+	return facts, desired
 }
 
 // stillToRestart returns the roles that are known not to have restarted. An unknown outcome is no reason for another restart.

@@ -93,7 +93,7 @@ func relocateOp(what, summary, example string) model.Operation {
 			return append(probes, precheck.Probes(c, precheck.NoOtherJobs(c.StepNode(ip)))...), nil
 		},
 		Plan:  planRelocate,
-		Judge: judge.ByWants(relocateWording),
+		Judge: judge.ByDesiredState(relocateWording),
 		Holds: checkRolesStopped,
 	}
 }
@@ -187,7 +187,7 @@ func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 	p.Verify = []model.Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, precheck.DataDirs(what)...),
 		probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
-	judge.SetWants(&p, c, rs, "", append(relocateWants(seen["real"], seen["device"]), judge.RoleWants(pairs, "running")...)...)
+	judge.SetDesiredState(&p, c, rs, "", append(desiredAfterRelocate(seen["real"], seen["device"]), judge.DesiredRoles(pairs, "running")...)...)
 	if source.known {
 		p.Note(model.SubjectBytes, strconv.FormatInt(source.bytes, 10))
 	}

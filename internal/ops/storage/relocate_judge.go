@@ -93,17 +93,17 @@ func freeSpaceFindings(seen map[string]string, source measure, path, what string
 
 var findTheData = model.Advise("Find the data on the node before you try again.")
 
-// relocateWants wants the new place to be the one that the plan checked: a filesystem that isn't mounted any more
+// desiredAfterRelocate wants the new place to be the one that the plan checked: a filesystem that isn't mounted any more
 // leaves an empty directory.
-func relocateWants(place, device string) (wants []state.Want) {
-	for _, w := range []state.Want{{Subject: state.Subject{Kind: factPlace}, Value: place},
+func desiredAfterRelocate(place, device string) (desired []state.Desired) {
+	for _, w := range []state.Desired{{Subject: state.Subject{Kind: factPlace}, Value: place},
 		{Subject: state.Subject{Kind: factDevice}, Value: device}} {
 		if w.Value != "" {
 			w.Value = printed.QuotedName(w.Value, 200)
-			wants = append(wants, w)
+			desired = append(desired, w)
 		}
 	}
-	return wants
+	return desired
 }
 
 const (
@@ -124,7 +124,7 @@ func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Re
 	devices := []string{printed.QuotedName(cmp.Or(after.device, there.device), 200), printed.QuotedName(there.device, 200)}
 	facts[state.Subject{Kind: factDevice}] = there.fact(strings.Join(prose.Unique(devices), ", then "))
 	// The old place should link to the new one. If it was only emptied, the run is unconfirmed instead of failed.
-	link := state.Want{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, Doubt: old.entries == 0 && before.entries > 0}
+	link := state.Desired{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, Doubt: old.entries == 0 && before.entries > 0}
 	facts[link.Subject] = old.fact(old.String())
 	switch {
 	case !there.known:
@@ -132,31 +132,31 @@ func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Re
 	case old.known && old.real == there.real:
 		facts[link.Subject] = state.Fact{Value: linksThere}
 	}
-	wants := append(arrivalWants(before, after, facts), link)
-	return judge.Wording{Done: "The data has moved", Again: findTheData, Facts: facts, Wants: wants}
+	desired := append(desiredAtDestination(before, after, facts), link)
+	return judge.Wording{Done: "The data has moved", Again: findTheData, Facts: facts, Desired: desired}
 }
 
-// arrivalWants wants as much at the new place as there was before the move. It adds what is there to facts.
-func arrivalWants(before, after measure, facts state.State) (wants []state.Want) {
+// desiredAtDestination wants as much at the new place as there was before the move. It adds what is there to facts.
+func desiredAtDestination(before, after measure, facts state.State) (desired []state.Desired) {
 	want := func(unit string, was, is int64) {
 		subject := state.Subject{Kind: unit, Name: judge.SubjectArrived}
 		facts[subject] = after.fact(fmt.Sprintf("%d %s", is, unit))
-		wants = append(wants, state.Want{Subject: subject, Relation: state.AtLeast, Value: fmt.Sprintf("%d %s", was, unit)})
+		desired = append(desired, state.Desired{Subject: subject, Relation: state.AtLeast, Value: fmt.Sprintf("%d %s", was, unit)})
 	}
 	want("entries", int64(before.entries), int64(after.entries))
 	// Missing entries explain the failure. Don't report the missing files and bytes as well.
 	if after.known && after.entries < before.entries {
-		return wants
+		return desired
 	}
 	if !before.known || before.partly || after.partly {
 		facts[state.Subject{Kind: judge.SubjectArrived}] = state.Fact{Unread: "alsbot couldn't measure everything"}
-		return append(wants, state.Want{Subject: state.Subject{Kind: judge.SubjectArrived}, Value: "all"})
+		return append(desired, state.Desired{Subject: state.Subject{Kind: judge.SubjectArrived}, Value: "all"})
 	}
 	want("files", int64(before.files), int64(after.files))
 	want("bytes", before.length, after.length)
 	// The same files take more or less space on another filesystem.
 	want("bytes on the disk", max(0, before.bytes-max(before.bytes/20, 1<<20)), after.bytes)
-	return wants
+	return desired
 }
 
 // fact returns the value as a fact, or an unknown fact if the directory couldn't be measured.

@@ -11,11 +11,11 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// upgradeWants wants every node to be above the lowest earlier version, or within the requested version, and all nodes to agree.
+// desiredAfterUpgrade wants every node to be above the lowest earlier version, or within the requested version, and all nodes to agree.
 // Version numbers of ALS and of Stackato can't be compared, so across them only a change of version is wanted.
-func upgradeWants(r model.Request, nodes []string, before state.State, roles []model.RoleOnNode) []state.Want {
+func desiredAfterUpgrade(r model.Request, nodes []string, before state.State, roles []model.RoleOnNode) []state.Desired {
 	// With --resume, a node may have reached the new version before the interruption, so an unchanged version is no failure.
-	want := state.Want{Relation: state.Above, Doubt: r.Has("resume")}
+	want := state.Desired{Relation: state.Above, Doubt: r.Has("resume")}
 	var were []string
 	for _, ip := range nodes {
 		if v := before[state.Subject{Kind: judge.SubjectVersion, Node: ip}].Value; v != "" {
@@ -39,19 +39,19 @@ func upgradeWants(r model.Request, nodes []string, before state.State, roles []m
 		want.Relation = state.Within
 		want.Value = to
 	}
-	var wants []state.Want
+	var desired []state.Desired
 	for _, ip := range nodes {
 		want.Subject = state.Subject{Kind: judge.SubjectVersion, Node: ip}
-		wants = append(wants, want)
+		desired = append(desired, want)
 	}
-	wants = append(wants, judge.RoleWants(roles, "running")...)
+	desired = append(desired, judge.DesiredRoles(roles, "running")...)
 	// Versions that differ fail the run. An upgrade that kato still shows as in progress fails it only with --resume, and otherwise
 	// leaves it unconfirmed, as do nodes that kato's list lacks.
-	wants = append(wants, judge.WantNone(judge.SubjectVersions, false), judge.WantNone(judge.SubjectUpgrading, !r.Has("resume")))
+	desired = append(desired, judge.DesiredNone(judge.SubjectVersions, false), judge.DesiredNone(judge.SubjectUpgrading, !r.Has("resume")))
 	if r.Operation == "upgrade cluster" {
-		wants = append(wants, judge.WantNone(judge.SubjectUnlisted, true))
+		desired = append(desired, judge.DesiredNone(judge.SubjectUnlisted, true))
 	}
-	return wants
+	return desired
 }
 
 func upgradeWording(r model.Request, c model.Cluster, _ model.Plan, rs model.Results, now state.State) judge.Wording {

@@ -67,7 +67,7 @@ func upgradeOp(name, summary string, flags []model.Flag) model.Operation {
 			model.Flag{Name: "rollback", Help: "go back to the old version (ALS 1.0 only)"}),
 		Checks: upgradeChecks,
 		Plan:   planUpgrade,
-		Judge:  judge.ByWants(upgradeWording),
+		Judge:  judge.ByDesiredState(upgradeWording),
 		Shows:  model.FixedShows("upgrade status", "status"),
 	}
 }
@@ -260,8 +260,8 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	if !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
 	}
-	wants := upgradeWants(r, nodes, judge.ReadState(c, rs, judge.ReadingBefore, nil), p.Roles)
-	judge.SetWants(&p, c, rs, "", append(wants, judge.ModeWants(p)...)...)
+	desired := desiredAfterUpgrade(r, nodes, judge.ReadState(c, rs, judge.ReadingBefore, nil), p.Roles)
+	judge.SetDesiredState(&p, c, rs, "", append(desired, judge.DesiredModes(p)...)...)
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
 	p.Notes = append(p.Notes, upgradeLoses,
 		"Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user.")

@@ -61,8 +61,8 @@ func onlyCorePatched(c model.Cluster, p model.Plan, rs model.Results, _ state.St
 	after, err := locatedPatches(c, rs, probe.PatchesAfterID, probe.PatchNodesAfterID)
 	left := slices.DeleteFunc(after.Pending(), func(pt kato.Patch) bool { return !slices.Contains(p.PatchNames(), pt.Name) })
 	elsewhere := func(ip string) bool { return ip != c.CoreIP() }
-	onOne := func(w state.Want) bool { return w.Subject.Kind == model.SubjectPatch && w.Subject.Node != "" }
-	if err != nil || len(left) == 0 || slices.ContainsFunc(p.Wants, onOne) {
+	onOne := func(w state.Desired) bool { return w.Subject.Kind == model.SubjectPatch && w.Subject.Node != "" }
+	if err != nil || len(left) == 0 || slices.ContainsFunc(p.Desired, onOne) {
 		return false
 	}
 	for _, patch := range left {

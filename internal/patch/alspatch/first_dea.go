@@ -114,9 +114,9 @@ func checkFirstDEA(c model.Cluster, p model.Plan, after model.Step, rs model.Res
 	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
 		return on.Node != after.Node
 	}))
-	wants := patchWants(model.Request{}, p.PatchNames(), after.Node, nil)
+	desired := desiredAfterPatch(model.Request{}, p.PatchNames(), after.Node, nil)
 	// Only the present state counts: there is no earlier state to compare with, and no step has failed.
-	missing := state.Judge(nil, judge.ReadState(c, rs, judge.ReadingAfter, wants), wants, false)
+	missing := state.Judge(nil, judge.ReadState(c, rs, judge.ReadingAfter, desired), desired, false)
 	had, _ := strconv.Atoi(p.Noted(factInstances))
 	switch has, uncounted := instances(c, rs); {
 	case unread != nil || uncounted != nil:
@@ -155,7 +155,7 @@ func haltedAtFirst(end *judge.Wording, c model.Cluster, p model.Plan, rs model.R
 		}
 	}
 	logs := probe.LogsCommand(c, model.RoleOnNode{Role: "dea", Node: first.Node})
-	there := judge.ReadState(c, rs, judge.ReadingAfter, patchWants(model.Request{}, p.PatchNames(), first.Node, nil))
+	there := judge.ReadState(c, rs, judge.ReadingAfter, desiredAfterPatch(model.Request{}, p.PatchNames(), first.Node, nil))
 	var back []model.Typed
 	for _, name := range p.PatchNames() {
 		if there[judge.PatchOn(name, first.Node)].Value != judge.PatchMissing {

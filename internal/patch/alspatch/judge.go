@@ -19,35 +19,35 @@ import (
 
 const factRecord = "the record of installed patches"
 
-// patchWants returns the goal of a patch command: the patches are installed or removed on one node ("" for all), and their roles
+// desiredAfterPatch returns the goal of a patch command: the patches are installed or removed on one node ("" for all), and their roles
 // have restarted.
-func patchWants(r model.Request, names []string, node string, pairs []model.RoleOnNode) (wants []state.Want) {
+func desiredAfterPatch(r model.Request, names []string, node string, pairs []model.RoleOnNode) (desired []state.Desired) {
 	value := judge.PatchInstalled
 	if r.Operation == opRevertName || r.Operation == opResetName {
 		value = judge.PatchMissing
 	}
 	for _, name := range names {
-		wants = append(wants, state.Want{Subject: judge.PatchOn(name, node), Value: value})
+		desired = append(desired, state.Desired{Subject: judge.PatchOn(name, node), Value: value})
 	}
 	switch r.Operation {
 	// The list of patches can't prove a reinstall: it is the same before and after.
 	case opReinstallName:
-		wants = append(wants, state.Want{Subject: state.Subject{Kind: judge.SubjectReinstall}, Value: probe.CommandDone})
+		desired = append(desired, state.Desired{Subject: state.Subject{Kind: judge.SubjectReinstall}, Value: probe.CommandDone})
 	case opUpdateName:
-		wants = append(wants, state.Want{Subject: state.Subject{Kind: judge.SubjectFetched}, Value: probe.CommandDone})
+		desired = append(desired, state.Desired{Subject: state.Subject{Kind: judge.SubjectFetched}, Value: probe.CommandDone})
 	case opResetName:
 		// Without names, the record couldn't be read when the plan was made.
-		if len(wants) == 0 {
-			wants = append(wants, state.Want{Subject: state.Subject{Kind: factRecord}})
+		if len(desired) == 0 {
+			desired = append(desired, state.Desired{Subject: state.Subject{Kind: factRecord}})
 		}
 	}
 	if r.Operation == opResetName || r.Has(probe.FlagNoRestart) || len(pairs) == 0 {
-		return wants
+		return desired
 	}
 	if r.Operation != opReinstallName {
-		wants = append(wants, state.Want{Subject: judge.RestartOf(""), Value: probe.CommandDone})
+		desired = append(desired, state.Desired{Subject: judge.RestartOf(""), Value: probe.CommandDone})
 	}
-	return append(wants, judge.RoleWants(pairs, "running")...)
+	return append(desired, judge.DesiredRoles(pairs, "running")...)
 }
 
 var patchDone = map[string]string{opInstallName: "Installed", opReinstallName: "Installed again", opRevertName: "Removed"}
@@ -76,7 +76,7 @@ func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		end.Undo = undoInstall(c, p)
 	}
 	end.Besides = unplannedPatches(c, p, rs, now)
-	end.Wants = completeListWants(p.Before, now)
+	end.Desired = desiredCompleteLists(p.Before, now)
 	now = judge.WithFacts(now, end.Facts)
 	end.Again = patchAdvice(r, c, p, rs, now, seen)
 	if missing := missingPatches(now, p); len(missing) > 0 { // A missing patch explains the missing restart.
@@ -120,7 +120,7 @@ func patchRestart(seen probe.Restarts, said state.Fact) state.Fact {
 // kato's record of the command tells then, or the restart that ends the command.
 func patchesByRecord(p model.Plan, said state.Fact, seen probe.Restarts, now state.State) state.State {
 	facts := state.State{}
-	for _, w := range p.Wants {
+	for _, w := range p.Desired {
 		switch {
 		// The list has decided this want, or it is unknown for another reason, which kato's record can't make up for.
 		case now[w.Subject].Unread != judge.NotByNode:
@@ -143,7 +143,7 @@ func patchesByRecord(p model.Plan, said state.Fact, seen probe.Restarts, now sta
 // partialResult says what a run did achieve although some of its patches are not in the wanted state.
 func partialResult(p model.Plan, missing []state.Miss, seen probe.Restarts) (said string) {
 	others := slices.DeleteFunc(p.PatchNames(), func(name string) bool {
-		return slices.ContainsFunc(missing, func(m state.Miss) bool { return m.Want.Subject.Name == name })
+		return slices.ContainsFunc(missing, func(m state.Miss) bool { return m.Desired.Subject.Name == name })
 	})
 	if len(others) > 0 {
 		said = patchDone[p.Operation] + ": " + prose.UpToThree(others) + ". "
@@ -158,19 +158,19 @@ func partialResult(p model.Plan, missing []state.Miss, seen probe.Restarts) (sai
 	return said
 }
 
-// completeListWants requires kato's lists to be as complete as before the run. A truncated list doesn't show a patch as missing, but
+// desiredCompleteLists requires kato's lists to be as complete as before the run. A truncated list doesn't show a patch as missing, but
 // that doesn't prove it installed.
-func completeListWants(before, now state.State) (wants []state.Want) {
+func desiredCompleteLists(before, now state.State) (desired []state.Desired) {
 	listed := state.Subject{Kind: judge.SubjectListed}
 	counted := state.Subject{Kind: judge.SubjectCounted}
 	if had := before[listed].Value; had != "" && now[listed].Value != "" {
-		wants = append(wants, state.Want{Subject: listed, Relation: state.AtLeast, Value: had, Doubt: true})
+		desired = append(desired, state.Desired{Subject: listed, Relation: state.AtLeast, Value: had, Doubt: true})
 	}
 	// If kato's own count of patches agreed with its list before, it must still agree. A difference only leaves the run unconfirmed.
 	if _, read := now[counted]; read && before[counted].Value == state.None {
-		wants = append(wants, judge.WantNone(judge.SubjectCounted, true))
+		desired = append(desired, judge.DesiredNone(judge.SubjectCounted, true))
 	}
-	return wants
+	return desired
 }
 
 // unplannedPatches returns the patches that were installed although the plan didn't show them: kato itself fetches a patch that was
@@ -226,7 +226,7 @@ func patchAdvice(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool { return slices.Contains(seen.Renewed, on) })
 	switch {
 	// A patch's state is in doubt, or kato's lists are less complete than before, so a new list has to tell.
-	case wrong && !missing[0].Proven, len(now.Misses(completeListWants(p.Before, now))) > 0:
+	case wrong && !missing[0].Proven, len(now.Misses(desiredCompleteLists(p.Before, now))) > 0:
 		return model.Advise("To check, type %s.", c.Command("patch", "status", "--all"))
 	// The patch is listed, but it is unknown whether the reinstall itself has happened.
 	case !wrong && r.Operation == opReinstallName && now[state.Subject{Kind: r.Operation}].Value == "":
@@ -259,7 +259,7 @@ func restartAdvice(whose string, c model.Cluster, old []model.RoleOnNode) model.
 
 // missingPatches returns the patches that aren't where they should be.
 func missingPatches(now state.State, p model.Plan) []state.Miss {
-	return slices.DeleteFunc(now.Misses(p.Wants), func(m state.Miss) bool { return m.Want.Subject.Kind != model.SubjectPatch })
+	return slices.DeleteFunc(now.Misses(p.Desired), func(m state.Miss) bool { return m.Desired.Subject.Kind != model.SubjectPatch })
 }
 
 // installAgain returns the command that continues an installation on the same

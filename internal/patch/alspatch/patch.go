@@ -68,7 +68,7 @@ var Install = model.Operation{
 	Plan:         planPatch,
 	Holds:        checkBetweenCalls,
 	AlignPlan:    alignNarrowed,
-	Judge:        judge.ByWants(patchWording),
+	Judge:        judge.ByDesiredState(patchWording),
 	NotRestarted: notRestartedBy,
 }
 
@@ -87,7 +87,7 @@ var Reinstall = model.Operation{
 	Checks:       patchChecks,
 	Shows:        showsPatches,
 	Plan:         planPatch,
-	Judge:        judge.ByWants(patchWording),
+	Judge:        judge.ByDesiredState(patchWording),
 	NotRestarted: notRestartedBy,
 }
 
@@ -110,7 +110,7 @@ var Revert = model.Operation{
 	Checks:       patchChecks,
 	Shows:        showsPatches,
 	Plan:         planPatch,
-	Judge:        judge.ByWants(patchWording),
+	Judge:        judge.ByDesiredState(patchWording),
 	NotRestarted: notRestartedBy,
 }
 
@@ -125,7 +125,7 @@ var Update = model.Operation{
 	Checks:       patchChecks,
 	Shows:        showsPatches,
 	Plan:         planUpdate,
-	Judge:        judge.ByWants(updateWording),
+	Judge:        judge.ByDesiredState(updateWording),
 	NotRestarted: notRestartedBy,
 }
 
@@ -144,7 +144,7 @@ var Reset = model.Operation{
 	Checks:       patchChecks,
 	Shows:        showsPatches,
 	Plan:         planReset,
-	Judge:        judge.ByWants(resetWording),
+	Judge:        judge.ByDesiredState(resetWording),
 	NotRestarted: notRestartedBy,
 }
 

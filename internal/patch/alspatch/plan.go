@@ -175,7 +175,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	}
 	noteOldCode(&p, c, rs, target)
 	probe.NoteHistory(&p, rs, r.Operation)
-	judge.SetWants(&p, c, rs, "", patchWants(r, patchNames(patches), target, pairs)...)
+	judge.SetDesiredState(&p, c, rs, "", desiredAfterPatch(r, patchNames(patches), target, pairs)...)
 	if r.Has(probe.FlagNoRestart) {
 		probe.NoteKeptProcesses(&p, c, rs)
 	} else {
@@ -217,7 +217,7 @@ func planUpdate(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	judge.SetWants(&p, c, rs, "", patchWants(r, nil, "", nil)...)
+	judge.SetDesiredState(&p, c, rs, "", desiredAfterPatch(r, nil, "", nil)...)
 	p.Steps = []model.Step{stepPatch.Step(patchNode(r, c), patchArgv(r, c))}
 	p.Verify = append([]model.Step{patchesProbe(r, c, probe.PatchesAfterID)}, probe.HistoryAfter(c, rs, r.Operation)...)
 	return p, nil
@@ -258,6 +258,6 @@ func planReset(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	p.Findings.Warn("kato will forget which patches are installed and offer all of them again", model.Advice{})
 	p.Steps = []model.Step{stepPatch.Step(model.Core, patchArgv(r, c))}
 	p.Verify = []model.Step{probe.Kato(c, probe.PatchesAfterID, "patch", "status")}
-	judge.SetWants(&p, c, rs, "", patchWants(r, have, r.Flag(model.FlagNode), nil)...)
+	judge.SetDesiredState(&p, c, rs, "", desiredAfterPatch(r, have, r.Flag(model.FlagNode), nil)...)
 	return p, nil
 }

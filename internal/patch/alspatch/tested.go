@@ -141,7 +141,7 @@ func alignNarrowed(shown, later model.Plan) model.Plan {
 	if len(out) > 0 && namesAllDrops && staysWithin(shown, later) {
 		follows = func(f model.Fact) bool { return isOmission(f) || slices.Contains(factsOfPatches, f.Key) }
 		shown.Steps = later.Steps
-		shown.Wants = later.Wants
+		shown.Desired = later.Desired
 	}
 	shown.Facts = slices.Concat(slices.DeleteFunc(slices.Clone(shown.Facts), follows),
 		slices.DeleteFunc(slices.Clone(later.Facts), func(f model.Fact) bool { return !follows(f) }))

@@ -87,9 +87,9 @@ func LogProbes(v model.Verdict, c model.Cluster) []model.Step {
 // firstRoleDown returns the first role that should run, and is known not to.
 func firstRoleDown(misses []state.Miss) (model.RoleOnNode, bool) {
 	for _, m := range misses {
-		if m.Want.Subject.Kind == model.SubjectRole && m.Want.Value == "running" &&
+		if m.Desired.Subject.Kind == model.SubjectRole && m.Desired.Value == "running" &&
 			!slices.Contains([]string{"", Unreachable, RoleAbsent}, m.Found.Value) {
-			return model.RoleOnNode{Role: m.Want.Subject.Name, Node: m.Want.Subject.Node}, true
+			return model.RoleOnNode{Role: m.Desired.Subject.Name, Node: m.Desired.Subject.Node}, true
 		}
 	}
 	return model.RoleOnNode{}, false

@@ -32,7 +32,7 @@ func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, end Wording) m
 	var mode model.Advice
 	roles := map[string][]model.RoleOnNode{}
 	for _, m := range misses {
-		switch subject := m.Want.Subject; {
+		switch subject := m.Desired.Subject; {
 		case m.Found.Value == katoGone:
 			return fixKatoGone
 		case (missGroup{Miss: m}).silent():
@@ -42,11 +42,11 @@ func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, end Wording) m
 		case subject.Kind == model.SubjectRole:
 			wanted := "" // Roles whose state is unknown are collected under "".
 			if m.Found.Value != "" {
-				wanted = m.Want.Value
+				wanted = m.Desired.Value
 			}
 			roles[wanted] = append(roles[wanted], model.RoleOnNode{Role: subject.Name, Node: subject.Node})
 		case subject.Kind == subjectMode && m.Found.Value != "":
-			mode = model.Offer("To turn maintenance mode "+m.Want.Value+", type %s.", c.Command("maintenance", m.Want.Value))
+			mode = model.Offer("To turn maintenance mode "+m.Desired.Value+", type %s.", c.Command("maintenance", m.Desired.Value))
 		case subject.Kind == subjectMode:
 			mode = model.Offer("To check, type %s.", c.Command("maintenance", "status"))
 		}

@@ -40,10 +40,10 @@ var (
 
 // ReadState returns the facts of a reading. Each want that the reading has probed gets a fact: either a value, or the reason why
 // the value is unknown.
-func ReadState(c model.Cluster, rs model.Results, in Reading, wants []state.Want) state.State {
+func ReadState(c model.Cluster, rs model.Results, in Reading, desired []state.Desired) state.State {
 	s := state.State{}
 	if _, asked := rs.Of(in.roles, model.AnyNode); asked {
-		readRoles(c, s, rs, in.roles, wants)
+		readRoles(c, s, rs, in.roles, desired)
 	}
 	for id, kind := range map[model.StepID]string{in.mode: subjectMode, probe.MaintenanceDuringID: subjectModeDuring} {
 		if _, asked := rs.Of(id, model.AnyNode); asked {
@@ -52,7 +52,7 @@ func ReadState(c model.Cluster, rs model.Results, in Reading, wants []state.Want
 		}
 	}
 	nodes := c.NodeNames()
-	for _, w := range wants {
+	for _, w := range desired {
 		if w.Subject.Kind == SubjectVersion {
 			nodes = append(nodes, w.Subject.Node)
 		}
@@ -63,24 +63,24 @@ func ReadState(c model.Cluster, rs model.Results, in Reading, wants []state.Want
 		}
 	}
 	if _, asked := rs.Of(probe.UpgradeAfterID, model.AnyNode); asked {
-		s[state.Subject{Kind: SubjectUpgrading}] = state.Fact{Value: prose.ListOrNone(unfinishedUpgrades(c, rs, wants))}
+		s[state.Subject{Kind: SubjectUpgrading}] = state.Fact{Value: prose.ListOrNone(unfinishedUpgrades(c, rs, desired))}
 	}
 	if _, asked := rs.Of(in.patches, model.AnyNode); asked {
-		readPatches(c, s, rs, in, wants)
+		readPatches(c, s, rs, in, desired)
 	}
-	readNodes(c, s, rs, in, wants)
-	s[state.Subject{Kind: SubjectVersions}] = state.Fact{Value: differing(versionsOf(s, wants))}
+	readNodes(c, s, rs, in, desired)
+	s[state.Subject{Kind: SubjectVersions}] = state.Fact{Value: differing(versionsOf(s, desired))}
 	return s
 }
 
 // readNodes adds the roles of each node to the state. Before a change, they come from the survey of the cluster.
-func readNodes(c model.Cluster, s state.State, rs model.Results, in Reading, wants []state.Want) {
+func readNodes(c model.Cluster, s state.State, rs model.Results, in Reading, desired []state.Desired) {
 	nodes := c.Nodes
 	var err error
 	if in != ReadingBefore {
 		nodes, err = probe.NodeListIn(rs, probe.NodesAfterID)
 	}
-	for _, w := range wants {
+	for _, w := range desired {
 		if w.Subject.Kind == SubjectRoleList {
 			s[w.Subject] = FactOf("", cmp.Or(err, errors.New("kato's list lacks the node")))
 		}
@@ -106,9 +106,9 @@ func RolesValue(roles []string) string {
 }
 
 // readRoles adds the condition of each role to the state, and the nodes that are in kato's status but not in its list of nodes.
-func readRoles(c model.Cluster, s state.State, rs model.Results, id model.StepID, wants []state.Want) {
+func readRoles(c model.Cluster, s state.State, rs model.Results, id model.StepID, desired []state.Desired) {
 	status, err := probe.ReadStatus(c, rs, id)
-	for _, w := range wants {
+	for _, w := range desired {
 		if on := w.Subject; on.Kind == model.SubjectRole {
 			s[on] = roleFact(status.Of(on.Node, on.Name), err)
 		}
@@ -175,8 +175,8 @@ func WithNumbering(version string) string {
 }
 
 // versionsOf returns the distinct versions of the nodes for which a version is wanted.
-func versionsOf(s state.State, wants []state.Want) (versions []string) {
-	for _, w := range wants {
+func versionsOf(s state.State, desired []state.Desired) (versions []string) {
+	for _, w := range desired {
 		if v := s[w.Subject].Value; w.Subject.Kind == SubjectVersion && v != "" && !slices.Contains(versions, v) {
 			versions = append(versions, v)
 		}
@@ -195,14 +195,14 @@ func differing(versions []string) string {
 
 // unfinishedUpgrades returns the nodes that are wanted to have a version and that kato's report on the progress
 // calls unfinished. A word that alsbot doesn't know counts only in a report that calls another node complete.
-func unfinishedUpgrades(c model.Cluster, rs model.Results, wants []state.Want) (left []string) {
+func unfinishedUpgrades(c model.Cluster, rs model.Results, desired []state.Desired) (left []string) {
 	progress, _ := probe.ReadPart(rs, probe.UpgradeAfterID, kato.ReadUpgrade)
 	knownLayout := slices.ContainsFunc(progress, kato.Progress.Complete)
 	for _, n := range progress {
-		asked := func(w state.Want) bool {
+		asked := func(w state.Desired) bool {
 			return w.Subject == state.Subject{Kind: SubjectVersion, Node: c.CanonicalName(n.Node)}
 		}
-		if (n.Unfinished() || knownLayout && !n.Complete()) && slices.ContainsFunc(wants, asked) {
+		if (n.Unfinished() || knownLayout && !n.Complete()) && slices.ContainsFunc(desired, asked) {
 			left = append(left, n.Node+" ("+printed.QuotedName(n.State, 40)+")")
 		}
 	}
@@ -228,7 +228,7 @@ const (
 	SubjectArrived  = "what has arrived"
 )
 
-// WantNone wants a list of problems to be empty. With doubt, a miss leaves the run unconfirmed instead of failed.
-func WantNone(kind string, doubt bool) state.Want {
-	return state.Want{Subject: state.Subject{Kind: kind}, Value: state.None, Doubt: doubt}
+// DesiredNone wants a list of problems to be empty. With doubt, a miss leaves the run unconfirmed instead of failed.
+func DesiredNone(kind string, doubt bool) state.Desired {
+	return state.Desired{Subject: state.Subject{Kind: kind}, Value: state.None, Doubt: doubt}
 }

@@ -20,7 +20,7 @@ import (
 // Wording is what an operation adds to the common reading of the cluster: its own facts and wants, and the texts of the verdict.
 type Wording struct {
 	Facts   state.State     // Facts are those that only the operation can read. They replace the common ones.
-	Wants   []state.Want    // Wants are those that were unknown until the steps had run.
+	Desired []state.Desired // Desired are those that were unknown until the steps had run.
 	Moot    []state.Subject // Moot lists subjects whose misses are ignored: they are harmless, or explained elsewhere.
 	Besides []state.Change  // Besides lists side effects that comparing the two readings doesn't show.
 	Idle    bool            // Idle is true if kato said that there was nothing to do.
@@ -44,48 +44,48 @@ type Wording struct {
 	News     bool              // News is true if the cluster's channel must be notified of those changes.
 }
 
-// SetWants stores the wants and the present state in the plan. If all wants are already met, the plan has nothing to do, and the
+// SetDesiredState stores the wants and the present state in the plan. If all wants are already met, the plan has nothing to do, and the
 // text "already" says why.
-func SetWants(p *model.Plan, c model.Cluster, rs model.Results, already string, wants ...state.Want) {
-	p.Wants = wants
+func SetDesiredState(p *model.Plan, c model.Cluster, rs model.Results, already string, desired ...state.Desired) {
+	p.Desired = desired
 	found := p.Before
-	p.Before = ReadState(c, rs, ReadingBefore, wants)
+	p.Before = ReadState(c, rs, ReadingBefore, desired)
 	maps.Copy(p.Before, found)
-	if len(p.Before.Misses(wants)) == 0 {
+	if len(p.Before.Misses(desired)) == 0 {
 		p.Nothing = already
 	}
 }
 
-// RoleWants returns a want for each role on a node. The value is "running" or "stopped".
-func RoleWants(pairs []model.RoleOnNode, value string) (wants []state.Want) {
+// DesiredRoles returns a want for each role on a node. The value is "running" or "stopped".
+func DesiredRoles(pairs []model.RoleOnNode, value string) (desired []state.Desired) {
 	for _, on := range pairs {
-		wants = append(wants, state.Want{Subject: on.Subject(), Value: value})
+		desired = append(desired, state.Desired{Subject: on.Subject(), Value: value})
 	}
-	return wants
+	return desired
 }
 
-// ByWants returns the Judge of an operation whose plan has wants. The Judge compares a new reading of the cluster with them. The
+// ByDesiredState returns the Judge of an operation whose plan has wants. The Judge compares a new reading of the cluster with them. The
 // function describe gets that reading, and must not change it.
-func ByWants(
+func ByDesiredState(
 	describe func(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) Wording,
 ) func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict {
 	return func(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 		// No reading meets a want without a value, so a plan that wants nothing is never shown as a success.
-		if len(p.Wants) == 0 {
-			p.Wants = []state.Want{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
+		if len(p.Desired) == 0 {
+			p.Desired = []state.Desired{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
 		}
 
-		now := ReadState(c, rs, ReadingAfter, p.Wants)
+		now := ReadState(c, rs, ReadingAfter, p.Desired)
 		noteGone(p.Before, now)
 		wording := describe(r, c, p, rs, now)
 		now = WithFacts(now, wording.Facts)
-		p.Wants = slices.Concat(p.Wants, wording.Wants)
+		p.Desired = slices.Concat(p.Desired, wording.Desired)
 		// kato has said that there was nothing to do, so the version needn't have risen.
 		if wording.Idle {
-			p.Wants = allowSameVersion(p.Wants)
+			p.Desired = allowSameVersion(p.Desired)
 		}
-		found := state.Judge(p.Before, now, p.Wants, StepFailed(p, rs))
-		found.Misses = slices.DeleteFunc(found.Misses, func(m state.Miss) bool { return slices.Contains(wording.Moot, m.Want.Subject) })
+		found := state.Judge(p.Before, now, p.Desired, StepFailed(p, rs))
+		found.Misses = slices.DeleteFunc(found.Misses, func(m state.Miss) bool { return slices.Contains(wording.Moot, m.Desired.Subject) })
 		found.Besides = append(found.Besides, wording.Besides...)
 		slices.SortFunc(found.Besides, func(a, b state.Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
 		v := verdictOf(c, p, rs, now, found, wording)
@@ -131,14 +131,14 @@ func noteGone(before, now state.State) {
 }
 
 // allowSameVersion turns "above version X" into "at least X", for an upgrade that found nothing newer.
-func allowSameVersion(wants []state.Want) []state.Want {
-	wants = slices.Clone(wants)
-	for i := range wants {
-		if wants[i].Relation == state.Above {
-			wants[i].Relation = state.AtLeast
+func allowSameVersion(desired []state.Desired) []state.Desired {
+	desired = slices.Clone(desired)
+	for i := range desired {
+		if desired[i].Relation == state.Above {
+			desired[i].Relation = state.AtLeast
 		}
 	}
-	return wants
+	return desired
 }
 
 // verdictOf returns the verdict on what was found, with its account.
@@ -190,7 +190,7 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 	if len(wording.Archives) > 0 {
 		v.Data.Files = wording.Archives[0].Files
 	}
-	if versions := versionsOf(now, p.Wants); len(versions) == 1 && versions[0] != katoGone && v.Outcome != model.Waiting {
+	if versions := versionsOf(now, p.Desired); len(versions) == 1 && versions[0] != katoGone && v.Outcome != model.Waiting {
 		v.Data.Version = strings.TrimPrefix(versions[0], "ALS ")
 	}
 	return v
@@ -202,7 +202,7 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 	// A change that was halted explains its own misses. Only roles that are known to be in a wrong state are worth naming.
 	if wording.Halted != "" {
 		misses = slices.DeleteFunc(slices.Clone(misses), func(m state.Miss) bool {
-			return m.Want.Subject.Kind != model.SubjectRole || m.Found.Value == ""
+			return m.Desired.Subject.Kind != model.SubjectRole || m.Found.Value == ""
 		})
 	}
 	groups := groupMisses(misses)
@@ -220,12 +220,12 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 	case groups[0].Proven && groups[0].Found.Value != "" && !groups[0].silent() && !groups[0].Found.Moving:
 		worst := groups[0]
 		// A role that went down by itself doesn't show that kato's report was wrong.
-		roleFell := worst.Want.Value == "running" && (worst.Found.Value != "stopped" || !p.Action().Roles.OnlyStarts())
-		blamesKato := !roleFell && worst.Found.Value != probe.CommandFailed && worst.Want.Subject.Kind != SubjectRestored
+		roleFell := worst.Desired.Value == "running" && (worst.Found.Value != "stopped" || !p.Action().Roles.OnlyStarts())
+		blamesKato := !roleFell && worst.Found.Value != probe.CommandFailed && worst.Desired.Subject.Kind != SubjectRestored
 		account.Claimed = blamesKato && katoClaimedSuccess(p, rs)
 	}
 	// If only roles are missing, the change itself has worked.
-	if wording.Halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) {
+	if wording.Halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Desired)) {
 		account.Touched = append(account.Touched, prose.Capitalized(wording.Done))
 	}
 	if len(untouched) == 1 {
@@ -235,15 +235,15 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 	}
 	account.Touched = append(account.Touched, wording.Touched)
 	if wording.Halted == "" {
-		account.Touched = append(account.Touched, rolesRunningNote(p.Wants, found.Misses))
+		account.Touched = append(account.Touched, rolesRunningNote(p.Desired, found.Misses))
 	}
 	return account
 }
 
 // repeats reports whether the reason why a run stopped between two steps is only that a role is in the state of a miss.
 func repeats(reason string, m state.Miss) bool {
-	return m.Want.Subject.Kind == model.SubjectRole && m.Found.Value != "" &&
-		strings.Contains(strings.ToLower(reason), strings.ToLower(m.Want.Subject.String()+" is "+m.Found.Value))
+	return m.Desired.Subject.Kind == model.SubjectRole && m.Found.Value != "" &&
+		strings.Contains(strings.ToLower(reason), strings.ToLower(m.Desired.Subject.String()+" is "+m.Found.Value))
 }
 
 // noteSideEffects remarks on what a run has changed without being asked to, and on further steps that failed.
@@ -271,7 +271,7 @@ func noteSideEffects(v *model.Verdict, c model.Cluster, p model.Plan, now state.
 
 // startedAlong returns the roles that were stopped before the run and run now. Somebody may have stopped them on purpose.
 func startedAlong(p model.Plan, now state.State) (started []model.RoleOnNode) {
-	for _, w := range p.Wants {
+	for _, w := range p.Desired {
 		on := w.Subject
 		cameUp := p.Before[on].Value == "stopped" && now[on].Value == "running"
 		if on.Kind == model.SubjectRole && cameUp && !p.Action().Roles.OnlyStarts() {
@@ -284,16 +284,16 @@ func startedAlong(p model.Plan, now state.State) (started []model.RoleOnNode) {
 // onlyRoles reports whether there are misses, and all of them are about roles or their restart.
 func onlyRoles(misses []state.Miss) bool {
 	other := func(m state.Miss) bool {
-		return m.Want.Subject.Kind != model.SubjectRole && m.Want.Subject.Kind != subjectRestart
+		return m.Desired.Subject.Kind != model.SubjectRole && m.Desired.Subject.Kind != subjectRestart
 	}
 	return len(misses) > 0 && !slices.ContainsFunc(misses, other)
 }
 
 // rolesRunningNote says that the roles run, if that was wanted and is true. People want to know this first after a failure.
-func rolesRunningNote(wants []state.Want, misses []state.Miss) string {
-	role := func(w state.Want) bool { return w.Subject.Kind == model.SubjectRole }
-	if slices.ContainsFunc(misses, func(m state.Miss) bool { return role(m.Want) }) ||
-		!slices.ContainsFunc(wants, func(w state.Want) bool { return role(w) && w.Value == "running" }) {
+func rolesRunningNote(desired []state.Desired, misses []state.Miss) string {
+	role := func(w state.Desired) bool { return w.Subject.Kind == model.SubjectRole }
+	if slices.ContainsFunc(misses, func(m state.Miss) bool { return role(m.Desired) }) ||
+		!slices.ContainsFunc(desired, func(w state.Desired) bool { return role(w) && w.Value == "running" }) {
 		return ""
 	}
 	return "The roles are running"
@@ -313,7 +313,7 @@ func StepFailed(p model.Plan, rs model.Results) bool {
 func missTable(misses []state.Miss) string {
 	var rows [][]string
 	for _, m := range misses {
-		rows = append(rows, []string{m.Want.Subject.String(), m.Found.String()})
+		rows = append(rows, []string{m.Desired.Subject.String(), m.Found.String()})
 	}
 	return prose.Table(rows)
 }

@@ -9,9 +9,9 @@ import (
 	"alsbot/internal/planning/probe"
 )
 
-// ModeWant wants maintenance mode to be "on" or "off".
-func ModeWant(value string) state.Want {
-	return state.Want{Subject: state.Subject{Kind: subjectMode}, Value: value}
+// DesiredMode wants maintenance mode to be "on" or "off".
+func DesiredMode(value string) state.Desired {
+	return state.Desired{Subject: state.Subject{Kind: subjectMode}, Value: value}
 }
 
 // WithMaintenance surrounds a plan's steps with turning maintenance mode on and off. If the mode was on already, it stays
@@ -37,12 +37,12 @@ func WithMaintenance(c model.Cluster, p *model.Plan, rs model.Results) (ok bool)
 	return true
 }
 
-// ModeWants returns the wants of WithMaintenance: the mode is on during the run and off afterwards. It returns none if the mode
+// DesiredModes returns the wants of WithMaintenance: the mode is on during the run and off afterwards. It returns none if the mode
 // was already on.
-func ModeWants(p model.Plan) []state.Want {
+func DesiredModes(p model.Plan) []state.Desired {
 	if !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == probe.MaintenanceSwitchID(false).Key }) {
 		return nil
 	}
-	meanwhile := state.Want{Subject: state.Subject{Kind: subjectModeDuring}, Value: "on", Doubt: true}
-	return []state.Want{ModeWant("off"), meanwhile}
+	meanwhile := state.Desired{Subject: state.Subject{Kind: subjectModeDuring}, Value: "on", Doubt: true}
+	return []state.Desired{DesiredMode("off"), meanwhile}
 }

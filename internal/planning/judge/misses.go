@@ -23,7 +23,7 @@ type missGroup struct {
 // node that doesn't answer comes first, since it explains the rest.
 func groupMisses(misses []state.Miss) (groups []missGroup) {
 	for _, m := range misses {
-		about := m.Want.Subject
+		about := m.Desired.Subject
 		i := slices.IndexFunc(groups, func(g missGroup) bool { return g.takes(m) })
 		if i < 0 {
 			i = len(groups)
@@ -39,7 +39,7 @@ func groupMisses(misses []state.Miss) (groups []missGroup) {
 		// A fact without a value couldn't be read.
 		case g.Found.Value == "":
 			return 3
-		case g.Want.Subject.Kind == model.SubjectRole && g.Want.Value == "running" && g.Found.Value != RoleAbsent, g.Found.Value == katoGone:
+		case g.Desired.Subject.Kind == model.SubjectRole && g.Desired.Value == "running" && g.Found.Value != RoleAbsent, g.Found.Value == katoGone:
 			return 1
 		}
 		return 2
@@ -51,8 +51,8 @@ func groupMisses(misses []state.Miss) (groups []missGroup) {
 // takes reports whether a miss fits the group's sentence. A group has either one name or one node, because "A and B on X and Y"
 // would claim all four combinations.
 func (g missGroup) takes(m state.Miss) bool {
-	about := m.Want.Subject
-	if g.Want.Subject.Kind != about.Kind || g.Found.Value != m.Found.Value || g.Want.Value != m.Want.Value {
+	about := m.Desired.Subject
+	if g.Desired.Subject.Kind != about.Kind || g.Found.Value != m.Found.Value || g.Desired.Value != m.Desired.Value {
 		return false
 	}
 	only := func(all []string, one string) bool { return len(all) == 1 && all[0] == one }
@@ -62,7 +62,7 @@ func (g missGroup) takes(m state.Miss) bool {
 
 // silent reports whether the group is about roles on nodes that don't answer.
 func (g missGroup) silent() bool {
-	return g.Want.Subject.Kind == model.SubjectRole && (g.Found.Value == Unreachable || g.Found.Unread == NodeSilent)
+	return g.Desired.Subject.Kind == model.SubjectRole && (g.Found.Value == Unreachable || g.Found.Unread == NodeSilent)
 }
 
 // on returns " on NODES", or "" for what is about the whole cluster.
@@ -75,7 +75,7 @@ func (g missGroup) on() string {
 
 // sentence says what is wrong.
 func (g missGroup) sentence(p model.Plan) string {
-	switch kind, found := g.Want.Subject.Kind, g.Found.Value; {
+	switch kind, found := g.Desired.Subject.Kind, g.Found.Value; {
 	case g.silent():
 		return prose.UpToThree(g.nodes) + " " + prose.IsOrAre(len(g.nodes)) + " unreachable"
 	// A fact without a value couldn't be read.
@@ -94,7 +94,7 @@ func (g missGroup) sentence(p model.Plan) string {
 	case kind == SubjectVersion && found == katoGone:
 		return "kato is gone from " + prose.UpToThree(g.nodes)
 	case kind == SubjectVersion:
-		return prose.UpToThree(g.nodes) + " " + prose.IsOrAre(len(g.nodes)) + " at " + found + ", not " + wantedVersion(g.Want)
+		return prose.UpToThree(g.nodes) + " " + prose.IsOrAre(len(g.nodes)) + " at " + found + ", not " + wantedVersion(g.Desired)
 	case kind == SubjectRoleList:
 		return g.ofRoleList(p)
 	case kind == SubjectParts:
@@ -104,7 +104,7 @@ func (g missGroup) sentence(p model.Plan) string {
 	case kind == SubjectFile, kind == SubjectNothing, kind == SubjectRestored:
 		return prose.Capitalized(found)
 	case g.names[0] == SubjectArrived:
-		return "Not all data has arrived at the new place (" + strings.Fields(found)[0] + " of " + g.Want.Value + ")"
+		return "Not all data has arrived at the new place (" + strings.Fields(found)[0] + " of " + g.Desired.Value + ")"
 	case kind == SubjectOldPlace:
 		return "The old place is no link to the new one, and holds " + found
 	case commandNames[kind] != "" && found == probe.CommandFailed:
@@ -119,7 +119,7 @@ func (g missGroup) sentence(p model.Plan) string {
 var commandNames = map[string]string{SubjectImport: "The import", SubjectReinstall: "The reinstall",
 	SubjectFetched: "The update of the patch list"}
 
-func wantedVersion(w state.Want) string {
+func wantedVersion(w state.Desired) string {
 	switch w.Relation {
 	case state.Above:
 		return "a newer version"
@@ -132,7 +132,7 @@ func wantedVersion(w state.Want) string {
 
 // unknown describes a fact that couldn't be read.
 func (g missGroup) unknown(p model.Plan) string {
-	switch kind := g.Want.Subject.Kind; {
+	switch kind := g.Desired.Subject.Kind; {
 	case kind == model.SubjectRole:
 		return "The state of " + prose.UpToThree(g.names) + " is unknown"
 	case kind == model.SubjectPatch:
@@ -146,14 +146,14 @@ func (g missGroup) unknown(p model.Plan) string {
 	case kind == SubjectRoleList:
 		return "The " + kind + g.on() + " are unknown"
 	}
-	return prose.Capitalized(cmp.Or(g.names[0], g.Want.Subject.Kind)) + " is unknown"
+	return prose.Capitalized(cmp.Or(g.names[0], g.Desired.Subject.Kind)) + " is unknown"
 }
 
 // ofRoles returns the sentence for roles that aren't in the wanted state.
 func (g missGroup) ofRoles(p model.Plan) string {
 	roles := prose.UpToThree(g.names)
 	switch found := g.Found.Value; {
-	case g.Want.Value == "stopped":
+	case g.Desired.Value == "stopped":
 		return roles + " didn't stop" + g.on()
 	case g.Found.Moving:
 		return roles + " " + prose.IsOrAre(len(g.names)) + " still " + found + g.on()
@@ -173,9 +173,9 @@ func (g missGroup) ofPatches(p model.Plan) string {
 	case p.Action().Patches == model.ForgetsPatches:
 		return patches + " still on record as installed" + g.on()
 	// The patch was to be reverted, and the value "missing on NODES" says that only those nodes have lost it.
-	case g.Want.Value == PatchMissing && g.Found.Value != PatchInstalled:
+	case g.Desired.Value == PatchMissing && g.Found.Value != PatchInstalled:
 		return patches + " removed only" + where
-	case g.Want.Value == PatchMissing:
+	case g.Desired.Value == PatchMissing:
 		return patches + " still installed" + g.on()
 	default:
 		return patches + " not installed" + g.on() + where
@@ -207,7 +207,7 @@ func (g missGroup) ofRestart(p model.Plan) string {
 
 // ofRoleList returns the sentence for a node that lacks a wanted role, or has an unwanted one.
 func (g missGroup) ofRoleList(p model.Plan) string {
-	has, wanted := strings.Split(g.Found.Value, ", "), strings.Split(g.Want.Value, ", ")
+	has, wanted := strings.Split(g.Found.Value, ", "), strings.Split(g.Desired.Value, ", ")
 	without := func(all, some []string) []string {
 		return slices.DeleteFunc(slices.Clone(all), func(role string) bool { return slices.Contains(some, role) })
 	}
@@ -226,7 +226,7 @@ func describeMisses(groups []missGroup, p model.Plan) (wrong, untouched []string
 	// down collects the nodes whose roles a sentence has already reported.
 	var down []string
 	for _, g := range groups {
-		kind := g.Want.Subject.Kind
+		kind := g.Desired.Subject.Kind
 		explained := !slices.ContainsFunc(g.nodes, func(node string) bool { return !slices.Contains(down, node) })
 		switch {
 		case g.Found.Value == probe.NotBegun && kind == subjectRestart && g.nodes[0] != "":
@@ -250,11 +250,11 @@ func describeMisses(groups []missGroup, p model.Plan) (wrong, untouched []string
 	return wrong, untouched, prose.Capitalized(cause)
 }
 
-func (g missGroup) isRoleList() bool { return g.Want.Subject.Kind == SubjectRoleList }
+func (g missGroup) isRoleList() bool { return g.Desired.Subject.Kind == SubjectRoleList }
 
 // followsRoleList reports whether a role's miss may only be the consequence of a role that wasn't added or removed.
 func (g missGroup) followsRoleList() bool {
 	notAdded := g.Found.Value == RoleAbsent
-	notRemoved := g.Want.Value == "stopped" && g.Found.Value == "running"
-	return g.Want.Subject.Kind == model.SubjectRole && (notAdded || notRemoved)
+	notRemoved := g.Desired.Value == "stopped" && g.Found.Value == "running"
+	return g.Desired.Subject.Kind == model.SubjectRole && (notAdded || notRemoved)
 }

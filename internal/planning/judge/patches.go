@@ -41,10 +41,10 @@ func PatchOn(name, node string) state.Subject {
 }
 
 // readPatches notes where each patch is that kato lists or a want names.
-func readPatches(c model.Cluster, s state.State, rs model.Results, in Reading, wants []state.Want) {
+func readPatches(c model.Cluster, s state.State, rs model.Results, in Reading, desired []state.Desired) {
 	waiting, err := probe.ReadPatches(c, rs, in.patches)
 	all, unread := AllPatches(c, rs, in)
-	for _, w := range wants {
+	for _, w := range desired {
 		if on := w.Subject; on.Kind == model.SubjectPatch {
 			s[on] = patchFact(c, on, waiting, all, err)
 		}
@@ -60,8 +60,8 @@ func readPatches(c model.Cluster, s state.State, rs model.Results, in Reading, w
 		s[state.Subject{Kind: SubjectListed}] = state.Fact{Value: fmt.Sprintf("%d patches", len(all.Patches))}
 	}
 	for _, patch := range slices.Concat(waiting.Patches, all.Patches) {
-		onOneNode := func(w state.Want) bool { return w.Subject.Name == patch.Name && w.Subject.Node != "" }
-		if on := PatchOn(patch.Name, ""); !slices.ContainsFunc(wants, onOneNode) {
+		onOneNode := func(w state.Desired) bool { return w.Subject.Name == patch.Name && w.Subject.Node != "" }
+		if on := PatchOn(patch.Name, ""); !slices.ContainsFunc(desired, onOneNode) {
 			s[on] = patchFact(c, on, waiting, all, nil)
 		}
 	}

@@ -47,7 +47,7 @@ func NodesLeftDown(p model.Plan, verdict *model.Verdict) []string {
 // rolesAfter returns the roles that a plan wants running, and those of them that weren't seen running afterwards. It leaves out a
 // role that somebody had stopped before the run, unless the run has changed its state.
 func rolesAfter(p model.Plan, verdict *model.Verdict) (wanted, down []model.RoleOnNode) {
-	for _, want := range p.Wants {
+	for _, want := range p.Desired {
 		if want.Subject.Kind != model.SubjectRole || want.Value != "running" {
 			continue
 		}
@@ -55,7 +55,7 @@ func rolesAfter(p model.Plan, verdict *model.Verdict) (wanted, down []model.Role
 		found := ""
 		if verdict != nil {
 			for _, miss := range verdict.Found.Misses {
-				if miss.Want.Subject == want.Subject {
+				if miss.Desired.Subject == want.Subject {
 					missed = true
 					found = miss.Found.Value
 				}
