@@ -54,9 +54,9 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Re
 	c.unreadServers(ctx, r, withSudo)
 	c.room(ctx, r, cluster)
 	results, _ = r.Probe(ctx, withSudo, hostbackup.SourceProbes(withSudo))
-	obstacles, remarks := hostbackup.SourceFindings(all, results)
+	blockers, remarks := hostbackup.SourceFindings(all, results)
 	c.warnOf(cluster, remarks)
-	for _, f := range obstacles {
+	for _, f := range blockers {
 		c.lacks(noSource, "@"+cluster.Name, findingText(f), f.Nodes...)
 	}
 	c.forecast(cfg, r.Cluster, all)

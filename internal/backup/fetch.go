@@ -162,15 +162,15 @@ func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model
 		stop(model.Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."),
 			"%s has a recorded size of %s, more than backup.max_size (%s)", a.Place(), prose.Size(a.Size), prose.Size(c.MaxSize))
 	}
-	var obstacles []model.Finding
+	var blockers []model.Finding
 	for _, to := range c.CopyTo {
 		if f, bad := destinationProblem(c, a, to); bad {
-			obstacles = append(obstacles, f)
+			blockers = append(blockers, f)
 		}
 	}
 	// Stop only if no place can take a copy. Otherwise the usable places get theirs.
-	if len(obstacles) == len(c.CopyTo) {
-		out = append(out, obstacles...)
+	if len(blockers) == len(c.CopyTo) {
+		out = append(out, blockers...)
 	}
 	if a.Verdict != backups.Verified || a.Seen == backups.Altered || a.Seen == backups.Damaged {
 		out.Warn("the archive is "+a.Word(), model.Advise("Do not rely on it."))

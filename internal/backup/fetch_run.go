@@ -49,7 +49,7 @@ func filesToFetch(r model.Request, c model.Cluster) []backups.Archive {
 
 func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs model.Results) model.Plan {
 	states := archives.States(rs, archives.ListID, files)
-	var obstacles model.Findings
+	var blockers model.Findings
 	for _, to := range c.CopyTo {
 		p.Facts = append(p.Facts, model.Fact{Key: numberedKey("to", len(p.Facts)), Name: "to", Value: to.Dir})
 		isThere := func(one backups.Copy) bool { return one.Dir() == strings.TrimSuffix(to.Dir, "/") }
@@ -57,9 +57,9 @@ func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs mod
 			switch f, bad := destinationProblem(c, a, to); {
 			case slices.ContainsFunc(a.GoodCopies(), isThere):
 			case !archives.IsPresent(states[a.Run]):
-				obstacles.Stop(fmt.Sprintf("%s can't be read (%s)", a.Place(), states[a.Run]), archives.SeeBackups(c))
+				blockers.Stop(fmt.Sprintf("%s can't be read (%s)", a.Place(), states[a.Run]), archives.SeeBackups(c))
 			case bad:
-				obstacles.Add(f)
+				blockers.Add(f)
 			default:
 				id := model.StepID{Key: fetchStep(len(p.Steps)).Key, Label: "copy " + a.File}
 				p.Steps = append(p.Steps, copyStep(id, c, a, to))
@@ -72,14 +72,14 @@ func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs mod
 	if len(c.Recipients) > 0 {
 		p.Facts = append(p.Facts, model.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
 	}
-	for _, f := range obstacles[:min(len(obstacles), model.MaxProblems)] {
+	for _, f := range blockers[:min(len(blockers), model.MaxProblems)] {
 		if len(p.Steps) > 0 {
 			f.Level = model.Warn
 			f.Key = findingNotCopied
 		}
 		p.Findings.Add(f)
 	}
-	if len(p.Steps)+len(obstacles) == 0 {
+	if len(p.Steps)+len(blockers) == 0 {
 		p.Nothing = "every file has all its copies"
 	}
 	return p

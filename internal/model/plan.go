@@ -105,9 +105,9 @@ type SeriesWork struct {
 	Notes   source.Notes    `json:"notes,omitempty"`
 	// AcceptedGaps has the gaps that don't make a new backup incomplete.
 	AcceptedGaps source.AcceptedGaps `json:"accepted_gaps,omitempty"`
-	// Obstacle says, as a clause, why the plan has no step for the series. Fix says what to do about that.
-	Obstacle string `json:"obstacle,omitempty"`
-	Fix      Advice `json:"mend,omitzero"`
+	// Blocker says, as a clause, why the plan has no step for the series. Fix says what to do about that.
+	Blocker string `json:"obstacle,omitempty"`
+	Fix     Advice `json:"mend,omitzero"`
 	// IsSkipped is true if that obstacle is no fault. Skip then has its code, if the result counts such entries.
 	IsSkipped bool `json:"is_skipped,omitempty"`
 	Skip      Skip `json:"skip,omitempty"`

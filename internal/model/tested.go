@@ -190,8 +190,8 @@ func (t *Tested) Explain(release string, one Software) Omission {
 	return trial.Why
 }
 
-// Obstacle says what a request with suspended versions waits for.
-func (t *Tested) Obstacle() string {
+// Blocker says what a request with suspended versions waits for.
+func (t *Tested) Blocker() string {
 	switch service := printed.Printable(t.Services[Broken], 60); {
 	case t.Hidden:
 		return "alsbot can't confirm the tests on @" + t.On

@@ -43,7 +43,7 @@ func (r *Run) sourceFiles() (all []Backup) {
 	}
 	for _, work := range r.Plan.Series {
 		b := Backup{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Verdict: backups.Failed,
-			Trouble: work.Obstacle, Fix: work.Fix.Text}
+			Trouble: work.Blocker, Fix: work.Fix.Text}
 		if unknown[work.Node] && r.State != Lost {
 			b.Leftover = work.Path
 		}

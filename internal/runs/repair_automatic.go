@@ -190,7 +190,7 @@ func (r *Run) handOver(o *failedhost.Outcome, last *Run, ways map[string]machine
 	host := o.Broken[0]
 	hasPutBack := osupdates.IsPatch(last.Request) && last.wasFailing(host)
 	if result := last.attempts()[host].Result; result != failedhost.DidNotHelp && result != failedhost.AllSpared && !hasPutBack {
-		o.Obstacle = last.Why()
+		o.Blocker = last.Why()
 	}
 	switch w, found := ways[host]; {
 	case last.State != Lost && found:

@@ -67,7 +67,7 @@ func (p *Planner) guardAdopted(op model.Operation, r runs.Run, c model.Cluster, 
 	loaded := hostbackup.Adopted(r.Request, c)
 	for _, work := range plan.Series { // An older backup may have taken the place of a snapshot that restic has forgotten.
 		a, err := archives.Recorded(c, work.Backup)
-		isLoaded := err == nil && work.Obstacle == "" && r.Request.Has(archives.FlagMissing)
+		isLoaded := err == nil && work.Blocker == "" && r.Request.Has(archives.FlagMissing)
 		if isLoaded && a.AdoptedFrom != "" && !slices.ContainsFunc(loaded, func(had backups.Archive) bool { return had.Run == a.Run }) {
 			loaded = append(loaded, a)
 		}

@@ -247,7 +247,7 @@ func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gat
 	switch {
 	case err == nil && suspect.Stops(plan): // A dead victim is no reason to wait.
 	case err == nil && r.Plan == nil && gate.IsAskedAhead(r) && cluster.Tested != nil && cluster.Tested.Suspended && !planner.IsStopped(plan):
-		out.NoContact, out.CanGoOn = cluster.Tested.Obstacle(), plan.Nothing == ""
+		out.NoContact, out.CanGoOn = cluster.Tested.Blocker(), plan.Nothing == ""
 	case err == nil:
 		out.NoContact, out.CoreDown = missingNodes(r, plan)
 		out.CanGoOn = leavesOutMore(r, plan) && !planner.IsStopped(plan)

@@ -23,12 +23,12 @@ import (
 // watchEvery is how often a step that waits records that alsbot is still there.
 const watchEvery = time.Minute
 
-// obstacle says, as a clause, why a run can't go on yet; "" if it can. waits is true if the obstacle may soon go away.
-type obstacle func() (why string, waits bool, err error)
+// blocker says, as a clause, why a run can't go on yet; "" if it can. waits is true if the obstacle may soon go away.
+type blocker func() (why string, waits bool, err error)
 
 // await calls look until the obstacle is gone or final, or the patience is over, and returns the last obstacle. It also returns when
 // ctx ends, so the caller must check ctx before it believes the answer.
-func await(ctx context.Context, patience time.Duration, look obstacle) (string, error) {
+func await(ctx context.Context, patience time.Duration, look blocker) (string, error) {
 	for until := time.Now().Add(patience); ; {
 		why, waits, err := look()
 		if err != nil || why == "" || !waits || time.Now().After(until) {

@@ -213,7 +213,7 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 			continue
 		}
 		if !ro.fleet.LeavesOut(next) {
-			return ro.stop(ctx, next.Host, errors.New(ro.fleet.Obstacle(next, ro.health)))
+			return ro.stop(ctx, next.Host, errors.New(ro.fleet.Blocker(next, ro.health)))
 		}
 		for ; ro.fleet.LeavesOut(next); next = ro.fleet.Next() {
 			if err := ro.passOver(ctx, next); err != nil {
@@ -366,7 +366,7 @@ func (ro *rolling) passOver(ctx context.Context, d roll.Decision) error {
 	why := ro.health[h.Name].Why
 	if d.Reason == roll.TooFew {
 		ro.run.Steps[first].Cause = cause.TooFew
-		why = ro.fleet.Obstacle(d, ro.health)
+		why = ro.fleet.Blocker(d, ro.health)
 	} else if !h.Silent {
 		ro.run.Steps[first].Cause = cause.Unhealthy
 	}

@@ -34,7 +34,7 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 
 // SourceFindings names what the next backup would fail to save on the hosts that were probed. Each obstacle fails a backup of any of
 // its Nodes.
-func SourceFindings(c model.Cluster, rs model.Results) (obstacles, remarks model.Findings) {
+func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.Findings) {
 	var failed failures
 	series := 0
 	absentOn := map[string][]string{}
@@ -48,10 +48,10 @@ func SourceFindings(c model.Cluster, rs model.Results) (obstacles, remarks model
 		r, _ := repositoryOn(c, host)
 		opened, _ := byNode[host].Of(probeRepository, host)
 		for _, work := range l.series {
-			if work.Obstacle != "" {
-				failed.add(work, obstacle{work.Obstacle, work.Fix})
+			if work.Blocker != "" {
+				failed.add(work, blocker{work.Blocker, work.Fix})
 			} else if isIncremental(sourcesOn(c, host), work.Part) && !opened.OK() {
-				failed.add(work, r.obstacleOf(opened))
+				failed.add(work, r.blockerOf(opened))
 			}
 		}
 		for _, path := range prose.Unique(l.absent) {
@@ -64,19 +64,19 @@ func SourceFindings(c model.Cluster, rs model.Results) (obstacles, remarks model
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(absentOn)) {
-		obstacles.Add(absentPath(c, path, absentOn[path]))
+		blockers.Add(absentPath(c, path, absentOn[path]))
 	}
 	for _, o := range failed.causes {
 		f := model.Finding{Level: model.Warn, Text: failed.sentence("alsbot can't back up", o), Fix: o.fix}
 		for _, work := range failed.of[o.why] {
 			f.Nodes = append(f.Nodes, work.Node)
 		}
-		obstacles.Add(f)
+		blockers.Add(f)
 	}
 	if series > source.MaxSeries {
 		remarks.Warn(fmt.Sprintf("backup.sources has %d series, and `backup` takes at most %d", series, source.MaxSeries), divideCluster(c))
 	}
-	return obstacles, remarks
+	return blockers, remarks
 }
 
 // absentPath says that some hosts lack a path. Its fix keeps the backups of that path on all other hosts.

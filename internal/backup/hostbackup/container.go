@@ -32,8 +32,8 @@ const pageOfContainers = "docs/reference/containers.md"
 // wrongPassword matches the errors with which PostgreSQL refuses a login.
 var wrongPassword = regexp.MustCompile(`authentication failed|no password supplied|role ".*" does not exist`)
 
-// obstacle words the state of a server's container. refusal is the error of a program, if there is one.
-func (state containerState) obstacle(server source.Part, refusal string) obstacle {
+// blocker words the state of a server's container. refusal is the error of a program, if there is one.
+func (state containerState) blocker(server source.Part, refusal string) blocker {
 	name := server.Container()
 	it := "the container " + name
 	docker := func(verb string) model.Typed { return model.Typed("sudo docker " + verb + " " + shell.Names(name)) }
@@ -44,41 +44,41 @@ func (state containerState) obstacle(server source.Part, refusal string) obstacl
 	quoted := printed.Quotation(refusal, maxQuoted)
 	switch state {
 	case containerOnline:
-		return obstacle{}
+		return blocker{}
 	case dockerOff:
-		return obstacle{"Docker isn't running",
+		return blocker{"Docker isn't running",
 			model.Advise("Run %s there, or correct `on` in backup.sources.", model.Typed("sudo systemctl start docker"))}
 	case dockerSilent:
-		return obstacle{"Docker doesn't answer", model.Advise("Check it with %s there. A restart of Docker also stops its containers.",
+		return blocker{"Docker doesn't answer", model.Advise("Check it with %s there. A restart of Docker also stops its containers.",
 			model.Typed("sudo journalctl -u docker -n 20"))}
 	case containerAbsent:
-		return obstacle{"there is no container " + name,
+		return blocker{"there is no container " + name,
 			model.Advise("Start its stack. If it has a new name, correct `container` in backup.sources.")}
 	case "paused":
-		return obstacle{it + " is paused", model.Advise("Run %s there.", docker("unpause"))}
+		return blocker{it + " is paused", model.Advise("Run %s there.", docker("unpause"))}
 	case "hung":
-		return obstacle{it + " doesn't answer", readLog}
+		return blocker{it + " doesn't answer", readLog}
 	case "restarting":
-		return obstacle{it + " keeps restarting", readLog}
+		return blocker{it + " keeps restarting", readLog}
 	case "restarted", "recreated":
-		return obstacle{it + " was " + string(state) + " meanwhile", again}
+		return blocker{it + " was " + string(state) + " meanwhile", again}
 	case "removing", "dead":
-		return obstacle{it + " is being removed", model.Advise("Start its stack again.")}
+		return blocker{it + " is being removed", model.Advise("Start its stack again.")}
 	case "starting":
-		return obstacle{it + " is still setting up its server", again}
+		return blocker{it + " is still setting up its server", again}
 	case "interrupted":
-		return obstacle{"the throw-away container was stopped", model.Advise("Try again.")}
+		return blocker{"the throw-away container was stopped", model.Advise("Try again.")}
 	case "foreign":
-		return obstacle{it + " has no server of " + productsOf(server.Kind), otherContainer}
+		return blocker{it + " has no server of " + productsOf(server.Kind), otherContainer}
 	case "closed":
-		return obstacle{it + " can't run a shell: " + quoted, otherContainer}
+		return blocker{it + " can't run a shell: " + quoted, otherContainer}
 	case "refused":
 		if refusedLogin.MatchString(refusal) || wrongPassword.MatchString(refusal) {
-			return obstacle{"no password of " + it + " works: " + quoted, givePassword(server)}
+			return blocker{"no password of " + it + " works: " + quoted, givePassword(server)}
 		}
-		return obstacle{"the server in " + it + " doesn't answer: " + quoted, readLog}
+		return blocker{"the server in " + it + " doesn't answer: " + quoted, readLog}
 	default:
-		return obstacle{it + " is stopped", model.Advise("Run %s there.", docker("start"))}
+		return blocker{it + " is stopped", model.Advise("Run %s there.", docker("start"))}
 	}
 }
 
@@ -90,12 +90,12 @@ func productsOf(kind source.Kind) string {
 }
 
 // containerTrouble returns what a failed script has found out about its container.
-func containerTrouble(seen map[string]string) obstacle {
+func containerTrouble(seen map[string]string) blocker {
 	words := strings.Fields(seen["container"])
 	if len(words) != 3 || !source.IsContainerName(words[2]) {
-		return obstacle{}
+		return blocker{}
 	}
-	return containerState(words[0]).obstacle(source.Part{Kind: source.Kind(words[1]), Server: source.ServerIn(words[2])}, seen["why"])
+	return containerState(words[0]).blocker(source.Part{Kind: source.Kind(words[1]), Server: source.ServerIn(words[2])}, seen["why"])
 }
 
 // offerNeighbours names the containers that run on the host of a server whose own is absent.

@@ -110,7 +110,7 @@ func (l *listing) continues(part, old source.Part) bool {
 
 // backsUp reports whether the series with a name gets a new file.
 func (l *listing) backsUp(name string) bool {
-	return slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return work.Obstacle == "" && work.Part.Name() == name })
+	return slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return work.Blocker == "" && work.Part.Name() == name })
 }
 
 // hasMoved reports whether a database of the last backup has appeared on another server of the host.

@@ -155,11 +155,11 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	}
 	h := readHost(c, name, rs)
 	opened, _ := rs.Of(probeRepository, name)
-	if !h.obstacle.isSet() && archives.HasSnapshot(all[0]) && (!opened.OK() || !searchesAll(r)) {
-		h.obstacle = lacksOrOffers(r, all[0], c, name, rs)
+	if !h.blocker.isSet() && archives.HasSnapshot(all[0]) && (!opened.OK() || !searchesAll(r)) {
+		h.blocker = lacksOrOffers(r, all[0], c, name, rs)
 	}
-	if h.obstacle.isSet() {
-		p.Findings.StopAt(name, h.obstacle.why, h.obstacle.fix)
+	if h.blocker.isSet() {
+		p.Findings.StopAt(name, h.blocker.why, h.blocker.fix)
 		return p, nil
 	}
 	if chosen := forOneRun(all); len(chosen) < len(all) {

@@ -23,9 +23,9 @@ type searched struct {
 	file    string
 	// lacking has the backups without the path, and unread those that couldn't be searched. Both have the newest first.
 	lacking, unread []backups.Archive
-	wasEmpty        bool     // One of the lacking backups has the path as a folder without files.
-	whyUnread       obstacle // whyUnread is about the first unread backup.
-	stop            obstacle // stop has ended the search without the file.
+	wasEmpty        bool    // One of the lacking backups has the path as a folder without files.
+	whyUnread       blocker // whyUnread is about the first unread backup.
+	stop            blocker // stop has ended the search without the file.
 	report          []string
 }
 
@@ -99,22 +99,22 @@ func (s *searched) add(a backups.Archive, res model.Result, spoiled []string) {
 		s.unread = append(s.unread, a)
 		trouble = "not searched: " + why.why
 	case res.Cause == cause.Cancelled:
-		s.stop = obstacle{why: "the search was cancelled at the backup of " + s.cluster.FormatTime(a.Taken())}
+		s.stop = blocker{why: "the search was cancelled at the backup of " + s.cluster.FormatTime(a.Taken())}
 	case seen["need"] != "":
-		s.stop = obstacle{"it needs " + prose.Size(prose.ParseBytes(seen["need"])) + ", and the host has room for " +
+		s.stop = blocker{"it needs " + prose.Size(prose.ParseBytes(seen["need"])) + ", and the host has room for " +
 			prose.Size(prose.ParseBytes(seen["free"])) + ". It is in backup " + a.Run, makeRoom}
 	case seen["full"] != "":
-		s.stop = obstacle{"the disk has too little room. It is in backup " + a.Run, makeRoom}
+		s.stop = blocker{"the disk has too little room. It is in backup " + a.Run, makeRoom}
 	case !res.OK():
-		s.stop = obstacleAt(a, res)
+		s.stop = blockerAt(a, res)
 		s.stop.why = "the search has stopped at backup " + a.Run + ": " + s.stop.why
 	case state == archives.SearchLink:
 		s.stop = linkInTheWay(s.cluster, a, s.file, seen)
 	case seen["journal"] != "":
-		s.stop = obstacle{"in backup " + a.Run + ", a part of this database is in the journal beside it",
+		s.stop = blocker{"in backup " + a.Run + ", a part of this database is in the journal beside it",
 			model.Advise("Restore its folder, and copy the database together with its -wal or -journal file.").NeedingOtherWords()}
 	case state == archives.SearchAmbiguous:
-		s.stop = obstacle{"backup " + a.Run + " has several names that look like that",
+		s.stop = blocker{"backup " + a.Run + " has several names that look like that",
 			model.Advise("Restore their folder.").NeedingOtherWords()}
 	}
 	if trouble != "" {
@@ -126,19 +126,19 @@ func (s *searched) nameOf(a backups.Archive) string {
 	return a.Run + " of " + s.cluster.FormatTime(a.Taken())
 }
 
-func (s *searched) whyNotSearched(a backups.Archive, seen map[string]string, spoiled string) obstacle {
+func (s *searched) whyNotSearched(a backups.Archive, seen map[string]string, spoiled string) blocker {
 	switch {
 	case seen["state"] == archives.SearchElsewhere:
 		return ledElsewhere(s.cluster, a, s.file)
 	case seen["state"] == searchForgotten:
-		return obstacle{why: "the repository doesn't have its snapshot"}
+		return blocker{why: "the repository doesn't have its snapshot"}
 	case seen["locked"] != "":
-		return obstacle{"its copy is encrypted, and alsbot has no key that opens it",
+		return blocker{"its copy is encrypted, and alsbot has no key that opens it",
 			model.Advise("Set backup.age_identity of @%s, run %s, and restore again.", a.Cluster, model.Typed("alsbot reload"))}
 	case seen["unread"] != "":
-		return obstacle{printed.Printable(seen["unread"], 3*maxQuoted), model.Advise("When that backup can be read, restore again.")}
+		return blocker{printed.Printable(seen["unread"], 3*maxQuoted), model.Advise("When that backup can be read, restore again.")}
 	}
-	return obstacle{why: cmp.Or(spoiled, "no usable copy of it is left")}
+	return blocker{why: cmp.Or(spoiled, "no usable copy of it is left")}
 }
 
 // noteUnread names the backups that couldn't be searched. The report has all of them.
@@ -256,13 +256,13 @@ func (s *searched) explainAbsence(v *model.Verdict, r model.Request, p model.Pla
 }
 
 // linkInTheWay says that a backup has a link at a path or above it. alsbot follows no link, and offers the path that it leads to.
-func linkInTheWay(c model.Cluster, a backups.Archive, file string, seen map[string]string) obstacle {
+func linkInTheWay(c model.Cluster, a backups.Archive, file string, seen map[string]string) blocker {
 	link, target := path.Join(nearest(savedPaths(a), file), fromHex(seen["link"])), fromHex(seen["target"])
 	behind := path.Join(target, strings.TrimPrefix(file, link))
 	if !path.IsAbs(target) {
 		behind = path.Join(path.Dir(link), behind)
 	}
-	o := obstacle{why: "in " + originOf(c, a) + ", " + source.Quoted(link) + " is only a link to " + source.Quoted(target)}
+	o := blocker{why: "in " + originOf(c, a) + ", " + source.Quoted(link) + " is only a link to " + source.Quoted(target)}
 	saved := savedPaths(a)
 	for _, s := range sourcesOn(c, a.Node) {
 		saved = append(saved, s.Scope().Paths...)
@@ -279,8 +279,8 @@ func linkInTheWay(c model.Cluster, a backups.Archive, file string, seen map[stri
 	return o
 }
 
-func ledElsewhere(c model.Cluster, a backups.Archive, file string) obstacle {
-	return obstacle{source.Quoted(nearest(savedPaths(a), file)) + " was a link to another place than today",
+func ledElsewhere(c model.Cluster, a backups.Archive, file string) blocker {
+	return blocker{source.Quoted(nearest(savedPaths(a), file)) + " was a link to another place than today",
 		model.Advise("To unpack that whole backup, type %s.", c.Command(archives.RestoreSource, a.Run)).NeedingOtherWords()}
 }
 

@@ -20,8 +20,8 @@ import (
 // host is what look.sh has found on one host.
 type host struct {
 	site
-	// obstacle is set if nothing can be done on the host.
-	obstacle obstacle
+	// blocker is set if nothing can be done on the host.
+	blocker blocker
 
 	isOwn   bool // This is the alsbot host.
 	mount   backups.Mount
@@ -36,9 +36,9 @@ type host struct {
 // server is a PostgreSQL cluster, the server of MariaDB or MySQL, or one of those in a container.
 type server struct {
 	source.Part
-	obstacle obstacle
-	retired  bool // The server is stopped, and isn't meant to start at boot. pg_upgradecluster leaves the old one like this.
-	room     int64
+	blocker blocker
+	retired bool // The server is stopped, and isn't meant to start at boot. pg_upgradecluster leaves the old one like this.
+	room    int64
 	// directory is the real path of the data of a host's own server.
 	directory string
 	// databases has all names, and closed those that accept no connections.
@@ -65,10 +65,10 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 		room: prose.ParseBytes(seen["room"]), homeRoom: prose.ParseBytes(seen["homeroom"])}
 	switch {
 	case !res.OK() || res.Cut || seen["complete"] == "" || !path.IsAbs(seen["real"]):
-		h.obstacle = obstacleOf(res)
+		h.blocker = blockerOf(res)
 		return h
 	case seen["writable"] == "no":
-		h.obstacle = obstacle{"alsbot's login user can't write to " + c.BackupDir,
+		h.blocker = blocker{"alsbot's login user can't write to " + c.BackupDir,
 			model.Advise("Give that directory to the user, or set backup.directory to one that alsbot may create.")}
 	}
 	h.dir = seen["real"]
@@ -91,9 +91,9 @@ func (h *host) read(line string) {
 			tables: map[string]int64{}, rows: map[string]rowCount{}}
 		if s.Container() != "" {
 			s.state = containerState(m[3])
-			s.obstacle = s.state.obstacle(s.Part, "")
+			s.blocker = s.state.blocker(s.Part, "")
 		} else if m[3] != "online" {
-			s.obstacle = obstacle{s.Name() + " isn't running", s.howToStart()}
+			s.blocker = blocker{s.Name() + " isn't running", s.howToStart()}
 		}
 		h.servers = append(h.servers, s)
 	case len(h.servers) > 0:
@@ -113,7 +113,7 @@ func (s *server) read(line string) {
 	case "version":
 		s.version = value
 		if oldest := s.Kind.Traits().Oldest; s.isOlderThan(oldest) {
-			s.obstacle = obstacle{s.product() + " runs there, and alsbot needs " + s.Kind.Title() + " " + oldest + " or newer",
+			s.blocker = blocker{s.product() + " runs there, and alsbot needs " + s.Kind.Title() + " " + oldest + " or newer",
 				model.Advise("Upgrade it, or back it up with a procedure that produces a file.")}
 		}
 	case "datadir":
@@ -139,19 +139,19 @@ func (s *server) read(line string) {
 		addNote(&s.notes, line)
 	case "refusal":
 		if s.Container() != "" && s.state != containerOnline {
-			s.obstacle = s.state.obstacle(s.Part, value)
+			s.blocker = s.state.blocker(s.Part, value)
 		}
-		if s.obstacle.isSet() { // The container's state, or the server's age, explains the refusal.
+		if s.blocker.isSet() { // The container's state, or the server's age, explains the refusal.
 			return
 		}
-		s.obstacle = obstacle{s.Name() + " doesn't answer: " + printed.Quotation(value, maxQuoted),
+		s.blocker = blocker{s.Name() + " doesn't answer: " + printed.Quotation(value, maxQuoted),
 			allowLogin(value).Or(
 				model.Advise("Check that it runs, and that its local superuser can log in through the socket without a password."))}
 	case "database":
 		encoded, isOpen, _ := strings.Cut(value, " ")
 		name, err := hex.DecodeString(encoded)
 		if err != nil || len(name) == 0 {
-			s.obstacle = obstacle{"the list of databases couldn't be read", model.Advise("Try again.")}
+			s.blocker = blocker{"the list of databases couldn't be read", model.Advise("Try again.")}
 			return
 		}
 		s.databases = append(s.databases, string(name))

@@ -62,12 +62,12 @@ func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
 	for _, s := range sources {
 		switch servers := h.serversOf(s.Kind, s.Container); {
 		case s.Kind == source.Compose:
-		case l.obstacle.isSet():
-			l.fail(s, s.Named(), l.obstacle)
+		case l.blocker.isSet():
+			l.fail(s, s.Named(), l.blocker)
 		case !s.Kind.HasServers():
 			l.addPaths(s)
 		case !slices.ContainsFunc(servers, func(one server) bool { return !one.retired }):
-			l.fail(s, s.Named(), obstacle{"no " + s.Kind.Title() + " runs there",
+			l.fail(s, s.Named(), blocker{"no " + s.Kind.Title() + " runs there",
 				model.Advise("Start it.").And(ifRetired(h.host, cmp.Or(s.Container, string(s.Kind))))})
 		default:
 			l.addDatabases(s, servers)
@@ -121,7 +121,7 @@ func (l *listing) remarkOnEnded(sources []source.Source) {
 func (l *listing) checkMount(recorded []backups.Archive) {
 	i := slices.IndexFunc(recorded, func(a backups.Archive) bool { return a.Mount != nil && path.Dir(a.Path) == l.dir })
 	if i >= 0 && recorded[i].Hidden(l.mount.Point) {
-		l.obstacle = obstacle{"nothing is mounted at " + recorded[i].Mount.Point + ", where the last backup went",
+		l.blocker = blocker{"nothing is mounted at " + recorded[i].Mount.Point + ", where the last backup went",
 			model.Advise("Mount it again, or set another backup.directory.")}
 	}
 }
@@ -132,27 +132,27 @@ func (l *listing) addPaths(s source.Source) {
 	before, twice := l.excluded[part.Name()]
 	l.skipsShares[part.Name()] = s.SkipShares && (!twice || l.skipsShares[part.Name()])
 	l.excluded[part.Name()] = slices.DeleteFunc(slices.Clone(s.Exclude), func(p string) bool { return twice && !slices.Contains(before, p) })
-	l.add(part, obstacle{})
+	l.add(part, blocker{})
 }
 
 func (l *listing) addDatabases(s source.Source, servers []server) {
-	unknown := obstacle{"there is no such database", model.Advise("Correct its name in backup.sources, or restore it.")}
+	unknown := blocker{"there is no such database", model.Advise("Correct its name in backup.sources, or restore it.")}
 	for _, one := range servers {
-		one.obstacle.fix = one.obstacle.fix.And(one.offerNeighbours())
+		one.blocker.fix = one.blocker.fix.And(one.offerNeighbours())
 		if one.state == containerAbsent {
-			one.obstacle.fix = one.obstacle.fix.And(ifRetired(l.host.host, s.Container))
+			one.blocker.fix = one.blocker.fix.And(ifRetired(l.host.host, s.Container))
 		}
 		hadDatabase := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && one.Includes(p) && s.Covers(p) })
 		switch {
-		case !one.obstacle.isSet():
+		case !one.blocker.isSet():
 			l.addServer(s, one)
 		case one.retired:
 			l.remark(findingLeftOut, "Left out: %s on %s (stopped, and not started at boot)", one.Name(), l.host.host)
 		case len(s.Names) == 0 || hadDatabase:
-			l.fail(s, []source.Part{one.Part}, one.obstacle)
+			l.fail(s, []source.Part{one.Part}, one.blocker)
 			fallthrough
 		default:
-			unknown = one.obstacle
+			unknown = one.blocker
 		}
 	}
 	missing := slices.DeleteFunc(s.Named(), l.has)
@@ -182,20 +182,20 @@ func (l *listing) addServer(s source.Source, one server) {
 			l.ofRestores = append(l.ofRestores, source.Quoted(name))
 		case !s.Covers(part):
 		case slices.Contains(hidden, name):
-			l.add(part, obstacle{"the user " + source.Quoted(one.login.user) + " can't read it",
+			l.add(part, blocker{"the user " + source.Quoted(one.login.user) + " can't read it",
 				givePassword(one.Part).And(model.Advise("Or leave the database out in backup.sources."))})
 		case isAll && l.isClosed(part):
-			l.add(part, obstacle{"it accepts no connections", model.Advise("Allow connections to it, or add it to `exclude` in backup.sources.")})
+			l.add(part, blocker{"it accepts no connections", model.Advise("Allow connections to it, or add it to `exclude` in backup.sources.")})
 		case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
 			part.Database = strings.ToValidUTF8(name, "?")
-			l.add(part, obstacle{"its name has a character that can't be printed", model.Advise("Rename the database, or exclude it.")})
+			l.add(part, blocker{"its name has a character that can't be printed", model.Advise("Rename the database, or exclude it.")})
 		default:
-			l.add(part, obstacle{})
+			l.add(part, blocker{})
 			isUsed = true
 		}
 	}
 	if isUsed && one.hasAccounts() {
-		l.add(source.Part{Kind: one.Kind, Server: one.Server, Accounts: true, Stack: one.Stack}, obstacle{})
+		l.add(source.Part{Kind: one.Kind, Server: one.Server, Accounts: true, Stack: one.Stack}, blocker{})
 	}
 }
 
@@ -214,7 +214,7 @@ func (l *listing) remarkOnLogin(one server) {
 }
 
 // fail adds what some parts of a source stand for, as failed. Those are the series of the last backup, if it has any.
-func (l *listing) fail(s source.Source, scopes []source.Part, why obstacle) {
+func (l *listing) fail(s source.Source, scopes []source.Part, why blocker) {
 	for _, scope := range scopes {
 		known := slices.DeleteFunc(slices.Clone(l.last), func(p source.Part) bool { return !scope.Includes(p) || !s.Covers(p) })
 		if len(known) == 0 {
@@ -228,9 +228,9 @@ func (l *listing) fail(s source.Source, scopes []source.Part, why obstacle) {
 }
 
 // add adds a series, unless another source has done so.
-func (l *listing) add(part source.Part, why obstacle) {
+func (l *listing) add(part source.Part, why blocker) {
 	if !slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return reflect.DeepEqual(work.Part.Lasting(), part.Lasting()) }) {
-		l.series = append(l.series, model.SeriesWork{Node: l.host.host, Part: part, Obstacle: why.why, Fix: why.fix})
+		l.series = append(l.series, model.SeriesWork{Node: l.host.host, Part: part, Blocker: why.why, Fix: why.fix})
 	}
 }
 

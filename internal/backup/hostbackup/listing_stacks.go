@@ -88,13 +88,13 @@ func keyed(key string, values []string) (words []string) {
 // addStacks adds the series of the stacks that some sources have. Call it after all other sources.
 func (l *listing) addStacks(sources []source.Source, known map[string]source.Layout, own []string) {
 	f := l.facts
-	why := l.obstacle
+	why := l.blocker
 	switch {
 	case why.isSet():
 	case f.docker == dockerSilent:
-		why = dockerSilent.obstacle(source.Part{}, "")
+		why = dockerSilent.blocker(source.Part{}, "")
 	case !f.isPlaced:
-		why = obstacle{"its stacks' directories couldn't be read", model.Advise("Check its disks.")}
+		why = blocker{"its stacks' directories couldn't be read", model.Advise("Check its disks.")}
 	}
 	if why.isSet() {
 		for _, s := range sources {
@@ -190,7 +190,7 @@ func (l *listing) addStack(one *stack, s source.Source, dumped []source.StackSer
 func (l *listing) addServersOf(one *stack, sources []source.Source) (dumped []source.StackServer) {
 	for _, server := range l.servers {
 		i := slices.IndexFunc(one.containers, func(c container) bool { return c.name == server.Container() })
-		if i < 0 || server.obstacle.isSet() {
+		if i < 0 || server.blocker.isSet() {
 			continue
 		}
 		c := one.containers[i]
@@ -198,7 +198,7 @@ func (l *listing) addServersOf(one *stack, sources []source.Source) (dumped []so
 			server.Stack = one.name
 			l.addServer(source.Source{Kind: server.Kind, Container: c.name}, server)
 		}
-		if slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return server.Includes(work.Part) && work.Obstacle != "" }) {
+		if slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return server.Includes(work.Part) && work.Blocker != "" }) {
 			continue
 		}
 		dumped = append(dumped, source.StackServer{Container: c.name, Service: c.service, Directory: l.directoryOf(server),
@@ -218,7 +218,7 @@ func (l *listing) nameUnknownStacks(sources []source.Source, alive []*stack, kno
 		for _, name := range s.Names {
 			_, isKnown := known[name]
 			if s.HasStack(name) && !isKnown && !slices.ContainsFunc(alive, func(one *stack) bool { return one.name == name }) {
-				l.add(source.Part{Kind: source.Compose, Stack: name}, obstacle{"there is no such stack", fix})
+				l.add(source.Part{Kind: source.Compose, Stack: name}, blocker{"there is no such stack", fix})
 			}
 		}
 	}

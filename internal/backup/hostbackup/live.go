@@ -47,7 +47,7 @@ func (l *listing) dumpsAll(s server, sources []source.Source) bool {
 	dumped := map[string]bool{}
 	for _, work := range l.series {
 		if s.Includes(work.Part) {
-			if work.Obstacle != "" {
+			if work.Blocker != "" {
 				return false
 			}
 			dumped[work.Part.Database] = true
@@ -63,7 +63,7 @@ func (l *listing) dumpsAll(s server, sources []source.Source) bool {
 			return false
 		}
 	}
-	return !s.obstacle.isSet() && len(dumped) > 0
+	return !s.blocker.isSet() && len(dumped) > 0
 }
 
 // liveServer is a server whose files an archive has read while it ran, as live.sh has printed it.

@@ -127,10 +127,10 @@ func newRefill(r model.Request, c model.Cluster, w wanted, rs model.Results) *re
 	f := &refill{wanted: w, host: readHost(c, w.host, rs), cluster: c, plan: model.NewPlan(r, model.Destroy), spots: readSpots(looked.Output),
 		results: rs, waits: map[string]*wait{}, isStuck: map[string]bool{}, isRefilled: map[string]bool{}}
 
-	if f.host.facts.docker == dockerSilent && !f.host.obstacle.isSet() {
-		f.host.obstacle = dockerSilent.obstacle(source.Part{}, "")
+	if f.host.facts.docker == dockerSilent && !f.host.blocker.isSet() {
+		f.host.blocker = dockerSilent.blocker(source.Part{}, "")
 	}
-	if why := f.host.obstacle; why.isSet() {
+	if why := f.host.blocker; why.isSet() {
 		f.plan.Findings.StopAt(w.host, why.why, why.fix)
 	}
 	return f
@@ -153,7 +153,7 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		f.skip(a.Source.Lasting(), "", "somebody has accepted its loss")
 	}
 	for _, a := range w.unusable {
-		f.refuse(a.Source.Lasting(), obstacle{"none of its backups can be used, so it may be missing", archives.SeeBackups(c)})
+		f.refuse(a.Source.Lasting(), blocker{"none of its backups can be used, so it may be missing", archives.SeeBackups(c)})
 	}
 	if len(files)+len(dumps) > 0 {
 		sweep := f.host.step(stepSweep, sweepScript, source.Part{}).AsCleanup().Tolerated()
@@ -183,14 +183,14 @@ func (f *refill) add(part source.Part, from backups.Archive) int {
 }
 
 // refuse notes something that is missing, and can't come back now.
-func (f *refill) refuse(part source.Part, why obstacle) {
-	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Obstacle: why.why, Fix: why.fix})
+func (f *refill) refuse(part source.Part, why blocker) {
+	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Blocker: why.why, Fix: why.fix})
 	f.isStuck[part.Stack] = true
 }
 
 // skip notes something that stays as it is, without anything being wrong.
 func (f *refill) skip(part source.Part, code model.Skip, why string) {
-	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Obstacle: why, IsSkipped: true, Skip: code})
+	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Blocker: why, IsSkipped: true, Skip: code})
 }
 
 func (f *refill) skipPresent(part source.Part) {

@@ -20,7 +20,7 @@ type wait struct{ toCreate, toStart []string }
 // await notes that a volume or a database needs the container of a service. A database needs it running.
 func (f *refill) await(part source.Part, service string, exists bool) {
 	if !f.hasComposeFiles(part.Stack) {
-		f.refuse(part, obstacle{"its container has to be created first, and no backup has its Compose file",
+		f.refuse(part, blocker{"its container has to be created first, and no backup has its Compose file",
 			model.Advise("Deploy the %s again in its manager. Start only its databases.", source.StackName(part.Stack))})
 		return
 	}

@@ -57,7 +57,7 @@ func (f *refill) bringDumps(wished []load) (loads []load, before, after []model.
 	var needed []string
 	for _, one := range wished {
 		if _, canCome := available[one.backup.Run]; !canCome {
-			f.refuse(one.part, obstacle{"its backup " + one.backup.Run + " is gone, and has no copy", archives.SeeBackups(f.cluster)})
+			f.refuse(one.part, blocker{"its backup " + one.backup.Run + " is gone, and has no copy", archives.SeeBackups(f.cluster)})
 			continue
 		}
 
@@ -139,7 +139,7 @@ func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (par
 
 	s, why := f.host.serverFor(part, "")
 	if !why.isSet() {
-		part.Server, why = s.Server, s.obstacle
+		part.Server, why = s.Server, s.blocker
 	}
 
 	tables, isCounted := s.tables[part.Database]
@@ -153,18 +153,18 @@ func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (par
 	case why.isSet():
 		f.refuse(part, why)
 	case exists && !isCounted:
-		f.refuse(part, obstacle{"its tables couldn't be counted", byItself})
+		f.refuse(part, blocker{"its tables couldn't be counted", byItself})
 	case tables < 0:
-		f.refuse(part, obstacle{"an earlier load has broken off, and left the table alsbot_unfinished",
+		f.refuse(part, blocker{"an earlier load has broken off, and left the table alsbot_unfinished",
 			model.Advise("If nobody has used that database since, drop all its tables. Otherwise drop only that one.")})
 	case tables > 0 && s.rows[part.Database].lacksMostOf(leastRows(a), a.Taken()):
 		f.refuse(part, f.hasTooFewRows(a, s.rows[part.Database]))
 	case tables > 0:
 		f.skipPresent(part)
 	case s.isReplica():
-		f.refuse(part, obstacle{"its server is a replica", byItself})
+		f.refuse(part, blocker{"its server is a replica", byItself})
 	case s.login.isLimited && (!exists || part.Kind == source.PostgreSQL):
-		f.refuse(part, obstacle{s.lackOfRights(), givePassword(part)})
+		f.refuse(part, blocker{s.lackOfRights(), givePassword(part)})
 	case unpackedSize(a) > s.room:
 		f.refuse(part, problems["room"])
 	default:
@@ -174,7 +174,7 @@ func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (par
 }
 
 // hasTooFewRows is the obstacle of a database that was created after its backup, and lacks most of that backup's rows.
-func (f *refill) hasTooFewRows(a backups.Archive, live rowCount) obstacle {
+func (f *refill) hasTooFewRows(a backups.Archive, live rowCount) blocker {
 	saved := "the backup has " + strconv.FormatInt(leastRows(a), 10)
 	switch {
 	case a.Rows == nil:
@@ -182,6 +182,6 @@ func (f *refill) hasTooFewRows(a backups.Archive, live rowCount) obstacle {
 	case *a.Rows >= source.MaxCounted:
 		saved += " or more"
 	}
-	return obstacle{"it was created after its backup, and has " + prose.Count(int(live.rows), "row") + " where " + saved,
+	return blocker{"it was created after its backup, and has " + prose.Count(int(live.rows), "row") + " where " + saved,
 		model.Advise("To replace that database, type %s.", f.cluster.Command("restore", a.Run)).And(f.offerWholeStack(a.Source.Stack))}
 }

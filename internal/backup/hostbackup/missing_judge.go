@@ -15,13 +15,13 @@ import (
 // leftOf returns the part of a verdict that says what a plan of `restore --missing` leaves. Only a refusal makes it fail.
 func leftOf(p model.Plan) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
-	var reasons []obstacle
+	var reasons []blocker
 	entries := map[string][]model.SeriesWork{}
 	for _, work := range p.Series {
-		if work.Obstacle != "" && entries[work.Obstacle] == nil {
-			reasons = append(reasons, obstacle{work.Obstacle, work.Fix})
+		if work.Blocker != "" && entries[work.Blocker] == nil {
+			reasons = append(reasons, blocker{work.Blocker, work.Fix})
 		}
-		entries[work.Obstacle] = append(entries[work.Obstacle], work)
+		entries[work.Blocker] = append(entries[work.Blocker], work)
 	}
 	for _, o := range reasons {
 		var names []string
@@ -50,14 +50,14 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	var done []model.SeriesWork
 	var used, news []backups.Archive
 	for i, work := range p.Series {
-		result := "left: " + work.Obstacle
+		result := "left: " + work.Blocker
 		if work.Backup != "" {
 			a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
 			brought := archives.DeliveryVerdict(c, a, p, rs)
 			news = append(news, brought.Archives...)
-			var why obstacle
+			var why blocker
 			if result, why = outcomeOfGap(c, i, work, a, brought, rs); why.isSet() {
-				p.Series[i].Obstacle, p.Series[i].Fix = why.why, why.fix
+				p.Series[i].Blocker, p.Series[i].Fix = why.why, why.fix
 				result = backups.Failed
 			} else {
 				done, used = append(done, work), append(used, a)
@@ -77,7 +77,7 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	switch again := RestoreMissing(c.Name, host); {
 	case v.Outcome == model.Succeeded:
 		v.Next = p.Next
-	case slices.ContainsFunc(p.Series, func(work model.SeriesWork) bool { return work.Backup != "" && work.Obstacle != "" }), p.Next.Empty():
+	case slices.ContainsFunc(p.Series, func(work model.SeriesWork) bool { return work.Backup != "" && work.Blocker != "" }), p.Next.Empty():
 		v.Next = v.Next.And(model.Advise("To put back the rest, type %s again.", again))
 	default:
 		v.Next = v.Next.And(p.Next)
@@ -103,7 +103,7 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 
 // outcomeOfGap returns the result of one entry of a plan, or why it isn't back. brought is the verdict on the transfer of its backup.
 func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, brought model.Verdict, rs model.Results) (
-	string, obstacle) {
+	string, blocker) {
 	res, ran := rs.Of(stepOfGap(index, ""), work.Node)
 	seen := model.KeyValues(res.Output)
 	notUnpacked := whyNotUnpacked(c, index, work, a, brought, rs)
@@ -113,33 +113,33 @@ func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.A
 	case !ran:
 		return "", firstFailure(slices.DeleteFunc(slices.Clone(rs), func(other model.Result) bool { return other.Exit == archives.SearchGoesOn }))
 	case !res.OK():
-		why := obstacleOf(res)
+		why := blockerOf(res)
 		if _, isBroken := readNotes(res).Of(source.Broken); isBroken {
 			why.fix = model.Advise("To load the rest of it, type %s.", c.Command("restore", a.Run, "--"+flagPartial))
 		}
 		return "", why
 	case len(takenPlaces(res)) > 0:
-		return "", obstacle{why: "it has got files meanwhile"}
+		return "", blocker{why: "it has got files meanwhile"}
 	case work.Part.Kind.HasServers() && cmp.Or(seen["count"], "0") != "0":
-		return "restored, " + contents(work.Part, seen), obstacle{}
+		return "restored, " + contents(work.Part, seen), blocker{}
 	case seen["put"] == "":
-		return "", obstacle{why: "nothing was there after it was loaded"}
+		return "", blocker{why: "nothing was there after it was loaded"}
 	}
-	return "restored", obstacle{}
+	return "restored", blocker{}
 }
 
 // whyNotUnpacked says why the step that unpacks an entry of a plan has failed, if it has.
-func whyNotUnpacked(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, brought model.Verdict, rs model.Results) obstacle {
+func whyNotUnpacked(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, brought model.Verdict, rs model.Results) blocker {
 	res, ran := rs.Of(archives.UnpackID(index, ""), work.Node)
 	switch {
 	case !ran || res.OK():
-		return obstacle{}
+		return blocker{}
 	case res.Trouble == "" && res.Exit == archives.SearchGoesOn:
 		s := searched{cluster: c}
 		why := s.whyNotSearched(a, model.KeyValues(res.Output), strings.Join(spoiledPlaces(a, brought.Archives), ", and "))
-		return obstacle{"backup " + a.Run + " can't be read: " + why.why, why.fix.Or(archives.SeeBackups(c))}
+		return blocker{"backup " + a.Run + " can't be read: " + why.why, why.fix.Or(archives.SeeBackups(c))}
 	}
-	return obstacleAt(a, res)
+	return blockerAt(a, res)
 }
 
 // takenPlaces returns the places of which a step has printed that something was in the way.

@@ -123,12 +123,12 @@ func (g gap) isMadeAnew() bool {
 }
 
 // hasTooFewFiles is the obstacle of such a place.
-func (f *refill) hasTooFewFiles(g gap) obstacle {
+func (f *refill) hasTooFewFiles(g gap) blocker {
 	saved := prose.Size(g.Bytes)
 	if g.Files > 0 {
 		saved = prose.Count(int(g.Files), "file") + " with " + saved
 	}
-	return obstacle{"it was created after its backup, and has " + prose.Count(int(g.size.files), "file") + " with " + prose.Size(g.size.bytes) +
+	return blocker{"it was created after its backup, and has " + prose.Count(int(g.size.files), "file") + " with " + prose.Size(g.size.bytes) +
 		" where the backup has " + saved,
 		model.Advise("To replace only that, type %s.", replaceCommand(f.cluster, g.backup.Run, g.Path)).And(f.offerWholeStack(g.backup.Source.Stack))}
 }
@@ -248,7 +248,7 @@ func (f *refill) findGaps() (gaps []gap) {
 			g.state, g.prelude = "unfinished", keyed("fill", []string{g.Path})[0]
 		}
 
-		why := f.obstacleOf(g)
+		why := f.blockerOf(g)
 		switch {
 		case g.isMadeAnew():
 			f.refuse(about(p.backup, p.Place), f.hasTooFewFiles(g))
@@ -290,7 +290,7 @@ func (f *refill) locate(p savedPlace) (g gap, isKnown bool) {
 		return g, true
 	case f.spots.dockerRoot == "":
 		if g.isFree() && p.HasFiles {
-			f.refuse(part, obstacle{"Docker isn't running", model.Advise("Install Docker and Compose there, and start Docker.")})
+			f.refuse(part, blocker{"Docker isn't running", model.Advise("Install Docker and Compose there, and start Docker.")})
 		}
 		return g, !g.isFree()
 	case !p.IsAnonymous():
@@ -319,7 +319,7 @@ func (f *refill) locateAnonymous(g gap) (_ gap, isKnown bool) {
 		f.await(part, g.Service, false)
 		return g, false
 	case i < 0:
-		f.refuse(part, obstacle{"the container no longer has a volume there", f.unpackElsewhere(g)})
+		f.refuse(part, blocker{"the container no longer has a volume there", f.unpackElsewhere(g)})
 		return g, false
 	}
 	g.target = c.mounts[i].source
@@ -332,20 +332,20 @@ func (f *refill) locateAnonymous(g gap) (_ gap, isKnown bool) {
 	return g, true
 }
 
-// obstacleOf says why a place can't be put back.
-func (f *refill) obstacleOf(g gap) obstacle {
+// blockerOf says why a place can't be put back.
+func (f *refill) blockerOf(g gap) blocker {
 	wasOn, isOn := backups.Mount{Point: g.Mount}, backups.Mount{Point: g.mount}
 	switch {
 	case source.IsWithin(g.target, g.Mount) && isOn.Above(wasOn):
-		return obstacle{"nothing is mounted at " + source.Quoted(g.Mount), model.Advise("Mount that disk.").And(f.unpackElsewhere(g))}
+		return blocker{"nothing is mounted at " + source.Quoted(g.Mount), model.Advise("Mount that disk.").And(f.unpackElsewhere(g))}
 	case g.isLinked: // Whoever has made the link would choose where root writes.
-		return obstacle{"a folder above it has become a link", f.unpackElsewhere(g)}
+		return blocker{"a folder above it has become a link", f.unpackElsewhere(g)}
 	case min(g.Bytes, unpackedSize(g.backup)) > f.spots.free[g.disk]:
-		return obstacle{"its disk has too little room", makeRoom}
+		return blocker{"its disk has too little room", makeRoom}
 	case archives.HasSnapshot(g.backup):
 		return lacks(g.backup, f.cluster, f.wanted.host, f.results)
 	}
-	return obstacle{}
+	return blocker{}
 }
 
 func (f *refill) unpackElsewhere(g gap) model.Advice {

@@ -17,13 +17,13 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// obstacle says, as a clause, why something can't be done or has failed, and what to do about that.
-type obstacle struct {
+// blocker says, as a clause, why something can't be done or has failed, and what to do about that.
+type blocker struct {
 	why string
 	fix model.Advice
 }
 
-func (o obstacle) isSet() bool { return o.why != "" }
+func (o blocker) isSet() bool { return o.why != "" }
 
 // maxQuoted is how many characters of a program's error a message has.
 const maxQuoted = 220
@@ -31,7 +31,7 @@ const maxQuoted = 220
 var makeRoom = model.Advise("Make room there. alsbot leaves a tenth of each disk free, up to 5 GiB.")
 
 // problems has the words for each problem that the scripts print. What the script has printed as `why` follows them.
-var problems = map[string]obstacle{
+var problems = map[string]blocker{
 	"sudo":      {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
 	"directory": {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
 	"cleanup":   {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
@@ -65,8 +65,8 @@ var problems = map[string]obstacle{
 
 const problemLoad = "load"
 
-// obstacleOf says why a script hasn't succeeded.
-func obstacleOf(res model.Result) obstacle {
+// blockerOf says why a script hasn't succeeded.
+func blockerOf(res model.Result) blocker {
 	seen := model.KeyValues(res.Output)
 	problem, isKnown := problems[seen["problem"]]
 	notes := readNotes(res)
@@ -76,21 +76,21 @@ func obstacleOf(res model.Result) obstacle {
 	}
 	switch {
 	case res.Key == "":
-		return obstacle{why: "its step didn't run"}
+		return blocker{why: "its step didn't run"}
 	case res.Unreachable, res.Cause == cause.Unreachable:
-		return obstacle{"the host is unreachable", model.Advise("Check that the host is up. If it is gone, remove it from the config.")}
+		return blocker{"the host is unreachable", model.Advise("Check that the host is up. If it is gone, remove it from the config.")}
 	case res.Trouble != "":
-		return obstacle{printed.Printable(res.Trouble, maxQuoted), res.Fix.AsSentence()}
+		return blocker{printed.Printable(res.Trouble, maxQuoted), res.Fix.AsSentence()}
 	case seen["full"] != "":
 		return problems["room"]
 	case containerTrouble(seen).isSet():
 		return containerTrouble(seen)
 	case res.Exit > 128:
-		return obstacle{why: "the command was killed"}
+		return blocker{why: "the command was killed"}
 	case !isKnown:
-		return obstacle{why: fmt.Sprintf("the command ended with status %d%s", res.Exit, failure.LastWords(res.Output))}
+		return blocker{why: fmt.Sprintf("the command ended with status %d%s", res.Exit, failure.LastWords(res.Output))}
 	case isBroken:
-		return obstacle{why: problems[problemLoad].why + ": " + broken.Names()}
+		return blocker{why: problems[problemLoad].why + ": " + broken.Names()}
 	case immovable(notes).isSet():
 		return immovable(notes)
 	case seen["why"] != "":
@@ -115,21 +115,21 @@ func allowLogin(complaint string) model.Advice {
 }
 
 // immovable returns the obstacle of the live tables that a switch can't move, if some notes have any.
-func immovable(notes source.Notes) obstacle {
+func immovable(notes source.Notes) blocker {
 	if tables, ok := notes.Of(source.Damaged); ok {
-		return obstacle{"the live table " + tables.Names() + " is damaged, and the server can't move it aside",
+		return blocker{"the live table " + tables.Names() + " is damaged, and the server can't move it aside",
 			model.Advise("If you want to repair it later, copy its files from the server's data directory. " +
 				"Then drop it with DROP TABLE, and restore again.")}
 	}
 	if tables, ok := notes.Of(source.Outside); ok {
-		return obstacle{"the live table " + tables.Names() + " has a DATA DIRECTORY, and the server would lose it in the switch",
+		return blocker{"the live table " + tables.Names() + " has a DATA DIRECTORY, and the server would lose it in the switch",
 			model.Advise("Restore with --beside. Or dump the table if you need its rows, drop it with DROP TABLE, and restore again.")}
 	}
 	if keys, ok := notes.Of(source.Referrer); ok {
-		return obstacle{"the foreign key " + keys.Names() + " would follow its table into the old database",
+		return blocker{"the foreign key " + keys.Names() + " would follow its table into the old database",
 			model.Advise("Restore with --beside. Or drop that key with ALTER TABLE, restore again, and add the key afterwards.")}
 	}
-	return obstacle{}
+	return blocker{}
 }
 
 // resultOf returns the result of the step of a series, and whether that has run. rs has the results of its host.
@@ -138,24 +138,24 @@ func resultOf(work model.SeriesWork, rs model.Results) (model.Result, bool) {
 }
 
 // outcomeOf returns what the step of a series has printed, or why it has no result. rs has the results of its host.
-func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[string]string, obstacle) {
-	if work.Obstacle != "" {
-		return nil, obstacle{work.Obstacle, work.Fix}
+func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[string]string, blocker) {
+	if work.Blocker != "" {
+		return nil, blocker{work.Blocker, work.Fix}
 	}
 	res, ran := resultOf(work, rs)
 	seen := model.KeyValues(res.Output)
 	if ran && res.OK() {
-		return seen, obstacle{}
+		return seen, blocker{}
 	}
 	// A failed preparation or a lost contact explains all later failures.
 	for _, earlier := range rs {
 		if (earlier.Key == stepPrepare.Key && !earlier.OK()) || (!ran && earlier.Cause == cause.Unreachable) {
-			return nil, obstacleOf(earlier)
+			return nil, blockerOf(earlier)
 		}
 	}
-	o := obstacleOf(res)
+	o := blockerOf(res)
 	if s := work.Part.Snapshot; s != nil {
-		o = repository{c.Name, work.Node, s.Repository}.obstacleOf(res)
+		o = repository{c.Name, work.Node, s.Repository}.blockerOf(res)
 	}
 	if problem := seen["problem"]; (problem == "room" || problem == "size") && work.Path != "" && work.Part.Ending() == ".tgz" {
 		o.fix = o.fix.And(archives.UseRestic(slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Incremental })))
@@ -168,11 +168,11 @@ func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[st
 
 // failures collects the series that have failed, so that a message says each cause once.
 type failures struct {
-	causes []obstacle
+	causes []blocker
 	of     map[string][]model.SeriesWork
 }
 
-func (f *failures) add(work model.SeriesWork, o obstacle) {
+func (f *failures) add(work model.SeriesWork, o blocker) {
 	if f.of == nil {
 		f.of = map[string][]model.SeriesWork{}
 	}
@@ -183,7 +183,7 @@ func (f *failures) add(work model.SeriesWork, o obstacle) {
 }
 
 // sentence says which series have failed for a cause. It begins with the given words.
-func (f *failures) sentence(lead string, o obstacle) string {
+func (f *failures) sentence(lead string, o blocker) string {
 	var names, hosts []string
 	for _, work := range f.of[o.why] {
 		names = append(names, work.Part.Name())
@@ -207,7 +207,7 @@ func (f *failures) report(v *model.Verdict, lead string) {
 
 // details lists each series with its cause, unless the summary has all of them.
 func (f *failures) details() string {
-	isCounted := func(o obstacle) bool { return len(f.of[o.why]) > 2 }
+	isCounted := func(o blocker) bool { return len(f.of[o.why]) > 2 }
 	if len(f.causes) < 2 || (len(f.causes) <= model.MaxProblems && !slices.ContainsFunc(f.causes, isCounted)) {
 		return ""
 	}

@@ -63,7 +63,7 @@ func (l *listing) pausableContainers(terms coverage.Terms) (names []string) {
 		}
 
 		asked := l.serversOf(source.Kind(p.product), c.name)
-		hasRefused := len(asked) > 0 && asked[0].obstacle.isSet()
+		hasRefused := len(asked) > 0 && asked[0].blocker.isSet()
 		isIgnored := slices.ContainsFunc(append(c.dataOf(p), ""), func(directory string) bool {
 			return terms.IgnoresServer(coverage.Item{Product: p.product, Container: c.name, Stack: c.stack, Path: directory})
 		})

@@ -149,11 +149,11 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 			}
 			switch {
 			case !isGood:
-				why = obstacle{"it has no verified backup", archives.TakeOneOnHosts(c)}
+				why = blocker{"it has no verified backup", archives.TakeOneOnHosts(c)}
 			case c.Scheduled && a.AdoptedFrom+accounts.AdoptedFrom != "":
-				why = obstacle{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
+				why = blocker{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
 			}
-			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part.Lasting(), Backup: a.Run, Obstacle: why.why, Fix: why.fix})
+			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part.Lasting(), Backup: a.Run, Blocker: why.why, Fix: why.fix})
 			switch s := archives.SnapshotOf(a); {
 			case why.isSet():
 			case s != nil:
@@ -170,7 +170,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 		}
 	}
 	p.Steps = withChecks(p.Steps, c, model.UniqueSteps(checks))
-	warnOfObstacles(&p, "No test restore of")
+	warnOfBlockers(&p, "No test restore of")
 	return p, nil
 }
 
@@ -219,11 +219,11 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 }
 
 // judgeLoad returns what a rehearsal has loaded of one file, or why it has failed. It records what is wrong with that file.
-func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.SeriesWork, rs model.Results) (string, obstacle) {
+func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.SeriesWork, rs model.Results) (string, blocker) {
 	seen, why := outcomeOf(c, work, rs)
 	a, _ := archives.Recorded(c, work.Backup) // A series without a backup has an obstacle.
 	if !why.isSet() && (seen["state"] != "restored" || seen["count"] == "" || (seen["count"] == "0" && !isEmpty(a))) {
-		why = obstacle{why: "nothing was there after it was loaded"}
+		why = blocker{why: "nothing was there after it was loaded"}
 	}
 	res, _ := resultOf(work, rs)
 	_, isBroken := readNotes(res).Of(source.Broken)

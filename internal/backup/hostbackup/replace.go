@@ -121,7 +121,7 @@ func (f *replacer) locateAll() (gaps []gap) {
 		}
 
 		isInside := slices.ContainsFunc(gaps, func(outer gap) bool { return source.IsWithin(g.target, outer.target) })
-		switch why := f.obstacleOfReplacing(g); {
+		switch why := f.blockerOfReplacing(g); {
 		case g.state == string(placeShare) && isInside:
 		case why.isSet():
 			f.refuse(about(p.backup, p.Place), why)
@@ -133,23 +133,23 @@ func (f *replacer) locateAll() (gaps []gap) {
 	return gaps
 }
 
-// obstacleOfReplacing says why a place can't be replaced. An undo needs neither the backup nor room.
-func (f *replacer) obstacleOfReplacing(g gap) obstacle {
+// blockerOfReplacing says why a place can't be replaced. An undo needs neither the backup nor room.
+func (f *replacer) blockerOfReplacing(g gap) blocker {
 	if g.state == string(placeShare) {
-		return obstacle{"it is on a share, which other hosts may use", f.unpackElsewhere(g)}
+		return blocker{"it is on a share, which other hosts may use", f.unpackElsewhere(g)}
 	}
 
 	for _, p := range f.host.facts.processes {
 		isKept := source.Source{Exclude: f.kept}.ExcludedBy(p.directory+"/") != ""
 		if p.where == "host" && source.IsWithin(p.directory, g.target) && !isKept {
-			return obstacle{"a database server works in " + source.Quoted(p.directory), model.Advise("Stop that server first.")}
+			return blocker{"a database server works in " + source.Quoted(p.directory), model.Advise("Stop that server first.")}
 		}
 	}
 
 	if f.undone != "" {
-		return obstacle{}
+		return blocker{}
 	}
-	return f.obstacleOf(g)
+	return f.blockerOf(g)
 }
 
 // findDatabases chooses the server of each dump. It returns the steps that bring the dumps, and that remove them afterwards.
@@ -177,7 +177,7 @@ func (f *replacer) findDatabases() (before, after []model.Step) {
 }
 
 // databaseFor returns the database that a dump replaces, or why it can't. An undo starts a server that is stopped.
-func (f *replacer) databaseFor(a backups.Archive) (source.Part, obstacle) {
+func (f *replacer) databaseFor(a backups.Archive) (source.Part, blocker) {
 	part := *a.Source
 	servers := f.projects[part.Stack].Servers
 	saved := servers[slices.IndexFunc(servers, func(s source.StackServer) bool { return s.Container == part.Container() })]
@@ -188,7 +188,7 @@ func (f *replacer) databaseFor(a backups.Archive) (source.Part, obstacle) {
 
 	part.Server = source.ServerIn(c.name)
 	if f.undone != "" {
-		return part, obstacle{}
+		return part, blocker{}
 	}
 
 	s, why := f.host.serverFor(part, "")
@@ -196,25 +196,25 @@ func (f *replacer) databaseFor(a backups.Archive) (source.Part, obstacle) {
 	case why.isSet():
 		return part, why
 	case s.isReplica():
-		return part, obstacle{"its server is a replica", model.Advise("Replace the stack of its primary.")}
+		return part, blocker{"its server is a replica", model.Advise("Replace the stack of its primary.")}
 	case s.login.isLimited:
-		return part, obstacle{s.lackOfRights(), givePassword(part).And(
+		return part, blocker{s.lackOfRights(), givePassword(part).And(
 			model.Advise("Or replace each folder with --of PATH, and type %s for the database.", f.cluster.Command("restore", a.Run)))}
 	case unpackedSize(a) > s.room:
 		return part, problems["room"]
 	}
-	return part, obstacle{}
+	return part, blocker{}
 }
 
-func (f *replacer) lacksContainer() obstacle {
-	return obstacle{"its container doesn't exist", model.Advise("Start the stack first. If it is gone, type %s.",
+func (f *replacer) lacksContainer() blocker {
+	return blocker{"its container doesn't exist", model.Advise("Start the stack first. If it is gone, type %s.",
 		RestoreMissing(f.cluster.Name, f.wanted.host))}
 }
 
 // stopIfRefused stops the plan unless all of it can be done.
 func (f *replacer) stopIfRefused() {
 	for _, work := range f.plan.Series {
-		why := obstacle{work.Obstacle, work.Fix}
+		why := blocker{work.Blocker, work.Fix}
 		if work.Skip == model.SkipWaiting {
 			why = f.lacksContainer()
 		}

@@ -68,7 +68,7 @@ func judgeReplace(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 }
 
 // whyNotReplaced says why some data isn't in its place. It adds to the verdict what the transfers have found out about their backups.
-func whyNotReplaced(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) (why obstacle) {
+func whyNotReplaced(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) (why blocker) {
 	isWhole := true
 	for i, work := range p.Series {
 		a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
@@ -79,7 +79,7 @@ func whyNotReplaced(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Re
 		swapped, ran := rs.Of(stepOfSwap(i, ""), work.Node)
 		isWhole = isWhole && ran && swapped.OK()
 		if taken := takenPlaces(swapped); len(taken) > 0 && !why.isSet() {
-			why = obstacle{why: "something is in the way in " + source.Quoted(taken[0])}
+			why = blocker{why: "something is in the way in " + source.Quoted(taken[0])}
 		}
 		if !why.isSet() {
 			why = whyNotUnpacked(c, i, work, a, brought, rs)
@@ -102,13 +102,13 @@ func hasTouchedLiveData(p model.Plan, rs model.Results) bool {
 }
 
 // whyNotStarted says what is wrong with the containers that a plan starts. A job may end with 0, unless it ran at the time of the backup.
-func whyNotStarted(p model.Plan, before source.Start, rs model.Results) obstacle {
+func whyNotStarted(p model.Plan, before source.Start, rs model.Results) blocker {
 	if !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Key == stepStart.Key }) {
-		return obstacle{}
+		return blocker{}
 	}
 	res, _ := rs.Of(stepStart, p.Series[0].Node)
 	if !res.OK() {
-		return obstacleOf(res)
+		return blockerOf(res)
 	}
 
 	var down []string
@@ -127,10 +127,10 @@ func whyNotStarted(p model.Plan, before source.Start, rs model.Results) obstacle
 
 	switch down = prose.Unique(down); {
 	case len(down) > 0:
-		return obstacle{prose.UpToThree(down) + " " + prose.IsOrAre(len(down)) + " down or unhealthy",
+		return blocker{prose.UpToThree(down) + " " + prose.IsOrAre(len(down)) + " down or unhealthy",
 			model.Advise("To see why, run %s there.", model.Typed("sudo docker logs --tail 20 "+shell.Names(down[0])))}
 	case model.KeyValues(res.Output)["steady"] == "":
-		return obstacle{"its containers keep restarting", model.Advise("To see which, run %s there.", model.Typed("sudo docker ps"))}
+		return blocker{"its containers keep restarting", model.Advise("To see which, run %s there.", model.Typed("sudo docker ps"))}
 	}
-	return obstacle{}
+	return blocker{}
 }

@@ -65,25 +65,25 @@ func (r repository) probe(c model.Cluster, from string) model.Step {
 }
 
 // lacks says why a host can't restore a backup's snapshot, from the result of probe.
-func lacks(a backups.Archive, c model.Cluster, from string, rs model.Results) obstacle {
+func lacks(a backups.Archive, c model.Cluster, from string, rs model.Results) blocker {
 	res, _ := rs.Of(probeRepository, from)
 	r, s := repositoryOf(a), archives.SnapshotOf(a)
 	switch found := readRepository(res); {
 	case !res.OK():
-		return r.obstacleOf(res)
+		return r.blockerOf(res)
 	case r.probe(c, from).Secret == "", found.has(s.ID):
-		return obstacle{}
+		return blocker{}
 	case found.id == "":
-		return obstacle{"the config no longer has backup.restic", archives.RestoreByHand(a)}
+		return blocker{"the config no longer has backup.restic", archives.RestoreByHand(a)}
 	case found.id != s.RepositoryID:
-		return obstacle{"backup " + a.Run + " isn't in the repository that the config names",
+		return blocker{"backup " + a.Run + " isn't in the repository that the config names",
 			model.Advise("Mount the former repository, or correct backup.restic.").And(archives.RestoreByHand(a))}
 	}
-	return obstacle{"the snapshot of backup " + a.Run + " is no longer in " + r.address, archives.SeeBackups(c)}
+	return blocker{"the snapshot of backup " + a.Run + " is no longer in " + r.address, archives.SeeBackups(c)}
 }
 
 // lacksOrOffers is lacks for a request that names a backup. For a forgotten snapshot, it offers the next older backup of the series.
-func lacksOrOffers(r model.Request, a backups.Archive, c model.Cluster, from string, rs model.Results) obstacle {
+func lacksOrOffers(r model.Request, a backups.Archive, c model.Cluster, from string, rs model.Results) blocker {
 	why := lacks(a, c, from, rs)
 	found := repositoryIn(rs)
 	if !found.hasForgotten(a) {
@@ -194,11 +194,11 @@ func troubleOf(res model.Result) (_ trouble, quoted string) {
 	return found, printed.Quotation(strings.TrimPrefix(line, "Fatal: "), maxQuoted)
 }
 
-// obstacleOf says why a script that runs restic hasn't succeeded.
-func (r repository) obstacleOf(res model.Result) obstacle {
+// blockerOf says why a script that runs restic hasn't succeeded.
+func (r repository) blockerOf(res model.Result) blocker {
 	stage, isOfRestic := strings.CutPrefix(model.KeyValues(res.Output)["problem"], "restic-")
 	if !isOfRestic || res.Trouble != "" {
-		return obstacleOf(res)
+		return blockerOf(res)
 	}
 	name := "the repository " + r.address
 	byHand := func(format, words string) model.Advice {
@@ -207,46 +207,46 @@ func (r repository) obstacleOf(res model.Result) obstacle {
 	found, quoted := troubleOf(res)
 	switch stage {
 	case "absent":
-		return obstacle{"restic isn't installed", model.Advise("Run %s on %s.", model.Typed("sudo apt-get install restic"), res.Node)}
+		return blocker{"restic isn't installed", model.Advise("Run %s on %s.", model.Typed("sudo apt-get install restic"), res.Node)}
 	case "install":
-		return obstacle{"apt couldn't install restic: " + printed.Quotation(model.KeyValues(res.Output)["why"], maxQuoted),
+		return blocker{"apt couldn't install restic: " + printed.Quotation(model.KeyValues(res.Output)["why"], maxQuoted),
 			model.Advise("Install it by hand.")}
 	case "unmounted":
-		return obstacle{r.address + " would be on the system's own disk", model.Advise("Mount the file server there, or name another address.")}
+		return blocker{r.address + " would be on the system's own disk", model.Advise("Mount the file server there, or name another address.")}
 	case "replaced":
-		return obstacle{name + " isn't the one that has the earlier backups", model.Advise("Mount the right one, or put it back. "+
+		return blocker{name + " isn't the one that has the earlier backups", model.Advise("Mount the right one, or put it back. "+
 			"If the new one is meant, type %s yourself. No schedule takes that decision.", model.Typed("backup --node "+r.host+" @"+r.cluster))}
 	}
 	switch found {
 	case isRefused:
-		return obstacle{"the password doesn't open " + name,
+		return blocker{"the password doesn't open " + name,
 			model.Advise("Correct backup.restic.password, and run %s.", model.Code("alsbot reload"))}
 	case isLocked:
-		return obstacle{name + " is in use: " + quoted, model.Advise("Wait for that restic. If it no longer runs, its lock ends after 30 minutes.")}
+		return blocker{name + " is in use: " + quoted, model.Advise("Wait for that restic. If it no longer runs, its lock ends after 30 minutes.")}
 	case isFull:
-		return obstacle{"restic has run out of room: " + quoted,
+		return blocker{"restic has run out of room: " + quoted,
 			byHand("Make room there. Then %s on %s frees the room of forgotten snapshots and of unfinished backups.", "prune")}
 	case isTooNew:
-		return obstacle{"a newer restic has created " + name, model.Advise("Install a newer restic on %s.", res.Node)}
+		return blocker{"a newer restic has created " + name, model.Advise("Install a newer restic on %s.", res.Node)}
 	case isAbsent:
-		return obstacle{"there is no repository at " + r.address, model.Advise("Mount it, or correct backup.restic.repository. "+
+		return blocker{"there is no repository at " + r.address, model.Advise("Mount it, or correct backup.restic.repository. "+
 			"To create a new one, run %s on the alsbot host.", model.Code("alsbot setup --restic ADDRESS"))}
 	case isDamaged:
-		return obstacle{name + " is damaged: " + quoted, model.Advise("Repair it, as %s#repair-a-repository shows.", pageOfRestic)}
+		return blocker{name + " is damaged: " + quoted, model.Advise("Repair it, as %s#repair-a-repository shows.", pageOfRestic)}
 	case otherTrouble:
 	}
 	if stage == "open" || stage == "create" {
-		return obstacle{name + " can't be reached: " + quoted, byHand("Find out why with %s on %s.", "snapshots")}
+		return blocker{name + " can't be reached: " + quoted, byHand("Find out why with %s on %s.", "snapshots")}
 	}
-	return obstacle{"restic has failed: " + quoted, byHand("Check the repository with %s on %s.", "check")}
+	return blocker{"restic has failed: " + quoted, byHand("Check the repository with %s on %s.", "check")}
 }
 
-// obstacleAt is obstacleOf for a step that has worked with a backup of any kind.
-func obstacleAt(a backups.Archive, res model.Result) obstacle {
+// blockerAt is blockerOf for a step that has worked with a backup of any kind.
+func blockerAt(a backups.Archive, res model.Result) blocker {
 	if archives.SnapshotOf(a) == nil {
-		return obstacleOf(res)
+		return blockerOf(res)
 	}
-	return repositoryOf(a).obstacleOf(res)
+	return repositoryOf(a).blockerOf(res)
 }
 
 // PrepareRestic returns the step that installs restic on a host, and whether the host needs it. With creates, the step also creates
@@ -264,6 +264,6 @@ func PrepareRestic(c model.Cluster, host string, creates bool) (_ model.Step, is
 // WhyUnprepared says why that step has failed, and what to do.
 func WhyUnprepared(c model.Cluster, res model.Result) model.Finding {
 	r, _ := repositoryOn(c, res.Node)
-	why := r.obstacleOf(res)
+	why := r.blockerOf(res)
 	return model.Finding{Level: model.Stop, Text: why.why, Fix: why.fix}
 }

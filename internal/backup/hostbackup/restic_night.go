@@ -115,7 +115,7 @@ type checked struct {
 	listed
 	res model.Result
 	// why is set unless the check has passed. isDamaged is true if it has found damage.
-	why       obstacle
+	why       blocker
 	isDamaged bool
 	portion   source.Portion
 }
@@ -128,7 +128,7 @@ func (r repository) readCheck(p model.Plan, from string, rs model.Results) check
 	}
 	if seen := model.KeyValues(res.Output); seen["checked"] == "" {
 		found, _ := troubleOf(res)
-		k.why, k.isDamaged = r.obstacleOf(res), seen["problem"] == "restic-check" && found == isDamaged && res.Trouble == ""
+		k.why, k.isDamaged = r.blockerOf(res), seen["problem"] == "restic-check" && found == isDamaged && res.Trouble == ""
 	}
 	return k
 }
@@ -199,7 +199,7 @@ type night struct {
 func judgeNights(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) map[string]*night {
 	nights := map[string]*night{}
 	for _, work := range p.Series {
-		if work.Part.Snapshot == nil || work.Obstacle != "" || nights[work.Node] != nil {
+		if work.Part.Snapshot == nil || work.Blocker != "" || nights[work.Node] != nil {
 			continue
 		}
 		all := archives.SnapshotsOf(c, work.Node)
@@ -287,14 +287,14 @@ func (n *night) judgeRetention(v *model.Verdict, c model.Cluster) (released []st
 	} else if len(forgotten) > 0 && n.next.PruneAt.IsZero() {
 		n.next.PruneAt = c.PlannedAt().Add(pruneAfter)
 	}
-	if why := n.obstacleOf(n.res); !n.why.isSet() && !n.res.OK() {
+	if why := n.blockerOf(n.res); !n.why.isSet() && !n.res.OK() {
 		v.AddRemark("Old snapshots of "+n.host+" still take room: "+why.why, why.fix)
 	}
 	return append(forgotten, kept...)
 }
 
 // complete gives a new backup what its step has printed of its snapshot. It returns why that backup is suspect, if its repository is.
-func (n *night) complete(a *backups.Archive, seen map[string]string, c model.Cluster) obstacle {
+func (n *night) complete(a *backups.Archive, seen map[string]string, c model.Cluster) blocker {
 	s := n.next
 	s.Repository, s.RepositoryID = n.address, seen["repository"]
 	s.ID = seen["snapshot"]
@@ -311,15 +311,15 @@ func (n *night) complete(a *backups.Archive, seen map[string]string, c model.Clu
 	a.Source.Snapshot, a.Unpacked = &s, prose.AddSizes(s.Bytes, block*prose.ParseBytes(a.Files))
 	switch {
 	case s.State == source.Vanished:
-		return obstacle{"the repository has lost its snapshot", model.Advise("Find out who removes snapshots from %s.", n.address)}
+		return blocker{"the repository has lost its snapshot", model.Advise("Find out who removes snapshots from %s.", n.address)}
 	case s.State == source.Unreachable:
-		return obstacle{"it is suspect, because its repository didn't open afterwards: " + n.why.why, n.why.fix}
+		return blocker{"it is suspect, because its repository didn't open afterwards: " + n.why.why, n.why.fix}
 	case s.State == source.Flawed && !n.isDamaged:
-		return obstacle{"it is suspect, because its repository was damaged, and couldn't be checked again: " + n.why.why, n.why.fix}
+		return blocker{"it is suspect, because its repository was damaged, and couldn't be checked again: " + n.why.why, n.why.fix}
 	case s.State == source.Flawed:
-		return obstacle{"it is suspect, because " + n.why.why, n.why.fix}
+		return blocker{"it is suspect, because " + n.why.why, n.why.fix}
 	}
-	return obstacle{}
+	return blocker{}
 }
 
 // warnIfUnchecked says that a new snapshot counts although its repository couldn't be checked.
@@ -369,7 +369,7 @@ func readData(c model.Cluster, a backups.Archive, from string) model.Step {
 }
 
 // judgeReading returns the result of a rehearsal of a snapshot, or why it has failed.
-func judgeReading(v *model.Verdict, c model.Cluster, p model.Plan, work model.SeriesWork, rs model.Results) (string, obstacle) {
+func judgeReading(v *model.Verdict, c model.Cluster, p model.Plan, work model.SeriesWork, rs model.Results) (string, blocker) {
 	a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
 	k := repositoryOf(a).readCheck(p, work.Node, rs)
 	isRehearsed := func(id string) bool {
@@ -388,7 +388,7 @@ func judgeReading(v *model.Verdict, c model.Cluster, p model.Plan, work model.Se
 	}
 	switch {
 	case k.snapshots != nil && !k.has(archives.SnapshotOf(a).ID):
-		return "", obstacle{"its snapshot is no longer in " + k.address, archives.TakeOneOnHosts(c)}
+		return "", blocker{"its snapshot is no longer in " + k.address, archives.TakeOneOnHosts(c)}
 	case k.isDamaged:
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, NotRestored: c.PlannedAt()})
 	}

@@ -275,7 +275,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 // checkServer stops a plan if the server can't take the restore, and warns of what won't follow it.
 // other is the name that the run gives to the old database, or to the one beside it.
 func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, other string) {
-	why := t.server.obstacle
+	why := t.server.blocker
 	switch {
 	case why.isSet():
 	case t.server.login.isLimited:
@@ -283,7 +283,7 @@ func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs
 	case t.server.isReplica():
 		t.refuseReplica(p, r, c)
 	case slices.Contains(t.server.databases, other):
-		why = obstacle{"the name " + source.Quoted(other) + " is taken", model.Advise("Request the restore again, and it gets another name.")}
+		why = blocker{"the name " + source.Quoted(other) + " is taken", model.Advise("Request the restore again, and it gets another name.")}
 	case immovable(t.server.notes).isSet() && !r.Has(flagBeside):
 		why = immovable(t.server.notes)
 	case t.part.Database != "":

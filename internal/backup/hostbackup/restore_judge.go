@@ -38,7 +38,7 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	}
 	if loaded, ran := rs.Of(stepLoad, work.Node); ran && !loaded.OK() {
 		if a, _ := archives.Recorded(c, work.Backup); archives.SnapshotOf(a) != nil { // The plan was made from this record.
-			why = obstacleAt(a, loaded)
+			why = blockerAt(a, loaded)
 		}
 	}
 	v.Account.Wrong = []string{"No restore of " + what + ": " + why.why}
@@ -59,7 +59,7 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		if beside := besideName(work.Part.Database, c.Run); slices.Contains(now.databases, beside) {
 			v.Account.Touched = append(v.Account.Touched, "The database "+source.Quoted(beside)+" may be incomplete")
 		}
-	case isKept, began && !swap.NotBegun && (unread.isSet() || now.obstacle.isSet()):
+	case isKept, began && !swap.NotBegun && (unread.isSet() || now.blocker.isSet()):
 		v.Account.Wrong = []string{"The restore of " + what + " broke off at its last step: " + why.why}
 		v.Next = p.IfLost.Ended()
 	case r.Has(flagUndo):
@@ -141,17 +141,17 @@ func (s server) howToCopyTable(host, beside string) model.Advice {
 }
 
 // firstFailure says why a restore has stopped.
-func firstFailure(rs model.Results) obstacle {
+func firstFailure(rs model.Results) blocker {
 	for _, res := range rs {
 		switch {
 		case res.OK(), isSweep(res), slices.Contains([]string{model.StepClean.Key, probeInspect.Key, probeCount.Key}, res.Key):
 		case strings.HasPrefix(res.Key, archives.StepSame.Key) && res.Trouble == "":
-			return obstacle{"the backup's file is no longer the one that was approved", model.Advise("Find out what wrote to it.")}
+			return blocker{"the backup's file is no longer the one that was approved", model.Advise("Find out what wrote to it.")}
 		default:
-			return obstacleOf(res)
+			return blockerOf(res)
 		}
 	}
-	return obstacle{why: "the run has ended before its last step"}
+	return blocker{why: "the run has ended before its last step"}
 }
 
 // noteCreated names the accounts that a restore has created, since somebody may have removed them on purpose.

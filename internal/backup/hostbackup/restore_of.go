@@ -50,11 +50,11 @@ func (t *target) requirePath(p *model.Plan, r model.Request, c model.Cluster) ([
 }
 
 // lackedPath returns the obstacle of a restore whose archive has turned out to lack the path of --of.
-func lackedPath(r model.Request, c model.Cluster, rs model.Results) obstacle {
+func lackedPath(r model.Request, c model.Cluster, rs model.Results) blocker {
 	res, ran := rs.Of(stepRequire, model.AnyNode)
 	seen := model.KeyValues(res.Output)
 	if !ran || res.OK() || seen["state"] == "" {
-		return obstacle{}
+		return blocker{}
 	}
 	a, _ := archives.Recorded(c, r.Arg(0)) // The plan was made from this record.
 	file := path.Clean(r.Flag(archives.FlagOf))
@@ -64,5 +64,5 @@ func lackedPath(r model.Request, c model.Cluster, rs model.Results) obstacle {
 	case archives.SearchElsewhere:
 		return ledElsewhere(c, a, file)
 	}
-	return obstacle{originOf(c, a) + " doesn't have " + source.Quoted(file), offerSearch(c, a, file)}
+	return blocker{originOf(c, a) + " doesn't have " + source.Quoted(file), offerSearch(c, a, file)}
 }

@@ -48,9 +48,9 @@ func (h host) serversOf(kind source.Kind, container string) []server {
 
 // serverFor returns the server into which a part is restored: the named one, the one that it came from, or the host's only one.
 // Another container is never chosen without its name, since it belongs to another application.
-func (h host) serverFor(part source.Part, named string) (server, obstacle) {
-	if h.obstacle.isSet() || !part.Kind.HasServers() {
-		return server{Part: part, room: h.room}, h.obstacle
+func (h host) serverFor(part source.Part, named string) (server, blocker) {
+	if h.blocker.isSet() || !part.Kind.HasServers() {
+		return server{Part: part, room: h.room}, h.blocker
 	}
 	all := slices.DeleteFunc(h.serversOf(part.Kind, ""), func(s server) bool { return s.retired })
 	if name := containerFor(part, named); name != "" {
@@ -63,33 +63,33 @@ func (h host) serverFor(part source.Part, named string) (server, obstacle) {
 	var names []string
 	for _, s := range all {
 		if s.Kind != part.Kind {
-			return server{}, obstacle{h.host + " runs " + s.product() + ", and the backup is from " + part.Kind.Title(),
+			return server{}, blocker{h.host + " runs " + s.product() + ", and the backup is from " + part.Kind.Title(),
 				model.Advise("Choose a host with %s with --node.", part.Kind.Title()).NeedingOtherWords()}
 		}
 		isNamed := named == s.Server || named == strings.Replace(s.Server, "/", "-", 1)
 		isDefault := (named == "" || named == ownServer) && (s.Server == part.Server || len(all) == 1)
 		if (named != "" && isNamed) || isDefault {
-			return s, obstacle{}
+			return s, blocker{}
 		}
 		names = append(names, cmp.Or(s.Server, ownServer))
 	}
 	if len(all) == 0 {
-		return server{}, obstacle{h.host + " has no " + part.Kind.Title(),
+		return server{}, blocker{h.host + " has no " + part.Kind.Title(),
 			model.Advise("Install it there, name a container with --server, or choose another host with --node.")}
 	}
-	return server{}, obstacle{h.host + " has no " + part.Kind.Title() + " " + source.Quoted(cmp.Or(named, part.Server)),
+	return server{}, blocker{h.host + " has no " + part.Kind.Title() + " " + source.Quoted(cmp.Or(named, part.Server)),
 		model.Advise("Choose with --server: %s, or the name of a container.", prose.List(names)).NeedingOtherWords()}
 }
 
 // checkContainer says why a part can't be loaded in a container. A rehearsal needs its server too, for the settings.
-func (h host) checkContainer(part source.Part, name string, s server) obstacle {
+func (h host) checkContainer(part source.Part, name string, s server) blocker {
 	switch {
 	case s.state == containerAbsent:
-		return obstacle{h.host + " has no container " + name,
+		return blocker{h.host + " has no container " + name,
 			model.Advise("Start its stack, or name another container with --server.").And(s.offerNeighbours())}
-	case !s.obstacle.isSet() && s.Kind != part.Kind:
-		return obstacle{"the container " + name + " runs " + s.product() + ", and the backup is from " + part.Kind.Title(),
+	case !s.blocker.isSet() && s.Kind != part.Kind:
+		return blocker{"the container " + name + " runs " + s.product() + ", and the backup is from " + part.Kind.Title(),
 			model.Advise("Name a container with %s with --server.", part.Kind.Title()).NeedingOtherWords()}
 	}
-	return s.obstacle
+	return s.blocker
 }

@@ -69,7 +69,7 @@ func readSurvey(res model.Result) coverage.Survey {
 	case res.Trouble == "" && res.Exit == killed:
 		f.Doubt = "a disk didn't answer in 10 s"
 	case !res.OK():
-		f.Doubt = obstacleOf(res).why
+		f.Doubt = blockerOf(res).why
 	case res.Cut || !f.isComplete:
 		f.Doubt = "its answer couldn't be read"
 	case f.docker == dockerSilent:

@@ -63,10 +63,10 @@ func (f *facts) addServers() {
 			item.Server, item.Container = "", s.Container()
 		}
 		switch {
-		case s.retired && hasSuccessor, s.obstacle.isSet() && !isRunning && !store.hasDatabases:
+		case s.retired && hasSuccessor, s.blocker.isSet() && !isRunning && !store.hasDatabases:
 		case s.isOlderThan(s.Kind.Traits().Oldest):
 			f.Items = append(f.Items, coverage.Item{Kind: coverage.Server, Product: item.Product})
-		case s.obstacle.isSet():
+		case s.blocker.isSet():
 			item.IsLocked, item.IsStopped = isRunning, !isRunning
 			f.Items = append(f.Items, item)
 		default:
@@ -83,7 +83,7 @@ func (f *facts) addServers() {
 
 // claimProcesses removes the processes of a server from the list, and reports whether it had any.
 func (f *facts) claimProcesses(s server, directory string) bool {
-	isGuessed := s.Server == "" && s.obstacle.isSet() // MariaDB tells its directory only after a login.
+	isGuessed := s.Server == "" && s.blocker.isSet() // MariaDB tells its directory only after a login.
 	before := len(f.processes)
 	f.processes = slices.DeleteFunc(f.processes, func(p process) bool {
 		isOwn := p.where == "host" && s.Kind.StandsFor(source.Kind(p.product)) && (isGuessed || p.directory == directory)
@@ -147,7 +147,7 @@ func (f *facts) addDatabasesIn(container string, p process, directories []string
 	asked := f.host.serversOf(source.Kind(p.product), container)
 	item := coverage.Item{Kind: coverage.Database, Product: p.product, Container: container, IsStopped: p.where == ""}
 	item.IsLocked = len(asked) > 0 && !item.IsStopped
-	if (len(asked) == 0 || asked[0].obstacle.isSet()) && !slices.Contains(f.Items, item) {
+	if (len(asked) == 0 || asked[0].blocker.isSet()) && !slices.Contains(f.Items, item) {
 		f.Items = append(f.Items, item)
 	}
 }

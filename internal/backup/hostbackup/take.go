@@ -63,7 +63,7 @@ func NoteLateSeries(p *model.Plan, later model.Plan) {
 	}
 	for _, work := range later.Series {
 		if !planned[[2]string{work.Node, work.Part.Name()}] {
-			work.Obstacle = cmp.Or(work.Obstacle, "it has appeared while the hooks ran")
+			work.Blocker = cmp.Or(work.Blocker, "it has appeared while the hooks ran")
 			p.Series = append(p.Series, work)
 		}
 	}
@@ -164,24 +164,24 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	if len(p.Series) == 0 {
 		p.Nothing = "There is no stack to back up on " + prose.NameOrCount(hosts, "host") + "."
 	}
-	warnOfObstacles(&p, "No backup of")
+	warnOfBlockers(&p, "No backup of")
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
 	return p, nil
 }
 
 func takesSnapshot(work model.SeriesWork) bool {
-	return work.Part.Snapshot != nil && work.Obstacle == ""
+	return work.Part.Snapshot != nil && work.Blocker == ""
 }
 
-const findingObstacle = "obstacle"
+const findingBlocker = "obstacle"
 
-// warnOfObstacles tells approvers of the series for which a plan has no step. It stops a plan that has no step at all.
-func warnOfObstacles(p *model.Plan, lead string) {
+// warnOfBlockers tells approvers of the series for which a plan has no step. It stops a plan that has no step at all.
+func warnOfBlockers(p *model.Plan, lead string) {
 	var failed failures
 	var hosts []string
 	for _, work := range p.Series {
-		if work.Obstacle != "" {
-			failed.add(work, obstacle{work.Obstacle, work.Fix})
+		if work.Blocker != "" {
+			failed.add(work, blocker{work.Blocker, work.Fix})
 			hosts = append(hosts, work.Node)
 		}
 	}
@@ -191,7 +191,7 @@ func warnOfObstacles(p *model.Plan, lead string) {
 		return
 	}
 	text := strings.TrimSuffix(v.WithSummary().Summary, ".")
-	f := model.Finding{Level: model.Warn, Key: findingObstacle, Volatile: true, Text: text, Fix: v.Next, Nodes: hosts}
+	f := model.Finding{Level: model.Warn, Key: findingBlocker, Volatile: true, Text: text, Fix: v.Next, Nodes: hosts}
 	if len(p.Steps) == 0 {
 		f.Level = model.Stop
 	}
@@ -203,7 +203,7 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 	var steps []model.Step
 	var parts []source.Part
 	for i, work := range l.series {
-		if work.Obstacle != "" {
+		if work.Blocker != "" {
 			continue
 		}
 		if r, _ := repositoryOn(c, l.site.host); isIncremental(sourcesOn(c, l.site.host), work.Part) {

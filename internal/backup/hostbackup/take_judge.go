@@ -92,7 +92,7 @@ func repeatFindings(v *model.Verdict, p model.Plan) {
 			v.Account.Remarks = append(v.Account.Remarks, f.Text)
 			v.Concern = v.Concern || f.Key == findingEnded
 			v.Next = v.Next.Or(f.Fix)
-		case findingObstacle:
+		case findingBlocker:
 			v.Said = append(v.Said, f.Text)
 		}
 	}
@@ -120,7 +120,7 @@ func failsSeries(n source.Note) bool {
 }
 
 // lostPaths says which of its paths a new archive lacks. An archive that has lost all files is suspect instead.
-func lostPaths(a backups.Archive) (lost obstacle) {
+func lostPaths(a backups.Archive) (lost blocker) {
 	var clauses []string
 	if absent, ok := a.Notes.Of(source.NoPath); ok {
 		clauses = append(clauses, problems["path"].why+": "+absent.Names())
@@ -168,21 +168,21 @@ func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
 
 // newBackup returns the record of a series' new file, what its step has printed, and why the series has failed. A suspect file
 // fails its series too. Without a file, the record has no verdict. Only a snapshot needs the night of its host.
-func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *night) (backups.Archive, map[string]string, obstacle) {
+func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *night) (backups.Archive, map[string]string, blocker) {
 	seen, why := outcomeOf(c, work, rs)
 	a, isWhole := recordOf(work, seen)
 	switch {
 	case why.isSet():
 		return backups.Archive{}, seen, why
 	case !isWhole:
-		return backups.Archive{}, seen, obstacle{why: "the host's answer couldn't be read"}
+		return backups.Archive{}, seen, blocker{why: "the host's answer couldn't be read"}
 	}
 
 	res, _ := resultOf(work, rs)
 	addNotes(&a, work, res, c)
 	if stalled, ok := a.Notes.Of(source.Stalled); ok {
 		a.Verdict = backups.Suspect
-		return a, seen, obstacle{"the file is suspect, because " + stalled.String(), adviceOn(stalled)}
+		return a, seen, blocker{"the file is suspect, because " + stalled.String(), adviceOn(stalled)}
 	}
 
 	if work.Part.Snapshot != nil {
@@ -195,7 +195,7 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *nigh
 	if !why.isSet() {
 		why = doubt(work, a)
 		if count := readRowCount(seen["contents"]); !why.isSet() && !count.created.IsZero() && count.lacksMostOf(work.Rows, work.RowsAt) {
-			why = obstacle{fmt.Sprintf("the file is suspect, because the database was made anew, and has %s where the last backup has %d",
+			why = blocker{fmt.Sprintf("the file is suspect, because the database was made anew, and has %s where the last backup has %d",
 				prose.Count(int(count.rows), "row"), work.Rows), bringBack}
 		}
 		a.OnlySmall = why.isSet()
@@ -245,15 +245,15 @@ func isEmpty(a backups.Archive) bool { return a.Files == "0" }
 var bringBack = model.Advise("If data is missing, bring it back, and back up again.")
 
 // doubt says why a whole file is suspect.
-func doubt(work model.SeriesWork, a backups.Archive) obstacle {
+func doubt(work model.SeriesWork, a backups.Archive) blocker {
 	if isEmpty(a) && work.HasData {
-		return obstacle{"the file is suspect, because it has no " + a.Source.Unit() + "s", bringBack}
+		return blocker{"the file is suspect, because it has no " + a.Source.Unit() + "s", bringBack}
 	}
 	if size, least := archives.DataSize(a), work.MinSize; size < least {
-		return obstacle{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(size), prose.Size(least)),
+		return blocker{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(size), prose.Size(least)),
 			bringBack}
 	}
-	return obstacle{}
+	return blocker{}
 }
 
 // describe returns the result of a new file in a table.

@@ -124,7 +124,7 @@ func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Result
 		return nil, err
 	}
 	t := &target{host: readHost(c, name, rs), backup: a, part: *a.Source}
-	var why obstacle
+	var why blocker
 	if t.server, why = t.serverFor(t.part, r.Flag(flagServer)); why.isSet() {
 		p.Findings.StopAt(name, why.why, why.fix)
 	}

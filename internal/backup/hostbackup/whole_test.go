@@ -22,7 +22,7 @@ func TestWhichContainersArePaused(t *testing.T) {
 		"container=/locked-db-1 11 postgres running",
 		"process=mongod /chat-db-1 /", "process=mongod /set-db-1 / replica", "process=redis-server /cache /data",
 		"process=postgres /shop-db-1 /data", "process=postgres /locked-db-1 /data", "process=mongod host /"))
-	refused := server{Kind: source.PostgreSQL, Server: source.ServerIn("locked-db-1"), obstacle: obstacle{why: "refused"}}
+	refused := server{Kind: source.PostgreSQL, Server: source.ServerIn("locked-db-1"), blocker: blocker{why: "refused"}}
 	archive := source.Part{Kind: source.Paths, Paths: []string{"/srv"}}
 
 	for name, c := range map[string]struct {

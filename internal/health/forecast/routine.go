@@ -108,8 +108,8 @@ func (r *Routine) fateOf(w Work, now time.Time) Fate {
 		f.Cause = Uncovered
 	case r.Inactive != OnPlan:
 		f.Cause = r.Inactive
-	case f.ready.obstacle != OnPlan:
-		f.Cause = f.ready.obstacle
+	case f.ready.blocker != OnPlan:
+		f.Cause = f.ready.blocker
 		if f.ready.bringer != nil {
 			f.by = f.ready.bringer
 		}

@@ -40,7 +40,7 @@ type question struct {
 type readiness struct {
 	// known is from when a request can have the work, and at is when its test ends.
 	known, at time.Time
-	obstacle  Cause
+	blocker   Cause
 	// bringer is the routine that has yet to bring the version to staging.
 	bringer   *Routine
 	isSuspect bool
@@ -57,7 +57,7 @@ func (t *Test) readiness(w Work, now time.Time) (all readiness) {
 	case t == nil, w.Kind == Reboot, w.Kind == Restart:
 		return all
 	case len(w.Software) == 0:
-		return readiness{obstacle: Unread}
+		return readiness{blocker: Unread}
 	}
 	for _, one := range w.Software {
 		r := t.forecast(question{one, w.Release, w.Kind == Unrated}, now)
@@ -67,8 +67,8 @@ func (t *Test) readiness(w Work, now time.Time) (all readiness) {
 		all.known, all.at = latest(all.known, r.known), latest(all.at, r.at)
 		all.isSuspect = all.isSuspect || r.isSuspect
 		// An obstacle to a test that staging can give comes first, so that no button skips that test.
-		if all.obstacle == OnPlan || all.obstacle == Untestable && r.obstacle != OnPlan {
-			all.obstacle, all.bringer = r.obstacle, r.bringer
+		if all.blocker == OnPlan || all.blocker == Untestable && r.blocker != OnPlan {
+			all.blocker, all.bringer = r.blocker, r.bringer
 		}
 	}
 	return all
@@ -82,29 +82,29 @@ func (t *Test) forecast(q question, now time.Time) readiness {
 	if t.forecasts == nil {
 		t.forecasts = map[question]readiness{}
 	}
-	t.forecasts[q] = readiness{obstacle: Untried} // This is the answer if two clusters wait for each other.
+	t.forecasts[q] = readiness{blocker: Untried} // This is the answer if two clusters wait for each other.
 
 	s := t.Staging
-	best := readiness{obstacle: Untestable, isLacking: true}
+	best := readiness{blocker: Untestable, isLacking: true}
 	if len(s.Nodes) == 0 {
-		best = readiness{obstacle: Blocked}
+		best = readiness{blocker: Blocked}
 	}
 	for i, n := range s.Nodes {
 		installed, has := versionOn(n, q.Name)
 		best.isLacking = best.isLacking && !has
-		r := readiness{obstacle: Blocked}
+		r := readiness{blocker: Blocked}
 		switch {
 		case !s.IsHosts, has && (n.Release == q.release || q.release == ""): // A host that couldn't be read has no release.
 			r = t.forecastOn(i, q, installed, now)
 		case len(n.Stays) > 0:
 			continue
 		}
-		if best.obstacle == Untestable || r.obstacle < best.obstacle || r.obstacle == OnPlan && r.at.Before(best.at) {
+		if best.blocker == Untestable || r.blocker < best.blocker || r.blocker == OnPlan && r.at.Before(best.at) {
 			best = r
 		}
 	}
 	if s.Suspects[q.String()] {
-		best = readiness{obstacle: Blocked, isSuspect: true}
+		best = readiness{blocker: Blocked, isSuspect: true}
 	}
 	t.forecasts[q] = best
 	return best
@@ -144,7 +144,7 @@ func (t *Test) forecastOn(node int, q question, installed model.Software, now ti
 	}
 	end := now.Add(t.For + time.Minute)
 	if !passesBy(end) {
-		return readiness{obstacle: Blocked}
+		return readiness{blocker: Blocked}
 	}
 	second := func(n int) time.Time { return stay.Since.Add(time.Duration(n) * time.Second) }
 	passed := sort.Search(int(end.Sub(stay.Since).Seconds()), func(n int) bool { return passesBy(second(n)) })
@@ -159,11 +159,11 @@ func (t *Test) after(onStaging Fate) readiness {
 		r.known = onStaging.At // A request waits for a run that is at work on staging.
 		r.at = r.known.Add(rollTime + t.For)
 	case t.Hidden:
-		r.obstacle = Blocked
+		r.blocker = Blocked
 	case cause == Paused, cause == Failing:
-		r.obstacle = cause
+		r.blocker = cause
 	default:
-		r.obstacle, r.bringer = Untried, nil
+		r.blocker, r.bringer = Untried, nil
 	}
 	if t.Hidden {
 		r.bringer = nil

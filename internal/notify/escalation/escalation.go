@@ -155,7 +155,7 @@ func reasonsOf(r runs.Run) (all []reason) {
 	}
 	if r.Plan != nil {
 		for _, series := range r.Plan.Series {
-			if series.Obstacle != "" {
+			if series.Blocker != "" {
 				all = append(all, reason{node: series.Node, key: fmt.Sprint(series.Part)})
 			}
 		}

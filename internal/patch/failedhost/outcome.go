@@ -23,8 +23,8 @@ type Outcome struct {
 	Taken []Taken
 	// Sources is that of machine.Blame.
 	Sources map[string]string
-	// Obstacle says, as a clause, why the last step didn't run to its end; "" if it did.
-	Obstacle string
+	// Blocker says, as a clause, why the last step didn't run to its end; "" if it did.
+	Blocker string
 	// OnlyDrained is true if the first broken host has passed its checks, and its undrain steps have failed.
 	OnlyDrained bool
 	// Way is the way back of the first broken host, if it has one.
@@ -129,8 +129,8 @@ func (o Outcome) String() string {
 // whyStopped says, as a clause, why alsbot takes no further step for a broken host; "" if that is unknown.
 func (o Outcome) whyStopped() string {
 	switch w := o.Way; {
-	case o.Obstacle != "":
-		return strings.TrimSuffix(prose.Uncapitalized(o.Obstacle), ".")
+	case o.Blocker != "":
+		return strings.TrimSuffix(prose.Uncapitalized(o.Blocker), ".")
 	case w.Silent:
 		return "it can't log in to " + w.Nodes[0]
 	case slices.ContainsFunc(o.Taken, func(t Taken) bool { return len(t.Cost) > 0 }): // Another sentence says that.

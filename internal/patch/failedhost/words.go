@@ -186,12 +186,12 @@ func byHand(w machine.Way) (advice model.Advice) {
 	if len(w.Versions) == 0 {
 		return advice
 	}
-	obstacle := "alsbot can't undo this"
+	blocker := "alsbot can't undo this"
 	if w.FailedUndo != "" {
-		obstacle = TheUpdate(w.Versions) + " is still installed"
+		blocker = TheUpdate(w.Versions) + " is still installed"
 	}
 	whole := Action{Verb: Undo, Cluster: w.Cluster, Run: w.Run, Hosts: w.Nodes}
-	return model.Advise("%s. To see the way back by hand, type %s.", obstacle, "plan "+whole.Command())
+	return model.Advise("%s. To see the way back by hand, type %s.", blocker, "plan "+whole.Command())
 }
 
 // Consequences returns the sentences that end the result of the run in which a way's host has failed. held is what that run holds back.

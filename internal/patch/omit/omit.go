@@ -187,7 +187,7 @@ func inBrackets(why model.Omission, t *model.Tested) string {
 			model.NotThere:     "not yet on @" + t.On,
 			model.Unread:       "@" + t.On + " can't be read",
 			model.Harmful:      "suspect on @" + t.On,
-			model.Broken:       t.Obstacle(),
+			model.Broken:       t.Blocker(),
 			model.NotRunning:   "doesn't run on @" + t.On + " yet",
 			model.Interrupted:  "tested for less than " + t.Time() + " since " + cmp.Or(service, "a service") + " last failed or restarted",
 			model.NewlyOffered: "offered for less than " + t.Time(),

@@ -121,7 +121,7 @@ func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
 func (back *goingBack) take(r model.Request, c model.Cluster, n node, source string, due []changelog.Package, isWanted bool) {
 	doubt := ""
 	for _, p := range due {
-		if why, fix := obstacle(c, n, p, due); why != "" {
+		if why, fix := blocker(c, n, p, due); why != "" {
 			back.staying = append(back.staying, stay{source, why, fix})
 			return
 		}
@@ -146,8 +146,8 @@ func (back *goingBack) take(r model.Request, c model.Cluster, n node, source str
 	back.due = append(back.due, due...)
 }
 
-// obstacle says, as a clause, why a package can't go back with the others of its source, and what to do. The clause is "" if it can.
-func obstacle(c model.Cluster, n node, p changelog.Package, ofSource []changelog.Package) (why string, fix model.Advice) {
+// blocker says, as a clause, why a package can't go back with the others of its source, and what to do. The clause is "" if it can.
+func blocker(c model.Cluster, n node, p changelog.Package, ofSource []changelog.Package) (why string, fix model.Advice) {
 	has := n.Installed[p.Name]
 	if has.Version != p.New && has.Version != p.Old {
 		return "it has version " + has.Version + " by now", OfferUndo(c.Name, c.Undoable.Last).Or(byApt(ofSource))

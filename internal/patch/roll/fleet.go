@@ -105,8 +105,8 @@ func (f Fleet) Finish(host int) {
 	h.Silent = false
 }
 
-// Obstacle says, as a clause, why a decision stops the roll. checked has the last health of the nodes.
-func (f Fleet) Obstacle(d Decision, checked map[string]Health) string {
+// Blocker says, as a clause, why a decision stops the roll. checked has the last health of the nodes.
+func (f Fleet) Blocker(d Decision, checked map[string]Health) string {
 	if d.Reason == LastOfARole {
 		return fmt.Sprintf("%s is the last working host with the role %s", f.Hosts[d.Host].Name, d.Role)
 	}
@@ -152,13 +152,13 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 			f.Hosts[d.Host].Stage = NoTurn
 		case LastOfARole:
 			host := f.Hosts[d.Host].Name
-			p.Findings.Add(model.Finding{Level: model.Stop, Key: "roll-last", Subjects: []string{host}, Text: f.Obstacle(d, checked),
+			p.Findings.Add(model.Finding{Level: model.Stop, Key: "roll-last", Subjects: []string{host}, Text: f.Blocker(d, checked),
 				Fix: model.Advise("Repair the other hosts of that role first, or add %s to --skip. To take it out anyway, type %s.",
 					host, c.Command(p.Roll.Command, "--node", host))})
 			return
 		default:
 			cause := f.Hosts[d.Cause].Name
-			p.Findings.Add(unwellFinding(c, cause, f.Obstacle(d, checked), checked[cause].Fix))
+			p.Findings.Add(unwellFinding(c, cause, f.Blocker(d, checked), checked[cause].Fix))
 			return
 		}
 	}

@@ -46,7 +46,7 @@ func New(t testing.TB, names ...string) *Bed {
 // NewOn is New for nodes that have the programs of a system.
 func NewOn(t testing.TB, system System, names ...string) *Bed {
 	t.Helper()
-	if reason := obstacle(); reason != "" {
+	if reason := blocker(); reason != "" {
 		t.Fatal(reason)
 	}
 	dir := t.TempDir()
@@ -75,8 +75,8 @@ func (b *Bed) start(names []string, node func(name string, login ssh.PublicKey) 
 	must(t, os.WriteFile(b.KnownHosts, []byte(known.String()), 0o600))
 }
 
-// obstacle says why this machine can't run nodes, or nothing if it can.
-func obstacle() string {
+// blocker says why this machine can't run nodes, or nothing if it can.
+func blocker() string {
 	if os.Getuid() != 0 {
 		return "Nodes with a real apt need root, because they get namespaces and an overlay of their own."
 	}
