@@ -129,7 +129,7 @@ func (r *recovery) adopt(ctx context.Context, st store.Store) error {
 	}
 	changed := slices.DeleteFunc(slices.Collect(maps.Values(g.byID)), func(e *entry) bool { return !e.isChanged })
 	slices.SortFunc(changed, older)
-	r.doubtSmall(slices.SortedFunc(maps.Values(g.byID), older))
+	r.markSmallAsSuspect(slices.SortedFunc(maps.Values(g.byID), older))
 	if err := r.write(ctx, st, changed); err != nil {
 		return err
 	}

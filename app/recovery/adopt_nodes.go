@@ -171,9 +171,9 @@ func (n named) applyTo(a backups.Archive) backups.Archive {
 	return a
 }
 
-// doubtSmall calls a file suspect that has no copy, and is empty or much smaller than the one before it. A host doesn't show which of
+// markSmallAsSuspect calls a file suspect that has no copy, and is empty or much smaller than the one before it. A host doesn't show which of
 // its files were suspect, and those get no copies. all is sorted, the oldest first.
-func (r *recovery) doubtSmall(all []*entry) {
+func (r *recovery) markSmallAsSuspect(all []*entry) {
 	before := map[[2]string]*entry{}
 	for _, e := range all {
 		c, _ := r.Config.Cluster(e.Cluster)

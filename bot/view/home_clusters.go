@@ -228,7 +228,7 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 	if more := len(c.health.Problems) - maxHomeProblems; more > 0 {
 		lines = append(lines, []span{card.text(fmt.Sprintf("and %d more", more) + seeDaily)})
 	}
-	for _, doubt := range c.health.Doubts() {
+	for _, doubt := range c.health.Unknowns() {
 		if doubt == c.health.AtWork {
 			add("⏳", doubt)
 		} else {

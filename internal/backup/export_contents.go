@@ -21,7 +21,7 @@ import (
 
 // katoWarning quotes the line of kato's output that makes a readable archive suspect. It returns "" if there is none.
 func katoWarning(r model.Result) string {
-	if said := kato.ExportDoubt(r.Output, r.Exit); said != "" {
+	if said := kato.WhyExportIsSuspect(r.Output, r.Exit); said != "" {
 		return fmt.Sprintf("%s (status %d)", said, r.Exit)
 	}
 	return ""
@@ -122,9 +122,9 @@ func openMode(rs model.Results) string {
 	return ""
 }
 
-// doubtOfFirstExport names the services of which a first archive seems to have no data, or returns "". That is only a guess by the
+// whyFirstExportIsSuspect names the services of which a first archive seems to have no data, or returns "". That is only a guess by the
 // names in the archive, and a service that nobody uses has no data.
-func doubtOfFirstExport(r model.Request, c model.Cluster, a backups.Archive) string {
+func whyFirstExportIsSuspect(r model.Request, c model.Cluster, a backups.Archive) string {
 	lacks := servicesWithoutData(r, c, a.Services)
 	if len(lacks) == 0 || len(comparableHistory(r, c).Sizes) > 0 {
 		return ""

@@ -91,8 +91,8 @@ func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs
 		now[state.Subject{Kind: factFiles}] = state.Fact{Unread: "it unpacks to more than 200 times its size, so the node stopped reading it"}
 	}
 	desired = []state.Desired{
-		{Subject: state.Subject{Kind: factFiles}, Relation: state.AtLeast, Value: "1", Doubt: true},
-		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", archives.MinSize(c)), Doubt: true},
+		{Subject: state.Subject{Kind: factFiles}, Relation: state.AtLeast, Value: "1", MissIsUnconfirmed: true},
+		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", archives.MinSize(c)), MissIsUnconfirmed: true},
 	}
 	report := katoWarning(export)
 	if report == "" && export.Cut {
@@ -104,7 +104,7 @@ func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs
 	}
 	for _, wrong := range []struct {
 		kind, value string
-		doubt       bool
+		whySuspect  bool
 	}{
 		{factFailure, exportFailure(a, rs).Text, false},
 		{factReport, report, true},
@@ -114,7 +114,7 @@ func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs
 		{factTaken, taken, true},
 	} {
 		now[state.Subject{Kind: wrong.kind}] = state.Fact{Value: prose.TextOrNone(wrong.value)}
-		desired = append(desired, judge.DesiredNone(wrong.kind, wrong.doubt))
+		desired = append(desired, judge.DesiredNone(wrong.kind, wrong.whySuspect))
 	}
 	return now, desired
 }
@@ -249,7 +249,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 		if a.Mount != nil {
 			end.More += strings.TrimSuffix(" "+archives.OtherMount(c, a.Node, path.Dir(a.Path), *a.Mount), " ")
 		}
-		if doubt := doubtOfFirstExport(r, c, a); doubt != "" {
+		if doubt := whyFirstExportIsSuspect(r, c, a); doubt != "" {
 			end.More += " " + doubt
 			end.Next = model.Advise("Check its contents with %s.", model.Typed("tar -tzf"))
 			end.Concern = true

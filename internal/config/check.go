@@ -124,10 +124,10 @@ func (r *report) users(p string, users map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		r.match(join(p, name), users[name], userForm, "isn't a Slack user ID (U… or W…)")
 		if strings.HasPrefix(name, "(") { // A name such as "(unknown account)" stands for anyone whom alsbot can't identify.
-			r.doubt(join(p, name), "isn't a user on this host, so alsbot ignores it")
+			r.warn(join(p, name), "isn't a user on this host, so alsbot ignores it")
 			delete(users, name)
 		} else if !accountForm().MatchString(name) {
-			r.doubt(join(p, name), "doesn't look like a user on this host: write the name that `id -un` prints")
+			r.warn(join(p, name), "doesn't look like a user on this host: write the name that `id -un` prints")
 		}
 	}
 }

@@ -108,7 +108,7 @@ func (r *report) checkFitOfGroup(p string, proc Procedure, members []Cluster) {
 	}
 	for _, member := range members {
 		if why := proc.Misfit(member); why != "" {
-			r.doubt(p+".clusters", "leaves out @%s, because %s", member.Name, why)
+			r.warn(p+".clusters", "leaves out @%s, because %s", member.Name, why)
 		}
 	}
 }

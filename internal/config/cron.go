@@ -9,6 +9,6 @@ func (r *report) cron(p, line string) {
 	if mistake, doubt := cronline.Check(line); mistake != "" {
 		r.add(p, "%s", mistake)
 	} else if doubt != "" {
-		r.doubt(p, "%s", doubt)
+		r.warn(p, "%s", doubt)
 	}
 }

@@ -15,7 +15,7 @@ func (e Etcd) check(r *report, used bool) {
 	// An installation with the engine bolt may have had an unfit value since before alsbot supported etcd.
 	unfit := r.add
 	if !used {
-		unfit = r.doubt
+		unfit = r.warn
 	}
 	for i, endpoint := range e.Endpoints {
 		u, err := url.Parse(endpoint)

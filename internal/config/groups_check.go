@@ -50,7 +50,7 @@ func (r *report) checkMembers(c *Config, list string, members, clusters []string
 		case !before[cl.Name]:
 			before[cl.Name] = true
 			if len(twins) > 0 {
-				r.doubt(p, "shares a machine with %s, so a command may run there twice: remove one of them", twins[0].Name)
+				r.warn(p, "shares a machine with %s, so a command may run there twice: remove one of them", twins[0].Name)
 			}
 		case slices.Contains(members[:i], name):
 			r.add(p, "%s appears twice: remove one of them", shown(name))

@@ -177,7 +177,7 @@ func (c Cluster) checkOS(r *report, p string) {
 	case !slices.Contains([]string{"", stopOnFailure, undoOnFailure}, c.OS.OnFailure):
 		r.add(p+".on_failure", "%s isn't a choice: write stop or undo", shown(c.OS.OnFailure))
 	case c.OS.UndoesFailures() && c.IsHosts() && c.OS.UndoWithin == 0:
-		r.doubt(p+".on_failure", "undo has no effect, because os.undo_within is 0: set that to a time such as 7d")
+		r.warn(p+".on_failure", "undo has no effect, because os.undo_within is 0: set that to a time such as 7d")
 	}
 	for i, pattern := range c.OS.Exclude {
 		if _, err := path.Match(pattern, ""); err != nil || !exclusionForm().MatchString(pattern) {

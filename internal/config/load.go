@@ -108,7 +108,7 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 		return nil, err
 	}
 	c.secretFiles = r.secretFiles
-	for _, d := range r.doubts {
+	for _, d := range r.warnings {
 		c.warnf("%s", d)
 	}
 	c.warnSources(r, path)

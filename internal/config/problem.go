@@ -10,7 +10,7 @@ import (
 // report collects problems and knows where each key was set.
 type report struct {
 	problems  []Problem
-	doubts    []Problem          // The method doubt adds to doubts.
+	warnings  []Problem          // The method doubt adds to doubts.
 	places    map[string]string  // places has the Place of each key, by path.
 	listed    map[[2]string]bool // The method unique remembers values in listed.
 	inherited []string           // inherited has the paths of the keys that clusters got from `defaults`.
@@ -38,14 +38,14 @@ func (r *report) add(path, format string, args ...any) {
 	r.problems = append(r.problems, Problem{Place: r.place(path), Path: path, Text: text})
 }
 
-// doubt records what is probably a mistake, in a value that a release has accepted. It becomes a warning.
-func (r *report) doubt(path, format string, args ...any) {
-	r.doubts = append(r.doubts, Problem{Path: path, Text: fmt.Sprintf(format, args...)})
+// warn records what is probably a mistake, in a value that a release has accepted. It becomes a warning.
+func (r *report) warn(path, format string, args ...any) {
+	r.warnings = append(r.warnings, Problem{Path: path, Text: fmt.Sprintf(format, args...)})
 }
 
 // explainProblems adds to each problem the doubt about its key, which is the likely cause.
 func (r *report) explainProblems() {
-	for _, d := range r.doubts {
+	for _, d := range r.warnings {
 		if i := slices.IndexFunc(r.problems, func(p Problem) bool { return p.Path == d.Path }); i >= 0 {
 			r.problems[i].Text += ". It " + d.Text
 		}

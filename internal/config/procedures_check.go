@@ -147,7 +147,7 @@ func (t *tasks) check(p, list, name, on string, run []string) {
 		t.word(at(p+".run", i), run, i, word)
 	}
 	if operator := shellOperator(run); operator != "" {
-		t.doubt(p+".run", "has %s, which only a shell understands, and no shell reads this command. "+
+		t.warn(p+".run", "has %s, which only a shell understands, and no shell reads this command. "+
 			"If you need one, write [sh, -c, 'THE WHOLE COMMAND']", shown(operator))
 	}
 }

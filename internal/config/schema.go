@@ -93,10 +93,10 @@ func (r *reader) scalar(path, text string, t reflect.Type) any {
 		return nil
 	}
 	if t == reflect.TypeFor[Size]() {
-		r.doubtSize(path, text)
+		r.warnOfSize(path, text)
 	}
 	if t == reflect.TypeFor[time.Duration]() {
-		r.doubtMinutes(path, text)
+		r.warnOfMinutes(path, text)
 	}
 	return withoutEndingSlash(path, text)
 }

@@ -95,7 +95,7 @@ func (r *reader) secretValue(path, text string) any {
 	u, err := url.Parse(text)
 	misread := err != nil || strings.Contains(u.Fragment, "@") || plusSign().MatchString(u.RawQuery)
 	if isURL && misread {
-		r.doubt(path, "has a character that means something else in a URL. In a password or an address, "+
+		r.warn(path, "has a character that means something else in a URL. In a password or an address, "+
 			"write %% as %%25, # as %%23, / as %%2F, ? as %%3F, @ as %%40 and + as %%2B")
 	}
 	return text

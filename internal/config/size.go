@@ -12,10 +12,10 @@ import (
 	"alsbot/internal/config/source"
 )
 
-// doubtSize warns of a size that has another value in some countries.
-func (r *report) doubtSize(path, text string) {
-	if doubt := sizeDoubt(text); doubt != "" {
-		r.doubt(path, "%s", doubt)
+// warnOfSize warns of a size that has another value in some countries.
+func (r *report) warnOfSize(path, text string) {
+	if doubt := sizeWarning(text); doubt != "" {
+		r.warn(path, "%s", doubt)
 	}
 }
 
@@ -51,8 +51,8 @@ func (s *Size) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// sizeDoubt returns a warning for a size that has another value in some countries, and "" for any other.
-func sizeDoubt(text string) string {
+// sizeWarning returns a warning for a size that has another value in some countries, and "" for any other.
+func sizeWarning(text string) string {
 	m := threeDigits().FindStringSubmatch(text)
 	if m == nil {
 		return ""

@@ -107,14 +107,14 @@ func (c Cluster) checkSources(r *report, list string) {
 			if _, err := path.Match(pattern, ""); err != nil || !isSourceName(pattern) {
 				r.add(at(p+".exclude", k), `%s isn't a pattern: write it like "*.log"`, shown(pattern))
 			}
-			r.doubtPattern(at(p+".exclude", k), pattern)
+			r.warnOfPattern(at(p+".exclude", k), pattern)
 		}
 		if len(c.Hosts) > 0 && !slices.Equal(s.On, []string{onAll}) { // `defaults` has no hosts.
 			c.checkFor(r, p+".on", s.On)
 		}
 	}
 	if least := c.leastSeries(); least > source.MaxSeries {
-		r.doubt(list, "has at least %d series, and `backup` takes at most %d: divide the cluster", least, source.MaxSeries)
+		r.warn(list, "has at least %d series, and `backup` takes at most %d: divide the cluster", least, source.MaxSeries)
 	}
 }
 
@@ -130,7 +130,7 @@ func (r *report) checkContainer(p string, s Source) {
 	case !source.IsContainerName(s.Container):
 		r.add(p, "%s isn't the name of a container: write one name as `docker ps` shows it, such as shop-db-1", shown(s.Container))
 	case containerID().MatchString(s.Container):
-		r.doubt(p, "looks like an ID, and alsbot finds a container only by its name: write the name that `docker ps` shows")
+		r.warn(p, "looks like an ID, and alsbot finds a container only by its name: write the name that `docker ps` shows")
 	}
 }
 
@@ -143,7 +143,7 @@ func (r *report) checkStacks(p string, names []string) {
 		case !source.IsContainerName(name):
 			r.add(at(p, i), "%s isn't the name of a project: write all, or names as `docker compose ls` shows them", shown(name))
 		case name != onAll && slices.Contains([]string{onAll, "true", "yes", "1"}, strings.ToLower(name)):
-			r.doubt(at(p, i), "names one project called %s: for all projects, write all", shown(name))
+			r.warn(at(p, i), "names one project called %s: for all projects, write all", shown(name))
 		}
 	}
 }
@@ -166,23 +166,23 @@ func (c Cluster) leastSeries() (count int) {
 	return count
 }
 
-// doubtList warns of one value that has several, with commas between them. It reports whether it has warned.
-func (r *report) doubtList(p, value string) bool {
+// warnOfList warns of one value that has several, with commas between them. It reports whether it has warned.
+func (r *report) warnOfList(p, value string) bool {
 	parts := listSeparator().Split(value, -1)
 	for i, part := range parts {
 		parts[i] = strconv.Quote(part)
 	}
 	if len(parts) > 1 {
-		r.doubt(p, "is one value with a comma in it: for several, write [%s]", strings.Join(parts, ", "))
+		r.warn(p, "is one value with a comma in it: for several, write [%s]", strings.Join(parts, ", "))
 	}
 	return len(parts) > 1
 }
 
 var listSeparator = form(` *, *`)
 
-func (r *report) doubtPattern(p, pattern string) {
-	if rest, ok := strings.CutPrefix(pattern, "./"); !r.doubtList(p, pattern) && ok {
-		r.doubt(p, "begins with ./ and matches nothing: write %s, or the file's absolute path", strconv.Quote(rest))
+func (r *report) warnOfPattern(p, pattern string) {
+	if rest, ok := strings.CutPrefix(pattern, "./"); !r.warnOfList(p, pattern) && ok {
+		r.warn(p, "begins with ./ and matches nothing: write %s, or the file's absolute path", strconv.Quote(rest))
 	}
 }
 
@@ -202,11 +202,11 @@ func (r *report) checkDatabases(p string, names, exclude []string) {
 			r.add(at(p, i), "%s isn't the name of a database: write it on one line", shown(name))
 		}
 		switch {
-		case name == onAll, r.doubtList(at(p, i), name):
+		case name == onAll, r.warnOfList(at(p, i), name):
 		case strings.EqualFold(name, onAll), slices.Contains([]string{"*", "%", "true", "yes", "1"}, strings.ToLower(name)):
-			r.doubt(at(p, i), "names one database called %s: for all databases, write all", shown(name))
+			r.warn(at(p, i), "names one database called %s: for all databases, write all", shown(name))
 		case strings.Contains(name, "*"):
-			r.doubt(at(p, i), "is no pattern, and names one database called %s: write each name, or all with exclude", shown(name))
+			r.warn(at(p, i), "is no pattern, and names one database called %s: write each name, or all with exclude", shown(name))
 		}
 	}
 }
@@ -219,9 +219,9 @@ func (r *report) checkSourcePath(p, name, directory string) {
 		r.add(p, "would include /proc and every mounted disk: list the directories, such as [/etc, /home]")
 	case directory != "" && strings.HasPrefix(clean+"/", directory+"/"):
 		r.add(p, "%s is in the directory that holds the backups: remove it, or change backup.directory", shown(name))
-	case r.doubtList(p, name):
+	case r.warnOfList(p, name):
 	case strings.ContainsAny(name, "*?"):
-		r.doubt(p, "is no pattern, and names one path with that character: write each path, or %s with exclude",
+		r.warn(p, "is no pattern, and names one path with that character: write each path, or %s with exclude",
 			path.Dir(name[:strings.IndexAny(name, "*?")+1]))
 	}
 }

@@ -163,9 +163,9 @@ func (r *reader) commented(path string, key, value *yaml.Node, t reflect.Type) {
 	switch {
 	case value.Tag != "!!null" || len(name) < 2:
 	case t == secretType:
-		r.doubt(path, "is empty, because # begins a comment in YAML: if that is the value, put it in quotation marks")
+		r.warn(path, "is empty, because # begins a comment in YAML: if that is the value, put it in quotation marks")
 	case key.Value == "channel" || key.Value == "approvals":
-		r.doubt(path, "is empty, because %s is a comment in YAML. "+
+		r.warn(path, "is empty, because %s is a comment in YAML. "+
 			"Write the channel's ID (C…); Slack shows it at the end of the channel's details", shown(name))
 	}
 }

@@ -50,9 +50,9 @@ func ReadImport(out []byte) (Imported, error) {
 
 var failure = regexp.MustCompile(`(?i)\b(fail(s|ed|ures?)?|errors?|fatal|abort(ed)?|exception|denied|refused|nok)\b`)
 
-// ImportDoubt says why the report of an import that ReadImport can't read casts doubt on the import: it is empty, is cut
+// WhyImportIsSuspect says why the report of an import that ReadImport can't read casts doubt on the import: it is empty, is cut
 // off, or has a word of failure. It returns "" if only its layout is unknown.
-func ImportDoubt(out []byte) string {
+func WhyImportIsSuspect(out []byte) string {
 	lines := slices.DeleteFunc(printed.Lines(out), isNoise)
 	if len(lines) == 0 {
 		return "kato named nothing that it imported"
@@ -67,7 +67,7 @@ func ImportDoubt(out []byte) string {
 }
 
 func failurePattern(line string) bool {
-	return !isNoise(line) && (failure.MatchString(line) || doubtful.MatchString(line))
+	return !isNoise(line) && (failure.MatchString(line) || incompletePattern.MatchString(line))
 }
 
 // MentionsFailure reports whether an output, in whatever layout, has a word of failure.
@@ -94,7 +94,7 @@ func (in *Imported) task(text string, succeeded bool) {
 			list = &in.Redeployed
 		}
 		// kato also prints "ok" for a task that it skipped, so the text is checked too.
-	} else if succeeded && !doubtful.MatchString(text) {
+	} else if succeeded && !incompletePattern.MatchString(text) {
 		list = &in.Done
 	}
 	*list = append(*list, text)

@@ -36,8 +36,8 @@ type RoleCount struct {
 	Brief string `json:"brief,omitempty"`
 	// Outage says, as a clause, what the owners of apps notice of those roles; "" if nothing.
 	Outage string `json:"outage,omitempty"`
-	// Doubt says, as a clause, why the count may not show how the cluster is; "" if there is no such reason.
-	Doubt string `json:"doubt,omitempty"`
+	// WhyUncertain says, as a clause, why the count may not show how the cluster is; "" if there is no such reason.
+	WhyUncertain string `json:"doubt,omitempty"`
 	// Healthy has the plain hosts that answer and pass their checks, whatever their records say. It isn't stored.
 	// As a pointer, it keeps counts comparable.
 	Healthy *[]string `json:"-"`
@@ -63,10 +63,10 @@ type PatchCount struct {
 	Names      []string       `json:"names,omitempty"` // at most 100
 	// Mild has those of Names that can wait.
 	Mild []string `json:"mild,omitempty"`
-	// Doubt says, as a clause, that kato's own count differs from its list; "" if it
+	// WhyUncertain says, as a clause, that kato's own count differs from its list; "" if it
 	// doesn't.
-	Doubt string    `json:"doubt,omitempty"`
-	At    time.Time `json:"at,omitzero"` // See RoleCount.At.
+	WhyUncertain string    `json:"doubt,omitempty"`
+	At           time.Time `json:"at,omitzero"` // See RoleCount.At.
 }
 
 // UnknownSeverity is used if kato reports no severity for a patch, or one that is not a plain word. ALS 1.1 never reports any.

@@ -153,7 +153,7 @@ func write(tx store.Tx, by Principal, before State, r *Run) error {
 		if r.Ended.IsZero() {
 			r.Ended = time.Now()
 		}
-		if err := r.doubtRestored(tx); err != nil {
+		if err := r.flagIfStoreWasRestored(tx); err != nil {
 			return err
 		}
 		if r.State != before {
@@ -329,9 +329,9 @@ func (r *Run) nextAdvice() model.Advice {
 	}
 }
 
-// doubtRestored sets MayHaveRun for a void run if the store was restored since the request. The lost records may have shown a
+// flagIfStoreWasRestored sets MayHaveRun for a void run if the store was restored since the request. The lost records may have shown a
 // start, so the advice is to reconcile and not to retry.
-func (r *Run) doubtRestored(tx store.Tx) (err error) {
+func (r *Run) flagIfStoreWasRestored(tx store.Tx) (err error) {
 	if r.State != Void || slices.ContainsFunc(r.Steps, StepRecord.OnNode) {
 		return nil
 	}

@@ -28,8 +28,8 @@ type pass struct {
 	// ending is the run that is about to end, if any, and foreseen is the list as that will leave it.
 	ending   runs.Run
 	foreseen cases
-	// doubted has the hosts that are called although their holds are the same, and silent those that would only cost time.
-	doubted, silent map[machine.Name]bool
+	// stale has the hosts that are called although their holds are the same, and silent those that would only cost time.
+	stale, silent map[machine.Name]bool
 }
 
 // host is a machine that is due. Of its names as a plain host, the first is the one that alsbot logs in to.
@@ -134,7 +134,7 @@ func (p pass) decide(tx store.Tx, h *host, s machine.State) (isDue bool, err err
 		return false, nil
 	}
 	isNew := slices.ContainsFunc(h.keys, func(key string) bool { return !slices.Contains(last.Holds, key) })
-	isDue = isNew || mayHavePins && len(h.keys) != len(last.Holds) || h.isAmong(p.doubted)
+	isDue = isNew || mayHavePins && len(h.keys) != len(last.Holds) || h.isAmong(p.stale)
 	if last.Silent || last.Leak.Unwritten {
 		isDue = isDue || p.retries
 	} else {

@@ -35,7 +35,7 @@ func (k *Keeper) End(ctx context.Context, r runs.Run, v model.Verdict, silent []
 		}).Transition(ctx, r.ID, runs.System, end)
 	}
 	if p.foreseen != nil {
-		p.doubted = k.doubted(ctx, r.Request.Cluster, v.Data, p.foreseen)
+		p.stale = k.staleHosts(ctx, r.Request.Cluster, v.Data, p.foreseen)
 		k.followBriefly(ctx, p)
 		defer k.wakeUp()
 	}
@@ -95,14 +95,14 @@ func (k *Keeper) AfterReading(ctx context.Context, cluster string, d model.Data,
 		p.only = append(p.only, k.cfg.Machines().Sharing(cluster)...)
 	}
 	if len(all) > 0 || d.OS != nil {
-		p.doubted = k.doubted(ctx, cluster, d, all)
+		p.stale = k.staleHosts(ctx, cluster, d, all)
 	}
 	return err == nil && k.followBriefly(ctx, p)
 }
 
-// doubted returns the hosts whose records a reading puts in doubt: their pins or packages have changed, they are back, a person may have
+// staleHosts returns the hosts whose records a reading puts in doubt: their pins or packages have changed, they are back, a person may have
 // closed their leak, or they fail and may have got a held version.
-func (k *Keeper) doubted(ctx context.Context, cluster string, d model.Data, all cases) map[machine.Name]bool {
+func (k *Keeper) staleHosts(ctx context.Context, cluster string, d model.Data, all cases) map[machine.Name]bool {
 	var machines machine.Cluster
 	_ = k.st.View(ctx, func(tx store.Tx) (err error) { // The pass reads the same records, and reports an error.
 		machines, err = machinestore.States(tx, cluster)

@@ -152,7 +152,7 @@ func mutable(lists []problem.List, withOwn bool) (all []subject) {
 			one := subject{cluster: l.Facts.Cluster, name: p.Subject, kind: p.Kind, isPresent: p.Kind != problem.IdleMute, now: l.Facts.Now}
 			if i, isListed := at[p.Subject]; isListed {
 				all[i].isPresent = all[i].isPresent || one.isPresent
-			} else if p.Level != problem.OnPlan && p.Level != problem.Chosen && p.Kind != problem.Doubt {
+			} else if p.Level != problem.OnPlan && p.Level != problem.Chosen && p.Kind != problem.UnknownState {
 				at[p.Subject] = len(all)
 				all = append(all, one)
 			}

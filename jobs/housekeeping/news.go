@@ -49,7 +49,7 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 				var carries bool
 				carries, err = alert.Carry(tx, cfg, h.List.In(problem.OfPatches), isScheduled)
 				isNews = isNews || carries
-				if !h.List.Facts.DoubtsUpdates {
+				if !h.List.Facts.UpdatesUnknown {
 					warnings = nil
 				}
 			}

@@ -58,7 +58,7 @@ func (p Rules) SetStart(r *runs.Run) error {
 func (p Rules) TimeHasPassed(req model.Request) bool {
 	c, _ := p.Config.Cluster(req.Cluster)
 	_, err := when.Start(req.Flag(model.FlagAt), c.Now())
-	doubt, isTime := errors.AsType[*when.DoubtError](err)
+	doubt, isTime := errors.AsType[*when.AmbiguousError](err)
 	return isTime && !slices.ContainsFunc(doubt.Readings, time.Now().Before)
 }
 
@@ -71,7 +71,7 @@ func FlagTime(req model.Request, flag string, read func(string, time.Time) (time
 	}
 	no := &model.Refusal{Text: model.Code(req.Flag(flag)) + " " + err.Error(),
 		Next: model.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
-	if doubt, ok := errors.AsType[*when.DoubtError](err); ok {
+	if doubt, ok := errors.AsType[*when.AmbiguousError](err); ok {
 		var commands []model.Typed
 		for _, t := range doubt.Readings {
 			if t.After(now) {

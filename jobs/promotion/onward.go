@@ -103,7 +103,7 @@ func isByHand(r runs.Run) bool {
 
 // hasWorked reports whether a run has succeeded, and has either changed something or has found all done.
 func hasWorked(r runs.Run) bool {
-	return r.State == runs.Succeeded && (r.Plan.Nothing == "" || !omit.Waits(*r.Plan) && !osupdates.LeavesFixInDoubt(*r.Plan))
+	return r.State == runs.Succeeded && (r.Plan.Nothing == "" || !omit.Waits(*r.Plan) && !osupdates.LeavesFixUnknown(*r.Plan))
 }
 
 // mayLack reports whether a cluster may still need what a run on staging has asked for.

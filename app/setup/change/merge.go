@@ -23,7 +23,7 @@ func (e *editor) merge() error {
 	for _, known := range e.backedUp() {
 		for _, h := range known.Hosts {
 			seen, isWished := e.wished(known, h)
-			if !isWished || seen.Data.Doubt != "" {
+			if !isWished || seen.Data.WhyIncomplete != "" {
 				continue
 			}
 			cl, _ := e.Config.Cluster(known.Name)

@@ -246,6 +246,6 @@ func (e *editor) noteLeft() {
 			}
 			e.Left = append(e.Left, f.String()+". "+cure)
 		}
-		e.Left = append(e.Left, left.DoubtSentences()...)
+		e.Left = append(e.Left, left.UnsearchedSentences()...)
 	}
 }

@@ -285,7 +285,7 @@ func originFindings(r model.Request, c model.Cluster, sum string, p *model.Plan)
 		if a.Cluster != c.Name {
 			p.Facts = append(p.Facts, model.Fact{Key: "from", Name: "from", Value: "@" + a.Cluster})
 		}
-		p.Findings = append(p.Findings, archives.Doubts(a)...)
+		p.Findings = append(p.Findings, archives.WarnIfUnverified(a)...)
 		p.Findings = append(p.Findings, sourceFindings(r, a, c)...)
 		return
 	}

@@ -66,7 +66,7 @@ func backupFindings(r model.Request, c model.Cluster, rs model.Results,
 	}
 	a := put.Archive
 	p.Facts = archives.Facts(a, c)
-	p.Findings = append(p.Findings, archives.Doubts(a)...)
+	p.Findings = append(p.Findings, archives.WarnIfUnverified(a)...)
 	p.Findings = append(p.Findings, sourceFindings(r, a, c)...)
 	p.Notes = append(p.Notes, archives.AgeNote(c, a))
 	// Warn of the backup's secrets unless this node made it.

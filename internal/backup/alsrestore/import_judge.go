@@ -45,7 +45,7 @@ func importWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	said := judge.CommandFact(c, p, rs, only, 0, judge.SubjectImport, bad)
 	unread := ""
 	if err != nil {
-		unread = kato.ImportDoubt(res.Output)
+		unread = kato.WhyImportIsSuspect(res.Output)
 	}
 	switch {
 	// The failure is reported already, so doubts about the output add nothing.

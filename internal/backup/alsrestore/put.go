@@ -107,7 +107,7 @@ func planPut(r model.Request, c model.Cluster, rs model.Results) (model.Plan, er
 		return p, nil
 	}
 	p.Findings = append(p.Findings, put.Secrets(c)...)
-	p.Findings = append(p.Findings, archives.Doubts(put.Archive)...)
+	p.Findings = append(p.Findings, archives.WarnIfUnverified(put.Archive)...)
 	p.Facts = append([]model.Fact{{Key: "node", Name: "node", Value: model.NodeName(put.Node)},
 		{Key: "to", Name: "to", Value: put.Target()}}, archives.Facts(put.Archive, c)...)
 	p.Steps = put.Steps(mount, put.LoadStep())

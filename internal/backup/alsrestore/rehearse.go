@@ -109,7 +109,7 @@ func rehearsalWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 	switch without := strings.Fields(p.Noted(judge.SubjectWithout)); {
 	case len(without) > 0:
 		gap = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, prose.List(without))
-		want.Doubt = false
+		want.MissIsUnconfirmed = false
 		end.Again = model.Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name,
 			model.Typed("kato role add "+shell.Names(without[0])))
 	case a.Services == nil:

@@ -179,8 +179,8 @@ func AgeNote(c model.Cluster, a backups.Archive) string {
 	return fmt.Sprintf("The backup is %s old. Its size is %s.", prose.Age(c.PlannedAt(), a.Taken()), prose.Size(DataSize(a)))
 }
 
-// Doubts returns a warning if the backup was never verified.
-func Doubts(a backups.Archive) []model.Finding {
+// WarnIfUnverified returns a warning if the backup was never verified.
+func WarnIfUnverified(a backups.Archive) []model.Finding {
 	if a.Verdict == backups.Verified {
 		return nil
 	}

@@ -62,7 +62,7 @@ func (t Delivery) CanCome(c model.Cluster, rs model.Results) bool {
 func (s Supply) Provide(out *model.Plan, c model.Cluster, rs model.Results) (paths []string, before, after []model.Step) {
 	first := s[0].Archive
 	out.Facts = append(out.Facts, Facts(first, c)...)
-	out.Findings.Add(Doubts(first)...)
+	out.Findings.Add(WarnIfUnverified(first)...)
 	out.Notes = append(out.Notes, AgeNote(c, first))
 	if c.IsHosts() && !s[0].isHome(c) {
 		out.Findings.Add(model.Finding{Level: model.Warn, Key: "other-host", Subjects: []string{s[0].Node},

@@ -474,7 +474,7 @@ func (f *replacer) brief(r model.Request) {
 		Risk: stops + " Data that is newer than the backup moves aside, and --undo puts it back.",
 		Extent: fmt.Sprintf("Backup %s: %s, %s old, with %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()),
 			cmp.Or(countGaps(p.Series), "no files"))}
-	p.Findings.Add(archives.Doubts(a)...)
+	p.Findings.Add(archives.WarnIfUnverified(a)...)
 	warnOfSnapshot(p, a, !f.isHome() || a.AdoptedFrom != "", isInPlace)
 	if lost, lacks := a.Notes.Of(source.Departed); lacks && f.what.only == "" {
 		addOnce(p, model.Finding{Level: model.Warn, Key: findingGap, Text: "Backup " + a.Run + ": " + lost.String(),

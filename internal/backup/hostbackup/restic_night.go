@@ -241,7 +241,7 @@ func (n *night) clearSuspects(v *model.Verdict, c model.Cluster, tonight []model
 		}
 
 		i := slices.IndexFunc(tonight, func(work model.SeriesWork) bool { return work.Node == a.Node && work.Part.Name() == a.File })
-		if i < 0 || doubt(n.withMinSize(tonight[i]), a).isSet() {
+		if i < 0 || whySuspect(n.withMinSize(tonight[i]), a).isSet() {
 			continue
 		}
 

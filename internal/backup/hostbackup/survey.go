@@ -67,15 +67,15 @@ func readSurvey(res model.Result) coverage.Survey {
 	case res.Unreachable:
 		return coverage.Unreachable
 	case res.Trouble == "" && res.Exit == killed:
-		f.Doubt = "a disk didn't answer in 10 s"
+		f.WhyIncomplete = "a disk didn't answer in 10 s"
 	case !res.OK():
-		f.Doubt = blockerOf(res).why
+		f.WhyIncomplete = blockerOf(res).why
 	case res.Cut || !f.isComplete:
-		f.Doubt = "its answer couldn't be read"
+		f.WhyIncomplete = "its answer couldn't be read"
 	case f.docker == dockerSilent:
-		f.Doubt = "Docker doesn't answer"
+		f.WhyIncomplete = "Docker doesn't answer"
 	case len(f.Items) > coverage.MaxItems:
-		f.Doubt = fmt.Sprintf("it has more than %d databases and directories", coverage.MaxItems)
+		f.WhyIncomplete = fmt.Sprintf("it has more than %d databases and directories", coverage.MaxItems)
 	}
 	return f.Survey
 }

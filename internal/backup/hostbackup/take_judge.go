@@ -193,7 +193,7 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *nigh
 		work.MinSize = 0
 	}
 	if !why.isSet() {
-		why = doubt(work, a)
+		why = whySuspect(work, a)
 		if count := readRowCount(seen["contents"]); !why.isSet() && !count.created.IsZero() && count.lacksMostOf(work.Rows, work.RowsAt) {
 			why = blocker{fmt.Sprintf("the file is suspect, because the database was made anew, and has %s where the last backup has %d",
 				prose.Count(int(count.rows), "row"), work.Rows), bringBack}
@@ -244,8 +244,8 @@ func isEmpty(a backups.Archive) bool { return a.Files == "0" }
 
 var bringBack = model.Advise("If data is missing, bring it back, and back up again.")
 
-// doubt says why a whole file is suspect.
-func doubt(work model.SeriesWork, a backups.Archive) blocker {
+// whySuspect says why a whole file is suspect.
+func whySuspect(work model.SeriesWork, a backups.Archive) blocker {
 	if isEmpty(a) && work.HasData {
 		return blocker{"the file is suspect, because it has no " + a.Source.Unit() + "s", bringBack}
 	}

@@ -137,7 +137,7 @@ func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Result
 func (t *target) supply(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) {
 	if a := t.backup; archives.HasSnapshot(a) { // restic brings the files.
 		p.Facts = append(p.Facts, archives.Facts(a, c)...)
-		p.Findings.Add(archives.Doubts(a)...)
+		p.Findings.Add(archives.WarnIfUnverified(a)...)
 		if why := lacksOrOffers(r, a, c, t.site.host, rs); why.isSet() {
 			p.Findings.StopAt(t.site.host, why.why, why.fix)
 		}

@@ -141,7 +141,7 @@ func TestConcerns(t *testing.T) {
 		{"slow", "backup-duration", "its last export took 1 h, and 10 min are usual", func(c *report.Cluster) { last(c).Begun = last(c).At.Add(-time.Hour) }},
 		{"no rehearsal", "unrestorable", "its backups haven't been rehearsed for 50 days", func(c *report.Cluster) { c.Restored = now.AddDate(0, 0, -50) }},
 		{"kato counts more than it lists", "updates", "kato counts 5 updates but lists 0", func(c *report.Cluster) {
-			c.Patches = &report.Reading{Data: model.Data{Patches: &model.PatchCount{Doubt: "kato counts 5 updates but lists 0"}}}
+			c.Patches = &report.Reading{Data: model.Data{Patches: &model.PatchCount{WhyUncertain: "kato counts 5 updates but lists 0"}}}
 		}},
 	} {
 		c := fortnight(nil)[13].Clusters[0].Cluster

@@ -93,7 +93,7 @@ func timeWords(t, now time.Time, today string) string {
 // patchWords says which patches are waiting.
 func patchWords(p *model.PatchCount) string {
 	switch {
-	case p == nil, p.Waiting == 0 && p.Doubt != "": // Doubt is set if kato's own count differs from its list.
+	case p == nil, p.Waiting == 0 && p.WhyUncertain != "": // Doubt is set if kato's own count differs from its list.
 		return "patches unknown"
 	case p.Waiting == 0:
 		return "no patches waiting"
@@ -120,7 +120,7 @@ func copiesWords(have, places int) string {
 func (d Day) hostsLine(now time.Time) string {
 	hosts := "hosts unknown"
 	switch {
-	case d.Roles == nil, d.Roles.Doubt != "":
+	case d.Roles == nil, d.Roles.WhyUncertain != "":
 	case d.Roles.Down > 0:
 		hosts = prose.Count(d.Roles.Down, "host") + " not healthy"
 	case len(d.Unwell()) > 0:

@@ -53,7 +53,7 @@ func (d Report) Verdict() model.Verdict {
 	clusters := d.judged()
 	title := d.title(clusters)
 	v := model.Verdict{Outcome: model.Succeeded, Summary: title + ".", Table: d.table()}
-	warns := func(c judgedDay) bool { return report.NeedSomebody(c.problems) || c.isInDoubt() }
+	warns := func(c judgedDay) bool { return report.NeedSomebody(c.problems) || c.hasUnknowns() }
 	v.Concern = slices.ContainsFunc(clusters, warns) || len(d.setbacks(clusters).open) > 0
 	v.Report = prose.Table(v.Table)
 
@@ -97,7 +97,7 @@ func (d Report) title(clusters []judgedDay) string {
 		result = "alsbot itself needs you"
 	case needy == 0 && len(d.setbacks(clusters).open) > 0:
 		result = "not everything ran as planned"
-	case needy == 0 && slices.ContainsFunc(clusters, judgedDay.isInDoubt):
+	case needy == 0 && slices.ContainsFunc(clusters, judgedDay.hasUnknowns):
 		result = "not everything could be checked"
 	case needy == 0 && (len(fineOf(clusters)) < len(clusters) || slices.ContainsFunc(clusters, judgedDay.isMuted) ||
 		len(d.OwnList.At(problem.Known).All) > 0):

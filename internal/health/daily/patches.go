@@ -44,7 +44,7 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	names, count := d.waiting()
 	above := w.patchesAbove
 	w.patchesAbove = names
-	if plan := d.Outlook.Plan(w.names); plan != "" && d.Outlook.IsOnPlan() && !c.updatesInDoubt {
+	if plan := d.Outlook.Plan(w.names); plan != "" && d.Outlook.IsOnPlan() && !c.updatesUnknown {
 		w.patchesAbove = nil
 		return printed.Printable(plan, 2*report.MaxHeadline)
 	}
@@ -67,7 +67,7 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	if w.urgency && oldest.Name != "" && oldest.State == "" && days > 0 && !headline.Late {
 		text += "; waited " + machine.DaysInWords(days)
 	}
-	if d.IsHosts() && d.OSDoubt(w.now) != "" {
+	if d.IsHosts() && d.WhyOSIsStale(w.now) != "" {
 		text += "; there may be more"
 	}
 	return text
@@ -84,13 +84,13 @@ func (w *sectionWriter) namePatches(names []string, count int) string {
 // nothingWaits returns the line of a cluster on which alsbot knows of nothing to install.
 func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 	if !d.IsHosts() {
-		if d.Patches == nil || d.Patches.Doubt != "" {
+		if d.Patches == nil || d.Patches.WhyUncertain != "" {
 			return "unknown"
 		}
 		return "none"
 	}
 	u := d.Updates()
-	switch isUnknown := d.OSDoubt(w.now) != ""; {
+	switch isUnknown := d.WhyOSIsStale(w.now) != ""; {
 	case isUnknown && headline.IsAboutUpdates:
 		return ""
 	case d.OS == nil:
@@ -115,7 +115,7 @@ func (w *sectionWriter) sharedPatches(clusters []judgedDay) string {
 		names, count := c.waiting()
 		all = append(all, names...)
 		most = max(most, count)
-		if c.updatesInDoubt {
+		if c.updatesUnknown {
 			unknown++
 		}
 	}

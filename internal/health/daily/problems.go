@@ -36,13 +36,13 @@ func (d Day) judge(now time.Time) judgedDay {
 	case len(d.Unread) > 0:
 		add(problem.Unknown, problem.Words{Text: problem.Some(d.Unread), Next: report.CheckAgain(d.Name)})
 	case !report.NeedSomebody(lines): // A cluster with an unknown part must not count as fine.
-		lines = append(lines, h.List.Where(func(p problem.Problem) bool { return p.Kind == problem.Doubt }).Lines()...)
+		lines = append(lines, h.List.Where(func(p problem.Problem) bool { return p.Kind == problem.UnknownState }).Lines()...)
 	}
-	return judgedDay{Day: d, problems: lines, list: h.List, updatesInDoubt: h.Patches.IsInDoubt() || h.Unreachable()}
+	return judgedDay{Day: d, problems: lines, list: h.List, updatesUnknown: h.Patches.IsUnknown() || h.Unreachable()}
 }
 
-// isInDoubt reports whether something about the cluster couldn't be checked.
-func (c judgedDay) isInDoubt() bool {
+// hasUnknowns reports whether something about the cluster couldn't be checked.
+func (c judgedDay) hasUnknowns() bool {
 	return slices.ContainsFunc(c.problems, func(line problem.Line) bool { return line.Level == problem.Unknown })
 }
 
@@ -52,7 +52,7 @@ type judgedDay struct {
 	problems []problem.Line
 	// list also has what needs nobody.
 	list           problem.List
-	updatesInDoubt bool
+	updatesUnknown bool
 }
 
 // isMuted reports whether somebody has muted one of the cluster's problems.

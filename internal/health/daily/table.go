@@ -60,7 +60,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 
 func (d Day) patchesCell(now time.Time) string {
 	p := d.Patches
-	if u := d.Updates(); d.IsHosts() && d.OSDoubt(now) == "" && len(u.Unsupported) == 0 {
+	if u := d.Updates(); d.IsHosts() && d.WhyOSIsStale(now) == "" && len(u.Unsupported) == 0 {
 		p = &model.PatchCount{Waiting: u.Installable + u.Other, Urgent: u.Installable}
 	}
 	if p == nil {
@@ -73,7 +73,7 @@ func (d Day) patchesCell(now time.Time) string {
 	if p.Urgent > 0 {
 		cell += fmt.Sprintf(" (%d urgent)", p.Urgent)
 	}
-	if p.Doubt != "" { // kato's own count differs from its list.
+	if p.WhyUncertain != "" { // kato's own count differs from its list.
 		cell += "?"
 	}
 	return cell

@@ -96,7 +96,7 @@ func Backup(c report.Cluster, h report.Health) Finding {
 // Patches is the check of a cluster's patches or updates.
 func Patches(c report.Cluster, h report.Health) Finding {
 	f := patchFigures(c, h.List.Facts.Now).with(h.List.In(problem.OfPatches))
-	return f.withDoubt(h, h.Patches, report.PatchesFresh)
+	return f.withStaleReading(h, h.Patches, report.PatchesFresh)
 }
 
 // Roles is the check of a cluster's roles or hosts.
@@ -105,7 +105,7 @@ func Roles(c report.Cluster, h report.Health) Finding {
 	if last := h.List.Facts.Roles; h.Unreachable() && (last == nil || last.Down == 0) { // Nobody knows whether that still holds.
 		f.Data = ""
 	}
-	return f.withDoubt(h, h.Roles, report.RolesFresh)
+	return f.withStaleReading(h, h.Roles, report.RolesFresh)
 }
 
 // with adds the problems of a list. Those that need a person decide the state, and come first.
@@ -131,19 +131,19 @@ func (f Finding) with(list problem.List) Finding {
 	return f
 }
 
-// withDoubt says that a part's reading doesn't count any more. A problem that it has found still does. fresh is how long it counts.
-func (f Finding) withDoubt(h report.Health, p report.Part, fresh time.Duration) Finding {
+// withStaleReading says that a part's reading doesn't count any more. A problem that it has found still does. fresh is how long it counts.
+func (f Finding) withStaleReading(h report.Health, p report.Part, fresh time.Duration) Finding {
 	isStatedByProblem := h.Unreachable() && p.Name == problem.OfRoles
 	if p.Why == "" || isStatedByProblem {
 		return f
 	}
 
 	now, why := h.List.Facts.Now, p.Why
-	if p.IsInDoubt() && now.Sub(p.At) > fresh {
+	if p.IsUnknown() && now.Sub(p.At) > fresh {
 		why += fmt.Sprintf(": check that a schedule runs %s at least every %s", p.Check, prose.Duration(fresh))
 	}
 
-	if f.State == OK && (p.IsInDoubt() || h.Unreachable()) {
+	if f.State == OK && (p.IsUnknown() || h.Unreachable()) {
 		return Finding{State: Unknown, Text: why}
 	}
 	f.Text = strings.TrimPrefix(f.Text+". But ", ". But ") + why

@@ -82,7 +82,7 @@ func TestStates(t *testing.T) {
 			n := w.Patches.Data.Patches
 			n.Waiting, n.Urgent, n.Severities["unknown"] = 2, 2, 2
 		}, Critical, "waiting on prod: 2 (2 of unknown severity) | waiting=2;;;0 optional=U;;;0 required=U;;;0 unknown=2;;;0"},
-		{"patches that kato counts and doesn't list", "patches", func(w *report.Cluster) { w.Patches.Data.Patches.Doubt = "kato counts 5 updates but lists 0" }, Warning, "kato counts 5 updates but lists 0; patches waiting on prod: 0"},
+		{"patches that kato counts and doesn't list", "patches", func(w *report.Cluster) { w.Patches.Data.Patches.WhyUncertain = "kato counts 5 updates but lists 0" }, Warning, "kato counts 5 updates but lists 0; patches waiting on prod: 0"},
 		{"patches never looked at", "patches", func(w *report.Cluster) { w.Patches = nil }, Unknown, "a schedule runs `patch status @prod`"},
 		{"roles down", "roles", func(w *report.Cluster) { w.Roles.Data.Roles.Down, w.Roles.Data.Roles.Text = 1, "dea | is\nFATAL" }, Critical, "dea / is FATAL"},
 		{"a change that broke off", "roles", func(w *report.Cluster) {

@@ -63,10 +63,10 @@ type Facts struct {
 	Patched map[string]time.Time
 	// Unchecked has the hosts that no check has covered yet.
 	Unchecked []string
-	// Doubts says what is unknown. Check is the command that reads it, and IsAtWork is true if only a run's work is the reason.
-	Doubts                  []string
-	Check                   model.Typed
-	IsAtWork, DoubtsUpdates bool
+	// Unknowns says what is unknown. Check is the command that reads it, and IsAtWork is true if only a run's work is the reason.
+	Unknowns                 []string
+	Check                    model.Typed
+	IsAtWork, UpdatesUnknown bool
 
 	AlertHistory
 }

@@ -285,7 +285,7 @@ func (s *search) findMissingCopies() {
 func (s *search) findUnrestorable() {
 	b := s.Backups
 	var w Words
-	switch bad, old := b.With(series.Unloadable, series.Doubtful), b.With(series.Unrehearsed); {
+	switch bad, old := b.With(series.Unloadable, series.Unproven), b.With(series.Unrehearsed); {
 	case len(bad) > 0:
 		w = Words{Text: fmt.Sprintf("backup %s of %s didn't load in its rehearsal%s", bad[0].Unrestorable, bad[0], andMore(bad)),
 			Next: model.Typed("backups rehearse " + bad[0].Unrestorable + " @" + s.Cluster), Rank: RankLoss}

@@ -151,7 +151,7 @@ func (s *search) findUnprotected() {
 			p.Subject = withPart(p.Subject, plainWord(f.Name()))
 		}
 	}
-	for _, d := range s.Coverage.Doubts {
+	for _, d := range s.Coverage.Unsearched {
 		if d.NeedsYou(s.Now) {
 			s.add(Unsearched, d.Host, "", Words{Text: d.Host + " can't be searched for data without a backup: " + d.Why,
 				Next: s.command("backups"), ByHand: "Repair that, or add `\"" + d.Host + ":*\"` to backup.ignore."}).Since = d.Since

@@ -44,7 +44,7 @@ func findOutages(s *search) {
 		}
 		s.add(Unreadable, "", "", Words{Text: what + one.Cause, Next: s.command("status")}).Since = one.Since
 	}
-	if s.Roles == nil || s.Roles.Down == 0 || s.Roles.Doubt != "" {
+	if s.Roles == nil || s.Roles.Down == 0 || s.Roles.WhyUncertain != "" {
 		return
 	}
 
@@ -161,11 +161,11 @@ func findDisks(s *search) {
 	}
 }
 
-func findDoubts(s *search) {
-	if len(s.Doubts) == 0 {
+func findUnknowns(s *search) {
+	if len(s.Unknowns) == 0 {
 		return
 	}
-	p := s.add(Doubt, "", "", Words{Text: Some(s.Doubts), Next: s.Check, IsAboutUpdates: s.DoubtsUpdates})
+	p := s.add(UnknownState, "", "", Words{Text: Some(s.Unknowns), Next: s.Check, IsAboutUpdates: s.UpdatesUnknown})
 	if s.IsAtWork {
 		p.Level = Chosen
 	}

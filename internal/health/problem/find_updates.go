@@ -51,8 +51,8 @@ func (s *search) findPatches() {
 	case n.Urgent > 0 && (s.Outlook == nil || len(n.Names) != n.Waiting || s.unplanned(forecast.Fix)[""]):
 		urgent := prose.Count(n.Urgent, "urgent patch")
 		s.add(Updates, "", "", Words{Text: urgent + " missing", Brief: urgent, Next: read, Critical: true, IsAboutUpdates: true})
-	case n.Doubt != "": // kato's own count differs from its list.
-		s.add(Updates, "", "count", Words{Text: n.Doubt, Next: read, Rank: RankRest})
+	case n.WhyUncertain != "": // kato's own count differs from its list.
+		s.add(Updates, "", "count", Words{Text: n.WhyUncertain, Next: read, Rank: RankRest})
 	}
 }
 

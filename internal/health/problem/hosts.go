@@ -73,7 +73,7 @@ func (l List) areSeenWorking() bool {
 			down[one.Host] = true
 		}
 	}
-	return l.Facts.Contact.Clause == "" && roles != nil && roles.Doubt == "" && len(down) >= roles.Down
+	return l.Facts.Contact.Clause == "" && roles != nil && roles.WhyUncertain == "" && len(down) >= roles.Down
 }
 
 func (l List) host(name string, worst map[string]Problem) Host {

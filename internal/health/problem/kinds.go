@@ -51,7 +51,7 @@ const (
 	Unsupported Kind = "unsupported"
 	SupportEnds Kind = "support-ends"
 
-	Doubt        Kind = "unknown"
+	UnknownState Kind = "unknown"
 	Snapshots    Kind = "snapshots"
 	MailRefused  Kind = "mail-refused"
 	HookRefused  Kind = "webhook-refused"
@@ -192,7 +192,7 @@ func init() {
 		Unsupported: {word: "release", level: NeedsYou, rank: RankUpdates, part: OfPatches, join: joinUnsupported},
 		SupportEnds: {word: "support", level: Noted, rank: RankRest, part: OfPatches, join: joinTexts},
 
-		Doubt: {word: "unknown", level: Unknown, rank: RankRest, delivery: Never},
+		UnknownState: {word: "unknown", level: Unknown, rank: RankRest, delivery: Never},
 		Snapshots: {word: "snapshots", level: NeedsYou, rank: RankLoss, event: config.OnOverdue,
 			over: "alsbot's store has a snapshot again"},
 		MailRefused:  {word: "mail", level: NeedsYou, rank: RankRest, delivery: ByRun},
@@ -217,7 +217,7 @@ func (k Kind) Delivery() Delivery { return kinds[k].delivery }
 
 // CanBeMuted is false for a kind that keeps changes waiting until a person has acted, and for keys whose loss would cost all copies.
 func (k Kind) CanBeMuted() bool {
-	return !kinds[k].blocks && k != Frozen && k != Doubt && k != KeysUnsaved
+	return !kinds[k].blocks && k != Frozen && k != UnknownState && k != KeysUnsaved
 }
 
 // IsReminded reports whether the channel hears of the kind once a day where there is no daily report. What is down gets no reminder,

@@ -127,7 +127,7 @@ func Alone(f Facts, kind Kind, w Words) List {
 var finders = []func(*search){
 	findLostContact, findLostRuns, findOutages, findServices, findDisks, findUnreviewed, findFreeze, findLeftByRuns,
 	findBrokenSchedules, findBackups, findOldCode, findSilentNode, findMaintenance, findUpdates, findUnrated, findReleases,
-	findLosses, findDoubts,
+	findLosses, findUnknowns,
 }
 
 // search collects the problems of one cluster.
@@ -186,7 +186,7 @@ func (s *search) finish() List {
 
 	// Whatever is unknown beside a real problem is seldom worth a line of its own.
 	if slices.ContainsFunc(s.all, func(p Problem) bool { return p.Level.NeedsPerson() }) {
-		s.all = slices.DeleteFunc(s.all, func(p Problem) bool { return p.Kind == Doubt })
+		s.all = slices.DeleteFunc(s.all, func(p Problem) bool { return p.Kind == UnknownState })
 	}
 
 	slices.SortStableFunc(s.all, func(a, b Problem) int { return cmp.Compare(a.Rank, b.Rank) })

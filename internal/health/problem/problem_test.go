@@ -169,8 +169,8 @@ func TestFind(t *testing.T) {
 		"the copies are on the own disk":    {[]change{exposed("db1")}, "db1:exposed needs you"},
 		"alsbot runs elsewhere":             {[]change{exposed("")}, ""},
 
-		"a doubt":                  {[]change{func(f *Facts) { f.Doubts = []string{"hosts unknown"} }}, "cluster:unknown unknown"},
-		"a doubt beside a problem": {[]change{func(f *Facts) { f.Doubts = []string{"hosts unknown"} }, silent("db1")}, "db1 urgent"},
+		"a doubt":                  {[]change{func(f *Facts) { f.Unknowns = []string{"hosts unknown"} }}, "cluster:unknown unknown"},
+		"a doubt beside a problem": {[]change{func(f *Facts) { f.Unknowns = []string{"hosts unknown"} }, silent("db1")}, "db1 urgent"},
 	} {
 		if got := summaryOf(Find(factsWith(tt.changes...))); got != tt.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, tt.want)

@@ -169,7 +169,7 @@ func (l List) OnUpdates(next model.Advice) OnUpdates {
 	plan := l.Facts.Outlook.Plan(0)
 
 	switch {
-	case l.Facts.DoubtsUpdates:
+	case l.Facts.UpdatesUnknown:
 	case len(needy) > 0 && needy[0].Why != "":
 		next = model.Advice{Text: needy[0].ByHand}
 		if needy[0].Next != "" {

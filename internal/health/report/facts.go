@@ -115,10 +115,10 @@ func (c Cluster) facts(now time.Time, h Health) problem.Facts {
 	c.addMode(&f)
 	c.addUpdates(&f)
 
-	f.Doubts, f.Check = h.Doubts(), CheckAgain(c.Name)
-	f.IsAtWork = len(f.Doubts) == 1 && h.AtWork != ""
-	if c.IsHosts() && h.Patches.IsInDoubt() {
-		f.Check, f.DoubtsUpdates = h.Patches.Check, true
+	f.Unknowns, f.Check = h.Unknowns(), CheckAgain(c.Name)
+	f.IsAtWork = len(f.Unknowns) == 1 && h.AtWork != ""
+	if c.IsHosts() && h.Patches.IsUnknown() {
+		f.Check, f.UpdatesUnknown = h.Patches.Check, true
 	}
 	return f
 }

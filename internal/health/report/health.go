@@ -41,8 +41,8 @@ type Part struct {
 	excused bool
 }
 
-// IsInDoubt reports whether the part's reading is missing or out of date, and no problem explains that.
-func (p Part) IsInDoubt() bool { return p.Why != "" && !p.excused }
+// IsUnknown reports whether the part's reading is missing or out of date, and no problem explains that.
+func (p Part) IsUnknown() bool { return p.Why != "" && !p.excused }
 
 // Health is the condition of a cluster: its list of problems, and what that says of each part.
 type Health struct {
@@ -90,15 +90,15 @@ func (h Health) State() State {
 	switch {
 	case len(h.Problems) > 0:
 		return Bad
-	case h.AtWork != "", slices.ContainsFunc(h.Parts(), Part.IsInDoubt):
+	case h.AtWork != "", slices.ContainsFunc(h.Parts(), Part.IsUnknown):
 		return Unknown
 	}
 	return Good
 }
 
-// Doubts returns clauses that say which parts are unknown and why, after AtWork if that is set. For an unreachable cluster it returns
+// Unknowns returns clauses that say which parts are unknown and why, after AtWork if that is set. For an unreachable cluster it returns
 // none, because the lost contact explains them all.
-func (h Health) Doubts() (clauses []string) {
+func (h Health) Unknowns() (clauses []string) {
 	if h.Unreachable() {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (h Health) Doubts() (clauses []string) {
 	var reasons []string
 	names := map[string][]string{}
 	for _, p := range h.Parts() {
-		if !p.IsInDoubt() || p.busy {
+		if !p.IsUnknown() || p.busy {
 			continue
 		}
 		why := "unknown: " + p.Why
@@ -158,7 +158,7 @@ func (c Cluster) Health(now time.Time) Health {
 
 // isShown reports whether a problem needs a person, or is a state that people have chosen.
 func isShown(p problem.Problem) bool {
-	isChosen := p.Level == problem.Chosen && p.Kind != problem.Doubt
+	isChosen := p.Level == problem.Chosen && p.Kind != problem.UnknownState
 	return p.Level.NeedsPerson() || isChosen
 }
 
@@ -177,15 +177,15 @@ func (p Part) stateIn(list problem.List) State {
 // parts returns when each part was read, and whether that reading still counts.
 func (c Cluster) parts(now time.Time) Health {
 	h := Health{
-		Contact: Part{Name: problem.OfContact, At: c.Contact.At, Why: c.contactDoubt(now), Check: CheckAgain(c.Name), busy: c.isRebooting()},
-		Roles: Part{Name: problem.OfRoles, At: c.Roles.at(), Why: c.doubt(c.Roles, "status", RolesFresh, now), Check: CheckAgain(c.Name),
+		Contact: Part{Name: problem.OfContact, At: c.Contact.At, Why: c.whyContactIsUnknown(now), Check: CheckAgain(c.Name), busy: c.isRebooting()},
+		Roles: Part{Name: problem.OfRoles, At: c.Roles.at(), Why: c.whyStale(c.Roles, "status", RolesFresh, now), Check: CheckAgain(c.Name),
 			busy: c.outdatedByWork(c.Roles) || len(c.OpenItems().Rebooting()) > 0},
 		Backup: Part{Name: problem.OfBackup},
-		Patches: Part{Name: problem.OfPatches, At: c.Patches.at(), Why: c.doubt(c.Patches, "patch status", PatchesFresh, now),
+		Patches: Part{Name: problem.OfPatches, At: c.Patches.at(), Why: c.whyStale(c.Patches, "patch status", PatchesFresh, now),
 			Check: model.Typed("patch status @" + c.Name)},
 		Queue:  Part{Name: problem.OfQueue, At: now},
 		Freeze: Part{Name: problem.OfFreeze, At: now},
-		Maintenance: Part{Name: problem.OfMaintenance, At: c.Mode.at(), Why: c.doubt(c.Mode, "maintenance status", hourlyFresh, now),
+		Maintenance: Part{Name: problem.OfMaintenance, At: c.Mode.at(), Why: c.whyStale(c.Mode, "maintenance status", hourlyFresh, now),
 			Check: model.Typed("maintenance status @" + c.Name), word: "maintenance mode"},
 		AtWork: c.atWork(),
 	}
@@ -208,12 +208,12 @@ func (c Cluster) excuse(h *Health, now time.Time) {
 		h.Patches.excused = true
 		h.Maintenance.excused = true
 	case len(c.away) > 0:
-		h.Patches.excused = c.Answering().OSDoubt(now) == ""
+		h.Patches.excused = c.Answering().WhyOSIsStale(now) == ""
 	}
 }
 
-// contactDoubt says why it is unknown whether the core can be reached; "" if it is known.
-func (c Cluster) contactDoubt(now time.Time) string {
+// whyContactIsUnknown says why it is unknown whether the core can be reached; "" if it is known.
+func (c Cluster) whyContactIsUnknown(now time.Time) string {
 	switch {
 	case c.Contact.Lost():
 		return ""
@@ -227,8 +227,8 @@ func (c Cluster) contactDoubt(now time.Time) string {
 	return ""
 }
 
-// doubt says why the last reading of a command may not describe the cluster now. It returns "" if the reading is current.
-func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time.Time) string {
+// whyStale says why the last reading of a command may not describe the cluster now. It returns "" if the reading is current.
+func (c Cluster) whyStale(l *Reading, command string, fresh time.Duration, now time.Time) string {
 	switch {
 	case c.Contact.Lost():
 		return c.Contact.Sentence(c.Name)
@@ -240,8 +240,8 @@ func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time
 		return fmt.Sprintf("the last `%s` failed", command)
 	case l.Unwell != "":
 		return l.Unwell + " has failed a check since the last `status`"
-	case l == c.Roles && l.roles() != nil && l.roles().Doubt != "":
-		return l.roles().Doubt
+	case l == c.Roles && l.roles() != nil && l.roles().WhyUncertain != "":
+		return l.roles().WhyUncertain
 	case now.Sub(l.At) > fresh:
 		return olderThan(fresh)
 	case l.Since != "":

@@ -33,7 +33,7 @@ func (c Cluster) BackUp() model.Typed {
 // forHosts adapts the parts of a cluster's health to plain hosts.
 func (h *Health) forHosts(c Cluster, now time.Time) {
 	h.Roles.word = "hosts"
-	h.Patches = Part{Name: problem.OfPatches, At: c.Updates().At, Why: c.OSDoubt(now), Check: model.Typed(readOS + " @" + c.Name),
+	h.Patches = Part{Name: problem.OfPatches, At: c.Updates().At, Why: c.WhyOSIsStale(now), Check: model.Typed(readOS + " @" + c.Name),
 		word: "updates", busy: c.outdatedByWork(c.OS)}
 	h.Maintenance = Part{Name: problem.OfMaintenance, absent: true}
 	h.Backup.absent = !c.HasBackups() && len(c.Series) == 0

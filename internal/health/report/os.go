@@ -171,9 +171,9 @@ func (u Updates) String() string {
 	return strings.Join(clauses, "; ")
 }
 
-// OSDoubt says why the last reading may not describe the operating system now; "" if it does.
-func (c Cluster) OSDoubt(now time.Time) string {
-	if why := c.doubt(c.OS, readOS, PatchesFresh, now); why != "" {
+// WhyOSIsStale says why the last reading may not describe the operating system now; "" if it does.
+func (c Cluster) WhyOSIsStale(now time.Time) string {
+	if why := c.whyStale(c.OS, readOS, PatchesFresh, now); why != "" {
 		return why
 	}
 	u := c.Updates()

@@ -49,7 +49,7 @@ func (h Health) Headline() string {
 		}
 		return worst
 	case Unknown:
-		return strings.Join(h.Doubts(), "; ")
+		return strings.Join(h.Unknowns(), "; ")
 	default:
 		return "good"
 	}

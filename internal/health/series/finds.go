@@ -24,7 +24,7 @@ func FindRows(c coverage.Cluster) (rows []model.Line) {
 	if more := len(c.Finds) - maxFindRows; more > 0 {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Head: fmt.Sprintf("%d more", more), Text: "`alsbot check --connect` lists all."})
 	}
-	for _, doubt := range c.DoubtSentences() {
+	for _, doubt := range c.UnsearchedSentences() {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Text: doubt})
 	}
 	if c.IsSurveyed {
@@ -41,7 +41,7 @@ func headlineOfGood(c coverage.Cluster) model.Line {
 	switch {
 	case len(c.Finds) > 0:
 		return model.Line{Icon: model.IconWarn, Text: "Some data has no backup."}
-	case len(c.Doubts) > 0:
+	case len(c.Unsearched) > 0:
 		return model.Line{Icon: model.IconWarn, Text: "The backups are good, but other data may have none."}
 	case !c.IsSurveyed:
 		return model.Line{Text: "The backups are good."}

@@ -57,7 +57,7 @@ func (st Standing) Screen(rest coverage.Cluster) (screen []model.Line) {
 		headline.Text = ofAll(len(bad)+len(doubtful), "needs you", "need you")
 	}
 	rows := slices.Concat(bad, doubtful, good)
-	rest.Doubts = slices.DeleteFunc(slices.Clone(rest.Doubts), func(d coverage.Doubt) bool { return d.IsUnreachable && isOutOfReach[d.Host] })
+	rest.Unsearched = slices.DeleteFunc(slices.Clone(rest.Unsearched), func(d coverage.UnsearchedHost) bool { return d.IsUnreachable && isOutOfReach[d.Host] })
 	troubled := min(len(rows)-len(good), maxRows)
 	shown := max(min(len(rows), maxRows-rowsOfAFind*len(rest.Finds)), troubled)
 	screen = slices.Concat([]model.Line{headline}, rows[:troubled], FindRows(rest), rows[troubled:shown])
@@ -114,8 +114,8 @@ func (st Standing) row(s State) model.Line {
 	if s.Copies() < len(s.Locations) && s.Good.OnNode() && s.Good.Away.IsZero() {
 		row.Do = model.Typed("backups fetch " + s.Good.Run)
 	}
-	add(has(Doubtful), "an older one didn't load in a rehearsal")
-	add(!s.Rehearsed.IsZero() && !has(Doubtful, Unloadable), "rehearsed "+prose.Age(st.Now, s.Rehearsed)+" ago"+s.Extent)
+	add(has(Unproven), "an older one didn't load in a rehearsal")
+	add(!s.Rehearsed.IsZero() && !has(Unproven, Unloadable), "rehearsed "+prose.Age(st.Now, s.Rehearsed)+" ago"+s.Extent)
 	row.Text = strings.Join(facts, ", ")
 	return row
 }

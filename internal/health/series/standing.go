@@ -23,12 +23,12 @@ const (
 	Overdue           // There should be a newer good backup by now.
 	Incomplete        // The newest backup is verified, and lacks data.
 	Uncopied          // A location lacks a copy for too long.
-	Doubtful          // An older backup didn't load in its rehearsal, and no newer one has had a rehearsal.
+	Unproven          // An older backup didn't load in its rehearsal, and no newer one has had a rehearsal.
 	Unrehearsed       // Rehearsals have stopped.
 )
 
 // Faults has all faults, in their order.
-var Faults = []Fault{Failed, Suspect, Unloadable, OutOfReach, None, Overdue, Incomplete, Uncopied, Doubtful, Unrehearsed}
+var Faults = []Fault{Failed, Suspect, Unloadable, OutOfReach, None, Overdue, Incomplete, Uncopied, Unproven, Unrehearsed}
 
 // String returns the fault as a word for tables.
 func (f Fault) String() string {
@@ -68,7 +68,7 @@ func (st Standing) Has(s State, f Fault) bool {
 		return s.Good != nil && s.Last == backups.Verified && s.Good.IsIncomplete()
 	case Uncopied: // A file that somebody has once produced by hand needs no copy.
 		return s.Good != nil && (!s.Due.IsZero() || s.Good.Source != nil) && len(s.Behind(st.Now)) > 0
-	case Doubtful:
+	case Unproven:
 		return s.Unrestorable != "" && s.Last == backups.Verified
 	case Unrehearsed:
 		return s.Unrestorable == "" && !s.Rehearsed.IsZero() && st.Now.Sub(s.Rehearsed) > rehearsedWithin

@@ -28,8 +28,8 @@ type siteWatch struct {
 	// passesPending is how many good looks the sites still need after an error, and wasLost is true if that error counts as a loss.
 	passesPending int
 	wasLost       bool
-	// doubtSince is when the present series of looks with single failures began.
-	doubtSince time.Time
+	// flakySince is when the present series of looks with single failures began.
+	flakySince time.Time
 	// asked counts the times that the caller was asked for restarts, and restarted is when it last made one.
 	asked     int
 	restarted time.Time
@@ -61,10 +61,10 @@ func (w *Watch) followSites(l Observation, now time.Time) (isInDoubt bool) {
 	isInDoubt = OnlySites(w.Check.Lost) && !isLost
 	switch {
 	case !isInDoubt:
-		memory.doubtSince = time.Time{}
-	case memory.doubtSince.IsZero():
-		memory.doubtSince = now
-	case now.Sub(memory.doubtSince) >= 2*unsteadyLimit: // Several sites take turns to fail, so no look is ever clean.
+		memory.flakySince = time.Time{}
+	case memory.flakySince.IsZero():
+		memory.flakySince = now
+	case now.Sub(memory.flakySince) >= 2*unsteadyLimit: // Several sites take turns to fail, so no look is ever clean.
 		w.Check.Lost, isInDoubt = nil, false
 	}
 	switch {

@@ -14,21 +14,23 @@ type Cluster struct {
 	// Finds has the databases first, and then the newest finds. Hosts with the same data share a find.
 	Finds []Find
 	// LeftOut has the names of the data that the config leaves out on purpose.
-	LeftOut []string
-	Doubts  []Doubt
+	LeftOut    []string
+	Unsearched []UnsearchedHost
 	// IsSurveyed is false for a cluster on which alsbot doesn't look for data.
 	IsSurveyed bool
 }
 
-// Doubt says why a host may have data that no survey has found.
-type Doubt struct {
+// UnsearchedHost says why a host may have data that no survey has found.
+type UnsearchedHost struct {
 	Host, Why     string
 	IsUnreachable bool
 	Since         time.Time
 }
 
 // NeedsYou reports whether the surveys of a host that answers have failed for a day.
-func (d Doubt) NeedsYou(now time.Time) bool { return !d.Since.IsZero() && now.Sub(d.Since) >= newFor }
+func (d UnsearchedHost) NeedsYou(now time.Time) bool {
+	return !d.Since.IsZero() && now.Sub(d.Since) >= newFor
+}
 
 // fewHosts is how many hosts an offered source lists if all hosts have its data.
 const fewHosts = 5
@@ -43,8 +45,8 @@ func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms
 			c.LeftOut = append(c.LeftOut, "other data on "+host)
 			continue
 		}
-		if s.Doubt != "" {
-			c.Doubts = append(c.Doubts, Doubt{host, s.Doubt, s.IsUnreachable, s.DoubtSince})
+		if s.WhyIncomplete != "" {
+			c.Unsearched = append(c.Unsearched, UnsearchedHost{host, s.WhyIncomplete, s.IsUnreachable, s.IncompleteSince})
 		}
 		finds, leftOut := Compare(host, s, terms[host])
 		for _, item := range leftOut {

@@ -86,17 +86,17 @@ type Survey struct {
 	Links map[string]string `json:"links,omitempty"`
 	// Live has the data directories of database servers. An archive of those would be torn.
 	Live []string `json:"live,omitempty"`
-	// Doubt says, as a clause, why the host may have further data. IsUnreachable is true if the host didn't answer at all.
-	Doubt         string `json:"doubt,omitempty"`
+	// WhyIncomplete says, as a clause, why the host may have further data. IsUnreachable is true if the host didn't answer at all.
+	WhyIncomplete string `json:"doubt,omitempty"`
 	IsUnreachable bool   `json:"is_unreachable,omitempty"`
 
-	// Since has when each item was first found without a backup, and DoubtSince when the doubt began. After sets both.
-	Since      map[string]time.Time `json:"since,omitempty"`
-	DoubtSince time.Time            `json:"doubt_since,omitzero"`
+	// Since has when each item was first found without a backup, and IncompleteSince when the doubt began. After sets both.
+	Since           map[string]time.Time `json:"since,omitempty"`
+	IncompleteSince time.Time            `json:"doubt_since,omitzero"`
 }
 
 // Unreachable is the survey of a host that doesn't answer.
-var Unreachable = Survey{Doubt: "the host is unreachable", IsUnreachable: true}
+var Unreachable = Survey{WhyIncomplete: "the host is unreachable", IsUnreachable: true}
 
 // Real returns what a path leads to.
 func (s Survey) Real(path string) string { return cmp.Or(s.Links[path], path) }
@@ -113,11 +113,11 @@ func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 		return since
 	}
 	s.Items = withKnownStacks(withKnownDatabases(s.Items, earlier.Items), earlier.Items)
-	if s.Doubt != "" {
+	if s.WhyIncomplete != "" {
 		s = s.with(earlier)
 	}
-	if s.Doubt != "" && !s.IsUnreachable {
-		s.DoubtSince = dated(earlier.DoubtSince)
+	if s.WhyIncomplete != "" && !s.IsUnreachable {
+		s.IncompleteSince = dated(earlier.IncompleteSince)
 	}
 	s.Since = map[string]time.Time{}
 	for key, since := range earlier.Since {

@@ -118,14 +118,14 @@ func (c Cluster) Sentences() (all []string) {
 	for _, f := range c.Finds {
 		all = append(all, "No backup of "+f.String()+". "+f.Cure())
 	}
-	return append(all, c.DoubtSentences()...)
+	return append(all, c.UnsearchedSentences()...)
 }
 
-// DoubtSentences says which hosts weren't fully searched, with each reason once.
-func (c Cluster) DoubtSentences() []string {
+// UnsearchedSentences says which hosts weren't fully searched, with each reason once.
+func (c Cluster) UnsearchedSentences() []string {
 	var reasons []string
 	hosts := map[string][]string{}
-	for _, d := range c.Doubts {
+	for _, d := range c.Unsearched {
 		reasons = append(reasons, d.Why)
 		hosts[d.Why] = append(hosts[d.Why], d.Host)
 	}

@@ -34,7 +34,7 @@ func TestJudge(t *testing.T) {
 		{"other numbers", State{version: {Value: "ALS 1.2"}}, []Desired{above}, false, Succeeded, ""},
 		{"other numbers than asked for", State{version: {Value: "ALS 1.2"}}, []Desired{{Subject: version, Relation: Within, Value: "3.4.2"}},
 			false, Unconfirmed, "version on 10.0.0.12 is ALS 1.2, not 3.4.2"},
-		{"a doubt", State{dea: {Value: "FATAL"}}, []Desired{{Subject: dea, Value: "running", Doubt: true}}, true, Unconfirmed,
+		{"a doubt", State{dea: {Value: "FATAL"}}, []Desired{{Subject: dea, Value: "running", MissIsUnconfirmed: true}}, true, Unconfirmed,
 			"dea on 10.0.0.12 is FATAL, not running"},
 		{"what nobody asked for", State{version: {Value: "3.4.2"}, mode: {Value: "on"}}, []Desired{above}, false, Succeeded,
 			" Changed, though nobody asked for it: maintenance mode is on, was off."},

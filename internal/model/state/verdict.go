@@ -18,7 +18,7 @@ type Verdict struct {
 func Judge(before, after State, desired []Desired, broken bool) Verdict {
 	v := Verdict{Misses: after.Misses(desired), Besides: before.Changes(after, desired)}
 	for i, m := range v.Misses {
-		v.Misses[i].Proven = m.Proven || broken && !m.Desired.Doubt
+		v.Misses[i].Proven = m.Proven || broken && !m.Desired.MissIsUnconfirmed
 	}
 	slices.SortStableFunc(v.Misses, func(a, b Miss) int {
 		switch {

@@ -14,8 +14,8 @@ type Desired struct {
 	Subject  Subject  `json:"subject"`
 	Relation Relation `json:"relation,omitempty"`
 	Value    string   `json:"value"` // Value is "" if it depends on something that couldn't be read.
-	// Doubt is true if a miss proves no failure, and only keeps the run from being confirmed.
-	Doubt bool `json:"doubt,omitempty"`
+	// MissIsUnconfirmed is true if a miss proves no failure, and only keeps the run from being confirmed.
+	MissIsUnconfirmed bool `json:"doubt,omitempty"`
 }
 
 // Listed describes the wants, one in each line. Wants that differ only in the node share a line.
@@ -25,7 +25,7 @@ func Listed(desired []Desired) (lines []string) {
 	for _, w := range desired {
 		shared := w
 		shared.Subject.Node = ""
-		shared.Doubt = false
+		shared.MissIsUnconfirmed = false
 		if nodes[shared] == nil {
 			order = append(order, shared)
 		}
@@ -85,7 +85,7 @@ func (s State) Misses(desired []Desired) (out []Miss) {
 	for _, w := range desired {
 		found := s[w.Subject]
 		if held, known := w.holds(found); !held {
-			out = append(out, Miss{w, found, known && !w.Doubt})
+			out = append(out, Miss{w, found, known && !w.MissIsUnconfirmed})
 		}
 	}
 	return out

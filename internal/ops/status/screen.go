@@ -123,7 +123,7 @@ func (h listedHost) row(c model.Cluster) model.Line {
 	row.Text = h.outage(statements)
 	if row.Text == "" {
 		row.Icon = model.IconWarn
-		row.Text = h.doubt()
+		row.Text = h.whyUnknown()
 	}
 	if _, isDrained := h.item(machine.Drained); isDrained && row.Text == "" {
 		row.Text = h.works(c) + ", but is still drained"
@@ -198,8 +198,8 @@ func (h listedHost) outage(statements []openitem.Statement) string {
 	return ""
 }
 
-// doubt says why a host that shows no outage can't be called healthy, or returns "".
-func (h listedHost) doubt() string {
+// whyUnknown says why a host that shows no outage can't be called healthy, or returns "".
+func (h listedHost) whyUnknown() string {
 	change, isUnfinished := h.item(machine.Unfinished)
 	switch {
 	case h.isUnknown:

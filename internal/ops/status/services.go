@@ -100,8 +100,8 @@ func servicesOf(hosts []hostState) *map[string]baseline.Services {
 	return &all
 }
 
-// doubtAbout says on which hosts systemd or Docker no longer answers, and which command shows that. Both are "" if there is none.
-func doubtAbout(hosts []hostState) (clause string, check model.Typed) {
+// whyServicesAreUnknown says on which hosts systemd or Docker no longer answers, and which command shows that. Both are "" if there is none.
+func whyServicesAreUnknown(hosts []hostState) (clause string, check model.Typed) {
 	var noSystemd, noDocker, noSites []string
 	for _, h := range hosts {
 		switch {

@@ -66,7 +66,7 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	v.Data.Roles = judge.CountRoles(status)
 	v.Data.Roles.Sights = new(sightsOfRoles(status))
 	if v.Data.Roles.Down > 0 && onlyReboots(c, status) {
-		v.Data.Roles.Doubt = "a node rebooted during the last check"
+		v.Data.Roles.WhyUncertain = "a node rebooted during the last check"
 	}
 
 	screen := screenOfRoles(status, *v.Data.Roles)

@@ -162,9 +162,9 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 		}
 	}
 	count.Sights = new(sightsOfHosts(hosts))
-	doubt, check := doubtAbout(hosts)
+	doubt, check := whyServicesAreUnknown(hosts)
 	if doubt != "" && len(bad) == 0 {
-		count.Doubt = doubt
+		count.WhyUncertain = doubt
 		count.Text = prose.Sentence(doubt)
 	}
 	if len(rs) > 0 {
@@ -182,10 +182,10 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	switch {
 	case len(bad) > 0:
 		v.Next = bad[0].advice(c)
-	case count.Doubt != "":
+	case count.WhyUncertain != "":
 		v.Next = model.Advise("Check that %s answers there. Then type %s.", check, c.Command("status"))
 	case len(away) > 0:
-		count.Doubt = prose.NameOrCount(away, "host") + " rebooted during the last check"
+		count.WhyUncertain = prose.NameOrCount(away, "host") + " rebooted during the last check"
 		count.Text = screen[0].Text
 	}
 

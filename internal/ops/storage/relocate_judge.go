@@ -124,7 +124,7 @@ func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Re
 	devices := []string{printed.QuotedName(cmp.Or(after.device, there.device), 200), printed.QuotedName(there.device, 200)}
 	facts[state.Subject{Kind: factDevice}] = there.fact(strings.Join(prose.Unique(devices), ", then "))
 	// The old place should link to the new one. If it was only emptied, the run is unconfirmed instead of failed.
-	link := state.Desired{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, Doubt: old.entries == 0 && before.entries > 0}
+	link := state.Desired{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, MissIsUnconfirmed: old.entries == 0 && before.entries > 0}
 	facts[link.Subject] = old.fact(old.String())
 	switch {
 	case !there.known:

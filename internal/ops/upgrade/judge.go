@@ -15,7 +15,7 @@ import (
 // Version numbers of ALS and of Stackato can't be compared, so across them only a change of version is wanted.
 func desiredAfterUpgrade(r model.Request, nodes []string, before state.State, roles []model.RoleOnNode) []state.Desired {
 	// With --resume, a node may have reached the new version before the interruption, so an unchanged version is no failure.
-	want := state.Desired{Relation: state.Above, Doubt: r.Has("resume")}
+	want := state.Desired{Relation: state.Above, MissIsUnconfirmed: r.Has("resume")}
 	var were []string
 	for _, ip := range nodes {
 		if v := before[state.Subject{Kind: judge.SubjectVersion, Node: ip}].Value; v != "" {

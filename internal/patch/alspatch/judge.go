@@ -164,7 +164,7 @@ func desiredCompleteLists(before, now state.State) (desired []state.Desired) {
 	listed := state.Subject{Kind: judge.SubjectListed}
 	counted := state.Subject{Kind: judge.SubjectCounted}
 	if had := before[listed].Value; had != "" && now[listed].Value != "" {
-		desired = append(desired, state.Desired{Subject: listed, Relation: state.AtLeast, Value: had, Doubt: true})
+		desired = append(desired, state.Desired{Subject: listed, Relation: state.AtLeast, Value: had, MissIsUnconfirmed: true})
 	}
 	// If kato's own count of patches agreed with its list before, it must still agree. A difference only leaves the run unconfirmed.
 	if _, read := now[counted]; read && before[counted].Value == state.None {

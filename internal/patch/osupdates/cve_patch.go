@@ -16,7 +16,7 @@ import (
 
 // The keys of the findings about a CVE.
 const (
-	keyFixInDoubt = keptPrefix + "cve"
+	keyFixUnknown = keptPrefix + "cve"
 	keySkipsTest  = keptPrefix + "cve-untested"
 )
 
@@ -72,7 +72,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 	}
 	for _, id := range ids[1:] {
 		if !slices.ContainsFunc(nodes, func(n node) bool { return n.waitsFor(id) }) {
-			warn(keyFixInDoubt+":"+id, "No waiting update names "+id,
+			warn(keyFixUnknown+":"+id, "No waiting update names "+id,
 				model.Offer("To see where its fix runs, type %s.", command(r, c, Status.Name, id)))
 		}
 	}
@@ -118,7 +118,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 		nothing = "the fix for " + id + " is already installed on " + on(slices.Concat(answers[model.FixRuns], behind))
 	}
 	if len(doubts) > 0 {
-		warn(keyFixInDoubt, strings.Join(doubts, ". "), advice())
+		warn(keyFixUnknown, strings.Join(doubts, ". "), advice())
 	}
 	return nothing
 }
@@ -127,9 +127,9 @@ func (n node) waitsFor(id string) bool {
 	return slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return n.fixesAny([]string{id}, u) })
 }
 
-// LeavesFixInDoubt reports whether a plan warns that the fix of a CVE may not run on some node.
-func LeavesFixInDoubt(p model.Plan) bool {
-	return slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Key == keyFixInDoubt })
+// LeavesFixUnknown reports whether a plan warns that the fix of a CVE may not run on some node.
+func LeavesFixUnknown(p model.Plan) bool {
+	return slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Key == keyFixUnknown })
 }
 
 // offerProof ends a successful patch for a CVE with the question that proves where its fix runs.

@@ -188,7 +188,7 @@ func isFailedScript(r model.Result) bool {
 
 // prove fails a verdict unless a node has each planned version, or the newer one that the installation has found there.
 func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, after node) {
-	if doubtIfUnread(v, c, after) {
+	if unconfirmIfUnread(v, c, after) {
 		return
 	}
 	var missing []string
@@ -204,8 +204,8 @@ func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, aft
 	}
 }
 
-// doubtIfUnread makes a success unconfirmed if a node's installed packages weren't read, and reports whether they weren't.
-func doubtIfUnread(v *model.Verdict, c model.Cluster, after node) bool {
+// unconfirmIfUnread makes a success unconfirmed if a node's installed packages weren't read, and reports whether they weren't.
+func unconfirmIfUnread(v *model.Verdict, c model.Cluster, after node) bool {
 	if !after.Described && v.Outcome == model.Succeeded { // An earlier node's problem keeps its place.
 		clause, _ := after.unknown()
 		v.Outcome = model.Unconfirmed

@@ -11,8 +11,8 @@ import (
 
 // This file has what a node's sources leave in doubt, although its updates could be listed. None of it stops an installation.
 
-// inDoubt reports whether a node may lack security updates that alsbot doesn't list.
-func inDoubt(n node) bool {
+// mayLackUnlistedFixes reports whether a node may lack security updates that alsbot doesn't list.
+func mayLackUnlistedFixes(n node) bool {
 	return len(n.Unrefreshed) > 0 || slices.ContainsFunc(n.Updates, isUnsorted)
 }
 
@@ -84,8 +84,8 @@ func failedSourceList(nodes []node) string {
 	return sources.section("Sources that couldn't be refreshed", len(nodes))
 }
 
-// withDoubts adds to the verdict of `os status` why the nodes may lack further fixes, and returns the clauses.
-func withDoubts(v *model.Verdict, r model.Request, c model.Cluster, nodes []node) (clauses []string) {
+// withUnknowns adds to the verdict of `os status` why the nodes may lack further fixes, and returns the clauses.
+func withUnknowns(v *model.Verdict, r model.Request, c model.Cluster, nodes []node) (clauses []string) {
 	if clause, fix := failedSourceClause(nodes); clause != "" {
 		clauses = append(clauses, clause)
 		v.Next = v.Next.Or(fix)

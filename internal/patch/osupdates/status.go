@@ -99,7 +99,7 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		found = append([]string{ended}, found...)
 		v.Concern = true
 	}
-	found = append(found, withDoubts(&v, r, c, nodes)...)
+	found = append(found, withUnknowns(&v, r, c, nodes)...)
 	if unknown := namesOf(nodes, isUnknown); len(unknown) > 0 {
 		clause, fix := nodes[slices.IndexFunc(nodes, isUnknown)].unknown()
 		found = append([]string{"Updates are unknown on " + prose.NameOrCount(unknown, "node"), clause}, found...)
@@ -218,7 +218,7 @@ func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, ne
 	security, on := updateNames(nodes, isInstallableFix)
 	held, _ := updateNames(nodes, isHeldFix)
 	other, _ := updateNames(nodes, isOther)
-	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !inDoubt(n) && !n.Release.Ended(c.PlannedAt()) })
+	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !mayLackUnlistedFixes(n) && !n.Release.Ended(c.PlannedAt()) })
 	switch {
 	case len(security) > 0:
 		found = append(found, prose.CountIs(len(security), "security update")+" waiting"+onNodes(c, on)+", for "+
@@ -267,7 +267,7 @@ func statusRows(c model.Cluster, nodes []node) (rows [][]string) {
 			row[1] = "unsupported"
 		case counted.HeldSecurity > 0:
 			row[1] += " +" + strconv.Itoa(counted.HeldSecurity) + " held"
-		case inDoubt(n):
+		case mayLackUnlistedFixes(n):
 			row[1] += " or more"
 		}
 		rows = append(rows, row)

@@ -71,7 +71,7 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		if slices.Contains(failed, n.listedName) && v.Data.OS != nil {
 			v.Data.OS.Nodes[i].Blame = new(BlameOf(c, p, rs, n.listedName))
 		}
-		if result.OK() && len(missing) > 0 && !doubtIfUnread(&v, c, n) {
+		if result.OK() && len(missing) > 0 && !unconfirmIfUnread(&v, c, n) {
 			disprove(&v, c, prose.UpToThree(missing)+" didn't go back on "+n.name())
 		}
 	}

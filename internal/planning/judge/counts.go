@@ -37,7 +37,7 @@ const maxPatchNames = 100
 
 // CountPatches counts the patches of a list that are not installed.
 func CountPatches(list kato.PatchList) *model.PatchCount {
-	n := &model.PatchCount{Doubt: list.Mismatch(), Severities: map[string]int{"required": 0, "recommended": 0, "optional": 0,
+	n := &model.PatchCount{WhyUncertain: list.Mismatch(), Severities: map[string]int{"required": 0, "recommended": 0, "optional": 0,
 		model.UnknownSeverity: 0}}
 	for _, p := range list.Pending() {
 		s := strings.ToLower(p.Severity)

@@ -230,5 +230,5 @@ const (
 
 // DesiredNone wants a list of problems to be empty. With doubt, a miss leaves the run unconfirmed instead of failed.
 func DesiredNone(kind string, doubt bool) state.Desired {
-	return state.Desired{Subject: state.Subject{Kind: kind}, Value: state.None, Doubt: doubt}
+	return state.Desired{Subject: state.Subject{Kind: kind}, Value: state.None, MissIsUnconfirmed: doubt}
 }

@@ -43,6 +43,6 @@ func DesiredModes(p model.Plan) []state.Desired {
 	if !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == probe.MaintenanceSwitchID(false).Key }) {
 		return nil
 	}
-	meanwhile := state.Desired{Subject: state.Subject{Kind: subjectModeDuring}, Value: "on", Doubt: true}
+	meanwhile := state.Desired{Subject: state.Subject{Kind: subjectModeDuring}, Value: "on", MissIsUnconfirmed: true}
 	return []state.Desired{DesiredMode("off"), meanwhile}
 }

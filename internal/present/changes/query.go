@@ -169,7 +169,7 @@ func flagTime(cfg *config.Config, req model.Request, flag string, read timeReade
 	case 1:
 		return readings[0].In(now.Location()), nil
 	default:
-		err = &when.DoubtError{Readings: []time.Time{readings[0].UTC(), readings[1].UTC()}}
+		err = &when.AmbiguousError{Readings: []time.Time{readings[0].UTC(), readings[1].UTC()}}
 		next = model.Advise("Type the time in UTC.")
 	}
 	return at, &model.Refusal{Text: "--" + flag + " " + model.Code(text) + " " + err.Error(), Next: next}

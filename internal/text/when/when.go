@@ -22,11 +22,11 @@ func Full(t time.Time) string {
 	return t.Format("Mon 2006-01-02 15:04 MST")
 }
 
-// DoubtError reports a time that is past, or that can be read in two ways. Like all errors of this package, its text continues a
+// AmbiguousError reports a time that is past, or that can be read in two ways. Like all errors of this package, its text continues a
 // sentence that begins with what the person typed.
-type DoubtError struct{ Readings []time.Time }
+type AmbiguousError struct{ Readings []time.Time }
 
-func (d *DoubtError) Error() string {
+func (d *AmbiguousError) Error() string {
 	if len(d.Readings) == 1 {
 		return "is " + Full(d.Readings[0]) + ", which is past"
 	}
@@ -51,17 +51,17 @@ func End(text string, now time.Time) (time.Time, error) {
 	past, coming := p.around(now)
 	switch {
 	case p.ago:
-		return now, &DoubtError{[]time.Time{now.Add(-p.span)}}
+		return now, &AmbiguousError{[]time.Time{now.Add(-p.span)}}
 	case len(coming) == 0 && past.IsZero():
 		return now, errNoDay
 	case len(coming) == 0:
 		return now, p.whyPast(past)
 	// The text can mean two days, or two times of one day, such as the morning and the evening.
 	case len(coming) > 1 && (p.ambiguousDay || coming[1].Sub(coming[0]) <= halfADay):
-		return now, &DoubtError{coming[:2]}
+		return now, &AmbiguousError{coming[:2]}
 	// A time that has only just passed may be a mistake, so don't assume its next occurrence.
 	case p.hours != nil && now.Sub(past) < 12*time.Hour, p.yearly && now.Sub(past) < coming[0].Sub(now):
-		return now, &DoubtError{[]time.Time{past, coming[0]}}
+		return now, &AmbiguousError{[]time.Time{past, coming[0]}}
 	}
 	return coming[0], nil
 }
@@ -72,9 +72,9 @@ const halfADay = 13 * time.Hour
 // whyPast refuses a phrase whose last reading has passed. It names an earlier reading too, if the phrase has one.
 func (p phrase) whyPast(last time.Time) error {
 	if before, _ := p.around(last.Add(-time.Second)); !before.IsZero() && (p.ambiguousDay || last.Sub(before) <= halfADay) {
-		return fmt.Errorf("%w, and both are past", &DoubtError{[]time.Time{before, last}})
+		return fmt.Errorf("%w, and both are past", &AmbiguousError{[]time.Time{before, last}})
 	}
-	return &DoubtError{[]time.Time{last}}
+	return &AmbiguousError{[]time.Time{last}}
 }
 
 // Since reads a time that has passed: "2h", "yesterday", "Mon", or any time as alsbot prints it. "Last week" and "this month" stand
