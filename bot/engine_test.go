@@ -123,7 +123,7 @@ func (e *engine) WriteOutput(ctx context.Context, id string, w io.Writer, _ bool
 	}
 }
 
-func (e *engine) UnderWay(ctx context.Context) (open []runs.Run, err error) {
+func (e *engine) InProgress(ctx context.Context) (open []runs.Run, err error) {
 	err = e.st.View(ctx, func(tx store.Tx) error {
 		return runsOf.Scan(tx, store.Range{}, func(_ string, r runs.Run) bool {
 			if !r.State.Final() && r.Effect != model.Read {

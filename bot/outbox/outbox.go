@@ -39,7 +39,7 @@ type Engine interface {
 	StartsOnTime(ctx context.Context, r runs.Run) (bool, error)
 	Promotion(ctx context.Context, r runs.Run) reply.Promotion
 	Progress() <-chan string
-	UnderWay(ctx context.Context) ([]runs.Run, error)
+	InProgress(ctx context.Context) ([]runs.Run, error)
 	Outbox(ctx context.Context, n int) ([]runs.Outgoing, error)
 	OutboxChanged(ctx context.Context) <-chan struct{}
 	Sent(tx store.Tx, row runs.Outgoing) error

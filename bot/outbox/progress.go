@@ -96,7 +96,7 @@ func (s *Sender) slowDownProgress(shown *message) {
 //
 // The messages are updated like progress, when their queues are idle. If alsbot stops before that, the next start does it.
 func (s *Sender) resync(ctx context.Context) {
-	open, err := s.engine.UnderWay(ctx)
+	open, err := s.engine.InProgress(ctx)
 	if err != nil && ctx.Err() == nil {
 		s.log.Error("reading the open runs; their messages may be out of date until the runs change", "error", err)
 	}

@@ -44,7 +44,7 @@ func (s *Sender) called(r runs.Run, a *runs.Approval) (ids []string) {
 // waitsForOutcome reports whether a run that has no message gets none for now, because the outcome of an automatic undo will say it all.
 func (s *attempt) waitsForOutcome(ctx context.Context, r runs.Run) bool {
 	if !escalation.IsRepairStep(r) {
-		return r.Repair.UnderWay()
+		return r.Repair.InProgress()
 	}
 	at, _, err := s.index.find(ctx, runKey(r.After))
 	return err == nil && at.TS == ""

@@ -77,13 +77,13 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		about += formEffect + effectText(effect, op.Kinds == model.OnHosts) + "."
 	}
 	card.line(card.text(about))
-	way := rd.wayOf(f.Request)
+	way := rd.modeOf(f.Request)
 	if isRestoreOfHosts(op) {
-		card.blocks = []slack.Block{wayBlock(f, way)}
+		card.blocks = []slack.Block{modeBlock(f, way)}
 	}
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
 	if isRestoreOfHosts(op) && way != "" {
-		op, f = forWay(op, f, way)
+		op, f = forMode(op, f, way)
 	}
 	if f.Several && len(f.Clusters) > 0 {
 		optional := op.Builtin || reply.CoversAll(op)

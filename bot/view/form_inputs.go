@@ -55,7 +55,7 @@ func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request 
 			set(fl.Name, v)
 		}
 	}
-	if values.First(blockWay) == wayTables && isRestoreOfHosts(op) {
+	if values.First(blockMode) == modeTables && isRestoreOfHosts(op) {
 		set(archives.FlagBeside, "")
 	}
 	return req

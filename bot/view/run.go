@@ -108,7 +108,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	}
 	addRollProgress(card, r)
 	addOutcome(card, r)
-	addWayOn(card, r)
+	addHowToResume(card, r)
 	isRepair := len(r.Repair.Steps) > 0 || r.Repair.Host != "" // The warnings from before the failure would bury its buttons.
 	addFindings(card, r, v.Approval != nil || isRepair)
 	if r.State == runs.Running {
@@ -224,7 +224,7 @@ func cancellationText(r runs.Run) string {
 	case cancelInRoll(r) != "":
 		return ". " + cancelInRoll(r)
 	}
-	return cancelUnderWay
+	return cancelInProgress
 }
 
 // addOutcome adds how the run ended: the verdict, the error, the next step and the report.

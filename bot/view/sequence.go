@@ -198,8 +198,8 @@ func addPlace(card *card, r runs.Run) {
 	}
 }
 
-// addWayOn says how to go on with a sequence that the run of a member has stopped.
-func addWayOn(card *card, r runs.Run) {
+// addHowToResume says how to go on with a sequence that the run of a member has stopped.
+func addHowToResume(card *card, r runs.Run) {
 	// The advice needs a later cluster in the sequence, and a command that is safe to repeat.
 	if p := r.Sequence; p != nil && r.State.Final() && r.State != runs.Succeeded && p.Nth < p.Of && r.Repeats() && !r.Repair.Works {
 		card.line(card.text(fmt.Sprintf(toRetrySequence, p.Run)))

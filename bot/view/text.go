@@ -159,7 +159,7 @@ const (
 	cancelRequestedBy    = "🚫 Cancellation requested by "
 	cancelWhenReachable  = ". alsbot will stop the command when the node is reachable again."
 	cancelVerifying      = ". Its steps have ended; alsbot stops verifying them."
-	cancelUnderWay       = ". alsbot is stopping the command on the node; clean-up steps still run."
+	cancelInProgress     = ". alsbot is stopping the command on the node; clean-up steps still run."
 	toCancelType         = "To cancel it, type `cancel "
 	failedInARow         = "%d runs in a row without success, since run `%s`."
 	worksAgain           = "%s Schedule `%s` works again%s, after %s without success."

@@ -20,9 +20,9 @@ type Renderer struct {
 	// Commands is the catalogue with which the commands of buttons are read; nil stands for one without procedures.
 	Commands model.Catalogue
 
-	promotion reply.Promotion // See WithPromotion.
-	freeze    string          // See WithFreeze.
-	way       string          // See WithInputs.
+	promotion   reply.Promotion // See WithPromotion.
+	freeze      string          // See WithFreeze.
+	restoreMode string          // See WithInputs.
 }
 
 // withSlash puts the slash command before the commands that a text tells people to type.

@@ -178,14 +178,14 @@ func (c *cli) runShort(cmd *cobra.Command, words []string, f shortFlags) error {
 		return err
 	}
 	if words[0] == "restore" && (len(words) == 1 || len(words) == 2 && strings.HasPrefix(words[1], "@")) {
-		return usageError{advised{errors.New("`restore` needs to know what is to come back"), waysToRestore(l.cfg, grammar.Join(words))}}
+		return usageError{advised{errors.New("`restore` needs to know what is to come back"), restoreModes(l.cfg, grammar.Join(words))}}
 	}
 	l.verbose = f.verbose
 	return c.propose(cmd, l, inFull(grammar.Join(words), l.advisor.commands(), f.dryRun), f)
 }
 
-// waysToRestore is what the form of Slack asks first. The ways that replace nothing come first.
-func waysToRestore(cfg *config.Config, typed string) string {
+// restoreModes is what the form of Slack asks first. The ways that replace nothing come first.
+func restoreModes(cfg *config.Config, typed string) string {
 	clusters, where := cfg.Clusters, ""
 	if named, isNamed := cfg.Cluster(grammar.NamedCluster(typed)); isNamed {
 		clusters, where = []config.Cluster{named}, " @"+named.Name

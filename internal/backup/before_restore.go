@@ -21,8 +21,8 @@ var wholeExport = model.Request{Operation: "export cluster"}
 const (
 	// keySuffix keeps the keys of the export's steps apart from those of the steps that bring a backup to the node.
 	keySuffix = ":" + backups.BeforeRestore
-	// factWayBack is the key of the plan's fact that has the archive's path.
-	factWayBack = "way-back"
+	// factRollbackExport is the key of the plan's fact that has the archive's path.
+	factRollbackExport = "way-back"
 )
 
 // BeforeRestore is the plan of the export that precedes a restore.
@@ -93,7 +93,7 @@ func PlanBeforeRestore(c model.Cluster, rs model.Results) BeforeRestore {
 
 	export := BeforeRestore{
 		Steps:    stepsBeforeRestore(c, dest),
-		Fact:     model.Fact{Key: factWayBack, Name: "export before the restore", Value: dest.target},
+		Fact:     model.Fact{Key: factRollbackExport, Name: "export before the restore", Value: dest.target},
 		Findings: checked.Findings,
 	}
 	if dest.node == model.Core && !dest.mount.Remote() {
@@ -139,7 +139,7 @@ func NamesArchiveBeforeRestore(s model.Step) bool { return s.Key == stepKeep.Key
 
 // AlignBeforeRestore is the AlignPlan of a restore. The time in the archive's name needs no new approval.
 func AlignBeforeRestore(shown, later model.Plan) model.Plan {
-	return withTimedName(factWayBack, shown, later)
+	return withTimedName(factRollbackExport, shown, later)
 }
 
 // resultsBeforeRestore returns the results of the export's steps, under the keys that they have in a plain export.

@@ -132,8 +132,8 @@ func approvedBy(a runs.Approval) string {
 	return a.Votes[0].By.Name() + " approved"
 }
 
-// wayBack ends a run that only a backup can undo, if people decided about it with a recent backup and there is none now.
-func (q question) wayBack() *Answer {
+// hasRollbackBackup ends a run that only a backup can undo, if people decided about it with a recent backup and there is none now.
+func (q question) hasRollbackBackup() *Answer {
 	limit := q.Cluster.Backup.MaxAge
 	decidedEarlier := q.approved() || !q.run.At.IsZero()
 	if !q.NeedsBackup || limit <= 0 || q.Reading == nil || !decidedEarlier {

@@ -43,7 +43,7 @@ var rules = []rule{
 	{StepInTime, Step, question.stepInTime},
 	{NoDuplicateRan, Asking | Approved | Queued | Forecast, question.noDuplicateRan},
 	{NoFailureBefore, Planning | Queued | Forecast, question.noFailureBefore},
-	{WayOutIsPlanned, Queued | Forecast, question.wayOutIsPlanned},
+	{ReversalIsPlanned, Queued | Forecast, question.reversalIsPlanned},
 	{NotOvertaken, Queued, question.notOvertaken},
 	{SameName, Queued | Forecast, question.sameName},
 	{TimeHasCome, Queued, question.timeHasCome},
@@ -54,7 +54,7 @@ var rules = []rule{
 	{InContact, Planning | Approved | Queued | AfterHooks, question.inContact},
 	{SamePlan, Approved | Queued | AfterHooks, question.samePlan},
 	{BackedUp, Queued, question.backedUp},
-	{WayBack, Queued, question.wayBack},
+	{RollbackBackup, Queued, question.hasRollbackBackup},
 	{HasApprovals, Asking | Approved | Queued, question.hasApprovals},
 	{Announce, Forecast, question.announce},
 }
@@ -64,31 +64,31 @@ type Rule string
 
 // The rules.
 const (
-	GlassAllowed     Rule = "only what the config lists may break the glass"
-	TimeInWindow     Rule = "the time of --at lies in a window"
-	StillScheduled   Rule = "a schedule that is paused or removed withdraws its request"
-	SlotRecorded     Rule = "a request of a schedule waits for the schedules before it"
-	LeadersSucceeded Rule = "what takes one cluster at a time stops at the first failure"
-	NightInOrder     Rule = "the commands of a night run in their order on each cluster"
-	TakesItsPlace    Rule = "a run that is due joins the queue"
-	InTime           Rule = "nothing starts long after its turn has come"
-	StepInTime       Rule = "no role stops long after the step before"
-	NoDuplicateRan   Rule = "the same act is not repeated unseen"
-	NoFailureBefore  Rule = "a planned restart doesn't follow a failure"
-	WayOutIsPlanned  Rule = "a night stops nothing that it won't start again"
-	NotOvertaken     Rule = "nothing stops or restarts after its night has ended"
-	SameName         Rule = "the cluster still has its name"
-	TimeHasCome      Rule = "nothing starts before its time"
-	WindowOpen       Rule = "what restarts or destroys needs an open window"
-	TurnHasCome      Rule = "one change at a time, and no run overtakes another"
-	NotFrozen        Rule = "no change starts in a freeze"
-	RightsHold       Rule = "requester and approvers still have their access"
-	InContact        Rule = "no contact is a reason to wait"
-	SamePlan         Rule = "what starts is what was shown"
-	BackedUp         Rule = "a roll leaves out the hosts whose backups have failed in its night"
-	WayBack          Rule = "the backup that could undo the run is still recent"
-	HasApprovals     Rule = "what is guarded has its approvals"
-	Announce         Rule = "a run that is coming starts when it is due"
+	GlassAllowed      Rule = "only what the config lists may break the glass"
+	TimeInWindow      Rule = "the time of --at lies in a window"
+	StillScheduled    Rule = "a schedule that is paused or removed withdraws its request"
+	SlotRecorded      Rule = "a request of a schedule waits for the schedules before it"
+	LeadersSucceeded  Rule = "what takes one cluster at a time stops at the first failure"
+	NightInOrder      Rule = "the commands of a night run in their order on each cluster"
+	TakesItsPlace     Rule = "a run that is due joins the queue"
+	InTime            Rule = "nothing starts long after its turn has come"
+	StepInTime        Rule = "no role stops long after the step before"
+	NoDuplicateRan    Rule = "the same act is not repeated unseen"
+	NoFailureBefore   Rule = "a planned restart doesn't follow a failure"
+	ReversalIsPlanned Rule = "a night stops nothing that it won't start again"
+	NotOvertaken      Rule = "nothing stops or restarts after its night has ended"
+	SameName          Rule = "the cluster still has its name"
+	TimeHasCome       Rule = "nothing starts before its time"
+	WindowOpen        Rule = "what restarts or destroys needs an open window"
+	TurnHasCome       Rule = "one change at a time, and no run overtakes another"
+	NotFrozen         Rule = "no change starts in a freeze"
+	RightsHold        Rule = "requester and approvers still have their access"
+	InContact         Rule = "no contact is a reason to wait"
+	SamePlan          Rule = "what starts is what was shown"
+	BackedUp          Rule = "a roll leaves out the hosts whose backups have failed in its night"
+	RollbackBackup    Rule = "the backup that could undo the run is still recent"
+	HasApprovals      Rule = "what is guarded has its approvals"
+	Announce          Rule = "a run that is coming starts when it is due"
 )
 
 type rule struct {

@@ -165,9 +165,9 @@ func (n Night) ForResuming(now time.Time) Night {
 	return n
 }
 
-// wayOutIsPlanned ends a run that stops roles or begins maintenance, if the command that was to undo that won't run. It doesn't
+// reversalIsPlanned ends a run that stops roles or begins maintenance, if the command that was to undo that won't run. It doesn't
 // count a command that somebody has typed again, or has cancelled although it could run.
-func (q question) wayOutIsPlanned() *Answer {
+func (q question) reversalIsPlanned() *Answer {
 	if q.Moment != Forecast && TimeOf(q.run).After(q.now) {
 		return nil
 	}

@@ -160,8 +160,8 @@ func (item *ClusterItem) Release(over func(version string) bool) {
 // IsOut reports whether a run has left the machine drained, or hasn't finished a change there.
 func (r Record) IsOut() bool { return r.Has(Drained) || r.Has(Unfinished) }
 
-// Way is the way back for victims that are out of service. Every screen offers its first step, which failedhost.Next returns.
-type Way struct {
+// RollbackPlan is the way back for victims that are out of service. Every screen offers its first step, which failedhost.Next returns.
+type RollbackPlan struct {
 	Cluster string   `json:"cluster"`
 	Nodes   []string `json:"nodes"`
 	// Run has installed the Versions.

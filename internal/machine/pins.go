@@ -62,8 +62,8 @@ func (s State) Keeps(run string) bool {
 type Spread struct {
 	Host string
 	// Lost has the services that the other host has lost. Way is the way back if this host fails too.
-	Lost []string
-	Way  Way
+	Lost     []string
+	Rollback RollbackPlan
 }
 
 // SpreadOf returns the hosts of a cluster that have some of a victim's suspect versions too.
@@ -84,7 +84,7 @@ func (c Cluster) SpreadOf(cluster string, hosts []string, item ClusterItem) (all
 			isUnlikely := func(name string) bool { return !slices.Contains(likely, name) || slices.Contains(innocent, name) }
 			if some := slices.DeleteFunc(slices.Clone(names), isUnlikely); len(some) > 0 {
 				all = append(all, Spread{Host: host, Lost: item.Blame.Lost,
-					Way: Way{Cluster: cluster, Nodes: []string{host}, Run: item.InstalledBy(), Versions: has, CanUndo: true, Packages: some}})
+					Rollback: RollbackPlan{Cluster: cluster, Nodes: []string{host}, Run: item.InstalledBy(), Versions: has, CanUndo: true, Packages: some}})
 				break
 			}
 		}

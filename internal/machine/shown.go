@@ -56,8 +56,8 @@ type Shown struct {
 	OfUndo bool `json:"of_undo,omitempty"`
 	// Schedule names the schedule that patches the cluster, for an item that `os patch` would end.
 	Schedule string `json:"schedule,omitempty"`
-	// Way is set if the node is out of service after a suspect update. Its first step is then the next step of the item.
-	Way *Way `json:"way_back,omitempty"`
+	// Rollback is set if the node is out of service after a suspect update. Its first step is then the next step of the item.
+	Rollback *RollbackPlan `json:"way_back,omitempty"`
 	// Next is the command to type next.
 	Next string `json:"next,omitempty"`
 	// Outlook says whether the item is on plan. A plan doesn't get it.

@@ -50,7 +50,7 @@ func noteBackInService(tx store.Tx, ended *Run) error {
 
 func noteBack(tx store.Tx, id string, now time.Time) error {
 	r, _, err := Get(tx, id)
-	isAccountedFor := r.Back != nil || r.Repair.Works || r.Repair.UnderWay()
+	isAccountedFor := r.Back != nil || r.Repair.Works || r.Repair.InProgress()
 	if err != nil || isAccountedFor {
 		return err
 	}

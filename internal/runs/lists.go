@@ -170,8 +170,8 @@ func (l *Ledger) Recent(ctx context.Context, cluster string, n int) ([]Run, erro
 	return list, err
 }
 
-// UnderWay returns the open runs that change something or wait to. It leaves out reads and dry runs, which end soon.
-func (l *Ledger) UnderWay(ctx context.Context) ([]Run, error) {
+// InProgress returns the open runs that change something or wait to. It leaves out reads and dry runs, which end soon.
+func (l *Ledger) InProgress(ctx context.Context) ([]Run, error) {
 	var open []Run
 	err := l.st.View(ctx, func(tx store.Tx) error {
 		return EachActive(tx, func(State) bool { return true }, func(r Run) error {

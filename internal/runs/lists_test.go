@@ -21,7 +21,7 @@ func TestUnderWay(t *testing.T) {
 	h.Until(waits, runs.Awaiting)
 	h.Fault("slow", "5s:status")
 	looks := h.Run("U0ANN", "status")
-	open, err := h.Ledger.UnderWay(t.Context())
+	open, err := h.Ledger.InProgress(t.Context())
 	if err != nil || len(open) != 1 || open[0].ID != waits {
 		t.Errorf("%d under way beside the look %s, not %s alone: %v", len(open), looks, waits, err)
 	}

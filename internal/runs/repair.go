@@ -23,7 +23,7 @@ func adviseRepair(tx store.Tx, r *Run) error {
 	if r.State == Succeeded || r.State == Lost {
 		return nil
 	}
-	ways, err := machinestore.Ways(tx, r.Request.Cluster)
+	ways, err := machinestore.RollbackPlans(tx, r.Request.Cluster)
 	hosts := slices.DeleteFunc(r.failedHosts(), func(host string) bool { return ways[host].Run == "" })
 	if len(hosts) == 0 {
 		return err
@@ -79,13 +79,13 @@ func renewAdvice(tx store.Tx, ended *Run) error {
 		searched++
 		return searched < recentRuns
 	})
-	ways, unread := machinestore.Ways(tx, ended.Request.Cluster)
+	ways, unread := machinestore.RollbackPlans(tx, ended.Request.Cluster)
 	err = errors.Join(err, unread)
 	for _, id := range failed {
 		outline, unread := mustOutline(tx, id)
 		old := outline.run()
 		err = errors.Join(err, unread)
-		if old.Repair.Host == "" || old.Repair.UnderWay() {
+		if old.Repair.Host == "" || old.Repair.InProgress() {
 			continue
 		}
 		next, host := failedhost.AfterRepair(old.Request.Cluster, old.Repair.Host), ""

@@ -24,13 +24,13 @@ import (
 func continueRepair(tx store.Tx, ended *Run) (err error) {
 	patch := *ended
 	if isStep := ended.After != "" && (osupdates.IsUndo(ended.Request) || osupdates.IsPatch(ended.Request)); isStep {
-		if patch, _, err = Get(tx, ended.After); err != nil || !patch.Repair.UnderWay() {
+		if patch, _, err = Get(tx, ended.After); err != nil || !patch.Repair.InProgress() {
 			return err
 		}
 	} else if ended.Repair.Host == "" || ended.Verdict == nil || !osupdates.UndoesFailures(*ended.Plan) {
 		return nil
 	}
-	ways, err := machinestore.Ways(tx, patch.Request.Cluster)
+	ways, err := machinestore.RollbackPlans(tx, patch.Request.Cluster)
 	taken, unread := stepsTaken(tx, patch)
 	if err = errors.Join(err, unread); err != nil {
 		return err
@@ -95,7 +95,7 @@ func requestStep(tx store.Tx, patch, before *Run, a failedhost.Action) (err erro
 		Origin: Origin{Channel: patch.Origin.Channel, Thread: patch.Origin.Thread},
 	}
 	patch.Repair.Steps = append(slices.Clip(patch.Repair.Steps), step.ID)
-	patch.Next = failedhost.WhileUnderWay(step.ID)
+	patch.Next = failedhost.WhileInProgress(step.ID)
 	if before.ID != patch.ID {
 		err = amend(tx, before.ID, func(r *Run) {
 			r.Repair.Host = ""
@@ -151,7 +151,7 @@ func (r *Run) lostNames() (names []string) {
 }
 
 // concludeRepair gives a patch the outcome of its automatic steps, the last of which has just ended.
-func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, taken []failedhost.Taken) error {
+func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.RollbackPlan, taken []failedhost.Taken) error {
 	machines, err := machinestore.Of(tx, patch.Request.Cluster)
 	cases, unread := machinestore.SuspectsOf(tx, patch.Request.Cluster)
 	o := failedhost.Outcome{Taken: taken, Lost: cases.LostIn(patch.ID), Sources: cases.SourcesIn(patch.ID), Down: downtime(patch, last)}
@@ -186,7 +186,7 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, 
 }
 
 // handOver gives a patch the step that a person has to take for the first host that is still broken. record is that host's.
-func (r *Run) handOver(o *failedhost.Outcome, last *Run, ways map[string]machine.Way, record machine.Record) {
+func (r *Run) handOver(o *failedhost.Outcome, last *Run, ways map[string]machine.RollbackPlan, record machine.Record) {
 	host := o.Broken[0]
 	hasPutBack := osupdates.IsPatch(last.Request) && last.wasFailing(host)
 	if result := last.attempts()[host].Result; result != failedhost.DidNotHelp && result != failedhost.AllSpared && !hasPutBack {
@@ -195,7 +195,7 @@ func (r *Run) handOver(o *failedhost.Outcome, last *Run, ways map[string]machine
 	switch w, found := ways[host]; {
 	case last.State != Lost && found:
 		r.Repair.Host = host
-		o.Way, r.Next = w, failedhost.Advice(w, model.Advice{})
+		o.Rollback, r.Next = w, failedhost.Advice(w, model.Advice{})
 	case last.State != Lost && record.Has(machine.Drained) && !record.Has(machine.Unfinished):
 		o.OnlyDrained = true
 		r.Next = model.Offer("To put "+host+" back in service, type %s.", r.Cluster.Command("undrain", host))

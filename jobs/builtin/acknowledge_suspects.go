@@ -83,10 +83,10 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 		return "", err
 	}
 	var after []machine.ClusterItem
-	var ways map[string]machine.Way
+	var ways map[string]machine.RollbackPlan
 	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
 		if after, err = suspectsOf(tx, r); err == nil {
-			ways, err = machinestore.Ways(tx, r.Request.Cluster)
+			ways, err = machinestore.RollbackPlans(tx, r.Request.Cluster)
 		}
 		return err
 	})

@@ -35,7 +35,7 @@ func (u *Upkeep) reportSlowRepairs(ctx context.Context) error {
 	})
 	for _, step := range steps {
 		_, unsaid := u.ledger.Transition(ctx, step.After, runs.System, func(tx store.Tx, patch *runs.Run) error {
-			if !patch.Repair.UnderWay() || patch.Repair.Late || time.Since(patch.Ended) < slowRepair {
+			if !patch.Repair.InProgress() || patch.Repair.Late || time.Since(patch.Ended) < slowRepair {
 				return runs.ErrUnchanged
 			}
 			patch.Repair.Late = true

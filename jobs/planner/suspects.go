@@ -176,7 +176,7 @@ func stopAtBrokenHosts(p *model.Plan, c model.Cluster) {
 		isAbout := func(item machine.Shown) bool {
 			return slices.Contains(f.Subjects, item.Node) || slices.Contains(f.Nodes, item.Node)
 		}
-		if w, found := (openitem.List{Items: c.History.Open}).Where(isAbout).Way(); found && f.Level == model.Stop {
+		if w, found := (openitem.List{Items: c.History.Open}).Where(isAbout).RollbackPlan(); found && f.Level == model.Stop {
 			p.Findings[i] = failedhost.Finding(w, f)
 		}
 	}

@@ -109,7 +109,7 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 			if m.State != runs.Succeeded && slices.ContainsFunc(other.Members, func(o runs.Member) bool {
 				return o.State != runs.Succeeded && o.Cluster == m.Cluster && o.Command == m.Command
 			}) {
-				return underWay(other.ID, m)
+				return refuseDuplicate(other.ID, m)
 			}
 		}
 		return nil
@@ -120,8 +120,8 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 	return runs.Create(tx, seq)
 }
 
-// underWay returns the refusal of a member's command because another run is going to do the same.
-func underWay(run string, m runs.Member) error {
+// refuseDuplicate returns the refusal of a member's command because another run is going to do the same.
+func refuseDuplicate(run string, m runs.Member) error {
 	return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
 		Next: model.Advise("To see where it stands, type %s", model.Typed("run "+run))})
 }

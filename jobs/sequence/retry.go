@@ -111,7 +111,7 @@ func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Tim
 	for _, r := range same {
 		switch {
 		case !r.State.Final():
-			return done, underWay(r.ID, m)
+			return done, refuseDuplicate(r.ID, m)
 		case r.State == runs.Lost && r.Settled == nil:
 			return done, model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
 				Next: model.Advise("Check the cluster, then type %s", model.Typed("acknowledge "+r.ID))})

@@ -176,7 +176,7 @@ func stop(tx store.Tx, seq *runs.Run) error {
 	}
 	seq.State = runs.Failed
 	seq.Remark = ""
-	seq.Next = wayOn(*seq, m)
+	seq.Next = howToResume(*seq, m)
 	seq.Trouble = fmt.Sprintf("stopped at @%s: %s", m.Cluster, m.Note)
 	switch {
 	case m.State == runs.Lost: // The sequence has failed, even if somebody has cancelled it.

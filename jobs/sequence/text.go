@@ -57,8 +57,8 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 // clause returns a text without its full stop, as a part of another sentence.
 func clause(text string) string { return strings.TrimSuffix(text, ".") }
 
-// wayOn returns the next step after a sequence has stopped at a member.
-func wayOn(seq runs.Run, m runs.Member) model.Advice {
+// howToResume returns the next step after a sequence has stopped at a member.
+func howToResume(seq runs.Run, m runs.Member) model.Advice {
 	retry := model.Typed("retry " + seq.ID)
 	switch {
 	case m.State == runs.Lost:

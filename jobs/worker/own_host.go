@@ -70,7 +70,7 @@ func (b *reboot) awaitOthers(ctx, waiting context.Context, from string) (trouble
 			}
 		case time.Since(before.Ended) > othersPatience:
 			s.Started = time.Now().UTC().Round(0)
-			s.Reboot.State = turn.GaveWay
+			s.Reboot.State = turn.Yielded
 			return nil, nil
 		case other != shown:
 			shown = other

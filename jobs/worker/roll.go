@@ -301,7 +301,7 @@ func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
 	for _, u := range suspect.Among(*ro.run.Plan, ro.suspects) {
 		if u.Since.After(ro.run.Cluster.Now) {
 			ro.run.Steps[ro.turns[next].first].Cause = cause.Suspect
-			return ro.stop(ctx, next, &model.Refusal{Text: u.Clause(), Next: u.WayOn()})
+			return ro.stop(ctx, next, &model.Refusal{Text: u.Clause(), Next: u.HowToResume()})
 		}
 	}
 	return err

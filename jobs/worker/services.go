@@ -284,7 +284,7 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 	if err := cmp.Or(ctx.Err(), w.refresh(ctx, r)); err != nil {
 		return false, err
 	}
-	s.Services.Hazards = roll.InTheWay(*r.Plan.Roll, s.Step, hazards)
+	s.Services.Hazards = roll.BlockingRisks(*r.Plan.Roll, s.Step, hazards)
 	switch {
 	case r.Cancel != nil:
 		return false, nil

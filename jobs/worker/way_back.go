@@ -8,9 +8,9 @@ import (
 	"alsbot/store"
 )
 
-// recordWayBack stores the export of a restore if step i has completed it. The record can't wait for the verdict: a run whose import is
+// recordRollbackExport stores the export of a restore if step i has completed it. The record can't wait for the verdict: a run whose import is
 // lost gets none, and people need the export most then.
-func (w *Worker) recordWayBack(ctx context.Context, r runs.Run, i int) error {
+func (w *Worker) recordRollbackExport(ctx context.Context, r runs.Run, i int) error {
 	if !backup.NamesArchiveBeforeRestore(r.Steps[i].Step) {
 		return nil
 	}

@@ -110,7 +110,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 			return w.markLost(ctx, r, *lost)
 		}
 
-		if err := w.recordWayBack(ctx, r, first); err != nil {
+		if err := w.recordRollbackExport(ctx, r, first); err != nil {
 			return ignoreIfDone(ctx, err)
 		}
 		first = end

@@ -159,8 +159,8 @@ var unsupportedOfAnsible = []struct{ names, usual, instead string }{
 
 var (
 	connectionVariable = regexp.MustCompile(`^ansible_(ssh|paramiko|libssh)_`)
-	// notOfTheWay matches the variables about how Ansible sends its modules, and the facts that it has gathered.
-	notOfTheWay = regexp.MustCompile(`^ansible_ssh_(pipelining|transfer_method|use_tty|verbosity|host_key_.*)$`)
+	// unrelatedToRoute matches the variables about how Ansible sends its modules, and the facts that it has gathered.
+	unrelatedToRoute = regexp.MustCompile(`^ansible_ssh_(pipelining|transfer_method|use_tty|verbosity|host_key_.*)$`)
 )
 
 // noteUnsupported names the settings that aren't taken over, without their values. It has to be the last lookup.
@@ -172,7 +172,7 @@ func (h *ansibleHost) noteUnsupported() {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(h.vars)) {
-		if connectionVariable.MatchString(name) && !notOfTheWay.MatchString(name) && !slices.Contains(h.asked, name) {
+		if connectionVariable.MatchString(name) && !unrelatedToRoute.MatchString(name) && !slices.Contains(h.asked, name) {
 			h.notes = append(h.notes, notTakenOver(name, "alsbot has no such setting"))
 		}
 	}

@@ -22,8 +22,8 @@ type option struct {
 
 const (
 	flagsWithValue = "BDEFIJLOPQRSWbceilmopw"
-	// flagsOfTheWay decide how a host is reached. The others are about terminals, logs and forwarded ports, and `ssh -G` doesn't get them.
-	flagsOfTheWay = "46BFIJKPbcilmop"
+	// routeFlags decide how a host is reached. The others are about terminals, logs and forwarded ports, and `ssh -G` doesn't get them.
+	routeFlags = "46BFIJKPbcilmop"
 )
 
 // setting returns the option -o NAME="VALUE".
@@ -50,7 +50,7 @@ func (o option) locates() bool {
 // words returns the option as arguments for `ssh -G`.
 func (o option) words() []string {
 	switch {
-	case strings.IndexByte(flagsOfTheWay, o.flag) < 0:
+	case strings.IndexByte(routeFlags, o.flag) < 0:
 		return nil
 	case strings.IndexByte(flagsWithValue, o.flag) < 0:
 		return []string{"-" + string(o.flag)}

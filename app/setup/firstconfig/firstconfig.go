@@ -95,9 +95,9 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 	if err := ssh.askDefaults(ctx); err != nil {
 		return err
 	}
-	found := make([]way, len(wanted))
+	found := make([]route, len(wanted))
 	failures := make([]error, len(wanted))
-	fanout.Each(wanted, Wanted.label, func(i int, w Wanted) { found[i], failures[i] = ssh.wayTo(ctx, w, maxBastions) })
+	fanout.Each(wanted, Wanted.label, func(i int, w Wanted) { found[i], failures[i] = ssh.routeTo(ctx, w, maxBastions) })
 	firstAt := map[machine.ID]*host{}
 	taken := map[string]bool{}
 	for i, w := range wanted {
@@ -158,7 +158,7 @@ func unique(name string, taken map[string]bool) string {
 }
 
 // clusterFor returns the cluster that a host belongs in, and adds it if it is new.
-func (d *Draft) clusterFor(name string, w Wanted, to way) *cluster {
+func (d *Draft) clusterFor(name string, w Wanted, to route) *cluster {
 	taken := map[string]bool{}
 	for _, c := range d.clusters {
 		if !w.IsCore && !c.isALS && c.knownHosts == to.knownHosts && slices.EqualFunc(c.via, to.via, bastion.equals) {
@@ -174,7 +174,7 @@ func (d *Draft) clusterFor(name string, w Wanted, to way) *cluster {
 	return c
 }
 
-func (c *cluster) add(h *host, to way) {
+func (c *cluster) add(h *host, to route) {
 	c.hosts = append(c.hosts, h)
 	addresses := []string{h.address}
 	for _, b := range to.via {

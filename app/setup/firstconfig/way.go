@@ -13,8 +13,8 @@ import (
 
 // This file follows ssh's settings for a host through its bastions.
 
-// way is how a host is reached.
-type way struct {
+// route is how a host is reached.
+type route struct {
 	address, user, knownHosts string
 	keys                      keys
 	via                       []bastion
@@ -49,8 +49,8 @@ func (l leftOutError) Error() string { return string(l) }
 // maxBastions ends a config in which a bastion is reached through itself.
 const maxBastions = 8
 
-// wayTo returns how ssh reaches a host, through at most room further bastions.
-func (s *SSH) wayTo(ctx context.Context, w Wanted, room int) (to way, err error) {
+// routeTo returns how ssh reaches a host, through at most room further bastions.
+func (s *SSH) routeTo(ctx context.Context, w Wanted, room int) (to route, err error) {
 	set, refused, err := s.settingsOf(ctx, w)
 	if err != nil {
 		return to, err
@@ -78,7 +78,7 @@ func (s *SSH) wayTo(ctx context.Context, w Wanted, room int) (to way, err error)
 
 // hopsOf returns the bastions of a ProxyCommand or a ProxyJump. As in ssh, those of a ProxyJump get the host's options -F, and only the
 // first one may have bastions of its own.
-func hopsOf(to *way, set settings, configFiles []option) (hops []Wanted, err error) {
+func hopsOf(to *route, set settings, configFiles []option) (hops []Wanted, err error) {
 	if command := set.one("proxycommand"); command != "" {
 		f, forwards := forwarderTo(set.one("hostname"), set.one("port"), set.withTokens(command))
 		if !forwards {
@@ -102,12 +102,12 @@ func hopsOf(to *way, set settings, configFiles []option) (hops []Wanted, err err
 	return hops, nil
 }
 
-func (s *SSH) addBastions(ctx context.Context, to *way, hops []Wanted, room int) error {
+func (s *SSH) addBastions(ctx context.Context, to *route, hops []Wanted, room int) error {
 	for _, hop := range hops {
 		if room == 0 {
 			return leftOutError("its bastions are reached through each other")
 		}
-		through, err := s.wayTo(ctx, hop, room-1)
+		through, err := s.routeTo(ctx, hop, room-1)
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func (s *SSH) addBastions(ctx context.Context, to *way, hops []Wanted, room int)
 }
 
 // chooseKnownHosts returns the first of ssh's files that has the host's key, or else the file in which ssh would add it.
-func chooseKnownHosts(to *way, set settings) string {
+func chooseKnownHosts(to *route, set settings) string {
 	var files []string
 	for _, file := range strings.Fields(set.one("userknownhostsfile")) {
 		if file != os.DevNull {

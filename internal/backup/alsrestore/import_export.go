@@ -67,7 +67,7 @@ func adviseNoBackup(r model.Request) model.Advice {
 func addExportOutcome(end *judge.Wording, r model.Request, c model.Cluster, p model.Plan, rs model.Results) {
 	hasImportBegun := end.Halted == ""
 	if hasImportBegun && !isRehearsal(r) {
-		end.WayBack = earlierWayBack(r, c)
+		end.Rollback = earlierRollbackExport(r, c)
 	}
 	if !backup.ExportsFirst(p) {
 		return
@@ -81,7 +81,7 @@ func addExportOutcome(end *judge.Wording, r model.Request, c model.Cluster, p mo
 	switch {
 	case hasImportBegun:
 		// This advice names no command. It must not take the place of the next step, which is rarely to wipe the cluster again.
-		end.WayBack = model.Advise("The way back is backup %s, which has the data from just before this restore.", c.Run).And(end.WayBack)
+		end.Rollback = model.Advise("The way back is backup %s, which has the data from just before this restore.", c.Run).And(end.Rollback)
 	case why != "" && hasExportFailed(rs):
 		end.DescribesFailedStep = true
 		end.Cause = "The export before the restore failed: " + why
@@ -95,9 +95,9 @@ func hasExportFailed(rs model.Results) bool {
 	return backup.HasBegunBeforeRestore(rs) && !slices.ContainsFunc(rs, isCancelled)
 }
 
-// earlierWayBack names the first export that a restore has made since the last backup. If people repeat a restore, only that export
+// earlierRollbackExport names the first export that a restore has made since the last backup. If people repeat a restore, only that export
 // has the data from before their first try.
-func earlierWayBack(r model.Request, c model.Cluster) model.Advice {
+func earlierRollbackExport(r model.Request, c model.Cluster) model.Advice {
 	var first backups.Archive
 	for _, a := range archives.Listed(c) {
 		isSinceBackup := c.History.Backup == nil || a.At.After(c.History.Backup.At)

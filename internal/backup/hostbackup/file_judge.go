@@ -109,7 +109,7 @@ func (s *searched) add(a backups.Archive, res model.Result, spoiled []string) {
 		s.stop = blockerAt(a, res)
 		s.stop.why = "the search has stopped at backup " + a.Run + ": " + s.stop.why
 	case state == archives.SearchLink:
-		s.stop = linkInTheWay(s.cluster, a, s.file, seen)
+		s.stop = blockedByLink(s.cluster, a, s.file, seen)
 	case seen["journal"] != "":
 		s.stop = blocker{"in backup " + a.Run + ", a part of this database is in the journal beside it",
 			model.Advise("Restore its folder, and copy the database together with its -wal or -journal file.").NeedingOtherWords()}
@@ -255,8 +255,8 @@ func (s *searched) explainAbsence(v *model.Verdict, r model.Request, p model.Pla
 	v.Next = s.whyUnread.fix.Or(v.Next)
 }
 
-// linkInTheWay says that a backup has a link at a path or above it. alsbot follows no link, and offers the path that it leads to.
-func linkInTheWay(c model.Cluster, a backups.Archive, file string, seen map[string]string) blocker {
+// blockedByLink says that a backup has a link at a path or above it. alsbot follows no link, and offers the path that it leads to.
+func blockedByLink(c model.Cluster, a backups.Archive, file string, seen map[string]string) blocker {
 	link, target := path.Join(nearest(savedPaths(a), file), fromHex(seen["link"])), fromHex(seen["target"])
 	behind := path.Join(target, strings.TrimPrefix(file, link))
 	if !path.IsAbs(target) {

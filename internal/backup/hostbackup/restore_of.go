@@ -60,7 +60,7 @@ func lackedPath(r model.Request, c model.Cluster, rs model.Results) blocker {
 	file := path.Clean(r.Flag(archives.FlagOf))
 	switch seen["state"] {
 	case archives.SearchLink:
-		return linkInTheWay(c, a, file, seen)
+		return blockedByLink(c, a, file, seen)
 	case archives.SearchElsewhere:
 		return ledElsewhere(c, a, file)
 	}

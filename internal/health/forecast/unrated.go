@@ -56,15 +56,15 @@ func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (all []Vendor)
 		if g.isOnPlan {
 			v.Plan = day(slices.MaxFunc(fates[g], func(a, b Fate) int { return a.At.Compare(b.At) }).At, now)
 		} else if v.IsDue = now.Sub(v.Since) > UnratedPatience; v.IsDue {
-			v.Do, v.ByHand = c.wayFor(fates[g], now)
+			v.Do, v.ByHand = c.nextStepFor(fates[g], now)
 		}
 		all = append(all, v)
 	}
 	return all
 }
 
-// wayFor returns the next step for some unrated updates, which keeps their test, and the change of the config that brings later ones.
-func (c Cluster) wayFor(fates []Fate, now time.Time) (do model.Typed, byHand string) {
+// nextStepFor returns the next step for some unrated updates, which keeps their test, and the change of the config that brings later ones.
+func (c Cluster) nextStepFor(fates []Fate, now time.Time) (do model.Typed, byHand string) {
 	install := model.Request{Operation: patchHosts, Cluster: c.Name}
 	var updates []expedite.Update
 	for _, f := range fates {

@@ -17,7 +17,7 @@ func isPlannable(item machine.Shown) bool {
 	case machine.Updates:
 		return !item.Unread
 	case machine.Suspect:
-		return item.IsAboutPackages() && item.Way == nil && len(item.Together) == 0 && !item.Unchecked
+		return item.IsAboutPackages() && item.Rollback == nil && len(item.Together) == 0 && !item.Unchecked
 	case machine.NeedsReboot, machine.OldCode:
 		return !item.ByHand && !item.Futile && len(item.Blockers) == 0 && item.Remedy != machine.ByPerson && item.Hazard == nil
 	default:

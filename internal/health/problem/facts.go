@@ -27,8 +27,8 @@ type Facts struct {
 	Unheard Run
 	Roles   *model.RoleCount
 	Items   openitem.List
-	// Way is set if an update has broken a host.
-	Way        *machine.Way
+	// Rollback is set if an update has broken a host.
+	Rollback   *machine.RollbackPlan
 	OldCode    []model.OldCode
 	Unreviewed []Review
 	// Freeze describes the freeze that holds, if any. IsFrozenOut is set then, and reports whether a freeze refuses a command.

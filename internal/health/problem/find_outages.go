@@ -125,7 +125,7 @@ func findServices(s *search) {
 				p.service = sites[0].Server
 			}
 			// A service that keeps restarting, or that an update has broken, would only fail again.
-			if !item.Looping && item.Way == nil && s.Way == nil && baseline.Plain(name) == name {
+			if !item.Looping && item.Rollback == nil && s.Rollback == nil && baseline.Plain(name) == name {
 				p.Also = s.command("restart", name, "--"+model.FlagNode, item.Node)
 			}
 		}

@@ -126,10 +126,10 @@ func joinItems(l List, all []Problem) Words {
 
 func findLeftByRuns(s *search) {
 	for _, item := range s.itemsOf(machine.Drained) {
-		isOfRepair := item.Way != nil && item.Way.Cluster == s.Cluster || item.OfUndo && !item.Foreign
+		isOfRepair := item.Rollback != nil && item.Rollback.Cluster == s.Cluster || item.OfUndo && !item.Foreign
 		s.addItem(Drained, "", item).Reported = isOfRepair
 	}
-	_, isBroken := s.Items.Way()
+	_, isBroken := s.Items.RollbackPlan()
 	onNodes := map[string]bool{}
 	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.Suspect} {
 		for _, item := range s.itemsOf(kind) {
@@ -150,10 +150,10 @@ func findLeftByRuns(s *search) {
 // withPossibleSteps gives the words about a cluster's hosts the first step of its repair, if an update has broken a host.
 // It takes out a step that a freeze would refuse.
 func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
-	if f.Way != nil && kinds[kind].isOfRepair {
-		w.Next = failedhost.Next(*f.Way).Command()
-		if !f.Way.Silent {
-			w.ByHand = failedhost.ToDo(*f.Way)
+	if f.Rollback != nil && kinds[kind].isOfRepair {
+		w.Next = failedhost.Next(*f.Rollback).Command()
+		if !f.Rollback.Silent {
+			w.ByHand = failedhost.ToDo(*f.Rollback)
 		}
 	}
 

@@ -150,8 +150,8 @@ func (c Cluster) addRuns(f *problem.Facts) {
 	f.Lost, f.Unheard = c.Lost, c.Unheard
 	f.OldCode = c.OldCode
 	f.Items = c.OpenItems().Where(func(item machine.Shown) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
-	if way, isBroken := f.Items.Way(); isBroken {
-		f.Way = &way
+	if way, isBroken := f.Items.RollbackPlan(); isBroken {
+		f.Rollback = &way
 	}
 
 	for _, r := range c.Unreviewed {

@@ -84,7 +84,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		}
 		list.Items = append(list.Items, item)
 	}
-	unread = errors.Join(addWays(tx, cfg, in, list.Items), addRestartHazards(tx, cfg, in, machines, list.Items))
+	unread = errors.Join(addRollbackPlans(tx, cfg, in, list.Items), addRestartHazards(tx, cfg, in, machines, list.Items))
 	return list.WithSpread().WithNext(), errors.Join(err, unread)
 }
 
@@ -106,15 +106,15 @@ func ItemsFor(tx store.Tx, cfg *config.Config, in config.Cluster, req model.Requ
 	return known.Health(in.Now()).List.WithMutes(known.Items), nil
 }
 
-// addWays gives the items of each victim its way back, also if the victim has failed under another name that the cluster's viewers
+// addRollbackPlans gives the items of each victim its way back, also if the victim has failed under another name that the cluster's viewers
 // may read. While a run is at work on a victim, or is lost there and blocks the queue, that run comes first.
-func addWays(tx store.Tx, cfg *config.Config, in config.Cluster, items []machine.Shown) (err error) {
+func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items []machine.Shown) (err error) {
 	if !slices.ContainsFunc(items, machine.Shown.OutOfService) {
 		return nil
 	}
 	lost, err := runs.LostRuns(tx, in.Name)
 	for _, cluster := range prose.Unique(append([]string{in.Name}, cfg.Machines().Sharing(in.Name)...)) {
-		ways, unread := machinestore.Ways(tx, cluster)
+		ways, unread := machinestore.RollbackPlans(tx, cluster)
 		err = errors.Join(err, unread)
 		if len(lost) > 0 || cluster != in.Name && !audience.OfCluster(cfg, in.Name).MaySee(cluster) {
 			continue
@@ -128,8 +128,8 @@ func addWays(tx store.Tx, cfg *config.Config, in config.Cluster, items []machine
 				continue
 			}
 			for i, item := range items {
-				if isOfVictim(item) && item.Way == nil && (item.IsUnwell() && item.Kind != machine.LeftOut || item.IsAboutPackages()) {
-					items[i].Way = &w
+				if isOfVictim(item) && item.Rollback == nil && (item.IsUnwell() && item.Kind != machine.LeftOut || item.IsAboutPackages()) {
+					items[i].Rollback = &w
 				}
 			}
 		}

@@ -146,8 +146,8 @@ func (r replacements) before(name string, started time.Time) (version string) {
 	return version
 }
 
-// wayBack returns OldCode.Back. The packages of one source usually need each other in the same version.
-func (r replacements) wayBack(name string, started time.Time) (back []string) {
+// rollbackPackages returns OldCode.Back. The packages of one source usually need each other in the same version.
+func (r replacements) rollbackPackages(name string, started time.Time) (back []string) {
 	was := r.before(name, started)
 	if was == "" || was == r.installed[name].version {
 		return nil
@@ -176,7 +176,7 @@ func (l Observation) OldCode() (all []OldCode) {
 			if !u.runs() || !slices.Contains(users[name], u.Name) {
 				continue
 			}
-			o := OldCode{Version: name + " " + r.installed[name].version, Source: r.installed[name].source, Back: r.wayBack(name, u.since)}
+			o := OldCode{Version: name + " " + r.installed[name].version, Source: r.installed[name].source, Back: r.rollbackPackages(name, u.since)}
 			i := slices.IndexFunc(all, func(other OldCode) bool { return other.Version == o.Version && slices.Equal(other.Back, o.Back) })
 			if i < 0 {
 				i, all = len(all), append(all, o)

@@ -112,8 +112,8 @@ func (a Archive) isJustRequested(now time.Time) bool {
 	return !a.Scheduled && now.Sub(a.Taken()) < requestedStay
 }
 
-// wayBackStay is how long each export from before a restore stays. If people repeat a restore, the first export is the one that matters.
-const wayBackStay = 7 * 24 * time.Hour
+// keepRollbackExportFor is how long each export from before a restore stays. If people repeat a restore, the first export is the one that matters.
+const keepRollbackExportFor = 7 * 24 * time.Hour
 
 // suspectStay is how long a suspect archive is kept for people to look at.
 const suspectStay = 7 * 24 * time.Hour
@@ -330,7 +330,7 @@ func generations(keep Keep, series []Archive, now time.Time, fates map[string]Fa
 		if a.Taken().After(since) {
 			reasons = append(reasons, within)
 		}
-		if len(reasons) == 0 && a.IsBeforeRestore() && now.Sub(a.Taken()) < wayBackStay {
+		if len(reasons) == 0 && a.IsBeforeRestore() && now.Sub(a.Taken()) < keepRollbackExportFor {
 			reasons = append(reasons, "the way back from a restore, kept for a week")
 		}
 		if len(reasons) == 0 && a.isJustRequested(now) {

@@ -195,7 +195,7 @@ const (
 	Needless RebootState = "needless" // The node didn't say that it needs a reboot.
 	Spared   RebootState = "spared"   // The node is the alsbot host.
 	Withheld RebootState = "withheld" // A service wouldn't have started again.
-	GaveWay  RebootState = "gave_way" // The node is the alsbot host, and other runs were at work for too long.
+	Yielded  RebootState = "gave_way" // The node is the alsbot host, and other runs were at work for too long.
 )
 
 var bootLine = regexp.MustCompile(`(?m)^boot=([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\r?$`)

@@ -187,8 +187,8 @@ func (f *follower) problemsOf(a *problemstore.Alert) problem.List {
 	return f.List.Where(func(p problem.Problem) bool { return f.holding[p.Subject] == a && p.ShouldNotify() })
 }
 
-// way says how people hear of a new problem. Problems with the same way share an alert.
-type way struct {
+// route says how people hear of a new problem. Problems with the same way share an alert.
+type route struct {
 	voice problemstore.Voice
 	// behind is the alert whose thread goes on.
 	behind   *problemstore.Alert
@@ -204,13 +204,13 @@ func (f *follower) begin() error {
 }
 
 func (f *follower) beginAll(list problem.List) (err error) {
-	var order []way
-	batches := map[way][]problem.Problem{}
+	var order []route
+	batches := map[route][]problem.Problem{}
 	for _, p := range list.All {
 		if !p.ShouldNotify() || !f.isNews(p) {
 			continue
 		}
-		w, isDue := f.wayOf(p)
+		w, isDue := f.routeOf(p)
 		if !isDue {
 			continue
 		}
@@ -258,9 +258,9 @@ func followsFailure(p problem.Problem) bool {
 	return p.Kind == problem.BackupOverdue && p.Run != "" && p.Follows == ""
 }
 
-// wayOf says how people hear of a problem that is news. isDue is false if it has to wait for its cause.
-func (f *follower) wayOf(p problem.Problem) (w way, isDue bool) {
-	w = way{voice: problemstore.Aloud, group: p.Kind.Group()}
+// routeOf says how people hear of a problem that is news. isDue is false if it has to wait for its cause.
+func (f *follower) routeOf(p problem.Problem) (w route, isDue bool) {
+	w = route{voice: problemstore.Aloud, group: p.Kind.Group()}
 	switch {
 	case p.Level == problem.Urgent && p.Kind != problem.Unreachable && p.Kind != problem.SilentNode:
 		w.group = problem.RoleDown
@@ -304,7 +304,7 @@ func (f *follower) endedLately(subject string) *problemstore.Alert {
 }
 
 // open makes the alert of some problems.
-func (f *follower) open(w way, all []problem.Problem) *problemstore.Alert {
+func (f *follower) open(w route, all []problem.Problem) *problemstore.Alert {
 	a := &problemstore.Alert{Voice: w.voice, Kind: string(all[0].Kind), Open: map[string]int{}, Since: f.now, Notified: f.now,
 		Over: problem.Over(all)}
 	a.ID = runs.TimeKey(f.now) + "-" + runs.NewID(f.cluster+"/"+all[0].Subject+"/"+string(w.voice))

@@ -21,7 +21,7 @@ func Carry(tx store.Tx, cfg *config.Config, list problem.List, mails bool) (isNe
 	if err != nil || len(list.All) == 0 {
 		return false, err
 	}
-	a := f.open(way{voice: problemstore.ByRead}, list.All)
+	a := f.open(route{voice: problemstore.ByRead}, list.All)
 	if mails {
 		err = f.notify(a, list, f.messageOf(a, list))
 	}
@@ -36,7 +36,7 @@ func Raise(tx store.Tx, cfg *config.Config, list problem.List, isReported bool) 
 		return err
 	}
 	if isReported {
-		f.open(way{voice: problemstore.Aloud}, list.All)
+		f.open(route{voice: problemstore.Aloud}, list.All)
 	} else {
 		err = f.begin()
 	}

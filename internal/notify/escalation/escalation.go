@@ -45,7 +45,7 @@ func After(tx store.Tx, r *runs.Run) (Call, error) {
 			return Call{About: &patch, Waits: !patch.Repair.Over, Due: patch.Repair.Over}, err
 		}
 	}
-	call := Call{About: r, Waits: r.Repair.UnderWay() || followup.IsMakeUp(*r) && r.State != runs.Lost}
+	call := Call{About: r, Waits: r.Repair.InProgress() || followup.IsMakeUp(*r) && r.State != runs.Lost}
 	// A sequence has its own alarm for a later cluster whose run never began.
 	if r.Sequence != nil && r.Sequence.Unattended && !r.Sequence.At.IsZero() && r.Started.IsZero() {
 		return call, nil

@@ -17,7 +17,7 @@ func heedFailedRestarts(p *model.Plan, c model.Cluster, foreseen roll.Foresight,
 	var obeyed, leftOut []string
 	w.Accepted = map[string][]baseline.Hazard{}
 	for _, t := range w.Turns {
-		hazards := slices.DeleteFunc(roll.InTheWay(turn.Roll{}, t.Steps[0], foreseen[t.Node].Hazards), func(h baseline.Hazard) bool {
+		hazards := slices.DeleteFunc(roll.BlockingRisks(turn.Roll{}, t.Steps[0], foreseen[t.Node].Hazards), func(h baseline.Hazard) bool {
 			return h.Kind != baseline.BadRestart
 		})
 		inTheWay[t.Node] = baseline.Check{Hazards: hazards}

@@ -112,7 +112,7 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		p.Nothing = "no host is left on which to restart " + name
 		return p, nil
 	}
-	foreseen.StopIfInTheWay(&p)
+	foreseen.StopIfBlocked(&p)
 	p.Notes = p.DurationNote(c)
 	p.Brief = unitBrief(p, down, up, prose.Unique(followers))
 	p.Brief.Risk += " " + foreseen.CheckLine(c, p)

@@ -39,7 +39,7 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 		hazards := items.Hazardous().Statements()
 		v.Concern = v.Concern || len(hazards) > 0
 		// What is down has to be repaired first. Unless an update is to blame, the verdict's own advice says how.
-		switch w, hasWay := items.Way(); {
+		switch w, hasWay := items.RollbackPlan(); {
 		case hasWay && w.Silent:
 			v.Next = failedhost.Advice(w, v.Next)
 		case hasWay:

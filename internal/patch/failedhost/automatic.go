@@ -22,8 +22,8 @@ type Progress struct {
 	Works bool `json:"works,omitempty"`
 }
 
-// UnderWay reports whether alsbot is still repairing by itself.
-func (p Progress) UnderWay() bool { return len(p.Steps) > 0 && !p.Over }
+// InProgress reports whether alsbot is still repairing by itself.
+func (p Progress) InProgress() bool { return len(p.Steps) > 0 && !p.Over }
 
 // Taken is a step that alsbot has taken by itself.
 type Taken struct {
@@ -44,7 +44,7 @@ type Taken struct {
 // Automatic returns the next step that alsbot may take by itself after a patch. broken has the hosts that the patch has broken.
 // If a step has cost a service, its versions are put back first, and no undo follows.
 // No host gets a step twice, and no request is repeated, so the steps come to an end.
-func Automatic(ways map[string]machine.Way, patch string, broken []string, taken []Taken) (a Action, found bool) {
+func Automatic(ways map[string]machine.RollbackPlan, patch string, broken []string, taken []Taken) (a Action, found bool) {
 	verb := Undo
 	hosts := only(slices.Sorted(maps.Keys(ways)), broken)
 	hasHarmed := slices.ContainsFunc(hosts, func(host string) bool { return ways[host].Reinstall })

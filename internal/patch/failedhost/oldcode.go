@@ -101,13 +101,13 @@ func (s State) Held() (versions []string) {
 }
 
 // WithOffers returns a way that knows the corrections among the updates which its host is offered.
-func (s State) WithOffers(w machine.Way, offered []string) machine.Way {
+func (s State) WithOffers(w machine.RollbackPlan, offered []string) machine.RollbackPlan {
 	w.Corrected = Corrections(versionsIn(w.OldCode), offered, s.Held())
 	return w
 }
 
 // addOldCode gives a way the old code of its host's open cases.
-func (s State) addOldCode(w *machine.Way) {
+func (s State) addOldCode(w *machine.RollbackPlan) {
 	var present []string
 	for _, c := range s {
 		present = append(present, c.OnVictim()...)

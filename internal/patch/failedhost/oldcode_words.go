@@ -14,7 +14,7 @@ import (
 // This file words the cases about old code, and the hazards that follow from them.
 
 // isByHand reports whether a way's next step is about old code that alsbot can't take back.
-func isByHand(w machine.Way) bool {
+func isByHand(w machine.RollbackPlan) bool {
 	return len(w.OldCode) > 0 && slices.Contains([]Verb{Log, Output, Start, Correct}, Next(w).Verb)
 }
 
@@ -26,7 +26,7 @@ func unitsIn(old []baseline.OldCode) (units []string) {
 }
 
 // firstStart returns the sentence that names the old code of a way, or none.
-func firstStart(w machine.Way) []string {
+func firstStart(w machine.RollbackPlan) []string {
 	if len(w.OldCode) == 0 || w.Gone {
 		return nil
 	}
@@ -58,7 +58,7 @@ func downgrade(old []baseline.OldCode, where string) model.Advice {
 }
 
 // ToDo says what a person has to do on a way's host before any command helps. It is "" if there is nothing.
-func ToDo(w machine.Way) string {
+func ToDo(w machine.RollbackPlan) string {
 	if !isByHand(w) || w.Gone || len(w.Corrected) > 0 {
 		return ""
 	}
@@ -67,7 +67,7 @@ func ToDo(w machine.Way) string {
 }
 
 // adviseOnOldCode is Advice for a way that isByHand.
-func adviseOnOldCode(w machine.Way) model.Advice {
+func adviseOnOldCode(w machine.RollbackPlan) model.Advice {
 	a := Next(w)
 	byHand := remark(downgrade(w.OldCode, "on "+w.Nodes[0]))
 	var starts model.Advice
@@ -87,7 +87,7 @@ func adviseOnOldCode(w machine.Way) model.Advice {
 }
 
 // lastResort names the undo of the packages that old code has cleared. That old code may be innocent.
-func lastResort(w machine.Way) model.Advice {
+func lastResort(w machine.RollbackPlan) model.Advice {
 	if w.Cleared == "" {
 		return remark(model.Advice{})
 	}

@@ -27,8 +27,8 @@ type Outcome struct {
 	Blocker string
 	// OnlyDrained is true if the first broken host has passed its checks, and its undrain steps have failed.
 	OnlyDrained bool
-	// Way is the way back of the first broken host, if it has one.
-	Way machine.Way
+	// Rollback is the way back of the first broken host, if it has one.
+	Rollback machine.RollbackPlan
 	// Held has the versions that stay held back. Lacking has the hosts that lack other updates of the patch, and Missing counts those.
 	Held, Lacking []string
 	Missing       int
@@ -110,7 +110,7 @@ func (o Outcome) String() string {
 			say("The undo of", o.named(t.InVain), "didn't help")
 		}
 	}
-	sentences = append(sentences, firstStart(o.Way)...)
+	sentences = append(sentences, firstStart(o.Rollback)...)
 	if why := o.whyStopped(); len(o.Broken) > 0 && why != "" {
 		say("alsbot has stopped:", why)
 	}
@@ -128,7 +128,7 @@ func (o Outcome) String() string {
 
 // whyStopped says, as a clause, why alsbot takes no further step for a broken host; "" if that is unknown.
 func (o Outcome) whyStopped() string {
-	switch w := o.Way; {
+	switch w := o.Rollback; {
 	case o.Blocker != "":
 		return strings.TrimSuffix(prose.Uncapitalized(o.Blocker), ".")
 	case w.Silent:

@@ -69,7 +69,9 @@ func after(events ...Event) (s State) {
 	return s
 }
 
-func ways(s State) map[string]machine.Way { return s.Ways("web", func(string) bool { return true }) }
+func ways(s State) map[string]machine.RollbackPlan {
+	return s.RollbackPlans("web", func(string) bool { return true })
+}
 
 const all = "cron libc6 libssl3 shop"
 
@@ -212,7 +214,7 @@ func TestAutomaticStepsComeToAnEnd(t *testing.T) {
 		s, broken, had := after(e), hosts, map[string]bool{}
 		var taken []Taken
 		for {
-			open := s.Ways("web", func(host string) bool { return slices.Contains(broken, host) })
+			open := s.RollbackPlans("web", func(host string) bool { return slices.Contains(broken, host) })
 			a, found := Automatic(open, "p1", hosts, taken)
 			if len(open) != len(broken) || len(taken) > 3*len(hosts) {
 				t.Fatalf("seed %d: after %d steps, %d of %d broken hosts have a way", seed, len(taken), len(open), len(broken))

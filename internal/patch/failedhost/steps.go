@@ -36,7 +36,7 @@ type Action struct {
 }
 
 // Next returns the first step of a way. Every screen offers that step.
-func Next(w machine.Way) Action {
+func Next(w machine.RollbackPlan) Action {
 	a := Action{Cluster: w.Cluster, Run: w.Run, Hosts: w.Nodes, Packages: w.Packages, Service: w.Service}
 	switch {
 	case w.Silent:
@@ -63,13 +63,13 @@ func Next(w machine.Way) Action {
 	return a
 }
 
-// Ways returns the way back of each host that is out of service. Hosts that need the same undo share one way.
+// RollbackPlans returns the way back of each host that is out of service. Hosts that need the same undo share one way.
 // A host has none if nothing that is held is in the way of a retry, or if no undo would bring back what it has lost.
-func (s State) Ways(cluster string, isOut func(host string) bool) map[string]machine.Way {
-	var all []machine.Way
+func (s State) RollbackPlans(cluster string, isOut func(host string) bool) map[string]machine.RollbackPlan {
+	var all []machine.RollbackPlan
 	for _, host := range where(s.Hosts(), isOut) {
-		w, found := s.Of(host).way()
-		i := slices.IndexFunc(all, func(other machine.Way) bool {
+		w, found := s.Of(host).rollbackPlan()
+		i := slices.IndexFunc(all, func(other machine.RollbackPlan) bool {
 			sameVerb := w.CanUndo && other.CanUndo || w.Reinstall && other.Reinstall
 			return sameVerb && w.Run == other.Run && w.Spare == other.Spare && slices.Equal(w.Packages, other.Packages)
 		})
@@ -80,7 +80,7 @@ func (s State) Ways(cluster string, isOut func(host string) bool) map[string]mac
 			all = append(all, w)
 		}
 	}
-	ways := map[string]machine.Way{}
+	ways := map[string]machine.RollbackPlan{}
 	for _, w := range all {
 		for _, host := range w.Nodes {
 			ways[host] = w
@@ -89,14 +89,14 @@ func (s State) Ways(cluster string, isOut func(host string) bool) map[string]mac
 	return ways
 }
 
-// way returns the way back of the host whose open cases these are.
-func (s State) way() (w machine.Way, found bool) {
+// rollbackPlan returns the way back of the host whose open cases these are.
+func (s State) rollbackPlan() (w machine.RollbackPlan, found bool) {
 	if len(s) == 0 {
 		return w, false
 	}
 	last := s.leading()
 	b := last.Blame
-	w = machine.Way{Run: last.InstalledBy(), FailedUndo: b.FailedUndo, AptFailed: b.AptFailed, Silent: b.Silent}
+	w = machine.RollbackPlan{Run: last.InstalledBy(), FailedUndo: b.FailedUndo, AptFailed: b.AptFailed, Silent: b.Silent}
 	s.addOldCode(&w)
 	var needed []string
 	for _, c := range s {
@@ -149,10 +149,10 @@ func IsCLibrary(name string) bool {
 // steps has the packages of a host's open cases that no undo has tried, by the step that takes them back.
 type steps struct {
 	own, extensions, servers, loaded, rest []string
-	modules                                machine.Way
+	modules                                machine.RollbackPlan
 	// sparedOwn, spared and working were left out by the undos without a person. Nothing ties the last to what is lost, and its
 	// services work.
-	sparedOwn, spared, working machine.Way
+	sparedOwn, spared, working machine.RollbackPlan
 	// hasAdded is true if the host still has packages that are new to it, and isNarrow if the undo of a whole run would take back what
 	// is innocent, or what a service needs.
 	hasAdded, isNarrow bool
@@ -165,7 +165,7 @@ func (s State) steps() (all steps) {
 		untried := without(only(names, b.Kept), b.Tried)
 		if b.From != "" {
 			if len(untried) > 0 {
-				all.modules = machine.Way{Run: b.From, Packages: untried, Everywhere: b.Everywhere, Earlier: !c.IsAboutOldCode()}
+				all.modules = machine.RollbackPlan{Run: b.From, Packages: untried, Everywhere: b.Everywhere, Earlier: !c.IsAboutOldCode()}
 			}
 			continue
 		}
@@ -203,7 +203,7 @@ func (s State) steps() (all steps) {
 //
 // If only sites are lost, their services still start, so the extensions go before the owners. Only the step that helps stays held.
 // What an undo without a person has left out comes last, unless it owns what is lost.
-func (s State) chooseUndo(w *machine.Way) {
+func (s State) chooseUndo(w *machine.RollbackPlan) {
 	all, last := s.steps(), s.leading()
 	spared := all.spared
 	extensionsAreNext := len(all.own) == 0 || slices.ContainsFunc(last.Blame.Lost, baseline.IsSite)

@@ -108,7 +108,7 @@ const readLog = "To read the log"
 
 // Advice offers the first step of a way, and what helps beside it. own is what a screen would advise about the same host without the
 // way. It is kept as text where the step isn't the repair.
-func Advice(w machine.Way, own model.Advice) model.Advice {
+func Advice(w machine.RollbackPlan, own model.Advice) model.Advice {
 	if isByHand(w) {
 		return adviseOnOldCode(w)
 	}
@@ -148,7 +148,7 @@ func Advice(w machine.Way, own model.Advice) model.Advice {
 }
 
 // AfterRoll is Advice for a run whose own advice may end with retry. Its message has a button for that.
-func AfterRoll(w machine.Way, own, retry model.Advice) model.Advice {
+func AfterRoll(w machine.RollbackPlan, own, retry model.Advice) model.Advice {
 	advice := Advice(w, own)
 	if isByHand(w) {
 		retry.Offers, retry.Buttons = nil, &model.Buttons{}
@@ -160,7 +160,7 @@ func AfterRoll(w machine.Way, own, retry model.Advice) model.Advice {
 }
 
 // Finding returns a finding that has stopped a plan at a way's host, with the likely cause and the next step.
-func Finding(w machine.Way, f model.Finding) model.Finding {
+func Finding(w machine.RollbackPlan, f model.Finding) model.Finding {
 	if w.Works { // The host has another problem, which would stop the next step too.
 		return f
 	}
@@ -171,7 +171,7 @@ func Finding(w machine.Way, f model.Finding) model.Finding {
 	return f
 }
 
-func purposeOfUndo(w machine.Way) string {
+func purposeOfUndo(w machine.RollbackPlan) string {
 	switch {
 	case w.Earlier:
 		return "To put the old modules back"
@@ -182,7 +182,7 @@ func purposeOfUndo(w machine.Way) string {
 }
 
 // byHand names the plan that says how a person takes back what alsbot can't.
-func byHand(w machine.Way) (advice model.Advice) {
+func byHand(w machine.RollbackPlan) (advice model.Advice) {
 	if len(w.Versions) == 0 {
 		return advice
 	}
@@ -195,7 +195,7 @@ func byHand(w machine.Way) (advice model.Advice) {
 }
 
 // Consequences returns the sentences that end the result of the run in which a way's host has failed. held is what that run holds back.
-func Consequences(w machine.Way, held []string) (sentences []string) {
+func Consequences(w machine.RollbackPlan, held []string) (sentences []string) {
 	sentences = firstStart(w)
 	if w.Earlier && w.FailedUndo == "" {
 		sentences = append(sentences, "It was the first start of "+baseline.Called(w.Service)+" with the modules of run "+w.Run+".")
@@ -214,8 +214,8 @@ func AfterRepair(cluster, host string) model.Advice {
 	return Action{Verb: Check, Cluster: cluster}.offer("A later run has worked on " + host + ". To see how it is now")
 }
 
-// WhileUnderWay is the advice of a patch whose hosts alsbot is repairing in the run step.
-func WhileUnderWay(step string) model.Advice {
+// WhileInProgress is the advice of a patch whose hosts alsbot is repairing in the run step.
+func WhileInProgress(step string) model.Advice {
 	return model.Advise("alsbot is undoing the update by itself. To follow that, type %s.", model.Typed("run "+step))
 }
 

@@ -230,7 +230,7 @@ func (l List) word(items []machine.Shown) Statement {
 	default:
 		l.wordUpdates(&s, g)
 	}
-	if w, found := (List{Items: items}).Way(); found {
+	if w, found := (List{Items: items}).RollbackPlan(); found {
 		s.Do = failedhost.Next(w).Command()
 		s.Advice = failedhost.Advice(w, model.Advice{})
 		s.OnlyShows = false

@@ -51,9 +51,9 @@ func (l List) WithSpread(unhealthy ...string) List {
 			})
 			switch {
 			case failed >= 0:
-				l.Items[failed].Way = &one.Way
-			case slices.Contains(unhealthy, one.Host) && l.Items[at].Way == nil:
-				l.Items[at].Way = &one.Way
+				l.Items[failed].Rollback = &one.Rollback
+			case slices.Contains(unhealthy, one.Host) && l.Items[at].Rollback == nil:
+				l.Items[at].Rollback = &one.Rollback
 			}
 		}
 	}

@@ -72,10 +72,10 @@ func (l List) wordSuspects(s *Statement, g group) {
 	}
 }
 
-// Way returns the way back of the list's first victim that is out of service.
-func (l List) Way() (w machine.Way, found bool) {
-	if i := slices.IndexFunc(l.Items, func(item machine.Shown) bool { return item.Way != nil }); i >= 0 {
-		return *l.Items[i].Way, true
+// RollbackPlan returns the way back of the list's first victim that is out of service.
+func (l List) RollbackPlan() (w machine.RollbackPlan, found bool) {
+	if i := slices.IndexFunc(l.Items, func(item machine.Shown) bool { return item.Rollback != nil }); i >= 0 {
+		return *l.Items[i].Rollback, true
 	}
 	return w, false
 }
@@ -84,7 +84,7 @@ func (l List) Way() (w machine.Way, found bool) {
 func (l List) Passed() List {
 	l.Items = slices.Clone(l.Items)
 	for i := range l.Items {
-		l.Items[i].Way = nil
+		l.Items[i].Rollback = nil
 	}
 	return l
 }

@@ -164,7 +164,7 @@ func (n node) restartHazards(c model.Cluster) []baseline.Hazard {
 func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses []string) {
 	list := openitem.List{Cluster: c.Name, Hosts: true}
 	canInstall := false
-	way, isBroken := (openitem.List{Items: c.History.Open}).Way()
+	way, isBroken := (openitem.List{Items: c.History.Open}).RollbackPlan()
 	for _, n := range nodes {
 		var offered []string
 		for _, u := range n.Updates {

@@ -233,7 +233,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		return p, nil
 	}
 	addRoll(&p, r, c, rs, choice, w, old, restarts)
-	foreseen.StopIfInTheWay(&p)
+	foreseen.StopIfBlocked(&p)
 	if p.FactByKey(roll.FactOrder).Value == "" {
 		p.Steps = nil // A download is of no use to a host that gets no turn.
 		p.Updates = nil

@@ -111,7 +111,7 @@ func goingFirst(c model.Cluster, w work) (hosts []string) {
 // adviseOnHeld lets `os status` offer the repair of a broken host, or else the trials of updates that went back together.
 // It returns a clause about those, or none.
 func adviseOnHeld(v *model.Verdict, c model.Cluster, nodes []node) (clauses []string) {
-	if w, isBroken := (openitem.List{Items: c.History.Open}).Way(); isBroken {
+	if w, isBroken := (openitem.List{Items: c.History.Open}).RollbackPlan(); isBroken {
 		v.Next, v.Concern = failedhost.Advice(w, model.Advice{}), true
 		return []string{"An update has failed on " + prose.NameOrCount(w.Nodes, "host")}
 	}

@@ -256,7 +256,7 @@ func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.C
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: slices.Concat(victims, others), Compares: true, OnlyTurns: true})
 	noteRevivals(p, c, rs, hosts)
 	foreseen := roll.Foresee(c, rs)
-	foreseen.StopIfInTheWay(p)
+	foreseen.StopIfBlocked(p)
 	p.Verify = readsOf(c, stepAfter, hosts, apt.Proof)
 	p.Notes = p.DurationNote(c)
 	p.Brief = withChecks(undoBrief(c, *p, all), foreseen.CheckLine(c, *p))

@@ -140,8 +140,8 @@ func cureOf(words baseline.Words) model.Advice {
 	return model.Advise(words.Cure, model.Typed(words.Command))
 }
 
-// InTheWay returns those of a host's hazards that a guarded step would run into.
-func InTheWay(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found []baseline.Hazard) {
+// BlockingRisks returns those of a host's hazards that a guarded step would run into.
+func BlockingRisks(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found []baseline.Hazard) {
 	for _, h := range hazards {
 		isTouched := func(arg string) bool {
 			name, _, _ := strings.Cut(arg, "=")
@@ -164,10 +164,10 @@ func InTheWay(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found []bas
 	return found
 }
 
-// StopIfInTheWay stops a plan that has a step at which its turn would stop.
-func (f Foresight) StopIfInTheWay(p *model.Plan) {
+// StopIfBlocked stops a plan that has a step at which its turn would stop.
+func (f Foresight) StopIfBlocked(p *model.Plan) {
 	for _, s := range p.Steps {
-		if found := InTheWay(*p.Roll, s, f[s.Node].Hazards); s.Guard == turn.StopsTurn && len(found) > 0 {
+		if found := BlockingRisks(*p.Roll, s, f[s.Node].Hazards); s.Guard == turn.StopsTurn && len(found) > 0 {
 			p.Findings.Stop(hazardClause(found[0], s.Node)+". It wouldn't start again", cureOfHazard(found[0], s.Node))
 			return
 		}

@@ -136,7 +136,7 @@ func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences [
 		if noticed || needsUnplanned || sparedByPlan {
 			nodes = append(nodes, node)
 		}
-		if slices.ContainsFunc(byNode[on], func(r model.Result) bool { return r.Reboot.State == turn.GaveWay }) {
+		if slices.ContainsFunc(byNode[on], func(r model.Result) bool { return r.Reboot.State == turn.Yielded }) {
 			sentences = append(sentences, model.NodeName(node)+" wasn't rebooted, because alsbot runs on it and other runs were still at work.")
 		}
 	}

@@ -155,7 +155,7 @@ func Note(p *model.Plan, c model.Cluster, all []Update) {
 	if i := slices.IndexFunc(found, func(u Update) bool { return !mayInstall(c, u) }); i >= 0 {
 		f.Level = model.Stop
 		f.Text = found[i].Clause() + ". Nothing was installed"
-		f.Fix = found[i].WayOn()
+		f.Fix = found[i].HowToResume()
 		p.Findings = nil // The other findings may offer a way around the victim.
 	}
 	p.Findings = slices.Insert(p.Findings, 0, f)
@@ -182,8 +182,8 @@ func warning(key string, found []Update) model.Finding {
 // Clause names the update and its victim.
 func (u Update) Clause() string { return openitem.SuspectClause(u.Item, u.Blame.Passed, u.Where) }
 
-// WayOn says how to go on with a run that the update has stopped.
-func (u Update) WayOn() model.Advice {
+// HowToResume says how to go on with a run that the update has stopped.
+func (u Update) HowToResume() model.Advice {
 	if u.IsAboutPackages() {
 		return model.Advise("To see what happened, type %s. A new request installs the other updates.", model.Typed("run "+u.Run))
 	}

@@ -37,7 +37,7 @@ type Wording struct {
 	Cause               string       // Cause explains a failure, if the operation knows more than the failed step shows.
 	DescribesFailedStep bool         // DescribesFailedStep is true if these texts already describe the failed step.
 
-	WayBack  model.Advice      // WayBack says how to undo the run, whatever the outcome is. It replaces the advice about the last backup.
+	Rollback model.Advice      // Rollback says how to undo the run, whatever the outcome is. It replaces the advice about the last backup.
 	Remarks  []string          // Remarks are added whatever the outcome is.
 	Concern  bool              // Concern is true if something needs attention even after a success.
 	Archives []backups.Archive // Archives are the changes to store in the backup records.
@@ -92,8 +92,8 @@ func ByDesiredState(
 		if v.Outcome == model.Succeeded && !v.Idle && !v.Concern {
 			v.Next = v.Next.Or(undoAdvice(r, c, wording.Undo))
 		}
-		v.Next = v.Next.And(wording.WayBack)
-		if wording.WayBack.Empty() && !v.Idle {
+		v.Next = v.Next.And(wording.Rollback)
+		if wording.Rollback.Empty() && !v.Idle {
 			v.Next = v.Next.And(lastBackupAdvice(r, c, p))
 		}
 		return v.WithSummary()

@@ -166,7 +166,7 @@ func (v *View) addCommands(r runs.Run) {
 	}
 	isFollowUp := r.After != ""
 	hasBetterWay := r.Next.Buttons != nil || suggestsChange(r)
-	isTakenCareOf := r.Repair.UnderWay() || r.Repair.Works || slices.Contains(r.Offers(), "retry "+r.ID)
+	isTakenCareOf := r.Repair.InProgress() || r.Repair.Works || slices.Contains(r.Offers(), "retry "+r.ID)
 	mayRepeat := !r.Misworded() && !isTakenCareOf && r.Repeats() && (!suggestsChange(r) || comparesServices(r))
 	v.Acknowledge = r.State == runs.Lost && r.Settled == nil
 	wouldSpread := r.Cause.Code == cause.Suspect // A retry is a new request, and would install the suspect update.

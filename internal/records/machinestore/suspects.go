@@ -127,11 +127,11 @@ func addSeen(tx store.Tx, seen map[string]bool) error {
 	})
 }
 
-// Ways returns the way back of each victim of a cluster that is out of service, by the victim's name as steps have it.
-func Ways(tx store.Tx, cluster string) (map[string]machine.Way, error) {
+// RollbackPlans returns the way back of each victim of a cluster that is out of service, by the victim's name as steps have it.
+func RollbackPlans(tx store.Tx, cluster string) (map[string]machine.RollbackPlan, error) {
 	cases, err := SuspectsOf(tx, cluster)
 	offered := map[string][]string{}
-	ways := cases.Ways(cluster, func(host string) bool {
+	ways := cases.RollbackPlans(cluster, func(host string) bool {
 		s, unread := Get(tx, machine.Name{Cluster: cluster, Node: host})
 		err = errors.Join(err, unread)
 		offered[host] = s.Updates.Offers.Versions()
