@@ -167,8 +167,8 @@ type desk struct {
 // Schema returns the number of this version's store schema.
 func Schema() int { return len(runs.Migrations()) }
 
-// storeRoom returns an error with advice if the store's directory is missing.
-func storeRoom(cfg *config.Config) error {
+// checkStoreDir returns an error with advice if the store's directory is missing.
+func checkStoreDir(cfg *config.Config) error {
 	dir := filepath.Dir(cfg.Store.Path)
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("store.path: there is no directory %s: create it, and make the bot's user its owner", dir)
@@ -183,7 +183,7 @@ func OpenStore(cfg *config.Config, opts ...store.Option) (store.Store, error) {
 	if cfg.Store.Engine == "etcd" {
 		return openIdle(cfg, opts)
 	}
-	if err := storeRoom(cfg); err != nil {
+	if err := checkStoreDir(cfg); err != nil {
 		return nil, err
 	}
 	st, err := store.OpenBolt(cfg.Store.Path, opts...)

@@ -181,7 +181,7 @@ func count(n int, one string) string {
 // store prints the schema of the store's file if it exists and no bot uses it.
 // A running bot has already brought the file to its own schema.
 func (c *checker) store(ctx context.Context, cfg *config.Config, connect bool) {
-	if err := storeRoom(cfg); err != nil {
+	if err := checkStoreDir(cfg); err != nil {
 		c.bad("config", err)
 		return
 	}

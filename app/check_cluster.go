@@ -57,7 +57,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.
 	c.preconditions(cluster, results)
 	c.exclusions(cluster, results)
 	c.backupDirectory(ctx, r, cluster)
-	c.room(ctx, r, cluster)
+	c.freeSpace(ctx, r, cluster)
 }
 
 // exclusions warns of the patterns of os.exclude that protect no package.

@@ -52,7 +52,7 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Re
 	results, _ := r.Probe(ctx, cluster, osupdates.ExclusionProbes(cluster)) // Each result has its own error.
 	c.exclusions(cluster, results)
 	c.unreadServers(ctx, r, withSudo)
-	c.room(ctx, r, cluster)
+	c.freeSpace(ctx, r, cluster)
 	results, _ = r.Probe(ctx, withSudo, hostbackup.SourceProbes(withSudo))
 	blockers, remarks := hostbackup.SourceFindings(all, results)
 	c.warnOf(cluster, remarks)

@@ -12,8 +12,8 @@ import (
 	"alsbot/internal/model"
 )
 
-// room warns if retention won't fit on the nodes of a cluster, or in its directories of copies.
-func (c *checker) room(ctx context.Context, r directread.Reader, cluster model.Cluster) {
+// freeSpace warns if retention won't fit on the nodes of a cluster, or in its directories of copies.
+func (c *checker) freeSpace(ctx context.Context, r directread.Reader, cluster model.Cluster) {
 	cluster.BackupDir = r.Cluster.Backup.Directory
 	nodes := backupDisks(ctx, r, cluster)
 	var series []capacity.Series
@@ -26,10 +26,10 @@ func (c *checker) room(ctx context.Context, r directread.Reader, cluster model.C
 	var directories []capacity.Disk
 	for _, where := range r.Cluster.Backup.Fetch {
 		space, isKnown := offsite.SpaceOf(ctx, where)
-		d := capacity.Disk{Name: where, Room: space.Free - backup.SpareRoom, Series: series}
+		d := capacity.Disk{Name: where, UsableSpace: space.Free - backup.ReservedSpace, Series: series}
 		for name, size := range space.Files {
 			if strings.HasPrefix(name, "alsbot-backup-"+cluster.Name+"-") || strings.HasPrefix(name, "helion-export-"+cluster.Name+"-") {
-				d.Room += size
+				d.UsableSpace += size
 			}
 		}
 		if isKnown {
@@ -43,16 +43,16 @@ func (c *checker) room(ctx context.Context, r directread.Reader, cluster model.C
 func backupDisks(ctx context.Context, r directread.Reader, cluster model.Cluster) (disks []capacity.Disk) {
 	var probes, weighings []model.Step
 	if !cluster.IsHosts() {
-		probes = append(probes, capacity.RoomProbe(cluster, archives.ExportNode(model.Request{}, cluster)))
+		probes = append(probes, capacity.SpaceProbe(cluster, archives.ExportNode(model.Request{}, cluster)))
 	} else if len(cluster.Sources) > 0 {
 		for _, host := range cluster.NodeNames() {
-			probes = append(probes, capacity.RoomProbe(cluster, host))
+			probes = append(probes, capacity.SpaceProbe(cluster, host))
 		}
 	}
 	results, _ := r.Probe(ctx, cluster, probes)
 	index := map[string]int{}
 	for _, res := range results {
-		d, isKnown := capacity.ReadRoom(cluster, res)
+		d, isKnown := capacity.ReadSpace(cluster, res)
 		if !isKnown {
 			continue
 		}

@@ -43,7 +43,7 @@ func checkProgram() error {
 
 // checkStore checks that the start would open the present store, and that its records fit the clusters' names.
 func (s restart) checkStore(ctx context.Context) error {
-	if err := storeRoom(s.next); err != nil || s.running == nil {
+	if err := checkStoreDir(s.next); err != nil || s.running == nil {
 		return err
 	}
 	now, next := s.running.Store, s.next.Store

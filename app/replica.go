@@ -66,7 +66,7 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 	if cfg.Store.Engine != "etcd" {
 		return nil
 	}
-	if err := storeRoom(cfg); err != nil {
+	if err := checkStoreDir(cfg); err != nil {
 		return err
 	}
 	lock, err := store.Lock(cfg.Store.Path)

@@ -44,7 +44,7 @@ func (b *ballast) reserve() error {
 	if err := unix.Statfs(filepath.Dir(b.path), &fs); err != nil {
 		return err
 	}
-	if room := int64(fs.Bavail) * int64(fs.Bsize); room < b.size+b.size/4 { //nolint:unconvert // types differ between systems
+	if space := int64(fs.Bavail) * int64(fs.Bsize); space < b.size+b.size/4 { //nolint:unconvert // types differ between systems
 		return unix.ENOSPC
 	}
 	f, err := os.OpenFile(b.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

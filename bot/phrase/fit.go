@@ -49,8 +49,8 @@ func TotalLength(lines []string) (n int) {
 	return n
 }
 
-// DivideRoom divides room fairly among parts with these needs. A part that needs less than its share leaves the rest to the others.
-func DivideRoom(needs []int, room int) []int {
+// DivideSpace divides room fairly among parts with these needs. A part that needs less than its share leaves the rest to the others.
+func DivideSpace(needs []int, space int) []int {
 	order := make([]int, len(needs))
 	share := make([]int, len(needs))
 	for i := range order {
@@ -58,8 +58,8 @@ func DivideRoom(needs []int, room int) []int {
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return needs[a] - needs[b] })
 	for k, i := range order {
-		share[i] = min(needs[i], max(room, 0)/(len(order)-k))
-		room -= share[i]
+		share[i] = min(needs[i], max(space, 0)/(len(order)-k))
+		space -= share[i]
 	}
 	return share
 }
@@ -70,8 +70,8 @@ func Cut(s string, max int) string {
 	if utf8.RuneCountInString(s) <= max {
 		return s
 	}
-	const room = 40 // is kept free for the omission note
-	keep := FirstRunes(s, max-room)
+	const space = 40 // is kept free for the omission note
+	keep := FirstRunes(s, max-space)
 	if i := strings.LastIndexByte(keep, '\n'); i > len(keep)/2 {
 		keep = keep[:i]
 	}
@@ -84,8 +84,8 @@ func CutStart(s string, max int) string {
 	if n <= max {
 		return s
 	}
-	const room = 40
-	keep := s[len(FirstRunes(s, n-max+room)):]
+	const space = 40
+	keep := s[len(FirstRunes(s, n-max+space)):]
 	goesOn := ""
 	if i := strings.IndexByte(keep, '\n'); i >= 0 && i < len(keep)/2 {
 		keep = keep[i+1:]

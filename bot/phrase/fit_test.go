@@ -22,7 +22,7 @@ func TestShares(t *testing.T) {
 		{[]int{8, 8}, 0, "[0 0]"},
 		{[]int{8, 8}, -5, "[0 0]"},
 	} {
-		if got := fmt.Sprint(phrase.DivideRoom(c.needs, c.room)); got != c.want {
+		if got := fmt.Sprint(phrase.DivideSpace(c.needs, c.room)); got != c.want {
 			t.Errorf("%v in %d: %s, not %s", c.needs, c.room, got, c.want)
 		}
 	}

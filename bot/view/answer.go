@@ -92,7 +92,7 @@ func addCommandGroups(card *card, groups []grammar.HelpGroup) {
 		var lines [][]span
 		for _, command := range g.Commands {
 			does := phrase.Shorten(command.Does, maxButton)
-			if omitted > 0 || card.remaining < len(command.Name)+len(does)+roomForOmission {
+			if omitted > 0 || card.remaining < len(command.Name)+len(does)+omissionLength {
 				omitted++
 				continue
 			}

@@ -23,13 +23,13 @@ import (
 // These are the sizes of the parts of an approval request, in code points. Their sum is below MaxMessage, so the room for the
 // plan never depends on who has voted.
 const (
-	headRoom    = 2400 // the command, who requested it, and why
-	planRoom    = 6000
-	votesRoom   = 500
-	closingRoom = 500
-	freezeRoom  = 250
-	maxVotes    = 10 // how many voters are named
-	maxComment  = 100
+	headLength    = 2400 // the command, who requested it, and why
+	planLength    = 6000
+	votesLength   = 500
+	closingLength = 500
+	freezeLength  = 250
+	maxVotes      = 10 // how many voters are named
+	maxComment    = 100
 )
 
 // Approval renders an approval request and, later, its outcome. It has an Approve button only if approvers can read everything
@@ -49,27 +49,27 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	}
 	card.header(before + requestHeadline(r, maxHeader-utf8.RuneCountInString(before+after)) + after)
 	if open && rd.freeze != "" {
-		card.within(freezeRoom, func() { card.line(card.text("⛔ " + prose.Sentence(rd.freeze))) })
+		card.within(freezeLength, func() { card.line(card.text("⛔ " + prose.Sentence(rd.freeze))) })
 	}
 	// A void or expired request shows no plan, because nobody has decided about that plan.
 	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired {
 		addApprovedPlan(card, r, a)
 	} else {
-		card.within(headRoom, func() { addRequest(card, r) })
+		card.within(headLength, func() { addRequest(card, r) })
 	}
 	if open {
 		addElsewhere(card)
 	}
-	card.within(votesRoom, func() { addVotes(card, r, a, open) })
-	card.within(closingRoom, func() { addClosing(card, a, words) })
+	card.within(votesLength, func() { addVotes(card, r, a, open) })
+	card.within(closingLength, func() { addClosing(card, a, words) })
 	volatile := func(f model.Finding) bool { return f.Volatile }
 	if a.State == runs.ApprovalGiven && r.Plan != nil && slices.ContainsFunc(r.Plan.Findings, volatile) {
 		// The run's plan was checked again after the approval, so its warnings may be newer than those that the approvers saw.
-		card.within(closingRoom, func() { card.line(card.text(warnedAfter)) })
+		card.within(closingLength, func() { card.line(card.text(warnedAfter)) })
 	}
 	// A remark may say, for example, that nobody can approve the request.
 	if open && r.Remark != "" {
-		card.within(closingRoom, func() { card.line(card.bold("⚠️ "), card.text(prose.Sentence(r.Remark))) })
+		card.within(closingLength, func() { card.line(card.bold("⚠️ "), card.text(prose.Sentence(r.Remark))) })
 	}
 	// Unshown says why approvers can't read the whole plan. Nobody can approve while it is set.
 	if open && a.Unshown != "" {
@@ -117,15 +117,15 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	} else {
 		addRiskAndExtent(card, r.Operation(), plan)
 	}
-	whole = card.within(headRoom, func() { addRequest(card, r) })
-	room := planRoom
-	whole = card.within(planRoom, func() { room -= addWarnings(card, plan) }) && whole
+	whole = card.within(headLength, func() { addRequest(card, r) })
+	space := planLength
+	whole = card.within(planLength, func() { space -= addWarnings(card, plan) }) && whole
 	if nothingToDoYet(r) != "" && len(plan.Steps) == 0 {
 		return whole
 	}
 	card.folded("Plan: "+prose.Count(len(plan.SharedSteps()), "step"), func() {
 		whole = card.within(maxImpact, func() { addImpact(card, plan) }) && whole
-		whole = card.within(room, func() { addPlan(card, plan, room) }) && whole
+		whole = card.within(space, func() { addPlan(card, plan, space) }) && whole
 		addFoldedExtent(card, plan)
 		switch {
 		case whole:

@@ -64,13 +64,13 @@ func buttonedOffers(card *card, r runs.Run) []string {
 	if !r.State.Final() {
 		return nil
 	}
-	room := maxEndButtons - len(sameButton(card.newCard(), r))
+	space := maxEndButtons - len(sameButton(card.newCard(), r))
 	if groupresult.Covers(r) && r.State == runs.Succeeded {
-		room-- // Output has a button.
+		space-- // Output has a button.
 	} else if !runview.Of(r).OffersFirst {
-		room -= len(retryButtons(r))
+		space -= len(retryButtons(r))
 	}
-	return r.Offers()[:max(0, min(len(r.Offers()), room))]
+	return r.Offers()[:max(0, min(len(r.Offers()), space))]
 }
 
 // addEndButtons adds the buttons of a run that has ended. If there are too many, suggested reads are dropped first. If the run

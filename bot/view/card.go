@@ -238,20 +238,20 @@ func (c *card) finish(fallback string) Message {
 }
 
 // fitLines returns the first lines that fit into room, followed by a line that counts the others.
-func (c *card) fitLines(lines []string, room int, one, many string) []string {
-	if phrase.TotalLength(lines) <= room {
+func (c *card) fitLines(lines []string, space int, one, many string) []string {
+	if phrase.TotalLength(lines) <= space {
 		return lines
 	}
 	c.truncated = true
 	var out []string
 	for i, l := range lines {
 		n := utf8.RuneCountInString(l) + 1
-		room -= n
-		if room < roomForOmission && i > 0 {
+		space -= n
+		if space < omissionLength && i > 0 {
 			return append(out, "… and "+prose.CountAs(len(lines)-i, one, many))
 		}
-		if room < roomForOmission {
-			l = phrase.Shorten(l, max(n+room-roomForOmission, roomForOmission))
+		if space < omissionLength {
+			l = phrase.Shorten(l, max(n+space-omissionLength, omissionLength))
 		}
 		out = append(out, l)
 	}

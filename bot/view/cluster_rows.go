@@ -25,7 +25,7 @@ const (
 // addClusterRows adds at most most rows, and names the remaining clusters. Room for the names is set aside first, so that long
 // rows push no cluster off the list.
 func addClusterRows(card *card, rows []report.Row, most int) {
-	forNames := roomForOmission
+	forNames := omissionLength
 	for _, r := range rows {
 		forNames += nameLength(r)
 	}
@@ -96,13 +96,13 @@ func rowIcon(r report.Row) string {
 // addClusterNames names clusters, with a paragraph for each icon. It counts those for which even a name has no room.
 func addClusterNames(card *card, rows []report.Row) {
 	var lines [][]span
-	for len(rows) > 0 && card.remaining > nameLength(rows[0])+roomForOmission {
+	for len(rows) > 0 && card.remaining > nameLength(rows[0])+omissionLength {
 		icon := rowIcon(rows[0])
-		room := min(card.remaining-roomForOmission, maxLine)
+		space := min(card.remaining-omissionLength, maxLine)
 		var names []string
-		for len(rows) > 0 && rowIcon(rows[0]) == icon && nameLength(rows[0]) <= room {
+		for len(rows) > 0 && rowIcon(rows[0]) == icon && nameLength(rows[0]) <= space {
 			names = append(names, "@"+rows[0].Name)
-			room -= nameLength(rows[0])
+			space -= nameLength(rows[0])
 			rows = rows[1:]
 		}
 		lines = append(lines, []span{card.text(icon + " " + strings.Join(names, ", "))})

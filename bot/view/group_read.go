@@ -18,7 +18,7 @@ const (
 	maxOpenRows    = 6    // how many clusters are shown without a press
 	maxOpenPatches = 8    // how many rows the table of patches has
 	patchColumns   = 3    // how many clusters get a column each in the table of patches
-	roomForTheEnd  = 1500 // is kept free for the advice and the small print
+	endLength      = 1500 // is kept free for the advice and the small print
 )
 
 var rowIcons = map[groupresult.State]string{
@@ -94,7 +94,7 @@ func foldedTitle(rows []groupresult.Row) string {
 func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 	var lines [][]span
 	for i, row := range rows {
-		if card.remaining < roomForTheEnd {
+		if card.remaining < endLength {
 			lines = append(lines, []span{card.text(fmt.Sprintf(moreRows, len(rows)-i, r.ID))})
 			break
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // addComing adds the upcoming runs and schedules, each with its buttons. It shows at most room runs.
-func addComing(card *card, h reply.Home, room int) {
+func addComing(card *card, h reply.Home, space int) {
 	if len(h.Coming) == 0 {
 		return
 	}
@@ -26,7 +26,7 @@ func addComing(card *card, h reply.Home, room int) {
 		switch {
 		case e.Run != "":
 			waiting++
-			if waiting <= room {
+			if waiting <= space {
 				addComingRun(card, h, e, reasons)
 			}
 		case !listed[e.Schedule]: // A schedule on a group has an event for each cluster, and one entry.
@@ -37,7 +37,7 @@ func addComing(card *card, h reply.Home, room int) {
 			}
 		}
 	}
-	addOmitted(card, waiting-room, "run", seeApprovals)
+	addOmitted(card, waiting-space, "run", seeApprovals)
 	addOmitted(card, schedules-maxHomeSchedules, "schedule", seeSchedules)
 }
 

@@ -15,7 +15,7 @@ import (
 
 // requestHeadline says in at most room code points what a request does, and when. Slack can't show the reader's time zone in a
 // header, so the time is in the cluster's zone.
-func requestHeadline(r runs.Run, room int) string {
+func requestHeadline(r runs.Run, space int) string {
 	question := impact.Question(r.Operation(), r.Request, r.Cluster, *cmp.Or(r.Plan, &model.Plan{}))
 	at := ""
 	if !r.At.IsZero() {
@@ -23,7 +23,7 @@ func requestHeadline(r runs.Run, room int) string {
 	} else if isEarly(r) {
 		at = ", after " + r.Cluster.TitleTime(r.Sequence.At)
 	}
-	return phrase.Shorten(question, room-utf8.RuneCountInString(at)) + at
+	return phrase.Shorten(question, space-utf8.RuneCountInString(at)) + at
 }
 
 // isEarly reports whether a sequence with a start time has requested a run before its turn.

@@ -69,7 +69,7 @@ func addPreviewedPlan(card *card, r runs.Run) bool {
 	card.lines(changeLines(card, strings.Split(impact.Extent(*r.Plan), "\n"))...)
 	addElsewhere(card)
 	addImpact(card, *r.Plan)
-	addPlan(card, *r.Plan, planRoom-addWarnings(card, *r.Plan))
+	addPlan(card, *r.Plan, planLength-addWarnings(card, *r.Plan))
 	return true
 }
 

@@ -35,7 +35,7 @@ func addApproved(card *card, r runs.Run, a runs.Approval) {
 		return
 	}
 	card.folded(wordApprovedPlan, func() {
-		card.within(headRoom, func() {
+		card.within(headLength, func() {
 			card.line(card.bold(requestHeadline(r, maxLine)))
 			if nothingToDoYet(r) == "" {
 				addRiskAndExtent(card, r.Operation(), *r.Plan)

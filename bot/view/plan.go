@@ -19,20 +19,20 @@ import (
 // (addPlan). Each part has a share of the room. A part that needs more is abbreviated, and the card is marked as truncated.
 
 const (
-	maxImpact       = 1200
-	maxNamed        = 120 // the length of the list of nodes in one line
-	minFinding      = 40  // No finding is cut shorter than this.
-	roomForOmission = 70  // the length of the line that says how much was left out
-	maxListed       = 800 // A longer list is abbreviated, because nobody would read it.
-	maxCounted      = 400 // the length of an abbreviated list
-	maxNotes        = 600 // the length of the notes, if the plan doesn't fit
+	maxImpact      = 1200
+	maxNamed       = 120 // the length of the list of nodes in one line
+	minFinding     = 40  // No finding is cut shorter than this.
+	omissionLength = 70  // the length of the line that says how much was left out
+	maxListed      = 800 // A longer list is abbreviated, because nobody would read it.
+	maxCounted     = 400 // the length of an abbreviated list
+	maxNotes       = 600 // the length of the notes, if the plan doesn't fit
 
 	maxAdvised      = 3  // Only this many warnings come with advice, so that all warnings stay in sight.
 	findingsPercent = 45 // the share of the room that warnings may take
 )
 
 // addWarnings adds the warnings, which no approver may miss. It returns how much of the plan's room they take.
-func addWarnings(c *card, p model.Plan) (room int) {
+func addWarnings(c *card, p model.Plan) (space int) {
 	warnings := p.Warnings()
 	for i, f := range warnings {
 		// The result offers the command that skips the test. A request has no room for it on a phone.
@@ -41,14 +41,14 @@ func addWarnings(c *card, p model.Plan) (room int) {
 		}
 	}
 	found := findingTexts(c, warnings)
-	room = min(phrase.TotalLength(found), planRoom*findingsPercent/100)
-	c.lines(c.fitFindings(found, room)...)
-	return room
+	space = min(phrase.TotalLength(found), planLength*findingsPercent/100)
+	c.lines(c.fitFindings(found, space)...)
+	return space
 }
 
 // addPlan adds the facts, steps, expected results and notes of a plan, in at most room code points.
-func addPlan(c *card, p model.Plan, room int) {
-	steps := stepTexts(c, p, room)
+func addPlan(c *card, p model.Plan, space int) {
+	steps := stepTexts(c, p, space)
 	var desired, notes []string
 	for _, w := range p.Afterwards() {
 		desired = append(desired, c.oneLine(" - "+w))
@@ -61,18 +61,18 @@ func addPlan(c *card, p model.Plan, room int) {
 	}
 	rows := factRows(c, p.Bound())
 	needs := []int{phrase.TotalLength(rows), phrase.TotalLength(steps), phrase.TotalLength(desired), phrase.TotalLength(notes)}
-	room -= roomForOmission
-	if needs[0]+needs[1]+needs[2]+needs[3] > room {
+	space -= omissionLength
+	if needs[0]+needs[1]+needs[2]+needs[3] > space {
 		needs[3] = min(needs[3], maxNotes) // The approval doesn't cover the notes, so they give way first.
 	}
-	share := phrase.DivideRoom(needs, room)
+	share := phrase.DivideSpace(needs, space)
 	text := c.fitLines(rows, share[0], "more fact", "more facts")
 	text = append(text, c.fitLines(steps, share[1], "more command", "more commands")...)
 	if len(desired) > 0 {
 		text = append(append(text, "Afterwards:"), c.fitLines(desired, share[2], "more", "more")...)
 	}
 	text = append(text, c.fitLines(notes, share[3], "more note", "more notes")...)
-	c.monospaced(strings.Join(text, "\n"), room, phrase.Cut)
+	c.monospaced(strings.Join(text, "\n"), space, phrase.Cut)
 }
 
 // addImpact adds which roles stop on which nodes. The plan repeats this further down, so leaving something out here doesn't mark
@@ -111,12 +111,12 @@ func findingTexts(c *card, found []model.Finding) []string {
 }
 
 // fitFindings shortens long findings, so that as many as possible get a line.
-func (c *card) fitFindings(found []string, room int) [][]span {
+func (c *card) fitFindings(found []string, space int) [][]span {
 	needs := make([]int, len(found))
 	for i, f := range found {
 		needs[i] = utf8.RuneCountInString(f) + 1
 	}
-	share := phrase.DivideRoom(needs, room)
+	share := phrase.DivideSpace(needs, space)
 	var lines [][]span
 	for i, f := range found {
 		if share[i] < min(needs[i], minFinding) {
@@ -131,18 +131,18 @@ func (c *card) fitFindings(found []string, room int) [][]span {
 }
 
 // stepTexts returns a text for each step of a plan, and then for each of its checks of health.
-func stepTexts(c *card, p model.Plan, room int) (texts []string) {
+func stepTexts(c *card, p model.Plan, space int) (texts []string) {
 	steps := p.SharedSteps()
 	for i, s := range slices.Concat(steps, joinedChecks(p.Health)) {
 		text := "…" // A step beyond the room is only counted.
 		switch {
-		case room < 0:
+		case space < 0:
 		case i < len(steps):
 			text = fmt.Sprintf("%d. %s", i+1, stepText(c, s))
 		default:
 			text = "Before and after each turn: " + stepText(c, s)
 		}
-		room -= utf8.RuneCountInString(text)
+		space -= utf8.RuneCountInString(text)
 		texts = append(texts, text)
 	}
 	return texts

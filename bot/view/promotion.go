@@ -22,8 +22,8 @@ const (
 	buttonOnward = "Install on @%s now"
 )
 
-// elsewhereRoom is the size of the line that says where a request's patches are already installed, in code points.
-const elsewhereRoom = 300
+// elsewhereLength is the size of the line that says where a request's patches are already installed, in code points.
+const elsewhereLength = 300
 
 // WithPromotion returns a renderer for the messages of one run, which adds what they say about other clusters.
 func (rd Renderer) WithPromotion(p reply.Promotion) Renderer {
@@ -34,7 +34,7 @@ func (rd Renderer) WithPromotion(p reply.Promotion) Renderer {
 // addElsewhere says where a request's patches or packages are already installed.
 func addElsewhere(card *card) {
 	if text := card.promotion.Elsewhere; text != "" {
-		card.within(elsewhereRoom, func() { card.line(card.text(text)) })
+		card.within(elsewhereLength, func() { card.line(card.text(text)) })
 	}
 }
 
@@ -72,7 +72,7 @@ func extentLines(card *card, plan model.Plan) []string {
 func addFoldedExtent(card *card, plan model.Plan) {
 	if foldsExtent(card, plan) {
 		sentences, _, _ := strings.Cut(impact.Extent(plan), "\n")
-		card.within(elsewhereRoom, func() { card.line(card.text(sentences)) })
+		card.within(elsewhereLength, func() { card.line(card.text(sentences)) })
 	}
 }
 

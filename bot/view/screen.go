@@ -43,7 +43,7 @@ func addScreenRows(card *card, screen []model.Line) (small []string) {
 
 func screenLines(card *card, rows []model.Line) (lines [][]span) {
 	for i, l := range rows {
-		if card.remaining < len(l.Head)+len(l.Text)+roomForOmission {
+		if card.remaining < len(l.Head)+len(l.Text)+omissionLength {
 			card.truncated = true
 			return append(lines, []span{card.text("… and " + prose.Count(len(rows)-i, "more row"))})
 		}

@@ -127,7 +127,7 @@ func (c *card) rowList(rows [][]string) bool {
 	var items []slack.RichTextElement
 	for n, row := range rows[1:] {
 		need := utf8.RuneCountInString(strings.Join(slices.Concat(row, rows[0]), " · "))
-		if n > 0 && c.remaining < need+roomForOmission {
+		if n > 0 && c.remaining < need+omissionLength {
 			items = append(items, slack.NewRichTextSection(c.text("… and "+prose.Count(len(rows)-1-n, "more row"))...))
 			c.truncated = true
 			break

@@ -113,12 +113,12 @@ func (st standing) lines(s screen, now time.Time) []string {
 		details = wrap(rowIndent+s.oneLine(details), s.width()-1, len(rowIndent))
 		lines = append(lines, strings.Split(details, "\n")...)
 	}
-	room := s.room() - len(lines)
+	space := s.redrawableLines() - len(lines)
 	if len(st.hosts) > 0 {
-		room /= 2
+		space /= 2
 	}
-	lines = append(lines, s.rows(condensed(st.clusters, room, "cluster"), now)...)
-	hosts := condensed(st.hosts, s.room()-len(lines), st.noun)
+	lines = append(lines, s.rows(condensed(st.clusters, space, "cluster"), now)...)
+	hosts := condensed(st.hosts, s.redrawableLines()-len(lines), st.noun)
 	if len(st.clusters) == 0 {
 		return append(lines, s.rows(hosts, now)...)
 	}

@@ -90,7 +90,7 @@ func (p *progress) usualLine(now time.Time) string {
 // frame returns the sequence that draws lines over those of the frame before. It leaves the cursor on the first line. If a resized
 // terminal wraps the lines anew, the next frame still begins at the right place.
 func frame(s screen, lines []string) string {
-	lines = lines[:min(len(lines), s.room())]
+	lines = lines[:min(len(lines), s.redrawableLines())]
 	var fitted []string
 	for _, text := range lines {
 		fitted = append(fitted, s.cut(text, s.width()-1)) // Some terminals wrap as soon as the last column is written.

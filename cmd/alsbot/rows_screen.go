@@ -35,8 +35,8 @@ func showScreen(out io.Writer, a advisor, lines []model.Line, zone string) {
 			head += strings.Repeat(" ", max(0, width-len([]rune(head)))+columnGap)
 			indent := len(rowIndent) + width + columnGap
 			// The blanks are put in after the wrapping, which would join them.
-			room := strings.Repeat("x", len(rowIndent)+len([]rune(head))-1)
-			line(out, s.mark(sign)+" "+head+strings.TrimPrefix(wrap(room+" "+text, s.columns, indent), room+" "))
+			space := strings.Repeat("x", len(rowIndent)+len([]rune(head))-1)
+			line(out, s.mark(sign)+" "+head+strings.TrimPrefix(wrap(space+" "+text, s.columns, indent), space+" "))
 		}
 	}
 }

@@ -15,8 +15,8 @@ const usualColumns, usualLines = 80, 24
 // width returns the number of columns for a layout that can't do without one.
 func (s screen) width() int { return cmp.Or(s.columns, usualColumns) }
 
-// room returns how many lines can be redrawn. The cursor can't return to a line that has scrolled away.
-func (s screen) room() int { return max(1, cmp.Or(s.lines, usualLines)-2) }
+// redrawableLines returns how many lines can be redrawn. The cursor can't return to a line that has scrolled away.
+func (s screen) redrawableLines() int { return max(1, cmp.Or(s.lines, usualLines)-2) }
 
 // cut shortens a line to a width.
 func (s screen) cut(text string, width int) string { return ansi.Truncate(text, width, s.plain("…")) }

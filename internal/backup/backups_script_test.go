@@ -318,7 +318,7 @@ func TestBackupsFetchStops(t *testing.T) {
 		change     func(c *model.Cluster)
 	}{
 		{"not configured", "the config sets no place for copies", func(c *model.Cluster) { c.CopyTo = nil }},
-		{"no room", "is free in /var/backups on the alsbot host", func(c *model.Cluster) { c.CopyTo[0].Free = backup.SpareRoom }},
+		{"no room", "is free in /var/backups on the alsbot host", func(c *model.Cluster) { c.CopyTo[0].Free = backup.ReservedSpace }},
 		{"another size", "isn't the archive that run abc made", func(c *model.Cluster) { c.History.Archives[0].Size++ }},
 		{"no such archive", "@prod has no archive with the ID abc", func(c *model.Cluster) { c.History.Archives = nil }},
 		{"the disk is away", "nothing is mounted at /var/backups on the alsbot host now", func(c *model.Cluster) {
@@ -352,7 +352,7 @@ func TestBackupsFetchStops(t *testing.T) {
 		})
 	}
 	c := opstest.ClusterWithBackups(filepath.Dir(a.Path), a)
-	c.CopyTo = []model.Host{{Dir: "/var/backups", Free: backup.SpareRoom, Parts: map[string]int64{filepath.Base(a.Path): a.Size}}}
+	c.CopyTo = []model.Host{{Dir: "/var/backups", Free: backup.ReservedSpace, Parts: map[string]int64{filepath.Base(a.Path): a.Size}}}
 	plan, _ := fetchPlan(t, c)
 	if len(plan.Findings) > 0 {
 		t.Errorf("what has come already needs no room: %+v", plan.Findings)

@@ -17,9 +17,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// SpareRoom is the disk space, in bytes, that a copy leaves free on the
+// ReservedSpace is the disk space, in bytes, that a copy leaves free on the
 // alsbot host. The store may be on the same disk.
-const SpareRoom = 256 << 20
+const ReservedSpace = 256 << 20
 
 // These are exit statuses of archives.SendScript.
 const (
@@ -195,10 +195,10 @@ func destinationProblem(c model.Cluster, a backups.Archive, to model.Host) (mode
 			Fix: model.Advise("Mount it again, or set another directory in backup.fetch.")}, true
 	}
 	// Parts has the bytes of an interrupted copy, which need no new room. Free is negative if it is unknown.
-	if still := a.Size - to.Parts[copyName(c, a, to.Dir)]; to.Free >= 0 && to.Free-SpareRoom < still {
+	if still := a.Size - to.Parts[copyName(c, a, to.Dir)]; to.Free >= 0 && to.Free-ReservedSpace < still {
 		return model.Finding{Level: model.Stop,
 			Text: fmt.Sprintf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free",
-				prose.Size(to.Free), to.Dir, prose.Size(still), prose.Size(SpareRoom)), Fix: model.Advise("Make room there.")}, true
+				prose.Size(to.Free), to.Dir, prose.Size(still), prose.Size(ReservedSpace)), Fix: model.Advise("Make room there.")}, true
 	}
 	return model.Finding{}, false
 }

@@ -7,9 +7,9 @@ import (
 	"alsbot/internal/model"
 )
 
-// RoomAfter returns how many bytes a backup has left for further ones in the backup directory of each node that has said so.
-func RoomAfter(r model.Request, rs model.Results) map[string]int64 {
-	room := map[string]int64{}
+// SpaceAfter returns how many bytes a backup has left for further ones in the backup directory of each node that has said so.
+func SpaceAfter(r model.Request, rs model.Results) map[string]int64 {
+	space := map[string]int64{}
 	for _, res := range rs {
 		said := ""
 		if r.Operation == archives.TakeSources {
@@ -18,8 +18,8 @@ func RoomAfter(r model.Request, rs model.Results) map[string]int64 {
 			said = model.KeyValues(res.Output)["free"]
 		}
 		if bytes, err := strconv.ParseInt(said, 10, 64); err == nil {
-			room[res.Node] = bytes
+			space[res.Node] = bytes
 		}
 	}
-	return room
+	return space
 }

@@ -27,9 +27,9 @@ type Sighting struct {
 	Cause string `json:"cause,omitempty"`
 	// Service is the failed service that a failed check asks for, if any.
 	Service string `json:"service,omitempty"`
-	// Percent says how full a disk is. LacksRoom is true if the next backup won't fit there.
-	Percent   int  `json:"percent,omitempty"`
-	LacksRoom bool `json:"lacks_room,omitempty"`
+	// Percent says how full a disk is. LacksSpace is true if the next backup won't fit there.
+	Percent    int  `json:"percent,omitempty"`
+	LacksSpace bool `json:"lacks_room,omitempty"`
 	// HasBackups is true for the disk to which the host's backups are written.
 	HasBackups bool `json:"has_backups,omitempty"`
 	// Since is the first of the checks in a row that have found it. Again is true from the second on.

@@ -30,7 +30,7 @@ func Preconditions(c model.Cluster) []precheck.Need {
 		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: model.Core, Warn: true})
 	}
 	for _, node := range c.NodeNames() {
-		disk, memory := upgrade.RequiredRoom(c, node)
+		disk, memory := upgrade.RequiredSpace(c, node)
 		checks := []precheck.Check{precheck.SudoAsksNothing, precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.NoOtherJob}
 		for _, check := range checks {
 			needs = append(needs, precheck.Need{Check: check, Node: c.StepNode(node), Warn: true})

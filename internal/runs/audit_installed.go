@@ -100,7 +100,7 @@ func (r *Run) installations(planned *changelog.Planned) (all []changelog.Install
 // The store may know more by now than the plan did.
 func fixesOf(tx store.Tx, planned *changelog.Planned) (parts []map[string]changelog.Fixes) {
 	done := map[changelog.Span]bool{{}: true}
-	room := 0
+	space := 0
 	for _, p := range planned.Packages {
 		if done[p.Span] {
 			continue
@@ -111,10 +111,10 @@ func fixesOf(tx store.Tx, planned *changelog.Planned) (parts []map[string]change
 			fixes = changelog.Fixes{}
 		}
 		fixes.Since = cmp.Or(fixes.Since, planned.WaitingSince(p))
-		room -= len(fixes.CVEs) + 1
-		if room < 0 {
+		space -= len(fixes.CVEs) + 1
+		if space < 0 {
 			parts = append(parts, map[string]changelog.Fixes{})
-			room = changelog.MaxCVEs - len(fixes.CVEs)
+			space = changelog.MaxCVEs - len(fixes.CVEs)
 		}
 		parts[len(parts)-1][p.Span.Key()] = fixes
 	}

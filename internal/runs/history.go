@@ -110,9 +110,9 @@ func listArchive(h *model.History, req model.Request, b Backup, superseded bool)
 	requested := slices.Contains(req.Args, b.Run)
 	exists := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0 || archives.HasSnapshot(b))
 	recentFailure := b.Verdict == backups.Failed && !superseded
-	hasRoom := len(h.Archives) < maxArchives || (b.File != "" && model.IsHostName(b.Node) && len(h.Archives) < maxHostFiles)
+	hasSpace := len(h.Archives) < maxArchives || (b.File != "" && model.IsHostName(b.Node) && len(h.Archives) < maxHostFiles)
 	switch {
-	case requested, hasRoom && (exists || recentFailure):
+	case requested, hasSpace && (exists || recentFailure):
 		h.Archives = append(h.Archives, b)
 	case exists:
 		h.Older++

@@ -151,5 +151,5 @@ func (u *Upkeep) tryLocation(ctx context.Context, where string) (model.Host, err
 	if err != nil {
 		return model.Host{}, err
 	}
-	return offsite.Room(ctx, u.cfg, where), nil
+	return offsite.FreeSpace(ctx, u.cfg, where), nil
 }

@@ -147,7 +147,7 @@ func (p *Planner) destinations(ctx context.Context, c config.Cluster) (all []mod
 	}
 
 	for _, dir := range c.Backup.Fetch {
-		to := offsite.Room(ctx, p.Config, dir)
+		to := offsite.FreeSpace(ctx, p.Config, dir)
 		to.Undecided = slices.Contains(closed, dir)
 		all = append(all, to)
 	}

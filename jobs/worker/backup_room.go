@@ -14,8 +14,8 @@ import (
 	"alsbot/store"
 )
 
-// warnOfRoom adds a warning to the verdict of a successful backup if retention won't fit on a disk.
-func (w *Worker) warnOfRoom(ctx context.Context, r runs.Run, results model.Results, v *model.Verdict) error {
+// warnOfSpace adds a warning to the verdict of a successful backup if retention won't fit on a disk.
+func (w *Worker) warnOfSpace(ctx context.Context, r runs.Run, results model.Results, v *model.Verdict) error {
 	in, isConfigured := w.Config.Cluster(r.Request.Cluster)
 	files := recurringFiles(r, *v)
 	if !isConfigured || len(files) == 0 || v.Outcome != model.Succeeded {
@@ -32,10 +32,10 @@ func (w *Worker) warnOfRoom(ctx context.Context, r runs.Run, results model.Resul
 	var directories []capacity.Disk
 	for _, where := range in.Backup.Fetch {
 		if free := copies.Free(where); free >= 0 { // The room of a bucket, or of a disk that hangs, is unknown.
-			directories = append(directories, round.Directory(where, free-backup.SpareRoom))
+			directories = append(directories, round.Directory(where, free-backup.ReservedSpace))
 		}
 	}
-	for _, f := range capacity.Findings(in.Backup, round.Nodes(backup.RoomAfter(r.Request, results)), directories) {
+	for _, f := range capacity.Findings(in.Backup, round.Nodes(backup.SpaceAfter(r.Request, results)), directories) {
 		v.WarnUntilCured(f)
 	}
 	return nil

@@ -89,7 +89,7 @@ func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs
 				logs, _ := w.Prober.Probe(probing, r.Cluster, probes) // The verdict stands without the log.
 				verdict = verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, append(seen, logs...))
 			}
-			err := w.warnOfRoom(ctx, r, seen, &verdict)
+			err := w.warnOfSpace(ctx, r, seen, &verdict)
 			return verdict, ignoreIfDone(ctx, err)
 		}
 		select {

@@ -77,7 +77,7 @@ func (e *editor) findTrees() error {
 func (e *editor) fits(cl config.Cluster, h config.Host) bool {
 	s := e.servers[h.Name]
 	size := sizeOfNight(s, configured.Terms(e.Config, cl)[h.Name])
-	disk := capacity.Disk{Room: s.Scale.DiskOf(cl.Backup.Directory).Room + s.Scale.Sizes[cl.Backup.Directory],
+	disk := capacity.Disk{UsableSpace: s.Scale.DiskOf(cl.Backup.Directory).UsableSpace + s.Scale.Sizes[cl.Backup.Directory],
 		Series: []capacity.Series{{Size: size}}}
 	return len(s.Scale.Disks) == 0 || capacity.CanFit(backups.Keep(cl.Backup.Keep), disk)
 }

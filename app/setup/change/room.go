@@ -60,7 +60,7 @@ func (e *editor) fit(cl config.Cluster, hosts []config.Host, mayMove bool) {
 	for _, dir := range directories {
 		var disks []capacity.Disk
 		for _, h := range hosts {
-			disks = append(disks, capacity.Disk{Name: h.Name, Room: e.servers[h.Name].Scale.DiskOf(dir).Room,
+			disks = append(disks, capacity.Disk{Name: h.Name, UsableSpace: e.servers[h.Name].Scale.DiskOf(dir).UsableSpace,
 				Series: []capacity.Series{{Size: sizes[h.Name], IsRehearsed: true}}})
 		}
 		options = append(options, disks)

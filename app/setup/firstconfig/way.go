@@ -50,7 +50,7 @@ func (l leftOutError) Error() string { return string(l) }
 const maxBastions = 8
 
 // routeTo returns how ssh reaches a host, through at most room further bastions.
-func (s *SSH) routeTo(ctx context.Context, w Wanted, room int) (to route, err error) {
+func (s *SSH) routeTo(ctx context.Context, w Wanted, space int) (to route, err error) {
 	set, refused, err := s.settingsOf(ctx, w)
 	if err != nil {
 		return to, err
@@ -72,7 +72,7 @@ func (s *SSH) routeTo(ctx context.Context, w Wanted, room int) (to route, err er
 	if err != nil {
 		return to, err
 	}
-	err = s.addBastions(ctx, &to, hops, room)
+	err = s.addBastions(ctx, &to, hops, space)
 	return to, err
 }
 
@@ -102,12 +102,12 @@ func hopsOf(to *route, set settings, configFiles []option) (hops []Wanted, err e
 	return hops, nil
 }
 
-func (s *SSH) addBastions(ctx context.Context, to *route, hops []Wanted, room int) error {
+func (s *SSH) addBastions(ctx context.Context, to *route, hops []Wanted, space int) error {
 	for _, hop := range hops {
-		if room == 0 {
+		if space == 0 {
 			return leftOutError("its bastions are reached through each other")
 		}
-		through, err := s.routeTo(ctx, hop, room-1)
+		through, err := s.routeTo(ctx, hop, space-1)
 		if err != nil {
 			return err
 		}

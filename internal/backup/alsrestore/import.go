@@ -138,7 +138,7 @@ func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	case !r.FromArchive():
 		source = oldCoreProbes(r.Arg(0), on)
 	}
-	probes := append(source, precheck.RoomProbe(on), probe.Kato(c, probeAdmins, "config", "get", "cloud_controller_ng", "admins"))
+	probes := append(source, precheck.SpaceProbe(on), probe.Kato(c, probeAdmins, "config", "get", "cloud_controller_ng", "admins"))
 	probes = append(probes, probe.HistoryBefore(c, on)...)
 	probes = append(probes, precheck.Probes(c, importNeeds(r, c))...)
 	if exportsFirst(r) {
@@ -198,7 +198,7 @@ func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	}
 
 	size.archive = prose.AddSizes(size.archive, export.CoreBytes)
-	checkImportRoom(&p, c, importNode(r, c), size, rs)
+	checkImportSpace(&p, c, importNode(r, c), size, rs)
 	mode := "--cluster"
 	if !wholeCluster(r) || c.Micro() {
 		mode = "--only-this-node"
@@ -311,10 +311,10 @@ type importSize struct {
 	archive int64  // The size of the archives that are first written to the same disk.
 }
 
-// checkImportRoom compares the free disk of the node on which kato runs with
+// checkImportSpace compares the free disk of the node on which kato runs with
 // the size of the import. It only warns, since some data may belong on other
 // nodes.
-func checkImportRoom(p *model.Plan, c model.Cluster, node string, size importSize, rs model.Results) {
+func checkImportSpace(p *model.Plan, c model.Cluster, node string, size importSize, rs model.Results) {
 	disk := precheck.FreeResource("disk", "free", prose.AddSizes(size.bytes, size.archive), model.Warn,
 		"an import wipes first, and a full disk would then leave only part of the new data",
 		model.Advise("Make room on NODE first. Data for other nodes or filesystems must fit there: check with %s.", model.Typed("df")))
@@ -324,7 +324,7 @@ func checkImportRoom(p *model.Plan, c model.Cluster, node string, size importSiz
 	if size.words != "" {
 		p.Notes = append(p.Notes, size.words)
 	}
-	probe, _ := rs.Of(precheck.RoomID, node)
+	probe, _ := rs.Of(precheck.SpaceID, node)
 	if free, err := strconv.ParseInt(model.KeyValues(probe.Output)["free"], 10, 64); err == nil {
 		p.Notes = append(p.Notes, prose.Size(free)+" of disk space is free on "+model.NodeName(node)+".")
 	}

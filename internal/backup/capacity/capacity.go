@@ -30,9 +30,9 @@ type Series struct {
 // Disk is the backup directory of a node, or a directory of copies.
 type Disk struct {
 	Name string
-	// Room is how many bytes the series may take: the free ones, and those that their files have now.
-	Room   int64
-	Series []Series
+	// UsableSpace is how many bytes the series may take: the free ones, and those that their files have now.
+	UsableSpace int64
+	Series      []Series
 }
 
 // Findings returns one warning about the nodes, and one about the directories of copies, on which retention won't fit.
@@ -76,7 +76,7 @@ func (p policy) need(d Disk) int64 {
 }
 
 func (p policy) overflows(disks []Disk) []Disk {
-	return slices.DeleteFunc(slices.Clone(disks), func(d Disk) bool { return p.need(d) <= max(d.Room, 0) })
+	return slices.DeleteFunc(slices.Clone(disks), func(d Disk) bool { return p.need(d) <= max(d.UsableSpace, 0) })
 }
 
 func (p policy) warning(preposition string, short []Disk) string {
@@ -92,7 +92,7 @@ func (p policy) warning(preposition string, short []Disk) string {
 	if slices.ContainsFunc(first.Series, func(s Series) bool { return s.IsEstimate }) {
 		text += " unless the files compress well"
 	}
-	return text + ", and there is room for " + prose.Size(max(first.Room, 0))
+	return text + ", and there is room for " + prose.Size(max(first.UsableSpace, 0))
 }
 
 const (

@@ -40,7 +40,7 @@ func TestTheOfferedLineFits(t *testing.T) {
 	copied := alone
 	copied.Fetch = config.Places{"/mnt/nas"}
 	disk := func(files int64) []Disk {
-		return []Disk{{Name: "disk", Room: files << 20, Series: []Series{{Size: 1 << 20}}}}
+		return []Disk{{Name: "disk", UsableSpace: files << 20, Series: []Series{{Size: 1 << 20}}}}
 	}
 	for want, found := range map[string]model.Findings{
 		"`keep_on_host: 2`":                         Findings(copied, disk(21), disk(22)),

@@ -14,28 +14,28 @@ import (
 // This file makes the forecast from the nodes alone, because `alsbot check` can't read the store of a running alsbot.
 
 var (
-	roomScript  = nodescript.Load("archive/room.sh")
+	spaceScript = nodescript.Load("archive/room.sh")
 	weighScript = nodescript.Load("archive/weigh.sh")
 
-	probeRoom  = model.StepID{Key: "room", Label: "measure the backup directory"}
+	probeSpace = model.StepID{Key: "room", Label: "measure the backup directory"}
 	probeWeigh = model.StepID{Key: "weigh", Label: "measure the paths of a source"}
 )
 
-// RoomProbe returns the probe whose result ReadRoom reads.
-func RoomProbe(c model.Cluster, node string) model.Step {
-	return probeRoom.Probe(node, roomScript.Command(c.BackupDir)).Tolerated()
+// SpaceProbe returns the probe whose result ReadSpace reads.
+func SpaceProbe(c model.Cluster, node string) model.Step {
+	return probeSpace.Probe(node, spaceScript.Command(c.BackupDir)).Tolerated()
 }
 
-// ReadRoom returns a node's disk with the series of the last backup there. It has no series before the first backup.
-func ReadRoom(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
+// ReadSpace returns a node's disk with the series of the last backup there. It has no series before the first backup.
+func ReadSpace(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
 	seen := model.KeyValues(res.Output)
 	free, err := strconv.ParseInt(seen["free"], 10, 64)
-	d = Disk{Name: model.NodeName(res.Node), Room: free}
+	d = Disk{Name: model.NodeName(res.Node), UsableSpace: free}
 	// The groups are a file's size, its series, and its run or time.
 	form := `^file=(\d+) (helion-export-` + regexp.QuoteMeta(c.Name) + `)-(\d{8}T\d{6}Z)\.tgz$`
 	if c.IsHosts() {
 		form = `^file=(\d+) (` + regexp.QuoteMeta(res.Node) + `-.*-[0-9a-f]{8})-([a-z0-9]{10})\.[a-z.]+$`
-		d.Room -= spareOf(prose.ParseBytes(seen["total"]))
+		d.UsableSpace -= spareOf(prose.ParseBytes(seen["total"]))
 	}
 	files := regexp.MustCompile("(?m)"+form).FindAllStringSubmatch(string(res.Output), -1)
 	isCurrent := map[string]bool{}
@@ -45,7 +45,7 @@ func ReadRoom(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
 			d.Series = append(d.Series, Series{Size: prose.ParseBytes(m[1]), IsTree: c.IsHosts() && strings.HasSuffix(m[0], ".tgz")})
 		}
 		if isCurrent[m[2]] {
-			d.Room += prose.ParseBytes(m[1])
+			d.UsableSpace += prose.ParseBytes(m[1])
 		}
 	}
 	return d, err == nil && res.OK()

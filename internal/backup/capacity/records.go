@@ -43,7 +43,7 @@ func (r Round) series(file backups.Archive) Series {
 // Nodes returns the disks of the nodes whose free bytes after the backup are known. Nodes that mount the same share have one disk.
 func (r Round) Nodes(free map[string]int64) (disks []Disk) {
 	for _, file := range r.files {
-		room, isKnown := free[file.Node]
+		space, isKnown := free[file.Node]
 		if !isKnown {
 			continue
 		}
@@ -54,13 +54,13 @@ func (r Round) Nodes(free map[string]int64) (disks []Disk) {
 		i := slices.IndexFunc(disks, func(d Disk) bool { return d.Name == name })
 		if i < 0 {
 			i = len(disks)
-			disks = append(disks, Disk{Name: name, Room: room})
+			disks = append(disks, Disk{Name: name, UsableSpace: space})
 		}
 		disks[i].Series = append(disks[i].Series, r.series(file))
-		disks[i].Room += file.Size
+		disks[i].UsableSpace += file.Size
 		for _, a := range r.earlier[file.Series()] {
 			if a.OnNode() && a.Node == file.Node && path.Dir(a.Path) == path.Dir(file.Path) && !a.NamedByPerson() {
-				disks[i].Room += a.Size
+				disks[i].UsableSpace += a.Size
 			}
 		}
 	}
@@ -69,12 +69,12 @@ func (r Round) Nodes(free map[string]int64) (disks []Disk) {
 
 // Directory returns the disk of a directory of copies, which doesn't have the new files yet.
 func (r Round) Directory(dir string, free int64) Disk {
-	d := Disk{Name: dir, Room: free}
+	d := Disk{Name: dir, UsableSpace: free}
 	for _, file := range r.files {
 		d.Series = append(d.Series, r.series(file))
 		for _, a := range r.earlier[file.Series()] {
 			if one, has := archives.CopyIn(a, dir); has && one.Good() && !a.NamedByPerson() {
-				d.Room += one.Size
+				d.UsableSpace += one.Size
 			}
 		}
 	}

@@ -29,8 +29,8 @@ type Scale struct {
 // Filesystem is a local disk.
 type Filesystem struct {
 	Mount string
-	// Room is what backups may take.
-	Room, Used int64
+	// UsableSpace is what backups may take.
+	UsableSpace, Used int64
 	// IsOpen is true if the disk is writable, and the login user can enter it.
 	IsOpen bool
 }
@@ -61,7 +61,7 @@ func ReadScale(output []byte, paths []string) Scale {
 		switch words := strings.SplitN(value, " ", 5); {
 		case key == "disk" && len(words) == 5:
 			total, free := prose.ParseBytes(words[0]), prose.ParseBytes(words[2])
-			s.Disks = append(s.Disks, Filesystem{Mount: words[4], Room: max(0, free-spareOf(total)), Used: prose.ParseBytes(words[1]),
+			s.Disks = append(s.Disks, Filesystem{Mount: words[4], UsableSpace: max(0, free-spareOf(total)), Used: prose.ParseBytes(words[1]),
 				IsOpen: words[3] == "open"})
 		case key == "size":
 			size, path, _ := strings.Cut(value, " ")
@@ -106,7 +106,7 @@ func Choose(keep backups.Keep, hasCopies bool, options [][]Disk) (chosen, onHost
 	spare := func(disks []Disk) int64 {
 		least := int64(math.MaxInt64)
 		for _, d := range disks {
-			least = min(least, d.Room-policy{keep: keep, onHost: 1}.need(d))
+			least = min(least, d.UsableSpace-policy{keep: keep, onHost: 1}.need(d))
 		}
 		return least
 	}

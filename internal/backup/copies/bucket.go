@@ -287,5 +287,5 @@ func (b *bucket) abortUploads(ctx context.Context, prefix string, before time.Ti
 	return nil
 }
 
-// Room returns what is known of the free space, which is nothing.
-func (b *bucket) Room(context.Context) (model.Host, error) { return model.Host{Free: -1}, nil }
+// FreeSpace returns what is known of the free space, which is nothing.
+func (b *bucket) FreeSpace(context.Context) (model.Host, error) { return model.Host{Free: -1}, nil }

@@ -42,8 +42,8 @@ type Place interface {
 	TryWriting(ctx context.Context) error
 	// CheckMount returns an error if the place's disk isn't mounted.
 	CheckMount(ctx context.Context) error
-	// Room returns what is known of the free space.
-	Room(ctx context.Context) (model.Host, error)
+	// FreeSpace returns what is known of the free space.
+	FreeSpace(ctx context.Context) (model.Host, error)
 
 	// List returns the sizes of the regular files in a folder by their names. "" is the place itself.
 	List(ctx context.Context, folder string) (map[string]int64, error)

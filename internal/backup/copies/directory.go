@@ -43,10 +43,10 @@ func Free(dir string) int64 {
 	return found
 }
 
-// Room returns the free space, the mount point and the unfinished copies. It fails only if the disk doesn't answer, and leaves
+// FreeSpace returns the free space, the mount point and the unfinished copies. It fails only if the disk doesn't answer, and leaves
 // other faults to the copy.
-func (d directory) Room(ctx context.Context) (model.Host, error) {
-	room, err := ask(ctx, d, func() (model.Host, error) {
+func (d directory) FreeSpace(ctx context.Context) (model.Host, error) {
+	space, err := ask(ctx, d, func() (model.Host, error) {
 		h := model.Host{Dir: string(d), Free: freeIn(string(d)), Point: point(string(d))}
 		entries, _ := os.ReadDir(string(d))
 		for _, entry := range entries {
@@ -64,9 +64,9 @@ func (d directory) Room(ctx context.Context) (model.Host, error) {
 		return h, nil
 	}, nil)
 	if err != nil {
-		room.Free = -1
+		space.Free = -1
 	}
-	return room, err
+	return space, err
 }
 
 func point(dir string) string {

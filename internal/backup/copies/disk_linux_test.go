@@ -56,7 +56,7 @@ func TestEveryAccessToAHungMountEnds(t *testing.T) {
 		"Open":       func(d directory) error { return only(d.Open(ctx, "x", 0)) },
 		"Size":       func(d directory) error { return only(d.Size(ctx, "x")) },
 		"List":       func(d directory) error { return only(d.List(ctx, "")) },
-		"Room":       func(d directory) error { return only(d.Room(ctx)) },
+		"Room":       func(d directory) error { return only(d.FreeSpace(ctx)) },
 		"ReadNote":   func(d directory) error { return only(d.ReadNote(ctx, "x", 1)) },
 		"WriteNote":  func(d directory) error { return d.WriteNote(ctx, "x", nil) },
 		"RemoveNote": func(d directory) error { return d.RemoveNote(ctx, "x") },

@@ -121,17 +121,17 @@ const (
 	// maxLoose is how many bytes may arrive while earlier bytes are synced. Finishing a copy, or shutting down, then waits for at
 	// most twice that amount.
 	maxLoose = 64 << 20
-	// roomEvery is how many bytes may come before the free space is looked at again: well below
+	// spaceCheckBytes is how many bytes may come before the free space is looked at again: well below
 	// what stays free.
-	roomEvery = 16 << 20
+	spaceCheckBytes = 16 << 20
 )
 
 // write appends bytes. If the disk has no room for the file, the partial file is removed, because others need the disk, including
 // alsbot's store.
 func (f *file) write(p []byte) (int, error) {
 	if f.off >= f.nextSpaceCheck {
-		f.nextSpaceCheck = f.off + roomEvery
-		if err := f.room(); err != nil {
+		f.nextSpaceCheck = f.off + spaceCheckBytes
+		if err := f.checkSpace(); err != nil {
 			return 0, errors.Join(err, f.drop())
 		}
 	}
@@ -159,12 +159,12 @@ func (f *file) trouble(err error) error {
 	return nil
 }
 
-// room returns an error if the rest would make the disk too full.
-func (f *file) room() error {
+// checkSpace returns an error if the rest would make the disk too full.
+func (f *file) checkSpace() error {
 	free := freeIn(f.expectedSize.Dir)
-	if still := f.expectedSize.Size - f.off; free >= 0 && free-backup.SpareRoom < still {
+	if still := f.expectedSize.Size - f.off; free >= 0 && free-backup.ReservedSpace < still {
 		return fmt.Errorf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free. alsbot removed the partial copy",
-			humanize.IBytes(uint64(free)), f.expectedSize.Dir, humanize.IBytes(uint64(still)), humanize.IBytes(backup.SpareRoom))
+			humanize.IBytes(uint64(free)), f.expectedSize.Dir, humanize.IBytes(uint64(still)), humanize.IBytes(backup.ReservedSpace))
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func left(t *testing.T, part string) {
 // However large an archive is said to be, it is refused if it doesn't fit, and
 // what has come of it goes.
 func TestNoRoomForWhatIsClaimed(t *testing.T) {
-	for _, size := range []int64{1 << 50, math.MaxInt64 - backup.SpareRoom, math.MaxInt64 - backup.SpareRoom + 1, math.MaxInt64 - 1} {
+	for _, size := range []int64{1 << 50, math.MaxInt64 - backup.ReservedSpace, math.MaxInt64 - backup.ReservedSpace + 1, math.MaxInt64 - 1} {
 		w, _, part := halfCopy(t, size)
 		if _, err := w.Write([]byte("more")); err == nil || !strings.Contains(err.Error(), "alsbot removed the partial copy") {
 			t.Errorf("room for %d bytes: %v", size, err)

@@ -102,9 +102,9 @@ func (s *searched) add(a backups.Archive, res model.Result, spoiled []string) {
 		s.stop = blocker{why: "the search was cancelled at the backup of " + s.cluster.FormatTime(a.Taken())}
 	case seen["need"] != "":
 		s.stop = blocker{"it needs " + prose.Size(prose.ParseBytes(seen["need"])) + ", and the host has room for " +
-			prose.Size(prose.ParseBytes(seen["free"])) + ". It is in backup " + a.Run, makeRoom}
+			prose.Size(prose.ParseBytes(seen["free"])) + ". It is in backup " + a.Run, makeSpace}
 	case seen["full"] != "":
-		s.stop = blocker{"the disk has too little room. It is in backup " + a.Run, makeRoom}
+		s.stop = blocker{"the disk has too little room. It is in backup " + a.Run, makeSpace}
 	case !res.OK():
 		s.stop = blockerAt(a, res)
 		s.stop.why = "the search has stopped at backup " + a.Run + ": " + s.stop.why

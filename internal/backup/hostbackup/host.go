@@ -28,9 +28,9 @@ type host struct {
 	servers []server
 	facts   *facts   // facts has nothing unless the look has asked Docker.
 	absent  []string // absent has the paths that were asked for, and don't exist.
-	// unpackIn is the directory for restored files. room and homeRoom are the bytes that alsbot may write there and in the home.
-	unpackIn       string
-	room, homeRoom int64
+	// unpackIn is the directory for restored files. room and homeSpace are the bytes that alsbot may write there and in the home.
+	unpackIn         string
+	space, homeSpace int64
 }
 
 // server is a PostgreSQL cluster, the server of MariaDB or MySQL, or one of those in a container.
@@ -38,7 +38,7 @@ type server struct {
 	source.Part
 	blocker blocker
 	retired bool // The server is stopped, and isn't meant to start at boot. pg_upgradecluster leaves the old one like this.
-	room    int64
+	space   int64
 	// directory is the real path of the data of a host's own server.
 	directory string
 	// databases has all names, and closed those that accept no connections.
@@ -62,7 +62,7 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 	res, _ := rs.Of(probeInspect, name)
 	seen := model.KeyValues(res.Output)
 	h := host{site: siteOf(c, name), mount: archives.ReadMount(seen), unpackIn: seen["local"], facts: readFacts(res),
-		room: prose.ParseBytes(seen["room"]), homeRoom: prose.ParseBytes(seen["homeroom"])}
+		space: prose.ParseBytes(seen["room"]), homeSpace: prose.ParseBytes(seen["homeroom"])}
 	switch {
 	case !res.OK() || res.Cut || seen["complete"] == "" || !path.IsAbs(seen["real"]):
 		h.blocker = blockerOf(res)
@@ -87,7 +87,7 @@ func (h *host) read(line string) {
 	case isAbsent:
 		h.absent = append(h.absent, absent)
 	case m != nil && source.Kind(m[1]).HasServers():
-		s := server{Kind: source.Kind(m[1]), Server: m[2], retired: m[3] == "retired", room: prose.ParseBytes(m[4]),
+		s := server{Kind: source.Kind(m[1]), Server: m[2], retired: m[3] == "retired", space: prose.ParseBytes(m[4]),
 			tables: map[string]int64{}, rows: map[string]rowCount{}}
 		if s.Container() != "" {
 			s.state = containerState(m[3])

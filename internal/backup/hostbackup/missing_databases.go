@@ -119,7 +119,7 @@ func (f *refill) provide(needed archives.Supply) (paths []string, before, after 
 			copied += s.Load.Size
 		}
 	}
-	(&target{host: f.host}).requireRoom(&f.plan, "the copies of the dumps in the login user's home", copied, f.host.homeRoom)
+	(&target{host: f.host}).requireSpace(&f.plan, "the copies of the dumps in the login user's home", copied, f.host.homeSpace)
 	return paths, before, after
 }
 
@@ -165,7 +165,7 @@ func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (par
 		f.refuse(part, blocker{"its server is a replica", byItself})
 	case s.login.isLimited && (!exists || part.Kind == source.PostgreSQL):
 		f.refuse(part, blocker{s.lackOfRights(), givePassword(part)})
-	case unpackedSize(a) > s.room:
+	case unpackedSize(a) > s.space:
 		f.refuse(part, problems["room"])
 	default:
 		return part, true

@@ -341,7 +341,7 @@ func (f *refill) blockerOf(g gap) blocker {
 	case g.isLinked: // Whoever has made the link would choose where root writes.
 		return blocker{"a folder above it has become a link", f.unpackElsewhere(g)}
 	case min(g.Bytes, unpackedSize(g.backup)) > f.spots.free[g.disk]:
-		return blocker{"its disk has too little room", makeRoom}
+		return blocker{"its disk has too little room", makeSpace}
 	case archives.HasSnapshot(g.backup):
 		return lacks(g.backup, f.cluster, f.wanted.host, f.results)
 	}

@@ -28,7 +28,7 @@ func (o blocker) isSet() bool { return o.why != "" }
 // maxQuoted is how many characters of a program's error a message has.
 const maxQuoted = 220
 
-var makeRoom = model.Advise("Make room there. alsbot leaves a tenth of each disk free, up to 5 GiB.")
+var makeSpace = model.Advise("Make room there. alsbot leaves a tenth of each disk free, up to 5 GiB.")
 
 // problems has the words for each problem that the scripts print. What the script has printed as `why` follows them.
 var problems = map[string]blocker{
@@ -45,7 +45,7 @@ var problems = map[string]blocker{
 	"set_beside": {why: "it couldn't get its name"},
 	"replica":    {"the server has become a replica", model.Advise("Restore on its primary, with --node.")},
 	"limit":      {"the server's sql_select_limit would hide a part of the database from the dump", model.Advise("Raise it.")},
-	"room":       {"the disk has too little room", makeRoom.And(archives.RemoveOld)},
+	"room":       {"the disk has too little room", makeSpace.And(archives.RemoveOld)},
 	"size":       {"the file would be larger than backup.max_size", model.Advise("If that size is right, raise the limit.")},
 	"dump":       {why: "the data couldn't be saved"},
 	"damaged":    {why: "the new file can't be read to its end"},

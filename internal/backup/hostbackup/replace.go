@@ -200,7 +200,7 @@ func (f *replacer) databaseFor(a backups.Archive) (source.Part, blocker) {
 	case s.login.isLimited:
 		return part, blocker{s.lackOfRights(), givePassword(part).And(
 			model.Advise("Or replace each folder with --of PATH, and type %s for the database.", f.cluster.Command("restore", a.Run)))}
-	case unpackedSize(a) > s.room:
+	case unpackedSize(a) > s.space:
 		return part, problems["room"]
 	}
 	return part, blocker{}

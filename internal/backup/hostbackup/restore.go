@@ -199,8 +199,8 @@ func besideName(database, run string) string { return withSuffix(database, besid
 
 func withSuffix(database, suffix string) string {
 	const longest = 63 // PostgreSQL takes so many bytes.
-	if room := max(longest-len(suffix), 8); len(database) > room {
-		database = strings.ToValidUTF8(database[:room-8], "") + model.DigestOf(database)[:8]
+	if space := max(longest-len(suffix), 8); len(database) > space {
+		database = strings.ToValidUTF8(database[:space-8], "") + model.DigestOf(database)[:8]
 	}
 	return database + suffix
 }
@@ -248,7 +248,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		}
 	} else {
 		t.supply(&p, r, c, rs)
-		t.requireRoom(&p, "the restore", t.needed(), t.server.room)
+		t.requireSpace(&p, "the restore", t.needed(), t.server.space)
 		if load, err = t.requirePath(&p, r, c); err != nil {
 			return p, err
 		}

@@ -36,7 +36,7 @@ func (t *target) requirePath(p *model.Plan, r model.Request, c model.Cluster) ([
 		less = less.And(model.Advise("If the files are lost, type %s.", RestoreMissing(t.backup.Cluster, t.backup.Node)))
 	}
 	for i, f := range p.Findings {
-		if f.Key == findingRoom && len(t.part.Paths) > 0 {
+		if f.Key == findingSpace && len(t.part.Paths) > 0 {
 			p.Findings[i].Fix = less.And(f.Fix)
 		}
 	}

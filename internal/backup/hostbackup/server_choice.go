@@ -50,7 +50,7 @@ func (h host) serversOf(kind source.Kind, container string) []server {
 // Another container is never chosen without its name, since it belongs to another application.
 func (h host) serverFor(part source.Part, named string) (server, blocker) {
 	if h.blocker.isSet() || !part.Kind.HasServers() {
-		return server{Part: part, room: h.room}, h.blocker
+		return server{Part: part, space: h.space}, h.blocker
 	}
 	all := slices.DeleteFunc(h.serversOf(part.Kind, ""), func(s server) bool { return s.retired })
 	if name := containerFor(part, named); name != "" {

@@ -171,16 +171,16 @@ func (t *target) supply(p *model.Plan, r model.Request, c model.Cluster, rs mode
 			t.copied += s.Load.Size
 		}
 	}
-	t.requireRoom(p, "a copy in the login user's home", t.copied, t.homeRoom)
+	t.requireSpace(p, "a copy in the login user's home", t.copied, t.homeSpace)
 }
 
-// findingRoom is the key of the findings about too little room.
-const findingRoom = "free-space"
+// findingSpace is the key of the findings about too little room.
+const findingSpace = "free-space"
 
-func (t *target) requireRoom(p *model.Plan, what string, needed, room int64) {
-	if needed > room {
-		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingRoom, Volatile: true, Fix: makeRoom,
-			Text: fmt.Sprintf("%s has room for %s, and %s needs %s", t.site.host, prose.Size(room), what, prose.Size(needed))})
+func (t *target) requireSpace(p *model.Plan, what string, needed, space int64) {
+	if needed > space {
+		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingSpace, Volatile: true, Fix: makeSpace,
+			Text: fmt.Sprintf("%s has room for %s, and %s needs %s", t.site.host, prose.Size(space), what, prose.Size(needed))})
 	}
 }
 

@@ -57,12 +57,12 @@ func (d Report) Verdict() model.Verdict {
 	v.Concern = slices.ContainsFunc(clusters, warns) || len(d.setbacks(clusters).open) > 0
 	v.Report = prose.Table(v.Table)
 
-	room := screenPixels
+	space := screenPixels
 	if len(clusters) > fewClusters {
-		room *= 2
+		space *= 2
 	}
 	for _, l := range layouts {
-		if v.Lines = d.lines(title, clusters, l, room); pixels(v.Lines) <= room {
+		if v.Lines = d.lines(title, clusters, l, space); pixels(v.Lines) <= space {
 			break
 		}
 	}
@@ -79,7 +79,7 @@ func (d Report) Verdict() model.Verdict {
 		v.Next = model.Offer("Begin with %s.", todo...)
 	}
 	charts := d.charts()
-	v.Charts = charts[:min(len(charts), max(room-pixels(v.Lines), 0)/chartPixels)]
+	v.Charts = charts[:min(len(charts), max(space-pixels(v.Lines), 0)/chartPixels)]
 	return v
 }
 
@@ -113,7 +113,7 @@ func (d Report) title(clusters []judgedDay) string {
 }
 
 // lines returns the whole message in one layout.
-func (d Report) lines(title string, clusters []judgedDay, l layout, room int) []model.Line {
+func (d Report) lines(title string, clusters []judgedDay, l layout, space int) []model.Line {
 	lines := []model.Line{{Text: title, Head: title, Opens: true}}
 	w := sectionWriter{layout: l, now: d.now(), commonFreeze: commonFreeze(clusters)}
 	closing := d.closingLines(w, clusters)
@@ -127,7 +127,7 @@ func (d Report) lines(title string, clusters []judgedDay, l layout, room int) []
 	const sharedPixels = 2 * (paragraphPixels + 6*rowPixels) // This is room for the two sections that clusters may share.
 	for i, c := range clusters {
 		section := w.section(c)
-		if i >= fewClusters && pixels(lines)+pixels(section)+sharedPixels+pixels(closing) > room {
+		if i >= fewClusters && pixels(lines)+pixels(section)+sharedPixels+pixels(closing) > space {
 			rest = clusters[i:]
 			break
 		}

@@ -150,7 +150,7 @@ func findDisks(s *search) {
 	for _, one := range s.sighted(machine.FullDisk) {
 		w := Words{Text: fmt.Sprintf("the disk %s on %s is %d %% full", one.Name, one.Host, one.Percent), Next: s.command("status"),
 			Label: fmt.Sprintf("%s is %d %% full", one.Name, one.Percent), ByHand: "Make room there, or enlarge the disk."}
-		if one.LacksRoom {
+		if one.LacksSpace {
 			const more = ", and has no room for the next backup"
 			w.Text, w.Label = w.Text+more, w.Label+more
 		}

@@ -20,8 +20,8 @@ type Disk struct {
 // NearlyFull is the percentage from which a filesystem counts as full.
 const NearlyFull = 95
 
-// RoomForBackups returns how many bytes backups may take on the disk. Their scripts leave a tenth of it free, up to 5 GiB.
-func (d Disk) RoomForBackups() int64 { return d.Free - min(d.Size/10, 5<<30) }
+// SpaceForBackups returns how many bytes backups may take on the disk. Their scripts leave a tenth of it free, up to 5 GiB.
+func (d Disk) SpaceForBackups() int64 { return d.Free - min(d.Size/10, 5<<30) }
 
 // diskLine matches a line of `df -Pk`. Its groups are the size, the free room, the percentage and the mount point.
 var diskLine = regexp.MustCompile(` (\d{1,15}) +\d+ +(-?\d{1,15}) +(\d{1,3})% +(/.*)$`)

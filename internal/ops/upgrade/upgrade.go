@@ -154,7 +154,7 @@ func upgradeChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	}
 	// Measure all DEAs, because those that aren't upgraded take over the apps of the others.
 	for _, n := range c.NodesWith("dea") {
-		steps = append(steps, precheck.RoomProbe(c.StepNode(n.IP)))
+		steps = append(steps, precheck.SpaceProbe(c.StepNode(n.IP)))
 	}
 	if r.Has("resume") {
 		steps = append(steps, probe.Kato(c, probe.UpgradeID, "node", "upgrade", "--status"))
@@ -174,7 +174,7 @@ func upgradeNeeds(c model.Cluster, nodes []string) []precheck.Need {
 	needs := []precheck.Need{{Check: precheck.CoreReaches, Node: model.Core}, {Check: precheck.NoOtherJob, Node: model.Core},
 		{Check: precheck.RolesRun, Node: model.Core, Warn: true}}
 	for _, ip := range nodes {
-		disk, memory := RequiredRoom(c, ip)
+		disk, memory := RequiredSpace(c, ip)
 		for _, k := range []precheck.Check{precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.SudoAsksNothing} {
 			needs = append(needs, precheck.Need{Check: k, Node: c.StepNode(ip)})
 		}
@@ -182,9 +182,9 @@ func upgradeNeeds(c model.Cluster, nodes []string) []precheck.Need {
 	return needs
 }
 
-// RequiredRoom returns the free disk and memory that the handbook requires on a
+// RequiredSpace returns the free disk and memory that the handbook requires on a
 // node, in bytes.
-func RequiredRoom(c model.Cluster, ip string) (disk, memory int64) {
+func RequiredSpace(c model.Cluster, ip string) (disk, memory int64) {
 	if c.StepNode(ip) == model.Core {
 		return upgradeCoreDisk, upgradeCoreMemory
 	}
@@ -198,7 +198,7 @@ func deaMemoryNotes(c model.Cluster, rs model.Results, nodes []string) []string 
 	empties := false
 	for _, n := range c.NodesWith("dea") {
 		empties = empties || slices.Contains(nodes, n.IP)
-		r, _ := rs.Of(precheck.RoomID, c.StepNode(n.IP))
+		r, _ := rs.Of(precheck.SpaceID, c.StepNode(n.IP))
 		words := "unknown"
 		if bytes, err := strconv.ParseInt(model.KeyValues(r.Output)["memory"], 10, 64); err == nil {
 			words = prose.Size(bytes)

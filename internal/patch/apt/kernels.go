@@ -19,7 +19,7 @@ type OldKernel struct {
 	Release  string // Release is the kernel's name, as `uname -r` prints it.
 	Packages []Package
 
-	room map[string]int64 // room has the KiB that a purge frees, by mount point.
+	space map[string]int64 // space has the KiB that a purge frees, by mount point.
 }
 
 // OldKernelsCommand returns the command that lists a node's old kernels. It has a problem if PurgeCommand would refuse the approved ones.
@@ -65,19 +65,19 @@ func (r *Reading) takeKernel(text string) bool {
 	i := indexOfKernel(r.OldKernels, m[1])
 	if i < 0 {
 		i = len(r.OldKernels)
-		r.OldKernels = append(r.OldKernels, OldKernel{Release: m[1], room: map[string]int64{}})
+		r.OldKernels = append(r.OldKernels, OldKernel{Release: m[1], space: map[string]int64{}})
 	}
 	r.OldKernels[i].Packages = append(r.OldKernels[i].Packages, Package{Name: m[2], Version: m[3]})
 	return true
 }
 
-// takeKernelRoom reads "RELEASE MOUNT KIB". Room that can't be read doesn't count.
-func (r *Reading) takeKernelRoom(text string) {
+// takeKernelSpace reads "RELEASE MOUNT KIB". Room that can't be read doesn't count.
+func (r *Reading) takeKernelSpace(text string) {
 	var release, mount string
 	var size int64
 	_, err := fmt.Sscan(text, &release, &mount, &size)
 	if i := indexOfKernel(r.OldKernels, release); err == nil && i >= 0 {
-		r.OldKernels[i].room[mount] += size
+		r.OldKernels[i].space[mount] += size
 	}
 }
 
@@ -95,7 +95,7 @@ func (r Reading) PurgeSolves(p Problem, purged []OldKernel) bool {
 	}
 	for _, k := range r.OldKernels {
 		if indexOfKernel(purged, k.Release) >= 0 {
-			freed += k.room[mount]
+			freed += k.space[mount]
 		}
 	}
 	return freed > 0 && free+freed >= needed

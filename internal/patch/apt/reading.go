@@ -288,7 +288,7 @@ func (r *Reading) takeState(word, rest string) {
 	case "kept":
 		r.Kept = append(r.Kept, printed.QuotedName(rest, 200))
 	case "kernel-room":
-		r.takeKernelRoom(rest)
+		r.takeKernelSpace(rest)
 	case "marks-lost":
 		r.MarksLost = true
 	}

@@ -83,7 +83,7 @@ type DebState string
 // Keeping reports the first three states, and Inspect the others.
 const (
 	DebKept         DebState = "kept"
-	DebNoRoom       DebState = "full"
+	DebNoSpace      DebState = "full"
 	DebFailed       DebState = "failed"
 	DebSound        DebState = "sound"
 	DebOtherScripts DebState = "other-scripts" // The deb is sound, and its maintainer scripts differ from the installed ones.

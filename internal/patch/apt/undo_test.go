@@ -156,7 +156,7 @@ func TestKeptFilesAreCheckedAndNeverTakeTheLastRoom(t *testing.T) {
 	n.Run("mkdir -p /var/cache/alsbot/kept; mount -t tmpfs -o size=1m none /var/cache/alsbot/kept")
 	full := run(t, n, download)
 	wantProblem(t, full, "")
-	if full.Undo.Debs["shop"] != apt.DebNoRoom {
+	if full.Undo.Debs["shop"] != apt.DebNoSpace {
 		t.Errorf("on a full disk, the download reports %v", full.Undo.Debs)
 	}
 	n.Run("umount /var/cache/alsbot/kept")

@@ -304,13 +304,13 @@ func (l *sourceList) sorted() []changelog.Source {
 		}
 	}
 	slices.SortStableFunc(named, func(a, b *changelog.Fixes) int { return cmp.Compare(len(a.CVEs), len(b.CVEs)) })
-	room := changelog.MaxCVEs
+	space := changelog.MaxCVEs
 	for i, fixes := range named {
-		if share := room / (len(named) - i); len(fixes.CVEs) > share {
+		if share := space / (len(named) - i); len(fixes.CVEs) > share {
 			fixes.CVEs = fixes.CVEs[:share]
 			fixes.Partial = true
 		}
-		room -= len(fixes.CVEs)
+		space -= len(fixes.CVEs)
 	}
 	return l.all
 }

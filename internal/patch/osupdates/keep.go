@@ -82,7 +82,7 @@ func KeptSetOf(s model.Step) string {
 // remarkOnUnkept reports the hosts that were patched without a way back.
 func remarkOnUnkept(v *model.Verdict, rs model.Results, patched []node) {
 	downloads := resultsOf(rs, stepDownload)
-	for _, state := range []apt.DebState{apt.DebNoRoom, apt.DebFailed} {
+	for _, state := range []apt.DebState{apt.DebNoSpace, apt.DebFailed} {
 		var hosts, names []string
 		for _, n := range patched {
 			for name, became := range apt.Read(downloads[n.listedName]).Undo.Debs {

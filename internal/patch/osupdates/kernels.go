@@ -193,8 +193,8 @@ func withPurges(b model.Brief, c model.Cluster, p model.Plan) model.Brief {
 	return b
 }
 
-// roomAdvice says what to do about a full disk in a cluster that already has os.remove_old_kernels.
-func roomAdvice(c model.Cluster, name string) model.Advice {
+// fullDiskAdvice says what to do about a full disk in a cluster that already has os.remove_old_kernels.
+func fullDiskAdvice(c model.Cluster, name string) model.Advice {
 	if !removesKernels(c, name) {
 		return model.Advise("Free some space there, or set os.remove_old_kernels in every cluster that lists this machine.")
 	}

@@ -19,7 +19,7 @@ var likeFlag = model.Flag{Name: model.FlagLike, Kind: model.KindRun, Label: "The
 func explain(c model.Cluster, problem apt.Problem, name string) (clause string, fix model.Advice) {
 	clause, fix = problem.Explain(name)
 	if c.OS.RemoveOldKernels && problem.IsFullKernelDisk() {
-		fix = roomAdvice(c, name)
+		fix = fullDiskAdvice(c, name)
 	}
 	// "gone" means that the archive no longer has a version, and "unproved" that a needed package is held back or new to the run.
 	if c.Like != nil && (problem.Kind == "gone" || problem.Kind == "unproved") {

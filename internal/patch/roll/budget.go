@@ -66,21 +66,21 @@ type Reason int
 
 // The reasons. The last three stop the roll, unless the nodes recover.
 const (
-	Complete    Reason = iota // No turn is waiting.
-	MayGo                     // The node may have its turn now.
-	Busy                      // A turn that is at work has to end first.
-	PassOver                  // The node is unfit, nobody else is waiting, and the budget has room for it to stay out.
-	TooFew                    // The node is left out, because hosts of its role have failed since the plan.
-	NoRoom                    // Nodes that are out of service use up the budget.
-	Relapsed                  // A node has become unwell after its turn.
-	LastOfARole               // The node is the last working host of a role.
+	Complete     Reason = iota // No turn is waiting.
+	MayGo                      // The node may have its turn now.
+	Busy                       // A turn that is at work has to end first.
+	PassOver                   // The node is unfit, nobody else is waiting, and the budget has room for it to stay out.
+	TooFew                     // The node is left out, because hosts of its role have failed since the plan.
+	BudgetUsedUp               // Nodes that are out of service use up the budget.
+	Relapsed                   // A node has become unwell after its turn.
+	LastOfARole                // The node is the last working host of a role.
 )
 
 // Decision is the answer of Next. Host and Cause are indexes into Fleet.Hosts.
 type Decision struct {
 	Reason Reason
 	Host   int    // Host is the node that may go, or that has to wait.
-	Cause  int    // Cause is the node that is in the way, for NoRoom and Relapsed.
+	Cause  int    // Cause is the node that is in the way, for BudgetUsedUp and Relapsed.
 	Role   string // Role is set for LastOfARole and TooFew.
 }
 
@@ -127,7 +127,7 @@ func (f Fleet) next() Decision {
 	case all.relapsed >= 0:
 		return Decision{Reason: Relapsed, Host: first, Cause: all.relapsed}
 	case next.Needed && next.isUnfit():
-		return Decision{Reason: NoRoom, Host: first, Cause: first}
+		return Decision{Reason: BudgetUsedUp, Host: first, Cause: first}
 	case next.Drained && !next.isUnfit() && all.isTrying(next):
 		return busy
 	case next.Drained && !next.isUnfit() && (!next.Alone || all.atWork == 0):
@@ -150,7 +150,7 @@ func (f Fleet) next() Decision {
 	case all.used < f.Budget:
 		return Decision{Reason: PassOver, Host: first}
 	}
-	return Decision{Reason: NoRoom, Host: first, Cause: first}
+	return Decision{Reason: BudgetUsedUp, Host: first, Cause: first}
 }
 
 // LeavesOut reports whether a decision lets the roll go on without its node.
@@ -208,7 +208,7 @@ func (f Fleet) nextHealthy(all tally) (d Decision, found bool) {
 			continue
 		}
 		if all.used >= f.Budget {
-			return Decision{Reason: NoRoom, Host: i, Cause: all.firstOut}, true
+			return Decision{Reason: BudgetUsedUp, Host: i, Cause: all.firstOut}, true
 		}
 		full := slices.IndexFunc(h.Roles, func(role string) bool { return !all.roles[role].canSpare(h, f.Assumed[role]) })
 		if full < 0 || h.Elsewhere {

@@ -118,7 +118,7 @@ func (f Fleet) Blocker(d Decision, checked map[string]Health) string {
 	if cause.Unwell {
 		text = checked[cause.Name].clause(cause.Name)
 	}
-	if d.Reason == NoRoom && f.Budget > 1 && f.count().used >= f.Budget {
+	if d.Reason == BudgetUsedUp && f.Budget > 1 && f.count().used >= f.Budget {
 		text += fmt.Sprintf(". %d hosts are out of service, and roll.max_unavailable allows %d", f.count().used, f.Budget)
 	}
 	return text

@@ -18,18 +18,18 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-var checkRoom = nodescript.Load("als/check_room.sh")
+var checkSpace = nodescript.Load("als/check_room.sh")
 
 // SSHScript tries SSH without a password to each of its arguments, and prints the addresses that failed.
 var SSHScript = nodescript.Load("als/check_ssh.sh")
 
 // No text of a finding may end in "password". A colon would follow it, and the bot masks the word after "password:".
 
-// These IDs identify the probes of the checks. Other packages read the result of RoomProbe by RoomID.
+// These IDs identify the probes of the checks. Other packages read the result of SpaceProbe by SpaceID.
 var (
 	probeSSH  = model.StepID{Key: "ssh", Label: "see that every node is reached by SSH"}
 	probeSudo = model.StepID{Key: "sudo", Label: "see that sudo asks nothing"}
-	RoomID    = model.StepID{Key: "room", Label: "measure free disk and memory"}
+	SpaceID   = model.StepID{Key: "room", Label: "measure free disk and memory"}
 	probeJobs = model.StepID{Key: "jobs", Label: "see what kato is doing"}
 )
 
@@ -114,13 +114,13 @@ func FreeMemory(need int64) Check {
 }
 
 // FreeResource returns a check that at least need bytes of a resource are free. The argument "what" names the resource in messages,
-// and key names it in the output of RoomProbe.
+// and key names it in the output of SpaceProbe.
 func FreeResource(what, key string, need int64, level model.Level, why string, fix model.Advice) Check {
 	return Check{
 		Name: "enough " + what + " is free", Key: "free-" + what, Why: why, Fix: fix,
-		probes: func(_ model.Cluster, node string) []model.Step { return []model.Step{RoomProbe(node)} },
+		probes: func(_ model.Cluster, node string) []model.Step { return []model.Step{SpaceProbe(node)} },
 		read: func(_ model.Cluster, node string, rs model.Results) model.Finding {
-			r, ok := rs.Of(RoomID, node)
+			r, ok := rs.Of(SpaceID, node)
 			if !ok || r.Trouble != "" {
 				why := prose.TextOrNone(printed.Printable(r.Trouble, 160))
 				return unseen(model.Stop, model.NodeName(node)+" didn't report its free "+what+": "+why, r.Fix.AsSentence())
@@ -140,9 +140,9 @@ func FreeResource(what, key string, need int64, level model.Level, why string, f
 	}
 }
 
-// RoomProbe returns the probe of a node's free disk and memory.
-func RoomProbe(node string) model.Step {
-	return RoomID.Probe(node, checkRoom.Command()).Tolerated()
+// SpaceProbe returns the probe of a node's free disk and memory.
+func SpaceProbe(node string) model.Step {
+	return SpaceID.Probe(node, checkSpace.Command()).Tolerated()
 }
 
 // FilesystemNode checks that a cluster of several nodes has a node with the filesystem role.

@@ -106,9 +106,9 @@ func (c Check) fullDisks(tx store.Tx, earlier map[sightingKey]machine.Sighting) 
 		for _, d := range disks {
 			s := machine.Sighting{What: machine.FullDisk, Host: host, Name: d.Point, Percent: d.Percent}
 			need, hasBackups := needs[keyOf(s)]
-			s.HasBackups, s.LacksRoom = hasBackups, hasBackups && need > d.RoomForBackups()
+			s.HasBackups, s.LacksSpace = hasBackups, hasBackups && need > d.SpaceForBackups()
 			_, wasFull := earlier[keyOf(s)]
-			if s.LacksRoom || d.Percent >= baseline.NearlyFull || wasFull && d.Percent >= stillFull {
+			if s.LacksSpace || d.Percent >= baseline.NearlyFull || wasFull && d.Percent >= stillFull {
 				full = append(full, s)
 			}
 		}

@@ -197,11 +197,11 @@ func (s *snapshot) store(ctx context.Context, where string) error {
 	if err != nil {
 		return err
 	}
-	room, err := location.Room(ctx)
+	space, err := location.FreeSpace(ctx)
 	if err != nil {
 		return err
 	}
-	s.point = room.Point
+	s.point = space.Point
 	if disk := (backups.Copy{Point: s.before.Locations[where].Point}).Unmounted(s.point); disk != "" {
 		return fmt.Errorf("nothing is mounted at %s now, and the last snapshot in %s was on a mount. "+
 			"Mount it, or set another directory in store.snapshots.to", disk, where)
