@@ -211,13 +211,13 @@ func retentionTable(c model.Cluster, shown, there []backups.Archive) string {
 	if c.Keep.Off() {
 		return ""
 	}
-	fates := archives.Fates(c.Keep, c.KeepOnHost, there, c.History.Archives, c.Asked)
+	decisions := archives.DecidePruning(c.Keep, c.KeepOnHost, there, c.History.Archives, c.Asked)
 	rows := [][]string{{"ID", "RETENTION ON THE NODE"}}
 	for _, a := range shown {
-		why := fates[a.Run].Why
-		if fates[a.Run].Go {
+		why := decisions[a.Run].Why
+		if decisions[a.Run].Go {
 			why = "removed next"
-		} else if fates[a.Run].Leaves {
+		} else if decisions[a.Run].Leaves {
 			why = "removed once its copies are read"
 		}
 		if why != "" && a.Gone == "" {

@@ -66,15 +66,15 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	all := slices.DeleteFunc(backups.OnNodes(c.History.Archives), func(a backups.Archive) bool { return archives.HasLeft(c, a) })
 	states := archives.States(rs, archives.ListID, all)
 	there := retainable(all, states)
-	fates := archives.Fates(c.Keep, c.KeepOnHost, there, c.History.Archives, retentionTime(c.Asked, all, rs))
-	expired := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool { return !fates[a.Run].Go })
+	decisions := archives.DecidePruning(c.Keep, c.KeepOnHost, there, c.History.Archives, retentionTime(c.Asked, all, rs))
+	expired := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool { return !decisions[a.Run].Go })
 	slices.SortFunc(expired, backups.Older)
 	most := maxPruned
 	if c.IsHosts() { // Each night adds a file to every series.
 		most += 2 * len(archives.NewestGood(c))
 	}
 	expired = expired[:min(len(expired), most)]
-	leaving := withoutShared(&p, c, chooseOffloads(&p, c, there, fates), rs)
+	leaving := withoutShared(&p, c, chooseOffloads(&p, c, there, decisions), rs)
 	leaving = leaving[:min(len(leaving), most-len(expired), maxOffloadSteps/(len(c.CopyTo)+1), readInOneRun(leaving, len(c.CopyTo)))]
 	going := slices.SortedFunc(slices.Values(slices.Concat(expired, leaving)), backups.Older)
 	planLeftovers(&p, c, rs)
@@ -104,12 +104,12 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 				why = "not in the backup directory"
 			}
 			p.Notes = append(p.Notes, a.Place()+" is left alone: "+why)
-		case !fates[a.Run].Go && !fates[a.Run].Leaves && len(p.Notes) < maxPruneNotes:
-			p.Notes = append(p.Notes, a.Place()+" stays: "+fates[a.Run].Why)
+		case !decisions[a.Run].Go && !decisions[a.Run].Leaves && len(p.Notes) < maxPruneNotes:
+			p.Notes = append(p.Notes, a.Place()+" stays: "+decisions[a.Run].Why)
 		}
 	}
 	stays := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool {
-		return fates[a.Run].Go || fates[a.Run].Leaves || a.Verdict != backups.Verified || a.Spoiled()
+		return decisions[a.Run].Go || decisions[a.Run].Leaves || a.Verdict != backups.Verified || a.Spoiled()
 	})
 	for _, b := range archives.Batches(stepPrune, expired) {
 		p.Steps = append(p.Steps, pruneStep(c, b, stays))

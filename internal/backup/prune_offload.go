@@ -68,13 +68,13 @@ func readCopy(a backups.Archive, location string, rs model.Results) (state, why 
 
 // chooseOffloads returns the files that leave and have all their copies on record, and warns of those that lack one. The newest come
 // first, so that old files with unreadable copies can't use up a run's limit.
-func chooseOffloads(p *model.Plan, c model.Cluster, there []backups.Archive, fates map[string]archives.Fate) (chosen []backups.Archive) {
+func chooseOffloads(p *model.Plan, c model.Cluster, there []backups.Archive, decisions map[string]archives.PruneDecision) (chosen []backups.Archive) {
 	var lacking []string
 	var fetch model.Advice
 	for _, a := range slices.Backward(slices.SortedFunc(slices.Values(there), backups.Older)) {
 		i := slices.IndexFunc(c.CopyTo, func(to model.Host) bool { _, has := archives.CopyIn(a, to.Dir); return !has })
 		switch {
-		case !fates[a.Run].Leaves:
+		case !decisions[a.Run].Leaves:
 		case i < 0:
 			chosen = append(chosen, a)
 		default:

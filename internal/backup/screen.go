@@ -35,18 +35,18 @@ func ShowsExports(r model.Request, c model.Cluster) bool {
 func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []backups.Archive, states map[string]string,
 	unlisted int) []model.Line {
 	screen := []model.Line{{Text: headline}}
-	var fates map[string]archives.Fate
+	var decisions map[string]archives.PruneDecision
 	if !c.Keep.Off() {
-		fates = archives.Fates(c.Keep, c.KeepOnHost, retainable(archives.Listed(c), states), c.History.Archives, c.Asked)
+		decisions = archives.DecidePruning(c.Keep, c.KeepOnHost, retainable(archives.Listed(c), states), c.History.Archives, c.Asked)
 	}
 	for _, a := range shown {
 		row := fileRow(c, a)
-		if fate := fates[a.Run]; fate.Go {
+		if decision := decisions[a.Run]; decision.Go {
 			row.Text += "; removed next"
-		} else if fate.Leaves {
+		} else if decision.Leaves {
 			row.Text += "; leaves " + model.NodeName(a.Node) + " once its copies are read"
-		} else if fate.Why != "" && r.Has(flagAllFiles) {
-			row.Text += "; kept: " + fate.Why
+		} else if decision.Why != "" && r.Has(flagAllFiles) {
+			row.Text += "; kept: " + decision.Why
 		}
 		screen = append(screen, row)
 	}

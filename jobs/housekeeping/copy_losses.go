@@ -32,7 +32,7 @@ type census struct {
 }
 
 // unwanted returns what retention would decide if no copy were absent.
-func (s *census) unwanted() map[string]backups.Fate {
+func (s *census) unwanted() map[string]backups.Decision {
 	all := slices.Clone(s.there)
 	for _, b := range s.absent {
 		b.Seen = backups.Sound
@@ -46,7 +46,7 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 	if len(s.absent)+len(s.known.Vanished) == 0 {
 		return nil, nil
 	}
-	fates := s.unwanted()
+	decisions := s.unwanted()
 	isOnNode := map[string]bool{}
 	isListed := map[string]bool{}
 	for _, b := range s.backups {
@@ -65,7 +65,7 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 		case slices.Contains(s.known.Removing, one.Place), one.Seen == backups.Altered, one.Seen == backups.Damaged:
 			forget = append(forget, one.Place)
 		// While the node has the file, only the entry of the missing copy keeps alsbot from copying it again and again.
-		case !isOnNode[b.Run] && (fates[b.Run].Go || isKnown && !one.Good() && s.by.Sub(one.SeenAt) > episodeGap):
+		case !isOnNode[b.Run] && (decisions[b.Run].Go || isKnown && !one.Good() && s.by.Sub(one.SeenAt) > episodeGap):
 			forget = append(forget, one.Place)
 		case one.Good() || !isKnown || !s.known.Vanished[one.Place].Made.Equal(one.At):
 			fresh[b.Run] = one
@@ -78,7 +78,7 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 	if err := u.st.Update(ctx, func(tx store.Tx) error {
 		next.known = s.known
 		next.known.Vanished = maps.Clone(s.known.Vanished)
-		return recordLosses(tx, &next, fresh, fates)
+		return recordLosses(tx, &next, fresh, decisions)
 	}); err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 }
 
 // recordLosses marks copies as missing. fresh has the copies by the IDs of their backups.
-func recordLosses(tx store.Tx, s *census, fresh map[string]backups.Copy, fates map[string]backups.Fate) error {
+func recordLosses(tx store.Tx, s *census, fresh map[string]backups.Copy, decisions map[string]backups.Decision) error {
 	var missed []backups.Copy
 	var lost []string
 	err := runs.UpdateBackups(tx, s.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
@@ -100,7 +100,7 @@ func recordLosses(tx store.Tx, s *census, fresh map[string]backups.Copy, fates m
 			return b, false
 		}
 		b = b.With(runs.Backup{Copies: []backups.Copy{{Place: one.Place, Seen: backups.Missing, SeenAt: s.now}}})
-		if fates[b.Run].Go {
+		if decisions[b.Run].Go {
 			s.known.Vanished[one.Place] = copystore.Loss{Made: one.At, GivenUp: true}
 			return b, true
 		}

@@ -21,8 +21,8 @@ const refusalPause = 24 * time.Hour
 // removeOld removes the copies that retention doesn't keep, and returns their places. Before it removes a copy, it verifies the copy
 // that is kept in its place.
 func (u *copyKeeper) removeOld(ctx context.Context, s *census) (gone []string, bad error) {
-	fates := backups.Retain(backups.Keep(s.cluster.Backup.Keep), s.there, s.by)
-	old := slices.DeleteFunc(slices.Clone(s.there), func(b runs.Backup) bool { return !fates[b.Run].Go })
+	decisions := backups.Retain(backups.Keep(s.cluster.Backup.Keep), s.there, s.by)
+	old := slices.DeleteFunc(slices.Clone(s.there), func(b runs.Backup) bool { return !decisions[b.Run].Go })
 	if err := u.noteRemoving(ctx, s, old); err != nil {
 		return nil, err
 	}
@@ -31,7 +31,7 @@ func (u *copyKeeper) removeOld(ctx context.Context, s *census) (gone []string, b
 		if at, has := u.refused.Load(b.Path); has && s.now.Sub(at.(time.Time)) < refusalPause {
 			continue
 		}
-		if next, ok := backups.Successor(b, s.there, fates); ok && !read[next.Run] {
+		if next, ok := backups.Successor(b, s.there, decisions); ok && !read[next.Run] {
 			if err := u.readSuccessor(ctx, s.cluster, s.place, next, s.now); err != nil {
 				return gone, errors.Join(bad, err)
 			}

@@ -9,22 +9,22 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// Fate is what backup.keep and backup.keep_on_host decide about a backup. Go means that backup.keep no longer wants it at all.
-type Fate struct {
-	backups.Fate
+// PruneDecision is what backup.keep and backup.keep_on_host decide about a backup. Go means that backup.keep no longer wants it at all.
+type PruneDecision struct {
+	backups.Decision
 	// Leaves is true if the backup stays in the locations of copies, and its file on the node is one too many.
 	Leaves bool
 }
 
-// Fates applies retention to there, which has the files that are on their nodes. all has every record of the cluster.
+// DecidePruning applies retention to there, which has the files that are on their nodes. all has every record of the cluster.
 // onHost is backup.keep_on_host, or 0. The result is by ID.
-func Fates(keep backups.Keep, onHost int, there, all []backups.Archive, now time.Time) map[string]Fate {
-	fates := map[string]Fate{}
-	for id, fate := range backups.Retain(keep, there, now) {
-		fates[id] = Fate{Fate: fate}
+func DecidePruning(keep backups.Keep, onHost int, there, all []backups.Archive, now time.Time) map[string]PruneDecision {
+	decisions := map[string]PruneDecision{}
+	for id, decision := range backups.Retain(keep, there, now) {
+		decisions[id] = PruneDecision{Decision: decision}
 	}
 	if onHost == 0 {
-		return fates
+		return decisions
 	}
 	// The backups that have left count too. Among a node's few files, an old one would pass for a daily one long after its copies are gone.
 	existing := slices.Clone(there)
@@ -35,18 +35,18 @@ func Fates(keep backups.Keep, onHost int, there, all []backups.Archive, now time
 		}
 	}
 	own := backups.RetainOnHost(onHost, there, now)
-	for id, fate := range backups.Retain(keep, existing, now) {
+	for id, decision := range backups.Retain(keep, existing, now) {
 		switch onNode, isThere := own[id]; {
 		case !isThere:
-			fates[id] = Fate{Why: fate.Why}
-		case fates[id].Go:
+			decisions[id] = PruneDecision{Why: decision.Why}
+		case decisions[id].Go:
 		case onNode.Go:
-			fates[id] = Fate{Fate: fate, Leaves: !fate.Go}
-		case fate.Go:
-			fates[id] = Fate{Fate: onNode}
+			decisions[id] = PruneDecision{Decision: decision, Leaves: !decision.Go}
+		case decision.Go:
+			decisions[id] = PruneDecision{Decision: onNode}
 		}
 	}
-	return fates
+	return decisions
 }
 
 // CopyIn returns the record of a backup's copy in a location, whatever its state.

@@ -51,8 +51,8 @@ func Dropped(c model.Cluster, host string) []backups.Archive {
 			there = append(there, a)
 		}
 	}
-	fates := backups.Retain(c.Keep, there, c.PlannedAt())
-	return slices.DeleteFunc(SnapshotsOf(c, host), func(a backups.Archive) bool { return !fates[a.Run].Go || hasFile(a) })
+	decisions := backups.Retain(c.Keep, there, c.PlannedAt())
+	return slices.DeleteFunc(SnapshotsOf(c, host), func(a backups.Archive) bool { return !decisions[a.Run].Go || hasFile(a) })
 }
 
 // UseRestic is the advice for archives of files that take too much room.

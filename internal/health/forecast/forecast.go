@@ -68,8 +68,8 @@ const (
 	Uncorrected       // A held version has had no correction in time.
 )
 
-// Fate is what will become of some work.
-type Fate struct {
+// Decision is what will become of some work.
+type Decision struct {
 	Work
 	Cause Cause
 	// At is when the work will be done. It is zero if nothing will do it.
@@ -93,7 +93,7 @@ type Cluster struct {
 
 // Outlook has the fates of all work that waits on a cluster.
 type Outlook struct {
-	Fates []Fate
+	Decisions []Decision
 
 	cluster Cluster
 	need    Need
@@ -103,9 +103,9 @@ type Outlook struct {
 // Judge decides about each piece of work. Commands have their times in the zone of now.
 // Only Judge calls the functions of routines, so those may read from a transaction that the outlook outlives.
 func Judge(c Cluster, all []Work, now time.Time) *Outlook {
-	o := &Outlook{cluster: c, now: now, Fates: make([]Fate, 0, len(all))}
+	o := &Outlook{cluster: c, now: now, Decisions: make([]Decision, 0, len(all))}
 	for _, w := range all {
-		f := c.fateOf(w, now)
+		f := c.decide(w, now)
 		if isLate := c.MaxAge > 0 && !w.CanWait && latest(f.At, now).Sub(w.Since) > c.MaxAge; isLate && f.Cause == OnPlan {
 			f.Cause = TooLate
 			if f.Kind == Held {
@@ -115,20 +115,20 @@ func Judge(c Cluster, all []Work, now time.Time) *Outlook {
 		if f.Cause == OnPlan && o.hasSlipped(f) {
 			f.Cause = Slipped
 		}
-		o.Fates = append(o.Fates, f)
+		o.Decisions = append(o.Decisions, f)
 	}
 	o.need = o.firstNeed()
 	return o
 }
 
-// fateOf returns the best fate that any routine gives some work, however late that is.
-func (c Cluster) fateOf(w Work, now time.Time) Fate {
+// decide returns the best fate that any routine gives some work, however late that is.
+func (c Cluster) decide(w Work, now time.Time) Decision {
 	if w.Kind == Held {
-		return Fate{Work: w}
+		return Decision{Work: w}
 	}
-	best := Fate{Work: w, Cause: Unscheduled}
+	best := Decision{Work: w, Cause: Unscheduled}
 	for _, r := range c.Routines {
-		f := r.fateOf(w, now)
+		f := r.decide(w, now)
 		keepsTest := f.Cause == Uncovered && best.Cause == Uncovered && r.Test != nil
 		if keepsTest || f.Cause < best.Cause || f.Cause == OnPlan && f.At.Before(best.At) {
 			best = f

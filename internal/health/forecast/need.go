@@ -36,21 +36,21 @@ func (c Cause) IsReported() bool { return c > OnPlan && c <= LeftOut }
 func (o *Outlook) Need() (n Need, found bool) { return o.need, o.need.Cause != OnPlan }
 
 func (o *Outlook) firstNeed() (n Need) {
-	needy := o.where(func(f Fate) bool {
+	needy := o.where(func(f Decision) bool {
 		return f.Cause != OnPlan && f.Cause != Unscheduled && !f.CanWait && f.Kind != Reboot && f.Kind != Restart
 	})
 	if len(needy) == 0 {
 		return n
 	}
-	first := slices.MinFunc(needy, func(a, b Fate) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), a.ready.at.Compare(b.ready.at)) })
-	alike := o.where(func(f Fate) bool { return f.Cause == first.Cause && f.by == first.by && f.Name != "" })
+	first := slices.MinFunc(needy, func(a, b Decision) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), a.ready.at.Compare(b.ready.at)) })
+	alike := o.where(func(f Decision) bool { return f.Cause == first.Cause && f.by == first.by && f.Name != "" })
 	n = Need{Cause: first.Cause, Why: o.why(first, alike)}
 	n.Do, n.ByHand = o.remedy(first, alike)
 	return n
 }
 
-func (o *Outlook) where(keep func(Fate) bool) (some []Fate) {
-	for _, f := range o.Fates {
+func (o *Outlook) where(keep func(Decision) bool) (some []Decision) {
+	for _, f := range o.Decisions {
 		if keep(f) {
 			some = append(some, f)
 		}
@@ -58,7 +58,7 @@ func (o *Outlook) where(keep func(Fate) bool) (some []Fate) {
 	return some
 }
 
-func (o *Outlook) why(f Fate, alike []Fate) string {
+func (o *Outlook) why(f Decision, alike []Decision) string {
 	fixes := prose.Series(namesOf(alike))
 	if f.Cause == Uncorrected && o.mayBeInnocent(f) {
 		return fixes + " went back together with other updates, and may be innocent"
@@ -109,11 +109,11 @@ func (o *Outlook) why(f Fate, alike []Fate) string {
 // whyHeld says since when some late fixes are held back. Their own age says nothing about that.
 func (o *Outlook) whyHeld(fixes []string) string {
 	held := prose.Series(fixes) + " " + prose.IsOrAre(len(fixes)) + " held back"
-	suspects := o.where(func(f Fate) bool { return f.Item == machine.Suspect })
+	suspects := o.where(func(f Decision) bool { return f.Item == machine.Suspect })
 	if len(suspects) == 0 { // A host of another cluster has failed with them.
 		return held + " until a corrected version comes"
 	}
-	first := slices.MinFunc(suspects, func(a, b Fate) int { return a.Since.Compare(b.Since) })
+	first := slices.MinFunc(suspects, func(a, b Decision) int { return a.Since.Compare(b.Since) })
 	if o.now.Sub(first.Since) > o.cluster.MaxAge {
 		return "no corrected version of " + prose.Series(fixes) + " has come in " + prose.Age(o.now, first.Since)
 	}
@@ -129,13 +129,13 @@ func (o *Outlook) whyHeld(fixes []string) string {
 	return held
 }
 
-func (o *Outlook) mayBeInnocent(f Fate) bool {
+func (o *Outlook) mayBeInnocent(f Decision) bool {
 	return slices.ContainsFunc(f.Software, func(one model.Software) bool { return slices.Contains(o.cluster.HeldTogether, one.Name) })
 }
 
-func (f Fate) isAtWork() bool { return f.by != nil && f.by.IsAtWork }
+func (f Decision) isAtWork() bool { return f.by != nil && f.by.IsAtWork }
 
-func (o *Outlook) remedy(f Fate, alike []Fate) (do model.Typed, byHand string) {
+func (o *Outlook) remedy(f Decision, alike []Decision) (do model.Typed, byHand string) {
 	if f.isAtWork() {
 		return model.Cluster{Name: o.cluster.Name}.Command("runs", "running"), ""
 	}
@@ -144,7 +144,7 @@ func (o *Outlook) remedy(f Fate, alike []Fate) (do model.Typed, byHand string) {
 		if o.mayBeInnocent(f) {
 			return o.cluster.read(), "" // That offers to try each.
 		}
-		if slices.ContainsFunc(o.Fates, func(other Fate) bool { return other.Kind == Fix && other.Cause == Unscheduled }) {
+		if slices.ContainsFunc(o.Decisions, func(other Decision) bool { return other.Kind == Fix && other.Cause == Unscheduled }) {
 			do = model.Cluster{Name: o.cluster.Name}.Command(patchHosts) // The other fixes needn't wait for the correction.
 		}
 		return do, model.Advise("Ask the maintainer for a correction. If the version is safe, type %s.", o.untested(f)).Text
@@ -159,7 +159,7 @@ func (o *Outlook) remedy(f Fate, alike []Fate) (do model.Typed, byHand string) {
 		all.Args = nil
 		return onNodes(all, nodesOf(alike)), "Add a schedule that covers the rest."
 	case Untestable:
-		if ready := slices.DeleteFunc(alike, func(f Fate) bool { return f.ready.at.After(o.now) }); len(ready) > 0 {
+		if ready := slices.DeleteFunc(alike, func(f Decision) bool { return f.ready.at.After(o.now) }); len(ready) > 0 {
 			do = o.untested(ready...)
 		}
 		if !o.cluster.IsHosts || f.by.Test.WithUntestable {
@@ -192,7 +192,7 @@ func (c Cluster) read() model.Typed {
 }
 
 // sooner returns the quickest way for a fix that keeps its test.
-func (o *Outlook) sooner(f Fate) (do model.Typed, byHand string) {
+func (o *Outlook) sooner(f Decision) (do model.Typed, byHand string) {
 	if isReplaced := f.by.Test != nil && f.Seen.Sub(f.Since) > f.by.Test.For; isReplaced {
 		byHand = model.Advise("If a newer version comes before each test has ended, type %s.", o.untested(f)).Text
 	}
@@ -221,7 +221,7 @@ func (r *Routine) command(verb string) model.Typed {
 const maxNamed = 20
 
 // untested returns the command that installs some fixes without a test.
-func (o *Outlook) untested(fixes ...Fate) model.Typed {
+func (o *Outlook) untested(fixes ...Decision) model.Typed {
 	c := model.Cluster{Name: o.cluster.Name}
 	if !o.cluster.IsHosts {
 		return c.Command(patchALS, fixes[0].Name)
@@ -260,15 +260,15 @@ func (o *Outlook) Mark(items []machine.Shown) {
 		node string
 		item machine.Kind
 	}
-	fates := map[place][]Fate{}
-	for _, f := range o.Fates {
-		fates[place{f.Node, f.Item}] = append(fates[place{f.Node, f.Item}], f)
+	decisions := map[place][]Decision{}
+	for _, f := range o.Decisions {
+		decisions[place{f.Node, f.Item}] = append(decisions[place{f.Node, f.Item}], f)
 	}
 	need, _ := o.Need()
 	for i, item := range items {
-		own := Outlook{cluster: o.cluster, now: o.now, Fates: fates[place{item.Node, item.Kind}]}
+		own := Outlook{cluster: o.cluster, now: o.now, Decisions: decisions[place{item.Node, item.Kind}]}
 		switch {
-		case len(own.Fates) == 0 || !isPlannable(item):
+		case len(own.Decisions) == 0 || !isPlannable(item):
 		case own.IsOnPlan():
 			items[i].Outlook = machine.Outlook{Plan: own.Plan(0)}
 		case item.Kind == machine.Updates || item.Kind == machine.Suspect:
@@ -279,5 +279,5 @@ func (o *Outlook) Mark(items []machine.Shown) {
 
 // IsOnPlan reports whether all work is on plan.
 func (o *Outlook) IsOnPlan() bool {
-	return !slices.ContainsFunc(o.Fates, func(f Fate) bool { return f.Cause != OnPlan })
+	return !slices.ContainsFunc(o.Decisions, func(f Decision) bool { return f.Cause != OnPlan })
 }

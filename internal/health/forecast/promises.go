@@ -21,9 +21,9 @@ func Promises(o *Outlook, isInDoubt bool) map[string]time.Time {
 	if o == nil {
 		return promised
 	}
-	fixes := o.where(func(f Fate) bool { return f.Kind == Fix && !f.CanWait })
+	fixes := o.where(func(f Decision) bool { return f.Kind == Fix && !f.CanWait })
 	if len(fixes) > 0 && o.IsOnPlan() && !isInDoubt {
-		byTime := func(a, b Fate) int { return a.At.Compare(b.At) }
+		byTime := func(a, b Decision) int { return a.At.Compare(b.At) }
 		first, last := day(slices.MinFunc(fixes, byTime).At, o.now), slices.MaxFunc(fixes, byTime).At
 		for _, f := range fixes {
 			if day(f.At, o.now) != first { // The report names only the first day and the last.
@@ -49,7 +49,7 @@ const startPatience = time.Hour
 func (o *Outlook) isOverdue(promised time.Time) bool { return o.now.After(promised.Add(startPatience)) }
 
 // hasSlipped reports whether a fix that is otherwise on plan has missed its day. People have seen the time of a request themselves.
-func (o *Outlook) hasSlipped(f Fate) bool {
+func (o *Outlook) hasSlipped(f Decision) bool {
 	promised := o.cluster.Promised[f.key()]
 	if f.Kind != Fix || promised.IsZero() || !o.isOverdue(promised) || f.by.Schedule == "" || f.by.HasOpenRun {
 		return false
@@ -59,7 +59,7 @@ func (o *Outlook) hasSlipped(f Fate) bool {
 }
 
 // whySlipped words the slip of some fixes.
-func (o *Outlook) whySlipped(f Fate, fixes []string) string {
+func (o *Outlook) whySlipped(f Decision, fixes []string) string {
 	promised := o.cluster.Promised[f.key()].In(o.now.Location()).Format("Mon 2 Jan")
 	if len(fixes) == 1 {
 		return "the fix for " + fixes[0] + " has missed its day, " + promised + ", and would go out " + day(f.At, o.now)

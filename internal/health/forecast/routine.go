@@ -93,14 +93,14 @@ func (r *Routine) does(w Work) bool {
 	return r.installs() && hasAll
 }
 
-// fateOf returns what one routine will do about some work. A request that won't do it is no reason for anything.
-func (r *Routine) fateOf(w Work, now time.Time) Fate {
-	none := Fate{Work: w, Cause: Unscheduled}
+// decide returns what one routine will do about some work. A request that won't do it is no reason for anything.
+func (r *Routine) decide(w Work, now time.Time) Decision {
+	none := Decision{Work: w, Cause: Unscheduled}
 	isRequest, does := r.Schedule == "", r.does(w)
 	if !does && (isRequest || w.Kind != Fix || !r.installs()) {
 		return none
 	}
-	f := Fate{Work: w, by: r, ready: r.Test.readiness(w, now)}
+	f := Decision{Work: w, by: r, ready: r.Test.readiness(w, now)}
 	switch {
 	case f.ready.isSuspect && r.Hosts != nil:
 		f.Kind = Held

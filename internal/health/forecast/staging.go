@@ -140,7 +140,7 @@ func (t *Test) forecastOn(node int, q question, installed model.Software, now ti
 		} else if q.isUnrated {
 			first.Kind = Unrated
 		}
-		return t.after(t.Staging.fateOf(first, now))
+		return t.after(t.Staging.decide(first, now))
 	}
 	end := now.Add(t.For + time.Minute)
 	if !passesBy(end) {
@@ -152,7 +152,7 @@ func (t *Test) forecastOn(node int, q question, installed model.Software, now ti
 }
 
 // after returns the readiness of a version whose test begins when staging has done some work.
-func (t *Test) after(onStaging Fate) readiness {
+func (t *Test) after(onStaging Decision) readiness {
 	r := readiness{bringer: onStaging.by, isSuspect: onStaging.Kind == Held}
 	switch cause := onStaging.Cause; {
 	case !onStaging.At.IsZero():

@@ -35,28 +35,28 @@ func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (all []Vendor)
 		isOnPlan bool
 	}
 	var order []group
-	fates := map[group][]Fate{}
+	decisions := map[group][]Decision{}
 	for _, n := range nodes {
 		for _, u := range n.Fixes.Unrated {
-			f := c.fateOf(Work{Kind: Unrated, Node: n.Node, Name: u.Source, Release: n.Release, Since: u.Since, Seen: u.Since,
+			f := c.decide(Work{Kind: Unrated, Node: n.Node, Name: u.Source, Release: n.Release, Since: u.Since, Seen: u.Since,
 				Software: []model.Software{{Name: u.Package, Version: u.Version}}}, now)
 			g := group{u.Archive, f.Cause == OnPlan}
 			if f.Kind == Held {
 				continue
 			}
-			if fates[g] == nil {
+			if decisions[g] == nil {
 				order = append(order, g)
 			}
-			fates[g] = append(fates[g], f)
+			decisions[g] = append(decisions[g], f)
 		}
 	}
 	for _, g := range order {
-		v := Vendor{Archive: g.archive, Sources: namesOf(fates[g]), Hosts: nodesOf(fates[g])}
-		v.Since = slices.MinFunc(fates[g], func(a, b Fate) int { return a.Since.Compare(b.Since) }).Since
+		v := Vendor{Archive: g.archive, Sources: namesOf(decisions[g]), Hosts: nodesOf(decisions[g])}
+		v.Since = slices.MinFunc(decisions[g], func(a, b Decision) int { return a.Since.Compare(b.Since) }).Since
 		if g.isOnPlan {
-			v.Plan = day(slices.MaxFunc(fates[g], func(a, b Fate) int { return a.At.Compare(b.At) }).At, now)
+			v.Plan = day(slices.MaxFunc(decisions[g], func(a, b Decision) int { return a.At.Compare(b.At) }).At, now)
 		} else if v.IsDue = now.Sub(v.Since) > UnratedPatience; v.IsDue {
-			v.Do, v.ByHand = c.nextStepFor(fates[g], now)
+			v.Do, v.ByHand = c.nextStepFor(decisions[g], now)
 		}
 		all = append(all, v)
 	}
@@ -64,10 +64,10 @@ func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (all []Vendor)
 }
 
 // nextStepFor returns the next step for some unrated updates, which keeps their test, and the change of the config that brings later ones.
-func (c Cluster) nextStepFor(fates []Fate, now time.Time) (do model.Typed, byHand string) {
+func (c Cluster) nextStepFor(decisions []Decision, now time.Time) (do model.Typed, byHand string) {
 	install := model.Request{Operation: patchHosts, Cluster: c.Name}
 	var updates []expedite.Update
-	for _, f := range fates {
+	for _, f := range decisions {
 		if one := f.Software[0]; !slices.Contains(install.Args, one.Name) && len(install.Args) < maxNamed {
 			install.Args = append(install.Args, one.Name)
 			updates = append(updates, expedite.Update{Software: one, Source: f.Name, Release: f.Release})
@@ -79,11 +79,11 @@ func (c Cluster) nextStepFor(fates []Fate, now time.Time) (do model.Typed, byHan
 		stage.Test = &model.Tested{On: test.Staging.Name, Hidden: test.Hidden}
 		test.Staging.AddTrials(stage.Test, now, versionage.AnyNode)
 	}
-	return expedite.Next(install, stage, updates).Do, c.forLaterUpdates(fates[0], stage)
+	return expedite.Next(install, stage, updates).Do, c.forLaterUpdates(decisions[0], stage)
 }
 
 // forLaterUpdates says what keeps the schedules from installing a vendor's updates.
-func (c Cluster) forLaterUpdates(f Fate, stage model.Stage) string {
+func (c Cluster) forLaterUpdates(f Decision, stage model.Stage) string {
 	where := "@" + c.Name
 	switch {
 	case f.Cause == Untestable:

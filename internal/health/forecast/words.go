@@ -17,9 +17,9 @@ func (o *Outlook) Plan(most int) string {
 	if o == nil {
 		return ""
 	}
-	planned := func(kinds ...Kind) []Fate {
-		some := o.where(func(f Fate) bool { return f.Cause == OnPlan && slices.Contains(kinds, f.Kind) })
-		slices.SortStableFunc(some, func(a, b Fate) int { return a.At.Compare(b.At) })
+	planned := func(kinds ...Kind) []Decision {
+		some := o.where(func(f Decision) bool { return f.Cause == OnPlan && slices.Contains(kinds, f.Kind) })
+		slices.SortStableFunc(some, func(a, b Decision) int { return a.At.Compare(b.At) })
 		return some
 	}
 	var clauses []string
@@ -45,11 +45,11 @@ func (o *Outlook) Plan(most int) string {
 }
 
 // fixesClause words some fixes, which are in the order of their times.
-func (o *Outlook) fixesClause(fixes []Fate, most int) string {
+func (o *Outlook) fixesClause(fixes []Decision, most int) string {
 	first, last := day(fixes[0].At, o.now), day(fixes[len(fixes)-1].At, o.now)
 	split := len(fixes)
 	if first != last {
-		split = slices.IndexFunc(fixes, func(f Fate) bool { return !f.At.Equal(fixes[0].At) && day(f.At, o.now) != first })
+		split = slices.IndexFunc(fixes, func(f Decision) bool { return !f.At.Equal(fixes[0].At) && day(f.At, o.now) != first })
 	}
 
 	soon, count := namesOf(fixes[:split]), countOf(fixes[:split])
@@ -88,7 +88,7 @@ func day(t, now time.Time) string {
 }
 
 // countOf counts fixes as `status` and `os status` do: one for each binary package.
-func countOf(fixes []Fate) int {
+func countOf(fixes []Decision) int {
 	packages := map[string]bool{}
 	for _, f := range fixes {
 		for _, one := range f.Software {
@@ -101,15 +101,15 @@ func countOf(fixes []Fate) int {
 	return len(packages)
 }
 
-func namesOf(fates []Fate) (names []string) {
-	for _, f := range fates {
+func namesOf(decisions []Decision) (names []string) {
+	for _, f := range decisions {
 		names = append(names, f.Name)
 	}
 	return prose.Unique(names)
 }
 
-func nodesOf(fates []Fate) (nodes []string) {
-	for _, f := range fates {
+func nodesOf(decisions []Decision) (nodes []string) {
+	for _, f := range decisions {
 		if f.Node != "" {
 			nodes = append(nodes, f.Node)
 		}
@@ -123,8 +123,8 @@ func (o *Outlook) OfHost(host string) string {
 		return ""
 	}
 
-	fixes := o.where(func(f Fate) bool { return f.Node == host && f.Item == machine.Updates })
-	own := Outlook{cluster: o.cluster, now: o.now, Fates: fixes}
+	fixes := o.where(func(f Decision) bool { return f.Node == host && f.Item == machine.Updates })
+	own := Outlook{cluster: o.cluster, now: o.now, Decisions: fixes}
 	if !own.IsOnPlan() {
 		return prose.CountIs(countOf(fixes), "fix") + " waiting"
 	}

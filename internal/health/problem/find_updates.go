@@ -36,7 +36,7 @@ func (s *search) removeFrom(first int, remove func(Problem) bool) {
 // unplanned returns the hosts on which some kind of work needs a person. The patches of ALS have the host "".
 func (s *search) unplanned(kind forecast.Kind) map[string]bool {
 	hosts := map[string]bool{}
-	for _, f := range s.Outlook.Fates {
+	for _, f := range s.Outlook.Decisions {
 		if f.Kind == kind && f.Cause != forecast.OnPlan && !f.CanWait {
 			hosts[f.Node] = true
 		}

@@ -153,9 +153,9 @@ func newSearch(f Facts) *search {
 	}
 	if f.Outlook != nil {
 		s.leftBySchedule = map[place]bool{}
-		for _, fate := range f.Outlook.Fates {
-			if fate.Cause.IsReported() {
-				s.leftBySchedule[place{fate.Node, fate.Item}] = true
+		for _, decision := range f.Outlook.Decisions {
+			if decision.Cause.IsReported() {
+				s.leftBySchedule[place{decision.Node, decision.Item}] = true
 			}
 		}
 	}

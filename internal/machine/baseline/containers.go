@@ -174,7 +174,7 @@ func (b Baseline) compareContainers(l Observation, ignore Patterns) (losses []Lo
 		switch {
 		case !IsContainer(s.Name):
 		case l.hasDocker:
-			if kind := s.fateOf(l.Unit(s.Name)); kind != "" {
+			if kind := s.outcomeOf(l.Unit(s.Name)); kind != "" {
 				losses = append(losses, s.loss(kind))
 			}
 		case docker.IsActive():
@@ -188,8 +188,8 @@ func (b Baseline) compareContainers(l Observation, ignore Patterns) (losses []Lo
 	return losses
 }
 
-// fateOf returns what has become of a container; "" if it is back.
-func (s Service) fateOf(u Unit) LossKind {
+// outcomeOf returns what has become of a container; "" if it is back.
+func (s Service) outcomeOf(u Unit) LossKind {
 	switch c := u.container; {
 	case u.runs() && s.Healthy && c.Health == checking:
 		return Starting

@@ -118,8 +118,8 @@ const keepRollbackExportFor = 7 * 24 * time.Hour
 // suspectStay is how long a suspect archive is kept for people to look at.
 const suspectStay = 7 * 24 * time.Hour
 
-// Fate is what retention decides about an archive, and why.
-type Fate struct {
+// Decision is what retention decides about an archive, and why.
+type Decision struct {
 	Go  bool
 	Why string // Why names the rule that keeps the archive, if it stays.
 }
@@ -148,43 +148,43 @@ type Fate struct {
 //
 // An adopted archive never takes the place of one that alsbot has made.
 // The result is by run ID.
-func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
-	fates := map[string]Fate{}
+func Retain(keep Keep, archives []Archive, now time.Time) map[string]Decision {
+	decisions := map[string]Decision{}
 	series := map[string][]Archive{}
 	for _, a := range archives {
 		switch {
 		case keep.Off():
-			fates[a.Run] = Fate{Why: "retention is off"}
+			decisions[a.Run] = Decision{Why: "retention is off"}
 		case a.NamedByPerson():
-			fates[a.Run] = Fate{Why: "someone named it"}
+			decisions[a.Run] = Decision{Why: "someone named it"}
 		case a.Taken().After(now):
-			fates[a.Run] = Fate{Why: "dated in the future"}
+			decisions[a.Run] = Decision{Why: "dated in the future"}
 		case a.Spoiled():
-			fates[a.Run] = Fate{Why: "found " + a.Seen}
+			decisions[a.Run] = Decision{Why: "found " + a.Seen}
 		case a.Unsorted:
-			fates[a.Run] = Fate{Why: "adopted, and of an unknown series"}
+			decisions[a.Run] = Decision{Why: "adopted, and of an unknown series"}
 		case a.isUnread():
-			fates[a.Run] = Fate{Why: "adopted, and not verified since"}
+			decisions[a.Run] = Decision{Why: "adopted, and not verified since"}
 		default:
 			series[a.Series()] = append(series[a.Series()], a)
 		}
 	}
 	for _, some := range series {
 		slices.SortFunc(some, func(a, b Archive) int { return Older(b, a) })
-		judgeSeries(keep, some, now, fates)
+		judgeSeries(keep, some, now, decisions)
 		if slices.ContainsFunc(some, Archive.isAdopted) {
-			judgeSeries(keep, slices.DeleteFunc(some, Archive.isAdopted), now, fates)
+			judgeSeries(keep, slices.DeleteFunc(some, Archive.isAdopted), now, decisions)
 		}
 	}
-	keepLastAdopted(archives, now, fates)
-	keepLastWithLost(archives, fates)
+	keepLastAdopted(archives, now, decisions)
+	keepLastWithLost(archives, decisions)
 	for _, a := range archives {
-		if a.Held && fates[a.Run].Go { // A held archive stays, and has still counted for the other rules.
-			fates[a.Run] = Fate{Why: "needed by an open run, or to repeat or undo the last import"}
+		if a.Held && decisions[a.Run].Go { // A held archive stays, and has still counted for the other rules.
+			decisions[a.Run] = Decision{Why: "needed by an open run, or to repeat or undo the last import"}
 		}
 	}
-	keepAccounts(archives, fates)
-	return fates
+	keepAccounts(archives, decisions)
+	return decisions
 }
 
 func (a Archive) isAdopted() bool { return a.AdoptedFrom != "" }
@@ -195,7 +195,7 @@ func (a Archive) isUnread() bool { return a.isAdopted() && a.Seen != Sound }
 // adoptedStay is how long the last backup from before a recovery stays. The next ones may be of a host that is still empty.
 const adoptedStay = 30 * 24 * time.Hour
 
-func keepLastAdopted(archives []Archive, now time.Time, fates map[string]Fate) {
+func keepLastAdopted(archives []Archive, now time.Time, decisions map[string]Decision) {
 	last := map[string]Archive{}
 	for _, a := range archives {
 		if a.isAdopted() && a.Verdict == Verified && !a.Spoiled() && Older(last[a.Series()], a) < 0 {
@@ -203,13 +203,13 @@ func keepLastAdopted(archives []Archive, now time.Time, fates map[string]Fate) {
 		}
 	}
 	for _, a := range last {
-		if fates[a.Run].Go && now.Sub(a.AdoptedAt) < adoptedStay {
-			fates[a.Run] = Fate{Why: "the last from before the recovery"}
+		if decisions[a.Run].Go && now.Sub(a.AdoptedAt) < adoptedStay {
+			decisions[a.Run] = Decision{Why: "the last from before the recovery"}
 		}
 	}
 }
 
-func keepLastWithLost(archives []Archive, fates map[string]Fate) {
+func keepLastWithLost(archives []Archive, decisions map[string]Decision) {
 	newest := map[string]Archive{}
 	for _, a := range archives {
 		if a.Source != nil && len(a.Source.Layout.Places) > 0 && a.Verdict == Verified && Older(newest[a.Series()], a) < 0 {
@@ -218,33 +218,33 @@ func keepLastWithLost(archives []Archive, fates map[string]Fate) {
 	}
 	for _, a := range newest {
 		for _, p := range a.Source.Layout.Lost() {
-			if fates[p.Lost.Backup].Go {
-				fates[p.Lost.Backup] = Fate{Why: "the last with " + p.Name()}
+			if decisions[p.Lost.Backup].Go {
+				decisions[p.Lost.Backup] = Decision{Why: "the last with " + p.Name()}
 			}
 		}
 	}
 }
 
 // keepAccounts keeps the roles or users of each run from which a database stays. Later ones may lack that database's owner.
-func keepAccounts(archives []Archive, fates map[string]Fate) {
+func keepAccounts(archives []Archive, decisions map[string]Decision) {
 	serverOf := func(a Archive) [4]string { return [4]string{a.Of, a.Node, string(a.Source.Kind), a.Source.Server} }
 	needed := map[[4]string]bool{}
 	for _, a := range archives {
-		if a.Source != nil && a.Source.Database != "" && !fates[a.Run].Go {
+		if a.Source != nil && a.Source.Database != "" && !decisions[a.Run].Go {
 			needed[serverOf(a)] = true
 		}
 	}
 	for _, a := range archives {
-		if a.Source != nil && a.Source.Accounts && fates[a.Run].Go && needed[serverOf(a)] {
-			fates[a.Run] = Fate{Why: "needed to restore a database of its run"}
+		if a.Source != nil && a.Source.Accounts && decisions[a.Run].Go && needed[serverOf(a)] {
+			decisions[a.Run] = Decision{Why: "needed to restore a database of its run"}
 		}
 	}
 }
 
 // Successor returns the newest verified archive that stays of an archive's series.
-func Successor(gone Archive, archives []Archive, fates map[string]Fate) (next Archive, ok bool) {
+func Successor(gone Archive, archives []Archive, decisions map[string]Decision) (next Archive, ok bool) {
 	for _, a := range archives {
-		usable := a.Verdict == Verified && !fates[a.Run].Go && !a.Spoiled() && !a.isUnread() && !a.Unsorted
+		usable := a.Verdict == Verified && !decisions[a.Run].Go && !a.Spoiled() && !a.isUnread() && !a.Unsorted
 		newest := !ok || Older(next, a) < 0
 		if a.Series() == gone.Series() && usable && newest {
 			next, ok = a, true
@@ -263,7 +263,7 @@ func (a Archive) NamedByPerson() bool {
 
 // judgeSeries stores in fates whether each archive of one series stays. An archive is compared only with those that have all its
 // paths, so that a lost path keeps its generations.
-func judgeSeries(keep Keep, series []Archive, now time.Time, fates map[string]Fate) {
+func judgeSeries(keep Keep, series []Archive, now time.Time, decisions map[string]Decision) {
 	judged := map[string]bool{}
 	for _, a := range series {
 		if judged[a.Run] {
@@ -273,11 +273,11 @@ func judgeSeries(keep Keep, series []Archive, now time.Time, fates map[string]Fa
 		rivals := slices.DeleteFunc(slices.Clone(series), func(other Archive) bool {
 			return slices.ContainsFunc(other.Notes.AbsentPaths(), func(path string) bool { return !slices.Contains(absent, path) })
 		})
-		amongRivals := map[string]Fate{}
+		amongRivals := map[string]Decision{}
 		generations(keep, rivals, now, amongRivals)
 		for _, rival := range rivals {
 			if len(rival.Notes.AbsentPaths()) == len(absent) {
-				fates[rival.Run] = amongRivals[rival.Run]
+				decisions[rival.Run] = amongRivals[rival.Run]
 				judged[rival.Run] = true
 			}
 		}
@@ -285,14 +285,14 @@ func judgeSeries(keep Keep, series []Archive, now time.Time, fates map[string]Fa
 }
 
 // generations stores in fates whether each archive of one series stays, and why. The series must be sorted, the newest first.
-func generations(keep Keep, series []Archive, now time.Time, fates map[string]Fate) {
+func generations(keep Keep, series []Archive, now time.Time, decisions map[string]Decision) {
 	classes := map[string][]class{}
 	within := keep.within()
 	var since time.Time      // since is zero until the newest verified archive is found.
 	met := map[string]bool{} // met marks the rules that have kept an archive.
 	for _, a := range series {
 		if a.Verdict != Verified {
-			fates[a.Run] = suspectFate(a, now, since, within)
+			decisions[a.Run] = decideSuspect(a, now, since, within)
 			continue
 		}
 		var reasons []string
@@ -336,29 +336,29 @@ func generations(keep Keep, series []Archive, now time.Time, fates map[string]Fa
 		if len(reasons) == 0 && a.isJustRequested(now) {
 			reasons = append(reasons, justRequested)
 		}
-		fates[a.Run] = Fate{Go: len(reasons) == 0, Why: strings.Join(reasons, ", ")}
+		decisions[a.Run] = Decision{Go: len(reasons) == 0, Why: strings.Join(reasons, ", ")}
 	}
 }
 
-// suspectFate decides about a suspect archive. since is zero if no later one is
+// decideSuspect decides about a suspect archive. since is zero if no later one is
 // verified.
-func suspectFate(a Archive, now, since time.Time, within string) Fate {
+func decideSuspect(a Archive, now, since time.Time, within string) Decision {
 	switch {
 	case since.IsZero():
-		return Fate{Why: "suspect, no later one is verified"}
+		return Decision{Why: "suspect, no later one is verified"}
 	case now.Sub(a.Taken()) < suspectStay:
-		return Fate{Why: "suspect, kept for a week"}
+		return Decision{Why: "suspect, kept for a week"}
 	case a.Taken().After(since):
-		return Fate{Why: "suspect, " + within}
+		return Decision{Why: "suspect, " + within}
 	}
-	return Fate{Go: true}
+	return Decision{Go: true}
 }
 
 // Prunable reports whether retention would remove an archive according to the
 // records. On the nodes it may find fewer.
 func Prunable(keep Keep, archives []Archive, now time.Time) bool {
-	for _, fate := range Retain(keep, OnNodes(archives), now) {
-		if fate.Go {
+	for _, decision := range Retain(keep, OnNodes(archives), now) {
+		if decision.Go {
 			return true
 		}
 	}

@@ -41,7 +41,7 @@ func (f *Find) include(since time.Time) {
 func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 	c := comparison{s, t}
 	for _, item := range s.Items {
-		switch c.fateOf(item) {
+		switch c.treatmentOf(item) {
 		case lacking:
 			finds = append(finds, Find{Item: item, Since: s.Since[item.key()]})
 		case waived:
@@ -62,7 +62,7 @@ func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 func Archived(s Survey, t Terms) []Item {
 	c := comparison{s, t}
 	return slices.DeleteFunc(slices.Clone(s.Items), func(i Item) bool {
-		return i.Path == "" || i.IsShare || c.needsNoArchive(c.Real(i.Path)) || c.fateOf(i) != saved
+		return i.Path == "" || i.IsShare || c.needsNoArchive(c.Real(i.Path)) || c.treatmentOf(i) != saved
 	})
 }
 
@@ -78,16 +78,16 @@ type comparison struct {
 	Terms
 }
 
-// fate is what the config does with an item. Of several fates, the highest counts.
-type fate int
+// treatment is what the config does with an item. Of several fates, the highest counts.
+type treatment int
 
 const (
-	lacking fate = iota
+	lacking treatment = iota
 	waived
 	saved
 )
 
-func (c comparison) fateOf(item Item) fate {
+func (c comparison) treatmentOf(item Item) treatment {
 	if item.Kind == Files && c.needsNoArchive(c.Real(item.Path)) {
 		return saved
 	}
@@ -98,9 +98,9 @@ func (c comparison) fateOf(item Item) fate {
 	for _, s := range c.Sources {
 		switch {
 		case s.Kind == source.Compose:
-			best = max(best, c.fateInStack(s, item))
+			best = max(best, c.treatmentInStack(s, item))
 		case !s.Kind.HasServers():
-			best = max(best, c.fateInArchive(s, item))
+			best = max(best, c.treatmentInArchive(s, item))
 		case item.Kind != Database, item.Container != s.Container, item.Database == "" && len(s.Names) > 0:
 		case s.Covers(item.part()):
 			return saved
@@ -132,8 +132,8 @@ func namesStack(pattern, stack string) bool {
 	return stack != "" && source.IsStackPattern(pattern) && matches(pattern, source.StackName(stack))
 }
 
-// fateInArchive compares real paths, because an archive has only the link if a link is below one of its paths.
-func (c comparison) fateInArchive(s source.Source, item Item) fate {
+// treatmentInArchive compares real paths, because an archive has only the link if a link is below one of its paths.
+func (c comparison) treatmentInArchive(s source.Source, item Item) treatment {
 	real := c.Real(item.Path)
 	if !slices.ContainsFunc(s.Names, func(name string) bool { return source.IsWithin(real, c.Real(name)) }) {
 		return lacking
@@ -147,8 +147,8 @@ func (c comparison) fateInArchive(s source.Source, item Item) fate {
 	return saved
 }
 
-// fateInStack leaves the databases of a container to the source that names it.
-func (c comparison) fateInStack(s source.Source, item Item) fate {
+// treatmentInStack leaves the databases of a container to the source that names it.
+func (c comparison) treatmentInStack(s source.Source, item Item) treatment {
 	isNamed := func(other source.Source) bool { return other.Container == item.Container }
 	switch {
 	case item.Kind == Database && slices.ContainsFunc(c.Sources, isNamed):

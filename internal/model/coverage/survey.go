@@ -127,7 +127,7 @@ func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 	}
 	for _, item := range s.Items {
 		delete(s.Since, item.key())
-		if (comparison{s, t}).fateOf(item) == lacking {
+		if (comparison{s, t}).treatmentOf(item) == lacking {
 			s.Since[item.key()] = dated(earlier.Since[item.key()])
 		}
 	}

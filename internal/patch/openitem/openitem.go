@@ -142,11 +142,11 @@ func failedLabel(subjects []string, item machine.Item) string {
 		clauses = append(clauses, servicesLabel(services, item.Looping))
 	}
 	if len(sites) > 0 {
-		fate := prose.IsOrAre(len(sites)) + " down"
+		decision := prose.IsOrAre(len(sites)) + " down"
 		if item.Status != 0 {
-			fate = fmt.Sprint(english.PluralWord(len(sites), "answers ", "answer "), item.Status)
+			decision = fmt.Sprint(english.PluralWord(len(sites), "answers ", "answer "), item.Status)
 		}
-		clauses = append(clauses, printed.Printable(baseline.CalledSites(sites), 2*maxCommand)+" "+fate)
+		clauses = append(clauses, printed.Printable(baseline.CalledSites(sites), 2*maxCommand)+" "+decision)
 	}
 	return strings.Join(clauses, ", and ")
 }

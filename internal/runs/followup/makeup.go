@@ -98,8 +98,8 @@ func lacking(c config.Cluster, all []backups.Archive, where string, now time.Tim
 	if len(missing) == 0 {
 		return nil
 	}
-	fates := backups.Retain(backups.Keep(c.Backup.Keep), slices.Concat(there, missing), now)
-	return slices.DeleteFunc(missing, func(a backups.Archive) bool { return fates[a.Run].Go })
+	decisions := backups.Retain(backups.Keep(c.Backup.Keep), slices.Concat(there, missing), now)
+	return slices.DeleteFunc(missing, func(a backups.Archive) bool { return decisions[a.Run].Go })
 }
 
 // readAttempts reads the runs that have made the backups, and that have tried to copy them.

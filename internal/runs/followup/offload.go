@@ -53,7 +53,7 @@ func surplusOf(c config.Cluster, all []backups.Archive, now time.Time) (work []s
 			return nil
 		}
 	}
-	fates := archives.Fates(backups.Keep(c.Backup.Keep), c.Backup.FilesOnHost(), there, all, now)
+	decisions := archives.DecidePruning(backups.Keep(c.Backup.Keep), c.Backup.FilesOnHost(), there, all, now)
 	for _, a := range there {
 		var copied []int64
 		for _, where := range c.Backup.Fetch {
@@ -61,7 +61,7 @@ func surplusOf(c config.Cluster, all []backups.Archive, now time.Time) (work []s
 				copied = append(copied, one.At.Unix())
 			}
 		}
-		if fates[a.Run].Go || fates[a.Run].Leaves && len(copied) == len(c.Backup.Fetch) {
+		if decisions[a.Run].Go || decisions[a.Run].Leaves && len(copied) == len(c.Backup.Fetch) {
 			work = append(work, fmt.Sprint(a.Run, copied))
 		}
 	}
