@@ -245,7 +245,7 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 	if showRoles {
 		lines = append(lines, append([]span{card.text(prose.SentenceKeeping(c.Hosts, c.RolesSummary()))}, seenAt(card, c.health.Roles)...))
 	}
-	if plan := c.Outlook.Plan(maxPatchNames); showPatches && plan != "" && c.Outlook.IsOnPlan() {
+	if plan := c.Forecast.Plan(maxPatchNames); showPatches && plan != "" && c.Forecast.IsOnPlan() {
 		lines = append(lines, append([]span{card.text(wordOnPlan + plan + ".")}, seenAt(card, c.health.Patches)...))
 	} else if showPatches && c.IsHosts() {
 		lines = append(lines, append([]span{card.text(prose.Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))

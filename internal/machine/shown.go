@@ -60,12 +60,12 @@ type Shown struct {
 	Rollback *RollbackPlan `json:"way_back,omitempty"`
 	// Next is the command to type next.
 	Next string `json:"next,omitempty"`
-	// Outlook says whether the item is on plan. A plan doesn't get it.
-	Outlook Outlook `json:"-"`
+	// Forecast says whether the item is on plan. A plan doesn't get it.
+	Forecast ItemForecast `json:"-"`
 }
 
-// Outlook is what package forecast has decided about an item.
-type Outlook struct {
+// ItemForecast is what package forecast has decided about an item.
+type ItemForecast struct {
 	// Plan says in a clause when the item will end. It is "" unless the item is on plan.
 	Plan string
 	// Why says why the schedules won't end the item in time, and Do is the command that helps. Both may be "".

@@ -101,7 +101,7 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 			cells: []string{"@" + known.Name, where(seen[i]), queueText, lastBackupWords(known), h.Headline()}}
 		if one.row.State == report.Good && one.row.Intended {
 			one.cells[healthCell] = one.row.Text
-		} else if plan := known.Outlook.Plan(0); plan != "" && one.row.State == report.Good {
+		} else if plan := known.Forecast.Plan(0); plan != "" && one.row.State == report.Good {
 			one.cells[healthCell] += "; " + plan
 		}
 		if h.State() == report.Unknown && h.Contact.At.IsZero() && h.AtWork == "" {

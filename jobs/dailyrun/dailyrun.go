@@ -123,8 +123,8 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 // notePromises records the days that a report names for the fixes that wait.
 func notePromises(tx store.Tx, day daily.Report) (err error) {
 	for _, c := range day.Clusters {
-		isInDoubt := c.Outlook != nil && c.Health(day.To).List.Facts.UpdatesUnknown
-		err = errors.Join(err, problemstore.PutPromises(tx, c.Name, forecast.Promises(c.Outlook, isInDoubt)))
+		isInDoubt := c.Forecast != nil && c.Health(day.To).List.Facts.UpdatesUnknown
+		err = errors.Join(err, problemstore.PutPromises(tx, c.Name, forecast.Promises(c.Forecast, isInDoubt)))
 	}
 	return err
 }

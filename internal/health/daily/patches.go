@@ -44,7 +44,7 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	names, count := d.waiting()
 	above := w.patchesAbove
 	w.patchesAbove = names
-	if plan := d.Outlook.Plan(w.names); plan != "" && d.Outlook.IsOnPlan() && !c.updatesUnknown {
+	if plan := d.Forecast.Plan(w.names); plan != "" && d.Forecast.IsOnPlan() && !c.updatesUnknown {
 		w.patchesAbove = nil
 		return printed.Printable(plan, 2*report.MaxHeadline)
 	}

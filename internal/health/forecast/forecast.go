@@ -87,12 +87,12 @@ type Cluster struct {
 	Routines []*Routine
 	// HeldTogether has the packages that went back together with others, so that it is unknown which is bad.
 	HeldTogether []string
-	// Promised has the times that daily reports have named for the fixes that still wait. See Outlook.Promises.
+	// Promised has the times that daily reports have named for the fixes that still wait. See Forecast.Promises.
 	Promised map[string]time.Time
 }
 
-// Outlook has the fates of all work that waits on a cluster.
-type Outlook struct {
+// Forecast has the fates of all work that waits on a cluster.
+type Forecast struct {
 	Decisions []Decision
 
 	cluster Cluster
@@ -102,8 +102,8 @@ type Outlook struct {
 
 // Judge decides about each piece of work. Commands have their times in the zone of now.
 // Only Judge calls the functions of routines, so those may read from a transaction that the outlook outlives.
-func Judge(c Cluster, all []Work, now time.Time) *Outlook {
-	o := &Outlook{cluster: c, now: now, Decisions: make([]Decision, 0, len(all))}
+func Judge(c Cluster, all []Work, now time.Time) *Forecast {
+	o := &Forecast{cluster: c, now: now, Decisions: make([]Decision, 0, len(all))}
 	for _, w := range all {
 		f := c.decide(w, now)
 		if isLate := c.MaxAge > 0 && !w.CanWait && latest(f.At, now).Sub(w.Since) > c.MaxAge; isLate && f.Cause == OnPlan {

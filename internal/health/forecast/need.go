@@ -33,9 +33,9 @@ func (n Need) IsReported() bool { return n.Cause.IsReported() }
 func (c Cause) IsReported() bool { return c > OnPlan && c <= LeftOut }
 
 // Need returns the first need. found is false if there is none, or if the lack of a schedule is all that there is to say.
-func (o *Outlook) Need() (n Need, found bool) { return o.need, o.need.Cause != OnPlan }
+func (o *Forecast) Need() (n Need, found bool) { return o.need, o.need.Cause != OnPlan }
 
-func (o *Outlook) firstNeed() (n Need) {
+func (o *Forecast) firstNeed() (n Need) {
 	needy := o.where(func(f Decision) bool {
 		return f.Cause != OnPlan && f.Cause != Unscheduled && !f.CanWait && f.Kind != Reboot && f.Kind != Restart
 	})
@@ -49,7 +49,7 @@ func (o *Outlook) firstNeed() (n Need) {
 	return n
 }
 
-func (o *Outlook) where(keep func(Decision) bool) (some []Decision) {
+func (o *Forecast) where(keep func(Decision) bool) (some []Decision) {
 	for _, f := range o.Decisions {
 		if keep(f) {
 			some = append(some, f)
@@ -58,7 +58,7 @@ func (o *Outlook) where(keep func(Decision) bool) (some []Decision) {
 	return some
 }
 
-func (o *Outlook) why(f Decision, alike []Decision) string {
+func (o *Forecast) why(f Decision, alike []Decision) string {
 	fixes := prose.Series(namesOf(alike))
 	if f.Cause == Uncorrected && o.mayBeInnocent(f) {
 		return fixes + " went back together with other updates, and may be innocent"
@@ -107,7 +107,7 @@ func (o *Outlook) why(f Decision, alike []Decision) string {
 }
 
 // whyHeld says since when some late fixes are held back. Their own age says nothing about that.
-func (o *Outlook) whyHeld(fixes []string) string {
+func (o *Forecast) whyHeld(fixes []string) string {
 	held := prose.Series(fixes) + " " + prose.IsOrAre(len(fixes)) + " held back"
 	suspects := o.where(func(f Decision) bool { return f.Item == machine.Suspect })
 	if len(suspects) == 0 { // A host of another cluster has failed with them.
@@ -129,13 +129,13 @@ func (o *Outlook) whyHeld(fixes []string) string {
 	return held
 }
 
-func (o *Outlook) mayBeInnocent(f Decision) bool {
+func (o *Forecast) mayBeInnocent(f Decision) bool {
 	return slices.ContainsFunc(f.Software, func(one model.Software) bool { return slices.Contains(o.cluster.HeldTogether, one.Name) })
 }
 
 func (f Decision) isAtWork() bool { return f.by != nil && f.by.IsAtWork }
 
-func (o *Outlook) remedy(f Decision, alike []Decision) (do model.Typed, byHand string) {
+func (o *Forecast) remedy(f Decision, alike []Decision) (do model.Typed, byHand string) {
 	if f.isAtWork() {
 		return model.Cluster{Name: o.cluster.Name}.Command("runs", "running"), ""
 	}
@@ -192,7 +192,7 @@ func (c Cluster) read() model.Typed {
 }
 
 // sooner returns the quickest way for a fix that keeps its test.
-func (o *Outlook) sooner(f Decision) (do model.Typed, byHand string) {
+func (o *Forecast) sooner(f Decision) (do model.Typed, byHand string) {
 	if isReplaced := f.by.Test != nil && f.Seen.Sub(f.Since) > f.by.Test.For; isReplaced {
 		byHand = model.Advise("If a newer version comes before each test has ended, type %s.", o.untested(f)).Text
 	}
@@ -221,7 +221,7 @@ func (r *Routine) command(verb string) model.Typed {
 const maxNamed = 20
 
 // untested returns the command that installs some fixes without a test.
-func (o *Outlook) untested(fixes ...Decision) model.Typed {
+func (o *Forecast) untested(fixes ...Decision) model.Typed {
 	c := model.Cluster{Name: o.cluster.Name}
 	if !o.cluster.IsHosts {
 		return c.Command(patchALS, fixes[0].Name)
@@ -255,7 +255,7 @@ func withFlag(r model.Request, name, value string) model.Request {
 }
 
 // Mark gives open items what people's screens say about their work. Items without any work stay as they are.
-func (o *Outlook) Mark(items []machine.Shown) {
+func (o *Forecast) Mark(items []machine.Shown) {
 	type place struct {
 		node string
 		item machine.Kind
@@ -266,18 +266,18 @@ func (o *Outlook) Mark(items []machine.Shown) {
 	}
 	need, _ := o.Need()
 	for i, item := range items {
-		own := Outlook{cluster: o.cluster, now: o.now, Decisions: decisions[place{item.Node, item.Kind}]}
+		own := Forecast{cluster: o.cluster, now: o.now, Decisions: decisions[place{item.Node, item.Kind}]}
 		switch {
 		case len(own.Decisions) == 0 || !isPlannable(item):
 		case own.IsOnPlan():
-			items[i].Outlook = machine.Outlook{Plan: own.Plan(0)}
+			items[i].Forecast = machine.ItemForecast{Plan: own.Plan(0)}
 		case item.Kind == machine.Updates || item.Kind == machine.Suspect:
-			items[i].Outlook = machine.Outlook{Why: need.Why, Do: string(need.Do)}
+			items[i].Forecast = machine.ItemForecast{Why: need.Why, Do: string(need.Do)}
 		}
 	}
 }
 
 // IsOnPlan reports whether all work is on plan.
-func (o *Outlook) IsOnPlan() bool {
+func (o *Forecast) IsOnPlan() bool {
 	return !slices.ContainsFunc(o.Decisions, func(f Decision) bool { return f.Cause != OnPlan })
 }

@@ -38,7 +38,7 @@ func TestWhichRoutineTakesCareOfRebootsAndOldCode(t *testing.T) {
 		c.routine.Last = func() Last { return Last{} }
 		items := []machine.Shown{c.item}
 		Judge(Cluster{IsHosts: true, MaxAge: 14 * oneDay, Routines: []*Routine{&c.routine}}, WorkOf(c.item, machine.State{}), monday).Mark(items)
-		if got := items[0].Outlook.Plan; got != c.want {
+		if got := items[0].Forecast.Plan; got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

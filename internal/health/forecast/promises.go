@@ -16,7 +16,7 @@ func (w Work) key() string { return strings.TrimSpace(w.Name + " " + w.From) }
 // Promises returns what has been promised once a daily report has shown an outlook, which may be nil. A promise ends with its fix.
 // A later forecast doesn't move it, unless a request has taken the fix over or somebody has decided that the fix can wait.
 // isInDoubt is true if the report couldn't tell which updates wait, and so has named no day.
-func Promises(o *Outlook, isInDoubt bool) map[string]time.Time {
+func Promises(o *Forecast, isInDoubt bool) map[string]time.Time {
 	promised := map[string]time.Time{}
 	if o == nil {
 		return promised
@@ -46,10 +46,12 @@ func Promises(o *Outlook, isInDoubt bool) map[string]time.Time {
 // startPatience is how long after its time a schedule may take to plan its run.
 const startPatience = time.Hour
 
-func (o *Outlook) isOverdue(promised time.Time) bool { return o.now.After(promised.Add(startPatience)) }
+func (o *Forecast) isOverdue(promised time.Time) bool {
+	return o.now.After(promised.Add(startPatience))
+}
 
 // hasSlipped reports whether a fix that is otherwise on plan has missed its day. People have seen the time of a request themselves.
-func (o *Outlook) hasSlipped(f Decision) bool {
+func (o *Forecast) hasSlipped(f Decision) bool {
 	promised := o.cluster.Promised[f.key()]
 	if f.Kind != Fix || promised.IsZero() || !o.isOverdue(promised) || f.by.Schedule == "" || f.by.HasOpenRun {
 		return false
@@ -59,7 +61,7 @@ func (o *Outlook) hasSlipped(f Decision) bool {
 }
 
 // whySlipped words the slip of some fixes.
-func (o *Outlook) whySlipped(f Decision, fixes []string) string {
+func (o *Forecast) whySlipped(f Decision, fixes []string) string {
 	promised := o.cluster.Promised[f.key()].In(o.now.Location()).Format("Mon 2 Jan")
 	if len(fixes) == 1 {
 		return "the fix for " + fixes[0] + " has missed its day, " + promised + ", and would go out " + day(f.At, o.now)

@@ -13,7 +13,7 @@ import (
 // This file words the work that is on plan.
 
 // Plan says when the work that is on plan will be done, and names up to most of the fixes that come first. It is "" without such work.
-func (o *Outlook) Plan(most int) string {
+func (o *Forecast) Plan(most int) string {
 	if o == nil {
 		return ""
 	}
@@ -45,7 +45,7 @@ func (o *Outlook) Plan(most int) string {
 }
 
 // fixesClause words some fixes, which are in the order of their times.
-func (o *Outlook) fixesClause(fixes []Decision, most int) string {
+func (o *Forecast) fixesClause(fixes []Decision, most int) string {
 	first, last := day(fixes[0].At, o.now), day(fixes[len(fixes)-1].At, o.now)
 	split := len(fixes)
 	if first != last {
@@ -118,13 +118,13 @@ func nodesOf(decisions []Decision) (nodes []string) {
 }
 
 // OfHost says what becomes of the fixes that wait on one host. It is "" if there is none.
-func (o *Outlook) OfHost(host string) string {
+func (o *Forecast) OfHost(host string) string {
 	if o == nil {
 		return ""
 	}
 
 	fixes := o.where(func(f Decision) bool { return f.Node == host && f.Item == machine.Updates })
-	own := Outlook{cluster: o.cluster, now: o.now, Decisions: fixes}
+	own := Forecast{cluster: o.cluster, now: o.now, Decisions: fixes}
 	if !own.IsOnPlan() {
 		return prose.CountIs(countOf(fixes), "fix") + " waiting"
 	}

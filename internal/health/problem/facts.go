@@ -51,7 +51,7 @@ type Facts struct {
 	Sites map[string]baseline.Sites
 	// OwnHost is the host on which alsbot runs, or "".
 	OwnHost  string
-	Outlook  *forecast.Outlook
+	Forecast *forecast.Forecast
 	Unrated  []forecast.Vendor
 	Coverage coverage.Cluster
 	Stored   problemstore.Backups

@@ -90,9 +90,9 @@ func (s *search) addItem(kind Kind, name string, item machine.Shown) *Problem {
 	p.Run = item.Run
 	p.item = &item
 	p.Reported = s.leftBySchedule[place{item.Node, item.Kind}]
-	if item.Outlook.Plan != "" {
+	if item.Forecast.Plan != "" {
 		p.Level = OnPlan
-		p.Text = p.Text + "; " + item.Outlook.Plan
+		p.Text = p.Text + "; " + item.Forecast.Plan
 		p.Brief = ""
 		p.Next = ""
 		p.ByHand = ""
@@ -134,7 +134,7 @@ func findLeftByRuns(s *search) {
 	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.Suspect} {
 		for _, item := range s.itemsOf(kind) {
 			// The problem of the updates speaks for a suspect version that the outlook has judged.
-			if kind == machine.Suspect && item.Outlook.Why != "" || item.Node == "" && kind == machine.Unfinished && onNodes[item.Run] {
+			if kind == machine.Suspect && item.Forecast.Why != "" || item.Node == "" && kind == machine.Unfinished && onNodes[item.Run] {
 				continue
 			}
 			onNodes[item.Run] = true

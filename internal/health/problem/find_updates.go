@@ -23,8 +23,8 @@ func findUpdates(s *search) {
 		p := s.add(Updates, "", "", *late)
 		p.Rank, p.Stage = RankLate, 1
 	}
-	if s.Outlook != nil {
-		s.explainByOutlook(first)
+	if s.Forecast != nil {
+		s.explainByForecast(first)
 	}
 }
 
@@ -36,7 +36,7 @@ func (s *search) removeFrom(first int, remove func(Problem) bool) {
 // unplanned returns the hosts on which some kind of work needs a person. The patches of ALS have the host "".
 func (s *search) unplanned(kind forecast.Kind) map[string]bool {
 	hosts := map[string]bool{}
-	for _, f := range s.Outlook.Decisions {
+	for _, f := range s.Forecast.Decisions {
 		if f.Kind == kind && f.Cause != forecast.OnPlan && !f.CanWait {
 			hosts[f.Node] = true
 		}
@@ -48,7 +48,7 @@ func (s *search) findPatches() {
 	n, read := s.Patches, s.command("patch", "status")
 	switch {
 	case n == nil:
-	case n.Urgent > 0 && (s.Outlook == nil || len(n.Names) != n.Waiting || s.unplanned(forecast.Fix)[""]):
+	case n.Urgent > 0 && (s.Forecast == nil || len(n.Names) != n.Waiting || s.unplanned(forecast.Fix)[""]):
 		urgent := prose.Count(n.Urgent, "urgent patch")
 		s.add(Updates, "", "", Words{Text: urgent + " missing", Brief: urgent, Next: read, Critical: true, IsAboutUpdates: true})
 	case n.WhyUncertain != "": // kato's own count differs from its list.
@@ -58,7 +58,7 @@ func (s *search) findPatches() {
 
 func (s *search) findOSUpdates() {
 	var lacksFixes, isExcluded map[string]bool
-	if s.Outlook != nil {
+	if s.Forecast != nil {
 		lacksFixes, isExcluded = s.unplanned(forecast.Fix), s.unplanned(forecast.Excluded)
 	}
 	isSilent := map[string]bool{}
@@ -104,15 +104,15 @@ func joinUnsupported(_ List, all []Problem) Words {
 	return w
 }
 
-// explainByOutlook says why the schedules won't install the updates, or when they will. The problems about updates begin at first.
-func (s *search) explainByOutlook(first int) {
+// explainByForecast says why the schedules won't install the updates, or when they will. The problems about updates begin at first.
+func (s *search) explainByForecast(first int) {
 	isMissing := func(p Problem) bool { return p.Late || p.IsAboutUpdates }
 	i := slices.IndexFunc(s.all, func(p Problem) bool { return p.Late })
 	if i < 0 {
 		i = slices.IndexFunc(s.all, isMissing)
 	}
-	need, isNeeded := s.Outlook.Need()
-	switch plan := s.Outlook.Plan(0); {
+	need, isNeeded := s.Forecast.Need()
+	switch plan := s.Forecast.Plan(0); {
 	case !isNeeded && i >= 0 && !s.IsHosts():
 		s.all[i].Next = s.command("patch", "install")
 	case !isNeeded && i < 0 && plan != "":

@@ -77,7 +77,7 @@ func (l List) areSeenWorking() bool {
 }
 
 func (l List) host(name string, worst map[string]Problem) Host {
-	h := Host{Name: name, Icon: model.IconGood, State: "works", Fixes: l.Facts.Outlook.OfHost(name), Patched: l.Facts.Patched[name]}
+	h := Host{Name: name, Icon: model.IconGood, State: "works", Fixes: l.Facts.Forecast.OfHost(name), Patched: l.Facts.Patched[name]}
 	if p, has := worst[name]; has {
 		h.Icon, h.State = p.Level.Icon(), cmp.Or(p.Label, strings.TrimSuffix(strings.TrimPrefix(p.Briefly(), name+" "), " on "+name))
 	} else if !l.areSeenWorking() || slices.Contains(l.Facts.Unchecked, name) {

@@ -101,7 +101,7 @@ func (l List) WithMutes(items []machine.Shown) []machine.Shown {
 		}
 
 		if p := worst[key]; p.Level == Known {
-			items[i].Outlook = machine.Outlook{Plan: what + l.KnownUntil(p)}
+			items[i].Forecast = machine.ItemForecast{Plan: what + l.KnownUntil(p)}
 		}
 	}
 	return items

@@ -151,9 +151,9 @@ func newSearch(f Facts) *search {
 	for _, item := range f.Items.Items {
 		s.ofNode[item.Node] = append(s.ofNode[item.Node], item)
 	}
-	if f.Outlook != nil {
+	if f.Forecast != nil {
 		s.leftBySchedule = map[place]bool{}
-		for _, decision := range f.Outlook.Decisions {
+		for _, decision := range f.Forecast.Decisions {
 			if decision.Cause.IsReported() {
 				s.leftBySchedule[place{decision.Node, decision.Item}] = true
 			}

@@ -166,7 +166,7 @@ type OnUpdates struct {
 func (l List) OnUpdates(next model.Advice) OnUpdates {
 	l = l.Where(func(p Problem) bool { return p.Kind.Part() == OfPatches || p.Kind == Unfinished })
 	needy, known := l.Needy().Lines(), l.At(Known)
-	plan := l.Facts.Outlook.Plan(0)
+	plan := l.Facts.Forecast.Plan(0)
 
 	switch {
 	case l.Facts.UpdatesUnknown:

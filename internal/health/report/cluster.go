@@ -95,8 +95,8 @@ type Cluster struct {
 	// BackingUp is the run that is backing the cluster up, or "".
 	BackingUp string `json:"-"`
 
-	// Outlook says which of the waiting work is on plan. Only ReadAll sets it. Without it, all such work is a problem.
-	Outlook *forecast.Outlook `json:"-"`
+	// Forecast says which of the waiting work is on plan. Only ReadAll sets it. Without it, all such work is a problem.
+	Forecast *forecast.Forecast `json:"-"`
 	// Coverage has the data that no source covers. Only ReadAll sets it.
 	Coverage coverage.Cluster `json:"-"`
 
@@ -105,7 +105,7 @@ type Cluster struct {
 	// away has the muted hosts that don't answer, and answeringOS is the reading of the others.
 	away        []string
 	answeringOS *Reading
-	// suspectsAreJudged is true if Outlook speaks for the updates that are held back as suspect.
+	// suspectsAreJudged is true if Forecast speaks for the updates that are held back as suspect.
 	suspectsAreJudged bool
 	// SourcePackages has those whose security updates wait on plain hosts, the longest waiting first.
 	SourcePackages []string `json:"-"`
@@ -206,7 +206,7 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 		}
 		c.Coverage, err = surveystore.Read(tx, cfg, in)
 		routines.note(errors.Join(err, c.readFacts(tx, cfg, in, archives, now)))
-		routines.addOutlook(in, &c)
+		routines.addForecast(in, &c)
 		routines.addUnrated(in, &c)
 		all = append(all, c)
 	}

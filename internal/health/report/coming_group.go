@@ -18,17 +18,17 @@ func (e Event) IsMember() bool { return e.Group != "" && e.Cluster != "" }
 
 // Fold joins the events of each schedule on a group that differ only in their cluster. It keeps the order.
 func Fold(events []Event) (lines []Folded) {
-	type outlook struct {
+	type forecastInput struct {
 		schedule, skipped string
 		at, resumes       time.Time
 	}
-	lineOf := map[outlook]int{}
+	lineOf := map[forecastInput]int{}
 	for _, e := range events {
 		if !e.IsMember() {
 			lines = append(lines, Folded{Event: e})
 			continue
 		}
-		same := outlook{e.Schedule, e.Skipped, e.At.UTC(), e.Resumes.UTC()}
+		same := forecastInput{e.Schedule, e.Skipped, e.At.UTC(), e.Resumes.UTC()}
 		ownFreeze := e.Frozen == e.Cluster
 		if ownFreeze {
 			same.skipped = "each is " + e.Freeze

@@ -107,7 +107,7 @@ func (c Cluster) facts(now time.Time, h Health) problem.Facts {
 	f.Now = now
 	f.Contact = c.contactFacts(now)
 	f.Roles, f.Patches = c.Roles.roles(), c.Patches.patches()
-	f.Outlook, f.Coverage = c.Outlook, c.Coverage
+	f.Forecast, f.Coverage = c.Forecast, c.Coverage
 	f.Broken = c.Broken
 	f.Backups = c.backupFacts(now)
 
@@ -177,7 +177,7 @@ func (c Cluster) addMode(f *problem.Facts) {
 
 func (c Cluster) addUpdates(f *problem.Facts) {
 	answering := c.Answering()
-	answering.suspectsAreJudged = c.Outlook != nil
+	answering.suspectsAreJudged = c.Forecast != nil
 
 	f.Late = answering.lateFix(f.Now)
 	if c.IsHosts() {

@@ -14,8 +14,8 @@ import (
 
 // This file hands the work that waits on a cluster to package forecast.
 
-// addOutlook decides about the work that waits on a cluster whose readings are complete. Without such work, it reads nothing.
-func (rd *routineReader) addOutlook(in config.Cluster, c *Cluster) {
+// addForecast decides about the work that waits on a cluster whose readings are complete. Without such work, it reads nothing.
+func (rd *routineReader) addForecast(in config.Cluster, c *Cluster) {
 	var work []forecast.Work
 	if len(c.Items) > 0 {
 		machines, err := machinestore.States(rd.tx, in.Name)
@@ -39,8 +39,8 @@ func (rd *routineReader) addOutlook(in config.Cluster, c *Cluster) {
 		}
 	}
 	if len(work) > 0 {
-		c.Outlook = forecast.Judge(rd.cluster(in), work, rd.now.In(in.Now().Location()))
-		c.Outlook.Mark(c.Items)
+		c.Forecast = forecast.Judge(rd.cluster(in), work, rd.now.In(in.Now().Location()))
+		c.Forecast.Mark(c.Items)
 	}
 }
 

@@ -79,8 +79,8 @@ func (c Cluster) Row(h Health) Row {
 	case h.Unreachable():
 		row.Unreachable = c.Contact.Since
 		row.Text = printed.Printable(c.Contact.Cause, MaxHeadline)
-	case row.State == Good && c.Outlook.Plan(0) != "":
-		row.Text = printed.Printable(c.Outlook.Plan(0), MaxHeadline)
+	case row.State == Good && c.Forecast.Plan(0) != "":
+		row.Text = printed.Printable(c.Forecast.Plan(0), MaxHeadline)
 	case row.State == Good && patches != nil && patches.Waiting > 0:
 		row.Text = prose.Count(patches.Waiting, "patch") + " waiting"
 	case row.State == Good:

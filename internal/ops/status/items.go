@@ -59,13 +59,13 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 }
 
 // needOf returns why the schedules won't install a cluster's updates in time. It is empty if they will, or if there is none.
-func needOf(items openitem.List) machine.Outlook {
+func needOf(items openitem.List) machine.ItemForecast {
 	for _, item := range items.Items {
-		if item.Outlook.Why != "" {
-			return item.Outlook
+		if item.Forecast.Why != "" {
+			return item.Forecast
 		}
 	}
-	return machine.Outlook{}
+	return machine.ItemForecast{}
 }
 
 // stillOpen returns the open items of plain hosts as this reading leaves them. An acknowledged change is over once its host passes

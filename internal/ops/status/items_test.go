@@ -69,13 +69,13 @@ func TestHostsWithAWarningAreNotCalledHealthy(t *testing.T) {
 	c := model.Cluster{Name: "web", Kind: model.HostsCluster, Nodes: []kato.Node{{IP: "web1"}, {IP: "web2"}}}
 	look := []byte("host:no-systemd\n")
 	answers := model.Results{{Key: probe.ContactID.Key, Node: "web1", Output: look}, {Key: probe.ContactID.Key, Node: "web2", Output: look}}
-	for want, outlook := range map[string]machine.Outlook{
+	for want, outlook := range map[string]machine.ItemForecast{
 		"2 hosts run, but there is a warning on 1 host.":                    {},
 		"2 hosts run, but the updates need you: no schedule installs them.": {Why: "no schedule installs them"},
 		"All 2 hosts answer.": {Plan: "2 fixes go out on Thursday"},
 	} {
 		updates := item("web1", machine.Updates)
-		updates.Outlook = outlook
+		updates.Forecast = outlook
 		c.History.Open = []machine.Shown{updates}
 		screen := judgeHostStatus(model.Request{}, c, model.Plan{}, answers).Screen
 		if screen[0].Text != want || (screen[1].Icon == model.IconGood) != (outlook.Plan != "") {

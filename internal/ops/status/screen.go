@@ -149,7 +149,7 @@ func (h listedHost) row(c model.Cluster) model.Line {
 		clauses := []string{h.works(c)}
 		for _, item := range h.items.Items {
 			if item.Kind != machine.Suspect {
-				clauses = append(clauses, item.Outlook.Plan)
+				clauses = append(clauses, item.Forecast.Plan)
 			}
 		}
 		return model.Line{Icon: model.IconGood, Head: h.name, Text: strings.Join(clauses, "; ")}

@@ -125,7 +125,7 @@ func (l List) Where(keep func(machine.Shown) bool) List {
 
 // Unplanned returns the list without the items that are on plan.
 func (l List) Unplanned() List {
-	return l.Where(func(item machine.Shown) bool { return item.Outlook.Plan == "" })
+	return l.Where(func(item machine.Shown) bool { return item.Forecast.Plan == "" })
 }
 
 // Rebooting returns the nodes that a run has told to reboot, and still waits for.
