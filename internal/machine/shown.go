@@ -42,10 +42,10 @@ type Shown struct {
 	Together []string `json:"together,omitempty"`
 	// OfOldCode is true if the run of suspect updates has only restarted services for them.
 	OfOldCode bool `json:"of_old_code,omitempty"`
-	// Hazard is set if the restart or the reboot that would end the item has failed on another host. Corrected has the packages among its
+	// RestartRisk is set if the restart or the reboot that would end the item has failed on another host. Corrected has the packages among its
 	// causes for which the node is offered a newer version.
-	Hazard    *baseline.Hazard `json:"hazard,omitempty"`
-	Corrected []string         `json:"corrected,omitempty"`
+	RestartRisk *baseline.RestartRisk `json:"hazard,omitempty"`
+	Corrected   []string              `json:"corrected,omitempty"`
 	// Sources has the source of each package of suspect updates whose source has another name.
 	Sources map[string]string `json:"-"`
 	// Spread has the other hosts that have suspect updates too.

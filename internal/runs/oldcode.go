@@ -98,7 +98,7 @@ func recordRestartsAnyway(tx store.Tx, r *Run) (err error) {
 	}
 	for _, s := range r.Steps {
 		var tried, untried []string
-		for _, h := range s.Services.Hazards {
+		for _, h := range s.Services.RestartRisks {
 			if slices.ContainsFunc(r.Plan.Roll.Accepted[s.Step.Node], h.Is) {
 				tried = append(tried, h.Versions()...)
 			} else { // The version may break only this other service.
@@ -117,7 +117,7 @@ func recordRestartsAnyway(tx store.Tx, r *Run) (err error) {
 func (r *Run) sparedOn(host string) (versions []string) {
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == host {
-			for _, h := range s.Services.Hazards {
+			for _, h := range s.Services.RestartRisks {
 				versions = append(versions, h.Versions()...)
 			}
 		}

@@ -99,7 +99,7 @@ func (b *reboot) withholdIfConfigIsBad() (withheld bool) {
 	s := b.recorder.rec
 	s.Started = time.Now().UTC().Round(0)
 	s.Reboot.State = turn.Withheld
-	s.Services.Hazards = []baseline.Hazard{{Kind: baseline.BadConfig, Name: unit, Complaint: "alsbot check finds a mistake"}}
+	s.Services.RestartRisks = []baseline.RestartRisk{{Kind: baseline.BadConfig, Name: unit, Complaint: "alsbot check finds a mistake"}}
 	return true
 }
 

@@ -54,7 +54,7 @@ func (ro *rolling) failedRestartsFor(host string) (all []baseline.FailedRestart)
 func (ro *rolling) hasRun(host string, f baseline.FailedRestart) bool {
 	for _, h := range ro.passedAmong([]string{host}) {
 		steps := ro.run.Steps[ro.turns[h.host].first:ro.turns[h.host].end]
-		spared := baseline.RestartHazards(checkIn(steps, turn.Baseline).OldCode, []baseline.FailedRestart{f})
+		spared := baseline.FailedRestartRisks(checkIn(steps, turn.Baseline).OldCode, []baseline.FailedRestart{f})
 		if checkIn(steps, turn.Compare).Observed && len(spared) == 0 && slices.ContainsFunc(f.Units, h.baseline.Has) {
 			return true
 		}

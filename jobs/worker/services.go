@@ -264,7 +264,7 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 	if s.Step.Guard == "" || s.Sent || before.Baseline == nil {
 		return true, nil
 	}
-	hazards := before.Hazards
+	risks := before.RestartRisks
 	if r.Steps[i-1].Step.Turn.Phase != turn.Baseline {
 		command := baseline.ForeseeCommand(subjectsBeforeRestart(before)...)
 		if s.Step.Guard == turn.ExemptsUnits { // Only running services are in the way of a restart.
@@ -272,7 +272,7 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 		}
 		// If the host gives no answer, the hazards of the baseline still hold.
 		if look := roll.ObservationIn(w.ask(ctx, r, s.Step.Node, command)); look.HasUnits() {
-			hazards = look.Hazards(roll.RulesOf(r.Cluster))
+			risks = look.RestartRisks(roll.RulesOf(r.Cluster))
 			noteBeforeRestart(r, s, before, look)
 			if s.Step.Reboots { // After the reboot, nothing would show that a container had ended by itself.
 				_, reported := before.Baseline.Compare(look, r.Cluster.Roll.Ignore)
@@ -284,11 +284,11 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 	if err := cmp.Or(ctx.Err(), w.refresh(ctx, r)); err != nil {
 		return false, err
 	}
-	s.Services.Hazards = roll.BlockingRisks(*r.Plan.Roll, s.Step, hazards)
+	s.Services.RestartRisks = roll.BlockingRisks(*r.Plan.Roll, s.Step, risks)
 	switch {
 	case r.Cancel != nil:
 		return false, nil
-	case len(s.Services.Hazards) == 0:
+	case len(s.Services.RestartRisks) == 0:
 	case s.Step.Guard == turn.StopsTurn:
 		return false, w.withhold(ctx, r, i, errors.New("it wasn't sent, because a service wouldn't start again"))
 	case s.Step.Guard == turn.SkipsReboot:
@@ -296,7 +296,7 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 		s.Reboot.State = turn.Withheld
 		return false, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 	}
-	for _, h := range s.Services.Hazards {
+	for _, h := range s.Services.RestartRisks {
 		s.Step.Exempt = slices.Concat(s.Step.Exempt, h.Units)
 	}
 	return true, nil

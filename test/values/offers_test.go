@@ -71,7 +71,7 @@ func (p pasted) check(t *testing.T, program string) {
 
 func TestOfferedShellCommandsNameTheirUnitOrContainer(t *testing.T) {
 	enable := func(unit string) string {
-		return baseline.Hazard{Kind: baseline.NotEnabled, Name: unit + ".service"}.Words("").Command
+		return baseline.RestartRisk{Kind: baseline.NotEnabled, Name: unit + ".service"}.Words("").Command
 	}
 	all := pasted{enable("-a"): {"systemctl", "enable", "--", "-a"}}
 	for _, unit := range oddUnits() {
@@ -80,7 +80,7 @@ func TestOfferedShellCommandsNameTheirUnitOrContainer(t *testing.T) {
 	for _, name := range oddContainers() {
 		loss := baseline.Loss{Part: baseline.PartContainers, Kind: baseline.Stopped, Name: name + ".container"}
 		all[loss.Words("", "web1").Command] = []string{"docker", "start", name}
-		hazard := baseline.Hazard{Kind: baseline.NoPolicy, Name: loss.Name}
+		hazard := baseline.RestartRisk{Kind: baseline.NoPolicy, Name: loss.Name}
 		all[hazard.Words("").Command] = []string{"docker", "update", "--restart", "unless-stopped", name}
 	}
 	all.check(t, "sh")

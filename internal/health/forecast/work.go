@@ -19,7 +19,7 @@ func isPlannable(item machine.Shown) bool {
 	case machine.Suspect:
 		return item.IsAboutPackages() && item.Rollback == nil && len(item.Together) == 0 && !item.Unchecked
 	case machine.NeedsReboot, machine.OldCode:
-		return !item.ByHand && !item.Futile && len(item.Blockers) == 0 && item.Remedy != machine.ByPerson && item.Hazard == nil
+		return !item.ByHand && !item.Futile && len(item.Blockers) == 0 && item.Remedy != machine.ByPerson && item.RestartRisk == nil
 	default:
 		return false
 	}

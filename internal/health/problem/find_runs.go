@@ -171,12 +171,12 @@ func findOldCode(s *search) {
 	items := s.itemsOf(machine.OldCode)
 	for _, item := range items {
 		// The operating system of ALS nodes is no problem of the cluster.
-		if !s.IsHosts() && item.ALS == nil && item.Hazard == nil {
+		if !s.IsHosts() && item.ALS == nil && item.RestartRisk == nil {
 			continue
 		}
 		p := s.addItem(OldCode, "", item)
-		p.Reported = p.Reported || item.ALS != nil || item.Hazard != nil
-		if item.Hazard != nil {
+		p.Reported = p.Reported || item.ALS != nil || item.RestartRisk != nil
+		if item.RestartRisk != nil {
 			p.Rank = RankLoss
 		}
 	}

@@ -74,7 +74,7 @@ func (l List) Lines() (lines []Line) {
 	for _, p := range l.All {
 		key := sameness{group: p.Kind.Group(), level: p.Level}
 		if p.Kind == Reboot { // Reboots that need different steps don't share a line.
-			key.part = fmt.Sprint(p.item.ByHand, p.item.Futile, p.item.RunsAlsbot, p.item.Blockers, p.item.Hazard != nil)
+			key.part = fmt.Sprint(p.item.ByHand, p.item.Futile, p.item.RunsAlsbot, p.item.Blockers, p.item.RestartRisk != nil)
 		}
 		if p.Level == Known {
 			key.part += l.Facts.until(p.Mute)

@@ -84,7 +84,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		}
 		list.Items = append(list.Items, item)
 	}
-	unread = errors.Join(addRollbackPlans(tx, cfg, in, list.Items), addRestartHazards(tx, cfg, in, machines, list.Items))
+	unread = errors.Join(addRollbackPlans(tx, cfg, in, list.Items), addRestartRisks(tx, cfg, in, machines, list.Items))
 	return list.WithSpread().WithNext(), errors.Join(err, unread)
 }
 

@@ -13,9 +13,9 @@ import (
 	"alsbot/store"
 )
 
-// addRestartHazards marks the old code and the reboots of the hosts on which a restart would repeat one that has failed.
+// addRestartRisks marks the old code and the reboots of the hosts on which a restart would repeat one that has failed.
 // If a host wasn't read since somebody else's update has failed, it may have that version unless it was still offered it.
-func addRestartHazards(tx store.Tx, cfg *config.Config, in config.Cluster, machines machine.Cluster, items []machine.Shown) error {
+func addRestartRisks(tx store.Tx, cfg *config.Config, in config.Cluster, machines machine.Cluster, items []machine.Shown) error {
 	if !in.IsHosts() || !slices.ContainsFunc(items, machine.Shown.IsOldService) {
 		return nil
 	}
@@ -47,13 +47,13 @@ func addRestartHazards(tx store.Tx, cfg *config.Config, in config.Cluster, machi
 		}
 		s := machines[item.Node]
 		offered := s.Updates.Offers.Versions()
-		hazards := failedhost.HazardsOf(failed, s.Processes.Old, func(version string) bool {
+		risks := failedhost.RestartRisksOf(failed, s.Processes.Old, func(version string) bool {
 			lacks := slices.Contains(s.Processes.Lacks, version) || slices.Contains(offered, version)
 			return !lacks && (slices.Contains(ofOthers, version) || slices.Contains(s.Updates.Suspects, version))
 		})
-		if len(hazards) > 0 {
-			items[i].Hazard = &hazards[0]
-			items[i].Corrected = failedhost.Corrections(hazards[0].Versions(), offered, held)
+		if len(risks) > 0 {
+			items[i].RestartRisk = &risks[0]
+			items[i].Corrected = failedhost.Corrections(risks[0].Versions(), offered, held)
 			if !slices.ContainsFunc(items[i].Corrected, func(name string) bool { return slices.Contains(s.Updates.Packages, name) }) {
 				items[i].Schedule = "" // A schedule may install only security updates.
 			}

@@ -1,7 +1,7 @@
 // Package baseline says whether a host with systemd still does its job after a change.
 //
 // A host prints facts, which Read turns into a Observation. Before the change, Take keeps the lasting part of a look as the host's Baseline.
-// Afterwards, a Watch compares further looks with it. Look.Hazards says beforehand which restart or reboot would fail.
+// Afterwards, a Watch compares further looks with it. Look.RestartRisks says beforehand which restart or reboot would fail.
 // Each part of a baseline is one row of the table in parts.go. The package is pure.
 //
 // A container is a unit with the suffix .container, so that the rules for services hold for it. A site's name has the suffix .site.

@@ -36,7 +36,7 @@ func TestWhichServicesLast(t *testing.T) {
 		running + "UnitFileState=static":                                 {},
 	} {
 		l := Read(answer(properties, ""))
-		if lasts, hazards := Take(l, usual).Has("shop.service"), l.Hazards(usual); lasts != want.lasts || (len(hazards) > 0) != want.hazard {
+		if lasts, hazards := Take(l, usual).Has("shop.service"), l.RestartRisks(usual); lasts != want.lasts || (len(hazards) > 0) != want.hazard {
 			t.Errorf("%s: lasts is %t, and the hazards are %v", properties, lasts, hazards)
 		}
 	}
@@ -54,7 +54,7 @@ func TestWhichMountsLast(t *testing.T) {
 
 func TestAMountThatWasMadeByHandIsAHazardAndIsLostWithinATurn(t *testing.T) {
 	l := Read(answer(enabled, "host:mounts\n/ ext4\n/srv xfs\n/etc/pve fuse"))
-	if hazards := l.Hazards(usual); len(hazards) != 1 || hazards[0].Name != "/srv" {
+	if hazards := l.RestartRisks(usual); len(hazards) != 1 || hazards[0].Name != "/srv" {
 		t.Errorf("the hazards are %v", hazards)
 	}
 
@@ -165,7 +165,7 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, output []byte) {
 		l := Read(output)
 		names := Take(l, usual).Names()
-		for _, h := range l.Hazards(usual) {
+		for _, h := range l.RestartRisks(usual) {
 			names = slices.Concat(names, h.Units, h.Packages)
 		}
 		if strings.ContainsAny(strings.Join(names, ""), " \n*?$'\"`;/") {

@@ -97,11 +97,11 @@ func (b Baseline) compareConfigs(l Observation, ignore Patterns) (losses []Loss)
 	return losses
 }
 
-func (l Observation) foreseeConfigs(rules Rules) (found []Hazard) {
+func (l Observation) foreseeConfigs(rules Rules) (found []RestartRisk) {
 	for _, u := range l.units {
 		if complaint := u.complaint(); complaint != "" && u.runs() && !rules.Ignore.hasUnit(*u) {
 			found = append(found,
-				Hazard{Kind: BadConfig, Name: u.Name, Complaint: complaint, Units: l.restarters(u.Name), Packages: u.config.packages})
+				RestartRisk{Kind: BadConfig, Name: u.Name, Complaint: complaint, Units: l.restarters(u.Name), Packages: u.config.packages})
 		}
 	}
 	return found

@@ -4,9 +4,9 @@ import (
 	"slices"
 )
 
-// Hazard is a reason why a restart or a reboot would harm a host. Each hazard keeps alsbot from rebooting unasked.
-type Hazard struct {
-	Kind HazardKind `json:"kind"`
+// RestartRisk is a reason why a restart or a reboot would harm a host. Each hazard keeps alsbot from rebooting unasked.
+type RestartRisk struct {
+	Kind RiskKind `json:"kind"`
 	// Name is a unit, a container, a program, a mount point or an encrypted disk.
 	Name string `json:"name"`
 	// Port and User are set for a program.
@@ -23,28 +23,28 @@ type Hazard struct {
 	Causes []FailedRestart `json:"causes,omitempty"`
 }
 
-// HazardKind is the kind of a hazard.
-type HazardKind string
+// RiskKind is the kind of a hazard.
+type RiskKind string
 
 // The kinds of hazard, the worst first.
 const (
-	BadConfig  HazardKind = "config"     // A running service fails the test of its config.
-	BadRestart HazardKind = "restart"    // A restart would load a version with which another host has failed.
-	NotEnabled HazardKind = "disabled"   // No boot would start a unit that is meant to last.
-	NoPolicy   HazardKind = "policy"     // Docker wouldn't start a container again.
-	ByLogin    HazardKind = "login"      // Nothing would start a program again that a login has started.
-	ByUser     HazardKind = "user"       // No boot would start a service of a user's systemd.
-	HandMount  HazardKind = "mount"      // No boot is known to mount a filesystem.
-	Passphrase HazardKind = "passphrase" // An encrypted disk may ask for its passphrase at boot.
+	BadConfig  RiskKind = "config"     // A running service fails the test of its config.
+	BadRestart RiskKind = "restart"    // A restart would load a version with which another host has failed.
+	NotEnabled RiskKind = "disabled"   // No boot would start a unit that is meant to last.
+	NoPolicy   RiskKind = "policy"     // Docker wouldn't start a container again.
+	ByLogin    RiskKind = "login"      // Nothing would start a program again that a login has started.
+	ByUser     RiskKind = "user"       // No boot would start a service of a user's systemd.
+	HandMount  RiskKind = "mount"      // No boot is known to mount a filesystem.
+	Passphrase RiskKind = "passphrase" // An encrypted disk may ask for its passphrase at boot.
 )
 
-var hazardKinds = []HazardKind{BadConfig, BadRestart, NotEnabled, NoPolicy, ByLogin, ByUser, HandMount, Passphrase}
+var riskKinds = []RiskKind{BadConfig, BadRestart, NotEnabled, NoPolicy, ByLogin, ByUser, HandMount, Passphrase}
 
 // ForbidsRestart reports whether a restart would lose the service, and not only a reboot.
-func (h Hazard) ForbidsRestart() bool { return h.Kind == BadConfig || h.Kind == BadRestart }
+func (h RestartRisk) ForbidsRestart() bool { return h.Kind == BadConfig || h.Kind == BadRestart }
 
 // Versions returns the versions of a hazard's causes.
-func (h Hazard) Versions() (versions []string) {
+func (h RestartRisk) Versions() (versions []string) {
 	for _, cause := range h.Causes {
 		versions = union(versions, []string{cause.Version})
 	}
@@ -52,34 +52,34 @@ func (h Hazard) Versions() (versions []string) {
 }
 
 // EndsWith reports whether a hazard has causes, and a change of packages replaces all of them.
-func (h Hazard) EndsWith(replaces func(FailedRestart) bool) bool {
+func (h RestartRisk) EndsWith(replaces func(FailedRestart) bool) bool {
 	return len(h.Causes) > 0 && !slices.ContainsFunc(h.Causes, func(cause FailedRestart) bool { return !replaces(cause) })
 }
 
 // Is reports whether two hazards are the same, whatever their details.
-func (h Hazard) Is(other Hazard) bool {
+func (h RestartRisk) Is(other RestartRisk) bool {
 	return h.Kind == other.Kind && h.Name == other.Name && h.Port == other.Port
 }
 
-// maxHazards limits the hazards of one part, because they are stored with plans and turns.
-const maxHazards = 500
+// maxRisks limits the hazards of one part, because they are stored with plans and turns.
+const maxRisks = 500
 
-// Hazards returns the hazards in a look from ForeseeCommand, the worst first.
-func (l Observation) Hazards(rules Rules) (found []Hazard) {
+// RestartRisks returns the hazards in a look from ForeseeCommand, the worst first.
+func (l Observation) RestartRisks(rules Rules) (found []RestartRisk) {
 	found = l.foreseeRestarts(rules)
 	for _, p := range parts {
 		if p.foresee != nil && !rules.Ignore.hasPart(p.name) {
 			own := p.foresee(l, rules)
-			found = append(found, own[:min(len(own), maxHazards)]...)
+			found = append(found, own[:min(len(own), maxRisks)]...)
 		}
 	}
-	slices.SortStableFunc(found, func(a, b Hazard) int { return slices.Index(hazardKinds, a.Kind) - slices.Index(hazardKinds, b.Kind) })
+	slices.SortStableFunc(found, func(a, b RestartRisk) int { return slices.Index(riskKinds, a.Kind) - slices.Index(riskKinds, b.Kind) })
 	return found
 }
 
 // Foresee returns what a plan says about a host: its hazards, and what can't be compared or tested there.
 func (l Observation) Foresee(rules Rules) Check {
-	check := Check{Hazards: l.Hazards(rules), Gaps: l.GapsFor(rules.Ignore)}
+	check := Check{RestartRisks: l.RestartRisks(rules), Gaps: l.GapsFor(rules.Ignore)}
 	check.UnaskedSites, check.BrokenSites = l.unseenSites(rules.Ignore)
 	for _, name := range l.Untested {
 		if !rules.Ignore.hasPart(PartConfigs) && !rules.Ignore.hasUnit(l.Unit(name)) {

@@ -62,8 +62,8 @@ func (l *Observation) readUsers(all sections) {
 // loginProgram is a Program, with the hazard that it has. That is "" if a boot would start it.
 type loginProgram struct {
 	Program
-	hazard HazardKind
-	user   string
+	risk RiskKind
+	user string
 }
 
 func (l Observation) loginPrograms() (all []loginProgram) {
@@ -80,12 +80,12 @@ func (l Observation) loginPrograms() (all []loginProgram) {
 		p := loginProgram{Program{Name: name, Port: h.port.Number}, ByLogin, owner.name}
 		if m := userService.FindStringSubmatch(h.cgroup); m != nil {
 			p.Name = m[1]
-			p.hazard = ByUser
+			p.risk = ByUser
 		}
 		// `pm2 startup` makes a unit that starts the user's saved apps at the next boot.
-		hasPM2 := p.hazard == ByLogin && l.Unit("pm2-"+owner.name+serviceSuffix).Boots
+		hasPM2 := p.risk == ByLogin && l.Unit("pm2-"+owner.name+serviceSuffix).Boots
 		if hasPM2 || slices.Contains(owner.boots, p.Name) || slices.Contains(owner.boots, path.Base(h.cgroup)) {
-			p.hazard = ""
+			p.risk = ""
 		}
 		all = append(all, p)
 	}
@@ -111,10 +111,10 @@ func (b Baseline) comparePrograms(l Observation, ignore Patterns) (losses []Loss
 	return losses
 }
 
-func (l Observation) foreseePrograms(rules Rules) (found []Hazard) {
+func (l Observation) foreseePrograms(rules Rules) (found []RestartRisk) {
 	for _, p := range l.loginPrograms() {
-		if p.hazard != "" && !p.isIgnored(rules.Ignore) {
-			found = append(found, Hazard{Kind: p.hazard, Name: p.Name, Port: p.Port, User: p.user})
+		if p.risk != "" && !p.isIgnored(rules.Ignore) {
+			found = append(found, RestartRisk{Kind: p.risk, Name: p.Name, Port: p.Port, User: p.user})
 		}
 	}
 	return found

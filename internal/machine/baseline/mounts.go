@@ -105,10 +105,10 @@ func (b Baseline) compareMounts(l Observation, ignore Patterns) (losses []Loss) 
 	return losses
 }
 
-func (l Observation) foreseeMounts(rules Rules) (found []Hazard) {
+func (l Observation) foreseeMounts(rules Rules) (found []RestartRisk) {
 	for _, m := range l.lastingMounts() {
 		if m.ByHand && !rules.Ignore.hasPath(m.Point) {
-			found = append(found, Hazard{Kind: HandMount, Name: m.Point})
+			found = append(found, RestartRisk{Kind: HandMount, Name: m.Point})
 		}
 	}
 	return found
@@ -128,10 +128,10 @@ func (l *Observation) readCrypttab(all sections) {
 	}
 }
 
-func (l Observation) foreseePrompts(rules Rules) (found []Hazard) {
+func (l Observation) foreseePrompts(rules Rules) (found []RestartRisk) {
 	for _, disk := range l.prompts {
 		if !rules.Ignore.match(disk) {
-			found = append(found, Hazard{Kind: Passphrase, Name: disk})
+			found = append(found, RestartRisk{Kind: Passphrase, Name: disk})
 		}
 	}
 	return found

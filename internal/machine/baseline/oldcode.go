@@ -187,8 +187,8 @@ func (l Observation) OldCode() (all []OldCode) {
 	return all[:min(len(all), maxOldCode)]
 }
 
-// RestartHazards returns a hazard for each service of a host whose restart would repeat one that has failed.
-func RestartHazards(old []OldCode, failed []FailedRestart) (found []Hazard) {
+// FailedRestartRisks returns a hazard for each service of a host whose restart would repeat one that has failed.
+func FailedRestartRisks(old []OldCode, failed []FailedRestart) (found []RestartRisk) {
 	for _, o := range old {
 		for _, unit := range o.Units {
 			same := slices.IndexFunc(failed, func(f FailedRestart) bool { return f.Version == o.Version && f.IsOf(unit) })
@@ -200,9 +200,9 @@ func RestartHazards(old []OldCode, failed []FailedRestart) (found []Hazard) {
 			if len(cause.Back) > 0 && len(o.Back) > 0 { // The failed host has none if a downgrade would be unsafe.
 				cause.Back = o.Back
 			}
-			i := slices.IndexFunc(found, func(h Hazard) bool { return h.Name == unit })
+			i := slices.IndexFunc(found, func(h RestartRisk) bool { return h.Name == unit })
 			if i < 0 {
-				i, found = len(found), append(found, Hazard{Kind: BadRestart, Name: unit, Units: []string{unit}})
+				i, found = len(found), append(found, RestartRisk{Kind: BadRestart, Name: unit, Units: []string{unit}})
 			}
 			found[i].Causes = append(found[i].Causes, cause)
 		}
@@ -211,11 +211,11 @@ func RestartHazards(old []OldCode, failed []FailedRestart) (found []Hazard) {
 }
 
 // foreseeRestarts returns the hazards of the kind BadRestart. A package is no hazard if its update would replace all their causes.
-func (l Observation) foreseeRestarts(rules Rules) []Hazard {
+func (l Observation) foreseeRestarts(rules Rules) []RestartRisk {
 	if len(rules.FailedRestarts) == 0 {
 		return nil
 	}
-	found := RestartHazards(l.OldCode(), rules.FailedRestarts)
+	found := FailedRestartRisks(l.OldCode(), rules.FailedRestarts)
 	for i := range found {
 		h := &found[i]
 		h.Units = l.restarters(h.Name)

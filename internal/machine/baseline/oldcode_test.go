@@ -49,7 +49,7 @@ func TestOldCodeLeadsBackToTheVersionThatRuns(t *testing.T) {
 	for version, want := range map[string][]string{"rt-8 8.0.3": {"shop"}, "rt-8 8.0.2": nil, "rt-6 6.0.9": nil} {
 		var held []string
 		failed := []FailedRestart{{Version: version, Units: []string{"shop@1.service"}}}
-		for _, h := range l.Hazards(Rules{FailedRestarts: failed}) {
+		for _, h := range l.RestartRisks(Rules{FailedRestarts: failed}) {
 			held = append(held, h.Packages...)
 		}
 		if !slices.Equal(held, want) {

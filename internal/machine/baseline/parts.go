@@ -33,12 +33,12 @@ type part struct {
 	read    func(*Observation, sections)
 	take    func(*Baseline, Observation, Rules)
 	compare func(Baseline, Observation, Patterns) []Loss
-	foresee func(Observation, Rules) []Hazard
+	foresee func(Observation, Rules) []RestartRisk
 
 	// losses has the words for the part's losses. A kind that it lacks has the words of the first part that has the kind.
-	losses  map[LossKind]Words
-	hazards map[HazardKind]Words
-	gaps    map[Gap]string // gaps has a clause for each gap, with the placeholder {where}.
+	losses map[LossKind]Words
+	risks  map[RiskKind]Words
+	gaps   map[Gap]string // gaps has a clause for each gap, with the placeholder {where}.
 }
 
 // parts is the table of all parts. They are read and taken in this order, so a row may use what earlier rows have found.
@@ -56,7 +56,7 @@ var parts = []part{{
 		Moved:       {Clause: "{name} was stopped {where}, and now runs on {detail}"},
 		SwitchedOff: {Clause: "{name} was stopped and disabled {where}, and not by an update"},
 	},
-	hazards: map[HazardKind]Words{
+	risks: map[RiskKind]Words{
 		NotEnabled: {Clause: "No boot would start {name} {where}", Cure: "Run %s there", Command: "systemctl enable {plain}"},
 	},
 	gaps: map[Gap]string{
@@ -78,7 +78,7 @@ var parts = []part{{
 			Cure: "Run %s on {host}. Give it a restart policy on each host before you go on.", Command: "docker start {plain}"},
 		Ended: {Clause: "{name} has ended by itself {where}, with status 0"},
 	},
-	hazards: map[HazardKind]Words{
+	risks: map[RiskKind]Words{
 		NoPolicy: {Clause: "No restart policy would start {name} again {where}", Cure: "Run %s there",
 			Command: "docker update --restart unless-stopped {plain}"},
 	},
@@ -116,7 +116,7 @@ var parts = []part{{
 		ConfigFails: {Clause: "{name} no longer passes its config test {where}: {quotation}",
 			Cure: "Repair the config on {host}. Do not restart {name} before that."},
 	},
-	hazards: map[HazardKind]Words{
+	risks: map[RiskKind]Words{
 		BadConfig: {Clause: "The config of {name} fails its test {where}: {quotation}", Cure: "Repair the config"},
 	},
 }, {
@@ -126,7 +126,7 @@ var parts = []part{{
 		ProgramGone: {Clause: "the program {name} no longer listens on port {port} {where}", Cure: "Start it again on {host}.",
 			Entry: "{port}"},
 	},
-	hazards: map[HazardKind]Words{
+	risks: map[RiskKind]Words{
 		ByLogin: {Clause: "A login has started {name} on port {port} {where}, and nothing would start it again",
 			Cure: "Run it as an enabled unit of systemd", Entry: "{port}"},
 		ByUser: {Clause: "No boot would start {detail}'s service {name} on port {port} {where}", Cure: "Run %s there",
@@ -164,7 +164,7 @@ var parts = []part{{
 		Unmounted: {Clause: "{name} isn't mounted {where}",
 			Cure: "Mount {name} on {host}, restart the services that use it, and check its line in /etc/fstab."},
 	},
-	hazards: map[HazardKind]Words{
+	risks: map[RiskKind]Words{
 		HandMount: {Clause: "{name} is mounted by hand {where}", Cure: "Add {name} to /etc/fstab without noauto",
 			IfRebooted: "It is gone after the reboot, and the roll then stops"},
 	},
@@ -177,7 +177,7 @@ var parts = []part{{
 	},
 }, {
 	name: PartDisks, read: (*Observation).readCrypttab, foresee: Observation.foreseePrompts,
-	hazards: map[HazardKind]Words{
+	risks: map[RiskKind]Words{
 		Passphrase: {Clause: "The disk {name} may ask for a passphrase {where}", Cure: "Give it a key in /etc/crypttab",
 			IfRebooted: "A reboot may then wait at the console"},
 	},

@@ -23,11 +23,11 @@ func TestEachKindHasItsWords(t *testing.T) {
 			t.Errorf("the loss %s has the words %+v", kind, words)
 		}
 	}
-	for _, kind := range hazardKinds {
+	for _, kind := range riskKinds {
 		if kind == BadRestart { // Its cure has commands of alsbot, so package failedhost words it.
 			continue
 		}
-		if words := (Hazard{Kind: kind, Name: "shop.service"}).Words("there"); words.Clause == "" || words.Cure == "" {
+		if words := (RestartRisk{Kind: kind, Name: "shop.service"}).Words("there"); words.Clause == "" || words.Cure == "" {
 			t.Errorf("the hazard %s has the words %+v", kind, words)
 		}
 	}
@@ -116,7 +116,7 @@ func TestWhichContainersLast(t *testing.T) {
 	} {
 		l := withContainer(fields, "host:starters\ndocker.service /srv/shop")
 		lasts := slices.ContainsFunc(Take(l, usual).Names(), IsContainer)
-		if hazards := l.Hazards(usual); lasts != want.lasts || (len(hazards) > 0) != want.hazard {
+		if hazards := l.RestartRisks(usual); lasts != want.lasts || (len(hazards) > 0) != want.hazard {
 			t.Errorf("%s: lasts is %t, and the hazards are %v", fields, lasts, hazards)
 		}
 	}

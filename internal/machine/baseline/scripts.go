@@ -39,7 +39,7 @@ func arguments(subjects []string, asksDocker bool) []string {
 	return args
 }
 
-// ForeseeCommand is InspectCommand with what Take and Observation.Hazards need besides. It runs the tests of the services' configs.
+// ForeseeCommand is InspectCommand with what Take and Observation.RestartRisks need besides. It runs the tests of the services' configs.
 func ForeseeCommand(subjects ...string) []string {
 	return foreseeScript.Command(arguments(subjects, true)...)
 }

@@ -259,25 +259,25 @@ func (b Baseline) heirOf(former Unit, l Observation) (heir Unit, exists bool) {
 }
 
 // foreseeDisabled returns the function that finds the units of a part which no boot would start.
-func foreseeDisabled(p Part) func(Observation, Rules) []Hazard {
-	return func(l Observation, rules Rules) (found []Hazard) {
+func foreseeDisabled(p Part) func(Observation, Rules) []RestartRisk {
+	return func(l Observation, rules Rules) (found []RestartRisk) {
 		for _, u := range l.units {
 			if l.partOf(*u) == p && l.isStartedByHand(*u) && !rules.Ignore.hasUnit(*u) {
-				found = append(found, Hazard{Kind: NotEnabled, Name: u.Name})
+				found = append(found, RestartRisk{Kind: NotEnabled, Name: u.Name})
 			}
 		}
 		return found
 	}
 }
 
-func (l Observation) foreseeSocketUnits(rules Rules) (found []Hazard) {
+func (l Observation) foreseeSocketUnits(rules Rules) (found []RestartRisk) {
 	for _, u := range l.units {
 		if l.partOf(*u) != PartOnDemand || rules.Ignore.hasUnit(*u) {
 			continue
 		}
 		sockets := l.socketsOf(*u)
 		if !slices.ContainsFunc(sockets, func(socket Unit) bool { return socket.Boots || rules.Ignore.hasUnit(socket) }) {
-			found = append(found, Hazard{Kind: NotEnabled, Name: sockets[0].Name})
+			found = append(found, RestartRisk{Kind: NotEnabled, Name: sockets[0].Name})
 		}
 	}
 	return found

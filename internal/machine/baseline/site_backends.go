@@ -116,14 +116,14 @@ func (l Observation) Backends(lost []Loss) Backends {
 }
 
 // restartableBehind returns the service that alsbot may restart for a site, or "".
-func (l Observation) restartableBehind(site string, never Patterns, hazards []Hazard) string {
+func (l Observation) restartableBehind(site string, never Patterns, risks []RestartRisk) string {
 	units, isCertain := l.behind(site)
 	if !isCertain || !l.Unit(units[0]).runs() {
 		return ""
 	}
 	areApps := !slices.ContainsFunc(l.RestartsWith(units[0]), func(u Unit) bool { return !IsApp(u.Name) })
-	forbids := func(h Hazard) bool { return h.ForbidsRestart() && slices.Contains(h.Units, units[0]) }
-	if !IsApp(units[0]) || !areApps || !l.maySafelyRestart(units[0], never) || slices.ContainsFunc(hazards, forbids) {
+	forbids := func(h RestartRisk) bool { return h.ForbidsRestart() && slices.Contains(h.Units, units[0]) }
+	if !IsApp(units[0]) || !areApps || !l.maySafelyRestart(units[0], never) || slices.ContainsFunc(risks, forbids) {
 		return ""
 	}
 	return units[0]
@@ -131,9 +131,9 @@ func (l Observation) restartableBehind(site string, never Patterns, hazards []Ha
 
 // Restartable returns the services that alsbot would restart if their sites were lost.
 func (l Observation) Restartable(rules Rules, never Patterns) (units []string) {
-	hazards := l.Hazards(rules)
+	risks := l.RestartRisks(rules)
 	for _, site := range l.Answering(rules.Ignore).Names() {
-		if unit := l.restartableBehind(site, never, hazards); unit != "" {
+		if unit := l.restartableBehind(site, never, risks); unit != "" {
 			units = union(units, []string{unit})
 		}
 	}
@@ -144,9 +144,9 @@ func (l Observation) Restartable(rules Rules, never Patterns) (units []string) {
 // RestartsFor returns the restarts that a watch has asked about, and that are due on a host. The look is from ForeseeCommand with
 // AllSites. A service that is younger than underWay may still be starting, so only an error or the last chance counts against it.
 func (w *Watch) RestartsFor(asked Next, host string, l Observation, underWay time.Duration) (due []Revival) {
-	hazards := l.Hazards(w.Rules)
+	risks := l.RestartRisks(w.Rules)
 	for _, loss := range asked.LostSites {
-		unit := l.restartableBehind(loss.Name, w.NeverStart, hazards)
+		unit := l.restartableBehind(loss.Name, w.NeverStart, risks)
 		mayBeStarting := l.Unit(unit).age <= underWay && !loss.IsError() && !asked.IsLastChance
 		if unit != "" && !mayBeStarting && !slices.Contains(slices.Concat(w.RestartedBefore, Revived(w.Check.Revivals)), unit) {
 			due = append(due, Revival{Host: host, Loss: loss, Service: unit})

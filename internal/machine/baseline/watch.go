@@ -12,9 +12,9 @@ type Check struct {
 	// OldCode has the versions with which services hadn't started when the baseline was taken.
 	OldCode []OldCode `json:"old_code,omitempty"`
 	// Inherited is true if the baseline includes one that the host has failed before.
-	Inherited bool     `json:"inherited,omitempty"`
-	Gaps      []Gap    `json:"gaps,omitempty"`
-	Hazards   []Hazard `json:"hazards,omitempty"`
+	Inherited    bool          `json:"inherited,omitempty"`
+	Gaps         []Gap         `json:"gaps,omitempty"`
+	RestartRisks []RestartRisk `json:"hazards,omitempty"`
 	// Untested has the services whose config couldn't be tested.
 	Untested []string `json:"untested,omitempty"`
 	// LostEarly is set by a guard, if the installation has cost a host with old code something before any restart of alsbot's.

@@ -122,10 +122,10 @@ func (loss Loss) Words(where, host string) Words {
 }
 
 // Words returns the words for a hazard. where is "on web1 and web2".
-func (h Hazard) Words(where string) Words {
+func (h RestartRisk) Words(where string) Words {
 	var words Words
 	for _, p := range parts {
-		words = cmp.Or(words, p.hazards[h.Kind])
+		words = cmp.Or(words, p.risks[h.Kind])
 	}
 	words.IfRebooted = cmp.Or(words.IfRebooted, "It stays down after the reboot, and the roll then stops")
 	return words.filled(Loss{Name: h.Name, Port: h.Port, Detail: h.Complaint + h.User}, where, "")

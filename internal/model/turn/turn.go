@@ -98,7 +98,7 @@ type Roll struct {
 	// RevivesSites has the same for sites.
 	RevivesSites map[string]baseline.Sites `json:"revives_sites,omitempty"`
 	// Accepted has, by host, the hazards that approvers were warned of, and that keep no host from rebooting.
-	Accepted map[string][]baseline.Hazard `json:"accepted,omitempty"`
+	Accepted map[string][]baseline.RestartRisk `json:"accepted,omitempty"`
 	// Noted has the services that ran when the plan was made. A run is planned again when it starts.
 	Noted []Noted `json:"noted,omitempty"`
 	// Sites has the sites that answered then.

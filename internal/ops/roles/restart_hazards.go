@@ -15,26 +15,26 @@ import (
 func heedFailedRestarts(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *roll.Work) {
 	inTheWay := roll.Foresight{}
 	var obeyed, leftOut []string
-	w.Accepted = map[string][]baseline.Hazard{}
+	w.Accepted = map[string][]baseline.RestartRisk{}
 	for _, t := range w.Turns {
-		hazards := slices.DeleteFunc(roll.BlockingRisks(turn.Roll{}, t.Steps[0], foreseen[t.Node].Hazards), func(h baseline.Hazard) bool {
+		risks := slices.DeleteFunc(roll.BlockingRisks(turn.Roll{}, t.Steps[0], foreseen[t.Node].RestartRisks), func(h baseline.RestartRisk) bool {
 			return h.Kind != baseline.BadRestart
 		})
-		inTheWay[t.Node] = baseline.Check{Hazards: hazards}
+		inTheWay[t.Node] = baseline.Check{RestartRisks: risks}
 		switch {
-		case len(hazards) == 0:
+		case len(risks) == 0:
 		case c.IsSeen(suspect.FindingKey, t.Node) && !c.History.Rolls.Retry:
 			obeyed = append(obeyed, t.Node)
-			w.Accepted[t.Node] = hazards
+			w.Accepted[t.Node] = risks
 		default:
 			leftOut = append(leftOut, t.Node)
 		}
 	}
 	w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t roll.Turn) bool { return slices.Contains(leftOut, t.Node) })
-	warnings := inTheWay.Findings(obeyed, func(string, baseline.Hazard) string { return "This run restarts it anyway" })
+	warnings := inTheWay.Findings(obeyed, func(string, baseline.RestartRisk) string { return "This run restarts it anyway" })
 	for i := range warnings { // People see a finding with this key also where no approval is needed.
 		warnings[i].Key, warnings[i].Fix = suspect.FindingKey, model.Advice{}
 	}
-	others := inTheWay.Findings(leftOut, func(string, baseline.Hazard) string { return "This run doesn't restart it there" })
+	others := inTheWay.Findings(leftOut, func(string, baseline.RestartRisk) string { return "This run doesn't restart it there" })
 	p.Findings = slices.Concat(warnings, others, p.Findings)
 }

@@ -36,16 +36,16 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	statements := items.Unplanned().Statements()
 	isUnwell := len(items.Where(machine.Shown.IsUnwell).Items) > 0
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
-		hazards := items.Hazardous().Statements()
-		v.Concern = v.Concern || len(hazards) > 0
+		risks := items.Hazardous().Statements()
+		v.Concern = v.Concern || len(risks) > 0
 		// What is down has to be repaired first. Unless an update is to blame, the verdict's own advice says how.
 		switch w, hasWay := items.RollbackPlan(); {
 		case hasWay && w.Silent:
 			v.Next = failedhost.Advice(w, v.Next)
 		case hasWay:
 			v.Next = failedhost.Advice(w, model.Advice{})
-		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && len(hazards) > 0:
-			v.Next = hazards[0].Advice
+		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && len(risks) > 0:
+			v.Next = risks[0].Advice
 		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && statements[i].Kind != machine.LeakingPin && needOf(items).Do != "":
 			v.Next = model.Offer("To go on, type %s.", model.Typed(needOf(items).Do))
 		case v.Next.Empty():

@@ -71,9 +71,9 @@ func FailedRestarts(c Case, cluster, victim string) (all []baseline.FailedRestar
 	return all
 }
 
-// HazardsOf returns the hazards of a host as far as a reading of its updates shows them. services has the short names of what runs
+// RestartRisksOf returns the hazards of a host as far as a reading of its updates shows them. services has the short names of what runs
 // old code there, and has reports whether the host has a version.
-func HazardsOf(failed []baseline.FailedRestart, services []string, has func(version string) bool) []baseline.Hazard {
+func RestartRisksOf(failed []baseline.FailedRestart, services []string, has func(version string) bool) []baseline.RestartRisk {
 	var units []string
 	for _, service := range services {
 		units = append(units, service+".service")
@@ -84,7 +84,7 @@ func HazardsOf(failed []baseline.FailedRestart, services []string, has func(vers
 			old = append(old, baseline.OldCode{Version: f.Version, Units: units})
 		}
 	}
-	return baseline.RestartHazards(old, failed)
+	return baseline.FailedRestartRisks(old, failed)
 }
 
 // Corrections returns the packages of some versions for which a host is offered another version that isn't held.

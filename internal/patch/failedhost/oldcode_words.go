@@ -95,14 +95,14 @@ func lastResort(w machine.RollbackPlan) model.Advice {
 	return remark(model.Advise("If the log shows another cause, type %s.", undo.Command()))
 }
 
-// HazardClause says why a service with a hazard of the kind BadRestart must keep its old code on some hosts.
-func HazardClause(h baseline.Hazard, hosts string) string {
+// RestartRiskClause says why a service with a hazard of the kind BadRestart must keep its old code on some hosts.
+func RestartRiskClause(h baseline.RestartRisk, hosts string) string {
 	return "a restart of " + baseline.Short(h.Name) + " on " + hosts + " would load " + prose.Series(h.Versions()) + ", with which " +
 		h.Causes[0].Where + " has failed"
 }
 
 // Cure says how such a hazard ends. No button leads to the restart.
-func Cure(h baseline.Hazard, hosts []string) model.Advice {
+func Cure(h baseline.RestartRisk, hosts []string) model.Advice {
 	var old []baseline.OldCode
 	for _, cause := range h.Causes {
 		old = append(old, cause.OldCode)

@@ -78,8 +78,8 @@ func (l List) Say(items ...machine.Shown) []Statement {
 		switch {
 		case item.AtWork:
 			key = sameness{run: item.Run, atWork: true}
-		case item.Hazard != nil:
-			key = sameness{kind: item.Kind, run: item.Hazard.Causes[0].Run, services: item.Hazard.Name + prose.JoinAll(item.Corrected)}
+		case item.RestartRisk != nil:
+			key = sameness{kind: item.Kind, run: item.RestartRisk.Causes[0].Run, services: item.RestartRisk.Name + prose.JoinAll(item.Corrected)}
 		case item.Kind == machine.Unfinished, item.Kind == machine.LeftOut, item.Kind == machine.Suspect, item.Foreign, item.ALS != nil:
 			key.run = item.Run
 		case item.Kind == machine.LeakingPin:
@@ -209,8 +209,8 @@ func (l List) word(items []machine.Shown) Statement {
 	switch first := g.first; {
 	case first.AtWork:
 		l.wordWork(&s, g)
-	case first.Hazard != nil:
-		l.wordHazard(&s, g)
+	case first.RestartRisk != nil:
+		l.wordRestartRisk(&s, g)
 	case first.Kind == machine.Drained:
 		l.wordDrained(&s, g)
 	case first.Kind == machine.Suspect:

@@ -89,11 +89,11 @@ func (l List) Passed() List {
 	return l
 }
 
-// wordHazard words the old code or the reboot of hosts on which a restart would repeat one that has failed.
-func (l List) wordHazard(s *Statement, g group) {
-	h := *g.first.Hazard
+// wordRestartRisk words the old code or the reboot of hosts on which a restart would repeat one that has failed.
+func (l List) wordRestartRisk(s *Statement, g group) {
+	h := *g.first.RestartRisk
 	s.Label = baseline.Short(h.Name) + " must not restart with " + failedhost.Named(h.Versions())
-	s.Text = failedhost.HazardClause(h, g.nodes)
+	s.Text = failedhost.RestartRiskClause(h, g.nodes)
 	if g.first.Kind == machine.NeedsReboot {
 		s.Label = "reboot left out"
 		s.Text = "a reboot has to wait, because " + s.Text
@@ -110,5 +110,5 @@ func (l List) wordHazard(s *Statement, g group) {
 
 // Hazardous returns the list with only the items that a failed restart keeps open.
 func (l List) Hazardous() List {
-	return l.Where(func(item machine.Shown) bool { return item.Hazard != nil })
+	return l.Where(func(item machine.Shown) bool { return item.RestartRisk != nil })
 }

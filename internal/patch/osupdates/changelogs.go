@@ -150,7 +150,7 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 				named = append(named, u.Name+"="+u.Version)
 			}
 		}
-		if held := heldPackages(foreseen[name].Hazards); len(named) > 0 || len(held) > 0 || c.Tested != nil && n.Listed ||
+		if held := heldPackages(foreseen[name].RestartRisks); len(named) > 0 || len(held) > 0 || c.Tested != nil && n.Listed ||
 			slices.ContainsFunc(ids, n.waitsFor) {
 			steps = append(steps, planningRead(r, c, name, held, named, &n)...)
 		}

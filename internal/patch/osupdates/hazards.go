@@ -17,19 +17,19 @@ import (
 // This file keeps out of a plan the updates, restarts and reboots after which a service wouldn't start.
 
 // heldPackages returns the packages whose installation would lose a service or a container.
-func heldPackages(hazards []baseline.Hazard) (names []string) {
-	for _, h := range hazards {
+func heldPackages(risks []baseline.RestartRisk) (names []string) {
+	for _, h := range risks {
 		names = append(names, h.Packages...)
 	}
 	return names
 }
 
-// withHazards gives each node its hazards.
-func withHazards(c model.Cluster, nodes []node, foreseen roll.Foresight) []node {
+// withRestartRisks gives each node its hazards.
+func withRestartRisks(c model.Cluster, nodes []node, foreseen roll.Foresight) []node {
 	for i := range nodes {
 		n := &nodes[i]
-		n.hazards = foreseen[n.listedName].Hazards
-		if len(heldPackages(n.hazards)) > 0 {
+		n.restartRisks = foreseen[n.listedName].RestartRisks
+		if len(heldPackages(n.restartRisks)) > 0 {
 			n.BlameConfig(exclusionsOf(c, n.listedName))
 		}
 	}
@@ -38,12 +38,12 @@ func withHazards(c model.Cluster, nodes []node, foreseen roll.Foresight) []node 
 
 // holdsBack reports whether a hazard keeps an update from a node.
 func (n node) holdsBack() bool {
-	return slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return slices.Contains(heldPackages(n.hazards), u.Name) })
+	return slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return slices.Contains(heldPackages(n.restartRisks), u.Name) })
 }
 
 // rebootBlockers returns what wouldn't be back after a reboot.
 func (n node) rebootBlockers() (names []string) {
-	for _, h := range n.hazards {
+	for _, h := range n.restartRisks {
 		names = append(names, baseline.Plain(h.Name))
 	}
 	return prose.Unique(names)
@@ -52,17 +52,17 @@ func (n node) rebootBlockers() (names []string) {
 // restartable returns the services that run old code, and that alsbot can restart.
 func (n node) restartable() []string {
 	return slices.DeleteFunc(n.OldCode.Names(apt.Restartable), func(service string) bool {
-		return slices.ContainsFunc(n.hazards, func(h baseline.Hazard) bool { return slices.Contains(h.Units, service+".service") })
+		return slices.ContainsFunc(n.restartRisks, func(h baseline.RestartRisk) bool { return slices.Contains(h.Units, service+".service") })
 	})
 }
 
-// warnOfHazards puts the hazards that matter to `os patch` before the plan's other warnings.
-func warnOfHazards(p *model.Plan, r model.Request, c model.Cluster, foreseen roll.Foresight, nodes []node, hosts []string, w work) {
+// warnOfRestartRisks puts the hazards that matter to `os patch` before the plan's other warnings.
+func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, foreseen roll.Foresight, nodes []node, hosts []string, w work) {
 	waiting := map[string][]apt.Update{}
 	for _, n := range nodes {
 		waiting[n.listedName] = n.Updates
 	}
-	found := foreseen.Findings(hosts, func(host string, h baseline.Hazard) string {
+	found := foreseen.Findings(hosts, func(host string, h baseline.RestartRisk) string {
 		_, hasWork := w[host]
 		mayReboot := !r.Has(flagNoReboot) && !slices.Contains(c.OS.NeverReboot, host)
 		isDue := c.History.Machines[host].Has(machine.NeedsReboot)
@@ -83,29 +83,29 @@ func warnOfHazards(p *model.Plan, r model.Request, c model.Cluster, foreseen rol
 	p.Findings = slices.Insert(p.Findings, 0, found...)
 }
 
-// heedHazards adds the hazards to the work of `os reboot`. A person is warned and obeyed, and the loss then fails the turn.
+// applyRestartRisks adds the hazards to the work of `os reboot`. A person is warned and obeyed, and the loss then fails the turn.
 // A schedule leaves a host out that has a hazard.
 // No request reboots into a restart that has failed elsewhere. If such a host's turn is approved already, the turn
 // stays and its guard leaves the reboot out, so that the approval holds for the other hosts.
-func heedHazards(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *roll.Work) {
+func applyRestartRisks(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *roll.Work) {
 	approved, _ := boundWork(c)
 	isLeftOut := func(host string) bool {
 		_, isApproved := approved[host]
-		return c.Scheduled && foreseen.ForbidsReboot(host) || !isApproved && slices.ContainsFunc(foreseen[host].Hazards, isBadRestart)
+		return c.Scheduled && foreseen.ForbidsReboot(host) || !isApproved && slices.ContainsFunc(foreseen[host].RestartRisks, isBadRestart)
 	}
 	var hosts []string
-	w.Accepted = map[string][]baseline.Hazard{}
+	w.Accepted = map[string][]baseline.RestartRisk{}
 	for _, t := range w.Turns {
 		if len(t.Steps) == 0 { // The host is spared its reboot.
 			continue
 		}
 		hosts = append(hosts, t.Node)
 		if !c.Scheduled && foreseen.ForbidsReboot(t.Node) {
-			w.Accepted[t.Node] = slices.DeleteFunc(slices.Clone(foreseen[t.Node].Hazards), isBadRestart)
+			w.Accepted[t.Node] = slices.DeleteFunc(slices.Clone(foreseen[t.Node].RestartRisks), isBadRestart)
 		}
 	}
 	w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t roll.Turn) bool { return len(t.Steps) > 0 && isLeftOut(t.Node) })
-	found := foreseen.Findings(hosts, func(host string, h baseline.Hazard) string {
+	found := foreseen.Findings(hosts, func(host string, h baseline.RestartRisk) string {
 		switch {
 		case isBadRestart(h):
 		case !isLeftOut(host):
@@ -118,7 +118,7 @@ func heedHazards(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *rol
 	for i := range found { // alsbot obeys only against the warnings that approvers have seen.
 		found[i].Volatile = c.Scheduled
 	}
-	refused := foreseen.Findings(hosts, func(_ string, h baseline.Hazard) string {
+	refused := foreseen.Findings(hosts, func(_ string, h baseline.RestartRisk) string {
 		if isBadRestart(h) {
 			return "alsbot doesn't reboot there"
 		}
@@ -127,12 +127,12 @@ func heedHazards(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *rol
 	p.Findings = slices.Concat(refused, found, p.Findings)
 }
 
-func isBadRestart(h baseline.Hazard) bool { return h.Kind == baseline.BadRestart }
+func isBadRestart(h baseline.RestartRisk) bool { return h.Kind == baseline.BadRestart }
 
 // restartingPackages returns those of a host's approved packages whose installation would repeat a restart that has failed since.
-func restartingPackages(hazards []baseline.Hazard, approved []apt.Package) (names []string) {
+func restartingPackages(risks []baseline.RestartRisk, approved []apt.Package) (names []string) {
 	for _, p := range approved {
-		if slices.ContainsFunc(hazards, func(h baseline.Hazard) bool { return isBadRestart(h) && slices.Contains(h.Packages, p.Name) }) {
+		if slices.ContainsFunc(risks, func(h baseline.RestartRisk) bool { return isBadRestart(h) && slices.Contains(h.Packages, p.Name) }) {
 			names = append(names, p.Name)
 		}
 	}
@@ -155,9 +155,9 @@ func (n node) lacking(c model.Cluster) (versions []string) {
 	return versions
 }
 
-// restartHazards returns the failed restarts that a node would repeat, as far as its reading shows them.
-func (n node) restartHazards(c model.Cluster) []baseline.Hazard {
-	return failedhost.HazardsOf(c.Suspects.Restarts, n.OldCode.Names(), n.hasVersion)
+// failedRestartRisks returns the failed restarts that a node would repeat, as far as its reading shows them.
+func (n node) failedRestartRisks(c model.Cluster) []baseline.RestartRisk {
+	return failedhost.RestartRisksOf(c.Suspects.Restarts, n.OldCode.Names(), n.hasVersion)
 }
 
 // adviseOnRestarts lets `os status` name the hosts that must keep their old code, and their cure. It returns a clause, or none.
@@ -176,8 +176,8 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 		if len(way.OldCode) > 0 && way.Nodes[0] == n.listedName { // This reading may be the first to find a correction.
 			v.Next = failedhost.Advice(failedhost.State{}.WithOffers(way, offered), model.Advice{})
 		}
-		for _, h := range n.restartHazards(c) {
-			item := machine.Shown{Node: n.listedName, Kind: machine.OldCode, Hazard: &h,
+		for _, h := range n.failedRestartRisks(c) {
+			item := machine.Shown{Node: n.listedName, Kind: machine.OldCode, RestartRisk: &h,
 				Corrected: failedhost.Corrections(h.Versions(), offered, nil)}
 			if slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return u.Security && slices.Contains(item.Corrected, u.Name) }) {
 				item.Schedule = c.PatchedBy

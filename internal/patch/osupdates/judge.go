@@ -131,9 +131,9 @@ func afterwardsOn(c model.Cluster, p model.Plan, rs model.Results, names []strin
 	v := model.Verdict{Outcome: model.Succeeded}
 	nodes := readNodes(c, rs, stepAfter, names)
 	v.Data.PackageInventory = inventoryOf(c, nodes)
-	met := roll.HazardsMet(rs)
+	met := roll.RisksMet(rs)
 	for i := range nodes {
-		nodes[i].hazards = met[nodes[i].listedName].Hazards
+		nodes[i].restartRisks = met[nodes[i].listedName].RestartRisks
 	}
 	if _, read := rs.Of(stepAfter, ""); read {
 		v.Data.OS = readingOf(c, nodes, rs, stepAfter)

@@ -28,8 +28,8 @@ type node struct {
 
 	fixes  machine.FixReading
 	clocks []machine.Fix // clocks has since when each fix has been waiting, the oldest first.
-	// hazards has what a restart or a reboot would run into. It is empty where nobody has looked.
-	hazards []baseline.Hazard
+	// restartRisks has what a restart or a reboot would run into. It is empty where nobody has looked.
+	restartRisks []baseline.RestartRisk
 }
 
 // name returns the node's name for messages.

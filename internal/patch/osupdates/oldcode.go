@@ -255,7 +255,7 @@ func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 // oldCodeAdvice offers the command that restarts services, if it has any to restart.
 func oldCodeAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
 	if !slices.ContainsFunc(nodes, func(n node) bool {
-		n.hazards = slices.Concat(n.hazards, n.restartHazards(c))
+		n.restartRisks = slices.Concat(n.restartRisks, n.failedRestartRisks(c))
 		return len(n.restartable()) > 0
 	}) {
 		return model.Advice{}

@@ -208,7 +208,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 			return p, err
 		}
 	} else {
-		nodes = withHazards(c, nodes, foreseen)
+		nodes = withRestartRisks(c, nodes, foreseen)
 		checkFresh(&p, r, c, nodes)
 		stopIfDown(&p, c, nodes)
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
@@ -228,7 +228,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		done.Next = model.Offer("To see what waits now, type %s.", c.Command("os", "status"))
 		return done, nil
 	}
-	warnOfHazards(&p, r, c, foreseen, nodes, names, w)
+	warnOfRestartRisks(&p, r, c, foreseen, nodes, names, w)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}

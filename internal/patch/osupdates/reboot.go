@@ -74,7 +74,7 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	// Repeats makes a retry leave out the nodes that are done, which no check could tell with --all.
 	reboots := roll.Work{Choice: choice, Turns: turns, Repeats: true, Compares: true}
 	foreseen := roll.Foresee(c, rs)
-	heedHazards(&p, c, foreseen, &reboots)
+	applyRestartRisks(&p, c, foreseen, &reboots)
 	roll.Plan(&p, c, rs, reboots)
 	switch {
 	case len(p.Steps) > 0:

@@ -63,12 +63,12 @@ func ServicesIn(rs model.Results) map[string]baseline.Services {
 	return seen
 }
 
-// HazardsMet returns, for each host, the hazards that the first of its guarded steps has run into. A reboot comes before the
+// RisksMet returns, for each host, the hazards that the first of its guarded steps has run into. A reboot comes before the
 // restarts, and has their hazards too.
-func HazardsMet(rs model.Results) Foresight {
+func RisksMet(rs model.Results) Foresight {
 	met := Foresight{}
 	for _, r := range rs {
-		if r.Key != stepBaseline.Key && len(met[r.Node].Hazards) == 0 && len(r.Services.Hazards) > 0 {
+		if r.Key != stepBaseline.Key && len(met[r.Node].RestartRisks) == 0 && len(r.Services.RestartRisks) > 0 {
 			met[r.Node] = r.Services
 		}
 	}
@@ -76,18 +76,18 @@ func HazardsMet(rs model.Results) Foresight {
 }
 
 // ForbidsReboot reports whether a host has a hazard.
-func (f Foresight) ForbidsReboot(host string) bool { return len(f[host].Hazards) > 0 }
+func (f Foresight) ForbidsReboot(host string) bool { return len(f[host].RestartRisks) > 0 }
 
 // Findings returns a warning for each hazard of some hosts, with its cure. Hosts with the same hazard share one.
 // consequence says what alsbot does about a hazard. If it returns "", the hazard doesn't matter on that host.
-func (f Foresight) Findings(hosts []string, consequence func(host string, h baseline.Hazard) string) (found []model.Finding) {
+func (f Foresight) Findings(hosts []string, consequence func(host string, h baseline.RestartRisk) string) (found []model.Finding) {
 	type sameness struct{ key, consequence string }
 	var order []sameness
-	first := map[sameness]baseline.Hazard{}
+	first := map[sameness]baseline.RestartRisk{}
 	on := map[sameness][]string{}
 	for _, host := range hosts {
-		for _, h := range f[host].Hazards {
-			same := sameness{hazardPrefix + string(h.Kind) + ":" + h.Name, consequence(host, h)}
+		for _, h := range f[host].RestartRisks {
+			same := sameness{riskPrefix + string(h.Kind) + ":" + h.Name, consequence(host, h)}
 			if h.Port != 0 {
 				same.key += fmt.Sprint(":", h.Port)
 			}
@@ -106,26 +106,26 @@ func (f Foresight) Findings(hosts []string, consequence func(host string, h base
 	for _, same := range order {
 		h := first[same]
 		found = append(found, model.Finding{Level: model.Warn, Key: same.key, Subjects: on[same], Volatile: true,
-			Text: hazardClause(h, nodeList(on[same])) + ". " + same.consequence, Fix: cureOfHazard(h, on[same]...)})
+			Text: riskClause(h, nodeList(on[same])) + ". " + same.consequence, Fix: fixOfRisk(h, on[same]...)})
 	}
 	return found
 }
 
-// hazardPrefix begins the key of a finding about a hazard.
-const hazardPrefix = "hazard:"
+// riskPrefix begins the key of a finding about a hazard.
+const riskPrefix = "hazard:"
 
 // IfRebooted says what a reboot does to a host with a hazard.
-func IfRebooted(h baseline.Hazard) string { return h.Words("").IfRebooted }
+func IfRebooted(h baseline.RestartRisk) string { return h.Words("").IfRebooted }
 
-func hazardClause(h baseline.Hazard, hosts string) string {
+func riskClause(h baseline.RestartRisk, hosts string) string {
 	if h.Kind == baseline.BadRestart {
-		return prose.Capitalized(failedhost.HazardClause(h, hosts))
+		return prose.Capitalized(failedhost.RestartRiskClause(h, hosts))
 	}
 	return h.Words("on " + hosts).Clause
 }
 
-// cureOfHazard offers roll.ignore too, because the usual cure is wrong for what a cluster manager owns.
-func cureOfHazard(h baseline.Hazard, hosts ...string) model.Advice {
+// fixOfRisk offers roll.ignore too, because the usual cure is wrong for what a cluster manager owns.
+func fixOfRisk(h baseline.RestartRisk, hosts ...string) model.Advice {
 	if h.Kind == baseline.BadRestart {
 		return failedhost.Cure(h, hosts)
 	}
@@ -141,8 +141,8 @@ func cureOf(words baseline.Words) model.Advice {
 }
 
 // BlockingRisks returns those of a host's hazards that a guarded step would run into.
-func BlockingRisks(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found []baseline.Hazard) {
-	for _, h := range hazards {
+func BlockingRisks(r turn.Roll, s model.Step, risks []baseline.RestartRisk) (found []baseline.RestartRisk) {
+	for _, h := range risks {
 		isTouched := func(arg string) bool {
 			name, _, _ := strings.Cut(arg, "=")
 			return slices.Contains(h.Units, arg) || (name != arg && slices.Contains(h.Packages, name))
@@ -167,8 +167,8 @@ func BlockingRisks(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found 
 // StopIfBlocked stops a plan that has a step at which its turn would stop.
 func (f Foresight) StopIfBlocked(p *model.Plan) {
 	for _, s := range p.Steps {
-		if found := BlockingRisks(*p.Roll, s, f[s.Node].Hazards); s.Guard == turn.StopsTurn && len(found) > 0 {
-			p.Findings.Stop(hazardClause(found[0], s.Node)+". It wouldn't start again", cureOfHazard(found[0], s.Node))
+		if found := BlockingRisks(*p.Roll, s, f[s.Node].RestartRisks); s.Guard == turn.StopsTurn && len(found) > 0 {
+			p.Findings.Stop(riskClause(found[0], s.Node)+". It wouldn't start again", fixOfRisk(found[0], s.Node))
 			return
 		}
 	}

@@ -136,9 +136,9 @@ func explainByServices(v *model.Verdict, c model.Cluster, all []stop, requested 
 			v.Report = strings.TrimSpace(v.Report+"\n"+keyFor(check.Lost)) + ".\n"
 		}
 		QuoteJournal(v, check.Journal)
-	case first.step.Guard == turn.StopsTurn && len(check.Hazards) > 0:
-		v.Account.Wrong = []string{hazardClause(check.Hazards[0], first.step.Node) + ". It still runs, because alsbot has left it alone"}
-		v.Next = cureOfHazard(check.Hazards[0], first.step.Node)
+	case first.step.Guard == turn.StopsTurn && len(check.RestartRisks) > 0:
+		v.Account.Wrong = []string{riskClause(check.RestartRisks[0], first.step.Node) + ". It still runs, because alsbot has left it alone"}
+		v.Next = fixOfRisk(check.RestartRisks[0], first.step.Node)
 	}
 }
 
@@ -229,7 +229,7 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 		}
 	}
 	if v.Outcome == model.Succeeded { // A failure has a more urgent result.
-		remarkOnHazards(v, c, p, rs, seen)
+		remarkOnRisks(v, c, p, rs, seen)
 		v.Account.Remarks = append(v.Account.Remarks, seen.gapClauses(c.NodeNames())...)
 	}
 }
@@ -304,13 +304,13 @@ func startedSentence(services, hosts []string) string {
 	return "Started " + prose.Series(prose.Unique(services)) + ", which had stopped on " + nodeList(prose.Unique(hosts))
 }
 
-// remarkOnHazards says which restarts and reboots were left out, in a turn or already in the plan. hadTurn has the hosts with a turn.
-func remarkOnHazards(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, hadTurn Foresight) {
+// remarkOnRisks says which restarts and reboots were left out, in a turn or already in the plan. hadTurn has the hosts with a turn.
+func remarkOnRisks(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, hadTurn Foresight) {
 	withheld := map[string]bool{}
 	for _, r := range rs {
 		withheld[r.Node] = withheld[r.Node] || r.Reboot.State == turn.Withheld
 	}
-	found := HazardsMet(rs).Findings(c.NodeNames(), func(host string, _ baseline.Hazard) string {
+	found := RisksMet(rs).Findings(c.NodeNames(), func(host string, _ baseline.RestartRisk) string {
 		if withheld[host] {
 			return "The reboot was left out there"
 		}
@@ -321,7 +321,7 @@ func remarkOnHazards(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 		return !had
 	}
 	for _, f := range p.Findings {
-		if strings.HasPrefix(f.Key, hazardPrefix) && slices.ContainsFunc(f.Subjects, hadNoTurn) {
+		if strings.HasPrefix(f.Key, riskPrefix) && slices.ContainsFunc(f.Subjects, hadNoTurn) {
 			found = append(found, f)
 		}
 	}

@@ -51,7 +51,7 @@ type Work struct {
 	// First, Unit and Accepted are those of turn.Roll.
 	First    []string
 	Unit     string
-	Accepted map[string][]baseline.Hazard
+	Accepted map[string][]baseline.RestartRisk
 }
 
 // FactOrder is the key of the fact that lists the nodes in their order.
