@@ -26,8 +26,8 @@ type pass struct {
 	// retries is true if the hosts that were silent are called again.
 	retries bool
 	// ending is the run that is about to end, if any, and foreseen is the list as that will leave it.
-	ending   runs.Run
-	foreseen cases
+	ending    runs.Run
+	predicted cases
 	// stale has the hosts that are called although their holds are the same, and silent those that would only cost time.
 	stale, silent map[machine.Name]bool
 }
@@ -47,7 +47,7 @@ func (h host) isAmong(set map[machine.Name]bool) bool {
 
 // dueOn returns the machines to call among those that have their first name in a cluster.
 func (k *Keeper) dueOn(ctx context.Context, cluster string, p pass) (due []host, err error) {
-	all := p.foreseen
+	all := p.predicted
 	if all == nil {
 		if all, err = k.held(ctx); err != nil {
 			return nil, err
@@ -145,7 +145,7 @@ func (p pass) decide(tx store.Tx, h *host, s machine.State) (isDue bool, err err
 	}
 	// Pins are ahead of the list while a run is about to end, and while an undo is at work.
 	_, isAhead, err := p.running(tx, last.Run)
-	if isAhead && p.foreseen == nil {
+	if isAhead && p.predicted == nil {
 		return false, err
 	}
 	h.onlyAdds = isAhead

@@ -29,18 +29,18 @@ func (k *Keeper) End(ctx context.Context, r runs.Run, v model.Verdict, silent []
 		_, _ = runs.NewLedger(k.st, func(tx store.Tx, _ *runs.Run) error {
 			all, err := machinestore.Suspects(tx)
 			if err == nil {
-				p.foreseen = all
+				p.predicted = all
 			}
 			return errRehearsed
 		}).Transition(ctx, r.ID, runs.System, end)
 	}
-	if p.foreseen != nil {
-		p.stale = k.staleHosts(ctx, r.Request.Cluster, v.Data, p.foreseen)
+	if p.predicted != nil {
+		p.stale = k.staleHosts(ctx, r.Request.Cluster, v.Data, p.predicted)
 		k.followBriefly(ctx, p)
 		defer k.wakeUp()
 	}
 	_, err := k.planner.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
-		if err := end(tx, now); err != nil || len(p.foreseen) == 0 || now.Verdict == nil {
+		if err := end(tx, now); err != nil || len(p.predicted) == 0 || now.Verdict == nil {
 			return err
 		}
 		return remark(tx, now)

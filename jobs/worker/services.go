@@ -92,7 +92,7 @@ func (s ownStep) takeBaseline(ctx, waiting context.Context) (why string, err err
 	if len(subjects) > 0 {
 		subjects = append(subjects, baseline.Repeatedly)
 	}
-	command := baseline.ForeseeCommand(append(strings.Fields(plan.Unit), subjects...)...)
+	command := baseline.PrecheckCommand(append(strings.Fields(plan.Unit), subjects...)...)
 	return await(waiting, s.record.Step.Patience, func() (string, bool, error) {
 		look := s.observation(waiting, command)
 		if wait := look.Immaturity(roll.RulesOf(s.run.Cluster)); wait > 0 && sleep(waiting, wait) {
@@ -128,7 +128,7 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 	// The configs are tested again only if one of them is in doubt.
 	command := baseline.InspectCommand
 	if before.Inherited || slices.ContainsFunc(s.run.Steps, func(other runs.StepRecord) bool { return len(other.Step.Exempt) > 0 }) {
-		command = baseline.ForeseeCommand
+		command = baseline.PrecheckCommand
 	}
 	for isWhole := true; ; {
 		// The inactive units matter only once something is down. The quick look comes first, because usually nothing is.
@@ -266,7 +266,7 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 	}
 	risks := before.RestartRisks
 	if r.Steps[i-1].Step.Turn.Phase != turn.Baseline {
-		command := baseline.ForeseeCommand(subjectsBeforeRestart(before)...)
+		command := baseline.PrecheckCommand(subjectsBeforeRestart(before)...)
 		if s.Step.Guard == turn.ExemptsUnits { // Only running services are in the way of a restart.
 			command = baseline.OnlyActive(command)
 		}

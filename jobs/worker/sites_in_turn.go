@@ -32,7 +32,7 @@ func (l *lane) showOthersTo(watch *baseline.Watch, host string) {
 
 // inspectBehindSites takes the look that shows which services are behind a host's sites, and whether those may be restarted.
 func (w *Worker) inspectBehindSites(ctx context.Context, r *runs.Run, host string) baseline.Observation {
-	return roll.ObservationIn(w.ask(ctx, r, host, baseline.ForeseeCommand(baseline.AllSites(r.Cluster.Roll.Ignore, nil)...)))
+	return roll.ObservationIn(w.ask(ctx, r, host, baseline.PrecheckCommand(baseline.AllSites(r.Cluster.Roll.Ignore, nil)...)))
 }
 
 // restartInTurn restarts the services behind the lost sites, if a lane's watch asks for that. They are on record with the comparison

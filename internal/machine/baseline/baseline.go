@@ -67,7 +67,7 @@ func Of(services ...string) (b Baseline) {
 	return b
 }
 
-// Take returns the baseline of a look from ForeseeCommand. It also has the services in due, whether or not they run.
+// Take returns the baseline of a look from PrecheckCommand. It also has the services in due, whether or not they run.
 func Take(l Observation, rules Rules, due ...string) Baseline {
 	b := Of(due...)
 	for i, name := range due {

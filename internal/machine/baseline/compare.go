@@ -64,7 +64,7 @@ const (
 	Renamed  LossKind = "renamed"
 	Moved    LossKind = "moved"    // Another host has taken the service over.
 	Ended    LossKind = "ended"    // A container has done its work.
-	Foreseen LossKind = "foreseen" // A site lacks a back end that has moved, or was switched off.
+	Expected LossKind = "foreseen" // A site lacks a back end that has moved, or was switched off.
 	// SwitchedOff is a service that was stopped and disabled, and by no package. Detail is the instance that has taken its place, or "".
 	SwitchedOff LossKind = "switched-off"
 )
@@ -152,7 +152,7 @@ func (b Baseline) Without(reported []Loss) Baseline {
 		}
 		// A site whose address has moved stays, because the address may return.
 		b.Sites = b.Sites.Where(func(s Site) bool {
-			return (!isGone || s.Server != loss.Name) && (loss.Kind != Foreseen || s.Name != loss.Name)
+			return (!isGone || s.Server != loss.Name) && (loss.Kind != Expected || s.Name != loss.Name)
 		})
 	}
 	return b

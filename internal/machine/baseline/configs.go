@@ -97,7 +97,7 @@ func (b Baseline) compareConfigs(l Observation, ignore Patterns) (losses []Loss)
 	return losses
 }
 
-func (l Observation) foreseeConfigs(rules Rules) (found []RestartRisk) {
+func (l Observation) precheckConfigs(rules Rules) (found []RestartRisk) {
 	for _, u := range l.units {
 		if complaint := u.complaint(); complaint != "" && u.runs() && !rules.Ignore.hasUnit(*u) {
 			found = append(found,

@@ -207,7 +207,7 @@ func (s Service) outcomeOf(u Unit) LossKind {
 	return u.whyDown()
 }
 
-func (l Observation) foreseeContainers(rules Rules) (found []RestartRisk) {
+func (l Observation) precheckContainers(rules Rules) (found []RestartRisk) {
 	for _, u := range l.units {
 		if l.partOf(*u) == PartContainers && !u.Boots && u.age >= rules.Maturity() && !rules.Ignore.hasUnit(*u) {
 			found = append(found, RestartRisk{Kind: NoPolicy, Name: u.Name, Packages: restartsDocker})

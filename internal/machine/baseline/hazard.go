@@ -64,12 +64,12 @@ func (h RestartRisk) Is(other RestartRisk) bool {
 // maxRisks limits the hazards of one part, because they are stored with plans and turns.
 const maxRisks = 500
 
-// RestartRisks returns the hazards in a look from ForeseeCommand, the worst first.
+// RestartRisks returns the hazards in a look from PrecheckCommand, the worst first.
 func (l Observation) RestartRisks(rules Rules) (found []RestartRisk) {
-	found = l.foreseeRestarts(rules)
+	found = l.precheckRestarts(rules)
 	for _, p := range parts {
-		if p.foresee != nil && !rules.Ignore.hasPart(p.name) {
-			own := p.foresee(l, rules)
+		if p.precheck != nil && !rules.Ignore.hasPart(p.name) {
+			own := p.precheck(l, rules)
 			found = append(found, own[:min(len(own), maxRisks)]...)
 		}
 	}
@@ -77,8 +77,8 @@ func (l Observation) RestartRisks(rules Rules) (found []RestartRisk) {
 	return found
 }
 
-// Foresee returns what a plan says about a host: its hazards, and what can't be compared or tested there.
-func (l Observation) Foresee(rules Rules) Check {
+// Precheck returns what a plan says about a host: its hazards, and what can't be compared or tested there.
+func (l Observation) Precheck(rules Rules) Check {
 	check := Check{RestartRisks: l.RestartRisks(rules), Gaps: l.GapsFor(rules.Ignore)}
 	check.UnaskedSites, check.BrokenSites = l.unseenSites(rules.Ignore)
 	for _, name := range l.Untested {

@@ -111,7 +111,7 @@ func (b Baseline) comparePrograms(l Observation, ignore Patterns) (losses []Loss
 	return losses
 }
 
-func (l Observation) foreseePrograms(rules Rules) (found []RestartRisk) {
+func (l Observation) precheckPrograms(rules Rules) (found []RestartRisk) {
 	for _, p := range l.loginPrograms() {
 		if p.risk != "" && !p.isIgnored(rules.Ignore) {
 			found = append(found, RestartRisk{Kind: p.risk, Name: p.Name, Port: p.Port, User: p.user})

@@ -17,7 +17,7 @@ type Observation struct {
 	Unread string
 	// Gaps has what can't be compared on this host.
 	Gaps []Gap
-	// Untested has the running services whose config couldn't be tested. Only ForeseeCommand tests any.
+	// Untested has the running services whose config couldn't be tested. Only PrecheckCommand tests any.
 	Untested []string
 	// Disks has the local filesystems that can be written. Only GlanceCommand reads them.
 	Disks []Disk
@@ -69,7 +69,7 @@ const (
 // sections has the lines of an answer, by the name in the line "host:NAME" above them. A section that is missing is nil.
 type sections map[string][]string
 
-// Read reads the output of InspectCommand, ForeseeCommand or GlanceCommand.
+// Read reads the output of InspectCommand, PrecheckCommand or GlanceCommand.
 func Read(output []byte) Observation {
 	all := sections{}
 	section := ""

@@ -105,7 +105,7 @@ func (b Baseline) compareMounts(l Observation, ignore Patterns) (losses []Loss) 
 	return losses
 }
 
-func (l Observation) foreseeMounts(rules Rules) (found []RestartRisk) {
+func (l Observation) precheckMounts(rules Rules) (found []RestartRisk) {
 	for _, m := range l.lastingMounts() {
 		if m.ByHand && !rules.Ignore.hasPath(m.Point) {
 			found = append(found, RestartRisk{Kind: HandMount, Name: m.Point})
@@ -128,7 +128,7 @@ func (l *Observation) readCrypttab(all sections) {
 	}
 }
 
-func (l Observation) foreseePrompts(rules Rules) (found []RestartRisk) {
+func (l Observation) precheckPrompts(rules Rules) (found []RestartRisk) {
 	for _, disk := range l.prompts {
 		if !rules.Ignore.match(disk) {
 			found = append(found, RestartRisk{Kind: Passphrase, Name: disk})

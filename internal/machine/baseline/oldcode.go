@@ -161,7 +161,7 @@ func (r replacements) rollbackPackages(name string, started time.Time) (back []s
 	return back[:min(len(back), maxBack)]
 }
 
-// OldCode returns the old code in a look from ForeseeCommand. The versions that the fewest services load come first.
+// OldCode returns the old code in a look from PrecheckCommand. The versions that the fewest services load come first.
 func (l Observation) OldCode() (all []OldCode) {
 	r := l.replaced
 	users := map[string][]string{}
@@ -210,8 +210,8 @@ func FailedRestartRisks(old []OldCode, failed []FailedRestart) (found []RestartR
 	return found
 }
 
-// foreseeRestarts returns the hazards of the kind BadRestart. A package is no hazard if its update would replace all their causes.
-func (l Observation) foreseeRestarts(rules Rules) []RestartRisk {
+// precheckRestarts returns the hazards of the kind BadRestart. A package is no hazard if its update would replace all their causes.
+func (l Observation) precheckRestarts(rules Rules) []RestartRisk {
 	if len(rules.FailedRestarts) == 0 {
 		return nil
 	}

@@ -29,11 +29,11 @@ const (
 
 // part says how one part of a baseline is read, taken, compared, foreseen and worded. A function is nil if it has nothing to do.
 type part struct {
-	name    Part
-	read    func(*Observation, sections)
-	take    func(*Baseline, Observation, Rules)
-	compare func(Baseline, Observation, Patterns) []Loss
-	foresee func(Observation, Rules) []RestartRisk
+	name     Part
+	read     func(*Observation, sections)
+	take     func(*Baseline, Observation, Rules)
+	compare  func(Baseline, Observation, Patterns) []Loss
+	precheck func(Observation, Rules) []RestartRisk
 
 	// losses has the words for the part's losses. A kind that it lacks has the words of the first part that has the kind.
 	losses map[LossKind]Words
@@ -43,7 +43,7 @@ type part struct {
 
 // parts is the table of all parts. They are read and taken in this order, so a row may use what earlier rows have found.
 var parts = []part{{
-	name: PartServices, take: takeAs(PartServices), compare: compareAs(PartServices), foresee: foreseeDisabled(PartServices),
+	name: PartServices, take: takeAs(PartServices), compare: compareAs(PartServices), precheck: precheckDisabled(PartServices),
 	losses: map[LossKind]Words{
 		Unreadable:  {Clause: "alsbot can't read the services {where}: {detail}", Cure: "Check {host}.", Key: Observe},
 		Crashing:    {Clause: "{name} keeps crashing {where}"},
@@ -65,7 +65,7 @@ var parts = []part{{
 	},
 }, {
 	name: PartContainers, read: (*Observation).readContainers, take: takeAs(PartContainers), compare: Baseline.compareContainers,
-	foresee: Observation.foreseeContainers,
+	precheck: Observation.precheckContainers,
 	losses: map[LossKind]Words{
 		Silent:   {Clause: "Docker doesn't answer {where}", Cure: "Check Docker on {host}.", Key: Observe},
 		Crashing: {Clause: "{name} keeps restarting {where}", Cure: "Repair {name} on {host}."},
@@ -87,9 +87,9 @@ var parts = []part{{
 		DockerFails: "Containers can't be read {where}: the command docker failed",
 	},
 }, {
-	name: PartOneshots, take: takeAs(PartOneshots), compare: compareAs(PartOneshots), foresee: foreseeDisabled(PartOneshots),
+	name: PartOneshots, take: takeAs(PartOneshots), compare: compareAs(PartOneshots), precheck: precheckDisabled(PartOneshots),
 }, {
-	name: PartOnDemand, take: takeAs(PartOnDemand), compare: compareAs(PartOnDemand), foresee: Observation.foreseeSocketUnits,
+	name: PartOnDemand, take: takeAs(PartOnDemand), compare: compareAs(PartOnDemand), precheck: Observation.precheckSocketUnits,
 }, {
 	name: PartUnits, take: (*Baseline).takeUnits, compare: Baseline.compareUnits,
 }, {
@@ -111,7 +111,7 @@ var parts = []part{{
 		SocketGone: {Clause: "{name} no longer listens on {detail} {where}", Entry: "{detail}"},
 	},
 }, {
-	name: PartConfigs, read: (*Observation).readPrograms, compare: Baseline.compareConfigs, foresee: Observation.foreseeConfigs,
+	name: PartConfigs, read: (*Observation).readPrograms, compare: Baseline.compareConfigs, precheck: Observation.precheckConfigs,
 	losses: map[LossKind]Words{
 		ConfigFails: {Clause: "{name} no longer passes its config test {where}: {quotation}",
 			Cure: "Repair the config on {host}. Do not restart {name} before that."},
@@ -121,7 +121,7 @@ var parts = []part{{
 	},
 }, {
 	name: PartLogins, read: (*Observation).readUsers, take: (*Baseline).takePrograms, compare: Baseline.comparePrograms,
-	foresee: Observation.foreseePrograms,
+	precheck: Observation.precheckPrograms,
 	losses: map[LossKind]Words{
 		ProgramGone: {Clause: "the program {name} no longer listens on port {port} {where}", Cure: "Start it again on {host}.",
 			Entry: "{port}"},
@@ -141,7 +141,7 @@ var parts = []part{{
 		Unsteady:    {Clause: "{name} fails some of its requests {where}, and failed none before", Cure: repairSite},
 		SiteUnasked: {Clause: "{name} can no longer be asked {where}", Cure: "Check that perl and apt work on {host}."},
 		Moved:       {Clause: "{name} wasn't asked {where}, because its address has left that host"},
-		Foreseen:    {Clause: "{name} answers {is} {where}, probably for lack of a service that needn't be back"},
+		Expected:    {Clause: "{name} answers {is} {where}, probably for lack of a service that needn't be back"},
 	},
 	gaps: map[Gap]string{NoSites: "Sites can't be asked {where}: perl has failed"},
 }, {
@@ -159,7 +159,7 @@ var parts = []part{{
 			Command: "sysctl -w {plain}=1"},
 	},
 }, {
-	name: PartMounts, read: (*Observation).readMounts, take: (*Baseline).takeMounts, compare: Baseline.compareMounts, foresee: Observation.foreseeMounts,
+	name: PartMounts, read: (*Observation).readMounts, take: (*Baseline).takeMounts, compare: Baseline.compareMounts, precheck: Observation.precheckMounts,
 	losses: map[LossKind]Words{
 		Unmounted: {Clause: "{name} isn't mounted {where}",
 			Cure: "Mount {name} on {host}, restart the services that use it, and check its line in /etc/fstab."},
@@ -176,7 +176,7 @@ var parts = []part{{
 			Command: "docker restart {plain}", Entry: "{detail}", Retried: "had a stale mount"},
 	},
 }, {
-	name: PartDisks, read: (*Observation).readCrypttab, foresee: Observation.foreseePrompts,
+	name: PartDisks, read: (*Observation).readCrypttab, precheck: Observation.precheckPrompts,
 	risks: map[RiskKind]Words{
 		Passphrase: {Clause: "The disk {name} may ask for a passphrase {where}", Cure: "Give it a key in /etc/crypttab",
 			IfRebooted: "A reboot may then wait at the console"},

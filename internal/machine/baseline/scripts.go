@@ -8,13 +8,13 @@ import (
 )
 
 var (
-	inspectScript = nodescript.Load("baseline/look.sh")
-	foreseeScript = nodescript.Load("baseline/foresee.sh")
-	glanceScript  = nodescript.Load("baseline/glance.sh")
-	startScript   = nodescript.Load("baseline/start.sh")
-	renewScript   = nodescript.Load("baseline/renew.sh")
-	restartScript = nodescript.Load("baseline/restart.sh")
-	journalScript = nodescript.Load("baseline/last_words.sh")
+	inspectScript  = nodescript.Load("baseline/look.sh")
+	precheckScript = nodescript.Load("baseline/foresee.sh")
+	glanceScript   = nodescript.Load("baseline/glance.sh")
+	startScript    = nodescript.Load("baseline/start.sh")
+	renewScript    = nodescript.Load("baseline/renew.sh")
+	restartScript  = nodescript.Load("baseline/restart.sh")
+	journalScript  = nodescript.Load("baseline/last_words.sh")
 )
 
 // InspectCommand returns the command whose output Read takes. A subject is a unit to read even if systemd hasn't loaded it, or a
@@ -24,7 +24,7 @@ func InspectCommand(subjects ...string) []string {
 	return inspectScript.Command(arguments(subjects, slices.ContainsFunc(subjects, IsContainer))...)
 }
 
-// OnlyActive makes InspectCommand or ForeseeCommand several times quicker. The look then lacks the inactive units that are no subjects,
+// OnlyActive makes InspectCommand or PrecheckCommand several times quicker. The look then lacks the inactive units that are no subjects,
 // so it shows what runs and which configs fail, but may be wrong about what a boot would start.
 func OnlyActive(command []string) []string { return append(command, "active") }
 
@@ -39,9 +39,9 @@ func arguments(subjects []string, asksDocker bool) []string {
 	return args
 }
 
-// ForeseeCommand is InspectCommand with what Take and Observation.RestartRisks need besides. It runs the tests of the services' configs.
-func ForeseeCommand(subjects ...string) []string {
-	return foreseeScript.Command(arguments(subjects, true)...)
+// PrecheckCommand is InspectCommand with what Take and Observation.RestartRisks need besides. It runs the tests of the services' configs.
+func PrecheckCommand(subjects ...string) []string {
+	return precheckScript.Command(arguments(subjects, true)...)
 }
 
 // GlanceCommand returns a command that is cheap enough for every few minutes. Its output serves only Observation.Services and Observation.Disks.

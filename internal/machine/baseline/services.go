@@ -258,8 +258,8 @@ func (b Baseline) heirOf(former Unit, l Observation) (heir Unit, exists bool) {
 	return heir, false
 }
 
-// foreseeDisabled returns the function that finds the units of a part which no boot would start.
-func foreseeDisabled(p Part) func(Observation, Rules) []RestartRisk {
+// precheckDisabled returns the function that finds the units of a part which no boot would start.
+func precheckDisabled(p Part) func(Observation, Rules) []RestartRisk {
 	return func(l Observation, rules Rules) (found []RestartRisk) {
 		for _, u := range l.units {
 			if l.partOf(*u) == p && l.isStartedByHand(*u) && !rules.Ignore.hasUnit(*u) {
@@ -270,7 +270,7 @@ func foreseeDisabled(p Part) func(Observation, Rules) []RestartRisk {
 	}
 }
 
-func (l Observation) foreseeSocketUnits(rules Rules) (found []RestartRisk) {
+func (l Observation) precheckSocketUnits(rules Rules) (found []RestartRisk) {
 	for _, u := range l.units {
 		if l.partOf(*u) != PartOnDemand || rules.Ignore.hasUnit(*u) {
 			continue

@@ -104,7 +104,7 @@ func (l Observation) behind(site string) (units []string, isCertain bool) {
 // Backends has, by site, the services that may be behind it. A site is missing if alsbot can't read the config of its web server.
 type Backends map[string][]string
 
-// Backends returns those of the sites among some losses. The look is from ForeseeCommand with AllSites.
+// Backends returns those of the sites among some losses. The look is from PrecheckCommand with AllSites.
 func (l Observation) Backends(lost []Loss) Backends {
 	found := Backends{}
 	for _, loss := range lost {
@@ -141,7 +141,7 @@ func (l Observation) Restartable(rules Rules, never Patterns) (units []string) {
 	return units
 }
 
-// RestartsFor returns the restarts that a watch has asked about, and that are due on a host. The look is from ForeseeCommand with
+// RestartsFor returns the restarts that a watch has asked about, and that are due on a host. The look is from PrecheckCommand with
 // AllSites. A service that is younger than underWay may still be starting, so only an error or the last chance counts against it.
 func (w *Watch) RestartsFor(asked Next, host string, l Observation, underWay time.Duration) (due []Revival) {
 	risks := l.RestartRisks(w.Rules)

@@ -126,7 +126,7 @@ func (b Baseline) compareSites(l Observation, ignore Patterns) (losses []Loss) {
 		case now.Status == Away:
 			loss.Kind = Moved
 		case now.Status.IsOfGateway() && b.lacksBackend:
-			loss.Kind = Foreseen
+			loss.Kind = Expected
 		}
 		losses = append(losses, loss)
 	}

@@ -12,12 +12,12 @@ import (
 
 // heedFailedRestarts deals with the hosts on which a restart would load a version that another host has failed with. A person who
 // types the command is warned and obeyed. A schedule, a retry and a request from before the failure leave those hosts out.
-func heedFailedRestarts(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *roll.Work) {
-	inTheWay := roll.Foresight{}
+func heedFailedRestarts(p *model.Plan, c model.Cluster, prechecked roll.Precheck, w *roll.Work) {
+	inTheWay := roll.Precheck{}
 	var obeyed, leftOut []string
 	w.Accepted = map[string][]baseline.RestartRisk{}
 	for _, t := range w.Turns {
-		risks := slices.DeleteFunc(roll.BlockingRisks(turn.Roll{}, t.Steps[0], foreseen[t.Node].RestartRisks), func(h baseline.RestartRisk) bool {
+		risks := slices.DeleteFunc(roll.BlockingRisks(turn.Roll{}, t.Steps[0], prechecked[t.Node].RestartRisks), func(h baseline.RestartRisk) bool {
 			return h.Kind != baseline.BadRestart
 		})
 		inTheWay[t.Node] = baseline.Check{RestartRisks: risks}

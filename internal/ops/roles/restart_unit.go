@@ -56,7 +56,7 @@ func unitChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	choice, err := roll.ChooseForWork(r, c)
 	checks := roll.Checks(c)
 	for _, host := range choice.Nodes {
-		checks = append(checks, roll.InspectProbe(host, roll.ForesightCommand(c, host, unitOf(r))))
+		checks = append(checks, roll.InspectProbe(host, roll.PrecheckCommand(c, host, unitOf(r))))
 	}
 	return checks, err
 }
@@ -105,17 +105,17 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 			Text: "The service is switched off on " + prose.Series(off) + ", and stays off"})
 	}
 	restarts := roll.Work{Choice: choice, Turns: append(down, up...), Repeats: true, Unit: unitOf(r)}
-	foreseen := roll.Foresee(c, rs)
-	heedFailedRestarts(&p, c, foreseen, &restarts)
+	prechecked := roll.ReadPrecheck(c, rs)
+	heedFailedRestarts(&p, c, prechecked, &restarts)
 	roll.Plan(&p, c, rs, restarts)
 	if len(p.Steps) == 0 {
 		p.Nothing = "no host is left on which to restart " + name
 		return p, nil
 	}
-	foreseen.StopIfBlocked(&p)
+	prechecked.StopIfBlocked(&p)
 	p.Notes = p.DurationNote(c)
 	p.Brief = unitBrief(p, down, up, prose.Unique(followers))
-	p.Brief.Risk += " " + foreseen.CheckLine(c, p)
+	p.Brief.Risk += " " + prechecked.CheckLine(c, p)
 	return p, nil
 }
 

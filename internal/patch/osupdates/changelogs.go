@@ -136,7 +136,7 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 	if w, bound := boundWork(c); bound {
 		return narrowAgain(c, w, rs)
 	}
-	foreseen := roll.Foresee(c, rs)
+	prechecked := roll.ReadPrecheck(c, rs)
 	results := resultsOf(rs, stepRead)
 	for _, name := range c.NodeNames() {
 		n := node{Reading: apt.ReadUpdates(results[c.StepNode(name)]), changelogs: c.History.Changelogs}
@@ -150,7 +150,7 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 				named = append(named, u.Name+"="+u.Version)
 			}
 		}
-		if held := heldPackages(foreseen[name].RestartRisks); len(named) > 0 || len(held) > 0 || c.Tested != nil && n.Listed ||
+		if held := heldPackages(prechecked[name].RestartRisks); len(named) > 0 || len(held) > 0 || c.Tested != nil && n.Listed ||
 			slices.ContainsFunc(ids, n.waitsFor) {
 			steps = append(steps, planningRead(r, c, name, held, named, &n)...)
 		}

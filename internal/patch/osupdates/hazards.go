@@ -25,10 +25,10 @@ func heldPackages(risks []baseline.RestartRisk) (names []string) {
 }
 
 // withRestartRisks gives each node its hazards.
-func withRestartRisks(c model.Cluster, nodes []node, foreseen roll.Foresight) []node {
+func withRestartRisks(c model.Cluster, nodes []node, prechecked roll.Precheck) []node {
 	for i := range nodes {
 		n := &nodes[i]
-		n.restartRisks = foreseen[n.listedName].RestartRisks
+		n.restartRisks = prechecked[n.listedName].RestartRisks
 		if len(heldPackages(n.restartRisks)) > 0 {
 			n.BlameConfig(exclusionsOf(c, n.listedName))
 		}
@@ -57,12 +57,12 @@ func (n node) restartable() []string {
 }
 
 // warnOfRestartRisks puts the hazards that matter to `os patch` before the plan's other warnings.
-func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, foreseen roll.Foresight, nodes []node, hosts []string, w work) {
+func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, prechecked roll.Precheck, nodes []node, hosts []string, w work) {
 	waiting := map[string][]apt.Update{}
 	for _, n := range nodes {
 		waiting[n.listedName] = n.Updates
 	}
-	found := foreseen.Findings(hosts, func(host string, h baseline.RestartRisk) string {
+	found := prechecked.Findings(hosts, func(host string, h baseline.RestartRisk) string {
 		_, hasWork := w[host]
 		mayReboot := !r.Has(flagNoReboot) && !slices.Contains(c.OS.NeverReboot, host)
 		isDue := c.History.Machines[host].Has(machine.NeedsReboot)
@@ -87,11 +87,11 @@ func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, foresee
 // A schedule leaves a host out that has a hazard.
 // No request reboots into a restart that has failed elsewhere. If such a host's turn is approved already, the turn
 // stays and its guard leaves the reboot out, so that the approval holds for the other hosts.
-func applyRestartRisks(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *roll.Work) {
+func applyRestartRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck, w *roll.Work) {
 	approved, _ := boundWork(c)
 	isLeftOut := func(host string) bool {
 		_, isApproved := approved[host]
-		return c.Scheduled && foreseen.ForbidsReboot(host) || !isApproved && slices.ContainsFunc(foreseen[host].RestartRisks, isBadRestart)
+		return c.Scheduled && prechecked.ForbidsReboot(host) || !isApproved && slices.ContainsFunc(prechecked[host].RestartRisks, isBadRestart)
 	}
 	var hosts []string
 	w.Accepted = map[string][]baseline.RestartRisk{}
@@ -100,12 +100,12 @@ func applyRestartRisks(p *model.Plan, c model.Cluster, foreseen roll.Foresight, 
 			continue
 		}
 		hosts = append(hosts, t.Node)
-		if !c.Scheduled && foreseen.ForbidsReboot(t.Node) {
-			w.Accepted[t.Node] = slices.DeleteFunc(slices.Clone(foreseen[t.Node].RestartRisks), isBadRestart)
+		if !c.Scheduled && prechecked.ForbidsReboot(t.Node) {
+			w.Accepted[t.Node] = slices.DeleteFunc(slices.Clone(prechecked[t.Node].RestartRisks), isBadRestart)
 		}
 	}
 	w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t roll.Turn) bool { return len(t.Steps) > 0 && isLeftOut(t.Node) })
-	found := foreseen.Findings(hosts, func(host string, h baseline.RestartRisk) string {
+	found := prechecked.Findings(hosts, func(host string, h baseline.RestartRisk) string {
 		switch {
 		case isBadRestart(h):
 		case !isLeftOut(host):
@@ -118,7 +118,7 @@ func applyRestartRisks(p *model.Plan, c model.Cluster, foreseen roll.Foresight, 
 	for i := range found { // alsbot obeys only against the warnings that approvers have seen.
 		found[i].Volatile = c.Scheduled
 	}
-	refused := foreseen.Findings(hosts, func(_ string, h baseline.RestartRisk) string {
+	refused := prechecked.Findings(hosts, func(_ string, h baseline.RestartRisk) string {
 		if isBadRestart(h) {
 			return "alsbot doesn't reboot there"
 		}

@@ -69,9 +69,9 @@ func narrowAgain(c model.Cluster, w work, rs model.Results) (steps []model.Step)
 	if !c.Later && len(c.Suspects.Restarts) == 0 || c.Like != nil {
 		return nil
 	}
-	foreseen := roll.Foresee(c, rs)
+	prechecked := roll.ReadPrecheck(c, rs)
 	for _, n := range readNodes(c, rs, stepCheck, w.nodes(c)) {
-		held := restartingPackages(foreseen[n.listedName].RestartRisks, w[n.listedName])
+		held := restartingPackages(prechecked[n.listedName].RestartRisks, w[n.listedName])
 		if len(held) > 0 || c.Later && slices.ContainsFunc(n.Problems, apt.Problem.IsGone) {
 			steps = append(steps, probes(c, stepCheck, []string{n.listedName}, narrowingRead(c, n.listedName, w[n.listedName], held...))...)
 		}

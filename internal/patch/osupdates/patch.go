@@ -123,7 +123,7 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 		return nil, err
 	}
 	names := choice.Nodes
-	checks := slices.Concat(roll.Checks(c), roll.ForesightProbes(c, names), kernelProbes(c, names))
+	checks := slices.Concat(roll.Checks(c), roll.PrecheckProbes(c, names), kernelProbes(c, names))
 	if w, bound := boundWork(c); bound {
 		for _, name := range w.nodes(c) {
 			checks = append(checks, probes(c, stepCheck, []string{name}, boundCheck(c, name, w[name]))...)
@@ -190,7 +190,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	var restarts []string
 	var nothing string
 	keepsBrief := bound && !lacksOldVersions(*c.Planned) && len(c.HostChanges.All()) == 0
-	foreseen := roll.Foresee(c, rs)
+	prechecked := roll.ReadPrecheck(c, rs)
 	if bound {
 		checkNodes(&p, r, c, nodes)
 		checkBound(&p, c, w, rs)
@@ -208,7 +208,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 			return p, err
 		}
 	} else {
-		nodes = withRestartRisks(c, nodes, foreseen)
+		nodes = withRestartRisks(c, nodes, prechecked)
 		checkFresh(&p, r, c, nodes)
 		stopIfDown(&p, c, nodes)
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
@@ -228,12 +228,12 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		done.Next = model.Offer("To see what waits now, type %s.", c.Command("os", "status"))
 		return done, nil
 	}
-	warnOfRestartRisks(&p, r, c, foreseen, nodes, names, w)
+	warnOfRestartRisks(&p, r, c, prechecked, nodes, names, w)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
 	addRoll(&p, r, c, rs, choice, w, old, restarts)
-	foreseen.StopIfBlocked(&p)
+	prechecked.StopIfBlocked(&p)
 	if p.FactByKey(roll.FactOrder).Value == "" {
 		p.Steps = nil // A download is of no use to a host that gets no turn.
 		p.Updates = nil
@@ -244,7 +244,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	p.Verify = append(readsOf(c, stepAfter, names, apt.Proof), moduleProbes(c, w)...)
 	p.Notes = p.DurationNote(c)
 	brief := patchBrief(r, c, p, w, expect(r, c, p, w, nodes, rs))
-	p.Brief = withChecks(withPurges(brief, c, p), foreseen.CheckLine(c, p))
+	p.Brief = withChecks(withPurges(brief, c, p), prechecked.CheckLine(c, p))
 	if keepsBrief && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}

@@ -37,7 +37,7 @@ func rebootOperation(nodeFlags []model.Flag) model.Operation {
 		Shows:   model.FixedShows("os status", "status"),
 		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
 			choice, err := roll.ChooseForWork(r, c)
-			return slices.Concat(roll.Checks(c), roll.ForesightProbes(c, choice.Nodes), readsOf(c, stepRead, choice.Nodes, apt.State)), err
+			return slices.Concat(roll.Checks(c), roll.PrecheckProbes(c, choice.Nodes), readsOf(c, stepRead, choice.Nodes, apt.State)), err
 		},
 		Changelogs: changelogNeeds,
 		Plan:       planReboot,
@@ -73,14 +73,14 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	}
 	// Repeats makes a retry leave out the nodes that are done, which no check could tell with --all.
 	reboots := roll.Work{Choice: choice, Turns: turns, Repeats: true, Compares: true}
-	foreseen := roll.Foresee(c, rs)
-	applyRestartRisks(&p, c, foreseen, &reboots)
+	prechecked := roll.ReadPrecheck(c, rs)
+	applyRestartRisks(&p, c, prechecked, &reboots)
 	roll.Plan(&p, c, rs, reboots)
 	switch {
 	case len(p.Steps) > 0:
 		p.Verify = readsOf(c, stepAfter, choice.Nodes, apt.Proof)
 		p.Notes = p.DurationNote(c)
-		p.Brief = withChecks(rebootBrief(c, p), foreseen.CheckLine(c, p))
+		p.Brief = withChecks(rebootBrief(c, p), prechecked.CheckLine(c, p))
 	case len(turns) > 0 && !slices.ContainsFunc(turns, func(t roll.Turn) bool { return !c.Covers(t.Node) }):
 		p.Nothing = c.AllCovered()
 	case len(turns) > 0:

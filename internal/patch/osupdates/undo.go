@@ -150,7 +150,7 @@ func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	checks := slices.Concat(roll.Checks(c), roll.ForesightProbes(c, choice.Nodes))
+	checks := slices.Concat(roll.Checks(c), roll.PrecheckProbes(c, choice.Nodes))
 	for _, host := range choice.Nodes {
 		checks = append(checks, probes(c, stepInspect, []string{host}, apt.UndoCommand(apt.Inspect, nil, packagesOf(c.Undoable.Hosts[host])))...)
 	}
@@ -255,11 +255,11 @@ func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.C
 	p.Facts = undoFacts(all)
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: slices.Concat(victims, others), Compares: true, OnlyTurns: true})
 	noteRevivals(p, c, rs, hosts)
-	foreseen := roll.Foresee(c, rs)
-	foreseen.StopIfBlocked(p)
+	prechecked := roll.ReadPrecheck(c, rs)
+	prechecked.StopIfBlocked(p)
 	p.Verify = readsOf(c, stepAfter, hosts, apt.Proof)
 	p.Notes = p.DurationNote(c)
-	p.Brief = withChecks(undoBrief(c, *p, all), foreseen.CheckLine(c, *p))
+	p.Brief = withChecks(undoBrief(c, *p, all), prechecked.CheckLine(c, *p))
 }
 
 // undoTurn returns the turn of one host. A victim's config may fail its test because of the update, so no guard holds that turn back.

@@ -17,27 +17,27 @@ import (
 
 // This file finds the restarts and reboots that would fail, for a plan and again for each guarded step.
 
-// ForesightProbes returns the probes that Foresee needs.
-func ForesightProbes(c model.Cluster, hosts []string) (probes []model.Step) {
+// PrecheckProbes returns the probes that ReadPrecheck needs.
+func PrecheckProbes(c model.Cluster, hosts []string) (probes []model.Step) {
 	if !Compares(c) {
 		return nil
 	}
 	for _, host := range hosts {
-		probes = append(probes, InspectProbe(host, ForesightCommand(c, host)))
+		probes = append(probes, InspectProbe(host, PrecheckCommand(c, host)))
 	}
 	return probes
 }
 
-// Foresight has the hazards and the gaps of each host that was looked at.
-type Foresight map[string]baseline.Check
+// Precheck has the hazards and the gaps of each host that was looked at.
+type Precheck map[string]baseline.Check
 
-// Foresee reads the results of ForesightProbes.
-func Foresee(c model.Cluster, rs model.Results) Foresight {
-	f := Foresight{}
+// ReadPrecheck reads the results of PrecheckProbes.
+func ReadPrecheck(c model.Cluster, rs model.Results) Precheck {
+	f := Precheck{}
 	for _, r := range rs {
 		if r.Key == probeInspect.Key {
 			look := ObservationIn(r)
-			check := look.Foresee(RulesOf(c))
+			check := look.Precheck(RulesOf(c))
 			check.Restartable = look.Restartable(RulesOf(c), NeverRestarted(c, r.Node))
 			check.MayLoseRaces = look.MayLoseRaces(RulesOf(c), NeverRestarted(c, r.Node))
 			f[r.Node] = check
@@ -65,8 +65,8 @@ func ServicesIn(rs model.Results) map[string]baseline.Services {
 
 // RisksMet returns, for each host, the hazards that the first of its guarded steps has run into. A reboot comes before the
 // restarts, and has their hazards too.
-func RisksMet(rs model.Results) Foresight {
-	met := Foresight{}
+func RisksMet(rs model.Results) Precheck {
+	met := Precheck{}
 	for _, r := range rs {
 		if r.Key != stepBaseline.Key && len(met[r.Node].RestartRisks) == 0 && len(r.Services.RestartRisks) > 0 {
 			met[r.Node] = r.Services
@@ -76,11 +76,11 @@ func RisksMet(rs model.Results) Foresight {
 }
 
 // ForbidsReboot reports whether a host has a hazard.
-func (f Foresight) ForbidsReboot(host string) bool { return len(f[host].RestartRisks) > 0 }
+func (f Precheck) ForbidsReboot(host string) bool { return len(f[host].RestartRisks) > 0 }
 
 // Findings returns a warning for each hazard of some hosts, with its cure. Hosts with the same hazard share one.
 // consequence says what alsbot does about a hazard. If it returns "", the hazard doesn't matter on that host.
-func (f Foresight) Findings(hosts []string, consequence func(host string, h baseline.RestartRisk) string) (found []model.Finding) {
+func (f Precheck) Findings(hosts []string, consequence func(host string, h baseline.RestartRisk) string) (found []model.Finding) {
 	type sameness struct{ key, consequence string }
 	var order []sameness
 	first := map[sameness]baseline.RestartRisk{}
@@ -165,7 +165,7 @@ func BlockingRisks(r turn.Roll, s model.Step, risks []baseline.RestartRisk) (fou
 }
 
 // StopIfBlocked stops a plan that has a step at which its turn would stop.
-func (f Foresight) StopIfBlocked(p *model.Plan) {
+func (f Precheck) StopIfBlocked(p *model.Plan) {
 	for _, s := range p.Steps {
 		if found := BlockingRisks(*p.Roll, s, f[s.Node].RestartRisks); s.Guard == turn.StopsTurn && len(found) > 0 {
 			p.Findings.Stop(riskClause(found[0], s.Node)+". It wouldn't start again", fixOfRisk(found[0], s.Node))
@@ -175,7 +175,7 @@ func (f Foresight) StopIfBlocked(p *model.Plan) {
 }
 
 // CheckLine says in one line what alsbot checks after each turn of a plan. It returns "" on ALS, whose requests speak of roles.
-func (f Foresight) CheckLine(c model.Cluster, p model.Plan) string {
+func (f Precheck) CheckLine(c model.Cluster, p model.Plan) string {
 	if !c.IsHosts() {
 		return ""
 	}
@@ -206,7 +206,7 @@ func (f Foresight) CheckLine(c model.Cluster, p model.Plan) string {
 }
 
 // gapClauses says what can't be compared or tested on some hosts.
-func (f Foresight) gapClauses(hosts []string) []string {
+func (f Precheck) gapClauses(hosts []string) []string {
 	clauses := baseline.GapClauses(func(gap baseline.Gap) string {
 		on := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !slices.Contains(f[host].Gaps, gap) })
 		if len(on) == 0 {

@@ -190,7 +190,7 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 	var started, startedOn []string
 	var reported []baseline.Loss
 	reportedOn := map[baseline.Loss][]string{}
-	seen := Foresight{}
+	seen := Precheck{}
 	for _, r := range rs {
 		switch {
 		case r.Key == stepBaseline.Key:
@@ -213,7 +213,7 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 		v.Account.Touched = append(v.Account.Touched, startedSentence(started, startedOn))
 	}
 	v.Account.Touched = slices.Concat(v.Account.Touched, retrySentences(rs), revivalSentences(rs))
-	isHarmless := func(loss baseline.Loss) bool { return loss.Kind != baseline.Foreseen }
+	isHarmless := func(loss baseline.Loss) bool { return loss.Kind != baseline.Expected }
 	harmless := slices.DeleteFunc(slices.Clone(reported), func(loss baseline.Loss) bool { return !isHarmless(loss) })
 	reported = append(slices.DeleteFunc(reported, isHarmless), harmless...)
 	for i, loss := range reported {
@@ -305,7 +305,7 @@ func startedSentence(services, hosts []string) string {
 }
 
 // remarkOnRisks says which restarts and reboots were left out, in a turn or already in the plan. hadTurn has the hosts with a turn.
-func remarkOnRisks(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, hadTurn Foresight) {
+func remarkOnRisks(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, hadTurn Precheck) {
 	withheld := map[string]bool{}
 	for _, r := range rs {
 		withheld[r.Node] = withheld[r.Node] || r.Reboot.State == turn.Withheld

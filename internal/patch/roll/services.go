@@ -89,7 +89,7 @@ func ObservationOf(rs model.Results, host string) baseline.Observation {
 
 // TakeBaseline returns the result of a step of the phase Baseline. held is the baseline in the host's record, or nil.
 func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Observation, held *baseline.Baseline) baseline.Check {
-	check := l.Foresee(RulesOf(c))
+	check := l.Precheck(RulesOf(c))
 	check.Inherited = held != nil
 	check.OldCode = l.OldCode()
 	if !l.HasUnits() {
@@ -128,7 +128,7 @@ func heldBaseline(c model.Cluster, host string) (held *baseline.Baseline, run st
 func heldProbes(c model.Cluster, hosts ...string) (probes []model.Step) {
 	for _, host := range hosts {
 		if held, _ := heldBaseline(c, host); held != nil {
-			probes = append(probes, probeHeld.Probe(host, baseline.ForeseeCommand(append(held.Subjects(), held.Sites.Repeats()...)...)).Tolerated())
+			probes = append(probes, probeHeld.Probe(host, baseline.PrecheckCommand(append(held.Subjects(), held.Sites.Repeats()...)...)).Tolerated())
 		}
 	}
 	return probes

@@ -16,14 +16,14 @@ import (
 
 // This file has what a roll plans and says about the sites of its hosts.
 
-// ForesightCommand returns the look that a plan or a baseline needs. It finds the host's sites, and also reads some units.
-func ForesightCommand(c model.Cluster, host string, units ...string) []string {
+// PrecheckCommand returns the look that a plan or a baseline needs. It finds the host's sites, and also reads some units.
+func PrecheckCommand(c model.Cluster, host string, units ...string) []string {
 	sites := AllSites(c, host)
 	if len(sites) > 0 { // A drain may hide a site from the baseline, and a host that waits for its turn has no baseline yet.
 		sites = append(sites, baseline.Repeatedly)
 	}
 
-	return baseline.ForeseeCommand(append(units, sites...)...)
+	return baseline.PrecheckCommand(append(units, sites...)...)
 }
 
 // AllSites returns the subjects with which a look finds and asks the sites of a host.
@@ -75,7 +75,7 @@ func askedClause(r *turn.Roll, hosts []string) string {
 }
 
 // restartClauses names the services on some hosts that a plan's roll may restart for their sites.
-func (f Foresight) restartClauses(p model.Plan, hosts []string) []string {
+func (f Precheck) restartClauses(p model.Plan, hosts []string) []string {
 	var units []string
 	for _, host := range hosts {
 		units = append(units, f[host].Restartable...)
@@ -92,7 +92,7 @@ func (f Foresight) restartClauses(p model.Plan, hosts []string) []string {
 }
 
 // raceClauses names the services and containers on some hosts that a plan's roll may restart for an address or a mount.
-func (f Foresight) raceClauses(p model.Plan, hosts []string) []string {
+func (f Precheck) raceClauses(p model.Plan, hosts []string) []string {
 	var units []string
 	for _, host := range hosts {
 		units = append(units, f[host].MayLoseRaces...)
@@ -129,7 +129,7 @@ func UnreadServersFinding(c model.Cluster, host string, l baseline.Observation) 
 }
 
 // unseenClauses names the sites of some hosts whose loss the roll wouldn't see.
-func (f Foresight) unseenClauses(hosts []string) (clauses []string) {
+func (f Precheck) unseenClauses(hosts []string) (clauses []string) {
 	say := func(of func(baseline.Check) []string, what string) {
 		var sites, on []string
 		for _, host := range hosts {

@@ -79,7 +79,7 @@ func TestASiteThatWasUnsteadyFailsNoRoll(t *testing.T) {
 // backends returns what the host says is behind each of its sites, and what alsbot would restart.
 func (s site) backends() string {
 	s.t.Helper()
-	command := baseline.ForeseeCommand(baseline.AllSites(nil, nil)...)
+	command := baseline.PrecheckCommand(baseline.AllSites(nil, nil)...)
 	look := baseline.Read([]byte(s.web1.Run(`"$@"`, command...)))
 	var sites []baseline.Loss
 	for _, name := range look.Services().Sites.Names() {

@@ -25,7 +25,7 @@ func (s site) glance(ignore ...string) (answers []string, foreseen baseline.Chec
 	for _, one := range look.Services().Sites {
 		answers = append(answers, fmt.Sprintf("%s %q %s %d %d", baseline.Plain(one.Name), one.Host, one.Address, one.Port, one.Status))
 	}
-	return answers, look.Foresee(baseline.Rules{Ignore: ignore})
+	return answers, look.Precheck(baseline.Rules{Ignore: ignore})
 }
 
 func (s site) equal(got []string, want ...string) {
