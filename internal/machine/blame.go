@@ -137,8 +137,8 @@ func (item ClusterItem) IsAboutOldCode() bool { return len(item.Blame.OldCode) >
 // InstalledBy returns the run that has installed an item's versions.
 func (item ClusterItem) InstalledBy() string { return cmp.Or(item.Blame.From, item.Run) }
 
-// OnVictim returns the suspect versions that the victim still has, as far as alsbot knows.
-func (item ClusterItem) OnVictim() []string {
+// OnFailedHost returns the suspect versions that the victim still has, as far as alsbot knows.
+func (item ClusterItem) OnFailedHost() []string {
 	return slices.DeleteFunc(slices.Clone(item.Subjects), func(version string) bool {
 		return slices.Contains(item.Blame.Withdrawn, version) || slices.Contains(item.Blame.Replaced, version)
 	})

@@ -151,8 +151,8 @@ func (r *Record) SeeReboot(seen RebootNeed, at time.Time) {
 // ClusterItem is an unfinished change that belongs to a whole cluster, such as a restore that has failed, or a suspect update.
 type ClusterItem struct {
 	Item
-	// Victim is the node that has failed with a suspect update. The item stays if that node leaves the cluster.
-	Victim string `json:"victim,omitempty"`
+	// FailedHost is the node that has failed with a suspect update. The item stays if that node leaves the cluster.
+	FailedHost string `json:"victim,omitempty"`
 	// Machine is set while the victim has no name in the config. The item follows that machine if it returns.
 	Machine ID    `json:"machine,omitempty"`
 	Blame   Blame `json:"blame,omitzero"`

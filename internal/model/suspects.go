@@ -43,8 +43,8 @@ type Undoable struct {
 	Own map[string][]changelog.Package
 	// Sources has what the changelogs of those packages name.
 	Sources []changelog.Source
-	// Victims has the hosts that have failed in the run, and are still out of service.
-	Victims map[string]machine.Blame
+	// FailedHosts has the hosts that have failed in the run, and are still out of service.
+	FailedHosts map[string]machine.Blame
 	// Serving has, by host, the web servers of the lost sites, and the services that may be behind those sites. It has an entry for each
 	// host whose comparison has found any loss.
 	Serving map[string][]string

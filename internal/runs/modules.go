@@ -48,7 +48,7 @@ func (r *Run) modulesMetBy(tx store.Tx, own failedhost.Case) (met []failedhost.F
 	if r.State != Failed || r.Plan.Roll == nil {
 		return nil, nil
 	}
-	state, err := machinestore.Get(tx, r.machineName(own.Victim))
+	state, err := machinestore.Get(tx, r.machineName(own.FailedHost))
 	for _, u := range state.ModuleUpdates() {
 		isBehindSite := slices.ContainsFunc(own.Blame.Lost, baseline.IsSite) && slices.Contains(own.Blame.Restarted, u.Unit)
 		if !slices.Contains(own.Blame.Lost, u.Unit) && !isBehindSite && u.Unit != r.Plan.Roll.Unit {
@@ -60,15 +60,15 @@ func (r *Run) modulesMetBy(tx store.Tx, own failedhost.Case) (met []failedhost.F
 			continue
 		}
 		if len(met) == 0 || met[len(met)-1].Blame.From != u.Run {
-			b := earlier.blameOf(model.OSNode{}, own.Victim)
-			met = append(met, failedhost.Failure{Item: r.suspectItem(), Victim: own.Victim, Blame: machine.Blame{
+			b := earlier.blameOf(model.OSNode{}, own.FailedHost)
+			met = append(met, failedhost.Failure{Item: r.suspectItem(), FailedHost: own.FailedHost, Blame: machine.Blame{
 				From: u.Run, Kept: b.Kept, Sources: b.Sources, Installed: true, Silent: own.Blame.Silent,
 				Everywhere: r.undoesEverywhere(),
 			}})
 		}
 		c := &met[len(met)-1]
 		c.Blame.Lost = prose.Unique(append(c.Blame.Lost, u.Unit))
-		for _, p := range osupdates.UpdatesOf(earlier.Cluster, *earlier.Plan).On(own.Victim) {
+		for _, p := range osupdates.UpdatesOf(earlier.Cluster, *earlier.Plan).On(own.FailedHost) {
 			if slices.Contains(osupdates.KeptOfSource(c.Blame, u.Source), p.Name) {
 				c.Subjects = prose.Unique(append(c.Subjects, model.Software{Name: p.Name, Version: p.New}.String()))
 			}

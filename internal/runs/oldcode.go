@@ -23,17 +23,17 @@ func recordOldCode(tx store.Tx, r *Run) (err error) {
 	var failed failedhost.Failed
 	earlier, err := machinestore.SuspectsOf(tx, r.Request.Cluster)
 	read := r.readNodes()
-	for _, victim := range slices.Sorted(maps.Keys(r.packagesOfVictims())) {
-		whole := failedhost.Case{Item: r.suspectItem(), Victim: victim, Blame: r.blameOf(read[victim], victim)}
+	for _, failedHost := range slices.Sorted(maps.Keys(r.packagesOfFailedHosts())) {
+		whole := failedhost.Case{Item: r.suspectItem(), FailedHost: failedHost, Blame: r.blameOf(read[failedHost], failedHost)}
 		// Without a loss, only a health check that has passed before the turn says something about the restarts.
-		if len(whole.Blame.Lost) == 0 && (r.State != Failed || r.wasUnhealthy(victim)) {
+		if len(whole.Blame.Lost) == 0 && (r.State != Failed || r.wasUnhealthy(failedHost)) {
 			continue
 		}
-		if r.wasUnhealthy(victim) {
-			whole.Blame.OldCode = earlier.Of(victim).Unexplained(whole.Blame)
+		if r.wasUnhealthy(failedHost) {
+			whole.Blame.OldCode = earlier.Of(failedHost).Unexplained(whole.Blame)
 		}
 		if osupdates.IsUndo(r.Request) {
-			gone := r.attempts()[victim].Gone
+			gone := r.attempts()[failedHost].Gone
 			whole.Blame.Cleared = nil
 			whole.Blame.OldCode = slices.DeleteFunc(slices.Clone(whole.Blame.OldCode), func(o baseline.OldCode) bool {
 				return slices.Contains(gone, o.Version)
@@ -48,7 +48,7 @@ func recordOldCode(tx store.Tx, r *Run) (err error) {
 // byInstaller divides the old code of a failure into a case for each earlier run that can take its part back, and one for the rest.
 func (r *Run) byInstaller(tx store.Tx, whole failedhost.Case) (cases []failedhost.Failure, err error) {
 	rest := whole.Blame.OldCode
-	state, err := machinestore.Get(tx, r.machineName(whole.Victim))
+	state, err := machinestore.Get(tx, r.machineName(whole.FailedHost))
 	for _, set := range slices.Backward(state.Kept) {
 		if len(rest) == 0 {
 			break
@@ -56,7 +56,7 @@ func (r *Run) byInstaller(tx store.Tx, whole failedhost.Case) (cases []failedhos
 		earlier, _, unread := Get(tx, set.Run)
 		nameThen, unnamed := earlier.ownNames(tx)
 		err = errors.Join(err, unread, unnamed)
-		host := nameThen(r.machineName(whole.Victim))
+		host := nameThen(r.machineName(whole.FailedHost))
 		installed := earlier.installedOn(host)
 		if len(installed) == 0 {
 			continue

@@ -69,7 +69,7 @@ func (r *Run) mayBeFollowed() bool {
 // brokenHosts returns the hosts that were healthy before a patch, and have failed with its packages. A site that was lost during
 // the turn of another host may depend on that one.
 func (r *Run) brokenHosts() (hosts []string) {
-	for host, got := range r.packagesOfVictims() {
+	for host, got := range r.packagesOfFailedHosts() {
 		isShared := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Turn.Node == host && len(s.Services.Beside) > 0 })
 		if len(got) > 0 && !r.wasUnhealthy(host) && !isShared {
 			hosts = append(hosts, host)
@@ -206,7 +206,7 @@ func (r *Run) handOver(o *failedhost.Outcome, last *Run, ways map[string]machine
 
 // passedWith returns the hosts that have passed a patch with one of some versions.
 func (r *Run) passedWith(versions []string) (hosts []string) {
-	failed := r.packagesOfVictims()
+	failed := r.packagesOfFailedHosts()
 	isAmong := func(one model.Software) bool { return slices.Contains(versions, one.String()) }
 	for _, s := range r.Steps {
 		_, hasFailed := failed[s.Step.Node]

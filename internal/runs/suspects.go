@@ -59,22 +59,22 @@ func recordFailures(tx store.Tx, r *Run) (err error) {
 	if r.State == Failed && r.Started.IsZero() && osupdates.IsPatch(r.Request) {
 		return machinestore.Apply(tx, r.Request.Cluster, failedhost.NotReinstalled(r.Request.Args))
 	}
-	got := r.packagesOfVictims()
-	maps.Copy(got, r.patchesOfVictims())
+	got := r.packagesOfFailedHosts()
+	maps.Copy(got, r.patchesOfFailedNodes())
 	var failed failedhost.Failed
 	traces, read := r.traces(), r.readNodes()
-	for _, victim := range slices.Sorted(maps.Keys(got)) {
-		c := failedhost.Case{Item: r.suspectItem(), Victim: victim}
-		c.Unchecked = r.State != Failed && !traces[victim].Relapsed
-		for _, one := range got[victim] {
+	for _, failedHost := range slices.Sorted(maps.Keys(got)) {
+		c := failedhost.Case{Item: r.suspectItem(), FailedHost: failedHost}
+		c.Unchecked = r.State != Failed && !traces[failedHost].Relapsed
+		for _, one := range got[failedHost] {
 			c.Subjects = append(c.Subjects, one.String())
 		}
 		if c.IsAboutPackages() || r.Cluster.IsHosts() {
-			c.Blame = r.blameOf(read[victim], victim)
+			c.Blame = r.blameOf(read[failedHost], failedHost)
 		}
 		modules, unread := r.modulesMetBy(tx, c)
 		err = errors.Join(err, unread)
-		failed = append(append(failed, modules...), failedhost.Failure{Case: failedhost.WithoutOldCode(c), WasFailing: r.wasFailing(victim)})
+		failed = append(append(failed, modules...), failedhost.Failure{Case: failedhost.WithoutOldCode(c), WasFailing: r.wasFailing(failedHost)})
 	}
 	return errors.Join(err, machinestore.Apply(tx, r.Request.Cluster, failed))
 }
@@ -100,9 +100,9 @@ func (r *Run) wasFailing(host string) bool {
 	})
 }
 
-// packagesOfVictims returns the nodes that haven't passed their turns or have failed since. Each has the versions that it may have
+// packagesOfFailedHosts returns the nodes that haven't passed their turns or have failed since. Each has the versions that it may have
 // got, and those that dpkg has refused there.
-func (r *Run) packagesOfVictims() map[string][]model.Software {
+func (r *Run) packagesOfFailedHosts() map[string][]model.Software {
 	got := map[string][]model.Software{}
 	for node, t := range r.traces() {
 		if t.Changed && (!t.Healthy || t.Relapsed) {
@@ -122,8 +122,8 @@ func (r *Run) packagesOfVictims() map[string][]model.Software {
 	return got
 }
 
-// patchesOfVictims returns the patches that each ALS node may have got, if the run has left one of its roles down.
-func (r *Run) patchesOfVictims() map[string][]model.Software {
+// patchesOfFailedNodes returns the patches that each ALS node may have got, if the run has left one of its roles down.
+func (r *Run) patchesOfFailedNodes() map[string][]model.Software {
 	hasPatched := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.Patches(s.Step) })
 	if !hasPatched || !ops.InstallsSoftware(r.Request) {
 		return nil

@@ -28,10 +28,10 @@ func recordUndo(tx store.Tx, r *Run) error {
 	all, unread := machinestore.Suspects(tx)
 	for cluster, cases := range all {
 		there := map[string]failedhost.Attempt{}
-		for _, victim := range failedhost.State(cases).Hosts() {
-			host := ownName(machine.Name{Cluster: cluster, Node: victim})
-			if a, found := attempts[host]; found && cluster != r.Request.Cluster && len(failedhost.State(cases).Of(victim)) > 0 {
-				there[victim] = a
+		for _, failedHost := range failedhost.State(cases).Hosts() {
+			host := ownName(machine.Name{Cluster: cluster, Node: failedHost})
+			if a, found := attempts[host]; found && cluster != r.Request.Cluster && len(failedhost.State(cases).Of(failedHost)) > 0 {
+				there[failedHost] = a
 				if len(failedhost.State(all[r.Request.Cluster]).Of(host)) == 0 {
 					delete(own, host)
 				}

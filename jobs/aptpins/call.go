@@ -106,7 +106,7 @@ func holdOf(version string, c machine.ClusterItem, r runs.Run) apt.Hold {
 	if r.Plan == nil {
 		return h
 	}
-	for _, p := range osupdates.UpdatesOf(r.Cluster, *r.Plan).On(c.Victim) {
+	for _, p := range osupdates.UpdatesOf(r.Cluster, *r.Plan).On(c.FailedHost) {
 		switch {
 		case p.Name == name && p.New == bad:
 			h.Old, h.Source = p.Old, cmp.Or(p.Span.Source, h.Source)

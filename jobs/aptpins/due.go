@@ -105,13 +105,13 @@ func (h *host) addHolds(all cases, covering map[string][]string, pinned []string
 	for _, cluster := range slices.Sorted(maps.Keys(all)) {
 		for i, c := range all[cluster] {
 			covers := slices.ContainsFunc(h.names, func(name machine.Name) bool { return slices.Contains(covering[name.Cluster], c.Run) })
-			isVictim := slices.Contains(h.names, machine.Name{Cluster: cluster, Node: c.Victim})
+			isFailedHost := slices.Contains(h.names, machine.Name{Cluster: cluster, Node: c.FailedHost})
 			for _, version := range c.Subjects {
 				if !c.IsAboutPackages() || !covers && !slices.Contains(pinned, version) {
 					continue
 				}
 				key := c.Run + " " + version
-				if isVictim && slices.Contains(c.Blame.Withdrawn, version) { // An installed version has no pin, so it needs one now.
+				if isFailedHost && slices.Contains(c.Blame.Withdrawn, version) { // An installed version has no pin, so it needs one now.
 					key += " withdrawn"
 				}
 				h.keys = append(h.keys, key)

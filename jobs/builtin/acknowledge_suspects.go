@@ -19,8 +19,8 @@ import (
 // This file releases the suspect updates of a run that somebody acknowledges.
 
 const (
-	// victimPatience is how long an acknowledgement waits for the reading of its victims. Afterwards, the next plan reads them.
-	victimPatience = 15 * time.Second
+	// failedHostTimeout is how long an acknowledgement waits for the reading of its victims. Afterwards, the next plan reads them.
+	failedHostTimeout = 15 * time.Second
 	// answerTime is what remains for the answer, if that has a deadline.
 	answerTime = 700 * time.Millisecond
 )
@@ -73,7 +73,7 @@ func acceptSuspects(tx store.Tx, r *runs.Run) (hadAny bool, sentence string, err
 // settleSuspects reads the victims of a run that was just acknowledged. It returns sentences, each with a blank in front, that say
 // what has become of the versions in before.
 func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.ClusterItem) (sentences string, err error) {
-	patience := victimPatience
+	patience := failedHostTimeout
 	if deadline, isLimited := ctx.Deadline(); isLimited {
 		patience = min(patience, time.Until(deadline)-answerTime)
 	}
@@ -126,7 +126,7 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 		say(staying, "Runs still hold back what was undone, downgraded or excluded: ", ".")
 	}
 	for _, item := range after {
-		if w, isOut := ways[item.Victim]; isOut && w.CanUndo && !item.Blame.Accepted {
+		if w, isOut := ways[item.FailedHost]; isOut && w.CanUndo && !item.Blame.Accepted {
 			return sentences + " " + failedhost.Advice(w, model.Advice{}).Text, err
 		}
 	}

@@ -211,7 +211,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	}
 	if osupdates.IsPatch(r.Request) && r.By == runs.System {
 		cluster.Undoable.Automatic = true
-		cluster.History.Rolls.Victims = strings.Split(r.Request.Flag(model.FlagNode), ",")
+		cluster.History.Rolls.FailedHosts = strings.Split(r.Request.Flag(model.FlagNode), ",")
 	}
 	if cluster.Suspects, err = p.hold(ctx, op, r, cluster, suspects); err != nil {
 		return cluster, model.Plan{}, err

@@ -38,7 +38,7 @@ func (p *Planner) ReviewSuspects(ctx context.Context, r runs.Run) error {
 	own := r.Request.Cluster
 	for _, cluster := range slices.Sorted(maps.Keys(all)) {
 		isDue := func(item machine.ClusterItem) bool {
-			return cluster == own || item.Blame.Accepted || item.IsAboutPackages() && p.nameIn(own, cluster, item.Victim) != ""
+			return cluster == own || item.Blame.Accepted || item.IsAboutPackages() && p.nameIn(own, cluster, item.FailedHost) != ""
 		}
 		if items := slices.DeleteFunc(all[cluster], func(item machine.ClusterItem) bool { return !isDue(item) }); len(items) > 0 {
 			err = errors.Join(err, p.review(ctx, r, cluster, items))
@@ -68,7 +68,7 @@ func (p *Planner) nameIn(cluster, other, node string) string {
 
 // review reads the victims of some items of one cluster, and stores what follows.
 func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items []machine.ClusterItem) error {
-	c, seen, isRead := p.readVictims(ctx, r, cluster, items)
+	c, seen, isRead := p.readFailedHosts(ctx, r, cluster, items)
 	if ctx.Err() != nil || c.Busy != "" {
 		return nil
 	}
@@ -76,7 +76,7 @@ func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items 
 	for i, item := range items {
 		reviewed[i] = suspect.Settle(c, item)
 		if isRead {
-			reviewed[i] = suspect.Review(c, item, seen, hasObserved(r, p.nameIn(r.Request.Cluster, cluster, item.Victim)))
+			reviewed[i] = suspect.Review(c, item, seen, hasObserved(r, p.nameIn(r.Request.Cluster, cluster, item.FailedHost)))
 		}
 	}
 	if reflect.DeepEqual(reviewed, items) {
@@ -104,8 +104,8 @@ func hasObserved(r runs.Run, host string) bool {
 	})
 }
 
-// readVictims runs the probes of a review. The run itself reports why a cluster can't be read.
-func (p *Planner) readVictims(ctx context.Context, r runs.Run, cluster string, items []machine.ClusterItem) (
+// readFailedHosts runs the probes of a review. The run itself reports why a cluster can't be read.
+func (p *Planner) readFailedHosts(ctx context.Context, r runs.Run, cluster string, items []machine.ClusterItem) (
 	c model.Cluster, seen model.Results, ok bool) {
 	read := runs.Run{ID: r.ID, Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: cluster}}
 	c, err := p.clusterOf(ctx, status.Status, read)
@@ -136,14 +136,14 @@ func (p *Planner) SuspectsAmong(ctx context.Context, cluster string, all map[str
 		of, isConfigured := p.Config.Cluster(name)
 		visible, unknown := p.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{of})
 		for _, item := range all[name] {
-			u := suspect.Update{ClusterItem: item, Host: p.nameIn(cluster, name, item.Victim)}
+			u := suspect.Update{ClusterItem: item, Host: p.nameIn(cluster, name, item.FailedHost)}
 			switch {
 			case name == cluster:
-				u.Where = model.NodeName(u.Victim)
+				u.Where = model.NodeName(u.FailedHost)
 			case !isConfigured || unknown != nil:
 				u.Where = "a machine of another cluster"
 			case len(visible) > 0:
-				u.Where = model.NodeName(u.Victim) + " of @" + name
+				u.Where = model.NodeName(u.FailedHost) + " of @" + name
 			default:
 				continue
 			}

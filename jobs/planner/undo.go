@@ -78,7 +78,7 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 		return model.Undoable{}, err
 	}
 	u := &model.Undoable{Hosts: map[string][]changelog.Package{}, Own: map[string][]changelog.Package{},
-		Victims: map[string]machine.Blame{}, Serving: map[string][]string{}, Automatic: r.By == runs.System}
+		FailedHosts: map[string]machine.Blame{}, Serving: map[string][]string{}, Automatic: r.By == runs.System}
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		id := r.Request.Arg(0)
 		named, kept, err := runs.Get(tx, id)
@@ -98,7 +98,7 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 		u.Ended = named.Ended
 		u.Gone = map[string][]string{}
 		for _, one := range items {
-			u.Gone[one.Victim] = append(u.Gone[one.Victim], one.Blame.Withdrawn...)
+			u.Gone[one.FailedHost] = append(u.Gone[one.FailedHost], one.Blame.Withdrawn...)
 		}
 		reached := len(reachedBy(named)) > 0
 		p.addInstalled(u, c, named, "")
@@ -158,7 +158,7 @@ func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, o
 				u.Hosts[host] = withEarlier(u.Hosts[host], planned.Packages[i])
 			}
 			if only == "" && c.History.Machines[c.StepNode(host)].IsOut() {
-				addVictim(u, c, r, node, host)
+				addFailedHost(u, c, r, node, host)
 			}
 		}
 	}
@@ -200,9 +200,9 @@ func withEarlier(packages []changelog.Package, earlier changelog.Package) []chan
 	return packages
 }
 
-// addVictim notes a host that is out of service as a victim, if its turn in a run has failed or an undo has left it so.
-func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string) {
-	blame := u.Victims[host]
+// addFailedHost notes a host that is out of service as a victim, if its turn in a run has failed or an undo has left it so.
+func addFailedHost(u *model.Undoable, c model.Cluster, r runs.Run, node, host string) {
+	blame := u.FailedHosts[host]
 	hasFailed := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
 		return item.Node == c.StepNode(host) && item.OutOfService() && (item.Run == r.ID || item.OfUndo)
 	})
@@ -219,7 +219,7 @@ func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string
 		u.Serving[host] = prose.Unique(append(u.Serving[host], serving...))
 	}
 	if hasFailed {
-		u.Victims[host] = blame
+		u.FailedHosts[host] = blame
 	}
 }
 
@@ -236,9 +236,9 @@ func resultsOfTurn(r runs.Run, node string) (rs model.Results) {
 func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, cases failedhost.State) (err error) {
 	for host := range u.Hosts {
 		open := cases.Of(host)
-		blame, isVictim := u.Victims[host]
+		blame, isFailedHost := u.FailedHosts[host]
 		hasCase := slices.ContainsFunc(open, func(one failedhost.Case) bool { return one.InstalledBy() == named.ID })
-		if !isVictim && (!hasCase || !c.History.Machines[c.StepNode(host)].IsOut()) {
+		if !isFailedHost && (!hasCase || !c.History.Machines[c.StepNode(host)].IsOut()) {
 			continue
 		}
 		blame.Works = !hasCase // A reading releases the versions of a host that works.
@@ -248,11 +248,11 @@ func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, name
 			blame.Owners = slices.Concat(blame.Owners, one.Blame.Owners)
 			blame.Withdrawn = slices.Concat(blame.Withdrawn, one.Blame.Withdrawn)
 			blame.Tried = slices.Concat(blame.Tried, one.Blame.Tried)
-			if one.Victim == host && one.InstalledBy() == named.ID {
+			if one.FailedHost == host && one.InstalledBy() == named.ID {
 				blame.Works, blame.Silent = failedhost.Works(one), one.Blame.Silent
 			}
 		}
-		u.Victims[host] = blame
+		u.FailedHosts[host] = blame
 	}
 	return err
 }

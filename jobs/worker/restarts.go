@@ -41,8 +41,8 @@ func (ro *rolling) failedRestartsFor(host string) (all []baseline.FailedRestart)
 			own := gets(host, f.Package())
 			isAllowed := own.String() == f.Version && slices.Contains(c.Suspects.Allowed, own)
 			// The plan of a patch has just read which versions the victim has.
-			isOnVictim := osupdates.IsPatch(ro.run.Request) && slices.Contains(u.OnVictim(), f.Version) && gets(u.Host, f.Package()).Name == ""
-			if !isAllowed && (!isOnVictim || !ro.hasRun(u.Host, f)) {
+			isOnFailedHost := osupdates.IsPatch(ro.run.Request) && slices.Contains(u.OnFailedHost(), f.Version) && gets(u.Host, f.Package()).Name == ""
+			if !isAllowed && (!isOnFailedHost || !ro.hasRun(u.Host, f)) {
 				all = append(all, f)
 			}
 		}

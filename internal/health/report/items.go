@@ -38,7 +38,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 	suspects, unread = machinestore.Current(tx, in.Name, suspects)
 	err = errors.Join(err, unread)
 	for _, item := range suspects {
-		for _, shown := range failedhost.Shown(item, machines[item.Victim].Left.IsOut()) {
+		for _, shown := range failedhost.Shown(item, machines[item.FailedHost].Left.IsOut()) {
 			shown.Spread = machines.SpreadOf(in.Name, in.HostNames(), item)
 			items = append(items, shown)
 		}
@@ -119,16 +119,16 @@ func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items 
 		if len(lost) > 0 || cluster != in.Name && !audience.OfCluster(cfg, in.Name).MaySee(cluster) {
 			continue
 		}
-		for victim, w := range ways {
-			names := namesOf(cfg, machine.Name{Cluster: cluster, Node: victim})
-			isOfVictim := func(item machine.Shown) bool {
+		for failedHost, w := range ways {
+			names := namesOf(cfg, machine.Name{Cluster: cluster, Node: failedHost})
+			isOfFailedHost := func(item machine.Shown) bool {
 				return slices.Contains(names, machine.Name{Cluster: in.Name, Node: item.Node})
 			}
-			if slices.ContainsFunc(items, func(item machine.Shown) bool { return item.AtWork && isOfVictim(item) }) {
+			if slices.ContainsFunc(items, func(item machine.Shown) bool { return item.AtWork && isOfFailedHost(item) }) {
 				continue
 			}
 			for i, item := range items {
-				if isOfVictim(item) && item.Rollback == nil && (item.IsUnwell() && item.Kind != machine.LeftOut || item.IsAboutPackages()) {
+				if isOfFailedHost(item) && item.Rollback == nil && (item.IsUnwell() && item.Kind != machine.LeftOut || item.IsAboutPackages()) {
 					items[i].Rollback = &w
 				}
 			}

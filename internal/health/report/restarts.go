@@ -25,17 +25,17 @@ func addRestartRisks(tx store.Tx, cfg *config.Config, in config.Cluster, machine
 	for _, cluster := range slices.Sorted(maps.Keys(all)) {
 		_, isConfigured := cfg.Cluster(cluster)
 		for _, c := range all[cluster] {
-			victim := c.Victim
+			failedHost := c.FailedHost
 			switch {
 			case cluster == in.Name:
 			case !isConfigured:
-				victim = "a machine of another cluster"
+				failedHost = "a machine of another cluster"
 			case audience.OfCluster(cfg, in.Name).MaySee(cluster):
-				victim += " of @" + cluster
+				failedHost += " of @" + cluster
 			default:
 				continue
 			}
-			failed, held = append(failed, failedhost.FailedRestarts(c, in.Name, victim)...), append(held, c.Subjects...)
+			failed, held = append(failed, failedhost.FailedRestarts(c, in.Name, failedHost)...), append(held, c.Subjects...)
 			if c.IsAboutOldCode() {
 				ofOthers = append(ofOthers, c.Subjects...)
 			}

@@ -249,6 +249,6 @@ type Left struct {
 	// Continued has the IDs of all runs that a retry continues, and AtWork those of the open runs that have items on the cluster.
 	Continued []string `json:"-"`
 	AtWork    []string `json:"-"`
-	// Victims has the hosts that the roll exists to bring back. They count as out of service, whatever their checks say.
-	Victims []string `json:"-"`
+	// FailedHosts has the hosts that the roll exists to bring back. They count as out of service, whatever their checks say.
+	FailedHosts []string `json:"-"`
 }

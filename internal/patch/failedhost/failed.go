@@ -41,11 +41,11 @@ func (s State) noteLoss(failed Case) {
 	if failed.Blame.Works {
 		return
 	}
-	for _, old := range s.openOf(failed.Victim) {
+	for _, old := range s.openOf(failed.FailedHost) {
 		b := &old.Blame
 		if b.Works {
 			b.Lost = union(b.Lost, failed.Blame.Lost)
-			b.Unproven = without(b.Unproven, old.OnVictim())
+			b.Unproven = without(b.Unproven, old.OnFailedHost())
 		}
 		b.Works, b.WellSince = false, time.Time{}
 	}
@@ -57,7 +57,7 @@ func (s State) takeOver(c *Case, wasFailing bool) {
 		old, b := &s[i], &s[i].Blame
 		again := only(only(c.Subjects, old.Subjects), union(b.Withdrawn, b.Unproven))
 		switch {
-		case old.Victim != c.Victim:
+		case old.FailedHost != c.FailedHost:
 		case c.IsAboutOldCode(): // The earlier case may be over, and another installer has brought its versions back.
 			old.Subjects = without(old.Subjects, c.Subjects)
 		case c.Blame.From != "": // The modules of an earlier run need only one case.
@@ -80,10 +80,10 @@ func (s State) takeOver(c *Case, wasFailing bool) {
 // spareInnocents takes the versions out of a case that came to a broken host which has lost nothing more with them. A version that
 // has replaced a held one stays, because it hasn't repaired the host.
 func (s State) spareInnocents(c *Case) {
-	earlier := slices.DeleteFunc(s.openOf(c.Victim), func(old *Case) bool { return len(old.OnVictim()) == 0 })
+	earlier := slices.DeleteFunc(s.openOf(c.FailedHost), func(old *Case) bool { return len(old.OnFailedHost()) == 0 })
 	var names, lost []string
 	for _, old := range earlier {
-		names = append(names, machine.PackagesOf(old.OnVictim())...)
+		names = append(names, machine.PackagesOf(old.OnFailedHost())...)
 		lost = append(lost, old.Blame.Lost...)
 	}
 	if len(earlier) == 0 || len(without(c.Blame.Lost, lost)) > 0 {
@@ -108,8 +108,8 @@ func (s State) spareInnocents(c *Case) {
 
 // noteReplaced notes which versions of a host's earlier cases a new case has replaced.
 func (s State) noteReplaced(c Case) {
-	for _, old := range s.openOf(c.Victim) {
-		if replaced := without(versionsOf(old.OnVictim(), machine.PackagesOf(c.Subjects)), c.Subjects); len(replaced) > 0 {
+	for _, old := range s.openOf(c.FailedHost) {
+		if replaced := without(versionsOf(old.OnFailedHost(), machine.PackagesOf(c.Subjects)), c.Subjects); len(replaced) > 0 {
 			old.Blame.Replaced = union(old.Blame.Replaced, replaced)
 		}
 	}
@@ -145,7 +145,7 @@ func (s State) standsFor(c Case) bool {
 		}
 	}
 	if len(unheld) == 0 && c.IsAboutPackages() {
-		s[closest].Blame.Others = append(slices.Clip(s[closest].Blame.Others), c.Victim)
+		s[closest].Blame.Others = append(slices.Clip(s[closest].Blame.Others), c.FailedHost)
 	}
 	return len(unheld) == 0
 }

@@ -40,8 +40,8 @@ func Apply(s State, e Event) State {
 func (s State) openOf(host string) (open []*Case) {
 	for i := range s {
 		c := &s[i]
-		isOfHost := c.Victim == host || slices.Contains(c.Blame.Others, host)
-		if isOfHost && c.IsAboutPackages() && (!c.Blame.Over || len(c.OnVictim()) > 0) {
+		isOfHost := c.FailedHost == host || slices.Contains(c.Blame.Others, host)
+		if isOfHost && c.IsAboutPackages() && (!c.Blame.Over || len(c.OnFailedHost()) > 0) {
 			open = append(open, c)
 		}
 	}
@@ -51,7 +51,7 @@ func (s State) openOf(host string) (open []*Case) {
 // Hosts returns the hosts of all cases.
 func (s State) Hosts() (hosts []string) {
 	for _, c := range s {
-		hosts = append(append(hosts, c.Victim), c.Blame.Others...)
+		hosts = append(append(hosts, c.FailedHost), c.Blame.Others...)
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)

@@ -13,7 +13,7 @@ import (
 
 // OfOldCode returns the case about some of the old code in a failure.
 func OfOldCode(failed Case, old []baseline.OldCode) Case {
-	c := Case{Item: failed.Item, Victim: failed.Victim, Blame: machine.Blame{
+	c := Case{Item: failed.Item, FailedHost: failed.FailedHost, Blame: machine.Blame{
 		Lost: failed.Blame.Lost, Cleared: failed.Blame.Cleared, OldCode: old, Installed: true, Sources: map[string]string{},
 	}}
 	c.Subjects, c.Unchecked = versionsIn(old), false
@@ -54,7 +54,7 @@ func versionsIn(old []baseline.OldCode) (versions []string) {
 
 // FailedRestarts returns the restarts of a case that no host of a cluster may repeat. victim names the case's host for that cluster.
 // A case about a run's own packages has some too, because another installer may have brought those to other hosts.
-func FailedRestarts(c Case, cluster, victim string) (all []baseline.FailedRestart) {
+func FailedRestarts(c Case, cluster, failedHost string) (all []baseline.FailedRestart) {
 	b := c.Blame
 	held := without(c.Subjects, Unproven(c))
 	old := b.OldCode
@@ -65,7 +65,7 @@ func FailedRestarts(c Case, cluster, victim string) (all []baseline.FailedRestar
 	}
 	for _, o := range old {
 		if slices.Contains(held, o.Version) {
-			all = append(all, baseline.FailedRestart{OldCode: o, Where: victim, Cluster: cluster, Run: c.Run})
+			all = append(all, baseline.FailedRestart{OldCode: o, Where: failedHost, Cluster: cluster, Run: c.Run})
 		}
 	}
 	return all
@@ -110,7 +110,7 @@ func (s State) WithOffers(w machine.RollbackPlan, offered []string) machine.Roll
 func (s State) addOldCode(w *machine.RollbackPlan) {
 	var present []string
 	for _, c := range s {
-		present = append(present, c.OnVictim()...)
+		present = append(present, c.OnFailedHost()...)
 		for _, f := range FailedRestarts(c, "", "") {
 			if !c.IsAboutOldCode() {
 				continue

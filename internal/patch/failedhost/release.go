@@ -57,7 +57,7 @@ func (e Read) apply(s State) State {
 		}
 		isSteady := e.Observed || len(b.Lost) == 0 || e.At.Sub(b.WellSince) >= steadyFor
 		if isSteady && !e.Untried && !e.RunsOldCode {
-			c.Subjects = without(c.Subjects, where(c.OnVictim(), func(version string) bool { return e.Has[version] == Same }))
+			c.Subjects = without(c.Subjects, where(c.OnFailedHost(), func(version string) bool { return e.Has[version] == Same }))
 		}
 	}
 	return s
@@ -77,7 +77,7 @@ func (e Read) noteVersions(c *Case) {
 	}
 	// A run that has ended early may never have installed its versions.
 	hadThem := b.Installed || !c.Unchecked
-	for _, version := range c.OnVictim() {
+	for _, version := range c.OnFailedHost() {
 		switch has := e.Has[version]; {
 		case has == Same:
 			b.Installed = true
@@ -95,7 +95,7 @@ type InService struct{ Host string }
 
 func (e InService) apply(s State) State {
 	for _, c := range s.openOf(e.Host) {
-		if c.Victim == e.Host && len(c.OnVictim()) == 0 {
+		if c.FailedHost == e.Host && len(c.OnFailedHost()) == 0 {
 			c.Blame.Over = true
 		}
 	}
@@ -200,7 +200,7 @@ func Only(c Case, keep func(version string) bool) Case {
 
 // Shown returns a case as screens show it. Once its host is back in service, the unproven versions stand apart from the others.
 func Shown(c Case, isOut bool) []machine.Shown {
-	held := machine.Shown{Node: c.Victim, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode(), Sources: c.Blame.Sources}
+	held := machine.Shown{Node: c.FailedHost, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode(), Sources: c.Blame.Sources}
 	if isOut && !c.Blame.Works {
 		return []machine.Shown{held}
 	}

@@ -27,7 +27,7 @@ func second(names string) (versions []string) {
 
 // failure is a run in which web1 gets some packages and loses the service shop. The package shop owns that, and it loads libc6 and libssl3.
 func failure(run, names string, changes ...func(*Failure)) Failed {
-	f := Failure{Kind: machine.Suspect, Run: run, Since: night, Subjects: second(names), Victim: "web1",
+	f := Failure{Kind: machine.Suspect, Run: run, Since: night, Subjects: second(names), FailedHost: "web1",
 		Blame: machine.Blame{Installed: true, Lost: list("shop.service"), Kept: list(names), Owners: list("shop"), Loaded: list("libc6 libssl3"),
 			Sources: map[string]string{"libc6": "glibc", "libssl3": "openssl"}}}
 	for _, change := range changes {
@@ -192,7 +192,7 @@ func TestWhatStaysHeld(t *testing.T) {
 func crowd(size int) (e Failed, hosts []string) {
 	for i := range size {
 		hosts = append(hosts, fmt.Sprintf("web%04d", i))
-		e = append(e, failure("p1", all, func(f *Failure) { f.Victim = hosts[i] })...)
+		e = append(e, failure("p1", all, func(f *Failure) { f.FailedHost = hosts[i] })...)
 	}
 	return e, hosts
 }

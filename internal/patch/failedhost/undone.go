@@ -62,10 +62,10 @@ func (e Undone) apply(s State) State {
 		s = e.withCaseFor(s, host)
 		var changed []*Case
 		for _, c := range s.openOf(host) {
-			if c.Victim != host {
+			if c.FailedHost != host {
 				continue
 			}
-			if len(only(a.Gone, c.OnVictim())) > 0 {
+			if len(only(a.Gone, c.OnFailedHost())) > 0 {
 				changed = append(changed, c)
 			}
 			e.note(c, a, harmed)
@@ -88,10 +88,10 @@ func (s State) divided(resultOf func(host string) Result) (all State) {
 		c.Blame.Others = nil
 		parts := State{c}
 		for _, host := range others {
-			if i := slices.IndexFunc(parts, func(part Case) bool { return resultOf(part.Victim) == resultOf(host) }); i >= 0 {
+			if i := slices.IndexFunc(parts, func(part Case) bool { return resultOf(part.FailedHost) == resultOf(host) }); i >= 0 {
 				parts[i].Blame.Others = append(parts[i].Blame.Others, host)
 			} else {
-				c.Victim = host
+				c.FailedHost = host
 				parts = append(parts, c)
 			}
 		}
@@ -111,7 +111,7 @@ func (a Attempt) hasHarmed(open State) bool {
 
 // withCaseFor opens a case for the undone versions that none holds for good yet. A host that has failed always gets its own.
 func (e Undone) withCaseFor(s State, host string) State {
-	c := Case{Item: e.By, Victim: host, Blame: machine.Blame{Passed: true}}
+	c := Case{Item: e.By, FailedHost: host, Blame: machine.Blame{Passed: true}}
 	c.Subjects = e.Hosts[host].Gone
 	for _, own := range s.openOf(host) {
 		c.Subjects = without(c.Subjects, own.Subjects)
@@ -119,8 +119,8 @@ func (e Undone) withCaseFor(s State, host string) State {
 	for _, other := range s {
 		if e.Hosts[host].Result == Helped {
 			c.Subjects = without(c.Subjects, heldForGood(other))
-			if e.Hosts[other.Victim].Result == Helped {
-				c.Subjects = without(c.Subjects, only(other.Subjects, e.Hosts[other.Victim].Gone))
+			if e.Hosts[other.FailedHost].Result == Helped {
+				c.Subjects = without(c.Subjects, only(other.Subjects, e.Hosts[other.FailedHost].Gone))
 			}
 		}
 	}

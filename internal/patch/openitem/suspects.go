@@ -21,7 +21,7 @@ func suspects(subjects []string) string {
 }
 
 // SuspectClause says that the versions or patches of an item are suspect, and why. passed is Blame.Passed.
-func SuspectClause(item machine.Item, passed bool, victims string) string {
+func SuspectClause(item machine.Item, passed bool, failedHosts string) string {
 	what := suspects(item.Subjects) + " suspect"
 	if item.IsAboutPackages() {
 		what = suspects(item.Subjects) + " held back as suspect"
@@ -29,11 +29,11 @@ func SuspectClause(item machine.Item, passed bool, victims string) string {
 	them := itOrThem(len(item.Subjects))
 	switch {
 	case passed:
-		return what + ": run " + item.Run + " has undone " + them + " on " + victims
+		return what + ": run " + item.Run + " has undone " + them + " on " + failedHosts
 	case item.Unchecked:
-		return what + ": run " + item.Run + " ended before it had checked " + victims
+		return what + ": run " + item.Run + " ended before it had checked " + failedHosts
 	}
-	return what + ": " + victims + " failed with " + them + " in run " + item.Run
+	return what + ": " + failedHosts + " failed with " + them + " in run " + item.Run
 }
 
 // HowToRelease says how versions that are held back get onto a cluster after all. No button may install them.

@@ -126,9 +126,9 @@ func KeptOfSource(b machine.Blame, source string) []string {
 	return slices.DeleteFunc(slices.Clone(b.Kept), func(name string) bool { return source != "" && cmp.Or(b.Sources[name], name) != source })
 }
 
-// noteVictims gives each host that has failed its blame, and names its new packages in the verdict.
+// noteFailedHosts gives each host that has failed its blame, and names its new packages in the verdict.
 // The verdict's reading has the nodes of after, in that order.
-func noteVictims(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, after []node) {
+func noteFailedHosts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, after []node) {
 	if v.Outcome == model.Succeeded || v.Data.OS == nil {
 		return
 	}

@@ -88,7 +88,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 		remarkOnModules(&v, c, rs, patched)
 	}
 	v = conclude(v, r, c, p, rs)
-	noteVictims(&v, c, p, rs, after)
+	noteFailedHosts(&v, c, p, rs, after)
 	offerUndoBeside(&v, c, p, rs)
 	offerProof(&v, r, c)
 	return v

@@ -106,9 +106,9 @@ func chooseForUndo(r model.Request, c model.Cluster) (roll.Choice, model.Cluster
 	if due := stillBroken(c, choice.Nodes); c.Undoable.Automatic && len(due) > 0 {
 		choice.Nodes = due
 	}
-	c.History.Rolls.Victims = slices.DeleteFunc(slices.Clone(choice.Nodes), func(host string) bool {
-		_, isVictim := c.Undoable.Victims[host]
-		return !isVictim
+	c.History.Rolls.FailedHosts = slices.DeleteFunc(slices.Clone(choice.Nodes), func(host string) bool {
+		_, isFailedHost := c.Undoable.FailedHosts[host]
+		return !isFailedHost
 	})
 	return choice, c, requireInstalled(r, c, choice.Nodes)
 }
@@ -235,7 +235,7 @@ func noteOtherHosts(p *model.Plan, r model.Request, c model.Cluster, choice roll
 
 // addUndoRoll adds the turns, those of victims first, and what approvers read.
 func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.Choice, all []goingBack) {
-	var victims, others []roll.Turn
+	var failedHosts, others []roll.Turn
 	var hosts []string
 	seen := roll.ServicesIn(rs)
 	for _, back := range all {
@@ -245,15 +245,15 @@ func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.C
 			services = services.After(now, c.Now)
 		}
 		t := undoTurn(c, back, failedServices(c, back.host, services))
-		if back.isVictim {
-			victims = append(victims, t)
+		if back.isFailedHost {
+			failedHosts = append(failedHosts, t)
 		} else {
 			others = append(others, t)
 		}
 	}
 	p.Updates = undoneUpdates(all)
 	p.Facts = undoFacts(all)
-	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: slices.Concat(victims, others), Compares: true, OnlyTurns: true})
+	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: slices.Concat(failedHosts, others), Compares: true, OnlyTurns: true})
 	noteRevivals(p, c, rs, hosts)
 	prechecked := roll.ReadPrecheck(c, rs)
 	prechecked.StopIfBlocked(p)
@@ -267,7 +267,7 @@ func undoTurn(c model.Cluster, back goingBack, failed []string) roll.Turn {
 	packages := packagesOf(back.due, back.done, back.removed)
 	undo := stepUndo.Step(back.host, apt.UndoCommand(apt.PutBack, failed, packages))
 	undo.Finishes = true
-	if !back.isVictim {
+	if !back.isFailedHost {
 		undo.Guard = turn.StopsTurn
 	}
 	limits := apt.Limits{Never: roll.NeverRestarted(c, back.host), Exclude: exclusionsOf(c, back.host), Afresh: true}
@@ -287,7 +287,7 @@ func undoTurn(c model.Cluster, back goingBack, failed []string) roll.Turn {
 // failedServices returns the services of a host that the update has cost, or that have failed since. A package's scripts may not
 // start them, and one that still runs may have the new version's code in memory.
 func failedServices(c model.Cluster, host string, services machine.ServiceReading) []string {
-	units := slices.Clone(c.Undoable.Victims[host].Lost)
+	units := slices.Clone(c.Undoable.FailedHosts[host].Lost)
 	if services.Since.After(c.Undoable.Ended) {
 		units = append(units, slices.DeleteFunc(slices.Clone(services.Failed), roll.RulesOf(c).Ignore.HasService)...)
 	}

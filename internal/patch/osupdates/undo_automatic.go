@@ -27,14 +27,14 @@ func undoFact(c model.Cluster, w work) []model.Fact {
 // stillBroken returns those of some hosts that answer, and that nobody has repaired.
 func stillBroken(c model.Cluster, hosts []string) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
-		blame, isVictim := c.Undoable.Victims[host]
-		return !isVictim || blame.Silent || blame.Works
+		blame, isFailedHost := c.Undoable.FailedHosts[host]
+		return !isFailedHost || blame.Silent || blame.Works
 	})
 }
 
 // stopIfNotDue stops an automatic undo whose reason or permission has gone since the failure, and reports whether it has.
 func stopIfNotDue(p *model.Plan, c model.Cluster, hosts []string) bool {
-	silent := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !c.Undoable.Victims[host].Silent })
+	silent := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !c.Undoable.FailedHosts[host].Silent })
 	switch {
 	case !c.OS.UndoesFailures:
 		p.Findings.Stop("The config no longer has os.on_failure: undo", model.Advice{})

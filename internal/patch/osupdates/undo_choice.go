@@ -19,8 +19,8 @@ import (
 
 // goingBack is what an undo does on one host.
 type goingBack struct {
-	host     string
-	isVictim bool
+	host         string
+	isFailedHost bool
 	// sweeps is true if the added packages go, as far as nothing needs them.
 	sweeps bool
 	// due has the packages that go back. done has those that a victim has already lost, and that only lack their pin.
@@ -75,8 +75,8 @@ func isNamedBy(typed string, p changelog.Package) bool {
 
 // chooseBack sorts the packages of a host. n has the answer of the stage Look.
 func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
-	blame, isVictim := c.Undoable.Victims[n.listedName]
-	back := goingBack{host: n.listedName, isVictim: isVictim, sweeps: isVictim && len(r.Args) == 1}
+	blame, isFailedHost := c.Undoable.FailedHosts[n.listedName]
+	back := goingBack{host: n.listedName, isFailedHost: isFailedHost, sweeps: isFailedHost && len(r.Args) == 1}
 	if !n.Described {
 		return back
 	}
@@ -267,7 +267,7 @@ func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBac
 		}
 		p.Findings.Add(f)
 	}
-	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.isVictim }); i >= 0 && !hasWork && len(stays) == 0 && !hasSpared {
+	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.isFailedHost }); i >= 0 && !hasWork && len(stays) == 0 && !hasSpared {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingStays, Subjects: []string{all[i].host},
 			Text: all[i].host + " has none of the requested versions, and is still out of service",
 			Fix:  model.Advise("When it is repaired, type %s.", model.Typed("retry "+r.Arg(0))).NeedingOtherWords()})

@@ -46,7 +46,7 @@ func whySpared(c model.Cluster, n node, packages []changelog.Package) machine.Sp
 // ofAnotherService finds a package among some that owns a service which runs, and which has no part in what the host has lost.
 // If only a health check has failed, no service is known to work.
 func ofAnotherService(c model.Cluster, n node, packages []changelog.Package) machine.Spare {
-	lost := c.Undoable.Victims[n.listedName].Lost
+	lost := c.Undoable.FailedHosts[n.listedName].Lost
 	serving, hasLosses := c.Undoable.Serving[n.listedName]
 	if len(lost) == 0 && !hasLosses {
 		return machine.Spare{}
@@ -70,7 +70,7 @@ func ofAnotherService(c model.Cluster, n node, packages []changelog.Package) mac
 // spare leaves the due packages of one source out of an automatic undo, and reports whether it has. A person decides about the whole
 // undo if they own a lost service, or if the approval of the patch doesn't cover them. A lost site may still need only an extension back.
 func (back *goingBack) spare(c model.Cluster, n node, due []changelog.Package) bool {
-	blame := c.Undoable.Victims[n.listedName]
+	blame := c.Undoable.FailedHosts[n.listedName]
 	isOwner := func(p changelog.Package) bool { return slices.Contains(blame.Owners, p.Name) }
 	spare := whySpared(c, n, due)
 	switch {

@@ -27,7 +27,7 @@ func withUnreached(c model.Cluster) model.Cluster {
 // One that can't be read counts only if the request names it.
 func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluster {
 	u := &c.Undoable
-	u.Hosts, u.Victims = maps.Clone(u.Hosts), maps.Clone(u.Victims)
+	u.Hosts, u.FailedHosts = maps.Clone(u.Hosts), maps.Clone(u.FailedHosts)
 	looks := resultsOf(rs, stepInspect)
 	unhealthy, services := roll.FailedHosts(c, rs), roll.ServicesIn(rs)
 	for host, planned := range u.Unreached {
@@ -51,7 +51,7 @@ func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluste
 			blame.Lost = prose.Unique(slices.Concat(blame.Lost, down.Names(), apps))
 		}
 		if len(blame.Lost) > 0 || slices.Contains(unhealthy, host) {
-			u.Victims[host] = blame
+			u.FailedHosts[host] = blame
 		}
 	}
 	return c
@@ -78,7 +78,7 @@ func downAmong(units []string, known machine.ServiceReading, now baseline.Servic
 func noteRevivals(p *model.Plan, c model.Cluster, rs model.Results, hosts []string) {
 	p.Roll.Revives, p.Roll.RevivesSites = map[string][]string{}, map[string]baseline.Sites{}
 	for _, host := range hosts {
-		if _, isVictim := c.Undoable.Victims[host]; isVictim && c.Undoable.Unreached[host] != nil {
+		if _, isFailedHost := c.Undoable.FailedHosts[host]; isFailedHost && c.Undoable.Unreached[host] != nil {
 			p.Roll.Revives[host], p.Roll.RevivesSites[host] = failedServices(c, host, machine.ServiceReading{}), sitesDown(c, rs, host)
 		}
 	}

@@ -24,16 +24,16 @@ func undrains(c model.Cluster, node string) bool {
 	return slices.ContainsFunc(c.Roll.Undrain, func(t model.Task) bool { return isFor(c, t, node) })
 }
 
-// isVictim reports whether the roll exists to bring a host back.
-func isVictim(c model.Cluster, node string) bool {
-	return slices.Contains(c.History.Rolls.Victims, node)
+// isFailedHost reports whether the roll exists to bring a host back.
+func isFailedHost(c model.Cluster, node string) bool {
+	return slices.Contains(c.History.Rolls.FailedHosts, node)
 }
 
 // mayReturn reports whether a run may give a turn to a node that is drained or unhealthy. Somebody may be repairing that node, so
 // a person must have seen it in the request, unless the same command has drained it while it was healthy.
 func mayReturn(c model.Cluster, node string) bool {
 	item, drained := drainedItem(c, node)
-	if c.Renewed || isVictim(c, node) {
+	if c.Renewed || isFailedHost(c, node) {
 		return true
 	}
 	if !drained {
@@ -43,9 +43,9 @@ func mayReturn(c model.Cluster, node string) bool {
 	return isOwn || c.IsSeen(findingDrained, node) || (!undrains(c, node) && !c.Scheduled)
 }
 
-// isOwnVictim reports whether the same command has stopped at a node, and the run must not go on without that node. Only a
+// isOwnFailedHost reports whether the same command has stopped at a node, and the run must not go on without that node. Only a
 // person's new request may, and an unseen run once the earlier run is acknowledged.
-func isOwnVictim(c model.Cluster, node string) bool {
+func isOwnFailedHost(c model.Cluster, node string) bool {
 	run := stoppedAt(c, node)
 	changesOS := func(command string) bool { return strings.HasPrefix(command, "os ") }
 	for _, item := range leftItems(c, node) { // A reboot brings to life what a patch has installed, so the two count as one command.
@@ -88,7 +88,7 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 	if len(unfit) >= c.Roll.MaxUnavailable {
 		clear(unfit)
 	}
-	maps.DeleteFunc(unfit, func(host string, _ turn.Absence) bool { return isOwnVictim(c, host) })
+	maps.DeleteFunc(unfit, func(host string, _ turn.Absence) bool { return isOwnFailedHost(c, host) })
 	if IsBound(c) {
 		for _, host := range c.Planned.Roll.LeftOut {
 			unfit[host] = c.Planned.Roll.Absences[host]
@@ -109,7 +109,7 @@ func IsBound(c model.Cluster) bool {
 func noteFitness(p *model.Plan, c model.Cluster, turns []Turn, checked map[string]Health) {
 	for _, t := range turns {
 		_, drained := drainedItem(c, t.Node)
-		if (drained || isVictim(c, t.Node) || checked[t.Node].Why != "") && mayReturn(c, t.Node) {
+		if (drained || isFailedHost(c, t.Node) || checked[t.Node].Why != "") && mayReturn(c, t.Node) {
 			p.Roll.Ailing = append(p.Roll.Ailing, t.Node)
 		}
 		if stoppedAt(c, t.Node) != "" || slices.Contains(p.Roll.First, t.Node) {

@@ -211,7 +211,7 @@ func roleWarnings(f Fleet) (found []model.Finding, out map[string]int) {
 func unwellWarnings(c model.Cluster, f Fleet) (found []model.Finding) {
 	var names []string
 	for _, h := range f.Hosts {
-		if h.Unwell && !h.Silent && !h.Skipped && !isVictim(c, h.Name) {
+		if h.Unwell && !h.Silent && !h.Skipped && !isFailedHost(c, h.Name) {
 			names = append(names, h.Name)
 		}
 	}

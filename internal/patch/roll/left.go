@@ -122,7 +122,7 @@ func withLeftNodes(p *model.Plan, c model.Cluster, w Work, turns []Turn) []Turn 
 		}
 		if f, elsewhere := DrainedElsewhere(c, node); elsewhere {
 			p.Findings.Add(f)
-		} else if drained && !isVictim(c, node) {
+		} else if drained && !isFailedHost(c, node) {
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingDrained, Subjects: []string{node}, Volatile: true,
 				Text: stillDrained(c, node, item) + ". This run first puts it back in service"})
 		}

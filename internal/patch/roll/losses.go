@@ -17,8 +17,8 @@ import (
 
 // This file says what has become of the hosts' services, and what to do about it.
 
-// victim is a host with the losses that fail it.
-type victim struct {
+// failedHost is a host with the losses that fail it.
+type failedHost struct {
 	host string
 	lost []baseline.Loss
 }
@@ -85,9 +85,9 @@ func keyFor(lost []baseline.Loss) string {
 }
 
 // cureOfLoss returns the next step for the first loss of the first victim. restarted is a service whose restart has just failed, or "".
-func cureOfLoss(c model.Cluster, victims []victim, restarted string) model.Advice {
-	host := victims[0].host
-	first := victims[0].lost[0]
+func cureOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) model.Advice {
+	host := failedHosts[0].host
+	first := failedHosts[0].lost[0]
 	switch words := first.Words("", host); {
 	case baseline.IsContainer(first.Name) && first.Kind != baseline.Missing, first.IsOfSite() && first.HasLog():
 		return cureOf(words).Or(model.Advise("Repair %s on %s.", baseline.Called(first.Name), host)).
@@ -101,7 +101,7 @@ func cureOfLoss(c model.Cluster, victims []victim, restarted string) model.Advic
 		return model.Offer("To read the log, type %s. Then repair "+name+".", c.Command("logs", name, "--"+model.FlagNode, host))
 	}
 	var hosts []string
-	for _, other := range victims {
+	for _, other := range failedHosts {
 		if slices.ContainsFunc(other.lost, func(loss baseline.Loss) bool { return loss.Name == first.Name }) {
 			hosts = append(hosts, other.host)
 		}
@@ -127,11 +127,11 @@ func explainByServices(v *model.Verdict, c model.Cluster, all []stop, requested 
 	first := all[0]
 	switch check := first.result.Services; {
 	case len(check.Lost) > 0:
-		var victims []victim
+		var failedHosts []failedHost
 		for _, at := range all {
-			victims = append(victims, victim{at.step.Turn.Node, at.result.Services.Lost})
+			failedHosts = append(failedHosts, failedHost{at.step.Turn.Node, at.result.Services.Lost})
 		}
-		v.Next = cureOfLoss(c, victims, requested)
+		v.Next = cureOfLoss(c, failedHosts, requested)
 		if loss := check.Lost[0]; loss.Name != requested || loss.Part != baseline.PartServices { // Nothing exempts a requested service.
 			v.Report = strings.TrimSpace(v.Report+"\n"+keyFor(check.Lost)) + ".\n"
 		}

@@ -115,7 +115,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		return
 	}
 	p.Health = healthProbes(c)
-	p.Roll.Rescues = !slices.ContainsFunc(turns, func(t Turn) bool { return !isVictim(c, t.Node) })
+	p.Roll.Rescues = !slices.ContainsFunc(turns, func(t Turn) bool { return !isFailedHost(c, t.Node) })
 	noteOrder(p, c, order)
 	noteIgnored(p, c)
 	noteLacking(p, c, rs)

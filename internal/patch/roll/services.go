@@ -134,8 +134,8 @@ func heldProbes(c model.Cluster, hosts ...string) (probes []model.Step) {
 	return probes
 }
 
-// victimsAmong returns those of some hosts that aren't back at their held baselines. rs has the results of heldProbes.
-func victimsAmong(c model.Cluster, rs model.Results, hosts []string) (victims []victim) {
+// failedHostsAmong returns those of some hosts that aren't back at their held baselines. rs has the results of heldProbes.
+func failedHostsAmong(c model.Cluster, rs model.Results, hosts []string) (failedHosts []failedHost) {
 	for _, host := range hosts {
 		held, _ := heldBaseline(c, host)
 		if held == nil {
@@ -146,19 +146,19 @@ func victimsAmong(c model.Cluster, rs model.Results, hosts []string) (victims []
 			continue
 		}
 		if lost, _ := held.Compare(ObservationIn(r), c.Roll.Ignore); len(lost) > 0 {
-			victims = append(victims, victim{host, lost})
+			failedHosts = append(failedHosts, failedHost{host, lost})
 		}
 	}
-	return victims
+	return failedHosts
 }
 
 // noteLacking lets a roll count the hosts that aren't back at their baselines as out of service.
 func noteLacking(p *model.Plan, c model.Cluster, rs model.Results) {
-	p.Roll.Lacking = slices.Clone(c.History.Rolls.Victims)
+	p.Roll.Lacking = slices.Clone(c.History.Rolls.FailedHosts)
 	if !p.Roll.Compares {
 		return
 	}
-	for _, v := range victimsAmong(c, rs, without(c.NodeNames(), p.Roll.Lacking)) {
+	for _, v := range failedHostsAmong(c, rs, without(c.NodeNames(), p.Roll.Lacking)) {
 		p.Roll.Lacking = append(p.Roll.Lacking, v.host)
 	}
 }
@@ -172,11 +172,11 @@ func mayRepair(p model.Plan, host string) bool {
 
 // stillLacking returns the finding that stops a plan if one of some hosts isn't back at its held baseline.
 func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.Finding, lacks bool) {
-	victims := victimsAmong(c, rs, hosts)
-	if len(victims) == 0 {
+	failedHosts := failedHostsAmong(c, rs, hosts)
+	if len(failedHosts) == 0 {
 		return f, false
 	}
-	host := victims[0].host
+	host := failedHosts[0].host
 	_, run := heldBaseline(c, host)
 	accept := "To accept " + host + " as it is"
 	for _, item := range c.History.Open {
@@ -185,9 +185,9 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 		}
 	}
 	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{host},
-		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", victims[0].lost),
-		Fix: cureOfLoss(c, victims, "").And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
-			And(model.Advise("%s.", keyFor(victims[0].lost)))}, true
+		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", failedHosts[0].lost),
+		Fix: cureOfLoss(c, failedHosts, "").And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
+			And(model.Advise("%s.", keyFor(failedHosts[0].lost)))}, true
 }
 
 // stopIfStillLacking stops a plan that has no work for a host which isn't back at its baseline. Work may be the host's repair.

@@ -30,12 +30,12 @@ func idFor(id model.StepID, item machine.ClusterItem) model.StepID {
 
 // Probes returns what Review needs for an item. It returns none if the victim has left the cluster, or has nothing left to show.
 func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
-	on := c.StepNode(item.Victim)
+	on := c.StepNode(item.FailedHost)
 	mayReturn := len(failedhost.Unproven(item)) > 0 || item.IsAboutOldCode() && len(item.Blame.Withdrawn) > 0
-	if _, present := c.Node(item.Victim); !present || len(item.OnVictim()) == 0 && !mayReturn && !c.History.Machines[on].IsOut() {
+	if _, present := c.Node(item.FailedHost); !present || len(item.OnFailedHost()) == 0 && !mayReturn && !c.History.Machines[on].IsOut() {
 		return nil
 	}
-	probes := roll.ChecksOf(c, item.Victim)
+	probes := roll.ChecksOf(c, item.FailedHost)
 	if !item.IsAboutPackages() {
 		probes = append(probes, probe.Kato(c, probe.PatchesID, "patch", "status"))
 		return append(probes, oldcode.Probes(c)...)
@@ -45,19 +45,19 @@ func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
 		probes = append(probes, idFor(probeLost, item).Probe(on, baseline.InspectCommand(slices.Concat(lost, sites)...)).Tolerated())
 	}
 	read := apt.ReadCommand(apt.State, c.OS.Exclude, machine.PackagesOf(item.Subjects)...)
-	return append(probes, idFor(probeVersions, item).Probe(on, apt.WithNeverRestart(read, roll.NeverRestarted(c, item.Victim))).Tolerated())
+	return append(probes, idFor(probeVersions, item).Probe(on, apt.WithNeverRestart(read, roll.NeverRestarted(c, item.FailedHost))).Tolerated())
 }
 
 // Review returns an item as the results of its Probes leave it. observed is true if a roll has just watched the victim's services.
 func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observed bool) machine.ClusterItem {
-	_, present := c.Node(item.Victim)
+	_, present := c.Node(item.FailedHost)
 	if !item.IsAboutPackages() {
-		if present && roll.HasRecovered(c, item.Victim, rs) {
+		if present && roll.HasRecovered(c, item.FailedHost, rs) {
 			item.Release(func(patch string) bool { return runsPatch(c, item, rs, patch) })
 		}
 		return item
 	}
-	on := c.StepNode(item.Victim)
+	on := c.StepNode(item.FailedHost)
 	if result, wasRead := rs.Of(idFor(probeVersions, item), on); wasRead {
 		read := apt.Read(result)
 		look, _ := rs.Of(idFor(probeLost, item), on)
@@ -66,7 +66,7 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 		runsOldCode := read.Reboot == model.RebootNeeded || len(read.OldCode.Names(apt.Restartable)) > 0
 		item = after(item, failedhost.Read{
 			At: c.Now, Silent: read.IsLockedOut(), Has: presence(item.Subjects, read), Starts: starts, Observed: observed,
-			Healthy: allRun && len(read.Problems)+len(read.OldCode.Down) == 0 && roll.HasRecovered(c, item.Victim, rs),
+			Healthy: allRun && len(read.Problems)+len(read.OldCode.Down) == 0 && roll.HasRecovered(c, item.FailedHost, rs),
 			Untried: runsOldCode && c.History.Machines[on].Has(machine.Unfinished),
 			RunsOldCode: item.IsAboutOldCode() && slices.ContainsFunc(item.Blame.Restarted, func(unit string) bool {
 				return slices.Contains(read.OldCode.Names(), baseline.Short(unit))
@@ -74,7 +74,7 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 		})
 	}
 	if !c.History.Machines[on].IsOut() {
-		item = after(item, failedhost.InService{Host: item.Victim})
+		item = after(item, failedhost.InService{Host: item.FailedHost})
 	}
 	return Settle(c, item)
 }
@@ -122,7 +122,7 @@ func runsPatch(c model.Cluster, item machine.ClusterItem, rs model.Results, name
 	}
 	patch, waits := waiting.Find(name)
 	runsOldCode := slices.ContainsFunc(oldcode.Remaining(c, c.History.OldCode, rs), func(old model.OldCode) bool {
-		return old.Run == item.Run && slices.Contains(model.NodesOf(old.Roles), item.Victim)
+		return old.Run == item.Run && slices.Contains(model.NodesOf(old.Roles), item.FailedHost)
 	})
-	return (!waits || slices.Contains(patch.InstalledOn, item.Victim)) && !runsOldCode
+	return (!waits || slices.Contains(patch.InstalledOn, item.FailedHost)) && !runsOldCode
 }

@@ -54,8 +54,8 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 			for _, version := range u.Subjects {
 				allowed[version] = true
 			}
-		case slices.Contains(c.History.Rolls.Continued, u.Run) && beginsWith(r, c, u.Victim) && !u.IsAboutOldCode():
-			for _, version := range u.OnVictim() {
+		case slices.Contains(c.History.Rolls.Continued, u.Run) && beginsWith(r, c, u.FailedHost) && !u.IsAboutOldCode():
+			for _, version := range u.OnFailedHost() {
 				allowed[version] = allowed[version] || !wasUndoneSince(all, u, version)
 			}
 			s.Unpins = r.NamesPackages()
@@ -95,7 +95,7 @@ func wasUndoneSince(all []Update, failure Update, version string) bool {
 func (u Update) failedRestarts(r model.Request, c model.Cluster, installs bool) []baseline.FailedRestart {
 	isTried := installs && u.Host != "" && failedhost.Works(u.ClusterItem) && beginsWith(r, c, u.Host)
 	return slices.DeleteFunc(failedhost.FailedRestarts(u.ClusterItem, c.Name, u.Where), func(f baseline.FailedRestart) bool {
-		return isTried && slices.Contains(u.OnVictim(), f.Version)
+		return isTried && slices.Contains(u.OnFailedHost(), f.Version)
 	})
 }
 
@@ -106,9 +106,9 @@ func bare(name string) string {
 }
 
 // beginsWith reports whether a roll has to bring a victim back before it works on any other node.
-func beginsWith(r model.Request, c model.Cluster, victim string) bool {
+func beginsWith(r model.Request, c model.Cluster, failedHost string) bool {
 	choice, err := roll.Choose(r, c)
-	return err == nil && !choice.Excludes(victim) && roll.Owed(c, victim).IsOut()
+	return err == nil && !choice.Excludes(failedHost) && roll.Owed(c, failedHost).IsOut()
 }
 
 // Among returns the updates that a plan installs, each with only those of its versions. It also works for a plan that is stopped.

@@ -51,7 +51,7 @@ func WithoutFailedTrials(p model.Plan, c model.Cluster, all []Update) (next []Up
 			}
 			gets := slices.ContainsFunc(p.Updates.On(host), func(one changelog.Package) bool { return one.Name+" "+one.New == version })
 			hasTurn := !isStopped && p.Roll != nil && slices.Contains(p.Roll.First, host)
-			if hasTurn && (gets || slices.Contains(u.OnVictim(), version)) {
+			if hasTurn && (gets || slices.Contains(u.OnFailedHost(), version)) {
 				continue
 			}
 			changed = true

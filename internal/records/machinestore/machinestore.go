@@ -165,7 +165,7 @@ func lookUp(tx store.Tx, name machine.Name) (id machine.ID, known bool, err erro
 func Register(tx store.Tx, config map[machine.Name]machine.ID) error {
 	before, err := idsOf(tx, "")
 	if err == nil {
-		err = errors.Join(recordStays(tx, before, config), followVictims(tx, before, config))
+		err = errors.Join(recordStays(tx, before, config), followFailedHosts(tx, before, config))
 	}
 	if err != nil {
 		return err

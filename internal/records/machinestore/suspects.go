@@ -90,24 +90,24 @@ func ReviseSuspects(tx store.Tx, revise func(cluster string, item *machine.Clust
 func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current []machine.ClusterItem, err error) {
 	var seen map[string]bool
 	for _, item := range items {
-		onVictim := item.OnVictim()
+		onFailedHost := item.OnFailedHost()
 		if item.Machine != "" {
-			_, isListed, unread := lookUp(tx, machine.Name{Cluster: cluster, Node: item.Victim})
+			_, isListed, unread := lookUp(tx, machine.Name{Cluster: cluster, Node: item.FailedHost})
 			err = errors.Join(err, unread)
 			if !isListed { // The victim has left the config.
-				onVictim = nil
+				onFailedHost = nil
 			}
 		}
-		if len(onVictim) < len(item.Subjects) {
+		if len(onFailedHost) < len(item.Subjects) {
 			if seen == nil {
 				seen = map[string]bool{}
 				err = errors.Join(err, addSeen(tx, seen))
 			}
-			victim, unread := Get(tx, machine.Name{Cluster: cluster, Node: item.Victim})
+			failedHost, unread := Get(tx, machine.Name{Cluster: cluster, Node: item.FailedHost})
 			err = errors.Join(err, unread)
-			mayBeOffered := !victim.Updates.At.IsZero() && victim.Updates.At.Before(item.Blame.WithdrawnAt)
+			mayBeOffered := !failedHost.Updates.At.IsZero() && failedHost.Updates.At.Before(item.Blame.WithdrawnAt)
 			item = failedhost.Only(item, func(version string) bool {
-				return seen[version] || slices.Contains(onVictim, version) || mayBeOffered && slices.Contains(item.Blame.Withdrawn, version)
+				return seen[version] || slices.Contains(onFailedHost, version) || mayBeOffered && slices.Contains(item.Blame.Withdrawn, version)
 			})
 		}
 		if len(item.Subjects) > 0 {
@@ -143,12 +143,12 @@ func RollbackPlans(tx store.Tx, cluster string) (map[string]machine.RollbackPlan
 	return ways, err
 }
 
-// followVictims gives each item about packages the present name of its machine, also in another cluster. before has the IDs of the
+// followFailedHosts gives each item about packages the present name of its machine, also in another cluster. before has the IDs of the
 // earlier config by their keys. If the machine has left, the item keeps the name, because the address may have changed.
-func followVictims(tx store.Tx, before map[string]machine.ID, config map[machine.Name]machine.ID) error {
+func followFailedHosts(tx store.Tx, before map[string]machine.ID, config map[machine.Name]machine.ID) error {
 	moved := map[string][]machine.ClusterItem{}
 	err := ReviseSuspects(tx, func(cluster string, item *machine.ClusterItem) {
-		name := machine.Name{Cluster: cluster, Node: item.Victim}
+		name := machine.Name{Cluster: cluster, Node: item.FailedHost}
 		if id, wasListed := before[keyOf(name)]; wasListed && item.IsAboutPackages() {
 			item.Machine = id
 		}
@@ -160,7 +160,7 @@ func followVictims(tx store.Tx, before map[string]machine.ID, config map[machine
 		if !isListed {
 			return
 		}
-		item.Victim, item.Machine = now.Node, ""
+		item.FailedHost, item.Machine = now.Node, ""
 		if now.Cluster != cluster {
 			moved[now.Cluster] = append(moved[now.Cluster], *item)
 			item.Subjects = nil

@@ -37,7 +37,7 @@ func (r reading) record(tx store.Tx) error {
 		}
 	})
 	if r.suspect {
-		item := machine.ClusterItem{Kind: machine.Suspect, Subjects: []string{openssl.String()}, Victim: "web2"}
+		item := machine.ClusterItem{Kind: machine.Suspect, Subjects: []string{openssl.String()}, FailedHost: "web2"}
 		err = errors.Join(err, machinestore.UpdateCluster(tx, web1.Cluster, func(machine.ClusterItem) bool { return false }, item))
 	}
 	unreleased := machinestore.ReviseSuspects(tx, func(_ string, item *machine.ClusterItem) {
