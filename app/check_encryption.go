@@ -57,7 +57,7 @@ func plainFilesOnRecord(ctx context.Context, cfg *config.Config) (plainfiles.Loc
 	if _, err := os.Stat(cfg.Store.Path); errors.Is(err, os.ErrNotExist) {
 		return plainfiles.Locations{}, nil
 	}
-	st, err := OpenSparingCopy(cfg)
+	st, err := OpenLowMemoryCopy(cfg)
 	if err != nil {
 		return plainfiles.Locations{}, err
 	}

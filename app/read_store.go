@@ -32,14 +32,14 @@ func OpenCopy(cfg *config.Config) (store.Store, error) {
 	return openTemporary(func(w io.Writer) error { return WriteRecords(context.Background(), cfg, w) })
 }
 
-// OpenSparingCopy is OpenCopy for a reader whose memory must not grow with the store's file: see store.Sparing.
-func OpenSparingCopy(cfg *config.Config) (store.Store, error) {
+// OpenLowMemoryCopy is OpenCopy for a reader whose memory must not grow with the store's file: see store.LowMemory.
+func OpenLowMemoryCopy(cfg *config.Config) (store.Store, error) {
 	if cfg.Store.Engine == "etcd" {
 		return OpenCopy(cfg)
 	}
 	return openTemporary(func(w io.Writer) error {
 		return ownership(store.CopySparingly(cfg.Store.Path, w), cfg.Store.Path, os.Getuid())
-	}, store.Sparing())
+	}, store.LowMemory())
 }
 
 // OpenToRead opens the store that the config names if it has this version's schema. Otherwise it opens a copy, and what the

@@ -92,8 +92,8 @@ func Ballast(bytes int64) Option {
 	return func(s *settings) { s.ballast = bytes }
 }
 
-// Sparing makes OpenBolt check only the records of the file, which needs little memory. Use it only for a copy that is discarded.
-func Sparing() Option {
+// LowMemory makes OpenBolt check only the records of the file, which needs little memory. Use it only for a copy that is discarded.
+func LowMemory() Option {
 	return func(s *settings) { s.check = sparingly }
 }
 

@@ -11,7 +11,7 @@ import (
 // first checks the file, and returns ErrHeld if another process has it.
 func Copy(path string, w io.Writer) error { return copyChecked(path, everything, w) }
 
-// CopySparingly is Copy with the check of Sparing.
+// CopySparingly is Copy with the check of LowMemory.
 func CopySparingly(path string, w io.Writer) error { return copyChecked(path, sparingly, w) }
 
 func copyChecked(path, how string, w io.Writer) error {

@@ -97,7 +97,7 @@ func TestASparingCopyOfADamagedFile(t *testing.T) {
 		if err := os.WriteFile(path, bad, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		s, err := store.OpenBolt(path, store.Ballast(0), store.Sparing())
+		s, err := store.OpenBolt(path, store.Ballast(0), store.LowMemory())
 		if errors.Is(err, store.ErrDamaged) {
 			refused++
 			continue

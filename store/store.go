@@ -6,7 +6,7 @@
 // that is queued, because bbolt's DB.Batch waits on a timer. A child process checks the file, because bbolt crashes on a damaged one.
 //
 // bbolt's mapped pages count as the process's memory. So code that reads much of the store uses short transactions, and calls
-// ReleasePages. bbolt's own check of a file can't do that, so for a temporary copy, Sparing checks only the records.
+// ReleasePages. bbolt's own check of a file can't do that, so for a temporary copy, LowMemory checks only the records.
 package store
 
 import (

@@ -128,7 +128,7 @@ func (c *cli) printChanges(cmd *cobra.Command, req model.Request, write func(cha
 	if withSecrets, err := c.load(); err == nil { // Without the config's secrets, only what looks like a secret is masked.
 		cfg = withSecrets
 	}
-	return withStore(cfg, func() (store.Store, error) { return app.OpenSparingCopy(cfg) }, func(st store.Store) error {
+	return withStore(cfg, func() (store.Store, error) { return app.OpenLowMemoryCopy(cfg) }, func(st store.Store) error {
 		r, err := app.Changes(cmd.Context(), cfg, st, req)
 		if err != nil {
 			return err

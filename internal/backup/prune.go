@@ -244,7 +244,7 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if alreadyGone > 0 {
 		v.Summary += fmt.Sprintf(" Already gone: %s.", prose.Count(alreadyGone, "archive"))
 	}
-	sparedRows := noteSpared(&v, c, p, spared, rs)
-	v.Report = prose.Table(append(rows, sparedRows...))
+	keptRows := noteKeptWithoutCopy(&v, c, p, spared, rs)
+	v.Report = prose.Table(append(rows, keptRows...))
 	return withLeftovers(v, c, p, rs)
 }

@@ -148,8 +148,8 @@ func copyReadings(c model.Cluster, files []backups.Archive, rs model.Results) (n
 	return news
 }
 
-// noteSpared gives a verdict one warning about the files that stay for lack of a copy, and returns a row for each spared file.
-func noteSpared(v *model.Verdict, c model.Cluster, p model.Plan, spared []backups.Archive, rs model.Results) (rows [][]string) {
+// noteKeptWithoutCopy gives a verdict one warning about the files that stay for lack of a copy, and returns a row for each spared file.
+func noteKeptWithoutCopy(v *model.Verdict, c model.Cluster, p model.Plan, spared []backups.Archive, rs model.Results) (rows [][]string) {
 	var warnings model.Findings
 	for _, a := range spared {
 		reason := "an open run needs it, or the config has changed"

@@ -72,8 +72,8 @@ type Blame struct {
 	FailedUndo string   `json:"failed_undo,omitempty"`
 	Tried      []string `json:"tried,omitempty"`
 	TriedAll   bool     `json:"tried_all,omitempty"`
-	// Spared has what the undos without a person have left out.
-	Spared []Spare `json:"spared,omitempty"`
+	// Excluded has what the undos without a person have left out.
+	Excluded []Exclusion `json:"spared,omitempty"`
 	// AptFailed is true if that undo has failed in apt.
 	AptFailed bool `json:"apt_failed,omitempty"`
 	// Back has the lost services that an undo has brought back, and Needed the packages whose undo has cost another service.
@@ -94,22 +94,22 @@ type Blame struct {
 	Accepted bool `json:"accepted,omitempty"`
 }
 
-// Spare is a source package that alsbot doesn't take back without a person, because of one of its packages.
-type Spare struct {
-	Source  string      `json:"source"`
-	Package string      `json:"package"`
-	Why     SpareReason `json:"why"`
-	Service string      `json:"service,omitempty"` // Service is set for OwnsService.
+// Exclusion is a source package that alsbot doesn't take back without a person, because of one of its packages.
+type Exclusion struct {
+	Source  string          `json:"source"`
+	Package string          `json:"package"`
+	Why     ExclusionReason `json:"why"`
+	Service string          `json:"service,omitempty"` // Service is set for OwnsService.
 }
 
-// SpareReason says what is risky about the undo of a package.
-type SpareReason string
+// ExclusionReason says what is risky about the undo of a package.
+type ExclusionReason string
 
 // The reasons.
 const (
-	KeepsData     SpareReason = "database"
-	ScriptsDiffer SpareReason = "scripts"
-	OwnsService   SpareReason = "service" // The package owns another service, which works.
+	KeepsData     ExclusionReason = "database"
+	ScriptsDiffer ExclusionReason = "scripts"
+	OwnsService   ExclusionReason = "service" // The package owns another service, which works.
 )
 
 // PackageOf returns the name in a version.
@@ -170,8 +170,8 @@ type RollbackPlan struct {
 	// CanUndo is true if the first step is an undo. Packages has the packages that it names, and is empty for all of the run.
 	CanUndo  bool     `json:"can_undo,omitempty"`
 	Packages []string `json:"packages,omitempty"`
-	// Spare is set if all that could go back next was left out by the undos without a person. It has the reason for the first.
-	Spare Spare `json:"spare,omitzero"`
+	// Exclusion is set if all that could go back next was left out by the undos without a person. It has the reason for the first.
+	Exclusion Exclusion `json:"spare,omitzero"`
 	// Service is a lost service whose log can be read, or "".
 	Service    string `json:"service,omitempty"`
 	FailedUndo string `json:"failed_undo,omitempty"`

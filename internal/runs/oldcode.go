@@ -113,8 +113,8 @@ func recordRestartsAnyway(tx store.Tx, r *Run) (err error) {
 	return err
 }
 
-// sparedOn returns the suspect versions that a host's turn has begun with, and that a service hadn't loaded yet.
-func (r *Run) sparedOn(host string) (versions []string) {
+// notLoadedOn returns the suspect versions that a host's turn has begun with, and that a service hadn't loaded yet.
+func (r *Run) notLoadedOn(host string) (versions []string) {
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == host {
 			for _, h := range s.Services.RestartRisks {

@@ -59,7 +59,7 @@ func (r *Run) mayBeFollowed() bool {
 		return false
 	}
 	for _, a := range r.attempts() {
-		if a.Result == failedhost.NeedsMore || a.Result == failedhost.Needless || a.Result == failedhost.AllSpared {
+		if a.Result == failedhost.NeedsMore || a.Result == failedhost.Needless || a.Result == failedhost.AllExcluded {
 			return true
 		}
 	}
@@ -189,7 +189,7 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Rollb
 func (r *Run) handOver(o *failedhost.Outcome, last *Run, ways map[string]machine.RollbackPlan, record machine.Record) {
 	host := o.Broken[0]
 	hasPutBack := osupdates.IsPatch(last.Request) && last.wasFailing(host)
-	if result := last.attempts()[host].Result; result != failedhost.DidNotHelp && result != failedhost.AllSpared && !hasPutBack {
+	if result := last.attempts()[host].Result; result != failedhost.DidNotHelp && result != failedhost.AllExcluded && !hasPutBack {
 		o.Blocker = last.Why()
 	}
 	switch w, found := ways[host]; {

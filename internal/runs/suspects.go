@@ -153,7 +153,7 @@ func recordProofs(tx store.Tx, r *Run) (err error) {
 		for _, one := range r.Cluster.Suspects.Allowed {
 			switch version := one.String(); {
 			case !traces[host].Healthy || traces[host].Relapsed || !slices.Contains(n.SuspectsInstalled, version):
-			case slices.Contains(r.sparedOn(host), version):
+			case slices.Contains(r.notLoadedOn(host), version):
 			case r.Cluster.Suspects.Trials[version] == host:
 				proved.Tried = append(proved.Tried, version)
 			case r.Request.NamesPackages() && r.State == Succeeded:

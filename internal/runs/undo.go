@@ -81,7 +81,7 @@ func (r *Run) attempts() map[string]failedhost.Attempt {
 		attempts[host] = a
 	}
 	for host, a := range attempts {
-		a.Spared = osupdates.SparedOn(*r.Plan, host)
+		a.Excluded = osupdates.ExcludedOn(*r.Plan, host)
 		attempts[host] = a
 	}
 	return attempts

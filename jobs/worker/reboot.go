@@ -111,7 +111,7 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 			return trouble, nil
 		}
 		if !b.mayReboot(from) {
-			s.Reboot.State = turn.Spared
+			s.Reboot.State = turn.RebootExcluded
 			return nil, nil
 		}
 		if b.isOwn = ownhost.Has(from); b.isOwn {

@@ -55,9 +55,9 @@ func Findings(b config.Backup, nodes, directories []Disk) (found model.Findings)
 
 // policy says what a disk keeps.
 type policy struct {
-	keep   backups.Keep
-	onHost int
-	spare  int // spare is how many more files of each series have to fit.
+	keep       backups.Keep
+	onHost     int
+	extraFiles int // extraFiles is how many more files of each series have to fit.
 }
 
 // need returns the most bytes that a disk's series take. That is just after a backup, before retention removes the oldest file.
@@ -70,7 +70,7 @@ func (p policy) need(d Disk) int64 {
 		} else if p.onHost > 0 {
 			files = min(files, p.onHost)
 		}
-		bytes += float64(s.Size) * float64(files+1+p.spare)
+		bytes += float64(s.Size) * float64(files+1+p.extraFiles)
 	}
 	return int64(min(bytes, 1<<62))
 }

@@ -11,7 +11,7 @@ import (
 
 // cureOfNodes prefers keep_on_host, which loses no backup. Two files are offered only if a rehearsed or a restored one fits beside them.
 func cureOfNodes(b config.Backup, now policy, short []Disk) model.Advice {
-	for _, p := range []policy{{keep: now.keep, onHost: 2, spare: 1}, {keep: now.keep, onHost: 1}} {
+	for _, p := range []policy{{keep: now.keep, onHost: 2, extraFiles: 1}, {keep: now.keep, onHost: 1}} {
 		line := fmt.Sprintf("keep_on_host: %d", p.onHost)
 		switch {
 		case len(p.overflows(short)) > 0:
@@ -35,7 +35,7 @@ func set(line string) model.Advice {
 func keepLess(now backups.Keep, short []Disk) model.Advice {
 	k := backups.Keep{Daily: 7, Weekly: min(now.Weekly, 4), Monthly: min(now.Monthly, 12)}
 	for _, count := range []*int{&k.Monthly, &k.Weekly, &k.Daily} {
-		for *count > 0 && len(policy{keep: k, spare: 1}.overflows(short)) > 0 {
+		for *count > 0 && len(policy{keep: k, extraFiles: 1}.overflows(short)) > 0 {
 			*count--
 		}
 	}

@@ -35,7 +35,7 @@ func ReadSpace(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
 	form := `^file=(\d+) (helion-export-` + regexp.QuoteMeta(c.Name) + `)-(\d{8}T\d{6}Z)\.tgz$`
 	if c.IsHosts() {
 		form = `^file=(\d+) (` + regexp.QuoteMeta(res.Node) + `-.*-[0-9a-f]{8})-([a-z0-9]{10})\.[a-z.]+$`
-		d.UsableSpace -= spareOf(prose.ParseBytes(seen["total"]))
+		d.UsableSpace -= reservedSpaceOf(prose.ParseBytes(seen["total"]))
 	}
 	files := regexp.MustCompile("(?m)"+form).FindAllStringSubmatch(string(res.Output), -1)
 	isCurrent := map[string]bool{}

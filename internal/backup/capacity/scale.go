@@ -61,7 +61,7 @@ func ReadScale(output []byte, paths []string) Scale {
 		switch words := strings.SplitN(value, " ", 5); {
 		case key == "disk" && len(words) == 5:
 			total, free := prose.ParseBytes(words[0]), prose.ParseBytes(words[2])
-			s.Disks = append(s.Disks, Filesystem{Mount: words[4], UsableSpace: max(0, free-spareOf(total)), Used: prose.ParseBytes(words[1]),
+			s.Disks = append(s.Disks, Filesystem{Mount: words[4], UsableSpace: max(0, free-reservedSpaceOf(total)), Used: prose.ParseBytes(words[1]),
 				IsOpen: words[3] == "open"})
 		case key == "size":
 			size, path, _ := strings.Cut(value, " ")
@@ -84,8 +84,8 @@ func ReadScale(output []byte, paths []string) Scale {
 	return s
 }
 
-// spareOf returns how many bytes the scripts of backups leave free on a disk.
-func spareOf(total int64) int64 { return min(total/10, 5<<30) }
+// reservedSpaceOf returns how many bytes the scripts of backups leave free on a disk.
+func reservedSpaceOf(total int64) int64 { return min(total/10, 5<<30) }
 
 // Choose returns the best of some options, each with a disk for every host, and the keep_on_host that it needs, or 0.
 // The first option wins if two backups fit there. If nothing fits anywhere, the one with the most room wins.

@@ -54,8 +54,8 @@ type Roll struct {
 	Earlier []Progress `json:"earlier,omitempty"`
 	// Drained has the nodes that were drained before the run.
 	Drained []string `json:"drained,omitempty"`
-	// Spared has the nodes that were to reboot in any case, and that alsbot must not reboot.
-	Spared []string `json:"spared,omitempty"`
+	// ExcludedFromReboot has the nodes that were to reboot in any case, and that alsbot must not reboot.
+	ExcludedFromReboot []string `json:"spared,omitempty"`
 
 	// Budget is how many nodes may be out of service at once. Use AtOnce, because 0 means 1.
 	Budget int `json:"budget,omitempty"`
@@ -189,13 +189,13 @@ type RebootState string
 
 // The states of a reboot.
 const (
-	Ordered  RebootState = "ordered" // The order may have reached the node, which has shown no new boot ID since.
-	Refused  RebootState = "refused" // The order failed or never began, and the node still had its boot ID.
-	Rebooted RebootState = "rebooted"
-	Needless RebootState = "needless" // The node didn't say that it needs a reboot.
-	Spared   RebootState = "spared"   // The node is the alsbot host.
-	Withheld RebootState = "withheld" // A service wouldn't have started again.
-	Yielded  RebootState = "gave_way" // The node is the alsbot host, and other runs were at work for too long.
+	Ordered        RebootState = "ordered" // The order may have reached the node, which has shown no new boot ID since.
+	Refused        RebootState = "refused" // The order failed or never began, and the node still had its boot ID.
+	Rebooted       RebootState = "rebooted"
+	Needless       RebootState = "needless" // The node didn't say that it needs a reboot.
+	RebootExcluded RebootState = "spared"   // The node is the alsbot host.
+	Withheld       RebootState = "withheld" // A service wouldn't have started again.
+	Yielded        RebootState = "gave_way" // The node is the alsbot host, and other runs were at work for too long.
 )
 
 var bootLine = regexp.MustCompile(`(?m)^boot=([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\r?$`)

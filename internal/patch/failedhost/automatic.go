@@ -62,7 +62,7 @@ func Automatic(ways map[string]machine.RollbackPlan, patch string, broken []stri
 		}
 		a.Hosts = firstHosts(a.Hosts)
 		isRepeated := slices.ContainsFunc(same, func(t Taken) bool { return slices.Equal(t.Hosts, a.Hosts) })
-		isAllowed := verb == Install || len(a.Packages) <= maxPackages && ways[host].Spare.Why == ""
+		isAllowed := verb == Install || len(a.Packages) <= maxPackages && ways[host].Exclusion.Why == ""
 		if a.Verb == verb && a.Run == patch && len(a.Hosts) > 0 && isAllowed && !isRepeated {
 			return a, true
 		}

@@ -25,7 +25,7 @@ func (e Failed) apply(s State) State {
 		s[:first].noteLoss(c)
 		s[:first].takeOver(&c, f.WasFailing)
 		if f.WasFailing {
-			s[:first].spareInnocents(&c)
+			s[:first].excludeHarmless(&c)
 		}
 		s[:first].noteReplaced(c)
 		holdRefused(&c)
@@ -77,9 +77,9 @@ func (s State) takeOver(c *Case, wasFailing bool) {
 	}
 }
 
-// spareInnocents takes the versions out of a case that came to a broken host which has lost nothing more with them. A version that
+// excludeHarmless takes the versions out of a case that came to a broken host which has lost nothing more with them. A version that
 // has replaced a held one stays, because it hasn't repaired the host.
-func (s State) spareInnocents(c *Case) {
+func (s State) excludeHarmless(c *Case) {
 	earlier := slices.DeleteFunc(s.openOf(c.FailedHost), func(old *Case) bool { return len(old.OnFailedHost()) == 0 })
 	var names, lost []string
 	for _, old := range earlier {

@@ -134,8 +134,8 @@ func (o Outcome) whyStopped() string {
 	case w.Silent:
 		return "it can't log in to " + w.Nodes[0]
 	case slices.ContainsFunc(o.Taken, func(t Taken) bool { return len(t.Cost) > 0 }): // Another sentence says that.
-	case w.Spare.Why != "":
-		return WhySpared(w.Spare)
+	case w.Exclusion.Why != "":
+		return WhyExcluded(w.Exclusion)
 	case w.Earlier:
 		return "the next undo is for the modules of run " + w.Run
 	case isByHand(w):

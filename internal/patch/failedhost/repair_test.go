@@ -83,8 +83,8 @@ var (
 	wasFailing = func(f *Failure) { f.WasFailing = true }
 )
 
-func sparing(source string, why machine.SpareReason) func(*Attempt) {
-	return func(a *Attempt) { a.Spared = []machine.Spare{{Source: source, Why: why}} }
+func sparing(source string, why machine.ExclusionReason) func(*Attempt) {
+	return func(a *Attempt) { a.Excluded = []machine.Exclusion{{Source: source, Why: why}} }
 }
 
 func TestTheNextStep(t *testing.T) {
@@ -103,11 +103,11 @@ func TestTheNextStep(t *testing.T) {
 		{"the web server comes next", []Event{site, undo(DidNotHelp, "cart shop")}, "os undo p1 nginx --node web1"},
 		{"a spared owner comes before that", []Event{site, undo(DidNotHelp, "cart", sparing("shop", machine.ScriptsDiffer))},
 			"os undo p1 shop --node web1"},
-		{"a spared library comes last", []Event{broken, first, undo(AllSpared, "libssl3", sparing("openssl", machine.KeepsData))},
+		{"a spared library comes last", []Event{broken, first, undo(AllExcluded, "libssl3", sparing("openssl", machine.KeepsData))},
 			"os undo p1 --node web1"},
-		{"and then it is offered", []Event{failure("p1", "libssl3"), undo(AllSpared, "libssl3", sparing("openssl", machine.KeepsData))},
+		{"and then it is offered", []Event{failure("p1", "libssl3"), undo(AllExcluded, "libssl3", sparing("openssl", machine.KeepsData))},
 			"os undo p1 libssl3 --node web1"},
-		{"a service that works isn't", []Event{failure("p1", "cron"), whole(undo(AllSpared, "", sparing("cron", machine.OwnsService)))},
+		{"a service that works isn't", []Event{failure("p1", "cron"), whole(undo(AllExcluded, "", sparing("cron", machine.OwnsService)))},
 			"logs shop --node web1"},
 		{"then the rest", []Event{broken, first, other}, "os undo p1 --node web1"},
 		{"then the log", []Event{broken, first, other, whole(undo(DidNotHelp, "cron libc6"))}, "logs shop --node web1"},

@@ -71,7 +71,7 @@ func (s State) RollbackPlans(cluster string, isOut func(host string) bool) map[s
 		w, found := s.Of(host).rollbackPlan()
 		i := slices.IndexFunc(all, func(other machine.RollbackPlan) bool {
 			sameVerb := w.CanUndo && other.CanUndo || w.Reinstall && other.Reinstall
-			return sameVerb && w.Run == other.Run && w.Spare == other.Spare && slices.Equal(w.Packages, other.Packages)
+			return sameVerb && w.Run == other.Run && w.Exclusion == other.Exclusion && slices.Equal(w.Packages, other.Packages)
 		})
 		if found && i >= 0 {
 			all[i].Nodes = append(all[i].Nodes, host)
@@ -118,7 +118,7 @@ func (s State) rollbackPlan() (w machine.RollbackPlan, found bool) {
 	default:
 		s.chooseUndo(&w)
 	}
-	if (!w.CanUndo && w.FailedUndo != "" || w.Spare.Why != "") && Works(last) { // No undo has helped, and something else has.
+	if (!w.CanUndo && w.FailedUndo != "" || w.Exclusion.Why != "") && Works(last) { // No undo has helped, and something else has.
 		w.Works, w.Run = true, last.Run
 		w.CanUndo, w.Packages = false, nil
 	}
@@ -150,9 +150,9 @@ func IsCLibrary(name string) bool {
 type steps struct {
 	own, extensions, servers, loaded, rest []string
 	modules                                machine.RollbackPlan
-	// sparedOwn, spared and working were left out by the undos without a person. Nothing ties the last to what is lost, and its
+	// excludedOwn, spared and working were left out by the undos without a person. Nothing ties the last to what is lost, and its
 	// services work.
-	sparedOwn, spared, working machine.RollbackPlan
+	excludedOwn, excluded, working machine.RollbackPlan
 	// hasAdded is true if the host still has packages that are new to it, and isNarrow if the undo of a whole run would take back what
 	// is innocent, or what a service needs.
 	hasAdded, isNarrow bool
@@ -170,17 +170,17 @@ func (s State) steps() (all steps) {
 			continue
 		}
 		loaded := where(b.Loaded, func(name string) bool { return !IsCLibrary(sourceOf(c, name)) })
-		for _, spare := range b.Spared {
+		for _, spare := range b.Excluded {
 			its := where(untried, func(name string) bool { return sourceOf(c, name) == spare.Source })
 			untried = without(untried, its)
-			step := &all.spared
+			step := &all.excluded
 			if len(only(its, b.Owners)) > 0 {
-				step = &all.sparedOwn
+				step = &all.excludedOwn
 			} else if spare.Why == machine.OwnsService && len(only(its, loaded)) == 0 {
 				step = &all.working
 			}
 			if len(its) > 0 {
-				step.Packages, step.Spare = append(step.Packages, withSources(c, its, its)...), cmp.Or(step.Spare, spare)
+				step.Packages, step.Exclusion = append(step.Packages, withSources(c, its, its)...), cmp.Or(step.Exclusion, spare)
 			}
 		}
 		all.own = append(all.own, withSources(c, untried, b.Owners)...)
@@ -205,7 +205,7 @@ func (s State) steps() (all steps) {
 // What an undo without a person has left out comes last, unless it owns what is lost.
 func (s State) chooseUndo(w *machine.RollbackPlan) {
 	all, last := s.steps(), s.leading()
-	spared := all.spared
+	spared := all.excluded
 	extensionsAreNext := len(all.own) == 0 || slices.ContainsFunc(last.Blame.Lost, baseline.IsSite)
 	w.CanUndo = true
 	switch {
@@ -217,7 +217,7 @@ func (s State) chooseUndo(w *machine.RollbackPlan) {
 		w.Packages = all.extensions
 	case len(all.own) > 0:
 		w.Packages = all.own
-	case len(all.sparedOwn.Packages) > 0:
+	case len(all.excludedOwn.Packages) > 0:
 		w.CanUndo = false
 	case len(all.servers) > 0:
 		w.Packages = all.servers
@@ -235,22 +235,22 @@ func (s State) chooseUndo(w *machine.RollbackPlan) {
 	default:
 		w.CanUndo = len(all.rest) > 0 || all.hasAdded
 	}
-	if len(all.sparedOwn.Packages) > 0 {
-		spared = all.sparedOwn
+	if len(all.excludedOwn.Packages) > 0 {
+		spared = all.excludedOwn
 	}
 	if !w.CanUndo {
 		w.Packages, w.CanUndo = spared.Packages, len(spared.Packages) > 0
-		w.Spare = cmp.Or(spared.Spare, all.working.Spare)
+		w.Exclusion = cmp.Or(spared.Exclusion, all.working.Exclusion)
 	}
 	w.Packages = slices.Compact(slices.Sorted(slices.Values(w.Packages)))
 }
 
-// spareOf returns the entry for a source among some, or the zero value.
-func spareOf(all []machine.Spare, source string) machine.Spare {
-	if i := slices.IndexFunc(all, func(s machine.Spare) bool { return s.Source == source }); i >= 0 {
+// exclusionOf returns the entry for a source among some, or the zero value.
+func exclusionOf(all []machine.Exclusion, source string) machine.Exclusion {
+	if i := slices.IndexFunc(all, func(s machine.Exclusion) bool { return s.Source == source }); i >= 0 {
 		return all[i]
 	}
-	return machine.Spare{}
+	return machine.Exclusion{}
 }
 
 // withSources returns those of some packages that are wanted, with the others of their sources, which go back too.

@@ -32,8 +32,8 @@ type Attempt struct {
 	WasHealthy bool
 	// Silent is true if alsbot couldn't log in afterwards.
 	Silent bool
-	// Spared has what the undo has left out, because no person had decided about it.
-	Spared []machine.Spare
+	// Excluded has what the undo has left out, because no person had decided about it.
+	Excluded []machine.Exclusion
 	// Wider has the packages that can only go back together, for the result NeedsMore.
 	Wider []string
 }
@@ -51,7 +51,7 @@ const (
 	CannotGoBack // These packages can't go back, while others may.
 	NeedsMore
 	Needless // The host works again without this undo.
-	AllSpared
+	AllExcluded
 )
 
 func (e Undone) apply(s State) State {
@@ -140,8 +140,8 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 	b.Unproven = without(b.Unproven, gone)
 	b.Tried = union(b.Tried, machine.PackagesOf(a.Gone))
 	b.Wider = nil
-	isKnown := func(s machine.Spare) bool { return slices.Contains(b.Spared, s) }
-	b.Spared = slices.Concat(b.Spared, slices.DeleteFunc(slices.Clone(a.Spared), isKnown))
+	isKnown := func(s machine.Exclusion) bool { return slices.Contains(b.Excluded, s) }
+	b.Excluded = slices.Concat(b.Excluded, slices.DeleteFunc(slices.Clone(a.Excluded), isKnown))
 	isWhole := len(e.Packages) == 0 && e.Of == lastRun(*c)
 	if c.IsAboutOldCode() { // The undo of a newer version brings the case's own back.
 		b.Replaced = without(b.Replaced, versionsOf(b.Replaced, machine.PackagesOf(a.Gone)))
@@ -155,7 +155,7 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 	case NeedsMore:
 		b.Wider, b.WiderOf = a.Wider, e.Of
 		return
-	case AllSpared:
+	case AllExcluded:
 		b.TriedAll = b.TriedAll || isWhole
 		return
 	case Helped:
@@ -169,12 +169,12 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 			b.Needed = union(b.Needed, machine.PackagesOf(gone))
 		}
 	case AptFailed, Blocked:
-		b.TriedAll, b.Spared = true, nil
+		b.TriedAll, b.Excluded = true, nil
 	case CannotGoBack:
 	}
 	b.Tried = union(b.Tried, where(b.Kept, func(name string) bool {
 		isNamed := slices.Contains(e.Packages, name) || slices.Contains(e.Packages, sourceOf(*c, name))
-		return isNamed && spareOf(a.Spared, sourceOf(*c, name)).Why == ""
+		return isNamed && exclusionOf(a.Excluded, sourceOf(*c, name)).Why == ""
 	}))
 	b.TriedAll = b.TriedAll || isWhole
 	b.FailedUndo = e.By.Run

@@ -254,9 +254,9 @@ func TryEach(cluster, host string, groups [][]string) (advice model.Advice) {
 	return advice.And(remark(model.Advise("Try one at a time. The bad one will break %s again, and each good one is released.", host)))
 }
 
-// WhySpared says, as a clause, why alsbot doesn't take a package back without a person. It returns "" for the zero value.
-func WhySpared(s machine.Spare) string {
-	return map[machine.SpareReason]string{
+// WhyExcluded says, as a clause, why alsbot doesn't take a package back without a person. It returns "" for the zero value.
+func WhyExcluded(s machine.Exclusion) string {
+	return map[machine.ExclusionReason]string{
 		machine.KeepsData:     s.Package + " is a database server",
 		machine.ScriptsDiffer: "the maintainer scripts of " + s.Package + " differ",
 		machine.OwnsService:   s.Package + " belongs to the service " + baseline.Short(s.Service) + ", which works",

@@ -185,8 +185,8 @@ func clusterIsDown(c model.Cluster) string {
 	return " The whole cluster is down while " + agree(c.NodeNames(), "it", "the core") + " reboots."
 }
 
-// withSpared adds to the reason why there is nothing to do which nodes need a reboot that alsbot doesn't give them.
-func withSpared(nothing string, c model.Cluster, p model.Plan) string {
+// withExcludedReboots adds to the reason why there is nothing to do which nodes need a reboot that alsbot doesn't give them.
+func withExcludedReboots(nothing string, c model.Cluster, p model.Plan) string {
 	sentences := append([]string{nothing + "."}, roll.NeedingReboot(c, p, nil)...)
 	return strings.TrimSuffix(strings.Join(sentences, " "), ".")
 }

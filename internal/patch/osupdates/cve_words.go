@@ -57,8 +57,8 @@ func isService(p apt.Process) bool {
 // restartableUnits returns the units among the users of older code for which `restart` can be offered.
 func (a fixAnswer) restartableUnits(c model.Cluster) (units []string) {
 	for _, p := range a.In {
-		isSpared := p.Job || baseline.Unsafe.HasUnit(p.Unit) || roll.NeverRestarted(c, a.node.listedName).HasUnit(p.Unit)
-		if c.IsHosts() && isService(p) && !isSpared && model.CheckForm("UNIT", model.KindUnit, p.Unit) == nil {
+		isExcluded := p.Job || baseline.Unsafe.HasUnit(p.Unit) || roll.NeverRestarted(c, a.node.listedName).HasUnit(p.Unit)
+		if c.IsHosts() && isService(p) && !isExcluded && model.CheckForm("UNIT", model.KindUnit, p.Unit) == nil {
 			units = append(units, p.Unit)
 		}
 	}

@@ -82,7 +82,7 @@ func workOf(p model.Plan) work {
 	w := work{}
 	// A node that is spared its reboot may have no step, and still belongs to the work.
 	if p.Roll != nil {
-		for _, name := range p.Roll.Spared {
+		for _, name := range p.Roll.ExcludedFromReboot {
 			w[name] = nil
 		}
 	}
@@ -237,7 +237,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if p.FactByKey(roll.FactOrder).Value == "" {
 		p.Steps = nil // A download is of no use to a host that gets no turn.
 		p.Updates = nil
-		p.Nothing = withSpared(cmp.Or(nothing, nothingToInstall(r, c, p, nodes)), c, p)
+		p.Nothing = withExcludedReboots(cmp.Or(nothing, nothingToInstall(r, c, p, nodes)), c, p)
 		warnOfOldCode(&p, r, c, nodes)
 		return p, nil
 	}

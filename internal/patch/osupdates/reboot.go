@@ -84,7 +84,7 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	case len(turns) > 0 && !slices.ContainsFunc(turns, func(t roll.Turn) bool { return !c.Covers(t.Node) }):
 		p.Nothing = c.AllCovered()
 	case len(turns) > 0:
-		p.Nothing = withSpared("no node is left that alsbot may reboot", c, p)
+		p.Nothing = withExcludedReboots("no node is left that alsbot may reboot", c, p)
 	case slices.ContainsFunc(nodes, needsReboot):
 		p.Nothing = "no node needs a reboot that would help"
 	default:
@@ -98,7 +98,7 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 // command says so.
 func rebootTurn(c model.Cluster, rs model.Results, name string, needed []string) roll.Turn {
 	t := roll.Turn{Node: name, Reboot: true, Needed: needed}
-	if roll.Spared(c, rs, name) == "" { // A spared node gets no step, because any step would drain it for nothing.
+	if roll.WhyNeverRebooted(c, rs, name) == "" { // A spared node gets no step, because any step would drain it for nothing.
 		t.Steps = []model.Step{idleStep(c, name)}
 	}
 	return t
@@ -140,7 +140,7 @@ func byHand(c model.Cluster, nodes []node, isDue func(node) bool) model.Advice {
 	names := namesOf(nodes, isDue)
 	if len(names) == 1 {
 		due := nodes[slices.IndexFunc(nodes, isDue)].listedName
-		return model.Advise("Reboot %s by hand, because %s.", names[0], roll.WhySpared(c, due)).And(roll.AllowSelf(c, due))
+		return model.Advise("Reboot %s by hand, because %s.", names[0], roll.WhyNoReboot(c, due)).And(roll.AllowSelf(c, due))
 	}
 	return model.Advise("Reboot %s by hand, because alsbot must not reboot them.", prose.NameOrCount(names, "node"))
 }

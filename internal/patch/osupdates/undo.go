@@ -195,7 +195,7 @@ func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		all = append(all, back)
 	}
 	noteStaying(&p, r, c, all)
-	noteSpared(&p, all)
+	noteExcluded(&p, all)
 	all = slices.DeleteFunc(all, func(back goingBack) bool { return !back.hasWork() })
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil

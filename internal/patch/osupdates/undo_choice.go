@@ -30,8 +30,8 @@ type goingBack struct {
 	// risky has the reasons why sources that go back need a warning, and staying those why others don't go back.
 	risky   []string
 	staying []stay
-	// spared has the sources that an automatic undo leaves out.
-	spared []machine.Spare
+	// excluded has the sources that an automatic undo leaves out.
+	excluded []machine.Exclusion
 	// forAPerson says, as a clause, why alsbot must not decide about this undo by itself; "" if it may.
 	forAPerson string
 }
@@ -107,7 +107,7 @@ func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
 				back.done = append(back.done, p)
 			}
 		}
-		if !c.Undoable.Automatic || !back.spare(c, n, due) {
+		if !c.Undoable.Automatic || !back.exclude(c, n, due) {
 			back.take(r, c, n, source, due, isNamed || hasFailed)
 		}
 	}
@@ -237,7 +237,7 @@ func (back *goingBack) heed(p *model.Plan, r model.Request, c model.Cluster, tri
 // noteStaying warns of the sources that stay or that go back with a doubt. If nothing can go back, it stops the plan instead.
 func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBack) {
 	hasWork := slices.ContainsFunc(all, goingBack.hasWork)
-	hasSpared := slices.ContainsFunc(all, func(back goingBack) bool { return len(back.spared) > 0 })
+	hasExcluded := slices.ContainsFunc(all, func(back goingBack) bool { return len(back.excluded) > 0 })
 	var risky groups
 	var stays []stay
 	hostsOf := map[[2]string][]string{}
@@ -260,14 +260,14 @@ func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBac
 		hosts := hostsOf[[2]string{s.source, s.why}]
 		f := model.Finding{Level: model.Warn, Key: findingStays + ":" + s.source, Subjects: hosts, Fix: s.fix,
 			Text: "The package " + s.source + " can't go back on " + prose.NameOrCount(hosts, "host") + ": " + s.why}
-		if !hasWork && !hasSpared {
+		if !hasWork && !hasExcluded {
 			f.Level = model.Stop
 			f.Key = findingStays
 			f.Fix = s.fix.NeedingOtherWords()
 		}
 		p.Findings.Add(f)
 	}
-	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.isFailedHost }); i >= 0 && !hasWork && len(stays) == 0 && !hasSpared {
+	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.isFailedHost }); i >= 0 && !hasWork && len(stays) == 0 && !hasExcluded {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingStays, Subjects: []string{all[i].host},
 			Text: all[i].host + " has none of the requested versions, and is still out of service",
 			Fix:  model.Advise("When it is repaired, type %s.", model.Typed("retry "+r.Arg(0))).NeedingOtherWords()})

@@ -97,7 +97,7 @@ func whatWentBack(returned, removed []string) string {
 func Refusals(p model.Plan) map[string]failedhost.Attempt {
 	results := map[string]failedhost.Result{findingStuck: failedhost.Blocked, findingStays: failedhost.CannotGoBack,
 		findingWider:    failedhost.NeedsMore,
-		findingNeedless: failedhost.Needless, findingAllSpared: failedhost.AllSpared}
+		findingNeedless: failedhost.Needless, findingAllExcluded: failedhost.AllExcluded}
 	refused := map[string]failedhost.Attempt{}
 	for _, f := range p.Findings {
 		for _, host := range f.Subjects {

@@ -210,7 +210,7 @@ func (f Fleet) nextHealthy(all tally) (d Decision, found bool) {
 		if all.used >= f.Budget {
 			return Decision{Reason: BudgetUsedUp, Host: i, Cause: all.firstOut}, true
 		}
-		full := slices.IndexFunc(h.Roles, func(role string) bool { return !all.roles[role].canSpare(h, f.Assumed[role]) })
+		full := slices.IndexFunc(h.Roles, func(role string) bool { return !all.roles[role].canLoseOne(h, f.Assumed[role]) })
 		if full < 0 || h.Elsewhere {
 			return Decision{Reason: MayGo, Host: i}, true
 		}
@@ -268,8 +268,8 @@ func (r roleTally) hasOneLeft() bool { return r.hosts > 1 && r.out == r.hosts-1 
 // keepsHalf reports whether half of the role's hosts stay in service if one more leaves.
 func (r roleTally) keepsHalf() bool { return r.hosts == 1 || r.out+1 <= r.hosts/2 }
 
-// canSpare reports whether a working host of the role may leave service. assumed is how many were out in the plan.
-func (r roleTally) canSpare(h Host, assumed int) bool {
+// canLoseOne reports whether a working host of the role may leave service. assumed is how many were out in the plan.
+func (r roleTally) canLoseOne(h Host, assumed int) bool {
 	return r.keepsHalf() || r.atWork == 0 && r.out <= assumed && (h.Named || !r.hasOneLeft())
 }
 

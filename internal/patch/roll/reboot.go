@@ -55,12 +55,12 @@ func bootID(c model.Cluster, rs model.Results, node string) string {
 	return turn.BootID(r.Output)
 }
 
-// Spared says, as a clause, why alsbot never reboots a node. It returns "" for a node that may reboot. rs has the results of Checks.
-func Spared(c model.Cluster, rs model.Results, node string) string {
+// WhyNeverRebooted says, as a clause, why alsbot never reboots a node. It returns "" for a node that may reboot. rs has the results of Checks.
+func WhyNeverRebooted(c model.Cluster, rs model.Results, node string) string {
 	if MayReboot(c, node, bootID(c, rs, node)) {
 		return ""
 	}
-	return WhySpared(c, node)
+	return WhyNoReboot(c, node)
 }
 
 // MayReboot reports whether alsbot may reboot a node that has a certain boot ID.
@@ -75,8 +75,8 @@ func neverReboots(c model.Cluster, node string) bool {
 	})
 }
 
-// WhySpared says, as a clause, why MayReboot is false for a node.
-func WhySpared(c model.Cluster, node string) string {
+// WhyNoReboot says, as a clause, why MayReboot is false for a node.
+func WhyNoReboot(c model.Cluster, node string) string {
 	if neverReboots(c, node) {
 		return "os.never_reboot lists it"
 	}
@@ -103,7 +103,7 @@ func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.
 	}
 	steps = append(steps, t.After...)
 	reboots := func(s model.Step) bool { return s.Reboots }
-	why := Spared(c, rs, t.Node)
+	why := WhyNeverRebooted(c, rs, t.Node)
 	if why == "" || !slices.ContainsFunc(steps, reboots) {
 		return steps
 	}
@@ -111,7 +111,7 @@ func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.
 		Text: model.NodeName(t.Node) + " won't be rebooted, because " + why, Fix: AllowSelf(c, t.Node)})
 	// No probe will ask this node whether it needs a reboot, so the plan itself records that it does.
 	if t.Needed == nil || len(t.Steps) == 0 {
-		p.Roll.Spared = append(p.Roll.Spared, t.Node)
+		p.Roll.ExcludedFromReboot = append(p.Roll.ExcludedFromReboot, t.Node)
 	}
 	if len(t.Steps) == 0 { // Nothing is left for which the node should be drained.
 		return nil
@@ -130,10 +130,10 @@ func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences [
 	var nodes []string
 	for _, node := range Order(c) {
 		on := c.StepNode(node)
-		noticed := slices.ContainsFunc(byNode[on], func(r model.Result) bool { return r.Reboot.State == turn.Spared })
-		sparedByPlan := p.Roll != nil && slices.Contains(p.Roll.Spared, node)
+		noticed := slices.ContainsFunc(byNode[on], func(r model.Result) bool { return r.Reboot.State == turn.RebootExcluded })
+		excludedByPlan := p.Roll != nil && slices.Contains(p.Roll.ExcludedFromReboot, node)
 		needsUnplanned := !planned[on] && saysNeeded(byNode[on], probeNeeded.Key, on)
-		if noticed || needsUnplanned || sparedByPlan {
+		if noticed || needsUnplanned || excludedByPlan {
 			nodes = append(nodes, node)
 		}
 		if slices.ContainsFunc(byNode[on], func(r model.Result) bool { return r.Reboot.State == turn.Yielded }) {
@@ -144,7 +144,7 @@ func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences [
 		return append(sentences, nodeList(nodes)+" need a reboot by hand, because alsbot must not reboot them.")
 	}
 	for _, node := range nodes {
-		sentence := model.NodeName(node) + " needs a reboot by hand, because " + WhySpared(c, node) + ". " + AllowSelf(c, node).Text
+		sentence := model.NodeName(node) + " needs a reboot by hand, because " + WhyNoReboot(c, node) + ". " + AllowSelf(c, node).Text
 		sentences = append(sentences, strings.TrimSpace(sentence))
 	}
 	return sentences

@@ -58,7 +58,7 @@ func (t *Trace) addReboot(s model.Step, reboot turn.Reboot) {
 	case turn.Rebooted:
 		t.Rebooted = true
 	case turn.Needless:
-	case turn.Spared, turn.Withheld, turn.Yielded:
+	case turn.RebootExcluded, turn.Withheld, turn.Yielded:
 		t.RebootDue = s.If != ""
 	case turn.Ordered, turn.Refused:
 		t.RebootDue = s.If != "" // A reboot with a condition gets this far only if the node has asked for it.
