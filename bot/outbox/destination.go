@@ -52,14 +52,14 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 	if r.Sequence != nil && thread == "" {
 		return channel, ds.sequenceThread(ctx, r, channel)
 	}
-	if hush, isHushed := ds.index.hushOf(ctx, r); isHushed && thread == "" {
-		if at, err := ds.index.alertThread(ctx, hush.Thread, own); err == nil && at.TS != "" {
+	if suppression, isSuppressed := ds.index.suppressionOf(ctx, r); isSuppressed && thread == "" {
+		if at, err := ds.index.alertThread(ctx, suppression.Thread, own); err == nil && at.TS != "" {
 			return at.Channel, at.TS
 		}
-		if at, _, err := ds.index.find(ctx, runKey(hush.Thread)); err == nil && at.TS != "" && at.Channel == own {
+		if at, _, err := ds.index.find(ctx, runKey(suppression.Thread)); err == nil && at.TS != "" && at.Channel == own {
 			return at.Channel, at.TS
 		}
-	} else if _, wasHushed := ds.index.hushOf(ctx, runs.Run{ID: r.Series, By: r.By}); wasHushed && r.Series != "" {
+	} else if _, wasSuppressed := ds.index.suppressionOf(ctx, runs.Run{ID: r.Series, By: r.By}); wasSuppressed && r.Series != "" {
 		return channel, thread // This failure has another cause than those before it.
 	}
 	// After names the run that this one follows, and Series names the first of a schedule's failures in a row.

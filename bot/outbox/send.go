@@ -159,7 +159,7 @@ func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 		at = slackapi.MessageRef{}
 	}
 	s.renewFailure(ctx, r, a)
-	if hush, isHushed := s.index.hushOf(ctx, r); isHushed && hush.Thread == "" { // People haven't heard of the failures.
+	if suppression, isSuppressed := s.index.suppressionOf(ctx, r); isSuppressed && suppression.Thread == "" { // People haven't heard of the failures.
 		if at.TS == "" && r.State.Final() && r.State != runs.Succeeded {
 			return nil
 		}

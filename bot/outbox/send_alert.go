@@ -92,13 +92,13 @@ func (s *attempt) editAlert(ctx context.Context, said alert.Message, cluster, ch
 	return err
 }
 
-// hushOf says why people hear little of a run. If the store can't be read, they hear of it as usual.
-func (x messageIndex) hushOf(ctx context.Context, r runs.Run) (h problemstore.Hush, isHushed bool) {
+// suppressionOf says why people hear little of a run. If the store can't be read, they hear of it as usual.
+func (x messageIndex) suppressionOf(ctx context.Context, r runs.Run) (h problemstore.Suppression, isSuppressed bool) {
 	err := x.st.View(ctx, func(tx store.Tx) (err error) {
-		h, isHushed, err = alert.HushOf(tx, r)
+		h, isSuppressed, err = alert.SuppressionOf(tx, r)
 		return err
 	})
-	return h, isHushed && err == nil
+	return h, isSuppressed && err == nil
 }
 
 // sweepAlerts forgets the threads of the alerts that are no longer in the store.

@@ -21,8 +21,8 @@ func (s *attempt) sendEndNotice(ctx context.Context, r runs.Run, _ *runs.Approva
 	}
 	m := s.render.EndNotice(r, runs.AsOf(s.msg.rows[0].At))
 	followsFailures := r.Series != ""
-	_, isHushed := s.index.hushOf(ctx, r)
-	m.Broadcast = r.Origin.Thread == "" && !isHushed && (r.State != runs.Succeeded || followsFailures)
+	_, isSuppressed := s.index.suppressionOf(ctx, r)
+	m.Broadcast = r.Origin.Thread == "" && !isSuppressed && (r.State != runs.Succeeded || followsFailures)
 	_, err = s.post(ctx, at, m)
 	return err
 }

@@ -23,7 +23,7 @@ import (
 func Ended(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		call, bad := escalation.After(tx, r)
-		hush, isHushed, unread := alert.HushOf(tx, *r)
+		suppression, isSuppressed, unread := alert.SuppressionOf(tx, *r)
 		isMadeUp, unknown := alert.IsMadeUp(tx, cfg, *r)
 		bad = errors.Join(bad, unread, unknown)
 		failsAgain := isMadeUp && r.State == runs.Failed // Monitors have heard of this time's failure.
@@ -39,10 +39,10 @@ func Ended(cfg *config.Config) runs.EndHook {
 			targets = prose.Unique(slices.Concat(targets, cfg.Notified(string(runs.Lost), r.Request.Cluster)))
 		}
 		targets = slices.DeleteFunc(targets, func(target string) bool {
-			return isHushed && (hush.Thread == "" || slices.Contains(hush.Informed, target))
+			return isSuppressed && (suppression.Thread == "" || slices.Contains(suppression.Informed, target))
 		})
 		r = call.About
-		if !cfg.HasSlack() && (!isHushed || hush.Thread != "") {
+		if !cfg.HasSlack() && (!isSuppressed || suppression.Thread != "") {
 			bad = errors.Join(bad, logResult(tx, r))
 		}
 		if r.By.Source == runs.FromSchedule {

@@ -119,7 +119,7 @@ func noteFailedCopy(tx store.Tx, cfg *config.Config, c config.Cluster, r *runs.R
 	case err != nil || !call.Due:
 		return err
 	case open != nil:
-		return problemstore.Hushes.Put(tx, r.ID, problemstore.Hush{Thread: open.Thread, Informed: open.Informed})
+		return problemstore.Suppressions.Put(tx, r.ID, problemstore.Suppression{Thread: open.Thread, Informed: open.Informed})
 	}
 	const isReported = true
 	return raiseCopyAlert(tx, cfg, c, r.Why(), isReported)

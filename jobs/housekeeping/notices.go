@@ -24,14 +24,14 @@ import (
 func mentionPeople(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		call, err := escalation.After(tx, r)
-		_, isHushed, unread := problemstore.Hushes.Get(tx, r.ID)
+		_, isSuppressed, unread := problemstore.Suppressions.Get(tx, r.ID)
 		err = errors.Join(err, unread)
 		switch alarm := alarmAbout(*r); {
 		case err != nil || call.Waits:
 			return err
 		case call.About.Repair.Over:
 			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: call.About.ID})
-		case isHushed && alarm == "": // The run's own message is in the thread of its cause.
+		case isSuppressed && alarm == "": // The run's own message is in the thread of its cause.
 			return nil
 		case r.After != "":
 			return reportFailedFollower(tx, r, call.Due && cfg.HasSlack())
@@ -169,13 +169,13 @@ func countFailure(tx store.Tx, cfg *config.Config, r runs.Run, s *runs.Schedule)
 	if !isMadeUp {
 		s.Failures++
 	}
-	_, isHushed, unread := problemstore.Hushes.Get(tx, r.ID)
+	_, isSuppressed, unread := problemstore.Suppressions.Get(tx, r.ID)
 	if s.Failing == "" {
 		s.Failing = r.ID
 		return errors.Join(err, unread)
 	}
-	first, wasHushed, unknown := problemstore.Hushes.Get(tx, s.Failing)
-	if wasHushed && (!isHushed || first.Thread == "") {
+	first, wasSuppressed, unknown := problemstore.Suppressions.Get(tx, s.Failing)
+	if wasSuppressed && (!isSuppressed || first.Thread == "") {
 		s.Failing = r.ID
 	}
 	return errors.Join(err, unread, unknown)

@@ -193,9 +193,9 @@ func (u *Upkeep) inDaily(tx store.Tx, cluster string) (reported bool, err error)
 	return reported, err
 }
 
-// forgetHushes removes the notes about runs that retention has removed. It removes no more than most.
-func forgetHushes(tx store.Tx, most int) error {
-	return problemstore.Hushes.DeleteFunc(tx, store.Range{}, most, func(id string, _ problemstore.Hush) bool {
+// forgetSuppressions removes the notes about runs that retention has removed. It removes no more than most.
+func forgetSuppressions(tx store.Tx, most int) error {
+	return problemstore.Suppressions.DeleteFunc(tx, store.Range{}, most, func(id string, _ problemstore.Suppression) bool {
 		_, isKept, err := runs.Head(tx, id)
 		return !isKept && err == nil
 	})

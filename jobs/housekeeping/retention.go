@@ -96,7 +96,7 @@ func (u *Upkeep) pruneRest(ctx context.Context, now, limit time.Time) error {
 	bad := []error{
 		update(func(tx store.Tx) error { return builtin.ForgetAnswers(tx, now.Add(-keepAnswers), 10*pruneAtOnce) }),
 		update(func(tx store.Tx) error { return runs.ForgetBackups(tx, limit, pruneAtOnce) }),
-		update(func(tx store.Tx) error { return forgetHushes(tx, pruneAtOnce) }),
+		update(func(tx store.Tx) error { return forgetSuppressions(tx, pruneAtOnce) }),
 		update(func(tx store.Tx) error { return changelogstore.Forget(tx, now) }),
 	}
 	for _, s := range u.cfg.Schedules {

@@ -47,7 +47,7 @@ func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 	before, wasTried, err := problemstore.FurtherTries.Get(tx, s.Key())
 	isMadeUp, unread := alert.IsMadeUp(tx, cfg, r)
 	causes := f.causes()
-	hush, isHushed, unknown := f.hush(tx, causes)
+	suppression, isSuppressed, unknown := f.suppression(tx, causes)
 	if err = errors.Join(err, unread, unknown); err != nil {
 		return err
 	}
@@ -63,9 +63,9 @@ func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 	isUnguardedBackup := ops.TakesBackup(r.Request) && s.Ask == 0
 	mayBeMadeUp := (isRead || isUnguardedBackup) && (!isMadeUp || isTrying)
 	switch {
-	case isRead && !isHushed && hasTriesLeft && mayWait(s, r):
+	case isRead && !isSuppressed && hasTriesLeft && mayWait(s, r):
 		again.Causes, again.Due = nil, r.Asked.Add(tryEvery)
-		hush, isHushed = problemstore.Hush{}, true
+		suppression, isSuppressed = problemstore.Suppression{}, true
 		err = problemstore.FurtherTries.Put(tx, s.Key(), again)
 	case len(causes) > 0 && mayBeMadeUp:
 		err = problemstore.FurtherTries.Put(tx, s.Key(), again)
@@ -73,18 +73,18 @@ func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 		err = problemstore.FurtherTries.Delete(tx, s.Key())
 	}
 
-	if !isHushed && f.LacksLists && err == nil {
-		hush, isHushed, err = shareMirror(tx, cfg, s, r)
+	if !isSuppressed && f.LacksLists && err == nil {
+		suppression, isSuppressed, err = shareMirror(tx, cfg, s, r)
 	}
-	if !isHushed {
+	if !isSuppressed {
 		return err
 	}
-	return errors.Join(err, problemstore.Hushes.Put(tx, r.ID, hush))
+	return errors.Join(err, problemstore.Suppressions.Put(tx, r.ID, suppression))
 }
 
 // shareMirror puts a read that lacks its package lists into the thread of another schedule that has the same trouble, in the same
 // channel. Without such a schedule, this run's message opens that thread.
-func shareMirror(tx store.Tx, cfg *config.Config, s config.Schedule, r runs.Run) (h problemstore.Hush, isHushed bool, err error) {
+func shareMirror(tx store.Tx, cfg *config.Config, s config.Schedule, r runs.Run) (h problemstore.Suppression, isSuppressed bool, err error) {
 	c, _ := cfg.Cluster(r.Request.Cluster)
 	key := "channel/" + c.Channel
 	first, _, err := problemstore.Mirrors.Get(tx, key)
@@ -92,7 +92,7 @@ func shareMirror(tx store.Tx, cfg *config.Config, s config.Schedule, r runs.Run)
 		state, _, unread := runs.Schedules.Get(tx, first.Schedule)
 		err = errors.Join(err, unread)
 		if state.Failing == first.Thread {
-			return first.Hush, first.Schedule != s.Key() && r.Effect == model.Read, err
+			return first.Suppression, first.Schedule != s.Key() && r.Effect == model.Read, err
 		}
 	}
 	first = problemstore.Mirror{Thread: r.ID, Informed: cfg.Notified(string(runs.Failed), c.Name), Schedule: s.Key()}
@@ -122,8 +122,8 @@ func (f failure) causes() (subjects []string) {
 	return prose.Unique(subjects)
 }
 
-// hush returns the thread of a failure whose causes people knew before the run began. One whose causes are all muted gets no message.
-func (f failure) hush(tx store.Tx, causes []string) (h problemstore.Hush, isHushed bool, err error) {
+// suppression returns the thread of a failure whose causes people knew before the run began. One whose causes are all muted gets no message.
+func (f failure) suppression(tx store.Tx, causes []string) (h problemstore.Suppression, isSuppressed bool, err error) {
 	if f.isKnown() {
 		return h, true, nil
 	}
@@ -136,7 +136,7 @@ func (f failure) hush(tx store.Tx, causes []string) (h problemstore.Hush, isHush
 		})
 		switch {
 		case i >= 0 && h.Thread == "":
-			h = problemstore.Hush{Thread: alerts[i].Thread, Informed: alerts[i].Informed}
+			h = problemstore.Suppression{Thread: alerts[i].Thread, Informed: alerts[i].Informed}
 		case i < 0 && !isKnownAbsence(f.List, subject):
 			return h, false, err
 		}

@@ -9,19 +9,19 @@ import (
 
 // This file says how much people hear of a scheduled run whose failure is no news. Package housekeeping decides that when the run ends.
 
-// HushOf returns why people hear little or nothing of a run. The run that ends a schedule's failures is as quiet as the first of them.
-func HushOf(tx store.Tx, r runs.Run) (h problemstore.Hush, isHushed bool, err error) {
+// SuppressionOf returns why people hear little or nothing of a run. The run that ends a schedule's failures is as quiet as the first of them.
+func SuppressionOf(tx store.Tx, r runs.Run) (h problemstore.Suppression, isSuppressed bool, err error) {
 	isUnattended := r.By.Source == runs.FromSchedule || r.By == runs.System
 	if r.ID == "" || !isUnattended {
 		return h, false, nil
 	}
 
 	hasEndedBadly := r.State.Final() && r.State != runs.Succeeded
-	h, isHushed, err = problemstore.Hushes.Get(tx, r.ID)
-	if isHushed || err != nil || r.Series == "" || hasEndedBadly {
-		return h, isHushed, err
+	h, isSuppressed, err = problemstore.Suppressions.Get(tx, r.ID)
+	if isSuppressed || err != nil || r.Series == "" || hasEndedBadly {
+		return h, isSuppressed, err
 	}
-	return problemstore.Hushes.Get(tx, r.Series)
+	return problemstore.Suppressions.Get(tx, r.Series)
 }
 
 // IsMadeUp reports whether a run is a further try of a scheduled time.

@@ -68,8 +68,8 @@ func Alerts(tx store.Tx, cluster string) (all []Alert, err error) {
 	return all, err
 }
 
-// Hush says why the failure of a run is no news. A run without a Hush is announced as usual.
-type Hush struct {
+// Suppression says why the failure of a run is no news. A run without a Suppression is announced as usual.
+type Suppression struct {
 	// Thread is the thread of the alert about the failure's cause, or the ID of the run that has met it first.
 	// Without one, the run gets no message.
 	Thread string `json:"thread,omitempty"`
@@ -77,12 +77,12 @@ type Hush struct {
 	Informed []string `json:"mailed,omitempty"`
 }
 
-// Hushes has the ID of a run as its key.
-var Hushes = store.Bucket[Hush]{Name: "runs.hushed"}
+// Suppressions has the ID of a run as its key.
+var Suppressions = store.Bucket[Suppression]{Name: "runs.hushed"}
 
 // Mirror is the failure from which people have learnt that hosts can't refresh their package lists. It counts until its schedule works.
 type Mirror struct {
-	Hush
+	Suppression
 	Schedule string `json:"schedule"`
 }
 
