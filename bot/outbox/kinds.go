@@ -44,7 +44,7 @@ var messageKinds = map[runs.Kind]messageKind{
 	runs.PostFailure:  {send: (*attempt).sendFailure, route: toThread},
 	runs.PostReminder: {send: (*attempt).sendReminder, route: toOwnChannel},
 	runs.PostAlarm:    {send: (*attempt).sendAlarm, route: toOwnQueue},
-	runs.PostChannel:  {send: (*attempt).sendChannelNews, route: toClusterChannel, maxTexts: maxTextsPerMessage},
+	runs.PostChannel:  {send: (*attempt).sendChannelTexts, route: toClusterChannel, maxTexts: maxTextsPerMessage},
 	alert.PostAlert:   {send: (*attempt).sendAlert, route: toAlertChannel},
 	runs.PostChanges:  {send: (*attempt).sendChanges, route: toChangesQueue},
 	kindProgress:      {send: (*attempt).showProgress},

@@ -168,7 +168,7 @@ func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if at.TS == "" && (s.onlyInDailyReport(ctx, r) || s.waitsForOutcome(ctx, r) || s.isSilentCopy(ctx, r, thread)) {
 		return nil
 	}
-	if news, err := s.isNews(ctx, r, channel); err != nil || at.TS == "" && !news {
+	if news, err := s.shouldNotify(ctx, r, channel); err != nil || at.TS == "" && !news {
 		return err
 	}
 	if at.TS == "" && thread == "" {

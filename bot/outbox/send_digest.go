@@ -82,7 +82,7 @@ func (s *Sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, 
 	}
 	belongsInThread := r.Origin.Thread != "" || r.After != ""
 	hasRequestToClose := a != nil && a.State == runs.ApprovalGiven
-	if err != nil || !r.State.Final() || hasRequestToClose || belongsInThread || isPrivate(r) || s.onlyNews(r) {
+	if err != nil || !r.State.Final() || hasRequestToClose || belongsInThread || isPrivate(r) || s.postsOnlyChanges(r) {
 		return r, false, err
 	}
 	at, _, err := s.index.find(ctx, msg.key)

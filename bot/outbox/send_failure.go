@@ -53,7 +53,7 @@ func (s *attempt) waitsForOutcome(ctx context.Context, r runs.Run) bool {
 // isSilentCopy reports whether an automatic copy gets no message, because people already know that copies are missing.
 func (s *attempt) isSilentCopy(ctx context.Context, r runs.Run, thread string) bool {
 	switch {
-	case !followup.IsCopy(r), r.State == runs.Lost, r.Verdict != nil && r.Verdict.News:
+	case !followup.IsCopy(r), r.State == runs.Lost, r.Verdict != nil && r.Verdict.ShouldNotify:
 		return false
 	case followup.IsMakeUp(r):
 		return true

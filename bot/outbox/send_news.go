@@ -14,17 +14,17 @@ import (
 // lastAnswers holds, by the key of a schedule, the digest of the answer that the schedule has posted last.
 var lastAnswers = store.Bucket[string]{Name: "messages.said"}
 
-// onlyNews reports whether a run belongs to a schedule that posts an answer only if it has changed. The schedule's setting can
+// postsOnlyChanges reports whether a run belongs to a schedule that posts an answer only if it has changed. The schedule's setting can
 // ask for that, and so can the operation, if its answer is the same on most days.
-func (ds destinations) onlyNews(r runs.Run) bool {
-	return ds.reportsBy(r, config.ReportChanges) || r.By.Source == runs.FromSchedule && ops.OperationOf(r.Request).PostsOnlyNews
+func (ds destinations) postsOnlyChanges(r runs.Run) bool {
+	return ds.reportsBy(r, config.ReportChanges) || r.By.Source == runs.FromSchedule && ops.OperationOf(r.Request).PostsOnlyChanges
 }
 
-// isNews reports whether a run deserves a new message. For a schedule that posts only news, that holds for a failure, for the
+// shouldNotify reports whether a run deserves a new message. For a schedule that posts only news, that holds for a failure, for the
 // first success after failures, and for an answer that differs from the last one. The answer is recorded once Slack has the
 // message.
-func (s *attempt) isNews(ctx context.Context, r runs.Run, channel string) (bool, error) {
-	if !s.onlyNews(r) {
+func (s *attempt) shouldNotify(ctx context.Context, r runs.Run, channel string) (bool, error) {
+	if !s.postsOnlyChanges(r) {
 		return true, nil
 	}
 	if r.State != runs.Succeeded || r.Verdict == nil {

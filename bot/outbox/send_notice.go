@@ -93,8 +93,8 @@ func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval
 	return err
 }
 
-// sendChannelNews posts the texts that wait for a cluster's channel as one message.
-func (s *attempt) sendChannelNews(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
+// sendChannelTexts posts the texts that wait for a cluster's channel as one message.
+func (s *attempt) sendChannelTexts(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
 	if s.msg.queue == "" {
 		s.log.Warn("no channel is configured for a cluster's message", "cluster", s.msg.rows[0].Cluster, "text", s.msg.rows[0].Text,
 			"next", "name a channel for it under clusters in the config")

@@ -270,7 +270,7 @@ func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 			// The transfer was complete, so the archive itself has changed.
 			if model.KeyValues(res.Output)["state"] == "different" {
 				got.Seen = backups.Altered
-				v.News = a.Seen != backups.Altered
+				v.ShouldNotify = a.Seen != backups.Altered
 			}
 			v.Outcome = model.Failed
 			v.Next = v.Next.Or(next)

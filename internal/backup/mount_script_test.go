@@ -163,7 +163,7 @@ func TestArchiveOnAFilesystemThatIsNotMounted(t *testing.T) {
 			plan, err := op.Plan(req, c, nil)
 			opstest.Must(t, err)
 			v := op.Judge(req, c, plan, model.Results{opstest.RunScript(t, shell, mounted(plan.Steps[0], file))})
-			if said := v.Summary + v.Report; !strings.Contains(said, want) || len(v.Archives) > 0 || v.News {
+			if said := v.Summary + v.Report; !strings.Contains(said, want) || len(v.Archives) > 0 || v.ShouldNotify {
 				t.Errorf("%s, %s: %+v", name, command, v)
 			}
 		}

@@ -152,8 +152,8 @@ func TestBackupsVerifyNews(t *testing.T) {
 		res := plan.Steps[0].Result()
 		res.Output = []byte(tt.output + "\n")
 		v := op.Judge(req, c, plan, model.Results{res})
-		if !strings.HasPrefix(v.Summary, tt.summary) || v.News != tt.news || (v.Outcome == model.Succeeded) != strings.HasPrefix(tt.summary, "Intact") {
-			t.Errorf("%s: %s, news %t: %s", tt.output, v.Outcome, v.News, v.Summary)
+		if !strings.HasPrefix(v.Summary, tt.summary) || v.ShouldNotify != tt.news || (v.Outcome == model.Succeeded) != strings.HasPrefix(tt.summary, "Intact") {
+			t.Errorf("%s: %s, news %t: %s", tt.output, v.Outcome, v.ShouldNotify, v.Summary)
 		}
 		a = a.With(v.Archives[0])
 		if one := a.Copies[0]; len(a.Copies) != 1 || a.Seen != "" || one.Seen != tt.seen || one.Away.IsZero() == tt.away || one.SHA256 != sum {

@@ -138,7 +138,7 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 			Fix: model.Advise("Check that the login user can read it.")})
 	}
 	v := model.Verdict{Outcome: model.Failed, Whole: true, Summary: found, Archives: []backups.Archive{{Run: a.Run, Seen: state}},
-		News: state != cmp.Or(was, backups.Sound)}
+		ShouldNotify: state != cmp.Or(was, backups.Sound)}
 	if one != nil {
 		news := backups.Copy{Place: one.Place, Seen: state, SeenAt: c.Asked}
 		if state == archives.StateUnreachable {
@@ -148,7 +148,7 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	} else if state == archives.StateUnreachable {
 		// An unreachable node says nothing about the archive, so its record stays.
 		v.Archives = nil
-		v.News = false
+		v.ShouldNotify = false
 	}
 	if state != backups.Sound {
 		v.Next = badCopyAdvice(c, a, one, state)
@@ -159,7 +159,7 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		v.Next = model.Advise("That is one file. To test the latest backup of everything, type %s.",
 			c.Command("backups", "rehearse", model.Latest))
 	}
-	if v.News {
+	if v.ShouldNotify {
 		v.Summary = "Intact again: " + archives.Unchanged(a, where)
 	}
 	// The request didn't ask for a copy, so say why the original wasn't read.

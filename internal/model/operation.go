@@ -179,8 +179,8 @@ type Operation struct {
 	Overridable bool
 	// Automatic is true if alsbot also starts the operation by itself, without approval.
 	Automatic bool
-	// PostsOnlyNews is true if a schedule posts the operation's answer only when the answer has changed.
-	PostsOnlyNews bool
+	// PostsOnlyChanges is true if a schedule posts the operation's answer only when the answer has changed.
+	PostsOnlyChanges bool
 	// Purpose is what the operation does with backups; "" if it isn't about any.
 	Purpose Purpose
 	// Restores names the export whose archives have all that this import needs, although they don't cover the cluster.

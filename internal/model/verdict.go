@@ -44,10 +44,10 @@ type Verdict struct {
 	Lasting string `json:"lasting,omitempty"`
 	// Idle is true of a success that found nothing to change.
 	Idle bool `json:"idle,omitempty"`
-	// News is true if a reading of a backup found another state than is on
+	// ShouldNotify is true if a reading of a backup found another state than is on
 	// record. The cluster's channel is told then, and not again.
-	News   bool   `json:"news,omitempty"`
-	Report string `json:"report,omitempty"` // plain text, several lines, monospace; may be empty
+	ShouldNotify bool   `json:"news,omitempty"`
+	Report       string `json:"report,omitempty"` // plain text, several lines, monospace; may be empty
 	// Table has the rows of a table in Report, the first with the heads, for a place
 	// that shows tables; nil if there is none.
 	Table [][]string `json:"table,omitempty"`

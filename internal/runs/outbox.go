@@ -133,12 +133,12 @@ func (l *Ledger) OutboxChanged(ctx context.Context) <-chan struct{} {
 	return l.st.Watch(ctx, outbox.Name)
 }
 
-// lateNews is the age from which a message needs a timestamp.
-const lateNews = 10 * time.Minute
+// timestampAfter is the age from which a message needs a timestamp.
+const timestampAfter = 10 * time.Minute
 
 // AsOf returns a timestamp to append to a message that is sent late, or "" if the message is still fresh.
 func AsOf(at time.Time) string {
-	if time.Since(at) <= lateNews {
+	if time.Since(at) <= timestampAfter {
 		return ""
 	}
 	return " (As of " + at.UTC().Format("2006-01-02 15:04 MST") + ".)"

@@ -34,7 +34,7 @@ func NotifyOwners(cfg *config.Config) runs.EndHook {
 		}
 		text := announcement(cfg, *r)
 		if r.State.Final() {
-			text, err = closingNews(tx, *r)
+			text, err = closingMessage(tx, *r)
 		}
 		if text == "" {
 			return err
@@ -63,9 +63,9 @@ func announcement(cfg *config.Config, r runs.Run) string {
 	return ""
 }
 
-// closingNews returns the message for owners at the end of a run, or "". It records whether the owners still wait for the
+// closingMessage returns the message for owners at the end of a run, or "". It records whether the owners still wait for the
 // maintenance to end.
-func closingNews(tx store.Tx, r runs.Run) (text string, err error) {
+func closingMessage(tx store.Tx, r runs.Run) (text string, err error) {
 	cluster := r.Request.Cluster
 	d := impact.DisruptionOf(*r.Plan)
 	_, waiting, err := ownersWait.Get(tx, cluster)

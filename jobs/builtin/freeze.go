@@ -58,7 +58,7 @@ func (c call) freeze(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 	var intro, said []string
-	var sum func([]freezeNews) string
+	var sum func([]freezeChanges) string
 	if c.sumsUp(operated) {
 		sum = c.sumOfFreeze
 	}
@@ -66,7 +66,7 @@ func (c call) freeze(ctx context.Context) (reply.Answer, error) {
 		intro = []string{"This freezes every cluster that you operate: " + report.NameClusters(namesOf(operated)) + "."}
 	}
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
-		var all []freezeNews
+		var all []freezeChanges
 		for _, in := range operated {
 			until, err := c.freezeEnd(in, operated)
 			if err != nil {
@@ -105,9 +105,9 @@ func (c call) freezeEnd(in config.Cluster, all access.Clusters) (time.Time, erro
 }
 
 // addFreeze adds a freeze to those of a cluster, in place of any that it repeats. It returns what holds now.
-func (c call) addFreeze(tx store.Tx, in config.Cluster, f report.Freeze) (freezeNews, error) {
+func (c call) addFreeze(tx store.Tx, in config.Cluster, f report.Freeze) (freezeChanges, error) {
 	present, err := report.FreezesAt(tx, c.Config, in, time.Now())
-	n := freezeNews{in: in, says: fmt.Sprintf("⛔ @%s is %s.", in.Name, f), freezes: []report.Freeze{f}}
+	n := freezeChanges{in: in, says: fmt.Sprintf("⛔ @%s is %s.", in.Name, f), freezes: []report.Freeze{f}}
 	for _, old := range replacedBy(f, present) {
 		n.replaces = true
 		n.says += fmt.Sprintf(" This replaces the freeze %s.", freezeWords(old))

@@ -66,8 +66,8 @@ func (c call) sumsUp(on access.Clusters) bool {
 // part names some of the clusters that the call means.
 func (c call) part(clusters []string) string { return report.NamePart(c.Config, c.req.Group, clusters) }
 
-// freezeNews is what a call has done to the freezes of one cluster.
-type freezeNews struct {
+// freezeChanges is what a call has done to the freezes of one cluster.
+type freezeChanges struct {
 	in   config.Cluster
 	says string // the text for this cluster alone
 	// freezes has the freeze that was added, or those that have ended.
@@ -77,7 +77,7 @@ type freezeNews struct {
 }
 
 // where returns the names of the clusters whose news meet a condition.
-func where(all []freezeNews, is func(freezeNews) bool) (names []string) {
+func where(all []freezeChanges, is func(freezeChanges) bool) (names []string) {
 	for _, n := range all {
 		if is(n) {
 			names = append(names, n.in.Name)
@@ -88,12 +88,12 @@ func where(all []freezeNews, is func(freezeNews) bool) (names []string) {
 
 // announce records the news of each cluster in the audit log, and posts it in the cluster's channel. It returns the lines of the
 // answer. If sum isn't nil, it writes the answer, and one message for the clusters that share a channel.
-func (c call) announce(tx store.Tx, action string, all []freezeNews, sum func([]freezeNews) string) (said []string, err error) {
+func (c call) announce(tx store.Tx, action string, all []freezeChanges, sum func([]freezeChanges) string) (said []string, err error) {
 	told := map[string]bool{}
 	for _, n := range all {
 		said = append(said, n.says)
 		err = errors.Join(err, auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: n.in.Name, Detail: n.says}))
-		together := slices.DeleteFunc(slices.Clone(all), func(o freezeNews) bool { return o.in.Channel != n.in.Channel })
+		together := slices.DeleteFunc(slices.Clone(all), func(o freezeChanges) bool { return o.in.Channel != n.in.Channel })
 		text := n.says
 		if sum != nil && len(together) > 1 {
 			if told[n.in.Channel] {
@@ -111,14 +111,14 @@ func (c call) announce(tx store.Tx, action string, all []freezeNews, sum func([]
 }
 
 // sumOfFreeze says in a few lines what one new freeze means for several clusters.
-func (c call) sumOfFreeze(all []freezeNews) string {
+func (c call) sumOfFreeze(all []freezeChanges) string {
 	f := all[0].freezes[0]
-	on := where(all, func(freezeNews) bool { return true })
+	on := where(all, func(freezeChanges) bool { return true })
 	lines := []string{fmt.Sprintf("⛔ %d clusters are %s: %s.", len(on), f, report.NameClusters(on))}
 	if c.req.Group != "" && report.IsWholeGroup(c.Config, c.req.Group, on) {
 		lines = []string{fmt.Sprintf("⛔ @%s is %s. That is %s.", c.req.Group, f, report.NameClusters(on))}
 	}
-	byEnd := func(a, b freezeNews) int { return a.freezes[0].Until.Compare(b.freezes[0].Until) }
+	byEnd := func(a, b freezeChanges) int { return a.freezes[0].Until.Compare(b.freezes[0].Until) }
 	first, last := slices.MinFunc(all, byEnd), slices.MaxFunc(all, byEnd)
 	if last.freezes[0].Until.Sub(first.freezes[0].Until) > sameEnd {
 		lines = append(lines, fmt.Sprintf("Each cluster uses its own time zone. The freeze ends first on @%s, %s, and last on @%s, %s.",
@@ -128,14 +128,14 @@ func (c call) sumOfFreeze(all []freezeNews) string {
 	if f.Backups {
 		holds = "No change starts, but backups go on."
 		strict := func(o report.Freeze) bool { return !o.Backups }
-		if some := where(all, func(n freezeNews) bool { return slices.ContainsFunc(n.others, strict) }); len(some) > 0 {
+		if some := where(all, func(n freezeChanges) bool { return slices.ContainsFunc(n.others, strict) }); len(some) > 0 {
 			holds = "No change starts. Another freeze stops backups on " + c.part(some) + "."
 		}
 	}
-	if some := where(all, func(n freezeNews) bool { return n.replaces }); len(some) > 0 {
+	if some := where(all, func(n freezeChanges) bool { return n.replaces }); len(some) > 0 {
 		holds += " This replaces " + f.By + "'s earlier freeze on " + c.part(some) + "."
 	}
-	outlasted := func(n freezeNews) bool { return len(n.others) > 0 && n.others[0].Until.After(n.freezes[0].Until) }
+	outlasted := func(n freezeChanges) bool { return len(n.others) > 0 && n.others[0].Until.After(n.freezes[0].Until) }
 	if some := where(all, outlasted); len(some) > 0 {
 		holds += " Another freeze lasts longer on " + c.part(some) + "."
 	}
@@ -143,27 +143,27 @@ func (c call) sumOfFreeze(all []freezeNews) string {
 	if _, ok := c.Config.Group(config.GroupAll); ok { // Without a name, `unfreeze` would mean only the clusters of its channel.
 		end.Group = cmp.Or(end.Group, config.GroupAll)
 	}
-	if end.Group == config.GroupAll || slices.ContainsFunc(all, func(n freezeNews) bool { return len(n.others) > 0 }) {
+	if end.Group == config.GroupAll || slices.ContainsFunc(all, func(n freezeChanges) bool { return len(n.others) > 0 }) {
 		end.Flags = map[string][]string{"id": {f.ID}}
 	}
 	return strings.Join(append(lines, fmt.Sprintf("%s To end this freeze, type `%s`.", holds, end.Command())), "\n")
 }
 
 // sumOfUnfreeze says which freezes have ended on several clusters, in a line for each freeze, and where another one still holds.
-func (c call) sumOfUnfreeze(all []freezeNews) string {
+func (c call) sumOfUnfreeze(all []freezeChanges) string {
 	var lines []string
 	told := map[string]bool{}
 	for _, n := range all {
 		for _, f := range n.freezes {
 			if !told[f.ID] {
 				same := func(o report.Freeze) bool { return o.ID == f.ID }
-				on := where(all, func(o freezeNews) bool { return slices.ContainsFunc(o.freezes, same) })
+				on := where(all, func(o freezeChanges) bool { return slices.ContainsFunc(o.freezes, same) })
 				lines = append(lines, fmt.Sprintf("%s has ended the freeze of %s %s.", c.By.Name(), c.part(on), freezeWords(f)))
 			}
 			told[f.ID] = true
 		}
 	}
-	if some := where(all, func(n freezeNews) bool { return len(n.others) > 0 }); len(some) > 0 {
+	if some := where(all, func(n freezeChanges) bool { return len(n.others) > 0 }); len(some) > 0 {
 		lines = append(lines, stillFrozenLine(some))
 	}
 	return strings.Join(lines, "\n")

@@ -150,7 +150,7 @@ func (c call) namedFreezes(tx store.Tx, on access.Clusters) (found []spreadFreez
 
 // endFreezes ends the freezes that the call names. It says which have ended, and where another freeze still holds.
 func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err error) {
-	var all []freezeNews
+	var all []freezeChanges
 	for _, in := range on {
 		named, unread := c.namedOn(tx, in)
 		err = errors.Join(err, unread)
@@ -158,7 +158,7 @@ func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err er
 			err = errors.Join(err, report.EndFreeze(tx, in.Name, f))
 		}
 		if len(named) > 0 {
-			all = append(all, freezeNews{in: in, freezes: named})
+			all = append(all, freezeChanges{in: in, freezes: named})
 		}
 	}
 	for i, n := range all { // Names for the same core share their freezes, so what still holds is known only now.
@@ -174,7 +174,7 @@ func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err er
 		all[i].says = strings.Join(lines, "\n")
 		all[i].others = others
 	}
-	var sum func([]freezeNews) string
+	var sum func([]freezeChanges) string
 	if c.sumsUp(on) {
 		sum = c.sumOfUnfreeze
 	}

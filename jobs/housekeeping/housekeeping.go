@@ -67,7 +67,7 @@ func New(o Options) *Upkeep {
 func Hooks(cfg *config.Config) []runs.EndHook {
 	return []runs.EndHook{followUp(cfg), noteRehearsal(cfg), relateFailure(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
 		reportStoppedSequence(cfg), reportDropped(cfg), mentionPeople(cfg), countFailures(cfg),
-		report.RecordInstalled, judgeNews(cfg), appowners.NotifyOwners(cfg)}
+		report.RecordInstalled, judgeUrgency(cfg), appowners.NotifyOwners(cfg)}
 }
 
 // Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that

@@ -25,10 +25,10 @@ import (
 // announced has the warnings of each schedule's last successful run. The key is that of the schedule.
 var announced = store.Bucket[[]string]{Name: "schedules.announced"}
 
-// judgeNews is the EndHook that says how much a result needs people: that of a schedule, of a read of the updates,
+// judgeUrgency is the EndHook that says how much a result needs people: that of a schedule, of a read of the updates,
 // or of a tested patch that was requested in Slack.
 // It needs the records that the run's end has written.
-func judgeNews(cfg *config.Config) runs.EndHook {
+func judgeUrgency(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, ended *runs.Run) (err error) {
 		r := *ended
 		in, isConfigured := cfg.Cluster(r.Request.Cluster)
@@ -41,14 +41,14 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 		}
 
 		isTested := r.By.Source == runs.FromSlack && r.Cluster.Tested != nil && !r.Started.IsZero()
-		warnings, isNews := warningsOf(r), r.Verdict.News
+		warnings, shouldNotify := warningsOf(r), r.Verdict.ShouldNotify
 		if isAboutWaitingUpdates(r, in) && (isScheduled || isTested || r.Effect == model.Read) {
 			// If the list can't be read, the run keeps its own warning.
 			if h, unread := healthOf(tx, cfg, in); unread == nil {
 				showUpdates(&r, h.List, isScheduled || isTested)
 				var carries bool
 				carries, err = alert.Carry(tx, cfg, h.List.In(problem.OfPatches), isScheduled)
-				isNews = isNews || carries
+				shouldNotify = shouldNotify || carries
 				if !h.List.Facts.UpdatesUnknown {
 					warnings = nil
 				}
@@ -61,7 +61,7 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 		if isScheduled {
 			warnsAnew, unwritten := noteWarnings(tx, cfg.ScheduleKey(r.By.ID, in.Name), warnings)
 			err = errors.Join(err, unwritten)
-			r.Attention.Announced = r.Verdict.Concern && !isNews && !warnsAnew
+			r.Attention.Announced = r.Verdict.Concern && !shouldNotify && !warnsAnew
 		}
 
 		if r.Attention == (runs.Attention{}) {
@@ -73,15 +73,15 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 
 // judgePrune lets the automatic prunes of a cluster announce a lasting warning only once.
 func judgePrune(tx store.Tx, r runs.Run) error {
-	isNews, err := noteWarnings(tx, r.Request.Operation+" @"+r.Request.Cluster, warningsOf(r))
-	if isNews || err != nil || r.Verdict.Lasting == "" {
+	shouldNotify, err := noteWarnings(tx, r.Request.Operation+" @"+r.Request.Cluster, warningsOf(r))
+	if shouldNotify || err != nil || r.Verdict.Lasting == "" {
 		return err
 	}
 	return runs.SetAttention(tx, r.ID, runs.Attention{Announced: true}, r.Next)
 }
 
 // noteWarnings stores the warnings of a schedule's run, and reports whether the run before it lacked one of them.
-func noteWarnings(tx store.Tx, schedule string, warnings []string) (isNews bool, err error) {
+func noteWarnings(tx store.Tx, schedule string, warnings []string) (shouldNotify bool, err error) {
 	before, _, err := announced.Get(tx, schedule)
 	if err != nil || slices.Equal(before, warnings) {
 		return false, err
@@ -89,8 +89,8 @@ func noteWarnings(tx store.Tx, schedule string, warnings []string) (isNews bool,
 
 	// 1.6.0 has stored sentences, which can't be compared.
 	areComparable := len(before) == 0 || slices.Contains(before, anyWarning)
-	isNews = areComparable && slices.ContainsFunc(warnings, func(one string) bool { return !slices.Contains(before, one) })
-	return isNews, announced.Put(tx, schedule, warnings)
+	shouldNotify = areComparable && slices.ContainsFunc(warnings, func(one string) bool { return !slices.Contains(before, one) })
+	return shouldNotify, announced.Put(tx, schedule, warnings)
 }
 
 const anyWarning = "warns"

@@ -231,7 +231,7 @@ func reportReading(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		c, _ := cfg.Cluster(r.Request.Cluster)
 		said := !r.Private && (r.Origin.Channel == "" || r.Origin.Channel == c.Channel)
-		if r.Verdict == nil || !r.Verdict.News || said {
+		if r.Verdict == nil || !r.Verdict.ShouldNotify || said {
 			return nil
 		}
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: c.Name,

@@ -102,7 +102,7 @@ func shareMirror(tx store.Tx, cfg *config.Config, s config.Schedule, r runs.Run)
 // mayWait reports whether the failure of a read can wait for further tries. A schedule that runs as often tries by itself.
 func mayWait(s config.Schedule, r runs.Run) bool {
 	times, err := timetable.Parse(s.Cron, s.Timezone)
-	hasFoundSomething := r.Verdict != nil && r.Verdict.News
+	hasFoundSomething := r.Verdict != nil && r.Verdict.ShouldNotify
 	return err == nil && times.Next(r.Slot).Sub(r.Slot) > tryEvery && !hasFoundSomething && !r.Next.Reword
 }
 

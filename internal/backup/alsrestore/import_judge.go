@@ -163,7 +163,7 @@ func addSourceOutcome(end *judge.Wording, c model.Cluster, p model.Plan, rs mode
 		a, _ := archives.Recorded(c, p.Steps[i].Load.Archive) // The plan was made with this record.
 		brought := archives.DeliveryVerdict(c, a, p, rs)
 		end.Archives = brought.Archives
-		end.News = brought.News
+		end.ShouldNotify = brought.ShouldNotify
 		end.Concern = brought.Concern
 		if brought.Concern {
 			end.Remarks = append(end.Remarks, brought.Summary)
@@ -177,7 +177,7 @@ func addSourceOutcome(end *judge.Wording, c model.Cluster, p model.Plan, rs mode
 		end.Remarks = append(end.Remarks, "The archive is no longer the one that was approved. Its SHA-256 is now "+now)
 		for _, run := range strings.Fields(p.Noted(factRecorded)) {
 			end.Archives = append(end.Archives, backups.Archive{Run: run, Seen: backups.Altered})
-			end.News = true
+			end.ShouldNotify = true
 			end.Concern = true
 		}
 	}

@@ -220,7 +220,7 @@ func DeliveryVerdict(c model.Cluster, a backups.Archive, p model.Plan, rs model.
 	}
 	if len(bad) > 0 {
 		v.Archives = []backups.Archive{news}
-		v.News = true
+		v.ShouldNotify = true
 		v.Concern = true
 	}
 	if res.OK() && seen["state"] == "there" {

@@ -138,7 +138,7 @@ func WithSupply(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results
 		a, _ := Recorded(c, s.Load.Archive) // The plan was made from this record.
 		brought := DeliveryVerdict(c, a, p, rs)
 		v.Archives = append(v.Archives, brought.Archives...)
-		v.News = v.News || brought.News
+		v.ShouldNotify = v.ShouldNotify || brought.ShouldNotify
 		v.Concern = v.Concern || brought.Concern
 		if brought.Outcome != model.Succeeded {
 			v.Outcome = model.Failed

@@ -57,11 +57,11 @@ func judgeFile(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		v.Next = s.stop.fix
 	}
 	s.noteUnread(&v)
-	v.News = len(v.Archives) > 0
-	if v.News && len(s.unread) == 0 {
+	v.ShouldNotify = len(v.Archives) > 0
+	if v.ShouldNotify && len(s.unread) == 0 {
 		v.AddRemark("Some files of the backups are missing or altered, so alsbot has read other copies", model.Advice{})
 	}
-	if len(s.unread) > 1 || v.News {
+	if len(s.unread) > 1 || v.ShouldNotify {
 		v.Report = strings.Join(s.report, "\n") + "\n"
 	}
 	repeatWarnings(&v, p)

@@ -66,7 +66,7 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 		rows = append(rows, []string{nameOfGap(work), result, work.Backup})
 	}
 	v := leftOf(p)
-	v.Archives, v.News = news, len(news) > 0
+	v.Archives, v.ShouldNotify = news, len(news) > 0
 	for _, id := range strings.Fields(p.Noted(notedLost)) {
 		v.Archives = append(v.Archives, backups.Archive{Run: id, Gone: "lost with its host"})
 	}

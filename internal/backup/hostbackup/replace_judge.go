@@ -74,7 +74,7 @@ func whyNotReplaced(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Re
 		a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
 		brought := archives.DeliveryVerdict(c, a, p, rs)
 		v.Archives = append(v.Archives, brought.Archives...)
-		v.News = len(v.Archives) > 0
+		v.ShouldNotify = len(v.Archives) > 0
 
 		swapped, ran := rs.Of(stepOfSwap(i, ""), work.Node)
 		isWhole = isWhole && ran && swapped.OK()

@@ -174,7 +174,7 @@ func (k checked) readings(v *model.Verdict, c model.Cluster, all []backups.Archi
 		}
 	}
 	if n := count[source.Vanished]; n > 0 {
-		v.News = true
+		v.ShouldNotify = true
 		v.AddRemark(prose.Count(n, "backup")+" of "+k.host+" "+prose.IsOrAre(n)+" missing in "+k.address,
 			model.Advise("Find out who has removed or retagged snapshots there."))
 	}

@@ -207,7 +207,7 @@ func (f *follower) beginAll(list problem.List) (err error) {
 	var order []route
 	batches := map[route][]problem.Problem{}
 	for _, p := range list.All {
-		if !p.ShouldNotify() || !f.isNews(p) {
+		if !p.ShouldNotify() || !f.shouldNotify(p) {
 			continue
 		}
 		w, isDue := f.routeOf(p)
@@ -231,8 +231,8 @@ func (f *follower) beginAll(list problem.List) (err error) {
 	return err
 }
 
-// isNews reports whether people have yet to hear of a problem as it is now.
-func (f *follower) isNews(p problem.Problem) bool {
+// shouldNotify reports whether people have yet to hear of a problem as it is now.
+func (f *follower) shouldNotify(p problem.Problem) bool {
 	isOfCheck := p.Kind.Delivery() == problem.ByCheck
 	if p.IsEarly || isOfCheck && (f.Check == nil || !f.Check.Confirms(p)) {
 		return false

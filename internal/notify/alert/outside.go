@@ -13,10 +13,10 @@ import (
 
 // Carry records that the answer to a read shows people the problems of a list, so that they get no alert beside it. It reports whether
 // one of them was news. If mails is true, the targets of notify hear of those, because they don't get the answer.
-func Carry(tx store.Tx, cfg *config.Config, list problem.List, mails bool) (isNews bool, err error) {
+func Carry(tx store.Tx, cfg *config.Config, list problem.List, mails bool) (shouldNotify bool, err error) {
 	f, err := newFollower(tx, Pass{Config: cfg, List: list})
 	list = list.Where(func(p problem.Problem) bool {
-		return p.ShouldNotify() && p.Kind.Delivery() == problem.ByAlert && !p.Reported && f.isNews(p)
+		return p.ShouldNotify() && p.Kind.Delivery() == problem.ByAlert && !p.Reported && f.shouldNotify(p)
 	})
 	if err != nil || len(list.All) == 0 {
 		return false, err

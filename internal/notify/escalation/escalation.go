@@ -111,12 +111,12 @@ func repeatsFailure(tx store.Tx, r runs.Run) (bool, error) {
 		}
 	}
 	before := reasonsOf(last)
-	isNews := func(why reason) bool {
+	shouldNotify := func(why reason) bool {
 		// A host that the last run has left broken stops the next one in another way, and is still the same reason.
 		isStillOut := machines[why.node].IsOut() && slices.ContainsFunc(before, func(old reason) bool { return old.node == why.node })
 		return !isStillOut && !slices.Contains(before, why)
 	}
-	return !hasSuspects && !slices.ContainsFunc(reasonsOf(r), isNews), err
+	return !hasSuspects && !slices.ContainsFunc(reasonsOf(r), shouldNotify), err
 }
 
 // maxSearched is how many of a cluster's runs are searched for the last one of a schedule.

@@ -17,12 +17,12 @@ import (
 // Status is `patch status`, which lists the patches that aren't installed, or all of them.
 var Status = model.Operation{
 	Name: "patch status", HostsCommand: "os status", Also: "patches updates", Family: familyPatch, Effect: model.FixedEffect(model.Read),
-	Summary:       "list the patches that aren't installed",
-	Listing:       model.Listing{Topic: model.TopicPatch, Rank: 10, Text: "which patches are waiting"},
-	PostsOnlyNews: true,
-	Example:       "patch status @prod",
-	Flags:         []model.Flag{{Name: "all", Help: "include installed patches"}},
-	Checks:        oldCodeChecks,
+	Summary:          "list the patches that aren't installed",
+	Listing:          model.Listing{Topic: model.TopicPatch, Rank: 10, Text: "which patches are waiting"},
+	PostsOnlyChanges: true,
+	Example:          "patch status @prod",
+	Flags:            []model.Flag{{Name: "all", Help: "include installed patches"}},
+	Checks:           oldCodeChecks,
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		argv := c.KatoArgv("patch", "status")
 		if r.Has("all") {

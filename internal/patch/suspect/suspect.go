@@ -69,9 +69,9 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 		s.Restarts = append(s.Restarts, u.failedRestarts(r, c, installs)...)
 		for _, version := range u.Subjects {
 			name, number, isPackage := strings.Cut(version, " ")
-			isNews := !c.IsSeen(FindingKey, u.Run)
+			shouldNotify := !c.IsSeen(FindingKey, u.Run)
 			switch one := (model.Software{Name: name, Version: number}); {
-			case isPackage && allowed[version] && !isNews, s.Trials[version] != "":
+			case isPackage && allowed[version] && !shouldNotify, s.Trials[version] != "":
 				s.Allowed = append(s.Allowed, one)
 			case isPackage:
 				s.Held = append(s.Held, one)

@@ -37,11 +37,11 @@ type Wording struct {
 	Cause               string       // Cause explains a failure, if the operation knows more than the failed step shows.
 	DescribesFailedStep bool         // DescribesFailedStep is true if these texts already describe the failed step.
 
-	Rollback model.Advice      // Rollback says how to undo the run, whatever the outcome is. It replaces the advice about the last backup.
-	Remarks  []string          // Remarks are added whatever the outcome is.
-	Concern  bool              // Concern is true if something needs attention even after a success.
-	Archives []backups.Archive // Archives are the changes to store in the backup records.
-	News     bool              // News is true if the cluster's channel must be notified of those changes.
+	Rollback     model.Advice      // Rollback says how to undo the run, whatever the outcome is. It replaces the advice about the last backup.
+	Remarks      []string          // Remarks are added whatever the outcome is.
+	Concern      bool              // Concern is true if something needs attention even after a success.
+	Archives     []backups.Archive // Archives are the changes to store in the backup records.
+	ShouldNotify bool              // ShouldNotify is true if the cluster's channel must be notified of those changes.
 }
 
 // SetDesiredState stores the wants and the present state in the plan. If all wants are already met, the plan has nothing to do, and the
@@ -144,11 +144,11 @@ func allowSameVersion(desired []state.Desired) []state.Desired {
 // verdictOf returns the verdict on what was found, with its account.
 func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State, found state.Verdict, wording Wording) model.Verdict {
 	v := model.Verdict{
-		Found:    found,
-		Outcome:  model.Outcome(found.Outcome()),
-		Concern:  wording.Concern,
-		Archives: wording.Archives,
-		News:     wording.News,
+		Found:        found,
+		Outcome:      model.Outcome(found.Outcome()),
+		Concern:      wording.Concern,
+		Archives:     wording.Archives,
+		ShouldNotify: wording.ShouldNotify,
 	}
 	switch {
 	// The operation says that its change didn't begin or continue, whatever the reading shows.
