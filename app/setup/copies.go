@@ -48,9 +48,9 @@ func (s *Setup) askCopies(ctx context.Context) error {
 	q := dialog.Question{About: "A backup is lost with its host, so alsbot keeps a copy. " +
 		"Name a directory of this machine, best on a mounted file server, or s3://BUCKET/PREFIX.",
 		Prompt: "Where do copies go?", Default: localCopies}
-	before := s.wishes
+	before := s.options
 	return ofFlag("copies", s.Ask(ctx, q, func(answer string) error {
-		s.wishes = before
+		s.options = before
 		if err := checkLocation(answer); err != nil {
 			return err
 		}
@@ -77,18 +77,18 @@ func (s *Setup) useCopies(ctx context.Context, answer string) (err error) {
 	if !filepath.IsAbs(answer) {
 		return s.useBucket(ctx, strings.TrimRight(answer, "/"))
 	}
-	if s.place, err = service.Examine.Run(ctx, service.Wish{Directory: filepath.Clean(answer), Data: s.ownData()}); err != nil {
+	if s.place, err = service.Examine.Run(ctx, service.CopyDirRequest{Directory: filepath.Clean(answer), Data: s.ownData()}); err != nil {
 		return err
 	}
-	s.wishes.Copies = s.place.Directory
+	s.options.Copies = s.place.Directory
 	s.ignoreExport()
 	return nil
 }
 
 // examinePresent finds out about the directory that an earlier call has named. If its file server is away, the check says so later.
 func (s *Setup) examinePresent(ctx context.Context) error {
-	if dir := s.present().Copies; s.wishes.Copies == "" && filepath.IsAbs(dir) {
-		s.place, _ = service.Examine.Run(ctx, service.Wish{Directory: dir, Data: s.ownData()})
+	if dir := s.present().Copies; s.options.Copies == "" && filepath.IsAbs(dir) {
+		s.place, _ = service.Examine.Run(ctx, service.CopyDirRequest{Directory: dir, Data: s.ownData()})
 		s.ignoreExport()
 	}
 	return ctx.Err()
@@ -97,15 +97,15 @@ func (s *Setup) examinePresent(ctx context.Context) error {
 // ignoreExport keeps the copies that are on one of the hosts from getting backups themselves.
 func (s *Setup) ignoreExport() {
 	servers := s.present().Hosts
-	if s.wishes.Copies == "" { // An earlier call has dealt with those.
+	if s.options.Copies == "" { // An earlier call has dealt with those.
 		servers = nil
 	}
-	for _, h := range s.wishes.Servers {
+	for _, h := range s.options.Servers {
 		servers = append(slices.Clip(servers), change.Host{Server: h.Server})
 	}
 	for _, h := range servers {
 		if s.isFileServer(h.Server) && s.place.Export != "" {
-			s.wishes.Exports = prose.Unique(append(slices.Clip(s.wishes.Exports), h.Name+":"+s.place.Export))
+			s.options.Exports = prose.Unique(append(slices.Clip(s.options.Exports), h.Name+":"+s.place.Export))
 		}
 	}
 }
@@ -117,7 +117,7 @@ func (s *Setup) ownData() (paths []string) {
 			paths = append(paths, h.Paths()...)
 		}
 	}
-	for _, h := range s.wishes.Servers {
+	for _, h := range s.options.Servers {
 		if h.IsOwn {
 			paths = slices.Concat(paths, []string{"/etc"}, h.Data.Live)
 			for _, item := range h.Data.Items {
@@ -132,8 +132,8 @@ func (s *Setup) ownData() (paths []string) {
 
 // isOwn reports whether a host of the new config is the alsbot host. Before the service has its host key, only the look can tell.
 func (s *Setup) isOwn(h change.Host) bool {
-	if i := slices.IndexFunc(s.wishes.Servers, func(server change.Server) bool { return server.ID() == h.ID() }); i >= 0 {
-		return s.wishes.Servers[i].IsOwn
+	if i := slices.IndexFunc(s.options.Servers, func(server change.Server) bool { return server.ID() == h.ID() }); i >= 0 {
+		return s.options.Servers[i].IsOwn
 	}
 	return h.IsOwn
 }
@@ -154,7 +154,7 @@ func (s *Setup) isFileServer(h firstconfig.Server) bool {
 }
 
 // makesDirectory reports whether this call has named the directory. If that of an earlier call is missing, its file server may be away.
-func (s *Setup) makesDirectory() bool { return filepath.IsAbs(s.wishes.Copies) }
+func (s *Setup) makesDirectory() bool { return filepath.IsAbs(s.options.Copies) }
 
 func (s *Setup) sharedDisk(hosts []string) string {
 	return fmt.Sprintf("%s is on a disk of %s, so that host's copies would be lost with its data.", s.preview.Config.Copies, prose.List(hosts))
@@ -163,12 +163,12 @@ func (s *Setup) sharedDisk(hosts []string) string {
 func (s *Setup) useBucket(ctx context.Context, location string) error {
 	b := change.Bucket{Endpoint: endpointOf(os.Getenv("ALSBOT_S3__ENDPOINT"), location), AccessKey: os.Getenv("ALSBOT_S3__ACCESS_KEY"),
 		SecretKey: os.Getenv("ALSBOT_S3__SECRET_KEY")}
-	s.wishes.Copies = location
+	s.options.Copies = location
 	// Without news about the storage, the config's settings for it stay.
 	if !s.Asks() && (b == change.Bucket{} || location == s.present().Copies && b.AccessKey == "") {
 		return nil
 	}
-	s.wishes.Bucket = &b
+	s.options.Bucket = &b
 	if !s.Asks() || b.AccessKey != "" {
 		return checkKeys(b)
 	}

@@ -28,8 +28,8 @@ var errKeysComeLater = errors.New("this call may make new keys, which nobody can
 
 // chooseEncryption gives the wishes a new key, if this is the first call or the person has asked for one.
 func (s *Setup) chooseEncryption(context.Context) error {
-	s.wishes.NoEncrypt = s.NoEncrypt
-	s.wishes.KeysSaved = s.KeysSaved
+	s.options.NoEncrypt = s.NoEncrypt
+	s.options.KeysSaved = s.KeysSaved
 	switch {
 	case s.isFirst() && s.KeysSaved:
 		return ofFlag("keys-saved", errKeysComeLater)
@@ -44,15 +44,15 @@ func (s *Setup) chooseEncryption(context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.wishes.Encrypt = identity.String()
-	s.wishes.KeysUnsaved = s.TakesDefaults
+	s.options.Encrypt = identity.String()
+	s.options.KeysUnsaved = s.TakesDefaults
 	return nil
 }
 
 // hasOnlyKey reports whether the call is for a server that runs alsbot itself, and so would be lost together with the key.
 func (s *Setup) hasOnlyKey() bool {
-	return slices.ContainsFunc(s.wishes.Servers, func(server change.Server) bool {
-		isOnlyServer := server.IsOwn && len(s.wishes.Servers) == 1
+	return slices.ContainsFunc(s.options.Servers, func(server change.Server) bool {
+		isOnlyServer := server.IsOwn && len(s.options.Servers) == 1
 		return server.MayRebootSelf || isOnlyServer
 	})
 }

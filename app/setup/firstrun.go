@@ -49,7 +49,7 @@ type Setup struct {
 
 	state   service.State
 	visit   visit.Visit
-	wishes  change.Wishes
+	options change.Options
 	preview service.Preview
 	place   service.Place
 	// keys has the new private key for each file that --new-key replaces.
@@ -87,8 +87,8 @@ func (s *Setup) recall(ctx context.Context) (err error) {
 		return InputError{errors.New("no host is named. Name them as you do for ssh: `alsbot setup web1 db1`. " +
 			"For this machine alone, run `alsbot setup localhost`. Or use --inventory or --als")}
 	}
-	s.wishes.NewKey = false // The first key is new anyway.
-	s.wishes.Zone = cmp.Or(s.wishes.Zone, ownZone())
+	s.options.NewKey = false // The first key is new anyway.
+	s.options.Zone = cmp.Or(s.options.Zone, ownZone())
 	return nil
 }
 
@@ -98,7 +98,7 @@ func (s *Setup) checkRemoval() error {
 		name := firstconfig.NameOf(w.Host)
 		if len(s.Remove) > 0 && slices.ContainsFunc(s.present().Hosts, func(h change.Host) bool { return h.Name == name }) {
 			return ofFlag("remove", fmt.Errorf("%s is named as a host to keep. To retire several hosts, put commas between them: --remove %s",
-				name, strings.Join(prose.Unique(append(s.wishes.Remove, name)), ",")))
+				name, strings.Join(prose.Unique(append(s.options.Remove, name)), ",")))
 		}
 	}
 	return nil
@@ -110,21 +110,21 @@ func (s *Setup) isFirst() bool { return s.state.Config == nil }
 func (s *Setup) present() change.Overview { return *cmp.Or(s.state.Config, &change.Overview{}) }
 
 // try changes the wishes, unless the config can't follow.
-func (s *Setup) try(ctx context.Context, edit func(*change.Wishes)) error {
-	wishes := s.wishes
+func (s *Setup) try(ctx context.Context, edit func(*change.Options)) error {
+	wishes := s.options
 	edit(&wishes)
 	preview, err := service.Plan.Run(ctx, wishes)
 	if errors.As(err, new(service.RefusedError)) {
 		return InputError{err}
 	}
 	if err == nil {
-		s.wishes = wishes
+		s.options = wishes
 		s.preview = preview
 	}
 	return err
 }
 
-func (s *Setup) plan(ctx context.Context) error { return s.try(ctx, func(*change.Wishes) {}) }
+func (s *Setup) plan(ctx context.Context) error { return s.try(ctx, func(*change.Options) {}) }
 
 func (s *Setup) confirm(ctx context.Context) error {
 	s.showPlan()
@@ -163,7 +163,7 @@ func (s *Setup) carryOut(ctx context.Context) (isDone bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	in := service.Installation{Wishes: s.wishes, Base: s.preview.Base, Keys: s.keys, OwesTestMail: s.owesTestMail()}
+	in := service.Installation{Options: s.options, Base: s.preview.Base, Keys: s.keys, OwesTestMail: s.owesTestMail()}
 	for _, l := range s.visit.Nodes {
 		in.Authorized = append(in.Authorized, machine.IDOf(l.Addr, l.Via))
 	}
@@ -187,7 +187,7 @@ func (s *Setup) preparation() service.Preparation {
 	if s.makesDirectory() {
 		p.Directory = s.place.Directory
 	}
-	for _, server := range s.wishes.Servers {
+	for _, server := range s.options.Servers {
 		h, _ := s.preview.Config.Host(server.Server)
 		p.Hosts = append(p.Hosts, h)
 		if server.IsLocal {
@@ -217,7 +217,7 @@ func (s *Setup) authorize(ctx context.Context, public map[string]visit.Key) erro
 
 func (s *Setup) start(ctx context.Context) error {
 	var known []string
-	for _, server := range s.wishes.Servers {
+	for _, server := range s.options.Servers {
 		if h, isKnown := s.present().Host(server.Server); isKnown && h.HasBackups() {
 			known = append(known, h.Name)
 		}

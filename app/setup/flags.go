@@ -43,22 +43,22 @@ func (s *Setup) takeFlags(ctx context.Context) (err error) {
 	if err := s.checkFlags(); err != nil {
 		return err
 	}
-	s.wishes = change.Wishes{Cluster: s.Cluster, Zone: s.Zone, NoSlack: s.NoSlack, NewKey: s.NewKey, IsUnattended: s.TakesDefaults,
+	s.options = change.Options{Cluster: s.Cluster, Zone: s.Zone, NoSlack: s.NoSlack, NewKey: s.NewKey, IsUnattended: s.TakesDefaults,
 		Ignore: namesOf(s.Ignore), Paths: namesOf(s.Paths)}
-	if s.wishes.Staging, err = hostsOf(s.Staging); err != nil {
+	if s.options.Staging, err = hostsOf(s.Staging); err != nil {
 		return ofFlag("staging", err)
 	}
 	leaving, err := hostsOf(s.Remove)
 	if err != nil {
 		return ofFlag("remove", err)
 	}
-	s.wishes.Remove = leaving.Adds
+	s.options.Remove = leaving.Adds
 	if s.Patch != "" {
 		cron, err := cronOf(s.Patch)
 		if err != nil {
 			return ofFlag("patch", err)
 		}
-		s.wishes.Patch = &cron
+		s.options.Patch = &cron
 	}
 	return ofFlag("ping", s.takePing(ctx))
 }
@@ -68,7 +68,7 @@ func (s *Setup) takeAll(ctx context.Context) error {
 	if s.All == nil {
 		return nil
 	}
-	return s.try(ctx, func(w *change.Wishes) { w.All = s.All })
+	return s.try(ctx, func(w *change.Options) { w.All = s.All })
 }
 
 func (s *Setup) checkFlags() error {
@@ -142,7 +142,7 @@ func (s *Setup) takePing(ctx context.Context) (err error) {
 	case s.Ping == "" || err != nil:
 		return err
 	case isNone(answer):
-		s.wishes.Ping = &change.Ping{}
+		s.options.Ping = &change.Ping{}
 		return nil
 	case !strings.Contains(answer, "://"):
 		answer = "https://" + answer
@@ -155,6 +155,6 @@ func (s *Setup) takePing(ctx context.Context) (err error) {
 	defer cancel()
 	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", u.Hostname()) // A proxy may know a name that this machine doesn't.
 	isPrivate := slices.ContainsFunc(addresses, func(ip netip.Addr) bool { return !config.IsPublic(ip) })
-	s.wishes.Ping = &change.Ping{URL: answer, IsPrivate: isPrivate}
+	s.options.Ping = &change.Ping{URL: answer, IsPrivate: isPrivate}
 	return nil
 }

@@ -40,15 +40,15 @@ func (s *Setup) inspect(ctx context.Context) error {
 			return err
 		}
 	}
-	if i := slices.IndexFunc(s.wishes.Servers, func(h change.Server) bool { return h.IsOwn }); i >= 0 {
-		s.wishes.Servers[i].MayRebootSelf = slices.ContainsFunc(s.Wanted, isThisMachine)
+	if i := slices.IndexFunc(s.options.Servers, func(h change.Server) bool { return h.IsOwn }); i >= 0 {
+		s.options.Servers[i].MayRebootSelf = slices.ContainsFunc(s.Wanted, isThisMachine)
 		return nil
 	}
 	if !isHere {
 		return nil
 	}
 	here, err := service.InspectHere.Run(ctx, struct{}{})
-	s.wishes.Servers = append(s.wishes.Servers, here.Server)
+	s.options.Servers = append(s.options.Servers, here.Server)
 	s.visit.Keys = append(s.visit.Keys, here.HostKeys...)
 	return err
 }
@@ -59,7 +59,7 @@ func (s *Setup) inspectNamedData(ctx context.Context) error {
 	for _, h := range s.present().Hosts {
 		isAbout := func(entry string) bool { host, _ := coverage.SplitEntry(entry); return host == "" || host == h.Name }
 		hasStacks := slices.ContainsFunc(h.Terms.Sources, func(one source.Source) bool { return one.Kind == source.Compose })
-		if h.HasBackups() && slices.ContainsFunc(s.wishes.Paths.Adds, isAbout) || hasStacks && slices.ContainsFunc(s.wishes.Ignore.Adds, isAbout) {
+		if h.HasBackups() && slices.ContainsFunc(s.options.Paths.Adds, isAbout) || hasStacks && slices.ContainsFunc(s.options.Ignore.Adds, isAbout) {
 			names = prose.Unique(append(names, h.Name))
 		}
 	}
@@ -67,9 +67,9 @@ func (s *Setup) inspectNamedData(ctx context.Context) error {
 		return nil
 	}
 	found, err := service.InspectKnown.Run(ctx, names)
-	s.wishes.Seen = map[string]coverage.Survey{}
+	s.options.Seen = map[string]coverage.Survey{}
 	for _, h := range found {
-		s.wishes.Seen[h.Name] = h.Data
+		s.options.Seen[h.Name] = h.Data
 	}
 	return err
 }
@@ -77,7 +77,7 @@ func (s *Setup) inspectNamedData(ctx context.Context) error {
 // needsInspection reports whether a flag depends on a host's data. `--staging none` and `--ignore none` may give it a source, and --restic
 // goes by its size.
 func (s *Setup) needsInspection(h change.Host) bool {
-	return h.IsStaging && s.wishes.Staging.Clears || len(h.Terms.Ignore) > 0 && s.wishes.Ignore.Clears ||
+	return h.IsStaging && s.options.Staging.Clears || len(h.Terms.Ignore) > 0 && s.options.Ignore.Clears ||
 		h.HasBackups() && s.Restic != "" && len(s.Wanted) == 0
 }
 
@@ -89,14 +89,14 @@ func (s *Setup) nameThisMachine(context.Context) error {
 			names = append(names, h.Name)
 		}
 	}
-	for _, h := range s.wishes.Servers {
+	for _, h := range s.options.Servers {
 		if h.IsOwn {
 			names = append(names, h.Name)
 		}
 	}
 	typed := firstconfig.NameOf(thisMachine)
 	isTaken := slices.ContainsFunc(s.present().Hosts, func(h change.Host) bool { return h.Name == typed })
-	for _, list := range [][]string{s.wishes.Staging.Adds, s.wishes.Remove} {
+	for _, list := range [][]string{s.options.Staging.Adds, s.options.Remove} {
 		if i := slices.Index(list, typed); i >= 0 && len(names) > 0 && !isTaken {
 			list[i] = names[0]
 		}
@@ -118,10 +118,10 @@ func (s *Setup) inspectKnown(ctx context.Context) (rest []firstconfig.Wanted, er
 		}
 	}
 	if len(names) > 0 {
-		s.wishes.Servers, err = service.InspectKnown.Run(ctx, names)
+		s.options.Servers, err = service.InspectKnown.Run(ctx, names)
 	}
 	return slices.DeleteFunc(slices.Clone(s.Wanted), func(w firstconfig.Wanted) bool {
-		return slices.ContainsFunc(s.wishes.Servers, func(h change.Server) bool { return stands(w, h.Name, h.IsOwn) })
+		return slices.ContainsFunc(s.options.Servers, func(h change.Server) bool { return stands(w, h.Name, h.IsOwn) })
 	}), err
 }
 
@@ -134,7 +134,7 @@ func (s *Setup) inspectWithLogin(ctx context.Context, wanted []firstconfig.Wante
 	s.visit.Present = s.present()
 	s.visit.Accept = func(keys []executor.HostKeyOf) error { return s.acceptHostKeys(ctx, keys) }
 	err = s.visit.Inspect(ctx, draft)
-	s.wishes.Servers = append(s.wishes.Servers, s.visit.Servers...)
+	s.options.Servers = append(s.options.Servers, s.visit.Servers...)
 	return err
 }
 

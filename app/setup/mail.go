@@ -31,21 +31,21 @@ func (s *Setup) takeMail(ctx context.Context) (err error) {
 	case isNone(m.To) && m.Server+m.From != "" && !isNone(m.Server):
 		return ofFlag("smtp", errors.New("there is no address to send to. Add --mail"))
 	case isNone(m.To), isNone(m.Server):
-		s.wishes.Mail = &change.Mail{IsOff: true}
+		s.options.Mail = &change.Mail{IsOff: true}
 	case m != change.Mail{} && !s.asksAboutMail():
 		m.Password, err = s.passwordFor(ctx, m)
-		s.wishes.Mail = &m
+		s.options.Mail = &m
 	}
 	return ofFlag("smtp", err)
 }
 
 func (s *Setup) asksAboutMail() bool {
-	return s.isFirst() && s.Asks() && (s.Mail == "" || s.SMTP == "") && s.wishes.Mail == nil
+	return s.isFirst() && s.Asks() && (s.Mail == "" || s.SMTP == "") && s.options.Mail == nil
 }
 
 // owesTestMail reports whether a flag has changed the mail. A question sends its own test.
 func (s *Setup) owesTestMail() bool {
-	return s.wishes.Mail != nil && !s.wishes.Mail.IsOff && !s.hasTriedMail
+	return s.options.Mail != nil && !s.options.Mail.IsOff && !s.hasTriedMail
 }
 
 func (s *Setup) passwordFor(ctx context.Context, m change.Mail) (password string, err error) {
@@ -63,7 +63,7 @@ func (s *Setup) passwordFor(ctx context.Context, m change.Mail) (password string
 
 func (s *Setup) askMail(ctx context.Context) error {
 	m := change.Mail{To: s.Mail, From: s.MailFrom}
-	if !s.asksAboutMail() || s.wishes.Slack != nil && s.Mail+s.SMTP+s.MailFrom == "" {
+	if !s.asksAboutMail() || s.options.Slack != nil && s.Mail+s.SMTP+s.MailFrom == "" {
 		return nil
 	}
 	if m.To == "" {
@@ -93,7 +93,7 @@ func (s *Setup) askMail(ctx context.Context) error {
 			return err
 		}
 		s.hasTriedMail = true
-		return s.try(ctx, func(w *change.Wishes) { w.Mail = &m })
+		return s.try(ctx, func(w *change.Options) { w.Mail = &m })
 	})
 }
 

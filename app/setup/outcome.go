@@ -40,7 +40,7 @@ func (n *byName) lines(ending string) (lines []string) {
 }
 
 func (s *Setup) showOutcome(o service.Outcome) {
-	isAboutBackups := len(s.wishes.Servers) > 0 || s.Copies != "" || len(s.Staging)+len(s.Ignore)+len(s.Paths) > 0 || s.Encrypt
+	isAboutBackups := len(s.options.Servers) > 0 || s.Copies != "" || len(s.Staging)+len(s.Ignore)+len(s.Paths) > 0 || s.Encrypt
 	if isAboutBackups || !o.IsComplete() {
 		s.showProtection(o)
 	}
@@ -66,7 +66,7 @@ func (s *Setup) showOutcome(o service.Outcome) {
 
 // isAboutAll reports whether the call names hosts, or asks for nothing. Any other call has one subject, and its outcome keeps to that.
 func (s *Setup) isAboutAll() bool {
-	return len(s.wishes.Servers) > 0 || len(s.preview.Lines) == 0 && !s.NewKey && len(s.Remove) == 0
+	return len(s.options.Servers) > 0 || len(s.preview.Lines) == 0 && !s.NewKey && len(s.Remove) == 0
 }
 
 func (s *Setup) showProtection(o service.Outcome) {
@@ -153,7 +153,7 @@ func (s *Setup) chores() (lines []string) {
 	add(s.addsOwnHostWithoutReboot(), "alsbot leaves the reboots of this machine to you. To let it reboot itself:", "alsbot setup localhost")
 	add(s.unpatchedVendors() != "" && s.All == nil, s.unpatchedVendors()+" To install all updates:", "alsbot setup --all")
 	var unattended []string
-	for _, h := range s.wishes.Servers {
+	for _, h := range s.options.Servers {
 		if h.HasUnattended {
 			unattended = append(unattended, h.Name)
 		}
@@ -181,7 +181,7 @@ func (s *Setup) ownGap() string {
 
 // addsOwnHostWithoutReboot reports whether this call adds the alsbot host under another name than localhost.
 func (s *Setup) addsOwnHostWithoutReboot() bool {
-	return slices.ContainsFunc(s.wishes.Servers, func(server change.Server) bool {
+	return slices.ContainsFunc(s.options.Servers, func(server change.Server) bool {
 		now, _ := s.preview.Config.Host(server.Server)
 		_, isKnown := s.present().Host(server.Server)
 		return server.IsOwn && !server.MayRebootSelf && !isKnown && !now.RebootsSelf

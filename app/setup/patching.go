@@ -42,7 +42,7 @@ func (s *Setup) askPatch(ctx context.Context) error {
 				return cmp.Or(err, errors.New("name either a weekday or days of the month"))
 			}
 		}
-		if err := s.try(ctx, func(w *change.Wishes) { w.Patch = &cron }); err != nil {
+		if err := s.try(ctx, func(w *change.Options) { w.Patch = &cron }); err != nil {
 			return err
 		}
 		if i := slices.IndexFunc(s.preview.Config.Patches, func(p change.Patch) bool { return !p.IsStaging }); i >= 0 && !hasTwoKindsOfDay(cron) {
@@ -132,7 +132,7 @@ func cronOf(answer string) (string, error) {
 // unpatchedVendors says which hosts of this call have a vendor's archive whose updates no schedule installs. It returns "" if none has.
 func (s *Setup) unpatchedVendors() string {
 	var hosts, vendors []string
-	for _, server := range s.wishes.Servers {
+	for _, server := range s.options.Servers {
 		h, _ := s.preview.Config.Host(server.Server)
 		if len(server.Vendors) > 0 && slices.ContainsFunc(s.preview.Config.Patches, func(p change.Patch) bool {
 			return p.Cluster == h.Cluster && !p.InstallsAll
@@ -158,5 +158,5 @@ func (s *Setup) offerAll(ctx context.Context) error {
 	if !isYes {
 		return err
 	}
-	return s.try(ctx, func(w *change.Wishes) { w.All = &isYes })
+	return s.try(ctx, func(w *change.Options) { w.All = &isYes })
 }

@@ -15,7 +15,7 @@ import (
 func (s *Setup) showPlan() {
 	s.showLines()
 	s.List("With this config:", slices.Concat(s.access(), s.patching(), s.preview.Notes))
-	if beside := s.besideCopies(); len(beside) > 0 && (s.wishes.Copies != "" || len(s.wishes.Servers) > 0) {
+	if beside := s.besideCopies(); len(beside) > 0 && (s.options.Copies != "" || len(s.options.Servers) > 0) {
 		s.Say("Warning: " + s.sharedDisk(beside))
 	}
 	if _, err := os.Stat("alsbot.db"); err == nil && !s.state.HasStore {
@@ -57,10 +57,10 @@ func (s *Setup) steps() (steps []string) {
 	for _, t := range slices.Concat(s.visit.Bastions, s.visit.Nodes) {
 		logins = prose.Unique(append(logins, t.Name))
 	}
-	add(len(s.preview.MissingKeys) > 0 && len(s.wishes.Servers) > 0,
+	add(len(s.preview.MissingKeys) > 0 && len(s.options.Servers) > 0,
 		"make an SSH key for the service. Whoever has that key can become root on your hosts.")
 	add(len(logins) > 0, "let the service log in to "+prose.JoinAll(logins)+", with the host keys that you trust.")
-	for _, h := range s.wishes.Servers {
+	for _, h := range s.options.Servers {
 		add(h.IsLocal && h.User == service.LoginHere, "make the account "+h.User+" on this machine, with sudo, and let the service log in to it.")
 		add(h.IsLocal && h.User != service.LoginHere, "let the service log in to this machine as "+h.User+".")
 	}
@@ -85,7 +85,7 @@ func (s *Setup) steps() (steps []string) {
 
 // access says who may do what, if this call decides that.
 func (s *Setup) access() (lines []string) {
-	slack := s.wishes.Slack
+	slack := s.options.Slack
 	if slack == nil && (s.isFirst() || s.NoSlack && s.present().HasSlack) {
 		return []string{"Whoever may use sudo here can patch, undo and restore, without approval."}
 	}
@@ -127,7 +127,7 @@ func (s *Setup) patching() (lines []string) {
 		}
 		lines = append(lines, "alsbot "+what+when)
 	}
-	for _, server := range s.wishes.Servers {
+	for _, server := range s.options.Servers {
 		h, _ := now.Host(server.Server)
 		before, isKnown := s.present().Host(server.Server)
 		if !isKnown && !s.isFirst() && !h.IsCore {

@@ -34,7 +34,7 @@ func ownZone() string {
 }
 
 func (s *Setup) askStaging(ctx context.Context) error {
-	plain := slices.DeleteFunc(slices.Clone(s.wishes.Servers), func(h change.Server) bool { return h.IsCore })
+	plain := slices.DeleteFunc(slices.Clone(s.options.Servers), func(h change.Server) bool { return h.IsCore })
 	if !s.isFirst() || len(s.Staging) > 0 || len(plain) < 2 {
 		return nil
 	}
@@ -45,7 +45,7 @@ func (s *Setup) askStaging(ctx context.Context) error {
 		if err != nil || len(names.Adds) == 0 {
 			return err
 		}
-		return s.try(ctx, func(w *change.Wishes) { w.Staging = names })
+		return s.try(ctx, func(w *change.Options) { w.Staging = names })
 	})
 }
 
@@ -56,7 +56,7 @@ func (s *Setup) askIgnore(ctx context.Context) error {
 	q := dialog.Question{Prompt: "Which paths or databases need no backup?", Default: none,
 		About: "Each night, alsbot takes a full backup of /etc and of this data:\n- " + strings.Join(s.preview.Proposed, "\n- ")}
 	return s.Ask(ctx, q, func(answer string) error {
-		return s.try(ctx, func(w *change.Wishes) { w.Ignore = namesOf(words(answer)) })
+		return s.try(ctx, func(w *change.Options) { w.Ignore = namesOf(words(answer)) })
 	})
 }
 
@@ -70,5 +70,5 @@ func (s *Setup) askMerge(ctx context.Context) error {
 	if !isYes || err != nil {
 		return err
 	}
-	return s.try(ctx, func(w *change.Wishes) { w.Merges = true })
+	return s.try(ctx, func(w *change.Options) { w.Merges = true })
 }

@@ -50,7 +50,7 @@ func (s *Setup) askRestic(ctx context.Context) error {
 		q.About += " Other files go to " + repositoryOf(s.preview.Config.Hosts[i]) + ", and a cluster has only one address."
 	}
 	err := s.Ask(ctx, q, func(answer string) error { return s.useRestic(ctx, answer, large) })
-	if err == nil && s.wishes.Restic == nil && !s.Asks() {
+	if err == nil && s.options.Restic == nil && !s.Asks() {
 		s.Say("Warning: " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " too large for a full archive each night. " +
 			"To use restic instead, add --restic ADDRESS.")
 	}
@@ -76,7 +76,7 @@ func (s *Setup) useRestic(ctx context.Context, address string, trees []change.Tr
 			return err
 		}
 	}
-	return s.try(ctx, func(w *change.Wishes) { w.Restic = &wish })
+	return s.try(ctx, func(w *change.Options) { w.Restic = &wish })
 }
 
 func usesRestic(h change.Host) bool { return repositoryOf(h) != "" }
@@ -101,9 +101,9 @@ func (s *Setup) hasNewPassword() bool {
 func (s *Setup) resticHosts() (hosts service.ResticHosts) {
 	for _, h := range s.preview.Config.Hosts {
 		_, isKnown := s.present().Host(h.Server)
-		switch isNamed := slices.ContainsFunc(s.wishes.Servers, func(server change.Server) bool { return server.ID() == h.ID() }); {
+		switch isNamed := slices.ContainsFunc(s.options.Servers, func(server change.Server) bool { return server.ID() == h.ID() }); {
 		case !usesRestic(h):
-		case s.wishes.Restic != nil && repositoryOf(h) == source.WithoutLogin(s.wishes.Restic.Repository), !isKnown:
+		case s.options.Restic != nil && repositoryOf(h) == source.WithoutLogin(s.options.Restic.Repository), !isKnown:
 			hosts.Create = append(hosts.Create, h.Name)
 		case isNamed:
 			hosts.Install = append(hosts.Install, h.Name)
@@ -120,8 +120,8 @@ func (s *Setup) prepareRestic(ctx context.Context) error {
 	}
 	s.Show("\nPreparing restic on " + prose.List(slices.Concat(hosts.Create, hosts.Install)) + ".")
 	failures, err := service.PrepareRestic.Run(ctx, hosts)
-	if len(failures) > 0 && s.wishes.Restic != nil {
-		again := "alsbot setup --restic '" + s.wishes.Restic.Repository + "'"
+	if len(failures) > 0 && s.options.Restic != nil {
+		again := "alsbot setup --restic '" + s.options.Restic.Repository + "'"
 		if config.MaskURLs(again) != again {
 			again = "alsbot setup --restic ADDRESS, with the same address"
 		}

@@ -56,7 +56,7 @@ func (s *Setup) pair(ctx context.Context) error {
 	for _, p := range team.People {
 		slack.People = append(slack.People, change.Named(p))
 	}
-	return s.try(ctx, func(w *change.Wishes) { w.Slack = slack })
+	return s.try(ctx, func(w *change.Options) { w.Slack = slack })
 }
 
 // connect takes the tokens from the environment, or asks until Slack accepts them.

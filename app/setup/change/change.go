@@ -84,7 +84,7 @@ var formerHeading = regexp.MustCompile(`^# Written by "alsbot setup", which leav
 
 // editor is one change while it is made.
 type editor struct {
-	Wishes
+	Options
 	Result
 	present Present
 	doc     *yamledit.Document
@@ -100,8 +100,8 @@ type editor struct {
 var at = yamledit.At
 
 // Apply returns the installation that some wishes make of the present one. It writes no file of the service.
-func Apply(p Present, w Wishes) (Result, error) {
-	e := &editor{Wishes: w, present: p, servers: map[string]Server{}, kept: map[string][]string{}}
+func Apply(p Present, w Options) (Result, error) {
+	e := &editor{Options: w, present: p, servers: map[string]Server{}, kept: map[string][]string{}}
 	e.Result = Result{Config: &config.Config{}, Secrets: map[string]string{}, NamedPaths: p.NamedPaths}
 	var err error
 	if p.Text != "" {

@@ -39,7 +39,7 @@ func present(t *testing.T, text string) Present {
 }
 
 // applied also checks that the same wishes change nothing a second time.
-func applied(t *testing.T, p Present, w Wishes) Result {
+func applied(t *testing.T, p Present, w Options) Result {
 	t.Helper()
 	r, err := Apply(p, w)
 	if err != nil {
@@ -69,8 +69,8 @@ var (
 		People: []Named{{"U0ANN", "@ann"}, {"U0BOB", "@bob"}}, Login: "ann"}
 )
 
-func firstDay() Wishes {
-	return Wishes{Servers: []Server{server("stage1"), server("web1"), server("web2"), server("db1", shop)},
+func firstDay() Options {
+	return Options{Servers: []Server{server("stage1"), server("web1"), server("web2"), server("db1", shop)},
 		Staging: Names{Adds: []string{"stage1"}}, Copies: "/mnt/nas/alsbot", Patch: new("0 3 * * Thu"), Zone: "Europe/Berlin",
 		Encrypt: ageKey.String()}
 }
@@ -105,7 +105,7 @@ func TestSetupWritesTheConfigOfTheReadmeInOneCallOrInMany(t *testing.T) {
 	}
 	atOnce := firstDay()
 	atOnce.Slack = team
-	for name, calls := range map[string][]Wishes{
+	for name, calls := range map[string][]Options{
 		"at once": {atOnce},
 		"step by step": {
 			{Servers: []Server{server("web1")}, Copies: "/srv/copies", Zone: "UTC", Encrypt: ageKey.String()},
@@ -149,47 +149,47 @@ func TestACallChangesOnlyTheLinesThatItAsksFor(t *testing.T) {
 	own.IsOwn = true
 	own.MayRebootSelf = true
 	for name, c := range map[string]struct {
-		Wishes
+		Options
 		want string
 	}{
-		"a host with known data": {Wishes{Servers: []Server{server("web3", site)}}, `>- {name: web3, roles: [web]}
+		"a host with known data": {Options{Servers: []Server{server("web3", site)}}, `>- {name: web3, roles: [web]}
 <- {paths: [/srv], skip_shares: true, on: [web1, web2]}
 >- {paths: [/srv], skip_shares: true, on: [web1, web2, web3]}`},
-		"a database that is only stopped": {Wishes{Servers: []Server{server("db1")}}, ``},
-		"data that has vanished on one host": {Wishes{Ignore: Names{Adds: []string{"web2:/srv/site"}}},
+		"a database that is only stopped": {Options{Servers: []Server{server("db1")}}, ``},
+		"data that has vanished on one host": {Options{Ignore: Names{Adds: []string{"web2:/srv/site"}}},
 			`<- {paths: [/srv], skip_shares: true, on: [web1, web2]}
 >- {paths: [/srv], skip_shares: true, on: [web1]}
 >- {paths: [/srv], skip_shares: true, exclude: [/srv/site], on: web2}
 >ignore: ["web2:/srv/site"]`},
-		"a database and a subfolder": {Wishes{Ignore: Names{Adds: []string{"shop", "/srv/site/cache"}}}, `<- {postgresql: all, on: db1}
+		"a database and a subfolder": {Options{Ignore: Names{Adds: []string{"shop", "/srv/site/cache"}}}, `<- {postgresql: all, on: db1}
 <- {paths: [/srv], skip_shares: true, on: [web1, web2]}
 >- {postgresql: all, on: db1, exclude: [shop]}
 >- {paths: [/srv], skip_shares: true, on: [web1, web2], exclude: [/srv/site/cache]}
 >ignore: [shop, /srv/site/cache]`},
-		"no named paths": {Wishes{Paths: Names{Clears: true}}, `<- {paths: [/opt/shop], on: web1}`},
-		"a host leaves": {Wishes{Remove: []string{"db1"}}, `<- {name: db1, roles: [db]}
+		"no named paths": {Options{Paths: Names{Clears: true}}, `<- {paths: [/opt/shop], on: web1}`},
+		"a host leaves": {Options{Remove: []string{"db1"}}, `<- {name: db1, roles: [db]}
 <- {postgresql: all, on: db1}`},
-		"another sender": {Wishes{Mail: &Mail{From: "bot@example.org"}}, `<url: "smtp://localhost:25/?from=ann@example.com&to=ann@example.com"
+		"another sender": {Options{Mail: &Mail{From: "bot@example.org"}}, `<url: "smtp://localhost:25/?from=ann@example.com&to=ann@example.com"
 >url: "smtp://localhost:25/?from=bot@example.org&to=ann@example.com"`},
-		"a mail server with a login": {Wishes{Mail: &Mail{Server: "me@example.com@smtp.example.com:465", Password: "s/e@same"}},
+		"a mail server with a login": {Options{Mail: &Mail{Server: "me@example.com@smtp.example.com:465", Password: "s/e@same"}},
 			`<url: "smtp://localhost:25/?from=ann@example.com&to=ann@example.com"
 >url: file:/etc/alsbot/mail_url`},
-		"a monitor": {Wishes{Ping: &Ping{URL: "https://hc.example.com/sesame"}}, `<- {name: backup,*
+		"a monitor": {Options{Ping: &Ping{URL: "https://hc.example.com/sesame"}}, `<- {name: backup,*
 >- {name: backup, *ping: 'file:/etc/alsbot/ping_url'}`},
-		"all updates": {Wishes{All: new(true)}, `<*patching*
+		"all updates": {Options{All: new(true)}, `<*patching*
 <*staging*
 >*patching*--with-untestable --all,*
 >*staging*os patch --all,*`},
-		"the last staging host leaves": {Wishes{Remove: []string{"stage1"}}, `<- name: staging*
+		"the last staging host leaves": {Options{Remove: []string{"stage1"}}, `<- name: staging*
 >- {name: patching, cluster: production, cron: "0 3 * * Thu", command: os patch, report: daily}`},
-		"ALS and a bastion": {Wishes{Servers: []Server{core, far}}, `>- name: als*>identity_file: /etc/alsbot/id_ecdsa*>- name: production-2*` +
+		"ALS and a bastion": {Options{Servers: []Server{core, far}}, `>- name: als*>identity_file: /etc/alsbot/id_ecdsa*>- name: production-2*` +
 			`>via: ["ops@gate:22"]*backup-production-2*backup-als*patch install*--tested-on staging*`},
-		"this machine": {Wishes{Servers: []Server{own}}, `>- ops*
+		"this machine": {Options{Servers: []Server{own}}, `>- ops*
 >os: {reboot_self: true}`},
 	} {
 		p := present(t, day.Text)
 		p.NamedPaths = day.NamedPaths
-		r := applied(t, p, c.Wishes)
+		r := applied(t, p, c.Options)
 		pattern := "(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(c.want), `\*`, ".*") + "\n?$"
 		if got := changed(day.Text, r); !regexp.MustCompile(pattern).MatchString(got) || strings.Contains(got, "same") {
 			t.Errorf("%s:\n%s", name, got)
@@ -200,7 +200,7 @@ func TestACallChangesOnlyTheLinesThatItAsksFor(t *testing.T) {
 func TestWithYesAnEditedConfigGetsNoSourceForAKnownHost(t *testing.T) {
 	p := present(t, readme(t))
 	p.IsEdited = true
-	w := Wishes{Servers: []Server{server("web1", site), server("web3", site)}, IsUnattended: true}
+	w := Options{Servers: []Server{server("web1", site), server("web3", site)}, IsUnattended: true}
 	if r := applied(t, p, w); !strings.Contains(r.Text, "{paths: [/srv], skip_shares: true, on: web3}") ||
 		!strings.Contains(fmt.Sprint(r.Left), "alsbot setup web1") {
 		t.Errorf("%s\n%s", r.Left, r.Text)
@@ -213,14 +213,14 @@ func TestWithYesAnEditedConfigGetsNoSourceForAKnownHost(t *testing.T) {
 
 func TestALaterCallKeepsWhatAnEarlierOneProtects(t *testing.T) {
 	r := applied(t, present(t, ""), firstDay())
-	r = applied(t, present(t, r.Text), Wishes{Ignore: Names{Adds: []string{"web1:/etc"}}})
-	r = applied(t, present(t, r.Text), Wishes{Servers: []Server{server("web3")}})
+	r = applied(t, present(t, r.Text), Options{Ignore: Names{Adds: []string{"web1:/etc"}}})
+	r = applied(t, present(t, r.Text), Options{Servers: []Server{server("web3")}})
 	if want := "{paths: [/etc], on: [web2, db1, web3]}"; !strings.Contains(r.Text, want) {
 		t.Errorf("%q is missing in:\n%s", want, r.Text)
 	}
 
 	spared := strings.Replace(readme(t), "  - name: production\n", "  - name: production\n    os: {never_reboot: [web2]}\n", 1)
-	r = applied(t, present(t, spared), Wishes{Staging: Names{Adds: []string{"web2"}}, Paths: Names{Adds: []string{"/etc"}}})
+	r = applied(t, present(t, spared), Options{Staging: Names{Adds: []string{"web2"}}, Paths: Names{Adds: []string{"/etc"}}})
 	if staging, _ := r.Config.Cluster("staging"); !slices.Equal(staging.OS.NeverReboot, []string{"web2"}) || len(r.NamedPaths) > 0 {
 		t.Errorf("`--paths none` would remove %q from:\n%s", r.NamedPaths, r.Text)
 	}
@@ -231,31 +231,31 @@ func TestWhatCannotBeChangedIsRefusedWithItsFix(t *testing.T) {
 	const two = base + "- {name: a, hosts: [web1, web2]}\n- {name: b, hosts: [db1]}\nschedules:\n"
 	moved := server("web1")
 	moved.Address = "10.0.0.9:22"
-	web2Leaves := Wishes{Remove: []string{"web2"}}
+	web2Leaves := Options{Remove: []string{"web2"}}
 	thursday := new("0 3 * * Thu")
 	for _, c := range []struct {
 		want, text string
-		Wishes
+		Options
 	}{
 		{"Add to clusters[0].hosts\n  - {name: web3", base + "- {name: a, hosts: &h [web1]}\n- {name: b, hosts: *h}",
-			Wishes{Servers: []Server{server("web3")}}},
+			Options{Servers: []Server{server("web3")}}},
 		{"alsbot's last host", base + "- {name: a, hosts: [web2]}", web2Leaves},
 		{"Divide the range", base + `- {name: a, hosts: ["web[1:3]"]}`, web2Leaves},
 		{"the schedule r: ", two + `- {name: r, cluster: a, cron: "0 1 * * *", command: os reboot --node web2}`, web2Leaves},
-		{"It has: web1, web2, db1", two, Wishes{Remove: []string{"web9"}}},
-		{"at another address", two, Wishes{Servers: []Server{moved}}},
-		{"no key of its own", two, Wishes{NewKey: true}},
+		{"It has: web1, web2, db1", two, Options{Remove: []string{"web9"}}},
+		{"at another address", two, Options{Servers: []Server{moved}}},
+		{"no key of its own", two, Options{NewKey: true}},
 		{"also listed under `identities`", base + "- {name: a, identity_file: /etc/alsbot/key, hosts: [web1,\n" +
-			"    {name: web2, identities: {files: [/etc/alsbot/key]}}]}", Wishes{NewKey: true}},
-		{"no copies to encrypt", two, Wishes{Encrypt: "x"}},
+			"    {name: web2, identities: {files: [/etc/alsbot/key]}}]}", Options{NewKey: true}},
+		{"no copies to encrypt", two, Options{Encrypt: "x"}},
 		{"Choose a cluster with --name", two + "- {name: p, cluster: a, cron: 0 1 * * 1, command: os patch}\n" +
-			"- {name: q, cluster: b, cron: 0 1 * * 2, command: os patch}", Wishes{Patch: thursday}},
-		{"the whole group @all", two + "- {name: p, cluster: all, cron: 0 1 * * 1, command: os patch}", Wishes{Cluster: "a", Patch: thursday}},
-		{"the variable ALSBOT_DEFAULTS__ZONE", two, Wishes{Zone: "Europe/Rome"}},
+			"- {name: q, cluster: b, cron: 0 1 * * 2, command: os patch}", Options{Patch: thursday}},
+		{"the whole group @all", two + "- {name: p, cluster: all, cron: 0 1 * * 1, command: os patch}", Options{Cluster: "a", Patch: thursday}},
+		{"the variable ALSBOT_DEFAULTS__ZONE", two, Options{Zone: "Europe/Rome"}},
 	} {
 		p := present(t, c.text)
 		p.Variables = []string{"ALSBOT_DEFAULTS__ZONE"}
-		if _, err := Apply(p, c.Wishes); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := Apply(p, c.Options); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("the error lacks %q: %v", c.want, err)
 		}
 	}
@@ -264,7 +264,7 @@ func TestWhatCannotBeChangedIsRefusedWithItsFix(t *testing.T) {
 func TestTheDifferenceShowsNoSecret(t *testing.T) {
 	text := "{slack: {app_token: xapp-1, bot_token: hunter22}, access: {}, defaults: {user: u, known_hosts: k},\n" +
 		`notify: [{name: m, url: "smtp://me:sesame@mail:25/?from=a@b.c&to=a@b.c"}], clusters: [{name: a, kind: hosts, hosts: [web1]}]} # xoxb-old`
-	for _, w := range []Wishes{{Servers: []Server{server("web2")}}, {NoSlack: true}} {
+	for _, w := range []Options{{Servers: []Server{server("web2")}}, {NoSlack: true}} {
 		got := changed(text, applied(t, present(t, text), w))
 		if got == "" || regexp.MustCompile(`hunter22|sesame|xoxb-old|xapp-1`).MatchString(got) {
 			t.Error(got)
@@ -317,31 +317,31 @@ func TestRandomWishesChangeExactlyTheirKeysAndKeepAllComments(t *testing.T) {
 }
 
 // wishAtRandom returns a wish, and changes a loaded config as that wish should.
-func wishAtRandom(random *rand.Rand, cfg *config.Config, newHost string) Wishes {
+func wishAtRandom(random *rand.Rand, cfg *config.Config, newHost string) Options {
 	cl := &cfg.Clusters[random.IntN(len(cfg.Clusters))]
 	last := len(cl.Hosts) - 1
 	switch patches := routines(cfg, *cl); {
 	case len(patches) == 1 && patches[0].Group == "" && !patches[0].Request.Has("tested-on") && random.IntN(2) == 0:
 		cron := fmt.Sprintf("%d 2 * * Fri", random.IntN(60))
 		cfg.Schedules[cfg.ScheduleIndex(patches[0].Name)].Cron = cron
-		return Wishes{Cluster: cl.Name, Patch: &cron}
+		return Options{Cluster: cl.Name, Patch: &cron}
 	case last > 0 && strings.HasPrefix(cl.Hosts[last].Name, "added") && random.IntN(2) == 0:
 		leaving := cl.Hosts[last].Name
 		cl.Hosts = cl.Hosts[:last]
-		return Wishes{Remove: []string{leaving}}
+		return Options{Remove: []string{leaving}}
 	case cl.IsHosts() && !isStaging(cfg, *cl) && cl.IdentityFile != "" && random.IntN(3) > 0:
 		s := server(newHost)
 		s.User = cl.User
 		s.Via = cl.Via
 		cl.Hosts = append(cl.Hosts, config.Host{Name: newHost, Address: s.Address})
-		return Wishes{Cluster: cl.Name, Servers: []Server{s}, IsUnattended: true}
+		return Options{Cluster: cl.Name, Servers: []Server{s}, IsUnattended: true}
 	case configured.HaveSources(*cl):
 		for i := range cfg.Clusters {
 			if other := &cfg.Clusters[i]; slices.Contains(other.HostNames(), cl.Hosts[0].Name) && configured.HaveSources(*other) {
 				other.Backup.Sources = append(other.Backup.Sources, config.Source{Paths: []string{"/opt/" + newHost}, On: cl.HostNames()[:1]})
 			}
 		}
-		return Wishes{Paths: Names{Adds: []string{cl.Hosts[0].Name + ":/opt/" + newHost}}}
+		return Options{Paths: Names{Adds: []string{cl.Hosts[0].Name + ":/opt/" + newHost}}}
 	}
-	return Wishes{}
+	return Options{}
 }

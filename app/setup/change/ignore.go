@@ -93,10 +93,10 @@ func (e *editor) mayMatch(entry string) bool {
 			if host != "" && host != h.Name {
 				continue
 			}
-			s, isWished := e.wished(cl, h)
+			s, isRequested := e.requestedServer(cl, h)
 			_, leftOut := coverage.Compare(h.Name, s.Data, coverage.Terms{Ignore: []string{pattern}})
 			isBelow := func(i coverage.Item) bool { return i.Path != "" && source.IsWithin(pattern, i.Path) }
-			if !isWished || !e.isNew(h.Name) || len(leftOut) > 0 || slices.ContainsFunc(s.Data.Items, isBelow) {
+			if !isRequested || !e.isNew(h.Name) || len(leftOut) > 0 || slices.ContainsFunc(s.Data.Items, isBelow) {
 				return true
 			}
 		}
@@ -107,8 +107,8 @@ func (e *editor) mayMatch(entry string) bool {
 // mayBeDatabase is false if setup has seen that no host of a source has a database that a pattern names.
 func (e *editor) mayBeDatabase(cl config.Cluster, s source.Source, pattern string) bool {
 	return slices.ContainsFunc(hostsOf(cl, s), func(host string) bool {
-		seen, isWished := e.servers[host]
-		return !isWished || slices.ContainsFunc(seen.Data.Items, func(i coverage.Item) bool {
+		seen, isRequested := e.servers[host]
+		return !isRequested || slices.ContainsFunc(seen.Data.Items, func(i coverage.Item) bool {
 			return i.Container == s.Container && s.Kind.StandsFor(source.Kind(i.Product)) && matches(pattern, i.Database)
 		})
 	})

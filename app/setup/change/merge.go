@@ -22,8 +22,8 @@ func (e *editor) merge() error {
 	}
 	for _, known := range e.backedUp() {
 		for _, h := range known.Hosts {
-			seen, isWished := e.wished(known, h)
-			if !isWished || seen.Data.WhyIncomplete != "" {
+			seen, isRequested := e.requestedServer(known, h)
+			if !isRequested || seen.Data.WhyIncomplete != "" {
 				continue
 			}
 			cl, _ := e.Config.Cluster(known.Name)

@@ -31,7 +31,7 @@ func TestAMergeLosesNoDataAndKeepsWhatWasExcluded(t *testing.T) {
 		text := "defaults: {kind: hosts, user: deploy, identity_file: /keys/id, known_hosts: /keys/hosts}\n" +
 			"clusters:\n  - {name: web, hosts: [web1], backup: {sources: " + strings.Replace(before, "/var/www/sh*", `"/var/www/sh*"`, 1) + "}}\n"
 		var lines []string
-		for _, s := range configured.Sources(applied(t, present(t, text), Wishes{Servers: []Server{web}, Merges: true}).Config.Clusters[0]) {
+		for _, s := range configured.Sources(applied(t, present(t, text), Options{Servers: []Server{web}, Merges: true}).Config.Clusters[0]) {
 			lines = append(lines, coverage.Line(s))
 		}
 		if got := strings.Join(lines, " "); got != want {
@@ -55,7 +55,7 @@ func TestTheBackupsGoWhereRetentionFits(t *testing.T) {
 		web := server("web1", coverage.Item{Kind: coverage.Files, Path: "/data/uploads"})
 		web.Scale = capacity.Scale{Sizes: map[string]int64{"/data/uploads": 50}, Disks: []capacity.Filesystem{
 			{Mount: "/", UsableSpace: c.root, IsOpen: true}, {Mount: "/data", UsableSpace: c.data, IsOpen: true}, {Mount: "/run", UsableSpace: 9000}}}
-		got := applied(t, present(t, ""), Wishes{Servers: []Server{web}, Copies: "/mnt/nas"}).Config.Clusters[0].Backup
+		got := applied(t, present(t, ""), Options{Servers: []Server{web}, Copies: "/mnt/nas"}).Config.Clusters[0].Backup
 		if got.Directory != c.directory || got.FilesOnHost() != c.onHost {
 			t.Errorf("%+v: got %s and %d", c, got.Directory, got.FilesOnHost())
 		}

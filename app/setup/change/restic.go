@@ -43,8 +43,8 @@ type Restic struct {
 
 // treeOf measures a source on a host. /etc stays an archive, because a new host needs it before it has restic.
 func (e *editor) treeOf(cl config.Cluster, h config.Host, s source.Source) (t Tree, isTree bool) {
-	server, isWished := e.wished(cl, h)
-	if !isWished || s.Kind.HasServers() || !s.IsOn(h.Name, h.Roles) || slices.Contains(s.Names, "/etc") {
+	server, isRequested := e.requestedServer(cl, h)
+	if !isRequested || s.Kind.HasServers() || !s.IsOn(h.Name, h.Roles) || slices.Contains(s.Names, "/etc") {
 		return t, false
 	}
 	t = Tree{Host: h.Name, Name: s.Scope().Name(), IsIncremental: s.Incremental,
@@ -94,17 +94,17 @@ func (e *editor) useRestic() error {
 
 	for _, cl := range e.backedUp() {
 		isUsed := false
-		isMeant := slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { _, isWished := e.wished(cl, h); return isWished })
+		isMeant := slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { _, isRequested := e.requestedServer(cl, h); return isRequested })
 		for k, s := range configured.Sources(cl) {
-			isWished := slices.ContainsFunc(e.Restic.Trees, func(t Tree) bool {
+			isRequested := slices.ContainsFunc(e.Restic.Trees, func(t Tree) bool {
 				return t.Name == s.Scope().Name() && slices.Contains(hostsOf(cl, s), t.Host) && !s.Kind.HasServers()
 			})
-			if isWished && !s.Incremental {
+			if isRequested && !s.Incremental {
 				e.doc.Set(e.sourceList(cl).To(k, "incremental"), "true")
 				e.Notes = append(e.Notes, "restic takes the backups of "+s.Scope().Name()+" on "+prose.List(hostsOf(cl, s))+
 					". Such a host gets the repository's password, and can delete its snapshots.")
 			}
-			isUsed = isUsed || isWished || s.Incremental
+			isUsed = isUsed || isRequested || s.Incremental
 		}
 		if !isUsed || !isMeant {
 			continue

@@ -13,7 +13,7 @@ func TestARepositoryIsOnlyForTheClustersOfTheCall(t *testing.T) {
 		"sources: [{paths: [/srv/photos], incremental: true}]}}\n"
 	p := present(t, "defaults: {kind: hosts, user: deploy, identity_file: /keys/id, known_hosts: /keys/hosts}\n"+
 		"clusters:\n  - {name: web, hosts: [web1], "+backup+"  - {name: prod, hosts: [prod1], "+backup)
-	w := Wishes{Servers: []Server{server("web1", coverage.Item{Kind: coverage.Files, Path: "/srv/photos"})},
+	w := Options{Servers: []Server{server("web1", coverage.Item{Kind: coverage.Files, Path: "/srv/photos"})},
 		Restic: &Restic{Repository: "/nas/new", Password: "another-one"}}
 	r := applied(t, p, w)
 	if web, prod := r.Config.Clusters[0].Backup.Restic, r.Config.Clusters[1].Backup.Restic; web.Repository != "/nas/new" ||

@@ -29,8 +29,8 @@ func (e *editor) fitDisks() error {
 			hadSources = configured.HaveSources(old)
 		}
 		hosts := slices.DeleteFunc(slices.Clone(cl.Hosts), func(h config.Host) bool {
-			s, isWished := e.wished(cl, h)
-			return !isWished || hadSources && !e.isNew(h.Name) || len(s.Scale.Disks) == 0
+			s, isRequested := e.requestedServer(cl, h)
+			return !isRequested || hadSources && !e.isNew(h.Name) || len(s.Scale.Disks) == 0
 		})
 		if len(hosts) > 0 && configured.HaveSources(cl) {
 			isSet := e.doc.Get(e.pathOf(cl, "backup", "directory")) != nil || e.doc.Get(at("defaults", "backup", "directory")) != nil

@@ -20,20 +20,20 @@ import (
 // backedUp returns the clusters of plain hosts that have sources, or get their first ones.
 func (e *editor) backedUp() []config.Cluster {
 	return slices.DeleteFunc(e.plainClusters(false), func(cl config.Cluster) bool {
-		isNamed := slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { _, isWished := e.wished(cl, h); return isWished })
+		isNamed := slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { _, isRequested := e.requestedServer(cl, h); return isRequested })
 		return !configured.HaveSources(cl) && !slices.Contains(e.added, cl.Name) && (!isNamed || e.isCautious())
 	})
 }
 
-// wished returns the server of this call that a host stands for.
-func (e *editor) wished(cl config.Cluster, h config.Host) (s Server, isWished bool) {
-	s, isWished = e.servers[h.Name]
-	return s, isWished && s.ID() == idOf(cl, h)
+// requestedServer returns the server of this call that a host stands for.
+func (e *editor) requestedServer(cl config.Cluster, h config.Host) (s Server, isRequested bool) {
+	s, isRequested = e.servers[h.Name]
+	return s, isRequested && s.ID() == idOf(cl, h)
 }
 
 // dataOf returns what this call has seen of a host's data. That is nothing if it hasn't looked.
 func (e *editor) dataOf(host string) coverage.Survey {
-	if s, isWished := e.servers[host]; isWished {
+	if s, isRequested := e.servers[host]; isRequested {
 		return s.Data
 	}
 	return e.Seen[host]
@@ -42,7 +42,7 @@ func (e *editor) dataOf(host string) coverage.Survey {
 // ownHosts returns the names that a cluster has for the alsbot host.
 func (e *editor) ownHosts(cl config.Cluster) []string {
 	return slices.DeleteFunc(cl.HostNames(), func(name string) bool {
-		if s, isWished := e.servers[name]; isWished {
+		if s, isRequested := e.servers[name]; isRequested {
 			return !s.IsOwn
 		}
 		t, err := reach.Target(cl, nil, name)
@@ -129,8 +129,8 @@ func (e *editor) namedSources(cl config.Cluster) (sources []source.Source) {
 	// If the source for /etc lists its hosts, a new host has to be added.
 	if lacking := withoutPath(cl, cl.HostNames(), "/etc"); len(lacking) < len(cl.Hosts) {
 		etc.On = slices.DeleteFunc(lacking, func(host string) bool {
-			_, isWished := e.servers[host]
-			return !isWished || !e.isNew(host) || slices.Contains(cl.Backup.Ignore, host+":/etc")
+			_, isRequested := e.servers[host]
+			return !isRequested || !e.isNew(host) || slices.Contains(cl.Backup.Ignore, host+":/etc")
 		})
 	}
 	if len(etc.On) > 0 {
@@ -158,7 +158,7 @@ func (e *editor) finds(cl config.Cluster, added []source.Source, counts func(hos
 	terms := configured.Terms(e.Config, cl)
 	var names []string
 	for _, h := range cl.Hosts {
-		if s, isWished := e.wished(cl, h); isWished && counts(h.Name) {
+		if s, isRequested := e.requestedServer(cl, h); isRequested && counts(h.Name) {
 			t := terms[h.Name]
 			t.Sources = append(t.Sources, slices.DeleteFunc(slices.Clone(added), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })...)
 			terms[h.Name] = t

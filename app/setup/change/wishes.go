@@ -6,8 +6,8 @@ import (
 	"alsbot/internal/model/coverage"
 )
 
-// Wishes are what one call of setup wants of the config. A zero field changes nothing.
-type Wishes struct {
+// Options are what one call of setup wants of the config. A zero field changes nothing.
+type Options struct {
 	// Servers join the config, unless it has them. Cluster names the cluster for the new ones.
 	Servers []Server
 	Cluster string

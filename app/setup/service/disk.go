@@ -22,8 +22,8 @@ import (
 
 // This file finds out what a directory for copies would be lost with.
 
-// Wish is a directory for copies, and the paths of the alsbot host's own data that would be copied there.
-type Wish struct {
+// CopyDirRequest is a directory for copies, and the paths of the alsbot host's own data that would be copied there.
+type CopyDirRequest struct {
 	Directory string
 	Data      []string
 }
@@ -41,7 +41,7 @@ type Place struct {
 // examineTime limits the wait for a mount that hangs.
 const examineTime = 10 * time.Second
 
-func examine(ctx context.Context, w Wish) (Place, error) {
+func examine(ctx context.Context, w CopyDirRequest) (Place, error) {
 	location, err := offsite.Open(new(config.Config), w.Directory)
 	if err == nil {
 		err = location.CheckMount(ctx)
@@ -66,7 +66,7 @@ func examine(ctx context.Context, w Wish) (Place, error) {
 	}
 }
 
-func (w Wish) place() (p Place, err error) {
+func (w CopyDirRequest) place() (p Place, err error) {
 	a, err := serviceAccount()
 	if err != nil {
 		return p, err

@@ -37,7 +37,7 @@ type Preview struct {
 }
 
 // apply returns the result of some wishes. A host that has left the config already needs no change of it.
-func (in installed) apply(w change.Wishes) (change.Result, error) {
+func (in installed) apply(w change.Options) (change.Result, error) {
 	var again []change.Leaver
 	if cfg, err := Load(); err == nil {
 		w.Remove = slices.DeleteFunc(slices.Clone(w.Remove), func(name string) bool {
@@ -59,7 +59,7 @@ func (in installed) apply(w change.Wishes) (change.Result, error) {
 	return result, err
 }
 
-func (root Root) plan(ctx context.Context, w change.Wishes) (p Preview, err error) {
+func (root Root) plan(ctx context.Context, w change.Options) (p Preview, err error) {
 	in, err := readInstalled(ctx)
 	if err != nil {
 		return p, err
@@ -86,7 +86,7 @@ func (root Root) plan(ctx context.Context, w change.Wishes) (p Preview, err erro
 
 // Installation is a confirmed plan.
 type Installation struct {
-	change.Wishes
+	change.Options
 	Base string
 	// Keys has the private key for the file To of each rotation.
 	Keys map[string]string
@@ -100,7 +100,7 @@ func (root Root) install(ctx context.Context, i Installation) (isDone bool, err 
 		if digest(in.raw) != i.Base {
 			return nil
 		}
-		r, err := in.apply(i.Wishes)
+		r, err := in.apply(i.Options)
 		if err != nil {
 			return err
 		}

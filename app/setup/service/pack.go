@@ -25,7 +25,7 @@ func pack(ctx context.Context, i Installation) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := in.apply(i.Wishes)
+	r, err := in.apply(i.Options)
 	a, unknown := serviceAccount()
 	if err := cmp.Or(err, unknown); err != nil {
 		return nil, err

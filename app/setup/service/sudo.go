@@ -35,8 +35,8 @@ const (
 	ReadState     Step[struct{}, State]                   = "state"
 	InspectKnown  Step[[]string, []change.Server]         = "known"
 	InspectHere   Step[struct{}, Here]                    = "here"
-	Examine       Step[Wish, Place]                       = "examine"
-	Plan          Step[change.Wishes, Preview]            = "plan"
+	Examine       Step[CopyDirRequest, Place]             = "examine"
+	Plan          Step[change.Options, Preview]           = "plan"
 	Prepare       Step[Preparation, map[string]visit.Key] = "prepare" // The result has an entry for each key file.
 	Pack          Step[Installation, []byte]              = "pack"
 	Install       Step[Installation, bool]                = "install" // The result is false if the config is no longer that of the plan.

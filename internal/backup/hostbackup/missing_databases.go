@@ -45,7 +45,7 @@ func (f *refill) planDatabases() (steps, after []model.Step) {
 
 // bringDumps returns those of some loads whose dumps can come to the host, and the steps that go before and after their work.
 // It refuses the others.
-func (f *refill) bringDumps(wished []load) (loads []load, before, after []model.Step) {
+func (f *refill) bringDumps(requested []load) (loads []load, before, after []model.Step) {
 	available := map[string]archives.Delivery{}
 	for _, delivery := range f.supply(f.cluster) {
 		if delivery.CanCome(f.cluster, f.results) {
@@ -55,7 +55,7 @@ func (f *refill) bringDumps(wished []load) (loads []load, before, after []model.
 
 	// Until the supply is planned, a load has the IDs of its backups in the place of their paths.
 	var needed []string
-	for _, one := range wished {
+	for _, one := range requested {
 		if _, canCome := available[one.backup.Run]; !canCome {
 			f.refuse(one.part, blocker{"its backup " + one.backup.Run + " is gone, and has no copy", archives.SeeBackups(f.cluster)})
 			continue

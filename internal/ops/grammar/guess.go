@@ -66,7 +66,7 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	s := readSentence(words, around)
 	topic := model.Request{Operation: ops.HelpCommand.Name, Cluster: p.req.Cluster}
-	w, found := s.wish(p.catalogue)
+	w, found := s.synonym(p.catalogue)
 	op, _, _ := findByName(p.catalogue, asWords(w.commandIn(p.catalogue)))
 	topic.Args = strings.Fields(op.Name)
 	unused := s.besides(strings.Join([]string{fillers, doing, machines, updating, backingUp, w.words, w.answers, showing}, " "))
@@ -133,17 +133,17 @@ func (p *parser) guess(words []word, around Surroundings) (Guess, bool) {
 	}
 	s := readSentence(words, around)
 	if len(s.words) == 0 && s.runID != "" {
-		return p.fulfil(wish{onHosts: "run", onALS: "run", names: asArgument}, s, words, around)
+		return p.fulfil(synonym{onHosts: "run", onALS: "run", names: asArgument}, s, words, around)
 	}
-	if w, found := s.wish(p.catalogue); found {
+	if w, found := s.synonym(p.catalogue); found {
 		return p.fulfil(w, s, words, around)
 	}
 	return Guess{}, false
 }
 
-// wish returns the first wish that fits the sentence, and that a catalogue has a command for.
-func (s sentence) wish(c model.Catalogue) (wish, bool) {
-	for _, w := range wishes {
+// synonym returns the first wish that fits the sentence, and that a catalogue has a command for.
+func (s sentence) synonym(c model.Catalogue) (synonym, bool) {
+	for _, w := range synonyms {
 		lacksOne := slices.ContainsFunc(strings.Split(w.words, " + "), func(list string) bool { return !s.has(list) })
 		// `disable nginx` and `continue RUN` are about no schedule, and `list users` is about no host.
 		isAboutOther := w.names == asSchedule && !s.has(timers+" "+schedule) && (s.has(named) || s.runID != "") ||
@@ -154,7 +154,7 @@ func (s sentence) wish(c model.Catalogue) (wish, bool) {
 			return w, true
 		}
 	}
-	return wish{}, false
+	return synonym{}, false
 }
 
 func onlyReads(op model.Operation) bool {
@@ -165,7 +165,7 @@ func refused(next model.Advice, format string, args ...any) (Guess, bool) {
 	return Guess{Refusal: &model.Refusal{Text: fmt.Sprintf(format, args...), Next: next}}, true
 }
 
-func (w wish) commandIn(c model.Catalogue) string {
+func (w synonym) commandIn(c model.Catalogue) string {
 	if c.IsForHosts() {
 		return w.onHosts
 	}
@@ -186,7 +186,7 @@ func begins(words []word, name string) bool {
 }
 
 // fulfil makes the command of a wish from a sentence. That runs only if it reads, and no word is left over.
-func (p *parser) fulfil(w wish, s sentence, typed []word, around Surroundings) (Guess, bool) {
+func (p *parser) fulfil(w synonym, s sentence, typed []word, around Surroundings) (Guess, bool) {
 	op, rest, found := findByName(p.catalogue, asWords(w.commandIn(p.catalogue)))
 	if !found || op.Definition != "" { // A procedure may have replaced the operation, and no guess may lead to that.
 		return Guess{}, false
@@ -223,7 +223,7 @@ func (p *parser) fulfil(w wish, s sentence, typed []word, around Surroundings) (
 }
 
 // divide returns the words that the wish doesn't account for: those that may be names, and those that ask for something else.
-func (w wish) divide(s sentence, reads bool) (names, unused []string) {
+func (w synonym) divide(s sentence, reads bool) (names, unused []string) {
 	used := []string{w.words, w.answers, idle, showing}
 	if !reads {
 		used = []string{w.words, w.answers, fillers, doing, "last latest only", exceptions, fixes, machines, updating, backingUp}
@@ -306,7 +306,7 @@ func (p *parser) saysMore(typed []word, op model.Operation, s sentence, names []
 }
 
 // arguments returns the words that give a command its names and hosts, and those that have no place there.
-func (w wish) arguments(op model.Operation, s sentence, names []string, around Surroundings) (words []word, unplaced []string) {
+func (w synonym) arguments(op model.Operation, s sentence, names []string, around Surroundings) (words []word, unplaced []string) {
 	add := func(texts ...string) {
 		for _, text := range texts {
 			words = append(words, word{text: text})
@@ -359,7 +359,7 @@ func (w wish) arguments(op model.Operation, s sentence, names []string, around S
 }
 
 // offer returns the advice that names the command of a wish. It has a button only if the command does no more than was typed.
-func (w wish) offer(s sentence, req model.Request, reads, fits bool) model.Advice {
+func (w synonym) offer(s sentence, req model.Request, reads, fits bool) model.Advice {
 	command := model.Typed(req.Command())
 	advice := w.advice
 	if advice == "" && fits {

@@ -99,7 +99,7 @@ func (s sentence) has(list string) bool {
 // vocabulary returns all words of the table.
 var vocabulary = sync.OnceValue(func() string {
 	all := []string{fillers, earlier, later, negations, doing, changing}
-	for _, w := range wishes {
+	for _, w := range synonyms {
 		all = append(all, w.words, w.answers)
 	}
 	return strings.Join(all, " ")

@@ -4,8 +4,8 @@ import "strings"
 
 // This file is the table of what people type without a manual. guess.go applies it.
 
-// wish is something that people want, with the words in which they ask for it.
-type wish struct {
+// synonym is something that people want, with the words in which they ask for it.
+type synonym struct {
 	// words has lists with " + " between them. A text must have one word of each list, in any order.
 	words string
 	// answers has further words that the command accounts for. Any other word keeps a guess from running.
@@ -81,8 +81,8 @@ const (
 	toBackUp  = "To take a backup, type %s."
 )
 
-// wishes has the more exact wishes first.
-var wishes = []wish{
+// synonyms has the more exact wishes first.
+var synonyms = []synonym{
 	{words: "add remove delete retire decommission rename + " + machines + " " + host, onHosts: "nodes",
 		advice: "No command adds or removes a host, or anything on it. On the alsbot host, `alsbot setup HOST` adds one, and " +
 			"`alsbot setup --remove HOST` retires one. To list the hosts, type %s."},
