@@ -61,7 +61,7 @@ func willFail(names []string) string {
 
 // forecast reports each fault of a cluster once, after the names of the schedules that it makes fail.
 func (c *checker) forecast(cfg *config.Config, in config.Cluster, cluster model.Cluster) {
-	routines := routinesOf(cfg, in, cluster)
+	routines := knownSchedulesOf(cfg, in, cluster)
 	for i := range routines {
 		routines[i].judge(c.faults)
 	}
@@ -89,8 +89,8 @@ func (c *checker) forecast(cfg *config.Config, in config.Cluster, cluster model.
 	}
 }
 
-// routine is a schedule of a built-in command whose needs are known.
-type routine struct {
+// knownSchedule is a schedule of a built-in command whose needs are known.
+type knownSchedule struct {
 	configured.Schedule
 	nodes    []string // nodes has the nodes that it works on.
 	budget   int      // The command does without some of its nodes, if they are fewer than this.
@@ -103,8 +103,8 @@ type routine struct {
 
 const patchInstall = "patch install"
 
-// routinesOf returns the routines of a cluster in the order of the config, which is also their order at a common time.
-func routinesOf(cfg *config.Config, in config.Cluster, cluster model.Cluster) (routines []routine) {
+// knownSchedulesOf returns the routines of a cluster in the order of the config, which is also their order at a common time.
+func knownSchedulesOf(cfg *config.Config, in config.Cluster, cluster model.Cluster) (routines []knownSchedule) {
 	operations := []string{backup.ExportCluster.Name, backup.ExportNode.Name, patchInstall, "patch status"}
 	if in.IsHosts() {
 		operations = []string{archives.TakeSources}
@@ -112,7 +112,7 @@ func routinesOf(cfg *config.Config, in config.Cluster, cluster model.Cluster) (r
 	operations = append(operations, osupdates.Patch.Name, osupdates.Reboot.Name, osupdates.Status.Name)
 
 	for _, s := range configured.Schedules(cfg, in, operations...) {
-		r := routine{Schedule: s, budget: 1}
+		r := knownSchedule{Schedule: s, budget: 1}
 		r.hasHooks = slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool {
 			return r.is(h.Around) && h.AppliesTo(in.Name) && len(h.Before) > 0
 		})
@@ -133,21 +133,21 @@ func routinesOf(cfg *config.Config, in config.Cluster, cluster model.Cluster) (r
 	return routines
 }
 
-func (r routine) is(operations ...string) bool {
+func (r knownSchedule) is(operations ...string) bool {
 	return slices.Contains(operations, r.Request.Operation)
 }
 
-func (r routine) exports() bool { return r.is(backup.ExportCluster.Name, backup.ExportNode.Name) }
+func (r knownSchedule) exports() bool { return r.is(backup.ExportCluster.Name, backup.ExportNode.Name) }
 
-func (r routine) rolls() bool { return r.is(osupdates.Patch.Name, osupdates.Reboot.Name) }
+func (r knownSchedule) rolls() bool { return r.is(osupdates.Patch.Name, osupdates.Reboot.Name) }
 
 // among returns those of some nodes that the routine works on.
-func (r routine) among(nodes []string) []string {
+func (r knownSchedule) among(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !slices.Contains(r.nodes, node) })
 }
 
 // harmedBy returns the nodes on which a fault keeps the routine from its work.
-func (r routine) harmedBy(f fault) []string {
+func (r knownSchedule) harmedBy(f fault) []string {
 	var matters bool
 	switch f.lack {
 	case noContact:
@@ -169,7 +169,7 @@ func (r routine) harmedBy(f fault) []string {
 	return r.among(f.nodes)
 }
 
-func (r *routine) judge(faults []fault) {
+func (r *knownSchedule) judge(faults []fault) {
 	for _, f := range faults {
 		r.unfit = append(r.unfit, r.harmedBy(f)...)
 		if f.lack == noContact && len(r.harmedBy(f)) == 0 {
@@ -181,13 +181,13 @@ func (r *routine) judge(faults []fault) {
 }
 
 // needsSomeOf reports whether the routine can't leave all of some nodes out. For a roll, that is the rule of roll.Choice.Fit.
-func (r routine) needsSomeOf(nodes []string) bool {
+func (r knownSchedule) needsSomeOf(nodes []string) bool {
 	n := len(prose.Unique(nodes))
 	return n > 0 && n >= min(r.budget, len(r.nodes))
 }
 
 // isStoppedBy reports whether the gate will end the routine's next run, because an earlier routine fails to take its backup.
-func (r routine) isStoppedBy(earlier routine) bool {
+func (r knownSchedule) isStoppedBy(earlier knownSchedule) bool {
 	if !earlier.fails || !r.rolls() && !r.is(patchInstall) {
 		return false
 	}
@@ -197,7 +197,7 @@ func (r routine) isStoppedBy(earlier routine) bool {
 	return isNeeded && !next.IsZero() && earlier.next(next.Add(-time.Second)).Equal(next)
 }
 
-func (r routine) next(after time.Time) time.Time {
+func (r knownSchedule) next(after time.Time) time.Time {
 	times, err := timetable.Parse(r.Cron, r.Timezone)
 	if err != nil {
 		return time.Time{}

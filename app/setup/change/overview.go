@@ -81,7 +81,7 @@ func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 	for _, cl := range cfg.Clusters {
 		staging := isStaging(cfg, cl)
 		o.Ignore = prose.Unique(append(o.Ignore, cl.Backup.Ignore...))
-		for _, s := range routines(cfg, cl) {
+		for _, s := range patchSchedules(cfg, cl) {
 			o.Patches = append(o.Patches, Patch{Cluster: cl.Name, Cron: s.Cron, Zone: s.Timezone, IsALS: !cl.IsHosts(), IsStaging: staging,
 				IsTested: s.Request.Has(model.FlagTestedOn), Asks: s.Ask > 0, InstallsAll: flagAll.MatchString(s.Command)})
 		}

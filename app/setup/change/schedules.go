@@ -103,8 +103,8 @@ func patchCommand(cl config.Cluster) string {
 	return "patch install"
 }
 
-// routines returns the schedules that patch a whole cluster.
-func routines(cfg *config.Config, cl config.Cluster) []configured.Schedule {
+// patchSchedules returns the schedules that patch a whole cluster.
+func patchSchedules(cfg *config.Config, cl config.Cluster) []configured.Schedule {
 	return slices.DeleteFunc(configured.Schedules(cfg, cl, patchCommand(cl)), func(s configured.Schedule) bool {
 		return len(s.Request.Args) > 0 || s.Request.Has(model.FlagNode)
 	})
@@ -125,7 +125,7 @@ func (e *editor) setPatching() error {
 		if len(clusters) == 0 {
 			return fmt.Errorf("the config has no cluster %q", e.Cluster)
 		}
-		for _, s := range routines(e.Config, clusters[0]) {
+		for _, s := range patchSchedules(e.Config, clusters[0]) {
 			if s.Group != "" {
 				return fmt.Errorf("the schedule %s is for the whole group @%s. Leave --name out, or give @%s a schedule of its own in %s",
 					s.Name, s.Group, e.Cluster, firstconfig.ConfigFile)
@@ -134,7 +134,7 @@ func (e *editor) setPatching() error {
 	}
 	if e.Patch != nil && *e.Patch == "" {
 		for _, cl := range clusters {
-			for _, s := range routines(e.Config, cl) {
+			for _, s := range patchSchedules(e.Config, cl) {
 				if path := e.named("schedules", s.Name); path != nil { // The members of a group share their schedule.
 					e.doc.Delete(path)
 				}
@@ -147,7 +147,7 @@ func (e *editor) setPatching() error {
 	}
 	var existing []configured.Schedule
 	for _, cl := range clusters {
-		existing = append(existing, routines(e.Config, cl)...)
+		existing = append(existing, patchSchedules(e.Config, cl)...)
 	}
 	var cron string
 	if len(existing) > 0 {
@@ -155,21 +155,21 @@ func (e *editor) setPatching() error {
 	}
 	if e.Patch != nil {
 		cron = *e.Patch
-		if err := e.moveRoutines(existing, cron); err != nil {
+		if err := e.movePatchSchedules(existing, cron); err != nil {
 			return err
 		}
 	}
 	for _, cl := range clusters {
 		isDue := slices.Contains(e.added, cl.Name) || e.Patch != nil && len(existing) == 0
-		if cron != "" && isDue && len(routines(e.Config, cl)) == 0 {
-			e.addRoutine(cl, cron)
+		if cron != "" && isDue && len(patchSchedules(e.Config, cl)) == 0 {
+			e.addPatchSchedule(cl, cron)
 		}
 	}
 	return cmp.Or(e.reload(), e.testOnStaging())
 }
 
-// moveRoutines gives schedules a new time. The night on staging moves with them, if it has the time that setup would choose.
-func (e *editor) moveRoutines(all []configured.Schedule, cron string) error {
+// movePatchSchedules gives schedules a new time. The night on staging moves with them, if it has the time that setup would choose.
+func (e *editor) movePatchSchedules(all []configured.Schedule, cron string) error {
 	var names []string
 	for _, s := range all {
 		names = prose.Unique(append(names, s.Name))
@@ -184,7 +184,7 @@ func (e *editor) moveRoutines(all []configured.Schedule, cron string) error {
 		}
 		e.setInSchedule(s.Name, "cron", strconv.Quote(cron))
 		if staging, isTested := e.Config.Cluster(s.Request.Flag(model.FlagTestedOn)); isTested {
-			for _, night := range routines(e.Config, staging) {
+			for _, night := range patchSchedules(e.Config, staging) {
 				if night.Cron == eachNightBefore(s.Cron) {
 					e.setInSchedule(night.Name, "cron", strconv.Quote(eachNightBefore(cron)))
 				}
@@ -203,7 +203,7 @@ func (e *editor) setInSchedule(name, key, value string) {
 	e.doc.Set(path.To(key), value)
 }
 
-func (e *editor) addRoutine(cl config.Cluster, cron string) {
+func (e *editor) addPatchSchedule(cl config.Cluster, cron string) {
 	how := quietly
 	if e.Config.HasSlack() && len(e.Config.ApprovalOf(cl.Name).Effects) > 0 && !isStaging(e.Config, cl) {
 		how = ", ask: " + askTime
@@ -219,7 +219,7 @@ func (e *editor) testOnStaging() error {
 	}
 	cron := ""
 	for _, cl := range e.plainClusters(false) {
-		for _, s := range routines(e.Config, cl) {
+		for _, s := range patchSchedules(e.Config, cl) {
 			isNew := e.Old == nil || e.Old.ScheduleIndex(s.Name) < 0 || slices.Contains(e.added, all[0].Name)
 			if isNew && s.Group == "" && !s.Request.Has(model.FlagTestedOn) {
 				e.setInSchedule(s.Name, "command", yamledit.Scalar(s.Command+" --tested-on "+all[0].Name+" --tested-for 2d --with-untestable"))
@@ -230,7 +230,7 @@ func (e *editor) testOnStaging() error {
 		}
 	}
 	for _, cl := range all {
-		if cron != "" && len(routines(e.Config, cl)) == 0 {
+		if cron != "" && len(patchSchedules(e.Config, cl)) == 0 {
 			e.schedule("staging", cl.Name, eachNightBefore(cron), "os patch", quietly)
 		}
 	}
@@ -255,7 +255,7 @@ func (e *editor) setAll() error {
 	var all []configured.Schedule
 	for _, cl := range clusters {
 		if cl.IsHosts() {
-			all = append(all, routines(e.Config, cl)...)
+			all = append(all, patchSchedules(e.Config, cl)...)
 		}
 	}
 	hasAll := func(s configured.Schedule) bool { return flagAll.MatchString(s.Command) }

@@ -106,7 +106,7 @@ func (e *editor) requireApprovals() {
 			}
 			continue
 		}
-		for _, s := range routines(e.Config, cl) {
+		for _, s := range patchSchedules(e.Config, cl) {
 			if s.Ask == 0 && s.Group == "" {
 				e.setInSchedule(s.Name, "ask", askTime)
 				e.deleteWhere(e.named("schedules", s.Name).To("report"), func(how string) bool { return how == config.ReportDaily })

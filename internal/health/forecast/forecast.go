@@ -75,16 +75,16 @@ type Decision struct {
 	// At is when the work will be done. It is zero if nothing will do it.
 	At time.Time
 
-	by    *Routine // by will do the work, or is the reason why nothing will. It may belong to staging.
+	by    *ScheduledChange // by will do the work, or is the reason why nothing will. It may belong to staging.
 	ready readiness
 }
 
 // Cluster has what patches a cluster.
 type Cluster struct {
-	Name     string
-	IsHosts  bool
-	MaxAge   time.Duration
-	Routines []*Routine
+	Name             string
+	IsHosts          bool
+	MaxAge           time.Duration
+	ScheduledChanges []*ScheduledChange
 	// HeldTogether has the packages that went back together with others, so that it is unknown which is bad.
 	HeldTogether []string
 	// Promised has the times that daily reports have named for the fixes that still wait. See Forecast.Promises.
@@ -127,7 +127,7 @@ func (c Cluster) decide(w Work, now time.Time) Decision {
 		return Decision{Work: w}
 	}
 	best := Decision{Work: w, Cause: Unscheduled}
-	for _, r := range c.Routines {
+	for _, r := range c.ScheduledChanges {
 		f := r.decide(w, now)
 		keepsTest := f.Cause == Uncovered && best.Cause == Uncovered && r.Test != nil
 		if keepsTest || f.Cause < best.Cause || f.Cause == OnPlan && f.At.Before(best.At) {

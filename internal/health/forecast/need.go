@@ -210,7 +210,7 @@ func (o *Forecast) sooner(f Decision) (do model.Typed, byHand string) {
 }
 
 // command returns the command that runs or resumes a schedule. For a request, it returns the same without a time.
-func (r *Routine) command(verb string) model.Typed {
+func (r *ScheduledChange) command(verb string) model.Typed {
 	if r.Schedule == "" {
 		return model.Typed(r.Request.Plain().Command())
 	}

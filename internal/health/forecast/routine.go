@@ -24,8 +24,8 @@ func Operations(isHosts bool) []string {
 	return []string{patchALS, restart}
 }
 
-// Routine is a schedule of one of those operations, or an open request for it.
-type Routine struct {
+// ScheduledChange is a schedule of one of those operations, or an open request for it.
+type ScheduledChange struct {
 	// Schedule is "" for a request.
 	Schedule string
 	Request  model.Request
@@ -65,12 +65,12 @@ type Last struct {
 	IsRejected bool
 }
 
-func (r *Routine) installs() bool {
+func (r *ScheduledChange) installs() bool {
 	return r.Request.Operation == patchHosts || r.Request.Operation == patchALS
 }
 
 // does reports whether the routine's command does some work, once that is ready.
-func (r *Routine) does(w Work) bool {
+func (r *ScheduledChange) does(w Work) bool {
 	takesAll := len(r.Request.Args) == 0
 	isLeft := func(one model.Software) bool {
 		if r.Only != nil {
@@ -94,7 +94,7 @@ func (r *Routine) does(w Work) bool {
 }
 
 // decide returns what one routine will do about some work. A request that won't do it is no reason for anything.
-func (r *Routine) decide(w Work, now time.Time) Decision {
+func (r *ScheduledChange) decide(w Work, now time.Time) Decision {
 	none := Decision{Work: w, Cause: Unscheduled}
 	isRequest, does := r.Schedule == "", r.does(w)
 	if !does && (isRequest || w.Kind != Fix || !r.installs()) {

@@ -42,7 +42,7 @@ type readiness struct {
 	known, at time.Time
 	blocker   Cause
 	// bringer is the routine that has yet to bring the version to staging.
-	bringer   *Routine
+	bringer   *ScheduledChange
 	isSuspect bool
 	// isLacking is true if no node of staging has the package, with any release.
 	isLacking bool

@@ -74,8 +74,8 @@ func (c Cluster) nextStepFor(decisions []Decision, now time.Time) (do model.Type
 		}
 	}
 	var stage model.Stage
-	if i := slices.IndexFunc(c.Routines, func(r *Routine) bool { return r.Schedule != "" && r.Test != nil }); i >= 0 {
-		test := c.Routines[i].Test
+	if i := slices.IndexFunc(c.ScheduledChanges, func(r *ScheduledChange) bool { return r.Schedule != "" && r.Test != nil }); i >= 0 {
+		test := c.ScheduledChanges[i].Test
 		stage.Test = &model.Tested{On: test.Staging.Name, Hidden: test.Hidden}
 		test.Staging.AddTrials(stage.Test, now, versionage.AnyNode)
 	}

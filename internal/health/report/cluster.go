@@ -197,7 +197,7 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 	if err != nil {
 		return nil, err
 	}
-	routines := routineReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*forecast.Staging{}}
+	routines := scheduledChangeReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*forecast.Staging{}}
 	all := make([]Cluster, 0, len(clusters))
 	for _, in := range clusters {
 		c, archives, err := readRecords(tx, cfg, in, unheard[in.Name], now)

@@ -15,7 +15,7 @@ import (
 // This file hands the work that waits on a cluster to package forecast.
 
 // addForecast decides about the work that waits on a cluster whose readings are complete. Without such work, it reads nothing.
-func (rd *routineReader) addForecast(in config.Cluster, c *Cluster) {
+func (rd *scheduledChangeReader) addForecast(in config.Cluster, c *Cluster) {
 	var work []forecast.Work
 	if len(c.Items) > 0 {
 		machines, err := machinestore.States(rd.tx, in.Name)
@@ -45,7 +45,7 @@ func (rd *routineReader) addForecast(in config.Cluster, c *Cluster) {
 }
 
 // addUnrated decides about the unrated updates on the plain hosts that answer. Without such updates, it reads nothing.
-func (rd *routineReader) addUnrated(in config.Cluster, c *Cluster) {
+func (rd *scheduledChangeReader) addUnrated(in config.Cluster, c *Cluster) {
 	reading := c.Answering().OS
 	if !c.IsHosts() || reading == nil || reading.Data.OS == nil {
 		return
@@ -65,7 +65,7 @@ func (rd *routineReader) addUnrated(in config.Cluster, c *Cluster) {
 }
 
 // isSuspect reports whether every patch holds a version back, because a host has failed with it.
-func (rd *routineReader) isSuspect(one model.Software) bool {
+func (rd *scheduledChangeReader) isSuspect(one model.Software) bool {
 	if rd.suspects == nil {
 		all, err := machinestore.Suspects(rd.tx)
 		rd.note(err)

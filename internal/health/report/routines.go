@@ -26,8 +26,8 @@ import (
 
 // This file reads the schedules and open requests that patch a cluster, for package forecast.
 
-// routineReader serves one transaction. It reads the open runs and each staging cluster once, however many clusters ask.
-type routineReader struct {
+// scheduledChangeReader serves one transaction. It reads the open runs and each staging cluster once, however many clusters ask.
+type scheduledChangeReader struct {
 	tx       store.Tx
 	cfg      *config.Config
 	now      time.Time
@@ -37,9 +37,9 @@ type routineReader struct {
 	err      error
 }
 
-func (rd *routineReader) note(err error) { rd.err = errors.Join(rd.err, err) }
+func (rd *scheduledChangeReader) note(err error) { rd.err = errors.Join(rd.err, err) }
 
-func (rd *routineReader) cluster(in config.Cluster) forecast.Cluster {
+func (rd *scheduledChangeReader) cluster(in config.Cluster) forecast.Cluster {
 	c := forecast.Cluster{Name: in.Name, IsHosts: in.IsHosts(), MaxAge: in.OS.MaxAge}
 	cases, err := machinestore.SuspectsOf(rd.tx, in.Name)
 	rd.note(err)
@@ -51,21 +51,21 @@ func (rd *routineReader) cluster(in config.Cluster) forecast.Cluster {
 	in.Windows = rd.cfg.WindowsOf(in.Name)
 	names := forecast.Operations(in.IsHosts())
 	for _, s := range configured.Schedules(rd.cfg, in, names...) {
-		c.Routines = append(c.Routines, rd.schedule(in, s))
+		c.ScheduledChanges = append(c.ScheduledChanges, rd.schedule(in, s))
 	}
 	for _, head := range rd.openRuns(in.Name) {
 		if head.State != runs.Planned && slices.Contains(names, head.Request.Operation) && head.Request.Definition == "" {
-			c.Routines = append(c.Routines, rd.request(in, rd.run(head.ID)))
+			c.ScheduledChanges = append(c.ScheduledChanges, rd.request(in, rd.run(head.ID)))
 		}
 	}
 	// A patch of ALS counts only when all nodes have it.
-	c.Routines = slices.DeleteFunc(c.Routines, func(r *forecast.Routine) bool {
+	c.ScheduledChanges = slices.DeleteFunc(c.ScheduledChanges, func(r *forecast.ScheduledChange) bool {
 		return r == nil || !in.IsHosts() && (r.Request.Has(model.FlagNode) || r.Request.Has("only-this-node"))
 	})
 	return c
 }
 
-func (rd *routineReader) run(id string) runs.Run {
+func (rd *scheduledChangeReader) run(id string) runs.Run {
 	if id == "" {
 		return runs.Run{}
 	}
@@ -74,7 +74,7 @@ func (rd *routineReader) run(id string) runs.Run {
 	return r
 }
 
-func (rd *routineReader) openRuns(cluster string) []runs.Run {
+func (rd *scheduledChangeReader) openRuns(cluster string) []runs.Run {
 	if rd.open == nil {
 		rd.open = map[string][]runs.Run{}
 		ids, err := runs.Active(rd.tx)
@@ -89,11 +89,11 @@ func (rd *routineReader) openRuns(cluster string) []runs.Run {
 }
 
 // request returns the routine of an open run, or nil if the run has no work.
-func (rd *routineReader) request(in config.Cluster, r runs.Run) *forecast.Routine {
+func (rd *scheduledChangeReader) request(in config.Cluster, r runs.Run) *forecast.ScheduledChange {
 	if r.Plan == nil || len(r.Plan.Steps) == 0 {
 		return nil
 	}
-	routine := &forecast.Routine{Request: r.Request, AwaitsApproval: r.State == runs.Awaiting, IsAtWork: r.State == runs.Running,
+	routine := &forecast.ScheduledChange{Request: r.Request, AwaitsApproval: r.State == runs.Awaiting, IsAtWork: r.State == runs.Running,
 		Test: rd.test(in, r.Request)}
 	if ops.InstallsSoftware(r.Request) {
 		routine.Only = setOf(ops.SoftwareOf(*r.Plan))
@@ -114,14 +114,14 @@ func (rd *routineReader) request(in config.Cluster, r runs.Run) *forecast.Routin
 	return routine
 }
 
-func (rd *routineReader) schedule(in config.Cluster, s configured.Schedule) *forecast.Routine {
+func (rd *scheduledChangeReader) schedule(in config.Cluster, s configured.Schedule) *forecast.ScheduledChange {
 	times, err := timetable.Parse(s.Cron, s.Timezone)
 	st, _, unread := runs.Schedules.Get(rd.tx, s.Key())
 	rd.note(errors.Join(err, unread))
 	if err != nil {
 		return nil
 	}
-	routine := &forecast.Routine{Schedule: s.Name, Request: s.Request, Test: rd.test(in, s.Request), Next: rd.starts(in, s, st, times)}
+	routine := &forecast.ScheduledChange{Schedule: s.Name, Request: s.Request, Test: rd.test(in, s.Request), Next: rd.starts(in, s, st, times)}
 	routine.HasOpenRun = slices.ContainsFunc(rd.openRuns(in.Name), func(r runs.Run) bool {
 		return r.By.Source == runs.FromSchedule && r.By.ID == s.Name && !r.At.After(rd.now)
 	})
@@ -152,7 +152,7 @@ func (rd *routineReader) schedule(in config.Cluster, s configured.Schedule) *for
 const behindBackup = 5 * time.Minute
 
 // start returns when a run begins that is due at a time, and the end of the freeze that would stop it then.
-func (rd *routineReader) start(in config.Cluster, due time.Time) (start, frozenUntil time.Time) {
+func (rd *scheduledChangeReader) start(in config.Cluster, due time.Time) (start, frozenUntil time.Time) {
 	start = due.Add(in.Opens(due))
 	freezes, err := FreezesOn(rd.tx, rd.cfg, in, start)
 	rd.note(err)
@@ -166,7 +166,7 @@ func (rd *routineReader) start(in config.Cluster, due time.Time) (start, frozenU
 const maxSkippedTimes = 50
 
 // starts returns the function Next of a schedule's routine. A time whose request has its plan takes no further work.
-func (rd *routineReader) starts(in config.Cluster, s configured.Schedule, st runs.Schedule,
+func (rd *scheduledChangeReader) starts(in config.Cluster, s configured.Schedule, st runs.Schedule,
 	times timetable.Timetable) func(known, ready time.Time) time.Time {
 	isPlanning := slices.ContainsFunc(rd.openRuns(in.Name), func(r runs.Run) bool { return r.ID == st.Request && r.State == runs.Planned })
 	found := map[time.Time]time.Time{}
@@ -193,7 +193,7 @@ func (rd *routineReader) starts(in config.Cluster, s configured.Schedule, st run
 }
 
 // last returns what became of a schedule's last time. A later success of the same command takes its place.
-func (rd *routineReader) last(s configured.Schedule, st runs.Schedule) forecast.Last {
+func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) forecast.Last {
 	slot, _, err := runs.LastSlot(rd.tx, s.Key())
 	rd.note(err)
 	r := rd.run(st.Run)
@@ -238,7 +238,7 @@ func (rd *routineReader) last(s configured.Schedule, st runs.Schedule) forecast.
 const planningTime = 10 * time.Minute
 
 // stillLeftOut returns the hosts that a successful run has left out, and that have had no turn since.
-func (rd *routineReader) stillLeftOut(r runs.Run) []string {
+func (rd *scheduledChangeReader) stillLeftOut(r runs.Run) []string {
 	return slices.DeleteFunc(slices.Clone(r.LeftOut()), func(host string) bool {
 		s, err := machinestore.Get(rd.tx, machine.Name{Cluster: r.Request.Cluster, Node: host})
 		rd.note(err)
@@ -247,7 +247,7 @@ func (rd *routineReader) stillLeftOut(r runs.Run) []string {
 }
 
 // test returns the terms of a request's --tested-on, or nil.
-func (rd *routineReader) test(in config.Cluster, req model.Request) *forecast.Test {
+func (rd *scheduledChangeReader) test(in config.Cluster, req model.Request) *forecast.Test {
 	if !req.Has(model.FlagTestedOn) {
 		return nil
 	}
@@ -258,7 +258,7 @@ func (rd *routineReader) test(in config.Cluster, req model.Request) *forecast.Te
 	return t
 }
 
-func (rd *routineReader) staging(in config.Cluster) *forecast.Staging {
+func (rd *scheduledChangeReader) staging(in config.Cluster) *forecast.Staging {
 	if known := rd.stagings[in.Name]; known != nil {
 		return known
 	}
