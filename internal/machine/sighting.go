@@ -2,25 +2,25 @@ package machine
 
 import "time"
 
-// Sight is a kind of thing that a check can find wrong on a machine, and that is no open item.
-type Sight string
+// CheckResultKind is a kind of thing that a check can find wrong on a machine, and that is no open item.
+type CheckResultKind string
 
 // The kinds of sighting.
 const (
-	Silent      Sight = "silent"    // A plain host doesn't answer.
-	Rebooting   Sight = "rebooting" // A plain host doesn't answer, because a run has told it to reboot.
-	FailedCheck Sight = "check"     // A plain host fails a check of roll.healthy.
-	RoleDown    Sight = "role"      // A role of ALS doesn't run.
-	Unreadable  Sight = "unread"    // The cluster answers, and its roles can't be read.
-	Missing     Sight = "missing"   // A service that had a port hasn't started after a reboot that wasn't alsbot's.
-	FailedUnit  Sight = "unit"      // A unit has failed that alsbot has never seen running.
-	FullDisk    Sight = "disk"
+	Silent      CheckResultKind = "silent"    // A plain host doesn't answer.
+	Rebooting   CheckResultKind = "rebooting" // A plain host doesn't answer, because a run has told it to reboot.
+	FailedCheck CheckResultKind = "check"     // A plain host fails a check of roll.healthy.
+	RoleDown    CheckResultKind = "role"      // A role of ALS doesn't run.
+	Unreadable  CheckResultKind = "unread"    // The cluster answers, and its roles can't be read.
+	Missing     CheckResultKind = "missing"   // A service that had a port hasn't started after a reboot that wasn't alsbot's.
+	FailedUnit  CheckResultKind = "unit"      // A unit has failed that alsbot has never seen running.
+	FullDisk    CheckResultKind = "disk"
 )
 
-// Sighting is one thing that a check has found wrong.
-type Sighting struct {
-	What Sight  `json:"what"`
-	Host string `json:"host,omitempty"`
+// CheckResult is one thing that a check has found wrong.
+type CheckResult struct {
+	What CheckResultKind `json:"what"`
+	Host string          `json:"host,omitempty"`
 	// Name is that of the check, the role, the unit or the mount point.
 	Name string `json:"name,omitempty"`
 	// Cause is what the host or the check has said, or the state of the role.
@@ -38,6 +38,6 @@ type Sighting struct {
 }
 
 // IsOutage reports whether a host or a role doesn't work.
-func (s Sighting) IsOutage() bool {
+func (s CheckResult) IsOutage() bool {
 	return s.What == Silent || s.What == FailedCheck || s.What == RoleDown
 }

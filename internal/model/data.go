@@ -49,8 +49,8 @@ type RoleCount struct {
 	Running *RolePairs `json:"-"`
 	// NotRunning has the roles that are down on some node. It isn't stored either.
 	NotRunning *[]string `json:"-"`
-	// Sights isn't stored either. Only the count of a `status` that has just run has it.
-	Sights *Sights `json:"-"`
+	// CheckResults isn't stored either. Only the count of a `status` that has just run has it.
+	CheckResults *CheckResults `json:"-"`
 }
 
 // PatchCount is how many patches are not installed.

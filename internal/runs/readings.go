@@ -119,8 +119,8 @@ func RecordMachines(tx store.Tx, c model.Cluster, d model.Data) error {
 	if d.Roles.Services != nil {
 		err = errors.Join(err, machinestore.SeeServices(tx, c.Name, *d.Roles.Services, d.Roles.At))
 	}
-	if sights, has := d.Sights(); has {
-		check := problemstore.Check{Cluster: c.Name, At: cmp.Or(d.Roles.At, c.PlannedAt()), Sights: sights}
+	if checkResults, has := d.CheckResults(); has {
+		check := problemstore.Check{Cluster: c.Name, At: cmp.Or(d.Roles.At, c.PlannedAt()), CheckResults: checkResults}
 		check.IsBackingUp = func() bool { return isChanging(tx, c.Name) }
 		err = errors.Join(err, problemstore.See(tx, check))
 	}

@@ -52,8 +52,8 @@ func nameOf(p problem.Problem) string {
 // downIn returns what a `status` has found down. For plain hosts, checks and services take the place of roles.
 func downIn(d model.Data) roleStates {
 	down := failedServices(d.OpenItems)
-	sights, _ := d.Sights()
-	for _, s := range sights.Found {
+	checkResults, _ := d.CheckResults()
+	for _, s := range checkResults.Found {
 		switch {
 		case s.What == machine.RoleDown:
 			down[s.Name+" on "+s.Host] = kato.Condition(s.Cause)

@@ -23,7 +23,7 @@ import (
 // markProblems gives the screen of `status` the levels of the problems that its reading leaves. The store gets that reading only later.
 func (w Writer) markProblems(ctx context.Context, r runs.Run, v *model.Verdict) error {
 	in, isConfigured := w.Config.Cluster(r.Request.Cluster)
-	sights, isStatus := v.Data.Sights()
+	checkResults, isStatus := v.Data.CheckResults()
 	if !isConfigured || !isStatus || len(v.Screen) == 0 {
 		return nil
 	}
@@ -31,15 +31,15 @@ func (w Writer) markProblems(ctx context.Context, r runs.Run, v *model.Verdict) 
 		Items: openitem.List{Cluster: in.Name, Hosts: in.IsHosts(), Items: v.Data.OpenItems}}
 	err := w.Store.View(ctx, func(tx store.Tx) (err error) {
 		f.AlertHistory, err = problem.ReadAlertHistory(tx, in.Name, time.Now())
-		before, unread := problemstore.SightingsOf(tx, in.Name)
-		check := problemstore.Check{Cluster: in.Name, At: time.Now(), Sights: sights, IsBackingUp: func() bool { return r.Cluster.Busy != "" }}
+		before, unread := problemstore.CheckResultsOf(tx, in.Name)
+		check := problemstore.Check{Cluster: in.Name, At: time.Now(), CheckResults: checkResults, IsBackingUp: func() bool { return r.Cluster.Busy != "" }}
 		all, unknown := check.After(tx, before.All)
-		f.Sightings = all
+		f.CheckResults = all
 		return errors.Join(err, unread, unknown)
 	})
 	if status.IsOfSome(r.Request) {
 		f.Hosts = hostsRead(r)
-		f.Sightings = slices.DeleteFunc(f.Sightings, func(s machine.Sighting) bool { return !slices.Contains(f.Hosts, s.Host) })
+		f.CheckResults = slices.DeleteFunc(f.CheckResults, func(s machine.CheckResult) bool { return !slices.Contains(f.Hosts, s.Host) })
 	}
 	if err == nil {
 		problem.Find(f).MarkStatus(v)

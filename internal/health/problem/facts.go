@@ -46,7 +46,7 @@ type Facts struct {
 	// Late is the fix that has waited beyond os.max_age, if any.
 	Late *Words
 
-	Sightings []machine.Sighting
+	CheckResults []machine.CheckResult
 	// Sites has the sites of each host.
 	Sites map[string]baseline.Sites
 	// OwnHost is the host on which alsbot runs, or "".

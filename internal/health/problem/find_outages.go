@@ -22,8 +22,8 @@ func findLostContact(s *search) {
 	}
 }
 
-func (s *search) sighted(what ...machine.Sight) []machine.Sighting {
-	return slices.DeleteFunc(slices.Clone(s.Sightings), func(one machine.Sighting) bool { return !slices.Contains(what, one.What) })
+func (s *search) checkResultsOf(what ...machine.CheckResultKind) []machine.CheckResult {
+	return slices.DeleteFunc(slices.Clone(s.CheckResults), func(one machine.CheckResult) bool { return !slices.Contains(what, one.What) })
 }
 
 // outageWords returns the words for all hosts or roles that are down.
@@ -37,7 +37,7 @@ func (f Facts) outageWords() Words {
 }
 
 func findOutages(s *search) {
-	for _, one := range s.sighted(machine.Unreadable) {
+	for _, one := range s.checkResultsOf(machine.Unreadable) {
 		what := "its roles can't be read: "
 		if s.IsHosts() {
 			what = "its hosts can't be checked: "
@@ -58,22 +58,22 @@ func findOutages(s *search) {
 }
 
 // outages returns the hosts, checks and roles that are down. The roles of a silent node of ALS count as one silent host.
-func (f Facts) outages() (all []machine.Sighting) {
+func (f Facts) outages() (all []machine.CheckResult) {
 	isSilent := map[string]bool{}
-	for _, one := range f.Sightings {
+	for _, one := range f.CheckResults {
 		switch {
 		case !one.IsOutage():
 		case one.What != machine.RoleDown || !kato.Condition(one.Cause).Silent():
 			all = append(all, one)
 		case !isSilent[one.Host]:
 			isSilent[one.Host] = true
-			all = append(all, machine.Sighting{What: machine.Silent, Host: one.Host, Since: one.Since})
+			all = append(all, machine.CheckResult{What: machine.Silent, Host: one.Host, Since: one.Since})
 		}
 	}
 	return all
 }
 
-func (s *search) addOutage(one machine.Sighting) {
+func (s *search) addOutage(one machine.CheckResult) {
 	w := s.outageWords()
 	w.Brief = ""
 	kind, name := RoleDown, one.Name
@@ -130,7 +130,7 @@ func findServices(s *search) {
 			}
 		}
 	}
-	for _, one := range s.sighted(machine.Missing) {
+	for _, one := range s.checkResultsOf(machine.Missing) {
 		if slices.ContainsFunc(s.ofNode[one.Host], machine.Shown.OutOfService) { // The run's own comparison speaks for the host.
 			continue
 		}
@@ -140,14 +140,14 @@ func findServices(s *search) {
 			ByHand: "Enable " + one.Name + " there, so that the next reboot starts it. If it is retired, add it to roll.ignore."})
 		p.Since, p.IsEarly = one.Since, !one.Again
 	}
-	for _, one := range s.sighted(machine.FailedUnit) {
+	for _, one := range s.checkResultsOf(machine.FailedUnit) {
 		s.add(FailedUnit, one.Host, one.Name, Words{Text: one.Name + " is a failed unit on " + one.Host, Label: one.Name + " is a failed unit",
 			Next: s.command("logs", one.Name, "--"+model.FlagNode, one.Host)}).Since = one.Since
 	}
 }
 
 func findDisks(s *search) {
-	for _, one := range s.sighted(machine.FullDisk) {
+	for _, one := range s.checkResultsOf(machine.FullDisk) {
 		w := Words{Text: fmt.Sprintf("the disk %s on %s is %d %% full", one.Name, one.Host, one.Percent), Next: s.command("status"),
 			Label: fmt.Sprintf("%s is %d %% full", one.Name, one.Percent), ByHand: "Make room there, or enlarge the disk."}
 		if one.LacksSpace {

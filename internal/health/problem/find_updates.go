@@ -62,7 +62,7 @@ func (s *search) findOSUpdates() {
 		lacksFixes, isExcluded = s.unplanned(forecast.Fix), s.unplanned(forecast.Excluded)
 	}
 	isSilent := map[string]bool{}
-	for _, one := range s.sighted(machine.Silent) {
+	for _, one := range s.checkResultsOf(machine.Silent) {
 		isSilent[one.Host] = true
 	}
 	missing := s.OS.Items.Unplanned().Where(func(item machine.Shown) bool {

@@ -65,7 +65,7 @@ func (l List) worstByHost() map[string]Problem {
 func (l List) areSeenWorking() bool {
 	roles := l.Facts.Roles
 	down := map[string]bool{}
-	for _, one := range l.Facts.Sightings {
+	for _, one := range l.Facts.CheckResults {
 		if one.What == machine.Unreadable || one.What == machine.Rebooting {
 			return false
 		}

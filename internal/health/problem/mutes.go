@@ -61,7 +61,7 @@ func (f Facts) until(m problemstore.Mute) string {
 
 // KnownAway returns the muted hosts that don't answer.
 func (f Facts) KnownAway() (hosts []string) {
-	for _, s := range f.Sightings {
+	for _, s := range f.CheckResults {
 		if _, isMuted := f.Mutes[s.Host]; isMuted && s.What == machine.Silent {
 			hosts = append(hosts, s.Host)
 		}

@@ -33,29 +33,31 @@ func factsWith(changes ...change) Facts {
 	return f
 }
 
-func sighted(s machine.Sighting) change {
+func sighted(s machine.CheckResult) change {
 	return func(f *Facts) {
-		f.Sightings = append(f.Sightings, s)
+		f.CheckResults = append(f.CheckResults, s)
 		if s.IsOutage() {
 			f.Roles.Down++
 		}
 	}
 }
 
-func silent(host string) change { return sighted(machine.Sighting{What: machine.Silent, Host: host}) }
+func silent(host string) change {
+	return sighted(machine.CheckResult{What: machine.Silent, Host: host})
+}
 
 func fullDisk(host, point string) change {
-	return sighted(machine.Sighting{What: machine.FullDisk, Host: host, Name: point, Percent: 99, Again: true})
+	return sighted(machine.CheckResult{What: machine.FullDisk, Host: host, Name: point, Percent: 99, Again: true})
 }
 
 func failedCheck(service string) change {
-	return sighted(machine.Sighting{What: machine.FailedCheck, Host: "web1", Name: "shop", Service: service})
+	return sighted(machine.CheckResult{What: machine.FailedCheck, Host: "web1", Name: "shop", Service: service})
 }
 
 func role(node, name, state string) change {
 	return func(f *Facts) {
 		f.Hosts = nil
-		sighted(machine.Sighting{What: machine.RoleDown, Host: node, Name: name, Cause: state})(f)
+		sighted(machine.CheckResult{What: machine.RoleDown, Host: node, Name: name, Cause: state})(f)
 	}
 }
 

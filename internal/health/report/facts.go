@@ -40,7 +40,7 @@ func (c *Cluster) readFacts(tx store.Tx, cfg *config.Config, in config.Cluster, 
 	if err := c.readBackupFacts(tx, in, all); err != nil {
 		return err
 	}
-	return c.readSightings(tx, now)
+	return c.readCheckResults(tx, now)
 }
 
 func (c *Cluster) readBackupFacts(tx store.Tx, in config.Cluster, all []backups.Archive) (err error) {
@@ -61,13 +61,13 @@ func (c *Cluster) readBackupFacts(tx store.Tx, in config.Cluster, all []backups.
 	return nil
 }
 
-// readSightings adds what the last check has seen. If a muted host doesn't answer, it also reads the updates of the others.
-func (c *Cluster) readSightings(tx store.Tx, now time.Time) error {
-	sightings, err := problemstore.SightingsOf(tx, c.Name)
+// readCheckResults adds what the last check has seen. If a muted host doesn't answer, it also reads the updates of the others.
+func (c *Cluster) readCheckResults(tx store.Tx, now time.Time) error {
+	checkResults, err := problemstore.CheckResultsOf(tx, c.Name)
 	if err != nil {
 		return err
 	}
-	c.stored.Sightings = slices.DeleteFunc(sightings.All, func(s machine.Sighting) bool {
+	c.stored.CheckResults = slices.DeleteFunc(checkResults.All, func(s machine.CheckResult) bool {
 		return s.Host != "" && c.IsHosts() && !slices.Contains(c.Hosts, s.Host) // The host has left the config.
 	})
 

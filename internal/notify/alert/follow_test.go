@@ -75,18 +75,18 @@ func factsOf(sees string) problem.Facts {
 		switch what {
 		case "silent":
 			f.Roles = &model.RoleCount{Down: 1, Text: "web1 is unreachable."}
-			f.Sightings = append(f.Sightings, machine.Sighting{What: machine.Silent, Host: "web1"})
+			f.CheckResults = append(f.CheckResults, machine.CheckResult{What: machine.Silent, Host: "web1"})
 		case "check":
 			f.Roles = &model.RoleCount{Down: 1, Text: "web1 fails its check."}
-			f.Sightings = append(f.Sightings, machine.Sighting{What: machine.FailedCheck, Host: "web1", Name: "shop"})
+			f.CheckResults = append(f.CheckResults, machine.CheckResult{What: machine.FailedCheck, Host: "web1", Name: "shop"})
 		case "worker":
 			f.Items.Items = append(f.Items.Items, machine.Shown{Node: "web1", Kind: machine.FailedService, Subjects: []string{"worker"}})
 		case "drained":
 			f.Items.Items = append(f.Items.Items, machine.Shown{Node: "web1", Kind: machine.Drained, OfUndo: true})
 		default:
-			disk := machine.Sighting{What: machine.FullDisk, Host: "web2", Name: "/фото", Again: true}
+			disk := machine.CheckResult{What: machine.FullDisk, Host: "web2", Name: "/фото", Again: true}
 			_, _ = fmt.Sscan(what, &disk.Percent)
-			f.Sightings = append(f.Sightings, disk)
+			f.CheckResults = append(f.CheckResults, disk)
 		}
 	}
 	return f

@@ -13,15 +13,15 @@ import (
 // maxFailedUnits is how many failed units of one host are sighted.
 const maxFailedUnits = 3
 
-func sightsOfHosts(hosts []hostState) model.Sights {
-	s := model.Sights{Disks: map[string][]baseline.Disk{}}
-	var lesser []machine.Sighting
+func checkResultsOfHosts(hosts []hostState) model.CheckResults {
+	s := model.CheckResults{Disks: map[string][]baseline.Disk{}}
+	var lesser []machine.CheckResult
 	for _, h := range hosts {
 		switch {
 		case h.bad() && h.rebooting:
-			s.Found = append(s.Found, machine.Sighting{What: machine.Rebooting, Host: h.name, Name: checkContact})
+			s.Found = append(s.Found, machine.CheckResult{What: machine.Rebooting, Host: h.name, Name: checkContact})
 		case h.silent:
-			s.Found = append(s.Found, machine.Sighting{What: machine.Silent, Host: h.name, Name: checkContact,
+			s.Found = append(s.Found, machine.CheckResult{What: machine.Silent, Host: h.name, Name: checkContact,
 				Cause: printed.Printable(h.cause, maxCause)})
 		default:
 			s.Found = append(s.Found, h.failedChecks...)
@@ -33,21 +33,21 @@ func sightsOfHosts(hosts []hostState) model.Sights {
 			s.Disks[h.name] = h.disks
 		}
 		for _, name := range h.missing {
-			s.Found = append(s.Found, machine.Sighting{What: machine.Missing, Host: h.name, Name: name})
+			s.Found = append(s.Found, machine.CheckResult{What: machine.Missing, Host: h.name, Name: name})
 		}
 		for _, name := range h.failedUnits[:min(len(h.failedUnits), maxFailedUnits)] {
-			lesser = append(lesser, machine.Sighting{What: machine.FailedUnit, Host: h.name, Name: name})
+			lesser = append(lesser, machine.CheckResult{What: machine.FailedUnit, Host: h.name, Name: name})
 		}
 	}
 	s.Found = append(s.Found, lesser...)
 	return s
 }
 
-func sightsOfRoles(status kato.Status) (s model.Sights) {
+func checkResultsOfRoles(status kato.Status) (s model.CheckResults) {
 	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range status.Roles(node) {
 			if state := status.Of(node, role); !state.Healthy() {
-				s.Found = append(s.Found, machine.Sighting{What: machine.RoleDown, Host: model.NodeName(node), Name: role,
+				s.Found = append(s.Found, machine.CheckResult{What: machine.RoleDown, Host: model.NodeName(node), Name: role,
 					Cause: string(state)})
 			}
 		}

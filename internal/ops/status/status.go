@@ -64,7 +64,7 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		return probe.PartialVerdict(err, runningCount(status, "role"), v)
 	}
 	v.Data.Roles = judge.CountRoles(status)
-	v.Data.Roles.Sights = new(sightsOfRoles(status))
+	v.Data.Roles.CheckResults = new(checkResultsOfRoles(status))
 	if v.Data.Roles.Down > 0 && onlyReboots(c, status) {
 		v.Data.Roles.WhyUncertain = "a node rebooted during the last check"
 	}

@@ -71,7 +71,7 @@ type hostState struct {
 	cause  string
 	fix    model.Advice
 	// failedChecks has all checks that have failed.
-	failedChecks []machine.Sighting
+	failedChecks []machine.CheckResult
 	// failsOtherwise is true if a failed check is about something other than the host's failed services.
 	failsOtherwise bool
 	// rebooting is true while a run waits for the host to return from a reboot. It is no outage that such a host fails.
@@ -102,7 +102,7 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 			state = "failed"
 			service := askedService(check, host, slices.Concat(h.failures.Subjects, h.missing))
 			h.failedChecks = append(h.failedChecks,
-				machine.Sighting{What: machine.FailedCheck, Host: host, Name: t.Name, Cause: printed.Printable(f.Reason, maxCause), Service: service})
+				machine.CheckResult{What: machine.FailedCheck, Host: host, Name: t.Name, Cause: printed.Printable(f.Reason, maxCause), Service: service})
 			h.failed = cmp.Or(h.failed, t.Name)
 			h.cause = cmp.Or(h.cause, f.Reason)
 			h.failsOtherwise = h.failsOtherwise || !slices.Contains(h.failures.Subjects, service)
@@ -161,7 +161,7 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 			*count.Healthy = append(*count.Healthy, h.name)
 		}
 	}
-	count.Sights = new(sightsOfHosts(hosts))
+	count.CheckResults = new(checkResultsOfHosts(hosts))
 	doubt, check := whyServicesAreUnknown(hosts)
 	if doubt != "" && len(bad) == 0 {
 		count.WhyUncertain = doubt

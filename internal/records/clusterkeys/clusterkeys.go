@@ -32,7 +32,7 @@ var (
 	Readings       = declare("readings")
 	Running        = declare("running")
 	RunsByCluster  = declare("runs.cluster")
-	Sightings      = declare("sightings")
+	CheckResults   = declare("sightings")
 	Surveys        = declare("surveys")
 	Unreviewed     = declare("unreviewed")
 	Watches        = declare("watches")

@@ -16,25 +16,25 @@ import (
 	"alsbot/store"
 )
 
-// Sightings is what the last check of a cluster has found wrong.
-type Sightings struct {
+// CheckResults is what the last check of a cluster has found wrong.
+type CheckResults struct {
 	// At is the check that has last changed the list.
-	At  time.Time          `json:"at"`
-	All []machine.Sighting `json:"all,omitempty"`
+	At  time.Time             `json:"at"`
+	All []machine.CheckResult `json:"all,omitempty"`
 }
 
-var sightings = store.Bucket[Sightings]{Name: clusterkeys.Sightings}
+var checkResults = store.Bucket[CheckResults]{Name: clusterkeys.CheckResults}
 
 const (
 	// A disk is full from baseline.NearlyFull on, and stays so down to stillFull. So one that hovers at the limit is one problem.
 	stillFull = 93
 	// These limits keep the record of a large cluster small. Only the first sightings keep their causes.
-	maxSightings, maxCauses = 2500, 50
+	maxCheckResults, maxCauses = 2500, 50
 )
 
-// SightingsOf returns the sightings of a cluster.
-func SightingsOf(tx store.Tx, cluster string) (Sightings, error) {
-	s, _, err := sightings.Get(tx, cluster)
+// CheckResultsOf returns the sightings of a cluster.
+func CheckResultsOf(tx store.Tx, cluster string) (CheckResults, error) {
+	s, _, err := checkResults.Get(tx, cluster)
 	return s, err
 }
 
@@ -42,46 +42,46 @@ func SightingsOf(tx store.Tx, cluster string) (Sightings, error) {
 type Check struct {
 	Cluster string
 	At      time.Time
-	model.Sights
+	model.CheckResults
 	// IsBackingUp reports whether a backup, or the copies and the retention that follow one, may be filling a disk for a while.
 	IsBackingUp func() bool
 }
 
 // See records a check, unless a newer one is on record. If nothing has changed, it writes nothing.
 func See(tx store.Tx, c Check) error {
-	before, err := SightingsOf(tx, c.Cluster)
+	before, err := CheckResultsOf(tx, c.Cluster)
 	all, unread := c.After(tx, before.All)
 	if err = errors.Join(err, unread); err != nil || machine.IsNewer(before.At, c.At, time.Now()) || slices.Equal(all, before.All) {
 		return err
 	}
-	return sightings.Put(tx, c.Cluster, Sightings{At: c.At, All: all})
+	return checkResults.Put(tx, c.Cluster, CheckResults{At: c.At, All: all})
 }
 
 // SeeUnreadable records that a cluster's roles couldn't be read. The other sightings stay.
 func SeeUnreadable(tx store.Tx, cluster, why string, at time.Time) error {
-	s, err := SightingsOf(tx, cluster)
-	if err != nil || slices.ContainsFunc(s.All, func(one machine.Sighting) bool { return one.What == machine.Unreadable }) {
+	s, err := CheckResultsOf(tx, cluster)
+	if err != nil || slices.ContainsFunc(s.All, func(one machine.CheckResult) bool { return one.What == machine.Unreadable }) {
 		return err
 	}
-	s.All = append(s.All, machine.Sighting{What: machine.Unreadable, Cause: why, Since: at})
-	return sightings.Put(tx, cluster, s)
+	s.All = append(s.All, machine.CheckResult{What: machine.Unreadable, Cause: why, Since: at})
+	return checkResults.Put(tx, cluster, s)
 }
 
-type sightingKey struct {
-	what       machine.Sight
+type checkResultKey struct {
+	what       machine.CheckResultKind
 	host, name string
 }
 
-func keyOf(s machine.Sighting) sightingKey { return sightingKey{s.What, s.Host, s.Name} }
+func keyOf(s machine.CheckResult) checkResultKey { return checkResultKey{s.What, s.Host, s.Name} }
 
 // After returns the sightings that the check leaves. A host that couldn't be read keeps what was seen on it.
-func (c Check) After(tx store.Tx, before []machine.Sighting) ([]machine.Sighting, error) {
-	earlier := map[sightingKey]machine.Sighting{}
+func (c Check) After(tx store.Tx, before []machine.CheckResult) ([]machine.CheckResult, error) {
+	earlier := map[checkResultKey]machine.CheckResult{}
 	for _, s := range before {
 		earlier[keyOf(s)] = s
 	}
 	disks, err := c.fullDisks(tx, earlier)
-	all := slices.DeleteFunc(slices.Concat(c.Found, disks), func(s machine.Sighting) bool { return s.What == machine.Rebooting })
+	all := slices.DeleteFunc(slices.Concat(c.Found, disks), func(s machine.CheckResult) bool { return s.What == machine.Rebooting })
 	for i, s := range all {
 		old, isOld := earlier[keyOf(s)]
 		all[i].Since, all[i].Again = cmp.Or(old.Since, c.At), isOld && (old.Again || old.Since.Before(c.At))
@@ -94,17 +94,17 @@ func (c Check) After(tx store.Tx, before []machine.Sighting) ([]machine.Sighting
 			all = append(all, s)
 		}
 	}
-	return all[:min(len(all), maxSightings)], err
+	return all[:min(len(all), maxCheckResults)], err
 }
 
-func (c Check) fullDisks(tx store.Tx, earlier map[sightingKey]machine.Sighting) (full []machine.Sighting, err error) {
+func (c Check) fullDisks(tx store.Tx, earlier map[checkResultKey]machine.CheckResult) (full []machine.CheckResult, err error) {
 	if len(c.Disks) == 0 {
 		return nil, nil
 	}
 	needs, err := backupSizes(tx, c.Cluster)
 	for host, disks := range c.Disks {
 		for _, d := range disks {
-			s := machine.Sighting{What: machine.FullDisk, Host: host, Name: d.Point, Percent: d.Percent}
+			s := machine.CheckResult{What: machine.FullDisk, Host: host, Name: d.Point, Percent: d.Percent}
 			need, hasBackups := needs[keyOf(s)]
 			s.HasBackups, s.LacksSpace = hasBackups, hasBackups && need > d.SpaceForBackups()
 			_, wasFull := earlier[keyOf(s)]
@@ -113,18 +113,18 @@ func (c Check) fullDisks(tx store.Tx, earlier map[sightingKey]machine.Sighting) 
 			}
 		}
 	}
-	isNew := func(s machine.Sighting) bool { return earlier[keyOf(s)].What == "" }
+	isNew := func(s machine.CheckResult) bool { return earlier[keyOf(s)].What == "" }
 	if slices.ContainsFunc(full, isNew) && c.IsBackingUp() {
 		full = slices.DeleteFunc(full, isNew)
 	}
-	slices.SortFunc(full, func(a, b machine.Sighting) int {
+	slices.SortFunc(full, func(a, b machine.CheckResult) int {
 		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Name, b.Name))
 	})
 	return full, err
 }
 
 // backupSizes returns how many bytes the last good backups of the present series take on each disk.
-func backupSizes(tx store.Tx, cluster string) (map[sightingKey]int64, error) {
+func backupSizes(tx store.Tx, cluster string) (map[checkResultKey]int64, error) {
 	all, err := backupstore.Current(tx, cluster, time.Now())
 	last := map[string]backups.Archive{}
 	for _, a := range all {
@@ -132,10 +132,10 @@ func backupSizes(tx store.Tx, cluster string) (map[sightingKey]int64, error) {
 			last[a.Series()] = a
 		}
 	}
-	sizes := map[sightingKey]int64{}
+	sizes := map[checkResultKey]int64{}
 	for _, a := range archives.LastRound(all) {
 		if mount := cmp.Or(a.Mount, last[a.Series()].Mount); mount != nil {
-			sizes[sightingKey{machine.FullDisk, a.Node, mount.Point}] += last[a.Series()].Size
+			sizes[checkResultKey{machine.FullDisk, a.Node, mount.Point}] += last[a.Series()].Size
 		}
 	}
 	return sizes, err
