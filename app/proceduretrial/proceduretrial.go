@@ -110,7 +110,7 @@ func (t trial) run(cfg *config.Config, all model.Catalogue) (ended, says string,
 		return "", "", err
 	}
 	// A trial tests the procedure, so it treats the nodes of a roll as healthy.
-	plan.Findings = slices.DeleteFunc(plan.Findings, func(f model.Finding) bool { return f.Key == roll.FindingUnwell })
+	plan.Findings = slices.DeleteFunc(plan.Findings, func(f model.Finding) bool { return f.Key == roll.FindingUnhealthy })
 	if f, stopped := plan.Stopped(); stopped {
 		return "stopped", f.Text, nil
 	}

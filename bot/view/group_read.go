@@ -22,7 +22,7 @@ const (
 )
 
 var rowIcons = map[groupresult.State]string{
-	groupresult.Failed: "❌", groupresult.Unwell: concernIcon, groupresult.Pending: "⏳", groupresult.Fine: "✅",
+	groupresult.Failed: "❌", groupresult.Unhealthy: concernIcon, groupresult.Pending: "⏳", groupresult.Fine: "✅",
 }
 
 // groupRead renders a read or a dry run on a group: a row for each cluster, the worst first. Until the run ends, it shows the

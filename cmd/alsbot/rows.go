@@ -95,7 +95,7 @@ func hostRows(r runs.Run) (rows []row) {
 }
 
 var answerMarks = map[groupresult.State]mark{
-	groupresult.Failed: markBad, groupresult.Unwell: markWarning, groupresult.Pending: markBusy, groupresult.Fine: markGood,
+	groupresult.Failed: markBad, groupresult.Unhealthy: markWarning, groupresult.Pending: markBusy, groupresult.Fine: markGood,
 }
 
 // clusterRows returns a row for each cluster of a run on a group.

@@ -57,8 +57,8 @@ type Item struct {
 	CatchUp string `json:"catch_up,omitempty"`
 	// Owed is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.
 	Owed bool `json:"owed,omitempty"`
-	// WasUnwell is true if the machine was already unhealthy when it was drained, so somebody else may have taken it out.
-	WasUnwell bool `json:"was_unwell,omitempty"`
+	// WasUnhealthy is true if the machine was already unhealthy when it was drained, so somebody else may have taken it out.
+	WasUnhealthy bool `json:"was_unwell,omitempty"`
 	// Subjects has the packages, services or roles that the item is about. A container has the suffix ".container", and a
 	// site ".site".
 	Subjects []string `json:"subjects,omitempty"`

@@ -87,11 +87,11 @@ func (s Shown) BySource() (versions []string) {
 // OutOfService reports whether a run has begun a turn on the item's node, and hasn't brought it to a good end.
 func (s Shown) OutOfService() bool { return s.Kind == Drained || s.Kind == Unfinished }
 
-// IsUnwell is Kind.IsUnwell, as a filter for lists.
-func (s Shown) IsUnwell() bool { return s.Kind.IsUnwell() }
+// IsUnhealthy is Kind.IsUnhealthy, as a filter for lists.
+func (s Shown) IsUnhealthy() bool { return s.Kind.IsUnhealthy() }
 
-// IsUnwell reports whether such an item keeps its node from counting as healthy, even if the node passes its checks.
+// IsUnhealthy reports whether such an item keeps its node from counting as healthy, even if the node passes its checks.
 // The other kinds are about patches.
-func (k Kind) IsUnwell() bool {
+func (k Kind) IsUnhealthy() bool {
 	return k == Drained || k == Unfinished || k == FailedService || k == LeftOut
 }

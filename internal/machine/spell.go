@@ -189,10 +189,10 @@ func (r ServiceReading) LastFault() (from time.Time) {
 
 // SeeChecks records whether the machine has passed its checks in a reading. For ALS, down has the roles that don't run on some node.
 func (s *State) SeeChecks(passes bool, down []string, at time.Time) {
-	if !passes && !s.Unwell.Lasts() {
-		s.UnwellBefore = s.UnwellBefore.With(s.Unwell)
+	if !passes && !s.Unhealthy.Lasts() {
+		s.UnhealthyBefore = s.UnhealthyBefore.With(s.Unhealthy)
 	}
-	s.Unwell = s.Unwell.After(!passes, at)
+	s.Unhealthy = s.Unhealthy.After(!passes, at)
 	var roles map[string]Spell
 	for _, role := range append(slices.Collect(maps.Keys(s.RolesDown)), down...) {
 		if len(roles) < maxLasting {

@@ -36,11 +36,11 @@ type State struct {
 	FailedCheck time.Time `json:"failed_check,omitzero"`
 	// Absences has the times in which the machine was unreachable. Unwell is the last time in which it failed its health checks outside
 	// a run, or in which an ALS cluster had a role down. Only a cluster's first machines have them, because they serve --tested-on.
-	Absences Absences `json:"absences,omitempty"`
-	Unwell   Spell    `json:"unwell,omitzero"`
-	// UnwellBefore has the spells before Unwell, and RolesDown the last spell of each role of ALS.
-	UnwellBefore Absences         `json:"unwell_before,omitempty"`
-	RolesDown    map[string]Spell `json:"roles_down,omitempty"`
+	Absences  Absences `json:"absences,omitempty"`
+	Unhealthy Spell    `json:"unwell,omitzero"`
+	// UnhealthyBefore has the spells before Unhealthy, and RolesDown the last spell of each role of ALS.
+	UnhealthyBefore Absences         `json:"unwell_before,omitempty"`
+	RolesDown       map[string]Spell `json:"roles_down,omitempty"`
 	// Undone has the outages that an undo has ended.
 	Undone Absences `json:"undone,omitempty"`
 	// Kept has the sets of old packages that wait on the machine for an undo.

@@ -169,7 +169,7 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 		})
 		record.CloseIf(func(item machine.Item) bool { return r.completes(item, hasWorked) })
 		if r.Cluster.IsHosts() {
-			s.Unwell = s.Unwell.After(false, at)
+			s.Unhealthy = s.Unhealthy.After(false, at)
 		}
 		if passed := r.baselineOf(node); passed != nil {
 			s.Services = s.Services.AfterTurn(passed.Without(r.reportedOf(node)).Required(r.Cluster.Roll.Ignore), at)
@@ -189,13 +189,13 @@ func (r *Run) undrains(item machine.Item) bool {
 // the node's health at that time.
 func (r *Run) noteDrain(record *machine.Record, node string) {
 	item := r.owedItem(machine.Drained)
-	item.WasUnwell = slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unwell && s.Step.Turn.Node == node })
+	item.WasUnhealthy = slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unhealthy && s.Step.Turn.Node == node })
 	if i := slices.IndexFunc(record.Items, r.undrains); i >= 0 {
 		old := record.Items[i]
 		item.Since = old.Since
-		item.WasUnwell = old.WasUnwell || (item.WasUnwell && old.Command != item.Command)
+		item.WasUnhealthy = old.WasUnhealthy || (item.WasUnhealthy && old.Command != item.Command)
 		if r.By == System { // An automatic undo belongs to its patch, whose next run may put the node back.
-			item.Command, item.WasUnwell = old.Command, old.WasUnwell
+			item.Command, item.WasUnhealthy = old.Command, old.WasUnhealthy
 		}
 	}
 	record.CloseIf(r.undrains)

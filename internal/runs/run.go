@@ -294,8 +294,8 @@ type StepRecord struct {
 	// Watched is when alsbot last attended to a step that waits. After a longer absence than ten minutes, such a step is Late too.
 	Watched time.Time   `json:"watched,omitzero"`
 	Reboot  turn.Reboot `json:"reboot,omitzero"`
-	// Unwell is set in the first step of a turn whose node was unhealthy before.
-	Unwell bool `json:"unwell,omitempty"`
+	// Unhealthy is set in the first step of a turn whose node was unhealthy before.
+	Unhealthy bool `json:"unwell,omitempty"`
 	// LeftOut is set in the first step of a turn that a roll has passed over, and in a download that has led to that. That is no failure.
 	LeftOut bool `json:"left_out,omitempty"`
 	// Services is what alsbot has found out about a plain host's services in a step of a roll.

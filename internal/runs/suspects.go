@@ -90,7 +90,7 @@ func (r *Run) blameOf(read model.OSNode, host string) machine.Blame {
 // wasUnhealthy reports whether a host had already failed before its turn.
 func (r *Run) wasUnhealthy(host string) bool {
 	return r.Plan.Roll != nil && slices.Contains(r.Plan.Roll.Lacking, host) ||
-		slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unwell && s.Step.Turn.Node == host })
+		slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unhealthy && s.Step.Turn.Node == host })
 }
 
 // wasFailing reports whether a host had already failed before its turn, and the installation itself has gone well.

@@ -86,14 +86,14 @@ func (p *Planner) recordHosts(ctx context.Context, c model.Cluster, seen model.R
 	if !c.IsHosts() {
 		return nil
 	}
-	unwell := slices.Concat(seen.Unreached(), roll.FailedHosts(c, seen))
+	unhealthy := slices.Concat(seen.Unreached(), roll.FailedHosts(c, seen))
 	services := roll.ServicesIn(seen)
-	if len(unwell)+len(services) == 0 {
+	if len(unhealthy)+len(services) == 0 {
 		return nil
 	}
 	now := time.Now().UTC().Round(0)
 	return p.Store.Update(ctx, func(tx store.Tx) error {
-		return errors.Join(machinestore.NoteFailedChecks(tx, c.Name, unwell, now), machinestore.SeeServices(tx, c.Name, services, c.Now))
+		return errors.Join(machinestore.NoteFailedChecks(tx, c.Name, unhealthy, now), machinestore.SeeServices(tx, c.Name, services, c.Now))
 	})
 }
 

@@ -278,7 +278,7 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 		ro.checkedAt[node] = began
 	}
 	// A host that has failed may not be the only one, and changes who may go.
-	hasFailed := func(h roll.Host) bool { return h.Stage != roll.AtWork && !h.Unwell && ro.health[h.Name].Why != "" }
+	hasFailed := func(h roll.Host) bool { return h.Stage != roll.AtWork && !h.Unhealthy && ro.health[h.Name].Why != "" }
 	if len(ready) < len(checked) && slices.ContainsFunc(ro.fleet.Hosts, hasFailed) {
 		ready = nil
 	}
@@ -323,7 +323,7 @@ func (ro *rolling) dueForCheck() (nodes, ready []string) {
 			continue
 		}
 		outdated := time.Since(ro.checkedAt[h.Name]) > healthHolds
-		if checksAll || outdated || (len(ready) == 0 && h.Unwell) || slices.Contains(due, h.Name) {
+		if checksAll || outdated || (len(ready) == 0 && h.Unhealthy) || slices.Contains(due, h.Name) {
 			nodes = append(nodes, h.Name)
 		}
 	}
@@ -343,7 +343,7 @@ func (ro *rolling) startChecked(ctx context.Context, checked []string, began tim
 		}
 		if check := &ro.run.Steps[ro.turns[next.Host].first]; check.Step.Turn.Phase == turn.Others {
 			*check = runs.StepRecord{Step: check.Step, ID: check.ID, Blob: check.Blob, Sent: true, Exit: new(int),
-				Started: began, Ended: time.Now().UTC().Round(0), Unwell: ro.fleet.Hosts[next.Host].Unwell}
+				Started: began, Ended: time.Now().UTC().Round(0), Unhealthy: ro.fleet.Hosts[next.Host].Unhealthy}
 		}
 		ro.startTurn(ctx, next.Host)
 	}

@@ -123,8 +123,8 @@ func (d Day) hostsLine(now time.Time) string {
 	case d.Roles == nil, d.Roles.WhyUncertain != "":
 	case d.Roles.Down > 0:
 		hosts = prose.Count(d.Roles.Down, "host") + " not healthy"
-	case len(d.Unwell()) > 0:
-		hosts = fmt.Sprintf("%d of %s healthy", len(d.Hosts)-len(d.Unwell()), prose.Count(len(d.Hosts), "host"))
+	case len(d.Unhealthy()) > 0:
+		hosts = fmt.Sprintf("%d of %s healthy", len(d.Hosts)-len(d.Unhealthy()), prose.Count(len(d.Hosts), "host"))
 	default:
 		hosts = prose.Count(len(d.Hosts), "host") + " healthy"
 	}

@@ -238,8 +238,8 @@ func (c Cluster) whyStale(l *Reading, command string, fresh time.Duration, now t
 		return fmt.Sprintf("the last `%s` failed, in run %s", command, l.Failed)
 	case !l.FailedAt.IsZero():
 		return fmt.Sprintf("the last `%s` failed", command)
-	case l.Unwell != "":
-		return l.Unwell + " has failed a check since the last `status`"
+	case l.Unhealthy != "":
+		return l.Unhealthy + " has failed a check since the last `status`"
 	case l == c.Roles && l.roles() != nil && l.roles().WhyUncertain != "":
 		return l.roles().WhyUncertain
 	case now.Sub(l.At) > fresh:

@@ -128,7 +128,7 @@ func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items 
 				continue
 			}
 			for i, item := range items {
-				if isOfFailedHost(item) && item.Rollback == nil && (item.IsUnwell() && item.Kind != machine.LeftOut || item.IsAboutPackages()) {
+				if isOfFailedHost(item) && item.Rollback == nil && (item.IsUnhealthy() && item.Kind != machine.LeftOut || item.IsAboutPackages()) {
 					items[i].Rollback = &w
 				}
 			}
@@ -174,14 +174,14 @@ func (c Cluster) OpenItems() openitem.List {
 	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: all}
 }
 
-// Unwell returns the machines that an open item keeps from counting as healthy.
-func (c Cluster) Unwell() []string { return c.OpenItems().Where(machine.Shown.IsUnwell).Nodes() }
+// Unhealthy returns the machines that an open item keeps from counting as healthy.
+func (c Cluster) Unhealthy() []string { return c.OpenItems().Where(machine.Shown.IsUnhealthy).Nodes() }
 
 // RolesSummary returns the last reading of the roles or hosts as a sentence. It returns "" in place of "All hosts are healthy" while
 // an open item says otherwise.
 func (c Cluster) RolesSummary() string {
 	count := c.Roles.roles()
-	if c.Roles == nil || c.IsHosts() && count != nil && count.Down == 0 && len(c.Unwell()) > 0 {
+	if c.Roles == nil || c.IsHosts() && count != nil && count.Down == 0 && len(c.Unhealthy()) > 0 {
 		return ""
 	}
 	return c.Roles.Summary

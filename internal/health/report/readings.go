@@ -30,8 +30,8 @@ type Reading struct {
 	Failed string `json:"failed,omitempty"`
 	// FailedAt is when the failed attempt began. It is also set for alsbot's periodic checks, which have no run.
 	FailedAt time.Time `json:"failed_at,omitzero"`
-	// Unwell names a host that has failed a later check, in a request or under another of its names, although this reading is good.
-	Unwell string `json:"unwell,omitempty"`
+	// Unhealthy names a host that has failed a later check, in a request or under another of its names, although this reading is good.
+	Unhealthy string `json:"unwell,omitempty"`
 }
 
 func (l *Reading) at() time.Time {
@@ -99,7 +99,7 @@ func (c *Cluster) AddReadings(tx store.Tx) error {
 	if count := c.Roles.roles(); count != nil && count.Down == 0 {
 		hasFailedSince := func(host string) bool { return machine.IsNewer(machines[host].FailedCheck, c.Roles.At, now) }
 		if i := slices.IndexFunc(c.Hosts, hasFailedSince); i >= 0 {
-			c.Roles.Unwell = c.Hosts[i]
+			c.Roles.Unhealthy = c.Hosts[i]
 		}
 	}
 	return errors.Join(err, unread, c.noteRunningChange(tx))

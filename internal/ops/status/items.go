@@ -34,7 +34,7 @@ func itemsOf(c model.Cluster) openitem.List {
 // withItems adds open items to a verdict, with their next step. No item changes the outcome.
 func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	statements := items.Unplanned().Statements()
-	isUnwell := len(items.Where(machine.Shown.IsUnwell).Items) > 0
+	isUnhealthy := len(items.Where(machine.Shown.IsUnhealthy).Items) > 0
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
 		risks := items.Hazardous().Statements()
 		v.Concern = v.Concern || len(risks) > 0
@@ -44,13 +44,13 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 			v.Next = failedhost.Advice(w, v.Next)
 		case hasWay:
 			v.Next = failedhost.Advice(w, model.Advice{})
-		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && len(risks) > 0:
+		case v.Next.Empty() && !statements[i].Kind.IsUnhealthy() && len(risks) > 0:
 			v.Next = risks[0].Advice
-		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && statements[i].Kind != machine.LeakingPin && needOf(items).Do != "":
+		case v.Next.Empty() && !statements[i].Kind.IsUnhealthy() && statements[i].Kind != machine.LeakingPin && needOf(items).Do != "":
 			v.Next = model.Offer("To go on, type %s.", model.Typed(needOf(items).Do))
 		case v.Next.Empty():
 			v.Next = statements[i].Advice
-		case isUnwell && !statements[i].OnlyShows:
+		case isUnhealthy && !statements[i].OnlyShows:
 			v.Next = v.Next.And(model.Advise("After the repair, type %s.", statements[i].Do))
 		}
 	}

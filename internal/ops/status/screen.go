@@ -240,7 +240,7 @@ func notesOf(items openitem.List) (notes []model.Line) {
 	statements := items.Statements()
 	for _, s := range statements[:min(len(statements), maxItemSentences)] {
 		note := model.Line{Text: s.Sentence()}
-		if s.Problem && s.Kind.IsUnwell() {
+		if s.Problem && s.Kind.IsUnhealthy() {
 			note.Icon = model.IconWarn
 		}
 		notes = append(notes, note)

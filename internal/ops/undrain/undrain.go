@@ -58,7 +58,7 @@ func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error
 		p.Findings.Add(f)
 		return p, nil
 	}
-	if f, unwell := roll.Unwell(c, node, rs); unwell {
+	if f, unhealthy := roll.Unhealthy(c, node, rs); unhealthy {
 		f.Text += ". It stays drained"
 		f.Fix = f.Fix.Or(model.Advise("Repair %s first.", name)).And(model.Advise("Then type %s.", c.Command("undrain", node)))
 		p.Findings.Add(f)

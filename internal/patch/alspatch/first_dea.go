@@ -63,7 +63,7 @@ func instances(c model.Cluster, rs model.Results) (n int, err error) {
 
 // withFirstDEA puts the step for one DEA before a plan's own.
 func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Results, patches []kato.Patch) (model.Plan, error) {
-	if f, unwell := unhealthyPatchedDEA(c, rs, patches); unwell {
+	if f, unhealthy := unhealthyPatchedDEA(c, rs, patches); unhealthy {
 		p.Findings = append(p.Findings, f)
 		p.Steps = nil
 		return p, nil
@@ -184,8 +184,8 @@ func unhealthyPatchedDEA(c model.Cluster, rs model.Results, patches []kato.Patch
 	for _, n := range c.NodesWith("dea") {
 		for _, pt := range patches {
 			down, moving := probe.NotRunning(status, []model.RoleOnNode{{Role: "dea", Node: n.IP}})
-			if unwell := append(down, moving...); slices.Contains(pt.InstalledOn, n.IP) && len(status) > 0 && len(unwell) > 0 {
-				return model.Finding{Level: model.Stop, Text: unwell[0] + ", and has " + pt.Name + " already. No other DEA gets that patch first",
+			if unhealthy := append(down, moving...); slices.Contains(pt.InstalledOn, n.IP) && len(status) > 0 && len(unhealthy) > 0 {
+				return model.Finding{Level: model.Stop, Text: unhealthy[0] + ", and has " + pt.Name + " already. No other DEA gets that patch first",
 					Fix: model.Offer("To go back, type %s.", c.Command(opRevertName, pt.Name, "--node", n.IP))}, true
 			}
 		}

@@ -40,16 +40,16 @@ type Host struct {
 	Skipped bool // It is skipped, or has changed in the config, so it doesn't use the budget.
 	New     bool // It has joined the config since the request, so it counts for its roles only while it works.
 
-	Drained bool // An earlier run has left it drained or without a service, and no turn has brought it back yet.
-	Unwell  bool // It has failed its last check.
-	Silent  bool // It is unwell because it doesn't answer.
+	Drained   bool // An earlier run has left it drained or without a service, and no turn has brought it back yet.
+	Unhealthy bool // It has failed its last check.
+	Silent    bool // It is unwell because it doesn't answer.
 }
 
 // isOut reports whether the node serves nobody at present.
-func (h Host) isOut() bool { return h.Stage == AtWork || h.Drained || h.Unwell }
+func (h Host) isOut() bool { return h.Stage == AtWork || h.Drained || h.Unhealthy }
 
 // isUnfit reports whether the node can't have a turn now.
-func (h Host) isUnfit() bool { return h.Silent || (h.Unwell && h.OnlyWell) }
+func (h Host) isUnfit() bool { return h.Silent || (h.Unhealthy && h.OnlyWell) }
 
 // Fleet is the state of a roll.
 type Fleet struct {
@@ -139,8 +139,8 @@ func (f Fleet) next() Decision {
 	if healthy.Reason == MayGo {
 		return healthy
 	}
-	if unwell := f.nextUnwell(all); unwell >= 0 && (all.atWork == 0 || !anyHealthy && !f.Hosts[unwell].Alone) {
-		return Decision{Reason: MayGo, Host: unwell}
+	if unhealthy := f.nextUnhealthy(all); unhealthy >= 0 && (all.atWork == 0 || !anyHealthy && !f.Hosts[unhealthy].Alone) {
+		return Decision{Reason: MayGo, Host: unhealthy}
 	}
 	switch {
 	case all.atWork > 0:
@@ -225,9 +225,9 @@ func (f Fleet) nextHealthy(all tally) (d Decision, found bool) {
 	return d, found
 }
 
-// nextUnwell returns the first waiting node if it is out of service and fit, or else -1. A node that goes last isn't counted as
+// nextUnhealthy returns the first waiting node if it is out of service and fit, or else -1. A node that goes last isn't counted as
 // first. Nor is one that is unfit, while the budget has room.
-func (f Fleet) nextUnwell(all tally) int {
+func (f Fleet) nextUnhealthy(all tally) int {
 	for _, i := range all.waiting {
 		switch h := f.Hosts[i]; {
 		case h.isUnfit() && all.used < f.Budget, h.Alone && !h.isOut():
@@ -288,7 +288,7 @@ func (f Fleet) count() tally {
 			all.bringsBack = all.bringsBack || h.Drained
 		case Finished:
 			all.proven = all.proven || !h.Returns
-			if h.Unwell && all.relapsed < 0 {
+			if h.Unhealthy && all.relapsed < 0 {
 				all.relapsed = i
 			}
 		case NoTurn:

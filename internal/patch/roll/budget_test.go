@@ -12,14 +12,14 @@ func randomFleet(random *rand.Rand) Fleet {
 	f := Fleet{Budget: 1 + random.IntN(8)}
 	sometimes := func() bool { return random.IntN(8) == 0 }
 	for i := range 1 + random.IntN(16) {
-		h := Host{Name: fmt.Sprint("host", i), Stage: Waiting, Named: sometimes(), Alone: sometimes(), Unwell: sometimes()}
+		h := Host{Name: fmt.Sprint("host", i), Stage: Waiting, Named: sometimes(), Alone: sometimes(), Unhealthy: sometimes()}
 		h.Alone = h.Alone && sometimes() // Few hosts go alone.
 		for _, role := range []string{"web", "db", "cache"} {
 			if random.IntN(3) == 0 {
 				h.Roles = append(h.Roles, role)
 			}
 		}
-		h.Silent = h.Unwell && random.IntN(2) == 0
+		h.Silent = h.Unhealthy && random.IntN(2) == 0
 		if sometimes() {
 			h.Stage = NoTurn
 			h.Skipped = random.IntN(2) == 0
@@ -34,7 +34,7 @@ func brokenRule(f Fleet, h Host) string {
 	count := func(meets func(Host) bool) int {
 		return len(slices.DeleteFunc(slices.Clone(f.Hosts), func(other Host) bool { return !meets(other) }))
 	}
-	out := func(other Host) bool { return other.Stage == AtWork || other.Unwell }
+	out := func(other Host) bool { return other.Stage == AtWork || other.Unhealthy }
 	atWork := count(func(other Host) bool { return other.Stage == AtWork })
 	switch {
 	case h.Stage != Waiting || h.Silent:
@@ -45,9 +45,9 @@ func brokenRule(f Fleet, h Host) string {
 		return "the first host isn't alone"
 	case atWork > 0 && (h.Alone || count(func(other Host) bool { return other.Stage == AtWork && other.Alone }) > 0):
 		return "a delegate isn't alone"
-	case count(func(other Host) bool { return other.Stage == Finished && other.Unwell }) > 0:
+	case count(func(other Host) bool { return other.Stage == Finished && other.Unhealthy }) > 0:
 		return "a host has failed after its turn"
-	case h.Unwell:
+	case h.Unhealthy:
 		return ""
 	case count(func(other Host) bool { return out(other) && !other.Skipped }) >= f.Budget:
 		return "the budget has no room"

@@ -15,8 +15,8 @@ import (
 
 // These warnings tell a person that a request includes a node which is out of service.
 const (
-	findingDrained      = "roll-drained"
-	findingUnwellBefore = "roll-unwell-before"
+	findingDrained         = "roll-drained"
+	findingUnhealthyBefore = "roll-unwell-before"
 )
 
 // undrains reports whether a node's turn has undrain steps.
@@ -37,9 +37,9 @@ func mayReturn(c model.Cluster, node string) bool {
 		return true
 	}
 	if !drained {
-		return !undrains(c, node) || c.IsSeen(findingUnwellBefore, node)
+		return !undrains(c, node) || c.IsSeen(findingUnhealthyBefore, node)
 	}
-	isOwn := item.Command == c.History.Rolls.Command && !item.WasUnwell && !isForeign(c, item)
+	isOwn := item.Command == c.History.Rolls.Command && !item.WasUnhealthy && !isForeign(c, item)
 	return isOwn || c.IsSeen(findingDrained, node) || (!undrains(c, node) && !c.Scheduled)
 }
 

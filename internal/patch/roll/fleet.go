@@ -85,7 +85,7 @@ func (f Fleet) See(checked map[string]Health) {
 	for i := range f.Hosts {
 		h := &f.Hosts[i]
 		if health, known := checked[h.Name]; known && h.Stage != AtWork {
-			h.Unwell = health.Why != ""
+			h.Unhealthy = health.Why != ""
 			h.Silent = health.Silent
 		}
 	}
@@ -101,7 +101,7 @@ func (f Fleet) Finish(host int) {
 	}
 	h.Stage = Finished
 	h.Drained = false
-	h.Unwell = false
+	h.Unhealthy = false
 	h.Silent = false
 }
 
@@ -115,7 +115,7 @@ func (f Fleet) Blocker(d Decision, checked map[string]Health) string {
 	}
 	cause := f.Hosts[d.Cause]
 	text := model.NodeName(cause.Name) + " is still drained"
-	if cause.Unwell {
+	if cause.Unhealthy {
 		text = checked[cause.Name].clause(cause.Name)
 	}
 	if d.Reason == BudgetUsedUp && f.Budget > 1 && f.count().used >= f.Budget {
@@ -131,12 +131,12 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 	for _, h := range f.Hosts {
 		// A turn can't heal a node if it has no work, or if the same work has already failed there.
 		failedThere := stoppedAt(c, h.Name) != "" && !mayRepair(*p, h.Name)
-		if h.Stage == Waiting && h.Unwell && (h.Returns || h.isUnfit() || failedThere) {
-			p.Findings.Add(unwellFinding(c, h.Name, checked[h.Name].clause(h.Name), checked[h.Name].Fix))
+		if h.Stage == Waiting && h.Unhealthy && (h.Returns || h.isUnfit() || failedThere) {
+			p.Findings.Add(unhealthyFinding(c, h.Name, checked[h.Name].clause(h.Name), checked[h.Name].Fix))
 			return
 		}
 	}
-	warnings := unwellWarnings(c, f)
+	warnings := unhealthyWarnings(c, f)
 	ofRoles, out := roleWarnings(f)
 	p.Roll.Assumed = out
 	if IsBound(c) && !c.Renewed {
@@ -158,20 +158,20 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 			return
 		default:
 			cause := f.Hosts[d.Cause].Name
-			p.Findings.Add(unwellFinding(c, cause, f.Blocker(d, checked), checked[cause].Fix))
+			p.Findings.Add(unhealthyFinding(c, cause, f.Blocker(d, checked), checked[cause].Fix))
 			return
 		}
 	}
 	p.Findings.Add(warnings...)
 }
 
-// unwellFinding returns the finding that stops a plan because of a node that is out of service.
-func unwellFinding(c model.Cluster, node, text string, fix model.Advice) model.Finding {
+// unhealthyFinding returns the finding that stops a plan because of a node that is out of service.
+func unhealthyFinding(c model.Cluster, node, text string, fix model.Advice) model.Finding {
 	if run := stoppedAt(c, node); run != "" {
 		text += ". Run " + run + " stopped there"
 	}
 	fix = fix.Or(model.Advise("Repair %s first.", model.NodeName(node))).And(model.Advise("Then type %s.", model.Typed("retry "+c.Run)))
-	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: text, Fix: fix}
+	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{node}, Text: text, Fix: fix}
 }
 
 // roleWarnings warns of each role of which a turn would leave fewer than half of the hosts in service. It also says how many hosts of
@@ -207,18 +207,18 @@ func roleWarnings(f Fleet) (found []model.Finding, out map[string]int) {
 	return found, out
 }
 
-// unwellWarnings warns of the nodes that answer and fail their checks, and that don't stop the roll.
-func unwellWarnings(c model.Cluster, f Fleet) (found []model.Finding) {
+// unhealthyWarnings warns of the nodes that answer and fail their checks, and that don't stop the roll.
+func unhealthyWarnings(c model.Cluster, f Fleet) (found []model.Finding) {
 	var names []string
 	for _, h := range f.Hosts {
-		if h.Unwell && !h.Silent && !h.Skipped && !isFailedHost(c, h.Name) {
+		if h.Unhealthy && !h.Silent && !h.Skipped && !isFailedHost(c, h.Name) {
 			names = append(names, h.Name)
 		}
 	}
 	if len(names) == 0 {
 		return nil
 	}
-	return []model.Finding{{Level: model.Warn, Key: findingUnwellBefore, Subjects: names, Volatile: true,
+	return []model.Finding{{Level: model.Warn, Key: findingUnhealthyBefore, Subjects: names, Volatile: true,
 		Text: nodeList(names) + " " + prose.IsOrAre(len(names)) + " already unhealthy"}}
 }
 

@@ -20,8 +20,8 @@ const (
 	othersPatience = 30 * time.Second
 )
 
-// FindingUnwell is the key of the finding that stops a roll because a node isn't healthy.
-const FindingUnwell = "roll-unwell"
+// FindingUnhealthy is the key of the finding that stops a roll because a node isn't healthy.
+const FindingUnhealthy = "roll-unwell"
 
 // Checks returns the probes that show whether the nodes are healthy. A node is healthy if alsbot reaches it and it passes the
 // config's roll.healthy. On ALS its roles must run too. Pass the operation's checks and these through model.UniqueSteps.

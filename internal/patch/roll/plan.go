@@ -123,7 +123,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	stopIfForNobody(p, c)
 	stopIfDelegateIsDown(p, c, rs)
 	if w.Compares && w.Unit == "" && !p.Roll.Rescues { // A procedure, a restart or an undo may be the repair.
-		stopIfDelegateIsUnwell(p, c, rs, turns[0].Node)
+		stopIfDelegateIsUnhealthy(p, c, rs, turns[0].Node)
 	}
 	stopIfStillLacking(p, c, rs, turns)
 	if _, stopped := p.Stopped(); !stopped {

@@ -12,18 +12,18 @@ func ChecksOf(c model.Cluster, node string) []model.Step {
 	return append(ChecklistOf(c, healthProbes(c)).Of(node), heldProbes(c, node)...)
 }
 
-// Unwell returns a finding that stops a plan if a node isn't healthy. rs must have the results of ChecksOf.
-func Unwell(c model.Cluster, node string, rs model.Results) (f model.Finding, unwell bool) {
+// Unhealthy returns a finding that stops a plan if a node isn't healthy. rs must have the results of ChecksOf.
+func Unhealthy(c model.Cluster, node string, rs model.Results) (f model.Finding, unhealthy bool) {
 	h := ChecklistOf(c, healthProbes(c)).Read(rs, node)[node]
 	if f, lacks := stillLacking(c, rs, node); lacks && h.Why == "" {
 		return f, true
 	}
-	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: h.clause(node), Fix: h.Fix}, h.Why != ""
+	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{node}, Text: h.clause(node), Fix: h.Fix}, h.Why != ""
 }
 
 // HasRecovered reports whether a node is healthy, and in no crash loop. rs must have the results of ChecksOf.
 func HasRecovered(c model.Cluster, node string, rs model.Results) bool {
-	if _, unwell := Unwell(c, node, rs); unwell {
+	if _, unhealthy := Unhealthy(c, node, rs); unhealthy {
 		return false
 	}
 	held, _ := heldBaseline(c, node)

@@ -167,20 +167,20 @@ func withDelegatesLast(p *model.Plan, c model.Cluster, first []string, turns []T
 func stopIfDelegateIsDown(p *model.Plan, c model.Cluster, rs model.Results) {
 	for _, host := range delegates(c) {
 		if h := failedCheck([]model.Step{BootProbe(host)}, rs); h.Why != "" {
-			p.Findings.Add(unwellFinding(c, host, model.NodeName(host)+" runs steps of the roll, and doesn't answer: "+h.Why, h.Fix))
+			p.Findings.Add(unhealthyFinding(c, host, model.NodeName(host)+" runs steps of the roll, and doesn't answer: "+h.Why, h.Fix))
 		}
 	}
 }
 
-// stopIfDelegateIsUnwell stops a plan whose first turn would wait in vain for a check of another host.
-func stopIfDelegateIsUnwell(p *model.Plan, c model.Cluster, rs model.Results, first string) {
+// stopIfDelegateIsUnhealthy stops a plan whose first turn would wait in vain for a check of another host.
+func stopIfDelegateIsUnhealthy(p *model.Plan, c model.Cluster, rs model.Results, first string) {
 	for _, t := range c.Roll.Healthy {
 		if _, listed := c.Node(t.On); !listed || t.On == first || !checksItsOwnHost(t) {
 			continue
 		}
 		t.For = []string{t.On}
 		if h := failedCheck(taskSteps(c, checkPrefix, []model.Task{t}, t.On), rs); h.Why != "" {
-			p.Findings.Add(unwellFinding(c, t.On, h.clause(t.On), h.Fix))
+			p.Findings.Add(unhealthyFinding(c, t.On, h.clause(t.On), h.Fix))
 		}
 	}
 }

@@ -23,9 +23,9 @@ type State int
 
 // The states, the worst first.
 const (
-	Failed  State = iota // The cluster couldn't be read, or a dry run can't start there.
-	Unwell               // The answer needs attention.
-	Pending              // The cluster hasn't answered.
+	Failed    State = iota // The cluster couldn't be read, or a dry run can't start there.
+	Unhealthy              // The answer needs attention.
+	Pending                // The cluster hasn't answered.
 	Fine
 )
 
@@ -71,7 +71,7 @@ func stateOf(v model.Verdict) State {
 	case v.Outcome != model.Succeeded:
 		return Failed
 	case v.Concern:
-		return Unwell
+		return Unhealthy
 	}
 	return Fine
 }
@@ -117,13 +117,13 @@ func Summary(r runs.Run) string {
 	switch fixes := fixesOf(r); {
 	case r.Request.Dry:
 		say(Failed, "It can't start on %s.", "It can't start on %s.")
-		say(Unwell, "%s has a warning.", "%s have warnings.")
+		say(Unhealthy, "%s has a warning.", "%s have warnings.")
 	case fixes != "":
 		says = append(says, fixes)
 		say(Failed, "%s couldn't be read.", "%s couldn't be read.")
 	default:
 		say(Failed, "%s couldn't be read.", "%s couldn't be read.")
-		say(Unwell, "%s needs attention.", "%s need attention.")
+		say(Unhealthy, "%s needs attention.", "%s need attention.")
 	}
 	say(Pending, "%s hasn't answered.", "%s haven't answered.")
 	switch {

@@ -111,7 +111,7 @@ func (b Bench) setbacks(one model.Software, stay Stay) (all []setback) {
 			all = append(all, setback{Spell: spell, service: baseline.Called(service), isOwn: isOwn, isRepeated: count >= repeatedAt})
 		}
 	}
-	add("", false, b.State.UnwellBefore.With(b.State.Unwell)...)
+	add("", false, b.State.UnhealthyBefore.With(b.State.Unhealthy)...)
 	for role, spell := range b.State.RolesDown {
 		if own := b.Roles[one.Name]; len(own) == 0 || slices.Contains(own, role) || slices.Contains(own, "all") {
 			add("", true, spell)
@@ -133,7 +133,7 @@ func (b Bench) setbacks(one model.Software, stay Stay) (all []setback) {
 
 // Troubles names what keeps the machine from testing now. The names are only for comparing two readings.
 func (b Bench) Troubles() (found []string) {
-	lasts := map[string]bool{"/out": b.IsOut, "/unwell": b.State.Unwell.Lasts(), "/absent": b.State.Absences.Lasts()}
+	lasts := map[string]bool{"/out": b.IsOut, "/unwell": b.State.Unhealthy.Lasts(), "/absent": b.State.Absences.Lasts()}
 	for service, fault := range b.State.Services.Faults {
 		_, isRestless := b.State.Services.Restless[service]
 		hasFailed := !isRestless || slices.Contains(b.State.Services.Failed, service)
