@@ -22,7 +22,7 @@ func (c *checker) people(cfg *config.Config) {
 		c.say("warn", "approval", "approval.effects is empty, so every operator in Slack can patch and restore without approval. "+
 			"If it is left from the time without Slack, remove it")
 	}
-	if names := unheardSchedules(cfg); len(names) > 0 {
+	if names := unmonitoredSchedules(cfg); len(names) > 0 {
 		fix := "Add a target to `notify` that gets the event `failed`, such as " +
 			"`notify: [{name: mail, url: \"smtp://localhost:25/?from=alsbot@example.com&to=you@example.com\"}]`"
 		if cfg.HasSlack() {
@@ -32,8 +32,8 @@ func (c *checker) people(cfg *config.Config) {
 	}
 }
 
-// unheardSchedules names the schedules whose failures go to no channel, no notify target and no monitor.
-func unheardSchedules(cfg *config.Config) (names []string) {
+// unmonitoredSchedules names the schedules whose failures go to no channel, no notify target and no monitor.
+func unmonitoredSchedules(cfg *config.Config) (names []string) {
 	for _, s := range cfg.Schedules {
 		in, _ := cfg.Cluster(s.Cluster)
 		hasChannel := cfg.HasSlack() && (s.Channel != "" || in.Channel != "")

@@ -37,7 +37,7 @@ func TestACancelledRunOnANodeThatIsGoneIsGivenUp(t *testing.T) {
 		h.Until(next, runs.Queued)
 		gone, _, err := h.Ledger.Load(t.Context(), id)
 		must(t, err)
-		if says, err := h.Engine.Waiting(t.Context(), next); err != nil || !strings.Contains(says, "`run "+id+"`") || !strings.Contains(says, gone.Unheard.Format("since 2006-01-02 ")) {
+		if says, err := h.Engine.Waiting(t.Context(), next); err != nil || !strings.Contains(says, "`run "+id+"`") || !strings.Contains(says, gone.Unresponsive.Format("since 2006-01-02 ")) {
 			t.Errorf("it waits in these words: %q, %v", says, err)
 		}
 		ans := h.Ask("U0ANN", "acknowledge "+id)

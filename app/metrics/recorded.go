@@ -177,7 +177,7 @@ func (s scrape) runs(tx store.Tx, clusters []config.Cluster) error {
 			if r.IsSequence() { // The open run of its member is counted.
 				open[runs.Running]--
 			}
-			if !r.Unheard.IsZero() { // The run's node hasn't answered since that time.
+			if !r.Unresponsive.IsZero() { // The run's node hasn't answered since that time.
 				unreachable[r.Request.Cluster]++
 			}
 			return nil

@@ -219,7 +219,7 @@ func cancellationText(r runs.Run) string {
 	switch {
 	case r.Verifying():
 		return cancelVerifying
-	case !r.Unheard.IsZero(): // The run's node is unreachable.
+	case !r.Unresponsive.IsZero(): // The run's node is unreachable.
 		return cancelWhenReachable
 	case cancelInRoll(r) != "":
 		return ". " + cancelInRoll(r)

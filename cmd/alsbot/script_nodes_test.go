@@ -82,7 +82,7 @@ func cmdFirstUser(ts *testscript.TestScript, _ bool, args []string) {
 
 // cmdAgeUnreachable moves the time in the store instead of waiting.
 func cmdAgeUnreachable(ts *testscript.TestScript, _ bool, args []string) {
-	backdate(ts, args, func(r *runs.Run) *time.Time { return &r.Unheard })
+	backdate(ts, args, func(r *runs.Run) *time.Time { return &r.Unresponsive })
 }
 
 func cmdItsTime(ts *testscript.TestScript, _ bool, args []string) {

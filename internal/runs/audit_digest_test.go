@@ -146,7 +146,7 @@ func TestEveryEditIsNamed(t *testing.T) {
 		{"settled", true, func(r *runs.Run, _ *runs.Approval) { r.Settled = &runs.Decision{By: mallory, At: long} }},
 		{"ID", true, func(r *runs.Run, _ *runs.Approval) { r.ID = "aaaaaaaaaa" }},
 		{"remark", false, func(r *runs.Run, _ *runs.Approval) { r.Remark = "the node is silent" }},
-		{"unheard", false, func(r *runs.Run, _ *runs.Approval) { r.Unheard = long }},
+		{"unheard", false, func(r *runs.Run, _ *runs.Approval) { r.Unresponsive = long }},
 		{"size", false, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Size = 1 << 40 }},
 		{"place of its message", false, func(r *runs.Run, _ *runs.Approval) { r.Origin.Thread = "1.2" }},
 		{"the same exit status", false, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Exit = &zero }},

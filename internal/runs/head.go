@@ -20,7 +20,7 @@ type head struct {
 	State                 State
 	Asked, Started, Ended time.Time
 	Queued                time.Time
-	Unheard               time.Time `json:"unheard"`
+	Unresponsive          time.Time `json:"unheard"`
 	Settled               *Decision
 	Members               []Member
 	Trouble               string
@@ -38,7 +38,7 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 	}
 	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &model.Verdict{Summary: h.Verdict.Summary}}.Why()
 	return Run{ID: h.ID, Trouble: why, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked,
-		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members,
+		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unresponsive: h.Unresponsive, Settled: h.Settled, Members: h.Members,
 		RetryOf: h.RetryOf, MakesUpIn: h.MakesUpIn}, ok, err
 }
 

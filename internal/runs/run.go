@@ -111,8 +111,8 @@ type Run struct {
 	Next model.Advice `json:"next,omitzero"`
 	// Remark is a note for people while the run is open, for example that a node is unreachable.
 	Remark string `json:"remark,omitempty"`
-	// Unheard is the time since which the node of a running run is unreachable.
-	Unheard time.Time `json:"unheard,omitzero"`
+	// Unresponsive is the time since which the node of a running run is unreachable.
+	Unresponsive time.Time `json:"unheard,omitzero"`
 	// Troubled has the IDs of the steps under way that have caused a Remark. A roll starts no new turn while there is one.
 	Troubled []string `json:"troubled,omitempty"`
 	// Unsure is the time since which a waiting run can't look up the rights of its requester or approvers.

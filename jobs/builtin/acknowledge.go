@@ -113,7 +113,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 		if ops.InstallsSoftware(r.Request) {
 			text += " Updates that it has begun to install there are suspect until the node is healthy, or you acknowledge the run again."
 		}
-		since := r.Unheard.Format("2006-01-02 15:04 MST")
+		since := r.Unresponsive.Format("2006-01-02 15:04 MST")
 		r.Lose(i, fmt.Sprintf("the node has not answered since %s, and %s gave up on it", since, d.By.Name()))
 	}
 	r.Settled = &d
@@ -139,16 +139,16 @@ func queueWithout(tx store.Tx, r *runs.Run) (string, error) {
 
 // whyNotGiveUp says why nobody may give up on a running run now; "" if they may.
 func whyNotGiveUp(r *runs.Run, now time.Time) string {
-	from := r.Unheard.Add(worker.GiveUpAfter)
+	from := r.Unresponsive.Add(worker.GiveUpAfter)
 	switch {
 	case r.State != runs.Running:
 		return fmt.Sprintf("Run %s isn't `lost` (%s), so there is nothing to acknowledge. To see it, type `run %s`.", r.ID, r.State, r.ID)
-	case r.Unheard.IsZero() || r.InFlight() < 0: // The node is reachable, or no step is under way.
+	case r.Unresponsive.IsZero() || r.InFlight() < 0: // The node is reachable, or no step is under way.
 		return fmt.Sprintf("Run %s is still running. Wait for it to end, or type `cancel %s`.", r.ID, r.ID)
 	case now.Before(from):
 		return fmt.Sprintf("No contact with the node of run %s since %s. Most nodes come back, and alsbot keeps trying; "+
 			"you can give up on the run from %s.",
-			r.ID, r.Unheard.Format("15:04 MST"), from.Format("15:04 MST"))
+			r.ID, r.Unresponsive.Format("15:04 MST"), from.Format("15:04 MST"))
 	}
 	return ""
 }

@@ -131,7 +131,7 @@ func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (reply.Answer, error)
 			ans.Text = fmt.Sprintf("Stopping run %s. Its steps have ended and aren't undone; alsbot only stops verifying them.", r.ID)
 		} else if i := r.InFlight(); i >= 0 && r.Steps[i].Step.Finishes {
 			ans.Text = fmt.Sprintf("Stopping run %s after its present step, because an interruption would damage the node.", r.ID)
-		} else if !r.Unheard.IsZero() {
+		} else if !r.Unresponsive.IsZero() {
 			ans.Text += " Its node is unreachable: alsbot will stop it once the node is back."
 		}
 		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))

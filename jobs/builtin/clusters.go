@@ -197,9 +197,9 @@ func (c call) queueState(tx store.Tx, cluster string) (says, next string, err er
 	switch {
 	case first.State == runs.Lost:
 		says = fmt.Sprintf("blocked since %s by run %s (lost)", first.Ended.UTC().Format(reply.TimeLayout), first.ID)
-	case !first.Unheard.IsZero():
+	case !first.Unresponsive.IsZero():
 		next = fmt.Sprintf("No contact with the node of run %s (%s) since %s. To see what you can do, type `run %s`.",
-			first.ID, c.Queues.AsSeenOn(cluster, first).Brief(), first.Unheard.UTC().Format(reply.TimeLayout), first.ID)
+			first.ID, c.Queues.AsSeenOn(cluster, first).Brief(), first.Unresponsive.UTC().Format(reply.TimeLayout), first.ID)
 	}
 	if n := len(ids) - 1; n > 0 {
 		says += fmt.Sprintf(", %d behind it", n)

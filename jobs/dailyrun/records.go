@@ -146,7 +146,7 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *daily.Report, ours map[s
 			d.Waiting = append(d.Waiting, told)
 		case r.Request.Dry:
 		case rp.isUserMistake(r):
-		case r.State == runs.Failed && isUnheard(tx, r):
+		case r.State == runs.Failed && wasSuppressed(tx, r):
 		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // A run that ended later belongs to the next report.
 		case r.Effect == model.Read && told.Good:
 			d.Reads++

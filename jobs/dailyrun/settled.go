@@ -79,9 +79,9 @@ func (rp *Reporter) noteLasting(d *daily.Report, r runs.Run, newest map[string]t
 	}
 }
 
-// isUnheard reports whether a failed run got no message, because alsbot has tried it again, or because its cause is muted.
+// wasSuppressed reports whether a failed run got no message, because alsbot has tried it again, or because its cause is muted.
 // The list of problems has what is left of it.
-func isUnheard(tx store.Tx, r runs.Run) bool {
+func wasSuppressed(tx store.Tx, r runs.Run) bool {
 	suppression, isSuppressed, _ := problemstore.Suppressions.Get(tx, r.ID) // Without an answer, the run counts.
 	return isSuppressed && suppression.Thread == ""
 }

@@ -53,7 +53,7 @@ func (u *Upkeep) resolveLostStep(ctx context.Context, r *runs.Run, i int, down u
 		return true, u.recordOutcome(ctx, r, i, what)
 	default:
 		// The node was reachable all along, so it has nothing new to say.
-		if r.Unheard.IsZero() {
+		if r.Unresponsive.IsZero() {
 			return true, nil
 		}
 		return true, u.recordOutcome(ctx, r, i,

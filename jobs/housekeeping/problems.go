@@ -56,9 +56,9 @@ func abandonedNode(tx store.Tx, cluster string) (found problemstore.Finding, err
 
 		var r runs.Run
 		r, _, unread = runs.Get(tx, run)
-		if r.State == runs.Lost && !r.Unheard.IsZero() && r.Request.Cluster == cluster {
+		if r.State == runs.Lost && !r.Unresponsive.IsZero() && r.Request.Cluster == cluster {
 			found = problemstore.Finding{Text: "the node of run " + run + ", which someone gave up on, doesn't answer",
-				Next: model.Typed("run " + run), Since: r.Unheard}
+				Next: model.Typed("run " + run), Since: r.Unresponsive}
 		}
 		return unread == nil && found.Text == ""
 	})

@@ -117,7 +117,7 @@ func (q *Manager) isDelayed(tx store.Tx, r runs.Run) (bool, error) {
 		return false, err
 	}
 	atWork, _, err := runs.Head(tx, seq.Members[seq.Turn()].Run)
-	return !atWork.Unheard.IsZero() && now.Sub(atWork.Unheard) > stuckAfter, err
+	return !atWork.Unresponsive.IsZero() && now.Sub(atWork.Unresponsive) > stuckAfter, err
 }
 
 // isStandIn reports whether a run comes from unrequestedMember.

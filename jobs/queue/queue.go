@@ -196,9 +196,9 @@ func (q *Manager) describePosition(tx store.Tx, r runs.Run) (string, error) {
 	first, _, err := runs.Head(tx, ids[0])
 	first = q.AsSeenOn(r.Request.Cluster, first)
 	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.BriefWithoutTime())
-	if first.State == runs.Running && !first.Unheard.IsZero() {
+	if first.State == runs.Running && !first.Unresponsive.IsZero() {
 		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
-			first.Unheard.UTC().Format(reply.TimeLayout), ids[0])
+			first.Unresponsive.UTC().Format(reply.TimeLayout), ids[0])
 	}
 	return says, err
 }

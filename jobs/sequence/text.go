@@ -42,7 +42,7 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 		return clause(cmp.Or(r.Cause.Clause, r.Why(), string(r.State)))
 	case r.Cancel != nil:
 		return "being cancelled"
-	case r.Stalled() || !r.Unheard.IsZero(): // Slack or a node doesn't answer.
+	case r.Stalled() || !r.Unresponsive.IsZero(): // Slack or a node doesn't answer.
 		return "waiting: " + cmp.Or(clause(r.Remark), "a node is unreachable")
 	case r.State == runs.Running:
 		return "running"

@@ -257,12 +257,12 @@ func (k *stepRecorder) showLink(err error) {
 		if err == nil {
 			k.setRemark(r, "")
 			if len(r.Troubled) == 0 {
-				r.Unheard = time.Time{}
+				r.Unresponsive = time.Time{}
 			}
 			return
 		}
-		if r.Unheard.IsZero() {
-			r.Unheard = time.Now().UTC().Round(0)
+		if r.Unresponsive.IsZero() {
+			r.Unresponsive = time.Now().UTC().Round(0)
 		}
 		k.setRemark(r, err.Error())
 		if of.Kind == executor.Interrupted {
@@ -280,7 +280,7 @@ func (k *stepRecorder) showLink(err error) {
 		}
 		r.Remark += fmt.Sprintf(". No contact since %s. If the node isn't back by %s, you can type `acknowledge %s`: "+
 			"this gives up on the run and unblocks the @%s queue",
-			r.Unheard.Format("2006-01-02 15:04 MST"), r.Unheard.Add(GiveUpAfter).Format("15:04 MST"), r.ID, r.Request.Cluster)
+			r.Unresponsive.Format("2006-01-02 15:04 MST"), r.Unresponsive.Add(GiveUpAfter).Format("15:04 MST"), r.ID, r.Request.Cluster)
 	})
 }
 

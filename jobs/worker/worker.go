@@ -201,7 +201,7 @@ func (w *Worker) refresh(ctx context.Context, r *runs.Run) error {
 	}
 	r.Cancel = now.Cancel
 	r.Remark = now.Remark
-	r.Unheard = now.Unheard
+	r.Unresponsive = now.Unresponsive
 	r.Troubled = now.Troubled
 	r.Cluster.OS.NeverReboot = now.Cluster.OS.NeverReboot
 	return nil

@@ -22,11 +22,11 @@ type Facts struct {
 	Now     time.Time
 
 	Contact Contact
-	// Lost has the runs whose outcome is unknown, and Unheard is a run whose node doesn't answer.
-	Lost    []Run
-	Unheard Run
-	Roles   *model.RoleCount
-	Items   openitem.List
+	// Lost has the runs whose outcome is unknown, and Unresponsive is a run whose node doesn't answer.
+	Lost         []Run
+	Unresponsive Run
+	Roles        *model.RoleCount
+	Items        openitem.List
 	// Rollback is set if an update has broken a host.
 	Rollback   *machine.RollbackPlan
 	OldCode    []model.OldCode

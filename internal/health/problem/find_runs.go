@@ -22,7 +22,7 @@ func findLostRuns(s *search) {
 }
 
 func findSilentNode(s *search) {
-	if r := s.Unheard; r.ID != "" {
+	if r := s.Unresponsive; r.ID != "" {
 		s.add(SilentNode, "", "", Words{Text: "the node of run " + r.ID + " doesn't answer", Next: model.Typed("run " + r.ID)}).Since = r.Since
 	} else if s.AbandonedNode.Text != "" {
 		s.addFinding(SilentNode, s.AbandonedNode)

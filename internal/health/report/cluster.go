@@ -74,10 +74,10 @@ type Cluster struct {
 	// Archives has a clause for each problem that was found with the cluster's backups in the last day.
 	Archives []string `json:"archives,omitempty"`
 
-	Freezes []Freeze        `json:"freezes,omitempty"`
-	Lost    []problem.Run   `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
-	Unheard problem.Run     `json:"unheard,omitzero"`   // Unheard is a run whose node doesn't answer.
-	OldCode []model.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
+	Freezes      []Freeze        `json:"freezes,omitempty"`
+	Lost         []problem.Run   `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
+	Unresponsive problem.Run     `json:"unheard,omitzero"`   // Unresponsive is a run whose node doesn't answer.
+	OldCode      []model.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
 	// Items has the open items of the cluster's machines, the most urgent first.
 	Items []machine.Shown `json:"open_items,omitempty"`
 	// Unfinished has the open items of the cluster as a whole, each as the run that began a change and didn't succeed.
@@ -171,12 +171,12 @@ var Unreviewed = store.Bucket[Run]{Name: clusterkeys.Unreviewed}
 // Met holds when alsbot first saw each cluster in its config.
 var Met = store.Bucket[time.Time]{Name: clusterkeys.DailyMet}
 
-// unheardFor is how long a node may not answer before it is reported.
-const unheardFor = 15 * time.Minute
+// unresponsiveFor is how long a node may not answer before it is reported.
+const unresponsiveFor = 15 * time.Minute
 
 // Read returns the records of a cluster's runs and backups. Its health needs ReadWhole.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
-	unheard, err := unheardRuns(tx, now)
+	unheard, err := unresponsiveRuns(tx, now)
 	c, _, bad := readRecords(tx, cfg, in, unheard[in.Name], now)
 	return c, errors.Join(err, bad)
 }
@@ -193,7 +193,7 @@ func ReadWhole(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time
 // ReadAll is Read and AddReadings for several clusters, with the outlook and the coverage of each.
 // It goes through the open runs once, however many clusters there are.
 func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now time.Time) ([]Cluster, error) {
-	unheard, err := unheardRuns(tx, now)
+	unheard, err := unresponsiveRuns(tx, now)
 	if err != nil {
 		return nil, err
 	}
@@ -231,21 +231,21 @@ func Lists(tx store.Tx, cfg *config.Config, clusters []config.Cluster, withOwn b
 	return append(lists, own), err
 }
 
-// unheardRuns returns, by cluster, a run whose node hasn't answered for a long time.
-func unheardRuns(tx store.Tx, now time.Time) (map[string]problem.Run, error) {
+// unresponsiveRuns returns, by cluster, a run whose node hasn't answered for a long time.
+func unresponsiveRuns(tx store.Tx, now time.Time) (map[string]problem.Run, error) {
 	unheard := map[string]problem.Run{}
 	return unheard, runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
-		if !r.Unheard.IsZero() && now.Sub(r.Unheard) > unheardFor {
-			unheard[r.Request.Cluster] = problem.Run{ID: r.ID, Since: r.Unheard}
+		if !r.Unresponsive.IsZero() && now.Sub(r.Unresponsive) > unresponsiveFor {
+			unheard[r.Request.Cluster] = problem.Run{ID: r.ID, Since: r.Unresponsive}
 		}
 		return nil
 	})
 }
 
-// readRecords returns what the store keeps under a cluster's name. unheard is the cluster's entry in the result of unheardRuns.
+// readRecords returns what the store keeps under a cluster's name. unheard is the cluster's entry in the result of unresponsiveRuns.
 // It also returns the current records of the cluster's backups.
 func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard problem.Run, now time.Time) (Cluster, []runs.Backup, error) {
-	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unheard: unheard,
+	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unresponsive: unheard,
 		MaxFixAge: in.OS.MaxAge, Locations: in.Backup.Fetch, Undecided: !in.Backup.HasChosenEncryption(),
 		Broken: brokenSchedules(cfg, in.Name)}
 	var err error

@@ -147,7 +147,7 @@ func (c Cluster) backupFacts(now time.Time) problem.Backups {
 
 // addRuns adds what runs have left behind.
 func (c Cluster) addRuns(f *problem.Facts) {
-	f.Lost, f.Unheard = c.Lost, c.Unheard
+	f.Lost, f.Unresponsive = c.Lost, c.Unresponsive
 	f.OldCode = c.OldCode
 	f.Items = c.OpenItems().Where(func(item machine.Shown) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
 	if way, isBroken := f.Items.RollbackPlan(); isBroken {
