@@ -200,7 +200,7 @@ func (ad *admin) local() http.Handler {
 	mux.HandleFunc("GET /nagios", ad.nagios)
 	mux.HandleFunc("GET /doctor", ad.doctor)
 	mux.HandleFunc("GET /reconcile", func(w http.ResponseWriter, r *http.Request) {
-		found, err := ad.app.upkeep.Reconcile(r.Context())
+		found, err := ad.app.housekeeper.Reconcile(r.Context())
 		respond(w, found, err)
 	})
 	mux.Handle("GET /metrics", ad.metrics.Handler())

@@ -34,21 +34,21 @@ import (
 
 // App is a whole bot: New builds it, Run runs it.
 type App struct {
-	cfg      *config.Config
-	log      *slog.Logger
-	store    store.Store
-	exec     *executor.Executor
-	ledger   *runs.Ledger
-	engine   *jobs.Engine
-	upkeep   *housekeeping.Upkeep
-	bot      *bot.Bot
-	chat     chat // chat is bot, unless the config has no Slack.
-	notifier *notify.Notifier
-	admin    *admin
-	head     auditlog.HeadFile
-	recent   *recentLog
-	replica  *replica // replica is nil with the engine bolt.
-	offline  bool     // An offline App opens no socket: see InProcess.
+	cfg         *config.Config
+	log         *slog.Logger
+	store       store.Store
+	exec        *executor.Executor
+	ledger      *runs.Ledger
+	engine      *jobs.Engine
+	housekeeper *housekeeping.Housekeeper
+	bot         *bot.Bot
+	chat        chat // chat is bot, unless the config has no Slack.
+	notifier    *notify.Notifier
+	admin       *admin
+	head        auditlog.HeadFile
+	recent      *recentLog
+	replica     *replica // replica is nil with the engine bolt.
+	offline     bool     // An offline App opens no socket: see InProcess.
 }
 
 // Start is what a start depends on besides the config.
@@ -113,13 +113,13 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 		Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Directory: client, Log: log, Version: Version(),
 		Ended: func(ctx context.Context, r runs.Run) {
 			m.Ended(r)
-			a.upkeep.Ended(ctx, r)
+			a.housekeeper.Ended(ctx, r)
 		},
 	})
 	if err != nil {
 		return nil, err
 	}
-	a.upkeep = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
+	a.housekeeper = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
 	a.bot = bot.New(cfg, client, desk{a.engine, a.ledger}, st, log)
 	a.chat = a.bot
 	if !cfg.HasSlack() {
@@ -224,7 +224,7 @@ func (a *App) Run(ctx context.Context) error {
 		part("slack", a.chat.Run)
 	}
 	part("jobs", a.engine.Run)
-	part("upkeep", a.upkeep.Run)
+	part("upkeep", a.housekeeper.Run)
 	part("notify", a.notifier.Run)
 	part("store", a.replica.follow)
 	part("head", func(ctx context.Context) error { return a.head.Follow(ctx, a.store, a.headTrouble) })

@@ -41,7 +41,7 @@ const unreadable = "?"
 
 // checkClusters checks each cluster at the config's interval until ctx ends, for the first time after one interval.
 // Each cluster has its own goroutine, so one that hangs delays no other.
-func (u *Upkeep) checkClusters(ctx context.Context) {
+func (u *Housekeeper) checkClusters(ctx context.Context) {
 	interval := u.cfg.Watch.Every
 	if interval == 0 {
 		return
@@ -75,7 +75,7 @@ type rolesCheck struct {
 }
 
 // checkCluster checks a cluster's contact and roles once, and posts the alerts and recoveries that follow.
-func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error) {
+func (u *Housekeeper) checkCluster(ctx context.Context, c config.Cluster) (err error) {
 	check := rolesCheck{began: time.Now().UTC().Round(0), hosts: c.IsHosts()}
 	if check.verdict, err = u.engine.CheckRoles(ctx, c.Name); err != nil {
 		return err

@@ -59,7 +59,7 @@ func noteRemoteFiles(tx store.Tx, r *runs.Run) error {
 
 // clean removes a finished run's files from its nodes. What can't be removed
 // now is tried again by cleanup.
-func (u *Upkeep) clean(ctx context.Context, r runs.Run, down unreachable) {
+func (u *Housekeeper) clean(ctx context.Context, r runs.Run, down unreachable) {
 	if !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode) {
 		return
 	}
@@ -90,7 +90,7 @@ func (u *Upkeep) clean(ctx context.Context, r runs.Run, down unreachable) {
 }
 
 // cleanNode removes the files of some steps from their node, and reports whether all are gone.
-func (u *Upkeep) cleanNode(ctx context.Context, r *runs.Run, steps []runs.StepRecord, down unreachable) bool {
+func (u *Housekeeper) cleanNode(ctx context.Context, r *runs.Run, steps []runs.StepRecord, down unreachable) bool {
 	allClean := true
 	for _, s := range steps {
 		if s.OnNode() && !u.cleanStep(ctx, r, s, down) {
@@ -105,7 +105,7 @@ func (u *Upkeep) cleanNode(ctx context.Context, r *runs.Run, steps []runs.StepRe
 
 // cleanStep removes one step's files from its node, and reports whether they
 // are gone.
-func (u *Upkeep) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
+func (u *Housekeeper) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
 	t = worker.TargetAsSent(t, s) // Use the runs directory to which the step was sent, whatever the config says now.
 	if err == nil && down[t.InCluster("")] {
@@ -124,7 +124,7 @@ func (u *Upkeep) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, 
 }
 
 // removeTemporary runs a clean-up step that a lost run never reached, and reports whether the node answered.
-func (u *Upkeep) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
+func (u *Housekeeper) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
 	if err != nil || down[t.InCluster("")] {
 		return false
@@ -145,7 +145,7 @@ func (u *Upkeep) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRe
 }
 
 // uncleaned returns finished runs whose files are still on nodes. It starts at a random ID, so that every run gets a turn.
-func (u *Upkeep) uncleaned(ctx context.Context) (ended []runs.Run, err error) {
+func (u *Housekeeper) uncleaned(ctx context.Context) (ended []runs.Run, err error) {
 	from := runs.NewID(rand.Text())
 	err = u.st.View(ctx, func(tx store.Tx) error {
 		ended = nil
@@ -171,7 +171,7 @@ func (u *Upkeep) uncleaned(ctx context.Context) (ended []runs.Run, err error) {
 }
 
 // cleanup retries what could not be cleaned, and finds out what became of lost runs that were acknowledged.
-func (u *Upkeep) cleanup(ctx context.Context) error {
+func (u *Housekeeper) cleanup(ctx context.Context) error {
 	ended, err := u.uncleaned(ctx)
 	byCluster := map[string][]runs.Run{}
 	for _, r := range ended {
@@ -198,7 +198,7 @@ func (u *Upkeep) cleanup(ctx context.Context) error {
 
 // outcomeKnown finds out what became of the lost steps of a run. It
 // returns false as long as there may be more to learn.
-func (u *Upkeep) outcomeKnown(ctx context.Context, r *runs.Run, down unreachable) bool {
+func (u *Housekeeper) outcomeKnown(ctx context.Context, r *runs.Run, down unreachable) bool {
 	first := r.LostStep()
 	if first < 0 {
 		return true

@@ -25,8 +25,8 @@ import (
 	"alsbot/store"
 )
 
-// Upkeep looks after records, nodes and copies. New makes it and Run starts it.
-type Upkeep struct {
+// Housekeeper looks after records, nodes and copies. New makes it and Run starts it.
+type Housekeeper struct {
 	reconciler
 	cfg    *config.Config
 	st     store.Store
@@ -40,23 +40,23 @@ type Upkeep struct {
 	copiesChanged chan struct{}
 }
 
-// Options are the parts of an Upkeep.
+// Options are the parts of an Housekeeper.
 type Options struct {
 	Config *config.Config
 	Store  store.Store
 	Ledger *runs.Ledger // The ledger must have been created with Hooks.
 	Runner executor.Runner
-	Engine *jobs.Engine // The engine's Ended option must call Upkeep.Ended.
+	Engine *jobs.Engine // The engine's Ended option must call Housekeeper.Ended.
 	Log    *slog.Logger
 }
 
-// New returns an Upkeep that has not started anything.
-func New(o Options) *Upkeep {
+// New returns an Housekeeper that has not started anything.
+func New(o Options) *Housekeeper {
 	prober := reach.NewProber(o.Config, o.Runner)
 	if o.Engine != nil {
 		prober = o.Engine.Prober()
 	}
-	return &Upkeep{
+	return &Housekeeper{
 		reconciler: reconciler{o.Config, o.Store, o.Runner, prober},
 		cfg:        o.Config, st: o.Store, ledger: o.Ledger, exec: o.Runner, engine: o.Engine,
 		prober: prober, log: o.Log, logged: logOnce{said: map[string]string{}}, copiesChanged: make(chan struct{}, 1),
@@ -72,7 +72,7 @@ func Hooks(cfg *config.Config) []runs.EndHook {
 
 // Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that
 // people can inspect them.
-func (u *Upkeep) Ended(ctx context.Context, r runs.Run) {
+func (u *Housekeeper) Ended(ctx context.Context, r runs.Run) {
 	u.kickFollowers(r)
 	if r.Request.Operation == backup.Fetch.Name && r.State == runs.Succeeded {
 		u.findMissingCopies()
@@ -92,7 +92,7 @@ const (
 )
 
 // Run works at once and then at intervals, until ctx ends. Only the check of contact and roles waits for its first interval.
-func (u *Upkeep) Run(ctx context.Context) error {
+func (u *Housekeeper) Run(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error { every(gctx, housekeepingEvery, u.housekeeping); return nil })
 	g.Go(func() error { u.checkClusters(gctx); return nil })
@@ -158,7 +158,7 @@ func every(ctx context.Context, interval time.Duration, fn func(ctx context.Cont
 
 // whilePending calls fn at each interval until ctx ends. When fn reports that no work is pending, the next call waits for a
 // change of the bucket, so that an idle alsbot doesn't wake up. doing names the work in the log.
-func (u *Upkeep) whilePending(ctx context.Context, bucket string, interval time.Duration, doing string,
+func (u *Housekeeper) whilePending(ctx context.Context, bucket string, interval time.Duration, doing string,
 	fn func(context.Context) (pending bool, err error)) {
 	changed := u.st.Watch(ctx, bucket)
 	every(ctx, interval, func(ctx context.Context, _ time.Duration) {
@@ -172,7 +172,7 @@ func (u *Upkeep) whilePending(ctx context.Context, bucket string, interval time.
 
 // housekeeping removes what is old and warns of what is overdue. passed is the
 // time since the last call.
-func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
+func (u *Housekeeper) housekeeping(ctx context.Context, passed time.Duration) {
 	if passed == 0 {
 		u.logUnlessDone(ctx, "indexing the records of backups", u.indexBackups(ctx))
 	} else { // After a start, the snapshot that is due gets its chance first.
@@ -188,7 +188,7 @@ func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
 	u.logUnlessDone(ctx, "looking for maintenance mode that was left on", u.watchMaintenance(ctx))
 }
 
-func (u *Upkeep) logUnlessDone(ctx context.Context, doing string, err error) {
+func (u *Housekeeper) logUnlessDone(ctx context.Context, doing string, err error) {
 	if err != nil && ctx.Err() == nil {
 		u.log.Error(doing, "error", err)
 	}

@@ -23,7 +23,7 @@ var stepExpire = model.StepID{Key: "os-expire", Label: "remove the kept packages
 
 // expireKept removes the sets that are older than os.undo_within, unless an update of their run is suspect.
 // A host that doesn't answer is asked again next time.
-func (u *Upkeep) expireKept(ctx context.Context, now time.Time) error {
+func (u *Housekeeper) expireKept(ctx context.Context, now time.Time) error {
 	suspect, err := u.currentSuspects(ctx, now)
 	for _, c := range u.cfg.Clusters {
 		if err == nil && c.IsHosts() {
@@ -34,7 +34,7 @@ func (u *Upkeep) expireKept(ctx context.Context, now time.Time) error {
 }
 
 // currentSuspects returns the suspect versions that some host has or is offered. It releases the others when they are old.
-func (u *Upkeep) currentSuspects(ctx context.Context, now time.Time) (current map[string]bool, err error) {
+func (u *Housekeeper) currentSuspects(ctx context.Context, now time.Time) (current map[string]bool, err error) {
 	current = map[string]bool{}
 	var all map[string][]machine.ClusterItem
 	err = u.st.View(ctx, func(tx store.Tx) (err error) {
@@ -58,7 +58,7 @@ func (u *Upkeep) currentSuspects(ctx context.Context, now time.Time) (current ma
 	})
 }
 
-func (u *Upkeep) expireOn(ctx context.Context, c config.Cluster, now time.Time, suspect map[string]bool) error {
+func (u *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.Time, suspect map[string]bool) error {
 	due := map[string][]machine.KeptSet{}
 	err := u.st.View(ctx, func(tx store.Tx) error {
 		states, err := machinestore.States(tx, c.Name)
@@ -105,7 +105,7 @@ func (u *Upkeep) expireOn(ctx context.Context, c config.Cluster, now time.Time, 
 
 // needsNoUndo reports whether a set may go: the time of its run's own cluster is over too, none of the run's versions is suspect,
 // and no change is under way that might use it.
-func (u *Upkeep) needsNoUndo(tx store.Tx, c config.Cluster, set machine.KeptSet, now time.Time, suspect map[string]bool) (bool, error) {
+func (u *Housekeeper) needsNoUndo(tx store.Tx, c config.Cluster, set machine.KeptSet, now time.Time, suspect map[string]bool) (bool, error) {
 	r, _, err := runs.Get(tx, set.Run)
 	holder, unread := runs.Holder(tx, c.Name, "")
 	own, _ := u.cfg.Cluster(r.Request.Cluster)

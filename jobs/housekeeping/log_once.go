@@ -33,7 +33,7 @@ func (m *logOnce) changed(of, wrong string) bool {
 
 // logNode logs why alsbot can't clean up after a step, or with a nil error that it can again. Each change is logged once for each
 // node. If the node answers and refuses, it is logged once for each step.
-func (u *Upkeep) logNode(r *runs.Run, s runs.StepRecord, err error) {
+func (u *Housekeeper) logNode(r *runs.Run, s runs.StepRecord, err error) {
 	node := r.Cluster.Name + "/" + s.Step.Node
 	log := u.log.With("run", r.ID, "node", s.Step.Node)
 	var of *executor.Error

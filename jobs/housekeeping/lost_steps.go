@@ -15,7 +15,7 @@ import (
 
 // resolveLostStep asks the node what became of a step with an unknown outcome, and reports the answer in Slack. known is false
 // while there may be more to learn.
-func (u *Upkeep) resolveLostStep(ctx context.Context, r *runs.Run, i int, down unreachable) (known bool, err error) {
+func (u *Housekeeper) resolveLostStep(ctx context.Context, r *runs.Run, i int, down unreachable) (known bool, err error) {
 	s := r.Steps[i]
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
 	t = worker.TargetAsSent(t, s) // Use the runs directory to which the step was sent.
@@ -71,7 +71,7 @@ func stateOf(held []executor.Held, id string) executor.State {
 }
 
 // recordOutcome records what became of a lost step, and tells people.
-func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what string) error {
+func (u *Housekeeper) recordOutcome(ctx context.Context, r *runs.Run, i int, what string) error {
 	r.Steps[i].Trouble += "; later, alsbot found that it " + what
 	r.Steps[i].Unknown = false
 	allFound := !slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Unknown && s.OnNode() })
@@ -91,7 +91,7 @@ func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what str
 }
 
 // warnOnce warns the cluster's channel, once for each run, that an acknowledged run may still be running.
-func (u *Upkeep) warnOnce(ctx context.Context, r runs.Run, text string) error {
+func (u *Housekeeper) warnOnce(ctx context.Context, r runs.Run, text string) error {
 	return u.st.Update(ctx, func(tx store.Tx) error {
 		l, _, err := remoteFilesOf.Get(tx, r.ID)
 		if err != nil || l.Notified {

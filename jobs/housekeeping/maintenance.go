@@ -34,7 +34,7 @@ var seenOff = store.Bucket[time.Time]{Name: clusterkeys.MaintenanceOff} // The k
 
 // watchMaintenance checks whether maintenance mode is on although no run needs it. If the mode can't be read, it becomes unknown,
 // and no alert is posted.
-func (u *Upkeep) watchMaintenance(ctx context.Context) error {
+func (u *Housekeeper) watchMaintenance(ctx context.Context) error {
 	const noRun = "" // A periodic check belongs to no run.
 	errs := make([]error, len(u.cfg.Clusters))
 	g := errgroup.Group{}
@@ -71,7 +71,7 @@ const readMaintenance = "maintenance status"
 
 // maintenance reads a cluster's maintenance mode: "on", "off", or "" if it can't be read. needed is true
 // while kato does something for which somebody may have turned the mode on.
-func (u *Upkeep) maintenance(ctx context.Context, c config.Cluster) (mode string, needed bool) {
+func (u *Housekeeper) maintenance(ctx context.Context, c config.Cluster) (mode string, needed bool) {
 	req := model.Request{Operation: readMaintenance, Cluster: c.Name}
 	op, ok := ops.Operations.Find(req.Operation)
 	if !ok {

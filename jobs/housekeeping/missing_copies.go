@@ -21,7 +21,7 @@ import (
 
 // This file starts the runs that make up missing copies. A cluster has one at a time, and each success leads to the next.
 
-func (u *Upkeep) findMissingCopies() {
+func (u *Housekeeper) findMissingCopies() {
 	select {
 	case u.copiesChanged <- struct{}{}:
 	default: // A look is already due.
@@ -29,7 +29,7 @@ func (u *Upkeep) findMissingCopies() {
 }
 
 // makeUpCopies looks for missing copies whenever it is woken, until ctx ends.
-func (u *Upkeep) makeUpCopies(ctx context.Context) {
+func (u *Housekeeper) makeUpCopies(ctx context.Context) {
 	complete := map[string]string{}
 	for {
 		select {
@@ -48,7 +48,7 @@ func (u *Upkeep) makeUpCopies(ctx context.Context) {
 
 // makeUpNext starts a cluster's next make-up run. If none can start, it brings the alert about copies up to date.
 // complete has, by cluster, the digest of records that lack no copy, so that those aren't decoded each hour.
-func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster, complete map[string]string) error {
+func (u *Housekeeper) makeUpNext(ctx context.Context, c config.Cluster, complete map[string]string) error {
 	var all []runs.Backup
 	due := map[string][]followup.Gap{}
 	bad := u.st.View(ctx, func(tx store.Tx) error {
@@ -109,7 +109,7 @@ func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster, complete map[
 
 // firstPossible returns the first gap with files that their nodes have, and that the location can take. The result has only those files.
 // Asking first keeps an outage from filling the store with failed runs.
-func (u *Upkeep) firstPossible(ctx context.Context, c config.Cluster, all []runs.Backup, where string,
+func (u *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, all []runs.Backup, where string,
 	gaps []followup.Gap) (none followup.Gap, err error) {
 	to, err := u.tryLocation(ctx, where)
 	if err != nil {
@@ -141,7 +141,7 @@ func (u *Upkeep) firstPossible(ctx context.Context, c config.Cluster, all []runs
 const locationLimit = time.Minute
 
 // tryLocation writes to a location, and reads its free space.
-func (u *Upkeep) tryLocation(ctx context.Context, where string) (model.Host, error) {
+func (u *Housekeeper) tryLocation(ctx context.Context, where string) (model.Host, error) {
 	ctx, cancel := context.WithTimeout(ctx, locationLimit)
 	defer cancel()
 	place, err := offsite.Open(u.cfg, where)

@@ -192,7 +192,7 @@ const (
 
 // remindApprovers mentions the approvers once more when half of a request's time
 // is over. It reports whether any request is open.
-func (u *Upkeep) remindApprovers(ctx context.Context) (pending bool, err error) {
+func (u *Housekeeper) remindApprovers(ctx context.Context) (pending bool, err error) {
 	now := time.Now()
 	err = u.st.Update(ctx, func(tx store.Tx) error {
 		var due []string

@@ -13,7 +13,7 @@ import (
 )
 
 // offload starts the prune that backup.keep_on_host needs, if one is due. It may come days after its backup, so it obeys a freeze.
-func (u *Upkeep) offload(ctx context.Context, c config.Cluster) error {
+func (u *Housekeeper) offload(ctx context.Context, c config.Cluster) error {
 	if u.cfg.KeepOnHostNow(c) == 0 {
 		return nil
 	}

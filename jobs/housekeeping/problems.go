@@ -30,7 +30,7 @@ func healthOf(tx store.Tx, cfg *config.Config, c config.Cluster) (report.Health,
 }
 
 // followAll makes the hourly pass over all clusters.
-func (u *Upkeep) followAll(ctx context.Context) (err error) {
+func (u *Housekeeper) followAll(ctx context.Context) (err error) {
 	for _, c := range u.cfg.Clusters { // One cluster's failure doesn't silence the others.
 		err = errors.Join(err, u.st.Update(ctx, func(tx store.Tx) error {
 			found, err := abandonedNode(tx, c.Name)
@@ -66,7 +66,7 @@ func abandonedNode(tx store.Tx, cluster string) (found problemstore.Finding, err
 }
 
 // refresh brings a cluster's messages in Slack up to date, without waiting for the next check.
-func (u *Upkeep) refresh(ctx context.Context, c config.Cluster) error {
+func (u *Housekeeper) refresh(ctx context.Context, c config.Cluster) error {
 	var all []problemstore.Alert
 	if err := u.st.View(ctx, func(tx store.Tx) (err error) {
 		all, err = problemstore.Alerts(tx, c.Name)
@@ -82,7 +82,7 @@ func (u *Upkeep) refresh(ctx context.Context, c config.Cluster) error {
 }
 
 // refreshAfterMutes does that for all clusters and for alsbot itself whenever the mutes change, until ctx ends.
-func (u *Upkeep) refreshAfterMutes(ctx context.Context) {
+func (u *Housekeeper) refreshAfterMutes(ctx context.Context) {
 	for range u.st.Watch(ctx, problemstore.MutesBucket.Name) {
 		for _, c := range u.cfg.Clusters {
 			u.logUnlessDone(ctx, "updating the alerts of @"+c.Name, u.refresh(ctx, c))
@@ -92,7 +92,7 @@ func (u *Upkeep) refreshAfterMutes(ctx context.Context) {
 }
 
 // follow tells people what has begun and ended on a cluster. pass says whether a periodic check comes before, or nothing is to begin.
-func (u *Upkeep) follow(tx store.Tx, c config.Cluster, pass alert.Pass) error {
+func (u *Housekeeper) follow(tx store.Tx, c config.Cluster, pass alert.Pass) error {
 	h, err := u.followedHealth(tx, c)
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ func (u *Upkeep) follow(tx store.Tx, c config.Cluster, pass alert.Pass) error {
 }
 
 // followedHealth is healthOf, after the steps that only the first pass on a cluster takes.
-func (u *Upkeep) followedHealth(tx store.Tx, c config.Cluster) (report.Health, error) {
+func (u *Housekeeper) followedHealth(tx store.Tx, c config.Cluster) (report.Health, error) {
 	h, err := healthOf(tx, u.cfg, c)
 	if err != nil {
 		return h, err
@@ -151,7 +151,7 @@ func beginFollowing(tx store.Tx, f problem.Facts) error {
 }
 
 // followOwn tells people of the problems of alsbot itself. A snapshot that fails where copies do too follows their alert.
-func (u *Upkeep) followOwn(ctx context.Context) error {
+func (u *Housekeeper) followOwn(ctx context.Context) error {
 	return u.st.Update(ctx, func(tx store.Tx) error {
 		list, err := problem.ReadOwn(tx, u.cfg, time.Now())
 		if err != nil {
@@ -181,7 +181,7 @@ func (u *Upkeep) followOwn(ctx context.Context) error {
 
 // inDaily reports whether a scheduled daily report covers a cluster. A paused schedule doesn't count, nor does a report that
 // nobody gets.
-func (u *Upkeep) inDaily(tx store.Tx, cluster string) (reported bool, err error) {
+func (u *Housekeeper) inDaily(tx store.Tx, cluster string) (reported bool, err error) {
 	delivered := u.cfg.HasSlack() || len(u.cfg.Notified(config.OnDaily, cluster)) > 0
 	for _, s := range u.cfg.Schedules {
 		if s.Daily() && delivered && u.cfg.ScheduleCovers(s, cluster) {

@@ -34,7 +34,7 @@ func planRecheck(tx store.Tx, r *runs.Run) error {
 }
 
 // recheckRoles performs the rechecks that are due. It reports whether any recheck was planned.
-func (u *Upkeep) recheckRoles(ctx context.Context) (pending bool, _ error) {
+func (u *Housekeeper) recheckRoles(ctx context.Context) (pending bool, _ error) {
 	var due []string
 	if err := u.st.View(ctx, func(tx store.Tx) error {
 		return rechecks.Scan(tx, store.Range{}, func(id string, at time.Time) bool {
@@ -56,7 +56,7 @@ func (u *Upkeep) recheckRoles(ctx context.Context) (pending bool, _ error) {
 
 // recheckRun reads the roles again after a run. If some have failed since, that is stored with the run and posted in its thread.
 // The result is dropped if another run has changed the cluster in the meantime.
-func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
+func (u *Housekeeper) recheckRun(ctx context.Context, id string) error {
 	r, _, err := u.ledger.Load(ctx, id)
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 }
 
 // fallenSince says which roles have failed since a run ended, or returns "".
-func (u *Upkeep) fallenSince(ctx context.Context, r runs.Run) (string, error) {
+func (u *Housekeeper) fallenSince(ctx context.Context, r runs.Run) (string, error) {
 	t, err := u.prober.Target(r.Cluster, model.Core)
 	if err != nil || r.Plan.Moved(reach.TargetOf(model.Core, t)) != "" { // The config may now name another machine.
 		return "", err

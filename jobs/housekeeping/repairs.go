@@ -16,7 +16,7 @@ import (
 const slowRepair = 10 * time.Minute
 
 // reportSlowRepairs raises one alarm for each patch whose automatic undo hasn't ended in time.
-func (u *Upkeep) reportSlowRepairs(ctx context.Context) error {
+func (u *Housekeeper) reportSlowRepairs(ctx context.Context) error {
 	var steps []runs.Run
 	err := u.st.View(ctx, func(tx store.Tx) error {
 		ids, err := runs.Active(tx)

@@ -24,7 +24,7 @@ var lastPrune = store.Bucket[time.Time]{Name: "house"}
 // retentionTime returns the time from which retention measures age. That is now, but it advances by at most twice the time that has
 // passed for alsbot since the last call. A clock that jumps a year ahead therefore can't make records expire early by more than an
 // hour. After a long stop, the time catches up gradually.
-func (u *Upkeep) retentionTime(ctx context.Context, now time.Time, passed time.Duration) (by time.Time, err error) {
+func (u *Housekeeper) retentionTime(ctx context.Context, now time.Time, passed time.Duration) (by time.Time, err error) {
 	err = u.st.Update(ctx, func(tx store.Tx) error {
 		last, ok, err := lastPrune.Get(tx, "old by")
 		if err != nil {
@@ -61,7 +61,7 @@ func lastRequest(tx store.Tx, now time.Time) (at time.Time, err error) {
 // prune removes runs that ended longer ago than keep_runs, with their output,
 // old answers, old backups and old slots. The audit log is kept for ever, and
 // has an entry for each run that was removed.
-func (u *Upkeep) prune(ctx context.Context, now time.Time) error {
+func (u *Housekeeper) prune(ctx context.Context, now time.Time) error {
 	limit := now.Add(-u.cfg.Store.KeepRuns)
 	for {
 		old, err := u.ledger.EndedBefore(ctx, limit, pruneAtOnce)
@@ -91,7 +91,7 @@ func forgetRuns(tx store.Tx, old []runs.Run) error {
 }
 
 // pruneRest removes old answers, records of backups and slots, a limited number in each call.
-func (u *Upkeep) pruneRest(ctx context.Context, now, limit time.Time) error {
+func (u *Housekeeper) pruneRest(ctx context.Context, now, limit time.Time) error {
 	update := func(fn func(store.Tx) error) error { return u.st.Update(ctx, fn) }
 	bad := []error{
 		update(func(tx store.Tx) error { return builtin.ForgetAnswers(tx, now.Add(-keepAnswers), 10*pruneAtOnce) }),
@@ -106,7 +106,7 @@ func (u *Upkeep) pruneRest(ctx context.Context, now, limit time.Time) error {
 }
 
 // indexBackups renews the index of the backups' records. An earlier release may have changed the records, and keeps no index.
-func (u *Upkeep) indexBackups(ctx context.Context) (err error) {
+func (u *Housekeeper) indexBackups(ctx context.Context) (err error) {
 	for _, c := range u.cfg.Clusters {
 		err = errors.Join(err, u.st.Update(ctx, func(tx store.Tx) error { return backupstore.Index(tx, c.Name) }))
 	}

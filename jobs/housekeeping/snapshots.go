@@ -11,7 +11,7 @@ import (
 )
 
 // takeSnapshots writes a snapshot of the store to each location whose last one is a day old, or has failed.
-func (u *Upkeep) takeSnapshots(ctx context.Context) error {
+func (u *Housekeeper) takeSnapshots(ctx context.Context) error {
 	var due []string
 	err := u.st.View(ctx, func(tx store.Tx) (err error) {
 		due, err = snapshots.Due(tx, u.cfg, time.Now())

@@ -57,7 +57,7 @@ type Parts struct {
 	Exec   *executor.Executor
 	Ledger *runs.Ledger
 	Engine *jobs.Engine
-	Upkeep *housekeeping.Upkeep
+	Upkeep *housekeeping.Housekeeper
 }
 
 // Assemble puts the parts together on a store and runs them until halt. Close
