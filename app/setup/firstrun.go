@@ -163,7 +163,7 @@ func (s *Setup) carryOut(ctx context.Context) (isDone bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	in := service.Installation{Options: s.options, Base: s.preview.Base, Keys: s.keys, OwesTestMail: s.owesTestMail()}
+	in := service.Installation{Options: s.options, Base: s.preview.Base, Keys: s.keys, TestMailPending: s.isTestMailPending()}
 	for _, l := range s.visit.Nodes {
 		in.Authorized = append(in.Authorized, machine.IDOf(l.Addr, l.Via))
 	}

@@ -43,8 +43,8 @@ func (s *Setup) asksAboutMail() bool {
 	return s.isFirst() && s.Asks() && (s.Mail == "" || s.SMTP == "") && s.options.Mail == nil
 }
 
-// owesTestMail reports whether a flag has changed the mail. A question sends its own test.
-func (s *Setup) owesTestMail() bool {
+// isTestMailPending reports whether a flag has changed the mail. A question sends its own test.
+func (s *Setup) isTestMailPending() bool {
 	return s.options.Mail != nil && !s.options.Mail.IsOff && !s.hasTriedMail
 }
 

@@ -76,7 +76,7 @@ func (s *Setup) steps() (steps []string) {
 	restic := s.resticHosts()
 	add(len(restic.Create) > 0, "install restic on "+prose.List(restic.Create)+", and create the repository unless it exists.")
 	add(len(restic.Install) > 0, "install restic on "+prose.List(restic.Install)+", unless it is there.")
-	add(s.owesTestMail(), "send a test mail.")
+	add(s.isTestMailPending(), "send a test mail.")
 	if s.isFirst() {
 		return append(steps, "check everything, start the service, and take the first backup.")
 	}

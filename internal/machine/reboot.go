@@ -50,12 +50,12 @@ type RebootReading struct {
 	Blockers []string  `json:"blockers,omitempty"`
 	Run      string    `json:"run,omitempty"`
 	Command  string    `json:"command,omitempty"`
-	Owed     bool      `json:"owed,omitempty"`
+	Pending  bool      `json:"owed,omitempty"`
 }
 
 func (r RebootReading) item() Item {
 	return Item{Kind: NeedsReboot, Since: r.Since, Subjects: r.Reason, BootID: r.BootID, Futile: r.Futile, Blockers: r.Blockers,
-		Run: r.Run, Command: r.Command, Owed: r.Owed}
+		Run: r.Run, Command: r.Command, Pending: r.Pending}
 }
 
 // SeeReboot records what a reading that began at a time says about the need for a reboot.
@@ -78,7 +78,7 @@ func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 	// The same packages may need another reboot after their next update. A kernel has its version in its name.
 	hadReboot := r.Futile || seen.Rebooted || (newBoot && IsKernel(seen.Reason))
 	next.Futile = seen.Repeated || (hadReboot && slices.Equal(r.Reason, seen.Reason))
-	next.Owed = next.Owed && !next.Futile
+	next.Pending = next.Pending && !next.Futile
 	next.Need = Needed
 	next.Since = cmp.Or(next.Since, at)
 	next.Reason = seen.Reason
@@ -93,7 +93,7 @@ func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 func (s *State) LeaveReboot(due Item) {
 	was := s.Reboot
 	s.Reboot = RebootReading{At: cmp.Or(was.At, due.Since), Need: Needed, Since: cmp.Or(was.Since, due.Since), BootID: due.BootID,
-		Run: due.Run, Command: due.Command, Owed: due.Owed}
+		Run: due.Run, Command: due.Command, Pending: due.Pending}
 	if was.Need == Needed && !was.Futile {
 		s.Reboot.Reason = was.Reason
 	}

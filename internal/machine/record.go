@@ -55,8 +55,8 @@ type Item struct {
 	OfRepair bool `json:"of_repair,omitempty"`
 	// CatchUp is the command with which that procedure has last gone well on other hosts, if this machine has missed that.
 	CatchUp string `json:"catch_up,omitempty"`
-	// Owed is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.
-	Owed bool `json:"owed,omitempty"`
+	// Pending is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.
+	Pending bool `json:"owed,omitempty"`
 	// WasUnhealthy is true if the machine was already unhealthy when it was drained, so somebody else may have taken it out.
 	WasUnhealthy bool `json:"was_unwell,omitempty"`
 	// Subjects has the packages, services or roles that the item is about. A container has the suffix ".container", and a

@@ -78,8 +78,8 @@ type OldCode struct {
 	Core  string    `json:"core,omitempty"` // The name is the one in kato's history.
 	// What names the operation and its patches; "" if an earlier version recorded it.
 	What string `json:"what,omitempty"`
-	// Owed is true if the run's plan promised the restart.
-	Owed bool `json:"owed,omitempty"`
+	// Pending is true if the run's plan promised the restart.
+	Pending bool `json:"owed,omitempty"`
 	// Unsure is true if nobody has seen which of the nodes the patches reached.
 	Unsure bool `json:"unsure,omitempty"`
 	// Processes has, by node, the processes that ran the old code, as NAME=PID.

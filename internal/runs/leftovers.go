@@ -34,7 +34,7 @@ func (r *Run) work() work.Work { return work.Of(r.Request, r.Cluster, r.Plan) }
 
 // clusterItem returns the item that the run leaves on its cluster if it doesn't finish.
 func (r *Run) clusterItem() machine.ClusterItem {
-	item := machine.ClusterItem{Item: r.owedItem(machine.Unfinished), Operation: r.Request.Operation, Target: r.work().Target(),
+	item := machine.ClusterItem{Item: r.pendingItem(machine.Unfinished), Operation: r.Request.Operation, Target: r.work().Target(),
 		Expires: r.Ended.Add(unfinishedFor)}
 	item.Since = r.Ended
 	if r.Effect == model.Destroy && len(r.Request.Args) > 0 {

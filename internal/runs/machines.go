@@ -70,10 +70,10 @@ func (r *Run) machineName(node string) machine.Name {
 	return machine.Name{Cluster: r.Request.Cluster, Node: r.Cluster.StepNode(node)}
 }
 
-// owedItem returns an item that the run opens now.
-func (r *Run) owedItem(kind machine.Kind) machine.Item {
+// pendingItem returns an item that the run opens now.
+func (r *Run) pendingItem(kind machine.Kind) machine.Item {
 	return machine.Item{Kind: kind, Since: time.Now().UTC().Round(0), Run: r.ID, Command: itemCommand(r.Request),
-		Procedure: r.procedure(), Owed: true, OfRepair: r.By == System && osupdates.IsPatch(r.Request)}
+		Procedure: r.procedure(), Pending: true, OfRepair: r.By == System && osupdates.IsPatch(r.Request)}
 }
 
 // procedure returns the name of the run's procedure, or "" for one of alsbot's own commands.
@@ -133,7 +133,7 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 		case after && !before && kind == machine.Drained:
 			r.noteDrain(record, node)
 		case after && !before:
-			record.Open(r.owedItem(kind))
+			record.Open(r.pendingItem(kind))
 		case before && !after: // The step has turned out never to have begun. What was open before the run stays open.
 			record.CloseIf(func(item machine.Item) bool {
 				return item.Kind == kind && item.Run == r.ID && !item.Since.Before(r.Started)
@@ -188,7 +188,7 @@ func (r *Run) undrains(item machine.Item) bool {
 // noteDrain records that the run has drained a node. If the node was drained already, the item keeps its age, and what is known of
 // the node's health at that time.
 func (r *Run) noteDrain(record *machine.Record, node string) {
-	item := r.owedItem(machine.Drained)
+	item := r.pendingItem(machine.Drained)
 	item.WasUnhealthy = slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unhealthy && s.Step.Turn.Node == node })
 	if i := slices.IndexFunc(record.Items, r.undrains); i >= 0 {
 		old := record.Items[i]
@@ -224,8 +224,8 @@ func (r *Run) reportedOf(host string) []baseline.Loss {
 
 // noteRebootDue records that a machine needs a reboot which its turn hasn't given it.
 func (r *Run) noteRebootDue(s *machine.State, t roll.Trace) {
-	item := r.owedItem(machine.NeedsReboot)
-	item.Owed = t.RebootPromised
+	item := r.pendingItem(machine.NeedsReboot)
+	item.Pending = t.RebootPromised
 	item.BootID = t.BootID
 	s.LeaveReboot(item)
 }

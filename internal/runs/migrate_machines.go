@@ -79,9 +79,9 @@ func moveDrained(tx store.Tx, cluster string, nodes []string) error {
 		return len(drainedBy) < len(nodes)
 	})
 	for _, node := range nodes {
-		item := machine.Item{Kind: machine.Drained, Since: time.Now().UTC().Round(0), Owed: true}
+		item := machine.Item{Kind: machine.Drained, Since: time.Now().UTC().Round(0), Pending: true}
 		if r, known := drainedBy[node]; known {
-			item = r.owedItem(machine.Drained)
+			item = r.pendingItem(machine.Drained)
 			item.Since = r.Ended
 		}
 		name := machine.Name{Cluster: cluster, Node: newest.Cluster.StepNode(node)}
@@ -105,7 +105,7 @@ func moveStopped(tx store.Tx, cluster string, left rollsOfSchema3) (err error) {
 			if t := traces[at.Node]; at.State != turn.Begun || t.Healthy || !t.Changed && !begunEarlier {
 				continue
 			}
-			item := r.owedItem(machine.Unfinished)
+			item := r.pendingItem(machine.Unfinished)
 			item.Since = r.Ended
 			name := machine.Name{Cluster: cluster, Node: r.Cluster.StepNode(at.Node)}
 			err = errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Left.Open(item) }))

@@ -49,8 +49,8 @@ func (r *Run) readNodes() map[string]model.OSNode {
 
 // suspectItem returns the beginning of a case that the run opens.
 func (r *Run) suspectItem() machine.Item {
-	item := r.owedItem(machine.Suspect)
-	item.Owed = false
+	item := r.pendingItem(machine.Suspect)
+	item.Pending = false
 	return item
 }
 

@@ -262,7 +262,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if err := p.checkArchived(ctx, r.Request, cluster, &plan); err != nil {
 		return cluster, plan, err
 	}
-	leftroles.NoteOwed(&plan, cluster, seen, r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r))
+	leftroles.NotePending(&plan, cluster, seen, r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r))
 	impact.AddRestart(&plan, cluster, seen)
 	probe.MergeUnreachable(&plan, cluster, seen)
 	offerOtherHosts(op, r.Request, cluster, seen, &plan)
@@ -351,7 +351,7 @@ func (p *Planner) warnOfLaterBackup(r runs.Run, plan *model.Plan) {
 // settleWithMachines records what the checks of a plan have read of the machines. It stops a retry that would call its work done
 // although their records say otherwise.
 func (p *Planner) settleWithMachines(ctx context.Context, cluster *model.Cluster, plan *model.Plan) error {
-	roll.RefuseIfOwed(plan, *cluster)
+	roll.RefuseIfPending(plan, *cluster)
 	if plan.Roll != nil {
 		cluster.History.Rolls.Drained = plan.Roll.Drained
 	}

@@ -115,18 +115,18 @@ func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Tim
 		case r.State == runs.Lost && r.Settled == nil:
 			return done, model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
 				Next: model.Advise("Check the cluster, then type %s", model.Typed("acknowledge "+r.ID))})
-		case r.State == runs.Succeeded && !owes(machines, r.Request.Operation):
+		case r.State == runs.Succeeded && !hasPendingItem(machines, r.Request.Operation):
 			done = r
 		}
 	}
 	return done, err
 }
 
-// owes reports whether a machine has an open item that a run of an operation had promised to close.
-func owes(machines map[string]machine.Record, operation string) bool {
+// hasPendingItem reports whether a machine has an open item that a run of an operation had promised to close.
+func hasPendingItem(machines map[string]machine.Record, operation string) bool {
 	for _, record := range machines {
 		for _, item := range record.Items {
-			if item.Owed && strings.HasPrefix(item.Command+" ", operation+" ") {
+			if item.Pending && strings.HasPrefix(item.Command+" ", operation+" ") {
 				return true
 			}
 		}

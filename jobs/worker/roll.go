@@ -117,7 +117,7 @@ func (ro *rolling) resumeTurns(ctx context.Context) {
 		begun := slices.ContainsFunc(steps, func(s runs.StepRecord) bool {
 			return s.Step.Turn.Phase != turn.Others && (s.Sent || !s.Ended.IsZero())
 		})
-		left := owesHiddenSites(steps)
+		left := hasHiddenSitesPending(steps)
 		for i, s := range steps {
 			left = left || isLeft(s, skipped[at.first+i]) || comparesAfterFailure(ro.run, steps, i)
 		}

@@ -67,8 +67,8 @@ func (l *lane) hasJustReturned(i int) bool {
 	return i == last && steps[i].Exit != nil && l.lost == nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad)
 }
 
-// owesHiddenSites reports whether a turn that hasn't failed has sites which only a look after its undrain can compare, and lacks that look.
-func owesHiddenSites(steps []runs.StepRecord) bool {
+// hasHiddenSitesPending reports whether a turn that hasn't failed has sites which only a look after its undrain can compare, and lacks that look.
+func hasHiddenSitesPending(steps []runs.StepRecord) bool {
 	before := checkIn(steps, turn.Baseline).Baseline
 	return before != nil && len(before.Hidden()) > 0 && !checkIn(steps, turn.Compare).HiddenAreBack &&
 		!slices.ContainsFunc(steps, runs.StepRecord.Bad)
@@ -77,7 +77,7 @@ func owesHiddenSites(steps []runs.StepRecord) bool {
 // compareHiddenSites waits for the sites that the drain has hidden from the comparison, and fails that comparison if one is lost.
 // last is the step before. After a cancel, only an error counts. After a crash of alsbot, the wait begins anew.
 func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.StepRecord) error {
-	if !owesHiddenSites(l.run.Steps) {
+	if !hasHiddenSitesPending(l.run.Steps) {
 		return nil
 	}
 	before := checkIn(l.run.Steps, turn.Baseline).Baseline

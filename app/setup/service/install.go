@@ -91,8 +91,8 @@ type Installation struct {
 	// Keys has the private key for the file To of each rotation.
 	Keys map[string]string
 	// Authorized has the machines on which the person's login has added the new keys.
-	Authorized   []machine.ID
-	OwesTestMail bool
+	Authorized      []machine.ID
+	TestMailPending bool
 }
 
 func (root Root) install(ctx context.Context, i Installation) (isDone bool, err error) {
@@ -115,7 +115,7 @@ func (root Root) install(ctx context.Context, i Installation) (isDone bool, err 
 		}
 		restore, err := a.shareAll(r.Secrets)
 		if err == nil {
-			in.OwesTestMail = in.OwesTestMail || i.OwesTestMail
+			in.TestMailPending = in.TestMailPending || i.TestMailPending
 			isDone, err = a.replaceConfig(ctx, in, r)
 		}
 		if !isDone {

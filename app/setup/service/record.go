@@ -35,8 +35,8 @@ type record struct {
 	// Spread has the public keys that may be on the hosts. Those that the config doesn't use have to go.
 	Spread []string `json:"spread,omitempty"`
 	// Former has those of Spread with which the service logged in when a replacement began.
-	Former       []string `json:"former,omitempty"`
-	OwesTestMail bool     `json:"owes_test_mail,omitempty"`
+	Former          []string `json:"former,omitempty"`
+	TestMailPending bool     `json:"owes_test_mail,omitempty"`
 }
 
 // leaver is a host that may still have the service's key. If it hasn't answered, it waits until somebody names it again.

@@ -120,7 +120,7 @@ func (root Root) finish(ctx context.Context, hasPassedCheck bool) (notes record,
 			return err
 		}
 		notes = in.record
-		notes.OwesTestMail = notes.OwesTestMail && !hasPassedCheck
+		notes.TestMailPending = notes.TestMailPending && !hasPassedCheck
 		err = errors.Join(notes.noteDemands(cfg), root.retireAll(ctx, cfg, &notes), root.revokeUnused(ctx, cfg, &notes))
 		return errors.Join(err, notes.save())
 	})
@@ -152,7 +152,7 @@ func checkAsService(ctx context.Context, file string, flags ...string) (found ch
 
 // check shows what isn't in order, and the test messages.
 func (root Root) check(ctx context.Context, in installed) error {
-	found, err := checkAsService(ctx, firstconfig.ConfigFile, "--connect", fmt.Sprint("--notify=", in.OwesTestMail))
+	found, err := checkAsService(ctx, firstconfig.ConfigFile, "--connect", fmt.Sprint("--notify=", in.TestMailPending))
 	if err != nil {
 		return err
 	}

@@ -121,7 +121,7 @@ func oldCodeOf(c model.Cluster, run string, started time.Time, p model.Plan, rol
 	if at, err := time.Parse(time.RFC3339, p.Noted(probe.SubjectClock)); err == nil {
 		started = at
 	}
-	old := model.OldCode{Run: run, Since: started, Roles: roles, Core: c.CoreIP(), Owed: p.Effect == model.Restart,
+	old := model.OldCode{Run: run, Since: started, Roles: roles, Core: c.CoreIP(), Pending: p.Effect == model.Restart,
 		What: p.Operation + " " + strings.Join(p.PatchNames(), " ")}
 	for _, on := range roles {
 		old = old.WithProcesses(on.Node, oldcode.OwnProcesses(probe.NotedProcesses(p, on.Node), on.Role))

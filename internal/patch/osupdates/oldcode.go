@@ -87,7 +87,7 @@ func awaitsRepair(c model.Cluster, name string) bool {
 // finishes reports whether a request may finish on a node what was installed before it. If the request chooses packages, it
 // finishes only what an earlier run of the same command has left.
 func finishes(r model.Request, c model.Cluster, n node) bool {
-	return !choosesPackages(r, c) || len(roll.Owed(c, n.listedName).Items) > 0
+	return !choosesPackages(r, c) || len(roll.PendingWork(c, n.listedName).Items) > 0
 }
 
 // dueForRestart returns the nodes that have services to restart before anything is installed.

@@ -64,16 +64,16 @@ func Drained(c model.Cluster) (nodes []string) {
 	return nodes
 }
 
-// Owed returns what earlier runs of the requested command have promised a node, and haven't done.
-func Owed(c model.Cluster, node string) machine.Record {
+// PendingWork returns what earlier runs of the requested command have promised a node, and haven't done.
+func PendingWork(c model.Cluster, node string) machine.Record {
 	return machine.Record{Items: slices.DeleteFunc(leftItems(c, node), func(item machine.Item) bool {
-		return !item.Owed || isForeign(c, item) || item.Command != c.History.Rolls.Command
+		return !item.Pending || isForeign(c, item) || item.Command != c.History.Rolls.Command
 	})}
 }
 
 // stoppedAt returns the run of the requested command that has stopped in a node's turn, or "".
 func stoppedAt(c model.Cluster, node string) (run string) {
-	for _, item := range Owed(c, node).Items {
+	for _, item := range PendingWork(c, node).Items {
 		if item.Kind == machine.Drained || item.Kind == machine.Unfinished {
 			return item.Run
 		}
@@ -162,9 +162,9 @@ func stillDrained(c model.Cluster, node string, item machine.Item) string {
 	return text
 }
 
-// RefuseIfOwed stops the plan of a retry that would succeed although the run that it continues has left a node drained or unfinished.
+// RefuseIfPending stops the plan of a retry that would succeed although the run that it continues has left a node drained or unfinished.
 // A roll works those off, so this concerns a procedure that is no longer one.
-func RefuseIfOwed(p *model.Plan, c model.Cluster) {
+func RefuseIfPending(p *model.Plan, c model.Cluster) {
 	if _, stopped := p.Stopped(); stopped || p.Roll != nil {
 		return
 	}

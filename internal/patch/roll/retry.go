@@ -23,7 +23,7 @@ func remaining(p *model.Plan, c model.Cluster, byNode map[string]model.Results, 
 		if was.State == turn.LeftOut {
 			was.State = turn.Untouched
 		}
-		if item, open := Owed(c, t.Node).Find(machine.Unfinished); open && !slices.Contains(earlier.Continued, item.Run) {
+		if item, open := PendingWork(c, t.Node).Find(machine.Unfinished); open && !slices.Contains(earlier.Continued, item.Run) {
 			was = turn.Progress{Node: t.Node, State: turn.Untouched} // Another run has begun the same work there since.
 		}
 		if now := bootID(c, byNode[c.StepNode(t.Node)], t.Node); was.Reboot.State == turn.Ordered && now != "" && now != was.Reboot.From {
@@ -54,8 +54,8 @@ func remaining(p *model.Plan, c model.Cluster, byNode map[string]model.Results, 
 // follows the machines' state needs this, or it would take up what is new since.
 func EndIfCompleted(p *model.Plan, c model.Cluster) bool {
 	earlier := c.History.Rolls
-	isOwed := func(node string) bool { return len(Owed(c, node).Items) > 0 }
-	if !earlier.Completed || slices.ContainsFunc(c.NodeNames(), isOwed) {
+	isPending := func(node string) bool { return len(PendingWork(c, node).Items) > 0 }
+	if !earlier.Completed || slices.ContainsFunc(c.NodeNames(), isPending) {
 		return false
 	}
 	p.Roll = &turn.Roll{Earlier: earlier.Nodes}

@@ -108,7 +108,7 @@ func bare(name string) string {
 // beginsWith reports whether a roll has to bring a victim back before it works on any other node.
 func beginsWith(r model.Request, c model.Cluster, failedHost string) bool {
 	choice, err := roll.Choose(r, c)
-	return err == nil && !choice.Excludes(failedHost) && roll.Owed(c, failedHost).IsOut()
+	return err == nil && !choice.Excludes(failedHost) && roll.PendingWork(c, failedHost).IsOut()
 }
 
 // Among returns the updates that a plan installs, each with only those of its versions. It also works for a plan that is stopped.

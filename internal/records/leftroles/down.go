@@ -30,7 +30,7 @@ func RecordRun(tx store.Tx, c model.Cluster, run string, ended time.Time, p mode
 				})
 			})
 			if len(roles) > 0 {
-				items = append(items, machine.Item{Kind: machine.Unfinished, Since: ended, Run: run, Command: command, Owed: true,
+				items = append(items, machine.Item{Kind: machine.Unfinished, Since: ended, Run: run, Command: command, Pending: true,
 					Subjects: roles, ALS: &machine.ALS{Node: node, Core: c.CoreIP()}})
 			}
 		}

@@ -28,7 +28,7 @@ func byRun(items []machine.Item) (list []model.OldCode) {
 		if i < 0 {
 			i = len(list)
 			list = append(list, model.OldCode{Run: item.Run, Since: item.Since, Core: item.ALS.Core, What: item.Command,
-				Owed: item.Owed, Unsure: item.ALS.Unsure})
+				Pending: item.Pending, Unsure: item.ALS.Unsure})
 		}
 		old := &list[i]
 		node := item.ALS.Node
@@ -49,7 +49,7 @@ func byNode(list []model.OldCode) (items []machine.Item) {
 			details := machine.ALS{Node: node, Core: old.Core, Away: rolesOn(old.Away, node), Processes: old.Processes[node],
 				Unsure: old.Unsure}
 			items = append(items, machine.Item{Kind: machine.OldCode, Since: old.Since, Run: old.Run, Command: old.What,
-				Owed: old.Owed, Subjects: rolesOn(old.Roles, node), ALS: &details})
+				Pending: old.Pending, Subjects: rolesOn(old.Roles, node), ALS: &details})
 		}
 	}
 	return items

@@ -11,28 +11,28 @@ import (
 	"alsbot/internal/planning/probe"
 )
 
-// NoteOwed adds to a plan what earlier runs of its operation still owe: roles that they left down, and restarts that they promised.
+// NotePending adds to a plan what earlier runs of its operation still owe: roles that they left down, and restarts that they promised.
 // continues is true for a retry, and for a run on whose success further clusters wait. Such a run is stopped, because its success
 // would say that the earlier work is done. Any other run is only warned.
 // The cluster's records must already reflect the plan's checks, whose results are seen.
-func NoteOwed(p *model.Plan, c model.Cluster, seen model.Results, continues bool) {
+func NotePending(p *model.Plan, c model.Cluster, seen model.Results, continues bool) {
 	if _, stopped := p.Stopped(); stopped || p.Effect == model.Read {
 		return
 	}
-	var owed model.Findings
+	var pending model.Findings
 	if down, run := stillDown(*p, c); len(down) > 0 && (continues || p.Nothing != "") { // A plan with steps already warns of such roles.
-		owed = append(owed, downFinding(c, seen, down, run))
+		pending = append(pending, downFinding(c, seen, down, run))
 	}
 	if continues && p.Effect == model.Restart { // Any patch plan already warns of old code.
-		owed = append(owed, missedRestarts(*p, c)...)
+		pending = append(pending, missedRestarts(*p, c)...)
 	}
-	if continues && len(owed) > 0 {
+	if continues && len(pending) > 0 {
 		p.Nothing = ""
-		for i := range owed {
-			owed[i].Level = model.Stop
+		for i := range pending {
+			pending[i].Level = model.Stop
 		}
 	}
-	p.Findings = append(owed, p.Findings...)
+	p.Findings = append(pending, p.Findings...)
 }
 
 // finishes reports whether a plan's success would say that an earlier command is done. command has the operation and its patches.
@@ -75,7 +75,7 @@ func downFinding(c model.Cluster, seen model.Results, down []model.RoleOnNode, r
 func missedRestarts(p model.Plan, c model.Cluster) (found model.Findings) {
 	for _, old := range c.History.OldCode {
 		old = oldcode.Without(old, func(on model.RoleOnNode) bool { return restarts(p, on) })
-		if old.Owed && len(old.Roles) > 0 && finishes(p, old.What) {
+		if old.Pending && len(old.Roles) > 0 && finishes(p, old.What) {
 			found = append(found, model.Finding{Level: model.Warn, Key: "missed-restart", Text: oldcode.Describe(old),
 				Fix: model.Offer("Restart them first: type %s.", c.RoleCommands("restart", old.Roles)...)})
 		}

@@ -40,7 +40,7 @@ func (f fleet) hasItems(host string, want ...string) {
 	var got []string
 	for _, item := range f.record(host).Items {
 		text := string(item.Kind)
-		if item.Owed {
+		if item.Pending {
 			text += " by " + item.Run
 		}
 		if item.Futile {
