@@ -156,7 +156,7 @@ func noteKeptWithoutCopy(v *model.Verdict, c model.Cluster, p model.Plan, spared
 		for _, to := range c.CopyTo {
 			if state, why := readCopy(a, to.Dir, rs); state != backups.Sound {
 				reason = fmt.Sprintf("its copy in %s %s", to.Dir, why)
-				warnings.Warn("An old backup stays on its node, because "+reason, cureOfCopy(c, a, to.Dir, state))
+				warnings.Warn("An old backup stays on its node, because "+reason, fixOfCopy(c, a, to.Dir, state))
 			}
 		}
 		rows = append(rows, []string{a.Run, "stays", prose.Size(a.Size), a.Place() + ": " + reason})
@@ -165,12 +165,12 @@ func noteKeptWithoutCopy(v *model.Verdict, c model.Cluster, p model.Plan, spared
 		warnings.Add(p.Findings[i])
 	}
 	if len(warnings) > 0 {
-		v.WarnUntilCured(warnings[0])
+		v.WarnUntilFixed(warnings[0])
 	}
 	return rows
 }
 
-func cureOfCopy(c model.Cluster, a backups.Archive, location, state string) model.Advice {
+func fixOfCopy(c model.Cluster, a backups.Archive, location, state string) model.Advice {
 	again := model.Advise("Then type %s.", c.Command("backups", "fetch", a.Run))
 	one, _ := archives.CopyIn(a, location)
 	switch state {

@@ -202,8 +202,8 @@ func (s *State) SeeChecks(passes bool, down []string, at time.Time) {
 	s.RolesDown = roles
 }
 
-// curedWithin is how soon after an undo a reading has to find a service running, so that the undo counts as its cure.
-const curedWithin = 10 * time.Minute
+// fixedWithin is how soon after an undo a reading has to find a service running, so that the undo counts as its cure.
+const fixedWithin = 10 * time.Minute
 
 // NoteUndo records that an undo has brought the machine back. Call it before the open items are closed: the outage began with the oldest.
 func (s *State) NoteUndo(at time.Time) {
@@ -220,6 +220,6 @@ func (s *State) NoteUndo(at time.Time) {
 // WasUndone reports whether a spell has ended during the repair of an update that was undone. That update is to blame for it then.
 func (s State) WasUndone(spell Spell) bool {
 	return slices.ContainsFunc(s.Undone, func(outage Spell) bool {
-		return !spell.Until.Before(outage.From) && !spell.From.After(outage.Until) && spell.Until.Sub(outage.Until) <= curedWithin
+		return !spell.Until.Before(outage.From) && !spell.From.After(outage.Until) && spell.Until.Sub(outage.Until) <= fixedWithin
 	})
 }

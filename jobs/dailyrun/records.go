@@ -122,7 +122,7 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 func (rp *Reporter) runsOf(tx store.Tx, self string, d *daily.Report, ours map[string][]report.Ran, covered func(string) bool) error {
 	const everyCluster = ""
 	newest := map[string]time.Time{}
-	lasting := uncured{}
+	lasting := lastingWarnings{}
 	err := runs.EachTouched(tx, everyCluster, d.From.Add(-touchedBefore), func(r runs.Run) {
 		if c, ok := rp.Config.Cluster(r.Request.Cluster); ok { // The cluster may have been renamed since.
 			r.Request.Cluster = c.Name

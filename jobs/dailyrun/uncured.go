@@ -11,16 +11,16 @@ import (
 	"alsbot/internal/runs"
 )
 
-// uncured finds the warnings that last until a person acts. It has the newest success of each command, whoever has requested it, so a
+// lastingWarnings finds the warnings that last until a person acts. It has the newest success of each command, whoever has requested it, so a
 // command that somebody types after the cure ends the warning.
-type uncured map[string]success
+type lastingWarnings map[string]success
 
 type success struct {
 	ended    time.Time
 	notified report.Run
 }
 
-func (u uncured) note(r runs.Run) {
+func (u lastingWarnings) note(r runs.Run) {
 	if r.State != runs.Succeeded || r.Verdict == nil || r.Request.Dry {
 		return
 	}
@@ -33,7 +33,7 @@ func (u uncured) note(r runs.Run) {
 	}
 }
 
-func (u uncured) warnings() (all []report.Run) {
+func (u lastingWarnings) warnings() (all []report.Run) {
 	for _, key := range slices.Sorted(maps.Keys(u)) {
 		if u[key].notified.Why != "" {
 			all = append(all, u[key].notified)

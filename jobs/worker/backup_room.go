@@ -36,7 +36,7 @@ func (w *Worker) warnOfSpace(ctx context.Context, r runs.Run, results model.Resu
 		}
 	}
 	for _, f := range capacity.Findings(in.Backup, round.Nodes(backup.SpaceAfter(r.Request, results)), directories) {
-		v.WarnUntilCured(f)
+		v.WarnUntilFixed(f)
 	}
 	return nil
 }

@@ -240,11 +240,11 @@ func (e *editor) noteLeft() {
 	for _, cl := range e.backedUp() {
 		left := e.finds(cl, nil, func(string) bool { return true })
 		for _, f := range left.Finds {
-			cure := f.Cure()
+			fix := f.Fix()
 			if f.NeedsNoDecision() {
-				cure = "With --yes, setup adds no source for a known host to an edited config. To add it:\n  alsbot setup " + f.Hosts[0]
+				fix = "With --yes, setup adds no source for a known host to an edited config. To add it:\n  alsbot setup " + f.Hosts[0]
 			}
-			e.Left = append(e.Left, f.String()+". "+cure)
+			e.Left = append(e.Left, f.String()+". "+fix)
 		}
 		e.Left = append(e.Left, left.UnsearchedSentences()...)
 	}

@@ -43,7 +43,7 @@ func Findings(b config.Backup, nodes, directories []Disk) (found model.Findings)
 	}
 	onNodes := policy{keep: keep, onHost: b.FilesOnHost()}
 	if short := onNodes.overflows(nodes); len(short) > 0 {
-		found.Warn(onNodes.warning("on", short), cureOfNodes(b, onNodes, short).And(offerRestic(b, short)))
+		found.Warn(onNodes.warning("on", short), fixOfNodes(b, onNodes, short).And(offerRestic(b, short)))
 	}
 	inCopies := policy{keep: keep}
 	if short := inCopies.overflows(directories); len(short) > 0 {

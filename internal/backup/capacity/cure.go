@@ -9,8 +9,8 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// cureOfNodes prefers keep_on_host, which loses no backup. Two files are offered only if a rehearsed or a restored one fits beside them.
-func cureOfNodes(b config.Backup, now policy, short []Disk) model.Advice {
+// fixOfNodes prefers keep_on_host, which loses no backup. Two files are offered only if a rehearsed or a restored one fits beside them.
+func fixOfNodes(b config.Backup, now policy, short []Disk) model.Advice {
 	for _, p := range []policy{{keep: now.keep, onHost: 2, extraFiles: 1}, {keep: now.keep, onHost: 1}} {
 		line := fmt.Sprintf("keep_on_host: %d", p.onHost)
 		switch {

@@ -144,7 +144,7 @@ func (s *search) findUnprotected() {
 		if len(f.Hosts) == 1 {
 			host = f.Hosts[0]
 		}
-		p := s.add(NoBackup, host, nameOfFind(f), Words{Text: "no backup of " + f.String(), Cause: f.Cure(), Next: s.command("backups"),
+		p := s.add(NoBackup, host, nameOfFind(f), Words{Text: "no backup of " + f.String(), Cause: f.Fix(), Next: s.command("backups"),
 			ByHand: f.BySetup(), IsAlwaysShown: true})
 		p.Since, p.row = f.Since, f.String()
 		if len(f.Databases) > 0 {

@@ -16,7 +16,7 @@ const (
 // FindRows returns the rows about the data that no series has, each with its line of config.
 func FindRows(c coverage.Cluster) (rows []model.Line) {
 	for _, f := range c.Finds[:min(len(c.Finds), maxFindRows)] {
-		rows = append(rows, model.Line{Icon: model.IconWarn, Head: f.String(), Text: "no backup. " + f.Cure()})
+		rows = append(rows, model.Line{Icon: model.IconWarn, Head: f.String(), Text: "no backup. " + f.Fix()})
 	}
 	if len(c.Finds) > 0 {
 		rows = append(rows, model.Line{Small: true, Text: c.Finds[0].BySetup()})

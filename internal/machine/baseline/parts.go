@@ -45,19 +45,19 @@ type part struct {
 var parts = []part{{
 	name: PartServices, take: takeAs(PartServices), compare: compareAs(PartServices), precheck: precheckDisabled(PartServices),
 	losses: map[LossKind]Words{
-		Unreadable:  {Clause: "alsbot can't read the services {where}: {detail}", Cure: "Check {host}.", Key: Observe},
+		Unreadable:  {Clause: "alsbot can't read the services {where}: {detail}", Fix: "Check {host}.", Key: Observe},
 		Crashing:    {Clause: "{name} keeps crashing {where}"},
 		Failed:      {Clause: "{name} didn't come back {where}"},
 		Stopped:     {Clause: "{name} didn't come back {where}"},
-		Starting:    {Clause: "{name} is still starting {where}", Cure: "Check {host}.", Key: Observe},
-		Missing:     {Clause: "{name} no longer exists {where}", Cure: "Install it again on {host}."},
+		Starting:    {Clause: "{name} is still starting {where}", Fix: "Check {host}.", Key: Observe},
+		Missing:     {Clause: "{name} no longer exists {where}", Fix: "Install it again on {host}."},
 		Removed:     {Clause: "{name} no longer exists {where}, and another service has taken its place"},
 		Renamed:     {Clause: "{name} is now called {detail} {where}"},
 		Moved:       {Clause: "{name} was stopped {where}, and now runs on {detail}"},
 		SwitchedOff: {Clause: "{name} was stopped and disabled {where}, and not by an update"},
 	},
 	risks: map[RiskKind]Words{
-		NotEnabled: {Clause: "No boot would start {name} {where}", Cure: "Run %s there", Command: "systemctl enable {plain}"},
+		NotEnabled: {Clause: "No boot would start {name} {where}", Fix: "Run %s there", Command: "systemctl enable {plain}"},
 	},
 	gaps: map[Gap]string{
 		NoSystemd: "Services, ports and mounts can't be compared {where}: no systemd",
@@ -67,19 +67,19 @@ var parts = []part{{
 	name: PartContainers, read: (*Observation).readContainers, take: takeAs(PartContainers), compare: Baseline.compareContainers,
 	precheck: Observation.precheckContainers,
 	losses: map[LossKind]Words{
-		Silent:   {Clause: "Docker doesn't answer {where}", Cure: "Check Docker on {host}.", Key: Observe},
-		Crashing: {Clause: "{name} keeps restarting {where}", Cure: "Repair {name} on {host}."},
-		Failed: {Clause: "{name} didn't come back {where}", Cure: "Repair it, and run %s on {host}.", Command: "docker start {plain}",
+		Silent:   {Clause: "Docker doesn't answer {where}", Fix: "Check Docker on {host}.", Key: Observe},
+		Crashing: {Clause: "{name} keeps restarting {where}", Fix: "Repair {name} on {host}."},
+		Failed: {Clause: "{name} didn't come back {where}", Fix: "Repair it, and run %s on {host}.", Command: "docker start {plain}",
 			Retried: "Docker had failed to start"},
-		Stopped:   {Clause: "{name} didn't come back {where}", Cure: "Run %s on {host}.", Command: "docker start {plain}"},
-		Missing:   {Clause: "{name} no longer exists {where}", Cure: "Create it again on {host}."},
-		Unhealthy: {Clause: "{name} fails its health check {where}", Cure: "Repair {name} on {host}.", Key: Observe},
+		Stopped:   {Clause: "{name} didn't come back {where}", Fix: "Run %s on {host}.", Command: "docker start {plain}"},
+		Missing:   {Clause: "{name} no longer exists {where}", Fix: "Create it again on {host}."},
+		Unhealthy: {Clause: "{name} fails its health check {where}", Fix: "Repair {name} on {host}.", Key: Observe},
 		Unstarted: {Clause: "{name} has no restart policy, and stopped with Docker {where}",
-			Cure: "Run %s on {host}. Give it a restart policy on each host before you go on.", Command: "docker start {plain}"},
+			Fix: "Run %s on {host}. Give it a restart policy on each host before you go on.", Command: "docker start {plain}"},
 		Ended: {Clause: "{name} has ended by itself {where}, with status 0"},
 	},
 	risks: map[RiskKind]Words{
-		NoPolicy: {Clause: "No restart policy would start {name} again {where}", Cure: "Run %s there",
+		NoPolicy: {Clause: "No restart policy would start {name} again {where}", Fix: "Run %s there",
 			Command: "docker update --restart unless-stopped {plain}"},
 	},
 	gaps: map[Gap]string{
@@ -101,7 +101,7 @@ var parts = []part{{
 }, {
 	name: PartAddresses, read: (*Observation).readAddresses, take: (*Baseline).takeAddresses, compare: Baseline.compareAddresses,
 	losses: map[LossKind]Words{
-		AddressGone: {Clause: "the address {name} is missing {where}", Cure: "Bring it up on {host}, and restart what listens on it."},
+		AddressGone: {Clause: "the address {name} is missing {where}", Fix: "Bring it up on {host}, and restart what listens on it."},
 		AddressClosed: {Clause: "{name} no longer listens on port {port} of {detail} {where}", Entry: "{detail}",
 			Retried: "had started before its address was up"},
 	},
@@ -114,32 +114,32 @@ var parts = []part{{
 	name: PartConfigs, read: (*Observation).readPrograms, compare: Baseline.compareConfigs, precheck: Observation.precheckConfigs,
 	losses: map[LossKind]Words{
 		ConfigFails: {Clause: "{name} no longer passes its config test {where}: {quotation}",
-			Cure: "Repair the config on {host}. Do not restart {name} before that."},
+			Fix: "Repair the config on {host}. Do not restart {name} before that."},
 	},
 	risks: map[RiskKind]Words{
-		BadConfig: {Clause: "The config of {name} fails its test {where}: {quotation}", Cure: "Repair the config"},
+		BadConfig: {Clause: "The config of {name} fails its test {where}: {quotation}", Fix: "Repair the config"},
 	},
 }, {
 	name: PartLogins, read: (*Observation).readUsers, take: (*Baseline).takePrograms, compare: Baseline.comparePrograms,
 	precheck: Observation.precheckPrograms,
 	losses: map[LossKind]Words{
-		ProgramGone: {Clause: "the program {name} no longer listens on port {port} {where}", Cure: "Start it again on {host}.",
+		ProgramGone: {Clause: "the program {name} no longer listens on port {port} {where}", Fix: "Start it again on {host}.",
 			Entry: "{port}"},
 	},
 	risks: map[RiskKind]Words{
 		ByLogin: {Clause: "A login has started {name} on port {port} {where}, and nothing would start it again",
-			Cure: "Run it as an enabled unit of systemd", Entry: "{port}"},
-		ByUser: {Clause: "No boot would start {detail}'s service {name} on port {port} {where}", Cure: "Run %s there",
+			Fix: "Run it as an enabled unit of systemd", Entry: "{port}"},
+		ByUser: {Clause: "No boot would start {detail}'s service {name} on port {port} {where}", Fix: "Run %s there",
 			Command: "loginctl enable-linger {detail}; " +
 				"runuser -u {detail} -- env XDG_RUNTIME_DIR=/run/user/$(id -u {detail}) systemctl --user enable {plain}", Entry: "{port}"},
 	},
 }, {
 	name: PartSites, read: (*Observation).readSites, take: (*Baseline).takeSites, compare: Baseline.compareSites,
 	losses: map[LossKind]Words{
-		SiteFails:   {Clause: "{name} answers {is}{path} {where}, and answered {was} before", Cure: repairSite},
-		SiteSilent:  {Clause: "{name} doesn't answer {where}, and answered {was} before", Cure: repairSite},
-		Unsteady:    {Clause: "{name} fails some of its requests {where}, and failed none before", Cure: repairSite},
-		SiteUnasked: {Clause: "{name} can no longer be asked {where}", Cure: "Check that perl and apt work on {host}."},
+		SiteFails:   {Clause: "{name} answers {is}{path} {where}, and answered {was} before", Fix: repairSite},
+		SiteSilent:  {Clause: "{name} doesn't answer {where}, and answered {was} before", Fix: repairSite},
+		Unsteady:    {Clause: "{name} fails some of its requests {where}, and failed none before", Fix: repairSite},
+		SiteUnasked: {Clause: "{name} can no longer be asked {where}", Fix: "Check that perl and apt work on {host}."},
 		Moved:       {Clause: "{name} wasn't asked {where}, because its address has left that host"},
 		Expected:    {Clause: "{name} answers {is} {where}, probably for lack of a service that needn't be back"},
 	},
@@ -147,38 +147,38 @@ var parts = []part{{
 }, {
 	name: PartFirewall, read: (*Observation).readTables, take: (*Baseline).takeTables, compare: Baseline.compareTables,
 	losses: map[LossKind]Words{
-		TableGone: {Clause: "the firewall has lost its table {detail} {name} {where}", Cure: reloadRules},
-		InputGone: {Clause: "the firewall's table {detail} {name} has lost its rules for input {where}", Cure: reloadRules},
+		TableGone: {Clause: "the firewall has lost its table {detail} {name} {where}", Fix: reloadRules},
+		InputGone: {Clause: "the firewall's table {detail} {name} has lost its rules for input {where}", Fix: reloadRules},
 	},
 	gaps: map[Gap]string{NoFirewall: "The firewall can't be compared {where}: nft or iptables-save failed"},
 }, {
 	name: PartForwarding, read: (*Observation).readForwarding, take: (*Baseline).takeForwarding, compare: Baseline.compareForwarding,
 	losses: map[LossKind]Words{
 		ForwardingOff: {Clause: "forwarding is off {where}, and was on before", Entry: string(PartForwarding),
-			Cure:    "Run %s on {host}. Set that in /etc/sysctl.d on each host, and remove any line there that sets it to 0.",
+			Fix:     "Run %s on {host}. Set that in /etc/sysctl.d on each host, and remove any line there that sets it to 0.",
 			Command: "sysctl -w {plain}=1"},
 	},
 }, {
 	name: PartMounts, read: (*Observation).readMounts, take: (*Baseline).takeMounts, compare: Baseline.compareMounts, precheck: Observation.precheckMounts,
 	losses: map[LossKind]Words{
 		Unmounted: {Clause: "{name} isn't mounted {where}",
-			Cure: "Mount {name} on {host}, restart the services that use it, and check its line in /etc/fstab."},
+			Fix: "Mount {name} on {host}, restart the services that use it, and check its line in /etc/fstab."},
 	},
 	risks: map[RiskKind]Words{
-		HandMount: {Clause: "{name} is mounted by hand {where}", Cure: "Add {name} to /etc/fstab without noauto",
+		HandMount: {Clause: "{name} is mounted by hand {where}", Fix: "Add {name} to /etc/fstab without noauto",
 			IfRebooted: "It is gone after the reboot, and the roll then stops"},
 	},
 	gaps: map[Gap]string{NoMounts: fmt.Sprint("Mounts can't be compared {where}: no findmnt, or more than ", MaxMounts)},
 }, {
 	name: PartBindMounts, read: (*Observation).readBindMounts, take: (*Baseline).takeBindMounts, compare: Baseline.compareBindMounts,
 	losses: map[LossKind]Words{
-		StaleMount: {Clause: "{name} no longer sees the host's {detail} {where}", Cure: "Run %s on {host}.",
+		StaleMount: {Clause: "{name} no longer sees the host's {detail} {where}", Fix: "Run %s on {host}.",
 			Command: "docker restart {plain}", Entry: "{detail}", Retried: "had a stale mount"},
 	},
 }, {
 	name: PartDisks, read: (*Observation).readCrypttab, precheck: Observation.precheckPrompts,
 	risks: map[RiskKind]Words{
-		Passphrase: {Clause: "The disk {name} may ask for a passphrase {where}", Cure: "Give it a key in /etc/crypttab",
+		Passphrase: {Clause: "The disk {name} may ask for a passphrase {where}", Fix: "Give it a key in /etc/crypttab",
 			IfRebooted: "A reboot may then wait at the console"},
 	},
 }}

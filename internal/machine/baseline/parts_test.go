@@ -27,7 +27,7 @@ func TestEachKindHasItsWords(t *testing.T) {
 		if kind == BadRestart { // Its cure has commands of alsbot, so package failedhost words it.
 			continue
 		}
-		if words := (RestartRisk{Kind: kind, Name: "shop.service"}).Words("there"); words.Clause == "" || words.Cure == "" {
+		if words := (RestartRisk{Kind: kind, Name: "shop.service"}).Words("there"); words.Clause == "" || words.Fix == "" {
 			t.Errorf("the hazard %s has the words %+v", kind, words)
 		}
 	}

@@ -21,8 +21,8 @@ import (
 // "on web1" or "there", and {host} is "web1". {port}, {detail}, {quotation}, {was}, {is} and {path} are the further facts.
 type Words struct {
 	Clause string
-	// Cure is "" if the cure is a restart of the service. If there is a Command to run on the host, Cure is a format with one %s.
-	Cure, Command string
+	// Fix is "" if the cure is a restart of the service. If there is a Command to run on the host, Fix is a format with one %s.
+	Fix, Command string
 	// Key is the key of the config that makes a roll accept the finding, and Entry is what roll.ignore would have to list.
 	Key   Key
 	Entry string
@@ -136,7 +136,7 @@ func (w Words) filled(facts Loss, where, host string) Words {
 		"{was}", fmt.Sprint(facts.Was), "{is}", fmt.Sprint(facts.Is), "{path}", facts.Path,
 		"{port}", strconv.Itoa(facts.Port), "{detail}", Short(facts.Detail), "{quotation}", printed.Quotation(facts.Detail, maxQuotation))
 	w.Entry = cmp.Or(w.Entry, "{plain}")
-	for _, text := range []*string{&w.Clause, &w.Cure, &w.Entry} {
+	for _, text := range []*string{&w.Clause, &w.Fix, &w.Entry} {
 		*text = fill.Replace(*text)
 	}
 	name := shell.Names(Plain(facts.Name))

@@ -49,8 +49,8 @@ func (f Find) String() string {
 	return name + " on " + prose.NameOrCount(f.Hosts, "host")
 }
 
-// Cure says in whole sentences how the find gets a backup. They have the line of config to add.
-func (f Find) Cure() string {
+// Fix says in whole sentences how the find gets a backup. They have the line of config to add.
+func (f Find) Fix() string {
 	add := "add `" + Line(f.Source) + "` to backup.sources."
 	ignore := "add `" + f.Entry() + "` to backup.ignore."
 	switch {
@@ -116,7 +116,7 @@ func (f Find) entries() []string {
 // Sentences returns a line for each find with its cure, and one for each reason of a doubt.
 func (c Cluster) Sentences() (all []string) {
 	for _, f := range c.Finds {
-		all = append(all, "No backup of "+f.String()+". "+f.Cure())
+		all = append(all, "No backup of "+f.String()+". "+f.Fix())
 	}
 	return append(all, c.UnsearchedSentences()...)
 }

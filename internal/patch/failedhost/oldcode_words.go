@@ -101,8 +101,8 @@ func RestartRiskClause(h baseline.RestartRisk, hosts string) string {
 		h.Causes[0].Where + " has failed"
 }
 
-// Cure says how such a hazard ends. No button leads to the restart.
-func Cure(h baseline.RestartRisk, hosts []string) model.Advice {
+// Fix says how such a hazard ends. No button leads to the restart.
+func Fix(h baseline.RestartRisk, hosts []string) model.Advice {
 	var old []baseline.OldCode
 	for _, cause := range h.Causes {
 		old = append(old, cause.OldCode)

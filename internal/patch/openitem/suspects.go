@@ -103,9 +103,9 @@ func (l List) wordRestartRisk(s *Statement, g group) {
 		s.next("To install the newer version", model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}.ScheduleOr(install))
 		return
 	}
-	cure := failedhost.Cure(h, s.Nodes)
+	fix := failedhost.Fix(h, s.Nodes)
 	s.show("To check again", l.command("os", "status"))
-	s.ByHand, s.Advice = cure.Text, cure.And(s.Advice)
+	s.ByHand, s.Advice = fix.Text, fix.And(s.Advice)
 }
 
 // Hazardous returns the list with only the items that a failed restart keeps open.

@@ -127,17 +127,17 @@ func riskClause(h baseline.RestartRisk, hosts string) string {
 // fixOfRisk offers roll.ignore too, because the usual cure is wrong for what a cluster manager owns.
 func fixOfRisk(h baseline.RestartRisk, hosts ...string) model.Advice {
 	if h.Kind == baseline.BadRestart {
-		return failedhost.Cure(h, hosts)
+		return failedhost.Fix(h, hosts)
 	}
 	words := h.Words("")
-	return model.Advise("%s, or add %s to roll.ignore.", cureOf(words), words.Entry)
+	return model.Advise("%s, or add %s to roll.ignore.", fixOf(words), words.Entry)
 }
 
-func cureOf(words baseline.Words) model.Advice {
+func fixOf(words baseline.Words) model.Advice {
 	if words.Command == "" {
-		return model.Advice{Text: words.Cure}
+		return model.Advice{Text: words.Fix}
 	}
-	return model.Advise(words.Cure, model.Typed(words.Command))
+	return model.Advise(words.Fix, model.Typed(words.Command))
 }
 
 // BlockingRisks returns those of a host's hazards that a guarded step would run into.

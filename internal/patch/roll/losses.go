@@ -84,16 +84,16 @@ func keyFor(lost []baseline.Loss) string {
 	return "To turn this check off, add " + english.WordSeries(prose.Unique(entries), "and") + " to roll.ignore"
 }
 
-// cureOfLoss returns the next step for the first loss of the first victim. restarted is a service whose restart has just failed, or "".
-func cureOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) model.Advice {
+// fixOfLoss returns the next step for the first loss of the first victim. restarted is a service whose restart has just failed, or "".
+func fixOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) model.Advice {
 	host := failedHosts[0].host
 	first := failedHosts[0].lost[0]
 	switch words := first.Words("", host); {
 	case baseline.IsContainer(first.Name) && first.Kind != baseline.Missing, first.IsOfSite() && first.HasLog():
-		return cureOf(words).Or(model.Advise("Repair %s on %s.", baseline.Called(first.Name), host)).
+		return fixOf(words).Or(model.Advise("Repair %s on %s.", baseline.Called(first.Name), host)).
 			And(model.Offer("To read its log, type %s.", c.Command("logs", first.Name, "--"+model.FlagNode, host)))
-	case words.Cure != "":
-		return cureOf(words)
+	case words.Fix != "":
+		return fixOf(words)
 	case first.Kind == baseline.PortClosed && baseline.Unsafe.HasUnit(first.Name): // Docker listens for its containers.
 		return model.Advise("Start what has served port %d on %s.", first.Port, host)
 	case first.Name == restarted:
@@ -131,7 +131,7 @@ func explainByServices(v *model.Verdict, c model.Cluster, all []stop, requested 
 		for _, at := range all {
 			failedHosts = append(failedHosts, failedHost{at.step.Turn.Node, at.result.Services.Lost})
 		}
-		v.Next = cureOfLoss(c, failedHosts, requested)
+		v.Next = fixOfLoss(c, failedHosts, requested)
 		if loss := check.Lost[0]; loss.Name != requested || loss.Part != baseline.PartServices { // Nothing exempts a requested service.
 			v.Report = strings.TrimSpace(v.Report+"\n"+keyFor(check.Lost)) + ".\n"
 		}

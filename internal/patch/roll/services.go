@@ -186,7 +186,7 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 	}
 	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{host},
 		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", failedHosts[0].lost),
-		Fix: cureOfLoss(c, failedHosts, "").And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
+		Fix: fixOfLoss(c, failedHosts, "").And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
 			And(model.Advise("%s.", keyFor(failedHosts[0].lost)))}, true
 }
 
