@@ -120,7 +120,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 		return nil, err
 	}
 	a.housekeeper = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
-	a.bot = bot.New(cfg, client, desk{a.engine, a.ledger}, st, log)
+	a.bot = bot.New(cfg, client, botService{a.engine, a.ledger}, st, log)
 	a.chat = a.bot
 	if !cfg.HasSlack() {
 		a.chat = &noSlack{store: st, ledger: a.ledger, log: log, clean: client.Cleaner.Line, logged: map[uint64]bool{}}
@@ -158,8 +158,8 @@ func (how *Start) openStore(cfg *config.Config, m *metrics.Set, log *slog.Logger
 	return st, lost, err
 }
 
-// desk gives the Slack bot the engine, which decides on requests, and the ledger, which has the records of runs.
-type desk struct {
+// botService gives the Slack bot the engine, which decides on requests, and the ledger, which has the records of runs.
+type botService struct {
 	*jobs.Engine
 	*runs.Ledger
 }

@@ -59,7 +59,7 @@ type Engine struct {
 	planner   *planner.Planner
 	recheck   *starter.Rechecker
 	starter   *starter.Starter
-	approver  *votes.Desk
+	approver  *votes.Service
 	outputs   *output.Reader
 	courier   worker.Courier
 	worker    *worker.Worker
@@ -135,7 +135,7 @@ func (e *Engine) assemble(o Options) {
 		Config: e.cfg, Ledger: e.ledger, Rules: e.rules, Queues: e.queues, Recheck: e.recheck,
 		Signal: e.signal, CaughtUp: caughtUp,
 	}
-	e.approver = &votes.Desk{
+	e.approver = &votes.Service{
 		Config: e.cfg, Ledger: e.ledger, Log: e.log, Rules: e.rules, Rights: e.rights, Queues: e.queues,
 		Kick: e.Kick,
 	}

@@ -33,7 +33,7 @@ type settings struct {
 	ballast    int64
 	check      string // check is one of the constants everything and sparingly.
 	lost       func(output string)
-	truth      Truth // truth is nil unless the store is a mirror.
+	primary    Primary // primary is nil unless the store is a mirror.
 }
 
 func newSettings(opts []Option) settings {
@@ -310,8 +310,8 @@ func (s *boltStore) Close() error {
 		s.stop()
 		s.subs.close()
 		s.err = errors.Join(s.Output.Close(), s.closeDB())
-		if s.set.truth != nil {
-			s.err = errors.Join(s.err, os.RemoveAll(s.path), s.set.truth.Close())
+		if s.set.primary != nil {
+			s.err = errors.Join(s.err, os.RemoveAll(s.path), s.set.primary.Close())
 			return
 		}
 		s.err = errors.Join(s.err, release(s.lock))

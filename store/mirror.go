@@ -10,8 +10,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Truth holds the authoritative records of which a mirror is a copy, and the right to change them. One mirror uses it at a time.
-type Truth interface {
+// Primary holds the authoritative records of which a mirror is a copy, and the right to change them. One mirror uses it at a time.
+type Primary interface {
 	// Load calls put for every record, in order.
 	Load(put func(bucket, key string, value []byte) error) error
 	// Commit makes all changes durable, or none. If it returns an error, the
@@ -42,12 +42,12 @@ type record struct{ bucket, key string }
 // kept in output. It reads from a copy at path, which must be the caller's alone:
 // OpenMirror replaces it, and Close removes it. Truth and output are closed with
 // the store, or if OpenMirror fails.
-func OpenMirror(path string, truth Truth, output Output, opts ...Option) (Store, error) {
+func OpenMirror(path string, primary Primary, output Output, opts ...Option) (Store, error) {
 	set := newSettings(opts)
-	set.truth = truth
+	set.primary = primary
 	s, err := openMirror(path, set, output)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("loading the store: %w", err), output.Close(), truth.Close())
+		return nil, errors.Join(fmt.Errorf("loading the store: %w", err), output.Close(), primary.Close())
 	}
 	return s, nil
 }
@@ -86,7 +86,7 @@ func load(db *bolt.DB, set settings) error {
 	}
 	defer func() { _ = tx.Rollback() }() // has no effect after a commit
 	n := 0
-	err = set.truth.Load(func(bucket, key string, value []byte) error {
+	err = set.primary.Load(func(bucket, key string, value []byte) error {
 		n++
 		if n%loadBatch == 0 {
 			if err := tx.Commit(); err != nil {
@@ -120,21 +120,21 @@ func load(db *bolt.DB, set settings) error {
 		if err := t.setSchema(len(set.migrations)); err != nil || set.unmigrated != nil {
 			return err
 		}
-		return t.publish(set.truth)
+		return t.publish(set.primary)
 	})
 }
 
 // current returns an error if another process may have changed the records.
 func (s settings) current() error {
-	if s.truth == nil {
+	if s.primary == nil {
 		return nil
 	}
-	return s.truth.Current()
+	return s.primary.Current()
 }
 
 func newTx(tx *bolt.Tx, set settings) *boltTx {
 	t := &boltTx{tx: tx, ordered: set.ordered}
-	if set.truth != nil {
+	if set.primary != nil {
 		t.before = map[record][]byte{}
 	}
 	return t
@@ -153,8 +153,8 @@ func (t *boltTx) remember(bucket, key string, b *bolt.Bucket) {
 
 // publish has the truth commit what the transaction has changed. Only then may
 // the transaction itself be committed.
-func (t *boltTx) publish(truth Truth) error {
-	if truth == nil {
+func (t *boltTx) publish(primary Primary) error {
+	if primary == nil {
 		return nil
 	}
 	changes := make([]Change, 0, len(t.before))
@@ -168,7 +168,7 @@ func (t *boltTx) publish(truth Truth) error {
 	if len(changes) == 0 {
 		return nil
 	}
-	return truth.Commit(changes)
+	return primary.Commit(changes)
 }
 
 // fell handles a write error of the mirror's own file. The mirror may now lack committed records, so fell marks the
@@ -176,6 +176,6 @@ func (t *boltTx) publish(truth Truth) error {
 func (w *writer) fell(err error) error {
 	err = fmt.Errorf("%w: alsbot can't use its copy of the store, %s (%v): restart alsbot, which loads it again", ErrBroken, w.db.Path(), err) //nolint:errorlint // a full disk here isn't a full store
 	w.broken.Store(&err)
-	w.set.truth.Lose(err)
+	w.set.primary.Lose(err)
 	return err
 }

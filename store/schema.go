@@ -97,7 +97,7 @@ func migrate(db *bolt.DB, set settings) error {
 			return err
 		}
 		crashpoint.Point(crashpoint.BeforeCommit)
-		err := t.publish(set.truth)
+		err := t.publish(set.primary)
 		crashpoint.Point(crashpoint.AfterCommit) // etcd has the migration now, and the file doesn't yet.
 		return err
 	})

@@ -25,7 +25,7 @@ type boltTx struct {
 	tx       *bolt.Tx
 	ordered  map[string]bool
 	changed  map[string]bool   // changed marks the buckets that were written. It is nil until the first write.
-	before   map[record][]byte // before has the old values of the written keys. It is nil without a Truth.
+	before   map[record][]byte // before has the old values of the written keys. It is nil without a Primary.
 	writes   int
 	scanning int
 	ended    bool

@@ -233,7 +233,7 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 	}
 	crashpoint.Point(crashpoint.BeforeCommit)
 	began := time.Now()
-	if err := tx.publish(w.set.truth); err != nil {
+	if err := tx.publish(w.set.primary); err != nil {
 		return false, err
 	}
 	if err := btx.Commit(); err != nil {
@@ -250,7 +250,7 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 func (w *writer) inPlace() error {
 	named, _ := os.Stat(w.path) // A missing file is equal to no other file.
 	open, _ := w.file.Stat()
-	if w.set.truth != nil || os.SameFile(named, open) {
+	if w.set.primary != nil || os.SameFile(named, open) {
 		return nil
 	}
 	return fmt.Errorf("%w: %s was removed or replaced. To save the data that alsbot still has, run `alsbot snapshot FILE`. "+
@@ -288,7 +288,7 @@ func (w *writer) explain(err error) error {
 			return err
 		}
 	}
-	if w.set.truth != nil {
+	if w.set.primary != nil {
 		return w.fell(err)
 	}
 	if full(err) {
@@ -315,8 +315,8 @@ func (w *writer) Ready() error {
 	if err := w.inPlace(); err != nil {
 		return err
 	}
-	if w.set.truth != nil {
-		return w.set.truth.Ready()
+	if w.set.primary != nil {
+		return w.set.primary.Ready()
 	}
 	w.ballast.refill()
 	if w.ballast.released() {

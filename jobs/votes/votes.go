@@ -19,8 +19,8 @@ import (
 	"alsbot/store"
 )
 
-// Desk records approvals and rejections, and checks that waiting requests can still be approved.
-type Desk struct {
+// Service records approvals and rejections, and checks that waiting requests can still be approved.
+type Service struct {
 	Config *config.Config
 	Ledger *runs.Ledger
 	Log    *slog.Logger
@@ -32,19 +32,19 @@ type Desk struct {
 
 // Decide records an approval or a rejection of a run. why is an optional comment or reason. The answer is for the person who
 // decided, and everybody else sees the request change. The same decision again has no second effect.
-func (desk *Desk) Decide(ctx context.Context, id string, approve bool, why string, by runs.Principal) (ans reply.Answer, err error) {
-	defer func() { desk.recordRefused(ctx, id, approve, by, ans) }()
-	_, no, err := desk.MayDecide(ctx, id, approve, by)
+func (service *Service) Decide(ctx context.Context, id string, approve bool, why string, by runs.Principal) (ans reply.Answer, err error) {
+	defer func() { service.recordRefused(ctx, id, approve, by, ans) }()
+	_, no, err := service.MayDecide(ctx, id, approve, by)
 	if err != nil || no.Bad {
 		return no, err
 	}
-	return desk.record(ctx, id, approve, reply.OneLine(why), desk.Rights.WithName(ctx, by))
+	return service.record(ctx, id, approve, reply.OneLine(why), service.Rights.WithName(ctx, by))
 }
 
 // MayDecide returns the run that a person wants to approve or reject. The answer is a refusal if the person may not do that. Anyone
 // can press a button, so a cached refusal is enough. A cached permission is confirmed with Slack.
-func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by runs.Principal) (runs.Run, reply.Answer, error) {
-	r, a, err := desk.Ledger.Load(ctx, id)
+func (service *Service) MayDecide(ctx context.Context, id string, approve bool, by runs.Principal) (runs.Run, reply.Answer, error) {
+	r, a, err := service.Ledger.Load(ctx, id)
 	var nf *runs.NotFoundError
 	switch {
 	case errors.As(err, &nf):
@@ -54,12 +54,12 @@ func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by run
 	case a == nil:
 		return r, reply.Answer{Bad: true, Text: fmt.Sprintf("Run %s needs no approval. To see its state, type `run %s`.", id, id)}, nil
 	}
-	refusal, err := desk.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Cached)
+	refusal, err := service.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Cached)
 	if err != nil || refusal == nil {
-		refusal, err = desk.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Fresh)
+		refusal, err = service.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Fresh)
 	}
 	if err != nil {
-		desk.Log.Warn("looking up rights", "run", id, "user", by.ID, "error", err)
+		service.Log.Warn("looking up rights", "run", id, "user", by.ID, "error", err)
 		return r, reply.Answer{Bad: true,
 			Text: "Nothing changed: alsbot couldn't look up your access in Slack. " +
 				access.AfterFailedLookup(err, "Press again in a minute").Ended().Text}, nil
@@ -67,19 +67,19 @@ func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by run
 	if refusal != nil {
 		return r, reply.Answer{Bad: true, Text: refusal.Error() + "."}, nil
 	}
-	if approve && !desk.Rights.Identified(r.By) && r.By.Source == runs.FromLocal {
+	if approve && !service.Rights.Identified(r.By) && r.By.Source == runs.FromLocal {
 		return r, reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing changed: %s requested this on the command line, "+
 			"and alsbot can't tell whether that is you. "+
 			"Type `cancel %s`, then have someone request it in Slack.", r.By.ID, id)}, nil
 	}
-	if approve && desk.Rights.OwnVote(by, r) != "" {
+	if approve && service.Rights.OwnVote(by, r) != "" {
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
 			"To withdraw it, type `cancel " + id + "`."}, nil
 	}
 	if !approve {
 		return r, reply.Answer{}, nil
 	}
-	ans, err := desk.Queues.ConsultGate(ctx, r, gate.Press, gate.Found{})
+	ans, err := service.Queues.ConsultGate(ctx, r, gate.Press, gate.Found{})
 	if ans.Ends() {
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: " + ans.Why + "."}, nil
 	}
@@ -87,10 +87,10 @@ func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by run
 }
 
 // record stores a decision, if the request is still open.
-func (desk *Desk) record(ctx context.Context, id string, approve bool, why string, by runs.Principal) (reply.Answer, error) {
+func (service *Service) record(ctx context.Context, id string, approve bool, why string, by runs.Principal) (reply.Answer, error) {
 	var ans reply.Answer
 	now := time.Now().UTC().Round(0)
-	_, err := desk.Ledger.Transition(ctx, id, by, func(tx store.Tx, r *runs.Run) error {
+	_, err := service.Ledger.Transition(ctx, id, by, func(tx store.Tx, r *runs.Run) error {
 		a, _, err := runs.GetApproval(tx, id)
 		if err != nil {
 			return err
@@ -126,18 +126,18 @@ func (desk *Desk) record(ctx context.Context, id string, approve bool, why strin
 			r.Remark = "" // Remove any remark that nobody can approve the run.
 		}
 		a.Votes = append(a.Votes, runs.Decision{By: by, At: now, Why: why})
-		a.Quorum = desk.Rules.Quorum(*r, a)
+		a.Quorum = service.Rules.Quorum(*r, a)
 		ans = reply.Answer{Text: fmt.Sprintf("Approved: %d of %d. It can't start until %s.", len(a.Votes), a.Quorum,
 			moreApprovers(a.Quorum-len(a.Votes)))}
 		if len(a.Votes) >= a.Quorum {
 			a.State = runs.ApprovalChecking
 			ans.Text = "Approved. alsbot will check the cluster again, then start"
 			before, err := runs.Holder(tx, runs.QueueOf(r.Request), r.ID)
-			err = errors.Join(err, desk.Queues.JoinIfDue(tx, r), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id}))
+			err = errors.Join(err, service.Queues.JoinIfDue(tx, r), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id}))
 			if err != nil {
 				return err
 			}
-			if later := desk.Rules.StartClause(*r); later != "" {
+			if later := service.Rules.StartClause(*r); later != "" {
 				ans.Text += later
 			} else if before != "" {
 				ans.Text += " when the run before it no longer blocks the queue. To see that one, type `run " + before + "`"
@@ -147,7 +147,7 @@ func (desk *Desk) record(ctx context.Context, id string, approve bool, why strin
 		return errors.Join(runs.Record(tx, by, "approved", id, a.Digest), runs.PutApproval(tx, a))
 	})
 	if err == nil {
-		desk.Kick(id)
+		service.Kick(id)
 	}
 	return ans, err
 }
@@ -178,37 +178,37 @@ func alreadyDecided(r runs.Run, a runs.Approval) string {
 }
 
 // RaiseQuorum records in an open request that a reload has raised its quorum, so that its message shows the new number.
-func (desk *Desk) RaiseQuorum(ctx context.Context, id string) error {
-	_, err := desk.Ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
+func (service *Service) RaiseQuorum(ctx context.Context, id string) error {
+	_, err := service.Ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
 		a, _, err := runs.GetApproval(tx, id)
 		if err != nil {
 			return err
 		}
-		if r.State != runs.Awaiting || !desk.QuorumHasRisen(*r, a) {
+		if r.State != runs.Awaiting || !service.QuorumHasRisen(*r, a) {
 			return runs.ErrUnchanged
 		}
-		desk.Rules.KeepRules(r)
-		a.Quorum = desk.Rules.Quorum(*r, a)
+		service.Rules.KeepRules(r)
+		a.Quorum = service.Rules.Quorum(*r, a)
 		return errors.Join(runs.PutApproval(tx, a), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id}))
 	})
 	return err
 }
 
 // QuorumHasRisen reports whether an open request needs more approvals than its record says.
-func (desk *Desk) QuorumHasRisen(r runs.Run, a runs.Approval) bool {
-	return a.State == runs.ApprovalWaiting && desk.Rules.Quorum(r, a) > a.Quorum
+func (service *Service) QuorumHasRisen(r runs.Run, a runs.Approval) bool {
+	return a.State == runs.ApprovalWaiting && service.Rules.Quorum(r, a) > a.Quorum
 }
 
 // RecountApprovers checks whether enough people can still approve a request, and updates the request's message if that has changed.
-func (desk *Desk) RecountApprovers(ctx context.Context, r runs.Run) error {
+func (service *Service) RecountApprovers(ctx context.Context, r runs.Run) error {
 	if r.Stalled() { // The remark says that the run waits for Slack or for a node, and has to stay.
 		return nil
 	}
-	says := desk.Rights.WhyUnapprovable(ctx, r)
+	says := service.Rights.WhyUnapprovable(ctx, r)
 	if says == r.Remark {
 		return nil
 	}
-	_, err := desk.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
+	_, err := service.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
 		if now.State != runs.Awaiting || now.Remark != r.Remark {
 			return runs.ErrUnchanged
 		}
@@ -220,7 +220,7 @@ func (desk *Desk) RecountApprovers(ctx context.Context, r runs.Run) error {
 }
 
 // recordRefused writes a refused approval or rejection to the audit log.
-func (desk *Desk) recordRefused(ctx context.Context, id string, approve bool, by runs.Principal, ans reply.Answer) {
+func (service *Service) recordRefused(ctx context.Context, id string, approve bool, by runs.Principal, ans reply.Answer) {
 	if !ans.Bad {
 		return
 	}
@@ -228,10 +228,10 @@ func (desk *Desk) recordRefused(ctx context.Context, id string, approve bool, by
 	if approve {
 		f.What = "Approve"
 	}
-	if r, _, err := desk.Ledger.Load(ctx, id); err == nil {
+	if r, _, err := service.Ledger.Load(ctx, id); err == nil {
 		f.Run, f.Cluster = r.ID, r.Request.Cluster
 	} else {
 		f.What += " of " + reply.OneLine(id)
 	}
-	access.RecordRefusal(ctx, desk.Ledger, desk.Log, f)
+	access.RecordRefusal(ctx, service.Ledger, service.Log, f)
 }
