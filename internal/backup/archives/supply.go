@@ -12,12 +12,12 @@ var (
 	probeOrigin = model.StepID{Key: "origin", Label: "read the backup's file on its own host"}
 )
 
-// Supply makes backups readable on one node. It uses a file that is still there with its recorded SHA-256. Otherwise it brings a
+// Transfers makes backups readable on one node. It uses a file that is still there with its recorded SHA-256. Otherwise it brings a
 // private copy, and removes that afterwards. The first backup is the one that people have asked for.
-type Supply []Delivery
+type Transfers []Delivery
 
-// NewSupply returns the supply of some backups to a node.
-func NewSupply(c model.Cluster, node string, needed ...backups.Archive) (s Supply) {
+// NewTransfers returns the supply of some backups to a node.
+func NewTransfers(c model.Cluster, node string, needed ...backups.Archive) (s Transfers) {
 	for i, a := range needed {
 		one := PrivateDelivery(c, node, LocalName(a))
 		one.Archive = a
@@ -29,7 +29,7 @@ func NewSupply(c model.Cluster, node string, needed ...backups.Archive) (s Suppl
 
 // Probes returns the steps that read the original files and check the free space for copies. An original is tried on any node,
 // because it may be on a shared disk.
-func (s Supply) Probes() (steps []model.Step) {
+func (s Transfers) Probes() (steps []model.Step) {
 	for _, t := range s {
 		read := t.own(probeFile).Probe(t.Node, FileScript.Command(t.Archive.Path))
 		steps = append(steps, t.Probe(), read.Tolerated().WithLimit(model.ReadLimit))
@@ -38,7 +38,7 @@ func (s Supply) Probes() (steps []model.Step) {
 }
 
 // OriginProbes returns the steps that read the backups without a copy on their own hosts, if those are other hosts of the cluster.
-func (s Supply) OriginProbes(c model.Cluster) (steps []model.Step) {
+func (s Transfers) OriginProbes(c model.Cluster) (steps []model.Step) {
 	for _, t := range s {
 		if a := t.Archive; len(a.GoodCopies()) == 0 && a.Cluster == c.Name && !HasLeft(c, a) && !t.isHome(c) {
 			steps = append(steps, t.own(probeOrigin).Probe(a.Node, FileScript.Command(a.Path)).WithLimit(model.ReadLimit))
@@ -59,7 +59,7 @@ func (t Delivery) CanCome(c model.Cluster, rs model.Results) bool {
 }
 
 // Provide adds facts and findings to a plan. It returns the path of each backup, and the steps that go before and after the work.
-func (s Supply) Provide(out *model.Plan, c model.Cluster, rs model.Results) (paths []string, before, after []model.Step) {
+func (s Transfers) Provide(out *model.Plan, c model.Cluster, rs model.Results) (paths []string, before, after []model.Step) {
 	first := s[0].Archive
 	out.Facts = append(out.Facts, Facts(first, c)...)
 	out.Findings.Add(WarnIfUnverified(first)...)
@@ -128,8 +128,8 @@ func (t *Delivery) noteCopy(out *model.Plan, c model.Cluster, state string) {
 	}
 }
 
-// WithSupply adds to a verdict how its backups came to the node, if copies were brought there.
-func WithSupply(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+// WithTransfers adds to a verdict how its backups came to the node, if copies were brought there.
+func WithTransfers(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	used := false
 	for _, s := range p.Steps {
 		if s.Load == nil {

@@ -85,7 +85,7 @@ func (s server) hiddenDatabases() (names []string) {
 func (t *target) refuseLimited(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) {
 	fix := givePassword(t.part)
 	if t.part.Database != "" && !r.Has(flagUndo) && !r.Has(flagBeside) {
-		t.supply(new(model.Plan), r, c, rs)
+		t.planTransfers(new(model.Plan), r, c, rs)
 		file := t.backup.Path
 		if t.file.Path != file {
 			file = "FILE"

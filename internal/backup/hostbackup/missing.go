@@ -73,7 +73,7 @@ func (w wanted) probes(c model.Cluster, further ...string) []model.Step {
 
 	look := siteOf(c, w.host).inspectWith(inspectMissingScript, scopes, "", []string{strings.Join(words, " ")})
 	probes := []model.Step{look.WithLimit(model.ReadLimit)}
-	for _, probe := range w.supply(c).Probes() {
+	for _, probe := range w.transfers(c).Probes() {
 		probes = append(probes, probe.Tolerated())
 	}
 	return append(probes, probesOfRepository(c, w.host, w.backups()...)...)
@@ -92,7 +92,7 @@ func (w wanted) onHost(c model.Cluster) []backups.Archive {
 const notedLost = "lost with the host"
 
 // noteLostBackups keeps the files that a rebuilt host lacks from being reported as damage. Their copies remain.
-func (f *refill) noteLostBackups(rs model.Results) {
+func (f *restorePlan) noteLostBackups(rs model.Results) {
 	var lost []string
 	for id, state := range archives.States(rs, probeOwnFiles, f.onHost(f.cluster)) {
 		if state == backups.Missing {
@@ -104,13 +104,13 @@ func (f *refill) noteLostBackups(rs model.Results) {
 	}
 }
 
-// refill is the plan of one such restore while it is made.
-type refill struct {
+// restorePlan is the plan of one such restore while it is made.
+type restorePlan struct {
 	wanted
 	host    host
 	cluster model.Cluster
 	plan    model.Plan
-	spots   spots
+	targets liveTargets
 	results model.Results
 	// waits has what each stack needs of Compose before more can come back. isStuck has the stacks that lack something else.
 	waits               map[string]*wait
@@ -121,10 +121,10 @@ type refill struct {
 	undone      string
 }
 
-// newRefill reads the results of the probes. It stops the plan if nothing can be done on the host.
-func newRefill(r model.Request, c model.Cluster, w wanted, rs model.Results) *refill {
+// newRestorePlan reads the results of the probes. It stops the plan if nothing can be done on the host.
+func newRestorePlan(r model.Request, c model.Cluster, w wanted, rs model.Results) *restorePlan {
 	looked, _ := rs.Of(probeInspect, w.host)
-	f := &refill{wanted: w, host: readHost(c, w.host, rs), cluster: c, plan: model.NewPlan(r, model.Destroy), spots: readSpots(looked.Output),
+	f := &restorePlan{wanted: w, host: readHost(c, w.host, rs), cluster: c, plan: model.NewPlan(r, model.Destroy), targets: readLiveTargets(looked.Output),
 		results: rs, waits: map[string]*wait{}, isStuck: map[string]bool{}, isRefilled: map[string]bool{}}
 
 	if f.host.facts.docker == dockerSilent && !f.host.blocker.isSet() {
@@ -142,7 +142,7 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		return model.NewPlan(r, model.Destroy), err
 	}
 
-	f := newRefill(r, c, w, rs)
+	f := newRestorePlan(r, c, w, rs)
 	if isStopped(f.plan) {
 		return f.plan, nil
 	}
@@ -171,7 +171,7 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 }
 
 // add notes something that comes from a backup, and returns its index among the plan's series.
-func (f *refill) add(part source.Part, from backups.Archive) int {
+func (f *restorePlan) add(part source.Part, from backups.Archive) int {
 	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Backup: from.Run})
 	f.isRefilled[from.Source.Stack] = true
 	for _, n := range from.Notes.AtLeast(source.Gap) {
@@ -183,17 +183,17 @@ func (f *refill) add(part source.Part, from backups.Archive) int {
 }
 
 // refuse notes something that is missing, and can't come back now.
-func (f *refill) refuse(part source.Part, why blocker) {
+func (f *restorePlan) refuse(part source.Part, why blocker) {
 	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Blocker: why.why, Fix: why.fix})
 	f.isStuck[part.Stack] = true
 }
 
 // skip notes something that stays as it is, without anything being wrong.
-func (f *refill) skip(part source.Part, code model.Skip, why string) {
+func (f *restorePlan) skip(part source.Part, code model.Skip, why string) {
 	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Blocker: why, IsSkipped: true, Skip: code})
 }
 
-func (f *refill) skipPresent(part source.Part) {
+func (f *restorePlan) skipPresent(part source.Part) {
 	f.skip(part, model.SkipPresent, "it is already there")
 }
 
@@ -246,7 +246,7 @@ func countGaps(all []model.SeriesWork) string {
 }
 
 // brief tells approvers what comes back, and what doesn't. A plan without steps stops if something is missing all the same.
-func (f *refill) brief() {
+func (f *restorePlan) brief() {
 	p, c := &f.plan, f.cluster
 	coming := slices.DeleteFunc(slices.Clone(p.Series), func(work model.SeriesWork) bool { return work.Backup == "" })
 	v := leftOf(*p)

@@ -242,8 +242,8 @@ func (w wanted) backups() []backups.Archive {
 	return all
 }
 
-// supply returns the supply of the dumps, and of the accounts that may go with them.
-func (w wanted) supply(c model.Cluster) archives.Supply {
+// transfers returns the supply of the dumps, and of the accounts that may go with them.
+func (w wanted) transfers(c model.Cluster) archives.Transfers {
 	all := slices.Clone(w.databases)
 	for _, database := range w.databases {
 		for _, accounts := range AccountsOf(c.History.Archives, database) {
@@ -252,5 +252,5 @@ func (w wanted) supply(c model.Cluster) archives.Supply {
 			}
 		}
 	}
-	return archives.NewSupply(c, w.host, all...)
+	return archives.NewTransfers(c, w.host, all...)
 }

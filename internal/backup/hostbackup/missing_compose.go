@@ -18,7 +18,7 @@ import (
 type wait struct{ toCreate, toStart []string }
 
 // await notes that a volume or a database needs the container of a service. A database needs it running.
-func (f *refill) await(part source.Part, service string, exists bool) {
+func (f *restorePlan) await(part source.Part, service string, exists bool) {
 	if !f.hasComposeFiles(part.Stack) {
 		f.refuse(part, blocker{"its container has to be created first, and no backup has its Compose file",
 			model.Advise("Deploy the %s again in its manager. Start only its databases.", source.StackName(part.Stack))})
@@ -35,7 +35,7 @@ func (f *refill) await(part source.Part, service string, exists bool) {
 	f.skip(part, model.SkipWaiting, "its container has to be created first")
 }
 
-func (f *refill) hasComposeFiles(stack string) bool {
+func (f *restorePlan) hasComposeFiles(stack string) bool {
 	files := f.projects[stack].Files
 	return len(files) > 0 && !slices.ContainsFunc(files, func(file string) bool {
 		return !slices.ContainsFunc(f.places, func(p savedPlace) bool { return p.HasFiles && (p.Path == file || p.Link == file) })
@@ -47,7 +47,7 @@ const maxStacks = 10
 
 // adviseCompose returns the command that creates the containers and starts the databases, if the restore waits for those. Otherwise
 // it returns the one that starts the stacks.
-func (f *refill) adviseCompose() model.Advice {
+func (f *restorePlan) adviseCompose() model.Advice {
 	names := slices.SortedFunc(maps.Keys(f.projects), func(a, b string) int { // A stack may use the network of another.
 		return cmp.Or(cmp.Compare(len(f.projects[a].After), len(f.projects[b].After)), cmp.Compare(a, b))
 	})
@@ -100,7 +100,7 @@ func (l *commandLine) text() model.Typed {
 }
 
 // add adds some subcommands of Compose for a stack, and the networks that it expects.
-func (l *commandLine) add(f *refill, stack string, subcommands ...[]string) {
+func (l *commandLine) add(f *restorePlan, stack string, subcommands ...[]string) {
 	if len(subcommands) == 0 {
 		return
 	}
@@ -114,6 +114,6 @@ func (l *commandLine) add(f *refill, stack string, subcommands ...[]string) {
 		}
 	}
 	for _, arguments := range subcommands {
-		l.commands = append(l.commands, "sudo "+shell.Names(p.Command(stack, f.spots.isStandalone, arguments...)...))
+		l.commands = append(l.commands, "sudo "+shell.Names(p.Command(stack, f.targets.isStandalone, arguments...)...))
 	}
 }

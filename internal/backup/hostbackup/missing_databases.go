@@ -23,7 +23,7 @@ type load struct {
 }
 
 // planDatabases returns the steps that load the databases which are absent or have no tables, and their clean-up.
-func (f *refill) planDatabases() (steps, after []model.Step) {
+func (f *restorePlan) planDatabases() (steps, after []model.Step) {
 	var loads []load
 	isTaken := map[string]bool{}
 	for _, a := range f.databases {
@@ -45,9 +45,9 @@ func (f *refill) planDatabases() (steps, after []model.Step) {
 
 // bringDumps returns those of some loads whose dumps can come to the host, and the steps that go before and after their work.
 // It refuses the others.
-func (f *refill) bringDumps(requested []load) (loads []load, before, after []model.Step) {
+func (f *restorePlan) bringDumps(requested []load) (loads []load, before, after []model.Step) {
 	available := map[string]archives.Delivery{}
-	for _, delivery := range f.supply(f.cluster) {
+	for _, delivery := range f.transfers(f.cluster) {
 		if delivery.CanCome(f.cluster, f.results) {
 			available[delivery.Archive.Run] = delivery
 		}
@@ -76,11 +76,11 @@ func (f *refill) bringDumps(requested []load) (loads []load, before, after []mod
 	}
 
 	needed = prose.Unique(needed)
-	var supply archives.Supply
+	var transfers archives.Transfers
 	for _, id := range needed {
-		supply = append(supply, available[id])
+		transfers = append(transfers, available[id])
 	}
-	paths, before, after := f.provide(supply)
+	paths, before, after := f.provide(transfers)
 
 	pathOf := map[string]string{}
 	for i, id := range needed {
@@ -93,7 +93,7 @@ func (f *refill) bringDumps(requested []load) (loads []load, before, after []mod
 }
 
 // cleanServers returns the steps that remove what some loads may leave in their servers.
-func (f *refill) cleanServers(loads []load) []model.Step {
+func (f *restorePlan) cleanServers(loads []load) []model.Step {
 	var parts []source.Part
 	var cleans []model.Step
 	for _, one := range loads {
@@ -108,7 +108,7 @@ func (f *refill) cleanServers(loads []load) []model.Step {
 }
 
 // provide plans how some dumps come to the host. For --missing, a copy that doesn't arrive costs only its own database.
-func (f *refill) provide(needed archives.Supply) (paths []string, before, after []model.Step) {
+func (f *restorePlan) provide(needed archives.Transfers) (paths []string, before, after []model.Step) {
 	var provided model.Plan
 	paths, before, after = needed.Provide(&provided, f.cluster, f.results)
 	f.plan.Findings.Add(provided.Findings...)
@@ -125,12 +125,12 @@ func (f *refill) provide(needed archives.Supply) (paths []string, before, after 
 
 // lackedDatabase returns the database that a dump becomes, and whether to load it now. Otherwise it notes why not.
 // isTaken has the databases that newer series have.
-func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (part source.Part, isMissing bool) {
+func (f *restorePlan) lackedDatabase(a backups.Archive, isTaken map[string]bool) (part source.Part, isMissing bool) {
 	part = *a.Source
 	servers := f.projects[part.Stack].Servers
 	if i := slices.IndexFunc(servers, func(s source.StackServer) bool { return s.Container == part.Container() }); i >= 0 {
 		c, exists := f.host.facts.containerOf(part.Stack, servers[i].Service, part.Container())
-		if c.status != containerRunning && f.spots.dockerRoot != "" {
+		if c.status != containerRunning && f.targets.dockerRoot != "" {
 			f.await(part, servers[i].Service, exists)
 			return part, false
 		}
@@ -174,7 +174,7 @@ func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (par
 }
 
 // hasTooFewRows is the obstacle of a database that was created after its backup, and lacks most of that backup's rows.
-func (f *refill) hasTooFewRows(a backups.Archive, live rowCount) blocker {
+func (f *restorePlan) hasTooFewRows(a backups.Archive, live rowCount) blocker {
 	saved := "the backup has " + strconv.FormatInt(leastRows(a), 10)
 	switch {
 	case a.Rows == nil:

@@ -19,9 +19,9 @@ import (
 
 // This file plans the files of `restore --missing`. They are unpacked on the disk of their place, and renamed when they are whole.
 
-// spots is what missing/look.sh has found at the live places.
-type spots struct {
-	at map[string]spot
+// liveTargets is what missing/look.sh has found at the live places.
+type liveTargets struct {
+	at map[string]liveTarget
 	// free has the bytes that alsbot may write on each disk.
 	free map[string]int64
 	// dockerRoot is "" unless Docker runs. isStandalone is true if the host has only the program docker-compose.
@@ -31,8 +31,8 @@ type spots struct {
 	stopped []string
 }
 
-// spot is one live place. spots.pl describes its fields.
-type spot struct {
+// liveTarget is one live place. spots.pl describes its fields.
+type liveTarget struct {
 	state, mount, disk string
 	isLinked           bool
 	made               int64
@@ -40,29 +40,31 @@ type spot struct {
 	// hasOldData is true if the run that is undone has set data of the place aside.
 	hasOldData bool
 	// size is nil for the very folder that a backup has.
-	size *spotSize
+	size *targetSize
 }
 
-type spotSize struct {
+type targetSize struct {
 	files, bytes int64
 	inode        string
 	created      time.Time // created is zero if the filesystem doesn't tell.
 }
 
-func (s spot) isAbsent() bool { return s.state == "absent" }
-func (s spot) isFree() bool   { return s.isAbsent() || s.state == "empty" || s.state == "unfinished" }
+func (s liveTarget) isAbsent() bool { return s.state == "absent" }
+func (s liveTarget) isFree() bool {
+	return s.isAbsent() || s.state == "empty" || s.state == "unfinished"
+}
 
-func readSpots(output []byte) spots {
-	all := spots{at: map[string]spot{}, free: map[string]int64{}}
+func readLiveTargets(output []byte) liveTargets {
+	all := liveTargets{at: map[string]liveTarget{}, free: map[string]int64{}}
 	for _, line := range printed.Lines(output) {
 		key, value, _ := strings.Cut(line, "=")
 		switch words := decodedWords(value); key {
 		case "spot":
-			all.at[words[0]] = spot{state: words[1], mount: words[2], disk: words[3], isLinked: words[4] == "1", made: prose.ParseBytes(words[5])}
+			all.at[words[0]] = liveTarget{state: words[1], mount: words[2], disk: words[3], isLinked: words[4] == "1", made: prose.ParseBytes(words[5])}
 		case "size":
 			one := all.at[words[0]]
 			_, birth, _ := strings.Cut(words[3], "-")
-			one.size = &spotSize{prose.ParseBytes(words[1]), prose.ParseBytes(words[2]), words[3], timeOf(birth)}
+			one.size = &targetSize{prose.ParseBytes(words[1]), prose.ParseBytes(words[2]), words[3], timeOf(birth)}
 			all.at[words[0]] = one
 		case "others":
 			one := all.at[words[0]]
@@ -86,7 +88,7 @@ func readSpots(output []byte) spots {
 }
 
 // of returns the live place at the path of a saved one. A child that its root doesn't list is absent, and would be on that root's disk.
-func (all spots) of(p savedPlace) spot {
+func (all liveTargets) of(p savedPlace) liveTarget {
 	one, isListed := all.at[p.Path]
 	if isListed || p.root() == "" {
 		return one
@@ -96,14 +98,14 @@ func (all spots) of(p savedPlace) spot {
 	if root.state == string(placeShare) {
 		return root
 	}
-	return spot{state: "absent", mount: root.mount, disk: root.disk, isLinked: root.isLinked}
+	return liveTarget{state: "absent", mount: root.mount, disk: root.disk, isLinked: root.isLinked}
 }
 
 // gap is a place of a backup with its live place.
 type gap struct {
 	savedPlace
 	target string
-	spot
+	liveTarget
 	// prelude is the argument of put.sh that readies a volume or a root, or "".
 	prelude string
 }
@@ -123,7 +125,7 @@ func (g gap) isMadeAnew() bool {
 }
 
 // hasTooFewFiles is the obstacle of such a place.
-func (f *refill) hasTooFewFiles(g gap) blocker {
+func (f *restorePlan) hasTooFewFiles(g gap) blocker {
 	saved := prose.Size(g.Bytes)
 	if g.Files > 0 {
 		saved = prose.Count(int(g.Files), "file") + " with " + saved
@@ -134,7 +136,7 @@ func (f *refill) hasTooFewFiles(g gap) blocker {
 }
 
 // offerWholeStack names the command that replaces all data of a stack. It is empty for "".
-func (f *refill) offerWholeStack(stack string) model.Advice {
+func (f *restorePlan) offerWholeStack(stack string) model.Advice {
 	if _, isSaved := f.projects[stack]; !isSaved {
 		return model.Advice{}
 	}
@@ -161,7 +163,7 @@ func about(a backups.Archive, places ...source.Place) source.Part {
 }
 
 // planPlaces returns the steps that put back the places which are absent or empty, and their clean-up.
-func (f *refill) planPlaces() (steps, clean []model.Step) {
+func (f *restorePlan) planPlaces() (steps, clean []model.Step) {
 	gaps := f.findGaps()
 	for _, g := range gaps {
 		if g.isFallback {
@@ -182,13 +184,13 @@ const maxListed = 100
 
 // presentInside returns the arguments that tell put.pl of the places below a batch's members which have files. If those are too many,
 // the members get only the children that they lack.
-func (f *refill) presentInside(b *batch) []string {
+func (f *restorePlan) presentInside(b *batch) []string {
 	var members, present []string
 	for _, m := range b.members {
 		members = append(members, m.target)
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.spots.at)) {
-		if around := nearest(members, name); around != "" && around != name && !f.spots.at[name].isFree() {
+	for _, name := range slices.Sorted(maps.Keys(f.targets.at)) {
+		if around := nearest(members, name); around != "" && around != name && !f.targets.at[name].isFree() {
 			present = append(present, name)
 		}
 	}
@@ -200,7 +202,7 @@ func (f *refill) presentInside(b *batch) []string {
 }
 
 // batchesOf divides some gaps, which are sorted by their paths, and adds an entry for each batch to the plan's series.
-func (f *refill) batchesOf(gaps []gap) (batches []*batch) {
+func (f *restorePlan) batchesOf(gaps []gap) (batches []*batch) {
 	for _, g := range gaps {
 		batches = f.place(g, batches)
 	}
@@ -212,10 +214,10 @@ func (f *refill) batchesOf(gaps []gap) (batches []*batch) {
 	return batches
 }
 
-func (f *refill) nameOf(b *batch) string { return nameOfGap(f.plan.Series[b.entry]) }
+func (f *restorePlan) nameOf(b *batch) string { return nameOfGap(f.plan.Series[b.entry]) }
 
 // cleanDisks returns the step that removes what is left of the unpacked files, if there are any.
-func (f *refill) cleanDisks(batches []*batch) []model.Step {
+func (f *restorePlan) cleanDisks(batches []*batch) []model.Step {
 	var disks []string
 	for _, b := range batches {
 		disks = append(disks, b.disk)
@@ -227,7 +229,7 @@ func (f *refill) cleanDisks(batches []*batch) []model.Step {
 }
 
 // warnOfFallback says that an older backup takes the place of a forgotten snapshot.
-func (f *refill) warnOfFallback(older backups.Archive) {
+func (f *restorePlan) warnOfFallback(older backups.Archive) {
 	text := "The newest backup of " + older.File + " is no longer in its repository, so that of " + f.cluster.FormatTime(older.Taken()) +
 		" takes its place"
 	warnOnce(&f.plan, text, model.Advice{}, older.Run, "fallback")
@@ -235,7 +237,7 @@ func (f *refill) warnOfFallback(older backups.Archive) {
 
 // findGaps returns the places to put back, and notes why the others stay. A place without files comes back only for its owner and
 // mode: if it is absent, and something else of its series comes back.
-func (f *refill) findGaps() (gaps []gap) {
+func (f *restorePlan) findGaps() (gaps []gap) {
 	present := map[string][]source.Place{}
 	var series []backups.Archive
 	comesBack := map[string]bool{}
@@ -262,7 +264,7 @@ func (f *refill) findGaps() (gaps []gap) {
 		case why.isSet():
 			f.refuse(about(p.backup, p.Place), why)
 		default:
-			f.spots.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
+			f.targets.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
 			comesBack[p.backup.File] = comesBack[p.backup.File] || p.HasFiles
 			gaps = append(gaps, g)
 		}
@@ -274,12 +276,12 @@ func (f *refill) findGaps() (gaps []gap) {
 }
 
 // locate finds the live place of a saved one. If there is none, it notes why.
-func (f *refill) locate(p savedPlace) (g gap, isKnown bool) {
+func (f *restorePlan) locate(p savedPlace) (g gap, isKnown bool) {
 	part := about(p.backup, p.Place)
 	if m := ofVolume.FindStringSubmatch(p.Path); m != nil && p.Volume == nil && !ofAnonymousVolume.MatchString(p.Path) {
 		p.Volume = &source.Volume{Name: m[1]} // A source of paths names the volume's directory.
 	}
-	g = gap{savedPlace: p, target: p.Path, spot: f.spots.of(p)}
+	g = gap{savedPlace: p, target: p.Path, liveTarget: f.targets.of(p)}
 	switch {
 	case part.Kind == source.Paths && source.IsWithin(p.Path, "/etc"):
 		if p.HasFiles {
@@ -288,16 +290,16 @@ func (f *refill) locate(p savedPlace) (g gap, isKnown bool) {
 		return g, false
 	case p.Volume == nil:
 		return g, true
-	case f.spots.dockerRoot == "":
+	case f.targets.dockerRoot == "":
 		if g.isFree() && p.HasFiles {
 			f.refuse(part, blocker{"Docker isn't running", model.Advise("Install Docker and Compose there, and start Docker.")})
 		}
 		return g, !g.isFree()
 	case !p.IsAnonymous():
-		volumes := path.Join(f.spots.dockerRoot, "volumes")
+		volumes := path.Join(f.targets.dockerRoot, "volumes")
 		g.target = path.Join(volumes, p.Volume.Name, "_data")
-		if g.spot, isKnown = f.spots.at[g.target]; !isKnown || g.isAbsent() {
-			g.spot = f.spots.at[volumes]
+		if g.liveTarget, isKnown = f.targets.at[g.target]; !isKnown || g.isAbsent() {
+			g.liveTarget = f.targets.at[volumes]
 			g.state, g.prelude = "absent", "volume="+strings.Join([]string{p.Volume.Name, p.Volume.Stack, p.Volume.Key}, ":")
 		}
 		return g, true
@@ -306,7 +308,7 @@ func (f *refill) locate(p savedPlace) (g gap, isKnown bool) {
 }
 
 // locateAnonymous finds the volume that a container has now in the place of a saved one.
-func (f *refill) locateAnonymous(g gap) (_ gap, isKnown bool) {
+func (f *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
 	part := about(g.backup, g.Place)
 	c, exists := f.host.facts.containerOf(part.Stack, g.Service, g.Container)
 	i := slices.IndexFunc(c.mounts, func(m containerMount) bool { return m.target == g.Volume.Target && !m.isBind })
@@ -323,7 +325,7 @@ func (f *refill) locateAnonymous(g gap) (_ gap, isKnown bool) {
 		return g, false
 	}
 	g.target = c.mounts[i].source
-	g.spot = f.spots.at[g.target]
+	g.liveTarget = f.targets.at[g.target]
 	// Docker fills a new volume from the image. Until the container runs, that is nobody's data.
 	if id := ofVolume.FindStringSubmatch(g.target); c.status == containerCreated && g.made >= c.created.Unix() && !c.created.IsZero() &&
 		!g.isFree() && ofAnonymousVolume.MatchString(g.target) {
@@ -333,14 +335,14 @@ func (f *refill) locateAnonymous(g gap) (_ gap, isKnown bool) {
 }
 
 // blockerOf says why a place can't be put back.
-func (f *refill) blockerOf(g gap) blocker {
+func (f *restorePlan) blockerOf(g gap) blocker {
 	wasOn, isOn := backups.Mount{Point: g.Mount}, backups.Mount{Point: g.mount}
 	switch {
 	case source.IsWithin(g.target, g.Mount) && isOn.Above(wasOn):
 		return blocker{"nothing is mounted at " + source.Quoted(g.Mount), model.Advise("Mount that disk.").And(f.unpackElsewhere(g))}
 	case g.isLinked: // Whoever has made the link would choose where root writes.
 		return blocker{"a folder above it has become a link", f.unpackElsewhere(g)}
-	case min(g.Bytes, unpackedSize(g.backup)) > f.spots.free[g.disk]:
+	case min(g.Bytes, unpackedSize(g.backup)) > f.targets.free[g.disk]:
 		return blocker{"its disk has too little room", makeSpace}
 	case archives.HasSnapshot(g.backup):
 		return lacks(g.backup, f.cluster, f.wanted.host, f.results)
@@ -348,12 +350,12 @@ func (f *refill) blockerOf(g gap) blocker {
 	return blocker{}
 }
 
-func (f *refill) unpackElsewhere(g gap) model.Advice {
+func (f *restorePlan) unpackElsewhere(g gap) model.Advice {
 	return model.Advise("To get the files in a new directory instead, type %s.", f.cluster.Command("restore", g.backup.Run))
 }
 
 // place adds a gap to the batch of the place around it, or else to a batch of its archive and its disk that doesn't leave it out.
-func (f *refill) place(g gap, batches []*batch) []*batch {
+func (f *restorePlan) place(g gap, batches []*batch) []*batch {
 	var around source.Place
 	for _, p := range placesOf(g.backup) {
 		if p.Path != g.Path && source.IsWithin(g.Path, p.Path) && len(p.Path) > len(around.Path) {
@@ -375,7 +377,7 @@ func (f *refill) place(g gap, batches []*batch) []*batch {
 }
 
 // put returns the step that moves a batch to its live places. further has more arguments of put.pl.
-func (f *refill) put(b *batch, id model.StepID, further ...string) model.Step {
+func (f *restorePlan) put(b *batch, id model.StepID, further ...string) model.Step {
 	words := []string{b.stage}
 	for _, m := range b.members {
 		if m.prelude != "" {
@@ -419,7 +421,7 @@ func leftOutOf(b *batch) (paths []string) {
 }
 
 // unpack returns the step that unpacks the members of a batch into its private directory.
-func (f *refill) unpack(b *batch) model.Step {
+func (f *restorePlan) unpack(b *batch) model.Step {
 	label := "unpack " + f.nameOf(b)
 	without := leftOutOf(b)
 	if len(without) > maxListed && !f.isReplacing { // What is present stays in the private directory.
@@ -447,7 +449,7 @@ func (f *refill) unpack(b *batch) model.Step {
 }
 
 // shown returns the places by which people know a batch. A root stands for its children, and a volume without files for nothing.
-func (f *refill) shown(b *batch) (places []source.Place) {
+func (f *restorePlan) shown(b *batch) (places []source.Place) {
 	var members []source.Place
 	for _, m := range b.members {
 		members = append(members, m.Place)

@@ -101,7 +101,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	if err != nil || isStopped(p) {
 		return p, err
 	}
-	t.supply(&p, r, c, rs)
+	t.planTransfers(&p, r, c, rs)
 	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.backup.Source.Lasting(), Backup: t.backup.Run}}
 	if s := archives.SnapshotOf(t.backup); s != nil {
 		p.Series[0].Part.Snapshot = s
@@ -215,7 +215,7 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 	v.Account.Touched = []string{v.Account.Result, "No live data was touched"}
 	failed.report(&v, "No test restore of")
 	noteSweeps(&v, rs)
-	return archives.WithSupply(withTable(v, rows, failed.details()+noted.details.String()), c, p, rs)
+	return archives.WithTransfers(withTable(v, rows, failed.details()+noted.details.String()), c, p, rs)
 }
 
 // judgeLoad returns what a rehearsal has loaded of one file, or why it has failed. It records what is wrong with that file.

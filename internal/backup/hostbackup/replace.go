@@ -54,7 +54,7 @@ func checksOfReplace(r model.Request, c model.Cluster) ([]model.Step, error) {
 	}
 
 	probes := w.probes(c)
-	for _, probe := range w.supply(c).OriginProbes(c) {
+	for _, probe := range w.transfers(c).OriginProbes(c) {
 		probes = append(probes, probe.Tolerated())
 	}
 	return probes, nil
@@ -62,7 +62,7 @@ func checksOfReplace(r model.Request, c model.Cluster) ([]model.Step, error) {
 
 // replacer is the plan of one such restore while it is made.
 type replacer struct {
-	*refill
+	*restorePlan
 	what replacement
 	// kept has the patterns of what stays in place.
 	kept    []string
@@ -76,7 +76,7 @@ func planReplace(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		return model.NewPlan(r, model.Destroy), err
 	}
 
-	f := replacer{refill: newRefill(r, c, w.wanted, rs), what: w, kept: leftOutPatterns(c, w.backup)}
+	f := replacer{restorePlan: newRestorePlan(r, c, w.wanted, rs), what: w, kept: leftOutPatterns(c, w.backup)}
 	f.isReplacing, f.undone = true, r.Flag(flagUndo)
 	if isStopped(f.plan) {
 		return f.plan, nil
@@ -126,7 +126,7 @@ func (f *replacer) locateAll() (gaps []gap) {
 		case why.isSet():
 			f.refuse(about(p.backup, p.Place), why)
 		default:
-			f.spots.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
+			f.targets.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
 			gaps = append(gaps, g)
 		}
 	}
@@ -245,7 +245,7 @@ func (f *replacer) hasAnythingToUndo() bool {
 	}
 
 	return slices.ContainsFunc(f.host.facts.containers, func(c container) bool {
-		return !c.isUp() && slices.Contains(f.spots.stopped, c.name) && f.isAffected(c)
+		return !c.isUp() && slices.Contains(f.targets.stopped, c.name) && f.isAffected(c)
 	})
 }
 
@@ -355,7 +355,7 @@ func (f *replacer) planContainers() (stop, startServers, start []model.Step) {
 	for _, c := range f.host.facts.containers {
 		isServer, isAffected := f.isServer(c), f.isAffected(c)
 		isOfStack := stack != "" && c.stack == stack
-		wasUp := c.isUp() || slices.Contains(f.spots.stopped, c.name)
+		wasUp := c.isUp() || slices.Contains(f.targets.stopped, c.name)
 
 		if isAffected && c.isUp() {
 			toStop = append(toStop, c.name)
@@ -409,10 +409,10 @@ func (f *replacer) upCommand() []string {
 	lacksSomething := slices.ContainsFunc(a.Notes, func(n source.Note) bool {
 		return n.Kind == source.NoProject || n.Kind == source.NoVariable || n.Kind == source.Uncomposed
 	})
-	if !f.what.isWholeStack() || lacksSomething || project.IsDown || !f.hasComposeFiles(a.Source.Stack) || f.spots.dockerRoot == "" {
+	if !f.what.isWholeStack() || lacksSomething || project.IsDown || !f.hasComposeFiles(a.Source.Stack) || f.targets.dockerRoot == "" {
 		return nil
 	}
-	return project.Command(a.Source.Stack, f.spots.isStandalone, project.Up("-d")...)
+	return project.Command(a.Source.Stack, f.targets.isStandalone, project.Up("-d")...)
 }
 
 // howToStart names the commands that start what a restore on another host leaves stopped.

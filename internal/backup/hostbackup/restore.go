@@ -247,7 +247,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 				"%s has no database that run %s has kept of %s", t.site.host, r.Flag(flagUndo), t.part.Name())
 		}
 	} else {
-		t.supply(&p, r, c, rs)
+		t.planTransfers(&p, r, c, rs)
 		t.requireSpace(&p, "the restore", t.needed(), t.server.space)
 		if load, err = t.requirePath(&p, r, c); err != nil {
 			return p, err

@@ -98,7 +98,7 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		v.Report = strings.TrimPrefix(noted.details.String(), "\n")
 	}
 	noteSweeps(&v, rs)
-	return archives.WithSupply(v.WithSummary(), c, p, rs)
+	return archives.WithTransfers(v.WithSummary(), c, p, rs)
 }
 
 // restored returns the verdict on a restore that has worked. what names the data, and says what was counted.
@@ -132,12 +132,12 @@ func (s server) howToCopyTable(host, beside string) model.Advice {
 	copyTable := s.command(traits.CopyTable, names...)
 	drop := model.Advise("When you are done, run %s.", s.command(traits.Drop, names...))
 
-	if traits.RefillTable == "" {
+	if traits.ReloadTable == "" {
 		return model.Advise("To bring back a dropped table, or to replace a damaged one, run this on %s: %s. "+
 			"The table comes without its triggers.", host, copyTable).And(drop)
 	}
 	return model.Advise("To bring back a dropped table, run this on %s: %s. The table comes without its grants, triggers and policies. "+
-		"To replace all rows of a damaged table, run %s.", host, copyTable, s.command(traits.RefillTable, names...)).And(drop)
+		"To replace all rows of a damaged table, run %s.", host, copyTable, s.command(traits.ReloadTable, names...)).And(drop)
 }
 
 // firstFailure says why a restore has stopped.

@@ -78,12 +78,12 @@ func namedBackup(r model.Request, c model.Cluster) (a backups.Archive, host stri
 	return a, cmp.Or(host, a.Node), err
 }
 
-// supplyOf returns the supply of a backup to a host, followed by the backups of the accounts that may go with it.
-func supplyOf(r model.Request, c model.Cluster, a backups.Archive, host string) archives.Supply {
+// transfersOf returns the supply of a backup to a host, followed by the backups of the accounts that may go with it.
+func transfersOf(r model.Request, c model.Cluster, a backups.Archive, host string) archives.Transfers {
 	if r.Has(flagBeside) {
-		return archives.NewSupply(c, host, a)
+		return archives.NewTransfers(c, host, a)
 	}
-	return archives.NewSupply(c, host, append([]backups.Archive{a}, AccountsOf(c.History.Archives, a)...)...)
+	return archives.NewTransfers(c, host, append([]backups.Archive{a}, AccountsOf(c.History.Archives, a)...)...)
 }
 
 func inspectTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
@@ -96,7 +96,7 @@ func inspectTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 		return append(probes, probesOfRepository(c, host, a)...), nil
 	}
 	if !r.Has(flagUndo) {
-		needed := supplyOf(r, c, a, host)
+		needed := transfersOf(r, c, a, host)
 		for _, probe := range append(needed.Probes(), needed[1:].OriginProbes(c)...) {
 			probes = append(probes, probe.Tolerated())
 		}
@@ -133,8 +133,8 @@ func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Result
 	return t, nil
 }
 
-// supply plans how the files come to the host. Of the accounts, it takes the best backup that can come.
-func (t *target) supply(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) {
+// planTransfers plans how the files come to the host. Of the accounts, it takes the best backup that can come.
+func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) {
 	if a := t.backup; archives.HasSnapshot(a) { // restic brings the files.
 		p.Facts = append(p.Facts, archives.Facts(a, c)...)
 		p.Findings.Add(archives.WarnIfUnverified(a)...)
@@ -143,9 +143,9 @@ func (t *target) supply(p *model.Plan, r model.Request, c model.Cluster, rs mode
 		}
 		return
 	}
-	needed := supplyOf(r, c, t.backup, t.site.host)
+	needed := transfersOf(r, c, t.backup, t.site.host)
 	if i := slices.IndexFunc(needed[1:], func(one archives.Delivery) bool { return one.CanCome(c, rs) }); i >= 0 {
-		needed = archives.Supply{needed[0], needed[1+i]}
+		needed = archives.Transfers{needed[0], needed[1+i]}
 	} else {
 		needed = needed[:1]
 	}

@@ -33,9 +33,9 @@ type Traits struct {
 
 	// These are commands for people, with the placeholders {database}, {from} and {file}. <PROGRAM> runs a client against the server.
 	// Promote makes a replica a primary, CopyTable brings a table from another database, and Drop removes that database.
-	// RefillTable replaces the rows of a table that still exists. Without it, CopyTable replaces such a table.
+	// ReloadTable replaces the rows of a table that still exists. Without it, CopyTable replaces such a table.
 	// Load puts a backup over the live database, and needs only the rights of its owner.
-	Promote, CopyTable, RefillTable, Drop, Load string
+	Promote, CopyTable, ReloadTable, Drop, Load string
 }
 
 // withoutDefiners prints a dump of MariaDB or MySQL so that its views, triggers and routines belong to whoever loads it.
@@ -48,7 +48,7 @@ var kinds = map[Kind]Traits{
 		Promote:   "<psql> -c 'select pg_promote()' template1",
 		CopyTable: "<pg_dump> -t TABLE {from} | <psql> -1 -v ON_ERROR_STOP=1 {database}",
 		// If the dump fails, nothing is committed.
-		RefillTable: "{ echo 'begin; set session_replication_role = replica; delete from TABLE;'; " +
+		ReloadTable: "{ echo 'begin; set session_replication_role = replica; delete from TABLE;'; " +
 			"<pg_dump> -a -t TABLE {from} && echo 'commit;'; } | <psql> -v ON_ERROR_STOP=1 {database}",
 		Drop: "<dropdb> {from}",
 		Load: "sudo cat {file} | <pg_restore> -1 --clean --if-exists --no-owner -d {database}",

@@ -15,7 +15,7 @@ import (
 
 // neededFile is the backup that a procedure's request names, and the node whose steps read it.
 type neededFile struct {
-	archives.Supply
+	archives.Transfers
 	placeholder string
 }
 
@@ -34,7 +34,7 @@ func (p Procedure) neededFile(r model.Request, c model.Cluster, values model.Pla
 	if err != nil {
 		return nil, err
 	}
-	return &neededFile{archives.NewSupply(c, node, a), placeholder}, nil
+	return &neededFile{archives.NewTransfers(c, node, a), placeholder}, nil
 }
 
 // chooseLatest replaces `latest` by the newest fitting file. On plain hosts, that is a file of the host that will read it.

@@ -83,7 +83,7 @@ func judgeConfigured(r model.Request, c model.Cluster, p model.Plan, rs model.Re
 	})
 	leftOut := roll.LeftOut(p, rs)
 	commands.Verify = slices.DeleteFunc(slices.Clone(p.Verify), func(s model.Step) bool { return slices.Contains(leftOut, s.Node) })
-	v := archives.WithSupply(judgeProcedure(r, c, commands, rs), c, p, rs)
+	v := archives.WithTransfers(judgeProcedure(r, c, commands, rs), c, p, rs)
 	first := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Turn.Node != "" })
 	switch {
 	case first < 0 && !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Reboots }):
