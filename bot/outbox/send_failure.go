@@ -55,7 +55,7 @@ func (s *attempt) isSilentCopy(ctx context.Context, r runs.Run, thread string) b
 	switch {
 	case !followup.IsCopy(r), r.State == runs.Lost, r.Verdict != nil && r.Verdict.ShouldNotify:
 		return false
-	case followup.IsMakeUp(r):
+	case followup.IsCatchUp(r):
 		return true
 	case r.State != runs.Failed || thread != "":
 		return false

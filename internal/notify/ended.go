@@ -24,9 +24,9 @@ func Ended(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		call, bad := escalation.After(tx, r)
 		suppression, isSuppressed, unread := alert.SuppressionOf(tx, *r)
-		isMadeUp, unknown := alert.IsMadeUp(tx, cfg, *r)
+		isCaughtUp, unknown := alert.IsCatchUp(tx, cfg, *r)
 		bad = errors.Join(bad, unread, unknown)
-		failsAgain := isMadeUp && r.State == runs.Failed // Monitors have heard of this time's failure.
+		failsAgain := isCaughtUp && r.State == runs.Failed // Monitors have heard of this time's failure.
 		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) && !pings.IsEarly(*r) && !failsAgain {
 			bad = errors.Join(bad, pings.End(tx, cfg, r, notificationOf(r)))
 		}

@@ -25,7 +25,7 @@ type head struct {
 	Members               []Member
 	Trouble               string
 	RetryOf               string `json:"retry_of"`
-	MakesUpIn             string `json:"makes_up_in"`
+	CatchesUpIn           string `json:"makes_up_in"`
 	Verdict               struct{ Summary string }
 }
 
@@ -39,7 +39,7 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &model.Verdict{Summary: h.Verdict.Summary}}.Why()
 	return Run{ID: h.ID, Trouble: why, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked,
 		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unresponsive: h.Unresponsive, Settled: h.Settled, Members: h.Members,
-		RetryOf: h.RetryOf, MakesUpIn: h.MakesUpIn}, ok, err
+		RetryOf: h.RetryOf, CatchesUpIn: h.CatchesUpIn}, ok, err
 }
 
 // UnmarshalJSON reads the head of a record. Lists read the same few records again and again, so it remembers the result.

@@ -14,8 +14,8 @@ import (
 // maxSearched is how many of a cluster's runs are searched.
 const maxSearched = 500
 
-// MadeUpBy returns the newest run that has done the work of a request, and has succeeded after a time.
-func MadeUpBy(tx store.Tx, req model.Request, since time.Time) (id string, found bool, err error) {
+// CaughtUpBy returns the newest run that has done the work of a request, and has succeeded after a time.
+func CaughtUpBy(tx store.Tx, req model.Request, since time.Time) (id string, found bool, err error) {
 	searched := 0
 	err = LatestHeads(tx, req.Cluster, func(r Run) bool {
 		if r.HasDoneItsWork() && r.Ended.After(since) && includes(r.Request, req) {

@@ -132,9 +132,9 @@ type Run struct {
 	Changed  string `json:"changed,omitempty"`
 	// After names the run that triggered this automatic run. The messages of this run go to that run's thread.
 	After string `json:"after,omitempty"`
-	// MakesUp has the IDs of the backups whose missing copies this automatic run makes, and MakesUpIn is their location.
-	MakesUp   []string `json:"makes_up,omitempty"`
-	MakesUpIn string   `json:"makes_up_in,omitempty"`
+	// CatchesUp has the IDs of the backups whose missing copies this automatic run makes, and CatchesUpIn is their location.
+	CatchesUp   []string `json:"makes_up,omitempty"`
+	CatchesUpIn string   `json:"makes_up_in,omitempty"`
 	// Series names the first run in a series of failures of one schedule. The messages of this run go to that run's thread. Nth is
 	// this run's position in the series.
 	Series string `json:"series,omitempty"`

@@ -214,7 +214,7 @@ func (rp *Reporter) slotsOf(ctx context.Context, tx store.Tx, d *daily.Report, c
 		if err := d.Count(tx, s.Key(), since); err != nil {
 			return err
 		}
-		if settled, _ := rp.isMadeUp(tx, s, st, *d); settled { // Without an answer, the missed time still needs somebody.
+		if settled, _ := rp.isCaughtUp(tx, s, st, *d); settled { // Without an answer, the missed time still needs somebody.
 			d.Settled = append(d.Settled, s.Key())
 		}
 		times, more := timetable.Between(ctx, at, since.Add(-time.Nanosecond), d.To.Add(-time.Nanosecond))

@@ -34,12 +34,12 @@ func isSettled(tx store.Tx, r runs.Run) (bool, error) {
 		return true, nil
 	}
 	isHeldBack, unread := machinestore.HasSuspects(tx, r.ID) // The health shows a bad update and its victim, whoever undoes it.
-	_, found, err := runs.MadeUpBy(tx, r.Request, r.Ended)
+	_, found, err := runs.CaughtUpBy(tx, r.Request, r.Ended)
 	return found || isHeldBack && r.State == runs.Failed, errors.Join(err, unread)
 }
 
-// isMadeUp reports whether a schedule's command has succeeded since its last missed time, or somebody has rejected that time.
-func (rp *Reporter) isMadeUp(tx store.Tx, s config.Schedule, st runs.Schedule, d daily.Report) (bool, error) {
+// isCaughtUp reports whether a schedule's command has succeeded since its last missed time, or somebody has rejected that time.
+func (rp *Reporter) isCaughtUp(tx store.Tx, s config.Schedule, st runs.Schedule, d daily.Report) (bool, error) {
 	slots, err := runs.SlotsBetween(tx, s.Key(), d.From, d.To)
 	own, invalid := policy.ScheduledRun(rp.Config, rp.Commands, s)
 	i := slices.IndexFunc(slots, func(slot runs.Slot) bool { return slot.Outcome == runs.SlotMissed })
@@ -54,7 +54,7 @@ func (rp *Reporter) isMadeUp(tx store.Tx, s config.Schedule, st runs.Schedule, d
 			return true, errors.Join(err, unread)
 		}
 	}
-	_, found, unread := runs.MadeUpBy(tx, own.Request, slots[i].At)
+	_, found, unread := runs.CaughtUpBy(tx, own.Request, slots[i].At)
 	return found, errors.Join(err, unread)
 }
 

@@ -104,7 +104,7 @@ func (u *Housekeeper) Run(ctx context.Context) error {
 		})
 		return nil
 	})
-	g.Go(func() error { u.makeUpCopies(gctx); return nil })
+	g.Go(func() error { u.catchUpCopies(gctx); return nil })
 	g.Go(func() error { u.refreshAfterMutes(gctx); return nil })
 	tokens := u.st.Watch(gctx, problemstore.RefusedTokens.Name)
 	g.Go(func() error {

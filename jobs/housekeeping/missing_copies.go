@@ -28,8 +28,8 @@ func (u *Housekeeper) findMissingCopies() {
 	}
 }
 
-// makeUpCopies looks for missing copies whenever it is woken, until ctx ends.
-func (u *Housekeeper) makeUpCopies(ctx context.Context) {
+// catchUpCopies looks for missing copies whenever it is woken, until ctx ends.
+func (u *Housekeeper) catchUpCopies(ctx context.Context) {
 	complete := map[string]string{}
 	for {
 		select {
@@ -39,16 +39,16 @@ func (u *Housekeeper) makeUpCopies(ctx context.Context) {
 		}
 		for _, c := range u.cfg.Clusters {
 			if len(c.Backup.Fetch) > 0 {
-				u.logUnlessDone(ctx, "making up missing copies of @"+c.Name, u.makeUpNext(ctx, c, complete))
+				u.logUnlessDone(ctx, "making up missing copies of @"+c.Name, u.catchUpNext(ctx, c, complete))
 				u.logUnlessDone(ctx, "applying keep_on_host to @"+c.Name, u.offload(ctx, c))
 			}
 		}
 	}
 }
 
-// makeUpNext starts a cluster's next make-up run. If none can start, it brings the alert about copies up to date.
+// catchUpNext starts a cluster's next make-up run. If none can start, it brings the alert about copies up to date.
 // complete has, by cluster, the digest of records that lack no copy, so that those aren't decoded each hour.
-func (u *Housekeeper) makeUpNext(ctx context.Context, c config.Cluster, complete map[string]string) error {
+func (u *Housekeeper) catchUpNext(ctx context.Context, c config.Cluster, complete map[string]string) error {
 	var all []runs.Backup
 	due := map[string][]followup.Gap{}
 	bad := u.st.View(ctx, func(tx store.Tx) error {

@@ -165,8 +165,8 @@ func countFailures(cfg *config.Config) runs.EndHook {
 // countFailure counts a failure, unless it is a further try of the same time. A failure that people hear of begins a new thread, if they
 // haven't heard of those before it.
 func countFailure(tx store.Tx, cfg *config.Config, r runs.Run, s *runs.Schedule) error {
-	isMadeUp, err := alert.IsMadeUp(tx, cfg, r)
-	if !isMadeUp {
+	isCaughtUp, err := alert.IsCatchUp(tx, cfg, r)
+	if !isCaughtUp {
 		s.Failures++
 	}
 	_, isSuppressed, unread := problemstore.Suppressions.Get(tx, r.ID)

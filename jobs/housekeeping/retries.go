@@ -45,7 +45,7 @@ func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 	s := cfg.Schedules[i]
 
 	before, wasTried, err := problemstore.FurtherTries.Get(tx, s.Key())
-	isMadeUp, unread := alert.IsMadeUp(tx, cfg, r)
+	isCaughtUp, unread := alert.IsCatchUp(tx, cfg, r)
 	causes := f.causes()
 	suppression, isSuppressed, unknown := f.suppression(tx, causes)
 	if err = errors.Join(err, unread, unknown); err != nil {
@@ -61,13 +61,13 @@ func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 
 	hasTriesLeft := (r.Series == "" || isTrying) && r.Asked.Sub(again.Since) < tryFor-time.Minute
 	isUnguardedBackup := ops.TakesBackup(r.Request) && s.Ask == 0
-	mayBeMadeUp := (isRead || isUnguardedBackup) && (!isMadeUp || isTrying)
+	mayBeCaughtUp := (isRead || isUnguardedBackup) && (!isCaughtUp || isTrying)
 	switch {
 	case isRead && !isSuppressed && hasTriesLeft && mayWait(s, r):
 		again.Causes, again.Due = nil, r.Asked.Add(tryEvery)
 		suppression, isSuppressed = problemstore.Suppression{}, true
 		err = problemstore.FurtherTries.Put(tx, s.Key(), again)
-	case len(causes) > 0 && mayBeMadeUp:
+	case len(causes) > 0 && mayBeCaughtUp:
 		err = problemstore.FurtherTries.Put(tx, s.Key(), again)
 	default:
 		err = problemstore.FurtherTries.Delete(tx, s.Key())

@@ -15,8 +15,8 @@ import (
 
 // This file makes up the scheduled reads and backups that have failed. Package alert decides when that is due.
 
-// makeUpDue requests the runs that are due again. Most calls only read.
-func (sc *Scheduler) makeUpDue(ctx context.Context) {
+// catchUpDue requests the runs that are due again. Most calls only read.
+func (sc *Scheduler) catchUpDue(ctx context.Context) {
 	now := time.Now().UTC().Round(0)
 	var due []string
 	err := sc.Store.View(ctx, func(tx store.Tx) error {
@@ -31,7 +31,7 @@ func (sc *Scheduler) makeUpDue(ctx context.Context) {
 	for _, key := range due {
 		id := ""
 		failed := sc.Store.Update(ctx, func(tx store.Tx) (err error) {
-			id, err = sc.makeUp(tx, key, now)
+			id, err = sc.catchUp(tx, key, now)
 			return err
 		})
 		err = errors.Join(err, failed)
@@ -44,9 +44,9 @@ func (sc *Scheduler) makeUpDue(ctx context.Context) {
 	}
 }
 
-// makeUp requests a schedule's failed run again, and returns the new ID. It requests nothing if the schedule has gone on, has changed or
+// catchUp requests a schedule's failed run again, and returns the new ID. It requests nothing if the schedule has gone on, has changed or
 // is paused, or if a freeze forbids the run.
-func (sc *Scheduler) makeUp(tx store.Tx, key string, now time.Time) (id string, err error) {
+func (sc *Scheduler) catchUp(tx store.Tx, key string, now time.Time) (id string, err error) {
 	again, _, err := problemstore.FurtherTries.Get(tx, key)
 	st, _, unread := runs.Schedules.Get(tx, key)
 	if err = errors.Join(err, unread); err != nil || !again.IsDue(now) {

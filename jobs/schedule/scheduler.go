@@ -116,7 +116,7 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		sc.askDue(ctx, timers)
-		sc.makeUpDue(ctx)
+		sc.catchUpDue(ctx)
 		select {
 		case <-ctx.Done():
 		case <-bell:

@@ -218,9 +218,9 @@ func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) f
 		last.Asked = last.Asked.Add(planningTime)
 	}
 	if last.Cause != forecast.OnPlan && last.Cause != forecast.PassedOver {
-		again, isMadeUp, err := runs.MadeUpBy(rd.tx, s.Request, last.Asked)
+		again, isCaughtUp, err := runs.CaughtUpBy(rd.tx, s.Request, last.Asked)
 		rd.note(err)
-		if isMadeUp {
+		if isCaughtUp {
 			r = rd.run(again)
 			last = forecast.Last{Run: r.ID, Asked: r.Asked, At: r.Asked, Cause: forecast.PassedOver}
 		}

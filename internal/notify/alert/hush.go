@@ -24,8 +24,8 @@ func SuppressionOf(tx store.Tx, r runs.Run) (h problemstore.Suppression, isSuppr
 	return problemstore.Suppressions.Get(tx, r.Series)
 }
 
-// IsMadeUp reports whether a run is a further try of a scheduled time.
-func IsMadeUp(tx store.Tx, cfg *config.Config, r runs.Run) (bool, error) {
+// IsCatchUp reports whether a run is a further try of a scheduled time.
+func IsCatchUp(tx store.Tx, cfg *config.Config, r runs.Run) (bool, error) {
 	if r.By.Source != runs.FromSchedule || r.Slot.IsZero() || r.Series == "" {
 		return false, nil
 	}

@@ -45,7 +45,7 @@ func After(tx store.Tx, r *runs.Run) (Call, error) {
 			return Call{About: &patch, Waits: !patch.Repair.Over, Due: patch.Repair.Over}, err
 		}
 	}
-	call := Call{About: r, Waits: r.Repair.InProgress() || followup.IsMakeUp(*r) && r.State != runs.Lost}
+	call := Call{About: r, Waits: r.Repair.InProgress() || followup.IsCatchUp(*r) && r.State != runs.Lost}
 	// A sequence has its own alarm for a later cluster whose run never began.
 	if r.Sequence != nil && r.Sequence.Unattended && !r.Sequence.At.IsZero() && r.Started.IsZero() {
 		return call, nil
@@ -128,7 +128,7 @@ func lastLike(tx store.Tx, r runs.Run) (last runs.Run, err error) {
 	searched := 0
 	err = runs.LatestHeads(tx, r.Request.Cluster, func(other runs.Run) bool {
 		isLike := other.ID != r.ID && other.By == r.By && other.Request.Operation == r.Request.Operation
-		if isLike && (other.State == runs.Succeeded || hasFailed(other) && !followup.IsMakeUp(other)) {
+		if isLike && (other.State == runs.Succeeded || hasFailed(other) && !followup.IsCatchUp(other)) {
 			last = other
 		}
 		searched++

@@ -23,17 +23,17 @@ import (
 // IsCopy reports whether a run is a copy that alsbot has requested by itself.
 func IsCopy(r runs.Run) bool { return r.By == runs.System && r.Request.Operation == fetch }
 
-// IsMakeUp reports whether a run makes up missing copies.
-func IsMakeUp(r runs.Run) bool { return r.MakesUpIn != "" }
+// IsCatchUp reports whether a run makes up missing copies.
+func IsCatchUp(r runs.Run) bool { return r.CatchesUpIn != "" }
 
 // Narrow hides the other locations, and the other files of the same backup run, from a make-up run.
 func Narrow(r runs.Run, c *model.Cluster) {
-	if !IsMakeUp(r) {
+	if !IsCatchUp(r) {
 		return
 	}
-	c.CopyTo = slices.DeleteFunc(c.CopyTo, func(to model.Host) bool { return to.Dir != r.MakesUpIn })
+	c.CopyTo = slices.DeleteFunc(c.CopyTo, func(to model.Host) bool { return to.Dir != r.CatchesUpIn })
 	c.History.Archives = slices.DeleteFunc(c.History.Archives, func(a backups.Archive) bool {
-		return a.Of == r.After && !slices.Contains(r.MakesUp, a.Run)
+		return a.Of == r.After && !slices.Contains(r.CatchesUp, a.Run)
 	})
 }
 
@@ -130,7 +130,7 @@ func (g *Gap) readAttempts(tx store.Tx) (isWanted bool, err error) {
 		if !found {
 			return true, nil
 		}
-		if slices.ContainsFunc(g.Files, func(a backups.Archive) bool { return slices.Contains(r.MakesUp, a.Run) }) {
+		if slices.ContainsFunc(g.Files, func(a backups.Archive) bool { return slices.Contains(r.CatchesUp, a.Run) }) {
 			g.futile++
 			g.lastAttempt = r.Asked
 		}
@@ -180,9 +180,9 @@ func (g Gap) Create(tx store.Tx, cluster string) (string, error) {
 			return "", err
 		}
 	}
-	r.MakesUpIn = g.where
+	r.CatchesUpIn = g.where
 	for _, a := range g.Files {
-		r.MakesUp = append(r.MakesUp, a.Run)
+		r.CatchesUp = append(r.CatchesUp, a.Run)
 	}
 	return r.ID, runs.Create(tx, r)
 }

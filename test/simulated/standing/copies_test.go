@@ -24,7 +24,7 @@ const reported = `
 
 func (m team) makeUps(most int) {
 	m.t.Helper()
-	if n := len(slices.DeleteFunc(m.Runs(), func(r runs.Run) bool { return r.MakesUpIn == "" })); n > most {
+	if n := len(slices.DeleteFunc(m.Runs(), func(r runs.Run) bool { return r.CatchesUpIn == "" })); n > most {
 		m.t.Errorf("%d runs have tried to make up copies, and %d are enough", n, most)
 	}
 }
