@@ -60,12 +60,12 @@ func (s *attempt) isSilentCopy(ctx context.Context, r runs.Run, thread string) b
 	case r.State != runs.Failed || thread != "":
 		return false
 	}
-	waiting, err := s.waitingCalls(ctx, r)
+	waiting, err := s.waitingEscalations(ctx, r)
 	return err == nil && len(waiting) == 0
 }
 
-// waitingCalls returns the calls about a run that wait in the outbox.
-func (s *attempt) waitingCalls(ctx context.Context, r runs.Run) (waiting []runs.Outgoing, err error) {
+// waitingEscalations returns the calls about a run that wait in the outbox.
+func (s *attempt) waitingEscalations(ctx context.Context, r runs.Run) (waiting []runs.Outgoing, err error) {
 	if !r.State.Final() || r.State == runs.Succeeded || r.Effect == model.Read {
 		return nil, nil
 	}
@@ -85,7 +85,7 @@ func (s *attempt) besideCall(ctx context.Context, r runs.Run, a *runs.Approval, 
 		return m
 	}
 	// If the store can't be read, the message only repeats the outcome.
-	waiting, _ := s.waitingCalls(ctx, r)
+	waiting, _ := s.waitingEscalations(ctx, r)
 	if _, isPosted, _ := s.index.find(ctx, failureKey(r.ID)); isPosted || len(waiting) > 0 {
 		return s.render.BesideOutcome(r, a)
 	}
@@ -94,7 +94,7 @@ func (s *attempt) besideCall(ctx context.Context, r runs.Run, a *runs.Approval, 
 
 // postRun posts the first message of a run. If a call about that run waits in the outbox, this message takes its place.
 func (s *attempt) postRun(ctx context.Context, r runs.Run, a *runs.Approval, channel string, m view.Message) error {
-	waiting, err := s.waitingCalls(ctx, r)
+	waiting, err := s.waitingEscalations(ctx, r)
 	if err != nil {
 		return err
 	}
