@@ -63,7 +63,7 @@ func (r *recovery) verify(ctx context.Context, st store.Store) error {
 
 func (r *recovery) readInFull(ctx context.Context, one *reading) {
 	c, _ := r.Config.Cluster(one.of.Cluster)
-	found := copies.Reading{State: copies.Whole}
+	found := copies.ReadResult{State: copies.Whole}
 	var err error
 	if one.place.Original {
 		i := slices.IndexFunc(r.nodes, func(n *node) bool { return n.answers && n.cluster.Name == c.Name && n.name == one.of.Node })

@@ -20,7 +20,7 @@ import (
 // healthyClusters returns n clusters, named from prod-europe-000 on.
 func healthyClusters(n int) (all []report.Cluster) {
 	now := time.Now()
-	read := &report.Reading{At: now, Summary: "All 15 roles on 4 nodes are running.",
+	read := &report.LastRead{At: now, Summary: "All 15 roles on 4 nodes are running.",
 		Data: model.Data{Patches: &model.PatchCount{}, Maintenance: "off"}}
 	for i := range n {
 		all = append(all, report.Cluster{Name: fmt.Sprintf("prod-europe-%03d", i), Contact: report.Contact{At: now},

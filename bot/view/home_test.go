@@ -18,7 +18,7 @@ import (
 // Slack may show the same Home tab for hours, so an age on it would become false.
 func TestHomeHasNoAges(t *testing.T) {
 	t.Parallel()
-	look := report.Reading{At: time.Now(), Summary: "all roles run", Data: model.Data{Patches: &model.PatchCount{}}}
+	look := report.LastRead{At: time.Now(), Summary: "all roles run", Data: model.Data{Patches: &model.PatchCount{}}}
 	raw, err := json.Marshal(homeTab(reply.Home{
 		Running:  []runs.Run{{ID: "r1", State: runs.Running, Started: time.Now().Add(-time.Minute)}},
 		Clusters: []report.Cluster{{Name: "prod", Backup: &runs.Backup{At: time.Now().Add(-time.Hour)}, Roles: &look, Patches: &look}},
@@ -56,7 +56,7 @@ func TestHomeHasNoButtonsWithoutWords(t *testing.T) {
 // Roles that are down are named once, with the time when that was seen.
 func TestHomeNamesRolesThatAreDownOnce(t *testing.T) {
 	t.Parallel()
-	down := report.Reading{At: time.Now(), Summary: "mysql is FATAL.", Data: model.Data{Roles: &model.RoleCount{Down: 1, Text: "mysql is FATAL."}}}
+	down := report.LastRead{At: time.Now(), Summary: "mysql is FATAL.", Data: model.Data{Roles: &model.RoleCount{Down: 1, Text: "mysql is FATAL."}}}
 	raw, err := json.Marshal(homeTab(reply.Home{Clusters: []report.Cluster{{Name: "prod", Roles: &down}}}))
 	if err != nil || strings.Count(string(raw), "mysql is FATAL") != 1 || strings.Count(string(raw), `"type":"date"`) != 1 {
 		t.Errorf("%s, %v", raw, err)

@@ -35,7 +35,7 @@ func TestMessagesGolden(t *testing.T) {
 		Slots: daily.Slots{Came: 2, Ran: 1, Missed: 1, Misses: []string{"nightly-backup"}}, Audit: "7:abc",
 		Runs:     []report.Run{{ID: "7q4k2m9xw1", Text: "patch install @prod", By: "@ann", State: "failed", Why: "the disk is full"}},
 		Coming:   []report.Event{{At: at(60), What: "nightly-backup: export cluster", Schedule: "nightly-backup", Command: "export cluster"}},
-		Clusters: []daily.Day{{Cluster: report.Cluster{Name: "prod", Patches: &report.Reading{Data: model.Data{Patches: &model.PatchCount{Urgent: 1}}}}, Roles: &model.RoleCount{Text: "All 15 roles are up."}}}}
+		Clusters: []daily.Day{{Cluster: report.Cluster{Name: "prod", Patches: &report.LastRead{Data: model.Data{Patches: &model.PatchCount{Urgent: 1}}}}, Roles: &model.RoleCount{Text: "All 15 roles are up."}}}}
 	daily := run(runs.Succeeded, func(r *runs.Run) {
 		v := night.Verdict()
 		r.Text, r.Effect, r.Plan, r.Request = "daily", model.Read, nil, model.Request{Operation: "daily"}
@@ -80,7 +80,7 @@ func TestViewsGolden(t *testing.T) {
 			{At: at(120), Schedule: "patch-check", Paused: true, Skipped: "paused by @ann"},
 		},
 		Clusters: []report.Cluster{{Name: "prod", Lost: []problem.Run{{ID: "a7q4k2m9xw"}}, Backup: &runs.Backup{At: at(0).Add(-5 * time.Hour)},
-			Roles: &report.Reading{At: at(0), Summary: "All 15 roles on 4 nodes are running"}}},
+			Roles: &report.LastRead{At: at(0), Summary: "All 15 roles on 4 nodes are running"}}},
 		Schedules: []reply.NextRun{{Name: "nightly-backup", Command: "export cluster", Next: at(90)}, {Name: "patch-check", Command: "patch status", Paused: true}},
 		Mine:      []runs.Run{run(runs.Failed, func(r *runs.Run) { r.Ended = at(4) })},
 		Roles:     map[string][]reply.Role{"prod": {reply.Operator}},

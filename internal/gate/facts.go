@@ -68,7 +68,7 @@ type Queue struct {
 // Found is what alsbot has just asked Slack and the cluster. Each part is nil until the gate has asked for it.
 type Found struct {
 	Rights  *Rights
-	Reading *Reading
+	Reading *Replan
 }
 
 // Rights is the result of looking up the access of a run's requester and approvers. The zero value means that all have it.
@@ -77,8 +77,8 @@ type Rights struct {
 	Unknown string // why the lookup failed
 }
 
-// Reading is the result of planning a run again.
-type Reading struct {
+// Replan is the result of planning a run again.
+type Replan struct {
 	Cluster model.Cluster
 	Plan    model.Plan
 	Failed  string // why there is no plan

@@ -33,7 +33,7 @@ func usual() *situation {
 		Policy:   gate.Policy{Cluster: config.Cluster{Name: "prod"}, NeedsApproval: true, Quorum: 1},
 		Approval: runs.Approval{Run: "own", State: runs.ApprovalGiven, Quorum: 1, Posted: asked, Votes: []runs.Decision{{At: asked}}},
 		Queue:    gate.Queue{Joined: true, Free: true},
-		Found:    gate.Found{Rights: &gate.Rights{}, Reading: &gate.Reading{Plan: plan}},
+		Found:    gate.Found{Rights: &gate.Rights{}, Reading: &gate.Replan{Plan: plan}},
 	}
 	return s
 }
@@ -64,7 +64,7 @@ func (s *situation) nightly() *situation {
 	s.run = runs.Run{State: runs.Planned, Effect: model.Change, Request: s.run.Request, By: runs.Principal{Source: runs.FromSchedule},
 		Asked: two, Slot: two, NoContact: &runs.Outage{Since: two}}
 	s.Moment, s.Approval, s.NeedsApproval, s.Backup, s.CatchUp = gate.Planning, runs.Approval{}, false, true, 6*time.Hour
-	s.Reading = &gate.Reading{Failed: "away", NoContact: "away", CoreDown: true}
+	s.Reading = &gate.Replan{Failed: "away", NoContact: "away", CoreDown: true}
 	return s
 }
 

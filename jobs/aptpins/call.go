@@ -118,7 +118,7 @@ func holdOf(version string, c machine.ClusterItem, r runs.Run) apt.Hold {
 }
 
 // record stores a host's answer with its entries in the audit log.
-func record(tx store.Tx, p pass, h host, read apt.Reading) error {
+func record(tx store.Tx, p pass, h host, read apt.Output) error {
 	name := h.names[0]
 	before, err := machinestore.Get(tx, name)
 	now, facts := before.Pinning, read.Pins

@@ -100,7 +100,7 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 }
 
 // read reads one cluster, and gives its verdict what the list of problems says.
-func (p *Poller) read(ctx context.Context, r runs.Run, req model.Request) (reader.Reading, error) {
+func (p *Poller) read(ctx context.Context, r runs.Run, req model.Request) (reader.Result, error) {
 	reading, err := p.Reader.Read(ctx, r, req)
 	if err != nil || reading.Run.Plan == nil {
 		return reading, err

@@ -73,7 +73,7 @@ func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req model.Request
 }
 
 // installed returns the known patches that don't wait. It returns nil if the two lists don't allow that conclusion.
-func installed(known kato.PatchList, waiting reader.Reading) []string {
+func installed(known kato.PatchList, waiting reader.Result) []string {
 	count := waiting.Verdict.Data.Patches
 	if count == nil || count.WhyUncertain != "" || len(count.Names) < count.Waiting {
 		return nil

@@ -25,8 +25,8 @@ type Reader struct {
 	Prober   *reach.Prober
 }
 
-// Reading is what a read has found on one cluster.
-type Reading struct {
+// Result is what a read has found on one cluster.
+type Result struct {
 	// Verdict has no outcome if the read ended before there was anything to judge.
 	Verdict model.Verdict
 	// Results has what the read's commands have printed.
@@ -37,7 +37,7 @@ type Reading struct {
 
 // Read runs a request on its cluster, as a part of the run `of`. Any failure is an error, and that includes a verdict that isn't a
 // success. A failure is recorded too, unless ctx was cancelled.
-func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Reading, error) {
+func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Result, error) {
 	one := runs.Run{ID: of.ID, By: of.By, Asked: of.Asked, Request: req, Effect: model.Read, Started: time.Now().UTC().Round(0)}
 	got, failure := rd.read(ctx, &one, of.OnGroup())
 	if errors.Is(ctx.Err(), context.Canceled) {
@@ -47,14 +47,14 @@ func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Rea
 		failure = errors.New(got.Verdict.Summary)
 	}
 	if err := rd.record(context.WithoutCancel(ctx), one, got, failure != nil); err != nil {
-		return Reading{Results: got.Results}, err
+		return Result{Results: got.Results}, err
 	}
 	rd.Planner.Checked(ctx, req.Cluster, got.Verdict.Data, got.Results.Unreached())
 	return got, failure
 }
 
 // read plans a read, runs its steps and judges them. It sets the run's cluster. isShown is true if people get its verdict.
-func (rd *Reader) read(ctx context.Context, one *runs.Run, isShown bool) (got Reading, err error) {
+func (rd *Reader) read(ctx context.Context, one *runs.Run, isShown bool) (got Result, err error) {
 	var plan model.Plan
 	if one.Cluster, plan, err = rd.Planner.Build(ctx, *one); err != nil {
 		return got, err
@@ -72,7 +72,7 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run, isShown bool) (got Re
 		return got, &model.Refusal{Text: "`" + op.Name + "` is no longer a read, so it didn't run"}
 	}
 	if plan.Nothing != "" {
-		return Reading{Verdict: model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + plan.Nothing, Whole: true}}, nil
+		return Result{Verdict: model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + plan.Nothing, Whole: true}}, nil
 	}
 
 	if got.Results, err = rd.runSteps(ctx, one.Cluster, plan.Steps); err != nil {
@@ -94,7 +94,7 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run, isShown bool) (got Re
 }
 
 // record stores what monitoring takes from a read. A verdict has only figures that could be read, so those of a failed one count too.
-func (rd *Reader) record(ctx context.Context, one runs.Run, got Reading, failed bool) error {
+func (rd *Reader) record(ctx context.Context, one runs.Run, got Result, failed bool) error {
 	if status.IsOfSome(one.Request) {
 		return nil
 	}

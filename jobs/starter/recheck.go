@@ -52,7 +52,7 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 		if now.State != r.State || now.Digest != r.Digest {
 			return runs.ErrUnchanged
 		}
-		AdoptPlan(now, &gate.Reading{Cluster: cluster, Plan: plan})
+		AdoptPlan(now, &gate.Replan{Cluster: cluster, Plan: plan})
 		a, asked, err := runs.GetApproval(tx, r.ID)
 		if err != nil || !asked {
 			return err
@@ -204,7 +204,7 @@ func (rc *Rechecker) mayStillRequest(ctx context.Context, r runs.Run) gate.Right
 }
 
 // read plans a run again. It returns an error only if the failure says nothing about the cluster.
-func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*gate.Reading, error) {
+func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*gate.Replan, error) {
 	plan := rc.Planner.BuildForApprovers
 	if r.State == runs.Running { // A rejection of a later request changes nothing for a run whose hooks have run.
 		plan = rc.Planner.BuildUntilCancelled
@@ -239,8 +239,8 @@ func (rc *Rechecker) movedNode(r runs.Run, dropped turn.HostChanges) string {
 }
 
 // Reading puts the result of planning a run into the gate's terms.
-func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gate.Reading {
-	out := &gate.Reading{Cluster: cluster, Plan: plan}
+func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gate.Replan {
+	out := &gate.Replan{Cluster: cluster, Plan: plan}
 	var refusal *model.Refusal
 	var away *reach.UnreachableError
 	var node *executor.Error
@@ -319,7 +319,7 @@ func leavesOutMore(r runs.Run, plan model.Plan) bool {
 
 // AdoptPlan gives a run the plan of a new reading, if there is one. That plan must do the same as the run's plan. The run is then
 // judged against the last probes before its start.
-func AdoptPlan(r *runs.Run, now *gate.Reading) {
+func AdoptPlan(r *runs.Run, now *gate.Replan) {
 	if now == nil {
 		return
 	}

@@ -256,7 +256,7 @@ func hold(tx store.Tx, r *runs.Run) error {
 }
 
 // stall records since when a run has waited for Slack or for a node, and updates the run's message.
-func stall(tx store.Tx, r *runs.Run, ans gate.Answer, reading *gate.Reading) error {
+func stall(tx store.Tx, r *runs.Run, ans gate.Answer, reading *gate.Replan) error {
 	now := time.Now().UTC().Round(0)
 	alreadyRecorded := ans.For == gate.Slack && !r.Unsure.IsZero() || ans.For == gate.Contact && r.NoContact != nil
 	if alreadyRecorded {
@@ -286,7 +286,7 @@ func stall(tx store.Tx, r *runs.Run, ans gate.Answer, reading *gate.Reading) err
 }
 
 // replan replaces the plan of a run with a different one. The run keeps its position in the queue.
-func (s *Starter) replan(tx store.Tx, r *runs.Run, ans gate.Answer, now *gate.Reading) error {
+func (s *Starter) replan(tx store.Tx, r *runs.Run, ans gate.Answer, now *gate.Replan) error {
 	if r.Plan.Nothing != "" { // A form has shown no steps that the new plan could differ from.
 		r.Shown = ""
 	}

@@ -69,7 +69,7 @@ func (w *Worker) skipUnsafeOffload(ctx context.Context, r *runs.Run, i int) (ski
 }
 
 // readFor reads a copy for a run. A prune demands more than that the copy is readable today, because the copy will be all that is left.
-func (co Courier) readFor(ctx context.Context, r runs.Run, in config.Cluster, one backups.Copy) (copies.Reading, error) {
+func (co Courier) readFor(ctx context.Context, r runs.Run, in config.Cluster, one backups.Copy) (copies.ReadResult, error) {
 	found, err := copies.Read(ctx, co.Config, in, one)
 	if err != nil || found.State != copies.Whole || r.Request.Operation != backup.Prune.Name {
 		return found, err

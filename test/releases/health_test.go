@@ -62,7 +62,7 @@ func (s *stage) healthIn(file string) string {
 func healthOf(clusters []report.Cluster) string {
 	var b strings.Builder
 	for _, c := range clusters {
-		for i, l := range []*report.Reading{c.Roles, c.Patches, c.Mode, c.OS} {
+		for i, l := range []*report.LastRead{c.Roles, c.Patches, c.Mode, c.OS} {
 			if l != nil {
 				fmt.Fprintf(&b, "%s: reading %d by %q, outdated by %q, failed in %q\n", c.Name, i, l.Run, l.Since, l.Failed)
 			}

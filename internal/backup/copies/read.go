@@ -21,8 +21,8 @@ const (
 	Damaged = "damaged" // The copy can't be decrypted.
 )
 
-// Reading is what reading a copy to its end has found.
-type Reading struct {
+// ReadResult is what reading a copy to its end has found.
+type ReadResult struct {
 	State string
 	// SHA256 is the hex checksum of the archive, before any encryption. If it equals the recorded checksum, the copy is readable,
 	// because the node has read that archive to its end.
@@ -31,20 +31,20 @@ type Reading struct {
 
 // Read reads a copy to its end. The error says why the place is unreachable: nothing is known of
 // the copy then.
-func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy) (Reading, error) {
+func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy) (ReadResult, error) {
 	where, name := split(c.Place)
 	place, err := At(cfg, where)
 	if err != nil {
-		return Reading{}, err
+		return ReadResult{}, err
 	}
 	size, err := place.Size(ctx, name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return Reading{State: Missing}, away(c)
+		return ReadResult{State: Missing}, away(c)
 	case err != nil:
-		return Reading{}, err
+		return ReadResult{}, err
 	case size < 0:
-		return Reading{State: Other}, nil
+		return ReadResult{State: Other}, nil
 	}
 	sum := sha256.New()
 	n := int64(0)
@@ -55,13 +55,13 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	}
 	switch {
 	case errors.Is(err, ErrDamaged):
-		return Reading{State: Damaged}, nil
+		return ReadResult{State: Damaged}, nil
 	case errors.As(err, new(*ArchivedError)):
-		return Reading{}, err
+		return ReadResult{}, err
 	case err != nil:
-		return Reading{}, fmt.Errorf("reading %s, after %d bytes: %w", c.Place, n, err)
+		return ReadResult{}, fmt.Errorf("reading %s, after %d bytes: %w", c.Place, n, err)
 	}
-	return Reading{Whole, hex.EncodeToString(sum.Sum(nil))}, nil
+	return ReadResult{Whole, hex.EncodeToString(sum.Sum(nil))}, nil
 }
 
 // Unhurried returns a reader that reads from r until ctx ends, and then returns the context's error.

@@ -15,7 +15,7 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-func read(t *testing.T, file string) (copies.Reading, error) {
+func read(t *testing.T, file string) (copies.ReadResult, error) {
 	t.Helper()
 	return copies.Read(t.Context(), &config.Config{}, config.Cluster{}, backups.Copy{Place: file})
 }

@@ -20,7 +20,7 @@ var eight = time.Date(2026, 11, 15, 8, 0, 0, 0, time.UTC)
 // read returns a cluster whose roles, patches and maintenance mode the report has read at a time. What isn't set is good.
 func read(c daily.Day, at time.Time) daily.Day {
 	c.Roles, c.Patches = cmp.Or(c.Roles, &model.RoleCount{}), cmp.Or(c.Patches, &model.PatchCount{})
-	all := &report.Reading{At: at, Data: model.Data{Roles: c.Roles, Patches: c.Patches, Maintenance: cmp.Or(c.Maintenance, "off")}}
+	all := &report.LastRead{At: at, Data: model.Data{Roles: c.Roles, Patches: c.Patches, Maintenance: cmp.Or(c.Maintenance, "off")}}
 	c.Contact.At, c.Cluster.Roles, c.Cluster.Patches, c.Mode = at, all, all, all
 	return c
 }
@@ -141,7 +141,7 @@ func TestConcerns(t *testing.T) {
 		{"slow", "backup-duration", "its last export took 1 h, and 10 min are usual", func(c *report.Cluster) { last(c).Begun = last(c).At.Add(-time.Hour) }},
 		{"no rehearsal", "unrestorable", "its backups haven't been rehearsed for 50 days", func(c *report.Cluster) { c.Restored = now.AddDate(0, 0, -50) }},
 		{"kato counts more than it lists", "updates", "kato counts 5 updates but lists 0", func(c *report.Cluster) {
-			c.Patches = &report.Reading{Data: model.Data{Patches: &model.PatchCount{WhyUncertain: "kato counts 5 updates but lists 0"}}}
+			c.Patches = &report.LastRead{Data: model.Data{Patches: &model.PatchCount{WhyUncertain: "kato counts 5 updates but lists 0"}}}
 		}},
 	} {
 		c := fortnight(nil)[13].Clusters[0].Cluster

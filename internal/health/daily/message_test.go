@@ -142,7 +142,7 @@ func TestUnknownIsNotFine(t *testing.T) {
 	for _, freezes := range [][]report.Freeze{nil, {{Until: eight.Add(time.Hour)}}} {
 		c := goodDay("prod")
 		c.Freezes = freezes
-		c.Cluster.Roles = &report.Reading{At: eight, Since: "abc"}
+		c.Cluster.Roles = &report.LastRead{At: eight, Since: "abc"}
 		d := daily.Report{To: eight, Clusters: []daily.Day{c}}
 		if text := message(d); !d.Verdict().Concern || !strings.Contains(text, "not everything could be checked\n❓ @prod: roles unknown: run abc") {
 			t.Errorf("concern: %t, %s", d.Verdict().Concern, text)

@@ -29,8 +29,8 @@ func TestTheChecksReportOpenItems(t *testing.T) {
 		const healthy = "web1 is healthy."
 		item := machine.Item{Kind: c.kind, Run: "r1", Subjects: []string{"nginx"}}
 		w := report.Cluster{Name: "web", Hosts: []string{"web1"}, Contact: report.Contact{At: now},
-			Roles: &report.Reading{At: now, Summary: healthy, Data: model.Data{Roles: &model.RoleCount{Text: healthy}}},
-			OS:    &report.Reading{At: now, Data: model.Data{OS: &model.OSReading{At: now, Nodes: []model.OSNode{{Node: "web1"}}}}},
+			Roles: &report.LastRead{At: now, Summary: healthy, Data: model.Data{Roles: &model.RoleCount{Text: healthy}}},
+			OS:    &report.LastRead{At: now, Data: model.Data{OS: &model.OSReading{At: now, Nodes: []model.OSNode{{Node: "web1"}}}}},
 			Items: []machine.Shown{{Node: "web1", Item: item, AtWork: c.atWork}}}
 		got := judged(c.check, w, now)
 		if got.State != c.state || strings.Count(got.Text, c.text) != 1 || strings.Contains(got.Text, healthy) {

@@ -20,9 +20,9 @@ func watchedWell(now time.Time) report.Cluster {
 	b := &runs.Backup{Run: "one", Verdict: "verified", Path: "/mnt/nas/a.tgz", Size: 5, At: now.Add(-time.Hour)}
 	return report.Cluster{
 		Name: "prod", Limit: 26 * time.Hour, Backup: b, Contact: report.Contact{At: now},
-		Mode:    &report.Reading{At: now, Data: model.Data{Maintenance: "off"}},
-		Roles:   &report.Reading{Run: "two", At: now.Add(-time.Minute), Summary: "All roles run.", Data: model.Data{Roles: &model.RoleCount{}}},
-		Patches: &report.Reading{Run: "three", At: now.Add(-time.Hour), Data: model.Data{Patches: &model.PatchCount{Severities: map[string]int{"required": 0, "optional": 0, "unknown": 0}}}},
+		Mode:    &report.LastRead{At: now, Data: model.Data{Maintenance: "off"}},
+		Roles:   &report.LastRead{Run: "two", At: now.Add(-time.Minute), Summary: "All roles run.", Data: model.Data{Roles: &model.RoleCount{}}},
+		Patches: &report.LastRead{Run: "three", At: now.Add(-time.Hour), Data: model.Data{Patches: &model.PatchCount{Severities: map[string]int{"required": 0, "optional": 0, "unknown": 0}}}},
 	}
 }
 
@@ -105,7 +105,7 @@ func TestStates(t *testing.T) {
 		}, Critical, "10.0.0.10 doesn't answer | down=1;"},
 		{"unreachable hosts, with security updates", "patches", func(w *report.Cluster) {
 			seen := model.OSReading{At: now.Add(-time.Hour), Nodes: []model.OSNode{{Node: "web1", Security: 3}}}
-			w.OS = &report.Reading{At: seen.At, Data: model.Data{OS: &seen}}
+			w.OS = &report.LastRead{At: seen.At, Data: model.Data{OS: &seen}}
 			w.Hosts = []string{"web1"}
 			w.Items = []machine.Shown{{Node: "web1", Kind: machine.Updates, Count: 3}}
 			w.Contact.Cause = "web1 doesn't answer"

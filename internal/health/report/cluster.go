@@ -86,12 +86,12 @@ type Cluster struct {
 	// SelfReview is true if the requesters of those runs may review them, because the config has no Slack.
 	SelfReview bool `json:"self_review,omitempty"`
 
-	Contact  Contact  `json:"contact,omitzero"`
-	Mode     *Reading `json:"mode,omitempty"`     // Mode is the last reading of maintenance mode.
-	Patches  *Reading `json:"patches,omitempty"`  // Patches is the last successful reading of patches.
-	Roles    *Reading `json:"roles,omitempty"`    // Roles is the last successful reading of roles.
-	OS       *Reading `json:"os,omitempty"`       // OS is the last reading of the operating system's updates.
-	NotReady string   `json:"notready,omitempty"` // NotReady says why alsbot itself isn't ready.
+	Contact  Contact   `json:"contact,omitzero"`
+	Mode     *LastRead `json:"mode,omitempty"`     // Mode is the last reading of maintenance mode.
+	Patches  *LastRead `json:"patches,omitempty"`  // Patches is the last successful reading of patches.
+	Roles    *LastRead `json:"roles,omitempty"`    // Roles is the last successful reading of roles.
+	OS       *LastRead `json:"os,omitempty"`       // OS is the last reading of the operating system's updates.
+	NotReady string    `json:"notready,omitempty"` // NotReady says why alsbot itself isn't ready.
 	// BackingUp is the run that is backing the cluster up, or "".
 	BackingUp string `json:"-"`
 
@@ -104,7 +104,7 @@ type Cluster struct {
 	stored problem.Facts
 	// away has the muted hosts that don't answer, and answeringOS is the reading of the others.
 	away        []string
-	answeringOS *Reading
+	answeringOS *LastRead
 	// suspectsAreJudged is true if Forecast speaks for the updates that are held back as suspect.
 	suspectsAreJudged bool
 	// SourcePackages has those whose security updates wait on plain hosts, the longest waiting first.

@@ -228,7 +228,7 @@ func (c Cluster) whyContactIsUnknown(now time.Time) string {
 }
 
 // whyStale says why the last reading of a command may not describe the cluster now. It returns "" if the reading is current.
-func (c Cluster) whyStale(l *Reading, command string, fresh time.Duration, now time.Time) string {
+func (c Cluster) whyStale(l *LastRead, command string, fresh time.Duration, now time.Time) string {
 	switch {
 	case c.Contact.Lost():
 		return c.Contact.Sentence(c.Name)

@@ -18,9 +18,9 @@ func healthy() report.Cluster {
 	return report.Cluster{
 		Name: "prod", Limit: 26 * time.Hour, Backup: &backups.Archive{At: at, Verdict: "verified"},
 		Contact: report.Contact{At: at, Reached: at},
-		Roles:   &report.Reading{At: at, Data: model.Data{Roles: &model.RoleCount{}}},
-		Patches: &report.Reading{At: at, Data: model.Data{Patches: &model.PatchCount{}}},
-		Mode:    &report.Reading{At: at, Data: model.Data{Maintenance: "off"}},
+		Roles:   &report.LastRead{At: at, Data: model.Data{Roles: &model.RoleCount{}}},
+		Patches: &report.LastRead{At: at, Data: model.Data{Patches: &model.PatchCount{}}},
+		Mode:    &report.LastRead{At: at, Data: model.Data{Maintenance: "off"}},
 	}
 }
 

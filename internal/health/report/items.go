@@ -210,6 +210,6 @@ func (c Cluster) isRebooting() bool {
 }
 
 // outdatedByWork reports whether a run that atWork names is the reason why a reading is out of date.
-func (c Cluster) outdatedByWork(l *Reading) bool {
+func (c Cluster) outdatedByWork(l *LastRead) bool {
 	return l != nil && slices.ContainsFunc(c.Items, func(item machine.Shown) bool { return item.AtWork && item.Run == l.Since })
 }

@@ -18,8 +18,8 @@ import (
 	"alsbot/store"
 )
 
-// Reading is what a read of the cluster has seen.
-type Reading struct {
+// LastRead is what a read of the cluster has seen.
+type LastRead struct {
 	Run     string     `json:"run"`
 	At      time.Time  `json:"at"` // The reading includes every change that ended before At.
 	Summary string     `json:"summary"`
@@ -34,21 +34,21 @@ type Reading struct {
 	Unhealthy string `json:"unwell,omitempty"`
 }
 
-func (l *Reading) at() time.Time {
+func (l *LastRead) at() time.Time {
 	if l == nil {
 		return time.Time{}
 	}
 	return l.At
 }
 
-func (l *Reading) roles() *model.RoleCount {
+func (l *LastRead) roles() *model.RoleCount {
 	if l == nil {
 		return nil
 	}
 	return l.Data.Roles
 }
 
-func (l *Reading) patches() *model.PatchCount {
+func (l *LastRead) patches() *model.PatchCount {
 	if l == nil {
 		return nil
 	}
@@ -123,20 +123,20 @@ func (c *Cluster) noteHosts(machines machine.Cluster) {
 }
 
 // shownReading returns a stored reading as screens get it. It returns nil for one that is too old, or dated in the future.
-func shownReading(r readings.Reading, now time.Time) *Reading {
+func shownReading(r readings.Reading, now time.Time) *LastRead {
 	if now.Sub(r.At) > readings.MaxAge || !machine.IsPlausible(r.At, now) {
 		return nil
 	}
 	failed := r.Failed(now)
-	return &Reading{Run: r.Run, At: r.At, Summary: r.Summary, Data: r.Data, Since: r.OutdatedBy(), Failed: failed.Run, FailedAt: failed.At}
+	return &LastRead{Run: r.Run, At: r.At, Summary: r.Summary, Data: r.Data, Since: r.OutdatedBy(), Failed: failed.Run, FailedAt: failed.At}
 }
 
 // osReading joins the readings of a cluster's present machines, however old. It returns nil if none has been read.
 // The result has the time of its newest part, and its data have that of the oldest.
-func osReading(machines machine.Cluster, hosts []string, failed readings.Event, now time.Time) *Reading {
+func osReading(machines machine.Cluster, hosts []string, failed readings.Event, now time.Time) *LastRead {
 	listed := machines[model.Core].Nodes
 	all := &model.OSReading{Partial: len(hosts)+len(listed.Names) == 0}
-	joined := &Reading{Data: model.Data{OS: all}, Failed: failed.Run, FailedAt: failed.At}
+	joined := &LastRead{Data: model.Data{OS: all}, Failed: failed.Run, FailedAt: failed.At}
 	for _, node := range machines.Present(hosts) {
 		s := machines[node]
 		if s.Updates.At.IsZero() || !machine.IsPlausible(s.Updates.At, now) {
@@ -175,7 +175,7 @@ func (c *Cluster) noteRunningChange(tx store.Tx) error {
 		c.BackingUp = id
 	}
 
-	outdate := func(l *Reading, changes bool) {
+	outdate := func(l *LastRead, changes bool) {
 		if l != nil && changes && r.State == runs.Running {
 			l.Since = id
 		}

@@ -15,7 +15,7 @@ func TestAdviceHasNoTextOfANodeThatAShellWouldRun(t *testing.T) {
 	}
 }
 
-func adviceOf(r apt.Reading) model.Advice {
+func adviceOf(r apt.Output) model.Advice {
 	_, fix := r.Problems[0].Explain("web1")
 	return fix
 }

@@ -28,7 +28,7 @@ var (
 )
 
 // SpanOf returns the part of a changelog that an update of an installed package brings. The packages of one source share it.
-func (r Reading) SpanOf(p Package) changelog.Span {
+func (r Output) SpanOf(p Package) changelog.Span {
 	origin, differs := r.Origins[p.Name]
 	if !differs {
 		bare, _, _ := strings.Cut(p.Name, ":")
@@ -42,7 +42,7 @@ func (r Reading) SpanOf(p Package) changelog.Span {
 }
 
 // StaleSources returns the source packages whose installed code doesn't run everywhere yet, as changelog.NameOf names them.
-func (r Reading) StaleSources() []string {
+func (r Output) StaleSources() []string {
 	var sources []string
 	if len(r.OldCode.Stale) > 0 || r.Reboot == model.RebootNeeded {
 		sources = slices.Clone(r.stale)

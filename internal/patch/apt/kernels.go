@@ -26,7 +26,7 @@ type OldKernel struct {
 func OldKernelsCommand(approved []OldKernel) []string { return kernelCommand("check", approved) }
 
 // PurgeCommand returns the command that purges exactly these kernels, or nothing if one of them is no longer old. It leaves out the
-// packages that are gone already, and reports those that it has removed in Reading.Changed. It must not be ended.
+// packages that are gone already, and reports those that it has removed in Output.Changed. It must not be ended.
 func PurgeCommand(approved []OldKernel) []string { return kernelCommand("purge", approved) }
 
 func kernelCommand(mode string, kernels []OldKernel) []string {
@@ -41,7 +41,7 @@ func kernelCommand(mode string, kernels []OldKernel) []string {
 
 // KernelsOf returns the kernels of a command that PurgeCommand has made.
 func KernelsOf(argv []string) []OldKernel {
-	var r Reading
+	var r Output
 	for _, arg := range argv[min(len(argv), len(PurgeCommand(nil))):] {
 		r.takeKernel(arg)
 	}
@@ -57,7 +57,7 @@ func DownloadBeforePurge(packages []Package) []string {
 var kernelLine = regexp.MustCompile(`^(` + versionPattern + `)/(` + namePattern + `)=(` + versionPattern + `)$`)
 
 // takeKernel reads "RELEASE/NAME=VERSION". It returns false if the text is malformed.
-func (r *Reading) takeKernel(text string) bool {
+func (r *Output) takeKernel(text string) bool {
 	m := kernelLine.FindStringSubmatch(text)
 	if m == nil {
 		return false
@@ -72,7 +72,7 @@ func (r *Reading) takeKernel(text string) bool {
 }
 
 // takeKernelSpace reads "RELEASE MOUNT KIB". Room that can't be read doesn't count.
-func (r *Reading) takeKernelSpace(text string) {
+func (r *Output) takeKernelSpace(text string) {
 	var release, mount string
 	var size int64
 	_, err := fmt.Sscan(text, &release, &mount, &size)
@@ -87,7 +87,7 @@ func indexOfKernel(kernels []OldKernel, release string) int {
 
 // PurgeSolves reports whether a problem is a full filesystem that has enough room without these kernels. The reading has to come
 // from OldKernelsCommand. A kernel that it doesn't list frees nothing.
-func (r Reading) PurgeSolves(p Problem, purged []OldKernel) bool {
+func (r Output) PurgeSolves(p Problem, purged []OldKernel) bool {
 	var mount string
 	var free, needed, freed int64
 	if _, err := fmt.Sscan(p.Detail, &mount, &free, &needed); err != nil || p.Kind != "full" {

@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/model"
 )
 
-// These are the values of Reading.Proved, besides those for which HeldWords has a reason.
+// These are the values of Output.Proved, besides those for which HeldWords has a reason.
 const (
 	ProvedDue    = "due"    // The node has an older version, and gets the proved one.
 	ProvedSame   = "same"   // The node has that version.
@@ -18,7 +18,7 @@ const (
 	ProvedNeeds  = "needs"  // NarrowCommand has found that the version needs one that isn't approved, or is left out.
 )
 
-// HeldWords says, as a clause, why a value of Reading.Proved holds a package back. It returns "" if it doesn't.
+// HeldWords says, as a clause, why a value of Output.Proved holds a package back. It returns "" if it doesn't.
 func HeldWords(state string) string { return heldWords[state] }
 
 // LikeCommand returns the command that reads a node, and plans the versions that a run has proved on the node's release. If the run

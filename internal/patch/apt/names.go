@@ -10,7 +10,7 @@ import (
 const anyMachine = "all"
 
 // NameOf returns the name under which the reading lists a package that a person has typed. On amd64, libc6:amd64 is libc6.
-func (r Reading) NameOf(typed string) string {
+func (r Output) NameOf(typed string) string {
 	bare, architecture, _ := strings.Cut(typed, ":")
 	if architecture == r.Architecture || architecture == anyMachine {
 		return bare
@@ -19,13 +19,13 @@ func (r Reading) NameOf(typed string) string {
 }
 
 // Has reports whether a package that a person has typed is installed. The reading must have been asked for that package.
-func (r Reading) Has(typed string) bool {
+func (r Output) Has(typed string) bool {
 	_, installed := r.Installed[r.NameOf(typed)]
 	return installed
 }
 
 // Excludes reports whether a pattern of os.exclude matches a package of the node. It has the rules of `matches` in updates.sh.
-func (r Reading) Excludes(patterns []string, name string) bool {
+func (r Output) Excludes(patterns []string, name string) bool {
 	bare, _, foreign := strings.Cut(name, ":")
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		if matches(pattern, name) || matches(pattern, bare) {

@@ -161,7 +161,7 @@ func AsksForReboot(name string) bool {
 }
 
 // RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.
-// It prints reboot=known if the node gives known as its Reading.RebootReason.
+// It prints reboot=known if the node gives known as its Output.RebootReason.
 func RebootNeedCommand(limits Limits, known ...string) []string {
 	return askScript.Command(append(limits.args(), strings.Join(known, " "))...)
 }

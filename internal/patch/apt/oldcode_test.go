@@ -13,7 +13,7 @@ import (
 	"alsbot/test/system/hostbed"
 )
 
-func classesOf(r apt.Reading) map[string]apt.Class {
+func classesOf(r apt.Output) map[string]apt.Class {
 	found := map[string]apt.Class{}
 	for _, s := range r.OldCode.Stale {
 		found[s.Name] = s.Class

@@ -36,7 +36,7 @@ func (p Problem) IsOfTheNode() bool {
 }
 
 // IsLockedOut reports whether alsbot couldn't log in to the node, or couldn't become root there.
-func (r Reading) IsLockedOut() bool {
+func (r Output) IsLockedOut() bool {
 	return slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.noLogin || p.Kind == "sudo" })
 }
 

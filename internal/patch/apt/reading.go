@@ -58,8 +58,8 @@ type Installed struct {
 	Source  string // Source is set only on a node that has old code or needs a reboot, or if the reading was asked for that source.
 }
 
-// Reading is what one of the scripts has printed on a node. Each script fills only some fields.
-type Reading struct {
+// Output is what one of the scripts has printed on a node. Each script fills only some fields.
+type Output struct {
 	// Problems has what has stopped the script, or would stop an installation. A result that is incomplete always has one.
 	Problems []Problem
 	// Described is true if Release, Reboot and Installed were read, and Listed if Updates were.
@@ -120,7 +120,7 @@ var (
 	haveLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) ([a-z]+) ([a-z-]{1,20})(?: (\S+))?$`)
 )
 
-// badConfig is the one reason in heldWords that no script gives: see Reading.BlameConfig.
+// badConfig is the one reason in heldWords that no script gives: see Output.BlameConfig.
 const badConfig = "bad-config"
 
 // heldWords has the reasons for which an update is held back.
@@ -145,14 +145,14 @@ var heldWords = map[string]string{
 }
 
 // Read reads the result of ReadCommand or InstallCommand.
-func Read(res model.Result) Reading { return read(res, "") }
+func Read(res model.Result) Output { return read(res, "") }
 
 // ReadUpdates is Read without the installed packages, which are most of the work.
-func ReadUpdates(res model.Result) Reading { return read(res, "have") }
+func ReadUpdates(res model.Result) Output { return read(res, "have") }
 
 // read reads all lines but those that begin with the word skipped.
-func read(res model.Result, skipped string) Reading {
-	r := Reading{Reboot: model.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
+func read(res model.Result, skipped string) Output {
+	r := Output{Reboot: model.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
 		Proved: map[string]string{}, Origins: map[string]Origin{}}
 	ended := false
 	understood := true
@@ -189,7 +189,7 @@ func read(res model.Result, skipped string) Reading {
 }
 
 // takePackage reads a line about one package. It returns false if such a line is malformed. It ignores all other lines.
-func (r *Reading) takePackage(word, rest string) bool {
+func (r *Output) takePackage(word, rest string) bool {
 	switch word {
 	case "plan":
 		m := planLine.FindStringSubmatch(rest)
@@ -247,7 +247,7 @@ func (r *Reading) takePackage(word, rest string) bool {
 }
 
 // takeState reads a line about the node as a whole.
-func (r *Reading) takeState(word, rest string) {
+func (r *Output) takeState(word, rest string) {
 	switch word {
 	case "described":
 		r.Described = true
@@ -321,7 +321,7 @@ func holderOf(process string) string {
 }
 
 // Update returns the update of a package.
-func (r Reading) Update(name string) (Update, bool) {
+func (r Output) Update(name string) (Update, bool) {
 	i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
 	if i < 0 {
 		return Update{}, false
@@ -331,7 +331,7 @@ func (r Reading) Update(name string) (Update, bool) {
 
 // BlameConfig corrects the reasons of a read that has excluded the packages of a service with a bad config. configured has the
 // patterns of os.exclude, whose packages keep their reason.
-func (r *Reading) BlameConfig(configured []string) {
+func (r *Output) BlameConfig(configured []string) {
 	isBlamed := func(name, words string) bool {
 		return (words == heldWords["excluded"] || words == heldWords["needs-excluded"]) && !r.Excludes(configured, name)
 	}

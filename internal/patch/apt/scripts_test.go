@@ -17,7 +17,7 @@ import (
 )
 
 // run runs a script with the real apt, inside an isolated node.
-func run(t *testing.T, n *hostbed.Node, argv []string) apt.Reading {
+func run(t *testing.T, n *hostbed.Node, argv []string) apt.Output {
 	t.Helper()
 	output, err := n.Command(argv...).CombinedOutput()
 	result := model.Result{Key: "script", Output: output}
@@ -28,7 +28,7 @@ func run(t *testing.T, n *hostbed.Node, argv []string) apt.Reading {
 	return apt.Read(result)
 }
 
-func wantProblem(t *testing.T, r apt.Reading, want string) {
+func wantProblem(t *testing.T, r apt.Output, want string) {
 	t.Helper()
 	got := ""
 	if len(r.Problems) > 0 {

@@ -33,7 +33,7 @@ func mustFollow(t *testing.T, n *hostbed.Node, fix model.Advice) {
 }
 
 // planAll reads a node, which has to succeed, and checks each update's version, why it is held back, and its unsorted archive.
-func planAll(t *testing.T, n *hostbed.Node, want map[string]string) apt.Reading {
+func planAll(t *testing.T, n *hostbed.Node, want map[string]string) apt.Output {
 	t.Helper()
 	r := run(t, n, apt.ReadCommand(apt.PlanAll, nil))
 	wantProblem(t, r, "")
@@ -62,7 +62,7 @@ func install(t *testing.T, n *hostbed.Node, plan []apt.Package) {
 }
 
 // onlyFailedSource checks that only the vendor's source has failed, and returns the advice.
-func onlyFailedSource(t *testing.T, r apt.Reading, reasons ...string) model.Advice {
+func onlyFailedSource(t *testing.T, r apt.Output, reasons ...string) model.Advice {
 	t.Helper()
 	if len(r.Unrefreshed) != 1 {
 		t.Fatalf("the failed sources are %+v", r.Unrefreshed)

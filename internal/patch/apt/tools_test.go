@@ -42,7 +42,7 @@ func TestAWarningIsNeverGivenAsTheCause(t *testing.T) {
 		if warning, err := n.Command("sudo", "-n", "true").CombinedOutput(); err != nil || len(warning) == 0 {
 			t.Fatalf("sudo should warn and succeed: %v: %s", err, warning)
 		}
-		read := func() apt.Reading { return run(t, n, apt.ReadCommand(apt.PlanSecurity, nil)) }
+		read := func() apt.Output { return run(t, n, apt.ReadCommand(apt.PlanSecurity, nil)) }
 		n.Run("mkdir /var/cache/alsbot; mount -t tmpfs -o ro full /var/cache/alsbot")
 		wantProblem(t, read(), "“install: ")
 		n.Run("umount /var/cache/alsbot")
@@ -70,7 +70,7 @@ func TestTheAdviceRepairsAnInterruptedDpkg(t *testing.T) {
 	hostbed.OnEachSystem(t, func(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
 		b.Install(append(inVersion("1", "lib", "tool"), hostbed.Package{Name: "app", Version: "1", Depends: "lib"},
 			hostbed.Package{Name: "old", Version: "1", Postrm: killOnce})...)
-		repaired := func(r apt.Reading, problem, name, version string) {
+		repaired := func(r apt.Output, problem, name, version string) {
 			t.Helper()
 			wantProblem(t, r, problem)
 			mustFollow(t, n, adviceOf(r))
@@ -79,7 +79,7 @@ func TestTheAdviceRepairsAnInterruptedDpkg(t *testing.T) {
 				t.Fatalf("after the advice, the node has %s %s. %s", name, got, audit)
 			}
 		}
-		interrupted := func(packages ...hostbed.Package) apt.Reading {
+		interrupted := func(packages ...hostbed.Package) apt.Output {
 			t.Helper()
 			b.Publish(hostbed.Security, packages...)
 			plan := run(t, n, apt.ReadCommand(apt.PlanSecurity, nil)).Plan

@@ -14,7 +14,7 @@ import (
 )
 
 // update keeps what an update replaces, and installs it. It returns the packages, and what the installation has printed.
-func update(t *testing.T, n *hostbed.Node) (planned []apt.Package, installed apt.Reading) {
+func update(t *testing.T, n *hostbed.Node) (planned []apt.Package, installed apt.Output) {
 	t.Helper()
 	read := run(t, n, apt.ReadCommand(apt.PlanAll, nil))
 	wantProblem(t, read, "")

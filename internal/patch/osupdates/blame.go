@@ -84,7 +84,7 @@ func notePackages(b *machine.Blame, c model.Cluster, p model.Plan, host string, 
 
 // blameByDpkg blames the packages that dpkg's errors name. The unfinished ones count too if no error names a package, or if they wait
 // for a version that dpkg has refused.
-func blameByDpkg(b *machine.Blame, planned []changelog.Package, install model.Result, after apt.Reading) {
+func blameByDpkg(b *machine.Blame, planned []changelog.Package, install model.Result, after apt.Output) {
 	named := apt.NamedByDpkg(install.Output)
 	var unfinished []string
 	for _, one := range planned {

@@ -52,7 +52,7 @@ func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs c
 }
 
 // changedPackages returns the installed packages that would get a newer version. With --like, a plan has other versions than the updates.
-func changedPackages(reading apt.Reading) (packages []apt.Package) {
+func changedPackages(reading apt.Output) (packages []apt.Package) {
 	for _, u := range reading.Updates {
 		if u.Held == "" || apt.CompareVersions(u.Version, u.Old) > 0 { // A pin may hold a package at an older version.
 			packages = append(packages, u.Package)
@@ -139,7 +139,7 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 	prechecked := roll.ReadPrecheck(c, rs)
 	results := resultsOf(rs, stepRead)
 	for _, name := range c.NodeNames() {
-		n := node{Reading: apt.ReadUpdates(results[c.StepNode(name)]), changelogs: c.History.Changelogs}
+		n := node{Output: apt.ReadUpdates(results[c.StepNode(name)]), changelogs: c.History.Changelogs}
 		ids := cvesOf(r)
 		if len(ids) > 0 && n.Listed && !n.waitsFor(ids[0]) {
 			steps = append(steps, probes(c, stepSearch, []string{name}, apt.SearchCommand(ids[0]))...)

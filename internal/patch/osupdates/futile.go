@@ -43,7 +43,7 @@ func withoutPlan(c model.Cluster, planned []node, rs model.Results) []node {
 			first = slices.IndexFunc(rs, func(r model.Result) bool { return r.Key == stepRead.Key && r.Node == c.StepNode(n.listedName) })
 		}
 		if first >= 0 {
-			n.Reading = apt.Read(rs[first])
+			n.Output = apt.Read(rs[first])
 			n = n.withChangelogs(c)
 		}
 		if n.Listed {

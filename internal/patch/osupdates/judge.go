@@ -26,7 +26,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 		if !ran {
 			continue
 		}
-		during := node{Reading: apt.Read(result), listedName: n.listedName}
+		during := node{Output: apt.Read(result), listedName: n.listedName}
 		installed = append(installed, during)
 		if result.OK() {
 			prove(&v, c, w[n.listedName], during, n)

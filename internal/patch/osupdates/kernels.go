@@ -67,7 +67,7 @@ func planPurges(p *model.Plan, c model.Cluster, rs model.Results, nodes []node) 
 		if !asked {
 			continue
 		}
-		found := node{Reading: apt.Read(result), listedName: n.listedName}
+		found := node{Output: apt.Read(result), listedName: n.listedName}
 		switch {
 		case bound:
 			n.Problems = slices.Concat(found.Problems, n.Problems)

@@ -21,7 +21,7 @@ var stepRead = model.StepID{Key: "os", Label: "read the updates"}
 
 // node is a node with what a script has printed there.
 type node struct {
-	apt.Reading
+	apt.Output
 	listedName string // This is the name in Cluster.Nodes: an IP address on ALS, and the host's name on plain hosts.
 
 	changelogs map[changelog.Span]changelog.Fixes // All nodes share this map.
@@ -58,7 +58,7 @@ func readNodes(c model.Cluster, rs model.Results, id model.StepID, names []strin
 		if i > 0 && maps.Equal(reading.Installed, nodes[i-1].Installed) {
 			reading.Installed = nodes[i-1].Installed
 		}
-		nodes = append(nodes, node{Reading: reading, listedName: name}.withChangelogs(c))
+		nodes = append(nodes, node{Output: reading, listedName: name}.withChangelogs(c))
 	}
 	return nodes
 }

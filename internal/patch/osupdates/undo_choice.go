@@ -194,7 +194,7 @@ func byApt(packages []changelog.Package) model.Advice {
 }
 
 // heed takes apt's answer to the stage Try. It stops the plan if the packages can't go back without harm to others.
-func (back *goingBack) heed(p *model.Plan, r model.Request, c model.Cluster, trial apt.Reading) {
+func (back *goingBack) heed(p *model.Plan, r model.Request, c model.Cluster, trial apt.Output) {
 	stop := func(key, text string, fix model.Advice) {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: key, Subjects: []string{back.host}, Text: text, Fix: fix})
 	}

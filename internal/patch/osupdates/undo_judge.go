@@ -46,7 +46,7 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		if !ran || result.NotBegun {
 			continue
 		}
-		undone = append(undone, node{Reading: apt.Read(result), listedName: n.listedName})
+		undone = append(undone, node{Output: apt.Read(result), listedName: n.listedName})
 		var missing, stayed []string
 		changed := []string{}
 		for _, one := range planned[n.listedName] {

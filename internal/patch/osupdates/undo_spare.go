@@ -95,7 +95,7 @@ func (back *goingBack) requireOwn(c model.Cluster, packages []changelog.Package)
 }
 
 // heedRemovals leaves an automatic undo to a person if apt would remove a package that alsbot has to spare.
-func (back *goingBack) heedRemovals(c model.Cluster, n node, trial apt.Reading) {
+func (back *goingBack) heedRemovals(c model.Cluster, n node, trial apt.Output) {
 	for _, p := range c.Undoable.Hosts[back.host] {
 		if !slices.Contains(trial.Undo.Removes, p.Name) {
 			continue

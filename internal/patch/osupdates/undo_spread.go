@@ -86,7 +86,7 @@ func noteRevivals(p *model.Plan, c model.Cluster, rs model.Results, hosts []stri
 
 // spreadTo returns the planned changes that a host has got all the same, also as a version in between. A later run may have brought the
 // good ones, so only the sources with a held version count, unless the request names both the package and the host.
-func spreadTo(r model.Request, c model.Cluster, read apt.Reading, planned []changelog.Package) []changelog.Package {
+func spreadTo(r model.Request, c model.Cluster, read apt.Output, planned []changelog.Package) []changelog.Package {
 	counts := map[string]bool{}
 	for _, p := range planned {
 		isNamed := slices.ContainsFunc(r.Args[1:], func(typed string) bool { return isNamedBy(typed, p) })

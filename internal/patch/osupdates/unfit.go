@@ -30,5 +30,5 @@ func withoutUnfit(p *model.Plan, c model.Cluster, rs model.Results, choice roll.
 // FailedByItself reports whether a download has failed for a reason that concerns no other node.
 func FailedByItself(download model.Result) bool {
 	neverReached := download.NotBegun && download.Cause != cause.Cancelled
-	return neverReached || (download.Trouble == "" && hasSickApt(node{Reading: apt.Read(download)}))
+	return neverReached || (download.Trouble == "" && hasSickApt(node{Output: apt.Read(download)}))
 }

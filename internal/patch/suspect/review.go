@@ -91,12 +91,12 @@ func after(item machine.ClusterItem, e failedhost.Event) machine.ClusterItem {
 // Settle carries out the acknowledgement of an item, if it has one.
 func Settle(c model.Cluster, item machine.ClusterItem) machine.ClusterItem {
 	return after(item, failedhost.Settled{Excludes: func(name string) bool {
-		return slices.ContainsFunc(c.OS.Exclude, func(pattern string) bool { return apt.Reading{}.Excludes([]string{bare(pattern)}, name) })
+		return slices.ContainsFunc(c.OS.Exclude, func(pattern string) bool { return apt.Output{}.Excludes([]string{bare(pattern)}, name) })
 	}})
 }
 
 // presence says what a host has in the place of some versions.
-func presence(versions []string, read apt.Reading) map[string]failedhost.Presence {
+func presence(versions []string, read apt.Output) map[string]failedhost.Presence {
 	has := map[string]failedhost.Presence{}
 	for _, version := range versions {
 		name, number, _ := strings.Cut(version, " ")

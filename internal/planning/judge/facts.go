@@ -28,19 +28,19 @@ const (
 	SubjectUpgrading  = "nodes at which the upgrade still is"
 )
 
-// Reading names the probes of one reading of the cluster.
-type Reading struct{ roles, mode, version, patches, patchNodes, allPatches model.StepID }
+// Probes names the probes of one reading of the cluster.
+type Probes struct{ roles, mode, version, patches, patchNodes, allPatches model.StepID }
 
 // ReadingBefore is the reading that a plan's checks make. ReadingAfter is the one that verifies the run.
 var (
-	ReadingBefore = Reading{probe.RolesID, probe.MaintenanceID, probe.VersionID, probe.PatchesID, probe.PatchNodesID, probe.AllPatchesID}
-	ReadingAfter  = Reading{probe.RolesAfterID, probe.MaintenanceAfterID, probe.VersionAfterID, probe.PatchesAfterID,
+	ReadingBefore = Probes{probe.RolesID, probe.MaintenanceID, probe.VersionID, probe.PatchesID, probe.PatchNodesID, probe.AllPatchesID}
+	ReadingAfter  = Probes{probe.RolesAfterID, probe.MaintenanceAfterID, probe.VersionAfterID, probe.PatchesAfterID,
 		probe.PatchNodesAfterID, probe.AllPatchesAfterID}
 )
 
 // ReadState returns the facts of a reading. Each want that the reading has probed gets a fact: either a value, or the reason why
 // the value is unknown.
-func ReadState(c model.Cluster, rs model.Results, in Reading, desired []state.Desired) state.State {
+func ReadState(c model.Cluster, rs model.Results, in Probes, desired []state.Desired) state.State {
 	s := state.State{}
 	if _, asked := rs.Of(in.roles, model.AnyNode); asked {
 		readRoles(c, s, rs, in.roles, desired)
@@ -74,7 +74,7 @@ func ReadState(c model.Cluster, rs model.Results, in Reading, desired []state.De
 }
 
 // readNodes adds the roles of each node to the state. Before a change, they come from the survey of the cluster.
-func readNodes(c model.Cluster, s state.State, rs model.Results, in Reading, desired []state.Desired) {
+func readNodes(c model.Cluster, s state.State, rs model.Results, in Probes, desired []state.Desired) {
 	nodes := c.Nodes
 	var err error
 	if in != ReadingBefore {

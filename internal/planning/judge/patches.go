@@ -41,7 +41,7 @@ func PatchOn(name, node string) state.Subject {
 }
 
 // readPatches notes where each patch is that kato lists or a want names.
-func readPatches(c model.Cluster, s state.State, rs model.Results, in Reading, desired []state.Desired) {
+func readPatches(c model.Cluster, s state.State, rs model.Results, in Probes, desired []state.Desired) {
 	waiting, err := probe.ReadPatches(c, rs, in.patches)
 	all, unread := AllPatches(c, rs, in)
 	for _, w := range desired {
@@ -68,7 +68,7 @@ func readPatches(c model.Cluster, s state.State, rs model.Results, in Reading, d
 }
 
 // AllPatches reads the list that has the installed patches too, from the first source that can be read.
-func AllPatches(c model.Cluster, rs model.Results, in Reading) (all kato.PatchList, err error) {
+func AllPatches(c model.Cluster, rs model.Results, in Probes) (all kato.PatchList, err error) {
 	for _, id := range []model.StepID{in.patchNodes, in.allPatches, probe.PatchText.ID(in.patchNodes)} {
 		if all, err = probe.ReadPatches(c, rs, id); err == nil {
 			break
