@@ -33,7 +33,7 @@ func monitored(t *testing.T) (*config.Config, *app.App) {
 	cfg.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "* * * * * *", Timezone: "UTC", Command: "patch status",
 		Report: config.ReportDaily}}
 	cfg.Hooks = []config.Hook{{Around: "export cluster", After: []config.Step{{Name: "dump", On: "core", Produces: "/mnt/nas/{RUN}"}}}}
-	cfg.Store.Snapshots = config.Snapshots{To: config.Places{t.TempDir()}, Keep: 1, Encrypt: new(false)}
+	cfg.Store.Snapshots = config.Snapshots{To: config.Locations{t.TempDir()}, Keep: 1, Encrypt: new(false)}
 	st, err := app.OpenStore(cfg)
 	if err != nil {
 		t.Fatal(err)

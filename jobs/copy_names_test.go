@@ -25,7 +25,7 @@ func TestCopiesOfAnotherClusterAreNotOverwritten(t *testing.T) {
 	}
 	v.Stop()
 	prod := &v.Config.Clusters[0]
-	prod.Backup.Fetch, prod.Backup.AgeRecipients = config.Places{v.Dir}, []string{key.Recipient().String()}
+	prod.Backup.Fetch, prod.Backup.AgeRecipients = config.Locations{v.Dir}, []string{key.Recipient().String()}
 	other := *prod
 	other.Name, other.Access = "prod-2", config.Access{Viewer: []string{"U0DAN"}, Operator: []string{"U0DAN"}, Approver: []string{"U0BOB"}}
 	v.Config.Clusters = append(v.Config.Clusters, other)

@@ -73,7 +73,7 @@ func (s *Setup) askCopies(ctx context.Context) error {
 }
 
 func (s *Setup) useCopies(ctx context.Context, answer string) (err error) {
-	s.place = service.Place{}
+	s.place = service.CopyDir{}
 	if !filepath.IsAbs(answer) {
 		return s.useBucket(ctx, strings.TrimRight(answer, "/"))
 	}

@@ -51,7 +51,7 @@ type Setup struct {
 	visit   visit.Visit
 	options change.Options
 	preview service.Preview
-	place   service.Place
+	place   service.CopyDir
 	// keys has the new private key for each file that --new-key replaces.
 	keys map[string]string
 	// archive is the file with all new keys, which the person has to save elsewhere.

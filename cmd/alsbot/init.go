@@ -144,13 +144,13 @@ func readInventory(ctx context.Context, stdin io.Reader, draft *firstconfig.Draf
 }
 
 // placesBeside returns the paths of the store and the socket for a config. The service can write only to its own two directories.
-func placesBeside(path string) (firstconfig.Places, error) {
+func placesBeside(path string) (firstconfig.Paths, error) {
 	path, err := filepath.Abs(path)
 	if path == systemConfig {
-		return firstconfig.Places{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}, err
+		return firstconfig.Paths{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}, err
 	}
 	dir := filepath.Dir(path)
-	own := firstconfig.Places{Store: filepath.Join(dir, "alsbot.db"), Socket: filepath.Join(dir, "alsbot.sock")}
+	own := firstconfig.Paths{Store: filepath.Join(dir, "alsbot.db"), Socket: filepath.Join(dir, "alsbot.sock")}
 	// Two configs with one store would take each other's clusters for removed.
 	if _, missing := os.Lstat(own.Store); missing == nil {
 		return own, advised{fmt.Errorf("%s has the store of another config", dir), "Run this in another directory, or move alsbot.db away"}

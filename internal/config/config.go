@@ -105,7 +105,7 @@ type Store struct {
 
 // Snapshots sets where alsbot writes a snapshot of its store each day. Without To, it writes none.
 type Snapshots struct {
-	To Places `koanf:"to"`
+	To Locations `koanf:"to"`
 	// Snapshots are encrypted to AgeRecipients if there are any. AgeIdentity decrypts them.
 	AgeRecipients []string `koanf:"age_recipients"`
 	AgeIdentity   Secret   `koanf:"age_identity"`
@@ -189,8 +189,8 @@ type Cluster struct {
 
 // Backup sets where exports go and how long alsbot keeps them.
 type Backup struct {
-	Directory string `koanf:"directory"`
-	Fetch     Places `koanf:"fetch"`
+	Directory string    `koanf:"directory"`
+	Fetch     Locations `koanf:"fetch"`
 	// Copies are encrypted to AgeRecipients if there are any. AgeIdentity
 	// decrypts them.
 	AgeRecipients []string `koanf:"age_recipients"`
@@ -215,10 +215,10 @@ type Backup struct {
 	KeepOnHost *int `koanf:"keep_on_host" json:",omitempty"`
 }
 
-// Places are where copies of backups go: directories of the alsbot host, and
+// Locations are where copies of backups go: directories of the alsbot host, and
 // s3://bucket/prefix. One can stand without a list; an empty
 // one is none.
-type Places []string
+type Locations []string
 
 // Keep sets how many backups retention keeps. Its fields are those of backups.Keep.
 type Keep struct {

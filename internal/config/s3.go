@@ -54,7 +54,7 @@ func (r *report) checkS3(c *Config) {
 }
 
 // check checks where copies of archives go.
-func (places Places) check(r *report, p string) {
+func (places Locations) check(r *report, p string) {
 	for i, place := range places {
 		r.checkPlace(at(p, i), place, "/var/backups/als")
 		r.unique(at(p, i), p, place)

@@ -22,10 +22,10 @@ import (
 // texts. What doesn't fit the schema is reported with its place and left out, so the rest can be decoded and checked.
 
 var (
-	spanType   = reflect.TypeFor[[4]int]()
-	secretType = reflect.TypeFor[Secret]()
-	placesType = reflect.TypeFor[Places]()
-	textType   = reflect.TypeFor[encoding.TextUnmarshaler]()
+	spanType      = reflect.TypeFor[[4]int]()
+	secretType    = reflect.TypeFor[Secret]()
+	locationsType = reflect.TypeFor[Locations]()
+	textType      = reflect.TypeFor[encoding.TextUnmarshaler]()
 )
 
 // isScalar reports whether a type is written as one value.

@@ -77,9 +77,9 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 		r.cleared[path] = true // The key then inherits nothing from `defaults`.
 	}
 	switch {
-	case t == placesType && n.Value == "":
+	case t == locationsType && n.Value == "":
 		return nil
-	case t == placesType, strings.HasSuffix(path, "backup.ignore") && n.Value != "",
+	case t == locationsType, strings.HasSuffix(path, "backup.ignore") && n.Value != "",
 		strings.HasSuffix(path, ".identities.files") && n.Value != "",
 		t.Kind() == reflect.Slice && (strings.HasSuffix(path, "].for") || strings.Contains(path, "backup.sources[")):
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())

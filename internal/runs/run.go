@@ -172,8 +172,8 @@ type Run struct {
 	// Members has the clusters of a run on a group, as they were at the time of the request.
 	Members []Member `json:"members,omitempty"`
 	// Sequence is set in a run that a change on a group has requested. Continues names the stopped sequence that this one goes on with.
-	Sequence  *Place `json:"sequence,omitempty"`
-	Continues string `json:"continues,omitempty"`
+	Sequence  *Position `json:"sequence,omitempty"`
+	Continues string    `json:"continues,omitempty"`
 }
 
 // Brief returns the command without its reason. Use it inside sentences, where the reason would read as alsbot's own words.

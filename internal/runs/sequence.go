@@ -29,8 +29,8 @@ func HidesMembers(r Run) bool {
 	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.Hidden })
 }
 
-// Place says where the run of a member stands in its sequence.
-type Place struct {
+// Position says where the run of a member stands in its sequence.
+type Position struct {
 	Run   string `json:"run"` // Run is the ID of the sequence.
 	Group string `json:"group"`
 	Nth   int    `json:"nth"`
@@ -49,7 +49,7 @@ type Place struct {
 }
 
 // String returns the place as a clause, such as "2 of 3 in @production; @prod-eu has succeeded".
-func (p Place) String() string {
+func (p Position) String() string {
 	text := fmt.Sprintf("%d of %d in @%s", p.Nth, p.Of, p.Group)
 	followsSuccess := !p.Early && !p.FollowsGap
 	switch {

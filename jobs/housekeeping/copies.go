@@ -227,7 +227,7 @@ func (u *copyKeeper) postAboutCopies(ctx context.Context, c config.Cluster, news
 
 // readSuccessor verifies the copy in favour of which retention removes older copies. It returns an error if the content has
 // changed.
-func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place copies.Place, b runs.Backup, now time.Time) error {
+func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place copies.Storage, b runs.Backup, now time.Time) error {
 	err := place.Check(ctx, path.Base(b.Path), b.Copies[0])
 	if !errors.Is(err, copies.ErrOther) {
 		return err
@@ -239,7 +239,7 @@ func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place 
 
 // removeCopy removes a copy if it is still the file that alsbot wrote, and records that in the audit log. A copy that its bucket
 // has locked stays for now.
-func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Place, cluster string, b runs.Backup) (gone bool, err error) {
+func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Storage, cluster string, b runs.Backup) (gone bool, err error) {
 	err = place.Remove(ctx, path.Base(b.Path), b.Copies[0])
 	if locked, ok := errors.AsType[*copies.LockedError](err); ok {
 		if u.logged.changed(b.Path, locked.Error()) {

@@ -149,7 +149,7 @@ func TestCopiesInABucketComeUnderRetention(t *testing.T) {
 	v.Stop()
 	v.Config.S3 = server.Config
 	v.Config.Clusters[0].Backup.AgeRecipients = []string{key.Recipient().String()}
-	v.Config.Clusters[0].Backup.Fetch = config.Places{"s3://als"}
+	v.Config.Clusters[0].Backup.Fetch = config.Locations{"s3://als"}
 	v.Open()
 	copied := func(id string, want bool) {
 		v.Eventually("backups", "the copy of "+id, func(tx store.Tx) (bool, error) {

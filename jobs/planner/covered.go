@@ -18,7 +18,7 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 	if len(machines.Sharing(c.Name)) == 0 {
 		return nil, nil
 	}
-	var place *runs.Place
+	var place *runs.Position
 	var seq runs.Run
 	leftOut := map[machine.Name]bool{}
 	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -57,7 +57,7 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 }
 
 // placeOf returns a run's place in a sequence, or nil. The retry of a member's unfinished run has that run's place.
-func placeOf(tx store.Tx, r runs.Run) (*runs.Place, error) {
+func placeOf(tx store.Tx, r runs.Run) (*runs.Position, error) {
 	for r.Sequence == nil && r.RetryOf != "" {
 		earlier, kept, err := runs.Get(tx, r.RetryOf)
 		if err != nil || !kept || earlier.State == runs.Succeeded {

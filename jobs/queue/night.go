@@ -283,7 +283,7 @@ func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err
 
 // leaderIn says how a sequence stands on all clusters before a place. The sequence's record decides, so that a run starts only
 // when its sequence has moved on to it.
-func leaderIn(tx store.Tx, place runs.Place) (gate.Leader, error) {
+func leaderIn(tx store.Tx, place runs.Position) (gate.Leader, error) {
 	seq, found, err := runs.Get(tx, place.Run)
 	own := place.Nth - 1
 	switch turn := seq.Turn(); {

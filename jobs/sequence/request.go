@@ -154,7 +154,7 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error
 	if seq.Request.Has(model.FlagAt) && isFirst(seq, i) {
 		req = withStart(req, seq.Request.Flag(model.FlagAt))
 	}
-	place := &runs.Place{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members), At: seq.At, Asked: seq.Asked,
+	place := &runs.Position{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members), At: seq.At, Asked: seq.Asked,
 		Early: i > seq.Turn(), Unattended: i == seq.Turn() && !isFirst(seq, i), FollowsGap: i > 0 && seq.Members[i-1].IsIncomplete}
 	origin := seq.Origin
 	if m.Hidden { // The run's messages go to the cluster's own channel.

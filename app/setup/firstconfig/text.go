@@ -12,8 +12,8 @@ import (
 
 // This file writes the draft as YAML with comments.
 
-// Places are where alsbot keeps its own files.
-type Places struct{ Store, Socket string }
+// Paths are where alsbot keeps its own files.
+type Paths struct{ Store, Socket string }
 
 const beginning = `# alsbot's config, written by "alsbot init". config.example.yaml explains every setting.
 # After a change, run "alsbot check" and "alsbot reload".
@@ -68,7 +68,7 @@ const schedules = `
 `
 
 // Text returns the config.
-func (d *Draft) Text(own Places) []byte {
+func (d *Draft) Text(own Paths) []byte {
 	text := fmt.Appendf(nil, beginning, yamledit.Scalar(own.Store), yamledit.Scalar(own.Socket))
 	for _, c := range d.clusters {
 		text = append(text, c.text()...)

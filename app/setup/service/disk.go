@@ -28,8 +28,8 @@ type CopyDirRequest struct {
 	Data      []string
 }
 
-// Place is where copies would be.
-type Place struct {
+// CopyDir is where copies would be.
+type CopyDir struct {
 	// Directory is that of the wish, or one inside it if that belongs to somebody else.
 	Directory string
 	// IsBesideData and IsBesideStore are true if the directory shares a disk with that data, or with alsbot's store.
@@ -41,15 +41,15 @@ type Place struct {
 // examineTime limits the wait for a mount that hangs.
 const examineTime = 10 * time.Second
 
-func examine(ctx context.Context, w CopyDirRequest) (Place, error) {
+func examine(ctx context.Context, w CopyDirRequest) (CopyDir, error) {
 	location, err := offsite.Open(new(config.Config), w.Directory)
 	if err == nil {
 		err = location.CheckMount(ctx)
 	}
 	if err != nil {
-		return Place{}, err
+		return CopyDir{}, err
 	}
-	var found Place
+	var found CopyDir
 	done := make(chan error, 1)
 	go func() {
 		var err error
@@ -60,13 +60,13 @@ func examine(ctx context.Context, w CopyDirRequest) (Place, error) {
 	case err := <-done:
 		return found, err
 	case <-time.After(examineTime):
-		return Place{}, fmt.Errorf("%s doesn't answer. Check its file server, or choose another directory", w.Directory)
+		return CopyDir{}, fmt.Errorf("%s doesn't answer. Check its file server, or choose another directory", w.Directory)
 	case <-ctx.Done():
-		return Place{}, ctx.Err()
+		return CopyDir{}, ctx.Err()
 	}
 }
 
-func (w CopyDirRequest) place() (p Place, err error) {
+func (w CopyDirRequest) place() (p CopyDir, err error) {
 	a, err := serviceAccount()
 	if err != nil {
 		return p, err
@@ -101,7 +101,7 @@ func (w CopyDirRequest) place() (p Place, err error) {
 var remote = regexp.MustCompile(`^(?://([^/]+)/|(?:[^/@]+@)?(?:\[(.+)\]|([^/:]+)):)`)
 
 // findFileServer looks the real path of the directory up among the mounts.
-func (p *Place) findFileServer(dir string) error {
+func (p *CopyDir) findFileServer(dir string) error {
 	mounts, err := procfs.GetMounts()
 	if err != nil {
 		return err

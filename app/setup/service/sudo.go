@@ -35,7 +35,7 @@ const (
 	ReadState     Step[struct{}, State]                   = "state"
 	InspectKnown  Step[[]string, []change.Server]         = "known"
 	InspectHere   Step[struct{}, Here]                    = "here"
-	Examine       Step[CopyDirRequest, Place]             = "examine"
+	Examine       Step[CopyDirRequest, CopyDir]           = "examine"
 	Plan          Step[change.Options, Preview]           = "plan"
 	Prepare       Step[Preparation, map[string]visit.Key] = "prepare" // The result has an entry for each key file.
 	Pack          Step[Installation, []byte]              = "pack"

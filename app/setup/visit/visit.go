@@ -58,7 +58,7 @@ func (v *Visit) Close() {
 // Inspect logs in to the servers of a draft, and looks for their data. The error has a line for each server that alsbot can't work with.
 func (v *Visit) Inspect(ctx context.Context, draft *firstconfig.Draft) error {
 	path := filepath.Join(v.Scratch, "login.yaml")
-	if err := os.WriteFile(path, draft.Text(firstconfig.Places{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}),
+	if err := os.WriteFile(path, draft.Text(firstconfig.Paths{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}),
 		0o600); err != nil {
 		return err
 	}

@@ -23,16 +23,16 @@ const (
 	onAlsbotOfALS = "host"
 )
 
-// Place is a directory that holds copies. Word is its short name in commands and messages, such as host, s3 or host-2.
-type Place struct{ Word, Dir string }
+// CopyLocation is a directory that holds copies. Word is its short name in commands and messages, such as host, s3 or host-2.
+type CopyLocation struct{ Word, Dir string }
 
 // CopyPlaces returns the places of copies: first those of the config, in its order,
 // then those that are only on record.
-func CopyPlaces(c model.Cluster) []Place {
-	var all []Place
+func CopyPlaces(c model.Cluster) []CopyLocation {
+	var all []CopyLocation
 	count := map[string]int{}
 	add := func(dir string) {
-		if slices.ContainsFunc(all, func(p Place) bool { return p.Dir == dir }) {
+		if slices.ContainsFunc(all, func(p CopyLocation) bool { return p.Dir == dir }) {
 			return
 		}
 		word := onAlsbot
@@ -46,7 +46,7 @@ func CopyPlaces(c model.Cluster) []Place {
 		if count[word] > 1 {
 			word = fmt.Sprintf("%s-%d", word, count[word])
 		}
-		all = append(all, Place{word, dir})
+		all = append(all, CopyLocation{word, dir})
 	}
 	for _, to := range c.CopyTo {
 		add(strings.TrimSuffix(to.Dir, "/"))

@@ -38,7 +38,7 @@ func TestTheForecastAgreesWithRetention(t *testing.T) {
 func TestTheOfferedLineFits(t *testing.T) {
 	alone := config.Backup{Keep: config.Keep{Daily: 7, Weekly: 4, Monthly: 12}}
 	copied := alone
-	copied.Fetch = config.Places{"/mnt/nas"}
+	copied.Fetch = config.Locations{"/mnt/nas"}
 	disk := func(files int64) []Disk {
 		return []Disk{{Name: "disk", UsableSpace: files << 20, Series: []Series{{Size: 1 << 20}}}}
 	}

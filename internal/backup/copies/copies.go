@@ -19,8 +19,8 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// Place is where copies are kept.
-type Place interface {
+// Storage is where copies are kept.
+type Storage interface {
 	// Begin starts a file. The file appears only after Draft.Keep, and replaces any file of the same name.
 	Begin(ctx context.Context, s model.Save) (Draft, error)
 	// Open returns a file from its byte offset on.
@@ -62,7 +62,7 @@ type Draft interface {
 }
 
 // At returns a place that the config names.
-func At(cfg *config.Config, place string) (Place, error) {
+func At(cfg *config.Config, place string) (Storage, error) {
 	if name, prefix, remote := config.Bucket(place); remote {
 		return openBucket(cfg.S3, name, prefix)
 	}

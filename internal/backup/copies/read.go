@@ -86,7 +86,7 @@ func (s *source) Read(p []byte) (int, error) {
 }
 
 // Compare reads a copy as it is stored, so an encrypted one needs no key. It returns ErrOther unless the copy has its recorded SHA-256.
-func Compare(ctx context.Context, place Place, name string, c backups.Copy) error {
+func Compare(ctx context.Context, place Storage, name string, c backups.Copy) error {
 	f, err := place.Open(ctx, name, 0)
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ const (
 
 var sampleSum = fmt.Sprintf("%x", sha256.Sum256([]byte(sample)))
 
-func writeSample(ctx context.Context, p Place, dir, name string) error {
+func writeSample(ctx context.Context, p Storage, dir, name string) error {
 	draft, err := p.Begin(ctx, model.Save{Dir: dir, Name: name, Size: int64(len(sample)), SHA256: sampleSum})
 	if err != nil {
 		return err

@@ -134,7 +134,7 @@ func (l *listing) ifEmpty(path string) []string {
 	case l.verified[i].Notes.Has(source.Emptied, path):
 		return []string{"--had-files"}
 	case archives.SnapshotOf(l.verified[i]) != nil:
-		if !slices.ContainsFunc(l.verified[i].Source.Layout.Places, func(p source.Place) bool {
+		if !slices.ContainsFunc(l.verified[i].Source.Layout.Places, func(p source.Subtree) bool {
 			return p.HasFiles && (p.Link == path || source.IsWithin(p.Path, path))
 		}) {
 			return nil

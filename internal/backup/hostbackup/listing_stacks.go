@@ -111,7 +111,7 @@ func (l *listing) addStacks(sources []source.Source, known map[string]source.Lay
 			return true
 		}
 		sourceOf[one] = sources[i]
-		one.places = slices.DeleteFunc(one.places, func(p source.Place) bool {
+		one.places = slices.DeleteFunc(one.places, func(p source.Subtree) bool {
 			if nearest(own, p.Path) != "" {
 				one.leftOut.Add(source.OfAlsbot, nearest(own, p.Path))
 			}
@@ -145,7 +145,7 @@ func (l *listing) divide(stacks []*stack) {
 		delete(owners, c.path)
 	}
 	for _, one := range stacks {
-		one.places = slices.DeleteFunc(one.places, func(p source.Place) bool { return owners[p.Path] != one })
+		one.places = slices.DeleteFunc(one.places, func(p source.Subtree) bool { return owners[p.Path] != one })
 	}
 }
 

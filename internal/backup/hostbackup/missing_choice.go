@@ -33,7 +33,7 @@ type wanted struct {
 
 // savedPlace is a place with the newest backup that has it.
 type savedPlace struct {
-	source.Place
+	source.Subtree
 	backup backups.Archive
 	// isFallback is true if a newer backup had the place, and its repository has forgotten that snapshot.
 	isFallback bool
@@ -121,7 +121,7 @@ func unusableOn(c model.Cluster, host string, usable map[string][]backups.Archiv
 }
 
 // isHalfRestored reports whether a backup has read a place while a restore of it was unfinished.
-func isHalfRestored(a backups.Archive, p source.Place) bool {
+func isHalfRestored(a backups.Archive, p source.Subtree) bool {
 	unfinished, _ := a.Notes.Of(source.Unfinished)
 	return nearest(unfinished.Subjects, p.Path) != ""
 }
@@ -156,13 +156,13 @@ func (w *wanted) add(series []backups.Archive, repository listed) {
 			isBetter := !isFound || !had.HasFiles && p.HasFiles
 
 			if isWhole && (i == 0 || isLost && isBetter) {
-				found[p.Key()] = savedPlace{Place: p, backup: a}
+				found[p.Key()] = savedPlace{Subtree: p, backup: a}
 				hasLost = i > 0
 			}
 		}
 		for _, p := range placesOf(a) { // A folder without files of its own has gone with the others, and has their owner.
 			if _, isFound := found[p.Key()]; hasLost && !isFound && !p.HasFiles && a.Source.Kind == source.Compose {
-				found[p.Key()] = savedPlace{Place: p, backup: a}
+				found[p.Key()] = savedPlace{Subtree: p, backup: a}
 			}
 		}
 	}
@@ -185,7 +185,7 @@ func (p savedPlace) orFallback(series []backups.Archive, repository listed) save
 		}
 		for _, older := range placesOf(a) {
 			if older.Path == p.Path && older.Lost == nil && (older.HasFiles || !p.HasFiles) {
-				return savedPlace{Place: older, backup: a, isFallback: true}
+				return savedPlace{Subtree: older, backup: a, isFallback: true}
 			}
 		}
 	}
@@ -219,14 +219,14 @@ func (w *wanted) chooseServers(stack backups.Archive) {
 }
 
 // placesOf returns the places of an archive. One of 1.5.0 has only its listed paths.
-func placesOf(a backups.Archive) []source.Place {
+func placesOf(a backups.Archive) []source.Subtree {
 	if len(a.Source.Layout.Places) > 0 {
 		return a.Source.Layout.Places
 	}
-	var places []source.Place
+	var places []source.Subtree
 	for _, listed := range savedPaths(a) {
 		isEmptied := a.Notes.Has(source.Empty, listed) || a.Notes.Has(source.Emptied, listed)
-		places = append(places, source.Place{Path: listed, HasFiles: !isEmptied && !isEmpty(a)})
+		places = append(places, source.Subtree{Path: listed, HasFiles: !isEmptied && !isEmpty(a)})
 	}
 	return places
 }

@@ -156,7 +156,7 @@ type batch struct {
 }
 
 // about returns the part that names some places of a backup in a plan.
-func about(a backups.Archive, places ...source.Place) source.Part {
+func about(a backups.Archive, places ...source.Subtree) source.Part {
 	part := a.Source.Lasting()
 	part.Layout.Places = places
 	return part
@@ -238,7 +238,7 @@ func (f *restorePlan) warnOfFallback(older backups.Archive) {
 // findGaps returns the places to put back, and notes why the others stay. A place without files comes back only for its owner and
 // mode: if it is absent, and something else of its series comes back.
 func (f *restorePlan) findGaps() (gaps []gap) {
-	present := map[string][]source.Place{}
+	present := map[string][]source.Subtree{}
 	var series []backups.Archive
 	comesBack := map[string]bool{}
 	for _, p := range f.places {
@@ -253,16 +253,16 @@ func (f *restorePlan) findGaps() (gaps []gap) {
 		why := f.blockerOf(g)
 		switch {
 		case g.isMadeAnew():
-			f.refuse(about(p.backup, p.Place), f.hasTooFewFiles(g))
+			f.refuse(about(p.backup, p.Subtree), f.hasTooFewFiles(g))
 		case !g.isFree() && p.IsFile && p.backup.Source.Kind == source.Compose: // These would crowd out the folders and volumes.
 		case !g.isFree() && p.HasFiles:
 			if present[p.backup.File] == nil {
 				series = append(series, p.backup)
 			}
-			present[p.backup.File] = append(present[p.backup.File], p.Place)
+			present[p.backup.File] = append(present[p.backup.File], p.Subtree)
 		case !p.HasFiles && (!g.isAbsent() || why.isSet()):
 		case why.isSet():
-			f.refuse(about(p.backup, p.Place), why)
+			f.refuse(about(p.backup, p.Subtree), why)
 		default:
 			f.targets.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
 			comesBack[p.backup.File] = comesBack[p.backup.File] || p.HasFiles
@@ -277,7 +277,7 @@ func (f *restorePlan) findGaps() (gaps []gap) {
 
 // locate finds the live place of a saved one. If there is none, it notes why.
 func (f *restorePlan) locate(p savedPlace) (g gap, isKnown bool) {
-	part := about(p.backup, p.Place)
+	part := about(p.backup, p.Subtree)
 	if m := ofVolume.FindStringSubmatch(p.Path); m != nil && p.Volume == nil && !ofAnonymousVolume.MatchString(p.Path) {
 		p.Volume = &source.Volume{Name: m[1]} // A source of paths names the volume's directory.
 	}
@@ -309,7 +309,7 @@ func (f *restorePlan) locate(p savedPlace) (g gap, isKnown bool) {
 
 // locateAnonymous finds the volume that a container has now in the place of a saved one.
 func (f *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
-	part := about(g.backup, g.Place)
+	part := about(g.backup, g.Subtree)
 	c, exists := f.host.facts.containerOf(part.Stack, g.Service, g.Container)
 	i := slices.IndexFunc(c.mounts, func(m containerMount) bool { return m.target == g.Volume.Target && !m.isBind })
 	switch {
@@ -356,7 +356,7 @@ func (f *restorePlan) unpackElsewhere(g gap) model.Advice {
 
 // place adds a gap to the batch of the place around it, or else to a batch of its archive and its disk that doesn't leave it out.
 func (f *restorePlan) place(g gap, batches []*batch) []*batch {
-	var around source.Place
+	var around source.Subtree
 	for _, p := range placesOf(g.backup) {
 		if p.Path != g.Path && source.IsWithin(g.Path, p.Path) && len(p.Path) > len(around.Path) {
 			around = p
@@ -449,15 +449,15 @@ func (f *restorePlan) unpack(b *batch) model.Step {
 }
 
 // shown returns the places by which people know a batch. A root stands for its children, and a volume without files for nothing.
-func (f *restorePlan) shown(b *batch) (places []source.Place) {
-	var members []source.Place
+func (f *restorePlan) shown(b *batch) (places []source.Subtree) {
+	var members []source.Subtree
 	for _, m := range b.members {
-		members = append(members, m.Place)
+		members = append(members, m.Subtree)
 	}
 
 	for _, p := range placesOf(b.backup) {
-		isInner := slices.ContainsFunc(places, func(had source.Place) bool { return source.IsWithin(p.Path, had.Path) })
-		isMember := slices.ContainsFunc(members, func(m source.Place) bool { return m.Path == p.Path })
+		isInner := slices.ContainsFunc(places, func(had source.Subtree) bool { return source.IsWithin(p.Path, had.Path) })
+		isMember := slices.ContainsFunc(members, func(m source.Subtree) bool { return m.Path == p.Path })
 		isFolder := isMember && p.Path == f.projects[b.backup.Source.Stack].Folder
 		if slices.Contains(b.keys, p.Path) && !isInner && (p.HasFiles || isFolder) {
 			places = append(places, p)

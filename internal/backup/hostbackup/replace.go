@@ -124,7 +124,7 @@ func (f *replacer) locateAll() (gaps []gap) {
 		switch why := f.blockerOfReplacing(g); {
 		case g.state == string(placeShare) && isInside:
 		case why.isSet():
-			f.refuse(about(p.backup, p.Place), why)
+			f.refuse(about(p.backup, p.Subtree), why)
 		default:
 			f.targets.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
 			gaps = append(gaps, g)

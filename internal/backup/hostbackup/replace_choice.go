@@ -92,7 +92,7 @@ func (w replacement) name() string {
 // choosePlaces takes the places of the backup that are replaced. A folder that --of names counts as a place.
 func (w *replacement) choosePlaces(c model.Cluster) error {
 	a := w.backup
-	all := slices.SortedFunc(slices.Values(placesOf(a)), func(x, y source.Place) int { return cmp.Compare(x.Path, y.Path) })
+	all := slices.SortedFunc(slices.Values(placesOf(a)), func(x, y source.Subtree) int { return cmp.Compare(x.Path, y.Path) })
 
 	if w.only != "" {
 		top, isSaved := placeAt(all, w.only)
@@ -102,8 +102,8 @@ func (w *replacement) choosePlaces(c model.Cluster) error {
 				source.Quoted(w.only))
 		}
 
-		below := slices.DeleteFunc(all, func(p source.Place) bool { return p.Path == top.Path || !source.IsWithin(p.Path, top.Path) })
-		all = append([]source.Place{top}, below...)
+		below := slices.DeleteFunc(all, func(p source.Subtree) bool { return p.Path == top.Path || !source.IsWithin(p.Path, top.Path) })
+		all = append([]source.Subtree{top}, below...)
 	}
 
 	for _, p := range all {
@@ -116,7 +116,7 @@ func (w *replacement) choosePlaces(c model.Cluster) error {
 			return model.Refuse(model.Advise("Choose an older one. To see them, type %s.", listOf(a.Cluster, p.Path)),
 				"%s has only a part of %s", originOf(c, a), p.Name())
 		case p.Lost == nil:
-			w.places = append(w.places, savedPlace{Place: p, backup: a})
+			w.places = append(w.places, savedPlace{Subtree: p, backup: a})
 		}
 	}
 
@@ -127,18 +127,18 @@ func (w *replacement) choosePlaces(c model.Cluster) error {
 }
 
 // placeAt returns the place at a path as people have typed it, or a new one for a folder inside a place. all is sorted by path.
-func placeAt(all []source.Place, typed string) (source.Place, bool) {
+func placeAt(all []source.Subtree, typed string) (source.Subtree, bool) {
 	for _, p := range slices.Backward(all) {
 		for _, name := range []string{p.Path, p.Link} {
 			switch {
 			case name == typed:
 				return p, true
 			case source.IsWithin(typed, name):
-				return source.Place{Path: p.Path + typed[len(name):], Mount: p.Mount, HasFiles: true, Lost: p.Lost}, true
+				return source.Subtree{Path: p.Path + typed[len(name):], Mount: p.Mount, HasFiles: true, Lost: p.Lost}, true
 			}
 		}
 	}
-	return source.Place{}, false
+	return source.Subtree{}, false
 }
 
 // chooseDatabases takes the dumps that the stack's servers have got in the run of its backup.

@@ -289,7 +289,7 @@ func TestAPlaceOfAForgottenSnapshotComesFromTheNextOlderOne(t *testing.T) {
 	night := func(day int, id string, paths ...string) backups.Archive {
 		part := source.Part{Kind: source.Paths, Snapshot: &source.Snapshot{RepositoryID: "ours", ID: id}}
 		for _, name := range paths {
-			part.Layout.Places = append(part.Layout.Places, source.Place{Path: name, HasFiles: true})
+			part.Layout.Places = append(part.Layout.Places, source.Subtree{Path: name, HasFiles: true})
 		}
 		return backups.Archive{Run: id, At: time.Date(2027, 1, day, 3, 0, 0, 0, time.UTC), Source: &part}
 	}

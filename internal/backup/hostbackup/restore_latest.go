@@ -79,7 +79,7 @@ func isForReplacing(a backups.Archive, name string) bool {
 	}
 
 	_, isHalf := a.Notes.Of(source.Unfinished)
-	hasLost := slices.ContainsFunc(a.Source.Layout.Lost(), func(p source.Place) bool { return p.Lost.NeedsYou })
+	hasLost := slices.ContainsFunc(a.Source.Layout.Lost(), func(p source.Subtree) bool { return p.Lost.NeedsYou })
 	return path.IsAbs(name) || !isHalf && !hasLost
 }
 

@@ -19,7 +19,7 @@ type stack struct {
 	project    source.Project
 	containers []container
 	// places has the stack's folder, files, mounts and volumes, also those that don't exist at the moment.
-	places []source.Place
+	places []source.Subtree
 	// leftOut says what the stack uses, and no archive of it has.
 	leftOut source.Notes
 	// isManaged is true if the last backup had no Compose file, as with a stack of Portainer.
@@ -48,7 +48,7 @@ func (f *facts) stacks(known map[string]source.Layout) (all []*stack) {
 
 func (f *facts) stackOf(name string, last source.Layout) *stack {
 	s := &stack{name: name, project: last.Project}
-	s.isManaged = !slices.ContainsFunc(last.Places, func(p source.Place) bool { return p.Container == "" && p.Volume == nil })
+	s.isManaged = !slices.ContainsFunc(last.Places, func(p source.Subtree) bool { return p.Container == "" && p.Volume == nil })
 	s.containers = slices.DeleteFunc(slices.Clone(f.containers), func(c container) bool { return c.stack != name })
 	slices.SortFunc(s.containers, func(a, b container) int { return cmp.Compare(a.name, b.name) })
 	if len(s.containers) > 0 {
@@ -59,19 +59,19 @@ func (f *facts) stackOf(name string, last source.Layout) *stack {
 	f.addFolder(s, last)
 	for _, c := range s.containers {
 		for _, m := range slices.SortedFunc(slices.Values(c.mounts), func(a, b containerMount) int { return cmp.Compare(a.target, b.target) }) {
-			f.addMount(s, source.Place{Path: m.source, Container: c.name, Service: c.service}, m.target)
+			f.addMount(s, source.Subtree{Path: m.source, Container: c.name, Service: c.service}, m.target)
 		}
 	}
 	for _, v := range f.volumes {
 		if v.Stack == name {
-			f.addMount(s, source.Place{Path: v.directory}, "")
+			f.addMount(s, source.Subtree{Path: v.directory}, "")
 		}
 	}
 	for _, old := range last.Places { // Docker has forgotten the mounts of a container that was removed.
 		_, isCreated := f.containerOf(name, old.Service, old.Container)
 		isOfContainer := old.Container != "" || old.Volume != nil
 		if isOfContainer && !isCreated && (len(s.containers) == 0 || old.Lost != nil || f.exists(old.Path)) {
-			s.add(source.Place{Path: old.Path, Link: old.Link, Container: old.Container, Service: old.Service, Volume: old.Volume})
+			s.add(source.Subtree{Path: old.Path, Link: old.Link, Container: old.Container, Service: old.Service, Volume: old.Volume})
 		}
 	}
 	return s
@@ -102,14 +102,14 @@ func (f *facts) addFolder(s *stack, last source.Layout) {
 	case ofSystem.MatchString(f.Real(folder)), ofMany.MatchString(f.Real(folder)), ofMany.MatchString(folder):
 		s.leftOut.Add(source.NoFolder, folder)
 	default:
-		f.addPlace(s, source.Place{Path: folder})
+		f.addPlace(s, source.Subtree{Path: folder})
 	}
 	for _, file := range s.project.AllFiles() {
-		f.addPlace(s, source.Place{Path: file})
+		f.addPlace(s, source.Subtree{Path: file})
 	}
 
 	for _, file := range f.absentFiles(s.project) {
-		wasSaved := slices.ContainsFunc(last.Places, func(p source.Place) bool { return p.Path == file || p.Link == file })
+		wasSaved := slices.ContainsFunc(last.Places, func(p source.Subtree) bool { return p.Path == file || p.Link == file })
 		if !wasSaved { // Otherwise the file is lost, which is a problem by itself.
 			s.leftOut.Add(source.NoProject, file)
 		}
@@ -142,9 +142,9 @@ func startOf(containers []container, last source.Start) source.Start {
 }
 
 // addMount adds a volume or a bind mount, unless that is the host's own. target is its path in the container.
-func (f *facts) addMount(s *stack, p source.Place, target string) {
+func (f *facts) addMount(s *stack, p source.Subtree, target string) {
 	real := f.Real(p.Path)
-	isInFolder := slices.ContainsFunc(s.places, func(own source.Place) bool { return source.IsWithin(real, own.Path) })
+	isInFolder := slices.ContainsFunc(s.places, func(own source.Subtree) bool { return source.IsWithin(real, own.Path) })
 	named := f.volumeAt(p.Path)
 	switch {
 	case named.isRemote:
@@ -162,7 +162,7 @@ func (f *facts) addMount(s *stack, p source.Place, target string) {
 	f.addPlace(s, p)
 }
 
-func (f *facts) addPlace(s *stack, p source.Place) {
+func (f *facts) addPlace(s *stack, p source.Subtree) {
 	switch real := f.Real(p.Path); {
 	case f.places[p.Path] == placeShare:
 		s.leftOut.Add(source.Share, p.Path)
@@ -176,8 +176,8 @@ func (f *facts) addPlace(s *stack, p source.Place) {
 	}
 }
 
-func (s *stack) add(p source.Place) {
-	if !slices.ContainsFunc(s.places, func(had source.Place) bool { return had.Path == p.Path }) {
+func (s *stack) add(p source.Subtree) {
+	if !slices.ContainsFunc(s.places, func(had source.Subtree) bool { return had.Path == p.Path }) {
 		s.places = append(s.places, p)
 	}
 }
@@ -191,11 +191,11 @@ func (f *facts) exists(place string) bool {
 func (f *facts) isAlive(s *stack) bool {
 	return len(s.containers) > 0 || f.places[s.project.Folder] == placeData && !ofMany.MatchString(s.project.Folder) ||
 		slices.ContainsFunc(s.project.Files, f.exists) ||
-		slices.ContainsFunc(s.places, func(p source.Place) bool { return (p.Volume != nil || s.isManaged) && f.exists(p.Path) })
+		slices.ContainsFunc(s.places, func(p source.Subtree) bool { return (p.Volume != nil || s.isManaged) && f.exists(p.Path) })
 }
 
 // claim says how strongly a stack owns one of its places. Of two stacks with the same place, the stronger one saves it.
-func (s *stack) claim(p source.Place) int {
+func (s *stack) claim(p source.Subtree) int {
 	strength := 0
 	if p.Container == "" || p.Volume != nil && p.Volume.Stack == s.name {
 		strength++

@@ -126,7 +126,7 @@ func (l *listing) watchedPlaces(part source.Part, today source.Source, apart []c
 		return nil
 	}
 	last := l.verified[i].Source.Layout
-	places := slices.DeleteFunc(slices.Clone(last.Places), func(p source.Place) bool {
+	places := slices.DeleteFunc(slices.Clone(last.Places), func(p source.Subtree) bool {
 		_, isPlanned := part.Layout.Find(p.Key())
 		hasLeftStack := part.Kind == source.Compose && !isPlanned && (p.Mount != p.Path || nearest(part.Paths, p.Path) == "")
 		hasMoved := slices.ContainsFunc(apart, func(c claim) bool {
@@ -142,7 +142,7 @@ func (l *listing) watchedPlaces(part source.Part, today source.Source, apart []c
 }
 
 // readPlaces returns the places that take.sh has printed, with what the plan knows of them. divided has the roots whose children are places.
-func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places []source.Place, divided []string) {
+func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places []source.Subtree, divided []string) {
 	links := map[string]string{}
 	isRead := map[string]bool{}
 	for _, line := range printed.Lines(output) {
@@ -160,8 +160,8 @@ func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places [
 		}
 		isRead[name] = true
 
-		p := source.Place{Path: name}
-		if i := slices.IndexFunc(work.Part.Layout.Places, func(planned source.Place) bool { return planned.Path == name }); i >= 0 {
+		p := source.Subtree{Path: name}
+		if i := slices.IndexFunc(work.Part.Layout.Places, func(planned source.Subtree) bool { return planned.Path == name }); i >= 0 {
 			p = work.Part.Layout.Places[i]
 		} else if links[name] != name {
 			p.Link = links[name]
@@ -224,7 +224,7 @@ func describePlaces(a *backups.Archive, work model.SeriesWork, res model.Result,
 	}
 
 	earlier := *cmp.Or(work.Earlier, &source.Earlier{})
-	earlier.Places = slices.DeleteFunc(slices.Clone(earlier.Places), func(p source.Place) bool {
+	earlier.Places = slices.DeleteFunc(slices.Clone(earlier.Places), func(p source.Subtree) bool {
 		if night.IsOfStack || nearest(divided, p.Path) != "" {
 			return false
 		}

@@ -19,7 +19,7 @@ import (
 )
 
 var (
-	locations = config.Places{"/near", "s3://far"}
+	locations = config.Locations{"/near", "s3://far"}
 	als       = config.Cluster{Name: "c", Backup: config.Backup{Fetch: locations, MaxAge: time.Hour}}
 	hosts     = config.Cluster{Name: "c", Kind: config.KindHosts, Hosts: []config.Host{{Name: "web1"}, {Name: "web2"}},
 		Backup: config.Backup{Fetch: locations, MaxAge: time.Hour, Sources: []config.Source{{Paths: []string{"/etc"}}}}}

@@ -17,7 +17,7 @@ type Loss struct {
 	ID string
 	Of backups.Archive
 	// Places is set if that series goes on without them. Ended has the last backup of each series that has ended with the loss.
-	Places []source.Place
+	Places []source.Subtree
 	Ended  []backups.Archive
 }
 
@@ -91,7 +91,7 @@ func lostPlaces(a backups.Archive) (losses []Loss) {
 		switch {
 		case !p.Lost.NeedsYou:
 		case i < 0:
-			losses = append(losses, Loss{ID: p.Lost.Backup, Of: a, Places: []source.Place{p}})
+			losses = append(losses, Loss{ID: p.Lost.Backup, Of: a, Places: []source.Subtree{p}})
 		default:
 			losses[i].Places = append(losses[i].Places, p)
 		}

@@ -16,9 +16,9 @@ func TestFoldersThatComeAndGoKeepOnlyTheirLastArchives(t *testing.T) {
 	var earlier source.Earlier
 	for night := range 90 {
 		now := first.AddDate(0, 0, night)
-		layout := source.Layout{Places: []source.Place{{Path: fmt.Sprint("/srv/preview", night), HasFiles: true, Since: now}}}
+		layout := source.Layout{Places: []source.Subtree{{Path: fmt.Sprint("/srv/preview", night), HasFiles: true, Since: now}}}
 		if night < 10 {
-			layout.Places = append(layout.Places, source.Place{Path: "/srv/site", HasFiles: true, Since: now})
+			layout.Places = append(layout.Places, source.Subtree{Path: "/srv/site", HasFiles: true, Since: now})
 		}
 		layout, _ = layout.After(earlier, source.Night{At: now})
 		a := Archive{Run: fmt.Sprint(night), File: "/srv", Node: "web1", At: now, Verdict: Verified, Scheduled: true,

@@ -10,7 +10,7 @@ import (
 
 // Layout describes one archive of files. It is the zero value for a dump, and for an archive of 1.5.0 or before.
 type Layout struct {
-	Places []Place `json:"places,omitempty"`
+	Places []Subtree `json:"places,omitempty"`
 	// Apart names what is below the archive's paths, and is left out because another series has it.
 	Apart   []string `json:"apart,omitempty"`
 	Project Project  `json:"project,omitzero"`
@@ -50,9 +50,9 @@ type Accepted struct {
 	IsEmpty bool  `json:"is_empty,omitempty"`
 }
 
-// Place is a part of an archive that can be missing by itself: a listed path, a direct child of a root such as /var/www, a mounted
+// Subtree is a part of an archive that can be missing by itself: a listed path, a direct child of a root such as /var/www, a mounted
 // disk, or a folder, file or volume of a stack. Its figures leave out the places below it.
-type Place struct {
+type Subtree struct {
 	// Path has no links. Link is the path of the config, if that was a link to this one.
 	Path string `json:"path"`
 	Link string `json:"link,omitempty"`
@@ -88,10 +88,10 @@ type Loss struct {
 }
 
 // IsAnonymous reports whether the place is a volume that gets a new path with each new container.
-func (p Place) IsAnonymous() bool { return p.Volume != nil && p.Volume.Name == "" }
+func (p Subtree) IsAnonymous() bool { return p.Volume != nil && p.Volume.Name == "" }
 
 // Key identifies the place from one night to the next.
-func (p Place) Key() string {
+func (p Subtree) Key() string {
 	if p.IsAnonymous() {
 		return p.Container + ":" + p.Volume.Target
 	}
@@ -99,12 +99,12 @@ func (p Place) Key() string {
 }
 
 // IsMostlyMissingIn reports whether a folder with some files and bytes lacks more than half of what the place had.
-func (p Place) IsMostlyMissingIn(files, bytes int64) bool {
+func (p Subtree) IsMostlyMissingIn(files, bytes int64) bool {
 	return 2*files < p.Files || 2*bytes < p.Bytes
 }
 
 // Name returns the place's name for people.
-func (p Place) Name() string {
+func (p Subtree) Name() string {
 	switch {
 	case p.IsAnonymous():
 		return "the volume at " + Quoted(p.Volume.Target) + " in " + p.Container
@@ -115,26 +115,26 @@ func (p Place) Name() string {
 }
 
 // Find returns the place with a key.
-func (l Layout) Find(key string) (Place, bool) {
-	i := slices.IndexFunc(l.Places, func(p Place) bool { return p.Key() == key })
+func (l Layout) Find(key string) (Subtree, bool) {
+	i := slices.IndexFunc(l.Places, func(p Subtree) bool { return p.Key() == key })
 	if i < 0 {
-		return Place{}, false
+		return Subtree{}, false
 	}
 	return l.Places[i], true
 }
 
 // Lost returns the places that only earlier archives have.
-func (l Layout) Lost() []Place {
-	return slices.DeleteFunc(slices.Clone(l.Places), func(p Place) bool { return p.Lost == nil })
+func (l Layout) Lost() []Subtree {
+	return slices.DeleteFunc(slices.Clone(l.Places), func(p Subtree) bool { return p.Lost == nil })
 }
 
 // HasOnlyLosses reports whether the archive has lost all that it had, as the first one of a rebuilt host has.
 func (l Layout) HasOnlyLosses() bool {
-	return len(l.Lost()) > 0 && !slices.ContainsFunc(l.Places, func(p Place) bool { return p.HasFiles && p.Lost == nil })
+	return len(l.Lost()) > 0 && !slices.ContainsFunc(l.Places, func(p Subtree) bool { return p.HasFiles && p.Lost == nil })
 }
 
 // Accepting returns the layout after somebody has accepted the losses whose last backup has an ID.
 func (l Layout) Accepting(backup string) Layout {
-	l.Places = slices.DeleteFunc(slices.Clone(l.Places), func(p Place) bool { return p.Lost != nil && p.Lost.Backup == backup })
+	l.Places = slices.DeleteFunc(slices.Clone(l.Places), func(p Subtree) bool { return p.Lost != nil && p.Lost.Backup == backup })
 	return l
 }

@@ -33,7 +33,7 @@ func TestWhichLossesAreKeptAndWhichNeedAPerson(t *testing.T) {
 			var next Layout
 			for _, name := range strings.Fields(names) {
 				path, isEmpty := strings.CutSuffix(name, "-")
-				next.Places = append(next.Places, Place{Path: path, IsFile: strings.Contains(name, "."), HasFiles: !isEmpty, Since: now})
+				next.Places = append(next.Places, Subtree{Path: path, IsFile: strings.Contains(name, "."), HasFiles: !isEmpty, Since: now})
 			}
 			layout, _ = next.After(Earlier{Backup: fmt.Sprint(night - 1), Places: layout.Places}, Night{At: now})
 		}
@@ -49,7 +49,7 @@ func TestWhichLossesAreKeptAndWhichNeedAPerson(t *testing.T) {
 
 func TestAFewNewFilesHideNoLoss(t *testing.T) {
 	now := time.Date(2027, 1, 20, 3, 0, 0, 0, time.UTC)
-	old := Place{Path: "/mnt/disk/photos", Mount: "/mnt/disk", HasFiles: true, Files: 30, Bytes: 9000, Inode: "1-1", Since: now.AddDate(0, -1, 0)}
+	old := Subtree{Path: "/mnt/disk/photos", Mount: "/mnt/disk", HasFiles: true, Files: 30, Bytes: 9000, Inode: "1-1", Since: now.AddDate(0, -1, 0)}
 	unmounted := []string{"/mnt/disk"}
 
 	for name, c := range map[string]struct {
@@ -67,11 +67,11 @@ func TestAFewNewFilesHideNoLoss(t *testing.T) {
 		"an old copy lies below a disk":  {"2-2", 20, 6000, unmounted, "unmounted"},
 		"the files have left their disk": {"2-2", 31, 9300, unmounted, ""},
 	} {
-		tonight := Layout{Places: []Place{{Path: old.Path, HasFiles: c.files > 0, Files: c.files, Bytes: c.bytes, Inode: c.inode}}}
+		tonight := Layout{Places: []Subtree{{Path: old.Path, HasFiles: c.files > 0, Files: c.files, Bytes: c.bytes, Inode: c.inode}}}
 		night := Night{At: now, IsOfStack: true, Unmounted: c.unmounted}
 
 		// The second night has to come to the same result.
-		layout := Layout{Places: []Place{old}}
+		layout := Layout{Places: []Subtree{old}}
 		for nth := range 2 {
 			layout, _ = tonight.After(Earlier{Backup: fmt.Sprint(nth), Places: layout.Places}, night)
 

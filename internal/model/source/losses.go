@@ -9,8 +9,8 @@ import (
 
 // Earlier is what the last verified backup of a series has of the places that are watched for losses.
 type Earlier struct {
-	Backup string  `json:"backup"`
-	Places []Place `json:"places"`
+	Backup string    `json:"backup"`
+	Places []Subtree `json:"places"`
 }
 
 // Night is what a new backup has found beside its places.
@@ -35,7 +35,7 @@ type Change struct {
 
 // hasOutlasted reports whether a place still has its data. A few new files prove nothing in a folder that was made anew, or where
 // a disk has gone: an application writes those when it starts. Data that has moved off its disk is nearly all there.
-func (n Night) hasOutlasted(old, now Place) bool {
+func (n Night) hasOutlasted(old, now Subtree) bool {
 	switch {
 	case !now.HasFiles:
 		return false
@@ -57,7 +57,7 @@ func (l Layout) After(earlier Earlier, night Night) (Layout, Change) {
 	}
 
 	var change Change
-	var lost, files []Place
+	var lost, files []Subtree
 	for _, old := range earlier.Places {
 		i, exists := index[old.Key()]
 		isUnmounted := slices.Contains(night.Unmounted, old.Mount)
@@ -89,8 +89,8 @@ func (l Layout) After(earlier Earlier, night Night) (Layout, Change) {
 		}
 	}
 
-	isNew := func(p Place) bool { return p.Lost.Backup == earlier.Backup }
-	if slices.ContainsFunc(lost, isNew) || !slices.ContainsFunc(l.Places, func(p Place) bool { return p.HasFiles }) {
+	isNew := func(p Subtree) bool { return p.Lost.Backup == earlier.Backup }
+	if slices.ContainsFunc(lost, isNew) || !slices.ContainsFunc(l.Places, func(p Subtree) bool { return p.HasFiles }) {
 		lost = append(lost, files...)
 	}
 	for _, p := range lost {

@@ -80,21 +80,21 @@ func (k Kernel) IsOfSeries(other Kernel) bool {
 	return k.Flavour == other.Flavour && kernelSeries.FindString(k.Release) == kernelSeries.FindString(other.Release)
 }
 
-// Place says to what a process belongs.
-type Place string
+// ProcessOwner says to what a process belongs.
+type ProcessOwner string
 
 // The places that have a unit. Any other process is known only by its command.
 const (
-	InService Place = "unit"
-	InSession Place = "sessions"   // a login, or a user's own systemd
-	InMachine Place = "containers" // a virtual machine or a sandbox that runs the node's files
+	InService ProcessOwner = "unit"
+	InSession ProcessOwner = "sessions"   // a login, or a user's own systemd
+	InMachine ProcessOwner = "containers" // a virtual machine or a sandbox that runs the node's files
 )
 
 // Process stands for the processes of one unit that run the same program.
 type Process struct {
 	Began         time.Time // Began is the start of the oldest.
 	RunsReplaced  bool      // RunsReplaced is true if they run a file of the package that has been replaced.
-	Place         Place
+	Place         ProcessOwner
 	Unit, Command string
 	Job           bool     // Job is true for an interpreter whose unit ends by itself.
 	Code          []string // Code has the file names of the program, and of its libraries that are interpreters.
@@ -160,7 +160,7 @@ func (h *Hit) take(word, rest string) bool {
 		if len(f) < 6 {
 			return false
 		}
-		h.Processes = append(h.Processes, Process{Began: timeOf(f[0]), RunsReplaced: f[1] != "0", Place: Place(f[2]),
+		h.Processes = append(h.Processes, Process{Began: timeOf(f[0]), RunsReplaced: f[1] != "0", Place: ProcessOwner(f[2]),
 			Unit: printed.Printable(f[3], 100), Command: printed.Printable(f[4], 20), Code: f[5:]})
 	}
 	return true

@@ -33,7 +33,7 @@ func (a fixAnswer) users() (names []string) {
 		switch {
 		case isService(p), isUserManager(p):
 			names = append(names, baseline.Short(p.Unit))
-		case p.Unit != "-" && slices.Contains([]apt.Place{apt.InService, apt.InSession, apt.InMachine}, p.Place):
+		case p.Unit != "-" && slices.Contains([]apt.ProcessOwner{apt.InService, apt.InSession, apt.InMachine}, p.Place):
 			names = append(names, p.Command+" ("+p.Unit+")")
 		default:
 			names = append(names, p.Command)

@@ -33,7 +33,7 @@ func inStore(t *testing.T, test func(store.Tx) error) {
 }
 
 func TestPlainCopiesGoOnOnlyWhereTheyHaveBegun(t *testing.T) {
-	both := config.Places{"/nas", "s3://bucket"}
+	both := config.Locations{"/nas", "s3://bucket"}
 	undecided := config.Backup{Fetch: both}
 	for name, c := range map[string]struct {
 		prod, other config.Backup
@@ -72,7 +72,7 @@ func TestPlainCopiesGoOnOnlyWhereTheyHaveBegun(t *testing.T) {
 
 func TestPlainSnapshotsGoOnOnlyWhereTheyHaveBegun(t *testing.T) {
 	cfg := &config.Config{}
-	cfg.Store.Snapshots.To = config.Places{"/plain", "/encrypted", "/failing", "/new"}
+	cfg.Store.Snapshots.To = config.Locations{"/plain", "/encrypted", "/failing", "/new"}
 	now := time.Now()
 	status := snapshotstore.Status{Locations: map[string]snapshotstore.Location{
 		"/plain": {Good: now}, "/encrypted": {Good: now, Encrypted: true}, "/failing": {Failing: now},

@@ -32,7 +32,7 @@ const (
 
 // Location is a directory of the alsbot host, or a bucket with a prefix.
 type Location struct {
-	copies.Place
+	copies.Storage
 	Where string
 }
 
