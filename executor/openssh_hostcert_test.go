@@ -23,7 +23,7 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 		by, sign   string // the authority, "" for no certificate, and ssh-keygen's arguments
 		known      string // CA, KEY and OTHER are keys; HOST and NAME are the address without and with its port
 		refusal    string
-		standing   executor.Standing // "" for an error
+		standing   executor.KeyStatus // "" for an error
 	}{
 		{"of the authority's type", "ed25519", authority, "-h -n HOST", "@cert-authority NAME CA", "", executor.Trusted},
 		{"of another type", "ecdsa", authority, "-h -n HOST", "@cert-authority * CA", "", executor.Trusted},
@@ -89,7 +89,7 @@ func TestOneConnectionShowsAKeyUnlessAnotherMayBeRevoked(t *testing.T) {
 	t.Parallel()
 	s := startSSHD(t, "", "ecdsa", "ecdsa", "rsa", "ed25519")
 	ctx, lines := testContext(t), strings.SplitAfter(read(t, s.known), "\n")
-	for known, want := range map[string]executor.Standing{lines[2]: executor.Trusted, "": executor.Unknown} {
+	for known, want := range map[string]executor.KeyStatus{lines[2]: executor.Trusted, "": executor.Unknown} {
 		write(t, s.known, known, 0o644)
 		x, connections := newExecutor(t), 0
 		executor.DialWith(x, func(ctx context.Context, addr string) (net.Conn, error) {

@@ -14,14 +14,14 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// Standing says whether a known_hosts file has a key.
-type Standing string
+// KeyStatus says whether a known_hosts file has a key.
+type KeyStatus string
 
 // These are the standings.
 const (
-	Trusted Standing = "trusted"
-	Unknown Standing = "unknown" // known_hosts has no key for this host.
-	Changed Standing = "changed" // known_hosts has a different key for this host.
+	Trusted KeyStatus = "trusted"
+	Unknown KeyStatus = "unknown" // known_hosts has no key for this host.
+	Changed KeyStatus = "changed" // known_hosts has a different key for this host.
 )
 
 // HostKeyOf is a key that a host offers.
@@ -29,7 +29,7 @@ type HostKeyOf struct {
 	Addr        string
 	Type        string
 	Fingerprint string // Fingerprint begins with "SHA256:".
-	Standing    Standing
+	Standing    KeyStatus
 	Line        string // Line is the entry for known_hosts, without a newline.
 	// Note says which authority vouches for the key, or why the host's certificate doesn't count.
 	Note string
@@ -204,7 +204,7 @@ func offeredKey(ctx context.Context, raw net.Conn, ep endpoint, types []string) 
 }
 
 // standingOf looks a plain key up.
-func (k knownHosts) standingOf(addr string, key ssh.PublicKey) (Standing, error) {
+func (k knownHosts) standingOf(addr string, key ssh.PublicKey) (KeyStatus, error) {
 	err := k.HostKeyCallback()(addr, noAddr{}, key)
 	switch {
 	case err == nil:

@@ -23,7 +23,7 @@ func TestOnlyFullMembersCount(t *testing.T) {
 	h.Groups.Set("S0LEADS", "U0BOB", "U0X")
 	id := h.Run("U0ANN", "patch install")
 	h.Until(id, runs.Awaiting)
-	for standing, words := range map[access.Standing]string{
+	for standing, words := range map[access.Membership]string{
 		access.Guest:       "Your Slack account is a guest account, and only full members of alsbot's own workspace can use alsbot. Nothing changed. Ask a full member of the workspace",
 		access.Stranger:    "Your Slack account belongs to another organization (Slack Connect), and",
 		access.BotAccount:  "Your Slack account is a bot, and",

@@ -303,7 +303,7 @@ func (s scrape) openItems(c report.Cluster) {
 }
 
 // series reports each series of backup files.
-func (s scrape) series(cluster string, st series.Standing) {
+func (s scrape) series(cluster string, st series.Overview) {
 	oneIf := map[bool]float64{true: 1}
 	for _, one := range st.Series {
 		if one.IsWhole() { // The cluster's own metrics have that series.
@@ -331,7 +331,7 @@ func (s scrape) snapshots(tx store.Tx) error {
 }
 
 // worstLevel returns the level of a cluster's newest backup. On plain hosts, that of the worst series comes first.
-func worstLevel(c report.Cluster, st series.Standing) float64 {
+func worstLevel(c report.Cluster, st series.Overview) float64 {
 	if len(st.With(series.OutOfReach)) > 0 {
 		return 0
 	}

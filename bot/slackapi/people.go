@@ -38,7 +38,7 @@ func (c *Client) fetchPerson(ctx context.Context, user string) (access.Person, e
 
 // standing says what a user is in the bot's own workspace, or in the
 // organization that the workspace belongs to.
-func standing(u slack.User, self slack.AuthTestResponse) access.Standing {
+func standing(u slack.User, self slack.AuthTestResponse) access.Membership {
 	own := u.TeamID != "" && u.TeamID == self.TeamID || self.EnterpriseID != "" && u.Enterprise.EnterpriseID == self.EnterpriseID
 	switch {
 	case u.Deleted:

@@ -76,7 +76,7 @@ type activity struct{ icon, text string }
 
 const workIcon = "⏳"
 
-var turnIcons = map[runview.Standing]string{
+var turnIcons = map[runview.TurnStatus]string{
 	runview.Untouched: untouched.icon, runview.AtWork: workIcon, runview.HeldUp: "⚠️", runview.Stopped: "❌", runview.Unknown: "❓",
 	runview.Done: done.icon, runview.LeftOut: leftOut.icon,
 }

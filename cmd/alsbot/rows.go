@@ -61,7 +61,7 @@ type row struct {
 	began, ended time.Time
 }
 
-var turnMarks = map[runview.Standing]mark{
+var turnMarks = map[runview.TurnStatus]mark{
 	runview.Untouched: markIdle, runview.AtWork: markBusy, runview.HeldUp: markWarning, runview.Stopped: markBad,
 	runview.Unknown: markBad, runview.Done: markGood, runview.LeftOut: markWarning,
 }

@@ -31,18 +31,18 @@ const (
 
 // Person is what Slack knows of a user ID.
 type Person struct {
-	Standing Standing
+	Standing Membership
 	Name     string // the user name; "" if it is not known, or has odd characters
 }
 
-// Standing is the kind of account that a person has in alsbot's workspace, or in the organization that the workspace belongs to.
-type Standing int
+// Membership is the kind of account that a person has in alsbot's workspace, or in the organization that the workspace belongs to.
+type Membership int
 
 // The standings. The zero value gives no access.
 const (
-	Nobody      Standing = iota
-	FullMember           // a member of alsbot's own workspace or organization
-	NotLookedUp          // alsbot may not look people up, but the delivery named its workspace
+	Nobody      Membership = iota
+	FullMember             // a member of alsbot's own workspace or organization
+	NotLookedUp            // alsbot may not look people up, but the delivery named its workspace
 	Guest
 	Stranger // a member of another organization, through Slack Connect
 	BotAccount
@@ -50,10 +50,10 @@ const (
 )
 
 // Counts reports whether the person has the rights that the config gives.
-func (s Standing) Counts() bool { return s == FullMember || s == NotLookedUp }
+func (s Membership) Counts() bool { return s == FullMember || s == NotLookedUp }
 
 // Refusal says why a person with this standing has no access at all. It returns nil if the person can have access.
-func (s Standing) Refusal() *model.Refusal {
+func (s Membership) Refusal() *model.Refusal {
 	what := "is unknown to Slack"
 	switch s {
 	case FullMember, NotLookedUp:

@@ -66,7 +66,7 @@ type goodSeries struct {
 	oldest time.Time // oldest is the present time if there is no such series.
 }
 
-func sumUp(st series.Standing) goodSeries {
+func sumUp(st series.Overview) goodSeries {
 	good := goodSeries{oldest: st.Now}
 	for _, s := range st.Verified() {
 		good.count++

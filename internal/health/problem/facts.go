@@ -106,7 +106,7 @@ type Review struct {
 
 // Backups has the facts about a cluster's backups.
 type Backups struct {
-	series.Standing
+	series.Overview
 	// Take is the command that backs the cluster up, and Places the number of locations for copies.
 	Take   model.Typed
 	Places int

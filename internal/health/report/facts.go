@@ -137,7 +137,7 @@ func (c Cluster) contactFacts(now time.Time) problem.Contact {
 }
 
 func (c Cluster) backupFacts(now time.Time) problem.Backups {
-	b := problem.Backups{Standing: c.Standing(now), Take: c.BackUp(), Places: c.Places, Former: c.Former, Damage: c.Archives,
+	b := problem.Backups{Overview: c.Standing(now), Take: c.BackUp(), Places: c.Places, Former: c.Former, Damage: c.Archives,
 		IsUndecided: c.Undecided, IsFirstDay: now.Sub(c.Met) < firstDay, Running: c.BackingUp, Vanished: c.stored.Backups.Vanished}
 	if c.Backup != nil {
 		b.Size, b.Duration = c.unusualFigures()

@@ -16,8 +16,8 @@ import (
 // This file reads a cluster's backups, and hands them to package series, which judges them.
 
 // Standing returns how the cluster's backups stand. Every screen prints this value.
-func (c Cluster) Standing(now time.Time) series.Standing {
-	st := series.Standing{Series: slices.Clone(c.Series), Now: now, Limit: c.Limit, Lacks: c.HasBackups() && c.Backup == nil}
+func (c Cluster) Standing(now time.Time) series.Overview {
+	st := series.Overview{Series: slices.Clone(c.Series), Now: now, Limit: c.Limit, Lacks: c.HasBackups() && c.Backup == nil}
 	if !c.IsHosts() || (len(c.Series) == 0 && c.HasBackups()) {
 		st.Series = slices.Insert(st.Series, 0, c.wholeSeries())
 	} else {

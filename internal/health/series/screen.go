@@ -19,7 +19,7 @@ const maxRows = 8
 
 // Screen returns the headline and the rows of a standing, the worst first.
 // rest has the data outside of the series.
-func (st Standing) Screen(rest coverage.Cluster) (screen []model.Line) {
+func (st Overview) Screen(rest coverage.Cluster) (screen []model.Line) {
 	var bad, doubtful, good []model.Line
 	uncopied := 0
 	isOutOfReach := map[string]bool{} // The rows of these hosts already say that they don't answer.
@@ -71,7 +71,7 @@ func (st Standing) Screen(rest coverage.Cluster) (screen []model.Line) {
 }
 
 // row returns the row of a series. It is Wrong if the series has a fault. Its Do makes the copies that are missing.
-func (st Standing) row(s State) model.Line {
+func (st Overview) row(s State) model.Line {
 	row := model.Line{Icon: model.IconGood, Head: s.String()}
 	has := func(faults ...Fault) bool {
 		return slices.ContainsFunc(faults, func(f Fault) bool { return st.Has(s, f) })
@@ -121,7 +121,7 @@ func (st Standing) row(s State) model.Line {
 }
 
 // copyWords says how many copies the last good backup of a series has, or in which repository it is.
-func (st Standing) copyWords(s State) string {
+func (st Overview) copyWords(s State) string {
 	copies := s.Copies()
 	switch snapshot := archives.SnapshotOf(*s.Good); {
 	case snapshot != nil && copies < len(s.Locations):

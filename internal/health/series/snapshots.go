@@ -17,7 +17,7 @@ const snapshotLimit = 24*time.Hour + margin
 
 // Snapshots is how the snapshots of alsbot's store stand.
 type Snapshots struct {
-	Standing
+	Overview
 	why string // why is the reason for which a location has failed.
 }
 

@@ -39,8 +39,8 @@ func (f Fault) String() string {
 // rehearsedWithin is the longest normal time between two rehearsals, which are usually monthly.
 const rehearsedWithin = 40 * 24 * time.Hour
 
-// Standing is how the backups of a cluster stand at one time.
-type Standing struct {
+// Overview is how the backups of a cluster stand at one time.
+type Overview struct {
 	Series []State
 	Now    time.Time
 	// Limit is backup.max_age.
@@ -50,7 +50,7 @@ type Standing struct {
 }
 
 // Has reports whether a series has a fault.
-func (st Standing) Has(s State, f Fault) bool {
+func (st Overview) Has(s State, f Fault) bool {
 	switch f {
 	case Failed:
 		return s.Last == backups.Failed
@@ -78,7 +78,7 @@ func (st Standing) Has(s State, f Fault) bool {
 }
 
 // With returns the series that have one of some faults. Of overdue series, the one that is overdue longest comes first.
-func (st Standing) With(faults ...Fault) (found []State) {
+func (st Overview) With(faults ...Fault) (found []State) {
 	for _, s := range st.Series {
 		if slices.ContainsFunc(faults, func(f Fault) bool { return st.Has(s, f) }) {
 			found = append(found, s)
@@ -91,7 +91,7 @@ func (st Standing) With(faults ...Fault) (found []State) {
 }
 
 // Worst returns the first of Faults that a series has, and the series that have it.
-func (st Standing) Worst() (Fault, []State) {
+func (st Overview) Worst() (Fault, []State) {
 	for _, f := range Faults {
 		if found := st.With(f); len(found) > 0 {
 			return f, found
@@ -101,12 +101,12 @@ func (st Standing) Worst() (Fault, []State) {
 }
 
 // IsCritical reports whether an overdue series has no good backup, or one of twice the age that is allowed.
-func (st Standing) IsCritical(s State) bool {
+func (st Overview) IsCritical(s State) bool {
 	return s.Good == nil || st.Now.Sub(s.Good.At) > 2*st.Limit
 }
 
 // Verified returns the series whose newest backup is verified, complete, within reach, and not overdue.
-func (st Standing) Verified() (verified []State) {
+func (st Overview) Verified() (verified []State) {
 	for _, s := range st.Series {
 		isRecent := s.Last == backups.Verified && s.Good != nil && !s.IsOverdue(st.Now)
 		if isRecent && !st.Has(s, OutOfReach) && !st.Has(s, Incomplete) {
@@ -117,7 +117,7 @@ func (st Standing) Verified() (verified []State) {
 }
 
 // Copies returns the lowest number of copies that the last good backup of a series has.
-func (st Standing) Copies() int {
+func (st Overview) Copies() int {
 	var counts []int
 	for _, s := range st.Series {
 		if s.Good != nil && (!s.Due.IsZero() || s.Good.Source != nil) {
@@ -142,7 +142,7 @@ func WithWatch(all []State, newest *backups.Archive, limit time.Duration) []Stat
 }
 
 // Lateness says, as a clause, how overdue a series is.
-func (st Standing) Lateness(s State) string {
+func (st Overview) Lateness(s State) string {
 	if s.Good == nil {
 		return s.String() + " has no backup"
 	}
@@ -150,4 +150,4 @@ func (st Standing) Lateness(s State) string {
 }
 
 // StandsAlone reports whether a series is "the backup" of its cluster, so that texts needn't name it.
-func (st Standing) StandsAlone(s State) bool { return s.IsWhole() || len(st.Series) == 1 }
+func (st Overview) StandsAlone(s State) bool { return s.IsWhole() || len(st.Series) == 1 }

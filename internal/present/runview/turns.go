@@ -14,12 +14,12 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Standing says how a node's turn in a roll is going.
-type Standing int
+// TurnStatus says how a node's turn in a roll is going.
+type TurnStatus int
 
 // The standings.
 const (
-	Untouched Standing = iota
+	Untouched TurnStatus = iota
 	AtWork
 	HeldUp
 	Stopped
@@ -30,7 +30,7 @@ const (
 
 // Activity is what is happening to a node. Nodes with equal activities can share a line.
 type Activity struct {
-	Standing Standing
+	Standing TurnStatus
 	Text     string
 }
 
