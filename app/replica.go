@@ -52,7 +52,7 @@ func join(ctx context.Context, cfg *config.Config) (*etcd.Session, error) {
 	}
 	s, err := etcd.Join(ctx, EtcdConfig(cfg), self)
 	if errors.Is(err, etcd.ErrForeign) {
-		return nil, &config.Error{Problems: []config.Problem{{Path: "store.etcd.prefix", Text: cfg.Store.Etcd.Prefix + ": " + err.Error()}}}
+		return nil, &config.Error{Problems: []config.Mistake{{Path: "store.etcd.prefix", Text: cfg.Store.Etcd.Prefix + ": " + err.Error()}}}
 	}
 	return s, err
 }

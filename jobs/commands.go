@@ -16,7 +16,7 @@ import (
 
 // Commands returns all commands of a config: Operations and the config's procedures. It reports procedures whose name is taken, and
 // hooks that can't be used. A config with only plain hosts gets only their commands.
-func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Problem) {
+func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Mistake) {
 	all = slices.Clone(builtin.Operations)
 	if !configured.HaveSources(cfg.Clusters...) {
 		all = all.WithoutSources()
@@ -25,7 +25,7 @@ func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Problem) {
 		own := asOperation(cfg, p)
 		all = withoutOverridden(all, own)
 		if taken := rival(all, own); taken != "" {
-			bad = append(bad, config.Problem{Path: fmt.Sprintf("procedures[%d].name", i),
+			bad = append(bad, config.Mistake{Path: fmt.Sprintf("procedures[%d].name", i),
 				Text: fmt.Sprintf("%q is taken by the command `%s`: use another name", p.Name, taken)})
 			continue
 		}
@@ -36,7 +36,7 @@ func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Problem) {
 	}
 	for i, h := range cfg.Hooks {
 		if key, text := hookProblem(cfg, all, h); text != "" {
-			bad = append(bad, config.Problem{Path: fmt.Sprintf("hooks[%d]%s", i, key), Text: text})
+			bad = append(bad, config.Mistake{Path: fmt.Sprintf("hooks[%d]%s", i, key), Text: text})
 		}
 	}
 	return all, bad
@@ -131,11 +131,11 @@ func rival(all model.Catalogue, procedure model.Operation) string {
 
 // CheckCommands returns the problems of a config that only the catalogue reveals: those of Commands, and schedules whose command
 // can't be scheduled.
-func CheckCommands(cfg *config.Config) []config.Problem {
+func CheckCommands(cfg *config.Config) []config.Mistake {
 	all, bad := Commands(cfg)
 	for i, s := range cfg.Schedules {
 		if err := scheduleProblem(cfg, all, s); err != nil {
-			bad = append(bad, config.Problem{Path: fmt.Sprintf("schedules[%d].command", i), Text: err.Error()})
+			bad = append(bad, config.Mistake{Path: fmt.Sprintf("schedules[%d].command", i), Text: err.Error()})
 			continue
 		}
 		cfg.Schedules[i] = withDefaultOrder(cfg, all, s)

@@ -194,7 +194,7 @@ func TestAFailedCheckOfADumpIsNamedBeforeTheSuspectFile(t *testing.T) {
 	v.Config.Procedures = []config.Procedure{{
 		Name: "db dump", Summary: "x", Effect: "change",
 		Steps:  []config.Step{{Name: "dump", On: "10.0.0.11", Run: []string{"sh", "-c", `echo half >"$1"`, "dump", file}, Produces: file}},
-		Verify: []config.Proof{{Name: "find the end", On: "10.0.0.11", Run: []string{"grep", "-q", "end", file}}},
+		Verify: []config.Verification{{Name: "find the end", On: "10.0.0.11", Run: []string{"grep", "-q", "end", file}}},
 	}}
 	v.Open()
 

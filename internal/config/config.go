@@ -257,12 +257,12 @@ type Schedule struct {
 // Broken is a mistake in a schedule, which keeps only that one from running.
 type Broken struct {
 	Schedule
-	Problem
+	Mistake
 }
 
 // Says returns the message that tells people why the schedule doesn't run, and how to fix it.
 func (b Broken) Says() string {
-	return fmt.Sprintf("Schedule %s doesn't run. Correct the config, then run `alsbot reload`. %s", b.Name, b.Problem)
+	return fmt.Sprintf("Schedule %s doesn't run. Correct the config, then run `alsbot reload`. %s", b.Name, b.Mistake)
 }
 
 // Who sees what a read finds: the person who asked, or the channel.

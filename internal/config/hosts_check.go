@@ -63,7 +63,7 @@ func (c Cluster) refuseKeysOfALS(r *report, p string) {
 }
 
 func (c Cluster) checkHosts(r *report, list string) {
-	if len(c.Hosts) == 0 && !slices.ContainsFunc(r.problems, func(p Problem) bool { return within(p.Path, list) }) {
+	if len(c.Hosts) == 0 && !slices.ContainsFunc(r.problems, func(p Mistake) bool { return within(p.Path, list) }) {
 		r.add(list, "is required: list at least one host, such as [web1, web2]")
 	}
 	named := map[string]string{} // the first host at each address
@@ -289,7 +289,7 @@ func namesHost(on string) bool { return hostNameForm().MatchString(on) && on != 
 
 // checkFit reports a procedure that can't run on a cluster that it lists. Without a list, one fitting cluster is enough.
 func (r *report) checkFit(c *Config, p string, proc Procedure) {
-	if slices.ContainsFunc(r.problems, func(o Problem) bool { return within(o.Path, p) || strings.HasPrefix(o.Path, "clusters") }) {
+	if slices.ContainsFunc(r.problems, func(o Mistake) bool { return within(o.Path, p) || strings.HasPrefix(o.Path, "clusters") }) {
 		return // The mistake that is already reported may be the cause.
 	}
 	for _, name := range proc.Clusters {

@@ -32,20 +32,20 @@ type reader struct {
 // and returns an *Error that lists all of them. If only schedules have mistakes,
 // it returns a Config without those, which lists them as Broken. checks find the
 // mistakes that only other packages can tell; they get a Config that may have others.
-func Load(path string, environ []string, checks ...func(*Config) []Problem) (*Config, error) {
+func Load(path string, environ []string, checks ...func(*Config) []Mistake) (*Config, error) {
 	return load(path, environ, func(r *reader, c *Config) { r.apply(checks, c) })
 }
 
 // LoadWithoutSecrets is like Load but allows missing secrets: a supervisor may
 // give them to the bot only.
-func LoadWithoutSecrets(path string, environ []string, checks ...func(*Config) []Problem) (*Config, error) {
+func LoadWithoutSecrets(path string, environ []string, checks ...func(*Config) []Mistake) (*Config, error) {
 	return load(path, environ, func(r *reader, c *Config) {
 		r.forgiveMissing(c)
 		r.apply(checks, c)
 	})
 }
 
-func (r *reader) apply(checks []func(*Config) []Problem, c *Config) {
+func (r *reader) apply(checks []func(*Config) []Mistake, c *Config) {
 	for _, check := range checks {
 		for _, p := range check(c) {
 			r.add(p.Path, "%s", p.Text)
@@ -56,7 +56,7 @@ func (r *reader) apply(checks []func(*Config) []Problem, c *Config) {
 // forgiveMissing removes the problems about missing secrets.
 func (r *reader) forgiveMissing(c *Config) {
 	forgive := func(key string, s Secret) {
-		r.problems = slices.DeleteFunc(r.problems, func(p Problem) bool { return s == "" && p.Path == key })
+		r.problems = slices.DeleteFunc(r.problems, func(p Mistake) bool { return s == "" && p.Path == key })
 	}
 	c.eachSecret(forgive)
 	r.eachSharedSecret(forgive)
@@ -103,7 +103,7 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	more(r, c)
 	r.explainProblems()
 	err = r.err() // This also sorts the problems.
-	outsideSchedules := func(p Problem) bool { return !strings.HasPrefix(p.Path, "schedules[") }
+	outsideSchedules := func(p Mistake) bool { return !strings.HasPrefix(p.Path, "schedules[") }
 	if slices.ContainsFunc(r.problems, outsideSchedules) {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (r *reader) file(path string) (map[string]any, error) {
 }
 
 // leaveOut moves the schedules that have problems to Broken, and expands the others.
-func (c *Config) leaveOut(problems []Problem) {
+func (c *Config) leaveOut(problems []Mistake) {
 	whole := c.Schedules[:0:0]
 	for i, s := range c.Schedules {
 		n := len(c.Broken)

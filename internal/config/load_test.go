@@ -259,8 +259,8 @@ func TestBrokenSchedules(t *testing.T) {
   - {name: weekly, cluster: prod, cron: "0 3 * * 0", command: export cluster}
   - {name: morning, cluster: prod, cron: "0 8 * * *", command: dialy}
   - weekly
-`), nil, func(c *config.Config) []config.Problem {
-		return []config.Problem{{Path: "schedules[2].command", Text: "there is no command " + c.Schedules[2].Command}}
+`), nil, func(c *config.Config) []config.Mistake {
+		return []config.Mistake{{Path: "schedules[2].command", Text: "there is no command " + c.Schedules[2].Command}}
 	})
 	if err != nil {
 		t.Fatal(err)

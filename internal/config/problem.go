@@ -9,8 +9,8 @@ import (
 
 // report collects problems and knows where each key was set.
 type report struct {
-	problems  []Problem
-	warnings  []Problem          // The method doubt adds to doubts.
+	problems  []Mistake
+	warnings  []Mistake          // The method doubt adds to doubts.
 	places    map[string]string  // places has the Place of each key, by path.
 	listed    map[[2]string]bool // The method unique remembers values in listed.
 	inherited []string           // inherited has the paths of the keys that clusters got from `defaults`.
@@ -32,21 +32,21 @@ func (r *report) add(path, format string, args ...any) {
 	} else if r.lacksShared(path) { // The cause is a mistake in `defaults`, which is reported there.
 		return
 	}
-	if slices.ContainsFunc(r.problems, func(p Problem) bool { return p.Path != "" && within(path, p.Path) }) {
+	if slices.ContainsFunc(r.problems, func(p Mistake) bool { return p.Path != "" && within(path, p.Path) }) {
 		return
 	}
-	r.problems = append(r.problems, Problem{Place: r.place(path), Path: path, Text: text})
+	r.problems = append(r.problems, Mistake{Place: r.place(path), Path: path, Text: text})
 }
 
 // warn records what is probably a mistake, in a value that a release has accepted. It becomes a warning.
 func (r *report) warn(path, format string, args ...any) {
-	r.warnings = append(r.warnings, Problem{Path: path, Text: fmt.Sprintf(format, args...)})
+	r.warnings = append(r.warnings, Mistake{Path: path, Text: fmt.Sprintf(format, args...)})
 }
 
 // explainProblems adds to each problem the doubt about its key, which is the likely cause.
 func (r *report) explainProblems() {
 	for _, d := range r.warnings {
-		if i := slices.IndexFunc(r.problems, func(p Problem) bool { return p.Path == d.Path }); i >= 0 {
+		if i := slices.IndexFunc(r.problems, func(p Mistake) bool { return p.Path == d.Path }); i >= 0 {
 			r.problems[i].Text += ". It " + d.Text
 		}
 	}
@@ -75,12 +75,12 @@ func (r *report) err() error {
 	if len(r.problems) == 0 {
 		return nil
 	}
-	order := func(p Problem) int {
+	order := func(p Mistake) int {
 		if n, err := strconv.Atoi(p.Place[strings.LastIndex(p.Place, ":")+1:]); err == nil {
 			return n
 		}
 		return 1 << 30
 	}
-	slices.SortStableFunc(r.problems, func(a, b Problem) int { return order(a) - order(b) })
+	slices.SortStableFunc(r.problems, func(a, b Mistake) int { return order(a) - order(b) })
 	return &Error{Problems: r.problems}
 }

@@ -10,19 +10,19 @@ import (
 
 // This file has the mistakes of a config as people read them.
 
-// Problem is one mistake in the configuration.
-type Problem struct {
+// Mistake is one mistake in the configuration.
+type Mistake struct {
 	Place string // Place is the file and line, or the variable. It may be empty.
 	Path  string // Path is the key's path, such as clusters[0].core.
 	Text  string // Text says what is wrong, and what to write instead.
 }
 
-func (p Problem) String() string {
+func (p Mistake) String() string {
 	return strings.Join(slices.DeleteFunc([]string{p.Place, p.Path, p.Text}, func(s string) bool { return s == "" }), ": ")
 }
 
 // Error lists every mistake in the configuration.
-type Error struct{ Problems []Problem }
+type Error struct{ Problems []Mistake }
 
 // Error returns one line for each problem.
 func (e *Error) Error() string {

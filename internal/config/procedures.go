@@ -18,16 +18,16 @@ import (
 // Procedure is a command that the config defines. procedure.Procedure says how it is
 // run.
 type Procedure struct {
-	Name     string   `koanf:"name"` // Name has the words that people type.
-	Summary  string   `koanf:"summary"`
-	Effect   string   `koanf:"effect"`
-	Clusters []string `koanf:"clusters"` // Clusters limits the procedure to these clusters. An empty list means all.
-	Who      []string `koanf:"who"`      // Who limits the requesters beyond their access. An empty list means no limit.
-	Params   []Param  `koanf:"params"`
-	Checks   []Check  `koanf:"checks"`
-	Steps    []Step   `koanf:"steps"`
-	Verify   []Proof  `koanf:"verify"`
-	Parallel bool     `koanf:"parallel"` // Parallel runs each step on all its nodes at once. Only a read may set it.
+	Name     string         `koanf:"name"` // Name has the words that people type.
+	Summary  string         `koanf:"summary"`
+	Effect   string         `koanf:"effect"`
+	Clusters []string       `koanf:"clusters"` // Clusters limits the procedure to these clusters. An empty list means all.
+	Who      []string       `koanf:"who"`      // Who limits the requesters beyond their access. An empty list means no limit.
+	Params   []Param        `koanf:"params"`
+	Checks   []Check        `koanf:"checks"`
+	Steps    []Step         `koanf:"steps"`
+	Verify   []Verification `koanf:"verify"`
+	Parallel bool           `koanf:"parallel"` // Parallel runs each step on all its nodes at once. Only a read may set it.
 	// Roll runs all steps on one node before the next node begins, between the steps of the cluster's roll.
 	Roll bool `koanf:"roll" json:",omitempty"`
 }
@@ -72,8 +72,8 @@ type Step struct {
 	For []string `koanf:"for" json:",omitempty"`
 }
 
-// Proof is a command that shows whether a procedure has worked. It only reads.
-type Proof struct {
+// Verification is a command that shows whether a procedure has worked. It only reads.
+type Verification struct {
 	Name     string        `koanf:"name"`
 	On       string        `koanf:"on"`
 	Run      []string      `koanf:"run"`

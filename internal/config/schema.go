@@ -126,7 +126,7 @@ func (r *reader) key(place, path, key string, t reflect.Type) reflect.Type {
 	if isOwnKey(join(path, key)) {
 		text = "identifies one cluster or its machines, so clusters can't share it: move it to its cluster"
 	}
-	r.problems = append(r.problems, Problem{Place: place, Path: join(path, strings.Trim(shown(key), `"`)), Text: text})
+	r.problems = append(r.problems, Mistake{Place: place, Path: join(path, strings.Trim(shown(key), `"`)), Text: text})
 	return nil
 }
 

@@ -107,7 +107,7 @@ func (r *report) lacksShared(path string) bool {
 	if _, own := r.places[path]; own || shared == path || isOwnKey(shared) {
 		return false
 	}
-	hasMistake := slices.ContainsFunc(r.problems, func(p Problem) bool { return p.Path == shared || p.Path == sharedSection })
+	hasMistake := slices.ContainsFunc(r.problems, func(p Mistake) bool { return p.Path == shared || p.Path == sharedSection })
 	return hasMistake || slices.Contains(r.meant, shared)
 }
 

@@ -24,7 +24,7 @@ func (r *reader) document(file string, raw []byte) *yaml.Node {
 		r.syntax(file, raw, err)
 	case !errors.Is(dec.Decode(&more), io.EOF):
 		const text = "a second document begins here: remove the line --- above it"
-		r.problems = append(r.problems, Problem{Place: lineOf(file, max(more.Line, 1)), Text: text})
+		r.problems = append(r.problems, Mistake{Place: lineOf(file, max(more.Line, 1)), Text: text})
 	default:
 		return doc.Content[0]
 	}
@@ -173,5 +173,5 @@ func (r *reader) commented(path string, key, value *yaml.Node, t reflect.Type) {
 // syntax reports a syntax error with its line.
 func (r *reader) syntax(file string, raw []byte, err error) {
 	line, fix := source.Syntax(raw, err)
-	r.problems = append(r.problems, Problem{Place: lineOf(file, line), Text: fix})
+	r.problems = append(r.problems, Mistake{Place: lineOf(file, line), Text: fix})
 }

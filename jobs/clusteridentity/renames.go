@@ -11,7 +11,7 @@ import (
 
 // Renames maps the former names of clusters whose records have to move to their present names. It returns a problem for each name
 // whose records would pass to a cluster that they don't belong to. cores comes from runs.Cores.
-func Renames(cfg *config.Config, cores map[string][]string) (present map[string]string, problems []config.Problem) {
+func Renames(cfg *config.Config, cores map[string][]string) (present map[string]string, problems []config.Mistake) {
 	m := newMatcher(cfg, cores)
 	present = map[string]string{}
 	for i, c := range cfg.Clusters {
@@ -20,7 +20,7 @@ func Renames(cfg *config.Config, cores map[string][]string) (present map[string]
 			present[c.Formerly] = c.Name
 		}
 		if problem != "" {
-			problems = append(problems, config.Problem{Path: fmt.Sprintf("clusters[%d].formerly", i), Text: problem})
+			problems = append(problems, config.Mistake{Path: fmt.Sprintf("clusters[%d].formerly", i), Text: problem})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(cores)) {
@@ -36,7 +36,7 @@ func Renames(cfg *config.Config, cores map[string][]string) (present map[string]
 		if k := slices.IndexFunc(m.claimants[name], func(i int) bool { return m.outranks(cfg.Clusters[i].Name, gets, name) }); k >= 0 {
 			i := m.claimants[name][k]
 			problems = append(problems,
-				config.Problem{Path: fmt.Sprintf("clusters[%d]", i), Text: wrongOwnerProblem(name, gets, cfg.Clusters[i])})
+				config.Mistake{Path: fmt.Sprintf("clusters[%d]", i), Text: wrongOwnerProblem(name, gets, cfg.Clusters[i])})
 		}
 	}
 	return present, problems

@@ -193,7 +193,7 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 func (h host) restoredDir() string { return path.Join(h.unpackIn, "restored-"+h.run) }
 
 // search returns the steps that look for a file in some backups.
-func (s site) search(c model.Cluster, all []backups.Archive, file string) (steps []model.Step) {
+func (s hostRun) search(c model.Cluster, all []backups.Archive, file string) (steps []model.Step) {
 	var saved []string
 	for _, a := range all {
 		saved = append(saved, savedPaths(a)...)

@@ -19,7 +19,7 @@ import (
 
 // host is what look.sh has found on one host.
 type host struct {
-	site
+	hostRun
 	// blocker is set if nothing can be done on the host.
 	blocker blocker
 
@@ -61,7 +61,7 @@ type server struct {
 func readHost(c model.Cluster, name string, rs model.Results) host {
 	res, _ := rs.Of(probeInspect, name)
 	seen := model.KeyValues(res.Output)
-	h := host{site: siteOf(c, name), mount: archives.ReadMount(seen), unpackIn: seen["local"], facts: readFacts(res),
+	h := host{hostRun: siteOf(c, name), mount: archives.ReadMount(seen), unpackIn: seen["local"], facts: readFacts(res),
 		space: prose.ParseBytes(seen["room"]), homeSpace: prose.ParseBytes(seen["homeroom"])}
 	switch {
 	case !res.OK() || res.Cut || seen["complete"] == "" || !path.IsAbs(seen["real"]):

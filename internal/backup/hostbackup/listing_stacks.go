@@ -44,7 +44,7 @@ func lastLayouts(recorded []backups.Archive) map[string]source.Layout {
 }
 
 // inspectForBackup is look for all sources of a host. The paths are those that should exist.
-func (s site) inspectForBackup(c model.Cluster, recorded []backups.Archive, paths ...string) model.Step {
+func (s hostRun) inspectForBackup(c model.Cluster, recorded []backups.Archive, paths ...string) model.Step {
 	sources := sourcesOn(c, s.host)
 	if !slices.ContainsFunc(sources, func(one source.Source) bool { return !one.Kind.HasServers() }) {
 		return s.inspect(scopesOf(sources, ""), "", paths...)

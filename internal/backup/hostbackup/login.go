@@ -90,7 +90,7 @@ func (t *target) refuseLimited(p *model.Plan, r model.Request, c model.Cluster, 
 		if t.file.Path != file {
 			file = "FILE"
 		}
-		fix = fix.And(model.Advise("Or run this on %s, which overwrites the live tables for good: %s.", t.site.host,
+		fix = fix.And(model.Advise("Or run this on %s, which overwrites the live tables for good: %s.", t.hostRun.host,
 			t.server.command(t.part.Kind.Traits().Load, "{file}", shell.Names(file), "{database}", databaseWord(t.part.Database))))
 		if t.part.Kind != source.PostgreSQL {
 			fix = fix.And(model.Advise("It skips the views, triggers and routines that need root, and prints an error for each."))

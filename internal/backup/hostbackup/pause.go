@@ -29,7 +29,7 @@ func (l *listing) pauseOptions(part source.Part, c model.Cluster) []string {
 	var names []string
 	switch {
 	case !part.Kind.HasServers():
-		names = l.pausableContainers(termsOn(c, l.site.host))
+		names = l.pausableContainers(termsOn(c, l.hostRun.host))
 	case part.Database != "" && part.Kind.StandsFor(source.MariaDB):
 		names = []string{lockedTables}
 	}

@@ -86,7 +86,7 @@ func inspectSources(r model.Request, c model.Cluster) (probes []model.Step, err 
 const emptyServer = 200 << 20
 
 // rehearse returns the step that rehearses one file. accounts is the zero Archive if the file needs none.
-func (s site) rehearse(part source.Part, file, accounts backups.Archive) model.Step {
+func (s hostRun) rehearse(part source.Part, file, accounts backups.Archive) model.Step {
 	need := unpackedSize(file)
 	if part.Kind.HasServers() {
 		need = prose.AddSizes(need, emptyServer)
@@ -102,11 +102,11 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 		return p, err
 	}
 	t.planTransfers(&p, r, c, rs)
-	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.backup.Source.Lasting(), Backup: t.backup.Run}}
+	p.Series = []model.SeriesWork{{Node: t.hostRun.host, Part: t.backup.Source.Lasting(), Backup: t.backup.Run}}
 	if s := archives.SnapshotOf(t.backup); s != nil {
 		p.Series[0].Part.Snapshot = s
-		p.Steps = []model.Step{readData(c, t.backup, t.site.host)}
-		return p, requireRepository(c, t.backup, t.site.host)
+		p.Steps = []model.Step{readData(c, t.backup, t.hostRun.host)}
+		return p, requireRepository(c, t.backup, t.hostRun.host)
 	}
 	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}, t.part), t.after)
 	return p, nil

@@ -250,8 +250,8 @@ func (f *replacer) hasAnythingToUndo() bool {
 }
 
 // siteFor returns the site of one database in a run. Each has a run ID of its own, because the scripts name their work after that.
-func (f *replacer) siteFor(run string, one load) site {
-	own := f.host.site
+func (f *replacer) siteFor(run string, one load) hostRun {
+	own := f.host.hostRun
 	own.run = ids.New(run + "/" + one.backup.File)
 	return own
 }

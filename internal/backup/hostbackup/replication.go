@@ -99,13 +99,13 @@ func (t *target) refuseReplica(p *model.Plan, r model.Request, c model.Cluster) 
 		fix = fix.And(model.Advise("Name its container with --server."))
 	}
 	for _, name := range c.NodeNames() {
-		if name != t.site.host && (name == address || c.Roll.Addresses[name] == address) {
+		if name != t.hostRun.host && (name == address || c.Roll.Addresses[name] == address) {
 			primary = name
 			fix = model.Advise("To restore there, type %s.", commandWith(r, c, model.FlagNode, name, flagServer))
 		}
 	}
-	promote := model.Advise("If the primary is dead for good, promote %s with %s, and try again.", t.site.host, t.server.promotion())
-	p.Findings.StopAt(t.site.host, t.server.Name()+" on "+t.site.host+" is a replica of "+primary, fix.And(promote).NeedingOtherWords())
+	promote := model.Advise("If the primary is dead for good, promote %s with %s, and try again.", t.hostRun.host, t.server.promotion())
+	p.Findings.StopAt(t.hostRun.host, t.server.Name()+" on "+t.hostRun.host+" is a replica of "+primary, fix.And(promote).NeedingOtherWords())
 }
 
 // warnOfReplication says what a restore does to the replication of a primary.
@@ -124,7 +124,7 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 		return prose.UpToThree(printed.QuotedNames(prose.Unique(slices.Clone(all))))
 	}
 	state := t.server.replication
-	host := t.site.host
+	host := t.hostRun.host
 	switch {
 	case state.isUnread:
 		warn("unread", "The replication of "+host+" couldn't be read", model.Advise("Check that it is no replica."))

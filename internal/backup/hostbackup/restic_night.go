@@ -47,7 +47,7 @@ func (r repository) expectedID(c model.Cluster) string {
 
 // takeSnapshot returns the step that backs up a series with restic. args is the result of planFiles.
 func (l *listing) takeSnapshot(work model.SeriesWork, c model.Cluster, args []string) model.Step {
-	r, _ := repositoryOn(c, l.site.host)
+	r, _ := repositoryOn(c, l.hostRun.host)
 	own := []string{work.Path, r.address, source.LocalRepository(r.address), r.expectedID(c), r.host, "changed"}
 	if _, isFlawed := flawOf(archives.SnapshotsOf(c, r.host)); isFlawed { // After a repair, restic would fail at each file that it has lost.
 		own[len(own)-1] = "all"
@@ -124,7 +124,7 @@ func (r repository) readCheck(p model.Plan, from string, rs model.Results) check
 	res, _ := rs.Of(stepTend, from)
 	k := checked{repository: r, listed: readRepository(res), res: res}
 	if i := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Key == stepTend.Key && s.Node == from }); i >= 0 {
-		k.portion = source.Portion(p.Steps[i].Argv[len(site{}.argv(resticTendScript, source.Part{}))+1])
+		k.portion = source.Portion(p.Steps[i].Argv[len(hostRun{}.argv(resticTendScript, source.Part{}))+1])
 	}
 	if seen := model.KeyValues(res.Output); seen["checked"] == "" {
 		found, _ := troubleOf(res)

@@ -25,12 +25,12 @@ var (
 const searchForgotten = "forgotten"
 
 // fromSnapshot returns a step that runs a script with the keys of a backup's repository.
-func (s site) fromSnapshot(id model.StepID, script nodescript.Script, a backups.Archive, args ...string) model.Step {
+func (s hostRun) fromSnapshot(id model.StepID, script nodescript.Script, a backups.Archive, args ...string) model.Step {
 	return repositoryOf(a).open(s.step(id, script, source.Part{}, args...))
 }
 
 // searchSnapshot is the step of a search for a snapshot.
-func (s site) searchSnapshot(a backups.Archive, label, file, onLink string) model.Step {
+func (s hostRun) searchSnapshot(a backups.Archive, label, file, onLink string) model.Step {
 	listed := nearest(savedPaths(a), file)
 	rest := strings.TrimPrefix(file[len(listed):], "/")
 	top := listed
@@ -45,7 +45,7 @@ func (s site) searchSnapshot(a backups.Archive, label, file, onLink string) mode
 
 // unpackPlaces returns the step that unpacks some places of a snapshot into a private directory, without some paths below them and
 // without the contents of some directories.
-func (s site) unpackPlaces(id model.StepID, a backups.Archive, stage string, places, without, emptied []string) model.Step {
+func (s hostRun) unpackPlaces(id model.StepID, a backups.Archive, stage string, places, without, emptied []string) model.Step {
 	args := []string{archives.SnapshotOf(a).ID, stage}
 	for _, name := range places {
 		args = append(args, source.Literal(name))

@@ -40,7 +40,7 @@ func (w *weeks) answer(steps []model.Step) (rs model.Results) {
 	for _, s := range steps {
 		res := s.Result()
 		printed := "real=/backups\ncomplete=yes\n"
-		switch args := s.Argv[len(site{}.argv(resticTendScript, source.Part{})):]; {
+		switch args := s.Argv[len(hostRun{}.argv(resticTendScript, source.Part{})):]; {
 		case s.Key == stepTend.Key:
 			printed = repository + "checked=yes\nsnapshots="
 			for _, id := range w.snapshots {

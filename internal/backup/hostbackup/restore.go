@@ -228,7 +228,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	if t.checkServer(&p, r, c, rs, other); isStopped(p) {
 		return p, nil
 	}
-	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.part.Lasting(), Backup: t.backup.Run}}
+	p.Series = []model.SeriesWork{{Node: t.hostRun.host, Part: t.part.Lasting(), Backup: t.backup.Run}}
 	t.brief(&p, r, c)
 	place := t.part
 	if !place.Kind.HasServers() { // The script for paths takes the new directory where the others take a database.
@@ -244,7 +244,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		from = keptName(t.part.Database, r.Flag(flagUndo))
 		if !slices.Contains(t.server.databases, from) {
 			return p, model.Refuse(model.Advise("That restore is already undone, or has replaced nothing, or its old database was dropped."),
-				"%s has no database that run %s has kept of %s", t.site.host, r.Flag(flagUndo), t.part.Name())
+				"%s has no database that run %s has kept of %s", t.hostRun.host, r.Flag(flagUndo), t.part.Name())
 		}
 	} else {
 		t.planTransfers(&p, r, c, rs)
@@ -268,7 +268,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	last.Finishes = t.part.Kind.HasServers()
 	p.Steps = slices.Concat(t.before, []model.Step{t.prepare()}, load, []model.Step{last}, t.releases(t.part), []model.Step{clean}, t.after)
 	p.Verify = []model.Step{t.inspect([]source.Part{t.part}, ""),
-		probeCount.Probe(t.site.host, call(probeCount, "count").Argv).WithLimit(model.ReadLimit)}
+		probeCount.Probe(t.hostRun.host, call(probeCount, "count").Argv).WithLimit(model.ReadLimit)}
 	return p, nil
 }
 
@@ -290,7 +290,7 @@ func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs
 		t.warnOfReplication(p, r)
 	}
 	if why.isSet() {
-		p.Findings.Stop("On "+t.site.host+", "+why.why, why.fix)
+		p.Findings.Stop("On "+t.hostRun.host+", "+why.why, why.fix)
 	}
 }
 

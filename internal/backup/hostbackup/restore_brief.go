@@ -14,7 +14,7 @@ import (
 // brief tells approvers what comes from where, what it replaces, and where that stays.
 func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	a := t.backup
-	where := t.part.Name() + " on " + t.site.host + " of @" + c.Name
+	where := t.part.Name() + " on " + t.hostRun.host + " of @" + c.Name
 	origin := originOf(c, a)
 	if a.Source.Container() != t.part.Container() {
 		p.Findings.Warn("Backup "+a.Run+" is from another server: "+a.File, model.Advice{})
@@ -41,7 +41,7 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 		p.Brief.What = "Load " + origin + " beside " + where
 		p.Brief.Risk = "Nothing is replaced: the backup becomes the database " + beside + "."
 	case !slices.Contains(t.server.databases, t.part.Database):
-		p.Brief.Risk = t.site.host + " has no such database now, so nothing is replaced."
+		p.Brief.Risk = t.hostRun.host + " has no such database now, so nothing is replaced."
 		p.Brief.Extent += " " + accounts
 	default:
 		p.Facts = append(p.Facts, model.Fact{Key: factKept, Name: "keeps the old data as", Value: kept})
@@ -84,7 +84,7 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	}); i >= 0 {
 		better = model.Advise("The newest backup without that fault is %s, of %s.", older[i].Run, c.FormatTime(older[i].Taken()))
 	}
-	warnOfSnapshot(p, a, a.Node != t.site.host || a.Cluster != c.Name || a.AdoptedFrom != "", !isInPlace)
+	warnOfSnapshot(p, a, a.Node != t.hostRun.host || a.Cluster != c.Name || a.AdoptedFrom != "", !isInPlace)
 	if a.FailedRehearsal() && !r.Has(flagPartial) {
 		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", better)
 	}

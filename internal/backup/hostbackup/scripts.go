@@ -40,42 +40,42 @@ var (
 	stepSweep    = model.StepID{Key: "source-sweep", Label: "remove the temporary data"}
 )
 
-// site is one host in one run.
-type site struct {
+// hostRun is one host in one run.
+type hostRun struct {
 	host, cluster, run string
 	dir                string // dir is the backup directory.
 }
 
-func siteOf(c model.Cluster, host string) site { return site{host, c.Name, c.Run, c.BackupDir} }
+func siteOf(c model.Cluster, host string) hostRun { return hostRun{host, c.Name, c.Run, c.BackupDir} }
 
 // tag stands for the host in the names of temporary files. Several hosts may share a directory.
-func (s site) tag() string { return model.DigestOf([]string{s.cluster, s.host})[:8] }
+func (s hostRun) tag() string { return model.DigestOf([]string{s.cluster, s.host})[:8] }
 
 // argv returns the command that runs a script with the arguments of common.sh, and further ones.
-func (s site) argv(script nodescript.Script, part source.Part, args ...string) []string {
+func (s hostRun) argv(script nodescript.Script, part source.Part, args ...string) []string {
 	return script.Command(append([]string{s.dir, s.tag(), s.run, string(part.Kind), part.Server, part.Database}, args...)...)
 }
 
 // step returns a step that changes no live data.
-func (s site) step(id model.StepID, script nodescript.Script, part source.Part, args ...string) model.Step {
+func (s hostRun) step(id model.StepID, script nodescript.Script, part source.Part, args ...string) model.Step {
 	step := id.Step(s.host, s.argv(script, part, args...))
 	step.Harmless = true
 	return step
 }
 
 // act returns the step that runs an action on one part of a source.
-func (s site) act(id model.StepID, a action, part source.Part, args ...string) model.Step {
+func (s hostRun) act(id model.StepID, a action, part source.Part, args ...string) model.Step {
 	return s.step(id, nodescript.Load(path.Join("backup", part.Kind.Traits().Script, string(a))), part, args...)
 }
 
 // inspect returns the probe whose result readHost reads. It lists the servers that some parts may be on, checks one of their databases
 // unless that is "", and checks that some paths exist.
-func (s site) inspect(scopes []source.Part, database string, paths ...string) model.Step {
+func (s hostRun) inspect(scopes []source.Part, database string, paths ...string) model.Step {
 	return s.inspectWith(inspectScript, scopes, database, paths)
 }
 
 // inspectWith is look for a script that ends like look.sh.
-func (s site) inspectWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
+func (s hostRun) inspectWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
 	var folders, containers []string
 	for _, part := range scopes {
 		if part.Container() == "" {
@@ -98,7 +98,7 @@ func containerWord(part source.Part) string {
 const keyRelease = "source-release:"
 
 // releases returns a clean-up for each container of some parts. A cancel ends the programs on the host, but none in a container.
-func (s site) releases(parts ...source.Part) (steps []model.Step) {
+func (s hostRun) releases(parts ...source.Part) (steps []model.Step) {
 	for _, part := range parts {
 		id := model.StepID{Key: keyRelease + containerWord(part), Label: "clean up in the container " + part.Container()}
 		if part.Container() != "" && !slices.ContainsFunc(steps, func(step model.Step) bool { return step.Key == id.Key }) {
@@ -113,11 +113,11 @@ func isSweep(res model.Result) bool {
 	return strings.HasPrefix(res.Key, stepSweep.Key) || strings.HasPrefix(res.Key, keyRelease)
 }
 
-func (s site) prepare() model.Step { return s.step(stepPrepare, prepareScript, source.Part{}) }
+func (s hostRun) prepare() model.Step { return s.step(stepPrepare, prepareScript, source.Part{}) }
 
 // lane returns a host's steps between their preparation and their clean-up. Hosts work at once, and no failure stops a later step.
 // parts has what the steps work on.
-func (s site) lane(work []model.Step, parts ...source.Part) []model.Step {
+func (s hostRun) lane(work []model.Step, parts ...source.Part) []model.Step {
 	steps := slices.Concat([]model.Step{s.prepare()}, work, s.releases(parts...),
 		[]model.Step{s.step(stepSweep, sweepScript, source.Part{}).AsCleanup()})
 	for i := range steps {

@@ -206,10 +206,10 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 		if work.Blocker != "" {
 			continue
 		}
-		if r, _ := repositoryOn(c, l.site.host); isIncremental(sourcesOn(c, l.site.host), work.Part) {
+		if r, _ := repositoryOn(c, l.hostRun.host); isIncremental(sourcesOn(c, l.hostRun.host), work.Part) {
 			l.series[i].Part.Snapshot = &source.Snapshot{Repository: r.address}
 		}
-		l.series[i].Path = path.Join(l.dir, FileName(l.site.host, l.run, l.series[i].Part))
+		l.series[i].Path = path.Join(l.dir, FileName(l.hostRun.host, l.run, l.series[i].Part))
 		if l.mount != (backups.Mount{}) {
 			l.series[i].Mount = &l.mount
 		}

@@ -138,12 +138,12 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 	if a := t.backup; archives.HasSnapshot(a) { // restic brings the files.
 		p.Facts = append(p.Facts, archives.Facts(a, c)...)
 		p.Findings.Add(archives.WarnIfUnverified(a)...)
-		if why := lacksOrOffers(r, a, c, t.site.host, rs); why.isSet() {
-			p.Findings.StopAt(t.site.host, why.why, why.fix)
+		if why := lacksOrOffers(r, a, c, t.hostRun.host, rs); why.isSet() {
+			p.Findings.StopAt(t.hostRun.host, why.why, why.fix)
 		}
 		return
 	}
-	needed := transfersOf(r, c, t.backup, t.site.host)
+	needed := transfersOf(r, c, t.backup, t.hostRun.host)
 	if i := slices.IndexFunc(needed[1:], func(one archives.Delivery) bool { return one.CanCome(c, rs) }); i >= 0 {
 		needed = archives.Transfers{needed[0], needed[1+i]}
 	} else {
@@ -180,7 +180,7 @@ const findingSpace = "free-space"
 func (t *target) requireSpace(p *model.Plan, what string, needed, space int64) {
 	if needed > space {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingSpace, Volatile: true, Fix: makeSpace,
-			Text: fmt.Sprintf("%s has room for %s, and %s needs %s", t.site.host, prose.Size(space), what, prose.Size(needed))})
+			Text: fmt.Sprintf("%s has room for %s, and %s needs %s", t.hostRun.host, prose.Size(space), what, prose.Size(needed))})
 	}
 }
 

@@ -40,7 +40,7 @@ func TestWhichContainersArePaused(t *testing.T) {
 		"too long last time":      {15 * time.Second, nil, 16 * time.Second, "--max-pause=15 --time=chat-db-1 --pause=locked-db-1"},
 		"the limit was raised":    {16 * time.Second, nil, 16 * time.Second, "--max-pause=16 --pause=chat-db-1 --pause=locked-db-1"},
 	} {
-		l := listing{site: site{host: "web1"}, facts: facts, servers: []server{refused},
+		l := listing{hostRun: hostRun{host: "web1"}, facts: facts, servers: []server{refused},
 			verified: []backups.Archive{{File: archive.Name(), Overruns: map[string]time.Duration{"chat-db-1": c.overrun}}}}
 		if got := strings.Join(l.pauseOptions(archive, model.Cluster{MaxPause: c.limit, Ignore: c.ignore}), " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

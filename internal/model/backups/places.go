@@ -196,18 +196,18 @@ func (a Archive) ButUnseen() string {
 	return ""
 }
 
-// Proof says how far it is proven that a backup can be used.
-type Proof string
+// Assurance says how far it is proven that a backup can be used.
+type Assurance string
 
 // Proofs, the weakest first.
 const (
-	ProofListed   Proof = "listed"   // The archive is only on record.
-	ProofRead     Proof = "read"     // The archive was read to its end.
-	ProofRestored Proof = "restored" // A rehearsal has restored the archive.
+	ProofListed   Assurance = "listed"   // The archive is only on record.
+	ProofRead     Assurance = "read"     // The archive was read to its end.
+	ProofRestored Assurance = "restored" // A rehearsal has restored the archive.
 )
 
 // Proof returns how far an archive is proven, and when it was last.
-func (a Archive) Proof() (Proof, time.Time) {
+func (a Archive) Proof() (Assurance, time.Time) {
 	if !a.Restored.IsZero() && !a.FailedRehearsal() {
 		return ProofRestored, a.Restored
 	}

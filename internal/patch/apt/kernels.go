@@ -87,7 +87,7 @@ func indexOfKernel(kernels []OldKernel, release string) int {
 
 // PurgeSolves reports whether a problem is a full filesystem that has enough room without these kernels. The reading has to come
 // from OldKernelsCommand. A kernel that it doesn't list frees nothing.
-func (r Output) PurgeSolves(p Problem, purged []OldKernel) bool {
+func (r Output) PurgeSolves(p Blocker, purged []OldKernel) bool {
 	var mount string
 	var free, needed, freed int64
 	if _, err := fmt.Sscan(p.Detail, &mount, &free, &needed); err != nil || p.Kind != "full" {
@@ -102,6 +102,6 @@ func (r Output) PurgeSolves(p Problem, purged []OldKernel) bool {
 }
 
 // IsFullKernelDisk reports whether a problem is a full filesystem on which kernels take room.
-func (p Problem) IsFullKernelDisk() bool {
+func (p Blocker) IsFullKernelDisk() bool {
 	return p.Kind == "full" && !strings.HasPrefix(p.Detail, "/var")
 }

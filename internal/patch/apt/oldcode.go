@@ -63,10 +63,10 @@ type OldCode struct {
 const ProblemRestart = "restart"
 
 // DownServices returns the services that a problem of the kind ProblemRestart names.
-func (p Problem) DownServices() []string { return serviceNames(strings.Fields(p.Detail)) }
+func (p Blocker) DownServices() []string { return serviceNames(strings.Fields(p.Detail)) }
 
 // DownUnits returns the units that a problem of the kind ProblemRestart names. It returns none for any other problem.
-func (p Problem) DownUnits() []string {
+func (p Blocker) DownUnits() []string {
 	return slices.DeleteFunc(strings.Fields(p.Detail), func(unit string) bool {
 		return p.Kind != ProblemRestart || model.CheckForm("UNIT", model.KindUnit, unit) != nil
 	})

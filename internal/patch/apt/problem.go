@@ -14,8 +14,8 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// Problem is something that keeps a node from being read or patched.
-type Problem struct {
+// Blocker is something that keeps a node from being read or patched.
+type Blocker struct {
 	Kind    string // a word of the scripts, or one of the constants
 	Detail  string // what the script has printed after that word, which is untrusted
 	fix     model.Advice
@@ -30,32 +30,32 @@ const (
 )
 
 // IsOfTheNode reports whether the node answers, and its apt doesn't work. It is false if only the planned versions are in doubt.
-func (p Problem) IsOfTheNode() bool {
+func (p Blocker) IsOfTheNode() bool {
 	return slices.Contains([]string{unanswered, "no-apt", "sudo", "dpkg", "interrupted", "reinstall", "unremoved", "refresh", "simulation",
 		"refreshing", "lock", "full", "download", "next-release"}, p.Kind)
 }
 
 // IsLockedOut reports whether alsbot couldn't log in to the node, or couldn't become root there.
 func (r Output) IsLockedOut() bool {
-	return slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.noLogin || p.Kind == "sudo" })
+	return slices.ContainsFunc(r.Problems, func(p Blocker) bool { return p.noLogin || p.Kind == "sudo" })
 }
 
 // IsGone reports whether a planned version has left the archive.
-func (p Problem) IsGone() bool { return p.Kind == "gone" }
+func (p Blocker) IsGone() bool { return p.Kind == "gone" }
 
 // MayPass reports whether the node or its archive didn't answer, so that a later read may succeed without anybody's help.
-func (p Problem) MayPass() bool {
+func (p Blocker) MayPass() bool {
 	return slices.Contains([]string{unanswered, "refresh", "refreshing", "lock"}, p.Kind)
 }
 
 // IsOfTheMirror reports whether the package lists couldn't be refreshed.
-func (p Problem) IsOfTheMirror() bool { return p.Kind == "refresh" }
+func (p Blocker) IsOfTheMirror() bool { return p.Kind == "refresh" }
 
 // debDirectory matches the directory of a deb, which would push the cause out of a quotation.
 var debDirectory = regexp.MustCompile(` /\S*/`)
 
 // problemOf reads "KIND DETAIL". An installation prints its output as it comes, so its error is looked up there.
-func problemOf(line string, output []byte) Problem {
+func problemOf(line string, output []byte) Blocker {
 	kind, detail, _ := strings.Cut(line, " ")
 	if kind == "install" {
 		lines := printed.Lines(output)
@@ -67,23 +67,23 @@ func problemOf(line string, output []byte) Problem {
 			}
 		}
 	}
-	return Problem{Kind: kind, Detail: detail}
+	return Blocker{Kind: kind, Detail: detail}
 }
 
 // noAnswer returns the problem of a script that didn't reach its end, and didn't say why.
-func noAnswer(res model.Result) Problem {
+func noAnswer(res model.Result) Blocker {
 	switch {
 	case res.Unreachable:
-		return Problem{Kind: unreachable, Detail: res.Trouble, fix: res.Fix.AsSentence(), noLogin: true}
+		return Blocker{Kind: unreachable, Detail: res.Trouble, fix: res.Fix.AsSentence(), noLogin: true}
 	case res.Trouble != "":
-		return Problem{Kind: unanswered, Detail: res.Trouble, fix: res.Fix.AsSentence(), noLogin: res.Cause == cause.NoLogin}
+		return Blocker{Kind: unanswered, Detail: res.Trouble, fix: res.Fix.AsSentence(), noLogin: res.Cause == cause.NoLogin}
 	// This is the zero Result, of a step that has no result on record.
 	case res.Key == "":
-		return Problem{Kind: unanswered, Detail: "the command didn't run"}
+		return Blocker{Kind: unanswered, Detail: "the command didn't run"}
 	}
 	lines := slices.DeleteFunc(printed.Lines(res.Output), model.AptMarker.MatchString)
 	last := printed.LastLine([]byte(strings.Join(lines, "\n")))
-	return Problem{Kind: unanswered, Detail: fmt.Sprintf("the command ended early, with status %d%s", res.Exit, last)}
+	return Blocker{Kind: unanswered, Detail: fmt.Sprintf("the command ended early, with status %d%s", res.Exit, last)}
 }
 
 // repair finishes an interrupted dpkg, and keeps the local config files.
@@ -94,7 +94,7 @@ const repair = model.Typed("sudo dpkg --force-confdef --force-confold --configur
 const reinstall = repair + "; sudo apt-get update; sudo apt-get install --reinstall --fix-broken"
 
 // Explain returns a clause that says what is wrong on a node, and what to do about it.
-func (p Problem) Explain(node string) (clause string, fix model.Advice) {
+func (p Blocker) Explain(node string) (clause string, fix model.Advice) {
 	clause, fix = p.byKind(node)
 	if slices.Contains([]string{"refresh", "simulation", "download", "install"}, p.Kind) {
 		fix = diskAdvice(p.Detail).Or(fix)
@@ -115,7 +115,7 @@ func diskAdvice(reason string) model.Advice {
 
 var lacksSpace = regexp.MustCompile(`No space left on device|Disk quota exceeded|have enough free space`)
 
-func (p Problem) byKind(node string) (clause string, fix model.Advice) {
+func (p Blocker) byKind(node string) (clause string, fix model.Advice) {
 	clause, fix = p.ofReading(node)
 	if clause != "" {
 		return clause, fix
@@ -159,7 +159,7 @@ func (p Problem) byKind(node string) (clause string, fix model.Advice) {
 }
 
 // ofReading explains the problems that any read can meet. It returns "" for the others.
-func (p Problem) ofReading(node string) (clause string, fix model.Advice) {
+func (p Blocker) ofReading(node string) (clause string, fix model.Advice) {
 	switch p.Kind {
 	case unreachable:
 		return node + " is unreachable: " + printed.Printable(p.Detail, 200), p.fix.Or(model.Advise("Check that it is up and runs sshd."))
@@ -203,7 +203,7 @@ func (p Problem) ofReading(node string) (clause string, fix model.Advice) {
 var asksForPassword = regexp.MustCompile(`^ *$|password is required|authentication is required|sudo-rs: PAM error: Authentication token`)
 
 // ofSudo explains why sudo has refused.
-func (p Problem) ofSudo(node string) (clause string, fix model.Advice) {
+func (p Blocker) ofSudo(node string) (clause string, fix model.Advice) {
 	if asksForPassword.MatchString(p.Detail) {
 		return "sudo asks for a password on " + node, model.Advise("Let alsbot's user run sudo there without a password.")
 	}
@@ -215,7 +215,7 @@ func (p Problem) ofSudo(node string) (clause string, fix model.Advice) {
 var packageList = regexp.MustCompile(`^` + namePattern + `( ` + namePattern + `)*$`)
 
 // adviseOnPackages advises a command that ends with the packages in the detail. People paste it, so it has no other text of a node.
-func (p Problem) adviseOnPackages(command model.Typed) model.Advice {
+func (p Blocker) adviseOnPackages(command model.Typed) model.Advice {
 	const maxLength = 300
 	if len(p.Detail) > maxLength || !packageList.MatchString(p.Detail) {
 		return model.Advise("Run %s there, and do what it asks for.", model.Typed("sudo dpkg --audit"))
@@ -224,12 +224,12 @@ func (p Problem) adviseOnPackages(command model.Typed) model.Advice {
 }
 
 // names lists the packages in the detail, each with its version if it has one.
-func (p Problem) names() string {
+func (p Blocker) names() string {
 	return strings.ReplaceAll(prose.UpToThree(printed.QuotedNames(strings.Fields(p.Detail))), "=", " ")
 }
 
 // quoted quotes the detail as the end of a sentence.
-func (p Problem) quoted() string {
+func (p Blocker) quoted() string {
 	if p.Detail == "" {
 		return ""
 	}
@@ -237,7 +237,7 @@ func (p Problem) quoted() string {
 }
 
 // fullDisk explains "MOUNT FREE NEEDED", whose sizes are in KiB.
-func (p Problem) fullDisk(node string) (clause string, fix model.Advice) {
+func (p Blocker) fullDisk(node string) (clause string, fix model.Advice) {
 	var mount string
 	var free, needed int64
 	_, _ = fmt.Sscan(p.Detail, &mount, &free, &needed) // Without the numbers, the filesystem is still too full.

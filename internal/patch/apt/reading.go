@@ -61,7 +61,7 @@ type Installed struct {
 // Output is what one of the scripts has printed on a node. Each script fills only some fields.
 type Output struct {
 	// Problems has what has stopped the script, or would stop an installation. A result that is incomplete always has one.
-	Problems []Problem
+	Problems []Blocker
 	// Described is true if Release, Reboot and Installed were read, and Listed if Updates were.
 	Described, Listed bool
 	// ListProblems counts the Problems that had come up when the updates were listed. Later ones concern only the plan.
@@ -177,12 +177,12 @@ func read(res model.Result, skipped string) Output {
 	// An installation prints much, and its last lines are all that matters. A list has to be whole.
 	isInstallation := len(r.Changed) > 0
 	if !understood || res.Cut && !isInstallation {
-		r.Problems = append(r.Problems, Problem{Kind: unreadable})
+		r.Problems = append(r.Problems, Blocker{Kind: unreadable})
 		r.Described = false
 		r.Listed = false
 	}
 	if res.Trouble != "" || len(r.Problems) == 0 && (!ended || res.Exit != 0) {
-		r.Problems = append([]Problem{noAnswer(res)}, r.Problems...)
+		r.Problems = append([]Blocker{noAnswer(res)}, r.Problems...)
 	}
 	slices.SortFunc(r.Plan, func(a, b Package) int { return strings.Compare(a.Name, b.Name) })
 	return r

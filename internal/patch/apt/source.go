@@ -34,7 +34,7 @@ func failedSourceOf(line string) FailedSource {
 
 // Explain returns a clause that says which source has failed on some nodes and why, and what to do about it.
 func (s FailedSource) Explain(nodes string) (clause string, fix model.Advice) {
-	return nodes + " couldn't refresh the source " + s.Name + Problem{Detail: s.reason}.quoted(), refreshAdvice(s.reason)
+	return nodes + " couldn't refresh the source " + s.Name + Blocker{Detail: s.reason}.quoted(), refreshAdvice(s.reason)
 }
 
 // refreshAdvice says what to do about an error of apt-get update.

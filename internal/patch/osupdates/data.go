@@ -16,7 +16,7 @@ func (n node) unknown() (clause string, fix model.Advice) {
 		return n.Problems[0].Explain(n.name())
 	// The script named no problem, and gave no list of updates. The empty problem says that its output can't be read.
 	case !n.Listed:
-		return apt.Problem{}.Explain(n.name())
+		return apt.Blocker{}.Explain(n.name())
 	case !n.SecuritySource:
 		return n.name() + " has no security source, so apt can't tell which updates are security updates",
 			model.Advise("Add the security source of its release to apt's sources, or install all updates with --all.")

@@ -31,7 +31,7 @@ func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 }
 
 // keyOfProblem returns the key of the finding about a node's problem. Without a key, a finding is known by its text.
-func keyOfProblem(problem apt.Problem) string {
+func keyOfProblem(problem apt.Blocker) string {
 	switch {
 	case problem.IsOfTheMirror():
 		return keyNoLists

@@ -78,7 +78,7 @@ func planPurges(p *model.Plan, c model.Cluster, rs model.Results, nodes []node) 
 		default:
 			all[n.listedName] = chooseKernels(c, found, n.Plan)
 		}
-		n.Problems = slices.DeleteFunc(n.Problems, func(one apt.Problem) bool { return found.PurgeSolves(one, all[n.listedName]) })
+		n.Problems = slices.DeleteFunc(n.Problems, func(one apt.Blocker) bool { return found.PurgeSolves(one, all[n.listedName]) })
 	}
 	warnOfUnreadKernels(p, unread)
 	return all

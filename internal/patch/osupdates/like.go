@@ -16,7 +16,7 @@ var likeFlag = model.Flag{Name: model.FlagLike, Kind: model.KindRun, Label: "The
 	Help: "install exactly the package versions that this successful run installed"}
 
 // explain says what a node's first problem is, and what to do. With --like, another request would want the same versions.
-func explain(c model.Cluster, problem apt.Problem, name string) (clause string, fix model.Advice) {
+func explain(c model.Cluster, problem apt.Blocker, name string) (clause string, fix model.Advice) {
 	clause, fix = problem.Explain(name)
 	if c.OS.RemoveOldKernels && problem.IsFullKernelDisk() {
 		fix = fullDiskAdvice(c, name)
@@ -45,7 +45,7 @@ func checkReleases(p *model.Plan, c model.Cluster, nodes []node) {
 			return
 		// The node's answer leaves out a proved package. The empty problem says that its output can't be read.
 		case slices.ContainsFunc(proved, func(s model.Software) bool { return n.Proved[s.Name] == "" }):
-			p.Findings.Stop(apt.Problem{}.Explain(n.name()))
+			p.Findings.Stop(apt.Blocker{}.Explain(n.name()))
 		}
 	}
 }

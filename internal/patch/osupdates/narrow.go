@@ -72,7 +72,7 @@ func narrowAgain(c model.Cluster, w work, rs model.Results) (steps []model.Step)
 	prechecked := roll.ReadPrecheck(c, rs)
 	for _, n := range readNodes(c, rs, stepCheck, w.nodes(c)) {
 		held := restartingPackages(prechecked[n.listedName].RestartRisks, w[n.listedName])
-		if len(held) > 0 || c.Later && slices.ContainsFunc(n.Problems, apt.Problem.IsGone) {
+		if len(held) > 0 || c.Later && slices.ContainsFunc(n.Problems, apt.Blocker.IsGone) {
 			steps = append(steps, probes(c, stepCheck, []string{n.listedName}, narrowingRead(c, n.listedName, w[n.listedName], held...))...)
 		}
 	}

@@ -36,7 +36,7 @@ func renewing(journal string, change func(*config.Config)) func(*config.Config) 
 		work, reboot := noting(journal, "work", "test ! -e broken"), noting(journal, "reboot", "sudo -n shutdown -r now")
 		work.On, reboot.On, reboot.Reboots, reboot.Patience = "all", "all", true, 2*time.Minute
 		c.Procedures = []config.Procedure{{Name: "renew", Summary: "renew the nodes", Effect: "restart", Roll: true,
-			Steps: []config.Step{work, reboot}, Verify: []config.Proof{{Name: "it answers", On: "all", Run: []string{"true"}}}}}
+			Steps: []config.Step{work, reboot}, Verify: []config.Verification{{Name: "it answers", On: "all", Run: []string{"true"}}}}}
 		c.Clusters[0].Roll = config.Roll{
 			Drain: []config.Step{noting(journal, "drain", "")}, Undrain: []config.Step{noting(journal, "undrain", "")}}
 		if c.Clusters[0].IsHosts() {

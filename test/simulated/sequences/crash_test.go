@@ -25,7 +25,7 @@ func withPair(t *testing.T, test func(t *testing.T, h *enginetest.Rig, marks fun
 		for name, effect := range map[string]string{"mark": "change", "bounce": "restart"} {
 			c.Procedures = append(c.Procedures, config.Procedure{Name: name, Summary: "s", Effect: effect,
 				Steps:  []config.Step{{Name: "a", On: "all", Run: []string{"mktemp", "-p", dir}}},
-				Verify: []config.Proof{{Name: "v", On: "all", Run: []string{"true"}}}})
+				Verify: []config.Verification{{Name: "v", On: "all", Run: []string{"true"}}}})
 		}
 	}, func(t *testing.T, h *enginetest.Rig) {
 		test(t, h, func() int {
