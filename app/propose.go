@@ -16,7 +16,7 @@ func (ad *admin) propose(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	ask := reply.Ask{Key: "local/" + p.Key, By: peer(r), Text: p.Text, Shown: reply.Shown{At: p.At, Digest: p.Digest}}
+	ask := reply.Ask{Key: "local/" + p.Key, By: peer(r), Text: p.Text, Shown: reply.ShownPlan{At: p.At, Digest: p.Digest}}
 	ask.NeedsConsent = p.At.IsZero()
 	answer, err := ad.app.engine.Ask(r.Context(), ask)
 	question, isAsked := errors.AsType[*reply.Question](err)

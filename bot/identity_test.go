@@ -10,7 +10,7 @@ import (
 )
 
 // failures returns the errors of a check, a line each.
-func failures(found []slackapi.Finding) (lines string) {
+func failures(found []slackapi.CheckResult) (lines string) {
 	for _, f := range found {
 		if f.Err != nil {
 			lines += f.Err.Error() + "\n"

@@ -138,7 +138,7 @@ func TestApprovalRequest(t *testing.T) {
 	}
 	s.until("the presser is answered", func() bool { return len(s.ws.Ephemerals(ben, approve)) == 1 })
 
-	a.State, a.Votes = runs.ApprovalGiven, []runs.Decision{{By: runs.Principal{Source: runs.FromSlack, ID: ben}, At: asked}}
+	a.State, a.Votes = runs.ApprovalGiven, []runs.Vote{{By: runs.Principal{Source: runs.FromSlack, ID: ben}, At: asked}}
 	r.State = runs.Queued
 	s.engine.setApproval(t, r, a)
 	s.waitAllSent()

@@ -39,7 +39,7 @@ func (b *Bot) followTokens(ctx context.Context) {
 	}
 }
 
-func (b *Bot) recordToken(ctx context.Context, key string, v slackapi.Verdict) error {
+func (b *Bot) recordToken(ctx context.Context, key string, v slackapi.TokenStatus) error {
 	var isRecorded bool
 	err := b.st.View(ctx, func(tx store.Tx) (err error) {
 		_, isRecorded, err = problemstore.RefusedTokens.Get(tx, key)

@@ -125,7 +125,7 @@ func approvedWithoutSlack(h *enginetest.Rig, id string) {
 	h.Groups.Silent(true)
 	h.Offline(func(tx store.Tx) error {
 		a, _, err := runs.GetApproval(tx, id)
-		a.State, a.Votes = runs.ApprovalChecking, []runs.Decision{{By: enginetest.Slack("U0BOB"), At: time.Now()}}
+		a.State, a.Votes = runs.ApprovalChecking, []runs.Vote{{By: enginetest.Slack("U0BOB"), At: time.Now()}}
 		return errors.Join(err, runs.PutApproval(tx, a))
 	})
 }

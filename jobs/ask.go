@@ -83,7 +83,7 @@ func (e *Engine) request(ctx context.Context, ask reply.Ask, typed placed, p *pl
 	// The run's ID follows from the delivery, or from the plan that the person has seen, so no command becomes two runs.
 	id := runs.NewID(ask.Key)
 	askedAt := time.Now().UTC().Round(0)
-	if ask.Shown != (reply.Shown{}) {
+	if ask.Shown != (reply.ShownPlan{}) {
 		id = planner.PreviewID(ask.By, ask.Shown.At)
 		askedAt = ask.Shown.At.UTC()
 	}
@@ -318,7 +318,7 @@ func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (reply
 		if !r.Private || r.Shared != nil {
 			return runs.ErrUnchanged
 		}
-		r.Shared = &runs.Decision{By: by, At: time.Now().UTC().Round(0)}
+		r.Shared = &runs.Vote{By: by, At: time.Now().UTC().Round(0)}
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id})
 	})
 	return reply.Answer{}, err

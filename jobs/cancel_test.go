@@ -29,7 +29,7 @@ func TestACancelOutlivesAlsbot(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			r.Cancel = &runs.Decision{By: enginetest.Slack("U0ANN"), At: time.Now()}
+			r.Cancel = &runs.Vote{By: enginetest.Slack("U0ANN"), At: time.Now()}
 			r.Steps[1].Begun = begun // or its answer never came
 			return enginetest.Records.Put(tx, id, r)
 		})
@@ -59,7 +59,7 @@ func cancelledOnTheWay(h *enginetest.Rig, before func(*runs.Run)) (id string) {
 		if err != nil {
 			return err
 		}
-		r.Cancel = &runs.Decision{By: enginetest.Slack("U0ANN"), At: time.Now()}
+		r.Cancel = &runs.Vote{By: enginetest.Slack("U0ANN"), At: time.Now()}
 		r.State, r.Trouble, r.Ended, r.Verdict = runs.Running, "", time.Time{}, nil
 		r.Steps[1].Begun, r.Steps[1].Ended, r.Steps[1].Exit, r.Steps[1].ID = false, time.Time{}, nil, id+"-9" // the node has never heard of it
 		before(&r)

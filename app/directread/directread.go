@@ -76,7 +76,7 @@ func (r Reader) Survey(ctx context.Context) (Result, error) {
 }
 
 // Answers runs every kato command whose output alsbot parses. An answer that is missing or isn't understood has a Problem.
-func (r Reader) Answers(ctx context.Context, cluster model.Cluster) []model.Answer {
+func (r Reader) Answers(ctx context.Context, cluster model.Cluster) []model.Readability {
 	results, _ := r.Probe(ctx, cluster, probe.AnswerProbes(cluster)) // Each result has its own error.
 	return probe.CheckAnswers(cluster, results)
 }

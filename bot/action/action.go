@@ -107,10 +107,10 @@ func ShownPlan(r runs.Run) string {
 }
 
 // ParseShown decodes a result of ShownPlan. It returns the zero value for any other text.
-func ParseShown(text string) (p reply.Shown) {
+func ParseShown(text string) (p reply.ShownPlan) {
 	stamp, digest, _ := strings.Cut(strings.TrimPrefix(text, ShownPrefix), "/")
 	if n, err := strconv.ParseInt(stamp, 10, 64); err == nil {
-		p = reply.Shown{At: time.Unix(0, n), Digest: digest}
+		p = reply.ShownPlan{At: time.Unix(0, n), Digest: digest}
 	}
 	return p
 }

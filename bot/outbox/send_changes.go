@@ -30,7 +30,7 @@ func toChangesQueue(_ context.Context, _ *Sender, row runs.Outgoing, _ map[strin
 // sendChanges makes the list of changes that a person has asked for, and sends it by direct message: a CSV file with the summary as
 // its comment. If that keeps failing, the person is told why.
 func (s *attempt) sendChanges(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
-	var order changes.Order
+	var order changes.PendingQuery
 	if err := json.Unmarshal([]byte(s.msg.rows[0].Text), &order); err != nil {
 		s.log.Error("a request for the list of changes can't be read", "row", s.msg.rows[0].Seq, "error", err)
 		return nil

@@ -12,8 +12,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Finding is the result of one check.
-type Finding struct {
+// CheckResult is the result of one check.
+type CheckResult struct {
 	What string // what was checked
 	Text string // the result
 	Warn bool   // Something optional is missing, or the check wasn't possible. Text says what to do.
@@ -22,19 +22,19 @@ type Finding struct {
 
 // Check verifies that Slack accepts the tokens, grants the scopes that alsbot needs, and lets the bot into the channels that cfg
 // names. It looks up the people in cfg, and posts nothing. running says that a bot with this config may be running now.
-func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []Finding {
+func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []CheckResult {
 	ctx, cancel := context.WithTimeout(ctx, 2*CallLimit)
 	defer cancel()
 	asked := time.Now()
 	self, err := c.retrying.AuthTestContext(ctx)
 	if err != nil {
-		return []Finding{{What: "slack", Err: fmt.Errorf("asking Slack at %s who the bot is: %w", cfg.Slack.APIURL, Explain(err))}}
+		return []CheckResult{{What: "slack", Err: fmt.Errorf("asking Slack at %s who the bot is: %w", cfg.Slack.APIURL, Explain(err))}}
 	}
 	if orgWide(self) {
-		return []Finding{{What: "slack", Err: ErrOrgWide}} // The other checks need a workspace.
+		return []CheckResult{{What: "slack", Err: ErrOrgWide}} // The other checks need a workspace.
 	}
 	took := time.Since(asked).Round(time.Millisecond)
-	found := []Finding{{What: "slack", Text: fmt.Sprintf("%s in workspace %s, answered in %s", self.User, self.Team, took)}}
+	found := []CheckResult{{What: "slack", Text: fmt.Sprintf("%s in workspace %s, answered in %s", self.User, self.Team, took)}}
 	found = append(found, checkScopes(self.Header.Get("X-OAuth-Scopes")))
 	if cfg.Slack.Mode != "http" {
 		found = append(found, c.checkAppToken(ctx, running))
@@ -47,8 +47,8 @@ func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []
 
 // checkScopes compares the scopes that Slack has granted with those that alsbot
 // needs.
-func checkScopes(header string) Finding {
-	f := Finding{What: "slack permissions"}
+func checkScopes(header string) CheckResult {
+	f := CheckResult{What: "slack permissions"}
 	if header == "" {
 		f.Warn = true
 		f.Text = "Slack didn't list the app's permissions. Compare them with those in `alsbot manifest`"
@@ -90,13 +90,13 @@ func checkScopes(header string) Finding {
 }
 
 // checkGroups looks up every user group that the config gives rights to. members has those that Slack has answered for.
-func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) (found []Finding, members map[string][]string) {
+func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) (found []CheckResult, members map[string][]string) {
 	members = map[string][]string{}
 	for _, id := range grantsOf(cfg).ids {
 		if !IsGroup(id) {
 			continue
 		}
-		f := Finding{What: "slack group " + id}
+		f := CheckResult{What: "slack group " + id}
 		users, err := c.fetchMembers(ctx, id)
 		switch {
 		case err != nil:
@@ -114,8 +114,8 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) (found []F
 }
 
 // checkChannels checks that the bot is a member of every configured channel.
-func (c *Client) checkChannels(ctx context.Context, cfg *config.Config) []Finding {
-	var found []Finding
+func (c *Client) checkChannels(ctx context.Context, cfg *config.Config) []CheckResult {
+	var found []CheckResult
 	var seen []string
 	check := func(id, of string) {
 		if id != "" && !slices.Contains(seen, id) {
@@ -133,8 +133,8 @@ func (c *Client) checkChannels(ctx context.Context, cfg *config.Config) []Findin
 	return found
 }
 
-func (c *Client) checkChannel(ctx context.Context, of, id string) Finding {
-	f := Finding{What: fmt.Sprintf("slack channel %s of %s", id, of)}
+func (c *Client) checkChannel(ctx context.Context, of, id string) CheckResult {
+	f := CheckResult{What: fmt.Sprintf("slack channel %s of %s", id, of)}
 	info, err := c.ChannelInfo(ctx, id)
 	switch t := Classify(err); {
 	case t.Code == "missing_scope":
@@ -161,8 +161,8 @@ func (c *Client) checkChannel(ctx context.Context, of, id string) Finding {
 
 // checkAppToken requests a socket. If no bot with this config is running, it also opens the socket, because Slack's greeting
 // shows whether another program uses the app.
-func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
-	f := Finding{What: "slack socket mode", Text: "Slack accepts the app token"}
+func (c *Client) checkAppToken(ctx context.Context, running bool) CheckResult {
+	f := CheckResult{What: "slack socket mode", Text: "Slack accepts the app token"}
 	url, err := c.requestSocket(ctx)
 	if errors.Is(err, errSocketModeOff) {
 		f.Err = err

@@ -55,7 +55,7 @@ func grantsOf(cfg *config.Config) grants {
 
 // checkPeople warns of the listed people whom alsbot would refuse, and returns their IDs. members has the config's user groups.
 // Its findings are warnings, because alsbot still works for everybody else.
-func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members map[string][]string) (found []Finding, refused []string) {
+func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members map[string][]string) (found []CheckResult, refused []string) {
 	const what = "slack people"
 	g := grantsOf(cfg)
 	users := func() []string { return slices.DeleteFunc(slices.Clone(g.ids), IsGroup) }
@@ -72,13 +72,13 @@ func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members ma
 			if !IsPermanent(err) {
 				text += ". Try again in a minute"
 			}
-			return append(found, Finding{What: what, Warn: true, Text: text}), refused
+			return append(found, CheckResult{What: what, Warn: true, Text: text}), refused
 		case a.Standing == access.NotLookedUp: // checkScopes warns of the missing scope.
 			return found, refused
 		case !a.Standing.Counts():
 			refused = append(refused, id)
 			text := fmt.Sprintf("%s, and so has no access. Replace or remove the entry in %s", a.Describe(), prose.Series(g.places[id]))
-			found = append(found, Finding{What: "slack user " + id, Warn: true, Text: text})
+			found = append(found, CheckResult{What: "slack user " + id, Warn: true, Text: text})
 		}
 	}
 	if good := min(most, len(all)) - len(refused); good > 0 {
@@ -86,7 +86,7 @@ func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members ma
 		if len(all) > most {
 			text += fmt.Sprintf("; %d more in large user groups weren't looked up", len(all)-most)
 		}
-		found = append(found, Finding{What: what, Text: text})
+		found = append(found, CheckResult{What: what, Text: text})
 	}
 	return found, refused
 }

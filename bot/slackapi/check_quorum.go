@@ -10,7 +10,7 @@ import (
 
 // checkQuorums finds the clusters that have fewer approvers in Slack than a request needs. members has the user groups that could be
 // looked up, and refused has the users without access. The result is a warning, because a group may grow at any time.
-func checkQuorums(cfg *config.Config, members map[string][]string, refused []string) (found []Finding) {
+func checkQuorums(cfg *config.Config, members map[string][]string, refused []string) (found []CheckResult) {
 	for _, cl := range cfg.Clusters {
 		rules, access := cfg.ApprovalOf(cl.Name), cl.AccessOf(cfg.Access)
 		approvers, known := peopleIn(access.Approver, members, refused)
@@ -23,7 +23,7 @@ func checkQuorums(cfg *config.Config, members map[string][]string, refused []str
 		slackKnowsMore := slices.ContainsFunc(slices.Concat(access.Approver, access.Operator), func(id string) bool {
 			return IsGroup(id) || slices.Contains(refused, id)
 		})
-		f := Finding{What: "slack approvers of @" + cl.Name, Warn: true}
+		f := CheckResult{What: "slack approvers of @" + cl.Name, Warn: true}
 		count := prose.Count(len(approvers), "approver")
 		switch {
 		case len(approvers) == 0:

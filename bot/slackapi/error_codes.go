@@ -1,22 +1,22 @@
 package slackapi
 
-// Scope says what an error of Slack is about, and so what alsbot can do about it.
-type Scope int
+// ErrorScope says what an error of Slack is about, and so what alsbot can do about it.
+type ErrorScope int
 
 // The scopes of errors.
 const (
-	ScopeMessage Scope = iota // Slack won't accept this message in any form.
-	ScopeLayout               // Slack may accept the message in simpler blocks, or as text.
-	ScopeTarget               // The message to replace or to reply to is unusable, but a new message would be accepted.
-	ScopeChannel              // The channel accepts no messages from alsbot until somebody changes that.
-	ScopeApp                  // All messages must wait until somebody fixes the app or its token.
-	ScopeRate                 // alsbot has sent too much, and may send again later.
-	ScopeSlack                // Slack has a temporary problem, so the message should be sent again.
+	ScopeMessage ErrorScope = iota // Slack won't accept this message in any form.
+	ScopeLayout                    // Slack may accept the message in simpler blocks, or as text.
+	ScopeTarget                    // The message to replace or to reply to is unusable, but a new message would be accepted.
+	ScopeChannel                   // The channel accepts no messages from alsbot until somebody changes that.
+	ScopeApp                       // All messages must wait until somebody fixes the app or its token.
+	ScopeRate                      // alsbot has sent too much, and may send again later.
+	ScopeSlack                     // Slack has a temporary problem, so the message should be sent again.
 )
 
 // errorMeaning is what an error code of Slack means.
 type errorMeaning struct {
-	scope  Scope
+	scope  ErrorScope
 	advice string // what is wrong and what to do, for people; "" if the code says enough
 }
 
@@ -95,7 +95,7 @@ func Advice(code string) string {
 }
 
 // class returns whether and when to retry after an error with this scope.
-func (c Scope) class() Class {
+func (c ErrorScope) class() Class {
 	switch c {
 	case ScopeRate:
 		return RateLimited

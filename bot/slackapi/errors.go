@@ -82,7 +82,7 @@ func classifyCode(code string) Failure {
 }
 
 // Scope returns what Slack's error is about.
-func (t Failure) Scope() Scope { return errorMeanings[t.Code].scope }
+func (t Failure) Scope() ErrorScope { return errorMeanings[t.Code].scope }
 
 // IsPermanent reports whether Slack has refused a call, and will go on refusing it until somebody fixes the cause.
 func IsPermanent(err error) bool {

@@ -20,7 +20,7 @@ type OutageLog struct {
 	began    time.Time
 	logged   time.Time
 	attempts int
-	verdicts map[token]Verdict // has the tokens that Slack has accepted or refused since the start
+	verdicts map[token]TokenStatus // has the tokens that Slack has accepted or refused since the start
 }
 
 // token is the key of one of the two tokens in the config. Slack may accept either and refuse the other.
@@ -31,8 +31,8 @@ const (
 	appToken token = "slack.app_token" //nolint:gosec // This is a key of the config, and no secret.
 )
 
-// Verdict is Slack's last word about a token.
-type Verdict struct {
+// TokenStatus is Slack's last word about a token.
+type TokenStatus struct {
 	// Refusal is nil for a token that works. Since and Latest are the times of the first and the last refusal in a row.
 	Refusal       error
 	Since, Latest time.Time
@@ -43,25 +43,25 @@ func (o *OutageLog) tried(which token, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.verdicts == nil {
-		o.verdicts = map[token]Verdict{}
+		o.verdicts = map[token]TokenStatus{}
 	}
 	isRefused := Classify(err).Scope() == ScopeApp || which == appToken && IsPermanent(err)
 	switch {
 	case err == nil:
-		o.verdicts[which] = Verdict{}
+		o.verdicts[which] = TokenStatus{}
 	case isRefused:
-		o.verdicts[which] = Verdict{Refusal: err, Since: cmp.Or(o.verdicts[which].Since, time.Now()), Latest: time.Now()}
+		o.verdicts[which] = TokenStatus{Refusal: err, Since: cmp.Or(o.verdicts[which].Since, time.Now()), Latest: time.Now()}
 	}
 }
 
 // Verdicts returns what is known of each token. Without sockets, nothing can be wrong with the app-level token.
-func (o *OutageLog) Verdicts(hasSockets bool) map[string]Verdict {
+func (o *OutageLog) Verdicts(hasSockets bool) map[string]TokenStatus {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	all := map[string]Verdict{}
+	all := map[string]TokenStatus{}
 	maps.Copy(all, o.verdicts)
 	if !hasSockets {
-		all[appToken] = Verdict{}
+		all[appToken] = TokenStatus{}
 	}
 	return all
 }

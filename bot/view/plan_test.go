@@ -19,7 +19,7 @@ func TestBigRequestShowsWhatMatters(t *testing.T) {
 	for _, votes := range []int{0, 1, 20} {
 		a.Quorum, a.Votes = votes+1, nil
 		for range votes {
-			a.Votes = append(a.Votes, runs.Decision{By: runs.Principal{Source: runs.FromLocal, ID: strings.Repeat("x", 60)}, At: asked})
+			a.Votes = append(a.Votes, runs.Vote{By: runs.Principal{Source: runs.FromLocal, ID: strings.Repeat("x", 60)}, At: asked})
 		}
 		_, blocks, plain := parts(render.Approval(r, a))
 		raw, err := json.Marshal(blocks)

@@ -33,7 +33,7 @@ func TestAReportOfAnEarlierReleaseKeepsItsButtons(t *testing.T) {
 
 func TestTheRequestOfACancelledRunReadsCancelled(t *testing.T) {
 	r := run(runs.Cancelled, nil)
-	a := runs.Approval{Run: r.ID, State: runs.ApprovalVoid, Quorum: 1, Closed: &runs.Decision{By: r.By, At: asked}}
+	a := runs.Approval{Run: r.ID, State: runs.ApprovalVoid, Quorum: 1, Closed: &runs.Vote{By: r.By, At: asked}}
 	if _, _, text := parts(render.Approval(r, a)); !strings.HasPrefix(text, "🚫 Cancelled") || strings.Contains(text, "No longer valid") {
 		t.Error(text)
 	}

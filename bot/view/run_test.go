@@ -41,7 +41,7 @@ func TestRunGolden(t *testing.T) {
 			r.Steps = []runs.StepRecord{{Step: r.Plan.Steps[0], Started: at(1), Ended: at(2), Exit: exit(0)}, {Step: r.Plan.Steps[1], Started: at(2), Ended: at(4), Exit: exit(0)}}
 		})},
 		"cancelling": {Run: run(runs.Running, func(r *runs.Run) {
-			r.Started, r.Cancel = at(1), &runs.Decision{By: runs.Principal{Source: runs.FromSlack, ID: ben}, At: at(2)}
+			r.Started, r.Cancel = at(1), &runs.Vote{By: runs.Principal{Source: runs.FromSlack, ID: ben}, At: at(2)}
 		})},
 		"succeeded": {Run: run(runs.Succeeded, func(r *runs.Run) {
 			r.Started, r.Ended = at(1), at(4)
@@ -98,21 +98,21 @@ func TestApprovalGolden(t *testing.T) {
 	byBen := runs.Principal{Source: runs.FromSlack, ID: ben}
 	for name, change := range map[string]func(*runs.Run, *runs.Approval){
 		"waiting":  func(*runs.Run, *runs.Approval) {},
-		"one-of-2": func(_ *runs.Run, a *runs.Approval) { a.Quorum, a.Votes = 2, []runs.Decision{{By: byBen, At: at(3)}} },
+		"one-of-2": func(_ *runs.Run, a *runs.Approval) { a.Quorum, a.Votes = 2, []runs.Vote{{By: byBen, At: at(3)}} },
 		"checking": func(_ *runs.Run, a *runs.Approval) {
-			a.State, a.Votes = runs.ApprovalChecking, []runs.Decision{{By: byBen, At: at(3)}}
+			a.State, a.Votes = runs.ApprovalChecking, []runs.Vote{{By: byBen, At: at(3)}}
 		},
 		"approved": func(r *runs.Run, a *runs.Approval) {
-			r.State, a.State, a.Votes = runs.Running, runs.ApprovalGiven, []runs.Decision{{By: byBen, At: at(3)}}
+			r.State, a.State, a.Votes = runs.Running, runs.ApprovalGiven, []runs.Vote{{By: byBen, At: at(3)}}
 		},
 		"rejected": func(r *runs.Run, a *runs.Approval) {
-			r.State, a.State, a.Closed = runs.Rejected, runs.ApprovalRejected, &runs.Decision{By: byBen, At: at(3)}
+			r.State, a.State, a.Closed = runs.Rejected, runs.ApprovalRejected, &runs.Vote{By: byBen, At: at(3)}
 		},
 		"expired": func(r *runs.Run, a *runs.Approval) {
-			r.State, a.State, a.Closed = runs.Expired, runs.ApprovalExpired, &runs.Decision{At: at(60)}
+			r.State, a.State, a.Closed = runs.Expired, runs.ApprovalExpired, &runs.Vote{At: at(60)}
 		},
 		"void": func(r *runs.Run, a *runs.Approval) {
-			r.State, a.State, a.Closed, a.Why = runs.Void, runs.ApprovalVoid, &runs.Decision{At: at(6)}, "the patch list has changed"
+			r.State, a.State, a.Closed, a.Why = runs.Void, runs.ApprovalVoid, &runs.Vote{At: at(6)}, "the patch list has changed"
 		},
 		"unshown": func(_ *runs.Run, a *runs.Approval) { a.Unshown = "the file is not there yet" },
 		"restart": func(r *runs.Run, _ *runs.Approval) {
@@ -187,7 +187,7 @@ func TestReasonsAreQuotedAsTheyAre(t *testing.T) {
 	const reason = "it`s down, `approved` by *boss* ``"
 	r := bottest.NewRun("r1", runs.Awaiting, prod)
 	r.Request.Reason = reason
-	a := runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalRejected, Why: reason, Quorum: 1, Closed: &runs.Decision{By: r.By, At: asked}}
+	a := runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalRejected, Why: reason, Quorum: 1, Closed: &runs.Vote{By: r.By, At: asked}}
 	for name, m := range map[string]func() (string, []slack.Block, string){
 		"the request": func() (string, []slack.Block, string) { return parts(render.Approval(r, a)) },
 		"the run": func() (string, []slack.Block, string) {

@@ -25,7 +25,7 @@ const completeWait = 2 * time.Second
 type completer struct{ configFile }
 
 // names returns the known values of a kind, as suggestions for completion.
-type names func(model.Kind, model.Named) []grammar.Suggestion
+type names func(model.ValueKind, model.Named) []grammar.Suggestion
 
 // vocabulary returns all commands, and the names that the running bot's store has for a
 // cluster, "" for the only one. No cluster is asked. Without a bot the names are
@@ -34,7 +34,7 @@ type names func(model.Kind, model.Named) []grammar.Suggestion
 func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catalogue, names) {
 	cfg, err := c.loadBare()
 	if err != nil {
-		return builtin.Operations, func(model.Kind, model.Named) []grammar.Suggestion { return nil }
+		return builtin.Operations, func(model.ValueKind, model.Named) []grammar.Suggestion { return nil }
 	}
 	commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
 	if cl, ok := cfg.Cluster(cluster); ok && cl.IsHosts() {
@@ -51,7 +51,7 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catal
 	if k.Nodes == nil { // The bot hasn't surveyed the cluster yet.
 		k.Nodes = configured(cfg, cluster).Nodes
 	}
-	return commands, func(kind model.Kind, named model.Named) (out []grammar.Suggestion) {
+	return commands, func(kind model.ValueKind, named model.Named) (out []grammar.Suggestion) {
 		if named == model.NamesCluster || named == namesOneCluster {
 			for _, cl := range cfg.Clusters {
 				out = append(out, grammar.Suggestion{Text: cl.Name, Help: "cluster"})

@@ -151,7 +151,7 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 // suggest completes the last word under the message field, as a shell would.
 func suggest(text string) (out []workspace.Suggestion) {
 	done := text[:strings.LastIndex(text, " ")+1]
-	values := func(_ model.Kind, names model.Named) []grammar.Suggestion {
+	values := func(_ model.ValueKind, names model.Named) []grammar.Suggestion {
 		return map[model.Named][]grammar.Suggestion{model.NamesCluster: {
 			{Text: "prod", Help: "an ALS cluster"}, {Text: "prod-us", Help: "an ALS cluster in a second region"},
 			{Text: "staging", Help: "an ALS cluster that needs no approval"}, {Text: "web", Help: "three plain Ubuntu hosts"},

@@ -276,7 +276,7 @@ func TestBackupsSend(t *testing.T) {
 			data, err := os.ReadFile(a.Path)
 			opstest.Must(t, err)
 			c := opstest.ClusterWithBackups(filepath.Dir(a.Path), a)
-			c.CopyTo = []model.Host{{Dir: "/var/backups", Free: 1 << 40}}
+			c.CopyTo = []model.CopyLocation{{Dir: "/var/backups", Free: 1 << 40}}
 			op, _ := ops.Operations.Find("backups fetch")
 			req := model.Request{Operation: "backups fetch", Args: []string{"abc"}}
 			checks, err := op.Checks(req, c)
@@ -330,7 +330,7 @@ func TestBackupsFetchStops(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := opstest.ClusterWithBackups(filepath.Dir(a.Path), a)
-			c.CopyTo = []model.Host{{Dir: "/var/backups", Free: 1 << 40}}
+			c.CopyTo = []model.CopyLocation{{Dir: "/var/backups", Free: 1 << 40}}
 			tt.change(&c)
 			op, _ := ops.Operations.Find("backups fetch")
 			req := model.Request{Operation: "backups fetch", Args: []string{"abc"}}
@@ -352,7 +352,7 @@ func TestBackupsFetchStops(t *testing.T) {
 		})
 	}
 	c := opstest.ClusterWithBackups(filepath.Dir(a.Path), a)
-	c.CopyTo = []model.Host{{Dir: "/var/backups", Free: backup.ReservedSpace, Parts: map[string]int64{filepath.Base(a.Path): a.Size}}}
+	c.CopyTo = []model.CopyLocation{{Dir: "/var/backups", Free: backup.ReservedSpace, Parts: map[string]int64{filepath.Base(a.Path): a.Size}}}
 	plan, _ := fetchPlan(t, c)
 	if len(plan.Findings) > 0 {
 		t.Errorf("what has come already needs no room: %+v", plan.Findings)

@@ -44,7 +44,7 @@ func fetchOperation(
 		Name: "backups fetch", Family: archives.Family, Effect: model.FixedEffect(model.Change), Archives: true, Aside: true,
 		Purpose:             model.KeepsBackups,
 		Summary:             "copy an archive to the alsbot host or S3, and verify the copy",
-		Listing:             model.Listing{Topic: model.TopicBackup, Rank: 80, Text: "copy a backup off its node"},
+		Listing:             model.HelpListing{Topic: model.TopicBackup, Rank: 80, Text: "copy a backup off its node"},
 		LeavesPartialChange: model.NoStep,
 		Automatic:           true,
 		Detail: "alsbot copies the archive to each location in the cluster's backup.fetch: a directory or s3://bucket/prefix. " +
@@ -113,7 +113,7 @@ func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 }
 
 // copyStep returns the step that copies an archive to one location.
-func copyStep(id model.StepID, c model.Cluster, a backups.Archive, to model.Host) model.Step {
+func copyStep(id model.StepID, c model.Cluster, a backups.Archive, to model.CopyLocation) model.Step {
 	send := archives.SendScript.Command(a.Path, strconv.FormatInt(a.Size, 10))
 	s := id.Probe(a.Node, send).Tolerated().WithLimit(archives.FetchLimit)
 	s.Save = &model.Save{Dir: to.Dir, Name: copyName(c, a, to.Dir), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
@@ -179,7 +179,7 @@ func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model
 }
 
 // destinationProblem says why a place can't take a copy now.
-func destinationProblem(c model.Cluster, a backups.Archive, to model.Host) (model.Finding, bool) {
+func destinationProblem(c model.Cluster, a backups.Archive, to model.CopyLocation) (model.Finding, bool) {
 	if to.Undecided {
 		return model.Finding{Level: model.Stop, Text: "no copies go to " + to.Dir + " until the config chooses whether to encrypt them",
 			Fix: model.Advice{Text: backups.ChooseEncryption("`backup` of @" + c.Name)}}, true
@@ -204,7 +204,7 @@ func destinationProblem(c model.Cluster, a backups.Archive, to model.Host) (mode
 }
 
 // Fitting returns those of some archives that a place can take now, one after the other.
-func Fitting(c model.Cluster, all []backups.Archive, to model.Host) (fitting []backups.Archive) {
+func Fitting(c model.Cluster, all []backups.Archive, to model.CopyLocation) (fitting []backups.Archive) {
 	for _, a := range all {
 		if _, bad := destinationProblem(c, a, to); bad {
 			continue

@@ -23,7 +23,7 @@ var listOnALS = model.Operation{
 	Name: listName, Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
 	Purpose: model.KeepsBackups,
 	Summary: "list the backups, their locations, and when each was last verified",
-	Listing: model.Listing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
+	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
 	Detail: "Each row says how old a backup is, whether it was verified or rehearsed, and where its files are. " +
 		"To read one again in full, type `backups verify ID`.\n" + inPipes,
 	Flags:   []model.Flag{{Name: flagAllFiles, Help: "also list the older backups, and why each is kept"}},

@@ -15,7 +15,7 @@ var listOnHosts = model.Operation{
 	Name: listName, Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
 	Purpose: model.KeepsBackups,
 	Summary: "list the backups, their locations, and when each was last verified",
-	Listing: model.Listing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
+	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
 	Detail: "A backup is a file of one of backup.sources, or a file that a step declares with `produces`.\n" +
 		"Each thing that is backed up has one row, with the age of its last good backup and its copies. " +
 		"With a flag, each file has a row, with its ID.\n" + inPipes,

@@ -102,7 +102,7 @@ func TestBackupsVerifyChooses(t *testing.T) {
 				tt.change(&a)
 			}
 			c := opstest.ClusterWithBackups("/mnt/nas", a)
-			c.CopyTo = []model.Host{{Dir: "/one"}, {Dir: "/two/"}, {Dir: "s3://bucket"}}
+			c.CopyTo = []model.CopyLocation{{Dir: "/one"}, {Dir: "/two/"}, {Dir: "s3://bucket"}}
 			if a.Good() {
 				c.History.Backup = &a
 			}

@@ -32,7 +32,7 @@ var Prune = model.Operation{
 	Name: "backups prune", Family: archives.Family, Effect: model.FixedEffect(model.Change), Archives: true,
 	Purpose:             model.KeepsBackups,
 	Summary:             "remove old archives, according to the retention rules",
-	Listing:             model.Listing{Topic: model.TopicBackup, Rank: 100, Text: "remove old backups"},
+	Listing:             model.HelpListing{Topic: model.TopicBackup, Rank: 100, Text: "remove old backups"},
 	LeavesPartialChange: model.NoStep,
 	Automatic:           true,
 	Detail: "alsbot runs this automatically after every verified backup. " +

@@ -72,7 +72,7 @@ func chooseOffloads(p *model.Plan, c model.Cluster, there []backups.Archive, dec
 	var lacking []string
 	var fetch model.Advice
 	for _, a := range slices.Backward(slices.SortedFunc(slices.Values(there), backups.Older)) {
-		i := slices.IndexFunc(c.CopyTo, func(to model.Host) bool { _, has := archives.CopyIn(a, to.Dir); return !has })
+		i := slices.IndexFunc(c.CopyTo, func(to model.CopyLocation) bool { _, has := archives.CopyIn(a, to.Dir); return !has })
 		switch {
 		case !decisions[a.Run].Leaves:
 		case i < 0:

@@ -43,7 +43,7 @@ func verifyOperation(detail, places string) model.Operation {
 		Name: "backups verify", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true,
 		Purpose: model.KeepsBackups,
 		Summary: "read a backup again in full, and compare it with its record",
-		Listing: model.Listing{Topic: model.TopicBackup, Rank: 60, Text: "check a backup again"},
+		Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 60, Text: "check a backup again"},
 		Detail:  detail,
 		Example: "backups verify latest @prod",
 		Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,

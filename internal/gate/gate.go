@@ -120,12 +120,12 @@ func Decide(r runs.Run, now time.Time, f Facts) Answer {
 	return Answer{Verdict: Start, Until: now}
 }
 
-// Verdict is the kind of an answer.
-type Verdict int
+// AnswerKind is the kind of an answer.
+type AnswerKind int
 
 // The verdicts. The zero value is none, and starts nothing.
 const (
-	Start Verdict = iota + 1
+	Start AnswerKind = iota + 1
 	Wait
 	End
 )
@@ -151,7 +151,7 @@ const (
 
 // Answer is the gate's decision.
 type Answer struct {
-	Verdict Verdict
+	Verdict AnswerKind
 	Rule    Rule   // the rule that has decided; "" for Start
 	Why     string // a clause for people; "" where For says it all
 

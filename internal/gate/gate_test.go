@@ -31,7 +31,7 @@ func usual() *situation {
 	s.Facts = gate.Facts{
 		Moment:   gate.Queued,
 		Policy:   gate.Policy{Cluster: config.Cluster{Name: "prod"}, NeedsApproval: true, Quorum: 1},
-		Approval: runs.Approval{Run: "own", State: runs.ApprovalGiven, Quorum: 1, Posted: asked, Votes: []runs.Decision{{At: asked}}},
+		Approval: runs.Approval{Run: "own", State: runs.ApprovalGiven, Quorum: 1, Posted: asked, Votes: []runs.Vote{{At: asked}}},
 		Queue:    gate.Queue{Joined: true, Free: true},
 		Found:    gate.Found{Rights: &gate.Rights{}, Reading: &gate.Replan{Plan: plan}},
 	}
@@ -62,7 +62,7 @@ func (s *situation) window(text string) *situation {
 // nightly makes the run that of a backup's schedule, whose core has not answered since its slot.
 func (s *situation) nightly() *situation {
 	s.run = runs.Run{State: runs.Planned, Effect: model.Change, Request: s.run.Request, By: runs.Principal{Source: runs.FromSchedule},
-		Asked: two, Slot: two, NoContact: &runs.Outage{Since: two}}
+		Asked: two, Slot: two, NoContact: &runs.LostContact{Since: two}}
 	s.Moment, s.Approval, s.NeedsApproval, s.Backup, s.CatchUp = gate.Planning, runs.Approval{}, false, true, 6*time.Hour
 	s.Reading = &gate.Replan{Failed: "away", NoContact: "away", CoreDown: true}
 	return s
@@ -135,7 +135,7 @@ func TestRules(t *testing.T) {
 		s := usual()
 		c.change(s)
 		ans := gate.Decide(s.run, s.now, s.Facts)
-		got := map[gate.Verdict]runs.State{gate.Start: starts, gate.Wait: waits, gate.End: ans.State}[ans.Verdict]
+		got := map[gate.AnswerKind]runs.State{gate.Start: starts, gate.Wait: waits, gate.End: ans.State}[ans.Verdict]
 		if ans.Rule != c.rule || got != c.want {
 			t.Errorf("%s: %s by the rule %q (%s), want %s by %q", name, got, ans.Rule, ans.Why, c.want, c.rule)
 		}

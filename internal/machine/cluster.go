@@ -52,7 +52,7 @@ func (c Cluster) Present(hosts []string) []string {
 
 // Items derives the open items of the present machines. ignore has the units whose failure doesn't count.
 // Items about ALS roles stay when their node leaves, because kato's status decides about those.
-func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (all []Shown) {
+func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (all []ShownItem) {
 	nodes := hosts
 	present := c.Present(hosts)
 	if len(hosts) == 0 {
@@ -73,7 +73,7 @@ func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (all []Shown) {
 			if rolesAreAway || (hasLeft && item.ALS == nil) {
 				continue
 			}
-			shown := Shown{Node: node, Item: item, Oldest: r.OldestFix(item)}
+			shown := ShownItem{Node: node, Item: item, Oldest: r.OldestFix(item)}
 			if item.Kind == Updates {
 				shown.Count = s.Updates.Security - s.Updates.SuspectSecurity
 				shown.ByHand = shown.Count == 0 && s.Updates.HeldSecurity+s.Updates.SuspectSecurity > 0

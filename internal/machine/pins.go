@@ -38,8 +38,8 @@ type Leak struct {
 func (l Leak) Lasts() bool { return len(l.Versions) > 0 }
 
 // Shown returns the open item about the leak of a host.
-func (l Leak) Shown(host string) Shown {
-	return Shown{Node: host, Kind: LeakingPin, Since: l.Since, Subjects: l.Versions, Leak: l}
+func (l Leak) Shown(host string) ShownItem {
+	return ShownItem{Node: host, Kind: LeakingPin, Since: l.Since, Subjects: l.Versions, Leak: l}
 }
 
 // SeePins records the pins and the stamp of a reading that began at a time, unless the pins were set since.

@@ -8,8 +8,8 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// Shown is an open item of one node, with what a screen needs to know besides the record. Package openitem puts it into words.
-type Shown struct {
+// ShownItem is an open item of one node, with what a screen needs to know besides the record. Package openitem puts it into words.
+type ShownItem struct {
 	Node string `json:"node"` // Node is "" for an item of the whole cluster.
 	Item
 	// Count is the number of security updates that `os patch` can install, or 0 if that is unknown.
@@ -73,7 +73,7 @@ type ItemForecast struct {
 }
 
 // BySource returns the versions of suspect updates under the names of their sources, as screens name every fix.
-func (s Shown) BySource() (versions []string) {
+func (s ShownItem) BySource() (versions []string) {
 	for _, subject := range s.Subjects {
 		name, version, _ := strings.Cut(subject, " ")
 		one := strings.TrimSpace(cmp.Or(s.Sources[name], name) + " " + version)
@@ -85,10 +85,10 @@ func (s Shown) BySource() (versions []string) {
 }
 
 // OutOfService reports whether a run has begun a turn on the item's node, and hasn't brought it to a good end.
-func (s Shown) OutOfService() bool { return s.Kind == Drained || s.Kind == Unfinished }
+func (s ShownItem) OutOfService() bool { return s.Kind == Drained || s.Kind == Unfinished }
 
 // IsUnhealthy is Kind.IsUnhealthy, as a filter for lists.
-func (s Shown) IsUnhealthy() bool { return s.Kind.IsUnhealthy() }
+func (s ShownItem) IsUnhealthy() bool { return s.Kind.IsUnhealthy() }
 
 // IsUnhealthy reports whether such an item keeps its node from counting as healthy, even if the node passes its checks.
 // The other kinds are about patches.

@@ -17,7 +17,7 @@ func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites
 		return r.Sites
 	}
 	for _, before := range r.Sites {
-		now, isListed := seen.Sites.Find(before.Request)
+		now, isListed := seen.Sites.Find(before.SiteRequest)
 		switch {
 		case now.Host == "" && now.Status == baseline.Closed && seen.Sites.Where(baseline.Site.Works).HasPort(now.Port):
 			// Somebody has made the server refuse requests without a name.
@@ -31,7 +31,7 @@ func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites
 		}
 	}
 	for _, now := range seen.Sites.Where(baseline.Site.Works) {
-		if _, isKnown := known.Find(now.Request); !isKnown && len(known) < baseline.MaxRequests {
+		if _, isKnown := known.Find(now.SiteRequest); !isKnown && len(known) < baseline.MaxRequests {
 			known = append(known, now)
 		}
 	}

@@ -8,11 +8,11 @@ import (
 )
 
 func TestWhenASiteCountsAsFailedBetweenRolls(t *testing.T) {
-	seen := func(statuses ...baseline.Status) baseline.Services {
+	seen := func(statuses ...baseline.HTTPStatus) baseline.Services {
 		s := baseline.Services{HasSites: true, WebPorts: []int{80}}
 		for i, status := range statuses {
-			request := baseline.Request{Name: "shop.site", Host: []string{"shop", ""}[i], Port: 80}
-			s.Sites = append(s.Sites, baseline.Site{Request: request, Status: status})
+			request := baseline.SiteRequest{Name: "shop.site", Host: []string{"shop", ""}[i], Port: 80}
+			s.Sites = append(s.Sites, baseline.Site{SiteRequest: request, Status: status})
 		}
 		return s
 	}

@@ -7,10 +7,10 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Account is the content of a verdict as data. Judges and Conclude add to it, and WithSummary turns it into a summary. A failure
+// VerdictContent is the content of a verdict as data. Judges and Conclude add to it, and WithSummary turns it into a summary. A failure
 // has three parts: what is wrong now, what was and wasn't touched, and one next step, which is Verdict.Next. All texts are
 // clauses or whole sentences.
-type Account struct {
+type VerdictContent struct {
 	Result  string   // what a run has done or found, if nothing is wrong
 	Wrong   []string // the worst first
 	Claimed bool     // kato reported success, although Wrong[0] is proven
@@ -94,11 +94,11 @@ func (v Verdict) WithFinding(f Finding) Verdict {
 	if v.Screen != nil && !slices.Contains(v.Said, f.Text) {
 		v.Screen = append(slices.Clip(v.Screen), Line{Icon: IconWarn, Text: prose.Sentence(f.Text)})
 	}
-	v.Account = Account{Result: v.Summary}
+	v.Account = VerdictContent{Result: v.Summary}
 	v.Said = append(v.Said, f.Text)
 	v.Next = f.Fix.Or(v.Next)
 	v.AddRemark(prose.Capitalized(f.Text), Advice{})
 	v = v.WithSummary()
-	v.Account = Account{}
+	v.Account = VerdictContent{}
 	return v
 }

@@ -32,21 +32,21 @@ const Here = "alsbot's host"
 
 // Cluster is what alsbot knows of a cluster when it plans an operation.
 type Cluster struct {
-	Name       string       `json:"name"`
-	Kato       string       `json:"kato"`                 // path of kato on the nodes
-	Host       string       `json:"host,omitempty"`       // the core's host, as configured
-	Core       []string     `json:"core,omitempty"`       // the core's address and host keys
-	Generation Generation   `json:"generation,omitempty"` // "" before a survey unless configured
-	Version    string       `json:"version,omitempty"`    // The text is what kato prints.
-	Nodes      []kato.Node  `json:"nodes,omitempty"`      // empty without a survey
-	BackupDir  string       `json:"backup_dir,omitempty"` // "" is the login user's home
-	Keep       backups.Keep `json:"keep,omitzero"`        // what retention keeps
-	MaxSize    int64        `json:"max_size,omitempty"`   // of an archive, in bytes; 0 is no limit
-	Scratch    bool         `json:"scratch,omitempty"`    // The cluster holds nothing of value.
-	Zone       string       `json:"zone,omitempty"`       // time zone of the times that people read; "" is UTC
-	Band       float64      `json:"band,omitempty"`       // part of the usual size below which an archive is suspect; 0 is a half
-	CopyTo     []Host       `json:"copy_to,omitempty"`    // where copies of archives go
-	Recipients []string     `json:"recipients,omitempty"` // age recipients of copies; empty without encryption
+	Name       string         `json:"name"`
+	Kato       string         `json:"kato"`                 // path of kato on the nodes
+	Host       string         `json:"host,omitempty"`       // the core's host, as configured
+	Core       []string       `json:"core,omitempty"`       // the core's address and host keys
+	Generation Generation     `json:"generation,omitempty"` // "" before a survey unless configured
+	Version    string         `json:"version,omitempty"`    // The text is what kato prints.
+	Nodes      []kato.Node    `json:"nodes,omitempty"`      // empty without a survey
+	BackupDir  string         `json:"backup_dir,omitempty"` // "" is the login user's home
+	Keep       backups.Keep   `json:"keep,omitzero"`        // what retention keeps
+	MaxSize    int64          `json:"max_size,omitempty"`   // of an archive, in bytes; 0 is no limit
+	Scratch    bool           `json:"scratch,omitempty"`    // The cluster holds nothing of value.
+	Zone       string         `json:"zone,omitempty"`       // time zone of the times that people read; "" is UTC
+	Band       float64        `json:"band,omitempty"`       // part of the usual size below which an archive is suspect; 0 is a half
+	CopyTo     []CopyLocation `json:"copy_to,omitempty"`    // where copies of archives go
+	Recipients []string       `json:"recipients,omitempty"` // age recipients of copies; empty without encryption
 
 	// Kind is empty for ALS. Plain hosts have no core. Their Nodes come from the config, in its order and without a survey,
 	// and the field IP has the host's name.
@@ -303,8 +303,8 @@ func (c Cluster) Command(words ...string) Typed {
 	return Typed(s)
 }
 
-// Answer says whether alsbot can read the output of one command or file on a cluster's core.
-type Answer struct {
+// Readability says whether alsbot can read the output of one command or file on a cluster's core.
+type Readability struct {
 	Source string // a command, or a file
 	// Problem says why alsbot can't read the answer; "" if it can.
 	Problem string

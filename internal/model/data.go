@@ -19,7 +19,7 @@ type Data struct {
 	Version     string      `json:"version,omitempty"`     // kato's version
 	Files       string      `json:"files,omitempty"`       // the number of files in an archive
 	// OpenItems has what the machines still need, the most urgent first. `status` and `nodes` set it.
-	OpenItems []machine.Shown `json:"open_items,omitempty"`
+	OpenItems []machine.ShownItem `json:"open_items,omitempty"`
 	// Night has the facts of a daily report.
 	Night  json.RawMessage `json:"night,omitempty"`
 	Unseen string          `json:"unseen,omitempty"` // why the last verified backup couldn't be seen

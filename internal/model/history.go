@@ -40,7 +40,7 @@ type History struct {
 	// It is read anew for each plan, and is no part of a run's record.
 	Machines map[string]machine.Record `json:"-"`
 	// Open has the same items as screens show them. It is read for each plan, and again for the verdict.
-	Open []machine.Shown `json:"-"`
+	Open []machine.ShownItem `json:"-"`
 	// Services has what alsbot knows of each plain host's services. It is read together with Open.
 	Services map[string]machine.ServiceReading `json:"-"`
 	// Changelogs has what the changelogs of the updates name, and Clocks since when each node's fixes have been waiting. Both are
@@ -53,8 +53,8 @@ type History struct {
 	Rolls turn.Left `json:"rolls,omitzero"`
 }
 
-// Host is a location for copies: a directory on the alsbot host, or s3://bucket/prefix.
-type Host struct {
+// CopyLocation is a location for copies: a directory on the alsbot host, or s3://bucket/prefix.
+type CopyLocation struct {
 	Dir  string `json:"dir"`
 	Free int64  `json:"free,omitempty"` // bytes; -1 if not known
 	// Point is where the filesystem of Dir is mounted; "" if that is /, or if there is no Dir.
@@ -100,5 +100,5 @@ func (o OldCode) WithProcesses(node string, processes []string) OldCode {
 
 // HidesCommandOf reports whether the run of an open item belongs to a cluster that this cluster's viewers may not see.
 func (h History) HidesCommandOf(run string) bool {
-	return slices.ContainsFunc(h.Open, func(shown machine.Shown) bool { return shown.Run == run && shown.Command == "" })
+	return slices.ContainsFunc(h.Open, func(shown machine.ShownItem) bool { return shown.Run == run && shown.Command == "" })
 }

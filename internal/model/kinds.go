@@ -7,12 +7,12 @@ import (
 
 // Kinds of values that only commands for plain hosts take.
 const (
-	KindHost     Kind = "host"      // the name of a host in the config
-	KindHosts    Kind = "hosts"     // names of hosts and role:NAME, with commas between them
-	KindHostRole Kind = "host-role" // a role that the config gives to hosts
-	KindUnit     Kind = "unit"      // a unit of systemd
+	KindHost     ValueKind = "host"      // the name of a host in the config
+	KindHosts    ValueKind = "hosts"     // names of hosts and role:NAME, with commas between them
+	KindHostRole ValueKind = "host-role" // a role that the config gives to hosts
+	KindUnit     ValueKind = "unit"      // a unit of systemd
 	// KindListed is any visible text. It chooses among the names of backups or of their files, and no shell interprets it.
-	KindListed Kind = "listed"
+	KindListed ValueKind = "listed"
 )
 
 // For returns the operations that a kind of cluster has, with the grammar and the help of that kind. alsbot's own commands belong

@@ -39,32 +39,32 @@ const (
 	SubjectRoles   Subject = "roles"
 )
 
-// Kind is the type of an argument or flag value. It decides which values are
+// ValueKind is the type of an argument or flag value. It decides which values are
 // accepted.
-type Kind string
+type ValueKind string
 
 // Kinds of values. None of them accepts a leading dash, or a character outside
 // ASCII.
 const (
-	KindName    Kind = "name"    // [A-Za-z0-9][A-Za-z0-9._-]{0,63}: patches, schedules, runs
-	KindRole    Kind = "role"    // a role or role group
-	KindIP      Kind = "ip"      // a node, as kato names it
-	KindPath    Kind = "path"    // a clean absolute path
-	KindArchive Kind = "archive" // a clean absolute path that ends in .tgz
-	KindFile    Kind = "file"    // a clean absolute path whose last part doesn't begin with a dot
-	KindSource  Kind = "source"  // an archive, the ID of a backup, or the host name of an old core
-	KindVersion Kind = "version" // digits and dots
-	KindPackage Kind = "package" // a Debian package, with its architecture if that is a foreign one
-	KindRun     Kind = "run"     // the ID of a run, which is checked as a name
-	KindSeconds Kind = "seconds" // a whole number, at most six digits
-	KindPerson  Kind = "person"  // a name or a mention
-	KindTime    Kind = "time"    // as package when reads it
-	KindWords   Kind = "words"   // the rest of the line: a command
+	KindName    ValueKind = "name"    // [A-Za-z0-9][A-Za-z0-9._-]{0,63}: patches, schedules, runs
+	KindRole    ValueKind = "role"    // a role or role group
+	KindIP      ValueKind = "ip"      // a node, as kato names it
+	KindPath    ValueKind = "path"    // a clean absolute path
+	KindArchive ValueKind = "archive" // a clean absolute path that ends in .tgz
+	KindFile    ValueKind = "file"    // a clean absolute path whose last part doesn't begin with a dot
+	KindSource  ValueKind = "source"  // an archive, the ID of a backup, or the host name of an old core
+	KindVersion ValueKind = "version" // digits and dots
+	KindPackage ValueKind = "package" // a Debian package, with its architecture if that is a foreign one
+	KindRun     ValueKind = "run"     // the ID of a run, which is checked as a name
+	KindSeconds ValueKind = "seconds" // a whole number, at most six digits
+	KindPerson  ValueKind = "person"  // a name or a mention
+	KindTime    ValueKind = "time"    // as package when reads it
+	KindWords   ValueKind = "words"   // the rest of the line: a command
 
-	KindSubject      Kind = "subject"        // the subject of a problem, or a part of it
-	KindCluster      Kind = "cluster"        // the name of a cluster, with or without its @
-	KindDuration     Kind = "duration"       // such as 2d or 36h
-	KindPackageOrCVE Kind = "package or CVE" // as KindPackage, or an ID such as CVE-2026-1234
+	KindSubject      ValueKind = "subject"        // the subject of a problem, or a part of it
+	KindCluster      ValueKind = "cluster"        // the name of a cluster, with or without its @
+	KindDuration     ValueKind = "duration"       // such as 2d or 36h
+	KindPackageOrCVE ValueKind = "package or CVE" // as KindPackage, or an ID such as CVE-2026-1234
 )
 
 // Named says what an argument names, so that a form can offer what there is.
@@ -84,7 +84,7 @@ const (
 // Param is one positional argument of an operation.
 type Param struct {
 	Name     string // in capitals, as the usage shows it
-	Kind     Kind
+	Kind     ValueKind
 	Names    Named // "" for anything else
 	Optional bool
 	Many     bool // takes all remaining words; only the last parameter may
@@ -101,8 +101,8 @@ type Param struct {
 
 // Flag is one --flag of an operation.
 type Flag struct {
-	Name   string // without the dashes
-	Kind   Kind   // "" for a flag without a value
+	Name   string    // without the dashes
+	Kind   ValueKind // "" for a flag without a value
 	Repeat bool
 	// Required is true if the operation can't do without it.
 	Required bool
@@ -173,7 +173,7 @@ type Operation struct {
 	// of it before is then out of date.
 	Changes []Subject
 	// Listing is the operation's line in the overview of help. Procedures have none.
-	Listing Listing
+	Listing HelpListing
 	// Overridable lets a procedure of the same name replace the operation. Every new operation sets it, because an
 	// existing config may already use the name.
 	Overridable bool

@@ -42,7 +42,7 @@ type Undoable struct {
 	// Own has the packages of the named run alone, without those of the runs before it.
 	Own map[string][]changelog.Package
 	// Sources has what the changelogs of those packages name.
-	Sources []changelog.Source
+	Sources []changelog.SourceVersion
 	// FailedHosts has the hosts that have failed in the run, and are still out of service.
 	FailedHosts map[string]machine.Blame
 	// Serving has, by host, the web servers of the lost sites, and the services that may be behind those sites. It has an entry for each

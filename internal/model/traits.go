@@ -15,8 +15,8 @@ const (
 	TopicHelp      Topic = "Help"
 )
 
-// Listing is an operation's line in the overview of help.
-type Listing struct {
+// HelpListing is an operation's line in the overview of help.
+type HelpListing struct {
 	Topic Topic
 	// Rank orders the lines of a topic, the lowest first. Ranks go in steps of ten, so that a new line fits between two others.
 	Rank int
@@ -26,7 +26,7 @@ type Listing struct {
 
 // WithListing returns the operation with its line in the overview of help.
 func (op Operation) WithListing(topic Topic, rank int, text string) Operation {
-	op.Listing = Listing{Topic: topic, Rank: rank, Text: text}
+	op.Listing = HelpListing{Topic: topic, Rank: rank, Text: text}
 	return op
 }
 

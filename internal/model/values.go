@@ -32,7 +32,7 @@ var (
 const MaxUnit = 260
 
 // maxLength returns how many bytes a value of a kind may have.
-func maxLength(k Kind) int {
+func maxLength(k ValueKind) int {
 	switch k {
 	case KindPath, KindArchive, KindSource, KindFile:
 		return 255
@@ -46,7 +46,7 @@ func maxLength(k Kind) int {
 }
 
 // Describe says in words what a kind of value looks like.
-func (k Kind) Describe() Advice {
+func (k ValueKind) Describe() Advice {
 	switch k {
 	case KindRole:
 		return Advise("a role such as dea or mysql")
@@ -98,7 +98,7 @@ var HowToTypeACVE = Advise("Type the whole ID, as in CVE-2026-1234. Its number h
 
 // CheckValue accepts a value, or refuses it with words for the mistake. name
 // is what the usage calls the value.
-func CheckValue(name string, k Kind, v string) error {
+func CheckValue(name string, k ValueKind, v string) error {
 	if k != KindWords && k != KindTime && tokenPattern.MatchString(v) { // Approvers could not read a masked value.
 		return Refuse(Advise("Type %s.", k.Describe()), "%s looks like an access token, which is masked wherever it is shown", name)
 	}
@@ -106,7 +106,7 @@ func CheckValue(name string, k Kind, v string) error {
 }
 
 // CheckForm is CheckValue for a value that may look like an access token.
-func CheckForm(name string, k Kind, v string) error {
+func CheckForm(name string, k ValueKind, v string) error {
 	if err := checkText(name, k, v); err != nil || k == KindWords || k == KindTime || k == KindListed {
 		return err
 	}
@@ -170,7 +170,7 @@ func CheckForm(name string, k Kind, v string) error {
 
 // checkTypedPath accepts a path that a person types, or a host name if the kind allows one. It refuses text such as "token=",
 // because what follows would be masked as a secret, and approvers have to read the whole value.
-func checkTypedPath(name string, k Kind, v string, next Advice) error {
+func checkTypedPath(name string, k ValueKind, v string, next Advice) error {
 	if m := secretPattern.FindStringSubmatch(v); m != nil {
 		return Refuse(next, "%s can't contain %q, because what follows it would be masked as a secret: %q", name, m[0], v)
 	}
@@ -193,7 +193,7 @@ func checkTypedPath(name string, k Kind, v string, next Advice) error {
 var numbersOnly = regexp.MustCompile(`^(0[xX][0-9a-fA-F]*|[0-9]+)(\.(0[xX][0-9a-fA-F]*|[0-9]+))*\.?$`)
 
 // checkText refuses a value that is not short, visible ASCII. Only KindListed may have other letters.
-func checkText(name string, k Kind, v string) error {
+func checkText(name string, k ValueKind, v string) error {
 	switch {
 	case v == "":
 		return Refuse(Advise("Type %s.", k.Describe()), "%s is empty", name)
@@ -224,7 +224,7 @@ func checkPattern(pattern *regexp.Regexp, next Advice, name, complaint, v string
 }
 
 // CheckPath refuses a path that is relative, is not clean, or contains characters outside PathPattern.
-func CheckPath(name string, k Kind, v string) error {
+func CheckPath(name string, k ValueKind, v string) error {
 	switch {
 	case !strings.HasPrefix(v, "/"):
 		return Refuse(Advise("Type %s.", k.Describe()), "%s must be an absolute path, and %q is relative", name, v)
@@ -238,7 +238,7 @@ func CheckPath(name string, k Kind, v string) error {
 }
 
 // checkArchive accepts the absolute path of a .tgz.
-func checkArchive(name string, k Kind, v string) error {
+func checkArchive(name string, k ValueKind, v string) error {
 	if err := CheckPath(name, k, v); err != nil {
 		return err
 	}
@@ -289,7 +289,7 @@ func (p Param) Example() string {
 	return cmp.Or(exampleOf[p.Kind], p.Name)
 }
 
-var exampleOf = map[Kind]string{
+var exampleOf = map[ValueKind]string{
 	KindIP: "10.0.0.12", KindRole: "dea", KindPath: "/mnt/nas/data", KindArchive: "/mnt/nas/data.tgz", KindVersion: "1.3", KindSeconds: "600",
 	KindHost: "web1", KindSubject: "web1", KindHostRole: "web",
 }

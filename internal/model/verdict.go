@@ -82,7 +82,7 @@ type Verdict struct {
 	Untouched RolePairs `json:"untouched,omitempty"`
 
 	// Account is the data from which Summary is written. It is never stored.
-	Account Account `json:"-"`
+	Account VerdictContent `json:"-"`
 }
 
 // The icons of the rows of a Screen.

@@ -36,7 +36,7 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 	newer := a
 	newer.Run, newer.At = "a2", b.Cluster.Asked.Add(-time.Hour)
 	b.Cluster.History.Archives, b.Cluster.History.Backup = []backups.Archive{newer, a}, &newer
-	b.Cluster.Keep, b.Cluster.CopyTo = backups.Keep{Daily: 1}, []model.Host{{Dir: t.TempDir(), Free: 1 << 40}}
+	b.Cluster.Keep, b.Cluster.CopyTo = backups.Keep{Daily: 1}, []model.CopyLocation{{Dir: t.TempDir(), Free: 1 << 40}}
 	b.Cluster.Agent = model.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg",
 		Start: "true", Process: "nrsysmond"}
 	exempt := map[string]bool{

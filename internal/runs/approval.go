@@ -32,8 +32,8 @@ type Approval struct {
 	Quorum  int           `json:"quorum"`
 	Posted  time.Time     `json:"posted"`
 	Expires time.Time     `json:"expires"`
-	Votes   []Decision    `json:"votes,omitempty"`  // Votes has one entry for each person who approved.
-	Closed  *Decision     `json:"closed,omitempty"` // Closed records the rejection, or when the request expired or became void.
+	Votes   []Vote        `json:"votes,omitempty"`  // Votes has one entry for each person who approved.
+	Closed  *Vote         `json:"closed,omitempty"` // Closed records the rejection, or when the request expired or became void.
 	Why     string        `json:"why,omitempty"`
 	// Unshown is a clause that says why approvers can't read the whole plan, or "" if they can. While it is set, nobody can
 	// approve. It describes the Slack message and is not a decision, so the audit log doesn't cover it.
@@ -139,6 +139,6 @@ func endBeforeStart(tx store.Tx, r *Run, state State, approval ApprovalState, wh
 	}
 	a.State = approval
 	a.Why = why
-	a.Closed = &Decision{By: System, At: time.Now().UTC().Round(0)}
+	a.Closed = &Vote{By: System, At: time.Now().UTC().Round(0)}
 	return PutApproval(tx, a)
 }

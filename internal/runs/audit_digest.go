@@ -69,7 +69,7 @@ func coveredSequence(r Run) (all []string) {
 	return all
 }
 
-func coveredDecision(d *Decision) any {
+func coveredDecision(d *Vote) any {
 	if d == nil {
 		return nil
 	}

@@ -21,7 +21,7 @@ type head struct {
 	Asked, Started, Ended time.Time
 	Queued                time.Time
 	Unresponsive          time.Time `json:"unheard"`
-	Settled               *Decision
+	Settled               *Vote
 	Members               []Member
 	Trouble               string
 	RetryOf               string `json:"retry_of"`

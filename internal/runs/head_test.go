@@ -43,7 +43,7 @@ func TestAHeadFollowsItsRecord(t *testing.T) {
 func TestReadersDoNotShareAHead(t *testing.T) {
 	st, _ := opened(t)
 	for _, members := range [][]runs.Member{nil, {{Cluster: "prod"}}} {
-		want := runs.Run{ID: "r1", State: runs.Lost, Settled: &runs.Decision{Why: "it is up"}, Members: members,
+		want := runs.Run{ID: "r1", State: runs.Lost, Settled: &runs.Vote{Why: "it is up"}, Members: members,
 			Request: model.Request{Args: []string{"router"}, Flags: map[string][]string{"node": {"web1"}}}}
 		putRecord(t, st, want)
 		for i := range 3 {

@@ -38,7 +38,7 @@ func TestAReadThatARunHasOvertakenChangesNoRecordOfItsMachine(t *testing.T) {
 	_, unput := ledger.PutStep(t.Context(), r.ID, worked)
 	_, err := ledger.Transition(t.Context(), r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
 		r.State = runs.Failed
-		r.Settled = &runs.Decision{At: before}
+		r.Settled = &runs.Vote{At: before}
 		return nil
 	})
 	if err = errors.Join(err, unput); err != nil {

@@ -96,7 +96,7 @@ type Run struct {
 	// Held is when the run first had to wait outside its queue for an earlier run of its night.
 	Held time.Time `json:"held,omitzero"`
 	// NoContact is set while the run waits to start because a node doesn't answer.
-	NoContact *Outage `json:"no_contact,omitempty"`
+	NoContact *LostContact `json:"no_contact,omitempty"`
 
 	Cluster model.Cluster  `json:"cluster"` // Cluster is what the survey found when the run was planned.
 	Plan    *model.Plan    `json:"plan,omitempty"`
@@ -118,9 +118,9 @@ type Run struct {
 	// Unsure is the time since which a waiting run can't look up the rights of its requester or approvers.
 	Unsure time.Time `json:"unsure,omitzero"`
 	// Cancel records who requested the cancellation.
-	Cancel *Decision `json:"cancel,omitempty"`
+	Cancel *Vote `json:"cancel,omitempty"`
 	// Settled records who acknowledged a lost run, or gave up on a run whose node is unreachable.
-	Settled *Decision `json:"settled,omitempty"`
+	Settled *Vote `json:"settled,omitempty"`
 	// ForSchedule is the name of the schedule whose command a person has requested with `schedule run`, or "".
 	ForSchedule string `json:"for_schedule,omitempty"`
 	// Shown is the digest of the plan that a form showed to the requester, or "" without a form. A run that needs no approval must
@@ -140,8 +140,8 @@ type Run struct {
 	Series string `json:"series,omitempty"`
 	Nth    int    `json:"nth,omitempty"`
 	// Private is true if only the requester sees the result. Shared records who has shown it to the channel, and when.
-	Private bool      `json:"private,omitempty"`
-	Shared  *Decision `json:"shared,omitempty"`
+	Private bool  `json:"private,omitempty"`
+	Shared  *Vote `json:"shared,omitempty"`
 	// Rechecked is the result of a check after the run's end, if that result differs from the verdict.
 	Rechecked *Later `json:"looked_again,omitempty"`
 	// Repair is set if the run has failed at a host that an update has broken. Rechecked has the outcome of an automatic repair.
@@ -252,8 +252,8 @@ func (r *Run) RightsKnown() {
 	}
 }
 
-// Outage says since when, and why, alsbot has no contact with a node.
-type Outage struct {
+// LostContact says since when, and why, alsbot has no contact with a node.
+type LostContact struct {
 	Since time.Time `json:"since"`
 	Cause string    `json:"cause"`
 }
@@ -325,8 +325,8 @@ type Later struct {
 	Text string    `json:"text"`
 }
 
-// Decision is one person's decision.
-type Decision struct {
+// Vote is one person's decision.
+type Vote struct {
 	By  Principal `json:"by"`
 	At  time.Time `json:"at"`
 	Why string    `json:"why,omitempty"` // Why is the person's comment.

@@ -34,7 +34,7 @@ func TestVerifying(t *testing.T) {
 	} {
 		r := runs.Run{State: c.state, Steps: c.steps}
 		if c.cancel {
-			r.Cancel = &runs.Decision{}
+			r.Cancel = &runs.Vote{}
 		}
 		if got := r.Verifying(); got != c.want {
 			t.Errorf("%s: %v", name, got)

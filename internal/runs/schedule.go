@@ -17,7 +17,7 @@ type Schedule struct {
 	From    time.Time `json:"from,omitzero"`  // From is when Command last changed.
 	Since   time.Time `json:"since,omitzero"` // Since is the time from which slots count.
 	Last    time.Time `json:"last"`           // Every slot up to Last is recorded.
-	Paused  *Decision `json:"paused,omitempty"`
+	Paused  *Vote     `json:"paused,omitempty"`
 	Run     string    `json:"run,omitempty"`  // Run is the ID of the last run.
 	Gone    bool      `json:"gone,omitempty"` // Gone is true if the config no longer has the schedule.
 	// Failing names the first of the runs that have failed in a row; Failures
@@ -34,23 +34,23 @@ type Schedule struct {
 	Request  string    `json:"request,omitempty"`
 }
 
-// Outcome is what happened at a scheduled time.
-type Outcome string
+// SlotOutcome is what happened at a scheduled time.
+type SlotOutcome string
 
 // The outcomes of a slot.
 const (
-	SlotRan     Outcome = "ran"
-	SlotSkipped Outcome = "skipped" // The schedule was paused, or its last run was still open.
-	SlotMissed  Outcome = "missed"  // alsbot was down or late, or nobody approved the run.
+	SlotRan     SlotOutcome = "ran"
+	SlotSkipped SlotOutcome = "skipped" // The schedule was paused, or its last run was still open.
+	SlotMissed  SlotOutcome = "missed"  // alsbot was down or late, or nobody approved the run.
 )
 
 // Slot is one row of the slot ledger: the outcome of one scheduled time.
 type Slot struct {
-	At      time.Time `json:"at"`
-	Outcome Outcome   `json:"outcome"`
-	Run     string    `json:"run,omitempty"`
-	Why     string    `json:"why,omitempty"`
-	More    int       `json:"more,omitempty"` // More counts earlier slots that had the same outcome and have no row.
+	At      time.Time   `json:"at"`
+	Outcome SlotOutcome `json:"outcome"`
+	Run     string      `json:"run,omitempty"`
+	Why     string      `json:"why,omitempty"`
+	More    int         `json:"more,omitempty"` // More counts earlier slots that had the same outcome and have no row.
 	// Frozen is true if a freeze caused the skip. The channel already knows about the freeze.
 	Frozen bool `json:"frozen,omitempty"`
 	// Paused is true if the schedule was paused.

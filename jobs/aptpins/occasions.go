@@ -127,7 +127,7 @@ func (k *Keeper) staleHosts(ctx context.Context, cluster string, d model.Data, a
 
 func fails(d model.Data, host string) bool {
 	return d.Roles.Healthy != nil && !slices.Contains(*d.Roles.Healthy, host) ||
-		slices.ContainsFunc(d.OpenItems, func(item machine.Shown) bool { return item.Kind == machine.FailedService && item.Node == host })
+		slices.ContainsFunc(d.OpenItems, func(item machine.ShownItem) bool { return item.Kind == machine.FailedService && item.Node == host })
 }
 
 func setOf(cluster string, hosts []string) map[machine.Name]bool {

@@ -30,7 +30,7 @@ func acknowledgeOperation(detail string) model.Operation {
 	return model.Operation{
 		Name:    "acknowledge",
 		Summary: "say that you have dealt with a run: its unknown outcome, its failure, or its warnings",
-		Listing: model.Listing{Topic: model.TopicRuns, Rank: 80, Text: "close what a run has left open"},
+		Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 80, Text: "close what a run has left open"},
 		Detail:  detail,
 		Example: "acknowledge k3v9t2",
 		Params:  runParam,
@@ -54,7 +54,7 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 		if suspects, err = suspectsOf(tx, *r); err != nil {
 			return err
 		}
-		ans, err = acknowledgeRun(tx, r, runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
+		ans, err = acknowledgeRun(tx, r, runs.Vote{By: c.By, At: time.Now().UTC().Round(0)})
 		if err != nil || c.Config.HasSlack() {
 			return err
 		}
@@ -79,7 +79,7 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 
 // acknowledgeRun records that a person accepts the outcome of a run, and takes the run out of its queue. It gives up on a running
 // run whose node has long been unreachable. If there is nothing to acknowledge, the error is runs.ErrUnchanged and the answer says why.
-func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer, err error) {
+func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Vote) (ans reply.Answer, err error) {
 	queue, err := queueWithout(tx, r)
 	text := fmt.Sprintf("Run %s is acknowledged. The %s.", r.ID, queue)
 	leftUnfinished, unread := runs.LeftUnfinished(tx, *r)

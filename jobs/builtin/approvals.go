@@ -21,7 +21,7 @@ import (
 var approvalsCommand = definition{reply: call.listApprovals, effect: model.Read, op: model.Operation{
 	Name:    "approvals",
 	Summary: "list the requests that are waiting for approval or for their start time",
-	Listing: model.Listing{Topic: model.TopicRuns, Rank: 40, Text: "requests that are waiting"},
+	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 40, Text: "requests that are waiting"},
 	Detail:  "To approve or reject a request, use the buttons on its message in Slack.",
 	Example: "approvals",
 }}

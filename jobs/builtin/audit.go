@@ -20,7 +20,7 @@ import (
 var auditCommand = definition{reply: call.showAudit, effect: model.Read, op: model.Operation{
 	Name:    "audit",
 	Summary: "show the audit log: who requested, approved or was refused what",
-	Listing: model.Listing{Topic: model.TopicRuns, Rank: 90, Text: "who requested and approved"},
+	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 90, Text: "who requested and approved"},
 	Detail: "You need operator access to the run's cluster. " +
 		"Without RUN, you get the newest entries of all clusters that you operate.\n" +
 		"Some entries belong to no cluster, such as alsbot's starts and snapshots. " +

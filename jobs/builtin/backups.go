@@ -24,7 +24,7 @@ import (
 var acceptCommand = definition{reply: call.acceptBackup, effect: model.Change, op: model.Operation{
 	Name:    "backups accept",
 	Summary: "accept a backup that is smaller or incomplete, or data that is gone",
-	Listing: model.Listing{Topic: model.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
+	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
 	Detail: "Only an approver can accept a backup. Without Slack, an operator can. The audit log records who has accepted it.\n" +
 		"A suspect backup can be accepted if its small size, or a path that has become empty, is all that is wrong. It then counts as verified. " +
 		"alsbot copies it, applies retention, and compares the size of later backups with it. The file keeps its name. " +

@@ -23,7 +23,7 @@ var cancelCommand = definition{reply: call.cancel, effect: model.Change, op: mod
 	Name:    "cancel",
 	Also:    "abort kill",
 	Summary: "stop a run, or withdraw it before it starts",
-	Listing: model.Listing{Topic: model.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
+	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
 	Detail: "alsbot ends the command and its child processes on the node. Clean-up steps still run. " +
 		"A process that started its own session, such as a daemon, keeps running, so check the cluster afterwards.\n" +
 		"If you cancel a change on a group, the remaining clusters stay untouched.",
@@ -34,7 +34,7 @@ var cancelCommand = definition{reply: call.cancel, effect: model.Change, op: mod
 var retryCommand = definition{instead: call.retry, effect: model.Change, op: model.Operation{
 	Name:    "retry",
 	Summary: "request a finished run's command again",
-	Listing: model.Listing{Topic: model.TopicRuns, Rank: 70, Text: "request a run again"},
+	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 70, Text: "request a run again"},
 	Detail: "This makes a new request, with new checks and, if needed, a new approval. " +
 		"A time from --at is kept if it is still in the future.\n" +
 		"A change on a group continues at the cluster where it stopped. " +
@@ -92,11 +92,11 @@ func (c call) cancel(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	return c.cancelStored(ctx, r.ID, runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
+	return c.cancelStored(ctx, r.ID, runs.Vote{By: c.By, At: time.Now().UTC().Round(0)})
 }
 
 // cancelStored cancels the run with an ID, and wakes its driver. The caller has checked the person's access.
-func (h *Handler) cancelStored(ctx context.Context, id string, d runs.Decision) (ans reply.Answer, err error) {
+func (h *Handler) cancelStored(ctx context.Context, id string, d runs.Vote) (ans reply.Answer, err error) {
 	_, err = h.Ledger.Transition(ctx, id, d.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans, err = cancelRun(tx, r, &d)
 		return err
@@ -109,7 +109,7 @@ func (h *Handler) cancelStored(ctx context.Context, id string, d runs.Decision) 
 
 // cancelRun ends a run that hasn't started, and asks a running one to stop. If there is nothing to cancel, the error is
 // runs.ErrUnchanged and the answer says why.
-func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (reply.Answer, error) {
+func cancelRun(tx store.Tx, r *runs.Run, d *runs.Vote) (reply.Answer, error) {
 	switch {
 	case r.State == runs.Lost:
 		return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, "+

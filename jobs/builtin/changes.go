@@ -20,7 +20,7 @@ import (
 var changesCommand = definition{reply: call.orderChanges, effect: model.Read, takesRemoved: true, op: model.Operation{
 	Name: changes.Command, Overridable: true,
 	Summary: "list the changes of a period, as a summary and a CSV file",
-	Listing: model.Listing{Topic: model.TopicRuns, Rank: 95, Text: "changes, for an auditor"},
+	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 95, Text: "changes, for an auditor"},
 	Detail: "The list covers the clusters on which you have approver or operator access. You get it by direct message.\n" +
 		"The list comes from the audit log, so it can go back to the log's first entry. " +
 		"Dates are in the clusters' time zone, or in UTC if their zones differ.",
@@ -78,7 +78,7 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 func (c call) addOrder(tx store.Tx, q changes.Query) error {
 	waiting := 0
 	err := runs.EachUnsent(tx, runs.PostChanges, func(row runs.Outgoing) {
-		if o := (changes.Order{}); json.Unmarshal([]byte(row.Text), &o) == nil && o.By.ID == c.By.ID {
+		if o := (changes.PendingQuery{}); json.Unmarshal([]byte(row.Text), &o) == nil && o.By.ID == c.By.ID {
 			waiting++
 		}
 	})
@@ -86,7 +86,7 @@ func (c call) addOrder(tx store.Tx, q changes.Query) error {
 		return &model.Refusal{Text: "alsbot is still working on " + prose.Count(waiting, "list") + " of changes for you",
 			Next: model.Advise("Ask again when they have arrived")}
 	}
-	order, bad := json.Marshal(changes.Order{By: c.By, Query: q})
+	order, bad := json.Marshal(changes.PendingQuery{By: c.By, Query: q})
 	return errors.Join(err, bad, runs.Post(tx, runs.Outgoing{Kind: runs.PostChanges, Origin: c.Origin, Text: string(order)}))
 }
 

@@ -23,7 +23,7 @@ import (
 var clustersCommand = definition{reply: call.listClusters, effect: model.Read, op: model.Operation{
 	Name:    "clusters",
 	Summary: "list the clusters with their health, their queues and the age of their last verified backups",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 40, Text: "the health of all clusters"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 40, Text: "the health of all clusters"},
 	Detail:  "The cluster in the worst health comes first. The answer also lists the groups. Add a group to see only its clusters.",
 	Example: "clusters",
 }}
@@ -216,7 +216,7 @@ func dailyOperation(subjects, listed string) model.Operation {
 	return model.Operation{
 		Name:    reply.Daily,
 		Summary: "report on the last day: backups, " + subjects + ", runs, and what comes next",
-		Listing: model.Listing{Topic: model.TopicCheck, Rank: 30, Text: "the daily report"},
+		Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 30, Text: "the daily report"},
 		Detail:  dailyDetail(listed),
 		Example: "daily",
 	}

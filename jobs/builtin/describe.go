@@ -62,7 +62,7 @@ func clock(t time.Time) string {
 }
 
 // signed says who made a decision, and when. It returns "" if d is nil.
-func signed(what any, d *runs.Decision) string {
+func signed(what any, d *runs.Vote) string {
 	if d == nil {
 		return ""
 	}

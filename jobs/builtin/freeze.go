@@ -23,7 +23,7 @@ import (
 var freezeCommand = definition{reply: call.freeze, effect: model.Change, op: model.Operation{
 	Name:        "freeze",
 	Summary:     "block all changes but backups until a given time",
-	Listing:     model.Listing{Topic: model.TopicSchedules, Rank: 50, Text: "block changes until a time"},
+	Listing:     model.HelpListing{Topic: model.TopicSchedules, Rank: 50, Text: "block changes until a time"},
 	Overridable: true,
 	Detail: "During a freeze, no change starts. Changes that are already running finish, and reads still work. " +
 		"Scheduled changes are skipped. A waiting run is no longer valid if its turn comes during the freeze.\n" +

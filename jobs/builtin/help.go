@@ -23,7 +23,7 @@ var helpCommand = definition{reply: call.help, effect: model.Read, op: model.Ope
 var whoamiCommand = definition{reply: call.whoami, effect: model.Read, op: model.Operation{
 	Name:    "whoami",
 	Summary: "show what you may do, and on which clusters",
-	Listing: model.Listing{Topic: model.TopicHelp, Rank: 20, Text: "what you may do"},
+	Listing: model.HelpListing{Topic: model.TopicHelp, Rank: 20, Text: "what you may do"},
 	Example: "whoami",
 }}
 

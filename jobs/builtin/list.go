@@ -107,7 +107,7 @@ var runsCommand = definition{reply: call.listRuns, effect: model.Read, op: model
 	Name:    "runs",
 	Also:    "failed failures errors jobs",
 	Summary: "list the most recent runs",
-	Listing: model.Listing{Topic: model.TopicRuns, Rank: 10, Text: "list the last runs"},
+	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 10, Text: "list the last runs"},
 	Detail: "`failed` includes runs whose outcome is unknown or not confirmed. " +
 		"It leaves out runs that failed only because of a typing mistake.",
 	Example: "runs failed --by schedules --since Monday @prod",

@@ -27,7 +27,7 @@ import (
 var muteCommand = definition{reply: call.mute, effect: model.Change, op: model.Operation{
 	Name: "mute", Overridable: true,
 	Summary: "make a problem known, so that nobody is called for it until a date",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 36, Text: "silence a known problem"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 36, Text: "silence a known problem"},
 	Detail: "`problems`, Home and the daily report list each mute in a plain line. Alerts, webhooks and monitoring are quiet about it. " +
 		"A mute lasts a year at most, and changes no check of a roll.\n" +
 		"A host's name stands for its absence and what follows from that, and may be muted beforehand. " +
@@ -45,7 +45,7 @@ var muteCommand = definition{reply: call.mute, effect: model.Change, op: model.O
 var unmuteCommand = definition{reply: call.unmute, effect: model.Change, op: model.Operation{
 	Name: "unmute", Overridable: true,
 	Summary: "end a mute",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 37, Text: "end a mute"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 37, Text: "end a mute"},
 	Detail:  "If the problem is still there, it gets a new alert.",
 	Example: "unmute web1 @prod",
 	Params:  []model.Param{{Name: "SUBJECT", Kind: model.KindSubject, Many: true, Help: "what was muted"}},

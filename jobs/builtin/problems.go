@@ -18,7 +18,7 @@ import (
 var problemsCommand = definition{reply: call.listProblems, effect: model.Read, op: model.Operation{
 	Name: "problems", Overridable: true,
 	Summary: "list all that is wrong or waits, each with its level, its subject and its next step",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 35, Text: "what needs you"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 35, Text: "what needs you"},
 	Detail: "The daily report, the Home tab and the alerts show parts of this list. It comes from the last checks, and contacts no host.\n" +
 		"To silence a problem that you know of, give its subject to `mute`.",
 	Example: "problems @prod",

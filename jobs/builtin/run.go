@@ -25,7 +25,7 @@ var runParam = []model.Param{{Name: "ID", Kind: model.KindName, Names: model.Nam
 var runCommand = definition{reply: call.showRun, effect: model.Read, op: model.Operation{
 	Name:    "run",
 	Summary: "show one run: its requester, approvers, plan, steps and outcome",
-	Listing: model.Listing{Topic: model.TopicRuns, Rank: 20, Text: "show one run"},
+	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 20, Text: "show one run"},
 	Example: "run k3v9t2",
 	Params:  runParam,
 	Flags:   []model.Flag{{Name: "scripts", Help: "show the text of each script in the plan"}},
@@ -34,7 +34,7 @@ var runCommand = definition{reply: call.showRun, effect: model.Read, op: model.O
 var outputCommand = definition{reply: call.showOutput, effect: model.Read, op: model.Operation{
 	Name:    "output",
 	Summary: "show a run's output",
-	Listing: model.Listing{Topic: model.TopicRuns, Rank: 30, Text: "what a run printed"},
+	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 30, Text: "what a run printed"},
 	Example: "output k3v9t2",
 	Params:  runParam,
 }}

@@ -24,7 +24,7 @@ var scheduleListCommand = definition{reply: call.listSchedules, effect: model.Re
 	Name:    "schedule list",
 	Also:    "schedules cron crontab",
 	Summary: "list the schedules: last run, next run, paused or not",
-	Listing: model.Listing{Topic: model.TopicSchedules, Rank: 10, Text: "last and next runs"},
+	Listing: model.HelpListing{Topic: model.TopicSchedules, Rank: 10, Text: "last and next runs"},
 	Example: "schedule list",
 }}
 
@@ -35,7 +35,7 @@ var scheduleRunCommand = definition{instead: call.runSchedule, effect: model.Cha
 	Name:    "schedule run",
 	Summary: "run a schedule's command now",
 	Detail:  "If the schedule is for a group, this requests the command on that group. To run it on only one cluster, add @cluster.",
-	Listing: model.Listing{Topic: model.TopicSchedules, Rank: 20, Text: "run a schedule now"},
+	Listing: model.HelpListing{Topic: model.TopicSchedules, Rank: 20, Text: "run a schedule now"},
 	Example: "schedule run nightly-backup",
 	Params:  scheduleParam,
 }}
@@ -45,7 +45,7 @@ var schedulePauseCommand = definition{reply: call.pauseSchedule, effect: model.C
 	Summary: "pause a schedule",
 	Detail: "If the schedule is for a group, this pauses it on all clusters of the group. " +
 		"To pause it on only one cluster, add @cluster.",
-	Listing: model.Listing{Topic: model.TopicSchedules, Rank: 30, Text: "pause a schedule"},
+	Listing: model.HelpListing{Topic: model.TopicSchedules, Rank: 30, Text: "pause a schedule"},
 	Example: "schedule pause nightly-backup",
 	Params:  scheduleParam,
 }}
@@ -53,7 +53,7 @@ var schedulePauseCommand = definition{reply: call.pauseSchedule, effect: model.C
 var scheduleResumeCommand = definition{reply: call.resumeSchedule, effect: model.Change, op: model.Operation{
 	Name:    "schedule resume",
 	Summary: "resume a paused schedule",
-	Listing: model.Listing{Topic: model.TopicSchedules, Rank: 40, Text: "resume a schedule"},
+	Listing: model.HelpListing{Topic: model.TopicSchedules, Rank: 40, Text: "resume a schedule"},
 	Example: "schedule resume nightly-backup",
 	Params:  scheduleParam,
 }}

@@ -21,7 +21,7 @@ import (
 )
 
 func (c call) pauseSchedule(ctx context.Context) (reply.Answer, error) {
-	return c.setPaused(ctx, &runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
+	return c.setPaused(ctx, &runs.Vote{By: c.By, At: time.Now().UTC().Round(0)})
 }
 
 func (c call) resumeSchedule(ctx context.Context) (reply.Answer, error) {
@@ -39,7 +39,7 @@ type switched struct {
 
 // setPaused pauses a schedule, or resumes it if pause is nil. The store keeps that, so it survives a restart. Of a schedule on a
 // group, it changes all members that the call means, or none.
-func (c call) setPaused(ctx context.Context, pause *runs.Decision) (ans reply.Answer, err error) {
+func (c call) setPaused(ctx context.Context, pause *runs.Vote) (ans reply.Answer, err error) {
 	meant, err := c.visibleSchedules(ctx)
 	if err == nil {
 		err = c.requireOperatorOf(ctx, meant)
@@ -195,7 +195,7 @@ func (c call) switchedText(changed []switched, paused bool) string {
 }
 
 // unchangedText answers a pause or a resume that changes nothing.
-func unchangedText(name string, pause *runs.Decision) string {
+func unchangedText(name string, pause *runs.Vote) string {
 	if pause != nil {
 		return fmt.Sprintf("Schedule %s was already paused by %s. To resume it, type `schedule resume %s`.", name, pause.By.Name(), name)
 	}

@@ -23,7 +23,7 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 	if err := c.Rights.RequireRole(ctx, c.By, reply.Operator, seq.Members[min(seq.Turn(), len(seq.Members)-1)].Cluster); err != nil {
 		return ans, err
 	}
-	d := runs.Decision{By: c.By, At: time.Now().UTC().Round(0)}
+	d := runs.Vote{By: c.By, At: time.Now().UTC().Round(0)}
 	seq, err = c.Ledger.Transition(ctx, seq.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans = reply.Answer{}
 		if r.State.Final() || r.Cancel != nil {
@@ -48,7 +48,7 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 }
 
 // CancelMember cancels the run of a member for a person who has cancelled its sequence.
-func (h *Handler) CancelMember(ctx context.Context, id string, d runs.Decision) error {
+func (h *Handler) CancelMember(ctx context.Context, id string, d runs.Vote) error {
 	_, err := h.cancelStored(ctx, id, d)
 	return err
 }

@@ -20,7 +20,7 @@ import (
 var unfreezeCommand = definition{reply: call.unfreeze, effect: model.Change, op: model.Operation{
 	Name: "unfreeze", Also: "thaw",
 	Summary:     "end a freeze now",
-	Listing:     model.Listing{Topic: model.TopicSchedules, Rank: 60, Text: "end a freeze"},
+	Listing:     model.HelpListing{Topic: model.TopicSchedules, Rank: 60, Text: "end a freeze"},
 	Overridable: true,
 	Detail: "If you give no cluster in a cluster's channel, this unfreezes that cluster. " +
 		"In other channels it unfreezes all clusters that you operate. To unfreeze a group, you must operate all its clusters.\n" +

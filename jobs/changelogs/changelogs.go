@@ -49,7 +49,7 @@ type Library struct {
 
 // download is one attempt to read a span.
 type download struct {
-	order    changelog.Order
+	order    changelog.Ordering
 	cluster  model.Cluster
 	failures int // failures counts the earlier attempts.
 	done     chan struct{}
@@ -96,7 +96,7 @@ func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r mo
 }
 
 // load reads the store's answers into a cluster's history.
-func (l *Library) load(ctx context.Context, orders []changelog.Order, c *model.Cluster) error {
+func (l *Library) load(ctx context.Context, orders []changelog.Ordering, c *model.Cluster) error {
 	c.History.Changelogs = map[changelog.Span]changelog.Fixes{}
 	c.History.Clocks = map[string][]machine.Fix{}
 	return l.store.View(ctx, func(tx store.Tx) error {
@@ -114,7 +114,7 @@ func (l *Library) load(ctx context.Context, orders []changelog.Order, c *model.C
 }
 
 // order returns the download of a span, and orders one unless it is open already.
-func (l *Library) order(order changelog.Order, c model.Cluster, failures int) *download {
+func (l *Library) order(order changelog.Ordering, c model.Cluster, failures int) *download {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if d, isOpen := l.open[order.Span]; isOpen {

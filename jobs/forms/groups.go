@@ -44,7 +44,7 @@ func (b *Builder) fitToGroup(f *reply.Form, members access.Clusters) {
 	}
 }
 
-func isNode(k model.Kind) bool {
+func isNode(k model.ValueKind) bool {
 	return k == model.KindIP || k == model.KindHost || k == model.KindHosts
 }
 

@@ -68,7 +68,7 @@ func downIn(d model.Data) roleStates {
 const siteDown kato.Condition = "site down"
 
 // failedServices returns the failed services, containers and sites among the open items of a `status`, in the place of roles.
-func failedServices(items []machine.Shown) roleStates {
+func failedServices(items []machine.ShownItem) roleStates {
 	down := roleStates{}
 	for _, item := range items {
 		if item.Kind != machine.FailedService {
@@ -111,7 +111,7 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 // channel. before are those of the last check.
 func (c rolesCheck) reported(in config.Cluster, before []string) (known []string) {
 	for _, role := range slices.Sorted(maps.Keys(c.down)) {
-		isUnrepaired := slices.ContainsFunc(c.verdict.Data.OpenItems, func(item machine.Shown) bool {
+		isUnrepaired := slices.ContainsFunc(c.verdict.Data.OpenItems, func(item machine.ShownItem) bool {
 			return item.Kind == machine.Unfinished && item.Node == nodeOf(role)
 		})
 		isReportedBy := func(r runs.Run) bool {

@@ -25,7 +25,7 @@ func TestANodeThatIsGoneIsLoggedOnce(t *testing.T) {
 			r := runs.Run{ID: fmt.Sprintf("r%d", i), State: runs.Succeeded, Cluster: model.Cluster{Name: "gone"},
 				Steps: []runs.StepRecord{{ID: fmt.Sprintf("r%d-1", i), Sent: true, Step: model.Step{Name: "one", Node: node}}}}
 			if i%2 == 1 {
-				r.State, r.Settled = runs.Lost, &runs.Decision{}
+				r.State, r.Settled = runs.Lost, &runs.Vote{}
 			}
 			if err := enginetest.Records.Put(tx, r.ID, r); err != nil {
 				return err

@@ -141,7 +141,7 @@ func (u *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, all [
 const locationLimit = time.Minute
 
 // tryLocation writes to a location, and reads its free space.
-func (u *Housekeeper) tryLocation(ctx context.Context, where string) (model.Host, error) {
+func (u *Housekeeper) tryLocation(ctx context.Context, where string) (model.CopyLocation, error) {
 	ctx, cancel := context.WithTimeout(ctx, locationLimit)
 	defer cancel()
 	place, err := offsite.Open(u.cfg, where)
@@ -149,7 +149,7 @@ func (u *Housekeeper) tryLocation(ctx context.Context, where string) (model.Host
 		err = place.TryWriting(ctx)
 	}
 	if err != nil {
-		return model.Host{}, err
+		return model.CopyLocation{}, err
 	}
 	return offsite.FreeSpace(ctx, u.cfg, where), nil
 }

@@ -64,7 +64,7 @@ func TestRequestersAreMentioned(t *testing.T) {
 		"worked":                 {func(r *runs.Run) { r.State = runs.Succeeded }, false},
 		"worked, late":           {func(r *runs.Run) { r.State, r.Ended = runs.Succeeded, asked.Add(2*time.Minute) }, true},
 		"a read failed":          {func(r *runs.Run) { r.Effect = model.Read }, false},
-		"cancelled by requester": {func(r *runs.Run) { r.Cancel, r.Ended = &runs.Decision{By: r.By}, asked.Add(time.Hour) }, false},
+		"cancelled by requester": {func(r *runs.Run) { r.Cancel, r.Ended = &runs.Vote{By: r.By}, asked.Add(time.Hour) }, false},
 		"a quiet channel":        {func(r *runs.Run) { r.Origin.Channel = "C0QUIET" }, false},
 		"on the command line":    {func(r *runs.Run) { r.By.Source = runs.FromLocal }, false},
 	} {

@@ -72,7 +72,7 @@ func TestANodeHoldsUpNoOthersCleanUp(t *testing.T) {
 			r := runs.Run{ID: id, State: state, Cluster: model.Cluster{Name: cluster}, Request: model.Request{Cluster: cluster, Operation: "restart"}, Steps: []runs.StepRecord{
 				{ID: id + "-1", Blob: id + "-1", Sent: true, Begun: true, Step: model.Step{Name: "one", Node: model.Core, Argv: []string{"true"}}}}}
 			if state == runs.Lost {
-				r.Settled = new(runs.Decision)
+				r.Settled = new(runs.Vote)
 			} else {
 				r.Steps[0].Ended = time.Now()
 			}

@@ -136,7 +136,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 }
 
 // destinations returns the state of each location of a cluster's copies.
-func (p *Planner) destinations(ctx context.Context, c config.Cluster) (all []model.Host, err error) {
+func (p *Planner) destinations(ctx context.Context, c config.Cluster) (all []model.CopyLocation, err error) {
 	var closed []string
 	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
 		closed, err = plainfiles.ClosedToCopies(tx, p.Config, c)

@@ -39,7 +39,7 @@ func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r run
 
 // otherDecision is the approval or the rejection of another request for the same operation on the same cluster.
 type otherDecision struct {
-	runs.Decision
+	runs.Vote
 	run       runs.Run
 	identical bool // the other request would do the same on the same nodes
 }
@@ -61,9 +61,9 @@ func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err
 		err = errors.Join(err, unread)
 		var d otherDecision
 		if a.State == runs.ApprovalRejected && a.Closed != nil {
-			d.Decision = *a.Closed
+			d.Vote = *a.Closed
 		} else if a.State == runs.ApprovalGiven && len(a.Votes) > 0 {
-			d.Decision = a.Votes[len(a.Votes)-1]
+			d.Vote = a.Votes[len(a.Votes)-1]
 		}
 		if d.At.After(since) {
 			d.run, _, unread = runs.Get(tx, id)
@@ -79,7 +79,7 @@ func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err
 // rejectionWarning warns of the last decision on an identical request, or else of the last of all decisions, if that was
 // a rejection. votes are the approvals that the run has. They become invalid only by a warning that their approvers
 // haven't seen, and only if the rejected request is identical and somebody else rejected it.
-func rejectionWarning(newestFirst []otherDecision, votes []runs.Decision) []model.Finding {
+func rejectionWarning(newestFirst []otherDecision, votes []runs.Vote) []model.Finding {
 	identical := slices.IndexFunc(newestFirst, func(d otherDecision) bool { return d.identical })
 	for _, i := range []int{identical, 0} {
 		if i < 0 || i >= len(newestFirst) || newestFirst[i].run.State != runs.Rejected {

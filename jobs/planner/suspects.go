@@ -173,7 +173,7 @@ func (p *Planner) hold(ctx context.Context, op model.Operation, r runs.Run, c mo
 // stopAtBrokenHosts gives each finding that stops a plan at a broken host the next step of that host's repair.
 func stopAtBrokenHosts(p *model.Plan, c model.Cluster) {
 	for i, f := range p.Findings {
-		isAbout := func(item machine.Shown) bool {
+		isAbout := func(item machine.ShownItem) bool {
 			return slices.Contains(f.Subjects, item.Node) || slices.Contains(f.Nodes, item.Node)
 		}
 		if w, found := (openitem.List{Items: c.History.Open}).Where(isAbout).RollbackPlan(); found && f.Level == model.Stop {

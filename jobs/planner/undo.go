@@ -203,7 +203,7 @@ func withEarlier(packages []changelog.Package, earlier changelog.Package) []chan
 // addFailedHost notes a host that is out of service as a victim, if its turn in a run has failed or an undo has left it so.
 func addFailedHost(u *model.Undoable, c model.Cluster, r runs.Run, node, host string) {
 	blame := u.FailedHosts[host]
-	hasFailed := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
+	hasFailed := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool {
 		return item.Node == c.StepNode(host) && item.OutOfService() && (item.Run == r.ID || item.OfUndo)
 	})
 	for _, s := range r.Steps {

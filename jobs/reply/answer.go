@@ -22,7 +22,7 @@ type Ask struct {
 	Text   string
 	Origin runs.Origin
 	// Shown is the plan that a form has shown for the command. It is zero if the command didn't come from a form.
-	Shown Shown
+	Shown ShownPlan
 	// Offered is true if the command is that of a button which a run has offered.
 	Offered bool
 	// NeedsConsent makes a restart or a replacement of data that nobody else approves end in a *Question. The engine decides which
@@ -30,8 +30,8 @@ type Ask struct {
 	NeedsConsent bool
 }
 
-// Shown identifies the plan of a Preview.
-type Shown struct {
+// ShownPlan identifies the plan of a Preview.
+type ShownPlan struct {
 	At     time.Time
 	Digest string
 }

@@ -72,7 +72,7 @@ func (f Form) ChoicesOf(p model.Param) []Choice {
 }
 
 // Choices returns the known values of an argument or a flag. If there are none, the person types the value.
-func (k Names) Choices(kind model.Kind, names model.Named) []Choice {
+func (k Names) Choices(kind model.ValueKind, names model.Named) []Choice {
 	if kind == model.KindIP {
 		return k.Nodes
 	}

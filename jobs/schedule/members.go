@@ -51,7 +51,7 @@ func lastInUse(records []runs.Schedule) []runs.Schedule {
 
 // commonPause returns a schedule's pause if it was paused on all its clusters, and otherwise nil. A cluster that joins such a
 // schedule begins paused, because people were told that the schedule won't run.
-func commonPause(records []runs.Schedule) *runs.Decision {
+func commonPause(records []runs.Schedule) *runs.Vote {
 	records = lastInUse(records)
 	if len(records) == 0 || slices.ContainsFunc(records, func(s runs.Schedule) bool { return s.Paused == nil }) {
 		return nil

@@ -69,7 +69,7 @@ func forOneCluster(seq runs.Run, op model.Operation, req model.Request) string {
 	if seq.Request.Has(model.FlagBreakGlass) {
 		return "--" + model.FlagBreakGlass + " is for an emergency on one cluster"
 	}
-	isNode := func(k model.Kind) bool { return k == model.KindIP || k == model.KindHost }
+	isNode := func(k model.ValueKind) bool { return k == model.KindIP || k == model.KindHost }
 	for _, f := range op.Flags {
 		// A role may exist in every cluster of a group.
 		namesHost := f.Kind == model.KindHosts && slices.ContainsFunc(strings.Split(req.Flag(f.Name), ","), func(word string) bool {

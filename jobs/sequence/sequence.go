@@ -35,8 +35,8 @@ type Conductor struct {
 	Commands model.Catalogue
 	Rights   *access.Rights
 	Queues   *queue.Manager
-	Kick     func(run string)                                             // wakes the driver of a run
-	Cancel   func(ctx context.Context, run string, d runs.Decision) error // cancels a member's run
+	Kick     func(run string)                                         // wakes the driver of a run
+	Cancel   func(ctx context.Context, run string, d runs.Vote) error // cancels a member's run
 }
 
 // Advance makes the next move of an open sequence, and returns how long its driver may sleep unless it is woken. Each move is one

@@ -172,7 +172,7 @@ func endUnstarted(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 	}
 	if ans.State == runs.Cancelled {
 		r.State = runs.Cancelled
-		r.Cancel = &runs.Decision{By: runs.System, At: time.Now().UTC().Round(0)}
+		r.Cancel = &runs.Vote{By: runs.System, At: time.Now().UTC().Round(0)}
 	}
 	return err
 }
@@ -276,7 +276,7 @@ func stall(tx store.Tx, r *runs.Run, ans gate.Answer, reading *gate.Replan) erro
 		until = now.Add(gate.StartBy)
 		words = "%s. The run will start once that works, or expire at %s"
 	} else {
-		r.NoContact = &runs.Outage{Since: now, Cause: ans.Why}
+		r.NoContact = &runs.LostContact{Since: now, Cause: ans.Why}
 	}
 	if !ans.Deadline.IsZero() && ans.Deadline.Before(until) {
 		until = ans.Deadline

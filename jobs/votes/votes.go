@@ -107,7 +107,7 @@ func (service *Service) record(ctx context.Context, id string, approve bool, why
 		case !approve:
 			ans = reply.Answer{Text: "Rejected. Nothing ran."}
 			a.State = runs.ApprovalRejected
-			a.Closed = &runs.Decision{By: by, At: now}
+			a.Closed = &runs.Vote{By: by, At: now}
 			r.State = runs.Rejected
 			r.Trouble = "rejected by " + by.Name()
 			if why != "" {
@@ -118,14 +118,14 @@ func (service *Service) record(ctx context.Context, id string, approve bool, why
 		case a.Unshown != "": // Approvers can't read the whole plan in Slack.
 			ans = reply.Answer{Bad: true, Text: notShown(*r, a)}
 			return runs.ErrUnchanged
-		case slices.ContainsFunc(a.Votes, func(d runs.Decision) bool { return d.By.ID == by.ID }):
+		case slices.ContainsFunc(a.Votes, func(d runs.Vote) bool { return d.By.ID == by.ID }):
 			ans = reply.Answer{Text: "Your approval already counts."}
 			return runs.ErrUnchanged
 		}
 		if !r.Stalled() { // The remark of a stalled run says that it waits for Slack or for a node, and has to stay.
 			r.Remark = "" // Remove any remark that nobody can approve the run.
 		}
-		a.Votes = append(a.Votes, runs.Decision{By: by, At: now, Why: why})
+		a.Votes = append(a.Votes, runs.Vote{By: by, At: now, Why: why})
 		a.Quorum = service.Rules.Quorum(*r, a)
 		ans = reply.Answer{Text: fmt.Sprintf("Approved: %d of %d. It can't start until %s.", len(a.Votes), a.Quorum,
 			moreApprovers(a.Quorum-len(a.Votes)))}

@@ -196,7 +196,7 @@ func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, recorder *ste
 func (w *Worker) untilDecision(ctx context.Context, d *driver.Driver, run string, s model.Step) (reading context.Context, stop func()) {
 	r := runs.Run{ID: run}
 	if s.Always { // A cancel doesn't end a clean-up step.
-		r.Cancel = &runs.Decision{}
+		r.Cancel = &runs.Vote{}
 	}
 	return d.CancelOnDecision(ctx, w.Ledger, r)
 }

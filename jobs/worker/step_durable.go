@@ -86,7 +86,7 @@ func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, recorder *st
 	}
 	if cancelled || recorder.rec.Step.Always {
 		// CancelOnDecision ignores a cancel that the run already has, so only the run's end interrupts the wait.
-		known.Cancel = &runs.Decision{}
+		known.Cancel = &runs.Vote{}
 	}
 	overdue := time.AfterFunc(max(recorder.left(), min(recorder.limit(), watchAtLeast)), func() {
 		recorder.setCut(reach.TooSlow(recorder.limit(), nil))

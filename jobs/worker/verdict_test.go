@@ -29,7 +29,7 @@ func TestACancelHidesNoFailure(t *testing.T) {
 		"during the command":                  {[]runs.StepRecord{step(143, time.Second, false), {}, cleanup}, runs.Cancelled},
 		"between two commands":                {[]runs.StepRecord{step(0, -time.Second, false), {}, cleanup}, runs.Cancelled},
 	} {
-		r := runs.Run{State: runs.Running, Effect: model.Restart, Steps: tt.steps, Cancel: &runs.Decision{At: cancelled}}
+		r := runs.Run{State: runs.Running, Effect: model.Restart, Steps: tt.steps, Cancel: &runs.Vote{At: cancelled}}
 		conclude(&r, model.Verdict{Outcome: model.Failed, Summary: "The containers weren't moved."})
 		if r.State != tt.want {
 			t.Errorf("%s: %s, %s", name, r.State, r.Why())

@@ -27,7 +27,7 @@ var Put = model.Operation{
 	// A copy to a chosen node needs approval, because a backup has the cluster's passwords and keys.
 	GuardedWith:         model.FlagNode,
 	Summary:             "copy a backup back to a node",
-	Listing:             model.Listing{Topic: model.TopicBackup, Rank: 90, Text: "copy a backup to a node"},
+	Listing:             model.HelpListing{Topic: model.TopicBackup, Rank: 90, Text: "copy a backup to a node"},
 	LeavesPartialChange: model.NoStep,
 	Detail: "alsbot sends one of its own copies. If it has none, it takes the archive from the node that made it. " +
 		"The data passes through the alsbot host, and an interrupted transfer resumes.\n" +

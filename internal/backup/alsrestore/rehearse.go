@@ -28,7 +28,7 @@ var rehearseOnALS = model.Operation{
 	Purpose:    model.RestoresBackup,
 	AnyCluster: true, Scratch: true,
 	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
-	Listing: model.Listing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
+	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
 	Detail: "On ALS, a rehearsal works only on a cluster that has `scratch: true` in the config, and it wipes that cluster's data. " +
 		"It needs no approval, and a schedule can run it.\n" +
 		"`latest` is the last verified backup of the cluster in --from. You must be an operator of both clusters.\n" +

@@ -143,7 +143,7 @@ func WithTransfers(v model.Verdict, c model.Cluster, p model.Plan, rs model.Resu
 		if brought.Outcome != model.Succeeded {
 			v.Outcome = model.Failed
 			v.Next = brought.Next
-			v.Account = model.Account{Wrong: []string{brought.Summary}, Touched: []string{"Nothing was restored"}}
+			v.Account = model.VerdictContent{Wrong: []string{brought.Summary}, Touched: []string{"Nothing was restored"}}
 			return v.WithSummary()
 		}
 		if !used {

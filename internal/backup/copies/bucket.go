@@ -288,4 +288,6 @@ func (b *bucket) abortUploads(ctx context.Context, prefix string, before time.Ti
 }
 
 // FreeSpace returns what is known of the free space, which is nothing.
-func (b *bucket) FreeSpace(context.Context) (model.Host, error) { return model.Host{Free: -1}, nil }
+func (b *bucket) FreeSpace(context.Context) (model.CopyLocation, error) {
+	return model.CopyLocation{Free: -1}, nil
+}

@@ -43,7 +43,7 @@ type Storage interface {
 	// CheckMount returns an error if the place's disk isn't mounted.
 	CheckMount(ctx context.Context) error
 	// FreeSpace returns what is known of the free space.
-	FreeSpace(ctx context.Context) (model.Host, error)
+	FreeSpace(ctx context.Context) (model.CopyLocation, error)
 
 	// List returns the sizes of the regular files in a folder by their names. "" is the place itself.
 	List(ctx context.Context, folder string) (map[string]int64, error)

@@ -45,9 +45,9 @@ func Free(dir string) int64 {
 
 // FreeSpace returns the free space, the mount point and the unfinished copies. It fails only if the disk doesn't answer, and leaves
 // other faults to the copy.
-func (d directory) FreeSpace(ctx context.Context) (model.Host, error) {
-	space, err := ask(ctx, d, func() (model.Host, error) {
-		h := model.Host{Dir: string(d), Free: freeIn(string(d)), Point: point(string(d))}
+func (d directory) FreeSpace(ctx context.Context) (model.CopyLocation, error) {
+	space, err := ask(ctx, d, func() (model.CopyLocation, error) {
+		h := model.CopyLocation{Dir: string(d), Free: freeIn(string(d)), Point: point(string(d))}
 		entries, _ := os.ReadDir(string(d))
 		for _, entry := range entries {
 			whole, isPart := PartOf(entry.Name())

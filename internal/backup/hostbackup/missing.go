@@ -252,7 +252,7 @@ func (f *restorePlan) brief() {
 	v := leftOf(*p)
 	if len(v.Account.Wrong) > 0 {
 		finding := model.Finding{Level: model.Warn, Key: findingLeft, Volatile: true, Fix: v.Next,
-			Text: strings.TrimSuffix(model.Verdict{Account: model.Account{Wrong: v.Account.Wrong}}.WithSummary().Summary, ".")}
+			Text: strings.TrimSuffix(model.Verdict{Account: model.VerdictContent{Wrong: v.Account.Wrong}}.WithSummary().Summary, ".")}
 		if len(coming) == 0 {
 			finding.Level, finding.Fix = model.Stop, v.Next.And(p.Next)
 		}

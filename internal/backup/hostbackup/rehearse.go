@@ -21,7 +21,7 @@ func Rehearsal() model.Operation {
 		Name: rehearseName, Family: archives.Family, Effect: model.FixedEffect(model.Change),
 		NeedsSources: true, Survey: true, Archives: true,
 		Summary: "load a backup into a throw-away server or directory, and count what is there",
-		Listing: model.Listing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
+		Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
 		Detail: "`latest` stands for the last verified backup of every series. A schedule can run it.\n" +
 			"The rehearsal runs on the backup's own host. It checks for room first, touches no live data, and removes what it has loaded.\n" +
 			"For an incremental source, restic reads the repository's data: all of it, or above 10 GiB one quarter after the other.",

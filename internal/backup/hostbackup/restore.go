@@ -30,7 +30,7 @@ var Restore = model.Operation{
 	Purpose: model.RestoresBackup,
 	Kinds:   model.OnHosts, NeedsSources: true, Archives: true, AnyCluster: true,
 	Summary: "restore a database, a stack, a folder, a file, or all that a host lacks",
-	Listing: model.Listing{Topic: model.TopicBackup, Rank: 35, Text: "on a host"},
+	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 35, Text: "on a host"},
 	Detail: "The backup goes to the host that made it, unless --node names another. If its file isn't there, alsbot brings a copy.\n" +
 		"A database is loaded under another name first. Then it gets the live name, and the old database stays as " +
 		"`NAME_before_alsbot_RUN`. Open connections end at that moment.\n" +

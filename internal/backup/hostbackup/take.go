@@ -23,7 +23,7 @@ var Take = model.Operation{
 	Purpose: model.TakesBackup,
 	Kinds:   model.OnHosts, NeedsSources: true, Archives: true,
 	Summary: "back up the databases, paths and stacks that backup.sources lists",
-	Listing: model.Listing{Topic: model.TopicBackup, Rank: 15, Text: "back up hosts"},
+	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 15, Text: "back up hosts"},
 	Detail: "Each database gets its own file. So do the accounts of each database server, the paths of each source, " +
 		"and the files of each stack.\n" +
 		"A host writes each file under a temporary name, reads it back in full, and then names it. " +

@@ -139,7 +139,7 @@ func (d Day) servicesExplainChecks() bool {
 	if d.Roles == nil || d.Roles.Healthy == nil || d.Roles.Services == nil {
 		return false
 	}
-	failed := d.OpenItems().Where(func(item machine.Shown) bool { return item.Kind == machine.FailedService }).Nodes()
+	failed := d.OpenItems().Where(func(item machine.ShownItem) bool { return item.Kind == machine.FailedService }).Nodes()
 	return !slices.ContainsFunc(d.Hosts, func(host string) bool {
 		_, answers := (*d.Roles.Services)[host]
 		return !slices.Contains(*d.Roles.Healthy, host) && (!answers || !slices.Contains(failed, host))

@@ -80,7 +80,7 @@ func (d Day) patchesCell(now time.Time) string {
 }
 
 func (d Day) rolesCell() string {
-	drained := d.OpenItems().Where(func(item machine.Shown) bool { return item.Kind == machine.Drained }).Nodes()
+	drained := d.OpenItems().Where(func(item machine.ShownItem) bool { return item.Kind == machine.Drained }).Nodes()
 	switch {
 	case d.Roles == nil:
 		return "?"

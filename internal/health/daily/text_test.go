@@ -11,7 +11,7 @@ import (
 func TestTheDetailsNameARunOnce(t *testing.T) {
 	t.Parallel()
 	c := goodDay("prod")
-	c.Items = []machine.Shown{{Node: "web1", Kind: machine.Suspect, Run: "abc", Subjects: []string{"nginx 2"}}}
+	c.Items = []machine.ShownItem{{Node: "web1", Kind: machine.Suspect, Run: "abc", Subjects: []string{"nginx 2"}}}
 	if text := (daily.Report{To: eight, Clusters: []daily.Day{c}}).Text(); !strings.Contains(text, "in run abc\n") {
 		t.Error(text)
 	}

@@ -255,7 +255,7 @@ func withFlag(r model.Request, name, value string) model.Request {
 }
 
 // Mark gives open items what people's screens say about their work. Items without any work stay as they are.
-func (o *Forecast) Mark(items []machine.Shown) {
+func (o *Forecast) Mark(items []machine.ShownItem) {
 	type place struct {
 		node string
 		item machine.Kind

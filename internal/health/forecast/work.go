@@ -12,7 +12,7 @@ import (
 // This file finds the waiting work in the open items of machines.
 
 // isPlannable reports whether an item can end without a person.
-func isPlannable(item machine.Shown) bool {
+func isPlannable(item machine.ShownItem) bool {
 	switch item.Kind {
 	case machine.Updates:
 		return !item.Unread
@@ -26,7 +26,7 @@ func isPlannable(item machine.Shown) bool {
 }
 
 // WorkOf returns the work that would end an open item of a machine. It returns none if only a person can end the item.
-func WorkOf(item machine.Shown, s machine.State) (all []Work) {
+func WorkOf(item machine.ShownItem, s machine.State) (all []Work) {
 	w := Work{Node: item.Node, Item: item.Kind, Release: s.Updates.Release, Since: item.Since, Seen: item.Since}
 	switch {
 	case !isPlannable(item), item.Kind == machine.Suspect && s.Left.IsOut():

@@ -31,7 +31,7 @@ func TestTheChecksReportOpenItems(t *testing.T) {
 		w := report.Cluster{Name: "web", Hosts: []string{"web1"}, Contact: report.Contact{At: now},
 			Roles: &report.LastRead{At: now, Summary: healthy, Data: model.Data{Roles: &model.RoleCount{Text: healthy}}},
 			OS:    &report.LastRead{At: now, Data: model.Data{OS: &model.OSReading{At: now, Nodes: []model.OSNode{{Node: "web1"}}}}},
-			Items: []machine.Shown{{Node: "web1", Item: item, AtWork: c.atWork}}}
+			Items: []machine.ShownItem{{Node: "web1", Item: item, AtWork: c.atWork}}}
 		got := judged(c.check, w, now)
 		if got.State != c.state || strings.Count(got.Text, c.text) != 1 || strings.Contains(got.Text, healthy) {
 			t.Errorf("%s with %s has the state %d and the text %q", c.check, c.kind, got.State, got.Text)

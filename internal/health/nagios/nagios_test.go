@@ -71,7 +71,7 @@ func TestStates(t *testing.T) {
 			w.Newest = &runs.Backup{Run: "x", Verdict: backups.Suspect, At: now}
 		}, Warning, "its last export, run x, is suspect; "},
 		{"roles with the old code", "patches", func(w *report.Cluster) {
-			w.Items = []machine.Shown{{Node: "10.0.0.12", Kind: machine.OldCode, Subjects: []string{"dea"}, ALS: &machine.ALS{}}}
+			w.Items = []machine.ShownItem{{Node: "10.0.0.12", Kind: machine.OldCode, Subjects: []string{"dea"}, ALS: &machine.ALS{}}}
 		}, Warning, "; patches waiting on prod: 0"},
 		{"patches that can wait", "patches", func(w *report.Cluster) { w.Patches.Data.Patches.Waiting = 2 }, OK, "waiting on prod: 2"},
 		{"required patches", "patches", func(w *report.Cluster) {
@@ -107,7 +107,7 @@ func TestStates(t *testing.T) {
 			seen := model.OSReading{At: now.Add(-time.Hour), Nodes: []model.OSNode{{Node: "web1", Security: 3}}}
 			w.OS = &report.LastRead{At: seen.At, Data: model.Data{OS: &seen}}
 			w.Hosts = []string{"web1"}
-			w.Items = []machine.Shown{{Node: "web1", Kind: machine.Updates, Count: 3}}
+			w.Items = []machine.ShownItem{{Node: "web1", Kind: machine.Updates, Count: 3}}
 			w.Contact.Cause = "web1 doesn't answer"
 		}, Critical, "The data is 1 h old | security=3;"},
 		{"unreachable, and no backup", "backup", func(w *report.Cluster) { w.Contact.Cause, w.Backup = "10.0.0.10 doesn't answer", nil }, Critical, "no backup"},

@@ -131,7 +131,7 @@ func findServices(s *search) {
 		}
 	}
 	for _, one := range s.checkResultsOf(machine.Missing) {
-		if slices.ContainsFunc(s.ofNode[one.Host], machine.Shown.OutOfService) { // The run's own comparison speaks for the host.
+		if slices.ContainsFunc(s.ofNode[one.Host], machine.ShownItem.OutOfService) { // The run's own comparison speaks for the host.
 			continue
 		}
 		p := s.add(ServiceMissing, one.Host, one.Name, Words{Text: one.Name + " hasn't started on " + one.Host + " since its reboot",

@@ -68,7 +68,7 @@ func findMaintenance(s *search) {
 }
 
 // itemsOf returns the open items of a kind, apart from work in progress.
-func (s *search) itemsOf(kind machine.Kind) (items []machine.Shown) {
+func (s *search) itemsOf(kind machine.Kind) (items []machine.ShownItem) {
 	for _, item := range s.items {
 		if item.Kind == kind && !item.AtWork {
 			items = append(items, item)
@@ -82,7 +82,7 @@ func wordsOf(s openitem.Statement) Words {
 }
 
 // addItem adds the problem of an open item.
-func (s *search) addItem(kind Kind, name string, item machine.Shown) *Problem {
+func (s *search) addItem(kind Kind, name string, item machine.ShownItem) *Problem {
 	ofNode := s.Items
 	ofNode.Items = s.ofNode[item.Node]
 	p := s.add(kind, item.Node, name, wordsOf(ofNode.Say(item)[0]))
@@ -102,7 +102,7 @@ func (s *search) addItem(kind Kind, name string, item machine.Shown) *Problem {
 
 // joinItems words the items together, so that hosts with the same item share a clause.
 func joinItems(l List, all []Problem) Words {
-	var items []machine.Shown
+	var items []machine.ShownItem
 	var others []Words
 	for _, p := range all {
 		switch last := len(items) - 1; {
@@ -181,7 +181,7 @@ func findOldCode(s *search) {
 		}
 	}
 	others := slices.DeleteFunc(slices.Clone(s.OldCode), func(old model.OldCode) bool {
-		return slices.ContainsFunc(s.items, func(item machine.Shown) bool { return item.Run == old.Run && item.Kind == machine.OldCode })
+		return slices.ContainsFunc(s.items, func(item machine.ShownItem) bool { return item.Run == old.Run && item.Kind == machine.OldCode })
 	})
 	if text, run := oldcode.Summary(others); text != "" {
 		s.add(OldCode, "", "", Words{Text: text, Next: model.Typed("run " + run), Reported: true})

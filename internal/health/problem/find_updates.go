@@ -65,7 +65,7 @@ func (s *search) findOSUpdates() {
 	for _, one := range s.checkResultsOf(machine.Silent) {
 		isSilent[one.Host] = true
 	}
-	missing := s.OS.Items.Unplanned().Where(func(item machine.Shown) bool {
+	missing := s.OS.Items.Unplanned().Where(func(item machine.ShownItem) bool {
 		isAway := item.Unread && isSilent[item.Node] // The host's absence says as much.
 		return item.Kind == machine.Updates && !item.AtWork && !isAway && (lacksFixes[item.Node] || !isExcluded[item.Node])
 	})

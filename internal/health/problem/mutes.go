@@ -71,7 +71,7 @@ func (f Facts) KnownAway() (hosts []string) {
 
 // WithMutes returns open items as `status` shows them. Updates, reboots and old code whose problems are all muted warn no more than
 // work that is on plan.
-func (l List) WithMutes(items []machine.Shown) []machine.Shown {
+func (l List) WithMutes(items []machine.ShownItem) []machine.ShownItem {
 	type work struct {
 		host string
 		kind Kind

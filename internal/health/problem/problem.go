@@ -90,7 +90,7 @@ type Problem struct {
 	// Mute is set at the level Known, and for a mute without a problem.
 	Mute problemstore.Mute
 
-	item   *machine.Shown
+	item   *machine.ShownItem
 	series *series.State
 	// row is the head of the problem's row in `backups`.
 	row string
@@ -135,8 +135,8 @@ type search struct {
 	Facts
 	all []Problem
 	// items has the open items in the order of their statements, and ofNode has them by their nodes.
-	items  []machine.Shown
-	ofNode map[string][]machine.Shown
+	items  []machine.ShownItem
+	ofNode map[string][]machine.ShownItem
 	// leftBySchedule has the items that wait because a schedule has stopped, failed or been missed. That had its own message.
 	leftBySchedule map[place]bool
 }
@@ -147,7 +147,7 @@ type place struct {
 }
 
 func newSearch(f Facts) *search {
-	s := &search{Facts: f, items: f.Items.Sorted(), ofNode: map[string][]machine.Shown{}}
+	s := &search{Facts: f, items: f.Items.Sorted(), ofNode: map[string][]machine.ShownItem{}}
 	for _, item := range f.Items.Items {
 		s.ofNode[item.Node] = append(s.ofNode[item.Node], item)
 	}

@@ -63,7 +63,7 @@ func role(node, name, state string) change {
 
 func failed(services ...string) change {
 	return func(f *Facts) {
-		f.Items.Items = append(f.Items.Items, machine.Shown{Node: "web1", Kind: machine.FailedService, Subjects: services})
+		f.Items.Items = append(f.Items.Items, machine.ShownItem{Node: "web1", Kind: machine.FailedService, Subjects: services})
 	}
 }
 

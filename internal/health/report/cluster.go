@@ -79,7 +79,7 @@ type Cluster struct {
 	Unresponsive problem.Run     `json:"unheard,omitzero"`   // Unresponsive is a run whose node doesn't answer.
 	OldCode      []model.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
 	// Items has the open items of the cluster's machines, the most urgent first.
-	Items []machine.Shown `json:"open_items,omitempty"`
+	Items []machine.ShownItem `json:"open_items,omitempty"`
 	// Unfinished has the open items of the cluster as a whole, each as the run that began a change and didn't succeed.
 	Unfinished []Run `json:"unfinished,omitempty"`
 	Unreviewed []Run `json:"unreviewed,omitempty"`

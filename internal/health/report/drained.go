@@ -13,7 +13,7 @@ import (
 // This file says which cluster can put a drained machine back in service.
 
 // noteDrainer marks the item of a drained node if a cluster's undrain steps don't undo what the cluster drainer has done.
-func noteDrainer(cfg *config.Config, in config.Cluster, drainer string, item *machine.Shown) {
+func noteDrainer(cfg *config.Config, in config.Cluster, drainer string, item *machine.ShownItem) {
 	other, _ := cfg.Cluster(drainer)
 	if other.Name == in.Name {
 		return

@@ -94,7 +94,7 @@ func (c Cluster) isKnownAway(host string) bool { return slices.Contains(c.away, 
 // Answering returns the cluster as far as its updates can be read.
 func (c Cluster) Answering() Cluster {
 	if len(c.away) > 0 && len(c.away) < len(c.Hosts) {
-		c.Items = slices.DeleteFunc(slices.Clone(c.Items), func(item machine.Shown) bool { return c.isKnownAway(item.Node) })
+		c.Items = slices.DeleteFunc(slices.Clone(c.Items), func(item machine.ShownItem) bool { return c.isKnownAway(item.Node) })
 		c.Hosts, c.OS = c.hostsBesides(c.away), c.answeringOS
 	}
 	return c
@@ -149,7 +149,7 @@ func (c Cluster) backupFacts(now time.Time) problem.Backups {
 func (c Cluster) addRuns(f *problem.Facts) {
 	f.Lost, f.Unresponsive = c.Lost, c.Unresponsive
 	f.OldCode = c.OldCode
-	f.Items = c.OpenItems().Where(func(item machine.Shown) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
+	f.Items = c.OpenItems().Where(func(item machine.ShownItem) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
 	if way, isBroken := f.Items.RollbackPlan(); isBroken {
 		f.Rollback = &way
 	}

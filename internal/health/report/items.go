@@ -28,7 +28,7 @@ import (
 // This file reads the records of a cluster's machines, with their open items.
 
 // OpenItems returns the open items of a cluster's machines, the most urgent first.
-func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Shown, error) {
+func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.ShownItem, error) {
 	machines, err := machinestore.States(tx, in.Name)
 	list := openitem.List{Cluster: in.Name, Hosts: in.IsHosts()}
 	heads := map[string]runs.Run{"": {}}
@@ -90,7 +90,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 
 // ItemsFor returns the open items with which a request is judged. Those of `status` and `nodes` also say what is on plan or muted.
 // Without that, their screens would warn of each item.
-func ItemsFor(tx store.Tx, cfg *config.Config, in config.Cluster, req model.Request) ([]machine.Shown, error) {
+func ItemsFor(tx store.Tx, cfg *config.Config, in config.Cluster, req model.Request) ([]machine.ShownItem, error) {
 	op := ops.OperationOf(req)
 	showsStatus := op.Family == status.Status.Family && op.Effect(req) == model.Read
 
@@ -108,8 +108,8 @@ func ItemsFor(tx store.Tx, cfg *config.Config, in config.Cluster, req model.Requ
 
 // addRollbackPlans gives the items of each victim its way back, also if the victim has failed under another name that the cluster's viewers
 // may read. While a run is at work on a victim, or is lost there and blocks the queue, that run comes first.
-func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items []machine.Shown) (err error) {
-	if !slices.ContainsFunc(items, machine.Shown.OutOfService) {
+func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items []machine.ShownItem) (err error) {
+	if !slices.ContainsFunc(items, machine.ShownItem.OutOfService) {
 		return nil
 	}
 	lost, err := runs.LostRuns(tx, in.Name)
@@ -121,10 +121,10 @@ func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items 
 		}
 		for failedHost, w := range ways {
 			names := namesOf(cfg, machine.Name{Cluster: cluster, Node: failedHost})
-			isOfFailedHost := func(item machine.Shown) bool {
+			isOfFailedHost := func(item machine.ShownItem) bool {
 				return slices.Contains(names, machine.Name{Cluster: in.Name, Node: item.Node})
 			}
-			if slices.ContainsFunc(items, func(item machine.Shown) bool { return item.AtWork && isOfFailedHost(item) }) {
+			if slices.ContainsFunc(items, func(item machine.ShownItem) bool { return item.AtWork && isOfFailedHost(item) }) {
 				continue
 			}
 			for i, item := range items {
@@ -169,13 +169,15 @@ func neverReboots(cfg *config.Config, node machine.Name) bool {
 func (c Cluster) OpenItems() openitem.List {
 	all := slices.Clip(c.Items)
 	for _, r := range c.Unfinished {
-		all = append(all, machine.Shown{Kind: machine.Unfinished, Run: r.ID, RunText: r.Text, RunState: r.State})
+		all = append(all, machine.ShownItem{Kind: machine.Unfinished, Run: r.ID, RunText: r.Text, RunState: r.State})
 	}
 	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: all}
 }
 
 // Unhealthy returns the machines that an open item keeps from counting as healthy.
-func (c Cluster) Unhealthy() []string { return c.OpenItems().Where(machine.Shown.IsUnhealthy).Nodes() }
+func (c Cluster) Unhealthy() []string {
+	return c.OpenItems().Where(machine.ShownItem.IsUnhealthy).Nodes()
+}
 
 // RolesSummary returns the last reading of the roles or hosts as a sentence. It returns "" in place of "All hosts are healthy" while
 // an open item says otherwise.
@@ -189,7 +191,7 @@ func (c Cluster) RolesSummary() string {
 
 // HasItemOf reports whether a run has left an item of a kind.
 func (c Cluster) HasItemOf(run string, kind machine.Kind) bool {
-	return slices.ContainsFunc(c.OpenItems().Items, func(item machine.Shown) bool { return item.Run == run && item.Kind == kind })
+	return slices.ContainsFunc(c.OpenItems().Items, func(item machine.ShownItem) bool { return item.Run == run && item.Kind == kind })
 }
 
 // atWork returns a clause about the runs that are at work on the cluster's machines; "" if there is none.
@@ -211,5 +213,5 @@ func (c Cluster) isRebooting() bool {
 
 // outdatedByWork reports whether a run that atWork names is the reason why a reading is out of date.
 func (c Cluster) outdatedByWork(l *LastRead) bool {
-	return l != nil && slices.ContainsFunc(c.Items, func(item machine.Shown) bool { return item.AtWork && item.Run == l.Since })
+	return l != nil && slices.ContainsFunc(c.Items, func(item machine.ShownItem) bool { return item.AtWork && item.Run == l.Since })
 }

@@ -47,7 +47,7 @@ type Updates struct {
 // Updates sums up the last reading of the operating system, and the machines' open items about it.
 func (c Cluster) Updates() Updates {
 	u := c.lastUpdates()
-	u.items = c.OpenItems().Where(func(item machine.Shown) bool {
+	u.items = c.OpenItems().Where(func(item machine.ShownItem) bool {
 		heldBack := item.Kind == machine.Updates && item.ByHand // Held has those nodes.
 		return item.Kind == machine.NeedsReboot || item.Kind == machine.Updates && !heldBack
 	})
@@ -72,7 +72,7 @@ func (c Cluster) Updates() Updates {
 }
 
 func (u Updates) nodesWith(kind machine.Kind) []string {
-	return u.items.Where(func(item machine.Shown) bool { return item.Kind == kind }).Nodes()
+	return u.items.Where(func(item machine.ShownItem) bool { return item.Kind == kind }).Nodes()
 }
 
 // lastUpdates sums up the last reading of the operating system. It is the zero value if there is none.

@@ -15,8 +15,8 @@ import (
 
 // addRestartRisks marks the old code and the reboots of the hosts on which a restart would repeat one that has failed.
 // If a host wasn't read since somebody else's update has failed, it may have that version unless it was still offered it.
-func addRestartRisks(tx store.Tx, cfg *config.Config, in config.Cluster, machines machine.Cluster, items []machine.Shown) error {
-	if !in.IsHosts() || !slices.ContainsFunc(items, machine.Shown.IsOldService) {
+func addRestartRisks(tx store.Tx, cfg *config.Config, in config.Cluster, machines machine.Cluster, items []machine.ShownItem) error {
+	if !in.IsHosts() || !slices.ContainsFunc(items, machine.ShownItem.IsOldService) {
 		return nil
 	}
 	all, err := machinestore.Suspects(tx)

@@ -82,7 +82,7 @@ func (c Cluster) OldestFix() (oldest Wait) {
 
 // OldestUpdate returns the security fix of the operating system that has waited longest.
 func (c Cluster) OldestUpdate() Wait {
-	var oldest machine.Shown
+	var oldest machine.ShownItem
 	for _, item := range c.Items {
 		if item.Oldest != nil && (oldest.Oldest == nil || item.Oldest.Since.Before(oldest.Oldest.Since)) {
 			oldest = item

@@ -126,7 +126,7 @@ func (b *Baseline) Keep(earlier Baseline, now Observation) {
 	b.Programs = union(b.Programs, earlier.Programs)
 	b.Tables = union(b.Tables, earlier.Tables)
 	b.Sites = slices.Concat(earlier.Sites, b.Sites.Where(func(s Site) bool {
-		_, isKept := earlier.Sites.Find(s.Request)
+		_, isKept := earlier.Sites.Find(s.SiteRequest)
 		return !isKept
 	}))
 }

@@ -15,8 +15,8 @@ type Loss struct {
 	// address, the family of a table, the server of a site, or why the host couldn't be read.
 	Detail string `json:"detail,omitempty"`
 	// Was and Is are the statuses of a site.
-	Was Status `json:"was,omitempty"`
-	Is  Status `json:"is,omitempty"`
+	Was HTTPStatus `json:"was,omitempty"`
+	Is  HTTPStatus `json:"is,omitempty"`
 	// Path is where a site has failed after a redirect.
 	Path string `json:"path,omitempty"`
 

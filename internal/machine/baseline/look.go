@@ -36,13 +36,13 @@ type Observation struct {
 	users       map[string]user // The key is the user's ID.
 	sockets     []string        // sockets has the paths of the Unix sockets that listen.
 	sites       Sites
-	unasked     []string             // unasked has the names in the web servers' configs for which no request was sent.
-	repeats     map[Request][]Status // repeats has the answers to the requests that were sent again.
-	redirects   map[Request]string   // redirects has the paths at which requests failed after a redirect.
-	passes      map[string][]string  // passes has the targets of each site whose config was read.
-	targets     []string             // targets has those of all configs.
-	scripts     map[string][]string  // scripts has, for the units that were asked about, the packages that could have disabled them.
-	hasSites    bool                 // hasSites is true if the host has asked its sites.
+	unasked     []string                     // unasked has the names in the web servers' configs for which no request was sent.
+	repeats     map[SiteRequest][]HTTPStatus // repeats has the answers to the requests that were sent again.
+	redirects   map[SiteRequest]string       // redirects has the paths at which requests failed after a redirect.
+	passes      map[string][]string          // passes has the targets of each site whose config was read.
+	targets     []string                     // targets has those of all configs.
+	scripts     map[string][]string          // scripts has, for the units that were asked about, the packages that could have disabled them.
+	hasSites    bool                         // hasSites is true if the host has asked its sites.
 	tables      []Table
 	mounts      map[string]string       // mounts has the type of each mounted filesystem, by its mount point.
 	mountTables map[string][]mountEntry // mountTables has the mounts of the host, and of each container by its process ID.

@@ -18,7 +18,7 @@ var repeatsLine = regexp.MustCompile(`^repeats ` + requestPattern + `((?: (?:[2-
 
 // readRepeats reads the answers to repeated requests.
 func (l *Observation) readRepeats(lines []string) {
-	l.repeats = map[Request][]Status{}
+	l.repeats = map[SiteRequest][]HTTPStatus{}
 	for _, line := range lines {
 		m := repeatsLine.FindStringSubmatch(strings.Clone(line))
 		if m == nil {
@@ -33,14 +33,14 @@ func (l *Observation) readRepeats(lines []string) {
 }
 
 // requestOf returns the request in the first four groups of a match.
-func requestOf(m []string) Request {
+func requestOf(m []string) SiteRequest {
 	port, _ := strconv.Atoi(m[4]) // The pattern has matched a number.
-	return Request{Name: m[1] + siteSuffix, Host: m[2], Address: m[3], Port: port}
+	return SiteRequest{Name: m[1] + siteSuffix, Host: m[2], Address: m[3], Port: port}
 }
 
 // failuresOf returns the answers to the repetitions of a site's request that are worse than the site's own.
-func (l Observation) failuresOf(s Site) (failures []Status) {
-	for _, status := range l.repeats[s.Request] {
+func (l Observation) failuresOf(s Site) (failures []HTTPStatus) {
+	for _, status := range l.repeats[s.SiteRequest] {
 		if s.IsLostIn(Site{Status: status}) {
 			failures = append(failures, status)
 		}
@@ -55,7 +55,7 @@ func (l Observation) withSteadiness(s Site) Site {
 		s.Unsteady = s.Unsteady || len(l.failuresOf(same)) > 0
 	}
 
-	if repeats := len(l.repeats[s.Request]); repeats > 0 && !s.Unsteady {
+	if repeats := len(l.repeats[s.SiteRequest]); repeats > 0 && !s.Unsteady {
 		s.Worked = 1 + repeats
 	}
 
@@ -67,9 +67,9 @@ func (s Site) isSteady() bool { return s.Worked > 0 && !s.Unsteady }
 
 // failsOften returns a failure of a steady site, if it fails so often that it would have done so twice in the requests before the turn.
 // A third of the requests is always enough.
-func (l Observation) failsOften(s Site) (failure Status, fails bool) {
+func (l Observation) failsOften(s Site) (failure HTTPStatus, fails bool) {
 	failures := l.failuresOf(s)
-	asked := 1 + len(l.repeats[s.Request])
+	asked := 1 + len(l.repeats[s.SiteRequest])
 	if !s.isSteady() || len(failures)*max(s.Worked, 6) < 2*asked {
 		return Unasked, false
 	}

@@ -18,8 +18,8 @@ const defaultSite = "default" + siteSuffix
 // IsSite reports whether a name is that of a site.
 func IsSite(name string) bool { return strings.HasSuffix(name, siteSuffix) && name[0] != '/' }
 
-// Request is one GET for the path /, with the redirects that stay on the host. A site has one for each port.
-type Request struct {
+// SiteRequest is one GET for the path /, with the redirects that stay on the host. A site has one for each port.
+type SiteRequest struct {
 	Name string `json:"name"` // Name has the suffix ".site".
 	// Host is the name that is sent, if there is one. It is never looked up.
 	Host    string `json:"host,omitempty"`
@@ -27,45 +27,45 @@ type Request struct {
 	Port    int    `json:"port"`
 }
 
-// Status is a status of HTTP, or the reason why there is none.
-type Status int
+// HTTPStatus is a status of HTTP, or the reason why there is none.
+type HTTPStatus int
 
 // The reasons.
 const (
-	Unasked Status = -iota // The host couldn't send the request.
-	Closed                 // The connection was refused, or ended without an answer.
+	Unasked HTTPStatus = -iota // The host couldn't send the request.
+	Closed                     // The connection was refused, or ended without an answer.
 	Hangs
 	Away // The address isn't the host's at present, so nothing was sent.
 )
 
 const (
-	clientError     Status = 400
-	tooManyRequests Status = 429
-	serverError     Status = 500
-	badGateway      Status = 502
-	unavailable     Status = 503
-	gatewayTimeout  Status = 504
+	clientError     HTTPStatus = 400
+	tooManyRequests HTTPStatus = 429
+	serverError     HTTPStatus = 500
+	badGateway      HTTPStatus = 502
+	unavailable     HTTPStatus = 503
+	gatewayTimeout  HTTPStatus = 504
 )
 
 // IsAnswer reports whether a status is one of HTTP.
-func (s Status) IsAnswer() bool { return s > 0 }
+func (s HTTPStatus) IsAnswer() bool { return s > 0 }
 
 // IsGood reports whether a site has answered below 500.
-func (s Status) IsGood() bool { return s.IsAnswer() && s < serverError }
+func (s HTTPStatus) IsGood() bool { return s.IsAnswer() && s < serverError }
 
 // IsOfGateway reports whether a server says that what stands behind it doesn't answer.
-func (s Status) IsOfGateway() bool {
+func (s HTTPStatus) IsOfGateway() bool {
 	return s >= badGateway && s <= gatewayTimeout
 }
 
 // Site is a request with its answer.
 type Site struct {
-	Request
-	Status Status `json:"status"`
+	SiteRequest
+	Status HTTPStatus `json:"status"`
 	// Server is the service, container or program that listens, if that is known.
 	Server string `json:"server,omitempty"`
 	// Only is set in a baseline if the site has answered only before the drain, or only after it.
-	Only Stage `json:"only,omitempty"`
+	Only DrainStage `json:"only,omitempty"`
 
 	// Unsteady is set in a baseline if the site has failed some requests before the turn.
 	Unsteady bool `json:"unsteady,omitempty"`
@@ -98,8 +98,8 @@ func (s Site) IsLostIn(now Site) bool { return now.Fails() || now.Works() && !s.
 type Sites []Site
 
 // Find returns the site with a request. Without one, its status is Unasked.
-func (all Sites) Find(r Request) (_ Site, found bool) {
-	if i := slices.IndexFunc(all, func(s Site) bool { return s.Request == r }); i >= 0 {
+func (all Sites) Find(r SiteRequest) (_ Site, found bool) {
+	if i := slices.IndexFunc(all, func(s Site) bool { return s.SiteRequest == r }); i >= 0 {
 		return all[i], true
 	}
 	return Site{}, false
@@ -163,7 +163,7 @@ var (
 	siteLine = regexp.MustCompile(`^site ` + requestPattern + ` ([2-5]\d\d|[a-z]+)(?: (/[\w./-]{0,60}))?( limited)?$`)
 	// notInPattern matches the characters of a name that a message doesn't repeat.
 	notInPattern = regexp.MustCompile(`[^\w.*~^$\\()\[\]+?-]`)
-	reasons      = map[string]Status{"closed": Closed, "hangs": Hangs, "away": Away}
+	reasons      = map[string]HTTPStatus{"closed": Closed, "hangs": Hangs, "away": Away}
 )
 
 func (l *Observation) readSites(all sections) {
@@ -174,7 +174,7 @@ func (l *Observation) readSites(all sections) {
 	}
 	l.readTargets(lines)
 	l.readRepeats(lines)
-	l.redirects = map[Request]string{}
+	l.redirects = map[SiteRequest]string{}
 	for _, line := range lines {
 		if name, isUnasked := strings.CutPrefix(line, "unasked "); isUnasked {
 			l.unasked = append(l.unasked, notInPattern.ReplaceAllString(name[:min(len(name), 80)], "?")+siteSuffix)
@@ -183,8 +183,8 @@ func (l *Observation) readSites(all sections) {
 		if m == nil || len(l.sites) >= 2*MaxRequests {
 			continue
 		}
-		s := Site{Request: requestOf(m), Status: statusOf(m[5])}
-		l.redirects[s.Request] = m[6]
+		s := Site{SiteRequest: requestOf(m), Status: statusOf(m[5])}
+		l.redirects[s.SiteRequest] = m[6]
 		s.Server = strings.Clone(l.serverOn(s.Port))
 		s.isRefused = s.Status == tooManyRequests || s.Status == unavailable && m[7] != ""
 		l.sites = append(l.sites, s)
@@ -192,9 +192,9 @@ func (l *Observation) readSites(all sections) {
 }
 
 // statusOf reads an answer of sites.pl.
-func statusOf(answer string) Status {
+func statusOf(answer string) HTTPStatus {
 	if status, err := strconv.Atoi(answer); err == nil {
-		return Status(status)
+		return HTTPStatus(status)
 	}
 
 	return reasons[answer]

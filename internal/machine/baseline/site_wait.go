@@ -23,8 +23,8 @@ const passesAfterError = 6
 
 // siteWatch is what a Watch remembers of its sites.
 type siteWatch struct {
-	answers map[Request]Site // answers has the last answer to each request that no rate limit has given.
-	streaks map[Request]streak
+	answers map[SiteRequest]Site // answers has the last answer to each request that no rate limit has given.
+	streaks map[SiteRequest]streak
 	// passesPending is how many good looks the sites still need after an error, and wasLost is true if that error counts as a loss.
 	passesPending int
 	wasLost       bool
@@ -79,12 +79,12 @@ func (w *Watch) followSites(l Observation, now time.Time) (isInDoubt bool) {
 
 // followRequest notes the answer to one request, and returns its streak. isError is true for a failure that no slow start explains.
 func (w *Watch) followRequest(s Site, l Observation, now time.Time) (own streak, isError bool) {
-	answer, _ := l.sites.Find(s.Request)
+	answer, _ := l.sites.Find(s.SiteRequest)
 	_, failsOften := l.failsOften(s)
 	named := slices.IndexFunc(w.Check.Lost, func(loss Loss) bool { return loss.Name == s.Name })
 	isKept := s.isKeptBy(answer) && !answer.isRefused && !failsOften
 
-	own = w.sites.streaks[s.Request]
+	own = w.sites.streaks[s.SiteRequest]
 	if w.sites.passesPending <= 0 {
 		own.errors = 0
 	}
@@ -109,7 +109,7 @@ func (w *Watch) followRequest(s Site, l Observation, now time.Time) (own streak,
 		w.Check.Lost[named].Kind = Unsteady
 	}
 
-	w.sites.streaks[s.Request] = own
+	w.sites.streaks[s.SiteRequest] = own
 
 	return own, isError
 }
@@ -178,14 +178,14 @@ func (w *Watch) awaitsAnswer(now time.Time) bool {
 // withLastAnswers replaces each refusal by a rate limit in a look with the last answer that the site itself has given.
 func (w *Watch) withLastAnswers(l Observation) Observation {
 	if w.sites.answers == nil {
-		w.sites.answers, w.sites.streaks = map[Request]Site{}, map[Request]streak{}
+		w.sites.answers, w.sites.streaks = map[SiteRequest]Site{}, map[SiteRequest]streak{}
 	}
 	l.sites = slices.Clone(l.sites)
 	for i, s := range l.sites {
-		if last, hasAnswered := w.sites.answers[s.Request]; s.isRefused && hasAnswered {
+		if last, hasAnswered := w.sites.answers[s.SiteRequest]; s.isRefused && hasAnswered {
 			l.sites[i] = last
 		} else if !s.isRefused {
-			w.sites.answers[s.Request] = s
+			w.sites.answers[s.SiteRequest] = s
 		}
 	}
 	return l
@@ -194,7 +194,7 @@ func (w *Watch) withLastAnswers(l Observation) Observation {
 // refusedIn returns a loss for each site that has only been refused so far. 429 is below 500, so the watch accepts it in the end.
 func (w *Watch) refusedIn(l Observation, now time.Time) (losses []Loss) {
 	for _, s := range w.Baseline.Sites {
-		answer, _ := l.sites.Find(s.Request)
+		answer, _ := l.sites.Find(s.SiteRequest)
 		isAccepted := answer.Status.IsGood() && (answer.Status == s.Status || now.Sub(w.began) >= w.Patience)
 		if answer.isRefused && !isAccepted && !w.Ignore.HasSite(s) {
 			loss := s.loss(answer.Status)
@@ -207,7 +207,7 @@ func (w *Watch) refusedIn(l Observation, now time.Time) (losses []Loss) {
 
 // sitesToAsk returns the sites that haven't answered well first, because a rate limit may let only one request through.
 func (w *Watch) sitesToAsk() Sites {
-	due := w.Baseline.Sites.Where(func(s Site) bool { return !w.sites.answers[s.Request].Works() })
+	due := w.Baseline.Sites.Where(func(s Site) bool { return !w.sites.answers[s.SiteRequest].Works() })
 	return union(due, w.Baseline.Sites).Where(func(s Site) bool { return !w.Ignore.HasSite(s) })
 }
 

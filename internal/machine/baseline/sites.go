@@ -8,17 +8,17 @@ import (
 // This file has the part that is about sites: what has answered below 500 on port 80 or 443 has to do so again. Within a turn,
 // the same holds for 400.
 
-// Stage says whether a host's drain steps are in effect.
-type Stage string
+// DrainStage says whether a host's drain steps are in effect.
+type DrainStage string
 
 // The stages.
 const (
-	Drained   Stage = "drained"
-	InService Stage = "in-service"
+	Drained   DrainStage = "drained"
+	InService DrainStage = "in-service"
 )
 
 // While returns the baseline with only the sites that have to answer in a stage.
-func (b Baseline) While(stage Stage) Baseline {
+func (b Baseline) While(stage DrainStage) Baseline {
 	b.Sites = b.Sites.Where(func(s Site) bool { return s.Only == "" || s.Only == stage })
 	return b
 }
@@ -77,7 +77,7 @@ func (b Baseline) BetweenTurns() Baseline {
 // a working site as well as a broken one.
 func (b *Baseline) AddNoted(noted Sites, l Observation, hasDrain bool) {
 	for i, s := range b.Sites {
-		switch before, isNoted := noted.Find(s.Request); {
+		switch before, isNoted := noted.Find(s.SiteRequest); {
 		case !isNoted && hasDrain:
 			b.Sites[i].Only = Drained
 		case !isNoted:
@@ -90,7 +90,7 @@ func (b *Baseline) AddNoted(noted Sites, l Observation, hasDrain bool) {
 		}
 	}
 	for _, s := range noted {
-		now, _ := l.sites.Find(s.Request)
+		now, _ := l.sites.Find(s.SiteRequest)
 		if hasDrain || now.Fails() {
 			s.Only = InService
 			s.Unsteady = s.Unsteady || !hasDrain
@@ -104,9 +104,9 @@ func (b *Baseline) AddNoted(noted Sites, l Observation, hasDrain bool) {
 // compareSites returns the worst loss of each site.
 func (b Baseline) compareSites(l Observation, ignore Patterns) (losses []Loss) {
 	for _, s := range b.Sites {
-		now, _ := l.sites.Find(s.Request)
+		now, _ := l.sites.Find(s.SiteRequest)
 		loss := s.loss(now.Status)
-		loss.Path = l.redirects[s.Request]
+		loss.Path = l.redirects[s.SiteRequest]
 		failure, failsOften := l.failsOften(s)
 		switch {
 		case ignore.HasSite(s):
@@ -146,7 +146,7 @@ func worstOfEach(losses []Loss) (worst []Loss) {
 	return worst
 }
 
-func (s Site) loss(now Status) Loss {
+func (s Site) loss(now HTTPStatus) Loss {
 	loss := Loss{Kind: SiteFails, Part: PartSites, Name: s.Name, Detail: s.Server, Was: s.Status, Is: now}
 	// Docker's proxy closes the connection where another would answer 502.
 	loss.MayBeSlow = now.IsOfGateway() || now == Closed && IsContainer(s.Server)

@@ -63,8 +63,8 @@ func NameOf(source string) string {
 	return source
 }
 
-// Order says how a span can be read.
-type Order struct {
+// Ordering says how a span can be read.
+type Ordering struct {
 	Span
 	// Old is the installed version of the first package. Only that says where to stop if a package has another source's changelog.
 	Old string
@@ -76,7 +76,7 @@ type Order struct {
 
 // Needs is what an operation wants to know of changelogs.
 type Needs struct {
-	Orders []Order
+	Orders []Ordering
 	// Wait is true if the answer is worth a short wait. Otherwise a changelog that isn't known is read for the next time.
 	Wait bool
 }

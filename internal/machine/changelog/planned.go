@@ -12,7 +12,7 @@ type Planned struct {
 	// Groups has the nodes that get the same packages.
 	Groups []Group `json:"groups"`
 	// Sources has what the changelogs named when the plan was made, the longest waiting fix first.
-	Sources []Source `json:"sources"`
+	Sources []SourceVersion `json:"sources"`
 }
 
 // Package is one change of a package. A package that is new to its node has neither an old version nor a span.
@@ -29,8 +29,8 @@ type Group struct {
 	Packages []int    `json:"packages"`
 }
 
-// Source is a new version of a source package, on any node.
-type Source struct {
+// SourceVersion is a new version of a source package, on any node.
+type SourceVersion struct {
 	Name     string   `json:"name"`
 	Version  string   `json:"version"`
 	Packages []string `json:"packages"`
@@ -89,7 +89,7 @@ func (p *Planned) Only(stays func(node, name string) bool) *Planned {
 
 // NamesCVEs reports whether the changelog of any package names a CVE. p may be nil.
 func (p *Planned) NamesCVEs() bool {
-	return p != nil && slices.ContainsFunc(p.Sources, func(s Source) bool { return s.Fixes != nil && len(s.Fixes.CVEs) > 0 })
+	return p != nil && slices.ContainsFunc(p.Sources, func(s SourceVersion) bool { return s.Fixes != nil && len(s.Fixes.CVEs) > 0 })
 }
 
 // Together returns what the changelogs of all packages name.

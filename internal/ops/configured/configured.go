@@ -34,7 +34,7 @@ func Procedure(p config.Procedure) procedure.Procedure {
 }
 
 func parameter(p config.Param) model.Param {
-	out := model.Param{Name: p.Name, Kind: model.Kind(p.Kind), OneOf: p.Values, Pattern: p.Pattern, Files: p.Files, Help: p.Help}
+	out := model.Param{Name: p.Name, Kind: model.ValueKind(p.Kind), OneOf: p.Values, Pattern: p.Pattern, Files: p.Files, Help: p.Help}
 	if len(p.Values) > 0 {
 		out.Kind = model.KindName
 	}

@@ -15,7 +15,7 @@ type Suggestion struct {
 
 // CompleteWord suggests the next word of a command, as a shell does. typed has the complete words, and last is the beginning of
 // the next one. values returns the known values of a kind, which CompleteWord filters.
-func CompleteWord(typed []string, last string, c model.Catalogue, values func(model.Kind, model.Named) []Suggestion) []Suggestion {
+func CompleteWord(typed []string, last string, c model.Catalogue, values func(model.ValueKind, model.Named) []Suggestion) []Suggestion {
 	w := completion{last: last, values: values}
 	if strings.HasPrefix(last, "@") {
 		w.addValues("@", model.KindName, model.NamesCluster)
@@ -65,7 +65,7 @@ func CompleteWord(typed []string, last string, c model.Catalogue, values func(mo
 // completion collects the suggestions for the word that is being typed.
 type completion struct {
 	last        string
-	values      func(model.Kind, model.Named) []Suggestion
+	values      func(model.ValueKind, model.Named) []Suggestion
 	suggestions []Suggestion
 }
 
@@ -76,7 +76,7 @@ func (w *completion) add(word, help string) {
 	}
 }
 
-func (w *completion) addValues(before string, kind model.Kind, names model.Named) {
+func (w *completion) addValues(before string, kind model.ValueKind, names model.Named) {
 	for _, v := range w.values(kind, names) {
 		w.add(before+v.Text, v.Help)
 	}

@@ -46,7 +46,7 @@ func flagWords(f model.Flag) string {
 	return "--" + f.Name + " " + placeholder(f.Kind)
 }
 
-func placeholder(k model.Kind) string {
+func placeholder(k model.ValueKind) string {
 	switch k {
 	case model.KindIP:
 		return "IP"

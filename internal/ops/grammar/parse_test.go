@@ -159,7 +159,7 @@ func TestExamplesParse(t *testing.T) {
 }
 
 func TestCompleteWord(t *testing.T) {
-	known := func(kind model.Kind, named model.Named) []grammar.Suggestion {
+	known := func(kind model.ValueKind, named model.Named) []grammar.Suggestion {
 		switch {
 		case kind == model.KindIP:
 			return []grammar.Suggestion{{Text: "10.0.0.11"}, {Text: "10.0.0.12"}}

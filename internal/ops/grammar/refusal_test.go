@@ -110,7 +110,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		req, err := grammar.Parse(text, ops.Operations)
-		grammar.CompleteWord(strings.Fields(text), "", ops.Operations, func(model.Kind, model.Named) []grammar.Suggestion { return nil })
+		grammar.CompleteWord(strings.Fields(text), "", ops.Operations, func(model.ValueKind, model.Named) []grammar.Suggestion { return nil })
 		if err != nil {
 			var r *model.Refusal
 			if !errors.As(err, &r) || r.Text == "" || r.Next.Text == "" {

@@ -22,7 +22,7 @@ var stepJournal = model.StepID{Key: "journal", Label: "read the journal"}
 var logsOnHosts = model.Operation{
 	Name: "logs", Family: familySupport, Effect: model.FixedEffect(model.Read), Survey: true, Confidential: true,
 	Summary: "show the end of a service's journal or a container's log, with passwords hidden",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 20, Text: "the end of a service's journal"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 20, Text: "the end of a service's journal"},
 	Detail: "The answer shows the last lines from at most three hosts. The run's output has up to 200 entries from each host.\n" +
 		"If a unit and a container have the same name, NAME means the unit, and NAME.container the container. " +
 		"NAME.site means the web server's error log for that site.\n" + forWhom,

@@ -24,7 +24,7 @@ var Logs = model.Both(logsOnALS, logsOnHosts)
 var logsOnALS = model.Operation{
 	Name: "logs", Family: familySupport, Effect: model.FixedEffect(model.Read), Survey: true, Confidential: true,
 	Summary: "show the end of a node's logs, with passwords hidden",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 20, Text: "the last lines of a log"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 20, Text: "the last lines of a log"},
 	Detail: "Without --node, alsbot reads up to three nodes that have the process or role, and prefers nodes where it is down. " +
 		"It reads all other logs on the core.\n" +
 		"The answer shows the last lines. The run's output has up to 200 lines from each node.\n" + forWhom,

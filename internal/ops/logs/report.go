@@ -32,7 +32,7 @@ var reportMake = nodescript.Load("als/report_make.sh")
 var Report = model.Operation{
 	Name: "report", Family: familySupport, Effect: model.FixedEffect(model.Read), Private: true, Survey: true,
 	Summary: "create kato's support report for the cluster or for one node",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 130, Text: "make a report for support"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 130, Text: "make a report for support"},
 	Detail: "The report is a .tgz file with logs and configuration. " +
 		"It can contain passwords, so you need operator access, and should share it with care.\n" +
 		"alsbot sends you the file by direct message, and then removes it from the core. " +

@@ -25,7 +25,7 @@ var Status = model.Operation{
 	Name: "maintenance status", Shell: []string{"config get cloud_controller_ng maintenance_mode"}, Family: familyMaintenance,
 	Effect:  model.FixedEffect(model.Read),
 	Summary: "show whether maintenance mode is on", Detail: maintenanceDetail,
-	Listing: model.Listing{Topic: model.TopicStartStop, Rank: 60, Text: "whether it is on or off"},
+	Listing: model.HelpListing{Topic: model.TopicStartStop, Rank: 60, Text: "whether it is on or off"},
 	Example: "maintenance status @prod",
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		return model.NewReadPlan(r, probe.Maintenance(c, probe.MaintenanceID)), nil

@@ -36,7 +36,7 @@ var stepAgents = model.StepID{Key: "agents", Label: "look for monitoring agents"
 var Status = model.Operation{
 	Name: "monitor status", Family: familyMonitor, Effect: model.FixedEffect(model.Read), Survey: true, Agent: true,
 	Summary: "show which monitoring agents run on which node",
-	Listing: model.Listing{Topic: model.TopicSetup, Rank: 100, Text: "which agents are running"},
+	Listing: model.HelpListing{Topic: model.TopicSetup, Rank: 100, Text: "which agents are running"},
 	Example: "monitor status @prod",
 	Plan: probe.PlanOnEveryNode(stepAgents, func(c model.Cluster) []string {
 		return monitorProbe.Command(c.Agent.Process)
@@ -57,7 +57,7 @@ func agentsRow(output []byte) (text string, healthy bool) {
 var Nagios = model.Operation{
 	Name: "monitor nagios", Family: familyMonitor, Effect: model.FixedEffect(model.Read), Survey: true,
 	Summary: "print a Nagios configuration for this cluster",
-	Listing: model.Listing{Topic: model.TopicSetup, Rank: 120, Text: "print a Nagios config"},
+	Listing: model.HelpListing{Topic: model.TopicSetup, Rank: 120, Text: "print a Nagios config"},
 	Detail: "The configuration groups the nodes by role, and checks each node's free disk, load and SSH. " +
 		"It also has alsbot's own checks of backups, patches and roles.",
 	Example: "monitor nagios @prod",

@@ -23,7 +23,7 @@ const secretNewRelic = "monitoring.newrelic.license_key"
 var NewRelicInstall = model.Operation{
 	Name: "monitor newrelic install", Family: familyMonitor, Agent: true, Effect: model.FixedEffect(newRelicTasks.Effect), Survey: true,
 	Summary: "install New Relic's server agent on every node and start it",
-	Listing: model.Listing{Topic: model.TopicSetup, Rank: 110, Text: "install the agent"},
+	Listing: model.HelpListing{Topic: model.TopicSetup, Rank: 110, Text: "install the agent"},
 	Detail: "Set monitoring.newrelic.license_key in alsbot's config. " +
 		"New Relic has retired this agent, so the config also lets you set its package, source and installation steps.\n" +
 		"alsbot sends the key to each node on stdin, so the key never appears in an argument, output or record. " +

@@ -122,7 +122,7 @@ func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 			v.Outcome = model.Failed
 			v.Next = model.ReadOutput
 			v.Report = ""
-			v.Account = model.Account{Wrong: []string{"The command itself didn't run, because a hook failed: " + f.Text}}
+			v.Account = model.VerdictContent{Wrong: []string{"The command itself didn't run, because a hook failed: " + f.Text}}
 		}
 	}
 }

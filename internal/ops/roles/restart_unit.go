@@ -26,7 +26,7 @@ const keyRestartUnit = "restart-unit"
 var restartOnHosts = model.Operation{
 	Name: opRestartName, Family: "services", Effect: model.FixedEffect(model.Restart), Survey: true,
 	Summary: "restart a service, one host after the other",
-	Listing: model.Listing{Topic: model.TopicStartStop, Rank: 10, Text: "restart a service"},
+	Listing: model.HelpListing{Topic: model.TopicStartStop, Rank: 10, Text: "restart a service"},
 	Detail: "Each host that has the service gets a turn, as in `os patch`. A service that has failed is started.\n" +
 		"alsbot refuses a service that is unsafe to restart, that fails the test of its config, or that os.never_restart lists.",
 	Proof:   "the service has started anew, and each host is healthy and has its services, ports and mounts back.",
@@ -205,7 +205,7 @@ func unitBrief(p model.Plan, down, up []roll.Turn, followers []string) model.Bri
 
 // judgeUnit demands that the comparison has seen a new start of the service on each host.
 func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	v := model.Verdict{Outcome: model.Succeeded, Account: model.Account{Result: "Nothing was left to restart"}}
+	v := model.Verdict{Outcome: model.Succeeded, Account: model.VerdictContent{Result: "Nothing was left to restart"}}
 	restarted := roll.Restarted(rs)
 	byNode := rs.ByNode()
 	_, stopped := roll.StoppedAt(p, rs)
@@ -233,7 +233,7 @@ func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		}
 	}
 	if !stopped { // The restart may have repaired a host at which another run has stopped.
-		left := openitem.List{Cluster: c.Name, Hosts: true, Items: c.History.Open}.Where(func(item machine.Shown) bool {
+		left := openitem.List{Cluster: c.Name, Hosts: true, Items: c.History.Open}.Where(func(item machine.ShownItem) bool {
 			return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork && slices.Contains(hosts, item.Node)
 		})
 		for _, s := range left.Passed().Statements() {

@@ -40,7 +40,7 @@ var SSHSetup = model.Operation{
 	// Approval is always needed: whoever controls the core chooses the key that every node will accept.
 	Guarded: true,
 	Summary: "let the core reach every node by SSH without a password",
-	Listing: model.Listing{Topic: model.TopicSetup, Rank: 30, Text: "let the core reach all nodes"},
+	Listing: model.HelpListing{Topic: model.TopicSetup, Rank: 30, Text: "let the core reach all nodes"},
 	Detail: "alsbot adds the core's public key to each node's authorized_keys. " +
 		"It also reads each node's host keys on that node, and adds them to the core's known_hosts.\n" +
 		"Nothing is overwritten. If the core already has a different host key for a node, you have to correct that yourself.\n" +

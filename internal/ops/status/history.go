@@ -18,7 +18,7 @@ var stepHistory = probe.KatoStepID("history")
 var History = model.Operation{
 	Name: "history", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show the kato commands that anyone ran in the cluster",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 120, Text: "who ran which kato command"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 120, Text: "who ran which kato command"},
 	Example: "history @prod",
 	Flags:   model.NodeFlag("only this node"),
 	Plan:    probe.PlanKatoRead(stepHistory, func(r model.Request) []string { return r.WithNode("history", "--json") }),

@@ -34,7 +34,7 @@ func itemsOf(c model.Cluster) openitem.List {
 // withItems adds open items to a verdict, with their next step. No item changes the outcome.
 func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	statements := items.Unplanned().Statements()
-	isUnhealthy := len(items.Where(machine.Shown.IsUnhealthy).Items) > 0
+	isUnhealthy := len(items.Where(machine.ShownItem.IsUnhealthy).Items) > 0
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
 		risks := items.Hazardous().Statements()
 		v.Concern = v.Concern || len(risks) > 0
@@ -75,7 +75,7 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 	for _, h := range hosts {
 		byName[h.name] = h
 	}
-	open := itemsOf(c).Where(func(item machine.Shown) bool {
+	open := itemsOf(c).Where(func(item machine.ShownItem) bool {
 		h, isRead := byName[item.Node]
 		over := item.Kind == machine.Unfinished && item.Acknowledged && isRead && !h.bad()
 		readAnew := item.Kind == machine.FailedService && h.services != nil
@@ -87,7 +87,7 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 			unhealthy = append(unhealthy, h.name)
 		}
 		if len(h.failures.Subjects) > 0 {
-			open.Items = append(open.Items, machine.Shown{Node: h.name, Item: h.failures})
+			open.Items = append(open.Items, machine.ShownItem{Node: h.name, Item: h.failures})
 		}
 	}
 	open.Items = open.WithSpread(unhealthy...).WithNext()
@@ -116,7 +116,7 @@ const (
 
 // worstFirst returns the hosts in the order of their ranks.
 func worstFirst(hosts []hostState, items openitem.List) []listedHost {
-	itemsOf := map[string][]machine.Shown{}
+	itemsOf := map[string][]machine.ShownItem{}
 	for _, item := range items.Items {
 		itemsOf[item.Node] = append(itemsOf[item.Node], item)
 	}
@@ -134,7 +134,7 @@ func worstFirst(hosts []hostState, items openitem.List) []listedHost {
 	}
 	for i, h := range all {
 		switch {
-		case slices.ContainsFunc(itemsOf[h.name], machine.Shown.OutOfService):
+		case slices.ContainsFunc(itemsOf[h.name], machine.ShownItem.OutOfService):
 			all[i].rank = outOfService
 		case h.bad(), len(h.failures.Subjects) > 0, h.lacksDocker:
 			all[i].rank = failing

@@ -12,8 +12,8 @@ import (
 	"alsbot/internal/planning/probe"
 )
 
-func item(node string, kind machine.Kind, subjects ...string) machine.Shown {
-	return machine.Shown{Node: node, Kind: kind, Subjects: subjects}
+func item(node string, kind machine.Kind, subjects ...string) machine.ShownItem {
+	return machine.ShownItem{Node: node, Kind: kind, Subjects: subjects}
 }
 
 func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
@@ -26,7 +26,7 @@ func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
 	}
 	spared := item("web20", machine.NeedsReboot)
 	spared.ByHand = true
-	c.History.Open = []machine.Shown{item("web07", machine.Updates), item("web09", machine.OldCode, "nginx", "ssh"), spared,
+	c.History.Open = []machine.ShownItem{item("web07", machine.Updates), item("web09", machine.OldCode, "nginx", "ssh"), spared,
 		item("web33", machine.Drained)}
 	want := []string{
 		"web33 contact ok drained undrain web33 @web",
@@ -49,7 +49,7 @@ func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
 }
 
 func TestTheOperatingSystemOfALSNodesIsShownAndIsNoConcern(t *testing.T) {
-	items := openitem.List{Cluster: "prod", Items: []machine.Shown{item(model.Core, machine.NeedsReboot), item("10.0.0.12", machine.Updates)}}
+	items := openitem.List{Cluster: "prod", Items: []machine.ShownItem{item(model.Core, machine.NeedsReboot), item("10.0.0.12", machine.Updates)}}
 	answer := func() (v model.Verdict) {
 		v.Show(append([]model.Line{{Text: "All run."}}, notesOf(items)...))
 		return withItems(v, items)
@@ -76,7 +76,7 @@ func TestHostsWithAWarningAreNotCalledHealthy(t *testing.T) {
 	} {
 		updates := item("web1", machine.Updates)
 		updates.Forecast = outlook
-		c.History.Open = []machine.Shown{updates}
+		c.History.Open = []machine.ShownItem{updates}
 		screen := judgeHostStatus(model.Request{}, c, model.Plan{}, answers).Screen
 		if screen[0].Text != want || (screen[1].Icon == model.IconGood) != (outlook.Plan != "") {
 			t.Errorf("want %q, got %+v", want, screen)

@@ -13,7 +13,7 @@ const flagAllHosts = "all"
 var nodesOnHosts = model.Operation{
 	Name: "nodes", Alias: "hosts", Shell: []string{"node list"}, Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "list the hosts with their roles, and what they need",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 50, Text: "hosts and what they need"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 50, Text: "hosts and what they need"},
 	Detail:  "The worst host comes first. The healthy hosts of a large cluster are counted.",
 	Example: "nodes @prod",
 	Flags:   []model.Flag{{Name: flagAllHosts, Help: "also list the healthy hosts of a large cluster"}},

@@ -168,10 +168,10 @@ func (h hostState) works(c model.Cluster) string {
 	return "works"
 }
 
-func (h listedHost) item(kind machine.Kind) (machine.Shown, bool) {
-	i := slices.IndexFunc(h.items.Items, func(item machine.Shown) bool { return item.Kind == kind })
+func (h listedHost) item(kind machine.Kind) (machine.ShownItem, bool) {
+	i := slices.IndexFunc(h.items.Items, func(item machine.ShownItem) bool { return item.Kind == kind })
 	if i < 0 {
-		return machine.Shown{}, false
+		return machine.ShownItem{}, false
 	}
 	return h.items.Items[i], true
 }
@@ -232,7 +232,7 @@ func notesOnHosts(items openitem.List) (notes []model.Line) {
 	if len(held) > 0 {
 		notes = append(notes, model.Line{Text: "Updates that are held back: " + prose.UpToThree(held) + "."})
 	}
-	return append(notes, notesOf(items.Where(func(item machine.Shown) bool { return item.Node == "" && item.Kind != machine.Suspect }))...)
+	return append(notes, notesOf(items.Where(func(item machine.ShownItem) bool { return item.Node == "" && item.Kind != machine.Suspect }))...)
 }
 
 // notesOf returns a line for each of the most urgent statements about some items.

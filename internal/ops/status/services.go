@@ -82,7 +82,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 // mayBeOwnWork reports whether alsbot's own work may be why a site fails. A site may depend on any host that has its turn, and the roll
 // decides about it. A drain may put up a page of maintenance, or stop the app.
 func mayBeOwnWork(c model.Cluster, host string, s baseline.Site) bool {
-	return slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
+	return slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool {
 		isDrained := item.Kind == machine.Drained && item.Node == host
 		isInTurn := item.AtWork && (item.Kind == machine.Drained || item.Kind == machine.Unfinished)
 		return isInTurn || isDrained && (s.Status.IsOfGateway() || !s.Status.IsAnswer())

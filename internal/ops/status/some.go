@@ -32,7 +32,7 @@ func narrowed(r model.Request, c model.Cluster) (model.Cluster, error) {
 	choice, err := roll.Choose(r, c)
 	isOther := func(name string) bool { return !slices.Contains(choice.Nodes, name) }
 	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n kato.Node) bool { return isOther(n.Name()) })
-	c.History.Open = slices.DeleteFunc(slices.Clone(c.History.Open), func(item machine.Shown) bool { return isOther(item.Node) })
+	c.History.Open = slices.DeleteFunc(slices.Clone(c.History.Open), func(item machine.ShownItem) bool { return isOther(item.Node) })
 	return c, err
 }
 

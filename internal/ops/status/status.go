@@ -129,7 +129,7 @@ var Status = model.Both(statusOnALS, statusOnHosts)
 var statusOnALS = model.Operation{
 	Name: statusName, Also: "health healthy check ok state", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show each node's roles, and whether they are running",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 10, Text: "which roles are running"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 10, Text: "which roles are running"},
 	Example: "status @prod",
 	Flags:   append(model.NodeFlag("only this node"), model.Flag{Name: "all", Help: "include roles that no node has"}),
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
@@ -148,7 +148,7 @@ var Nodes = model.Both(nodesOnALS, nodesOnHosts)
 var nodesOnALS = model.Operation{
 	Name: "nodes", Shell: []string{"node list"}, Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "list the nodes and their roles",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 50, Text: "nodes and their roles"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 50, Text: "nodes and their roles"},
 	Example: "nodes @prod",
 	Alias:   "hosts",
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
@@ -187,7 +187,7 @@ var nodesOnALS = model.Operation{
 var Version = model.Operation{
 	Name: "version", Shell: []string{"node version"}, Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show the version of kato on the core",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 90, Text: "the version of kato"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 90, Text: "the version of kato"},
 	Example: "version @prod",
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		return model.NewReadPlan(r, probe.Kato(c, probe.VersionID, "version")), nil

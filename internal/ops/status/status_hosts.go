@@ -26,7 +26,7 @@ const checkContact = "contact"
 var statusOnHosts = model.Operation{
 	Name: statusName, Also: "health healthy check ok state", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show whether each host answers and is healthy",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 10, Text: "which hosts are healthy"},
+	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 10, Text: "which hosts are healthy"},
 	Detail: "A host is healthy if it answers and passes the checks that the config lists in roll.healthy. " +
 		"A service, container or site that has failed since alsbot saw it working is a warning, and so is a service that keeps restarting.\n" +
 		"Each host has one row with its worst problem, and the worst host comes first. The healthy hosts of a large cluster are counted.\n" +

@@ -32,7 +32,7 @@ var volumeMounted = model.Task{
 var Prepare = model.Operation{
 	Name: "storage prepare", Family: familyStorage, Effect: model.FixedEffect(storageTasks.Effect), Survey: true,
 	Summary: "make a filesystem on an empty volume, and mount it with quotas",
-	Listing: model.Listing{Topic: model.TopicSetup, Rank: 40, Text: "format and mount a volume"},
+	Listing: model.HelpListing{Topic: model.TopicSetup, Rank: 40, Text: "format and mount a volume"},
 	Detail: "alsbot formats only an empty device. " +
 		"It mounts an existing ext3 or ext4 filesystem unchanged, and refuses any other content.\n" +
 		"It then creates a directory such as PATH/services for each kind of data that `relocate` can move on this node. " +

@@ -46,7 +46,7 @@ var QuotaEnable = model.Operation{
 	Name: "quota enable", Family: familyStorage, Effect: model.FixedEffect(quotaTasks.Effect), Survey: true,
 	Shell:   []string{"mount -o remount,usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0", "quotacheck -vgumb", "quotaon -v"},
 	Summary: "turn a filesystem's quotas on, now and after every reboot",
-	Listing: model.Listing{Topic: model.TopicSetup, Rank: 90, Text: "turn quotas on"},
+	Listing: model.HelpListing{Topic: model.TopicSetup, Rank: 90, Text: "turn quotas on"},
 	Detail: "alsbot remounts the filesystem with quota options, checks it, and turns its quotas on. " +
 		"It adds a block to the boot script that does the same after a reboot.\n" +
 		"alsbot keeps a copy of the previous boot script next to the new one. " +
@@ -92,7 +92,7 @@ var quotaTasks = procedure.Procedure{
 var QuotaStatus = model.Operation{
 	Name: "quota status", Family: familyStorage, Effect: model.FixedEffect(model.Read), Survey: true,
 	Summary: "show whether a filesystem's quotas are on, now and after a reboot",
-	Listing: model.Listing{Topic: model.TopicSetup, Rank: 80, Text: "whether quotas are on"},
+	Listing: model.HelpListing{Topic: model.TopicSetup, Rank: 80, Text: "whether quotas are on"},
 	Example: "quota status /mnt/containers --node 10.0.0.12 @prod",
 	Params:  quotaParam,
 	Flags:   quotaNode,

@@ -14,12 +14,12 @@ import (
 var Undrain = model.Both(operation("node", "10.0.0.12", model.KindIP), operation("host", "web1", model.KindHost))
 
 // operation returns `undrain` for a kind of cluster. noun is what that kind calls a machine.
-func operation(noun, example string, kind model.Kind) model.Operation {
+func operation(noun, example string, kind model.ValueKind) model.Operation {
 	return model.Operation{
 		Name: "undrain", Family: "operating system", Effect: model.FixedEffect(model.Change),
 		Survey: true, Overridable: true, Resumes: true,
 		Summary: "put a drained " + noun + " back in service, if it is healthy",
-		Listing: model.Listing{Topic: model.TopicPatch, Rank: 67, Text: "put a drained " + noun + " back in service"},
+		Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 67, Text: "put a drained " + noun + " back in service"},
 		Detail: "A roll that fails leaves its node drained. This command checks the node's health, and then runs the steps of roll.undrain.\n" +
 			"It doesn't finish the change that has failed. To do both, use `retry`.",
 		Proof:   "the node passes its checks, and the undrain steps have succeeded.",
@@ -75,7 +75,7 @@ func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error
 // unfinished returns statements about the changes that haven't finished on a node, and that nobody has acknowledged.
 func unfinished(c model.Cluster, node string) []openitem.Statement {
 	all := openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
-	return all.Of(c.StepNode(node)).Where(func(item machine.Shown) bool {
+	return all.Of(c.StepNode(node)).Where(func(item machine.ShownItem) bool {
 		return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork
 	}).Passed().Statements()
 }
@@ -85,7 +85,7 @@ func judge(r model.Request, c model.Cluster, p model.Plan, rs model.Results) mod
 	if _, stopped := roll.StoppedAt(p, rs); stopped {
 		return roll.Conclude(model.Verdict{}, c, p, rs)
 	}
-	v := model.Verdict{Outcome: model.Succeeded, Account: model.Account{Result: model.NodeName(node) + " is back in service"}}
+	v := model.Verdict{Outcome: model.Succeeded, Account: model.VerdictContent{Result: model.NodeName(node) + " is back in service"}}
 	if f, elsewhere := roll.DrainedElsewhere(c, node); elsewhere {
 		v.AddRemark(f.Text, f.Fix)
 	}

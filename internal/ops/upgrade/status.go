@@ -14,7 +14,7 @@ import (
 var Status = model.Operation{
 	Name: "upgrade status", Family: familyUpgrade, Effect: model.FixedEffect(model.Read),
 	Summary: "show an upgrade's progress, node by node",
-	Listing: model.Listing{Topic: model.TopicPatch, Rank: 70, Text: "an upgrade's progress"},
+	Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 70, Text: "an upgrade's progress"},
 	Example: "upgrade status @prod",
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		return model.NewReadPlan(r, probe.Kato(c, probe.UpgradeID, "node", "upgrade", "--status"), probe.Nodes(c)), nil

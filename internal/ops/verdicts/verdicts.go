@@ -39,7 +39,7 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 		}
 	}
 	v = v.WithSummary()
-	v.Account = model.Account{}
+	v.Account = model.VerdictContent{}
 	if list, err := probe.ReadPatches(c, rs, probe.PatchesAfterID); err == nil {
 		all, _ := judge.AllPatches(c, rs, judge.ReadingAfter) // Without that list, only the missing patches are known.
 		v.Data.Patches = judge.CountPatches(list)

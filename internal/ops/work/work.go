@@ -151,7 +151,7 @@ func (w Work) Extent() string {
 		words = append(words, archives.FlagFile)
 	}
 	isProcedure := w.op.Name == ""
-	if isProcedure || len(w.op.Params) > 0 && slices.Contains([]model.Kind{model.KindRole, model.KindUnit}, w.op.Params[0].Kind) {
+	if isProcedure || len(w.op.Params) > 0 && slices.Contains([]model.ValueKind{model.KindRole, model.KindUnit}, w.op.Params[0].Kind) {
 		words = append(words, w.request.Args...)
 	}
 	slices.Sort(words)

@@ -51,7 +51,7 @@ var Install = model.Operation{
 	HostsCommand: "os patch",
 	Also:         "install update", Family: familyPatch, Effect: restarts, Changes: model.ChangesPatches, Survey: true,
 	Summary: "install one patch or all missing patches, and restart the affected roles",
-	Listing: model.Listing{Topic: model.TopicPatch, Rank: 20, Text: "install, and restart roles"},
+	Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 20, Text: "install, and restart roles"},
 	Detail: "With --no-restart, the roles keep running the old code until you restart them.\n" +
 		"With --first, alsbot waits up to 5 minutes for the applications to come back. " +
 		"They are back when the DEAs together run as many containers as before.",
@@ -77,7 +77,7 @@ var Install = model.Operation{
 var Reinstall = model.Operation{
 	Name: opReinstallName, Family: familyPatch, Effect: restarts, Changes: model.ChangesPatches, Survey: true,
 	Summary:      "install a patch again, and restart the roles that it affects",
-	Listing:      model.Listing{Topic: model.TopicPatch, Rank: 40, Text: "install a patch again"},
+	Listing:      model.HelpListing{Topic: model.TopicPatch, Rank: 40, Text: "install a patch again"},
 	Detail:       "`patch status --all` lists the installed patches. A reinstall doesn't change that list.",
 	Proof:        probe.NewEntryWords + ", the patch is still listed as installed, and " + probe.NewProcessesWords + ".",
 	Example:      "patch reinstall dea-memory-usage-reporting @prod",
@@ -97,7 +97,7 @@ var Revert = model.Operation{
 	// With --no-restart, the revert takes effect at the next restart, whoever requests that.
 	GuardedWith: probe.FlagNoRestart,
 	Summary:     "remove installed patches, and restart the roles that they affect",
-	Listing:     model.Listing{Topic: model.TopicPatch, Rank: 30, Text: "remove patches"},
+	Listing:     model.HelpListing{Topic: model.TopicPatch, Rank: 30, Text: "remove patches"},
 	Detail: "Without NAME, this removes every installed patch. `patch status --all` lists them. ALS 1.0 can't revert patches.\n" +
 		"With --no-restart, a revert always needs approval, unlike `patch install --no-restart`. " +
 		"The reason is that the next restart, by anyone, loads the code without the patches.",
@@ -118,7 +118,7 @@ var Revert = model.Operation{
 var Update = model.Operation{
 	Name: opUpdateName, Family: familyPatch, Effect: model.FixedEffect(model.Change), Changes: model.ChangesPatches, Survey: true,
 	Summary:      "fetch the current list of patches from the patch server",
-	Listing:      model.Listing{Topic: model.TopicPatch, Rank: 50, Text: "fetch the list of patches"},
+	Listing:      model.HelpListing{Topic: model.TopicPatch, Rank: 50, Text: "fetch the list of patches"},
 	Proof:        "the list of patches has changed, or if " + probe.NewEntryWords + ".",
 	Example:      "patch update @prod",
 	Flags:        patchFlags[1:],
@@ -133,7 +133,7 @@ var Update = model.Operation{
 var Reset = model.Operation{
 	Name: opResetName, Family: familyPatch, Effect: model.FixedEffect(model.Destroy), Changes: model.ChangesPatches, Survey: true,
 	Summary: "make kato forget which patches are installed",
-	Listing: model.Listing{Topic: model.TopicPatch, Rank: 60, Text: "reset kato's patch record"},
+	Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 60, Text: "reset kato's patch record"},
 	Loses:   "The patches stay and apps keep running, but nobody can tell any more which are installed",
 	Detail: "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. " +
 		"Use it only when the record is wrong.",

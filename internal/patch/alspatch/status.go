@@ -18,7 +18,7 @@ import (
 var Status = model.Operation{
 	Name: "patch status", HostsCommand: "os status", Also: "patches updates", Family: familyPatch, Effect: model.FixedEffect(model.Read),
 	Summary:          "list the patches that aren't installed",
-	Listing:          model.Listing{Topic: model.TopicPatch, Rank: 10, Text: "which patches are waiting"},
+	Listing:          model.HelpListing{Topic: model.TopicPatch, Rank: 10, Text: "which patches are waiting"},
 	PostsOnlyChanges: true,
 	Example:          "patch status @prod",
 	Flags:            []model.Flag{{Name: "all", Help: "include installed patches"}},

@@ -58,7 +58,7 @@ func namesKernel(reason string) bool {
 }
 
 // ChangelogCommand returns the command that reads a span on a node whose lists ReadCommand has refreshed.
-func ChangelogCommand(order changelog.Order) []string {
+func ChangelogCommand(order changelog.Ordering) []string {
 	return changelogScript.Command(append([]string{order.Source, order.From, order.Old}, order.Packages...)...)
 }
 
@@ -79,7 +79,7 @@ func (e entry) release() string {
 const firstChangelogYear = 1993
 
 // ReadChangelog reads the result of ChangelogCommand.
-func ReadChangelog(order changelog.Order, res model.Result, now time.Time) changelog.Fixes {
+func ReadChangelog(order changelog.Ordering, res model.Result, now time.Time) changelog.Fixes {
 	if unknown, mayPass := changelogProblem(res); mayPass {
 		return changelog.Fixes{Read: now, Unknown: unknown, Failures: 1}
 	} else if unknown != "" {
@@ -120,7 +120,7 @@ func ReadChangelog(order changelog.Order, res model.Result, now time.Time) chang
 
 // isInstalled reports whether the node has the entry's version already. The entries of a signed kernel and of a meta package have
 // the versions of another source, which the installed package's own version follows.
-func (e entry) isInstalled(order changelog.Order) bool {
+func (e entry) isInstalled(order changelog.Ordering) bool {
 	installed := order.From
 	if e.source != order.Source && changelog.NameOf(order.Source) == changelog.Kernel {
 		installed = metaVersion.ReplaceAllString(order.Old, "$1-$2.999999")

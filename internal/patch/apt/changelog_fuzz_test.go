@@ -17,7 +17,7 @@ func FuzzReadChangelog(f *testing.F) {
 	f.Fuzz(func(t *testing.T, output string) {
 		result := model.Result{Output: []byte(output)}
 		apt.ReadSearch(result)
-		fixes := apt.ReadChangelog(changelog.Order{Source: "ssl", From: "1", To: "3"}, result, now)
+		fixes := apt.ReadChangelog(changelog.Ordering{Source: "ssl", From: "1", To: "3"}, result, now)
 		for _, id := range fixes.CVEs {
 			if parsed, ok := changelog.ParseCVE(id); !ok || parsed != id {
 				t.Errorf("%q is kept as an ID", id)

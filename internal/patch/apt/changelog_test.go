@@ -30,7 +30,7 @@ func resultOn(n *hostbed.Node, argv []string) model.Result {
 // changelogOf reads the changelog of an update, for which the named packages are offered.
 func changelogOf(t *testing.T, n *hostbed.Node, r apt.Output, names ...string) changelog.Fixes {
 	t.Helper()
-	var order changelog.Order
+	var order changelog.Ordering
 	for _, name := range names {
 		u, waits := r.Update(name)
 		if !waits {

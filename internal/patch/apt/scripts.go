@@ -70,19 +70,19 @@ func withOption(read []string, option string) []string {
 	return slices.Insert(slices.Clone(read), afterExclusions, option)
 }
 
-// Stage says how far InstallCommand goes.
-type Stage string
+// InstallStage says how far InstallCommand goes.
+type InstallStage string
 
 // Check and Install first make sure that apt would install exactly the versions that are missing, and that there is room for them.
 const (
-	Check    Stage = "check"    // changes nothing, and doesn't wait for dpkg's lock
-	Download Stage = "download" // is safe to end at any time
-	Install  Stage = "install"  // must not be ended
+	Check    InstallStage = "check"    // changes nothing, and doesn't wait for dpkg's lock
+	Download InstallStage = "download" // is safe to end at any time
+	Install  InstallStage = "install"  // must not be ended
 )
 
 // InstallCommand returns the command that installs exactly these versions, or nothing. It leaves out a package that already has
 // its version, or a newer one. Without packages, it only makes sure that dpkg is neither running nor interrupted.
-func InstallCommand(stage Stage, packages []Package) []string {
+func InstallCommand(stage InstallStage, packages []Package) []string {
 	return installCommand(stage, packages)
 }
 
@@ -91,7 +91,7 @@ func FreshCheckCommand(packages []Package) []string {
 	return installCommand(Check, packages, "--fresh")
 }
 
-func installCommand(stage Stage, packages []Package, options ...string) []string {
+func installCommand(stage InstallStage, packages []Package, options ...string) []string {
 	args := append([]string{string(stage)}, options...)
 	for _, p := range packages {
 		if p.New {

@@ -118,7 +118,7 @@ func onlyTheApprovedVersionsAreInstalled(t *testing.T, b *hostbed.Bed, n *hostbe
 	b.Publish(hostbed.Security, append(inVersion("2", "lib", "tool"), hostbed.Package{Name: "app", Version: "2", Depends: "lib (>= 2)"})...)
 	plan := run(t, n, apt.ReadCommand(apt.PlanNamed, nil, "app")).Plan
 	versions := n.Versions()
-	refused := func(stage apt.Stage, packages []apt.Package, want string) {
+	refused := func(stage apt.InstallStage, packages []apt.Package, want string) {
 		t.Helper()
 		wantProblem(t, run(t, n, apt.InstallCommand(stage, packages)), want)
 		if !maps.Equal(n.Versions(), versions) {

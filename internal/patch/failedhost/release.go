@@ -199,10 +199,10 @@ func Only(c Case, keep func(version string) bool) Case {
 }
 
 // Shown returns a case as screens show it. Once its host is back in service, the unproven versions stand apart from the others.
-func Shown(c Case, isOut bool) []machine.Shown {
-	held := machine.Shown{Node: c.FailedHost, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode(), Sources: c.Blame.Sources}
+func Shown(c Case, isOut bool) []machine.ShownItem {
+	held := machine.ShownItem{Node: c.FailedHost, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode(), Sources: c.Blame.Sources}
 	if isOut && !c.Blame.Works {
-		return []machine.Shown{held}
+		return []machine.ShownItem{held}
 	}
 	unproven := held
 	unproven.Subjects, unproven.Unproven = Unproven(c), true
@@ -212,7 +212,7 @@ func Shown(c Case, isOut bool) []machine.Shown {
 	} else {
 		held.Subjects, unproven.Subjects = c.Subjects, nil
 	}
-	return slices.DeleteFunc([]machine.Shown{held, unproven}, func(item machine.Shown) bool { return len(item.Subjects) == 0 })
+	return slices.DeleteFunc([]machine.ShownItem{held, unproven}, func(item machine.ShownItem) bool { return len(item.Subjects) == 0 })
 }
 
 func sourcesOf(c Case, names []string) (sources []string) {

@@ -18,8 +18,8 @@ import (
 
 // group has the items of one statement, and their words.
 type group struct {
-	items           []machine.Shown
-	first           machine.Shown
+	items           []machine.ShownItem
+	first           machine.ShownItem
 	names, subjects []string
 	// nodes names the nodes for a sentence, and fewNodes does so without addresses.
 	nodes, fewNodes string
@@ -43,7 +43,7 @@ func (l List) command(words ...string) model.Typed {
 }
 
 // offerFinish offers to complete the turn of an item's run. An undo that has failed would fail again.
-func (l List) offerFinish(s *Statement, item machine.Shown, purpose string) {
+func (l List) offerFinish(s *Statement, item machine.ShownItem, purpose string) {
 	if item.OfUndo && item.RunState == "failed" {
 		s.show("To see why the undo has failed", model.Typed("output "+item.Run))
 	} else {

@@ -26,7 +26,7 @@ const maxCommand = 60
 type List struct {
 	Cluster string
 	Hosts   bool // Hosts is true for plain hosts, and false for ALS.
-	Items   []machine.Shown
+	Items   []machine.ShownItem
 }
 
 // Statement is what a screen says of the nodes that have the same open item.
@@ -61,7 +61,7 @@ type Statement struct {
 func (l List) Statements() []Statement { return l.Say(l.Sorted()...) }
 
 // Say is Statements for some of the list's items, in their given order.
-func (l List) Say(items ...machine.Shown) []Statement {
+func (l List) Say(items ...machine.ShownItem) []Statement {
 	type sameness struct {
 		kind                   machine.Kind
 		run, services          string
@@ -71,7 +71,7 @@ func (l List) Say(items ...machine.Shown) []Statement {
 		remedy                 machine.Remedy
 	}
 	var order []sameness
-	groups := map[sameness][]machine.Shown{}
+	groups := map[sameness][]machine.ShownItem{}
 	for _, item := range items {
 		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
 			services: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot, unproven: item.Unproven}
@@ -100,8 +100,8 @@ func (l List) Say(items ...machine.Shown) []Statement {
 }
 
 // Sorted returns the items in the order of their statements.
-func (l List) Sorted() []machine.Shown {
-	urgency := func(item machine.Shown) int {
+func (l List) Sorted() []machine.ShownItem {
+	urgency := func(item machine.ShownItem) int {
 		rank := slices.Index(machine.Kinds, item.Kind)
 		if item.AtWork {
 			rank += len(machine.Kinds)
@@ -113,24 +113,24 @@ func (l List) Sorted() []machine.Shown {
 		busy[item.Node] = busy[item.Node] || item.AtWork
 	}
 	// A service may be down for a moment in its host's turn. The turn's own comparison decides about that.
-	items := l.Where(func(item machine.Shown) bool { return item.Kind != machine.FailedService || !busy[item.Node] }).Items
-	return slices.SortedStableFunc(slices.Values(items), func(a, b machine.Shown) int { return cmp.Compare(urgency(a), urgency(b)) })
+	items := l.Where(func(item machine.ShownItem) bool { return item.Kind != machine.FailedService || !busy[item.Node] }).Items
+	return slices.SortedStableFunc(slices.Values(items), func(a, b machine.ShownItem) int { return cmp.Compare(urgency(a), urgency(b)) })
 }
 
 // Where returns the list with only the items for which keep is true.
-func (l List) Where(keep func(machine.Shown) bool) List {
-	l.Items = slices.DeleteFunc(slices.Clone(l.Items), func(item machine.Shown) bool { return !keep(item) })
+func (l List) Where(keep func(machine.ShownItem) bool) List {
+	l.Items = slices.DeleteFunc(slices.Clone(l.Items), func(item machine.ShownItem) bool { return !keep(item) })
 	return l
 }
 
 // Unplanned returns the list without the items that are on plan.
 func (l List) Unplanned() List {
-	return l.Where(func(item machine.Shown) bool { return item.Forecast.Plan == "" })
+	return l.Where(func(item machine.ShownItem) bool { return item.Forecast.Plan == "" })
 }
 
 // Rebooting returns the nodes that a run has told to reboot, and still waits for.
 func (l List) Rebooting() []string {
-	return l.Where(func(item machine.Shown) bool { return item.Rebooting }).Nodes()
+	return l.Where(func(item machine.ShownItem) bool { return item.Rebooting }).Nodes()
 }
 
 // failedLabel says that some services, containers and sites have failed in the way of an item.
@@ -181,7 +181,7 @@ func servicesLabel(subjects []string, isLooping bool) string {
 
 // Of returns the list with only the items of one node.
 func (l List) Of(node string) List {
-	return l.Where(func(item machine.Shown) bool { return item.Node == node })
+	return l.Where(func(item machine.ShownItem) bool { return item.Node == node })
 }
 
 // Nodes returns the nodes that have items, each once.
@@ -195,7 +195,7 @@ func (l List) Nodes() (nodes []string) {
 }
 
 // WithNext returns the items, the most urgent first, each with its next step.
-func (l List) WithNext() []machine.Shown {
+func (l List) WithNext() []machine.ShownItem {
 	items := l.Sorted()
 	for i := range items {
 		items[i].Next = string(l.word(items[i : i+1]).Do)
@@ -204,7 +204,7 @@ func (l List) WithNext() []machine.Shown {
 }
 
 // word is the one place that words an item and names its next step. The items are of one kind, or of one run that is at work.
-func (l List) word(items []machine.Shown) Statement {
+func (l List) word(items []machine.ShownItem) Statement {
 	s, g := l.gather(items)
 	switch first := g.first; {
 	case first.AtWork:
@@ -241,7 +241,7 @@ func (l List) word(items []machine.Shown) Statement {
 }
 
 // gather returns the statement about some items without its words, and what those are made from.
-func (l List) gather(items []machine.Shown) (Statement, group) {
+func (l List) gather(items []machine.ShownItem) (Statement, group) {
 	g := group{items: items, first: items[0]}
 	s := Statement{Kind: g.first.Kind, Since: g.first.Since, AtWork: g.first.AtWork, Problem: !g.first.AtWork}
 	for _, item := range items {
@@ -268,13 +268,13 @@ func (l List) gather(items []machine.Shown) (Statement, group) {
 }
 
 // patch returns the command that patches the cluster of an item: its schedule, if it has one.
-func (l List) patch(item machine.Shown) model.Typed {
+func (l List) patch(item machine.ShownItem) model.Typed {
 	c := model.Cluster{Name: l.Cluster, PatchedBy: item.Schedule}
 	return c.ScheduleOr(c.Command("os", "patch"))
 }
 
 // undrain returns the command that puts a drained node back in service. For a hidden cluster, only its run can be named.
-func (l List) undrain(item machine.Shown) model.Typed {
+func (l List) undrain(item machine.ShownItem) model.Typed {
 	switch {
 	case !item.Foreign || item.Abandoned:
 		return model.Cluster{Name: l.Cluster}.Command("undrain", item.Node)
@@ -285,18 +285,18 @@ func (l List) undrain(item machine.Shown) model.Typed {
 }
 
 // workingOn returns another run that is at work on the node which an item keeps out of service, or "". It may be the repair.
-func (l List) workingOn(item machine.Shown) (run string) {
+func (l List) workingOn(item machine.ShownItem) (run string) {
 	if item.AtWork || item.Node == "" || !item.OutOfService() {
 		return ""
 	}
-	if i := slices.IndexFunc(l.Items, func(other machine.Shown) bool { return other.AtWork && other.Node == item.Node }); i >= 0 {
+	if i := slices.IndexFunc(l.Items, func(other machine.ShownItem) bool { return other.AtWork && other.Node == item.Node }); i >= 0 {
 		return l.Items[i].Run
 	}
 	return ""
 }
 
 // finish returns the command that completes the turn of an item's run.
-func (l List) finish(item machine.Shown) model.Typed {
+func (l List) finish(item machine.ShownItem) model.Typed {
 	if item.CatchUp != "" {
 		return l.catchUp(item, item.Node)
 	}
@@ -304,7 +304,7 @@ func (l List) finish(item machine.Shown) model.Typed {
 }
 
 // catchUp returns the command that runs a procedure on the nodes that it has left out, or on the first of very many.
-func (l List) catchUp(missed machine.Shown, nodes ...string) model.Typed {
+func (l List) catchUp(missed machine.ShownItem, nodes ...string) model.Typed {
 	some := strings.Join(nodes[:min(len(nodes), model.FewHosts)], ",")
 	return model.Typed(missed.CatchUp+" ") + model.Cluster{Name: l.Cluster}.Command("--"+model.FlagNode, some)
 }
@@ -317,7 +317,7 @@ func itOrThem(count int) string {
 }
 
 // nameOf returns the name of an item's node for a sentence.
-func nameOf(item machine.Shown) string {
+func nameOf(item machine.ShownItem) string {
 	if item.ALS != nil {
 		return model.NodeName(item.ALS.Node)
 	}
@@ -325,7 +325,7 @@ func nameOf(item machine.Shown) string {
 }
 
 // oldRoles joins the items of ALS roles that one run has patched and not restarted.
-func oldRoles(items []machine.Shown) model.OldCode {
+func oldRoles(items []machine.ShownItem) model.OldCode {
 	old := model.OldCode{Run: items[0].Run, What: items[0].Command, Unsure: items[0].ALS.Unsure}
 	for _, item := range items {
 		for _, role := range item.Subjects {
@@ -335,17 +335,17 @@ func oldRoles(items []machine.Shown) model.OldCode {
 	return old
 }
 
-func isDrained(item machine.Shown) bool { return item.Kind == machine.Drained }
+func isDrained(item machine.ShownItem) bool { return item.Kind == machine.Drained }
 
 // awaitsRetry reports whether the run that has drained a node is also unfinished there, and nobody has acknowledged it.
-func (l List) awaitsRetry(drained machine.Shown) bool {
-	return slices.ContainsFunc(l.Items, func(item machine.Shown) bool {
+func (l List) awaitsRetry(drained machine.ShownItem) bool {
+	return slices.ContainsFunc(l.Items, func(item machine.ShownItem) bool {
 		return item.Kind == machine.Unfinished && item.Node == drained.Node && item.Run == drained.Run && !item.Acknowledged
 	})
 }
 
 // runWords names the run of an item, with its command.
-func runWords(item machine.Shown) string {
+func runWords(item machine.ShownItem) string {
 	command := cmp.Or(item.RunText, item.Command)
 	if command == "" {
 		return "run " + item.Run

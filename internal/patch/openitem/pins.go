@@ -45,7 +45,7 @@ func (l List) WithSpread(unhealthy ...string) List {
 	l.Items = slices.Clone(l.Items)
 	for at, suspect := range l.Items {
 		for _, one := range suspect.Spread {
-			failed := slices.IndexFunc(l.Items, func(item machine.Shown) bool {
+			failed := slices.IndexFunc(l.Items, func(item machine.ShownItem) bool {
 				isAmong := func(unit string) bool { return slices.Contains(item.Subjects, baseline.Short(unit)) }
 				return item.Kind == machine.FailedService && item.Node == one.Host && slices.ContainsFunc(one.Lost, isAmong)
 			})

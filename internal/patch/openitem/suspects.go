@@ -74,7 +74,7 @@ func (l List) wordSuspects(s *Statement, g group) {
 
 // RollbackPlan returns the way back of the list's first victim that is out of service.
 func (l List) RollbackPlan() (w machine.RollbackPlan, found bool) {
-	if i := slices.IndexFunc(l.Items, func(item machine.Shown) bool { return item.Rollback != nil }); i >= 0 {
+	if i := slices.IndexFunc(l.Items, func(item machine.ShownItem) bool { return item.Rollback != nil }); i >= 0 {
 		return *l.Items[i].Rollback, true
 	}
 	return w, false
@@ -110,5 +110,5 @@ func (l List) wordRestartRisk(s *Statement, g group) {
 
 // Hazardous returns the list with only the items that a failed restart keeps open.
 func (l List) Hazardous() List {
-	return l.Where(func(item machine.Shown) bool { return item.RestartRisk != nil })
+	return l.Where(func(item machine.ShownItem) bool { return item.RestartRisk != nil })
 }

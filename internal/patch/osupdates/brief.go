@@ -74,7 +74,7 @@ func sourceLines(c model.Cluster, planned *changelog.Planned, packages []string)
 
 // sourceLine returns the line of one source. A request on ALS has more to say about its risk, so each line must fit a phone's width
 // there. The plan has the rest.
-func sourceLine(c model.Cluster, source changelog.Source) string {
+func sourceLine(c model.Cluster, source changelog.SourceVersion) string {
 	var age, named []string
 	if !source.Waiting.IsZero() {
 		age = []string{machine.Fix{Since: source.Waiting, Dated: source.Dated}.Waited(c.PlannedAt())}

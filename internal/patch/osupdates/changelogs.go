@@ -37,7 +37,7 @@ func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs c
 			span := reading.SpanOf(p)
 			if _, known := position[span]; !known {
 				position[span] = len(needs.Orders)
-				needs.Orders = append(needs.Orders, changelog.Order{Span: span, Old: p.Old, Nodes: []string{res.Node}})
+				needs.Orders = append(needs.Orders, changelog.Ordering{Span: span, Old: p.Old, Nodes: []string{res.Node}})
 			}
 			order := &needs.Orders[position[span]]
 			if one := p.Name + "=" + p.Version; order.Nodes[0] == res.Node && !slices.Contains(order.Packages, one) {
@@ -256,7 +256,7 @@ func plannedUpdates(c model.Cluster, w work, nodes []node) *changelog.Planned {
 
 // sourceList collects the new versions of source packages.
 type sourceList struct {
-	all     []changelog.Source
+	all     []changelog.SourceVersion
 	at      map[[2]string]int // at has the position of each name and version.
 	counted map[changelog.Span]bool
 }
@@ -266,7 +266,7 @@ func (l *sourceList) add(c model.Cluster, n node, p changelog.Package) {
 	key := [2]string{name, cmp.Or(p.Span.To, p.New)}
 	if _, known := l.at[key]; !known {
 		l.at[key] = len(l.all)
-		l.all = append(l.all, changelog.Source{Name: name, Version: p.New})
+		l.all = append(l.all, changelog.SourceVersion{Name: name, Version: p.New})
 	}
 	source := &l.all[l.at[key]]
 	if !slices.Contains(source.Packages, p.Name) {
@@ -289,14 +289,14 @@ func (l *sourceList) add(c model.Cluster, n node, p changelog.Package) {
 
 // sorted returns the security updates before the others, and among them those that have waited more days first. The list keeps at
 // most changelog.MaxCVEs IDs, because a plan is stored whole. The source with the most IDs loses some first.
-func (l *sourceList) sorted() []changelog.Source {
-	day := func(s changelog.Source) string {
+func (l *sourceList) sorted() []changelog.SourceVersion {
+	day := func(s changelog.SourceVersion) string {
 		if s.Waiting.IsZero() {
 			return "never"
 		}
 		return s.Waiting.Format("20060102")
 	}
-	slices.SortStableFunc(l.all, func(a, b changelog.Source) int { return cmp.Compare(day(a), day(b)) })
+	slices.SortStableFunc(l.all, func(a, b changelog.SourceVersion) int { return cmp.Compare(day(a), day(b)) })
 	var named []*changelog.Fixes
 	for _, s := range l.all {
 		if s.Fixes != nil {

@@ -177,7 +177,7 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 			v.Next = failedhost.Advice(failedhost.State{}.WithOffers(way, offered), model.Advice{})
 		}
 		for _, h := range n.failedRestartRisks(c) {
-			item := machine.Shown{Node: n.listedName, Kind: machine.OldCode, RestartRisk: &h,
+			item := machine.ShownItem{Node: n.listedName, Kind: machine.OldCode, RestartRisk: &h,
 				Corrected: failedhost.Corrections(h.Versions(), offered, nil)}
 			if slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return u.Security && slices.Contains(item.Corrected, u.Name) }) {
 				item.Schedule = c.PatchedBy
@@ -190,7 +190,7 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 	}
 	first := list.Statements()[0]
 	// The trial of a version on the failed host may show that it is no hazard.
-	hasTrials := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool { return len(item.Together) > 0 })
+	hasTrials := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool { return len(item.Together) > 0 })
 	if !isBroken && (!hasTrials || first.ByHand == "") && v.Outcome == model.Succeeded {
 		v.Next, v.Concern = first.Advice, true
 		if canInstall && first.ByHand != "" {

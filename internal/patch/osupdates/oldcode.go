@@ -79,7 +79,7 @@ func IsRestart(s model.Step) bool { return s.Key == stepRestart.Key }
 
 // awaitsRepair reports whether a run has left a node drained or unfinished, and nobody has accepted that.
 func awaitsRepair(c model.Cluster, name string) bool {
-	return slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
+	return slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool {
 		return item.Node == c.StepNode(name) && item.OutOfService() && !item.Acknowledged && !item.AtWork
 	})
 }

@@ -38,7 +38,7 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 		Name: patchName, Family: family, Effect: model.FixedEffect(model.Restart), // Packages restart their services.
 		Survey: true, Overridable: true,
 		Summary: "install security updates node by node, and restart or reboot as needed",
-		Listing: model.Listing{Topic: model.TopicPatch, Rank: 64, Text: "install security updates"},
+		Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 64, Text: "install security updates"},
 		Detail: "alsbot updates one node at a time, or as many hosts as roll.max_unavailable allows, and stops at the first failure. " +
 			"Each node gets exactly the planned versions, or no update at all. " +
 			"Local config files are kept.\n" +

@@ -26,7 +26,7 @@ func rebootOperation(nodeFlags []model.Flag) model.Operation {
 		Name: "os reboot", Also: "reboot", Family: family, Effect: model.FixedEffect(model.Restart),
 		Survey: true, Overridable: true,
 		Summary: "reboot the nodes that need it, one after the other",
-		Listing: model.Listing{Topic: model.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
+		Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
 		Detail: "alsbot stops at the first failure. It never reboots a node that is listed in os.never_reboot, " +
 			"and it reboots the alsbot host only with os.reboot_self.\n" +
 			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",

@@ -67,7 +67,7 @@ func sitesBack(c model.Cluster, p model.Plan, rs model.Results) (names []string)
 			continue
 		}
 		names = append(names, r.Services.Baseline.Sites.Where(func(s baseline.Site) bool {
-			before, hadAnswered := p.Roll.SitesOn(r.Node).Find(s.Request)
+			before, hadAnswered := p.Roll.SitesOn(r.Node).Find(s.SiteRequest)
 			return (!hadAnswered || s.IsLostIn(before)) && s.Only != baseline.Drained && !roll.RulesOf(c).Ignore.HasSite(s)
 		}).Names()...)
 	}

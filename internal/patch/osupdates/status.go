@@ -21,7 +21,7 @@ func statusOperation(nodeFlags []model.Flag) model.Operation {
 		Name: "os status", Also: "apt packages", Family: family, Effect: model.FixedEffect(model.Read),
 		Survey: true, Overridable: true,
 		Summary: "list each node's system updates, and whether it needs a reboot",
-		Listing: model.Listing{Topic: model.TopicPatch, Rank: 62, Text: "waiting system updates"},
+		Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 62, Text: "waiting system updates"},
 		Detail: "alsbot keeps its own package lists on each node, and refreshes them every ten minutes at most, or for a question about a CVE. " +
 			"It never takes apt's lock.\n" +
 			"CVE IDs come from the packages' changelogs. One node downloads each new one in the background, for the next reading.\n" +

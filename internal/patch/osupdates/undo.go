@@ -48,7 +48,7 @@ func undoOperation(nodeFlags []model.Flag, also string, checks func(model.Reques
 		Name: undoName, Family: family, Effect: model.FixedEffect(model.Restart),
 		Also: also, Survey: true, Overridable: true,
 		Summary: "put back the package versions that a run of os patch has replaced",
-		Listing: model.Listing{Topic: model.TopicPatch, Rank: 65, Text: "take an update back"},
+		Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 65, Text: "take an update back"},
 		Detail: "`os patch` keeps the old packages on plain hosts, for os.undo_within. A host that has failed goes first, and returns to service. " +
 			"An undo of such hosts alone needs no window.\n" +
 			"The packages of one source go back together, and local config files stay. No host reboots. " +
@@ -372,6 +372,6 @@ func undoBrief(c model.Cluster, p model.Plan, all []goingBack) model.Brief {
 
 // fixesOfSource returns what the changelogs have named for the updates of a source.
 func fixesOfSource(c model.Cluster, name string) (fixes changelog.Fixes) {
-	planned := changelog.Planned{Sources: slices.DeleteFunc(slices.Clone(c.Undoable.Sources), func(s changelog.Source) bool { return s.Name != name })}
+	planned := changelog.Planned{Sources: slices.DeleteFunc(slices.Clone(c.Undoable.Sources), func(s changelog.SourceVersion) bool { return s.Name != name })}
 	return planned.Together()
 }

@@ -60,7 +60,7 @@ func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluste
 // sitesDown returns the sites that the run has cost another host, and that fail on an unreached one now.
 func sitesDown(c model.Cluster, rs model.Results, host string) baseline.Sites {
 	return c.Undoable.Sites[host].Named(c.Undoable.Blame.Lost...).Where(func(s baseline.Site) bool {
-		now, _ := roll.ObservationOf(rs, host).Services().Sites.Find(s.Request)
+		now, _ := roll.ObservationOf(rs, host).Services().Sites.Find(s.SiteRequest)
 		return s.IsLostIn(now)
 	})
 }

@@ -9,12 +9,12 @@ import (
 
 // This file decides which node may have its turn next. Planning and the running roll both ask Fleet.Next.
 
-// Stage says where a node's turn stands.
-type Stage int
+// TurnStage says where a node's turn stands.
+type TurnStage int
 
 // The stages of a turn.
 const (
-	NoTurn Stage = iota // The roll leaves the node alone, or has passed it over.
+	NoTurn TurnStage = iota // The roll leaves the node alone, or has passed it over.
 	Waiting
 	AtWork
 	Finished
@@ -24,7 +24,7 @@ const (
 type Host struct {
 	Name  string
 	Roles []string
-	Stage Stage
+	Stage TurnStage
 
 	// Untried has what its turn brings, such as versions, and what no host has survived in this roll.
 	Untried []string

@@ -56,7 +56,7 @@ func isOwnFailedHost(c model.Cluster, node string) bool {
 	if run == "" {
 		return false
 	}
-	isAcknowledged := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool { return item.Run == run && item.Acknowledged })
+	isAcknowledged := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool { return item.Run == run && item.Acknowledged })
 	return slices.Contains(c.History.Rolls.Continued, run) || (!isAcknowledged && !c.IsSeen(findingLeftOut, node))
 }
 

@@ -25,7 +25,7 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 	trials := trialsOf(p)
 	listed := map[string]bool{}
 	f := Fleet{Budget: p.Roll.AtOnce(), Assumed: p.Roll.Assumed, Rescues: p.Roll.Rescues}
-	add := func(node string, stage Stage, returns bool) {
+	add := func(node string, stage TurnStage, returns bool) {
 		if listed[node] {
 			return
 		}

@@ -41,7 +41,7 @@ func noteSites(r *turn.Roll, host string, sites baseline.Sites) {
 }
 
 // stageOf says whether a host is drained between rolls.
-func stageOf(c model.Cluster, host string) baseline.Stage {
+func stageOf(c model.Cluster, host string) baseline.DrainStage {
 	if c.History.Machines[host].Has(machine.Drained) {
 		return baseline.Drained
 	}

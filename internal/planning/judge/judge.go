@@ -197,7 +197,7 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 }
 
 // failureAccount returns the account of a run that hasn't brought about all that was wanted.
-func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording Wording, failedStep model.Finding) model.Account {
+func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording Wording, failedStep model.Finding) model.VerdictContent {
 	misses := found.Misses
 	// A change that was halted explains its own misses. Only roles that are known to be in a wrong state are worth naming.
 	if wording.Halted != "" {
@@ -207,7 +207,7 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 	}
 	groups := groupMisses(misses)
 	wrong, untouched, unread := describeMisses(groups, p)
-	account := model.Account{Wrong: wrong, Cause: cmp.Or(wording.Cause, failedStep.Text, unread), Log: lastLogError(rs, misses)}
+	account := model.VerdictContent{Wrong: wrong, Cause: cmp.Or(wording.Cause, failedStep.Text, unread), Log: lastLogError(rs, misses)}
 	if slices.ContainsFunc(misses, func(m state.Miss) bool { return repeats(failedStep.Text, m) }) {
 		account.Cause = ""
 	}

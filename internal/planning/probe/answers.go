@@ -87,10 +87,10 @@ func AnswerProbes(c model.Cluster) (probes []model.Step) {
 }
 
 // CheckAnswers says which results of AnswerProbes, and of their second sources, alsbot understands.
-func CheckAnswers(c model.Cluster, rs model.Results) (answers []model.Answer) {
+func CheckAnswers(c model.Cluster, rs model.Results) (answers []model.Readability) {
 	for _, t := range sourceTests(c) {
 		r, _ := rs.Find(t.probe.Key, model.AnyNode)
-		a := model.Answer{Source: t.source, Consequence: t.consequence, Output: r.Output}
+		a := model.Readability{Source: t.source, Consequence: t.consequence, Output: r.Output}
 		if err := t.read(rs); err != nil {
 			a.Problem = model.FindingOf(model.Warn, err).Text
 		}
@@ -106,7 +106,7 @@ func CheckAnswers(c model.Cluster, rs model.Results) (answers []model.Answer) {
 		answers = append(answers, a)
 		for _, s := range SecondSources(c, []model.Step{t.probe}, rs) {
 			second, _ := rs.Find(s.Key, model.AnyNode)
-			answers = append(answers, model.Answer{Source: "kato " + strings.Join(s.Argv[1:], " "), Output: second.Output,
+			answers = append(answers, model.Readability{Source: "kato " + strings.Join(s.Argv[1:], " "), Output: second.Output,
 				Problem: "it doesn't make up for `" + t.source + "`"})
 		}
 	}

@@ -40,8 +40,8 @@ type Query struct {
 	ByHost bool `json:"by_host,omitempty"`
 }
 
-// Order is a query of a person in Slack. It waits in the outbox until the report is sent.
-type Order struct {
+// PendingQuery is a query of a person in Slack. It waits in the outbox until the report is sent.
+type PendingQuery struct {
 	By    runs.Principal `json:"by"`
 	Query Query          `json:"query"`
 }

@@ -125,7 +125,7 @@ func PatchesOf(count *model.PatchCount) *Patches {
 }
 
 // ItemsOf returns some open items.
-func ItemsOf(items []machine.Shown, now time.Time) (all []Item) {
+func ItemsOf(items []machine.ShownItem, now time.Time) (all []Item) {
 	for _, item := range items {
 		all = append(all, Item{Node: item.Node, Kind: string(item.Kind), Subjects: item.Subjects, Since: item.Since,
 			AgeSeconds: Seconds(now, item.Since), Run: item.Run, Next: item.Next, AtWork: item.AtWork})

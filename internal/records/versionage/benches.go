@@ -13,13 +13,13 @@ import (
 )
 
 // Benches returns the nodes of a cluster, and what the store knows of each one's machine. items has the cluster's open items.
-func Benches(tx store.Tx, c config.Cluster, kind Kind, items []machine.Shown) ([]Node, []Bench, error) {
+func Benches(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem) ([]Node, []Bench, error) {
 	nodes, err := Get(tx, c.Name, kind)
 	benches := make([]Bench, len(nodes))
 	for i, n := range nodes {
 		state, unread := machinestore.Get(tx, machine.Name{Cluster: c.Name, Node: n.Name})
 		err = errors.Join(err, unread)
-		isOut := slices.ContainsFunc(items, func(item machine.Shown) bool {
+		isOut := slices.ContainsFunc(items, func(item machine.ShownItem) bool {
 			return (item.Node == n.Name || kind == Patches) && item.OutOfService() && !item.AtWork
 		})
 		benches[i] = Bench{Name: n.Name, State: state, Ignore: c.Roll.Ignore, IsOut: isOut}
@@ -35,7 +35,7 @@ type Staging struct {
 }
 
 // StagingOf reads a Staging. items has the cluster's open items.
-func StagingOf(tx store.Tx, c config.Cluster, kind Kind, items []machine.Shown) (s Staging, err error) {
+func StagingOf(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem) (s Staging, err error) {
 	s.Nodes, s.Benches, err = Benches(tx, c, kind, items)
 	suspects, unread := Suspects(tx, c.Name)
 	s.Suspects = suspects

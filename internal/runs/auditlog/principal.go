@@ -1,19 +1,19 @@
 package auditlog
 
-// Source is the way by which a request comes in.
-type Source string
+// Interface is the way by which a request comes in.
+type Interface string
 
 // The sources.
 const (
-	FromSlack    Source = "slack"
-	FromSchedule Source = "schedule"
-	FromLocal    Source = "local" // The request came from the command line, over the admin socket.
+	FromSlack    Interface = "slack"
+	FromSchedule Interface = "schedule"
+	FromLocal    Interface = "local" // The request came from the command line, over the admin socket.
 )
 
 // Principal is the author of a request or a decision.
 type Principal struct {
-	Source Source `json:"source"`
-	ID     string `json:"id"` // ID is a Slack user ID, a schedule's name or a local user name.
+	Source Interface `json:"source"`
+	ID     string    `json:"id"` // ID is a Slack user ID, a schedule's name or a local user name.
 	// Handle is the person's name in Slack. It is only displayed, and never used to check rights.
 	Handle string `json:"handle,omitempty"`
 }

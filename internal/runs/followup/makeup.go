@@ -31,7 +31,7 @@ func Narrow(r runs.Run, c *model.Cluster) {
 	if !IsCatchUp(r) {
 		return
 	}
-	c.CopyTo = slices.DeleteFunc(c.CopyTo, func(to model.Host) bool { return to.Dir != r.CatchesUpIn })
+	c.CopyTo = slices.DeleteFunc(c.CopyTo, func(to model.CopyLocation) bool { return to.Dir != r.CatchesUpIn })
 	c.History.Archives = slices.DeleteFunc(c.History.Archives, func(a backups.Archive) bool {
 		return a.Of == r.After && !slices.Contains(r.CatchesUp, a.Run)
 	})

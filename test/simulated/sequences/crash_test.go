@@ -68,7 +68,7 @@ func TestACancelOutlastsACrash(t *testing.T) {
 		h.Pass(time.Minute)
 		h.Offline(func(tx store.Tx) error { // The first of the two transactions of `cancel` is all that was stored.
 			r, _, _ := enginetest.Records.Get(tx, id)
-			r.Cancel = &runs.Decision{By: enginetest.Slack("U0ANN"), At: time.Now()}
+			r.Cancel = &runs.Vote{By: enginetest.Slack("U0ANN"), At: time.Now()}
 			return enginetest.Records.Put(tx, id, r)
 		})
 		h.Until(h.Until(id, runs.Cancelled).Members[0].Run, runs.Cancelled)

@@ -269,7 +269,7 @@ func (r *report) outcomes(name string, got []runs.Slot, want ...string) {
 	r.trial(nil)
 }
 
-func count(all []runs.Slot, outcome runs.Outcome) (n int) {
+func count(all []runs.Slot, outcome runs.SlotOutcome) (n int) {
 	for _, s := range all {
 		if s.Outcome == outcome {
 			n++
