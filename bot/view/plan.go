@@ -9,7 +9,7 @@ import (
 	"alsbot/bot/phrase"
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
-	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/text/prose"
 )
@@ -36,7 +36,7 @@ func addWarnings(c *card, p model.Plan) (space int) {
 	warnings := p.Warnings()
 	for i, f := range warnings {
 		// The result offers the command that skips the test. A request has no room for it on a phone.
-		if i >= maxAdvised || omit.IsAboutUntested(f) && len(p.Steps) > 0 {
+		if i >= maxAdvised || skipped.IsAboutUntested(f) && len(p.Steps) > 0 {
 			warnings[i].Fix = model.Advice{}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
-	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/patch/suspect"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
@@ -91,7 +91,7 @@ func (q question) samePlan() *Answer {
 	diff := model.InSentences(ops.Lookup(shown.ClusterKind(), shown.Operation).Differences(shown, current))
 	_, stopped := current.Stopped()
 	timed := !q.run.At.IsZero()
-	hasDroppedAll := q.Reading.Cluster.Later && current.Nothing != "" && !stopped && omit.Waits(current)
+	hasDroppedAll := q.Reading.Cluster.Later && current.Nothing != "" && !stopped && skipped.Waits(current)
 	if hosts := model.NewlyLeftOut(shown, current); q.Moment == AfterHooks && len(hosts) > 0 { // The run already has its steps.
 		diff = cmp.Or(diff, "it would now leave out "+prose.Series(hosts))
 	}

@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/notify/alert"
 	"alsbot/internal/notify/escalation"
 	"alsbot/internal/ops"
-	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/runs"
 	"alsbot/store"
@@ -92,7 +92,7 @@ func hasInstalledNothing(r runs.Run) bool {
 		return false
 	}
 	hadTurn := func(s runs.StepRecord) bool { return s.Step.Turn.Node != "" && s.Sent && !s.LeftOut }
-	return r.Started.IsZero() && omit.Waits(*r.Plan) || len(r.LeftOut()) > 0 && !slices.ContainsFunc(r.Steps, hadTurn)
+	return r.Started.IsZero() && skipped.Waits(*r.Plan) || len(r.LeftOut()) > 0 && !slices.ContainsFunc(r.Steps, hadTurn)
 }
 
 // reportDropped is the EndHook that raises an alarm for a waiting change that a restore of the store has ended, if no new request

@@ -13,8 +13,8 @@ import (
 	"alsbot/internal/notify/alert"
 	"alsbot/internal/ops"
 	"alsbot/internal/patch/alspatch"
-	"alsbot/internal/patch/omit"
 	"alsbot/internal/patch/osupdates"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/followup"
 	"alsbot/store"
@@ -137,9 +137,9 @@ func isAboutWaitingUpdates(r runs.Run, in config.Cluster) bool {
 	case alspatch.Status.Name, osupdates.Status.Name:
 		return report.ReadsWaitingUpdates(r.Request, in, *r.Verdict)
 	case osupdates.Patch.Name:
-		return in.IsHosts() && omit.Waits(*r.Plan)
+		return in.IsHosts() && skipped.Waits(*r.Plan)
 	}
-	return omit.Waits(*r.Plan) && r.Started.IsZero()
+	return skipped.Waits(*r.Plan) && r.Started.IsZero()
 }
 
 // showUpdates gives such a run what the list says of the updates. If replacesNext, the list's step takes the place of the run's own.

@@ -15,8 +15,8 @@ import (
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/patch/expedite"
-	"alsbot/internal/patch/omit"
 	"alsbot/internal/patch/osupdates"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
@@ -103,7 +103,7 @@ func isByHand(r runs.Run) bool {
 
 // hasWorked reports whether a run has succeeded, and has either changed something or has found all done.
 func hasWorked(r runs.Run) bool {
-	return r.State == runs.Succeeded && (r.Plan.Nothing == "" || !omit.Waits(*r.Plan) && !osupdates.LeavesFixUnknown(*r.Plan))
+	return r.State == runs.Succeeded && (r.Plan.Nothing == "" || !skipped.Waits(*r.Plan) && !osupdates.LeavesFixUnknown(*r.Plan))
 }
 
 // mayLack reports whether a cluster may still need what a run on staging has asked for.

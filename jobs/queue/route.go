@@ -10,8 +10,8 @@ import (
 
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/omit"
 	"alsbot/internal/patch/osupdates"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/patch/suspect"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/runs"
@@ -100,7 +100,7 @@ func EndWithNothingToDo(r *runs.Run) {
 	v := WithWorstFinding(model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
 		Next: r.Plan.Next}, *r.Plan)
 	r.Next = r.Plan.Next
-	if omit.Waits(*r.Plan) {
+	if skipped.Waits(*r.Plan) {
 		v = installedNothing(*r.Plan)
 		r.Next = v.Next
 	}
@@ -114,11 +114,11 @@ func installedNothing(p model.Plan) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true}
 	sentences := []string{"Nothing was installed, although updates are waiting.", prose.Sentence(p.Nothing)}
 	for i, f := range p.WorstFirst() {
-		onlyWaits := omit.IsKey(f.Key) && omit.Of(p).OnlyAwaitsTests() || f.Key == suspect.FindingHeldBack
+		onlyWaits := skipped.IsKey(f.Key) && skipped.Of(p).OnlyAwaitsTests() || f.Key == suspect.FindingHeldBack
 		if f.Level == model.Warn && !onlyWaits {
 			v.Warnings = append(v.Warnings, f.Text)
 		}
-		if i == 0 || omit.IsKey(f.Key) || f.Key == osupdates.FindingOldCode {
+		if i == 0 || skipped.IsKey(f.Key) || f.Key == osupdates.FindingOldCode {
 			sentences = append(sentences, prose.Sentence(f.Text))
 			v.Said = append(v.Said, f.Text)
 			v.Next = v.Next.And(f.Fix)

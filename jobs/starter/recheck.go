@@ -16,8 +16,8 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/patch/omit"
 	"alsbot/internal/patch/osupdates"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/patch/suspect"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
@@ -304,7 +304,7 @@ func unreadBeforeAsking(c model.Cluster, plan model.Plan) (says string, skipsDea
 	})
 	missing = append(missing, plan.Roll.SkippedAs(turn.Down)...)
 	switch {
-	case len(omit.Of(plan)[model.Unread]) > 0:
+	case len(skipped.Of(plan)[model.Unread]) > 0:
 		return "alsbot can't confirm the tests on @" + c.Tested.On, false
 	case len(missing) > 0:
 		return missing[0] + " is unreachable", plan.Nothing == ""

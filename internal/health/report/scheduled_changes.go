@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/patch/failedhost"
-	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/problemstore"
@@ -228,7 +228,7 @@ func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) f
 	if r.Plan != nil && r.ID == last.Run {
 		last.LeftOut = rd.stillLeftOut(r)
 		last.Excused = machine.PackagesOf(r.Plan.FactByKey(model.FactHeldBack).Items())
-		for _, names := range omit.Of(*r.Plan) {
+		for _, names := range skipped.Of(*r.Plan) {
 			last.Excused = append(last.Excused, names...)
 		}
 	}

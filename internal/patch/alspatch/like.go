@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
 )
@@ -23,14 +23,14 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 	if !checkRelease(p, c) {
 		return nil, true
 	}
-	var gone, skipped, others []string
+	var gone, absent, others []string
 	proved := c.Like.Software()
 	for _, one := range proved {
 		_, waiting := lists.now.Find(one.Name)
 		if known, listed := lists.find(one.Name); !listed {
 			gone = append(gone, one.Name)
 		} else if !slices.Contains(patchNames(missing), one.Name) {
-			skipped = append(skipped, notMissing(c, known, target, waiting))
+			absent = append(absent, notMissing(c, known, target, waiting))
 		}
 	}
 	if len(gone) > 0 {
@@ -49,9 +49,9 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 		p.Notes = append(p.Notes, "Not part of run "+c.Like.Run+", and still missing afterwards: "+prose.List(others))
 	}
 	if len(chosen) == 0 {
-		p.Nothing = prose.UpToThree(skipped)
-	} else if len(skipped) > 0 {
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-skipped", Volatile: true, Text: "Left out: " + prose.UpToThree(skipped)})
+		p.Nothing = prose.UpToThree(absent)
+	} else if len(absent) > 0 {
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-skipped", Volatile: true, Text: "Left out: " + prose.UpToThree(absent)})
 	}
 	return chosen, false
 }
@@ -84,7 +84,7 @@ func isSameRelease(a, b string) bool {
 
 // goesOneByOne reports whether kato is called for each patch, and restarts roles each time. Otherwise one call covers all.
 func goesOneByOne(c model.Cluster, p model.Plan) bool {
-	return c.Like != nil || c.Tested != nil || len(omit.Of(p)[model.Unapproved]) > 0
+	return c.Like != nil || c.Tested != nil || len(skipped.Of(p)[model.Unapproved]) > 0
 }
 
 // patchSteps returns the calls of kato on a node. The last has the key of id, and the keys of the others begin with that key.

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
@@ -34,7 +34,7 @@ func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patc
 	if len(waiting) == 0 || c.Tested == nil && !bound {
 		return waiting, nil
 	}
-	out := omit.List{}
+	out := skipped.List{}
 	var planned, failed []string
 	if bound {
 		planned = c.Planned.PatchNames()
@@ -42,7 +42,7 @@ func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patc
 	for _, patch := range waiting {
 		why := trialOf(c, patch.Name, bound)
 		if bound && !slices.Contains(planned, patch.Name) {
-			why = cmp.Or(omit.Of(*c.Planned).Why(patch.Name), why, model.Unapproved)
+			why = cmp.Or(skipped.Of(*c.Planned).Why(patch.Name), why, model.Unapproved)
 		} else if bound && why != "" {
 			failed = append(failed, patch.Name)
 		}
@@ -56,7 +56,7 @@ func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patc
 		return nil, c.Tested.NoLonger(failed)
 	}
 	if c.Later && bound {
-		for _, name := range slices.Concat(omit.Of(*c.Planned)[model.NotMissing], planned) {
+		for _, name := range slices.Concat(skipped.Of(*c.Planned)[model.NotMissing], planned) {
 			if !slices.Contains(patchNames(waiting), name) {
 				out.Add(model.NotMissing, name)
 			}
@@ -69,7 +69,7 @@ func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patc
 	switch {
 	case len(chosen) > 0:
 	case bound:
-		p.Nothing = omit.NothingLeft
+		p.Nothing = skipped.NothingLeft
 	default:
 		p.Nothing = c.Tested.Nothing()
 	}
@@ -99,7 +99,7 @@ func trialOf(c model.Cluster, name string, bound bool) model.Omission {
 }
 
 // installer returns the commands that install patches which a request has left out. kato takes one name, or installs all.
-func installer(r model.Request, c model.Cluster, out omit.List) omit.Installer {
+func installer(r model.Request, c model.Cluster, out skipped.List) skipped.Installer {
 	return func(names []string) model.Typed {
 		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return out.Why(name) == model.NotMissing })
 		if len(names) == 0 {
@@ -121,7 +121,7 @@ func installer(r model.Request, c model.Cluster, out omit.List) omit.Installer {
 // remarkOnOmitted repeats in a result what its plan has left out, because people may take the cluster for up to date.
 func remarkOnOmitted(end *judge.Wording, p model.Plan) {
 	for _, f := range p.Findings {
-		if omit.IsKey(f.Key) {
+		if skipped.IsKey(f.Key) {
 			end.More += " " + prose.Sentence(f.Text)
 			end.Next = end.Next.And(f.Fix)
 			end.Concern = true
@@ -132,8 +132,8 @@ func remarkOnOmitted(end *judge.Wording, p model.Plan) {
 // alignNarrowed lets an approval hold for a later plan that installs the same patches or fewer, and restarts no other roles.
 // If patches then go one by one and restart a role twice, the finding about that still ends the run.
 func alignNarrowed(shown, later model.Plan) model.Plan {
-	isOmission := func(f model.Fact) bool { return omit.IsKey(f.Key) }
-	out := omit.Of(later)
+	isOmission := func(f model.Fact) bool { return skipped.IsKey(f.Key) }
+	out := skipped.Of(later)
 	namesAllDrops := !slices.ContainsFunc(shown.PatchNames(), func(name string) bool {
 		return !slices.Contains(later.PatchNames(), name) && out.Why(name) == ""
 	})

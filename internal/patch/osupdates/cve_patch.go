@@ -7,7 +7,7 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/text/prose"
 )
 
@@ -101,7 +101,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 		return cveAdvice(r, c, id, answers)
 	}
 	switch {
-	case len(w) > 0, len(omit.Of(*p)) > 0:
+	case len(w) > 0, len(skipped.Of(*p)) > 0:
 		if stage := c.Stage; stage != nil && stage.Test != nil && c.Tested == nil {
 			warn(keySkipsTest, "This skips the test on @"+stage.Test.On,
 				model.Advise("To test the fix first, type %s.", c.Command(Status.Name, id)))

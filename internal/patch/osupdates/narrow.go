@@ -9,8 +9,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/omit"
 	"alsbot/internal/patch/roll"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/text/prose"
 )
 
@@ -82,7 +82,7 @@ func narrowAgain(c model.Cluster, w work, rs model.Results) (steps []model.Step)
 // drops is what a later plan has taken out of a run's work.
 type drops struct {
 	suspect []model.Software // suspect has the suspect versions, and what needs them.
-	omitted omit.List
+	omitted skipped.List
 	// untested has the versions that are no longer tested.
 	untested []string
 }
@@ -91,7 +91,7 @@ func (d drops) isEmpty() bool { return len(d.suspect)+len(d.omitted) == 0 }
 
 // narrow takes out of bound work what apt has left out. A node that has no package left gets no turn.
 func (w work) narrow(c model.Cluster, nodes []node) drops {
-	d := drops{omitted: omit.List{}}
+	d := drops{omitted: skipped.List{}}
 	for _, n := range nodes {
 		if len(n.Proved) == 0 || len(n.Problems) > 0 { // The node has only checked its packages.
 			continue
@@ -138,7 +138,7 @@ func (d drops) note(p *model.Plan, r model.Request, c model.Cluster) error {
 	if len(d.untested) > 0 && !c.Later {
 		return c.Tested.NoLonger(prose.Unique(d.untested))
 	}
-	all := omit.Of(*c.Planned)
+	all := skipped.Of(*c.Planned)
 	for why, names := range d.omitted {
 		for _, name := range names {
 			all.Add(why, name)
@@ -157,7 +157,7 @@ func missedReboots(r model.Request, c model.Cluster, p model.Plan, nodes []node)
 		_, inRoll := w[n.listedName]
 		return inRoll || !rebootHelps(c, n)
 	})
-	if len(due) == 0 || !omit.Waits(p) {
+	if len(due) == 0 || !skipped.Waits(p) {
 		return "", fix
 	}
 	return "A reboot is due on " + prose.NameOrCount(namesOf(due, needsReboot), "node"), rebootAdvice(r, c, due)
@@ -206,7 +206,7 @@ func alignNarrowed(shown, later model.Plan) model.Plan {
 		shown = withFactsOf(shown, later, listsWork)
 	}
 	if shown.Version != later.Version || shown.FactByKey(model.FactHeldBack) == later.FactByKey(model.FactHeldBack) &&
-		maps.EqualFunc(omit.Of(shown), omit.Of(later), slices.Equal) {
+		maps.EqualFunc(skipped.Of(shown), skipped.Of(later), slices.Equal) {
 		return shown
 	}
 	type place struct{ turn, node, key string }

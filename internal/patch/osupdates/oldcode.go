@@ -9,8 +9,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/omit"
 	"alsbot/internal/patch/roll"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/text/prose"
 )
 
@@ -322,7 +322,7 @@ func warnOfOldCode(p *model.Plan, r model.Request, c model.Cluster, nodes []node
 	}
 	switch {
 	case len(clauses) == 0:
-	case len(p.Warnings()) > 0 && !omit.Waits(*p):
+	case len(p.Warnings()) > 0 && !skipped.Waits(*p):
 		p.Nothing += ". " + strings.Join(clauses, ". ")
 	default:
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: FindingOldCode, Volatile: true, Text: strings.Join(clauses, ". "), Fix: fix})

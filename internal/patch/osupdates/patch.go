@@ -9,8 +9,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/omit"
 	"alsbot/internal/patch/roll"
+	"alsbot/internal/patch/skipped"
 	"alsbot/internal/text/prose"
 )
 
@@ -297,9 +297,9 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 // nothingToInstall says why a request leads to no installation.
 func nothingToInstall(r model.Request, c model.Cluster, p model.Plan, nodes []node) string {
 	_, bound := boundWork(c)
-	switch omits := len(omit.Of(p)) > 0; {
+	switch omits := len(skipped.Of(p)) > 0; {
 	case omits && bound:
-		return omit.NothingLeft
+		return skipped.NothingLeft
 	case omits:
 		return c.Tested.Nothing()
 	case slices.ContainsFunc(nodes, node.holdsBack), p.FactByKey(model.FactHeldBack).Value != "":

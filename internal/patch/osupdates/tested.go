@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/patch/apt"
-	"alsbot/internal/patch/omit"
+	"alsbot/internal/patch/skipped"
 )
 
 // With --tested-on, a first read shows all that apt could install on a node. A second read plans with the tested ones among those
@@ -28,8 +28,8 @@ func (n node) testedVersions(t *model.Tested) []apt.Package {
 }
 
 // untestedOf returns the updates that a request asks for and that haven't passed.
-func untestedOf(r model.Request, t *model.Tested, nodes []node) omit.List {
-	out := omit.List{}
+func untestedOf(r model.Request, t *model.Tested, nodes []node) skipped.List {
+	out := skipped.List{}
 	for _, n := range nodes {
 		for _, u := range n.Updates {
 			if t != nil && u.Suspect && n.asksFor(r, u) { // The repair of staging may release the version.
@@ -51,7 +51,7 @@ func untestedOf(r model.Request, t *model.Tested, nodes []node) omit.List {
 const maxOffered = 20
 
 // installer returns the commands that install packages which a request has left out.
-func installer(r model.Request, c model.Cluster) omit.Installer {
+func installer(r model.Request, c model.Cluster) skipped.Installer {
 	return func(names []string) model.Typed {
 		switch {
 		case len(names) <= maxOffered:
@@ -67,7 +67,7 @@ func installer(r model.Request, c model.Cluster) omit.Installer {
 func remarkOnOmitted(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, after []node) {
 	waiting, _ := updateNames(after, func(apt.Update) bool { return true })
 	isWaiting := func(name string) bool { return slices.Contains(waiting, name) }
-	out := omit.Of(p)
+	out := skipped.Of(p)
 	still := out.Only(isWaiting)
 	still[model.Gone] = out[model.Gone] // Approvers have to learn of a withdrawn update too.
 	install := func(names []string) model.Typed {

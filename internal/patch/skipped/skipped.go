@@ -1,6 +1,6 @@
-// Package omit keeps which updates or patches a run leaves out, and words that with the reasons and the command that installs them.
+// Package skipped keeps which updates or patches a run leaves out, and words that with the reasons and the command that installs them.
 // Suspect versions have package suspect instead, because no command is offered for them. The package is pure.
-package omit
+package skipped
 
 import (
 	"cmp"
