@@ -58,6 +58,7 @@ func listen(ctx context.Context, cfg config.Admin, health, local http.Handler, t
 		}
 		g.Go(func() error { return serve(gctx, l, health) })
 	}
+
 	if path := cfg.Socket; path != "" {
 		l, err := listenSocket(ctx, path)
 		if err != nil {
@@ -65,6 +66,7 @@ func listen(ctx context.Context, cfg config.Admin, health, local http.Handler, t
 		}
 		g.Go(func() error { return serve(gctx, l, local) })
 	}
+
 	g.Go(func() error { return then(gctx) })
 	return g.Wait()
 }
@@ -78,6 +80,7 @@ func listenSocket(ctx context.Context, path string) (net.Listener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("taking over the socket %s (admin.socket): %w", path, err)
 	}
+
 	// The socket gets the mode 0600, so that only the bot's user and root can open it.
 	old := unix.Umask(0o177)
 	l, err := (&net.ListenConfig{}).Listen(ctx, "unix", path)
@@ -121,6 +124,7 @@ func serve(ctx context.Context, l net.Listener, h http.Handler) error {
 	if err := srv.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
+
 	return <-stopped
 }
 
@@ -135,6 +139,7 @@ func (ad *admin) health() http.Handler {
 		}
 		say(w, http.StatusOK, "ready\n")
 	})
+
 	mux.Handle("GET /metrics", ad.metrics.Handler())
 	return mux
 }
@@ -152,6 +157,7 @@ func (ad *admin) local() http.Handler {
 		ans, err := e.Ask(r.Context(), reply.Ask{Key: "local/" + q.Key, By: peer(r), Text: q.Text})
 		respond(w, ans, err)
 	})
+
 	mux.HandleFunc("POST /propose", ad.propose)
 	mux.HandleFunc("GET /runs", ad.listRuns)
 	mux.HandleFunc("GET /runs/{id}", func(w http.ResponseWriter, r *http.Request) {
@@ -165,33 +171,41 @@ func (ad *admin) local() http.Handler {
 				return err
 			})
 		}
+
 		respond(w, withoutScriptsIfHuge(ad.masked(run), r.URL.Query().Has("brief")), err)
 	})
+
 	mux.HandleFunc("GET /runs/{id}/output", ad.output)
 	mux.HandleFunc("GET /runs/{id}/written", func(w http.ResponseWriter, r *http.Request) {
 		bytes, err := e.Written(r.Context(), r.PathValue("id"))
 		respond(w, bytes, err)
 	})
+
 	mux.HandleFunc("GET /runs/{id}/promotion", func(w http.ResponseWriter, r *http.Request) {
 		run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
 		respond(w, e.Promotion(r.Context(), run), err)
 	})
+
 	mux.HandleFunc("GET /known", func(w http.ResponseWriter, r *http.Request) {
 		f, err := e.Form(r.Context(), peer(r), model.Request{Cluster: r.URL.Query().Get("cluster")}, "")
 		respond(w, f.Names, err)
 	})
+
 	mux.HandleFunc("GET /cores", func(w http.ResponseWriter, r *http.Request) {
 		cores, err := ad.app.cores(r.Context())
 		respond(w, cores, err)
 	})
+
 	mux.HandleFunc("GET /plain", func(w http.ResponseWriter, r *http.Request) {
 		plain, err := readPlainFiles(r.Context(), ad.app.cfg, ad.app.store)
 		respond(w, plain, err)
 	})
+
 	mux.HandleFunc("GET /installation", func(w http.ResponseWriter, r *http.Request) {
 		id, err := runs.Installation(r.Context(), ad.app.store)
 		respond(w, id, err)
 	})
+
 	mux.HandleFunc("POST /reload", reloading(ad.reload))
 	mux.HandleFunc("GET /snapshot", ad.snapshot)
 	mux.HandleFunc("POST /snapshots", ad.takeSnapshots)
@@ -203,6 +217,7 @@ func (ad *admin) local() http.Handler {
 		found, err := ad.app.housekeeper.Reconcile(r.Context())
 		respond(w, found, err)
 	})
+
 	mux.Handle("GET /metrics", ad.metrics.Handler())
 	ad.auditRoutes(mux)
 	ad.backupRoutes(mux)
@@ -226,6 +241,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 	if err != nil || n < 1 {
 		n = 20
 	}
+
 	req := model.Request{Operation: "runs", Args: q["state"], Flags: q, Cluster: q.Get("cluster")}
 	found, err := ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	// The cluster was given by its former name, and its runs have moved to the present name.
@@ -233,10 +249,12 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 		req.Cluster = c.Name
 		found, err = ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	}
+
 	for i := range found.Runs {
 		found.Runs[i] = withoutScriptsIfHuge(ad.masked(found.Runs[i]), q.Has("brief"))
 		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
+
 	respond(w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
 }
 
@@ -257,6 +275,7 @@ func respond(w http.ResponseWriter, v any, err error) {
 		say(w, code, err.Error()+"\n")
 		return
 	}
+
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(v); err != nil {
 		panic(http.ErrAbortHandler) // the client is gone
@@ -279,25 +298,31 @@ func withoutScriptsIfHuge(r runs.Run, brief bool) runs.Run {
 	if r.Plan == nil || r.Plan.Roll == nil && !brief {
 		return r
 	}
+
 	hosts := map[string]bool{}
 	for _, s := range r.Plan.Steps {
 		hosts[s.Node] = true
 	}
+
 	if len(hosts) <= maxHostsWithScripts {
 		return r
 	}
+
 	drop := func(s *model.Step) {
 		if s.IsScript() {
 			s.Argv[2] = ""
 		}
 	}
+
 	for i := range r.Steps {
 		drop(&r.Steps[i].Step)
 	}
+
 	for _, steps := range [][]model.Step{r.Plan.Steps, r.Plan.Verify} {
 		for i := range steps {
 			drop(&steps[i])
 		}
 	}
+
 	return r
 }

@@ -75,6 +75,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 			err = errors.Join(err, how.replica.close())
 		}
 	}()
+
 	recent := &recentLog{}
 	log = slog.New(slog.NewMultiHandler(log.Handler(), slog.NewTextHandler(recent, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	m := metrics.New()
@@ -87,26 +88,31 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 			err = errors.Join(err, st.Close())
 		}
 	}()
+
 	if err := noteRestored(cfg, st, lost, log); err != nil {
 		return nil, err
 	}
 	if err := applyRenames(context.Background(), cfg, st, log); err != nil {
 		return nil, err
 	}
+
 	client, err := slackapi.Dial(cfg.Slack, log, cfg.Secrets()...)
 	if err != nil {
 		return nil, err
 	}
+
 	exec := executor.New(log)
 	var nodes executor.Runner = exec
 	if in := how.InProcess; in != nil {
 		nodes = in.Nodes
 		client.Measure(func(http.RoundTripper) http.RoundTripper { return in.Slack })
 	}
+
 	client.Measure(m.TimeSlack)
 	if exec.Owner, err = runs.Installation(context.Background(), st); err != nil {
 		return nil, err
 	}
+
 	a := &App{cfg: cfg, log: log, store: st, exec: exec, head: headOf(cfg), recent: recent, replica: how.replica,
 		offline: how.InProcess != nil, ledger: runs.NewLedger(st, append(housekeeping.Hooks(cfg), notify.Ended(cfg))...)}
 	a.engine, err = jobs.New(jobs.Options{
@@ -119,12 +125,14 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	a.housekeeper = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
 	a.bot = bot.New(cfg, client, botService{a.engine, a.ledger}, st, log)
 	a.chat = a.bot
 	if !cfg.HasSlack() {
 		a.chat = &noSlack{store: st, ledger: a.ledger, log: log, clean: client.Cleaner.Line, logged: map[uint64]bool{}}
 	}
+
 	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Cleaner.Line, Away: a.chat.Away,
 		CleanLines: func(text string) string { return mask.NewCleaner(cfg.Secrets()...).Text(text) }})
 	m.Watch(cfg, st, a.chat.Ready, exec.Connections)
@@ -133,6 +141,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	if how.Reload == nil {
 		a.admin.reload = func() error { return errors.New("this alsbot can't reload its config: restart it") }
 	}
+
 	return a, nil
 }
 
@@ -151,9 +160,11 @@ func (how *Start) openStore(cfg *config.Config, m *metrics.Set, log *slog.Logger
 			}
 			log.Warn(advice, "commit", commit.Round(time.Millisecond), "path", cfg.Store.Path)
 		})}
+
 	if how.InProcess != nil {
 		opts = append(opts, store.Ballast(0)) // A test keeps its store in memory, so it reserves no space for a full disk.
 	}
+
 	st, err = how.replica.open(cfg, opts...)
 	return st, lost, err
 }
@@ -207,6 +218,7 @@ func (a *App) Run(ctx context.Context) error {
 	if err := a.logStart(ctx); err != nil {
 		return errors.Join(err, a.Close())
 	}
+
 	a.noteStart(ctx)
 	g, gctx := errgroup.WithContext(ctx)
 	part := func(name string, run func(context.Context) error) {
@@ -217,12 +229,14 @@ func (a *App) Run(ctx context.Context) error {
 			return nil
 		})
 	}
+
 	if a.offline {
 		part("slack", a.chat.RunWithoutListening)
 	} else {
 		part("admin", a.admin.run)
 		part("slack", a.chat.Run)
 	}
+
 	part("jobs", a.engine.Run)
 	part("upkeep", a.housekeeper.Run)
 	part("notify", a.notifier.Run)
@@ -233,6 +247,7 @@ func (a *App) Run(ctx context.Context) error {
 	if err := a.head.Keep(context.Background(), a.store); err != nil {
 		a.headTrouble(err)
 	}
+
 	return errors.Join(err, a.Close())
 }
 
@@ -250,6 +265,7 @@ func (a *App) ended(ctx, parts context.Context, wait func() error) error {
 		return err
 	case <-time.After(stopLimit):
 	}
+
 	a.log.Error("alsbot stops although a part of it is still at work: a disk may not answer")
 	if ctx.Err() != nil {
 		return nil
@@ -270,14 +286,17 @@ func (a *App) logStart(ctx context.Context) error {
 		}
 		return fmt.Errorf("counting the runs that are under way: %w", err)
 	}
+
 	mode := a.cfg.Slack.Mode
 	if !a.cfg.HasSlack() {
 		mode = "none"
 	}
+
 	line := []any{"version", Version(), "clusters", len(a.cfg.Clusters), "schedules", len(a.cfg.Schedules), "slack", mode}
 	for _, s := range []runs.State{runs.Running, runs.Queued, runs.Awaiting, runs.Planned} {
 		line = append(line, string(s), open[s])
 	}
+
 	a.log.Info("alsbot is starting", line...)
 	return nil
 }

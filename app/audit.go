@@ -49,6 +49,7 @@ func (a *App) noteStop(cause, why error) {
 	case errors.Is(cause, ErrReload):
 		detail = "to reload its config"
 	}
+
 	const evenIfNotDue = true
 	err := errors.Join(
 		a.ledger.FlushRefusals(ctx, evenIfNotDue),
@@ -85,12 +86,14 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 		found, err := VerifyAudit(r.Context(), ad.app.cfg, ad.app.store, head)
 		respond(w, found, err)
 	})
+
 	mux.HandleFunc("GET /audit/export", func(w http.ResponseWriter, r *http.Request) {
 		if err := auditlog.ExportAudit(r.Context(), ad.app.store, w); err != nil {
 			ad.app.log.Error("sending the audit log to the command line", "error", err)
 			panic(http.ErrAbortHandler) // A partial export must not look complete.
 		}
 	})
+
 	mux.HandleFunc("POST /changes", ad.listChanges)
 	mux.HandleFunc("POST /audit/trusted", func(w http.ResponseWriter, r *http.Request) {
 		var t trust.Addition

@@ -27,6 +27,7 @@ func FindBackup(ctx context.Context, st store.Store, id, cluster string) (found 
 			found.Members = nil // The list of the archive's files is large.
 			return err
 		}
+
 		// No cluster is left out, so this also finds the backups of a cluster that was removed from the config.
 		const exceptNoCluster = ""
 		list, err := runs.BackupsElsewhere(tx, exceptNoCluster, []string{id})
@@ -36,6 +37,7 @@ func FindBackup(ctx context.Context, st store.Store, id, cluster string) (found 
 				found = b
 			}
 		}
+
 		return err
 	})
 	if err == nil && found.Run == "" {
@@ -44,6 +46,7 @@ func FindBackup(ctx context.Context, st store.Store, id, cluster string) (found 
 	if err == nil && archives.SnapshotOf(found) != nil {
 		err = fmt.Errorf("backup %s is in restic, and has no archive. %s", id, archives.RestoreByHand(found).Text)
 	}
+
 	return found, err
 }
 
@@ -54,18 +57,22 @@ func WriteBackup(ctx context.Context, st store.Store, cfg *config.Config, by run
 	if !ok {
 		cluster.Name = b.Cluster // The cluster was removed from the config, but its copies still exist.
 	}
+
 	r, c, err := copies.Best(ctx, cfg, cluster, b)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
+
 	if err := NoteIn(ctx, st, auditlog.Entry{By: by, Action: "backup read", Run: b.Run, Cluster: b.Cluster, Detail: c.Place}); err != nil {
 		return err
 	}
+
 	sum := sha256.New()
 	_, err = io.Copy(io.MultiWriter(to, sum), r)
 	now := time.Now().UTC().Round(0)
 	found := backups.Copy{Place: c.Place, SeenAt: now}
+
 	switch {
 	case errors.Is(err, copies.ErrDamaged):
 		found.Seen = backups.Damaged
@@ -76,6 +83,7 @@ func WriteBackup(ctx context.Context, st store.Store, cfg *config.Config, by run
 	default:
 		found.Seen = backups.Altered
 	}
+
 	return errors.Join(err, st.Update(ctx, func(tx store.Tx) error {
 		return runs.RecordBackupReadings(tx, b.Cluster, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{found}}}, now)
 	}))
@@ -90,20 +98,24 @@ func (ad *admin) backupRoutes(mux *http.ServeMux) {
 		b, err := find(r)
 		respond(w, b, err)
 	})
+
 	mux.HandleFunc("GET /backups/{id}/archive", func(w http.ResponseWriter, r *http.Request) {
 		b, err := find(r)
 		if err != nil {
 			respond(w, nil, err)
 			return
 		}
+
 		out := &begun{Writer: w}
 		if err = WriteBackup(r.Context(), ad.app.store, ad.app.cfg, peer(r), b, out); err == nil {
 			return
 		}
+
 		if !out.yes { // Nothing was sent yet, so the error can still be the answer.
 			respond(w, nil, err)
 			return
 		}
+
 		ad.app.log.Error("sending a backup to the command line", "run", b.Run, "error", err)
 		panic(http.ErrAbortHandler) // a partial archive must not look complete
 	})

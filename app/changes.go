@@ -31,6 +31,7 @@ func Changes(ctx context.Context, cfg *config.Config, st store.Store, req model.
 	if err != nil {
 		return changes.Report{}, err
 	}
+
 	return changes.Source{Config: cfg, Store: st, Clean: mask.NewCleaner(cfg.Secrets()...).Line}.Find(ctx, q)
 }
 
@@ -41,11 +42,13 @@ func (ad *admin) listChanges(w http.ResponseWriter, r *http.Request) {
 		say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
 		return
 	}
+
 	report, err := Changes(r.Context(), ad.app.cfg, ad.app.store, req)
 	if err != nil {
 		respond(w, nil, err)
 		return
 	}
+
 	w.Header().Set("Content-Type", "application/json")
 	if err := report.WriteJSON(w); err != nil {
 		ad.app.log.Warn("sending the changes to the command line", "error", err)

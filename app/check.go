@@ -66,13 +66,16 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 	for _, w := range cfg.Warnings {
 		c.say("warn", "config", "%s", w)
 	}
+
 	if !cfg.HasSlack() {
 		c.say("ok", "slack", noSlackNote)
 	}
+
 	tokens, ids := cfg.Placeholders()
 	for _, key := range tokens {
 		c.bad("config", fmt.Errorf("%s: still has the example's value. Replace it with your own from https://api.slack.com/apps", key))
 	}
+
 	if len(ids) > 0 {
 		c.say("warn", "config", "%s: too short for Slack IDs. Replace those of the example with yours", strings.Join(ids, ", "))
 	}
@@ -83,33 +86,40 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 		c.say("warn", "config", "this check runs as root, so it can't tell whether the service's user %s can read the files: "+
 			"to check as that user, run `runuser -u %s -- alsbot check`", serviceUser, serviceUser)
 	}
+
 	c.store(ctx, cfg, connect)
 	c.snapshots(ctx, cfg, connect)
 	c.encryption(ctx, cfg)
 	for _, warning := range offsite.UnitWarnings(ctx, cfg) {
 		c.say("warn", "service", "%s", warning)
 	}
+
 	for _, cl := range cfg.Clusters {
 		hint := ""
 		if cl.Zone == "UTC" { // the default
 			hint = "; to change that, set zone"
 		}
+
 		c.say("ok", "clusters "+cl.Name, "people read and type times in %s%s", cl.Zone, hint)
 		c.keys(ctx, cl)
 		if _, err := os.ReadFile(cl.KnownHosts); errors.Is(err, os.ErrPermission) {
 			c.say("warn", "clusters "+cl.Name, "known_hosts: %v. Let the user who runs alsbot read it", err)
 		}
+
 		for _, l := range executor.UnreadLines(cl.KnownHosts) {
 			c.say("warn", "clusters "+cl.Name, "known_hosts: %s", trust.IgnoredLine(cl.KnownHosts, l))
 		}
+
 		c.fetch(ctx, cfg, cl, connect)
 	}
+
 	for _, n := range cfg.Notify {
 		m, _, _ := n.Mail() // Loading the config has checked the URL.
 		if _, err := m.CAs(); err != nil {
 			c.bad("notify "+n.Name, err)
 		}
 	}
+
 	c.schedules(cfg)
 	c.unscheduled(cfg)
 	c.people(cfg)
@@ -117,6 +127,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 	if connect {
 		c.connect(ctx, cfg, &nodeCount{show: progress})
 	}
+
 	return c.good
 }
 
@@ -124,6 +135,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCount) {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // the process ends here
+
 	results := make([]chan findings, len(cfg.Clusters))
 	for i, cl := range cfg.Clusters {
 		results[i] = make(chan findings, 1)
@@ -133,9 +145,11 @@ func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCo
 			results[i] <- found
 		}()
 	}
+
 	if cfg.HasSlack() {
 		c.slack(ctx, cfg)
 	}
+
 	for _, found := range results {
 		c.printAll(<-found)
 	}
@@ -185,12 +199,14 @@ func (c *checker) store(ctx context.Context, cfg *config.Config, connect bool) {
 		c.bad("config", err)
 		return
 	}
+
 	if cfg.Store.Engine == "etcd" {
 		if connect {
 			c.etcd(ctx, cfg)
 		}
 		return
 	}
+
 	n, err := store.Schema(ctx, cfg.Store.Path)
 	switch {
 	case errors.Is(err, os.ErrNotExist), errors.Is(err, store.ErrHeld): // There is no store yet, or a bot has it open.
@@ -217,6 +233,7 @@ func (c *checker) etcd(ctx context.Context, cfg *config.Config) {
 		c.bad("store", err)
 		return
 	}
+
 	c.say("ok", "store", "etcd answers, and alsbot may write to %s", cfg.Store.Etcd.Prefix)
 	if url := cfg.Store.Output.URL; url != "" {
 		if err := tryPlace(ctx, cfg, url); err != nil {
@@ -243,6 +260,7 @@ func (c *checker) snapshots(ctx context.Context, cfg *config.Config, connect boo
 		c.say("warn", "store", "backups have copies, but alsbot's runs and audit log would be lost with this machine: "+
 			"set store.snapshots, as docs/recovery.md describes")
 	}
+
 	for _, where := range cfg.Store.Snapshots.To {
 		if _, _, remote := config.Bucket(where); remote && !connect {
 			continue
@@ -259,6 +277,7 @@ func (c *checker) location(ctx context.Context, cfg *config.Config, what, key, w
 		err = place.Try(ctx)
 		unmounted = place.CheckMount(ctx)
 	}
+
 	switch {
 	case errors.Is(err, copies.ErrUndeletable):
 		c.say("warn", what, "%s: %s", key, offsite.Undeletable(where, err))
@@ -284,6 +303,7 @@ func (c *checker) slack(ctx context.Context, cfg *config.Config) {
 		c.bad("slack", err)
 		return
 	}
+
 	running := c.running(ctx, cfg)
 	for _, f := range client.Check(ctx, cfg, running) {
 		switch {
@@ -305,10 +325,12 @@ const ownAnswer = 5 * time.Second
 func (c *checker) running(ctx context.Context, cfg *config.Config) bool {
 	ctx, cancel := context.WithTimeout(ctx, ownAnswer)
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://alsbot/watch?cluster="+url.QueryEscape(cfg.Clusters[0].Name), nil)
 	if err != nil {
 		return true
 	}
+
 	resp, err := AtSocket(cfg.Admin.Socket).Do(req)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
 		return cfg.Store.Engine == "etcd" // another replica may serve
@@ -317,6 +339,7 @@ func (c *checker) running(ctx context.Context, cfg *config.Config) bool {
 		return true
 	}
 	defer resp.Body.Close()
+
 	var seen report.Cluster
 	if resp.StatusCode == http.StatusOK && json.NewDecoder(resp.Body).Decode(&seen) == nil && seen.NotReady != "" {
 		c.say("warn", "the running alsbot", "%s", seen.NotReady)

@@ -29,14 +29,17 @@ func (c *checker) answers(cluster model.Cluster, results model.Results) {
 			understood = append(understood, strings.TrimPrefix(a.Source, "kato "))
 		}
 	}
+
 	if len(understood) > 0 {
 		c.say("ok", what, "understood: %s", strings.Join(understood, ", "))
 	}
+
 	for _, a := range answers {
 		if a.Problem != "" && a.Consequence != "" {
 			c.say("warn", what, "not understood: %s. %s", strings.TrimPrefix(a.Source, "kato "), a.Consequence)
 		}
 	}
+
 	if len(understood) < len(answers) {
 		c.say("warn", what, "to have alsbot learn these answers, run `alsbot doctor` and attach its file to a bug report")
 	}
@@ -53,8 +56,10 @@ const (
 func unreadAnswers(ctx context.Context, cfg *config.Config) string {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // only reads were sent
+
 	ctx, cancel := context.WithTimeout(ctx, answersLimit)
 	defer cancel()
+
 	texts := make([]string, len(cfg.Clusters))
 	var clusters sync.WaitGroup
 	for i, cl := range cfg.Clusters {
@@ -62,6 +67,7 @@ func unreadAnswers(ctx context.Context, cfg *config.Config) string {
 			clusters.Go(func() { texts[i] = unreadAnswersOf(ctx, exec, cfg, cl) })
 		}
 	}
+
 	clusters.Wait()
 	return strings.Join(texts, "")
 }
@@ -72,21 +78,25 @@ func unreadAnswersOf(ctx context.Context, exec *executor.Executor, cfg *config.C
 	if !seen.Answered {
 		return fmt.Sprintf("@%s couldn't be asked: %v\n", cl.Name, err)
 	}
+
 	answers := r.Answers(ctx, seen.Cluster)
 	var b strings.Builder
 	for _, a := range answers {
 		if a.Problem == "" {
 			continue
 		}
+
 		fmt.Fprintf(&b, "@%s, %s: %s\n", cl.Name, a.Source, a.Problem)
 		lines := strings.Split(masked(strings.Join(printed.Lines(a.Output), "\n"), cfg.Secrets()...), "\n")
 		for _, line := range lines[:min(len(lines), answerLines)] {
 			fmt.Fprintf(&b, "  | %s\n", strings.ToValidUTF8(line[:min(len(line), answerWidth)], ""))
 		}
+
 		if more := len(lines) - answerLines; more > 0 {
 			fmt.Fprintf(&b, "  and %s more\n", count(more, "line"))
 		}
 	}
+
 	if b.Len() == 0 {
 		return fmt.Sprintf("@%s: none\n", cl.Name)
 	}

@@ -29,6 +29,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.
 		c.hosts(ctx, cfg, r, count)
 		return
 	}
+
 	seen, err := r.Survey(ctx)
 	for _, w := range seen.Warnings {
 		c.say("warn", "@"+r.Cluster.Name, "%v", w)
@@ -38,6 +39,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.
 		c.lacks(noCore, "@"+r.Cluster.Name, err.Error(), model.Core)
 		return
 	}
+
 	cluster := seen.Cluster
 	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
 	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
@@ -45,6 +47,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.
 	for _, need := range ops.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)
 	}
+
 	var results model.Results
 	var logins findings
 	for _, n := range readNodes(ctx, r, cluster, probes, count) {
@@ -52,6 +55,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.
 		logins = append(logins, n.login...)
 		c.faults = append(c.faults, n.faults...)
 	}
+
 	c.answers(cluster, results)
 	c.printAll(logins)
 	c.preconditions(cluster, results)
@@ -77,11 +81,13 @@ func (c *checker) backupDirectory(ctx context.Context, r directread.Reader, clus
 	if cl.Backup.Directory == "" {
 		return
 	}
+
 	// The node with the role filesystem makes the exports. Without such a node, the core does.
 	on := model.Core
 	if n, ok := cluster.NodeWith("filesystem"); ok {
 		on = n.IP
 	}
+
 	probe := model.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
 	_, status, err := r.Read(ctx, cluster.Nodes, probe)
 	switch {
@@ -108,6 +114,7 @@ func (c *checker) node(ctx context.Context, r directread.Reader, nodes []kato.No
 		c.lacks(noContact, what, err.Error(), name)
 		return
 	}
+
 	asked := time.Now()
 	out, status, err := r.Read(ctx, nodes, probe)
 	took := time.Since(asked)
@@ -115,17 +122,20 @@ func (c *checker) node(ctx context.Context, r directread.Reader, nodes []kato.No
 		c.bad(what, err)
 		return
 	}
+
 	lines := strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' || r == '\r' }) // A login name may have a space.
 	if status != 0 || len(lines) < 2 {
 		c.bad(what, fmt.Errorf("the login works, but its shell doesn't: exit %d, %q", status, out))
 		return
 	}
+
 	lines = lines[len(lines)-2:]
 	at, err := strconv.ParseInt(lines[1], 10, 64)
 	if err != nil {
 		c.bad(what, fmt.Errorf("its clock can't be read: `date +%%s` printed %q", lines[1]))
 		return
 	}
+
 	skew := time.Unix(at, 0).Sub(asked).Truncate(time.Second)
 	c.say("ok", what, "logs in, commands run as %s, answers in %s, clock off by %s", lines[0], took.Round(time.Millisecond), skew)
 	if skew.Abs() > maxSkew {

@@ -22,6 +22,7 @@ func (c *checker) unprotected(ctx context.Context, cfg *config.Config, r directr
 	if !configured.HaveSources(r.Cluster) {
 		return
 	}
+
 	terms := configured.Terms(cfg, r.Cluster)
 	results, _ := r.Probe(ctx, reached, hostbackup.SurveyProbes(reached.NodeNames(), terms)) // Each result has its own error.
 	found := coverage.OfCluster(r.Cluster.HostNames(), hostbackup.ReadSurveys(results), terms)
@@ -29,6 +30,7 @@ func (c *checker) unprotected(ctx context.Context, cfg *config.Config, r directr
 	if last := len(found.Finds) - 1; last >= 0 {
 		sentences[last] += " " + found.HowToIgnore()
 	}
+
 	for _, sentence := range sentences {
 		c.say("warn", "@"+reached.Name, "%s", sentence)
 	}
@@ -47,6 +49,7 @@ func (c *checker) unscheduled(cfg *config.Config) {
 			}
 		}
 	}
+
 	for _, in := range cfg.Clusters {
 		if missing := configured.MissingBackupSchedule(cfg, in); !missing.Empty() {
 			c.say("warn", "clusters "+in.Name, "%s", missing)

@@ -65,6 +65,7 @@ func (c *checker) forecast(cfg *config.Config, in config.Cluster, cluster model.
 	for i := range routines {
 		routines[i].judge(c.faults)
 	}
+
 	for _, f := range c.faults {
 		var names []string
 		for _, r := range routines {
@@ -77,6 +78,7 @@ func (c *checker) forecast(cfg *config.Config, in config.Cluster, cluster model.
 		}
 		c.print(f.Checked)
 	}
+
 	for i, r := range routines {
 		if at := slices.IndexFunc(routines[:i], r.isStoppedBy); at >= 0 && !r.fails {
 			where := "@" + in.Name
@@ -163,6 +165,7 @@ func (r knownSchedule) harmedBy(f fault) []string {
 	default: // Without the core, nothing can be planned.
 		return f.nodes
 	}
+
 	if !matters {
 		return nil
 	}

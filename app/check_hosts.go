@@ -32,11 +32,13 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Re
 		faults[i] = one.faults
 		progress.add(1, 0)
 	})
+
 	cluster := model.Cluster{Name: r.Cluster.Name, Kind: model.HostsCluster}
 	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
 	cluster.Sources = configured.Sources(r.Cluster)
 	cluster.BackupDir = r.Cluster.Backup.Directory
 	all, withSudo := cluster, cluster
+
 	for i, name := range names {
 		c.printAll(found[i])
 		c.faults = append(c.faults, faults[i]...)
@@ -49,6 +51,7 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Re
 			withSudo.Nodes = append(withSudo.Nodes, host)
 		}
 	}
+
 	results, _ := r.Probe(ctx, cluster, osupdates.ExclusionProbes(cluster)) // Each result has its own error.
 	c.exclusions(cluster, results)
 	c.unreadServers(ctx, r, withSudo)
@@ -59,6 +62,7 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Re
 	for _, f := range blockers {
 		c.lacks(noSource, "@"+cluster.Name, findingText(f), f.Nodes...)
 	}
+
 	c.forecast(cfg, r.Cluster, all)
 	c.unprotected(ctx, cfg, r, withSudo)
 }
@@ -80,6 +84,7 @@ func (c *checker) hostNeeds(ctx context.Context, r directread.Reader, name strin
 		c.lacks(noSudo, what, "sudo is missing or asks for a password, so alsbot can't back up, patch or reboot it: "+
 			"add a file to /etc/sudoers.d there that gives the login ALL with the tag NOPASSWD", name)
 	}
+
 	if has.HasApt {
 		c.say("ok", what, "has apt")
 	} else {

@@ -28,12 +28,15 @@ func (c *checker) keys(ctx context.Context, cl config.Cluster) {
 		}
 		checked[keys] = true
 	}
+
 	if !cl.IsHosts() {
 		check(what, ofCluster)
 	}
+
 	for _, h := range cl.Hosts {
 		check(what+" "+h.Name, keysOnly(h.IdentityFile, h.Identities))
 	}
+
 	for _, b := range cl.Bastions {
 		check(what+" bastion "+b.Host, keysOnly(b.IdentityFile, b.Identities))
 	}
@@ -51,6 +54,7 @@ func (c *checker) key(ctx context.Context, what string, keys executor.Target) {
 		c.bad(what, fmt.Errorf("identity_file: %w", err))
 		return
 	}
+
 	login, err := keys.Login(ctx)
 	switch {
 	case err != nil && keys.IdentityFile == "", errors.Is(err, executor.ErrDSAKey):
@@ -60,9 +64,11 @@ func (c *checker) key(ctx context.Context, what string, keys executor.Target) {
 	case len(login.Warnings) == 0:
 		c.say("ok", what, "logs in with %s", login.Keys)
 	}
+
 	for _, w := range login.Warnings {
 		c.say("warn", what, "%s", w)
 	}
+
 	ofLogin := func(dir string) bool { return strings.HasPrefix(login.Agent, dir) }
 	if asService() && slices.ContainsFunc([]string{"/tmp/", "/run/user/"}, ofLogin) {
 		c.say("warn", what, "the service can't use the SSH agent at %s, which belongs to a login session. "+
@@ -75,12 +81,14 @@ func canOpenKey(path string) error {
 	if path == "" {
 		return nil
 	}
+
 	f, err := os.Open(path)
 	file := shell.Quote(path)
 	kind := "ecdsa" // The OpenSSH of ALS is too old for Ed25519.
 	if strings.HasSuffix(path, "ed25519") {
 		kind = "ed25519"
 	}
+
 	create := "ssh-keygen -t " + kind + " -N '' -f " + file
 	give := "chown " + serviceUser + " " + file
 	who := "the user who runs alsbot"
@@ -88,6 +96,7 @@ func canOpenKey(path string) error {
 		create += " && " + give
 		who = "root"
 	}
+
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return fmt.Errorf("%w. To create it, run `%s` as %s. Then add its public key on every node", err, create, who)
@@ -96,5 +105,6 @@ func canOpenKey(path string) error {
 	case err != nil:
 		return err
 	}
+
 	return f.Close()
 }

@@ -18,10 +18,12 @@ func (c *checker) people(cfg *config.Config) {
 	for _, w := range approvalWarnings(cfg) {
 		c.say("warn", "approval", "%s", w)
 	}
+
 	if cfg.HasSlack() && !cfg.AnyApproval() && len(cfg.Approval.Effects) == 0 && len(cfg.Access.Approver) > 0 {
 		c.say("warn", "approval", "approval.effects is empty, so every operator in Slack can patch and restore without approval. "+
 			"If it is left from the time without Slack, remove it")
 	}
+
 	if names := unmonitoredSchedules(cfg); len(names) > 0 {
 		fix := "Add a target to `notify` that gets the event `failed`, such as " +
 			"`notify: [{name: mail, url: \"smtp://localhost:25/?from=alsbot@example.com&to=you@example.com\"}]`"
@@ -59,14 +61,18 @@ func approvalWarnings(cfg *config.Config) (warnings []string) {
 		} else if why == "" || len(guarded) == 0 {
 			continue
 		}
+
 		if clusters[p] == nil {
 			problems = append(problems, p)
 		}
+
 		clusters[p] = append(clusters[p], "@"+in.Name)
 	}
+
 	for _, p := range problems {
 		warnings = append(warnings, fmt.Sprintf("%s on %s, because %s. %s", p.lead, prose.List(clusters[p]), p.why, p.fix))
 	}
+
 	return warnings
 }
 
@@ -78,11 +84,13 @@ func guardedWork(rules config.Approval, in config.Cluster) (work []string) {
 	if in.IsHosts() {
 		examples[model.Restart] = []string{"an undo", "a restart"}
 	}
+
 	for _, effect := range model.Effects {
 		if slices.Contains(rules.Effects, string(effect)) && !slices.Contains(rules.BreakGlass, string(effect)) {
 			work = append(work, examples[effect]...)
 		}
 	}
+
 	return work
 }
 

@@ -34,6 +34,7 @@ func readNodes(ctx context.Context, r directread.Reader, cluster model.Cluster, 
 		n.results, _ = r.Probe(ctx, cluster, n.probes) // Each result has its own error.
 		count.add(1, 0)
 	})
+
 	return readings
 }
 
@@ -42,6 +43,7 @@ func probesByNode(cluster model.Cluster, probes []model.Step) (readings []*nodeR
 	for _, n := range cluster.Nodes {
 		readings = append(readings, &nodeReading{node: cluster.StepNode(n.IP), ip: n.IP})
 	}
+
 	for _, s := range probes {
 		node := cluster.StepNode(s.Node)
 		i := slices.IndexFunc(readings, func(n *nodeReading) bool { return n.node == node })
@@ -53,6 +55,7 @@ func probesByNode(cluster model.Cluster, probes []model.Step) (readings []*nodeR
 			n.probes = append(n.probes, s)
 		}
 	}
+
 	return readings
 }
 

@@ -20,9 +20,11 @@ func (c *checker) freeSpace(ctx context.Context, r directread.Reader, cluster mo
 	for _, d := range nodes {
 		series = append(series, d.Series...)
 	}
+
 	if len(series) == 0 {
 		return
 	}
+
 	var directories []capacity.Disk
 	for _, where := range r.Cluster.Backup.Fetch {
 		space, isKnown := offsite.SpaceOf(ctx, where)
@@ -36,6 +38,7 @@ func (c *checker) freeSpace(ctx context.Context, r directread.Reader, cluster mo
 			directories = append(directories, d)
 		}
 	}
+
 	c.warnOf(cluster, capacity.Findings(r.Cluster.Backup, nodes, directories))
 }
 
@@ -49,6 +52,7 @@ func backupDisks(ctx context.Context, r directread.Reader, cluster model.Cluster
 			probes = append(probes, capacity.SpaceProbe(cluster, host))
 		}
 	}
+
 	results, _ := r.Probe(ctx, cluster, probes)
 	index := map[string]int{}
 	for _, res := range results {
@@ -62,10 +66,12 @@ func backupDisks(ctx context.Context, r directread.Reader, cluster model.Cluster
 			weighings = append(weighings, capacity.WeighProbes(cluster, res.Node)...)
 		}
 	}
+
 	results, _ = r.Probe(ctx, cluster, weighings)
 	for _, res := range results {
 		d := &disks[index[res.Node]]
 		d.Series = append(d.Series, capacity.ReadWeight(res))
 	}
+
 	return disks
 }

@@ -37,6 +37,7 @@ func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace
 	if err != nil {
 		return n, err
 	}
+
 	target, err := atStore(cfg, to)
 	if err != nil {
 		return n, err
@@ -44,15 +45,18 @@ func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace
 	if source.Store.Engine == target.Store.Engine && (source.Store.Engine == "etcd" || source.Store.Path == target.Store.Path) {
 		return n, fmt.Errorf("%s and %s are the same store", from, to)
 	}
+
 	if source.Store.Engine == "bolt" {
 		if _, err := os.Stat(source.Store.Path); err != nil { // OpenStore would create a missing file.
 			return n, err
 		}
 	}
+
 	st, _, err := openUnmigrated(source, store.Ballast(0)) // The source is only read, so it reserves no space for a full disk.
 	if err != nil {
 		return n, err
 	}
+
 	c := storeCopy{ctx: ctx, from: st, progress: w, replace: replace}
 	c.blobs, err = blobNames(ctx, st)
 	switch {
@@ -62,12 +66,14 @@ func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace
 	default:
 		err = c.intoFile(target.Store.Path)
 	}
+
 	err = errors.Join(err, st.Close())
 	if err == nil && source.Store.Engine == "bolt" && sameFile(source.Store.Path, cfg.Store.Path) {
 		// To the nodes both are the same installation: only one of them may start.
 		c.Moved = store.MovedPath(source.Store.Path)
 		err = os.Rename(source.Store.Path, c.Moved)
 	}
+
 	return c.Copied, err
 }
 
@@ -90,6 +96,7 @@ func atStore(cfg *config.Config, where string) (*config.Config, error) {
 	case len(cfg.Store.Etcd.Endpoints) == 0:
 		return nil, errors.New("store.etcd.endpoints is empty: say in the config where etcd is")
 	}
+
 	return &c, nil
 }
 
@@ -115,17 +122,21 @@ func (c *storeCopy) intoFile(path string) error {
 	if _, err := os.Stat(path); err == nil && !c.replace {
 		return fmt.Errorf("there is a store at %s already: name another file, or add --replace", path)
 	}
+
 	lock, err := store.Lock(path)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
+
 	output, err := store.OpenOutput(path + ".output")
 	if err != nil {
 		return err
 	}
+
 	part := path + ".copy"
 	defer os.Remove(part) //nolint:errcheck // it is gone after a success
+
 	if err := errors.Join(c.outputs(output), output.Close()); err != nil {
 		return err
 	}
@@ -141,15 +152,18 @@ func (c *storeCopy) intoEtcd(cfg *config.Config) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+
 	dir, err := os.MkdirTemp("", "alsbot-store-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // it is a temporary directory
+
 	file := filepath.Join(dir, "records")
 	if err := c.snapshot(file); err != nil {
 		return err
 	}
+
 	c.Records, err = s.Fill(file, c.replace, func(output store.Output) error {
 		if url := cfg.Store.Output.URL; url != "" {
 			if output, err = copies.OpenOutput(cfg.S3, url); err != nil {
@@ -161,6 +175,7 @@ func (c *storeCopy) intoEtcd(cfg *config.Config) (err error) {
 	if errors.Is(err, etcd.ErrNotEmpty) {
 		err = fmt.Errorf("%w: to remove them, add --replace", err)
 	}
+
 	return err
 }
 
@@ -170,6 +185,7 @@ func blobNames(ctx context.Context, of store.Store) (names []string, err error) 
 	if err != nil {
 		return nil, err
 	}
+
 	err = st.View(ctx, func(tx store.Tx) error {
 		const allClusters = ""
 		return runs.Latest(tx, allClusters, func(r runs.Run) bool {
@@ -181,6 +197,7 @@ func blobNames(ctx context.Context, of store.Store) (names []string, err error) 
 			return true
 		})
 	})
+
 	return names, errors.Join(err, st.Close())
 }
 
@@ -203,6 +220,7 @@ func (c *storeCopy) output(to store.Output, name string) error {
 	if most := to.MaxBlob(); size > most {
 		return fmt.Errorf("output %s has %s, and etcd keeps at most %s: set store.output.url", name, humanize.IBytes(uint64(size)), humanize.IBytes(uint64(most)))
 	}
+
 	piece := make([]byte, 1<<20)
 	readBack := make([]byte, 1<<20)
 	for at := int64(0); at < size; {
@@ -213,6 +231,7 @@ func (c *storeCopy) output(to store.Output, name string) error {
 		if err := to.WriteBlob(c.ctx, name, at, piece[:n]); err != nil {
 			return err
 		}
+
 		read, err := to.ReadBlob(c.ctx, name, at, readBack[:n])
 		if err != nil {
 			return err
@@ -220,9 +239,11 @@ func (c *storeCopy) output(to store.Output, name string) error {
 		if !bytes.Equal(readBack[:read], piece[:n]) {
 			return fmt.Errorf("%w: output %s isn't what was written", store.ErrDamaged, name)
 		}
+
 		_, _ = c.progress.Write(piece[:n]) // The writer only counts bytes, and can't fail.
 		at += int64(n)
 	}
+
 	c.Outputs++
 	c.Bytes += size
 	return nil

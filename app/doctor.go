@@ -40,6 +40,7 @@ func Doctor(ctx context.Context, p DoctorInput, connect bool) string {
 		r.section("Config, and all that depends on it", "", p.Unread)
 		return masked(r.String())
 	}
+
 	text, err := p.Config.Masked()
 	r.section("Config: "+p.Config.Path, text, err)
 	var checked strings.Builder
@@ -48,6 +49,7 @@ func Doctor(ctx context.Context, p DoctorInput, connect bool) string {
 	if answers := unreadAnswers(ctx, p.Config); answers != "" { // Plain hosts have no kato.
 		r.section("Answers of kato that alsbot doesn't understand", answers, nil)
 	}
+
 	text, err = storeFiles(p.Config.Store.Path)
 	r.section("Files of the store", text, err)
 	figures, err := p.Ask(ctx, "/metrics")
@@ -57,6 +59,7 @@ func Doctor(ctx context.Context, p DoctorInput, connect bool) string {
 		r.section("Records, and last warnings and errors, of the running bot", text, err)
 		return masked(r.String(), p.Config.Secrets()...)
 	}
+
 	r.section("Last warnings and errors of the running bot", "", fmt.Errorf("%w. The log may have them: `journalctl -u alsbot -n 100`", err))
 	text, err = stored(ctx, p.Config)
 	r.section("Metrics and records from the store", text, err)
@@ -96,10 +99,12 @@ func storeFiles(path string) (string, error) {
 			fmt.Fprintf(&out, "%s %12d %s %s\n", info.Mode(), info.Size(), info.ModTime().UTC().Format(time.RFC3339), name)
 		}
 	}
+
 	var disk unix.Statfs_t
 	if bad := unix.Statfs(filepath.Dir(path), &disk); bad != nil {
 		return out.String(), errors.Join(err, fmt.Errorf("the room on its disk: %w", bad))
 	}
+
 	fmt.Fprintf(&out, "%d MiB free on its disk\n", disk.Bavail*uint64(disk.Bsize)>>20)
 	return out.String(), err
 }
@@ -123,11 +128,13 @@ func stored(ctx context.Context, cfg *config.Config) (text string, err error) {
 	} else if n != Schema() {
 		return "", fmt.Errorf("the store has schema %d, and this alsbot would bring it to %d", n, Schema())
 	}
+
 	st, _, err := OpenToRead(ctx, cfg)
 	if err != nil {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
+
 	figures, err := metrics.FromStore(cfg, st)
 	facts, bad := records(ctx, st)
 	return brief(figures) + facts, errors.Join(err, bad)
@@ -151,6 +158,7 @@ func records(ctx context.Context, st store.Store) (string, error) {
 			return found < most && read < searched
 		}))
 	})
+
 	return b.String(), err
 }
 

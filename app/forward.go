@@ -38,6 +38,7 @@ func (s *standby) forward() http.Handler {
 		s.log.Warn("passing a request of Slack's on to the replica that serves", "error", err)
 		say(w, http.StatusServiceUnavailable, *s.state.Load()+"\n")
 	}
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		to := s.serving.Load()
 		switch {
@@ -49,6 +50,7 @@ func (s *standby) forward() http.Handler {
 			refuse(w, r, fmt.Errorf("%s takes Slack's requests only from its own host: set http.listen there to an address that the other replicas reach", to.Host))
 			return
 		}
+
 		(&httputil.ReverseProxy{ErrorHandler: refuse, Rewrite: func(p *httputil.ProxyRequest) {
 			p.SetURL(&url.URL{Scheme: "http", Host: to.HTTP})
 			p.Out.Header.Set(hop, "1")
@@ -73,21 +75,25 @@ func reachedAt(ctx context.Context, cfg *config.Config) string {
 	if ip := net.ParseIP(host); host != "" && (ip == nil || !ip.IsUnspecified()) {
 		return cfg.HTTP.Listen
 	}
+
 	for _, endpoint := range cfg.Store.Etcd.Endpoints {
 		u, err := url.Parse(endpoint)
 		if err != nil {
 			continue
 		}
+
 		c, err := (&net.Dialer{}).DialContext(ctx, "udp", u.Host) // Dialing UDP sends no packet.
 		if err != nil {
 			continue
 		}
+
 		from, _ := c.LocalAddr().(*net.UDPAddr)
 		_ = c.Close()
 		if from != nil && !from.IP.IsLoopback() {
 			return net.JoinHostPort(from.IP.String(), port)
 		}
 	}
+
 	name, _ := os.Hostname()
 	return net.JoinHostPort(name, port)
 }

@@ -26,9 +26,11 @@ func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logge
 	if lost && err == nil {
 		err = fmt.Errorf("%w: its file was gone", auditlog.ErrHead)
 	}
+
 	if !errors.Is(err, auditlog.ErrHead) {
 		return err
 	}
+
 	return head.Restored(ctx, st, err.Error(), func(tx store.Tx, last time.Time) error {
 		text := "⚠️ alsbot's store was missing, so alsbot started with an empty one. It knows no earlier runs, requests or backups. " +
 			"To get them back, stop alsbot and run `alsbot recover`."

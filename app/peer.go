@@ -28,10 +28,12 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 	if !ok {
 		return ctx
 	}
+
 	raw, err := uc.SyscallConn()
 	if err != nil {
 		return ctx
 	}
+
 	name := runs.UnknownAccount
 	_ = raw.Control(func(fd uintptr) {
 		cred, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
@@ -39,6 +41,7 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 			name = account("/proc", cred.Pid, cred.Uid)
 		}
 	})
+
 	return context.WithValue(ctx, peerKey{}, name)
 }
 
@@ -75,11 +78,13 @@ func loginUID(proc string, pid int32, uid uint32) (uint32, error) {
 	if _, err := os.Stat(proc + "/self/loginuid"); errors.Is(err, fs.ErrNotExist) {
 		return 0, errNoAudit
 	}
+
 	dir := fmt.Sprintf("%s/%d", proc, pid)
 	text, err := os.ReadFile(dir + "/loginuid")
 	if err != nil {
 		return 0, err
 	}
+
 	// The process may have ended, and its ID may have been reused. At least the user must still be the same.
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -88,6 +93,7 @@ func loginUID(proc string, pid int32, uid uint32) (uint32, error) {
 	if st, ok := info.Sys().(*syscall.Stat_t); !ok || st.Uid != uid {
 		return 0, fmt.Errorf("process %d is not user %d's", pid, uid)
 	}
+
 	n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 32)
 	return uint32(n), err
 }

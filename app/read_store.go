@@ -73,6 +73,7 @@ func openTemporary(write func(io.Writer) error, opts ...store.Option) (_ store.S
 			err = errors.Join(err, os.RemoveAll(dir))
 		}
 	}()
+
 	own := &config.Config{}
 	own.Store.Engine = "bolt"
 	own.Store.Path = filepath.Join(dir, "records")
@@ -83,6 +84,7 @@ func openTemporary(write func(io.Writer) error, opts ...store.Option) (_ store.S
 	if err := errors.Join(write(f), f.Close()); err != nil {
 		return nil, err
 	}
+
 	st, err := OpenStore(own, append(opts, store.Ballast(0))...) // A temporary copy reserves no space for a full disk.
 	if err != nil {
 		return nil, err

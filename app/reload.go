@@ -80,6 +80,7 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 			return
 		case <-tick:
 		}
+
 		// NewSecrets returns 0 if the files are unchanged, or if one can't be read.
 		now := cfg.NewSecrets()
 		if now != 0 && now == last && now != done { // The files were the same twice, so they are completely written.
@@ -92,6 +93,7 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 				done = 0 // Try again later: etcd may be back, or may know the new password.
 			}
 		}
+
 		last = now
 	}
 }
@@ -102,6 +104,7 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 func (r *Reloader) Reload() error {
 	r.alone.Lock()
 	defer r.alone.Unlock()
+
 	cfg, err := r.Load()
 	why := "the config has mistakes"
 	if err == nil {
@@ -117,6 +120,7 @@ func (r *Reloader) Reload() error {
 		r.Log.Error("not reloaded", "error", err)
 		return err
 	}
+
 	r.Log.Info("alsbot reloads its config")
 	r.wanted.Store(true)
 	r.stop(ErrReload)

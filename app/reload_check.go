@@ -46,6 +46,7 @@ func (s restart) checkStore(ctx context.Context) error {
 	if err := checkStoreDir(s.next); err != nil || s.running == nil {
 		return err
 	}
+
 	now, next := s.running.Store, s.next.Store
 	var err error
 	switch {
@@ -61,6 +62,7 @@ func (s restart) checkStore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	// A head file with damaged content (ErrHead) doesn't stop a start, but a file that can't be opened does.
 	if _, err := headOf(s.next).Read(); err != nil && !errors.Is(err, auditlog.ErrHead) {
 		return fmt.Errorf("store.path: %w", ownership(err, next.Path, os.Getuid()))
@@ -110,6 +112,7 @@ func writableDirectory(key, dir string) error {
 	if errors.Is(err, os.ErrNotExist) || err == nil && !info.IsDir() {
 		return fmt.Errorf("%s: there is no directory %s: create it, and make the bot's user its owner", key, dir)
 	}
+
 	if err == nil {
 		err = unix.Access(dir, unix.W_OK|unix.X_OK)
 	}

@@ -29,6 +29,7 @@ func (s restart) checkEtcd(ctx context.Context) error {
 		if err != nil {
 			return etcdError{fmt.Errorf("store.etcd: %w", err)}
 		}
+
 		if !there && s.hasJoined(ctx) {
 			const move = "take a snapshot, stop all replicas, and restore it there as docs/replicas.md says"
 			if now.Prefix != next.Prefix {
@@ -37,6 +38,7 @@ func (s restart) checkEtcd(ctx context.Context) error {
 			return anotherStore("store.etcd.endpoints", strings.Join(now.Endpoints, ", "), move)
 		}
 	}
+
 	session, err := join(ctx, s.next)
 	if err == nil {
 		err = session.Close()
@@ -75,10 +77,12 @@ func (s restart) checkReplicaFiles() error {
 			err = lock.Close()
 		}
 	}
+
 	output := s.next.Store.Output.URL
 	if _, _, remote := config.Bucket(output); output == "" || remote {
 		return err
 	}
+
 	if _, missing := os.Stat(output); errors.Is(missing, os.ErrNotExist) { // The start creates a missing directory.
 		output = filepath.Dir(output)
 	}
@@ -90,6 +94,7 @@ func (s restart) checkNamesInEtcd(ctx context.Context) error {
 	if s.next.Store.Engine != "etcd" {
 		return nil
 	}
+
 	cores, err := CoresInEtcd(ctx, s.next)
 	if err != nil {
 		return etcdError{fmt.Errorf("store.etcd: %w", err)}

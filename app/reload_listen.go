@@ -47,6 +47,7 @@ func (s restart) checkPorts(ctx context.Context) (err error) {
 		case !addr.IP.IsUnspecified(): // This process has the port, but the host may have lost the address.
 			bad = tryPort(ctx, &net.TCPAddr{IP: addr.IP, Zone: addr.Zone})
 		}
+
 		if addr != nil {
 			earlier = append(earlier, addr)
 		}
@@ -54,6 +55,7 @@ func (s restart) checkPorts(ctx context.Context) (err error) {
 			err = errors.Join(err, fmt.Errorf("%s: alsbot can't listen on %s: %w", p.key, p.addr, bad))
 		}
 	}
+
 	return err
 }
 
@@ -78,6 +80,7 @@ func tryPort(ctx context.Context, addr *net.TCPAddr) error {
 	case errors.Is(err, os.ErrPermission):
 		return errors.New("its user may not open that port. Choose one above 1023")
 	}
+
 	return err
 }
 
@@ -91,14 +94,17 @@ func onlyOwnListeners(addr *net.TCPAddr) (own bool) {
 	if err != nil {
 		return false
 	}
+
 	self, err := fs.Self()
 	if err != nil {
 		return false
 	}
+
 	files, _ := self.FileDescriptorTargets()
 	// One reading for each reload needs no netlink library. A host without IPv6 has no second table.
 	v4, _ := fs.NetTCP()  //nolint:staticcheck // deprecated in favor of netlink
 	v6, _ := fs.NetTCP6() //nolint:staticcheck // deprecated in favor of netlink
+
 	for _, socket := range append(v4, v6...) {
 		at := &net.TCPAddr{IP: socket.LocalAddr, Port: int(socket.LocalPort)}
 		if socket.St != tcpListen || !overlap(addr, at) {
@@ -109,6 +115,7 @@ func onlyOwnListeners(addr *net.TCPAddr) (own bool) {
 			return false
 		}
 	}
+
 	return own
 }
 
@@ -118,18 +125,22 @@ func (s restart) checkSocket(ctx context.Context) error {
 	if path == "" {
 		return nil
 	}
+
 	if !strings.HasPrefix(path, "@") { // An abstract socket has no file.
 		if err := errors.Join(writableDirectory("admin.socket", filepath.Dir(path)), notASocket(path)); err != nil {
 			return err
 		}
 	}
+
 	if s.running != nil && samePlace(s.running.Admin.Socket, path) {
 		return nil
 	}
+
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", path)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
 		return nil
 	}
+
 	if err == nil {
 		_ = conn.Close() // nothing was written
 	}

@@ -30,10 +30,12 @@ func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *
 			}
 			return runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: c.Name, Text: text + "."})
 		}
+
 		moved, err := moveRecords(tx, cfg)
 		if err != nil {
 			return err
 		}
+
 		cores, err := runs.Cores(tx)
 		for _, c := range cfg.Clusters {
 			if slices.Contains(moved, c.Formerly) {
@@ -41,6 +43,7 @@ func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *
 				err = errors.Join(err, tell(c, came[len(came)-1]))
 			}
 		}
+
 		left = clusteridentity.UndeclaredRenames(cfg, cores)
 		for _, c := range cfg.Clusters {
 			for _, name := range slices.Sorted(maps.Keys(left)) {
@@ -51,15 +54,19 @@ func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *
 				}
 			}
 		}
+
 		return err
 	})
+
 	cfg.Renamed(left)
 	for _, text := range came {
 		log.Info(text)
 	}
+
 	for _, text := range stay {
 		log.Warn(text)
 	}
+
 	return err
 }
 
@@ -69,10 +76,12 @@ func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	present, problems := clusteridentity.Renames(cfg, cores)
 	if len(problems) > 0 {
 		return nil, &config.Error{Problems: problems}
 	}
+
 	moved, err := runs.RenameAll(tx, present)
 	if err != nil {
 		return nil, fmt.Errorf("moving the records of renamed clusters: %w", err)
@@ -104,6 +113,7 @@ func (a *App) namesFit(cfg *config.Config) error {
 		c, known := a.cfg.Cluster(name)
 		return known && c.Name != name && left[name] != "" // These records were already left behind.
 	})
+
 	CheckNames(cfg, cores, func(c Checked) { err = errors.Join(err, errors.New(c.Text)) })
 	return errors.Join(err, a.store.View(context.Background(), func(tx store.Tx) (lost error) {
 		bad := runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
@@ -134,14 +144,17 @@ func ClusterNamed(cfg *config.Config, name string) (config.Cluster, error) {
 	if ok {
 		return cl, nil
 	}
+
 	members, isGroup := cfg.Group(strings.TrimPrefix(name, "@"))
 	if !isGroup {
 		members = cfg.Clusters
 	}
+
 	var names []string
 	for _, c := range members {
 		names = append(names, c.Name)
 	}
+
 	if isGroup {
 		return cl, fmt.Errorf("%q is a group. Name one of its clusters: %s", name, strings.Join(names, ", "))
 	}

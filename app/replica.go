@@ -69,15 +69,18 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 	if err := checkStoreDir(cfg); err != nil {
 		return err
 	}
+
 	lock, err := store.Lock(cfg.Store.Path)
 	if err != nil {
 		return ownership(err, cfg.Store.Path, os.Getuid())
 	}
+
 	r := &replica{lock: lock}
 	s := &standby{log: log, reload: how.Reload}
 	s.now("this replica is starting")
 	waiting, done := context.WithCancelCause(ctx)
 	defer done(nil)
+
 	answered := make(chan error, 1)
 	go func() {
 		answered <- listen(waiting, cfg.Admin, s.health(), s.local(), func(ctx context.Context) error {
@@ -88,6 +91,7 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 		})
 		done(nil) // Without a socket, waiting is pointless.
 	}()
+
 	err = s.wait(waiting, cfg, r)
 	done(errServes)
 	if failed := <-answered; failed != nil {
@@ -99,11 +103,13 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 	if err != nil {
 		return errors.Join(err, r.close())
 	}
+
 	// The replica may have been on standby for months, and must not serve with outdated rights. A config with a mistake changes
 	// nothing, as at any reload.
 	if how.Changed != nil && how.Changed() && how.Reload() == nil {
 		return r.close()
 	}
+
 	how.replica = r
 	return nil
 }
@@ -132,6 +138,7 @@ func (s *standby) wait(ctx context.Context, cfg *config.Config, r *replica) (err
 		if err == nil || errors.As(err, &foreign) {
 			break
 		}
+
 		trouble(err)
 		select {
 		case <-ctx.Done():
@@ -142,6 +149,7 @@ func (s *standby) wait(ctx context.Context, cfg *config.Config, r *replica) (err
 	if err != nil {
 		return err
 	}
+
 	return r.session.Serve(ctx, func(holder etcd.Replica, err error) {
 		if err != nil {
 			trouble(err)
@@ -236,10 +244,12 @@ func (s *idleStore) Close() error { return errors.Join(s.Store.Close(), os.Remov
 func takeIdle(cfg *config.Config) (*etcd.Session, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	defer stop(nil)
+
 	s, err := join(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
+
 	err = s.Serve(ctx, func(holder etcd.Replica, err error) {
 		if err == nil {
 			err = fmt.Errorf("%w: %s serves (process %d): run this there, or stop all replicas first", store.ErrHeld, holder.Host, holder.PID)
@@ -249,6 +259,7 @@ func takeIdle(cfg *config.Config) (*etcd.Session, error) {
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+
 	return s, nil
 }
 
@@ -258,10 +269,12 @@ func openIdle(cfg *config.Config, opts []store.Option) (store.Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	dir, err := os.MkdirTemp("", "alsbot-store-")
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+
 	st, err := openEtcd(s, cfg, filepath.Join(dir, "mirror"), opts)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))

@@ -39,11 +39,13 @@ func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 	if err != nil {
 		return err
 	}
+
 	before, known, err := lastServed.Get(tx, "last")
 	now := served{host, digest}
 	if err != nil || now == before {
 		return err
 	}
+
 	err = lastServed.Put(tx, "last", now)
 	// A changed config on the same host needs no warning, because somebody has edited and reloaded it there.
 	if !known || before.Host == host || before.Config == digest {

@@ -57,6 +57,7 @@ func (n *noSlack) Run(ctx context.Context) error {
 			case <-ctx.Done():
 			}
 		}
+
 		select {
 		case <-time.After(discardPause):
 		case <-ctx.Done():
@@ -71,9 +72,11 @@ func (n *noSlack) discard(ctx context.Context) (empty bool, err error) {
 	if err != nil || len(rows) == 0 {
 		return true, err
 	}
+
 	for _, row := range rows { // The log comes first, so that a crash loses no alert.
 		n.logAlert(ctx, row)
 	}
+
 	err = n.store.Update(ctx, func(tx store.Tx) (err error) {
 		for _, row := range rows {
 			err = errors.Join(err, n.ledger.Sent(tx, row))
@@ -83,6 +86,7 @@ func (n *noSlack) discard(ctx context.Context) (empty bool, err error) {
 	if err == nil {
 		clear(n.logged)
 	}
+
 	return false, err
 }
 
@@ -91,14 +95,17 @@ func (n *noSlack) logAlert(ctx context.Context, row runs.Outgoing) {
 	if m, err := alert.MessageIn(row); row.Kind == alert.PostAlert && err == nil {
 		row.Kind, row.Text = runs.PostChannel, m.Icon+" "+m.String()
 	}
+
 	isAlert := row.Kind == runs.PostChannel || row.Kind == runs.PostAlarm || row.Kind == runs.PostFollowUp
 	if !isAlert || n.logged[row.Seq] {
 		return
 	}
+
 	level := slog.LevelWarn
 	if row.Solved {
 		level = slog.LevelInfo
 	}
+
 	n.log.Log(ctx, level, n.clean(row.Text), "cluster", row.Cluster)
 	n.logged[row.Seq] = true
 }

@@ -19,6 +19,7 @@ func notifySystemd(ctx context.Context, log *slog.Logger, alive func(context.Con
 			log.Warn("alsbot can't report its state to systemd", "state", state, "error", err)
 		}
 	}
+
 	notify(daemon.SdNotifyReady)
 	defer func() {
 		switch cause := context.Cause(ctx); {
@@ -29,16 +30,20 @@ func notifySystemd(ctx context.Context, log *slog.Logger, alive func(context.Con
 			notify(daemon.SdNotifyStopping)
 		}
 	}()
+
 	limit, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {
 		log.Warn("systemd's watchdog setting can't be read, so alsbot won't answer the watchdog", "error", err)
 	}
+
 	if limit == 0 {
 		<-ctx.Done()
 		return nil
 	}
+
 	tick := time.NewTicker(limit / 4)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():

@@ -30,6 +30,7 @@ func commit() (id string) {
 	if version != "" || !ok {
 		return version
 	}
+
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.revision":
@@ -38,6 +39,7 @@ func commit() (id string) {
 			id += "-dirty"
 		}
 	}
+
 	return id
 }
 

@@ -143,9 +143,11 @@ func (b *Bot) Posts() (bad error) {
 	if b.client.IsOrgWide() {
 		return slackapi.ErrOrgWide
 	}
+
 	if warning := b.client.SharedAppWarning(); warning != "" {
 		bad = errors.New(warning)
 	}
+
 	for _, c := range b.cfg.Clusters {
 		for _, channel := range b.cfg.ChannelsOf(c) {
 			if closed := b.client.Closed(channel); closed != "" {
@@ -153,6 +155,7 @@ func (b *Bot) Posts() (bad error) {
 			}
 		}
 	}
+
 	return bad
 }
 

@@ -44,11 +44,13 @@ func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest s
 	if err != nil && !isUnknownRun(err) {
 		return reply.Answer{}, err
 	}
+
 	isShown := func(full string) bool { return action.DigestPrefix(full) == digest }
 	// After an update of alsbot, the button may still carry the former digest of the same plan, which is approval.Same.
 	if approval != nil && !isShown(approval.Digest) && (approval.Same == "" || !isShown(approval.Same)) {
 		return b.filter.auditRefusal(ctx, d, reply.Answer{Bad: true, Text: textStaleButton}), nil
 	}
+
 	by := d.Principal()
 	approve := d.Action != action.Reject
 	mayNeedModal := d.Action != action.Approve || err != nil || reply.NeedsName(r)
@@ -70,10 +72,12 @@ func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest s
 			}
 		}
 	}
+
 	ans, err := b.engine.Decide(ctx, run, approve, d.Text, by)
 	pressedInModal := d.Kind == inbox.KindPress && d.ViewID != ""
 	if pressedInModal {
 		b.refreshReview(ctx, d, run)
 	}
+
 	return ans, err
 }

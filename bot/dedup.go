@@ -47,6 +47,7 @@ func (f *senderFilter) isNew(ctx context.Context, d inbox.Delivery) bool {
 	case inbox.KindIgnored, inbox.KindCommand, inbox.KindForm, inbox.KindHome, inbox.KindSuggest:
 		// Repeating these does no harm, or the engine recognizes the repetition.
 	}
+
 	return true
 }
 
@@ -56,16 +57,20 @@ func (d *dedup) firstTime(key string, now time.Time) bool { return d.firstWithin
 func (d *dedup) firstWithin(limit time.Duration, key string, now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.seen == nil {
 		d.seen = make(map[string]time.Time)
 	}
+
 	if now.Sub(d.swept) > time.Minute {
 		maps.DeleteFunc(d.seen, func(_ string, at time.Time) bool { return now.Sub(at) > dedupFor })
 		d.swept = now
 	}
+
 	if at, ok := d.seen[key]; ok && now.Sub(at) < limit {
 		return false
 	}
+
 	d.seen[key] = now
 	return true
 }
@@ -111,10 +116,12 @@ func deleteOldMentions(tx store.Tx, before time.Time) error {
 	}); err != nil {
 		return err
 	}
+
 	var err error
 	for _, key := range old {
 		err = errors.Join(err, mentions.Delete(tx, key))
 	}
+
 	return err
 }
 

@@ -39,22 +39,27 @@ func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 			b.answer(ctx, d, ack, b.failure(d, fmt.Errorf("panic while working on a delivery: %v", p)))
 		}
 	}()
+
 	if d.Kind == inbox.KindSuggest {
 		ack(b.suggest(ctx, d))
 		return
 	}
+
 	plainText := b.filter.isMentionWithoutCommand(ctx, d)
 	if plainText && (!d.Direct || d.User == b.client.BotUser()) {
 		b.hint(ctx, d, ack)
 		return
 	}
+
 	if plainText {
 		d.Text = "help" // The text is not a command, so it is neither run nor recorded.
 	}
+
 	if d.Kind == inbox.KindIgnored || !b.filter.isNew(ctx, d) {
 		ack(nil)
 		return
 	}
+
 	if no, refused := b.filter.refuseSender(ctx, d); refused {
 		if no.Text == "" {
 			ack(nil)
@@ -63,6 +68,7 @@ func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		b.answerPrivately(ctx, d, ack, b.filter.auditRefusal(ctx, d, no))
 		return
 	}
+
 	switch d.Kind {
 	case inbox.KindCommand:
 		b.command(ctx, d, ack)
@@ -87,18 +93,22 @@ func (b *Bot) command(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		b.answer(ctx, d, ack, reply.Answer{Bad: true, Text: textOtherCommand})
 		return
 	}
+
 	a := b.ask(ctx, d, d.Text)
 	if a.Form != nil || strings.TrimSpace(d.Text) == "" {
 		b.openFormFor(d, ack, a)
 		return
 	}
+
 	if a.Follows && !b.Away() { // While Slack accepts no messages, this answer is the only sign that the command has arrived.
 		ack(nil)
 		return
 	}
+
 	if refusal := b.client.Outages.Refusal(); refusal != nil && !a.Bad {
 		a.Small = strings.TrimSpace(a.Small + " Messages wait: " + refusal.Error() + ".")
 	}
+
 	b.answer(ctx, d, ack, a)
 }
 
@@ -113,10 +123,12 @@ func (b *Bot) mention(ctx context.Context, d inbox.Delivery, ack inbox.Ack, plai
 	if plainText && !a.Bad {
 		a.Text = fmt.Sprintf(textTypeCommands, b.cfg.Slack.Command) + a.Text
 	}
+
 	// A message that is in no thread has its own timestamp as its thread.
 	if plainText && d.Thread == d.TS {
 		d.Thread = ""
 	}
+
 	ack(nil) // The acknowledgement of an event can't carry an answer.
 	b.filter.recordMention(ctx, d)
 	b.reply(ctx, d, a)
@@ -154,12 +166,15 @@ func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply
 	if s.isForSetup(text) {
 		return reply.Answer{Bad: true, Private: true, Text: fmt.Sprintf(textSetUp, s.cfg.Slack.Command)}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, inbox.AskLimit)
 	defer cancel()
+
 	origin := runs.Origin{Channel: d.Channel, Thread: d.Thread}
 	if s.client.CheckResponseURL(d.ResponseURL) == nil {
 		origin.ResponseURL = d.ResponseURL
 	}
+
 	a, err := s.engine.Ask(ctx, reply.Ask{
 		Key: d.Key(), By: d.Principal(), Text: text, Origin: origin, Shown: action.ParseShown(d.ShownPlan),
 		Offered: strings.HasPrefix(d.Action, action.OfferPrefix),
@@ -192,10 +207,12 @@ func (b *Bot) answer(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a rep
 		b.reply(ctx, d, a)
 		return
 	}
+
 	payload, err := b.ackPayload(a)
 	if err != nil {
 		d.Logger(b.log).Error("writing an acknowledgement", "error", err)
 	}
+
 	carried := ack(payload)
 	tooLate := !d.Received.IsZero() && time.Since(d.Received) > ackTooLate
 	if !carried || tooLate {
@@ -232,11 +249,14 @@ func (b *Bot) reply(ctx context.Context, d inbox.Delivery, a reply.Answer) {
 		d.Kind = inbox.KindPress // The answer to a press is shown only to the person who pressed.
 		d.Thread = ""
 	}
+
 	if a.Text == "" && a.Pre == "" {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, replyLimit)
 	defer cancel()
+
 	m := b.render.Answer(a, view.MaxMessage)
 	err := errors.New("there is no way to answer")
 	switch {

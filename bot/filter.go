@@ -35,6 +35,7 @@ func (f *senderFilter) isMentionWithoutCommand(ctx context.Context, d inbox.Deli
 	if !f.client.AwaitIdentity(ctx) {
 		return false
 	}
+
 	self := f.client.BotUser()
 	return d.Mentioned != self || d.User == self
 }
@@ -48,6 +49,7 @@ func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no r
 	if no, tooMany := f.limitSender(d); tooMany {
 		return no, true
 	}
+
 	if !f.client.IsOwnWorkspace(d.Team, d.Enterprise) && !f.client.IsOwnWorkspace(d.InstalledIn, "") {
 		d.Logger(f.log).Warn("a delivery from another workspace", "team", d.Team)
 		if f.client.IsOrgWide() {
@@ -58,8 +60,10 @@ func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no r
 		}
 		return reply.Answer{Bad: true, Text: textStranger}, true
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, personLimit)
 	defer cancel()
+
 	stranger, err := f.client.IsStranger(ctx, d.User, d.UserTeams)
 	switch {
 	case err != nil:
@@ -69,6 +73,7 @@ func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no r
 		d.Logger(f.log).Warn("a delivery from a person of another organization", "teams", d.UserTeams)
 		return reply.Answer{Bad: true, Text: textStranger}, true
 	}
+
 	return reply.Answer{}, false
 }
 
@@ -107,10 +112,12 @@ func (f *senderFilter) limitSender(d inbox.Delivery) (no reply.Answer, tooMany b
 	case inbox.KindCommand, inbox.KindIgnored:
 		return reply.Answer{}, false
 	}
+
 	ok, tell := limits.allow(d.User, time.Now())
 	if ok {
 		return reply.Answer{}, false
 	}
+
 	d.Logger(f.log).Warn("a person presses buttons or mentions alsbot too often")
 	if tell {
 		no = reply.Answer{Bad: true, Text: words}
@@ -140,6 +147,7 @@ type userLimit struct {
 func (l *userLimits) allow(user string, now time.Time) (ok, tell bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	p := l.people[user]
 	if p == nil {
 		if l.people == nil {
@@ -148,9 +156,11 @@ func (l *userLimits) allow(user string, now time.Time) (ok, tell bool) {
 		p = &userLimit{limiter: rate.NewLimiter(rate.Every(pressEvery), pressBurst)}
 		l.people[user] = p
 	}
+
 	if p.limiter.AllowN(now, 1) {
 		return true, false
 	}
+
 	tell = now.Sub(p.warned) >= warnEvery
 	if tell {
 		p.warned = now

@@ -47,6 +47,7 @@ func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req model.Request
 		b.reply(ctx, d, reply.Answer{Bad: true, Text: no.Error()})
 		return
 	}
+
 	if err == nil {
 		err = b.showModal(ctx, d, b.render.Form(f, d.Channel))
 	}
@@ -71,6 +72,7 @@ func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) model.Request {
 		}
 		text = r.Request.Plain().Command()
 	}
+
 	req, _ := grammar.ParseForAnyKind(text, b.engine.Commands()) // What can't be parsed is not filled in.
 	return req
 }
@@ -113,6 +115,7 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		ack(toJSON(slack.NewErrorsViewSubmissionResponse(view.FormErrors(d.Inputs, why))))
 		return
 	}
+
 	op, _ := b.engine.Commands().Find(req.Operation)
 	if op.Builtin || op.Effect(req) == model.Read {
 		ack(nil)
@@ -120,10 +123,12 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		b.reply(ctx, d, b.ask(ctx, d, typed))
 		return
 	}
+
 	wait := b.render.PlanPending()
 	if !ack(toJSON(slack.NewUpdateViewSubmissionResponse(&wait))) {
 		return
 	}
+
 	grace.Sleep(ctx, viewDelay)
 	var view slack.ModalViewRequest
 	if p, err := b.engine.Preview(ctx, d.Principal(), typed, d.Channel); err != nil {
@@ -131,6 +136,7 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	} else {
 		view = b.render.WithPromotion(b.engine.Promotion(ctx, p.Run)).Preview(p, d.Channel)
 	}
+
 	const anyVersion = "" // Without a hash, the modal is replaced whatever it shows now.
 	if err := b.client.UpdateView(ctx, d.ViewID, anyVersion, view); err != nil {
 		d.Logger(b.log).Warn("showing a plan in a form", "error", err)

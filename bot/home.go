@@ -54,10 +54,12 @@ func (hs *homeTabs) openHome(ctx context.Context, d inbox.Delivery) {
 	if hs.open == nil {
 		hs.open = map[string]homeTab{}
 	}
+
 	maps.DeleteFunc(hs.open, func(_ string, h homeTab) bool { return time.Since(h.opened) > homeRefreshFor })
 	if _, known := hs.open[d.User]; known || len(hs.open) < maxOpenHomes {
 		hs.open[d.User] = homeTab{opened: time.Now(), chosen: d.Value}
 	}
+
 	hs.mu.Unlock()
 	var nothingShown [sha256.Size]byte // No content has this hash, so the tab is published in any case.
 	hs.publishHome(ctx, d, nothingShown)
@@ -72,6 +74,7 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 	readings := hs.st.Watch(ctx, report.ReadingsBucket)
 	mutes := hs.st.Watch(ctx, problemstore.MutesBucket.Name)
 	changelogs := hs.st.Watch(ctx, changelogstore.Bucket)
+
 	for {
 		select {
 		case <-changed:
@@ -82,10 +85,12 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 		case <-readings:
 		case <-ctx.Done():
 		}
+
 		// Changes come in bursts. Wait, and publish once for all of them.
 		if !grace.Sleep(ctx, homeRefreshDelay) {
 			return nil
 		}
+
 		hs.mu.Lock()
 		open := maps.Clone(hs.open)
 		hs.mu.Unlock()
@@ -114,16 +119,20 @@ func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sh
 		hs.mu.Unlock()
 		view = hs.render.Home(h, time.Now())
 	}
+
 	hash := sha256.Sum256(toJSON(view))
 	if hash == shown {
 		return
 	}
+
 	if err := hs.client.PublishHome(ctx, d.User, hs.render.WithTimestamp(view, time.Now())); err != nil {
 		d.Logger(hs.log).Warn("publishing a Home tab", "error", err)
 		return
 	}
+
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
+
 	if h, ok := hs.open[d.User]; ok {
 		h.shown = hash
 		hs.open[d.User] = h
@@ -160,6 +169,7 @@ func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (
 	case !a.Filed: // The whole plan isn't a file in the request's thread.
 		a.Unshown = cmp.Or(a.Unshown, b.render.WhyPlanIsIncomplete(r))
 	}
+
 	frozen, err := b.engine.Waiting(ctx, r.ID)
 	return b.render.WithPromotion(b.engine.Promotion(ctx, r)).WithFreeze(frozen).Approval(r, *a), err
 }

@@ -25,6 +25,7 @@ func (b *Bot) accept(ctx context.Context, d inbox.Delivery, ack inbox.Ack) bool 
 	var acked atomic.Bool
 	once := func(payload json.RawMessage) bool { return !acked.Swap(true) && ack(payload) }
 	job := func(ctx context.Context) { b.handle(ctx, d, once) }
+
 	// Slash commands wait only for the store. Other deliveries also wait for calls of Slack, so they have their own pool.
 	if d.Kind != inbox.KindCommand {
 		return b.others.submit(job)
@@ -32,6 +33,7 @@ func (b *Bot) accept(ctx context.Context, d inbox.Delivery, ack inbox.Ack) bool 
 	if !b.commands.submit(job) {
 		b.answer(ctx, inbox.Delivery{Kind: inbox.KindCommand}, once, reply.Answer{Bad: true, Text: inbox.TextBusy})
 	}
+
 	return true
 }
 
@@ -49,6 +51,7 @@ func newPool(size, backlog int) pool {
 func (p pool) run(ctx context.Context) error {
 	long, cancel := grace.Extend(ctx, grace.Period)
 	defer cancel()
+
 	var all sync.WaitGroup
 	for range p.size { // The goroutines stay, because a new one would have to grow its stack for each delivery.
 		all.Go(func() {
@@ -64,6 +67,7 @@ func (p pool) run(ctx context.Context) error {
 			}
 		})
 	}
+
 	all.Wait()
 	return nil
 }

@@ -35,6 +35,7 @@ var errUnknownButton = &model.Refusal{Text: textUnknownButton}
 func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, pressLimit)
 	defer cancel()
+
 	run, rest, _ := strings.Cut(d.Value, " ")
 	switch {
 	case run == "":
@@ -55,6 +56,7 @@ func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, er
 	case action.IsHomeButton(d.Action):
 		return b.pressHome(ctx, d, rest)
 	}
+
 	return reply.Answer{}, errUnknownButton
 }
 
@@ -64,16 +66,19 @@ func (b *Bot) acceptOffer(ctx context.Context, d inbox.Delivery, run, which stri
 	if err != nil && !isUnknownRun(err) {
 		return reply.Answer{}, err
 	}
+
 	n, err := strconv.Atoi(which)
 	offers := r.Offers()
 	if err != nil || n < 0 || n >= len(offers) {
 		return reply.Answer{}, errUnknownButton
 	}
+
 	a := b.ask(ctx, d, offers[n])
 	// Name the command, because the person hasn't typed it and may now have to.
 	if a.Bad {
 		a.Text = "`" + offers[n] + "`: " + a.Text
 	}
+
 	return a, nil
 }
 
@@ -93,11 +98,13 @@ func (b *Bot) share(ctx context.Context, d inbox.Delivery, run string) (reply.An
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	ch, err := b.client.ChannelInfo(ctx, r.Origin.Channel)
 	lacksPermission := slackapi.Classify(err).Code == "missing_scope"
 	if !lacksPermission && (err != nil || ch.IsExtShared || ch.IsPendingExtShared) {
 		b.log.Warn("a result is not shared", "run", run, "channel", r.Origin.Channel, "error", err)
 		return reply.Answer{Bad: true, Text: textNotShared}, nil
 	}
+
 	return b.engine.Share(ctx, run, d.Principal())
 }

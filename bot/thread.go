@@ -55,11 +55,13 @@ func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) (others boo
 			others = r.Origin.Thread == d.Thread && (!r.State.Final() || isChange)
 			return bad == nil && !others
 		})
+
 		return errors.Join(err, bad)
 	}); err != nil {
 		d.Logger(t.log).Error("looking up the runs of a thread", "error", err)
 		return true
 	}
+
 	return others
 }
 
@@ -88,10 +90,12 @@ func (t threads) latestRun(ctx context.Context, d inbox.Delivery, run string) st
 		if err != nil || first.By.Source != runs.FromSchedule {
 			return err
 		}
+
 		s, _, err := runs.Schedules.Get(tx, t.cfg.ScheduleKey(first.By.ID, first.Request.Cluster))
 		if err != nil || s.Run == "" {
 			return err
 		}
+
 		newest, ok, err := runs.Get(tx, s.Run)
 		if ok && newest.Series == run {
 			last = newest.ID
@@ -100,6 +104,7 @@ func (t threads) latestRun(ctx context.Context, d inbox.Delivery, run string) st
 	}); err != nil {
 		d.Logger(t.log).Error("looking up the last run of a thread", "run", run, "error", err)
 	}
+
 	return last
 }
 
@@ -117,5 +122,6 @@ func (t threads) runAt(ctx context.Context, d inbox.Delivery, ts string) (run st
 	if err != nil {
 		d.Logger(t.log).Error("looking up the run of a message", "error", err)
 	}
+
 	return run
 }

@@ -31,6 +31,7 @@ func (b *Bot) followTokens(ctx context.Context) {
 				_ = b.client.AuthTest(ctx)
 			}
 		}
+
 		for key, verdict := range b.client.Outages.Verdicts(b.cfg.Slack.Mode != "http") {
 			if err := b.recordToken(ctx, key, verdict); err != nil && ctx.Err() == nil {
 				b.log.Error("noting whether Slack accepts a token", "token", key, "error", err)
@@ -45,6 +46,7 @@ func (b *Bot) recordToken(ctx context.Context, key string, v slackapi.TokenStatu
 		_, isRecorded, err = problemstore.RefusedTokens.Get(tx, key)
 		return err
 	})
+
 	switch {
 	case v.Refusal == nil && isRecorded:
 		return b.st.Update(ctx, func(tx store.Tx) error { return problemstore.RefusedTokens.Delete(tx, key) })
@@ -52,5 +54,6 @@ func (b *Bot) recordToken(ctx context.Context, key string, v slackapi.TokenStatu
 		refused := problemstore.Outage{Since: v.Since.UTC().Round(0), Why: slackapi.Classify(v.Refusal).Code}
 		return b.st.Update(ctx, func(tx store.Tx) error { return problemstore.RefusedTokens.Put(tx, key, refused) })
 	}
+
 	return err
 }

@@ -97,8 +97,10 @@ func (l *login) askAgent(ctx context.Context, socket string) ([]ssh.Signer, erro
 	if err != nil {
 		return nil, err
 	}
+
 	l.agent = &agentConn{conn: conn, socket: socket}
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	signers, err := agent.NewClient(l.agent).Signers()
 	if err != nil {
 		l.close()

@@ -30,25 +30,30 @@ func (t Target) Bastions() ([]Target, error) {
 	if t.Via == "" {
 		return nil, nil
 	}
+
 	hops := strings.Split(t.Via, ",")
 	own := strings.Split(t.viaKeys, keyEnd)
 	_, identities := t.offered()
 	var all []Target
 	var keys []string
+
 	for i, hop := range hops {
 		user, addr, ok := hostform.CutUser(hop)
 		if _, _, err := net.SplitHostPort(addr); !ok || user == "" || err != nil {
 			return nil, &Error{Kind: Setup, Doing: "reading via", Cause: fmt.Sprintf("%q isn't user@host:port", hop),
 				Next: "correct via in the config"}
 		}
+
 		b := Target{Name: "bastion " + hop, Addr: addr, User: user, IdentityFile: t.IdentityFile, KnownHosts: t.KnownHosts,
 			Via: strings.Join(hops[:i], ","), Legacy: t.Legacy, cluster: t.cluster}
 		if i < len(own)-1 {
 			b.IdentityFile = own[i]
 		}
+
 		all = append(all, b.Through(keys...).Offering(identities[i], identities[:i]...))
 		keys = append(keys, b.IdentityFile)
 	}
+
 	return all, nil
 }
 
@@ -59,10 +64,12 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	d := p.doorTo(ep)
 	if len(bastions) == 0 {
 		return d.connect(ctx, ep, "", func() (net.Conn, error) { return p.tcp(ctx, ep.Addr) })
 	}
+
 	last := bastions[len(bastions)-1]
 	login := last.User + "@" + last.Addr
 	for {
@@ -73,6 +80,7 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 		if err != nil {
 			return nil, dialError(ep.Addr, login, err)
 		}
+
 		nc, err := d.connect(ctx, ep, login, func() (net.Conn, error) { return c.forward(ctx, ep.Addr) })
 		switch {
 		case err == nil:

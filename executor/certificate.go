@@ -33,6 +33,7 @@ func certificateProblem(cert *ssh.Certificate, kind uint32, now time.Time) strin
 	case !now.Before(certificateTime(cert.ValidBefore)):
 		return "expired at " + certificateTime(cert.ValidBefore).Format(certificateLayout)
 	}
+
 	return ""
 }
 

@@ -60,11 +60,13 @@ func (p *pool) newConn(ep endpoint, client *ssh.Client, nc *activityConn) *conn 
 		_ = client.Wait()
 		close(c.done)
 	}()
+
 	go func() { // Sessions don't wait for this answer, so it costs them no round trip.
 		if _, _, err := client.SendRequest("keepalive@openssh.com", true, nil); err == nil {
 			close(c.loggedIn)
 		}
 	}()
+
 	go c.keepalive(nc, p.keepaliveLimit)
 	return c
 }
@@ -88,6 +90,7 @@ func (c *conn) expect(answered <-chan struct{}) {
 		return
 	case <-c.loggedIn:
 	}
+
 	select {
 	case <-answered:
 	case <-time.After(callTimeout):
@@ -108,6 +111,7 @@ func (c *conn) giveUp(waited time.Duration) {
 func (c *conn) keepalive(nc *activityConn, usualLimit func() time.Duration) {
 	tick := time.NewTicker(keepaliveTick)
 	defer tick.Stop()
+
 	waiting := make(chan struct{}, 1)
 	for {
 		select {
@@ -115,10 +119,12 @@ func (c *conn) keepalive(nc *activityConn, usualLimit func() time.Duration) {
 			return
 		case <-tick.C:
 		}
+
 		limit := usualLimit()
 		if !c.isLoggedIn() {
 			limit = loginTimeout
 		}
+
 		quiet := nc.idle()
 		switch {
 		case quiet >= limit:
@@ -169,11 +175,13 @@ func (c *conn) open(ctx context.Context, poll bool, r request, silenceLimit time
 			return nil, err
 		}
 	}
+
 	s, err := c.start(ctx, r, silenceLimit)
 	if err != nil {
 		release()
 		return nil, err
 	}
+
 	s.release = release
 	return s, nil
 }
@@ -208,11 +216,13 @@ func (c *conn) acquireSession(ctx context.Context) (release func(), err error) {
 			return nil, err
 		}
 	}
+
 	freeSession, err := acquire(ctx, c.sessions)
 	if err != nil {
 		freeLowPriority()
 		return nil, err
 	}
+
 	return func() {
 		freeSession()
 		freeLowPriority()

@@ -11,6 +11,7 @@ func (e *Error) NoContact(host string) string {
 	if e.bastion != "" {
 		host = "the bastion " + e.bastion
 	}
+
 	switch {
 	case e.Kind == Unreachable && e.Doing == openingSession && isSessionRefused(e.Err):
 		return ""
@@ -21,5 +22,6 @@ func (e *Error) NoContact(host string) string {
 	case e.Kind == Setup && e.Doing != "running a command":
 		return "alsbot can't log in to " + host + ": " + e.Doing + ": " + e.Cause
 	}
+
 	return ""
 }

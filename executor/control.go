@@ -27,12 +27,14 @@ func (x *Executor) Cancel(ctx context.Context, t Target, id string, grace time.D
 	if err != nil {
 		return err
 	}
+
 	if s := states[h.state]; s == Running || s == Orphan {
 		return &Error{
 			Kind: Node, Node: t.Name, Doing: "cancelling " + id, Cause: ErrRunsOn.Error(), Err: ErrRunsOn,
 			Next: "check them on the node; the login user may lack permission",
 		}
 	}
+
 	return nil
 }
 
@@ -80,18 +82,22 @@ func (x *Executor) List(ctx context.Context, t Target) ([]Held, error) {
 			if h.run == "" {
 				return badReply("not a list")
 			}
+
 			if h.at > 0 {
 				at[h.run] = h.at
 				continue
 			}
+
 			_, line, _ := strings.Cut(h.cmd, " ") // The line begins with the user's name.
 			held := Held{ID: h.run, State: states[h.state], Status: h.rc, Size: h.size, Command: visible(line)}
 			if sec := at[h.run]; sec > 0 {
 				held.At = time.Unix(sec, 0).UTC()
 			}
+
 			all = append(all, held)
 		}
 	})
+
 	return all, err
 }
 
@@ -101,6 +107,7 @@ func (x *Executor) callForHeader(ctx context.Context, t Target, silenceLimit tim
 	if !validID(id) {
 		return h, &Error{Kind: Setup, Node: t.Name, Doing: doing, Cause: fmt.Sprintf("%q isn't an ID", visible(id))}
 	}
+
 	err := x.call(ctx, t, silenceLimit, doing, verb, id, args, func(_ *stream, r *replyReader) error {
 		var err error
 		if h, err = r.header(); err != nil {
@@ -112,6 +119,7 @@ func (x *Executor) callForHeader(ctx context.Context, t Target, silenceLimit tim
 		_, err = r.body(0, nil)
 		return err
 	})
+
 	return h, err
 }
 
@@ -125,14 +133,17 @@ func (x *Executor) call(ctx context.Context, t Target, silenceLimit time.Duratio
 	if err != nil {
 		return err
 	}
+
 	limited, cancel := context.WithTimeout(ctx, answerLimit+silenceLimit)
 	defer cancel()
+
 	nonce := nonce()
 	s, err := x.open(limited, t, false, request{line: x.scripts.line(verb, t, owner, nonce, id, args...)}, silenceLimit)
 	if err != nil {
 		return contextError(ctx, t, err)
 	}
 	defer s.close()
+
 	r := newReplyReader(s, nonce)
 	err = replyError(t, s, r, doing, read(s, r))
 	if err != nil && limited.Err() != nil && ctx.Err() == nil {
@@ -142,6 +153,7 @@ func (x *Executor) call(ctx context.Context, t Target, silenceLimit time.Duratio
 		late.Cause = fmt.Sprintf("the node gave no complete answer within %v", answerLimit+silenceLimit)
 		return late
 	}
+
 	return contextError(ctx, t, err)
 }
 
@@ -153,6 +165,7 @@ func (x *Executor) owner(t Target) (string, error) {
 	if owner == "" {
 		owner = "unnamed"
 	}
+
 	fail := func(cause string) (string, error) {
 		return "", &Error{Kind: Setup, Node: t.Name, Doing: "preparing a call", Cause: cause, Next: "correct the config"}
 	}
@@ -162,5 +175,6 @@ func (x *Executor) owner(t Target) (string, error) {
 	if !runsDir(t.RunsDir) {
 		return fail(fmt.Sprintf("runs_dir %q isn't a plain path", visible(t.RunsDir)))
 	}
+
 	return owner, nil
 }

@@ -74,12 +74,15 @@ func newVisitor(ep endpoint, l *login, hosts knownHosts) visitor {
 	for _, signer := range l.signers {
 		v.offeredKeys += string(signer.PublicKey().Marshal())
 	}
+
 	for _, key := range hosts.HostKeys(ep.Addr) {
 		v.trustedKeys += string(key.Marshal())
 	}
+
 	for _, key := range hosts.authorities(ep.Addr) {
 		v.trustedKeys += string(key.Marshal())
 	}
+
 	return v
 }
 
@@ -87,6 +90,7 @@ func newVisitor(ep endpoint, l *login, hosts knownHosts) visitor {
 func (p *pool) doorTo(ep endpoint) *door {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	to := route{ep.Via, ep.Addr}
 	d := p.doors[to]
 	if d == nil {
@@ -99,8 +103,10 @@ func (p *pool) doorTo(ep endpoint) *door {
 		}
 		p.doors[to] = d
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	d.endpoints[ep] = true
 	return d
 }
@@ -113,19 +119,23 @@ func (d *door) admit(ctx context.Context, v visitor, logIn func() error) error {
 	if err != nil {
 		return errClosed
 	}
+
 	if d.acceptedLately(state) {
 		endTrial()
 	} else {
 		defer endTrial()
 	}
+
 	endHandshake, err := acquire(ctx, d.handshakes)
 	if err != nil {
 		return errClosed
 	}
 	defer endHandshake()
+
 	if known := d.knownFailure(v, arrived); known != nil {
 		return known
 	}
+
 	began := time.Now()
 	err = logIn()
 	d.record(v, began, err)
@@ -152,6 +162,7 @@ func (d *door) acceptedLately(state *accountState) bool {
 func (d *door) knownFailure(v visitor, arrived time.Time) *Error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	switch refused := d.accounts[v.account].refused; {
 	case d.mistrusted[v.knownHosts].holdsFor(v.trustedKeys):
 		return d.mistrusted[v.knownHosts].err
@@ -160,6 +171,7 @@ func (d *door) knownFailure(v visitor, arrived time.Time) *Error {
 	case d.outageSeen.After(arrived):
 		return d.outage
 	}
+
 	return nil
 }
 
@@ -167,6 +179,7 @@ func (d *door) knownFailure(v visitor, arrived time.Time) *Error {
 func (d *door) record(v visitor, began time.Time, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	now := time.Now()
 	state := d.accounts[v.account]
 	var failure *Error

@@ -51,11 +51,13 @@ func (d *door) connect(ctx context.Context, ep endpoint, bastion string, dial fu
 		return nil, dialError(ep.Addr, bastion, err)
 	}
 	defer release()
+
 	for {
 		wait, outage := d.turn(arrived)
 		if outage != nil {
 			return nil, outage
 		}
+
 		if wait > 0 {
 			select {
 			case <-time.After(min(wait, turnTick)):
@@ -64,12 +66,14 @@ func (d *door) connect(ctx context.Context, ep endpoint, bastion string, dial fu
 				return nil, dialError(ep.Addr, bastion, ctx.Err())
 			}
 		}
+
 		began := time.Now()
 		nc, err := dial()
 		var failure *Error
 		if err != nil {
 			failure = dialError(ep.Addr, bastion, err)
 		}
+
 		switch hitLimit := d.recordAttempt(began, failure, isLoopback(ep, nc, err)); {
 		case failure == nil:
 			return nc, nil
@@ -83,10 +87,12 @@ func (d *door) connect(ctx context.Context, ep endpoint, bastion string, dial fu
 func (d *door) turn(arrived time.Time) (time.Duration, *Error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	wait := d.untilNextAttempt()
 	if d.condition != serverDown || wait <= shortWait && !d.outageSeen.After(arrived) {
 		return wait, nil
 	}
+
 	repeated := *d.outage
 	repeated.repeated = true
 	if !d.outageSeen.After(arrived) {
@@ -96,6 +102,7 @@ func (d *door) turn(arrived time.Time) (time.Duration, *Error) {
 		repeated.Next += fmt.Sprintf("that was %v ago, and alsbot can ask this host again in %v",
 			time.Since(d.outageSeen).Round(time.Second), (wait + time.Second - 1).Truncate(time.Second))
 	}
+
 	return 0, &repeated
 }
 
@@ -145,6 +152,7 @@ func (d *door) untilAged(nth int, age time.Duration) time.Duration {
 func (d *door) recordAttempt(began time.Time, failure *Error, loopback bool) (hitLimit bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	now := time.Now()
 	d.attempts = slices.DeleteFunc(d.attempts, func(at time.Time) bool { return now.Sub(at) >= rateWindow })
 	refused := failure != nil && (failure.symptom == refuses || failure.symptom == closesEarly || failedBehindBastion(failure))
@@ -155,6 +163,7 @@ func (d *door) recordAttempt(began time.Time, failure *Error, loopback bool) (hi
 	case failure.symptom == noAnswer:
 		d.attempts = append(d.attempts, began)
 	} // After any other error, such as a missing route or an unknown name, no packet has reached the server.
+
 	switch {
 	case refused && d.looksLimited():
 		d.limitSeen = now
@@ -165,6 +174,7 @@ func (d *door) recordAttempt(began time.Time, failure *Error, loopback bool) (hi
 	case failure == nil && d.condition == serverDown:
 		d.condition = serverReturning
 	}
+
 	return false
 }
 

@@ -97,6 +97,7 @@ func withNode(t Target, err error) error {
 	if !errors.As(err, &e) || e.Node != "" {
 		return err
 	}
+
 	named := *e
 	named.Node = t.Name
 	if i := slices.Index(e.Commands, trustCommand); i >= 0 && t.cluster != "" {
@@ -104,6 +105,7 @@ func withNode(t Target, err error) error {
 		named.Commands[i] = "alsbot trust " + t.cluster
 		named.Next = strings.ReplaceAll(e.Next, trustCommand, named.Commands[i])
 	}
+
 	return &named
 }
 
@@ -123,6 +125,7 @@ func dialError(addr, bastion string, err error) *Error {
 	var dns *net.DNSError
 	var timeout net.Error
 	var refused *ssh.OpenChannelError
+
 	switch {
 	case errors.As(err, &dns) && dns.IsNotFound:
 		e.Cause = "there is no address for " + dns.Name
@@ -148,6 +151,7 @@ func dialError(addr, bastion string, err error) *Error {
 		e.symptom = noAnswer
 		e.Next = "check that the node is up and its port is open"
 	}
+
 	return e
 }
 
@@ -194,6 +198,7 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 			e.Next = "if it can't be updated, set legacy_ssh: true for the cluster"
 		}
 	}
+
 	return e
 }
 
@@ -208,6 +213,7 @@ func visible(s string) string {
 		}
 		return r
 	}, s)
+
 	if len(s) > most {
 		s = strings.ToValidUTF8(s[:most], "") + "…"
 	}
@@ -231,6 +237,7 @@ func sessionError(c *conn, err error) *Error {
 		e.Next = "see MaxSessions in its sshd_config"
 		return e
 	}
+
 	_ = c.client.Close()
 	<-c.done
 	e.Cause = "the connection was lost; nothing was sent"
@@ -241,6 +248,7 @@ func sessionError(c *conn, err error) *Error {
 	default:
 		return slowLoginError(c, err)
 	}
+
 	return e
 }
 

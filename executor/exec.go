@@ -30,16 +30,19 @@ func (x *Executor) Feed(ctx context.Context, t Target, argv []string, in io.Read
 	if err := checkArgv(argv); err != nil {
 		return 0, &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Cause: err.Error(), Err: err}
 	}
+
 	nonce := nonce()
 	line := loginLine(t, nonce, argv, in != nil)
 	if len(line) > maxLine {
 		return 0, tooLong(t, len(line))
 	}
+
 	s, err := x.open(ctx, t, false, request{line: line, stdin: in, plain: true}, 0)
 	if err != nil {
 		return 0, contextError(ctx, t, err)
 	}
 	defer s.close()
+
 	r := newReplyReader(s, nonce)
 	if err := awaitBegin(r); err != nil {
 		return 0, contextError(ctx, t, loginError(t, s, r, err))
@@ -47,6 +50,7 @@ func (x *Executor) Feed(ctx context.Context, t Target, argv []string, in io.Read
 	if _, err := io.CopyBuffer(out, readerOnly{r.Reader}, make([]byte, 64<<10)); err != nil {
 		return 0, contextError(ctx, t, withNode(t, err))
 	}
+
 	status, err := s.status()
 	return status, withNode(t, err)
 }
@@ -67,6 +71,7 @@ func loginLine(t Target, nonce string, argv []string, fed bool) string {
 		aside = "exec 3<&0\n"
 		stdin = " <&3 3<&-"
 	}
+
 	command := Quote([]string{mark + ` begin\n' && exec ` + Quote(argv) + stdin}) + " </dev/null 2>&1"
 	if user := t.suUser(); user != "" {
 		return anyShell(aside + "u=" + Quote([]string{user}) + "\n" + suShell + mark + ` error=shell %s\n' "$s"; exit 126` + "\nesac\n" +
@@ -112,9 +117,11 @@ func loginError(t Target, s *stream, r *replyReader, err error) error {
 		e.Cause = fmt.Sprintf("the login shell of %s is %s, which alsbot doesn't know, so nothing ran", t.suUser(), unknown.text)
 		return e.advised("give that user a Bourne shell: on the node, %s", "chsh -s /bin/bash "+t.suUser())
 	}
+
 	if !errors.Is(err, io.EOF) && !errors.Is(err, errBadReply) {
 		return withNode(t, err)
 	}
+
 	if errors.Is(err, io.EOF) {
 		status, lost := s.status()
 		if lost != nil {
@@ -122,6 +129,7 @@ func loginError(t Target, s *stream, r *replyReader, err error) error {
 		}
 		err = fmt.Errorf("the login shell ended with status %d", status)
 	}
+
 	e := &Error{Kind: Node, Node: t.Name, Doing: "running a command", Err: err}
 	e.Cause = fmt.Sprintf("%v, and nothing shows that the command began: %s", err, quoted(string(r.noise)+" "+s.stderr.String()))
 	e.Next = "check run_as, and that the user's login works and ends in a Bourne shell"

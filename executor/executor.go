@@ -150,13 +150,16 @@ func (x *Executor) connection(ctx context.Context, t Target, poll bool) (c *conn
 	if !poll {
 		return x.pool.get(ctx, t.endpoint())
 	}
+
 	short, cancel := context.WithTimeout(ctx, pollPatience)
 	defer cancel()
+
 	c, warm, err = x.pool.get(short, t.endpoint())
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		err = &Error{Kind: Unreachable, Doing: "connecting to " + t.Addr, Err: err, symptom: noAnswer,
 			Cause: fmt.Sprintf("there is no connection after %v", pollPatience), Next: "alsbot keeps trying"}
 	}
+
 	return c, warm, err
 }
 
@@ -172,14 +175,17 @@ func (x *Executor) open(ctx context.Context, t Target, poll bool, r request, sil
 		if err != nil {
 			return nil, withNode(t, err)
 		}
+
 		s, err := c.open(ctx, poll, r, silenceLimit)
 		if again && isSessionRefused(err) {
 			continue // sshd counts a session that has just ended until it has worked through all that arrived with the end.
 		}
+
 		if kindOf(err) == Unreachable && !poll {
 			if warm && again && !c.alive() {
 				continue
 			}
+
 			if isSessionRefused(err) && time.Now().Before(full) {
 				select {
 				case <-time.After(sessionPause):
@@ -189,6 +195,7 @@ func (x *Executor) open(ctx context.Context, t Target, poll bool, r request, sil
 				}
 			}
 		}
+
 		return s, withNode(t, err)
 	}
 }

@@ -19,6 +19,7 @@ func (x *exitTap) OpenChannel(name string, data []byte) (ssh.Channel, <-chan *ss
 	if err != nil {
 		return ch, in, err
 	}
+
 	out := make(chan *ssh.Request, 16)
 	go func() {
 		defer close(out)
@@ -31,6 +32,7 @@ func (x *exitTap) OpenChannel(name string, data []byte) (ssh.Channel, <-chan *ss
 			out <- r
 		}
 	}()
+
 	return ch, out, nil
 }
 
@@ -47,18 +49,22 @@ func (s *stream) endAfter(exited, over <-chan struct{}, client *ssh.Client, sess
 	case <-over:
 		return
 	}
+
 	tick := time.NewTicker(exitGrace)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-tick.C:
 		case <-over:
 			return
 		}
+
 		before := s.reads.Load()
 		if _, _, err := client.SendRequest("keepalive@openssh.com", true, nil); err != nil {
 			return // the connection is dead, and all its sessions end
 		}
+
 		if before%2 == 1 && s.reads.Load() == before {
 			_ = session.Close()
 			return

@@ -50,11 +50,13 @@ func (k knownHosts) checkHost(addr string, key ssh.PublicKey) error {
 	if cert, ok := key.(*ssh.Certificate); ok && len(k.authorities(addr)) > 0 {
 		return k.checkCertificate(addr, cert)
 	}
+
 	key = plainKey(key)
 	err := k.HostKeyCallback()(addr, noAddr{}, key)
 	if err == nil {
 		return nil
 	}
+
 	shown := key.Type() + " " + ssh.FingerprintSHA256(key)
 	e := &Error{Kind: HostKey, Doing: "connecting to " + addr, Cause: err.Error(), Err: err}
 	e = e.advised(trustHint, trustCommand)
@@ -71,6 +73,7 @@ func (k knownHosts) checkHost(addr string, key ssh.PublicKey) error {
 		e.Cause = fmt.Sprintf("its host key isn't in %s: alsbot sent nothing; the host shows %s", k.path, shown)
 		e = e.advised("compare that with the node's own console, then run %s", trustCommand)
 	}
+
 	return e
 }
 
@@ -80,30 +83,36 @@ func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 		return &Error{Kind: HostKey, Doing: "connecting to " + addr, Err: cause,
 			Cause: "its host certificate " + problem + sentNothing}
 	}
+
 	for _, key := range []ssh.PublicKey{cert.Key, cert.SignatureKey} {
 		if revoked, ok := errors.AsType[*xknownhosts.RevokedError](k.HostKeyCallback()(addr, noAddr{}, key)); ok {
 			return refuse(fmt.Sprintf("has the key or authority %s, which is revoked in %s", ssh.FingerprintSHA256(key), k.path), revoked).
 				advised("find out why, then give the host a new key and certificate")
 		}
 	}
+
 	if !slices.ContainsFunc(k.authorities(addr), func(key ssh.PublicKey) bool { return sameKey(key, cert.SignatureKey) }) {
 		return refuse(fmt.Sprintf("is signed by %s, which isn't its authority in %s", ssh.FingerprintSHA256(cert.SignatureKey), k.path),
 			errCertificate).advised("find out why; if that authority is yours, add a @cert-authority line for it")
 	}
+
 	const renew = "give the host a new certificate, and reload its sshd"
 	if problem := certificateProblem(cert, ssh.HostCert, time.Now()); problem != "" {
 		return refuse(problem, errCertificate).advised(renew)
 	}
+
 	host, _, _ := net.SplitHostPort(addr)
 	if len(cert.ValidPrincipals) == 0 {
 		return refuse("has no principals, so it could pass for every host of its authority", errCertificate).
 			advised("sign the host's key again with %s, and reload its sshd",
 				"ssh-keygen -s AUTHORITY -I NAME -h -n "+strings.ToLower(host)+" KEY.pub")
 	}
+
 	if !slices.ContainsFunc(cert.ValidPrincipals, func(name string) bool { return covers(name, host) }) {
 		return refuse(fmt.Sprintf("is for %s, not for %s", principals(cert), strings.ToLower(host)), errCertificate).
 			advised("use one of those names in the config, or " + renew)
 	}
+
 	// The library checks the signature and the options. It knows no wildcards, so it gets one of the certificate's own principals.
 	if err := new(ssh.CertChecker).CheckCert(cert.ValidPrincipals[0], cert); err != nil {
 		return refuse("isn't valid ("+visible(err.Error())+")", errCertificate).advised(renew)

@@ -53,21 +53,25 @@ func (l *login) useIdentities(ctx context.Context, ids Identities) error {
 			l.offer(s)
 		}
 	}
+
 	if !ids.Only {
 		l.offer(held...)
 	}
+
 	l.offer(named...)
 	isHeld := func(s ssh.Signer) bool { return hasKey(held, s.PublicKey()) || hasKey(held, plainKey(s.PublicKey())) }
 	if !slices.ContainsFunc(l.signers, isHeld) {
 		l.close()
 		l.agent = nil
 	}
+
 	switch {
 	case len(l.signers) > 0:
 		return nil
 	case len(l.skipped) > 0:
 		return l.skipped[0]
 	}
+
 	return keyError("", "identities has no files, and no SSH agent adds a key", nil).
 		advised("list a key in identities.files, or load one into the agent with %s", "ssh-add KEY")
 }
@@ -92,6 +96,7 @@ func (l *login) namedKeys(held []ssh.Signer) (named []ssh.Signer) {
 	keys := make([]keyFile, len(files))
 	failures := make([]*Error, len(files))
 	signers := slices.Clone(held)
+
 	for i, file := range files {
 		keys[i], failures[i] = readKeyFile(file)
 		if failures[i] != nil { // The agent may have a key that alsbot can't read, such as one on a hardware token.
@@ -101,11 +106,13 @@ func (l *login) namedKeys(held []ssh.Signer) (named []ssh.Signer) {
 			signers = append(signers, keys[i].signer)
 		}
 	}
+
 	for i, file := range files {
 		var signer ssh.Signer
 		if keys[i].public != nil {
 			signer = signerFor(keys[i].public, signers)
 		}
+
 		if signer == nil {
 			why := cmp.Or(failures[i], keyError(file, keys[i].whyAgent+", and no SSH agent has this key", nil).
 				advised("run %s", "ssh-add "+privateFile(file)))
@@ -113,11 +120,14 @@ func (l *login) namedKeys(held []ssh.Signer) (named []ssh.Signer) {
 			l.skipped = append(l.skipped, why)
 			continue
 		}
+
 		if !hasKey(named, signer.PublicKey()) {
 			l.usedFiles = append(l.usedFiles, file)
 		}
+
 		named = append(append(named, signer), l.certificateBeside(file, signers)...)
 	}
+
 	return named
 }
 

@@ -32,6 +32,7 @@ func readKeyFile(file string) (keyFile, *Error) {
 	if public, bad := parsePublicKey(text); bad == nil && !bytes.Contains(text, []byte("PRIVATE KEY-----")) {
 		return keyFile{public: public, whyAgent: "it is a public key"}, nil
 	}
+
 	info, err := os.Stat(file)
 	if err != nil {
 		return keyFile{}, unreadableKey(file, err)
@@ -40,14 +41,17 @@ func readKeyFile(file string) (keyFile, *Error) {
 		return keyFile{}, keyError(file, fmt.Sprintf("others can read it (mode %04o)", mode), nil).
 			advised("run %s", "chmod 600 "+shell.Names(file))
 	}
+
 	signer, err := ssh.ParsePrivateKey(text)
 	if err == nil {
 		return keyFile{public: signer.PublicKey(), signer: signer}, nil
 	}
+
 	locked, isLocked := errors.AsType[*ssh.PassphraseMissingError](err)
 	if !isLocked {
 		return keyFile{}, keyError(file, "it isn't a readable private key: "+err.Error(), err).advised("make one with %s", "ssh-keygen -t ecdsa")
 	}
+
 	public := locked.PublicKey
 	if public == nil { // The older format encrypts the public half too.
 		if public, err = readPublicKey(file + ".pub"); err != nil {
@@ -56,6 +60,7 @@ func readKeyFile(file string) (keyFile, *Error) {
 				advised("run %s", fmt.Sprintf("ssh-keygen -y -f %s >%[1]s.pub", shell.Names(file)))
 		}
 	}
+
 	return keyFile{public: public, whyAgent: "it has a passphrase"}, nil
 }
 
@@ -96,6 +101,7 @@ func signerFor(key ssh.PublicKey, signers []ssh.Signer) ssh.Signer {
 			return s
 		}
 	}
+
 	cert, isParsed := key.(*ssh.Certificate)
 	for _, s := range signers {
 		if isParsed {
@@ -106,5 +112,6 @@ func signerFor(key ssh.PublicKey, signers []ssh.Signer) ssh.Signer {
 			return certifiedSigner{signer, key}
 		}
 	}
+
 	return nil
 }

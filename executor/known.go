@@ -48,12 +48,14 @@ func readKnown(path string) (knownHosts, error) {
 	if last, ok := parsed.Load(path); ok && err == nil && bytes.Equal(last.(knownHosts).text, text) {
 		return last.(knownHosts), nil
 	}
+
 	k, err := loadKnown(path)
 	// The cached result is valid only while the file is unchanged.
 	k.text, _ = os.ReadFile(path)
 	if err == nil && bytes.Equal(k.text, text) {
 		parsed.Store(path, k)
 	}
+
 	return k, err
 }
 
@@ -64,6 +66,7 @@ func loadKnown(path string) (knownHosts, error) {
 	if err != nil {
 		return k, err
 	}
+
 	var good, revoking, ofDSA []string
 	lines := strings.Split(string(text), "\n")
 	for i, line := range lines {
@@ -81,10 +84,12 @@ func loadKnown(path string) (knownHosts, error) {
 			}
 		}
 	}
+
 	if len(good) == len(lines) {
 		k.HostKeyDB, err = knownhosts.NewDB(path)
 		return k, err
 	}
+
 	var ofHosts, ofRevoked error
 	k.HostKeyDB, err = parseKnown(good)
 	k.ofDSA, ofHosts = withoutKeys(ofDSA)
@@ -112,17 +117,21 @@ func withoutKeys(hosts []string) (*knownhosts.HostKeyDB, error) {
 	if len(hosts) == 0 {
 		return nil, nil //nolint:nilnil // An empty list needs no file.
 	}
+
 	public, _, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return nil, err
 	}
+
 	key, err := ssh.NewPublicKey(public)
 	if err != nil {
 		return nil, err
 	}
+
 	for i := range hosts {
 		hosts[i] += " " + string(ssh.MarshalAuthorizedKey(key))
 	}
+
 	return parseKnown(hosts)
 }
 
@@ -131,25 +140,30 @@ func unreadable(line string) error {
 	if len(line) >= bufio.MaxScanTokenSize-1 {
 		return fmt.Errorf("it has %d bytes", len(line))
 	}
+
 	fields := lineFields(line)
 	if len(fields) == 0 || fields[0][0] == '#' {
 		return nil
 	}
+
 	marker := ""
 	if m := fields[0]; m == "@cert-authority" || m == "@revoked" {
 		marker = m
 		fields = fields[1:]
 	}
+
 	switch {
 	case len(fields) > 0 && fields[0][0] == '@':
 		return fmt.Errorf("unknown marker %q", fields[0])
 	case len(fields) < 3:
 		return errors.New("it has no host, type and key")
 	}
+
 	raw, err := base64.StdEncoding.DecodeString(fields[2])
 	if err != nil {
 		return fmt.Errorf("its key: %w", err)
 	}
+
 	key, err := ssh.ParsePublicKey(raw)
 	if err != nil {
 		return fmt.Errorf("its key: %w", err)
@@ -160,6 +174,7 @@ func unreadable(line string) error {
 	if marker == "@revoked" {
 		return nil // A key is revoked for every host, so the line's hosts don't matter.
 	}
+
 	return unreadableHosts(fields[0])
 }
 
@@ -179,6 +194,7 @@ func unreadableHosts(hosts string) error {
 		_, err2 := base64.StdEncoding.DecodeString(parts[3])
 		return errors.Join(err, err2)
 	}
+
 	for host := range strings.SplitSeq(hosts, ",") {
 		bare := strings.TrimPrefix(host, "!")
 		if host != "" && bare == "" {
@@ -190,6 +206,7 @@ func unreadableHosts(hosts string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -262,6 +279,7 @@ func KnownKeys(t Target) []string {
 	if err != nil {
 		return nil
 	}
+
 	bastions, _ := t.Bastions() // Connecting reports what is wrong with the bastions.
 	var prints []string
 	for _, host := range append(bastions, t) {
@@ -275,6 +293,7 @@ func KnownKeys(t Target) []string {
 			}
 		}
 	}
+
 	slices.Sort(prints)
 	return slices.Compact(prints)
 }

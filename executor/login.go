@@ -45,19 +45,24 @@ func (t Target) Login(ctx context.Context) (Login, error) {
 		return Login{}, err
 	}
 	defer l.close()
+
 	told := Login{Keys: l.String()}
 	for _, skipped := range l.skipped {
 		told.Warnings = append(told.Warnings, skipped.Error())
 	}
+
 	if l.agent != nil {
 		told.Agent = l.agent.socket
 	}
+
 	for _, cert := range l.certificates() {
 		told.Keys += fmt.Sprintf(", with the certificate %s, valid %s", quoted(cert.KeyId), validUntil(cert))
 	}
+
 	for _, problem := range l.problems() {
 		told.Warnings = append(told.Warnings, problem+": "+l.renewal())
 	}
+
 	if l.identities != nil && len(l.signers) > usualAuthTries {
 		told.Warnings = append(told.Warnings, fmt.Sprintf("alsbot has %d keys to try, and sshd usually allows %d. If a login fails, %s",
 			len(l.signers), usualAuthTries, fewerKeys))
@@ -75,19 +80,23 @@ func readLogin(ctx context.Context, t Target) (*login, error) {
 		}
 		return l, l.useIdentities(ctx, *ids)
 	}
+
 	l.file = t.IdentityFile
 	if l.file == "" {
 		return l, l.useAgent(ctx, "no identity_file is set", nil)
 	}
+
 	key, failure := readKeyFile(l.file)
 	if failure != nil {
 		return nil, failure
 	}
+
 	if key.signer != nil {
 		l.offer(key.signer)
 	} else if err := l.useAgent(ctx, key.whyAgent, key.public); err != nil {
 		return nil, err
 	}
+
 	l.offer(l.certificateBeside(l.file, l.signers)...)
 	return l, nil
 }
@@ -122,6 +131,7 @@ func (l *login) certificateBeside(file string, signers []ssh.Signer) []ssh.Signe
 		}
 		l.unusable = append(l.unusable, file+" is the certificate of another key")
 	}
+
 	return nil
 }
 
@@ -200,14 +210,17 @@ func (l *login) refusal(ep endpoint, server serverVersion, err error) *Error {
 	case !says("unable to authenticate") && !says("no common public key signature algorithm") && !tooMany:
 		return nil
 	}
+
 	e.Next = "put its public half in that user's authorized_keys on that host"
 	isOtherType := func(s ssh.Signer) bool { return plainKey(s.PublicKey()).Type() != ssh.KeyAlgoED25519 }
 	if server.lacksEd25519() && !slices.ContainsFunc(l.signers, isOtherType) {
 		return e.advised("its OpenSSH is too old for Ed25519 keys, so make a key with %s, and "+e.Next, "ssh-keygen -t ecdsa")
 	}
+
 	if l.identities != nil {
 		e.Next = "put the public half of one key in that user's authorized_keys on that host"
 	}
+
 	if problems := l.problems(); len(problems) > 0 {
 		e.Cause += ": " + strings.Join(problems, ", and ")
 		e.Next = l.renewal()
@@ -216,9 +229,11 @@ func (l *login) refusal(ep endpoint, server serverVersion, err error) *Error {
 		e.Next = fmt.Sprintf("check that the certificate is for %s, and that TrustedUserCAKeys in that host's sshd_config has its authority, %s",
 			ep.User, ssh.FingerprintSHA256(certs[0].SignatureKey))
 	}
+
 	for _, skipped := range l.skipped {
 		e.Next += ". Also, alsbot is " + skipped.Error()
 		e.Commands = append(e.Commands, skipped.Commands...)
 	}
+
 	return e
 }

@@ -95,6 +95,7 @@ func stateReason(state string) string {
 	case "notbegun":
 		return "its wrapper ended before it began the command"
 	}
+
 	return ""
 }
 
@@ -124,6 +125,7 @@ func refusalError(t Target, doing string, r *refusal) *Error {
 	case "busy":
 		e.Next = "wait for it to end, or cancel it"
 	}
+
 	return e
 }
 

@@ -54,6 +54,7 @@ func (p *pool) get(ctx context.Context, ep endpoint) (c *conn, warm bool, err er
 	} else {
 		warm = s.done()
 	}
+
 	p.mu.Unlock()
 	select {
 	case <-s.ready:
@@ -90,15 +91,18 @@ func (p *pool) connections() (n int) {
 
 func (p *pool) connect(s *slot, ep endpoint) {
 	defer close(s.ready)
+
 	client, nc, err := p.dial(p.life, ep)
 	if err != nil {
 		s.err = err
 		p.log.Debug("no connection", "node", ep.Addr, "user", ep.User, "err", err)
 		return
 	}
+
 	if ep.Legacy {
 		p.log.Warn("connected with legacy_ssh, which also offers insecure algorithms", "node", ep.Addr)
 	}
+
 	s.conn = p.newConn(ep, client, nc)
 	if p.life.Err() != nil {
 		_ = client.Close()
@@ -113,10 +117,12 @@ func (p *pool) knownHosts(path string) (knownHosts, error) {
 		e := &Error{Kind: Setup, Doing: "reading known_hosts", Cause: err.Error(), Err: err}
 		return hosts, e.advised("run %s, which shows the nodes' keys and writes the file", trustCommand)
 	}
+
 	text := ""
 	if len(hosts.unread) > 0 {
 		text = hosts.unreadText()
 	}
+
 	p.mu.Lock()
 	told := p.unread[path] == text
 	p.unread[path] = text
@@ -124,6 +130,7 @@ func (p *pool) knownHosts(path string) (knownHosts, error) {
 	if !told && text != "" {
 		p.log.Warn("lines of known_hosts that can't be read are ignored", "file", path, "lines", text)
 	}
+
 	return hosts, nil
 }
 

@@ -14,6 +14,7 @@ func Quote(argv []string) string {
 	for _, arg := range argv {
 		n += len(arg) + len(`'' `)
 	}
+
 	var b strings.Builder
 	b.Grow(n)
 	for i, arg := range argv {
@@ -24,6 +25,7 @@ func Quote(argv []string) string {
 		b.WriteString(strings.ReplaceAll(arg, `'`, `'\''`))
 		b.WriteByte('\'')
 	}
+
 	return b.String()
 }
 
@@ -53,6 +55,7 @@ func inOctal(line string) string {
 			b.WriteByte(c)
 		}
 	}
+
 	b.WriteByte('\'')
 	return b.String()
 }
@@ -65,10 +68,12 @@ func checkArgv(argv []string) error {
 	if strings.HasPrefix(argv[0], "-") {
 		return errors.New("the command begins with a dash")
 	}
+
 	for _, arg := range argv {
 		if strings.ContainsRune(arg, 0) {
 			return errors.New("the command holds a NUL byte")
 		}
 	}
+
 	return nil
 }

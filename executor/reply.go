@@ -77,6 +77,7 @@ func (r *replyReader) line() (string, error) {
 		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
 			return "", err
 		}
+
 		whole = err == nil
 		r.remember(p)
 		skipped += len(p)
@@ -123,6 +124,7 @@ func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err er
 		if n == 0 {
 			due = have > readSize // A small rest waits for the last line, and is then passed on in one piece.
 		}
+
 		if sure := have - heldBack; sure > 0 && due {
 			if err := emit(buf[:sure]); err != nil {
 				return "", err
@@ -134,14 +136,17 @@ func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err er
 			return "", err
 		}
 	}
+
 	line, err := r.ReadSlice('\n')
 	if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
 		return "", err
 	}
+
 	text, ours := r.addressed(line)
 	if !ours {
 		return "", badReply("its length is wrong")
 	}
+
 	last, err := parseHeader(text)
 	if err != nil {
 		return "", err
@@ -149,6 +154,7 @@ func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err er
 	if !last.end {
 		return "", badReply("it has no end")
 	}
+
 	if have > 0 {
 		err = emit(buf[:have])
 	}
@@ -161,9 +167,11 @@ func parseHeader(text string) (header, error) {
 		code, detail, _ := strings.Cut(rest, " ")
 		return header{}, &refusal{code: visible(code), text: quoted(detail)}
 	}
+
 	if sum, ok := strings.CutPrefix(text, "end sum="); ok {
 		return parseEnd(sum)
 	}
+
 	h, ok := parseLine(text)
 	if !ok {
 		return header{}, badReply("%q", visible(text))
@@ -199,6 +207,7 @@ func parseState(text string) (h header, ok bool) {
 	if !ok {
 		return h, false
 	}
+
 	h.state = values[0]
 	var rcOK, sizeOK, offOK, lenOK bool
 	h.rc, rcOK = parseStatus(h.state, values[1])
@@ -217,6 +226,7 @@ func parseListed(text string) (h header, ok bool) {
 	if !ok {
 		return h, false
 	}
+
 	h.run = values[0]
 	h.state = values[1]
 	var rcOK, sizeOK bool
@@ -240,6 +250,7 @@ func fieldValues(text string, keys ...string) ([]string, bool) {
 	if len(fields) != len(keys) {
 		return nil, false
 	}
+
 	for i, key := range keys {
 		value, ok := strings.CutPrefix(fields[i], key+"=")
 		if !ok {
@@ -247,6 +258,7 @@ func fieldValues(text string, keys ...string) ([]string, bool) {
 		}
 		fields[i] = value
 	}
+
 	return fields, true
 }
 

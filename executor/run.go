@@ -55,6 +55,7 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 	if err := c.check(t); err != nil {
 		return Exit{}, err
 	}
+
 	r := &run{x: x, t: t, c: c, sink: sink, from: c.Offset, off: c.Offset, sum: sha256.New()}
 	wait := backoff.NewExponentialBackOff()
 	// The pause stays short even after a day, so that people soon see that a node
@@ -64,6 +65,7 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 	wait.RandomizationFactor = 0.33
 	at := wait.NextBackOff()
 	pace := rate.NewLimiter(callsPerSecond, callsAtOnce)
+
 	for {
 		if r.tooLate() && !r.c.Sent && !r.mayHaveArrived {
 			return Exit{State: NotBegun, Why: r.tooLateText()}, nil
@@ -71,6 +73,7 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 		if err := pace.Wait(ctx); err != nil {
 			return Exit{}, ctx.Err()
 		}
+
 		exit, done, err := r.step(ctx)
 		switch {
 		case done:
@@ -85,6 +88,7 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 		case !r.retryable(err):
 			return Exit{}, err
 		}
+
 		r.reportLink(err)
 		// The first attempt after a lost connection comes at once.
 		select {
@@ -92,6 +96,7 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 		case <-ctx.Done():
 			return Exit{}, ctx.Err()
 		}
+
 		at = wait.NextBackOff()
 	}
 }
@@ -109,6 +114,7 @@ func (c Command) check(t Target) error {
 	if err != nil {
 		return &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Cause: err.Error(), Err: err}
 	}
+
 	return nil
 }
 
@@ -152,6 +158,7 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 	if err != nil {
 		return Exit{}, false, err
 	}
+
 	s := states[h.state]
 	switch {
 	case s == Running, s == Orphan:
@@ -164,6 +171,7 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 		if r.off < h.size && h.len > 0 {
 			return Exit{}, false, nil // More output is waiting.
 		}
+
 		exit := Exit{State: s, Size: h.size, Why: stateReason(h.state), Over: h.state == "lost" || h.state == "rebooted"}
 		switch {
 		case s == Finished:
@@ -172,6 +180,7 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 			exit.State = NotBegun
 			exit.Why = r.tooLateText()
 		}
+
 		return r.withSize(exit), true, r.verify(h)
 	}
 }
@@ -195,10 +204,12 @@ func (r *run) call(ctx context.Context) (header, error) {
 	if err != nil {
 		return header{}, err
 	}
+
 	poll := r.begun()
 	args := []string{itoa(r.off), itoa(maxPollOutput), itoa(r.from)}
 	verb := "start"
 	ask := request{}
+
 	switch {
 	case poll:
 		verb = "poll"
@@ -213,10 +224,12 @@ func (r *run) call(ctx context.Context) (header, error) {
 			ask.stdin = strings.NewReader(r.c.Input + "\n")
 		}
 	}
+
 	ask.line = r.x.scripts.line(verb, r.t, owner, nonce, r.c.ID, args...)
 	if len(ask.line) > maxLine {
 		return header{}, tooLong(r.t, len(ask.line))
 	}
+
 	if verb == "start" && !r.c.StartBy.IsZero() { // StartBy may pass while the call waits for a connection.
 		if _, _, err := r.x.connection(ctx, r.t, false); err != nil {
 			return header{}, withNode(r.t, err)
@@ -225,12 +238,14 @@ func (r *run) call(ctx context.Context) (header, error) {
 			return r.call(ctx)
 		}
 	}
+
 	crashpoint.Point(crashpoint.BeforeSend)
 	s, err := r.x.open(ctx, r.t, poll, ask, callTimeout)
 	if err != nil {
 		return header{}, err
 	}
 	defer s.close()
+
 	crashpoint.Point(crashpoint.AfterSend)
 	reply := newReplyReader(s, nonce)
 	h, err := r.read(s, reply)

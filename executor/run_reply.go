@@ -21,11 +21,13 @@ func (r *run) read(s *stream, reply *replyReader) (header, error) {
 	if err := r.plausible(h); err != nil {
 		return h, err
 	}
+
 	crashpoint.Point(crashpoint.AfterReply)
 	if r.linkDown {
 		r.linkDown = false
 		r.sink.Link(nil)
 	}
+
 	switch h.state {
 	case "none", "prepared", "revoked", "notbegun":
 	default:
@@ -36,16 +38,19 @@ func (r *run) read(s *stream, reply *replyReader) (header, error) {
 			}
 		}
 	}
+
 	if h.state == "orphan" && !r.orphan {
 		r.orphan = true
 		r.sink.Orphan()
 	}
+
 	// At the end the node sums all that we have read, and may be silent until then.
 	s.silenceLimit += time.Duration(min(h.size-r.from, maxSummed)/hashRate) * time.Second
 	h.sum, err = reply.body(h.len, r.output)
 	if err == nil {
 		r.badReplies = 0
 	}
+
 	return h, err
 }
 
@@ -62,6 +67,7 @@ func (r *run) plausible(h header) error {
 	case h.off != r.off || h.len > maxPollOutput || h.len > max(0, h.size-r.off):
 		return badReply("off %d len %d of %d, not from %d", h.off, h.len, h.size, r.off)
 	}
+
 	return nil
 }
 
@@ -91,6 +97,7 @@ func (r *run) verify(h header) error {
 	default:
 		return nil
 	}
+
 	e.Next = "the status comes from the node; the output may be wrong"
 	return e
 }
@@ -112,6 +119,7 @@ func replyError(t Target, s *stream, reply *replyReader, doing string, err error
 	case !errors.Is(err, errBadReply):
 		return withNode(t, err)
 	}
+
 	e := &Error{Kind: Node, Node: t.Name, Doing: doing, Err: err, Cause: "the node's answer makes no sense: " + err.Error()}
 	return e.advised("check that the login user's shell is a Bourne shell and runs %s", "/bin/sh")
 }

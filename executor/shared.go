@@ -53,6 +53,7 @@ func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.
 	if s.open[q] == nil {
 		s.open[q] = &askers{turns: make(chan struct{}, equalAtOnce)}
 	}
+
 	all := s.open[q]
 	number := all.came.Add(1)
 	s.mu.Unlock()
@@ -64,11 +65,13 @@ func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.
 			delete(s.open, q)
 		}
 	}()
+
 	release, err := acquire(ctx, all.turns)
 	if err != nil {
 		return 0, contextError(ctx, q.of, err)
 	}
 	defer release()
+
 	if a := all.last.Load(); a != nil && number <= a.upTo {
 		if a.err != nil {
 			return 0, a.err
@@ -76,10 +79,12 @@ func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.
 		_, err := out.Write(a.output)
 		return a.status, withNode(q.of, err)
 	}
+
 	a := &answer{upTo: all.came.Load()}
 	a.status, a.err = ask(io.MultiWriter(out, a))
 	if len(a.output) <= sharedMost && (a.err == nil || ctx.Err() == nil && kindOf(a.err) == Unreachable) {
 		all.last.Store(a)
 	}
+
 	return a.status, a.err
 }

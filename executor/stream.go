@@ -75,6 +75,7 @@ func (c *conn) start(ctx context.Context, r request, silenceLimit time.Duration)
 	if err != nil {
 		return nil, err
 	}
+
 	s := &stream{
 		conn: c, silenceLimit: silenceLimit, ended: make(chan error, 1),
 		pieces: make(chan readResult, 2), spare: make(chan []byte, 2),
@@ -88,6 +89,7 @@ func (c *conn) start(ctx context.Context, r request, silenceLimit time.Duration)
 		release()
 		c.closeIfIdle()
 	}()
+
 	select {
 	case err = <-begun:
 	case <-ctx.Done():
@@ -97,6 +99,7 @@ func (c *conn) start(ctx context.Context, r request, silenceLimit time.Duration)
 		s.close()
 		return nil, err
 	}
+
 	return s, nil
 }
 
@@ -106,6 +109,7 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 	accepted := make(chan struct{})
 	endGuard := sync.OnceFunc(func() { close(accepted) })
 	defer endGuard()
+
 	go c.expect(accepted)
 	tap := &exitTap{Conn: c.client.Conn, exited: make(chan struct{})}
 	session, err := newSession(c, tap)
@@ -113,13 +117,16 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 		begun <- sessionError(c, err)
 		return
 	}
+
 	if err := s.ctx.Err(); err != nil { // The caller has given up during a slow login, so its command must not be sent.
 		_ = session.Close()
 		begun <- err
 		return
 	}
+
 	stop := context.AfterFunc(s.ctx, func() { s.abandon(session, r) })
 	defer stop()
+
 	stdout, err := session.StdoutPipe()
 	session.Stderr = &s.stderr
 	session.Stdin = r.stdin
@@ -131,6 +138,7 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 		begun <- interrupted(err)
 		return
 	}
+
 	endGuard()
 	begun <- nil
 	go s.readAhead(stdout)
@@ -141,6 +149,7 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 	if r.plain {
 		err = c.confirmEnd(err)
 	}
+
 	_ = session.Close()
 	s.ended <- err
 }
@@ -157,11 +166,13 @@ func newSession(c *conn, tap *exitTap) (*ssh.Session, error) {
 		session, err := (&ssh.Client{Conn: tap}).NewSession()
 		opened <- result{session, err}
 	}()
+
 	select {
 	case r := <-opened:
 		return r.session, r.err
 	case <-c.done:
 	}
+
 	select {
 	case r := <-opened:
 		return r.session, r.err
@@ -178,6 +189,7 @@ func (c *conn) confirmEnd(end error) error {
 	if end != nil && !errors.As(end, &exit) {
 		return end
 	}
+
 	select {
 	case token := <-c.reading:
 		c.reading <- token
@@ -218,9 +230,11 @@ func (s *stream) abandon(session *ssh.Session, r request) {
 	if r.plain && r.stdin == nil {
 		_ = session.Signal(ssh.SIGTERM)
 	}
+
 	_ = session.Close()
 	guard := time.NewTimer(s.conn.abandonTimeout)
 	defer guard.Stop()
+
 	select {
 	case err := <-s.ended:
 		s.ended <- err
@@ -251,6 +265,7 @@ func (s *stream) next() error {
 	if s.last.buf != nil {
 		s.spare <- s.last.buf
 	}
+
 	var late <-chan time.Time
 	if s.silenceLimit > 0 {
 		if s.silenceTimer == nil {
@@ -259,6 +274,7 @@ func (s *stream) next() error {
 		s.silenceTimer.Reset(s.silenceLimit)
 		late = s.silenceTimer.C
 	}
+
 	select {
 	case s.last = <-s.pieces:
 	case <-s.ctx.Done():
@@ -268,6 +284,7 @@ func (s *stream) next() error {
 		e.Cause = fmt.Sprintf("the node was silent for %v, and alsbot can't tell how the command ended", s.silenceLimit)
 		s.last = readResult{err: e}
 	}
+
 	s.unread = s.last.buf[:s.last.n]
 	if len(s.unread) == 0 {
 		return s.last.err
@@ -284,6 +301,7 @@ func (s *stream) status() (int, error) {
 	case <-s.ctx.Done():
 		return 0, s.ctx.Err()
 	}
+
 	s.ended <- err
 	var exit *ssh.ExitError
 	switch {
@@ -292,6 +310,7 @@ func (s *stream) status() (int, error) {
 	case errors.As(err, &exit):
 		return exit.ExitStatus(), nil
 	}
+
 	return 0, interrupted(err)
 }
 

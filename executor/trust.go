@@ -77,6 +77,7 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 	if err := hosts.checkRevoked(ep.Addr); err != nil {
 		return nil, err
 	}
+
 	cert, note, err := x.validCertificate(ctx, ep, hosts)
 	if err != nil {
 		return nil, err
@@ -85,6 +86,7 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 		return []HostKeyOf{{Addr: ep.Addr, Type: cert.Type(), Fingerprint: ssh.FingerprintSHA256(cert.Key), Standing: Trusted,
 			Line: knownhosts.Line([]string{ep.Addr}, cert.Key), Note: note}}, nil
 	}
+
 	families := keyFamilies
 	switch effort {
 	case BeforeLogin:
@@ -99,27 +101,32 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 		}
 	case EachKey:
 	}
+
 	var last error
 	for _, types := range families {
 		raw, err := x.pool.open(ctx, ep)
 		if err != nil {
 			return nil, err
 		}
+
 		key, err := offeredKey(ctx, raw, ep, types)
 		if err != nil {
 			last = err
 			continue
 		}
+
 		standing, err := hosts.standingOf(ep.Addr, key)
 		if err != nil {
 			return nil, err
 		}
+
 		keys = append(keys, HostKeyOf{
 			Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), Standing: standing,
 			Line: knownhosts.Line([]string{ep.Addr}, key), Note: note,
 		})
 		note = ""
 	}
+
 	if len(keys) == 0 {
 		return nil, last
 	}
@@ -137,9 +144,11 @@ func (x *Executor) listedKeys(ctx context.Context, ep endpoint, hosts knownHosts
 				Line: knownhosts.Line([]string{ep.Addr}, key.PublicKey)})
 		}
 	}
+
 	if len(keys) == 0 {
 		return nil, nil
 	}
+
 	_, _, err := x.pool.get(ctx, ep)
 	switch kind := kindOf(err); {
 	case err == nil, kind == Denied, kind == Setup: // The caller's own login reports what is wrong with the user's key.
@@ -147,6 +156,7 @@ func (x *Executor) listedKeys(ctx context.Context, ep endpoint, hosts knownHosts
 	case kind == HostKey:
 		return nil, nil
 	}
+
 	return nil, err
 }
 
@@ -156,18 +166,22 @@ func (x *Executor) validCertificate(ctx context.Context, ep endpoint, hosts know
 	if len(hosts.authorities(ep.Addr)) == 0 {
 		return nil, "", nil
 	}
+
 	raw, err := x.pool.open(ctx, ep)
 	if err != nil {
 		return nil, "", err
 	}
+
 	key, err := offeredKey(ctx, raw, ep, certificateAlgorithms)
 	if kindOf(err) == Unreachable {
 		return nil, "", err
 	}
+
 	cert, ok := key.(*ssh.Certificate)
 	if !ok {
 		return nil, "it shows no host certificate", nil
 	}
+
 	var e *Error
 	err = hosts.checkCertificate(ep.Addr, cert)
 	if errors.Is(err, errCertificate) && errors.As(err, &e) {
@@ -176,6 +190,7 @@ func (x *Executor) validCertificate(ctx context.Context, ep endpoint, hosts know
 	if err != nil {
 		return nil, "", err
 	}
+
 	authority := ssh.FingerprintSHA256(cert.SignatureKey)
 	return cert, fmt.Sprintf("its host certificate is signed by %s, and valid %s", authority, validUntil(cert)), nil
 }
@@ -183,9 +198,11 @@ func (x *Executor) validCertificate(ctx context.Context, ep endpoint, hosts know
 // offeredKey makes the handshake with some types of host key, up to the key, and closes raw.
 func offeredKey(ctx context.Context, raw net.Conn, ep endpoint, types []string) (ssh.PublicKey, error) {
 	defer raw.Close() //nolint:errcheck // it has served its purpose
+
 	shake, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	defer context.AfterFunc(shake, func() { _ = raw.Close() })()
+
 	var key ssh.PublicKey
 	config := &ssh.ClientConfig{
 		Config: ep.algorithms(),
@@ -196,6 +213,7 @@ func offeredKey(ctx context.Context, raw net.Conn, ep endpoint, types []string) 
 		},
 		HostKeyAlgorithms: types,
 	}
+
 	_, _, _, err := ssh.NewClientConn(raw, ep.Addr, config)
 	if key == nil {
 		return nil, handshakeError(ep, knownHosts{}, errors.Is(shake.Err(), context.DeadlineExceeded), err)
@@ -219,5 +237,6 @@ func (k knownHosts) standingOf(addr string, key ssh.PublicKey) (KeyStatus, error
 		}
 		return Unknown, nil // The host is known, but only with another type of key.
 	}
+
 	return "", fmt.Errorf("looking up %s in %s: %w", addr, k.path, err)
 }

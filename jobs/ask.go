@@ -159,16 +159,19 @@ func (e *Engine) address(ctx context.Context, r *runs.Run, op model.Operation, s
 		_, err := e.rights.Visible(ctx, r.By, access.AllClusters)
 		return err
 	}
+
 	g, isGroup, err := e.rights.ResolveGroup(ctx, r.By, r.Request.Cluster)
 	if err != nil {
 		return err
 	}
+
 	if isGroup {
 		if schedule != "" {
 			g.Clusters = slices.DeleteFunc(g.Clusters, func(c config.Cluster) bool { return e.cfg.ScheduleOn(schedule, c.Name) < 0 })
 		}
 		return e.addressSeveral(ctx, r, op, g)
 	}
+
 	if r.Request.Cluster, err = e.rights.ResolveCluster(ctx, r.By, r.Request.Cluster, r.Origin.Channel); err != nil {
 		return err
 	}
@@ -192,27 +195,32 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all model.Catal
 	if times, line := grammar.Crontab(a.Text); line != "" {
 		return e.crontab(ctx, a, all, times, line)
 	}
+
 	seen, err := e.rights.Visible(ctx, a.By, access.AllClusters)
 	if err != nil {
 		return reply.Refused(err)
 	}
+
 	// Parse again with only the commands that this person may see, so that suggestions reveal no others.
 	if own, _, bad := planner.Parse(seen.Catalogue(all), a.Text); bad != nil {
 		own.Cluster = cmp.Or(own.Cluster, req.Cluster)
 		*req = own
 		why = bad
 	}
+
 	named := grammar.NamedCluster(a.Text)
 	_, isGroup, err := e.rights.ResolveGroup(ctx, a.By, named)
 	if err != nil {
 		return reply.Refused(err)
 	}
+
 	// A command that is right for some kind of cluster may only lack its cluster.
 	if _, bad := grammar.ParseForAnyKind(a.Text, seen.Catalogue(all)); bad == nil && !isGroup {
 		if _, unclear := e.rights.ResolveCluster(ctx, a.By, named, a.Origin.Channel); unclear != nil {
 			why = unclear
 		}
 	}
+
 	ans, err := reply.Refused(e.withLastUpdate(ctx, a, *req, why))
 	if req.Operation != "" {
 		ans.Form = req
@@ -232,16 +240,19 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 	if err := e.checkLike(ctx, r); err != nil {
 		return reply.Refused(err)
 	}
+
 	admit, create := e.queues.Admit, e.queues.Create
 	if r.IsSequence() {
 		admit, create = e.sequences.Admit, e.sequences.Create
 	}
+
 	if err := admit(ctx, &r); err != nil {
 		return reply.Refused(err)
 	}
 	if err := e.ledger.BeginWith(ctx, r, create); err != nil {
 		return reply.Refused(fmt.Errorf("storing the command: %w", err))
 	}
+
 	if ok, late := e.reads.acquire(r); ok || late != nil { // A read that has to wait is kicked when its turn comes.
 		e.Kick(r.ID)
 	}
@@ -254,6 +265,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	if r.IsSequence() {
 		return sequence.Accepted(r)
 	}
+
 	var forms []reply.Filled
 	run := fmt.Sprintf("Run `%s`: ", r.ID)
 	where := "all clusters"
@@ -262,11 +274,13 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	} else if r.OnGroup() {
 		where = report.NameClusters(clustersOf(r))
 	}
+
 	plain := run + "requested for " + where + "."
 	text := plain
 	if r.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
 		text = run + r.Text
 	}
+
 	needsApproval := e.rules.NeedsApproval(r) && !r.Request.Dry
 	stopsAllRoles := r.Request.Action().Roles == model.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node")
 	switch {
@@ -285,9 +299,11 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	case needsApproval && r.By.Source == runs.FromLocal:
 		text = strings.TrimSuffix(text, ".") + ". It then needs approval."
 	}
+
 	if !r.At.IsZero() && !r.Request.Dry {
 		text += " Start: " + r.Request.Flag(model.FlagAt) + "."
 	}
+
 	// The run's own message says all that the plain answer says. After a direct message, a change is shown in another channel.
 	isShownHere := text == plain && r.Origin.Channel != "" && !strings.HasPrefix(r.Origin.Channel, "D")
 	return reply.Answer{Text: text, Run: r.ID, Forms: forms, Follows: (policy.ReadOnly(r) || isShownHere) && !r.Private && r.At.IsZero()}
@@ -314,6 +330,7 @@ func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (reply
 		return reply.Answer{Bad: true,
 			Text: fmt.Sprintf("Nothing was shared: only %s, who requested run %s, can share it.", r.By.Name(), id)}, nil
 	}
+
 	_, err = e.ledger.Transition(ctx, id, by, func(tx store.Tx, r *runs.Run) error {
 		if !r.Private || r.Shared != nil {
 			return runs.ErrUnchanged
@@ -321,5 +338,6 @@ func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (reply
 		r.Shared = &runs.Vote{By: by, At: time.Now().UTC().Round(0)}
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id})
 	})
+
 	return reply.Answer{}, err
 }

@@ -18,6 +18,7 @@ func (e *Engine) requireConsent(ctx context.Context, ask reply.Ask, r *runs.Run)
 	if !ask.NeedsConsent || !e.interruptsUnapproved(*r) {
 		return nil
 	}
+
 	trial := *r
 	if r.IsSequence() {
 		trial.Members = slices.Clone(r.Members) // Admit rewrites the commands of the members.
@@ -27,11 +28,13 @@ func (e *Engine) requireConsent(ctx context.Context, ask reply.Ask, r *runs.Run)
 		return &reply.Question{At: r.Asked, Headline: "Run " + r.Request.Operation + " on " + report.NameClusters(clustersOf(trial)),
 			Lines: []string{"One cluster goes after the other, and is planned at its turn. To see the plans now, add --dry-run."}}
 	}
+
 	trial.ID = planner.PreviewID(r.By, r.Asked)
 	trial, err := e.forms.Plan(ctx, trial)
 	if err != nil {
 		return err
 	}
+
 	switch isIdle := trial.Plan.Nothing != "" && trial.At.IsZero(); {
 	case planner.IsStopped(*trial.Plan), isIdle && r.Retry:
 		r.Shown = trial.Plan.Digest()
@@ -42,6 +45,7 @@ func (e *Engine) requireConsent(ctx context.Context, ask reply.Ask, r *runs.Run)
 		headline, lines := runview.Request(trial)
 		return &reply.Question{Headline: headline, Lines: lines, At: trial.Asked, Digest: trial.Plan.Digest()}
 	}
+
 	return nil
 }
 

@@ -29,6 +29,7 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) 
 		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s", g.Name),
 			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)})
 	}
+
 	for _, c := range g.Clusters {
 		req, op, err := e.requestOn(c, r.Request)
 		if err == nil {
@@ -39,6 +40,7 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) 
 		}
 		r.Members = append(r.Members, runs.Member{Cluster: c.Name, Command: req.Command()})
 	}
+
 	return nil
 }
 
@@ -55,6 +57,7 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup model.Request) (model.Reque
 		members, _ := e.cfg.Group(ofGroup.Group)
 		return access.Clusters(members).Has(cluster)
 	}
+
 	var no *model.Refusal
 	switch {
 	case lacksCommand || forOtherClusters:
@@ -67,6 +70,7 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup model.Request) (model.Reque
 	case errors.As(err, &no):
 		err = &model.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
 	}
+
 	return req, op, err
 }
 

@@ -54,10 +54,12 @@ func (e *Engine) place(ctx context.Context, a reply.Ask, text string) placed {
 	case len(here) == 1 && p.err == nil && len(p.hosts()) == 0 && !osupdates.IsUndo(p.req):
 		return p
 	}
+
 	seen, err := e.rights.Visible(ctx, a.By, access.AllClusters)
 	if err != nil {
 		return p // The check of the person's access reports that.
 	}
+
 	isSeen := func(f fit) bool { return seen.Has(f.in.Name) }
 	isNear := func(f fit) bool { return len(here) == 0 || here.Has(f.in.Name) }
 	all := e.fitsOf(text)
@@ -66,6 +68,7 @@ func (e *Engine) place(ctx context.Context, a reply.Ask, text string) placed {
 	if len(own) == 1 && osupdates.IsUndo(own[0].req) {
 		return own[0].chosen()
 	}
+
 	if slices.ContainsFunc(all, func(f fit) bool { return len(f.hosts()) > 0 }) {
 		switch named := withNamedHosts(all.where(isSeen)); {
 		case len(named.where(isNear)) > 0:
@@ -78,6 +81,7 @@ func (e *Engine) place(ctx context.Context, a reply.Ask, text string) placed {
 			return withUnknownHost(near.where(isSeen))
 		}
 	}
+
 	switch visible := near.where(isSeen); {
 	case len(visible) == 0:
 		return p
@@ -101,11 +105,13 @@ func (p placed) hosts() (names []string) {
 			names = append(names, strings.FieldsFunc(strings.Join(p.req.Flags[f.Name], ","), func(r rune) bool { return r == ',' })...)
 		}
 	}
+
 	for i, param := range p.op.Params {
 		if (param.Kind == model.KindHost || param.Kind == model.KindIP) && p.req.Arg(i) != "" {
 			names = append(names, p.req.Arg(i))
 		}
 	}
+
 	return names
 }
 
@@ -176,6 +182,7 @@ func (e *Engine) fitsOf(text string) (all fits) {
 			all = append(all, fit{p, in})
 		}
 	}
+
 	return all
 }
 
@@ -207,9 +214,11 @@ func (e *Engine) withNamedID(ctx context.Context, by runs.Principal, all fits) f
 		takesID := len(f.op.Params) > 0 && (f.op.Params[0].Names == model.NamesBackup || f.op.Params[0].Names == model.NamesUpdate)
 		return takesID && f.req.Arg(0) != "" && f.req.Arg(0) != model.Latest && (!f.op.AnyCluster || !f.isALS())
 	})
+
 	if len(all) == 0 {
 		return nil
 	}
+
 	id := all[0].req.Arg(0)
 	r, _, err := e.builtins.VisibleRun(ctx, by, id)
 	cluster := r.Request.Cluster
@@ -223,5 +232,6 @@ func (e *Engine) withNamedID(ctx context.Context, by runs.Principal, all fits) f
 			return err
 		})
 	}
+
 	return all.where(func(f fit) bool { return f.in.Name == cluster })
 }

@@ -21,6 +21,7 @@ func (e *Engine) addressRetry(ctx context.Context, r *runs.Run, op model.Operati
 	if err != nil {
 		return err
 	}
+
 	r.RetryOf = before.ID
 	const noSchedule = ""
 	return e.address(ctx, r, op, noSchedule)

@@ -20,6 +20,7 @@ func (e *Engine) withLastUpdate(ctx context.Context, a reply.Ask, req model.Requ
 	if !errors.As(why, &refusal) {
 		return why
 	}
+
 	lacksRun := osupdates.IsUndo(req) && len(req.Args) == 0
 	req.Cluster = cmp.Or(grammar.NamedCluster(a.Text), req.Cluster)
 	bare := model.Request{Operation: osupdates.Undo.Name, Cluster: req.Cluster}.Command()
@@ -29,10 +30,12 @@ func (e *Engine) withLastUpdate(ctx context.Context, a reply.Ask, req model.Requ
 	if !needsRun || !isOwnCommand {
 		return why
 	}
+
 	cluster, err := e.rights.ResolveCluster(ctx, a.By, req.Cluster, a.Origin.Channel)
 	if err != nil {
 		return why
 	}
+
 	offer, err := e.planner.OfferLastUndo(ctx, cluster)
 	if err != nil || offer.Empty() {
 		return why

@@ -26,20 +26,24 @@ func (e *Engine) askWhich(ctx context.Context, by runs.Principal, all fits) plac
 	if p.err != nil {
 		return all[0].there() // The form names the cluster, and asks for the missing argument.
 	}
+
 	if operated, err := e.rights.ClustersWithRole(ctx, by, reply.Operator); err == nil && !p.onlyReads() {
 		all = all.where(func(f fit) bool { return operated.Has(f.in.Name) })
 	}
+
 	// In `os patch staging`, the argument is meant as the cluster.
 	if i := slices.IndexFunc(all, func(f fit) bool { return slices.Equal(f.req.Args, []string{f.in.Name}) }); i >= 0 {
 		all = fits{all[i]}
 		all[0].req.Args = nil
 	}
+
 	var names []string
 	var buttons []reply.Filled
 	for _, f := range all {
 		command := f.there().req.Command()
 		names, buttons = append(names, "@"+f.in.Name), append(buttons, reply.Filled{Label: command, Command: command})
 	}
+
 	no := &model.Refusal{Text: "Nothing started: the command needs a cluster", Next: model.Advise("Add %s", english.WordSeries(names, "or"))}
 	if len(all) == 0 {
 		no = access.MissingRole(reply.Operator, "")
@@ -47,6 +51,7 @@ func (e *Engine) askWhich(ctx context.Context, by runs.Principal, all fits) plac
 		no.Next = model.Advise("Add one, such as %s. To list them, type %s", names[0], model.Typed("clusters"))
 		no.Next.Offers, buttons = []string{p.req.Command()}, nil
 	}
+
 	answer, _ := reply.Refused(no) // A refusal leaves no error.
 	answer.Buttons = buttons
 	p.unclear = &answer
@@ -59,12 +64,14 @@ func withUnknownHost(all fits) placed {
 	for _, f := range all {
 		known = append(known, f.in.HostNames()...)
 	}
+
 	p := all[0].placed
 	no := &model.Refusal{Text: "Nothing started: these hosts are in different clusters", Next: model.Advise("Give one command for each cluster")}
 	if i := slices.IndexFunc(p.hosts(), func(name string) bool { return !slices.Contains(known, name) }); i >= 0 {
 		no.Text = "Nothing started: there is no host " + model.Code(p.hosts()[i]) + " that you can see"
 		no.Next = model.Advise("%s", cmp.Or(prose.DidYouMean(p.hosts()[i], known), "The hosts are "+prose.List(prose.Unique(known))))
 	}
+
 	answer, _ := reply.Refused(no) // A refusal leaves no error.
 	p.unclear = &answer
 	return p
@@ -75,15 +82,18 @@ func (e *Engine) withClusters(ctx context.Context, a reply.Ask, no *model.Refusa
 	if len(no.Next.Offers) != 1 {
 		return no
 	}
+
 	offer := model.Typed(no.Next.Offers[0])
 	unclear := e.place(ctx, a, string(offer)).unclear
 	if unclear == nil || len(unclear.Buttons) == 0 || len(unclear.Buttons) > model.MaxOffers {
 		return no
 	}
+
 	var commands, shown []string
 	for _, b := range unclear.Buttons {
 		commands, shown = append(commands, b.Command), append(shown, model.Typed(b.Command).String())
 	}
+
 	whole := *no
 	whole.Next.Text = strings.Replace(no.Next.Text, offer.String(), english.WordSeries(shown, "or"), 1)
 	whole.Next.Commands = slices.Concat(commands, slices.DeleteFunc(slices.Clone(no.Next.Commands), func(c string) bool { return c == string(offer) }))

@@ -21,6 +21,7 @@ func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Mistake) {
 	if !configured.HaveSources(cfg.Clusters...) {
 		all = all.WithoutSources()
 	}
+
 	for i, p := range cfg.Procedures {
 		own := asOperation(cfg, p)
 		all = withoutOverridden(all, own)
@@ -31,14 +32,17 @@ func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Mistake) {
 		}
 		all = append(all, own)
 	}
+
 	if cfg.OnlyHosts() {
 		all = all.For(model.HostsCluster)
 	}
+
 	for i, h := range cfg.Hooks {
 		if key, text := hookProblem(cfg, all, h); text != "" {
 			bad = append(bad, config.Mistake{Path: fmt.Sprintf("hooks[%d]%s", i, key), Text: text})
 		}
 	}
+
 	return all, bad
 }
 
@@ -48,6 +52,7 @@ func asOperation(cfg *config.Config, p config.Procedure) model.Operation {
 	if !cfg.HasHosts() {
 		return op
 	}
+
 	var fitting []string
 	onALS := false
 	onHosts := false
@@ -58,15 +63,18 @@ func asOperation(cfg *config.Config, p config.Procedure) model.Operation {
 			onHosts = onHosts || c.IsHosts()
 		}
 	}
+
 	if len(fitting) < len(cfg.Clusters) {
 		op.Clusters = fitting
 	}
+
 	switch {
 	case onALS && !onHosts:
 		op.Kinds = model.OnALS
 	case onHosts && !onALS:
 		op = op.OnKind(model.HostsCluster)
 	}
+
 	return op
 }
 
@@ -98,6 +106,7 @@ func hookProblem(cfg *config.Config, all model.Catalogue, h config.Hook) (key, t
 	case op.Automatic && slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
 		return "", fmt.Sprintf("`%s` copies and removes backups, so its hooks can't produce any", h.Around)
 	}
+
 	for _, c := range cfg.Clusters {
 		switch has := planner.RequireOperation(op, c) == nil; {
 		case !has && slices.Contains(h.Clusters, c.Name):
@@ -111,6 +120,7 @@ func hookProblem(cfg *config.Config, all model.Catalogue, h config.Hook) (key, t
 				h.Around)
 		}
 	}
+
 	return "", ""
 }
 

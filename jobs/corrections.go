@@ -20,16 +20,19 @@ func (e *Engine) crontab(ctx context.Context, a reply.Ask, all model.Catalogue, 
 	if err != nil {
 		return reply.Refused(err)
 	}
+
 	command := req.Command()
 	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing started. For this line, type `%s`.", command),
 		Forms: []reply.Filled{{Label: command, Command: command}}}
 	if times == "" {
 		return ans, nil
 	}
+
 	cluster, err := e.rights.ResolveCluster(ctx, a.By, "", a.Origin.Channel)
 	if err != nil {
 		cluster = "NAME"
 	}
+
 	ans.Text += " To schedule it, add this to alsbot's config:"
 	ans.Pre = fmt.Sprintf("schedules:\n  - name: %s\n    cluster: %s\n    cron: %q\n    command: %s\n",
 		strings.ReplaceAll(req.Operation, " ", "-"), cluster, times, command)
@@ -65,5 +68,6 @@ func (e *Engine) cancelForms(ctx context.Context, cluster string) (forms []reply
 	}); err != nil {
 		return nil // Without buttons, the answer's text still says how to cancel.
 	}
+
 	return forms
 }

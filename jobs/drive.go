@@ -29,11 +29,13 @@ const retryStore = 2 * time.Second
 // moment and start again.
 func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 	defer e.drivers.Remove(d)
+
 	for ctx.Err() == nil {
 		r, a, err := e.ledger.Load(ctx, d.Run)
 		if r.Sequence != nil { // Every change of a member's run is followed by a turn of this loop.
 			e.Kick(r.Sequence.Run)
 		}
+
 		var gone *runs.NotFoundError
 		switch {
 		case errors.As(err, &gone), ctx.Err() != nil:
@@ -52,6 +54,7 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 			}
 			return
 		}
+
 		d.SawOpen = true
 		going := ctx
 		if policy.ReadOnly(r) { // Any viewer can start many reads. Give them low priority, so that changes still get an SSH session.
@@ -63,6 +66,7 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 				return // The limiter starts another driver when the read's turn comes.
 			}
 		}
+
 		pause, err := e.advance(going, d, r, a)
 		pause = max(pause, e.pauseAfter(ctx, d, r, err))
 		if pause > 0 {
@@ -78,14 +82,17 @@ func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, e
 		e.log.Error("a run ends because it can't be stored", "run", r.ID, "error", err)
 		err = e.ledger.EndTooLarge(ctx, r.ID)
 	}
+
 	if err == nil || ctx.Err() != nil {
 		d.LastError = ""
 		return 0
 	}
+
 	if text := err.Error(); text != d.LastError {
 		d.LastError = text
 		e.log.Error("carrying a run forward", "run", r.ID, "state", r.State, "error", err)
 	}
+
 	return retryStore
 }
 
@@ -99,22 +106,26 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 				model.Advise("report it with the log lines that name run %s; check the cluster before you try again", r.ID))
 		}
 	}()
+
 	if damaged, err := e.ledger.EndIfDamaged(ctx, r); damaged {
 		return 0, err
 	}
 	if tooOld, err := e.ledger.EndIfTooOld(ctx, r, e.planner.Version); tooOld {
 		return 0, err
 	}
+
 	// The daily report reads its clusters itself, so on a group it takes the path of an ordinary read.
 	if r.OnGroup() && r.Request.Operation != reply.Daily {
 		return e.advanceGroup(ctx, d, r)
 	}
+
 	if r.Effect != model.Read && hasChangedNothing(r) && !d.StoreChecked {
 		d.StoreChecked, err = e.voidIfStoreRestored(ctx, r)
 		if !d.StoreChecked || err != nil {
 			return 0, err
 		}
 	}
+
 	switch {
 	case policy.ReadOnly(r) && r.State == runs.Planned:
 		return e.plan(ctx, d, r)
@@ -124,6 +135,7 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 		return 0, e.ledger.Fail(ctx, r.ID, "the approval request is missing from the store",
 			model.Advise("type %s", model.Typed("retry "+r.ID)))
 	}
+
 	if r.State == runs.Awaiting && e.approver.QuorumHasRisen(r, *a) {
 		return 0, e.approver.RaiseQuorum(ctx, r.ID)
 	}
@@ -142,6 +154,7 @@ func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run
 	if made, err := e.recheck.ReplanAfterUpdate(ctx, d, r); made || err != nil {
 		return 0, err
 	}
+
 	switch moment {
 	case gate.Planning:
 		return e.plan(ctx, d, r)
@@ -177,10 +190,12 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 		if ok || err != nil {
 			return cmp.Or(err, runs.ErrUnchanged)
 		}
+
 		a, _, err := runs.GetApproval(tx, r.ID)
 		if err != nil {
 			return err
 		}
+
 		late := a.State == runs.ApprovalWaiting && now.After(a.Expires) || !r.At.IsZero() && now.After(r.At)
 		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil {
 			return err
@@ -188,6 +203,7 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 		if late || r.Cancel != nil || gate.IsEarly(*r) || gate.IsAskedAhead(*r) || !e.rules.NeedsApproval(*r) {
 			return nil // No new request replaces the run.
 		}
+
 		r.Next = model.Advise("a new request says what changed: to see it, type %s", model.Typed("run "+again.ID))
 		r.Next.Offers = r.Next.Commands // Offer the new request in place of the Retry button.
 		return runs.Create(tx, &again)
@@ -195,6 +211,7 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 	if err == nil && !ok {
 		e.Kick(again.ID)
 	}
+
 	return ok, err
 }
 
@@ -204,15 +221,18 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 	if r.Request.Operation == reply.Daily {
 		return 0, e.reporter.Write(ctx, d, r)
 	}
+
 	var cluster model.Cluster
 	var plan model.Plan
 	r, err := e.planner.ResolveLatest(ctx, r)
 	if err == nil {
 		cluster, plan, err = e.planner.BuildForApprovers(ctx, d, r)
 	}
+
 	if errors.Is(err, driver.ErrInterrupted) {
 		return 0, nil // The run is cancelled, or the next start of alsbot plans it again.
 	}
+
 	found := gate.Found{Reading: starter.Reading(r, cluster, plan, err)}
 	if found.Reading.NoContact != "" { // The gate decides whether the run waits for contact or ends.
 		if ans, err := e.queues.ConsultGate(ctx, r, gate.Planning, found); err != nil {
@@ -228,6 +248,7 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 	if err != nil {
 		return 0, planner.FailRun(ctx, e.ledger, r.ID, err)
 	}
+
 	return 0, e.recordPlan(ctx, r, cluster, plan)
 }
 
@@ -237,10 +258,12 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster model.Clust
 	if !r.Request.Dry && e.rules.NeedsApproval(r) && plan.Nothing == "" && !planner.IsStopped(plan) {
 		unapprovable = e.rights.WhyUnapprovable(ctx, r)
 	}
+
 	_, err := e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged // The run was cancelled in the meantime.
 		}
+
 		r.Cluster = cluster
 		r.Plan = &plan
 		r.Digest = plan.Digest()
@@ -248,8 +271,10 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster model.Clust
 		if r.State == runs.Awaiting {
 			r.Remark = unapprovable
 		}
+
 		return err
 	})
+
 	return err
 }
 

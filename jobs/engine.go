@@ -96,10 +96,12 @@ func New(o Options) (*Engine, error) {
 	if o.Ended == nil {
 		o.Ended = func(context.Context, runs.Run) {}
 	}
+
 	all, bad := Commands(o.Config)
 	if len(bad) > 0 {
 		return nil, &config.Error{Problems: bad}
 	}
+
 	e := &Engine{
 		cfg: o.Config, st: o.Store, ledger: o.Ledger, log: o.Log, all: all, ended: o.Ended,
 		moved: make(chan string, 256), drivers: driver.NewPool(),
@@ -116,6 +118,7 @@ func (e *Engine) assemble(o Options) {
 	e.rules = policy.Rules{Config: e.cfg, Commands: e.all}
 	e.rights = &access.Rights{Config: e.cfg, Directory: o.Directory, Log: e.log}
 	e.prober = reach.NewRecordingProber(o.Runner, contacts)
+
 	// A download that fails in the background says nothing about a cluster's health, so its prober records no contact.
 	e.library = changelogs.New(e.st, reach.NewProber(e.cfg, o.Runner), e.log)
 	e.queues = &queue.Manager{
@@ -183,8 +186,10 @@ func (e *Engine) Run(ctx context.Context) error {
 		e.drivers.Close()
 		return nil
 	})
+
 	e.drivers.Open(func(d *driver.Driver) { g.Go(func() error { e.drive(gctx, d); return nil }) })
 	defer e.drivers.Close()
+
 	g.Go(func() error { return e.library.Run(gctx) })
 	g.Go(func() error { e.pins.Run(gctx); return nil })
 	g.Go(func() error {
@@ -193,6 +198,7 @@ func (e *Engine) Run(ctx context.Context) error {
 		}
 		return e.scheduler.Run(gctx)
 	})
+
 	err := g.Wait()
 	if ctx.Err() != nil {
 		return nil
@@ -209,6 +215,7 @@ func (e *Engine) resume(ctx context.Context) error {
 	if err := clusteridentity.Register(ctx, e.st, e.cfg, time.Now()); err != nil {
 		return err
 	}
+
 	var ids []string
 	if err := e.st.View(ctx, func(tx store.Tx) (err error) {
 		ids, err = runs.Active(tx)
@@ -216,9 +223,11 @@ func (e *Engine) resume(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	for _, id := range ids {
 		e.Kick(id)
 	}
+
 	return nil
 }
 

@@ -25,14 +25,17 @@ func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bo
 	if !isMisread && (!isRefusal || no.Lacks) || isDecisionOrCrontab(a.Text) {
 		return g
 	}
+
 	seen, err := e.rights.Visible(ctx, a.By, access.AllClusters)
 	if err != nil {
 		return g // The refusal reports that.
 	}
+
 	a.Text = grammar.WithoutApostrophes(a.Text)
 	text := e.withMeantCluster(ctx, a, seen)
 	var around grammar.Surroundings
 	var meant access.Clusters
+
 	if name, err := e.rights.ResolveCluster(ctx, a.By, grammar.NamedCluster(text), a.Origin.Channel); err == nil && seen.Has(name) {
 		c, _ := e.cfg.Cluster(name)
 		meant = access.Clusters{c}
@@ -43,15 +46,18 @@ func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bo
 	} else if grammar.NamedCluster(text) == "" {
 		meant = e.rights.Near(seen, a.Origin.Channel)
 	}
+
 	for _, c := range meant {
 		around.Hosts = append(around.Hosts, c.HostNames()...)
 	}
+
 	known := sync.OnceValue(func() (names []string) {
 		for _, c := range meant {
 			names = append(names, e.namesOn(ctx, c.Name)...)
 		}
 		return names
 	})
+
 	around.Knows = func(word string) bool {
 		return slices.ContainsFunc(known(), func(name string) bool { return strings.EqualFold(strings.TrimSuffix(name, ".service"), word) })
 	}
@@ -60,11 +66,13 @@ func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bo
 			around.Clusters = append(around.Clusters, c.Name)
 		}
 	}
+
 	for _, s := range e.cfg.Schedules {
 		if e.cfg.ScheduleWithin(s, e.rights.Showing(seen)) {
 			around.Schedules = append(around.Schedules, s.Name)
 		}
 	}
+
 	g, _ = grammar.GuessFrom(text, seen.Catalogue(e.commandsFor(ctx, a, text)), around)
 	return g
 }
@@ -76,14 +84,17 @@ func (e *Engine) namesOn(ctx context.Context, cluster string) (names []string) {
 		for _, s := range states {
 			names = slices.Concat(names, s.Services.Lasting, s.Services.Failed, s.Updates.Names, s.Updates.Packages)
 		}
+
 		current, unread := backupstore.Current(tx, cluster, time.Now())
 		for _, b := range current {
 			if b.Source != nil {
 				names = append(names, b.Source.Database)
 			}
 		}
+
 		return errors.Join(err, unread)
 	})
+
 	return names
 }
 
@@ -101,6 +112,7 @@ func (e *Engine) withMeantCluster(ctx context.Context, a reply.Ask, seen access.
 	if grammar.NamedCluster(a.Text) != "" {
 		return a.Text
 	}
+
 	typed := strings.Fields(a.Text)
 	for i, text := range typed {
 		if name := strings.TrimRight(text, "?!."); i > 0 && seen.Has(name) && !strings.HasPrefix(typed[i-1], "-") {
@@ -108,6 +120,7 @@ func (e *Engine) withMeantCluster(ctx context.Context, a reply.Ask, seen access.
 			return strings.Join(typed, " ")
 		}
 	}
+
 	words := grammar.LooseWords(a.Text)
 	hasHost := func(c config.Cluster) bool {
 		return slices.ContainsFunc(c.Hosts, func(h config.Host) bool { return slices.Contains(words, strings.ToLower(h.Name)) })
@@ -119,6 +132,7 @@ func (e *Engine) withMeantCluster(ctx context.Context, a reply.Ask, seen access.
 			withHost = append(withHost, c.Name)
 		}
 	}
+
 	if len(withHost) == 1 && withHost[0] != usual {
 		return a.Text + " @" + withHost[0]
 	}

@@ -17,10 +17,12 @@ func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text strin
 	if err != nil {
 		return reply.Preview{}, err
 	}
+
 	r := runs.Run{Request: req, Effect: op.Effect(req), By: by}
 	if err := e.addressGroup(ctx, &r, g); err != nil {
 		return reply.Preview{}, err
 	}
+
 	r.Text = r.Request.Command()
 	trial := r // Admit rewrites the commands of the members.
 	trial.Members = slices.Clone(r.Members)
@@ -28,6 +30,7 @@ func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text strin
 	if err := e.sequences.Admit(ctx, &trial); err != nil {
 		return reply.Preview{}, err
 	}
+
 	const noChannel = "" // The command of a member names its cluster.
 	p, err := e.forms.Preview(ctx, by, r.Members[0].Command, noChannel)
 	p.Sequence = &r

@@ -53,8 +53,10 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	if !policy.ReadOnly(r) {
 		return true, nil // Changes aren't limited here.
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	w := l.waiters[r.ID]
 	where := cmp.Or(r.Request.Cluster, r.Request.Group) // A read on a group takes one place, however many clusters it asks.
 	if w == nil {
@@ -69,12 +71,14 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 		l.waiters[r.ID] = w
 		w.advance()
 	}
+
 	if w.has == len(w.needs) {
 		return true, nil
 	}
 	if !w.late {
 		return false, nil
 	}
+
 	return false, model.Unanswered(model.Refusal{Next: model.Advise("Check that the cluster's nodes are up, then try again"),
 		Text: fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
 			w.needs[w.has].size, where, reach.ProbeLimit)})
@@ -107,10 +111,12 @@ func (w *waiter) advance() bool {
 func (l *readLimiter) release(run string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	w := l.waiters[run]
 	if w == nil {
 		return false
 	}
+
 	delete(l.waiters, run)
 	w.timer.Stop()
 	for _, p := range w.needs[:w.has] {
@@ -124,5 +130,6 @@ func (l *readLimiter) release(run string) bool {
 			p.waiting = p.waiting[1:]
 		}
 	}
+
 	return true
 }

@@ -25,14 +25,17 @@ func scheduleProblem(cfg *config.Config, all model.Catalogue, entry config.Sched
 	if !members[0].IsMember() {
 		return commandProblem(cfg, all, members[0])
 	}
+
 	req, err := grammar.ParseForAnyKind(entry.Command, all)
 	if err != nil {
 		return err
 	}
+
 	isMember := func(cluster string) bool {
 		return slices.ContainsFunc(members, func(s config.Schedule) bool { return s.Cluster == cluster })
 	}
 	var lacking []config.Schedule
+
 	for _, s := range members {
 		c, _ := cfg.Cluster(s.Cluster)
 		op, has := grammar.Meant(policy.CommandsOn(cfg, all, c.Name), req.Operation)
@@ -40,6 +43,7 @@ func scheduleProblem(cfg *config.Config, all model.Catalogue, entry config.Sched
 			lacking = append(lacking, s)
 			continue
 		}
+
 		if op.Effect(req) == model.Destroy && !req.Dry {
 			return fmt.Errorf("%q can destroy data, so it takes no group", s.Command)
 		}
@@ -47,9 +51,11 @@ func scheduleProblem(cfg *config.Config, all model.Catalogue, entry config.Sched
 			return err
 		}
 	}
+
 	if len(lacking) == len(members) {
 		return fmt.Errorf("no cluster of @%s has the command `%s`: name another group", entry.Cluster, req.Operation)
 	}
+
 	for _, s := range lacking {
 		lacks := "command `" + req.Operation + "`"
 		if model.ActionOf(req.Operation).Roles == model.RestartsRoles {
@@ -57,6 +63,7 @@ func scheduleProblem(cfg *config.Config, all model.Catalogue, entry config.Sched
 		}
 		cfg.LeaveOut(s, "which has no "+lacks+": to end this warning, name a group without it")
 	}
+
 	return nil
 }
 
@@ -69,6 +76,7 @@ func commandProblem(cfg *config.Config, all model.Catalogue, s config.Schedule) 
 			return err
 		}
 	}
+
 	rules := policy.Rules{Config: cfg, Commands: all}
 	if err == nil && rules.OperationOf(r.Request).Scratch && !policy.IsScratch(cfg, s.Cluster) {
 		return fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
@@ -77,6 +85,7 @@ func commandProblem(cfg *config.Config, all model.Catalogue, s config.Schedule) 
 	if err != nil {
 		return err
 	}
+
 	err = cmp.Or(promotion.Finder{Config: cfg}.TestedProblem(r.Request), rules.AskProblem(s, r))
 	if err == nil && promotion.IsTested(r.Request) {
 		warnOfHiddenTests(cfg, s, r.Request.Flag(model.FlagTestedOn))
@@ -91,6 +100,7 @@ func warnOfHiddenTests(cfg *config.Config, s config.Schedule, testedOn string) {
 	if audience.OfChannel(cfg, own.Channel).MaySee(other.Name) || audience.OfCluster(cfg, own.Name).MaySee(other.Name) {
 		return
 	}
+
 	text := fmt.Sprintf("schedule %s: the readers of @%s may not see @%s, which its --tested-on names. "+
 		"Its messages show that name, but not why an update is untested: add those people to access.viewer of %[3]s",
 		s.Name, own.Name, other.Name)

@@ -40,6 +40,7 @@ func (b *ballast) reserve() error {
 	if info, err := os.Stat(b.path); err == nil && info.Size() == b.size {
 		return nil
 	}
+
 	var fs unix.Statfs_t
 	if err := unix.Statfs(filepath.Dir(b.path), &fs); err != nil {
 		return err
@@ -47,11 +48,13 @@ func (b *ballast) reserve() error {
 	if space := int64(fs.Bavail) * int64(fs.Bsize); space < b.size+b.size/4 { //nolint:unconvert // types differ between systems
 		return unix.ENOSPC
 	}
+
 	f, err := os.OpenFile(b.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }()
+
 	return allocate(f, b.size)
 }
 

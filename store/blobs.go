@@ -74,10 +74,12 @@ func (d *blobDir) WriteBlob(ctx context.Context, name string, offset int64, p []
 	if err != nil {
 		return err
 	}
+
 	err = d.write(path, offset, p)
 	if full(err) && d.full() {
 		err = d.write(path, offset, p)
 	}
+
 	if full(err) {
 		return fmt.Errorf("writing output %s: %w (%w): make room on the disk of %s", name, ErrFull, err, d.dir)
 	}
@@ -93,6 +95,7 @@ func (d *blobDir) write(path string, offset int64, p []byte) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+
 	info, err := f.Stat()
 	if err != nil {
 		return err
@@ -100,6 +103,7 @@ func (d *blobDir) write(path string, offset int64, p []byte) (err error) {
 	if offset < 0 || offset > info.Size() {
 		return fmt.Errorf("offset %d is not within its %d bytes", offset, info.Size())
 	}
+
 	crashpoint.Point(crashpoint.BeforeBlob)
 	if _, err := f.WriteAt(p, offset); err != nil {
 		return err
@@ -107,6 +111,7 @@ func (d *blobDir) write(path string, offset int64, p []byte) (err error) {
 	if err := fdatasync(f); err != nil {
 		return err
 	}
+
 	crashpoint.Point(crashpoint.AfterBlob)
 	if offset == 0 {
 		return syncPath(d.dir)
@@ -122,6 +127,7 @@ func (d *blobDir) ReadBlob(ctx context.Context, name string, offset int64, p []b
 	if offset < 0 {
 		return 0, fmt.Errorf("reading output %s: offset %d is negative", name, offset)
 	}
+
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, io.EOF
@@ -130,6 +136,7 @@ func (d *blobDir) ReadBlob(ctx context.Context, name string, offset int64, p []b
 		return 0, fmt.Errorf("reading output %s: %w", name, err)
 	}
 	defer func() { _ = f.Close() }()
+
 	n, err := f.ReadAt(p, offset)
 	switch {
 	case errors.Is(err, io.EOF) && n > 0:
@@ -139,6 +146,7 @@ func (d *blobDir) ReadBlob(ctx context.Context, name string, offset int64, p []b
 	case err != nil:
 		return n, fmt.Errorf("reading output %s: %w", name, err)
 	}
+
 	return n, nil
 }
 
@@ -147,6 +155,7 @@ func (d *blobDir) BlobSize(ctx context.Context, name string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil

@@ -139,9 +139,11 @@ func openBolt(path string, set settings) (_ *boltStore, err error) {
 			_ = release(lock)
 		}
 	}()
+
 	if err := prepare(path, set); err != nil {
 		return nil, err
 	}
+
 	db, file, err := openFile(path, false)
 	if err != nil {
 		return nil, err
@@ -151,13 +153,16 @@ func openBolt(path string, set settings) (_ *boltStore, err error) {
 			_ = db.Close()
 		}
 	}()
+
 	if err := migrate(db, set); err != nil {
 		return nil, err
 	}
+
 	blobs, err := openBlobDir(path + ".output")
 	if err != nil {
 		return nil, err
 	}
+
 	s := &boltStore{lock: lock, Output: blobs}
 	reserve := &ballast{path: path + ".ballast", size: set.ballast}
 	reserve.fill()
@@ -184,6 +189,7 @@ func prepare(path string, set settings) error {
 	if info.Mode().Perm() != 0o600 { // A restored snapshot may have other permissions.
 		return os.Chmod(path, 0o600)
 	}
+
 	return nil
 }
 
@@ -195,10 +201,12 @@ func create(path string, set settings) error {
 	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	db, err := bolt.Open(temp, 0o600, &bolt.Options{NoSync: true, Timeout: lockWait})
 	if err != nil {
 		return err
 	}
+
 	err = errors.Join(db.Update(func(tx *bolt.Tx) error { return (&boltTx{tx: tx}).setSchema(len(set.migrations)) }), db.Sync(), db.Close())
 	if err != nil {
 		return errors.Join(err, os.Remove(temp))
@@ -230,6 +238,7 @@ func openFile(path string, temporary bool) (*bolt.DB, *os.File, error) {
 	if errors.Is(err, bolterrors.ErrTimeout) {
 		return nil, nil, errOtherProgram
 	}
+
 	return db, file, err
 }
 
@@ -240,6 +249,7 @@ func (s *boltStore) View(ctx context.Context, fn func(Tx) error) error {
 	if err := s.set.current(); err != nil {
 		return err
 	}
+
 	err := s.db.View(func(tx *bolt.Tx) error {
 		t := &boltTx{tx: tx}
 		defer t.end()
@@ -248,6 +258,7 @@ func (s *boltStore) View(ctx context.Context, fn func(Tx) error) error {
 	if errors.Is(err, bolterrors.ErrDatabaseNotOpen) {
 		return ErrClosed
 	}
+
 	return err
 }
 
@@ -270,13 +281,16 @@ func (s *boltStore) snapshot(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	defer func() { _ = temp.Close() }()
+
 	if err := os.Remove(temp.Name()); err != nil { // Unlink the file now, so that a crash leaves nothing behind.
 		return err
 	}
+
 	err = s.db.View(func(tx *bolt.Tx) error {
 		_, err := tx.WriteTo(contextWriter{ctx, temp})
 		return err
 	})
+
 	switch {
 	case errors.Is(err, bolterrors.ErrDatabaseNotOpen):
 		return ErrClosed
@@ -285,9 +299,11 @@ func (s *boltStore) snapshot(ctx context.Context, w io.Writer) error {
 	case err != nil:
 		return err
 	}
+
 	if _, err := temp.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
+
 	_, err = io.Copy(contextWriter{ctx, w}, temp)
 	return err
 }
@@ -316,6 +332,7 @@ func (s *boltStore) Close() error {
 		}
 		s.err = errors.Join(s.err, release(s.lock))
 	})
+
 	return s.err
 }
 

@@ -62,6 +62,7 @@ func (b Bucket[T]) Scan(tx Tx, r Range, fn func(key string, v T) bool) error {
 	if err != nil {
 		return err
 	}
+
 	return bad
 }
 
@@ -77,10 +78,12 @@ func (b Bucket[T]) DeleteFunc(tx Tx, r Range, most int, gone func(key string, v 
 	}); err != nil {
 		return err
 	}
+
 	for _, key := range keys {
 		if err := b.Delete(tx, key); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -97,16 +97,20 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 	if !info.Mode().IsRegular() {
 		return r, errors.New("it is not a regular file")
 	}
+
 	f, err := os.Open(path) // a file that can't be opened isn't damaged
 	if err != nil {
 		return r, err
 	}
+
 	self, err := os.Executable()
 	if err = errors.Join(err, f.Close()); err != nil {
 		return r, err
 	}
+
 	watched, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
+
 	out := newProgress(path, info.Size(), stop)
 	var complaint bytes.Buffer
 	cmd := exec.CommandContext(watched, self, childFlag, bucket, path)
@@ -115,6 +119,7 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 	err = cmd.Run()
 	out.stalled.Stop()
 	said, understood := bytes.CutPrefix(out.text.Bytes(), []byte(saysReading))
+
 	switch {
 	case watched.Err() != nil:
 		return r, context.Cause(watched)
@@ -123,6 +128,7 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 	case json.Unmarshal(said, &r) != nil:
 		r = causeOfDeath(cmd.ProcessState, cmp.Or(err, io.ErrUnexpectedEOF), complaint.String(), info.Size())
 	}
+
 	if r.Unknown != "" {
 		return r, errors.New(r.Unknown + ". That says nothing about its records, so keep the file")
 	}
@@ -132,6 +138,7 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 	if r.Damage != "" {
 		return r, fmt.Errorf("%w (%s)", ErrDamaged, strings.TrimPrefix(r.Damage, "panic: "))
 	}
+
 	return r, nil
 }
 
@@ -156,10 +163,12 @@ func readFile(path, bucket string) (r reading) {
 			r.Damage = fmt.Sprint(v)
 		}
 	}()
+
 	info, err := os.Stat(path)          //nolint:gosec // the operator's own path
 	if err != nil || info.Size() == 0 { // bbolt would create a new database in an empty file.
 		return reading{Damage: cmp.Or(err, errors.New("it is empty")).Error()}
 	}
+
 	opts := bolt.Options{ReadOnly: true, Timeout: lockWait / 10}
 	whole := bucket == everything || bucket == sparingly
 	if whole {
@@ -177,12 +186,14 @@ func readFile(path, bucket string) (r reading) {
 			opts.MmapFlags = readWhole
 		}
 	}
+
 	db, err := bolt.Open(path, 0o600, &opts)
 	if errors.Is(err, syscall.ENOMEM) || errors.Is(err, syscall.ENOLCK) || errors.Is(err, syscall.EIO) {
 		return reading{Unknown: "the system can't open it (" + err.Error() + ")"}
 	} else if err != nil {
 		return reading{Held: errors.Is(err, bolterrors.ErrTimeout), Damage: err.Error()}
 	}
+
 	err = db.View(func(tx *bolt.Tx) (err error) {
 		switch bucket {
 		case sparingly:
@@ -190,11 +201,13 @@ func readFile(path, bucket string) (r reading) {
 		case everything:
 			return checkPages(tx, info.Size())
 		}
+
 		b := tx.Bucket([]byte(bucket))
 		r.Schema, err = schema(tx)
 		if err != nil || b == nil {
 			return err
 		}
+
 		r.Records = map[string]json.RawMessage{}
 		return b.ForEach(func(k, v []byte) error {
 			r.Records[string(k)] = copied(v)
@@ -204,6 +217,7 @@ func readFile(path, bucket string) (r reading) {
 	if err = errors.Join(err, db.Close()); err != nil {
 		r.Damage = err.Error()
 	}
+
 	return r
 }
 
@@ -212,12 +226,14 @@ func checkPages(tx *bolt.Tx, size int64) (first error) {
 	for err := range tx.Check() { // The channel has to be read to its end.
 		first = cmp.Or(first, err)
 	}
+
 	if first != nil {
 		return first
 	}
 	if err := checkSize(tx, size); err != nil {
 		return err
 	}
+
 	return tx.ForEach(func(name []byte, b *bolt.Bucket) error {
 		return readAll(name, b, func(_, _ []byte) error { return nil })
 	})
@@ -236,6 +252,7 @@ func readAll(name []byte, b *bolt.Bucket, also func(k, v []byte) error) error {
 	if b == nil {
 		return fmt.Errorf("key %q isn't a bucket", name)
 	}
+
 	return b.ForEach(func(k, v []byte) error {
 		switch {
 		case len(k) > maxKey:
@@ -266,6 +283,7 @@ func RestoreCommand(snapshot, path string) string {
 		owned = shell.Quote(candidates[0])
 		aside = ""
 	}
+
 	return fmt.Sprintf("cp %s %s && chown --reference=%s %s && %smv %s %s",
 		shell.Quote(snapshot), fresh, owned, fresh, aside, fresh, file)
 }

@@ -27,14 +27,17 @@ func copyFile(path, how string, w io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, release(lock)) }()
+
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close() //nolint:errcheck // it was only read
+
 	if err := check(path, how); err != nil {
 		return err
 	}
+
 	_, err = io.Copy(w, f)
 	return err
 }

@@ -25,12 +25,14 @@ func acquire(path string, wait time.Duration) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := flock(f, wait); err != nil {
 		if errors.Is(err, syscall.EWOULDBLOCK) {
 			err = fmt.Errorf("%w by %s; stop that one first, or set another path", ErrHeld, holder(f))
 		}
 		return nil, errors.Join(err, f.Close())
 	}
+
 	host, _ := os.Hostname()
 	line := fmt.Sprintf(holderLine, os.Getpid(), host, time.Now().UTC().Format(time.RFC3339))
 	if err := f.Truncate(0); err != nil {
@@ -39,6 +41,7 @@ func acquire(path string, wait time.Duration) (*os.File, error) {
 	if _, err := f.WriteAt([]byte(line), 0); err != nil && !full(err) {
 		return nil, errors.Join(err, f.Close())
 	}
+
 	return f, nil
 }
 
@@ -70,6 +73,7 @@ func holder(f *os.File) string {
 	if _, err := fmt.Sscanf(string(text), holderLine, &pid, &host, &since); err != nil || pid <= 0 {
 		return "another process"
 	}
+
 	here, _ := os.Hostname()
 	if host == here && errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {
 		return "another process"

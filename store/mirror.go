@@ -56,6 +56,7 @@ func openMirror(path string, set settings, output Output) (_ *boltStore, err err
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // A killed process may have left a file.
 		return nil, err
 	}
+
 	db, file, err := openFile(path, true)
 	if err != nil {
 		return nil, err
@@ -65,9 +66,11 @@ func openMirror(path string, set settings, output Output) (_ *boltStore, err err
 			err = errors.Join(err, db.Close(), os.Remove(path))
 		}
 	}()
+
 	if err := load(db, set); err != nil {
 		return nil, err
 	}
+
 	s := &boltStore{Output: output}
 	s.writer = newWriter(db, file, set, &ballast{}, s.subs.notify)
 	return s, nil
@@ -85,6 +88,7 @@ func load(db *bolt.DB, set settings) error {
 		return err
 	}
 	defer func() { _ = tx.Rollback() }() // has no effect after a commit
+
 	n := 0
 	err = set.primary.Load(func(bucket, key string, value []byte) error {
 		n++
@@ -98,10 +102,12 @@ func load(db *bolt.DB, set settings) error {
 			}
 			tx = next
 		}
+
 		b, err := tx.CreateBucketIfNotExists([]byte(bucket))
 		if err != nil {
 			return err
 		}
+
 		b.FillPercent = 0.95 // The keys arrive in order, so pages can be filled.
 		return b.Put([]byte(key), value)
 	})
@@ -114,6 +120,7 @@ func load(db *bolt.DB, set settings) error {
 	if n > 0 {
 		return migrate(db, set)
 	}
+
 	return db.Update(func(btx *bolt.Tx) error {
 		t := newTx(btx, set)
 		// A reader must not write a schema into an empty truth.
@@ -157,6 +164,7 @@ func (t *boltTx) publish(primary Primary) error {
 	if primary == nil {
 		return nil
 	}
+
 	changes := make([]Change, 0, len(t.before))
 	for r, old := range t.before {
 		now := t.tx.Bucket([]byte(r.bucket)).Get([]byte(r.key))
@@ -165,6 +173,7 @@ func (t *boltTx) publish(primary Primary) error {
 			changes = append(changes, Change{r.bucket, r.key, old, now})
 		}
 	}
+
 	if len(changes) == 0 {
 		return nil
 	}

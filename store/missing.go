@@ -35,12 +35,14 @@ func followLost(path string, told func(output string)) error {
 	if companions(path) == nil {
 		return nil
 	}
+
 	old := fmt.Sprintf("%s.output.old-%d", path, time.Now().UnixNano())
 	err := os.Rename(path+".output", old)
 	if errors.Is(err, fs.ErrNotExist) {
 		old = ""
 		err = nil
 	}
+
 	if err == nil && told != nil {
 		told(old)
 	}

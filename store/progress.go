@@ -39,12 +39,14 @@ func limitWork(path, bucket string) {
 	if err != nil {
 		return
 	}
+
 	seconds := uint64(workLimit(info.Size()).Seconds())
 	_ = syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: seconds, Max: seconds}) // A lower limit may be set already.
 	most := leastHeap + info.Size()/8
 	if bucket != everything && bucket != sparingly { // The records of one bucket are copied into the answer.
 		most += 8 * info.Size()
 	}
+
 	debug.SetMemoryLimit(2 * most)
 	watchHeap(uint64(most))
 }
@@ -78,6 +80,7 @@ func readAhead(path string) error {
 		return err
 	}
 	defer f.Close() //nolint:errcheck // Closing a file that was opened for reading loses no data.
+
 	for piece := make([]byte, pieceSize); ; _, _ = io.WriteString(toParent, readPiece) {
 		if _, err := f.Read(piece); errors.Is(err, io.EOF) {
 			_, _ = io.WriteString(toParent, readAllOf) // A parent that is gone needs no mark.
@@ -114,11 +117,13 @@ func (p *progress) Write(more []byte) (int, error) {
 		p.stalled.Stop()
 		return len(more), nil
 	}
+
 	p.stalled.Reset(stallLimit)
 	if time.Since(p.logged) >= logEvery {
 		p.logged = time.Now()
 		slog.Info("the disk is slow, and the check of the store goes on", "path", p.path,
 			"percent", min(100, 100*int64(p.pieces)*pieceSize/max(p.size, 1)))
 	}
+
 	return len(more), nil
 }

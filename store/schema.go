@@ -70,32 +70,39 @@ func migrate(db *bolt.DB, set settings) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	known := len(set.migrations)
 	if seen != known && set.unmigrated != nil {
 		set.unmigrated(seen)
 		return nil
 	}
+
 	if seen > known {
 		return fmt.Errorf("%w: it has schema %d, but this alsbot supports only up to %d; start the newer alsbot, or restore an older snapshot", ErrNewer, seen, known)
 	}
 	if seen == known {
 		return nil
 	}
+
 	aside := fmt.Sprintf("%s.schema-%d", cmp.Or(set.beside, db.Path()), seen) // The copy allows a return to the earlier version.
 	if err := db.View(func(tx *bolt.Tx) error { return cmp.Or(tx.CopyFile(aside, 0o600), syncPath(aside)) }); err != nil {
 		return fmt.Errorf("keeping a copy of it before its migration: %w", err)
 	}
+
 	err = db.Update(func(tx *bolt.Tx) error {
 		t := newTx(tx, set)
 		defer t.end()
+
 		for i, step := range set.migrations[seen:] {
 			if err := step(t); err != nil {
 				return fmt.Errorf("bringing it from schema %d to %d (it was left at %d): %w", seen+i, seen+i+1, seen, err)
 			}
 		}
+
 		if err := t.setSchema(known); err != nil {
 			return err
 		}
+
 		crashpoint.Point(crashpoint.BeforeCommit)
 		err := t.publish(set.primary)
 		crashpoint.Point(crashpoint.AfterCommit) // etcd has the migration now, and the file doesn't yet.
@@ -104,5 +111,6 @@ func migrate(db *bolt.DB, set settings) error {
 	if err == nil && set.migrated != nil {
 		set.migrated(seen, known)
 	}
+
 	return err
 }

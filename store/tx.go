@@ -53,10 +53,12 @@ func (t *boltTx) Put(bucket, key string, value []byte) error {
 	if err := t.writing(bucket, key); err != nil {
 		return err
 	}
+
 	b, err := t.tx.CreateBucketIfNotExists([]byte(bucket))
 	if err != nil {
 		return fmt.Errorf("making bucket %s: %w", bucket, err)
 	}
+
 	t.note(bucket, key, b)
 	if err := b.Put([]byte(key), copied(value)); err != nil {
 		return fmt.Errorf("writing %s/%s: %w", bucket, key, err)
@@ -68,10 +70,12 @@ func (t *boltTx) Delete(bucket, key string) error {
 	if err := t.writing(bucket, key); err != nil {
 		return err
 	}
+
 	b := t.tx.Bucket([]byte(bucket))
 	if b == nil || b.Get([]byte(key)) == nil {
 		return nil
 	}
+
 	t.note(bucket, key, b)
 	if err := b.Delete([]byte(key)); err != nil {
 		return fmt.Errorf("deleting %s/%s: %w", bucket, key, err)
@@ -84,18 +88,22 @@ func (t *boltTx) Scan(bucket, prefix, from string, reverse bool, fn func(key str
 	if err != nil || b == nil {
 		return err
 	}
+
 	t.scanning++
 	defer func() { t.scanning-- }()
+
 	c := b.Cursor()
 	first, next := ascending(c, prefix, from), c.Next
 	if reverse {
 		first, next = descending(c, prefix, from), c.Prev
 	}
+
 	for k, v := first(); k != nil && bytes.HasPrefix(k, []byte(prefix)); k, v = next() {
 		if !fn(string(k), copied(v)) {
 			return nil
 		}
 	}
+
 	return nil
 }
 
@@ -113,9 +121,11 @@ func descending(c *bolt.Cursor, prefix, from string) seek {
 		if from != "" && (end == "" || from < end) {
 			end, exclusive = from, false
 		}
+
 		if end == "" {
 			return c.Last()
 		}
+
 		k, v := c.Seek([]byte(end))
 		switch {
 		case k == nil:
@@ -123,6 +133,7 @@ func descending(c *bolt.Cursor, prefix, from string) seek {
 		case !exclusive && string(k) == end:
 			return k, v
 		}
+
 		return c.Prev()
 	}
 }
@@ -154,6 +165,7 @@ func (t *boltTx) writing(bucket, key string) error {
 	if err := checkNames(bucket, key); err != nil {
 		return err
 	}
+
 	switch {
 	case t.ended:
 		return errEnded
@@ -162,6 +174,7 @@ func (t *boltTx) writing(bucket, key string) error {
 	case t.scanning > 0:
 		return errScanning
 	}
+
 	return nil
 }
 

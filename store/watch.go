@@ -17,16 +17,19 @@ func (w *watchers) add(ctx context.Context, bucket string) <-chan struct{} {
 	ch := make(chan struct{}, 1) // one signal waits; later ones merge into it
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	if w.closed {
 		close(ch)
 		return ch
 	}
+
 	if w.by == nil {
 		w.by = map[string]map[chan struct{}]bool{}
 	}
 	if w.by[bucket] == nil {
 		w.by[bucket] = map[chan struct{}]bool{}
 	}
+
 	w.by[bucket][ch] = true
 	context.AfterFunc(ctx, func() {
 		w.mu.Lock()
@@ -36,6 +39,7 @@ func (w *watchers) add(ctx context.Context, bucket string) <-chan struct{} {
 			close(ch)
 		}
 	})
+
 	return ch
 }
 

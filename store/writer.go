@@ -65,10 +65,12 @@ func (w *writer) Update(ctx context.Context, fn func(Tx) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	c := &call{fn: fn, done: make(chan struct{})}
 	if err := w.add(c); err != nil {
 		return err
 	}
+
 	select {
 	case <-c.done:
 		return c.err
@@ -119,10 +121,12 @@ func (w *writer) run() {
 				runtime.Gosched()
 				continue
 			}
+
 			if closed {
 				close(w.done)
 				return
 			}
+
 			break
 		}
 	}
@@ -132,18 +136,21 @@ func (w *writer) run() {
 func (w *writer) take() (group []*call, closed bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	n := min(len(w.queue), maxGroup)
 	for _, c := range w.queue[:n] {
 		if c.claimed.CompareAndSwap(false, true) {
 			group = append(group, c)
 		}
 	}
+
 	w.queue = w.queue[n:]
 	if len(w.queue) == 0 {
 		w.queue = nil
 	} else if len(group) == 0 {
 		w.signal()
 	}
+
 	return group, w.closed && len(w.queue) == 0
 }
 
@@ -168,6 +175,7 @@ func (w *writer) commitGroup(group []*call) {
 			go w.run()
 		}
 	}()
+
 	err = w.write(group)
 	if full(err) && w.ballast.release() {
 		err = w.write(group)
@@ -176,6 +184,7 @@ func (w *writer) commitGroup(group []*call) {
 		err = w.explain(err)
 		return
 	}
+
 	w.ballast.refill()
 }
 
@@ -185,10 +194,12 @@ func (w *writer) write(group []*call) error {
 	if err := w.broken.Load(); err != nil {
 		return *err
 	}
+
 	for _, c := range group {
 		c.err = nil
 		c.out = false
 	}
+
 	for {
 		again, err := w.attempt(group)
 		if err != nil || !again {
@@ -206,16 +217,20 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 			err = fmt.Errorf("panic in bbolt: %v\n%s", v, debug.Stack())
 		}
 	}()
+
 	if err := errors.Join(w.inPlace(), w.set.current()); err != nil {
 		return false, err
 	}
+
 	btx, err := w.db.Begin(true)
 	if err != nil {
 		return false, err
 	}
 	defer func() { _ = btx.Rollback() }() // has no effect after a commit
+
 	tx := newTx(btx, w.set)
 	defer tx.end()
+
 	for _, c := range group {
 		if c.out {
 			continue
@@ -228,9 +243,11 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 			}
 		}
 	}
+
 	if tx.writes == 0 {
 		return false, nil
 	}
+
 	crashpoint.Point(crashpoint.BeforeCommit)
 	began := time.Now()
 	if err := tx.publish(w.set.primary); err != nil {
@@ -239,6 +256,7 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 	if err := btx.Commit(); err != nil {
 		return false, err
 	}
+
 	w.timed(time.Since(began))
 	crashpoint.Point(crashpoint.AfterCommit)
 	w.notify(tx.changed)
@@ -288,12 +306,14 @@ func (w *writer) explain(err error) error {
 			return err
 		}
 	}
+
 	if w.set.primary != nil {
 		return w.fell(err)
 	}
 	if full(err) {
 		return fmt.Errorf("%w, nothing was written (%w): make room on the disk of %s", ErrFull, err, w.path)
 	}
+
 	err = fmt.Errorf("%w (%w): check the disk of %s, then restart alsbot", ErrBroken, err, w.path)
 	w.broken.Store(&err)
 	return err
@@ -318,6 +338,7 @@ func (w *writer) Ready() error {
 	if w.set.primary != nil {
 		return w.set.primary.Ready()
 	}
+
 	w.ballast.refill()
 	if w.ballast.released() {
 		return fmt.Errorf("%w: make room on the disk of %s", ErrFull, w.path)

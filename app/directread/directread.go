@@ -58,10 +58,12 @@ func (r Reader) Survey(ctx context.Context) (Result, error) {
 	if err != nil {
 		return seen, err
 	}
+
 	seen.Answered = true
 	if r.Cluster.Generation != "auto" {
 		c.Generation = model.Generation(r.Cluster.Generation)
 	}
+
 	var findings, more []model.Finding
 	c.Generation, c.Version, c.Nodes, findings = probe.ReadSurvey(results, c.Generation)
 	c.Nodes, more = reach.Machines(r.Cluster, c.Nodes)
@@ -72,6 +74,7 @@ func (r Reader) Survey(ctx context.Context) (Result, error) {
 		}
 		seen.Warnings = append(seen.Warnings, err)
 	}
+
 	return seen, nil
 }
 
@@ -87,6 +90,7 @@ func (r Reader) Probe(ctx context.Context, cluster model.Cluster, steps []model.
 	if len(steps) == 0 {
 		return nil, nil
 	}
+
 	results := make(model.Results, len(steps))
 	errs := make([]error, len(steps))
 	fanout.Each(steps, func(s model.Step) string { return cluster.StepNode(s.Node) }, func(i int, s model.Step) {
@@ -97,6 +101,7 @@ func (r Reader) Probe(ctx context.Context, cluster model.Cluster, steps []model.
 		}
 		results[i] = result
 	})
+
 	second, _ := r.Probe(ctx, cluster, probe.SecondSources(cluster, steps, results))
 	return append(results, second...), cmp.Or(errs...)
 }
@@ -107,14 +112,17 @@ func (r Reader) Read(ctx context.Context, nodes []kato.Node, s model.Step) ([]by
 	if err != nil {
 		return nil, 0, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, max(probeLimit, s.Limit))
 	defer cancel()
+
 	out := boundedBuffer{left: maxOutput}
 	if exec, canFeed := r.Exec.(feeder); canFeed && s.Secret != "" {
 		secret := (&config.Config{Clusters: []config.Cluster{r.Cluster}}).Secret(s.Secret)
 		status, err := exec.Feed(ctx, t, s.Command(), strings.NewReader(secret.Reveal()+"\n"), &out)
 		return out.Bytes(), status, err
 	}
+
 	status, err := r.Exec.Exec(ctx, t, s.Command(), &out)
 	return out.Bytes(), status, err
 }

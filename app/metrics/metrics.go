@@ -66,6 +66,7 @@ func (m *Set) Watch(cfg *config.Config, st store.Store, slackReady func() error,
 				return 1
 			})
 	}
+
 	gauge("alsbot_node_connections",
 		"Number of open SSH connections to nodes and bastions. alsbot keeps a connection open after its first use.",
 		nil, func() float64 { return float64(connections()) })

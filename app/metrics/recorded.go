@@ -132,6 +132,7 @@ func (c recorded) Collect(ch chan<- prometheus.Metric) {
 	if info, err := os.Stat(c.cfg.Store.Path); err == nil {
 		s.gauge(storeSize, float64(info.Size()))
 	}
+
 	err := c.st.View(context.Background(), func(tx store.Tx) error {
 		err := errors.Join(s.runs(tx, c.cfg.Clusters), s.outbox(tx), s.snapshots(tx), s.own(tx))
 		for _, cl := range c.cfg.Clusters {
@@ -188,14 +189,17 @@ func (s scrape) runs(tx store.Tx, clusters []config.Cluster) error {
 				oldest[a.Cluster] = a.Posted
 			}
 		}))
+
 	for _, state := range []runs.State{runs.Planned, runs.Awaiting, runs.Queued, runs.Running} {
 		s.gauge(runsOpen, float64(open[state]), string(state))
 	}
+
 	for _, c := range clusters {
 		s.gauge(runsUnreachable, float64(unreachable[c.Name]), c.Name)
 		s.gauge(approvals, float64(waiting[c.Name]), c.Name)
 		s.gauge(approvalAge, s.since(oldest[c.Name]), c.Name)
 	}
+
 	return err
 }
 
@@ -297,6 +301,7 @@ func (s scrape) openItems(c report.Cluster) {
 		}
 		ages[key] = max(ages[key], s.since(item.Since))
 	}
+
 	for key, age := range ages {
 		s.gauge(openItem, age, c.Name, key.node, key.kind, key.state)
 	}

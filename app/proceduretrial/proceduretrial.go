@@ -43,31 +43,37 @@ func Run(cfg *config.Config, file string, out io.Writer) (good bool, err error) 
 	if len(bad) > 0 {
 		return false, &config.Error{Problems: bad}
 	}
+
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		return false, fmt.Errorf("reading the trials: %w", err)
 	}
+
 	var trials []trial
 	dec := yaml.NewDecoder(bytes.NewReader(raw))
 	dec.KnownFields(true)
 	if err := dec.Decode(&trials); err != nil {
 		return false, fmt.Errorf("reading the trials in %s: %w. Write a list of {command, answers, want}, as docs/reference/procedures.md shows", file, err)
 	}
+
 	good = len(trials) > 0
 	for _, t := range trials {
 		got, says, err := t.run(cfg, all)
 		if err != nil {
 			got, says = "refused", err.Error()
 		}
+
 		word := "ok   "
 		if got != t.Want || !strings.Contains(says, t.Says) {
 			word = "WRONG"
 			good = false
 		}
+
 		if _, err := fmt.Fprintf(out, "%s  %s: %s: %s\n", word, t.Command, got, says); err != nil {
 			return false, err
 		}
 	}
+
 	return good, nil
 }
 
@@ -85,6 +91,7 @@ func withoutBackups(cfg *config.Config) *config.Config {
 		}
 		out.Procedures[i].Params = params
 	}
+
 	return &out
 }
 
@@ -142,6 +149,7 @@ func (t trial) cluster(cfg *config.Config, name string) model.Cluster {
 	if name == "" {
 		c.Name = cfg.Clusters[0].Name
 	}
+
 	if cl, _ := cfg.Cluster(c.Name); cl.IsHosts() {
 		c.Kind = model.HostsCluster
 		for _, h := range cl.Hosts {
@@ -149,12 +157,15 @@ func (t trial) cluster(cfg *config.Config, name string) model.Cluster {
 		}
 		return c
 	}
+
 	if len(t.Nodes) == 0 {
 		t.Nodes = map[string][]string{c.Host: cfg.ProcedureRoles()}
 	}
+
 	for ip, roles := range t.Nodes {
 		c.Nodes = append(c.Nodes, kato.Node{IP: ip, Roles: roles})
 	}
+
 	slices.SortFunc(c.Nodes, func(a, b kato.Node) int { return strings.Compare(a.IP, b.IP) })
 	return c
 }

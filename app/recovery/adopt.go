@@ -90,6 +90,7 @@ func (r *recovery) addCopy(g *register, e *entry, found backups.Archive, one bac
 		r.note(contradiction, "%s has another SHA-256 than backup %s", one.Place, e.Run)
 		return
 	}
+
 	one.File = e.File != ""
 	one.At = e.At
 	if _, _, remote := config.Bucket(one.Place); !remote {
@@ -98,6 +99,7 @@ func (r *recovery) addCopy(g *register, e *entry, found backups.Archive, one bac
 			one.Host, _ = os.Hostname()
 		}
 	}
+
 	e.Copies = append(e.Copies, one)
 	e.isChanged = true
 	e.newCopies++
@@ -110,6 +112,7 @@ func (r *recovery) adopt(ctx context.Context, st store.Store) error {
 	if err := st.View(ctx, func(tx store.Tx) (err error) { g, err = readRegister(tx); return err }); err != nil {
 		return err
 	}
+
 	var bare []*file
 	for _, l := range r.locations {
 		for _, f := range l.files {
@@ -122,17 +125,20 @@ func (r *recovery) adopt(ctx context.Context, st store.Store) error {
 			}
 		}
 	}
+
 	r.adoptFromNodes(ctx, g)
 	r.adoptBare(ctx, g, bare)
 	if ctx.Err() != nil { // A backup that is only half known would stay so.
 		return ctx.Err()
 	}
+
 	changed := slices.DeleteFunc(slices.Collect(maps.Values(g.byID)), func(e *entry) bool { return !e.isChanged })
 	slices.SortFunc(changed, older)
 	r.markSmallAsSuspect(slices.SortedFunc(maps.Values(g.byID), older))
 	if err := r.write(ctx, st, changed); err != nil {
 		return err
 	}
+
 	r.showAdopted(changed)
 	return nil
 }
@@ -155,6 +161,7 @@ func (r *recovery) noteKeys() {
 	for _, c := range r.Config.Clusters {
 		openers[c.Name] = offsite.Opener(c.Backup.AgeIdentity.Reveal())
 	}
+
 	for _, l := range r.locations {
 		for _, f := range l.files {
 			if f.cluster != nil && f.record != nil && !openers[f.cluster.Name](*f.record) {
@@ -180,6 +187,7 @@ func (r *recovery) write(ctx context.Context, st store.Store, changed []*entry) 
 			known[e.Run] = e
 		}
 	}
+
 	separate(added)
 	done := 0
 	for some := range slices.Chunk(added, perCommit) {
@@ -194,6 +202,7 @@ func (r *recovery) write(ctx context.Context, st store.Store, changed []*entry) 
 			return err
 		}
 	}
+
 	for _, cluster := range slices.Sorted(maps.Keys(counts)) {
 		if err := st.Update(ctx, func(tx store.Tx) error {
 			err := runs.UpdateBackups(tx, cluster, func(a runs.Backup) (runs.Backup, bool) {
@@ -209,6 +218,7 @@ func (r *recovery) write(ctx context.Context, st store.Store, changed []*entry) 
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -44,6 +44,7 @@ func (r *recovery) adoptBare(ctx context.Context, g *register, files []*file) {
 		name, _ := parseCopyName(r.Config, f.name) // sortFiles has found the cluster by this name.
 		all = append(all, &bareCopy{file: f, named: name})
 	}
+
 	each(ctx, r, "reading the copies that have no record", all, func(b *bareCopy) {
 		switch err := b.read(ctx); {
 		case errors.Is(err, copies.ErrNoKey):
@@ -54,6 +55,7 @@ func (r *recovery) adoptBare(ctx context.Context, g *register, files []*file) {
 			r.note(unreadFile, "%s: %v", b.place(), err)
 		}
 	})
+
 	// The copies of files that are still on their hosts go first, because they rule those hosts out for the others.
 	var orphans []*bareCopy
 	made := map[madeKey]bool{}
@@ -70,6 +72,7 @@ func (r *recovery) adoptBare(ctx context.Context, g *register, files []*file) {
 			r.addCopy(g, e, b.archive, b.copy)
 		}
 	}
+
 	completeServers(orphans)
 	for _, b := range orphans {
 		e := b.entryIn(g) // Another location may have had the same backup.
@@ -105,6 +108,7 @@ func (b *bareCopy) read(ctx context.Context) error {
 		return err
 	}
 	defer f.Close()
+
 	stored, plain := sha256.New(), sha256.New()
 	content := io.TeeReader(copies.Unhurried(ctx, f), stored)
 	isEncrypted := offsite.IsEncrypted(b.name)
@@ -115,19 +119,23 @@ func (b *bareCopy) read(ctx context.Context) error {
 			return err
 		}
 	}
+
 	content = io.TeeReader(content, plain)
 	head, err := io.ReadAll(io.LimitReader(content, headSize))
 	if err != nil {
 		return err
 	}
+
 	rest, err := io.Copy(io.Discard, content)
 	if err != nil {
 		return err
 	}
+
 	size := int64(len(head)) + rest
 	if size == 0 {
 		return copies.ErrDamaged
 	}
+
 	b.copy = backups.Copy{Place: b.place(), Size: b.size, SHA256: hex.EncodeToString(stored.Sum(nil)), Encrypted: isEncrypted}
 	b.archive = b.named.applyTo(backups.Archive{Size: size, SHA256: hex.EncodeToString(plain.Sum(nil)), Scheduled: true})
 	b.archive.Run = cmp.Or(b.archive.Run, idOfExport(b.archive))
@@ -149,6 +157,7 @@ func completeServers(all []*bareCopy) {
 			servers[keyOf(b)] = b.seen.part
 		}
 	}
+
 	for _, b := range all {
 		if of, ok := servers[keyOf(b)]; ok && b.seen.part.Accounts && b.named.slug == "" {
 			b.seen.part.Kind, b.seen.part.Server = of.Kind, of.Server
@@ -163,9 +172,11 @@ func (b *bareCopy) guess(made map[madeKey]bool) backups.Archive {
 	if !b.cluster.IsHosts() {
 		a.Node = model.Core
 	}
+
 	if b.named.isExport {
 		return a
 	}
+
 	a.Of = runs.NewID("adopted/" + a.Cluster + "/" + runs.TimeKey(a.Begun)) // The files of one run have the same time.
 	hosts, part := b.hostsOf(*b.cluster, made)
 	switch {
@@ -175,11 +186,13 @@ func (b *bareCopy) guess(made map[madeKey]bool) backups.Archive {
 	default:
 		a.Node, a.Unsorted = archives.UnknownHost, true
 	}
+
 	if part.Kind == "" || len(b.cluster.Backup.Sources) == 0 {
 		a.Operation, a.File = "an unknown command", cmp.Or(b.named.slug, "a file")
 		a.Unsorted = true
 		return a
 	}
+
 	a.Operation, a.Source = archives.TakeSources, &part
 	a.File, a.Files = part.Name(), b.seen.count
 	return a
@@ -200,5 +213,6 @@ func (b *bareCopy) hostsOf(c config.Cluster, made map[madeKey]bool) (hosts []str
 			hosts = append(hosts, h.Name)
 		}
 	}
+
 	return hosts, part
 }

@@ -48,6 +48,7 @@ func (r *recovery) originalOf(n *node, f nodeFile) (*original, bool) {
 		}
 		a = name.applyTo(a)
 	}
+
 	o.archive = a
 	return o, f.size > 0 && offsite.IsPast(a.At)
 }
@@ -66,17 +67,20 @@ func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
 			missed[[3]string{e.Cluster, e.Node, path.Base(e.Path)}] = e
 		}
 	}
+
 	var unknown []*original
 	for _, n := range r.nodes {
 		if owner := n.holder.name; owner != "" && !r.own.id.Includes(owner) { // Another installation has the node and its files.
 			continue
 		}
+
 		for _, f := range n.files {
 			o, isBackup := r.originalOf(n, f)
 			e := missed[[3]string{n.cluster.Name, n.name, f.name}]
 			if e == nil && isBackup {
 				e = g.byID[o.archive.Run]
 			}
+
 			switch {
 			case e != nil && e.Gone == notFound && e.Size == f.size:
 				g.onNode(e, n, f.name)
@@ -88,6 +92,7 @@ func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
 			}
 		}
 	}
+
 	each(ctx, r, "reading the files on the nodes", unknown, func(o *original) {
 		sum, head, err := r.read(ctx, o.on, o.archive.Path)
 		if err != nil {
@@ -99,6 +104,7 @@ func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
 			o.identify(inspect(head, o.size))
 		}
 	})
+
 	for _, o := range unknown {
 		r.adoptOriginal(g, o)
 	}
@@ -113,6 +119,7 @@ func (o *original) identify(seen contents) {
 		inContainer.Server = source.ServerIn(s.Container)
 		guesses = append(append(guesses, s.Named()...), inContainer)
 	}
+
 	guesses = append(guesses, named)
 	i := slices.IndexFunc(guesses, func(p source.Part) bool { return hostbackup.FileName(o.on.name, o.archive.Of, p) == o.name })
 	part := guesses[(i+len(guesses))%len(guesses)] // Without a match, the contents decide.
@@ -161,10 +168,12 @@ func (n named) applyTo(a backups.Archive) backups.Archive {
 	if n.isSuspect {
 		a.Verdict = backups.Suspect
 	}
+
 	if n.isExport {
 		a.Operation = "export cluster"
 		a.Unsorted = true // The export of one node or of chosen contents has the same kind of name.
 	}
+
 	if n.isExport && n.isBeforeRestore {
 		a.Contents, a.Unsorted = backups.BeforeRestore, false
 	}

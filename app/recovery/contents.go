@@ -51,10 +51,12 @@ func inspect(head []byte, size int64) (c contents) {
 		head, err = io.ReadAll(io.LimitReader(unpacked, maxUnpacked)) // The head of a large file ends in the middle of its data.
 		isWhole = isWhole && err == nil && len(head) < maxUnpacked
 	}
+
 	kind := source.MySQL
 	if bytes.Contains(head[:min(len(head), 1024)], []byte("MariaDB")) {
 		kind = source.MariaDB
 	}
+
 	first, notTar := tar.NewReader(bytes.NewReader(head)).Next()
 	switch database := dumpOfDatabase.FindSubmatch(head[:min(len(head), 1024)]); {
 	case bytes.HasPrefix(head, []byte("PGDMP")):
@@ -69,6 +71,7 @@ func inspect(head []byte, size int64) (c contents) {
 	case bytes.Contains(head, dumpEnd) || bytes.Contains(head, []byte("CREATE USER")):
 		c.part = source.Part{Kind: source.MariaDB, Accounts: true}
 	}
+
 	if !offsite.IsPart(c.part) {
 		return contents{}
 	}
@@ -82,10 +85,12 @@ func postgresHeader(head []byte) source.Part {
 	if len(head) < fixed || head[sizeAt] != integer-1 {
 		return source.Part{}
 	}
+
 	at := fixed + 8*integer
 	if head[minorAt] >= withAlgorithm {
 		at = fixed + 1 + 7*integer
 	}
+
 	next := func() string {
 		if at+integer > len(head) || head[at] != 0 {
 			return ""
@@ -94,6 +99,7 @@ func postgresHeader(head []byte) source.Part {
 		at = start + int(min(binary.LittleEndian.Uint32(head[at+1:]), uint32(len(head)-start)))
 		return string(head[start:at])
 	}
+
 	database := next()
 	major, _, _ := strings.Cut(next(), ".")
 	return source.Part{Kind: source.PostgreSQL, Server: major + "/main", Database: database}
@@ -110,6 +116,7 @@ func withName(part source.Part, slug string, sources []source.Source) source.Par
 	if part.Kind == source.MariaDB && part.Accounts && strings.Contains(slug, "users-of-mysql") {
 		part.Kind = source.MySQL
 	}
+
 	var fitting []string
 	for _, s := range sources {
 		guess := part
@@ -118,6 +125,7 @@ func withName(part source.Part, slug string, sources []source.Source) source.Par
 			fitting = prose.Unique(append(fitting, guess.Server))
 		}
 	}
+
 	switch container, cluster := containerInSlug.FindStringSubmatch(slug), serverInSlug.FindStringSubmatch(slug); {
 	case len(fitting) == 1:
 		part.Server = fitting[0]
@@ -128,6 +136,7 @@ func withName(part source.Part, slug string, sources []source.Source) source.Par
 	case cluster != nil && part.Kind == source.PostgreSQL:
 		part.Server = cluster[1] + "/" + cluster[2]
 	}
+
 	return part
 }
 
@@ -143,10 +152,12 @@ func partsLike(sources []source.Source, seen source.Part) (parts []source.Part) 
 			parts = append(parts, s.Named()...)
 		}
 	}
+
 	// An archive begins with the first path of its source, unless that is a link.
 	slices.SortStableFunc(parts, func(a, b source.Part) int {
 		rank := map[bool]int{false: 1}
 		return rank[a.Paths[0] == seen.Paths[0]] - rank[b.Paths[0] == seen.Paths[0]]
 	})
+
 	return parts
 }

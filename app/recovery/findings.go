@@ -66,11 +66,13 @@ func (f *findings) flush(say func(string)) {
 		if len(lines) == 0 {
 			continue
 		}
+
 		delete(f.lines, k)
 		say(k.heading + ":")
 		for _, line := range lines[:min(len(lines), maxNamed)] {
 			say("  " + line)
 		}
+
 		if len(lines) > maxNamed {
 			say(fmt.Sprintf("  and %d more", len(lines)-maxNamed))
 		}

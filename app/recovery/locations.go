@@ -42,6 +42,7 @@ func (r *recovery) readLocations(ctx context.Context) {
 	for _, c := range r.Config.Clusters {
 		all = append(all, c.Backup.Fetch...)
 	}
+
 	slices.Sort(all)
 	for _, where := range slices.Compact(all) {
 		l := &location{hasSnapshots: slices.Contains(r.Config.Store.Snapshots.To, where)}
@@ -128,6 +129,7 @@ func (r *recovery) clusterOf(f *file) *config.Cluster {
 	case f.record.Backup != nil:
 		name = f.record.Backup.Cluster
 	}
+
 	c, ok := r.Config.Cluster(name)
 	if !ok || name == "" || !slices.Contains(c.Backup.Fetch, f.in.Where) {
 		return nil
@@ -143,6 +145,7 @@ func (r *recovery) sortFiles() {
 			if f.record != nil {
 				writer = f.record.Name
 			}
+
 			switch c := r.clusterOf(f); {
 			case f.isOut:
 			case writer != "" && !r.isLost(writer) && writer != r.own.id.Name:

@@ -37,12 +37,14 @@ func (r *recovery) chooseLost() error {
 		}
 		r.lost = append(r.lost, name)
 	}
+
 	isOwn := func(l *lineage) bool { return l.Name == r.own.id.Name }
 	// An installation that has written after this one began is no predecessor, unless it has nodes.
 	var began time.Time
 	if i := slices.IndexFunc(all, isOwn); i >= 0 {
 		began = all[i].oldest
 	}
+
 	isEarlier := func(l *lineage) bool { return began.IsZero() || l.newest.Before(began) }
 	all = slices.DeleteFunc(all, isOwn)
 	holders := slices.DeleteFunc(slices.Clone(all), func(l *lineage) bool { return l.nodes == 0 })
@@ -59,11 +61,13 @@ func (r *recovery) chooseLost() error {
 	default:
 		return r.askWhich(all)
 	}
+
 	for _, n := range r.nodes {
 		if name := n.holder.name; name != "" && name != r.own.id.Name && !r.isLost(name) {
 			r.note(foreignNode, "%s belongs to %s", n.target.Name, name)
 		}
 	}
+
 	return nil
 }
 
@@ -76,6 +80,7 @@ func (r *recovery) askWhich(all []*lineage) error {
 		}
 		rows = append(rows, []string{l.Name, fmt.Sprint(l.nodes), fmt.Sprint(l.files), newest})
 	}
+
 	r.Table(rows)
 	return fmt.Errorf("the locations and the nodes have %d installations of alsbot, so nothing was changed. "+
 		"Name the lost one with --installation NAME. Repeat that flag if several are lost", len(all))
@@ -93,11 +98,13 @@ func (r *recovery) lineages() []*lineage {
 		}
 		return byName[id.Name]
 	}
+
 	for _, n := range r.nodes {
 		if n.holder.name != "" {
 			of(installation.Identity{Name: n.holder.name}).nodes++
 		}
 	}
+
 	for _, l := range r.locations {
 		for _, f := range l.files {
 			if id, at, ok := r.writerOf(f); ok {
@@ -108,6 +115,7 @@ func (r *recovery) lineages() []*lineage {
 			}
 		}
 	}
+
 	names := slices.Sorted(maps.Keys(byName))
 	for _, name := range names {
 		for _, heir := range names {
@@ -118,6 +126,7 @@ func (r *recovery) lineages() []*lineage {
 			}
 		}
 	}
+
 	return slices.SortedFunc(maps.Values(byName), func(a, b *lineage) int { return strings.Compare(a.Name, b.Name) })
 }
 

@@ -40,17 +40,20 @@ func parseCopyName(cfg *config.Config, name string) (n named, ok bool) {
 	if m == nil {
 		return n, false
 	}
+
 	at, err := time.Parse(archives.ExportTime, m[3])
 	n = named{at: at, isSuspect: m[4] != "", isExport: m[1] == "helion-export" && m[5] == ".tgz"}
 	n.isBeforeRestore = strings.Contains(name, m[3]+"-"+backups.BeforeRestore)
 	if err != nil || !offsite.IsPast(at) {
 		return named{}, false
 	}
+
 	about := m[2]
 	if _, isCluster := cfg.Cluster(about); !isCluster && endsInID.MatchString(about) {
 		parts := endsInID.FindStringSubmatch(about)
 		about, n.id = parts[1], parts[2]
 	}
+
 	// Clusters and hosts may have dashes in their names, so the config says where each ends. The longest names win.
 	for end := len(about); end > 0; end = strings.LastIndexByte(about[:end], '-') {
 		c, isCluster := cfg.Cluster(about[:end])
@@ -62,6 +65,7 @@ func parseCopyName(cfg *config.Config, name string) (n named, ok bool) {
 			return n, true
 		}
 	}
+
 	return named{}, false
 }
 

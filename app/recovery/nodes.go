@@ -103,10 +103,12 @@ func (r *recovery) inspectNodes(ctx context.Context) {
 	for i := range found {
 		indexes = append(indexes, i)
 	}
+
 	each(ctx, r, "listing the nodes of the clusters", indexes, func(i int) { found[i] = r.nodesOf(ctx, r.Config.Clusters[i]) })
 	for _, some := range found {
 		r.nodes = append(r.nodes, some...)
 	}
+
 	each(ctx, r, "asking the nodes", r.nodes, func(n *node) {
 		var err error
 		if n.holder, err = r.askHolder(ctx, n); err == nil {
@@ -124,10 +126,12 @@ func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (all []*node) 
 	for _, n := range listed {
 		names = append(names, n.Name())
 	}
+
 	if len(listed) == 0 {
 		r.note(silentNode, "@%s doesn't list its nodes, so only its core is tried: %v", c.Name, err)
 		names = []string{model.Core}
 	}
+
 	for _, name := range names {
 		t, err := reach.Target(c, listed, name)
 		if err != nil {
@@ -136,6 +140,7 @@ func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (all []*node) 
 		}
 		all = append(all, &node{cluster: c, name: name, target: t})
 	}
+
 	return all
 }
 
@@ -194,6 +199,7 @@ func (r *recovery) takeOver(ctx context.Context, id installation.Identity) {
 		key := [3]string{n.target.Addr, n.target.User, n.target.RunsDir}
 		byDirectory[key] = append(byDirectory[key], n)
 	}
+
 	var taken atomic.Int64
 	each(ctx, r, "taking over the nodes", slices.Collect(maps.Values(byDirectory)), func(same []*node) {
 		for _, n := range same {
@@ -208,6 +214,7 @@ func (r *recovery) takeOver(ctx context.Context, id installation.Identity) {
 			crashpoint.Point(betweenSteps)
 		}
 	})
+
 	if taken.Load() > 0 {
 		r.Say("Took over " + prose.Count(int(taken.Load()), "node") + ". The old alsbot is locked out there.")
 	}

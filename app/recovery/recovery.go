@@ -66,11 +66,13 @@ const betweenSteps = "recovery-step"
 func Run(ctx context.Context, o Options) error {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands on the nodes have ended when the connections are closed.
+
 	r := &recovery{Options: o, exec: exec}
 	if err := r.readStore(ctx); err != nil {
 		return err
 	}
 	defer r.cleanUp()
+
 	r.inspectNodes(ctx)
 	r.readLocations(ctx)
 	snapshot, err := r.survey(ctx)
@@ -86,6 +88,7 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
+
 	crashpoint.Point(betweenSteps)
 	if err := r.carryOn(ctx); err != nil {
 		return err
@@ -112,14 +115,17 @@ func (r *recovery) carryOn(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, app.KeepHead(r.Config, st), st.Close()) }()
+
 	var id installation.Identity
 	if err := st.Update(ctx, func(tx store.Tx) (err error) { id, err = installation.Succeed(tx, r.lost); return err }); err != nil {
 		return err
 	}
+
 	r.lost, r.own.id = id.Formerly, id
 	if err := r.adopt(ctx, st); err != nil {
 		return fmt.Errorf("adopting the backups: %w", err)
 	}
+
 	crashpoint.Point(betweenSteps)
 	r.takeOver(ctx, id)
 	crashpoint.Point(betweenSteps)
@@ -128,6 +134,7 @@ func (r *recovery) carryOn(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
 	return errors.Join(ctx.Err(), r.noteBlocked(ctx, st))
 }
 
@@ -148,6 +155,7 @@ func each[T any](ctx context.Context, r *recovery, step string, items []T, fn fu
 	var mu sync.Mutex
 	done := 0
 	r.Progress(step, done, len(items))
+
 	for _, item := range items {
 		g.Go(func() error {
 			if ctx.Err() == nil {
@@ -160,5 +168,6 @@ func each[T any](ctx context.Context, r *recovery, step string, items []T, fn fu
 			return nil
 		})
 	}
+
 	_ = g.Wait() // No call returns an error.
 }

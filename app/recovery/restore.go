@@ -35,22 +35,27 @@ func (r *recovery) restore(ctx context.Context, c *candidate) error {
 	if err != nil {
 		return err
 	}
+
 	ended, err := r.prepare(ctx, st, c)
 	if err = errors.Join(err, st.Close()); err != nil {
 		return fmt.Errorf("preparing the snapshot: %w", err)
 	}
+
 	crashpoint.Point(betweenSteps)
 	if err := r.install(ctx, cfg.Store.Path); err != nil {
 		return err
 	}
+
 	r.own.snapshot = c.place()
 	r.Say("Restored the snapshot of " + moment(c.at) + ".")
 	if len(ended) > 0 {
 		r.Say("These changes were open then. They may have run since, and none goes on. If one is still needed, type `retry ID`:")
 	}
+
 	for _, run := range ended {
 		r.Say("  " + printed.Printable(fmt.Sprintf("%s: %s, by %s", run.ID, run.Text, run.By.Name()), 300))
 	}
+
 	return nil
 }
 
@@ -69,6 +74,7 @@ func (r *recovery) prepare(ctx context.Context, st store.Store, c *candidate) (e
 	if err != nil {
 		return nil, err
 	}
+
 	ledger := runs.NewLedger(st, housekeeping.Hooks(r.Config)...)
 	for _, id := range open {
 		run, err := ledger.Transition(ctx, id, runs.System, end)
@@ -79,6 +85,7 @@ func (r *recovery) prepare(ctx context.Context, st store.Store, c *candidate) (e
 			ended = append(ended, run)
 		}
 	}
+
 	return ended, st.Update(ctx, func(tx store.Tx) error { return empty(tx, pending) })
 }
 
@@ -117,5 +124,6 @@ func empty(tx store.Tx, buckets []string) (err error) {
 			err = errors.Join(err, tx.Delete(bucket, key))
 		}
 	}
+
 	return err
 }

@@ -43,6 +43,7 @@ func (r *recovery) candidates() (all []*candidate, err error) {
 		l, err := offsite.Open(r.Config, filepath.Dir(r.Snapshot))
 		return []*candidate{{file: &file{in: &location{Location: l}, name: filepath.Base(r.Snapshot)}}}, err
 	}
+
 	for _, l := range r.locations {
 		for _, f := range l.files {
 			at, writer, _ := snapshots.ParseName(f.name)
@@ -56,17 +57,20 @@ func (r *recovery) candidates() (all []*candidate, err error) {
 			}
 		}
 	}
+
 	rank := func(c *candidate) int {
 		if c.isEmpty() {
 			return -1
 		}
 		return slices.Index(r.lost, c.writer)
 	}
+
 	slices.SortStableFunc(all, func(a, b *candidate) int { return cmp.Or(cmp.Compare(rank(b), rank(a)), b.at.Compare(a.at)) })
 	if len(all) == 0 && r.Snapshot != "" {
 		err = fmt.Errorf("store.snapshots has no snapshot %s of the lost installation. For a file elsewhere, give its path",
 			r.Snapshot)
 	}
+
 	return all, err
 }
 
@@ -156,15 +160,18 @@ func (r *recovery) try(ctx context.Context, c *candidate) (err error) {
 	if err := errors.Join(os.RemoveAll(r.workDir()), os.Mkdir(r.workDir(), 0o700)); err != nil {
 		return err
 	}
+
 	f, err := os.OpenFile(cfg.Store.Path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
+
 	record := cmp.Or(c.record, &offsite.Record{File: c.name})
 	err = snapshots.Read(ctx, c.in.Location, *record, r.Config.Store.Snapshots.AgeIdentity.Reveal(), f)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
+
 	st, err := app.OpenStore(cfg, store.Ballast(0))
 	switch {
 	case errors.Is(err, store.ErrDamaged):
@@ -175,6 +182,7 @@ func (r *recovery) try(ctx context.Context, c *candidate) (err error) {
 		return fmt.Errorf("%w: %w", snapshots.ErrUnreadable, err)
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
+
 	_, c.broken = runs.VerifyAudit(ctx, st, auditlog.AuditHead{})
 	return st.View(ctx, func(tx store.Tx) (err error) {
 		c.head, err = auditlog.LastEntry(tx)

@@ -38,6 +38,7 @@ func (r *recovery) readStore(ctx context.Context) error {
 	if _, err := os.Stat(s.Path); s.Engine != "etcd" && errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+
 	st, err := app.OpenCopy(r.Config)
 	if errors.Is(err, store.ErrHeld) && s.Engine == "etcd" { // A process that was killed keeps etcd until its lease ends.
 		r.Progress("waiting for the end of another alsbot's lease", 0, 0)
@@ -46,6 +47,7 @@ func (r *recovery) readStore(ctx context.Context) error {
 			st, err = app.OpenCopy(r.Config)
 		}
 	}
+
 	switch {
 	case errors.Is(err, store.ErrHeld):
 		return fmt.Errorf("alsbot runs, so nothing was changed. Stop it, and %s: %w", again, err)
@@ -57,6 +59,7 @@ func (r *recovery) readStore(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
+
 	r.own.exists = true
 	return errors.Join(st.View(ctx, func(tx store.Tx) error {
 		var unlisted, unnamed, unread error
@@ -87,6 +90,7 @@ func (r *recovery) install(ctx context.Context, prepared string) error {
 	if r.own.hasRuns {
 		return errors.New("the store has got runs meanwhile, so nothing was changed. Keep alsbot stopped, and " + again)
 	}
+
 	path := r.Config.Store.Path
 	if err := os.Remove(store.HeadPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -94,16 +98,19 @@ func (r *recovery) install(ctx context.Context, prepared string) error {
 	if r.Config.Store.Engine == "etcd" {
 		return r.fillEtcd(ctx, prepared)
 	}
+
 	lock, err := store.Lock(path)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
+
 	if r.own.exists {
 		if err := os.Rename(path, fmt.Sprintf("%s.old-%d", path, time.Now().UnixNano())); err != nil {
 			return err
 		}
 	}
+
 	crashpoint.Point(betweenSteps)
 	return os.Rename(prepared, path)
 }
@@ -129,10 +136,12 @@ func giveToOwner(path string) error {
 		return err
 	}
 	defer dir.Close() //nolint:errcheck // Closing a directory loses no data.
+
 	info, err := dir.Stat(".")
 	if err != nil || os.Getuid() != 0 {
 		return err
 	}
+
 	owner, _ := info.Sys().(*syscall.Stat_t)
 	for _, ending := range []string{"", ".lock", ".ballast", ".output", ".head"} {
 		made, absent := dir.Lstat(filepath.Base(path) + ending)
@@ -144,6 +153,7 @@ func giveToOwner(path string) error {
 			err = errors.Join(err, dir.Lchown(made.Name(), int(owner.Uid), int(owner.Gid)))
 		}
 	}
+
 	return err
 }
 

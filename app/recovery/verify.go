@@ -36,10 +36,12 @@ func (r *recovery) verify(ctx context.Context, st store.Store) error {
 	}); err != nil {
 		return err
 	}
+
 	each(ctx, r, "verifying the adopted files", all, func(one *reading) { r.readInFull(ctx, one) })
 	now := time.Now().UTC().Round(0)
 	var news []runs.Backup
 	sound := 0
+
 	for _, one := range all {
 		found := runs.Backup{Run: one.of.Run, Cluster: one.of.Cluster}
 		switch {
@@ -50,6 +52,7 @@ func (r *recovery) verify(ctx context.Context, st store.Store) error {
 		default:
 			found.Copies = []backups.Copy{{Place: one.place.Place, Seen: one.state, SeenAt: now}}
 		}
+
 		news = append(news, found)
 		if one.state == backups.Sound {
 			sound++
@@ -57,6 +60,7 @@ func (r *recovery) verify(ctx context.Context, st store.Store) error {
 			r.note(spoiledFile, "%s is %s", one.place.Place, one.state)
 		}
 	}
+
 	r.Say("Verified " + prose.Count(sound, "adopted file") + ".")
 	return st.Update(context.WithoutCancel(ctx), func(tx store.Tx) error { return runs.RecordBackupReadings(tx, "", news, now) })
 }
@@ -74,6 +78,7 @@ func (r *recovery) readInFull(ctx context.Context, one *reading) {
 	} else {
 		found, err = copies.Read(ctx, r.Config, c, one.place)
 	}
+
 	switch {
 	case err != nil:
 		r.note(unreadFile, "%s: %v", one.place.Place, err)

@@ -31,15 +31,19 @@ func (r *recovery) showFound(snapshot *candidate) {
 				bare++
 			}
 		}
+
 		if !l.isReadable || (count == 0 && l.hasSnapshots) {
 			continue
 		}
+
 		line := fmt.Sprintf("Copies: %d in %s", count, l.Where)
 		if bare > 0 {
 			line += fmt.Sprintf(", of which %d have no record and are read in full", bare)
 		}
+
 		r.Say(line + ".")
 	}
+
 	r.showNodes()
 }
 
@@ -78,16 +82,19 @@ func (r *recovery) showNodes() {
 			}
 		}
 	}
+
 	line := fmt.Sprintf("Nodes: %d of %d answer, with %s.", answering, len(r.nodes), prose.Count(len(files), "backup"))
 	held := r.held()
 	if len(held) > 0 {
 		line += " The old alsbot still owns " + prose.Count(len(held), "node") + "."
 	}
+
 	if held = slices.DeleteFunc(held, func(n *node) bool { return n.holder.idle < 0 }); len(held) > 0 {
 		last := slices.MinFunc(held, func(a, b *node) int { return cmp.Compare(a.holder.idle, b.holder.idle) })
 		now := time.Now()
 		line += " Its last command there is " + prose.Age(now, now.Add(-last.holder.idle)) + " old."
 	}
+
 	r.Say(line)
 }
 
@@ -108,20 +115,24 @@ func (r *recovery) showAdopted(changed []*entry) {
 			hasSmall = hasSmall || e.OnlySmall
 		}
 	}
+
 	if len(rows) > 1 {
 		r.Say("These backups have no record. This is what their names and contents show:")
 		r.Table(rows)
 	}
+
 	if hasUnknownHost {
 		r.Say("The host of some backups is unknown. Restore such a backup by its ID, with --node HOST.")
 	}
 	if hasSmall {
 		r.Say("Some are suspect because they have shrunk, so `latest` means an older one. If the size is right, type `backups accept ID`.")
 	}
+
 	for _, cluster := range slices.Sorted(maps.Keys(copied)) {
 		r.Say(fmt.Sprintf("Adopted %s and %s of @%s.", prose.Count(adopted[cluster], "backup"),
 			prose.Count(copied[cluster], "copy"), cluster))
 	}
+
 	if len(changed) == 0 {
 		r.Say("There is no backup to adopt.")
 	}
@@ -134,12 +145,15 @@ func (r *recovery) conclude() error {
 	if len(left) > 0 {
 		r.Say("The recovery is incomplete. alsbot can start with what it has, but stop it for the next try.")
 	}
+
 	for _, sentence := range left {
 		r.Say("  " + sentence)
 	}
+
 	if r.own.snapshot != "" {
 		r.Say("Check the snapshot if you have a daily report from before it: run `alsbot audit verify --head SEQ:HASH` with its last line.")
 	}
+
 	r.Say("Next, start alsbot, and list the backups with `alsbot backups`. If a host has lost its data, restore that first.")
 	if len(left) > 0 {
 		return ErrUnfinished

@@ -45,6 +45,7 @@ func (s *Setup) askCopies(ctx context.Context) error {
 	if !s.isFirst() || s.Copies != "" {
 		return nil
 	}
+
 	q := dialog.Question{About: "A backup is lost with its host, so alsbot keeps a copy. " +
 		"Name a directory of this machine, best on a mounted file server, or s3://BUCKET/PREFIX.",
 		Prompt: "Where do copies go?", Default: localCopies}
@@ -57,17 +58,20 @@ func (s *Setup) askCopies(ctx context.Context) error {
 		if err := s.useCopies(ctx, answer); err != nil {
 			return err
 		}
+
 		if err := s.plan(ctx); errors.As(err, new(InputError)) {
 			return fmt.Errorf("alsbot can't use %q. Choose a name of letters, digits and the signs _ . + @ = -", answer)
 		} else if err != nil {
 			return err
 		}
+
 		if beside := s.besideCopies(); len(beside) > 0 && s.Asks() {
 			isYes, err := s.Confirm(ctx, dialog.Question{About: s.sharedDisk(beside), Prompt: "Use it for now?", Default: "no"})
 			if !isYes {
 				return cmp.Or(err, errors.New("name another disk, a file server or a bucket"))
 			}
 		}
+
 		return nil
 	}))
 }
@@ -100,9 +104,11 @@ func (s *Setup) ignoreExport() {
 	if s.options.Copies == "" { // An earlier call has dealt with those.
 		servers = nil
 	}
+
 	for _, h := range s.options.Servers {
 		servers = append(slices.Clip(servers), change.Host{Server: h.Server})
 	}
+
 	for _, h := range servers {
 		if s.isFileServer(h.Server) && s.place.Export != "" {
 			s.options.Exports = prose.Unique(append(slices.Clip(s.options.Exports), h.Name+":"+s.place.Export))
@@ -117,6 +123,7 @@ func (s *Setup) ownData() (paths []string) {
 			paths = append(paths, h.Paths()...)
 		}
 	}
+
 	for _, h := range s.options.Servers {
 		if h.IsOwn {
 			paths = slices.Concat(paths, []string{"/etc"}, h.Data.Live)
@@ -127,6 +134,7 @@ func (s *Setup) ownData() (paths []string) {
 			}
 		}
 	}
+
 	return paths
 }
 
@@ -164,14 +172,17 @@ func (s *Setup) useBucket(ctx context.Context, location string) error {
 	b := change.Bucket{Endpoint: endpointOf(os.Getenv("ALSBOT_S3__ENDPOINT"), location), AccessKey: os.Getenv("ALSBOT_S3__ACCESS_KEY"),
 		SecretKey: os.Getenv("ALSBOT_S3__SECRET_KEY")}
 	s.options.Copies = location
+
 	// Without news about the storage, the config's settings for it stay.
 	if !s.Asks() && (b == change.Bucket{} || location == s.present().Copies && b.AccessKey == "") {
 		return nil
 	}
+
 	s.options.Bucket = &b
 	if !s.Asks() || b.AccessKey != "" {
 		return checkKeys(b)
 	}
+
 	q := dialog.Question{About: "For Amazon, leave the URL empty. For this machine's instance role, leave the key empty.",
 		Prompt: "What is the URL of the storage?", Default: b.Endpoint}
 	var untried error
@@ -180,6 +191,7 @@ func (s *Setup) useBucket(ctx context.Context, location string) error {
 		if u, err := url.Parse(b.Endpoint); err != nil || u.Path != "" {
 			return fmt.Errorf("%q isn't the URL of a storage. Write one such as https://s3.example.com", answer)
 		}
+
 		if b.AccessKey, err = s.Secret(ctx, "Access key"); err == nil && b.AccessKey != "" {
 			b.SecretKey, err = s.Secret(ctx, "Secret key")
 		}
@@ -189,12 +201,14 @@ func (s *Setup) useBucket(ctx context.Context, location string) error {
 		if untried = tryBucket(ctx, location, b); untried == nil || ctx.Err() != nil {
 			return ctx.Err()
 		}
+
 		isAgain, err := s.Confirm(ctx, dialog.Question{About: prose.Sentence(untried.Error()), Prompt: "Try another URL or key?", Default: "yes"})
 		if isAgain {
 			return errors.New("type the URL again")
 		}
 		return err
 	})
+
 	return cmp.Or(err, untried)
 }
 
@@ -222,15 +236,18 @@ func endpointOf(answer, location string) string {
 	if answer != "" && !strings.Contains(answer, "://") {
 		answer = "https://" + answer
 	}
+
 	u, err := url.Parse(strings.TrimRight(answer, "/"))
 	if err != nil {
 		return answer
 	}
+
 	bucket, _, _ := config.Bucket(location)
 	if strings.HasPrefix(u.Path+"/", "/"+bucket+"/") {
 		u.Path = ""
 	} else if rest, isBefore := strings.CutPrefix(u.Host, bucket+"."); isBefore && strings.Count(rest, ".") >= 2 {
 		u.Host = rest
 	}
+
 	return u.String()
 }

@@ -66,12 +66,14 @@ func (s *Setup) Run(ctx context.Context) (err error) {
 	}
 	defer os.RemoveAll(s.visit.Scratch) //nolint:errcheck // The directory has no secret.
 	defer s.visit.Close()
+
 	for _, step := range []func(context.Context) error{s.takeFlags, service.CanRun, s.recall, s.inspect, s.nameThisMachine, s.ask,
 		s.install, s.prepareRestic, s.start} {
 		if err := step(ctx); err != nil {
 			return cmp.Or(ctx.Err(), err)
 		}
 	}
+
 	return nil
 }
 
@@ -87,6 +89,7 @@ func (s *Setup) recall(ctx context.Context) (err error) {
 		return InputError{errors.New("no host is named. Name them as you do for ssh: `alsbot setup web1 db1`. " +
 			"For this machine alone, run `alsbot setup localhost`. Or use --inventory or --als")}
 	}
+
 	s.options.NewKey = false // The first key is new anyway.
 	s.options.Zone = cmp.Or(s.options.Zone, ownZone())
 	return nil
@@ -117,10 +120,12 @@ func (s *Setup) try(ctx context.Context, edit func(*change.Options)) error {
 	if errors.As(err, new(service.RefusedError)) {
 		return InputError{err}
 	}
+
 	if err == nil {
 		s.options = wishes
 		s.preview = preview
 	}
+
 	return err
 }
 
@@ -134,6 +139,7 @@ func (s *Setup) confirm(ctx context.Context) error {
 	if !s.HasTerminal() {
 		return InputError{errors.New("there is no terminal to ask on. To confirm this plan, add --yes")}
 	}
+
 	isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Go ahead? (yes or no)"})
 	if err == nil && !isYes {
 		return errors.New("setup has stopped, as you wished")
@@ -163,19 +169,23 @@ func (s *Setup) carryOut(ctx context.Context) (isDone bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	in := service.Installation{Options: s.options, Base: s.preview.Base, Keys: s.keys, TestMailPending: s.isTestMailPending()}
 	for _, l := range s.visit.Nodes {
 		in.Authorized = append(in.Authorized, machine.IDOf(l.Addr, l.Via))
 	}
+
 	if err := s.haveKeysSaved(ctx, &in); err != nil {
 		return false, err
 	}
+
 	if s.isFirst() {
 		if isDone, err = service.Install.Run(ctx, in); !isDone {
 			return false, err
 		}
 		return true, s.authorize(ctx, public)
 	}
+
 	if err := s.authorize(ctx, public); err != nil {
 		return false, err
 	}
@@ -187,6 +197,7 @@ func (s *Setup) preparation() service.Preparation {
 	if s.makesDirectory() {
 		p.Directory = s.place.Directory
 	}
+
 	for _, server := range s.options.Servers {
 		h, _ := s.preview.Config.Host(server.Server)
 		p.Hosts = append(p.Hosts, h)
@@ -194,9 +205,11 @@ func (s *Setup) preparation() service.Preparation {
 			p.Local = &h
 		}
 	}
+
 	for file, key := range s.keys {
 		p.Coming[file] = service.PublicKey(key)
 	}
+
 	return p
 }
 
@@ -205,6 +218,7 @@ func (s *Setup) authorize(ctx context.Context, public map[string]visit.Key) erro
 		h, _ := s.preview.Config.Host(server)
 		return public[h.KeyFile]
 	}
+
 	// A bastion may give its users no shell. If somebody has added the key by hand, the check passes.
 	if err := s.visit.Authorize(ctx, s.visit.Bastions, keyFor); err != nil && ctx.Err() == nil {
 		s.Say(err.Error())
@@ -222,10 +236,12 @@ func (s *Setup) start(ctx context.Context) error {
 			known = append(known, h.Name)
 		}
 	}
+
 	failure := service.Start(ctx, known)
 	if errors.Is(failure, context.Canceled) {
 		return failure
 	}
+
 	outcome, err := service.ReadOutcome.Run(ctx, known)
 	if len(outcome.Restores) > 0 {
 		s.offerRestores(outcome.Restores)
@@ -234,12 +250,14 @@ func (s *Setup) start(ctx context.Context) error {
 		}
 		return nil
 	}
+
 	if err == nil {
 		s.showOutcome(outcome)
 	}
 	if failure != nil || !outcome.IsComplete() {
 		return errors.New("the config is in place, but a check or the backup has failed. The lines above say why")
 	}
+
 	if err == nil {
 		s.showFarewell()
 	}

@@ -43,15 +43,18 @@ func (s *Setup) takeFlags(ctx context.Context) (err error) {
 	if err := s.checkFlags(); err != nil {
 		return err
 	}
+
 	s.options = change.Options{Cluster: s.Cluster, Zone: s.Zone, NoSlack: s.NoSlack, NewKey: s.NewKey, IsUnattended: s.TakesDefaults,
 		Ignore: namesOf(s.Ignore), Paths: namesOf(s.Paths)}
 	if s.options.Staging, err = hostsOf(s.Staging); err != nil {
 		return ofFlag("staging", err)
 	}
+
 	leaving, err := hostsOf(s.Remove)
 	if err != nil {
 		return ofFlag("remove", err)
 	}
+
 	s.options.Remove = leaving.Adds
 	if s.Patch != "" {
 		cron, err := cronOf(s.Patch)
@@ -60,6 +63,7 @@ func (s *Setup) takeFlags(ctx context.Context) (err error) {
 		}
 		s.options.Patch = &cron
 	}
+
 	return ofFlag("ping", s.takePing(ctx))
 }
 
@@ -88,6 +92,7 @@ func (s *Setup) checkFlags() error {
 	if s.NewKey && len(s.Remove) > 0 {
 		return ofFlag("new-key", errors.New("a host that leaves needs the old key once more. Use --remove first, in a call of its own"))
 	}
+
 	return errors.Join(ofFlag("mail, --smtp or --mail-from", checkMail(change.Mail{To: s.Mail, Server: s.SMTP, From: s.MailFrom})),
 		ofFlag("copies", checkLocation(cmp.Or(s.Copies, localCopies))))
 }
@@ -129,6 +134,7 @@ func hostsOf(entries []string) (change.Names, error) {
 			names.Adds = prose.Unique(append(names.Adds, firstconfig.NameOf(h)))
 		}
 	}
+
 	return names, nil
 }
 
@@ -138,6 +144,7 @@ func (s *Setup) takePing(ctx context.Context) (err error) {
 	if answer == "-" && s.HasTerminal() {
 		answer, err = s.Secret(ctx, "URL of the monitor")
 	}
+
 	switch {
 	case s.Ping == "" || err != nil:
 		return err
@@ -147,12 +154,15 @@ func (s *Setup) takePing(ctx context.Context) (err error) {
 	case !strings.Contains(answer, "://"):
 		answer = "https://" + answer
 	}
+
 	u, err := url.Parse(answer)
 	if err != nil || u.Scheme != "https" || len(u.Host) < 2 || strings.ContainsFunc(answer, unicode.IsSpace) {
 		return errors.New("write the URL of your monitor's check, such as https://hc-ping.com/UUID, or none. It has to use https")
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
+
 	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", u.Hostname()) // A proxy may know a name that this machine doesn't.
 	isPrivate := slices.ContainsFunc(addresses, func(ip netip.Addr) bool { return !config.IsPublic(ip) })
 	s.options.Ping = &change.Ping{URL: answer, IsPrivate: isPrivate}

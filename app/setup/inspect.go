@@ -29,24 +29,29 @@ func (s *Setup) inspect(ctx context.Context) error {
 	if len(s.Wanted) == 0 && !slices.ContainsFunc(s.present().Hosts, s.needsInspection) {
 		return nil
 	}
+
 	s.Show("Looking at your servers. That changes nothing.")
 	rest, err := s.inspectKnown(ctx)
 	if err != nil {
 		return err
 	}
+
 	isHere := slices.ContainsFunc(rest, isThisMachine)
 	if rest = slices.DeleteFunc(rest, isThisMachine); len(rest) > 0 {
 		if err := s.inspectWithLogin(ctx, rest); err != nil {
 			return err
 		}
 	}
+
 	if i := slices.IndexFunc(s.options.Servers, func(h change.Server) bool { return h.IsOwn }); i >= 0 {
 		s.options.Servers[i].MayRebootSelf = slices.ContainsFunc(s.Wanted, isThisMachine)
 		return nil
 	}
+
 	if !isHere {
 		return nil
 	}
+
 	here, err := service.InspectHere.Run(ctx, struct{}{})
 	s.options.Servers = append(s.options.Servers, here.Server)
 	s.visit.Keys = append(s.visit.Keys, here.HostKeys...)
@@ -63,14 +68,17 @@ func (s *Setup) inspectNamedData(ctx context.Context) error {
 			names = prose.Unique(append(names, h.Name))
 		}
 	}
+
 	if len(names) == 0 {
 		return nil
 	}
+
 	found, err := service.InspectKnown.Run(ctx, names)
 	s.options.Seen = map[string]coverage.Survey{}
 	for _, h := range found {
 		s.options.Seen[h.Name] = h.Data
 	}
+
 	return err
 }
 
@@ -89,11 +97,13 @@ func (s *Setup) nameThisMachine(context.Context) error {
 			names = append(names, h.Name)
 		}
 	}
+
 	for _, h := range s.options.Servers {
 		if h.IsOwn {
 			names = append(names, h.Name)
 		}
 	}
+
 	typed := firstconfig.NameOf(thisMachine)
 	isTaken := slices.ContainsFunc(s.present().Hosts, func(h change.Host) bool { return h.Name == typed })
 	for _, list := range [][]string{s.options.Staging.Adds, s.options.Remove} {
@@ -101,6 +111,7 @@ func (s *Setup) nameThisMachine(context.Context) error {
 			list[i] = names[0]
 		}
 	}
+
 	return nil
 }
 
@@ -117,9 +128,11 @@ func (s *Setup) inspectKnown(ctx context.Context) (rest []firstconfig.Wanted, er
 			names = prose.Unique(append(names, h.Name))
 		}
 	}
+
 	if len(names) > 0 {
 		s.options.Servers, err = service.InspectKnown.Run(ctx, names)
 	}
+
 	return slices.DeleteFunc(slices.Clone(s.Wanted), func(w firstconfig.Wanted) bool {
 		return slices.ContainsFunc(s.options.Servers, func(h change.Server) bool { return stands(w, h.Name, h.IsOwn) })
 	}), err
@@ -143,10 +156,12 @@ func (s *Setup) acceptHostKeys(ctx context.Context, keys []executor.HostKeyOf) e
 	for _, k := range keys {
 		s.Show("  " + k.Addr + "  " + k.Fingerprint)
 	}
+
 	if s.AcceptsHostKeys {
 		s.Show("They are accepted, because of --accept-host-keys.")
 		return nil
 	}
+
 	s.Show("On a host's console, this prints its keys:\n  cat /etc/ssh/ssh_host_*_key.pub | ssh-keygen -lf -")
 	if isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Do they match?", Default: "no"}); isYes || err != nil {
 		return err

@@ -25,6 +25,7 @@ func (s *Setup) makeKeys(context.Context) (err error) {
 			return err
 		}
 	}
+
 	if (len(s.keys) > 0 || s.hasNewPassword()) && !s.HasTerminal() {
 		return InputError{errors.New("new keys take effect only when you have confirmed that they are saved elsewhere, " +
 			"and --yes doesn't confirm that. Run this on a terminal")}

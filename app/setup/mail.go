@@ -36,6 +36,7 @@ func (s *Setup) takeMail(ctx context.Context) (err error) {
 		m.Password, err = s.passwordFor(ctx, m)
 		s.options.Mail = &m
 	}
+
 	return ofFlag("smtp", err)
 }
 
@@ -66,6 +67,7 @@ func (s *Setup) askMail(ctx context.Context) error {
 	if !s.asksAboutMail() || s.options.Slack != nil && s.Mail+s.SMTP+s.MailFrom == "" {
 		return nil
 	}
+
 	if m.To == "" {
 		q := dialog.Question{About: "alsbot mails you failures and a daily report.", Prompt: "What is your mail address?", Default: none}
 		err := s.Ask(ctx, q, func(answer string) error {
@@ -76,12 +78,14 @@ func (s *Setup) askMail(ctx context.Context) error {
 			return err
 		}
 	}
+
 	q := dialog.Question{Prompt: "Which server sends the mail?", Default: cmp.Or(s.SMTP, change.LocalMail),
 		About: "For a server with a login, write one such as me@example.com@smtp.example.com:587. For no mail, write none."}
 	return s.Ask(ctx, q, func(answer string) (err error) {
 		if isNone(answer) {
 			return nil
 		}
+
 		m.Server = answer
 		if err := checkMail(m); err != nil {
 			return err
@@ -92,6 +96,7 @@ func (s *Setup) askMail(ctx context.Context) error {
 		if err := s.tryMail(ctx, &m); err != nil {
 			return err
 		}
+
 		s.hasTriedMail = true
 		return s.try(ctx, func(w *change.Options) { w.Mail = &m })
 	})
@@ -104,6 +109,7 @@ func (s *Setup) tryMail(ctx context.Context, m *change.Mail) error {
 		if err != nil {
 			return err
 		}
+
 		from := u.Query().Get("from")
 		target := config.Notify{Name: change.MailTarget, URL: config.Secret(u.String())}
 		notify.Try(ctx, &config.Config{Notify: []config.Notify{target}}, "Test: `alsbot setup` was run on the alsbot host",
@@ -114,6 +120,7 @@ func (s *Setup) tryMail(ctx context.Context, m *change.Mail) error {
 			Prompt: "Did it arrive?", Default: "yes"}); hasArrived || err != nil {
 			return err
 		}
+
 		q := dialog.Question{About: "Many servers send only for their own domain. To try another server instead, press Enter.",
 			Prompt: "Which sender should alsbot use in place of " + from + "?"}
 		sender := ""
@@ -124,6 +131,7 @@ func (s *Setup) tryMail(ctx context.Context, m *change.Mail) error {
 		if err != nil || sender == "" {
 			return cmp.Or(err, errors.New("name another server, or none"))
 		}
+
 		m.From = sender
 	}
 }

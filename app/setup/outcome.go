@@ -44,11 +44,13 @@ func (s *Setup) showOutcome(o service.Outcome) {
 	if isAboutBackups || !o.IsComplete() {
 		s.showProtection(o)
 	}
+
 	var next []string
 	for _, one := range o.Next {
 		if one.Command == "daily" {
 			one.Command = "the daily report"
 		}
+
 		line := one.At.Format("Mon 2 Jan 15:04") + "  " + one.Command
 		if one.Cluster != "" {
 			line += " @" + one.Cluster
@@ -56,11 +58,14 @@ func (s *Setup) showOutcome(o service.Outcome) {
 		if one.Asks {
 			line += ", if approved"
 		}
+
 		next = append(next, line)
 	}
+
 	if s.isAboutAll() || s.Zone != "" || s.Patch != "" || s.Slack || s.NoSlack {
 		s.List("Runs next:", next)
 	}
+
 	s.List("To do:", s.chores())
 }
 
@@ -84,6 +89,7 @@ func (s *Setup) showProtection(o service.Outcome) {
 			safe.add(b)
 		}
 	}
+
 	s.List("Protected, with a verified backup and a copy:", safe.lines(""))
 	s.List("Not protected:", slices.Concat(failed.lines(": there is no good backup."), uncopied.lines(": the backup has no copy."),
 		beside.lines(": the copy shares a disk with the data."), s.gaps()))
@@ -107,9 +113,11 @@ func (s *Setup) gaps() []string {
 			lines = append(lines, line)
 		}
 	}
+
 	for _, name := range s.hostsWhere(func(h change.Host) bool { return h.IsCore }) {
 		lines = append(lines, "External databases of @"+name+". A test of its restore needs a spare cluster: see docs/cluster.md.")
 	}
+
 	staging := s.hostsWhere(func(h change.Host) bool { return h.IsStaging })
 	add(len(staging) > 0, "Staging: "+prose.NameOrCount(staging, "host")+".")
 	bare := s.hostsWhere(func(h change.Host) bool { return !h.IsCore && !h.IsStaging && !h.HasBackups() })
@@ -128,6 +136,7 @@ func (s *Setup) chores() (lines []string) {
 			lines = append(lines, text+"\n  "+command)
 		}
 	}
+
 	now := s.preview.Config
 	offers := s.isAboutAll()
 	_, gone := os.Stat(s.archive)
@@ -143,6 +152,7 @@ func (s *Setup) chores() (lines []string) {
 		add(offers || len(s.preview.Lines) > 0 || s.preview.HasSecrets,
 			"Save alsbot's keys and config after each change, and move that file to a safe place on another machine:", saveKeys)
 	}
+
 	add(len(s.besideCopies()) > 0 || s.place.IsBesideStore, "Send the copies to another disk or machine:", "alsbot setup --copies DIRECTORY")
 	add(!now.HasSlack && !now.HasTarget, "A failure would reach nobody, so name your mail address:", "alsbot setup --mail ADDRESS")
 	add(len(now.Patches) == 0, "No patch is scheduled. To patch each week:", "alsbot setup --patch 'Thu 03:00'")
@@ -158,6 +168,7 @@ func (s *Setup) chores() (lines []string) {
 			unattended = append(unattended, h.Name)
 		}
 	}
+
 	add(len(unattended) > 0, "unattended-upgrades installs updates without checks on "+prose.NameOrCount(unattended, "host")+
 		". Once alsbot patches, switch it off there:", `echo 'APT::Periodic::Unattended-Upgrade "0";' | sudo tee /etc/apt/apt.conf.d/99zz-alsbot`)
 	here, _ := os.Getwd() // Without a working directory, there is no such file.
@@ -211,6 +222,7 @@ func (s *Setup) showFarewell() {
 	case !s.isFirst() && len(s.preview.Lines) > 0:
 		done = "The change is in effect."
 	}
+
 	if s.preview.Config.HasSlack {
 		s.Say(done+" To see how your servers are, type this in Slack:", "  /als status")
 	} else {

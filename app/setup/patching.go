@@ -22,10 +22,12 @@ func (s *Setup) askPatch(ctx context.Context) error {
 	if !s.isFirst() || s.Patch != "" {
 		return nil
 	}
+
 	wait := week
 	if slices.ContainsFunc(s.preview.Config.Hosts, func(h change.Host) bool { return h.IsStaging }) {
 		wait += timeOnStaging
 	}
+
 	q := dialog.Question{Prompt: "When should alsbot patch?", Default: "never",
 		About: "alsbot can install security updates each week. That restarts services, and reboots hosts that need it. " +
 			"A new security fix then waits up to " + inDays(wait) + ". Name a cron line, or a time such as Thu 03:00, " +
@@ -35,6 +37,7 @@ func (s *Setup) askPatch(ctx context.Context) error {
 		if err != nil || cron == "" {
 			return err
 		}
+
 		if hasTwoKindsOfDay(cron) {
 			isMeant, err := s.Confirm(ctx, dialog.Question{About: datesOf(change.Patch{Cron: cron, Zone: s.preview.Config.Zone}),
 				Prompt: "Is that what you mean?", Default: "no"})
@@ -42,12 +45,14 @@ func (s *Setup) askPatch(ctx context.Context) error {
 				return cmp.Or(err, errors.New("name either a weekday or days of the month"))
 			}
 		}
+
 		if err := s.try(ctx, func(w *change.Options) { w.Patch = &cron }); err != nil {
 			return err
 		}
 		if i := slices.IndexFunc(s.preview.Config.Patches, func(p change.Patch) bool { return !p.IsStaging }); i >= 0 && !hasTwoKindsOfDay(cron) {
 			s.Show(datesOf(s.preview.Config.Patches[i]))
 		}
+
 		return nil
 	})
 }
@@ -66,6 +71,7 @@ func datesOf(p change.Patch) string {
 	if err != nil {
 		return ""
 	}
+
 	var dates []string
 	var wait time.Duration
 	first := times.Next(time.Now())
@@ -77,9 +83,11 @@ func datesOf(p change.Patch) string {
 			break
 		}
 	}
+
 	if p.IsTested {
 		wait += timeOnStaging
 	}
+
 	text := "The next times are " + prose.Series(dates) + ". A new security fix waits up to " + inDays(max(wait, day)) + "."
 	if hasTwoKindsOfDay(p.Cron) {
 		text = "This cron line means each of its days of the month, and also each of its weekdays. " + text
@@ -110,6 +118,7 @@ func cronOf(answer string) (string, error) {
 	if isNone(answer) {
 		return "", nil
 	}
+
 	line := strings.Trim(answer, `"'“”‘’`)
 	line = cmp.Or(descriptors[strings.ToLower(line)], line)
 	if parts := dayAndTime.FindStringSubmatch(line); parts != nil {
@@ -119,6 +128,7 @@ func cronOf(answer string) (string, error) {
 			}
 		}
 	}
+
 	times, err := timetable.Parse(line, "UTC")
 	if err != nil || times.Next(time.Now()).IsZero() {
 		return "", fmt.Errorf(`alsbot can't read %q as a time. Write one such as "Thu 03:00" or "0 3 * * Thu", or never`, answer)
@@ -141,6 +151,7 @@ func (s *Setup) unpatchedVendors() string {
 			vendors = prose.Unique(append(vendors, server.Vendors...))
 		}
 	}
+
 	if len(hosts) == 0 {
 		return ""
 	}

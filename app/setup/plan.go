@@ -31,6 +31,7 @@ func (s *Setup) showLines() {
 	if s.isFirst() {
 		heading = "This will be " + firstconfig.ConfigFile + ":"
 	}
+
 	lines := []string{heading}
 	for _, l := range s.preview.Lines {
 		mark := fmt.Sprintf("%4d - ", l.Number)
@@ -41,9 +42,11 @@ func (s *Setup) showLines() {
 		}
 		lines = append(lines, "  "+mark+prose.Visible(l.Text))
 	}
+
 	if len(lines) == 1 {
 		lines = []string{firstconfig.ConfigFile + " needs no change."}
 	}
+
 	s.Say(lines...)
 }
 
@@ -53,10 +56,12 @@ func (s *Setup) steps() (steps []string) {
 			steps = append(steps, step)
 		}
 	}
+
 	var logins []string
 	for _, t := range slices.Concat(s.visit.Bastions, s.visit.Nodes) {
 		logins = prose.Unique(append(logins, t.Name))
 	}
+
 	add(len(s.preview.MissingKeys) > 0 && len(s.options.Servers) > 0,
 		"make an SSH key for the service. Whoever has that key can become root on your hosts.")
 	add(len(logins) > 0, "let the service log in to "+prose.JoinAll(logins)+", with the host keys that you trust.")
@@ -64,6 +69,7 @@ func (s *Setup) steps() (steps []string) {
 		add(h.IsLocal && h.User == service.LoginHere, "make the account "+h.User+" on this machine, with sudo, and let the service log in to it.")
 		add(h.IsLocal && h.User != service.LoginHere, "let the service log in to this machine as "+h.User+".")
 	}
+
 	add(s.mustSaveKeysFirst(), "give you a file with the new keys, and wait until you have saved it elsewhere.")
 	add(s.hasKeysToSave() && !s.mustSaveKeysFirst(), "give you a file with the new keys, which you have to save elsewhere.")
 	add(len(s.keys) > 0, "add a new SSH key on every host. Once that works everywhere, it removes the old one.")
@@ -80,6 +86,7 @@ func (s *Setup) steps() (steps []string) {
 	if s.isFirst() {
 		return append(steps, "check everything, start the service, and take the first backup.")
 	}
+
 	return append(steps, "check everything, and reload the service. If something has no backup or no copy yet, it takes a backup.")
 }
 
@@ -92,16 +99,20 @@ func (s *Setup) access() (lines []string) {
 	if slack == nil {
 		return nil
 	}
+
 	right := " may request changes, and approve those of others."
 	if slack.IsAlone() {
 		right = " may request changes, and approve them alone."
 	}
+
 	for _, p := range slack.People {
 		lines = append(lines, p.Name+right)
 	}
+
 	if !s.present().HasSlack {
 		lines = append(lines, "Nobody else in Slack has access.")
 	}
+
 	return append(lines, "alsbot posts in "+slack.Channel.Name+".",
 		"The login "+slack.Login+" on this machine counts as "+slack.People[0].Name+".")
 }
@@ -112,21 +123,26 @@ func (s *Setup) patching() (lines []string) {
 	if len(now.Patches) == 0 && (s.isFirst() || len(s.present().Patches) > 0) {
 		lines = []string{"alsbot patches only when somebody requests it."}
 	}
+
 	for _, p := range now.Patches {
 		if slices.Contains(s.present().Patches, p) {
 			continue
 		}
+
 		what, when := "patches and may reboot @"+p.Cluster, " at the chosen time, without asking. "+datesOf(p)
 		if p.IsALS {
 			what = "patches @" + p.Cluster + ", which may take it down,"
 		}
+
 		if p.IsStaging {
 			when = " every day, without asking."
 		} else if p.Asks {
 			when = " at the chosen time. It asks beforehand, and without an approval it leaves that time out. " + datesOf(p)
 		}
+
 		lines = append(lines, "alsbot "+what+when)
 	}
+
 	for _, server := range s.options.Servers {
 		h, _ := now.Host(server.Server)
 		before, isKnown := s.present().Host(server.Server)
@@ -137,5 +153,6 @@ func (s *Setup) patching() (lines []string) {
 			lines = append(lines, "alsbot may reboot this machine, "+h.Name+". It does that last, and checks the machine after its own start.")
 		}
 	}
+
 	return lines
 }

@@ -38,6 +38,7 @@ func (s *Setup) askStaging(ctx context.Context) error {
 	if !s.isFirst() || len(s.Staging) > 0 || len(plain) < 2 {
 		return nil
 	}
+
 	q := dialog.Question{About: "Staging hosts get no backups. If you choose a time to patch, they try the updates every night.",
 		Prompt: "Which hosts are staging?", Default: none}
 	return s.Ask(ctx, q, func(answer string) error {

@@ -35,13 +35,16 @@ func (s *Setup) askRestic(ctx context.Context) error {
 		}
 		return ofFlag("restic", s.useRestic(ctx, s.Restic, large))
 	}
+
 	if len(large) == 0 {
 		return nil
 	}
+
 	var names []string
 	for _, t := range large {
 		names = append(names, t.String())
 	}
+
 	q := dialog.Question{Prompt: "Which repository should restic use?", Default: none,
 		About: "A full archive each night is too much for these files:\n- " + strings.Join(names, "\n- ") +
 			"\nrestic stores only what has changed, and needs no room on the host. Name a place that the host reaches, such as " +
@@ -49,11 +52,13 @@ func (s *Setup) askRestic(ctx context.Context) error {
 	if i := slices.IndexFunc(s.preview.Config.Hosts, usesRestic); i >= 0 {
 		q.About += " Other files go to " + repositoryOf(s.preview.Config.Hosts[i]) + ", and a cluster has only one address."
 	}
+
 	err := s.Ask(ctx, q, func(answer string) error { return s.useRestic(ctx, answer, large) })
 	if err == nil && s.options.Restic == nil && !s.Asks() {
 		s.Say("Warning: " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " too large for a full archive each night. " +
 			"To use restic instead, add --restic ADDRESS.")
 	}
+
 	return err
 }
 
@@ -61,6 +66,7 @@ func (s *Setup) useRestic(ctx context.Context, address string, trees []change.Tr
 	if isNone(address) {
 		return nil
 	}
+
 	wish := change.Restic{Repository: address, Password: cmp.Or(os.Getenv(ownPassword), rand.Text()), Trees: trees,
 		IsChosen: os.Getenv(ownPassword) != ""}
 	// The keys in the person's environment may allow far more than one bucket, so no host gets those.
@@ -76,6 +82,7 @@ func (s *Setup) useRestic(ctx context.Context, address string, trees []change.Tr
 			return err
 		}
 	}
+
 	return s.try(ctx, func(w *change.Options) { w.Restic = &wish })
 }
 
@@ -109,6 +116,7 @@ func (s *Setup) resticHosts() (hosts service.ResticHosts) {
 			hosts.Install = append(hosts.Install, h.Name)
 		}
 	}
+
 	return hosts
 }
 
@@ -118,6 +126,7 @@ func (s *Setup) prepareRestic(ctx context.Context) error {
 	if len(hosts.Create)+len(hosts.Install) == 0 {
 		return nil
 	}
+
 	s.Show("\nPreparing restic on " + prose.List(slices.Concat(hosts.Create, hosts.Install)) + ".")
 	failures, err := service.PrepareRestic.Run(ctx, hosts)
 	if len(failures) > 0 && s.options.Restic != nil {
@@ -127,6 +136,7 @@ func (s *Setup) prepareRestic(ctx context.Context) error {
 		}
 		failures = append(failures, "Then run: "+again)
 	}
+
 	if len(failures) > 0 {
 		s.Say(failures...)
 	}

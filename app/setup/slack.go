@@ -30,6 +30,7 @@ func (s *Setup) askSlack(ctx context.Context) error {
 	case !s.isFirst():
 		return nil
 	}
+
 	if isYes, err := s.Confirm(ctx, q); !isYes {
 		return err
 	}
@@ -44,6 +45,7 @@ func (s *Setup) pair(ctx context.Context) error {
 		return err
 	}
 	defer session.Close()
+
 	s.Say("In the channel for alsbot, send these two lines. In place of @colleague, mention each person who may request and approve changes, "+
 		"or nobody if you work alone.", "  /invite @alsbot", "  "+session.Line()+" @colleague",
 		"The code works once, for "+prose.Duration(pairing.Lifetime)+". Waiting for it.")
@@ -51,11 +53,13 @@ func (s *Setup) pair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	slack.Login = app.OwnAccount()
 	slack.Channel = change.Named{ID: team.Channel, Name: "#" + strings.TrimPrefix(team.ChannelName, "#") + " of " + team.Workspace}
 	for _, p := range team.People {
 		slack.People = append(slack.People, change.Named(p))
 	}
+
 	return s.try(ctx, func(w *change.Options) { w.Slack = slack })
 }
 
@@ -66,13 +70,16 @@ func (s *Setup) connect(ctx context.Context, slack *change.Slack) (*pairing.Sess
 		slack.BotToken = ofBot
 		return pairing.Connect(ctx, config.Slack{AppToken: config.Secret(ofApp), BotToken: config.Secret(ofBot), APIURL: slack.APIURL})
 	}
+
 	if ofApp, ofBot := os.Getenv("ALSBOT_SLACK__APP_TOKEN"), os.Getenv("ALSBOT_SLACK__BOT_TOKEN"); ofApp != "" && ofBot != "" {
 		return try(ofApp, ofBot)
 	}
+
 	link, err := pairing.Link()
 	if err != nil {
 		return nil, err
 	}
+
 	s.Say("1. Open this link, choose your workspace, and create the app:", "  "+link,
 		"If Slack doesn't show alsbot's settings, choose \"From a manifest\", and paste what this command prints:", "  alsbot manifest",
 		"2. Under Basic Information, generate an App-Level Token with the scope connections:write.",
@@ -82,19 +89,23 @@ func (s *Setup) connect(ctx context.Context, slack *change.Slack) (*pairing.Sess
 		return nil, InputError{errors.New("there is no terminal to read the tokens from. " +
 			"Set the variables ALSBOT_SLACK__APP_TOKEN and ALSBOT_SLACK__BOT_TOKEN, or add --no-slack")}
 	}
+
 	for {
 		ofApp, err := s.Secret(ctx, "App-level token, xapp-...")
 		if err != nil {
 			return nil, err
 		}
+
 		ofBot, err := s.Secret(ctx, "Bot token, xoxb-...")
 		if err != nil {
 			return nil, err
 		}
+
 		session, err := try(ofApp, ofBot)
 		if err == nil || ctx.Err() != nil {
 			return session, err
 		}
+
 		s.Show(prose.Sentence(err.Error()))
 	}
 }

@@ -52,8 +52,10 @@ func Cluster(ctx context.Context, cl config.Cluster, add bool, note func(Additio
 	for _, l := range executor.UnreadLines(cl.KnownHosts) {
 		_, _ = fmt.Fprintf(out, "%s\n", IgnoredLine(cl.KnownHosts, l))
 	}
+
 	s := &keySurvey{exec: executor.New(slog.New(slog.DiscardHandler)), each: each, next: "the nodes that the core names"}
 	defer s.exec.Close() //nolint:errcheck // the process ends here
+
 	failure := s.cluster(ctx, cl)
 	if failure != nil {
 		if s.hasBadKey || len(s.lines) == 0 || ctx.Err() != nil {
@@ -61,6 +63,7 @@ func Cluster(ctx context.Context, cl config.Cluster, add bool, note func(Additio
 		}
 		s.next = "the remaining hosts, when they answer"
 	}
+
 	switch {
 	case len(s.lines) == 0:
 		_, err = fmt.Fprintf(out, "\nEvery key of @%s is trusted. To check everything else, run `alsbot check --connect`.\n", cl.Name)
@@ -73,6 +76,7 @@ func Cluster(ctx context.Context, cl config.Cluster, add bool, note func(Additio
 				cl.Name, s.next)
 		}
 	}
+
 	return errors.Join(failure, err)
 }
 
@@ -91,28 +95,34 @@ func (s *keySurvey) cluster(ctx context.Context, cl config.Cluster) error {
 	if err != nil {
 		return err
 	}
+
 	bastions, err := targets[0].Bastions()
 	if err != nil {
 		return err
 	}
+
 	for _, b := range bastions {
 		if trusted, err := s.host(ctx, b); err != nil || !trusted {
 			s.next = "the hosts behind the " + b.Name
 			return err
 		}
 	}
+
 	if cl.IsHosts() {
 		s.next = "that all its keys are trusted"
 		return s.hosts(ctx, targets)
 	}
+
 	_, atCore := s.host(ctx, targets[0])
 	if isDenied(atCore) {
 		return atCore
 	}
+
 	failure := errors.Join(atCore, s.hosts(ctx, targets[1:]))
 	if atCore != nil || s.hasBadKey || len(s.lines) > 0 {
 		return failure
 	}
+
 	// Only a trusted core can name the other nodes.
 	more, err := otherNodes(ctx, s.exec, cl, targets)
 	return errors.Join(failure, err, s.hosts(ctx, more))
@@ -142,6 +152,7 @@ func (s *keySurvey) host(ctx context.Context, t executor.Target) (trusted bool, 
 	if failure, ok := errors.AsType[*executor.Error](bad); bad != nil && (!ok || failure.Kind == executor.HostKey) {
 		s.hasBadKey = true
 	}
+
 	for _, k := range keys {
 		s.each(k)
 		switch k.Standing {
@@ -155,6 +166,7 @@ func (s *keySurvey) host(ctx context.Context, t executor.Target) (trusted bool, 
 			trusted = true
 		}
 	}
+
 	return trusted, bad
 }
 
@@ -195,10 +207,12 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 	if cl.IsHosts() {
 		return configuredHosts(cl)
 	}
+
 	core, err := reach.Target(cl, nil, model.Core)
 	if err != nil {
 		return nil, err
 	}
+
 	targets := []executor.Target{core}
 	for ip := range cl.Addresses {
 		t, err := reach.Target(cl, nil, ip)
@@ -209,6 +223,7 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 			targets = append(targets, t)
 		}
 	}
+
 	slices.SortStableFunc(targets[1:], func(a, b executor.Target) int { return strings.Compare(a.Name, b.Name) })
 	return targets, nil
 }
@@ -228,6 +243,7 @@ func otherNodes(ctx context.Context, exec *executor.Executor, cl config.Cluster,
 	if err != nil {
 		return nil, err
 	}
+
 	var more []executor.Target
 	for _, n := range seen.Cluster.Nodes {
 		t, err := reach.Target(cl, seen.Cluster.Nodes, n.IP)
@@ -238,6 +254,7 @@ func otherNodes(ctx context.Context, exec *executor.Executor, cl config.Cluster,
 			more = append(more, t)
 		}
 	}
+
 	return more, nil
 }
 

@@ -51,6 +51,7 @@ func WithSlash(slash, s string) string {
 	if slash == "" || !strings.Contains(s, "`") {
 		return s
 	}
+
 	pieces := strings.Split(s, "`")
 	typing := false
 	for i, piece := range pieces {
@@ -61,5 +62,6 @@ func WithSlash(slash, s string) string {
 			pieces[i] = slash + " " + piece
 		}
 	}
+
 	return strings.Join(pieces, "`")
 }

@@ -33,6 +33,7 @@ func (l Listener) listen(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("listening for Slack on %s (http.listen): %w", l.Config.HTTP.Listen, err)
 	}
+
 	server := &http.Server{
 		Handler:        l.Handler(),
 		ReadTimeout:    readTimeout,
@@ -54,12 +55,14 @@ func (l Listener) listen(ctx context.Context) error {
 		}
 		return nil
 	})
+
 	g.Go(func() error {
 		if err := server.Serve(port); !errors.Is(err, http.ErrServerClosed) {
 			return fmt.Errorf("listening for Slack on %s (http.listen): %w", l.Config.HTTP.Listen, err)
 		}
 		return nil
 	})
+
 	return g.Wait()
 }
 
@@ -76,6 +79,7 @@ func (l Listener) Handler() http.Handler {
 		}
 		return parseInteraction([]byte(v.Get("payload")), fallbackID)
 	}))
+
 	mux.HandleFunc("POST /slack/events", l.events)
 	return mux
 }
@@ -101,6 +105,7 @@ func (l Listener) events(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
+
 	d, challenge, err := parseEvent(body)
 	switch {
 	case err != nil:
@@ -131,14 +136,17 @@ func (l Listener) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bo
 	case err != nil:
 		return nil, false // The connection is closed or too slow, so no answer would arrive.
 	}
+
 	if isCertificateCheck(r, body) {
 		return nil, false
 	}
+
 	if err := checkSignature(r.Header, body, l.Config.Slack.SigningSecret.Reveal()); err != nil {
 		l.Log.Warn("a request that Slack has not signed", "from", r.RemoteAddr, "path", r.URL.Path, "error", err)
 		http.Error(w, "not signed by Slack", http.StatusUnauthorized)
 		return nil, false
 	}
+
 	return body, true
 }
 
@@ -161,6 +169,7 @@ func checkSignature(h http.Header, body []byte, secret string) error {
 	if strings.ContainsAny(h.Get(timestampHeader), "+- ") {
 		return errors.New("the timestamp is not a number")
 	}
+
 	v, err := slack.NewSecretsVerifier(h, secret)
 	if err != nil {
 		return err
@@ -178,6 +187,7 @@ func (l Listener) serve(ctx context.Context, w http.ResponseWriter, d Delivery) 
 		http.Error(w, TextBusy, http.StatusServiceUnavailable)
 		return
 	}
+
 	select {
 	case payload := <-acked:
 		if len(payload) > 0 {

@@ -117,6 +117,7 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 	if json.Unmarshal(raw, &in) != nil || in.Type == "" {
 		return Delivery{}, errPayload
 	}
+
 	d := Delivery{
 		ID: cmp.Or(in.View.ID, in.TriggerID, fallbackID), Trigger: in.TriggerID, ResponseURL: in.Response,
 		Team: cmp.Or(in.Team.ID, in.User.TeamID), Enterprise: in.Team.EnterpriseID, User: in.User.ID, UserTeams: []string{in.User.TeamID},
@@ -127,6 +128,7 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 			d.Inputs[block] = append(d.Inputs[block], e.values()...)
 		}
 	}
+
 	pressed := in.Type == "block_actions" && len(in.Actions) > 0
 	callback := in.View.Callback
 	switch {
@@ -158,6 +160,7 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 		d.Value = in.Actions[0].Value
 		d.OnHome = in.View.Type == "home"
 	}
+
 	if d.Kind != KindIgnored && d.User == "" {
 		return Delivery{}, errPayload
 	}
@@ -248,19 +251,23 @@ func parseEvent(raw []byte) (d Delivery, challenge string, err error) {
 	if e.Type == "url_verification" {
 		return Delivery{}, e.Challenge, nil
 	}
+
 	m := e.Event
 	if e.Type == "event_callback" && m.Type == "app_home_opened" && m.Tab == "home" && m.User != "" {
 		return Delivery{Kind: KindHome, ID: e.EventID, Team: e.TeamID, InstalledIn: e.installedIn(), User: m.User,
 			UserTeams: e.userTeams()}, "", nil
 	}
+
 	direct := m.Type == "message" && m.ChannelType == "im"
 	toBot := e.Type == "event_callback" && (m.Type == "app_mention" || direct)
 	fromProgram := m.BotID != "" || m.AppID != ""
+
 	// A thread_broadcast is a reply with "Also send to channel".
 	justTyped := (m.Subtype == "" || m.Subtype == "thread_broadcast") && len(m.Edited) == 0 && len(m.Files) == 0
 	if !toBot || fromProgram || !justTyped || m.User == "" || m.Channel == "" {
 		return Delivery{}, "", nil
 	}
+
 	mentioned, rest := splitMention(m.Text)
 	// If Slack reports a message twice, the event IDs differ. The channel and the timestamp stay the same, so they are the ID.
 	return Delivery{
@@ -299,6 +306,7 @@ func unescape(s string) string {
 		sign := part[1]
 		id := part[2]
 		label := part[3]
+
 		switch sign {
 		case "@":
 			return m
@@ -310,8 +318,10 @@ func unescape(s string) string {
 			}
 			return cmp.Or(label, "@"+id)
 		}
+
 		return cmp.Or(label, strings.TrimPrefix(id, "mailto:"))
 	})
+
 	return strings.TrimSpace(unescaper.Replace(s))
 }
 

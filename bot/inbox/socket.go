@@ -46,6 +46,7 @@ func (l Listener) connect(ctx context.Context) error {
 func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context.Context) error) {
 	var all sync.WaitGroup
 	defer all.Wait()
+
 	retire := func() {} // This function closes the previous socket.
 	inUse := ctx        // This context ends with the socket that Slack has greeted last.
 	wait := time.Duration(0)
@@ -54,6 +55,7 @@ func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context
 		if inUse.Err() != nil {
 			inUse = ctx
 		}
+
 		pausing := ctx
 		life, end := context.WithCancel(ctx)
 		s := &socket{Listener: l, stop: ctx.Done(), hello: make(chan time.Duration), leaving: make(chan error, 1)}
@@ -62,6 +64,7 @@ func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context
 			end()
 			s.requestSuccessor(why)
 		})
+
 		var err error
 		select {
 		case recount := <-s.hello:
@@ -86,9 +89,11 @@ func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context
 		if time.Since(began) >= stableAfter {
 			wait = 0
 		}
+
 		if !pauseAfter(ctx, pausing, err, wait) {
 			return
 		}
+
 		wait = min(max(wait*2, l.Timing.RetryFirst), slackapi.RetryMax)
 	}
 }
@@ -132,8 +137,10 @@ func (s *socket) requestSuccessor(why error) {
 func (s *socket) serve(ctx context.Context) error {
 	s.Client.Sockets.AddOpening(1)
 	defer s.Client.Sockets.AddOpening(-1)
+
 	opening, cancel := context.WithTimeout(ctx, slackapi.CallLimit)
 	defer cancel()
+
 	var err error
 	if s.conn, err = s.Client.OpenSocket(opening); err != nil {
 		return fmt.Errorf("connecting to Slack: %w", slackapi.Explain(err))
@@ -147,6 +154,7 @@ func (s *socket) serve(ctx context.Context) error {
 		slackapi.SendClose(s.conn)
 		time.AfterFunc(closeLimit, func() { _ = s.conn.Close() })
 	})()
+
 	err = s.read(ctx)
 	if ctx.Err() == nil {
 		s.Log.Info("socket to Slack ended", "error", err)
@@ -161,12 +169,14 @@ func (s *socket) read(ctx context.Context) error {
 	pong := s.conn.PingHandler()
 	s.conn.SetPingHandler(func(data string) error { alive(); return pong(data) })
 	s.conn.SetReadLimit(maxFrame)
+
 	for greeted := false; ; {
 		alive()
 		_, raw, err := s.conn.ReadMessage()
 		if err != nil {
 			return err
 		}
+
 		var e slackapi.Envelope
 		err = json.Unmarshal(raw, &e)
 		s.Log.Debug("a message on a socket", "type", e.Type, "envelope", e.ID, "error", err)
@@ -202,6 +212,7 @@ func (s *socket) deliver(ctx context.Context, e slackapi.Envelope) {
 		return
 	default:
 	}
+
 	var d Delivery
 	var err error
 	switch e.Type {
@@ -215,6 +226,7 @@ func (s *socket) deliver(ctx context.Context, e slackapi.Envelope) {
 	if err != nil {
 		s.Log.Warn("an envelope that cannot be read", "type", e.Type, "envelope", e.ID, "error", err)
 	}
+
 	s.unacked.Add(1)
 	if !s.Accept(ctx, d, func(payload json.RawMessage) bool { defer s.unacked.Add(-1); return s.ack(e, payload) }) {
 		s.unacked.Add(-1)
@@ -227,12 +239,15 @@ func (s *socket) ack(e slackapi.Envelope, payload json.RawMessage) bool {
 	if len(payload) > 0 && e.Answerable {
 		answer["payload"] = payload
 	}
+
 	s.writing.Lock()
 	defer s.writing.Unlock()
+
 	if err := errors.Join(s.conn.SetWriteDeadline(time.Now().Add(writeTimeout)), s.conn.WriteJSON(answer)); err != nil {
 		s.Log.Warn("acknowledging an envelope", "envelope", e.ID, "error", err)
 		_ = s.conn.Close() // After a failed write, the connection is unusable.
 		return false
 	}
+
 	return len(payload) == 0 || e.Answerable
 }

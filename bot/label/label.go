@@ -64,19 +64,23 @@ func (s *Set) draft(b Button) draft {
 	if b.Words == b.Command { // Refusals and stored advice repeat the command where they have no words.
 		b.Words = ""
 	}
+
 	req, err := grammar.ParseForAnyKind(b.Command, s.Commands)
 	if err != nil { // The command is incomplete, or its procedure has left the config. Other words could be wrong.
 		return draft{words: cmp.Or(b.Words, prose.Capitalized(b.Command)), cluster: grammar.NamedCluster(b.Command)}
 	}
+
 	op, _ := s.Commands.Find(req.Operation)
 	words := wordsOf(op, req, b.SaysWhen)
 	if b.Undoes {
 		words = "undo: " + words
 	}
+
 	d := draft{warning: warningOf(op, req), cluster: req.Cluster}
 	if d.warning == "" {
 		words = prose.Capitalized(words)
 	}
+
 	d.words = cmp.Or(b.Words, words)
 	return d
 }

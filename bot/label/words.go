@@ -122,6 +122,7 @@ func wordsOf(op model.Operation, req model.Request, saysWhen bool) string {
 	} else if op.Name == failedhost.UndoName { // The text beside the button names the run and the packages.
 		req.Args, saysWhen = nil, false
 	}
+
 	words := w.fill(req)
 	if saysWhen && !req.Dry && !req.Has(model.FlagAt) && !op.Builtin && (ops.InstallsSoftware(req) || op.Effect(req) == model.Restart) {
 		words += " now"
@@ -137,19 +138,23 @@ func (w wording) fill(req model.Request) string {
 			words += " ARGS"
 		}
 	}
+
 	if w.noun != "" {
 		args = prose.NameOrCount(req.Args, w.noun)
 	}
+
 	named := strings.FieldsFunc(strings.Join(req.Flags[model.FlagNode], ","), func(r rune) bool { return r == ',' })
 	hosts, cluster := prose.NameOrCount(named, "host"), "the cluster"
 	if hosts != "" && !strings.Contains(words, "WHERE") && !strings.Contains(words, "HOSTS") {
 		words += " on HOSTS"
 	}
+
 	if req.Cluster != "" {
 		cluster = "@" + req.Cluster
 	} else if hosts == "" {
 		words = strings.Replace(strings.TrimSuffix(words, " of WHERE"), "check WHERE", "status", 1)
 	}
+
 	return strings.NewReplacer("ARGS", args, "HOSTS", cmp.Or(hosts, "all hosts"), "WHERE", cmp.Or(hosts, cluster)).Replace(words)
 }
 
@@ -166,6 +171,7 @@ func flagsOf(req model.Request) (words string) {
 			words += " " + said + " " + strings.Join(req.Flags[name], ", ")
 		}
 	}
+
 	if len(switches) > 0 {
 		words += " (" + strings.Join(switches, ", ") + ")"
 	}

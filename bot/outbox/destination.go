@@ -24,19 +24,23 @@ func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgo
 	if at, ok, err := ds.index.find(ctx, key); err == nil && ok {
 		return at.Channel
 	}
+
 	r, _, err := ds.index.engine.Load(ctx, row.Run)
 	if err != nil {
 		return ""
 	}
+
 	// A private answer gets its requester's queue. It doesn't count against the channel's rate limit, and needn't wait for others.
 	if isPrivate(r) {
 		return r.By.ID
 	}
+
 	if row.Kind == runs.PostApproval {
 		for _, channel := range ds.approvalChannels(r) {
 			return channel
 		}
 	}
+
 	channel, _ := ds.runDestination(ctx, r)
 	return channel
 }
@@ -49,9 +53,11 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 	if channel == "" || (own != "" && isChangeByDirectMessage(r)) {
 		channel, thread = own, ""
 	}
+
 	if r.Sequence != nil && thread == "" {
 		return channel, ds.sequenceThread(ctx, r, channel)
 	}
+
 	if suppression, isSuppressed := ds.index.suppressionOf(ctx, r); isSuppressed && thread == "" {
 		if at, err := ds.index.alertThread(ctx, suppression.Thread, own); err == nil && at.TS != "" {
 			return at.Channel, at.TS
@@ -62,11 +68,13 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 	} else if _, wasSuppressed := ds.index.suppressionOf(ctx, runs.Run{ID: r.Series, By: r.By}); wasSuppressed && r.Series != "" {
 		return channel, thread // This failure has another cause than those before it.
 	}
+
 	// After names the run that this one follows, and Series names the first of a schedule's failures in a row.
 	first := cmp.Or(r.After, r.Series)
 	if first == "" || thread != "" {
 		return channel, thread
 	}
+
 	if at, ok, err := ds.index.find(ctx, runKey(first)); err == nil && ok && at.TS != "" {
 		// That message may itself be a reply, in the thread of a sequence or of an earlier failure.
 		if before, _, err := ds.index.engine.Load(ctx, first); err == nil {
@@ -76,6 +84,7 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 		}
 		return at.Channel, at.TS
 	}
+
 	return channel, ""
 }
 
@@ -93,15 +102,18 @@ func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
 	if r.State.Final() && !succeededCleanly {
 		return false
 	}
+
 	followsFailures := r.Series != ""
 	if followsFailures {
 		return false
 	}
+
 	isFollowUp := r.After != ""
 	if isFollowUp {
 		first, _, err := ds.index.engine.Load(ctx, r.After)
 		return err == nil && ds.onlyInDailyReport(ctx, first)
 	}
+
 	return ds.reportsBy(r, config.ReportDaily)
 }
 

@@ -49,6 +49,7 @@ func (x messageIndex) ackRows(ctx context.Context, msg *message) error {
 	if len(msg.rows) == 0 {
 		return nil // A progress update has no rows.
 	}
+
 	for {
 		err := x.st.Update(ctx, func(tx store.Tx) error {
 			if msg.at != nil {
@@ -56,21 +57,25 @@ func (x messageIndex) ackRows(ctx context.Context, msg *message) error {
 					return err
 				}
 			}
+
 			if msg.inTx != nil {
 				if err := msg.inTx(tx); err != nil {
 					return err
 				}
 			}
+
 			for _, row := range msg.rows {
 				if err := x.engine.Sent(tx, row); err != nil {
 					return err
 				}
 			}
+
 			return nil
 		})
 		if err == nil {
 			crashpoint.Point(crashpoint.AfterAck)
 		}
+
 		if err == nil || !grace.Sleep(ctx, storePause) {
 			return err
 		}
@@ -109,11 +114,13 @@ func (s *Sender) Sweep(ctx context.Context) error {
 	if err == nil {
 		err = s.st.Update(ctx, sweepAlerts)
 	}
+
 	for page := range slices.Chunk(keys, sweepPage) {
 		if err := s.st.Update(ctx, func(tx store.Tx) error { return deleteLocations(tx, page) }); err != nil {
 			return err
 		}
 	}
+
 	return err
 }
 

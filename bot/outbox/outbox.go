@@ -213,6 +213,7 @@ func (s *Sender) scan(ctx context.Context) time.Duration {
 		}
 		return storePause
 	}
+
 	s.enqueue(ctx, rows)
 	now := time.Now()
 	again := slackapi.RetryMax
@@ -230,6 +231,7 @@ func (s *Sender) scan(ctx context.Context) time.Duration {
 			s.startNext(ctx, q)
 		}
 	}
+
 	again = min(again, s.showDirty(ctx, now))
 	s.hasBacklog = len(rows) > backlog
 	s.nextScan = now.Add(time.Duration(len(rows)) * rescanPerRow)
@@ -255,11 +257,13 @@ func (s *Sender) continueQueue(ctx context.Context, sent *message) {
 	for _, row := range sent.rows {
 		gone[row.Seq] = true
 	}
+
 	q := s.queue(sent.queue)
 	q.messages = slices.DeleteFunc(q.messages, func(m *message) bool {
 		m.rows = slices.DeleteFunc(m.rows, func(row runs.Outgoing) bool { return gone[row.Seq] })
 		return len(m.rows) == 0
 	})
+
 	// If nearly all slots are in use, leave the free one to the next scan, because other queues may be waiting for it.
 	if len(gone) > 0 && len(q.messages) > 0 && s.active < maxActive-1 {
 		s.startNext(ctx, q)
@@ -272,6 +276,7 @@ func (s *Sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
 	for _, q := range s.queues {
 		q.messages = nil
 	}
+
 	known := make(map[string]string, len(s.queueOf))
 	merged := make(map[string]*message)
 	for _, row := range rows {
@@ -286,6 +291,7 @@ func (s *Sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
 		q := s.queue(msg.queue)
 		q.messages = append(q.messages, msg)
 	}
+
 	s.queueOf = known
 }
 
@@ -346,6 +352,7 @@ func (s *Sender) finish(done result) {
 	s.slowDownProgress(done.msg)
 	q := s.queue(done.msg.queue)
 	q.busy = false
+
 	if done.err == nil {
 		q.backoff = 0
 		q.answerLost = false
@@ -357,9 +364,11 @@ func (s *Sender) finish(done result) {
 		}
 		return
 	}
+
 	if errors.Is(done.err, context.Canceled) {
 		return // alsbot is stopping. The message is sent after the next start.
 	}
+
 	failure := slackapi.Classify(done.err)
 	if done.msg.kind == kindProgress {
 		if failure.Class != slackapi.Refused {
@@ -367,23 +376,28 @@ func (s *Sender) finish(done result) {
 		}
 		return
 	}
+
 	if failure.Class == slackapi.RateLimited {
 		q.notBefore = time.Now().Add(failure.RetryAfter)
 		s.log.Info("Slack rate-limited alsbot; waiting", "lane", done.msg.queue, "seconds", failure.RetryAfter.Seconds())
 		return
 	}
+
 	q.backoff = min(max(q.backoff*2, s.retryFirst), slackapi.RetryMax)
 	q.notBefore = time.Now().Add(q.backoff)
 	q.answerLost = q.answerLost || failure.Class == slackapi.Unanswered
+
 	// A failure of the store says nothing about Slack, and neither does a failed upload.
 	storeFailed := errors.Is(done.err, store.ErrUnavailable) || errors.Is(done.err, store.ErrLost)
 	isUpload := done.msg.kind == runs.PostPlan || done.msg.kind == runs.PostFile || done.msg.kind == runs.PostChanges
 	if !storeFailed && !isUpload {
 		s.health.SetSendError(slackapi.Explain(done.err))
 	}
+
 	if slackapi.IsUnreachable(done.err) {
 		s.client.Outages.Failed(done.err)
 		return
 	}
+
 	s.log.Warn("posting to Slack failed, trying again", "what", done.msg.key, "rows", len(done.msg.rows), "in", q.backoff, "error", done.err)
 }

@@ -28,15 +28,18 @@ func (s *Sender) showDirty(ctx context.Context, now time.Time) time.Duration {
 			again = min(again, wait)
 			continue
 		}
+
 		if s.inFlight[key] {
 			again = min(again, time.Second) // The update that is being sent may be older than the new progress.
 			continue
 		}
+
 		at, ok, err := s.index.find(ctx, key)
 		if err != nil || !ok || at.TS == "" {
 			delete(s.dirty, key) // The message isn't posted yet. It will be up to date when its row is sent.
 			continue
 		}
+
 		q := s.queue(at.Channel)
 		busy := q.busy || len(q.messages) > 0 || q.notBefore.After(now) || s.active >= maxActive
 		if busy || s.updates.Tokens() < reservedUpdates || s.client.PausedFor(slackapi.MethodUpdate) > 0 {
@@ -44,12 +47,14 @@ func (s *Sender) showDirty(ctx context.Context, now time.Time) time.Duration {
 			again = min(again, max(time.Second, q.notBefore.Sub(now)))
 			continue
 		}
+
 		delete(s.dirty, key)
 		maps.DeleteFunc(s.shownAt, func(_ string, at time.Time) bool { return now.Sub(at) > progressEvery })
 		s.shownAt[key] = now
 		_, id, _ := strings.Cut(key, "/")
 		s.start(ctx, q, &message{queue: at.Channel, key: key, kind: kindProgress, run: id})
 	}
+
 	return again
 }
 
@@ -59,11 +64,13 @@ func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval
 	if r.State.Final() {
 		return nil
 	}
+
 	s.msg.hosts = len(r.Cluster.Nodes)
 	at, ok, err := s.index.find(ctx, s.msg.key)
 	if err != nil || !ok || at.TS == "" {
 		return err
 	}
+
 	if s.msg.key == approvalKey(r.ID) {
 		isOne, err := s.index.hasOneMessage(ctx, r.ID)
 		if a == nil || isOne || err != nil { // One message is updated under the key of its run.
@@ -71,6 +78,7 @@ func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval
 		}
 		return s.update(ctx, at, s.approvalMessage(ctx, r, *a, isOne))
 	}
+
 	m, err := s.runMessage(ctx, r, a)
 	if err != nil {
 		return err

@@ -35,12 +35,15 @@ func (s *attempt) send(ctx context.Context) error {
 			return err
 		}
 	}
+
 	var cancel context.CancelFunc
 	s.graceCtx, cancel = grace.Extend(ctx, grace.Period)
 	defer cancel()
+
 	var r runs.Run
 	var a *runs.Approval
 	var err error
+
 	// News for a channel is posted even if its run is no longer in the store.
 	if s.msg.run != "" && s.msg.kind != runs.PostChannel {
 		r, a, err = s.engine.Load(ctx, s.msg.run)
@@ -48,11 +51,13 @@ func (s *attempt) send(ctx context.Context) error {
 	if err == nil {
 		err = kindOf(s.msg.kind).send(s, ctx, r, a)
 	}
+
 	if isUnknownRun(err) {
 		s.log.Warn("the run of this message is no longer in the store", "run", s.msg.run, "kind", s.msg.kind)
 	} else if err != nil && (s.msg.kind == kindProgress || !s.rejected(err, s.msg.queue)) {
 		return err
 	}
+
 	err = s.index.ackRows(s.graceCtx, s.msg)
 	if err == nil && s.msg.afterCommit != nil {
 		s.msg.afterCommit()
@@ -125,6 +130,7 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if err := s.showRun(ctx, r, a); err != nil {
 		return err
 	}
+
 	if isOne && s.msg.at != nil && s.msg.at.TS != "" { // Somebody has deleted the message, and it was posted anew.
 		s.msg.andThen(func(tx store.Tx) error { return messages.Put(tx, approvalKey(r.ID), *s.msg.at) })
 	}
@@ -141,23 +147,28 @@ func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if isPrivate(r) {
 		return s.sendPrivate(ctx, r, m)
 	}
+
 	channel, thread := s.runDestination(ctx, r)
 	if channel == "" {
 		return nil // The run was requested on the command line, and its cluster has no channel.
 	}
+
 	at, _, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
 		return err
 	}
+
 	if at.TS == "" {
 		if waits, err := s.awaitsRequest(ctx, r); waits || err != nil {
 			return err
 		}
 	}
+
 	// The result was a direct message until it was shared. Post it anew in the channel.
 	if r.Shared != nil && at.Channel != channel {
 		at = slackapi.MessageRef{}
 	}
+
 	s.renewFailure(ctx, r, a)
 	if suppression, isSuppressed := s.index.suppressionOf(ctx, r); isSuppressed && suppression.Thread == "" { // People haven't heard of the failures.
 		if at.TS == "" && r.State.Final() && r.State != runs.Succeeded {
@@ -165,30 +176,36 @@ func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 		}
 		r.Series = ""
 	}
+
 	if at.TS == "" && (s.onlyInDailyReport(ctx, r) || s.waitsForOutcome(ctx, r) || s.isSilentCopy(ctx, r, thread)) {
 		return nil
 	}
 	if news, err := s.shouldNotify(ctx, r, channel); err != nil || at.TS == "" && !news {
 		return err
 	}
+
 	if at.TS == "" && thread == "" {
 		err = s.postRun(ctx, r, a, channel, m)
 	} else {
 		err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, s.besideCall(ctx, r, a, m), m)
 	}
+
 	failure := slackapi.Classify(err)
 	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel && r.Sequence == nil {
 		// The result went to the cluster's channel. Tell the requester too, who asked in a direct message.
 		const noRefusal = "" // No error code of Slack has to be explained.
 		s.notifyRequester(s.graceCtx, r, m, noRefusal)
 	}
+
 	if !s.rejected(err, channel) {
 		return err
 	}
+
 	// The requester is told of the channel's first refusal, and again when the run has ended.
 	if at.Refused == "" || r.State.Final() {
 		s.notifyRequester(s.graceCtx, r, m, failure.Code)
 	}
+
 	// Nobody has read the message, so don't record it as a schedule's last answer.
 	s.msg.at = &slackapi.MessageRef{Channel: channel, Refused: failure.Code}
 	s.msg.inTx = nil
@@ -196,6 +213,7 @@ func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if isChangeByDirectMessage(r) {
 		fallback = r.Origin.Channel
 	}
+
 	readByPerson := (r.Effect == model.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule
 	if fallback == "" || fallback == channel || readByPerson {
 		return nil
@@ -213,6 +231,7 @@ func (s *attempt) updateOrPost(ctx context.Context, at, to slackapi.MessageRef, 
 		}
 		s.log.Warn("a message can't be updated any more; posting a new one", "run", s.msg.run, "kind", s.msg.kind, "error", err)
 	}
+
 	now, err := s.post(ctx, to, fresh)
 	if err == nil {
 		s.msg.at = &now
@@ -239,6 +258,7 @@ func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 	if r.IsSequence() {
 		return s.sequenceMessage(ctx, r)
 	}
+
 	v := view.RunStatus{Run: r, Approval: a}
 	var err error
 	if a != nil {
@@ -246,9 +266,11 @@ func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 			return view.Message{}, err
 		}
 	}
+
 	if v.WasRequest && view.IsOpenRequest(r, *a) {
 		return s.approvalMessage(ctx, r, *a, v.WasRequest), nil
 	}
+
 	switch r.State {
 	case runs.Awaiting:
 		var at slackapi.MessageRef
@@ -271,5 +293,6 @@ func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 	case runs.Planned, runs.Succeeded, runs.Unconfirmed, runs.Failed, runs.Cancelled, runs.Lost, runs.Rejected, runs.Expired, runs.Void:
 		// In these states, the run itself has everything that its message shows.
 	}
+
 	return s.render.WithPromotion(s.engine.Promotion(ctx, r)).Run(v), err
 }

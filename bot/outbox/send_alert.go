@@ -110,6 +110,7 @@ func sweepAlerts(tx store.Tx) error {
 	}); err != nil {
 		return err
 	}
+
 	return alertThreads.DeleteFunc(tx, store.Range{}, sweepPage, func(key string, _ slackapi.MessageRef) bool {
 		message, _, _ := strings.Cut(key, "/")
 		id, _, _ := strings.Cut(message, "#")

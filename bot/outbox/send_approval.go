@@ -21,36 +21,44 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 	if a == nil {
 		return nil
 	}
+
 	at, _, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
 		return err
 	}
+
 	own, _, err := s.index.find(ctx, runKey(r.ID))
 	isOne := at.TS != "" && at == own
 	if err != nil || isOne && !view.IsOpenRequest(r, *a) {
 		return err // The rows of the run show all that follows.
 	}
+
 	if expected, _ := s.approvalRef(ctx, r); at.TS == "" && own == at { // The store has just been read without an error.
 		isOne = s.joinsRequest(ctx, r, expected.Channel)
 	}
+
 	if isOne && !view.IsOpenRequest(r, *a) { // The request has been decided before Slack got it.
 		s.msg.inTx = func(tx store.Tx) error { return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}) }
 		return nil
 	}
+
 	channels := s.approvalChannels(r)
 	if at.TS != "" {
 		channels = append([]string{at.Channel}, channels...)
 	}
+
 	m := s.approvalMessage(ctx, r, *a, isOne)
 	// A newly posted message has no file with the plan in its thread yet, so fresh is rendered without one.
 	a.Unshown = s.render.WhyPlanIsIncomplete(r)
 	a.Filed = false
 	fresh := s.approvalMessage(ctx, r, *a, isOne)
 	code := noApprovalChannel
+
 	// The same holds for an outdated request, whose message and file show an earlier plan.
 	if a.Outdated {
 		m = fresh
 	}
+
 	for _, channel := range channels {
 		err := s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel}, m, fresh)
 		if posted := s.msg.at; posted != nil {
@@ -65,12 +73,15 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 		} else if a.Outdated && err == nil {
 			s.msg.inTx = func(tx store.Tx) error { return recordUnshown(tx, *a) }
 		}
+
 		if !s.rejected(err, channel) {
 			return err
 		}
+
 		code = slackapi.Classify(err).Code
 		at = slackapi.MessageRef{}
 	}
+
 	s.notifyRequester(s.graceCtx, r, fresh, code)
 	s.msg.at = &slackapi.MessageRef{Channel: s.msg.queue, Refused: code}
 	s.msg.misplaced = true
@@ -104,15 +115,18 @@ func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approva
 		_, thread := s.runDestination(ctx, r)
 		return s.render.Outcome(r, a, s.client.Link(own, thread))
 	}
+
 	frozen, err := s.engine.Waiting(ctx, r.ID)
 	if err != nil { // The request has to be shown anyway, and the gate is asked again at the approval.
 		s.log.Warn("reading whether a request falls into a freeze", "run", r.ID, "error", err)
 	}
+
 	render := s.render.WithPromotion(s.engine.Promotion(ctx, r)).WithFreeze(frozen)
 	m := render.ApprovalWithMentions(r, a, s.approvers(r))
 	if isOne {
 		m = m.WithCancelButton(r)
 	}
+
 	m.Kind = runs.PostApproval
 	return m
 }

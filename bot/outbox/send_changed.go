@@ -30,23 +30,28 @@ func (s *attempt) shouldNotify(ctx context.Context, r runs.Run, channel string) 
 	if r.State != runs.Succeeded || r.Verdict == nil {
 		return r.State.Final(), nil
 	}
+
 	schedule := s.cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
 	known, err := s.index.lastPosted(ctx, schedule)
 	if err != nil {
 		return false, err
 	}
+
 	sum := sha256.New()
 	sum.Write([]byte(channel + "\n" + r.Text + "\n" + r.Verdict.Summary + "\n" + r.Verdict.Report))
 	readable := true
+
 	// If the report doesn't contain the output, as with a procedure, the output is part of the answer.
 	if !r.Verdict.Whole && s.reportsBy(r, config.ReportChanges) {
 		readable = s.copyOutput(ctx, r.ID, sum) == nil
 	}
+
 	answer := hex.EncodeToString(sum.Sum(nil))
 	followsFailures := r.Series != ""
 	if answer == known && readable && !followsFailures {
 		return false, nil
 	}
+
 	s.msg.inTx = func(tx store.Tx) error { return lastAnswers.Put(tx, schedule, answer) }
 	return true, nil
 }

@@ -35,10 +35,12 @@ func (s *attempt) sendChanges(ctx context.Context, _ runs.Run, _ *runs.Approval)
 		s.log.Error("a request for the list of changes can't be read", "row", s.msg.rows[0].Seq, "error", err)
 		return nil
 	}
+
 	direct, openErr := s.client.OpenDirect(ctx, order.By.ID)
 	if openErr != nil && slackapi.Classify(openErr).Class != slackapi.Refused {
 		return openErr
 	}
+
 	tell := func(text string) error { return s.postToAsker(ctx, order.By, direct, text) }
 	report, err := changes.Source{Config: s.cfg, Store: s.st, Clean: s.render.Cleaner.Line}.Find(ctx, order.Query)
 	if err != nil {
@@ -48,18 +50,22 @@ func (s *attempt) sendChanges(ctx context.Context, _ runs.Run, _ *runs.Approval)
 		}
 		return tell(fmt.Sprintf(changesNotRead, err))
 	}
+
 	err = openErr
 	if err == nil {
 		err = s.uploadChanges(ctx, direct, report)
 	}
+
 	failure := slackapi.Classify(err)
 	if err == nil || ctx.Err() != nil || failure.Class == slackapi.RateLimited {
 		return err
 	}
+
 	s.counts.failed++
 	if failure.Class != slackapi.Refused && s.counts.failed < maxAttempts {
 		return err
 	}
+
 	s.log.Error("the file with the changes could not be sent", "user", order.By.ID, "error", err)
 	return tell(report.Header.Summary() + "\n" + fmt.Sprintf(changesNotSent, slackapi.Explain(err)))
 }
@@ -71,14 +77,17 @@ func (s *attempt) uploadChanges(ctx context.Context, to slackapi.MessageRef, rep
 		return err
 	}
 	defer func() { _ = f.Close() }()
+
 	// The file loses its name at once, so that a crash leaves nothing behind.
 	if err := errors.Join(os.Remove(f.Name()), report.WriteCSV(f)); err != nil {
 		return err
 	}
+
 	size, err := f.Seek(0, io.SeekCurrent)
 	if err != nil {
 		return err
 	}
+
 	name := report.Header.FileName()
 	return s.client.Upload(ctx, to, slack.UploadFileParameters{
 		Filename: name, Title: name, FileSize: int(size), InitialComment: view.Escape(s.render.Cleaner.Text(report.Header.Summary())),
@@ -98,6 +107,7 @@ func (s *attempt) postToAsker(ctx context.Context, by runs.Principal, direct sla
 			return err
 		}
 	}
+
 	if origin.ResponseURL != "" && s.client.Respond(ctx, origin.ResponseURL, m) == nil {
 		return nil
 	}

@@ -41,20 +41,24 @@ func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 		if other.kind != runs.PostRun || len(ended) == digestRuns {
 			continue
 		}
+
 		r, ok, err := s.digestible(ctx, other)
 		if err != nil {
 			return err
 		}
+
 		if ok {
 			ended = append(ended, r)
 			digested[r.ID] = true
 		}
 	}
+
 	if len(ended) < digestMin {
 		s.q.notDigested = s.msg.candidates[0].key
 		s.msg.rows = nil
 		return nil // The next scan sends the first message by itself.
 	}
+
 	_, err := s.post(ctx, slackapi.MessageRef{Channel: s.msg.queue}, s.render.Digest(ended))
 	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
 		s.q.notDigested = s.msg.candidates[0].key
@@ -64,12 +68,14 @@ func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 	if err != nil {
 		return err
 	}
+
 	s.msg.rows = nil
 	for _, other := range s.msg.candidates {
 		if digested[other.run] && (other.kind == runs.PostRun || other.kind == runs.PostOutput) {
 			s.msg.rows = append(s.msg.rows, other.rows...)
 		}
 	}
+
 	return nil
 }
 
@@ -80,11 +86,13 @@ func (s *Sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, 
 	if isUnknownRun(err) {
 		return r, false, nil
 	}
+
 	belongsInThread := r.Origin.Thread != "" || r.After != ""
 	hasRequestToClose := a != nil && a.State == runs.ApprovalGiven
 	if err != nil || !r.State.Final() || hasRequestToClose || belongsInThread || isPrivate(r) || s.postsOnlyChanges(r) {
 		return r, false, err
 	}
+
 	at, _, err := s.index.find(ctx, msg.key)
 	return r, at.TS == "", err
 }

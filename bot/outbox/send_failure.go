@@ -25,6 +25,7 @@ func (s *Sender) called(r runs.Run, a *runs.Approval) (ids []string) {
 	for _, vote := range cmp.Or(a, &runs.Approval{}).Votes {
 		people = append(people, vote.By)
 	}
+
 	for _, p := range people {
 		if linked := s.cfg.Admin.Users[p.ID]; p.Source == runs.FromLocal && linked != "" {
 			ids = append(ids, linked)
@@ -32,12 +33,14 @@ func (s *Sender) called(r runs.Run, a *runs.Approval) (ids []string) {
 			ids = append(ids, p.ID)
 		}
 	}
+
 	c, _ := s.cfg.Cluster(r.Request.Cluster)
 	for _, some := range [][]string{prose.Unique(ids), s.approvers(r), c.AccessOf(s.cfg.Access).Operator} {
 		if len(some) > 0 {
 			return some
 		}
 	}
+
 	return []string{"*"}
 }
 
@@ -69,6 +72,7 @@ func (s *attempt) waitingEscalations(ctx context.Context, r runs.Run) (waiting [
 	if !r.State.Final() || r.State == runs.Succeeded || r.Effect == model.Read {
 		return nil, nil
 	}
+
 	err = s.st.View(ctx, func(tx store.Tx) error {
 		return runs.EachUnsent(tx, runs.PostFailure, func(row runs.Outgoing) {
 			if row.Run == r.ID {
@@ -76,6 +80,7 @@ func (s *attempt) waitingEscalations(ctx context.Context, r runs.Run) (waiting [
 			}
 		})
 	})
+
 	return waiting, err
 }
 
@@ -98,9 +103,11 @@ func (s *attempt) postRun(ctx context.Context, r runs.Run, a *runs.Approval, cha
 	if err != nil {
 		return err
 	}
+
 	if len(waiting) > 0 {
 		m = s.render.Run(view.RunStatus{Run: r, Approval: a, Called: s.called(r, a)})
 	}
+
 	err = s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: channel}, m, m)
 	if err == nil {
 		s.msg.rows = append(s.msg.rows, waiting...)
@@ -122,6 +129,7 @@ func (s *attempt) sendFailure(ctx context.Context, r runs.Run, a *runs.Approval)
 			break
 		}
 	}
+
 	return err
 }
 

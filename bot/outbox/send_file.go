@@ -26,14 +26,17 @@ func (s *attempt) sendAttachment(ctx context.Context, r runs.Run, _ *runs.Approv
 	if r.Verdict == nil || r.Verdict.File == nil {
 		return nil
 	}
+
 	at, err := s.directTo(ctx, r)
 	if err != nil && slackapi.Classify(err).Class != slackapi.Refused {
 		return err
 	}
+
 	if err != nil {
 		s.keepFile(ctx, r, err)
 		return nil
 	}
+
 	return s.uploadAttachment(ctx, at, r)
 }
 
@@ -56,12 +59,14 @@ func (s *attempt) keepFile(ctx context.Context, r runs.Run, cause error) {
 	if t := slackapi.Classify(cause); t.Code == "missing_scope" {
 		why = filesNeedScope
 	}
+
 	place := r.Verdict.File.Place
 	path, err := s.saveFile(ctx, r)
 	if err == nil {
 		place = path + " on the alsbot host"
 		s.msg.afterCommit = func() { s.engine.Delivered(s.graceCtx, r.ID) }
 	}
+
 	s.log.Error("a run's file could not be sent", "run", r.ID, "file", place, "error", errors.Join(cause, err))
 	text := fmt.Sprintf(fileNotSent, r.ID, why, place)
 	s.msg.inTx = func(tx store.Tx) error {
@@ -73,11 +78,13 @@ func (s *Sender) saveFile(ctx context.Context, r runs.Run) (path string, err err
 	if path, err = filepath.Abs(filepath.Join(filepath.Dir(s.cfg.Store.Path), r.Verdict.File.Name)); err != nil {
 		return "", err
 	}
+
 	f, err := renameio.NewPendingFile(path, renameio.WithStaticPermissions(0o600))
 	if err != nil {
 		return "", err
 	}
 	defer f.Cleanup() //nolint:errcheck // only removes the temporary file
+
 	if err := s.engine.WriteFile(ctx, r.ID, f); err != nil {
 		return "", err
 	}
@@ -95,6 +102,7 @@ func (s *attempt) uploadAttachment(ctx context.Context, at slackapi.MessageRef, 
 		lost = s.engine.WriteFile(ctx, r.ID, w)
 		return lost
 	})
+
 	failure := slackapi.Classify(err)
 	switch {
 	case err == nil:
@@ -103,15 +111,18 @@ func (s *attempt) uploadAttachment(ctx context.Context, at slackapi.MessageRef, 
 	case ctx.Err() != nil, failure.Class == slackapi.RateLimited:
 		return err
 	}
+
 	s.counts.failed++
 	if errors.Is(lost, io.ErrClosedPipe) {
 		lost = nil // Slack has stopped reading, so the node is not at fault.
 	}
+
 	var missing *worker.NotThereError
 	hopeless := errors.As(lost, &missing) || lost == nil && failure.Class == slackapi.Refused
 	if !hopeless && s.counts.failed < maxAttempts {
 		return cmp.Or(lost, err) // Slack refuses a file that breaks off, but the next attempt may succeed.
 	}
+
 	s.keepFile(ctx, r, uploadError(lost, failure))
 	return nil
 }

@@ -23,13 +23,16 @@ func (s *attempt) sendGrowing(ctx context.Context, r runs.Run, m view.Message) (
 	if !groupresult.Covers(r) || (r.State.Final() && at.TS == "") {
 		return false, nil
 	}
+
 	if r.State.Final() && r.Origin.Channel != "" {
 		m = m.WithShareButton(r.ID)
 	}
+
 	direct, err := s.client.OpenDirect(ctx, r.By.ID)
 	if err == nil {
 		err = s.updateOrPost(ctx, at, direct, m, m)
 	}
+
 	switch {
 	case slackapi.Classify(err).Class == slackapi.Refused: // The complete answer will follow where the person has asked.
 	case err == nil && at.TS == "" && direct.Channel != r.Origin.Channel:
@@ -37,10 +40,12 @@ func (s *attempt) sendGrowing(ctx context.Context, r runs.Run, m view.Message) (
 	default:
 		return true, err
 	}
+
 	if !s.respondToRequester(s.graceCtx, r, m) && r.Origin.Channel != "" {
 		if bad := s.client.PostEphemeral(s.graceCtx, r.Origin.Channel, r.By.ID, m); bad != nil {
 			s.log.Warn("showing the first rows of an answer", "run", r.ID, "error", bad)
 		}
 	}
+
 	return true, err
 }

@@ -32,10 +32,12 @@ func (s *attempt) sendReminder(ctx context.Context, r runs.Run, a *runs.Approval
 	if a == nil || !view.IsOpenRequest(r, *a) {
 		return nil
 	}
+
 	at, _, err := s.index.find(ctx, approvalKey(r.ID))
 	if err != nil || at.TS == "" {
 		return err
 	}
+
 	m := s.render.Reminder(r, *a, s.approvers(r))
 	m.Broadcast = true
 	_, err = s.post(ctx, at, m)
@@ -63,6 +65,7 @@ func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval
 	if err != nil {
 		return err
 	}
+
 	m := s.render.FollowUp(r, strings.Join(s.msg.texts(), "\n"))
 	switch {
 	case at.TS == "" && isPrivate(r):
@@ -82,10 +85,12 @@ func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval
 	case at.TS == "":
 		at.Channel, _ = s.runDestination(ctx, r)
 	}
+
 	if at.Channel == "" {
 		s.log.Warn("there is no channel for an update about a finished run", "run", r.ID, "text", m.Text)
 		return nil
 	}
+
 	_, err = s.post(ctx, at, m)
 	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
 		s.notifyRequester(s.graceCtx, r, m, t.Code)
@@ -100,16 +105,19 @@ func (s *attempt) sendChannelTexts(ctx context.Context, _ runs.Run, _ *runs.Appr
 			"next", "name a channel for it under clusters in the config")
 		return nil
 	}
+
 	lines := s.msg.texts()
 	text := strings.Join(lines, "\n")
 	if n := len(lines); n > 1 {
 		text = fmt.Sprintf("@%s, %d updates:\n%s", s.msg.rows[0].Cluster, n, text)
 	}
+
 	_, err := s.post(ctx, slackapi.MessageRef{Channel: s.msg.queue}, s.render.Text(text))
 	// If a schedule's own channel refuses the message, use the cluster's channel.
 	own := s.clusterChannel(s.msg.rows[0].Cluster)
 	if slackapi.Classify(err).Class == slackapi.Refused && own != "" && own != s.msg.queue {
 		_, err = s.post(ctx, slackapi.MessageRef{Channel: own}, s.render.Text(text))
 	}
+
 	return err
 }

@@ -50,15 +50,18 @@ func (s *attempt) sendOutput(ctx context.Context, r runs.Run, _ *runs.Approval) 
 	if err != nil {
 		return err
 	}
+
 	if at.TS == "" {
 		s.log.Info("output is not shown: its run has no message in Slack", "run", r.ID)
 		return nil
 	}
+
 	var m outputMeter
 	err = s.copyOutput(ctx, r.ID, &m)
 	if err != nil && !errors.Is(err, errTooLong) {
 		return s.postUnreadable(ctx, at, r, err)
 	}
+
 	text := strings.Trim(m.head.String(), "\n")
 	switch {
 	case strings.TrimSpace(text) == "" && m.size < endBytes:
@@ -68,6 +71,7 @@ func (s *attempt) sendOutput(ctx context.Context, r runs.Run, _ *runs.Approval) 
 	default:
 		err = s.uploadOutput(ctx, at, r, &m)
 	}
+
 	return err
 }
 
@@ -107,6 +111,7 @@ func (s *attempt) postPieces(ctx context.Context, at slackapi.MessageRef, r runs
 		}
 		s.counts.pieces = i + 1
 	}
+
 	return nil
 }
 
@@ -117,6 +122,7 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 	if err != nil {
 		return err
 	}
+
 	comment := r.OutputTitle() + ", " + prose.Size(total)
 	length := m.size
 	write := func(ctx context.Context, w io.Writer) error { return s.copyOutput(ctx, r.ID, w) }
@@ -127,6 +133,7 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 		write = func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, ends); return err }
 		comment += outputEnds
 	}
+
 	where := cmp.Or(r.Request.Cluster, r.Request.Group, "clusters")
 	err = s.client.Upload(ctx, at, slack.UploadFileParameters{
 		Filename:       strings.ReplaceAll(r.Request.Operation, " ", "-") + "-" + where + "-" + r.ID + ".txt",
@@ -140,5 +147,6 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 		end = end[max(0, len(end)-1):]
 		return s.postPieces(ctx, at, r, end, outputNotSent+r.ID+outputEndOnly)
 	}
+
 	return err
 }

@@ -27,33 +27,40 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 	if a.Outdated {
 		return nil // The request will ask for the file again once it shows the new plan.
 	}
+
 	at, _, err := s.index.find(ctx, approvalKey(r.ID))
 	if err != nil || at.TS == "" {
 		return err // The request will ask for the file again once it is posted.
 	}
+
 	title := wholePlanOf + r.ID + ", plan " + action.DigestPrefix(a.Digest)
 	advice := readBeforeApproving
 	planHasChanged := r.Changed != ""
 	if planHasChanged {
 		advice += replacesEarlierPlan
 	}
+
 	if what := at.TS + title; s.counts.piecesOf != what { // The plan or the thread has changed since the last attempt.
 		s.counts.piecesOf = what
 		s.counts.pieces = 0
 	}
+
 	hasBegunToPost := s.counts.pieces > 0
 	if !hasBegunToPost {
 		err = s.uploadPlan(ctx, at, r, *a, title+advice)
 	}
+
 	if hasBegunToPost || s.givesUpPlanFile(err) {
 		if text := s.render.PlanFile(withoutOwnScripts(r), *a); hasBegunToPost || len(text) <= maxPostedPlan {
 			err = s.postPlan(ctx, at, title, advice, text)
 		}
 	}
+
 	if err == nil {
 		s.msg.inTx = func(tx store.Tx) error { return recordFiled(tx, r.ID, a.Digest, at) }
 		return nil
 	}
+
 	if ctx.Err() != nil {
 		return err
 	}
@@ -104,10 +111,12 @@ func (s *Sender) planRefused(ctx context.Context, r runs.Run, refusal error) err
 	if t.Class == slackapi.RateLimited {
 		return refusal
 	}
+
 	why := slackSilent
 	if t.Code != "" {
 		why = slackapi.Advice(t.Code)
 	}
+
 	err := s.st.Update(ctx, func(tx store.Tx) error {
 		const filed = false
 		changed, err := runs.SetShown(tx, r.ID, fmt.Sprintf(textPlanRefused, why), filed)
@@ -116,6 +125,7 @@ func (s *Sender) planRefused(ctx context.Context, r runs.Run, refusal error) err
 		}
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID})
 	})
+
 	return errors.Join(fmt.Errorf("the file with the plan of run %s: %v", r.ID, refusal), err) //nolint:errorlint // see above
 }
 
@@ -126,11 +136,13 @@ func recordFiled(tx store.Tx, run, digest string, at slackapi.MessageRef) error 
 	if err != nil || now != at {
 		return err
 	}
+
 	a, _, err := runs.GetApproval(tx, run)
 	// a.Same is the digest that the same plan had before an update of alsbot.
 	if err != nil || a.Digest != digest && a.Same != digest {
 		return errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostPlan, Run: run}))
 	}
+
 	const nothingUnshown = ""
 	const filed = true
 	if _, err := runs.SetShown(tx, run, nothingUnshown, filed); err != nil {

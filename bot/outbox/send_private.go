@@ -29,9 +29,11 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 	if handled, err := s.sendGrowing(ctx, r, m); handled || !r.State.Final() { // Any other unfinished read has nothing to show.
 		return err
 	}
+
 	if r.Origin.Channel != "" {
 		m = m.WithShareButton(r.ID)
 	}
+
 	answered := r.State == runs.Succeeded || r.OnGroup() && r.Verdict != nil // One failed cluster leaves the answers of the others.
 	reportLacksOutput := r.Verdict == nil || !r.Verdict.Whole
 	hasSheet := r.Verdict != nil && r.Verdict.Sheet != ""
@@ -43,15 +45,18 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 		// A request from a form has no response URL.
 		return s.client.PostEphemeral(s.graceCtx, r.Origin.Channel, r.By.ID, m)
 	}
+
 	stillWatching := r.Ended.Sub(r.Asked) < quickRead && r.Origin != (runs.Origin{})
 	if r.Origin.ResponseURL != "" && !responseURLValid(r) {
 		stillWatching = false
 	}
+
 	if !hasOutput && stillWatching && s.counts.failed < maxResponseFailures {
 		if err := answer(m); !s.needsDirect(r, err) {
 			return err
 		}
 	}
+
 	at, err := s.client.OpenDirect(ctx, r.By.ID)
 	if err == nil {
 		err = s.updateOrPost(ctx, slackapi.MessageRef{}, at, m, m)
@@ -59,12 +64,14 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
 		s.respondToRequester(s.graceCtx, r, m) // Answer without the output. The person can get that with the run's ID.
 	}
+
 	// The requester is looking at the channel, so say there where the answer is.
 	if err == nil && hasOutput && stillWatching && at.Channel != r.Origin.Channel {
 		if bad := answer(s.render.Text(fmt.Sprintf(textInDirect, r.Brief()))); bad != nil {
 			s.log.Warn("saying where an answer is", "run", r.ID, "error", bad)
 		}
 	}
+
 	return err
 }
 
@@ -75,10 +82,12 @@ func (s *attempt) needsDirect(r runs.Run, err error) bool {
 	if r.Origin.ResponseURL == "" || class != slackapi.Unanswered && class != slackapi.Temporary {
 		return class == slackapi.Refused
 	}
+
 	s.counts.failed++
 	if s.counts.failed < maxResponseFailures {
 		return false
 	}
+
 	s.log.Warn("a response URL doesn't work; sending a direct message", "run", r.ID, "error", err,
 		"next", "check that this host reaches hooks.slack.com, or set HTTPS_PROXY for alsbot")
 	return true

@@ -17,6 +17,7 @@ func (s *Sender) sequenceMessage(ctx context.Context, seq runs.Run) (view.Messag
 		if err != nil {
 			return view.Message{}, err
 		}
+
 		if a != nil && view.IsOpenRequest(r, *a) {
 			at, err := s.approvalRef(ctx, r)
 			if err != nil {
@@ -29,6 +30,7 @@ func (s *Sender) sequenceMessage(ctx context.Context, seq runs.Run) (view.Messag
 			v.Approvers = slices.DeleteFunc(slices.Clone(s.approvers(r)), func(id string) bool { return id == r.By.ID })
 		}
 	}
+
 	return s.render.Run(v), nil
 }
 

@@ -18,6 +18,7 @@ func (s *attempt) sendSheet(ctx context.Context, r runs.Run, _ *runs.Approval) e
 	if err != nil || at.TS == "" || r.Verdict == nil {
 		return err
 	}
+
 	text := s.render.Cleaner.Text(r.Verdict.Sheet)
 	err = s.client.Upload(ctx, at, slack.UploadFileParameters{
 		Filename:       "hosts-" + r.Request.Cluster + "-" + r.ID + ".txt",
@@ -28,6 +29,7 @@ func (s *attempt) sendSheet(ctx context.Context, r runs.Run, _ *runs.Approval) e
 	if !s.givesUpUpload(err) {
 		return err
 	}
+
 	s.log.Error("uploading the table of a run's hosts", "run", r.ID, "error", err)
 	_, err = s.post(ctx, at, s.render.Text("Slack didn't take the table of all hosts of run "+r.ID+". "+
 		"It is the field `sheet` in `alsbot runs --json`, on the alsbot host."))

@@ -21,10 +21,12 @@ func AbbreviateList(items []string, noun string, max int) string {
 	if len(items) == 1 {
 		return Shorten(whole, max)
 	}
+
 	s := fmt.Sprint(len(items))
 	if !strings.ContainsAny(noun, " ,") && strings.HasSuffix(noun, "s") {
 		s += " " + noun
 	}
+
 	for i, item := range items {
 		between := ", "
 		if i == 0 {
@@ -35,6 +37,7 @@ func AbbreviateList(items []string, noun string, max int) string {
 		}
 		s += between + item
 	}
+
 	if strings.Contains(s, ", of which ") {
 		s += ", …"
 	}
@@ -56,11 +59,13 @@ func DivideSpace(needs []int, space int) []int {
 	for i := range order {
 		order[i] = i
 	}
+
 	slices.SortStableFunc(order, func(a, b int) int { return needs[a] - needs[b] })
 	for k, i := range order {
 		share[i] = min(needs[i], max(space, 0)/(len(order)-k))
 		space -= share[i]
 	}
+
 	return share
 }
 
@@ -84,6 +89,7 @@ func CutStart(s string, max int) string {
 	if n <= max {
 		return s
 	}
+
 	const space = 40
 	keep := s[len(FirstRunes(s, n-max+space)):]
 	goesOn := ""
@@ -92,6 +98,7 @@ func CutStart(s string, max int) string {
 	} else {
 		goesOn = "…" // Mark the rest of a cut line, so that it can't pass for a whole line.
 	}
+
 	return OmissionNote(s[:len(s)-len(keep)]) + "\n" + goesOn + keep
 }
 

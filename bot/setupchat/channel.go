@@ -30,9 +30,11 @@ func (c *connection) inspect(ctx context.Context, command Command) (Channel, err
 	if strings.HasPrefix(command.Channel, "D") || strings.HasPrefix(name, "mpdm-") {
 		return Channel{}, errDirect
 	}
+
 	if name == "privategroup" { // Slack may send this word in the place of a private channel's name.
 		name = ""
 	}
+
 	warning := ""
 	info, err := c.client.ChannelInfo(ctx, command.Channel)
 	switch {
@@ -50,6 +52,7 @@ func (c *connection) inspect(ctx context.Context, command Command) (Channel, err
 			warning = "The channel is shared with another organization, whose people will read everything that alsbot posts there."
 		}
 	}
+
 	return Channel{Name: printed.Printable(cmp.Or(name, command.Channel), 80), Warning: warning}, nil
 }
 

@@ -38,12 +38,15 @@ func Open(ctx context.Context, cfg config.Slack) (Workspace, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 2*slackapi.CallLimit)
 	defer cancel()
+
 	app, err := client.CheckNewApp(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
+
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &connection{client: client, render: view.Renderer{Cleaner: client.Cleaner, Slash: cfg.Command}, app: app,
 		commands: make(chan Command, maxWaiting), stop: stop}
@@ -56,6 +59,7 @@ func Open(ctx context.Context, cfg config.Slack) (Workspace, error) {
 			return nil, fmt.Errorf("%w. Check that this host reaches wss-primary.slack.com", err)
 		}
 	}
+
 	return c, nil
 }
 
@@ -85,6 +89,7 @@ func (c *connection) accept(ctx context.Context, d inbox.Delivery, ack inbox.Ack
 			_ = c.Answer(ctx, command, "alsbot isn't set up yet. Type the line that the terminal shows, beginning with its slash.")
 		})
 	}
+
 	ack(nil)
 	return true
 }

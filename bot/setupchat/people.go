@@ -22,6 +22,7 @@ func (c *connection) Colleague(ctx context.Context, command Command, id string) 
 	if !slackapi.IsGroup(id) {
 		return c.member(ctx, id, fix)
 	}
+
 	name := c.client.GroupLabel(ctx, id)
 	users, err := c.client.Members(ctx, id, access.Fresh)
 	if slackapi.IsPermanent(err) {
@@ -29,6 +30,7 @@ func (c *connection) Colleague(ctx context.Context, command Command, id string) 
 	} else if err != nil {
 		return "", c.failed(err)
 	}
+
 	for _, user := range users {
 		a, err := c.client.Account(ctx, user)
 		if err != nil {
@@ -38,6 +40,7 @@ func (c *connection) Colleague(ctx context.Context, command Command, id string) 
 			return fmt.Sprintf("%s (user group with %s)", name, prose.Count(len(users), "member")), nil
 		}
 	}
+
 	return "", fmt.Errorf("the user group %s has no colleague who is a full member of the workspace. %s", name, fix)
 }
 

@@ -31,6 +31,7 @@ func (c *Client) Account(ctx context.Context, user string) (Account, error) {
 			return a, err
 		}
 	}
+
 	u, err := c.retrying.GetUserInfoContext(ctx, user)
 	c.Outages.tried(botToken, err)
 	switch code := Classify(err).Code; {
@@ -44,6 +45,7 @@ func (c *Client) Account(ctx context.Context, user string) (Account, error) {
 	default:
 		return a, fmt.Errorf("looking up user %s: %w", user, Explain(err))
 	}
+
 	return a, nil
 }
 
@@ -63,6 +65,7 @@ func (a Account) Describe() string {
 	if a.isUnknown {
 		return a.Label + " is unknown in this workspace"
 	}
+
 	switch a.Standing {
 	case access.FullMember:
 		return a.Label + " is a full member"

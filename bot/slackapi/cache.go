@@ -52,6 +52,7 @@ func (l *cache[T]) get(ctx context.Context, id string, f access.Freshness) (T, e
 	if ok && f == access.Cached && time.Since(last.at) < cacheAge {
 		return last.value, nil
 	}
+
 	// Fresh answers are needed for people who have rights. They get their own calls, so that other look-ups don't delay them.
 	answer := l.flights.DoChan(fmt.Sprint(f, id), func() (any, error) {
 		if f == access.Cached && !l.limit.Allow() {
@@ -61,6 +62,7 @@ func (l *cache[T]) get(ctx context.Context, id string, f access.Freshness) (T, e
 		defer cancel()
 		return l.fetchAndStore(ctx, id)
 	})
+
 	var none T
 	select {
 	case a := <-answer:
@@ -79,11 +81,13 @@ func (l *cache[T]) fetchAndStore(ctx context.Context, id string) (T, error) {
 	value, err := l.fetch(ctx, id)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.known == nil {
 		l.known = make(map[string]cacheEntry[T])
 	}
 	if err == nil && !asked.Before(l.known[id].at) {
 		l.known[id] = cacheEntry[T]{value, asked}
 	}
+
 	return value, err
 }

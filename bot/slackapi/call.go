@@ -27,8 +27,10 @@ func (c *Client) call(ctx context.Context, method string, limit time.Duration, f
 	if !grace.Sleep(ctx, c.limits.remaining(method)) {
 		return ctx.Err()
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	crashpoint.Point(crashpoint.BeforePost)
 	err := fn(ctx)
 	crashpoint.Point(crashpoint.AfterPost)
@@ -38,6 +40,7 @@ func (c *Client) call(ctx context.Context, method string, limit time.Duration, f
 	if t := Classify(err); t.Class == RateLimited {
 		c.limits.set(method, t.RetryAfter)
 	}
+
 	return err
 }
 

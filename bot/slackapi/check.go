@@ -25,6 +25,7 @@ type CheckResult struct {
 func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []CheckResult {
 	ctx, cancel := context.WithTimeout(ctx, 2*CallLimit)
 	defer cancel()
+
 	asked := time.Now()
 	self, err := c.retrying.AuthTestContext(ctx)
 	if err != nil {
@@ -33,12 +34,14 @@ func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []
 	if orgWide(self) {
 		return []CheckResult{{What: "slack", Err: ErrOrgWide}} // The other checks need a workspace.
 	}
+
 	took := time.Since(asked).Round(time.Millisecond)
 	found := []CheckResult{{What: "slack", Text: fmt.Sprintf("%s in workspace %s, answered in %s", self.User, self.Team, took)}}
 	found = append(found, checkScopes(self.Header.Get("X-OAuth-Scopes")))
 	if cfg.Slack.Mode != "http" {
 		found = append(found, c.checkAppToken(ctx, running))
 	}
+
 	groups, members := c.checkGroups(ctx, cfg)
 	channels := c.checkChannels(ctx, cfg)
 	people, refused := c.checkPeople(ctx, cfg, members) // These many calls come last, so that they can't make another check time out.
@@ -54,10 +57,12 @@ func checkScopes(header string) CheckResult {
 		f.Text = "Slack didn't list the app's permissions. Compare them with those in `alsbot manifest`"
 		return f
 	}
+
 	var granted, missing, recommended, optional []string
 	for s := range strings.SplitSeq(header, ",") {
 		granted = append(granted, strings.TrimSpace(s))
 	}
+
 	for _, s := range requiredScopes {
 		switch {
 		case slices.Contains(granted, s.name):
@@ -67,21 +72,25 @@ func checkScopes(header string) CheckResult {
 			missing = append(missing, fmt.Sprintf("%s (%s)", s.name, s.purpose))
 		}
 	}
+
 	for _, s := range optionalScopes {
 		if !slices.Contains(granted, s.name) {
 			optional = append(optional, fmt.Sprintf("%s (for %s)", s.name, s.purpose))
 		}
 	}
+
 	const add = "missing: %s. Add them under the app's OAuth & Permissions, then reinstall the app"
 	if len(missing) > 0 {
 		f.Err = fmt.Errorf(add, strings.Join(append(missing, recommended...), ", "))
 		return f
 	}
+
 	if len(recommended) > 0 {
 		f.Warn = true
 		f.Text = fmt.Sprintf(add, strings.Join(recommended, ", "))
 		return f
 	}
+
 	f.Text = "all required ones granted"
 	if len(optional) > 0 {
 		f.Text += "; optional ones not granted: " + strings.Join(optional, ", ")
@@ -96,6 +105,7 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) (found []C
 		if !IsGroup(id) {
 			continue
 		}
+
 		f := CheckResult{What: "slack group " + id}
 		users, err := c.fetchMembers(ctx, id)
 		switch {
@@ -108,8 +118,10 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) (found []C
 			f.Text = prose.Count(len(users), "member")
 			members[id] = users
 		}
+
 		found = append(found, f)
 	}
+
 	return found, members
 }
 
@@ -123,13 +135,16 @@ func (c *Client) checkChannels(ctx context.Context, cfg *config.Config) []CheckR
 			found = append(found, c.checkChannel(ctx, of, id))
 		}
 	}
+
 	for _, cl := range cfg.Clusters {
 		check(cl.Channel, "@"+cl.Name)
 		check(cl.Approvals, "@"+cl.Name)
 	}
+
 	for _, s := range cfg.Schedules {
 		check(s.Channel, "schedule "+s.Name)
 	}
+
 	return found
 }
 
@@ -156,6 +171,7 @@ func (c *Client) checkChannel(ctx context.Context, of, id string) CheckResult {
 	default:
 		f.Text = "#" + info.Name
 	}
+
 	return f
 }
 
@@ -172,6 +188,7 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) CheckResult {
 	if err != nil || running {
 		return f
 	}
+
 	hello, err := c.readGreeting(ctx, url)
 	switch {
 	case err != nil:
@@ -182,6 +199,7 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) CheckResult {
 	default:
 		f.Text += ", and no other program uses the app"
 	}
+
 	return f
 }
 
@@ -194,6 +212,7 @@ func (c *Client) readGreeting(ctx context.Context, url string) (Envelope, error)
 	defer conn.Close() //nolint:errcheck // the greeting is there
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	defer SendClose(conn)
+
 	var hello Envelope
 	if err = conn.ReadJSON(&hello); err == nil && hello.Type != "hello" {
 		err = errors.New("Slack sent no greeting") //nolint:staticcheck // a name begins it

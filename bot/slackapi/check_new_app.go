@@ -35,26 +35,31 @@ func (c *Client) CheckNewApp(ctx context.Context, cfg config.Slack) (NewApp, err
 	if err := c.AuthTest(ctx); err != nil {
 		return NewApp{}, c.explainToken(err, "bot token", adviceForBot)
 	}
+
 	self := c.self.Load()
 	if orgWide(self) {
 		return NewApp{}, errors.New("the Slack app is installed for the whole organization. " +
 			"Install it in one workspace, and use that installation's bot token")
 	}
+
 	scopes := self.Header.Get("X-OAuth-Scopes")
 	if f := checkScopes(scopes); f.Err != nil {
 		return NewApp{}, fmt.Errorf("scopes of the Slack app are %w", f.Err)
 	} else if f.Warn && scopes != "" {
 		return NewApp{}, fmt.Errorf("scopes of the Slack app are %s", f.Text)
 	}
+
 	bot, err := c.retrying.GetBotInfoContext(ctx, slack.GetBotInfoParameters{Bot: self.BotID})
 	if err != nil {
 		return NewApp{}, c.explainToken(err, "bot token", adviceForBot)
 	}
+
 	app := NewApp{Workspace: printed.Printable(self.Team, 80), PostsUninvited: strings.Contains(scopes, "chat:write.public")}
 	err = c.checkNewSocket(ctx, bot.AppID)
 	if errors.Is(err, errAppInUse) && grace.Sleep(ctx, time.Second) { // Slack may still count a socket that was closed a moment ago.
 		err = c.checkNewSocket(ctx, bot.AppID)
 	}
+
 	return app, err
 }
 
@@ -71,6 +76,7 @@ func checkTokenKinds(bot, app string) error {
 	case !strings.HasPrefix(app, "xapp-") || strings.ContainsFunc(app, isOdd):
 		return errors.New("the app token must be one word that begins with xapp-. " + adviceForApp)
 	}
+
 	return nil
 }
 
@@ -83,6 +89,7 @@ func (c *Client) checkNewSocket(ctx context.Context, app string) error {
 	if err != nil {
 		return c.explainToken(err, "app token", adviceForApp)
 	}
+
 	hello, err := c.readGreeting(ctx, address)
 	switch {
 	case hello.Reason == "too_many_websockets":
@@ -96,6 +103,7 @@ func (c *Client) checkNewSocket(ctx context.Context, app string) error {
 	case hello.Sockets > 1:
 		return errAppInUse
 	}
+
 	return nil
 }
 
@@ -116,5 +124,6 @@ func (c *Client) explainToken(err error, token, get string) error {
 		return fmt.Errorf("alsbot can't reach Slack: %s. Check that this host reaches %s, or set HTTPS_PROXY",
 			c.Cleaner.Line(err.Error()), c.base.Host)
 	}
+
 	return fmt.Errorf("alsbot can't check the %s: %s. Try again in a minute", token, c.Cleaner.Line(err.Error()))
 }

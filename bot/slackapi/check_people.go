@@ -41,14 +41,17 @@ func grantsOf(cfg *config.Config) grants {
 			g.add(key+" of @"+cl.Name, list(cl.Access)...)
 		}
 	}
+
 	addLists("access.approver", func(a config.Access) []string { return a.Approver })
 	addLists("access.operator", func(a config.Access) []string { return a.Operator })
 	for _, p := range cfg.Procedures {
 		g.add("`who` of the procedure "+p.Name, p.Who...)
 	}
+
 	for _, login := range slices.Sorted(maps.Keys(cfg.Admin.Users)) {
 		g.add("admin.users."+login, cfg.Admin.Users[login])
 	}
+
 	addLists("access.viewer", func(a config.Access) []string { return a.Viewer })
 	return g
 }
@@ -63,6 +66,7 @@ func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members ma
 	for _, id := range slices.Clone(g.ids) {
 		g.add("the user group "+id, members[id]...)
 	}
+
 	all := users()
 	for i, id := range all[:min(most, len(all))] {
 		a, err := c.Account(ctx, id)
@@ -81,6 +85,7 @@ func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members ma
 			found = append(found, CheckResult{What: "slack user " + id, Warn: true, Text: text})
 		}
 	}
+
 	if good := min(most, len(all)) - len(refused); good > 0 {
 		text := prose.Count(good, "full member")
 		if len(all) > most {
@@ -88,5 +93,6 @@ func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members ma
 		}
 		found = append(found, CheckResult{What: what, Text: text})
 	}
+
 	return found, refused
 }

@@ -17,6 +17,7 @@ func checkQuorums(cfg *config.Config, members map[string][]string, refused []str
 		if len(rules.Effects) == 0 || len(access.Approver) == 0 || !known {
 			continue
 		}
+
 		operators, _ := peopleIn(access.Operator, members, refused)
 		allApprove := len(operators) > 0 && !slices.ContainsFunc(operators, func(id string) bool { return !slices.Contains(approvers, id) })
 		// What the config shows by itself is checked without Slack.
@@ -25,6 +26,7 @@ func checkQuorums(cfg *config.Config, members map[string][]string, refused []str
 		})
 		f := CheckResult{What: "slack approvers of @" + cl.Name, Warn: true}
 		count := prose.Count(len(approvers), "approver")
+
 		switch {
 		case len(approvers) == 0:
 			f.Text = "nobody can approve a request, because no approver is a full member of the workspace. Add one to access.approver"
@@ -37,8 +39,10 @@ func checkQuorums(cfg *config.Config, members map[string][]string, refused []str
 		default:
 			continue
 		}
+
 		found = append(found, f)
 	}
+
 	return found
 }
 
@@ -53,6 +57,7 @@ func peopleIn(ids []string, members map[string][]string, refused []string) (user
 			users = append(users, id)
 		}
 	}
+
 	slices.Sort(users)
 	return slices.DeleteFunc(slices.Compact(users), func(id string) bool { return slices.Contains(refused, id) }), true
 }

@@ -54,6 +54,7 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 	if err != nil || base.Host == "" || (base.Scheme != "https" && base.Scheme != "http") {
 		return nil, fmt.Errorf("slack.api_url %q isn't an http or https address; Slack's own is https://slack.com/api/", cfg.APIURL)
 	}
+
 	known := append([]config.Secret{cfg.AppToken, cfg.BotToken, cfg.SigningSecret}, secrets...)
 	c := &Client{
 		route:          route{proxy: http.ProxyFromEnvironment},

@@ -51,6 +51,7 @@ func Classify(err error) Failure {
 	if rate, ok := errors.AsType[*slack.RateLimitedError](err); ok {
 		return Failure{Class: RateLimited, RetryAfter: max(rate.RetryAfter, time.Second)}
 	}
+
 	if status, ok := errors.AsType[slack.StatusCodeError](err); ok {
 		if status.Code == http.StatusTooManyRequests { // slack-go reports a rate limit in this way if the answer has no Retry-After.
 			return Failure{Class: RateLimited, RetryAfter: RetryMax}
@@ -60,9 +61,11 @@ func Classify(err error) Failure {
 		}
 		return Failure{Class: Refused, Code: fmt.Sprintf("http_%d", status.Code)}
 	}
+
 	if said, ok := errors.AsType[slack.SlackErrorResponse](err); ok {
 		return classifyCode(said.Err)
 	}
+
 	var op *net.OpError
 	var cert *tls.CertificateVerificationError
 	var record tls.RecordHeaderError

@@ -46,6 +46,7 @@ func (h *Health) Connected() {
 func (h *Health) Ready() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	switch {
 	case h.connections.Load() == 0 && h.connectionErr != nil:
 		return fmt.Errorf("not connected to Slack: %w", h.connectionErr)
@@ -56,6 +57,7 @@ func (h *Health) Ready() error {
 	case h.sendErr != nil && IsPermanent(h.sendErr):
 		return fmt.Errorf("messages are waiting in the outbox: %w", h.sendErr)
 	}
+
 	return nil
 }
 

@@ -108,11 +108,13 @@ func (c *Client) Identify(ctx context.Context, wait time.Duration, report func(e
 func (c *Client) AuthTest(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, CallLimit)
 	defer cancel()
+
 	self, err := c.api.AuthTestContext(ctx)
 	c.Outages.tried(botToken, err)
 	if err != nil {
 		return fmt.Errorf("asking Slack who the bot is: %w", Explain(err))
 	}
+
 	if c.self.Swap(self) == nil {
 		close(c.identifiedOnce)
 	}

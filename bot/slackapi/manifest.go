@@ -55,6 +55,7 @@ func Manifest(command, mode string) ([]byte, error) {
 	if !commandPattern.MatchString(command) {
 		return nil, fmt.Errorf("slack.command %q isn't a slash command: use a slash and up to 31 lower-case letters, digits, - or _", command)
 	}
+
 	m := slack.Manifest{
 		Metadata: slack.ManifestMetadata{MajorVersion: 1, MinorVersion: 1},
 		Display: slack.Display{
@@ -94,6 +95,7 @@ func Manifest(command, mode string) ([]byte, error) {
 		m.Settings.Interactivity.MessageMenuOptionsUrl = placeholderURL + "/slack/interactions"
 		m.Settings.EventSubscriptions.RequestUrl = placeholderURL + "/slack/events"
 	}
+
 	text, err := yaml.Marshal(m)
 	// slack-go omits settings that are false. Write this one out, so that the manifest also fixes an app whose tab is read-only.
 	return messagesTab.ReplaceAll(text, []byte("${0}${1}messages_tab_read_only_enabled: false\n")), err

@@ -42,9 +42,11 @@ type TokenStatus struct {
 func (o *OutageLog) tried(which token, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	if o.verdicts == nil {
 		o.verdicts = map[token]TokenStatus{}
 	}
+
 	isRefused := Classify(err).Scope() == ScopeApp || which == appToken && IsPermanent(err)
 	switch {
 	case err == nil:
@@ -77,6 +79,7 @@ func (o *OutageLog) Refusal() error {
 func (o *OutageLog) Failed(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	now := time.Now()
 	o.attempts++
 	if o.attempts == 1 {
@@ -84,6 +87,7 @@ func (o *OutageLog) Failed(err error) {
 		o.logged = now
 		o.log.Warn("can't connect to Slack; alsbot keeps trying, and runs continue", "error", err, "next", outageAdvice(err))
 	}
+
 	if now.Sub(o.logged) >= outageLogEvery {
 		o.logged = now
 		o.log.Warn("still can't connect to Slack", "attempts", o.attempts, "for", now.Sub(o.began).Round(time.Second), "error", err)

@@ -50,6 +50,7 @@ func standing(u slack.User, self slack.AuthTestResponse) access.Membership {
 	case u.IsRestricted || u.IsUltraRestricted:
 		return access.Guest
 	}
+
 	return access.FullMember
 }
 

@@ -29,6 +29,7 @@ func options(m view.Message) []slack.MsgOption {
 	if blocks == nil {
 		blocks = []slack.Block{}
 	}
+
 	opts := []slack.MsgOption{
 		slack.MsgOptionText(m.Text, false),
 		slack.MsgOptionBlocks(blocks...),
@@ -42,6 +43,7 @@ func options(m view.Message) []slack.MsgOption {
 			EventPayload: map[string]any{"run": m.Run, "kind": m.Kind},
 		}))
 	}
+
 	return opts
 }
 
@@ -56,6 +58,7 @@ func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at Me
 		if to.TS != "" && m.Broadcast {
 			opts = append(opts, slack.MsgOptionBroadcast())
 		}
+
 		at.Channel, at.TS, err = c.api.PostMessageContext(ctx, to.Channel, opts...)
 		if err == nil && at.TS == "" {
 			return errors.New("nothing in Slack's answer says where the message is")
@@ -65,6 +68,7 @@ func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at Me
 	if to.TS != "" && Classify(err).Scope() == ScopeTarget {
 		return c.Post(ctx, MessageRef{Channel: to.Channel}, m)
 	}
+
 	c.recordChannel(to.Channel, err)
 	return at, err
 }
@@ -112,21 +116,25 @@ func (c *Client) send(ctx context.Context, method string, m view.Message, reques
 		m = classic
 		newer = false
 	}
+
 	err := send(m)
 	if !c.refusesLayout(err) {
 		return err
 	}
+
 	if newer {
 		if err = send(classic); !c.refusesLayout(err) {
 			c.classicUntil.Store(time.Now().Add(classicFor).UnixNano())
 			return err
 		}
 	}
+
 	if bare, ok := m.WithBasicBlocks(); ok {
 		if err = send(bare); !c.refusesLayout(err) {
 			return err
 		}
 	}
+
 	return send(m.WithoutBlocks())
 }
 
@@ -158,18 +166,22 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 	if !grace.Sleep(ctx, c.limits.remaining(methodUpload)) {
 		return ctx.Err()
 	}
+
 	copying, stop := context.WithTimeout(ctx, uploadLimit)
 	defer stop()
+
 	pr, pw := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		pw.CloseWithError(write(copying, pw))
 	}()
+
 	const maxSnippet = 1_000_000 // Slack shows a snippet in the thread, and refuses one above 1 MB.
 	if strings.HasSuffix(file.Filename, ".txt") && file.FileSize < maxSnippet {
 		file.SnippetType = "text"
 	}
+
 	file.Reader = pr
 	file.Channel = at.Channel
 	file.ThreadTimestamp = at.TS
@@ -177,6 +189,7 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 		_, err := c.api.UploadFileContext(ctx, file)
 		return err
 	})
+
 	stop()
 	pr.CloseWithError(io.ErrClosedPipe) // This stops the copying if Slack hasn't read everything.
 	<-done

@@ -18,6 +18,7 @@ func (c *Client) Respond(ctx context.Context, to string, m view.Message) error {
 	if err := c.CheckResponseURL(to); err != nil {
 		return err
 	}
+
 	return c.send(ctx, methodRespond, m, func(ctx context.Context, m view.Message) error {
 		err := slack.PostWebhookCustomHTTPContext(ctx, to, c.web, Response(m, slack.ResponseTypeEphemeral))
 		// Keep the URL out of the log, because anybody who has it can answer in alsbot's name.
@@ -50,6 +51,7 @@ func (c *Client) CheckResponseURL(raw string) error {
 	case (u.Scheme == "https" || u.Scheme == c.base.Scheme) && strings.EqualFold(u.Host, c.base.Host):
 		return nil
 	}
+
 	return fmt.Errorf("%w: %s://%s", errNotSlackURL, u.Scheme, u.Host)
 }
 

@@ -51,40 +51,49 @@ func (r route) dialSocket(ctx context.Context, address string) (*websocket.Conn,
 	// Slack may already count this socket. Finish opening it during a shutdown, so that it can be closed properly.
 	ctx, cancel := grace.Extend(ctx, time.Second)
 	defer cancel()
+
 	// The write buffer holds any acknowledgement in one piece, because Slack doesn't join fragments.
 	dialer := websocket.Dialer{TLSClientConfig: r.tlsTo(""), HandshakeTimeout: CallLimit, WriteBufferSize: 2 * MaxAck}
 	proxy, err := r.proxyOfSocket(address)
 	if err != nil {
 		return nil, err
 	}
+
 	// net/http treats socks5 and socks5h alike, but the websocket library knows only socks5.
 	if proxy != nil && (proxy.Scheme == "socks5" || proxy.Scheme == "socks5h") {
 		dialer.Proxy = http.ProxyURL(&url.URL{Scheme: "socks5", User: proxy.User, Host: hostOfProxy(proxy)})
 		proxy = nil
 	}
+
 	release := func() bool { return false }
 	defer func() { release() }()
+
 	dialer.NetDialContext = func(dialing context.Context, network, host string) (net.Conn, error) {
 		first := host
 		if proxy != nil {
 			first = hostOfProxy(proxy)
 		}
+
 		conn, err := (&net.Dialer{}).DialContext(dialing, network, first)
 		if err != nil {
 			return nil, err
 		}
+
 		// The handshake ignores the context, so close the connection when the context ends.
 		release = context.AfterFunc(ctx, func() { _ = conn.Close() })
 		if proxy == nil {
 			return conn, nil
 		}
+
 		through, err := r.tunnel(conn, proxy, host)
 		if err != nil {
 			_ = conn.Close()
 			return nil, fmt.Errorf("connecting to %s through the proxy %s: %w", host, first, err)
 		}
+
 		return through, nil
 	}
+
 	conn, _, err := dialer.DialContext(ctx, address, http.Header{"Origin": {"https://api.slack.com"}}) //nolint:bodyclose // conn has it
 	return conn, err
 }
@@ -119,14 +128,17 @@ func (r route) tunnel(conn net.Conn, proxy *url.URL, host string) (net.Conn, err
 	if proxy.Scheme == "https" {
 		conn = tls.Client(conn, r.tlsTo(proxy.Hostname()))
 	}
+
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: host}, Host: host, Header: http.Header{}}
 	if proxy.User != nil {
 		password, _ := proxy.User.Password()
 		req.Header.Set("Proxy-Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(proxy.User.Username()+":"+password)))
 	}
+
 	if err := req.Write(conn); err != nil {
 		return nil, err
 	}
+
 	// The buffered reader can't swallow bytes of the tunnel, because the host sends nothing before alsbot does.
 	resp, err := http.ReadResponse(bufio.NewReader(conn), req) //nolint:bodyclose // the body is the tunnel
 	if err != nil {

@@ -27,6 +27,7 @@ func (c *Client) requestSocket(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var answer slack.SlackResponse
 	if err := json.NewDecoder(&web.body).Decode(&answer); err != nil {
 		return "", err

@@ -39,6 +39,7 @@ func (c *SocketCount) AddGreeted(n int) {
 func (c *SocketCount) Compare(all int, staleFor time.Duration, log *slog.Logger) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	was := c.shared
 	switch {
 	case all <= c.open:
@@ -49,12 +50,14 @@ func (c *SocketCount) Compare(all int, staleFor time.Duration, log *slog.Logger)
 	case all > c.started && time.Since(c.since) >= staleFor:
 		c.shared = true
 	}
+
 	switch {
 	case c.shared && !was:
 		log.Warn(sharedAppWarning, "sockets", all, "own", c.started)
 	case was && !c.shared:
 		log.Info("no other program uses the Slack app any more")
 	}
+
 	if c.since.IsZero() || c.shared {
 		return countEvery
 	}

@@ -37,9 +37,11 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 		icon = "⚠️ "
 		a.Text = prose.Sentence(a.Text)
 	}
+
 	if len(a.Screen) > 0 {
 		a.Text = strings.TrimSpace(runview.HeadlineIcon(a.Screen) + " " + a.Screen[0].Text)
 	}
+
 	var lines []span
 	pasted := ""
 	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
@@ -48,22 +50,27 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 			lines = append(lines, richText("\n"+phrase.OmissionNote(strings.Join(paragraphs[i:], "\n")), nil))
 			break
 		}
+
 		// The indented lines of a refusal are for pasting into the config, so they keep their blanks.
 		if a.Bad && strings.HasPrefix(p, "    ") {
 			pasted += p + "\n"
 			continue
 		}
+
 		if i == 0 {
 			p = icon + p
 		} else {
 			lines = append(lines, richText("\n", nil))
 			card.remaining--
 		}
+
 		lines = append(lines, card.text(p))
 	}
+
 	for _, id := range a.Channels {
 		lines = append(lines, richText(" ", nil), channel(id))
 	}
+
 	card.line(lines...)
 	if len(a.Screen) > 0 {
 		addScreenRows(card, a.Screen[1:])
@@ -72,14 +79,17 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	} else if !card.table(a.Table) && !card.rowList(a.Table) {
 		card.pre(pasted+a.Pre, max)
 	}
+
 	addCommandGroups(card, a.Groups)
 	var forms []slack.BlockElement
 	for i, f := range a.Forms {
 		forms = append(forms, answerButton(card, fmt.Sprintf("%s-%d", action.FormPrefix, i), f))
 	}
+
 	if len(forms) > 0 {
 		card.add(slack.NewActionBlock("forms", forms...))
 	}
+
 	addChoices(card, a.Buttons)
 	card.context(card.withSlash(a.Small))
 	return card.finish(icon + phrase.Shorten(cmp.Or(a.Text, a.Pre), maxLine))
@@ -98,11 +108,14 @@ func addCommandGroups(card *card, groups []grammar.HelpGroup) {
 			}
 			lines = append(lines, []span{card.code(command.Name), card.text(" " + does)})
 		}
+
 		if len(lines) > 0 && g.Title != "" {
 			lines = slices.Insert(lines, 0, []span{card.bold(g.Title)})
 		}
+
 		card.lines(lines...)
 	}
+
 	if omitted > 0 {
 		card.context("… and " + prose.Count(omitted, "more command") + seeForm)
 	}

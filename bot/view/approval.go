@@ -42,24 +42,29 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	if overtaken || cancelled {
 		icon, words = runview.OfState(r.State) // The run has moved on, so nobody has to decide any more.
 	}
+
 	card := rd.newCard()
 	before, after := icon+" "+words+": ", ""
 	if open {
 		before, after = icon+" ", "?"
 	}
+
 	card.header(before + requestHeadline(r, maxHeader-utf8.RuneCountInString(before+after)) + after)
 	if open && rd.freeze != "" {
 		card.within(freezeLength, func() { card.line(card.text("⛔ " + prose.Sentence(rd.freeze))) })
 	}
+
 	// A void or expired request shows no plan, because nobody has decided about that plan.
 	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired {
 		addApprovedPlan(card, r, a)
 	} else {
 		card.within(headLength, func() { addRequest(card, r) })
 	}
+
 	if open {
 		addElsewhere(card)
 	}
+
 	card.within(votesLength, func() { addVotes(card, r, a, open) })
 	card.within(closingLength, func() { addClosing(card, a, words) })
 	volatile := func(f model.Finding) bool { return f.Volatile }
@@ -67,19 +72,23 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 		// The run's plan was checked again after the approval, so its warnings may be newer than those that the approvers saw.
 		card.within(closingLength, func() { card.line(card.text(warnedAfter)) })
 	}
+
 	// A remark may say, for example, that nobody can approve the request.
 	if open && r.Remark != "" {
 		card.within(closingLength, func() { card.line(card.bold("⚠️ "), card.text(prose.Sentence(r.Remark))) })
 	}
+
 	// Unshown says why approvers can't read the whole plan. Nobody can approve while it is set.
 	if open && a.Unshown != "" {
 		card.line(card.bold(notApprovableYet), card.text(" "+a.Unshown+keepsTrying+a.Run+"`."))
 	}
+
 	if open {
 		card.noButtonsHint = fmt.Sprintf(textNoButtons, a.Run, a.Run)
 		card.add(slack.NewActionBlock("approval-"+a.Run, decisionButtons(r, a)...))
 		card.moveFoldedToEnd()
 	}
+
 	card.context("run "+a.Run, "plan "+action.DigestPrefix(a.Digest))
 	return card.finish(fmt.Sprintf("%s %s: %s, run %s. %s", icon, words, phrase.Shorten(r.Brief(), maxLine), a.Run, impactText(r)))
 }
@@ -112,17 +121,20 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	if r.Plan != nil {
 		plan = *r.Plan
 	}
+
 	if nothing := nothingToDoYet(r); nothing != "" {
 		card.line(card.text(nothing))
 	} else {
 		addRiskAndExtent(card, r.Operation(), plan)
 	}
+
 	whole = card.within(headLength, func() { addRequest(card, r) })
 	space := planLength
 	whole = card.within(planLength, func() { space -= addWarnings(card, plan) }) && whole
 	if nothingToDoYet(r) != "" && len(plan.Steps) == 0 {
 		return whole
 	}
+
 	card.folded("Plan: "+prose.Count(len(plan.SharedSteps()), "step"), func() {
 		whole = card.within(maxImpact, func() { addImpact(card, plan) }) && whole
 		whole = card.within(space, func() { addPlan(card, plan, space) }) && whole
@@ -135,6 +147,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 			card.line(card.text(shortenedSeeRun + a.Run + "`."))
 		}
 	})
+
 	return whole
 }
 
@@ -187,16 +200,19 @@ func addVotes(card *card, r runs.Run, a runs.Approval, open bool) {
 		}
 		return
 	}
+
 	line := []span{card.text(fmt.Sprintf("%d of %s", len(a.Votes), prose.Count(a.Quorum, "approval")))}
 	for i, v := range a.Votes {
 		if i == maxVotes {
 			line = append(line, card.text(fmt.Sprintf(" and %d more", len(a.Votes)-i)))
 			break
 		}
+
 		between := ", "
 		if i == 0 {
 			between = ": "
 		}
+
 		line = append(line, card.text(between))
 		line = append(line, principal(card, v.By)...)
 		line = append(line, card.text(" "), date(v.At))
@@ -204,9 +220,11 @@ func addVotes(card *card, r runs.Run, a runs.Approval, open bool) {
 			line = append(line, card.text(" (“"), card.quote(phrase.Shorten(v.Why, maxComment)), card.text("”)"))
 		}
 	}
+
 	if open {
 		line = append(line, card.text(openUntil), date(a.Expires))
 	}
+
 	card.line(line...)
 }
 
@@ -220,6 +238,7 @@ func addClosing(card *card, a runs.Approval, words string) {
 		}
 		card.line(append(line, card.text(" "), date(a.Closed.At))...)
 	}
+
 	switch {
 	case a.Why == "":
 	case a.State == runs.ApprovalRejected:
@@ -243,10 +262,12 @@ func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
 	b := slack.NewButtonBlockElement(action.Approve, action.ButtonValue(a.Run, a.Digest), plainText(wordApprove, maxButton))
 	b.Style = slack.StylePrimary
 	b.AccessibilityLabel = phrase.Shorten("Approve "+r.Request.Operation+" on "+a.Cluster, maxButton)
+
 	// A modal asks for the cluster's name, so the button needs no confirmation of its own.
 	if reply.NeedsName(r) {
 		return b
 	}
+
 	b.Confirm = slack.NewConfirmationBlockObject(
 		plainText(approveOn+a.Cluster+"?", 100),
 		plainText(impactText(r), 300),

@@ -28,12 +28,14 @@ func retryButtons(r runs.Run) (buttons []slack.BlockElement) {
 			plainText(acknowledgeText, 300), plainText(buttonAcknowledge, 30), plainText(wordNotNow, 30))
 		buttons = append(buttons, b)
 	}
+
 	if v.Retry {
 		buttons = append(buttons, button(action.Retry, r.ID+" ", buttonRetry, false))
 	}
 	if v.Output {
 		buttons = append(buttons, button(action.Output, r.ID+" ", buttonOutput, false))
 	}
+
 	return buttons
 }
 
@@ -84,6 +86,7 @@ func addEndButtons(card *card, r runs.Run) {
 	if len(offered) > 0 {
 		card.add(slack.NewActionBlock("offers-"+r.ID, offered...))
 	}
+
 	others = others[:min(len(others), maxEndButtons-len(offered))]
 	if len(others) > 0 {
 		card.add(slack.NewActionBlock("again-"+r.ID, others...))
@@ -127,11 +130,13 @@ func offerButton(card *card, r runs.Run, position int, here string) *slack.Butto
 	} else if command == "output "+r.ID {
 		offer.Words = buttonOutput
 	}
+
 	n := strconv.Itoa(position)
 	b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(card.labelFor(offer), maxButton))
 	if position == 0 && (hasScreen || len(own) > 0 && (r.State == runs.Failed || r.Effect == model.Read)) {
 		b.Style = slack.StylePrimary
 	}
+
 	b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+command, maxButton))
 	return b
 }
@@ -157,6 +162,7 @@ func addChoices(card *card, commands []reply.Filled) {
 			buttons = append(buttons, answerButton(card, prefix+strconv.Itoa(i), c))
 		}
 	}
+
 	if len(buttons) > 0 {
 		card.add(slack.NewActionBlock("choices", buttons...))
 	}

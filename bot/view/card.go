@@ -113,6 +113,7 @@ func (c *card) styledText(s string, words *slack.RichTextSectionTextStyle) span 
 	if strings.HasSuffix(s, " ") && len(s) > 1 {
 		trail = " "
 	}
+
 	s = lead + c.take(c.withSlash(c.Cleaner.Line(s)), maxLine*2) + trail
 	var p span
 	for i, piece := range strings.SplitN(s, "`", maxCodes) {
@@ -122,6 +123,7 @@ func (c *card) styledText(s string, words *slack.RichTextSectionTextStyle) span 
 			p = append(p, withDates(piece, words)...)
 		}
 	}
+
 	return p
 }
 
@@ -179,10 +181,12 @@ func (c *card) monospaced(s string, max int, cut func(string, int) string) {
 	if strings.TrimSpace(s) == "" {
 		return
 	}
+
 	if max < 100 {
 		c.truncated = true
 		return
 	}
+
 	short := cut(s, max)
 	c.truncated = c.truncated || short != s
 	c.remaining -= utf8.RuneCountInString(short)
@@ -223,9 +227,11 @@ func (c *card) context(pieces ...string) {
 			some = append(some, p)
 		}
 	}
+
 	if len(some) == 0 {
 		return
 	}
+
 	// The small print has the run's ID, so it is shown even on a full card.
 	c.remaining = max(c.remaining, smallPrintReserve)
 	s := c.take(strings.Join(some, "  ·  "), maxContext)
@@ -242,6 +248,7 @@ func (c *card) fitLines(lines []string, space int, one, many string) []string {
 	if phrase.TotalLength(lines) <= space {
 		return lines
 	}
+
 	c.truncated = true
 	var out []string
 	for i, l := range lines {
@@ -255,5 +262,6 @@ func (c *card) fitLines(lines []string, space int, one, many string) []string {
 		}
 		out = append(out, l)
 	}
+
 	return out
 }

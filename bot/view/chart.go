@@ -21,6 +21,7 @@ func (c *card) chart(ch model.Chart) {
 	for i, v := range ch.Values {
 		points[i] = slack.NewDataVisualizationDataPoint(ch.Labels[i], v)
 	}
+
 	axes := slack.NewDataVisualizationAxisConfig(ch.Labels...).WithYLabel(ch.Unit)
 	chart := slack.NewDataVisualizationBarChart(axes, slack.NewDataVisualizationDataSeries(ch.Unit, points...))
 	b := slack.NewDataVisualizationBlock(phrase.Shorten(ch.Title, maxChartTitle), chart)

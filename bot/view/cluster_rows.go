@@ -29,6 +29,7 @@ func addClusterRows(card *card, rows []report.Row, most int) {
 	for _, r := range rows {
 		forNames += nameLength(r)
 	}
+
 	var lines [][]span
 	for _, r := range rows[:min(len(rows), most)] {
 		if card.remaining-forNames < min(utf8.RuneCountInString(r.Text), maxRowText)+rowOverhead {
@@ -37,9 +38,11 @@ func addClusterRows(card *card, rows []report.Row, most int) {
 		lines = append(lines, clusterRow(card, r))
 		forNames -= nameLength(r)
 	}
+
 	for some := range slices.Chunk(lines, rowsInBlock) {
 		card.line(joinTightly(some))
 	}
+
 	addClusterNames(card, rows[len(lines):])
 }
 
@@ -50,6 +53,7 @@ func joinTightly(lines [][]span) (joined span) {
 		if i > 0 {
 			line = append([]span{richText("\n", nil)}, line...)
 		}
+
 		for _, element := range slices.Concat(line...) {
 			text, plain := element.(*slack.RichTextSectionTextElement)
 			if !plain || text.Style != nil {
@@ -63,6 +67,7 @@ func joinTightly(lines [][]span) (joined span) {
 			last = text
 		}
 	}
+
 	return joined
 }
 
@@ -90,6 +95,7 @@ func rowIcon(r report.Row) string {
 	case r.Urgent():
 		return urgentIcon
 	}
+
 	return concernIcon
 }
 
@@ -107,6 +113,7 @@ func addClusterNames(card *card, rows []report.Row) {
 		}
 		lines = append(lines, []span{card.text(icon + " " + strings.Join(names, ", "))})
 	}
+
 	card.lines(lines...)
 	addOmitted(card, len(rows), "cluster", ".")
 }

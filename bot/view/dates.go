@@ -45,20 +45,24 @@ func withDates(text string, style *slack.RichTextSectionTextStyle) (p span) {
 	if !strings.Contains(text, " UTC") {
 		return richText(text, style)
 	}
+
 	done := 0
 	for _, at := range writtenTime.FindAllStringSubmatchIndex(text, -1) {
 		// The match is a quotation, which stays as it is.
 		if at[2] < 0 {
 			continue
 		}
+
 		t, err := time.Parse("2006-01-02 15:04", text[at[2]:at[3]])
 		// Slack may refuse a message with a date outside this range.
 		if err != nil || t.Unix() <= 0 || t.Unix() > math.MaxInt32 {
 			continue
 		}
+
 		p = append(p, richText(text[done:at[0]], style)...)
 		p = append(p, dateWithFallback(t, text[at[0]:at[1]])...)
 		done = at[1]
 	}
+
 	return append(p, richText(text[done:], style)...)
 }

@@ -41,6 +41,7 @@ func richText(s string, style *slack.RichTextSectionTextStyle) []slack.RichTextS
 			els = append(els, slack.NewRichTextSectionTextElement(s, style))
 		}
 	}
+
 	const most = 40 // After this many splits, the remaining brackets are replaced instead.
 	for range most {
 		at := mentionStart.FindStringIndex(s)
@@ -50,6 +51,7 @@ func richText(s string, style *slack.RichTextSectionTextStyle) []slack.RichTextS
 		add(s[:at[0]+1])
 		s = s[at[0]+1:]
 	}
+
 	add(defuseMentions(s))
 	return els
 }

@@ -16,6 +16,7 @@ func (c *card) folded(title string, draw func()) {
 	draw()
 	inner := c.blocks
 	c.blocks = outer
+
 	for part := range slices.Chunk(inner, maxFolded) {
 		b := slack.NewContainerBlock(part...)
 		b.Title = plainText(title, maxHeader)

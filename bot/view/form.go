@@ -46,22 +46,26 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		Type: slack.VTModal, CallbackID: action.CallbackForm, PrivateMetadata: channel,
 		Title: plainText(formTitle, 24), Submit: plainText(buttonNext, 24), Close: plainText(wordNotNow, 24),
 	}
+
 	// With several clusters, the cluster is an input further down.
 	if !f.Several && len(f.Clusters) == 1 {
 		card := rd.newCard()
 		card.line(card.text(wordCluster+" "), card.bold("@"+f.Clusters[0]))
 		v.Blocks.BlockSet = card.blocks
 	}
+
 	op, chosen := f.Operations.Find(f.Request.Operation)
 	if !chosen && len(f.Common) > 0 {
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockCommon, mostUsed, "", true, commonChoice(f))),
 			rebuildsForm(inputBlock(blockOther, wordCommand, "", true, operationSelect(f))))
 		return v
 	}
+
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockOperation, wordCommand, "", false, operationSelect(f))))
 	if !chosen {
 		return v
 	}
+
 	effect := op.Effect(f.Request)
 	// These commands run at once, without showing a plan.
 	if effect == model.Read || op.Builtin {
@@ -70,32 +74,39 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	if op.Builtin {
 		v.Submit = plainText(prose.Capitalized(op.Name), 24)
 	}
+
 	card := rd.newCard()
 	about := prose.Sentence(op.Summary)
 	// A built-in command such as retry can stand for any other, so the form promises nothing about its effect.
 	if !op.Builtin || effect == model.Read {
 		about += formEffect + effectText(effect, op.Kinds == model.OnHosts) + "."
 	}
+
 	card.line(card.text(about))
 	way := rd.modeOf(f.Request)
 	if isRestoreOfHosts(op) {
 		card.blocks = []slack.Block{modeBlock(f, way)}
 	}
+
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
 	if isRestoreOfHosts(op) && way != "" {
 		op, f = forMode(op, f, way)
 	}
+
 	if f.Several && len(f.Clusters) > 0 {
 		optional := op.Builtin || reply.CoversAll(op)
 		clusters := rd.choiceSelect(clusterChoices(f), f.Request.Cluster)
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockCluster, wordCluster, "", optional, clusters)))
 	}
+
 	if isRestoreOfHosts(op) && way == "" {
 		return v
 	}
+
 	for i, p := range op.Params {
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.argBlocks(f, op, i, p)...)
 	}
+
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.flagBlocks(f, op)...)
 	// Every change may be given a reason. An operation that is Reasoned demands one.
 	if op.Reasoned || !op.Builtin && effect != model.Read {
@@ -103,6 +114,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		text.MaxLength = grammar.MaxReason
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, inputBlock(blockReason, wordReason, reasonHint, !f.NeedReason && !op.Reasoned, text))
 	}
+
 	return v
 }
 
@@ -146,6 +158,7 @@ func operationSelect(f reply.Form) slack.BlockElement {
 		last := groups[len(groups)-1]
 		last.Options = append(last.Options, o)
 	}
+
 	e := slack.NewOptionsGroupSelectBlockElement(slack.OptTypeStatic, plainText(chooseCommand, 150), blockOperation, groups...)
 	e.InitialOption = chosen
 	return e
@@ -176,6 +189,7 @@ func (rd Renderer) choiceSelect(choices []reply.Choice, first string) slack.Bloc
 		e = slack.NewOptionsSelectBlockElement(slack.OptTypeExternal, plainText(typePart, 150), "value")
 		e.MinQueryLength = &none
 	}
+
 	if i := slices.IndexFunc(all, func(o *slack.OptionBlockObject) bool { return o.Value == first }); i >= 0 {
 		e.InitialOption = all[i]
 	}
@@ -190,6 +204,7 @@ func (rd Renderer) hostsSelect(choices []reply.Choice, given string) slack.Block
 		e = slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeExternal, plainText(typePart, 150), "value")
 		e.MinQueryLength = new(int)
 	}
+
 	for word := range strings.SplitSeq(given, ",") {
 		i := slices.IndexFunc(all, func(o *slack.OptionBlockObject) bool { return o.Value == word })
 		switch {
@@ -199,6 +214,7 @@ func (rd Renderer) hostsSelect(choices []reply.Choice, given string) slack.Block
 			return textInput(given)
 		}
 	}
+
 	return e
 }
 
@@ -217,6 +233,7 @@ func (rd Renderer) argBlocks(f reply.Form, op model.Operation, i int, p model.Pa
 	id := func(part string) string { return fmt.Sprintf("%s %d %s", part, i, op.Name) }
 	choices := f.ChoicesOf(p)
 	known := slices.ContainsFunc(choices, func(ch reply.Choice) bool { return ch.Value == given })
+
 	switch {
 	case len(choices) == 0 || given != "" && !known && p.Kind != model.KindSource:
 		if p.Many {
@@ -233,6 +250,7 @@ func (rd Renderer) argBlocks(f reply.Form, op model.Operation, i int, p model.Pa
 		}
 		return []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional, e)}
 	}
+
 	// The source of an import may also be a path or an old core's host name, which no list has.
 	both := p.Kind == model.KindSource
 	// Drop the part of the help that explains how to spell a name, which is useless beside a list.
@@ -240,6 +258,7 @@ func (rd Renderer) argBlocks(f reply.Form, op model.Operation, i int, p model.Pa
 		label = cmp.Or(listLabels[p.Names], label)
 		_, p.Help, _ = strings.Cut(p.Help, "; ")
 	}
+
 	blocks := []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional || both, rd.choiceSelect(choices, given))}
 	if both {
 		if known {
@@ -247,6 +266,7 @@ func (rd Renderer) argBlocks(f reply.Form, op model.Operation, i int, p model.Pa
 		}
 		blocks = append(blocks, inputBlock(id(partTyped), otherSource, otherSourceHint, true, textInput(given)))
 	}
+
 	return blocks
 }
 
@@ -264,10 +284,12 @@ func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 	var groups []string
 	boxes := map[string][]*slack.OptionBlockObject{}
 	about := map[string]string{ungrouped: "Options"}
+
 	for _, flag := range op.Flags {
 		if flag.IsDefault {
 			continue
 		}
+
 		takesValue := flag.Kind != ""
 		if takesValue {
 			id := partFlag + " " + flag.Name + " " + op.Name
@@ -280,6 +302,7 @@ func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 			blocks = append(blocks, inputBlock(id, cmp.Or(flag.Label, prose.Capitalized(flag.Name)), flag.Help, !flag.Required, e))
 			continue
 		}
+
 		group := cmp.Or(flag.Group, ungrouped)
 		label := prose.Capitalized(cmp.Or(flag.Label, flag.Help))
 		if boxes[group] == nil {
@@ -288,8 +311,10 @@ func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 				about[group] = prose.Capitalized(flag.Help)
 			}
 		}
+
 		boxes[group] = append(boxes[group], slack.NewOptionBlockObject(flag.Name, plainText(label, maxButton), nil))
 	}
+
 	for _, group := range groups {
 		all := boxes[group]
 		set := slices.DeleteFunc(slices.Clone(all), func(o *slack.OptionBlockObject) bool { return !f.Request.Has(o.Value) })
@@ -301,9 +326,11 @@ func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 			blocks = append(blocks, inputBlock(id, label, hint, true, e))
 			continue
 		}
+
 		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", all...)
 		e.InitialOptions = set
 		blocks = append(blocks, inputBlock(id, label, hint, true, e))
 	}
+
 	return blocks
 }

@@ -24,6 +24,7 @@ func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request 
 	if !ok {
 		return req
 	}
+
 	for i, p := range op.Params {
 		n := strconv.Itoa(i)
 		words := values[partArg+" "+n+" "+op.Name]
@@ -33,17 +34,21 @@ func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request 
 				words = strings.Fields(typed)
 			}
 		}
+
 		if len(words) == 0 {
 			break // Stop at the first missing argument, or the next one would take its position.
 		}
+
 		req.Args = append(req.Args, words...)
 	}
+
 	set := func(name, value string) {
 		if req.Flags == nil {
 			req.Flags = map[string][]string{}
 		}
 		req.Flags[name] = []string{value}
 	}
+
 	for _, fl := range slices.Concat(op.Flags, op.OnKind(model.HostsCluster).Flags) { // The form of plain hosts has further flags.
 		group := cmp.Or(fl.Group, ungrouped)
 		takesValue := fl.Kind != ""
@@ -55,6 +60,7 @@ func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request 
 			set(fl.Name, v)
 		}
 	}
+
 	if values.First(blockMode) == modeTables && isRestoreOfHosts(op) {
 		set(archives.FlagBeside, "")
 	}
@@ -107,5 +113,6 @@ func choicesIn(f reply.Form, block string) []reply.Choice {
 			return f.Choices(op.Flags[i].Kind, "")
 		}
 	}
+
 	return nil
 }

@@ -62,6 +62,7 @@ func modeBlock(f reply.Form, way string) slack.Block {
 			e.Options = append(e.Options, option)
 		}
 	}
+
 	return rebuildsForm(inputBlock(blockMode, askWhatComesBack, "", false, e))
 }
 
@@ -73,6 +74,7 @@ func forMode(op model.Operation, f reply.Form, way string) (model.Operation, rep
 		}
 		return !f.Request.Has(flag.Name) && (way != modeFile || flag.Name != archives.FlagFile && flag.Name != model.FlagNode)
 	})
+
 	op.Params = slices.Clone(op.Params)
 	switch way {
 	case modeFile:
@@ -88,5 +90,6 @@ func forMode(op model.Operation, f reply.Form, way string) (model.Operation, rep
 			f.Request.Args = nil
 		}
 	}
+
 	return op, f
 }

@@ -32,6 +32,7 @@ func groupRead(card *card, r runs.Run) Message {
 	icon, words := runLabel(r)
 	summary := groupresult.Summary(r)
 	rows := groupresult.Rows(r)
+
 	switch {
 	case !r.State.Final() && groupresult.Answered(r) == 0:
 		summary = "Checking " + prose.Count(len(r.Members), "cluster") + "…"
@@ -39,17 +40,20 @@ func groupRead(card *card, r runs.Run) Message {
 	case r.State.Final() && r.Verdict == nil:
 		summary = words + ". " + summary
 	}
+
 	first, rest := phrase.FirstSentence(summary)
 	// Above the screens of clusters that are all fine, the summary would only say that they have answered.
 	if !r.State.Final() || len(rows) == 0 || rows[0].State != groupresult.Fine || len(rows[0].Lines()) == 0 {
 		card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
 	}
+
 	open := openRows(rows)
 	addRows(card, r, rows[:open])
 	addPatchTable(card, r)
 	if folded := rows[open:]; len(folded) > 0 {
 		card.folded(foldedTitle(folded), func() { addRows(card, r, folded) })
 	}
+
 	card.line(card.text(prose.Sentence(r.Trouble)))
 	addNext(card, r, r.Next)
 	addSharedNote(card, r)
@@ -79,14 +83,17 @@ func foldedTitle(rows []groupresult.Row) string {
 			fine++
 		}
 	}
+
 	if fine == len(rows) {
 		return "✅ " + prose.CountAs(fine, "cluster is fine", "clusters are fine")
 	}
+
 	title := rowIcons[rows[0].State] + " " +
 		prose.CountAs(len(rows)-fine, "more needs attention or has no answer", "more need attention or have no answer")
 	if fine > 0 {
 		title += ", and " + prose.CountAs(fine, "is fine", "are fine")
 	}
+
 	return title
 }
 
@@ -105,6 +112,7 @@ func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 			lines = nil
 		}
 	}
+
 	card.lines(lines...)
 }
 
@@ -124,11 +132,13 @@ func addPatchTable(card *card, r runs.Run) {
 	case !card.table(shown):
 		card.pre(prose.Table(shown), maxReport/2)
 	}
+
 	if more := table[len(shown):]; len(more) > 0 {
 		card.folded(prose.Count(len(more), "more patch"), func() {
 			card.pre(prose.Table(slices.Concat(table[:1], more)), maxReport/2)
 		})
 	}
+
 	if patches.Everywhere > 0 {
 		card.line(card.text("Installed everywhere: " + prose.Count(patches.Everywhere, "patch") + "."))
 	}

@@ -35,6 +35,7 @@ func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 	addRunning(card, running)
 	addClusters(card, h, now)
 	addComing(card, h, max(maxHomeRequests-len(running), 0))
+
 	if len(h.Mine) > 0 {
 		card.header(headRuns)
 		for _, r := range h.Mine {
@@ -49,6 +50,7 @@ func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 			}
 		}
 	}
+
 	addSearches(card)
 	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, CallbackID: "home", Blocks: slack.Blocks{BlockSet: card.blocks}}
 }
@@ -87,6 +89,7 @@ func addWaiting(card *card, waiting []reply.Request) {
 	if len(waiting) == 0 {
 		return
 	}
+
 	card.header(headWaiting)
 	for _, q := range waiting[:min(len(waiting), maxHomeRequests)] {
 		line := []span{card.text("🔐 "), card.code(phrase.Shorten(q.Run.Text, maxListEntry)), card.text(", requested by ")}
@@ -95,13 +98,16 @@ func addWaiting(card *card, waiting []reply.Request) {
 		if q.Frozen != "" {
 			line = append(line, card.text("\n"+wontStartWhile(q.Frozen)))
 		}
+
 		card.line(line...)
 		label := buttonShowPlan
 		if q.May {
 			label = buttonReview
 		}
+
 		card.add(slack.NewActionBlock("waits-"+q.Run.ID, button(action.Review, action.ButtonValue(q.Run.ID, q.Approval.Digest), label, q.May)))
 	}
+
 	addOmitted(card, len(waiting)-maxHomeRequests, "request", seeApprovals)
 }
 
@@ -109,6 +115,7 @@ func addRunning(card *card, running []runs.Run) {
 	if len(running) == 0 {
 		return
 	}
+
 	card.header(headRunning)
 	for _, r := range running[:min(len(running), maxHomeRequests)] {
 		icon, words := runLabel(r)
@@ -119,5 +126,6 @@ func addRunning(card *card, running []runs.Run) {
 		card.line(line...)
 		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
 	}
+
 	addOmitted(card, len(running)-maxHomeRequests, "run", seeRuns)
 }

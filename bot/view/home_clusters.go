@@ -43,12 +43,14 @@ func addClusters(card *card, h reply.Home, now time.Time) {
 		mayBackUp := operator && !h.Forbidden[string(w.BackUp())]
 		all = append(all, clusterHealth{Cluster: w, health: health, row: w.Row(health), operator: operator, mayBackUp: mayBackUp})
 	}
+
 	slices.SortStableFunc(all, func(a, b clusterHealth) int { return a.row.Compare(b.row) })
 	card.header(headClusters)
 	if len(all) > reply.FewClusters {
 		addManyClusters(card, all, h.Chosen)
 		return
 	}
+
 	for _, c := range all {
 		c.addDetails(card)
 	}
@@ -60,17 +62,20 @@ func addManyClusters(card *card, all []clusterHealth, chosen string) {
 	for _, c := range all {
 		rows = append(rows, c.row)
 	}
+
 	card.line(card.text(report.Tally(rows)))
 	card.add(slack.NewActionBlock("menu-"+chosen, clusterMenu(rows, chosen))) // Under a new ID, Slack forgets the last choice.
 	if i := slices.IndexFunc(all, func(c clusterHealth) bool { return c.Name == chosen }); i >= 0 {
 		all[i].addDetails(card)
 		card.add(slack.NewDividerBlock())
 	}
+
 	troubled := 0
 	for ; troubled < min(len(all), maxHomeTroubled) && rows[troubled].NeedsAttention(); troubled++ {
 		card.line(clusterRow(card, rows[troubled])...)
 		card.add(slack.NewActionBlock("row-"+all[troubled].Name, all[troubled].firstAid(card)))
 	}
+
 	card.within(maxHomeText/2, func() { addClusterRows(card, rows[troubled:], maxRowsAtHome-troubled) })
 }
 
@@ -84,6 +89,7 @@ func clusterMenu(rows []report.Row, chosen string) slack.BlockElement {
 			menu.InitialOption = option
 		}
 	}
+
 	if len(menu.Options) > maxOptions {
 		for some := range slices.Chunk(menu.Options, maxOptions) {
 			label := plainText("From @"+some[0].Value, maxButton)
@@ -91,6 +97,7 @@ func clusterMenu(rows []report.Row, chosen string) slack.BlockElement {
 		}
 		menu.Options = nil
 	}
+
 	return menu
 }
 
@@ -146,6 +153,7 @@ func (c clusterHealth) buttons(card *card) []slack.BlockElement {
 	if c.health.Unreachable() {
 		return []slack.BlockElement{button(action.Status, action.NoRun+" "+c.Name, buttonCheckAgain, false)}
 	}
+
 	buttons := append(c.formButtons(card), button(action.Status, action.NoRun+" "+c.Name, buttonStatus, false))
 	if do := string(c.BackUp()); c.mayBackUp && c.IsHosts() && do != "" {
 		buttons = append(buttons, button(action.FormPrefix+"-backup", action.NoRun+" "+do, buttonBackUp, false))
@@ -159,6 +167,7 @@ func (c clusterHealth) buttons(card *card) []slack.BlockElement {
 			buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+restore, buttonRestore, false))
 		}
 	}
+
 	if c.operator && c.Sources && c.Backup != nil { // The person chooses the backup in the form.
 		buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+action.ChooseRestore(c.Name), buttonRestore, false),
 			button(action.FormPrefix+"-rehearse", action.NoRun+" "+action.RehearseAll(c.Name), buttonRehearse, false))
@@ -173,11 +182,13 @@ func (c clusterHealth) formButtons(card *card) (buttons []slack.BlockElement) {
 	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
 		commands = append(commands, c.commandFor(about))
 	}
+
 	for _, p := range c.health.Parts() {
 		if p.State == report.Unknown && len(c.health.Problems) == 0 {
 			commands = append(commands, string(p.Check))
 		}
 	}
+
 	offered := []string{"", action.HomeCommand(action.Status, c.Name), string(c.BackUp())}
 	for i, do := range commands {
 		if !slices.Contains(offered, do) {
@@ -186,6 +197,7 @@ func (c clusterHealth) formButtons(card *card) (buttons []slack.BlockElement) {
 			buttons = append(buttons, button(fmt.Sprintf("%s-do-%d", action.FormPrefix, i), action.NoRun+" "+do, words, false))
 		}
 	}
+
 	return buttons
 }
 
@@ -212,6 +224,7 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		}
 		lines = append(lines, append(line, more...))
 	}
+
 	showRoles := c.health.Roles.Why == "" && c.health.AreRolesWell() && c.RolesSummary() != ""
 	showPatches := c.health.Patches.Why == ""
 	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
@@ -225,9 +238,11 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		}
 		add(min(about.Level, problem.NeedsYou).Icon(), about.Text, seen...)
 	}
+
 	if more := len(c.health.Problems) - maxHomeProblems; more > 0 {
 		lines = append(lines, []span{card.text(fmt.Sprintf("and %d more", more) + seeDaily)})
 	}
+
 	for _, doubt := range c.health.Unknowns() {
 		if doubt == c.health.AtWork {
 			add("⏳", doubt)
@@ -235,16 +250,20 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 			add("❓", doubt)
 		}
 	}
+
 	if c.health.State() == report.Good {
 		lines = [][]span{{card.text(rowIcon(c.row) + " "), card.bold("@" + c.Name)}}
 	}
+
 	plain := c.health.List.Plain()
 	for _, text := range plain[:min(len(plain), maxHomeProblems)] {
 		lines = append(lines, []span{card.text(text + ".")})
 	}
+
 	if showRoles {
 		lines = append(lines, append([]span{card.text(prose.SentenceKeeping(c.Hosts, c.RolesSummary()))}, seenAt(card, c.health.Roles)...))
 	}
+
 	if plan := c.Forecast.Plan(maxPatchNames); showPatches && plan != "" && c.Forecast.IsOnPlan() {
 		lines = append(lines, append([]span{card.text(wordOnPlan + plan + ".")}, seenAt(card, c.health.Patches)...))
 	} else if showPatches && c.IsHosts() {
@@ -252,6 +271,7 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 	} else if showPatches && c.Patches.Data.Patches != nil {
 		lines = append(lines, append([]span{card.text(c.waitingPatches())}, seenAt(card, c.health.Patches)...))
 	}
+
 	return lines
 }
 
@@ -267,6 +287,7 @@ func (c clusterHealth) waitingPatches() string {
 	case n.Waiting > len(names):
 		return fmt.Sprintf("Waiting patches: %s and %d more.", strings.Join(names, ", "), n.Waiting-len(names))
 	}
+
 	return "Waiting patches: " + strings.Join(names, ", ") + "."
 }
 

@@ -17,11 +17,13 @@ func addComing(card *card, h reply.Home, space int) {
 	if len(h.Coming) == 0 {
 		return
 	}
+
 	card.header(headComing)
 	waiting := 0
 	schedules := 0
 	reasons := report.Reasons{}
 	listed := map[string]bool{}
+
 	for _, e := range h.Coming {
 		switch {
 		case e.Run != "":
@@ -37,6 +39,7 @@ func addComing(card *card, h reply.Home, space int) {
 			}
 		}
 	}
+
 	addOmitted(card, waiting-space, "run", seeApprovals)
 	addOmitted(card, schedules-maxHomeSchedules, "schedule", seeSchedules)
 }
@@ -53,6 +56,7 @@ func addComingRun(card *card, h reply.Home, e report.Event, reasons report.Reaso
 	default:
 		line = append(line, card.text(", starts "), date(e.At))
 	}
+
 	card.line(append(line, skipReason(card, e, reasons)...)...)
 	if i := slices.IndexFunc(h.Running, func(r runs.Run) bool { return r.ID == e.Run }); i >= 0 {
 		card.add(slack.NewActionBlock("run-"+e.Run, cancelButton(h.Running[i])))
@@ -65,10 +69,12 @@ func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.
 		addGroupSchedule(card, h, e, reasons)
 		return
 	}
+
 	i := slices.IndexFunc(h.Schedules, func(schedule reply.NextRun) bool { return schedule.Name == e.Schedule })
 	if i < 0 {
 		return
 	}
+
 	schedule := h.Schedules[i]
 	line := []span{card.bold(schedule.Name), card.text(": "), card.code(phrase.Shorten(schedule.Command, maxListEntry))}
 	pauseOrResume := button(action.Pause, action.NoRun+" "+schedule.Name, buttonPause, false)
@@ -81,6 +87,7 @@ func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.
 	default:
 		line = append(line, card.text(", next run "), date(e.At))
 	}
+
 	card.line(line...)
 	if schedule.Cluster == "" || slices.Contains(h.Roles[schedule.Cluster], reply.Operator) {
 		runNow := button(action.RunNow, action.NoRun+" "+schedule.Name+" "+action.CommandDigest(schedule.Command), buttonRunSchedule, false)

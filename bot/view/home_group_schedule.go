@@ -21,6 +21,7 @@ func addGroupSchedule(card *card, h reply.Home, first report.Event, reasons repo
 	command := first.Command + " @" + first.Group
 	line := []span{card.bold(first.Schedule), card.text(": "), card.code(phrase.Shorten(command, maxListEntry))}
 	parts := report.Fold(members)
+
 	for _, part := range parts[:min(len(parts), maxScheduleParts)] {
 		line = append(line, card.text("\n"+report.NameClusters(part.Clusters)))
 		switch {
@@ -32,11 +33,13 @@ func addGroupSchedule(card *card, h reply.Home, first report.Event, reasons repo
 			line = append(line, card.text(": next run "), date(part.At))
 		}
 	}
+
 	card.line(line...)
 	addOmitted(card, len(parts)-maxScheduleParts, "line", seeSchedules)
 	if slices.ContainsFunc(members, func(e report.Event) bool { return !slices.Contains(h.Roles[e.Cluster], reply.Operator) }) {
 		return
 	}
+
 	value := action.NoRun + " " + first.Schedule
 	var buttons []slack.BlockElement
 	if slices.ContainsFunc(h.Schedules, func(s reply.NextRun) bool { return s.Name == first.Schedule && !h.Forbidden[s.Command] }) {
@@ -48,5 +51,6 @@ func addGroupSchedule(card *card, h reply.Home, first report.Event, reasons repo
 	if slices.ContainsFunc(members, func(e report.Event) bool { return e.Paused }) {
 		buttons = append(buttons, button(action.Resume, value, buttonResume, false))
 	}
+
 	card.add(slack.NewActionBlock("schedule-"+first.Schedule, buttons...))
 }

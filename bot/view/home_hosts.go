@@ -25,13 +25,16 @@ func (c clusterHealth) hostLines(card *card) (lines [][]span) {
 		if !h.BackedUp.IsZero() {
 			line = append(line, card.text(" · backup "), ago(h.BackedUp))
 		}
+
 		lines = append(lines, line)
 	}
+
 	if others > 0 {
 		lines = append(lines, []span{card.text(fmt.Sprintf(moreHosts, prose.Count(others, "more host"), c.Name))})
 	}
 	if working > 0 {
 		lines = append(lines, []span{card.text(model.IconGood + " " + prose.CountAs(working, "host works", "hosts work"))})
 	}
+
 	return lines
 }

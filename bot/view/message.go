@@ -37,6 +37,7 @@ func (m Message) WithClassicBlocks() (Message, bool) {
 			found = true
 		}
 	}
+
 	return m, found
 }
 
@@ -49,9 +50,11 @@ func (m Message) WithBasicBlocks() (Message, bool) {
 			buttons = append(buttons, b)
 		}
 	}
+
 	if len(buttons) == 0 {
 		return m, false
 	}
+
 	var blocks []slack.Block
 	for text := m.allText(); text != ""; {
 		piece := phrase.FirstRunes(text, maxElement)
@@ -59,6 +62,7 @@ func (m Message) WithBasicBlocks() (Message, bool) {
 		section := slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(piece), false, false)
 		blocks = append(blocks, slack.NewSectionBlock(section, nil, nil))
 	}
+
 	m.Blocks = append(blocks, buttons...)
 	return m, true
 }
@@ -71,10 +75,12 @@ func (m Message) WithoutBlocks() Message {
 	if text == "" {
 		return m
 	}
+
 	typed := ""
 	if m.noButtonsHint != "" {
 		typed = Escape("\n" + m.noButtonsHint)
 	}
+
 	most := maxFallback - utf8.RuneCountInString(typed)
 	m.Text = escapeTo(phrase.Cut(text, most), most) + typed
 	return m
@@ -102,6 +108,7 @@ func (m Message) allText() string {
 			b.WriteString(richTextToPlain(block.Elements) + "\n")
 		}
 	}
+
 	return strings.TrimSpace(b.String())
 }
 
@@ -117,6 +124,7 @@ func richTextToPlain(els []slack.RichTextElement) string {
 			b.WriteString(richTextToPlain(el.Elements) + "\n")
 		}
 	}
+
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
@@ -139,5 +147,6 @@ func writePlain(b *strings.Builder, els []slack.RichTextSectionElement) {
 			}
 		}
 	}
+
 	b.WriteString("\n")
 }

@@ -37,10 +37,12 @@ func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewReque
 	if p.Sequence != nil {
 		return rd.previewSequence(p, channel)
 	}
+
 	r := p.Run
 	v := rd.Note(formChecks, "")
 	card := rd.newCard()
 	card.line(card.code(r.Text))
+
 	if addPreviewedPlan(card, r) {
 		v.CallbackID = action.CallbackSend
 		v.PrivateMetadata = channel + " " + action.ShownPlan(r) + " " + r.Text
@@ -49,6 +51,7 @@ func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewReque
 			v.Submit = plainText(requestApproval, 24)
 		}
 	}
+
 	v.Blocks.BlockSet = card.blocks
 	return v
 }
@@ -65,6 +68,7 @@ func addPreviewedPlan(card *card, r runs.Run) bool {
 		card.lines(card.fitFindings(findingTexts(card, r.Plan.WorstFirst()), maxFindings)...)
 		return false
 	}
+
 	card.line(card.bold(impactText(r)))
 	card.lines(changeLines(card, strings.Split(impact.Extent(*r.Plan), "\n"))...)
 	addElsewhere(card)
@@ -86,6 +90,7 @@ func (rd Renderer) DecisionModal(r runs.Run, approve bool, value, channel string
 	}
 	add := func(b slack.Block) { v.Blocks.BlockSet = append(v.Blocks.BlockSet, b) }
 	label, example := rejectLabel, rejectExample
+
 	if approve {
 		v.CallbackID = action.CallbackApprove
 		v.Title = plainText(approveTitle, 24)
@@ -96,6 +101,7 @@ func (rd Renderer) DecisionModal(r runs.Run, approve bool, value, channel string
 			add(slack.NewInputBlock(action.InputName, plainText(nameLabel, 150), plainText(nameHint, 150), name))
 		}
 	}
+
 	text := slack.NewPlainTextInputBlockElement(plainText(example, 150), action.InputReason)
 	text.Multiline = true
 	text.MaxLength = grammar.MaxReason

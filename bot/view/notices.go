@@ -26,6 +26,7 @@ func mentionsOf(ids []string) (mentions []span) {
 			mentions = append(mentions, user(id), richText(" ", nil))
 		}
 	}
+
 	return mentions
 }
 
@@ -44,11 +45,13 @@ func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, on, prose.Count(failuresBefore, "run")) + asOf))
 		return card.finish(fallbackText(r))
 	}
+
 	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(phrase.Shorten(r.Text, maxLine))}
 	if v := runview.Of(r); r.Why() != "" {
 		first, _ := phrase.FirstSentence(cmp.Or(v.Trouble.Sentence, v.Summary.Sentence)) // The run's message has the rest.
 		line = append(line, card.text(". "+first))
 	}
+
 	card.line(append(line, card.text(asOf))...)
 	return card.finish(fallbackText(r))
 }
@@ -73,9 +76,11 @@ func (rd Renderer) Failure(r runs.Run, called []string, text, asOf string) Messa
 	} else {
 		card.line(append(line, card.boldText(first), card.text(asOf))...)
 	}
+
 	if v.Outcome != "" {
 		card.line(card.text(strings.TrimSpace(rest)))
 	}
+
 	card.context("run "+r.ID, phrase.Shorten(r.BriefWithoutTime(), maxLine), v.State)
 	card.noButtonsHint = "To see more, type `run " + r.ID + "`."
 	addEndButtons(card, r)
@@ -95,6 +100,7 @@ func (rd Renderer) BesideOutcome(r runs.Run, a *runs.Approval) Message {
 		addNext(card, r, v.Next)
 		addEndButtons(card, r)
 	}
+
 	return card.finish(fallbackText(r))
 }
 
@@ -152,6 +158,7 @@ func (rd Renderer) Digest(runs []runs.Run) Message {
 		}
 		card.line(card.text(icon+" "+words+" "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" run "), card.code(r.ID), card.text(what))
 	}
+
 	card.line(card.text(digestHint))
 	return card.finish(title)
 }

@@ -24,6 +24,7 @@ func (rd Renderer) Outcome(r runs.Run, a runs.Approval, link string) Message {
 	if link != "" {
 		card.line(span{slack.NewRichTextSectionLinkElement(link, linkToRun, nil)})
 	}
+
 	addApproved(card, r, a)
 	card.context("run "+a.Run, "plan "+action.DigestPrefix(a.Digest))
 	return card.finish(fallbackText(r))
@@ -34,6 +35,7 @@ func addApproved(card *card, r runs.Run, a runs.Approval) {
 	if r.Plan == nil || a.State != runs.ApprovalGiven && a.State != runs.ApprovalChecking {
 		return
 	}
+
 	card.folded(wordApprovedPlan, func() {
 		card.within(headLength, func() {
 			card.line(card.bold(requestHeadline(r, maxLine)))

@@ -24,6 +24,7 @@ func SplitOutput(text string) []string {
 		if utf8.RuneCountInString(text) <= maxPiece {
 			return append(out, text)
 		}
+
 		// Mark the rest of a split line, so that it can't pass for a whole line.
 		piece := phrase.FirstRunes(text, maxPiece)
 		goesOn := "…"
@@ -31,12 +32,14 @@ func SplitOutput(text string) []string {
 			piece = piece[:i+1]
 			goesOn = ""
 		}
+
 		text = goesOn + text[len(piece):]
 		piece = strings.TrimRight(piece, "\n")
 		if piece != "" {
 			out = append(out, piece)
 		}
 	}
+
 	return out
 }
 
@@ -62,6 +65,7 @@ func (rd Renderer) PlanParts(title, advice, text string) (parts []Message) {
 		pieces = append(pieces, piece)
 		text = text[len(piece):]
 	}
+
 	for i, piece := range pieces {
 		card := rd.newCard()
 		heading := fmt.Sprintf("%s, part %d of %d", title, i+1, len(pieces))
@@ -72,6 +76,7 @@ func (rd Renderer) PlanParts(title, advice, text string) (parts []Message) {
 		card.add(preformatted(piece)) // PlanFile has cleaned the text.
 		parts = append(parts, card.finish(heading))
 	}
+
 	return parts
 }
 
@@ -83,6 +88,7 @@ func (rd Renderer) PlanFile(r runs.Run, a runs.Approval) string {
 			fmt.Fprintf(&b, "%s: %s\n", name, value)
 		}
 	}
+
 	row(wordRun, r.ID)
 	row(wordCommand, r.Text)
 	row(wordCluster, "@"+a.Cluster)
@@ -94,5 +100,6 @@ func (rd Renderer) PlanFile(r runs.Run, a runs.Approval) string {
 	if r.Plan == nil {
 		return rd.Cleaner.Text(b.String())
 	}
+
 	return rd.Cleaner.Text(b.String()) + r.Plan.Shown(rd.Cleaner.Text, rd.Cleaner.Command) + "\n"
 }

@@ -40,6 +40,7 @@ func addWarnings(c *card, p model.Plan) (space int) {
 			warnings[i].Fix = model.Advice{}
 		}
 	}
+
 	found := findingTexts(c, warnings)
 	space = min(phrase.TotalLength(found), planLength*findingsPercent/100)
 	c.lines(c.fitFindings(found, space)...)
@@ -53,24 +54,28 @@ func addPlan(c *card, p model.Plan, space int) {
 	for _, w := range p.Afterwards() {
 		desired = append(desired, c.oneLine(" - "+w))
 	}
+
 	for _, n := range p.Notes {
 		// The note on how long the last run took belongs to the plan's impact, and isn't repeated here.
 		if n != impact.Of(p).Last {
 			notes = append(notes, c.oneLine(n))
 		}
 	}
+
 	rows := factRows(c, p.Bound())
 	needs := []int{phrase.TotalLength(rows), phrase.TotalLength(steps), phrase.TotalLength(desired), phrase.TotalLength(notes)}
 	space -= omissionLength
 	if needs[0]+needs[1]+needs[2]+needs[3] > space {
 		needs[3] = min(needs[3], maxNotes) // The approval doesn't cover the notes, so they give way first.
 	}
+
 	share := phrase.DivideSpace(needs, space)
 	text := c.fitLines(rows, share[0], "more fact", "more facts")
 	text = append(text, c.fitLines(steps, share[1], "more command", "more commands")...)
 	if len(desired) > 0 {
 		text = append(append(text, "Afterwards:"), c.fitLines(desired, share[2], "more", "more")...)
 	}
+
 	text = append(text, c.fitLines(notes, share[3], "more note", "more notes")...)
 	c.monospaced(strings.Join(text, "\n"), space, phrase.Cut)
 }
@@ -89,11 +94,14 @@ func addImpact(c *card, p model.Plan) {
 			}
 			lines = append(lines, []span{c.text(words)})
 		}
+
 		if len(affected.Nodes) > 0 {
 			lines = append(lines, []span{c.bold(nodesHead), c.text(" " + phrase.AbbreviateList(affected.Nodes, "nodes", maxNamed))})
 		}
+
 		c.lines(lines...)
 	})
+
 	c.truncated = wasTruncated
 }
 
@@ -116,6 +124,7 @@ func (c *card) fitFindings(found []string, space int) [][]span {
 	for i, f := range found {
 		needs[i] = utf8.RuneCountInString(f) + 1
 	}
+
 	share := phrase.DivideSpace(needs, space)
 	var lines [][]span
 	for i, f := range found {
@@ -127,6 +136,7 @@ func (c *card) fitFindings(found []string, space int) [][]span {
 		c.truncated = c.truncated || short != f
 		lines = append(lines, []span{c.text(short)})
 	}
+
 	return lines
 }
 
@@ -145,6 +155,7 @@ func stepTexts(c *card, p model.Plan, space int) (texts []string) {
 		space -= utf8.RuneCountInString(text)
 		texts = append(texts, text)
 	}
+
 	return texts
 }
 
@@ -161,6 +172,7 @@ func joinedChecks(checks []model.Step) (joined []model.Step) {
 		indexOf[what] = len(joined)
 		joined = append(joined, s)
 	}
+
 	return joined
 }
 
@@ -188,6 +200,7 @@ func factRows(c *card, facts []model.Fact) (rows []string) {
 	for _, f := range facts {
 		width = max(width, utf8.RuneCountInString(f.Name))
 	}
+
 	for _, f := range facts {
 		if items := f.Items(); utf8.RuneCountInString(f.Value) > maxListed && strings.Contains(f.Value, ", ") {
 			for i, item := range items {
@@ -198,11 +211,14 @@ func factRows(c *card, facts []model.Fact) (rows []string) {
 			f.Value = phrase.AbbreviateList(items, f.Name, min(maxCounted, maxListed/len(facts)))
 			c.truncated = true
 		}
+
 		if strings.Contains(f.Value, " → ") { // Changes of versions are easier to compare with a line each.
 			rows = append(rows, c.oneLine(f.Name)+":\n  "+strings.ReplaceAll(c.oneLine(f.Value), ", ", "\n  "))
 			continue
 		}
+
 		rows = append(rows, fmt.Sprintf("%-*s  %s", min(width, maxButton), c.oneLine(f.Name), c.oneLine(f.Value)))
 	}
+
 	return rows
 }

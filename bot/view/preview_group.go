@@ -25,11 +25,13 @@ func (rd Renderer) previewSequence(p reply.Preview, channel string) slack.ModalV
 	for _, m := range p.Sequence.Members {
 		names = append(names, "@"+m.Cluster)
 	}
+
 	card.line(card.code(p.Sequence.Text))
 	card.lines([]span{card.text(sequenceOrder + strings.Join(names, ", ") + ".")}, []span{card.text(sequenceRules)})
 	card.header("First: " + names[0])
 	_, stopped := first.Plan.Stopped()
 	goesAhead := addPreviewedPlan(card, first)
+
 	if goesAhead || !stopped {
 		v.CallbackID = action.CallbackSend
 		v.PrivateMetadata = channel + " " + p.Sequence.Text
@@ -38,6 +40,7 @@ func (rd Renderer) previewSequence(p reply.Preview, channel string) slack.ModalV
 			v.Submit = plainText(requestApproval, 24)
 		}
 	}
+
 	v.Blocks.BlockSet = card.blocks
 	return v
 }

@@ -54,10 +54,12 @@ func extentLines(card *card, plan model.Plan) []string {
 	if plan.Updates.NamesCVEs() && len(plan.Warnings()) == 0 {
 		return append([]string{plan.LastDurationNote()}, whole[1:]...)
 	}
+
 	var names []string
 	for _, one := range ops.SoftwareOf(plan) {
 		names = append(names, one.Name)
 	}
+
 	lines := []string{plan.LastDurationNote()}
 	if plan.Updates.NamesCVEs() {
 		lines[0] = strings.TrimSpace("The changelogs name " + plan.Updates.Together().Listed(0) + ". " + lines[0])
@@ -65,6 +67,7 @@ func extentLines(card *card, plan model.Plan) []string {
 	if names = slices.Compact(names); prose.AreCounted(names) { // The question has only their number.
 		lines = append(lines, "• "+prose.UpToThree(names))
 	}
+
 	return lines
 }
 
@@ -82,6 +85,7 @@ func sameButton(card *card, r runs.Run) []slack.BlockElement {
 	if card.promotion.Command == "" {
 		return nil
 	}
+
 	if command := card.promotion.Command; grammar.NamedCluster(command) != "" && len(r.ID+command) <= maxStepValue {
 		words := fmt.Sprintf(buttonOnward, grammar.NamedCluster(command))
 		b := answerButton(card, action.StepPrefix+"onward", reply.Filled{Command: command, Label: words})
@@ -89,6 +93,7 @@ func sameButton(card *card, r runs.Run) []slack.BlockElement {
 		b.Style = slack.StylePrimary
 		return []slack.BlockElement{b}
 	}
+
 	b := button(action.FormPrefix+"-same", action.NoRun+" "+card.promotion.Command, buttonSame, true)
 	b.AccessibilityLabel = "Do the same as run " + r.ID + " on another cluster"
 	return []slack.BlockElement{b}

@@ -23,10 +23,12 @@ func addRollProgress(card *card, r runs.Run) {
 	if r.State != runs.Running && r.State != runs.Lost {
 		return
 	}
+
 	turns := runview.Turns(r)
 	if len(turns) == 0 {
 		return
 	}
+
 	var pauseEnds time.Time
 	nodes := map[activity][]string{}
 	var atWork []activity
@@ -38,26 +40,31 @@ func addRollProgress(card *card, r runs.Run) {
 		nodes[doing] = append(nodes[doing], t.Node)
 		pauseEnds = cmp.Or(pauseEnds, t.PauseEnds)
 	}
+
 	var lines [][]span
 	add := func(doing activity) {
 		if len(nodes[doing]) > 0 {
 			lines = append(lines, []span{card.text(doing.icon + " " + rollNames(r, nodes[doing]) + ": " + doing.text)})
 		}
 	}
+
 	add(done)
 	slices.SortStableFunc(atWork, func(a, b activity) int { return cmp.Compare(a.rank(), b.rank()) })
 	for _, doing := range atWork[:min(len(atWork), maxRollLines)] {
 		add(doing)
 	}
+
 	if len(atWork) > maxRollLines {
 		for _, doing := range atWork[maxRollLines:] {
 			nodes[otherWork] = append(nodes[otherWork], nodes[doing]...)
 		}
 		add(otherWork)
 	}
+
 	if !pauseEnds.IsZero() {
 		lines = append(lines, []span{card.text("🕒 Pause until "), date(pauseEnds)})
 	}
+
 	add(untouched)
 	add(leftOut)
 	card.lines(lines...)

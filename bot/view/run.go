@@ -59,14 +59,17 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if r.IsSequence() {
 		return rd.sequence(v)
 	}
+
 	// The request is already approved. Mark this copy of the run as stalled, so that it isn't labelled as waiting for approval.
 	if a := v.Approval; a != nil && a.State == runs.ApprovalChecking {
 		r.Unsure = cmp.Or(r.Unsure, r.Asked)
 	}
+
 	card := rd.newCard()
 	if groupresult.Covers(r) {
 		return groupRead(card, r)
 	}
+
 	hasShortReport := r.Verdict != nil && r.Verdict.Lines != nil
 	if r.State == runs.Succeeded && hasShortReport {
 		return shortReport(card, r)
@@ -74,21 +77,25 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if screen := runview.ScreenOf(r); screen != nil {
 		return screenMessage(card, r, screen)
 	}
+
 	addHeadline(card, r, callTo(v.Called)...)
 	addRequester(card, r, v.Approval)
 	addSharedNote(card, r)
 	if r.Request.Reason != "" {
 		card.line(card.text("Why: "), card.quote(r.Request.Reason))
 	}
+
 	addPlace(card, r)
 	addPlanChange(card, r)
 	if r.State == runs.Queued {
 		addWaitReason(card, v)
 	}
+
 	if a := v.Approval; a != nil && r.State == runs.Awaiting && a.State == runs.ApprovalWaiting {
 		addWarningsForRequester(card, v)
 		addRequestLocation(card, v.Request, a.Expires)
 	}
+
 	if r.Remark != "" && !r.State.Final() {
 		card.line(card.text("⚠️ " + prose.Sentence(r.Remark)))
 	}
@@ -96,6 +103,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 		card.line(append([]span{card.text(cancelRequestedBy)}, append(principal(card, r.Cancel.By),
 			card.text(cancellationText(r)))...)...)
 	}
+
 	// Nth is the run's position among a schedule's failures in a row, and Series names the first of them.
 	if r.Nth > 1 && r.State.Final() && r.State != runs.Succeeded {
 		card.line(card.text(fmt.Sprintf(failedInARow, r.Nth, r.Series)))
@@ -106,6 +114,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if r.Request.Dry && r.State == runs.Succeeded && r.Plan != nil && r.Plan.Nothing == "" && r.Effect != model.Read {
 		addRiskAndExtent(card, r.Operation(), *r.Plan)
 	}
+
 	addRollProgress(card, r)
 	addOutcome(card, r)
 	addHowToResume(card, r)
@@ -117,11 +126,13 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if v.WasRequest && r.State != runs.Running && r.State != runs.Failed { // Those two need the room, and `run ID` has the plan.
 		addApproved(card, r, *v.Approval)
 	}
+
 	card.context(smallPrint(r)...)
 	if !r.State.Final() && r.Cancel == nil {
 		card.noButtonsHint = toCancelType + r.ID + "`."
 		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
 	}
+
 	addEndButtons(card, r)
 	return card.finish(fallbackText(r))
 }
@@ -155,6 +166,7 @@ func addRequester(card *card, r runs.Run, a *runs.Approval) {
 			line = append(line, card.text(said.State+" · "))
 		}
 	}
+
 	line = append(append(line, principal(card, r.By)...), card.text(" asked "), date(r.Asked))
 	last := r.Asked
 	if a != nil && a.State == runs.ApprovalGiven {
@@ -164,9 +176,11 @@ func addRequester(card *card, r runs.Run, a *runs.Approval) {
 			last = v.At
 		}
 	}
+
 	if !r.Started.IsZero() && elapsed(r) == "" {
 		line = append(line, card.text(", started "), dateAfter(last, r.Started))
 	}
+
 	card.line(line...)
 }
 
@@ -186,11 +200,13 @@ func addFindings(card *card, r runs.Run, onlyStops bool) {
 	if r.Plan == nil || r.Request.Dry && r.State != runs.Failed {
 		return
 	}
+
 	found := slices.DeleteFunc(r.Plan.WorstFirst(), func(f model.Finding) bool {
 		warned := f.Level != model.Stop && (onlyStops || !r.State.Final() && f.Key != suspect.FindingKey)
 		said := r.Verdict != nil && slices.Contains(r.Verdict.Said, f.Text)
 		return f.Text == r.Trouble || said || warned || f.Key == precheck.RolesDown && rolesSeenAfter(r)
 	})
+
 	if len(found) > 0 {
 		card.lines(card.fitFindings(findingTexts(card, found), min(maxFindings, card.remaining))...)
 	}
@@ -242,9 +258,11 @@ func addOutcome(card *card, r runs.Run) {
 		}
 		rows = v.Table
 	}
+
 	if problem := said.Trouble.Sentence; problem != said.Headline {
 		card.line(card.text(problem))
 	}
+
 	// A check after the run's end has found something other than the verdict.
 	if said.Later.Sentence != "" {
 		card.line(card.text(concernIcon + " " + said.Later.Sentence))
@@ -255,16 +273,19 @@ func addOutcome(card *card, r runs.Run) {
 	if said.LogLine != "" {
 		card.pre(said.LogLine, maxLine)
 	}
+
 	addNext(card, r, said.Next)
 	if said.Outcome != "" {
 		report = "Before the undo: " + said.Summary.Sentence + "\n\n" + report
 	}
+
 	// Fold the report of a change away if it only confirms a success, or if the summary already explains a failure.
 	evidence := r.State == runs.Succeeded && r.Verdict != nil && !r.Verdict.Concern && rows == nil
 	if r.Effect != model.Read && !r.Request.Dry && (evidence || r.State != runs.Succeeded) {
 		card.folded(wordDetails, func() { card.pre(report, maxReport) })
 		return
 	}
+
 	// The lists below the table of `os status` grow with the updates, and the summary has their most urgent facts.
 	if r.Effect == model.Read && r.Verdict != nil && r.Verdict.Data.OS != nil && len(r.Request.Args) == 0 {
 		table, lists, _ := strings.Cut(report, "\n\n")
@@ -272,6 +293,7 @@ func addOutcome(card *card, r runs.Run) {
 		card.folded(wordDetails, func() { card.pre(lists, maxReport) })
 		return
 	}
+
 	card.report(report, rows)
 }
 
@@ -293,6 +315,7 @@ func stepProgress(r runs.Run) string {
 	if r.Plan == nil || len(r.Plan.Steps) == 0 {
 		return ""
 	}
+
 	begun := 0
 	last := runs.StepRecord{}
 	for _, s := range r.Steps {
@@ -303,6 +326,7 @@ func stepProgress(r runs.Run) string {
 			}
 		}
 	}
+
 	total := len(r.Plan.Steps)
 	switch {
 	case begun == 0:
@@ -312,6 +336,7 @@ func stepProgress(r runs.Run) string {
 	case r.State.Final() || r.Verifying():
 		return fmt.Sprintf("step %d/%d", begun, total)
 	}
+
 	return fmt.Sprintf(stepOf, begun, total, last.Step.Name, last.Step.Node)
 }
 
@@ -331,6 +356,7 @@ func exitText(r runs.Run) string {
 			break
 		}
 	}
+
 	if decisive == nil || *decisive.Exit == roll.GoodExit(decisive.Step) {
 		return ""
 	}

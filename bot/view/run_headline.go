@@ -27,23 +27,28 @@ func addHeadline(card *card, r runs.Run, mentions ...span) {
 		card.line(card.text(strings.TrimSpace(rest)))
 		return
 	}
+
 	if len(mentions) > 0 {
 		card.line(mentions...)
 	}
+
 	if startsLater(r) {
 		command := card.code(phrase.Shorten(r.BriefWithoutTime(), maxLine))
 		card.line(card.text(icon+" "), card.bold(words), card.text("  "), command, card.text(", "), date(r.At))
 		return
 	}
+
 	text := r.Text
 	if r.Request.Reason != "" { // The reason has a line of its own.
 		text = r.Brief()
 	}
+
 	command := card.code(phrase.Shorten(text, maxLine))
 	if strings.EqualFold(words, string(r.State)) {
 		card.line(card.text(icon+" "), command, card.text("  "), card.text(string(r.State)))
 		return
 	}
+
 	card.line(card.text(icon+" "), card.bold(words), card.text("  "), command)
 }
 

@@ -25,6 +25,7 @@ func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
 	if r.Request.Reason != "" {
 		card.line(card.text("Why: "), card.quote(r.Request.Reason))
 	}
+
 	addPlace(card, r)
 	card.context(append(small, "run "+r.ID)...)
 	return card.finish(fallbackText(r))
@@ -47,6 +48,7 @@ func screenLines(card *card, rows []model.Line) (lines [][]span) {
 			card.truncated = true
 			return append(lines, []span{card.text("… and " + prose.Count(len(rows)-i, "more row"))})
 		}
+
 		var line []span
 		if l.Icon != "" {
 			line = append(line, card.text(l.Icon+" "))
@@ -54,7 +56,9 @@ func screenLines(card *card, rows []model.Line) (lines [][]span) {
 		if l.Head != "" {
 			line = append(line, card.bold(l.Head), card.text("  "))
 		}
+
 		lines = append(lines, append(line, card.text(l.Text)))
 	}
+
 	return lines
 }

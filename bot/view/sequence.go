@@ -27,6 +27,7 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	if i := r.Turn(); i < len(r.Members) && r.Members[i].Hidden {
 		v = RunStatus{} // The approvers and their channel would reveal the cluster too.
 	}
+
 	v.Run = r
 	card := rd.newCard()
 	icon, words := sequenceLabel(r)
@@ -35,6 +36,7 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	if r.Request.Reason != "" {
 		asked = append(asked, card.text(". "+wordWhy+" "), card.quote(r.Request.Reason))
 	}
+
 	card.line(asked...)
 	card.lines(memberLines(card, v)...)
 	card.line(card.text(prose.Sentence(r.Changed)))
@@ -43,13 +45,16 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	} else if r.Remark != "" {
 		card.line(card.text(concernIcon + " " + prose.Sentence(r.Remark)))
 	}
+
 	if !r.Next.Empty() {
 		card.line(card.bold(wordNext), card.text(" "+r.Next.Text))
 	}
+
 	continues := ""
 	if r.Continues != "" {
 		continues = "continues run " + r.Continues
 	}
+
 	card.context(continues, "run "+r.ID)
 	addSequenceButtons(card, r)
 	return card.finish(strings.TrimSpace(fallbackText(r) + " " + prose.Sentence(r.Trouble)))
@@ -61,6 +66,7 @@ func withoutHiddenClusters(r runs.Run) runs.Run {
 	if !runs.HidesMembers(r) {
 		return r
 	}
+
 	r.Members = slices.Clone(r.Members)
 	for i, m := range r.Members {
 		if m.Hidden {
@@ -69,6 +75,7 @@ func withoutHiddenClusters(r runs.Run) runs.Run {
 			r.Members[i].Note = strings.ToLower(state)
 		}
 	}
+
 	r.Remark = ""
 	r.Changed = ""
 	r.Verdict = nil
@@ -76,6 +83,7 @@ func withoutHiddenClusters(r runs.Run) runs.Run {
 		r.Trouble = "stopped at " + hiddenCluster
 		r.Next = model.Advise("For the details, type %s.", model.Typed("run "+r.ID))
 	}
+
 	return r
 }
 
@@ -140,20 +148,24 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 			later = append(later, name)
 		}
 	}
+
 	list := func(icon string, names []string, words string) [][]span {
 		if len(names) == 0 {
 			return nil
 		}
 		return [][]span{{card.text(icon + " " + phrase.AbbreviateList(names, "clusters", maxRollNames) + ": " + words)}}
 	}
+
 	if len(warned) > maxWarnedLines {
 		warned = list(concernIcon, concerned, "done, with warnings")
 	}
+
 	rest := "untouched"
 	// After the store was restored, the record that a later cluster has started may be lost.
 	if v.Run.MayHaveRun {
 		rest = "not known"
 	}
+
 	return slices.Concat(list("✅", done, "done"), list("✅", idle, "nothing to do"), warned, turn,
 		list("🔐", asking, "waiting for approval"), list("•", later, rest))
 }
@@ -167,16 +179,19 @@ func turnLine(card *card, v RunStatus, m runs.Member) []span {
 	case m.Run == "": // The run was refused.
 		icon = "⛔"
 	}
+
 	line := []span{card.text(icon + " " + memberName(m) + ": " + phrase.Shorten(m.Note, maxMemberNote))}
 	if v.Request.Refused != "" {
 		return append(line, card.text(". "+approvalNotRequested+v.Request.Refused))
 	}
+
 	if mentions := mentionsOf(v.Approvers); len(mentions) > 0 {
 		line = slices.Concat(line, []span{card.text(" by ")}, mentions[:len(mentions)-1])
 	}
 	if v.Request.Channel != "" {
 		line = append(line, card.text(" in "), channel(v.Request.Channel))
 	}
+
 	return line
 }
 

@@ -22,6 +22,7 @@ func shortReport(card *card, r runs.Run) Message {
 		for _, l := range paragraph {
 			lines = append(lines, reportLine(card, l))
 		}
+
 		card.lines(lines...)
 		if i := slices.Index(r.Offers(), string(paragraph[0].Do)); i >= 0 {
 			b := offerButton(card, r, i, strings.TrimPrefix(paragraph[0].Head, "@"))
@@ -32,21 +33,26 @@ func shortReport(card *card, r runs.Run) Message {
 			left = nil
 		}
 	}
+
 	if len(left) > 0 { // The lines of a report that an earlier alsbot has stored don't say where its buttons belong.
 		addEndButtons(card, r)
 	}
+
 	for _, ch := range v.Charts {
 		card.chart(ch)
 	}
+
 	smallPrint := runview.SmallPrint(v.Lines)
 	if v.Whole {
 		card.folded(wordDetails, func() { card.pre(v.Report, maxReport) })
 	} else {
 		smallPrint = slices.Insert(smallPrint, 0, detailsInThread)
 	}
+
 	if isPartial := r.Request.Cluster != "" || (r.Request.Group != "" && r.Request.Group != config.GroupAll); isPartial {
 		smallPrint = append(smallPrint, r.Brief())
 	}
+
 	addSharedNote(card, r)
 	card.context(append(smallPrint, "run "+r.ID)...)
 	return card.finish(fallbackText(r))

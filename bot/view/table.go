@@ -30,22 +30,26 @@ func (c *card) table(rows [][]string) bool {
 	if len(rows) < 2 || len(rows) > maxTableRows || c.hasTable {
 		return false
 	}
+
 	b := slack.NewTableBlock("")
 	length := 0
 	columns := make([]slack.ColumnSetting, len(rows[0]))
 	for j := range columns {
 		columns[j].Align = slack.ColumnAlignmentLeft
 	}
+
 	for i, row := range rows {
 		if len(row) > maxTableColumns {
 			return false
 		}
+
 		cells := make([]slack.TableCell, len(rows[0]))
 		for j := range cells {
 			text := emptyCell
 			if j < len(row) && row[j] != "" {
 				text = defuseMentions(c.Cleaner.Line(row[j]))
 			}
+
 			n := utf8.RuneCountInString(text)
 			length += n
 			columns[j].IsWrapped = columns[j].IsWrapped || n > wideCell
@@ -57,11 +61,14 @@ func (c *card) table(rows [][]string) bool {
 				cells[j] = slack.NewTableRichTextCell(slack.NewRichTextSection(richText(text, &slack.RichTextSectionTextStyle{Bold: true})...))
 			}
 		}
+
 		b.AddRow(cells...)
 	}
+
 	if length > min(maxTableText, c.remaining) {
 		return false
 	}
+
 	c.remaining -= length
 	c.hasTable = true
 	c.add(b.WithColumnSettings(columns...))
@@ -80,12 +87,15 @@ func tableText(b *slack.TableBlock) string {
 			case *slack.TableRichTextCell:
 				text = richTextToPlain(cell.Elements)
 			}
+
 			if text == emptyCell {
 				text = ""
 			}
+
 			rows[i] = append(rows[i], text)
 		}
 	}
+
 	return prose.Table(rows)
 }
 
@@ -124,6 +134,7 @@ func (c *card) rowList(rows [][]string) bool {
 	if len(rows) < 2 || !wide || len(rows) > maxTableRows {
 		return false
 	}
+
 	var items []slack.RichTextElement
 	for n, row := range rows[1:] {
 		need := utf8.RuneCountInString(strings.Join(slices.Concat(row, rows[0]), " · "))
@@ -132,24 +143,30 @@ func (c *card) rowList(rows [][]string) bool {
 			c.truncated = true
 			break
 		}
+
 		line := c.bold(row[0])
 		for i, cell := range row[1:] {
 			if cell == "" || cell == emptyCell {
 				continue
 			}
+
 			between := " · "
 			if head := strings.ToLower(rows[0][i+1]); !slices.Contains(plainHeads, head) {
 				between += head + " "
 			}
+
 			line = append(line, c.text(between)...)
 			if at, ok := parseTimeCell(cell); ok {
 				line = append(line, date(at)...)
 				continue
 			}
+
 			line = append(line, c.styled(cell, nil)...)
 		}
+
 		items = append(items, slack.NewRichTextSection(line...))
 	}
+
 	c.add(slack.NewRichTextBlock("", slack.NewRichTextList(slack.RTEListBullet, 0, items...)))
 	return true
 }

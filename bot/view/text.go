@@ -39,6 +39,7 @@ func effectText(e model.Effect, onHosts bool) string {
 	if e == model.Restart && onHosts {
 		return "restarts services or hosts"
 	}
+
 	switch e {
 	case model.Read:
 		return "changes nothing"
@@ -49,6 +50,7 @@ func effectText(e model.Effect, onHosts bool) string {
 	case model.Destroy:
 		return "overwrites or discards data"
 	}
+
 	return string(e)
 }
 

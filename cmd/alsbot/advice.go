@@ -62,12 +62,14 @@ func (a advisor) layOut(s screen, advice model.Advice) string {
 		if len(commands) == 0 {
 			continue
 		}
+
 		lines = append(lines, s.paragraphs(strings.TrimRight(pending, " \n")))
 		pending = ""
 		for _, command := range commands {
 			lines = append(lines, rowIndent+s.styled(bold, s.plain(command)))
 		}
 	}
+
 	return strings.Join(append(lines, s.paragraphs(pending+rest)), "\n")
 }
 
@@ -81,11 +83,13 @@ func (a advisor) takeCommands(text string, advice model.Advice) (remaining strin
 			return lead + ":", []string{a.forShell(command)}
 		}
 	}
+
 	for _, at := range spans {
 		if command := text[at[2]:at[3]]; a.isForBot(command) && slices.Contains(advice.Commands, command) {
 			commands = append(commands, a.forShell(command))
 		}
 	}
+
 	return text, commands
 }
 
@@ -115,6 +119,7 @@ func (a advisor) forShell(command string) string {
 	if a.config != "" && !strings.Contains(command, "--config") {
 		program += "--config " + shell.Quote(a.config) + " "
 	}
+
 	if quoted, ok := strings.CutPrefix(command, `alsbot do "`); ok && strings.HasSuffix(quoted, `"`) {
 		command = strings.TrimSuffix(quoted, `"`)
 	} else if words, ok := strings.CutPrefix(command, "alsbot do "); ok && a.hasShortForm(words) {
@@ -124,12 +129,14 @@ func (a advisor) forShell(command string) string {
 	} else if !a.isForBot(command) {
 		return command
 	}
+
 	if shell.Join(strings.Fields(command)...) != command {
 		command = shell.Quote(command)
 	}
 	if !a.hasShortForm(command) {
 		program += "do "
 	}
+
 	return program + command
 }
 

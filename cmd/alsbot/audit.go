@@ -41,10 +41,12 @@ func (c *cli) auditVerify() *cobra.Command {
 					return usageError{fmt.Errorf("--head: %w", err)}
 				}
 			}
+
 			cfg, err := c.loadBare()
 			if err != nil {
 				return err
 			}
+
 			p := working(cmd.ErrOrStderr(), "reading the audit log")
 			found, err := verifyAudit(cmd.Context(), cfg, witness)
 			p.end()
@@ -57,9 +59,11 @@ func (c *cli) auditVerify() *cobra.Command {
 			if asJSON {
 				return printJSON(cmd.OutOrStdout(), found)
 			}
+
 			return whole(cmd.OutOrStdout(), found)
 		},
 	}
+
 	cmd.Flags().StringVar(&head, "head", "", "also check that the log contains this entry, a `SEQ:HASH` from an earlier check")
 	jsonFlag(cmd, &asJSON)
 	return cmd
@@ -71,6 +75,7 @@ func verifyAudit(ctx context.Context, cfg *config.Config, head auditlog.AuditHea
 	if head != (auditlog.AuditHead{}) {
 		path += "?" + url.Values{"head": {head.String()}}.Encode()
 	}
+
 	err = newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &found)
 	if errors.Is(err, errNotRunning) {
 		err = offlineCopy(cfg, func(st store.Store) (err error) {
@@ -78,6 +83,7 @@ func verifyAudit(ctx context.Context, cfg *config.Config, head auditlog.AuditHea
 			return err
 		})
 	}
+
 	return found, err
 }
 
@@ -104,26 +110,32 @@ func (c *cli) auditExport() *cobra.Command {
 			if format != "jsonl" {
 				return usageError{fmt.Errorf("--format: %q isn't an audit log format: use jsonl", format)}
 			}
+
 			cfg, err := c.loadBare()
 			if err != nil {
 				return err
 			}
+
 			out := &lastLine{w: cmd.OutOrStdout()}
 			if err := exportAudit(cmd.Context(), cfg, out); err != nil {
 				return fmt.Errorf("exporting the audit log: %w. The output is incomplete", err)
 			}
+
 			if len(out.last) == 0 {
 				show(cmd.ErrOrStderr(), "the audit log has no entry yet")
 				return nil
 			}
+
 			head, err := auditlog.HeadOf(out.last)
 			if err != nil {
 				return err
 			}
+
 			show(cmd.ErrOrStderr(), "head "+head.String())
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&format, "format", "jsonl", "the output `format`; only jsonl (JSON Lines) is supported")
 	return cmd
 }

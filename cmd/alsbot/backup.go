@@ -37,6 +37,7 @@ func (c *cli) backup() *cobra.Command {
 		}
 		return c.runShort(cmd, []string{cmd.Name()}, shortFlags{wait: true})
 	}
+
 	cmd.AddCommand(c.backupCat(), c.backupDecrypt())
 	return cmd
 }
@@ -53,6 +54,7 @@ func (c *cli) backupCat() *cobra.Command {
 			if isTerminal(out) {
 				return usageError{errors.New("an archive can't be shown on a terminal. Redirect the output: `alsbot backup cat ID >FILE`")}
 			}
+
 			cfg, err := c.loadBare()
 			if err != nil {
 				return err
@@ -60,6 +62,7 @@ func (c *cli) backupCat() *cobra.Command {
 			if err := refuseGroup(cfg, cluster); err != nil {
 				return err
 			}
+
 			of := strings.TrimPrefix(cluster, "@")
 			if args[0] == "latest" && of == "" {
 				if len(cfg.Clusters) != 1 {
@@ -67,6 +70,7 @@ func (c *cli) backupCat() *cobra.Command {
 				}
 				of = cfg.Clusters[0].Name
 			}
+
 			sum := sha256.New()
 			p := working(cmd.ErrOrStderr(), "reading the archive")
 			b, err := catBackup(cmd.Context(), cfg, args[0], of, io.MultiWriter(out, sum, p), p.above(cmd.ErrOrStderr()))
@@ -77,9 +81,11 @@ func (c *cli) backupCat() *cobra.Command {
 			if got := hex.EncodeToString(sum.Sum(nil)); got != b.SHA256 {
 				return fmt.Errorf("this isn't the archive of backup %s: its SHA-256 is %s, but the recorded one is %s. Do not use it. To read the next copy, run this again", args[0], got, b.SHA256)
 			}
+
 			return nil
 		},
 	}
+
 	c.oneClusterFlag(cmd, &cluster, "the backup's cluster")
 	return cmd
 }
@@ -91,6 +97,7 @@ func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out,
 	path := "/backups/" + url.PathEscape(id)
 	query := "?" + url.Values{"cluster": {cluster}}.Encode()
 	err = l.decode(ctx, http.MethodGet, path+query, nil, &b)
+
 	if errors.Is(err, errNotRunning) {
 		err = offlineRead(ctx, cfg, errOut, func(st store.Store) error {
 			if b, err = app.FindBackup(ctx, st, id, cluster); err != nil {
@@ -103,12 +110,14 @@ func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out,
 	if err != nil {
 		return b, err
 	}
+
 	// Ask by ID, because `latest` may mean another backup by now.
 	body, err := l.ask(ctx, http.MethodGet, "/backups/"+url.PathEscape(b.Run)+"/archive"+query, nil)
 	if err != nil {
 		return b, err
 	}
 	defer body.Close()
+
 	if _, err = io.Copy(out, body); err != nil {
 		err = fmt.Errorf("the archive ended early, and alsbot's log says why: %w", err)
 	}
@@ -125,10 +134,12 @@ func (c *cli) backupDecrypt() *cobra.Command {
 			if isTerminal(out) {
 				return usageError{errors.New("an archive can't be shown on a terminal. Redirect the output: `alsbot backup decrypt FILE >ARCHIVE`")}
 			}
+
 			key, err := c.identity(cluster, identity)
 			if err != nil {
 				return err
 			}
+
 			in := cmd.InOrStdin()
 			if len(args) > 0 && args[0] != "-" {
 				f, err := os.Open(args[0])
@@ -138,6 +149,7 @@ func (c *cli) backupDecrypt() *cobra.Command {
 				defer f.Close() //nolint:errcheck // it was only read
 				in = f
 			}
+
 			plain, err := copies.Decrypt(in, key)
 			if err == nil {
 				p := working(cmd.ErrOrStderr(), "decrypting")
@@ -147,9 +159,11 @@ func (c *cli) backupDecrypt() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("decrypting: %w", err)
 			}
+
 			return nil
 		},
 	}
+
 	c.oneClusterFlag(cmd, &cluster, "the cluster whose backup.age_identity is the key")
 	cmd.Flags().StringVar(&identity, "identity", "", "the key `file` from age-keygen; with this flag, alsbot needs no config")
 	return cmd
@@ -161,6 +175,7 @@ func (c *cli) identity(cluster, file string) (string, error) {
 		key, err := os.ReadFile(file)
 		return string(key), err
 	}
+
 	cfg, err := c.loadBare()
 	if err != nil {
 		return "", err
@@ -168,6 +183,7 @@ func (c *cli) identity(cluster, file string) (string, error) {
 	if err := refuseGroup(cfg, cluster); err != nil {
 		return "", err
 	}
+
 	named, _ := cfg.Cluster(strings.TrimPrefix(cluster, "@"))
 	var keys []string
 	for _, cl := range cfg.Clusters {
@@ -175,6 +191,7 @@ func (c *cli) identity(cluster, file string) (string, error) {
 			keys = append(keys, key)
 		}
 	}
+
 	if len(keys) == 0 {
 		return "", usageError{errors.New("there is no key. Name its file with --identity FILE, or set clusters[].backup.age_identity")}
 	}

@@ -43,6 +43,7 @@ func (c *cli) changes() *cobra.Command {
 				req.Flags[changes.FlagHosts] = []string{""}
 				write = hostsTable
 			}
+
 			switch {
 			case err != nil:
 				return err
@@ -55,9 +56,11 @@ func (c *cli) changes() *cobra.Command {
 			case asJSON:
 				write = changes.Report.WriteJSON
 			}
+
 			return c.printChanges(cmd, req, write)
 		},
 	}
+
 	cmd.Flags().StringVar(&since, "since", "", `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`)
 	cmd.Flags().StringVar(&until, "until", "", "the end of the period; a date includes that whole day")
 	cmd.Flags().BoolVar(&all, "all", false, "also list the routine backups that have succeeded")
@@ -66,6 +69,7 @@ func (c *cli) changes() *cobra.Command {
 	for _, flag := range []string{"since", "until"} { // Registering fails only for an unknown flag.
 		_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(periods, cobra.ShellCompDirectiveNoFileComp))
 	}
+
 	c.clusterFlag(cmd, &cluster, "only this cluster or group")
 	jsonFlag(cmd, &asJSON)
 	return cmd
@@ -88,6 +92,7 @@ func changesRequest(args []string, cluster, since, until string, all bool) (mode
 	if all {
 		req.Flags[changes.FlagAll] = []string{""}
 	}
+
 	for _, word := range args {
 		name, named := strings.CutPrefix(word, "@")
 		switch {
@@ -99,6 +104,7 @@ func changesRequest(args []string, cluster, since, until string, all bool) (mode
 			req.Cluster = name
 		}
 	}
+
 	return req, nil
 }
 
@@ -109,8 +115,10 @@ func (c *cli) printChanges(cmd *cobra.Command, req model.Request, write func(cha
 	if err != nil {
 		return err
 	}
+
 	endProgress := working(cmd.ErrOrStderr(), "reading the audit log").end
 	defer endProgress()
+
 	use := func(r changes.Report) error {
 		endProgress()
 		if err := write(r, cmd.OutOrStdout()); err != nil {
@@ -121,13 +129,16 @@ func (c *cli) printChanges(cmd *cobra.Command, req model.Request, write func(cha
 		}
 		return nil
 	}
+
 	err = changesOfBot(cmd.Context(), cfg, req, use)
 	if !errors.Is(err, errNotRunning) {
 		return err
 	}
+
 	if withSecrets, err := c.load(); err == nil { // Without the config's secrets, only what looks like a secret is masked.
 		cfg = withSecrets
 	}
+
 	return withStore(cfg, func() (store.Store, error) { return app.OpenLowMemoryCopy(cfg) }, func(st store.Store) error {
 		r, err := app.Changes(cmd.Context(), cfg, st, req)
 		if err != nil {
@@ -150,6 +161,7 @@ func changesOfBot(ctx context.Context, cfg *config.Config, req model.Request, us
 		return err
 	}
 	defer body.Close()
+
 	r, err := changes.ReadJSON(body)
 	if err != nil {
 		return fmt.Errorf("reading the answer of the running alsbot: %w", err)
@@ -158,6 +170,7 @@ func changesOfBot(ctx context.Context, cfg *config.Config, req model.Request, us
 		return advised{errors.New("the running alsbot is older than this program, and can't list the changes by host"),
 			"Restart it with this version, or stop it. Then run this again"}
 	}
+
 	return use(r)
 }
 
@@ -203,6 +216,7 @@ func changesTable(r changes.Report, out io.Writer) error {
 		return t.add(row.Started.In(zone).Format("2006-01-02 15:04"), row.Run, c.Cluster, c.Result, c.Requester, c.Approvers,
 			c.BrokenGlass, c.Command, cmp.Or(c.Reason, "-"), cmp.Or(c.Software, "-"), cmp.Or(hosts, "-"), cmp.Or(cves, "-"))
 	})
+
 	return errors.Join(err, t.flush())
 }
 

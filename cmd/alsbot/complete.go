@@ -36,14 +36,17 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catal
 	if err != nil {
 		return builtin.Operations, func(model.ValueKind, model.Named) []grammar.Suggestion { return nil }
 	}
+
 	commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
 	if cl, ok := cfg.Cluster(cluster); ok && cl.IsHosts() {
 		commands = commands.For(model.HostsCluster)
 	} else if ok {
 		commands = commands.For(model.ALSCluster)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
+
 	var k reply.Names
 	if err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, "/known?"+url.Values{"cluster": {cluster}}.Encode(), nil, &k); err != nil {
 		k = configured(cfg, cluster)
@@ -51,18 +54,22 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catal
 	if k.Nodes == nil { // The bot hasn't surveyed the cluster yet.
 		k.Nodes = configured(cfg, cluster).Nodes
 	}
+
 	return commands, func(kind model.ValueKind, named model.Named) (out []grammar.Suggestion) {
 		if named == model.NamesCluster || named == namesOneCluster {
 			for _, cl := range cfg.Clusters {
 				out = append(out, grammar.Suggestion{Text: cl.Name, Help: "cluster"})
 			}
 		}
+
 		if named == model.NamesCluster {
 			out = append(out, groupSuggestions(cfg)...)
 		}
+
 		for _, choice := range k.Choices(kind, named) {
 			out = append(out, grammar.Suggestion{Text: choice.Value, Help: strings.TrimLeft(strings.TrimPrefix(choice.Label, choice.Value), ",: ")})
 		}
+
 		return out
 	}
 }
@@ -73,6 +80,7 @@ func configured(cfg *config.Config, cluster string) reply.Names {
 	for _, s := range cfg.SchedulesAsWritten() {
 		k.Named[model.NamesSchedule] = append(k.Named[model.NamesSchedule], reply.Choice{Value: s.Name, Label: s.Command})
 	}
+
 	for _, cl := range cfg.Clusters {
 		if cluster != "" && cl.Name != cluster {
 			continue
@@ -84,6 +92,7 @@ func configured(cfg *config.Config, cluster string) reply.Names {
 			k.Nodes = append(k.Nodes, reply.Choice{Value: ip, Label: "node of " + cl.Name})
 		}
 	}
+
 	return k
 }
 
@@ -93,6 +102,7 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
+
 	// Bash takes @ for the end of a word, and other shells don't.
 	before := ""
 	if n := len(typed) - 1; n >= 0 && typed[n] == "@" {
@@ -100,25 +110,30 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 		last = "@" + last
 		before = "@"
 	}
+
 	if flag, _, ok := strings.Cut(last, "="); ok && strings.HasPrefix(flag, "--") {
 		before = flag + "=" // The shells put the flag back in front of the completion.
 	}
+
 	cluster := ""
 	for _, word := range typed {
 		if name, ok := strings.CutPrefix(word, "@"); ok {
 			cluster = name
 		}
 	}
+
 	commands, there := c.vocabulary(cmd.Context(), cluster)
 	suggestions := grammar.CompleteWord(typed, last, commands, there)
 	if cmd.Name() == shortForm && len(typed) > 0 && typed[0] == "patch" {
 		typed = strings.Fields(inFull(strings.Join(typed, " "), commands, false))
 		suggestions = append(suggestions, grammar.CompleteWord(typed, last, commands, there)...)
 	}
+
 	var out []string
 	for _, s := range suggestions {
 		out = append(out, cobra.CompletionWithDesc(strings.TrimPrefix(s.Text, before), s.Help))
 	}
+
 	return prose.Unique(out), cobra.ShellCompDirectiveNoFileComp
 }
 
@@ -162,6 +177,7 @@ func (c *completer) completeVerb(cmd *cobra.Command, args []string, last string)
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
+
 	commands, there := c.vocabulary(cmd.Context(), "")
 	var out []string
 	for _, s := range grammar.CompleteWord(nil, last, commands, there) {
@@ -169,5 +185,6 @@ func (c *completer) completeVerb(cmd *cobra.Command, args []string, last string)
 			out = append(out, cobra.CompletionWithDesc(s.Text, s.Help))
 		}
 	}
+
 	return out, cobra.ShellCompDirectiveNoFileComp
 }

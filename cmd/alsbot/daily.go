@@ -31,6 +31,7 @@ func (c *cli) daily() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			l.verbose = verbose
 			ctx := cmd.Context()
 			out := cmd.OutOrStdout()
@@ -42,6 +43,7 @@ func (c *cli) daily() *cobra.Command {
 			if ans.Bad || ans.Run == "" {
 				return advised{errors.New(strings.TrimSuffix(ans.Text, ". "+ans.Next)), ans.Next}
 			}
+
 			const noAnswer = "" // The bot's answer to the command isn't printed, only the report.
 			if !asJSON {
 				return follow(ctx, l, ans.Run, noAnswer, out, cmd.ErrOrStderr())
@@ -49,15 +51,18 @@ func (c *cli) daily() *cobra.Command {
 			if err := follow(ctx, l, ans.Run, noAnswer, io.Discard, cmd.ErrOrStderr()); err != nil {
 				return err
 			}
+
 			var r runs.Run
 			if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(ans.Run), nil, &r); err != nil {
 				return err
 			}
+
 			e := json.NewEncoder(out)
 			e.SetIndent("", "  ")
 			return e.Encode(r.Verdict.Data.Night)
 		},
 	}
+
 	cmd.Flags().BoolVar(&verbose, "verbose", false, "on a terminal, show the details, as a pipe gets them")
 	jsonFlag(cmd, &asJSON)
 	return cmd
@@ -83,6 +88,7 @@ func showSections(out io.Writer, a advisor, r runs.Run) {
 		}
 		paragraphs = append(paragraphs, strings.Join(lines, "\n"))
 	}
+
 	small := append(runview.SmallPrint(r.Verdict.Lines), "--verbose shows the details")
 	line(out, strings.Join(append(paragraphs, s.styled(faint, s.plain(strings.Join(small, " · ")))), "\n\n"))
 }

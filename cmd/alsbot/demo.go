@@ -25,6 +25,7 @@ func demo() *cobra.Command {
 			return advised{fmt.Errorf("starting %s: %w", program, err), "Every package brings it. In a clone, run `make demo`"}
 		},
 	}
+
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8080", "serve the page at this loopback `HOST:PORT`")
 	return cmd
 }

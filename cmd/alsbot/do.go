@@ -47,14 +47,17 @@ func (c *cli) do() *cobra.Command {
 			if len(words) == 0 {
 				return wrongUsage(cmd, nil)
 			}
+
 			l, err := c.local()
 			if err != nil {
 				return err
 			}
+
 			l.verbose = verbose
 			return c.giveCommand(cmd, l, grammar.Join(words), wait, asJSON)
 		},
 	}
+
 	runFlags(cmd, &wait, &asJSON, &verbose)
 	return cmd
 }
@@ -89,6 +92,7 @@ func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
 			i++
 		}
 	}
+
 	return words, cmd.Flags().Parse(own)
 }
 
@@ -131,12 +135,14 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans reply.Answer, w
 		why := cmp.Or(ans.Why, said) // Only a refusal has its cause apart from its advice.
 		return advised{errors.New(why), cmp.Or(ans.Next, "To see all commands, run `alsbot do help`")}
 	}
+
 	if asJSON {
 		out = io.Discard
 	}
 	if ans.Run != "" && ans.Small != "" && !asJSON { // It says how a guess was read.
 		show(cmd.ErrOrStderr(), ans.Small)
 	}
+
 	var end error
 	if ans.Run != "" && wait && !ans.Bad {
 		accepted := said
@@ -148,14 +154,17 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans reply.Answer, w
 	} else {
 		l.showAnswer(out, said, ans, grammar.NamedCluster(text))
 	}
+
 	if ans.Bad {
 		return exitError(1)
 	}
+
 	// With --json, a run that ended with a bad exit status is still printed.
 	couldNotFollow := end != nil && !errors.As(end, new(exitError))
 	if !asJSON || couldNotFollow {
 		return end
 	}
+
 	d := done{Answer: said, Report: ans.Pre, Table: ans.Table}
 	if ans.Run != "" {
 		var r runs.Run
@@ -164,6 +173,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans reply.Answer, w
 		}
 		d.Run = new(runjson.Of(r))
 	}
+
 	return errors.Join(end, printJSON(cmd.OutOrStdout(), d))
 }
 
@@ -175,6 +185,7 @@ func (l *local) showAnswer(out io.Writer, said string, ans reply.Answer, cluster
 			showScreen(out, l.advisor, ans.Screen, zone)
 			return
 		}
+
 		said = prose.InZone(said, zone)
 		before, rows, after := prose.CutTable(ans.Pre+"\n", ans.Table)
 		ans.Table = nil
@@ -185,8 +196,10 @@ func (l *local) showAnswer(out io.Writer, said string, ans reply.Answer, cluster
 			}
 			ans.Table = append(ans.Table, row)
 		}
+
 		ans.Pre = prose.InZone(before, zone) + prose.Table(ans.Table) + prose.InZone(after, zone)
 	}
+
 	l.advisor.say(out, said)
 	showReport(out, l.advisor.withExample(out, ans.Pre), ans.Table)
 	if s := screenOf(out); s.terminal && ans.Bad {

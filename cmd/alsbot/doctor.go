@@ -37,10 +37,12 @@ func (c *cli) doctor() *cobra.Command {
 			if len(args) == 1 {
 				file = args[0]
 			}
+
 			if file == "-" {
 				show(cmd.OutOrStdout(), c.examine(cmd.Context(), connect))
 				return nil
 			}
+
 			f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if errors.Is(err, fs.ErrExist) {
 				return usageError{fmt.Errorf("%s exists: name another file", file)}
@@ -48,14 +50,17 @@ func (c *cli) doctor() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("writing the report: %w", err)
 			}
+
 			_, err = io.WriteString(f, c.examine(cmd.Context(), connect))
 			if err := errors.Join(err, f.Close()); err != nil {
 				return fmt.Errorf("writing the report: %w", err)
 			}
+
 			show(cmd.OutOrStdout(), file+" has the report. Secrets are masked, names are not: read it before you share it")
 			return nil
 		},
 	}
+
 	cmd.Flags().BoolVar(&connect, "connect", false, "also check access, response times and clocks of Slack and every node")
 	return cmd
 }

@@ -32,13 +32,16 @@ const (
 func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.Writer) error {
 	p := working(errOut, "run "+id)
 	defer p.end()
+
 	out = p.above(out)
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
+
 	var story progressView = &narrator{out: out, advisor: l.advisor, accepted: accepted}
 	if isTerminal(out) && screenOf(errOut).redraws {
 		story = &board{out: out, progress: p, accepted: accepted}
 	}
+
 	var archive meter
 	warnings := warner{out: out}
 	answered := time.Now() // This is when the bot last answered.
@@ -66,6 +69,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		case err != nil:
 			return err
 		}
+
 		answered = time.Now()
 		tick.Reset(pollEvery + time.Duration(len(r.Steps))*pollPerStep)
 		story.update(ctx, l, r, answered)
@@ -74,6 +78,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 			p.end()
 			return ended(ctx, l, r, out)
 		}
+
 		step := longStep(r, answered)
 		bytes := archive.written(ctx, l, id, step)
 		story.step(id, step, bytes, answered)
@@ -113,6 +118,7 @@ func (n *narrator) update(ctx context.Context, l *local, r runs.Run, now time.Ti
 		n.members(ctx, l, r)
 		return
 	}
+
 	beginsToWait := r.State == runs.Awaiting && n.lastState != r.State
 	n.state(r, now)
 	if beginsToWait {
@@ -133,6 +139,7 @@ func (n *narrator) state(r runs.Run, now time.Time) {
 	if n.lastState == "" && !quick(r, now) {
 		show(n.out, n.accepted)
 	}
+
 	n.lastState = r.State
 	show(n.out, "run "+r.ID+": "+string(r.State))
 	if r.State == runs.Awaiting {
@@ -160,12 +167,14 @@ func (n *narrator) step(id, step string, bytes int64, now time.Time) {
 	if step == "" || step == n.lastStep && !grown {
 		return
 	}
+
 	n.lastStep = step
 	n.lastBytes = bytes
 	n.lastAt = now
 	if bytes > 0 {
 		step += ", " + prose.Size(bytes) + " written"
 	}
+
 	show(n.out, "run "+id+": "+step)
 }
 
@@ -195,10 +204,12 @@ func (m *meter) written(ctx context.Context, l *local, id, step string) int64 {
 	if step == "" || m.failed || time.Since(m.at) < measureEvery {
 		return m.bytes
 	}
+
 	if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"/written", nil, &m.bytes); err != nil {
 		m.bytes = 0
 		m.failed = true
 	}
+
 	m.at = time.Now()
 	return m.bytes
 }

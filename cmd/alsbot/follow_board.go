@@ -37,15 +37,18 @@ func (b *board) update(ctx context.Context, l *local, r runs.Run, now time.Time)
 		show(b.out, b.accepted)
 		b.accepted = ""
 	}
+
 	if r.State.Final() {
 		return
 	}
+
 	current := currentMember(ctx, l, r)
 	if current.State == runs.Awaiting && !current.Stalled() && b.asking != current.ID {
 		b.asking = current.ID
 		showPromotion(ctx, l, current, b.out)
 		l.advisor.say(b.out, "An approver decides in Slack. Ctrl-C leaves the request open. To withdraw it, run `cancel "+r.ID+"`.")
 	}
+
 	b.now = standing{
 		label: runview.Of(current).Label, remark: current.Remark, since: r.Asked, clusters: clusterRows(r), noun: nodeNoun(current),
 	}
@@ -53,9 +56,11 @@ func (b *board) update(ctx context.Context, l *local, r runs.Run, now time.Time)
 		b.now.hosts = hostRows(current)
 		b.now.step = longStep(current, now)
 	}
+
 	if r.OnGroup() && !r.IsSequence() { // The steps of such a run are its clusters.
 		b.now.label, b.now.step = "Asking the clusters", ""
 	}
+
 	b.progress.setView(b.now.lines)
 }
 
@@ -103,29 +108,35 @@ func (st standing) lines(s screen, now time.Time) []string {
 		}
 		head = append(head, fmt.Sprintf("%d of %s done", done, prose.Count(len(st.hosts), st.noun)))
 	}
+
 	lines := []string{s.spinner(now) + " " + s.plain(strings.Join(append(head, prose.Duration(now.Sub(st.since))), " · "))}
 	details := st.remark
 	// A step outside the turns, such as a download, has no row.
 	if details == "" && !slices.ContainsFunc(st.hosts, func(h row) bool { return h.mark == markBusy }) {
 		details = prose.Capitalized(st.step)
 	}
+
 	if details != "" {
 		details = wrap(rowIndent+s.oneLine(details), s.width()-1, len(rowIndent))
 		lines = append(lines, strings.Split(details, "\n")...)
 	}
+
 	space := s.redrawableLines() - len(lines)
 	if len(st.hosts) > 0 {
 		space /= 2
 	}
+
 	lines = append(lines, s.rows(condensed(st.clusters, space, "cluster"), now)...)
 	hosts := condensed(st.hosts, s.redrawableLines()-len(lines), st.noun)
 	if len(st.clusters) == 0 {
 		return append(lines, s.rows(hosts, now)...)
 	}
+
 	s.columns = s.width() - len(rowIndent)
 	for _, host := range s.rows(hosts, now) {
 		lines = append(lines, rowIndent+host)
 	}
+
 	return lines
 }
 

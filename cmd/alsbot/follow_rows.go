@@ -24,9 +24,11 @@ func (e *earlyRows) show(out io.Writer, r runs.Run, now time.Time) {
 	if e.first.IsZero() {
 		e.first = now
 	}
+
 	if now.Sub(e.first) < groupresult.ShowAfter {
 		return
 	}
+
 	rows := groupresult.Rows(r)
 	skip := 0
 	if e.printed == nil {
@@ -35,8 +37,10 @@ func (e *earlyRows) show(out io.Writer, r runs.Run, now time.Time) {
 		rows = slices.DeleteFunc(rows, func(row groupresult.Row) bool { return row.State == groupresult.Pending || e.printed[row.Cluster] })
 		skip = 1 // The heads are already printed.
 	}
+
 	for _, row := range rows {
 		e.printed[row.Cluster] = row.State != groupresult.Pending
 	}
+
 	showRaw(out, prose.Table(groupresult.Table(rows)[skip:]))
 }

@@ -12,6 +12,7 @@ func (n *narrator) members(ctx context.Context, l *local, seq runs.Run) {
 		n.lastNotes = make([]string, len(seq.Members))
 		show(n.out, n.accepted)
 	}
+
 	for i, m := range seq.Members {
 		if m.Run == "" || m.Note == n.lastNotes[i] || seq.State.Final() {
 			continue

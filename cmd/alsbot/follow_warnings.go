@@ -37,10 +37,12 @@ func (w *warner) showRequest(l *local, r runs.Run) {
 	if r.State != runs.Awaiting || r.Plan == nil || slices.Contains(w.warned, r.ID) {
 		return
 	}
+
 	w.warned = append(w.warned, r.ID)
 	if risk := impact.Risk(r.Operation(), *r.Plan); risk != "" {
 		show(w.out, risk)
 	}
+
 	for _, f := range r.Plan.Warnings() {
 		if text := prose.Sentence(f.Text); text != w.early {
 			l.advisor.say(w.out, strings.TrimSpace("Warning: "+text+" "+f.Fix.Text))

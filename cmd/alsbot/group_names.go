@@ -21,6 +21,7 @@ func groupSuggestions(cfg *config.Config) (out []grammar.Suggestion) {
 	if len(cfg.Clusters) > 1 {
 		names = append(names, config.GroupAll)
 	}
+
 	for _, name := range names {
 		members, ok := cfg.Group(name)
 		var clusters []string
@@ -31,6 +32,7 @@ func groupSuggestions(cfg *config.Config) (out []grammar.Suggestion) {
 			out = append(out, grammar.Suggestion{Text: name, Help: "group: " + report.NameClusters(clusters)})
 		}
 	}
+
 	return out
 }
 

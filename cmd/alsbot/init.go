@@ -45,6 +45,7 @@ func (c *cli) init() *cobra.Command {
 			return nil
 		},
 	}
+
 	o.addFlags(cmd, "servers")
 	return cmd
 }
@@ -62,10 +63,12 @@ func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) erro
 	if _, err := os.Lstat(path); err == nil {
 		return errExists(path)
 	}
+
 	own, err := placesBeside(path)
 	if err != nil {
 		return err
 	}
+
 	draft := &firstconfig.Draft{}
 	wanted, err := o.wanted(cmd, draft, hosts)
 	if err == nil {
@@ -77,6 +80,7 @@ func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) erro
 	if err := writeNewConfig(path, draft.Text(own)); err != nil {
 		return err
 	}
+
 	show(cmd.OutOrStdout(), nextSteps(path, draft))
 	return nil
 }
@@ -101,6 +105,7 @@ func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts 
 		return nil, advised{errors.New("no host is named"),
 			"Name them as you do for ssh: `alsbot init web1 web2`. Or use --inventory or --als"}
 	}
+
 	for _, text := range hosts {
 		found, err := hostform.Parse(text)
 		if err != nil {
@@ -110,6 +115,7 @@ func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts 
 			wanted = append(wanted, firstconfig.Wanted{Host: h})
 		}
 	}
+
 	if o.inventory != "" {
 		listed, err := readInventory(cmd.Context(), cmd.InOrStdin(), draft, o.inventory)
 		if err != nil {
@@ -117,6 +123,7 @@ func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts 
 		}
 		wanted = append(wanted, listed...)
 	}
+
 	if o.core != "" {
 		core, err := hostform.ParseOne(o.core)
 		if err != nil {
@@ -124,6 +131,7 @@ func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts 
 		}
 		wanted = append(wanted, firstconfig.Wanted{Host: core, IsCore: true})
 	}
+
 	return wanted, nil
 }
 
@@ -136,6 +144,7 @@ func readInventory(ctx context.Context, stdin io.Reader, draft *firstconfig.Draf
 		defer file.Close() //nolint:errcheck // The file is only read.
 		stdin = file
 	}
+
 	wanted, err := draft.ReadInventory(stdin, draft.AskAnsible(ctx, path))
 	if err != nil {
 		return nil, fmt.Errorf("--inventory %s %w", path, err)
@@ -149,6 +158,7 @@ func placesBeside(path string) (firstconfig.Paths, error) {
 	if path == systemConfig {
 		return firstconfig.Paths{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}, err
 	}
+
 	dir := filepath.Dir(path)
 	own := firstconfig.Paths{Store: filepath.Join(dir, "alsbot.db"), Socket: filepath.Join(dir, "alsbot.sock")}
 	// Two configs with one store would take each other's clusters for removed.
@@ -166,6 +176,7 @@ func writeNewConfig(path string, text []byte) error {
 			"Create its directory, or name a file in a directory of your own with --config"}
 	}
 	defer os.Remove(draft.Name()) //nolint:errcheck // The config has its own name by then.
+
 	_, err = draft.Write(text)
 	if err := errors.Join(err, draft.Sync(), draft.Close()); err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
@@ -173,6 +184,7 @@ func writeNewConfig(path string, text []byte) error {
 	if _, err := config.Load(draft.Name(), nil); err != nil {
 		return fmt.Errorf("nothing was written: %s", strings.ReplaceAll(err.Error(), draft.Name(), path))
 	}
+
 	err = os.Link(draft.Name(), path)
 	if errors.Is(err, os.ErrExist) {
 		return errExists(path)
@@ -186,17 +198,20 @@ func nextSteps(path string, draft *firstconfig.Draft) string {
 	if path != where(localConfig, systemConfig) {
 		program += " --config " + shell.Quote(path)
 	}
+
 	lines := []string{"Wrote " + path + ": " + prose.Visible(draft.Summary()) + "."}
 	clusters, sentences := draft.Untrusted()
 	for i, name := range clusters {
 		lines = append(lines, "", sentences[i]+" Compare and accept the keys first:", "  "+program+" trust "+name)
 	}
+
 	start := program + " serve"
 	if path == systemConfig {
 		lines = append(lines, "",
 			"The service runs as the user alsbot, who must be able to read this file and its keys: see docs/reference/by-hand.md.")
 		start = "systemctl enable --now alsbot"
 	}
+
 	return strings.Join(append(lines, "", "Start alsbot, and ask it from a second terminal in this directory:", "  "+start,
 		"  "+program+" do "+draft.FirstCommand()), "\n")
 }

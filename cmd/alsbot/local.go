@@ -61,13 +61,16 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 		}
 		in = bytes.NewReader(b)
 	}
+
 	req, err := http.NewRequestWithContext(ctx, method, "http://alsbot"+path, in)
 	if err != nil {
 		return nil, fmt.Errorf("preparing the request: %w", err)
 	}
+
 	if !l.anyRelease {
 		req.Header.Set(app.VersionHeader, app.Version())
 	}
+
 	resp, err := l.http.Do(req)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
 		return nil, advised{fmt.Errorf("%w: no answer at %s (admin.socket)", errNotRunning, l.path),
@@ -83,6 +86,7 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, advised{errors.New("alsbot runs, but doesn't answer"), "Its log says why: `journalctl -u alsbot -n 50`"}
 	}
+
 	if err != nil {
 		next := "Try again; alsbot's log says what happened"
 		if path == "/ask" || path == "/propose" {
@@ -90,8 +94,10 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 		}
 		return nil, advised{fmt.Errorf("asking the running alsbot: %w", err), next}
 	}
+
 	if resp.StatusCode != http.StatusOK {
 		defer resp.Body.Close()
+
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // Use as much of the reason as has arrived.
 		err := errors.New(strings.TrimSpace(string(text)))
 		if resp.StatusCode == http.StatusNotFound {
@@ -104,8 +110,10 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 		if resp.StatusCode == http.StatusServiceUnavailable {
 			return nil, standsByError{err}
 		}
+
 		return nil, err
 	}
+
 	return resp.Body, nil
 }
 
@@ -126,6 +134,7 @@ func (c *cli) local() (*local, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	l := newLocal(cfg.Admin.Socket)
 	l.cfg = cfg
 	l.advisor = c.advisor()
@@ -133,6 +142,7 @@ func (c *cli) local() (*local, error) {
 		all, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
 		return all
 	})
+
 	return l, nil
 }
 
@@ -158,16 +168,19 @@ func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark s
 	} else if mark != "" { // The output is a part of a result, which people read.
 		path += "?plain" // The bot leaves out the lines that scripts print for alsbot.
 	}
+
 	body, err := l.ask(ctx, http.MethodGet, path, nil)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
+
 	if isTerminal(out) {
 		all, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
 		showRaw(out, marked(inert(string(all)), mark))
 		return err
 	}
+
 	_, err = io.Copy(out, body)
 	return err
 }

@@ -48,11 +48,13 @@ func (p *logPipe) write(line []byte) {
 	if line == nil {
 		return
 	}
+
 	if n := p.lost.Swap(0); n > 0 {
 		if _, err := fmt.Fprintf(p.to, "alsbot: %d log lines were lost: nothing was reading the log\n", n); err != nil {
 			p.lost.Add(n)
 		}
 	}
+
 	if _, err := p.to.Write(line); err != nil {
 		p.lost.Add(1)
 	}
@@ -74,6 +76,7 @@ func (p *logPipe) flush() {
 	for len(p.lines) > 0 && time.Now().Before(until) {
 		time.Sleep(5 * time.Millisecond)
 	}
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -85,6 +88,7 @@ func (p *logPipe) flush() {
 		case <-time.After(flushWait):
 		}
 	}()
+
 	select {
 	case <-done:
 	case <-time.After(flushWait):

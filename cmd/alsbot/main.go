@@ -47,9 +47,11 @@ func main() {
 	if err == nil {
 		return
 	}
+
 	if !errors.As(err, new(exitError)) { // An exitError has already been printed.
 		printError(os.Stderr, c.advisor(), err, asksJSON(os.Args[1:]))
 	}
+
 	os.Exit(status(err))
 }
 
@@ -68,6 +70,7 @@ func status(err error) int {
 	case errors.Is(err, store.ErrDamaged), errors.Is(err, store.ErrMoved), errors.Is(err, store.ErrNewer), errors.Is(err, store.ErrReplaced):
 		return exitDamaged
 	}
+
 	return 1
 }
 
@@ -176,6 +179,7 @@ func family(cmd *cobra.Command) {
 		}
 		return usageError{advised{fmt.Errorf("there is no command %q", args[0]), next}}
 	}
+
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	cmd.DisableFlagsInUseLine = true
 }
@@ -187,10 +191,12 @@ func answerUsage(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		answerUsage(sub)
 	}
+
 	fits := cmd.Args
 	if cmd.HasSubCommands() || fits == nil {
 		return
 	}
+
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if fits(cmd, args) == nil {
 			return nil
@@ -229,6 +235,7 @@ func (c *configFile) loadBy(load func(string, []string) (*config.Config, error))
 	if err != nil {
 		return nil, usageError{err}
 	}
+
 	return cfg, nil
 }
 
@@ -242,46 +249,55 @@ func (c *cli) serve() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			out := newLogPipe(os.Stderr)
 			defer out.flush()
+
 			log := slog.New(logHandler(out, cfg.Log))
 			slog.SetDefault(log) // The logging of libraries must not block on a slow reader either.
 			for _, w := range cfg.Warnings {
 				log.Warn(w)
 			}
+
 			r := &app.Reloader{Load: c.load, Log: log, Running: cfg}
 			how.Reload = r.Reload
 			how.Changed = func() bool { return r.Changed(cfg) }
 			err = r.Run(cmd.Context(), func(ctx context.Context) error {
 				defer outlive(r)()
+
 				go r.TakeUpSecrets(ctx, cfg)
 				if err := how.StandBy(ctx, cfg, log); ctx.Err() != nil {
 					return nil
 				} else if err != nil {
 					return err
 				}
+
 				a, err := app.New(cfg, log, how)
 				if err == nil {
 					r.Serves(a)
 					err = a.Run(ctx)
 					log.Info("alsbot has stopped; commands on nodes keep running")
 				}
+
 				out.flush()
 				return err
 			})
 			if err == nil {
 				return nil
 			}
+
 			show(out, "alsbot: "+err.Error())
 			return exitError(status(err))
 		},
 	}
+
 	for _, name := range []string{"accept-restored", "new-store"} { // Existing units and scripts may still pass these flags.
 		cmd.Flags().Bool(name, false, "does nothing: every start accepts a restored or a new store")
 		if err := cmd.Flags().MarkHidden(name); err != nil {
 			panic(err)
 		}
 	}
+
 	return cmd
 }
 
@@ -303,6 +319,7 @@ func outlive(r *app.Reloader) (end func()) {
 			}
 		}
 	}()
+
 	return func() { close(done) }
 }
 
@@ -318,8 +335,10 @@ func (c *cli) check() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			p := checking(cmd.OutOrStdout(), cmd.ErrOrStderr(), asJSON)
 			defer p.end()
+
 			var found []app.Checked
 			passed := 0
 			line := app.PrintChecks(wrapped{p.above(cmd.OutOrStdout())})
@@ -336,11 +355,13 @@ func (c *cli) check() *cobra.Command {
 					line(c)
 				}
 			}
+
 			good := app.CheckWithProgress(cmd.Context(), cfg, connect, tell, p.atNodes)
 			good = app.CheckNames(cfg, coresOnRecord(cmd.Context(), cfg, connect), tell) && good
 			if targets {
 				good = app.CheckNotify(cmd.Context(), cfg, tell) && good
 			}
+
 			switch {
 			case asJSON:
 				err = printJSON(p.above(cmd.OutOrStdout()), checks{good, found})
@@ -351,6 +372,7 @@ func (c *cli) check() *cobra.Command {
 			case !connect:
 				show(p.above(cmd.OutOrStdout()), "Slack and the nodes weren't checked. To check them, run `alsbot check --connect`.")
 			}
+
 			hasBrokenSchedules := len(cfg.Broken) > 0
 			if err == nil && hasBrokenSchedules {
 				return exitError(exitConfig)
@@ -361,6 +383,7 @@ func (c *cli) check() *cobra.Command {
 			return err
 		},
 	}
+
 	cmd.Flags().BoolVar(&connect, "connect", false, "also check the Slack app's scopes and channels, and log in to every node")
 	cmd.Flags().BoolVar(&verbose, "verbose", false, "with --connect, also list the checks that passed")
 	cmd.Flags().BoolVar(&targets, "notify", false, "also send a test message to every target in the config's notify section")
@@ -402,10 +425,12 @@ func (c *cli) manifest() *cobra.Command {
 				show(cmd.ErrOrStderr(), "This is the manifest for the default settings, because you have no permission to read "+path+".")
 				path = localConfig // This file is missing, and a missing file stands for the defaults.
 			}
+
 			m, err := app.Manifest(path, os.Environ())
 			if err != nil {
 				return err
 			}
+
 			_, err = cmd.OutOrStdout().Write(m)
 			return err
 		},
@@ -425,6 +450,7 @@ func version() *cobra.Command {
 			return err
 		},
 	}
+
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }

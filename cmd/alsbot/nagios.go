@@ -39,6 +39,7 @@ func (c *cli) nagios() *cobra.Command {
 			return c.plugin(ctx, cmd.OutOrStdout(), args, cluster, socket)
 		},
 	}
+
 	c.oneClusterFlag(cmd, &cluster, "the cluster's `name`; optional if there is only one")
 	cmd.Flags().StringVar(&socket, "socket", "", "the running bot's `socket`; with this flag, alsbot needs no config")
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {

@@ -24,6 +24,7 @@ func (c *cli) problems() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if !asJSON {
 				text := "problems"
 				if cluster != "" {
@@ -31,6 +32,7 @@ func (c *cli) problems() *cobra.Command {
 				}
 				return c.giveCommand(cmd, l, text, true, false)
 			}
+
 			all, err := l.problems(cmd.Context(), cluster)
 			if err != nil {
 				return err
@@ -38,6 +40,7 @@ func (c *cli) problems() *cobra.Command {
 			return printJSON(cmd.OutOrStdout(), all)
 		},
 	}
+
 	c.oneClusterFlag(cmd, &cluster, "only the problems of the cluster with this `name`")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd

@@ -18,6 +18,7 @@ func (c *cli) procedures() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			good, err := proceduretrial.Run(cfg, args[0], cmd.OutOrStdout())
 			if err != nil {
 				return err
@@ -28,6 +29,7 @@ func (c *cli) procedures() *cobra.Command {
 			return nil
 		},
 	})
+
 	family(root)
 	return root
 }

@@ -20,6 +20,7 @@ func showPromotion(ctx context.Context, l *local, r runs.Run, out io.Writer) {
 	if !ops.InstallsSoftware(r.Request) || l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/promotion", nil, &p) != nil {
 		return
 	}
+
 	show(out, p.Elsewhere)
 	if grammar.NamedCluster(p.Command) != "" {
 		l.advisor.say(out, model.Advise("To install this on @%s now, type %s.", p.Next, model.Typed(p.Command)).Text)

@@ -25,6 +25,7 @@ func (c *cli) reconcile() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			var found housekeeping.Reconciled
 			p := working(cmd.ErrOrStderr(), "asking every node")
 			err = l.decode(cmd.Context(), http.MethodGet, "/reconcile", nil, &found)
@@ -35,10 +36,12 @@ func (c *cli) reconcile() *cobra.Command {
 			if !asJSON {
 				return reconciled(cmd.OutOrStdout(), found)
 			}
+
 			end := reconciled(io.Discard, found)
 			return errors.Join(end, printJSON(cmd.OutOrStdout(), found))
 		},
 	}
+
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }
@@ -49,15 +52,18 @@ func reconciled(out io.Writer, found housekeeping.Reconciled) error {
 	for _, s := range found.Unnamed {
 		show(out, s)
 	}
+
 	tried := len(found.Nodes) + len(found.Silent)
 	if len(found.Nodes) == 0 {
 		show(out, fmt.Sprintf("none of %d nodes answered", tried))
 	} else {
 		show(out, fmt.Sprintf("asked %d of %d nodes: %s", len(found.Nodes), tried, strings.Join(found.Nodes, ", ")))
 	}
+
 	for _, s := range found.Silent {
 		show(out, "no answer: "+s)
 	}
+
 	if len(found.Found) > 0 {
 		rows := [][]string{{"NODE", "ID", "THERE", "SINCE", "EXIT", "BYTES", "STORE", "COMMAND"}}
 		for _, f := range found.Found {
@@ -73,16 +79,20 @@ func reconciled(out io.Writer, found housekeeping.Reconciled) error {
 			if what == "" {
 				what = "(cleaned)"
 			}
+
 			rows = append(rows, []string{f.Node, f.ID, string(f.State), since, exit, strconv.FormatInt(f.Size, 10), f.Store, what})
 		}
+
 		if err := table(out, rows); err != nil {
 			return err
 		}
+
 		show(out, fmt.Sprintf("%d of %d commands on %d nodes don't match the store. alsbot reran none of them and won't", len(found.Found), len(found.Found)+found.Known, len(found.Nodes)))
 		advise(out, found)
 		again(out, found)
 		return exitError(1)
 	}
+
 	if len(found.Nodes) > 0 {
 		show(out, fmt.Sprintf("all %d commands on %d nodes are known", found.Known, len(found.Nodes)))
 	}

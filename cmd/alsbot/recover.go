@@ -27,13 +27,16 @@ func (c *cli) recover() *cobra.Command {
 			if o.Config, err = c.load(); err != nil {
 				return err
 			}
+
 			if strings.Contains(o.Snapshot, "/") && !strings.HasPrefix(o.Snapshot, "s3://") {
 				if o.Snapshot, err = filepath.Abs(o.Snapshot); err != nil {
 					return err
 				}
 			}
+
 			p := working(cmd.ErrOrStderr(), "recovering")
 			defer func() { p.end() }()
+
 			o.Say = func(line string) { show(p.above(cmd.OutOrStdout()), line) }
 			o.Table = func(rows [][]string) { showRaw(p.above(cmd.OutOrStdout()), prose.Table(rows)) }
 			o.Progress = func(step string, done, all int) {
@@ -42,6 +45,7 @@ func (c *cli) recover() *cobra.Command {
 				}
 				p.at(step, 0)
 			}
+
 			o.Confirm = func() error {
 				if yes {
 					return nil
@@ -53,9 +57,11 @@ func (c *cli) recover() *cobra.Command {
 			if err = recovery.Run(cmd.Context(), o); errors.Is(err, recovery.ErrUnfinished) {
 				return exitError(1)
 			}
+
 			return err
 		},
 	}
+
 	cmd.Flags().BoolVar(&yes, "yes", false, "don't ask whether the old alsbot is off")
 	cmd.Flags().StringVar(&o.Snapshot, "snapshot", "",
 		"the `name` or path of the snapshot to restore, or none; default: the newest sound one")
@@ -72,6 +78,7 @@ func askWhetherOff(cmd *cobra.Command) error {
 		line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // The end of the input is no yes.
 		answer <- strings.ToLower(strings.TrimSpace(line))
 	}()
+
 	select {
 	case word := <-answer:
 		if word == "yes" || word == "y" {
@@ -79,5 +86,6 @@ func askWhetherOff(cmd *cobra.Command) error {
 		}
 	case <-cmd.Context().Done():
 	}
+
 	return advised{errors.New("nothing was changed"), "When the old alsbot is off, run this again, and type yes or add --yes"}
 }

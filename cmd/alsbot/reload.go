@@ -28,6 +28,7 @@ func (c *cli) reload() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			l := newLocalOfAnyRelease(cfg.Admin.Socket)
 			old := l.predecessor(cmd.Context(), cfg.Store.Engine == "etcd")
 			var mistakes string
@@ -43,10 +44,12 @@ func (c *cli) reload() *cobra.Command {
 			if mistakes != "" {
 				return usageError{errors.New(mistakes)}
 			}
+
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), "alsbot reloads its config. Runs continue.")
 			for _, b := range cfg.Broken {
 				show(cmd.ErrOrStderr(), b.Says())
 			}
+
 			if !l.awaitSuccessor(cmd.Context(), old) {
 				return advised{errors.New("alsbot has accepted the config, but doesn't answer yet"), "Its log says why: `journalctl -u alsbot -n 50`"}
 			}
@@ -85,16 +88,19 @@ func (old predecessor) isReplaced(path string) bool {
 func (l *local) httpStatus(ctx context.Context) int {
 	ctx, cancel := context.WithTimeout(ctx, restartTime)
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://alsbot/", nil)
 	if err != nil {
 		return 0
 	}
+
 	l.http.CloseIdleConnections() // An earlier connection may lead to the bot before the reload.
 	resp, err := l.http.Do(req)
 	if err != nil {
 		return 0
 	}
 	defer resp.Body.Close()
+
 	return resp.StatusCode
 }
 
@@ -103,17 +109,20 @@ func (l *local) httpStatus(ctx context.Context) int {
 func (l *local) awaitSuccessor(ctx context.Context, old predecessor) bool {
 	ctx, cancel := context.WithTimeout(ctx, reloadTime)
 	defer cancel()
+
 	away := time.Now() // This is when the bot last gave no answer.
 	for {
 		answer := 0
 		if old.isReplaced(l.path) {
 			answer = l.httpStatus(ctx)
 		}
+
 		if answer == 0 {
 			away = time.Now()
 		} else if answer != http.StatusServiceUnavailable || old.standsBy || time.Since(away) > restartTime {
 			return true
 		}
+
 		select {
 		case <-ctx.Done():
 			return false

@@ -21,6 +21,7 @@ func (c *cli) replicas() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			all, err := app.Replicas(cmd.Context(), cfg)
 			if err != nil {
 				return err
@@ -28,16 +29,19 @@ func (c *cli) replicas() *cobra.Command {
 			if asJSON {
 				return printJSON(cmd.OutOrStdout(), all)
 			}
+
 			if len(all) == 0 {
 				show(cmd.ErrOrStderr(), "no replica is running")
 				return nil
 			}
+
 			var rows [][]string
 			version, since := "version ", "since "
 			if isTerminal(cmd.OutOrStdout()) {
 				rows = [][]string{{"HOST", "ROLE", "VERSION", "SINCE"}}
 				version, since = "", ""
 			}
+
 			for _, r := range all {
 				role := "stands by"
 				if r.Serves {
@@ -45,9 +49,11 @@ func (c *cli) replicas() *cobra.Command {
 				}
 				rows = append(rows, []string{r.Host, role, version + r.Version, since + r.Since.Format(time.RFC3339)})
 			}
+
 			return table(cmd.OutOrStdout(), rows)
 		},
 	}
+
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }

@@ -37,9 +37,11 @@ func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	if isTerminal(out) {
 		printResult = resultForTerminal
 	}
+
 	if err := printResult(ctx, l, r, out); err != nil {
 		return err
 	}
+
 	showPromotion(ctx, l, r, out)
 	switch r.State {
 	case runs.Succeeded:
@@ -58,12 +60,14 @@ func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) err
 		show(out, cmp.Or(said.Outcome, said.Summary.Recorded))
 		showRaw(out, cmp.Or(r.Verdict.Sheet, r.Verdict.ReportForPeople()))
 	}
+
 	show(out, said.Trouble.Recorded)
 	if reportLacksOutput(r) {
 		if err := printOutputForPipe(ctx, l, r, out); err != nil {
 			return err
 		}
 	}
+
 	show(out, said.Next.Text)
 	return nil
 }
@@ -74,11 +78,13 @@ func printOutputForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer
 	if r.State == runs.Succeeded || !ops.InstallsSoftware(r.Request) {
 		return printOutput(ctx, l, r.ID, out, outputMark)
 	}
+
 	body, err := l.ask(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/output?plain", nil)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
+
 	for lines := bufio.NewReaderSize(body, maxStrippedLine); ; {
 		text, unread := lines.ReadSlice('\n')
 		if _, err := io.WriteString(out, printed.StripANSI(string(text))); err != nil || errors.Is(unread, io.EOF) {
@@ -98,24 +104,29 @@ func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer)
 		showPlan(out, l.advisor, r)
 		return nil
 	}
+
 	if groupresult.HasScreens(r) && r.Verdict != nil && l.cfg != nil && !l.verbose {
 		showClusters(out, l, r)
 		return nil
 	}
+
 	if hasSections(r) && !l.verbose {
 		showSections(out, l.advisor, r)
 		return nil
 	}
+
 	if lines := runview.ScreenOf(r); lines != nil && !l.verbose && r.Verdict.Sheet == "" {
 		showScreen(out, l.advisor, lines, r.Cluster.Zone)
 		showNext(out, l.advisor, r)
 		return nil
 	}
+
 	s := screenOf(out)
 	hosts := hostRows(r)
 	if r.Started.IsZero() {
 		hosts = nil
 	}
+
 	// What an installer prints is only of interest if it has failed. The output of other commands may be their answer.
 	noisy := !r.Request.Dry && (len(hosts) > 0 || r.IsSequence() || ops.InstallsSoftware(r.Request))
 	var err error
@@ -128,12 +139,14 @@ func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer)
 	if err != nil {
 		return err
 	}
+
 	if !l.verbose {
 		hosts = condensed(hosts, maxResultRows, nodeNoun(r))
 	}
 	if len(hosts) > 0 {
 		_, _ = io.WriteString(out, strings.Join(s.rows(hosts, r.Ended), "\n")+"\n\n")
 	}
+
 	showVerdict(out, r, l.verbose)
 	showNext(out, l.advisor, r)
 	return nil
@@ -167,6 +180,7 @@ func showClusters(out io.Writer, l *local, r runs.Run) {
 		}
 		showScreen(out, l.advisor, append([]model.Line{head}, row.Lines()...), zoneOf(l.cfg, strings.TrimPrefix(row.Cluster, "@")))
 	}
+
 	showNext(out, l.advisor, r)
 }
 
@@ -185,6 +199,7 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	if said.Headline == "" && !r.Request.Dry {
 		result = strings.TrimSpace(said.Label + ". " + result)
 	}
+
 	if isAnswer := r.Effect == model.Read || r.Request.Dry; isAnswer && r.State == runs.Succeeded {
 		show(out, result)
 	} else {
@@ -192,18 +207,22 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 		text := wrap(rowIndent+s.plain(result), s.columns, len(rowIndent))
 		line(out, sign+" "+s.words(strings.TrimPrefix(text, rowIndent)))
 	}
+
 	if r.Verdict == nil {
 		return
 	}
+
 	report := cmp.Or(r.Verdict.Sheet, r.Verdict.ReportForPeople())
 	// The sheet of a roll has a table of all hosts, which the rows have summed up.
 	if r.Plan != nil && r.Plan.Roll != nil && !r.Started.IsZero() && !verbose {
 		report = r.Verdict.ReportForPeople()
 	}
+
 	if r.Request.Dry { // A plan has commands for the nodes, which people may copy.
 		showRaw(out, prose.InZone(report, r.Cluster.Zone))
 		return
 	}
+
 	showReport(out, report, r.Verdict.Table)
 }
 
@@ -214,12 +233,14 @@ func printFailure(ctx context.Context, l *local, id string, out io.Writer) error
 		return err
 	}
 	defer body.Close()
+
 	all, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
 	if tail := lastLines(string(all), failureLines); tail != "" {
 		showRaw(out, marked(inert(tail), outputMark))
 		s := screenOf(out)
 		_, _ = io.WriteString(out, "All output: "+s.styled(bold, s.plain(l.advisor.forShell("alsbot output "+id)))+"\n\n")
 	}
+
 	return err
 }
 

@@ -49,6 +49,7 @@ func markOf(state runs.State, concern bool) mark {
 	case state == runs.Succeeded:
 		return markGood
 	}
+
 	return markBad
 }
 
@@ -72,6 +73,7 @@ func hostRows(r runs.Run) (rows []row) {
 	// If no turn explains a failure, the final check has found it, and that may be about any host.
 	inDoubt := (r.State == runs.Failed || r.State == runs.Unconfirmed) &&
 		!slices.ContainsFunc(turns, func(t runview.Turn) bool { return t.Standing != runview.Done && t.Standing != runview.LeftOut })
+
 	for _, t := range turns {
 		next := row{mark: turnMarks[t.Standing], name: t.Node, text: cmp.Or(t.Result, t.Text), kind: t.Text, began: t.Began, ended: t.Ended}
 		switch {
@@ -86,11 +88,14 @@ func hostRows(r runs.Run) (rows []row) {
 		case t.Standing == runview.AtWork:
 			next.ended = time.Time{}
 		}
+
 		if r.State.Final() {
 			next.ended = cmp.Or(next.ended, r.Ended)
 		}
+
 		rows = append(rows, next)
 	}
+
 	return rows
 }
 
@@ -110,6 +115,7 @@ func clusterRows(r runs.Run) (rows []row) {
 			rows = append(rows, row{mark: markOf(m.State, m.Warned), name: "@" + m.Cluster, text: text, kind: text})
 		}
 	}
+
 	return rows
 }
 
@@ -135,6 +141,7 @@ func merged(rows []row, m mark, noun string) (fewer []row) {
 			count[r.kind]++
 		}
 	}
+
 	for _, r := range rows {
 		switch n := count[r.kind]; {
 		case r.mark != m || n == 1:
@@ -144,6 +151,7 @@ func merged(rows []row, m mark, noun string) (fewer []row) {
 			count[r.kind] = 0
 		}
 	}
+
 	return fewer
 }
 
@@ -156,6 +164,7 @@ func (s screen) rows(rows []row, now time.Time) (lines []string) {
 	)
 	var names, reserved int
 	texts := steadyWidth
+
 	for _, r := range rows {
 		names = max(names, ansi.StringWidth(s.oneLine(r.name)))
 		texts = max(texts, ansi.StringWidth(s.oneLine(r.text)))
@@ -163,6 +172,7 @@ func (s screen) rows(rows []row, now time.Time) (lines []string) {
 			reserved = durationWidth
 		}
 	}
+
 	texts = min(texts, max(minLastColumn/2, s.width()-1-markWidth-names-columnGap-reserved))
 	for _, r := range rows {
 		text := s.cut(s.oneLine(r.text), texts)
@@ -171,5 +181,6 @@ func (s screen) rows(rows []row, now time.Time) (lines []string) {
 		}
 		lines = append(lines, s.mark(r.mark)+" "+padded(s.oneLine(r.name), names+columnGap)+text)
 	}
+
 	return lines
 }

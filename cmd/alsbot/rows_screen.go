@@ -18,6 +18,7 @@ func showScreen(out io.Writer, a advisor, lines []model.Line, zone string) {
 	for _, l := range lines[1:] {
 		width = max(width, len([]rune(s.plain(l.Head))))
 	}
+
 	width = min(width, maxHeadColumns)
 	for _, l := range lines[1:] {
 		text := s.oneLine(prose.InZone(l.Text, zone))

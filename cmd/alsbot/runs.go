@@ -30,10 +30,12 @@ func (c *cli) output() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if !asJSON {
 				const noMark = "" // Nothing is put before the lines, because alsbot prints none of its own here.
 				return printOutput(cmd.Context(), l, args[0], cmd.OutOrStdout(), noMark)
 			}
+
 			var r runs.Run
 			if err := l.decode(cmd.Context(), http.MethodGet, "/runs/"+url.PathEscape(args[0])+"?brief", nil, &r); err != nil {
 				return err
@@ -41,6 +43,7 @@ func (c *cli) output() *cobra.Command {
 			return printJSON(cmd.OutOrStdout(), printedBy(r))
 		},
 	}
+
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }
@@ -75,18 +78,21 @@ func (c *cli) runs() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			var list []runs.Run
 			q := url.Values{"n": {fmt.Sprint(n)}, "cluster": {strings.TrimPrefix(cluster, "@")},
 				"state": args, "by": {strings.TrimPrefix(by, "@")}, "since": {since}, "brief": {""}}
 			if err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+q.Encode(), nil, &list); err != nil {
 				return err
 			}
+
 			// A cluster that was removed from the config may still have runs.
 			if len(list) == 0 && cluster != "" && !isGroup(cfg, cluster) {
 				if _, err := app.ClusterNamed(cfg, cluster); err != nil {
 					return err
 				}
 			}
+
 			if asJSON {
 				all := []runjson.Run{}
 				for _, r := range list {
@@ -94,6 +100,7 @@ func (c *cli) runs() *cobra.Command {
 				}
 				return printJSON(cmd.OutOrStdout(), all)
 			}
+
 			if len(list) == 0 {
 				text := "no run matches"
 				if len(args) == 0 && by == "" && since == "" {
@@ -102,9 +109,11 @@ func (c *cli) runs() *cobra.Command {
 				show(cmd.ErrOrStderr(), text)
 				return nil
 			}
+
 			return table(cmd.OutOrStdout(), rowsOfRuns(list, isTerminal(cmd.OutOrStdout()), time.Now()))
 		},
 	}
+
 	cmd.Flags().IntVarP(&n, "number", "n", 20, "the number of runs to list")
 	cmd.Flags().StringVar(&by, "by", "", "only runs requested by a person, me, schedules, or the schedule with this name")
 	cmd.Flags().StringVar(&since, "since", "", "only runs that were active since this time: yesterday, Monday, 2h")

@@ -31,14 +31,17 @@ func screenOf(out io.Writer) screen {
 	if a, ok := out.(above); ok {
 		out = a.out
 	}
+
 	f, ok := out.(*os.File)
 	if !ok {
 		return screen{}
 	}
+
 	size, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ)
 	if err != nil {
 		return screen{}
 	}
+
 	locale := strings.ToLower(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"), os.Getenv("LANG")))
 	term := os.Getenv("TERM")
 	redraws := term != "" && term != "dumb"
@@ -81,6 +84,7 @@ func (s screen) words(text string) string {
 	if !s.colours {
 		return text
 	}
+
 	text = inTicks.ReplaceAllString(text, bold+"$1"+normal)
 	if m := checkLine.FindStringSubmatch(text); m != nil {
 		text = s.paint(m[1]) + strings.TrimPrefix(text, m[1])
@@ -88,6 +92,7 @@ func (s screen) words(text string) string {
 	if m := stateLine.FindStringSubmatch(text); m != nil {
 		text = m[1] + s.paint(m[2])
 	}
+
 	return text
 }
 
@@ -111,6 +116,7 @@ func (s screen) plain(text string) string {
 	if !s.ascii {
 		return text
 	}
+
 	var b strings.Builder
 	for _, r := range asASCII.Replace(text) {
 		if r < utf8.RuneSelf {
@@ -119,6 +125,7 @@ func (s screen) plain(text string) string {
 			fmt.Fprintf(&b, `\u{%x}`, r)
 		}
 	}
+
 	return b.String()
 }
 

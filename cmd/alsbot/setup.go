@@ -36,23 +36,27 @@ func (c *cli) setup() *cobra.Command {
 			if cmd.Flags().Changed("config") && c.path != systemConfig {
 				return usageError{advised{errors.New("setup writes only " + systemConfig), "For another file, use `alsbot init`"}}
 			}
+
 			draft := &firstconfig.Draft{}
 			if len(args) > 0 || o.inventory != "" || o.core != "" {
 				if s.Wanted, err = o.wanted(cmd, draft, args); err != nil {
 					return usageError{err}
 				}
 			}
+
 			s.Resolve = func(wanted []firstconfig.Wanted) (*firstconfig.Draft, error) {
 				return draft, o.resolve(cmd, draft, wanted, &firstconfig.SSH{ConfigFile: o.sshConfig, IsForOneLogin: true})
 			}
 			if cmd.Flags().Changed("all") {
 				s.All = &installsAll
 			}
+
 			s.Cluster = strings.TrimPrefix(o.name, "@")
 			err = s.Run(cmd.Context())
 			return endOfSetup(cmd.ErrOrStderr(), err, s.HasBegun)
 		},
 	}
+
 	o.addFlags(cmd, "production")
 	flags := cmd.Flags()
 	flags.StringVar(&s.Copies, "copies", "", "keep copies of the backups in this `directory`, or in s3://BUCKET/PREFIX")
@@ -84,16 +88,19 @@ func endOfSetup(out io.Writer, err error, hasBegun bool) error {
 	if err == nil {
 		return nil
 	}
+
 	status := exitError(1)
 	if errors.Is(err, context.Canceled) {
 		status, err = service.Interrupted, errors.New("setup was interrupted")
 	} else if errors.As(err, new(setup.InputError)) {
 		status = exitConfig
 	}
+
 	next := "Nothing was changed."
 	if hasBegun {
 		next = "The setup isn't finished. To do what is left, run the same command again."
 	}
+
 	show(out, "\nalsbot: "+err.Error()+"\n"+next)
 	return status
 }
@@ -110,6 +117,7 @@ func (c *cli) setupAsRoot() *cobra.Command {
 				l.cfg, l.advisor = cfg, c.advisor()
 				return newService{c, cmd, l}
 			}
+
 			switch err := root.Do(cmd.Context(), args[0], args[1:]...); {
 			case cmd.Context().Err() != nil:
 				return exitError(service.Interrupted)

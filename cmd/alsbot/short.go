@@ -60,6 +60,7 @@ func (c *cli) short(use, summary, example string) *cobra.Command {
 		}
 		return c.runShort(cmd, words, f)
 	}
+
 	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "answer yes to the question before a restart or a replacement of data")
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "only show what the command would do")
 	cmd.Flags().BoolP("help", "h", false, "show this help")
@@ -74,6 +75,7 @@ func withShortForm(root *cobra.Command, args []string, commands func(config stri
 	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
 		at = 1
 	}
+
 	words, config := withoutCommonFlags(args[at:])
 	if at == 1 && len(words) < 2 || !isShortForm(root, words, func() model.Catalogue { return commands(config) }) {
 		return args
@@ -98,6 +100,7 @@ func withoutCommonFlags(args []string) (words []string, config string) {
 			words = append(words, args[i])
 		}
 	}
+
 	return words, config
 }
 
@@ -118,6 +121,7 @@ func isShortForm(root *cobra.Command, words []string, commands func() model.Cata
 	if len(words) == 0 || strings.HasPrefix(words[0], "-") {
 		return false
 	}
+
 	name, _, _ := strings.Cut(words[0], " ")
 	rest := words[1:]
 	switch own := subcommand(root, name); {
@@ -139,6 +143,7 @@ func isShortForm(root *cobra.Command, words []string, commands func() model.Cata
 		i := slices.IndexFunc(rest, isCluster)
 		return i == 0 || i > 0 && !strings.HasPrefix(rest[i-1], "--")
 	}
+
 	return false
 }
 
@@ -169,10 +174,12 @@ func (c *cli) runShort(cmd *cobra.Command, words []string, f shortFlags) error {
 		return usageError{advised{fmt.Errorf("`%s` needs a service, a role or a cluster", words[0]),
 			fmt.Sprintf("To %[1]s alsbot itself, run `systemctl %[1]s alsbot`", words[0])}}
 	}
+
 	asksHelp := func(word string) bool { return word == "--help" || word == "-h" }
 	if words[0] == "help" || slices.ContainsFunc(words, asksHelp) {
 		return c.showHelp(cmd, slices.DeleteFunc(slices.Clone(words), func(word string) bool { return asksHelp(word) || word == "help" }))
 	}
+
 	l, err := c.local()
 	if err != nil {
 		return err
@@ -180,6 +187,7 @@ func (c *cli) runShort(cmd *cobra.Command, words []string, f shortFlags) error {
 	if words[0] == "restore" && (len(words) == 1 || len(words) == 2 && strings.HasPrefix(words[1], "@")) {
 		return usageError{advised{errors.New("`restore` needs to know what is to come back"), restoreModes(l.cfg, grammar.Join(words))}}
 	}
+
 	l.verbose = f.verbose
 	return c.propose(cmd, l, inFull(grammar.Join(words), l.advisor.commands(), f.dryRun), f)
 }
@@ -190,6 +198,7 @@ func restoreModes(cfg *config.Config, typed string) string {
 	if named, isNamed := cfg.Cluster(grammar.NamedCluster(typed)); isNamed {
 		clusters, where = []config.Cluster{named}, " @"+named.Name
 	}
+
 	var ways []string
 	add := func(purpose, command string) { ways = append(ways, purpose+", run `alsbot "+command+where+"`") }
 	if slices.ContainsFunc(clusters, config.Cluster.IsHosts) {
@@ -197,9 +206,11 @@ func restoreModes(cfg *config.Config, typed string) string {
 		add("To load a database beside the live one", "restore latest --of NAME --beside")
 		add("To replace a database", "restore latest --of NAME")
 	}
+
 	if slices.ContainsFunc(clusters, func(c config.Cluster) bool { return !c.IsHosts() }) {
 		add("To replace all data of an ALS cluster", "restore latest")
 	}
+
 	add("To list the backups", "backups")
 	return strings.Join(ways, ". ")
 }
@@ -216,6 +227,7 @@ func inFull(text string, commands model.Catalogue, isDry bool) string {
 		name := strings.Fields(op.Name)
 		return name[0] == "patch" && (len(name) == 1 || len(words) > 1 && len(prose.Nearest(words[1], name[1:2])) > 0)
 	}
+
 	if len(words) > 0 && words[0] == "patch" && !slices.ContainsFunc(slices.Concat(commands, builtin.Operations), isLonger) {
 		text = strings.Replace(text, "patch", "patch install", 1)
 	}
@@ -235,16 +247,19 @@ func (c *cli) showHelp(cmd *cobra.Command, words []string) error {
 			commands = commands.For(model.HostsCluster)
 		}
 	}
+
 	topic := inFull(grammar.Join(words), commands, false)
 	if req, err := grammar.Parse(topic+" --help", commands); err == nil && len(req.Args) > 0 {
 		topic = strings.Join(req.Args, " ")
 	}
+
 	text, err := grammar.Help(commands, topic)
 	if err != nil {
 		if text, _ = grammar.Help(builtin.Operations, topic); text == "" {
 			return usageError{err}
 		}
 	}
+
 	out := cmd.OutOrStdout()
 	showRaw(out, c.advisor().withExample(out, text)+"\nFlags of the command line:\n"+cmd.LocalFlags().FlagUsages())
 	return nil

@@ -37,6 +37,7 @@ func (c *cli) propose(cmd *cobra.Command, l *local, text string, f shortFlags) e
 		if err != nil {
 			return err
 		}
+
 		if ans.Question != nil {
 			if err := ask.confirm(cmd.Context(), l, *ans.Question); err != nil {
 				return err
@@ -44,16 +45,19 @@ func (c *cli) propose(cmd *cobra.Command, l *local, text string, f shortFlags) e
 			p.At, p.Digest = ans.Question.At, ans.Question.Digest
 			continue
 		}
+
 		offered := offeredCommands(ans.Answer, l.advisor.catalogue())
 		if len(offered) == 0 || !ask.hasTerminal {
 			return c.printAnswered(cmd, l, p.Text, ans.Answer, f.wait, f.asJSON)
 		}
+
 		if len(ans.Buttons) == 0 {
 			l.advisor.say(ask.out, ans.Text)
 		}
 		if p.Text, err = ask.pick(cmd.Context(), l.advisor, offered); err != nil {
 			return err
 		}
+
 		p = reply.Proposal{Text: inFull(p.Text, l.advisor.commands(), f.dryRun)}
 	}
 }
@@ -64,15 +68,18 @@ func offeredCommands(ans reply.Answer, all model.Catalogue) (commands []string) 
 	if !ans.Bad {
 		return nil
 	}
+
 	for _, b := range ans.Buttons {
 		commands = append(commands, b.Command)
 	}
+
 	for _, form := range ans.Forms {
 		if _, err := grammar.ParseForAnyKind(form.Command, all); err != nil {
 			return commands
 		}
 		commands = append(commands, form.Command)
 	}
+
 	return commands
 }
 
@@ -83,13 +90,16 @@ func (l *local) send(cmd *cobra.Command, p reply.Proposal, f shortFlags) (ans pr
 		err = l.decode(cmd.Context(), http.MethodPost, "/ask", p, &ans)
 		return ans, err
 	}
+
 	waiting := working(cmd.ErrOrStderr(), "checking the servers")
 	defer waiting.end()
+
 	err = l.decode(cmd.Context(), http.MethodPost, "/propose", p, &ans)
 	if err != nil && strings.HasPrefix(err.Error(), unknownPath) {
 		err = advised{errors.New("the running alsbot is older than this program, and has no short form"),
 			"Restart it with this version, or put `do` before the command"}
 	}
+
 	return ans, err
 }
 
@@ -121,6 +131,7 @@ func (a asker) read(ctx context.Context, question string) (string, error) {
 		text, _ := a.in.ReadString('\n') // The end of the input is no yes.
 		typed <- text
 	}()
+
 	select {
 	case text := <-typed:
 		if strings.HasSuffix(text, "\n") {
@@ -128,6 +139,7 @@ func (a asker) read(ctx context.Context, question string) (string, error) {
 		}
 	case <-ctx.Done():
 	}
+
 	_, _ = io.WriteString(a.out, "\n")
 	return "", errDeclined
 }
@@ -155,9 +167,11 @@ func (a asker) pick(ctx context.Context, shell advisor, commands []string) (stri
 	if len(commands) == 1 {
 		return commands[0], a.agree(ctx, "Run "+shell.forShell(commands[0])+"?")
 	}
+
 	for i, command := range commands {
 		showRaw(a.out, fmt.Sprintf("%s%d  %s", rowIndent, i+1, command))
 	}
+
 	for {
 		answer, err := a.read(ctx, "Which one?")
 		if err != nil || answer == "" {

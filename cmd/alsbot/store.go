@@ -36,16 +36,19 @@ func (c *cli) snapshot() *cobra.Command {
 			if len(args) == 0 {
 				return snapshotToLocations(cmd, cfg)
 			}
+
 			p := working(cmd.ErrOrStderr(), "copying the store")
 			err = takeSnapshot(cmd.Context(), cfg, args[0], p)
 			p.end()
 			if err != nil {
 				return fmt.Errorf("taking a snapshot: %w", err)
 			}
+
 			whole, err := filepath.Abs(args[0])
 			if err != nil {
 				return err
 			}
+
 			_, err = fmt.Fprintf(shown{cmd.OutOrStdout()}, "%s is a copy of the store. To restore it, %s\nthen start it and run `alsbot reconcile`\n",
 				args[0], restoreLines(cfg.Store.Engine, whole, cfg.Store.Path))
 			return err
@@ -58,6 +61,7 @@ func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
 	if len(cfg.Store.Snapshots.To) == 0 {
 		return wrongUsage(cmd, nil)
 	}
+
 	var answer snapshots.Answer
 	p := working(cmd.ErrOrStderr(), "copying the store")
 	err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots", nil, &answer)
@@ -65,9 +69,11 @@ func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
 	for _, place := range answer.Places {
 		show(cmd.OutOrStdout(), "Written and read back: "+place)
 	}
+
 	for _, warning := range answer.Warnings {
 		show(cmd.ErrOrStderr(), "Warning: "+warning+".")
 	}
+
 	if answer.Failure != "" {
 		return errors.New(answer.Failure)
 	}
@@ -89,15 +95,18 @@ func takeSnapshot(ctx context.Context, cfg *config.Config, file string, p *progr
 	if same(file, cfg.Store.Path) { // The bot would keep writing to a file that has been replaced.
 		return fmt.Errorf("%s is the store itself (store.path): name another file", file)
 	}
+
 	f, err := renameio.NewPendingFile(file, renameio.WithPermissions(0o600))
 	if err != nil {
 		return err
 	}
 	defer f.Cleanup() //nolint:errcheck // only removes the temporary file
+
 	whole, err := filepath.Abs(file)
 	if err != nil {
 		return err
 	}
+
 	body, err := newLocalOfAnyRelease(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/snapshot?"+url.Values{"file": {whole}}.Encode(), nil)
 	switch {
 	case errors.Is(err, errNotRunning):
@@ -109,6 +118,7 @@ func takeSnapshot(ctx context.Context, cfg *config.Config, file string, p *progr
 	if err != nil {
 		return err
 	}
+
 	return f.CloseAtomicallyReplace()
 }
 
@@ -154,6 +164,7 @@ func offlineRead(ctx context.Context, cfg *config.Config, errOut io.Writer, fn f
 		st, copied, err = app.OpenToRead(ctx, cfg)
 		return st, err
 	}
+
 	return withStore(cfg, open, func(st store.Store) error {
 		if copied {
 			show(errOut, "The store is from an earlier alsbot and stays unchanged. Neither this reading nor any damage that it finds is "+

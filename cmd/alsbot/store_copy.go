@@ -36,26 +36,31 @@ func (c *cli) storeCopy() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			p := working(cmd.ErrOrStderr(), "copying the store")
 			n, err := app.CopyStore(cmd.Context(), cfg, from, to, replace, p)
 			p.end()
 			if err != nil {
 				return fmt.Errorf("copying the store: %w", err)
 			}
+
 			records := "all records"
 			if n.Records > 0 {
 				records = english.Plural(n.Records, "record", "")
 			}
+
 			engine, _, _ := strings.Cut(to, ":")
 			next := "Do not start it with the old store again: that store lacks the later runs"
 			if n.Moved != "" {
 				next = "The old store is now " + n.Moved
 			}
+
 			_, err = fmt.Fprintf(shown{cmd.OutOrStdout()}, "Copied and compared: %s, and the output of %s (%s).\nSet store.engine to %s, then start alsbot. %s\n",
 				records, english.Plural(n.Outputs, "step", ""), humanize.IBytes(uint64(n.Bytes)), engine, next)
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&from, "from", "", "the store to copy from")
 	cmd.Flags().StringVar(&to, "to", "", "the store to copy to")
 	cmd.Flags().BoolVar(&replace, "replace", false, "first delete all records in the --to store")

@@ -35,6 +35,7 @@ func (s screen) table(rows [][]string) string {
 	if !s.terminal { // Programs may cut a pipe's columns by counting characters.
 		measure = utf8.RuneCountInString
 	}
+
 	var width []int
 	cells := make([][]string, len(rows))
 	for r, row := range rows {
@@ -46,6 +47,7 @@ func (s screen) table(rows [][]string) string {
 			width[i] = max(width[i], measure(cells[r][i]))
 		}
 	}
+
 	var b strings.Builder
 	for _, row := range cells {
 		isHeader := header.MatchString(strings.Join(row, " "))
@@ -57,16 +59,20 @@ func (s screen) table(rows [][]string) string {
 				b.WriteByte('\n')
 				start, pad = len(rowIndent), len(rowIndent)
 			}
+
 			text := strings.ReplaceAll(wrap(cell, s.columns-start, 0), "\n", "\n"+strings.Repeat(" ", start))
 			if isHeader {
 				text = s.styled(bold, text)
 			}
+
 			b.WriteString(strings.Repeat(" ", pad) + s.paint(text))
 			at = start + measure(cell)
 			pad = width[i] - measure(cell) + columnGap
 		}
+
 		b.WriteByte('\n')
 	}
+
 	return b.String()
 }
 
@@ -77,11 +83,13 @@ func showReport(out io.Writer, text string, rows [][]string) {
 		showRaw(out, text)
 		return
 	}
+
 	text = strings.TrimRight(text, "\n") + "\n"
 	if before, shown, after := prose.CutTable(text, rows); shown != nil {
 		line(out, s.report(before)+s.table(shown)+s.report(after))
 		return
 	}
+
 	line(out, s.report(text))
 }
 

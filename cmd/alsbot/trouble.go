@@ -33,6 +33,7 @@ func apart(err error) (what, next string) {
 	case errors.As(err, &node):
 		next = node.Next
 	}
+
 	return strings.TrimRight(strings.TrimSuffix(err.Error(), next), ".;: "), next
 }
 

@@ -24,14 +24,17 @@ func (c *cli) trust() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			hasAdded := false
 			note := func(t trust.Addition) error {
 				err := noteTrust(cmd.Context(), cfg, t)
 				hasAdded = err == nil && t.Failed == ""
 				return err
 			}
+
 			p := working(cmd.ErrOrStderr(), "asking the nodes")
 			defer p.end()
+
 			out := io.Writer(shown{p.above(cmd.OutOrStdout())})
 			keys := []map[string]string{}
 			each := func(k executor.HostKeyOf) {
@@ -43,9 +46,11 @@ func (c *cli) trust() *cobra.Command {
 				}
 				keys = append(keys, key)
 			}
+
 			if !asJSON {
 				return app.Trust(cmd.Context(), cfg, args[0], yes, note, each, out)
 			}
+
 			out = io.Discard
 			err = app.Trust(cmd.Context(), cfg, args[0], yes, note, each, out)
 			if err != nil && !hasAdded {
@@ -54,6 +59,7 @@ func (c *cli) trust() *cobra.Command {
 			return errors.Join(err, printJSON(cmd.OutOrStdout(), keys))
 		},
 	}
+
 	jsonFlag(cmd, &asJSON)
 	cmd.Flags().BoolVar(&yes, "yes", false, "add the keys; first compare the fingerprints with the nodes' consoles")
 	return cmd

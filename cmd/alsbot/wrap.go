@@ -38,6 +38,7 @@ func wrap(text string, width, indent int) string {
 	if width <= 0 || ansi.StringWidth(text) <= width {
 		return text
 	}
+
 	var b strings.Builder
 	at := 0
 	for _, word := range unbreakable.FindAllString(text, -1) {
@@ -49,6 +50,7 @@ func wrap(text string, width, indent int) string {
 		b.WriteString(word)
 		at += ansi.StringWidth(word)
 	}
+
 	return b.String()
 }
 
@@ -75,12 +77,14 @@ func (s screen) paragraphs(text string) string {
 				return span
 			})
 		}
+
 		if strings.HasPrefix(l, "- ") {
 			lines[i] = wrap(l, s.columns, len("- "))
 		} else if !strings.HasPrefix(l, " ") && !strings.HasPrefix(l, "\t") {
 			lines[i] = wrap(l, s.columns, 0)
 		}
 	}
+
 	return s.words(strings.Join(lines, "\n"))
 }
 

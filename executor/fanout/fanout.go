@@ -26,6 +26,7 @@ func Each[T any](items []T, nodeOf func(T) string, read func(i int, item T)) {
 		}
 		indexes[node] = append(indexes[node], i)
 	}
+
 	atMost(NodesAtOnce, nodes, func(node string) {
 		atMost(ReadsPerNode, indexes[node], func(i int) { read(i, items[i]) })
 	})

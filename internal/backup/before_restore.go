@@ -128,6 +128,7 @@ func stepsBeforeRestore(c model.Cluster, dest destination) []model.Step {
 			step.Key += keySuffix
 		}
 	}
+
 	return steps
 }
 

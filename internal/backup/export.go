@@ -95,10 +95,12 @@ func exportChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := exportAllowed(r, c); err != nil {
 		return nil, err
 	}
+
 	dir, base, temp, err := exportNames(r, c)
 	if err != nil {
 		return nil, err
 	}
+
 	steps := []model.Step{targetProbe(archives.TargetID, c.StepNode(archives.ExportNode(r, c)), dir, base, temp)}
 	if r.Has("maintenance") {
 		steps = append(steps, probe.Maintenance(c, probe.MaintenanceID))
@@ -113,16 +115,19 @@ func exportNeeds(r model.Request, c model.Cluster) []precheck.Need {
 	if !r.Has(model.FlagNode) {
 		needs = append(needs, precheck.Need{Check: precheck.FilesystemNode, Node: model.Core})
 	}
+
 	nodes := []string{c.StepNode(archives.ExportNode(r, c))}
 	if nodes[0] != model.Core {
 		nodes = append(nodes, model.Core)
 	}
+
 	for _, node := range nodes {
 		needs = append(needs, precheck.Need{Check: precheck.NoOtherJob, Node: node})
 		if r.Operation == "export cluster" && len(c.Nodes) > 1 {
 			needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: node, Warn: true})
 		}
 	}
+
 	return needs
 }
 
@@ -139,21 +144,25 @@ func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if err := exportAllowed(r, c); err != nil {
 		return p, err
 	}
+
 	_, base, temp, err := exportNames(r, c)
 	if err != nil {
 		return p, err
 	}
+
 	precheck.Apply(&p, c, exportNeeds(r, c), rs)
 	probe, ok := rs.Of(archives.TargetID, "")
 	if !ok {
 		p.Findings.Stop("alsbot didn't check the target's directory", model.Advise("Try again."))
 		return p, nil
 	}
+
 	seen := model.KeyValues(probe.Output)
 	if f, bad := (archives.TargetArg{Value: cmp.Or(r.Arg(0), c.BackupDir), Word: "FILE"}).Finding(probe, seen, base); bad {
 		p.Findings.Add(f)
 		return p, nil
 	}
+
 	if r.Arg(0) == "" && seen["target"] == "file" {
 		// Another export began in the same second. An archive may replace another
 		// one only if a person named the file.
@@ -161,16 +170,19 @@ func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 		base = archiveName(c, withRunID)
 		seen["target"] = "absent"
 	}
+
 	dest := destinationOf(c, c.StepNode(archives.ExportNode(r, c)), base, temp, seen)
 	if of := foreignBackupAt(r, c, dest.node, dest.target, dest.mount); of != "" && seen["target"] == "file" {
 		p.Findings.Stop(dest.target+" is the backup of "+of, model.Advise("Name another FILE."))
 		return p, nil
 	}
+
 	p.Findings = append(p.Findings, spaceFindings(c, seen, archives.ExportNode(r, c))...)
 	p.Findings = append(p.Findings, archives.MountFindings(c, dest.node, dest.dir, dest.mount)...)
 	if _, full := p.Stopped(); full {
 		return p, nil
 	}
+
 	p.Facts = []model.Fact{
 		{Key: "node", Name: "node", Value: model.NodeName(archives.ExportNode(r, c))},
 		{Key: "archive", Name: "archive", Value: dest.target + dest.replaces(seen)},
@@ -179,24 +191,28 @@ func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if flags := archives.ExportFlags(r); len(flags) > 0 {
 		p.Facts = append(p.Facts, model.Fact{Key: "contents", Name: "contents", Value: strings.Join(flags, " ")})
 	}
+
 	p.Steps = exportSteps(r, c, dest)
 	p.Verify = []model.Step{targetProbe(probeTargetAfter, dest.node, dest.dir, base, temp)}
 	// If maintenance mode couldn't be read, the plan now has a finding that says so, and no steps.
 	if r.Has("maintenance") && !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
 	}
+
 	want := desiredExport(dest.node, dest.target)
 	judge.SetDesiredState(&p, c, rs, "", append([]state.Desired{want}, judge.DesiredModes(p)...)...)
 	p.Before[want.Subject] = fileFact(seen)
 	if other := archives.OtherMount(c, dest.node, dest.dir, dest.mount); other != "" {
 		p.Notes = append(p.Notes, other)
 	}
+
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
 	p.Notes = append(p.Notes,
 		"The export doesn't include external databases, DEAs, or database settings that applications got when they were built.")
 	if !r.Has("maintenance") {
 		p.Notes = append(p.Notes, "Applications keep writing during the export; --maintenance at least stops deployments.")
 	}
+
 	return p, nil
 }
 
@@ -215,16 +231,19 @@ func destinationOf(c model.Cluster, node, base, temp string, seen map[string]str
 	dest := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base),
 		was: cmp.Or(seen["size"], "absent"), mount: archives.ReadMount(seen)}
 	name := strings.TrimSuffix(dest.target, ".tgz")
+
 	// Keep an earlier suspect archive: people may not have examined it yet.
 	if seen["suspect"] == "present" {
 		name += "-" + c.Run
 	}
+
 	dest.suspect = name + ".suspect.tgz"
 	there, known := archiveAt(c, node, dest.target, seen["size"], dest.mount)
 	// Only a scheduled export replaces a file, and only an earlier scheduled archive that isn't held.
 	if seen["target"] == "file" && (!known || !c.Scheduled || !there.Scheduled || there.Held) {
 		dest.aside = AsideName(dest.target, c.Run)
 	}
+
 	return dest
 }
 

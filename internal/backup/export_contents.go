@@ -69,6 +69,7 @@ func missingParts(c model.Cluster, a backups.Archive) (parts []string) {
 			parts = slices.DeleteFunc(parts, func(m string) bool { return !slices.Contains(old.Members, m) })
 		}
 	}
+
 	return parts
 }
 

@@ -50,10 +50,12 @@ func newArchive(r model.Request, c model.Cluster, rs model.Results) (a backups.A
 	if mount := archives.ReadMount(model.KeyValues(prepare.Output)); mount != (backups.Mount{}) {
 		a.Mount = &mount
 	}
+
 	c.History = comparableHistory(r, c)
 	now, desired := archiveState(c, a, seen, rs)
 	// The archive has no earlier state. A failed step is one of its facts, so Judge is not told of it separately.
 	found = state.Judge(nil, now, desired, false)
+
 	switch found.Outcome() {
 	case state.Succeeded:
 		a.Verdict = backups.Verified
@@ -62,11 +64,13 @@ func newArchive(r model.Request, c model.Cluster, rs model.Results) (a backups.A
 	case state.Failed:
 		a.Verdict = backups.Failed
 	}
+
 	a.OnlySmall = len(found.Misses) == 1 && found.Misses[0].Desired.Subject.Kind == factSize
 	if a.Verdict == backups.Verified || a.OnlySmall {
 		a.Lacks = lackingParts(c, a)
 		noteExport(&a, r, c, rs)
 	}
+
 	return a, found
 }
 
@@ -90,6 +94,7 @@ func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs
 	if a.Files == "unknown" {
 		now[state.Subject{Kind: factFiles}] = state.Fact{Unread: "it unpacks to more than 200 times its size, so the node stopped reading it"}
 	}
+
 	desired = []state.Desired{
 		{Subject: state.Subject{Kind: factFiles}, Relation: state.AtLeast, Value: "1", MissIsUnconfirmed: true},
 		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", archives.MinSize(c)), MissIsUnconfirmed: true},
@@ -98,10 +103,12 @@ func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs
 	if report == "" && export.Cut {
 		report = "longer than the 1 MiB that alsbot reads"
 	}
+
 	taken := ""
 	if model.KeyValues(keep.Output)["taken"] != "" {
 		taken = "another file has come there since the plan"
 	}
+
 	for _, wrong := range []struct {
 		kind, value string
 		whySuspect  bool
@@ -116,6 +123,7 @@ func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs
 		now[state.Subject{Kind: wrong.kind}] = state.Fact{Value: prose.TextOrNone(wrong.value)}
 		desired = append(desired, judge.DesiredNone(wrong.kind, wrong.whySuspect))
 	}
+
 	return now, desired
 }
 
@@ -131,6 +139,7 @@ func exportFailure(a backups.Archive, rs model.Results) model.Finding {
 		if !ran || r.OK() || id == model.StepExport && said != "" {
 			continue
 		}
+
 		f, _ := failure.Why(r, failure.CleanExit)
 		if why := printed.Quotation(model.KeyValues(r.Output)["why"], 300); why != "" {
 			f.Text = why
@@ -138,8 +147,10 @@ func exportFailure(a backups.Archive, rs model.Results) model.Finding {
 		if said != "" {
 			f.Text += "; " + factReport + ": " + said
 		}
+
 		return f.Finding
 	}
+
 	if settle, _ := rs.Of(stepSettle, ""); settle.Cut || a.Size <= 0 || !model.SHA256Pattern.MatchString(a.SHA256) {
 		return model.Finding{Text: "it wasn't read back"}
 	}
@@ -167,16 +178,19 @@ func keepFigures(a backups.Archive, stamp int64) []int64 {
 	case backups.Suspect:
 		name = 2
 	}
+
 	out := []int64{name, a.Size}
 	// The stamp lets the node notice a write since the reading. It is 0 if the node has printed none.
 	if stamp == 0 || a.Verdict == backups.Failed {
 		return out
 	}
+
 	out = append(out, stamp)
 	for part := range slices.Chunk([]byte(a.SHA256), 8) {
 		n, _ := strconv.ParseInt(string(part), 16, 64)
 		out = append(out, n)
 	}
+
 	return out
 }
 
@@ -217,6 +231,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	why := found.Missing()
 	file := p.Desired[0].Subject
 	_, began := rs.Of(model.StepPrepare, "")
+
 	// Once the export has begun, this wording describes a failed step itself.
 	end := judge.Wording{DescribesFailedStep: began, Again: exportAdvice(a, rs)}
 	a.Path = named["path"]
@@ -249,15 +264,18 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 		if a.Mount != nil {
 			end.More += strings.TrimSuffix(" "+archives.OtherMount(c, a.Node, path.Dir(a.Path), *a.Mount), " ")
 		}
+
 		if doubt := whyFirstExportIsSuspect(r, c, a); doubt != "" {
 			end.More += " " + doubt
 			end.Next = model.Advise("Check its contents with %s.", model.Typed("tar -tzf"))
 			end.Concern = true
 		}
 	}
+
 	if a.Verdict == backups.Failed {
 		a = backups.Archive{Verdict: backups.Failed}
 	}
+
 	var became string
 	switch a.Verdict {
 	case backups.Verified:
@@ -267,6 +285,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	case backups.Failed:
 		became = "no backup was made"
 	}
+
 	end.Facts = state.State{file: {Value: became}}
 	end.Touched = lastBackupAge(c)
 	export, exported := rs.Of(model.StepExport, "")
@@ -274,6 +293,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	if (began || exported) && a.Verdict != backups.Verified && !cancelled {
 		end.Cause = "Cause: " + why
 	}
+
 	end.Archives = append([]backups.Archive{a}, end.Archives...)
 	return end
 }
@@ -304,6 +324,7 @@ func displacedArchives(c model.Cluster, a backups.Archive, was, aside string) (n
 	if a.Mount != nil {
 		mount = *a.Mount
 	}
+
 	for _, old := range c.History.Earlier {
 		own := c.StepNode(old.Node) == a.Node && (old.Mount == nil || *old.Mount == mount)
 		switch same := byteCount(old.Size) == was; {
@@ -316,6 +337,7 @@ func displacedArchives(c model.Cluster, a backups.Archive, was, aside string) (n
 			news = append(news, backups.Archive{Run: old.Run, Seen: backups.Missing})
 		}
 	}
+
 	return news
 }
 

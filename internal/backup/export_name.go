@@ -39,6 +39,7 @@ func withTimedName(key string, p, later model.Plan) model.Plan {
 	if was == nil || is == nil || was[1] == is[1] {
 		return p
 	}
+
 	var renamed model.Plan // The name stands in facts, steps, hooks and wants.
 	raw, err := json.Marshal(p)
 	if err != nil || json.Unmarshal(bytes.ReplaceAll(raw, []byte(was[1]), []byte(is[1])), &renamed) != nil {

@@ -29,6 +29,7 @@ func exportNames(r model.Request, c model.Cluster) (dir, base, temp string, err 
 			return "", "", "", model.Refuse(precheck.ChooseBackupDir, "a reboot may empty /tmp, so archives can't go there")
 		}
 	}
+
 	if dir != "" {
 		if err := model.CheckPath("the directory", model.KindPath, dir); err != nil {
 			return "", "", "", err
@@ -37,6 +38,7 @@ func exportNames(r model.Request, c model.Cluster) (dir, base, temp string, err 
 			return "", "", "", precheck.RefuseSystemDir(dir, s)
 		}
 	}
+
 	return dir, base, ".alsbot-" + c.Run, nil
 }
 
@@ -64,11 +66,13 @@ func foreignBackupAt(r model.Request, c model.Cluster, node, file string, mount 
 			return a.Origin()
 		}
 	}
+
 	if mount.Remote() && slices.ContainsFunc(c.History.Foreign,
 		func(a backups.Archive) bool { return a.Mount != nil && *a.Mount == mount && a.Path == file }) {
 		// The other cluster isn't named, because the requester may not be allowed to see it.
 		return "another cluster"
 	}
+
 	return ""
 }
 
@@ -103,6 +107,7 @@ func spaceFindings(c model.Cluster, seen map[string]string, ip string) []model.F
 			Text: fmt.Sprintf("only %s is free in %s on %s, and the last archive took %s", prose.Size(free), dir, model.NodeName(ip),
 				prose.Size(c.History.Sizes[0])), Fix: model.Advise("Make room soon.")})
 	}
+
 	return out
 }
 
@@ -113,6 +118,7 @@ func comparableHistory(r model.Request, c model.Cluster) model.History {
 	if r.Operation != "export node" {
 		return h
 	}
+
 	own := backups.Archive{Operation: r.Operation, Contents: archives.Contents(r), Node: c.StepNode(archives.ExportNode(r, c))}
 	h.Sizes = nil
 	for _, a := range h.Earlier {
@@ -124,6 +130,7 @@ func comparableHistory(r model.Request, c model.Cluster) model.History {
 			}
 		}
 	}
+
 	return h
 }
 

@@ -87,10 +87,12 @@ func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if err != nil {
 		return p, err
 	}
+
 	p.Findings = fetchFindings(c, a, rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	p.Facts = []model.Fact{{Key: "archive", Name: "archive", Value: a.Place()}}
 	for _, to := range c.CopyTo {
 		if f, bad := destinationProblem(c, a, to); bad {
@@ -101,13 +103,16 @@ func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		p.Steps = append(p.Steps, copyStep(fetchStep(i), c, a, to))
 		p.Facts = append(p.Facts, model.Fact{Key: numberedKey("to", i), Name: "to", Value: p.Steps[i].Save.Place()})
 	}
+
 	if len(c.Recipients) > 0 {
 		p.Facts = append(p.Facts, model.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
 	}
+
 	note := prose.Size(a.Size) + " to copy over SSH"
 	if len(p.Steps) > 1 {
 		note += " for each copy"
 	}
+
 	p.Notes = append(p.Notes, note+".")
 	return p, nil
 }
@@ -149,6 +154,7 @@ func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model
 		out.StopAt(a.Node, fmt.Sprintf(format, args...), fix)
 	}
 	others := model.Advise("To see others, type %s.", c.Command("backups"))
+
 	switch state := archives.States(rs, archives.ListID, []backups.Archive{a})[a.Run]; {
 	case state == backups.Missing:
 		stop(others, "%s is gone", a.Place())
@@ -158,16 +164,19 @@ func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model
 		stop(model.Advise("Check that the node is up, that the file's disk is mounted, and that the login user can read it."),
 			"%s can't be reached", a.Place())
 	}
+
 	if c.MaxSize > 0 && a.Size > c.MaxSize {
 		stop(model.Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."),
 			"%s has a recorded size of %s, more than backup.max_size (%s)", a.Place(), prose.Size(a.Size), prose.Size(c.MaxSize))
 	}
+
 	var blockers []model.Finding
 	for _, to := range c.CopyTo {
 		if f, bad := destinationProblem(c, a, to); bad {
 			blockers = append(blockers, f)
 		}
 	}
+
 	// Stop only if no place can take a copy. Otherwise the usable places get theirs.
 	if len(blockers) == len(c.CopyTo) {
 		out = append(out, blockers...)
@@ -175,6 +184,7 @@ func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model
 	if a.Verdict != backups.Verified || a.Seen == backups.Altered || a.Seen == backups.Damaged {
 		out.Warn("the archive is "+a.Word(), model.Advise("Do not rely on it."))
 	}
+
 	return out
 }
 
@@ -188,18 +198,21 @@ func destinationProblem(c model.Cluster, a backups.Archive, to model.CopyLocatio
 		return model.Finding{Level: model.Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer",
 			Fix: model.Advise("Check its server.")}, true
 	}
+
 	if disk := lastCopy(c.History, to.Dir).Unmounted(to.Point); disk != "" {
 		return model.Finding{Level: model.Stop,
 			Text: fmt.Sprintf("nothing is mounted at %s on the alsbot host now, and the last copy in %s was on a mount",
 				disk, to.Dir),
 			Fix: model.Advise("Mount it again, or set another directory in backup.fetch.")}, true
 	}
+
 	// Parts has the bytes of an interrupted copy, which need no new room. Free is negative if it is unknown.
 	if still := a.Size - to.Parts[copyName(c, a, to.Dir)]; to.Free >= 0 && to.Free-ReservedSpace < still {
 		return model.Finding{Level: model.Stop,
 			Text: fmt.Sprintf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free",
 				prose.Size(to.Free), to.Dir, prose.Size(still), prose.Size(ReservedSpace)), Fix: model.Advise("Make room there.")}, true
 	}
+
 	return model.Finding{}, false
 }
 
@@ -241,10 +254,12 @@ func copyName(c model.Cluster, a backups.Archive, dir string) string {
 	if i := slices.IndexFunc(a.Copies, isThere); i >= 0 && a.File != "" {
 		return strings.TrimSuffix(path.Base(a.Copies[i].Place), backups.SealedSuffix)
 	}
+
 	// An encrypted copy can't be compared with an existing file, so it needs a name of its own.
 	if len(c.Recipients) > 0 || a.File != "" {
 		return archives.CopyName(a)
 	}
+
 	name := archives.LocalName(a)
 	if slices.ContainsFunc(c.History.Archives, func(o backups.Archive) bool { return o.Run != a.Run && archives.LocalName(o) == name }) {
 		return archives.OwnCopyName(a)
@@ -259,10 +274,12 @@ func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	got := backups.Archive{Run: a.Run}
 	rows := [][]string{{"archive", a.Place()}, {"verdict", a.VerdictWord()}, {"sha256", a.SHA256}}
 	var missed []string
+
 	for i, s := range p.Steps {
 		res, _ := rs.Of(fetchStep(i), "")
 		made, why, next := fetchedCopy(c, a, *s.Save, res)
@@ -277,9 +294,11 @@ func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", s.Save.Dir, why))
 			continue
 		}
+
 		got.Copies = append(got.Copies, made)
 		rows = append(rows, []string{"copy", made.Place})
 	}
+
 	for _, to := range c.CopyTo {
 		if f, bad := destinationProblem(c, a, to); bad {
 			v.Outcome = model.Failed
@@ -287,18 +306,22 @@ func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", to.Dir, f.Text))
 		}
 	}
+
 	if len(got.Copies) > 0 {
 		v.Report = prose.Table(rows)
 	}
+
 	v.Archives = []backups.Archive{got}
 	var done []string
 	for _, made := range got.Copies {
 		done = append(done, made.Place)
 	}
+
 	if len(done) > 0 {
 		missed = append(missed, fmt.Sprintf("Fetched: %s, %s. The SHA-256 matches the archive's.", strings.Join(done, " and "),
 			prose.Size(a.Size)))
 	}
+
 	v.Summary = strings.Join(missed, " ")
 	return v
 }
@@ -321,6 +344,7 @@ func fetchedCopy(c model.Cluster, a backups.Archive, want model.Save, res model.
 		return backups.Copy{}, fmt.Sprintf("the command on the node ended with status %d%s", res.Exit, failure.LastWords(res.Output)),
 			model.Advise("Try again.")
 	}
+
 	made := backups.Copy{Place: want.Place(), Size: a.Size, SHA256: a.SHA256, At: c.Asked, Read: true, File: a.File != "",
 		Point: seen["point"], Host: seen["host"]}
 	if len(want.Recipients) > 0 {
@@ -332,5 +356,6 @@ func fetchedCopy(c model.Cluster, a backups.Archive, want model.Save, res model.
 		made.SHA256 = seen["storedsha256"]
 		made.Encrypted = true
 	}
+
 	return made, "", model.Advice{}
 }

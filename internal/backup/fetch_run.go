@@ -69,9 +69,11 @@ func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs mod
 			}
 		}
 	}
+
 	if len(c.Recipients) > 0 {
 		p.Facts = append(p.Facts, model.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
 	}
+
 	for _, f := range blockers[:min(len(blockers), model.MaxProblems)] {
 		if len(p.Steps) > 0 {
 			f.Level = model.Warn
@@ -79,6 +81,7 @@ func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs mod
 		}
 		p.Findings.Add(f)
 	}
+
 	if len(p.Steps)+len(blockers) == 0 {
 		p.Nothing = "every file has all its copies"
 	}
@@ -92,11 +95,13 @@ func judgeFetchAll(r model.Request, c model.Cluster, files []backups.Archive, p 
 		v.Account.Wrong = append(v.Account.Wrong, "Not fetched: "+text)
 		v.Next = v.Next.Or(fix)
 	}
+
 	for _, f := range p.Findings {
 		if f.Key == findingNotCopied {
 			fail(f.Text, f.Fix)
 		}
 	}
+
 	var bytes int64
 	var fetched, places []string
 	for _, s := range p.Steps {
@@ -106,10 +111,12 @@ func judgeFetchAll(r model.Request, c model.Cluster, files []backups.Archive, p 
 		if model.KeyValues(res.Output)["state"] == "different" {
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: backups.Altered})
 		}
+
 		if why != "" {
 			fail(a.Series()+": "+why, res.Fix.AsSentence().And(CopyAgain(c.Command(r.Operation, r.Arg(0)))))
 			continue
 		}
+
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Copies: []backups.Copy{made}})
 		places = append(places, s.Save.Dir)
 		if !slices.Contains(fetched, a.Run) {
@@ -117,10 +124,12 @@ func judgeFetchAll(r model.Request, c model.Cluster, files []backups.Archive, p 
 			bytes = prose.AddSizes(bytes, a.Size)
 		}
 	}
+
 	if len(fetched) > 0 {
 		v.Account.Result = fmt.Sprintf("Fetched %s, %s, to %s. Each SHA-256 matches", prose.Count(len(fetched), "backup"), prose.Size(bytes),
 			strings.Join(prose.Unique(places), " and "))
 		v.Account.Touched = []string{v.Account.Result}
 	}
+
 	return v.WithSummary()
 }

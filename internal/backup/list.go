@@ -55,6 +55,7 @@ func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 		v.Next = model.Offer("To take one, type %s.", c.Command("export", "cluster"))
 		return v
 	}
+
 	states := archives.States(rs, archives.ListID, backups.OnNodes(all))
 	c, news := archives.WithStates(c, states)
 	all = archives.Listed(c)
@@ -63,6 +64,7 @@ func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 	for _, a := range shown {
 		rows = append(rows, backupRow(c, a))
 	}
+
 	// Older counts the archives on record that the history leaves out.
 	total := prose.Count(len(all)+c.History.Older, "archive") + " of @" + c.Name + "."
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: archives.LastBackup(c) + archives.FailedSince(c) + " " + total,
@@ -70,10 +72,12 @@ func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 	if n := len(all) - len(shown) + c.History.Older; n > 0 {
 		v.Report += fmt.Sprintf("and %d older\n", n)
 	}
+
 	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
 	if !r.Has(flagAllFiles) {
 		shown = shown[:min(len(shown), fewFiles)]
 	}
+
 	v.Screen = screenOfFiles(r, c, archives.LastBackup(c)+archives.FailedSince(c), shown, states, len(all)-len(shown)+c.History.Older)
 	return withConcerns(v, c, all)
 }
@@ -85,20 +89,24 @@ func withConcerns(v model.Verdict, c model.Cluster, all []backups.Archive) model
 	if last != nil {
 		v.Data.Unseen = last.Unseen()
 	}
+
 	var lost []backups.Archive
 	for _, a := range backups.OnNodes(all) {
 		if archives.HasLeft(c, a) {
 			continue
 		}
+
 		// Away is set if the check couldn't tell whether the archive is on its node.
 		if !a.OnNode() || !a.Away.IsZero() {
 			v.Concern = true
 		}
+
 		v.Concern = v.Concern || archives.SnapshotOf(a) != nil && (a.Word() != a.Verdict || a.Unseen() != "")
 		if !a.OnNode() {
 			lost = append(lost, a)
 		}
 	}
+
 	if len(lost) > 0 {
 		v.Next = adviseOnLost(c, lost)
 	}
@@ -112,6 +120,7 @@ func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Clu
 	if len(r.Args) > 0 {
 		some = slices.DeleteFunc(some, func(a backups.Archive) bool { return r.Arg(0) != a.Run && r.Arg(0) != a.Path })
 	}
+
 	states := archives.States(rs, archives.ListID, some)
 	if probe, ok := rs.Of(archives.ReadID, ""); ok && probe.OK() {
 		seen := model.KeyValues(probe.Output)
@@ -120,6 +129,7 @@ func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Clu
 			if r.FromBackup() {
 				file = path.Join(c.BackupDir, archives.LocalName(a))
 			}
+
 			switch {
 			case a.Cluster != c.Name || a.Node == "":
 			case c.StepNode(a.Node) == c.StepNode(probe.Node):
@@ -131,6 +141,7 @@ func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Clu
 			}
 		}
 	}
+
 	return archives.WithStates(c, states)
 }
 
@@ -150,15 +161,18 @@ func backupRow(c model.Cluster, a backups.Archive) []string {
 			places = append(places, word)
 		}
 	}
+
 	proof, at := a.Proof()
 	proven := string(proof)
 	if !at.IsZero() {
 		proven += " " + at.UTC().Format(time.DateOnly)
 	}
+
 	word := a.Word()
 	if len(places) > 0 {
 		word = archives.Standing(a)
 	}
+
 	return []string{a.Run, prose.Age(c.Asked, a.Taken()), prose.Size(archives.DataSize(a)), word, proven,
 		cmp.Or(strings.Join(places, ", "), "NONE"), path.Base(a.Path)}
 }
@@ -176,17 +190,20 @@ func placeLegend(c model.Cluster, shown []backups.Archive, states map[string]str
 			nodes = append(nodes, path.Dir(a.Path)+" on "+model.NodeName(a.Node))
 		}
 	}
+
 	if len(nodes) > 0 {
 		fmt.Fprintf(&b, "\n%s: %s\n", archives.OnItsNode, prose.List(prose.Unique(nodes)))
 	}
 	if len(repositories) > 0 {
 		fmt.Fprintf(&b, "%s: %s\n", archives.InRestic, prose.List(prose.Unique(repositories)))
 	}
+
 	for _, p := range archives.CopyPlaces(c) {
 		if slices.ContainsFunc(shown, func(a backups.Archive) bool { return slices.Contains(archives.PlacesOf(c, a), p.Word) }) {
 			fmt.Fprintf(&b, "%s: %s\n", p.Word, p.Dir)
 		}
 	}
+
 	return b.String()
 }
 
@@ -203,6 +220,7 @@ func placeRemarks(c model.Cluster, shown []backups.Archive) string {
 			}
 		}
 	}
+
 	return b.String()
 }
 
@@ -211,6 +229,7 @@ func retentionTable(c model.Cluster, shown, there []backups.Archive) string {
 	if c.Keep.Off() {
 		return ""
 	}
+
 	decisions := archives.DecidePruning(c.Keep, c.KeepOnHost, there, c.History.Archives, c.Asked)
 	rows := [][]string{{"ID", "RETENTION ON THE NODE"}}
 	for _, a := range shown {
@@ -224,6 +243,7 @@ func retentionTable(c model.Cluster, shown, there []backups.Archive) string {
 			rows = append(rows, []string{a.Run, why})
 		}
 	}
+
 	if len(rows) == 1 {
 		return ""
 	}

@@ -102,6 +102,7 @@ func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
 	if len(c.Sources) > 0 {
 		rows[0] = slices.Concat([]string{"ID", "HOST", "WHAT"}, listColumns[1:file])
 	}
+
 	for _, a := range shown {
 		row := backupRow(c, a)
 		if a.Source != nil {
@@ -114,6 +115,7 @@ func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
 		}
 		rows = append(rows, row)
 	}
+
 	return rows
 }
 

@@ -22,6 +22,7 @@ func adviseOnLost(c model.Cluster, lost []backups.Archive) model.Advice {
 			uncopied = append(uncopied, a.Run)
 		}
 	}
+
 	what := fmt.Sprintf("%s %s %s %s", prose.Count(len(lost), "backup"), prose.IsOrAre(len(lost)), state, prose.UpToThree(prose.Unique(nodes)))
 	switch {
 	case len(uncopied) > 0:
@@ -30,5 +31,6 @@ func adviseOnLost(c model.Cluster, lost []backups.Archive) model.Advice {
 	case len(lost) == 1:
 		return model.Advise("%s. Its copy remains.", what)
 	}
+
 	return model.Advise("%s. Their copies remain.", what)
 }

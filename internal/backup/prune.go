@@ -63,6 +63,7 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		return p, model.Refuse(model.Advise("Set clusters[].backup.keep, and restart alsbot."),
 			"retention is off for @%s: every value in its backup.keep is 0", c.Name)
 	}
+
 	all := slices.DeleteFunc(backups.OnNodes(c.History.Archives), func(a backups.Archive) bool { return archives.HasLeft(c, a) })
 	states := archives.States(rs, archives.ListID, all)
 	there := retainable(all, states)
@@ -73,6 +74,7 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if c.IsHosts() { // Each night adds a file to every series.
 		most += 2 * len(archives.NewestGood(c))
 	}
+
 	expired = expired[:min(len(expired), most)]
 	leaving := withoutShared(&p, c, chooseOffloads(&p, c, there, decisions), rs)
 	leaving = leaving[:min(len(leaving), most-len(expired), maxOffloadSteps/(len(c.CopyTo)+1), readInOneRun(leaving, len(c.CopyTo)))]
@@ -83,17 +85,20 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 			Text: "no answer from " + prose.List(silent) + ", so alsbot removes no archives there",
 			Fix:  model.Advise("When it is back, type %s.", c.Command("backups", "prune"))})
 	}
+
 	if len(going) == 0 && len(p.Steps) == 0 {
 		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups --all` shows why each one stays", c.Keep,
 			prose.Count(len(there), "archive"))
 		return p, nil
 	}
+
 	var bytes int64
 	for _, a := range going {
 		bytes = prose.AddSizes(bytes, a.Size)
 		p.Facts = append(p.Facts, model.Fact{Key: "removes:" + a.Run, Name: "removes " + a.Run,
 			Value: fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.VerdictWord(), c.FormatTime(a.Taken()), prose.Size(a.Size))})
 	}
+
 	p.Facts = append(p.Facts, model.Fact{Key: "total", Name: "in all",
 		Value: fmt.Sprintf("%s, %s", prose.Count(len(going), "archive"), prose.Size(bytes))})
 	for _, a := range all {
@@ -108,19 +113,23 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 			p.Notes = append(p.Notes, a.Place()+" stays: "+decisions[a.Run].Why)
 		}
 	}
+
 	stays := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool {
 		return decisions[a.Run].Go || decisions[a.Run].Leaves || a.Verdict != backups.Verified || a.Spoiled()
 	})
 	for _, b := range archives.Batches(stepPrune, expired) {
 		p.Steps = append(p.Steps, pruneStep(c, b, stays))
 	}
+
 	bySeries := map[string][]backups.Archive{}
 	for _, a := range stays {
 		bySeries[a.Series()] = append(bySeries[a.Series()], a)
 	}
+
 	for _, a := range leaving {
 		p.Steps = append(p.Steps, offloadSteps(c, a, bySeries[a.Series()])...)
 	}
+
 	p.Verify = archives.Probes(c, probeArchivesAfter, going)
 	return p, nil
 }
@@ -193,6 +202,7 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 	var rows [][]string
 	var removed, alreadyGone int
 	var fix model.Advice
+
 	for _, b := range batches {
 		res, _ := rs.Of(b.ID, b.Node)
 		said := model.KeyValues(res.Output)
@@ -204,6 +214,7 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 				v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: backups.Altered})
 			}
 		}
+
 		for i, a := range b.Archives {
 			word := said["f"+strconv.Itoa(i)]
 			where := a.Place()
@@ -229,21 +240,25 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 					where += ": its copies stay"
 				}
 			}
+
 			rows = append(rows, []string{a.Run, word, prose.Size(a.Size), where})
 			if found.Seen != "" || found.Gone != "" {
 				v.Archives = append(v.Archives, found)
 			}
 		}
 	}
+
 	v.Summary = fmt.Sprintf("Removed %s, %s.", prose.Count(removed, "archive"), prose.Size(bytes))
 	if removed+alreadyGone+len(spared) < len(going) {
 		v.Outcome = model.Failed
 		v.Next = fix.And(model.Advise("Check the reasons, then type %s.", c.Command("backups")))
 		v.Summary = fmt.Sprintf("Removed %d of %s, %s.", removed, prose.Count(len(going), "archive"), prose.Size(bytes))
 	}
+
 	if alreadyGone > 0 {
 		v.Summary += fmt.Sprintf(" Already gone: %s.", prose.Count(alreadyGone, "archive"))
 	}
+
 	keptRows := noteKeptWithoutCopy(&v, c, p, spared, rs)
 	v.Report = prose.Table(append(rows, keptRows...))
 	return withLeftovers(v, c, p, rs)

@@ -24,6 +24,7 @@ func planLeftovers(p *model.Plan, c model.Cluster, rs model.Results) {
 	left := slices.DeleteFunc(archives.Leftovers(c.History.Archives), func(a backups.Archive) bool {
 		return archives.HasLeft(c, a) || slices.Contains(unreached, a.Node)
 	})
+
 	for _, b := range archives.Batches(stepLeftovers, left) {
 		var paths []string
 		for _, a := range b.Archives {
@@ -43,6 +44,7 @@ func withLeftovers(v model.Verdict, c model.Cluster, p model.Plan, rs model.Resu
 	})
 	removed := 0
 	var staying []string
+
 	for _, b := range archives.Batches(stepLeftovers, left) {
 		res, _ := rs.Of(b.ID, b.Node)
 		said := model.KeyValues(res.Output)
@@ -58,12 +60,15 @@ func withLeftovers(v model.Verdict, c model.Cluster, p model.Plan, rs model.Resu
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Gone: "removed by retention"})
 		}
 	}
+
 	if removed > 0 {
 		v.Summary += " Removed " + prose.Count(removed, "unfinished file") + "."
 	}
+
 	if len(staying) > 0 {
 		v.Concern = true
 		v.Summary += " alsbot couldn't remove the unfinished " + prose.UpToThree(staying) + "."
 	}
+
 	return v
 }

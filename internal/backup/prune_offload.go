@@ -50,11 +50,13 @@ func readCopy(a backups.Archive, location string, rs model.Results) (state, why 
 	if !ran || !res.OK() {
 		return "", "wasn't read to its end"
 	}
+
 	seen := model.KeyValues(res.Output)
 	state, _ = archives.ReadOutcome(a, "", seen)
 	if state != archives.StateUnreachable {
 		return state, "is " + state
 	}
+
 	one, _ := archives.CopyIn(a, location)
 	if seen["archived"] != "" {
 		return stateArchived, "is in archive storage"
@@ -62,6 +64,7 @@ func readCopy(a backups.Archive, location string, rs model.Results) (state, why 
 	if seen["nokey"] != "" {
 		return stateSealed, "is encrypted, and alsbot lacks the key"
 	}
+
 	unnamed := strings.NewReplacer(one.Place, "the copy", path.Base(one.Place), "the copy").Replace(seen["why"])
 	return state, "can't be read: " + printed.Printable(unnamed, 300)
 }
@@ -82,6 +85,7 @@ func chooseOffloads(p *model.Plan, c model.Cluster, there []backups.Archive, dec
 			fetch = fetch.Or(offerCopy(c, a))
 		}
 	}
+
 	if len(lacking) > 0 {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingUncopied, Volatile: true, Fix: fetch,
 			Text: "Old backups stay on their nodes, because they have no copy in " + prose.UpToThree(prose.Unique(lacking))})
@@ -131,6 +135,7 @@ func removalsOf(p model.Plan, files []backups.Archive, rs model.Results) (batche
 			batches = append(batches, b)
 		}
 	}
+
 	return append(archives.Batches(stepPrune, expired), batches...), spared
 }
 
@@ -161,12 +166,14 @@ func noteKeptWithoutCopy(v *model.Verdict, c model.Cluster, p model.Plan, spared
 		}
 		rows = append(rows, []string{a.Run, "stays", prose.Size(a.Size), a.Place() + ": " + reason})
 	}
+
 	if i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == findingUncopied }); i >= 0 {
 		warnings.Add(p.Findings[i])
 	}
 	if len(warnings) > 0 {
 		v.WarnUntilFixed(warnings[0])
 	}
+
 	return rows
 }
 

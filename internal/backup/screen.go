@@ -39,6 +39,7 @@ func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []ba
 	if !c.Keep.Off() {
 		decisions = archives.DecidePruning(c.Keep, c.KeepOnHost, retainable(archives.Listed(c), states), c.History.Archives, c.Asked)
 	}
+
 	for _, a := range shown {
 		row := fileRow(c, a)
 		if decision := decisions[a.Run]; decision.Go {
@@ -50,9 +51,11 @@ func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []ba
 		}
 		screen = append(screen, row)
 	}
+
 	if unlisted == 0 {
 		return screen
 	}
+
 	more := ": add --all"
 	switch {
 	case c.IsHosts():
@@ -60,6 +63,7 @@ func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []ba
 	case len(shown) == maxListed:
 		more = ""
 	}
+
 	return append(screen, model.Line{Small: true, Text: fmt.Sprintf("%d older%s", unlisted, more)})
 }
 
@@ -75,6 +79,7 @@ func noneFits(r model.Request, c model.Cluster) string {
 	if r.Has(model.FlagNode) {
 		text += " from " + r.Flag(model.FlagNode)
 	}
+
 	return text + "."
 }
 
@@ -86,9 +91,11 @@ func fileRow(c model.Cluster, a backups.Archive) model.Line {
 	} else if what := cmp.Or(a.File, partOf(a)); what != "" {
 		facts = slices.Insert(facts, 0, what)
 	}
+
 	if name := path.Base(a.Path); !c.IsHosts() && a.File == "" && !backups.OwnCopy(name) { // A person has chosen the name.
 		facts = slices.Insert(facts, 0, name)
 	}
+
 	var there, lost []string
 	for _, one := range a.Places() {
 		where := placeWords(c, a, one)
@@ -101,23 +108,27 @@ func fileRow(c model.Cluster, a backups.Archive) model.Line {
 			there = append(there, where)
 		}
 	}
+
 	if slices.ContainsFunc(a.Places(), backups.Copy.Good) {
 		facts = append(facts, archives.Standing(a))
 	} else if len(lost) == 0 {
 		facts = append(facts, a.Word())
 	}
+
 	if !a.Restored.IsZero() && !a.FailedRehearsal() {
 		facts = append(facts, "rehearsed "+prose.Age(c.Asked, a.Restored)+" ago"+archives.WhatWasRead(a))
 	}
 	if len(there) > 0 {
 		facts = append(facts, strings.Join(there, " and "))
 	}
+
 	switch {
 	case !a.Good() || a.FailedRehearsal():
 		row.Icon = model.IconBad
 	case len(lost) > 0:
 		row.Icon = model.IconWarn
 	}
+
 	row.Text = strings.Join(append(facts, lost...), ", ")
 	return row
 }

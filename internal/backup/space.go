@@ -21,5 +21,6 @@ func SpaceAfter(r model.Request, rs model.Results) map[string]int64 {
 			space[res.Node] = bytes
 		}
 	}
+
 	return space
 }

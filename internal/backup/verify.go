@@ -62,11 +62,13 @@ func planVerify(r model.Request, c model.Cluster, _ model.Results) (model.Plan, 
 	case one != nil:
 		return model.NewReadPlan(r, ReadCopyStep(one)), nil
 	}
+
 	read := archives.InspectScript.Command(a.Path)
 	// The file of a hook or a procedure needn't be a tar archive, so only its size and SHA-256 are read.
 	if a.File != "" {
 		read = archives.FileScript.Command(a.Path)
 	}
+
 	return model.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(model.ReadLimit)), nil
 }
 
@@ -95,6 +97,7 @@ func verifiable(r model.Request, c model.Cluster) (backups.Archive, *backups.Cop
 		}
 		r.Args = []string{id}
 	}
+
 	a, err := archives.Recorded(c, r.Arg(0))
 	if err != nil {
 		return a, nil, err
@@ -103,6 +106,7 @@ func verifiable(r model.Request, c model.Cluster) (backups.Archive, *backups.Cop
 		return a, nil, model.Refuse(model.Advise("To read its data, type %s. By hand, that is %s.", c.Command("backups", "rehearse", a.Run),
 			"`"+string(archives.ResticCommand(s.Repository, "check --read-data"))+"`"), "backup %s is in restic, and its file is only a receipt", a.Run)
 	}
+
 	one, err := archives.CopyToRead(c, a, r.Flag(flagCopy))
 	return a, one, err
 }
@@ -112,9 +116,11 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
+
 	for _, s := range p.Steps { // The planner replaces a copy that is in archive storage.
 		one = cmp.Or(s.Copy, one)
 	}
+
 	step := stepReadAgain
 	where := a.Place()
 	was := a.Seen
@@ -126,17 +132,20 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 			was = archives.StateUnreachable
 		}
 	}
+
 	res, _ := rs.Of(step, "")
 	if !res.OK() {
 		f, _ := failure.Why(res, failure.CleanExit)
 		return probe.UnreadVerdict(f.Finding)
 	}
+
 	seen := model.KeyValues(res.Output)
 	state, found := archives.ReadOutcome(a, where, seen)
 	if state == "" {
 		return probe.UnreadVerdict(model.Finding{Level: model.Stop, Text: where + " couldn't be read",
 			Fix: model.Advise("Check that the login user can read it.")})
 	}
+
 	v := model.Verdict{Outcome: model.Failed, Whole: true, Summary: found, Archives: []backups.Archive{{Run: a.Run, Seen: state}},
 		ShouldNotify: state != cmp.Or(was, backups.Sound)}
 	if one != nil {
@@ -150,10 +159,12 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		v.Archives = nil
 		v.ShouldNotify = false
 	}
+
 	if state != backups.Sound {
 		v.Next = badCopyAdvice(c, a, one, state)
 		return v
 	}
+
 	v.Outcome = model.Succeeded
 	if a.Source != nil {
 		v.Next = model.Advise("That is one file. To test the latest backup of everything, type %s.",
@@ -162,6 +173,7 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	if v.ShouldNotify {
 		v.Summary = "Intact again: " + archives.Unchanged(a, where)
 	}
+
 	// The request didn't ask for a copy, so say why the original wasn't read.
 	if isOffloaded := a.Gone != "" && c.KeepOnHost > 0; !isOffloaded && one != nil && r.Flag(flagCopy) == "" {
 		how := "gone"
@@ -172,6 +184,7 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		v.Concern = true
 		v.Summary = fmt.Sprintf("%s is %s. %s", a.Place(), how, v.Summary)
 	}
+
 	v.Report = prose.Table([][]string{
 		{"verdict", a.VerdictWord()}, {"read", where}, {"taken", c.FormatTime(a.Taken())},
 		{"size", fmt.Sprintf("%s (%s bytes)", prose.Size(a.Size), humanize.Comma(a.Size))},

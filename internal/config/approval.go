@@ -54,6 +54,7 @@ func (own OwnApproval) over(general Approval) Approval {
 	if own.BreakGlass != nil {
 		general.BreakGlass = own.BreakGlass
 	}
+
 	override(&general.ExpiresAfter, own.ExpiresAfter)
 	override(&general.Quorum, own.Quorum)
 	override(&general.Self, own.Self)
@@ -73,6 +74,7 @@ func (a Approval) strictest(b Approval) Approval {
 		ExpiresAfter: min(a.ExpiresAfter, b.ExpiresAfter), Quorum: max(a.Quorum, b.Quorum),
 		Self: a.Self && b.Self, Reason: a.Reason || b.Reason,
 	}
+
 	for _, e := range effects {
 		if slices.Contains(a.Effects, e) || slices.Contains(b.Effects, e) {
 			both.Effects = append(both.Effects, e)
@@ -81,6 +83,7 @@ func (a Approval) strictest(b Approval) Approval {
 			both.BreakGlass = append(both.BreakGlass, e)
 		}
 	}
+
 	return both
 }
 

@@ -12,9 +12,11 @@ func (own OwnApproval) check(r *report, p string) {
 	for i, e := range own.BreakGlass {
 		r.oneOf(at(p+".break_glass", i), e, effectsExceptRead...)
 	}
+
 	for i, e := range own.Effects {
 		r.oneOf(at(p+".effects", i), e, effects...)
 	}
+
 	if own.ExpiresAfter != nil && *own.ExpiresAfter <= 0 {
 		r.add(p+".expires_after", "must be more than zero, such as 1h")
 	}
@@ -42,6 +44,7 @@ func (r *report) checkReachable(c *Config, p string, cl Cluster) {
 	own := cl.Approval.over(c.Approval)
 	approvers := cl.AccessOf(c.Access).Approver
 	n, known := people(approvers)
+
 	switch {
 	case !c.HasSlack(): // Nobody can approve yet, and each request says so.
 	case len(approvers) == 0 && len(own.Effects) > 0 && (cl.Approval.Effects != nil || cl.Approval.Quorum != nil):
@@ -83,6 +86,7 @@ func (c *Config) warnApproval(p string, cl Cluster) {
 	rules := c.ApprovalOf(cl.Name)
 	own := cl.Approval.over(c.Approval)
 	access := cl.AccessOf(c.Access)
+
 	// Combining rules with themselves changes no rule, and puts their lists into one order.
 	if keys := differingKeys(own.strictest(own), rules.strictest(rules)); keys != "" {
 		c.warnf("%s.approval: %s shares a machine with %s, so the stricter value applies for %s. Give these clusters the same rules",

@@ -13,6 +13,7 @@ func (c Cluster) checkIgnore(r *report, list string) {
 		r.warn(list, "has no effect, because it is only for clusters with `kind: hosts`: remove it")
 		return
 	}
+
 	for i, entry := range c.Backup.Ignore {
 		p := at(list, i)
 		host, pattern := coverage.SplitEntry(entry)

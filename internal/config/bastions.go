@@ -55,10 +55,12 @@ func spelledOut(text string, t reflect.Type) any {
 	case text == "":
 		return nil
 	}
+
 	var list []any
 	for host := range strings.SplitSeq(text, ",") {
 		list = append(list, spelledOut(host, t.Elem()))
 	}
+
 	return list
 }
 

@@ -36,12 +36,14 @@ func (r *report) check(c *Config) {
 	if c.Slack.Mode == "http" {
 		r.listen("http.listen", c.HTTP.Listen)
 	}
+
 	r.listen("admin.listen", c.Admin.Listen)
 	r.required("admin.socket", c.Admin.Socket)
 	if n := len(c.Admin.Socket); n > socketMost {
 		r.add("admin.socket", "has %d bytes, and a socket path can have at most %d: use a shorter one, such as /run/alsbot/alsbot.sock", n,
 			socketMost)
 	}
+
 	c.Store.check(r)
 	r.checkS3(c)
 	r.users("admin.users", c.Admin.Users)
@@ -50,6 +52,7 @@ func (r *report) check(c *Config) {
 	if len(c.Clusters) == 0 {
 		r.add("clusters", "there is none: alsbot needs at least one cluster")
 	}
+
 	names := make([]string, 0, len(c.Clusters))
 	for i, cl := range c.Clusters {
 		p := at("clusters", i)
@@ -58,12 +61,14 @@ func (r *report) check(c *Config) {
 		cl.check(r, p)
 		cl.checkIncremental(r, p+".backup", c.S3)
 	}
+
 	r.checkFormerNames(c.Clusters)
 	r.checkGroups(c, names)
 	c.Monitoring.NewRelic.check(r, "monitoring.newrelic")
 	for i, f := range c.Freezes {
 		r.checkFreeze(c, f, at("freezes", i))
 	}
+
 	r.checkNotices(c)
 	r.checkNotify(c)
 	c.Watch.check(r)
@@ -82,6 +87,7 @@ func (s Slack) check(r *report) {
 	if r.slackKey != "slack" {
 		because = ", because " + r.origin(r.slackKey) + " needs Slack"
 	}
+
 	r.secret("slack.bot_token", s.BotToken, because)
 	switch s.Mode {
 	case "socket":
@@ -89,6 +95,7 @@ func (s Slack) check(r *report) {
 	case "http":
 		r.secret("slack.signing_secret", s.SigningSecret, " in http mode")
 	}
+
 	r.match("slack.command", s.Command, commandForm,
 		"isn't a slash command: use a slash and up to 31 lower-case letters, digits, - or _, such as /als")
 	u, err := url.Parse(s.APIURL)
@@ -152,6 +159,7 @@ func (s Schedule) check(r *report, p string, c *Config, clusters []string) {
 	r.channel(p+".channel", s.Channel)
 	r.oneOf(p+".report", s.Report, ReportChannel, ReportDaily, ReportBoth, ReportChanges)
 	groups := slices.Sorted(maps.Keys(c.Groups))
+
 	switch _, isGroup := c.Group(s.Cluster); {
 	// A report on several clusters has no cluster's channel to fall back on.
 	case s.Daily() && (s.Cluster == "" || isGroup):
@@ -167,12 +175,14 @@ func (s Schedule) check(r *report, p string, c *Config, clusters []string) {
 	default:
 		r.cluster(p+".cluster", s.Cluster, clusters)
 	}
+
 	if strings.TrimSpace(s.Command) == "" {
 		r.add(p+".command", `is required, such as "export cluster"`)
 	}
 	if _, err := window.ParseZone(s.Timezone); err != nil {
 		r.add(p+".timezone", "%v", err)
 	}
+
 	r.cron(p+".cron", s.Cron)
 	s.checkPing(r, p+".ping")
 }

@@ -20,6 +20,7 @@ func (c Cluster) check(r *report, p string) {
 		r.required(p+".user", c.User)
 		r.login(p+".user", c.User)
 	}
+
 	r.required(p+".known_hosts", c.KnownHosts)
 	r.addresses(p+".addresses", c.Addresses)
 	c.checkNodes(r, p+".nodes")
@@ -39,6 +40,7 @@ func (c Cluster) checkSharable(r *report, p string) {
 	if !isKato(c.Kato) {
 		r.add(p+".kato", "%s should be a clean absolute path such as /home/helion/bin/kato, or one word", shown(c.Kato))
 	}
+
 	r.oneOf(p+".generation", c.Generation, "auto", "als10", "als11", "als13")
 	c.Bastions.check(r, p+".via")
 	if !isRunsDir(c.RunsDir) {
@@ -48,12 +50,14 @@ func (c Cluster) checkSharable(r *report, p string) {
 	if _, err := window.ParseZone(c.Zone); err != nil {
 		r.add(p+".zone", "%v", err)
 	}
+
 	r.oneOf(p+".reads", c.Reads, ReadsPrivate, ReadsChannel)
 	c.Access.check(r, p+".access")
 	r.channel(p+".channel", c.Channel)
 	if c.Approvals != c.Channel { // The default of Approvals is Channel, which is checked already.
 		r.channel(p+".approvals", c.Approvals)
 	}
+
 	c.Backup.check(r, p+".backup")
 	c.checkSources(r, p+".backup.sources")
 	c.checkIgnore(r, p+".backup.ignore")
@@ -75,6 +79,7 @@ func (r *report) checkFormerNames(all []Cluster) {
 		case before[name] != "":
 			r.add(p, "%s is also the former name of %s: remove one of the two lines", shown(name), before[name])
 		}
+
 		before[c.Formerly] = c.Name
 	}
 }
@@ -83,6 +88,7 @@ func (b Backup) check(r *report, p string) {
 	if b.Directory != "" && !isClean(b.Directory) {
 		r.add(p+".directory", "%s should be a clean absolute path, such as /mnt/nas", shown(b.Directory))
 	}
+
 	b.Fetch.check(r, p+".fetch")
 	b.checkAge(r, p)
 	b.Restic.check(r, p+".restic")
@@ -91,6 +97,7 @@ func (b Backup) check(r *report, p string) {
 			r.add(p+".keep."+f.Tag.Get("koanf"), "%d is negative: write how many to keep, or 0", n.Int())
 		}
 	}
+
 	if b.KeepOnHost != nil && *b.KeepOnHost < 1 {
 		r.add(p+".keep_on_host", "%d is too few, because the newest backup always stays: write 1 or more, or remove this key", *b.KeepOnHost)
 	}

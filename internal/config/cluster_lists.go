@@ -14,15 +14,19 @@ func (c *Config) clusterLists() (lists []*[]string) {
 	for i := range c.Freezes {
 		lists = append(lists, &c.Freezes[i].Clusters)
 	}
+
 	for i := range c.Notify {
 		lists = append(lists, &c.Notify[i].Clusters)
 	}
+
 	for i := range c.Procedures {
 		lists = append(lists, &c.Procedures[i].Clusters)
 	}
+
 	for i := range c.Hooks {
 		lists = append(lists, &c.Hooks[i].Clusters)
 	}
+
 	return lists
 }
 
@@ -32,6 +36,7 @@ func (r *report) checkClusterList(c *Config, list string, names []string) {
 	for i := range c.Clusters {
 		clusters = append(clusters, c.Clusters[i].Name)
 	}
+
 	groups := append(slices.Sorted(maps.Keys(c.Groups)), GroupAll)
 	known := slices.Concat(clusters, groups)
 	for i, name := range names {
@@ -49,12 +54,14 @@ func (c *Config) expandGroups() {
 			c.Procedures[i].Clusters = c.fitting(p)
 		}
 	}
+
 	for _, list := range c.clusterLists() {
 		if c.namesAll(*list) {
 			*list = nil // An empty list means all clusters.
 		}
 		*list = c.withMembers(*list)
 	}
+
 	for i, n := range c.Notices {
 		c.Notices[i].OwnersOf = c.withMembers(n.OwnersOf)
 	}
@@ -75,15 +82,18 @@ func (c *Config) withMembers(names []string) []string {
 			expanded = append(expanded, name)
 			continue
 		}
+
 		if name == GroupAll {
 			members = c.Clusters // Group leaves out the second name of a cluster, but a rule holds under every name.
 		}
+
 		for _, member := range members {
 			if !slices.Contains(names, member.Name) && !slices.Contains(expanded, member.Name) {
 				expanded = append(expanded, member.Name)
 			}
 		}
 	}
+
 	return expanded
 }
 

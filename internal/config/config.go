@@ -293,10 +293,12 @@ func (c *Config) Cluster(name string) (Cluster, bool) {
 	if i := c.index[name]; i < len(c.Clusters) && c.Clusters[i].Name == name {
 		return c.Clusters[i], true
 	}
+
 	i := slices.IndexFunc(c.Clusters, func(cl Cluster) bool { return cl.Name == name })
 	if i < 0 && name != "" {
 		i = slices.IndexFunc(c.Clusters, func(cl Cluster) bool { return cl.Formerly == name || c.renamed[name] == cl.Name })
 	}
+
 	if i < 0 {
 		return Cluster{}, false
 	}
@@ -323,6 +325,7 @@ func (c Cluster) AccessOf(general Access) Access {
 		}
 		return general
 	}
+
 	return Access{
 		Viewer:   pick(c.Access.Viewer, general.Viewer),
 		Operator: pick(c.Access.Operator, general.Operator),

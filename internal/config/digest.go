@@ -35,19 +35,23 @@ func (c *Config) Digest() (string, error) {
 	if !allowsPlain(c.Store.Snapshots.Encrypt) {
 		told.Store.Snapshots.Encrypt = nil
 	}
+
 	told.Clusters = slices.Clone(c.Clusters)
 	for i := range told.Clusters {
 		if roll := &told.Clusters[i].Roll; roll.Observe == baseline.UsualObservation {
 			roll.Observe = 0
 		}
+
 		if backup := &told.Clusters[i].Backup; backup.MaxPause == 0 {
 			backup.MaxPause = -1 // In the digest, zero stands for the usual value.
 		} else if backup.MaxPause == usualPause {
 			backup.MaxPause = 0
 		}
+
 		if backup := &told.Clusters[i].Backup; !allowsPlain(backup.Encrypt) {
 			backup.Encrypt = nil
 		}
+
 		limits := &told.Clusters[i].OS
 		if limits.MaxAge == usualFixAge {
 			limits.MaxAge = 0
@@ -65,6 +69,7 @@ func (c *Config) Digest() (string, error) {
 			limits.Changelogs = nil
 		}
 	}
+
 	told.Path = ""
 	told.Warnings = nil
 	told.Broken = nil
@@ -72,6 +77,7 @@ func (c *Config) Digest() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("digesting the config: %w", err)
 	}
+
 	sum := sha256.Sum256([]byte(MaskURLs(string(b))))
 	return hex.EncodeToString(sum[:]), nil
 }

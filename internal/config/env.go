@@ -61,23 +61,28 @@ func (r *reader) variable(path, name, value string, words []string, old any, t r
 			r.add(element, "doesn't exist: the list has length %d, and the next index is %d", len(list), len(list))
 			return nil
 		}
+
 		if i == len(list) {
 			list = append(list, nil)
 		}
 		if v := r.variable(at(path, i), name, value, words[1:], list[i], t.Elem()); v != nil {
 			list[i] = v
 		}
+
 		return list
 	}
+
 	m, _ := old.(map[string]any)
 	if m == nil {
 		m = map[string]any{}
 	}
+
 	if below := r.key(name, path, words[0], t); below != nil {
 		if v := r.variable(join(path, words[0]), name, value, words[1:], m[words[0]], below); v != nil {
 			m[words[0]] = v
 		}
 	}
+
 	return m
 }
 
@@ -116,11 +121,13 @@ func (r *reader) whole(path, value string, t reflect.Type) any {
 		}
 		return m
 	}
+
 	example := path
 	if t.Kind() == reflect.Slice {
 		example = at(path, 0)
 		t = t.Elem()
 	}
+
 	r.add(path, "isn't one value: set a key below it, such as %s", envName(join(example, t.Field(0).Tag.Get("koanf"))))
 	return nil
 }

@@ -12,11 +12,13 @@ func (e Etcd) check(r *report, used bool) {
 	if used && len(e.Endpoints) == 0 {
 		r.add(p+".endpoints", "is required with engine etcd, such as [https://10.0.0.2:2379]")
 	}
+
 	// An installation with the engine bolt may have had an unfit value since before alsbot supported etcd.
 	unfit := r.add
 	if !used {
 		unfit = r.warn
 	}
+
 	for i, endpoint := range e.Endpoints {
 		u, err := url.Parse(endpoint)
 		switch {
@@ -27,12 +29,14 @@ func (e Etcd) check(r *report, used bool) {
 			unfit(at(p+".endpoints", i), "%s uses no certificate: write https://, or remove cert_file", shown(endpoint))
 		}
 	}
+
 	if !strings.HasSuffix(e.Prefix, "/") || strings.TrimLeft(e.Prefix, "/") == "" {
 		unfit(p+".prefix", "%s should be a name that ends in /, such as /alsbot/", shown(e.Prefix))
 	}
 	if (e.CertFile == "") != (e.KeyFile == "") {
 		r.add(p, "cert_file and key_file go together: set both or none")
 	}
+
 	if (e.User == "") != (e.Password == "") {
 		missing := "password"
 		if e.User == "" {
@@ -40,6 +44,7 @@ func (e Etcd) check(r *report, used bool) {
 		}
 		r.add(p+"."+missing, "user and password go together: set both or none")
 	}
+
 	if e.Lease < 3*time.Second || e.Lease > 10*time.Minute || e.Lease%time.Second != 0 {
 		r.add(p+".lease", "%v should be whole seconds, from 3s to 10m", e.Lease)
 	}

@@ -57,10 +57,12 @@ func (f Freeze) Next(at time.Time) (begin, end time.Time) {
 	if calendar.Yearly(from) {
 		first, last = at.Year()-1, at.Year()+leapGap
 	}
+
 	overNewYear := 0
 	if to.Before(from) {
 		overNewYear = 1
 	}
+
 	for year := first; year <= last; year++ {
 		begin = calendar.Begins(year+from.Year(), from.Month(), from.Day(), at.Location())
 		end = calendar.Begins(year+overNewYear+after.Year(), after.Month(), after.Day(), at.Location())
@@ -68,5 +70,6 @@ func (f Freeze) Next(at time.Time) (begin, end time.Time) {
 			return begin, end
 		}
 	}
+
 	return time.Time{}, time.Time{}
 }

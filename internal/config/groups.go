@@ -9,6 +9,7 @@ func (c *Config) Group(name string) (members []Cluster, ok bool) {
 	if _, taken := c.Cluster(name); taken {
 		return nil, false
 	}
+
 	if name == GroupAll {
 		type content struct {
 			isHosts  bool
@@ -16,6 +17,7 @@ func (c *Config) Group(name string) (members []Cluster, ok bool) {
 		}
 		machines := c.Machines()
 		seen := map[content]bool{}
+
 		for _, one := range c.Clusters {
 			if len(machines.Sharing(one.Name)) > 0 {
 				has := content{one.IsHosts(), machines.Set(one.Name)}
@@ -26,12 +28,15 @@ func (c *Config) Group(name string) (members []Cluster, ok bool) {
 			}
 			members = append(members, one)
 		}
+
 		return members, true
 	}
+
 	for _, member := range c.Groups[name] {
 		if one, known := c.Cluster(member); known {
 			members = append(members, one)
 		}
 	}
+
 	return members, len(members) > 0
 }

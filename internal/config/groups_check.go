@@ -25,6 +25,7 @@ func (r *report) checkGroups(c *Config, clusters []string) {
 		case len(c.Groups[name]) == 0:
 			r.add(p, "is empty: list its clusters, such as [prod-eu, prod-us], or remove it")
 		}
+
 		r.checkMembers(c, p, c.Groups[name], clusters)
 	}
 }
@@ -36,6 +37,7 @@ func (r *report) checkMembers(c *Config, list string, members, clusters []string
 		cl, known := c.Cluster(name)
 		_, isGroup := c.Groups[name]
 		twins := c.sharing(cl.Name, func(other *Cluster) bool { return before[other.Name] })
+
 		// Only the same core in the same spelling is refused. A core may also be a plain host.
 		refused := slices.IndexFunc(twins, func(other Cluster) bool { return other.Core == cl.Core })
 		switch {

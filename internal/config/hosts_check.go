@@ -66,6 +66,7 @@ func (c Cluster) checkHosts(r *report, list string) {
 	if len(c.Hosts) == 0 && !slices.ContainsFunc(r.problems, func(p Mistake) bool { return within(p.Path, list) }) {
 		r.add(list, "is required: list at least one host, such as [web1, web2]")
 	}
+
 	named := map[string]string{} // the first host at each address
 	for i, h := range c.Hosts {
 		p := r.entries[at(list, i)]
@@ -73,6 +74,7 @@ func (c Cluster) checkHosts(r *report, list string) {
 		if slices.Contains(reservedHostNames, h.Name) {
 			r.add(p+".name", "%s has another meaning for alsbot: write it like {name: web1, address: %q}", shown(h.Name), h.Address)
 		}
+
 		r.unique(p+".name", list, h.Name)
 		if h.User != "" {
 			r.login(p+".user", h.User)
@@ -80,6 +82,7 @@ func (c Cluster) checkHosts(r *report, list string) {
 		if first, twice := named[h.Endpoint()]; twice && first != h.Name {
 			r.add(p+".address", "%s is also the address of %s: list each machine once", shown(h.Address), first)
 		}
+
 		named[h.Endpoint()] = h.Name
 		for k, role := range h.Roles {
 			r.match(at(p+".roles", k), role, roleForm, "isn't a role: use lower-case letters, digits, - and _")
@@ -111,6 +114,7 @@ func (c Cluster) checkRoll(r *report, p string) {
 			commands.expect(own, s.Expect)
 			r.checkPatience(own, s)
 			c.checkFor(r, own+".for", s.For)
+
 			switch {
 			case s.Reboots || s.Produces != "" || s.Always:
 				r.add(own, "can't have reboots, produces or always: those are for the steps of a procedure")
@@ -134,6 +138,7 @@ func (c Cluster) checkBudget(r *report, p string) {
 		}
 		return
 	}
+
 	switch number, _ := strconv.Atoi(parts[1]); {
 	case number == 0:
 		r.add(p, "%s would let no host have its turn: write 1 for one host at a time", shown(budget))
@@ -151,6 +156,7 @@ func (r *report) checkDelegates(c *Config) {
 				if s.On == "" {
 					continue
 				}
+
 				p := at(at("clusters", i)+".roll."+part.key, k) + ".on"
 				switch found := machines().Find(cl.Name, s.On); len(found) {
 				case 0:
@@ -173,17 +179,20 @@ func (c Cluster) checkOS(r *report, p string) {
 	if c.OS.UndoWithin < 0 {
 		r.add(p+".undo_within", "can't be negative: write a time such as 7d, or 0 to keep no old packages")
 	}
+
 	switch {
 	case !slices.Contains([]string{"", stopOnFailure, undoOnFailure}, c.OS.OnFailure):
 		r.add(p+".on_failure", "%s isn't a choice: write stop or undo", shown(c.OS.OnFailure))
 	case c.OS.UndoesFailures() && c.IsHosts() && c.OS.UndoWithin == 0:
 		r.warn(p+".on_failure", "undo has no effect, because os.undo_within is 0: set that to a time such as 7d")
 	}
+
 	for i, pattern := range c.OS.Exclude {
 		if _, err := path.Match(pattern, ""); err != nil || !exclusionForm().MatchString(pattern) {
 			r.add(at(p+".exclude", i), `%s isn't a package's name or a pattern: write it like nginx or "postgresql*"`, shown(pattern))
 		}
 	}
+
 	for i, pattern := range c.OS.NeverRestart {
 		own := at(p+".never_restart", i)
 		_, isHost := c.Host(pattern)
@@ -196,6 +205,7 @@ func (c Cluster) checkOS(r *report, p string) {
 			r.add(own, "%s is a host, and this key lists services: write %s.service if the service has that name", shown(pattern), pattern)
 		}
 	}
+
 	for i, node := range c.OS.NeverReboot {
 		own := at(p+".never_reboot", i)
 		if c.IsHosts() && len(c.Hosts) > 0 {
@@ -219,6 +229,7 @@ func (r *report) checkRolling(p string, proc Procedure) {
 	if proc.Roll && proc.Effect == "read" {
 		r.add(p+".roll", "is only for procedures that change something: remove it")
 	}
+
 	for i, s := range proc.Steps {
 		switch own := at(p+".steps", i) + ".reboots"; {
 		case !s.Reboots:
@@ -237,15 +248,19 @@ func (p Procedure) Misfit(c Cluster) (why string) {
 			why = c.misfit(name, on, run)
 		}
 	}
+
 	for _, t := range p.Checks {
 		try(t.Name, t.On, t.Run)
 	}
+
 	for _, t := range p.Steps {
 		try(t.Name, t.On, t.Run)
 	}
+
 	for _, t := range p.Verify {
 		try(t.Name, t.On, t.Run)
 	}
+
 	return why
 }
 
@@ -268,6 +283,7 @@ func (c Cluster) misfit(name, on string, run []string) string {
 		hasParam := strings.Contains(on, "{")
 		unknownHost = !known && !byRole && on != onAll && on != onCore && !hasParam
 	}
+
 	switch {
 	case unknownHost:
 		return fmt.Sprintf("%s runs on %s, which isn't a host of @%s: correct its `on`", shown(name), on, c.Name)
@@ -281,6 +297,7 @@ func (c Cluster) misfit(name, on string, run []string) string {
 		!slices.ContainsFunc(c.Hosts, func(h Host) bool { return slices.Contains(h.Roles, role) }):
 		return fmt.Sprintf("%s runs on the role %s, which no host of @%s has: add it to the roles of a host", shown(name), role, c.Name)
 	}
+
 	return ""
 }
 
@@ -292,6 +309,7 @@ func (r *report) checkFit(c *Config, p string, proc Procedure) {
 	if slices.ContainsFunc(r.problems, func(o Mistake) bool { return within(o.Path, p) || strings.HasPrefix(o.Path, "clusters") }) {
 		return // The mistake that is already reported may be the cause.
 	}
+
 	for _, name := range proc.Clusters {
 		cl, isCluster := c.Cluster(name)
 		members, isGroup := c.Group(name)
@@ -302,6 +320,7 @@ func (r *report) checkFit(c *Config, p string, proc Procedure) {
 			r.checkFitOfGroup(p, proc, members)
 		}
 	}
+
 	everywhere := len(proc.Clusters) == 0 || c.namesAll(proc.Clusters)
 	if everywhere && !slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return proc.Misfit(cl) == "" }) {
 		r.add(p, "%s", proc.Misfit(c.Clusters[max(0, slices.IndexFunc(c.Clusters, Cluster.IsHosts))]))

@@ -30,10 +30,12 @@ func (r *report) spellOutHosts(c *Config) {
 				cl.Hosts = append(cl.Hosts, h)
 			}
 		}
+
 		// What can't be read stays as it is, and the checks report it.
 		if core, err := hostform.ParseOne(cl.Core); err == nil && core.User == "" && core.Port == "" {
 			cl.Core = core.Address()
 		}
+
 		for k, b := range cl.Bastions {
 			r.completeIdentities(at(at("clusters", i)+".via", k), b.IdentityFile, b.Identities)
 			hop, err := hostform.ParseOne(b.Host)
@@ -51,11 +53,13 @@ func (r *report) hostsOf(p string, entry Host) (hosts []Host) {
 	if entry.Name != "" && isHostPort(entry.Address) && !strings.Contains(entry.Name, "[") { // The entry is written in full.
 		return []Host{entry}
 	}
+
 	names, err := hostform.Expand(entry.Name)
 	if err != nil {
 		r.add(p+".name", "%s %v", shown(entry.Name), err)
 		return nil
 	}
+
 	key, text := p+".address", entry.Address
 	if text == "" {
 		key, text = p+".name", entry.Name
@@ -63,6 +67,7 @@ func (r *report) hostsOf(p string, entry Host) (hosts []Host) {
 	if _, isWritten := r.places[key]; !isWritten { // The entry is one text.
 		key = p
 	}
+
 	found, err := hostform.Parse(text)
 	switch {
 	case text == "":
@@ -78,6 +83,7 @@ func (r *report) hostsOf(p string, entry Host) (hosts []Host) {
 		r.add(p, "has two readings: the address logs in as %s, and user says %s. Remove one of them", found[0].User, shown(entry.User))
 		return nil
 	}
+
 	for i, one := range found {
 		h := entry
 		h.Name = one.Name()
@@ -88,5 +94,6 @@ func (r *report) hostsOf(p string, entry Host) (hosts []Host) {
 		h.User = cmp.Or(entry.User, one.User)
 		hosts = append(hosts, h)
 	}
+
 	return hosts
 }

@@ -21,6 +21,7 @@ func (r *report) completeIdentities(p, identityFile string, ids *Identities) {
 	if ids == nil {
 		return
 	}
+
 	p += ".identities"
 	for i, file := range ids.Files {
 		ids.Files[i] = source.InHome(file)
@@ -28,6 +29,7 @@ func (r *report) completeIdentities(p, identityFile string, ids *Identities) {
 			r.add(at(p+".files", i), "is empty: write the path of a key, or remove the entry")
 		}
 	}
+
 	ids.Agent = source.InHome(ids.Agent)
 	if ids.Agent != "" && ids.Agent != noAgent && !filepath.IsAbs(ids.Agent) {
 		r.add(p+".agent", "%s should be the absolute path of a socket, or none. For SSH_AUTH_SOCK, leave it out", shown(ids.Agent))

@@ -24,6 +24,7 @@ func (c Cluster) checkKeepOnHost(r *report, p string) {
 	if r.isInherited(p) {
 		remove = "move this key to the clusters that need it"
 	}
+
 	switch {
 	case c.Backup.FilesOnHost() < 1:
 	case len(c.Backup.Fetch) == 0:

@@ -76,10 +76,12 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 			r.credentials = dir
 		}
 	}
+
 	tree, err := r.file(path)
 	if err != nil {
 		return nil, err
 	}
+
 	r.places[""] = path
 	r.applyEnv(tree, environ)
 	r.procedureFiles(tree)
@@ -92,6 +94,7 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration %s: %w", path, err)
 	}
+
 	r.spellOutHosts(c)
 	r.slackKey = c.slackKey(tree)
 	c.withoutSlack = r.slackKey == ""
@@ -107,10 +110,12 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	if slices.ContainsFunc(r.problems, outsideSchedules) {
 		return nil, err
 	}
+
 	c.secretFiles = r.secretFiles
 	for _, d := range r.warnings {
 		c.warnf("%s", d)
 	}
+
 	c.warnSources(r, path)
 	c.warnNoAgent(environ)
 	c.warn()
@@ -126,6 +131,7 @@ func (r *reader) file(path string) (map[string]any, error) {
 	if path == "" {
 		return map[string]any{}, nil
 	}
+
 	raw, err := source.Read(path)
 	if errors.Is(err, os.ErrNotExist) {
 		err = fmt.Errorf("%w. To write one, run `alsbot init` with your hosts. Or name another file with --config", err)
@@ -133,12 +139,14 @@ func (r *reader) file(path string) (map[string]any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration: %w", err)
 	}
+
 	if root := r.document(path, raw); root != nil {
 		r.places[""] = lineOf(path, root.Line)
 		if tree, ok := r.node(path, "", root, reflect.TypeFor[Config]()).(map[string]any); ok {
 			return tree, nil
 		}
 	}
+
 	return map[string]any{}, r.err()
 }
 
@@ -157,6 +165,7 @@ func (c *Config) leaveOut(problems []Mistake) {
 			whole = append(whole, c.Expand(s)...)
 		}
 	}
+
 	c.Schedules = whole
 	c.scheduleIndex = map[string]int{}
 	for i, s := range slices.Backward(whole) {
@@ -176,12 +185,15 @@ func (c *Config) complete() {
 			files = append(files, &c.Clusters[i].Backup.Fetch[k])
 		}
 	}
+
 	for k := range c.Store.Snapshots.To {
 		files = append(files, &c.Store.Snapshots.To[k])
 	}
+
 	for _, f := range files {
 		*f = source.InHome(*f)
 	}
+
 	c.index = map[string]int{}
 	for i := range c.Clusters {
 		cl := &c.Clusters[i]
@@ -195,10 +207,12 @@ func (c *Config) complete() {
 			}
 		}
 	}
+
 	c.machines = c.resolveMachines()
 	c.loading = true
 	c.completeProcedures()
 	c.presentNames()
+
 	for i := range c.Schedules {
 		s := &c.Schedules[i]
 		if _, isGroup := c.Group(s.Cluster); !isGroup { // Expand gives each member of a group its own zone.
@@ -215,14 +229,17 @@ func (c *Config) presentNames() {
 			*name = cl.Name
 		}
 	}
+
 	for i := range c.Schedules {
 		present(&c.Schedules[i].Cluster)
 	}
+
 	for _, list := range c.clusterLists() {
 		for i := range *list {
 			present(&(*list)[i])
 		}
 	}
+
 	for _, n := range c.Notices {
 		for i := range n.OwnersOf {
 			present(&n.OwnersOf[i])

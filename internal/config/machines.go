@@ -74,6 +74,7 @@ func (r *resolved) fits(clusters []Cluster) bool {
 	if r == nil || len(r.from) != len(clusters) {
 		return false
 	}
+
 	for i := range clusters {
 		now, then := &clusters[i], &r.from[i]
 		if now.Name != then.name || now.Core != then.core || now.Via != then.via || len(now.Hosts) != len(then.hosts) {
@@ -85,6 +86,7 @@ func (r *resolved) fits(clusters []Cluster) bool {
 			}
 		}
 	}
+
 	return true
 }
 
@@ -104,14 +106,17 @@ func (c *Config) sharing(cluster string, matters func(*Cluster) bool) (others []
 	for first < len(c.Clusters) && !matters(&c.Clusters[first]) {
 		first++
 	}
+
 	if first == len(c.Clusters) {
 		return nil
 	}
+
 	for _, name := range c.Machines().Sharing(cluster) {
 		if other, _ := c.Cluster(name); matters(&other) {
 			others = append(others, other)
 		}
 	}
+
 	return others
 }
 
@@ -136,6 +141,7 @@ func (c *Config) commonWindows(cl Cluster) (windows []Window, ignored []string) 
 	if len(cl.Windows) > 0 {
 		lists = append(lists, cl.Windows)
 	}
+
 	var obeyed []string
 	for _, other := range c.sharing(cl.Name, func(other *Cluster) bool { return len(other.Windows) > 0 }) {
 		isSame := func(list []Window) bool { return window.Text(list) == window.Text(other.Windows) }
@@ -151,6 +157,7 @@ func (c *Config) commonWindows(cl Cluster) (windows []Window, ignored []string) 
 			obeyed = append(obeyed, other.Name)
 		}
 	}
+
 	if len(obeyed) == 0 {
 		return cl.Windows, ignored
 	}
@@ -175,6 +182,7 @@ func (c *Config) warnShared(i int) {
 			c.warnf("%s.core: is also the core of %s: they share a queue, but each has its own runs and backups", p, first.Name)
 		}
 	}
+
 	if _, ignored := c.commonWindows(cl); len(ignored) > 0 {
 		c.warnf("%s.windows: %s shares machines with %s, and their windows don't overlap, so %s ignores theirs. "+
 			"Give these clusters a common window", p, cl.Name, strings.Join(ignored, ", "), cl.Name)

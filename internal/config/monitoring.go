@@ -31,16 +31,20 @@ func (n NewRelic) check(r *report, p string) {
 	if n.LicenseKey != "" && !keyForm().MatchString(n.LicenseKey.Reveal()) {
 		r.add(p+".license_key", "should be 40 letters and digits (the value isn't shown)")
 	}
+
 	r.match(p+".package", n.Package, packageForm, "isn't a package name, such as newrelic-sysmond")
 	if n.Source != "" && !sourceForm().MatchString(n.Source) {
 		r.add(p+".source", "%s should be a line of apt's sources, such as deb http://apt.example.com/debian/ stable main", shown(n.Source))
 	}
+
 	for i, line := range n.Install {
 		r.command(at(p+".install", i), line)
 	}
+
 	if !isClean(n.ConfigFile) || n.ConfigFile == "/" {
 		r.add(p+".config_file", "%s should be a clean absolute path, such as /etc/newrelic/nrsysmond.cfg", shown(n.ConfigFile))
 	}
+
 	r.command(p+".start", n.Start)
 	r.match(p+".process", n.Process, processForm,
 		"isn't a process name as the kernel stores it: use up to 15 letters, digits, dots, - and _")

@@ -28,6 +28,7 @@ func (c *Config) NoticeIn(channel string) Notice {
 	if len(c.Notices) > 0 && !slices.ContainsFunc(c.Notices, func(n Notice) bool { return len(n.OwnersOf) == 0 }) {
 		found = usualNotice // An entry that only adds a channel for owners must not turn mentions off.
 	}
+
 	for _, n := range c.Notices {
 		if len(n.OwnersOf) > 0 && n.Mention == nil && n.After == 0 { // the entry says nothing about mentions
 			continue
@@ -39,6 +40,7 @@ func (c *Config) NoticeIn(channel string) Notice {
 			found = n
 		}
 	}
+
 	return found
 }
 
@@ -69,10 +71,12 @@ func (r *report) checkNotices(c *Config) {
 		p := at("notices", i)
 		r.required(p+".channel", n.Channel)
 		r.checkClusterList(c, p+".owners_of", n.OwnersOf)
+
 		// The channel may be "*", unless it is for owners: their announcements need a real channel.
 		if n.Channel != everyChannel || len(n.OwnersOf) > 0 {
 			r.channel(p+".channel", n.Channel)
 		}
+
 		r.unique(p+".channel", "notices", n.Channel)
 		for k, state := range n.Mention {
 			r.oneOf(at(p+".mention", k), state, ends...)

@@ -94,6 +94,7 @@ func problemOfTarget(n Notify) string {
 	if isMail {
 		return ""
 	}
+
 	u, err := url.Parse(n.URL.Reveal())
 	if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !loopback(u.Hostname())) {
 		return "should begin with https:// for a webhook (http:// only to this host), or with smtps:// or smtp:// for mail"
@@ -105,11 +106,13 @@ func (s Schedule) checkPing(r *report, p string) {
 	if s.Ping == "" {
 		return
 	}
+
 	u, err := url.Parse(s.Ping.Reveal())
 	if err != nil || u.Host == "" || u.Scheme != "https" {
 		r.add(p, "should be a URL that begins with https:// (the value isn't shown)")
 		return
 	}
+
 	if ip, err := netip.ParseAddr(u.Hostname()); err == nil && !s.PingPrivate && !IsPublic(ip) {
 		r.add(p, "leads to %s, an address of your own network: to allow that, set ping_private: true", ip)
 	}

@@ -16,17 +16,21 @@ func (c *Config) Placeholders() (tokens, ids []string) {
 			tokens = append(tokens, key)
 		}
 	})
+
 	var all []string
 	for _, cl := range c.Clusters {
 		all = append(all, cl.Channel, cl.Approvals)
 	}
+
 	for _, s := range c.Schedules {
 		all = append(all, s.Channel)
 	}
+
 	for _, id := range append(all, c.members()...) {
 		if id != "" && id != "*" && len(id) < shortestID && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
+
 	return tokens, ids
 }

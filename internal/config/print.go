@@ -17,10 +17,12 @@ func (c *Config) Masked() (string, error) {
 	if len(c.Schedules) > 0 {
 		told.Schedules = c.SchedulesAsWritten()
 	}
+
 	tree, err := written(reflect.ValueOf(told))
 	if err != nil {
 		return "", fmt.Errorf("printing the config: %w", err)
 	}
+
 	var out strings.Builder
 	e := yaml.NewEncoder(&out)
 	e.SetIndent(2)
@@ -51,6 +53,7 @@ func written(v reflect.Value) (*yaml.Node, error) {
 		if v.Len() == 0 || isScalar(v.Type().Elem()) {
 			n.Style = yaml.FlowStyle
 		}
+
 		for _, one := range v.Seq2() {
 			item, err := written(one)
 			if err != nil {
@@ -58,8 +61,10 @@ func written(v reflect.Value) (*yaml.Node, error) {
 			}
 			n.Content = append(n.Content, item)
 		}
+
 		return n, nil
 	}
+
 	n.Kind = yaml.MappingNode
 	for f, value := range v.Fields() {
 		if f.Tag.Get("koanf") == "-" || value.Type() == secretType && value.IsZero() {
@@ -71,5 +76,6 @@ func written(v reflect.Value) (*yaml.Node, error) {
 		}
 		n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: f.Tag.Get("koanf")}, item)
 	}
+
 	return n, nil
 }

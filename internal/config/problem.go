@@ -32,9 +32,11 @@ func (r *report) add(path, format string, args ...any) {
 	} else if r.lacksShared(path) { // The cause is a mistake in `defaults`, which is reported there.
 		return
 	}
+
 	if slices.ContainsFunc(r.problems, func(p Mistake) bool { return p.Path != "" && within(path, p.Path) }) {
 		return
 	}
+
 	r.problems = append(r.problems, Mistake{Place: r.place(path), Path: path, Text: text})
 }
 
@@ -75,12 +77,14 @@ func (r *report) err() error {
 	if len(r.problems) == 0 {
 		return nil
 	}
+
 	order := func(p Mistake) int {
 		if n, err := strconv.Atoi(p.Place[strings.LastIndex(p.Place, ":")+1:]); err == nil {
 			return n
 		}
 		return 1 << 30
 	}
+
 	slices.SortStableFunc(r.problems, func(a, b Mistake) int { return order(a) - order(b) })
 	return &Error{Problems: r.problems}
 }

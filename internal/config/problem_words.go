@@ -59,5 +59,6 @@ func nearest(typed string, known []string) string {
 			best, bestDistance = candidate, distance
 		}
 	}
+
 	return best
 }

@@ -128,6 +128,7 @@ func (c *Config) taskSecret(path string) Secret {
 			}
 		}
 	}
+
 	for _, h := range c.Hooks {
 		for _, s := range slices.Concat(h.Before, h.After) {
 			if s.Secret != "" && h.SecretOf(s) == path {
@@ -135,6 +136,7 @@ func (c *Config) taskSecret(path string) Secret {
 			}
 		}
 	}
+
 	for _, cl := range c.Clusters {
 		for _, s := range slices.Concat(cl.Roll.Drain, cl.Roll.Undrain) {
 			if s.Secret != "" && cl.SecretOf(s) == path {
@@ -142,6 +144,7 @@ func (c *Config) taskSecret(path string) Secret {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -153,29 +156,35 @@ func (r *reader) procedureFiles(tree map[string]any) {
 	if dir == "" {
 		return
 	}
+
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		r.add("procedures_dir", "can't be read: %v", err)
 		return
 	}
+
 	all, _ := tree["procedures"].([]any)
 	for _, e := range entries {
 		if filepath.Ext(e.Name()) != ".yaml" || strings.HasPrefix(e.Name(), ".") {
 			continue
 		}
+
 		file := filepath.Join(dir, e.Name())
 		raw, err := source.Read(file)
 		if err != nil {
 			r.add("procedures_dir", "can't be read: %v", err)
 			continue
 		}
+
 		var doc yaml.Node
 		if err := yaml.Unmarshal(raw, &doc); err != nil {
 			r.syntax(file, raw, err)
 			continue
 		}
+
 		all = r.list(file, "procedures", all, elements(doc), reflect.TypeFor[Procedure]())
 	}
+
 	tree["procedures"] = all
 }
 
@@ -194,20 +203,24 @@ func (c *Config) completeProcedures() {
 			list[i].On = cmp.Or(list[i].On, on)
 		}
 	}
+
 	for _, p := range c.Procedures {
 		on := onCore
 		if p.Roll {
 			on = onAll
 		}
+
 		for i := range p.Checks {
 			p.Checks[i].On = cmp.Or(p.Checks[i].On, on)
 			p.Checks[i].Level = cmp.Or(p.Checks[i].Level, "stop")
 		}
+
 		steps(p.Steps, on)
 		for i := range p.Verify {
 			p.Verify[i].On = cmp.Or(p.Verify[i].On, on)
 		}
 	}
+
 	for i, h := range c.Hooks {
 		steps(h.Before, onCore)
 		steps(h.After, onCore)
@@ -228,6 +241,7 @@ func (c *Config) ProcedureRoles() (roles []string) {
 			roles = append(roles, role)
 		}
 	}
+
 	for _, p := range c.Procedures {
 		for _, t := range p.Checks {
 			add(t.On)
@@ -239,6 +253,7 @@ func (c *Config) ProcedureRoles() (roles []string) {
 			add(t.On)
 		}
 	}
+
 	return roles
 }
 

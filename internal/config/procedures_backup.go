@@ -17,9 +17,11 @@ func (r *report) checkBackupParam(p string, proc Procedure) {
 			}
 			continue
 		}
+
 		if _, err := path.Match(param.Files, ""); err != nil || param.Files == "" || strings.Contains(param.Files, "/") {
 			r.add(own+".files", "must be a pattern for the file's name without its directory, such as customers-*.dump")
 		}
+
 		placeholder := "{" + param.Name + "}"
 		switch {
 		case found:
@@ -29,6 +31,7 @@ func (r *report) checkBackupParam(p string, proc Procedure) {
 		case !slices.ContainsFunc(proc.Steps, func(s Step) bool { return mentions(s.Run, placeholder) }):
 			r.add(own+".name", "no step uses %s: add it to the command that reads the file", placeholder)
 		}
+
 		found = true
 		r.onlyInSteps(p, proc, placeholder)
 	}
@@ -42,11 +45,13 @@ func (r *report) onlyInSteps(p string, proc Procedure, placeholder string) {
 			r.add(at(p+".checks", i)+".run", absent, placeholder)
 		}
 	}
+
 	for i, t := range proc.Verify {
 		if mentions(t.Run, placeholder) {
 			r.add(at(p+".verify", i)+".run", absent, placeholder)
 		}
 	}
+
 	for i, t := range proc.Steps {
 		if strings.Contains(t.Produces, placeholder) {
 			r.add(at(p+".steps", i)+".produces", "can't use %s, which stands for a whole path: use {RUN}", placeholder)

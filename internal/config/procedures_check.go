@@ -40,6 +40,7 @@ func (r *report) checkProcedures(c *Config) {
 		if proc.Parallel && proc.Effect != "read" {
 			r.add(p+".parallel", "is only for procedures with the effect read, because a change must stop at the first node that fails: remove it")
 		}
+
 		r.checkClusterList(c, p+".clusters", proc.Clusters)
 		r.ids(p+".who", proc.Who)
 		known := r.checkParams(p+".params", proc.Params)
@@ -47,6 +48,7 @@ func (r *report) checkProcedures(c *Config) {
 		if len(proc.Steps) == 0 {
 			r.add(p+".steps", "is required: a procedure needs at least one step")
 		}
+
 		r.checkRolling(p, proc)
 		tasks := tasks{report: r, params: known, hosts: hosts}
 		for k, t := range proc.Checks {
@@ -54,6 +56,7 @@ func (r *report) checkProcedures(c *Config) {
 			tasks.expect(at(p+".checks", k), t.Expect)
 			r.oneOf(at(p+".checks", k)+".level", t.Level, "stop", "warn")
 		}
+
 		for k, t := range proc.Steps {
 			tasks.check(at(p+".steps", k), p+".steps", t.Name, t.On, t.Run)
 			tasks.produces(at(p+".steps", k), t, proc.Effect)
@@ -64,10 +67,12 @@ func (r *report) checkProcedures(c *Config) {
 				r.add(at(p+".steps", k)+".secret", "can't be sent: the steps of a procedure that only reads have no stdin")
 			}
 		}
+
 		for k, t := range proc.Verify {
 			tasks.check(at(p+".verify", k), p+".verify", t.Name, t.On, t.Run)
 			tasks.expect(at(p+".verify", k), t.Expect)
 		}
+
 		r.checkFit(c, p, proc)
 	}
 }
@@ -92,6 +97,7 @@ func (r *report) checkHooks(c *Config) {
 				}
 			}
 		}
+
 		check(p+".before", h.Before)
 		check(p+".after", h.After)
 	}
@@ -105,17 +111,21 @@ func (r *report) checkParams(p string, params []Param) map[string]Param {
 		if _, twice := known[param.Name]; twice || slices.Contains(inserts, param.Name) {
 			r.add(p+".name", "%s is taken", shown(param.Name))
 		}
+
 		r.match(p+".name", param.Name, paramForm, "isn't a param's name: use capitals, digits and _")
 		known[param.Name] = param
 		r.oneOf(p+".kind", param.Kind, kinds...)
 		if (param.Kind == kindOneOf) != (len(param.Values) > 0) {
 			r.add(p+".values", "goes with the kind one_of: set both or neither")
 		}
+
 		for k, v := range param.Values {
 			r.match(at(p+".values", k), v, valueForm, "isn't a value: use letters, digits, dots, - and _")
 		}
+
 		r.pattern(p+".pattern", param.Pattern)
 	}
+
 	return known
 }
 
@@ -143,9 +153,11 @@ func (t *tasks) check(p, list, name, on string, run []string) {
 		t.add(p+".run", "is required: the command and its arguments, such as [pg_isready, -h, db1]")
 		return
 	}
+
 	for i, word := range run {
 		t.word(at(p+".run", i), run, i, word)
 	}
+
 	if operator := shellOperator(run); operator != "" {
 		t.warn(p+".run", "has %s, which only a shell understands, and no shell reads this command. "+
 			"If you need one, write [sh, -c, 'THE WHOLE COMMAND']", shown(operator))
@@ -167,6 +179,7 @@ func shellOperator(run []string) string {
 			return word
 		}
 	}
+
 	return ""
 }
 
@@ -177,6 +190,7 @@ func (t *tasks) produces(p string, s Step, effect string) {
 	if s.Produces == "" {
 		return
 	}
+
 	// The path is checked as if it were the first argument of a command, where placeholders are allowed.
 	t.word(p, []string{"", s.Produces}, 1, s.Produces)
 	switch {
@@ -203,6 +217,7 @@ func (t *tasks) word(p string, run []string, i int, word string) {
 		_, isParam := t.params[name]
 		isParam = isParam || t.forNode && !hasDollar && (name == "NODE" || name == "ADDRESS")
 		known := isParam || slices.Contains(inserts, name)
+
 		switch {
 		case !known && isScript && hasDollar: // The name is a shell variable, not a parameter.
 		case !known:
@@ -228,6 +243,7 @@ func (t *tasks) place(p, on string) {
 		}
 		return
 	}
+
 	switch _, err := netip.ParseAddr(on); {
 	case err == nil, placeForm().MatchString(on), slices.Contains(t.hosts, on):
 	case len(t.hosts) > 0:

@@ -67,6 +67,7 @@ func (c Restic) check(r *report, p string) {
 	case anyMark().MatchString(strings.ReplaceAll(c.Repository, source.HostMark, "")):
 		r.add(address, "has an unknown placeholder: the only one is %s", source.HostMark)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(c.Env)) {
 		switch at := join(p+".env", name); {
 		case !variableName().MatchString(name):
@@ -75,6 +76,7 @@ func (c Restic) check(r *report, p string) {
 			r.add(at, "would override backup.restic.repository or password: remove it")
 		}
 	}
+
 	if size := len(c.variablesFor("")); size > maxVariables {
 		r.add(p, "has %d bytes, and the limit is %d: put long keys into a file on the hosts, and name that file in env", size, maxVariables)
 	}
@@ -89,6 +91,7 @@ func (c Cluster) checkIncremental(r *report, p string, own S3) {
 	if i < 0 {
 		return
 	}
+
 	restic := c.Backup.Restic
 	switch key := at(p+".sources", i) + ".incremental"; {
 	case restic.Repository == "":
@@ -98,6 +101,7 @@ func (c Cluster) checkIncremental(r *report, p string, own S3) {
 	case len(c.Backup.Fetch) == 0:
 		r.add(key, "needs backup.fetch, because `alsbot recover` finds the snapshots by their receipts: set it for %s", c.Name)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(restic.Env)) {
 		if own.SecretKey != "" && restic.Env[name] == own.SecretKey {
 			r.add(join(p+".restic.env", name), "is the key of alsbot's own bucket, so a host could delete all copies: make another key for restic")

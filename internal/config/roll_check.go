@@ -25,11 +25,13 @@ func (c Cluster) checkComparison(r *report, p string) {
 	if c.Roll.Observe < time.Second || c.Roll.Observe > longestObservation {
 		r.add(p+".observe", "must be between 1s and 1h, such as 30s")
 	}
+
 	for i, entry := range c.Roll.Ignore {
 		own := at(p+".ignore", i)
 		port, err := strconv.Atoi(entry)
 		isPort := port >= 1 && port <= math.MaxUint16 && strconv.Itoa(port) == entry
 		_, isHost := c.Host(entry)
+
 		switch {
 		case isPort, ignoredMountForm().MatchString(entry):
 		case err == nil, almostPortForm().MatchString(entry):
@@ -49,10 +51,12 @@ func (c Cluster) checkFor(r *report, p string, words []string) {
 	if len(words) == 0 {
 		return
 	}
+
 	var roles []string
 	for _, h := range c.Hosts {
 		roles = append(roles, h.Roles...)
 	}
+
 	for i, word := range words {
 		role, isRole := strings.CutPrefix(word, "role:")
 		_, isHost := c.Host(word)

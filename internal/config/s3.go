@@ -43,9 +43,11 @@ func (r *report) checkS3(c *Config) {
 			r.add("s3.endpoint", "%s should be a URL without a path, such as https://s3.example.com", shown(e))
 		}
 	}
+
 	isRemote := func(place string) bool { _, _, remote := Bucket(place); return remote }
 	uses := isRemote(c.Store.Output.URL) || slices.ContainsFunc(c.Store.Snapshots.To, isRemote) ||
 		slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return slices.ContainsFunc(cl.Backup.Fetch, isRemote) })
+
 	// If neither key is set, the credentials come from the environment or the host's role.
 	if uses && (c.S3.AccessKey != "" || c.S3.SecretKey != "") {
 		r.secret("s3.access_key", c.S3.AccessKey, " with s3.secret_key")
@@ -96,14 +98,17 @@ func (b Backup) checkAge(r *report, p string) {
 		}
 		recipients = append(recipients, text)
 	}
+
 	if b.AgeIdentity == "" {
 		return
 	}
+
 	ids, err := age.ParseIdentities(strings.NewReader(b.AgeIdentity.Reveal()))
 	if err != nil {
 		r.add(p+".age_identity", "isn't an age identity: it must begin with AGE-SECRET-KEY-; to make one, run `age-keygen` (the value isn't shown)")
 		return
 	}
+
 	own := recipientOf(ids[0])
 	allValid := len(recipients) > 0 && len(recipients) == len(b.AgeRecipients)
 	if own != "" && allValid && !slices.Contains(recipients, own) {

@@ -28,6 +28,7 @@ func (c *Config) Expand(s Schedule) (all []Schedule) {
 	if !isGroup || len(members) == 0 {
 		return []Schedule{s}
 	}
+
 	if s.Daily() {
 		s.Group = s.Cluster
 		s.Cluster = ""
@@ -37,11 +38,13 @@ func (c *Config) Expand(s Schedule) (all []Schedule) {
 		}
 		return []Schedule{s}
 	}
+
 	for _, m := range members {
 		zone := m.Zone
 		if s.TakesOneAtATime() { // The members share each scheduled time.
 			zone = members[0].Zone
 		}
+
 		one := s
 		one.Cluster = m.Name
 		one.Group = s.Cluster
@@ -50,6 +53,7 @@ func (c *Config) Expand(s Schedule) (all []Schedule) {
 			all = append(all, one)
 		}
 	}
+
 	return all
 }
 
@@ -75,6 +79,7 @@ func (c *Config) SchedulesAsWritten() (all []Schedule) {
 		s.Group = ""
 		all = append(all, s)
 	}
+
 	return all
 }
 

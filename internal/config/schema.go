@@ -80,6 +80,7 @@ func parse(text string, t reflect.Type) (any, error) {
 		}
 		return nil, errors.New("should be true or false")
 	}
+
 	return text, nil
 }
 
@@ -88,16 +89,19 @@ func (r *reader) scalar(path, text string, t reflect.Type) any {
 	if t == secretType {
 		return r.secretValue(path, text)
 	}
+
 	if _, err := parse(text, t); err != nil {
 		r.add(path, "%s %v", shown(text), err)
 		return nil
 	}
+
 	if t == reflect.TypeFor[Size]() {
 		r.warnOfSize(path, text)
 	}
 	if t == reflect.TypeFor[time.Duration]() {
 		r.warnOfMinutes(path, text)
 	}
+
 	return withoutEndingSlash(path, text)
 }
 
@@ -107,6 +111,7 @@ func (r *reader) key(place, path, key string, t reflect.Type) reflect.Type {
 	if t.Kind() == reflect.Map {
 		return t.Elem()
 	}
+
 	var names []string
 	for f := range t.Fields() {
 		switch name := f.Tag.Get("koanf"); {
@@ -121,11 +126,13 @@ func (r *reader) key(place, path, key string, t reflect.Type) reflect.Type {
 			return f.Type
 		}
 	}
+
 	r.meant = append(r.meant, path+"."+nearest(key, names))
 	text := fmt.Sprintf("isn't a key%s; use one of %s", suggest(key, names), strings.Join(names, ", "))
 	if isOwnKey(join(path, key)) {
 		text = "identifies one cluster or its machines, so clusters can't share it: move it to its cluster"
 	}
+
 	r.problems = append(r.problems, Mistake{Place: place, Path: join(path, strings.Trim(shown(key), `"`)), Text: text})
 	return nil
 }
@@ -137,6 +144,7 @@ func decode(tree map[string]any) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	hook := func(_, t reflect.Type, v any) (any, error) {
 		if text, ok := v.(string); ok {
 			return parse(text, t)
@@ -147,6 +155,7 @@ func decode(tree map[string]any) (*Config, error) {
 		}
 		return v, nil
 	}
+
 	return c, k.UnmarshalWithConf("", c, koanf.UnmarshalConf{DecoderConfig: &mapstructure.DecoderConfig{
 		Result: c, TagName: "koanf", ErrorUnused: true, DecodeHook: hook,
 	}})

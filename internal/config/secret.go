@@ -116,12 +116,14 @@ func (r *reader) secretFile(path, name string) string {
 		}
 		name = filepath.Join(r.credentials, name)
 	}
+
 	raw, err := source.Read(name)
 	r.secretFiles[name] = fingerprint(raw)
 	if err != nil {
 		r.add(path, "can't read the secret: %v", err)
 		return ""
 	}
+
 	var found []string
 	for line := range strings.Lines(string(raw)) {
 		line = strings.TrimSpace(line)
@@ -129,10 +131,12 @@ func (r *reader) secretFile(path, name string) string {
 			found = append(found, line)
 		}
 	}
+
 	if len(found) != 1 {
 		r.add(path, "%s should have the secret on one line, and nothing else (the value isn't shown)", name)
 		return ""
 	}
+
 	return found[0]
 }
 
@@ -154,6 +158,7 @@ func (c *Config) NewSecrets() (state uint64) {
 		changed = changed || now != c.secretFiles[file]
 		state = state*31 + now
 	}
+
 	if !changed {
 		return 0
 	}

@@ -33,6 +33,7 @@ func (r *reader) share(tree map[string]any) error {
 	if shared == nil {
 		return nil
 	}
+
 	clusters, _ := tree["clusters"].([]any)
 	for i, element := range clusters {
 		own, _ := element.(map[string]any)
@@ -46,6 +47,7 @@ func (r *reader) share(tree map[string]any) error {
 			}
 		}
 	}
+
 	alone, err := decode(map[string]any{"clusters": []any{shared}})
 	if err == nil {
 		r.shared = &alone.Clusters[0]

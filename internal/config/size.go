@@ -42,11 +42,13 @@ func (s *Size) UnmarshalText(text []byte) error {
 	if decimalComma().MatchString(written) {
 		written = strings.NewReplacer(".", "", ",", ".").Replace(written)
 	}
+
 	n, err := humanize.ParseBytes(written)
 	lacksUnit := strings.Trim(written, "0123456789., ") == ""
 	if err != nil || n > math.MaxInt64 || lacksUnit && n < plainLeast {
 		return errors.New("isn't a size: write a number and a unit, such as 500GiB or 1.5TiB")
 	}
+
 	*s = Size(n)
 	return nil
 }

@@ -17,9 +17,11 @@ func (c *Config) slackKey(tree map[string]any) string {
 			return section
 		}
 	}
+
 	if len(c.Admin.Users) > 0 {
 		return "admin.users"
 	}
+
 	for i, cl := range c.Clusters {
 		switch p := at("clusters", i); {
 		case cl.Channel != "":
@@ -30,6 +32,7 @@ func (c *Config) slackKey(tree map[string]any) string {
 			return p + ".access"
 		}
 	}
+
 	if i := slices.IndexFunc(c.Schedules, func(s Schedule) bool { return s.Channel != "" }); i >= 0 {
 		return at("schedules", i) + ".channel"
 	}

@@ -48,6 +48,7 @@ func (s Source) Resolved() source.Source {
 		}
 		return words
 	}
+
 	one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On), Container: s.Container, SkipShares: s.SkipShares,
 		Incremental: s.Incremental}
 	for kind, names := range s.byKind() {
@@ -56,9 +57,11 @@ func (s Source) Resolved() source.Source {
 			return one
 		}
 	}
+
 	for _, name := range s.Paths {
 		one.Names = append(one.Names, path.Clean(name))
 	}
+
 	slices.Sort(one.Names)
 	one.Names = slices.Compact(one.Names)
 	return one
@@ -82,16 +85,19 @@ func (c Cluster) checkSources(r *report, list string) {
 		r.add(list, "is only for clusters with `kind: hosts`: remove it. On ALS, `export cluster` takes the backup")
 		return
 	}
+
 	for i, s := range c.Backup.Sources {
 		p := at(list, i)
 		if len(s.byKind()) != 1 {
 			r.add(p, "needs exactly one of postgresql, mariadb, mysql, paths and compose: write it like {postgresql: all} or {paths: [/etc]}")
 		}
+
 		for kind, names := range s.byKind() {
 			if kind.HasServers() {
 				r.checkDatabases(p+"."+string(kind), names, s.Exclude)
 			}
 		}
+
 		r.checkContainer(p+".container", s)
 		r.checkStacks(p+".compose", s.Compose)
 		if s.SkipShares && len(s.Paths) == 0 {
@@ -100,19 +106,23 @@ func (c Cluster) checkSources(r *report, list string) {
 		if s.Incremental && len(s.Paths)+len(s.Compose) == 0 {
 			r.add(p+".incremental", "is only for paths and compose: remove it. A database gets a full dump")
 		}
+
 		for k, one := range s.Paths {
 			r.checkSourcePath(at(p+".paths", k), one, c.Backup.Directory)
 		}
+
 		for k, pattern := range s.Exclude {
 			if _, err := path.Match(pattern, ""); err != nil || !isSourceName(pattern) {
 				r.add(at(p+".exclude", k), `%s isn't a pattern: write it like "*.log"`, shown(pattern))
 			}
 			r.warnOfPattern(at(p+".exclude", k), pattern)
 		}
+
 		if len(c.Hosts) > 0 && !slices.Equal(s.On, []string{onAll}) { // `defaults` has no hosts.
 			c.checkFor(r, p+".on", s.On)
 		}
 	}
+
 	if least := c.leastSeries(); least > source.MaxSeries {
 		r.warn(list, "has at least %d series, and `backup` takes at most %d: divide the cluster", least, source.MaxSeries)
 	}
@@ -138,6 +148,7 @@ func (r *report) checkStacks(p string, names []string) {
 	if slices.Contains(names, onAll) && len(names) > 1 {
 		r.add(p, "has `all` beside names: write only all, or only the names")
 	}
+
 	for i, name := range names {
 		switch {
 		case !source.IsContainerName(name):
@@ -161,8 +172,10 @@ func (c Cluster) leastSeries() (count int) {
 				}
 			}
 		}
+
 		count += len(names)
 	}
+
 	return count
 }
 
@@ -197,6 +210,7 @@ func (r *report) checkDatabases(p string, names, exclude []string) {
 	case !isAll && len(names) > 0 && len(exclude) > 0:
 		r.add(p, "lists its databases, so exclude has no use: remove exclude, or write all")
 	}
+
 	for i, name := range names {
 		if !isSourceName(name) {
 			r.add(at(p, i), "%s isn't the name of a database: write it on one line", shown(name))

@@ -26,14 +26,17 @@ func (c *Config) warnSources(r *reader, path string) {
 		setInConfigFile := strings.HasPrefix(r.places[key], path+":")
 		secrets = secrets || s != "" && !hasOwnFile && setInConfigFile
 	})
+
 	c.warnFile(path, secrets)
 	if r.shared != nil && r.shared.Scratch {
 		c.warnf("defaults.scratch: lets rehearsals wipe every ALS cluster, also one that is added later: set it for each cluster instead")
 	}
+
 	for _, file := range slices.Sorted(maps.Keys(c.secretFiles)) {
 		const hasSecrets = true
 		c.warnFile(file, hasSecrets)
 	}
+
 	if names := strings.Join(r.empty, ", "); names != "" {
 		c.warnf("environment: alsbot ignores %s, because they are empty. For an empty value, write it in the file", names)
 	}
@@ -64,6 +67,7 @@ func (c *Config) warn() {
 	if len(c.members()) == 0 && c.HasSlack() {
 		c.warnf("access: no one can do anything until viewer, operator and approver name someone")
 	}
+
 	for i, cl := range c.Clusters {
 		p := at("clusters", i)
 		c.warnZone(p+".zone", cl.Zone)
@@ -71,22 +75,26 @@ func (c *Config) warn() {
 		if cl.Channel == "" && c.HasSlack() {
 			c.warnf("%s.channel: isn't set: reports of %s can't be posted", p, cl.Name)
 		}
+
 		c.warnApproval(p, cl)
 		c.warnKeepOnHost(p+".backup.keep_on_host", cl)
 		if len(cl.Hosts) > machine.MaxHosts {
 			c.warnf("%s.hosts: %s has %d hosts, and a roll takes up to %d: choose hosts with --node, or divide the cluster",
 				p, cl.Name, len(cl.Hosts), machine.MaxHosts)
 		}
+
 		// Rehearsals wipe a scratch cluster. Without a list of allowed nodes, its core may name those of another cluster.
 		if cl.Scratch && len(cl.Nodes) == 0 {
 			c.warnf("%s.nodes: is empty: if %s was cloned from another cluster, a rehearsal could wipe that one", p, cl.Name)
 		}
 	}
+
 	c.warnProcedures()
 	c.warnWatch()
 	if c.AnyApproval() && c.HasSlack() {
 		c.warnUsers()
 	}
+
 	c.warnEffects("approval.effects", c.Approval.Effects)
 	daily := slices.ContainsFunc(c.Schedules, Schedule.Daily)
 	for i, s := range c.Schedules {
@@ -97,6 +105,7 @@ func (c *Config) warn() {
 			c.warnZone(at("schedules", i)+".timezone", s.Timezone)
 		}
 	}
+
 	for i, n := range c.Notify {
 		if len(n.On) == 0 {
 			c.warnf("%s.on: is empty: %s gets no messages", at("notify", i), n.Name)
@@ -106,6 +115,7 @@ func (c *Config) warn() {
 				`add {name: morning, cron: "0 8 * * *", command: daily} to schedules`, at("notify", i), n.Name)
 		}
 	}
+
 	if u, err := url.Parse(c.S3.Endpoint); err == nil && u.Scheme == "http" && !loopback(u.Hostname()) {
 		c.warnf("s3.endpoint: %s has no encryption: anyone on the network path can read archives that aren't encrypted", c.S3.Endpoint)
 	}

@@ -28,6 +28,7 @@ func (r *reader) document(file string, raw []byte) *yaml.Node {
 	default:
 		return doc.Content[0]
 	}
+
 	return nil
 }
 
@@ -42,9 +43,11 @@ func (r *reader) node(file, path string, n *yaml.Node, t reflect.Type) any {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
+
 	if n.Kind == yaml.ScalarNode {
 		return r.singleValue(file, path, n, t)
 	}
+
 	switch {
 	case t == bastionsType && n.Kind == yaml.MappingNode: // A single bastion needs no list around it.
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
@@ -53,6 +56,7 @@ func (r *reader) node(file, path string, n *yaml.Node, t reflect.Type) any {
 	case !isScalar(t) && t.Kind() != reflect.Slice && n.Kind == yaml.MappingNode:
 		return r.mapping(file, path, n, t)
 	}
+
 	r.wrongShape(path, t)
 	return nil
 }
@@ -66,6 +70,7 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 		}
 		return nil
 	}
+
 	if isScalar(t) {
 		text := n.Value
 		if n.Style == 0 { // YAML knows only straight quotation marks, so it leaves curly ones in a plain value.
@@ -73,9 +78,11 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 		}
 		return r.scalar(path, text, t)
 	}
+
 	if n.Value == "" {
 		r.cleared[path] = true // The key then inherits nothing from `defaults`.
 	}
+
 	switch {
 	case t == locationsType && n.Value == "":
 		return nil
@@ -87,6 +94,7 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 		text, _ := r.singleValue(file, path, n, reflect.TypeFor[string]()).(string)
 		return spelledOut(text, t)
 	}
+
 	r.wrongShape(path, t)
 	return nil
 }
@@ -120,6 +128,7 @@ func (r *reader) list(file, path string, list []any, elements []*yaml.Node, t re
 		}
 		list = append(list, v)
 	}
+
 	return list
 }
 
@@ -131,27 +140,32 @@ func (r *reader) mapping(file, path string, n *yaml.Node, t reflect.Type) map[st
 		if part.Kind != yaml.MappingNode {
 			continue
 		}
+
 		for i := 0; i < len(part.Content); i += 2 {
 			key, value := part.Content[i], part.Content[i+1]
 			overridden := part != n && seen[key.Value]
 			if key.Tag == "!!merge" || overridden {
 				continue
 			}
+
 			keyPath := join(path, key.Value)
 			r.places[keyPath] = lineOf(file, key.Line)
 			if seen[key.Value] {
 				r.add(keyPath, "is set twice")
 				continue
 			}
+
 			valueType := r.key(r.places[keyPath], path, key.Value, t)
 			if valueType == nil {
 				continue
 			}
+
 			seen[key.Value] = true
 			r.commented(keyPath, key, value, valueType)
 			out[key.Value] = r.node(file, keyPath, value, valueType)
 		}
 	}
+
 	maps.DeleteFunc(out, func(_ string, v any) bool { return v == nil }) // Keys without a value keep their defaults.
 	return out
 }

@@ -52,6 +52,7 @@ func (q question) contactBy() time.Time {
 	if r.NoContact != nil {
 		since = r.NoContact.Since
 	}
+
 	scheduled := r.By.Source == runs.FromSchedule
 	until := since.Add(StartBy)
 	switch {
@@ -71,6 +72,7 @@ func (q question) contactBy() time.Time {
 	case scheduled && q.Backup:
 		until = latest(until, r.Slot.Add(q.CatchUp))
 	}
+
 	if scheduled && !q.NextSlot.IsZero() { // The schedule's next run takes over.
 		until = earliest(until, q.NextSlot.Add(-blip))
 	}
@@ -86,6 +88,7 @@ func (q question) samePlan() *Answer {
 	if q.Reading.Failed != "" {
 		return q.end(runs.Void, q.Reading.Failed)
 	}
+
 	shown := *q.run.Plan
 	current := q.Reading.Plan
 	diff := model.InSentences(ops.Lookup(shown.ClusterKind(), shown.Operation).Differences(shown, current))
@@ -95,10 +98,12 @@ func (q question) samePlan() *Answer {
 	if hosts := model.NewlyLeftOut(shown, current); q.Moment == AfterHooks && len(hosts) > 0 { // The run already has its steps.
 		diff = cmp.Or(diff, "it would now leave out "+prose.Series(hosts))
 	}
+
 	onSameNode := func(a, b model.Step) bool { return a.Node == b.Node }
 	if q.Moment == AfterHooks && ops.InstallsSoftware(q.run.Request) && !slices.EqualFunc(shown.Steps, current.Steps, onSameNode) {
 		diff = cmp.Or(diff, "other updates are waiting now")
 	}
+
 	switch {
 	case diff == "":
 		return nil
@@ -121,6 +126,7 @@ func (q question) samePlan() *Answer {
 	case timed:
 		return q.end(runs.Void, diff+". This changed after the request")
 	}
+
 	return wait(NewPlan, q.now, diff)
 }
 
@@ -139,17 +145,20 @@ func (q question) hasRollbackBackup() *Answer {
 	if !q.NeedsBackup || limit <= 0 || q.Reading == nil || !decidedEarlier {
 		return nil
 	}
+
 	decided, what := q.decided()
 	backupThen := lastBackup(q.run.Cluster, *q.run.Plan)
 	backupNow := lastBackup(q.Reading.Cluster, q.Reading.Plan)
 	if backupThen.IsZero() || decided.Sub(backupThen) > limit || q.now.Sub(backupNow) <= limit {
 		return nil
 	}
+
 	problem := "there is no verified backup"
 	if !backupNow.IsZero() {
 		age := q.now.Sub(backupNow)
 		problem = fmt.Sprintf("the last verified backup is %s old, more than the limit of %s", prose.Duration(age), prose.Duration(limit))
 	}
+
 	return q.end(runs.Void, "only a backup can undo it, and "+problem+". There was a recent backup when it was "+what)
 }
 

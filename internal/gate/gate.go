@@ -117,6 +117,7 @@ func Decide(r runs.Run, now time.Time, f Facts) Answer {
 			return *a
 		}
 	}
+
 	return Answer{Verdict: Start, Until: now}
 }
 

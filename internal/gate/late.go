@@ -39,6 +39,7 @@ func OpenFor(r runs.Run, now time.Time, most time.Duration) time.Duration {
 	case IsEarly(r): // The turn of a later cluster may come long after the sequence's --at.
 		return most
 	}
+
 	return min(most, r.At.Add(StartBy).Sub(now))
 }
 
@@ -79,6 +80,7 @@ func (q question) deadline() (by time.Time, why string) {
 	case r.State == runs.Running && !slices.ContainsFunc(r.Steps, sent):
 		return r.Started.Add(StartBy), notInTime(r.Started)
 	}
+
 	return by, why
 }
 
@@ -106,6 +108,7 @@ func (q question) queueDeadline() (by time.Time, why string) {
 		}
 		return since.Add(holds), fmt.Sprintf("its turn didn't come within %.0f hours after it was %s", holds.Hours(), what)
 	}
+
 	return by, why
 }
 
@@ -119,18 +122,22 @@ func (q question) timedDeadline() (by time.Time, why string) {
 	case q.Queue.Joined:
 		attended = q.run.Joined
 	}
+
 	if attended.IsZero() || attended.After(due.Add(StartBy)) { // alsbot was down at the run's time.
 		return due.Add(StartBy), notInTime(due)
 	}
+
 	limit := approvalHolds
 	if q.plannedDisruption() {
 		limit = q.Night.patience(due, queueFor)
 	}
+
 	by = due.Add(limit)
 	why = fmt.Sprintf("its turn didn't come within %.0f hours after %s", limit.Hours(), clock(due))
 	if limit == backupFor {
 		why = fmt.Sprintf("the backup before it hadn't ended %.0f hours after %s", limit.Hours(), clock(due))
 	}
+
 	if turn, came := q.turnAfter(due); came && turn.Add(StartBy).Before(by) {
 		return turn.Add(StartBy), notInTime(turn)
 	}
@@ -147,6 +154,7 @@ func (q question) turnAfter(due time.Time) (turn time.Time, came bool) {
 		}
 		turn = latest(turn, q.Night.lastEvent())
 	}
+
 	for _, other := range q.Queue.Ahead {
 		left := other.Ended
 		switch {
@@ -161,8 +169,10 @@ func (q question) turnAfter(due time.Time) (turn time.Time, came bool) {
 		case other.Started.IsZero(): // If its end is on record much later than this, alsbot was down.
 			left = earliest(left, turn.Add(StartBy))
 		}
+
 		turn = latest(turn, left)
 	}
+
 	return turn, true
 }
 
@@ -183,14 +193,17 @@ func (q question) stepInTime() *Answer {
 	if q.inGuardedRoll() {
 		return q.rollInTime()
 	}
+
 	step := q.run.Steps[q.Step].Step
 	before := q.run.Steps[:q.Step]
 	on, setsMode := probe.SetsMaintenance(step)
 	endsMode := setsMode && !on
+
 	// A step is Late if alsbot noticed its end, or came back to its wait, only after a long absence.
 	if i := slices.IndexFunc(before, func(s runs.StepRecord) bool { return s.Late }); endsMode && i >= 0 {
 		return q.learnedLate(before[i].Ended)
 	}
+
 	onlyReadsOnce := step.Repeatable && step.Patience == 0
 	// Always marks a clean-up step, and Resumes a run that brings service back.
 	harmlessWhenLate := !disrupts(q.run) || step.Always || onlyReadsOnce || q.Resumes
@@ -200,6 +213,7 @@ func (q question) stepInTime() *Answer {
 	if since := lastEnd(before); !since.IsZero() && q.now.Sub(since) > StartBy {
 		return q.learnedLate(since)
 	}
+
 	waitedUnattended := func(s runs.StepRecord) bool { return s.Late && s.Step.Patience > 0 }
 	if slices.ContainsFunc(before, waitedUnattended) {
 		return q.absent()

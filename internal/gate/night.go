@@ -86,11 +86,13 @@ func (n Night) WaitsFor() string {
 			return fmt.Sprintf("run %s (`%s`), which was planned before it", e.Run.ID, e.Run.BriefWithoutTime())
 		}
 	}
+
 	for _, l := range n.Later {
 		if l.Undecided && (l.Resumes || !n.hasBegun()) {
 			return fmt.Sprintf("the approval of run %s (`%s`), which has the same time", l.Run.ID, l.Run.BriefWithoutTime())
 		}
 	}
+
 	if slices.ContainsFunc(n.Leaders, func(l Leader) bool { return l.Open }) {
 		return "the clusters before it in the group"
 	}
@@ -155,11 +157,13 @@ func (n Night) ForResuming(now time.Time) Night {
 	if !n.hasBegun() && !mayFollow {
 		return n
 	}
+
 	isPatient := now.Sub(Night{Earlier: n.Earlier}.lastEvent()) < StartBy
 	leaders := make([]Leader, len(n.Leaders))
 	for i, l := range n.Leaders {
 		leaders[i].Open = mayFollow || (l.Open && isPatient)
 	}
+
 	n.Leaders = leaders
 	n.Earlier = slices.DeleteFunc(slices.Clone(n.Earlier), func(e Earlier) bool { return e.Delayed })
 	return n
@@ -171,6 +175,7 @@ func (q question) reversalIsPlanned() *Answer {
 	if q.Moment != Forecast && TimeOf(q.run).After(q.now) {
 		return nil
 	}
+
 	for _, l := range q.Night.Later {
 		r := l.Run
 		isChosen := r.State == runs.Cancelled && !l.Unapproved && (r.Cancel == nil || r.Cancel.By != runs.System)
@@ -183,6 +188,7 @@ func (q question) reversalIsPlanned() *Answer {
 			return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) was to undo it, and %s", r.ID, r.BriefWithoutTime(), statewords.Of(r.State).Ended))
 		}
 	}
+
 	return nil
 }
 
@@ -227,9 +233,11 @@ func (q question) leadersSucceeded() *Answer {
 		}
 		turn = latest(turn, l.Ended)
 	}
+
 	if !turn.IsZero() {
 		turn = latest(q.Night.lastEvent(), q.run.Slot) // A request without work ends long before its time.
 	}
+
 	hasWaitedForOthers := q.Moment&(Asking|Approved) == 0 && !q.run.Held.IsZero()
 	// A running alsbot puts a held run into its queue as soon as the run waits for nothing, not even for a window.
 	unattended := hasWaitedForOthers && !q.Queue.Joined && q.Night.WaitsFor() == "" && !q.Windowed(q.run)
@@ -249,14 +257,17 @@ func (q question) noFailureBefore() *Answer {
 	if q.Moment != Forecast && night.After(q.now) {
 		return nil
 	}
+
 	for _, e := range q.Night.missingBackups(q.run) {
 		if len(e.Lacking) == 0 { // Otherwise the rule backedUp decides, by the run's plan.
 			return q.endAfterBackup(e)
 		}
 	}
+
 	if !q.run.Slot.IsZero() && !IsAskedAhead(q.run) { // Schedules are independent of each other, apart from their backups.
 		return nil
 	}
+
 	others := slices.DeleteFunc(slices.Clone(q.Queue.Ahead), func(ahead runs.Run) bool {
 		return slices.ContainsFunc(q.Night.Earlier, func(e Earlier) bool { return e.Run.ID == ahead.ID && len(e.Lacking) > 0 })
 	})
@@ -266,11 +277,13 @@ func (q question) noFailureBefore() *Answer {
 			others = append(others, e.Run)
 		}
 	}
+
 	for _, other := range others {
 		if slices.Contains(failures, other.State) && q.dueWith(other) && !other.Mistyped() {
 			return q.endAfter(other)
 		}
 	}
+
 	return nil
 }
 
@@ -280,12 +293,14 @@ func (q question) backedUp() *Answer {
 	if q.Reading != nil {
 		plan = &q.Reading.Plan
 	}
+
 	for _, e := range q.Night.missingBackups(q.run) {
 		isLacking := func(s model.Step) bool { return slices.Contains(e.Lacking, s.Turn.Node) }
 		if disrupts(q.run) && !q.Resumes && (plan.Roll == nil || slices.ContainsFunc(plan.Steps, isLacking)) {
 			return q.endAfterBackup(e)
 		}
 	}
+
 	return nil
 }
 
@@ -306,16 +321,19 @@ func (n Night) missingBackups(run runs.Run) (missing []Earlier) {
 		if !e.Backup || !r.State.Final() || r.HasDoneItsWork() || r.Mistyped() || wasKnown {
 			continue
 		}
+
 		failed := work.Of(r.Request, r.Cluster, r.Plan)
 		replaced := slices.ContainsFunc(n.Earlier[i+1:], func(later Earlier) bool {
 			// The later run may not have read the cluster yet. Its file and its contents may differ, to get around the failure.
 			again := work.Of(later.Run.Request, r.Cluster, later.Run.Plan)
 			return again.Reaches(failed) && !later.Run.Asked.Before(r.Ended)
 		})
+
 		if !replaced {
 			missing = append(missing, e)
 		}
 	}
+
 	return missing
 }
 

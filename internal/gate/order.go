@@ -137,6 +137,7 @@ func (q question) announce() *Answer {
 	if q.outsideWindows(q.run.At) {
 		return q.timeInWindow()
 	}
+
 	a := wait(Window, q.startsAt(), "")
 	switch {
 	case !a.Until.After(q.now):
@@ -144,6 +145,7 @@ func (q question) announce() *Answer {
 	case a.Until.Equal(TimeOf(q.run)) || a.Until.Equal(q.run.Slot):
 		a.For = Time
 	}
+
 	a.Asks = q.NeedsApproval && q.lacksVotes()
 	return a
 }

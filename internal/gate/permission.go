@@ -23,6 +23,7 @@ func (q question) notFrozen() *Answer {
 	if q.run.Effect == model.Read || q.run.Request.Dry || isFollowUp {
 		return nil
 	}
+
 	for _, f := range q.Freezes {
 		if !f.AllowsBackups || !q.Backup {
 			answer := q.end(runs.Void, f.Says)
@@ -32,6 +33,7 @@ func (q question) notFrozen() *Answer {
 			return answer
 		}
 	}
+
 	return nil
 }
 
@@ -50,6 +52,7 @@ func (q question) rightsHold() *Answer {
 	case rights.Unknown != "":
 		return wait(Slack, time.Time{}, rights.Unknown)
 	}
+
 	return nil
 }
 
@@ -70,6 +73,7 @@ func (q question) hasApprovals() *Answer {
 	case q.Moment == Approved && (q.run.Digest == "" || a.Digest != q.run.Digest):
 		return q.end(runs.Void, "the approval is for another plan")
 	}
+
 	return nil
 }
 

@@ -44,14 +44,17 @@ func wasAbsent(steps []runs.StepRecord, now time.Time) bool {
 		if i > 0 && s.Step.Turn.Node != steps[i-1].Step.Turn.Node {
 			lastInTurn = time.Time{}
 		}
+
 		// A step is Late if alsbot noticed its end, or came back to its wait, only after a long absence.
 		if s.Late || !lastInTurn.IsZero() && s.Started.Sub(lastInTurn) > StartBy {
 			return true
 		}
+
 		if !s.Ended.IsZero() { // Watched is later than Ended if the next step had to wait for another turn's step on the same host.
 			lastInTurn = latest(lastInTurn, latest(s.Ended, s.Watched))
 			last = latest(last, lastInTurn)
 		}
 	}
+
 	return !last.IsZero() && now.Sub(last) > StartBy
 }

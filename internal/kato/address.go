@@ -23,5 +23,6 @@ func ByIP(a, b string) int {
 	case errY == nil:
 		return 1
 	}
+
 	return strings.Compare(a, b)
 }

@@ -25,6 +25,7 @@ func readLines(out []byte, what string, understand func(line string) bool) error
 	if end != nil {
 		lines = lines[:len(lines)-1]
 	}
+
 	for _, l := range lines {
 		if understand(l) {
 			silent = false
@@ -32,6 +33,7 @@ func readLines(out []byte, what string, understand func(line string) bool) error
 			odd = append(odd, printed.Quotation(l, 120))
 		}
 	}
+
 	switch {
 	case silent:
 		return unreadable(out, what)
@@ -42,6 +44,7 @@ func readLines(out []byte, what string, understand func(line string) bool) error
 	case end != nil:
 		return fmt.Errorf("%s is incomplete: %w", what, end)
 	}
+
 	return nil
 }
 

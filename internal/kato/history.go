@@ -46,10 +46,12 @@ func ReadHistory(out []byte) (actions []Action, err error) {
 			return true
 		})
 	}
+
 	for _, e := range entries {
 		if e.Command == "" || e.Status == "" {
 			return actions, errors.New(what + " is incomplete: it has an entry without a command or its status")
 		}
+
 		when, _ := e.Time.(string)
 		// The command is compared with alsbot's own, which may have many flags.
 		actions = append(actions, Action{
@@ -59,5 +61,6 @@ func ReadHistory(out []byte) (actions []Action, err error) {
 			Status:  printed.Printable(e.Status, 40),
 		})
 	}
+
 	return actions, err
 }

@@ -36,15 +36,18 @@ func ReadImport(out []byte) (Imported, error) {
 			}
 			return true
 		}
+
 		if m := taskLine.FindStringSubmatch(line); m != nil {
 			inLostList = false
 			report.task(printed.Printable(m[1], 100), m[2] != "")
 			return true
 		}
+
 		beginsLostList := strings.Contains(line, "could not be redeployed")
 		inLostList = beginsLostList || inLostList && isNoise(line)
 		return beginsLostList || importEnds.MatchString(line)
 	})
+
 	return report, err
 }
 
@@ -63,6 +66,7 @@ func WhyImportIsSuspect(out []byte) string {
 	if i := slices.IndexFunc(lines, failurePattern); i >= 0 {
 		return "kato printed " + printed.Quotation(lines[i], 120)
 	}
+
 	return ""
 }
 
@@ -97,5 +101,6 @@ func (in *Imported) task(text string, succeeded bool) {
 	} else if succeeded && !incompletePattern.MatchString(text) {
 		list = &in.Done
 	}
+
 	*list = append(*list, text)
 }

@@ -32,11 +32,13 @@ func ReadTests(out []byte) (Tests, error) {
 			counted = m[1] == strconv.Itoa(tests.Passed+len(tests.Failed)) && m[2] == strconv.Itoa(len(tests.Failed))
 			return counted
 		}
+
 		m := testLine.FindStringSubmatch(line)
 		if m == nil {
 			// Indented lines below a failed test explain the failure.
 			return failed && strings.HasPrefix(line, " ")
 		}
+
 		name := printed.QuotedName(m[1], 60)
 		tests.Rows = append(tests.Rows, []string{name, m[2]})
 		failed = !strings.EqualFold(m[2], "ok") && !strings.EqualFold(m[2], "passed")
@@ -45,10 +47,12 @@ func ReadTests(out []byte) (Tests, error) {
 		} else {
 			tests.Passed++
 		}
+
 		return true
 	})
 	if err == nil && !counted {
 		err = errors.New("the list of tests is incomplete: kato's count of them is missing")
 	}
+
 	return tests, err
 }

@@ -26,15 +26,18 @@ func ReadJobs(out []byte) (jobs []Job, err error) {
 		if len(words) < 2 {
 			return false
 		}
+
 		pid, err := strconv.Atoi(words[0])
 		if err != nil || pid <= 0 {
 			return false
 		}
+
 		if command := jobOf(words[1:]); command != "" && !slices.ContainsFunc(jobs, func(j Job) bool { return j.Command == command }) {
 			jobs = append(jobs, Job{pid, command})
 		}
 		return true
 	})
+
 	return jobs, err
 }
 
@@ -46,6 +49,7 @@ func jobOf(argv []string) string {
 	if at < 0 || at > 0 && !interpreted || slices.Contains(argv, "--status") {
 		return ""
 	}
+
 	line := strings.Join(argv[at+1:], " ") + " "
 	i := slices.IndexFunc(jobWords, func(job string) bool { return strings.HasPrefix(line, job+" ") })
 	if i < 0 {

@@ -64,6 +64,7 @@ func oneCore(nodes []Node) []Node {
 			machines[core].Also = append(machines[core].Also, n.IP)
 		}
 	}
+
 	slices.SortFunc(machines, func(a, b Node) int { return ByIP(a.IP, b.IP) })
 	return machines
 }
@@ -80,14 +81,17 @@ func ReadNodes(out []byte) ([]Node, error) {
 		if !isNodeName(ip) || slices.ContainsFunc(nodes, func(n Node) bool { return SameName(n.IP, ip) }) {
 			return false
 		}
+
 		roles := strings.FieldsFunc(rest, func(r rune) bool { return strings.ContainsRune(", []", r) })
 		understood := areRoles(roles)
 		if !understood {
 			roles = nil
 		}
+
 		nodes = append(nodes, Node{IP: ip, Roles: roles})
 		return understood
 	})
+
 	if !slices.ContainsFunc(nodes, func(n Node) bool { return len(n.Roles) > 0 }) {
 		return nil, err
 	}

@@ -89,11 +89,13 @@ func ReadPatches(out []byte) (PatchList, error) {
 			err = unreadable(out, what)
 		}
 	}
+
 	for _, p := range list.Patches {
 		if err == nil && !p.complete() {
 			err = fmt.Errorf("%s is incomplete: alsbot can't read the entry of %s", what, printed.QuotedName(p.Name, 64))
 		}
 	}
+
 	return list, err
 }
 
@@ -132,11 +134,13 @@ func (t *patchText) line(line string) bool {
 		list.Count = 0
 		return true
 	}
+
 	if m := patchCount.FindStringSubmatch(line); m != nil {
 		// The word "no" is not a number, and gives 0.
 		list.Count, _ = strconv.Atoi(m[1])
 		return true
 	}
+
 	key, value, keyed := strings.Cut(strings.TrimSpace(line), ":")
 	if n := len(list.Patches); n > 0 && list.Patches[n-1].set(key, strings.TrimSpace(value)) {
 		return true
@@ -144,11 +148,13 @@ func (t *patchText) line(line string) bool {
 	if len(list.Patches) > 0 && depth > t.depth { // Another kato may tell more of a patch, such as its date.
 		return keyed && !alarming.MatchString(line)
 	}
+
 	m := patchHead.FindStringSubmatch(line)
 	if m != nil {
 		list.Patches = append(list.Patches, Patch{Name: m[1], Description: printed.Printable(m[2], 300)})
 		t.depth = depth
 	}
+
 	return m != nil || patchTitle.MatchString(line)
 }
 
@@ -169,6 +175,7 @@ func (p *Patch) set(key, value string) bool {
 	default:
 		return false
 	}
+
 	return true
 }
 
@@ -203,6 +210,7 @@ func patchesFromJSON(text []byte) ([]Patch, bool) {
 			text = wrap["updates"]
 		}
 	}
+
 	var all []struct {
 		ID                    int
 		Name                  string
@@ -215,6 +223,7 @@ func patchesFromJSON(text []byte) ([]Patch, bool) {
 	if len(wrap) > 1 || json.Unmarshal(text, &all) != nil {
 		return nil, false
 	}
+
 	var out []Patch
 	for _, p := range all {
 		out = append(out, Patch{
@@ -228,5 +237,6 @@ func patchesFromJSON(text []byte) ([]Patch, bool) {
 			MissingOn:   p.MissingOn,
 		})
 	}
+
 	return out, true
 }

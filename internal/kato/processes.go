@@ -47,6 +47,7 @@ func ReadNodeConfig(out []byte) ([]Node, error) {
 	if text, is := isJSON(out); !is || json.Unmarshal(text, &config) != nil || len(config) == 0 {
 		return nil, unreadable(out, what)
 	}
+
 	var nodes []Node
 	for _, ip := range slices.SortedFunc(maps.Keys(config), ByIP) {
 		roles := slices.Sorted(maps.Keys(config[ip].Roles))
@@ -55,6 +56,7 @@ func ReadNodeConfig(out []byte) ([]Node, error) {
 		}
 		nodes = append(nodes, Node{IP: ip, Roles: roles})
 	}
+
 	return oneCore(nodes), nil
 }
 
@@ -65,6 +67,7 @@ func ReadProcessStates(out []byte) (Status, error) {
 	if text, is := isJSON(out); !is || json.Unmarshal(text, &states) != nil {
 		return nil, unreadable(out, what)
 	}
+
 	s := Status{}
 	for node, processes := range states {
 		for process, word := range processes {
@@ -75,6 +78,7 @@ func ReadProcessStates(out []byte) (Status, error) {
 			s.add(node, process, is)
 		}
 	}
+
 	if len(s) == 0 {
 		return nil, unreadable(out, what)
 	}
@@ -111,11 +115,14 @@ func (s Status) addRoles(node string, roles []string, processes map[string]Condi
 				s.add(node, role, condition)
 			}
 		}
+
 		if _, told := s[node][role]; !told {
 			s.add(node, role, Unknown)
 		}
+
 		allHealthy = allHealthy && s[node][role].Healthy()
 	}
+
 	// An assigned process that alsbot doesn't know must not hide behind healthy roles. It counts for base, which every node has.
 	for _, process := range strays {
 		// kato calls a process ROGUE if it runs although it isn't assigned to the node.

@@ -79,10 +79,12 @@ func readConditions(out []byte, what string) (Status, error) {
 		if node == "" && len(status) == 0 && isHeading(line) {
 			return true
 		}
+
 		words := strings.Fields(strings.TrimPrefix(line, "Node "))
 		for i, w := range words {
 			words[i] = strings.TrimRight(w, ":")
 		}
+
 		words = slices.DeleteFunc(words, func(w string) bool { return w == "" })
 		if len(words) > 0 && isNodeName(words[0]) {
 			node = words[0]
@@ -93,17 +95,21 @@ func readConditions(out []byte, what string) (Status, error) {
 				return true
 			}
 		}
+
 		if len(words) < 2 || !RolePattern.MatchString(words[0]) {
 			return false
 		}
+
 		name := words[0]
 		condition := Condition(strings.ToUpper(words[1]))
 		depth := len(line) - len(strings.TrimLeft(line, " "))
+
 		// `kato status --all` also lists the roles that a node doesn't have.
 		if strings.Join(words[1:], " ") == "not configured" {
 			role = ""
 			return true
 		}
+
 		if len(words) > 2 || !slices.Contains(conditions, condition) {
 			return false
 		}
@@ -116,8 +122,10 @@ func readConditions(out []byte, what string) (Status, error) {
 		if role != "" {
 			status.add(node, role, condition)
 		}
+
 		return role != ""
 	})
+
 	// An output that has only headings is unreadable.
 	if err == nil && len(status) == 0 {
 		err = unreadable(out, what)
@@ -146,6 +154,7 @@ func (s Status) DeniedBy(text []byte) bool {
 			}
 		}
 	}
+
 	return slices.ContainsFunc(printed.Lines(text), func(line string) bool {
 		return !strings.Contains(line, "not configured") &&
 			slices.ContainsFunc(wordsOf(line), func(word string) bool { return len(s.Nodes(word)) > 0 }) &&
@@ -221,15 +230,18 @@ func (s Status) Lacks(nodes []Node) (absent, missing []string) {
 				seen, ok = only, true
 			}
 		}
+
 		if !ok {
 			absent = append(absent, n.IP)
 			continue
 		}
+
 		for _, role := range n.Roles {
 			if _, has := seen[role]; !has && role != "base" { // Not every kato has to show the role that all nodes have.
 				missing = append(missing, role+" on "+n.IP)
 			}
 		}
 	}
+
 	return absent, missing
 }

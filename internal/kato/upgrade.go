@@ -45,6 +45,7 @@ func ReadUpgrade(out []byte) (nodes []Progress, err error) {
 		nodes = append(nodes, p)
 		return p.Complete() || slices.Contains([]string{"in progress", "pending", "failed"}, p.State)
 	})
+
 	slices.SortStableFunc(nodes, func(a, b Progress) int { return ByIP(a.Node, b.Node) })
 	return nodes, err
 }
@@ -72,6 +73,7 @@ func ReadVersion(out []byte) (version string, err error) {
 	if found := versionsIn(out); len(found) == 1 && Calm(out) {
 		return found[0], nil
 	}
+
 	err = readLines(out, "kato's version", func(line string) bool {
 		m := versionIn.FindStringSubmatch(strings.TrimSpace(line))
 		if m == nil || version != "" || !isVersion(m[1]) || alarming.MatchString(line) {
@@ -80,5 +82,6 @@ func ReadVersion(out []byte) (version string, err error) {
 		version = m[1]
 		return true
 	})
+
 	return version, err
 }

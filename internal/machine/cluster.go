@@ -41,12 +41,14 @@ func (c Cluster) Present(hosts []string) []string {
 	case len(listed.Names) == 0:
 		return slices.Sorted(maps.Keys(c))
 	}
+
 	nodes := slices.Clone(listed.Names)
 	for i, name := range nodes {
 		if name == listed.Core || kato.IsLoopback(name) {
 			nodes[i] = kato.Core
 		}
 	}
+
 	return nodes
 }
 
@@ -58,6 +60,7 @@ func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (all []ShownIte
 	if len(hosts) == 0 {
 		nodes = slices.Sorted(maps.Keys(c))
 	}
+
 	for _, node := range nodes {
 		hasLeft := len(hosts) == 0 && node != kato.Core && !slices.Contains(present, node)
 		s := c[node]
@@ -68,6 +71,7 @@ func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (all []ShownIte
 		if s.Pinning.Leak.Lasts() && len(hosts) > 0 {
 			all = append(all, s.Pinning.Leak.Shown(node))
 		}
+
 		for _, item := range r.Items {
 			rolesAreAway := item.ALS != nil && len(item.Subjects) == 0
 			if rolesAreAway || (hasLeft && item.ALS == nil) {
@@ -81,5 +85,6 @@ func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (all []ShownIte
 			all = append(all, shown)
 		}
 	}
+
 	return all
 }

@@ -45,6 +45,7 @@ func Clocks(before []Fix, seen FixReading, at time.Time) (after []Fix) {
 		fix.Since = cmp.Or(fix.Since, at)
 		after = withFix(after, fix)
 	}
+
 	for _, old := range before {
 		i := slices.IndexFunc(after, func(fix Fix) bool { return fix.Source == old.Source })
 		stale := slices.Contains(seen.Stale, old.Source)
@@ -58,6 +59,7 @@ func Clocks(before []Fix, seen FixReading, at time.Time) (after []Fix) {
 			after[i].Rules = old.Rules
 		}
 	}
+
 	slices.SortFunc(after, oldestFirst)
 	return after
 }
@@ -72,16 +74,19 @@ func withFix(list []Fix, fix Fix) []Fix {
 	if i < 0 {
 		return append(list, fix)
 	}
+
 	if fix.Since.Before(list[i].Since) {
 		list[i].Since = fix.Since
 		list[i].Dated = fix.Dated
 		list[i].Rules = fix.Rules
 	}
+
 	if list[i].Held == fix.Held {
 		list[i].Packages = strings.Join(slices.Compact(slices.Sorted(strings.FieldsSeq(list[i].Packages+" "+fix.Packages))), " ")
 	} else if list[i].Held || list[i].Installed { // What can be installed doesn't wait for the rest.
 		list[i].Packages = fix.Packages
 	}
+
 	list[i].Held = list[i].Held && fix.Held
 	list[i].Installed = false
 	return list

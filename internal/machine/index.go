@@ -13,6 +13,7 @@ func Endpoint(address string) string {
 	if colon < 0 {
 		return address
 	}
+
 	host := strings.Trim(address[:colon], "[]")
 	port := strings.TrimLeft(address[colon+1:], "0")
 	if ip, err := netip.ParseAddr(host); err == nil {
@@ -21,6 +22,7 @@ func Endpoint(address string) string {
 	if strings.Contains(host, ":") {
 		host = "[" + host + "]"
 	}
+
 	return strings.ToLower(host) + ":" + port
 }
 
@@ -50,6 +52,7 @@ func NewIndex(all []Listing) *Index {
 		listings: map[string][]Listing{}, names: make(map[ID][]Name, len(all)), shared: map[string][]ID{},
 		position: map[string]int{}, circle: map[string]string{},
 	}
+
 	for _, one := range all {
 		if _, seen := x.position[one.Cluster]; !seen {
 			x.position[one.Cluster] = len(x.position)
@@ -57,15 +60,18 @@ func NewIndex(all []Listing) *Index {
 		x.listings[one.Cluster] = append(x.listings[one.Cluster], one)
 		x.names[one.ID] = append(x.names[one.ID], one.Name)
 	}
+
 	for _, one := range all {
 		if len(x.names[one.ID]) > 1 {
 			x.shared[one.Cluster] = append(x.shared[one.Cluster], one.ID)
 		}
 	}
+
 	visited := map[ID]bool{}
 	for _, one := range all {
 		x.joinCircle(one.Cluster, one.Cluster, visited)
 	}
+
 	return x
 }
 
@@ -74,6 +80,7 @@ func (x *Index) joinCircle(cluster, first string, visited map[ID]bool) {
 	if _, has := x.circle[cluster]; has {
 		return
 	}
+
 	x.circle[cluster] = first
 	for _, id := range x.shared[cluster] {
 		if visited[id] {
@@ -114,6 +121,7 @@ func (x *Index) Sharing(cluster string) (others []string) {
 			}
 		}
 	}
+
 	slices.SortFunc(others, func(a, b string) int { return x.position[a] - x.position[b] })
 	return others
 }
@@ -172,6 +180,7 @@ func Marked(marks []string) (ids []ID) {
 			ids = append(ids, IDOf(address, bastions))
 		}
 	}
+
 	return ids
 }
 
@@ -200,6 +209,7 @@ func (x *Index) Find(from, typed string) (found []Name) {
 			}
 		}
 	}
+
 	return found
 }
 

@@ -20,6 +20,7 @@ func (all Offers) After(versions []string, at time.Time) (next Offers) {
 	for _, version := range versions {
 		undated[version] = true
 	}
+
 	for _, offer := range append(slices.Clip(all), Offer{Since: at, Versions: versions}) {
 		var still []string
 		for _, version := range offer.Versions {
@@ -32,6 +33,7 @@ func (all Offers) After(versions []string, at time.Time) (next Offers) {
 			next = append(next, Offer{Since: offer.Since, Versions: still})
 		}
 	}
+
 	return next
 }
 

@@ -71,12 +71,14 @@ func (c Cluster) SpreadOf(cluster string, hosts []string, item ClusterItem) (all
 	if item.IsAboutOldCode() && item.Blame.From == "" { // No run has kept what another installer has replaced.
 		return nil
 	}
+
 	for _, host := range hosts {
 		s := c[host]
 		has := slices.DeleteFunc(slices.Clone(s.Pinning.Has), func(version string) bool { return !slices.Contains(item.Subjects, version) })
 		if len(has) == 0 || s.Left.IsOut() || !s.Keeps(item.InstalledBy()) {
 			continue
 		}
+
 		// The likeliest culprits go back first, unless their undo on the victim was in vain.
 		names := PackagesOf(has)
 		innocent := PackagesOf(item.Blame.Unproven)
@@ -89,5 +91,6 @@ func (c Cluster) SpreadOf(cluster string, hosts []string, item ClusterItem) (all
 			}
 		}
 	}
+
 	return all
 }

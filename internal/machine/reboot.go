@@ -65,16 +65,19 @@ func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 	if seen.NotNeeded {
 		return RebootReading{At: at}
 	}
+
 	newBoot := r.BootID != "" && seen.BootID != "" && r.BootID != seen.BootID
 	next := r
 	if newBoot {
 		next = RebootReading{}
 	}
+
 	next.At = at
 	if !seen.Needed {
 		next.Need = cmp.Or(next.Need, Undecided)
 		return next
 	}
+
 	// The same packages may need another reboot after their next update. A kernel has its version in its name.
 	hadReboot := r.Futile || seen.Rebooted || (newBoot && IsKernel(seen.Reason))
 	next.Futile = seen.Repeated || (hadReboot && slices.Equal(r.Reason, seen.Reason))
@@ -86,6 +89,7 @@ func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 	if len(seen.Blockers) > 0 {
 		next.Blockers = seen.Blockers
 	}
+
 	return next
 }
 

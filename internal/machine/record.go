@@ -177,6 +177,7 @@ func (item Item) replaces(old Item) bool {
 	case item.Kind == Unfinished, item.Kind == LeftOut:
 		return item.Command == old.Command || item.IsOfProcedure(old.Procedure)
 	}
+
 	return true
 }
 

@@ -59,6 +59,7 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 	if seen.HasContainers {
 		next.seeContainers(seen)
 	}
+
 	troubled := map[string]trouble{}
 	for _, name := range next.Lasting {
 		isWorker := seen.Exits[name] == baseline.Clean
@@ -70,6 +71,7 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 		if r.isPeriodic(name, seen) {
 			next.Periodic = append(next.Periodic, name)
 		}
+
 		loops := isStarting && r.hasRestartedOften(name, seen)
 		switch {
 		case slices.Contains(seen.Failed, name), staysFailed, loops && !mayBeBusy:
@@ -82,19 +84,23 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 		case loops, !isWorker && seen.Restarts[name] >= max(loopingRestarts, r.Restarts[name]+1):
 			troubled[name] = trouble{first: cmp.Or(restlessSince, r.firstSeen(at)), isOver: !loops}
 		}
+
 		if loops && !mayBeBusy || isUnknown && slices.Contains(r.Looping, name) {
 			next.Looping = append(next.Looping, name)
 		}
+
 		count := seen.Restarts[name]
 		if baseline.IsContainer(name) && !seen.HasContainers {
 			count = r.Restarts[name]
 		} else if isStarting {
 			count = min(count, r.Restarts[name])
 		}
+
 		if count > 0 {
 			next.Restarts = with(next.Restarts, name, count)
 		}
 	}
+
 	next.Faults = next.faultsAfter(troubled, at)
 	return next
 }
@@ -148,6 +154,7 @@ func (r ServiceReading) restlessAfter(seen baseline.Services, at time.Time) map[
 			restless = with(restless, name, r.firstSeen(at))
 		}
 	}
+
 	return restless
 }
 
@@ -172,11 +179,13 @@ func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading
 	next.Lasting = slices.DeleteFunc(next.Lasting, func(name string) bool {
 		return baseline.IsContainer(name) && !slices.Contains(running, name) && !slices.Contains(next.Failed, name)
 	})
+
 	// After a boot, a service may restart several times until its database answers. So the count begins with the next reading.
 	next.Restarts = nil
 	for _, name := range running[:min(len(running), maxLasting)] {
 		next.Restarts = with(next.Restarts, name, uncounted)
 	}
+
 	next.Restless = nil
 	for name, since := range r.Restless {
 		hadCalmedDown := slices.Contains(r.Lasting, name) && r.Restarts[name] == 0 && !r.Faults[name].Lasts()
@@ -184,10 +193,12 @@ func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading
 			next.Restless = with(next.Restless, name, since)
 		}
 	}
+
 	troubled := map[string]trouble{}
 	for _, name := range next.Failed {
 		troubled[name] = trouble{first: next.Since}
 	}
+
 	next.Faults = next.faultsAfter(troubled, at)
 	return next
 }
@@ -202,16 +213,19 @@ func (r ServiceReading) withRunning(running []string) ServiceReading {
 			next.Lasting = append(next.Lasting, name)
 		}
 	}
+
 	for _, name := range r.Failed {
 		if !slices.Contains(running, name) {
 			next.Failed = append(next.Failed, name)
 			next.Since = r.Since
 		}
 	}
+
 	if len(next.Lasting) > maxLasting {
 		next.Lasting = slices.Concat(next.Failed, running)
 		next.Lasting = next.Lasting[:min(len(next.Lasting), maxLasting)]
 	}
+
 	return next
 }
 
@@ -224,6 +238,7 @@ func (r ServiceReading) Item(ignore baseline.Patterns) (item Item, open bool) {
 			item.Subjects = append(item.Subjects, baseline.Short(name))
 		}
 	}
+
 	// The services come first, because they may explain the sites.
 	services := slices.DeleteFunc(slices.Clone(item.Subjects), baseline.IsSite)
 	item.Subjects = append(services, r.Sites.Named(item.Subjects...).Names()...)

@@ -16,6 +16,7 @@ func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites
 	if !seen.HasSites {
 		return r.Sites
 	}
+
 	for _, before := range r.Sites {
 		now, isListed := seen.Sites.Find(before.SiteRequest)
 		switch {
@@ -30,11 +31,13 @@ func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites
 			known = append(known, before)
 		}
 	}
+
 	for _, now := range seen.Sites.Where(baseline.Site.Works) {
 		if _, isKnown := known.Find(now.SiteRequest); !isKnown && len(known) < baseline.MaxRequests {
 			known = append(known, now)
 		}
 	}
+
 	return known
 }
 

@@ -89,6 +89,7 @@ func (all Absences) Outside(from, until time.Time) time.Duration {
 			from = away.Until
 		}
 	}
+
 	return max(present, 0)
 }
 
@@ -158,6 +159,7 @@ func (r ServiceReading) faultsAfter(found map[string]trouble, at time.Time) (fau
 			faults = with(faults, name, fault)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		fault, known := faults[name]
 		if !fault.Lasts() {
@@ -169,11 +171,13 @@ func (r ServiceReading) faultsAfter(found map[string]trouble, at time.Time) (fau
 		if baseline.IsSite(name) {
 			fault.Glimpses = fault.glimpsesAfter(at)
 		}
+
 		fault.Spell = fault.After(true, at).After(!found[name].isOver, at)
 		if known || len(faults) < maxLasting {
 			faults = with(faults, name, fault)
 		}
 	}
+
 	return faults
 }
 
@@ -192,6 +196,7 @@ func (s *State) SeeChecks(passes bool, down []string, at time.Time) {
 	if !passes && !s.Unhealthy.Lasts() {
 		s.UnhealthyBefore = s.UnhealthyBefore.With(s.Unhealthy)
 	}
+
 	s.Unhealthy = s.Unhealthy.After(!passes, at)
 	var roles map[string]Spell
 	for _, role := range append(slices.Collect(maps.Keys(s.RolesDown)), down...) {
@@ -199,6 +204,7 @@ func (s *State) SeeChecks(passes bool, down []string, at time.Time) {
 			roles = with(roles, role, s.RolesDown[role].After(slices.Contains(down, role), at))
 		}
 	}
+
 	s.RolesDown = roles
 }
 

@@ -65,10 +65,12 @@ func (s State) Record() Record {
 	if len(s.Processes.Old) > 0 {
 		r.Open(Item{Kind: OldCode, Since: s.Processes.Since, Subjects: s.Processes.Old, Remedy: s.Processes.Remedy})
 	}
+
 	if s.Updates.lacksFixes() {
 		r.Close(Updates) // A reading says more than the item of a run that has left the machine out.
 		r.Open(Item{Kind: Updates, Since: cmp.Or(s.Updates.Since, s.Updates.At), Subjects: s.Updates.Packages})
 	}
+
 	return r
 }
 
@@ -106,18 +108,22 @@ func (s *State) Merge(former State) {
 	for _, item := range former.Left.Items {
 		s.Left.Open(item)
 	}
+
 	for _, set := range former.Kept {
 		s.Keep(set)
 	}
+
 	s.Left.Baseline = cmp.Or(s.Left.Baseline, former.Left.Baseline)
 	if !s.Updates.At.After(former.Updates.At) {
 		s.Updates = former.Updates
 		s.Left.Fixes = former.Left.Fixes
 	}
+
 	if !s.Reboot.At.After(former.Reboot.At) {
 		s.Reboot = former.Reboot
 		s.Processes = former.Processes
 	}
+
 	if len(s.Services.Lasting) == 0 {
 		s.Services = former.Services
 	}

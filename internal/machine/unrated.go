@@ -28,11 +28,13 @@ func withClocks(seen, before []Unrated, offers Offers, at time.Time) []Unrated {
 				all[i].Since = offer.Since
 			}
 		}
+
 		for _, old := range before {
 			if old.Package == u.Package && old.From == u.From && IsPlausible(old.Since, at) {
 				all[i].Since = old.Since
 			}
 		}
 	}
+
 	return all
 }

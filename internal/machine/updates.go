@@ -77,6 +77,7 @@ func (s *State) SeeUpdates(seen UpdateReading, fixes FixReading) {
 		s.Left.Close(Updates)
 		s.Left.Fixes = Clocks(s.Left.Fixes, fixes, seen.At)
 	}
+
 	if s.Updates.lacksFixes() {
 		s.Updates.Since = cmp.Or(was.Since, seen.At)
 	}
@@ -89,12 +90,14 @@ func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 	if len(pending) == 0 {
 		return s
 	}
+
 	list.Pending = nil
 	list.Unread = 0
 	list.Unsorted = nil
 	list.Packages = slices.Clone(list.Packages)
 	list.Names = slices.Clone(list.Names)
 	s.Left.Fixes = slices.Clone(s.Left.Fixes)
+
 	for _, p := range pending {
 		fixes := known[p.Span]
 		list.sort(p, fixes)
@@ -105,6 +108,7 @@ func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 				Packages: strings.Join(p.Packages, " ")})
 		}
 	}
+
 	slices.SortFunc(s.Left.Fixes, oldestFirst)
 	return s
 }

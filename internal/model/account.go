@@ -40,6 +40,7 @@ func (v Verdict) WithSummary() Verdict {
 	case a.Claimed:
 		wrong[0] = "kato reported success, but " + prose.Uncapitalized(wrong[0])
 	}
+
 	var sentences []string
 	for _, text := range slices.Concat(wrong, a.Touched, []string{a.Cause, a.Log}, a.Remarks) {
 		text = strings.TrimSpace(text)
@@ -50,6 +51,7 @@ func (v Verdict) WithSummary() Verdict {
 			sentences = append(sentences, text)
 		}
 	}
+
 	v.Summary = strings.Join(sentences, " ")
 	return v
 }

@@ -87,6 +87,7 @@ func Advise(format string, args ...any) Advice {
 			a.Commands = append(a.Commands, arg.Commands...)
 		}
 	}
+
 	a.Text = fmt.Sprintf(format, words...)
 	return a
 }
@@ -131,6 +132,7 @@ func (a Advice) And(next Advice) Advice {
 	case next.Empty():
 		return a
 	}
+
 	offers := slices.Concat(a.Offers, next.Offers)
 	return Advice{
 		Text:     a.Text + " " + next.Text,

@@ -296,6 +296,7 @@ func (c Cluster) Command(words ...string) Typed {
 			words[i] = shell.NoLabel(word)
 		}
 	}
+
 	s := strings.Join(words, " ")
 	if c.Name != "" {
 		s += " @" + c.Name
@@ -344,6 +345,7 @@ func (r Request) NamedNode(c Cluster) (string, error) {
 	case len(c.Nodes) > 1:
 		return "", Refuse(AskForNode(r, c.NodeNames()), "the cluster has %d nodes", len(c.Nodes))
 	}
+
 	if c.IsHosts() && len(c.Nodes) == 1 {
 		return c.Nodes[0].Name(), nil
 	}
@@ -355,6 +357,7 @@ func AskForNode(r Request, nodes []string) Advice {
 	if len(nodes) > MaxOffers {
 		return Advise("Add --node, with one of %s.", prose.List(nodes)).NeedingOtherWords()
 	}
+
 	var commands []Typed
 	for _, node := range nodes {
 		there := r
@@ -362,6 +365,7 @@ func AskForNode(r Request, nodes []string) Advice {
 		maps.Copy(there.Flags, r.Flags)
 		commands = append(commands, Typed(there.Command()))
 	}
+
 	return Offer("To choose one, type %s.", commands...).NeedingOtherWords()
 }
 

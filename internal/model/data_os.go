@@ -137,10 +137,12 @@ func (r CVEReading) Sentences(nodes func(FixState) string) (sentences []string) 
 			sentences = append(sentences, prose.Capitalized(state.Clause(nodes(state))))
 		}
 	}
+
 	if len(r.RunsIn) > 0 && r.Counts[FixRuns] > 0 {
 		sentences[len(sentences)-1] += ", in " + prose.Series(r.RunsIn)
 		sentences = append(sentences, "Other packages may be affected too")
 	}
+
 	return sentences
 }
 

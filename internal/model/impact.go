@@ -61,6 +61,7 @@ func (p Plan) DurationNote(c Cluster) []string {
 	if c.History.Took == nil && p.extent() == "" {
 		last = c.History.Last // The first releases stored one duration for each command, without a scope.
 	}
+
 	// A procedure's plan may still have the nodes that its retry will leave out.
 	continuesRoll := len(c.History.Rolls.Nodes) > 0
 	if last <= 0 || continuesRoll {
@@ -86,6 +87,7 @@ func (p Plan) extent() string {
 	if p.Roll == nil && (len(p.Roles) > 0 || len(p.PatchNames()) > 0 || exports) {
 		return ""
 	}
+
 	nodes := map[string]bool{}
 	var packageWords, reboots int
 	for _, s := range p.Steps {
@@ -93,6 +95,7 @@ func (p Plan) extent() string {
 		if aroundTurn || s.Repeatable || s.Always || s.OfHook() || s.Key == StepPrepare.Key {
 			continue
 		}
+
 		nodes[s.Node] = true
 		if s.Finishes { // Such a step installs packages, and has one argument for each of them.
 			packageWords += len(s.Argv)
@@ -101,6 +104,7 @@ func (p Plan) extent() string {
 			reboots++
 		}
 	}
+
 	if len(nodes) == 0 {
 		return ""
 	}

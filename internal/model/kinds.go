@@ -25,10 +25,12 @@ func (c Catalogue) For(kind ClusterKind) Catalogue {
 	if kind != HostsCluster && !slices.ContainsFunc(c, lacks) {
 		return c
 	}
+
 	own := slices.DeleteFunc(slices.Clone(c), lacks)
 	if kind != HostsCluster {
 		return own
 	}
+
 	for i, op := range own {
 		own[i] = op.forHosts()
 		for _, other := range c {
@@ -37,6 +39,7 @@ func (c Catalogue) For(kind ClusterKind) Catalogue {
 			}
 		}
 	}
+
 	return own
 }
 
@@ -77,6 +80,7 @@ func Both(onALS, onHosts Operation) Operation {
 		}
 		*op = form
 	}
+
 	return entry
 }
 
@@ -111,6 +115,7 @@ func (op Operation) forHosts() Operation {
 			op.Example = strings.ReplaceAll(op.Example, exampleOf[KindIP], exampleOf[KindHost])
 		}
 	}
+
 	if op.AdaptToHosts != nil {
 		op.AdaptToHosts(&op)
 	}
@@ -145,5 +150,6 @@ func checkHosts(name, list string) error {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -157,10 +157,12 @@ func AsDigested(format int, steps []Step) []Step {
 	if format < CondensedFormat {
 		return steps
 	}
+
 	const longWord = 200
 	hashOfLong := map[string][sha256.Size]byte{}
 	steps = slices.Clone(steps)
 	var text []byte
+
 	for i := range steps {
 		text = text[:0]
 		for _, word := range steps[i].Argv {
@@ -169,16 +171,20 @@ func AsDigested(format int, steps []Step) []Step {
 				text = append(text, word...)
 				continue
 			}
+
 			hash, known := hashOfLong[word]
 			if !known {
 				hash = sha256.Sum256([]byte(word))
 				hashOfLong[word] = hash
 			}
+
 			text = append(text, hash[:]...)
 		}
+
 		hash := sha256.Sum256(text)
 		steps[i].Argv = []string{hex.EncodeToString(hash[:])}
 	}
+
 	return steps
 }
 
@@ -204,26 +210,31 @@ func (p Plan) DigestAs(format int) string {
 	if format == 0 {
 		return digest0(p)
 	}
+
 	type fact struct{ Key, Value string }
 	type finding struct{ Key, Subjects, Level string }
 	facts := make([]fact, len(p.Facts))
 	for i, f := range p.Facts {
 		facts[i] = fact{f.StableKey(), f.Value}
 	}
+
 	var findings []finding
 	for _, f := range p.Findings {
 		if !f.Volatile {
 			findings = append(findings, finding{f.key(), strings.Join(f.Subjects, "\n"), string(f.Level)})
 		}
 	}
+
 	slices.SortFunc(findings, func(a, b finding) int {
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Subjects, b.Subjects), cmp.Compare(a.Level, b.Level))
 	})
 	var desired []string
+
 	// The digests of earlier formats don't cover the wants.
 	if format >= 2 {
 		desired = p.Afterwards()
 	}
+
 	return DigestOf(struct {
 		Format    int
 		Operation string

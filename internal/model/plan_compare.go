@@ -19,10 +19,12 @@ func (op Operation) Differences(shown, now Plan) []string {
 	if now.Nothing != "" {
 		return []string{now.Nothing}
 	}
+
 	// An operation may let some details change without a new approval. They are copied into the shown plan.
 	if op.AlignPlan != nil {
 		shown = op.AlignPlan(shown, now)
 	}
+
 	shown, now = onSharedHosts(shown, now)
 	shownFacts := shown.Facts
 	presentFacts := now.Facts
@@ -31,6 +33,7 @@ func (op Operation) Differences(shown, now Plan) []string {
 		shownFacts = sharedFacts(now.Facts, shown.Facts)
 		presentFacts = sharedFacts(shown.Facts, now.Facts)
 	}
+
 	diff := append(factDifferences(now.Operation, shownFacts, presentFacts), targetDifferences(shown.Targets, now.Targets)...)
 	if otherVersion && shown.Roll != nil && now.Roll != nil {
 		for _, node := range now.Roll.Ailing {
@@ -39,6 +42,7 @@ func (op Operation) Differences(shown, now Plan) []string {
 			}
 		}
 	}
+
 	if !otherVersion {
 		diff = append(diff, worseFindings(shown.Findings, now.Findings)...)
 		if shown.Backup != "" && now.Backup == "" {
@@ -47,6 +51,7 @@ func (op Operation) Differences(shown, now Plan) []string {
 			diff = append(diff, "the last verified backup was run "+shown.Backup+", which is no longer usable; it is now run "+now.Backup)
 		}
 	}
+
 	if len(diff) == 0 && (!SameCommands(shown, now) || !otherVersion && !slices.Equal(shown.Afterwards(), now.Afterwards())) {
 		diff = append(diff, "the commands or nodes differ from those shown")
 	}
@@ -89,16 +94,19 @@ func factDifferences(operation string, shown, now []Fact) (diff []string) {
 	for _, f := range shown {
 		was[f.StableKey()] = f
 	}
+
 	for _, f := range now {
 		if before := was[f.StableKey()]; before.Value != f.Value {
 			diff = append(diff, factDifference(operation, before, f)...)
 		}
 		delete(was, f.StableKey())
 	}
+
 	var gone []string
 	for _, f := range was {
 		gone = append(gone, factDifference(operation, f, Fact{Key: f.Key, Name: f.Name})...)
 	}
+
 	slices.Sort(gone)
 	return append(diff, gone...)
 }
@@ -128,6 +136,7 @@ func worseFindings(shown, now []Finding) (diff []string) {
 		known[k] = true
 		about[k] = append(about[k], f.Subjects...)
 	}
+
 	for _, f := range now {
 		k := kind{f.key(), f.Level}
 		unseen := func(subject string) bool { return !slices.Contains(about[k], subject) }
@@ -136,6 +145,7 @@ func worseFindings(shown, now []Finding) (diff []string) {
 		}
 		diff = append(diff, "new: "+f.Text)
 	}
+
 	return diff
 }
 

@@ -32,6 +32,7 @@ func (f Fact) members() (members []string) {
 			members = append(members, item)
 		}
 	}
+
 	return members
 }
 
@@ -61,6 +62,7 @@ func (f Fact) words(members []string) string {
 		words = append(words, member)
 		last = role
 	}
+
 	return prose.List(words)
 }
 
@@ -79,12 +81,14 @@ func listDifference(operation string, before, now Fact) (clauses []string) {
 	case !now.isList():
 		gain, loss = now.Name+" now has %s", now.Name+" no longer has %s"
 	}
+
 	if len(added) > 0 {
 		clauses = append(clauses, strings.Replace(gain, "%s", now.words(added), 1))
 	}
 	if len(removed) > 0 {
 		clauses = append(clauses, strings.Replace(loss, "%s", now.words(removed), 1))
 	}
+
 	if clauses == nil {
 		return []string{"the order of " + now.Name + " has changed"}
 	}

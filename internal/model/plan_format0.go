@@ -79,6 +79,7 @@ func (t labels0) key(label string) string {
 			return key
 		}
 	}
+
 	for key, old := range t {
 		before, _, ok := strings.Cut(old, "%s") // always at the end
 		if part, has := strings.CutPrefix(label, before); ok && has {
@@ -88,6 +89,7 @@ func (t labels0) key(label string) string {
 			return key + part
 		}
 	}
+
 	return label
 }
 
@@ -108,10 +110,12 @@ func digest0(p Plan) string {
 	for i, s := range p.Steps {
 		steps[i] = step{stepLabels0.label(s.Key, s.Name), s.Node, s.Argv, s.Secret, s.Always}
 	}
+
 	var facts []fact
 	for _, f := range p.Facts {
 		facts = append(facts, fact{factLabels0.label(f.Key, f.Name), f.Value})
 	}
+
 	return DigestOf(struct {
 		Operation string
 		Effect    Effect

@@ -25,10 +25,12 @@ func onSharedHosts(shown, now Plan) (Plan, Plan) {
 	if shown.Roll == nil || now.Roll == nil {
 		return shown, now
 	}
+
 	leftOut, changed := NewlyLeftOut(shown, now), now.Roll.HostChanges.All()
 	if len(leftOut)+len(changed) == 0 {
 		return shown, now
 	}
+
 	isOfChanged := func(check Step) bool { return slices.Contains(changed, check.SubjectOfCheck()) }
 	shown.Health = slices.DeleteFunc(slices.Clone(shown.Health), isOfChanged)
 	now.Health = slices.DeleteFunc(slices.Clone(now.Health), isOfChanged)
@@ -50,6 +52,7 @@ func withoutHosts(p Plan, hosts []string) Plan {
 	p.Findings = slices.DeleteFunc(slices.Clone(p.Findings), func(f Finding) bool { return slices.Contains(changing, f.Key) })
 	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s Step) bool { return slices.Contains(hosts, cmp.Or(s.Turn.Node, s.Node)) })
 	p.Desired = slices.DeleteFunc(slices.Clone(p.Desired), func(w state.Desired) bool { return slices.Contains(hosts, w.Subject.Node) })
+
 	for i, s := range slices.Backward(p.Steps) {
 		if s.Turn.Phase == turn.Pause { // The turn that is now the last has no pause.
 			p.Steps = slices.Delete(p.Steps, i, i+1)
@@ -58,5 +61,6 @@ func withoutHosts(p Plan, hosts []string) Plan {
 			break
 		}
 	}
+
 	return p
 }

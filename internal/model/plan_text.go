@@ -25,10 +25,12 @@ func (p Plan) Shown(said, command func(string) string) string {
 	if p.Nothing != "" {
 		head("Nothing to do: %s", said(p.Nothing))
 	}
+
 	b.WriteString(said(findingsAndDetails(p) + changelogsOf(p)))
 	if len(p.Steps) > 0 {
 		head("Commands, in this order (%d)", len(p.Steps))
 	}
+
 	scripts := shownScripts{}
 	firstWith := map[string]int{} // firstWith has the number of the first step with each text.
 	for i, s := range p.Steps {
@@ -41,31 +43,40 @@ func (p Plan) Shown(said, command func(string) string) string {
 		firstWith[text] = i + 1
 		b.WriteString(command(text))
 	}
+
 	if len(p.Health) > 0 {
 		head("Checks before and after each turn")
 	}
+
 	for _, s := range p.Health {
 		check := s.Name + ", on " + NodeName(s.Node)
 		fmt.Fprintf(&b, " - %s\n%s", check, command(s.whole()+scripts.show(s, "“"+check+"”")))
 	}
+
 	if len(p.Desired) > 0 {
 		head("Afterwards")
 	}
+
 	for _, w := range p.Afterwards() {
 		fmt.Fprintf(&b, " - %s\n", said(w))
 	}
+
 	if len(p.Verify) > 0 {
 		head("Verification")
 	}
+
 	for _, s := range p.Verify {
 		fmt.Fprintf(&b, " - %s, on %s\n", s.Name, NodeName(s.Node))
 	}
+
 	if len(p.Notes) > 0 {
 		head("Notes")
 	}
+
 	for _, n := range p.Notes {
 		fmt.Fprintf(&b, " - %s\n", said(n))
 	}
+
 	return strings.TrimRight(b.String(), "\n")
 }
 
@@ -103,6 +114,7 @@ func findingsAndDetails(p Plan) string {
 	if len(p.Findings) > 0 {
 		fmt.Fprintf(&b, "\nFindings, worst first (%d)\n", len(p.Findings))
 	}
+
 	for _, f := range p.WorstFirst() {
 		fmt.Fprintf(&b, " - %s: %s\n", f.Level, f.Text)
 		if prose.AreCounted(f.Subjects) || (len(f.Subjects) == 1 && len(f.Subjects[0]) > maxNamedSubject) {
@@ -112,12 +124,15 @@ func findingsAndDetails(p Plan) string {
 			fmt.Fprintf(&b, "   %s\n", f.Fix)
 		}
 	}
+
 	if len(p.Bound()) > 0 {
 		b.WriteString("\nDetails\n")
 	}
+
 	for _, f := range p.Bound() {
 		b.WriteString(f.whole())
 	}
+
 	return b.String()
 }
 
@@ -126,6 +141,7 @@ func changelogsOf(p Plan) string {
 	if p.Updates == nil {
 		return ""
 	}
+
 	const idsInALine = 6
 	var b strings.Builder
 	for _, source := range p.Updates.Sources {
@@ -138,6 +154,7 @@ func changelogsOf(p Plan) string {
 			b.WriteString("   " + strings.Join(ids, " ") + "\n")
 		}
 	}
+
 	if b.Len() == 0 {
 		return ""
 	}
@@ -156,6 +173,7 @@ func (t Target) whole() string {
 	if t.Kato != "" { // Plain hosts have none.
 		as += ", kato command “" + t.Kato + "”"
 	}
+
 	return fmt.Sprintf("%s at %s as %s, run records in %s, host keys %s", NodeName(t.Node), t.Addr, as, t.RunsDir,
 		prose.TextOrNone(strings.Join(t.HostKeys, " ")))
 }
@@ -167,13 +185,16 @@ func (p Plan) Bound() []Fact {
 	if p.Backup != "" {
 		bound = append(bound, Fact{Key: "backup", Name: "last verified backup", Value: "run " + p.Backup})
 	}
+
 	if len(p.Targets) == 0 {
 		return bound
 	}
+
 	ways := make([]string, len(p.Targets))
 	for i, t := range p.Targets {
 		ways[i] = t.whole()
 	}
+
 	return append(bound, Fact{Key: "targets", Name: "reached", Value: strings.Join(ways, "; ")})
 }
 
@@ -214,6 +235,7 @@ func (s Step) TermLines() (lines []string) {
 			lines = append(lines, line)
 		}
 	}
+
 	add(s.Always, "always, even after a failure")
 	add(s.Secret != "", "with "+s.Secret+" from the config on its stdin")
 	add(s.Finishes, "a cancel or a time limit waits for its end")
@@ -226,6 +248,7 @@ func (s Step) TermLines() (lines []string) {
 		add(e.Exit != 0, fmt.Sprintf("must end with status %d", e.Exit))
 		add(e.Match != "", fmt.Sprintf("its output must match %q", e.Match))
 	}
+
 	// In the pause between two nodes, Patience is the length of the pause and not a limit.
 	add(s.Patience > 0 && s.Turn.Phase != turn.Pause, "alsbot waits up to "+prose.Duration(s.Patience))
 	return lines
@@ -247,6 +270,7 @@ func (p Plan) Text() string {
 	for i, f := range p.Facts {
 		rows[i] = []string{f.Name, f.Value}
 	}
+
 	b.WriteString(prose.Table(rows))
 	for i, s := range p.Steps {
 		fmt.Fprintf(&b, "%d. %s, on %s\n   %s\n", i+1, s.Name, s.Node, s.LineInLists())
@@ -260,17 +284,20 @@ func (p Plan) Text() string {
 			fmt.Fprintf(&b, "   with %s from the config on its stdin\n", s.Secret)
 		}
 	}
+
 	for i, w := range p.Afterwards() {
 		if i == 0 {
 			b.WriteString("Afterwards:\n")
 		}
 		fmt.Fprintf(&b, " - %s\n", w)
 	}
+
 	for i, n := range p.Notes {
 		if i == 0 {
 			b.WriteByte('\n')
 		}
 		fmt.Fprintf(&b, "%s\n", n)
 	}
+
 	return strings.TrimSpace(b.String())
 }

@@ -53,14 +53,17 @@ func (r Request) Command() string {
 	if r.Dry {
 		b.WriteString("plan ")
 	}
+
 	b.WriteString(r.Operation)
 	for _, a := range r.Args {
 		b.WriteString(" " + Quote(a))
 	}
+
 	var names []string
 	for name := range r.Flags {
 		names = append(names, name)
 	}
+
 	slices.Sort(names)
 	for _, name := range names {
 		for _, v := range r.Flags[name] {
@@ -70,12 +73,14 @@ func (r Request) Command() string {
 			}
 		}
 	}
+
 	if r.Reason != "" {
 		b.WriteString(" --" + FlagReason + " " + AlwaysQuote(r.Reason))
 	}
 	if where := cmp.Or(r.Cluster, r.Group); where != "" {
 		b.WriteString(" @" + where)
 	}
+
 	return b.String()
 }
 
@@ -148,6 +153,7 @@ func RestoreDashes(s string) string {
 		rest = rest[size:]
 		dashes++
 	}
+
 	if !typographic {
 		return s
 	}
@@ -168,6 +174,7 @@ func Quote(s string) string {
 	if !strings.ContainsAny(s, SingleQuotes) {
 		return `'` + s + `'`
 	}
+
 	// It has both kinds of quotes: quote the pieces between double quotes, and
 	// each double quote in single ones.
 	return `"` + doubleQuote.ReplaceAllString(s, `"'$0'"`) + `"`

@@ -79,11 +79,13 @@ func (c Cluster) NodesWithRole(s kato.Status, role string) []string {
 	for _, n := range c.NodesWith(role) {
 		out = append(out, n.Name())
 	}
+
 	for _, node := range s.Nodes(role) {
 		if node != "" && !slices.Contains(out, node) {
 			out = append(out, node)
 		}
 	}
+
 	slices.SortFunc(out, kato.ByIP)
 	return out
 }
@@ -122,10 +124,12 @@ func (c Cluster) RoleCommands(word string, pairs []RoleOnNode) []Typed {
 			touchesOthers = touchesOthers || !slices.Contains(pairs, RoleOnNode{p.Role, n.Name()})
 		}
 	}
+
 	unaddressable := slices.ContainsFunc(nodes, func(node string) bool { return !kato.IsIP(node) })
 	if len(nodes) != 1 && !touchesOthers || unaddressable {
 		return []Typed{c.Command(words...)}
 	}
+
 	var commands []Typed
 	for _, node := range nodes {
 		one := []string{word}
@@ -136,6 +140,7 @@ func (c Cluster) RoleCommands(word string, pairs []RoleOnNode) []Typed {
 		}
 		commands = append(commands, c.Command(append(one, "--node", node)...))
 	}
+
 	return commands
 }
 
@@ -160,17 +165,21 @@ func (c Cluster) AllRoles(s kato.Status) []RoleOnNode {
 			}
 		}
 	}
+
 	for _, n := range c.Nodes {
 		add(n.Name(), n.Roles)
 		add(n.Name(), s.Roles(n.Name())) // kato lists no role that doesn't run
 	}
+
 	if len(c.Nodes) > 1 {
 		return have
 	}
+
 	for _, node := range s.Nodes(AnyRole) { // the survey found only the core: the status may list more nodes
 		if node != "" {
 			add(node, s.Roles(node))
 		}
 	}
+
 	return have
 }

@@ -49,12 +49,14 @@ func (s Step) MarkerTest() func(line []byte) bool {
 	if s.IsScript() {
 		script = s.Argv[3]
 	}
+
 	switch {
 	case slices.Contains(aptScripts, script):
 		return AptMarker.Match
 	case slices.Contains(valueScripts, script), s.Save != nil, s.Copy != nil:
 		return func(line []byte) bool { return valueMarker.Match(line) && !valueForPeople.Match(line) }
 	}
+
 	return nil
 }
 

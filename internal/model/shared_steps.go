@@ -12,6 +12,7 @@ func (p Plan) SharedSteps() []Step {
 	if p.Roll == nil {
 		return p.Steps
 	}
+
 	var shared []*Step
 	// The arguments can be a whole script. So each kind of step gets a number, and its text is kept only once for all hosts.
 	type kind struct{ name, argv, terms, delegate string }
@@ -23,6 +24,7 @@ func (p Plan) SharedSteps() []Step {
 	repeats := map[ofHost]int{}
 	byKey := map[[2]int]*Step{} // A key is the number of a kind, and how often the host has had that kind.
 	last := map[string]*Step{}  // last has the step that each host has reached.
+
 	for _, s := range p.Steps {
 		host := cmp.Or(s.Turn.Node, s.Node)
 		k := kind{name: s.Name, argv: strings.Join(s.Argv, "\x00"), terms: strings.Join(s.TermLines(), "\x00")}
@@ -32,6 +34,7 @@ func (p Plan) SharedSteps() []Step {
 		if kinds[k] == 0 {
 			kinds[k] = len(kinds) + 1
 		}
+
 		done := ofHost{host, kinds[k]}
 		repeats[done]++
 		key := [2]int{done.kind, repeats[done]}
@@ -46,11 +49,14 @@ func (p Plan) SharedSteps() []Step {
 			byKey[key] = &s
 			shared = slices.Insert(shared, at, &s)
 		}
+
 		last[host] = byKey[key]
 	}
+
 	steps := make([]Step, len(shared))
 	for i, s := range shared {
 		steps[i] = *s
 	}
+
 	return steps
 }

@@ -161,14 +161,17 @@ func (s Step) Line() string {
 	if s.Turn.Waits() && s.Turn.Phase != turn.Pause { // The step has no command, and its name says what is checked.
 		return "(alsbot's own check)"
 	}
+
 	argv := s.Command()
 	if s.IsScript() {
 		argv = argv[3:]
 	}
+
 	// For alsbot's own scripts, which print markers, an empty last argument is the same as none.
 	for s.MarkerTest() != nil && len(argv) > 1 && argv[len(argv)-1] == "" {
 		argv = argv[:len(argv)-1]
 	}
+
 	words := make([]string, len(argv))
 	for i, w := range argv {
 		words[i] = w
@@ -176,6 +179,7 @@ func (s Step) Line() string {
 			words[i] = strconv.Quote(w)
 		}
 	}
+
 	return strings.Join(words, " ")
 }
 

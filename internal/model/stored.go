@@ -23,6 +23,7 @@ func (a *Advice) UnmarshalJSON(b []byte) error {
 		}
 		return nil
 	}
+
 	type plain Advice
 	if err := json.Unmarshal(b, (*plain)(a)); err != nil {
 		return fmt.Errorf("reading an advice: %w", err)
@@ -90,19 +91,23 @@ func (d *Data) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &flat); err != nil {
 		return fmt.Errorf("reading a verdict's data: %w", err)
 	}
+
 	number := func(key string) (int, bool) {
 		s, _ := flat[key].(string)
 		n, err := strconv.Atoi(s)
 		return n, err == nil
 	}
+
 	if down, ok := number("down"); ok {
 		d.Roles = &RoleCount{Down: down}
 		d.Roles.Text, _ = flat["roles"].(string)
 	}
+
 	waiting, ok := number("waiting")
 	if !ok {
 		return nil
 	}
+
 	d.Patches = &PatchCount{Waiting: waiting, Severities: map[string]int{}}
 	d.Patches.Urgent, _ = number("urgent")
 	for key := range flat {
@@ -110,6 +115,7 @@ func (d *Data) UnmarshalJSON(b []byte) error {
 			d.Patches.Severities[severity], _ = number(key)
 		}
 	}
+
 	return nil
 }
 

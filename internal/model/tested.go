@@ -144,6 +144,7 @@ func (t *Tested) Trial(release string, one Software) Trial {
 	case !t.Partial && !trials.Has[one.Name] && one.Version != "":
 		return Trial{Why: Lacking}
 	}
+
 	return Trial{Why: NotThere}
 }
 
@@ -160,12 +161,14 @@ func (t *Tested) Has(name string) bool {
 		if flavour == name {
 			continue
 		}
+
 		for other, isInstalled := range trials.Has {
 			if isInstalled && kernelVersion.ReplaceAllString(other, "$1") == flavour {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 

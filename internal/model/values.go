@@ -110,6 +110,7 @@ func CheckForm(name string, k ValueKind, v string) error {
 	if err := checkText(name, k, v); err != nil || k == KindWords || k == KindTime || k == KindListed {
 		return err
 	}
+
 	next := Advise("Type %s.", k.Describe())
 	if k == KindDuration { // It may have blanks, and never reaches a node.
 		if _, err := span.ParseDuration(v); err != nil {
@@ -117,19 +118,23 @@ func CheckForm(name string, k ValueKind, v string) error {
 		}
 		return nil
 	}
+
 	if k == KindUnit && unitPattern.MatchString(v) { // systemd writes other characters with a backslash, as in site@my\x2dshop.
 		return nil
 	}
 	if strings.Contains(v, "*") {
 		next = Advise("Type it in full: alsbot has no wildcards.")
 	}
+
 	if v[0] == '-' {
 		return Refuse(next, "%s can't begin with a dash: %q", name, v)
 	}
+
 	if i := strings.IndexAny(v, "`ˋ$;&|<>(){}[]*?!#~\\\"' \t^"); i >= 0 {
 		_, n := utf8.DecodeRuneInString(v[i:])
 		return Refuse(next, "%s can't contain %q: %q", name, v[i:i+n], v)
 	}
+
 	switch k {
 	case KindSubject: // It is only compared with those of the list.
 		return nil
@@ -174,6 +179,7 @@ func checkTypedPath(name string, k ValueKind, v string, next Advice) error {
 	if m := secretPattern.FindStringSubmatch(v); m != nil {
 		return Refuse(next, "%s can't contain %q, because what follows it would be masked as a secret: %q", name, m[0], v)
 	}
+
 	switch {
 	case k == KindFile && strings.HasPrefix(path.Base(v), ".") && path.Clean(v) == v:
 		return Refuse(next, "the file name in %s can't begin with a dot: %q", name, v)
@@ -182,6 +188,7 @@ func checkTypedPath(name string, k ValueKind, v string, next Advice) error {
 	case k == KindArchive, strings.Contains(v, "/"), strings.HasSuffix(v, ".tgz"):
 		return checkArchive(name, k, v)
 	}
+
 	// The ID of a backup may consist of digits alone, and is not refused.
 	if _, err := netip.ParseAddr(v); err != nil && numbersOnly.MatchString(v) && !IDPattern.MatchString(v) {
 		return Refuse(Advise("Write it like 10.0.0.10."), "%s isn't an IP address, but ssh would take it for one: %q", name, v)
@@ -253,6 +260,7 @@ func CheckMention(v string) error {
 	if len(v) < 2 || v[0] != '<' {
 		return nil
 	}
+
 	switch v[1] {
 	case '@':
 		return Refuse(Advise("Type --cluster NAME if you meant a cluster."), "Slack turned a word into the mention of a person: %q", v)
@@ -261,6 +269,7 @@ func CheckMention(v string) error {
 	case '!':
 		return Refuse(Advise("Type --cluster NAME if you meant a cluster."), "Slack turned a word into the mention of a group: %q", v)
 	}
+
 	return nil
 }
 

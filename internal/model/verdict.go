@@ -176,11 +176,13 @@ func (v Verdict) Truncated() Verdict {
 	if len(v.Table) > maxTableRows || len(v.Report) > maxReportBytes {
 		v.Table = nil
 	}
+
 	v.Whole = v.Whole && len(v.ReportForPeople()) <= maxReportBytes
 	v.Report = cutReport(v.Report)
 	if v.Abridged != nil {
 		v.Abridged = new(cutReport(*v.Abridged))
 	}
+
 	return v
 }
 

@@ -60,6 +60,7 @@ func assemble(from fs.FS, file string) string {
 			text.WriteString(quoteFiles(from, line) + "\n")
 		}
 	}
+
 	return text.String() + ending
 }
 

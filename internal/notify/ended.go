@@ -30,14 +30,17 @@ func Ended(cfg *config.Config) runs.EndHook {
 		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) && !pings.IsEarly(*r) && !failsAgain {
 			bad = errors.Join(bad, pings.End(tx, cfg, r, notificationOf(r)))
 		}
+
 		// A run that has missed its time has an alarm of its own.
 		if call.Waits || answered(r) && (!call.Due || r.MissedItsTime()) {
 			return bad
 		}
+
 		targets := cfg.Notified(string(call.About.State), r.Request.Cluster)
 		if r.State == runs.Lost { // A step of a repair may be lost, and then blocks the queue.
 			targets = prose.Unique(slices.Concat(targets, cfg.Notified(string(runs.Lost), r.Request.Cluster)))
 		}
+
 		targets = slices.DeleteFunc(targets, func(target string) bool {
 			return isSuppressed && (suppression.Thread == "" || slices.Contains(suppression.Informed, target))
 		})
@@ -45,6 +48,7 @@ func Ended(cfg *config.Config) runs.EndHook {
 		if !cfg.HasSlack() && (!isSuppressed || suppression.Thread != "") {
 			bad = errors.Join(bad, logResult(tx, r))
 		}
+
 		if r.By.Source == runs.FromSchedule {
 			return errors.Join(bad, notifyOfSchedule(tx, cfg, call, targets))
 		}
@@ -80,6 +84,7 @@ func logResult(tx store.Tx, r *runs.Run) error {
 	default:
 		return nil
 	}
+
 	return runs.Post(tx, row)
 }
 
@@ -107,17 +112,22 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, call escalation.Call, tar
 			if !notified {
 				continue
 			}
+
 			if r.Series != "" { // Without a series, the schedule's command has changed since the run began.
 				n.Text = worksAgain(r)
 				err = errors.Join(err, runs.Notify(tx, n, t.Name))
 			}
+
 			err = errors.Join(err, failures.Delete(tx, key))
 		}
+
 		return err
 	}
+
 	if r.Nth > 1 {
 		n.Text = fmt.Sprintf("%s. Failures in a row: %d, since run %s.", strings.TrimSuffix(n.Text, "."), r.Nth, r.Series)
 	}
+
 	for _, to := range targets {
 		key := schedule + "/" + to
 		last, notified, readErr := failures.Get(tx, key)
@@ -129,6 +139,7 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, call escalation.Call, tar
 		}
 		err = errors.Join(err, runs.Notify(tx, n, to), failures.Put(tx, key, r.Slot))
 	}
+
 	return err
 }
 

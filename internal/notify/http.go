@@ -42,11 +42,13 @@ func forChat(n runs.Notification) string {
 	if n.Report == "" {
 		return n.Text
 	}
+
 	whole := n.Text + "\n\n" + strings.TrimSpace(strings.TrimPrefix(n.Report, n.Text))
 	letters := []rune(whole)
 	if len(letters) <= textMost {
 		return whole
 	}
+
 	const rest = "… For the whole report, run `alsbot daily` on the alsbot host."
 	fitting := string(letters[:textMost-len(rest)])
 	return fitting[:strings.LastIndexByte(fitting, '\n')+1] + rest
@@ -124,6 +126,7 @@ func post(ctx context.Context, client *http.Client, to, contentType, body string
 	if err != nil {
 		return errors.New("the URL can't be read") // Loading the config has checked the URL.
 	}
+
 	req.Header.Set("Content-Type", contentType)
 	req.Header.Set("User-Agent", "alsbot")
 	resp, err := client.Do(req)
@@ -134,6 +137,7 @@ func post(ctx context.Context, client *http.Client, to, contentType, body string
 		return err
 	}
 	defer resp.Body.Close()
+
 	answer := fmt.Errorf("it answered %d %s", resp.StatusCode, http.StatusText(resp.StatusCode))
 	switch code := resp.StatusCode; {
 	case code < 300:
@@ -143,6 +147,7 @@ func post(ctx context.Context, client *http.Client, to, contentType, body string
 	case code >= 500 || slices.Contains(busyStatus, code):
 		return busyError{answer, retryAfter(resp.Header.Get("Retry-After"))}
 	}
+
 	return refusedError{error: answer, final: slices.Contains(finalStatus, resp.StatusCode)}
 }
 

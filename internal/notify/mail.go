@@ -31,6 +31,7 @@ func (m mailer) send(ctx context.Context, n runs.Notification) error {
 	if err != nil {
 		return err
 	}
+
 	server, err := client.DialToSMTPClientWithContext(ctx)
 	if err != nil {
 		return m.explain(err)
@@ -41,6 +42,7 @@ func (m mailer) send(ctx context.Context, n runs.Notification) error {
 	if err := server.Rcpt("<" + m.to + ">"); err != nil {
 		return smtpAnswer(err)
 	}
+
 	w, err := server.Data()
 	if err != nil {
 		return smtpAnswer(err)
@@ -51,6 +53,7 @@ func (m mailer) send(ctx context.Context, n runs.Notification) error {
 	if err := w.Close(); err != nil {
 		return smtpAnswer(err)
 	}
+
 	_ = server.Quit() // the server has taken the mail
 	return nil
 }
@@ -71,6 +74,7 @@ func (m mailer) explain(err error) error {
 		return fmt.Errorf("alsbot can't verify the mail server's certificate (%w). If your own CA has signed it, add &ca=/path/to/ca.pem "+
 			"to the URL. To accept any certificate, add &verify=no", certificate.Err)
 	}
+
 	return smtpAnswer(fmt.Errorf("connecting to the mail server: %w", err))
 }
 
@@ -94,14 +98,17 @@ func (m mailer) client(ctx context.Context) (*mail.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// Nobody on the way to a relay on this host can read along, and its certificate is seldom for such a name.
 	onThisHost := slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, m.Host)
 	anyCert := m.AnyCert || onThisHost && m.CAFile == ""
 	secure := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS12, InsecureSkipVerify: anyCert} //nolint:gosec // see above
+
 	// The CA file is read for each mail, so that a renewed one needs no reload.
 	if secure.RootCAs, err = m.CAs(); err != nil {
 		return nil, err
 	}
+
 	dial := func(dialing context.Context, network, addr string) (conn net.Conn, err error) {
 		if m.TLS {
 			conn, err = (&tls.Dialer{Config: secure}).DialContext(dialing, network, addr)
@@ -113,10 +120,12 @@ func (m mailer) client(ctx context.Context) (*mail.Client, error) {
 		}
 		return conn, err
 	}
+
 	policy := mail.TLSOpportunistic
 	if m.CAFile != "" || m.User != nil && !onThisHost {
 		policy = mail.TLSMandatory
 	}
+
 	opts := []mail.Option{
 		mail.WithPort(port), mail.WithHELO(m.helo()), mail.WithTLSConfig(secure), mail.WithTLSPolicy(policy), mail.WithDialContextFunc(dial),
 		mail.WithTimeout(sendLimit),
@@ -124,10 +133,12 @@ func (m mailer) client(ctx context.Context) (*mail.Client, error) {
 	if m.TLS {
 		opts = append(opts, mail.WithSSL())
 	}
+
 	if m.User != nil {
 		password, _ := m.User.Password()
 		opts = append(opts, mail.WithUsername(m.User.Username()), mail.WithPassword(password), mail.WithOpportunisticSMTPAuth(mail.SMTPAuthPlain, mail.SMTPAuthLogin))
 	}
+
 	return mail.NewClient(m.Host, opts...)
 }
 
@@ -153,15 +164,18 @@ func (m mailer) message(n runs.Notification) *mail.Msg {
 	for _, to := range m.To {
 		msg.AddToMailAddress(&netmail.Address{Address: to})
 	}
+
 	subject, _, _ := strings.Cut(n.Text, ". ")
 	body := n.Text + "\r\n"
 	if n.Detail != "" {
 		body += "\r\n" + n.Detail + "\r\n"
 	}
+
 	if n.Report != "" {
 		subject = n.Text
 		body = n.Report
 	}
+
 	msg.Subject("[alsbot] " + subject)
 	msg.SetDateWithValue(n.At)
 	target, _, _ := strings.Cut(n.To, ":")

@@ -92,16 +92,20 @@ func (nf *Notifier) Run(ctx context.Context) error {
 	for _, t := range targets {
 		targets = append(targets, t.recipients...)
 	}
+
 	if err := nf.dropOrphans(ctx, targets); err != nil && ctx.Err() == nil {
 		nf.Log.Error("dropping notifications for targets that are no longer in the config", "error", err)
 	}
+
 	var parts sync.WaitGroup
 	for _, t := range targets {
 		parts.Go(func() { nf.serve(ctx, &queue{target: t, tries: map[uint64]try{}}) })
 	}
+
 	if len(nf.Config.Notified(config.OnSlackAway, anyCluster)) > 0 {
 		parts.Go(func() { nf.watchSlack(ctx) })
 	}
+
 	parts.Wait()
 	return nil
 }
@@ -122,12 +126,14 @@ func (t target) test(ctx context.Context, text string) error {
 		now := time.Now()
 		return t.send(limited, runs.Notification{Seq: uint64(now.UnixNano()), To: t.name, Text: text, At: now})
 	}
+
 	var bad []string
 	for _, to := range t.recipients {
 		if err := to.test(ctx, text); err != nil {
 			bad = append(bad, strings.TrimPrefix(to.name, t.name+":")+": "+err.Error())
 		}
 	}
+
 	if len(bad) > 0 {
 		return errors.New(strings.Join(bad, "; "))
 	}
@@ -146,6 +152,7 @@ func targetsOf(cfg *config.Config) (list []target) {
 		}
 		list = append(list, t)
 	}
+
 	return list
 }
 
@@ -184,10 +191,12 @@ func (nf *Notifier) dropOrphans(ctx context.Context, targets []target) error {
 			return true
 		})
 	})
+
 	for _, n := range orphans {
 		const tellChannel = false
 		err = errors.Join(err, nf.giveUp(ctx, n, "the config no longer has this target", tellChannel))
 	}
+
 	return err
 }
 

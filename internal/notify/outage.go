@@ -29,28 +29,34 @@ func (nf *Notifier) postMissed(tx store.Tx, n runs.Notification, why string) err
 	if err != nil {
 		return err
 	}
+
 	isPing := n.Signal != ""
 	isInReport := !isPing && slices.ContainsFunc(nf.Config.Schedules, config.Schedule.Daily)
 	if known && (isInReport || now.Sub(was.Notified).Abs() < warnAgain) {
 		was.More++
 		return problemstore.Outages.Put(tx, n.To, was)
 	}
+
 	if !known {
 		was.Since = now
 	}
+
 	more := ""
 	if was.More > 0 {
 		more = fmt.Sprintf(" Since %s, it has missed %d more.", clock(was.Notified), was.More)
 	}
+
 	missed := strings.TrimSuffix(n.Text, ".")
 	if n.Report != "" { // The title may name clusters that the channel must not see.
 		missed = "the daily report"
 	}
+
 	text := fmt.Sprintf("⚠️ %s didn't get a message: %s.%s The message was: %s. To test `notify`, run `alsbot check --notify` on the alsbot host.",
 		nf.nameOf(n.To), why, more, missed)
 	if isPing {
 		text = fmt.Sprintf("⚠️ %s heard nothing of run %s: %s.%s Check the schedule's `ping` in alsbot's config.", nf.nameOf(n.To), n.Run, why, more)
 	}
+
 	return errors.Join(nf.post(tx, n, runs.Outgoing{Text: text}),
 		problemstore.Outages.Put(tx, n.To, problemstore.Outage{Since: was.Since, Notified: now, Why: why}))
 }
@@ -77,6 +83,7 @@ func (nf *Notifier) post(tx store.Tx, n runs.Notification, row runs.Outgoing) er
 			row.Origin.Channel = s.Channel
 		}
 	}
+
 	if row.Cluster == "" && row.Origin.Channel == "" && len(nf.Config.Clusters) > 0 {
 		row.Cluster = nf.Config.Clusters[0].Name
 	}

@@ -40,10 +40,12 @@ func (nf *Notifier) serve(ctx context.Context, q *queue) {
 		if ctx.Err() != nil {
 			return
 		}
+
 		if err != nil {
 			nf.Log.Error("reading the notifications", "target", q.name, "error", err)
 			due = time.Now().Add(nf.timing.retryFirst)
 		}
+
 		var wake <-chan time.Time
 		if !due.IsZero() {
 			wait := time.Until(due)
@@ -53,6 +55,7 @@ func (nf *Notifier) serve(ctx context.Context, q *queue) {
 			}
 			wake = time.After(wait)
 		}
+
 		select {
 		case <-wake:
 		case _, open := <-changed:
@@ -82,6 +85,7 @@ func (nf *Notifier) next(ctx context.Context, q *queue) (n runs.Notification, du
 			return at.After(now) && !q.inOrder
 		})
 	})
+
 	return n, due, err
 }
 
@@ -92,10 +96,12 @@ func (nf *Notifier) handle(ctx context.Context, q *queue, n runs.Notification) {
 	if ctx.Err() != nil {
 		return
 	}
+
 	if err == nil {
 		delete(q.tries, n.Seq)
 		return
 	}
+
 	retry.pause = min(max(2*retry.pause, nf.timing.retryFirst), retryMost)
 	retry.at = time.Now().Add(retry.pause)
 	if !errors.As(err, &refusedError{}) {
@@ -106,11 +112,13 @@ func (nf *Notifier) handle(ctx context.Context, q *queue, n runs.Notification) {
 		}
 		q.rest = time.Now().Add(rest)
 	}
+
 	nf.Log.Warn("a notification was not sent, trying again", "target", q.name, "in", retry.pause, "error", err)
 	if !retry.notified && time.Since(n.At) > nf.timing.warnAfter && !nf.Away() {
 		bad := nf.Store.Update(ctx, func(tx store.Tx) error { return nf.postMissed(tx, n, err.Error()+". alsbot keeps trying for a day") })
 		retry.notified = bad == nil
 	}
+
 	q.tries[n.Seq] = retry
 }
 
@@ -127,15 +135,19 @@ func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, tol
 			return err
 		})
 	}
+
 	if time.Since(n.At) > giveUpTime {
 		return nf.giveUp(ctx, n, "it couldn't be sent for a day", !told)
 	}
+
 	if n.Signal == runs.SignalSuccess && nf.outdated(n) {
 		const tellChannel = false
 		return nf.giveUp(ctx, n, "the next scheduled time has come, and the monitor would count this ping for it", tellChannel)
 	}
+
 	limited, cancel := context.WithTimeout(ctx, nf.timing.sendLimit)
 	defer cancel()
+
 	err := q.send(limited, nf.shown(n))
 	refused := refusedError{}
 	switch {
@@ -147,10 +159,12 @@ func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, tol
 	case err != nil:
 		return err
 	}
+
 	for seq, other := range q.tries { // The target works again.
 		other.at = time.Time{}
 		q.tries[seq] = other
 	}
+
 	return nf.Store.Update(context.WithoutCancel(ctx), func(tx store.Tx) error { return errors.Join(runs.Notified(tx, n), nf.postReached(tx, n)) })
 }
 

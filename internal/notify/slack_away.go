@@ -25,6 +25,7 @@ const anyCluster = ""
 func (nf *Notifier) watchSlack(ctx context.Context) {
 	tick := time.NewTicker(slackCheckInterval)
 	defer tick.Stop()
+
 	for {
 		if err := nf.checkSlack(ctx, time.Now()); err != nil && ctx.Err() == nil {
 			nf.Log.Error("noting whether Slack can be reached", "error", err)
@@ -46,6 +47,7 @@ func (nf *Notifier) checkSlack(ctx context.Context, now time.Time) error {
 	} else if nf.awaySince.IsZero() {
 		nf.awaySince = now
 	}
+
 	var since time.Time
 	var told, isRefused bool
 	err := nf.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -57,16 +59,19 @@ func (nf *Notifier) checkSlack(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
+
 	if isRefused { // The targets get the alert about the token, which names the cause.
 		nf.awaySince = time.Time{}
 		return nil
 	}
+
 	if away == told { // The targets already know the present state.
 		return nil
 	}
 	if away && now.Sub(nf.awaySince) < awayLeast {
 		return nil
 	}
+
 	return nf.Store.Update(ctx, func(tx store.Tx) error {
 		if away {
 			return errors.Join(notifiedSlackOutage.Put(tx, awayKey, nf.awaySince.UTC()), nf.notifyAll(tx, "alsbot hasn't reached Slack since "+clock(nf.awaySince)+

@@ -29,6 +29,7 @@ func Preconditions(c model.Cluster) []precheck.Need {
 	if len(c.Nodes) > 1 {
 		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: model.Core, Warn: true})
 	}
+
 	for _, node := range c.NodeNames() {
 		disk, memory := upgrade.RequiredSpace(c, node)
 		checks := []precheck.Check{precheck.SudoAsksNothing, precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.NoOtherJob}
@@ -36,5 +37,6 @@ func Preconditions(c model.Cluster) []precheck.Need {
 			needs = append(needs, precheck.Need{Check: check, Node: c.StepNode(node), Warn: true})
 		}
 	}
+
 	return needs
 }

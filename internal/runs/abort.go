@@ -29,6 +29,7 @@ func (l *Ledger) EndIfDamaged(ctx context.Context, seen Run) (damaged bool, err 
 	if seen.damagedScript() == "" {
 		return false, nil
 	}
+
 	_, err = l.Transition(ctx, seen.ID, System, func(tx store.Tx, r *Run) error {
 		why := r.damagedScript()
 		if why == "" { // Another run has stored the same script in the meantime.
@@ -37,6 +38,7 @@ func (l *Ledger) EndIfDamaged(ctx context.Context, seen Run) (damaged bool, err 
 		verify := model.Advise("To check the store, run %s on the alsbot host.", model.Typed("alsbot audit verify"))
 		return r.abort(tx, why, verify)
 	})
+
 	return true, err
 }
 
@@ -109,6 +111,7 @@ func (r *Run) abort(tx store.Tx, why string, fix model.Advice) error {
 	if r.State.Final() {
 		return ErrUnchanged
 	}
+
 	r.Unstall()
 	r.Remark = ""
 	switch {
@@ -126,6 +129,7 @@ func (r *Run) abort(tx store.Tx, why string, fix model.Advice) error {
 	default:
 		r.stopHalfway(why, fix)
 	}
+
 	return nil
 }
 
@@ -160,6 +164,7 @@ func (r *Run) stopHalfway(why string, fix model.Advice) {
 		r.Next = r.Next.AsSentence().And(fix)
 		return
 	}
+
 	next := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.Ended.IsZero() })
 	if next < 0 && !slices.ContainsFunc(r.Steps, StepRecord.Bad) {
 		r.State = Unconfirmed
@@ -167,11 +172,13 @@ func (r *Run) stopHalfway(why string, fix model.Advice) {
 		r.Next = model.Advise("Check %s.", r.ShownBy())
 		return
 	}
+
 	last := r.lastChange()
 	sentences := []string{why, fmt.Sprintf("The last command was %q on %s", r.Steps[last].Step.Name, r.Steps[last].Step.Node)}
 	if bad := slices.IndexFunc(r.Steps, StepRecord.Bad); bad >= 0 {
 		sentences = append(sentences, fmt.Sprintf("%q on %s has failed", r.Steps[bad].Step.Name, r.Steps[bad].Step.Node))
 	}
+
 	sentences = append(sentences, roll.Touched(r.RollProgress())...)
 	r.State = Failed
 	r.Trouble = strings.Join(sentences, ". ") + r.notCleaned(last)

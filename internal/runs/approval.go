@@ -96,6 +96,7 @@ func EachWaiting(tx store.Tx, fn func(Approval)) error {
 			fn(a)
 		}
 	}
+
 	return err
 }
 
@@ -130,6 +131,7 @@ func endBeforeStart(tx store.Tx, r *Run, state State, approval ApprovalState, wh
 	if r.State.Final() {
 		return ErrUnchanged
 	}
+
 	r.State = state
 	r.Trouble = why
 	r.Next = model.Advise("To request it again, type %s.", model.Typed("retry "+r.ID))
@@ -137,6 +139,7 @@ func endBeforeStart(tx store.Tx, r *Run, state State, approval ApprovalState, wh
 	if err != nil || !ok {
 		return err
 	}
+
 	a.State = approval
 	a.Why = why
 	a.Closed = &Vote{By: System, At: time.Now().UTC().Round(0)}

@@ -71,9 +71,11 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 	if err != nil {
 		return err
 	}
+
 	if now != rev.was && len(rev.decisions) == 0 {
 		rev.decisions = []auditlog.Entry{{By: by, Action: auditlog.ActionChanged}}
 	}
+
 	for _, en := range rev.decisions {
 		en.Run = r.ID
 		en.Cluster = r.Request.Cluster
@@ -82,6 +84,7 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 		if en.Change, err = changeAt(rev.Tx, r, en.Action); err != nil {
 			return err
 		}
+
 		if r.State.Final() && en.Action == string(r.State) {
 			if err := notePurged(rev.Tx, r); err != nil {
 				return err
@@ -90,10 +93,13 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 				return err
 			}
 		}
+
 		if err := auditlog.Append(rev.Tx, en); err != nil {
 			return err
 		}
+
 		rev.was = now
 	}
+
 	return nil
 }

@@ -22,14 +22,18 @@ func changeAt(tx store.Tx, r Run, action string) (*auditlog.Change, error) {
 		if r.State == Succeeded {
 			c.Summary = auditlog.Cut(r.Verdict.Summary, maxSummaryBytes)
 		}
+
 		for _, other := range r.Verdict.Found.Besides {
 			c.Besides = append(c.Besides, other.String())
 		}
+
 		for _, patch := range ops.UnplannedPatches(*r.Verdict) {
 			c.Unplanned = append(c.Unplanned, patch.Name)
 		}
+
 		return c, nil
 	}
+
 	return nil, nil
 }
 
@@ -40,6 +44,7 @@ func ChangeOf(tx store.Tx, r Run) (c auditlog.Change, err error) {
 	if r.Effect == model.Read || r.Request.Dry {
 		return auditlog.Change{Effect: string(model.Read)}, nil
 	}
+
 	bare := r.Request
 	bare.Reason = ""
 	bare.Cluster = ""
@@ -50,14 +55,17 @@ func ChangeOf(tx store.Tx, r Run) (c auditlog.Change, err error) {
 			c.Software = append(c.Software, s.String())
 		}
 	}
+
 	if osupdates.IsUndo(r.Request) && r.Plan != nil && r.Plan.Updates != nil {
 		for _, p := range r.Plan.Updates.Packages {
 			c.Software = append(c.Software, model.Software{Name: p.Name, Version: p.New}.String())
 		}
 	}
+
 	if r.Plan != nil && r.Plan.Roll != nil {
 		c.Drained = r.Plan.Roll.Drained
 	}
+
 	a, _, err := approvals.Get(tx, r.ID)
 	c.Approvers = a.Approvers()
 	return c, err

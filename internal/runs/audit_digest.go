@@ -22,11 +22,13 @@ func digestOf(tx store.Tx, r Run) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var approval, votes any
 	if asked {
 		approval = coveredApproval(a)
 		votes = coveredVotes(a)
 	}
+
 	all := fmt.Appendf(nil, "alsbot run %d\n", auditlog.DigestForm)
 	for _, part := range []any{
 		coveredCommand(r),
@@ -42,6 +44,7 @@ func digestOf(tx store.Tx, r Run) (string, error) {
 		sum := sha256.Sum256(text)
 		all = append(all, sum[:]...)
 	}
+
 	return auditlog.HexSum(all), nil
 }
 
@@ -95,13 +98,16 @@ func coveredPlan(r Run) any {
 	if r.Plan == nil {
 		return []string{r.Digest}
 	}
+
 	shown := []string{r.Digest, r.Plan.Digest(), r.Plan.Nothing}
 	for _, f := range r.Plan.Findings {
 		shown = append(shown, string(f.Level), f.Text, f.Fix.Text)
 	}
+
 	for _, f := range r.Plan.Facts {
 		shown = append(shown, f.Name, f.Value)
 	}
+
 	return []any{shown, r.Plan.Notes, coveredArgv(r.Plan, r.Plan.Verify)}
 }
 
@@ -120,19 +126,23 @@ func coveredArgv(plan *model.Plan, steps []model.Step) (all []coveredStep) {
 	if plan != nil {
 		steps = model.AsDigested(plan.Format, steps)
 	}
+
 	for _, s := range steps {
 		c := coveredStep{s.ResultKey(), s.Name, s.Node, s.Argv, s.Secret, s.Always, s.Tolerate, nil, nil, s.Expect}
 		if s.Save != nil {
 			c.Save = append([]string{s.Save.Dir, s.Save.Name, s.Save.SHA256}, s.Save.Recipients...)
 		}
+
 		if s.Load != nil {
 			c.Load = []string{s.Load.Archive, s.Load.Cluster, s.Load.Node, s.Load.SHA256}
 			for _, made := range s.Load.Copies {
 				c.Load = append(c.Load, made.Place)
 			}
 		}
+
 		all = append(all, c)
 	}
+
 	return all
 }
 
@@ -160,6 +170,7 @@ func coveredExits(r Run) any {
 			exits = append(exits, exit{s.Exit, s.Trouble, s.Place, stamp(s.Started), stamp(s.Ended)})
 		}
 	}
+
 	return exits
 }
 
@@ -167,6 +178,7 @@ func coveredVerdict(r Run) any {
 	if r.Verdict == nil {
 		return nil
 	}
+
 	v := []string{string(r.Verdict.Outcome), r.Verdict.Summary, r.Verdict.Report}
 	if r.Rechecked != nil {
 		v = append(v, stamp(r.Rechecked.At), r.Rechecked.Text)
@@ -174,6 +186,7 @@ func coveredVerdict(r Run) any {
 	if r.Verdict.Sheet != "" {
 		v = append(v, r.Verdict.Sheet)
 	}
+
 	return v
 }
 

@@ -29,19 +29,23 @@ func noteInstalled(tx store.Tx, r Run) error {
 	if !r.patchesOS() {
 		return nil
 	}
+
 	planned := osupdates.UpdatesOf(r.Cluster, *r.Plan)
 	installations := r.installations(planned)
 	if len(installations) == 0 {
 		return nil
 	}
+
 	note := func(detail string, what changelog.Installation) error {
 		return auditlog.Note(tx, auditlog.Entry{By: System, Action: auditlog.ActionInstalled, Run: r.ID, Cluster: r.Request.Cluster,
 			Detail: detail, Change: &auditlog.Change{Installed: &what}})
 	}
+
 	var err error
 	for _, named := range fixesOf(tx, planned) {
 		err = cmp.Or(err, note("the CVEs that are named for "+prose.Count(len(named), "update"), changelog.Installation{Fixes: named}))
 	}
+
 	for _, one := range installations {
 		for hosts := range slices.Chunk(one.Hosts, hostsInEntry) {
 			var names []string
@@ -52,6 +56,7 @@ func noteInstalled(tx store.Tx, r Run) error {
 			err = cmp.Or(err, note(detail, changelog.Installation{Hosts: hosts, Packages: one.Packages}))
 		}
 	}
+
 	return err
 }
 
@@ -64,16 +69,19 @@ func (r *Run) installations(planned *changelog.Planned) (all []changelog.Install
 			read[n.Node] = n
 		}
 	}
+
 	wanted := map[string][]int{}
 	for _, group := range planned.Groups {
 		for _, node := range group.Nodes {
 			wanted[node] = group.Packages
 		}
 	}
+
 	for _, s := range r.Steps {
 		if !osupdates.IsInstallation(s.Step) && !osupdates.IsUndoing(s.Step) || !s.Sent {
 			continue
 		}
+
 		node := s.Step.Turn.Node
 		changed := read[node].Changed
 		var got []changelog.Package
@@ -83,16 +91,20 @@ func (r *Run) installations(planned *changelog.Planned) (all []changelog.Install
 				got = append(got, p)
 			}
 		}
+
 		if len(got) == 0 {
 			continue
 		}
+
 		at := slices.IndexFunc(all, func(one changelog.Installation) bool { return slices.Equal(one.Packages, got) })
 		if at < 0 {
 			at = len(all)
 			all = append(all, changelog.Installation{Packages: got})
 		}
+
 		all[at].Hosts = append(all[at].Hosts, changelog.Host{Name: node, Time: cmp.Or(s.Ended, s.Started)})
 	}
+
 	return all
 }
 
@@ -105,18 +117,22 @@ func fixesOf(tx store.Tx, planned *changelog.Planned) (parts []map[string]change
 		if done[p.Span] {
 			continue
 		}
+
 		done[p.Span] = true
 		fixes, err := changelogstore.Get(tx, p.Span)
 		if err != nil { // A record that can't be read must not keep the run from ending. Its CVEs are unknown.
 			fixes = changelog.Fixes{}
 		}
+
 		fixes.Since = cmp.Or(fixes.Since, planned.WaitingSince(p))
 		space -= len(fixes.CVEs) + 1
 		if space < 0 {
 			parts = append(parts, map[string]changelog.Fixes{})
 			space = changelog.MaxCVEs - len(fixes.CVEs)
 		}
+
 		parts[len(parts)-1][p.Span.Key()] = fixes
 	}
+
 	return parts
 }

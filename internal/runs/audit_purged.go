@@ -16,6 +16,7 @@ func notePurged(tx store.Tx, r Run) error {
 	if !r.patchesOS() {
 		return nil
 	}
+
 	for _, s := range r.Steps {
 		purged := r.purgedBy(s)
 		if len(purged) == 0 {
@@ -27,6 +28,7 @@ func notePurged(tx store.Tx, r Run) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -37,6 +39,7 @@ func (r *Run) purgedBy(s StepRecord) (purged []string) {
 	if len(planned) == 0 || !s.Sent {
 		return nil
 	}
+
 	var judged []string
 	if r.Verdict != nil && r.Verdict.Data.OS != nil {
 		nodes := r.Verdict.Data.OS.Nodes
@@ -44,10 +47,12 @@ func (r *Run) purgedBy(s StepRecord) (purged []string) {
 			judged = nodes[i].Purged
 		}
 	}
+
 	for _, one := range planned {
 		if slices.Contains(judged, one.Name) || judged == nil && s.Exit != nil && *s.Exit == 0 {
 			purged = append(purged, one.String())
 		}
 	}
+
 	return purged
 }

@@ -36,14 +36,17 @@ func VerifyAudit(ctx context.Context, st store.Store, head auditlog.AuditHead) (
 		}
 		return errors.Join(err, v.records(tx))
 	})
+
 	v.Entries = v.last.Seq
 	v.Head = v.last.Head()
 	if len(v.complaints) == 0 {
 		return v.Verified, err
 	}
+
 	if more := len(v.complaints) - maxComplaints; more > 0 {
 		v.complaints = append(v.complaints[:maxComplaints], fmt.Sprintf("and %d more", more))
 	}
+
 	v.complain("Keep the store as it is (`alsbot snapshot FILE`), and compare it with an earlier snapshot or export")
 	return v.Verified, errors.Join(err, errors.New(strings.Join(v.complaints, "\n")))
 }
@@ -87,6 +90,7 @@ func (v *verifier) decision(en auditlog.Entry) {
 		v.complain("run %s: its record was changed between audit entry %d (%s) and entry %d (%s)",
 			en.Run, before.Seq, auditlog.Describe(before), en.Seq, auditlog.Describe(en))
 	}
+
 	v.newest[en.Run] = auditlog.Entry{Seq: en.Seq, At: en.At, Action: en.Action, Covers: en.Covers}
 	if en.Action == auditlog.ActionRemoved {
 		delete(v.newest, en.Run)
@@ -105,12 +109,14 @@ func (v *verifier) records(tx store.Tx) error {
 	if err != nil {
 		return err
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(v.newest)) {
 		if en := v.newest[id]; en.Covers != "" {
 			v.complain("run %s: its record is gone since audit entry %d (%s), and retention didn't remove it",
 				id, en.Seq, auditlog.Describe(en))
 		}
 	}
+
 	return tx.Scan(approvals.Name, "", "", false, func(id string, _ []byte) bool {
 		if run, err := tx.Get(records.Name, id); run == nil || err != nil {
 			v.complain("run %s: it has an approval request and no record", id)
@@ -125,10 +131,12 @@ func (v *verifier) record(tx store.Tx, id string, raw []byte) error {
 	if err := json.Unmarshal(raw, &outline); err != nil {
 		return fmt.Errorf("its record can't be read: %w", err)
 	}
+
 	r, err := complete(tx, outline)
 	if err != nil {
 		return fmt.Errorf("its record can't be read: %w", err)
 	}
+
 	en, logged := v.newest[id]
 	switch digest, err := digestOf(tx, r); {
 	case err != nil:
@@ -144,5 +152,6 @@ func (v *verifier) record(tx store.Tx, id string, raw []byte) error {
 	default:
 		return fmt.Errorf("its record was changed after audit entry %d (%s)", en.Seq, auditlog.Describe(en))
 	}
+
 	return nil
 }

@@ -61,6 +61,7 @@ func recordResults(tx store.Tx, r *Run) error {
 			return err
 		}
 	}
+
 	var seen, made []Backup
 	for _, b := range slices.Concat(r.archives(), r.failedFiles()) {
 		b.By = r.backupOwner()
@@ -74,11 +75,13 @@ func recordResults(tx store.Tx, r *Run) error {
 			made = append(made, b)
 		}
 	}
+
 	// Record the readings first, because a new archive may have the path of an archive that was moved.
 	err := RecordBackupReadings(tx, r.Request.Cluster, seen, r.Ended)
 	for i, b := range made {
 		err = errors.Join(err, addBackup(tx, r, b, time.Duration(i)))
 	}
+
 	if len(made) > 0 {
 		err = errors.Join(err, backupstore.Index(tx, r.Request.Cluster))
 	}
@@ -129,10 +132,12 @@ func (r *Run) workedUntil() (last time.Time) {
 			last = s.Ended
 		}
 	}
+
 	verifying := maxPause
 	if r.Plan != nil {
 		verifying += r.Plan.Patience
 	}
+
 	if !last.IsZero() && r.Ended.Sub(last) > verifying {
 		return last
 	}
@@ -152,6 +157,7 @@ func RecordBackupReadings(tx store.Tx, cluster string, found []Backup, at time.T
 		}
 		readings[name][news.Run] = append(readings[name][news.Run], news)
 	}
+
 	for name, all := range readings {
 		if err := UpdateBackups(tx, name, func(b Backup) (Backup, bool) {
 			news := all[b.Run]
@@ -163,6 +169,7 @@ func RecordBackupReadings(tx store.Tx, cluster string, found []Backup, at time.T
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -245,11 +252,13 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 	}); err != nil {
 		return err
 	}
+
 	for key, b := range changed {
 		if err := backupRecords.Put(tx, key, b); err != nil {
 			return err
 		}
 	}
+
 	if len(changed) == 0 {
 		return nil
 	}
@@ -281,13 +290,16 @@ func chosenBackups(tx store.Tx, cluster string, filter backupstore.Filter) (list
 		list = append(list, b)
 		return true
 	})
+
 	if len(list) == 0 { // heldBackups reads the open and the unfinished runs of all clusters.
 		return nil, err
 	}
+
 	held, bad := heldBackups(tx)
 	for i, b := range list {
 		list[i].Held = isAmong(b, held)
 	}
+
 	return list, errors.Join(err, bad)
 }
 
@@ -437,13 +449,16 @@ func ForgetBackups(tx store.Tx, limit time.Time, most int) error {
 		}
 		return most == 0 || len(old) < most
 	})
+
 	clusters := map[string]bool{}
 	for _, key := range old {
 		clusters[backupstore.ClusterOf(key)] = true
 		err = errors.Join(err, backupRecords.Delete(tx, key))
 	}
+
 	for cluster := range clusters {
 		err = errors.Join(err, backupstore.Index(tx, cluster))
 	}
+
 	return err
 }

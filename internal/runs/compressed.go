@@ -22,11 +22,13 @@ func compress(r Run) (packedRun, error) {
 	parts := bulk{Plan: r.Plan, Steps: r.Steps}
 	r.Plan = nil
 	r.Steps = nil
+
 	// Head and RenameAll find members only in plain text. A sequence has no other bulk, and Head reads a failed one in full.
 	if r.IsSequence() && r.State == Failed {
 		parts.Members = r.Members
 		r.Members = nil
 	}
+
 	var compressed bytes.Buffer
 	writer := gzip.NewWriter(&compressed)
 	if err := errors.Join(json.NewEncoder(writer).Encode(parts), writer.Close()); err != nil {
@@ -45,10 +47,12 @@ func (p packedRun) decompress() error {
 	if err != nil {
 		return fmt.Errorf("its compressed part is damaged: %w", err)
 	}
+
 	p.Plan = parts.Plan
 	p.Steps = parts.Steps
 	if parts.Members != nil {
 		p.Members = parts.Members
 	}
+
 	return nil
 }

@@ -95,11 +95,13 @@ func Cores(tx store.Tx) (all map[string][]string, err error) {
 		all[name] = marks
 		return true
 	})
+
 	for name := range all {
 		marks, unread := Marks(tx, name)
 		all[name] = marks
 		err = errors.Join(err, unread)
 	}
+
 	return all, err
 }
 
@@ -120,12 +122,14 @@ func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (al
 		name, _, _ := strings.Cut(key, "/")
 		more[name] = append(more[name], some...)
 	}
+
 	all = map[string][]string{}
 	for name, raw := range records {
 		var marks []string
 		err = errors.Join(err, json.Unmarshal(raw, &marks))
 		all[name] = withMoreHosts(marks, more[name])
 	}
+
 	return all, err
 }
 
@@ -137,14 +141,17 @@ func namesSharing(tx store.Tx, cluster, bucket string) ([]string, error) {
 	if cluster == "" {
 		return names, nil
 	}
+
 	marks, bad := Marks(tx, cluster)
 	if len(marks) == 0 {
 		return names, bad
 	}
+
 	own := map[machine.ID]bool{}
 	for _, id := range machine.Marked(marks) {
 		own[id] = true
 	}
+
 	seen := map[string]bool{"": true, cluster: true}
 	err := tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
 		name, _, _ := strings.Cut(key, "/")
@@ -152,12 +159,15 @@ func namesSharing(tx store.Tx, cluster, bucket string) ([]string, error) {
 		if seen[name] {
 			return true
 		}
+
 		seen[name] = true
 		marks, bad = Marks(tx, name)
 		if slices.ContainsFunc(machine.Marked(marks), func(id machine.ID) bool { return own[id] }) {
 			names = append(names, name)
 		}
+
 		return bad == nil
 	})
+
 	return names, errors.Join(err, bad)
 }

@@ -37,10 +37,12 @@ func (r *Run) sourceFiles() (all []Backup) {
 	if r.Request.Operation != archives.TakeSources {
 		return nil
 	}
+
 	unknown := map[string]bool{}
 	for _, s := range r.Steps {
 		unknown[s.Step.Node] = unknown[s.Step.Node] || (s.Sent && s.Exit == nil)
 	}
+
 	for _, work := range r.Plan.Series {
 		b := Backup{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Verdict: backups.Failed,
 			Trouble: work.Blocker, Fix: work.Fix.Text}
@@ -49,6 +51,7 @@ func (r *Run) sourceFiles() (all []Backup) {
 		}
 		all = append(all, b)
 	}
+
 	return all
 }
 
@@ -60,15 +63,19 @@ func (r *Run) producedFiles() (all []Backup) {
 		if s.Step.Produces == "" || i == 0 {
 			continue
 		}
+
 		maker := r.Steps[i-1]
 		if !maker.Sent && r.State != Failed { // The run was cancelled, or has left the host out.
 			continue
 		}
+
 		b := Backup{File: procedure.ConfiguredName(maker.Step), Node: s.Step.Node, Verdict: backups.Failed}
 		if wanted := cmp.Or(maker.Step.Expect, &model.Expect{}).Exit; maker.Exit != nil && *maker.Exit != wanted {
 			b.Leftover = s.Step.Produces
 		}
+
 		all = append(all, b)
 	}
+
 	return all
 }

@@ -49,11 +49,13 @@ func (h *head) UnmarshalJSON(record []byte) error {
 		*h = known
 		return nil
 	}
+
 	type fields head // This type has no methods, so decoding it doesn't lead here again.
 	err := json.Unmarshal(record, (*fields)(h))
 	if err == nil && h.Members == nil { // The members of a run on a group can be large, because each has a verdict.
 		decodedHeads.put(key, *h)
 	}
+
 	return err
 }
 

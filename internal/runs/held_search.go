@@ -11,14 +11,17 @@ func holdSearched(tx store.Tx, open Run, held map[string]bool) error {
 	if !open.Request.Has(archives.FlagFile) && !open.Request.Has(archives.FlagMissing) && !open.Request.Has(archives.FlagReplace) {
 		return nil
 	}
+
 	whole, _, err := Get(tx, open.ID) // The plan of a large run is stored apart.
 	if err != nil || whole.Plan == nil {
 		return err
 	}
+
 	for _, work := range whole.Plan.Series {
 		if work.Backup != "" {
 			held[work.Backup] = true
 		}
 	}
+
 	return nil
 }

@@ -34,6 +34,7 @@ func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, e
 		if err == nil && withArchives {
 			h.Backup, err = lastBackup(tx, req.Cluster)
 		}
+
 		var rollsErr error
 		states, machinesErr := machinestore.States(tx, req.Cluster)
 		h.Machines = states.Records()
@@ -42,6 +43,7 @@ func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, e
 		h.Rolls, rollsErr = rollsLeft(tx, req, h.Machines)
 		return errors.Join(err, rollsErr, machinesErr, pastDurations(tx, req, &h))
 	})
+
 	return h, err
 }
 
@@ -166,6 +168,7 @@ func (l *Ledger) Files(ctx context.Context, req model.Request) (files []Backup, 
 			return true
 		})
 	})
+
 	return files, err
 }
 

@@ -98,11 +98,13 @@ func putLarge(tx store.Tx, r Run) error {
 	if err := errors.Join(storedRuns.Put(tx, r.ID, outline), largeParts.Put(tx, r.ID, rest)); err != nil {
 		return err
 	}
+
 	for key, steps := range placedSteps(r) {
 		now, err := json.Marshal(steps)
 		if err != nil {
 			return fmt.Errorf("writing the steps %s to the store: %w", key, err)
 		}
+
 		before, err := tx.Get(stepsByHost.Name, key)
 		if err == nil && !bytes.Equal(before, now) {
 			err = tx.Put(stepsByHost.Name, key, now)
@@ -111,6 +113,7 @@ func putLarge(tx store.Tx, r Run) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -129,10 +132,12 @@ func withParts(tx store.Tx, outline packedRun) (Run, error) {
 	if outline.Layout == nil {
 		return r, nil
 	}
+
 	stored, err := largeParts.Get(tx, r.ID)
 	if err != nil {
 		return r, err
 	}
+
 	parts := stored.run()
 	exchangeHosts(&r.Cluster, &parts.Cluster)
 	moveBackups(&parts.Cluster.History, &r.Cluster.History)
@@ -140,6 +145,7 @@ func withParts(tx store.Tx, outline packedRun) (Run, error) {
 	if r.Verdict != nil && parts.Verdict != nil {
 		parts.Verdict.Next = r.Verdict.Next
 	}
+
 	r.Verdict = parts.Verdict
 	if outline.Layout.Steps > 0 {
 		r.Steps, err = readSteps(tx, r, outline.Layout.Steps)
@@ -153,6 +159,7 @@ func readSteps(tx store.Tx, r Run, count int) ([]StepRecord, error) {
 	if count < 0 || count > implausible {
 		return nil, fmt.Errorf("reading run %s from the store: the number of its steps is damaged", r.ID)
 	}
+
 	steps := make([]StepRecord, count)
 	found := 0
 	var damaged error
@@ -167,6 +174,7 @@ func readSteps(tx store.Tx, r Run, count int) ([]StepRecord, error) {
 			}
 			steps[s.Index] = s.StepRecord
 		}
+
 		found += len(placed)
 		return true
 	})
@@ -176,6 +184,7 @@ func readSteps(tx store.Tx, r Run, count int) ([]StepRecord, error) {
 	if found != count {
 		return nil, fmt.Errorf("reading run %s from the store: it has %d of its %d steps", r.ID, found, count)
 	}
+
 	return steps, nil
 }
 
@@ -191,11 +200,13 @@ func largestRecord(r Run) (size int, err error) {
 	for _, steps := range placedSteps(r) {
 		all = append(all, steps)
 	}
+
 	for _, one := range all {
 		record, unwritten := json.Marshal(one)
 		size = max(size, len(record))
 		err = errors.Join(err, unwritten)
 	}
+
 	return size, err
 }
 

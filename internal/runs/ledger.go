@@ -67,6 +67,7 @@ func Create(tx store.Tx, r *Run) error {
 	if err != nil || r.Private {
 		return err
 	}
+
 	return Post(tx, Outgoing{Kind: PostRun, Run: r.ID})
 }
 
@@ -110,6 +111,7 @@ func (l *Ledger) Load(ctx context.Context, id string) (r Run, a *Approval, err e
 		}
 		return err
 	})
+
 	return r, a, err
 }
 
@@ -123,6 +125,7 @@ func (l *Ledger) Transition(ctx context.Context, id string, by Principal, fn fun
 		if err != nil {
 			return err
 		}
+
 		now = r
 		before := r.State
 		traces := r.traces()
@@ -142,8 +145,10 @@ func (l *Ledger) Transition(ctx context.Context, id string, by Principal, fn fun
 		if err != nil || r.State == before {
 			return err
 		}
+
 		return l.enter(tx, &r)
 	})
+
 	return now, err
 }
 
@@ -156,14 +161,17 @@ func write(tx store.Tx, by Principal, before State, r *Run) error {
 		if err := r.flagIfStoreWasRestored(tx); err != nil {
 			return err
 		}
+
 		if r.State != before {
 			if err := recordSuspects(tx, r); err != nil {
 				return err
 			}
 		}
+
 		r.completeCause()
 		r.completeAdvice()
 	}
+
 	if err := records.Put(tx, r.ID, *r); err != nil || r.State == before {
 		return err
 	}
@@ -190,11 +198,13 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 	if err := active.Delete(tx, r.ID); err != nil {
 		return err
 	}
+
 	if r.State != Lost {
 		if err := Dequeue(tx, r); err != nil {
 			return err
 		}
 	}
+
 	if err := recordReadings(tx, r); err != nil {
 		return err
 	}
@@ -204,21 +214,25 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 	if err := errors.Join(renewAdvice(tx, r), noteBackInService(tx, r), continueRepair(tx, r)); err != nil {
 		return err
 	}
+
 	for _, hook := range l.onEnd {
 		if err := hook(tx, r); err != nil {
 			return err
 		}
 	}
+
 	if r.Verdict != nil && r.Verdict.Sheet != "" {
 		if err := Post(tx, Outgoing{Kind: PostSheet, Run: r.ID}); err != nil {
 			return err
 		}
 	}
+
 	if r.Verdict != nil && r.Verdict.File != nil && r.State == Succeeded {
 		if err := Post(tx, Outgoing{Kind: PostFile, Run: r.ID, Cluster: r.Request.Cluster}); err != nil {
 			return err
 		}
 	}
+
 	reportIsWhole := r.Verdict != nil && r.Verdict.Whole && r.State == Succeeded
 	if r.Printed() == 0 || reportIsWhole {
 		return nil
@@ -270,19 +284,23 @@ func (l *Ledger) FailFor(ctx context.Context, id string, why cause.Cause, troubl
 		if r.State.Final() {
 			return ErrUnchanged
 		}
+
 		if i := r.InFlight(); i >= 0 {
 			r.Lose(i, trouble)
 			return nil
 		}
+
 		if r.State == Awaiting {
 			return Invalidate(tx, r, trouble)
 		}
+
 		r.State = Failed
 		r.Cause = why
 		r.Trouble = trouble
 		r.Next = next
 		return nil
 	})
+
 	return err
 }
 
@@ -311,6 +329,7 @@ func (r *Run) nextAdvice() model.Advice {
 		if !r.Next.Empty() && r.refused() { // The refusal has its own advice.
 			return model.Advice{}
 		}
+
 		// The cause is unknown if the advice is only the generic sentence about reading the output.
 		causeUnknown := r.Next.Generic && r.Next.Specific().Empty()
 		switch {
@@ -321,6 +340,7 @@ func (r *Run) nextAdvice() model.Advice {
 		case !r.Repeats() || causeUnknown:
 			return model.Advise("Check %s.", r.ShownBy())
 		}
+
 		return model.Advise("When that is fixed, type %s.", retry)
 	case Cancelled, Rejected, Expired, Void:
 		return model.Advise("To request it again, type %s.", retry)

@@ -30,6 +30,7 @@ func recordLeftOut(tx store.Tx, r *Run) (err error) {
 	default:
 		return nil
 	}
+
 	// The item of a run that has failed must not hide that the host has missed a good one.
 	goesFirst := func(old machine.Item) bool {
 		return old.Kind == machine.LeftOut && old.IsOfProcedure(item.Procedure) && old.CatchUp != "" && item.CatchUp == ""
@@ -41,6 +42,7 @@ func recordLeftOut(tx store.Tx, r *Run) (err error) {
 			}
 		}))
 	}
+
 	return err
 }
 
@@ -50,6 +52,7 @@ func redirectRetries(tx store.Tx, r *Run) error {
 	if !r.hasRolledOut() || r.catchUp() == "" {
 		return nil
 	}
+
 	records, err := machinestore.Of(tx, r.Request.Cluster)
 	for node, record := range records {
 		for _, item := range record.Items {
@@ -64,6 +67,7 @@ func redirectRetries(tx store.Tx, r *Run) error {
 			err = errors.Join(err, unread)
 		}
 	}
+
 	return err
 }
 

@@ -56,6 +56,7 @@ func updateClusterItems(tx store.Tx, r *Run) error {
 	case r.State != Succeeded:
 		return nil
 	}
+
 	if r.Started.IsZero() && r.Plan != nil && r.Plan.Roll != nil && len(r.Plan.Roll.Earlier) > 0 {
 		// A retry that found all turns done has proved nothing about the runs since.
 		continued, err := Continued(tx, *r)
@@ -63,6 +64,7 @@ func updateClusterItems(tx store.Tx, r *Run) error {
 			return slices.ContainsFunc(continued, func(earlier Run) bool { return earlier.ID == old.Run })
 		}))
 	}
+
 	isCompleteFor, err := completeness(tx, r, own.Source)
 	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(old machine.ClusterItem) bool {
 		isCovered := old.Operation == own.Operation && (old.Target == own.Target || r.covers(unfinishedWork(tx, old)))
@@ -98,6 +100,7 @@ func completeness(tx store.Tx, r *Run, source string) (func(earlier string) bool
 	if takesExport := len(op.Params) > 0 && op.Params[0].Kind == model.KindSource; !takesExport || source == "" {
 		return func(string) bool { return true }, nil
 	}
+
 	contents := map[string]string{} // Each backup is entered by its ID and by its SHA-256.
 	known := false
 	err := backupRecords.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
@@ -107,12 +110,15 @@ func completeness(tx store.Tx, r *Run, source string) (func(earlier string) bool
 			contents[b.Run] = b.Contents
 			contents[b.SHA256] = b.Contents
 		}
+
 		if b.Verdict == "verified" && b.IsBeforeRestore() {
 			contents[b.Run] = ""
 			contents[b.SHA256] = ""
 		}
+
 		return true
 	})
+
 	return func(earlier string) bool {
 		excluded, verified := contents[source]
 		if verified && (excluded == "" || excluded == contents[earlier]) {
@@ -148,6 +154,7 @@ func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 			list = append(list, r)
 		}
 	}
+
 	effect := func(r Run) int { return slices.Index(model.Effects, r.Plan.Effect) }
 	slices.SortStableFunc(list, func(a, b Run) int { return cmp.Compare(effect(b), effect(a)) })
 	return list, err

@@ -33,6 +33,7 @@ func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) err
 			ids = append(ids, id)
 		}
 	}
+
 	err := auditlog.EachEntry(tx, func(en auditlog.Entry) bool {
 		// Entries of early versions name no cluster.
 		if cluster == "" || en.Cluster == "" || en.Cluster == cluster {
@@ -40,10 +41,12 @@ func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) err
 		}
 		return !en.At.Before(since)
 	})
+
 	open, readErr := Active(tx)
 	for _, id := range open {
 		add(id)
 	}
+
 	for _, id := range ids {
 		r, ok, getErr := records.Get(tx, id)
 		if ok && (cluster == "" || r.Request.Cluster == cluster) {
@@ -51,6 +54,7 @@ func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) err
 		}
 		readErr = errors.Join(readErr, getErr)
 	}
+
 	return errors.Join(err, readErr)
 }
 
@@ -82,6 +86,7 @@ func EachActive(tx store.Tx, keep func(State) bool, fn func(Run) error) error {
 		}
 		return bad == nil
 	})
+
 	return errors.Join(err, bad)
 }
 
@@ -117,6 +122,7 @@ func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader,
 	open, bad := Active(tx)
 	err = errors.Join(err, bad)
 	var found []Run
+
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(append(open, ended...)))) {
 		h, ok, bad := Head(tx, id)
 		err = errors.Join(err, bad)
@@ -124,6 +130,7 @@ func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader,
 			found = append(found, h)
 		}
 	}
+
 	slices.SortStableFunc(found, func(a, b Run) int { return b.Asked.Compare(a.Asked) })
 	for _, h := range found {
 		r, _, bad := get(tx, h.ID)
@@ -131,6 +138,7 @@ func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader,
 			return errors.Join(err, bad)
 		}
 	}
+
 	return err
 }
 
@@ -193,6 +201,7 @@ func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (ol
 			if key > TimeKey(limit) {
 				return false
 			}
+
 			r, ok, err := records.Get(tx, id)
 			hasSuspects, unread := r.hasSuspects(tx)
 			bad = errors.Join(err, unread)
@@ -200,10 +209,13 @@ func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (ol
 			if ok && r.State.Final() && r.Ended.Before(limit) && !unacknowledged {
 				old = append(old, r)
 			}
+
 			return bad == nil && len(old) < most
 		})
+
 		return errors.Join(err, bad)
 	})
+
 	return old, err
 }
 
@@ -214,6 +226,7 @@ func Forget(tx store.Tx, old []Run) error {
 		if err := recordRemoval(tx, r.ID); err != nil {
 			return err
 		}
+
 		at := TimeKey(r.Asked) + "/" + r.ID
 		if err := errors.Join(
 			byTime.Delete(tx, at), byCluster.Delete(tx, r.Request.Cluster+"/"+at),
@@ -223,6 +236,7 @@ func Forget(tx store.Tx, old []Run) error {
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -26,15 +26,18 @@ func (r *Run) Lose(i int, why string) {
 		default:
 			continue
 		}
+
 		s.Ended = now
 		s.Unknown = true
 	}
+
 	r.becomeLost()
 	r.Trouble = fmt.Sprintf("alsbot can't tell whether %q on %s finished: %s. Its output until then is kept. ",
 		r.Steps[i].Step.Name, r.Steps[i].Step.Node, why)
 	if len(others) > 0 {
 		r.Trouble += "The outcome on " + prose.Series(others) + " is unknown too. "
 	}
+
 	r.Trouble += "The later steps didn't run, and alsbot won't rerun anything" + r.notCleaned(i)
 }
 
@@ -57,6 +60,7 @@ func (r *Run) LostStep() int {
 	if i := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.Unknown && s.OnNode() && s.Exit == nil }); i >= 0 {
 		return i
 	}
+
 	// Earlier releases didn't mark the step. They sent one step at a time, so it is the last one.
 	last := r.lastChange()
 	if last < 0 || r.Steps[last].Exit != nil {
@@ -92,11 +96,13 @@ func (r *Run) notCleaned(i int) string {
 			left = append(left, fmt.Sprintf("%q on %s (`%s`)", s.Step.Name, s.Step.Node, s.Step.Line()))
 		}
 	}
+
 	if len(left) == 0 {
 		return ""
 	}
 	if more := len(left) - maxNotCleaned; more > 0 {
 		left = append(left[:maxNotCleaned], fmt.Sprintf("and %d more", more))
 	}
+
 	return ". These clean-up steps didn't run: " + strings.Join(left, ", ")
 }

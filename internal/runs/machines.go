@@ -47,6 +47,7 @@ func rollsLeft(tx store.Tx, req model.Request, machines map[string]machine.Recor
 			}
 		}
 	}
+
 	return left, nil
 }
 
@@ -89,6 +90,7 @@ func (r *Run) traces() map[string]roll.Trace {
 	if r.Plan == nil || r.Plan.Roll == nil {
 		return nil
 	}
+
 	turns := map[string][]StepRecord{}
 	for i := range r.Steps {
 		// The steps of a turn follow each other, so they needn't be copied.
@@ -96,6 +98,7 @@ func (r *Run) traces() map[string]roll.Trace {
 			turns[node] = r.Steps[i-len(turns[node]) : i+1]
 		}
 	}
+
 	traces := map[string]roll.Trace{}
 	for node, ofTurn := range turns {
 		results := r.resultsOf(ofTurn)
@@ -108,6 +111,7 @@ func (r *Run) traces() map[string]roll.Trace {
 		}
 		traces[node] = roll.TraceOf(steps, results)
 	}
+
 	return traces
 }
 
@@ -128,6 +132,7 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 	if now.Drained || now.Changed {
 		s.Worked = time.Now().UTC().Round(0)
 	}
+
 	follow := func(kind machine.Kind, before, after bool) {
 		switch {
 		case after && !before && kind == machine.Drained:
@@ -140,28 +145,33 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 			})
 		}
 	}
+
 	follow(machine.Drained, was.Drained, now.Drained)
 	follow(machine.Unfinished, was.Changed, now.Changed)
 	follow(machine.Unfinished, was.Relapsed, now.Relapsed)
 	if (now.Changed && !was.Changed) || (now.Relapsed && !was.Relapsed) {
 		record.Baseline = cmp.Or(r.baselineOf(node), record.Baseline)
 	}
+
 	if now.Rebooting {
 		s.RebootingIn = r.ID
 	} else if s.RebootingIn == r.ID {
 		s.RebootingIn = ""
 	}
+
 	if now.Rebooted && !was.Rebooted {
 		s.Rebooted()
 	}
 	if now.RebootDue && !was.RebootDue {
 		r.noteRebootDue(s, now)
 	}
+
 	if now.Healthy && !was.Healthy {
 		at := time.Now().UTC().Round(0)
 		if osupdates.IsUndo(r.Request) {
 			s.NoteUndo(at)
 		}
+
 		record.Baseline = nil
 		// A retry may only have to wait for the health of a machine that the run before it has changed.
 		hasWorked := now.Changed || slices.ContainsFunc(record.Items, func(item machine.Item) bool {
@@ -175,6 +185,7 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 			s.Services = s.Services.AfterTurn(passed.Without(r.reportedOf(node)).Required(r.Cluster.Roll.Ignore), at)
 		}
 	}
+
 	if now.InService && !was.InService {
 		record.CloseIf(r.undrains)
 	}
@@ -198,6 +209,7 @@ func (r *Run) noteDrain(record *machine.Record, node string) {
 			item.Command, item.WasUnhealthy = old.Command, old.WasUnhealthy
 		}
 	}
+
 	record.CloseIf(r.undrains)
 	record.Open(item)
 }
@@ -256,6 +268,7 @@ func recordReboots(tx store.Tx, r *Run) (err error) {
 			}
 		}))
 	}
+
 	return err
 }
 

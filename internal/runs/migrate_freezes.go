@@ -27,6 +27,7 @@ func freezesAreAList(tx store.Tx) error {
 		old[cluster] = f
 		return true
 	})
+
 	for cluster, f := range old {
 		if len(f.Lifted) > 0 {
 			err = errors.Join(err, freezes.Put(tx, cluster, freezeOfSchema3{Lifted: f.Lifted}))
@@ -39,5 +40,6 @@ func freezesAreAList(tx store.Tx) error {
 			err = errors.Join(err, freezes.Put(tx, cluster+"/"+f.ID, f))
 		}
 	}
+
 	return err
 }

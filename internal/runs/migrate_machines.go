@@ -64,6 +64,7 @@ func moveDrained(tx store.Tx, cluster string, nodes []string) error {
 	if len(nodes) == 0 {
 		return nil
 	}
+
 	drainedBy := map[string]Run{}
 	var newest Run // This run knows which node is the core of an ALS cluster.
 	err := byCluster.Scan(tx, store.Range{Prefix: cluster + "/", Reverse: true}, func(_, id string) bool {
@@ -78,6 +79,7 @@ func moveDrained(tx store.Tx, cluster string, nodes []string) error {
 		}
 		return len(drainedBy) < len(nodes)
 	})
+
 	for _, node := range nodes {
 		item := machine.Item{Kind: machine.Drained, Since: time.Now().UTC().Round(0), Pending: true}
 		if r, known := drainedBy[node]; known {
@@ -87,6 +89,7 @@ func moveDrained(tx store.Tx, cluster string, nodes []string) error {
 		name := machine.Name{Cluster: cluster, Node: newest.Cluster.StepNode(node)}
 		err = errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Left.Open(item) }))
 	}
+
 	return err
 }
 
@@ -97,6 +100,7 @@ func moveStopped(tx store.Tx, cluster string, left rollsOfSchema3) (err error) {
 		if !kept || unread != nil || r.Plan == nil || r.Plan.Roll == nil {
 			continue
 		}
+
 		traces := r.traces()
 		for _, at := range stopped.Nodes {
 			begunEarlier := slices.ContainsFunc(r.Plan.Roll.Earlier, func(was turn.Progress) bool {
@@ -111,6 +115,7 @@ func moveStopped(tx store.Tx, cluster string, left rollsOfSchema3) (err error) {
 			err = errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Left.Open(item) }))
 		}
 	}
+
 	return err
 }
 
@@ -129,5 +134,6 @@ func nameRetriedRuns(tx store.Tx, all map[string]rollsOfSchema3) error {
 			}
 		}
 	}
+
 	return err
 }

@@ -22,6 +22,7 @@ func readingsAreRecords(tx store.Tx) error {
 	err = errors.Join(err, moveRecords(tx), moveFailedChecks(tx), moveUnfinished(tx))
 	osChanges, unreplayed := replayRuns(tx)
 	err = errors.Join(err, unreplayed)
+
 	for _, key := range slices.Sorted(maps.Keys(looks)) {
 		look := looks[key]
 		look.Request.Cluster, _, _ = strings.Cut(key, "/")
@@ -33,6 +34,7 @@ func readingsAreRecords(tx store.Tx) error {
 			err = errors.Join(err, moveOS(tx, key, look, osChanges[look.Request.Cluster]))
 		}
 	}
+
 	_, unremoved := takeAll[[]byte](tx, hostsOfReadings.Name)
 	return errors.Join(err, unremoved)
 }
@@ -77,8 +79,10 @@ func moveRecords(tx store.Tx) error {
 				s.Left.Items = append(s.Left.Items, item)
 			}
 		}
+
 		err = errors.Join(err, machinestore.UpdateID(tx, machine.ID(id), func(stored *machine.State) { *stored = s }))
 	}
+
 	return err
 }
 
@@ -126,20 +130,24 @@ func replayRuns(tx store.Tx) (osChanges map[string]readings.Event, err error) {
 			return true
 		}),
 	)
+
 	osChanges = map[string]readings.Event{}
 	for _, id := range ids {
 		r, kept, unread := records.Get(tx, id)
 		if !kept || unread != nil || !r.State.Final() || r.Request.Cluster == "" || !isOfPresentCore(tx, r) {
 			continue
 		}
+
 		err = errors.Join(err, recordClusterReadings(tx, &r), closeRedone(tx, &r))
 		if later := r.Rechecked; later != nil {
 			cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
 			err = errors.Join(err, cluster.SeeFallen(tx, readings.Event{Run: r.ID, At: later.At}, later.Text))
 		}
+
 		if r.Started.IsZero() || !readings.ChangesOS(r.Effect, r.Request.Operation) {
 			continue
 		}
+
 		names, unread := namesSharing(tx, r.Request.Cluster, cores.Name)
 		err = errors.Join(err, unread)
 		for _, name := range names {
@@ -148,6 +156,7 @@ func replayRuns(tx store.Tx) (osChanges map[string]readings.Event, err error) {
 			}
 		}
 	}
+
 	return osChanges, err
 }
 
@@ -156,6 +165,7 @@ func closeRedone(tx store.Tx, r *Run) (err error) {
 	if r.State != Succeeded || !r.hasRolledOut() {
 		return nil
 	}
+
 	isRedone := func(item machine.Item) bool {
 		if item.Kind != machine.Unfinished || !item.IsOfProcedure(r.procedure()) {
 			return false
@@ -163,11 +173,13 @@ func closeRedone(tx store.Tx, r *Run) (err error) {
 		earlier, kept, _ := Head(tx, item.Run)
 		return kept && earlier.State.Final() && !earlier.Ended.After(r.Started)
 	}
+
 	for node, t := range r.traces() {
 		if t.Changed && t.Healthy {
 			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) { s.Left.CloseIf(isRedone) }))
 		}
 	}
+
 	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(item machine.ClusterItem) bool {
 		return !r.Request.Has(model.FlagNode) && isRedone(item.Item)
 	}))
@@ -179,17 +191,20 @@ func moveOS(tx store.Tx, key string, look Run, change readings.Event) (err error
 	if len(seen.Nodes) == 0 {
 		seen.Nodes, _ = hostsOfReadings.Get(tx, key) // Hosts whose reading is damaged count as not read.
 	}
+
 	cluster := readings.Cluster{Name: look.Request.Cluster, Core: look.Cluster.Core}
 	err = cluster.SeeSubject(tx, readings.OS, readings.Seen{Run: look.ID, At: look.Started})
 	if change.Run == look.ID || change.Run == look.Cluster.Changed || !change.At.After(look.Started) {
 		change = readings.Event{}
 	}
+
 	look.Cluster = lastSurvey(tx, cluster.Name)
 	if c := look.Cluster; !c.IsHosts() && c.HasNodeList() {
 		err = errors.Join(err, machinestore.Update(tx, look.machineName(model.Core), func(s *machine.State) {
 			s.Nodes = machine.NodeReading{Names: c.NodeNames(), Core: c.CoreIP()}
 		}))
 	}
+
 	read := readings.Event{Run: look.ID, At: cmp.Or(seen.At, look.Started)}
 	hasItems := look.Text == "in records" // This marked a reading whose items the machines have. Those may be newer.
 	for _, n := range seen.Nodes {
@@ -200,6 +215,7 @@ func moveOS(tx store.Tx, key string, look Run, change readings.Event) (err error
 			}
 		}))
 	}
+
 	return err
 }
 
@@ -212,6 +228,7 @@ func moveNode(s *machine.State, n model.OSNode, read readings.Event, hasItems bo
 		n.HeldSecurity = 0
 		n.Names = nil
 	}
+
 	s.Updates = readings.UpdatesOf(n, read)
 	s.Updates.Since = was.Since
 	s.Processes.Unknown = n.OldCodeUnknown

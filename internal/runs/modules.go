@@ -29,6 +29,7 @@ func recordOldModules(tx store.Tx, r *Run) (err error) {
 		if s.Step.Turn.Phase != turn.Compare || s.Bad() || len(s.Services.Restarted)+len(old.OldModules) == 0 {
 			continue
 		}
+
 		err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(state *machine.State) {
 			all := slices.DeleteFunc(state.ModuleUpdates(), func(u machine.ModuleUpdate) bool { return slices.Contains(s.Services.Restarted, u.Unit) })
 			for _, unit := range old.OldModules {
@@ -39,6 +40,7 @@ func recordOldModules(tx store.Tx, r *Run) (err error) {
 			state.Modules, state.OldModules = all, nil
 		}))
 	}
+
 	return err
 }
 
@@ -48,17 +50,20 @@ func (r *Run) modulesMetBy(tx store.Tx, own failedhost.Case) (met []failedhost.F
 	if r.State != Failed || r.Plan.Roll == nil {
 		return nil, nil
 	}
+
 	state, err := machinestore.Get(tx, r.machineName(own.FailedHost))
 	for _, u := range state.ModuleUpdates() {
 		isBehindSite := slices.ContainsFunc(own.Blame.Lost, baseline.IsSite) && slices.Contains(own.Blame.Restarted, u.Unit)
 		if !slices.Contains(own.Blame.Lost, u.Unit) && !isBehindSite && u.Unit != r.Plan.Roll.Unit {
 			continue
 		}
+
 		earlier, _, unread := Get(tx, u.Run)
 		err = errors.Join(err, unread)
 		if earlier.Plan == nil {
 			continue
 		}
+
 		if len(met) == 0 || met[len(met)-1].Blame.From != u.Run {
 			b := earlier.blameOf(model.OSNode{}, own.FailedHost)
 			met = append(met, failedhost.Failure{Item: r.suspectItem(), FailedHost: own.FailedHost, Blame: machine.Blame{
@@ -66,6 +71,7 @@ func (r *Run) modulesMetBy(tx store.Tx, own failedhost.Case) (met []failedhost.F
 				Everywhere: r.undoesEverywhere(),
 			}})
 		}
+
 		c := &met[len(met)-1]
 		c.Blame.Lost = prose.Unique(append(c.Blame.Lost, u.Unit))
 		for _, p := range osupdates.UpdatesOf(earlier.Cluster, *earlier.Plan).On(own.FailedHost) {
@@ -74,6 +80,7 @@ func (r *Run) modulesMetBy(tx store.Tx, own failedhost.Case) (met []failedhost.F
 			}
 		}
 	}
+
 	return met, err
 }
 

@@ -57,6 +57,7 @@ func Notify(tx store.Tx, n Notification, targets ...string) (err error) {
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -20,6 +20,7 @@ func recordOldCode(tx store.Tx, r *Run) (err error) {
 	if r.State == Succeeded || !r.Cluster.IsHosts() {
 		return nil
 	}
+
 	var failed failedhost.Failed
 	earlier, err := machinestore.SuspectsOf(tx, r.Request.Cluster)
 	read := r.readNodes()
@@ -32,6 +33,7 @@ func recordOldCode(tx store.Tx, r *Run) (err error) {
 		if r.wasUnhealthy(failedHost) {
 			whole.Blame.OldCode = earlier.Of(failedHost).Unexplained(whole.Blame)
 		}
+
 		if osupdates.IsUndo(r.Request) {
 			gone := r.attempts()[failedHost].Gone
 			whole.Blame.Cleared = nil
@@ -39,9 +41,11 @@ func recordOldCode(tx store.Tx, r *Run) (err error) {
 				return slices.Contains(gone, o.Version)
 			})
 		}
+
 		cases, unread := r.byInstaller(tx, whole)
 		failed, err = append(failed, cases...), errors.Join(err, unread)
 	}
+
 	return errors.Join(err, machinestore.Apply(tx, r.Request.Cluster, failed))
 }
 
@@ -53,6 +57,7 @@ func (r *Run) byInstaller(tx store.Tx, whole failedhost.Case) (cases []failedhos
 		if len(rest) == 0 {
 			break
 		}
+
 		earlier, _, unread := Get(tx, set.Run)
 		nameThen, unnamed := earlier.ownNames(tx)
 		err = errors.Join(err, unread, unnamed)
@@ -61,6 +66,7 @@ func (r *Run) byInstaller(tx store.Tx, whole failedhost.Case) (cases []failedhos
 		if len(installed) == 0 {
 			continue
 		}
+
 		kept := earlier.blameOf(model.OSNode{}, host).Kept
 		isOwn := func(o baseline.OldCode) bool {
 			return slices.Contains(installed, o.Version) && slices.Contains(kept, o.Package())
@@ -73,6 +79,7 @@ func (r *Run) byInstaller(tx store.Tx, whole failedhost.Case) (cases []failedhos
 			cases = slices.Insert(cases, 0, failedhost.Failure{Case: c})
 		}
 	}
+
 	if len(rest) > 0 {
 		cases = append(cases, failedhost.Failure{Case: failedhost.OfOldCode(whole, rest)})
 	}
@@ -96,6 +103,7 @@ func recordRestartsAnyway(tx store.Tx, r *Run) (err error) {
 	if r.Plan.Roll == nil {
 		return nil
 	}
+
 	for _, s := range r.Steps {
 		var tried, untried []string
 		for _, h := range s.Services.RestartRisks {
@@ -105,11 +113,13 @@ func recordRestartsAnyway(tx store.Tx, r *Run) (err error) {
 				untried = append(untried, h.Versions()...)
 			}
 		}
+
 		tried = slices.DeleteFunc(tried, func(version string) bool { return slices.Contains(untried, version) })
 		if b := s.Services.Baseline; b != nil && len(tried) > 0 {
 			err = errors.Join(err, machinestore.ApplyEverywhere(tx, failedhost.Proved{Began: r.Started, Named: tried, Runs: b.Has}))
 		}
 	}
+
 	return err
 }
 

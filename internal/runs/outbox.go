@@ -123,8 +123,10 @@ func (l *Ledger) Outbox(ctx context.Context, n int) ([]Outgoing, error) {
 			}
 			return bad == nil && read < n*approvalsWithin
 		})
+
 		return errors.Join(err, bad)
 	})
+
 	return rows, err
 }
 

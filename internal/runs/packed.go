@@ -34,6 +34,7 @@ func (p *packedRun) UnmarshalJSON(b []byte) error {
 	if p.plainRun == nil {
 		p.plainRun = &plainRun{}
 	}
+
 	err := json.Unmarshal(b, (*fields)(p))
 	if err == nil {
 		err = p.unpack()
@@ -41,11 +42,13 @@ func (p *packedRun) UnmarshalJSON(b []byte) error {
 	if err != nil {
 		return fmt.Errorf("reading a run: %w", err)
 	}
+
 	p.Words = nil
 	p.Compressed = nil
 	if p.Layout == nil { // An outline lacks its plan.
 		(*Run)(p.plainRun).deriveEarlierCause()
 	}
+
 	// Earlier versions stored offers only in the verdict. Those become the run's if the run and the verdict have the same advice.
 	if v := p.Verdict; v != nil && len(v.Next.Offers) > 0 && p.Next.Text == v.Next.Text {
 		p.Next = v.Next
@@ -86,10 +89,12 @@ func (runBucket) Put(tx store.Tx, id string, r Run) error {
 	if r.isStoredInParts() {
 		return putLarge(tx, r)
 	}
+
 	err := storedRuns.Put(tx, id, storedForm(r))
 	if !errors.Is(err, store.ErrTooLong) || !r.State.Final() {
 		return err
 	}
+
 	compressed, err := compress(r)
 	if err != nil {
 		return err
@@ -134,6 +139,7 @@ func (r *Run) commands() (all []*[]string) {
 	for i := range r.Steps {
 		all = append(all, &r.Steps[i].Step.Argv)
 	}
+
 	if p := r.Plan; p != nil {
 		for i := range p.Steps {
 			all = append(all, &p.Steps[i].Argv)
@@ -142,6 +148,7 @@ func (r *Run) commands() (all []*[]string) {
 			all = append(all, &p.Verify[i].Argv)
 		}
 	}
+
 	return all
 }
 
@@ -159,10 +166,12 @@ func pack(r Run) packedRun {
 			}
 			indexes = append(indexes, indexOf[word])
 		}
+
 		if len(indexes) > 0 {
 			*argv = []string{strings.Join(indexes, " ")}
 		}
 	}
+
 	return packed
 }
 
@@ -174,6 +183,7 @@ func (p packedRun) unpack() error {
 	if len(p.Words) == 0 {
 		return nil
 	}
+
 	for _, argv := range (*Run)(p.plainRun).commands() {
 		indexes := strings.Fields(strings.Join(*argv, " "))
 		*argv = (*argv)[:0]
@@ -185,5 +195,6 @@ func (p packedRun) unpack() error {
 			*argv = append(*argv, p.Words[i])
 		}
 	}
+
 	return nil
 }

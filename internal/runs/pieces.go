@@ -33,6 +33,7 @@ func (b piecesBucket[T]) Put(tx store.Tx, key string, value T) error {
 	if err := b.Delete(tx, key); err != nil {
 		return err
 	}
+
 	number := 0
 	for piece := range slices.Chunk(compressed.Bytes(), pieceSize) {
 		if err := b.records().Put(tx, fmt.Sprintf("%s/%06d", key, number), piece); err != nil {
@@ -40,6 +41,7 @@ func (b piecesBucket[T]) Put(tx store.Tx, key string, value T) error {
 		}
 		number++
 	}
+
 	return nil
 }
 
@@ -53,6 +55,7 @@ func (b piecesBucket[T]) Get(tx store.Tx, key string) (value T, err error) {
 	if err != nil {
 		return value, err
 	}
+
 	var text []byte
 	reader, err := gzip.NewReader(io.MultiReader(all...))
 	if err == nil {
@@ -64,6 +67,7 @@ func (b piecesBucket[T]) Get(tx store.Tx, key string) (value T, err error) {
 	if err != nil {
 		return value, fmt.Errorf("reading %s/%s from the store: its pieces are missing or damaged: %w", b.Name, key, err)
 	}
+
 	return value, nil
 }
 

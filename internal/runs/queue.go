@@ -37,12 +37,14 @@ func Enqueue(tx store.Tx, r *Run) error {
 	if err := Dequeue(tx, r); err != nil {
 		return err
 	}
+
 	now := time.Now().UTC().Round(0)
 	ahead, last, err := readQueue(tx, QueueOf(r.Request))
 	if !r.At.IsZero() { // A run with --at remembers when it joined, and behind which runs.
 		r.Joined = now
 		r.Ahead = ahead
 	}
+
 	if !now.After(last) {
 		now = last.Add(time.Nanosecond)
 	}
@@ -98,12 +100,14 @@ func readQueue(tx store.Tx, name string) (ids []string, last time.Time, err erro
 			return true
 		}))
 	}
+
 	slices.Sort(rows)
 	var at, id string
 	for _, row := range rows {
 		at, id, _ = strings.Cut(row, "/")
 		ids = append(ids, id)
 	}
+
 	last, _ = time.Parse(timeKeyLayout, at) // An empty queue has no time.
 	return ids, last, err
 }
@@ -123,6 +127,7 @@ func InQueue(tx store.Tx, cluster string) (waiting, lost int, err error) {
 			waiting++
 		}
 	}
+
 	return waiting, lost, err
 }
 
@@ -145,6 +150,7 @@ func Holder(tx store.Tx, name, except string) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	for _, other := range ids {
 		r, ok, err := Head(tx, other)
 		if err != nil {
@@ -154,6 +160,7 @@ func Holder(tx store.Tx, name, except string) (id string, err error) {
 			id = r.ID
 		}
 	}
+
 	return id, nil
 }
 
@@ -177,6 +184,7 @@ func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 	if id == "" || err != nil || QueueOf(r.Request) != r.Request.Cluster {
 		return came, err
 	}
+
 	last, _, err := records.Get(tx, id)
 	for _, s := range last.Steps {
 		// A late step ended while alsbot wasn't watching. A lost run frees the queue only when a person acknowledges it.
@@ -184,6 +192,7 @@ func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 			came = s.Ended
 		}
 	}
+
 	return came, err
 }
 
@@ -205,16 +214,19 @@ func recordChange(tx store.Tx, r *Run) error {
 	if r.Effect == model.Read || r.Started.IsZero() || QueueOf(r.Request) != r.Request.Cluster {
 		return nil
 	}
+
 	subjects := []string{""} // These are suffixes of keys. The empty one is for any change of the cluster.
 	if r.Effect == model.Destroy {
 		subjects = append(subjects, replacedData)
 	}
+
 	names, err := namesSharing(tx, r.Request.Cluster, cores.Name)
 	for _, name := range names {
 		for _, of := range subjects {
 			err = errors.Join(err, changed.Put(tx, name+of, r.ID))
 		}
 	}
+
 	return err
 }
 
@@ -238,5 +250,6 @@ func LostRuns(tx store.Tx, name string) (lost []string, err error) {
 			lost = append(lost, id)
 		}
 	}
+
 	return lost, err
 }

@@ -26,6 +26,7 @@ func recordReadings(tx store.Tx, r *Run) error {
 	if r.Request.Cluster == "" || status.IsOfSome(r.Request) {
 		return nil
 	}
+
 	err := errors.Join(recordClusterReadings(tx, r), recordReboots(tx, r), outdateUpdates(tx, r))
 	switch {
 	case r.Verdict == nil:
@@ -33,6 +34,7 @@ func recordReadings(tx store.Tx, r *Run) error {
 	case r.Effect == model.Read:
 		return errors.Join(err, RecordMachines(tx, r.Cluster, r.Verdict.Data))
 	}
+
 	return errors.Join(err, recordOS(tx, r, r.Verdict.Data.OS), recordHealth(tx, r.Cluster, r.Verdict.Data.Roles))
 }
 
@@ -44,14 +46,17 @@ func recordClusterReadings(tx store.Tx, r *Run) error {
 	if r.State == Failed {
 		err = errors.Join(err, cluster.Fail(tx, r.Request.Operation, began))
 	}
+
 	if r.Verdict == nil {
 		return err
 	}
+
 	seen := readings.Seen{Event: began, Summary: r.Verdict.Summary, Data: r.Verdict.Data, Includes: r.Cluster.Changed}
 	if r.Effect != model.Read {
 		seen.At = r.Ended
 		seen.Includes = r.ID
 	}
+
 	return errors.Join(err, cluster.See(tx, seen))
 }
 
@@ -61,9 +66,11 @@ func outdateReadings(tx store.Tx, r *Run) error {
 	if slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Sent && readings.ChangesMode(r.Effect, s.Step) }) {
 		subjects = append(subjects, readings.Mode)
 	}
+
 	if len(subjects) == 0 {
 		return nil
 	}
+
 	change := readings.Event{Run: r.ID, At: r.lastAct()}
 	names, err := namesSharing(tx, r.Request.Cluster, cores.Name)
 	for _, name := range names {
@@ -71,6 +78,7 @@ func outdateReadings(tx store.Tx, r *Run) error {
 			err = errors.Join(err, readings.Cluster{Name: name}.Outdate(tx, of, change))
 		}
 	}
+
 	return err
 }
 
@@ -87,6 +95,7 @@ func (r *Run) lastAct() (at time.Time) {
 			at = s.Ended
 		}
 	}
+
 	return cmp.Or(at, r.Ended)
 }
 
@@ -95,6 +104,7 @@ func outdateUpdates(tx store.Tx, r *Run) (err error) {
 	if !readings.ChangesOS(r.Effect, r.Request.Operation) {
 		return nil
 	}
+
 	for node, t := range r.traces() {
 		if t.Changed {
 			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) {
@@ -105,6 +115,7 @@ func outdateUpdates(tx store.Tx, r *Run) (err error) {
 			}))
 		}
 	}
+
 	return err
 }
 
@@ -116,14 +127,17 @@ func RecordMachines(tx store.Tx, c model.Cluster, d model.Data) error {
 	if d.Roles == nil {
 		return err
 	}
+
 	if d.Roles.Services != nil {
 		err = errors.Join(err, machinestore.SeeServices(tx, c.Name, *d.Roles.Services, d.Roles.At))
 	}
+
 	if checkResults, has := d.CheckResults(); has {
 		check := problemstore.Check{Cluster: c.Name, At: cmp.Or(d.Roles.At, c.PlannedAt()), CheckResults: checkResults}
 		check.IsBackingUp = func() bool { return isChanging(tx, c.Name) }
 		err = errors.Join(err, problemstore.See(tx, check))
 	}
+
 	last, unread := LastChange(tx, c.Name)
 	if unread != nil || last != c.Changed {
 		return errors.Join(err, unread)
@@ -136,6 +150,7 @@ func recordOS(tx store.Tx, r *Run, seen *model.OSReading) (err error) {
 	if seen == nil {
 		return nil
 	}
+
 	now := time.Now().UTC().Round(0)
 	read := readings.Event{Run: r.ID, At: cmp.Or(seen.At, now)}
 	traces := r.traces()
@@ -155,9 +170,11 @@ func recordOS(tx store.Tx, r *Run, seen *model.OSReading) (err error) {
 			}
 		}))
 	}
+
 	if !slices.ContainsFunc(seen.Nodes, func(n model.OSNode) bool { return !n.Unlisted }) {
 		return err
 	}
+
 	cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
 	return errors.Join(err, cluster.SeeSubject(tx, readings.OS, readings.Seen{Event: read}))
 }
@@ -171,22 +188,26 @@ func recordHealth(tx store.Tx, c model.Cluster, seen *model.RoleCount) error {
 	if err := leftroles.RecordRunning(tx, c, seen); err != nil { // ALS roles that run again need no acknowledgement.
 		return err
 	}
+
 	passes := func(host string) bool { return seen.Healthy != nil && slices.Contains(*seen.Healthy, host) }
 	if err := recordSpells(tx, c, seen); err != nil {
 		return err
 	}
+
 	if c.IsHosts() && seen.Down > 0 {
 		unhealthy := slices.DeleteFunc(slices.Clone(c.NodeNames()), passes)
 		if err := machinestore.NoteFailedChecks(tx, c.Name, unhealthy, seen.At); err != nil {
 			return err
 		}
 	}
+
 	all, err := machinestore.Of(tx, c.Name)
 	for node, record := range all {
 		healthy := passes(node) || !c.IsHosts() && seen.Down == 0
 		if !healthy || !record.Has(machine.Unfinished) {
 			continue
 		}
+
 		acknowledged := func(item machine.Item) bool {
 			if !isUnfinishedTurn(item) {
 				return false
@@ -197,10 +218,12 @@ func recordHealth(tx store.Tx, c model.Cluster, seen *model.RoleCount) error {
 			isAccepted := left.Settled != nil && !left.Settled.At.After(seen.At) && record.Baseline == nil
 			return unread == nil && (!kept || isAccepted)
 		}
+
 		name := machine.Name{Cluster: c.Name, Node: node}
 		failed := machinestore.Update(tx, name, func(s *machine.State) { s.Left.CloseIf(acknowledged) })
 		err = errors.Join(err, failed)
 	}
+
 	return err
 }
 
@@ -216,6 +239,7 @@ func recordSpells(tx store.Tx, c model.Cluster, seen *model.RoleCount) error {
 		down := *cmp.Or(seen.NotRunning, new([]string))
 		return machinestore.SeeHealth(tx, c.Name, []string{model.Core}, func(string) bool { return seen.Down == 0 }, at, down...)
 	}
+
 	return nil
 }
 

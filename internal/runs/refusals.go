@@ -66,6 +66,7 @@ func (l *Ledger) noteAll(ctx context.Context, entries []auditlog.Entry) error {
 	if len(entries) == 0 {
 		return nil
 	}
+
 	return l.st.Update(ctx, func(tx store.Tx) error {
 		for _, en := range entries {
 			if err := auditlog.Note(tx, en); err != nil {
@@ -80,11 +81,13 @@ func (l *Ledger) noteAll(ctx context.Context, entries []auditlog.Entry) error {
 func (rs *refusals) count(f Refusal, now time.Time) (due []auditlog.Entry) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
+
 	const onlyIfDue = false
 	due = rs.flush(now, onlyIfDue)
 	if len(rs.tallies) == 0 {
 		rs.until = now.Add(refusalWindow)
 	}
+
 	own := 0
 	for i, t := range rs.tallies {
 		// The handle isn't compared, because people can change it.
@@ -98,6 +101,7 @@ func (rs *refusals) count(f Refusal, now time.Time) (due []auditlog.Entry) {
 			return due
 		}
 	}
+
 	switch n := len(rs.tallies); {
 	case own < refusalsPerPerson && rs.entries < maxRefusals:
 		rs.entries++
@@ -111,6 +115,7 @@ func (rs *refusals) count(f Refusal, now time.Time) (due []auditlog.Entry) {
 	default:
 		rs.tallies[n-1].more++
 	}
+
 	return due
 }
 
@@ -119,6 +124,7 @@ func (rs *refusals) flush(now time.Time, all bool) (due []auditlog.Entry) {
 	if !all && now.Before(rs.until) {
 		return nil
 	}
+
 	for _, t := range rs.tallies {
 		often := times(t.more) + " until " + now.UTC().Format("15:04 MST")
 		if t.rest {
@@ -127,6 +133,7 @@ func (rs *refusals) flush(now time.Time, all bool) (due []auditlog.Entry) {
 			due = append(due, t.entry(often+": "+t.What+": "+t.Why))
 		}
 	}
+
 	rs.tallies = nil
 	rs.entries = 0
 	return due

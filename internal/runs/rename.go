@@ -27,12 +27,15 @@ func RenameAll(tx store.Tx, present map[string]string) (found []string, err erro
 		}
 		err = errors.Join(err, bad)
 	}
+
 	if len(names) == 0 || err != nil {
 		return nil, err
 	}
+
 	for _, bucket := range []string{outbox.Name, notifications.Name} {
 		err = errors.Join(err, eachNaming(tx, bucket, names.inJSON, func(key string, now []byte) error { return tx.Put(bucket, key, now) }))
 	}
+
 	err = errors.Join(err, renameSchedules(tx, names), eachNaming(tx, records.Name, names.inJSON, func(id string, now []byte) error {
 		r, err := must(tx, id)
 		if err != nil {
@@ -40,12 +43,14 @@ func RenameAll(tx store.Tx, present map[string]string) (found []string, err erro
 		}
 		return revise(tx, r, System, func(tx store.Tx) error { return renameRun(tx, id, r.Request.Cluster, names, now) })
 	}))
+
 	found = slices.Sorted(maps.Keys(names))
 	for _, from := range found {
 		to := names[from]
 		entry := auditlog.Entry{By: System, Action: auditlog.ActionRenamed, Cluster: to, Detail: names.say(from)}
 		err = errors.Join(err, renameBackups(tx, from, to), auditlog.Note(tx, entry))
 	}
+
 	return found, err
 }
 
@@ -109,13 +114,16 @@ func moveKeys(tx store.Tx, bucket string, present map[string]string) (found []st
 			}
 			return true
 		}))
+
 		if len(leave) > before {
 			found = append(found, from)
 		}
 	}
+
 	for _, key := range leave {
 		err = errors.Join(err, tx.Delete(bucket, key))
 	}
+
 	for key, value := range arrive {
 		newer, bad := tx.Get(bucket, key)
 		if newer == nil && bad == nil {
@@ -123,6 +131,7 @@ func moveKeys(tx store.Tx, bucket string, present map[string]string) (found []st
 		}
 		err = errors.Join(err, bad)
 	}
+
 	return found, err
 }
 
@@ -147,11 +156,13 @@ func eachNaming(tx store.Tx, bucket string, rewrite func([]byte) []byte, fn func
 		}
 		return true
 	})
+
 	// There may be thousands of values, so only one is held in memory at a time.
 	for _, key := range keys {
 		value, bad := tx.Get(bucket, key)
 		err = errors.Join(err, bad, fn(key, rewrite(value)))
 	}
+
 	return err
 }
 
@@ -161,13 +172,16 @@ func renameRun(tx store.Tx, id, from string, names newNames, now []byte) error {
 	if approval != nil {
 		err = tx.Put(approvals.Name, id, names.inJSON(approval))
 	}
+
 	if err = errors.Join(err, tx.Put(records.Name, id, now)); err != nil {
 		return err
 	}
+
 	r, err := must(tx, id)
 	if err != nil {
 		return err
 	}
+
 	r.Text = names.inCommand(r.Text)
 	if r.State == Running && names[from] != "" {
 		r.Former = cmp.Or(r.Former, from)
@@ -186,8 +200,10 @@ func renameSchedules(tx store.Tx, names newNames) error {
 		}
 		return true
 	})
+
 	for _, s := range renamed {
 		err = errors.Join(err, Schedules.Put(tx, s.Name, s))
 	}
+
 	return err
 }

@@ -23,16 +23,19 @@ func adviseRepair(tx store.Tx, r *Run) error {
 	if r.State == Succeeded || r.State == Lost {
 		return nil
 	}
+
 	ways, err := machinestore.RollbackPlans(tx, r.Request.Cluster)
 	hosts := slices.DeleteFunc(r.failedHosts(), func(host string) bool { return ways[host].Run == "" })
 	if len(hosts) == 0 {
 		return err
 	}
+
 	w := ways[hosts[0]]
 	r.Repair.Host = hosts[0]
 	if r.Next.Buttons == nil { // Otherwise the plan has stopped at the host, and has this advice already.
 		r.advise(failedhost.AfterRoll(w, r.Next, roll.GoOn(r.ID)))
 	}
+
 	cases, unread := machinestore.SuspectsOf(tx, r.Request.Cluster)
 	if r.Verdict != nil && !osupdates.IsUndo(r.Request) {
 		r.Verdict.Summary = strings.Join(append([]string{r.Verdict.Summary}, failedhost.Consequences(w, cases.HeldBy(r.ID, w.Works))...), " ")
@@ -70,6 +73,7 @@ func renewAdvice(tx store.Tx, ended *Run) error {
 	if held := ended.Cluster.Suspects; len(held.Held)+len(held.Allowed) == 0 {
 		return nil
 	}
+
 	var failed []string
 	searched := 0
 	err := LatestHeads(tx, ended.Request.Cluster, func(r Run) bool {
@@ -79,6 +83,7 @@ func renewAdvice(tx store.Tx, ended *Run) error {
 		searched++
 		return searched < recentRuns
 	})
+
 	ways, unread := machinestore.RollbackPlans(tx, ended.Request.Cluster)
 	err = errors.Join(err, unread)
 	for _, id := range failed {
@@ -88,10 +93,12 @@ func renewAdvice(tx store.Tx, ended *Run) error {
 		if old.Repair.Host == "" || old.Repair.InProgress() {
 			continue
 		}
+
 		next, host := failedhost.AfterRepair(old.Request.Cluster, old.Repair.Host), ""
 		if w, isBroken := ways[old.Repair.Host]; isBroken {
 			next, host = failedhost.Advice(w, model.Advice{}), old.Repair.Host
 		}
+
 		if !slices.Equal(next.Offers, old.Next.Offers) {
 			err = errors.Join(err, Post(tx, Outgoing{Kind: PostRun, Run: id}), amend(tx, id, func(r *Run) {
 				r.Repair.Host = host
@@ -99,5 +106,6 @@ func renewAdvice(tx store.Tx, ended *Run) error {
 			}))
 		}
 	}
+
 	return err
 }

@@ -30,11 +30,13 @@ func continueRepair(tx store.Tx, ended *Run) (err error) {
 	} else if ended.Repair.Host == "" || ended.Verdict == nil || !osupdates.UndoesFailures(*ended.Plan) {
 		return nil
 	}
+
 	ways, err := machinestore.RollbackPlans(tx, patch.Request.Cluster)
 	taken, unread := stepsTaken(tx, patch)
 	if err = errors.Join(err, unread); err != nil {
 		return err
 	}
+
 	switch next, found := failedhost.Automatic(ways, patch.ID, patch.brokenHosts(), taken); {
 	case found && ended.mayBeFollowed():
 		err = requestStep(tx, &patch, ended, next)
@@ -43,9 +45,11 @@ func continueRepair(tx store.Tx, ended *Run) (err error) {
 	default:
 		err = concludeRepair(tx, &patch, ended, ways, taken)
 	}
+
 	if patch.ID == ended.ID {
 		*ended = patch
 	}
+
 	return errors.Join(err, Post(tx, Outgoing{Kind: PostRun, Run: patch.ID}), amend(tx, patch.ID, func(r *Run) {
 		r.Repair, r.Rechecked = patch.Repair, patch.Rechecked
 		r.advise(patch.Next)
@@ -88,6 +92,7 @@ func requestStep(tx store.Tx, patch, before *Run, a failedhost.Action) (err erro
 	if a.Verb == failedhost.Install {
 		req = osupdates.PutBackRequest(a.Cluster, a.Packages, a.Hosts)
 	}
+
 	req.Reason = "run " + patch.ID + " has failed"
 	step := Run{
 		ID: NewID(fmt.Sprint(patch.ID, "/undo/", len(patch.Repair.Steps))), Text: req.Command(), Request: req, Effect: model.Restart,
@@ -102,6 +107,7 @@ func requestStep(tx store.Tx, patch, before *Run, a failedhost.Action) (err erro
 			r.advise(failedhost.AfterStep(step.ID))
 		})
 	}
+
 	return errors.Join(err, EnqueueAt(tx, &step, before.Queued), Create(tx, &step))
 }
 
@@ -113,15 +119,18 @@ func stepsTaken(tx store.Tx, patch Run) (all []failedhost.Taken, _ error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if !isKept { // Retention has removed it while a later step was waiting.
 			continue
 		}
+
 		t := failedhost.Taken{Packages: step.Request.Args[1:], Hosts: strings.Split(step.Request.Flag(model.FlagNode), ",")}
 		if osupdates.IsPatch(step.Request) {
 			t.Packages, t.PutsBack = step.Request.Args, true
 			t.Lost = step.lostNames()
 			t.HasPutBack = !slices.ContainsFunc(t.Hosts, func(host string) bool { return !step.wasFailing(host) })
 		}
+
 		attempts, traces := step.attempts(), step.traces()
 		for _, host := range t.Hosts {
 			if traces[host].Drained || traces[host].Changed {
@@ -135,8 +144,10 @@ func stepsTaken(tx store.Tx, patch Run) (all []failedhost.Taken, _ error) {
 				t.Cost = prose.Unique(append(t.Cost, slices.DeleteFunc(a.Cost, func(name string) bool { return slices.Contains(lost, name) })...))
 			}
 		}
+
 		all = append(all, t)
 	}
+
 	return all, nil
 }
 
@@ -156,6 +167,7 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Rollb
 	cases, unread := machinestore.SuspectsOf(tx, patch.Request.Cluster)
 	o := failedhost.Outcome{Taken: taken, Lost: cases.LostIn(patch.ID), Sources: cases.SourcesIn(patch.ID), Down: downtime(patch, last)}
 	attempts, isAnyOut := last.attempts(), false
+
 	for _, host := range patch.leftHosts(machines) {
 		isOut := machines[host].IsOut()
 		// A host that has left the config has no record, which says nothing about its health.
@@ -167,10 +179,12 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Rollb
 		}
 		isAnyOut = isAnyOut || isOut
 	}
+
 	o.Held = cases.HeldBy(patch.ID, !isAnyOut)
 	o.Lacking, o.Missing = patch.missing(o)
 	o.Keeping = patch.passedWith(o.Held)
 	patch.Repair = failedhost.Progress{Steps: patch.Repair.Steps, Over: true, Works: len(o.Broken) == 0}
+
 	switch place := patch.Sequence; {
 	case len(o.Broken) > 0:
 		patch.handOver(&o, last, ways, machines[o.Broken[0]])
@@ -181,6 +195,7 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Rollb
 	default:
 		patch.Next = o.Advice(patch.Request.Cluster, patch.ID, "")
 	}
+
 	patch.Rechecked = &Later{At: last.Ended, Text: o.String()}
 	return errors.Join(err, unread)
 }
@@ -192,6 +207,7 @@ func (r *Run) handOver(o *failedhost.Outcome, last *Run, ways map[string]machine
 	if result := last.attempts()[host].Result; result != failedhost.DidNotHelp && result != failedhost.AllExcluded && !hasPutBack {
 		o.Blocker = last.Why()
 	}
+
 	switch w, found := ways[host]; {
 	case last.State != Lost && found:
 		r.Repair.Host = host
@@ -243,6 +259,7 @@ func (r *Run) missing(o failedhost.Outcome) (hosts []string, count int) {
 	for _, t := range o.Taken {
 		undone = append(undone, t.InVain...)
 	}
+
 	for _, s := range r.Steps {
 		if !osupdates.IsInstallation(s.Step) {
 			continue
@@ -254,5 +271,6 @@ func (r *Run) missing(o failedhost.Outcome) (hosts []string, count int) {
 			}
 		}
 	}
+
 	return prose.Unique(hosts), len(prose.Unique(versions))
 }

@@ -46,23 +46,28 @@ func AddContinued(tx store.Tx, r Run, h *model.History) error {
 		lastOfNamed = earlier[named].ID
 		earlier, err = withOtherRetries(tx, r, earlier)
 	}
+
 	h.Rolls.Retry = r.Retry
 	for _, before := range earlier {
 		h.Rolls.Continued = append(h.Rolls.Continued, before.ID)
 	}
+
 	earlier = slices.DeleteFunc(earlier, func(before Run) bool {
 		// A procedure whose definition has changed does other work.
 		return !before.hasBegunRoll() || before.Request.Definition != r.Request.Definition
 	})
+
 	for _, before := range earlier {
 		if before.Plan.Operation == osupdates.Patch.Name {
 			h.Attempted = append(h.Attempted, ops.SoftwareOf(*before.Plan)...)
 		}
 	}
+
 	h.Attempted = model.SortedSoftware(h.Attempted)
 	if len(earlier) == 0 {
 		return err
 	}
+
 	// The progress of the last run includes that of the runs before it. If all turns are done and only the verification has failed,
 	// the retry repeats the work.
 	progress := earlier[0].RollProgress()
@@ -73,6 +78,7 @@ func AddContinued(tx store.Tx, r Run, h *model.History) error {
 		h.Rolls.Run = earlier[0].ID
 		h.Rolls.Nodes = progress
 	}
+
 	return err
 }
 
@@ -89,6 +95,7 @@ func withOtherRetries(tx store.Tx, r Run, continued []Run) ([]Run, error) {
 		}
 		return !other.Asked.Before(first.Asked)
 	})
+
 	all := slices.Clone(continued)
 	for _, head := range slices.Backward(later) {
 		isListed := slices.ContainsFunc(all, func(one Run) bool { return one.ID == head.ID })
@@ -99,6 +106,7 @@ func withOtherRetries(tx store.Tx, r Run, continued []Run) ([]Run, error) {
 			all = slices.Insert(all, 0, other)
 		}
 	}
+
 	if len(all) > len(continued) {
 		slices.SortStableFunc(all, func(a, b Run) int { return b.Started.Compare(a.Started) })
 	}

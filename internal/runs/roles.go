@@ -33,10 +33,12 @@ func recordRoles(tx store.Tx, r *Run) (err error) {
 	if r.Started.IsZero() || r.Plan == nil || r.Cluster.IsHosts() {
 		return nil
 	}
+
 	sent := slices.ContainsFunc(r.Steps, StepRecord.OnNode)
 	if sent {
 		err = leftroles.RecordRun(tx, r.Cluster, r.ID, r.Ended, *r.Plan, r.Verdict)
 	}
+
 	patchSent := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.Patches(s.Step) })
 	return errors.Join(err, leftroles.UpdateOldCode(tx, r.Request.Cluster, func(before []model.OldCode) []model.OldCode {
 		switch {
@@ -58,9 +60,11 @@ func moveOldCode(tx store.Tx) error {
 		byCluster[cluster] = slices.DeleteFunc(list, func(old model.OldCode) bool { return old.Run == "" })
 		return true
 	})
+
 	for cluster, list := range byCluster {
 		add := func(before []model.OldCode) []model.OldCode { return append(before, list...) }
 		err = errors.Join(err, leftroles.UpdateOldCode(tx, cluster, add), bucket.Delete(tx, cluster))
 	}
+
 	return err
 }

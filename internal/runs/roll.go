@@ -35,6 +35,7 @@ func (r *Run) resultsOf(steps []StepRecord) model.Results {
 			results = append(results, res)
 		}
 	}
+
 	return results
 }
 
@@ -51,6 +52,7 @@ func (s StepRecord) Result() model.Result {
 	if s.Exit != nil {
 		res.Exit = *s.Exit
 	}
+
 	// No node claims a repeatable step, so Begun says nothing about it. A reboot that was ordered counts as begun.
 	res.NotBegun = s.Exit == nil && !s.Begun && !s.Step.Repeatable && s.Reboot.State != turn.Ordered
 	return res

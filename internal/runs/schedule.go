@@ -72,13 +72,16 @@ func MoveSchedules(tx store.Tx, keys map[string]string) (err error) {
 		moved = append(moved, s)
 		err = errors.Join(err, unread, Schedules.Delete(tx, from))
 	}
+
 	for _, s := range moved {
 		err = errors.Join(err, Schedules.Put(tx, s.Name, s))
 	}
+
 	for _, bucket := range []string{slots.Name, "notify.failures", "messages.said"} { // Their keys begin with a schedule's key.
 		_, bad := moveKeys(tx, bucket, keys)
 		err = errors.Join(err, bad)
 	}
+
 	return err
 }
 
@@ -116,6 +119,7 @@ func ForgetSlots(tx store.Tx, schedule string, keep, most int) error {
 	var old []string
 	known, _, unread := Schedules.Get(tx, schedule)
 	last := schedule + "/" + TimeKey(known.Last)
+
 	// No row is decoded, because other writes wait for this transaction.
 	err := tx.Scan(slots.Name, schedule+"/", "", true, func(key string, _ []byte) bool {
 		if known.Last.IsZero() || key <= last { // The rows from a clock that was ahead take no other row's place.
@@ -126,9 +130,11 @@ func ForgetSlots(tx store.Tx, schedule string, keep, most int) error {
 		}
 		return len(old) < most
 	})
+
 	err = errors.Join(err, unread)
 	for _, key := range old {
 		err = errors.Join(err, slots.Delete(tx, key))
 	}
+
 	return err
 }

@@ -79,9 +79,11 @@ func withReferences(r Run) (_ Run, scripts map[string]string) {
 			}
 			continue
 		}
+
 		if len(s.Argv) <= atText || s.Argv[1] != "-c" || len(s.Argv[atText]) < shortestShared {
 			continue
 		}
+
 		text := s.Argv[atText]
 		word, known := references[text]
 		if !known {
@@ -90,9 +92,11 @@ func withReferences(r Run) (_ Run, scripts map[string]string) {
 			scripts[hash] = text
 			references[text] = word
 		}
+
 		s.Argv = slices.Clone(s.Argv)
 		s.Argv[atText] = word
 	}
+
 	return r, scripts
 }
 
@@ -104,15 +108,18 @@ func (r *Run) readScripts(tx store.Tx) (err error) {
 		if !isReference {
 			continue
 		}
+
 		if _, known := texts[hash]; !known {
 			if texts[hash], err = scriptstore.Get(tx, hash); err != nil {
 				return fmt.Errorf("reading a script of run %s from the store: %w", r.ID, err)
 			}
 		}
+
 		if texts[hash] != "" {
 			s.Argv[atText] = texts[hash]
 		}
 	}
+
 	return nil
 }
 

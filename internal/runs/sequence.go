@@ -62,5 +62,6 @@ func (p Position) String() string {
 	case p.Nth > 1:
 		return text + "; the cluster before it has succeeded"
 	}
+
 	return text
 }

@@ -22,6 +22,7 @@ func (r *Run) Skipped() []bool {
 	skipped := make([]bool, len(r.Steps))
 	failedBefore, searchIsOver := false, false
 	failedIn := map[string]bool{}
+
 	// began has the turns in which a command has begun. The key "" stands for the whole run.
 	began := map[string]bool{}
 	for i := range r.Steps {
@@ -31,21 +32,25 @@ func (r *Run) Skipped() []bool {
 		if guarded && node != "" {
 			broken = failedIn[node] || turns[node] == turn.LeftOut || anyFailed && turns[node] != turn.Begun
 		}
+
 		cleansUp := s.Step.Always && (s.Step.OfHook() || began[node])
 		skipped[i] = (broken || r.Cancel != nil) && !cleansUp
 		if archives.IsSearch(s.Step) {
 			skipped[i] = skipped[i] || searchIsOver
 			searchIsOver = searchIsOver || !s.Ended.IsZero() && (s.Exit == nil || *s.Exit != archives.SearchGoesOn)
 		}
+
 		if s.Bad() {
 			failedBefore = true
 			failedIn[node] = true
 		}
+
 		if s.Begun && !s.Step.OfHook() {
 			began[node] = true
 			began[""] = true
 		}
 	}
+
 	return skipped
 }
 
@@ -62,6 +67,7 @@ func (r *Run) turnStates() (turns map[string]turn.State, anyFailed bool) {
 			turns[s.Step.Turn.Node] = turn.Begun
 		}
 	}
+
 	return turns, anyFailed
 }
 

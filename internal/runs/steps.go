@@ -42,18 +42,22 @@ func (l *Ledger) PutStep(ctx context.Context, id string, s StepRecord) (givenUp 
 		if err != nil {
 			return err
 		}
+
 		givenUp = outline.State.Final() && s.Ended.IsZero()
 		if givenUp {
 			return nil
 		}
+
 		if !s.Ended.IsZero() && slices.Contains(outline.Troubled, s.ID) {
 			outline.Troubled = slices.DeleteFunc(outline.Troubled, func(step string) bool { return step == s.ID })
 			if err := putOutline(tx, outline); err != nil {
 				return err
 			}
 		}
+
 		return putStep(tx, outline, s)
 	})
+
 	return givenUp, err
 }
 
@@ -69,20 +73,24 @@ func putStep(tx store.Tx, outline packedRun, s StepRecord) error {
 		}
 		r = ofHost(outline, placed)
 	}
+
 	i := r.stepIndex(s.ID)
 	if i < 0 {
 		return fmt.Errorf("run %s has no step %s", r.ID, s.ID)
 	}
+
 	// The audit log covers the results of a run that has ended. Of a running run's step, only Tolerate is covered and can change.
 	if r.State.Final() || s.Step.Tolerate != r.Steps[i].Step.Tolerate {
 		return amend(tx, r.ID, func(whole *Run) { whole.Steps[whole.stepIndex(s.ID)] = s })
 	}
+
 	before := r.traces()
 	s.Step.Argv = r.Steps[i].Step.Argv
 	r.Steps[i] = s
 	if outline.Layout == nil {
 		return errors.Join(records.Put(tx, r.ID, r), recordTurns(tx, &r, before))
 	}
+
 	placed[i].StepRecord = s
 	return errors.Join(stepsByHost.Put(tx, key, placed), recordTurns(tx, &r, before))
 }

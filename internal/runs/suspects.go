@@ -33,6 +33,7 @@ func recordSuspects(tx store.Tx, r *Run) (err error) {
 	default:
 		err = errors.Join(recordProofs(tx, r), recordOldCode(tx, r), recordFailures(tx, r))
 	}
+
 	return errors.Join(err, recordKept(tx, r), recordOldModules(tx, r), reviseBaselines(tx, r), closeRepaired(tx, r), adviseRepair(tx, r))
 }
 
@@ -59,23 +60,28 @@ func recordFailures(tx store.Tx, r *Run) (err error) {
 	if r.State == Failed && r.Started.IsZero() && osupdates.IsPatch(r.Request) {
 		return machinestore.Apply(tx, r.Request.Cluster, failedhost.NotReinstalled(r.Request.Args))
 	}
+
 	got := r.packagesOfFailedHosts()
 	maps.Copy(got, r.patchesOfFailedNodes())
 	var failed failedhost.Failed
 	traces, read := r.traces(), r.readNodes()
+
 	for _, failedHost := range slices.Sorted(maps.Keys(got)) {
 		c := failedhost.Case{Item: r.suspectItem(), FailedHost: failedHost}
 		c.Unchecked = r.State != Failed && !traces[failedHost].Relapsed
 		for _, one := range got[failedHost] {
 			c.Subjects = append(c.Subjects, one.String())
 		}
+
 		if c.IsAboutPackages() || r.Cluster.IsHosts() {
 			c.Blame = r.blameOf(read[failedHost], failedHost)
 		}
+
 		modules, unread := r.modulesMetBy(tx, c)
 		err = errors.Join(err, unread)
 		failed = append(append(failed, modules...), failedhost.Failure{Case: failedhost.WithoutOldCode(c), WasFailing: r.wasFailing(failedHost)})
 	}
+
 	return errors.Join(err, machinestore.Apply(tx, r.Request.Cluster, failed))
 }
 
@@ -109,6 +115,7 @@ func (r *Run) packagesOfFailedHosts() map[string][]model.Software {
 			got[node] = nil
 		}
 	}
+
 	read := r.readNodes()
 	for _, s := range r.Steps {
 		node := s.Step.Turn.Node
@@ -119,6 +126,7 @@ func (r *Run) packagesOfFailedHosts() map[string][]model.Software {
 			})
 		}
 	}
+
 	return got
 }
 
@@ -128,16 +136,19 @@ func (r *Run) patchesOfFailedNodes() map[string][]model.Software {
 	if !hasPatched || !ops.InstallsSoftware(r.Request) {
 		return nil
 	}
+
 	patches := ops.SoftwareOf(*r.Plan)
 	// Without a list by node, a patch that is called missing may be on some nodes.
 	if r.Verdict != nil && r.Verdict.Data.PatchInventory != nil && r.Cluster.Generation != model.ALS10 {
 		missing := r.Verdict.Data.PatchInventory.Missing
 		patches = slices.DeleteFunc(patches, func(one model.Software) bool { return slices.Contains(missing, one) })
 	}
+
 	got := map[string][]model.Software{}
 	for _, node := range leftroles.NodesLeftDown(*r.Plan, r.Verdict) {
 		got[node] = patches
 	}
+
 	return got
 }
 
@@ -146,6 +157,7 @@ func recordProofs(tx store.Tx, r *Run) (err error) {
 	if len(r.Cluster.Suspects.Allowed) == 0 {
 		return nil
 	}
+
 	traces := r.traces()
 	for host, n := range r.readNodes() {
 		b := r.baselineOf(host)
@@ -160,10 +172,12 @@ func recordProofs(tx store.Tx, r *Run) (err error) {
 				proved.Named = append(proved.Named, version)
 			}
 		}
+
 		if len(proved.Tried)+len(proved.Named) > 0 {
 			err = errors.Join(err, machinestore.ApplyEverywhere(tx, proved))
 		}
 	}
+
 	return err
 }
 

@@ -26,6 +26,7 @@ func recordUndo(tx store.Tx, r *Run) error {
 	own := maps.Clone(attempts)
 	ownName, err := r.ownNames(tx)
 	all, unread := machinestore.Suspects(tx)
+
 	for cluster, cases := range all {
 		there := map[string]failedhost.Attempt{}
 		for _, failedHost := range failedhost.State(cases).Hosts() {
@@ -37,8 +38,10 @@ func recordUndo(tx store.Tx, r *Run) error {
 				}
 			}
 		}
+
 		err = errors.Join(err, machinestore.Apply(tx, cluster, event(there)))
 	}
+
 	return errors.Join(err, unread, machinestore.Apply(tx, r.Request.Cluster, event(own)))
 }
 
@@ -47,21 +50,25 @@ func (r *Run) attempts() map[string]failedhost.Attempt {
 	if r.Plan == nil {
 		return nil
 	}
+
 	attempts := osupdates.Refusals(*r.Plan)
 	traces := r.traces()
 	read := r.readNodes()
 	results := r.resultsOf(r.Steps)
+
 	for _, s := range r.Steps {
 		host := s.Step.Node
 		if !osupdates.IsUndoing(s.Step) || !s.Sent || !traces[host].Changed {
 			continue
 		}
+
 		a := failedhost.Attempt{Result: failedhost.Unknown}
 		for _, one := range osupdates.UndoneBy(s.Step) {
 			if !slices.Contains(read[host].Untouched, one.Name) {
 				a.Gone = append(a.Gone, one.String())
 			}
 		}
+
 		switch {
 		case traces[host].Healthy && !traces[host].Relapsed:
 			a.Result = failedhost.Helped
@@ -78,12 +85,15 @@ func (r *Run) attempts() map[string]failedhost.Attempt {
 			a.Cost = roll.CostOf(r.Plan.Roll, host, blame.Lost, compared.Services.Lost)
 			a.WasHealthy = !r.wasUnhealthy(host)
 		}
+
 		attempts[host] = a
 	}
+
 	for host, a := range attempts {
 		a.Excluded = osupdates.ExcludedOn(*r.Plan, host)
 		attempts[host] = a
 	}
+
 	return attempts
 }
 
@@ -130,6 +140,7 @@ func (r *Run) repairs(item machine.Item) bool {
 			return true
 		}
 	}
+
 	req, _ := grammar.ParseForAnyKind(item.Command, ops.Operations) // A command that can't be read has no operation.
 	return slices.Contains(operations, req.Operation)
 }

@@ -23,12 +23,14 @@ const approversLookupLimit = 5 * time.Second
 func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 	ctx, cancel := context.WithTimeout(ctx, approversLookupLimit)
 	defer cancel()
+
 	quorum := rs.approvalFor(r).Quorum
 	cluster := r.Request.Cluster
 	able, own, err := rs.approvers(ctx, r, quorum, Cached)
 	if err == nil && able < quorum { // The cache may lack approvers who were added recently.
 		able, own, err = rs.approvers(ctx, r, quorum, Fresh)
 	}
+
 	var says string
 	switch {
 	case err != nil:
@@ -43,6 +45,7 @@ func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 	default:
 		says = "no one can approve this: no full member of the workspace is an approver on @" + cluster
 	}
+
 	says += ". It will expire unless someone is added to `access.approver` or its user group"
 	c, _ := rs.Config.Cluster(cluster)
 	var fix model.Advice
@@ -51,6 +54,7 @@ func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 	} else if line := (policy.Rules{Config: rs.Config}).AdviseNoApproval(r); !line.Empty() && len(c.AccessOf(rs.Config.Access).Approver) == 0 {
 		fix = line.And(model.Advise("Then cancel this request, and type its command again."))
 	}
+
 	return strings.TrimRight(says+". "+fix.Text, ". ")
 }
 
@@ -69,6 +73,7 @@ func (rs *Rights) approvers(ctx context.Context, r runs.Run, most int, f Freshne
 		}
 		users = append(users, some...)
 	}
+
 	slices.Sort(users)
 	requester, _ := rs.inSlack(r.By)
 	for _, user := range slices.Compact(users) {
@@ -82,9 +87,11 @@ func (rs *Rights) approvers(ctx context.Context, r runs.Run, most int, f Freshne
 		default:
 			able++
 		}
+
 		if able >= most {
 			break
 		}
 	}
+
 	return able, own, nil
 }

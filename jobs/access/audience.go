@@ -18,11 +18,13 @@ import (
 func (rs *Rights) SeenByViewersOf(ctx context.Context, cluster string, others Clusters) (seen Clusters, err error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
+
 	readers := audience.OfClusterWith(rs.Config, cluster, func(ids []string) []string {
 		users, failed := rs.usersOf(ctx, ids)
 		err = cmp.Or(err, failed)
 		return users
 	})
+
 	for _, other := range others {
 		if readers.MaySee(other.Name) {
 			seen = append(seen, other)
@@ -31,6 +33,7 @@ func (rs *Rights) SeenByViewersOf(ctx context.Context, cluster string, others Cl
 			return nil, err
 		}
 	}
+
 	return seen, nil
 }
 

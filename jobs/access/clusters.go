@@ -26,6 +26,7 @@ func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, 
 			return c.Name, err
 		}
 	}
+
 	here := rs.ClustersOfChannel(channel)
 	switch {
 	case named != "":
@@ -34,10 +35,12 @@ func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, 
 	case len(rs.Config.Clusters) == 1:
 		return rs.Config.Clusters[0].Name, nil
 	}
+
 	seen, err := rs.Visible(ctx, by, AllClusters)
 	if err != nil {
 		return "", err
 	}
+
 	here = slices.DeleteFunc(here, func(c config.Cluster) bool { return !seen.Has(c.Name) })
 	return "", ambiguousCluster(named, seen, here, rs.groupsToSuggest(seen, named))
 }
@@ -79,6 +82,7 @@ func ambiguousCluster(named string, seen, here Clusters, groups []string) *model
 		no.Text = "This channel belongs to several clusters"
 		names = here.Names()
 	}
+
 	near := prose.DidYouMean("@"+named, slices.Concat(names, groups))
 	switch {
 	case len(names) == 0:
@@ -90,6 +94,7 @@ func ambiguousCluster(named string, seen, here Clusters, groups []string) *model
 	default:
 		no.Next = model.Advise("The clusters are %s", strings.Join(names, ", "))
 	}
+
 	return no
 }
 
@@ -159,6 +164,7 @@ func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all model.
 	if cluster, err := rs.ResolveCluster(ctx, by, named, channel); err == nil {
 		return policy.CommandsOn(rs.Config, all, cluster)
 	}
+
 	if named != "" { // A group may have clusters of other channels.
 		channel = ""
 	}

@@ -68,6 +68,7 @@ func (s Membership) Refusal() *model.Refusal {
 		what = "is deactivated"
 	case Nobody:
 	}
+
 	return &model.Refusal{Text: "Your Slack account " + what +
 		", and only full members of alsbot's own workspace can use alsbot. Nothing changed",
 		Next: model.Advise("Ask a full member of the workspace")}

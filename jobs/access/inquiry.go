@@ -35,6 +35,7 @@ func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists
 			groups = append(groups, groupsAmong(ids)...)
 		}
 	}
+
 	slices.Sort(groups)
 	groups = slices.Compact(groups)
 	q := &inquiry{user: user, arrive: make(chan membership, len(groups)), arrived: map[string]membership{}}
@@ -45,15 +46,18 @@ func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists
 		}
 		return who, nil
 	}
+
 	for _, group := range groups {
 		go func() {
 			users, err := dir.Members(ctx, group, f)
 			q.arrive <- membership{group, slices.Contains(users, user), err}
 		}()
 	}
+
 	if len(groups) > 0 { // Look the person up while the groups are being looked up.
 		lookUp = inBackground(lookUp)
 	}
+
 	q.person = sync.OnceValues(lookUp)
 	return q
 }
@@ -68,6 +72,7 @@ func inBackground(lookUp func() (Person, error)) func() (Person, error) {
 		defer close(done)
 		who, err = lookUp()
 	}()
+
 	return func() (Person, error) {
 		<-done
 		return who, err
@@ -83,6 +88,7 @@ func (q *inquiry) listed(ids []string) (bool, error) {
 	if namesUser(ids, q.user) {
 		return true, nil
 	}
+
 	for {
 		var trouble error
 		open := false
@@ -94,9 +100,11 @@ func (q *inquiry) listed(ids []string) (bool, error) {
 			open = open || !ok
 			trouble = errors.Join(trouble, m.err)
 		}
+
 		if !open {
 			return false, trouble
 		}
+
 		m := <-q.arrive
 		q.arrived[m.group] = m
 	}

@@ -64,12 +64,15 @@ func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, gran
 		}
 		return rulings
 	}
+
 	lists := make([][]string, len(grants))
 	for i, g := range grants {
 		lists[i] = rs.holders(g)
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	q := inquire(ctx, rs.Directory, p.ID, f, lists...)
 	for i, g := range grants {
 		if listed, err := q.listed(lists[i]); err != nil {
@@ -82,6 +85,7 @@ func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, gran
 			rulings[i].Refusal = who.Standing.Refusal()
 		}
 	}
+
 	return rulings
 }
 
@@ -117,13 +121,16 @@ func MissingRole(role reply.Role, cluster string) *model.Refusal {
 		what = "To decide this, you need"
 		after = ". Nothing changed"
 	}
+
 	if cluster != "" {
 		where = " on @" + cluster
 	}
+
 	var why cause.Cause
 	if role == reply.Viewer {
 		why.Code = cause.Hidden
 	}
+
 	return &model.Refusal{Text: fmt.Sprintf("%s %s access%s%s", what, role, where, after), Cause: why,
 		Next: model.Advise("To see your access, type %s. The %s section of alsbot's config sets it", model.Typed("whoami"),
 			model.Typed("access"))}
@@ -141,12 +148,15 @@ func (rs *Rights) WithName(ctx context.Context, p runs.Principal) runs.Principal
 	if p.Source != runs.FromSlack {
 		return p
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
+
 	who, err := rs.Directory.Person(ctx, p.ID, Cached)
 	if err != nil {
 		who.Name = ""
 	}
+
 	p.Handle = who.Name
 	return p
 }
@@ -187,25 +197,30 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 	if !leaves && (req.Dry || effect == model.Read && !op.Private) {
 		role = reply.Viewer
 	}
+
 	if err := rs.RequireRole(ctx, by, role, req.Cluster); err != nil {
 		return err
 	}
+
 	if op.Confidential && !req.Dry {
 		if err := rs.requireOperatorOrApprover(ctx, by, req.Cluster); err != nil {
 			return err
 		}
 	}
+
 	if ok, err := rs.MayRequest(ctx, by, op, Cached); err != nil {
 		return rs.LookupFailed(by, err)
 	} else if !ok {
 		return &model.Refusal{Text: "You aren't on the list of people who can request `" + op.Name + "`",
 			Next: model.Advise("The list is `who` under that procedure in alsbot's config")}
 	}
+
 	if op.Private && !req.Dry {
 		if _, ok := rs.inSlack(by); !ok {
 			return rs.unmapped(by, "`"+op.Name+"` sends its file to the requester by direct message")
 		}
 	}
+
 	guarded := !req.Dry && by.Source != runs.FromSchedule && policy.Rules{Config: rs.Config}.Guards(req, effect)
 	if guarded && !rs.Identified(by) {
 		return rs.unmapped(by, "This needs approval from someone other than the requester")
@@ -214,6 +229,7 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 		return &model.Refusal{Text: "This needs approval, and approvers need a reason", Cause: cause.Cause{Code: cause.NoReason},
 			Next: model.Advise("Add --reason \"…\"")}
 	}
+
 	return nil
 }
 
@@ -269,6 +285,7 @@ func (rs *Rights) unmapped(by runs.Principal, why string) error {
 		return model.AndNothingStarted(model.Refusal{Text: why + ", and the kernel didn't say whose command this is",
 			Next: model.Advise("Request it in Slack, or let alsbot's user read /proc/PID/loginuid (no hidepid, the same PID namespace)")})
 	}
+
 	return model.AndNothingStarted(model.Refusal{
 		Text: fmt.Sprintf("%s, and alsbot doesn't know who %s is in Slack", why, by.ID),
 		Next: model.Advise("Request it in Slack, or add `%s` with the person's Slack user ID (U…) to `admin.users` in alsbot's config and "+
@@ -331,6 +348,7 @@ func (rs *Rights) RequireAnywhere(ctx context.Context, by runs.Principal, role r
 func (rs *Rights) ClustersWithRole(ctx context.Context, by runs.Principal, role reply.Role) (on Clusters, err error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
+
 	for i, v := range rs.Check(ctx, by, Cached, rs.OnEachCluster(role)...) {
 		if v.Err != nil {
 			return nil, rs.LookupFailed(by, v.Err)
@@ -339,6 +357,7 @@ func (rs *Rights) ClustersWithRole(ctx context.Context, by runs.Principal, role 
 			on = append(on, rs.Config.Clusters[i])
 		}
 	}
+
 	return on, nil
 }
 

@@ -32,18 +32,22 @@ func NotifyOwners(cfg *config.Config) runs.EndHook {
 		if len(channels) == 0 || r.Plan == nil || r.Request.Dry {
 			return nil
 		}
+
 		text := announcement(cfg, *r)
 		if r.State.Final() {
 			text, err = closingMessage(tx, *r)
 		}
+
 		if text == "" {
 			return err
 		}
+
 		r.Announced = true
 		for _, channel := range channels {
 			row := runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster, Origin: runs.Origin{Channel: channel}, Text: text}
 			err = errors.Join(err, runs.Post(tx, row))
 		}
+
 		return err
 	}
 }
@@ -71,6 +75,7 @@ func closingMessage(tx store.Tx, r runs.Run) (text string, err error) {
 	_, waiting, err := ownersWait.Get(tx, cluster)
 	noticed := !r.Started.IsZero() && (r.Announced || d.Ends && d.What != "") // The run has started, and owners know or feel it.
 	endsAwaitedOutage := d.Ends && waiting
+
 	switch {
 	case err != nil:
 		return "", err
@@ -81,14 +86,17 @@ func closingMessage(tx store.Tx, r runs.Run) (text string, err error) {
 	case !noticed && !endsAwaitedOutage:
 		return "", nil
 	}
+
 	apps, err := appsOf(tx, cluster)
 	if err != nil {
 		return "", err
 	}
+
 	text, over := apps.after(r, d)
 	if over {
 		return text, ownersWait.Delete(tx, cluster)
 	}
+
 	if !noticed { // The run had nothing to do, so the last message to owners is still true.
 		text = ""
 	}
@@ -122,6 +130,7 @@ func appsOf(tx store.Tx, cluster string) (a apps, err error) {
 	if c.Mode != nil && c.Mode.Data.Maintenance == "on" {
 		a.lack = append(a.lack, "no one can deploy or change apps")
 	}
+
 	unfinished, unread := runs.Unfinished(tx, cluster, now)
 	if slices.ContainsFunc(unfinished, func(r runs.Run) bool { return r.Effect == model.Destroy }) {
 		a.lack = append(a.lack, "apps may lack some of their data")
@@ -137,6 +146,7 @@ func (a apps) after(r runs.Run, d impact.Disruption) (text string, over bool) {
 	if a.read {
 		running = " Everything that apps need is running."
 	}
+
 	switch {
 	case r.State == runs.Cancelled && lack != "":
 		return fmt.Sprintf("🚫 Maintenance of %s was cancelled half-way. Until further notice, %s.", on, lack), false
@@ -153,5 +163,6 @@ func (a apps) after(r runs.Run, d impact.Disruption) (text string, over bool) {
 	case d.Ends:
 		return fmt.Sprintf("✅ %s was under maintenance, and this is over.%s", on, running), true
 	}
+
 	return fmt.Sprintf("✅ Maintenance of %s is over.%s It took %s.", on, running, prose.Duration(r.Ended.Sub(r.Started))), true
 }

@@ -65,6 +65,7 @@ func (k *Keeper) Run(ctx context.Context) {
 		if held, err := k.held(ctx); err == nil && len(held) == 0 {
 			pause = whileIdle
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -104,10 +105,12 @@ func (k *Keeper) follow(ctx context.Context, p pass) (wasDue bool) {
 			k.log.Error("pinning the versions that are held back", "cluster", cluster, "error", err)
 		}
 	}
+
 	clusters := p.only
 	if clusters == nil {
 		clusters = slices.Collect(maps.Keys(k.busy))
 	}
+
 	for _, cluster := range clusters {
 		due, err := k.dueOn(ctx, cluster, p)
 		complain(cluster, err)
@@ -116,6 +119,7 @@ func (k *Keeper) follow(ctx context.Context, p pass) (wasDue bool) {
 			all.Go(func() { complain(cluster, k.followOn(ctx, cluster, p)) })
 		}
 	}
+
 	all.Wait()
 	return wasDue
 }

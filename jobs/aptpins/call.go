@@ -88,13 +88,17 @@ func (k *Keeper) stepsFor(ctx context.Context, due []host) (steps []model.Step, 
 					return err
 				}))
 			}
+
 			if _, isKnown := holds[id+version]; !isKnown {
 				holds[id+version] = holdOf(version, *c, plans[id])
 			}
+
 			own = append(own, holds[id+version])
 		}
+
 		steps = append(steps, stepPin.Probe(h.names[0].Node, apt.PinCommand(own, h.onlyAdds)).Tolerated().WithLimit(callLimit))
 	}
+
 	return steps, err
 }
 
@@ -106,6 +110,7 @@ func holdOf(version string, c machine.ClusterItem, r runs.Run) apt.Hold {
 	if r.Plan == nil {
 		return h
 	}
+
 	for _, p := range osupdates.UpdatesOf(r.Cluster, *r.Plan).On(c.FailedHost) {
 		switch {
 		case p.Name == name && p.New == bad:
@@ -114,6 +119,7 @@ func holdOf(version string, c machine.ClusterItem, r runs.Run) apt.Hold {
 			h.Old = p.New
 		}
 	}
+
 	return h
 }
 
@@ -130,11 +136,13 @@ func record(tx store.Tx, p pass, h host, read apt.Output) error {
 		}
 		return errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Pinning = now }))
 	}
+
 	now = machine.Pinning{At: time.Now().UTC().Round(0), Holds: h.keys, Run: p.ending.ID, OnlyAdded: h.onlyAdds,
 		Versions: facts.Versions, Stamp: facts.Stamp, Has: facts.Has, Leak: facts.Leak}
 	if now.Leak.Lasts() {
 		now.Leak.Since = cmp.Or(before.Pinning.Leak.Since, now.At)
 	}
+
 	note := func(action string, versions []string) error {
 		if len(versions) == 0 {
 			return nil
@@ -142,6 +150,7 @@ func record(tx store.Tx, p pass, h host, read apt.Output) error {
 		return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: action, Cluster: name.Cluster,
 			Detail: name.Node + ": " + prose.JoinAll(versions)})
 	}
+
 	return errors.Join(err,
 		note("pinned", without(now.Versions, before.Pinning.Versions)),
 		note("unpinned", without(prose.Unique(slices.Concat(before.Pinning.Versions, before.Pins)), now.Versions)),

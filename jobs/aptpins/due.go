@@ -53,6 +53,7 @@ func (k *Keeper) dueOn(ctx context.Context, cluster string, p pass) (due []host,
 			return nil, err
 		}
 	}
+
 	var hosts []host
 	covering := map[string][]string{}
 	for _, listed := range k.cfg.Machines().Of(cluster) {
@@ -62,6 +63,7 @@ func (k *Keeper) dueOn(ctx context.Context, cluster string, p pass) (due []host,
 		if first < 0 || names[first] != (machine.Name{Cluster: cluster, Node: listed.Node}) {
 			continue
 		}
+
 		h := host{names: slices.DeleteFunc(slices.Clone(names), isALS)}
 		hosts = append(hosts, h)
 		for _, name := range h.names {
@@ -70,6 +72,7 @@ func (k *Keeper) dueOn(ctx context.Context, cluster string, p pass) (due []host,
 			}
 		}
 	}
+
 	err = k.st.View(ctx, func(tx store.Tx) error {
 		due = nil
 		for _, h := range hosts {
@@ -77,17 +80,21 @@ func (k *Keeper) dueOn(ctx context.Context, cluster string, p pass) (due []host,
 			if err != nil {
 				return err
 			}
+
 			h.addHolds(all, covering, s.Pins)
 			isDue, err := p.decide(tx, &h, s)
 			if err != nil {
 				return err
 			}
+
 			if isDue {
 				due = append(due, h)
 			}
 		}
+
 		return nil
 	})
+
 	return due, err
 }
 
@@ -119,6 +126,7 @@ func (h *host) addHolds(all cases, covering map[string][]string, pinned []string
 			}
 		}
 	}
+
 	slices.Sort(h.keys)
 	h.keys = slices.Compact(h.keys)
 }
@@ -128,11 +136,13 @@ func (p pass) decide(tx store.Tx, h *host, s machine.State) (isDue bool, err err
 	last := s.Pinning
 	// A host whose answer was lost may have written its pins.
 	mayHavePins := len(last.Versions) > 0 || last.Leak.Lasts() || last.Silent
+
 	// Pins that a reading has only seen are another installation's, unless this one has held a version there or has patched the host.
 	mayHavePins = mayHavePins || len(s.Pins) > 0 && (len(last.Holds) > 0 || !s.Worked.IsZero() || len(s.Kept) > 0)
 	if len(h.keys) == 0 && !mayHavePins || h.isAmong(p.silent) {
 		return false, nil
 	}
+
 	isNew := slices.ContainsFunc(h.keys, func(key string) bool { return !slices.Contains(last.Holds, key) })
 	isDue = isNew || mayHavePins && len(h.keys) != len(last.Holds) || h.isAmong(p.stale)
 	if last.Silent || last.Leak.Unwritten {
@@ -140,14 +150,17 @@ func (p pass) decide(tx store.Tx, h *host, s machine.State) (isDue bool, err err
 	} else {
 		isDue = isDue || s.PinStamp != last.Stamp || !slices.Equal(s.Pins, last.Versions)
 	}
+
 	if !isDue && !last.OnlyAdded {
 		return false, nil
 	}
+
 	// Pins are ahead of the list while a run is about to end, and while an undo is at work.
 	_, isAhead, err := p.running(tx, last.Run)
 	if isAhead && p.predicted == nil {
 		return false, err
 	}
+
 	h.onlyAdds = isAhead
 	for _, name := range h.names {
 		id, unread := runs.Holder(tx, name.Cluster, "")
@@ -155,6 +168,7 @@ func (p pass) decide(tx store.Tx, h *host, s machine.State) (isDue bool, err err
 		err = errors.Join(err, unread, unknown)
 		h.onlyAdds = h.onlyAdds || isAtWork && osupdates.IsUndo(holder.Request)
 	}
+
 	return isDue || !h.onlyAdds && !last.Silent, err
 }
 

@@ -34,17 +34,20 @@ func (k *Keeper) End(ctx context.Context, r runs.Run, v model.Verdict, silent []
 			return errRehearsed
 		}).Transition(ctx, r.ID, runs.System, end)
 	}
+
 	if p.predicted != nil {
 		p.stale = k.staleHosts(ctx, r.Request.Cluster, v.Data, p.predicted)
 		k.followBriefly(ctx, p)
 		defer k.wakeUp()
 	}
+
 	_, err := k.planner.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
 		if err := end(tx, now); err != nil || len(p.predicted) == 0 || now.Verdict == nil {
 			return err
 		}
 		return remark(tx, now)
 	})
+
 	return err
 }
 
@@ -73,6 +76,7 @@ func remark(tx store.Tx, r *runs.Run) error {
 			list.Items = append(list.Items, leak.Shown(host))
 		}
 	}
+
 	statements := list.Statements()
 	for _, s := range statements[:min(len(statements), model.MaxProblems)] {
 		v, text := r.Verdict, s.Sentence()+" "+s.ByHand
@@ -80,6 +84,7 @@ func remark(tx store.Tx, r *runs.Run) error {
 		v.Summary += " " + text
 		v.Warnings = append(slices.Clip(v.Warnings), text)
 	}
+
 	return err
 }
 
@@ -89,6 +94,7 @@ func (k *Keeper) AfterReading(ctx context.Context, cluster string, d model.Data,
 	if k.busy[cluster] == nil || d.Roles == nil && d.OS == nil {
 		return false
 	}
+
 	all, err := k.held(ctx)
 	p := pass{only: []string{cluster}, silent: setOf(cluster, silent)}
 	if len(all) > 0 {
@@ -97,6 +103,7 @@ func (k *Keeper) AfterReading(ctx context.Context, cluster string, d model.Data,
 	if len(all) > 0 || d.OS != nil {
 		p.stale = k.staleHosts(ctx, cluster, d, all)
 	}
+
 	return err == nil && k.followBriefly(ctx, p)
 }
 
@@ -108,12 +115,14 @@ func (k *Keeper) staleHosts(ctx context.Context, cluster string, d model.Data, a
 		machines, err = machinestore.States(tx, cluster)
 		return err
 	})
+
 	var hosts []string
 	for _, n := range cmp.Or(d.OS, &model.OSReading{}).Nodes {
 		if n.Pins != nil && n.PinStamp != machines[n.Node].Pinning.Stamp {
 			hosts = append(hosts, n.Node)
 		}
 	}
+
 	for host, s := range machines {
 		canGoBack := !s.Left.IsOut() && slices.ContainsFunc(all[cluster], func(c machine.ClusterItem) bool { return s.Keeps(c.InstalledBy()) })
 		// An installed version has no pin, and needs one as soon as a person follows the advice to take it back.
@@ -122,6 +131,7 @@ func (k *Keeper) staleHosts(ctx context.Context, cluster string, d model.Data, a
 			hosts = append(hosts, host)
 		}
 	}
+
 	return setOf(cluster, hosts)
 }
 

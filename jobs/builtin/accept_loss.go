@@ -28,10 +28,12 @@ func (c call) acceptLoss(ctx context.Context, cluster, id string) (ans reply.Ans
 		if !isFound || err != nil {
 			return err
 		}
+
 		var names []string
 		for _, p := range loss.Places {
 			names = append(names, p.Name()+" on "+loss.Of.Node)
 		}
+
 		if loss.Places != nil {
 			err = runs.UpdateBackups(tx, in.Name, func(b runs.Backup) (runs.Backup, bool) {
 				if _, hasLost := b.Notes.Of(source.Departed); !hasLost || b.Series() != loss.Of.Series() {
@@ -42,19 +44,23 @@ func (c call) acceptLoss(ctx context.Context, cluster, id string) (ans reply.Ans
 				return b, true
 			})
 		}
+
 		err = errors.Join(err, problemstore.UpdateBackups(tx, in.Name, func(b *problemstore.Backups) {
 			for _, a := range loss.Ended {
 				b.Ended[a.Series()], names = a.Run, append(names, a.Series())
 			}
 		}))
+
 		ans = reply.Answer{Public: true, Text: fmt.Sprintf("%s has accepted that %s %s gone. Retention decides about the old backups.",
 			c.By.Name(), prose.Series(names), prose.IsOrAre(len(names)))}
 		detail := "backup " + id + " is the last of " + prose.Series(names)
 		if c.req.Reason != "" {
 			detail += ": " + c.req.Reason
 		}
+
 		return errors.Join(err, auditlog.Note(tx, auditlog.Entry{By: c.By, Action: "loss_accepted", Cluster: in.Name, Detail: detail}))
 	})
+
 	return ans, err
 }
 

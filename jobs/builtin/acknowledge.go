@@ -44,20 +44,24 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 	if ans, ok, err := c.review(ctx); ok || err != nil {
 		return ans, err
 	}
+
 	r, err := c.runToEnd(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	var ans reply.Answer
 	var suspects []machine.ClusterItem
 	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		if suspects, err = suspectsOf(tx, *r); err != nil {
 			return err
 		}
+
 		ans, err = acknowledgeRun(tx, r, runs.Vote{By: c.By, At: time.Now().UTC().Round(0)})
 		if err != nil || c.Config.HasSlack() {
 			return err
 		}
+
 		// Without Slack, whoever accepts the outcome of a break-glass run has also reviewed it.
 		if _, unreviewed, err := report.Unreviewed.Get(tx, reviewKey(*r)); err != nil || !unreviewed {
 			return err
@@ -69,11 +73,13 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 		sentences, err = c.settleSuspects(ctx, r, suspects)
 		ans.Text += sentences
 	}
+
 	if err == nil {
 		for _, id := range append(c.Queues.List(ctx, runs.QueueOf(r.Request)), r.ID) {
 			c.Kick(id)
 		}
 	}
+
 	return ans, err
 }
 
@@ -86,6 +92,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Vote) (ans reply.Answer, er
 	accepted, unaccepted := acceptServices(tx, r)
 	excused, unexcused := machinestore.CloseAll(tx, func(item machine.Item) bool { return item.Kind == machine.LeftOut && item.Run == r.ID })
 	hadSuspects, released, unreleased := acceptSuspects(tx, r)
+
 	switch err = errors.Join(err, unread, unaccepted, unexcused, unreleased); {
 	case err != nil:
 		return ans, err
@@ -107,19 +114,23 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Vote) (ans reply.Answer, er
 		if why := whyNotGiveUp(r, d.At); why != "" {
 			return reply.Answer{Bad: true, Text: why}, runs.ErrUnchanged
 		}
+
 		i := r.InFlight()
 		text = fmt.Sprintf("Gave up on run %s: its outcome is unknown, and the %s. ", r.ID, queue) +
 			"Its command may still run on " + r.Steps[i].Step.Node + "; alsbot checks every 10 minutes and will post the result here."
 		if ops.InstallsSoftware(r.Request) {
 			text += " Updates that it has begun to install there are suspect until the node is healthy, or you acknowledge the run again."
 		}
+
 		since := r.Unresponsive.Format("2006-01-02 15:04 MST")
 		r.Lose(i, fmt.Sprintf("the node has not answered since %s, and %s gave up on it", since, d.By.Name()))
 	}
+
 	r.Settled = &d
 	if r.State == runs.Lost {
 		r.Next = model.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), model.Typed("output "+r.ID))
 	}
+
 	return reply.Answer{Text: text + released, Public: true}, errors.Join(runs.Dequeue(tx, r),
 		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
 }
@@ -150,6 +161,7 @@ func whyNotGiveUp(r *runs.Run, now time.Time) string {
 			"you can give up on the run from %s.",
 			r.ID, r.Unresponsive.Format("15:04 MST"), from.Format("15:04 MST"))
 	}
+
 	return ""
 }
 
@@ -162,13 +174,16 @@ func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error)
 	if err != nil || !r.Request.Has(model.FlagBreakGlass) || !r.State.Final() || awaitsAcknowledgement {
 		return ans, false, err
 	}
+
 	no := c.Rights.RequireRole(ctx, c.By, reply.Approver, r.Request.Cluster)
 	if c.Rights.SamePerson(c.By, r.By) {
 		no = &model.Refusal{Text: "You started this alone, so another approver has to review it"}
 	}
+
 	if no != nil && r.Unfinished() { // A person who may not review the run may still acknowledge its partial change.
 		return ans, false, nil
 	}
+
 	text := fmt.Sprintf("%s has reviewed run %s, which %s started alone.", c.By.Name(), r.ID, r.By.Name())
 	if !c.Config.HasSlack() {
 		if r.Unfinished() {
@@ -177,6 +192,7 @@ func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error)
 		no = c.Rights.RequireRole(ctx, c.By, reply.Operator, r.Request.Cluster)
 		text = fmt.Sprintf("Run %s is acknowledged. The audit log says that no approver has reviewed it.", r.ID)
 	}
+
 	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, _ *runs.Run) (err error) {
 		_, ok, err = report.Unreviewed.Get(tx, reviewKey(r))
 		if !ok || err != nil {
@@ -187,6 +203,7 @@ func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error)
 		}
 		return c.recordReview(tx, r)
 	})
+
 	return reply.Answer{Text: text, Public: true}, ok, err
 }
 
@@ -205,6 +222,7 @@ func (c call) recordReview(tx store.Tx, r runs.Run) error {
 			detail += ": " + c.req.Reason
 		}
 	}
+
 	return errors.Join(report.Unreviewed.Delete(tx, reviewKey(r)), runs.Record(tx, c.By, "reviewed", r.ID, detail))
 }
 

@@ -20,6 +20,7 @@ func acceptServices(tx store.Tx, r *runs.Run) (sentence string, err error) {
 	if !r.State.Final() || (r.State == runs.Lost && r.Settled == nil) {
 		return "", nil
 	}
+
 	continued, err := runs.Continued(tx, *r)
 	records, unread := machinestore.Of(tx, r.Request.Cluster)
 	err = errors.Join(err, unread)
@@ -27,6 +28,7 @@ func acceptServices(tx store.Tx, r *runs.Run) (sentence string, err error) {
 		isEarlier := slices.ContainsFunc(continued, func(earlier runs.Run) bool { return earlier.ID == item.Run })
 		return item.Kind == machine.Unfinished && (item.Run == r.ID || isEarlier)
 	}
+
 	var hosts []string
 	for _, host := range slices.Sorted(maps.Keys(records)) {
 		if records[host].Baseline == nil || !slices.ContainsFunc(records[host].Items, isOwn) {
@@ -36,6 +38,7 @@ func acceptServices(tx store.Tx, r *runs.Run) (sentence string, err error) {
 		name := machine.Name{Cluster: r.Request.Cluster, Node: host}
 		err = errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Left.Baseline = nil }))
 	}
+
 	if len(hosts) == 0 {
 		return "", err
 	}

@@ -60,13 +60,16 @@ func acceptSuspects(tx store.Tx, r *runs.Run) (hadAny bool, sentence string, err
 		}
 		hadAny = true
 	}))
+
 	if r.State != runs.Lost || r.Settled != nil {
 		err = errors.Join(err, machinestore.ApplyEverywhere(tx, accepted))
 	}
+
 	if len(patches) > 0 {
 		slices.Sort(patches)
 		sentence = " It no longer keeps schedules from installing " + prose.Series(slices.Compact(patches)) + "."
 	}
+
 	return hadAny, sentence, err
 }
 
@@ -77,11 +80,14 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 	if deadline, isLimited := ctx.Deadline(); isLimited {
 		patience = min(patience, time.Until(deadline)-answerTime)
 	}
+
 	reading, stop := context.WithTimeout(ctx, patience)
 	defer stop()
+
 	if err := c.ReviewSuspects(reading, runs.Run{Asked: time.Now(), Request: r.Request}); err != nil && reading.Err() == nil {
 		return "", err
 	}
+
 	var after []machine.ClusterItem
 	var ways map[string]machine.RollbackPlan
 	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -90,6 +96,7 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 		}
 		return err
 	})
+
 	var released, waiting, staying, oldCode []string
 	for _, item := range after {
 		switch {
@@ -101,6 +108,7 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 			staying = append(staying, item.Subjects...)
 		}
 	}
+
 	canUndo := false
 	for _, item := range before {
 		item.Release(func(version string) bool {
@@ -109,15 +117,18 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 		released = append(released, item.Subjects...)
 		canUndo = canUndo || len(item.Subjects) > 0 && len(item.Blame.Kept) > 0
 	}
+
 	say := func(versions []string, beginning, end string) {
 		if len(versions) > 0 {
 			sentences += " " + beginning + prose.UpToThree(prose.Unique(versions)) + end
 		}
 	}
+
 	say(released, "All other hosts may now get ", ".")
 	if canUndo {
 		sentences += " If that was a mistake, `os undo " + r.ID + "` takes the update back and holds it back again."
 	}
+
 	say(oldCode, "Runs still hold back ", ", and leave out the restarts that have failed. Only a typed `restart` overrides that.")
 	say(waiting, "Once alsbot has read the host, it releases ", ", except for what was downgraded or excluded there.")
 	if r.State == runs.Lost && r.Settled == nil {
@@ -125,10 +136,12 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 	} else {
 		say(staying, "Runs still hold back what was undone, downgraded or excluded: ", ".")
 	}
+
 	for _, item := range after {
 		if w, isOut := ways[item.FailedHost]; isOut && w.CanUndo && !item.Blame.Accepted {
 			return sentences + " " + failedhost.Advice(w, model.Advice{}).Text, err
 		}
 	}
+
 	return sentences, err
 }

@@ -31,6 +31,7 @@ func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	t := newTable("RUN", "APPROVED", "EXPIRES", "BY", "COMMAND")
 	n := 0
 	var coming []report.Event
@@ -39,6 +40,7 @@ func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 		if coming, err = c.Queues.Coming(tx, seen.Has); err != nil {
 			return err
 		}
+
 		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting }, func(r runs.Run) error {
 			a, ok, err := runs.GetApproval(tx, r.ID)
 			if err != nil || !ok || a.State != runs.ApprovalWaiting || !seen.Has(r.Request.Cluster) {
@@ -52,6 +54,7 @@ func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 			return nil
 		})
 	})
+
 	later := waitingRuns(coming)
 	if n == 0 {
 		if later != "" {
@@ -60,11 +63,13 @@ func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen) +
 			". To see the last runs, type `runs`."}, err
 	}
+
 	text := later + prose.Count(n, "request") + " to decide on. To see one, type `run ID`; to withdraw it, `cancel ID`. " +
 		"Approve or reject with its buttons"
 	if len(channels) > 0 {
 		text += ", in:"
 	}
+
 	ans := t.answer(text)
 	ans.Channels = channels
 	return ans, err
@@ -78,6 +83,7 @@ func waitingRuns(coming []report.Event) string {
 		if e.Run == "" {
 			continue
 		}
+
 		will := "Will start"
 		at := when.Full(e.At.UTC())
 		why := ""
@@ -87,12 +93,15 @@ func waitingRuns(coming []report.Event) string {
 		if e.Asks {
 			will = "Will need approval"
 		}
+
 		if e.Skipped != "" {
 			will = "Won't start"
 			why = ": " + reasons.Of(e)
 		}
+
 		fmt.Fprintf(&b, "%s: `%s`, %s (%s, run %s)%s\n", will, e.What, at, e.By, e.Run, why)
 	}
+
 	return b.String()
 }
 
@@ -117,6 +126,7 @@ func (h *Handler) TypedDecision(ctx context.Context, by runs.Principal, text str
 	if len(words) == 1 {
 		return reply.Answer{Bad: true, Text: byButton + " To find open requests, type `approvals`."}, true, nil
 	}
+
 	r, a, err := h.VisibleRun(ctx, by, strings.ToLower(words[1]))
 	if err != nil {
 		var unknown *runs.NotFoundError
@@ -127,6 +137,7 @@ func (h *Handler) TypedDecision(ctx context.Context, by runs.Principal, text str
 		}
 		return ans, true, err
 	}
+
 	if r.State != runs.Awaiting || a == nil || a.State != runs.ApprovalWaiting {
 		now := string(r.State)
 		if r.State == runs.Awaiting {
@@ -136,6 +147,7 @@ func (h *Handler) TypedDecision(ctx context.Context, by runs.Principal, text str
 				Text: fmt.Sprintf("Run %s isn't waiting for approval: it is %s. To see it, type `run %s`.", r.ID, now, r.ID)},
 			true, nil
 	}
+
 	return h.whereToApprove(r, *a), true, nil
 }
 
@@ -156,10 +168,12 @@ func (h *Handler) whereToApprove(r runs.Run, a runs.Approval) reply.Answer {
 	if rules.ApprovalFor(r).Self {
 		other = ""
 	}
+
 	needs := "1 approval"
 	if n := rules.Quorum(r, a) - len(a.Votes); n > 1 {
 		needs = fmt.Sprintf("%d approvals", n)
 	}
+
 	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.", byButton, r.ID,
 		r.Brief(), needs,
 		r.Request.Cluster, other)}
@@ -167,5 +181,6 @@ func (h *Handler) whereToApprove(r runs.Run, a runs.Approval) reply.Answer {
 		ans.Text += " Its request is in:"
 		ans.Channels = []string{at}
 	}
+
 	return ans
 }

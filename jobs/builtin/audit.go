@@ -45,6 +45,7 @@ func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 	if id := c.req.Arg(0); id != "" {
 		return c.auditOf(ctx, seen, id)
 	}
+
 	var list []auditlog.Entry
 	var head auditlog.Entry
 	more := false
@@ -71,6 +72,7 @@ func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{Text: "The audit log has no entries that you can see yet. " +
 			"To see which clusters you operate, type `whoami`."}, nil
 	}
+
 	text := fmt.Sprintf("Newest entries first. For all of one run, type `audit RUN`. The log's head is `%s`.", head.Head())
 	if more {
 		text += " To print the whole log, run `alsbot audit export --format jsonl` on the alsbot host."
@@ -95,12 +97,14 @@ func (h *Handler) auditOf(ctx context.Context, seen auditScope, id string) (repl
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	if len(list) == 0 || !seen.shows(cluster) && !ofGroup {
 		return reply.Answer{}, &model.Refusal{
 			Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", model.Code(id)),
 			Next: model.Advise("To see the last runs, type %s; to see your access, %s", model.Typed("runs"), model.Typed("whoami")),
 		}
 	}
+
 	text := ""
 	if older {
 		text = fmt.Sprintf("The newest %d entries of run %s.", maxEntriesOfRun, id)
@@ -132,17 +136,21 @@ func (c call) auditScope(ctx context.Context) (auditScope, error) {
 	if only := c.req.Cluster; only != "" {
 		return auditScope{operates: map[string]bool{only: true}}, c.Rights.RequireRole(ctx, c.By, reply.Operator, only)
 	}
+
 	operated, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
 	if err != nil {
 		return auditScope{}, err
 	}
+
 	if members, isGroup := c.Config.Group(c.req.Group); isGroup && c.req.Group != config.GroupAll {
 		operated = slices.DeleteFunc(operated, func(cl config.Cluster) bool { return !access.Clusters(members).Has(cl.Name) })
 	}
+
 	s := auditScope{operates: map[string]bool{}, all: len(operated) == len(c.Config.Clusters)}
 	for _, cl := range operated {
 		s.operates[cl.Name] = true
 	}
+
 	if len(s.operates) == 0 && len(c.Config.Clusters) > 0 {
 		return s, access.MissingRole(reply.Operator, c.req.Group)
 	}

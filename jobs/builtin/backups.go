@@ -43,6 +43,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, &model.Refusal{Text: "Nothing changed: a backup belongs to one cluster, and @" + c.req.Group + " is a group",
 			Next: model.Advise("Leave out @%s", c.req.Group)}
 	}
+
 	maker, err := c.makerOf(ctx, id)
 	role := reply.Approver
 	if !c.Config.HasSlack() { // Nobody is an approver then, and a backup of data that has shrunk would fail for ever.
@@ -57,6 +58,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	if ans, err := c.acceptLoss(ctx, maker.Request.Cluster, id); ans.Text != "" || err != nil {
 		return ans, err
 	}
+
 	var b runs.Backup
 	var emptied source.Note
 	var gaps source.Notes
@@ -66,6 +68,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 		if b, err = c.acceptable(tx, cluster, id); err != nil {
 			return err
 		}
+
 		emptied, _ = b.Notes.Of(source.Emptied)
 		gaps = acceptableGaps(b)
 		if b.Verdict != backups.Verified {
@@ -73,6 +76,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 			b.AcceptedBy = c.By.Name()
 			counted = followup.Accepted(r, id)
 		}
+
 		if err := runs.UpdateBackups(tx, cluster, func(old runs.Backup) (runs.Backup, bool) {
 			if old.Run == id {
 				old.Verdict = b.Verdict
@@ -86,26 +90,32 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 		}); err != nil {
 			return err
 		}
+
 		if b.File == "" { // The run was an export, and this archive was its only result.
 			r.Next = model.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(),
 				model.Typed("backups @"+cluster))
 		}
+
 		detail := fmt.Sprintf("backup %s, %s", id, prose.Size(archives.DataSize(b)))
 		if len(emptied.Subjects) > 0 {
 			detail += ", with no files in " + emptied.Names()
 		}
+
 		for _, gap := range gaps {
 			detail += "; " + gap.String()
 		}
+
 		if c.req.Reason != "" {
 			detail += ": " + c.req.Reason
 		}
+
 		return errors.Join(runs.Record(tx, c.By, "backup_accepted", r.ID, detail), counted.Create(tx, c.Config),
 			runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
 	})
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	counted.Kick(c.Kick)
 	text := fmt.Sprintf("%s has accepted backup %s of @%s.", c.By.Name(), id, cluster)
 	if len(emptied.Subjects) > 0 {
@@ -114,12 +124,14 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	if b.AcceptedBy != "" {
 		text += " Later backups are compared with its size, " + prose.Size(archives.DataSize(b)) + "."
 	}
+
 	for _, gap := range gaps {
 		text += " This gap is intended from now on: " + gap.String() + "."
 		if gap.IsAcceptedAsAKind() {
 			text += " That covers all gaps of this kind in " + b.Series() + "."
 		}
 	}
+
 	return reply.Answer{Public: true, Text: text}, nil
 }
 
@@ -148,10 +160,12 @@ func (c call) makerOf(ctx context.Context, id string) (r runs.Run, err error) {
 	}); err != nil {
 		return r, err
 	}
+
 	unknown := noSuchBackup(id)
 	if len(found) == 0 || c.req.Cluster != "" && c.req.Cluster != found[0].Cluster {
 		return r, unknown
 	}
+
 	makerID := cmp.Or(found[0].Of, id) // An archive has the ID of its run. The file of a hook or a procedure names its run in Of.
 	r, _, err = c.VisibleRun(ctx, c.By, makerID)
 	if _, ok := errors.AsType[*runs.NotFoundError](err); ok {

@@ -27,6 +27,7 @@ func (h *Handler) RecordRefused(ctx context.Context, a reply.Ask, req model.Requ
 	if !ans.Bad {
 		return
 	}
+
 	about := ""
 	switch words := decisionWords(a.Text); {
 	case len(words) > 1:
@@ -34,13 +35,16 @@ func (h *Handler) RecordRefused(ctx context.Context, a reply.Ask, req model.Requ
 	case words == nil && req.Operation == "":
 		return
 	}
+
 	if op, ok := h.Commands.Find(req.Operation); ok && op.Builtin {
 		about = req.Arg(0)
 	}
+
 	f := runs.Refusal{By: a.By, Cluster: req.Cluster, What: reply.OneLine(a.Text), Why: ans.Text}
 	if r, _, err := h.Ledger.Load(ctx, about); err == nil {
 		f.Run, f.Cluster = r.ID, r.Request.Cluster
 	}
+
 	access.RecordRefusal(ctx, h.Ledger, h.Log, f)
 }
 
@@ -97,6 +101,7 @@ func catalogue(own []definition) model.Catalogue {
 	for _, op := range ops.Operations {
 		all = append(all, op.WithCommonFlags())
 	}
+
 	for _, b := range own {
 		if _, known := all.Find(b.op.Name); known {
 			continue // The parser defines this command itself.
@@ -107,6 +112,7 @@ func catalogue(own []definition) model.Catalogue {
 		}
 		all = append(all, op)
 	}
+
 	return all
 }
 
@@ -142,14 +148,17 @@ func (h *Handler) Answer(ctx context.Context, a reply.Ask, req model.Request) (a
 			return done.Answer, "", err
 		}
 	}
+
 	ans, instead, err = h.call(ctx, command, call{h, a, req})
 	if err != nil {
 		ans, err = reply.Refused(err)
 		return ans, "", err
 	}
+
 	if ans.Bad || !changes || instead != "" {
 		return ans, instead, nil
 	}
+
 	return ans, "", h.Store.Update(ctx, func(tx store.Tx) error {
 		return storedAnswers.Put(tx, a.Key, storedAnswer{At: time.Now(), Answer: ans})
 	})
@@ -168,10 +177,12 @@ func (h *Handler) call(ctx context.Context, command definition, c call) (ans rep
 			return ans, "", err
 		}
 	}
+
 	if command.instead != nil {
 		instead, err = command.instead(c, ctx)
 		return ans, instead, err
 	}
+
 	ans, err = command.reply(c, ctx)
 	return ans, "", err
 }

@@ -63,6 +63,7 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 		return "", &model.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, statewords.Plain(r.State)),
 			Next: model.Advise("Wait for it to end, or type %s.", model.Typed("cancel "+r.ID))}
 	}
+
 	// The flags that say how a run starts, such as --at, are repeated only while its time is still to come.
 	req := r.Request.Plain()
 	hadItsTurn := hasUsedItsTime(r) || !r.Started.IsZero() || r.State == runs.Failed && !r.Queued.IsZero() && r.Ended.After(r.At)
@@ -77,6 +78,7 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 		return "", &model.Refusal{Text: "Run " + r.ID + " was meant for " + cmp.Or(r.Request.Flag(model.FlagAt), when.Full(at)),
 			Next: model.Offer("To start it now, type %s. For another time, add --at.", model.Typed(req.Command()))}
 	}
+
 	if r.By.Source != runs.FromSchedule && !c.Rights.SamePerson(c.By, r.By) {
 		req.Reason = "" // Don't reuse another person's reason.
 	}
@@ -127,6 +129,7 @@ func cancelRun(tx store.Tx, r *runs.Run, d *runs.Vote) (reply.Answer, error) {
 			worker.CancelGrace)}
 		verifying := r.Verifying()
 		r.Cancel = d
+
 		if verifying {
 			ans.Text = fmt.Sprintf("Stopping run %s. Its steps have ended and aren't undone; alsbot only stops verifying them.", r.ID)
 		} else if i := r.InFlight(); i >= 0 && r.Steps[i].Step.Finishes {
@@ -134,8 +137,10 @@ func cancelRun(tx store.Tx, r *runs.Run, d *runs.Vote) (reply.Answer, error) {
 		} else if !r.Unresponsive.IsZero() {
 			ans.Text += " Its node is unreachable: alsbot will stop it once the node is back."
 		}
+
 		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
 	}
+
 	ans := reply.Answer{Text: fmt.Sprintf("Run %s is cancelled. Nothing ran.", r.ID)}
 	r.State = runs.Cancelled
 	r.Cancel = d
@@ -144,6 +149,7 @@ func cancelRun(tx store.Tx, r *runs.Run, d *runs.Vote) (reply.Answer, error) {
 	if err != nil || !ok {
 		return ans, err
 	}
+
 	a.State = runs.ApprovalVoid
 	a.Why = "the request was cancelled"
 	a.Closed = d

@@ -47,30 +47,37 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 		return ans, &model.Refusal{Text: "`changes` sends a file to a person in Slack",
 			Next: model.Advise("On the alsbot host, run `alsbot changes`")}
 	}
+
 	reads, err := c.readableClusters(ctx)
 	if err != nil {
 		return ans, err
 	}
+
 	clusters, err := c.auditedClusters(ctx, reads)
 	if err != nil {
 		return ans, err
 	}
+
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
 		if done, again, err := storedAnswers.Get(tx, c.Key); again || err != nil {
 			ans = done.Answer
 			return err
 		}
+
 		q, err := changes.NewQuery(tx, c.Config, c.req, clusters)
 		if err != nil {
 			return err
 		}
+
 		if !c.isEveryCluster(reads) {
 			q.Sharing = slices.DeleteFunc(q.Sharing, func(name string) bool { return !reads.Has(name) })
 		}
+
 		ans = reply.Answer{Text: "Reading the changes " + changes.Header{Since: q.Since, Until: q.Until, Zone: q.Zone}.Period() +
 			". The summary and the CSV file will come as a direct message."}
 		return errors.Join(c.addOrder(tx, q), storedAnswers.Put(tx, c.Key, storedAnswer{At: time.Now(), Answer: ans}))
 	})
+
 	return ans, err
 }
 
@@ -82,10 +89,12 @@ func (c call) addOrder(tx store.Tx, q changes.Query) error {
 			waiting++
 		}
 	})
+
 	if waiting >= maxOrders {
 		return &model.Refusal{Text: "alsbot is still working on " + prose.Count(waiting, "list") + " of changes for you",
 			Next: model.Advise("Ask again when they have arrived")}
 	}
+
 	order, bad := json.Marshal(changes.PendingQuery{By: c.By, Query: q})
 	return errors.Join(err, bad, runs.Post(tx, runs.Outgoing{Kind: runs.PostChanges, Origin: c.Origin, Text: string(order)}))
 }
@@ -116,9 +125,11 @@ func (c call) auditedClusters(ctx context.Context, reads access.Clusters) (names
 			return names, err
 		}
 	}
+
 	if c.req, err = c.resolve(ctx); err != nil {
 		return nil, err
 	}
+
 	meant, err := c.clusters(ctx)
 	names = nil
 	for _, cl := range meant {
@@ -126,6 +137,7 @@ func (c call) auditedClusters(ctx context.Context, reads access.Clusters) (names
 			names = append(names, cl.Name)
 		}
 	}
+
 	if err == nil && names == nil {
 		err = access.MissingRole(reply.Approver+" or "+reply.Operator, c.named())
 	}

@@ -48,6 +48,7 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	head, where := whereColumn(seen)
 	list, err := c.listings.get(fmt.Sprint(seen.Names()), func() (list []listedCluster, err error) {
 		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -59,6 +60,7 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	t := newTable("CLUSTER", head, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
 	var rows []report.Row
 	var lines []string
@@ -67,20 +69,24 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 		rows = append(rows, one.row)
 		lines = append(lines, one.todo...)
 	}
+
 	ans := t.answer("")
 	if len(rows) > reply.FewClusters {
 		ans.Clusters = rows
 		lines = append([]string{report.Tally(rows)}, lines[:min(len(lines), maxTodo)]...)
 		ans.Small = "For a cluster's queue and backup, type `clusters @" + rows[0].Name + "`."
 	}
+
 	if len(rows) > rowsOnPhone { // Slack scrolls to the end of a long message, where only the healthy clusters are.
 		ans.Small = report.Tally(rows) + " " + ans.Small
 	}
+
 	if groups := c.groupsSentence(seen); c.By.Source == runs.FromSlack {
 		ans.Small = strings.TrimSpace(ans.Small + " " + groups)
 	} else if groups != "" { // The command line shows no small print.
 		lines = append(lines, groups)
 	}
+
 	ans.Text = strings.Join(lines, "\n")
 	return ans, nil
 }
@@ -91,11 +97,13 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 	if err != nil {
 		return nil, err
 	}
+
 	for i, known := range all {
 		queueText, next, err := c.queueState(tx, known.Name)
 		if err != nil {
 			return nil, err
 		}
+
 		h := known.Health(seen[i].Now())
 		one := listedCluster{row: known.Row(h),
 			cells: []string{"@" + known.Name, where(seen[i]), queueText, lastBackupWords(known), h.Headline()}}
@@ -104,17 +112,21 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 		} else if plan := known.Forecast.Plan(0); plan != "" && one.row.State == report.Good {
 			one.cells[healthCell] += "; " + plan
 		}
+
 		if h.State() == report.Unknown && h.Contact.At.IsZero() && h.AtWork == "" {
 			one.cells[healthCell] = "not checked yet: type status @" + known.Name
 		}
 		if next != "" {
 			one.todo = append(one.todo, next)
 		}
+
 		for _, lost := range known.Lost { // This includes lost runs in the separate queue of copies.
 			one.todo = append(one.todo, "The "+queue.BlockedText(known.Name, lost.ID)+".")
 		}
+
 		list = append(list, one)
 	}
+
 	slices.SortStableFunc(list, func(a, b listedCluster) int { return a.row.Compare(b.row) })
 	return list, nil
 }
@@ -131,6 +143,7 @@ func (c call) groupsSentence(seen access.Clusters) string {
 	case c.req.Group != "" && c.req.Group != config.GroupAll:
 		return "The order of @" + c.req.Group + ": " + strings.Join(seen.Names(), ", ") + "."
 	}
+
 	var groups []string
 	for _, g := range c.Rights.NamedGroups(seen) {
 		members := strings.Join(g.Clusters.Names(), ", ")
@@ -139,6 +152,7 @@ func (c call) groupsSentence(seen access.Clusters) string {
 		}
 		groups = append(groups, "@"+g.Name+" ("+members+")")
 	}
+
 	if groups == nil {
 		return ""
 	}
@@ -173,6 +187,7 @@ func lastGoodWords(c report.Cluster) string {
 	case c.Former != nil:
 		return ago(c.Former.At) + " (run " + c.Former.Run + ", of another core)"
 	}
+
 	return "none known"
 }
 
@@ -183,6 +198,7 @@ func (c call) queueState(tx store.Tx, cluster string) (says, next string, err er
 	if err != nil || len(ids) == 0 {
 		return "free", "", err
 	}
+
 	var first runs.Run
 	for i, id := range ids {
 		r, _, err := runs.Head(tx, id)
@@ -193,6 +209,7 @@ func (c call) queueState(tx store.Tx, cluster string) (says, next string, err er
 			first = r // A lost or running run blocks the others, whatever its position.
 		}
 	}
+
 	says = fmt.Sprintf("run %s (%s)", first.ID, first.State)
 	switch {
 	case first.State == runs.Lost:
@@ -201,6 +218,7 @@ func (c call) queueState(tx store.Tx, cluster string) (says, next string, err er
 		next = fmt.Sprintf("No contact with the node of run %s (%s) since %s. To see what you can do, type `run %s`.",
 			first.ID, c.Queues.AsSeenOn(cluster, first).Brief(), first.Unresponsive.UTC().Format(reply.TimeLayout), first.ID)
 	}
+
 	if n := len(ids) - 1; n > 0 {
 		says += fmt.Sprintf(", %d behind it", n)
 	}

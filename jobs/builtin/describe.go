@@ -40,6 +40,7 @@ func ago(t time.Time) string {
 	case d < 48*time.Hour:
 		return fmt.Sprintf("%dh ago", int(d.Hours()))
 	}
+
 	return t.UTC().Format("2006-01-02")
 }
 
@@ -75,12 +76,14 @@ func resultLine(r runs.Run, a *runs.Approval) string {
 	if r.Verdict != nil {
 		says += " " + strings.TrimSuffix(r.Verdict.Summary, ".") + "."
 	}
+
 	says += " Requested by " + r.By.Name()
 	if a != nil {
 		for _, v := range a.Votes {
 			says += ", approved by " + v.By.Name()
 		}
 	}
+
 	return says + "."
 }
 
@@ -101,6 +104,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere, releases string
 	if a != nil {
 		describeApproval(d, r, *a)
 	}
+
 	d.add("elsewhere", elsewhere)
 	d.add("digest", r.Digest)
 	if groupresult.Covers(r) { // Its steps only hold the details of the rows.
@@ -109,6 +113,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere, releases string
 		}
 		r.Steps = nil
 	}
+
 	for i, s := range r.Steps {
 		state := stepState(s)
 		if r.Effect == model.Read && r.State == runs.Running { // The steps of a read are stored only at its end.
@@ -118,12 +123,14 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere, releases string
 		}
 		d.add(fmt.Sprintf("step %d", i+1), fmt.Sprintf("%q on %s: %s", s.Step.Name, s.Step.Node, state))
 	}
+
 	d.add("cancel", signed("requested", r.Cancel))
 	if r.State == runs.Lost { // Nobody knows when a lost run ended.
 		d.add("lost", clock(r.Ended))
 	} else {
 		d.add("ended", clock(r.Ended))
 	}
+
 	d.add("now", waits)
 	if !r.State.Final() {
 		d.add("now", r.Remark)
@@ -137,15 +144,18 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere, releases string
 	if r.Rechecked != nil {
 		d.add("later", r.Rechecked.Text)
 	}
+
 	d.add("trouble", r.Trouble)
 	d.add("outcome", signed("acknowledged", r.Settled))
 	if r.Unfinished() {
 		d.add("named", "by the daily report and monitoring; to end that, type `acknowledge "+r.ID+"`")
 		d.add("warning", releases)
 	}
+
 	if r.Next.Empty() && !r.State.Final() && r.Cancel == nil && r.Remark == "" {
 		r.Next.Text = "to cancel it, type `cancel " + r.ID + "`"
 	}
+
 	d.add("next", r.Next.String())
 	if r.Plan != nil {
 		d.WriteString("\nThe plan\n" + r.Plan.Whole())
@@ -163,9 +173,11 @@ func describeApproval(d *record, r runs.Run, a runs.Approval) {
 			d.add("", "no Approve button: "+a.Unshown)
 		}
 	}
+
 	for _, v := range a.Votes {
 		d.add("", signed("approved", &v))
 	}
+
 	d.add("", signed(a.State, a.Closed))
 }
 
@@ -181,6 +193,7 @@ func stepState(s runs.StepRecord) string {
 	case !s.Started.IsZero():
 		return "running since " + clock(s.Started)
 	}
+
 	return "not run"
 }
 

@@ -113,6 +113,7 @@ func (c call) addFreeze(tx store.Tx, in config.Cluster, f report.Freeze) (freeze
 		n.says += fmt.Sprintf(" This replaces the freeze %s.", freezeWords(old))
 		err = errors.Join(err, report.EndFreeze(tx, in.Name, old))
 	}
+
 	err = errors.Join(err, report.AddFreeze(tx, in.Name, f))
 	holding, unread := c.freezesOn(tx, in)
 	n.others = slices.DeleteFunc(holding, func(other report.Freeze) bool { return other.ID == f.ID })
@@ -147,12 +148,14 @@ func whatHolds(cluster string, f report.Freeze, others []report.Freeze) string {
 	case f.Backups:
 		says += " Backups are stopped by the freeze " + freezeWords(others[strict]) + "."
 	}
+
 	if len(others) > 0 {
 		end += " --id " + f.ID
 		if others[0].Until.After(f.Until) && (!f.Backups || strict != 0) {
 			says += fmt.Sprintf(" After that, @%s stays %s.", cluster, others[0])
 		}
 	}
+
 	return fmt.Sprintf("%s To end this freeze, type `%s @%s`.", says, end, cluster)
 }
 
@@ -179,6 +182,7 @@ func (h *Handler) showWaiting(tx store.Tx, on access.Clusters) (stopped []string
 		}
 		return nil
 	})
+
 	for _, r := range waiting {
 		if r.State == runs.Awaiting {
 			err = errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}))
@@ -189,6 +193,7 @@ func (h *Handler) showWaiting(tx store.Tx, on access.Clusters) (stopped []string
 		}
 		err = errors.Join(err, unread, runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
 	}
+
 	if more := len(stopped) - maxListedSingly; more > 1 {
 		stopped = append(stopped[:maxListedSingly], fmt.Sprintf("%d more runs won't start. To see them, type `approvals`.", more))
 	}

@@ -31,6 +31,7 @@ func (c call) operated(ctx context.Context) (access.Clusters, error) {
 	if err != nil || c.req.Group == "" || c.req.Group == config.GroupAll {
 		return own, err
 	}
+
 	members, _ := c.Config.Group(c.req.Group)
 	var mine access.Clusters
 	for _, m := range members {
@@ -38,12 +39,14 @@ func (c call) operated(ctx context.Context) (access.Clusters, error) {
 			mine = append(mine, m)
 		}
 	}
+
 	switch len(mine) {
 	case len(members):
 		return mine, nil
 	case 0:
 		return nil, access.MissingRole(reply.Operator, c.req.Group)
 	}
+
 	one := c.req
 	one.Cluster, one.Group = mine[0].Name, ""
 	return nil, &model.Refusal{
@@ -95,6 +98,7 @@ func (c call) announce(tx store.Tx, action string, all []freezeChanges, sum func
 		err = errors.Join(err, auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: n.in.Name, Detail: n.says}))
 		together := slices.DeleteFunc(slices.Clone(all), func(o freezeChanges) bool { return o.in.Channel != n.in.Channel })
 		text := n.says
+
 		if sum != nil && len(together) > 1 {
 			if told[n.in.Channel] {
 				continue
@@ -102,8 +106,10 @@ func (c call) announce(tx store.Tx, action string, all []freezeChanges, sum func
 			text = sum(together)
 			told[n.in.Channel] = true
 		}
+
 		err = errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: n.in.Name, Text: text}))
 	}
+
 	if sum != nil && len(all) > 1 {
 		said = []string{sum(all)}
 	}
@@ -118,12 +124,14 @@ func (c call) sumOfFreeze(all []freezeChanges) string {
 	if c.req.Group != "" && report.IsWholeGroup(c.Config, c.req.Group, on) {
 		lines = []string{fmt.Sprintf("⛔ @%s is %s. That is %s.", c.req.Group, f, report.NameClusters(on))}
 	}
+
 	byEnd := func(a, b freezeChanges) int { return a.freezes[0].Until.Compare(b.freezes[0].Until) }
 	first, last := slices.MinFunc(all, byEnd), slices.MaxFunc(all, byEnd)
 	if last.freezes[0].Until.Sub(first.freezes[0].Until) > sameEnd {
 		lines = append(lines, fmt.Sprintf("Each cluster uses its own time zone. The freeze ends first on @%s, %s, and last on @%s, %s.",
 			first.in.Name, when.Full(first.freezes[0].Until), last.in.Name, when.Full(last.freezes[0].Until)))
 	}
+
 	holds := "No change starts, nor does a backup."
 	if f.Backups {
 		holds = "No change starts, but backups go on."
@@ -132,13 +140,16 @@ func (c call) sumOfFreeze(all []freezeChanges) string {
 			holds = "No change starts. Another freeze stops backups on " + c.part(some) + "."
 		}
 	}
+
 	if some := where(all, func(n freezeChanges) bool { return n.replaces }); len(some) > 0 {
 		holds += " This replaces " + f.By + "'s earlier freeze on " + c.part(some) + "."
 	}
+
 	outlasted := func(n freezeChanges) bool { return len(n.others) > 0 && n.others[0].Until.After(n.freezes[0].Until) }
 	if some := where(all, outlasted); len(some) > 0 {
 		holds += " Another freeze lasts longer on " + c.part(some) + "."
 	}
+
 	end := model.Request{Operation: "unfreeze", Group: c.req.Group}
 	if _, ok := c.Config.Group(config.GroupAll); ok { // Without a name, `unfreeze` would mean only the clusters of its channel.
 		end.Group = cmp.Or(end.Group, config.GroupAll)
@@ -146,6 +157,7 @@ func (c call) sumOfFreeze(all []freezeChanges) string {
 	if end.Group == config.GroupAll || slices.ContainsFunc(all, func(n freezeChanges) bool { return len(n.others) > 0 }) {
 		end.Flags = map[string][]string{"id": {f.ID}}
 	}
+
 	return strings.Join(append(lines, fmt.Sprintf("%s To end this freeze, type `%s`.", holds, end.Command())), "\n")
 }
 
@@ -163,6 +175,7 @@ func (c call) sumOfUnfreeze(all []freezeChanges) string {
 			told[f.ID] = true
 		}
 	}
+
 	if some := where(all, func(n freezeChanges) bool { return len(n.others) > 0 }); len(some) > 0 {
 		lines = append(lines, stillFrozenLine(some))
 	}

@@ -33,6 +33,7 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	offered := c.Rights.Offered(ctx, c.By, seen)
 	all := seen.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.named(), c.Origin.Channel))
 	yours := slices.DeleteFunc(slices.Clone(all), func(op model.Operation) bool { return !offered(op) })
@@ -43,11 +44,13 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 	case grammar.AsksForAll(all, topic):
 		return reply.Answer{Text: "These are all your commands." + helpOnOne + c.groupsHint(seen), Groups: grammar.Overview(yours)}, nil
 	}
+
 	text, err := grammar.Help(all, topic)
 	ans := reply.Answer{Pre: text}
 	if op, ok := all.Find(strings.ToLower(topic)); ok && !op.Builtin && offered(op) {
 		ans.Forms = []reply.Filled{{Label: "Fill in the example", Command: op.Example}}
 	}
+
 	return ans, err
 }
 
@@ -78,6 +81,7 @@ func (c call) helpByTask(ctx context.Context, yours model.Catalogue) reply.Answe
 		}
 		forms = append(forms, reply.Filled{Label: f.Label, Command: model.Request{Operation: f.Command, Cluster: c.named()}.Command()})
 	}
+
 	more := model.Request{Operation: "help", Args: []string{grammar.TopicAll}, Cluster: c.named()}.Command()
 	return reply.Answer{Text: text, Groups: grammar.EveryDay(yours), Forms: forms,
 		Buttons: []reply.Filled{{Label: fmt.Sprintf("All %d commands", len(yours)), Command: more}},
@@ -99,6 +103,7 @@ func (c call) accessSentence(ctx context.Context) string {
 	if err != nil {
 		return ""
 	}
+
 	var may []string
 	for _, can := range []struct {
 		role reply.Role
@@ -108,6 +113,7 @@ func (c call) accessSentence(ctx context.Context) string {
 			may = append(may, can.what)
 		}
 	}
+
 	if len(may) == 0 {
 		return ""
 	}
@@ -122,16 +128,19 @@ func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 			return reply.Answer{Text: who + no.Error() + "."}, nil
 		}
 	}
+
 	var seen []string
 	found := false
 	t := newTable("CLUSTER", "VIEWER", "OPERATOR", "APPROVER")
 	roles := []reply.Role{reply.Viewer, reply.Operator, reply.Approver}
 	rulings := c.Rights.Check(ctx, c.By, access.Cached, c.Rights.OnEachCluster(roles...)...)
 	members, _ := c.Config.Group(c.req.Group)
+
 	for i, cluster := range c.Config.Clusters {
 		if c.req.Group != config.GroupAll && len(members) > 0 && !access.Clusters(members).Has(cluster.Name) {
 			continue
 		}
+
 		row := []string{"@" + cluster.Name}
 		some := false
 		for _, v := range rulings[i*len(roles):][:len(roles)] {
@@ -145,14 +154,17 @@ func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 			row = append(row, word)
 			some = some || word != "no"
 		}
+
 		if some { // Don't reveal clusters that the person can't access.
 			t.row(row...)
 		}
 		if slices.Contains(row, "yes") {
 			seen = append(seen, cluster.Name)
 		}
+
 		found = found || some
 	}
+
 	if !found {
 		return reply.Answer{Text: who + "You have no access to any cluster. The `access` section of alsbot's config controls this."}, nil
 	}

@@ -38,6 +38,7 @@ func (c call) readNotable(ctx context.Context) (n notable, err error) {
 		ended, unknown := runs.FailedSince(tx, time.Now().Add(-24*time.Hour))
 		err := errors.Join(unread, unknown)
 		n = notable{ids: slices.Concat(open, ended)}
+
 		for _, id := range n.ids {
 			r, ok, bad := runs.Head(tx, id)
 			err = errors.Join(err, bad)
@@ -45,8 +46,10 @@ func (c call) readNotable(ctx context.Context) (n notable, err error) {
 				n.heads = append(n.heads, r)
 			}
 		}
+
 		return err
 	})
+
 	return n, err
 }
 
@@ -67,6 +70,7 @@ func (c call) tally(ctx context.Context, seen access.Clusters, shows func(runs.R
 			t.failed++
 		}
 	}
+
 	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
 		for _, in := range seen {
 			lost, bad := runs.LostOn(tx, in.Name)
@@ -75,6 +79,7 @@ func (c call) tally(ctx context.Context, seen access.Clusters, shows func(runs.R
 		}
 		return err
 	})
+
 	return t, errors.Join(unread, err)
 }
 
@@ -97,6 +102,7 @@ func (t tally) String() string {
 			says = append(says, fmt.Sprintf("%d %s", count.n, count.what))
 		}
 	}
+
 	if len(says) == 0 {
 		return "Nothing is running, and nothing has failed since yesterday."
 	}
@@ -159,6 +165,7 @@ func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(runs.Ru
 			return found, err
 		}
 	}
+
 	chosen := c.filter()
 	matches := func(r runs.Run) bool { return chosen(r) && shows(r) && inState(r, c.req.Arg(0)) && c.requestedBy(r.By) }
 	err = c.Store.View(ctx, func(tx store.Tx) error {
@@ -176,8 +183,10 @@ func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(runs.Ru
 		if err == nil && c.req.Cluster != "" {
 			found.Runs, err = withGroupRuns(tx, found, read, matches, n, maxSearched)
 		}
+
 		return err
 	})
+
 	return found, err
 }
 
@@ -213,14 +222,17 @@ func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 	if err != nil || unknown != nil && c.req.Cluster == "" {
 		return reply.Answer{}, cmp.Or(err, unknown)
 	}
+
 	if unknown != nil { // Another cluster's failed lookup doesn't hide the runs of this one.
 		visible = seen
 	}
+
 	shows := func(r runs.Run) bool { return c.Rights.ShowsRun(visible, r) }
 	found, err := c.findRuns(ctx, runs.Head, shows, maxRows, maxSearched)
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	var says string
 	switch chosen := len(c.req.Args)+len(c.req.Flags) > 0; {
 	case len(found.Runs) == 0 && !found.Cut.IsZero():
@@ -238,20 +250,24 @@ func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 		all, err = c.tally(ctx, seen, shows)
 		says = all.String()
 	}
+
 	if !found.Since.IsZero() {
 		says += " Since " + when.Full(found.Since) + "."
 	}
 	if !found.Cut.IsZero() {
 		says += " For runs before " + when.Full(found.Cut) + ", name a cluster or use `alsbot runs` on the alsbot host."
 	}
+
 	if len(found.Runs) == 0 {
 		return reply.Answer{Text: says}, err
 	}
+
 	t, unread := c.runTable(ctx, found.Runs)
 	ans := t.answer(says + " " + seeOneRun)
 	if c.By.Source == runs.FromSlack {
 		ans.Screen = append(runScreen(says, found.Runs, ans.Table), model.Line{Text: seeOneRun})
 	}
+
 	return ans, errors.Join(err, unread)
 }
 
@@ -270,6 +286,7 @@ func runScreen(headline string, list []runs.Run, table [][]string) []model.Line 
 		// The icon is part of the head, because a row's own icon would also stand before the headline.
 		screen = append(screen, model.Line{Head: runview.Of(r).Icon + " " + r.Brief(), Text: strings.Join(facts, " · ")})
 	}
+
 	return screen
 }
 
@@ -283,12 +300,14 @@ func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
 	if slices.ContainsFunc(list, failed) {
 		heads = append(heads, "CAUSE")
 	}
+
 	t := newTable(heads...)
 	for _, r := range list {
 		cause := ""
 		if failed(r) {
 			cause = r.Why()
 		}
+
 		if failed(r) && cause == "" { // The head of a large run lacks the cause.
 			whole, _, err := c.Ledger.Load(ctx, r.ID)
 			if err != nil {
@@ -296,11 +315,13 @@ func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
 			}
 			cause = whole.Why()
 		}
+
 		cause, _, _ = strings.Cut(cause, ". ")
 		row := []string{r.ID, c.stateOf(r), ago(r.Asked), r.By.Name(), r.Text,
 			printed.Printable(strings.TrimSuffix(cause, "."), maxCauseLength)}
 		t.row(row[:len(heads)]...)
 	}
+
 	return t, nil
 }
 

@@ -16,11 +16,13 @@ func (c call) filter() func(runs.Run) bool {
 	if c.named() == "" || c.req.Group == config.GroupAll {
 		return func(runs.Run) bool { return true }
 	}
+
 	chosen := map[string]bool{c.named(): true}
 	members, _ := c.Config.Group(c.req.Group)
 	for _, m := range members {
 		chosen[m.Name] = true
 	}
+
 	return func(r runs.Run) bool {
 		return chosen[r.Request.Cluster] || c.req.Group != "" && r.Request.Group == c.req.Group ||
 			slices.ContainsFunc(r.Members, func(m runs.Member) bool {
@@ -38,6 +40,7 @@ func withGroupRuns(tx store.Tx, found RunList, read runs.Reader, matches func(ru
 	if len(list) == n {
 		oldest = list[n-1].Asked
 	}
+
 	err := runs.LatestWithoutCluster(tx, read, func(r runs.Run) bool {
 		if r.Asked.Before(oldest) {
 			return false
@@ -49,6 +52,7 @@ func withGroupRuns(tx store.Tx, found RunList, read runs.Reader, matches func(ru
 		most--
 		return added < n && most > 0
 	})
+
 	if added > 0 {
 		slices.SortStableFunc(list, func(a, b runs.Run) int { return b.Asked.Compare(a.Asked) })
 	}

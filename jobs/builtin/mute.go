@@ -208,6 +208,7 @@ func (c call) choose(all []subject, what string) (chosen []subject, err error) {
 				return !strings.Contains(":"+strings.ToLower(s.name)+":", ":"+strings.ToLower(word)+":")
 			})
 		}
+
 		switch {
 		case len(fitting) == 1:
 			chosen = append(chosen, fitting[0])
@@ -223,6 +224,7 @@ func (c call) choose(all []subject, what string) (chosen []subject, err error) {
 				Next: model.Advise("Type one of: %s", c.choices(all))}
 		}
 	}
+
 	return chosen, nil
 }
 
@@ -252,6 +254,7 @@ func (c call) noteMute(tx store.Tx, action string, s subject, until string) erro
 	if c.req.Reason != "" {
 		detail += ": " + c.req.Reason
 	}
+
 	err := auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: s.cluster, Detail: detail})
 	row := runs.Outgoing{Kind: runs.PostChannel, Cluster: s.cluster, Solved: true,
 		Text: strings.TrimSpace(fmt.Sprintf("%s %s has %s %s %s", model.IconKnown, c.By.Name(), action, s, until)) + "."}
@@ -261,6 +264,7 @@ func (c call) noteMute(tx store.Tx, action string, s subject, until string) erro
 	if s.cluster == problemstore.Itself {
 		return errors.Join(err, announce.Everywhere(tx, c.Config, row))
 	}
+
 	return err
 }
 
@@ -269,13 +273,16 @@ func (c call) unmute(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	var clusters []string
 	for _, one := range operated {
 		clusters = append(clusters, one.Name)
 	}
+
 	if mayMuteOwn {
 		clusters = append(clusters, problemstore.Itself)
 	}
+
 	var said []string
 	err = c.Store.Update(ctx, func(tx store.Tx) (err error) {
 		said = nil
@@ -289,12 +296,15 @@ func (c call) unmute(ctx context.Context) (reply.Answer, error) {
 				muted = append(muted, subject{cluster: cluster, name: name})
 			}
 		}
+
 		chosen, err := c.choose(muted, "mute")
 		for _, s := range chosen {
 			said = append(said, s.String()+" is no longer muted.")
 			err = errors.Join(err, problemstore.DeleteMute(tx, s.cluster, s.name), c.noteMute(tx, "unmuted", s, ""))
 		}
+
 		return err
 	})
+
 	return reply.Answer{Text: strings.Join(said, "\n")}, err
 }

@@ -48,11 +48,13 @@ func (c call) listProblems(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	all := problem.Entries(lists...)
 	headline := problem.Headline(all)
 	if len(all) == 0 {
 		return reply.Answer{Text: headline.Text, Screen: []model.Line{headline}}, nil
 	}
+
 	t := newTable("CLUSTER", "LEVEL", "SUBJECT", "SINCE", "PROBLEM", "NEXT", "BY HAND")
 	screen := []model.Line{headline}
 	var steps []reply.Filled
@@ -61,19 +63,23 @@ func (c call) listProblems(ctx context.Context) (reply.Answer, error) {
 		if !e.Since.IsZero() {
 			since = prose.Written(e.Since)
 		}
+
 		t.row(e.Where(), e.Level, e.Subject, since, printed.Printable(e.Sentence(), maxProblemText), e.Next, e.ByHand)
 		if len(screen) <= maxProblemRows {
 			screen = append(screen, e.Row())
 		}
+
 		step := reply.Filled{Label: e.Next, Command: e.Next}
 		if e.NeedsPerson() && e.Next != "" && len(steps) < model.MaxOffers && !slices.Contains(steps, step) {
 			steps = append(steps, step)
 		}
 	}
+
 	if more := len(all) - maxProblemRows; more > 0 {
 		screen = append(screen, model.Line{Text: fmt.Sprintf("There %s %d more. On the alsbot host, `alsbot problems --json` lists all.",
 			prose.IsOrAre(more), more)})
 	}
+
 	ans := t.answer(headline.Text)
 	ans.Screen, ans.Forms = screen, steps
 	return ans, nil

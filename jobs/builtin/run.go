@@ -47,6 +47,7 @@ func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 	if err != nil {
 		return r, a, err
 	}
+
 	if reply.ForAllClusters(r.Request) || r.OnGroup() {
 		var seen access.Clusters
 		seen, err = h.Rights.Visible(ctx, by, access.AllClusters)
@@ -62,6 +63,7 @@ func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 	if err != nil {
 		return runs.Run{}, nil, err
 	}
+
 	return r, a, nil
 }
 
@@ -81,28 +83,33 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	r = c.readable(ctx, r)
 	waits, err := c.Queues.Waiting(ctx, r.ID)
 	others, unread := promotion.Finder{Config: c.Config, Store: c.Store, Rights: c.Rights, Commands: c.Commands}.Of(ctx, r)
 	if unread != nil { // The record says so, and is shown anyway.
 		c.Log.Warn("reading which patches the other clusters have", "run", r.ID, "error", unread)
 	}
+
 	ans := reply.Answer{}
 	if c.By.Source == runs.FromSlack { // On the command line, programs expect the record on the first line.
 		ans.Text = resultLine(r, a)
 	}
+
 	if r.Plan != nil && r.State != runs.Awaiting && !c.req.Has("scripts") { // Approvers always see the whole plan.
 		if brief := r.Plan.WithoutScripts(); brief.Whole() != r.Plan.Whole() {
 			r.Plan = &brief
 			ans.Small = fmt.Sprintf("To read the plan's scripts too, type `run %s --scripts`.", r.ID)
 		}
 	}
+
 	if err == nil && r.Request.Has(model.FlagBreakGlass) {
 		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
 			r.Next, err = report.NextWithReview(tx, c.Config, r)
 			return err
 		})
 	}
+
 	var releases model.Advice
 	if err == nil && r.Unfinished() {
 		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -110,6 +117,7 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 			return err
 		})
 	}
+
 	ans.Pre = describeRun(r, a, waits, others.Elsewhere, releases.Text)
 	return ans, err
 }
@@ -174,6 +182,7 @@ func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 	if r.IsSequence() {
 		return outputOfSequence(r), nil
 	}
+
 	out, size, whole, err := c.Outputs.Excerpt(ctx, r.ID, maxOutputShown)
 	if err != nil {
 		return reply.Answer{}, err
@@ -181,14 +190,17 @@ func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 	if size == 0 {
 		return reply.Answer{Text: fmt.Sprintf("Run %s has printed nothing. To see its state, type `run %s`.", r.ID, r.ID)}, nil
 	}
+
 	if !c.Config.HasProcedure(r.Request.Operation) {
 		out = []byte(mask.NewCleaner(c.Config.Secrets()...).Secrets(string(out)))
 	}
+
 	var says []string
 	if c.By.Source != runs.FromLocal { // On the command line, programs read the output, so it gets no title.
 		says = append(says, r.OutputTitle()+".")
 		out = []byte(printed.WithoutDpkgProgress(string(out)))
 	}
+
 	if !whole {
 		says = append(says, fmt.Sprintf("Long output is cut: only its end is shown. "+
 			"To see all %d bytes, run `alsbot output %s` on the alsbot host.", size, r.ID))

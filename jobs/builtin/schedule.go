@@ -63,6 +63,7 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+
 	t := newTable("SCHEDULE", "CRON", "NEXT", "LAST", "COMMAND")
 	var coming []report.Event
 	var rows []model.Line
@@ -75,26 +76,31 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 		rows, todo, err = c.scheduleRows(tx, t, coming)
 		return err
 	})
+
 	for _, s := range c.Config.Broken { // These schedules have a mistake in the config, so the table lacks them.
 		if c.Config.ScheduleWithin(s.Schedule, c.Rights.Showing(seen)) {
 			todo = append(todo, s.Says())
 		}
 	}
+
 	if len(coming)+len(todo) == 0 {
 		return reply.Answer{Text: "No schedules are configured for " + c.scope(seen) +
 			". To add one, edit `schedules:` in alsbot's config."}, err
 	}
+
 	todo = append(todo, skippedSchedules(coming)...)
 	ans := t.answer(strings.Join(append(nextSchedule(coming), todo...), "\n"))
 	headline := "There is one schedule."
 	if len(rows) > 1 {
 		headline = prose.Count(len(rows), "schedule") + ", the next first."
 	}
+
 	headline = strings.Join(append([]string{headline}, todo...), "\n")
 	ans.Screen = append([]model.Line{{Text: headline}}, rows[:min(len(rows), maxScheduleRows)]...)
 	if more := len(rows) - maxScheduleRows; more > 0 {
 		ans.Screen = append(ans.Screen, model.Line{Text: fmt.Sprintf("… and %d more. To see fewer, add a cluster.", more)})
 	}
+
 	return ans, err
 }
 
@@ -114,18 +120,22 @@ func (h *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (ro
 		} else {
 			last, err = h.lastTime(tx, s, line.At.Location())
 		}
+
 		if err == nil && last.result == resultGood && last.run != "" && len(rows) < maxScheduleRows {
 			last, err = last.withConcern(tx)
 		}
 		if err != nil {
 			return nil, nil, err
 		}
+
 		if last.complaint != "" && !line.Paused {
 			todo = append(todo, last.complaint)
 		}
+
 		t.row(s.Name, s.Cron+" "+s.Timezone, nextCell(line.Event), last.cell, command)
 		rows = append(rows, scheduleRow(s.Name, command, line.Event, last))
 	}
+
 	return rows, todo, nil
 }
 
@@ -142,11 +152,13 @@ func scheduleRow(name, command string, next report.Event, last lastResult) model
 	case last.result != resultGood || last.hasConcern || next.Skipped != "":
 		row.Icon = model.IconWarn
 	}
+
 	next.At, next.Resumes = next.At.UTC(), next.Resumes.UTC()
 	coming := nextCell(next)
 	if !next.Paused {
 		coming = "next " + coming
 	}
+
 	row.Text = command + ": " + coming
 	if last.result != resultNever {
 		row.Text += "; " + last.words
@@ -166,6 +178,7 @@ func nextCell(e report.Event) string {
 	case e.Resumes.IsZero():
 		return "skipped"
 	}
+
 	return e.Resumes.Format("Mon " + reply.TimeLayout)
 }
 
@@ -219,6 +232,7 @@ func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) 
 	if err != nil {
 		return last, err
 	}
+
 	if r, found, err := h.lastByHand(tx, s, row.At); found || err != nil {
 		last.result = strings.ReplaceAll(string(r.State), "_", " ")
 		last.cell = fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(reply.TimeLayout), last.result, r.ID, r.By.Name())
@@ -226,9 +240,11 @@ func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) 
 		last.run = r.ID
 		return last, err
 	}
+
 	if !ok {
 		return lastResult{result: resultNever, cell: resultNever}, nil
 	}
+
 	last.result = string(row.Outcome)
 	last.run = row.Run
 	if row.Run != "" {
@@ -238,14 +254,17 @@ func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) 
 			last.result = strings.ReplaceAll(string(r.State), "_", " ")
 		}
 	}
+
 	if row.Outcome != runs.SlotRan {
 		last.complaint = schedule.MissedText(row, s.Key(), zone, 0)
 	}
+
 	last.cell = fmt.Sprintf("%s %s %s", row.At.In(zone).Format(reply.TimeLayout), last.result, row.Run)
 	last.words = last.result + " at " + prose.Written(row.At)
 	if row.Run != "" {
 		last.words += " (run " + row.Run + ")"
 	}
+
 	return last, err
 }
 
@@ -258,6 +277,7 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 	if err != nil {
 		return last, false, nil // The list still shows a schedule whose command is invalid.
 	}
+
 	own.Request.Reason = ""
 	read := 0
 	err = runs.Latest(tx, s.Cluster, func(r runs.Run) bool {
@@ -265,16 +285,19 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 		if !r.Asked.After(since) || read > maxRunsSearchedByHand {
 			return false
 		}
+
 		last = r
 		if r.Typed != "" { // The request has the ID of a backup where the person typed `latest`.
 			r.Request, _ = grammar.ParseForAnyKind(r.Typed, h.Commands) // A command that no longer parses isn't the schedule's.
 		}
+
 		r.Request.Reason = ""
 		// Only the schedule's own report goes to its targets, so a typed `daily` doesn't take its place.
 		standsForIt := !s.Daily() || r.ForSchedule == s.Name
 		found = r.By.Source != runs.FromSchedule && standsForIt && r.Request.Command() == own.Request.Command()
 		return !found
 	})
+
 	return last, found, err
 }
 
@@ -285,12 +308,14 @@ func (c call) runSchedule(ctx context.Context) (command string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	s := meant[0]
 	if len(meant) > 1 {
 		if s.Cluster, err = c.groupToRun(meant); err != nil {
 			return "", err
 		}
 	}
+
 	if r, err := policy.ScheduledRun(c.Config, c.Commands, s); err == nil {
 		return c.insteadOf(r.Request), nil
 	}
@@ -305,6 +330,7 @@ func (c call) visibleSchedules(ctx context.Context) (meant []config.Schedule, er
 	if err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for _, s := range c.Config.Schedules {
 		switch {
@@ -315,13 +341,16 @@ func (c call) visibleSchedules(ctx context.Context) (meant []config.Schedule, er
 			names = append(names, s.Name)
 		}
 	}
+
 	if len(meant) > 0 {
 		return meant, nil
 	}
+
 	where := ""
 	if c.named() != "" {
 		where = " of @" + c.named()
 	}
+
 	next := model.Advice{Text: prose.DidYouMean(name, names)}.Or(model.Advise("To see them, type %s", model.Typed("schedule list")))
 	return nil, &model.Refusal{Text: fmt.Sprintf("There is no schedule %s%s", model.Code(name), where), Next: next}
 }

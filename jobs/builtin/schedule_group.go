@@ -32,19 +32,23 @@ func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (lastResult, error)
 		if err != nil {
 			return lastResult{}, err
 		}
+
 		if on[last.result] == nil {
 			results = append(results, last.result)
 		}
+
 		on[last.result] = append(on[last.result], cluster)
 		if last.complaint != "" {
 			idle = append(idle, cluster)
 			complaint = last.complaint
 		}
 	}
+
 	if len(idle) > 1 {
 		complaint = fmt.Sprintf("Schedule %s didn't run the last time on %s. To see why, type `schedule list @%s`.", line.Schedule,
 			report.NameClusters(idle), idle[0])
 	}
+
 	var bad, good, ran []string
 	for _, result := range results {
 		switch {
@@ -59,15 +63,18 @@ func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (lastResult, error)
 			}
 		}
 	}
+
 	words := "last " + strings.Join(append(ran, good...), "; ")
 	if waiting := on[resultNever]; len(waiting) > 0 {
 		words += "; it hasn't run on " + report.NameClusters(waiting) + " yet"
 	}
+
 	cell := strings.Join(append(bad, good...), "; ")
 	worst := results[max(0, slices.IndexFunc(results, func(result string) bool { return result != resultGood && result != resultNever }))]
 	if worst == resultNever { // Only some clusters have had their first run.
 		worst = resultGood
 	}
+
 	return lastResult{result: worst, cell: cell, words: words, complaint: complaint}, nil
 }
 
@@ -84,6 +91,7 @@ func (c call) groupToRun(meant []config.Schedule) (string, error) {
 		// The schedule covers every cluster of the named group.
 		return c.req.Group, nil
 	}
+
 	return "", model.NothingStarted(model.Refusal{Text: fmt.Sprintf("schedule %s covers only a part of @%s", meant[0].Name, c.req.Group),
 		Next: model.Advise("For one cluster, type %s", model.Typed("schedule run "+meant[0].Key()))})
 }

@@ -47,6 +47,7 @@ func (c call) setPaused(ctx context.Context, pause *runs.Vote) (ans reply.Answer
 	if err != nil {
 		return ans, err
 	}
+
 	wantPaused := pause != nil
 	var changed []switched
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
@@ -63,27 +64,33 @@ func (c call) setPaused(ctx context.Context, pause *runs.Vote) (ans reply.Answer
 				ans = reply.Answer{Text: unchangedText(c.typedName(meant), st.Paused)}
 				continue
 			}
+
 			st.Paused = pause
 			one, err := c.storePause(tx, s, st)
 			if err != nil {
 				return err
 			}
+
 			changed = append(changed, one)
 		}
+
 		if len(changed) == 0 {
 			return nil
 		}
+
 		readers := audience.OfChannel(c.Config, c.Origin.Channel)
 		isUntold := slices.ContainsFunc(changed, func(s switched) bool { return s.channel == "" })
 		isHidden := slices.ContainsFunc(changed, func(s switched) bool { return !readers.MaySee(s.Cluster) })
 		ans = reply.Answer{Text: c.switchedText(changed, wantPaused), Public: isUntold && !isHidden}
 		return c.postSwitched(tx, changed, wantPaused)
 	})
+
 	for _, s := range changed {
 		if s.withdrawn != "" {
 			c.Kick(s.withdrawn)
 		}
 	}
+
 	return ans, err
 }
 
@@ -92,6 +99,7 @@ func (c call) requireOperatorOf(ctx context.Context, meant []config.Schedule) er
 	if meant[0].Group == "" {
 		return c.Rights.RequireRole(ctx, c.By, reply.Operator, meant[0].Cluster)
 	}
+
 	operated, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
 	own := slices.DeleteFunc(slices.Clone(meant), func(s config.Schedule) bool { return !c.Config.ScheduleWithin(s, operated.Has) })
 	switch {
@@ -100,6 +108,7 @@ func (c call) requireOperatorOf(ctx context.Context, meant []config.Schedule) er
 	case len(own) == 0:
 		return access.MissingRole(reply.Operator, cmp.Or(meant[0].Cluster, meant[0].Group))
 	}
+
 	return &model.Refusal{
 		Text: fmt.Sprintf("Nothing changed: of the clusters of schedule %s, you operate only %s", own[0].Name,
 			report.NameClusters(clustersOfSchedules(own))),
@@ -114,6 +123,7 @@ func (c call) storePause(tx store.Tx, s config.Schedule, st runs.Schedule) (one 
 	if st.Paused != nil {
 		action = "paused"
 	}
+
 	if st.Paused != nil && st.Request != "" {
 		state, open, err := runs.ActiveState(tx, st.Request)
 		if err != nil {
@@ -123,6 +133,7 @@ func (c call) storePause(tx store.Tx, s config.Schedule, st runs.Schedule) (one 
 			one.withdrawn, st.Request = st.Request, ""
 		}
 	}
+
 	if st.Paused != nil && st.Run != "" && st.Run != one.withdrawn {
 		var open bool
 		one.state, open, err = runs.ActiveState(tx, st.Run)
@@ -130,6 +141,7 @@ func (c call) storePause(tx store.Tx, s config.Schedule, st runs.Schedule) (one 
 			one.run = st.Run
 		}
 	}
+
 	return one, errors.Join(err, runs.Schedules.Put(tx, s.Key(), st),
 		auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: s.Cluster, Detail: "schedule " + s.Name}))
 }
@@ -169,6 +181,7 @@ func (c call) switchedText(changed []switched, paused bool) string {
 			open = append(open, s)
 		}
 	}
+
 	name := all[0].Name
 	on := ""
 	there := ""
@@ -176,14 +189,17 @@ func (c call) switchedText(changed []switched, paused bool) string {
 		on = " on " + report.NameClusters(clustersOfSchedules(all))
 		there = " there"
 	}
+
 	if !paused {
 		return fmt.Sprintf("Schedule %s resumed by %s%s. To see its next run, type `schedule list`.", name, c.By.Name(), on)
 	}
+
 	text := fmt.Sprintf("Schedule %s paused by %s%s. It won't run%s until someone types `schedule resume %s`.", name, c.By.Name(), on,
 		there, c.typedName(all))
 	if slices.ContainsFunc(changed, func(s switched) bool { return s.withdrawn != "" }) {
 		text += " Its request for the next time is withdrawn."
 	}
+
 	switch len(open) {
 	case 0:
 		return text
@@ -191,6 +207,7 @@ func (c call) switchedText(changed []switched, paused bool) string {
 		return text + fmt.Sprintf(" Run %s, which it has already requested, isn't paused (%s). To stop it, type `cancel %s`.",
 			open[0].run, strings.ReplaceAll(string(open[0].state), "_", " "), open[0].run)
 	}
+
 	return text + fmt.Sprintf(" It has already requested %d runs, which aren't paused. To see them, type `runs --by %s`.", len(open), name)
 }
 

@@ -15,11 +15,13 @@ func (c call) resolve(ctx context.Context) (req model.Request, err error) {
 	if req.Cluster == "" {
 		return req, nil
 	}
+
 	g, isGroup, err := c.Rights.ResolveGroup(ctx, c.By, req.Cluster)
 	if isGroup || err != nil {
 		req.Cluster, req.Group = "", g.Name
 		return req, err
 	}
+
 	const noChannel = "" // The request names its cluster.
 	req.Cluster, err = c.Rights.ResolveCluster(ctx, c.By, req.Cluster, noChannel)
 	return req, err

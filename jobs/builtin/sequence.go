@@ -23,6 +23,7 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 	if err := c.Rights.RequireRole(ctx, c.By, reply.Operator, seq.Members[min(seq.Turn(), len(seq.Members)-1)].Cluster); err != nil {
 		return ans, err
 	}
+
 	d := runs.Vote{By: c.By, At: time.Now().UTC().Round(0)}
 	seq, err = c.Ledger.Transition(ctx, seq.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans = reply.Answer{}
@@ -37,6 +38,7 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 		return ans, err
 	}
 	defer c.Kick(seq.ID)
+
 	ans.Text = fmt.Sprintf("Run %s requests no further cluster. %s", seq.ID, sequence.Progress(seq))
 	if i := seq.Turn(); i < len(seq.Members) && seq.Members[i].Run != "" && !seq.Members[i].State.Final() {
 		m := seq.Members[i]
@@ -44,6 +46,7 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 		ans.Text += " On @" + m.Cluster + ": " + there.Text
 		return ans, err
 	}
+
 	return ans, nil
 }
 
@@ -66,6 +69,7 @@ func describeSequence(d *record, r runs.Run) {
 	if !r.IsSequence() {
 		return
 	}
+
 	d.add("continues", r.Continues)
 	name := "members"
 	for row := range strings.Lines(prose.Table(sequence.Table(r)[1:])) {

@@ -53,12 +53,14 @@ func (s *sharedRead[T]) get(key string, read func() (T, error)) (T, error) {
 func (s *sharedRead[T]) join(key string) (r *reading[T], first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.next == nil {
 		s.next = map[string]*reading[T]{}
 	}
 	if s.next[key] == nil {
 		s.next[key] = &reading[T]{done: make(chan struct{}), err: errReadAbandoned}
 	}
+
 	r = s.next[key]
 	r.callers++
 	return r, r.callers == 1

@@ -43,6 +43,7 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 	if err != nil {
 		return ans, err
 	}
+
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
 		found, err := c.namedFreezes(tx, meant)
 		switch {
@@ -55,16 +56,19 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 			ans = c.chooseFreeze(found)
 			return nil
 		}
+
 		said, err := c.endFreezes(tx, meant)
 		if len(found) == 0 && err == nil {
 			said, err = c.nothingToEnd(tx, meant)
 		}
+
 		elsewhere, unknown := c.stillFrozen(tx, beside)
 		left, unlisted := c.namedFreezes(tx, beside)
 		stopped, unread := c.showWaiting(tx, meant)
 		ans = reply.Answer{Text: strings.Join(slices.Concat(said, elsewhere, stopped), "\n"), Buttons: c.endButtons(left)}
 		return errors.Join(err, unknown, unlisted, unread)
 	})
+
 	return ans, err
 }
 
@@ -87,10 +91,12 @@ func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, er
 	if err == nil && c.named() != "" && (c.req.Has("id") || c.By.Source == runs.FromSlack) {
 		return operated, c.operatedBesides(ctx, operated), nil
 	}
+
 	here := c.Rights.ClustersOfChannel(c.Origin.Channel)
 	if err != nil || c.named() != "" || len(here) == 0 {
 		return operated, nil, err
 	}
+
 	for _, in := range operated {
 		if here.Has(in.Name) {
 			meant = append(meant, in)
@@ -98,6 +104,7 @@ func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, er
 			beside = append(beside, in)
 		}
 	}
+
 	if len(meant) == 0 {
 		return nil, nil, &model.Refusal{Text: "Nothing changed: you don't operate the cluster of this channel",
 			Next: model.Advise("Add one of %s", strings.Join(operated.Names(), ", "))}
@@ -113,9 +120,11 @@ func (c call) operatedBesides(ctx context.Context, meant access.Clusters) access
 		frozen, err = c.stillFrozen(tx, slices.DeleteFunc(slices.Clone(c.Config.Clusters), isMeant))
 		return err
 	})
+
 	if len(frozen) == 0 {
 		return nil
 	}
+
 	all, _ := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
 	return slices.DeleteFunc(all, isMeant)
 }
@@ -145,6 +154,7 @@ func (c call) namedFreezes(tx store.Tx, on access.Clusters) (found []spreadFreez
 			}
 		}
 	}
+
 	return found, err
 }
 
@@ -161,23 +171,28 @@ func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err er
 			all = append(all, freezeChanges{in: in, freezes: named})
 		}
 	}
+
 	for i, n := range all { // Names for the same core share their freezes, so what still holds is known only now.
 		var lines []string
 		for _, f := range n.freezes {
 			lines = append(lines, fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), n.in.Name, freezeWords(f)))
 		}
+
 		others, unread := c.freezesOn(tx, n.in)
 		err = errors.Join(err, unread)
 		if len(others) > 0 {
 			lines = append(lines, stillUntil(n.in.Name, others[0]))
 		}
+
 		all[i].says = strings.Join(lines, "\n")
 		all[i].others = others
 	}
+
 	var sum func([]freezeChanges) string
 	if c.sumsUp(on) {
 		sum = c.sumOfUnfreeze
 	}
+
 	said, untold := c.announce(tx, "unfrozen", all, sum)
 	return said, errors.Join(err, untold)
 }
@@ -202,6 +217,7 @@ func (c call) stillFrozen(tx store.Tx, on access.Clusters) (lines []string, err 
 			frozen = append(frozen, in.Name)
 		}
 	}
+
 	if len(frozen) > maxListedSingly {
 		lines = []string{stillFrozenLine(frozen)}
 	}
@@ -224,14 +240,17 @@ func (c call) endButtons(freezes []spreadFreeze) (buttons []reply.Filled) {
 			req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Cluster: where}
 			buttons = append(buttons, reply.Filled{Label: label, Command: req.Command()})
 		}
+
 		if len(f.on) > 1 && hasGroupAll {
 			add(namesOf(f.on), config.GroupAll)
 			continue
 		}
+
 		for _, name := range namesOf(f.on) {
 			add([]string{name}, name)
 		}
 	}
+
 	return buttons[:min(len(buttons), freezesListed)]
 }
 
@@ -250,6 +269,7 @@ func (c call) chooseFreeze(found []spreadFreeze) reply.Answer {
 		}
 		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: req.Command()})
 	}
+
 	if more := len(found) - freezesListed; more > 0 {
 		ans.Small = fmt.Sprintf("To see the other %d, name a cluster.", more)
 	}

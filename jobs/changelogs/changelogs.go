@@ -69,10 +69,12 @@ func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r mo
 	if op.Changelogs == nil {
 		return nil
 	}
+
 	needs := op.Changelogs(r, *c, rs)
 	if err := l.load(ctx, needs.Orders, c); err != nil {
 		return err
 	}
+
 	var started []*download
 	for _, order := range needs.Orders {
 		known := c.History.Changelogs[order.Span]
@@ -81,17 +83,21 @@ func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r mo
 			started = append(started, l.order(order, *c, known.Failures))
 		}
 	}
+
 	if !needs.Wait || len(started) == 0 {
 		return nil
 	}
+
 	waiting, cancel := context.WithTimeout(waiting, patience)
 	defer cancel()
+
 	for _, d := range started {
 		select {
 		case <-d.done:
 		case <-waiting.Done():
 		}
 	}
+
 	return l.load(ctx, needs.Orders, c)
 }
 
@@ -117,9 +123,11 @@ func (l *Library) load(ctx context.Context, orders []changelog.Ordering, c *mode
 func (l *Library) order(order changelog.Ordering, c model.Cluster, failures int) *download {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if d, isOpen := l.open[order.Span]; isOpen {
 		return d
 	}
+
 	d := &download{order: order, cluster: c, failures: failures, done: make(chan struct{})}
 	l.open[order.Span] = d
 	l.ordered = append(l.ordered, d)
@@ -127,6 +135,7 @@ func (l *Library) order(order changelog.Ordering, c model.Cluster, failures int)
 	case l.wake <- struct{}{}:
 	default: // Run has been woken already.
 	}
+
 	return d
 }
 
@@ -134,6 +143,7 @@ func (l *Library) order(order changelog.Ordering, c model.Cluster, failures int)
 func (l *Library) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
+
 	turns := map[machine.Name]chan struct{}{}
 	for {
 		select {
@@ -141,10 +151,12 @@ func (l *Library) Run(ctx context.Context) error {
 			return nil
 		case <-l.wake:
 		}
+
 		l.mu.Lock()
 		ordered := l.ordered
 		l.ordered = nil
 		l.mu.Unlock()
+
 		for _, d := range ordered {
 			node := machine.Name{Cluster: d.cluster.Name, Node: d.node()}
 			if turns[node] == nil {
@@ -164,12 +176,14 @@ func (l *Library) carryOut(ctx context.Context, d *download, turn chan struct{})
 		delete(l.open, d.order.Span)
 		close(d.done)
 	}()
+
 	select {
 	case turn <- struct{}{}:
 		defer func() { <-turn }()
 	case <-ctx.Done():
 		return
 	}
+
 	if err := l.read(ctx, d); err != nil && ctx.Err() == nil {
 		l.log.Warn("a changelog couldn't be stored", "source", d.order.Source, "error", err)
 	}
@@ -181,15 +195,18 @@ func (l *Library) read(ctx context.Context, d *download) error {
 		stored, err = changelogstore.Get(tx, d.order.Span)
 		return err
 	})
+
 	// Another download of the span may have ended between the caller's look at the store and its order.
 	if err != nil || !stored.Read.IsZero() && stored.Failures == 0 && !stored.IsOutdated() {
 		return err
 	}
+
 	step := stepRead.Probe(d.node(), apt.ChangelogCommand(d.order)).Tolerated().WithLimit(downloadLimit)
 	seen, _ := l.prober.Probe(ctx, d.cluster, []model.Step{step}) // The result of a tolerated step has its failure.
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+
 	fixes := apt.ReadChangelog(d.order, seen[0], time.Now().UTC().Round(0))
 	if fixes.Failures > 0 {
 		fixes.Failures += d.failures
@@ -200,5 +217,6 @@ func (l *Library) read(ctx context.Context, d *download) error {
 			fixes = stored
 		}
 	}
+
 	return l.store.Update(ctx, func(tx store.Tx) error { return changelogstore.Put(tx, d.order.Span, fixes) })
 }

@@ -79,11 +79,13 @@ func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string
 		if _, known := cfg.Cluster(former); known {
 			continue
 		}
+
 		ids := machine.Marked(marks)
 		wasHosts := slices.ContainsFunc(marks, runs.IsHostMark)
 		if wasHosts { // A cluster that has all these hosts has the first.
 			ids = ids[:1]
 		}
+
 		for _, id := range ids {
 			for _, name := range machines.Names(id) {
 				c, _ := cfg.Cluster(name.Cluster)
@@ -95,6 +97,7 @@ func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string
 			}
 		}
 	}
+
 	return present
 }
 
@@ -132,6 +135,7 @@ func registration(seen []config.Cluster, now time.Time) func(store.Tx) error {
 	for _, c := range seen {
 		marks = append(marks, marksOf(c))
 	}
+
 	return func(tx store.Tx) (err error) {
 		for i, c := range seen {
 			err = errors.Join(err, putMarks(tx, c.Name, marks[i]))

@@ -20,12 +20,14 @@ func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 		limits.UndoWithin = c.OS.UndoWithin
 		limits.UndoesFailures = c.OS.UndoesFailures() && c.IsHosts() && c.OS.UndoWithin > 0
 	}
+
 	machines := cfg.Machines()
 	for _, own := range machines.Of(c.Name) {
 		for _, name := range machines.Names(own.ID) {
 			if name.Cluster == c.Name {
 				continue
 			}
+
 			other, _ := cfg.Cluster(name.Cluster)
 			limits.UndoesFailures = limits.UndoesFailures && other.OS.UndoesFailures()
 			if !c.IsHosts() && !other.IsHosts() { // Two names for one core have all their nodes in common.
@@ -34,12 +36,14 @@ func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 				limits.RemoveOldKernels = limits.RemoveOldKernels && other.OS.RemoveOldKernels
 				continue
 			}
+
 			if neverReboots(other, name.Node) {
 				limits.NeverReboot = union(limits.NeverReboot, own.Node)
 			}
 			if c.OS.RemoveOldKernels && !other.OS.RemoveOldKernels {
 				limits.KeepKernelsOn = union(limits.KeepKernelsOn, own.Node)
 			}
+
 			limits.ExcludeOn = withPatterns(limits.ExcludeOn, own.Node, other.OS.Exclude)
 			limits.NeverRestartOn = withPatterns(limits.NeverRestartOn, own.Node, other.OS.NeverRestart)
 			if !other.IsHosts() { // The host is the core of an ALS cluster, and kato owns its processes.
@@ -47,6 +51,7 @@ func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 			}
 		}
 	}
+
 	return limits
 }
 

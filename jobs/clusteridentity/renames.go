@@ -23,6 +23,7 @@ func Renames(cfg *config.Config, cores map[string][]string) (present map[string]
 			problems = append(problems, config.Mistake{Path: fmt.Sprintf("clusters[%d].formerly", i), Text: problem})
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(cores)) {
 		gets, ok := present[name]
 		if !ok && m.marks[name] == nil {
@@ -30,15 +31,18 @@ func Renames(cfg *config.Config, cores map[string][]string) (present map[string]
 		} else if !ok {
 			gets = name
 		}
+
 		if m.keepsHost(gets, name) { // The cluster was split, or has only lost some hosts.
 			continue
 		}
+
 		if k := slices.IndexFunc(m.claimants[name], func(i int) bool { return m.outranks(cfg.Clusters[i].Name, gets, name) }); k >= 0 {
 			i := m.claimants[name][k]
 			problems = append(problems,
 				config.Mistake{Path: fmt.Sprintf("clusters[%d]", i), Text: wrongOwnerProblem(name, gets, cfg.Clusters[i])})
 		}
 	}
+
 	return present, problems
 }
 
@@ -51,10 +55,12 @@ func wrongOwnerProblem(name, gets string, owner config.Cluster) string {
 	} else if gets != name {
 		fix += ", and not below `name: " + gets + "`"
 	}
+
 	if owner.IsHosts() {
 		return fmt.Sprintf("the runs and backups of @%s are of hosts that the config lists under @%s. They would pass to another cluster, "+
 			"which it calls @%s. %s", name, owner.Name, gets, fix)
 	}
+
 	return fmt.Sprintf("the runs and backups of @%s are of the core %s, which the config calls @%s. They would pass to another cluster, "+
 		"which it calls @%s. %s. If only addresses have changed, put the cores' host keys for the new addresses into known_hosts",
 		name, owner.Core, owner.Name, gets, fix)
@@ -77,6 +83,7 @@ func newMatcher(cfg *config.Config, cores map[string][]string) matcher {
 			recordedUnder[mark] = append(recordedUnder[mark], name)
 		}
 	}
+
 	for position, c := range cfg.Clusters {
 		m.marks[c.Name] = marksOf(c)
 		for i, mark := range m.marks[c.Name] {
@@ -84,6 +91,7 @@ func newMatcher(cfg *config.Config, cores map[string][]string) matcher {
 			if i == 0 || runs.IsHostMark(mark) { // A core's first mark is its address, and so is the mark of a plain host.
 				kind = sameAddress
 			}
+
 			for _, name := range recordedUnder[mark] {
 				pair := [2]string{c.Name, name}
 				if m.found[pair] == 0 {
@@ -93,6 +101,7 @@ func newMatcher(cfg *config.Config, cores map[string][]string) matcher {
 			}
 		}
 	}
+
 	return m
 }
 
@@ -125,6 +134,7 @@ func (m matcher) outranks(cluster, rival, name string) bool {
 	if found != own {
 		return found > own
 	}
+
 	return cluster == name || found&sameAddress != 0
 }
 
@@ -135,6 +145,7 @@ func (m matcher) follows(c config.Cluster) (moves bool, problem string) {
 	if m.marks[from] == nil {
 		return from != "", ""
 	}
+
 	stays := m.evidence(from, from)
 	known := m.cores[c.Name] != nil
 	switch {
@@ -148,6 +159,7 @@ func (m matcher) follows(c config.Cluster) (moves bool, problem string) {
 	case stays&sameAddress != 0, stays > m.evidence(c.Name, from), m.evidence(c.Name, c.Name)&sameAddress != 0:
 		return false, ""
 	}
+
 	return false, fmt.Sprintf("@%s and @%s both have new addresses, so alsbot can't tell whose records are whose. "+
 		"If the names were changed at an earlier start, remove this line. "+
 		"If not, change the names first and the addresses afterwards", c.Name, from)

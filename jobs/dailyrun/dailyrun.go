@@ -60,11 +60,13 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	if err != nil {
 		return planner.FailRun(ctx, rp.Ledger, r.ID, err)
 	}
+
 	began := time.Now().UTC().Round(0)
 	day, ours, err := rp.recorded(ctx, r, seen)
 	if err != nil {
 		return err
 	}
+
 	probing, stop := d.CancelOnDecision(ctx, rp.Ledger, r)
 	limited, cancel := context.WithTimeout(probing, readLimit)
 	g := errgroup.Group{}
@@ -76,6 +78,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 			return nil
 		})
 	}
+
 	_ = g.Wait() // Failed reads are listed in the report.
 	cancel()
 	err = rp.survey(ctx, probing, day, silent)
@@ -90,10 +93,12 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	if err := rp.addHealth(ctx, seen, &day, began); err != nil {
 		return err
 	}
+
 	verdict := day.Verdict()
 	if verdict.Data.Night, err = json.Marshal(day.Figures()); err != nil {
 		return fmt.Errorf("writing the daily report: %w", err)
 	}
+
 	details := day.Text()
 	var whole []runs.StepRecord
 	verdict.Whole = (r.Private || r.By.Source == runs.FromLocal) && len(details) < maxInlineDetails
@@ -102,10 +107,12 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	} else if whole, err = rp.storeDetails(ctx, r.ID, details); err != nil {
 		return err
 	}
+
 	notified, err := rp.notificationsOf(ctx, r, seen, day)
 	if err != nil {
 		return err
 	}
+
 	_, err = rp.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged
@@ -117,6 +124,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 		r.Steps = whole
 		return errors.Join(notePromises(tx, day), notified.add(tx))
 	})
+
 	return err
 }
 
@@ -167,6 +175,7 @@ func (rp *Reporter) addHealth(ctx context.Context, seen access.Clusters, day *da
 		if err != nil {
 			return err
 		}
+
 		for i := range seen {
 			c := &day.Clusters[i]
 			c.Cluster = all[i]
@@ -176,6 +185,7 @@ func (rp *Reporter) addHealth(ctx context.Context, seen access.Clusters, day *da
 				c.Roles = own
 			}
 		}
+
 		return nil
 	})
 }
@@ -212,6 +222,7 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *daily.Day, o
 			explained = explained || one.final
 			continue
 		}
+
 		v := one.verdict
 		c.Unread = append(c.Unread, one.history.Unread...)
 		c.Others = append(c.Others, one.history.Others...)
@@ -220,12 +231,14 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *daily.Day, o
 		if why := v.Data.Unseen; why != "" && !explained {
 			c.Unread = append(c.Unread, "its last verified backup can't be seen: "+why)
 		}
+
 		// A warning of `status` is listed here unless the cluster's health has its cause: roles that are down, or an open item.
 		isDown := v.Data.Roles != nil && v.Data.Roles.Down > 0
 		if commands[i] == "status" && v.Concern && !isDown && len(v.Data.OpenItems) == 0 {
 			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
 		}
 	}
+
 	return silent
 }
 
@@ -242,6 +255,7 @@ func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string
 				all[i].history.Name = cluster
 				err = rp.noteOthers(ctx, &all[i].history, got.Results[0].Output, ours, since)
 			}
+
 			all[i].verdict = v
 			all[i].silent = got.Results.Unreached()
 			all[i].err = err
@@ -249,6 +263,7 @@ func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string
 			return nil
 		})
 	}
+
 	_ = g.Wait() // Each reading has its own error.
 	return all
 }
@@ -264,20 +279,24 @@ func (rp *Reporter) noteOthers(ctx context.Context, c *daily.Day, history []byte
 	if err != nil {
 		return err
 	}
+
 	// Ignoring clock differences gives the most candidates.
 	some := report.ByOthers(all, ours, since, func(string) time.Duration { return 0 })
 	if len(some) == 0 {
 		return nil
 	}
+
 	clocks := []model.Step{probe.Clock(model.Core)}
 	for _, a := range some {
 		if a.Node != "" && !slices.ContainsFunc(clocks, func(s model.Step) bool { return s.Node == a.Node }) {
 			clocks = append(clocks, probe.Clock(a.Node))
 		}
 	}
+
 	for i := range clocks {
 		clocks[i].Limit = clockLimit
 	}
+
 	seen, _ := rp.Prober.Probe(ctx, model.Cluster{Name: c.Name}, clocks) // An unreadable clock counts as correct.
 	off := map[string]time.Duration{}
 	now := time.Now()
@@ -290,6 +309,7 @@ func (rp *Reporter) noteOthers(ctx context.Context, c *daily.Day, history []byte
 				fmt.Sprintf("the clock of %s is %s off", clock.Node, prose.Duration(off[clock.Node].Round(time.Minute))))
 		}
 	}
+
 	apart := func(node string) time.Duration { return max(off[model.Core], off[node]) } // The core or the node may have dated the entry.
 	c.Others = report.ByOthers(all, ours, since, apart)
 	return nil

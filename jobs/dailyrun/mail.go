@@ -31,11 +31,13 @@ func subjectOf(title string, day daily.Report) string {
 	for _, c := range day.Clusters {
 		lists = append(lists, c.Health(day.To).List.Needy().WithoutConsequences())
 	}
+
 	isNew := func(p problem.Problem) bool { return p.Since.IsZero() || p.Since.After(day.From) }
 	var named *problem.Line
 	count := 0
 	where := ""
 	namesNew := false
+
 	for _, l := range lists {
 		count += problem.Count(l.All)
 		fresh := l.Where(isNew).Lines()
@@ -47,9 +49,11 @@ func subjectOf(title string, day daily.Report) string {
 			}
 		}
 	}
+
 	if named == nil {
 		return title
 	}
+
 	text := printed.Printable(named.Briefly(), maxInSubject)
 	if len(day.Clusters) > 1 && where != "" || named.Kind == problem.Unreachable {
 		text = "@" + where + ": " + text
@@ -60,6 +64,7 @@ func subjectOf(title string, day daily.Report) string {
 	if more := count - problem.Count(named.All); more > 0 {
 		text += fmt.Sprintf(", and %d more", more)
 	}
+
 	date, _, _ := strings.Cut(title, ": ")
 	return date + ": " + text
 }
@@ -70,27 +75,33 @@ func workOf(tx store.Tx, day daily.Report) (lines []string, err error) {
 		if told.Effect != model.Restart && told.Effect != model.Change || told.After != "" {
 			continue
 		}
+
 		r, _, err := runs.Get(tx, told.ID)
 		if err != nil {
 			return nil, err
 		}
+
 		var names, rebooted []string
 		proof, _ := report.Proved(r)
 		for _, one := range proof.Software() {
 			names = append(names, one.Name)
 		}
+
 		for _, s := range r.Steps {
 			if s.Reboot.State == turn.Rebooted {
 				rebooted = append(rebooted, model.NodeName(s.Step.Node))
 			}
 		}
+
 		say := func(what string, all []string) {
 			if len(all) > 0 {
 				lines = append(lines, what+" on @"+told.Cluster+": "+printed.Printable(prose.JoinAll(prose.Unique(all)), maxInstalled))
 			}
 		}
+
 		say("Installed", names)
 		say("Rebooted", rebooted)
 	}
+
 	return lines, nil
 }

@@ -30,6 +30,7 @@ func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access
 	if r.By.Source != runs.FromSchedule && r.ForSchedule == "" || r.Request.Dry {
 		return nil, nil
 	}
+
 	var all notifications
 	for _, target := range rp.Config.Notify {
 		own := slices.DeleteFunc(slices.Clone(seen), func(c config.Cluster) bool {
@@ -38,16 +39,19 @@ func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access
 		if len(own) == 0 {
 			continue
 		}
+
 		part, err := rp.limitedTo(ctx, r, own, day)
 		if err != nil {
 			return nil, err
 		}
+
 		message := part.Verdict().Lines
 		n := runs.Notification{To: target.Name, Run: r.ID, Cluster: r.Request.Cluster, Text: message[0].Text}
 		var work []string
 		if alert.IsMail(rp.Config, target.Name) {
 			n.Text = subjectOf(n.Text, part)
 		}
+
 		if !rp.Config.HasSlack() { // No message of a run has said what it did.
 			if err := rp.Store.View(ctx, func(tx store.Tx) (err error) {
 				work, err = workOf(tx, part)
@@ -56,9 +60,11 @@ func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access
 				return nil, err
 			}
 		}
+
 		n.Report = rp.bodyOf(message, work, part.Text())
 		all = append(all, n)
 	}
+
 	return all, nil
 }
 
@@ -85,14 +91,17 @@ func (rp *Reporter) bodyOf(message []model.Line, work []string, details string) 
 		}
 		b.WriteString("\n")
 	}
+
 	if len(work) > 0 {
 		b.WriteString(strings.Join(work, "\n") + "\n\n")
 	}
+
 	text := b.String() + strings.Join(append([]string{"Details"}, runview.SmallPrint(message)...), " · ") + "\n\n" + details
 	if len(text) > maxNotifiedBytes {
 		wholeLines := text[:strings.LastIndexByte(text[:maxNotifiedBytes], '\n')+1]
 		text = wholeLines + "… For the whole report, run `alsbot daily` on the alsbot host.\n"
 	}
+
 	if !rp.Config.HasSlack() {
 		text += "\nTo run a command of this report, put `alsbot` before it on the alsbot host.\n"
 	}

@@ -38,12 +38,14 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		// What concerns no single cluster is covered only by a report on all clusters.
 		return seen.Has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(seen, access.AllClusters)
 	}
+
 	err = rp.Store.View(ctx, func(tx store.Tx) error {
 		d = daily.Report{From: from, To: to, Late: late, Own: rp.Rights.Directory.SharedAppWarning()}
 		ours = map[string][]report.Ran{}
 		if r.Slot.IsZero() { // A schedule has its own zone.
 			d.Zone = sharedZone(seen)
 		}
+
 		// These times enclose the period whose records a restore of the store has lost.
 		lostFrom, lostTo, err := auditlog.Forgotten(tx, from)
 		for _, c := range seen {
@@ -53,12 +55,15 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 					day.Closed = append(day.Closed, closed)
 				}
 			}
+
 			if !lostTo.IsZero() && !c.IsHosts() {
 				ours[c.Name] = []report.Ran{{From: lostFrom, To: lostTo}}
 				day.Unread = []string{"alsbot's store was restored, so alsbot can't tell which commands others ran before"}
 			}
+
 			d.Clusters = append(d.Clusters, day)
 		}
+
 		snapshots, unread := series.ReadSnapshots(tx, rp.Config, time.Now())
 		err = errors.Join(err, unread)
 		d.Snapshot = snapshots.Words()
@@ -68,11 +73,13 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		for _, p := range own.Needy().All {
 			d.Own = strings.TrimPrefix(d.Own+"; "+p.Text, "; ")
 		}
+
 		head, bad := auditlog.LastEntry(tx)
 		d.Audit = fmt.Sprintf("%d:%s", head.Seq, head.Hash)
 		return errors.Join(err, bad, rp.runsOf(tx, r.ID, &d, ours, covered), rp.slotsOf(ctx, tx, &d, covered),
 			rp.comingOf(tx, &d, seen, covered))
 	})
+
 	return d, ours, err
 }
 
@@ -113,6 +120,7 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 			}
 		}
 	}
+
 	to = to.In(zone)
 	return to.AddDate(0, 0, -1), to, late
 }
@@ -127,20 +135,24 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *daily.Report, ours map[s
 		if c, ok := rp.Config.Cluster(r.Request.Cluster); ok { // The cluster may have been renamed since.
 			r.Request.Cluster = c.Name
 		}
+
 		cluster := r.Request.Cluster
 		if r.ID == self || !covered(cluster) {
 			return
 		}
+
 		for _, s := range r.Steps {
 			if s.Sent {
 				ours[cluster] = append(ours[cluster], report.Ran{Argv: s.Step.Command(), From: s.Started, To: lastSeen(r, s)})
 			}
 		}
+
 		told := report.RunOf(r)
 		if !r.Ended.Before(d.From) {
 			rp.noteLasting(d, r, newest)
 			lasting.note(r)
 		}
+
 		switch {
 		case r.State == runs.Awaiting && !r.Stalled(): // A stalled run is already approved.
 			d.Waiting = append(d.Waiting, told)
@@ -157,6 +169,7 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *daily.Report, ours map[s
 			}
 		}
 	})
+
 	d.Lasting = append(d.Lasting, lasting.warnings()...)
 	return err
 }
@@ -173,6 +186,7 @@ func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	if r.State == runs.Failed && r.Next.Reword && r.Request.Operation == archives.RestoreSource && r.Request.Has(archives.FlagFile) {
 		return true // Only the search can show that no backup has the path.
 	}
+
 	op, builtIn := ops.Operations.Find(r.Request.Operation)
 	answered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
 	// Reword says that the same command would be refused again. Otherwise a built-in read counts if its node has answered and it had
@@ -196,29 +210,36 @@ func (rp *Reporter) slotsOf(ctx context.Context, tx store.Tx, d *daily.Report, c
 		if !rp.Config.ScheduleWithin(s, covered) {
 			continue
 		}
+
 		at, err := timetable.Parse(s.Cron, s.Timezone)
 		if err != nil {
 			return err
 		}
+
 		st, ok, err := runs.Schedules.Get(tx, s.Key())
 		if err != nil {
 			return err
 		}
+
 		if !ok {
 			continue
 		}
 		if st.Paused != nil {
 			d.Slots.Paused = append(d.Slots.Paused, s.Key())
 		}
+
 		since := slices.MaxFunc([]time.Time{st.Since, d.From}, time.Time.Compare)
 		if err := d.Count(tx, s.Key(), since); err != nil {
 			return err
 		}
+
 		if settled, _ := rp.isCaughtUp(tx, s, st, *d); settled { // Without an answer, the missed time still needs somebody.
 			d.Settled = append(d.Settled, s.Key())
 		}
+
 		times, more := timetable.Between(ctx, at, since.Add(-time.Nanosecond), d.To.Add(-time.Nanosecond))
 		d.Slots.Came += len(times) + more
 	}
+
 	return nil
 }

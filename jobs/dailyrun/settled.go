@@ -49,11 +49,13 @@ func (rp *Reporter) isCaughtUp(tx store.Tx, s config.Schedule, st runs.Schedule,
 	if s.Daily() { // This report takes the place of the missed one.
 		return true, err
 	}
+
 	if st.Request != "" && st.AskedFor.Equal(slots[i].At) {
 		if request, _, unread := runs.Head(tx, st.Request); request.State == runs.Rejected {
 			return true, errors.Join(err, unread)
 		}
 	}
+
 	_, found, unread := runs.CaughtUpBy(tx, own.Request, slots[i].At)
 	return found, errors.Join(err, unread)
 }
@@ -65,6 +67,7 @@ func (rp *Reporter) noteLasting(d *daily.Report, r runs.Run, newest map[string]t
 	if r.By.Source != runs.FromSchedule || r.Ended.Before(newest[key]) {
 		return
 	}
+
 	newest[key] = r.Ended
 	told := report.RunOf(r)
 	d.Lasting = slices.DeleteFunc(d.Lasting, func(old report.Run) bool { return old.By == told.By && old.Cluster == told.Cluster })
@@ -73,6 +76,7 @@ func (rp *Reporter) noteLasting(d *daily.Report, r runs.Run, newest map[string]t
 	if !r.Attention.Announced || isShown || r.Verdict.Lasting != "" {
 		return
 	}
+
 	if i := rp.Config.ScheduleOn(r.By.ID, r.Request.Cluster); i >= 0 && rp.Config.Schedules[i].Report == config.ReportDaily {
 		told.Why = r.Verdict.Summary
 		d.Lasting = append(d.Lasting, told)

@@ -50,13 +50,16 @@ func (p *Pool) Closed() bool {
 func (p *Pool) Kick(id string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if d, ok := p.byRun[id]; ok {
 		d.Nudge()
 		return
 	}
+
 	if p.start == nil {
 		return
 	}
+
 	d := &Driver{Run: id, Wake: make(chan struct{}, 1)}
 	p.byRun[id] = d
 	p.start(d)
@@ -120,6 +123,7 @@ func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r ru
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+
 		woken := false
 		for probing.Err() == nil {
 			select {
@@ -135,10 +139,12 @@ func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r ru
 				}
 			}
 		}
+
 		if woken {
 			d.Nudge()
 		}
 	}()
+
 	return probing, func() {
 		cancel(nil)
 		<-done

@@ -26,10 +26,12 @@ func addCommon(f *reply.Form, tx store.Tx, near access.Clusters) (err error) {
 	if f.Request.Operation != "" {
 		return nil
 	}
+
 	fitting := f.Operations
 	if f.Request.Cluster == "" && !slices.ContainsFunc(near, func(c config.Cluster) bool { return !c.IsHosts() }) {
 		fitting = fitting.For(model.HostsCluster)
 	}
+
 	var names []string
 	uses := map[string]int{}
 	add := func(name string) {
@@ -40,9 +42,11 @@ func addCommon(f *reply.Form, tx store.Tx, near access.Clusters) (err error) {
 			uses[op.Name]++
 		}
 	}
+
 	for _, name := range usual {
 		add(name)
 	}
+
 	if slices.Contains(f.Clusters, f.Request.Cluster) {
 		read := 0
 		err = runs.LatestHeads(tx, f.Request.Cluster, func(r runs.Run) bool {
@@ -53,6 +57,7 @@ func addCommon(f *reply.Form, tx store.Tx, near access.Clusters) (err error) {
 			return read < maxRecent
 		})
 	}
+
 	slices.SortStableFunc(names, func(a, b string) int { return uses[b] - uses[a] })
 	f.Common = names[:min(len(names), maxCommon)]
 	return err

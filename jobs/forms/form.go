@@ -51,11 +51,13 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req model.Request
 	if err != nil {
 		return reply.Form{}, err
 	}
+
 	f := reply.Form{Request: req, Several: len(b.Config.Clusters) > 1,
 		Named: map[model.Named][]reply.Choice{}}
 	groups := b.groupsOf(seen)
 	within := seen
 	chosen := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster })
+
 	if chosen >= 0 {
 		within = groups[chosen].Clusters
 	} else {
@@ -64,13 +66,16 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req model.Request
 			f.Request.Cluster = "" // Let the person choose a cluster.
 		}
 	}
+
 	for _, c := range seen {
 		f.Clusters = append(f.Clusters, c.Name)
 	}
+
 	rules := b.rulesOf(f.Request.Cluster, seen)
 	f.NeedReason = rules.Reason
 	offered := b.Rights.Offered(ctx, by, seen)
 	commands := b.commandsOf(&f, seen, within)
+
 	for _, op := range commands {
 		if words := len(op.Params) > 0 && op.Params[0].Kind == model.KindWords; !words && offered(op) {
 			if !slices.Contains(rules.BreakGlass, string(op.Effect(model.Request{Operation: op.Name}))) {
@@ -79,9 +84,11 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req model.Request
 			f.Operations = append(f.Operations, op)
 		}
 	}
+
 	if chosen >= 0 {
 		b.fitToGroup(&f, within)
 	}
+
 	b.offerGroups(&f, groups)
 	err = b.Store.View(ctx, func(tx store.Tx) error {
 		return errors.Join(fillForm(&f, tx, b.Config, b.Rights, seen), addCommon(&f, tx, b.Rights.Near(seen, channel)))
@@ -112,10 +119,12 @@ func (b *Builder) commandsOf(f *reply.Form, seen, within access.Clusters) model.
 	} else if op, ok := seen.Catalogue(b.Commands).Find(f.Request.Operation); ok { // The person can still choose another cluster.
 		commands = append(commands, op)
 	}
+
 	c, _ := b.Config.Cluster(f.Request.Cluster)
 	for _, h := range c.Hosts {
 		f.AddHost(h.Name, h.Roles)
 	}
+
 	return commands
 }
 
@@ -129,12 +138,14 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 			addChoice(f, model.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
 		}
 	}
+
 	const noPrefix = ""
 	if op, _ := f.Operations.Find(f.Request.Operation); op.Name == alsrestore.Rehearse.Name && op.Kinds == model.OnHosts {
 		addChoice(f, model.NamesBackup, model.Latest, "the latest of every series")
 	} else if op.Name == archives.RestoreSource && op.Definition == "" {
 		addChoice(f, model.NamesBackup, model.Latest, "the newest that has it")
 	}
+
 	err := addBackups(f, tx, f.Request.Cluster, noPrefix)
 	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // A new cluster is restored from the backup of another one.
 		for _, c := range seen {
@@ -143,6 +154,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 			}
 		}
 	}
+
 	read := 0
 	bad := runs.Latest(tx, f.Request.Cluster, func(r runs.Run) bool {
 		read++
@@ -156,19 +168,23 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 				addChoice(f, model.NamesOpenRun, r.ID, label)
 			}
 		}
+
 		if r.Request.Cluster == "" || r.Request.Cluster != f.Request.Cluster {
 			return read < maxRunsRead
 		}
 		if f.Nodes == nil && !r.Cluster.IsHosts() {
 			addSurvey(f, r.Cluster)
 		}
+
 		if r.Verdict != nil && r.Verdict.Data.Patches != nil && f.Named[model.NamesPatch] == nil {
 			for _, name := range r.Verdict.Data.Patches.Names {
 				addChoice(f, model.NamesPatch, name, name)
 			}
 		}
+
 		return read < reply.MaxChoices
 	})
+
 	return errors.Join(err, bad)
 }
 
@@ -197,10 +213,12 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 		if b.FailedRehearsal() {
 			label += ", didn't load in its rehearsal"
 		}
+
 		if !archives.IsUsable(b) && b.Gone == "" && b.Seen == backups.Missing { // The file may be back, and the planner checks again.
 			b.Seen = ""
 			label += ", was missing"
 		}
+
 		if archives.IsUsable(b) && fitsForm(*f, b) {
 			addChoice(f, model.NamesBackup, b.Run, prefix+label)
 			if b.Source != nil && b.Source.Database != "" && prefix == "" {
@@ -208,6 +226,7 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 			}
 		}
 	}
+
 	return err
 }
 
@@ -232,11 +251,13 @@ func addSurvey(f *reply.Form, c model.Cluster) {
 	for i, op := range f.Operations {
 		f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl model.Flag) bool { return !c.HasFlag(fl) })
 	}
+
 	var roles []string
 	for _, n := range c.Nodes[:min(len(c.Nodes), reply.MaxChoices)] {
 		f.Nodes = append(f.Nodes, reply.Choice{Value: n.Name(), Label: n.Name()})
 		roles = append(roles, n.Roles...)
 	}
+
 	slices.Sort(roles)
 	for _, role := range slices.Compact(roles) {
 		if len(f.Roles) < reply.MaxChoices {
@@ -252,6 +273,7 @@ const previewLimit = time.Minute
 func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
+
 	req, op, err := planner.Parse(b.Rights.CommandsFor(ctx, by, b.Commands, grammar.NamedCluster(text), channel), text)
 	if err != nil {
 		return reply.Preview{}, err
@@ -262,6 +284,7 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 	if err := b.Rights.Authorize(ctx, by, op, req); err != nil {
 		return reply.Preview{}, err
 	}
+
 	now := time.Now().UTC().Round(0)
 	r := runs.Run{ID: planner.PreviewID(by, now), Text: req.Command(), Request: req, Effect: op.Effect(req), By: by, Asked: now,
 		State: runs.Planned}
@@ -273,6 +296,7 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 	if err != nil {
 		return reply.Preview{}, err
 	}
+
 	return reply.Preview{Run: r, Guarded: b.Rules.NeedsApproval(r)}, nil
 }
 
@@ -281,6 +305,7 @@ func (b *Builder) Plan(ctx context.Context, r runs.Run) (_ runs.Run, err error) 
 	if err := b.Queues.Admit(ctx, &r); err != nil {
 		return r, err
 	}
+
 	var plan model.Plan
 	if r, err = b.Planner.WithBackupID(ctx, r); err == nil {
 		r.Cluster, plan, err = b.Planner.Build(ctx, r)
@@ -289,6 +314,7 @@ func (b *Builder) Plan(ctx context.Context, r runs.Run) (_ runs.Run, err error) 
 		why, next := reach.Explain(err)
 		return r, &model.Refusal{Text: why, Next: next}
 	}
+
 	r.Plan = &plan
 	return r, nil
 }

@@ -31,6 +31,7 @@ func (b *Builder) markForbidden(tx store.Tx, by runs.Principal, h *reply.Home) (
 		if bad != nil || !known || op.Builtin || cluster == "" || req.Has(model.FlagAt) {
 			return
 		}
+
 		req.Cluster = cluster
 		why, unread := b.Frozen(tx, runs.Run{By: by, Request: req, Effect: op.Effect(req), State: runs.Planned})
 		err = errors.Join(err, unread)
@@ -38,14 +39,18 @@ func (b *Builder) markForbidden(tx store.Tx, by runs.Principal, h *reply.Home) (
 			h.Forbidden[command] = true
 		}
 	}
+
 	for _, c := range h.Clusters {
 		mark(string(c.BackUp()), c.Name)
 	}
+
 	for _, s := range h.Schedules {
 		mark(s.Command, s.Cluster)
 	}
+
 	for _, r := range h.Mine {
 		mark(r.Text, r.Request.Cluster)
 	}
+
 	return err
 }

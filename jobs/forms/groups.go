@@ -53,10 +53,12 @@ func (b *Builder) canTake(g access.Group, op model.Operation, req model.Request)
 	if op.Builtin {
 		return true
 	}
+
 	// A group is Partial if it has clusters that the person may not see. Only a read may leave those out.
 	if effect := op.Effect(req); effect == model.Destroy || effect != model.Read && (g.Partial || needsOneCluster(op)) {
 		return false
 	}
+
 	type sort struct{ hosts, sources bool }
 	kindHasCommand := map[sort]bool{} // The catalogue of each kind of cluster is built only once.
 	for _, c := range g.Clusters {
@@ -69,6 +71,7 @@ func (b *Builder) canTake(g access.Group, op model.Operation, req model.Request)
 			return false
 		}
 	}
+
 	return true
 }
 

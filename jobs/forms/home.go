@@ -47,6 +47,7 @@ func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, er
 	if err != nil {
 		return h, err
 	}
+
 	h.Roles = map[string][]reply.Role{}
 	for _, c := range seen {
 		for _, role := range []reply.Role{reply.Viewer, reply.Operator, reply.Approver} {
@@ -55,6 +56,7 @@ func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, er
 			}
 		}
 	}
+
 	err = b.Store.View(ctx, func(tx store.Tx) error {
 		if h.Clusters, err = report.ReadAll(tx, b.Config, seen, time.Now()); err != nil {
 			return err
@@ -63,6 +65,7 @@ func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, er
 		h.Schedules = schedulesIn(b.Config, h.Coming)
 		return errors.Join(err, b.homeRuns(tx, by, seen, &h), b.markForbidden(tx, by, &h))
 	})
+
 	slices.SortStableFunc(h.Waiting, func(x, y reply.Request) int {
 		return cmp.Or(trueFirst(x.May, y.May), x.Approval.Expires.Compare(y.Approval.Expires))
 	})
@@ -86,6 +89,7 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 		if !seen.Has(r.Request.Cluster) {
 			return nil
 		}
+
 		a, ok, err := runs.GetApproval(tx, r.ID)
 		switch {
 		case r.State == runs.Awaiting && ok && a.State == runs.ApprovalWaiting:
@@ -97,8 +101,10 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 		case r.Effect != model.Read && !r.Request.Dry:
 			h.Running = append(h.Running, r)
 		}
+
 		return err
 	})
+
 	read := 0
 	const everyCluster = ""
 	unlisted := runs.LatestHeads(tx, everyCluster, func(head runs.Run) bool {
@@ -110,6 +116,7 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 		read++
 		return len(h.Mine) < homeRuns && read < homeReadBack
 	})
+
 	return errors.Join(err, unlisted)
 }
 
@@ -119,12 +126,14 @@ func schedulesIn(cfg *config.Config, coming []report.Event) (next []reply.NextRu
 	for _, s := range cfg.Schedules {
 		commands[s.Name+" @"+s.Cluster] = schedule.CommandOf(s)
 	}
+
 	for _, e := range coming {
 		if e.Schedule != "" {
 			next = append(next, reply.NextRun{Name: e.Schedule, Command: commands[e.Schedule+" @"+e.Cluster], Cluster: e.Cluster,
 				Next: e.At, Paused: e.Paused})
 		}
 	}
+
 	slices.SortStableFunc(next, func(a, b reply.NextRun) int { return trueFirst(b.Paused, a.Paused) })
 	return next
 }

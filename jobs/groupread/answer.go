@@ -51,6 +51,7 @@ func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
 	if err != nil && got.verdict.Outcome == "" {
 		got.verdict = failure(r.ID, err)
 	}
+
 	details := got.details()
 	a.member.Verdict = got.row()
 	a.member.Installed = got.installed
@@ -61,6 +62,7 @@ func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
 	} else {
 		a.step.Trouble = a.member.Verdict.Summary
 	}
+
 	a.err = p.storeDetails(ctx, a.step.Blob, details)
 	return a
 }
@@ -86,6 +88,7 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 				Next: model.Advise("Report it with the log lines that name run %s", r.ID)}
 		}
 	}()
+
 	req, op, err := p.requestOf(r, m)
 	switch {
 	case err != nil:
@@ -95,6 +98,7 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 	case req.Operation == groupresult.PatchStatus:
 		return p.readPatches(ctx, r, req)
 	}
+
 	reading, err := p.read(ctx, r, req)
 	return answer{verdict: reading.Verdict, results: reading.Results, guarded: len(op.Who) > 0}, err
 }
@@ -150,19 +154,23 @@ func (a answer) row() *model.Verdict {
 		hasFigures = namesEachNode(*d.CVE) && len(v.Summary) <= maxRow
 		d.CVE = &model.CVEReading{ID: d.CVE.ID, Counts: d.CVE.Counts, RunsIn: d.CVE.RunsIn}
 	}
+
 	row := &model.Verdict{Outcome: model.Failed, Summary: printed.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
 		Data: d, Whole: true}
 	if v.Outcome != model.Succeeded {
 		return row
 	}
+
 	row.Outcome = model.Succeeded
 	row.Screen = v.Screen
 	row.Whole = hasFigures || v.Whole && v.ReportForPeople() == ""
+
 	// A single short line of output replaces the summary, unless the verdict already has the whole answer or a warning.
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
 		row.Summary = line
 		row.Whole = true
 	}
+
 	return row
 }
 
@@ -198,9 +206,11 @@ func (a answer) details() []byte {
 			text.WriteString(strings.TrimRight(part, "\n") + "\n")
 		}
 	}
+
 	if v.Whole && v.Outcome == model.Succeeded { // The verdict has all that the output says.
 		return text.Bytes()
 	}
+
 	for _, res := range slices.DeleteFunc(slices.Clone(a.results), func(res model.Result) bool { return len(res.Output) == 0 }) {
 		output := res.Output
 		if res.Cut { // The first line is incomplete, and masking wouldn't recognize half a secret.
@@ -212,5 +222,6 @@ func (a answer) details() []byte {
 			fmt.Fprintf(text, "  %s\n", bytes.TrimRight(line, "\n"))
 		}
 	}
+
 	return text.Bytes()
 }

@@ -21,6 +21,7 @@ func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op
 	if err != nil {
 		return answer{}, err
 	}
+
 	c, plan, err := p.Planner.Build(ctx, one)
 	if err != nil {
 		return answer{}, err
@@ -28,10 +29,12 @@ func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op
 	if f, stopped := plan.Stopped(); stopped {
 		return answer{}, &model.Refusal{Text: f.Text, Next: f.Fix}
 	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: sentence("Nothing to do: " + plan.Nothing)}
 	if plan.Nothing != "" {
 		return answer{verdict: v}, nil
 	}
+
 	one.Request.Dry = false
 	v.Summary = sentence(impact.Question(ops.OperationOn(c.Kind, req), one.Request, c, plan)) + " " + p.conditions(one)
 	v.Report = queue.DescribePlan(plan)
@@ -39,6 +42,7 @@ func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op
 		v.Summary += " Warning: " + sentence(found[0].Text)
 		v.Concern = true
 	}
+
 	return answer{verdict: v}, nil
 }
 

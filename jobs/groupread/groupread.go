@@ -49,11 +49,13 @@ func Prepare(r *runs.Run, op model.Operation) error {
 		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group", op.Name, why),
 			Next: model.Advise("Name one cluster, as in %s", model.Typed(single.Command()))})
 	}
+
 	for i, m := range r.Members {
 		id := fmt.Sprintf("%s-%d", r.ID, i+1)
 		step := model.Step{Key: "cluster", Name: op.Name, Node: "@" + m.Cluster, Repeatable: true}
 		r.Steps = append(r.Steps, runs.StepRecord{Step: step, ID: id, Blob: id})
 	}
+
 	return nil
 }
 
@@ -83,16 +85,20 @@ func (p *Poller) Poll(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	if err != nil {
 		return err
 	}
+
 	var asking sync.WaitGroup
 	defer asking.Wait()
+
 	reading, stop := d.CancelOnDecision(ctx, p.Ledger, r)
 	defer stop()
+
 	arrivals := make(chan arrival, len(r.Members))
 	for i, m := range r.Members {
 		if m.Verdict == nil {
 			asking.Go(func() { arrivals <- p.ask(reading, r, i) })
 		}
 	}
+
 	return p.collect(reading, r, arrivals)
 }
 
@@ -102,10 +108,12 @@ func (p *Poller) forgetStale(ctx context.Context, r runs.Run) (runs.Run, error) 
 	if !slices.ContainsFunc(r.Steps, stale) {
 		return r, nil
 	}
+
 	return p.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
 		if r.State.Final() {
 			return runs.ErrUnchanged
 		}
+
 		for i, s := range r.Steps {
 			if stale(s) {
 				r.Members[i].Verdict = nil
@@ -113,6 +121,7 @@ func (p *Poller) forgetStale(ctx context.Context, r runs.Run) (runs.Run, error) 
 				r.Steps[i] = runs.StepRecord{Step: s.Step, ID: s.ID, Blob: s.Blob}
 			}
 		}
+
 		return nil
 	})
 }
@@ -125,6 +134,7 @@ func (p *Poller) collect(ctx context.Context, r runs.Run, arrivals chan arrival)
 		if overdue == nil && r.Private && groupresult.Answered(r) > 0 {
 			overdue = time.After(groupresult.ShowAfter)
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-overdue:
@@ -137,6 +147,7 @@ func (p *Poller) collect(ctx context.Context, r runs.Run, arrivals chan arrival)
 			r, err = p.store(ctx, r.ID, some)
 		}
 	}
+
 	if ctx.Err() != nil {
 		return nil
 	}
@@ -149,6 +160,7 @@ func (p *Poller) store(ctx context.Context, id string, some []arrival) (runs.Run
 		if r.State.Final() {
 			return runs.ErrUnchanged
 		}
+
 		for _, a := range some {
 			if err := cmp.Or(a.err, ctx.Err()); err != nil { // An interrupted read says nothing about its cluster.
 				return err
@@ -156,9 +168,11 @@ func (p *Poller) store(ctx context.Context, id string, some []arrival) (runs.Run
 			r.Members[a.index] = a.member
 			r.Steps[a.index] = a.step
 		}
+
 		if groupresult.Answered(*r) < len(r.Members) {
 			return nil
 		}
+
 		v := groupresult.Verdict(*r)
 		r.State = runs.Succeeded
 		r.Verdict = &v
@@ -169,10 +183,12 @@ func (p *Poller) store(ctx context.Context, id string, some []arrival) (runs.Run
 		if !r.Request.Dry { // A dry run with a start would count as a change.
 			r.Started = r.Asked
 		}
+
 		return nil
 	})
 	if err == nil && !r.State.Final() {
 		p.Signal(id)
 	}
+
 	return r, err
 }

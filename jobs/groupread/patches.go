@@ -34,12 +34,14 @@ func (p *Poller) readPatches(ctx context.Context, r runs.Run, req model.Request)
 		known, listed = p.knownPatches(ctx, r, req)
 		return nil
 	})
+
 	waiting, err := p.read(ctx, r, req)
 	_ = both.Wait() // Without the list of all patches, the table says "unknown".
 	got := answer{verdict: waiting.Verdict, results: waiting.Results}
 	if err != nil {
 		return got, err
 	}
+
 	got.installed = installed(known, waiting)
 	if !listed || got.installed == nil {
 		got.installed = nil
@@ -48,6 +50,7 @@ func (p *Poller) readPatches(ctx context.Context, r runs.Run, req model.Request)
 	} else if len(got.installed) > 0 {
 		got.verdict.Report += "installed: " + strings.Join(got.installed, ", ") + "\n"
 	}
+
 	return got, nil
 }
 
@@ -59,6 +62,7 @@ func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req model.Request
 	if err != nil {
 		return list, false
 	}
+
 	seen, err := p.Reader.Prober.Probe(ctx, c, plan.Steps)
 	for i, res := range seen {
 		if err != nil || !res.OK() || res.Cut {
@@ -69,6 +73,7 @@ func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req model.Request
 			return list, true
 		}
 	}
+
 	return list, false
 }
 
@@ -78,6 +83,7 @@ func installed(known kato.PatchList, waiting reader.Result) []string {
 	if count == nil || count.WhyUncertain != "" || len(count.Names) < count.Waiting {
 		return nil
 	}
+
 	names := []string{}
 	for _, patch := range known.Patches {
 		switch waits := slices.Contains(count.Names, patch.Name); {
@@ -87,5 +93,6 @@ func installed(known kato.PatchList, waiting reader.Result) []string {
 			names = append(names, printed.Printable(patch.Name, maxOneLine))
 		}
 	}
+
 	return names
 }

@@ -46,6 +46,7 @@ func (u *Housekeeper) checkClusters(ctx context.Context) {
 	if interval == 0 {
 		return
 	}
+
 	var all sync.WaitGroup
 	for i, c := range u.cfg.Clusters {
 		// The checks are spread over a tenth of the interval, because a bastion refuses many logins at once.
@@ -61,6 +62,7 @@ func (u *Housekeeper) checkClusters(ctx context.Context) {
 			}
 		})
 	}
+
 	all.Wait()
 }
 

@@ -61,6 +61,7 @@ func downIn(d model.Data) roleStates {
 			down[s.Name+" on "+s.Host] = kato.Condition(s.What)
 		}
 	}
+
 	return down
 }
 
@@ -82,6 +83,7 @@ func failedServices(items []machine.ShownItem) roleStates {
 			down[servicePrefix+name+" on "+item.Node] = state
 		}
 	}
+
 	return down
 }
 
@@ -92,6 +94,7 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 	if c.down == nil && len(atWork) == 0 && !hasPrimary(stopped) {
 		return []string{unreadable}
 	}
+
 	// A guarded roll explains only the nodes whose turn it is. It waits for lost sites itself.
 	isRolling := slices.ContainsFunc(atWork, func(r runs.Run) bool { return r.Plan.Roll != nil && r.Plan.Roll.Compares })
 	atWork = slices.DeleteFunc(atWork, func(r runs.Run) bool { return r.Plan.Roll != nil })
@@ -103,6 +106,7 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 			found = append(found, role)
 		}
 	}
+
 	slices.Sort(found)
 	return found
 }
@@ -122,6 +126,7 @@ func (c rolesCheck) reported(in config.Cluster, before []string) (known []string
 			known = append(known, role)
 		}
 	}
+
 	return known
 }
 
@@ -153,10 +158,12 @@ func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWo
 	if id == "" || err != nil {
 		return work, err
 	}
+
 	r, _, err := runs.Get(tx, id)
 	if r.State != runs.Running || err != nil {
 		return work, err
 	}
+
 	machines := cfg.Machines()
 	ids := machines.IDs()
 	// ownName returns what this cluster calls a node of the run, if it is the core or a plain host.
@@ -168,6 +175,7 @@ func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWo
 		}
 		return "", false
 	}
+
 	work.nodes = map[string]bool{}
 	for i, skipped := range r.Skipped() {
 		s := &r.Steps[i]
@@ -176,18 +184,21 @@ func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWo
 			_, isOwn := ownName(s.Step.Node)
 			work.rebooting = work.rebooting || isOwn
 		}
+
 		// A turn is at work from its first step on, for as long as one of its steps is left.
 		isLeft := s.Ended.IsZero() && !skipped && s.Step.Turn.Phase != turn.Pause
 		hasBegun := s.Sent || i > 0 && !r.Steps[i-1].Ended.IsZero() && r.Steps[i-1].Step.Turn.Node == node
 		if r.Plan.Roll == nil || node == "" || !isLeft || !hasBegun {
 			continue
 		}
+
 		if name, isOwn := ownName(node); isOwn {
 			work.nodes[name] = true
 		} else if r.Request.Cluster == c.Name { // The config doesn't list the other nodes of ALS.
 			work.nodes[node] = true
 		}
 	}
+
 	return work, nil
 }
 
@@ -221,6 +232,7 @@ func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []st
 			}
 		}
 	}
+
 	slices.Sort(stopped)
 	return slices.Compact(stopped)
 }

@@ -63,12 +63,14 @@ func (u *Housekeeper) clean(ctx context.Context, r runs.Run, down unreachable) {
 	if !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode) {
 		return
 	}
+
 	var left atomic.Bool
 	var mu sync.Mutex // guards down
 	byNode := map[string][]runs.StepRecord{}
 	for _, s := range r.Steps {
 		byNode[s.Step.Node] = append(byNode[s.Step.Node], s)
 	}
+
 	before := maps.Clone(down)
 	fanout.Each(slices.Sorted(maps.Keys(byNode)), func(node string) string { return node }, func(_ int, node string) {
 		silent := unreachable{}
@@ -82,9 +84,11 @@ func (u *Housekeeper) clean(ctx context.Context, r runs.Run, down unreachable) {
 		defer mu.Unlock()
 		maps.Copy(down, silent)
 	})
+
 	if left.Load() || ctx.Err() != nil {
 		return
 	}
+
 	u.logUnlessDone(ctx, "noting that the nodes of run "+r.ID+" are clean",
 		u.st.Update(ctx, func(tx store.Tx) error { return remoteFilesOf.Delete(tx, r.ID) }))
 }
@@ -111,6 +115,7 @@ func (u *Housekeeper) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRec
 	if err == nil && down[t.InCluster("")] {
 		return false
 	}
+
 	if err == nil {
 		err = u.exec.Clean(ctx, t, s.ID)
 	}
@@ -120,6 +125,7 @@ func (u *Housekeeper) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRec
 	if err != nil {
 		down[t.InCluster("")] = true
 	}
+
 	return err == nil
 }
 
@@ -129,6 +135,7 @@ func (u *Housekeeper) removeTemporary(ctx context.Context, r *runs.Run, s runs.S
 	if err != nil || down[t.InCluster("")] {
 		return false
 	}
+
 	seen, err := u.prober.Probe(ctx, r.Cluster, []model.Step{s.Step}) // Probe applies the step's time limit.
 	if ctx.Err() == nil {
 		u.logNode(r, s, err)
@@ -137,6 +144,7 @@ func (u *Housekeeper) removeTemporary(ctx context.Context, r *runs.Run, s runs.S
 		down[t.InCluster("")] = true
 		return false
 	}
+
 	if status := seen[0].Exit; status != 0 {
 		u.log.Warn("removing temporary files of a run", "run", r.ID, "node", t.Name, "step", s.Step.Line(), "status", status, "output",
 			string(seen[0].Output))
@@ -161,12 +169,14 @@ func (u *Housekeeper) uncleaned(ctx context.Context) (ended []runs.Run, err erro
 			}
 			return bad == nil && len(ended) < cleanupAtOnce
 		}
+
 		err := remoteFilesOf.Scan(tx, store.Range{From: from}, take)
 		if err == nil && bad == nil && len(ended) < cleanupAtOnce {
 			err = remoteFilesOf.Scan(tx, store.Range{}, func(id string, f remoteFiles) bool { return id < from && take(id, f) })
 		}
 		return errors.Join(err, bad)
 	})
+
 	return ended, err
 }
 
@@ -177,6 +187,7 @@ func (u *Housekeeper) cleanup(ctx context.Context) error {
 	for _, r := range ended {
 		byCluster[r.Cluster.Name] = append(byCluster[r.Cluster.Name], r)
 	}
+
 	// Clusters are cleaned in parallel, so that a slow node delays no other cluster.
 	var clusters errgroup.Group
 	clusters.SetLimit(cleanupAtOnce)
@@ -193,6 +204,7 @@ func (u *Housekeeper) cleanup(ctx context.Context) error {
 			return nil
 		})
 	}
+
 	return errors.Join(err, clusters.Wait())
 }
 
@@ -203,11 +215,13 @@ func (u *Housekeeper) outcomeKnown(ctx context.Context, r *runs.Run, down unreac
 	if first < 0 {
 		return true
 	}
+
 	var left remoteFiles
 	err := u.st.View(ctx, func(tx store.Tx) (err error) { left, _, err = remoteFilesOf.Get(tx, r.ID); return err })
 	if err != nil || left.Found { // With Found, the final answers of the nodes have already been posted.
 		return err == nil
 	}
+
 	allKnown := true
 	for i, s := range r.Steps {
 		if i != first && (!s.Unknown || !s.OnNode()) {
@@ -219,5 +233,6 @@ func (u *Housekeeper) outcomeKnown(ctx context.Context, r *runs.Run, down unreac
 		}
 		allKnown = allKnown && known
 	}
+
 	return allKnown
 }

@@ -49,9 +49,11 @@ func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 		}
 		return err
 	})
+
 	if bad != nil {
 		return bad
 	}
+
 	for _, c := range u.cfg.Clusters {
 		bad = errors.Join(bad, u.noteExposed(ctx, c))
 		for _, place := range c.Backup.Fetch {
@@ -60,6 +62,7 @@ func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 			}
 		}
 	}
+
 	return bad
 }
 
@@ -105,12 +108,14 @@ func (u *copyKeeper) checkReturned(ctx context.Context, s *census) error {
 		if was.Seen != backups.Missing {
 			continue
 		}
+
 		seen := ""
 		if err := s.place.Check(ctx, path.Base(was.Place), was); errors.Is(err, copies.ErrOther) {
 			seen = backups.Altered
 		} else if err != nil {
 			return err
 		}
+
 		if err := u.st.Update(ctx, func(tx store.Tx) error {
 			return runs.UpdateBackups(tx, s.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
 				i := slices.IndexFunc(b.Copies, func(c backups.Copy) bool { return c.Place == was.Place && c.Seen == backups.Missing })
@@ -123,6 +128,7 @@ func (u *copyKeeper) checkReturned(ctx context.Context, s *census) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -133,9 +139,11 @@ func recordedIn(where string, list []runs.Backup) (all []runs.Backup) {
 		if i < 0 {
 			continue
 		}
+
 		c := b.Copies[i]
 		// A node can lose an archive with a name that a person chose at any time, so retention keeps its copies too.
 		b.Named = b.NamedByPerson()
+
 		// The copy is judged by its own state, whatever became of the archive on the node.
 		b.Path = c.Place
 		b.Size = c.Size
@@ -144,6 +152,7 @@ func recordedIn(where string, list []runs.Backup) (all []runs.Backup) {
 		b.Copies = []backups.Copy{c}
 		all = append(all, b)
 	}
+
 	return all
 }
 
@@ -155,6 +164,7 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 	for _, b := range recorded {
 		all = append(all, b.Copies[0])
 	}
+
 	var news []runs.Backup
 	message := ""
 	for i, was := range all {
@@ -163,14 +173,17 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 		if unreachableErr == nil {
 			found, probeErr = copies.Probe(ctx, u.cfg, was, all)
 		}
+
 		if ctx.Err() != nil {
 			return nil, nil, ctx.Err()
 		}
+
 		// A copy that was stored on another alsbot host says nothing about this location. After any other error, the remaining copies
 		// aren't probed.
 		if probeErr != nil && copies.Elsewhere(was) == nil {
 			unreachableErr = probeErr
 		}
+
 		switch {
 		case found.Seen == backups.Missing:
 			absent = append(absent, recorded[i])
@@ -188,8 +201,10 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 		default:
 			message = fmt.Sprintf("%s isn't the copy of backup %s any more: its size has changed", was.Place, recorded[i].Run)
 		}
+
 		news = append(news, runs.Backup{Run: recorded[i].Run, Copies: []backups.Copy{found}})
 	}
+
 	away := ""
 	if unreachableErr != nil {
 		away = where
@@ -212,6 +227,7 @@ func (u *copyKeeper) postAboutCopies(ctx context.Context, c config.Cluster, news
 	if news == nil {
 		return nil
 	}
+
 	return u.st.Update(ctx, func(tx store.Tx) error {
 		if err := runs.RecordBackupReadings(tx, c.Name, news, now); err != nil || said == "" {
 			return err
@@ -250,6 +266,7 @@ func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Storage, clust
 	if err != nil {
 		return false, err
 	}
+
 	u.log.Info("retention has removed a copy", "run", b.Run, "file", b.Path)
 	return true, u.st.Update(ctx, func(tx store.Tx) error {
 		return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "copy removed", Run: b.Run, Cluster: cluster,
@@ -262,6 +279,7 @@ func (u *copyKeeper) forgetCopies(ctx context.Context, s *census, gone []string)
 	if len(gone) == 0 {
 		return nil
 	}
+
 	for _, file := range gone {
 		if err := s.place.Forget(ctx, path.Base(file)); ctx.Err() != nil {
 			return ctx.Err()
@@ -271,6 +289,7 @@ func (u *copyKeeper) forgetCopies(ctx context.Context, s *census, gone []string)
 		u.described.Delete(file)
 		u.refused.Delete(file)
 	}
+
 	return u.st.Update(ctx, func(tx store.Tx) error {
 		return runs.UpdateBackups(tx, s.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
 			before := len(b.Copies)

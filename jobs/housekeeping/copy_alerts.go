@@ -68,6 +68,7 @@ func isAnyLocationBehind(tx store.Tx, c config.Cluster) (bool, error) {
 			return true, err
 		}
 	}
+
 	return false, err
 }
 

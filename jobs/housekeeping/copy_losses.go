@@ -46,6 +46,7 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 	if len(s.absent)+len(s.known.Vanished) == 0 {
 		return nil, nil
 	}
+
 	decisions := s.unwanted()
 	isOnNode := map[string]bool{}
 	isListed := map[string]bool{}
@@ -55,6 +56,7 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 			isListed[one.Place] = true
 		}
 	}
+
 	maps.DeleteFunc(s.known.Vanished, func(place string, _ copystore.Loss) bool { return !isListed[place] })
 	fresh := map[string]backups.Copy{}
 	for _, b := range s.absent {
@@ -71,9 +73,11 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 			fresh[b.Run] = one
 		}
 	}
+
 	if len(fresh) == 0 {
 		return forget, nil
 	}
+
 	next := *s
 	if err := u.st.Update(ctx, func(tx store.Tx) error {
 		next.known = s.known
@@ -82,10 +86,12 @@ func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []stri
 	}); err != nil {
 		return nil, err
 	}
+
 	s.known = next.known
 	for _, one := range fresh {
 		_ = s.place.Forget(ctx, path.Base(one.Place)) // This is tried again when the backup stops listing the copy.
 	}
+
 	return forget, nil
 }
 

@@ -23,22 +23,26 @@ func (u *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place
 	if err != nil || len(all) == 0 || by.Name == "" {
 		return err
 	}
+
 	files, err := place.Files(ctx)
 	described, unread := place.Described(ctx)
 	if err = errors.Join(err, unread); err != nil {
 		return err
 	}
+
 	for _, b := range all {
 		for _, one := range b.Copies {
 			name, isHere := copies.In(place.Where, one.Place)
 			if !isHere || files[name] != one.Size || !one.Good() {
 				continue
 			}
+
 			record := offsite.Describe(b, one, by, c.Backup.AgeRecipients)
 			digest := model.DigestOf(record)
 			if known, _ := u.described.Load(one.Place); described[name] && known == digest {
 				continue
 			}
+
 			switch unwritten := place.Update(ctx, record); {
 			case unwritten == nil:
 				u.described.Store(one.Place, digest)
@@ -47,5 +51,6 @@ func (u *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place
 			}
 		}
 	}
+
 	return nil
 }

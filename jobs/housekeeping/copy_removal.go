@@ -26,27 +26,32 @@ func (u *copyKeeper) removeOld(ctx context.Context, s *census) (gone []string, b
 	if err := u.noteRemoving(ctx, s, old); err != nil {
 		return nil, err
 	}
+
 	read := map[string]bool{}
 	for _, b := range old {
 		if at, has := u.refused.Load(b.Path); has && s.now.Sub(at.(time.Time)) < refusalPause {
 			continue
 		}
+
 		if next, ok := backups.Successor(b, s.there, decisions); ok && !read[next.Run] {
 			if err := u.readSuccessor(ctx, s.cluster, s.place, next, s.now); err != nil {
 				return gone, errors.Join(bad, err)
 			}
 			read[next.Run] = true
 		}
+
 		removed, err := u.removeCopy(ctx, s.place, s.cluster.Name, b)
 		if errors.Is(err, copies.ErrUndeletable) {
 			u.refused.Store(b.Path, s.now)
 			err = u.noteRefusal(ctx, s, err)
 		}
+
 		bad = errors.Join(bad, err)
 		if removed {
 			gone = append(gone, b.Path)
 		}
 	}
+
 	return gone, bad
 }
 
@@ -69,6 +74,7 @@ func (u *copyKeeper) noteRefusal(ctx context.Context, s *census, refusal error) 
 	if since < refusalPause {
 		return nil
 	}
+
 	u.log.Warn("retention leaves old copies", "location", s.place.Where, "reason", refusal)
 	s.known.Refused = s.now
 	return u.st.Update(ctx, func(tx store.Tx) error {

@@ -36,6 +36,7 @@ func relateFailure(cfg *config.Config) runs.EndHook {
 		case r.State != runs.Failed || r.Repair.Host != "":
 			return problemstore.FurtherTries.Delete(tx, cfg.ScheduleKey(r.By.ID, c.Name))
 		}
+
 		h, err := healthOf(tx, cfg, c)
 		if err != nil {
 			return nil //nolint:nilerr // If the list can't be read, people hear of the failure as usual.
@@ -68,10 +69,12 @@ func noteRehearsal(cfg *config.Config) runs.EndHook {
 		if r.Request.Operation != alsrestore.Rehearse.Name || r.Request.Definition != "" || r.Request.Dry || r.State != runs.Failed || !isMeant {
 			return nil
 		}
+
 		cluster := rehearsedCluster(cfg, *r)
 		if cluster == "" {
 			return nil
 		}
+
 		// A series that has passed in this run is dated by the run's plan.
 		failure := problemstore.Failure{Run: r.ID, At: r.Asked, Why: printed.Printable(r.Why(), 300)}
 		return problemstore.UpdateBackups(tx, cluster, func(b *problemstore.Backups) {
@@ -81,10 +84,12 @@ func noteRehearsal(cfg *config.Config) runs.EndHook {
 					failed[series.State{Host: work.Node, Name: work.Part.Name()}.String()] = failure
 				}
 			}
+
 			if len(failed) == 0 || len(failed)+len(b.Rehearsals) > maxFailedRehearsals {
 				clear(b.Rehearsals)
 				failed = map[string]problemstore.Failure{"": failure}
 			}
+
 			maps.Copy(b.Rehearsals, failed)
 		})
 	}
@@ -98,12 +103,14 @@ func rehearsedCluster(cfg *config.Config, r runs.Run) string {
 	if from, isNamed := cfg.Cluster(r.Request.Flag(model.FlagFrom)); isNamed {
 		return from.Name
 	}
+
 	var others []string
 	for _, c := range cfg.Clusters {
 		if !c.Scratch && !c.IsHosts() {
 			others = append(others, c.Name)
 		}
 	}
+
 	if len(others) != 1 {
 		return ""
 	}

@@ -24,6 +24,7 @@ func reportFailedFollower(tx store.Tx, r *runs.Run, mentions bool) error {
 	if r.State == runs.Succeeded {
 		return nil
 	}
+
 	row := runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster,
 		Text: fmt.Sprintf("`%s`, which alsbot started after run %s, didn't succeed (%s): %s. To see it, type `run %s`.", r.Brief(), r.After,
 			r.State, strings.TrimSuffix(r.Why(), "."), r.ID)}
@@ -33,5 +34,6 @@ func reportFailedFollower(tx store.Tx, r *runs.Run, mentions bool) error {
 	if mentions {
 		row.Kind, row.Run = runs.PostFailure, r.ID
 	}
+
 	return runs.Post(tx, row)
 }

@@ -104,6 +104,7 @@ func (u *Housekeeper) Run(ctx context.Context) error {
 		})
 		return nil
 	})
+
 	g.Go(func() error { u.catchUpCopies(gctx); return nil })
 	g.Go(func() error { u.refreshAfterMutes(gctx); return nil })
 	tokens := u.st.Watch(gctx, problemstore.RefusedTokens.Name)
@@ -113,6 +114,7 @@ func (u *Housekeeper) Run(ctx context.Context) error {
 		}
 		return nil
 	})
+
 	if len(u.cfg.Store.Snapshots.To) > 0 {
 		g.Go(func() error {
 			every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
@@ -121,6 +123,7 @@ func (u *Housekeeper) Run(ctx context.Context) error {
 			return nil
 		})
 	}
+
 	g.Go(func() error {
 		every(gctx, cleanupEvery, func(ctx context.Context, _ time.Duration) {
 			u.logUnlessDone(ctx, "cleaning up after runs on nodes", u.cleanup(ctx))
@@ -130,14 +133,17 @@ func (u *Housekeeper) Run(ctx context.Context) error {
 		})
 		return nil
 	})
+
 	g.Go(func() error {
 		u.whilePending(gctx, rechecks.Name, recheckEvery, "looking again at what runs have restarted", u.recheckRoles)
 		return nil
 	})
+
 	g.Go(func() error {
 		u.whilePending(gctx, runs.ApprovalsBucket, remindEvery, "reminding approvers", u.remindApprovers)
 		return nil
 	})
+
 	return g.Wait()
 }
 
@@ -178,10 +184,12 @@ func (u *Housekeeper) housekeeping(ctx context.Context, passed time.Duration) {
 	} else { // After a start, the snapshot that is due gets its chance first.
 		u.logUnlessDone(ctx, "following the problems of alsbot itself", u.followOwn(ctx))
 	}
+
 	by, err := u.retentionTime(ctx, time.Now(), passed)
 	if err == nil {
 		err = u.prune(ctx, by)
 	}
+
 	u.logUnlessDone(ctx, "removing old records", err)
 	u.logUnlessDone(ctx, "looking at backups and nodes", u.followAll(ctx))
 	u.logUnlessDone(ctx, "removing old packages from hosts", u.expireKept(ctx, time.Now()))

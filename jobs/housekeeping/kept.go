@@ -48,11 +48,13 @@ func (u *Housekeeper) currentSuspects(ctx context.Context, now time.Time) (curre
 				}
 			}
 		}
+
 		return err
 	})
 	if err != nil || len(all) == 0 {
 		return current, err
 	}
+
 	return current, u.st.Update(ctx, func(tx store.Tx) error {
 		return machinestore.ApplyEverywhere(tx, failedhost.Aged{At: now, Current: current})
 	})
@@ -68,21 +70,25 @@ func (u *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.T
 				if now.Sub(set.At) <= c.OS.UndoWithin {
 					continue
 				}
+
 				if _, known := isOver[set.Run]; !known {
 					var unread error
 					isOver[set.Run], unread = u.needsNoUndo(tx, c, set, now, suspect)
 					err = errors.Join(err, unread)
 				}
+
 				if isOver[set.Run] {
 					due[host] = append(due[host], set)
 				}
 			}
 		}
+
 		return err
 	})
 	if err != nil || len(due) == 0 {
 		return err
 	}
+
 	var steps []model.Step
 	for host, sets := range due {
 		var names []string
@@ -91,6 +97,7 @@ func (u *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.T
 		}
 		steps = append(steps, stepExpire.Probe(host, apt.ExpireCommand(names)).Tolerated())
 	}
+
 	results, err := u.prober.Probe(ctx, model.Cluster{Name: c.Name, Kind: model.HostsCluster}, steps)
 	return errors.Join(err, u.st.Update(ctx, func(tx store.Tx) (err error) {
 		for _, r := range results {

@@ -20,14 +20,17 @@ type logOnce struct {
 func (m *logOnce) changed(of, wrong string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.said[of] == wrong {
 		return false
 	}
+
 	if wrong == "" {
 		delete(m.said, of)
 	} else {
 		m.said[of] = wrong
 	}
+
 	return true
 }
 

@@ -22,17 +22,20 @@ func (u *Housekeeper) resolveLostStep(ctx context.Context, r *runs.Run, i int, d
 	if err != nil || down[t] {
 		return false, err
 	}
+
 	// The config now leads to another runs directory, which knows nothing about the step.
 	if now := worker.RunsDirID(t); s.Place != "" && s.Place != now {
 		return false, u.warnOnce(ctx, *r, fmt.Sprintf("alsbot sent run %s (%s) to %s, but the config now names %s. "+
 			"It may still be running at the old place: check that before you change anything on @%s.",
 			r.ID, r.Brief(), s.Place, now, r.Request.Cluster))
 	}
+
 	held, err := u.exec.List(ctx, t)
 	if err != nil {
 		down[t] = true
 		return false, err
 	}
+
 	u.logNode(r, s, nil)
 	switch stateOf(held, s.ID) {
 	case executor.Running, executor.Orphan: // An orphan is alive without the wrapper that started it.
@@ -42,10 +45,12 @@ func (u *Housekeeper) resolveLostStep(ctx context.Context, r *runs.Run, i int, d
 	case executor.Finished:
 		lctx, cancel := context.WithTimeout(ctx, lateOutput)
 		defer cancel()
+
 		exit, err := u.engine.Collect(lctx, r, i, t)
 		if exit.State != executor.Finished {
 			return false, err
 		}
+
 		what := fmt.Sprintf("ended on %s with exit status %d", t.Name, exit.Status)
 		if err != nil {
 			what += ", and not all of its output could be read: " + err.Error()
@@ -87,6 +92,7 @@ func (u *Housekeeper) recordOutcome(ctx context.Context, r *runs.Run, i int, wha
 			runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}), runs.Post(tx, runs.Outgoing{Kind: runs.PostOutput, Run: r.ID}),
 			runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster, Text: text}))
 	})
+
 	return err
 }
 

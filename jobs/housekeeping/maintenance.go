@@ -39,16 +39,19 @@ func (u *Housekeeper) watchMaintenance(ctx context.Context) error {
 	errs := make([]error, len(u.cfg.Clusters))
 	g := errgroup.Group{}
 	g.SetLimit(probesAtOnce)
+
 	for i, c := range u.cfg.Clusters {
 		if c.IsHosts() { // Plain hosts have no maintenance mode.
 			continue
 		}
+
 		g.Go(func() error {
 			began := time.Now()
 			mode, needed := u.maintenance(ctx, c)
 			if ctx.Err() != nil {
 				return nil
 			}
+
 			errs[i] = u.st.Update(ctx, func(tx store.Tx) error {
 				if mode == "" {
 					return report.RecordFailure(tx, noRun, c.Name, readMaintenance, began.UTC().Round(0))
@@ -61,9 +64,11 @@ func (u *Housekeeper) watchMaintenance(ctx context.Context) error {
 				}
 				return u.follow(tx, c, alert.Pass{})
 			})
+
 			return nil
 		})
 	}
+
 	return errors.Join(append(errs, g.Wait())...)
 }
 
@@ -77,20 +82,24 @@ func (u *Housekeeper) maintenance(ctx context.Context, c config.Cluster) (mode s
 	if !ok {
 		return "", false
 	}
+
 	cluster := model.Cluster{Name: c.Name, Kato: c.Kato}
 	plan, err := op.Plan(req, cluster, nil)
 	if err != nil {
 		return "", false
 	}
+
 	seen, err := u.prober.Probe(ctx, cluster, append(plan.Steps, precheck.NoneNeedsMaintenance.Probes(cluster)...))
 	if err != nil {
 		u.log.Debug("looking at maintenance mode", "cluster", c.Name, "error", err)
 		return "", false
 	}
+
 	v := op.Judge(req, cluster, plan, seen)
 	if v.Outcome != model.Succeeded {
 		return "", false
 	}
+
 	_, needed = precheck.NoneNeedsMaintenance.Finding(cluster, seen)
 	return v.Data.Maintenance, needed
 }
@@ -147,6 +156,7 @@ func turnedOn(tx store.Tx, cluster string, began time.Time) (who *runs.Run, sinc
 		if r.Effect == model.Read {
 			return true
 		}
+
 		n++
 		held = held || r.State == runs.Running || r.Ended.After(began)
 		if on, at := switched(r); at.After(since) {
@@ -156,8 +166,10 @@ func turnedOn(tx store.Tx, cluster string, began time.Time) (who *runs.Run, sinc
 				who = &r
 			}
 		}
+
 		return n < lookBack && !held
 	})
+
 	if since.Before(off) {
 		who = nil
 	}

@@ -37,6 +37,7 @@ func (u *Housekeeper) catchUpCopies(ctx context.Context) {
 			return
 		case <-u.copiesChanged:
 		}
+
 		for _, c := range u.cfg.Clusters {
 			if len(c.Backup.Fetch) > 0 {
 				u.logUnlessDone(ctx, "making up missing copies of @"+c.Name, u.catchUpNext(ctx, c, complete))
@@ -115,6 +116,7 @@ func (u *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, all [
 	if err != nil {
 		return none, err
 	}
+
 	var silent []string
 	for _, g := range gaps {
 		cluster := g.Maker.Cluster
@@ -128,12 +130,14 @@ func (u *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, all [
 				silent = append(silent, r.Node)
 			}
 		}
+
 		states := archives.States(results, archives.ListID, files)
 		g.Files = slices.DeleteFunc(files, func(a runs.Backup) bool { return !archives.IsPresent(states[a.Run]) })
 		if len(g.Files) > 0 {
 			return g, nil
 		}
 	}
+
 	return none, err
 }
 

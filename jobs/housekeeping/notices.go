@@ -40,6 +40,7 @@ func mentionPeople(cfg *config.Config) runs.EndHook {
 		case call.Due:
 			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: r.ID})
 		}
+
 		return errors.Join(err, mentionRequester(tx, cfg, r))
 	}
 }
@@ -56,11 +57,13 @@ func mentionRequester(tx store.Tx, cfg *config.Config, r *runs.Run) error {
 	if isMade, err := escalation.IsMadeByMember(tx, *r); isMade || err != nil {
 		return err
 	}
+
 	n := cfg.NoticeIn(r.Origin.Channel)
 	late := n.After > 0 && r.Ended.Sub(r.Asked) > n.After
 	waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // The run ended while it waited.
 	began := r.Effect != model.Read && (!r.Started.IsZero() || waited || r.IsSequence())
 	mentions := func(s runs.State) bool { return slices.Contains(n.Mention, string(s)) }
+
 	// A sequence that stopped is also judged by the state of the member at which it stopped.
 	if r.IsSequence() && r.Turn() < len(r.Members) && mentions(r.Members[r.Turn()].State) {
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostNotice, Run: r.ID})
@@ -83,6 +86,7 @@ func alarmAbout(r runs.Run) string {
 		gate.IsAskedAhead(r) && r.Ended.Sub(r.Asked) >= r.At.Sub(r.Asked)/2 && hasInstalledNothing(r): // It has waited for staging in vain.
 		return fmt.Sprintf("⚠️ `%s`: %s %s", r.BriefWithoutTime(), r.Verdict.Summary, r.Verdict.Next.Text)
 	}
+
 	return ""
 }
 
@@ -117,15 +121,18 @@ func reportStoppedSequence(cfg *config.Config) runs.EndHook {
 		if !r.IsSequence() || r.At.IsZero() || r.State != runs.Failed || r.MayHaveRun {
 			return nil
 		}
+
 		m := r.Members[r.Turn()]
 		if m.Began || m.State == runs.Rejected {
 			return nil
 		}
+
 		if m.Run != "" {
 			if own, _, err := runs.Get(tx, m.Run); err != nil || !own.At.IsZero() { // The first run raises its own alarm.
 				return err
 			}
 		}
+
 		about := *r
 		about.Request.Cluster = m.Cluster
 		text := fmt.Sprintf("⛔ `%s` %s. To go on there, type `retry %s`.", r.BriefWithoutTime(), r.Trouble, r.ID)
@@ -142,12 +149,14 @@ func countFailures(cfg *config.Config) runs.EndHook {
 		if r.By.Source != runs.FromSchedule || r.State == runs.Cancelled || unapproved {
 			return nil
 		}
+
 		s, ok, err := runs.Schedules.Get(tx, cfg.ScheduleKey(r.By.ID, r.Request.Cluster))
 		// A run doesn't count if the schedule's command changed while it was open.
 		commandChanged := r.Asked.Before(s.From) && r.Ended.After(s.From)
 		if err != nil || !ok || commandChanged {
 			return err
 		}
+
 		if r.State == runs.Succeeded {
 			if s.Failing != "" { // This success ends a series of failures.
 				err = runs.Post(tx, runs.Outgoing{Kind: runs.PostNotice, Run: r.ID})
@@ -158,6 +167,7 @@ func countFailures(cfg *config.Config) runs.EndHook {
 		} else {
 			err = countFailure(tx, cfg, *r, &s)
 		}
+
 		return errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
 	}
 }
@@ -169,11 +179,13 @@ func countFailure(tx store.Tx, cfg *config.Config, r runs.Run, s *runs.Schedule)
 	if !isCaughtUp {
 		s.Failures++
 	}
+
 	_, isSuppressed, unread := problemstore.Suppressions.Get(tx, r.ID)
 	if s.Failing == "" {
 		s.Failing = r.ID
 		return errors.Join(err, unread)
 	}
+
 	first, wasSuppressed, unknown := problemstore.Suppressions.Get(tx, s.Failing)
 	if wasSuppressed && (!isSuppressed || first.Thread == "") {
 		s.Failing = r.ID
@@ -204,6 +216,7 @@ func (u *Housekeeper) remindApprovers(ctx context.Context) (pending bool, err er
 				err = errors.Join(err, unread)
 				continue
 			}
+
 			open[id] = true
 			pending = true
 			a, ok, unread := runs.GetApproval(tx, id)
@@ -213,15 +226,19 @@ func (u *Housekeeper) remindApprovers(ctx context.Context) (pending bool, err er
 			if ok && !done && span >= remindLeast && inSecondHalf {
 				due = append(due, id)
 			}
+
 			err = errors.Join(err, unread, bad)
 		}
+
 		const noLimit = 0
 		err = errors.Join(err, reminded.DeleteFunc(tx, store.Range{}, noLimit, func(id string, _ time.Time) bool { return !open[id] }))
 		for _, id := range due {
 			err = errors.Join(err, reminded.Put(tx, id, now), runs.Post(tx, runs.Outgoing{Kind: runs.PostReminder, Run: id}))
 		}
+
 		return err
 	})
+
 	return pending, err
 }
 

@@ -17,6 +17,7 @@ func (u *Housekeeper) offload(ctx context.Context, c config.Cluster) error {
 	if u.cfg.KeepOnHostNow(c) == 0 {
 		return nil
 	}
+
 	id := ""
 	err := u.st.Update(ctx, func(tx store.Tx) error {
 		freezes, err := report.FreezesOn(tx, u.cfg, c, time.Now())
@@ -33,5 +34,6 @@ func (u *Housekeeper) offload(ctx context.Context, c config.Cluster) error {
 	if id != "" && err == nil {
 		u.engine.Kick(id)
 	}
+
 	return err
 }

@@ -43,6 +43,7 @@ func (u *Housekeeper) followAll(ctx context.Context) (err error) {
 			return u.follow(tx, c, alert.Pass{})
 		}))
 	}
+
 	return err
 }
 

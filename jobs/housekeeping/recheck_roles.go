@@ -47,10 +47,12 @@ func (u *Housekeeper) recheckRoles(ctx context.Context) (pending bool, _ error) 
 	}); err != nil {
 		return pending, err
 	}
+
 	var bad error
 	for _, id := range due {
 		bad = errors.Join(bad, u.recheckRun(ctx, id))
 	}
+
 	return pending, bad
 }
 
@@ -61,27 +63,32 @@ func (u *Housekeeper) recheckRun(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
+
 	began := time.Now().UTC().Round(0)
 	fallen := ""
 	if r.Plan != nil && began.Sub(r.Ended) < recheckAfter+recheckBy {
 		fallen, err = u.fallenSince(ctx, r)
 	}
+
 	if ctx.Err() != nil {
 		return nil
 	}
 	if err != nil {
 		u.log.Debug("looking again at what a run restarted", "run", id, "error", err)
 	}
+
 	_, err = u.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
 		if fallen == "" {
 			return rechecks.Delete(tx, id)
 		}
+
 		lastChange, err := runs.LastChange(tx, r.Request.Cluster)
 		holder, bad := runs.Holder(tx, r.Request.Cluster, id) // The holder is another run that is running or lost there.
 		err = errors.Join(err, bad, rechecks.Delete(tx, id))
 		if lastChange != id || holder != "" {
 			return err
 		}
+
 		text := fmt.Sprintf("%s after run %s (%s) ended, %s. To see all roles, type `status @%s`; for the cause, `logs @%s`.",
 			began.Sub(r.Ended).Round(time.Second), id, r.Brief(), fallen, r.Request.Cluster, r.Request.Cluster)
 		r.Rechecked = &runs.Later{At: began, Text: text}
@@ -91,6 +98,7 @@ func (u *Housekeeper) recheckRun(ctx context.Context, id string) error {
 			runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id}),
 			runs.Post(tx, runs.Outgoing{Kind: runs.PostFollowUp, Run: id, Text: text}))
 	})
+
 	return err
 }
 

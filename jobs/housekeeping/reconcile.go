@@ -64,6 +64,7 @@ func (u reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 	if err != nil {
 		return found, err
 	}
+
 	var mu sync.Mutex
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(probesAtOnce)
@@ -73,16 +74,19 @@ func (u reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 			if gctx.Err() != nil {
 				return gctx.Err()
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
 				found.Silent = append(found.Silent, err.Error())
 				return nil
 			}
+
 			found.Nodes = append(found.Nodes, t.Name)
 			return u.compare(gctx, t.Name, held, &found)
 		})
 	}
+
 	err = g.Wait()
 	slices.Sort(found.Nodes)
 	slices.Sort(found.Silent)
@@ -105,13 +109,16 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 			}
 			found.Unnamed = append(found.Unnamed, instead)
 		}
+
 		var names []string
 		if !c.IsHosts() {
 			names = []string{model.Core}
 		}
+
 		for _, n := range nodes {
 			names = append(names, n.Name())
 		}
+
 		for _, name := range names {
 			t, err := reach.Target(c, nodes, name)
 			if err != nil {
@@ -125,6 +132,7 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 			}
 		}
 	}
+
 	return slices.Collect(maps.Values(all)), nil
 }
 
@@ -138,6 +146,7 @@ func (u reconciler) nodesSeen(ctx context.Context, cluster string, why error) (n
 			return len(r.Cluster.Nodes) == 0
 		})
 	})
+
 	nodes = last.Cluster.Nodes
 	if len(nodes) == 0 {
 		return nil, says + ". No recorded run has seen any, so alsbot tried only its core", err
@@ -156,18 +165,22 @@ func (u reconciler) compare(ctx context.Context, node string, held []executor.He
 			if err != nil {
 				return err
 			}
+
 			says := "unknown"
 			if ok {
 				says = storedState(r, h)
 			}
+
 			if says == "" {
 				found.Known++
 				continue
 			}
+
 			found.Found = append(found.Found, NodeCommand{
 				Node: node, ID: h.ID, Run: run, Command: h.Command, State: h.State, Status: h.Status, Size: h.Size, At: h.At, Store: says,
 			})
 		}
+
 		return nil
 	})
 }
@@ -193,5 +206,6 @@ func storedState(r runs.Run, h executor.Held) string {
 	case *r.Steps[i].Exit != h.Status:
 		return fmt.Sprintf("%s, exit %d", r.State, *r.Steps[i].Exit)
 	}
+
 	return ""
 }

@@ -31,8 +31,10 @@ func (u *Housekeeper) reportSlowRepairs(ctx context.Context) error {
 				steps = append(steps, r)
 			}
 		}
+
 		return err
 	})
+
 	for _, step := range steps {
 		_, unsaid := u.ledger.Transition(ctx, step.After, runs.System, func(tx store.Tx, patch *runs.Run) error {
 			if !patch.Repair.InProgress() || patch.Repair.Late || time.Since(patch.Ended) < slowRepair {
@@ -45,5 +47,6 @@ func (u *Housekeeper) reportSlowRepairs(ctx context.Context) error {
 		})
 		err = errors.Join(err, unsaid)
 	}
+
 	return err
 }

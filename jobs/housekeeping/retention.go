@@ -30,20 +30,24 @@ func (u *Housekeeper) retentionTime(ctx context.Context, now time.Time, passed t
 		if err != nil {
 			return err
 		}
+
 		if !ok {
 			if last, err = lastRequest(tx, now); err != nil {
 				return err
 			}
 		}
+
 		by = last.Add(2 * passed)
 		if now.Before(by) {
 			by = now
 		}
+
 		if ok && !by.After(last) {
 			return nil // A clock that is behind must not move the stored time back.
 		}
 		return lastPrune.Put(tx, "old by", by.UTC().Round(0))
 	})
+
 	return by, err
 }
 
@@ -68,6 +72,7 @@ func (u *Housekeeper) prune(ctx context.Context, now time.Time) error {
 		if err != nil || len(old) == 0 {
 			return errors.Join(err, u.pruneRest(ctx, now, limit))
 		}
+
 		for _, r := range old {
 			for _, s := range r.Steps {
 				if err := u.st.DeleteBlob(ctx, s.Blob); err != nil {
@@ -75,6 +80,7 @@ func (u *Housekeeper) prune(ctx context.Context, now time.Time) error {
 				}
 			}
 		}
+
 		if err := u.st.Update(ctx, func(tx store.Tx) error { return forgetRuns(tx, old) }); err != nil {
 			return err
 		}
@@ -102,6 +108,7 @@ func (u *Housekeeper) pruneRest(ctx context.Context, now, limit time.Time) error
 	for _, s := range u.cfg.Schedules {
 		bad = append(bad, update(func(tx store.Tx) error { return runs.ForgetSlots(tx, s.Key(), keepSlots, 10*pruneAtOnce) }))
 	}
+
 	return errors.Join(bad...)
 }
 

@@ -95,6 +95,7 @@ func shareMirror(tx store.Tx, cfg *config.Config, s config.Schedule, r runs.Run)
 			return first.Suppression, first.Schedule != s.Key() && r.Effect == model.Read, err
 		}
 	}
+
 	first = problemstore.Mirror{Thread: r.ID, Informed: cfg.Notified(string(runs.Failed), c.Name), Schedule: s.Key()}
 	return h, false, errors.Join(err, problemstore.Mirrors.Put(tx, key, first))
 }
@@ -119,6 +120,7 @@ func (f failure) causes() (subjects []string) {
 		}
 		subjects = append(subjects, cause)
 	}
+
 	return prose.Unique(subjects)
 }
 

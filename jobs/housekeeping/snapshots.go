@@ -20,9 +20,11 @@ func (u *Housekeeper) takeSnapshots(ctx context.Context) error {
 	if err != nil || len(due) == 0 {
 		return err
 	}
+
 	taken, err := snapshots.Take(ctx, u.cfg, u.st, runs.System, due)
 	for _, warning := range taken.Warnings {
 		u.log.Warn("removing old snapshots", "reason", warning)
 	}
+
 	return errors.Join(err, u.followOwn(ctx))
 }

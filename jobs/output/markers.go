@@ -43,14 +43,17 @@ func (f *markerFilter) Read(p []byte) (int, error) {
 		if !f.dropping {
 			f.pending = piece
 		}
+
 		f.inLine = errors.Is(err, bufio.ErrBufferFull)
 		if !f.inLine {
 			f.err = err
 		}
 	}
+
 	if len(f.pending) == 0 {
 		return 0, f.err
 	}
+
 	n := copy(p, f.pending)
 	f.pending = f.pending[n:]
 	return n, nil

@@ -36,15 +36,18 @@ func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte,
 	if err != nil {
 		return nil, 0, false, err
 	}
+
 	if len(r.Steps) > maxSteps && r.Cluster.IsLarge() {
 		size = r.Printed()
 		tail, _, _, err = rd.excerptOf(ctx, r, newestSteps(r), max)
 		return tail, size, false, err
 	}
+
 	all := make([]int, len(r.Steps))
 	for i := range all {
 		all[i] = i
 	}
+
 	return rd.excerptOf(ctx, r, all, max)
 }
 
@@ -59,6 +62,7 @@ func newestSteps(r runs.Run) (indexes []int) {
 			indexes = append(indexes, i)
 		}
 	}
+
 	slices.SortStableFunc(indexes, func(a, b int) int {
 		switch aFailed, bFailed := r.Steps[a].Bad(), r.Steps[b].Bad(); {
 		case aFailed == bFailed:
@@ -68,6 +72,7 @@ func newestSteps(r runs.Run) (indexes []int) {
 		}
 		return -1
 	})
+
 	return indexes[len(indexes)-min(len(indexes), maxSteps):]
 }
 
@@ -84,28 +89,34 @@ func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, max 
 		if parts[k], err = rd.Tail(ctx, s, max); err != nil {
 			return nil, 0, false, err
 		}
+
 		unread := s.Size - int64(len(parts[k]))
 		whole = whole && unread == 0
 		if parts[k], err = io.ReadAll(withoutMarkers(r, i, bytes.NewReader(parts[k]))); err != nil {
 			return nil, 0, false, err
 		}
+
 		size += unread + int64(len(parts[k]))
 		if len(r.Steps) == 1 {
 			return parts[k], size, whole, nil
 		}
+
 		var b bytes.Buffer
 		if err := writeLabelled(&b, r, i, bytes.NewReader(parts[k])); err != nil {
 			return nil, 0, false, err
 		}
+
 		parts[k] = b.Bytes()
 		rooms[k] = slackSize(b.Bytes())
 	}
+
 	// Share out max, the smallest output first, so that what a step doesn't need goes to the larger ones.
 	most := 0 // the largest share of a step with which all steps fit
 	for i, n := range slices.Sorted(slices.Values(rooms)) {
 		most = max / (len(rooms) - i)
 		max -= min(n, most)
 	}
+
 	for i, p := range parts {
 		if rooms[i] > most {
 			whole = false
@@ -113,6 +124,7 @@ func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, max 
 		}
 		tail = append(tail, p...)
 	}
+
 	return tail, size, whole, nil
 }
 
@@ -133,6 +145,7 @@ func shortened(part []byte, most int) []byte {
 			break
 		}
 	}
+
 	if at == len(lines) {
 		at--
 		prefix, line, _ := bytes.Cut(lines[at], []byte(labelEnd))
@@ -141,6 +154,7 @@ func shortened(part []byte, most int) []byte {
 		}
 		lines[at] = slices.Concat(prefix, []byte(labelEnd), line)
 	}
+
 	return append(bytes.Join(append(lines[:1], lines[at:]...), nil), '\n')
 }
 
@@ -177,6 +191,7 @@ func (m *labeller) Write(p []byte) (int, error) {
 		b.WriteByte(c)
 		m.last = c
 	}
+
 	_, err := m.to.Write(b.Bytes())
 	return len(p), err
 }
@@ -206,6 +221,7 @@ func (rd *Reader) Tail(ctx context.Context, s runs.StepRecord, max int) ([]byte,
 			return nil, fmt.Errorf("reading the output of %s: %w", s.ID, err)
 		}
 	}
+
 	p = p[:n]
 	if int64(n) < s.Size {
 		p = dropPartialStart(p)
@@ -233,14 +249,17 @@ func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, form 
 	if r.IsSequence() {
 		return rd.writeMembers(ctx, r, w, form)
 	}
+
 	for i, s := range r.Steps {
 		if form == Failures && !s.Bad() && !s.InFlight() {
 			continue
 		}
+
 		var from io.Reader = &blobReader{st: rd.Store, ctx: ctx, name: s.Blob}
 		if form != Unchanged {
 			from = withoutMarkers(r, i, from)
 		}
+
 		labelled := form == Labelled || form == Failures || r.OnGroup()
 		if !labelled || len(r.Steps) == 1 {
 			_, err = io.Copy(w, from)
@@ -251,6 +270,7 @@ func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, form 
 			return fmt.Errorf("reading the output of run %s: %w", id, err)
 		}
 	}
+
 	return nil
 }
 

@@ -23,5 +23,6 @@ func (rd *Reader) writeMembers(ctx context.Context, seq runs.Run, w io.Writer, f
 			return err
 		}
 	}
+
 	return nil
 }

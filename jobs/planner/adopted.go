@@ -31,6 +31,7 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 	if !loadsBackups(op) || (r.Effect == model.Destroy && !op.Scratch) || r.OnGroup() {
 		return r
 	}
+
 	// Only the records are read, because a request is answered without waiting for a node.
 	c, _ := p.Config.Cluster(r.Request.Cluster)
 	cluster := model.Cluster{Name: c.Name, Kind: configured.Kind(c), Nodes: reach.Hosts(c), Asked: r.Asked, Scratch: c.Scratch,
@@ -43,6 +44,7 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 	if op.AnyCluster && p.addForeignBackups(ctx, op, r, &cluster.History) != nil {
 		return r
 	}
+
 	// Planning reports what is wrong with a request, and stops one whose effect is too weak.
 	if req, err := archives.WithBackupID(op, r.Request, cluster); err == nil && len(hostbackup.Adopted(req, cluster)) > 0 {
 		r.Effect = model.Destroy
@@ -50,6 +52,7 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 			r.Quorum = p.Rules.ApprovalFor(r).Quorum
 		}
 	}
+
 	return r
 }
 

@@ -25,6 +25,7 @@ func (p *Planner) checkArchived(ctx context.Context, r model.Request, c model.Cl
 	if IsStopped(*plan) {
 		return nil
 	}
+
 	for i, s := range plan.Steps {
 		var archived *copies.ArchivedError
 		switch {
@@ -47,10 +48,12 @@ func (p *Planner) checkArchived(ctx context.Context, r model.Request, c model.Cl
 				continue
 			}
 		}
+
 		if archived != nil {
 			plan.Findings.Stop("The copy "+archived.Cause(), model.Advise("%s.", archived.Remedy()))
 		}
 	}
+
 	return nil
 }
 
@@ -60,6 +63,7 @@ func (p *Planner) avoidArchived(ctx context.Context, of string, all []backups.Co
 	if !slices.ContainsFunc(all, func(one backups.Copy) bool { _, _, remote := config.Bucket(one.Place); return remote }) {
 		return nil, nil
 	}
+
 	for _, one := range all {
 		switch err := p.tryOpening(ctx, of, one); {
 		case err == nil && archived == nil:
@@ -70,6 +74,7 @@ func (p *Planner) avoidArchived(ctx context.Context, of string, all []backups.Co
 			archived, _ = errors.AsType[*copies.ArchivedError](err)
 		}
 	}
+
 	return nil, archived
 }
 

@@ -27,6 +27,7 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	if !op.NamesLatest(r.Request) || op.Definition != r.Request.Definition { // Build refuses a procedure that has changed.
 		return r, nil
 	}
+
 	cluster, err := p.clusterOf(ctx, op, r)
 	if ctx.Err() != nil {
 		return r, driver.ErrInterrupted // alsbot is stopping. Its next start plans the run again.
@@ -34,10 +35,12 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	if err != nil {
 		return r, err
 	}
+
 	req, err := archives.WithBackupID(op, r.Request, cluster)
 	if err != nil {
 		return r, err
 	}
+
 	r.Typed = r.Text
 	r.Text = req.Command()
 	r.Request = req
@@ -50,16 +53,19 @@ func (p *Planner) withoutOwnHost(ctx context.Context, r runs.Run) runs.Run {
 	if !hostbackup.MayNameOwnHost(r.Request) {
 		return r
 	}
+
 	op := p.Rules.OperationOf(r.Request)
 	cluster, err := p.clusterOf(ctx, op, r)
 	if err != nil {
 		return r
 	}
+
 	if req, isOwn := hostbackup.WithoutOwnHost(r.Request, cluster); isOwn {
 		r.Request = req
 		r.Text = req.Command()
 		r.Effect = op.Effect(req)
 	}
+
 	return r
 }
 
@@ -70,6 +76,7 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 	if err != nil || settled.Text == r.Text {
 		return r, err
 	}
+
 	_, err = p.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged // The run was cancelled in the meantime.
@@ -79,6 +86,7 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 		r.Request = settled.Request
 		return nil
 	})
+
 	return settled, err
 }
 
@@ -118,10 +126,12 @@ func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r r
 			}
 			err = bad
 		}
+
 		return err
 	}); err != nil {
 		return err
 	}
+
 	if len(found) == 1 && found[0].Source != nil { // A database is restored together with the accounts of its server.
 		if err := p.Store.View(ctx, func(tx store.Tx) error {
 			all, err := runs.Backups(tx, found[0].Cluster)
@@ -131,6 +141,7 @@ func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r r
 			return err
 		}
 	}
+
 	for _, b := range found {
 		ok, err := p.Rights.May(ctx, r.By, reply.Operator, b.Cluster, access.Fresh)
 		if err != nil {
@@ -140,6 +151,7 @@ func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r r
 			h.Archives = append(h.Archives, b)
 		}
 	}
+
 	return nil
 }
 
@@ -149,10 +161,12 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 	if sum == "" {
 		return nil
 	}
+
 	var found []runs.Backup
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) { found, err = runs.BackupsOf(tx, sum); return err }); err != nil {
 		return err
 	}
+
 	own := false
 	foreign := false
 	for _, b := range found {
@@ -163,6 +177,7 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 				return p.Rights.LookupFailed(r.By, err)
 			}
 		}
+
 		_, known := p.Config.Cluster(b.Cluster) // A cluster that the config lacks may have been renamed.
 		own = own || ok
 		foreign = foreign || known && !ok
@@ -170,6 +185,7 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 			h.Archives = append(h.Archives, b)
 		}
 	}
+
 	if foreign && !own {
 		return &model.Refusal{Text: r.Request.Arg(0) + " is a backup of another cluster, and you aren't an operator there",
 			Next: model.Advise("Ask one of its operators to run the import.")}
@@ -184,10 +200,12 @@ func (p *Planner) mayImport(ctx context.Context, op model.Operation, r runs.Run)
 	if host == "" {
 		return nil
 	}
+
 	for _, c := range p.Config.Clusters {
 		if !reach.BelongsTo(c, host) {
 			continue
 		}
+
 		ok, err := p.Rights.May(ctx, r.By, reply.Operator, c.Name, access.Fresh)
 		if err != nil {
 			return p.Rights.LookupFailed(r.By, err)
@@ -197,6 +215,7 @@ func (p *Planner) mayImport(ctx context.Context, op model.Operation, r runs.Run)
 				Next: model.Advise("Ask one of its operators to run the import.")}
 		}
 	}
+
 	return nil
 }
 
@@ -207,19 +226,23 @@ func (p *Planner) recordArchives(ctx context.Context, op model.Operation, r runs
 	if !op.Relies { // The operation doesn't need the last verified backup.
 		return p.recordBackups(ctx, cluster, news)
 	}
+
 	seen, err := p.Prober.Probe(ctx, now, archives.BackupProbes(now))
 	if err != nil {
 		return err
 	}
+
 	var all []backups.Copy
 	for _, a := range cluster.History.Archives {
 		all = append(all, a.Copies...)
 	}
+
 	var lost []backups.Archive
 	*cluster, lost = archives.FindBackup(now, seen, func(c backups.Copy) backups.Copy {
 		found, _ := copies.Probe(ctx, p.Config, c, all) // Upkeep reports why a copy is unreachable.
 		return found
 	})
+
 	return p.recordBackups(ctx, cluster, append(news, lost...))
 }
 
@@ -229,11 +252,13 @@ func (p *Planner) findMissing(ctx context.Context, op model.Operation, r runs.Ru
 	if !op.Archives { // The operation uses no backups.
 		return nil
 	}
+
 	for _, c := range p.Config.Clusters {
 		// AnyCluster is true if the request may name a backup of another cluster.
 		if c.Name != r.Request.Cluster && !op.AnyCluster {
 			continue
 		}
+
 		cluster := model.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked,
 			Now: time.Now().UTC().Round(0)}
 		if err := p.Store.View(ctx, func(tx store.Tx) error {
@@ -246,6 +271,7 @@ func (p *Planner) findMissing(ctx context.Context, op model.Operation, r runs.Ru
 		}); err != nil {
 			return err
 		}
+
 		if c.Name != r.Request.Cluster && len(cluster.History.Archives) > 0 { // An error of the search could reveal a hidden cluster.
 			ok, err := p.Rights.May(ctx, r.By, reply.Operator, c.Name, access.Fresh)
 			if err != nil {
@@ -255,15 +281,18 @@ func (p *Planner) findMissing(ctx context.Context, op model.Operation, r runs.Ru
 				continue
 			}
 		}
+
 		seen, err := p.Prober.Probe(ctx, cluster, archives.ProbeAll(cluster))
 		if err != nil {
 			return err
 		}
+
 		_, news := backup.WithReadings(model.Request{}, cluster, seen)
 		if err := p.recordBackups(ctx, &cluster, news); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -27,10 +27,12 @@ func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run,
 	if op.Checks == nil {
 		return nil, nil
 	}
+
 	checks, err := p.checksOf(op, r, *cluster)
 	if err != nil {
 		return nil, err
 	}
+
 	seen, err := p.probeRest(ctx, *cluster, checks, early)
 	if err == nil && p.mayStartOnThisReading(r) {
 		seen, err = p.renewHistory(ctx, *cluster, checks, seen)
@@ -38,18 +40,22 @@ func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run,
 	if err == nil {
 		seen, err = p.withChangelogs(ctx, op, r.Request, cluster, seen)
 	}
+
 	if err == nil && (r.Request.Dry || p.Rules.NeedsApproval(r) || r.ID == PreviewID(r.By, r.Asked) && r.Shown == "") {
 		var forecasts model.Results // Only a person who reads the plan has a use for them.
 		forecasts, err = p.Prober.Probe(ctx, *cluster, osupdates.ForecastProbes(r.Request, *cluster, seen))
 		seen = append(seen, forecasts...)
 	}
+
 	if err == nil {
 		err = p.addBackupsAtPath(ctx, r, alsrestore.ReadAtPath(r.Request, seen), &cluster.History)
 	}
+
 	// Busy is the ID of another run that is at work on the cluster.
 	if err != nil || cluster.Busy != "" {
 		return seen, err
 	}
+
 	cluster.Busy, err = p.holder(ctx, r) // Another run may have started during the checks.
 	return seen, err
 }
@@ -70,20 +76,24 @@ func (p *Planner) checksOf(op model.Operation, r runs.Run, c model.Cluster) ([]m
 	if op.Checks == nil {
 		return nil, nil
 	}
+
 	checks, err := op.Checks(r.Request, c)
 	if err != nil {
 		return nil, err
 	}
+
 	checks = slices.Clone(checks)
 	if r.Effect == model.Restart && !c.IsHosts() {
 		checks = oldcode.WithProbe(c, checks)
 	}
+
 	if !p.mayStartOnThisReading(r) || !slices.ContainsFunc(checks, isLong) {
 		for i := range checks {
 			// A check that is Last waits for the others. Now only the VeryLast checks still do.
 			checks[i].Last = checks[i].VeryLast
 		}
 	}
+
 	return checks, nil
 }
 
@@ -103,11 +113,13 @@ func (p *Planner) probeRest(ctx context.Context, c model.Cluster, checks []model
 	if early.err != nil {
 		return nil, early.err
 	}
+
 	rest := slices.DeleteFunc(slices.Clone(checks), func(s model.Step) bool { return indexOf(early.steps, s) >= 0 })
 	results, err := p.Prober.Probe(ctx, c, rest)
 	if err != nil {
 		return nil, err
 	}
+
 	var seen model.Results
 	for _, s := range checks {
 		if i := indexOf(early.steps, s); i >= 0 {
@@ -117,6 +129,7 @@ func (p *Planner) probeRest(ctx context.Context, c model.Cluster, checks []model
 			results = results[1:]
 		}
 	}
+
 	return slices.Concat(seen, early.results[len(early.steps):], results), nil
 }
 

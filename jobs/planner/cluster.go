@@ -47,6 +47,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if err := RequireOperation(op, c); err != nil {
 		return cluster, err
 	}
+
 	cluster = model.Cluster{
 		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID,
 		Asked: r.Asked,
@@ -62,6 +63,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if c.IsHosts() {
 		cluster.Kato = ""
 	}
+
 	// In Slack, an offer is a button, which mustn't lead around a test.
 	s := p.patchSchedule(c)
 	hasButton := r.By.Source == runs.FromSlack && !r.Request.Has(model.FlagNode) && !r.Request.Has(model.FlagSkip)
@@ -69,6 +71,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if readsItsWork && (cluster.Scheduled || hasButton && s.Request.Has(model.FlagTestedOn)) {
 		cluster.PatchedBy = s.Name
 	}
+
 	if cluster.Socket, err = filepath.Abs(p.Config.Admin.Socket); err != nil {
 		return cluster, fmt.Errorf("finding the socket %s: %w", p.Config.Admin.Socket, err)
 	}
@@ -84,9 +87,11 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if cluster.Covered, err = p.covered(ctx, r, c); err != nil {
 		return cluster, err
 	}
+
 	if op.Agent { // The operation needs the settings of New Relic's agent.
 		cluster.Agent = agent(p.Config.Monitoring.NewRelic)
 	}
+
 	if op.Archives {
 		cluster.Sources = configured.Sources(c)
 		cluster.Ignore, cluster.MaxPause = c.Backup.Ignore, c.Backup.MaxPause
@@ -96,12 +101,14 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 			return cluster, err
 		}
 	}
+
 	if err := p.findMissing(ctx, op, r); err != nil {
 		return cluster, err
 	}
 	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
 		return cluster, err
 	}
+
 	followup.Narrow(r, &cluster)
 	// An archive of an unknown cluster may be this cluster's, under a former name.
 	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool {
@@ -120,17 +127,20 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	}); err != nil {
 		return cluster, err
 	}
+
 	for _, item := range cluster.History.Open {
 		// Once the cluster that has drained a host no longer lists it, `undrain` in any cluster puts the host back.
 		if item.Foreign && (!item.Abandoned || op.Name != undrain.Undrain.Name) && !slices.Contains(cluster.ForeignDrains, item.Run) {
 			cluster.ForeignDrains = append(cluster.ForeignDrains, item.Run)
 		}
 	}
+
 	if op.AnyCluster { // The request may name a backup of another cluster.
 		if err := errors.Join(p.addForeignBackups(ctx, op, r, &cluster.History), p.mayImport(ctx, op, r)); err != nil {
 			return cluster, err
 		}
 	}
+
 	cluster.Busy, err = p.holder(ctx, r)
 	return cluster, err
 }
@@ -169,6 +179,7 @@ func expectedStart(r runs.Run) time.Time {
 	case r.Plan == nil && r.ID == PreviewID(r.By, r.Asked): // A preview and its run must get the same plan.
 		start = r.Asked
 	}
+
 	if at := gate.TimeOf(r); at.After(start) {
 		return at
 	}

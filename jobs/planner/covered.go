@@ -18,6 +18,7 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 	if len(machines.Sharing(c.Name)) == 0 {
 		return nil, nil
 	}
+
 	var place *runs.Position
 	var seq runs.Run
 	leftOut := map[machine.Name]bool{}
@@ -25,6 +26,7 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 		if place, err = placeOf(tx, r); place != nil {
 			seq, _, err = runs.Get(tx, place.Run)
 		}
+
 		for _, m := range seq.Members {
 			if m.State != runs.Succeeded || err != nil {
 				continue
@@ -35,16 +37,19 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 				leftOut[machine.Name{Cluster: m.Cluster, Node: host}] = true
 			}
 		}
+
 		return err
 	})
 	if err != nil || place == nil || len(seq.Members) < place.Nth {
 		return nil, err
 	}
+
 	done := map[string]bool{}
 	for i, m := range seq.Members {
 		willBeDone := gate.IsEarly(r) && i < place.Nth-1 // An early run starts only if the clusters before it succeed.
 		done[m.Cluster] = (m.State == runs.Succeeded || willBeDone) && m.Command == seq.Members[place.Nth-1].Command
 	}
+
 	for _, own := range machines.Of(c.Name) {
 		hadWork := func(other machine.Name) bool {
 			return done[other.Cluster] && !leftOut[other] && p.isSameWork(r.Request.Operation, own.Name, other)
@@ -53,6 +58,7 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 			nodes = append(nodes, own.Node)
 		}
 	}
+
 	return nodes, nil
 }
 

@@ -30,18 +30,22 @@ func rollOf(cfg *config.Config, c config.Cluster) model.Roll {
 		}
 		return out
 	}
+
 	out := model.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
 	if c.Budget() > 1 {
 		out.MaxUnavailable = c.Budget()
 	}
+
 	if c.IsHosts() {
 		out.Ignore = c.Roll.Ignore
 		out.Observe = c.Roll.Observe
 		out.Addresses = make(map[string]string, len(c.Hosts))
 	}
+
 	for _, h := range c.Hosts {
 		out.Addresses[h.Name], _, _ = net.SplitHostPort(h.Address) // The config has checked the address.
 	}
+
 	return out
 }
 
@@ -50,6 +54,7 @@ func delegateOf(cfg *config.Config, c config.Cluster, s config.Step) string {
 	if s.On == "" {
 		return ""
 	}
+
 	found := cfg.Machines().Find(c.Name, s.On)
 	switch {
 	case len(found) != 1: // Loading the config refuses this. Otherwise nothing is reached under this name, and the plan stops.
@@ -57,6 +62,7 @@ func delegateOf(cfg *config.Config, c config.Cluster, s config.Step) string {
 	case found[0].Cluster == c.Name:
 		return found[0].Node
 	}
+
 	return model.OfCluster(found[0].Node, found[0].Cluster)
 }
 
@@ -66,6 +72,7 @@ func (p *Planner) bindHosts(r runs.Run, c *model.Cluster) error {
 	if !c.IsHosts() || !roll.IsBound(*c) || !p.Rules.NeedsApproval(r) && gate.TimeOf(r).IsZero() {
 		return nil
 	}
+
 	switch {
 	case !c.Later:
 		return roll.RequirePlannedHosts(*c)
@@ -74,6 +81,7 @@ func (p *Planner) bindHosts(r runs.Run, c *model.Cluster) error {
 	case c.Renewed: // Approvers see the request anew, with each address and host key that has changed.
 		return roll.Bind(c, r.Cluster, nil)
 	}
+
 	var replaced []string
 	for _, planned := range r.Plan.Targets {
 		t, err := p.Prober.Target(*c, planned.Node) // A retired host has no target.
@@ -81,6 +89,7 @@ func (p *Planner) bindHosts(r runs.Run, c *model.Cluster) error {
 			replaced = append(replaced, planned.Node)
 		}
 	}
+
 	return roll.Bind(c, r.Cluster, replaced)
 }
 
@@ -89,6 +98,7 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, see
 	if !c.IsHosts() || len(plan.Findings) == 0 || plan.Findings[0].Key != probe.FindingUnreachable {
 		return
 	}
+
 	takesSkip := slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
 	var offer model.Advice
 	switch {
@@ -99,6 +109,7 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, see
 	case op.Name == hostbackup.Restore.Name:
 		offer = hostbackup.OfferCopy(req, c)
 	}
+
 	if !offer.Empty() {
 		plan.Findings[0].Fix = offer.And(model.Advise("Otherwise check that sshd is running there, and type %s.", model.Typed("retry "+c.Run)))
 	}
@@ -124,12 +135,14 @@ func (p *Planner) checkContact(ctx context.Context, op model.Operation, c model.
 	if !c.IsHosts() || !isProcedure || plan.Effect == model.Read || IsStopped(*plan) || checksHealthItself {
 		return seen, nil
 	}
+
 	var probes []model.Step
 	for _, host := range c.NodeNames() {
 		if slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Node == host && !s.Tolerate }) {
 			probes = append(probes, probe.Contact(host))
 		}
 	}
+
 	answers, err := p.Prober.Probe(ctx, c, probes)
 	for _, a := range answers {
 		if a.Trouble != "" {
@@ -137,5 +150,6 @@ func (p *Planner) checkContact(ctx context.Context, op model.Operation, c model.
 				Text: a.Node + ": " + a.Trouble, Fix: a.Fix.AsSentence()})
 		}
 	}
+
 	return slices.Concat(seen, answers), err
 }

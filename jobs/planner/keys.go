@@ -15,6 +15,7 @@ func (p *Planner) checkKeys(ctx context.Context, c model.Cluster, plan *model.Pl
 	if len(plan.Series) > 1 && slices.ContainsFunc(plan.Steps, archives.IsSearch) {
 		return nil // A search may not need its older backups, and names those that it can't read.
 	}
+
 	for _, s := range plan.Steps {
 		if s.Load == nil || IsStopped(*plan) || !p.lacksKey(ctx, *s.Load) {
 			continue
@@ -27,6 +28,7 @@ func (p *Planner) checkKeys(ctx context.Context, c model.Cluster, plan *model.Pl
 		plan.Findings.Stop("Backup "+s.Load.Archive+" is only left as an encrypted copy, and alsbot has no key that opens it",
 			model.Advise("Set backup.age_identity of @%s to the key for the age_recipients of that time, and restart alsbot.", s.Load.Cluster))
 	}
+
 	return nil
 }
 

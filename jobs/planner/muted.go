@@ -18,6 +18,7 @@ func (p *Planner) mutedAway(ctx context.Context, op model.Operation, c model.Clu
 	if !c.IsHosts() || !c.Scheduled || c.AskedAhead || !takesSkip && !op.NeedsSources {
 		return nil, nil
 	}
+
 	var mutes map[string]problemstore.Mute
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		mutes, err = problemstore.Mutes(tx, c.Name, time.Now())
@@ -25,12 +26,14 @@ func (p *Planner) mutedAway(ctx context.Context, op model.Operation, c model.Clu
 	}); err != nil || len(mutes) == 0 {
 		return nil, err
 	}
+
 	var probes []model.Step
 	for _, host := range c.NodeNames() {
 		if _, isMuted := mutes[host]; isMuted {
 			probes = append(probes, probe.Contact(host))
 		}
 	}
+
 	seen, err := p.Prober.Probe(ctx, c, probes)
 	return seen.Unreached(), err
 }

@@ -97,6 +97,7 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 	if errors.Is(err, store.ErrTooLong) { // The driver ends the run.
 		return err
 	}
+
 	if ref, ok := errors.AsType[*model.Refusal](err); ok {
 		why := ref.Cause
 		if why.Code != cause.NoAnswer && !ref.Next.Empty() { // Without advice, nobody would know how to reword the command.
@@ -104,11 +105,13 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 		}
 		return ledger.FailFor(ctx, id, why, ref.Text, ref.Next)
 	}
+
 	var away *reach.UnreachableError
 	if errors.As(err, &away) {
 		why := cause.Cause{Code: cause.Unreachable, Clause: away.Clause}
 		return ledger.FailFor(ctx, id, why, away.Sentence+". Nothing changed", away.NextStep(id))
 	}
+
 	what := err.Error()
 	fix := model.Advice{}
 	if node, ok := errors.AsType[*executor.Error](err); ok {
@@ -121,6 +124,7 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 			return ledger.FailFor(ctx, id, why, why.Clause+". Nothing changed", away.NextStep(id))
 		}
 	}
+
 	return ledger.FailFor(ctx, id, cause.Cause{Code: cause.Unprepared, Clause: what}, what+". Nothing changed",
 		fix.And(model.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", model.Typed("retry "+id),
 			model.Typed("alsbot check --connect"))))
@@ -144,21 +148,25 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	if err != nil {
 		return model.Cluster{}, model.Plan{}, err
 	}
+
 	if op.Definition != r.Request.Definition {
 		return model.Cluster{}, model.Plan{},
 			&model.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
 				Next: model.Advise("To see what it does now, type %s.", model.Typed("help "+op.Name))}
 	}
+
 	installs := ops.InstallsSoftware(r.Request)
 	if installs || osupdates.IsUndo(r.Request) || op.Name == status.Status.Name {
 		if err := p.ReviewSuspects(ctx, r); err != nil {
 			return model.Cluster{}, model.Plan{}, err
 		}
 	}
+
 	other, err := p.readStaging(ctx, r)
 	if err != nil {
 		return model.Cluster{}, model.Plan{}, err
 	}
+
 	r.Cluster.Tested = other.tested
 	var suspects []suspect.Update
 	if installs || op.Family == osupdates.Patch.Family || roles.IsRestart(r.Request) {
@@ -166,19 +174,23 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 			return model.Cluster{}, model.Plan{}, err
 		}
 	}
+
 	cluster, plan, err := p.readAndPlan(ctx, op, r, suspects)
 	for again := true; again && err == nil; { // Each round holds at least one more version back.
 		if suspects, again = suspect.WithoutFailedTrials(plan, cluster, suspects); again {
 			cluster, plan, err = p.readAndPlan(ctx, op, r, suspects)
 		}
 	}
+
 	if err == nil && cluster.Scheduled && op.Family == osupdates.Patch.Family {
 		err = p.readNeedsAhead(ctx, cluster)
 	}
+
 	if err == nil && installs {
 		p.noteTrials(ctx, other, &plan)
 		suspect.Note(&plan, cluster, suspects)
 	}
+
 	roll.WarnOfDeadFirst(&plan)
 	if !osupdates.IsUndo(r.Request) { // What stops an undo changes the next step, so the run's end gives that advice.
 		stopAtBrokenHosts(&plan, cluster)
@@ -193,6 +205,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if err != nil {
 		return cluster, model.Plan{}, err
 	}
+
 	cluster.Planned = r.Plan
 	cluster.Tested = r.Cluster.Tested
 	cluster.Later = p.isForLater(r)
@@ -204,18 +217,22 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if cluster.HostChanges.Muted, err = p.mutedAway(ctx, op, cluster); err != nil {
 		return cluster, model.Plan{}, err
 	}
+
 	if osupdates.IsUndo(r.Request) {
 		if cluster.Undoable, err = p.undoable(ctx, r, cluster); err != nil {
 			return cluster, model.Plan{}, err
 		}
 	}
+
 	if osupdates.IsPatch(r.Request) && r.By == runs.System {
 		cluster.Undoable.Automatic = true
 		cluster.History.Rolls.FailedHosts = strings.Split(r.Request.Flag(model.FlagNode), ",")
 	}
+
 	if cluster.Suspects, err = p.hold(ctx, op, r, cluster, suspects); err != nil {
 		return cluster, model.Plan{}, err
 	}
+
 	var found model.Plan
 	var early answered
 	hooks := hooksOf(p.Config, op.Name, cluster.Name)
@@ -230,6 +247,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 			return cluster, found, nil
 		}
 	}
+
 	seen, err := p.runChecks(ctx, op, r, &cluster, early)
 	if err == nil {
 		err = p.RecordReading(ctx, r.ID, cluster, judge.Counts(cluster, seen), seen)
@@ -240,15 +258,18 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if err != nil {
 		return cluster, model.Plan{}, err
 	}
+
 	if op.Archives {
 		if err := p.recordArchives(ctx, op, r, seen, &cluster); err != nil {
 			return cluster, model.Plan{}, err
 		}
 	}
+
 	plan, err := op.Plan(r.Request, cluster, seen)
 	if err != nil {
 		return cluster, plan, err
 	}
+
 	p.guardAdopted(op, r, cluster, &plan)
 	if err := p.settleWithMachines(ctx, &cluster, &plan); err != nil {
 		return cluster, plan, err
@@ -262,6 +283,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if err := p.checkArchived(ctx, r.Request, cluster, &plan); err != nil {
 		return cluster, plan, err
 	}
+
 	leftroles.NotePending(&plan, cluster, seen, r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r))
 	impact.AddRestart(&plan, cluster, seen)
 	probe.MergeUnreachable(&plan, cluster, seen)
@@ -276,14 +298,17 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if err := p.keepBackupsForVerdict(ctx, op, r.Request, &cluster, plan); err != nil {
 		return cluster, plan, err
 	}
+
 	plan.Findings = append(found.Findings, plan.Findings...)
 	plan.Version = p.Version
 	if cluster.IsLarge() {
 		plan.Format = model.CondensedFormat
 	}
+
 	if err := p.addBindings(ctx, r, cluster, &plan); err != nil {
 		return cluster, plan, err
 	}
+
 	err = p.stopIfTooLarge(op, r, cluster, &plan)
 	return cluster, plan, err
 }
@@ -295,17 +320,20 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 		if seen[s.Node] || s.Copy != nil { // A step that reads a copy runs on the alsbot host.
 			continue
 		}
+
 		seen[s.Node] = true
 		t, err := p.Prober.Target(cluster, s.Node)
 		if err != nil {
 			return err
 		}
+
 		bound := reach.TargetOf(s.Node, t)
 		bound.HostKeys = executor.KnownKeys(t)
 		bound.RunsDir = t.RunsDir
 		bound.Kato = cluster.Kato
 		plan.Targets = append(plan.Targets, bound)
 	}
+
 	planned := r
 	planned.Plan = plan
 	if rules := p.Rules.GatePolicy(r); rules.Windowed(planned) {
@@ -315,13 +343,16 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 		}
 		plan.Facts = append(plan.Facts, model.Fact{Key: work.FactWindow, Name: "maintenance window", Value: strings.Join(windows, "; ")})
 	}
+
 	if !r.At.IsZero() {
 		plan.Facts = append(plan.Facts, model.Fact{Key: model.FlagAt, Name: "start", Value: r.Request.Flag(model.FlagAt)})
 	}
+
 	p.warnOfLaterBackup(r, plan)
 	if err := p.Promotions().WarnOfUnproved(ctx, r.Request.Cluster, cluster.Like, plan); err != nil {
 		return err
 	}
+
 	continued := cluster.History.Rolls.Run
 	if osupdates.IsUndo(r.Request) {
 		continued = r.Request.Arg(0)
@@ -336,14 +367,17 @@ func (p *Planner) warnOfLaterBackup(r runs.Run, plan *model.Plan) {
 	if !disrupts || !time.Now().Before(at) || p.Rules.GatePolicy(r).Resumes {
 		return
 	}
+
 	s, found := p.Rules.BackupAt(r.Request.Cluster, at)
 	if !found || p.Config.ScheduleOn(s.Name, s.Cluster) < p.Rules.ScheduleOf(r) {
 		return
 	}
+
 	fix := model.Advise("For a backup before it, cancel this run, and first plan %s with the same --at.", model.Code(s.Command))
 	if gate.IsAskedAhead(r) {
 		fix = model.Advise("For a backup before it, list that schedule first in the config.")
 	}
+
 	plan.Findings.Add(model.Finding{Level: model.Warn, Key: "backup-later", Volatile: true, Fix: fix,
 		Text: "The scheduled backup " + s.Name + " has the same time, and comes after this run"})
 }
@@ -373,6 +407,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 				Text: fmt.Sprintf("this run must wait, because the outcome of run %s is unknown", lost[0]),
 				Fix:  model.Advise("Find out how that run ended, then type %s.", model.Typed("acknowledge "+lost[0]))})
 		}
+
 		if err == nil && plan.Nothing == "" && (r.Effect == model.Restart || r.Effect == model.Destroy) {
 			var half problem.Words
 			half, err = report.HalfChanged(tx, r.Request.Cluster, continued, time.Now())
@@ -381,6 +416,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 					Fix: model.Advise("To see what it did, type %s.", half.Next)})
 			}
 		}
+
 		err = errors.Join(err, p.warnOfOverdue(tx, r, plan))
 		if r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
 			meant := r
@@ -389,11 +425,13 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 				plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Text: ans.Why})
 			}
 		}
+
 		if r.By.Source == runs.FromLocal && p.Config.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
 			p.Rules.NeedsApproval(r) {
 			plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "unlinked", Volatile: true,
 				Text: "From the alsbot host, by Unix user " + r.By.ID + ". alsbot doesn't know which person that is"})
 		}
+
 		// If only a backup can undo the run, or the run reports that backup (Relies), the plan says how long a restore took.
 		if err == nil && (r.Effect == model.Destroy || p.Rules.OperationOf(r.Request).Relies) {
 			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)
@@ -401,6 +439,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 		if err != nil || r.Effect != model.Destroy {
 			return err
 		}
+
 		last, ok, err := runs.LastBackup(tx, r.Request.Cluster)
 		if ok {
 			plan.Backup, plan.BackupAt = last.Run, last.At

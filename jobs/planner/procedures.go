@@ -28,14 +28,18 @@ func hooksOf(cfg *config.Config, operation, cluster string) []model.Hook {
 		if h.Around != operation || !HookApplies(cfg, h, c) {
 			continue
 		}
+
 		hook := model.Hook{Stops: h.OnFailure == config.HookStops}
 		for _, s := range h.Before {
 			hook.Before = append(hook.Before, configured.Task(s, h.SecretOf(s)))
 		}
+
 		for _, s := range h.After {
 			hook.After = append(hook.After, configured.Task(s, h.SecretOf(s)))
 		}
+
 		out = append(out, hook)
 	}
+
 	return out
 }

@@ -32,24 +32,29 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 	if err != nil {
 		return model.Verdict{}, err
 	}
+
 	c, err := p.clusterOf(ctx, op, r)
 	if err != nil {
 		return model.Verdict{}, err
 	}
+
 	plan, err := op.Plan(r.Request, c, nil)
 	if err != nil {
 		return model.Verdict{}, err
 	}
+
 	seen, err := p.Prober.Probe(ctx, c, plan.Steps)
 	if ctx.Err() != nil {
 		return model.Verdict{}, ctx.Err()
 	}
+
 	v := model.Verdict{Outcome: model.Failed}
 	if err != nil {
 		v.Summary, v.Next = reach.Explain(err)
 	} else {
 		v = op.Judge(r.Request, c, plan, seen) // Conclude would drop the table of a large cluster.
 	}
+
 	const noRun = ""
 	if v.Data.Roles == nil {
 		return v, p.Store.Update(ctx, func(tx store.Tx) error {
@@ -61,6 +66,7 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 			return errors.Join(err, report.RecordFailure(tx, noRun, cluster, op.Name, began))
 		})
 	}
+
 	v.Data.Roles.At = began
 	p.Checked(ctx, cluster, v.Data, seen.Unreached())
 	return v, p.RecordReading(ctx, noRun, c, v.Data, seen)
@@ -86,11 +92,13 @@ func (p *Planner) recordHosts(ctx context.Context, c model.Cluster, seen model.R
 	if !c.IsHosts() {
 		return nil
 	}
+
 	unhealthy := slices.Concat(seen.Unreached(), roll.FailedHosts(c, seen))
 	services := roll.ServicesIn(seen)
 	if len(unhealthy)+len(services) == 0 {
 		return nil
 	}
+
 	now := time.Now().UTC().Round(0)
 	return p.Store.Update(ctx, func(tx store.Tx) error {
 		return errors.Join(machinestore.NoteFailedChecks(tx, c.Name, unhealthy, now), machinestore.SeeServices(tx, c.Name, services, c.Now))
@@ -109,6 +117,7 @@ func (p *Planner) recordNodes(ctx context.Context, c model.Cluster) error {
 	if err != nil || reflect.DeepEqual(known.Nodes, found) {
 		return err
 	}
+
 	return p.Store.Update(ctx, func(tx store.Tx) error {
 		return machinestore.Update(tx, core, func(s *machine.State) { s.Nodes = found })
 	})

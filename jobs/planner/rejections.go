@@ -26,6 +26,7 @@ func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r run
 	if err != nil || plan.Nothing != "" || IsStopped(plan) || !p.Rules.NeedsApproval(r) {
 		return cluster, plan, err
 	}
+
 	r.Plan = &plan
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		others, err := p.decisionsOn(tx, r)
@@ -34,6 +35,7 @@ func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r run
 		plan.Findings = slices.Insert(plan.Findings, afterSuspect, rejectionWarning(others, own.Votes)...)
 		return errors.Join(err, unread)
 	})
+
 	return cluster, plan, err
 }
 
@@ -56,6 +58,7 @@ func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err
 		}
 		return other.Asked.Add(open).After(since)
 	})
+
 	for _, id := range ids {
 		a, _, unread := runs.GetApproval(tx, id)
 		err = errors.Join(err, unread)
@@ -65,6 +68,7 @@ func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err
 		} else if a.State == runs.ApprovalGiven && len(a.Votes) > 0 {
 			d.Vote = a.Votes[len(a.Votes)-1]
 		}
+
 		if d.At.After(since) {
 			d.run, _, unread = runs.Get(tx, id)
 			d.identical = work.Of(d.run.Request, d.run.Cluster, d.run.Plan).Same(own)
@@ -72,6 +76,7 @@ func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err
 			err = errors.Join(err, unread)
 		}
 	}
+
 	slices.SortFunc(all, func(a, b otherDecision) int { return b.At.Compare(a.At) })
 	return all, err
 }
@@ -91,5 +96,6 @@ func rejectionWarning(newestFirst []otherDecision, votes []runs.Vote) []model.Fi
 		return []model.Finding{{Level: model.Warn, Key: "rejected", Subjects: []string{d.run.ID}, Volatile: !d.identical || known,
 			Text: fmt.Sprintf("run %s (`%s`) was %s, at %s", d.run.ID, d.run.Brief(), d.run.Trouble, d.At.UTC().Format(reply.TimeLayout))}}
 	}
+
 	return nil
 }

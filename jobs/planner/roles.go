@@ -17,6 +17,7 @@ func (p *Planner) closeRoleItems(ctx context.Context, c *model.Cluster, seen mod
 	if len(seen) == 0 || !leftroles.Any(c.History.Machines) {
 		return nil
 	}
+
 	roles := judge.Counts(*c, seen).Roles
 	return p.Store.Update(ctx, func(tx store.Tx) error {
 		err := errors.Join(runs.RecordRestarts(tx, *c, seen), leftroles.RecordRunning(tx, *c, roles))

@@ -22,10 +22,12 @@ func (p *Planner) stopIfTooLarge(op model.Operation, r runs.Run, cluster model.C
 	if r.Effect == model.Read || r.State == runs.Running || len(plan.Steps) == 0 || IsStopped(*plan) {
 		return nil
 	}
+
 	size, err := p.afterLastStep(r, cluster, plan).RecordSize()
 	if err != nil || size <= store.MaxValue {
 		return err
 	}
+
 	nodes := max(len(plan.Targets), 1)
 	fitting := nodes * (store.MaxValue * 9 / 10) / size // A tenth is left for what the estimate lacks.
 	plan.Findings.Add(model.Finding{Level: model.Stop, Key: "too-large", Fix: howToShrink(op, cluster, fitting),
@@ -60,11 +62,13 @@ func (p *Planner) afterLastStep(r runs.Run, cluster model.Cluster, plan *model.P
 			places[bound.Node] = reach.RunsDirID(target)
 		}
 	}
+
 	for i := range r.Steps {
 		s := &r.Steps[i]
 		s.Started = now
 		s.Ended = now
 		s.Exit = new(int)
+
 		switch {
 		case s.Step.If != "": // The node may need no reboot.
 			s.Reboot.State = turn.Needless
@@ -79,5 +83,6 @@ func (p *Planner) afterLastStep(r runs.Run, cluster model.Cluster, plan *model.P
 			}
 		}
 	}
+
 	return r
 }

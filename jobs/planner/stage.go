@@ -18,12 +18,14 @@ func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) er
 	if !osupdates.NeedsStage(r.Request) || c.Scheduled {
 		return nil
 	}
+
 	p.findStages.Do(func() { p.stages = configured.Stages(p.Config) })
 	stage := new(p.stages[c.Name])
 	c.Stage = stage
 	if stage.Test == nil {
 		return nil
 	}
+
 	staging, _ := p.Config.Cluster(stage.Test.On)
 	visible, _ := p.Rights.SeenByViewersOf(ctx, c.Name, access.Clusters{staging}) // After a failed lookup, it is hidden.
 	stage.Test = &model.Tested{On: staging.Name, Hidden: len(visible) == 0}

@@ -29,6 +29,7 @@ func (p *Planner) AwaitStaging(ctx context.Context, d *driver.Driver, r runs.Run
 	if t == nil || len(t.Troubles) == 0 || !t.Suspended && !t.Silent {
 		return pause
 	}
+
 	until := time.Now().Round(0).Add(pause)
 	for time.Until(until) > recoveryPoll {
 		select {
@@ -38,6 +39,7 @@ func (p *Planner) AwaitStaging(ctx context.Context, d *driver.Driver, r runs.Run
 			return 0
 		case <-time.After(recoveryPoll):
 		}
+
 		probing, stop := d.CancelOnDecision(ctx, p.Ledger, r)
 		isBetter := p.hasImproved(probing, r, t)
 		stop()
@@ -45,6 +47,7 @@ func (p *Planner) AwaitStaging(ctx context.Context, d *driver.Driver, r runs.Run
 			return 0
 		}
 	}
+
 	return time.Until(until)
 }
 
@@ -58,9 +61,11 @@ func (p *Planner) outwaitsFault(ctx context.Context, r runs.Run, t *model.Tested
 		}
 		return false
 	}
+
 	if !slices.ContainsFunc(ops.SoftwareOf(*r.Plan), isSuspended) {
 		return false
 	}
+
 	for time.Since(gate.TimeOf(r)) < startPatience {
 		select {
 		case <-ctx.Done():
@@ -71,6 +76,7 @@ func (p *Planner) outwaitsFault(ctx context.Context, r runs.Run, t *model.Tested
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -79,6 +85,7 @@ func (p *Planner) hasImproved(ctx context.Context, r runs.Run, t *model.Tested) 
 	if _, err := p.CheckRoles(ctx, t.On); err != nil {
 		return false
 	}
+
 	var left []string
 	err := p.Store.View(ctx, func(tx store.Tx) error {
 		_, benches, err := p.Promotions().Benches(tx, t.On, promotion.KindOf(r.Request))
@@ -87,5 +94,6 @@ func (p *Planner) hasImproved(ctx context.Context, r runs.Run, t *model.Tested) 
 		}
 		return err
 	})
+
 	return err == nil && slices.ContainsFunc(t.Troubles, func(trouble string) bool { return !slices.Contains(left, trouble) })
 }

@@ -36,18 +36,22 @@ func (p *Planner) survey(ctx context.Context, op model.Operation, r runs.Run, cl
 	if cluster.IsHosts() { // The config has already named the nodes.
 		return model.Plan{}, answered{}, nil
 	}
+
 	assumed, early := p.earlyChecks(ctx, op, r, *cluster)
 	beside, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	var g errgroup.Group
 	g.Go(func() error {
 		early.results, early.err = p.Prober.Probe(beside, assumed, early.steps)
 		return nil
 	})
+
 	found, err := p.readSurvey(ctx, cluster)
 	if err != nil || IsStopped(found) {
 		cancel()
 	}
+
 	_ = g.Wait() // The error of the early checks counts only if the new survey leads to the same checks.
 	if cluster.Generation != assumed.Generation {
 		early = answered{} // The generation decides which second sources are asked.
@@ -60,6 +64,7 @@ func (p *Planner) readSurvey(ctx context.Context, cluster *model.Cluster) (found
 	if err != nil {
 		return found, err
 	}
+
 	cluster.Generation, cluster.Version, cluster.Nodes, found.Findings = probe.ReadSurvey(seen, cluster.Generation)
 	c, _ := p.Config.Cluster(cluster.Name)
 	machines, more := reach.Machines(c, cluster.Nodes)
@@ -69,6 +74,7 @@ func (p *Planner) readSurvey(ctx context.Context, cluster *model.Cluster) (found
 	if len(machines) > 0 {
 		p.surveys.Store(cluster.Name, surveyOf(*cluster))
 	}
+
 	if IsStopped(found) || !cluster.HasNodeList() || !probe.ListsAllNodes(seen) {
 		return found, nil
 	}
@@ -81,11 +87,13 @@ func (p *Planner) earlyChecks(ctx context.Context, op model.Operation, r runs.Ru
 	if len(last.nodes) == 0 {
 		return c, answered{}
 	}
+
 	c.Version = last.version
 	c.Nodes = last.nodes
 	if c.Generation == "" {
 		c.Generation = last.generation
 	}
+
 	checks, err := p.checksOf(op, r, c)
 	if err != nil { // Only the new survey can be a reason to refuse the request.
 		return c, answered{}
@@ -109,11 +117,13 @@ func (p *Planner) lastSurvey(ctx context.Context, r runs.Run) surveyed {
 	if last, ok := known.(surveyed); ok {
 		return last
 	}
+
 	last := surveyOf(r.Cluster)
 	read := 0
 	if len(last.nodes) > 0 {
 		return last
 	}
+
 	_ = p.Store.View(ctx, func(tx store.Tx) error { // Without the store's answer, the checks only wait for the survey.
 		return runs.Latest(tx, r.Request.Cluster, func(other runs.Run) bool {
 			last = surveyOf(other.Cluster)
@@ -121,5 +131,6 @@ func (p *Planner) lastSurvey(ctx context.Context, r runs.Run) surveyed {
 			return len(last.nodes) == 0 && read < runsSearched
 		})
 	})
+
 	return last
 }

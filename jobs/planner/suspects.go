@@ -44,6 +44,7 @@ func (p *Planner) ReviewSuspects(ctx context.Context, r runs.Run) error {
 			err = errors.Join(err, p.review(ctx, r, cluster, items))
 		}
 	}
+
 	return err
 }
 
@@ -52,6 +53,7 @@ func (p *Planner) nameIn(cluster, other, node string) string {
 	if cluster == other {
 		return node
 	}
+
 	machines := p.Config.Machines()
 	for _, own := range machines.Of(other) {
 		if own.Node != node {
@@ -63,6 +65,7 @@ func (p *Planner) nameIn(cluster, other, node string) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -72,6 +75,7 @@ func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items 
 	if ctx.Err() != nil || c.Busy != "" {
 		return nil
 	}
+
 	reviewed := make([]machine.ClusterItem, len(items))
 	for i, item := range items {
 		reviewed[i] = suspect.Settle(c, item)
@@ -79,15 +83,18 @@ func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items 
 			reviewed[i] = suspect.Review(c, item, seen, hasObserved(r, p.nameIn(r.Request.Cluster, cluster, item.FailedHost)))
 		}
 	}
+
 	if reflect.DeepEqual(reviewed, items) {
 		return nil
 	}
+
 	return p.Store.Update(ctx, func(tx store.Tx) error {
 		holder, err := runs.Holder(tx, cluster, r.ID)
 		last, unread := runs.LastChange(tx, cluster)
 		if err = errors.Join(err, unread); err != nil || isRead && (holder != "" || last != c.Changed) { // A run has overtaken the reading.
 			return err
 		}
+
 		return machinestore.ReviseSuspects(tx, func(of string, stored *machine.ClusterItem) {
 			i := slices.IndexFunc(items, func(item machine.ClusterItem) bool { return reflect.DeepEqual(item, *stored) })
 			if of == cluster && i >= 0 {
@@ -115,10 +122,12 @@ func (p *Planner) readFailedHosts(ctx context.Context, r runs.Run, cluster strin
 	if err != nil || c.Busy != "" {
 		return c, nil, false
 	}
+
 	var probes []model.Step
 	for _, item := range items {
 		probes = append(probes, suspect.Probes(c, item)...)
 	}
+
 	seen, err = p.Prober.Probe(ctx, c, model.UniqueSteps(probes))
 	return c, seen, err == nil
 }
@@ -147,9 +156,11 @@ func (p *Planner) SuspectsAmong(ctx context.Context, cluster string, all map[str
 			default:
 				continue
 			}
+
 			found = append(found, u)
 		}
 	}
+
 	return found
 }
 
@@ -160,6 +171,7 @@ func (p *Planner) hold(ctx context.Context, op model.Operation, r runs.Run, c mo
 	if !c.IsHosts() || op.Family != osupdates.Patch.Family || osupdates.IsUndo(r.Request) {
 		return s, nil
 	}
+
 	all, err := p.storedSuspects(ctx)
 	isHidden := func(item machine.ClusterItem) bool {
 		return !slices.ContainsFunc(visible, func(u suspect.Update) bool { return u.Run == item.Run })

@@ -55,6 +55,7 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	} else if s.tested, err = p.newTest(ctx, r); s.tested == nil {
 		return s, err
 	}
+
 	other, _ := p.Config.Cluster(s.tested.On)
 	visible, _ := p.Rights.SeenByViewersOf(ctx, r.Request.Cluster, access.Clusters{other}) // After a failed lookup, it is hidden.
 	s.tested.Hidden = len(visible) == 0
@@ -68,6 +69,7 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	if err != nil {
 		return s, err
 	}
+
 	counts := func(node string) bool { return s.isBound || slices.Contains(read, node) }
 	at := slices.MaxFunc([]time.Time{starts, time.Now()}, time.Time.Compare)
 	err = p.Store.View(ctx, func(tx store.Tx) error {
@@ -76,6 +78,7 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	if kind == versionage.Patches {
 		s.tested.Releases = map[string]model.Trials{s.cluster.Version: s.tested.Releases[""]}
 	}
+
 	if err == nil && s.isBound && p.outwaitsFault(ctx, r, s.tested) {
 		return p.readStaging(ctx, r)
 	}
@@ -87,6 +90,7 @@ func (p *Planner) newTest(ctx context.Context, r runs.Run) (*model.Tested, error
 	if err := p.Promotions().CheckTested(ctx, r); err != nil || !promotion.IsTested(r.Request) {
 		return nil, err
 	}
+
 	other, _ := p.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
 	t := &model.Tested{On: other.Name, WithUntestable: r.Request.Has(model.FlagWithUntestable)}
 	t.For, _ = span.ParseDuration(r.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
@@ -95,6 +99,7 @@ func (p *Planner) newTest(ctx context.Context, r runs.Run) (*model.Tested, error
 	} else if r.By.Source == runs.FromSchedule {
 		p.awaitChanges(ctx, other.Name, stagingPatience)
 	}
+
 	return t, nil
 }
 
@@ -109,6 +114,7 @@ func (p *Planner) isForLater(r runs.Run) bool {
 func (p *Planner) awaitChanges(ctx context.Context, cluster string, patience time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
 	for ctx.Err() == nil {
 		busy := false
 		err := p.Store.View(ctx, func(tx store.Tx) error {
@@ -121,6 +127,7 @@ func (p *Planner) awaitChanges(ctx context.Context, cluster string, patience tim
 		if err != nil || !busy {
 			return
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(stagingPoll):
@@ -134,24 +141,29 @@ func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind
 	if !isConfigured {
 		return nil, nil
 	}
+
 	s.tested.On = other.Name
 	health, err := p.CheckRoles(ctx, other.Name)
 	if err != nil || health.Data.Roles == nil {
 		return nil, err
 	}
+
 	found, seen, isRead := p.readSoftware(ctx, r, s, kind)
 	if !isRead {
 		return nil, ctx.Err()
 	}
+
 	const noRun = "" // The run belongs to another cluster.
 	if err := p.RecordReading(ctx, noRun, s.cluster, found, seen); err != nil || kind == versionage.Patches {
 		return []string{model.Core}, err
 	}
+
 	for _, w := range found.PackageInventory.Witnesses {
 		if w.Runs != nil {
 			read = append(read, w.Node)
 		}
 	}
+
 	return read, p.readNeeds(ctx, s.cluster, 2*s.tested.For)
 }
 
@@ -177,6 +189,7 @@ func (p *Planner) readNeeds(ctx context.Context, c model.Cluster, within time.Du
 		_, benches, err = p.Promotions().Benches(tx, c.Name, versionage.Packages)
 		return err
 	})
+
 	var probes []model.Step
 	for _, b := range benches {
 		if services := b.Faulty(time.Now().Add(-within)); len(services) > 0 {
@@ -186,6 +199,7 @@ func (p *Planner) readNeeds(ctx context.Context, c model.Cluster, within time.Du
 	if err != nil || len(probes) == 0 {
 		return err
 	}
+
 	seen, _ := p.Prober.Probe(ctx, c, probes) // A service whose packages are unknown counts against all.
 	return p.Store.Update(ctx, func(tx store.Tx) (err error) {
 		for _, r := range seen {
@@ -213,11 +227,13 @@ func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind
 	if err != nil {
 		return found, nil, false
 	}
+
 	c := s.cluster
 	if kind == versionage.Packages {
 		seen, err = p.Prober.Probe(ctx, c, osupdates.InventoryProbes(c))
 		return model.Data{PackageInventory: osupdates.ReadInventory(c, seen)}, seen, err == nil
 	}
+
 	seen, err = p.Prober.Probe(ctx, c, alspatch.InventoryProbes(c))
 	found = judge.Counts(c, seen)
 	if all, _ := judge.AllPatches(c, seen, judge.ReadingBefore); len(all.Patches) > 0 {
@@ -226,6 +242,7 @@ func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind
 			s.tested.Roles[patch.Name] = patch.Roles
 		}
 	}
+
 	return found, seen, err == nil && found.PatchInventory != nil && found.PatchInventory.Whole
 }
 
@@ -235,9 +252,11 @@ func (p *Planner) noteTrials(ctx context.Context, s staging, plan *model.Plan) {
 	if t == nil {
 		return
 	}
+
 	if !s.isBound {
 		p.findUse(ctx, s, *plan)
 	}
+
 	t.Releases, t.Offered = nil, nil
 	if len(t.Unsure) > 0 {
 		plan.Findings.Add(model.Finding{Level: model.Warn, Key: "tested-unsure", Volatile: true,
@@ -255,6 +274,7 @@ func (p *Planner) findUse(ctx context.Context, s staging, plan model.Plan) {
 			}
 		}
 	}
+
 	if probes, sources := osupdates.UseProbes(t, plan); len(probes) > 0 {
 		seen, _ := p.Prober.Probe(ctx, s.cluster, probes) // A failed read is no evidence.
 		t.Unsure = osupdates.Unproved(sources, seen)

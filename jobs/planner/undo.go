@@ -51,6 +51,7 @@ func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 		searched++
 		return searched < maxRunsSearched
 	})
+
 	for _, id := range candidates {
 		r, _, unread := runs.Get(tx, id)
 		err = errors.Join(err, unread)
@@ -58,6 +59,7 @@ func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 			return id, err
 		}
 	}
+
 	return "", err
 }
 
@@ -77,6 +79,7 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 	if err != nil {
 		return model.Undoable{}, err
 	}
+
 	u := &model.Undoable{Hosts: map[string][]changelog.Package{}, Own: map[string][]changelog.Package{},
 		FailedHosts: map[string]machine.Blame{}, Serving: map[string][]string{}, Automatic: r.By == runs.System}
 	err = p.Store.View(ctx, func(tx store.Tx) error {
@@ -88,38 +91,47 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 		if err := errors.Join(err, unread, unreadBefore, unreadItems); err != nil {
 			return err
 		}
+
 		if last != id {
 			u.Last = last
 		}
+
 		other := osupdates.OfferUndo(c.Name, u.Last).Or(model.Advise("To see the latest runs, type %s.", c.Command("runs")))
 		if err := requireUpdate(id, named, kept && p.Rights.ShowsRun(seen, named), other); err != nil {
 			return err
 		}
+
 		u.Ended = named.Ended
 		u.Gone = map[string][]string{}
 		for _, one := range items {
 			u.Gone[one.FailedHost] = append(u.Gone[one.FailedHost], one.Blame.Withdrawn...)
 		}
+
 		reached := len(reachedBy(named)) > 0
 		p.addInstalled(u, c, named, "")
 		for host, packages := range u.Hosts {
 			u.Own[host] = slices.Clone(packages)
 		}
+
 		for _, one := range continued {
 			reached = reached || len(reachedBy(one)) > 0
 			p.addInstalled(u, c, one, "")
 		}
+
 		if reached && !u.Automatic {
 			p.addUnreached(u, c, named, items)
 		}
+
 		switch {
 		case !reached:
 			return model.Refuse(other, "run %s installed nothing, so there is nothing to undo", id)
 		case len(u.Hosts)+len(u.Unreached) == 0:
 			return model.Refuse(model.Advise("To see where it ran, type %s.", model.Typed("run "+id)), "run %s installed nothing on @%s", id, c.Name)
 		}
+
 		return p.addCases(tx, u, c, named, items)
 	})
+
 	return *u, err
 }
 
@@ -136,6 +148,7 @@ func requireUpdate(id string, r runs.Run, isVisible bool, other model.Advice) er
 	case !r.State.Final():
 		return model.Refuse(model.Advise("Wait for its end, or type %s.", model.Typed("cancel "+id)), "run %s hasn't ended yet", id)
 	}
+
 	return nil
 }
 
@@ -145,6 +158,7 @@ func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, o
 	if len(reached) == 0 {
 		return
 	}
+
 	planned := osupdates.UpdatesOf(r.Cluster, *r.Plan)
 	u.Sources = append(u.Sources, planned.Sources...)
 	names := p.presentNames(c, r)
@@ -169,6 +183,7 @@ func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, c
 	if r.Plan == nil {
 		return
 	}
+
 	planned, names := osupdates.UpdatesOf(r.Cluster, *r.Plan), p.presentNames(c, r)
 	u.Unreached, u.Sites = map[string][]changelog.Package{}, map[string]baseline.Sites{}
 	for _, s := range r.Steps {
@@ -180,6 +195,7 @@ func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, c
 			u.Unreached[host], u.Sites[host] = planned.On(s.Step.Node), r.Plan.Roll.SitesOn(s.Step.Node)
 		}
 	}
+
 	for _, one := range cases {
 		if one.InstalledBy() == r.ID {
 			u.Blame.Lost = prose.Unique(slices.Concat(u.Blame.Lost, one.Blame.Lost))
@@ -212,6 +228,7 @@ func addFailedHost(u *model.Undoable, c model.Cluster, r runs.Run, node, host st
 			blame.Lost = prose.Unique(slices.Concat(blame.Lost, s.Services.LostServices()))
 		}
 	}
+
 	results := resultsOfTurn(r, node)
 	serving, apps := osupdates.Serving(results)
 	blame.Lost = prose.Unique(append(blame.Lost, apps...))
@@ -241,6 +258,7 @@ func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, name
 		if !isFailedHost && (!hasCase || !c.History.Machines[c.StepNode(host)].IsOut()) {
 			continue
 		}
+
 		blame.Works = !hasCase // A reading releases the versions of a host that works.
 		for _, one := range slices.Backward(open) {
 			err = errors.Join(err, p.addEarlier(tx, u, c, named, one, host))
@@ -252,8 +270,10 @@ func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, name
 				blame.Works, blame.Silent = failedhost.Works(one), one.Blame.Silent
 			}
 		}
+
 		u.FailedHosts[host] = blame
 	}
+
 	return err
 }
 
@@ -263,10 +283,12 @@ func (p *Planner) addEarlier(tx store.Tx, u *model.Undoable, c model.Cluster, na
 	if one.Blame.From != "" {
 		return nil
 	}
+
 	ids := one.Blame.Later
 	if slices.ContainsFunc(one.Subjects, func(version string) bool { return !slices.Contains(one.Blame.Withdrawn, version) }) {
 		ids = slices.Concat([]string{one.Run}, ids)
 	}
+
 	for _, id := range slices.Backward(ids) {
 		if id == named.ID {
 			continue
@@ -279,6 +301,7 @@ func (p *Planner) addEarlier(tx store.Tx, u *model.Undoable, c model.Cluster, na
 			p.addInstalled(u, c, earlier, host)
 		}
 	}
+
 	return nil
 }
 
@@ -292,6 +315,7 @@ func (p *Planner) presentNames(c model.Cluster, r runs.Run) map[string]string {
 			byAddress[[2]string{t.Addr, t.Via}] = host
 		}
 	}
+
 	names := map[string]string{}
 	if of.Name == in.Name {
 		for _, node := range slices.Concat(reachedBy(r), r.Cluster.NodeNames()) {
@@ -300,10 +324,12 @@ func (p *Planner) presentNames(c model.Cluster, r runs.Run) map[string]string {
 			}
 		}
 	}
+
 	for _, t := range r.Plan.Targets {
 		if host, isListed := byAddress[[2]string{t.Addr, t.Via}]; isListed {
 			names[t.Node] = host
 		}
 	}
+
 	return names
 }

@@ -93,6 +93,7 @@ func (p Rules) DescribeRules(clusters []string) string {
 		}
 		names[text] = append(names[text], "@"+name)
 	}
+
 	slices.SortStableFunc(rules, func(a, b string) int { return len(names[a]) - len(names[b]) })
 	var lines []string
 	for i, text := range rules {
@@ -104,5 +105,6 @@ func (p Rules) DescribeRules(clusters []string) string {
 		}
 		lines = append(lines, "On "+where+", "+text)
 	}
+
 	return strings.Join(lines, "\n")
 }

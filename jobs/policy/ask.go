@@ -34,11 +34,13 @@ func (p Rules) StillAsks(r runs.Run) bool {
 	if i < 0 {
 		return false
 	}
+
 	s := p.Config.Schedules[i]
 	times, err := timetable.Parse(s.Cron, s.Timezone)
 	if err != nil {
 		return false
 	}
+
 	now, err := p.RequestFor(s, times.Next(r.Slot.Add(-time.Second)))
 	return err == nil && now.Text == asRequested(r)
 }
@@ -58,12 +60,14 @@ func (p Rules) AskProblem(s config.Schedule, r runs.Run) error {
 	case s.Ask > maxAhead:
 		return errors.New("`ask` is more than 31 days: shorten it")
 	}
+
 	// In UTC every day has 24 hours, so a daily line may ask a day ahead.
 	plain, err := timetable.Parse(s.Cron, "UTC")
 	local, unknownZone := timetable.Parse(s.Cron, s.Timezone)
 	if err != nil || unknownZone != nil {
 		return nil //nolint:nilerr // The config reports those mistakes at their own keys.
 	}
+
 	rules := p.GatePolicy(r)
 	canStart := !rules.Windowed(r)
 	for i, at := 0, plain.Next(time.Now()); i < timesCompared && !at.IsZero(); i++ {
@@ -74,6 +78,7 @@ func (p Rules) AskProblem(s config.Schedule, r runs.Run) error {
 		canStart = canStart || rules.Cluster.Opens(local.Next(at)) == 0
 		at = next
 	}
+
 	if !canStart {
 		return fmt.Errorf("with `ask`, a run starts only at its time, which is outside the windows of @%s: change `cron`", s.Cluster)
 	}

@@ -50,10 +50,12 @@ func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
 	if !p.breaksGlass(*r) {
 		return nil
 	}
+
 	review := "Approvers: read `run %s`, then type `acknowledge %[1]s`."
 	if !p.Config.HasSlack() {
 		review = "When it has ended, read `alsbot do run %s`, then run `alsbot do acknowledge %[1]s`."
 	}
+
 	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. ", r.By.Name(), r.Brief(), model.Code(r.Request.Reason)) +
 		fmt.Sprintf(review, r.ID)
 	const anyEvent = ""

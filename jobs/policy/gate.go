@@ -32,6 +32,7 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 		Backup: op.Purpose.OnlyHandlesBackups(), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == model.Destroy,
 	}
 	out.Cluster = p.WithWindows(r.Request.Cluster)
+
 	if i := p.ScheduleOf(r); i >= 0 {
 		s := p.Config.Schedules[i]
 		out.CatchUp = s.CatchUp
@@ -40,6 +41,7 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 			out.NextSlot = times.Next(slices.MaxFunc([]time.Time{r.Asked, r.Slot}, time.Time.Compare))
 		}
 	}
+
 	return out
 }
 
@@ -76,6 +78,7 @@ func (p Rules) BackupAt(cluster string, at time.Time) (s config.Schedule, found 
 			return s, true
 		}
 	}
+
 	return s, false
 }
 
@@ -91,6 +94,7 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 	if err != nil {
 		return runs.Run{}, err
 	}
+
 	op, _ := catalogue.Find(req.Operation)
 	switch {
 	case op.Builtin && !req.Dry:
@@ -111,6 +115,7 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
 			cmp.Or(s.Group, s.Cluster), req.Cluster)
 	}
+
 	req.Cluster = s.Cluster
 	var members []runs.Member
 	if s.Group != "" && !s.IsMember() { // The daily report on a group is one run.
@@ -119,12 +124,14 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 			members = append(members, runs.Member{Cluster: name, Command: model.Request{Operation: req.Operation, Cluster: name}.Command()})
 		}
 	}
+
 	effect := op.Effect(req)
 	// An operation that runs only on a scratch cluster destroys nothing of value.
 	if effect == model.Destroy && !op.Scratch && !req.Dry {
 		return runs.Run{}, fmt.Errorf("%q can destroy data, so it can't be scheduled: remove the schedule and request it in Slack",
 			s.Command)
 	}
+
 	return runs.Run{
 		Text: req.Command(), Request: req, Effect: effect, State: runs.Planned, Members: members,
 		By: runs.Principal{Source: runs.FromSchedule, ID: s.Name}, Origin: runs.Origin{Channel: s.Channel},

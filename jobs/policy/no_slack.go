@@ -68,10 +68,12 @@ func (p Rules) adviseBreakGlass(r runs.Run) model.Advice {
 	if r.Effect == model.Read { // The config can't allow --break-glass for reads.
 		return model.Advice{}
 	}
+
 	alone := r.Request.Plain()
 	if alone.Flags == nil {
 		alone.Flags = map[string][]string{}
 	}
+
 	alone.Flags[model.FlagBreakGlass] = []string{""}
 	alone.Reason = cmp.Or(alone.Reason, "no approver without Slack")
 	if slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect)) {
@@ -91,9 +93,11 @@ func (p Rules) allowBreakGlass(r runs.Run) string {
 			strict = append(strict, "@"+name)
 		}
 	}
+
 	if len(strict) > 0 {
 		return "add " + effect + " to `approval.break_glass` of " + strings.Join(strict, " and ")
 	}
+
 	const noCluster = ""
 	general := p.Config.ApprovalOf(noCluster)
 	return fmt.Sprintf("set `approval: {effects: [%s], break_glass: [%s]}`",

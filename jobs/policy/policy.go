@@ -35,6 +35,7 @@ func (p Rules) Guards(req model.Request, effect model.Effect) bool {
 	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) {
 		return true
 	}
+
 	// The config itself names the address of every plain host, as it does for a core.
 	if !c.IsHosts() && (SendsSecret(p.Config, req.Operation) || sendsBackup(p.Config, req.Operation)) {
 		return true

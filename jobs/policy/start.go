@@ -28,6 +28,7 @@ func (p Rules) Refusal(r runs.Run, ans gate.Answer) *model.Refusal {
 	case p.StartsIn(r) > 0:
 		return &model.Refusal{Text: "When this would start, " + ans.Why, Next: model.Advise("Choose another time with --at.")}
 	}
+
 	return model.NothingStarted(model.Refusal{Text: ans.Why,
 		Next: model.Offer("If it can't wait, type %s.", model.Typed("unfreeze @"+cmp.Or(ans.Frozen, r.Request.Cluster)))})
 }
@@ -37,6 +38,7 @@ func (p Rules) SetStart(r *runs.Run) error {
 	if !r.Request.Has(model.FlagAt) {
 		return nil
 	}
+
 	c, _ := p.Config.Cluster(r.Request.Cluster)
 	at, err := FlagTime(r.Request, model.FlagAt, when.Start, c.Now())
 	switch no, refused := errors.AsType[*model.Refusal](err); {
@@ -48,6 +50,7 @@ func (p Rules) SetStart(r *runs.Run) error {
 	case time.Until(at) > maxAhead:
 		return &model.Refusal{Text: when.Full(at) + " is more than 31 days ahead", Next: model.Advise("Request it nearer to that day.")}
 	}
+
 	r.At = at.UTC()
 	r.Request = withTime(r.Request, model.FlagAt, at)
 	r.Text = r.Request.Command()
@@ -69,6 +72,7 @@ func FlagTime(req model.Request, flag string, read func(string, time.Time) (time
 	if err == nil {
 		return at, nil
 	}
+
 	no := &model.Refusal{Text: model.Code(req.Flag(flag)) + " " + err.Error(),
 		Next: model.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
 	if doubt, ok := errors.AsType[*when.AmbiguousError](err); ok {
@@ -80,6 +84,7 @@ func FlagTime(req model.Request, flag string, read func(string, time.Time) (time
 			}
 		}
 	}
+
 	return at, no
 }
 

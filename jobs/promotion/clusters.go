@@ -38,6 +38,7 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 	if p, err = f.onward(ctx, r); err != nil || p.Command != "" {
 		return p, err
 	}
+
 	peers := f.peers(r.Request.Cluster)
 	list := ops.SoftwareOf(*r.Plan)
 	_, stopped := r.Plan.Stopped()
@@ -56,6 +57,7 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 			p.Elsewhere = "alsbot couldn't find out whether this is installed anywhere else."
 		}
 	}
+
 	return p, err
 }
 
@@ -80,6 +82,7 @@ func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, li
 		if err != nil {
 			return err
 		}
+
 		earlier = append(earlier, f.stagesBefore(r.Request.Cluster)...)
 		for _, c := range peers {
 			if slices.Contains(earlier, c.Name) {
@@ -90,8 +93,10 @@ func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, li
 				return err
 			}
 		}
+
 		return nil
 	})
+
 	if p.Next != "" {
 		p.Command = model.Request{Operation: r.Request.Operation, Flags: map[string][]string{model.FlagLike: {r.ID}}}.Command()
 	}
@@ -117,9 +122,11 @@ func (f Finder) Narrow(ctx context.Context, by runs.Principal, form *reply.Form)
 	for i, op := range form.Operations {
 		form.Operations[i] = inputsOf(op, id != "")
 	}
+
 	if id == "" {
 		return nil
 	}
+
 	var earlier runs.Run
 	var kept bool
 	if err := f.Store.View(ctx, func(tx store.Tx) (err error) { earlier, kept, err = runs.Get(tx, id); return err }); err != nil {
@@ -128,20 +135,24 @@ func (f Finder) Narrow(ctx context.Context, by runs.Principal, form *reply.Form)
 	if err := f.requireVisible(ctx, by, id, earlier, kept); err != nil {
 		return err
 	}
+
 	operated, err := f.Rights.ClustersWithRole(ctx, by, reply.Operator)
 	if err != nil {
 		return err
 	}
+
 	peers := f.peers(earlier.Request.Cluster)
 	unfit := func(name string) bool { return !peers.Has(name) || !operated.Has(name) }
 	form.Clusters = slices.DeleteFunc(form.Clusters, unfit)
 	if len(form.Clusters) == 0 {
 		return refuse(model.Advise("To see your access, type %s", model.Typed("whoami")), "You can't patch any other cluster of this kind")
 	}
+
 	form.Groups = slices.DeleteFunc(form.Groups, func(g reply.Choice) bool {
 		members, _ := f.Config.Group(g.Value)
 		return slices.ContainsFunc(members, func(c config.Cluster) bool { return unfit(c.Name) })
 	})
+
 	chosen := form.Request.Cluster
 	if !slices.Contains(form.Clusters, chosen) && !slices.ContainsFunc(form.Groups, func(g reply.Choice) bool { return g.Value == chosen }) {
 		form.Request.Cluster = ""
@@ -149,6 +160,7 @@ func (f Finder) Narrow(ctx context.Context, by runs.Principal, form *reply.Form)
 			form.Request.Cluster = form.Clusters[0]
 		}
 	}
+
 	return nil
 }
 
@@ -158,11 +170,13 @@ func inputsOf(op model.Operation, like bool) model.Operation {
 	if at < 0 {
 		return op
 	}
+
 	op.Flags = slices.Clone(op.Flags)
 	if !like {
 		op.Flags = slices.Delete(op.Flags, at, at+1)
 		return op
 	}
+
 	op.Flags[at].Required = true
 	op.Summary = "install exactly what an earlier run has installed"
 	op.Params = nil

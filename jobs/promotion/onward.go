@@ -33,10 +33,12 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 	if !isByHand(r) || !hasWorked(r) {
 		return p, nil
 	}
+
 	stages := configured.Stages(f.Config)
 	if !stages[r.Request.Cluster].IsStaging {
 		return p, nil
 	}
+
 	var waiting access.Clusters
 	err = f.Store.View(ctx, func(tx store.Tx) error {
 		isHeld, err := namesASuspect(tx, r.Request)
@@ -50,11 +52,13 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 				waiting = append(waiting, c)
 			}
 		}
+
 		return err
 	})
 	if err != nil || len(waiting) == 0 {
 		return p, err
 	}
+
 	same := model.Request{Operation: r.Request.Operation, Args: r.Request.Args, Flags: r.Request.FlagsAmong("all")}
 	stage := stages[waiting[0].Name]
 	if visible, _ := f.Rights.SeenByViewersOf(ctx, r.Request.Cluster, waiting); len(waiting) == 1 && len(visible) == 1 {
@@ -62,6 +66,7 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 	} else {
 		stage.Limits = nil // They name the hosts of one cluster.
 	}
+
 	// The fix of a CVE is whole only with all packages of its source.
 	withUntestable := stage.Test.WithUntestable && len(same.Args) == 0 || len(changelog.CVEsAmong(same.Args)) > 0
 	if withUntestable && !same.Has("all") { // The flag would puzzle an approver if it had no effect.
@@ -112,12 +117,14 @@ func mayLack(tx store.Tx, cluster string, r runs.Run) (bool, error) {
 		has, err := report.HoldingOf(tx, cluster, installed)
 		return !has.Whole, err
 	}
+
 	states, err := machinestore.States(tx, cluster)
 	for _, s := range states {
 		if s.Updates.Security > s.Updates.SuspectSecurity {
 			return true, err
 		}
 	}
+
 	return len(r.Request.Args) > 0, err
 }
 
@@ -126,6 +133,7 @@ func (f Finder) shorterTest(r runs.Run) string {
 	if !osupdates.IsPatch(r.Request) || r.By.Source == runs.FromSchedule {
 		return ""
 	}
+
 	usual, own := cmp.Or(configured.Stages(f.Config)[r.Request.Cluster].Test, &model.Tested{}), r.Cluster.Tested
 	starts := slices.MaxFunc([]time.Time{r.Asked, r.At}, time.Time.Compare)
 	// For readers who may not see staging, only the terms count.

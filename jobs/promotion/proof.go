@@ -35,10 +35,12 @@ func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster str
 	if !slices.ContainsFunc([]string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor, model.FlagWithUntestable}, r.Request.Has) {
 		return nil
 	}
+
 	if !r.OnGroup() {
 		_, err := f.Proof(ctx, r)
 		return cmp.Or(f.CheckTested(ctx, r), err)
 	}
+
 	for _, m := range r.Members {
 		req, err := grammar.Parse(m.Command, commands(m.Cluster))
 		if err == nil {
@@ -48,6 +50,7 @@ func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster str
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -58,10 +61,12 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 	if !ops.InstallsSoftware(r.Request) || !r.Request.Has(model.FlagLike) {
 		return nil, nil
 	}
+
 	id := r.Request.Flag(model.FlagLike)
 	if len(r.Request.Args) > 0 || r.Request.Has("all") {
 		return nil, refuse(model.Advise("Leave out either --like, or the names and --all"), "--like takes exactly what run %s installed", id)
 	}
+
 	var earlier runs.Run
 	var kept bool
 	err := f.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -74,6 +79,7 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	proof := r.Cluster.Like
 	if proof == nil {
 		if err := f.requireVisible(ctx, r.By, id, earlier, kept); err != nil {
@@ -85,6 +91,7 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 		}
 		proof = &proved
 	}
+
 	if !kept {
 		return proof, nil
 	}
@@ -96,6 +103,7 @@ func completedBy(tx store.Tx, stopped runs.Run) (runs.Run, error) {
 	if !stopped.State.Final() || stopped.State == runs.Succeeded || stopped.Plan == nil || stopped.Plan.Roll == nil {
 		return stopped, nil
 	}
+
 	var later []string
 	err := runs.LatestSince(tx, stopped.Request.Cluster, stopped.Asked, runs.Head, func(h runs.Run) bool {
 		if h.State == runs.Succeeded && h.Request.Operation == stopped.Request.Operation {
@@ -103,6 +111,7 @@ func completedBy(tx store.Tx, stopped runs.Run) (runs.Run, error) {
 		}
 		return true
 	})
+
 	for _, id := range slices.Backward(later) {
 		retry, _, unread := runs.Get(tx, id)
 		continued, unreadBefore := runs.Continued(tx, retry)
@@ -112,6 +121,7 @@ func completedBy(tx store.Tx, stopped runs.Run) (runs.Run, error) {
 			return retry, err
 		}
 	}
+
 	return stopped, err
 }
 
@@ -130,6 +140,7 @@ func provedFor(req model.Request, earlier runs.Run) (model.Proof, error) {
 	id := earlier.ID
 	show := model.Typed("run " + earlier.ID)
 	other := model.Advise("Name a run of %s that has succeeded. To see the latest runs, type %s", model.Code(req.Operation), model.Typed("runs"))
+
 	switch {
 	case earlier.OnGroup():
 		return proof, refuse(model.Advise("Name the run of one cluster. To list them, type %s", show), "Run %s was for a group of clusters", id)
@@ -142,6 +153,7 @@ func provedFor(req model.Request, earlier runs.Run) (model.Proof, error) {
 	case !ok:
 		return proof, refuse(other, "Run %s installed nothing", id)
 	}
+
 	return proof, nil
 }
 

@@ -19,16 +19,19 @@ func (f Finder) stagesBefore(cluster string) []string {
 			tested[s.Cluster] = append(tested[s.Cluster], other.Name)
 		}
 	}
+
 	all := map[string][]string{}
 	for name, before := range tested {
 		all[name] = slices.Clone(before)
 	}
+
 	for group := range f.Config.Groups {
 		members, _ := f.Config.Group(group)
 		for i := 1; i < len(members); i++ {
 			all[members[i].Name] = append(all[members[i].Name], members[i-1].Name)
 		}
 	}
+
 	byTests := reachable(tested, cluster)
 	return slices.DeleteFunc(reachable(all, cluster), func(other string) bool {
 		return !slices.Contains(byTests, other) && slices.Contains(reachable(all, other), cluster)
@@ -47,5 +50,6 @@ func reachable(steps map[string][]string, from string) []string {
 			}
 		}
 	}
+
 	return found[1:]
 }

@@ -38,6 +38,7 @@ func (f Finder) TestedProblem(req model.Request) error {
 		}
 		return nil
 	}
+
 	own, _ := f.Config.Cluster(req.Cluster)
 	other, known := f.Config.Cluster(req.Flag(model.FlagTestedOn))
 	another := model.Advise("Name a cluster that gets the updates before @%s", own.Name)
@@ -55,6 +56,7 @@ func (f Finder) TestedProblem(req model.Request) error {
 	case !f.peers(own.Name).Has(other.Name):
 		return refuse(another, "--tested-on names @%s, which shares machines with @%s", other.Name, own.Name)
 	}
+
 	return nil
 }
 
@@ -92,6 +94,7 @@ func AddOffers(tx store.Tx, t *model.Tested, cluster string, at time.Time) error
 	if !t.WithUntestable {
 		return nil
 	}
+
 	states, err := machinestore.States(tx, cluster)
 	t.Offered = map[string]time.Duration{}
 	t.Ahead = max(time.Until(at), 0)
@@ -102,6 +105,7 @@ func AddOffers(tx store.Tx, t *model.Tested, cluster string, at time.Time) error
 			}
 		}
 	}
+
 	return err
 }
 

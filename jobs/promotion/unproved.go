@@ -29,11 +29,13 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *model
 	if proof == nil {
 		return nil
 	}
+
 	return f.Store.View(ctx, func(tx store.Tx) error {
 		earlier, kept, err := runs.Get(tx, proof.Run)
 		if err != nil || !kept || earlier.Verdict == nil {
 			return err
 		}
+
 		all, err := attemptsBefore(tx, earlier, proof.Software())
 		all = append(all, unproved{ops.UnplannedPatches(*earlier.Verdict), "installed without a plan during run " + earlier.ID})
 		for _, u := range all {
@@ -44,6 +46,7 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *model
 					Text: "Left out: " + prose.UpToThree(names) + ", " + u.origin, Fix: model.Advise("To get that too, request it by name.")})
 			}
 		}
+
 		return err
 	})
 }
@@ -58,12 +61,14 @@ func attemptsBefore(tx store.Tx, r runs.Run, proved []model.Software) (attempts 
 		}
 		return true
 	})
+
 	for _, id := range ids {
 		before, _, unread := runs.Get(tx, id)
 		err = errors.Join(err, unread)
 		if before.Plan == nil {
 			continue
 		}
+
 		own := slices.DeleteFunc(ops.SoftwareOf(*before.Plan), func(one model.Software) bool {
 			return slices.ContainsFunc(proved, func(later model.Software) bool { return later.Name == one.Name })
 		})
@@ -72,6 +77,7 @@ func attemptsBefore(tx store.Tx, r runs.Run, proved []model.Software) (attempts 
 			attempts = append(attempts, unproved{own, "from an earlier attempt that didn't succeed (run " + id + ")"})
 		}
 	}
+
 	return attempts, err
 }
 
@@ -87,5 +93,6 @@ func onlyOn(tx store.Tx, cluster, other string, list []model.Software) (names []
 			names = append(names, one.String())
 		}
 	}
+
 	return names, nil
 }

@@ -29,10 +29,12 @@ func (q *Manager) askAgain(tx store.Tx, r *runs.Run) error {
 	if r.RetryOf == "" || r.At.IsZero() {
 		return nil
 	}
+
 	old, _, err := runs.Get(tx, r.RetryOf)
 	if err != nil || !gate.IsAskedAhead(old) || !q.Rules.StillAsks(old) {
 		return err
 	}
+
 	st, _, err := runs.Schedules.Get(tx, q.Config.ScheduleKey(old.By.ID, old.Request.Cluster))
 	if err != nil || st.Paused != nil || !st.AskedFor.Equal(old.Slot) || !st.Last.Before(old.Slot) {
 		return err
@@ -41,6 +43,7 @@ func (q *Manager) askAgain(tx store.Tx, r *runs.Run) error {
 		return cmp.Or(err, error(&model.Refusal{Text: "Schedule " + old.By.ID + " has already asked again",
 			Next: model.Advise("To see that request, type %s.", model.Typed("run "+st.Request))}))
 	}
+
 	entry := auditlog.Entry{By: r.By, Action: "asked again", Cluster: old.Request.Cluster, Detail: "schedule " + old.By.ID + ", run " + r.ID}
 	*r = runs.Run{ID: r.ID, Asked: r.Asked, State: runs.Planned, Text: old.Text, Typed: old.Typed, Request: old.Request, Effect: old.Effect,
 		By: old.By, Origin: old.Origin, At: old.At, Slot: old.Slot, Quorum: old.Quorum, Series: old.Series, Nth: old.Nth}

@@ -44,10 +44,12 @@ func (q *Manager) Coming(tx store.Tx, shown func(cluster string) bool) ([]report
 	if err != nil {
 		return nil, err
 	}
+
 	waiting := map[string]report.Event{}
 	for _, e := range entries {
 		waiting[e.Run] = e.Event
 	}
+
 	for _, s := range q.Config.Schedules {
 		if !q.Config.ScheduleWithin(s, shown) {
 			continue
@@ -58,6 +60,7 @@ func (q *Manager) Coming(tx store.Tx, shown func(cluster string) bool) ([]report
 		}
 		entries = append(entries, e)
 	}
+
 	slices.SortStableFunc(entries, func(a, b comingEntry) int {
 		return cmp.Or(cmp.Compare(a.rank(), b.rank()), gate.Compare(a.position, b.position))
 	})
@@ -65,6 +68,7 @@ func (q *Manager) Coming(tx store.Tx, shown func(cluster string) bool) ([]report
 	for _, e := range entries {
 		events = append(events, e.Event)
 	}
+
 	return events, nil
 }
 
@@ -76,10 +80,12 @@ func (q *Manager) comingRuns(tx store.Tx, shown func(cluster string) bool) (entr
 		if !ok || !shown(c.Name) || !r.IsComing() {
 			return nil
 		}
+
 		e, err := q.forecastEntry(tx, r)
 		if err != nil {
 			return err
 		}
+
 		e.What = r.BriefWithoutTime()
 		e.Run = r.ID
 		e.By = r.By.Name()
@@ -88,13 +94,16 @@ func (q *Manager) comingRuns(tx store.Tx, shown func(cluster string) bool) (entr
 		if _, read := queues[name]; !read {
 			queues[name], err = runs.Queue(tx, name)
 		}
+
 		if i := slices.Index(queues[name], r.ID); i >= 0 {
 			e.InQueue = true
 			e.inQueue = i
 		}
+
 		entries = append(entries, e)
 		return err
 	})
+
 	return entries, err
 }
 
@@ -104,15 +113,18 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 	if err != nil {
 		return comingEntry{}, err
 	}
+
 	st, _, err := runs.Schedules.Get(tx, s.Key())
 	if err != nil {
 		return comingEntry{}, err
 	}
+
 	slot := times.Next(time.Now())
 	e, err := q.forecastSlot(tx, s, slot, waiting[st.Run])
 	if err == nil && st.AskedFor.Equal(slot) {
 		err = e.followRequest(tx, st.Request)
 	}
+
 	e.What = s.Name + ": " + s.Command
 	e.Command = s.Command
 	e.Schedule = s.Name
@@ -124,6 +136,7 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 		e.Skipped = "paused by " + st.Paused.By.Name()
 		return e, err
 	}
+
 	for i := 0; i < slotsAhead && err == nil && e.Skipped != "" && e.Resumes.IsZero(); i++ {
 		slot = times.Next(slot)
 		if slot.IsZero() {
@@ -135,6 +148,7 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 			e.Resumes = later.At
 		}
 	}
+
 	return e, err
 }
 
@@ -144,6 +158,7 @@ func (e *comingEntry) followRequest(tx store.Tx, id string) error {
 		e.Skipped = "its request was withdrawn"
 		return nil
 	}
+
 	r, kept, err := runs.Head(tx, id)
 	switch {
 	case !kept:
@@ -153,6 +168,7 @@ func (e *comingEntry) followRequest(tx store.Tx, id string) error {
 	case r.State.Final():
 		e.Skipped = fmt.Sprintf("its request, run %s, %s", id, statewords.Of(r.State).Ended)
 	}
+
 	e.Asks = r.State != runs.Queued
 	return err
 }
@@ -164,11 +180,13 @@ func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, l
 	if bad != nil {
 		return comingEntry{At: slot, Skipped: bad.Error(), position: q.Position(r)}, nil
 	}
+
 	e, err := q.forecastEntry(tx, r)
 	e.At = e.At.In(slot.Location())
 	if e.Skipped == "" && last.At.After(slot) { // A schedule has one open run at most.
 		e.Skipped = fmt.Sprintf("its last run, %s, will still be waiting", last.Run)
 	}
+
 	return e, err
 }
 

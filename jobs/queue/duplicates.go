@@ -48,11 +48,13 @@ func (q *Manager) begunDuplicate(tx store.Tx, r runs.Run) (*runs.Run, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, id := range ids {
 		other, _, err := runs.Head(tx, id)
 		if err != nil {
 			return nil, err
 		}
+
 		if !mayBeDuplicate(other, r) {
 			continue
 		}
@@ -63,6 +65,7 @@ func (q *Manager) begunDuplicate(tx store.Tx, r runs.Run) (*runs.Run, error) {
 			return &other, nil
 		}
 	}
+
 	return nil, nil
 }
 
@@ -81,6 +84,7 @@ func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) (_ []runs.Run, 
 		err = errors.Join(err, unread, unknown)
 		return duplicate != nil && !duplicate.Started.After(r.Ended) && gate.WatchesForDuplicates(r, q.Rules.GatePolicy(r))
 	})
+
 	return rest, err
 }
 
@@ -97,5 +101,6 @@ func (q *Manager) queuedDuplicate(tx store.Tx, r runs.Run, now time.Time) (dupli
 		}
 		return err
 	})
+
 	return duplicate, err
 }

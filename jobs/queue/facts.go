@@ -29,6 +29,7 @@ func MomentOf(r runs.Run, a runs.Approval) gate.Moment {
 	case r.State == runs.Queued:
 		return gate.Queued
 	}
+
 	return gate.Started
 }
 
@@ -60,10 +61,12 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	if r.State != runs.Planned {
 		f.Approval, _, approvalErr = runs.GetApproval(tx, r.ID)
 	}
+
 	startsAt := gate.StartsAt(r, now, f.Policy)
 	if !policy.ReadOnly(r) {
 		f.Freezes, freezesErr = q.freezesAt(tx, f.Cluster, startsAt)
 	}
+
 	if !r.Queued.IsZero() && r.State != runs.Running {
 		f.Queue, queueErr = queueFacts(tx, r)
 		if queueErr == nil && f.Queue.Free {
@@ -74,9 +77,11 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 			f.Queue.Ahead, queueErr = q.withoutNeedless(tx, f.Queue.Ahead)
 		}
 	}
+
 	if moment&(gate.Planning|gate.Queued|gate.Forecast) != 0 || (gate.IsEarly(r) && r.State == runs.Awaiting) {
 		f.Night, nightErr = q.nightOf(tx, r)
 	}
+
 	// The search for a duplicate reads the audit log since the request, so a run for later is spared it until it is due.
 	if watchesForDuplicates(r, f.Policy) && (moment != gate.Queued || !startsAt.After(now)) {
 		f.Duplicate, duplicateErr = q.begunDuplicate(tx, r)
@@ -84,9 +89,11 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	if f.Duplicate != nil {
 		f.Duplicate = new(q.AsSeenOn(r.Request.Cluster, *f.Duplicate))
 	}
+
 	for i, other := range f.Queue.Ahead {
 		f.Queue.Ahead[i] = q.AsSeenOn(r.Request.Cluster, other)
 	}
+
 	return f, errors.Join(policyErr, approvalErr, freezesErr, queueErr, duplicateErr, nightErr, askErr)
 }
 
@@ -126,6 +133,7 @@ func queueFacts(tx store.Tx, r runs.Run) (q gate.Queue, err error) {
 	if q.Joined, err = runs.Enqueued(tx, &r); !q.Joined || err != nil {
 		return q, err
 	}
+
 	ids, err := runs.Queue(tx, runs.QueueOf(r.Request))
 	q.Behind = len(ids) - 1 - slices.Index(ids, r.ID)
 	var acquireErr, turnErr, changeErr error
@@ -134,6 +142,7 @@ func queueFacts(tx store.Tx, r runs.Run) (q gate.Queue, err error) {
 		q.MissedTurn, turnErr = runs.MissedTurn(tx, &r)
 		q.LastChange, changeErr = runs.LastChange(tx, r.Request.Cluster)
 	}
+
 	for _, id := range r.Ahead {
 		other, ok, unread := runs.Head(tx, id)
 		err = errors.Join(err, unread)
@@ -141,5 +150,6 @@ func queueFacts(tx store.Tx, r runs.Run) (q gate.Queue, err error) {
 			q.Ahead = append(q.Ahead, other)
 		}
 	}
+
 	return q, errors.Join(err, acquireErr, turnErr, changeErr)
 }

@@ -31,12 +31,14 @@ func (q *Manager) neighbourAtWork(tx store.Tx, r runs.Run) (id, why string, err 
 	if r.Plan == nil || !q.hasDelegates() {
 		return "", "", nil
 	}
+
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(other runs.Run) error {
 		if other.Plan != nil && (q.disturbs(other, r) || q.disturbs(r, other)) {
 			id = other.ID
 		}
 		return nil
 	})
+
 	return id, "one of the two restarts a host that the other needs", err
 }
 
@@ -45,6 +47,7 @@ func (q *Manager) disturbs(restart, rolling runs.Run) bool {
 	if rolling.Plan.Roll == nil || (restart.Effect != model.Restart && restart.Effect != model.Destroy) {
 		return false
 	}
+
 	ids := q.Config.Machines().IDs()
 	needed := map[machine.ID]bool{}
 	for _, t := range slices.Concat(rolling.Cluster.Roll.Drain, rolling.Cluster.Roll.Healthy, rolling.Cluster.Roll.Undrain) {
@@ -53,6 +56,7 @@ func (q *Manager) disturbs(restart, rolling runs.Run) bool {
 			needed[id] = true
 		}
 	}
+
 	return slices.ContainsFunc(restart.Plan.Steps, func(s model.Step) bool {
 		isForOthers := s.Turn.Node != "" && s.Turn.Phase != turn.Work
 		return !isForOthers && needed[ids[machine.Name{Cluster: restart.Request.Cluster, Node: s.Node}]]

@@ -25,6 +25,7 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 	if runs.NightOf(r).IsZero() {
 		return night, nil
 	}
+
 	earlier, later, err := q.othersInNight(tx, r)
 	if err != nil {
 		return night, err
@@ -32,15 +33,18 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 	if earlier, err = q.withoutNeedless(tx, earlier); err != nil {
 		return night, err
 	}
+
 	queued, err := runs.Queue(tx, runs.QueueOf(r.Request))
 	if err != nil {
 		return night, err
 	}
+
 	for _, other := range earlier {
 		delayed, err := q.isDelayed(tx, other)
 		if err != nil {
 			return night, err
 		}
+
 		night.Earlier = append(night.Earlier, gate.Earlier{
 			Run:      other,
 			Backup:   q.Rules.TakesBackup(other),
@@ -50,9 +54,11 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 			Delayed:  delayed,
 		})
 	}
+
 	if night.Later, err = q.laterFacts(tx, r, later); err != nil {
 		return night, err
 	}
+
 	night.Leaders, err = q.leadersOf(tx, r)
 	if q.Rules.GatePolicy(r).Resumes {
 		night = night.ForResuming(time.Now())
@@ -112,10 +118,12 @@ func (q *Manager) isDelayed(tx store.Tx, r runs.Run) (bool, error) {
 	case !isStandIn(r):
 		return false, nil
 	}
+
 	seq, _, err := runs.Get(tx, sequence)
 	if err != nil || seq.Turn() == len(seq.Members) || seq.Members[seq.Turn()].State != runs.Running {
 		return false, err
 	}
+
 	atWork, _, err := runs.Head(tx, seq.Members[seq.Turn()].Run)
 	return !atWork.Unresponsive.IsZero() && now.Sub(atWork.Unresponsive) > stuckAfter, err
 }
@@ -129,12 +137,14 @@ func (q *Manager) laterFacts(tx store.Tx, r runs.Run, later []runs.Run) (facts [
 	if !r.Slot.IsZero() {
 		later = slices.DeleteFunc(later, func(other runs.Run) bool { return !gate.IsAskedAhead(other) })
 	}
+
 	for _, other := range later {
 		a, _, unread := runs.GetApproval(tx, other.ID)
 		err = errors.Join(err, unread)
 		willAsk := other.State == runs.Planned && !isStandIn(other) && q.Rules.NeedsApproval(other)
 		l := gate.Later{Run: other, Undecided: willAsk || other.State == runs.Awaiting, Resumes: resumes(other.Request, r.Request)}
 		l.Unapproved = len(a.Votes) < a.Quorum
+
 		switch {
 		case len(a.Votes) > 0 && a.State == runs.ApprovalGiven:
 			l.Decided = a.Votes[len(a.Votes)-1].At
@@ -143,8 +153,10 @@ func (q *Manager) laterFacts(tx store.Tx, r runs.Run, later []runs.Run) (facts [
 		case other.State.Final():
 			l.Decided = a.Expires
 		}
+
 		facts = append(facts, l)
 	}
+
 	return facts, err
 }
 
@@ -165,23 +177,28 @@ func (q *Manager) othersInNight(tx store.Tx, r runs.Run) (earlier, later []runs.
 	if err != nil {
 		return nil, nil, err
 	}
+
 	all := []runs.Run{r}
 	for _, id := range ids {
 		if id == r.ID || r.Sequence != nil && id == r.Sequence.Run {
 			continue
 		}
+
 		other, found, err := runs.Get(tx, id)
 		if err != nil {
 			return nil, nil, err
 		}
+
 		if found && other.IsSequence() {
 			other, found = q.unrequestedMember(other, r.Request.Cluster)
 		}
+
 		sameKind := other.Slot.IsZero() == r.Slot.IsZero() // Both runs come from schedules, or neither does.
 		if found && sameKind && runs.QueueOf(other.Request) == runs.QueueOf(r.Request) {
 			all = append(all, other)
 		}
 	}
+
 	all = withoutRetried(all, r.ID)
 	slices.SortFunc(all, q.compareInNight)
 	q.moveRetypedBackups(all)
@@ -218,11 +235,13 @@ func (q *Manager) unrequestedMember(seq runs.Run, cluster string) (standIn runs.
 	if i < 0 || seq.Members[i].Run != "" {
 		return runs.Run{}, false
 	}
+
 	commands := policy.CommandsOn(q.Config, q.Commands, cluster)
 	req, err := grammar.Parse(seq.Members[i].Command, commands)
 	if err != nil { // The config no longer has the command, so the sequence will stop before this cluster.
 		req = seq.Request
 	}
+
 	req.Cluster, req.Group = cluster, ""
 	standIn = runs.Run{ID: seq.ID, Request: req, Effect: seq.Effect, By: seq.By, Asked: seq.Asked, Ended: seq.Ended, State: runs.Planned}
 	switch {
@@ -231,6 +250,7 @@ func (q *Manager) unrequestedMember(seq runs.Run, cluster string) (standIn runs.
 	case seq.State.Final():
 		standIn.State = runs.Void
 	}
+
 	return standIn, true
 }
 
@@ -239,11 +259,13 @@ func (q *Manager) isPending(tx store.Tx, earlier, r runs.Run, queued []string) b
 	if earlier.State.Final() || !q.isDue(tx, earlier) { // A run that waits for its window delays no other run.
 		return false
 	}
+
 	earlierPosition := slices.Index(queued, earlier.ID)
 	earlierInQueue := earlierPosition >= 0
 	if ownPosition := slices.Index(queued, r.ID); ownPosition >= 0 {
 		return !earlierInQueue || earlierPosition > ownPosition
 	}
+
 	// A queued run that never had to wait for others of its night (Held) joins the queue together with this one.
 	joinTogether := earlier.State == runs.Queued && earlier.Held.IsZero()
 	return !earlierInQueue && !joinTogether
@@ -268,6 +290,7 @@ func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err
 		leader, err := leaderIn(tx, *r.Sequence)
 		return []gate.Leader{leader}, err
 	}
+
 	for _, s := range q.scheduleMembers(r) {
 		if s.Cluster == r.Request.Cluster {
 			break
@@ -278,6 +301,7 @@ func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err
 		}
 		leaders = append(leaders, leader)
 	}
+
 	return leaders, nil
 }
 
@@ -294,6 +318,7 @@ func leaderIn(tx store.Tx, place runs.Position) (gate.Leader, error) {
 	case turn < own, seq.Cancel != nil: // A sequence that is cancelled cancels this run too.
 		return gate.Leader{Open: true}, nil
 	}
+
 	before, _, err := runs.Get(tx, seq.Members[own-1].Run)
 	return succeeded(before), err
 }
@@ -305,6 +330,7 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 	if err != nil {
 		return gate.Leader{}, err
 	}
+
 	slots, err := runs.SlotsBetween(tx, s.Key(), at, at.Add(time.Nanosecond))
 	switch {
 	case err != nil:
@@ -318,6 +344,7 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 	case slots[0].Run == "":
 		return gate.Leader{Bad: fmt.Sprintf("a cluster before this one has %s its run", slots[0].Outcome)}, nil
 	}
+
 	r, found, err := runs.Get(tx, slots[0].Run)
 	switch {
 	case err != nil:
@@ -329,6 +356,7 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 	case !r.HasDoneItsWork():
 		return gate.Leader{Bad: fmt.Sprintf("run %s on a cluster before this one %s", r.ID, statewords.Of(r.State).Ended)}, nil
 	}
+
 	return succeeded(r), nil
 }
 
@@ -346,10 +374,12 @@ func (q *Manager) WakeNight(ctx context.Context, moved runs.Run) {
 	if night.IsZero() {
 		return
 	}
+
 	clusters := runs.ClustersOf(moved)
 	for _, s := range q.scheduleMembers(moved) {
 		clusters = append(clusters, s.Cluster)
 	}
+
 	var waiting []string
 	err := q.Store.View(ctx, func(tx store.Tx) (err error) {
 		for _, cluster := range clusters {
@@ -363,11 +393,13 @@ func (q *Manager) WakeNight(ctx context.Context, moved runs.Run) {
 				}
 			}
 		}
+
 		return err
 	})
 	if err != nil && ctx.Err() == nil {
 		q.Log.Error("reading the runs of a night", "run", moved.ID, "error", err)
 	}
+
 	for _, id := range waiting {
 		q.Kick(id)
 	}

@@ -39,6 +39,7 @@ func AtWorkBeside(tx store.Tx, id string) (other string, err error) {
 		}
 		return nil
 	})
+
 	return other, err
 }
 
@@ -51,6 +52,7 @@ func (q *Manager) RebootingSelf(tx store.Tx) (id string, since time.Time, err er
 	if !q.mayRebootSelf() {
 		return "", since, nil
 	}
+
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
 		for _, s := range r.Steps {
 			if rebootsOwnHost(r, s) && (s.Reboot.State == turn.Ordered || s.Reboot.State == turn.Rebooted) {
@@ -59,5 +61,6 @@ func (q *Manager) RebootingSelf(tx store.Tx) (id string, since time.Time, err er
 		}
 		return nil
 	})
+
 	return id, since, err
 }

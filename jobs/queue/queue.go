@@ -82,15 +82,18 @@ func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
 	if in, err := runs.Enqueued(tx, r); in || err != nil {
 		return err
 	}
+
 	due, err := q.otherDueRuns(tx, *r)
 	if err != nil {
 		return err
 	}
+
 	due = append(due, r)
 	positions := map[string]gate.Position{}
 	for _, one := range due {
 		positions[one.ID] = q.Position(*one)
 	}
+
 	slices.SortFunc(due, func(a, b *runs.Run) int { return gate.Compare(positions[a.ID], positions[b.ID]) })
 	for _, one := range due {
 		if one != r {
@@ -103,6 +106,7 @@ func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
 			break
 		}
 	}
+
 	return err
 }
 
@@ -132,6 +136,7 @@ func (q *Manager) otherDueRuns(tx store.Tx, r runs.Run) (due []*runs.Run, err er
 		}
 		return err
 	})
+
 	return due, err
 }
 
@@ -170,6 +175,7 @@ func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 	case ans.For == gate.Window:
 		return "waiting for its window, which opens at " + policy.FormatOpening(ans.Until), nil
 	}
+
 	night, err := q.nightOf(tx, r)
 	if others := night.WaitsFor(); others != "" || err != nil {
 		return "waiting for " + others, err
@@ -187,12 +193,14 @@ func (q *Manager) describePosition(tx store.Tx, r runs.Run) (string, error) {
 	if len(lost) > 0 {
 		return "the " + BlockedText(r.Request.Cluster, lost[0]), err
 	}
+
 	ids, unread := runs.Queue(tx, name)
 	i := slices.Index(ids, r.ID)
 	err = errors.Join(err, unread)
 	if i <= 0 || err != nil {
 		return "next in the queue", err
 	}
+
 	first, _, err := runs.Head(tx, ids[0])
 	first = q.AsSeenOn(r.Request.Cluster, first)
 	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.BriefWithoutTime())
@@ -200,6 +208,7 @@ func (q *Manager) describePosition(tx store.Tx, r runs.Run) (string, error) {
 		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
 			first.Unresponsive.UTC().Format(reply.TimeLayout), ids[0])
 	}
+
 	return says, err
 }
 

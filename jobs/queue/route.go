@@ -30,34 +30,41 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 		r.Next = f.Fix
 		return nil
 	}
+
 	if policy.ReadOnly(*r) {
 		q.routeRead(r)
 		return nil
 	}
+
 	// Work that turns up later waits for the schedule's next time, because nobody is there to approve it at night.
 	if r.Plan.Nothing != "" && gate.IsAskedAhead(*r) && !q.Rules.GatePolicy(*r).Resumes {
 		EndWithNothingToDo(r)
 		return nil
 	}
+
 	a, _, err := runs.GetApproval(tx, r.ID)
 	if err != nil {
 		return err
 	}
+
 	asks := q.Rules.NeedsApproval(*r) && a.State != runs.ApprovalGiven
 	if r.Plan.Nothing != "" {
 		night, err := q.nightOf(tx, *r)
 		if err != nil {
 			return err
 		}
+
 		workLater, err := mayHaveWorkLater(tx, *r)
 		if err != nil || !workLater && !night.HasOpenEarlier() && (!gate.IsEarly(*r) || night.WaitsFor() == "") {
 			EndWithNothingToDo(r)
 			return err
 		}
+
 		// Approvers can't judge a plan without steps, unless the command only brings service back.
 		// For any other command they are asked when it is due and has something to do.
 		asks = asks && q.Rules.GatePolicy(*r).Resumes
 	}
+
 	switch {
 	case asks:
 		return q.Rules.RequestApproval(tx, r)
@@ -65,6 +72,7 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 	case r.Shown != "" && r.Shown != r.Digest && r.Plan.Nothing == "":
 		return runs.Invalidate(tx, r, "the cluster has changed since you saw the plan")
 	}
+
 	return q.Enqueue(tx, r)
 }
 
@@ -124,6 +132,7 @@ func installedNothing(p model.Plan) model.Verdict {
 			v.Next = v.Next.And(f.Fix)
 		}
 	}
+
 	v.Summary = strings.Join(sentences, " ")
 	v.Next = v.Next.Or(p.Next)
 	return v
@@ -166,11 +175,13 @@ func (q *Manager) Admit(ctx context.Context, r *runs.Run) error {
 	if policy.ReadOnly(*r) && !r.Request.Has(model.FlagAt) && !r.Request.Has(model.FlagBreakGlass) {
 		return nil
 	}
+
 	switch ans, err := q.ConsultGate(ctx, *r, gate.Request, gate.Found{}); {
 	case err != nil:
 		return err
 	case ans.Ends():
 		return q.Rules.Refusal(*r, ans)
 	}
+
 	return policy.CheckGlassRequest(*r)
 }

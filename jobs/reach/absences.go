@@ -35,18 +35,22 @@ func (l *ContactLog) recordAbsence(ctx context.Context, c config.Cluster, t exec
 	if i < 0 {
 		return nil
 	}
+
 	name := all[i].Name
 	entry, _ := l.machines.LoadOrStore(all[i].ID, &machineContact{})
 	m, _ := entry.(*machineContact)
 	m.Lock()
 	defer m.Unlock()
+
 	now := time.Now().UTC().Round(0)
 	if !isLost {
 		m.answered = now
 	}
+
 	if m.isKnown && m.isAway == isLost {
 		return nil
 	}
+
 	var known machine.State
 	var contact report.Contact
 	err := l.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -57,6 +61,7 @@ func (l *ContactLog) recordAbsence(ctx context.Context, c config.Cluster, t exec
 		}
 		return errors.Join(err, unread)
 	})
+
 	lastAnswer := slices.MaxFunc([]time.Time{m.answered, contact.Reached, known.Updates.At, known.Worked}, time.Time.Compare)
 	if err == nil && known.Absences.Lasts() != isLost && !lastAnswer.IsZero() {
 		err = l.Store.Update(ctx, func(tx store.Tx) error {
@@ -69,6 +74,7 @@ func (l *ContactLog) recordAbsence(ctx context.Context, c config.Cluster, t exec
 			})
 		})
 	}
+
 	m.isAway, m.isKnown = isLost, err == nil
 	return err
 }

@@ -38,28 +38,34 @@ func (l *ContactLog) Record(ctx context.Context, cluster string, t executor.Targ
 	if l == nil || ctx.Err() != nil {
 		return
 	}
+
 	c, ok := l.Config.Cluster(cluster)
 	if !ok || t.Addr != c.Core && hostAt(c, t) == "" {
 		return
 	}
+
 	attempt := noContact(c, t, err)
 	if err != nil && !attempt.Lost() {
 		return
 	}
+
 	l.report(ctx, c.Name, l.recordAbsence(ctx, c, t, attempt.Lost()))
 	entry, _ := l.cores.LoadOrStore(c.Name, &coreContact{hosts: hostAttempts{}})
 	core, _ := entry.(*coreContact)
 	core.Lock()
 	defer core.Unlock()
+
 	if c.IsHosts() {
 		if attempt, ok = core.hosts.add(c, t, attempt); !ok {
 			return
 		}
 	}
+
 	attempt.At = time.Now().UTC().Round(0)
 	if err == nil {
 		core.reached = attempt.At
 	}
+
 	attempt.Reached = core.reached
 	l.report(ctx, c.Name, l.store(ctx, c.Name, attempt))
 }

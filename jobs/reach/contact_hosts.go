@@ -16,6 +16,7 @@ func (last hostAttempts) add(c config.Cluster, t executor.Target, attempt report
 	if !attempt.Lost() {
 		return attempt, true
 	}
+
 	cluster = last[c.Hosts[0].Address]
 	for _, h := range c.Hosts {
 		if !last[h.Address].Lost() {
@@ -23,6 +24,7 @@ func (last hostAttempts) add(c config.Cluster, t executor.Target, attempt report
 		}
 		cluster.Login = cluster.Login && last[h.Address].Login
 	}
+
 	if len(c.Hosts) > 1 {
 		cluster.Cause += ", and no other host answers"
 	}

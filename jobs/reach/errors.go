@@ -57,6 +57,7 @@ func Explain(err error) (what string, fix model.Advice) {
 	case errors.Is(err, store.ErrTooLong):
 		return "the answer is more than alsbot can store", model.Advise("divide the cluster into smaller ones in the config")
 	}
+
 	return err.Error(), model.Advice{}
 }
 

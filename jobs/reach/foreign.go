@@ -21,10 +21,12 @@ func Foreign(ctx context.Context, p *Prober, c model.Cluster, nodes []string) (f
 		var refusal *executor.Error
 		isForeign[i] = errors.As(err, &refusal) && refusal.Kind == executor.Foreign
 	})
+
 	for i, node := range nodes {
 		if isForeign[i] {
 			foreign = append(foreign, node)
 		}
 	}
+
 	return foreign
 }

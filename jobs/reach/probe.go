@@ -49,6 +49,7 @@ func (p *Prober) Probe(ctx context.Context, cluster model.Cluster, steps []model
 	if err != nil {
 		return results, err
 	}
+
 	second := p.SecondSources(ctx, cluster, steps, results)
 	if err = read(func(s model.Step) bool { return s.Last && !s.VeryLast }); err == nil {
 		err = read(func(s model.Step) bool { return s.Last && s.VeryLast })
@@ -61,6 +62,7 @@ func (p *Prober) Probe(ctx context.Context, cluster model.Cluster, steps []model
 func (p *Prober) round(ctx context.Context, c model.Cluster, steps []model.Step, which func(model.Step) bool, results model.Results) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	var first sync.Once
 	var failure error
 	fanout.Each(steps, func(s model.Step) string { return c.StepNode(s.Node) }, func(i int, s model.Step) {
@@ -75,6 +77,7 @@ func (p *Prober) round(ctx context.Context, c model.Cluster, steps []model.Step,
 		}
 		results[i] = r
 	})
+
 	return failure
 }
 
@@ -94,14 +97,17 @@ func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step)
 	if limit == 0 {
 		limit = ProbeLimit
 	}
+
 	res := s.Result()
 	t, err := p.Target(cluster, s.Node)
 	if err != nil {
 		res.Trouble = err.Error()
 		return res, err
 	}
+
 	sctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	read := func() (err error) {
 		res.Began = time.Now().UTC().Round(0)
 		out := &Tail{Keep: MaxResultSize, Limit: MaxReadSize}
@@ -114,11 +120,13 @@ func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step)
 		res.Cut = out.Truncated()
 		return err
 	}
+
 	err = read()
 	var broken *executor.Error
 	if errors.As(err, &broken) && broken.Kind == executor.Interrupted && sctx.Err() == nil {
 		err = read()
 	}
+
 	p.contacts.Record(ctx, cluster.Name, t, err)
 	if err != nil && sctx.Err() != nil && ctx.Err() == nil {
 		err = TooSlow(limit, res.Output)
@@ -126,9 +134,11 @@ func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step)
 	if errors.Is(context.Cause(ctx), driver.ErrCancelled) {
 		err = errors.New("the run was cancelled before this check ended")
 	}
+
 	if err == nil {
 		return res, nil
 	}
+
 	res.Trouble, res.Fix = Explain(err)
 	res.Unreachable = errors.As(err, &broken) && broken.Kind == executor.Unreachable
 	if errors.As(err, &broken) && slices.Contains([]executor.Kind{executor.HostKey, executor.Denied, executor.Setup}, broken.Kind) {
@@ -137,6 +147,7 @@ func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step)
 	if slow, ok := errors.AsType[*model.Refusal](err); ok {
 		err = model.Unanswered(model.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next})
 	}
+
 	return res, AsUnreachable(p.cfg, cluster.Name, t, err)
 }
 
@@ -145,19 +156,23 @@ func (p *Prober) Nodes(ctx context.Context, c config.Cluster) ([]kato.Node, erro
 	if c.IsHosts() {
 		return Hosts(c), nil
 	}
+
 	generation := ConfiguredGeneration(c)
 	seen, err := p.Probe(ctx, model.Cluster{Name: c.Name, Host: CoreHost(c), Kato: c.Kato, Generation: generation}, probe.SurveySteps(c.Kato))
 	if err != nil {
 		return nil, err
 	}
+
 	_, _, nodes, findings := probe.ReadSurvey(seen, generation)
 	if len(nodes) > 0 {
 		nodes, _ = Machines(c, nodes) // A node that the config doesn't allow is refused where it is dialled.
 		return nodes, nil
 	}
+
 	for _, f := range findings {
 		err = errors.Join(err, errors.New(f.Text))
 	}
+
 	return nil, err
 }
 

@@ -42,16 +42,19 @@ func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, 
 	if c.IsHosts() {
 		return hostTarget(c, node)
 	}
+
 	_, port, err := net.SplitHostPort(c.Core)
 	if err != nil {
 		return executor.Target{}, fmt.Errorf("clusters.%s.core: %w", c.Name, err)
 	}
+
 	t := CoreTarget(c)
 	host := CoreHost(c)
 	t.Name = node + " (@" + c.Name + ")"
 	if node == model.Core || node == host || kato.IsLoopback(node) || node == model.CoreOf(nodes, host) {
 		return t, nil
 	}
+
 	t.Addr = net.JoinHostPort(node, port)
 	if addr, ok := c.Addresses[node]; ok {
 		t.Addr = addr
@@ -72,11 +75,13 @@ func targetAt(c config.Cluster, h config.Host) executor.Target {
 		}
 		return file, (*executor.Identities)(own)
 	}
+
 	viaFiles := make([]string, len(c.Bastions))
 	viaIdentities := make([]*executor.Identities, len(c.Bastions))
 	for i, b := range c.Bastions {
 		viaFiles[i], viaIdentities[i] = keysOf(b.IdentityFile, b.Identities)
 	}
+
 	file, identities := keysOf(h.IdentityFile, h.Identities)
 	return executor.Target{
 		Addr: h.Address, User: cmp.Or(h.User, c.User), IdentityFile: file, KnownHosts: c.KnownHosts,
@@ -108,16 +113,19 @@ func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found 
 			machines = append(machines, n)
 			continue
 		}
+
 		kept := machines[i]
 		other := n
 		if other.IP == model.CoreOf(nodes, CoreHost(c)) {
 			kept, other = other, kept
 		}
+
 		machines[i] = kept.Merge(other)
 		found = append(found, model.Finding{Level: model.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
 			Text: fmt.Sprintf("alsbot reaches %s and %s at the same address, so they count as one node, %[1]s", kept.IP, other.IP),
 			Fix:  model.Advise("If they are two nodes, correct %s of the cluster in alsbot's config.", model.Typed("addresses"))})
 	}
+
 	return machines, append(found, ForeignNodes(c, nodes)...)
 }
 

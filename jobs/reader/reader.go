@@ -43,12 +43,14 @@ func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Res
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return got, ctx.Err()
 	}
+
 	if failure == nil && got.Verdict.Outcome != model.Succeeded {
 		failure = errors.New(got.Verdict.Summary)
 	}
 	if err := rd.record(context.WithoutCancel(ctx), one, got, failure != nil); err != nil {
 		return Result{Results: got.Results}, err
 	}
+
 	rd.Planner.Checked(ctx, req.Cluster, got.Verdict.Data, got.Results.Unreached())
 	return got, failure
 }
@@ -98,6 +100,7 @@ func (rd *Reader) record(ctx context.Context, one runs.Run, got Result, failed b
 	if status.IsOfSome(one.Request) {
 		return nil
 	}
+
 	v := got.Verdict
 	if err := rd.Planner.RecordReading(ctx, one.ID, one.Cluster, v.Data, got.Results); err != nil {
 		return err
@@ -105,6 +108,7 @@ func (rd *Reader) record(ctx context.Context, one runs.Run, got Result, failed b
 	if !failed && len(v.Archives) == 0 {
 		return nil
 	}
+
 	one.Ended = time.Now().UTC().Round(0)
 	return rd.Store.Update(ctx, func(tx store.Tx) error {
 		err := runs.RecordBackupReadings(tx, one.Request.Cluster, v.Archives, one.Ended)

@@ -26,19 +26,23 @@ func (rd *Reader) runSteps(ctx context.Context, c model.Cluster, steps []model.S
 		for n < len(steps) && steps[n].RunsWith(steps[0]) {
 			n++
 		}
+
 		round := steps[:n]
 		steps = steps[n:]
 		if broken && !round[0].Always {
 			continue
 		}
+
 		seen, err := rd.runRound(ctx, c, round)
 		failure = cmp.Or(failure, err)
 		broken = broken || err != nil
 		for i, s := range round {
 			broken = broken || !s.Tolerate && (seen[i].Trouble != "" || seen[i].Exit != roll.GoodExit(s))
 		}
+
 		all = append(all, seen...)
 	}
+
 	return all, failure
 }
 
@@ -57,6 +61,7 @@ func (rd *Reader) runRound(ctx context.Context, c model.Cluster, round []model.S
 				}
 			}
 		}
+
 		if !waits || !pause(ctx) {
 			return seen, err
 		}
@@ -70,6 +75,7 @@ func (rd *Reader) judge(ctx context.Context, op model.Operation, one runs.Run, p
 	for i := range probes {
 		probes[i].Tolerate = true
 	}
+
 	for began := time.Now(); ; {
 		seen, _ := rd.Prober.Probe(ctx, one.Cluster, probes) // These probes report a failure in their results.
 		seen = slices.Concat(results, seen)

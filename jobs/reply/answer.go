@@ -105,5 +105,6 @@ func Refused(err error) (Answer, error) {
 	case errors.As(err, &unknown):
 		return Answer{Text: unknown.Error(), Bad: true}, nil
 	}
+
 	return Answer{}, err
 }

@@ -79,6 +79,7 @@ func (k Names) Choices(kind model.ValueKind, names model.Named) []Choice {
 	if kind == model.KindRole {
 		return k.Roles
 	}
+
 	if kind == model.KindHosts {
 		var roles []Choice
 		for _, role := range k.Named[namesHostRole] {
@@ -86,6 +87,7 @@ func (k Names) Choices(kind model.ValueKind, names model.Named) []Choice {
 		}
 		return append(roles, k.Named[namesHost]...)
 	}
+
 	if kind == model.KindHost || kind == model.KindHostRole {
 		return k.Named[model.Named(kind)]
 	}

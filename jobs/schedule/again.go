@@ -28,6 +28,7 @@ func (sc *Scheduler) catchUpDue(ctx context.Context) {
 			return true
 		})
 	})
+
 	for _, key := range due {
 		id := ""
 		failed := sc.Store.Update(ctx, func(tx store.Tx) (err error) {
@@ -52,26 +53,31 @@ func (sc *Scheduler) catchUp(tx store.Tx, key string, now time.Time) (id string,
 	if err = errors.Join(err, unread); err != nil || !again.IsDue(now) {
 		return "", err
 	}
+
 	var s config.Schedule
 	for _, one := range sc.Config.Schedules {
 		if one.Key() == key {
 			s = one
 		}
 	}
+
 	r, invalid := sc.Queues.Rules.RequestFor(s, again.Slot)
 	if s.Name == "" || invalid != nil || st.Paused != nil || st.Failing == "" || !policy.ReadOnly(r) && now.Sub(again.Slot) > s.CatchUp {
 		return "", problemstore.FurtherTries.Delete(tx, key)
 	}
+
 	if !policy.ReadOnly(r) {
 		if answer, err := sc.Queues.AskGate(tx, r, gate.Request, gate.Found{}); err != nil || !answer.Starts() {
 			return "", errors.Join(err, problemstore.FurtherTries.Delete(tx, key))
 		}
 	}
+
 	again.IsRequested = true
 	// The run of a later slot takes the place of this try.
 	if err := problemstore.FurtherTries.Put(tx, key, again); err != nil || st.Run != again.Run {
 		return "", err
 	}
+
 	r.ID, r.Asked = runs.NewID("again/"+again.Run), now
 	r.Series, r.Nth = st.Failing, st.Failures+1
 	st.Run = r.ID

@@ -47,6 +47,7 @@ func (sc *Scheduler) ask(ctx context.Context, s config.Schedule, times timetable
 	if slot.IsZero() || slot.Sub(now) > s.Ask {
 		return nil
 	}
+
 	var r *runs.Run
 	err := sc.Store.View(ctx, func(tx store.Tx) (err error) {
 		r, _, err = sc.dueRequest(tx, s, times, slot)
@@ -55,6 +56,7 @@ func (sc *Scheduler) ask(ctx context.Context, s config.Schedule, times timetable
 	if err != nil || r == nil {
 		return err
 	}
+
 	err = sc.Store.Update(ctx, func(tx store.Tx) (err error) {
 		var st runs.Schedule
 		if r, st, err = sc.dueRequest(tx, s, times, slot); err != nil || r == nil {
@@ -67,6 +69,7 @@ func (sc *Scheduler) ask(ctx context.Context, s config.Schedule, times timetable
 	if err == nil && r != nil {
 		sc.Kick(r.ID)
 	}
+
 	return err
 }
 
@@ -77,11 +80,13 @@ func (sc *Scheduler) dueRequest(tx store.Tx, s config.Schedule, times timetable.
 	if err != nil || !known || st.Paused != nil || st.AskedFor.Equal(slot) || times.Next(st.Last).Before(slot) {
 		return nil, st, err
 	}
+
 	if st.Run != "" {
 		if _, busy, err := runs.ActiveState(tx, st.Run); busy || err != nil {
 			return nil, st, err
 		}
 	}
+
 	r, err := sc.Queues.Rules.RequestFor(s, slot)
 	if err != nil {
 		return nil, st, err
@@ -113,10 +118,12 @@ func (sc *Scheduler) slotOfRequest(tx store.Tx, s config.Schedule, st runs.Sched
 	if st.Request == "" {
 		return row, nil
 	}
+
 	r, kept, err := runs.Get(tx, st.Request)
 	a, _, unread := runs.GetApproval(tx, st.Request)
 	restored, unknown := auditlog.RestoredSince(tx, r.Asked)
 	err = errors.Join(err, unread, unknown)
+
 	switch {
 	case !kept:
 		row.Why = "its request had ended"
@@ -137,5 +144,6 @@ func (sc *Scheduler) slotOfRequest(tx store.Tx, s config.Schedule, st runs.Sched
 	default:
 		return runs.Slot{At: row.At, Outcome: runs.SlotRan, Run: r.ID}, errors.Join(err, sc.pingStart(tx, s, r))
 	}
+
 	return row, err
 }

@@ -38,6 +38,7 @@ func (sc *Scheduler) moveRecords(tx store.Tx, stored map[string][]runs.Schedule)
 			keys[own[0].Name] = s.Key()
 		}
 	}
+
 	return runs.MoveSchedules(tx, keys)
 }
 
@@ -73,6 +74,7 @@ func (sc *Scheduler) othersAtWork(tx store.Tx, s config.Schedule) (bool, error) 
 			return open, errors.Join(err, unread)
 		}
 	}
+
 	return false, nil
 }
 

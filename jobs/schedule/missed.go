@@ -77,10 +77,12 @@ func MissedText(row runs.Slot, name string, zone *time.Location, n int) string {
 	if row.Outcome == runs.SlotSkipped {
 		how = "skipped its run"
 	}
+
 	text := fmt.Sprintf("Schedule %s %s at %s: %s. ", name, how, row.At.In(zone).Format(reply.TimeLayout), row.Why)
 	if row.Frozen {
 		return text
 	}
+
 	if n > 0 && row.Outcome == runs.SlotMissed {
 		text += fmt.Sprintf("Earlier missed runs: %d. ", n)
 	}

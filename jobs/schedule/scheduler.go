@@ -88,10 +88,12 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	sched, err := gocron.NewScheduler(gocron.WithLogger(gocronLog{sc.Log}))
 	if err != nil {
 		return fmt.Errorf("making the scheduler: %w", err)
 	}
+
 	// Every timer rings the same bell, so that the schedules of one moment are settled together and in order.
 	bell := make(chan struct{}, 1)
 	ring := gocron.NewTask(func() {
@@ -100,6 +102,7 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 		default:
 		}
 	})
+
 	for _, t := range timers {
 		for _, at := range t.bells() {
 			if _, err := sched.NewJob(gocron.CronJob("", false), ring, gocron.WithCronImplementation(at)); err != nil {
@@ -107,13 +110,16 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 			}
 		}
 	}
+
 	sc.settleDue(ctx, timers)
 	close(sc.CaughtUp)
 	sched.Start()
+
 	// Timers run on the monotonic clock. When the wall clock jumps or a zone's rules change, this
 	// ticker finds the slots that have become due.
 	tick := time.NewTicker(onTime / 2)
 	defer tick.Stop()
+
 	for ctx.Err() == nil {
 		sc.askDue(ctx, timers)
 		sc.catchUpDue(ctx)
@@ -125,6 +131,7 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 			sc.settleDue(ctx, timers)
 		}
 	}
+
 	if err := sched.Shutdown(); err != nil {
 		sc.Log.Warn("stopping the scheduler", "error", err)
 	}
@@ -140,21 +147,25 @@ func (sc *Scheduler) registerSchedules(ctx context.Context) ([]*timer, error) {
 		if err = errors.Join(err, sc.moveRecords(tx, stored)); err != nil {
 			return err
 		}
+
 		for _, s := range sc.Config.Schedules {
 			known, ok, err := runs.Schedules.Get(tx, s.Key())
 			if err != nil {
 				return err
 			}
+
 			before := known
 			if !ok || known.Gone {
 				known.Paused = cmp.Or(known.Paused, commonPause(stored[s.Name]))
 			}
+
 			if known.Command != "" && known.Command != CommandOf(s) {
 				known.Failing = ""
 				known.Failures = 0
 				known.Good = time.Time{}
 				known.From = now
 			}
+
 			known.Command = CommandOf(s)
 			if line := cronLineOf(s); !ok || known.Gone || known.Line != line {
 				known.Name = s.Key()
@@ -163,6 +174,7 @@ func (sc *Scheduler) registerSchedules(ctx context.Context) ([]*timer, error) {
 				known.Last = now
 				known.Gone = false
 			}
+
 			if known == before {
 				continue
 			}
@@ -170,10 +182,12 @@ func (sc *Scheduler) registerSchedules(ctx context.Context) ([]*timer, error) {
 				return err
 			}
 		}
+
 		return sc.markRemoved(tx)
 	}); err != nil {
 		return nil, err
 	}
+
 	return sc.timers()
 }
 
@@ -195,6 +209,7 @@ func (sc *Scheduler) timers() ([]*timer, error) {
 		}
 		byLine[line].schedules = append(byLine[line].schedules, s)
 	}
+
 	return timers, nil
 }
 
@@ -204,6 +219,7 @@ func (sc *Scheduler) markRemoved(tx store.Tx) error {
 	for _, s := range sc.Config.Schedules {
 		present[s.Key()] = true
 	}
+
 	var gone []runs.Schedule
 	err := runs.Schedules.Scan(tx, store.Range{}, func(name string, s runs.Schedule) bool {
 		if !s.Gone && !present[name] {
@@ -211,10 +227,12 @@ func (sc *Scheduler) markRemoved(tx store.Tx) error {
 		}
 		return true
 	})
+
 	for _, s := range gone {
 		s.Gone = true
 		err = errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
 	}
+
 	return err
 }
 

@@ -53,6 +53,7 @@ func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 			}
 		}
 	}
+
 	var g errgroup.Group
 	g.SetLimit(dueAtOnce)
 	for _, series := range sc.inOrder(all) {
@@ -63,6 +64,7 @@ func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 			return nil
 		})
 	}
+
 	_ = g.Wait() // Each schedule has its own error.
 	failed := map[*timer]error{}
 	for _, d := range all {
@@ -71,6 +73,7 @@ func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 			failed[d.timer] = err
 		}
 	}
+
 	for _, t := range timers {
 		t.checks.done(now, failed[t])
 	}
@@ -84,6 +87,7 @@ func (sc *Scheduler) findDue(ctx context.Context, s config.Schedule, t *timer, n
 		d.last = known.Last
 		return err
 	})
+
 	from := d.last
 	if from.After(now) { // The clock was ahead, or is behind.
 		from = t.checks.lastGood()
@@ -91,6 +95,7 @@ func (sc *Scheduler) findDue(ctx context.Context, s config.Schedule, t *timer, n
 	if d.err == nil {
 		d.times, d.more = timetable.Between(ctx, t.at, from, now) // Years of seconds take a while, so this is not in the transaction.
 	}
+
 	return d
 }
 
@@ -104,20 +109,24 @@ func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
 		if len(d.times) == 0 {
 			continue
 		}
+
 		r, err := policy.ScheduledRun(sc.Config, sc.Commands, d.schedule)
 		if err != nil || policy.ReadOnly(r) {
 			series = append(series, []*dueSlots{d})
 			continue
 		}
+
 		r.Slot = d.newest()
 		circle := machines.Circle(d.schedule.Cluster)
 		changes[circle] = append(changes[circle], d)
 		positions[d] = sc.Queues.Position(r)
 	}
+
 	for _, ofCluster := range changes {
 		slices.SortFunc(ofCluster, func(a, b *dueSlots) int { return gate.Compare(positions[a], positions[b]) })
 		series = append(series, ofCluster)
 	}
+
 	return series
 }
 
@@ -128,24 +137,28 @@ func (sc *Scheduler) settleSlots(ctx context.Context, d *dueSlots, now time.Time
 	if ctx.Err() != nil { // The list of slots may be incomplete.
 		return ctx.Err()
 	}
+
 	err := sc.Store.Update(ctx, func(tx store.Tx) error {
 		id = ""
 		st, ok, err := runs.Schedules.Get(tx, s.Key())
 		if err != nil || !ok || !st.Last.Equal(d.last) {
 			return err // Somebody else has settled them.
 		}
+
 		if late := now.Sub(d.newest()); late > onTime && late <= s.CatchUp && st.Paused == nil && st.Run != "" {
 			// The last run may have ended while alsbot was down, which only its node knows.
 			if state, _, err := runs.ActiveState(tx, st.Run); err != nil || state == runs.Running {
 				return err
 			}
 		}
+
 		id, err = sc.settle(tx, s, st, d.timer, now, d.times, d.more)
 		return err
 	})
 	if err == nil && id != "" {
 		sc.Kick(id)
 	}
+
 	return err
 }
 
@@ -161,11 +174,13 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 		} else if shared {
 			s.CatchUp = max(s.CatchUp, gate.StartBy)
 		}
+
 		if id, since, err := sc.Queues.RebootingSelf(tx); err != nil {
 			return "", err
 		} else if id != "" && newest.After(since.Add(-onTime)) { // alsbot's own reboot costs no schedule its run.
 			s.CatchUp = max(s.CatchUp, roll.RebootPatience+gate.StartBy)
 		}
+
 		if restored, err := auditlog.RestoredSince(tx, st.Last); err != nil {
 			return "", err
 		} else if restored {
@@ -177,10 +192,12 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 			}
 		}
 	}
+
 	last, err := sc.decideSlot(tx, s, st, newest, now, why)
 	if err != nil {
 		return "", err
 	}
+
 	for i, at := range older {
 		row := runs.Slot{At: at.UTC(), Outcome: runs.SlotMissed, Why: why(at, now)}
 		if last.Outcome == runs.SlotSkipped {
@@ -193,16 +210,19 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 			return "", err
 		}
 	}
+
 	if last.Outcome != runs.SlotSkipped {
 		st.Missed += len(older) + more
 	}
 	if last.Outcome == runs.SlotMissed {
 		st.Missed++
 	}
+
 	st.Last = newest.UTC()
 	if last.Run != "" {
 		st.Run = last.Run
 	}
+
 	return last.Run, errors.Join(
 		sc.reportMissed(tx, s, zones.Current(t.at.Zone), last, st.Paused != nil, len(times)+more),
 		runs.PutSlot(tx, s.Key(), last), runs.Schedules.Put(tx, s.Key(), st))
@@ -216,10 +236,12 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 	if err != nil {
 		return row, err
 	}
+
 	ans := gate.Answer{Verdict: gate.Start}
 	if !policy.ReadOnly(r) {
 		ans, err = sc.Queues.AskGate(tx, r, gate.Request, gate.Found{})
 	}
+
 	switch late := now.Sub(at); {
 	case !ans.Starts():
 		row.Outcome = runs.SlotSkipped
@@ -235,6 +257,7 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 		row.Outcome, row.Why = runs.SlotMissed, why(at, now)
 		return row, nil
 	}
+
 	if st.Run != "" {
 		if state, busy, err := runs.ActiveState(tx, st.Run); err != nil {
 			return row, err
@@ -244,10 +267,12 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 			return row, nil
 		}
 	}
+
 	if s.Ask > 0 {
 		row.Outcome, row.Why = runs.SlotMissed, "alsbot couldn't request approval in time"
 		return row, nil
 	}
+
 	created, err := sc.create(tx, s, st, &r, now)
 	row.Outcome, row.Run = runs.SlotRan, r.ID
 	if !created {
@@ -261,11 +286,13 @@ func (sc *Scheduler) create(tx store.Tx, s config.Schedule, st runs.Schedule, r 
 	if r.ID, err = runs.SlotID(tx, s.Key(), r.Slot); err != nil {
 		return false, err
 	}
+
 	r.Asked = now.UTC().Round(0)
 	if st.Failing != "" { // The last runs have failed, so this run reports in the thread of the first failure.
 		r.Series = st.Failing
 		r.Nth = st.Failures + 1
 	}
+
 	if _, exists, err := runs.Get(tx, r.ID); exists || err != nil {
 		return false, err
 	}

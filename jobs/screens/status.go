@@ -27,6 +27,7 @@ func (w Writer) markProblems(ctx context.Context, r runs.Run, v *model.Verdict) 
 	if !isConfigured || !isStatus || len(v.Screen) == 0 {
 		return nil
 	}
+
 	f := problem.Facts{Cluster: in.Name, Hosts: in.HostNames(), Now: in.Now(), Roles: v.Data.Roles,
 		Items: openitem.List{Cluster: in.Name, Hosts: in.IsHosts(), Items: v.Data.OpenItems}}
 	err := w.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -37,10 +38,12 @@ func (w Writer) markProblems(ctx context.Context, r runs.Run, v *model.Verdict) 
 		f.CheckResults = all
 		return errors.Join(err, unread, unknown)
 	})
+
 	if status.IsOfSome(r.Request) {
 		f.Hosts = hostsRead(r)
 		f.CheckResults = slices.DeleteFunc(f.CheckResults, func(s machine.CheckResult) bool { return !slices.Contains(f.Hosts, s.Host) })
 	}
+
 	if err == nil {
 		problem.Find(f).MarkStatus(v)
 	}
@@ -59,6 +62,7 @@ func (w Writer) describeHost(ctx context.Context, r runs.Run, v *model.Verdict) 
 	if !status.IsOfSome(r.Request) || !in.IsHosts() || len(v.Screen) == 0 || len(hostsRead(r)) != 1 {
 		return nil
 	}
+
 	return w.Store.View(ctx, func(tx store.Tx) error {
 		known, err := report.ReadWhole(tx, w.Config, in, time.Now())
 		health := known.Health(in.Now())
@@ -73,6 +77,7 @@ func (w Writer) describeHost(ctx context.Context, r runs.Run, v *model.Verdict) 
 		if !h.BackedUp.IsZero() {
 			backup = prose.Age(time.Now(), h.BackedUp) + " old"
 		}
+
 		v.Screen = append(v.Screen, model.Line{Head: "Updates", Text: updates}, model.Line{Head: "Backup", Text: backup})
 		return err
 	})

@@ -23,6 +23,7 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 		if m.State == runs.Succeeded {
 			continue
 		}
+
 		r, op, err := c.runOf(*seq, i)
 		if err != nil {
 			return err
@@ -31,14 +32,17 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 			return model.AndNothingStarted(model.Refusal{Text: what + ", so it takes no group",
 				Next: model.Advise("Name one cluster, such as @%s", m.Cluster)})
 		}
+
 		if i < len(seq.Members)-1 && c.isNeverConfirmed(op) {
 			return model.NothingStarted(model.Refusal{
 				Text: fmt.Sprintf("`%s` verifies nothing, so alsbot would never go on after @%s", op.Name, m.Cluster),
 				Next: model.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")})
 		}
+
 		if err := c.Queues.Rules.CheckApprovable(r); err != nil {
 			return err
 		}
+
 		if isFirst(*seq, i) {
 			if err := c.Queues.Admit(ctx, &r); err != nil {
 				return err
@@ -48,9 +52,11 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 				seq.Request = withStart(seq.Request, r.Request.Flag(model.FlagAt))
 			}
 		}
+
 		m.Command = actOf(r.Request)
 		m.Note = untouched
 	}
+
 	seq.State = runs.Running
 	seq.Text = seq.Request.Command()
 	return c.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -69,6 +75,7 @@ func forOneCluster(seq runs.Run, op model.Operation, req model.Request) string {
 	if seq.Request.Has(model.FlagBreakGlass) {
 		return "--" + model.FlagBreakGlass + " is for an emergency on one cluster"
 	}
+
 	isNode := func(k model.ValueKind) bool { return k == model.KindIP || k == model.KindHost }
 	for _, f := range op.Flags {
 		// A role may exist in every cluster of a group.
@@ -79,6 +86,7 @@ func forOneCluster(seq runs.Run, op model.Operation, req model.Request) string {
 			return "--" + f.Name + " names a node of one cluster"
 		}
 	}
+
 	for _, p := range op.Params[:min(len(op.Params), len(req.Args))] {
 		switch {
 		case isNode(p.Kind):
@@ -87,6 +95,7 @@ func forOneCluster(seq runs.Run, op model.Operation, req model.Request) string {
 			return "`" + op.Name + "` names a backup of one cluster"
 		}
 	}
+
 	return ""
 }
 
@@ -105,6 +114,7 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 		if !other.IsSequence() || other.Cancel != nil || twoTimes {
 			return nil
 		}
+
 		for _, m := range seq.Members {
 			if m.State != runs.Succeeded && slices.ContainsFunc(other.Members, func(o runs.Member) bool {
 				return o.State != runs.Succeeded && o.Cluster == m.Cluster && o.Command == m.Command
@@ -112,11 +122,13 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 				return refuseDuplicate(other.ID, m)
 			}
 		}
+
 		return nil
 	})
 	if err != nil {
 		return err
 	}
+
 	return runs.Create(tx, seq)
 }
 
@@ -133,6 +145,7 @@ func (c *Conductor) frozenLater(tx store.Tx, seq runs.Run) (string, error) {
 		if refused != nil || seq.Members[i].State == runs.Succeeded {
 			continue
 		}
+
 		r.Sequence.Early = false // The forecast assumes that its turn has come.
 		r.At = seq.At            // No member starts before this time.
 		if ans, err := c.Queues.Forecast(tx, r); err != nil {
@@ -141,5 +154,6 @@ func (c *Conductor) frozenLater(tx store.Tx, seq runs.Run) (string, error) {
 			return fmt.Sprintf("%s. If that still holds at its turn, this stops before @%s", clause(ans.Why), r.Request.Cluster), nil
 		}
 	}
+
 	return "", nil
 }

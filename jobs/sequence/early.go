@@ -16,6 +16,7 @@ func (c *Conductor) requestEarly(ctx context.Context, seq runs.Run) (requested b
 	if seq.At.IsZero() || seq.Cancel != nil {
 		return false, nil
 	}
+
 	for i := seq.Turn() + 1; i < len(seq.Members); i++ {
 		if seq.Members[i].Run != "" {
 			continue
@@ -28,6 +29,7 @@ func (c *Conductor) requestEarly(ctx context.Context, seq runs.Run) (requested b
 			return true, c.create(ctx, seq, i, r)
 		}
 	}
+
 	return false, nil
 }
 
@@ -39,6 +41,7 @@ func (c *Conductor) followEarly(ctx context.Context, seq runs.Run) (moved, open 
 		if members[i].Run == "" || members[i].State.Final() {
 			continue
 		}
+
 		r, a, err := c.Ledger.Load(ctx, members[i].Run)
 		if err != nil {
 			return false, false, err
@@ -46,15 +49,19 @@ func (c *Conductor) followEarly(ctx context.Context, seq runs.Run) (moved, open 
 		if !r.State.Final() && r.Cancel == nil && seq.Cancel != nil {
 			return true, true, c.Cancel(ctx, r.ID, *seq.Cancel)
 		}
+
 		members[i] = standing(members[i], r, a, "waiting for its turn")
 		if r.State.Final() && r.Started.IsZero() && (hasEnded(members[seq.Turn()]) || seq.Cancel != nil) && r.State != runs.Succeeded {
 			members[i].Note = untouched
 		}
+
 		open = open || !r.State.Final()
 	}
+
 	if slices.EqualFunc(members, seq.Members, standsAlike) {
 		return false, open, nil
 	}
+
 	return true, open, c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
 		seq.Members = members
 		return nil

@@ -41,6 +41,7 @@ func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause tim
 	} else if err != nil {
 		return 0, err
 	}
+
 	return 0, c.create(ctx, seq, i, r)
 }
 
@@ -65,12 +66,15 @@ func (c *Conductor) admitted(ctx context.Context, seq runs.Run, i int) (runs.Run
 	if err := c.Store.View(ctx, func(tx store.Tx) error { return checkUnbroken(tx, seq, i) }); err != nil {
 		return runs.Run{}, err
 	}
+
 	r, op, err := c.runOf(seq, i)
 	if err != nil {
 		return r, err
 	}
+
 	lookup, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
+
 	operator, err := c.Rights.May(lookup, seq.By, reply.Operator, r.Request.Cluster, access.Fresh)
 	_, unknown := c.Rights.MayRequest(ctx, seq.By, op, access.Fresh) // Authorize then finds a fresh answer in the cache.
 	switch {
@@ -79,9 +83,11 @@ func (c *Conductor) admitted(ctx context.Context, seq runs.Run, i int) (runs.Run
 	case !operator:
 		return r, &model.Refusal{Text: fmt.Sprintf("%s no longer has operator access on @%s", seq.By.Name(), r.Request.Cluster)}
 	}
+
 	if err := c.Rights.AuthorizeMember(ctx, seq.By, op, r.Request); err != nil {
 		return r, err
 	}
+
 	r.Sequence.After = c.nameable(ctx, seq, i)
 	err = c.Queues.Admit(ctx, &r)
 	return r, err
@@ -94,9 +100,11 @@ func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
 	} else if restored {
 		return &model.Refusal{Text: "alsbot's store was restored since this was requested"}
 	}
+
 	if i > seq.Turn() {
 		return nil
 	}
+
 	came := seq.Asked
 	if !isFirst(seq, i) {
 		before, _, err := runs.Get(tx, lastRequested(seq, i).Run)
@@ -110,6 +118,7 @@ func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
 	} else if time.Now().Before(seq.At) {
 		return nil
 	}
+
 	if time.Since(came) > requestBy {
 		return &model.Refusal{Text: "its turn came more than an hour ago, while alsbot was stopped or couldn't reach Slack"}
 	}
@@ -140,6 +149,7 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error
 	if !known {
 		return runs.Run{}, model.Operation{}, &model.Refusal{Text: "@" + m.Cluster + " is no longer in the config"}
 	}
+
 	req, op, err := planner.Parse(policy.CommandsOn(c.Config, c.Commands, in.Name), m.Command)
 	switch {
 	case err != nil:
@@ -148,18 +158,21 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error
 	case req.Operation == seq.Request.Operation && req.Definition != seq.Request.Definition, op.Effect(req) == model.Destroy:
 		return runs.Run{}, op, &model.Refusal{Text: fmt.Sprintf("the config has changed `%s` since this was requested", op.Name)}
 	}
+
 	req = req.Plain()
 	req.Cluster = in.Name
 	req.Reason = seq.Request.Reason
 	if seq.Request.Has(model.FlagAt) && isFirst(seq, i) {
 		req = withStart(req, seq.Request.Flag(model.FlagAt))
 	}
+
 	place := &runs.Position{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members), At: seq.At, Asked: seq.Asked,
 		Early: i > seq.Turn(), Unattended: i == seq.Turn() && !isFirst(seq, i), FollowsGap: i > 0 && seq.Members[i-1].IsIncomplete}
 	origin := seq.Origin
 	if m.Hidden { // The run's messages go to the cluster's own channel.
 		origin = runs.Origin{}
 	}
+
 	return runs.Run{
 		ID: memberID(seq, i), Text: req.Command(), Request: req, Effect: op.Effect(req), By: seq.By, Origin: origin,
 		State: runs.Planned, Asked: time.Now().UTC().Round(0), Retry: m.Retry, RetryOf: m.RetryOf, Sequence: place,
@@ -180,10 +193,12 @@ func (c *Conductor) nameable(ctx context.Context, seq runs.Run, i int) string {
 	if i == 0 {
 		return ""
 	}
+
 	before, known := c.Config.Cluster(seq.Members[i-1].Cluster)
 	if !known {
 		return ""
 	}
+
 	// If Slack doesn't say who may see the cluster, the request does without its name.
 	if seen, err := c.Rights.SeenByViewersOf(ctx, seq.Members[i].Cluster, access.Clusters{before}); err != nil || len(seen) == 0 {
 		return ""

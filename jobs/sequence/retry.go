@@ -26,12 +26,14 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 		return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
 			Next: model.Advise("To run it as it is now, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))})
 	}
+
 	var gone []string
 	for _, m := range old.Members {
 		if _, known := c.Config.Cluster(m.Cluster); !known {
 			gone = append(gone, "@"+m.Cluster)
 			continue
 		}
+
 		if m.State != runs.Succeeded {
 			done, err := c.doneSince(ctx, m, old.Asked)
 			if err != nil {
@@ -42,8 +44,10 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 				m = standing(m, done, nil, "")
 			}
 		}
+
 		seq.Members = append(seq.Members, m)
 	}
+
 	if len(gone) > 0 {
 		seq.Changed = "This leaves out " + prose.UpToThree(gone) + ", which the config no longer has"
 	}
@@ -68,6 +72,7 @@ func (c *Conductor) authorize(ctx context.Context, seq runs.Run) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -76,12 +81,14 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 	if old.State == runs.Succeeded {
 		return nil
 	}
+
 	if gate.IsEarly(old) && !c.Queues.Rules.GatePolicy(old).Resumes {
 		if seq, _, err := c.Ledger.Load(ctx, old.Sequence.Run); err == nil && !seq.State.Final() {
 			return model.NothingStarted(model.Refusal{Text: "by itself, this wouldn't wait for the earlier clusters of run " + seq.ID,
 				Next: model.Advise("To ask for all of them again, type %s and then %s", model.Typed("cancel "+seq.ID), model.Typed("retry "+seq.ID))})
 		}
 	}
+
 	m := runs.Member{Cluster: old.Request.Cluster, Command: actOf(old.Request)}
 	done, err := c.doneSince(ctx, m, old.Asked)
 	if err != nil || done.ID == "" {
@@ -108,6 +115,7 @@ func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Tim
 			return !r.Asked.Before(since)
 		})
 	})
+
 	for _, r := range same {
 		switch {
 		case !r.State.Final():
@@ -119,6 +127,7 @@ func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Tim
 			done = r
 		}
 	}
+
 	return done, err
 }
 

@@ -46,6 +46,7 @@ func (c *Conductor) Advance(ctx context.Context, seq runs.Run) (pause time.Durat
 	if i == len(seq.Members) {
 		return 0, c.change(ctx, seq, succeed)
 	}
+
 	moved, open, err := c.followEarly(ctx, seq)
 	m := seq.Members[i]
 	stops := hasEnded(m) || (m.Run == "" && seq.Cancel != nil)
@@ -59,6 +60,7 @@ func (c *Conductor) Advance(ctx context.Context, seq runs.Run) (pause time.Durat
 	case m.Run == "":
 		return c.request(ctx, seq, i)
 	}
+
 	if requested, err := c.requestEarly(ctx, seq); requested || err != nil {
 		return 0, err
 	}
@@ -73,18 +75,22 @@ func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time
 	} else if err != nil {
 		return 0, err
 	}
+
 	if !r.State.Final() && seq.Cancel != nil && r.Cancel == nil { // alsbot was stopped between the two cancellations.
 		return 0, c.Cancel(ctx, r.ID, *seq.Cancel)
 	}
+
 	waits, err := c.Queues.Waiting(ctx, r.ID)
 	if err != nil {
 		return 0, err
 	}
+
 	now := standing(seq.Members[i], r, a, waits)
 	if !r.State.Final() {
 		return driver.MaxSleep, c.show(ctx, seq, i, now)
 	}
 	defer c.Queues.WakeNight(ctx, seq)
+
 	return 0, c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
 		seq.Members[i] = now
 		if seq.Cancel == nil && r.State == runs.Succeeded && (seq.At.IsZero() || !c.Queues.Rules.GatePolicy(r).Resumes) {
@@ -103,6 +109,7 @@ func (c *Conductor) show(ctx context.Context, seq runs.Run, i int, now runs.Memb
 	}); err != nil || standsAlike(now, seq.Members[i]) && frozen == seq.Remark {
 		return err
 	}
+
 	return c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
 		seq.Members[i] = now
 		seq.Remark = frozen
@@ -124,6 +131,7 @@ func (c *Conductor) change(ctx context.Context, seen runs.Run, fn func(store.Tx,
 		}
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: seq.ID})
 	})
+
 	return err
 }
 
@@ -174,10 +182,12 @@ func stop(tx store.Tx, seq *runs.Run) error {
 		}
 		seq.Cancel = r.Cancel
 	}
+
 	seq.State = runs.Failed
 	seq.Remark = ""
 	seq.Next = howToResume(*seq, m)
 	seq.Trouble = fmt.Sprintf("stopped at @%s: %s", m.Cluster, m.Note)
+
 	switch {
 	case m.State == runs.Lost: // The sequence has failed, even if somebody has cancelled it.
 	case m.State == "": // The member has no run yet, so only a cancel can have stopped the sequence.
@@ -188,10 +198,12 @@ func stop(tx store.Tx, seq *runs.Run) error {
 	case m.State == runs.Unconfirmed && i == len(seq.Members)-1: // With clusters left untouched, it would promise too much.
 		seq.State = runs.Unconfirmed
 	}
+
 	seq.Verdict = &model.Verdict{Outcome: model.Failed, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
 	if seq.State == runs.Unconfirmed {
 		seq.Verdict.Outcome = model.Unconfirmed
 	}
+
 	restored, err := auditlog.RestoredSince(tx, seq.Asked)
 	if restored { // The ledger then advises to reconcile, because the lost records may have shown further runs.
 		seq.State = runs.Void

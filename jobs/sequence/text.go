@@ -51,6 +51,7 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 	case r.State == runs.Awaiting && a != nil && a.State == runs.ApprovalWaiting:
 		return "waiting for " + prose.Count(max(a.Quorum-len(a.Votes), 1), "approval")
 	}
+
 	return "checking the cluster"
 }
 
@@ -100,6 +101,7 @@ func Accepted(seq runs.Run) reply.Answer {
 	if seq.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
 		text += seq.Text + ". It "
 	}
+
 	text += order(seq) + "."
 	if seq.Changed != "" {
 		text += " " + seq.Changed + "."
@@ -110,6 +112,7 @@ func Accepted(seq runs.Run) reply.Answer {
 	if seq.Remark != "" {
 		text += " ⚠️ " + seq.Remark + "."
 	}
+
 	return reply.Answer{Text: text, Run: seq.ID}
 }
 
@@ -121,6 +124,7 @@ func order(seq runs.Run) string {
 			left = append(left, "@"+m.Cluster)
 		}
 	}
+
 	text := "begins with " + left[0]
 	if seq.Continues != "" {
 		text = "goes on with " + left[0]
@@ -128,6 +132,7 @@ func order(seq runs.Run) string {
 	if !seq.At.IsZero() {
 		text += " on " + seq.Request.Flag(model.FlagAt)
 	}
+
 	switch later := left[1:]; {
 	case len(later) == 1:
 		text += ". " + later[0] + " follows when that has succeeded"
@@ -136,5 +141,6 @@ func order(seq runs.Run) string {
 	case len(later) > 0:
 		text += ". " + strings.Join(later, ", ") + " follow, each when the one before has succeeded"
 	}
+
 	return text
 }

@@ -37,26 +37,31 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 	if !open || r.Plan == nil || r.Plan.Version == rc.Planner.Version {
 		return false, nil
 	}
+
 	cluster, plan, err := rc.Planner.BuildForApprovers(ctx, d, r)
 	if err != nil { // The driver tries again later. The check before the start reports the error.
 		return false, ctx.Err()
 	}
+
 	// Keep the old plan. The check before the start handles these cases.
 	if plan.Nothing != "" || r.Plan.Nothing != "" || planner.IsStopped(plan) {
 		cluster = r.Cluster
 		plan = *r.Plan
 		plan.Version = rc.Planner.Version
 	}
+
 	diff := r.Operation().Differences(*r.Plan, plan)
 	_, err = rc.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
 		if now.State != r.State || now.Digest != r.Digest {
 			return runs.ErrUnchanged
 		}
+
 		AdoptPlan(now, &gate.Replan{Cluster: cluster, Plan: plan})
 		a, asked, err := runs.GetApproval(tx, r.ID)
 		if err != nil || !asked {
 			return err
 		}
+
 		a.Same = ""
 		a.Digest = now.Digest
 		if len(diff) == 0 {
@@ -66,14 +71,17 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 			a.Outdated = true
 			a.Filed = false
 		}
+
 		// No approval is lost, and approvers see the present plan.
 		if len(diff) == 0 || len(a.Votes) == 0 && model.SameCommands(*r.Plan, plan) {
 			return runs.PutApproval(tx, a)
 		}
+
 		now.Changed = "alsbot was updated: " + strings.Join(diff, "; ")
 		a.Votes = nil
 		return errors.Join(rc.Rules.RequestMore(tx, now, a), runs.Post(tx, runs.Outgoing{Kind: runs.PostReminder, Run: r.ID}))
 	})
+
 	return true, err
 }
 
@@ -125,6 +133,7 @@ func (rc *Rechecker) readingFollows(ctx context.Context, r runs.Run, moment gate
 func (rc *Rechecker) lookUpAndRead(ctx context.Context, d *driver.Driver, r runs.Run) (found gate.Found, err error) {
 	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	var allowed atomic.Bool
 	var g errgroup.Group
 	g.Go(func() (err error) {
@@ -136,11 +145,13 @@ func (rc *Rechecker) lookUpAndRead(ctx context.Context, d *driver.Driver, r runs
 		}
 		return err
 	})
+
 	now, unread := rc.read(reading, d, r)
 	newest := allowed.Load()
 	if err := g.Wait(); err != nil || !newest {
 		return found, err
 	}
+
 	found.Reading = now
 	return found, unread
 }
@@ -152,28 +163,33 @@ func (rc *Rechecker) lookUp(ctx context.Context, r runs.Run) (*gate.Rights, erro
 	if err != nil {
 		return nil, err
 	}
+
 	checks := []func() gate.Rights{func() gate.Rights { return rc.stillHas(ctx, r, r.By, reply.Operator) }}
 	if a != nil {
 		for _, vote := range a.Votes {
 			checks = append(checks, func() gate.Rights { return rc.stillHas(ctx, r, vote.By, reply.Approver) })
 		}
 	}
+
 	checks = append(checks, func() gate.Rights { return rc.mayStillRequest(ctx, r) })
 	found := make([]gate.Rights, len(checks))
 	var g errgroup.Group
 	for i, check := range checks {
 		g.Go(func() error { found[i] = check(); return ctx.Err() })
 	}
+
 	if g.Wait() != nil {
 		return nil, driver.ErrInterrupted
 	}
 	if i := slices.IndexFunc(found, func(one gate.Rights) bool { return one.Lost != "" }); i >= 0 {
 		return &found[i], nil
 	}
+
 	if i := slices.IndexFunc(found, func(one gate.Rights) bool { return one.Unknown != "" }); i >= 0 {
 		rc.Log.Warn("looking up rights", "run", r.ID, "error", found[i].Unknown)
 		return &found[i], nil
 	}
+
 	return &gate.Rights{}, nil
 }
 
@@ -209,19 +225,23 @@ func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*g
 	if r.State == runs.Running { // A rejection of a later request changes nothing for a run whose hooks have run.
 		plan = rc.Planner.BuildUntilCancelled
 	}
+
 	cluster, now, err := plan(ctx, d, r)
 	if errors.Is(err, driver.ErrInterrupted) || driver.WaitsForStore(err) {
 		return nil, err
 	}
+
 	if r.State == runs.Running {
 		now = withScriptsOf(*r.Plan, now)
 	}
+
 	reading := Reading(r, cluster, now, err)
 	if moved := rc.movedNode(r, cluster.HostChanges); reading.NoContact != "" && moved != "" {
 		// Contact at the new address would end the run too.
 		reading.Failed = "the config has changed: " + moved
 		reading.NoContact = ""
 	}
+
 	return reading, nil
 }
 
@@ -244,6 +264,7 @@ func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gat
 	var refusal *model.Refusal
 	var away *reach.UnreachableError
 	var node *executor.Error
+
 	switch {
 	case err == nil && suspect.Stops(plan): // A dead victim is no reason to wait.
 	case err == nil && r.Plan == nil && gate.IsAskedAhead(r) && cluster.Tested != nil && cluster.Tested.Suspended && !planner.IsStopped(plan):
@@ -271,6 +292,7 @@ func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gat
 			out.NoContact = reach.NodeName(node) + " doesn't answer"
 		}
 	}
+
 	return out
 }
 
@@ -309,6 +331,7 @@ func unreadBeforeAsking(c model.Cluster, plan model.Plan) (says string, skipsDea
 	case len(missing) > 0:
 		return missing[0] + " is unreachable", plan.Nothing == ""
 	}
+
 	return osupdates.Unanswered(plan), false
 }
 
@@ -323,12 +346,14 @@ func AdoptPlan(r *runs.Run, now *gate.Replan) {
 	if now == nil {
 		return
 	}
+
 	// A backup may find other databases after its hooks, and the steps of a run that has begun are fixed.
 	onSameNode := func(own runs.StepRecord, s model.Step) bool { return own.Step.Node == s.Node }
 	if len(r.Steps) > 0 && !slices.EqualFunc(r.Steps, now.Plan.Steps, onSameNode) {
 		hostbackup.NoteLateSeries(r.Plan, now.Plan)
 		return
 	}
+
 	r.Cluster = now.Cluster
 	r.Plan = &now.Plan
 	r.Digest = now.Plan.Digest()

@@ -23,6 +23,7 @@ func withTextsOf(started, now []model.Step) []model.Step {
 			texts[useOf(s)] = text
 		}
 	}
+
 	now = slices.Clone(now)
 	for i, s := range now {
 		if !nodescript.IsOwn(s.Argv) {
@@ -33,6 +34,7 @@ func withTextsOf(started, now []model.Step) []model.Step {
 			now[i].Argv[2] = text
 		}
 	}
+
 	return now
 }
 

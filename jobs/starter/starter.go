@@ -54,6 +54,7 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 	if errors.Is(err, driver.ErrInterrupted) { // The run is cancelled, or the next start of alsbot asks again.
 		return 0, nil
 	}
+
 	if err == nil && ans.For == gate.Place {
 		select {
 		case <-s.CaughtUp:
@@ -61,9 +62,11 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 			return 0, nil
 		}
 	}
+
 	if err == nil {
 		err = s.Apply(ctx, r, moment, found)
 	}
+
 	switch {
 	case err != nil:
 		return 0, err
@@ -78,6 +81,7 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 	case ans.For == gate.Window || ans.For == gate.Name || ans.For == gate.Approval:
 		s.Queues.Wake(ctx, runs.QueueOf(r.Request)) // The run may have left its queue just now.
 	}
+
 	return PauseFor(ans, r), err
 }
 
@@ -101,6 +105,7 @@ func PauseFor(ans gate.Answer, r runs.Run) (pause time.Duration) {
 	default:
 		return 0
 	}
+
 	if ans.Deadline.IsZero() {
 		return pause
 	}
@@ -130,6 +135,7 @@ func (s *Starter) Apply(ctx context.Context, seen runs.Run, moment gate.Moment, 
 		if r.State != seen.State || r.Digest != seen.Digest || queue.MomentOf(*r, a) != moment {
 			return runs.ErrUnchanged
 		}
+
 		ans, err := s.Queues.AskGate(tx, *r, moment, found)
 		switch {
 		case err != nil:
@@ -148,8 +154,10 @@ func (s *Starter) Apply(ctx context.Context, seen runs.Run, moment gate.Moment, 
 			queue.MarkRunning(r)
 			return errors.Join(s.Rules.AnnounceBreakGlass(tx, r), appowners.NotifyOwners(s.Config)(tx, r))
 		}
+
 		return runs.ErrUnchanged
 	})
+
 	return err
 }
 
@@ -160,20 +168,24 @@ func endUnstarted(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 	if ans.State == runs.Expired {
 		end = runs.Expire
 	}
+
 	err := end(tx, r, ans.Why)
 	if ops.InstallsSoftware(r.Request) && !r.At.IsZero() && !r.At.After(time.Now()) && r.Sequence == nil { // A retry keeps the time.
 		r.Next = model.Offer("To request it for now, type %s.", model.Typed(r.Request.Plain().Command()))
 	}
+
 	if ans.LeavesDown != "" {
 		r.Trouble += ". " + ans.LeavesDown
 		r.Cause = cause.Cause{Code: cause.LeftDown}
 		unfreeze, resume := model.Typed("unfreeze @"+ans.Frozen), model.Typed(r.BriefWithoutTime())
 		r.Next = model.Advise("To bring it back, type %s, and then %s.", unfreeze, resume).WithOffers(unfreeze, resume)
 	}
+
 	if ans.State == runs.Cancelled {
 		r.State = runs.Cancelled
 		r.Cancel = &runs.Vote{By: runs.System, At: time.Now().UTC().Round(0)}
 	}
+
 	return err
 }
 
@@ -262,6 +274,7 @@ func stall(tx store.Tx, r *runs.Run, ans gate.Answer, reading *gate.Replan) erro
 	if alreadyRecorded {
 		return runs.ErrUnchanged
 	}
+
 	r.Unstall()
 	until := ans.Until
 	words := "%s. alsbot keeps trying. The run will start once there is contact, or end at %s"
@@ -271,6 +284,7 @@ func stall(tx store.Tx, r *runs.Run, ans gate.Answer, reading *gate.Replan) erro
 			words += " for the other hosts"
 		}
 	}
+
 	if ans.For == gate.Slack {
 		r.Unsure = now
 		until = now.Add(gate.StartBy)
@@ -278,9 +292,11 @@ func stall(tx store.Tx, r *runs.Run, ans gate.Answer, reading *gate.Replan) erro
 	} else {
 		r.NoContact = &runs.LostContact{Since: now, Cause: ans.Why}
 	}
+
 	if !ans.Deadline.IsZero() && ans.Deadline.Before(until) {
 		until = ans.Deadline
 	}
+
 	r.Remark = fmt.Sprintf(words, ans.Why, until.UTC().Format("15:04 MST"))
 	return updateMessage(tx, r)
 }

@@ -32,18 +32,22 @@ func (s Surveyor) Survey(ctx, probing context.Context, cluster string, at time.T
 	if !configured.HaveSources(in) {
 		return nil
 	}
+
 	terms := configured.Terms(s.Config, in)
 	c := model.Cluster{Name: in.Name, Kind: model.HostsCluster, Nodes: reach.Hosts(in)}
 	hosts := slices.DeleteFunc(in.HostNames(), func(host string) bool { return slices.Contains(silent, host) })
 	results, _ := s.Prober.Probe(probing, c, hostbackup.SurveyProbes(hosts, terms)) // Each result has its own error.
+
 	// A cancelled search is recorded as failed, because its run may still succeed and must not say "everything".
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	found := hostbackup.ReadSurveys(results)
 	for _, host := range silent {
 		found[host] = coverage.Unreachable
 	}
+
 	failures := make([]error, len(in.Hosts))
 	fanout.Each(in.HostNames(), func(host string) string { return host }, func(i int, host string) {
 		failures[i] = s.Store.Update(ctx, func(tx store.Tx) error { return surveystore.Record(tx, in.Name, host, found[host], terms[host], at) })

@@ -54,6 +54,7 @@ func (service *Service) MayDecide(ctx context.Context, id string, approve bool, 
 	case a == nil:
 		return r, reply.Answer{Bad: true, Text: fmt.Sprintf("Run %s needs no approval. To see its state, type `run %s`.", id, id)}, nil
 	}
+
 	refusal, err := service.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Cached)
 	if err != nil || refusal == nil {
 		refusal, err = service.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Fresh)
@@ -64,14 +65,17 @@ func (service *Service) MayDecide(ctx context.Context, id string, approve bool, 
 			Text: "Nothing changed: alsbot couldn't look up your access in Slack. " +
 				access.AfterFailedLookup(err, "Press again in a minute").Ended().Text}, nil
 	}
+
 	if refusal != nil {
 		return r, reply.Answer{Bad: true, Text: refusal.Error() + "."}, nil
 	}
+
 	if approve && !service.Rights.Identified(r.By) && r.By.Source == runs.FromLocal {
 		return r, reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing changed: %s requested this on the command line, "+
 			"and alsbot can't tell whether that is you. "+
 			"Type `cancel %s`, then have someone request it in Slack.", r.By.ID, id)}, nil
 	}
+
 	if approve && service.Rights.OwnVote(by, r) != "" {
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
 			"To withdraw it, type `cancel " + id + "`."}, nil
@@ -79,6 +83,7 @@ func (service *Service) MayDecide(ctx context.Context, id string, approve bool, 
 	if !approve {
 		return r, reply.Answer{}, nil
 	}
+
 	ans, err := service.Queues.ConsultGate(ctx, r, gate.Press, gate.Found{})
 	if ans.Ends() {
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: " + ans.Why + "."}, nil
@@ -95,6 +100,7 @@ func (service *Service) record(ctx context.Context, id string, approve bool, why
 		if err != nil {
 			return err
 		}
+
 		open := r.State == runs.Awaiting && (a.State == runs.ApprovalWaiting || a.State == runs.ApprovalChecking)
 		switch {
 		case !open:
@@ -122,13 +128,16 @@ func (service *Service) record(ctx context.Context, id string, approve bool, why
 			ans = reply.Answer{Text: "Your approval already counts."}
 			return runs.ErrUnchanged
 		}
+
 		if !r.Stalled() { // The remark of a stalled run says that it waits for Slack or for a node, and has to stay.
 			r.Remark = "" // Remove any remark that nobody can approve the run.
 		}
+
 		a.Votes = append(a.Votes, runs.Vote{By: by, At: now, Why: why})
 		a.Quorum = service.Rules.Quorum(*r, a)
 		ans = reply.Answer{Text: fmt.Sprintf("Approved: %d of %d. It can't start until %s.", len(a.Votes), a.Quorum,
 			moreApprovers(a.Quorum-len(a.Votes)))}
+
 		if len(a.Votes) >= a.Quorum {
 			a.State = runs.ApprovalChecking
 			ans.Text = "Approved. alsbot will check the cluster again, then start"
@@ -137,18 +146,22 @@ func (service *Service) record(ctx context.Context, id string, approve bool, why
 			if err != nil {
 				return err
 			}
+
 			if later := service.Rules.StartClause(*r); later != "" {
 				ans.Text += later
 			} else if before != "" {
 				ans.Text += " when the run before it no longer blocks the queue. To see that one, type `run " + before + "`"
 			}
+
 			ans.Text += "."
 		}
+
 		return errors.Join(runs.Record(tx, by, "approved", id, a.Digest), runs.PutApproval(tx, a))
 	})
 	if err == nil {
 		service.Kick(id)
 	}
+
 	return ans, err
 }
 
@@ -191,6 +204,7 @@ func (service *Service) RaiseQuorum(ctx context.Context, id string) error {
 		a.Quorum = service.Rules.Quorum(*r, a)
 		return errors.Join(runs.PutApproval(tx, a), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id}))
 	})
+
 	return err
 }
 
@@ -204,10 +218,12 @@ func (service *Service) RecountApprovers(ctx context.Context, r runs.Run) error 
 	if r.Stalled() { // The remark says that the run waits for Slack or for a node, and has to stay.
 		return nil
 	}
+
 	says := service.Rights.WhyUnapprovable(ctx, r)
 	if says == r.Remark {
 		return nil
 	}
+
 	_, err := service.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
 		if now.State != runs.Awaiting || now.Remark != r.Remark {
 			return runs.ErrUnchanged
@@ -216,6 +232,7 @@ func (service *Service) RecountApprovers(ctx context.Context, r runs.Run) error 
 		return errors.Join(runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}),
 			runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}))
 	})
+
 	return err
 }
 
@@ -224,14 +241,17 @@ func (service *Service) recordRefused(ctx context.Context, id string, approve bo
 	if !ans.Bad {
 		return
 	}
+
 	f := runs.Refusal{By: by, What: "Reject", Why: ans.Text}
 	if approve {
 		f.What = "Approve"
 	}
+
 	if r, _, err := service.Ledger.Load(ctx, id); err == nil {
 		f.Run, f.Cluster = r.ID, r.Request.Cluster
 	} else {
 		f.What += " of " + reply.OneLine(id)
 	}
+
 	access.RecordRefusal(ctx, service.Ledger, service.Log, f)
 }

@@ -61,11 +61,13 @@ func resume(r *runs.Run) {
 			s.Ended = time.Time{}
 			s.Exit = nil
 		}
+
 		underWay := s.Sent && s.Ended.IsZero()
 		needsAlsbot := s.Step.Patience != 0 || s.Step.Turn.Node != "" && s.Step.Repeatable // The step waits, or is a read in a roll.
 		if !underWay || !needsAlsbot {
 			continue
 		}
+
 		attended := cmp.Or(s.Watched, s.Started)
 		if s.Step.Turn.Phase == turn.Pause {
 			attended = s.Started.Add(s.Step.Patience)
@@ -73,6 +75,7 @@ func resume(r *runs.Run) {
 		if i == queue.OwnReboot(*r) { // alsbot is away for as long as its own host may take to return.
 			attended = attended.Add(s.Step.Patience)
 		}
+
 		s.Late = s.Late || time.Since(attended) > gate.StartBy
 	}
 }
@@ -102,8 +105,10 @@ func (w *Worker) attend(ctx context.Context, d *driver.Driver, r *runs.Run, i in
 	if err := w.begin(ctx, r, i); err != nil {
 		return err
 	}
+
 	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
+
 	why, err := work(waiting)
 	switch decision := context.Cause(waiting); {
 	case err != nil, ctx.Err() != nil, errors.Is(decision, driver.ErrEnded):
@@ -113,6 +118,7 @@ func (w *Worker) attend(ctx context.Context, d *driver.Driver, r *runs.Run, i in
 	case why != "":
 		return w.endStep(ctx, r, i, executor.Exit{}, errors.New(why))
 	}
+
 	return w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
@@ -123,15 +129,18 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 	if err := w.stillWatching(ctx, r.ID, s); err != nil {
 		return "", false, err
 	}
+
 	checklist := roll.ChecklistOf(r.Cluster, r.Plan.Health)
 	probes := checklist.Probes(s.Step.Turn.Node)
 	if moved := w.movedNode(*r, probes); moved != "" {
 		return "the config has changed: " + moved, false, nil
 	}
+
 	seen, err := w.probeHealth(probing, r.Cluster, checklist, probes)
 	if err != nil {
 		return "", false, err
 	}
+
 	if why = checklist.Unhealthy(seen, s.Step.Turn.Node); why != "" {
 		s.Cause = cause.Unhealthy
 	}
@@ -153,6 +162,7 @@ func (w *Worker) readPatiently(ctx, reading context.Context, recorder *stepRecor
 	if recorder.rec.Step.Patience == 0 || cancelled {
 		return w.readUntil(ctx, reading, recorder, cancelled)
 	}
+
 	_, err := await(reading, recorder.rec.Step.Patience, func() (string, bool, error) {
 		exit, trouble = w.readUntil(ctx, reading, recorder, false)
 		if trouble == nil && w.unmet(ctx, *recorder.rec, exit) == nil {
@@ -166,6 +176,7 @@ func (w *Worker) readPatiently(ctx, reading context.Context, recorder *stepRecor
 	if why := context.Cause(reading); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
 		recorder.setCut(why)
 	}
+
 	return exit, cmp.Or(err, trouble)
 }
 

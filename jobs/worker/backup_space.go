@@ -21,6 +21,7 @@ func (w *Worker) warnOfSpace(ctx context.Context, r runs.Run, results model.Resu
 	if !isConfigured || len(files) == 0 || v.Outcome != model.Succeeded {
 		return nil
 	}
+
 	var round capacity.Round
 	if err := w.Store.View(ctx, func(tx store.Tx) error {
 		records, err := runs.Backups(tx, in.Name)
@@ -29,15 +30,18 @@ func (w *Worker) warnOfSpace(ctx context.Context, r runs.Run, results model.Resu
 	}); err != nil {
 		return err
 	}
+
 	var directories []capacity.Disk
 	for _, where := range in.Backup.Fetch {
 		if free := copies.Free(where); free >= 0 { // The room of a bucket, or of a disk that hangs, is unknown.
 			directories = append(directories, round.Directory(where, free-backup.ReservedSpace))
 		}
 	}
+
 	for _, f := range capacity.Findings(in.Backup, round.Nodes(backup.SpaceAfter(r.Request, results)), directories) {
 		v.WarnUntilFixed(f)
 	}
+
 	return nil
 }
 
@@ -47,6 +51,7 @@ func recurringFiles(r runs.Run, v model.Verdict) (files []backups.Archive) {
 		if a.Run != "" || a.Verdict != backups.Verified {
 			continue
 		}
+
 		a.Operation = r.Request.Operation
 		a.Begun = r.Started
 		a.Contents = archives.Contents(r.Request)
@@ -57,5 +62,6 @@ func recurringFiles(r runs.Run, v model.Verdict) (files []backups.Archive) {
 			files = append(files, a)
 		}
 	}
+
 	return files
 }

@@ -34,10 +34,12 @@ func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) 
 	if skipped, err := w.skipUnsafeOffload(ctx, r, i); skipped || err != nil {
 		return false, err
 	}
+
 	ans := w.Rules.MaySendStep(*r, i)
 	if !ans.Ends() {
 		return true, nil
 	}
+
 	restored, err := w.restoredSince(ctx, r.Asked)
 	// After a restore of the store, the step may have run already, so the outcome is unknown. A clean-up step is only withheld.
 	if err == nil && restored && !s.Step.Always {
@@ -46,6 +48,7 @@ func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) 
 	if err != nil {
 		return false, err
 	}
+
 	return false, w.withhold(ctx, r, i, notSent(ans))
 }
 
@@ -57,13 +60,16 @@ func (w *Worker) hasWork(ctx context.Context, r *runs.Run, i int) (bool, error) 
 	if asked >= 0 && r.Steps[asked].Reboot.State == turn.Needless {
 		asked--
 	}
+
 	if s.Sent || !osupdates.IsRestart(s.Step) || asked < 0 || !roll.IsRebootQuestion(r.Steps[asked].Result()) {
 		return true, nil
 	}
+
 	answers, err := w.results(ctx, runs.Run{Steps: r.Steps[asked : asked+1]})
 	if err != nil || !slices.ContainsFunc(answers, apt.HasNothingToRestart) {
 		return true, err
 	}
+
 	s.Started = time.Now().UTC().Round(0)
 	return false, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
@@ -83,6 +89,7 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operat
 	if sends, err := w.maySend(ctx, r, i); !sends || err != nil {
 		return false, err
 	}
+
 	if r.Plan.FollowsHooks(i) {
 		again, err := w.afterHooks(ctx, d, *r)
 		switch {
@@ -93,11 +100,13 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operat
 		}
 		*r = again
 	}
+
 	// An operation with Holds checks the cluster between two steps that change something.
 	if last := changedBefore(*r, i); op.Holds != nil && last >= 0 {
 		held, err := w.checkBetweenSteps(ctx, d, op, r, last)
 		return !held, err
 	}
+
 	return true, nil
 }
 
@@ -126,6 +135,7 @@ func (w *Worker) afterHooks(ctx context.Context, d *driver.Driver, r runs.Run) (
 		if err != nil {
 			return r, err
 		}
+
 		now, _, err := w.Ledger.Load(ctx, r.ID)
 		if err != nil || ans.For != gate.Contact || now.Cancel != nil || now.State.Final() {
 			return now, err
@@ -159,12 +169,15 @@ func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op mod
 	if err != nil {
 		return false, err
 	}
+
 	probing, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
+
 	probes := tolerant(append(probe.RoleProbes(r.Cluster), r.Plan.Between...))
 	for i := range probes {
 		probes[i].Limit = betweenProbeLimit
 	}
+
 	why, err := await(probing, r.Plan.Patience, func() (string, bool, error) {
 		seen, err := w.Prober.Probe(probing, r.Cluster, probes)
 		if err != nil {
@@ -173,6 +186,7 @@ func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op mod
 		why, waits := op.Holds(r.Cluster, *r.Plan, r.Steps[i].Step, append(results[:len(results):len(results)], seen...))
 		return why, waits, nil
 	})
+
 	switch {
 	case err != nil, ctx.Err() != nil:
 		return false, ignoreIfDone(ctx, err)
@@ -181,6 +195,7 @@ func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op mod
 	case why == "":
 		return false, nil
 	}
+
 	r.Steps[i].Trouble = why
 	r.Steps[i].Cause = cause.Held
 	return true, w.putStep(ctx, r.ID, r.Steps[i])

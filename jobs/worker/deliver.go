@@ -27,6 +27,7 @@ func (co Courier) WriteFile(ctx context.Context, id string, w io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	all := newTransfer(w, f.Size)
 	err = fromNode(co.Runner, t, f.Send[:len(f.Send)-1])(ctx, 0, all) // Drop the last argument, the offset, because fromNode adds it.
 	var ended *exitError
@@ -37,6 +38,7 @@ func (co Courier) WriteFile(ctx context.Context, id string, w io.Writer) error {
 	case err != nil:
 		return fmt.Errorf("reading %s: %w", f.Place, err)
 	}
+
 	return nil
 }
 
@@ -48,6 +50,7 @@ const removeLimit = time.Minute
 func (co Courier) Delivered(ctx context.Context, id string) {
 	ctx, cancel := context.WithTimeout(ctx, removeLimit)
 	defer cancel()
+
 	f, t, err := co.fileOf(ctx, id)
 	if err == nil {
 		var status int

@@ -44,14 +44,17 @@ func (w *Worker) download(ctx context.Context, d *driver.Driver, r *runs.Run, fi
 		if lost, err := w.downloadUntilFailure(ctx, d, r, first, end); lost != nil || err != nil {
 			return lost, err
 		}
+
 		hosts, err := w.dispensable(ctx, r, r.Steps[first:end])
 		if len(hosts) == 0 || err != nil {
 			return nil, err
 		}
+
 		now := time.Now().UTC().Round(0)
 		if err := w.Ledger.Amend(ctx, r.ID, func(stored *runs.Run) { leaveOut(stored, hosts, now) }); err != nil {
 			return nil, err
 		}
+
 		leaveOut(r, hosts, now)
 	}
 }
@@ -71,6 +74,7 @@ func (w *Worker) dispensable(ctx context.Context, r *runs.Run, downloads []runs.
 			hosts = append(hosts, s.Step.Node)
 		}
 	}
+
 	results, err := w.results(ctx, failed)
 	concernsAll := slices.ContainsFunc(results, func(res model.Result) bool { return !osupdates.FailedByItself(res) })
 	if len(hosts) == 0 || concernsAll || r.Cancel != nil || r.Plan.Roll == nil ||
@@ -100,23 +104,28 @@ func (w *Worker) downloadUntilFailure(ctx context.Context, d *driver.Driver, r *
 		for next < end && r.Steps[next].Step.Node == r.Steps[i].Step.Node {
 			next++
 		}
+
 		if len(all.atWork) == downloadsAtOnce {
 			all.awaitEnd()
 		}
 		if !r.Steps[next-1].Ended.IsZero() {
 			continue
 		}
+
 		if err := w.refresh(ctx, r); err != nil {
 			all.err = cmp.Or(all.err, err)
 			break
 		}
+
 		hasBegun := !r.Steps[i].Ended.IsZero()
 		if !hasBegun && !isLeft(r.Steps[i], all.halted.Load() || r.Cancel != nil) {
 			continue
 		}
+
 		l := all.newLane(i, next)
 		all.start(l, func() error { return all.runInOrder(ctx, l) })
 	}
+
 	all.finish()
 	return all.lost, all.err
 }

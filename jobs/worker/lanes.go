@@ -94,6 +94,7 @@ func (all *lanes) runStep(ctx context.Context, l *lane, i int) error {
 	if l.lost != nil || !isLeft(l.run.Steps[i], l.run.Skips(i)) {
 		return nil
 	}
+
 	begins, err := all.w.maySend(ctx, &l.run, i)
 	if begins && err == nil {
 		begins, err = all.w.heedGuard(ctx, &l.run, i)
@@ -107,6 +108,7 @@ func (all *lanes) runStep(ctx context.Context, l *lane, i int) error {
 	if l.run.Steps[i].Bad() || l.lost != nil {
 		all.halted.Store(true)
 	}
+
 	return cmp.Or(ctx.Err(), err)
 }
 
@@ -147,10 +149,12 @@ func (all *lanes) collect(l *lane) *lane {
 	if l.err != nil { // The run may have ended, which the other lanes learn only if they are woken.
 		all.wake()
 	}
+
 	if l.panicked != nil {
 		all.finish()
 		panic(l.panicked) // The driver fails the run.
 	}
+
 	return l
 }
 

@@ -41,6 +41,7 @@ func (co Courier) load(ctx context.Context, recorder *stepRecorder, l model.Load
 		if !errors.As(err, &bad) || ctx.Err() != nil {
 			return status, err
 		}
+
 		recorder.line("%s=%s", from.key, bad.state)
 		switch bad.state {
 		case unreadable:
@@ -51,6 +52,7 @@ func (co Courier) load(ctx context.Context, recorder *stepRecorder, l model.Load
 			}
 		}
 	}
+
 	if archived, is := errors.AsType[*copies.ArchivedError](unread); is {
 		recorder.line("archived=%s\nthaw=%s", archived.Cause(), archived.Remedy())
 	}
@@ -63,10 +65,12 @@ func (co Courier) locations(l model.Load) []location {
 	if !ok {
 		c = config.Cluster{Name: l.Cluster} // The cluster has left the config, but its copies still exist.
 	}
+
 	var all []location
 	for i, made := range l.Copies {
 		all = append(all, location{"c" + strconv.Itoa(i), made.Place, fromCopy(co.Config, c, made)})
 	}
+
 	if l.Node != "" {
 		all = append(all, location{"node", l.Node + " (@" + l.Cluster + ")", func(ctx context.Context, offset int64, to io.Writer) error {
 			t, err := co.Prober.Target(model.Cluster{Name: l.Cluster}, l.Node)
@@ -76,6 +80,7 @@ func (co Courier) locations(l model.Load) []location {
 			return fromNode(co.Runner, t, l.Send)(ctx, offset, to)
 		}})
 	}
+
 	return all
 }
 
@@ -97,25 +102,31 @@ func (co Courier) loadOnce(ctx context.Context, recorder *stepRecorder, l model.
 		if err != nil || status != 0 || said["state"] == "there" {
 			return status, err
 		}
+
 		have, err := strconv.ParseInt(said["have"], 10, 64)
 		if err != nil || have < 0 || said["state"] != "partly" {
 			return 0, fmt.Errorf("%s doesn't say how much of the archive it has", recorder.target.Name)
 		}
+
 		if have > l.Size {
 			have = 0
 		}
+
 		block := have / loadBlock
 		if status, err = co.send(ctx, recorder, l, from, t, block); err != nil || status != 0 {
 			return status, err
 		}
+
 		said, status, err = co.askLoad(ctx, recorder, "keep")
 		if err != nil || status != 0 || said["state"] == "there" {
 			return status, err
 		}
+
 		// The part from an earlier attempt may be damaged. Start again from the beginning.
 		if _, status, err = co.askLoad(ctx, recorder, "drop"); err != nil || status != 0 {
 			return status, err
 		}
+
 		if block == 0 {
 			recorder.line("why=the data on the node differs from what alsbot sent")
 			return 1, nil
@@ -138,6 +149,7 @@ func (co Courier) feed(ctx context.Context, recorder *stepRecorder, l model.Load
 	t.to = to
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
+
 	done := make(chan error, 1)
 	go func() { // This ends when the location has sent everything, or the command on the node has ended.
 		err := from.read(reading, t.off, t)
@@ -147,6 +159,7 @@ func (co Courier) feed(ctx context.Context, recorder *stepRecorder, l model.Load
 		_ = to.CloseWithError(err) // This never fails.
 		done <- err
 	}()
+
 	status, err := co.Runner.Feed(ctx, recorder.target, argv, in, out)
 	stop()
 	_ = in.Close() // This never fails.
@@ -162,6 +175,7 @@ func (co Courier) feed(ctx context.Context, recorder *stepRecorder, l model.Load
 		}
 		return 0, ctx.Err()
 	}
+
 	switch {
 	case err != nil:
 		return status, err
@@ -171,6 +185,7 @@ func (co Courier) feed(ctx context.Context, recorder *stepRecorder, l model.Load
 	case t.summed != l.Size || t.sha256() != l.SHA256:
 		return 0, &locationError{backups.Altered, fmt.Errorf("%s isn't the archive that run %s made", from.name, l.Archive)}
 	}
+
 	return 0, nil
 }
 
@@ -189,12 +204,14 @@ func (co Courier) askLoad(ctx context.Context, recorder *stepRecorder, do string
 	if err != nil {
 		return nil, status, err
 	}
+
 	said = map[string]string{}
 	for _, line := range printed.Lines(out.Bytes()) {
 		if key, value, ok := strings.Cut(strings.TrimSpace(line), "="); ok {
 			said[key] = value
 		}
 	}
+
 	if status != 0 || said["state"] == "there" {
 		_, err = recorder.Write(out.Bytes())
 	}

@@ -48,10 +48,12 @@ func (w *Worker) skipUnsafeOffload(ctx context.Context, r *runs.Run, i int) (ski
 	if !offloads {
 		return false, nil
 	}
+
 	readings, err := w.results(ctx, runs.Run{Steps: readingsBefore(r, i)})
 	if err != nil {
 		return false, err
 	}
+
 	a, _ := archives.Recorded(r.Cluster, id) // The plan was made from this record.
 	var isHeld bool
 	if err := w.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -60,10 +62,12 @@ func (w *Worker) skipUnsafeOffload(ctx context.Context, r *runs.Run, i int) (ski
 	}); err != nil {
 		return false, err
 	}
+
 	in, _ := w.Config.Cluster(r.Request.Cluster)
 	if !isHeld && w.Config.KeepOnHostNow(in) == r.Cluster.KeepOnHost && backup.HasCopies(a, in.Backup.Fetch, readings) {
 		return false, nil
 	}
+
 	r.Steps[i].Started = time.Now().UTC().Round(0)
 	return true, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
@@ -74,10 +78,12 @@ func (co Courier) readFor(ctx context.Context, r runs.Run, in config.Cluster, on
 	if err != nil || found.State != copies.Whole || r.Request.Operation != backup.Prune.Name {
 		return found, err
 	}
+
 	place, err := offsite.Open(co.Config, one.Dir())
 	if err != nil {
 		return found, err
 	}
+
 	// A recovery needs the record. It also shows a node that the copy is the node's own file.
 	if _, err := place.Read(ctx, path.Base(one.Place)); err != nil {
 		return found, fmt.Errorf("reading the record of %s: %w", one.Place, err)

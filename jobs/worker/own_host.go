@@ -55,6 +55,7 @@ func (b *reboot) awaitOthers(ctx, waiting context.Context, from string) (trouble
 		}); err != nil {
 			return nil, err
 		}
+
 		switch {
 		case other == "":
 			if shown != "" { // The guard's last look at the host is old by now.
@@ -62,6 +63,7 @@ func (b *reboot) awaitOthers(ctx, waiting context.Context, from string) (trouble
 					return nil, err
 				}
 			}
+
 			if b.withholdIfConfigIsBad() {
 				return nil, nil
 			}
@@ -76,6 +78,7 @@ func (b *reboot) awaitOthers(ctx, waiting context.Context, from string) (trouble
 			shown = other
 			err = b.w.remark(ctx, b.r, "the reboot of "+model.NodeName(s.Step.Turn.Node)+" waits for run "+other+", because alsbot runs there")
 		}
+
 		if err == nil && time.Since(before.Watched) >= watchEvery { // The gate must not take this wait for an absence.
 			before.Watched = time.Now().UTC().Round(0)
 			err = b.w.putStep(ctx, b.r.ID, *before)
@@ -96,6 +99,7 @@ func (b *reboot) withholdIfConfigIsBad() (withheld bool) {
 	if _, err := config.LoadWithoutSecrets(b.w.Config.Path, os.Environ()); err == nil {
 		return false
 	}
+
 	s := b.recorder.rec
 	s.Started = time.Now().UTC().Round(0)
 	s.Reboot.State = turn.Withheld
@@ -126,6 +130,7 @@ func (b *reboot) announce(ctx context.Context, from string) error {
 	if err != nil || !stored {
 		return err
 	}
+
 	*b.recorder.rec, b.r.Remark = s, now.Remark
 	b.w.Signal(b.r.ID)
 	return b.awaitNotice(ctx, notice)
@@ -143,5 +148,6 @@ func (b *reboot) awaitNotice(ctx context.Context, notice string) error {
 		})
 		return unsent, true, err
 	})
+
 	return cmp.Or(ctx.Err(), err, b.w.refresh(ctx, b.r))
 }

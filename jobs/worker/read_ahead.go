@@ -26,6 +26,7 @@ func (a *readAhead) begin(ctx context.Context, w *Worker, r *runs.Run, hosts []s
 	if a.done != nil {
 		return
 	}
+
 	var stamps, readings []model.Step
 	for _, s := range tolerant(r.Plan.Verify) {
 		if osupdates.HoldsWithStamp(s) && slices.Contains(hosts, s.Node) {
@@ -34,6 +35,7 @@ func (a *readAhead) begin(ctx context.Context, w *Worker, r *runs.Run, hosts []s
 			readings = append(readings, s)
 		}
 	}
+
 	ctx, a.stop = context.WithCancel(ctx)
 	a.done = make(chan struct{})
 	cluster := r.Cluster
@@ -65,6 +67,7 @@ func (w *Worker) probeForVerdict(ctx context.Context, r runs.Run, ahead *readAhe
 	if len(early) == 0 || r.Cancel != nil || slices.ContainsFunc(r.Steps, runs.StepRecord.Bad) {
 		return w.Prober.Probe(ctx, r.Cluster, probes)
 	}
+
 	var stamps []model.Step
 	for host, results := range early {
 		if slices.ContainsFunc(results, isUseless) {
@@ -73,12 +76,14 @@ func (w *Worker) probeForVerdict(ctx context.Context, r runs.Run, ahead *readAhe
 			stamps = append(stamps, osupdates.StampProbe(host))
 		}
 	}
+
 	now, _ := w.Prober.Probe(ctx, r.Cluster, stamps) // The probes tolerate every failure.
 	for _, stamp := range now {
 		if !stamp.OK() || !bytes.Equal(stamp.Output, early[stamp.Node][0].Output) {
 			delete(early, stamp.Node)
 		}
 	}
+
 	var seen model.Results
 	probes = slices.DeleteFunc(probes, func(s model.Step) bool {
 		res, isKnown := early[s.Node].Find(s.Key, s.Node)
@@ -87,6 +92,7 @@ func (w *Worker) probeForVerdict(ctx context.Context, r runs.Run, ahead *readAhe
 		}
 		return isKnown
 	})
+
 	rest, err := w.Prober.Probe(ctx, r.Cluster, probes)
 	return append(seen, rest...), err
 }

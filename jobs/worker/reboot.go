@@ -51,6 +51,7 @@ func (w *Worker) skipNeedlessReboot(ctx context.Context, r *runs.Run, i int) (sk
 	if s.Step.If == "" { // Step.If is the key of the probe that asks whether the node needs a reboot.
 		return false, nil
 	}
+
 	asked := runs.Run{Steps: slices.DeleteFunc(slices.Clone(r.Steps[:i]), func(o runs.StepRecord) bool {
 		return o.Step.Key != s.Step.If || o.Step.Node != s.Step.Node
 	})}
@@ -58,6 +59,7 @@ func (w *Worker) skipNeedlessReboot(ctx context.Context, r *runs.Run, i int) (sk
 	if err != nil || roll.RebootWanted(s.Step, answers) {
 		return false, err
 	}
+
 	s.Started = time.Now().UTC().Round(0)
 	s.Reboot.State = turn.Needless
 	return true, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
@@ -75,14 +77,17 @@ func (w *Worker) runReboot(ctx context.Context, d *driver.Driver, r *runs.Run, i
 	if err != nil {
 		return w.endStep(ctx, r, i, executor.Exit{}, err)
 	}
+
 	b := &reboot{w: w, r: r, step: i, sent: s.Sent}
 	b.recorder = &stepRecorder{w: w, ctx: ctx, run: r.ID, rec: s, target: target, attempted: time.Now()}
 	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
+
 	trouble, err := b.carryOut(ctx, waiting)
 	if err == nil && ctx.Err() == nil && r.Remark != "" && r.Plan.Roll != nil && r.Plan.Roll.OwnHost == s.Step.Turn.Node {
 		err = w.remark(ctx, r, "")
 	}
+
 	switch cause := context.Cause(waiting); {
 	case err != nil, ctx.Err() != nil, errors.Is(cause, driver.ErrEnded):
 		return cmp.Or(err, cause)
@@ -94,6 +99,7 @@ func (w *Worker) runReboot(ctx context.Context, d *driver.Driver, r *runs.Run, i
 	case cause != nil:
 		trouble = cause
 	}
+
 	b.withdraw(ctx)
 	return w.endStep(ctx, r, i, b.exit, trouble)
 }
@@ -104,27 +110,33 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 	if err := b.w.adoptNeverReboot(ctx, b.r); err != nil {
 		return nil, err
 	}
+
 	b.w.adoptSelfReboot(b.r)
 	if !s.Sent {
 		from, trouble := b.firstBootID(waiting)
 		if trouble != nil {
 			return trouble, nil
 		}
+
 		if !b.mayReboot(from) {
 			s.Reboot.State = turn.RebootExcluded
 			return nil, nil
 		}
+
 		if b.isOwn = ownhost.Has(from); b.isOwn {
 			if trouble, err := b.awaitOthers(ctx, waiting, from); !s.Sent || err != nil {
 				return trouble, err
 			}
 		}
+
 		s.Reboot = turn.Reboot{State: turn.Ordered, From: from}
 		s.Place = RunsDirID(b.recorder.target)
 	}
+
 	if err := cmp.Or(b.recorder.loadEarlierOutput(), b.w.begin(ctx, b.r, b.step)); err != nil {
 		return nil, err
 	}
+
 	for again := true; again && err == nil; {
 		_, err = await(waiting, s.Step.Patience, func() (why string, waits bool, err error) {
 			trouble, waits = b.inspect(waiting)
@@ -136,6 +148,7 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 		})
 		again = again && trouble != nil && b.running && waiting.Err() == nil // The patience counts from the end of the command.
 	}
+
 	return trouble, err
 }
 
@@ -149,9 +162,11 @@ func (w *Worker) adoptNeverReboot(ctx context.Context, r *runs.Run) error {
 			spared = append(spared, node)
 		}
 	}
+
 	if len(spared) == len(r.Cluster.OS.NeverReboot) {
 		return nil
 	}
+
 	r.Cluster.OS.NeverReboot = spared
 	return w.Ledger.AmendOutline(ctx, r.ID, func(stored *runs.Run) { stored.Cluster.OS.NeverReboot = spared })
 }
@@ -212,6 +227,7 @@ func (b *reboot) inspect(ctx context.Context) (trouble error, waits bool) {
 	case !b.over:
 		b.order(ctx)
 	}
+
 	if b.running && b.recorder.left() < 0 {
 		return reach.TooSlow(b.recorder.limit(), nil), false
 	}
@@ -222,12 +238,14 @@ func (b *reboot) inspect(ctx context.Context) (trouble error, waits bool) {
 func (b *reboot) order(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, contactLimit)
 	defer cancel()
+
 	s := b.recorder.rec
 	startBy := b.recorder.startBy()
 	forbidden := !b.mayReboot(s.Reboot.From)
 	if forbidden { // After StartBy, the executor revokes an order that hasn't begun, and follows one that has.
 		startBy = time.Unix(1, 0)
 	}
+
 	exit, err := b.w.Runner.Run(ctx, b.recorder.target, executor.Command{
 		ID: s.ID, Argv: roll.RebootOrder(s.Step, s.Reboot.From), Input: b.w.Config.Secret(s.Step.Secret).Reveal(),
 		Offset: s.Size, Started: s.Begun, StartBy: startBy, Sent: b.sent,
@@ -237,6 +255,7 @@ func (b *reboot) order(ctx context.Context) {
 	b.running = exit.State == "" && s.Begun && ctx.Err() != nil
 	const bySignal = 128 // A shutdown ends the command that has ordered it.
 	var refused *executor.Error
+
 	switch {
 	case exit.State == executor.Finished && exit.Status != 0 && exit.Status < bySignal:
 		b.exit = exit

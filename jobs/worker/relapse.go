@@ -71,6 +71,7 @@ func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
 			passed = append(passed, checkedHost{name: h.Name, host: i, baseline: due})
 		}
 	}
+
 	return passed
 }
 
@@ -95,6 +96,7 @@ func (ro *rolling) relapsedAmong(ctx context.Context, hosts []checkedHost, seen 
 			relapsed = append(relapsed, h)
 		}
 	}
+
 	return relapsed
 }
 
@@ -116,8 +118,10 @@ func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
 	if ro.run.Cancel != nil { // People often cancel because a host has failed, and its update must still get the blame.
 		return ro.checkHealthAtTheEnd(ctx, ctx)
 	}
+
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
+
 	err := ro.checkHealthAtTheEnd(ctx, waiting)
 	if err == nil && errors.Is(context.Cause(waiting), driver.ErrCancelled) {
 		return cmp.Or(ro.w.refresh(ctx, ro.run), ro.checkHealthAtTheEnd(ctx, ctx))
@@ -136,9 +140,11 @@ func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
 		if err := cmp.Or(ctx.Err(), err, ro.w.refresh(ctx, ro.run)); err != nil || ro.run.Cancel != nil {
 			return err
 		}
+
 		if ro.halted.Load() { // The run has failed already, and a host that doesn't answer shows no loss.
 			hosts = slices.DeleteFunc(hosts, func(h checkedHost) bool { return h.lost[0].Kind == baseline.Unreadable })
 		}
+
 		switch hasWaited, err := ro.awaitReturn(ctx, hosts); {
 		case err != nil, len(withoutLostSites(hosts)) == 0 && !hasWaited:
 			return err
@@ -150,6 +156,7 @@ func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
 			sleep(ctx, verifyPause)
 		}
 	}
+
 	return nil
 }
 
@@ -202,6 +209,7 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 	if slices.ContainsFunc(ro.run.Steps, hasFailedAtWork) {
 		return nil
 	}
+
 	var nodes []string
 	checks := map[string]*runs.StepRecord{}
 	for i, at := range ro.turns {
@@ -212,9 +220,11 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 			checks[h.Name] = check
 		}
 	}
+
 	if len(nodes) == 0 {
 		return nil
 	}
+
 	var health map[string]roll.Health
 	_, err := await(waiting, checks[nodes[0]].Step.Patience, func() (string, bool, error) {
 		seen, err := ro.w.probeHealth(waiting, ro.run.Cluster, ro.checklist, ro.checklist.Probes(nodes...))
@@ -229,6 +239,7 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 	if err != nil || waiting.Err() != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
+
 	for _, node := range nodes {
 		s := checks[node]
 		s.Services.Relapsed = true
@@ -238,5 +249,6 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -36,6 +36,7 @@ func (ro *rolling) failedRestartsFor(host string) (all []baseline.FailedRestart)
 		}
 		return version
 	}
+
 	for _, u := range ro.suspects {
 		for _, f := range failedhost.FailedRestarts(u.ClusterItem, c.Name, u.Where) {
 			own := gets(host, f.Package())
@@ -47,6 +48,7 @@ func (ro *rolling) failedRestartsFor(host string) (all []baseline.FailedRestart)
 			}
 		}
 	}
+
 	return all
 }
 
@@ -76,19 +78,23 @@ func noteBeforeRestart(r *runs.Run, s *runs.StepRecord, before baseline.Check, l
 	if slices.ContainsFunc(r.Steps, func(other runs.StepRecord) bool { return other.Reboot.State == turn.Rebooted }) {
 		return
 	}
+
 	if len(before.OldCode) > 0 {
 		lost, _ := before.Baseline.While(baseline.Drained).Compare(look, r.Cluster.Roll.Ignore)
 		s.Services.LostEarly = slices.ContainsFunc(lost, func(loss baseline.Loss) bool {
 			return loss.IsError() || loss.Kind == baseline.Failed || loss.Kind == baseline.Crashing
 		})
 	}
+
 	var known []string
 	for _, old := range before.OldCode {
 		known = append(known, old.Package())
 	}
+
 	for _, one := range cmp.Or(r.Plan.Updates, &changelog.Planned{}).On(s.Step.Node) {
 		known = append(known, one.Name)
 	}
+
 	if osupdates.IsPatch(r.Request) {
 		s.Services.OldCode = slices.DeleteFunc(look.OldCode(), func(old baseline.OldCode) bool { return slices.Contains(known, old.Package()) })
 	}

@@ -26,14 +26,17 @@ func (ro *rolling) revive(ctx context.Context, failed []checkedHost) (hasWaited 
 			hosts = append(hosts, h.name)
 		}
 	}
+
 	if ro.halted.Load() || len(hosts) == 0 || len(ro.revivable(ctx, hosts)) == 0 {
 		return false, nil
 	}
+
 	// A turn at work may still keep away what the service needs, and would waste the one start.
 	for len(ro.atWork) > 0 {
 		hasWaited = true
 		ro.awaitTurn()
 	}
+
 	// A large roll checks only a few hosts before a turn. All that have the same trouble share one probation.
 	due := ro.revivable(ctx, ro.run.Cluster.NodeNames())
 	if open, err := ro.isOpen(ctx); !open || err != nil {
@@ -45,10 +48,12 @@ func (ro *rolling) revive(ctx context.Context, failed []checkedHost) (hasWaited 
 	if err := ro.recordRevivals(ctx, due); err != nil {
 		return false, err
 	}
+
 	var orders []model.Step
 	for _, p := range ro.probations() {
 		orders = append(orders, roll.InspectProbe(p.name, baseline.StartCommand(p.watch.Baseline.Names()...)))
 	}
+
 	ro.askEach(ctx, orders) // The next look shows what came of them.
 	return true, ro.awaitProbations(ctx)
 }
@@ -86,6 +91,7 @@ func (ro *rolling) bystandersAmong(hosts []string) (all []bystander) {
 			all = append(all, bystander{h.name, h.host, ro.watchBetweenTurns(h.host, h.baseline)})
 		}
 	}
+
 	for _, host := range ro.waitingAmong(hosts) {
 		if name := ro.fleet.Hosts[host].Name; !ro.run.Steps[ro.turns[host].first].Bad() {
 			b := baseline.Of(ro.run.Plan.Roll.NotedOn(name)...)
@@ -93,6 +99,7 @@ func (ro *rolling) bystandersAmong(hosts []string) (all []bystander) {
 			all = append(all, bystander{name, host, ro.watchBetweenTurns(host, b.BetweenTurns())})
 		}
 	}
+
 	return all
 }
 
@@ -114,12 +121,14 @@ func (ro *rolling) revivable(ctx context.Context, hosts []string) (due []baselin
 	for _, h := range bystanders {
 		probes = append(probes, h.observation())
 	}
+
 	seen := ro.askEach(ctx, probes)
 	for _, h := range bystanders {
 		for _, loss := range h.watch.Revivable(roll.ObservationOf(seen[h.name], h.name)) {
 			due = append(due, baseline.Revival{Host: h.name, Loss: loss})
 		}
 	}
+
 	return due
 }
 
@@ -190,6 +199,7 @@ func (ro *rolling) probations() (open []*probation) {
 			lost[r.Host] = append(lost[r.Host], r.Loss)
 		}
 	}
+
 	for _, h := range ro.bystandersAmong(hosts) {
 		h.watch = h.watch.OnProbation(lost[h.name])
 		if baseline.OnlySites(lost[h.name]) {
@@ -197,6 +207,7 @@ func (ro *rolling) probations() (open []*probation) {
 		}
 		open = append(open, &probation{bystander: h, lost: lost[h.name], answered: time.Now()})
 	}
+
 	return open
 }
 
@@ -207,10 +218,12 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 	if len(open) == 0 {
 		return nil
 	}
+
 	clear(ro.checkedAt)
 	if err := ro.w.remark(ctx, ro.run, probationRemark(open)); err != nil {
 		return err
 	}
+
 	for len(open) > 0 {
 		goesOn, err := ro.isOpen(ctx)
 		if goesOn {
@@ -223,11 +236,13 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 			break
 		}
 	}
+
 	for _, p := range open {
 		if err := ro.failOutsideTurns(ctx, checkedHost{name: p.name, host: p.host, lost: p.lost, beside: p.watch.Check.Beside}); err != nil {
 			return err
 		}
 	}
+
 	return ro.w.remark(ctx, ro.run, "")
 }
 
@@ -236,14 +251,17 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*probation, err error) {
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
+
 	var probes []model.Step
 	for _, p := range open {
 		probes = append(probes, p.observation())
 	}
+
 	seen := ro.askEach(waiting, probes)
 	if waiting.Err() != nil {
 		return open, ctx.Err()
 	}
+
 	var lasted []string
 	pause := baseline.ProbationPause
 	for _, p := range open {
@@ -259,9 +277,11 @@ func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*prob
 			lasted = append(lasted, p.name)
 			continue
 		}
+
 		pause = min(pause, wait)
 		left = append(left, p)
 	}
+
 	if err = cmp.Or(ro.noteLasted(ctx, lasted), ro.noteAttendance(ctx)); err == nil && len(left) > 0 {
 		sleep(waiting, pause)
 	}
@@ -285,14 +305,17 @@ func (ro *rolling) noteLasted(ctx context.Context, hosts []string) error {
 		for i, r := range now {
 			now[i].Lasted = r.Lasted || slices.Contains(hosts, r.Host)
 		}
+
 		if slices.Equal(now, s.Services.Revivals) {
 			continue
 		}
+
 		s.Services.Revivals = now
 		if err := ro.w.putStep(ctx, ro.run.ID, *s); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -311,6 +334,7 @@ func probationRemark(open []*probation) string {
 			started = append(started, loss.Subject()+" on "+p.name)
 		}
 	}
+
 	if baseline.OnlySites(open[0].lost) {
 		return "restarted the service behind " + prose.UpToThree(started) + ". The roll goes on after " +
 			prose.Duration(open[0].watch.Observe) + " without a failure"

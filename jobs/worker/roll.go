@@ -121,6 +121,7 @@ func (ro *rolling) resumeTurns(ctx context.Context) {
 		for i, s := range steps {
 			left = left || isLeft(s, skipped[at.first+i]) || comparesAfterFailure(ro.run, steps, i)
 		}
+
 		switch {
 		case steps[0].LeftOut:
 			ro.fleet.Hosts[host].Stage = roll.NoTurn
@@ -175,14 +176,17 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 		if open, err := ro.isOpen(ctx); !open || err != nil {
 			return err
 		}
+
 		next := ro.fleet.Next()
 		if next.Reason == roll.Complete || next.Reason == roll.Busy {
 			return nil
 		}
+
 		if next.Reason == roll.MayGo && ro.fleet.Hosts[next.Host].Returns { // Bringing a node back needs nobody's leave.
 			ro.startTurn(ctx, next.Host)
 			continue
 		}
+
 		began := time.Now().UTC().Round(0)
 		checked, err := ro.checkBeforeTurns(ctx, next.Host)
 		if errors.Is(err, errOutdated) {
@@ -192,10 +196,12 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		ro.noteEndedTurns()
 		if open, err := ro.isOpen(ctx); !open || err != nil {
 			return err
 		}
+
 		next = ro.startChecked(ctx, checked, began)
 		switch {
 		case next.Reason == roll.MayGo: // The node that may go has yet to be checked.
@@ -203,18 +209,22 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 		case len(ro.atWork) > 0, next.Reason == roll.Complete:
 			return nil
 		}
+
 		blockedSince = cmp.Or(blockedSince, began)
 		patience := ro.run.Steps[ro.turns[next.Host].first].Step.Patience
 		if next.Reason == roll.Relapsed && ro.run.Plan.Roll.Compares {
 			patience = max(patience, ro.recoveryPatience())
 		}
+
 		if time.Since(blockedSince) <= patience {
 			ro.driver.Sleep(ctx, verifyPause)
 			continue
 		}
+
 		if !ro.fleet.LeavesOut(next) {
 			return ro.stop(ctx, next.Host, errors.New(ro.fleet.Blocker(next, ro.health)))
 		}
+
 		for ; ro.fleet.LeavesOut(next); next = ro.fleet.Next() {
 			if err := ro.passOver(ctx, next); err != nil {
 				return err
@@ -316,6 +326,7 @@ func (ro *rolling) dueForCheck() (nodes, ready []string) {
 	for _, r := range ro.revivals() {
 		due = append(due, r.Host)
 	}
+
 	checksAll := len(ro.fleet.Hosts) <= model.FewHosts || !ro.run.Cluster.IsHosts()
 	for _, h := range ro.fleet.Hosts {
 		countsForNothing := h.Skipped && len(h.Roles) == 0
@@ -327,6 +338,7 @@ func (ro *rolling) dueForCheck() (nodes, ready []string) {
 			nodes = append(nodes, h.Name)
 		}
 	}
+
 	if checksAll {
 		return nodes, nodes
 	}
@@ -370,5 +382,6 @@ func (ro *rolling) passOver(ctx context.Context, d roll.Decision) error {
 	} else if !h.Silent {
 		ro.run.Steps[first].Cause = cause.Unhealthy
 	}
+
 	return ro.w.endStep(ctx, ro.run, first, executor.Exit{}, errors.New(why))
 }

@@ -25,18 +25,21 @@ func (co Courier) save(ctx context.Context, recorder *stepRecorder, s model.Save
 		return 0, err
 	}
 	defer to.Close() //nolint:errcheck // The next attempt, or upkeep, removes what is left.
+
 	t := newTransfer(to, s.Size)
 	t.report = recorder.line
 	earlier, err := to.Resume(ctx, t.sum)
 	if err != nil {
 		return 0, err
 	}
+
 	for {
 		t.off = earlier
 		t.summed = earlier
 		t.written = earlier
 		err := t.fetch(ctx, fromNode(co.Runner, recorder.target, recorder.rec.Step.Argv), recorder.remark)
 		var ended *exitError
+
 		switch {
 		case errors.As(err, &ended):
 			return ended.status, to.Drop()
@@ -48,10 +51,12 @@ func (co Courier) save(ctx context.Context, recorder *stepRecorder, s model.Save
 			recorder.line("sha256=%s\nstate=different", t.sha256())
 			return 1, to.Drop()
 		}
+
 		// The part from an earlier attempt may be damaged. Start again from the beginning.
 		if err := to.Restart(); err != nil {
 			return 0, err
 		}
+
 		t.sum.Reset()
 		earlier = 0
 	}
@@ -63,16 +68,19 @@ func (co Courier) keepCopy(ctx context.Context, recorder *stepRecorder, s model.
 	if err != nil {
 		return err
 	}
+
 	point := copies.Point(s.Dir) // Point gives up sooner than Keep, so it is asked when the disk has just answered.
 	made := backups.Copy{Place: s.Place(), Size: size, SHA256: stored, Encrypted: len(s.Recipients) > 0}
 	if err := co.describe(ctx, recorder, s, made); err != nil {
 		co.Log.Warn("a copy has no record yet, and alsbot tries again each hour", "run", recorder.run, "error", err)
 	}
+
 	// With etcd, several replicas share the store, so a copy on a disk has to name its host.
 	if _, _, remote := config.Bucket(s.Dir); !remote && co.Config.Store.Engine == "etcd" {
 		host, _ := os.Hostname()
 		recorder.line("host=%s", host)
 	}
+
 	recorder.line("path=%s\nsize=%d\nsha256=%s\nstoredsize=%d\nstoredsha256=%s\npoint=%s\nstate=saved",
 		s.Place(), s.Size, s.SHA256, size, stored, point)
 	return nil
@@ -92,6 +100,7 @@ func (co Courier) describe(ctx context.Context, recorder *stepRecorder, s model.
 	if err != nil || !found {
 		return err
 	}
+
 	location, err := offsite.Open(co.Config, s.Dir)
 	if err != nil {
 		return err
@@ -113,16 +122,19 @@ func (co Courier) readCopy(ctx context.Context, recorder *stepRecorder, c backup
 	if err != nil {
 		return err
 	}
+
 	cluster, ok := co.Config.Cluster(r.Cluster.Name)
 	if !ok {
 		return fmt.Errorf("cluster @%s is no longer in alsbot's config", r.Cluster.Name)
 	}
+
 	found, err := co.readFor(ctx, r, cluster, c)
 	if errors.As(err, new(*copies.ArchivedError)) {
 		recorder.line("archived=yes")
 	} else if errors.Is(err, copies.ErrNoKey) {
 		recorder.line("nokey=yes")
 	}
+
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -131,5 +143,6 @@ func (co Courier) readCopy(ctx context.Context, recorder *stepRecorder, c backup
 	default:
 		recorder.line("tar=0\nsha256=%s\nstate=%s", found.SHA256, found.State)
 	}
+
 	return nil
 }

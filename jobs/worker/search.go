@@ -22,6 +22,7 @@ func (co Courier) search(ctx context.Context, recorder *stepRecorder, l model.Lo
 	if l.Node == recorder.rec.Step.Node && l.Cluster == recorder.cluster {
 		local.key, l.Node = "node", ""
 	}
+
 	for _, from := range append([]location{local}, co.locations(l)...) {
 		recorder.line("from=%s", from.name)
 		status, err := co.searchAt(ctx, recorder, l, from)
@@ -29,6 +30,7 @@ func (co Courier) search(ctx context.Context, recorder *stepRecorder, l model.Lo
 		if !isBad || ctx.Err() != nil {
 			return status, err
 		}
+
 		recorder.line("%s=%s", from.key, bad.state)
 		switch {
 		case errors.Is(err, copies.ErrNoKey):
@@ -37,6 +39,7 @@ func (co Courier) search(ctx context.Context, recorder *stepRecorder, l model.Lo
 			recorder.line("unread=%s", printed.Printable(bad.Error(), 1000))
 		}
 	}
+
 	return archives.SearchGoesOn, nil
 }
 
@@ -50,6 +53,7 @@ func (co Courier) searchAt(ctx context.Context, recorder *stepRecorder, l model.
 	if err != nil || status != 0 {
 		return status, err
 	}
+
 	switch state {
 	case archives.SearchAbsent, archives.SearchEmpty, archives.SearchElsewhere:
 		return archives.SearchGoesOn, nil
@@ -59,6 +63,7 @@ func (co Courier) searchAt(ctx context.Context, recorder *stepRecorder, l model.
 		}
 		return 0, &locationError{state, fmt.Errorf("%s is %s", from.name, state)}
 	}
+
 	return 0, nil
 }
 
@@ -71,6 +76,7 @@ func (co Courier) pass(ctx context.Context, recorder *stepRecorder, l model.Load
 		}
 		recorder.remark(trouble)
 	}
+
 	err = retryTransfer(ctx, remark, func() (_ int64, err error) {
 		out := reach.Tail{Keep: reach.MaxResultSize}
 		if from.read == nil {
@@ -83,8 +89,10 @@ func (co Courier) pass(ctx context.Context, recorder *stepRecorder, l model.Load
 				_, err = recorder.Write(out.Bytes())
 			}
 		}
+
 		state = model.KeyValues(out.Bytes())["state"]
 		return 0, err
 	})
+
 	return state, status, err
 }

@@ -84,14 +84,17 @@ func (s ownStep) takeBaseline(ctx, waiting context.Context) (why string, err err
 	}); err != nil {
 		return "", err
 	}
+
 	plan := *s.run.Plan.Roll
 	if inPhase(s.run.Steps, turn.Work) < 0 { // The turn only brings its host back, and restarts nothing.
 		plan.Unit = ""
 	}
+
 	subjects := baseline.AllSites(s.run.Cluster.Roll.Ignore, plan.SitesOn(host))
 	if len(subjects) > 0 {
 		subjects = append(subjects, baseline.Repeatedly)
 	}
+
 	command := baseline.PrecheckCommand(append(strings.Fields(plan.Unit), subjects...)...)
 	return await(waiting, s.record.Step.Patience, func() (string, bool, error) {
 		look := s.observation(waiting, command)
@@ -112,6 +115,7 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 	if before.Baseline == nil {
 		return "", nil
 	}
+
 	host := s.record.Step.Node
 	var ended []baseline.Loss
 	for _, other := range s.run.Steps {
@@ -119,17 +123,20 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 			ended = append(ended, other.Services.Reported...)
 		}
 	}
+
 	watch := s.watchOf(s.record, *before.Baseline)
 	watch.Settled = ended
 	watch.Check.Started, watch.Check.Retried = s.record.Services.Started, s.record.Services.Retried
 	watch.IsTrial = func(restarted []string) bool {
 		return before.Inherited || slices.ContainsFunc(trialsOf(s.run.Steps, restarted), func(trial string) bool { return !s.survived[trial] })
 	}
+
 	// The configs are tested again only if one of them is in doubt.
 	command := baseline.InspectCommand
 	if before.Inherited || slices.ContainsFunc(s.run.Steps, func(other runs.StepRecord) bool { return len(other.Step.Exempt) > 0 }) {
 		command = baseline.PrecheckCommand
 	}
+
 	for isWhole := true; ; {
 		// The inactive units matter only once something is down. The quick look comes first, because usually nothing is.
 		var look baseline.Observation
@@ -137,31 +144,38 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 			look = s.observation(waiting, baseline.OnlyActive(command(watch.Subjects()...)))
 			isWhole = watch.Baseline.IsWhole(look, watch.Ignore)
 		}
+
 		if !isWhole {
 			look = s.observation(waiting, command(watch.Subjects()...))
 		}
+
 		next := watch.See(look, time.Now())
 		s.showOthersTo(watch, host)
 		if moved := s.w.movesAmong(waiting, &s.run, host, watch.Check.Lost); len(moved) > 0 {
 			watch.Settled = append(watch.Settled, moved...)
 			next.Wait = time.Second
 		}
+
 		if next.Wait == 0 {
 			break
 		}
+
 		err := errors.Join(s.start(ctx, waiting, next.Start), s.retry(ctx, waiting, next.Retry),
 			s.w.restartInTurn(ctx, waiting, s.lane, s.record, watch, next))
 		if err := cmp.Or(err, s.w.stillWatching(ctx, s.run.ID, s.record)); err != nil {
 			return "", err
 		}
+
 		if !sleep(waiting, next.Wait) {
 			break
 		}
 	}
+
 	if waiting.Err() == nil {
 		s.record.Services = watch.Check
 		why = s.w.explainLosses(waiting, &s.run, host, &s.record.Services)
 	}
+
 	return why, nil
 }
 
@@ -177,6 +191,7 @@ func (l *lane) watchOf(compare *runs.StepRecord, b baseline.Baseline) *baseline.
 			watch.RestartedBefore = append(watch.RestartedBefore, unit)
 		}
 	}
+
 	return watch
 }
 
@@ -227,6 +242,7 @@ func (w *Worker) explainLosses(ctx context.Context, r *runs.Run, host string, ch
 	if len(check.Lost) == 0 {
 		return ""
 	}
+
 	if first := check.Lost[0]; first.HasLog() {
 		const maxLines, maxLength = 20, 400
 		lines := printed.Lines(w.ask(ctx, r, host, baseline.JournalCommand(first.Name)).Output)
@@ -234,6 +250,7 @@ func (w *Worker) explainLosses(ctx context.Context, r *runs.Run, host string, ch
 			check.Journal = append(check.Journal, printed.Printable(line, maxLength))
 		}
 	}
+
 	if slices.ContainsFunc(check.LostServices(), baseline.IsSite) {
 		check.Backends = w.inspectBehindSites(ctx, r, host).Backends(check.Lost)
 	}
@@ -250,9 +267,11 @@ func (w *Worker) movesAmong(ctx context.Context, r *runs.Run, host string, lost 
 			}
 		}
 	}
+
 	if len(probes) == 0 || w.movedNode(*r, probes) != "" {
 		return nil
 	}
+
 	seen, _ := w.Prober.Probe(ctx, r.Cluster, probes) // The probes tolerate every failure.
 	return roll.Moves(r.Plan.Roll, lost, seen, time.Since(r.Started)+time.Second)
 }
@@ -264,12 +283,14 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 	if s.Step.Guard == "" || s.Sent || before.Baseline == nil {
 		return true, nil
 	}
+
 	risks := before.RestartRisks
 	if r.Steps[i-1].Step.Turn.Phase != turn.Baseline {
 		command := baseline.PrecheckCommand(subjectsBeforeRestart(before)...)
 		if s.Step.Guard == turn.ExemptsUnits { // Only running services are in the way of a restart.
 			command = baseline.OnlyActive(command)
 		}
+
 		// If the host gives no answer, the hazards of the baseline still hold.
 		if look := roll.ObservationIn(w.ask(ctx, r, s.Step.Node, command)); look.HasUnits() {
 			risks = look.RestartRisks(roll.RulesOf(r.Cluster))
@@ -280,10 +301,12 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 			}
 		}
 	}
+
 	// Somebody may have cancelled the run during the look.
 	if err := cmp.Or(ctx.Err(), w.refresh(ctx, r)); err != nil {
 		return false, err
 	}
+
 	s.Services.RestartRisks = roll.BlockingRisks(*r.Plan.Roll, s.Step, risks)
 	switch {
 	case r.Cancel != nil:
@@ -296,9 +319,11 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 		s.Reboot.State = turn.Withheld
 		return false, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 	}
+
 	for _, h := range s.Services.RestartRisks {
 		s.Step.Exempt = slices.Concat(s.Step.Exempt, h.Units)
 	}
+
 	return true, nil
 }
 

@@ -47,9 +47,11 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 	if len(failed) == 0 || len(withoutLostSites(failed)) > 0 {
 		return false, nil
 	}
+
 	for len(ro.atWork) > 0 {
 		ro.awaitTurn()
 	}
+
 	var open []*siteWait
 	for _, h := range failed {
 		ro.sitesAwaited[h.name] = true
@@ -60,19 +62,23 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 			open = append(open, &siteWait{h, watch})
 		}
 	}
+
 	if len(open) == 0 {
 		return true, nil
 	}
+
 	clear(ro.checkedAt)
 	err = ro.w.remark(ctx, ro.run, "waiting until "+baseline.Called(open[0].lost[0].Name)+" works again on "+open[0].name)
 	for len(open) > 0 && err == nil && ro.run.Cancel == nil {
 		open, err = ro.askSites(ctx, open)
 	}
+
 	for _, h := range open { // People often cancel because of such a loss, so it stays on record.
 		if err == nil {
 			err = ro.failOutsideTurns(ctx, h.checkedHost)
 		}
 	}
+
 	if err = cmp.Or(err, ro.w.remark(ctx, ro.run, "")); err != nil {
 		return true, err
 	}
@@ -83,20 +89,24 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 func (ro *rolling) askSites(ctx context.Context, open []*siteWait) (left []*siteWait, err error) {
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
+
 	var probes []model.Step
 	for _, h := range open {
 		probes = append(probes, roll.InspectProbe(h.name, baseline.GlanceCommand(h.watch.Subjects()...)))
 	}
+
 	seen := ro.askEach(waiting, probes)
 	if waiting.Err() != nil {
 		return open, cmp.Or(ctx.Err(), ro.w.refresh(ctx, ro.run))
 	}
+
 	var pause time.Duration
 	for _, h := range open {
 		next := h.watch.See(roll.ObservationOf(seen[h.name], h.name), time.Now())
 		if baseline.OnlySites(h.watch.Check.Lost) { // A host that doesn't answer keeps the losses that it had.
 			h.lost = h.watch.Check.Lost
 		}
+
 		isRestarted, unsent := ro.restartBetweenTurns(ctx, h, next)
 		switch err = errors.Join(err, unsent); {
 		case isRestarted: // The probation follows these sites, and the next check any others.
@@ -107,6 +117,7 @@ func (ro *rolling) askSites(ctx context.Context, open []*siteWait) (left []*site
 			err = errors.Join(err, ro.failOutsideTurns(ctx, h.checkedHost))
 		}
 	}
+
 	sleep(waiting, pause)
 	return left, cmp.Or(err, ctx.Err(), ro.noteAttendance(ctx), ro.w.refresh(ctx, ro.run))
 }
@@ -116,6 +127,7 @@ func (ro *rolling) restartBetweenTurns(ctx context.Context, h *siteWait, next ba
 	if len(next.LostSites) == 0 || ro.halted.Load() {
 		return false, nil
 	}
+
 	due := h.watch.RestartsFor(next, h.name, ro.w.inspectBehindSites(ctx, ro.run, h.name), 0)
 	if open, err := ro.isOpen(ctx); !open || err != nil || len(due) == 0 {
 		return false, err
@@ -123,6 +135,7 @@ func (ro *rolling) restartBetweenTurns(ctx context.Context, h *siteWait, next ba
 	if err := ro.recordRevivals(ctx, due); err != nil {
 		return false, err
 	}
+
 	ro.w.ask(ctx, ro.run, h.name, baseline.RenewCommand(baseline.Revived(due)...)) // The probation shows what came of it.
 	return true, nil
 }

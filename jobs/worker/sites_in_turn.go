@@ -42,16 +42,19 @@ func (w *Worker) restartInTurn(ctx, waiting context.Context, l *lane, compare *r
 	if len(next.LostSites) == 0 {
 		return nil
 	}
+
 	host := compare.Step.Node
 	look := w.inspectBehindSites(waiting, &l.run, host)
 	due := watch.RestartsFor(next, host, look, time.Since(l.run.Steps[inPhase(l.run.Steps, turn.Baseline)].Started))
 	if len(due) == 0 || waiting.Err() != nil {
 		return nil
 	}
+
 	compare.Services.Revivals = slices.Concat(compare.Services.Revivals, due)
 	if err := w.putStep(ctx, l.run.ID, *compare); err != nil {
 		return err
 	}
+
 	watch.NoteRestarts(due, time.Now())
 	w.ask(waiting, &l.run, host, baseline.RenewCommand(baseline.Revived(due)...)) // The next look shows what came of it.
 	return nil
@@ -80,6 +83,7 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.S
 	if !hasHiddenSitesPending(l.run.Steps) {
 		return nil
 	}
+
 	before := checkIn(l.run.Steps, turn.Baseline).Baseline
 	compared := &l.run.Steps[inPhase(l.run.Steps, turn.Compare)]
 	host := compared.Step.Node
@@ -90,12 +94,14 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.S
 	watch.Check.Revivals = compared.Services.Revivals[len(lasted):]
 	waiting, stop := l.driver.CancelOnDecision(ctx, ro.w.Ledger, l.run)
 	defer stop()
+
 	for {
 		next := watch.See(roll.ObservationIn(ro.w.ask(ctx, &l.run, host, baseline.GlanceCommand(watch.Subjects()...))), time.Now())
 		l.showOthersTo(watch, host)
 		if err := ro.w.restartInTurn(ctx, waiting, l, compared, watch, next); err != nil {
 			return err
 		}
+
 		if next.Wait == 0 || !sleep(waiting, next.Wait) {
 			break
 		}
@@ -103,6 +109,7 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.S
 			return err
 		}
 	}
+
 	if waiting.Err() == nil {
 		compared.Services.HiddenAreBack = len(watch.Check.Lost) == 0
 		compared.Services.Revivals = slices.Concat(lasted, watch.Check.Revivals)
@@ -110,10 +117,12 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.S
 			return err
 		}
 	}
+
 	lost := watch.Check.Lost
 	if decision := context.Cause(waiting); len(lost) == 0 || decision != nil && (!errors.Is(decision, driver.ErrCancelled) || !lost[0].IsError()) {
 		return ctx.Err()
 	}
+
 	ro.halted.Store(true)
 	return ro.w.failComparison(ctx, &l.run, compared, checkedHost{name: host, lost: lost, beside: watch.Check.Beside})
 }

@@ -209,14 +209,17 @@ func (w *Worker) readUntil(ctx, reading context.Context, recorder *stepRecorder,
 	if err := w.forgetOutput(ctx, recorder.rec); err != nil {
 		return executor.Exit{}, err
 	}
+
 	sctx, cancel := context.WithTimeout(reading, recorder.limit())
 	defer cancel()
+
 	status, err := w.read(sctx, recorder)
 	if why := context.Cause(sctx); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
 		recorder.setCut(why)
 	} else if err != nil && sctx.Err() != nil && ctx.Err() == nil {
 		err = reach.TooSlow(recorder.limit(), recorder.last.Bytes())
 	}
+
 	return executor.Exit{State: executor.Finished, Status: status, Size: recorder.rec.Size}, err
 }
 
@@ -262,11 +265,13 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 	if s.Ended.IsZero() {
 		s.Ended = time.Now().UTC().Round(0)
 	}
+
 	// The exit status of a durable command is known, whatever became of its
 	// output.
 	if exit.State == executor.Finished && (trouble == nil || !s.Step.Repeatable) {
 		s.Exit = &exit.Status
 	}
+
 	if trouble != nil {
 		s.Trouble, s.Fix = reach.Explain(trouble)
 		s.Cause = cmp.Or(s.Cause, cause.Other)
@@ -274,12 +279,14 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 			s.Cause = cause.Cancelled
 		}
 	}
+
 	if r.Effect == model.Read {
 		return nil // The steps of a read are stored only with its verdict.
 	}
 	if err := w.putStep(ctx, r.ID, *s); err != nil {
 		return err
 	}
+
 	w.Signal(r.ID)
 	return nil
 }
@@ -304,6 +311,7 @@ func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) 
 	case s.Save != nil:
 		return w.Courier.save(ctx, recorder, *s.Save)
 	}
+
 	return w.Runner.Exec(ctx, recorder.target, recorder.rec.Step.Command(), recorder)
 }
 
@@ -320,6 +328,7 @@ func (w *Worker) endUnreachable(ctx context.Context, r *runs.Run, away *reach.Un
 	if err := w.endStep(ctx, r, 0, executor.Exit{}, away); err != nil {
 		return err
 	}
+
 	_, err := w.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, now *runs.Run) error {
 		if now.State.Final() {
 			return runs.ErrUnchanged
@@ -328,5 +337,6 @@ func (w *Worker) endUnreachable(ctx context.Context, r *runs.Run, away *reach.Un
 		conclude(now, model.Verdict{Outcome: model.Failed, Summary: away.Sentence + ". Nothing changed.", Next: away.NextStep(r.ID)})
 		return nil
 	})
+
 	return cmp.Or(err, driver.ErrEnded)
 }

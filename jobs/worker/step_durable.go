@@ -30,6 +30,7 @@ func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, recorder *ste
 	if err := recorder.loadEarlierOutput(); err != nil {
 		return executor.Exit{}, err
 	}
+
 	secret := w.Config.Secret(recorder.rec.Step.Secret).Reveal()
 	if secret == "" && recorder.rec.Step.Secret != "" && !recorder.maybeSent {
 		return executor.Exit{}, fmt.Errorf("it wasn't sent, because the config no longer has %s", recorder.rec.Step.Secret)
@@ -37,23 +38,27 @@ func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, recorder *ste
 	if recorder.rec.Step.Finishes { // The command must not be interrupted.
 		return w.runToItsEnd(ctx, d, recorder, secret, cancelled)
 	}
+
 	gctx, detach := context.WithCancel(ctx)
 	g := &guard{w: w, d: d, recorder: recorder, detach: detach, nodeKnows: make(chan struct{}), revoking: cancelled && !recorder.rec.Begun}
 	if cancelled {
 		g.why = driver.ErrCancelled
 	}
+
 	revoking := g.revoking
 	watched := make(chan struct{})
 	go func() {
 		defer close(watched)
 		g.watch(gctx)
 	}()
+
 	if revoking { // Wait for the node, or Run would start a cancelled command that never reached it.
 		select {
 		case <-g.nodeKnows:
 		case <-gctx.Done():
 		}
 	}
+
 	exit, err := w.Runner.Run(gctx, recorder.target, recorder.command(secret), recorder)
 	detach()
 	<-watched
@@ -61,6 +66,7 @@ func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, recorder *ste
 		recorder.rec.Cause = cause.Unreachable
 		return executor.Exit{State: executor.Lost, Why: errSilent.Error()}, nil
 	}
+
 	if errors.Is(recorder.cutReason(), driver.ErrEnded) {
 		return executor.Exit{State: executor.Lost, Why: driver.ErrEnded.Error()}, nil
 	}
@@ -88,15 +94,18 @@ func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, recorder *st
 		// CancelOnDecision ignores a cancel that the run already has, so only the run's end interrupts the wait.
 		known.Cancel = &runs.Vote{}
 	}
+
 	overdue := time.AfterFunc(max(recorder.left(), min(recorder.limit(), watchAtLeast)), func() {
 		recorder.setCut(reach.TooSlow(recorder.limit(), nil))
 		recorder.remark("the step has exceeded its time limit. It must not be interrupted, so alsbot waits for its end and stops then")
 	})
+
 	attached, stop := d.CancelOnDecision(ctx, w.Ledger, known)
 	exit, err := w.Runner.Run(attached, recorder.target, command, recorder)
 	decision := context.Cause(attached)
 	stop()
 	overdue.Stop()
+
 	switch {
 	case errors.Is(decision, driver.ErrEnded):
 		return executor.Exit{State: executor.Lost, Why: driver.ErrEnded.Error()}, nil
@@ -106,6 +115,7 @@ func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, recorder *st
 	case cancelled && exit.State == executor.NotBegun:
 		exit.State = executor.Revoked
 	}
+
 	return exit, w.readExit(ctx, recorder.rec, exit, err)
 }
 
@@ -117,6 +127,7 @@ func (w *Worker) readExit(ctx context.Context, s *runs.StepRecord, exit executor
 	if err != nil {
 		return err
 	}
+
 	switch exit.State {
 	case executor.Revoked:
 		return fmt.Errorf("%w before it began", driver.ErrCancelled)
@@ -157,12 +168,15 @@ type guard struct {
 func (g *guard) watch(ctx context.Context) {
 	tick := time.NewTicker(verifyPause)
 	defer tick.Stop()
+
 	deadline := time.NewTimer(max(g.recorder.left(), min(g.recorder.limit(), watchAtLeast)))
 	defer deadline.Stop()
+
 	for acked := false; ; {
 		if g.why != nil && !acked {
 			acked = g.end(ctx)
 		}
+
 		var why error
 		select {
 		case <-ctx.Done():
@@ -188,6 +202,7 @@ func (g *guard) watch(ctx context.Context) {
 			}
 			why = g.recorder.unansweredPrompt()
 		}
+
 		g.why = cmp.Or(g.why, why)
 	}
 }
@@ -200,6 +215,7 @@ func (g *guard) end(ctx context.Context) (acked bool) {
 	if err != nil && ctx.Err() == nil {
 		g.w.Log.Warn("cancelling a step", "run", g.recorder.run, "node", g.recorder.target.Name, "error", err)
 	}
+
 	switch known := err == nil || errors.Is(err, executor.ErrRunsOn); {
 	case !g.revoking:
 	case known:
@@ -211,5 +227,6 @@ func (g *guard) end(ctx context.Context) (acked bool) {
 	case ctx.Err() == nil: // No other call reaches the node now, so report the lost contact here.
 		g.recorder.showLink(err)
 	}
+
 	return err == nil
 }

@@ -101,12 +101,14 @@ func (k *stepRecorder) Started() error {
 		k.stale = false
 		k.showLink(nil)
 	}
+
 	k.mu.Lock()
 	k.claimed = true
 	k.mu.Unlock()
 	if k.rec.Begun {
 		return nil
 	}
+
 	k.rec.Begun = true
 	return k.w.putStep(k.ctx, k.run, *k.rec)
 }
@@ -120,6 +122,7 @@ func (k *stepRecorder) Output(offset int64, p []byte) error {
 			return fmt.Errorf("keeping the output of run %s: %w", k.run, err)
 		}
 	}
+
 	if len(keep) < len(p) {
 		err := reach.TooMuchOutput(k.maxSize())
 		if k.cutReason() == nil {
@@ -129,6 +132,7 @@ func (k *stepRecorder) Output(offset int64, p []byte) error {
 			return err
 		}
 	}
+
 	k.rec.Size = offset + int64(len(p))
 	now := time.Now()
 	err := k.remember(now, p)
@@ -136,10 +140,12 @@ func (k *stepRecorder) Output(offset int64, p []byte) error {
 		k.signalled = now
 		k.w.Signal(k.run)
 	}
+
 	// A repeatable step starts again after a crash, so its offset isn't stored.
 	if k.rec.Step.Repeatable || now.Sub(k.committed) < commitEvery {
 		return err
 	}
+
 	k.committed = now
 	return k.w.putStep(k.ctx, k.run, *k.rec)
 }
@@ -161,10 +167,12 @@ func (k *stepRecorder) loadEarlierOutput() error {
 	if err != nil {
 		return err
 	}
+
 	k.rec.Size = min(k.rec.Size, n)
 	if k.rec.Size == 0 {
 		return nil
 	}
+
 	tail, err := k.w.Outputs.Tail(k.ctx, *k.rec, promptTail)
 	if err != nil {
 		return err
@@ -252,6 +260,7 @@ func (k *stepRecorder) showLink(err error) {
 		k.remark(err.Error()) // The error is alsbot's own, not the node's.
 		return
 	}
+
 	k.noteContact(err == nil)
 	k.amend(func(r *runs.Run) {
 		if err == nil {
@@ -261,23 +270,29 @@ func (k *stepRecorder) showLink(err error) {
 			}
 			return
 		}
+
 		if r.Unresponsive.IsZero() {
 			r.Unresponsive = time.Now().UTC().Round(0)
 		}
+
 		k.setRemark(r, err.Error())
 		if of.Kind == executor.Interrupted {
 			r.Remark = k.target.Name + ": the connection was lost. The command may still be running there, and alsbot keeps trying"
 		}
+
 		k.mu.Lock()
 		defer k.mu.Unlock()
+
 		k.lost = true
 		if k.rec.Step.Harmless {
 			r.Remark += ". If the host isn't back by " + k.silent.Add(harmlessPatience).UTC().Format("15:04 MST") + ", its step fails"
 			return
 		}
+
 		if by := k.startBy(); !k.maybeSent && !k.claimed && !by.IsZero() {
 			r.Remark += ". It will start by " + by.UTC().Format("15:04 MST") + ", or not at all"
 		}
+
 		r.Remark += fmt.Sprintf(". No contact since %s. If the node isn't back by %s, you can type `acknowledge %s`: "+
 			"this gives up on the run and unblocks the @%s queue",
 			r.Unresponsive.Format("2006-01-02 15:04 MST"), r.Unresponsive.Add(GiveUpAfter).Format("15:04 MST"), r.ID, r.Request.Cluster)

@@ -28,9 +28,11 @@ func together(r runs.Run, i int) int {
 func (w *Worker) readTogether(ctx context.Context, d *driver.Driver, r *runs.Run, first, n int) error {
 	reading, stop := w.untilDecision(ctx, d, r.ID, r.Steps[first].Step) // A driver has only one signal, so the steps share the watch.
 	defer stop()
+
 	read := func(ctx context.Context, _ *driver.Driver, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
 		return w.readPatiently(ctx, reading, recorder, cancelled)
 	}
+
 	// The first step may end the run and store all its steps. It gets its own copy, because the other steps change meanwhile.
 	own := *r
 	own.Steps = slices.Clone(r.Steps)
@@ -44,6 +46,7 @@ func (w *Worker) readTogether(ctx context.Context, d *driver.Driver, r *runs.Run
 			_, errs[nth] = w.runStepWith(ctx, d, r, first+nth, read)
 		}
 	})
+
 	r.Steps[first] = own.Steps[first]
 	return cmp.Or(errs...)
 }

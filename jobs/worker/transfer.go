@@ -58,21 +58,25 @@ func (t *transfer) Write(p []byte) (int, error) {
 		t.writeErr = errLonger
 		return 0, t.writeErr
 	}
+
 	if fresh := end - t.summed; fresh > 0 {
 		_, _ = t.sum.Write(p[int64(len(p))-fresh:]) // Writing to a hash never fails.
 		t.summed = end
 	}
+
 	if fresh := end - t.written; fresh > 0 {
 		if _, t.writeErr = t.to.Write(p[int64(len(p))-fresh:]); t.writeErr != nil {
 			return 0, t.writeErr
 		}
 		t.written = end
 	}
+
 	t.off = end
 	if end >= t.nextReport {
 		t.nextReport = end + t.size/10
 		t.report("%s of %s", humanize.IBytes(uint64(end)), humanize.IBytes(uint64(t.size)))
 	}
+
 	return len(p), nil
 }
 
@@ -138,6 +142,7 @@ func retryTransfer(ctx context.Context, remark func(string), try func() (came in
 			tries = 0
 			most = came
 		}
+
 		var of *executor.Error
 		again := errors.Is(err, errShort) || errors.As(err, &of) && (of.Kind == executor.Unreachable || of.Kind == executor.Interrupted)
 		if ctx.Err() != nil || !again || tries >= maxRetries {
@@ -146,6 +151,7 @@ func retryTransfer(ctx context.Context, remark func(string), try func() (came in
 			}
 			return err
 		}
+
 		told = true
 		remark(err.Error() + ". alsbot keeps the partial copy and keeps trying")
 		select {
@@ -162,6 +168,7 @@ func (t *transfer) fetch(ctx context.Context, from source, remark func(string)) 
 		if t.off == t.size {
 			return t.off, nil
 		}
+
 		err := from(ctx, t.off, t)
 		switch {
 		case t.writeErr != nil:
@@ -169,6 +176,7 @@ func (t *transfer) fetch(ctx context.Context, from source, remark func(string)) 
 		case err == nil && t.off < t.size:
 			err = errShort
 		}
+
 		return t.off, err
 	})
 }

@@ -58,6 +58,7 @@ func (ro *rolling) runTurn(ctx context.Context, l *lane) (err error) {
 		default:
 			err = ro.runStep(ctx, l, i)
 		}
+
 		if err == nil && l.hasJustReturned(i) {
 			err = ro.compareHiddenSites(ctx, l, &l.run.Steps[i])
 		}
@@ -65,6 +66,7 @@ func (ro *rolling) runTurn(ctx context.Context, l *lane) (err error) {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -75,23 +77,28 @@ func (ro *rolling) pause(ctx context.Context, l *lane, i int) error {
 		ro.halted.Store(true)
 		return err
 	}
+
 	if err := ro.w.begin(ctx, &l.run, i); err != nil {
 		return err
 	}
+
 	s := l.run.Steps[i]
 	waiting, stop := l.driver.CancelOnDecision(ctx, ro.w.Ledger, l.run)
 	defer stop()
+
 	select {
 	case <-waiting.Done():
 	case <-ro.noTurnFollows:
 	case <-time.After(min(s.Step.Patience, time.Until(s.Started.Add(s.Step.Patience)))):
 	}
+
 	switch cause := context.Cause(waiting); {
 	case errors.Is(cause, driver.ErrCancelled):
 		return ro.w.endStep(ctx, &l.run, i, executor.Exit{}, cause)
 	case cause != nil:
 		return cause
 	}
+
 	return ro.w.endStep(ctx, &l.run, i, executor.Exit{State: executor.Finished}, nil)
 }
 
@@ -119,6 +126,7 @@ func delegateLocksOf(r *runs.Run) delegateLocks {
 			locks[s.Step.Node] <- struct{}{}
 		}
 	}
+
 	return locks
 }
 
@@ -136,6 +144,7 @@ func (ro *rolling) runDelegated(ctx context.Context, l *lane, i int) error {
 		default: // Several steps were in flight on this host, and one of them has freed the lock.
 		}
 	}()
+
 	if err := ro.w.refresh(ctx, &l.run); err != nil {
 		return err
 	}
@@ -147,6 +156,7 @@ func (ro *rolling) runDelegated(ctx context.Context, l *lane, i int) error {
 func (ro *rolling) awaitLock(ctx context.Context, l *lane, i int, lock chan<- struct{}) (locked bool, err error) {
 	waiting, stop := l.driver.CancelOnDecision(ctx, ro.w.Ledger, l.run)
 	defer stop()
+
 	for err == nil {
 		before := &l.run.Steps[i-1]
 		select {
@@ -162,5 +172,6 @@ func (ro *rolling) awaitLock(ctx context.Context, l *lane, i int, lock chan<- st
 			}
 		}
 	}
+
 	return false, err
 }

@@ -17,11 +17,13 @@ func (w *Worker) survey(ctx, probing context.Context, r runs.Run, results model.
 	if !isNightly && !backup.ShowsSeries(r.Request, r.Cluster) {
 		return nil
 	}
+
 	var silent []string
 	for _, res := range results {
 		if res.Unreachable || res.Cause == cause.Unreachable {
 			silent = append(silent, res.Node)
 		}
 	}
+
 	return w.Surveyor.Survey(ctx, probing, r.Request.Cluster, time.Now(), silent)
 }

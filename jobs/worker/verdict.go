@@ -31,14 +31,17 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	if err := w.Recheck.Planner.AddOpenItems(ctx, &r); err != nil {
 		return err
 	}
+
 	probing, stop := d.CancelOnDecision(ctx, w.Ledger, r)
 	defer stop()
+
 	verdict, err := w.verify(ctx, probing, op, r, results, ahead)
 	if err == nil && r.Effect == model.Read && w.Pins.AfterReading(probing, r.Request.Cluster, verdict.Data, results.Unreached()) {
 		if err = w.Recheck.Planner.AddOpenItems(ctx, &r); err == nil {
 			verdict, err = w.verify(ctx, probing, op, r, results, ahead)
 		}
 	}
+
 	if err == nil {
 		err = w.survey(ctx, probing, r, results)
 	}
@@ -51,6 +54,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
+
 	return w.Pins.End(ctx, r, verdict, results.Unreached(), func(_ store.Tx, now *runs.Run) error {
 		if now.State.Final() {
 			return runs.ErrUnchanged
@@ -69,20 +73,24 @@ func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs
 	if moved := w.resultsIfMoved(r); moved != nil {
 		return verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
 	}
+
 	results = append(results, w.Prober.SecondSources(probing, r.Cluster, r.Plan.Steps, results)...)
 	if err := w.Recheck.Planner.AddStage(ctx, r, &r.Cluster); err != nil {
 		return model.Verdict{}, ignoreIfDone(ctx, err)
 	}
+
 	until := time.Now().Add(r.Plan.Patience)
 	for {
 		seen, err := w.probeForVerdict(probing, r, ahead)
 		if err != nil || ctx.Err() != nil {
 			return model.Verdict{}, ignoreIfDone(ctx, err)
 		}
+
 		seen = slices.Concat(results, seen)
 		if err := w.Changelogs.Consult(ctx, probing, op, r.Request, &r.Cluster, seen); err != nil {
 			return model.Verdict{}, ignoreIfDone(ctx, err)
 		}
+
 		verdict := verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, seen)
 		if verdict.Outcome != model.Waiting || r.Cancel != nil || time.Now().After(until) {
 			if probes := judge.LogProbes(verdict, r.Cluster); len(probes) > 0 {
@@ -92,6 +100,7 @@ func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs
 			err := w.warnOfSpace(ctx, r, seen, &verdict)
 			return verdict, ignoreIfDone(ctx, err)
 		}
+
 		select {
 		case <-probing.Done():
 			return verdict, nil
@@ -149,6 +158,7 @@ func conclude(r *runs.Run, v model.Verdict) {
 	if r.Effect == model.Read && r.Plan != nil {
 		v = queue.WithWorstFinding(v, *r.Plan)
 	}
+
 	r.Verdict = &v
 	r.Next = v.Next
 	decided := v.Outcome == model.Failed || v.Outcome == model.Succeeded
@@ -196,6 +206,7 @@ func (w *Worker) results(ctx context.Context, r runs.Run) (model.Results, error)
 		if s.Ended.IsZero() {
 			continue
 		}
+
 		res := s.Result()
 		res.Cut = s.Size > reach.MaxResultSize
 		var err error
@@ -206,7 +217,9 @@ func (w *Worker) results(ctx context.Context, r runs.Run) (model.Results, error)
 			res.Trouble, res.Fix = "its output couldn't be read on the alsbot host: "+err.Error(),
 				model.Advise("check the alsbot host's disk")
 		}
+
 		rs = append(rs, res)
 	}
+
 	return rs, nil
 }

@@ -21,11 +21,13 @@ func (ro *rolling) waitingAmong(hosts []string) (waiting []int) {
 	if !hasBegun || plan.Rescues {
 		return nil
 	}
+
 	for i, h := range ro.fleet.Hosts {
 		if h.Stage == roll.Waiting && !h.Returns && !h.Drained && slices.Contains(hosts, h.Name) && len(plan.NotedOn(h.Name)) > 0 {
 			waiting = append(waiting, i)
 		}
 	}
+
 	return waiting
 }
 

@@ -50,14 +50,17 @@ func (w *Worker) Written(ctx context.Context, id string) (int64, error) {
 	if err != nil || r.State != runs.Running || i < 0 {
 		return 0, err
 	}
+
 	probe, writes := r.Steps[i].Step.SizeProbe()
 	if !writes {
 		return 0, nil
 	}
+
 	seen, err := w.Prober.Probe(ctx, r.Cluster, []model.Step{probe})
 	if err != nil || !seen[0].OK() {
 		return 0, err
 	}
+
 	output := strings.TrimSpace(string(seen[0].Output))
 	// A login script may print lines before the size.
 	bytes, err := strconv.ParseInt(output[strings.LastIndexByte(output, '\n')+1:], 10, 64)
@@ -145,17 +148,20 @@ func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op model.Operati
 		}
 		return w.carryOut(ctx, d, r, first)
 	}
+
 	untouched := !slices.ContainsFunc(r.Steps[first:end], func(s runs.StepRecord) bool { return s.Sent || !s.Ended.IsZero() })
 	if untouched && !r.Skips(first) { // If the first step is withheld, it has failed, and that keeps all others from beginning.
 		if _, err := w.mayBegin(ctx, d, op, r, first); err != nil {
 			return nil, err
 		}
 	}
+
 	if isTurn(r, first) {
 		lost, err = w.roll(ctx, d, r, first, end, ahead)
 	} else {
 		lost, err = w.download(ctx, d, r, first, end)
 	}
+
 	return lost, cmp.Or(err, w.refresh(ctx, r))
 }
 
@@ -175,18 +181,21 @@ func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i 
 		}
 		s.Step = s.Step.Weighed(r.Operation(), r.Request, r.Cluster, results)
 	}
+
 	var exit executor.Exit
 	if n := together(*r, i); n > 1 {
 		err = w.readTogether(ctx, d, r, i, n)
 	} else {
 		exit, err = w.runStep(ctx, d, r, i)
 	}
+
 	switch {
 	case ctx.Err() != nil, err != nil:
 		return nil, cmp.Or(ctx.Err(), err)
 	case exit.State == executor.Lost:
 		return &lostStep{s.ID, exit}, nil
 	}
+
 	return nil, w.refresh(ctx, r)
 }
 
@@ -199,6 +208,7 @@ func (w *Worker) refresh(ctx context.Context, r *runs.Run) error {
 	if now.State.Final() {
 		return driver.ErrEnded
 	}
+
 	r.Cancel = now.Cancel
 	r.Remark = now.Remark
 	r.Unresponsive = now.Unresponsive

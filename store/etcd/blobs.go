@@ -62,6 +62,7 @@ func (b *blobs) chunk(ctx context.Context, name string, i int64) ([]byte, error)
 	if len(resp.Kvs) == 0 {
 		return nil, nil
 	}
+
 	p, err := unpacker.DecodeAll(resp.Kvs[0].Value, nil)
 	if err != nil {
 		return nil, fmt.Errorf("reading output %s: %w (%s: %w)", name, store.ErrDamaged, resp.Kvs[0].Key, err)
@@ -73,6 +74,7 @@ func (b *blobs) BlobSize(ctx context.Context, name string) (int64, error) {
 	if err := b.check(ctx, name); err != nil {
 		return 0, err
 	}
+
 	resp, err := b.s.get(ctx, b.prefix(name)+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
 		return 0, fmt.Errorf("reading output %s: %w (%w)", name, store.ErrUnavailable, err)
@@ -80,6 +82,7 @@ func (b *blobs) BlobSize(ctx context.Context, name string) (int64, error) {
 	if resp.Count == 0 {
 		return 0, nil
 	}
+
 	last, err := b.chunk(ctx, name, resp.Count-1)
 	return (resp.Count-1)*chunk + int64(len(last)), err
 }
@@ -91,6 +94,7 @@ func (b *blobs) ReadBlob(ctx context.Context, name string, offset int64, p []byt
 	if offset < 0 {
 		return 0, fmt.Errorf("reading output %s: offset %d is negative", name, offset)
 	}
+
 	for n < len(p) {
 		at := offset + int64(n)
 		c, err := b.chunk(ctx, name, at/chunk)
@@ -102,6 +106,7 @@ func (b *blobs) ReadBlob(ctx context.Context, name string, offset int64, p []byt
 		}
 		n += copy(p[n:], c[at%chunk:])
 	}
+
 	if n == 0 && len(p) > 0 {
 		return 0, io.EOF
 	}
@@ -119,6 +124,7 @@ func (b *blobs) WriteBlob(ctx context.Context, name string, offset int64, p []by
 	if offset+int64(len(p)) > maxBlob {
 		return fmt.Errorf("writing output %s: %w: etcd keeps at most %d bytes of each; to keep more, set store.output.url", name, store.ErrTooLong, maxBlob)
 	}
+
 	var ops []clientv3.Op
 	for len(p) > 0 {
 		i := offset / chunk
@@ -129,6 +135,7 @@ func (b *blobs) WriteBlob(ctx context.Context, name string, offset int64, p []by
 				return err
 			}
 		}
+
 		n := min(len(p), chunk-from)
 		c = append(c, make([]byte, max(0, from+n-len(c)))...)
 		copy(c[from:], p[:n])
@@ -142,6 +149,7 @@ func (b *blobs) WriteBlob(ctx context.Context, name string, offset int64, p []by
 			ops = nil
 		}
 	}
+
 	return nil
 }
 

@@ -53,6 +53,7 @@ func dial(cfg Config) (*clientv3.Client, error) {
 			return nil, fmt.Errorf("reading the certificates for etcd: %w", err)
 		}
 	}
+
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints: cfg.Endpoints, Username: cfg.User, Password: cfg.Password, TLS: secure, Logger: zap.NewNop(),
 		// A member that went silent must not cost more than a lease.
@@ -61,6 +62,7 @@ func dial(cfg Config) (*clientv3.Client, error) {
 	if err != nil {
 		return nil, explain(err)
 	}
+
 	return client, nil
 }
 
@@ -78,6 +80,7 @@ func explain(err error) error {
 	case strings.Contains(text, "certificate"), strings.Contains(text, "tls:"):
 		advice = "check store.etcd.ca_file, cert_file and key_file, and etcd's own certificate"
 	}
+
 	return fmt.Errorf("etcd: %w: %s", err, advice)
 }
 

@@ -26,18 +26,21 @@ func (s *Session) Fill(snapshot string, replace bool, output func(store.Output) 
 		return 0, err
 	}
 	defer db.Close() //nolint:errcheck // it was only read from
+
 	if err := s.empty(replace); err != nil {
 		return 0, err
 	}
 	if err := output(&blobs{s: s}); err != nil {
 		return 0, err
 	}
+
 	err = db.View(func(tx *bolt.Tx) error {
 		if records, err = s.fill(tx); err != nil {
 			return err
 		}
 		return s.compare(tx, records)
 	})
+
 	return records, err
 }
 
@@ -50,9 +53,11 @@ const ownBuckets = "\x00"
 func (s *Session) empty(replace bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if err := s.takeOver(); err != nil {
 		return err
 	}
+
 	own := s.ownKeys()
 	all := s.cfg.Prefix + keyData
 	if !replace {
@@ -64,6 +69,7 @@ func (s *Session) empty(replace bool) error {
 			return ErrNotEmpty
 		}
 	}
+
 	return s.write([]clientv3.Op{clientv3.OpDelete(all, clientv3.WithPrefix())})
 }
 
@@ -77,6 +83,7 @@ func (s *Session) fill(tx *bolt.Tx) (records int, err error) {
 		size = 0
 		return err
 	}
+
 	err = tx.ForEach(func(bucket []byte, b *bolt.Bucket) error {
 		return b.ForEach(func(key, value []byte) error {
 			records++
@@ -85,11 +92,13 @@ func (s *Session) fill(tx *bolt.Tx) (records int, err error) {
 				own = append(own, c)
 				return nil
 			}
+
 			if len(batch) == maxOps || size+len(value) > maxBytes/2 {
 				if err := flush(); err != nil {
 					return err
 				}
 			}
+
 			batch = append(batch, c)
 			size += len(key) + len(value)
 			return nil
@@ -101,6 +110,7 @@ func (s *Session) fill(tx *bolt.Tx) (records int, err error) {
 	if err == nil {
 		err = s.Commit(own)
 	}
+
 	return records, err
 }
 
@@ -117,5 +127,6 @@ func (s *Session) compare(tx *bolt.Tx, records int) error {
 	if err == nil && n != records {
 		err = fmt.Errorf("%w: etcd returned %d records of %d", store.ErrDamaged, n, records)
 	}
+
 	return err
 }

@@ -30,12 +30,14 @@ func (s *Session) journal(todo []change) error {
 	if err := gob.NewEncoder(&all).Encode(todo); err != nil {
 		return err
 	}
+
 	for n := 0; ; n++ {
 		ops := []clientv3.Op{clientv3.OpPut(s.pieceKey(n), string(all.Next(maxPiece)))}
 		last := all.Len() == 0
 		if last {
 			ops = append(ops, clientv3.OpPut(s.cfg.Prefix+keyJournal, strconv.Itoa(n+1)))
 		}
+
 		err := s.write(ops)
 		switch {
 		case err != nil && last && errors.Is(err, errUnsure):
@@ -82,6 +84,7 @@ func (k *keys) pieces(todo []change) (all [][]clientv3.Op) {
 		ops = append(ops, c.op())
 		size += more
 	}
+
 	return append(all, append(ops, k.dropJournal()))
 }
 
@@ -97,6 +100,7 @@ func (s *Session) takeOver() error {
 	if err != nil {
 		return explain(err)
 	}
+
 	if !resp.Succeeded {
 		kv := resp.Responses[0].GetResponseRange().Kvs[0]
 		if s.sequence, err = strconv.ParseInt(string(kv.Value), 10, 64); err != nil {
@@ -104,6 +108,7 @@ func (s *Session) takeOver() error {
 		}
 		s.tried = s.sequence
 	}
+
 	clusters, err := json.Marshal(s.self.Clusters)
 	if err != nil {
 		return err
@@ -111,10 +116,12 @@ func (s *Session) takeOver() error {
 	if err := s.write([]clientv3.Op{clientv3.OpPut(s.cfg.Prefix+keyClusters, string(clusters))}); err != nil {
 		return err
 	}
+
 	todo, err := s.readJournal()
 	if err != nil {
 		return err
 	}
+
 	s.left = s.pieces(todo)
 	return s.settle()
 }
@@ -125,6 +132,7 @@ func (s *Session) readJournal() (todo []change, err error) {
 	if mark == nil {
 		return nil, err
 	}
+
 	n, err := strconv.Atoi(string(mark))
 	var all bytes.Buffer
 	for i := 0; i < n && err == nil; i++ {
@@ -134,6 +142,7 @@ func (s *Session) readJournal() (todo []change, err error) {
 		}
 		all.Write(piece)
 	}
+
 	if err == nil {
 		err = gob.NewDecoder(&all).Decode(&todo)
 	}

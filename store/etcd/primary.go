@@ -48,9 +48,11 @@ func (k *keys) ownKeys() string { return k.cfg.Prefix + keyData + url.PathEscape
 func (s *Session) Commit(changes []store.Change) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if err := s.prepare(); err != nil {
 		return err
 	}
+
 	todo := make([]change, len(changes))
 	undo := make([]clientv3.Op, len(changes))
 	size := 0
@@ -60,13 +62,16 @@ func (s *Session) Commit(changes []store.Change) error {
 		undo[i] = change{key, c.Old, c.Old == nil}.op()
 		size += len(key) + max(len(c.Old), len(c.New))
 	}
+
 	if len(todo) > maxOps || size > maxBytes {
 		return s.journal(todo)
 	}
+
 	ops := make([]clientv3.Op, len(todo))
 	for i, c := range todo {
 		ops[i] = c.op()
 	}
+
 	err := s.write(ops)
 	if errors.Is(err, errUnsure) {
 		s.left = [][]clientv3.Op{undo}
@@ -91,9 +96,11 @@ const loadPage = 200
 func (s *Session) Load(put func(bucket, key string, value []byte) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if err := s.takeOver(); err != nil {
 		return err
 	}
+
 	prefix := s.cfg.Prefix + keyData
 	end := clientv3.GetPrefixRangeEnd(prefix)
 	for from := prefix; ; {
@@ -101,10 +108,12 @@ func (s *Session) Load(put func(bucket, key string, value []byte) error) error {
 		if err != nil {
 			return err
 		}
+
 		// The store's own keys sort first.
 		if from == prefix && len(resp.Kvs) > 0 && !strings.HasPrefix(string(resp.Kvs[0].Key), s.ownKeys()) {
 			return fmt.Errorf("%w: a copy into it was cut off; run `alsbot store copy` again", store.ErrDamaged)
 		}
+
 		for _, kv := range resp.Kvs {
 			escaped, key, _ := strings.Cut(strings.TrimPrefix(string(kv.Key), prefix), "/")
 			bucket, err := url.PathUnescape(escaped)
@@ -115,9 +124,11 @@ func (s *Session) Load(put func(bucket, key string, value []byte) error) error {
 				return fmt.Errorf("reading %q in etcd: %w", kv.Key, err)
 			}
 		}
+
 		if !resp.More {
 			return nil
 		}
+
 		from = string(resp.Kvs[len(resp.Kvs)-1].Key) + "\x00"
 	}
 }

@@ -16,15 +16,18 @@ func Records(ctx context.Context, cfg Config, bucket string) (map[string]json.Ra
 		return nil, err
 	}
 	defer client.Close() //nolint:errcheck // it was only read from
+
 	k := &keys{cfg, client}
 	prefix := k.dataKey(bucket, "")
 	resp, err := k.get(ctx, prefix, clientv3.WithPrefix())
 	if err != nil {
 		return nil, err
 	}
+
 	records := map[string]json.RawMessage{}
 	for _, kv := range resp.Kvs {
 		records[strings.TrimPrefix(string(kv.Key), prefix)] = kv.Value
 	}
+
 	return records, nil
 }

@@ -67,6 +67,7 @@ func (s *Session) acquire(ctx context.Context, leave bool) (holder Replica, seen
 	if err != nil {
 		return holder, 0, err
 	}
+
 	key := s.cfg.Prefix + keyServing
 	lease := s.leaseID()
 	free := []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(key), "=", 0)}
@@ -74,6 +75,7 @@ func (s *Session) acquire(ctx context.Context, leave bool) (holder Replica, seen
 		// The comparisons contradict each other, so the lock isn't taken.
 		free = append(free, clientv3.Compare(clientv3.CreateRevision(key), ">", 0))
 	}
+
 	resp, err := within(ctx, func(ctx context.Context) (*clientv3.TxnResponse, error) {
 		return s.client.Txn(ctx).If(free...).
 			Then(clientv3.OpPut(key, string(me), clientv3.WithLease(lease))).
@@ -82,18 +84,22 @@ func (s *Session) acquire(ctx context.Context, leave bool) (holder Replica, seen
 	if err != nil {
 		return holder, 0, err
 	}
+
 	if resp.Succeeded {
 		s.lock.Store(resp.Header.Revision)
 		return holder, 0, nil
 	}
+
 	held := resp.Responses[0].GetResponseRange().Kvs
 	if len(held) == 0 {
 		return holder, 0, nil
 	}
+
 	kv := held[0]
 	if err := json.Unmarshal(kv.Value, &holder); err != nil {
 		return holder, 0, fmt.Errorf("reading %s: %w", key, err)
 	}
+
 	if holder.ID == s.self.ID && kv.Lease == int64(lease) { // An earlier attempt got the lock, and its answer was lost.
 		s.lock.Store(kv.CreateRevision)
 	}
@@ -128,10 +134,12 @@ func replicas(ctx context.Context, client *clientv3.Client, prefix string) ([]Re
 	if err != nil {
 		return nil, explain(err)
 	}
+
 	lock := resp.Responses[0].GetResponseRange().Kvs
 	// An empty list must not become null in JSON.
 	serving := []Replica{}
 	others := []Replica{}
+
 	for _, kv := range resp.Responses[1].GetResponseRange().Kvs {
 		var r Replica
 		if err := json.Unmarshal(kv.Value, &r); err != nil {
@@ -144,6 +152,7 @@ func replicas(ctx context.Context, client *clientv3.Client, prefix string) ([]Re
 			others = append(others, r)
 		}
 	}
+
 	slices.SortStableFunc(others, func(a, b Replica) int { return a.Since.Compare(b.Since) })
 	return append(serving, others...), nil
 }

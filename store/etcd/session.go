@@ -53,6 +53,7 @@ func Join(ctx context.Context, cfg Config, self Replica) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	self.ID = rand.Text()[:10]
 	self.PID = os.Getpid()
 	self.Since = time.Now().UTC().Truncate(time.Second)
@@ -68,6 +69,7 @@ func Join(ctx context.Context, cfg Config, self Replica) (*Session, error) {
 	if err != nil {
 		return nil, errors.Join(err, client.Close())
 	}
+
 	living, stop := context.WithCancel(context.WithoutCancel(ctx))
 	s.stop = stop
 	go s.live(living)
@@ -82,6 +84,7 @@ func (s *Session) checkOwner(ctx context.Context) error {
 	if raw == nil {
 		return err
 	}
+
 	var theirs []string
 	if err := json.Unmarshal(raw, &theirs); err != nil {
 		return fmt.Errorf("reading %s%s in etcd: %w", s.cfg.Prefix, keyClusters, err)
@@ -96,15 +99,18 @@ func (s *Session) checkOwner(ctx context.Context) error {
 // live keeps the lease alive until ctx ends.
 func (s *Session) live(ctx context.Context) {
 	defer close(s.done)
+
 	for {
 		err := s.beat(ctx)
 		if ctx.Err() != nil {
 			return
 		}
+
 		wait := s.cfg.Lease / 3
 		if err != nil || s.trouble.Load() != nil {
 			wait = min(wait, patience/4)
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -121,6 +127,7 @@ func (s *Session) beat(ctx context.Context) error {
 	if err != nil { // the second try goes to another member of etcd
 		err = s.renew(ctx)
 	}
+
 	switch {
 	case ctx.Err() != nil:
 	case err == nil && s.trouble.Load() != nil:
@@ -133,6 +140,7 @@ func (s *Session) beat(ctx context.Context) error {
 		bad := fmt.Errorf("%w, nothing was written: %w", store.ErrUnavailable, explain(err))
 		s.trouble.CompareAndSwap(nil, &trouble{bad, began})
 	}
+
 	s.beating.Lock()
 	close(s.beaten)
 	s.beaten = make(chan struct{})
@@ -149,6 +157,7 @@ func (s *Session) Current() error {
 		if beats == 2 || s.Ready() != nil {
 			return fmt.Errorf("%w: no answer from etcd for longer than store.etcd.lease, so another replica may serve", store.ErrUnavailable)
 		}
+
 		s.beating.Lock()
 		beaten := s.beaten
 		s.beating.Unlock()
@@ -156,12 +165,14 @@ func (s *Session) Current() error {
 		case s.poke <- struct{}{}:
 		default:
 		}
+
 		select {
 		case <-beaten:
 		case <-s.done:
 			return store.ErrClosed
 		}
 	}
+
 	return s.Why()
 }
 
@@ -186,5 +197,6 @@ func (s *Session) leave() error {
 	if e := s.client.Close(); !errors.Is(e, context.Canceled) {
 		err = errors.Join(err, e)
 	}
+
 	return err
 }

@@ -25,11 +25,13 @@ type term struct {
 func (t *term) register(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
 	asked := clock()
 	lease, err := t.client.Grant(ctx, int64(t.cfg.Lease/time.Second))
 	if err != nil {
 		return explain(err)
 	}
+
 	me, err := json.Marshal(t.self)
 	if err != nil {
 		return err
@@ -37,6 +39,7 @@ func (t *term) register(ctx context.Context) error {
 	if _, err := t.client.Put(ctx, t.cfg.Prefix+keyReplicas+t.self.ID, string(me), clientv3.WithLease(lease.ID)); err != nil {
 		return explain(err)
 	}
+
 	t.lease.Store(int64(lease.ID))
 	t.until.Store(int64(asked + time.Duration(lease.TTL)*time.Second))
 	return nil

@@ -104,6 +104,7 @@ func (s *Session) write(ops []clientv3.Op) error {
 		if err := s.Why(); err != nil {
 			return err
 		}
+
 		s.tried++
 		resp, err := s.try(ops)
 		switch {
@@ -124,10 +125,12 @@ func (s *Session) write(ops []clientv3.Op) error {
 		case definite(err):
 			return s.refuse(err, unsure, began)
 		}
+
 		unsure = errUnsure
 		if time.Since(began) > patience {
 			return s.refuse(err, unsure, began)
 		}
+
 		time.Sleep(patience / 40)
 	}
 }
@@ -155,11 +158,13 @@ func (s *Session) sequenceIn(resp *clientv3.TxnResponse) (int64, error) {
 	if len(lock.Kvs) == 0 || lock.Kvs[0].CreateRevision != s.lock.Load() {
 		return 0, fmt.Errorf("%w: the lock in etcd is gone, or another replica has it", store.ErrLost)
 	}
+
 	if len(sequence.Kvs) == 1 {
 		if n, err := strconv.ParseInt(string(sequence.Kvs[0].Value), 10, 64); err == nil && n > s.sequence && n <= s.tried {
 			return n, nil
 		}
 	}
+
 	return 0, fmt.Errorf("%w: something else changed %s%s in etcd", store.ErrLost, s.cfg.Prefix, keySequence)
 }
 
@@ -183,6 +188,7 @@ func (s *Session) refuse(err, unsure error, since time.Time) error {
 	if errors.Is(err, rpctypes.ErrNoSpace) {
 		kind = store.ErrFull
 	}
+
 	cause := explain(err)
 	t := &trouble{fmt.Errorf("%w, nothing was written: %w", kind, cause), since}
 	s.trouble.Store(t)

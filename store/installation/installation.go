@@ -62,6 +62,7 @@ func Succeed(tx store.Tx, lost []string) (Identity, error) {
 	if err != nil || len(id.Formerly) == known {
 		return id, err
 	}
+
 	id.Formerly = id.Formerly[max(0, len(id.Formerly)-maxFormerly):]
 	return id, lists.Put(tx, "formerly", id.Formerly)
 }

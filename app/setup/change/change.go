@@ -111,9 +111,11 @@ func Apply(p Present, w Options) (Result, error) {
 		e.Config = e.Old
 		e.loaded = p.Text
 	}
+
 	if e.doc, err = yamledit.Parse(cmp.Or(p.Text, fmt.Sprintf(skeleton, p.Key))); err != nil {
 		return Result{}, fmt.Errorf("setup can't edit %s: %w", firstconfig.ConfigFile, err)
 	}
+
 	for _, step := range []func() error{e.addServers, e.moveStaging, e.removeHosts, e.setZone, e.setCopies, e.addSources, e.addSchedules,
 		e.setSlack, e.setPatching, e.setAll, e.setMail, e.setPing, e.setEncryption, e.replaceKeys} {
 		err = step()
@@ -124,15 +126,18 @@ func Apply(p Present, w Options) (Result, error) {
 			break
 		}
 	}
+
 	if err == nil {
 		err = e.check()
 	}
 	if err := cmp.Or(e.overridden(), e.byHand(), err); err != nil {
 		return Result{}, err
 	}
+
 	if len(e.doc.Made) > 0 {
 		e.doc.Reword(formerHeading, heading)
 	}
+
 	e.Text = e.doc.String()
 	e.noteLeft()
 	return e.Result, nil
@@ -171,6 +176,7 @@ func (e *editor) check() error {
 	if err != nil {
 		return e.unfit(err)
 	}
+
 	return nil
 }
 
@@ -180,15 +186,18 @@ func brokenIn(cfg *config.Config) map[string]string {
 	if cfg == nil {
 		return mistakes
 	}
+
 	for _, b := range cfg.Broken {
 		mistakes[b.Name] = b.Text
 	}
+
 	for _, p := range jobs.CheckCommands(cfg) {
 		var i int
 		if _, err := fmt.Sscanf(p.Path, "schedules[%d]", &i); err == nil {
 			mistakes[cfg.Schedules[i].Name] = p.Text
 		}
 	}
+
 	return mistakes
 }
 
@@ -197,6 +206,7 @@ func (e *editor) byHand() error {
 	if len(e.doc.Refused) == 0 {
 		return nil
 	}
+
 	lines := []string{"setup can't make this change safely in " + firstconfig.ConfigFile + ", as happens inside a YAML anchor. " +
 		"Make it by hand, or write the anchor out. Then run this again."}
 	verbs := map[yamledit.Action]string{yamledit.Set: "Set ", yamledit.Append: "Add to ", yamledit.Delete: "Remove "}
@@ -209,6 +219,7 @@ func (e *editor) byHand() error {
 			lines = append(lines, "  "+strings.ReplaceAll(strings.TrimSpace(value), "\n", "\n  "))
 		}
 	}
+
 	return errors.New(strings.Join(lines, "\n"))
 }
 
@@ -221,6 +232,7 @@ func (e *editor) overridden() error {
 		if _, isElement := path[len(path)-1].(int); isElement && edit.Action == yamledit.Delete {
 			path = path[:len(path)-1]
 		}
+
 		key := "ALSBOT_" + strings.ToUpper(inVariable.Replace(path.String())) + "__"
 		for _, name := range e.present.Variables {
 			if strings.HasPrefix(key, name+"__") || strings.HasPrefix(name+"__", key) && edit.Action != yamledit.Append {
@@ -229,6 +241,7 @@ func (e *editor) overridden() error {
 			}
 		}
 	}
+
 	return nil
 }
 

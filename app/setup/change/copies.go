@@ -41,6 +41,7 @@ func (e *editor) setCopies() error {
 		if place == "" || e.Copies == "" && (!getsBackups || len(cl.Backup.Fetch) > 0) {
 			continue
 		}
+
 		path := e.pathOf(cl, "backup", "fetch")
 		switch shared := at("defaults", "backup", "fetch"); {
 		case e.doc.Get(path) == nil && e.doc.Get(shared) != nil:
@@ -51,23 +52,28 @@ func (e *editor) setCopies() error {
 			e.setFirst(path, cl.Backup.Fetch, place)
 		}
 	}
+
 	if e.Copies == "" {
 		return nil
 	}
+
 	if snapshots := at("store", "snapshots", "to"); len(e.Config.Store.Snapshots.To) == 0 {
 		e.doc.Set(snapshots, yamledit.List(place))
 	} else if e.Config.Store.Snapshots.To[0] == former {
 		e.setFirst(snapshots, e.Config.Store.Snapshots.To, place)
 	}
+
 	e.setBucket()
 	if former == "" || former == place {
 		return nil
 	}
+
 	e.Notes = append(e.Notes, "The earlier copies stay in "+former+".")
 	for i := range e.doc.List(at("schedules")) {
 		command := e.doc.Text(at("schedules", i, "command"))
 		e.setCommand(at("schedules", i), strings.Replace(command, "--copy "+kindOf(former), "--copy "+kindOf(place), 1))
 	}
+
 	return cmp.Or(e.reload(), e.ignoreFormer(former))
 }
 
@@ -104,11 +110,13 @@ func (e *editor) setBucket() {
 	if b == nil {
 		return
 	}
+
 	if b.Endpoint != "" {
 		e.doc.Set(at("s3", "endpoint"), yamledit.Scalar(b.Endpoint))
 	} else {
 		e.doc.Delete(at("s3", "endpoint"))
 	}
+
 	if b.AccessKey != "" {
 		e.secret(at("s3", "access_key"), firstconfig.OfS3Account, b.AccessKey)
 		e.secret(at("s3", "secret_key"), firstconfig.OfS3, b.SecretKey)
@@ -116,5 +124,6 @@ func (e *editor) setBucket() {
 		e.doc.Delete(at("s3", "access_key"))
 		e.doc.Delete(at("s3", "secret_key"))
 	}
+
 	e.deleteIfEmpty(at("s3"))
 }

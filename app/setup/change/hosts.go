@@ -66,12 +66,14 @@ func (e *editor) addServers() error {
 			production = append(production, s.Server)
 		}
 	}
+
 	if err := cmp.Or(e.join(staging, true), e.join(production, false)); err != nil {
 		return err
 	}
 	if !hadPlainHosts && e.Config.HasHosts() && e.doc.Get(at("defaults", "os")) == nil && e.Old == nil {
 		e.doc.Set(at("defaults", "os"), usualOS)
 	}
+
 	for name, s := range e.servers {
 		if !s.MayRebootSelf || e.isCautious() && !e.isNew(name) {
 			continue
@@ -82,6 +84,7 @@ func (e *editor) addServers() error {
 			e.doc.Set(key, "true")
 		}
 	}
+
 	return nil
 }
 
@@ -101,11 +104,13 @@ func (e *editor) update(cl config.Cluster, name string, s Server) {
 	if e.isCautious() || path == nil || !hasOtherUser && !hasOtherRoles {
 		return
 	}
+
 	if text := e.doc.Text(path); text != "" {
 		s.Name = name
 		e.doc.Set(path, s.Entry(cl.User))
 		return
 	}
+
 	if hasOtherUser {
 		e.doc.Set(path.To("user"), yamledit.Scalar(s.User))
 	}
@@ -130,20 +135,24 @@ func (e *editor) entryOf(cl config.Cluster, name string) yamledit.Path {
 	if text := e.doc.Text(e.pathOf(cl, "hosts")); strings.Contains(text, ",") {
 		written = e.doc.List(e.hostList(cl))
 	}
+
 	for i, entry := range written {
 		text, _ := entry.(string)
 		if keys, isMap := entry.(map[string]any); isMap {
 			text, _ = cmp.Or(keys["address"], keys["name"]).(string)
 		}
+
 		hosts, _ := hostform.Parse(strings.TrimSpace(text)) // Load has accepted the entry.
 		if position == 0 && len(hosts) == 1 {
 			return e.hostList(cl).To(i)
 		}
+
 		position -= len(hosts)
 		if position < 0 {
 			break
 		}
 	}
+
 	return nil
 }
 
@@ -160,6 +169,7 @@ func (e *editor) join(servers []firstconfig.Server, staging bool) error {
 		if staging {
 			name = ""
 		}
+
 		fitting := slices.DeleteFunc(e.plainClusters(staging), func(cl config.Cluster) bool {
 			return first.IsCore || cl.Via != first.Via || name != "" && cl.Name != name
 		})
@@ -168,10 +178,12 @@ func (e *editor) join(servers []firstconfig.Server, staging bool) error {
 		} else {
 			e.addCluster(name, group, staging)
 		}
+
 		if err := e.reload(); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -251,20 +263,24 @@ func (e *editor) moveStaging() error {
 			}
 		}
 	}
+
 	var known []string
 	for _, cl := range e.Config.Clusters {
 		known = append(known, cl.HostNames()...)
 	}
+
 	for _, name := range e.Staging.Adds {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("%q isn't one of the hosts: %s", name, prose.ListOrNone(known))
 		}
 	}
+
 	for _, cl := range e.plainClusters(false) {
 		if err := e.move(cl, slices.DeleteFunc(cl.HostNames(), func(h string) bool { return !slices.Contains(e.Staging.Adds, h) })); err != nil {
 			return err
 		}
 	}
+
 	if len(e.Staging.Adds) > 0 && len(e.plainClusters(false)) == 0 {
 		return errors.New("no host would be left to back up. Name fewer hosts")
 	}
@@ -283,9 +299,11 @@ func (e *editor) move(from config.Cluster, names []string) error {
 		servers = append(servers, firstconfig.Server{Name: name, Address: h.Address, User: cmp.Or(h.User, from.User), Via: from.Via,
 			Roles: h.Roles, KeyFile: cmp.Or(h.IdentityFile, from.IdentityFile)})
 	}
+
 	if err := e.join(servers, !isStaging(e.Config, from)); err != nil {
 		return err
 	}
+
 	for _, s := range servers {
 		for _, to := range e.Config.Machines().Names(s.ID()) {
 			if cl, _ := e.Config.Cluster(to.Cluster); cl.Name != from.Name && slices.Contains(from.OS.NeverReboot, s.Name) {
@@ -293,6 +311,7 @@ func (e *editor) move(from config.Cluster, names []string) error {
 			}
 		}
 	}
+
 	if len(names) > 0 && e.Old != nil {
 		e.Notes = append(e.Notes, "The settings of @"+from.Name+", such as its health checks, no longer apply to "+prose.List(names)+".")
 	}

@@ -23,11 +23,13 @@ func (e *editor) ignore() error {
 			return err
 		}
 	}
+
 	for _, entry := range e.Ignore.Adds {
 		host, _ := coverage.SplitEntry(entry)
 		if host != "" && !slices.ContainsFunc(e.backedUp(), func(cl config.Cluster) bool { return slices.Contains(cl.HostNames(), host) }) {
 			return fmt.Errorf("%q is about %s, which is no plain host with backups", entry, host)
 		}
+
 		if !e.mayMatch(entry) {
 			var found []string
 			for _, cl := range e.backedUp() {
@@ -37,10 +39,12 @@ func (e *editor) ignore() error {
 			}
 			return fmt.Errorf("%q isn't among the data that setup has found: %s", entry, prose.ListOrNone(found))
 		}
+
 		if err := e.ignoreEntry(entry); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -53,6 +57,7 @@ func (e *editor) ignoreEntry(entry string) error {
 		if !slices.Contains(cl.Backup.Ignore, entry) {
 			e.doc.Append(e.ownList(cl, "backup", "ignore"), yamledit.Scalar(entry))
 		}
+
 		isContainer := slices.ContainsFunc(cl.Backup.Sources, func(s config.Source) bool { return s.Container == pattern })
 		e.reviseSources(cl, host, func(s source.Source) (source.Source, bool) {
 			if s.Kind == source.Compose {
@@ -64,6 +69,7 @@ func (e *editor) ignoreEntry(entry string) error {
 			return withoutData(s, pattern, e.mayBeDatabase(cl, s, pattern))
 		})
 	}
+
 	return e.reload()
 }
 
@@ -73,6 +79,7 @@ func (e *editor) withoutInStacks(s source.Source, hosts []string, only, pattern 
 		s.Names = slices.DeleteFunc(slices.Clone(s.Names), func(name string) bool { return matches(pattern, source.StackName(name)) })
 		return s, len(s.Names) > 0
 	}
+
 	for _, host := range slices.DeleteFunc(hosts, func(host string) bool { return only != "" && host != only }) {
 		s.Exclude = prose.Unique(slices.Concat(s.Exclude, coverage.ExcludedFromStacks(e.dataOf(host), pattern)))
 		_, named := coverage.Compare(host, e.dataOf(host), coverage.Terms{Ignore: []string{pattern}})
@@ -82,6 +89,7 @@ func (e *editor) withoutInStacks(s source.Source, hosts []string, only, pattern 
 			}
 		}
 	}
+
 	return s, true
 }
 
@@ -101,6 +109,7 @@ func (e *editor) mayMatch(entry string) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -129,6 +138,7 @@ func withoutData(s source.Source, pattern string, mayBeDatabase bool) (_ source.
 				strings.HasSuffix(name, "/volumes/"+pattern+"/_data")
 		}
 	}
+
 	switch {
 	case s.Kind.HasServers() && product.HasServers():
 		return s, !product.StandsFor(s.Kind)
@@ -138,6 +148,7 @@ func withoutData(s source.Source, pattern string, mayBeDatabase bool) (_ source.
 		s.Names = slices.DeleteFunc(slices.Clone(s.Names), isNamed)
 		return s, len(s.Names) > 0
 	}
+
 	return s, true
 }
 
@@ -149,6 +160,7 @@ func (e *editor) reviseSources(cl config.Cluster, host string, revise func(sourc
 		if isLeft && coverage.Line(s) == coverage.Line(old) || host != "" && !slices.Contains(on, host) {
 			continue
 		}
+
 		list := e.sourceList(cl)
 		switch {
 		case host != "" && len(on) > 1:
@@ -177,6 +189,7 @@ func (e *editor) clearIgnored() error {
 	if !e.Ignore.Clears {
 		return nil
 	}
+
 	for _, cl := range e.backedUp() {
 		e.reviseSources(cl, "", func(s source.Source) (source.Source, bool) {
 			s.Exclude = slices.DeleteFunc(slices.Clone(s.Exclude), func(excluded string) bool {
@@ -189,6 +202,7 @@ func (e *editor) clearIgnored() error {
 		})
 		e.doc.Delete(e.pathOf(cl, "backup", "ignore"))
 	}
+
 	e.doc.Delete(at("defaults", "backup", "ignore"))
 	return nil
 }
@@ -198,6 +212,7 @@ func (e *editor) clearPaths() error {
 	if !e.Paths.Clears {
 		return nil
 	}
+
 	for _, entry := range e.NamedPaths {
 		host, name := coverage.SplitEntry(entry)
 		for _, cl := range e.backedUp() {
@@ -209,6 +224,7 @@ func (e *editor) clearPaths() error {
 			return err
 		}
 	}
+
 	e.NamedPaths = nil
 	return nil
 }

@@ -43,6 +43,7 @@ func (e *editor) replaceKeys() error {
 	if !e.NewKey {
 		return nil
 	}
+
 	isOfALS := map[string]bool{}
 	for _, cl := range e.Config.Clusters {
 		EachKey(&cl, func(file *string) {
@@ -51,13 +52,16 @@ func (e *editor) replaceKeys() error {
 			}
 		})
 	}
+
 	if len(isOfALS) == 0 {
 		return errors.New("no identity_file of the config is in " + firstconfig.Directory + ", so the service has no key of its own to replace")
 	}
+
 	for _, file := range slices.Sorted(maps.Keys(isOfALS)) {
 		if slices.ContainsFunc(e.Config.Clusters, func(cl config.Cluster) bool { return isAmongIdentities(cl, file) }) {
 			return errors.New(file + " is also listed under `identities`, and those logins would lose their key. Name it as identity_file there")
 		}
+
 		r := Rotation{From: file, To: file, IsECDSA: isOfALS[file]}
 		if _, isTaken := isOfALS[firstconfig.Ed25519File]; file == firstconfig.ECDSAFile && !r.IsECDSA && !isTaken {
 			made := len(e.doc.Made)
@@ -66,7 +70,9 @@ func (e *editor) replaceKeys() error {
 				r.To = firstconfig.Ed25519File
 			}
 		}
+
 		e.Rotations = append(e.Rotations, r)
 	}
+
 	return nil
 }

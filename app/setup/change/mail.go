@@ -39,11 +39,13 @@ func (m Mail) URL(former string) (*url.URL, error) {
 	if err != nil {
 		return nil, errors.New("the URL of the mail target can't be read")
 	}
+
 	query := u.Query()
 	from := query.Get("from")
 	if from == usualSender(u, query.Get("to")) { // Nobody has chosen it.
 		from = ""
 	}
+
 	to := cmp.Or(m.To, strings.Join(query["to"], ","))
 	if to == "" {
 		return nil, errors.New("there is no address to send to. Add --mail")
@@ -51,6 +53,7 @@ func (m Mail) URL(former string) (*url.URL, error) {
 	if recipients, err := mail.ParseAddressList(to); err != nil || len(recipients) == 0 {
 		return nil, fmt.Errorf("%q is no mail address. Write one such as me@example.com, or none", to)
 	}
+
 	if m.From != "" {
 		sender, err := mail.ParseAddress(m.From)
 		if err != nil {
@@ -58,6 +61,7 @@ func (m Mail) URL(former string) (*url.URL, error) {
 		}
 		from = sender.Address
 	}
+
 	if m.Server != "" {
 		u = &url.URL{Scheme: "smtp", Host: strings.TrimPrefix(m.Server, m.Login()+"@"), Path: "/"}
 		if m.Login() != "" {
@@ -67,6 +71,7 @@ func (m Mail) URL(former string) (*url.URL, error) {
 			u.Scheme = "smtps"
 		}
 	}
+
 	query.Set("to", to)
 	query.Set("from", cmp.Or(from, usualSender(u, to)))
 	u.RawQuery = strings.ReplaceAll(query.Encode(), "%40", "@")
@@ -102,6 +107,7 @@ func (e *editor) setMail() error {
 	if e.Mail == nil {
 		return nil
 	}
+
 	target, path := e.mailTarget()
 	if e.Mail.IsOff {
 		if path != nil {
@@ -110,23 +116,28 @@ func (e *editor) setMail() error {
 		}
 		return nil
 	}
+
 	u, err := e.Mail.URL(target.URL.Reveal())
 	if err != nil || u.String() == target.URL.Reveal() {
 		return err
 	}
+
 	value := yamledit.Scalar(u.String())
 	if u.User != nil {
 		value = "file:" + firstconfig.OfMail
 		e.Secrets[firstconfig.OfMail] = u.String() + "\n"
 	}
+
 	if path != nil {
 		e.doc.Set(path.To("url"), value)
 		return nil
 	}
+
 	events := "daily, failed, lost, unconfirmed, missed, overdue, unreachable, roles_down"
 	if e.Config.HasSlack() {
 		events += ", " + config.OnSlackAway
 	}
+
 	e.doc.Append(at("notify"), fmt.Sprintf("name: %s\nurl: %s\non: [%s]", e.freeName("notify", MailTarget), value, events))
 	if !slices.ContainsFunc(e.Config.Schedules, config.Schedule.Daily) {
 		e.addReport()

@@ -20,6 +20,7 @@ func (e *editor) merge() error {
 	if e.Old == nil || e.isCautious() {
 		return nil
 	}
+
 	for _, known := range e.backedUp() {
 		for _, h := range known.Hosts {
 			seen, isRequested := e.requestedServer(known, h)
@@ -33,6 +34,7 @@ func (e *editor) merge() error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -49,9 +51,11 @@ func (e *editor) mergeOn(cl config.Cluster, h config.Host, seen coverage.Survey)
 			}
 		}
 	}
+
 	if !e.Merges {
 		return
 	}
+
 	// What was excluded for another source, or for a dump, is no longer left out on purpose.
 	isSpent := func(pattern string) bool { return slices.Contains(merged, pattern) }
 	e.kept[h.Name] = slices.DeleteFunc(kept, func(pattern string) bool { return isSpent(pattern) || slices.Contains(seen.Live, pattern) })
@@ -78,6 +82,7 @@ func wouldBeLeftOut(single source.Source, seen coverage.Survey, t coverage.Terms
 			others = append(others, s)
 		}
 	}
+
 	t.Sources = others
 	_, after := coverage.Compare("", seen, t)
 	_, ignored := coverage.Compare("", seen, coverage.Terms{Ignore: t.Ignore})
@@ -93,13 +98,16 @@ func (e *editor) isSingle(s source.Source, seen coverage.Survey) bool {
 	if s.Container != "" {
 		return len(s.Names)+len(s.Exclude) == 0 && isOfStack(func(i coverage.Item) bool { return i.Container == s.Container })
 	}
+
 	isRelative := func(pattern string) bool { return !path.IsAbs(pattern) }
 	if s.Kind != source.Paths || len(s.Names) != 1 || s.Incremental || slices.ContainsFunc(s.Exclude, isRelative) {
 		return false
 	}
+
 	name := s.Names[0]
 	isNamed := slices.ContainsFunc(e.NamedPaths, func(entry string) bool { _, named := coverage.SplitEntry(entry); return named == name })
 	root := seen.RootOf(name)
+
 	// A root without data would get no source. Its host may have been rebuilt.
 	isInRoot := root != "" && seen.Real(name) != seen.Real(root) && slices.ContainsFunc(seen.Items, func(i coverage.Item) bool {
 		return i.Path != "" && i.Stack == "" && seen.RootOf(i.Path) == root

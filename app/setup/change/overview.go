@@ -85,10 +85,12 @@ func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 			o.Patches = append(o.Patches, Patch{Cluster: cl.Name, Cron: s.Cron, Zone: s.Timezone, IsALS: !cl.IsHosts(), IsStaging: staging,
 				IsTested: s.Request.Has(model.FlagTestedOn), Asks: s.Ask > 0, InstallsAll: flagAll.MatchString(s.Command)})
 		}
+
 		if !cl.IsHosts() {
 			o.Hosts = append(o.Hosts, Host{Cluster: cl.Name, KnownHosts: cl.KnownHosts,
 				Name: cl.Name, Address: cl.Core, User: cl.User, Via: cl.Via, KeyFile: cl.IdentityFile, IsCore: true})
 		}
+
 		terms := configured.Terms(cfg, cl)
 		for _, h := range cl.Hosts {
 			t, _ := reach.Target(cl, nil, h.Name) // The cluster has the host.
@@ -97,6 +99,7 @@ func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 				Name: h.Name, Address: h.Address, User: cmp.Or(h.User, cl.User), Via: cl.Via, KeyFile: t.IdentityFile})
 		}
 	}
+
 	return o
 }
 
@@ -116,6 +119,7 @@ func (r Result) Difference(old string) (lines []Line) {
 	if r.Old != nil {
 		secrets = append(secrets, r.Old.Secrets()...)
 	}
+
 	ended := func(text string) []byte { return []byte(strings.TrimRight(text, "\n") + "\n") }
 	if old == "" {
 		for i, text := range strings.Split(strings.TrimSpace(r.Text), "\n") {
@@ -123,11 +127,13 @@ func (r Result) Difference(old string) (lines []Line) {
 		}
 		return lines
 	}
+
 	var oldNumber, newNumber, length int
 	for text := range strings.Lines(string(diff.Diff("old", ended(old), "new", ended(r.Text)))) {
 		if n, _ := fmt.Sscanf(text, "@@ -%d,%d +%d", &oldNumber, &length, &newNumber); n == 3 || oldNumber == 0 {
 			continue
 		}
+
 		shown := masked(strings.TrimRight(text[1:], "\r\n"), secrets)
 		switch text[0] {
 		case '-':
@@ -141,6 +147,7 @@ func (r Result) Difference(old string) (lines []Line) {
 			newNumber++
 		}
 	}
+
 	return lines
 }
 

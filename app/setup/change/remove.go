@@ -40,18 +40,21 @@ func (e *editor) removeHosts() error {
 				machines[idOf(cl, h)] = true
 			}
 		}
+
 		switch {
 		case len(from) == 0:
 			return e.noSuchHost(name)
 		case len(machines) > 1:
 			return fmt.Errorf("@%s and @%s have different machines with the name %s. Choose one with --name", from[0].Name, from[1].Name, name)
 		}
+
 		for _, cl := range from {
 			if err := cmp.Or(e.noteLeaver(cl, name), e.takeOut(cl.Name, []string{name})); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -66,6 +69,7 @@ func (e *editor) noSuchHost(name string) error {
 			known = append(known, cl.HostNames()...)
 		}
 	}
+
 	return fmt.Errorf("the config has no host %q. It has: %s", name, prose.ListOrNone(prose.Unique(known)))
 }
 
@@ -87,14 +91,17 @@ func (e *editor) takeOut(cluster string, names []string) error {
 		if len(cl.Hosts) == 1 {
 			return e.removeCluster(cl)
 		}
+
 		entry := e.entryOf(cl, name)
 		if entry == nil {
 			return fmt.Errorf("%s is part of a range in %s. Divide the range in %s, so that %[1]s has an entry of its own", name,
 				e.pathOf(cl, "hosts"), firstconfig.ConfigFile)
 		}
+
 		if configured.HaveSources(cl) {
 			e.Notes = append(e.Notes, "The data on "+name+" gets no more backups in @"+cl.Name+". `alsbot backups --all` lists the earlier ones.")
 		}
+
 		for k, s := range slices.Backward(cl.Backup.Sources) {
 			on := hostsOf(cl, s.Resolved())
 			switch {
@@ -105,6 +112,7 @@ func (e *editor) takeOut(cluster string, names []string) error {
 				e.deleteWhere(e.sourceList(cl).To(k, "on"), func(word string) bool { return word == name })
 			}
 		}
+
 		e.deleteWhere(e.pathOf(cl, "backup", "ignore"), func(entry string) bool { host, _ := coverage.SplitEntry(entry); return host == name })
 		e.deleteWhere(e.pathOf(cl, "os", "never_reboot"), func(host string) bool { return host == name })
 		e.doc.Delete(entry)
@@ -112,6 +120,7 @@ func (e *editor) takeOut(cluster string, names []string) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -120,6 +129,7 @@ func (e *editor) removeCluster(cl config.Cluster) error {
 		return fmt.Errorf("%s is alsbot's last host, and a config needs one. Add its successor first: `alsbot setup HOST`. "+
 			"To stop using alsbot, see docs/reference/installation.md#remove-alsbot", cl.Hosts[0].Name)
 	}
+
 	e.Notes = append(e.Notes, "@"+cl.Name+" has no host left, so it goes with its schedules. "+
 		"Its copies stay, but `backups` no longer lists them.")
 	testedOn := regexp.MustCompile(` --tested-on[ =]@?` + regexp.QuoteMeta(cl.Name) + `( |$)`)
@@ -132,9 +142,11 @@ func (e *editor) removeCluster(cl config.Cluster) error {
 			e.Notes = append(e.Notes, "The schedule "+e.doc.Text(at("schedules", i, "name"))+" will install updates that no staging has tried.")
 		}
 	}
+
 	for _, group := range slices.Sorted(maps.Keys(e.Config.Groups)) {
 		e.deleteWhere(at("groups", group), func(member string) bool { return member == cl.Name })
 	}
+
 	e.doc.Delete(e.pathOf(cl))
 	return e.reload()
 }

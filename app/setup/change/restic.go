@@ -63,13 +63,16 @@ func (e *editor) findTrees() error {
 					trees = append(trees, t)
 				}
 			}
+
 			slices.SortStableFunc(trees, func(a, b Tree) int { return cmp.Compare(b.Bytes, a.Bytes) })
 			if i := slices.IndexFunc(trees, func(t Tree) bool { return !t.IsIncremental && t.Bytes > 0 }); i >= 0 && !e.fits(cl, h) {
 				trees[i].IsLarge = true
 			}
+
 			e.Trees = append(e.Trees, trees...)
 		}
 	}
+
 	return nil
 }
 
@@ -128,6 +131,7 @@ func (e *editor) setRepository(cl config.Cluster) error {
 		return errors.New("RESTIC_PASSWORD isn't the password that alsbot has. If no backup needs that one, put yours into " +
 			firstconfig.OfRestic + ", or wherever backup.restic.password points")
 	}
+
 	if now.Repository != e.Restic.Repository {
 		if now.Repository != "" {
 			e.Notes = append(e.Notes, "The new repository replaces "+source.WithoutLogin(now.Repository)+" for all of @"+cl.Name+
@@ -138,11 +142,14 @@ func (e *editor) setRepository(cl config.Cluster) error {
 		}
 		e.doc.Set(section.To("repository"), yamledit.Scalar(e.Restic.Repository))
 	}
+
 	if now.Password == "" {
 		e.secret(section.To("password"), firstconfig.OfRestic, cmp.Or(stored, e.Restic.Password))
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(e.Restic.Env)) {
 		e.secret(section.To("env", name), firstconfig.Directory+"/restic_"+strings.ToLower(name), e.Restic.Env[name])
 	}
+
 	return nil
 }

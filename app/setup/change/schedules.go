@@ -28,6 +28,7 @@ func (e *editor) setZone() error {
 	if e.Zone == "" {
 		return nil
 	}
+
 	former := e.Config.Clusters[0].Zone
 	e.doc.Set(at("defaults", "zone"), yamledit.Scalar(e.Zone))
 	for list, key := range map[string]string{"clusters": "zone", "schedules": "timezone"} {
@@ -37,6 +38,7 @@ func (e *editor) setZone() error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -55,34 +57,41 @@ func (e *editor) addSchedules() error {
 	if e.Old != nil && !slices.ContainsFunc(e.Config.Schedules, config.Schedule.Daily) {
 		how = ""
 	}
+
 	need := func(cl config.Cluster, name, cron, command, more string, operations ...string) {
 		if len(configured.Schedules(e.Config, cl, operations...)) == 0 {
 			e.schedule(name, cl.Name, cron, command, how+more)
 		}
 	}
+
 	for _, cl := range e.copied() {
 		if e.Old != nil {
 			if old, isKnown := e.Old.Cluster(cl.Name); isKnown && (!cl.IsHosts() || configured.HaveSources(old)) {
 				continue
 			}
 		}
+
 		if cl.IsHosts() {
 			need(cl, "backup", "0 3 * * *", "backup", ", catch_up: 6h", "backup")
 			need(cl, "rehearsal", "0 5 * * Sun", "backups rehearse latest", "", "backups rehearse")
 			continue
 		}
+
 		need(cl, "backup", "0 3 * * *", "backup", ", catch_up: 6h", "backup", "export cluster")
 		if len(cl.Backup.Fetch) > 0 { // A rehearsal would need a cluster that may be wiped.
 			need(cl, "verify", "0 5 * * Sun", "backups verify latest --copy "+kindOf(cl.Backup.Fetch[0]), "", "backups verify")
 		}
+
 		need(cl, "patch-check", "15 6 * * *", "patch status", "", "patch status")
 	}
+
 	if e.Config.HasHosts() && (e.Old == nil || !e.Old.HasHosts()) && e.named("schedules", "updates") == nil {
 		e.schedule("updates", config.GroupAll, "30 6 * * *", "os status", how)
 	}
 	if e.Old == nil {
 		e.addReport()
 	}
+
 	return nil
 }
 
@@ -132,6 +141,7 @@ func (e *editor) setPatching() error {
 			}
 		}
 	}
+
 	if e.Patch != nil && *e.Patch == "" {
 		for _, cl := range clusters {
 			for _, s := range patchSchedules(e.Config, cl) {
@@ -142,29 +152,35 @@ func (e *editor) setPatching() error {
 		}
 		return nil
 	}
+
 	if !isOne {
 		clusters = slices.DeleteFunc(clusters, func(cl config.Cluster) bool { return isStaging(e.Config, cl) })
 	}
+
 	var existing []configured.Schedule
 	for _, cl := range clusters {
 		existing = append(existing, patchSchedules(e.Config, cl)...)
 	}
+
 	var cron string
 	if len(existing) > 0 {
 		cron = existing[0].Cron
 	}
+
 	if e.Patch != nil {
 		cron = *e.Patch
 		if err := e.movePatchSchedules(existing, cron); err != nil {
 			return err
 		}
 	}
+
 	for _, cl := range clusters {
 		isDue := slices.Contains(e.added, cl.Name) || e.Patch != nil && len(existing) == 0
 		if cron != "" && isDue && len(patchSchedules(e.Config, cl)) == 0 {
 			e.addPatchSchedule(cl, cron)
 		}
 	}
+
 	return cmp.Or(e.reload(), e.testOnStaging())
 }
 
@@ -174,14 +190,17 @@ func (e *editor) movePatchSchedules(all []configured.Schedule, cron string) erro
 	for _, s := range all {
 		names = prose.Unique(append(names, s.Name))
 	}
+
 	if slices.ContainsFunc(all, func(s configured.Schedule) bool { return !strings.EqualFold(s.Cron, all[0].Cron) }) {
 		return fmt.Errorf("the schedules %s patch at different times. Choose a cluster with --name, or change their cron lines in %s",
 			prose.List(names), firstconfig.ConfigFile)
 	}
+
 	for _, s := range all {
 		if strings.EqualFold(s.Cron, cron) {
 			continue
 		}
+
 		e.setInSchedule(s.Name, "cron", strconv.Quote(cron))
 		if staging, isTested := e.Config.Cluster(s.Request.Flag(model.FlagTestedOn)); isTested {
 			for _, night := range patchSchedules(e.Config, staging) {
@@ -191,6 +210,7 @@ func (e *editor) movePatchSchedules(all []configured.Schedule, cron string) erro
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -217,6 +237,7 @@ func (e *editor) testOnStaging() error {
 	if len(all) == 0 {
 		return nil
 	}
+
 	cron := ""
 	for _, cl := range e.plainClusters(false) {
 		for _, s := range patchSchedules(e.Config, cl) {
@@ -229,11 +250,13 @@ func (e *editor) testOnStaging() error {
 			}
 		}
 	}
+
 	for _, cl := range all {
 		if cron != "" && len(patchSchedules(e.Config, cl)) == 0 {
 			e.schedule("staging", cl.Name, eachNightBefore(cron), "os patch", quietly)
 		}
 	}
+
 	return nil
 }
 
@@ -258,6 +281,7 @@ func (e *editor) setAll() error {
 			all = append(all, patchSchedules(e.Config, cl)...)
 		}
 	}
+
 	hasAll := func(s configured.Schedule) bool { return flagAll.MatchString(s.Command) }
 	wantsAll := slices.ContainsFunc(all, hasAll)
 	if e.All != nil {
@@ -268,9 +292,11 @@ func (e *editor) setAll() error {
 			return !slices.Contains(e.added, cl.Name) || !isStaging(e.Config, cl)
 		})
 	}
+
 	if e.All != nil && wantsAll && len(all) == 0 {
 		return errors.New("--all is for the schedules that patch plain hosts, and there is none. Add --patch 'Thu 03:00'")
 	}
+
 	for _, s := range all {
 		if wantsAll && !hasAll(s) {
 			e.setInSchedule(s.Name, "command", yamledit.Scalar(s.Command+" --all"))
@@ -278,6 +304,7 @@ func (e *editor) setAll() error {
 			e.setInSchedule(s.Name, "command", yamledit.Scalar(flagAll.ReplaceAllString(s.Command, "$1")))
 		}
 	}
+
 	return nil
 }
 
@@ -288,6 +315,7 @@ func (e *editor) pinged() string {
 			return s.Name
 		}
 	}
+
 	for _, operations := range [][]string{{"backup", "export cluster"}, {"os status", "patch status"}} {
 		for _, cl := range e.Config.Clusters {
 			if found := configured.Schedules(e.Config, cl, operations...); len(found) > 0 {
@@ -295,6 +323,7 @@ func (e *editor) pinged() string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -302,6 +331,7 @@ func (e *editor) setPing() error {
 	if e.Ping == nil {
 		return nil
 	}
+
 	name := e.pinged()
 	path := e.named("schedules", name)
 	switch {
@@ -317,11 +347,13 @@ func (e *editor) setPing() error {
 		e.Notes = append(e.Notes, fmt.Sprintf("The schedule %s pings the monitor, so have that expect the cron line %q in %s. "+
 			"setup sends no test, because the monitor would count it for a run.", name, s.Cron, s.Timezone))
 	}
+
 	if e.Ping.IsPrivate {
 		e.doc.Set(path.To("ping_private"), "true")
 		e.Notes = append(e.Notes, "The monitor has an address of your own network, which ping_private allows.")
 	} else {
 		e.doc.Delete(path.To("ping_private"))
 	}
+
 	return nil
 }

@@ -106,6 +106,7 @@ func (e *editor) requireApprovals() {
 			}
 			continue
 		}
+
 		for _, s := range patchSchedules(e.Config, cl) {
 			if s.Ask == 0 && s.Group == "" {
 				e.setInSchedule(s.Name, "ask", askTime)
@@ -113,6 +114,7 @@ func (e *editor) requireApprovals() {
 			}
 		}
 	}
+
 	if target, path := e.mailTarget(); path != nil && !slices.Contains(target.On, config.OnSlackAway) {
 		e.include(path.To("on"), config.OnSlackAway)
 	}
@@ -123,10 +125,12 @@ func (e *editor) disconnectSlack() {
 	for _, pattern := range []*regexp.Regexp{ofWorksAlone, ofChannel} {
 		e.doc.Reword(pattern, "")
 	}
+
 	e.doc.Reword(ofPeople, "access:")
 	for _, key := range []string{"slack", "http", "access", "notices", "approval"} {
 		e.doc.Delete(at(key))
 	}
+
 	e.doc.Set(at("approval"), "{effects: []}"+noApprovals)
 	e.doc.Delete(at("admin", "users"))
 	e.doc.Delete(at("watch", "mention"))
@@ -134,11 +138,13 @@ func (e *editor) disconnectSlack() {
 	for _, cl := range e.Config.Clusters {
 		sections = append(sections, e.pathOf(cl))
 	}
+
 	for _, path := range sections {
 		for _, key := range []string{"channel", "approvals", "access", "approval"} {
 			e.doc.Delete(path.To(key))
 		}
 	}
+
 	for i := range e.doc.List(at("schedules")) {
 		path := at("schedules", i)
 		e.doc.Delete(path.To("channel"))

@@ -85,6 +85,7 @@ func (e *editor) addFinds() error {
 			return fmt.Errorf("%q is no path on a plain host with backups. Write one such as /home or web1:/opt/shop", entry)
 		}
 	}
+
 	for _, cl := range e.backedUp() {
 		named := e.namedSources(cl)
 		var found []source.Source
@@ -99,8 +100,10 @@ func (e *editor) addFinds() error {
 				e.Proposed = append(e.Proposed, f.String())
 			}
 		}
+
 		e.writeSources(cl, append(found, named...))
 	}
+
 	return nil
 }
 
@@ -114,18 +117,22 @@ func (e *editor) namedSources(cl config.Cluster) (sources []source.Source) {
 		if len(lacking) < len(wanted) {
 			s.On = lacking
 		}
+
 		for _, one := range lacking { // An archive of a server's files would be torn, and a restore would bring them back.
 			s.Exclude = prose.Unique(append(s.Exclude, e.dataOf(one).Below(name, e.dataOf(one).Live)...))
 		}
+
 		if len(lacking) > 0 {
 			sources = append(sources, s)
 			e.NamedPaths = prose.Unique(append(slices.Clone(e.NamedPaths), entry))
 		}
 	}
+
 	etc := source.Source{Kind: source.Paths, Names: []string{"/etc"}}
 	if !configured.HaveSources(cl) {
 		return append(sources, etc)
 	}
+
 	// If the source for /etc lists its hosts, a new host has to be added.
 	if lacking := withoutPath(cl, cl.HostNames(), "/etc"); len(lacking) < len(cl.Hosts) {
 		etc.On = slices.DeleteFunc(lacking, func(host string) bool {
@@ -133,6 +140,7 @@ func (e *editor) namedSources(cl config.Cluster) (sources []source.Source) {
 			return !isRequested || !e.isNew(host) || slices.Contains(cl.Backup.Ignore, host+":/etc")
 		})
 	}
+
 	if len(etc.On) > 0 {
 		sources = append(sources, etc)
 	}
@@ -166,6 +174,7 @@ func (e *editor) finds(cl config.Cluster, added []source.Source, counts func(hos
 			names = append(names, h.Name)
 		}
 	}
+
 	return coverage.OfCluster(names, surveys, terms)
 }
 
@@ -175,6 +184,7 @@ func (e *editor) writeSources(cl config.Cluster, sources []source.Source) {
 		s.On = nil
 		return coverage.Line(s)
 	}
+
 	all := configured.Sources(cl)
 	for _, s := range sources {
 		k := slices.IndexFunc(all, func(had source.Source) bool { return lineOf(had) == lineOf(s) && len(had.On) > 0 && len(s.On) > 0 })
@@ -187,10 +197,12 @@ func (e *editor) writeSources(cl config.Cluster, sources []source.Source) {
 			all[k].On = prose.Unique(slices.Concat(all[k].On, s.On))
 		}
 	}
+
 	var lines []string
 	for _, s := range all[len(cl.Backup.Sources):] {
 		lines = append(lines, coverage.Line(s))
 	}
+
 	if len(lines) > 0 {
 		e.doc.Append(e.sourceList(cl), lines...)
 	}
@@ -207,6 +219,7 @@ func (e *editor) excludeCopies() error {
 			if !slices.ContainsFunc(hostsOf(cl, s), isDue) {
 				continue
 			}
+
 			for _, dir := range cl.Backup.Fetch {
 				if hasBelow(s, dir) && s.ExcludedBy(dir) == "" {
 					e.include(e.sourceList(cl).To(k, "exclude"), dir)
@@ -215,6 +228,7 @@ func (e *editor) excludeCopies() error {
 			}
 		}
 	}
+
 	return nil
 }
 

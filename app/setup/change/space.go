@@ -28,15 +28,18 @@ func (e *editor) fitDisks() error {
 			old, _ := e.Old.Cluster(cl.Name)
 			hadSources = configured.HaveSources(old)
 		}
+
 		hosts := slices.DeleteFunc(slices.Clone(cl.Hosts), func(h config.Host) bool {
 			s, isRequested := e.requestedServer(cl, h)
 			return !isRequested || hadSources && !e.isNew(h.Name) || len(s.Scale.Disks) == 0
 		})
+
 		if len(hosts) > 0 && configured.HaveSources(cl) {
 			isSet := e.doc.Get(e.pathOf(cl, "backup", "directory")) != nil || e.doc.Get(at("defaults", "backup", "directory")) != nil
 			e.fit(cl, hosts, !hadSources && !isSet)
 		}
 	}
+
 	return nil
 }
 
@@ -56,6 +59,7 @@ func (e *editor) fit(cl config.Cluster, hosts []config.Host, mayMove bool) {
 			}
 		}
 	}
+
 	var options [][]capacity.Disk
 	for _, dir := range directories {
 		var disks []capacity.Disk
@@ -65,11 +69,13 @@ func (e *editor) fit(cl config.Cluster, hosts []config.Host, mayMove bool) {
 		}
 		options = append(options, disks)
 	}
+
 	chosen, onHost := capacity.Choose(backups.Keep(cl.Backup.Keep), len(cl.Backup.Fetch) > 0, options)
 	if chosen > 0 {
 		e.doc.Set(e.pathOf(cl, "backup", "directory"), yamledit.Scalar(directories[chosen]))
 		e.Notes = append(e.Notes, "The backups of @"+cl.Name+" go to "+directories[chosen]+", because "+directories[0]+" has too little room.")
 	}
+
 	if onHost > 0 && cl.Backup.KeepOnHost == nil && len(cl.Backup.Fetch) > 0 {
 		e.doc.Set(e.pathOf(cl, "backup", "keep_on_host"), strconv.Itoa(onHost))
 		e.Notes = append(e.Notes, "The hosts of @"+cl.Name+" keep only "+prose.Count(onHost, "backup")+" of each thing, "+
@@ -93,18 +99,22 @@ func sizeOfFiles(s Server, t coverage.Terms, sources []source.Source) (total int
 			inRestic = append(inRestic, one.Scope().Paths...)
 		}
 	}
+
 	t.Sources = sources
 	for _, item := range coverage.Archived(s.Data, t) {
 		paths = append(paths, item.Path)
 	}
+
 	for _, one := range sources {
 		paths = append(paths, one.Scope().Paths...)
 	}
+
 	for _, name := range prose.Unique(paths) {
 		if !slices.Contains(inRestic, name) {
 			total += s.Scale.Sizes[name]
 		}
 	}
+
 	return total
 }
 

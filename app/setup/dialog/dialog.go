@@ -48,22 +48,27 @@ func (d *Dialog) Ask(ctx context.Context, q Question, take func(answer string) e
 	if !d.Asks() {
 		return take(q.Default)
 	}
+
 	d.Say(q.About)
 	if q.Default != "" {
 		q.Prompt += " [" + q.Default + "]"
 	}
+
 	for {
 		answer, err := d.read(ctx, q.Prompt+" ", (*term.Terminal).ReadLine)
 		if err != nil {
 			return err
 		}
+
 		if answer == "" {
 			answer = q.Default
 		}
+
 		err = take(answer)
 		if err == nil || errors.Is(err, context.Canceled) {
 			return err
 		}
+
 		d.Show(prose.Sentence(err.Error()))
 	}
 }
@@ -80,6 +85,7 @@ func (d *Dialog) Confirm(ctx context.Context, q Question) (isYes bool, err error
 		}
 		return nil
 	})
+
 	return isYes, err
 }
 
@@ -96,10 +102,12 @@ func (d *Dialog) read(ctx context.Context, prompt string, readLine func(*term.Te
 		return "", fmt.Errorf("reading from the terminal: %w", err)
 	}
 	defer term.Restore(fd, before) //nolint:errcheck // Only a terminal that is gone can't be restored.
+
 	editor := term.NewTerminal(keys{d.In, d.Out}, prompt)
 	if columns, lines, err := term.GetSize(fd); err == nil && columns > 0 {
 		_ = editor.SetSize(columns, lines) // The first read reports an output that fails.
 	}
+
 	typed := make(chan string, 1)
 	go func() {
 		defer close(typed)
@@ -107,6 +115,7 @@ func (d *Dialog) read(ctx context.Context, prompt string, readLine func(*term.Te
 			typed <- line
 		}
 	}()
+
 	select {
 	case line, isAnswered := <-typed:
 		if isAnswered {
@@ -114,6 +123,7 @@ func (d *Dialog) read(ctx context.Context, prompt string, readLine func(*term.Te
 		}
 	case <-ctx.Done():
 	}
+
 	_, _ = io.WriteString(d.Out, "\r\n")
 	return "", context.Canceled
 }

@@ -41,17 +41,20 @@ func (d *Draft) AskAnsible(ctx context.Context, inventory string) AnsibleConfig 
 		d.notes.add("ansible.cfg and ANSIBLE_*", "not read, because "+why+". If they set a user, key, port or bastion, add that to the config")
 		return AnsibleConfig{}
 	}
+
 	values := variables{}
 	for _, entry := range slices.Concat(general, ofSSH) {
 		for _, one := range append(entry.SSH, entry) {
 			values[one.Name] = one.Value
 		}
 	}
+
 	beside := filepath.Join(filepath.Dir(inventory), "ansible.cfg")
 	used, _ := os.Stat(string(values["CONFIG_FILE"])) // Ansible may use no file at all.
 	if other, err := os.Stat(beside); err == nil && !os.SameFile(used, other) {
 		d.notes.add(beside, "not read, because Ansible doesn't use it here. To take it over, name it in ANSIBLE_CONFIG")
 	}
+
 	return AnsibleConfig{values}
 }
 

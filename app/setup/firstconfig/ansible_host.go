@@ -36,6 +36,7 @@ func (h *ansibleHost) lookUp(names ...string) (value, source string) {
 			return h.vars.filled(found), "Ansible's setting " + strings.ToLower(strings.TrimPrefix(name, "DEFAULT_"))
 		}
 	}
+
 	return "", ""
 }
 
@@ -58,11 +59,13 @@ func (h *ansibleHost) wanted() (w Wanted, err error) {
 	if err := h.checkConnection(); err != nil {
 		return w, err
 	}
+
 	address, _ := h.lookUp("ansible_ssh_host", "ansible_host")
 	port, _ := h.lookUp("ansible_ssh_port", "ansible_port", "port")
 	if isUnknown(address + port) {
 		return w, errTemplate
 	}
+
 	inAddress, address, _ := hostform.CutUser(cmp.Or(address, h.name))
 	w.Host, err = hostform.ParseOne("[" + address + "]" + strings.TrimSuffix(":"+port, ":"))
 	w.Name = h.name
@@ -70,6 +73,7 @@ func (h *ansibleHost) wanted() (w Wanted, err error) {
 	if err != nil || w.User != "" && !hostform.IsUser(w.User) || inAddress != "" && !hostform.IsUserBeforeHost(inAddress) {
 		return w, leftOutError("alsbot doesn't accept its address, its port or its user")
 	}
+
 	// ssh takes the first value of a setting, so the options are in the order in which Ansible writes them.
 	if w.before, err = h.arguments("ssh_args"); err != nil {
 		return w, err
@@ -77,6 +81,7 @@ func (h *ansibleHost) wanted() (w Wanted, err error) {
 	if key := h.optional("ansible_ssh_private_key_file", "ansible_private_key_file", "DEFAULT_PRIVATE_KEY_FILE"); key != "" {
 		w.after = []option{setting("IdentityFile", key)}
 	}
+
 	for _, name := range []string{"ssh_common_args", "ssh_extra_args"} {
 		options, err := h.arguments(name)
 		if err != nil {
@@ -84,6 +89,7 @@ func (h *ansibleHost) wanted() (w Wanted, err error) {
 		}
 		w.after = append(w.after, options...)
 	}
+
 	h.noteUnsupported()
 	return w, nil
 }
@@ -101,6 +107,7 @@ func (h *ansibleHost) checkConnection() error {
 	default:
 		return leftOutError("Ansible doesn't reach it over SSH")
 	}
+
 	if shell, _ := h.lookUp("ansible_shell_type"); plugin(shell) == "powershell" || plugin(shell) == "cmd" {
 		return leftOutError("its ansible_shell_type is that of Windows")
 	}
@@ -115,9 +122,11 @@ func (h *ansibleHost) arguments(name string) (known []option, err error) {
 	if slices.ContainsFunc(rest, isUnknown) {
 		return nil, errTemplate
 	}
+
 	if err != nil || len(rest) > 0 {
 		h.notes = append(h.notes, notTakenOver("the end of "+source, "it is no option of ssh, so check its quotation marks"))
 	}
+
 	for _, o := range options {
 		switch {
 		case !isUnknown(o.value):
@@ -128,6 +137,7 @@ func (h *ansibleHost) arguments(name string) (known []option, err error) {
 			h.notes = append(h.notes, notTakenOver(o.name()+" in "+source, needsJinja))
 		}
 	}
+
 	return known, nil
 }
 
@@ -171,6 +181,7 @@ func (h *ansibleHost) noteUnsupported() {
 			h.notes = append(h.notes, notTakenOver(source, one.instead))
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(h.vars)) {
 		if connectionVariable.MatchString(name) && !unrelatedToRoute.MatchString(name) && !slices.Contains(h.asked, name) {
 			h.notes = append(h.notes, notTakenOver(name, "alsbot has no such setting"))

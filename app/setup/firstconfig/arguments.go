@@ -68,15 +68,18 @@ func cutOptions(words []string) (options []option, rest []string) {
 				options = append(options, option{flag: flags[i]})
 				continue
 			}
+
 			value := flags[i+1:]
 			if value == "" && len(words) > 0 {
 				value = words[0]
 				words = words[1:]
 			}
+
 			options = append(options, option{flags[i], value})
 			break
 		}
 	}
+
 	return options, words
 }
 
@@ -101,6 +104,7 @@ func forwarderTo(host, port, command string) (f forwarder, forwards bool) {
 	if err != nil || len(words) == 0 || filepath.Base(words[0]) != "ssh" || strings.ContainsAny(command, "$`;|&<>") {
 		return f, false
 	}
+
 	before, words := cutOptions(words[1:])
 	if len(words) == 0 {
 		return f, false
@@ -108,6 +112,7 @@ func forwarderTo(host, port, command string) (f forwarder, forwards bool) {
 	if f.bastion.Host, err = hostform.ParseOne(strings.TrimPrefix(words[0], "ssh://")); err != nil {
 		return f, false
 	}
+
 	after, remote := cutOptions(words[1:])
 	for _, options := range [][]option{before, after} {
 		for i, o := range options {
@@ -116,12 +121,14 @@ func forwarderTo(host, port, command string) (f forwarder, forwards bool) {
 			}
 		}
 	}
+
 	f.bastion.before = before
 	f.bastion.after = after
 	if m := netcat.FindStringSubmatch(strings.Join(remote, " ")); m != nil {
 		f.usesNetcat = true
 		return f, m[1] == host && m[2] == port
 	}
+
 	return f, slices.ContainsFunc(slices.Concat(before, after), func(o option) bool {
 		return o.flag == 'W' && (o.value == host+":"+port || o.value == "["+host+"]:"+port)
 	})

@@ -95,11 +95,13 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 	if err := ssh.askDefaults(ctx); err != nil {
 		return err
 	}
+
 	found := make([]route, len(wanted))
 	failures := make([]error, len(wanted))
 	fanout.Each(wanted, Wanted.label, func(i int, w Wanted) { found[i], failures[i] = ssh.routeTo(ctx, w, maxBastions) })
 	firstAt := map[machine.ID]*host{}
 	taken := map[string]bool{}
+
 	for i, w := range wanted {
 		to := found[i]
 		id := machine.IDOf(to.address, viaText(to.via))
@@ -115,9 +117,11 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 			first.roles = withRoles(first.roles, w.Roles)
 			continue
 		}
+
 		for _, note := range to.notes {
 			d.notes.add(w.label(), note)
 		}
+
 		h := &host{name: unique(hostName(w), taken), address: to.address, user: to.user, keys: to.keys, roles: w.Roles}
 		firstAt[id] = h
 		c := d.clusterFor(name, w, to)
@@ -125,8 +129,10 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 		if len(c.hosts) == 0 && !w.IsCore && !ssh.IsForOneLogin && slices.ContainsFunc(d.clusters, isAnother) {
 			d.notes.add(w.label(), "has other bastions or known hosts than the hosts before it, so it begins the cluster @"+c.name)
 		}
+
 		c.add(h, to)
 	}
+
 	if len(d.clusters) == 0 {
 		return ErrNoHost
 	}
@@ -166,9 +172,11 @@ func (d *Draft) clusterFor(name string, w Wanted, to route) *cluster {
 		}
 		taken[c.name] = true
 	}
+
 	if w.IsCore {
 		name = cmp.Or(name, "als")
 	}
+
 	c := &cluster{name: unique(cmp.Or(name, "servers"), taken), knownHosts: to.knownHosts, via: to.via, isALS: w.IsCore}
 	d.clusters = append(d.clusters, c)
 	return c
@@ -180,6 +188,7 @@ func (c *cluster) add(h *host, to route) {
 	for _, b := range to.via {
 		addresses = append(addresses, b.address)
 	}
+
 	for _, address := range addresses {
 		if len(executor.KnownKeys(executor.Target{Addr: address, KnownHosts: c.knownHosts})) == 0 {
 			c.untrusted = append(c.untrusted, h.name)
@@ -202,6 +211,7 @@ func (d *Draft) Summary() string {
 			parts = append(parts, "the cluster @"+c.name+" with "+prose.NameOrCount(names, "host"))
 		}
 	}
+
 	return strings.Join(parts, ", and ")
 }
 
@@ -219,6 +229,7 @@ func (d *Draft) Untrusted() (clusters, sentences []string) {
 		}
 		clusters = append(clusters, c.name)
 	}
+
 	return clusters, sentences
 }
 

@@ -32,6 +32,7 @@ func (d *Draft) ReadInventory(in io.Reader, config AnsibleConfig) (wanted []Want
 		return nil, errors.New("isn't what `ansible-inventory --list` prints. " +
 			"To convert it, run `ansible-inventory -i FILE --list >hosts.json`")
 	}
+
 	var names []string
 	memberOf := map[string][]string{}
 	depth := map[string]int{}
@@ -40,6 +41,7 @@ func (d *Draft) ReadInventory(in io.Reader, config AnsibleConfig) (wanted []Want
 		if slices.Contains(above, name) {
 			return
 		}
+
 		depth[name] = max(depth[name], len(above))
 		above = append(slices.Clip(above), name)
 		for _, host := range groups[name].Hosts {
@@ -48,18 +50,22 @@ func (d *Draft) ReadInventory(in io.Reader, config AnsibleConfig) (wanted []Want
 			}
 			memberOf[string(host)] = append(memberOf[string(host)], above...)
 		}
+
 		for _, child := range groups[name].Children {
 			walk(string(child), above)
 		}
 	}
+
 	walk("all", nil)
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
 		walk(name, []string{"all"})
 	}
+
 	if len(names) == 0 {
 		return nil, errors.New("has no hosts. ansible-inventory prints that for a file that it doesn't find, " +
 			"so check the file after its -i")
 	}
+
 	for _, name := range names {
 		h := ansibleHost{name: name, vars: variablesOf(name, memberOf[name], groups, depth), config: config}
 		w, err := h.wanted()
@@ -67,12 +73,15 @@ func (d *Draft) ReadInventory(in io.Reader, config AnsibleConfig) (wanted []Want
 			d.notes.add(name, "left out, because "+err.Error())
 			continue
 		}
+
 		for _, note := range h.notes {
 			d.notes.add(name, note)
 		}
+
 		w.Roles = withRoles(nil, memberOf[name])
 		wanted = append(wanted, w)
 	}
+
 	return wanted, nil
 }
 
@@ -98,6 +107,7 @@ func variablesOf(host string, memberOf []string, groups map[string]group, depth 
 		number, _ := strconv.Atoi(string(cmp.Or(groups[name].Vars["ansible_group_priority"], "1"))) // Ansible prints only numbers here.
 		return number
 	}
+
 	ordered := append([]string{"all"}, memberOf...)
 	slices.SortFunc(ordered, func(a, b string) int {
 		return cmp.Or(cmp.Compare(depth[a], depth[b]), cmp.Compare(priority(a), priority(b)), cmp.Compare(a, b))
@@ -106,6 +116,7 @@ func variablesOf(host string, memberOf []string, groups map[string]group, depth 
 	for _, name := range slices.Compact(ordered) {
 		maps.Copy(vars, groups[name].Vars)
 	}
+
 	maps.Copy(vars, groups["_meta"].Hostvars[host])
 	short, _, _ := strings.Cut(host, ".")
 	vars["inventory_hostname"] = text(host)

@@ -30,12 +30,14 @@ func keysOf(set settings, options []option) (_ keys, notes []string) {
 			missing(set.path(o.value))
 		}
 	}
+
 	ids := executor.Identities{Only: set.one("identitiesonly") == "yes", Agent: agentOf(set)}
 	for _, named := range slices.Concat(set["certificatefile"], set["identityfile"]) {
 		file := set.path(named)
 		if !exists(file) && exists(file+".pub") { // ssh looks for such a key in the agent.
 			file += ".pub"
 		}
+
 		switch {
 		case named == "none", slices.Contains(ids.Files, file):
 		case exists(file):
@@ -44,6 +46,7 @@ func keysOf(set settings, options []option) (_ keys, notes []string) {
 			missing(file)
 		}
 	}
+
 	switch {
 	case len(ids.Files) == 0 && (ids.Only || ids.Agent == "none"):
 		return keys{}, append(notes, "IdentitiesOnly and IdentityAgent aren't taken over, because they leave no key")
@@ -53,6 +56,7 @@ func keysOf(set settings, options []option) (_ keys, notes []string) {
 	case len(ids.Files) == 1 && os.Getenv("SSH_AUTH_SOCK") == "":
 		return keys{file: ids.Files[0]}, notes
 	}
+
 	return keys{identities: &ids}, notes
 }
 
@@ -70,6 +74,7 @@ func agentOf(set settings) string {
 	case "none":
 		return socket
 	}
+
 	if socket = os.ExpandEnv(socket); socket == "" {
 		return "none"
 	}
@@ -81,6 +86,7 @@ func (s *SSH) keyNotes(ctx context.Context, k keys) []string {
 	if s.IsForOneLogin {
 		return nil
 	}
+
 	target := executor.Target{IdentityFile: k.file}.Offering(k.identities)
 	notes, _ := s.notesOfKeys.LoadOrStore(target, sync.OnceValue(func() []string {
 		login, err := target.Login(ctx)
@@ -94,5 +100,6 @@ func (s *SSH) keyNotes(ctx context.Context, k keys) []string {
 		}
 		return login.Warnings
 	}))
+
 	return notes.(func() []string)()
 }

@@ -55,14 +55,17 @@ func (s *SSH) routeTo(ctx context.Context, w Wanted, space int) (to route, err e
 	if err != nil {
 		return to, err
 	}
+
 	for _, o := range refused {
 		to.notes = append(to.notes, notTakenOver("the option "+o.name(), "the ssh of this machine refuses it for this host"))
 	}
+
 	to.address = net.JoinHostPort(set.one("hostname"), set.one("port"))
 	to.user = set.one("user")
 	if parsed, err := hostform.ParseOne(to.address); err != nil || parsed.User != "" || !hostform.IsUser(to.user) {
 		return to, leftOutError("alsbot doesn't accept its user or its address, " + to.user + "@" + to.address)
 	}
+
 	var fileNotes []string
 	to.keys, fileNotes = keysOf(set, w.options())
 	to.notes = slices.Concat(to.notes, fileNotes, s.keyNotes(ctx, to.keys), unsupportedNotes(set, s.defaults))
@@ -72,6 +75,7 @@ func (s *SSH) routeTo(ctx context.Context, w Wanted, space int) (to route, err e
 	if err != nil {
 		return to, err
 	}
+
 	err = s.addBastions(ctx, &to, hops, space)
 	return to, err
 }
@@ -89,6 +93,7 @@ func hopsOf(to *route, set settings, configFiles []option) (hops []Wanted, err e
 		}
 		return []Wanted{f.bastion}, nil
 	}
+
 	for i, text := range strings.FieldsFunc(set.withTokens(set.one("proxyjump")), func(r rune) bool { return r == ',' }) {
 		hop := Wanted{before: configFiles}
 		if hop.Host, err = hostform.ParseOne(strings.TrimPrefix(text, "ssh://")); err != nil {
@@ -99,6 +104,7 @@ func hopsOf(to *route, set settings, configFiles []option) (hops []Wanted, err e
 		}
 		hops = append(hops, hop)
 	}
+
 	return hops, nil
 }
 
@@ -107,6 +113,7 @@ func (s *SSH) addBastions(ctx context.Context, to *route, hops []Wanted, space i
 		if space == 0 {
 			return leftOutError("its bastions are reached through each other")
 		}
+
 		through, err := s.routeTo(ctx, hop, space-1)
 		if err != nil {
 			return err
@@ -114,13 +121,16 @@ func (s *SSH) addBastions(ctx context.Context, to *route, hops []Wanted, space i
 		if !hostform.IsUserBeforeHost(through.user) {
 			return leftOutError("the login name at its bastion has a space, a comma or a colon")
 		}
+
 		for _, note := range through.notes {
 			if !slices.Contains(to.notes, note) {
 				to.notes = append(to.notes, "for the bastion "+hop.label()+", "+note)
 			}
 		}
+
 		to.via = append(append(to.via, through.via...), bastion{through.user, through.address, through.keys})
 	}
+
 	// An inventory often gives all hosts one bastion, and lists that bastion too. It needs no way through itself.
 	if last := len(to.via) - 1; last >= 0 && to.via[last].equals(bastion{to.user, to.address, to.keys}) {
 		to.via = to.via[:last]
@@ -136,14 +146,17 @@ func chooseKnownHosts(to *route, set settings) string {
 			files = append(files, set.path(file))
 		}
 	}
+
 	if len(files) == 0 {
 		to.notes = append(to.notes, "ssh keeps no host key for it, but alsbot always checks host keys")
 		files = []string{set.path("~/.ssh/known_hosts")}
 	}
+
 	for _, file := range slices.Concat(files, strings.Fields(set.one("globalknownhostsfile"))) {
 		if len(executor.KnownKeys(executor.Target{Addr: to.address, KnownHosts: file})) > 0 {
 			return file
 		}
 	}
+
 	return files[0]
 }

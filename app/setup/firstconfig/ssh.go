@@ -59,6 +59,7 @@ func (s *SSH) settingsOf(ctx context.Context, w Wanted) (set settings, refused [
 	if set, err = s.ask(ctx, w.Host.Host, nil); err != nil {
 		return nil, nil, err
 	}
+
 	var accepted []option
 	for _, o := range w.options() {
 		if with, err := s.ask(ctx, w.Host.Host, append(accepted, o)); err == nil {
@@ -68,6 +69,7 @@ func (s *SSH) settingsOf(ctx context.Context, w Wanted) (set settings, refused [
 			refused = append(refused, o)
 		}
 	}
+
 	return set, refused, ctx.Err()
 }
 
@@ -76,11 +78,14 @@ func (s *SSH) ask(ctx context.Context, host string, options []option) (settings,
 	if s.ConfigFile != "" {
 		args = append(args, "-F", s.ConfigFile)
 	}
+
 	for _, o := range options {
 		args = append(args, o.words()...)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, "ssh", append(args, "--", host)...)
 	var complaint bytes.Buffer
 	cmd.Stderr = &complaint
@@ -88,15 +93,18 @@ func (s *SSH) ask(ctx context.Context, host string, options []option) (settings,
 	if errors.Is(err, exec.ErrNotFound) {
 		return nil, errors.New("ssh isn't installed, and alsbot asks it how to reach your hosts: install openssh-client")
 	}
+
 	if err != nil {
 		why := cmp.Or(printed.Printable(strings.Join(printed.Lines(complaint.Bytes()), " "), 300), err.Error())
 		return nil, fmt.Errorf("`ssh -G %s` has failed: %s", host, why)
 	}
+
 	found := settings{}
 	for line := range strings.Lines(string(output)) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		found[key] = append(found[key], value)
 	}
+
 	found["host"] = []string{host} // Older versions of ssh don't print it.
 	return found, nil
 }

@@ -39,11 +39,13 @@ func unsupportedNotes(set, defaults settings) (notes []string) {
 			}
 		}
 	}
+
 	if methods := set.one("preferredauthentications"); methods != "" && !strings.HasPrefix(methods, "publickey") {
 		notes = append(notes, notTakenOver("PreferredAuthentications", onlyKeys))
 	}
 	if set.one("stricthostkeychecking") == "false" {
 		notes = append(notes, notTakenOver("StrictHostKeyChecking no", checksHostKeys))
 	}
+
 	return notes
 }

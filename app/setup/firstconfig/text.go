@@ -86,6 +86,7 @@ func (c *cluster) text() string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("  - name: %s    # Commands name it as @%s.", yamledit.Scalar(c.name), c.name)
+
 	if c.isALS {
 		line("    core: %s", yamledit.Scalar(c.hosts[0].address))
 		line("    user: %s    # This user runs kato. For root, add the line \"run_as: helion\".", yamledit.Scalar(login))
@@ -93,13 +94,16 @@ func (c *cluster) text() string {
 		line("    kind: hosts")
 		line("    user: %s    # This user needs sudo without a password.", yamledit.Scalar(login))
 	}
+
 	if key != onlyAgent {
 		line("    %s", key)
 	}
+
 	line("    known_hosts: %s", yamledit.Scalar(c.knownHosts))
 	if len(c.via) > 0 {
 		line("    via:    # The bastions, the nearest first.")
 	}
+
 	for _, one := range c.via {
 		if one.keys.text() == key {
 			line("      - %s", yamledit.Scalar(one.host()))
@@ -107,13 +111,16 @@ func (c *cluster) text() string {
 			line("      - {host: %s, %s}", yamledit.Scalar(one.host()), one.keys.text())
 		}
 	}
+
 	if c.isALS {
 		return b.String()
 	}
+
 	line("    hosts:    # alsbot updates them in this order.")
 	for _, h := range c.hosts {
 		line("      - %s", h.text(login, key))
 	}
+
 	return b.String() + oldKernels + healthCheck + fmt.Sprintf(backupSources, yamledit.Scalar(c.hosts[0].name))
 }
 
@@ -123,17 +130,20 @@ func (h *host) text(login, key string) string {
 	if name, port, _ := net.SplitHostPort(address); port == "22" && !strings.Contains(name, ":") {
 		address = name
 	}
+
 	var keys []string
 	add := func(key, value string, isNeeded bool) {
 		if isNeeded {
 			keys = append(keys, key+": "+value)
 		}
 	}
+
 	add("address", yamledit.Scalar(address), address != h.name)
 	add("user", yamledit.Scalar(h.user), h.user != login)
 	if own := h.keys.text(); own != key {
 		keys = append(keys, own)
 	}
+
 	add("roles", yamledit.List(h.roles...), len(h.roles) > 0)
 	if len(keys) == 0 {
 		return yamledit.Scalar(h.name)
@@ -152,6 +162,7 @@ func (k keys) text() string {
 	if k.identities == nil {
 		return onlyAgent
 	}
+
 	var parts []string
 	if len(k.identities.Files) > 0 {
 		parts = append(parts, "files: "+yamledit.List(k.identities.Files...))
@@ -162,6 +173,7 @@ func (k keys) text() string {
 	if k.identities.Agent != "" {
 		parts = append(parts, "agent: "+yamledit.Scalar(k.identities.Agent))
 	}
+
 	return "identities: {" + strings.Join(parts, ", ") + "}"
 }
 

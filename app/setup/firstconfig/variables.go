@@ -24,6 +24,7 @@ func (t *text) UnmarshalJSON(raw []byte) error {
 	if err := json.Unmarshal(raw, &value); err != nil {
 		return err
 	}
+
 	switch value := value.(type) {
 	case nil:
 	case string:
@@ -38,6 +39,7 @@ func (t *text) UnmarshalJSON(raw []byte) error {
 	default:
 		*t = unknownValue
 	}
+
 	return nil
 }
 
@@ -55,6 +57,7 @@ func (v variables) filled(value text) string {
 		if strings.Contains(value, "{%") || strings.Contains(value, "{#") {
 			return unknownValue
 		}
+
 		return expression.ReplaceAllStringFunc(value, func(found string) string {
 			name := strings.TrimSpace(found[2 : len(found)-2])
 			inner, isSet := v[name]
@@ -64,5 +67,6 @@ func (v variables) filled(value text) string {
 			return fill(string(inner))
 		})
 	}
+
 	return fill(string(value))
 }

@@ -20,10 +20,12 @@ func Link() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var manifest map[string]map[string]any
 	if err := yaml.Unmarshal(text, &manifest); err != nil {
 		return "", err
 	}
+
 	delete(manifest, "_metadata")
 	delete(manifest["display_information"], "long_description")
 	compact, err := json.Marshal(manifest)

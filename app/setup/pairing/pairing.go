@@ -74,6 +74,7 @@ func (s *Session) Wait(ctx context.Context, tell func(string)) (Team, error) {
 		return Team{}, errors.New("the code works only once. " + forNewCode)
 	}
 	defer s.refuseUntilClosed(ctx)
+
 	for ctx.Err() == nil && time.Now().Before(s.expires) {
 		select {
 		case <-ctx.Done():
@@ -95,6 +96,7 @@ func (s *Session) Wait(ctx context.Context, tell func(string)) (Team, error) {
 			}
 		}
 	}
+
 	return Team{}, cmp.Or(ctx.Err(), s.expired())
 }
 

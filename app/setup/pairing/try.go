@@ -16,6 +16,7 @@ import (
 func (s *Session) try(ctx context.Context, command setupchat.Command, tell func(string)) (Team, error) {
 	ctx, cancel := context.WithTimeout(ctx, tryLimit)
 	defer cancel()
+
 	// The typist comes first, so that a guest can neither test codes nor use up the tries.
 	typist, err := s.slack.Typist(ctx, command)
 	if err != nil {
@@ -24,6 +25,7 @@ func (s *Session) try(ctx context.Context, command setupchat.Command, tell func(
 	if err := s.checkLine(command, typist); err != nil {
 		return Team{}, err
 	}
+
 	people := []Person{{ID: command.User, Name: typist}}
 	for _, id := range command.Mentions {
 		if slices.ContainsFunc(people, func(p Person) bool { return p.ID == id }) {
@@ -35,10 +37,12 @@ func (s *Session) try(ctx context.Context, command setupchat.Command, tell func(
 		}
 		people = append(people, Person{ID: id, Name: name})
 	}
+
 	channel, err := s.slack.Announce(ctx, command, typist+" has chosen this channel for alsbot. The setup continues in the terminal.")
 	if err != nil {
 		return Team{}, err
 	}
+
 	if channel.Warning != "" {
 		tell(channel.Warning)
 	}
@@ -58,6 +62,7 @@ func (s *Session) checkLine(command setupchat.Command, typist string) error {
 		s.wrongCodes++
 		return fmt.Errorf("%s has typed a wrong code. Compare it with the code in the terminal", typist)
 	}
+
 	for _, word := range words[2:] {
 		switch strings.ToLower(word) {
 		case "and", ".":
@@ -69,5 +74,6 @@ func (s *Session) checkLine(command setupchat.Command, typist string) error {
 				printed.Quotation(word, 40))
 		}
 	}
+
 	return nil
 }

@@ -49,6 +49,7 @@ func examine(ctx context.Context, w CopyDirRequest) (CopyDir, error) {
 	if err != nil {
 		return CopyDir{}, err
 	}
+
 	var found CopyDir
 	done := make(chan error, 1)
 	go func() {
@@ -56,6 +57,7 @@ func examine(ctx context.Context, w CopyDirRequest) (CopyDir, error) {
 		found, err = w.place()
 		done <- err
 	}()
+
 	select {
 	case err := <-done:
 		return found, err
@@ -71,6 +73,7 @@ func (w CopyDirRequest) place() (p CopyDir, err error) {
 	if err != nil {
 		return p, err
 	}
+
 	p.Directory = w.Directory
 	existing := w.Directory
 	switch info, err := os.Stat(existing); {
@@ -81,9 +84,11 @@ func (w CopyDirRequest) place() (p CopyDir, err error) {
 	case int(info.Sys().(*syscall.Stat_t).Uid) != a.uid && filepath.Base(existing) != Name:
 		p.Directory = filepath.Join(w.Directory, Name)
 	}
+
 	if offsite.OutsideSandbox(p.Directory) {
 		return p, fmt.Errorf("the service may not write to %s. Choose a directory below /mnt, /srv or /var/backups", w.Directory)
 	}
+
 	resolved, err := filepath.EvalSymlinks(existing)
 	if err != nil {
 		return p, fmt.Errorf("%s doesn't exist. Mount or create it, or choose another directory", existing)
@@ -91,6 +96,7 @@ func (w CopyDirRequest) place() (p CopyDir, err error) {
 	if err := p.findFileServer(filepath.Join(resolved, strings.TrimPrefix(p.Directory, existing))); err != nil {
 		return p, err
 	}
+
 	isBeside := func(path string) bool { return ownhost.SameDisk(resolved, path) }
 	p.IsBesideData = slices.ContainsFunc(w.Data, isBeside)
 	p.IsBesideStore = isBeside(filepath.Dir(firstconfig.StoreFile))
@@ -106,17 +112,20 @@ func (p *CopyDir) findFileServer(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	var nearest procfs.MountInfo
 	for _, m := range mounts {
 		if source.IsWithin(dir, m.MountPoint) && len(m.MountPoint) >= len(nearest.MountPoint) {
 			nearest = *m
 		}
 	}
+
 	if groups := remote.FindStringSubmatch(nearest.Source); groups != nil {
 		p.FileServer = strings.Join(groups[1:], "")
 		if export := strings.TrimPrefix(nearest.Source, groups[0]); filepath.IsAbs(export) {
 			p.Export = filepath.Join(export, strings.TrimPrefix(dir, nearest.MountPoint))
 		}
 	}
+
 	return nil
 }

@@ -41,11 +41,13 @@ func (a account) write(path, text string, mode os.FileMode) error {
 	if old, err := readIfAny(path); err != nil || old == text {
 		return err
 	}
+
 	file, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)))
 	if err != nil {
 		return err
 	}
 	defer file.Cleanup() //nolint:errcheck // Only root and the service can read what is left.
+
 	_, err = file.WriteString(text)
 	if err := errors.Join(err, file.Chown(a.uid, a.gid), file.Chmod(mode)); err != nil {
 		return err
@@ -93,11 +95,13 @@ func (root Root) addHostKeys(ctx context.Context, file string, keys []executor.H
 	if err != nil || len(added.Keys) == 0 {
 		return err
 	}
+
 	if cfg, err := Load(); err == nil { // Without a config, there is no audit log yet.
 		if err := root.NoteTrust(ctx, cfg, added); err != nil {
 			return fmt.Errorf("no host key was added, because the audit log can't be written: %w", err)
 		}
 	}
+
 	return account{}.write(added.File, strings.Join(lines, "\n")+"\n", 0o644)
 }
 
@@ -107,11 +111,13 @@ func alone(ctx context.Context, work func(account, installed) error) error {
 	if err != nil {
 		return err
 	}
+
 	unlock, err := lock(a)
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	in, err := readInstalled(ctx)
 	if err != nil {
 		return err
@@ -140,9 +146,11 @@ func (root Root) prepare(ctx context.Context, p Preparation) (map[string]visit.K
 			in.Spread = prose.Unique(append(in.Spread, p.Coming[r.To]))
 			err = in.save()
 		}
+
 		if p.Directory != "" {
 			err = cmp.Or(err, a.makeDirectory(p.Directory))
 		}
+
 		var knownHosts []string
 		for _, h := range p.Hosts {
 			knownHosts = prose.Unique(append(knownHosts, h.KnownHosts))
@@ -151,9 +159,11 @@ func (root Root) prepare(ctx context.Context, p Preparation) (map[string]visit.K
 				keys[h.KeyFile] = key
 			}
 		}
+
 		for _, file := range knownHosts {
 			err = cmp.Or(err, root.addHostKeys(ctx, file, p.HostKeys))
 		}
+
 		if err == nil && p.Local != nil && p.Local.KeyFile != "" {
 			return admitHere(ctx, p.Local.User, keys[p.Local.KeyFile])
 		}

@@ -49,19 +49,23 @@ func readSSHD(ctx context.Context) (s sshd) {
 	if err != nil {
 		output, _ = exec.CommandContext(ctx, "/usr/sbin/sshd", "-T").Output() // The defaults apply then.
 	}
+
 	for _, line := range printed.Lines(output) {
 		key, value, _ := strings.Cut(line, " ")
 		s.settings[strings.ToLower(key)] = append(s.settings[strings.ToLower(key)], value)
 	}
+
 	files := s.settings["hostkey"]
 	if len(files) == 0 {
 		files, _ = filepath.Glob("/etc/ssh/ssh_host_*_key") // The pattern is well-formed.
 	}
+
 	for _, file := range files {
 		if key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(publicKeyIn(file))); err == nil {
 			s.keys = append(s.keys, key)
 		}
 	}
+
 	return s
 }
 
@@ -95,6 +99,7 @@ func (s sshd) refusal() error {
 				"  echo '%[2]s %[1]s' | sudo tee -a /etc/ssh/sshd_config.d/alsbot.conf && sudo systemctl try-reload-or-restart ssh", LoginHere, key)
 		}
 	}
+
 	return nil
 }
 
@@ -117,11 +122,13 @@ func inspectHere(ctx context.Context, _ struct{}) (h Here, err error) {
 			h.Server.Server = known.Server
 		}
 	}
+
 	conn, err := (&net.Dialer{Timeout: examineTime}).DialContext(ctx, "tcp", h.Address)
 	if err != nil || len(server.keys) == 0 {
 		return h, fmt.Errorf("alsbot reaches its own host over SSH too, and no sshd answers at %s. Run this, and then setup again:\n"+
 			"  sudo apt install openssh-server && sudo systemctl enable --now ssh", h.Address)
 	}
+
 	_ = conn.Close() // It has answered.
 	if h.User == LoginHere {
 		if _, err := exec.LookPath("sudo"); err != nil {
@@ -131,10 +138,12 @@ func inspectHere(ctx context.Context, _ struct{}) (h Here, err error) {
 			return h, err
 		}
 	}
+
 	for _, key := range server.keys {
 		h.HostKeys = append(h.HostKeys, executor.HostKeyOf{Addr: h.Address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key),
 			Standing: executor.Trusted, Line: knownhosts.Line([]string{h.Address}, key)})
 	}
+
 	err = visit.Inspect(ctx, directread.Reader{Exec: local{"root"}, Cluster: clusterOf(h.Name)}, &h.Server, known.Terms)
 	return h, err
 }
@@ -168,11 +177,13 @@ func admitHere(ctx context.Context, name string, key visit.Key) error {
 			return fmt.Errorf("making the account %s: %w", LoginHere, err)
 		}
 	}
+
 	if name == LoginHere {
 		if err := (account{}).write(ruleFile, LoginHere+" ALL=(ALL) NOPASSWD: ALL\n", 0o440); err != nil {
 			return err
 		}
 	}
+
 	_, err := visit.Run(ctx, local{name}, executor.Target{}, key.Authorize()...)
 	return err
 }

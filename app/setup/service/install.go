@@ -44,6 +44,7 @@ func (in installed) apply(w change.Options) (change.Result, error) {
 			if hasHost(cfg, name) {
 				return false
 			}
+
 			hasLeft := slices.Contains(in.Retired, name)
 			for _, l := range in.Leaving {
 				if l.Name == name {
@@ -51,9 +52,11 @@ func (in installed) apply(w change.Options) (change.Result, error) {
 					hasLeft = true
 				}
 			}
+
 			return hasLeft
 		})
 	}
+
 	result, err := change.Apply(in.Present, w)
 	result.Leaving = append(result.Leaving, again...)
 	return result, err
@@ -64,10 +67,12 @@ func (root Root) plan(ctx context.Context, w change.Options) (p Preview, err err
 	if err != nil {
 		return p, err
 	}
+
 	r, err := in.apply(w)
 	if err != nil {
 		return p, err
 	}
+
 	p = Preview{Base: digest(in.raw), Lines: r.Difference(in.Text), Config: change.Describe(r.Config, in.IsOwn), Notes: r.Notes,
 		Proposed: r.Proposed, Left: r.Left, Mergeable: r.Mergeable, Rotations: r.Rotations, HasSecrets: len(r.Secrets) > 0,
 		Encrypts: r.Secrets[firstconfig.OfAge] != "", Trees: r.Trees,
@@ -75,12 +80,14 @@ func (root Root) plan(ctx context.Context, w change.Options) (p Preview, err err
 	for _, l := range r.Leaving {
 		p.Leaving = prose.Unique(append(p.Leaving, l.Name))
 	}
+
 	for _, h := range p.Config.Hosts {
 		isSuccessor := slices.ContainsFunc(r.Rotations, func(one change.Rotation) bool { return one.To == h.KeyFile })
 		if change.IsOwnKey(h.KeyFile) && !isSuccessor && !exists(h.KeyFile) {
 			p.MissingKeys = prose.Unique(append(p.MissingKeys, h.KeyFile))
 		}
 	}
+
 	return p, root.refuseIfAtWork(ctx, r)
 }
 
@@ -100,10 +107,12 @@ func (root Root) install(ctx context.Context, i Installation) (isDone bool, err 
 		if digest(in.raw) != i.Base {
 			return nil
 		}
+
 		r, err := in.apply(i.Options)
 		if err != nil {
 			return err
 		}
+
 		if r.Old != nil {
 			err = in.noteDemands(r.Old)
 		}
@@ -113,16 +122,19 @@ func (root Root) install(ctx context.Context, i Installation) (isDone bool, err 
 		if err := a.rotate(ctx, &in.record, r, i); err != nil {
 			return err
 		}
+
 		restore, err := a.shareAll(r.Secrets)
 		if err == nil {
 			in.TestMailPending = in.TestMailPending || i.TestMailPending
 			isDone, err = a.replaceConfig(ctx, in, r)
 		}
+
 		if !isDone {
 			return errors.Join(err, restore())
 		}
 		return nil
 	})
+
 	return isDone, err
 }
 
@@ -139,6 +151,7 @@ func (a account) shareAll(secrets map[string]string) (restore func() error, err 
 		}
 		err = errors.Join(err, unread)
 	}
+
 	return func() (err error) {
 		for file, text := range former {
 			err = errors.Join(err, a.share(file, text))
@@ -160,25 +173,30 @@ func (a account) replaceConfig(ctx context.Context, in installed, r change.Resul
 			return false, err
 		}
 	}
+
 	if now, err := readIfAny(firstconfig.ConfigFile); err != nil || now != in.raw {
 		return false, err
 	}
 	if !in.IsEdited {
 		in.Written = []string{digest(in.raw), digest(r.Text)}
 	}
+
 	in.Answers.Paths = r.NamedPaths
 	for _, l := range r.Leaving {
 		in.Leaving = append(slices.DeleteFunc(in.Leaving, func(had leaver) bool { return had.Name == l.Name && had.Cluster == l.Cluster }),
 			leaver{l, true})
 	}
+
 	if err := in.save(); err != nil || !isChanged {
 		return err == nil, err
 	}
+
 	if r.Old == nil {
 		err = a.share(firstconfig.ConfigFile, r.Text)
 	} else {
 		err = rewrite(firstconfig.ConfigFile, in.raw, r.Text)
 	}
+
 	return err == nil, err
 }
 
@@ -188,10 +206,12 @@ func rewrite(path, old, text string) error {
 	if err != nil {
 		return err
 	}
+
 	info, err := os.Stat(path)
 	if err != nil {
 		return err
 	}
+
 	stat := info.Sys().(*syscall.Stat_t)
 	owner := account{int(stat.Uid), int(stat.Gid)}
 	if err := owner.write(formerConfig, old, info.Mode().Perm()); err != nil {
@@ -203,9 +223,11 @@ func rewrite(path, old, text string) error {
 // tryConfig refuses a text for which `alsbot check` finds a fault that the present config doesn't have.
 func (a account) tryConfig(ctx context.Context, text string) error {
 	defer os.Remove(draftConfig) //nolint:errcheck // The next call replaces it.
+
 	if err := a.share(draftConfig, text); err != nil {
 		return err
 	}
+
 	next, err := checkAsService(ctx, draftConfig)
 	if err != nil || next.isGood {
 		return err
@@ -213,12 +235,14 @@ func (a account) tryConfig(ctx context.Context, text string) error {
 	if present, err := checkAsService(ctx, firstconfig.ConfigFile); err != nil || !present.isGood {
 		return err
 	}
+
 	var lines strings.Builder
 	for _, c := range next.Checks {
 		if c.Result == "bad" {
 			app.PrintChecks(&lines)(c)
 		}
 	}
+
 	return errors.New("the old config stays, because the new one fails `alsbot check`:\n" +
 		strings.ReplaceAll(strings.TrimSpace(lines.String()+next.Error), draftConfig, firstconfig.ConfigFile))
 }

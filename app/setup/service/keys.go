@@ -43,6 +43,7 @@ func NewKey(isECDSA bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	block, err := ssh.MarshalPrivateKey(key, Name)
 	if err != nil {
 		return "", err
@@ -70,6 +71,7 @@ func (a account) key(file string) (string, error) {
 	if err == nil && text == "" && change.IsOwnKey(file) {
 		text, err = NewKey(file == firstconfig.ECDSAFile)
 	}
+
 	switch {
 	case err != nil:
 		return "", err
@@ -78,6 +80,7 @@ func (a account) key(file string) (string, error) {
 	case !change.IsOwnKey(file):
 		return PublicKey(text), nil
 	}
+
 	return PublicKey(text), a.writeKey(file, text)
 }
 
@@ -101,6 +104,7 @@ func (a account) rotate(ctx context.Context, notes *record, r change.Result, i I
 	if len(r.Rotations) == 0 {
 		return nil
 	}
+
 	former := map[string]string{}
 	trial := map[string]string{}
 	successor := map[string]visit.Key{}
@@ -108,6 +112,7 @@ func (a account) rotate(ctx context.Context, notes *record, r change.Result, i I
 		if exists(one.From + "-cert.pub") {
 			return fmt.Errorf("%s has a certificate, which a new key would lack. Replace the key by hand, as docs/ssh.md shows", one.From)
 		}
+
 		former[one.To] = one.From
 		trial[one.To] = one.To + ".new"
 		key := visit.Key{Public: PublicKey(i.Keys[one.To]), Former: publicKeyIn(one.From)}
@@ -115,15 +120,19 @@ func (a account) rotate(ctx context.Context, notes *record, r change.Result, i I
 		notes.Former = prose.Unique(append(notes.Former, key.Former))
 		notes.Spread = prose.Unique(append(notes.Spread, key.Former, publicKeyIn(one.To), key.Public))
 		defer os.Remove(trial[one.To]) //nolint:errcheck // The next call replaces it.
+
 		if err := a.write(trial[one.To], i.Keys[one.To], 0o600); err != nil {
 			return err
 		}
 	}
+
 	if err := notes.save(); err != nil {
 		return err
 	}
+
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands have ended.
+
 	// A host that refuses the old key may have the new one already, so only the second pass decides.
 	unadded := eachLogin(loginsWithOwnKeys(ctx, exec, r.Config, former), func(t login) error {
 		if successor[t.IdentityFile].Public == "" || slices.Contains(i.Authorized, machine.IDOf(t.Addr, t.Via)) {
@@ -132,6 +141,7 @@ func (a account) rotate(ctx context.Context, notes *record, r change.Result, i I
 		_, err := visit.Run(ctx, exec, t.Target, successor[t.IdentityFile].Authorize()...)
 		return err
 	})
+
 	failed := eachLogin(loginsWithOwnKeys(ctx, exec, r.Config, trial), func(t login) error {
 		if t.isBastion { // The logins behind a bastion prove its key.
 			return nil
@@ -142,6 +152,7 @@ func (a account) rotate(ctx context.Context, notes *record, r change.Result, i I
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	if len(failed) > 0 {
 		fix := "Start a host that is down, or retire it with --remove. If a host refuses the old key, name that host beside --new-key. "
 		if slices.ContainsFunc(unadded, func(f failure) bool { return f.isBastion }) {
@@ -150,11 +161,13 @@ func (a account) rotate(ctx context.Context, notes *record, r change.Result, i I
 		return fmt.Errorf("the service keeps its old key, because the new one doesn't work everywhere:\n%s\n"+
 			"%sUntil then, keep the keys that you had saved before", slices.Concat(unadded, failed), fix)
 	}
+
 	for _, one := range r.Rotations {
 		if err := a.writeKey(one.To, i.Keys[one.To]); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -166,6 +179,7 @@ func (root Root) revokeUnused(ctx context.Context, cfg *config.Config, notes *re
 	for _, cl := range cfg.Clusters {
 		change.EachKey(&cl, func(file *string) { used = prose.Unique(append(used, *file)) })
 	}
+
 	unused := slices.DeleteFunc(slices.Clone(notes.Spread), func(key string) bool {
 		return key == "" || slices.ContainsFunc(used, func(file string) bool { return publicKeyIn(file) == key })
 	})
@@ -173,16 +187,20 @@ func (root Root) revokeUnused(ctx context.Context, cfg *config.Config, notes *re
 		notes.Spread, notes.Former = nil, nil
 		return nil
 	}
+
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands have ended.
+
 	failed := eachLogin(loginsWithOwnKeys(ctx, exec, cfg, nil), func(t login) error {
 		_, err := visit.Run(ctx, exec, t.Target, revokeScript.Command(unused...)...)
 		return err
 	})
+
 	if slices.ContainsFunc(failed, func(f failure) bool { return !f.isBastion }) {
 		root.Show("An old key of the service may still be on these hosts:\n" + failed.String() + "\nWhen they are back, run `alsbot setup`.")
 		return ErrShown
 	}
+
 	replaced := slices.DeleteFunc(slices.Clone(unused), func(key string) bool { return !slices.Contains(notes.Former, key) })
 	switch {
 	case len(failed) > 0:
@@ -194,17 +212,20 @@ func (root Root) revokeUnused(ctx context.Context, cfg *config.Config, notes *re
 		root.Show("The service's old key is gone from all hosts. The logs of sshd show its logins by this fingerprint:\n  " +
 			strings.Join(fingerprintsOf(replaced), "\n  "))
 	}
+
 	if len(replaced) > 0 {
 		for _, l := range notes.Leaving {
 			root.Show(l.Name + " was down when it left the config, so it may still have the old key. If it comes back, run this there:\n" +
 				`  sed -i '/ alsbot$/d' ~/.ssh/authorized_keys`)
 		}
 	}
+
 	notes.Spread, notes.Former = nil, nil
 	if slices.Contains(unused, publicKeyIn(firstconfig.ECDSAFile)) {
 		_ = os.Remove(firstconfig.ECDSAFile + ".pub") // A key that was made by hand may have none.
 		return os.Remove(firstconfig.ECDSAFile)
 	}
+
 	return nil
 }
 

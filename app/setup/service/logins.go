@@ -64,6 +64,7 @@ func loginsOf(cl config.Cluster, seen model.Cluster) (all []login) {
 	if !cl.IsHosts() {
 		names = append([]string{model.Core}, seen.NodeNames()...)
 	}
+
 	for i, name := range names {
 		t, err := reach.Target(cl, seen.Nodes, name)
 		if i == 0 {
@@ -72,6 +73,7 @@ func loginsOf(cl config.Cluster, seen model.Cluster) (all []login) {
 				all = append(all, login{Target: b, cluster: cl.Name, isBastion: true})
 			}
 		}
+
 		t.Name = name
 		t.RunAs = "" // The key belongs to the account that logs in.
 		if !cl.IsHosts() {
@@ -81,6 +83,7 @@ func loginsOf(cl config.Cluster, seen model.Cluster) (all []login) {
 			all = append(all, login{Target: t, cluster: cl.Name})
 		}
 	}
+
 	return all
 }
 
@@ -93,6 +96,7 @@ func allLogins(ctx context.Context, exec *executor.Executor, clusters []config.C
 		if !cl.IsHosts() {
 			seen, err = directread.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
 		}
+
 		for _, t := range loginsOf(cl, seen.Cluster) {
 			if !t.isBastion {
 				t.unsurveyed = err
@@ -103,6 +107,7 @@ func allLogins(ctx context.Context, exec *executor.Executor, clusters []config.C
 			}
 		}
 	}
+
 	return all
 }
 
@@ -130,11 +135,13 @@ func eachLogin(all []login, do func(login) error) (failed failures) {
 		defer turn.(*sync.Mutex).Unlock()
 		errs[i] = cmp.Or(t.unsurveyed, do(t))
 	})
+
 	for i, err := range errs {
 		if err != nil {
 			failed = append(failed, failure{all[i], err})
 		}
 	}
+
 	return failed
 }
 
@@ -144,8 +151,10 @@ func inspectKnown(ctx context.Context, names []string) (found []change.Server, e
 	if err != nil {
 		return nil, err
 	}
+
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands have ended.
+
 	hosts := change.Describe(cfg, func(executor.Target) bool { return false }).Hosts
 	servers := make([]change.Server, len(names))
 	fanout.Each(names, func(name string) string { return name }, func(i int, name string) {
@@ -157,5 +166,6 @@ func inspectKnown(ctx context.Context, names []string) (found []change.Server, e
 			}
 		}
 	})
+
 	return slices.DeleteFunc(servers, func(s change.Server) bool { return s.Name == "" }), ctx.Err()
 }

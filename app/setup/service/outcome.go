@@ -47,6 +47,7 @@ func (root Root) readOutcome(ctx context.Context, known []string) (o Outcome, er
 	if err != nil {
 		return o, err
 	}
+
 	for _, cl := range withBackups(cfg) {
 		found, err := readBackups(ctx, root.Connect(cfg), cl)
 		if err != nil {
@@ -58,12 +59,14 @@ func (root Root) readOutcome(ctx context.Context, known []string) (o Outcome, er
 		}
 		o.Backups, o.Restores = append(o.Backups, found...), append(o.Restores, restores...)
 	}
+
 	for _, s := range cfg.Schedules {
 		if times, err := timetable.Parse(s.Cron, s.Timezone); err == nil { // The check has reported a wrong line.
 			command, _, _ := strings.Cut(s.Command, " --")
 			o.Next = append(o.Next, Scheduled{times.Next(time.Now()), command, s.Cluster, s.Ask > 0})
 		}
 	}
+
 	slices.SortStableFunc(o.Next, func(a, b Scheduled) int { return a.At.Compare(b.At) })
 	return o, nil
 }
@@ -74,6 +77,7 @@ func readBackups(ctx context.Context, bot Bot, cl config.Cluster) (all []Backup,
 	if err := bot.Ask(ctx, http.MethodGet, "/watch?cluster="+url.QueryEscape(cl.Name), &seen); err != nil {
 		return nil, err
 	}
+
 	standing := seen.Standing(time.Now())
 	faults := []series.Fault{series.Failed, series.Suspect, series.Unloadable, series.OutOfReach, series.Overdue, series.Incomplete}
 	for _, s := range standing.Series {
@@ -84,6 +88,7 @@ func readBackups(ctx context.Context, bot Bot, cl config.Cluster) (all []Backup,
 		}
 		all = append(all, b)
 	}
+
 	if len(all) == 0 {
 		return []Backup{{Name: "@" + cl.Name}}, nil
 	}

@@ -18,6 +18,7 @@ func rebuiltAmong(ctx context.Context, bot Bot, cl config.Cluster, hosts []strin
 		if _, isListed := cl.Host(host); !isListed {
 			continue
 		}
+
 		restore := string(hostbackup.RestoreMissing(cl.Name, host))
 		bot.Refresh(ctx, "plan "+restore)
 		latest, err := latestRuns(ctx, bot, cl)
@@ -31,9 +32,11 @@ func rebuiltAmong(ctx context.Context, bot Bot, cl config.Cluster, hosts []strin
 		if err != nil {
 			return nil, err
 		}
+
 		if planned.Plan != nil && hostbackup.LacksAll(*planned.Plan) {
 			restores = append(restores, restore)
 		}
 	}
+
 	return restores, nil
 }

@@ -70,6 +70,7 @@ func demandsOf(cl config.Cluster) (keys []string) {
 		keys = append(keys, digest(fmt.Sprint(cl.Name, cl.Backup.Fetch, cl.Backup.AgeRecipients, what))[:16])
 	}
 	add()
+
 	for _, s := range configured.Sources(cl) {
 		for _, h := range cl.Hosts {
 			if s.IsOn(h.Name, h.Roles) {
@@ -77,6 +78,7 @@ func demandsOf(cl config.Cluster) (keys []string) {
 			}
 		}
 	}
+
 	return keys
 }
 
@@ -86,12 +88,14 @@ func (r *record) noteDemands(cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
+
 	wanted := map[string]time.Time{}
 	for _, cl := range cfg.Clusters {
 		for _, key := range demandsOf(cl) {
 			wanted[key] = cmp.Or(r.Wanted[key], info.ModTime())
 		}
 	}
+
 	r.Wanted = wanted
 	return nil
 }

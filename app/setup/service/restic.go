@@ -22,13 +22,16 @@ func prepareRestic(ctx context.Context, hosts ResticHosts) (failures []string, e
 	if err != nil {
 		return nil, err
 	}
+
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands have ended.
+
 	for _, cl := range cfg.Clusters {
 		c := model.Cluster{Name: cl.Name, Kind: model.HostsCluster, Sources: configured.Sources(cl), BackupDir: cl.Backup.Directory}
 		for _, h := range cl.Hosts {
 			c.Nodes = append(c.Nodes, kato.Node{IP: h.Name, Roles: h.Roles})
 		}
+
 		for _, name := range c.NodeNames() {
 			creates := slices.Contains(hosts.Create, name)
 			step, isNeeded := hostbackup.PrepareRestic(c, name, creates)
@@ -42,5 +45,6 @@ func prepareRestic(ctx context.Context, hosts ResticHosts) (failures []string, e
 			}
 		}
 	}
+
 	return failures, ctx.Err()
 }

@@ -42,6 +42,7 @@ func (root Root) refuseIfAtWork(ctx context.Context, r change.Result) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -57,11 +58,14 @@ func (root Root) retireAll(ctx context.Context, cfg *config.Config, notes *recor
 	if !slices.ContainsFunc(notes.Leaving, func(l leaver) bool { return l.IsDue }) {
 		return nil
 	}
+
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands have ended.
+
 	if err := root.Connect(cfg).Ask(ctx, http.MethodGet, "/installation", &exec.Owner); err != nil {
 		return fmt.Errorf("asking the service for its ID: %w", err)
 	}
+
 	staying := readBootIDs(ctx, exec, allLogins(ctx, exec, cfg.Clusters))
 	var left []leaver
 	for _, l := range notes.Leaving {
@@ -69,10 +73,12 @@ func (root Root) retireAll(ctx context.Context, cfg *config.Config, notes *recor
 			left = append(left, l)
 			continue
 		}
+
 		lines, err := retire(ctx, exec, l.Leaver, staying, notes.Spread)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+
 		if err != nil {
 			lines = []string{l.Name + " has left the config, and its backups stay. It may still have alsbot's key, pins and kept packages: " +
 				causeOf(err) + ".", "If it comes back, run this again:", "  alsbot setup --remove " + l.Name}
@@ -80,8 +86,10 @@ func (root Root) retireAll(ctx context.Context, cfg *config.Config, notes *recor
 		} else {
 			notes.Retired = prose.Unique(append(notes.Retired, l.Name))
 		}
+
 		root.Show("\n" + strings.Join(lines, "\n"))
 	}
+
 	notes.Leaving = left
 	return nil
 }
@@ -93,6 +101,7 @@ func retire(ctx context.Context, exec *executor.Executor, l change.Leaver, stayi
 		return []string{l.Name + " has left @" + l.Cluster + ". " +
 			"Everything stays on its machine, because alsbot still uses that as " + other + "."}, nil
 	}
+
 	_, err = exec.List(ctx, t)
 	refusal, _ := errors.AsType[*executor.Error](err)
 	isForeign := refusal != nil && refusal.Kind == executor.Foreign // The pins and the packages are then another installation's.
@@ -102,6 +111,7 @@ func retire(ctx context.Context, exec *executor.Executor, l change.Leaver, stayi
 			return nil, err
 		}
 	}
+
 	has, err := directread.Reader{Exec: loggedIn{exec, t}, Cluster: clusterOf(l.Name)}.Needs(ctx, l.Name)
 	lines = []string{l.Name + " is retired, and alsbot's key is gone there. Its backups stay."}
 	if !change.IsOwnKey(t.IdentityFile) {
@@ -110,11 +120,13 @@ func retire(ctx context.Context, exec *executor.Executor, l change.Leaver, stayi
 		t.RunAs = "" // The key belongs to the account that logs in.
 		_, err = visit.Run(ctx, exec, t, revokeScript.Command(append(slices.Clip(spread), publicKeyIn(t.IdentityFile))...)...)
 	}
+
 	for _, line := range printed.Lines(output) {
 		if version, isLifted := strings.CutPrefix(line, "apt:lifted "); isLifted {
 			lines = append(lines, "apt there no longer holds back "+printed.Printable(version, 100)+".")
 		}
 	}
+
 	if !has.HasUnattended && !isForeign {
 		lines = append(lines, "Nothing patches "+l.Name+" any more. If it stays in use, switch unattended-upgrades on there:",
 			"  sudo rm -f /etc/apt/apt.conf.d/99zz-alsbot; sudo apt install unattended-upgrades")
@@ -164,5 +176,6 @@ func otherName(leaving booted, staying []booted) string {
 			return strings.TrimSuffix(other.Name, " of @"+other.cluster) + " in @" + other.cluster
 		}
 	}
+
 	return ""
 }

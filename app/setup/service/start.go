@@ -62,15 +62,18 @@ func (root Root) start(ctx context.Context, known []string) error {
 	if err != nil {
 		return err
 	}
+
 	in, err := readInstalled(ctx)
 	if err != nil {
 		return err
 	}
+
 	root.Show("\nChecking everything as the service's user.")
 	failure := root.check(ctx, in)
 	if failure != nil && !errors.Is(failure, ErrShown) {
 		return failure
 	}
+
 	for _, verb := range []string{"enable", "reload-or-restart"} {
 		err := exec.CommandContext(ctx, "systemctl", verb, Name).Run()
 		// A mistake in a schedule fails the check and the reload, but the service takes the config.
@@ -81,6 +84,7 @@ func (root Root) start(ctx context.Context, known []string) error {
 			return fmt.Errorf("the service doesn't start. `sudo journalctl -u alsbot` ends with:\n  %s", strings.Join(printed.Lines(log), "\n  "))
 		}
 	}
+
 	root.Show("The service runs, and starts at each boot.")
 	notes, err := root.finish(ctx, failure == nil)
 	if errors.Is(err, ErrShown) {
@@ -88,6 +92,7 @@ func (root Root) start(ctx context.Context, known []string) error {
 	} else if err != nil {
 		return err
 	}
+
 	bot := root.Connect(cfg)
 	for _, cl := range withBackups(cfg) {
 		restores, err := rebuiltAmong(ctx, bot, cl, known)
@@ -100,6 +105,7 @@ func (root Root) start(ctx context.Context, known []string) error {
 			return err
 		}
 	}
+
 	root.Show("\nReading the state of your servers, and their waiting updates.")
 	for _, cl := range cfg.Clusters {
 		updates := "patch status @"
@@ -109,6 +115,7 @@ func (root Root) start(ctx context.Context, known []string) error {
 		bot.Refresh(ctx, "status @"+cl.Name)
 		bot.Refresh(ctx, updates+cl.Name)
 	}
+
 	return failure
 }
 
@@ -124,6 +131,7 @@ func (root Root) finish(ctx context.Context, hasPassedCheck bool) (notes record,
 		err = errors.Join(notes.noteDemands(cfg), root.retireAll(ctx, cfg, &notes), root.revokeUnused(ctx, cfg, &notes))
 		return errors.Join(err, notes.save())
 	})
+
 	return notes, err
 }
 
@@ -140,12 +148,14 @@ func checkAsService(ctx context.Context, file string, flags ...string) (found ch
 	if err != nil {
 		return found, err
 	}
+
 	cmd := exec.CommandContext(ctx, "runuser", append([]string{"-u", Name, "--", program, "check", "--json", "--config", file}, flags...)...)
 	cmd.Env = append(environment(), "PATH="+os.Getenv("PATH"))
 	output, failure := cmd.CombinedOutput()
 	if err := json.Unmarshal(output, &found); err != nil || ctx.Err() != nil {
 		return found, fmt.Errorf("`alsbot check` has failed: %w%s", cmp.Or(failure, ctx.Err(), err), printed.LastLine(output))
 	}
+
 	found.isGood = failure == nil
 	return found, nil
 }
@@ -156,6 +166,7 @@ func (root Root) check(ctx context.Context, in installed) error {
 	if err != nil {
 		return err
 	}
+
 	var lines strings.Builder
 	for _, c := range found.Checks {
 		if c.Result == "bad" && c.What == "notify "+change.MailTarget {
@@ -165,6 +176,7 @@ func (root Root) check(ctx context.Context, in installed) error {
 			app.PrintChecks(&lines)(c)
 		}
 	}
+
 	root.Show(lines.String() + found.Error)
 	if !found.isGood {
 		return ErrShown
@@ -190,6 +202,7 @@ func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster, changed
 	if err := followOpen(ctx, bot, cl); err != nil && !errors.Is(err, ErrShown) {
 		return err
 	}
+
 	all, err := readBackups(ctx, bot, cl)
 	if err != nil {
 		return err
@@ -197,6 +210,7 @@ func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster, changed
 	if !slices.ContainsFunc(all, func(b Backup) bool { return !b.IsComplete() || b.At.Before(changed) }) {
 		return nil
 	}
+
 	root.Show("\nBacking up @" + cl.Name + ".")
 	failure := bot.Do("backup @" + cl.Name)
 	if failure != nil && !errors.Is(failure, ErrShown) {

@@ -61,10 +61,12 @@ func loadText(text string) (*config.Config, error) {
 		return nil, err
 	}
 	defer os.Remove(file.Name()) //nolint:errcheck // Only root can read what is left.
+
 	_, err = file.WriteString(text)
 	if err := errors.Join(err, file.Close()); err != nil {
 		return nil, err
 	}
+
 	cfg, err := config.LoadWithoutSecrets(file.Name(), environment())
 	if err != nil {
 		return nil, errors.New(strings.ReplaceAll(err.Error(), file.Name(), firstconfig.ConfigFile))
@@ -90,11 +92,13 @@ func readInstalled(ctx context.Context) (in installed, err error) {
 	if err := errors.Join(err, unreadConfig, unreadKey, unreadPassword, undecoded); err != nil {
 		return in, err
 	}
+
 	for _, v := range environment() {
 		if name, value, _ := strings.Cut(v, "="); strings.HasPrefix(name, "ALSBOT_") && value != "" {
 			in.Variables = append(in.Variables, name)
 		}
 	}
+
 	// The package's config counts as none, unless variables fill it in.
 	lines := strings.SplitN(in.raw, "\n", 3)
 	if digest(lines[len(lines)-1]) != exampleDigest || len(in.Variables) > 0 {
@@ -103,12 +107,14 @@ func readInstalled(ctx context.Context) (in installed, err error) {
 	if in.Text == "" { // Whoever has moved the config away wants to begin anew.
 		in.Answers.Paths = nil
 	}
+
 	in.IsEdited = in.Text != "" && !slices.Contains(in.Written, digest(in.raw))
 	in.NamedPaths = in.Answers.Paths
 	in.Key = firstconfig.Ed25519File
 	if exists(firstconfig.ECDSAFile) && !exists(in.Key) {
 		in.Key = firstconfig.ECDSAFile
 	}
+
 	in.Load = loadText
 	in.IsOwn = readSSHD(ctx).serves
 	return in, nil
@@ -128,6 +134,7 @@ func readState(ctx context.Context, _ struct{}) (s State, err error) {
 	if err != nil {
 		return s, err
 	}
+
 	s.HasStore = exists(firstconfig.StoreFile)
 	files := []string{firstconfig.KnownHostsFile}
 	if in.Text != "" {
@@ -140,10 +147,12 @@ func readState(ctx context.Context, _ struct{}) (s State, err error) {
 			files = prose.Unique(append(files, cl.KnownHosts))
 		}
 	}
+
 	for _, file := range files {
 		known, unread := readIfAny(file)
 		err = errors.Join(err, unread)
 		s.KnownHosts = append(s.KnownHosts, strings.Split(known, "\n")...)
 	}
+
 	return s, err
 }

@@ -63,10 +63,12 @@ func asRoot(ctx context.Context, step string, stdin io.Reader, stdout io.Writer,
 	if err != nil {
 		return err
 	}
+
 	argv := append([]string{program, Subcommand, step}, args...)
 	if os.Getuid() != 0 {
 		argv = append([]string{"sudo", "--"}, argv...)
 	}
+
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // sudo passes this on, and restores the terminal.
 	cmd.Dir = "/"
@@ -78,6 +80,7 @@ func asRoot(ctx context.Context, step string, stdin io.Reader, stdout io.Writer,
 		case <-time.After(200 * time.Millisecond):
 		}
 	}
+
 	// sudo gives its command a terminal of its own, so Ctrl-C may reach only that command.
 	if ended, ok := errors.AsType[*exec.ExitError](err); ctx.Err() != nil || ok && slices.Contains([]int{Interrupted, -1}, ended.ExitCode()) {
 		return context.Canceled
@@ -91,10 +94,12 @@ func (s Step[In, Out]) Run(ctx context.Context, in In) (out Out, err error) {
 	if err != nil {
 		return out, err
 	}
+
 	var answer bytes.Buffer
 	if err := asRoot(ctx, string(s), bytes.NewReader(question), &answer); err != nil {
 		return out, fmt.Errorf("setup couldn't become root with sudo (%w). Run it on a terminal, as somebody who may use sudo here", err)
 	}
+
 	var r reply[Out]
 	if err := json.Unmarshal(answer.Bytes(), &r); err != nil {
 		return out, fmt.Errorf("reading the answer through sudo: %w", err)
@@ -145,6 +150,7 @@ func (root Root) Do(ctx context.Context, step string, args ...string) error {
 	case string(ReadOutcome):
 		return ReadOutcome.answer(ctx, root.readOutcome)
 	}
+
 	return fmt.Errorf("there is no step %q. Run `alsbot setup`", step)
 }
 

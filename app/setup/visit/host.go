@@ -39,6 +39,7 @@ func Inspect(ctx context.Context, r directread.Reader, s *change.Server, terms c
 	case !has.HasApt:
 		return errors.New("it has no apt, and setup is for Debian and Ubuntu. Leave this host out")
 	}
+
 	s.IsOwn = has.IsOwn
 	s.HasUnattended = has.HasUnattended
 	probes := hostbackup.SurveyProbes([]string{s.Name}, map[string]coverage.Terms{s.Name: terms})
@@ -50,12 +51,15 @@ func Inspect(ctx context.Context, r directread.Reader, s *change.Server, terms c
 			paths = append(paths, item.Path)
 		}
 	}
+
 	for _, one := range terms.Sources {
 		paths = append(paths, one.Scope().Paths...)
 	}
+
 	if len(terms.Own) > 0 { // Own begins with the backup directory.
 		paths = append(paths, terms.Own[0])
 	}
+
 	scale, _, _ := r.Read(ctx, nil, capacity.ScaleProbe(s.Name, paths)) // Without figures, setup keeps the default directory.
 	s.Scale = capacity.ReadScale(scale, paths)
 	// If apt can't list its archives, setup only lacks the offer of --all.

@@ -37,6 +37,7 @@ func (v *Visit) trust(ctx context.Context, targets []executor.Target) error {
 	for i, t := range targets {
 		isKnown[i] = len(executor.OwnKeys(t)) > 0
 	}
+
 	for i, t := range targets {
 		if !isKnown[i] {
 			if err := appendLines(t.KnownHosts, v.acceptedFor(t)); err != nil {
@@ -44,6 +45,7 @@ func (v *Visit) trust(ctx context.Context, targets []executor.Target) error {
 			}
 		}
 	}
+
 	chosen := make([][]executor.HostKeyOf, len(targets))
 	err := each(targets, func(i int, t executor.Target) error {
 		offered, err := v.exec.HostKeys(ctx, t, executor.BeforeLogin)
@@ -52,20 +54,24 @@ func (v *Visit) trust(ctx context.Context, targets []executor.Target) error {
 		}
 		return err
 	})
+
 	keys := slices.Concat(chosen...)
 	if err != nil || len(keys) == 0 {
 		return err
 	}
+
 	if unknown := slices.DeleteFunc(slices.Clone(keys), v.isTrusted); len(unknown) > 0 {
 		if err := v.Accept(unknown); err != nil {
 			return err
 		}
 	}
+
 	v.Keys = append(v.Keys, keys...)
 	var lines []string
 	for _, k := range keys {
 		lines = append(lines, k.Line)
 	}
+
 	v.Accepted = append(v.Accepted, lines...)
 	return appendLines(targets[0].KnownHosts, lines)
 }

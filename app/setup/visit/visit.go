@@ -62,10 +62,12 @@ func (v *Visit) Inspect(ctx context.Context, draft *firstconfig.Draft) error {
 		0o600); err != nil {
 		return err
 	}
+
 	cfg, err := config.Load(path, nil)
 	if err != nil {
 		return err
 	}
+
 	v.exec = executor.New(slog.New(slog.DiscardHandler))
 	for i, named := range draft.Servers() {
 		servers := make([]change.Server, len(named))
@@ -78,6 +80,7 @@ func (v *Visit) Inspect(ctx context.Context, draft *firstconfig.Draft) error {
 		}
 		v.Servers = append(v.Servers, servers...)
 	}
+
 	return err
 }
 
@@ -85,11 +88,13 @@ func (v *Visit) cluster(ctx context.Context, cl config.Cluster, servers []change
 	if cl.KnownHosts, err = v.copyOf(cl.KnownHosts); err != nil {
 		return err
 	}
+
 	r := directread.Reader{Exec: v.exec, Cluster: cl}
 	names := cl.HostNames()
 	if !cl.IsHosts() {
 		names = []string{model.Core}
 	}
+
 	targets, err := v.newTargets(cl, model.Cluster{}, names, servers)
 	if err != nil {
 		return err
@@ -103,6 +108,7 @@ func (v *Visit) cluster(ctx context.Context, cl config.Cluster, servers []change
 	if !cl.IsHosts() {
 		return v.nodesOfALS(ctx, r, servers)
 	}
+
 	return cmp.Or(each(targets, func(i int, _ executor.Target) error {
 		known, _ := v.Present.Host(servers[i].Server)
 		return Inspect(ctx, r, &servers[i], known.Terms)
@@ -117,6 +123,7 @@ func (v *Visit) newTargets(cl config.Cluster, seen model.Cluster, names []string
 		if err != nil {
 			return nil, err
 		}
+
 		if !slices.ContainsFunc(v.Nodes, func(had Login) bool { return had.Addr == t.Addr && had.KnownHosts == t.KnownHosts }) {
 			t.Name = name
 			if name == model.Core {
@@ -126,6 +133,7 @@ func (v *Visit) newTargets(cl config.Cluster, seen model.Cluster, names []string
 			v.Nodes = append(v.Nodes, Login{t, servers[min(i, len(servers)-1)].Server})
 		}
 	}
+
 	return added, nil
 }
 
@@ -141,6 +149,7 @@ func (v *Visit) passBastions(ctx context.Context, to executor.Target, server fir
 			v.Bastions = append(v.Bastions, Login{b, server})
 		}
 	}
+
 	return err
 }
 
@@ -150,10 +159,12 @@ func (v *Visit) nodesOfALS(ctx context.Context, r directread.Reader, core []chan
 	if err != nil {
 		return explained(v.Nodes[len(v.Nodes)-1].Target, err)
 	}
+
 	targets, err := v.newTargets(r.Cluster, seen.Cluster, seen.Cluster.NodeNames(), core)
 	if err := errors.Join(err, v.trust(ctx, targets)); err != nil {
 		return err
 	}
+
 	return each(targets, func(_ int, t executor.Target) error {
 		_, err := Run(ctx, v.exec, t, "true")
 		return err
@@ -186,6 +197,7 @@ func explained(t executor.Target, err error) error {
 		return fmt.Errorf("%s: %s. setup needs a login as %s without a password: use `ssh-copy-id`, or `ssh-add` for a key with a passphrase",
 			t.Name, failure.Cause, t.User)
 	}
+
 	return fmt.Errorf("%s: %w", t.Name, err)
 }
 
@@ -195,6 +207,7 @@ func (v *Visit) Authorize(ctx context.Context, logins []Login, keyFor func(first
 	for _, l := range logins {
 		targets = append(targets, l.Target)
 	}
+
 	return each(targets, func(i int, t executor.Target) error {
 		key := keyFor(logins[i].For)
 		if key.Public == "" { // The config has the service use an agent there.

@@ -15,11 +15,13 @@ func dataOf(text string) (data any, err error) {
 	if err := yaml.Unmarshal([]byte(text), &doc); err != nil || doc.Kind == 0 {
 		return nil, err
 	}
+
 	eachNode(&doc, func(n *yaml.Node) {
 		if n.Kind == yaml.ScalarNode && n.Tag != "!!null" && n.Tag != "!!merge" {
 			n.Tag = "!!str"
 		}
 	})
+
 	err = doc.Decode(&data)
 	return data, err
 }
@@ -55,6 +57,7 @@ func with(data any, path Path, value any) any {
 	if len(path) == 0 {
 		return value
 	}
+
 	value = with(child(data, path[0]), path[1:], value)
 	if key, isKey := path[0].(string); isKey {
 		old, _ := data.(map[string]any)
@@ -63,10 +66,12 @@ func with(data any, path Path, value any) any {
 		keys[key] = value
 		return keys
 	}
+
 	list, _ := data.([]any)
 	if path[0].(int) >= len(list) {
 		return path
 	}
+
 	list = slices.Clone(list)
 	list[path[0].(int)] = value
 	return list
@@ -86,6 +91,7 @@ func without(data any, path Path) any {
 			return with(data, above, slices.Delete(slices.Clone(parent), i, i+1))
 		}
 	}
+
 	return data
 }
 
@@ -105,5 +111,6 @@ func pathsOf(data any, text string, at Path) (paths []Path) {
 			return []Path{at}
 		}
 	}
+
 	return paths
 }

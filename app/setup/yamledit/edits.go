@@ -40,14 +40,17 @@ func (l *layout) set(path Path, value string) string {
 	if len(entries) > 0 {
 		n = entries[len(entries)-1].value()
 	}
+
 	missing := path[len(entries):]
 	if len(missing) == 0 || len(entries) > 0 && n.Kind != yaml.AliasNode && len(n.Content) == 0 {
 		return l.setValue(entries[len(entries)-1], nested(missing, value))
 	}
+
 	key, isKey := missing[0].(string)
 	if !isKey || n.Kind != yaml.MappingNode {
 		return l.text
 	}
+
 	value = nested(missing[1:], value)
 	if isFlow(n) {
 		return l.addInFlow(n, Scalar(key)+": "+inFlow(value))
@@ -60,10 +63,12 @@ func (l *layout) setValue(e entry, value string) string {
 	if isFlow(e.parent) {
 		value = inFlow(value)
 	}
+
 	column := l.column(l.entryStart(e))
 	if e.parent.Kind == yaml.SequenceNode {
 		return l.splice(old, indented(value, column+2))
 	}
+
 	keyEnd := l.end(e.parent.Content[e.i-1])
 	colon := bytes.IndexByte(l.signs[keyEnd:max(keyEnd, old.from)], ':')
 	if colon < 0 {
@@ -72,6 +77,7 @@ func (l *layout) setValue(e entry, value string) string {
 	if old.from < old.to && l.lineStart(old.from) == l.lineStart(keyEnd) && afterColon(value) == " "+value {
 		return l.splice(old, value) // The blanks after the colon may align several values.
 	}
+
 	return l.splice(span{keyEnd + colon + 1, old.to}, indented(afterColon(value), column))
 }
 
@@ -97,6 +103,7 @@ func (l *layout) append(path Path, elements []string) string {
 	if len(entries) < len(path) {
 		return l.set(path, newList(elements))
 	}
+
 	switch n := entries[len(entries)-1].value(); {
 	case n.Kind == yaml.ScalarNode && n.Tag != "!!null" && n.Value != "":
 		return l.set(path, "["+strings.Join(append(Scalars(n.Value), elements...), ", ")+"]")
@@ -116,6 +123,7 @@ func (l *layout) delete(path Path) string {
 	if len(entries) < len(path) {
 		return l.text
 	}
+
 	e := entries[len(entries)-1]
 	s := span{l.entryStart(e), l.end(e.value())}
 	isLast := e == lastOf(e.parent)
@@ -135,6 +143,7 @@ func (l *layout) delete(path Path) string {
 	default:
 		s.to = l.entryStart(entry{e.parent, e.i + e.width()})
 	}
+
 	return l.splice(s, "")
 }
 
@@ -147,10 +156,12 @@ func (l *layout) replaceAll(old, value string) string {
 			}
 		}
 	})
+
 	slices.SortFunc(found, func(a, b span) int { return b.from - a.from })
 	text := l.text
 	for _, s := range found {
 		text = text[:s.from] + value + text[s.to:]
 	}
+
 	return text
 }

@@ -35,13 +35,16 @@ func layoutOf(text string) (*layout, error) {
 	if err := yaml.Unmarshal([]byte(text), &doc); err != nil {
 		return nil, err
 	}
+
 	l := &layout{text: text, lineBreak: "\n", root: doc.Content[0], lines: []int{0}, scalars: map[*yaml.Node]span{}, signs: []byte(text)}
 	if first := lineBreak.FindString(text); strings.HasPrefix(first, "\r") {
 		l.lineBreak = first
 	}
+
 	for _, found := range lineBreak.FindAllStringIndex(text, -1) {
 		l.lines = append(l.lines, found[1])
 	}
+
 	eachNode(l.root, func(n *yaml.Node) {
 		if n.Kind != yaml.ScalarNode {
 			return
@@ -53,10 +56,12 @@ func layoutOf(text string) (*layout, error) {
 		}
 		l.fill(s, 'x')
 	})
+
 	for _, found := range comment.FindAllSubmatchIndex(l.signs, -1) {
 		l.comments = append(l.comments, span{found[2], found[3]})
 		l.fill(span{found[2], found[3]}, ' ')
 	}
+
 	return l, nil
 }
 
@@ -74,6 +79,7 @@ func (l *layout) findScalar(n *yaml.Node) span {
 		from += len(strings.TrimSpace(before))
 		return span{from, from}
 	}
+
 	from += len(before)
 	value := strings.TrimRight(n.Value, "\n")
 	ends := " \t\r\n,]}"
@@ -85,6 +91,7 @@ func (l *layout) findScalar(n *yaml.Node) span {
 	case strings.HasPrefix(l.text[from:], value):
 		return span{from, from + len(value)}
 	}
+
 	for to := from + len(value); to <= len(l.text); to++ {
 		if to < len(l.text) && strings.IndexByte(ends, l.text[to]) < 0 {
 			continue
@@ -97,6 +104,7 @@ func (l *layout) findScalar(n *yaml.Node) span {
 			break
 		}
 	}
+
 	return span{from, from}
 }
 
@@ -129,6 +137,7 @@ func (l *layout) end(n *yaml.Node) int {
 	if n.Kind == yaml.AliasNode {
 		return l.start(n) + len("*"+n.Value)
 	}
+
 	at := l.opening(n)
 	hasBrackets := l.signs[at] == '[' || l.signs[at] == '{' // In [a: b], the map has none.
 	if len(n.Content) > 0 {
@@ -137,6 +146,7 @@ func (l *layout) end(n *yaml.Node) int {
 	if isFlow(n) && hasBrackets {
 		at += bytes.IndexAny(l.signs[at:], "]}") + 1
 	}
+
 	return at
 }
 
@@ -191,11 +201,14 @@ func (l *layout) find(path Path) (entries []entry) {
 				found = i
 			}
 		}
+
 		if found < 0 {
 			break
 		}
+
 		entries = append(entries, entry{n, found})
 		n = n.Content[found]
 	}
+
 	return entries
 }

@@ -43,11 +43,13 @@ func inFlow(value string) string {
 	if yaml.Unmarshal([]byte(value), &doc) != nil || doc.Kind == 0 {
 		return value
 	}
+
 	eachNode(&doc, func(n *yaml.Node) {
 		n.HeadComment = ""
 		n.LineComment = ""
 		n.FootComment = ""
 	})
+
 	text, _ := yaml.Marshal(&yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle, Content: doc.Content}) // What was read can be written.
 	return strings.TrimSuffix(strings.TrimPrefix(string(text), "["), "]\n")
 }

@@ -125,13 +125,16 @@ func (d *Document) Replace(old, text string) {
 	for _, path := range paths {
 		want = with(want, path, text)
 	}
+
 	if reflect.DeepEqual(want, d.data) {
 		return
 	}
+
 	list := &d.Refused
 	if d.adopt(d.layout.replaceAll(old, Scalar(text)), want) {
 		list = &d.Made
 	}
+
 	for _, path := range paths {
 		*list = append(*list, Edit{Set, path, []string{Scalar(text)}})
 	}

@@ -28,14 +28,17 @@ func chooseImport(r model.Request, c model.Cluster) (model.Request, error) {
 		}
 		return r, err
 	}
+
 	if err := checkFrom(r, c); err != nil {
 		return r, err
 	}
+
 	r, err := withLatestElsewhere(r, c)
 	if err == nil {
 		r.Flags = maps.Clone(r.Flags)
 		delete(r.Flags, model.FlagFrom)
 	}
+
 	return r, err
 }
 
@@ -52,6 +55,7 @@ func checkFrom(r model.Request, c model.Cluster) error {
 	case r.Arg(0) == model.Latest, slices.ContainsFunc(c.History.Archives, isNamed):
 		return nil
 	}
+
 	return model.Refuse(model.Advise("Leave out --from, or write latest in place of %s.", r.Arg(0)),
 		"%s isn't the ID of a backup of @%s, or you aren't an operator there", r.Arg(0), from)
 }
@@ -66,6 +70,7 @@ func withLatestElsewhere(r model.Request, c model.Cluster) (model.Request, error
 			last[a.Cluster] = a
 		}
 	}
+
 	clusters := slices.Sorted(maps.Keys(last))
 	switch {
 	case len(clusters) > 1:
@@ -78,6 +83,7 @@ func withLatestElsewhere(r model.Request, c model.Cluster) (model.Request, error
 		return r, model.Refuse(model.Advise("To take one, type %s.", model.Typed("export cluster")),
 			"there is no verified backup of another cluster")
 	}
+
 	r.Args = []string{last[clusters[0]].Run}
 	return r, nil
 }

@@ -127,6 +127,7 @@ func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := cmp.Or(c.RequireFlags(r, legacyFlags), checkFrom(r, c)); err != nil {
 		return nil, err
 	}
+
 	on := importNode(r, c)
 	source := []model.Step{archiveProbe(on, r.Arg(0))}
 	switch {
@@ -138,12 +139,14 @@ func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	case !r.FromArchive():
 		source = oldCoreProbes(r.Arg(0), on)
 	}
+
 	probes := append(source, precheck.SpaceProbe(on), probe.Kato(c, probeAdmins, "config", "get", "cloud_controller_ng", "admins"))
 	probes = append(probes, probe.HistoryBefore(c, on)...)
 	probes = append(probes, precheck.Probes(c, importNeeds(r, c))...)
 	if exportsFirst(r) {
 		probes = model.UniqueSteps(append(probes, backup.ChecksBeforeRestore(c)...))
 	}
+
 	return probes, nil
 }
 
@@ -257,6 +260,7 @@ func wipeWarning(c model.Cluster) model.Finding {
 			f.Key = "wipe-unseen-backup"
 		}
 	}
+
 	return f
 }
 
@@ -279,6 +283,7 @@ func originFindings(r model.Request, c model.Cluster, sum string, p *model.Plan)
 	if i < 0 {
 		i = slices.IndexFunc(c.History.Archives, made)
 	}
+
 	if i >= 0 {
 		a := c.History.Archives[i]
 		p.Facts = append(p.Facts, model.Fact{Key: "archive", Name: "archive", Value: "of " + a.Origin() + ", begun " + c.FormatTime(a.Taken())})
@@ -289,6 +294,7 @@ func originFindings(r model.Request, c model.Cluster, sum string, p *model.Plan)
 		p.Findings = append(p.Findings, sourceFindings(r, a, c)...)
 		return
 	}
+
 	for _, a := range c.History.Archives {
 		switch {
 		// This backup is known to have left its node, or was never at the path.
@@ -324,6 +330,7 @@ func checkImportSpace(p *model.Plan, c model.Cluster, node string, size importSi
 	if size.words != "" {
 		p.Notes = append(p.Notes, size.words)
 	}
+
 	probe, _ := rs.Of(precheck.SpaceID, node)
 	if free, err := strconv.ParseInt(model.KeyValues(probe.Output)["free"], 10, 64); err == nil {
 		p.Notes = append(p.Notes, prose.Size(free)+" of disk space is free on "+model.NodeName(node)+".")
@@ -340,11 +347,13 @@ func archiveFindings(r model.Request, c model.Cluster, rs model.Results,
 	stop := func(fix model.Advice, format string, args ...any) {
 		p.Findings.Stop(fmt.Sprintf(format, args...), fix)
 	}
+
 	// another is like stop, for problems that only a different SOURCE solves.
 	another := func(fix model.Advice, format string, args ...any) {
 		stop(fix, format, args...)
 		p.Findings[len(p.Findings)-1].Fix.Reword = true
 	}
+
 	switch {
 	case seen["state"] == "missing":
 		stop(model.Advise("Copy it there, or name another SOURCE."), "there is no %s on %s", r.Arg(0), who)
@@ -375,6 +384,7 @@ func archiveFindings(r model.Request, c model.Cluster, rs model.Results,
 		size.archive = 0 // The archive is on the node already, so no room is needed for a copy.
 		return r.Arg(0), size, []model.Step{archives.UnchangedStep(importNode(r, c), r.Arg(0), seen["sha256"])}
 	}
+
 	return "", size, nil
 }
 

@@ -42,6 +42,7 @@ func oldCoreProbes(host, node string) []model.Step {
 	}{{probeOldVersion, "version"}, {probe.OldNodesID, "node list"}, {probe.OldRolesID, "status"}} {
 		probes = append(probes, probe.KatoOnOldCore(l.id, host, node, l.kato))
 	}
+
 	measure := probe.OnOldCore(probeOldData, host, node, "exec sh -c '"+measureCommand()+"'")
 	measure.Limit = 10 * time.Minute
 	return append(probes, measure)
@@ -64,6 +65,7 @@ func oldCoreSize(rs model.Results) importSize {
 	var bytes int64
 	partly := false
 	sizes := 0
+
 	for _, l := range printed.Lines(probed.Output) {
 		words := strings.Fields(l)
 		switch {
@@ -80,6 +82,7 @@ func oldCoreSize(rs model.Results) importSize {
 			}
 		}
 	}
+
 	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.OldNodesID))
 	held := prose.Size(bytes) + " of services and droplets"
 	switch {
@@ -90,6 +93,7 @@ func oldCoreSize(rs model.Results) importSize {
 	case partly:
 		return importSize{bytes: bytes, words: "The old core holds at least " + held + ": alsbot can't read all of it."}
 	}
+
 	return importSize{bytes: bytes, words: "The old cluster holds " + held + "."}
 }
 
@@ -101,6 +105,7 @@ func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *mode
 		p.Findings.Add(f)
 		return importSize{}
 	}
+
 	probed, _ := rs.Of(probeOldCore, "")
 	seen := model.KeyValues(probed.Output)
 	at := append(strings.Fields(seen["at"]), host)
@@ -112,22 +117,26 @@ func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *mode
 			model.Advise("Name the core of the old cluster.").NeedingOtherWords())
 		return importSize{}
 	}
+
 	if seen["sudo"] != "ok" {
 		p.Findings.Warn("sudo on "+host+" asks for a password, and some of kato's steps need sudo there",
 			model.Advise("During the import, let the system user there use sudo without a password, with a file in /etc/sudoers.d, mode 0440."))
 	}
+
 	version, err := probe.ReadStep(rs, probeOldVersion, kato.ReadVersion)
 	if err != nil {
 		p.Findings.Warn("the version of the old core couldn't be read: "+err.Error(),
 			model.Advise("Check that kato answers there: %s.", model.Typed("kato version")))
 		version = "unknown"
 	}
+
 	p.Facts = append(p.Facts, model.Fact{Key: "old-version", Name: "old core's version", Value: version})
 	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.OldNodesID))
 	if err != nil {
 		p.Findings.Warn("the old cluster's nodes couldn't be listed: "+err.Error(),
 			model.Advise("Check that kato answers there: %s.", model.Typed("kato node list")))
 	}
+
 	var held []string
 	var pairs []model.RoleOnNode
 	core := model.CoreOf(nodes, "")
@@ -143,6 +152,7 @@ func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *mode
 			}
 		}
 	}
+
 	serviceFindings(r, c, held, "the old cluster", p)
 	status, err := probe.IfComplete(probe.RolesIn(rs, probe.OldRolesID))
 	if err != nil {
@@ -152,6 +162,7 @@ func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *mode
 		p.Findings.Warn("on the old cluster "+prose.List(append(down, moving...))+": the import can't read stopped roles",
 			model.Advise("Start them there first."))
 	}
+
 	p.Notes = append(p.Notes, "People can still change things on the old core during the import. "+
 		"To prevent this, first turn its maintenance mode on.")
 	return oldCoreSize(rs)
@@ -166,6 +177,7 @@ func oldCoreReach(rs model.Results, host, from string) (model.Finding, bool) {
 	stop := func(text string, fix model.Advice) (model.Finding, bool) {
 		return model.Finding{Level: model.Stop, Text: text, Fix: fix}, true
 	}
+
 	switch seen["ssh"] {
 	case "ok":
 		if seen["same"] == "yes" {
@@ -193,6 +205,7 @@ func oldCoreReach(rs model.Results, host, from string) (model.Finding, bool) {
 		return stop("the old core "+host+" is unreachable by SSH from "+from+": "+prose.TextOrNone(said),
 			model.Advise("Check that it is up and that its firewall lets %s in on port 22.", from))
 	}
+
 	if f, bad := failure.Why(probe, failure.CleanExit); ok && bad {
 		return f.Finding, true
 	}

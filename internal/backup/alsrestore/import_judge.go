@@ -116,6 +116,7 @@ func importAdvice(r model.Request, said state.Fact, in kato.Imported) model.Advi
 	case isRehearsal(r):
 		return model.Advise("Fix the cause, then rehearse again.")
 	}
+
 	return model.Advise("Fix the cause, then import again from the same source.")
 }
 
@@ -135,6 +136,7 @@ func partList(words []string) string {
 	if len(words) == 0 {
 		return "kato named none"
 	}
+
 	short := make([]string, len(words))
 	for i, w := range words {
 		_, after, ok := strings.Cut(w, ": importing ")
@@ -143,6 +145,7 @@ func partList(words []string) string {
 			short[i] = after
 		}
 	}
+
 	return strings.Join(short, ", ")
 }
 
@@ -158,6 +161,7 @@ func addSourceOutcome(end *judge.Wording, c model.Cluster, p model.Plan, rs mode
 			end.Moot = append(end.Moot, w.Subject)
 		}
 	}
+
 	// A step with Load brings a copy of the backup to the node.
 	if i := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Load != nil }); i >= 0 {
 		a, _ := archives.Recorded(c, p.Steps[i].Load.Archive) // The plan was made with this record.
@@ -169,6 +173,7 @@ func addSourceOutcome(end *judge.Wording, c model.Cluster, p model.Plan, rs mode
 			end.Remarks = append(end.Remarks, brought.Summary)
 		}
 	}
+
 	check, _ := rs.Of(archives.StepSame, "")
 	// The step prints "now" only if the SHA-256 differs. Told keeps that failed step from being described twice.
 	if now := printed.QuotedName(model.KeyValues(check.Output)["now"], 64); now != "" {

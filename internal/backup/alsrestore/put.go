@@ -62,10 +62,12 @@ func deliveryOf(r model.Request, c model.Cluster) (archives.Delivery, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return put, err
 	}
+
 	var err error
 	if put.Archive, err = archives.Usable(c, r.Arg(0)); err != nil {
 		return put, err
 	}
+
 	put.Base = archives.LocalName(put.Archive)
 	if put.To != "" {
 		if err := checkExtension(put.Archive, put.To); err != nil {
@@ -74,6 +76,7 @@ func deliveryOf(r model.Request, c model.Cluster) (archives.Delivery, error) {
 		put.Dir, put.Base = path.Split(put.To)
 		put.Dir = path.Clean(put.Dir)
 	}
+
 	if s, own := precheck.SystemDir(put.Dir); own {
 		return put, precheck.RefuseSystemDir(put.Dir, s)
 	}
@@ -96,6 +99,7 @@ func planPut(r model.Request, c model.Cluster, rs model.Results) (model.Plan, er
 	if err != nil {
 		return p, err
 	}
+
 	there, mount, findings := put.ReadTarget(rs)
 	p.Findings = findings
 	if there {
@@ -103,9 +107,11 @@ func planPut(r model.Request, c model.Cluster, rs model.Results) (model.Plan, er
 			model.NodeName(put.Node))
 		return p, nil
 	}
+
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	p.Findings = append(p.Findings, put.Secrets(c)...)
 	p.Findings = append(p.Findings, archives.WarnIfUnverified(put.Archive)...)
 	p.Facts = append([]model.Fact{{Key: "node", Name: "node", Value: model.NodeName(put.Node)},
@@ -120,10 +126,12 @@ func judgePut(r model.Request, c model.Cluster, p model.Plan, rs model.Results) 
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
+
 	v := archives.DeliveryVerdict(c, a, p, rs)
 	if v.Outcome != model.Succeeded {
 		return v
 	}
+
 	to := p.FactByKey("to").Value + " on " + model.NodeName(importNode(r, c))
 	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s", a.Run, to,
 		prose.Size(a.Size), v.Summary))
@@ -140,6 +148,7 @@ func howToImport(c model.Cluster, a backups.Archive) model.Advice {
 	if a.Cluster != c.Name {
 		ip = "IP"
 	}
+
 	switch {
 	// A hook or a procedure made this file, so kato can't import it.
 	case a.File != "":
@@ -149,5 +158,6 @@ func howToImport(c model.Cluster, a backups.Archive) model.Advice {
 	case a.Operation == "export node":
 		return model.Advise("To import it, type %s. This wipes the node's data.", c.Command(opImportNodeName, a.Run))
 	}
+
 	return model.Advise("To import it, type %s. This wipes the cluster's data.", c.Command("import", "cluster", a.Run))
 }

@@ -70,6 +70,7 @@ func rehearsal(r model.Request, c model.Cluster) (model.Request, error) {
 		return r, model.Refuse(model.Advise("Name a scratch cluster. If @%s holds nothing of value, set %s for it in alsbot's config.", c.Name,
 			model.Typed("scratch: true")), "@%s isn't a scratch cluster, and a rehearsal wipes a cluster's data", c.Name)
 	}
+
 	if r.Arg(0) != model.Latest {
 		if !r.FromBackup() {
 			return r, model.Refuse(model.Advise("Give the ID of a backup, as %s shows it, or %s.", model.Typed("backups"),
@@ -77,6 +78,7 @@ func rehearsal(r model.Request, c model.Cluster) (model.Request, error) {
 		}
 		return r, nil
 	}
+
 	return withLatestElsewhere(r, c)
 }
 
@@ -98,11 +100,13 @@ func rehearsalWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 	end := importWording(r, c, p, rs, now)
 	a, _ := archives.Usable(c, r.Arg(0))
 	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.FormatTime(a.Taken()))
+
 	// The import itself has missed a want, or never began.
 	if len(judge.WithFacts(now, end.Facts).Misses(p.Desired)) > 0 || end.Halted != "" {
 		end.Remarks = append(end.Remarks, "Not restored: "+what)
 		return end
 	}
+
 	gap := ""
 	// A gap leaves the rehearsal unconfirmed. Only data that kato is known to have skipped makes it fail.
 	want := judge.DesiredNone(judge.SubjectRestored, true)
@@ -119,6 +123,7 @@ func rehearsalWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		gap = "kato names other parts, but not " + prose.List(unreportedServices(a.Services, rs))
 		end.Again = model.ReadOutput
 	}
+
 	end.Facts[want.Subject] = state.Fact{Value: prose.TextOrNone(gap)}
 	end.Desired = append(end.Desired, want)
 	end.Done = "Restored: " + what + ". " + end.Done

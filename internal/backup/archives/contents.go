@@ -31,6 +31,7 @@ func ContentFlags() []model.Flag {
 			out = append(out, model.Flag{Name: n, Label: words.Replace(n), Group: group, Help: help})
 		}
 	}
+
 	contents := []string{"droplets", "packages", "resources", "license", "db-encryption-key", "main-db", "aok-db", "aok-config",
 		"helion-rest-db", "stackato-rest-db", "filesystem", "harbor", "mysql", "postgresql", "mongodb", "memcached", "redis",
 		"rabbit", "rabbit3"}
@@ -38,9 +39,11 @@ func ContentFlags() []model.Flag {
 	for _, n := range contents {
 		exclude = append(exclude, "exclude-"+n)
 	}
+
 	for _, n := range []string{"harbor", "mysql", "postgresql", "mongodb", "memcached", "redis", "rabbit", "rabbit3"} {
 		exclude = append(exclude, "exclude-"+n+"-data", "exclude-"+n+"-metadata")
 	}
+
 	exclude = append(exclude, "exclude-filesystem-data", "exclude-filesystem-user-creation")
 	add("CONTENT", "what to include; default: everything except resources and aok-config. Only exports can include aok-config",
 		append(contents, OnlyUsers)...)

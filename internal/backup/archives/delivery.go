@@ -42,6 +42,7 @@ func Usable(c model.Cluster, id string) (backups.Archive, error) {
 	if i < 0 {
 		return backups.Archive{}, model.Refuse(see, "there is no backup with the ID %s", id)
 	}
+
 	a := c.History.Archives[i]
 	switch {
 	case a.Path == "":
@@ -58,6 +59,7 @@ func Usable(c model.Cluster, id string) (backups.Archive, error) {
 		}
 		return a, model.Refuse(again.And(see), "no usable copy of backup %s is left", id)
 	}
+
 	return a, nil
 }
 
@@ -89,6 +91,7 @@ func (t *Delivery) ReadTarget(rs model.Results) (there bool, mount backups.Mount
 		stop(model.Advise("Try again."), "alsbot didn't check the target's directory")
 		return false, mount, out
 	}
+
 	seen := model.KeyValues(probe.Output)
 	t.real = seen["real"]
 	mount = ReadMount(seen)
@@ -96,14 +99,17 @@ func (t *Delivery) ReadTarget(rs model.Results) (there bool, mount backups.Mount
 	if seen["target"] == "file" && seen["sha256"] == t.Archive.SHA256 {
 		return true, mount, nil
 	}
+
 	name := TargetArg{Value: cmp.Or(t.To, t.Dir), Word: "--to PATH"}
 	if f, bad := name.Finding(probe, seen, t.Base); bad {
 		return false, mount, []model.Finding{f}
 	}
+
 	if seen["target"] == "file" {
 		stop(model.Advise("Move it away, or name another path with %s.", model.Typed("--to")), "%s on %s is a different file, not backup %s",
 			t.Target(), who, t.Archive.Run)
 	}
+
 	switch free, err := strconv.ParseInt(seen["free"], 10, 64); {
 	case err != nil:
 		out = append(out, model.Finding{Level: model.Warn, Key: "unseen-free-space", Subjects: []string{t.Node},
@@ -119,6 +125,7 @@ func (t *Delivery) ReadTarget(rs model.Results) (there bool, mount backups.Mount
 			Text: fmt.Sprintf("%s is free in %s on %s, but the backup needs %s", prose.Size(free), t.real, who, prose.Size(t.Archive.Size)),
 			Fix:  fix})
 	}
+
 	return false, mount, out
 }
 
@@ -151,6 +158,7 @@ func (t Delivery) Secrets(c model.Cluster) []model.Finding {
 	if t.Node == model.Core {
 		return nil
 	}
+
 	who := t.Node
 	has := "may have"
 	if n, _ := c.Node(t.Node); len(n.Roles) > 0 {
@@ -159,6 +167,7 @@ func (t Delivery) Secrets(c model.Cluster) []model.Finding {
 	if t.Archive.Whole() || t.Archive.IsBeforeRestore() {
 		has = "has"
 	}
+
 	return []model.Finding{{Level: model.Warn, Key: "secrets", Subjects: []string{t.Node},
 		Text: fmt.Sprintf("the backup %s the passwords and keys of @%s, and a copy goes to %s", has, t.Archive.Cluster, who)}}
 }
@@ -197,14 +206,17 @@ func DeliveryVerdict(c model.Cluster, a backups.Archive, p model.Plan, rs model.
 			res, _ = rs.Find(s.ResultKey(), model.AnyNode)
 		}
 	}
+
 	seen := model.KeyValues(res.Output)
 	news := backups.Archive{Run: a.Run, Cluster: a.Cluster}
 	bad := []string{}
 	wrong := func(key string) bool { return seen[key] == backups.Altered || seen[key] == backups.Missing }
+
 	for _, s := range p.Steps {
 		if s.Load == nil || s.Load.Archive != a.Run {
 			continue
 		}
+
 		for i, made := range s.Load.Copies {
 			// The transfer reports on each copy that it has tried as c0, c1 and so on, and on the original as "node".
 			if key := "c" + strconv.Itoa(i); wrong(key) {
@@ -214,21 +226,25 @@ func DeliveryVerdict(c model.Cluster, a backups.Archive, p model.Plan, rs model.
 			}
 		}
 	}
+
 	if wrong("node") {
 		news.Seen = seen["node"]
 		bad = append(bad, a.Place()+" is "+seen["node"])
 	}
+
 	if len(bad) > 0 {
 		v.Archives = []backups.Archive{news}
 		v.ShouldNotify = true
 		v.Concern = true
 	}
+
 	if res.OK() && seen["state"] == "there" {
 		if len(bad) > 0 {
 			v.Summary = "Not used: " + prose.List(bad) + "."
 		}
 		return v
 	}
+
 	v.Outcome = model.Failed
 	// No location was readable, and one will be after it is thawed.
 	if seen["archived"] != "" && res.Trouble != "" {
@@ -236,6 +252,7 @@ func DeliveryVerdict(c model.Cluster, a backups.Archive, p model.Plan, rs model.
 		v.Next = model.Advise("%s.", printed.Printable(seen["thaw"], 900))
 		return v
 	}
+
 	again := model.Advise("When that is fixed, try again.")
 	if f, failed := putFailure(p, rs); failed && len(bad) == 0 {
 		why := f.Text
@@ -246,14 +263,17 @@ func DeliveryVerdict(c model.Cluster, a backups.Archive, p model.Plan, rs model.
 		v.Next = f.Fix.And(again)
 		return v
 	}
+
 	left := ", and a partial copy may be left on the node"
 	if clean, ran := rs.Of(model.StepClean, ""); ran && clean.OK() {
 		left = ", and no partial copy is left on the node"
 	}
+
 	v.Summary = "The backup wasn't copied" + left + ": " + prose.List(bad) + "."
 	if len(bad) == 0 {
 		v.Summary = "The backup wasn't copied: the step didn't run."
 	}
+
 	v.Next = model.Advise("To see other backups, type %s.", c.Command("backups"))
 	return v
 }

@@ -32,6 +32,7 @@ func FindBackup(c model.Cluster, rs model.Results, look func(backups.Copy) backu
 	if len(all) == 0 {
 		return c, nil
 	}
+
 	states := States(rs, probeLastBackup, backups.OnNodes(all))
 	c, news := WithStates(c, states)
 	for _, a := range goodBackups(c) {
@@ -39,14 +40,17 @@ func FindBackup(c model.Cluster, rs model.Results, look func(backups.Copy) backu
 		if a.OnNode() && IsPresent(states[a.Run]) {
 			return c, news
 		}
+
 		found := backups.Archive{Run: a.Run, Cluster: a.Cluster}
 		for _, one := range a.GoodCopies() {
 			found.Copies = append(found.Copies, look(one))
 		}
+
 		a = a.With(found)
 		if a.Good() {
 			return c, news
 		}
+
 		news = append(news, found)
 		for i, o := range c.History.Archives {
 			if o.Run == a.Run {
@@ -54,6 +58,7 @@ func FindBackup(c model.Cluster, rs model.Results, look func(backups.Copy) backu
 			}
 		}
 	}
+
 	c.History.Backup = nil
 	return c, news
 }
@@ -72,6 +77,7 @@ func BackupFinding(c model.Cluster, why string) model.Finding {
 			Text: fmt.Sprintf("%s, and the last verified one is %s old, more than the limit of %s (%s)%s", why, prose.Age(c.PlannedAt(), last.At),
 				prose.Duration(c.MaxAge), last.Origin(), last.ButUnseen()), Fix: fix}
 	}
+
 	return model.Finding{Level: model.Warn, Key: "backup-age", Volatile: true,
 		Text: fmt.Sprintf("%s: the last verified one is %s old (%s)%s", why, prose.Age(c.PlannedAt(), last.At), last.Origin(), last.ButUnseen())}
 }
@@ -161,6 +167,7 @@ func Recorded(c model.Cluster, id string) (backups.Archive, error) {
 		return backups.Archive{}, model.Refuse(see, "@%s has no archive with the ID %s: an archive has the ID of the run that made it",
 			c.Name, id)
 	}
+
 	a := c.History.Archives[i]
 	if a.Path == "" {
 		return a, leftNothing(c, a)

@@ -19,10 +19,12 @@ func WithBackupID(op model.Operation, r model.Request, c model.Cluster) (model.R
 	if op.ChooseLatest != nil {
 		return op.ChooseLatest(r, c)
 	}
+
 	id, err := LatestBackup(r, c, op.AnyCluster)
 	if err != nil {
 		return r, err
 	}
+
 	r.Args = slices.Clone(r.Args)
 	r.Args[i] = id
 	return r, nil
@@ -48,6 +50,7 @@ func LatestBackupOr(r model.Request, c model.Cluster, next model.Advice) (string
 		return "", model.Refuse(model.Advise("To use that backup, type %s.", model.Typed(byID.Command())),
 			"@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
 	}
+
 	if last := LastGood(c); last != nil {
 		return last.Run, nil
 	}
@@ -66,11 +69,13 @@ func LatestFile(p model.Param, c model.Cluster, host string) (string, error) {
 	if len(fitting) == 0 {
 		return "", model.Refuse(SeeBackups(c), "@%s has no verified backup named %s yet", c.Name, p.Files)
 	}
+
 	newest := PreferHost(c, fitting, host)[0]
 	a, err := NamedBackup(p, c, newest.Of, host)
 	if err == nil && a.Run != newest.Run {
 		err = model.Refuse(SeeBackups(c), "%s has no verified backup named %s", host, p.Files)
 	}
+
 	return newest.Run, err
 }
 
@@ -112,6 +117,7 @@ func NamedBackup(p model.Param, c model.Cluster, id, host string) (backups.Archi
 			fitting = append(fitting, a)
 		}
 	}
+
 	switch fitting = PreferHost(c, fitting, host); {
 	case len(fitting) == 1:
 		return Usable(c, fitting[0].Run)
@@ -122,5 +128,6 @@ func NamedBackup(p model.Param, c model.Cluster, id, host string) (backups.Archi
 		return backups.Archive{}, model.Refuse(SeeBackups(c),
 			"backup %s is %s, but %s must be a produced file named %s", id, named[0], p.Name, p.Files)
 	}
+
 	return backups.Archive{}, model.Refuse(SeeBackups(c), "@%s has no backup with the ID %s", c.Name, id)
 }

@@ -66,6 +66,7 @@ func MountFindings(c model.Cluster, node, dir string, now backups.Mount) (findin
 		findings = append(findings, model.Finding{Level: model.Warn, Text: dir + " on " + who + " is on the node's root filesystem",
 			Fix: model.Advise("Check whether something should be mounted there.")})
 	}
+
 	return findings
 }
 

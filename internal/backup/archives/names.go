@@ -55,6 +55,7 @@ func nameWith(a backups.Archive, about string) string {
 	if a.Verdict == backups.Suspect || a.AcceptedBy != "" {
 		suspect = ".suspect"
 	}
+
 	end := ".tgz"
 	if a.File != "" {
 		end = path.Ext(a.Path)
@@ -62,6 +63,7 @@ func nameWith(a backups.Archive, about string) string {
 			end = ".file"
 		}
 	}
+
 	prefix := "helion-export"
 	if a.File != "" && model.IsHostName(a.Node) {
 		prefix = "alsbot-backup"

@@ -35,6 +35,7 @@ func CopyPlaces(c model.Cluster) []CopyLocation {
 		if slices.ContainsFunc(all, func(p CopyLocation) bool { return p.Dir == dir }) {
 			return
 		}
+
 		word := onAlsbot
 		if !c.IsHosts() {
 			word = onAlsbotOfALS
@@ -42,20 +43,25 @@ func CopyPlaces(c model.Cluster) []CopyLocation {
 		if strings.HasPrefix(dir, "s3://") {
 			word = "s3"
 		}
+
 		count[word]++
 		if count[word] > 1 {
 			word = fmt.Sprintf("%s-%d", word, count[word])
 		}
+
 		all = append(all, CopyLocation{word, dir})
 	}
+
 	for _, to := range c.CopyTo {
 		add(strings.TrimSuffix(to.Dir, "/"))
 	}
+
 	for _, a := range c.History.Archives {
 		for _, one := range a.Copies {
 			add(one.Dir())
 		}
 	}
+
 	return all
 }
 
@@ -67,11 +73,13 @@ func PlaceOf(c model.Cluster, one backups.Copy) string {
 	if strings.HasPrefix(one.Place, source.RepositoryScheme) {
 		return InRestic
 	}
+
 	for _, p := range CopyPlaces(c) {
 		if p.Dir == one.Dir() {
 			return p.Word
 		}
 	}
+
 	return one.Place
 }
 
@@ -91,14 +99,17 @@ func CopyToRead(c model.Cluster, a backups.Archive, place string) (*backups.Copy
 	if place == OnItsNode || place == "" && (len(a.Copies) == 0 || goodOriginal) {
 		return nil, err
 	}
+
 	if place == "" {
 		best := slices.MinFunc(a.Copies, backups.Better)
 		return &best, nil
 	}
+
 	for i, one := range a.Copies {
 		if strings.Replace(PlaceOf(c, one), onAlsbotOfALS, onAlsbot, 1) == strings.Replace(place, onAlsbotOfALS, onAlsbot, 1) {
 			return &a.Copies[i], nil
 		}
 	}
+
 	return nil, model.Refuse(model.Advise("It is at: %s.", prose.ListOrNone(PlacesOf(c, a))), "backup %s has no copy at %q", a.Run, place)
 }

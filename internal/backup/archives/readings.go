@@ -36,6 +36,7 @@ func Batches(id model.StepID, all []backups.Archive) []Batch {
 		if a.Node == "" {
 			continue
 		}
+
 		count := 0 // The node has this many batches so far.
 		last := -1
 		for i, b := range out {
@@ -44,6 +45,7 @@ func Batches(id model.StepID, all []backups.Archive) []Batch {
 				count++
 			}
 		}
+
 		if last < 0 || len(out[last].Archives) == maxBatchSize {
 			part := id
 			if count > 0 {
@@ -52,8 +54,10 @@ func Batches(id model.StepID, all []backups.Archive) []Batch {
 			last = len(out)
 			out = append(out, Batch{Node: a.Node, ID: part})
 		}
+
 		out[last].Archives = append(out[last].Archives, a)
 	}
+
 	return out
 }
 
@@ -71,6 +75,7 @@ func Probes(c model.Cluster, id model.StepID, all []backups.Archive) []model.Ste
 		argv := backupsProbe.Command(args...)
 		steps = append(steps, b.ID.Probe(b.Node, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}
+
 	return steps
 }
 
@@ -93,11 +98,13 @@ func States(rs model.Results, id model.StepID, all []backups.Archive) map[string
 	for _, a := range all {
 		states[a.Run] = StateUnknown
 	}
+
 	for _, b := range Batches(id, all) {
 		r, ok := rs.Of(b.ID, b.Node)
 		if !ok || !r.OK() || r.Cut {
 			continue
 		}
+
 		seen := model.KeyValues(r.Output)
 		for i, a := range b.Archives {
 			switch found := seen["f"+strconv.Itoa(i)]; found {
@@ -118,6 +125,7 @@ func States(rs model.Results, id model.StepID, all []backups.Archive) map[string
 			}
 		}
 	}
+
 	return states
 }
 
@@ -132,6 +140,7 @@ func WithStates(c model.Cluster, states map[string]string) (model.Cluster, []bac
 		if IsPresent(states[a.Run]) {
 			a.Away = time.Time{}
 		}
+
 		switch state := states[a.Run]; {
 		case state == StateUnknown || state == stateHidden:
 			// Away marks that nobody can tell at present whether the archive is there. It isn't stored.
@@ -142,15 +151,18 @@ func WithStates(c model.Cluster, states map[string]string) (model.Cluster, []bac
 		case IsPresent(state) && a.Seen == backups.Missing:
 			found.Seen = backups.Present
 		}
+
 		if found.Seen != "" {
 			news = append(news, found)
 			a = a.With(found)
 		}
+
 		c.History.Archives[i] = a
 		if last != nil && a.Run == last.Run {
 			c.History.Backup = &a
 		}
 	}
+
 	if last != nil && !c.History.Backup.Good() {
 		good := goodBackups(c)
 		c.History.Backup = nil
@@ -158,6 +170,7 @@ func WithStates(c model.Cluster, states map[string]string) (model.Cluster, []bac
 			c.History.Backup = &good[0]
 		}
 	}
+
 	return c, news
 }
 
@@ -187,6 +200,7 @@ func ReadOutcome(a backups.Archive, where string, seen map[string]string) (state
 	case seen["state"] == "read":
 		return backups.Sound, "Intact: " + Unchanged(a, where)
 	}
+
 	return "", ""
 }
 

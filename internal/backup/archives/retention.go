@@ -23,9 +23,11 @@ func DecidePruning(keep backups.Keep, onHost int, there, all []backups.Archive, 
 	for id, decision := range backups.Retain(keep, there, now) {
 		decisions[id] = PruneDecision{Decision: decision}
 	}
+
 	if onHost == 0 {
 		return decisions
 	}
+
 	// The backups that have left count too. Among a node's few files, an old one would pass for a daily one long after its copies are gone.
 	existing := slices.Clone(there)
 	for _, a := range all {
@@ -34,6 +36,7 @@ func DecidePruning(keep backups.Keep, onHost int, there, all []backups.Archive, 
 			existing = append(existing, a)
 		}
 	}
+
 	own := backups.RetainOnHost(onHost, there, now)
 	for id, decision := range backups.Retain(keep, existing, now) {
 		switch onNode, isThere := own[id]; {
@@ -46,6 +49,7 @@ func DecidePruning(keep backups.Keep, onHost int, there, all []backups.Archive, 
 			decisions[id] = PruneDecision{Decision: onNode}
 		}
 	}
+
 	return decisions
 }
 

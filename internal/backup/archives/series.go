@@ -45,11 +45,13 @@ func LastRound(all []backups.Archive) (round []backups.Archive) {
 			newest[a.Node] = a
 		}
 	}
+
 	for _, a := range all {
 		if a.Source != nil && a.Of == newest[a.Node].Of {
 			round = append(round, a)
 		}
 	}
+
 	slices.SortFunc(round, func(a, b backups.Archive) int { return a.At.Compare(b.At) })
 	return round
 }
@@ -106,11 +108,13 @@ func Leftovers(all []backups.Archive) (left []backups.Archive) {
 			newest[a.Series()] = a.At
 		}
 	}
+
 	for _, a := range all {
 		if a.Leftover != "" && a.Gone == "" && a.At.Before(newest[a.Series()]) {
 			left = append(left, a)
 		}
 	}
+
 	return left
 }
 
@@ -124,11 +128,13 @@ func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan, withSimila
 			named[word] = word != ""
 		}
 	}
+
 	usesRestic := map[string]bool{}
 	for _, work := range p.Series {
 		named[work.Backup] = work.Backup != ""
 		usesRestic[work.Node] = usesRestic[work.Node] || work.Part.Snapshot != nil
 	}
+
 	for i, a := range c.History.Archives {
 		isSimilar := i < newest || named[a.SHA256]
 		if named[a.Run] || named[a.Of] || named[a.Path] || named[a.Leftover] || withSimilar && isSimilar {
@@ -138,6 +144,7 @@ func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan, withSimila
 			needed = append(needed, a)
 		}
 	}
+
 	return needed
 }
 
@@ -157,6 +164,7 @@ func Of(all []backups.Archive, name string) []backups.Archive {
 	if !path.IsAbs(name) && slices.ContainsFunc(all, func(a backups.Archive) bool { return IsNamed(a, name) }) {
 		fits = IsNamed
 	}
+
 	found := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return !fits(a, name) })
 	// After a merge of sources, the archives around a path go on where its own have ended.
 	var last time.Time
@@ -165,6 +173,7 @@ func Of(all []backups.Archive, name string) []backups.Archive {
 			last = a.Taken()
 		}
 	}
+
 	return slices.DeleteFunc(found, func(a backups.Archive) bool { return !IsNamed(a, name) && !last.IsZero() && !a.Taken().After(last) })
 }
 
@@ -181,6 +190,7 @@ func IsNamed(a backups.Archive, name string) bool {
 			names = append(names, container, container+"/"+a.Source.Database)
 		}
 	}
+
 	unquoted := func(text string) string { return strings.ReplaceAll(text, `"`, "") }
 	return name != "" && slices.ContainsFunc(names, func(one string) bool {
 		return unquoted(one) == unquoted(name) || (path.IsAbs(name) && one == path.Clean(name))

@@ -51,6 +51,7 @@ func Dropped(c model.Cluster, host string) []backups.Archive {
 			there = append(there, a)
 		}
 	}
+
 	decisions := backups.Retain(c.Keep, there, c.PlannedAt())
 	return slices.DeleteFunc(SnapshotsOf(c, host), func(a backups.Archive) bool { return !decisions[a.Run].Go || hasFile(a) })
 }

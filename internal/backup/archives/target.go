@@ -48,6 +48,7 @@ func (t TargetArg) Finding(probe model.Result, seen map[string]string, base stri
 		}
 		return stop(model.Advice{}, "%s on %s gave no answer", cmp.Or(probe.Step, TargetID.Label), who)
 	}
+
 	if seen["state"] == "missing" {
 		return stop(model.Advise("Create or mount it, or name another %s.", t.Word), "there is no directory %s on %s",
 			printed.QuotedName(seen["dir"], 255), who)
@@ -55,12 +56,14 @@ func (t TargetArg) Finding(probe model.Result, seen map[string]string, base stri
 	if err := model.CheckPath("the directory on "+who, model.KindPath, seen["real"]); err != nil {
 		return model.FindingOf(model.Stop, err), true
 	}
+
 	// /root is allowed as the default target, because it is the home of a login user who is root.
 	if s, own := precheck.SystemDir(seen["real"]); own && (t.Value != "" || s != "/root") {
 		f := model.FindingOf(model.Stop, precheck.RefuseSystemDir(seen["real"], s))
 		f.Fix.Reword = true
 		return f, true
 	}
+
 	switch {
 	case seen["state"] != "writable":
 		return stop(model.Advise("Give the login user write access there."), "%s on %s isn't writable", seen["real"], who)
@@ -71,5 +74,6 @@ func (t TargetArg) Finding(probe model.Result, seen map[string]string, base stri
 	case seen["temp"] != "absent":
 		return stop(model.Advise("Check it, then delete it."), "a file with the temporary name already exists in %s on %s", seen["real"], who)
 	}
+
 	return model.Finding{}, false
 }

@@ -68,6 +68,7 @@ func (s Transfers) Provide(out *model.Plan, c model.Cluster, rs model.Results) (
 		out.Findings.Add(model.Finding{Level: model.Warn, Key: "other-host", Subjects: []string{s[0].Node},
 			Text: fmt.Sprintf("Backup %s is from %s, and goes to %s", first.Run, HostOf(c, first), s[0].Node)})
 	}
+
 	for _, t := range s {
 		read, _ := rs.Of(t.own(probeFile), t.Node)
 		state, _ := ReadOutcome(t.Archive, "", model.KeyValues(read.Output))
@@ -80,6 +81,7 @@ func (s Transfers) Provide(out *model.Plan, c model.Cluster, rs model.Results) (
 			before = append(before, unchanged)
 			continue
 		}
+
 		t.noteCopy(out, c, state)
 		_, mount, findings := t.ReadTarget(rs)
 		out.Findings.Add(findings...)
@@ -89,6 +91,7 @@ func (s Transfers) Provide(out *model.Plan, c model.Cluster, rs model.Results) (
 		before = append(before, steps[:last]...)
 		after = []model.Step{steps[last].Tolerated()}
 	}
+
 	return paths, model.UniqueSteps(before), after
 }
 
@@ -121,6 +124,7 @@ func (t *Delivery) noteCopy(out *model.Plan, c model.Cluster, state string) {
 	case !t.isHome(c) && !c.IsHosts():
 		out.Findings.Add(t.Secrets(c)...)
 	}
+
 	if lost != "" && len(a.GoodCopies()) == 0 {
 		out.Findings.StopAt(a.Node, fmt.Sprintf("%s, and backup %s has no copy", lost, a.Run), SeeBackups(c))
 	} else if lost != "" {
@@ -135,6 +139,7 @@ func WithTransfers(v model.Verdict, c model.Cluster, p model.Plan, rs model.Resu
 		if s.Load == nil {
 			continue
 		}
+
 		a, _ := Recorded(c, s.Load.Archive) // The plan was made from this record.
 		brought := DeliveryVerdict(c, a, p, rs)
 		v.Archives = append(v.Archives, brought.Archives...)
@@ -146,12 +151,15 @@ func WithTransfers(v model.Verdict, c model.Cluster, p model.Plan, rs model.Resu
 			v.Account = model.VerdictContent{Wrong: []string{brought.Summary}, Touched: []string{"Nothing was restored"}}
 			return v.WithSummary()
 		}
+
 		if !used {
 			v.Account.Remarks = append(v.Account.Remarks, "alsbot used a copy of backup "+a.Run)
 		}
+
 		used = true
 		v.Account.Remarks = append(v.Account.Remarks, brought.Summary)
 		v = v.WithSummary()
 	}
+
 	return v
 }

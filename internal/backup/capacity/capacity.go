@@ -41,15 +41,18 @@ func Findings(b config.Backup, nodes, directories []Disk) (found model.Findings)
 	if keep.Off() {
 		return nil
 	}
+
 	onNodes := policy{keep: keep, onHost: b.FilesOnHost()}
 	if short := onNodes.overflows(nodes); len(short) > 0 {
 		found.Warn(onNodes.warning("on", short), fixOfNodes(b, onNodes, short).And(offerRestic(b, short)))
 	}
+
 	inCopies := policy{keep: keep}
 	if short := inCopies.overflows(directories); len(short) > 0 {
 		found.Warn(inCopies.warning("in", short), keepLess(keep, short).Or(model.Advise("Make room there, or choose another backup.fetch.")).
 			And(offerRestic(b, short)))
 	}
+
 	return found
 }
 
@@ -72,6 +75,7 @@ func (p policy) need(d Disk) int64 {
 		}
 		bytes += float64(s.Size) * float64(files+1+p.extraFiles)
 	}
+
 	return int64(min(bytes, 1<<62))
 }
 
@@ -84,6 +88,7 @@ func (p policy) warning(preposition string, short []Disk) string {
 	for _, d := range short {
 		names = append(names, d.Name)
 	}
+
 	first := short[0]
 	text := "Retention won't fit " + preposition + " " + prose.UpToThree(names) + ": it needs " + prose.Size(p.need(first))
 	if len(short) > 1 {
@@ -92,6 +97,7 @@ func (p policy) warning(preposition string, short []Disk) string {
 	if slices.ContainsFunc(first.Series, func(s Series) bool { return s.IsEstimate }) {
 		text += " unless the files compress well"
 	}
+
 	return text + ", and there is room for " + prose.Size(max(first.UsableSpace, 0))
 }
 
@@ -110,6 +116,7 @@ func generations(k backups.Keep, every time.Duration) int {
 		files += max(0, float64(count)-math.Ceil(covered/hours))
 		covered = max(covered, float64(count)*hours)
 	}
+
 	add(max(k.Last, int(math.Ceil(within/every.Hours()))), every)
 	add(k.Hourly, time.Hour)
 	add(k.Daily, day)

@@ -23,6 +23,7 @@ func fixOfNodes(b config.Backup, now policy, short []Disk) model.Advice {
 			return set(line).And(model.Advise("Older backups then stay only as copies."))
 		}
 	}
+
 	return model.Advise("Make room there, or set backup.directory to a larger disk.")
 }
 
@@ -39,10 +40,12 @@ func keepLess(now backups.Keep, short []Disk) model.Advice {
 			*count--
 		}
 	}
+
 	k.Daily = max(k.Daily, 1)
 	if len(policy{keep: k}.overflows(short)) > 0 {
 		return model.Advice{}
 	}
+
 	line := fmt.Sprintf("keep: {daily: %d, weekly: %d, monthly: %d}", k.Daily, k.Weekly, k.Monthly)
 	return set(line).And(model.Advise("That removes older backups everywhere. To keep them, make room instead."))
 }
@@ -57,6 +60,7 @@ func offerRestic(b config.Backup, short []Disk) model.Advice {
 			surplus -= s.Size
 		}
 	}
+
 	if surplus <= 0 {
 		return model.Advice{}
 	}

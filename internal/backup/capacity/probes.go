@@ -31,12 +31,14 @@ func ReadSpace(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
 	seen := model.KeyValues(res.Output)
 	free, err := strconv.ParseInt(seen["free"], 10, 64)
 	d = Disk{Name: model.NodeName(res.Node), UsableSpace: free}
+
 	// The groups are a file's size, its series, and its run or time.
 	form := `^file=(\d+) (helion-export-` + regexp.QuoteMeta(c.Name) + `)-(\d{8}T\d{6}Z)\.tgz$`
 	if c.IsHosts() {
 		form = `^file=(\d+) (` + regexp.QuoteMeta(res.Node) + `-.*-[0-9a-f]{8})-([a-z0-9]{10})\.[a-z.]+$`
 		d.UsableSpace -= reservedSpaceOf(prose.ParseBytes(seen["total"]))
 	}
+
 	files := regexp.MustCompile("(?m)"+form).FindAllStringSubmatch(string(res.Output), -1)
 	isCurrent := map[string]bool{}
 	for _, m := range files {
@@ -48,6 +50,7 @@ func ReadSpace(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
 			d.UsableSpace += prose.ParseBytes(m[1])
 		}
 	}
+
 	return d, err == nil && res.OK()
 }
 
@@ -64,6 +67,7 @@ func WeighProbes(c model.Cluster, host string) (probes []model.Step) {
 		}
 		probes = append(probes, probeWeigh.Probe(host, weighScript.Command(append(args, s.Names...)...)).Tolerated())
 	}
+
 	return probes
 }
 

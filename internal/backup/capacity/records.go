@@ -36,6 +36,7 @@ func (r Round) series(file backups.Archive) Series {
 			recent++
 		}
 	}
+
 	s.Every = day / time.Duration(max(1, (recent+3)/7))
 	return s
 }
@@ -47,15 +48,18 @@ func (r Round) Nodes(free map[string]int64) (disks []Disk) {
 		if !isKnown {
 			continue
 		}
+
 		name := model.NodeName(file.Node)
 		if file.Mount != nil && file.Mount.Remote() {
 			name = file.Mount.Source
 		}
+
 		i := slices.IndexFunc(disks, func(d Disk) bool { return d.Name == name })
 		if i < 0 {
 			i = len(disks)
 			disks = append(disks, Disk{Name: name, UsableSpace: space})
 		}
+
 		disks[i].Series = append(disks[i].Series, r.series(file))
 		disks[i].UsableSpace += file.Size
 		for _, a := range r.earlier[file.Series()] {
@@ -64,6 +68,7 @@ func (r Round) Nodes(free map[string]int64) (disks []Disk) {
 			}
 		}
 	}
+
 	return disks
 }
 

@@ -70,10 +70,12 @@ func ReadScale(output []byte, paths []string) Scale {
 			isWhole = true
 		}
 	}
+
 	left := map[Filesystem]int64{}
 	for path, size := range s.Sizes {
 		left[s.DiskOf(path)] -= size
 	}
+
 	for _, path := range slices.Backward(slices.Sorted(slices.Values(paths))) {
 		if _, isMeasured := s.Sizes[path]; !isMeasured && !isWhole {
 			d := s.DiskOf(path)
@@ -81,6 +83,7 @@ func ReadScale(output []byte, paths []string) Scale {
 			left[d] = -d.Used
 		}
 	}
+
 	return s
 }
 
@@ -94,6 +97,7 @@ func Choose(keep backups.Keep, hasCopies bool, options [][]Disk) (chosen, onHost
 	if keep.Off() {
 		return 0, 0
 	}
+
 	for _, policies := range [][]policy{{{keep: keep}, {keep: keep, onHost: 2}}, {{keep: keep, onHost: 1}}} {
 		for i, disks := range options {
 			for _, p := range policies {
@@ -103,6 +107,7 @@ func Choose(keep backups.Keep, hasCopies bool, options [][]Disk) (chosen, onHost
 			}
 		}
 	}
+
 	spare := func(disks []Disk) int64 {
 		least := int64(math.MaxInt64)
 		for _, d := range disks {
@@ -110,11 +115,13 @@ func Choose(keep backups.Keep, hasCopies bool, options [][]Disk) (chosen, onHost
 		}
 		return least
 	}
+
 	for i, disks := range options {
 		if spare(disks) > spare(options[chosen]) {
 			chosen = i
 		}
 	}
+
 	return chosen, 1
 }
 

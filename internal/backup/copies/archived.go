@@ -48,6 +48,7 @@ func (b *bucket) archived(name string, info minio.ObjectInfo) *ArchivedError {
 	if a.class == "INTELLIGENT_TIERING" { // Such an object moves back for good, and Amazon refuses a number of days.
 		request = "{}"
 	}
+
 	a.thaw = []string{"aws", "s3api", "restore-object", "--bucket", b.name, "--key", b.key(name), "--restore-request", request}
 	if endpoint := b.core.EndpointURL().String(); endpoint != amazon {
 		a.thaw = append(a.thaw, "--endpoint-url", endpoint)
@@ -60,10 +61,12 @@ func (b *bucket) archived(name string, info minio.ObjectInfo) *ArchivedError {
 func Dependable(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy) error {
 	ctx, cancel := context.WithTimeout(ctx, statTimeout)
 	defer cancel()
+
 	f, err := Open(ctx, cfg, cluster, c, 0)
 	if err != nil {
 		return err
 	}
+
 	_ = f.Close() // Nothing was written.
 	where, name := split(c.Place)
 	place, err := At(cfg, where)
@@ -71,6 +74,7 @@ func Dependable(ctx context.Context, cfg *config.Config, cluster config.Cluster,
 	if err != nil || !isBucket {
 		return err
 	}
+
 	info, err := b.stat(ctx, name)
 	if err == nil && info.Restore != nil {
 		return b.archived(name, info)

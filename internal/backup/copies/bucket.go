@@ -39,18 +39,22 @@ func openBucket(s config.S3, name, prefix string) (*bucket, error) {
 	if endpoint == "" {
 		endpoint = amazon
 	}
+
 	u, err := url.Parse(endpoint)
 	if err != nil {
 		return nil, fmt.Errorf("s3.endpoint: %w", err)
 	}
+
 	how := minio.BucketLookupAuto
 	if s.PathStyle {
 		how = minio.BucketLookupPath
 	}
+
 	creds, keys, err := credentialsOf(s)
 	if err != nil {
 		return nil, err
 	}
+
 	core, err := minio.NewCore(u.Host, &minio.Options{
 		Creds: creds, Secure: u.Scheme == "https", Region: s.Region, BucketLookup: how, MaxRetries: 6,
 	})
@@ -101,6 +105,7 @@ func (b *bucket) Begin(ctx context.Context, s model.Save) (Draft, error) {
 	if err := b.free(ctx, s); err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	out, in := io.Pipe()
 	u := &upload{b: b, name: s.Name, in: in, cancel: cancel, ended: make(chan struct{})}
@@ -114,6 +119,7 @@ func (b *bucket) Begin(ctx context.Context, s model.Save) (Draft, error) {
 		})
 		_ = out.CloseWithError(errors.Join(u.err, io.ErrClosedPipe)) // CloseWithError always returns nil.
 	}()
+
 	return u, nil
 }
 
@@ -146,18 +152,22 @@ func (u *upload) Write(p []byte) (int, error) {
 // storage has compared the MD5 of each part.
 func (u *upload) Keep() error {
 	defer u.cancel()
+
 	_ = u.in.Close() // Close always returns nil.
 	<-u.ended
 	if u.err != nil {
 		return u.b.explain("writing "+u.b.place(u.name), u.err)
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
+
 	size, err := u.b.Size(ctx, u.name)
 	if err == nil && size != u.sent {
 		err = errors.Join(fmt.Errorf("%s has %d bytes after %d were sent", u.b.place(u.name), size, u.sent),
 			u.b.core.RemoveObject(ctx, u.b.name, u.b.key(u.name), minio.RemoveObjectOptions{}))
 	}
+
 	return err
 }
 
@@ -181,10 +191,12 @@ func (b *bucket) Open(ctx context.Context, name string, offset int64) (io.ReadCl
 			return nil, fmt.Errorf("reading %s from byte %d: %w", b.place(name), offset, err)
 		}
 	}
+
 	r, _, _, err := b.core.GetObject(ctx, b.name, b.key(name), how)
 	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 		return nil, fmt.Errorf("%s: %w", b.place(name), fs.ErrNotExist)
 	}
+
 	if minio.ToErrorResponse(err).Code == minio.InvalidObjectState {
 		info, _ := b.stat(ctx, name) // The metadata only adds details.
 		return nil, b.archived(name, info)
@@ -218,6 +230,7 @@ func (b *bucket) stat(ctx context.Context, name string) (minio.ObjectInfo, error
 	if err != nil {
 		return info, b.explain("looking for "+b.place(name), err)
 	}
+
 	return info, nil
 }
 
@@ -240,15 +253,18 @@ func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error 
 	if err := b.Check(ctx, name, c); err != nil {
 		return err
 	}
+
 	// With versions, a removal would only hide a locked object.
 	mode, until, err := b.core.GetObjectRetention(ctx, b.name, b.key(name), "")
 	if err == nil && mode != nil && until != nil && until.After(time.Now()) {
 		return &LockedError{Place: c.Place, Until: *until}
 	}
+
 	hold, err := b.core.GetObjectLegalHold(ctx, b.name, b.key(name), minio.GetObjectLegalHoldOptions{})
 	if err == nil && *hold == minio.LegalHoldEnabled {
 		return &LockedError{Place: c.Place}
 	}
+
 	err = b.core.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{})
 	switch {
 	case err == nil:
@@ -257,6 +273,7 @@ func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error 
 	case strings.Contains(minio.ToErrorResponse(err).Message, "object lock"):
 		return &LockedError{Place: c.Place}
 	}
+
 	return b.explainRemoval(name, err)
 }
 
@@ -273,6 +290,7 @@ func (b *bucket) Tidy(ctx context.Context, before time.Time) error {
 func (b *bucket) abortUploads(ctx context.Context, prefix string, before time.Time) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	for up := range b.core.ListIncompleteUploads(ctx, b.name, prefix, true) {
 		if up.Err != nil {
 			return b.explain("looking for unfinished uploads in "+b.place(""), up.Err)
@@ -284,6 +302,7 @@ func (b *bucket) abortUploads(ctx context.Context, prefix string, before time.Ti
 			return b.explain("aborting an old upload in "+b.place(""), err)
 		}
 	}
+
 	return nil
 }
 

@@ -110,6 +110,7 @@ var ErrOther = errors.New("another file is there")
 func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backups.Copy) (backups.Copy, error) {
 	ctx, cancel := context.WithTimeout(ctx, statTimeout)
 	defer cancel()
+
 	found := backups.Copy{Place: c.Place, SeenAt: time.Now().UTC().Round(0)}
 	where, name := split(c.Place)
 	place, err := At(cfg, where)
@@ -117,6 +118,7 @@ func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backup
 	if err == nil {
 		size, err = place.Size(ctx, name)
 	}
+
 	if errors.Is(err, fs.ErrNotExist) {
 		_, _, remote := config.Bucket(where)
 		hasOther := func(other backups.Copy) bool {
@@ -127,6 +129,7 @@ func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backup
 			_, err := place.Size(ctx, name)
 			return err == nil
 		}
+
 		why := away(c)
 		switch {
 		case why != nil:
@@ -138,6 +141,7 @@ func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backup
 			err = errors.New("none of the copies on record is there. Check that the directory is mounted")
 		}
 	}
+
 	switch {
 	case err != nil:
 		found.Away = found.SeenAt
@@ -146,6 +150,7 @@ func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backup
 	default:
 		found.Seen = backups.Altered
 	}
+
 	return found, err
 }
 
@@ -159,6 +164,7 @@ func Open(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 			err = cmp.Or(away(c), err)
 		}
 	}()
+
 	place, err := At(cfg, where)
 	if err != nil {
 		return nil, err
@@ -166,27 +172,32 @@ func Open(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	if !c.Encrypted {
 		return place.Open(ctx, name, offset)
 	}
+
 	id := identityOf(cfg, cluster)
 	if id == "" {
 		return nil, fmt.Errorf("%s is encrypted, and %w. Set clusters[].backup.age_identity of %s, and restart alsbot",
 			c.Place, ErrNoKey, cluster.Name)
 	}
+
 	f, err := place.Open(ctx, name, 0)
 	if err != nil {
 		return nil, err
 	}
+
 	raw := &source{ctx: ctx, r: f}
 	plain, err := Decrypt(raw, id)
 	if err == nil {
 		plain = unsealed{plain, raw}
 		_, err = io.CopyN(io.Discard, plain, offset)
 	}
+
 	if raw.bad != nil {
 		err = raw.bad
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("decrypting %s with clusters[].backup.age_identity of %s: %w", c.Place, cluster.Name, err), f.Close())
 	}
+
 	return struct {
 		io.Reader
 		io.Closer
@@ -215,6 +226,7 @@ func Best(ctx context.Context, cfg *config.Config, cluster config.Cluster, a bac
 		}
 		bad = errors.Join(bad, err)
 	}
+
 	if bad == nil {
 		bad = fmt.Errorf("backup %s has no good copy outside its node. To make one, type `alsbot do \"backups fetch %s @%s\"`",
 			a.Run, a.Run, a.Cluster)

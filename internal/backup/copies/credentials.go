@@ -25,6 +25,7 @@ func credentialsOf(s config.S3) (*credentials.Credentials, keyNames, error) {
 	if s.AccessKey != "" || s.SecretKey != "" {
 		return credentials.NewStaticV4(s.AccessKey.Reveal(), s.SecretKey.Reveal(), ""), keyNames{"s3.access_key", "s3.secret_key"}, nil
 	}
+
 	for _, env := range []struct {
 		credentials.Provider
 		keyNames
@@ -39,6 +40,7 @@ func credentialsOf(s config.S3) (*credentials.Credentials, keyNames, error) {
 			return nil, keyNames{}, fmt.Errorf("%s and %s go together: set both or none", env.access, env.secret)
 		}
 	}
+
 	r, err := newRole(s.Region)
 	if err != nil {
 		return nil, keyNames{}, err
@@ -58,6 +60,7 @@ func newRole(region string) (role, error) {
 	if err != nil {
 		return role{}, err
 	}
+
 	if proxy := transport.Proxy; proxy != nil {
 		transport.Proxy = func(r *http.Request) (*url.URL, error) {
 			// A metadata service must not be reached through a proxy, which would see the credentials or answer with its own.
@@ -67,6 +70,7 @@ func newRole(region string) (role, error) {
 			return proxy(r)
 		}
 	}
+
 	transport.DisableKeepAlives = true
 	iam := &credentials.IAM{Client: &http.Client{Transport: transport, Timeout: roleWait}, Region: region}
 	container := os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") + os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")
@@ -77,6 +81,7 @@ func newRole(region string) (role, error) {
 	default:
 		iam.Endpoint = strings.TrimSuffix(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")
 	}
+
 	return role{iam}, nil
 }
 

@@ -61,11 +61,13 @@ func (d directory) FreeSpace(ctx context.Context) (model.CopyLocation, error) {
 				h.Parts[whole] = info.Size()
 			}
 		}
+
 		return h, nil
 	}, nil)
 	if err != nil {
 		space.Free = -1
 	}
+
 	return space, err
 }
 
@@ -160,6 +162,7 @@ func (d directory) Size(ctx context.Context, name string) (int64, error) {
 	if !info.Mode().IsRegular() {
 		return -1, nil
 	}
+
 	return info.Size(), nil
 }
 
@@ -185,6 +188,7 @@ func removeParts(root *os.Root, before time.Time) error {
 		return err
 	}
 	defer list.Close() //nolint:errcheck // it was only read
+
 	names, err := list.Readdirnames(-1)
 	for _, name := range names {
 		whole, isPart := PartOf(name)
@@ -198,6 +202,7 @@ func removeParts(root *os.Root, before time.Time) error {
 			err = errors.Join(err, root.Remove(name))
 		}
 	}
+
 	return err
 }
 

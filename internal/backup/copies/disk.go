@@ -39,6 +39,7 @@ func ask[T any](ctx context.Context, d directory, call func() (T, error), releas
 	if d.hangs() {
 		return none, d.silent()
 	}
+
 	var result T
 	var err error
 	if abandoned := d.await(ctx, forNames, func() { result, err = call() }, func() {
@@ -48,6 +49,7 @@ func ask[T any](ctx context.Context, d directory, call func() (T, error), releas
 	}); abandoned != nil {
 		return none, abandoned
 	}
+
 	return result, err
 }
 
@@ -58,9 +60,11 @@ func (d directory) await(ctx context.Context, p patience, call, late func()) err
 		defer close(done)
 		call()
 	}()
+
 	if closesWithin(done, min(grace, p.silence/10)) {
 		return nil
 	}
+
 	verdict := make(chan error, 1)
 	go func() { verdict <- d.watch(p, done) }() // The watch outlives ctx, so that a hang is always noted.
 	var err error
@@ -75,6 +79,7 @@ func (d directory) await(ctx context.Context, p patience, call, late func()) err
 			late()
 		}()
 	}
+
 	return err
 }
 
@@ -99,6 +104,7 @@ func (d directory) watch(p patience, done <-chan struct{}) error {
 			defer close(alive)
 			d.touch()
 		}()
+
 		select {
 		case <-done:
 			return nil
@@ -106,10 +112,12 @@ func (d directory) watch(p patience, done <-chan struct{}) error {
 			return d.noteHang(mounts, done)
 		case <-alive:
 		}
+
 		if closesWithin(done, pause) {
 			return nil
 		}
 	}
+
 	return d.noteHang(mounts, done)
 }
 

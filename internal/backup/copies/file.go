@@ -63,12 +63,14 @@ func (f *file) open() (err error) {
 			}
 		}
 	}
+
 	if info, err := f.dir.Lstat(name); err == nil && !info.Mode().IsRegular() {
 		return f.other(name)
 	}
 	if f.File, err = f.dir.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return fmt.Errorf("on the alsbot host: %w", withRemedy(err, f.expectedSize.Dir))
 	}
+
 	if !f.whole {
 		err = hold(f.dir, f.File, name)
 	}
@@ -78,6 +80,7 @@ func (f *file) open() (err error) {
 	if err != nil {
 		return errors.Join(fmt.Errorf("on the alsbot host: %w", err), f.Close())
 	}
+
 	return nil
 }
 
@@ -101,6 +104,7 @@ func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("reading what is in %s on the alsbot host: %w", f.expectedSize.Dir, err)
 	}
+
 	return f.off, nil
 }
 
@@ -135,6 +139,7 @@ func (f *file) write(p []byte) (int, error) {
 			return 0, errors.Join(err, f.drop())
 		}
 	}
+
 	n, err := f.File.Write(p)
 	f.off += int64(n)
 	f.loose += int64(n)
@@ -145,6 +150,7 @@ func (f *file) write(p []byte) (int, error) {
 		f.synced = make(chan error, 1)
 		go func(done chan<- error) { done <- f.Sync() }(f.synced)
 	}
+
 	return n, f.trouble(err)
 }
 
@@ -187,6 +193,7 @@ func (f *file) keep() error {
 	if err := f.trouble(errors.Join(f.awaitSync(), f.Sync())); err != nil {
 		return err
 	}
+
 	err := hold(f.dir, f.File, PartName(f.expectedSize.Name))
 	if err == nil {
 		err = f.dir.Rename(PartName(f.expectedSize.Name), f.expectedSize.Name)
@@ -197,6 +204,7 @@ func (f *file) keep() error {
 	if err != nil {
 		return fmt.Errorf("on the alsbot host: %w", err)
 	}
+
 	return f.close()
 }
 

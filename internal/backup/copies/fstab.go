@@ -45,6 +45,7 @@ func barePoint(dir, fstab, mounts string) string {
 			return listed
 		}
 	}
+
 	return ""
 }
 

@@ -28,6 +28,7 @@ func (b *bucket) putAtGoogle(ctx context.Context, key string, from io.Reader, op
 	if err != nil {
 		return err
 	}
+
 	parts, err := b.putParts(ctx, key, id, from, make([]byte, opts.PartSize))
 	if err == nil {
 		_, err = b.core.CompleteMultipartUpload(ctx, b.name, key, id, parts, minio.PutObjectOptions{})
@@ -38,6 +39,7 @@ func (b *bucket) putAtGoogle(ctx context.Context, key string, from io.Reader, op
 		// If the abort fails, the next upload of this object or Tidy repeats it.
 		_ = b.core.AbortMultipartUpload(last, b.name, key, id)
 	}
+
 	return err
 }
 
@@ -48,16 +50,20 @@ func (b *bucket) putParts(ctx context.Context, key, id string, from io.Reader, b
 		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil, err
 		}
+
 		if n == 0 && len(parts) > 0 {
 			break
 		}
+
 		sum := md5.Sum(buffer[:n]) //nolint:gosec // see the import
 		part, err := b.core.PutObjectPart(ctx, b.name, key, id, len(parts)+1, bytes.NewReader(buffer[:n]), int64(n),
 			minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(sum[:]), DisableContentSha256: true})
 		if err != nil {
 			return nil, err
 		}
+
 		parts = append(parts, minio.CompletePart{PartNumber: part.PartNumber, ETag: part.ETag})
 	}
+
 	return parts, nil
 }

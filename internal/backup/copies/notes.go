@@ -27,6 +27,7 @@ func (d directory) List(ctx context.Context, folder string) (map[string]int64, e
 		defer root.Close() //nolint:errcheck // Closing a directory loses no data.
 		return root.OpenFile(path.Join(".", folder), os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	}, func(f *os.File) { _ = f.Close() })
+
 	sizes := map[string]int64{}
 	switch {
 	case errors.Is(err, errDirectory):
@@ -47,6 +48,7 @@ func (d directory) List(ctx context.Context, folder string) (map[string]int64, e
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", path.Join(string(d), folder), err)
 	}
+
 	return sizes, nil
 }
 
@@ -72,12 +74,14 @@ func (d directory) writeNote(root *os.Root, name string, content []byte) error {
 	if err := root.MkdirAll(path.Dir(name), 0o700); err != nil {
 		return withRemedy(err, string(d))
 	}
+
 	part := path.Join(path.Dir(name), PartName(path.Base(name)))
 	_ = root.Remove(part) // If a crash has left one and it stays, the next call reports that.
 	f, err := root.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return withRemedy(err, string(d))
 	}
+
 	_, err = f.Write(content)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return errors.Join(err, root.Remove(part))
@@ -106,6 +110,7 @@ func (b *bucket) List(ctx context.Context, folder string) (map[string]int64, err
 			sizes[name] = info.Size
 		}
 	}
+
 	return sizes, ctx.Err()
 }
 

@@ -80,14 +80,17 @@ func (o *output) pieces(ctx context.Context, name string) ([]piece, error) {
 	if err := o.check(ctx, name); err != nil {
 		return nil, err
 	}
+
 	o.mu.Lock()
 	all, ok := o.known[name]
 	o.mu.Unlock()
 	if ok {
 		return all, nil
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	for info := range o.core.ListObjectsIter(ctx, o.name, minio.ListObjectsOptions{Prefix: o.key(name) + "/"}) {
 		if info.Err != nil {
 			return nil, o.trouble("reading", name, info.Err)
@@ -96,6 +99,7 @@ func (o *output) pieces(ctx context.Context, name string) ([]piece, error) {
 			all = append(all, piece{from, info.Size})
 		}
 	}
+
 	slices.SortFunc(all, func(a, b piece) int { return cmp.Compare(a.from, b.from) })
 	o.remember(name, all)
 	return all, nil
@@ -139,6 +143,7 @@ func (o *output) WriteBlob(ctx context.Context, name string, offset int64, p []b
 		minio.PutObjectOptions{DisableMultipart: true}); err != nil {
 		return o.trouble("writing", name, err)
 	}
+
 	now := slices.DeleteFunc(slices.Clone(all), func(q piece) bool { return q.from == offset })
 	now = append(now, piece{offset, int64(len(p))})
 	slices.SortFunc(now, func(a, b piece) int { return cmp.Compare(a.from, b.from) })
@@ -150,6 +155,7 @@ func (o *output) ReadBlob(ctx context.Context, name string, offset int64, p []by
 	if offset < 0 {
 		return 0, fmt.Errorf("reading output %s: offset %d is negative", name, offset)
 	}
+
 	all, err := o.pieces(ctx, name)
 	for err == nil && n < len(p) {
 		at := offset + int64(n)
@@ -157,13 +163,16 @@ func (o *output) ReadBlob(ctx context.Context, name string, offset int64, p []by
 		for i >= 0 && (all[i].from > at || at >= all[i].from+all[i].size) {
 			i--
 		}
+
 		if i < 0 {
 			break
 		}
+
 		var got int
 		got, err = o.readPiece(ctx, name, all[i], at, p[n:])
 		n += got
 	}
+
 	if err == nil && n == 0 && len(p) > 0 {
 		return 0, io.EOF
 	}
@@ -176,11 +185,13 @@ func (o *output) readPiece(ctx context.Context, name string, from piece, at int6
 	if err := opts.SetRange(at-from.from, at-from.from+int64(len(p))-1); err != nil {
 		return 0, err
 	}
+
 	r, _, _, err := o.core.GetObject(ctx, o.name, o.object(name, from.from), opts)
 	if err != nil {
 		return 0, o.trouble("reading", name, err)
 	}
 	defer r.Close()
+
 	n, err := io.ReadFull(r, p)
 	if err != nil {
 		return n, o.trouble("reading", name, err)
@@ -192,14 +203,18 @@ func (o *output) DeleteBlob(ctx context.Context, name string) error {
 	if err := o.check(ctx, name); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	objects := o.core.Client.ListObjects(ctx, o.name, minio.ListObjectsOptions{Prefix: o.key(name) + "/", Recursive: true})
 	for bad := range o.core.RemoveObjects(ctx, o.name, objects, minio.RemoveObjectsOptions{}) {
 		return o.trouble("deleting", name, bad.Err)
 	}
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	delete(o.known, name)
 	return nil
 }

@@ -37,6 +37,7 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	if err != nil {
 		return ReadResult{}, err
 	}
+
 	size, err := place.Size(ctx, name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -46,6 +47,7 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	case size < 0:
 		return ReadResult{State: Other}, nil
 	}
+
 	sum := sha256.New()
 	n := int64(0)
 	f, err := Open(ctx, cfg, cluster, c, 0)
@@ -53,6 +55,7 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 		defer f.Close()
 		n, err = io.CopyBuffer(sum, Unhurried(ctx, f), make([]byte, 1<<20))
 	}
+
 	switch {
 	case errors.Is(err, ErrDamaged):
 		return ReadResult{State: Damaged}, nil
@@ -61,6 +64,7 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	case err != nil:
 		return ReadResult{}, fmt.Errorf("reading %s, after %d bytes: %w", c.Place, n, err)
 	}
+
 	return ReadResult{Whole, hex.EncodeToString(sum.Sum(nil))}, nil
 }
 

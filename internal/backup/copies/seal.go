@@ -32,12 +32,14 @@ func Create(ctx context.Context, cfg *config.Config, s model.Save) (*Writer, err
 	if err != nil {
 		return nil, err
 	}
+
 	var to []age.Recipient
 	if len(s.Recipients) > 0 {
 		if to, err = age.ParseRecipients(strings.NewReader(strings.Join(s.Recipients, "\n"))); err != nil {
 			return nil, fmt.Errorf("reading the recipients of an encrypted copy: %w", err)
 		}
 	}
+
 	w := &Writer{expected: s, sum: sha256.New()}
 	w.draft, err = place.Begin(ctx, s)
 	if err != nil || to == nil {
@@ -46,6 +48,7 @@ func Create(ctx context.Context, cfg *config.Config, s model.Save) (*Writer, err
 	if w.seal, err = age.Encrypt(sealed{w}, to...); err != nil {
 		return nil, errors.Join(fmt.Errorf("encrypting a copy: %w", err), w.draft.Drop())
 	}
+
 	return w, nil
 }
 
@@ -113,6 +116,7 @@ func Decrypt(r io.Reader, identity string) (io.Reader, error) {
 		// err is left out, because it may quote the secret.
 		return nil, errors.New("this isn't an age identity: it needs a line that begins with AGE-SECRET-KEY-")
 	}
+
 	raw := &source{ctx: context.Background(), r: r}
 	plain, err := age.Decrypt(raw, ids...)
 	if raw.bad != nil {
@@ -124,6 +128,7 @@ func Decrypt(r io.Reader, identity string) (io.Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	return plain, nil
 }
 

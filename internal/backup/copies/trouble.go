@@ -53,6 +53,7 @@ func (b *bucket) explain(doing string, err error) error {
 	if errors.Is(err, context.Canceled) || errors.As(err, new(noCredentialsError)) {
 		return fmt.Errorf("%s: %w", doing, err)
 	}
+
 	var r minio.ErrorResponse
 	if !errors.As(err, &r) {
 		return fmt.Errorf("%s: no answer from %s (s3.endpoint): %w", doing, b.core.Client.EndpointURL().Host, err)
@@ -60,6 +61,7 @@ func (b *bucket) explain(doing string, err error) error {
 	if isBucketLock(r) {
 		return fmt.Errorf("%s: %w while they are locked (%s)", doing, ErrUndeletable, r.Code)
 	}
+
 	what := ""
 	switch r.Code {
 	case "NoSuchBucket":
@@ -77,6 +79,7 @@ func (b *bucket) explain(doing string, err error) error {
 	case "QuotaExceeded", "XMinioStorageFull", "XMinioAdminBucketQuotaExceeded", "EntityTooLarge", "InsufficientStorage":
 		what = "the storage has no room for it"
 	}
+
 	switch {
 	case what != "":
 	case r.StatusCode == http.StatusInsufficientStorage:
@@ -86,5 +89,6 @@ func (b *bucket) explain(doing string, err error) error {
 	default:
 		return fmt.Errorf("%s: the storage answered: %w", doing, err)
 	}
+
 	return fmt.Errorf("%s: %s (%s)", doing, what, r.Code)
 }

@@ -69,6 +69,7 @@ func (b *bucket) Try(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	// A locked sample may be old enough for archive storage.
 	if _, err := b.ReadNote(ctx, name, int64(len(sample))); err != nil && !errors.As(err, new(*ArchivedError)) {
 		return err
@@ -92,6 +93,7 @@ func (b *bucket) placeSample(ctx context.Context, name string) (string, error) {
 	if errors.Is(err, ErrUndeletable) { // Only the lock is in the way. Another file would stay too.
 		return name, nil
 	}
+
 	name += "-" + rand.Text()
 	return name, writeSample(ctx, b, "", name)
 }

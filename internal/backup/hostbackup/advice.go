@@ -46,10 +46,12 @@ func OfferCopy(r model.Request, c model.Cluster) model.Advice {
 			r.Args = []string{all[0].Run}
 		}
 	}
+
 	a, err := archives.Recorded(c, r.Arg(0))
 	if err != nil || len(a.GoodCopies()) == 0 || r.Has(flagUndo) {
 		return model.Advice{}
 	}
+
 	command := r.Operation + " " + a.Run
 	if r.Has(flagFile) {
 		command += " --file " + model.Quote(r.Flag(flagFile))

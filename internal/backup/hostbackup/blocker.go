@@ -74,6 +74,7 @@ func blockerOf(res model.Result) blocker {
 	if profile, ok := notes.Of(source.AppArmor); ok {
 		problem.fix = model.Advise("AppArmor may forbid its directory in /var/tmp. Check the profile %s.", profile.Names())
 	}
+
 	switch {
 	case res.Key == "":
 		return blocker{why: "its step didn't run"}
@@ -96,6 +97,7 @@ func blockerOf(res model.Result) blocker {
 	case seen["why"] != "":
 		problem.why += ": " + printed.Quotation(seen["why"], maxQuoted)
 	}
+
 	if seen["problem"] == "dump" { // The dumper doesn't read a password that is only in the group [mysql].
 		problem.fix = allowLogin(seen["why"])
 	}
@@ -121,6 +123,7 @@ func immovable(notes source.Notes) blocker {
 			model.Advise("If you want to repair it later, copy its files from the server's data directory. " +
 				"Then drop it with DROP TABLE, and restore again.")}
 	}
+
 	if tables, ok := notes.Of(source.Outside); ok {
 		return blocker{"the live table " + tables.Names() + " has a DATA DIRECTORY, and the server would lose it in the switch",
 			model.Advise("Restore with --beside. Or dump the table if you need its rows, drop it with DROP TABLE, and restore again.")}
@@ -129,6 +132,7 @@ func immovable(notes source.Notes) blocker {
 		return blocker{"the foreign key " + keys.Names() + " would follow its table into the old database",
 			model.Advise("Restore with --beside. Or drop that key with ALTER TABLE, restore again, and add the key afterwards.")}
 	}
+
 	return blocker{}
 }
 
@@ -142,17 +146,20 @@ func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[st
 	if work.Blocker != "" {
 		return nil, blocker{work.Blocker, work.Fix}
 	}
+
 	res, ran := resultOf(work, rs)
 	seen := model.KeyValues(res.Output)
 	if ran && res.OK() {
 		return seen, blocker{}
 	}
+
 	// A failed preparation or a lost contact explains all later failures.
 	for _, earlier := range rs {
 		if (earlier.Key == stepPrepare.Key && !earlier.OK()) || (!ran && earlier.Cause == cause.Unreachable) {
 			return nil, blockerOf(earlier)
 		}
 	}
+
 	o := blockerOf(res)
 	if s := work.Part.Snapshot; s != nil {
 		o = repository{c.Name, work.Node, s.Repository}.blockerOf(res)
@@ -163,6 +170,7 @@ func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[st
 	if seen["problem"] == "path" && len(work.Part.Paths) == 1 {
 		o.fix = ifLost(work.Node, work.Part.Paths[0])
 	}
+
 	return seen, o
 }
 
@@ -211,6 +219,7 @@ func (f *failures) details() string {
 	if len(f.causes) < 2 || (len(f.causes) <= model.MaxProblems && !slices.ContainsFunc(f.causes, isCounted)) {
 		return ""
 	}
+
 	var b strings.Builder
 	for _, o := range f.causes {
 		b.WriteString("\n" + prose.Sentence(o.why) + "\n")
@@ -218,6 +227,7 @@ func (f *failures) details() string {
 			b.WriteString("  " + work.Part.Name() + " on " + work.Node + "\n")
 		}
 	}
+
 	return b.String()
 }
 

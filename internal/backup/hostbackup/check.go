@@ -22,6 +22,7 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 		for _, s := range sources {
 			paths = append(paths, s.Scope().Paths...)
 		}
+
 		if len(sources) > 0 {
 			probes = append(probes, siteOf(c, host).inspectForBackup(c, nil, paths...))
 		}
@@ -29,6 +30,7 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 			probes = append(probes, r.probe(c, host))
 		}
 	}
+
 	return probes
 }
 
@@ -39,14 +41,17 @@ func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.
 	series := 0
 	absentOn := map[string][]string{}
 	byNode := rs.ByNode()
+
 	for _, host := range c.NodeNames() {
 		if len(byNode[host]) == 0 {
 			continue
 		}
+
 		l := listSeries(c, readHost(c, host, byNode[host]), nil)
 		series += len(l.series)
 		r, _ := repositoryOn(c, host)
 		opened, _ := byNode[host].Of(probeRepository, host)
+
 		for _, work := range l.series {
 			if work.Blocker != "" {
 				failed.add(work, blocker{work.Blocker, work.Fix})
@@ -54,18 +59,22 @@ func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.
 				failed.add(work, r.blockerOf(opened))
 			}
 		}
+
 		for _, path := range prose.Unique(l.absent) {
 			absentOn[path] = append(absentOn[path], host)
 		}
+
 		for _, f := range l.remarks {
 			if f.Key == findingUntested || f.Key == findingLimited {
 				remarks.Add(f)
 			}
 		}
 	}
+
 	for _, path := range slices.Sorted(maps.Keys(absentOn)) {
 		blockers.Add(absentPath(c, path, absentOn[path]))
 	}
+
 	for _, o := range failed.causes {
 		f := model.Finding{Level: model.Warn, Text: failed.sentence("alsbot can't back up", o), Fix: o.fix}
 		for _, work := range failed.of[o.why] {
@@ -73,6 +82,7 @@ func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.
 		}
 		blockers.Add(f)
 	}
+
 	if series > source.MaxSeries {
 		remarks.Warn(fmt.Sprintf("backup.sources has %d series, and `backup` takes at most %d", series, source.MaxSeries), divideCluster(c))
 	}
@@ -92,6 +102,7 @@ func absentPath(c model.Cluster, path string, hosts []string) model.Finding {
 	if len(others) > 0 {
 		fix = model.Advise("If it doesn't belong there, move it to its own entry of backup.sources, with `on: [%s]`.", strings.Join(others, ", "))
 	}
+
 	return model.Finding{Level: model.Warn, Nodes: hosts, Fix: fix,
 		Text: printed.QuotedName(path, maxQuoted) + " doesn't exist on " + prose.List(hosts)}
 }

@@ -42,6 +42,7 @@ func (state containerState) blocker(server source.Part, refusal string) blocker 
 	otherContainer := model.Advise("Name the container of the database server itself. For an image that can't work, see %s#limits.",
 		pageOfContainers)
 	quoted := printed.Quotation(refusal, maxQuoted)
+
 	switch state {
 	case containerOnline:
 		return blocker{}

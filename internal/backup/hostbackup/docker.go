@@ -61,6 +61,7 @@ func (d *dockerFacts) readDocker(key string, words [6]string) bool {
 	if n := len(d.volumes); n > 0 {
 		lastVolume = &d.volumes[n-1]
 	}
+
 	switch key {
 	case "docker":
 		d.docker = containerState(words[0])
@@ -98,6 +99,7 @@ func (d *dockerFacts) readDocker(key string, words [6]string) bool {
 	default:
 		return false
 	}
+
 	return true
 }
 
@@ -118,6 +120,7 @@ func (d *dockerFacts) containerOf(stack, service, name string) (container, bool)
 			return c.stack == stack && c.service == service && strings.HasSuffix(c.name, number)
 		})
 	}
+
 	if i < 0 {
 		return container{}, false
 	}

@@ -82,13 +82,16 @@ func (l *listing) earlierBackups(part source.Part, orphans []backups.Archive) (o
 			own = append(own, a)
 		}
 	}
+
 	if len(own) > 0 && (!isEmpty(own[0]) || own[0].AcceptedBy != "") {
 		return own
 	}
+
 	all := l.verified
 	if len(own) == 0 { // A host that has had its own database all along doesn't replace one that leaves.
 		all = slices.Concat(all, orphans)
 	}
+
 	i := slices.IndexFunc(all, func(a backups.Archive) bool {
 		return l.continues(part, *a.Source) && (a.Node != l.host.host || !l.backsUp(a.File))
 	})
@@ -125,6 +128,7 @@ func (l *listing) ifEmpty(path string) []string {
 	if slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.Notes.Has(source.MayBeEmpty, path) }) {
 		return []string{"--may-be-empty"}
 	}
+
 	i := slices.IndexFunc(l.verified, func(a backups.Archive) bool {
 		return a.Source.Kind == source.Paths && slices.Contains(a.Source.Paths, path) && !a.Notes.Has(source.NoPath, path)
 	})
@@ -141,6 +145,7 @@ func (l *listing) ifEmpty(path string) []string {
 		}
 		return []string{"--had-files"}
 	}
+
 	// Adopted records and those of 1.4.0 don't note empty paths, so only the archive can tell.
 	return []string{"--compare=" + l.verified[i].Path}
 }

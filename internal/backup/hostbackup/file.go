@@ -58,6 +58,7 @@ func toSearch(r model.Request, c model.Cluster) (all []backups.Archive, host str
 	if searchesAll(r) {
 		return backupsWithPath(r, c)
 	}
+
 	a, host, err := namedBackup(r, c)
 	switch file := wantedPath(r); {
 	case err != nil:
@@ -68,6 +69,7 @@ func toSearch(r model.Request, c model.Cluster) (all []backups.Archive, host str
 		err = model.Refuse(offerSearch(c, a, file), "backup %s doesn't have %s: it has only %s", a.Run, source.Quoted(file),
 			listPaths(savedPaths(a)))
 	}
+
 	return []backups.Archive{a}, host, err
 }
 
@@ -85,6 +87,7 @@ func backupsWithPath(r model.Request, c model.Cluster) (all []backups.Archive, h
 	if err := c.RequireNode(host); err != nil {
 		return nil, "", err
 	}
+
 	var saved, hosts []string
 	var ofOthers []backups.Archive
 	for _, a := range archives.Of(archives.Listed(c), r.Flag(archives.FlagOf)) {
@@ -100,6 +103,7 @@ func backupsWithPath(r model.Request, c model.Cluster) (all []backups.Archive, h
 			hosts = append(hosts, a.Node)
 		}
 	}
+
 	switch hosts = slices.Compact(slices.Sorted(slices.Values(hosts))); {
 	case len(hosts) == 1:
 		return all, hosts[0], nil
@@ -117,6 +121,7 @@ func backupsWithPath(r model.Request, c model.Cluster) (all []backups.Archive, h
 	case len(saved) == 0:
 		return nil, "", model.Refuse(archives.SeeBackups(c), "@%s has no backup of files", c.Name)
 	}
+
 	next := model.Advise("Name one of those paths, or something below it. To save more, add it to `paths` in backup.sources.")
 	return nil, "", model.Refuse(next.NeedingOtherWords(), "no backup has %s: the backups have only %s", source.Quoted(file), listPaths(saved))
 }
@@ -126,6 +131,7 @@ func chooseHost(r model.Request, c model.Cluster, hosts []string) model.Advice {
 	if len(hosts) > model.MaxOffers {
 		return model.Advise("Choose the host with --node: %s.", prose.List(hosts)).NeedingOtherWords()
 	}
+
 	var commands []model.Typed
 	for _, host := range hosts {
 		flags := map[string][]string{}
@@ -134,6 +140,7 @@ func chooseHost(r model.Request, c model.Cluster, hosts []string) model.Advice {
 		onHost := model.Request{Operation: r.Operation, Args: r.Args, Flags: flags, Cluster: c.Name}
 		commands = append(commands, model.Typed(onHost.Command()))
 	}
+
 	next := model.Offer("Choose the host: %s.", commands...)
 	next.Buttons = &model.Buttons{Labels: hosts, Text: "Choose the host."}
 	return next.NeedingOtherWords()
@@ -153,25 +160,30 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	if err != nil {
 		return p, err
 	}
+
 	h := readHost(c, name, rs)
 	opened, _ := rs.Of(probeRepository, name)
 	if !h.blocker.isSet() && archives.HasSnapshot(all[0]) && (!opened.OK() || !searchesAll(r)) {
 		h.blocker = lacksOrOffers(r, all[0], c, name, rs)
 	}
+
 	if h.blocker.isSet() {
 		p.Findings.StopAt(name, h.blocker.why, h.blocker.fix)
 		return p, nil
 	}
+
 	if chosen := forOneRun(all); len(chosen) < len(all) {
 		p.Note(notedOlder, strconv.Itoa(len(all)-len(chosen)))
 		all = chosen
 	}
+
 	file, into := wantedPath(r), h.restoredDir()
 	p.Note(notedExcluded, excludedBy(c, all[0].Node, file))
 	p.Facts = []model.Fact{{Key: "node", Name: "host", Value: name}, {Key: "file", Name: "file or folder", Value: source.Quoted(file)},
 		{Key: factInto, Name: "unpacks into", Value: into}}
 	p.Brief = model.Brief{What: "Restore " + source.Quoted(file) + " on " + name + " of @" + c.Name + " from ",
 		Risk: "No live file changes: it goes to " + source.Quoted(into) + "."}
+
 	if searchesAll(r) {
 		p.Brief.What += "the newest backup that has it"
 		p.Brief.Extent = "Searches " + prose.Count(len(all), "backup") + ", back to " + c.FormatTime(all[len(all)-1].Taken()) + "."
@@ -179,9 +191,11 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		p.Brief.What += originOf(c, all[0])
 		p.Facts = append(p.Facts, archives.Facts(all[0], c)...)
 	}
+
 	for _, a := range all {
 		p.Series = append(p.Series, model.SeriesWork{Node: name, Part: a.Source.Lasting(), Backup: a.Run})
 	}
+
 	keep := h.step(stepKeepFile, fileKeepScript, source.Part{}, into)
 	keep.Finishes = true
 	clean := h.step(stepSweep, sweepScript, source.Part{}).AsCleanup().Tolerated()
@@ -198,6 +212,7 @@ func (s hostRun) search(c model.Cluster, all []backups.Archive, file string) (st
 	for _, a := range all {
 		saved = append(saved, savedPaths(a)...)
 	}
+
 	for i, a := range all {
 		onLink := archives.SearchLink
 		if nearest(savedPaths(a), file) != nearest(saved, file) { // Another series may have what the link leads to.
@@ -210,6 +225,7 @@ func (s hostRun) search(c model.Cluster, all []backups.Archive, file string) (st
 			steps = append(steps, archives.SearchStep(a, label, s.host, s.argv(fileScript, source.Part{}, searchArgs(a, file, onLink)...)))
 		}
 	}
+
 	return steps
 }
 

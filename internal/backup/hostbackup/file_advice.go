@@ -17,10 +17,12 @@ func offerSearch(c model.Cluster, a backups.Archive, file string) model.Advice {
 		return model.Advise("To unpack only one path, use --file with an ID from %s.", model.Typed("backups --all @"+a.Cluster)).
 			NeedingOtherWords()
 	}
+
 	r := model.Request{Operation: archives.RestoreSource, Args: []string{model.Latest}}
 	if len(c.Nodes) > 1 {
 		r.Flags = map[string][]string{model.FlagNode: {a.Node}}
 	}
+
 	next := model.Offer("To get it from the newest backup that has it, type %s.", commandWith(r, c, flagFile, file))
 	next.Buttons = &model.Buttons{Labels: []string{"Search the backups"}}
 	return next.NeedingOtherWords()
@@ -44,6 +46,7 @@ func putInPlace(host, into string, seen map[string]string) model.Advice {
 	lead, command := "To put it in place", "sudo cp -anT "+from+" "+to
 	const keeps = " That keeps the live version as `replaced` in the new directory."
 	after := ""
+
 	switch unpacked, live := seen["fromtype"], seen["totype"]; {
 	case seen["linked"] != "": // Whoever has made the link would choose where root writes.
 		return model.Advise("A folder above the live file has become a link. Check where that leads, and copy %s by hand.", "`"+from+"`")
@@ -70,6 +73,7 @@ func putInPlace(host, into string, seen map[string]string) model.Advice {
 		lead = "To replace the live file"
 		command, after = "sudo cp -aT --backup=t "+to+" "+aside+" && sudo cp -aT --remove-destination "+from+" "+to, keeps
 	}
+
 	return model.Advise("%s, run this on %s: %s.%s When you are done, run %s.", lead, host, model.Typed(command), after,
 		model.Typed("sudo rm -r "+shell.Names(into)))
 }

@@ -42,6 +42,7 @@ func judgeFile(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			s.add(a, res, spoiledPlaces(a, spoiled))
 		}
 	}
+
 	kept, _ := rs.Of(stepKeepFile, host)
 	switch seen := model.KeyValues(kept.Output); {
 	case kept.OK() && seen["backup"] != "":
@@ -56,6 +57,7 @@ func judgeFile(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		v.Account.Touched = []string{"No live file has changed"}
 		v.Next = s.stop.fix
 	}
+
 	s.noteUnread(&v)
 	v.ShouldNotify = len(v.Archives) > 0
 	if v.ShouldNotify && len(s.unread) == 0 {
@@ -64,6 +66,7 @@ func judgeFile(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	if len(s.unread) > 1 || v.ShouldNotify {
 		v.Report = strings.Join(s.report, "\n") + "\n"
 	}
+
 	repeatWarnings(&v, p)
 	noteSweeps(&v, rs)
 	return v.WithSummary()
@@ -117,6 +120,7 @@ func (s *searched) add(a backups.Archive, res model.Result, spoiled []string) {
 		s.stop = blocker{"backup " + a.Run + " has several names that look like that",
 			model.Advise("Restore their folder.").NeedingOtherWords()}
 	}
+
 	if trouble != "" {
 		s.report = append(s.report, s.nameOf(a)+": "+trouble)
 	}
@@ -138,6 +142,7 @@ func (s *searched) whyNotSearched(a backups.Archive, seen map[string]string, spo
 	case seen["unread"] != "":
 		return blocker{printed.Printable(seen["unread"], 3*maxQuoted), model.Advise("When that backup can be read, restore again.")}
 	}
+
 	return blocker{why: cmp.Or(spoiled, "no usable copy of it is left")}
 }
 
@@ -146,6 +151,7 @@ func (s *searched) noteUnread(v *model.Verdict) {
 	if len(s.unread) == 0 {
 		return
 	}
+
 	text := "Backup " + s.nameOf(s.unread[0]) + " couldn't be searched: " + strings.TrimSuffix(s.whyUnread.why, ".")
 	if more := len(s.unread) - 1; more > 0 {
 		text += ". " + prose.Count(more, "older backup") + " couldn't be searched either"
@@ -153,6 +159,7 @@ func (s *searched) noteUnread(v *model.Verdict) {
 	if v.Outcome == model.Succeeded {
 		text = "A newer version may exist. " + text
 	}
+
 	v.AddRemark(text, s.whyUnread.fix)
 }
 
@@ -164,12 +171,14 @@ func (s *searched) succeed(v *model.Verdict, p model.Plan, seen map[string]strin
 	if seen["type"] == "d" {
 		size = contents(source.Part{Kind: source.Paths}, seen) + ", " + size
 	}
+
 	into := p.FactByKey(factInto).Value
 	v.Outcome = model.Succeeded
 	v.Account.Result = "Unpacked " + source.Quoted(s.file) + " (" + size + ") from " + originOf(c, a)
 	if newer := slices.DeleteFunc(slices.Clone(s.lacking), func(o backups.Archive) bool { return o.Of == a.Of }); len(newer) > 0 {
 		v.Account.Touched = []string{"It is " + s.lack() + " in " + prose.Count(len(newer), "newer backup")}
 	}
+
 	v.Account.Touched = append(v.Account.Touched, "No live file has changed")
 	v.Next = putInPlace(p.Series[0].Node, into, seen)
 	if seen["same"] != "" {
@@ -178,9 +187,11 @@ func (s *searched) succeed(v *model.Verdict, p model.Plan, seen map[string]strin
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The folder lacks what was deleted before that backup")
 		v.Next = v.Next.And(s.chooseOlder(a))
 	}
+
 	if a.Verdict != backups.Verified {
 		v.AddRemark("Backup "+a.Run+" is "+a.Verdict, model.Advice{})
 	}
+
 	member := strings.TrimPrefix(fromHex(seen["unpacked"]), into)
 	for _, n := range slices.Concat(notesAbout(a, s.file, member), notes.AtLeast(source.Concern)) {
 		if text := "Backup " + a.Run + ": " + n.String(); n.Kind.Class() == source.Gap && !n.IsIntended {
@@ -222,6 +233,7 @@ func notesAbout(a backups.Archive, names ...string) (found source.Notes) {
 			found = append(found, n)
 		}
 	}
+
 	return found
 }
 
@@ -233,6 +245,7 @@ func (s *searched) explainAbsence(v *model.Verdict, r model.Request, p model.Pla
 		v.Next = s.whyUnread.fix.Or(archives.SeeBackups(c))
 		return
 	}
+
 	oldest := s.lacking[len(s.lacking)-1]
 	v.Account.Wrong = []string{file + " is " + s.lack() + " in " + originOf(c, oldest)}
 	v.Next = offerSearch(c, oldest, s.file)
@@ -242,16 +255,19 @@ func (s *searched) explainAbsence(v *model.Verdict, r model.Request, p model.Pla
 		v.Next = model.Advise("Check the spelling, also of capital letters. If you don't know the name, restore its folder with --file, "+
 			"from a backup that is older than the loss. %s has the IDs.", listOf(c.Name, s.file)).NeedingOtherWords()
 	}
+
 	if pattern := p.Noted(notedExcluded); pattern != "" {
 		v.Account.Touched = []string{"The pattern " + source.Quoted(pattern) + " of `exclude` leaves it out"}
 		v.Next = model.Advise("To save it from now on, change `exclude` in backup.sources.").NeedingOtherWords()
 	} else if strings.ContainsAny(s.file, "?[{") && len(s.unread) == 0 {
 		v.Account.Touched = []string{"--file takes no wildcards, so alsbot has looked for exactly that name"}
 	}
+
 	if older := int(prose.ParseBytes(p.Noted(notedOlder))); older > 0 {
 		v.Account.Touched = append(v.Account.Touched, "The search has left out "+prose.Count(older, "older backup"))
 		v.Next = s.chooseOlder(oldest).NeedingOtherWords()
 	}
+
 	v.Next = s.whyUnread.fix.Or(v.Next)
 }
 
@@ -262,17 +278,20 @@ func blockedByLink(c model.Cluster, a backups.Archive, file string, seen map[str
 	if !path.IsAbs(target) {
 		behind = path.Join(path.Dir(link), behind)
 	}
+
 	o := blocker{why: "in " + originOf(c, a) + ", " + source.Quoted(link) + " is only a link to " + source.Quoted(target)}
 	saved := savedPaths(a)
 	for _, s := range sourcesOn(c, a.Node) {
 		saved = append(saved, s.Scope().Paths...)
 	}
+
 	if nearest(saved, behind) != "" {
 		o.fix = offerSearch(c, a, behind)
 	} else {
 		o.why += ", which is outside the backup"
 		o.fix = model.Advise("To save what it leads to from now on, add the link to `paths`.").NeedingOtherWords()
 	}
+
 	if link == file {
 		o.fix = o.fix.And(model.Advise("To make the link again, run %s.", model.Typed("sudo ln -sT -- "+shell.Names(target, link))))
 	}

@@ -36,12 +36,14 @@ func checkFile(r model.Request) error {
 	case wantedPath(r) == "/":
 		return model.Refuse(model.Advise("For all files of a backup, leave --file out.").NeedingOtherWords(), "--file takes one file or folder")
 	}
+
 	for _, flag := range []string{flagBeside, flagPartial, flagUndo, flagServer} {
 		if r.Has(flag) {
 			return model.Refuse(model.Advise("Leave --%s out. Files always go into a new directory.", flag).NeedingOtherWords(),
 				"--%s is for a database, and --file is for files", flag)
 		}
 	}
+
 	return nil
 }
 
@@ -88,6 +90,7 @@ func spellings(name string) string {
 			pattern.WriteString("(?:" + strings.Join(forms, "|") + ")")
 		}
 	}
+
 	pattern.WriteString(anyQuotes)
 	if !norm.NFC.IsNormalString(name) {
 		pattern.WriteString("|" + escapeBytes(name))
@@ -121,5 +124,6 @@ func excludedBy(c model.Cluster, host, file string) string {
 			return ""
 		}
 	}
+
 	return found
 }

@@ -63,6 +63,7 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 	seen := model.KeyValues(res.Output)
 	h := host{hostRun: siteOf(c, name), mount: archives.ReadMount(seen), unpackIn: seen["local"], facts: readFacts(res),
 		space: prose.ParseBytes(seen["room"]), homeSpace: prose.ParseBytes(seen["homeroom"])}
+
 	switch {
 	case !res.OK() || res.Cut || seen["complete"] == "" || !path.IsAbs(seen["real"]):
 		h.blocker = blockerOf(res)
@@ -71,11 +72,13 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 		h.blocker = blocker{"alsbot's login user can't write to " + c.BackupDir,
 			model.Advise("Give that directory to the user, or set backup.directory to one that alsbot may create.")}
 	}
+
 	h.dir = seen["real"]
 	h.isOwn = seen["boot"] != "" && (seen["boot"] == c.OwnBootID || seen["boot"] == c.SystemdBootID)
 	for _, line := range printed.Lines(res.Output) {
 		h.read(line)
 	}
+
 	return h
 }
 

@@ -112,6 +112,7 @@ func (l *listing) remarkOnEnded(sources []source.Source) {
 			l.remark(findingEnded, "The database %s no longer exists on %s. Its backups stay", part.Name(), h.host)
 		}
 	}
+
 	if len(stacks) > 0 {
 		l.remark(findingEnded, "Gone from %s: %s. The backups stay", h.host, prose.Series(stacks))
 	}
@@ -142,6 +143,7 @@ func (l *listing) addDatabases(s source.Source, servers []server) {
 		if one.state == containerAbsent {
 			one.blocker.fix = one.blocker.fix.And(ifRetired(l.host.host, s.Container))
 		}
+
 		hadDatabase := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && one.Includes(p) && s.Covers(p) })
 		switch {
 		case !one.blocker.isSet():
@@ -155,10 +157,12 @@ func (l *listing) addDatabases(s source.Source, servers []server) {
 			unknown = one.blocker
 		}
 	}
+
 	missing := slices.DeleteFunc(s.Named(), l.has)
 	for i := range missing {
 		missing[i].Kind = servers[0].Kind // The config may have the key of the other dialect.
 	}
+
 	l.fail(s, missing, unknown)
 }
 
@@ -173,6 +177,7 @@ func (l *listing) addServer(s source.Source, one server) {
 	if one.login.isLimited {
 		l.remarkOnLogin(one)
 	}
+
 	hidden := one.hiddenDatabases()
 	for _, name := range slices.Concat(one.databases, hidden) {
 		part := one.Part
@@ -194,6 +199,7 @@ func (l *listing) addServer(s source.Source, one server) {
 			isUsed = true
 		}
 	}
+
 	if isUsed && one.hasAccounts() {
 		l.add(source.Part{Kind: one.Kind, Server: one.Server, Accounts: true, Stack: one.Stack}, blocker{})
 	}

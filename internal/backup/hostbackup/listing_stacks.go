@@ -96,6 +96,7 @@ func (l *listing) addStacks(sources []source.Source, known map[string]source.Lay
 	case !f.isPlaced:
 		why = blocker{"its stacks' directories couldn't be read", model.Advise("Check its disks.")}
 	}
+
 	if why.isSet() {
 		for _, s := range sources {
 			if s.Kind == source.Compose {
@@ -104,12 +105,14 @@ func (l *listing) addStacks(sources []source.Source, known map[string]source.Lay
 		}
 		return
 	}
+
 	sourceOf := map[*stack]source.Source{}
 	stacks := slices.DeleteFunc(f.stacks(known), func(one *stack) bool {
 		i := slices.IndexFunc(sources, func(s source.Source) bool { return s.HasStack(one.name) })
 		if i < 0 || !f.isAlive(one) {
 			return true
 		}
+
 		sourceOf[one] = sources[i]
 		one.places = slices.DeleteFunc(one.places, func(p source.Subtree) bool {
 			if nearest(own, p.Path) != "" {
@@ -117,17 +120,21 @@ func (l *listing) addStacks(sources []source.Source, known map[string]source.Lay
 			}
 			return sources[i].ExcludedBy(p.Path) != "" || nearest(own, p.Path) != ""
 		})
+
 		return false
 	})
+
 	for _, work := range l.series {
 		for _, listed := range work.Part.Paths {
 			l.claims = append(l.claims, claim{f.Real(listed), work.Part})
 		}
 	}
+
 	l.divide(stacks)
 	for _, one := range stacks {
 		l.addStack(one, sourceOf[one], known[one.name].Project.Servers, sources)
 	}
+
 	l.nameUnknownStacks(sources, stacks, known)
 }
 
@@ -141,9 +148,11 @@ func (l *listing) divide(stacks []*stack) {
 			}
 		}
 	}
+
 	for _, c := range l.claims {
 		delete(owners, c.path)
 	}
+
 	for _, one := range stacks {
 		one.places = slices.DeleteFunc(one.places, func(p source.Subtree) bool { return owners[p.Path] != one })
 	}
@@ -158,12 +167,14 @@ func (l *listing) addStack(one *stack, s source.Source, dumped []source.StackSer
 			existing = append(existing, p.Path)
 		}
 	}
+
 	for _, path := range slices.Sorted(slices.Values(existing)) {
 		if nearest(part.Paths, path) == "" {
 			part.Paths = append(part.Paths, path)
 			l.claims = append(l.claims, claim{path, part.Lasting()})
 		}
 	}
+
 	servers := l.addServersOf(one, sources)
 	for _, old := range dumped {
 		isDumped := slices.ContainsFunc(servers, func(now source.StackServer) bool { return now.Container == old.Container })
@@ -174,6 +185,7 @@ func (l *listing) addStack(one *stack, s source.Source, dumped []source.StackSer
 			servers = append(servers, old)
 		}
 	}
+
 	part.Layout.Project.Servers = servers
 	if len(part.Paths) == 0 {
 		for _, note := range one.leftOut.AtLeast(source.Remark) {
@@ -181,6 +193,7 @@ func (l *listing) addStack(one *stack, s source.Source, dumped []source.StackSer
 		}
 		return
 	}
+
 	l.excluded[part.Name()] = slices.DeleteFunc(slices.Clone(s.Exclude), source.IsStackPattern)
 	l.series = append(l.series, model.SeriesWork{Node: l.host.host, Part: part, Notes: one.leftOut})
 }
@@ -193,17 +206,21 @@ func (l *listing) addServersOf(one *stack, sources []source.Source) (dumped []so
 		if i < 0 || server.blocker.isSet() {
 			continue
 		}
+
 		c := one.containers[i]
 		if !slices.ContainsFunc(sources, func(s source.Source) bool { return s.Container == c.name && s.Kind.StandsFor(server.Kind) }) {
 			server.Stack = one.name
 			l.addServer(source.Source{Kind: server.Kind, Container: c.name}, server)
 		}
+
 		if slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return server.Includes(work.Part) && work.Blocker != "" }) {
 			continue
 		}
+
 		dumped = append(dumped, source.StackServer{Container: c.name, Service: c.service, Directory: l.directoryOf(server),
 			IsArchived: !l.dumpsAll(server, sources)})
 	}
+
 	return dumped
 }
 
@@ -213,6 +230,7 @@ func (l *listing) nameUnknownStacks(sources []source.Source, alive []*stack, kno
 	for _, one := range l.facts.stacks(nil) {
 		names = append(names, one.name)
 	}
+
 	fix := model.Advise("Start it, or correct its name in backup.sources. The host has these: %s.", prose.ListOrNone(names))
 	for _, s := range sources {
 		for _, name := range s.Names {
@@ -230,6 +248,7 @@ func (l *listing) apartFrom(part source.Part) (apart []claim) {
 	for _, listed := range part.Paths {
 		reals = append(reals, l.facts.Real(listed))
 	}
+
 	for _, c := range l.claims {
 		isOfServer := c.owner.Kind.HasServers()
 		wouldHideOwn := slices.ContainsFunc(reals, func(real string) bool { return source.IsWithin(real, c.path) })
@@ -240,5 +259,6 @@ func (l *listing) apartFrom(part source.Part) (apart []claim) {
 			apart = append(apart, c)
 		}
 	}
+
 	return apart
 }

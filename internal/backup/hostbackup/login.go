@@ -71,6 +71,7 @@ func (s server) hiddenDatabases() (names []string) {
 				return letter
 			})
 		}
+
 		if !databaseFolder.MatchString(folder) || slices.Contains(ownFolders, folder) {
 			continue
 		}
@@ -78,6 +79,7 @@ func (s server) hiddenDatabases() (names []string) {
 			names = append(names, decode(strings.Clone, "?"))
 		}
 	}
+
 	return names
 }
 
@@ -90,6 +92,7 @@ func (t *target) refuseLimited(p *model.Plan, r model.Request, c model.Cluster, 
 		if t.file.Path != file {
 			file = "FILE"
 		}
+
 		fix = fix.And(model.Advise("Or run this on %s, which overwrites the live tables for good: %s.", t.hostRun.host,
 			t.server.command(t.part.Kind.Traits().Load, "{file}", shell.Names(file), "{database}", databaseWord(t.part.Database))))
 		if t.part.Kind != source.PostgreSQL {
@@ -99,5 +102,6 @@ func (t *target) refuseLimited(p *model.Plan, r model.Request, c model.Cluster, 
 			fix = fix.And(model.Advise("FILE is a copy of backup %s, which you have to bring there first.", t.backup.Run))
 		}
 	}
+
 	p.Findings.Stop("A restore needs a superuser, and "+t.server.lackOfRights(), fix)
 }

@@ -225,6 +225,7 @@ func countGaps(all []model.SeriesWork) string {
 		if work.Part.Kind.HasServers() {
 			counts["database"]++
 		}
+
 		for _, p := range work.Part.Layout.Places {
 			switch {
 			case p.Volume != nil:
@@ -236,12 +237,14 @@ func countGaps(all []model.SeriesWork) string {
 			}
 		}
 	}
+
 	var words []string
 	for _, noun := range []string{"folder", "file", "volume", "database"} {
 		if counts[noun] > 0 {
 			words = append(words, prose.Count(counts[noun], noun))
 		}
 	}
+
 	return prose.Series(words)
 }
 
@@ -258,6 +261,7 @@ func (f *restorePlan) brief() {
 		}
 		p.Findings = slices.Insert(p.Findings, 0, finding)
 	}
+
 	if len(coming) == 0 {
 		switch waiting := stillMissing(*p); {
 		case len(v.Account.Wrong) > 0:
@@ -269,6 +273,7 @@ func (f *restorePlan) brief() {
 		}
 		return
 	}
+
 	var names []string
 	var used []backups.Archive
 	for _, work := range coming {
@@ -281,6 +286,7 @@ func (f *restorePlan) brief() {
 		}
 		p.Facts = append(p.Facts, model.Fact{Key: "missing:" + strconv.Itoa(len(used)), Name: "from backup " + a.Run, Value: nameOfGap(work)})
 	}
+
 	p.Facts = slices.Insert(p.Facts, 0, model.Fact{Key: "node", Name: "host", Value: f.wanted.host})
 	p.Brief = model.Brief{What: "Put back " + countGaps(coming) + " on " + f.wanted.host + " of @" + c.Name,
 		Risk:   "Each is absent or empty now. Nothing is overwritten.",
@@ -288,6 +294,7 @@ func (f *restorePlan) brief() {
 	if later := waitingIn(*p); len(later) > 0 {
 		p.Brief.Extent += " A second request is needed for " + countGaps(later) + "."
 	}
+
 	p.IfLost = model.Advise("Nothing was overwritten. To put back what is still missing, type %s.", RestoreMissing(c.Name, f.wanted.host))
 }
 

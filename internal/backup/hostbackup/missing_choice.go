@@ -209,6 +209,7 @@ func (w *wanted) chooseServers(stack backups.Archive) {
 				w.places[i].HasFiles = p.HasFiles && !source.IsWithin(p.Path, server.Directory)
 			}
 		}
+
 		for i, a := range w.databases {
 			if part := *a.Source; part.Container() == server.Container {
 				part.Stack = stack.Source.Stack

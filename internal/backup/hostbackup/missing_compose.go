@@ -24,6 +24,7 @@ func (f *restorePlan) await(part source.Part, service string, exists bool) {
 			model.Advise("Deploy the %s again in its manager. Start only its databases.", source.StackName(part.Stack))})
 		return
 	}
+
 	w := cmp.Or(f.waits[part.Stack], new(wait))
 	f.waits[part.Stack] = w
 	if !exists {
@@ -32,6 +33,7 @@ func (f *restorePlan) await(part source.Part, service string, exists bool) {
 	if part.Kind.HasServers() {
 		w.toStart = prose.Unique(append(w.toStart, service))
 	}
+
 	f.skip(part, model.SkipWaiting, "its container has to be created first")
 }
 
@@ -53,6 +55,7 @@ func (f *restorePlan) adviseCompose() model.Advice {
 	})
 	var prepare, start commandLine
 	isWaiting := false
+
 	for _, name := range names {
 		own := slices.DeleteFunc(slices.Clone(f.host.facts.containers), func(c container) bool { return c.stack != name })
 		isNew := slices.ContainsFunc(own, func(c container) bool { return c.status == containerCreated })
@@ -61,6 +64,7 @@ func (f *restorePlan) adviseCompose() model.Advice {
 		if f.isStuck[name] || !f.hasComposeFiles(name) || !isDue && !waits {
 			continue
 		}
+
 		isWaiting = isWaiting || waits
 		var steps [][]string
 		if len(own) == 0 {
@@ -68,12 +72,15 @@ func (f *restorePlan) adviseCompose() model.Advice {
 		} else if waits && len(w.toCreate) > 0 {
 			steps = append(steps, append([]string{"up", "--no-start", "--no-recreate"}, w.toCreate...))
 		}
+
 		if waits && len(w.toStart) > 0 {
 			steps = append(steps, append([]string{"up", "-d", "--no-deps"}, w.toStart...))
 		}
+
 		prepare.add(f, name, steps...)
 		start.add(f, name, f.projects[name].Up("-d"))
 	}
+
 	again := RestoreMissing(f.cluster.Name, f.wanted.host)
 	switch {
 	case isWaiting:
@@ -85,6 +92,7 @@ func (f *restorePlan) adviseCompose() model.Advice {
 	case start.stacks > 0:
 		return model.Advise("To start the stacks, run this on %s: %s.", f.wanted.host, start.text())
 	}
+
 	return model.Advice{}
 }
 
@@ -107,12 +115,14 @@ func (l *commandLine) add(f *restorePlan, stack string, subcommands ...[]string)
 	if l.stacks++; l.stacks > maxStacks {
 		return
 	}
+
 	p := f.projects[stack]
 	for _, network := range p.Networks {
 		if _, exists := f.host.facts.networks[network]; !exists && source.IsContainerName(network) {
 			l.networks = append(l.networks, "sudo docker network create "+shell.Names(network))
 		}
 	}
+
 	for _, arguments := range subcommands {
 		l.commands = append(l.commands, "sudo "+shell.Names(p.Command(stack, f.targets.isStandalone, arguments...)...))
 	}

@@ -104,6 +104,7 @@ func (f *restorePlan) cleanServers(loads []load) []model.Step {
 			cleans = append(cleans, f.host.act(id, restore, one.part, "", "clean").AsCleanup().Tolerated())
 		}
 	}
+
 	return append(f.host.releases(parts...), cleans...)
 }
 
@@ -119,6 +120,7 @@ func (f *restorePlan) provide(needed archives.Transfers) (paths []string, before
 			copied += s.Load.Size
 		}
 	}
+
 	(&target{host: f.host}).requireSpace(&f.plan, "the copies of the dumps in the login user's home", copied, f.host.homeSpace)
 	return paths, before, after
 }

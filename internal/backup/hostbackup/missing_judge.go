@@ -23,11 +23,13 @@ func leftOf(p model.Plan) model.Verdict {
 		}
 		entries[work.Blocker] = append(entries[work.Blocker], work)
 	}
+
 	for _, o := range reasons {
 		var names []string
 		for _, work := range entries[o.why] {
 			names = append(names, nameOfGap(work))
 		}
+
 		switch list := prose.UpToThree(prose.Unique(names)); {
 		case !entries[o.why][0].IsSkipped:
 			v.Outcome, v.Next = model.Failed, v.Next.Or(o.fix)
@@ -39,6 +41,7 @@ func leftOf(p model.Plan) model.Verdict {
 			v.Account.Remarks = append(v.Account.Remarks, "Left: "+list+", because "+o.why)
 		}
 	}
+
 	return v
 }
 
@@ -49,6 +52,7 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	rows := [][]string{{"WHAT", "RESULT", "BACKUP"}}
 	var done []model.SeriesWork
 	var used, news []backups.Archive
+
 	for i, work := range p.Series {
 		result := "left: " + work.Blocker
 		if work.Backup != "" {
@@ -63,16 +67,20 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 				done, used = append(done, work), append(used, a)
 			}
 		}
+
 		rows = append(rows, []string{nameOfGap(work), result, work.Backup})
 	}
+
 	v := leftOf(p)
 	v.Archives, v.ShouldNotify = news, len(news) > 0
 	for _, id := range strings.Fields(p.Noted(notedLost)) {
 		v.Archives = append(v.Archives, backups.Archive{Run: id, Gone: "lost with its host"})
 	}
+
 	if len(done) > 0 {
 		v.Account.Result = "Put back " + countGaps(done) + " on " + host + ", from " + describeTimes(c, used)
 	}
+
 	v.Account.Touched = []string{v.Account.Result, "Nothing was overwritten"}
 	switch again := RestoreMissing(c.Name, host); {
 	case v.Outcome == model.Succeeded:
@@ -82,13 +90,16 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	default:
 		v.Next = v.Next.And(p.Next)
 	}
+
 	if waiting := stillMissing(p); waiting != "" {
 		v.ReportGap(waiting, model.Advice{})
 	}
+
 	notes := readNotes(rs...)
 	if kept, ok := notes.Of(source.Aside); ok {
 		v.AddRemark("The database "+kept.Names()+" has what was there for a moment", model.Advice{})
 	}
+
 	repeatWarnings(&v, p)
 	var noted noteWriter
 	noted.writeResult(&v, "", notes)
@@ -97,6 +108,7 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 			v.Said = append(v.Said, f.Text)
 		}
 	}
+
 	noteSweeps(&v, rs)
 	return withTable(v, rows, noted.details.String())
 }
@@ -125,6 +137,7 @@ func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.A
 	case seen["put"] == "":
 		return "", blocker{why: "nothing was there after it was loaded"}
 	}
+
 	return "restored", blocker{}
 }
 

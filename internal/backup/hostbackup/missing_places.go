@@ -84,6 +84,7 @@ func readLiveTargets(output []byte) liveTargets {
 			all.isStandalone = true
 		}
 	}
+
 	return all
 }
 
@@ -281,6 +282,7 @@ func (f *restorePlan) locate(p savedPlace) (g gap, isKnown bool) {
 	if m := ofVolume.FindStringSubmatch(p.Path); m != nil && p.Volume == nil && !ofAnonymousVolume.MatchString(p.Path) {
 		p.Volume = &source.Volume{Name: m[1]} // A source of paths names the volume's directory.
 	}
+
 	g = gap{savedPlace: p, target: p.Path, liveTarget: f.targets.of(p)}
 	switch {
 	case part.Kind == source.Paths && source.IsWithin(p.Path, "/etc"):
@@ -304,6 +306,7 @@ func (f *restorePlan) locate(p savedPlace) (g gap, isKnown bool) {
 		}
 		return g, true
 	}
+
 	return f.locateAnonymous(g)
 }
 
@@ -324,6 +327,7 @@ func (f *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
 		f.refuse(part, blocker{"the container no longer has a volume there", f.unpackElsewhere(g)})
 		return g, false
 	}
+
 	g.target = c.mounts[i].source
 	g.liveTarget = f.targets.at[g.target]
 	// Docker fills a new volume from the image. Until the container runs, that is nobody's data.
@@ -331,6 +335,7 @@ func (f *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
 		!g.isFree() && ofAnonymousVolume.MatchString(g.target) {
 		g.state, g.prelude = "empty", "fresh="+c.name+":"+id[1]
 	}
+
 	return g, true
 }
 
@@ -347,6 +352,7 @@ func (f *restorePlan) blockerOf(g gap) blocker {
 	case archives.HasSnapshot(g.backup):
 		return lacks(g.backup, f.cluster, f.wanted.host, f.results)
 	}
+
 	return blocker{}
 }
 
@@ -362,6 +368,7 @@ func (f *restorePlan) place(g gap, batches []*batch) []*batch {
 			around = p
 		}
 	}
+
 	for _, b := range batches {
 		switch {
 		case b.backup.Run != g.backup.Run || b.disk != g.disk:
@@ -373,6 +380,7 @@ func (f *restorePlan) place(g gap, batches []*batch) []*batch {
 			return batches
 		}
 	}
+
 	return append(batches, &batch{backup: g.backup, disk: g.disk, members: []gap{g}, keys: []string{g.Path}})
 }
 

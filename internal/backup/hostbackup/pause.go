@@ -113,5 +113,6 @@ func whyNotPaused(name string, res model.Result, c model.Cluster) string {
 	case isOverrun:
 		return "That fits into backup.max_pause again, so the next backup is whole."
 	}
+
 	return ""
 }

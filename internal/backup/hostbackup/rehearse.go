@@ -59,6 +59,7 @@ func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
 		}
 		return inspectSources(r, c)
 	}
+
 	if a, _, err := namedBackup(r, c); err == nil && a.Source.Container() != "" && containerFor(*a.Source, named) == "" {
 		return nil, model.Refuse(model.Advise("Name a container with --server, or leave it out.").NeedingOtherWords(),
 			"backup %s is from a container, so it is rehearsed only in one", a.Run)
@@ -79,6 +80,7 @@ func inspectSources(r model.Request, c model.Cluster) (probes []model.Step, err 
 		}
 		probes = append(probes, siteOf(c, host).inspect(scopes, ""))
 	}
+
 	return probes, err
 }
 
@@ -101,6 +103,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	if err != nil || isStopped(p) {
 		return p, err
 	}
+
 	t.planTransfers(&p, r, c, rs)
 	p.Series = []model.SeriesWork{{Node: t.hostRun.host, Part: t.backup.Source.Lasting(), Backup: t.backup.Run}}
 	if s := archives.SnapshotOf(t.backup); s != nil {
@@ -108,6 +111,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 		p.Steps = []model.Step{readData(c, t.backup, t.hostRun.host)}
 		return p, requireRepository(c, t.backup, t.hostRun.host)
 	}
+
 	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}, t.part), t.after)
 	return p, nil
 }
@@ -128,11 +132,13 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 	if err != nil {
 		return p, err
 	}
+
 	p.Facts = []model.Fact{sourcesFact(c)}
 	newest := map[string]backups.Archive{}
 	for _, a := range archives.NewestUsable(c) {
 		newest[a.Series()] = a
 	}
+
 	round := archives.LastRound(c.History.Archives)
 	byNode := rs.ByNode()
 	var checks []model.Step
@@ -147,12 +153,14 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 			if isGood {
 				accounts = append(AccountsOf(c.History.Archives, a), backups.Archive{})[0]
 			}
+
 			switch {
 			case !isGood:
 				why = blocker{"it has no verified backup", archives.TakeOneOnHosts(c)}
 			case c.Scheduled && a.AdoptedFrom+accounts.AdoptedFrom != "":
 				why = blocker{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
 			}
+
 			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part.Lasting(), Backup: a.Run, Blocker: why.why, Fix: why.fix})
 			switch s := archives.SnapshotOf(a); {
 			case why.isSet():
@@ -165,10 +173,12 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 				parts = append(parts, part)
 			}
 		}
+
 		if len(steps) > 0 {
 			p.Steps = append(p.Steps, h.lane(steps, parts...)...)
 		}
 	}
+
 	p.Steps = withChecks(p.Steps, c, model.UniqueSteps(checks))
 	warnOfBlockers(&p, "No test restore of")
 	return p, nil
@@ -191,12 +201,14 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 	var failed failures
 	var noted noteWriter
 	restored := 0
+
 	for _, work := range p.Series {
 		a, _ := archives.Recorded(c, work.Backup) // A series without a backup has an obstacle.
 		judge := judgeLoad
 		if work.Part.Snapshot != nil {
 			judge = judgeReading
 		}
+
 		result, why := judge(&v, c, p, work, byNode[work.Node])
 		if why.isSet() {
 			result = backups.Failed
@@ -207,11 +219,14 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 			noted.write(&v, "Test of "+work.Part.Name()+" on "+work.Node+": ", append(a.Notes.Gaps(), readNotes(res)...))
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Restored: c.PlannedAt()})
 		}
+
 		rows = append(rows, []string{work.Node, work.Part.Name(), result, work.Backup})
 	}
+
 	if restored > 0 {
 		v.Account.Result = fmt.Sprintf("%d of %s restored in a test", restored, prose.Count(len(p.Series), "backup"))
 	}
+
 	v.Account.Touched = []string{v.Account.Result, "No live data was touched"}
 	failed.report(&v, "No test restore of")
 	noteSweeps(&v, rs)
@@ -225,12 +240,14 @@ func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.Serie
 	if !why.isSet() && (seen["state"] != "restored" || seen["count"] == "" || (seen["count"] == "0" && !isEmpty(a))) {
 		why = blocker{why: "nothing was there after it was loaded"}
 	}
+
 	res, _ := resultOf(work, rs)
 	_, isBroken := readNotes(res).Of(source.Broken)
 	if isBroken && work.Part.Database != "" {
 		why.fix = model.Advise("Repair that in the live database, and take a new backup. To get the rest of this one, type %s.",
 			c.Command(Restore.Name, a.Run, "--"+flagBeside, "--"+flagPartial))
 	}
+
 	switch problem := seen["problem"]; {
 	case res.Trouble != "": // A time limit says nothing about the file.
 	case problem == problemLoad && seen["full"]+seen["container"] == "":
@@ -238,5 +255,6 @@ func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.Serie
 	case (problem == backups.Missing || problem == backups.Altered) && seen["why"] == a.Path && work.Node == a.Node:
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: problem})
 	}
+
 	return contents(work.Part, seen), why
 }

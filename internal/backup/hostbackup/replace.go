@@ -326,6 +326,7 @@ func (f *replacer) mountsReplacedData(c container) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -424,6 +425,7 @@ func (f *replacer) howToStart(containers, command []string) model.Advice {
 	if command != nil {
 		commands = append(commands, "sudo "+shell.Names(command...))
 	}
+
 	if len(commands) == 0 {
 		return model.Advice{}
 	}

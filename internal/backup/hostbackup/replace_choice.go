@@ -138,6 +138,7 @@ func placeAt(all []source.Subtree, typed string) (source.Subtree, bool) {
 			}
 		}
 	}
+
 	return source.Subtree{}, false
 }
 

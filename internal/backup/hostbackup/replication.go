@@ -85,6 +85,7 @@ func (r replication) addTo(notes *source.Notes) {
 	case r.behind > farBehind:
 		notes.Add(source.Behind, prose.Duration(r.behind))
 	}
+
 	for _, name := range r.idle {
 		notes.Add(source.Idle, name)
 	}
@@ -98,12 +99,14 @@ func (t *target) refuseReplica(p *model.Plan, r model.Request, c model.Cluster) 
 	if t.part.Container() != "" {
 		fix = fix.And(model.Advise("Name its container with --server."))
 	}
+
 	for _, name := range c.NodeNames() {
 		if name != t.hostRun.host && (name == address || c.Roll.Addresses[name] == address) {
 			primary = name
 			fix = model.Advise("To restore there, type %s.", commandWith(r, c, model.FlagNode, name, flagServer))
 		}
 	}
+
 	promote := model.Advise("If the primary is dead for good, promote %s with %s, and try again.", t.hostRun.host, t.server.promotion())
 	p.Findings.StopAt(t.hostRun.host, t.server.Name()+" on "+t.hostRun.host+" is a replica of "+primary, fix.And(promote).NeedingOtherWords())
 }
@@ -113,6 +116,7 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 	warn := func(subject, text string, fix model.Advice) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{subject}, Text: text, Fix: fix})
 	}
+
 	// A restore after which new rows go astray is incomplete. One beside the live database changes no route of rows.
 	warnOfGap := func(subject, text string, fix model.Advice) {
 		warn(subject, text, fix)
@@ -120,11 +124,13 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 			p.Findings[len(p.Findings)-1].Key = findingGap
 		}
 	}
+
 	names := func(all []string) string {
 		return prose.UpToThree(printed.QuotedNames(prose.Unique(slices.Clone(all))))
 	}
 	state := t.server.replication
 	host := t.hostRun.host
+
 	switch {
 	case state.isUnread:
 		warn("unread", "The replication of "+host+" couldn't be read", model.Advise("Check that it is no replica."))
@@ -132,6 +138,7 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 		warn("source", host+" replicates from "+names(state.sources)+", which may not get this restore",
 			model.Advise("Check the replication in both directions afterwards."))
 	}
+
 	switch {
 	case state.logged != "":
 		warnOfGap("logged", "Replicas won't follow, because the binary log of "+host+" has only "+printed.QuotedName(state.logged, 120),
@@ -142,14 +149,17 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 	case state.group != "":
 		warn("group", host+" is a member of a cluster ("+printed.Printable(state.group, 40)+"), so all members get this restore", model.Advice{})
 	}
+
 	if r.Has(flagBeside) {
 		return
 	}
+
 	if all := slices.Concat(state.subscriptions, state.idle); len(all) > 0 {
 		warnOfGap("subscriptions", "The subscription "+names(all)+" stays with the old database, and new rows go there",
 			model.Advise("To move it, drop it in the old database. Then empty its tables in the restored one, and create it again. "+
 				"docs/reference/restores.md has the statements."))
 	}
+
 	if len(state.slots) > 0 {
 		warnOfGap("slots", "The replication slot "+names(state.slots)+" stays with the old database, so its subscriber gets no new rows",
 			model.Advise("Create the subscription again on the subscriber, and drop the old slot."))

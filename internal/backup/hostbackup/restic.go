@@ -79,6 +79,7 @@ func lacks(a backups.Archive, c model.Cluster, from string, rs model.Results) bl
 		return blocker{"backup " + a.Run + " isn't in the repository that the config names",
 			model.Advise("Mount the former repository, or correct backup.restic.").And(archives.RestoreByHand(a))}
 	}
+
 	return blocker{"the snapshot of backup " + a.Run + " is no longer in " + r.address, archives.SeeBackups(c)}
 }
 
@@ -181,6 +182,7 @@ func troubleOf(res model.Result) (_ trouble, quoted string) {
 	if len(lines) == 0 {
 		return otherTrouble, "no answer in time"
 	}
+
 	found, line := otherTrouble, lines[0] // The last lines of a check only say that it has failed.
 	for _, c := range complaints {
 		if i := slices.IndexFunc(lines, c.words.MatchString); i >= 0 {
@@ -191,6 +193,7 @@ func troubleOf(res model.Result) (_ trouble, quoted string) {
 			break
 		}
 	}
+
 	return found, printed.Quotation(strings.TrimPrefix(line, "Fatal: "), maxQuoted)
 }
 
@@ -200,11 +203,13 @@ func (r repository) blockerOf(res model.Result) blocker {
 	if !isOfRestic || res.Trouble != "" {
 		return blockerOf(res)
 	}
+
 	name := "the repository " + r.address
 	byHand := func(format, words string) model.Advice {
 		return model.Advise(format, archives.ResticCommand(r.address, words), res.Node).And(archives.KeysFor(r.address))
 	}
 	found, quoted := troubleOf(res)
+
 	switch stage {
 	case "absent":
 		return blocker{"restic isn't installed", model.Advise("Run %s on %s.", model.Typed("sudo apt-get install restic"), res.Node)}
@@ -217,6 +222,7 @@ func (r repository) blockerOf(res model.Result) blocker {
 		return blocker{name + " isn't the one that has the earlier backups", model.Advise("Mount the right one, or put it back. "+
 			"If the new one is meant, type %s yourself. No schedule takes that decision.", model.Typed("backup --node "+r.host+" @"+r.cluster))}
 	}
+
 	switch found {
 	case isRefused:
 		return blocker{"the password doesn't open " + name,
@@ -235,6 +241,7 @@ func (r repository) blockerOf(res model.Result) blocker {
 		return blocker{name + " is damaged: " + quoted, model.Advise("Repair it, as %s#repair-a-repository shows.", pageOfRestic)}
 	case otherTrouble:
 	}
+
 	if stage == "open" || stage == "create" {
 		return blocker{name + " can't be reached: " + quoted, byHand("Find out why with %s on %s.", "snapshots")}
 	}

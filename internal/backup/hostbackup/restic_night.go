@@ -73,10 +73,12 @@ func (r repository) tend(c model.Cluster, taken int) model.Step {
 	for _, a := range slices.Backward(archives.Dropped(c, r.host)) {
 		forget = append(forget, archives.SnapshotOf(a).ID)
 	}
+
 	space := "keep"
 	if due := lastSnapshot(all).PruneAt; !due.IsZero() && c.PlannedAt().After(due) {
 		space = strconv.Itoa(taken)
 	}
+
 	flaw, _ := flawOf(all)
 	return r.check(c, r.host, r.expectedID(c), flaw, append([]string{space}, forget[:min(len(forget), maxForgotten)]...)...)
 }
@@ -155,6 +157,7 @@ func (k checked) stateOf(s source.Snapshot) source.Snapshot {
 	case s.State != source.Flawed:
 		s.State = source.InRepository
 	}
+
 	return s
 }
 
@@ -173,11 +176,13 @@ func (k checked) readings(v *model.Verdict, c model.Cluster, all []backups.Archi
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Source: &source.Part{Snapshot: &now}})
 		}
 	}
+
 	if n := count[source.Vanished]; n > 0 {
 		v.ShouldNotify = true
 		v.AddRemark(prose.Count(n, "backup")+" of "+k.host+" "+prose.IsOrAre(n)+" missing in "+k.address,
 			model.Advise("Find out who has removed or retagged snapshots there."))
 	}
+
 	if n := count[source.Elsewhere]; n > 0 {
 		v.Account.Remarks = append(v.Account.Remarks, "The former repository of "+k.host+" keeps "+prose.Count(n, "backup")+
 			", which only restic itself can restore now")
@@ -202,6 +207,7 @@ func judgeNights(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 		if work.Part.Snapshot == nil || work.Blocker != "" || nights[work.Node] != nil {
 			continue
 		}
+
 		all := archives.SnapshotsOf(c, work.Node)
 		n := &night{checked: repository{c.Name, work.Node, work.Part.Snapshot.Repository}.readCheck(p, work.Node, rs)}
 		n.flaw, n.wasFlawed = flawOf(all)
@@ -209,6 +215,7 @@ func judgeNights(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 			n.next.PruneAt, n.next.OnlyAppends = last.PruneAt, last.OnlyAppends
 			n.next.UncheckedSince = last.UncheckedSince
 		}
+
 		released := n.judgeRetention(v, c)
 		n.readings(v, c, all, func(a backups.Archive, s *source.Snapshot) {
 			if a.Run == all[0].Run && s.RepositoryID == n.id { // The night may have no new snapshot that passes these facts on.
@@ -218,9 +225,11 @@ func judgeNights(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 				s.State = source.Released
 			}
 		})
+
 		n.clearSuspects(v, c, p.Series, released)
 		nights[work.Node] = n
 	}
+
 	return nights
 }
 
@@ -279,14 +288,17 @@ func (n *night) judgeRetention(v *model.Verdict, c model.Cluster) (released []st
 		v.AddRemark("restic couldn't remove old snapshots from "+n.address+", as on a server that only appends",
 			model.Advise("Remove them on that server, as %s#a-server-that-only-appends shows. alsbot won't say this again.", pageOfRestic))
 	}
+
 	if len(forgotten)+len(kept) > 0 {
 		n.next.OnlyAppends = len(forgotten) == 0
 	}
+
 	if model.KeyValues(n.res.Output)["pruned"] != "" || n.next.OnlyAppends {
 		n.next.PruneAt = time.Time{}
 	} else if len(forgotten) > 0 && n.next.PruneAt.IsZero() {
 		n.next.PruneAt = c.PlannedAt().Add(pruneAfter)
 	}
+
 	if why := n.blockerOf(n.res); !n.why.isSet() && !n.res.OK() {
 		v.AddRemark("Old snapshots of "+n.host+" still take room: "+why.why, why.fix)
 	}
@@ -306,6 +318,7 @@ func (n *night) complete(a *backups.Archive, seen map[string]string, c model.Clu
 	if n.wasFlawed {
 		s.State, s.Flaw = source.Flawed, n.flaw
 	}
+
 	s = n.stateOf(s)
 	const block = 4096
 	a.Source.Snapshot, a.Unpacked = &s, prose.AddSizes(s.Bytes, block*prose.ParseBytes(a.Files))
@@ -319,6 +332,7 @@ func (n *night) complete(a *backups.Archive, seen map[string]string, c model.Clu
 	case s.State == source.Flawed:
 		return blocker{"it is suspect, because " + n.why.why, n.why.fix}
 	}
+
 	return blocker{}
 }
 
@@ -346,6 +360,7 @@ func portionFor(snapshots []backups.Archive) source.Portion {
 			last = a
 		}
 	}
+
 	switch flaw, _ := flawOf(snapshots); {
 	case flaw != "":
 		return flaw
@@ -354,6 +369,7 @@ func portionFor(snapshots []backups.Archive) source.Portion {
 	case last.Source == nil:
 		return source.AllData.NextQuarter()
 	}
+
 	return last.Source.Snapshot.Read.NextQuarter()
 }
 
@@ -378,6 +394,7 @@ func judgeReading(v *model.Verdict, c model.Cluster, p model.Plan, work model.Se
 	isFirst := slices.IndexFunc(p.Series, func(other model.SeriesWork) bool {
 		return other.Node == work.Node && other.Part.Snapshot != nil
 	})
+
 	// Another host may fail for reasons of its own, so only the repository's own host changes the records.
 	if p.Series[isFirst].Backup == work.Backup && a.Node == work.Node && a.Cluster == c.Name {
 		k.readings(v, c, archives.SnapshotsOf(c, a.Node), func(b backups.Archive, s *source.Snapshot) {
@@ -386,12 +403,14 @@ func judgeReading(v *model.Verdict, c model.Cluster, p model.Plan, work model.Se
 			}
 		})
 	}
+
 	switch {
 	case k.snapshots != nil && !k.has(archives.SnapshotOf(a).ID):
 		return "", blocker{"its snapshot is no longer in " + k.address, archives.TakeOneOnHosts(c)}
 	case k.isDamaged:
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, NotRestored: c.PlannedAt()})
 	}
+
 	return "restic has read " + k.portion.Words(), k.why
 }
 

@@ -50,12 +50,15 @@ func (s hostRun) unpackPlaces(id model.StepID, a backups.Archive, stage string, 
 	for _, name := range places {
 		args = append(args, source.Literal(name))
 	}
+
 	for _, name := range without {
 		args = append(args, "!"+source.Literal(name))
 	}
+
 	for _, name := range emptied {
 		args = append(args, "!"+source.Literal(name)+"/*")
 	}
+
 	return s.fromSnapshot(id, resticMissingScript, a, args...).Tolerated()
 }
 
@@ -74,6 +77,7 @@ func warnOfSnapshot(p *model.Plan, a backups.Archive, isNewHost, isInPlace bool)
 	if s.State == source.Flawed {
 		p.Findings.Warn("The repository "+s.Repository+" is damaged, so the restore may fail", model.Advice{})
 	}
+
 	if s.ID == "" || !isNewHost || a.Source.Kind == source.Compose { // A container knows its users by number.
 		return
 	}

@@ -154,6 +154,7 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if r.Has(flagFile) {
 		return checksOfFile(r, c)
 	}
+
 	a, _, err := namedBackup(r, c)
 	name := r.Arg(0)
 	hasName := func(a backups.Archive) bool { return archives.IsNamed(a, name) }
@@ -165,6 +166,7 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, flag := range []string{flagBeside, flagPartial} {
 		leaveOut := model.Advise("Leave --%s out.", flag).NeedingOtherWords()
 		switch {
@@ -178,6 +180,7 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 				"--%s is for a database, and backup %s has files", flag, a.Run)
 		}
 	}
+
 	if a.Source.Container() != "" && r.Has(flagServer) && effectOfRestore(r) == model.Change {
 		return nil, model.Refuse(model.Advise("Type %s.", commandWith(r, c, flagServer, ownServer)).NeedingOtherWords(),
 			"backup %s is from a container, so loading it into the host's own server needs approval", a.Run)
@@ -289,6 +292,7 @@ func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs
 	case t.part.Database != "":
 		t.warnOfReplication(p, r)
 	}
+
 	if why.isSet() {
 		p.Findings.Stop("On "+t.hostRun.host+", "+why.why, why.fix)
 	}

@@ -19,6 +19,7 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	if a.Source.Container() != t.part.Container() {
 		p.Findings.Warn("Backup "+a.Run+" is from another server: "+a.File, model.Advice{})
 	}
+
 	proof, _ := a.Proof()
 	p.Brief = model.Brief{What: "Restore " + where + " from " + origin,
 		Extent: fmt.Sprintf("Backup %s: %s, %s old, %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()),
@@ -26,6 +27,7 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	if proof == backups.ProofRestored {
 		p.Brief.Extent += " It has passed a rehearsal" + archives.WhatWasRead(a) + "."
 	}
+
 	accounts := "Missing " + t.part.Kind.Traits().Account + "s are created."
 	kept := source.Quoted(keptName(t.part.Database, c.Run))
 	switch {
@@ -50,14 +52,17 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 		p.IfLost = model.Advise("The old data is whole. If the database %s exists, %s puts it back. Otherwise it is still live",
 			kept, undoCommand(r, c))
 	}
+
 	if r.Has(flagUndo) {
 		p.Brief.What = "Undo the restore of " + where
 		p.Brief.Extent = "Puts back the data that run " + r.Flag(flagUndo) + " has replaced."
 		return
 	}
+
 	if r.Has(flagPartial) {
 		p.Brief.Extent += " What doesn't load is left out."
 	}
+
 	t.warnOfBackup(p, r, c)
 	if p.FactByKey(factKept).Value != "" {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingNewerRows,
@@ -84,6 +89,7 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	}); i >= 0 {
 		better = model.Advise("The newest backup without that fault is %s, of %s.", older[i].Run, c.FormatTime(older[i].Taken()))
 	}
+
 	warnOfSnapshot(p, a, a.Node != t.hostRun.host || a.Cluster != c.Name || a.AdoptedFrom != "", !isInPlace)
 	if a.FailedRehearsal() && !r.Has(flagPartial) {
 		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", better)
@@ -91,6 +97,7 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	if lost, lacks := a.Notes.Of(source.Departed); lacks {
 		p.Findings.Warn("Backup "+a.Run+": "+lost.String(), model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node)))
 	}
+
 	for _, n := range a.Notes.AtLeast(source.Concern) {
 		var fix model.Advice
 		if n.Kind.Class() == source.Gap {

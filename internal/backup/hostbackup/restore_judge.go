@@ -108,6 +108,7 @@ func restored(r model.Request, c model.Cluster, p model.Plan, on server, what st
 		v.Account.Result = "Put back " + what + ", as before run " + r.Flag(flagUndo)
 		return v
 	}
+
 	a, _ := archives.Recorded(c, r.Arg(0)) // The plan was made from this record.
 	from := ", from " + originOf(c, a)
 	v.Account.Result = "Restored " + what + from
@@ -118,10 +119,12 @@ func restored(r model.Request, c model.Cluster, p model.Plan, on server, what st
 		v.Account.Touched = []string{"It is in the database " + source.Quoted(beside) + ", and no live data was touched"}
 		v.Next = on.howToCopyTable(work.Node, beside)
 	}
+
 	if into := p.FactByKey(factInto).Value; into != "" {
 		v.Account.Touched = []string{"The files are in " + source.Quoted(into) + ", and no live file has changed"}
 		v.Next = model.Advise("Copy what you need with %s, and then remove that directory.", model.Typed("sudo cp -a"))
 	}
+
 	return v
 }
 

@@ -19,6 +19,7 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	if searchesAll(r) || r.Has(flagMissing) {
 		return r, nil
 	}
+
 	name := r.Flag(archives.FlagOf)
 	c.History.Archives = slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
 		if r.Has(flagReplace) && !isForReplacing(a, name) {
@@ -27,11 +28,13 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		departed, _ := a.Notes.Of(source.Departed)
 		return a.Source != nil && a.Source.Layout.HasOnlyLosses() || nearest(append(a.Notes.AbsentPaths(), departed.Subjects...), name) != ""
 	})
+
 	all := slices.DeleteFunc(archives.NewestUsable(c), func(a backups.Archive) bool {
 		return a.Source == nil || isEmpty(a) || (a.Source.Accounts && !archives.IsNamed(a, name))
 	})
 	all = archives.PreferHost(c, withPath(archives.Of(all, name), name), r.Flag(model.FlagNode))
 	all = preferPresent(r, c, all)
+
 	switch err := c.RequireNode(r.Flag(model.FlagNode)); {
 	case err != nil:
 		return r, err
@@ -54,10 +57,12 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		if hosts := hostsToChoose(c, all); hosts != nil && !r.Has(model.FlagNode) {
 			return r, model.Refuse(chooseHost(r, c, hosts), "%d hosts have a backup of %s", len(hosts), all[0].File)
 		}
+
 		what := "NAME"
 		if slices.ContainsFunc(all, func(a backups.Archive) bool { return a.Source.Container() != "" }) {
 			what = "CONTAINER/DATABASE"
 		}
+
 		return r, model.Refuse(model.Advise("Choose with --of %s and --node HOST, or write an ID in the place of latest: %s.", what,
 			archives.Choices(c, all)).NeedingOtherWords(),
 			"`latest` could mean %d different backups", len(all))
@@ -67,6 +72,7 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		return r, model.Refuse(model.Advise("If you mean that one, write %s.", flag).NeedingOtherWords(),
 			"the only backup that fits is from another server: %s", part.Name())
 	}
+
 	r.Args = []string{all[0].Run}
 	return r, nil
 }
@@ -111,6 +117,7 @@ func whyEmpty(c model.Cluster, name string) string {
 		}
 		return "the " + which + " backup of " + cmp.Or(name, a.File) + " has no " + a.Source.Unit() + "s"
 	}
+
 	return ""
 }
 
@@ -142,6 +149,7 @@ func preferPresent(r model.Request, c model.Cluster, all []backups.Archive) []ba
 		present[a.Run] = true
 		byHost[a.Node] = append(byHost[a.Node], a)
 	}
+
 	return slices.DeleteFunc(all, func(a backups.Archive) bool {
 		lacksTarget := archives.HasLeft(c, a) && !r.Has(model.FlagNode) && a.AdoptedFrom == ""
 		replaces := func(other backups.Archive) bool { return succeeds(c, other, a) }

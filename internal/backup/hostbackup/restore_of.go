@@ -25,24 +25,29 @@ func (t *target) requirePath(p *model.Plan, r model.Request, c model.Cluster) ([
 	if slices.Contains(t.backup.Notes.AbsentPaths(), listed) {
 		return nil, model.Refuse(offerSearch(c, t.backup, file), "%s doesn't have %s", originOf(c, t.backup), source.Quoted(file))
 	}
+
 	less := model.Advise("One file or folder needs only its own room: add --file PATH.")
 	if isBelow {
 		less = offerSearch(c, t.backup, file)
 	}
+
 	if isBelow && archives.HasSnapshot(t.backup) {
 		return nil, model.Refuse(less, "%s is only a part of %s, and --of would unpack all of it", source.Quoted(file), t.backup.File)
 	}
 	if archives.HasSnapshot(t.backup) {
 		less = less.And(model.Advise("If the files are lost, type %s.", RestoreMissing(t.backup.Cluster, t.backup.Node)))
 	}
+
 	for i, f := range p.Findings {
 		if f.Key == findingSpace && len(t.part.Paths) > 0 {
 			p.Findings[i].Fix = less.And(f.Fix)
 		}
 	}
+
 	if !isBelow || isStopped(*p) {
 		return nil, nil
 	}
+
 	p.Findings.Add(model.Finding{Level: model.Warn, Key: findingWhole, Fix: less,
 		Text: "This unpacks the whole backup, which may lack " + source.Quoted(file)})
 	args := append(searchArgs(t.file, file, archives.SearchLink), "require", "file")
@@ -56,6 +61,7 @@ func lackedPath(r model.Request, c model.Cluster, rs model.Results) blocker {
 	if !ran || res.OK() || seen["state"] == "" {
 		return blocker{}
 	}
+
 	a, _ := archives.Recorded(c, r.Arg(0)) // The plan was made from this record.
 	file := path.Clean(r.Flag(archives.FlagOf))
 	switch seen["state"] {
@@ -64,5 +70,6 @@ func lackedPath(r model.Request, c model.Cluster, rs model.Results) blocker {
 	case archives.SearchElsewhere:
 		return ledElsewhere(c, a, file)
 	}
+
 	return blocker{originOf(c, a) + " doesn't have " + source.Quoted(file), offerSearch(c, a, file)}
 }

@@ -84,6 +84,7 @@ func (s hostRun) inspectWith(script nodescript.Script, scopes []source.Part, dat
 			containers = append(containers, containerWord(part))
 		}
 	}
+
 	words := func(all []string) string { return strings.Join(prose.Unique(all), " ") }
 	subject := source.Part{Kind: source.Kind(words(folders)), Server: words(containers), Database: database}
 	return probeInspect.Probe(s.host, s.argv(script, subject, args...)).Tolerated()

@@ -52,6 +52,7 @@ func (h host) serverFor(part source.Part, named string) (server, blocker) {
 	if h.blocker.isSet() || !part.Kind.HasServers() {
 		return server{Part: part, space: h.space}, h.blocker
 	}
+
 	all := slices.DeleteFunc(h.serversOf(part.Kind, ""), func(s server) bool { return s.retired })
 	if name := containerFor(part, named); name != "" {
 		s := append(h.serversOf(part.Kind, name), server{state: containerAbsent})[0]
@@ -60,6 +61,7 @@ func (h host) serverFor(part source.Part, named string) (server, blocker) {
 			return s, h.checkContainer(part, name, s)
 		}
 	}
+
 	var names []string
 	for _, s := range all {
 		if s.Kind != part.Kind {
@@ -73,6 +75,7 @@ func (h host) serverFor(part source.Part, named string) (server, blocker) {
 		}
 		names = append(names, cmp.Or(s.Server, ownServer))
 	}
+
 	if len(all) == 0 {
 		return server{}, blocker{h.host + " has no " + part.Kind.Title(),
 			model.Advise("Install it there, name a container with --server, or choose another host with --node.")}

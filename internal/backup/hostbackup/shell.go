@@ -34,6 +34,7 @@ func (s server) client(program string, needsInput bool) string {
 	case s.Container() == "":
 		return "sudo " + program
 	}
+
 	words := []string{"sudo docker exec"}
 	if needsInput {
 		words = append(words, "-i")
@@ -41,6 +42,7 @@ func (s server) client(program string, needsInput bool) string {
 	if s.login.account != "" {
 		words = append(words, "-u", shell.Names(s.login.account))
 	}
+
 	words = append(words, shell.Names(s.Container()))
 	if password := "$" + s.login.variable; s.login.variable != "" {
 		if strings.HasSuffix(password, "_FILE") {
@@ -49,10 +51,12 @@ func (s server) client(program string, needsInput bool) string {
 		// A message would mask all that follows PGPASSWORD=, so the variable's name is an argument.
 		words = append(words, `sh -c 'export "$0=`+password+`"; exec "$@"'`, s.Kind.Traits().LoginVariable)
 	}
+
 	words = append(words, program)
 	if m := socketOfPostgreSQL.FindStringSubmatch(s.login.socket); m != nil {
 		words = append(words, "-h", m[1], "-p", m[2])
 	}
+
 	option := "-h localhost -u"
 	if isPostgreSQL {
 		option = "-U"

@@ -35,14 +35,17 @@ func (f *facts) stacks(known map[string]source.Layout) (all []*stack) {
 	for _, c := range f.containers {
 		names = append(names, c.stack)
 	}
+
 	for _, v := range f.volumes {
 		names = append(names, v.Stack)
 	}
+
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		if name != "" {
 			all = append(all, f.stackOf(name, known[name]))
 		}
 	}
+
 	return all
 }
 
@@ -55,6 +58,7 @@ func (f *facts) stackOf(name string, last source.Layout) *stack {
 		s.project = f.projectOf(s)
 		s.project.Start = startOf(s.containers, last.Project.Start)
 	}
+
 	s.project.IsDown = len(s.containers) == 0
 	f.addFolder(s, last)
 	for _, c := range s.containers {
@@ -62,11 +66,13 @@ func (f *facts) stackOf(name string, last source.Layout) *stack {
 			f.addMount(s, source.Subtree{Path: m.source, Container: c.name, Service: c.service}, m.target)
 		}
 	}
+
 	for _, v := range f.volumes {
 		if v.Stack == name {
 			f.addMount(s, source.Subtree{Path: v.directory}, "")
 		}
 	}
+
 	for _, old := range last.Places { // Docker has forgotten the mounts of a container that was removed.
 		_, isCreated := f.containerOf(name, old.Service, old.Container)
 		isOfContainer := old.Container != "" || old.Volume != nil
@@ -74,6 +80,7 @@ func (f *facts) stackOf(name string, last source.Layout) *stack {
 			s.add(source.Subtree{Path: old.Path, Link: old.Link, Container: old.Container, Service: old.Service, Volume: old.Volume})
 		}
 	}
+
 	return s
 }
 
@@ -92,6 +99,7 @@ func (f *facts) projectOf(s *stack) source.Project {
 			}
 		}
 	}
+
 	return p
 }
 
@@ -159,6 +167,7 @@ func (f *facts) addMount(s *stack, p source.Subtree, target string) {
 		s.leftOut.Add(source.OfSystem, p.Path)
 		return
 	}
+
 	f.addPlace(s, p)
 }
 

@@ -36,12 +36,14 @@ func SurveyProbes(hosts []string, terms map[string]coverage.Terms) (probes []mod
 				args = append(args, containerWord(s.Scope()))
 			}
 		}
+
 		step := probeSurvey.Probe(host, surveyScript.Command(prose.Unique(args)...)).Tolerated()
 		step.Limit = surveyLimit
 		if !terms[host].IgnoresAll() {
 			probes = append(probes, step)
 		}
 	}
+
 	return probes
 }
 
@@ -63,6 +65,7 @@ func readSurvey(res model.Result) coverage.Survey {
 	f.addProcesses()
 	f.addFiles()
 	f.addStacks()
+
 	switch {
 	case res.Unreachable:
 		return coverage.Unreachable
@@ -77,6 +80,7 @@ func readSurvey(res model.Result) coverage.Survey {
 	case len(f.Items) > coverage.MaxItems:
 		f.WhyIncomplete = fmt.Sprintf("it has more than %d databases and directories", coverage.MaxItems)
 	}
+
 	return f.Survey
 }
 
@@ -144,10 +148,12 @@ func (f *facts) read(line string) {
 	if f.readDocker(key, words) {
 		return
 	}
+
 	store := new(serverStore)
 	if len(f.stores) > 0 {
 		store = &f.stores[len(f.stores)-1]
 	}
+
 	switch key {
 	case "directory":
 		store.directory = words[0]

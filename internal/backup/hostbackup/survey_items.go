@@ -62,6 +62,7 @@ func (f *facts) addServers() {
 		if s.Container() != "" {
 			item.Server, item.Container = "", s.Container()
 		}
+
 		switch {
 		case s.retired && hasSuccessor, s.blocker.isSet() && !isRunning && !store.hasDatabases:
 		case s.isOlderThan(s.Kind.Traits().Oldest):
@@ -112,6 +113,7 @@ func (f *facts) addServer(item coverage.Item, directories ...string) {
 			item.Path, item.IsEmpty = directory, !f.hasData(directory)
 		}
 	}
+
 	if !slices.Contains(f.Items, item) {
 		f.Items = append(f.Items, item)
 	}
@@ -122,11 +124,13 @@ func (f *facts) addContainers() {
 	if f.docker == dockerOff {
 		f.addServer(coverage.Item{Product: coverage.Docker})
 	}
+
 	for _, c := range f.containers {
 		servers := slices.DeleteFunc(slices.Clone(f.processes), func(p process) bool { return p.where != "/"+c.name })
 		if len(servers) == 0 && c.product() != "" {
 			servers = []process{{product: c.product()}}
 		}
+
 		for _, p := range servers {
 			switch directories := c.dataOf(p); {
 			case strings.HasPrefix(c.name, rehearsalPrefix), p.where == "" && !slices.ContainsFunc(directories, f.isUsed):
@@ -179,6 +183,7 @@ func (c container) dataOf(p process) (directories []string) {
 		}
 		return directories
 	}
+
 	switch m := c.mountOf(p.directory); {
 	case m.source == "":
 		return nil
@@ -253,6 +258,7 @@ func (f *facts) addFiles() {
 			}
 		}
 	}
+
 	for _, s := range f.stacks(nil) {
 		for _, p := range s.places {
 			if p.Container == "" {
@@ -260,23 +266,28 @@ func (f *facts) addFiles() {
 			}
 		}
 	}
+
 	for _, place := range mailDirectories {
 		found[place] = coverage.Item{}
 	}
+
 	for place, unit := range f.services {
 		if !ofSystemService.MatchString(place) {
 			found[place] = coverage.Item{Service: unit}
 		}
 	}
+
 	for _, v := range f.volumes {
 		if !ofAnonymousVolume.MatchString(v.own) {
 			found[v.directory] = coverage.Item{Volume: v.Name}
 		}
 	}
+
 	isTaken := map[string]bool{}
 	for _, item := range f.Items {
 		isTaken[item.Path] = true
 	}
+
 	for _, place := range slices.Sorted(maps.Keys(f.places)) {
 		item, isFound := found[place]
 		isInRoot := slices.ContainsFunc(coverage.Roots, func(root string) bool {
@@ -285,15 +296,18 @@ func (f *facts) addFiles() {
 		if !isInRoot && !isFound || ofSystem.MatchString(f.Real(place)) {
 			continue
 		}
+
 		f.addMarked(place, item.Volume)
 		item.Kind, item.Path = coverage.Files, place
 		item.IsShare = f.places[place] == placeShare
 		for !isListable(item.Path) {
 			item.Path = path.Dir(item.Path)
 		}
+
 		if len(users[place]) == 1 {
 			item.Container = users[place][0]
 		}
+
 		if f.hasData(place) && !isTaken[item.Path] {
 			isTaken[item.Path] = true
 			f.Items = append(f.Items, item)

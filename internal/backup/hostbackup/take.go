@@ -87,8 +87,10 @@ func sourcesFact(c model.Cluster) model.Fact {
 		if len(s.Exclude) > 0 {
 			words += " without " + strings.Join(s.Exclude, " ")
 		}
+
 		all = append(all, words)
 	}
+
 	return model.Fact{Key: factSources, Name: "sources", Value: strings.Join(all, "; ")}
 }
 
@@ -143,11 +145,13 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	if err != nil {
 		return p, err
 	}
+
 	p.Facts = []model.Fact{sourcesFact(c), {Key: "to", Name: "to", Value: c.BackupDir}}
 	byNode := rs.ByNode()
 	recorded := backupsByHost(c)
 	orphans := orphansOf(c)
 	var checks []model.Step
+
 	for _, name := range hosts {
 		found := listSeries(c, readHost(c, name, byNode[name]), recorded[name])
 		found.addTo(&p, c, orphans)
@@ -157,13 +161,16 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		}
 		warnOfLeftSnapshots(&p, c, name, recorded[name])
 	}
+
 	p.Steps = withChecks(p.Steps, c, checks)
 	if len(p.Series) > source.MaxSeries {
 		return p, model.Refuse(divideCluster(c), "this is for %d series, and a cluster may have %d", len(p.Series), source.MaxSeries)
 	}
+
 	if len(p.Series) == 0 {
 		p.Nothing = "There is no stack to back up on " + prose.NameOrCount(hosts, "host") + "."
 	}
+
 	warnOfBlockers(&p, "No backup of")
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
 	return p, nil
@@ -185,16 +192,19 @@ func warnOfBlockers(p *model.Plan, lead string) {
 			hosts = append(hosts, work.Node)
 		}
 	}
+
 	var v model.Verdict
 	failed.report(&v, lead)
 	if len(hosts) == 0 {
 		return
 	}
+
 	text := strings.TrimSuffix(v.WithSummary().Summary, ".")
 	f := model.Finding{Level: model.Warn, Key: findingBlocker, Volatile: true, Text: text, Fix: v.Next, Nodes: hosts}
 	if len(p.Steps) == 0 {
 		f.Level = model.Stop
 	}
+
 	p.Findings = slices.Insert(p.Findings, 0, f)
 }
 
@@ -209,14 +219,17 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 		if r, _ := repositoryOn(c, l.hostRun.host); isIncremental(sourcesOn(c, l.hostRun.host), work.Part) {
 			l.series[i].Part.Snapshot = &source.Snapshot{Repository: r.address}
 		}
+
 		l.series[i].Path = path.Join(l.dir, FileName(l.hostRun.host, l.run, l.series[i].Part))
 		if l.mount != (backups.Mount{}) {
 			l.series[i].Mount = &l.mount
 		}
+
 		args := l.pauseOptions(work.Part, c)
 		if !work.Part.Kind.HasServers() {
 			args = append(args, l.planFiles(&l.series[i], c)...)
 		}
+
 		l.expect(&l.series[i], c, orphans)
 		if takesSnapshot(l.series[i]) {
 			steps = append(steps, l.takeSnapshot(l.series[i], c, args))
@@ -224,11 +237,14 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 			args = slices.Insert(args, 0, l.series[i].Path, strconv.FormatInt(cmp.Or(c.MaxSize, math.MaxInt64), 10))
 			steps = append(steps, l.act(stepOf("back up", work.Part), take, work.Part, args...))
 		}
+
 		parts = append(parts, work.Part)
 	}
+
 	if len(steps) > 0 {
 		p.Steps = append(p.Steps, l.lane(steps, parts...)...)
 	}
+
 	p.Series = append(p.Series, l.series...)
 	p.Findings.Add(l.remarks...)
 }

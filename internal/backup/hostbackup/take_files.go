@@ -50,6 +50,7 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 			patterns = append(patterns, source.Literal(other.path))
 		}
 	}
+
 	if l.followsServer(*part) {
 		args = append(args, "--skip-shares")
 		for _, dir := range l.ownDirectories(c) {
@@ -58,15 +59,18 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 			}
 		}
 	}
+
 	secrets := c.Secrets.On(l.isOwn)
 	patterns = append(patterns, secrets.Patterns(part.Paths)...)
 	part.Layout.Excluded = patterns
 	for _, pattern := range patterns {
 		args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
 	}
+
 	for _, p := range part.Layout.Places {
 		args = append(args, "--place="+p.Path)
 	}
+
 	work.Earlier = l.watchedPlaces(*part, source.Source{Exclude: patterns}, apart)
 	args = slices.Concat(args, mountOptions(work.Earlier), l.otherPaths(*part), l.facts.startOptions(*part))
 	for _, listed := range part.Paths {
@@ -74,6 +78,7 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 			args = append(args, "--divide="+listed)
 		}
 	}
+
 	for _, listed := range part.Paths {
 		mayBeHollow := slices.ContainsFunc(apart, func(c claim) bool { return source.IsWithin(c.path, l.facts.Real(listed)) })
 		switch {
@@ -84,6 +89,7 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 		}
 		args = append(args, listed)
 	}
+
 	return args
 }
 
@@ -125,6 +131,7 @@ func (l *listing) watchedPlaces(part source.Part, today source.Source, apart []c
 	if i < 0 {
 		return nil
 	}
+
 	last := l.verified[i].Source.Layout
 	places := slices.DeleteFunc(slices.Clone(last.Places), func(p source.Subtree) bool {
 		_, isPlanned := part.Layout.Find(p.Key())
@@ -135,6 +142,7 @@ func (l *listing) watchedPlaces(part source.Part, today source.Source, apart []c
 		isWatched := !p.Since.IsZero() || p.Mount != ""
 		return !isWatched || hasLeftStack || hasMoved || today.ExcludedBy(p.Path) != ""
 	})
+
 	if len(places) == 0 {
 		return nil
 	}

@@ -126,16 +126,19 @@ func lostPaths(a backups.Archive) (lost blocker) {
 		clauses = append(clauses, problems["path"].why+": "+absent.Names())
 		lost.fix = ifLost(a.Node, absent.Subjects[0])
 	}
+
 	if emptied, ok := a.Notes.Of(source.Emptied); ok && (!isEmpty(a) || a.Verdict == backups.Verified) {
 		clauses = append(clauses, "a path has become empty: "+emptied.Names())
 		lost.fix = lost.fix.Or(adviceOn(emptied))
 	}
+
 	if len(clauses) > 0 {
 		lost.why = strings.Join(clauses, ", and ") + ". The other paths are saved"
 		if a.Verdict == backups.Suspect {
 			lost.why += ", but the file is suspect, and gets no copy"
 		}
 	}
+
 	return lost
 }
 
@@ -271,6 +274,7 @@ func describe(a backups.Archive, seen map[string]string) string {
 	if seen["around"] != "" {
 		words += ", without the backup directory"
 	}
+
 	return words
 }
 

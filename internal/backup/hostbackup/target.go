@@ -28,11 +28,13 @@ func AccountsOf(all []backups.Archive, database backups.Archive) (found []backup
 			return 2, -distance
 		}
 	}
+
 	isBetter := func(a, b backups.Archive) bool {
 		groupA, distanceA := rank(a)
 		groupB, distanceB := rank(b)
 		return cmp.Or(cmp.Compare(groupA, groupB), cmp.Compare(distanceA, distanceB)) < 0
 	}
+
 	var best, copied *backups.Archive
 	for i := range all {
 		a := &all[i]
@@ -48,11 +50,13 @@ func AccountsOf(all []backups.Archive, database backups.Archive) (found []backup
 			copied = a
 		}
 	}
+
 	for _, a := range slices.Compact([]*backups.Archive{best, copied}) {
 		if a != nil {
 			found = append(found, *a)
 		}
 	}
+
 	return found
 }
 
@@ -61,6 +65,7 @@ func namedBackup(r model.Request, c model.Cluster) (a backups.Archive, host stri
 	if a, err = archives.Recorded(c, r.Arg(0)); err == nil && !r.Has(flagUndo) {
 		a, err = archives.Usable(c, a.Run)
 	}
+
 	host = r.Flag(model.FlagNode)
 	switch {
 	case err != nil:
@@ -75,6 +80,7 @@ func namedBackup(r model.Request, c model.Cluster) (a backups.Archive, host stri
 		err = model.Refuse(model.Advise("Choose a host with --node: %s.", prose.List(c.NodeNames())),
 			"backup %s is from %s, which isn't a host of @%s", a.Run, archives.HostOf(c, a), c.Name)
 	}
+
 	return a, cmp.Or(host, a.Node), err
 }
 
@@ -91,16 +97,19 @@ func inspectTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	probes := []model.Step{siteOf(c, host).inspect(scopesFor(*a.Source, r.Flag(flagServer)), a.Source.Database)}
 	if archives.HasSnapshot(a) {
 		return append(probes, probesOfRepository(c, host, a)...), nil
 	}
+
 	if !r.Has(flagUndo) {
 		needed := transfersOf(r, c, a, host)
 		for _, probe := range append(needed.Probes(), needed[1:].OriginProbes(c)...) {
 			probes = append(probes, probe.Tolerated())
 		}
 	}
+
 	return probes, nil
 }
 
@@ -123,11 +132,13 @@ func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Result
 	if err != nil {
 		return nil, err
 	}
+
 	t := &target{host: readHost(c, name, rs), backup: a, part: *a.Source}
 	var why blocker
 	if t.server, why = t.serverFor(t.part, r.Flag(flagServer)); why.isSet() {
 		p.Findings.StopAt(name, why.why, why.fix)
 	}
+
 	t.part.Server = t.server.Server
 	p.Facts = []model.Fact{{Key: "node", Name: "host", Value: name}}
 	return t, nil
@@ -143,17 +154,20 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 		}
 		return
 	}
+
 	needed := transfersOf(r, c, t.backup, t.hostRun.host)
 	if i := slices.IndexFunc(needed[1:], func(one archives.Delivery) bool { return one.CanCome(c, rs) }); i >= 0 {
 		needed = archives.Transfers{needed[0], needed[1+i]}
 	} else {
 		needed = needed[:1]
 	}
+
 	var paths []string
 	paths, t.before, t.after = needed.Provide(p, c, rs)
 	t.file = t.backup
 	t.file.Path = paths[0]
 	accounts := t.part.Kind.Traits().Account + "s"
+
 	switch {
 	case len(needed) > 1:
 		t.accounts = needed[1].Archive
@@ -166,11 +180,13 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 	case t.part.Database != "" && !r.Has(flagBeside) && t.server.hasAccounts():
 		p.Findings.Warn("The server's "+accounts+" have no backup within reach, so those that the database needs must exist", model.Advice{})
 	}
+
 	for _, s := range t.before {
 		if s.Load != nil {
 			t.copied += s.Load.Size
 		}
 	}
+
 	t.requireSpace(p, "a copy in the login user's home", t.copied, t.homeSpace)
 }
 

@@ -27,6 +27,7 @@ func Parse(line string) (cron.Schedule, error) {
 	if len(fields) < 5 {
 		return cronParser.Parse(line)
 	}
+
 	dom, dow := fields[len(fields)-3], fields[len(fields)-1]
 	fields[len(fields)-1] = sundays(dow)
 	parsed, err := cronParser.Parse(strings.Join(fields, " "))
@@ -35,6 +36,7 @@ func Parse(line string) (cron.Schedule, error) {
 			err = typed
 		}
 	}
+
 	if spec, ok := parsed.(*cron.SpecSchedule); ok {
 		spec.Dom, spec.Dow = starred(spec.Dom, dom), starred(spec.Dow, dow)
 	}
@@ -60,6 +62,7 @@ func sundays(field string) string {
 		if !ranged {
 			last = first
 		}
+
 		every, err := strconv.Atoi(step)
 		badStep := stepped && (err != nil || every < 1)
 		from, knownFrom := weekday(first)
@@ -67,12 +70,15 @@ func sundays(field string) string {
 		if !knownFrom || !knownTo || to != 7 || from > to || badStep {
 			continue
 		}
+
 		var list []string
 		for day := from; day <= 7; day += max(1, every) {
 			list = append(list, strconv.Itoa(day%7))
 		}
+
 		parts[i] = strings.Join(list, ",")
 	}
+
 	return strings.Join(parts, ",")
 }
 
@@ -101,11 +107,13 @@ func Check(line string) (mistake, doubt string) {
 	if strings.Contains(line, "=") { // The library panics on a zone without fields after it.
 		return shown + " should have no time zone: set it with timezone", ""
 	}
+
 	fields := strings.Fields(line)
 	n := len(fields)
 	// AWS writes six fields with the year last, and ? for the day or the weekday.
 	likeAWS := n == 6 && (fields[2] == "?" || fields[4] == "?" || strings.HasPrefix(fields[5], "20"))
 	schedule, err := Parse(line)
+
 	switch {
 	case n == 7 || likeAWS && err != nil:
 		mistake = shown + " has a field for the year, which alsbot doesn't know" + write
@@ -119,6 +127,7 @@ func Check(line string) (mistake, doubt string) {
 		doubt = fmt.Sprintf("alsbot reads %s as second %s, minute %s, hour %s. If the last field is a year, as in AWS, remove it",
 			shown, fields[0], fields[1], fields[2])
 	}
+
 	return mistake, doubt
 }
 

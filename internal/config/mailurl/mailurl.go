@@ -42,11 +42,13 @@ func Parse(text string, isHost func(string) bool) (m Mail, ok bool, err error) {
 	if err != nil || u.Scheme != "smtp" && u.Scheme != "smtps" {
 		return Mail{}, false, nil
 	}
+
 	m = Mail{Host: u.Hostname(), Port: cmp.Or(u.Port(), "587"), User: u.User}
 	if u.Scheme == "smtps" {
 		m.TLS = true
 		m.Port = cmp.Or(u.Port(), "465")
 	}
+
 	q, err := url.ParseQuery(u.RawQuery)
 	from, badFrom := mail.ParseAddress(q.Get("from"))
 	to, badTo := mail.ParseAddressList(q.Get("to"))
@@ -55,17 +57,20 @@ func Parse(text string, isHost func(string) bool) (m Mail, ok bool, err error) {
 	if err := m.readTrust(q); err != nil {
 		return Mail{}, true, err
 	}
+
 	hasOtherKeys := len(q) != 2 // Only from and to may be left in the query.
 	if err != nil || badFrom != nil || badTo != nil || !isHost(m.Host) || hasOtherKeys || m.Helo != "" && !isHost(m.Helo) ||
 		strings.Trim(u.Path, "/") != "" {
 		return Mail{}, true, errMail
 	}
+
 	m.From = from.Address
 	for _, a := range to {
 		if !slices.Contains(m.To, a.Address) {
 			m.To = append(m.To, a.Address)
 		}
 	}
+
 	return m, true, nil
 }
 
@@ -73,6 +78,7 @@ func Parse(text string, isHost func(string) bool) (m Mail, ok bool, err error) {
 func (m *Mail) readTrust(q url.Values) error {
 	defer q.Del("ca")
 	defer q.Del("verify")
+
 	m.CAFile = source.InHome(q.Get("ca"))
 	switch strings.ToLower(q.Get("verify")) {
 	case "", "yes", "true":
@@ -81,12 +87,14 @@ func (m *Mail) readTrust(q url.Values) error {
 	default:
 		return errors.New("should have verify=no or verify=yes")
 	}
+
 	switch {
 	case q.Has("ca") && !filepath.IsAbs(m.CAFile):
 		return errors.New("should have an absolute path in ca, such as ca=/etc/alsbot/mail-ca.pem")
 	case q.Has("ca") && m.AnyCert:
 		return errors.New("has both ca and verify=no, which would ignore that file: remove one of them")
 	}
+
 	return nil
 }
 
@@ -95,10 +103,12 @@ func (m Mail) CAs() (*x509.CertPool, error) {
 	if m.CAFile == "" {
 		return nil, nil
 	}
+
 	text, err := source.Read(m.CAFile)
 	if err != nil {
 		return nil, fmt.Errorf("alsbot can't read the file that ca names: %w. Correct the path, or let alsbot's user read it", err)
 	}
+
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(text) {
 		return nil, fmt.Errorf("%s, which ca names, has no certificate in PEM form: convert it with `openssl x509 -inform der`", m.CAFile)

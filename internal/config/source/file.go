@@ -23,6 +23,7 @@ func Read(path string) ([]byte, error) {
 	if info.Size() > maxFile {
 		return nil, fmt.Errorf("%s has %d bytes, the limit is %d", path, info.Size(), maxFile)
 	}
+
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err

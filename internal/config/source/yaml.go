@@ -16,15 +16,18 @@ func Merged(n *yaml.Node, all []*yaml.Node) []*yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
+
 	if slices.Contains(all, n) {
 		return all
 	}
+
 	all = append(all, n)
 	for i, below := range n.Content {
 		if n.Kind == yaml.SequenceNode || i%2 == 1 && n.Content[i-1].Tag == "!!merge" {
 			all = Merged(below, all)
 		}
 	}
+
 	return all
 }
 
@@ -55,6 +58,7 @@ func Syntax(raw []byte, err error) (number int, fix string) {
 		before := yaml.Unmarshal(bytes.Join(lines[:n+1], nil), &yaml.Node{})
 		return before != nil && before.Error() == err.Error()
 	})
+
 	line := strings.TrimRight(string(lines[n]), "\r\n")
 	text := "isn't UTF-8: save the file with that encoding"
 	for i := 0; utf8.ValidString(line) && i < len(slips); i++ {
@@ -63,5 +67,6 @@ func Syntax(raw []byte, err error) (number int, fix string) {
 			break
 		}
 	}
+
 	return n + 1, text
 }

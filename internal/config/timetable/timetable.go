@@ -36,6 +36,7 @@ func Parse(line, zone string) (Timetable, error) {
 	if s, ok := cache.Load([2]string{line, zone}); ok {
 		return s.(Timetable), nil
 	}
+
 	loc, err := time.LoadLocation(zone)
 	if err != nil {
 		return Timetable{}, fmt.Errorf("unknown time zone %q: use a name such as Europe/Berlin or UTC: %w", zone, err)
@@ -43,19 +44,23 @@ func Parse(line, zone string) (Timetable, error) {
 	if strings.Contains(line, "=") {
 		return Timetable{}, fmt.Errorf("cron line %q has a time zone: move it to `timezone`", line)
 	}
+
 	parsed, err := cronline.Parse(line)
 	if err != nil {
 		return Timetable{}, fmt.Errorf("invalid cron line %q: %w", line, err)
 	}
+
 	spec, ok := parsed.(*cron.SpecSchedule)
 	if !ok {
 		return Timetable{}, fmt.Errorf("cron line %q has no clock times: use five fields, such as \"0 3 * * *\"", line)
 	}
+
 	const allDay = 1<<24 - 1
 	s := Timetable{spec: *spec, Zone: loc, hourly: spec.Hour&allDay == allDay}
 	if s.Next(time.Date(2024, 1, 1, 0, 0, 0, 0, loc)).IsZero() {
 		return Timetable{}, fmt.Errorf("cron line %q never matches: no such date exists", line)
 	}
+
 	cache.Store([2]string{line, zone}, s)
 	return s, nil
 }
@@ -83,6 +88,7 @@ func (s Timetable) nextReal(t time.Time) time.Time {
 		if next.IsZero() || end.IsZero() || next.Before(end) {
 			return inZone(next, s.Zone)
 		}
+
 		// The slot lies after a change of the clocks, so search again with the new offset.
 		t = end.Add(-time.Second)
 		name, offset = end.In(s.Zone).Zone()
@@ -91,6 +97,7 @@ func (s Timetable) nextReal(t time.Time) time.Time {
 		if _, after := end.In(s.Zone).ZoneBounds(); next.IsZero() || after.IsZero() || next.Before(after) {
 			return inZone(next, s.Zone)
 		}
+
 		t = end
 	}
 }
@@ -134,6 +141,7 @@ func (s Timetable) instantOf(wall time.Time) time.Time {
 	case start.IsZero():
 		return t
 	}
+
 	_, now := t.Zone()
 	_, before := start.Add(-time.Second).Zone()
 	if earlier := t.Add(time.Duration(now-before) * time.Second); earlier.Before(start) && wallClock(earlier).Equal(wall) {
@@ -158,5 +166,6 @@ func Between(ctx context.Context, at Timetable, last, now time.Time) (times []ti
 			more++
 		}
 	}
+
 	return times, more
 }

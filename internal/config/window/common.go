@@ -19,6 +19,7 @@ func Common(own []Window, others ...[]Window) (common []Window) {
 	if len(others) == 0 {
 		return own
 	}
+
 	for _, w := range own {
 		w.within = &others
 		staysClosed := func(from time.Time) bool { return w.Next(from).Sub(from) > searchLimit }
@@ -26,6 +27,7 @@ func Common(own []Window, others ...[]Window) (common []Window) {
 			common = append(common, w)
 		}
 	}
+
 	return common
 }
 
@@ -41,6 +43,7 @@ func (w Window) nextCommon(from time.Time) time.Time {
 		}
 		t = next
 	}
+
 	return never(from)
 }
 

@@ -39,9 +39,11 @@ func Parse(text string) (Window, error) {
 		}
 		fields = fields[1:]
 	}
+
 	if len(fields) < 1 || len(fields) > 2 {
 		return Window{}, errors.New(`write it like "Sat 02:00-05:00 Europe/Berlin"`)
 	}
+
 	from, to, _ := strings.Cut(fields[0], "-")
 	var ok1, ok2 bool
 	w.start, ok1 = parseClock(from)
@@ -52,9 +54,11 @@ func Parse(text string) (Window, error) {
 	if w.start == w.end {
 		return Window{}, fmt.Errorf("%q is empty: for the whole day write 00:00-24:00", fields[0])
 	}
+
 	if w.end < w.start {
 		w.end += 24 * 60
 	}
+
 	if len(fields) == 2 {
 		zone, err := ParseZone(fields[1])
 		if err != nil {
@@ -63,6 +67,7 @@ func Parse(text string) (Window, error) {
 		w.zone = zone
 		w.zoned = true
 	}
+
 	return w, nil
 }
 
@@ -92,10 +97,12 @@ func parseDays(text string) (days [7]bool, err error) {
 		if !isRange {
 			to = from
 		}
+
 		first, last := dayIndex(from), dayIndex(to)
 		if first < 0 || last < 0 {
 			return days, fmt.Errorf("%q aren't days: write them like Sat, Mon-Fri or Sat,Sun", text)
 		}
+
 		for d := first; ; d = (d + 1) % 7 {
 			days[d] = true
 			if d == last {
@@ -103,6 +110,7 @@ func parseDays(text string) (days [7]bool, err error) {
 			}
 		}
 	}
+
 	return days, nil
 }
 
@@ -144,16 +152,19 @@ func (w Window) nextOwn(t time.Time) time.Time {
 	if w.zone == nil {
 		return never(t)
 	}
+
 	w.zone = zones.Current(w.zone)
 	local := t.In(w.zone)
 	// The search starts yesterday, whose window may still be open. It goes
 	// past a week, because a window may not happen on the day of a clock
 	// change.
 	y, m, today := local.Date()
+
 	for d := today - 1; d <= today+15; d++ { // Count by date, because a clock change can skip a midnight.
 		if !w.days[time.Date(y, m, d, 12, 0, 0, 0, time.UTC).Weekday()] {
 			continue
 		}
+
 		start := time.Date(y, m, d, 0, w.start, 0, 0, w.zone)
 		end := time.Date(y, m, d, 0, w.end, 0, 0, w.zone)
 		switch {
@@ -162,8 +173,10 @@ func (w Window) nextOwn(t time.Time) time.Time {
 		case t.Before(start):
 			return start
 		}
+
 		return t
 	}
+
 	return never(t)
 }
 

@@ -38,6 +38,7 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 	case fault == series.Overdue && alone:
 		return backupTrouble{"the backup is overdue", "overdue"}
 	}
+
 	// The faults of copies and of earlier rehearsals have lines of their own.
 	words, isStated := map[series.Fault][2]string{
 		series.Failed: {"failed", "failed"}, series.Suspect: {"is suspect", "suspect"}, series.Unloadable: {"didn't load", "didn't load"},
@@ -47,6 +48,7 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 	if !isStated {
 		return backupTrouble{}
 	}
+
 	return backupTrouble{"the backup of " + nameSeries(all) + " " + words[0], words[1] + " for " + nameSeries(all)}
 }
 
@@ -142,6 +144,7 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 		if len(c.Coverage.Finds) > 0 {
 			partial = append(partial, c.Name)
 		}
+
 		switch {
 		case c.backupTrouble(now).line != "":
 			bad = append(bad, c.Name)
@@ -152,6 +155,7 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 			oldest = slices.MinFunc([]time.Time{oldest, c.Backup.Taken(), sumUp(c.Standing(now)).oldest}, time.Time.Compare)
 		}
 	}
+
 	var parts []string
 	if len(bad) > 0 {
 		parts = append(parts, "failed or missing on "+report.NameClusters(bad))
@@ -165,6 +169,7 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 	if without > 0 && len(parts) > 0 {
 		parts = append(parts, fmt.Sprintf("%d not set up", without))
 	}
+
 	return cmp.Or(joinClauses("; ", parts...), "not set up")
 }
 

@@ -29,6 +29,7 @@ func (d Report) nextLines(limit int) (lines []model.Line) {
 		if i > 0 {
 			text = "Then: "
 		}
+
 		switch {
 		case e.Command == "":
 			text += e.What
@@ -37,6 +38,7 @@ func (d Report) nextLines(limit int) (lines []model.Line) {
 		default:
 			text += e.Command + e.Where()
 		}
+
 		line := model.Line{At: e.At, Text: text + ", " + shortTime(e.At, d.now())}
 		if e.InQueue {
 			line = model.Line{Text: text + ", in the queue"}
@@ -44,8 +46,10 @@ func (d Report) nextLines(limit int) (lines []model.Line) {
 		if e.Asks {
 			line.Text += " (will need approval)"
 		}
+
 		lines = append(lines, line)
 	}
+
 	return lines
 }
 
@@ -71,6 +75,7 @@ func (d Report) skippedLines() (lines []model.Line) {
 			names[why] = append(names[why], cmp.Or(e.Schedule, e.What)+e.Where())
 		}
 	}
+
 	more := 0
 	for i, why := range reasons {
 		if i >= maxReasons {
@@ -80,6 +85,7 @@ func (d Report) skippedLines() (lines []model.Line) {
 		which := prose.FirstNames(names[why], len(names[why]), report.MaxNames, ", ")
 		lines = append(lines, model.Line{Text: fmt.Sprintf("Won't start: %s (%s)", which, why)})
 	}
+
 	if more > 0 {
 		lines = append(lines, model.Line{Text: fmt.Sprintf("The details have %d more that won't start.", more)})
 	}
@@ -98,20 +104,25 @@ func (d Report) comingText() (lines []string) {
 		case e.At.Sub(d.To) > 6*ComingWithin: // The name of the day would be ambiguous.
 			at = when.Full(e.At.In(zone))
 		}
+
 		line := at + "  " + printed.Printable(e.What, 150) + e.Where()
 		if e.Run != "" {
 			line += fmt.Sprintf(" (%s, run %s)", printed.Printable(e.By, 40), e.Run)
 		}
+
 		if e.Skipped != "" {
 			line += " won't start: " + reasons.Of(e.Event)
 		} else if e.Asks {
 			line += " will need approval"
 		}
+
 		if !e.Resumes.IsZero() {
 			line += ". Next run: " + when.Full(e.Resumes.In(zone))
 		}
+
 		lines = append(lines, line)
 	}
+
 	return lines
 }
 

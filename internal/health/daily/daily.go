@@ -86,12 +86,14 @@ func (d *Report) Count(tx store.Tx, schedule string, since time.Time) error {
 		if row.At.Before(since) {
 			d.Slots.Came += n
 		}
+
 		var r runs.Run
 		if row.Run != "" { // A skipped or missed time has no run.
 			var bad error
 			r, _, bad = runs.Get(tx, row.Run)
 			err = errors.Join(err, bad)
 		}
+
 		switch {
 		// The run still waits, or ended before its turn. A run that had nothing to do has succeeded without a start.
 		case r.ID != "" && r.Effect != model.Read && r.Started.IsZero() && r.State != runs.Succeeded:
@@ -107,6 +109,7 @@ func (d *Report) Count(tx store.Tx, schedule string, since time.Time) error {
 			}
 		}
 	}
+
 	return err
 }
 

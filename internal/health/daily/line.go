@@ -45,6 +45,7 @@ func (d Day) backupWords(now time.Time) string {
 	case failed == nil:
 		return "backup " + d.goodBackup(now)
 	}
+
 	text := "backup " + failed.Last + " " + timeWords(failed.LastAt, now, "at ") + "; "
 	if d.Backup == nil {
 		return text + "there is no good one"
@@ -71,6 +72,7 @@ func (d Day) goodBackup(now time.Time) string {
 	if !b.Restored.IsZero() {
 		text += ", restored in a rehearsal" + archives.WhatWasRead(*b)
 	}
+
 	text += copiesWords(d.Standing(now).Copies(), d.Places)
 	if b.Unseen() != "" { // alsbot can reach neither the archive nor a copy now.
 		text += ", out of reach"
@@ -128,6 +130,7 @@ func (d Day) hostsLine(now time.Time) string {
 	default:
 		hosts = prose.Count(len(d.Hosts), "host") + " healthy"
 	}
+
 	if d.HasBackups() {
 		hosts = d.backupWords(now) + " · " + hosts
 	}

@@ -91,6 +91,7 @@ func (d Report) title(clusters []judgedDay) string {
 			needy++
 		}
 	}
+
 	result := fmt.Sprintf("%d of %d clusters need you", needy, len(clusters))
 	switch {
 	case needy == 0 && d.Own != "":
@@ -109,6 +110,7 @@ func (d Report) title(clusters []judgedDay) string {
 	case needy == 1:
 		result = fmt.Sprintf("1 of %d clusters needs you", len(clusters))
 	}
+
 	return "Daily report, " + d.now().Format("Mon 2 Jan") + ": " + result
 }
 
@@ -149,12 +151,15 @@ func (d Report) closingLines(w sectionWriter, clusters []judgedDay) (lines []mod
 			lines[0].Do = s.do
 		}
 	}
+
 	if len(s.settled) > 0 && areFine {
 		say("%s. That needs nothing more.", strings.Join(s.settled, ". "))
 	}
+
 	for _, line := range d.OwnList.Plain() {
 		say("%s.", line)
 	}
+
 	if i := slices.IndexFunc(d.Runs, func(r report.Run) bool { return r.OwnReboot != "" }); i >= 0 {
 		say("%s", d.Runs[i].OwnReboot)
 	}
@@ -164,16 +169,19 @@ func (d Report) closingLines(w sectionWriter, clusters []judgedDay) (lines []mod
 	if !w.commonFreeze.IsZero() {
 		say("All clusters are frozen until %s.", shortTime(w.commonFreeze, d.now()))
 	}
+
 	others := 0
 	for _, c := range d.Clusters {
 		others += len(c.Others)
 	}
+
 	if others > 0 {
 		say("Others ran %s of kato.", prose.Count(others, "command"))
 	}
 	if n := len(d.Waiting); n > 0 {
 		say("%s for approval: type `approvals`.", prose.Count(n, "open request"))
 	}
+
 	lines = slices.Concat(lines, d.nextLines(w.events), d.skippedLines())
 	if len(lines) > 0 {
 		lines[0].Opens = true
@@ -207,6 +215,7 @@ func pixels(lines []model.Line) (height int) {
 		if l.Small {
 			continue
 		}
+
 		text := strings.ReplaceAll(l.Text, "-", " ")
 		if l.Icon != "" {
 			text = "... " + text // An icon is about as wide as three letters.
@@ -217,6 +226,7 @@ func pixels(lines []model.Line) (height int) {
 		if l.Do != "" {
 			height += buttonPixels
 		}
+
 		used := phoneColumns
 		for word := range strings.FieldsSeq(text) {
 			width := utf8.RuneCountInString(word)
@@ -227,6 +237,7 @@ func pixels(lines []model.Line) (height int) {
 			}
 		}
 	}
+
 	return height
 }
 
@@ -243,5 +254,6 @@ func (d Report) charts() (out []model.Chart) {
 		}
 		out = append(out, ch)
 	}
+
 	return out
 }

@@ -34,6 +34,7 @@ func (d Day) waiting() (names []string, count int) {
 	case d.Patches != nil:
 		return d.Patches.Names, d.Patches.Waiting
 	}
+
 	return nil, 0
 }
 
@@ -48,13 +49,16 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 		w.patchesAbove = nil
 		return printed.Printable(plan, 2*report.MaxHeadline)
 	}
+
 	if count == 0 {
 		return w.nothingWaits(d, headline)
 	}
+
 	text := w.namePatches(names, count)
 	if len(names) > 1 && len(names) == count && slices.Equal(names, above) {
 		text = "as above"
 	}
+
 	switch {
 	case d.IsHosts() && w.extras:
 		text += ", " + onHosts(d.Updates().Insecure)
@@ -62,6 +66,7 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	case d.Patches.Urgent > 0 && (!headline.IsAboutUpdates || headline.Late):
 		text += fmt.Sprintf(" (%d urgent)", d.Patches.Urgent)
 	}
+
 	oldest := d.OldestFix()
 	days := machine.Fix{Since: oldest.Since}.Days(w.now)
 	if w.urgency && oldest.Name != "" && oldest.State == "" && days > 0 && !headline.Late {
@@ -70,6 +75,7 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	if d.IsHosts() && d.WhyOSIsStale(w.now) != "" {
 		text += "; there may be more"
 	}
+
 	return text
 }
 
@@ -89,6 +95,7 @@ func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 		}
 		return "none"
 	}
+
 	u := d.Updates()
 	switch isUnknown := d.WhyOSIsStale(w.now) != ""; {
 	case isUnknown && headline.IsAboutUpdates:
@@ -104,6 +111,7 @@ func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 	case u.Other > 0:
 		return fmt.Sprintf("none for security, %d other", u.Other)
 	}
+
 	return "none"
 }
 
@@ -119,6 +127,7 @@ func (w *sectionWriter) sharedPatches(clusters []judgedDay) string {
 			unknown++
 		}
 	}
+
 	all = prose.Unique(all)
 	var parts []string
 	if most > 0 {
@@ -127,5 +136,6 @@ func (w *sectionWriter) sharedPatches(clusters []judgedDay) string {
 	if unknown > 0 {
 		parts = append(parts, "unknown on "+prose.Count(unknown, "cluster"))
 	}
+
 	return cmp.Or(joinClauses("; ", parts...), "none")
 }

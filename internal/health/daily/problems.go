@@ -64,6 +64,7 @@ func (d Report) judged() []judgedDay {
 	for _, c := range d.Clusters {
 		clusters = append(clusters, c.judge(d.now()))
 	}
+
 	rank := func(c judgedDay) problem.Rank {
 		switch {
 		case len(c.problems) == 0:
@@ -73,6 +74,7 @@ func (d Report) judged() []judgedDay {
 		}
 		return c.problems[0].Rank
 	}
+
 	slices.SortStableFunc(clusters, func(a, b judgedDay) int { return cmp.Compare(rank(a), rank(b)) })
 	return clusters
 }
@@ -106,13 +108,16 @@ func (d Report) setbacks(clusters []judgedDay) (s setbacks) {
 		default:
 			failed++
 		}
+
 		s.do = cmp.Or(s.do, r.Again, model.Typed("run "+r.ID))
 	}
+
 	note := func(clauses *[]string, count int, noun, what string) {
 		if count > 0 {
 			*clauses = append(*clauses, prose.Count(count, noun)+what)
 		}
 	}
+
 	note(&s.open, failed, "run", " failed")
 	note(&s.open, unconfirmed, "run", " not confirmed")
 	note(&s.settled, len(settled), "run", " failed ("+prose.FirstNames(settled, len(settled), 1, "")+")")
@@ -122,6 +127,7 @@ func (d Report) setbacks(clusters []judgedDay) (s setbacks) {
 	} else if len(d.Slots.Misses) > 0 {
 		missed = &s.settled
 	}
+
 	note(missed, d.Slots.Missed, "scheduled run", " didn't start")
 	if len(d.Lasting) > 0 {
 		first := d.Lasting[0]
@@ -129,6 +135,7 @@ func (d Report) setbacks(clusters []judgedDay) (s setbacks) {
 		note(&s.open, len(d.Lasting)-1, "other schedule", " too")
 		s.do = cmp.Or(s.do, model.Typed("run "+first.ID))
 	}
+
 	if d.Own != "" {
 		s.open = append(s.open, "alsbot itself: "+d.Own)
 	}

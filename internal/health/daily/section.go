@@ -94,6 +94,7 @@ func (w *sectionWriter) topicLines(c judgedDay, headline problem.Line) (lines []
 	for _, text := range plain[:min(len(plain), max(w.problems, 1))] {
 		lines = append(lines, model.Line{Text: text})
 	}
+
 	if more := len(plain) - len(lines); more > 0 {
 		lines[len(lines)-1].Text += fmt.Sprintf(" (+%d more)", more)
 	}
@@ -106,6 +107,7 @@ func (w *sectionWriter) topicLines(c judgedDay, headline problem.Line) (lines []
 	if text := w.patchesLine(c, headline); text != "" {
 		lines = append(lines, model.Line{Text: c.patchesLabel() + text})
 	}
+
 	return lines
 }
 
@@ -172,10 +174,12 @@ func (w *sectionWriter) shared(clusters []judgedDay) []model.Line {
 	case 1:
 		return w.section(clusters[0])
 	}
+
 	var names []string
 	for _, c := range clusters {
 		names = append(names, c.Name)
 	}
+
 	head := model.Line{Icon: model.IconGood, Head: report.NameClusters(names), Text: report.NameClusters(names), Opens: true}
 	if problems := w.problemsOf(clusters[0]); len(problems) > 0 {
 		head.Icon = problems[0].Level.Icon()
@@ -183,6 +187,7 @@ func (w *sectionWriter) shared(clusters []judgedDay) []model.Line {
 		head.Wrong = true
 		head.Urgent = problems[0].Level == problem.Urgent
 	}
+
 	return []model.Line{head, {Text: "Backups: " + sharedBackups(clusters, w.now)}, {Text: "Patches: " + w.sharedPatches(clusters)}}
 }
 

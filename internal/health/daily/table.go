@@ -21,12 +21,14 @@ func (d Report) table() [][]string {
 	for _, c := range d.Clusters {
 		clusters = append(clusters, c.judge(d.To))
 	}
+
 	slices.SortStableFunc(clusters, func(a, b judgedDay) int { return cmp.Compare(len(b.problems), len(a.problems)) })
 	rows := [][]string{{"CLUSTER", "BACKUP", "PATCHES", "ROLES", "COPIES", "SIZE"}}
 	for _, c := range clusters {
 		backup, copies, size := c.backupCells(d.To)
 		rows = append(rows, []string{"@" + c.Name, backup, c.patchesCell(d.To), c.rolesCell(), copies, size})
 	}
+
 	return rows
 }
 
@@ -40,6 +42,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	if b == nil {
 		return "none", "", ""
 	}
+
 	proof, _ := b.Proof()
 	backup = prose.Age(now, cmp.Or(b.Begun, b.At)) + ", " + string(proof)
 	size = prose.Size(archives.DataSize(*b))
@@ -55,6 +58,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	if d.Places > 0 {
 		copies = fmt.Sprintf("%d of %d", st.Copies(), d.Places)
 	}
+
 	return backup, copies, size
 }
 
@@ -63,9 +67,11 @@ func (d Day) patchesCell(now time.Time) string {
 	if u := d.Updates(); d.IsHosts() && d.WhyOSIsStale(now) == "" && len(u.Unsupported) == 0 {
 		p = &model.PatchCount{Waiting: u.Installable + u.Other, Urgent: u.Installable}
 	}
+
 	if p == nil {
 		return "?"
 	}
+
 	cell := "none"
 	if p.Waiting > 0 {
 		cell = strconv.Itoa(p.Waiting)
@@ -76,6 +82,7 @@ func (d Day) patchesCell(now time.Time) string {
 	if p.WhyUncertain != "" { // kato's own count differs from its list.
 		cell += "?"
 	}
+
 	return cell
 }
 

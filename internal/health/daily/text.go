@@ -29,20 +29,25 @@ func (d Report) Text() string {
 				say("    %s", w.ByHand)
 			}
 		}
+
 		for _, line := range c.list.Plain() {
 			say("  %s", line)
 		}
+
 		for _, sentence := range c.Coverage.Sentences() {
 			say("  %s", sentence)
 		}
+
 		if names, _ := c.waiting(); c.IsHosts() && len(names) > 0 {
 			say("  security updates: %s", printed.Printable(prose.JoinAll(names), maxListedUpdates))
 		}
+
 		for _, a := range c.Others {
 			say("  run by others: %s on %s, %s %s", printed.Quotation(a.Command, 100), cmp.Or(printed.Printable(a.Node, 45), "a node"),
 				printed.Printable(a.Status, 40), printed.Printable(a.When, 40))
 		}
 	}
+
 	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"), prose.Count(d.Reads, "check"))
 	routine := 0
 	for _, r := range d.Runs {
@@ -56,9 +61,11 @@ func (d Report) Text() string {
 		}
 		say("  %s %s%s (%s, run %s)", printed.Printable(r.Text, 60), r.State, why, printed.Printable(r.By, 40), r.ID)
 	}
+
 	for _, r := range d.Lasting {
 		say("  %s still warns: %s (run %s)", printed.Printable(r.Text, 60), printed.Printable(r.Why, maxListedUpdates), r.ID)
 	}
+
 	if routine > 0 {
 		say("  %s of alsbot's own copied or pruned backups", prose.Count(routine, "run"))
 	}
@@ -71,16 +78,20 @@ func (d Report) Text() string {
 	if len(d.Waiting)+len(d.Coming) > 0 {
 		say("\nComing up")
 	}
+
 	for _, r := range d.Waiting {
 		say("  needs approval: %s (%s, run %s)", printed.Printable(r.Text, 60), printed.Printable(r.By, 40), r.ID)
 	}
+
 	for _, line := range d.comingText() {
 		say("  %s", line)
 	}
+
 	say("")
 	if d.Snapshot != "" {
 		say("Snapshot of alsbot's store: %s", d.Snapshot)
 	}
+
 	say("Audit log: %s", d.Audit)
 	return b.String()
 }
@@ -97,6 +108,7 @@ func (s Slots) words() string {
 			parts = append(parts, fmt.Sprintf("%d %s", one.n, one.word))
 		}
 	}
+
 	missed := ""
 	if len(s.Misses) > 0 {
 		missed = " (" + strings.Join(s.Misses, ", ") + ")"

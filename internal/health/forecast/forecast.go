@@ -112,11 +112,14 @@ func Judge(c Cluster, all []Work, now time.Time) *Forecast {
 				f.Cause = Uncorrected
 			}
 		}
+
 		if f.Cause == OnPlan && o.hasSlipped(f) {
 			f.Cause = Slipped
 		}
+
 		o.Decisions = append(o.Decisions, f)
 	}
+
 	o.need = o.firstNeed()
 	return o
 }
@@ -126,6 +129,7 @@ func (c Cluster) decide(w Work, now time.Time) Decision {
 	if w.Kind == Held {
 		return Decision{Work: w}
 	}
+
 	best := Decision{Work: w, Cause: Unscheduled}
 	for _, r := range c.ScheduledChanges {
 		f := r.decide(w, now)
@@ -134,6 +138,7 @@ func (c Cluster) decide(w Work, now time.Time) Decision {
 			best = f
 		}
 	}
+
 	return best
 }
 

@@ -42,6 +42,7 @@ func (o *Forecast) firstNeed() (n Need) {
 	if len(needy) == 0 {
 		return n
 	}
+
 	first := slices.MinFunc(needy, func(a, b Decision) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), a.ready.at.Compare(b.ready.at)) })
 	alike := o.where(func(f Decision) bool { return f.Cause == first.Cause && f.by == first.by && f.Name != "" })
 	n = Need{Cause: first.Cause, Why: o.why(first, alike)}
@@ -72,6 +73,7 @@ func (o *Forecast) why(f Decision, alike []Decision) string {
 	if f.by.AwaitsApproval && f.by.Schedule == "" {
 		return "the request for " + fixes + " still needs an approval"
 	}
+
 	schedule := "schedule " + f.by.Schedule
 	switch f.Cause {
 	case Paused:
@@ -113,15 +115,18 @@ func (o *Forecast) whyHeld(fixes []string) string {
 	if len(suspects) == 0 { // A host of another cluster has failed with them.
 		return held + " until a corrected version comes"
 	}
+
 	first := slices.MinFunc(suspects, func(a, b Decision) int { return a.Since.Compare(b.Since) })
 	if o.now.Sub(first.Since) > o.cluster.MaxAge {
 		return "no corrected version of " + prose.Series(fixes) + " has come in " + prose.Age(o.now, first.Since)
 	}
+
 	since := first.Since.In(o.now.Location())
 	held += " since "
 	if since.Format(time.DateOnly) != o.now.Format(time.DateOnly) {
 		held += since.Format("Mon 2 Jan ")
 	}
+
 	held += since.Format("15:04")
 	if others := slices.DeleteFunc(namesOf(suspects), func(name string) bool { return slices.Contains(fixes, name) }); len(others) > 0 {
 		held += ", together with " + prose.Series(others)
@@ -139,6 +144,7 @@ func (o *Forecast) remedy(f Decision, alike []Decision) (do model.Typed, byHand 
 	if f.isAtWork() {
 		return model.Cluster{Name: o.cluster.Name}.Command("runs", "running"), ""
 	}
+
 	switch f.Cause {
 	case Uncorrected:
 		if o.mayBeInnocent(f) {
@@ -196,6 +202,7 @@ func (o *Forecast) sooner(f Decision) (do model.Typed, byHand string) {
 	if isReplaced := f.by.Test != nil && f.Seen.Sub(f.Since) > f.by.Test.For; isReplaced {
 		byHand = model.Advise("If a newer version comes before each test has ended, type %s.", o.untested(f)).Text
 	}
+
 	switch bringer := f.ready.bringer; {
 	case bringer != nil && bringer.Schedule != "":
 		return bringer.command("run"), byHand
@@ -206,6 +213,7 @@ func (o *Forecast) sooner(f Decision) (do model.Typed, byHand string) {
 			return model.Typed(withFlag(f.by.Request, model.FlagAt, when.Full(night.In(o.now.Location()))).Command()), byHand
 		}
 	}
+
 	return "", model.Advise("Decide whether it can wait for its test. If not, type %s.", o.untested(f)).Text
 }
 
@@ -226,12 +234,14 @@ func (o *Forecast) untested(fixes ...Decision) model.Typed {
 	if !o.cluster.IsHosts {
 		return c.Command(patchALS, fixes[0].Name)
 	}
+
 	words := []string{patchHosts}
 	for _, f := range fixes {
 		for _, one := range f.Software {
 			words = append(words, one.Name)
 		}
 	}
+
 	if words = prose.Unique(words); len(words) == 1 {
 		words = append(words, fixes[0].Name)
 	}
@@ -264,6 +274,7 @@ func (o *Forecast) Mark(items []machine.ShownItem) {
 	for _, f := range o.Decisions {
 		decisions[place{f.Node, f.Item}] = append(decisions[place{f.Node, f.Item}], f)
 	}
+
 	need, _ := o.Need()
 	for i, item := range items {
 		own := Forecast{cluster: o.cluster, now: o.now, Decisions: decisions[place{item.Node, item.Kind}]}

@@ -21,6 +21,7 @@ func Promises(o *Forecast, isInDoubt bool) map[string]time.Time {
 	if o == nil {
 		return promised
 	}
+
 	fixes := o.where(func(f Decision) bool { return f.Kind == Fix && !f.CanWait })
 	if len(fixes) > 0 && o.IsOnPlan() && !isInDoubt {
 		byTime := func(a, b Decision) int { return a.At.Compare(b.At) }
@@ -34,12 +35,14 @@ func Promises(o *Forecast, isInDoubt bool) map[string]time.Time {
 			}
 		}
 	}
+
 	for _, f := range fixes {
 		before, anew := o.cluster.Promised[f.key()], promised[f.key()]
 		if !before.IsZero() && (anew.IsZero() || before.Before(anew) && !o.isOverdue(before)) {
 			promised[f.key()] = before
 		}
 	}
+
 	return promised
 }
 

@@ -79,6 +79,7 @@ func (r *ScheduledChange) does(w Work) bool {
 		isIt := func(name string) bool { return name == one.Name || baseline.Short(name) == one.Name }
 		return !takesAll && !slices.ContainsFunc(r.Request.Args, isIt)
 	}
+
 	hasAll := !slices.ContainsFunc(w.Software, isLeft) && (takesAll || len(w.Software) > 0)
 	switch operation := r.Request.Operation; {
 	case w.Kind == Excluded, r.Hosts != nil && !r.Hosts[w.Node]:
@@ -90,6 +91,7 @@ func (r *ScheduledChange) does(w Work) bool {
 	case w.Kind == Restart:
 		return operation == restart && hasAll || operation == patchHosts && takesAll || operation == reboot && r.Request.Has("all")
 	}
+
 	return r.installs() && hasAll
 }
 
@@ -100,6 +102,7 @@ func (r *ScheduledChange) decide(w Work, now time.Time) Decision {
 	if !does && (isRequest || w.Kind != Fix || !r.installs()) {
 		return none
 	}
+
 	f := Decision{Work: w, by: r, ready: r.Test.readiness(w, now)}
 	switch {
 	case f.ready.isSuspect && r.Hosts != nil:
@@ -121,6 +124,7 @@ func (r *ScheduledChange) decide(w Work, now time.Time) Decision {
 			f.Cause = r.Last().causeFor(w, f.ready)
 		}
 	}
+
 	if isRequest && f.Cause != OnPlan {
 		return none
 	}

@@ -59,6 +59,7 @@ func (t *Test) readiness(w Work, now time.Time) (all readiness) {
 	case len(w.Software) == 0:
 		return readiness{blocker: Unread}
 	}
+
 	for _, one := range w.Software {
 		r := t.forecast(question{one, w.Release, w.Kind == Unrated}, now)
 		if r.isLacking && t.WithUntestable {
@@ -71,6 +72,7 @@ func (t *Test) readiness(w Work, now time.Time) (all readiness) {
 			all.blocker, all.bringer = r.blocker, r.bringer
 		}
 	}
+
 	return all
 }
 
@@ -130,6 +132,7 @@ func (t *Test) forecastOn(node int, q question, installed model.Software, now ti
 		one, isThere = installed, true // The next reading will find that version in the archive.
 		stay = n.Stays[one]
 	}
+
 	isExcluded := bench.State.Updates.HeldSecurity > 0 && slices.ContainsFunc(bench.State.Left.Fixes, func(fix machine.Fix) bool {
 		return fix.Held && slices.Contains(strings.Fields(fix.Packages), one.Name)
 	})
@@ -142,10 +145,12 @@ func (t *Test) forecastOn(node int, q question, installed model.Software, now ti
 		}
 		return t.after(t.Staging.decide(first, now))
 	}
+
 	end := now.Add(t.For + time.Minute)
 	if !passesBy(end) {
 		return readiness{blocker: Blocked}
 	}
+
 	second := func(n int) time.Time { return stay.Since.Add(time.Duration(n) * time.Second) }
 	passed := sort.Search(int(end.Sub(stay.Since).Seconds()), func(n int) bool { return passesBy(second(n)) })
 	return readiness{known: stay.Since, at: second(passed)}
@@ -165,6 +170,7 @@ func (t *Test) after(onStaging Decision) readiness {
 	default:
 		r.blocker, r.bringer = Untried, nil
 	}
+
 	if t.Hidden {
 		r.bringer = nil
 	}

@@ -36,6 +36,7 @@ func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (all []Vendor)
 	}
 	var order []group
 	decisions := map[group][]Decision{}
+
 	for _, n := range nodes {
 		for _, u := range n.Fixes.Unrated {
 			f := c.decide(Work{Kind: Unrated, Node: n.Node, Name: u.Source, Release: n.Release, Since: u.Since, Seen: u.Since,
@@ -50,6 +51,7 @@ func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (all []Vendor)
 			decisions[g] = append(decisions[g], f)
 		}
 	}
+
 	for _, g := range order {
 		v := Vendor{Archive: g.archive, Sources: namesOf(decisions[g]), Hosts: nodesOf(decisions[g])}
 		v.Since = slices.MinFunc(decisions[g], func(a, b Decision) int { return a.Since.Compare(b.Since) }).Since
@@ -60,6 +62,7 @@ func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (all []Vendor)
 		}
 		all = append(all, v)
 	}
+
 	return all
 }
 
@@ -73,12 +76,14 @@ func (c Cluster) nextStepFor(decisions []Decision, now time.Time) (do model.Type
 			updates = append(updates, expedite.Update{Software: one, Source: f.Name, Release: f.Release})
 		}
 	}
+
 	var stage model.Stage
 	if i := slices.IndexFunc(c.ScheduledChanges, func(r *ScheduledChange) bool { return r.Schedule != "" && r.Test != nil }); i >= 0 {
 		test := c.ScheduledChanges[i].Test
 		stage.Test = &model.Tested{On: test.Staging.Name, Hidden: test.Hidden}
 		test.Staging.AddTrials(stage.Test, now, versionage.AnyNode)
 	}
+
 	return expedite.Next(install, stage, updates).Do, c.forLaterUpdates(decisions[0], stage)
 }
 
@@ -96,5 +101,6 @@ func (c Cluster) forLaterUpdates(f Decision, stage model.Stage) string {
 	case stage.Test != nil:
 		where = "@" + stage.Test.On + " and " + where
 	}
+
 	return "For later updates, schedule `os patch --all` on " + where + "."
 }

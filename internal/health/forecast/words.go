@@ -17,11 +17,13 @@ func (o *Forecast) Plan(most int) string {
 	if o == nil {
 		return ""
 	}
+
 	planned := func(kinds ...Kind) []Decision {
 		some := o.where(func(f Decision) bool { return f.Cause == OnPlan && slices.Contains(kinds, f.Kind) })
 		slices.SortStableFunc(some, func(a, b Decision) int { return a.At.Compare(b.At) })
 		return some
 	}
+
 	var clauses []string
 	if fixes := planned(Fix); len(fixes) > 0 {
 		clauses = append(clauses, o.fixesClause(fixes, most))
@@ -32,15 +34,18 @@ func (o *Forecast) Plan(most int) string {
 	if old := planned(Restart); len(old) > 0 {
 		clauses = append(clauses, "what runs old code restarts "+day(old[len(old)-1].At, o.now))
 	}
+
 	trials := planned(Trial)
 	if len(trials) > 0 {
 		clauses = append(clauses, prose.Series(namesOf(trials))+" will be tried again "+day(trials[len(trials)-1].At, o.now))
 	}
+
 	tried := namesOf(trials)
 	held := slices.DeleteFunc(namesOf(planned(Held)), func(name string) bool { return slices.Contains(tried, name) })
 	if len(held) > 0 {
 		clauses = append(clauses, prose.Series(held)+" "+prose.IsOrAre(len(held))+" held back until a good version comes")
 	}
+
 	return strings.Join(clauses, "; ")
 }
 

@@ -52,6 +52,7 @@ func WorkOf(item machine.ShownItem, s machine.State) (all []Work) {
 			w.Software = append(w.Software, model.Software{Name: name})
 		}
 	}
+
 	if item.Oldest != nil {
 		w.Since = item.Oldest.Since
 	}
@@ -67,10 +68,12 @@ func fixesOf(common Work, s machine.State) (all []Work) {
 			versions[one.Name], seen[one.Name] = one, offer.Since
 		}
 	}
+
 	for _, fix := range s.Left.Fixes {
 		if fix.Installed {
 			continue
 		}
+
 		w := common
 		w.Name, w.Since = fix.Source, fix.Since
 		w.From = fix.From
@@ -80,14 +83,17 @@ func fixesOf(common Work, s machine.State) (all []Work) {
 				w.Software, w.Seen = append(w.Software, one), latest(w.Seen, seen[name])
 			}
 		}
+
 		w.Seen = cmp.Or(w.Seen, s.Updates.At)
 		if fix.Held && s.Updates.HeldSecurity > 0 {
 			w.Kind = Excluded
 		} else if fix.Held {
 			w.Kind = Held
 		}
+
 		all = append(all, w)
 	}
+
 	return all
 }
 

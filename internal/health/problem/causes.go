@@ -18,6 +18,7 @@ func (s *search) relate() {
 			causes[p.Host] = append(causes[p.Host], p)
 		}
 	}
+
 	for i := range s.all {
 		p := &s.all[i]
 		if s.Contact.Clause != "" && p.Kind != Unreachable && p.Kind != Frozen && !kinds[p.Kind].blocks {
@@ -65,6 +66,7 @@ func (l List) CauseOfFailure(host string, isBackup bool) string {
 			return p.Subject
 		}
 	}
+
 	cause := ""
 	for _, p := range l.All {
 		if isBackup && p.Host == host && p.series != nil && p.series.HasFailed() {
@@ -74,5 +76,6 @@ func (l List) CauseOfFailure(host string, isBackup bool) string {
 			cause = p.Follows
 		}
 	}
+
 	return cause
 }

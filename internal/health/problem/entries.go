@@ -123,5 +123,6 @@ func Headline(all []Entry) model.Line {
 	case slices.ContainsFunc(all, isUnusual):
 		return model.Line{Icon: Chosen.Icon(), Text: nothingNeedsYou}
 	}
+
 	return model.Line{Icon: model.IconGood, Text: "All is well."}
 }

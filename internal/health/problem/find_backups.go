@@ -26,15 +26,18 @@ func findBackups(s *search) {
 		s.addSeries(BackupFailed, failed[0], failedWords(failed[:1], nil))
 		failed = failed[1:]
 	}
+
 	s.findOverdue()
 	for _, one := range failed {
 		s.addSeries(BackupFailed, one, failedWords([]series.State{one}, nil))
 	}
+
 	for _, one := range b.With(series.Incomplete) {
 		if len(gapsOf(one)) > 0 {
 			s.addSeries(BackupFailed, one, failedWords(nil, []series.State{one})).Run = one.Run
 		}
 	}
+
 	s.findMissingCopies()
 	s.addClause(BackupSize, b.Size)
 	s.addClause(BackupDuration, b.Duration)
@@ -186,6 +189,7 @@ func joinFailed(_ List, all []Problem) Words {
 			incomplete = append(incomplete, *p.series)
 		}
 	}
+
 	return failedWords(failed, incomplete)
 }
 
@@ -256,20 +260,24 @@ func (s *search) findMissingCopies() {
 	if len(lacking) == 0 {
 		return
 	}
+
 	first := lacking[0]
 	count := fmt.Sprintf("%d of %d copies", first.Copies(), b.Places)
 	// Away is set while the location of a copy is unreachable.
 	if slices.ContainsFunc(first.Good.Copies, func(one backups.Copy) bool { return one.Good() && !one.Away.IsZero() }) {
 		count += " within reach"
 	}
+
 	id := first.Good.Run
 	if first.Good.Source != nil && len(lacking) > 1 { // The ID of a run stands for all its files.
 		id = first.Good.Of
 	}
+
 	next := "backups fetch " + id
 	if !first.Good.OnNode() { // alsbot copies a backup only from its node.
 		next = cmp.Or(first.Command, "backups")
 	}
+
 	behind := first.Behind(b.Now)[0]
 	w := Words{Text: fmt.Sprintf("backup %s has %s%s", first.Good.Run, count, andMore(lacking)), Brief: "a backup has " + count,
 		Next: model.Typed(next + " @" + s.Cluster), ByHand: "Check that " + behind.Place + " is reachable, and has room."}
@@ -279,6 +287,7 @@ func (s *search) findMissingCopies() {
 	if !behind.Newest.IsZero() {
 		w.Text += fmt.Sprintf(", and the newest copy in %s is %s old", behind.Place, prose.Age(b.Now, behind.Newest))
 	}
+
 	s.add(CopyMissing, "", "", w)
 }
 
@@ -297,5 +306,6 @@ func (s *search) findUnrestorable() {
 	default:
 		return
 	}
+
 	s.add(Unrestorable, "", "", w)
 }

@@ -120,6 +120,7 @@ func (s *search) findFailedRehearsals() {
 		if !hasFailed || !one.Rehearsed.Before(failure.At) || one.Unrestorable != "" || one.Good == nil {
 			continue
 		}
+
 		w := Words{Text: "the rehearsal of " + one.String() + " failed", Cause: failure.Why, Next: model.Typed("run " + failure.Run)}
 		w.ByHand = model.Advise("Remove the cause, and type %s.", model.Typed("retry "+failure.Run)).Text
 		p := s.addSeries(RehearsalFailed, one, w)
@@ -151,6 +152,7 @@ func (s *search) findUnprotected() {
 			p.Subject = withPart(p.Subject, plainWord(f.Name()))
 		}
 	}
+
 	for _, d := range s.Coverage.Unsearched {
 		if d.NeedsYou(s.Now) {
 			s.add(Unsearched, d.Host, "", Words{Text: d.Host + " can't be searched for data without a backup: " + d.Why,

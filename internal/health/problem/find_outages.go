@@ -70,6 +70,7 @@ func (f Facts) outages() (all []machine.CheckResult) {
 			all = append(all, machine.CheckResult{What: machine.Silent, Host: one.Host, Since: one.Since})
 		}
 	}
+
 	return all
 }
 
@@ -130,6 +131,7 @@ func findServices(s *search) {
 			}
 		}
 	}
+
 	for _, one := range s.checkResultsOf(machine.Missing) {
 		if slices.ContainsFunc(s.ofNode[one.Host], machine.ShownItem.OutOfService) { // The run's own comparison speaks for the host.
 			continue
@@ -140,6 +142,7 @@ func findServices(s *search) {
 			ByHand: "Enable " + one.Name + " there, so that the next reboot starts it. If it is retired, add it to roll.ignore."})
 		p.Since, p.IsEarly = one.Since, !one.Again
 	}
+
 	for _, one := range s.checkResultsOf(machine.FailedUnit) {
 		s.add(FailedUnit, one.Host, one.Name, Words{Text: one.Name + " is a failed unit on " + one.Host, Label: one.Name + " is a failed unit",
 			Next: s.command("logs", one.Name, "--"+model.FlagNode, one.Host)}).Since = one.Since

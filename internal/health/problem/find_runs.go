@@ -90,6 +90,7 @@ func (s *search) addItem(kind Kind, name string, item machine.ShownItem) *Proble
 	p.Run = item.Run
 	p.item = &item
 	p.Reported = s.leftBySchedule[place{item.Node, item.Kind}]
+
 	if item.Forecast.Plan != "" {
 		p.Level = OnPlan
 		p.Text = p.Text + "; " + item.Forecast.Plan
@@ -97,6 +98,7 @@ func (s *search) addItem(kind Kind, name string, item machine.ShownItem) *Proble
 		p.Next = ""
 		p.ByHand = ""
 	}
+
 	return p
 }
 
@@ -114,10 +116,12 @@ func joinItems(l List, all []Problem) Words {
 			items = append(items, *p.item)
 		}
 	}
+
 	var words []Words
 	for _, s := range l.Facts.Items.Say(items...) {
 		words = append(words, wordsOf(s))
 	}
+
 	w := joinWords(append(words, others...))
 	w.Also, w.IsAlwaysShown = all[0].Also, all[0].IsAlwaysShown
 	w.Reported = !slices.ContainsFunc(all, func(p Problem) bool { return !p.Reported })
@@ -180,6 +184,7 @@ func findOldCode(s *search) {
 			p.Rank = RankLoss
 		}
 	}
+
 	others := slices.DeleteFunc(slices.Clone(s.OldCode), func(old model.OldCode) bool {
 		return slices.ContainsFunc(s.items, func(item machine.ShownItem) bool { return item.Run == old.Run && item.Kind == machine.OldCode })
 	})

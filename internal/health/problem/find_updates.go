@@ -18,11 +18,13 @@ func findUpdates(s *search) {
 	} else {
 		s.findPatches()
 	}
+
 	if late := s.Late; late != nil { // It takes the place of the problem with the same next step.
 		s.removeFrom(first, func(p Problem) bool { return p.Critical && p.Next == late.Next })
 		p := s.add(Updates, "", "", *late)
 		p.Rank, p.Stage = RankLate, 1
 	}
+
 	if s.Forecast != nil {
 		s.explainByForecast(first)
 	}
@@ -61,28 +63,34 @@ func (s *search) findOSUpdates() {
 	if s.Forecast != nil {
 		lacksFixes, isExcluded = s.unplanned(forecast.Fix), s.unplanned(forecast.Excluded)
 	}
+
 	isSilent := map[string]bool{}
 	for _, one := range s.checkResultsOf(machine.Silent) {
 		isSilent[one.Host] = true
 	}
+
 	missing := s.OS.Items.Unplanned().Where(func(item machine.ShownItem) bool {
 		isAway := item.Unread && isSilent[item.Node] // The host's absence says as much.
 		return item.Kind == machine.Updates && !item.AtWork && !isAway && (lacksFixes[item.Node] || !isExcluded[item.Node])
 	})
+
 	for _, one := range s.OS.Items.Say(missing.Items...) {
 		w := wordsOf(one)
 		w.Critical = true
 		s.add(Updates, "", "", w).Since = one.Since
 	}
+
 	read := s.command("os", "status")
 	for _, host := range s.OS.Unsupported {
 		s.add(Unsupported, host, "", Words{Text: noSupport([]string{host}), Next: read, Critical: true,
 			ByHand: "Upgrade to a supported release."})
 	}
+
 	if held := s.OS.Held; len(held) > 0 {
 		s.add(UpdatesHeld, "", "", Words{Text: "security updates are held back on " + FewNames(held), Next: read,
 			ByHand: "Lift the hold, or install the updates by hand."})
 	}
+
 	for _, item := range s.OS.Items.Items {
 		if item.Kind == machine.NeedsReboot && !item.AtWork {
 			s.addItem(Reboot, "", item)
@@ -111,6 +119,7 @@ func (s *search) explainByForecast(first int) {
 	if i < 0 {
 		i = slices.IndexFunc(s.all, isMissing)
 	}
+
 	need, isNeeded := s.Forecast.Need()
 	switch plan := s.Forecast.Plan(0); {
 	case !isNeeded && i >= 0 && !s.IsHosts():
@@ -118,14 +127,17 @@ func (s *search) explainByForecast(first int) {
 	case !isNeeded && i < 0 && plan != "":
 		s.add(Updates, "", "", Words{Text: plan}).Level = OnPlan
 	}
+
 	if !isNeeded {
 		return
 	}
+
 	w := Words{Text: need.Why, Why: need.Why, Next: need.Do, ByHand: need.ByHand, Critical: true, Reported: need.IsReported()}
 	stage := 0
 	if i >= 0 {
 		w.Text, w.Brief = s.all[i].Text+"; "+need.Why, need.Why
 	}
+
 	if i >= 0 && s.all[i].Late {
 		w.Late = true
 		w.Rank = RankLate
@@ -134,11 +146,13 @@ func (s *search) explainByForecast(first int) {
 			w.Brief = s.all[i].Briefly() + "; " + need.Why
 		}
 	}
+
 	// The host that was left out is probably still down.
 	cause := ""
 	if at := slices.IndexFunc(s.all, func(p Problem) bool { return p.Kind.Group() == RoleDown }); need.Cause == forecast.LeftOut && at >= 0 {
 		w.Next, cause = "", s.all[at].Subject
 	}
+
 	s.removeFrom(first, isMissing)
 	p := s.add(Updates, "", "", w)
 	p.Stage, p.Follows = stage, cause
@@ -152,6 +166,7 @@ func findUnrated(s *search) {
 		if len(v.Sources) > 1 {
 			has = "have unrated updates"
 		}
+
 		w := Words{Text: what + " " + has + ", which no schedule will install", Cause: "No changelog names a CVE, but vendors often leave those out."}
 		level := Noted
 		switch {
@@ -166,6 +181,7 @@ func findUnrated(s *search) {
 			w.Why = "no schedule installs " + what
 			w.Next, w.ByHand = v.Do, v.ByHand
 		}
+
 		p := s.add(Unrated, "", v.Archive, w)
 		p.Level, p.Since = level, v.Since
 	}

@@ -30,6 +30,7 @@ func (l List) Hosts(most int) (worst []Host, working, others int) {
 		}
 		return Known + 1
 	}
+
 	hosts := slices.Clone(l.Facts.Hosts)
 	slices.SortStableFunc(hosts, func(a, b string) int { return cmp.Compare(level(a), level(b)) })
 	for _, name := range hosts {
@@ -43,6 +44,7 @@ func (l List) Hosts(most int) (worst []Host, working, others int) {
 			worst = append(worst, l.host(name, ofHost))
 		}
 	}
+
 	return worst, working, others
 }
 
@@ -73,6 +75,7 @@ func (l List) areSeenWorking() bool {
 			down[one.Host] = true
 		}
 	}
+
 	return l.Facts.Contact.Clause == "" && roles != nil && roles.WhyUncertain == "" && len(down) >= roles.Down
 }
 
@@ -83,10 +86,12 @@ func (l List) host(name string, worst map[string]Problem) Host {
 	} else if !l.areSeenWorking() || slices.Contains(l.Facts.Unchecked, name) {
 		h.Icon, h.State = Unknown.Icon(), "not known to work"
 	}
+
 	for _, s := range l.Facts.Backups.Series {
 		if s.Host == name && s.Good != nil && (h.BackedUp.IsZero() || s.Good.At.Before(h.BackedUp)) {
 			h.BackedUp = s.Good.At
 		}
 	}
+
 	return h
 }

@@ -71,6 +71,7 @@ func (l List) Lines() (lines []Line) {
 		part  string
 	}
 	at := map[sameness]int{}
+
 	for _, p := range l.All {
 		key := sameness{group: p.Kind.Group(), level: p.Level}
 		if p.Kind == Reboot { // Reboots that need different steps don't share a line.
@@ -79,16 +80,20 @@ func (l List) Lines() (lines []Line) {
 		if p.Level == Known {
 			key.part += l.Facts.until(p.Mute)
 		}
+
 		if i, has := at[key]; has && kinds[p.Kind].join != nil {
 			lines[i].All = append(lines[i].All, p)
 			continue
 		}
+
 		at[key] = len(lines)
 		lines = append(lines, Line{Problem: p, All: []Problem{p}})
 	}
+
 	for i := range lines {
 		lines[i].join(l)
 	}
+
 	return lines
 }
 
@@ -99,6 +104,7 @@ func (line *Line) join(l List) {
 	if join == nil {
 		return
 	}
+
 	line.Words = l.Facts.withPossibleSteps(first.Kind, join(l, line.All))
 	line.Rank = first.Rank
 	if i := slices.IndexFunc(line.All, func(p Problem) bool { return p.Follows == "" }); i < 0 {
@@ -142,11 +148,13 @@ func Over(all []Problem) string {
 		overs = append(overs, over)
 		names[over] = append(names[over], p.called())
 	}
+
 	for _, over := range prose.Unique(overs) {
 		if over != "" {
 			clauses = append(clauses, strings.Replace(over, "%s", prose.Series(prose.Unique(names[over])), 1))
 		}
 	}
+
 	return strings.Join(clauses, ", and ")
 }
 

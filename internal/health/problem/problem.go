@@ -151,6 +151,7 @@ func newSearch(f Facts) *search {
 	for _, item := range f.Items.Items {
 		s.ofNode[item.Node] = append(s.ofNode[item.Node], item)
 	}
+
 	if f.Forecast != nil {
 		s.leftBySchedule = map[place]bool{}
 		for _, decision := range f.Forecast.Decisions {
@@ -159,6 +160,7 @@ func newSearch(f Facts) *search {
 			}
 		}
 	}
+
 	return s
 }
 

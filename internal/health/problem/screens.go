@@ -86,6 +86,7 @@ func (l List) markHost(row *model.Line, all []Problem, worst Problem) {
 			row.Text += "; " + p.Label
 		}
 	}
+
 	known := slices.IndexFunc(all, func(p Problem) bool { return p.Level == Known })
 	switch {
 	case row.Icon == model.IconBusy:

@@ -149,6 +149,7 @@ func ownReboot(r runs.Run) string {
 	if r.State != runs.Succeeded || r.Plan == nil || r.Plan.Roll == nil || r.Plan.Roll.OwnHost == "" {
 		return ""
 	}
+
 	var rebooted, patched bool
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == r.Plan.Roll.OwnHost {
@@ -156,12 +157,14 @@ func ownReboot(r runs.Run) string {
 			patched = patched || osupdates.IsPatch(r.Request) && len(osupdates.ChangedBy(s.Step)) > 0
 		}
 	}
+
 	switch host := model.NodeName(r.Plan.Roll.OwnHost); {
 	case rebooted && patched:
 		return "alsbot patched and rebooted its own host " + host + "."
 	case rebooted:
 		return "alsbot rebooted its own host " + host + "."
 	}
+
 	return ""
 }
 
@@ -197,6 +200,7 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 	if err != nil {
 		return nil, err
 	}
+
 	routines := scheduledChangeReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*forecast.Staging{}}
 	all := make([]Cluster, 0, len(clusters))
 	for _, in := range clusters {
@@ -210,6 +214,7 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 		routines.addUnrated(in, &c)
 		all = append(all, c)
 	}
+
 	return all, routines.err
 }
 
@@ -254,6 +259,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard pro
 	if c.Met.IsZero() {
 		c.Met = now.UTC().Round(0) // The first check for alerts can come before the engine has recorded a new cluster.
 	}
+
 	c.Lost, err = lostOn(tx, c.Name)
 	errs = append(errs, err)
 	c.OldCode, err = runs.OldCode(tx, c.Name)
@@ -268,6 +274,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard pro
 	errs = append(errs, err)
 	c.Series, err = series.Read(tx, cfg, in, all, now)
 	errs = append(errs, err)
+
 	if in.IsHosts() {
 		c.Hosts = in.HostNames()
 		c.BackupProcedures = series.Procedures(cfg, in)
@@ -277,9 +284,11 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard pro
 		c.PatchesSince, err = patchesSince(tx, c.Name)
 		errs = append(errs, err, c.readExports(tx, cfg, all, now))
 	}
+
 	if c.isRebooting() && !c.Contact.Login {
 		c.Contact.Cause, c.Contact.Fix = "", model.Advice{}
 	}
+
 	c.Freezes, err = FreezesOn(tx, cfg, in, now)
 	errs = append(errs, err)
 	err = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
@@ -289,6 +298,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard pro
 		}
 		return true
 	})
+
 	return c, all, errors.Join(append(errs, err)...)
 }
 

@@ -52,6 +52,7 @@ func Starting(events []Event) []Event {
 			starting = InsertEvent(starting, e)
 		}
 	}
+
 	return starting
 }
 

@@ -23,11 +23,13 @@ func Fold(events []Event) (lines []Folded) {
 		at, resumes       time.Time
 	}
 	lineOf := map[forecastInput]int{}
+
 	for _, e := range events {
 		if !e.IsMember() {
 			lines = append(lines, Folded{Event: e})
 			continue
 		}
+
 		same := forecastInput{e.Schedule, e.Skipped, e.At.UTC(), e.Resumes.UTC()}
 		ownFreeze := e.Frozen == e.Cluster
 		if ownFreeze {
@@ -36,6 +38,7 @@ func Fold(events []Event) (lines []Folded) {
 		if e.Paused {
 			same.at = time.Time{}
 		}
+
 		if i, ok := lineOf[same]; ok {
 			lines[i].Clusters = append(lines[i].Clusters, e.Cluster)
 			lines[i].Skipped = same.skipped
@@ -45,6 +48,7 @@ func Fold(events []Event) (lines []Folded) {
 			lines = append(lines, Folded{e, []string{e.Cluster}})
 		}
 	}
+
 	return lines
 }
 

@@ -62,16 +62,19 @@ func RecordContact(tx store.Tx, cluster string, attempt Contact) error {
 	if attempt.Core, err = runs.Core(tx, cluster); err != nil {
 		return err
 	}
+
 	attempt.Since = was.Since
 	if was.Since.After(attempt.At) || attempt.Lost() && !was.Lost() { // A time in the future is from a clock that was ahead.
 		attempt.Since = attempt.At
 	}
+
 	switch {
 	case !attempt.Lost():
 		attempt.Reached = attempt.At
 	case was.Reached.After(attempt.Reached) && !was.Reached.After(attempt.At):
 		attempt.Reached = was.Reached
 	}
+
 	return contacts.Put(tx, cluster, attempt)
 }
 

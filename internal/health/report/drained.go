@@ -18,11 +18,13 @@ func noteDrainer(cfg *config.Config, in config.Cluster, drainer string, item *ma
 	if other.Name == in.Name {
 		return
 	}
+
 	here := machine.Name{Cluster: in.Name, Node: item.Node}
 	names := namesOf(cfg, here)
 	if !in.IsHosts() && !other.IsHosts() && slices.Contains(cfg.Machines().Sharing(in.Name), other.Name) {
 		names = append(names, machine.Name{Cluster: other.Name, Node: item.Node}) // Two names of one core have the same nodes.
 	}
+
 	i := slices.IndexFunc(names, func(name machine.Name) bool { return name.Cluster == other.Name })
 	item.Abandoned = i < 0
 	item.Foreign = item.Abandoned || !undrainAlike(cfg, in, other, names[i].Node == item.Node)

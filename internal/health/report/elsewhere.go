@@ -37,6 +37,7 @@ func HoldingOf(tx store.Tx, cluster string, list []model.Software) (Holding, err
 			h.Whole = false
 			continue
 		}
+
 		behind := slices.ContainsFunc(entries, func(e entry) bool { return apt.CompareVersions(e.Version, one.Version) < 0 })
 		h.Count++
 		h.Whole = h.Whole && !entries[i].Partly && !behind
@@ -45,6 +46,7 @@ func HoldingOf(tx store.Tx, cluster string, list []model.Software) (Holding, err
 			h.FirstSeen = entries[i].Run == "" // No run of alsbot has installed it.
 		}
 	}
+
 	return h, err
 }
 
@@ -68,6 +70,7 @@ func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list 
 			return "", err
 		}
 	}
+
 	if len(have) == 0 {
 		return "Not installed anywhere else, as far as alsbot has seen.", nil
 	}
@@ -81,15 +84,18 @@ func whereInstalled(have []Holding, list []model.Software) string {
 	if len(whole) == 0 {
 		text, counted = "Partly on @", have
 	}
+
 	first := slices.MinFunc(counted, func(a, b Holding) int { return cmp.Or(b.Count-a.Count, a.Since.Compare(b.Since)) })
 	text += first.Cluster
 	if first.Count < len(list) {
 		text += fmt.Sprintf(" (%d of %d)", first.Count, len(list))
 	}
+
 	since := " since "
 	if first.FirstSeen {
 		since = ", first seen "
 	}
+
 	text += since + inUTC(first.Since)
 	switch more := len(have) - 1; {
 	case more > 0 && len(counted) == len(have):
@@ -97,6 +103,7 @@ func whereInstalled(have []Holding, list []model.Software) string {
 	case more > 0:
 		text += ", and at least partly on " + otherClusters(have, first.Cluster)
 	}
+
 	return text + "."
 }
 
@@ -119,6 +126,7 @@ func howHealthy(have []Holding, health map[string]Health, now time.Time) string 
 	if len(alike) > 1 {
 		who += " and " + otherClusters(alike, worst.Cluster)
 	}
+
 	switch one := len(have) == 1; {
 	case h.State() == Good && one:
 		return "Healthy at " + inUTC(now) + "."
@@ -132,6 +140,7 @@ func howHealthy(have []Holding, health map[string]Health, now time.Time) string 
 		// Name the cluster, or the problem would seem to be one of the cluster that the request is for.
 		return "⚠️ " + who + " isn't healthy: " + printed.Printable(strings.TrimSuffix(h.Problems[0].Text, "."), MaxProblem) + "."
 	}
+
 	return "⚠️ Not healthy: " + who + "."
 }
 

@@ -26,11 +26,13 @@ func (rd *scheduledChangeReader) addForecast(in config.Cluster, c *Cluster) {
 			}
 		}
 	}
+
 	for i, w := range work { // The record of a host learns of a suspect version only at its next reading.
 		if w.Kind == forecast.Fix && slices.ContainsFunc(w.Software, rd.isSuspect) {
 			work[i].Kind = forecast.Held
 		}
 	}
+
 	if count := c.Patches.patches(); count != nil && len(count.Names) == count.Waiting {
 		for _, name := range count.Names {
 			since := cmp.Or(c.PatchesSince[name], c.Patches.At)
@@ -38,6 +40,7 @@ func (rd *scheduledChangeReader) addForecast(in config.Cluster, c *Cluster) {
 				CanWait: count.Urgent == 0 || slices.Contains(count.Mild, name)})
 		}
 	}
+
 	if len(work) > 0 {
 		c.Forecast = forecast.Judge(rd.cluster(in), work, rd.now.In(in.Now().Location()))
 		c.Forecast.Mark(c.Items)
@@ -50,6 +53,7 @@ func (rd *scheduledChangeReader) addUnrated(in config.Cluster, c *Cluster) {
 	if !c.IsHosts() || reading == nil || reading.Data.OS == nil {
 		return
 	}
+
 	var nodes []model.OSNode
 	for _, n := range reading.Data.OS.Nodes {
 		n.Fixes.Unrated = slices.DeleteFunc(slices.Clone(n.Fixes.Unrated), func(u machine.Unrated) bool {
@@ -59,6 +63,7 @@ func (rd *scheduledChangeReader) addUnrated(in config.Cluster, c *Cluster) {
 			nodes = append(nodes, n)
 		}
 	}
+
 	if len(nodes) > 0 {
 		c.stored.Unrated = forecast.JudgeUnrated(rd.cluster(in), nodes, rd.now.In(in.Now().Location()))
 	}
@@ -76,5 +81,6 @@ func (rd *scheduledChangeReader) isSuspect(one model.Software) bool {
 			}
 		}
 	}
+
 	return rd.suspects[one.String()]
 }

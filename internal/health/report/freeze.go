@@ -52,12 +52,14 @@ func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 		}
 		return true
 	})
+
 	for _, f := range stored {
 		if at.Before(f.Until) {
 			f.Until = f.Until.In(zone)
 			all = append(all, f)
 		}
 	}
+
 	for _, entry := range cfg.Freezes {
 		end := entry.Ends(at.In(zone))
 		if end.IsZero() || !entry.Covers(c.Name) {
@@ -67,6 +69,7 @@ func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 			all = append(all, f)
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b Freeze) int { return cmp.Or(b.Until.Compare(a.Until), cmp.Compare(a.Reason, b.Reason)) })
 	return all, err
 }
@@ -91,6 +94,7 @@ func FreezesOn(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 			}
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b Freeze) int { return b.Until.Compare(a.Until) })
 	return all, err
 }
@@ -105,6 +109,7 @@ func neighboursToAsk(tx store.Tx, cfg *config.Config, cluster string, at time.Ti
 		recorded = append(recorded, name)
 		return len(recorded) <= few
 	})
+
 	// A freeze of the config begins and ends in each cluster's own zone, and no zone is a day away from UTC.
 	holdsSomewhere := func(entry config.Freeze) bool {
 		begin, _ := entry.Next(at.UTC().AddDate(0, 0, -1))

@@ -105,24 +105,29 @@ func (h Health) Unknowns() (clauses []string) {
 	if h.AtWork != "" {
 		clauses = append(clauses, h.AtWork)
 	}
+
 	var reasons []string
 	names := map[string][]string{}
 	for _, p := range h.Parts() {
 		if !p.IsUnknown() || p.busy {
 			continue
 		}
+
 		why := "unknown: " + p.Why
 		if p.At.IsZero() {
 			why = "not read yet"
 		}
+
 		names[why] = append(names[why], cmp.Or(p.word, string(p.Name)))
 		if len(names[why]) == 1 {
 			reasons = append(reasons, why)
 		}
 	}
+
 	for _, why := range reasons {
 		clauses = append(clauses, strings.Join(names[why], ", ")+" "+why)
 	}
+
 	return clauses
 }
 
@@ -224,6 +229,7 @@ func (c Cluster) whyContactIsUnknown(now time.Time) string {
 	case now.Sub(c.Contact.At) > hourlyFresh:
 		return olderThan(hourlyFresh)
 	}
+
 	return ""
 }
 
@@ -249,6 +255,7 @@ func (c Cluster) whyStale(l *LastRead, command string, fresh time.Duration, now 
 	case l == c.Roles && c.Contact.Since.After(l.At): // The core may have restarted.
 		return "the cluster was unreachable after the last check"
 	}
+
 	return ""
 }
 

@@ -67,11 +67,13 @@ func RecordInstalled(tx store.Tx, r *runs.Run) error {
 	if r.Plan == nil || r.Started.IsZero() || isProcedure {
 		return nil
 	}
+
 	if op := ops.OperationOf(r.Request); r.Effect != model.Read && strings.HasPrefix(op.Name, "upgrade ") {
 		// The new release has other patches.
 		return errors.Join(inventories.Delete(tx, inventoryKey(r.Request.Cluster, ofPatches)),
 			versionage.Forget(tx, r.Request.Cluster, versionage.Patches))
 	}
+
 	var d model.Data
 	if r.Verdict != nil {
 		d = r.Verdict.Data
@@ -79,12 +81,14 @@ func RecordInstalled(tx store.Tx, r *runs.Run) error {
 	if r.Request.Action().Patches == model.RevertsPatches && d.PatchInventory == nil {
 		d.PatchInventory = &model.Inventory{Missing: ops.SoftwareOf(*r.Plan)} // Nobody knows whether the patches are still there.
 	}
+
 	if seen := d.PatchInventory; seen != nil && r.Cluster.Generation == model.ALS10 && r.Request.Has("only-this-node") {
 		// This kato's list may be true only of the node on which it ran.
 		planned := ops.SoftwareOf(*r.Plan)
 		here := slices.DeleteFunc(planned, func(one model.Software) bool { return !slices.Contains(seen.Installed, one) })
 		d.PatchInventory = &model.Inventory{Partly: here, Missing: seen.Missing}
 	}
+
 	return recordInventories(tx, r.Request.Cluster, d, source{run: r.ID, planned: ops.SoftwareOf(*r.Plan), at: r.Ended,
 		installs: ops.InstallsSoftware(r.Request), began: r.Started})
 }
@@ -105,12 +109,14 @@ func recordInventories(tx store.Tx, cluster string, d model.Data, from source) (
 	} else if d.OS != nil {
 		from.at = cmp.Or(d.OS.At, from.at)
 	}
+
 	if d.PatchInventory != nil {
 		err = recordInventory(tx, cluster, ofPatches, *d.PatchInventory, from)
 	}
 	if d.PackageInventory != nil {
 		err = errors.Join(err, recordInventory(tx, cluster, ofPackages, *d.PackageInventory, from))
 	}
+
 	return err
 }
 
@@ -120,6 +126,7 @@ func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inve
 	if err != nil || inv.At.After(from.at) && !inv.At.After(time.Now().Add(time.Minute)) {
 		return err // The record is newer than the reading, and its time is plausible.
 	}
+
 	entries := inv.after(seen, packages, from)
 	if packages {
 		err = versionage.See(tx, cluster, versionage.Packages, seen.Witnesses, versionage.Installation{Versions: from.planned, Began: from.began})
@@ -129,6 +136,7 @@ func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inve
 	if err != nil || slices.Equal(entries, inv.Entries) {
 		return err
 	}
+
 	inv.At = from.at
 	inv.Entries = entries
 	return inventories.Put(tx, inventoryKey(cluster, packages), inv)
@@ -151,16 +159,19 @@ func (inv inventory) after(seen model.Inventory, packages bool, from source) (en
 	for _, e := range inv.Entries {
 		unseen[e.Software] = e
 	}
+
 	note := func(list []model.Software, now entry) {
 		for _, one := range list {
 			e := now
 			e.Software = one
 			e.Since = from.at
+
 			// An installation explains only what is there now, and a revert only what is missing.
 			explained := from.installs && !now.Missing || !from.installs && now.Missing
 			if explained && slices.Contains(from.planned, one) {
 				e.Run = from.run
 			}
+
 			was, known := unseen[one]
 			// A reading of some nodes can't show that a version is no longer on all of them.
 			sameExtent := was.Partly == e.Partly || packages && e.Partly
@@ -168,10 +179,12 @@ func (inv inventory) after(seen model.Inventory, packages bool, from source) (en
 			if known && was.Missing == e.Missing && sameExtent && !justReverted {
 				e = was
 			}
+
 			entries = append(entries, e)
 			delete(unseen, one)
 		}
 	}
+
 	note(seen.Installed, entry{Partly: packages && !seen.Whole})
 	note(seen.Partly, entry{Partly: true})
 	note(seen.Missing, entry{Missing: true})
@@ -186,6 +199,7 @@ func (inv inventory) after(seen model.Inventory, packages bool, from source) (en
 			entries = append(entries, e)
 		}
 	}
+
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version)) })
 	return entries
 }
@@ -206,6 +220,7 @@ func Reverted(tx store.Tx, r runs.Run, proof model.Proof) (gone []string, err er
 	all := proof.Software()
 	arePackages := all[0].Version != "" // A patch has no version.
 	inv, err := readInventory(tx, r.Request.Cluster, arePackages)
+
 	// After a run on one node, the patch is rightly missing on the others, and some lists of kato don't say on which.
 	oneNode := r.Request.Has("node") || r.Request.Has("only-this-node")
 	for _, one := range all {
@@ -218,9 +233,11 @@ func Reverted(tx store.Tx, r runs.Run, proof model.Proof) (gone []string, err er
 			}
 			return !e.Missing && !e.Partly
 		}
+
 		if entries := inv.named(one.Name); len(entries) > 0 && !inv.At.Before(r.Started) && !slices.ContainsFunc(entries, stays) {
 			gone = append(gone, one.String())
 		}
 	}
+
 	return gone, err
 }

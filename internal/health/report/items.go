@@ -43,6 +43,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 			items = append(items, shown)
 		}
 	}
+
 	patchedBy := sync.OnceValue(func() string { return configured.PatchSchedule(cfg, in).Name })
 	for _, item := range items {
 		run, known := heads[item.Run]
@@ -51,12 +52,14 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 			err = errors.Join(err, unread)
 			heads[item.Run] = run
 		}
+
 		isConfigured := func(p config.Procedure) bool {
 			return p.Name == item.Procedure && (len(p.Clusters) == 0 || slices.Contains(p.Clusters, in.Name))
 		}
 		if item.Kind == machine.LeftOut && run.ID == "" && !slices.ContainsFunc(cfg.Procedures, isConfigured) {
 			continue // Nobody could run the procedure here, or acknowledge its run.
 		}
+
 		item.RunText = run.Brief()
 		item.RunState = string(run.State)
 		item.OfUndo = osupdates.IsUndo(run.Request)
@@ -73,17 +76,21 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		if item.Kind == machine.Drained && run.ID != "" {
 			noteDrainer(cfg, in, run.Request.Cluster, &item)
 		}
+
 		if item.Run != "" && !mayQuote(cfg, in, run) {
 			item.RunText = ""
 			item.Command = ""
 			item.Procedure = ""
 			item.CatchUp = ""
 		}
+
 		if in.IsHosts() && slices.Contains([]machine.Kind{machine.Updates, machine.OldCode, machine.NeedsReboot}, item.Kind) {
 			item.Schedule = patchedBy()
 		}
+
 		list.Items = append(list.Items, item)
 	}
+
 	unread = errors.Join(addRollbackPlans(tx, cfg, in, list.Items), addRestartRisks(tx, cfg, in, machines, list.Items))
 	return list.WithSpread().WithNext(), errors.Join(err, unread)
 }
@@ -112,6 +119,7 @@ func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items 
 	if !slices.ContainsFunc(items, machine.ShownItem.OutOfService) {
 		return nil
 	}
+
 	lost, err := runs.LostRuns(tx, in.Name)
 	for _, cluster := range prose.Unique(append([]string{in.Name}, cfg.Machines().Sharing(in.Name)...)) {
 		ways, unread := machinestore.RollbackPlans(tx, cluster)
@@ -119,6 +127,7 @@ func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items 
 		if len(lost) > 0 || cluster != in.Name && !audience.OfCluster(cfg, in.Name).MaySee(cluster) {
 			continue
 		}
+
 		for failedHost, w := range ways {
 			names := namesOf(cfg, machine.Name{Cluster: cluster, Node: failedHost})
 			isOfFailedHost := func(item machine.ShownItem) bool {
@@ -127,6 +136,7 @@ func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items 
 			if slices.ContainsFunc(items, func(item machine.ShownItem) bool { return item.AtWork && isOfFailedHost(item) }) {
 				continue
 			}
+
 			for i, item := range items {
 				if isOfFailedHost(item) && item.Rollback == nil && (item.IsUnhealthy() && item.Kind != machine.LeftOut || item.IsAboutPackages()) {
 					items[i].Rollback = &w
@@ -134,6 +144,7 @@ func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items 
 			}
 		}
 	}
+
 	return err
 }
 

@@ -51,12 +51,14 @@ func (c Cluster) Updates() Updates {
 		heldBack := item.Kind == machine.Updates && item.ByHand // Held has those nodes.
 		return item.Kind == machine.NeedsReboot || item.Kind == machine.Updates && !heldBack
 	})
+
 	u.Reboot = u.nodesWith(machine.NeedsReboot)
 	u.Insecure = u.nodesWith(machine.Updates)
 	if len(u.Insecure) == 0 {
 		u.Installable = 0
 		u.Names = nil
 	}
+
 	for i, item := range u.items.Items {
 		if item.Kind != machine.Updates {
 			continue
@@ -67,6 +69,7 @@ func (c Cluster) Updates() Updates {
 		}
 		u.items.Items[i].Count = max(u.Installable, len(u.Names))
 	}
+
 	u.Security = max(u.Security, u.Installable)
 	return u
 }
@@ -80,12 +83,14 @@ func (c Cluster) lastUpdates() (u Updates) {
 	if c.OS == nil || c.OS.Data.OS == nil {
 		return u
 	}
+
 	seen := c.OS.Data.OS
 	u.At = seen.At
 	unread := map[string]bool{}
 	for _, host := range c.Hosts {
 		unread[host] = true
 	}
+
 	for _, n := range seen.Nodes {
 		if c.suspectsAreJudged {
 			n.Security, n.SuspectSecurity = n.Security-n.SuspectSecurity, 0
@@ -95,14 +100,17 @@ func (c Cluster) lastUpdates() (u Updates) {
 		}
 		delete(unread, n.Node)
 	}
+
 	for _, host := range c.Hosts {
 		if unread[host] {
 			u.Unknown = append(u.Unknown, host+" hasn't been read")
 		}
 	}
+
 	if seen.Partial && !c.IsHosts() {
 		u.Unknown = append(u.Unknown, "only some nodes have been read")
 	}
+
 	slices.Sort(u.Names)
 	u.Names = slices.Compact(u.Names)
 	return u
@@ -114,10 +122,12 @@ func (u *Updates) add(n model.OSNode) {
 			*nodes = append(*nodes, n.Node)
 		}
 	}
+
 	if n.SuspectSecurity > 0 { // Like other missing updates, these still count after a reading that has failed.
 		u.Security = max(u.Security, n.Security)
 		n = n.WithSuspectsHeld()
 	}
+
 	note(&u.Unsupported, n.Unsupported)
 	note(&u.Reboot, n.Reboot == model.RebootNeeded)
 	if n.Unknown != "" {
@@ -128,12 +138,14 @@ func (u *Updates) add(n model.OSNode) {
 		u.Unknown = append(u.Unknown, reason)
 		return
 	}
+
 	if n.OldCodeUnknown != "" {
 		u.Unknown = append(u.Unknown, n.Node+" may run old code: "+n.OldCodeUnknown)
 	}
 	if len(n.Unrefreshed) > 0 {
 		u.Unknown = append(u.Unknown, n.Node+" couldn't refresh "+prose.UpToThree(n.Unrefreshed))
 	}
+
 	u.Unsorted = prose.Unique(append(u.Unsorted, n.Unsorted...))
 	note(&u.Insecure, n.Security > 0)
 	note(&u.Held, n.HeldSecurity > 0)
@@ -160,11 +172,13 @@ func (u Updates) String() string {
 	if len(clauses) == 0 {
 		clauses = append(clauses, "no security updates waiting")
 	}
+
 	if u.Unread > 0 {
 		clauses = append(clauses, prose.Count(u.Other, "other update")+", "+prose.Count(u.Unread, "changelog")+" not read")
 	} else if u.Other > 0 {
 		clauses = append(clauses, prose.Count(u.Other, "other update"))
 	}
+
 	if n := len(u.RebootUnknown); n > 0 {
 		clauses = append(clauses, prose.FirstNames(u.RebootUnknown, n, MaxNames, ", ")+" may need a reboot")
 	}

@@ -35,6 +35,7 @@ func ByOthers(all []kato.Action, ours []Ran, since time.Time, apart func(node st
 		if err == nil && (at.Before(since.Add(tolerance-clocksApart)) || at.After(time.Now().AddDate(0, 0, 1))) {
 			return true
 		}
+
 		for i, r := range ours {
 			timeFits := err != nil || !at.Before(r.From.Add(-tolerance)) && !at.After(r.To.Add(tolerance))
 			one := onNode{i, a.Node}
@@ -43,8 +44,10 @@ func ByOthers(all []kato.Action, ours []Ran, since time.Time, apart func(node st
 				return true
 			}
 		}
+
 		return false
 	}
+
 	return slices.DeleteFunc(slices.Clone(all), explained)
 }
 

@@ -44,6 +44,7 @@ func (h Health) Headline() string {
 			worst += "; " + printed.Printable(others[i].Text, MaxHeadline)
 			others = slices.Delete(others, i, i+1)
 		}
+
 		if more := countIn(others); more > 0 {
 			worst += " (and " + prose.Count(more, "other problem") + ")"
 		}
@@ -72,6 +73,7 @@ func (c Cluster) Row(h Health) Row {
 	row.InMaintenance = len(h.List.In(problem.OfMaintenance).All) > 0
 	row.isUrgent = slices.ContainsFunc(h.Problems, func(line problem.Line) bool { return line.Level == problem.Urgent })
 	known := h.List.WithoutConsequences().At(problem.Known)
+
 	switch patches := c.Patches.patches(); {
 	case row.State == Good && len(known.All) > 0:
 		row.Intended = true
@@ -86,6 +88,7 @@ func (c Cluster) Row(h Health) Row {
 	case row.State == Good:
 		row.Text = ""
 	}
+
 	return row
 }
 
@@ -112,6 +115,7 @@ func (r Row) class() int {
 	case r.State == Unknown:
 		return 3
 	}
+
 	return 4
 }
 
@@ -121,6 +125,7 @@ func Tally(rows []Row) string {
 	if len(rows) != 1 && !slices.ContainsFunc(rows, func(r Row) bool { return r.State != Good || r.Intended }) {
 		return fmt.Sprintf("All %d clusters are healthy.", len(rows))
 	}
+
 	var parts []string
 	count := func(words string, is func(Row) bool) {
 		n := 0
@@ -133,6 +138,7 @@ func Tally(rows []Row) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, words))
 		}
 	}
+
 	count("unreachable", func(r Row) bool { return r.Rank == problem.RankUnreachable })
 	count("with a problem", func(r Row) bool { return r.Rank != problem.RankUnreachable && r.NeedsAttention() })
 	count("frozen", func(r Row) bool { return r.Frozen })

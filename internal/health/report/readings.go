@@ -89,6 +89,7 @@ func (c *Cluster) AddReadings(tx store.Tx) error {
 		err = errors.Join(err, unread)
 		return r
 	}
+
 	machines, unread := machinestore.States(tx, c.Name)
 	c.Roles = shownReading(stored(model.SubjectRoles), now)
 	c.Patches = shownReading(stored(model.SubjectPatches), now)
@@ -102,6 +103,7 @@ func (c *Cluster) AddReadings(tx store.Tx) error {
 			c.Roles.Unhealthy = c.Hosts[i]
 		}
 	}
+
 	return errors.Join(err, unread, c.noteRunningChange(tx))
 }
 
@@ -143,19 +145,24 @@ func osReading(machines machine.Cluster, hosts []string, failed readings.Event, 
 			all.Partial = true
 			continue
 		}
+
 		if node == model.Core && len(hosts) == 0 {
 			node = cmp.Or(listed.Core, node)
 		}
+
 		all.Nodes = append(all.Nodes, readings.NodeOf(node, s))
 		if all.At.IsZero() || s.Updates.At.Before(all.At) {
 			all.At = s.Updates.At
 		}
+
 		if s.Updates.At.After(joined.At) {
 			joined.At = s.Updates.At
 			joined.Run = s.Updates.Run
 		}
+
 		joined.Since = cmp.Or(joined.Since, s.Updates.OutdatedBy)
 	}
+
 	if len(all.Nodes) == 0 {
 		return nil
 	}

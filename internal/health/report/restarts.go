@@ -19,6 +19,7 @@ func addRestartRisks(tx store.Tx, cfg *config.Config, in config.Cluster, machine
 	if !in.IsHosts() || !slices.ContainsFunc(items, machine.ShownItem.IsOldService) {
 		return nil
 	}
+
 	all, err := machinestore.Suspects(tx)
 	var failed []baseline.FailedRestart
 	var held, ofOthers []string
@@ -35,22 +36,26 @@ func addRestartRisks(tx store.Tx, cfg *config.Config, in config.Cluster, machine
 			default:
 				continue
 			}
+
 			failed, held = append(failed, failedhost.FailedRestarts(c, in.Name, failedHost)...), append(held, c.Subjects...)
 			if c.IsAboutOldCode() {
 				ofOthers = append(ofOthers, c.Subjects...)
 			}
 		}
 	}
+
 	for i, item := range items {
 		if len(failed) == 0 || !item.IsOldService() && item.Kind != machine.NeedsReboot {
 			continue
 		}
+
 		s := machines[item.Node]
 		offered := s.Updates.Offers.Versions()
 		risks := failedhost.RestartRisksOf(failed, s.Processes.Old, func(version string) bool {
 			lacks := slices.Contains(s.Processes.Lacks, version) || slices.Contains(offered, version)
 			return !lacks && (slices.Contains(ofOthers, version) || slices.Contains(s.Updates.Suspects, version))
 		})
+
 		if len(risks) > 0 {
 			items[i].RestartRisk = &risks[0]
 			items[i].Corrected = failedhost.Corrections(risks[0].Versions(), offered, held)
@@ -59,5 +64,6 @@ func addRestartRisks(tx store.Tx, cfg *config.Config, in config.Cluster, machine
 			}
 		}
 	}
+
 	return err
 }

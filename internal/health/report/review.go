@@ -15,14 +15,17 @@ func NextWithReview(tx store.Tx, cfg *config.Config, r runs.Run) (model.Advice, 
 	if err != nil || !unreviewed || !r.State.Final() {
 		return r.Next, err
 	}
+
 	next := r.Next
 	if r.Verdict != nil {
 		next = next.Or(r.Verdict.Next)
 	}
+
 	review := model.Typed("acknowledge " + r.ID)
 	if cfg.HasSlack() { // An approver's review releases nothing.
 		return next.Ended().And(model.Advise("It started without approval, so another approver has to read it and type %s.", review)), nil
 	}
+
 	releases, err := runview.WhatAcknowledgingReleases(tx, r)
 	return next.Ended().And(model.Advise("It started without approval, so the daily report lists it until you type %s.", review)).And(releases), err
 }

@@ -46,6 +46,7 @@ func (rd *scheduledChangeReader) cluster(in config.Cluster) forecast.Cluster {
 	for _, one := range cases {
 		c.HeldTogether = append(c.HeldTogether, failedhost.HeldTogether(one)...)
 	}
+
 	c.Promised, err = problemstore.PromisesOf(rd.tx, in.Name)
 	rd.note(err)
 	in.Windows = rd.cfg.WindowsOf(in.Name)
@@ -53,11 +54,13 @@ func (rd *scheduledChangeReader) cluster(in config.Cluster) forecast.Cluster {
 	for _, s := range configured.Schedules(rd.cfg, in, names...) {
 		c.ScheduledChanges = append(c.ScheduledChanges, rd.schedule(in, s))
 	}
+
 	for _, head := range rd.openRuns(in.Name) {
 		if head.State != runs.Planned && slices.Contains(names, head.Request.Operation) && head.Request.Definition == "" {
 			c.ScheduledChanges = append(c.ScheduledChanges, rd.request(in, rd.run(head.ID)))
 		}
 	}
+
 	// A patch of ALS counts only when all nodes have it.
 	c.ScheduledChanges = slices.DeleteFunc(c.ScheduledChanges, func(r *forecast.ScheduledChange) bool {
 		return r == nil || !in.IsHosts() && (r.Request.Has(model.FlagNode) || r.Request.Has("only-this-node"))
@@ -85,6 +88,7 @@ func (rd *scheduledChangeReader) openRuns(cluster string) []runs.Run {
 			rd.open[head.Request.Cluster] = append(rd.open[head.Request.Cluster], head)
 		}
 	}
+
 	return rd.open[cluster]
 }
 
@@ -93,17 +97,20 @@ func (rd *scheduledChangeReader) request(in config.Cluster, r runs.Run) *forecas
 	if r.Plan == nil || len(r.Plan.Steps) == 0 {
 		return nil
 	}
+
 	routine := &forecast.ScheduledChange{Request: r.Request, AwaitsApproval: r.State == runs.Awaiting, IsAtWork: r.State == runs.Running,
 		Test: rd.test(in, r.Request)}
 	if ops.InstallsSoftware(r.Request) {
 		routine.Only = setOf(ops.SoftwareOf(*r.Plan))
 	}
+
 	if in.IsHosts() {
 		routine.Hosts = map[string]bool{}
 		for _, s := range r.Plan.Steps {
 			routine.Hosts[s.Turn.Node] = true
 		}
 	}
+
 	start, frozenUntil := rd.start(in, slices.MaxFunc([]time.Time{r.At, rd.now}, time.Time.Compare))
 	routine.Next = func(_, ready time.Time) time.Time {
 		if ready.After(start) || !frozenUntil.IsZero() {
@@ -111,6 +118,7 @@ func (rd *scheduledChangeReader) request(in config.Cluster, r runs.Run) *forecas
 		}
 		return start
 	}
+
 	return routine
 }
 
@@ -121,6 +129,7 @@ func (rd *scheduledChangeReader) schedule(in config.Cluster, s configured.Schedu
 	if err != nil {
 		return nil
 	}
+
 	routine := &forecast.ScheduledChange{Schedule: s.Name, Request: s.Request, Test: rd.test(in, s.Request), Next: rd.starts(in, s, st, times)}
 	routine.HasOpenRun = slices.ContainsFunc(rd.openRuns(in.Name), func(r runs.Run) bool {
 		return r.By.Source == runs.FromSchedule && r.By.ID == s.Name && !r.At.After(rd.now)
@@ -137,11 +146,13 @@ func (rd *scheduledChangeReader) schedule(in config.Cluster, s configured.Schedu
 		}
 		return time.Time{}
 	}
+
 	if st.Paused != nil {
 		routine.Inactive = forecast.Paused
 	} else if st.Failing != "" && routine.Last().Cause == forecast.Failing {
 		routine.Inactive = forecast.Failing
 	}
+
 	if in.IsHosts() {
 		routine.Hosts = setOf(s.Hosts(in))
 	}
@@ -175,9 +186,11 @@ func (rd *scheduledChangeReader) starts(in config.Cluster, s configured.Schedule
 		if known.After(rd.now) && known.Add(s.Ask).After(from) {
 			from = known.Add(s.Ask)
 		}
+
 		if start, isKnown := found[from]; isKnown {
 			return start
 		}
+
 		found[from] = time.Time{}
 		slot := times.Next(from.Add(-time.Second))
 		for tries := 0; tries < maxSkippedTimes && !slot.IsZero(); tries++ {
@@ -188,6 +201,7 @@ func (rd *scheduledChangeReader) starts(in config.Cluster, s configured.Schedule
 			}
 			slot = times.Next(slices.MaxFunc([]time.Time{slot, frozenUntil.Add(-time.Second)}, time.Time.Compare))
 		}
+
 		return found[from]
 	}
 }
@@ -200,6 +214,7 @@ func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) f
 	if request := rd.run(st.Request); request.State.Final() && request.Asked.After(r.Asked) {
 		r = request
 	}
+
 	last := forecast.Last{Run: r.ID, Asked: r.Asked, At: r.Slot}
 	switch {
 	case r.State == runs.Rejected:
@@ -213,10 +228,12 @@ func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) f
 	case st.Failing != "":
 		last.Cause = forecast.Failing
 	}
+
 	// The reading of the run's own plan comes a little after its request.
 	if last.Cause == forecast.Missed || last.Cause == forecast.Stopped {
 		last.Asked = last.Asked.Add(planningTime)
 	}
+
 	if last.Cause != forecast.OnPlan && last.Cause != forecast.PassedOver {
 		again, isCaughtUp, err := runs.CaughtUpBy(rd.tx, s.Request, last.Asked)
 		rd.note(err)
@@ -225,6 +242,7 @@ func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) f
 			last = forecast.Last{Run: r.ID, Asked: r.Asked, At: r.Asked, Cause: forecast.PassedOver}
 		}
 	}
+
 	if r.Plan != nil && r.ID == last.Run {
 		last.LeftOut = rd.stillLeftOut(r)
 		last.Excused = machine.PackagesOf(r.Plan.FactByKey(model.FactHeldBack).Items())
@@ -232,6 +250,7 @@ func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) f
 			last.Excused = append(last.Excused, names...)
 		}
 	}
+
 	return last
 }
 
@@ -262,12 +281,14 @@ func (rd *scheduledChangeReader) staging(in config.Cluster) *forecast.Staging {
 	if known := rd.stagings[in.Name]; known != nil {
 		return known
 	}
+
 	s := &forecast.Staging{}
 	rd.stagings[in.Name] = s // Staging's own schedules may name a cluster that is being read.
 	kind := versionage.Patches
 	if in.IsHosts() {
 		kind = versionage.Packages
 	}
+
 	items, err := OpenItems(rd.tx, rd.cfg, in)
 	rd.note(err)
 	s.Staging, err = versionage.StagingOf(rd.tx, in, kind, items)

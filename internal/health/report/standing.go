@@ -33,16 +33,19 @@ func (c Cluster) wholeSeries() series.State {
 		s.Last, s.LastAt = last.Verdict, last.At
 		s.Run = cmp.Or(last.Of, last.Run)
 	}
+
 	if c.Backup == nil {
 		s.Rehearsed = time.Time{}
 		return s
 	}
+
 	if !s.HasFailed() {
 		s.Last = backups.Verified
 	}
 	if c.Limit > 0 {
 		s.Due = c.Backup.At.Add(c.Limit)
 	}
+
 	earlier := slices.DeleteFunc(slices.Clone(c.Exports), func(b runs.Backup) bool { return !b.At.Before(c.Backup.At) })
 	s.Locations = series.Locate(append(earlier, *c.Backup), c.Locations)
 	return s
@@ -70,12 +73,14 @@ func (c *Cluster) readExports(tx store.Tx, cfg *config.Config, all []runs.Backup
 			}
 			continue
 		}
+
 		if counts {
 			c.Newest = new(b)
 		}
 		if counts && b.Good() {
 			c.Backup = new(b)
 		}
+
 		b.Core = nil
 		c.noteTrouble(b, now)
 		if rehearses && b.Restored.After(c.Restored) {
@@ -85,6 +90,7 @@ func (c *Cluster) readExports(tx store.Tx, cfg *config.Config, all []runs.Backup
 			c.Exports = append(c.Exports, b)
 		}
 	}
+
 	if c.Backup != nil {
 		c.Former = nil
 	}
@@ -105,6 +111,7 @@ func (c *Cluster) readProduced(all []runs.Backup, now time.Time) {
 			c.Newest = &b
 		}
 	}
+
 	// The series that is overdue longest speaks for the cluster, or else the newest one.
 	for _, s := range c.Series {
 		counts := s.Good != nil && (s.Good.Source != nil || slices.Contains(c.BackupProcedures, s.Good.Operation))
@@ -112,6 +119,7 @@ func (c *Cluster) readProduced(all []runs.Backup, now time.Time) {
 			c.Backup = s.Good
 		}
 	}
+
 	late := c.Standing(now).With(series.Overdue)
 	if i := slices.IndexFunc(late, func(s series.State) bool { return s.Good != nil }); i >= 0 {
 		c.Backup = late[i].Good

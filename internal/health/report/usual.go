@@ -58,9 +58,11 @@ func (c Cluster) usual(of func(runs.Backup) int64) (last, median int64, ok bool)
 		}
 		all = append(all, of(b))
 	}
+
 	if len(all) <= usualLeast {
 		return 0, 0, false
 	}
+
 	last = all[len(all)-1]
 	all = all[:len(all)-1]
 	slices.Sort(all)

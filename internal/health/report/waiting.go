@@ -65,10 +65,12 @@ func (c Cluster) OldestFix() (oldest Wait) {
 	if c.IsHosts() {
 		return c.OldestUpdate()
 	}
+
 	count := c.Patches.patches()
 	if count == nil {
 		return oldest
 	}
+
 	for _, name := range count.Names {
 		since, known := c.PatchesSince[name]
 		one := Wait{Name: name, Since: since, mild: slices.Contains(count.Mild, name) || count.Urgent == 0,
@@ -77,6 +79,7 @@ func (c Cluster) OldestFix() (oldest Wait) {
 			oldest = one
 		}
 	}
+
 	return oldest
 }
 
@@ -88,14 +91,17 @@ func (c Cluster) OldestUpdate() Wait {
 			oldest = item
 		}
 	}
+
 	fix := oldest.Oldest
 	if fix == nil {
 		return Wait{}
 	}
+
 	w := Wait{Name: fix.Source, Since: fix.Since, noun: "node", do: model.Typed(oldest.Next)}
 	if c.IsHosts() {
 		w.noun = "host"
 	}
+
 	switch {
 	case fix.Installed:
 		w.State = " to run"
@@ -103,12 +109,14 @@ func (c Cluster) OldestUpdate() Wait {
 		w.State = ", held back,"
 		w.do = model.Typed(readOS + " @" + c.Name)
 	}
+
 	for _, item := range c.Items {
 		// Without a changelog's date, each node has the time of its own reading.
 		if same := item.Oldest; same != nil && same.Source == fix.Source && same.Since.Sub(fix.Since) < time.Hour {
 			w.nodes = append(w.nodes, model.NodeName(item.Node))
 		}
 	}
+
 	w.nodes = prose.Unique(w.nodes)
 	return w
 }
@@ -119,12 +127,14 @@ func waitingSources(machines machine.Cluster, hosts []string) (sources []string)
 	for _, host := range hosts {
 		fixes = append(fixes, machines[host].Left.Fixes...)
 	}
+
 	slices.SortStableFunc(fixes, func(a, b machine.Fix) int { return a.Since.Compare(b.Since) })
 	for _, fix := range fixes {
 		if !fix.Held && !fix.Installed {
 			sources = append(sources, fix.Source)
 		}
 	}
+
 	return prose.Unique(sources)
 }
 
@@ -134,16 +144,19 @@ func (c Cluster) lateFix(now time.Time) *problem.Words {
 	if c.MaxFixAge == 0 || w.mild || w.Age(now) <= c.MaxFixAge {
 		return nil
 	}
+
 	text := w.Words(now)
 	if text == "" { // The limit is shorter than a day.
 		text = w.Name + " has waited " + prose.Duration(w.Age(now).Truncate(time.Hour))
 	}
+
 	late := &problem.Words{Text: text + ", the limit is " + prose.Age(now, now.Add(-c.MaxFixAge)), Brief: w.Words(now), Next: w.do,
 		Critical: true, Late: true}
 	if w.State == "" && late.Brief != "" { // The line of the patches names the fix.
 		late.Brief = "a fix has waited " + machine.DaysInWords(machine.Fix{Since: w.Since}.Days(now))
 		late.IsAboutUpdates = true
 	}
+
 	return late
 }
 
@@ -159,6 +172,7 @@ func patchesSince(tx store.Tx, cluster string) (since map[string]time.Time, err 
 		}
 		since[e.Name] = e.Since
 	}
+
 	return since, err
 }
 

@@ -18,21 +18,25 @@ func FindRows(c coverage.Cluster) (rows []model.Line) {
 	for _, f := range c.Finds[:min(len(c.Finds), maxFindRows)] {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Head: f.String(), Text: "no backup. " + f.Fix()})
 	}
+
 	if len(c.Finds) > 0 {
 		rows = append(rows, model.Line{Small: true, Text: c.Finds[0].BySetup()})
 	}
 	if more := len(c.Finds) - maxFindRows; more > 0 {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Head: fmt.Sprintf("%d more", more), Text: "`alsbot check --connect` lists all."})
 	}
+
 	for _, doubt := range c.UnsearchedSentences() {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Text: doubt})
 	}
+
 	if c.IsSurveyed {
 		rows = append(rows, model.Line{Small: true, Text: "Searched: databases, Docker, services, mail, " + prose.JoinAll(coverage.Roots)})
 	}
 	if len(c.LeftOut) > 0 {
 		rows = append(rows, model.Line{Small: true, Text: "Left out on purpose: " + prose.UpToThree(c.LeftOut)})
 	}
+
 	return rows
 }
 

@@ -39,8 +39,10 @@ func Locate(records []backups.Archive, places []string) (all []Location) {
 				l.Missing = a.At
 			}
 		}
+
 		all = append(all, l)
 	}
+
 	return all
 }
 

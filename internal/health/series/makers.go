@@ -27,6 +27,7 @@ func makersOf(cfg *config.Config, in config.Cluster) (all []maker) {
 			}
 		}
 	}
+
 	for _, h := range cfg.Hooks {
 		for _, s := range slices.Concat(h.Before, h.After) {
 			if s.Produces != "" && h.AppliesTo(in.Name) {
@@ -34,6 +35,7 @@ func makersOf(cfg *config.Config, in config.Cluster) (all []maker) {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -53,15 +55,18 @@ func (m maker) series(in config.Cluster, all []backups.Archive, schedules []sche
 		if a.Source != nil || a.Operation != m.operation || a.File != m.step.Name {
 			continue
 		}
+
 		lastRun[a.Contents] = cmp.Or(lastRun[a.Contents], a.Of)
 		// Arguments that a person has mistyped once begin no series.
 		isMistake := a.Contents != "" && !a.Scheduled && a.Verdict == backups.Failed
 		h, isListed := in.Host(a.Node)
+
 		// The config doesn't list the nodes of ALS, so the last run says which there are.
 		if !isMistake && ((isListed && m.runsOn(h, a.Contents)) || (!in.IsHosts() && a.Of == lastRun[a.Contents])) {
 			present = append(present, a)
 		}
 	}
+
 	slices.Reverse(present)
 	for _, by := range schedules {
 		for _, h := range in.Hosts {
@@ -71,6 +76,7 @@ func (m maker) series(in config.Cluster, all []backups.Archive, schedules []sche
 			}
 		}
 	}
+
 	return present
 }
 

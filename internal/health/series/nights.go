@@ -41,23 +41,28 @@ func ReadNights(tx store.Tx, cluster string, now time.Time) (Nights, error) {
 		if night < 0 || a.File == "" && a.Operation != "export cluster" {
 			return now.Sub(a.At) < nightsShown*day
 		}
+
 		key := [2]string{}
 		if a.File != "" {
 			s := stateOf(a, nil)
 			key = [2]string{s.Host, s.Name}
 		}
+
 		if signs[key] == nil {
 			signs[key] = slices.Repeat([]string{nightEmpty}, nightsShown)
 		}
 		if sign := signOf(a); slices.Index(signsByRank, sign) < slices.Index(signsByRank, signs[key][night]) {
 			signs[key][night] = sign
 		}
+
 		return true
 	})
+
 	nights := Nights{}
 	for key, some := range signs {
 		nights[key] = strings.Join(some, "")
 	}
+
 	return nights, err
 }
 

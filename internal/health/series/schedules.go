@@ -40,21 +40,25 @@ func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (all []sche
 		c.Kind = model.HostsCluster
 		c.Nodes = append(c.Nodes, kato.Node{IP: h.Name, Roles: h.Roles})
 	}
+
 	var commands model.Catalogue
 	for _, p := range cfg.Procedures {
 		commands = append(commands, configured.Procedure(p).Operation())
 	}
+
 	commands = append(commands, ops.Operations...).For(c.Kind)
 	for _, s := range cfg.Schedules {
 		if s.Cluster != in.Name {
 			continue
 		}
+
 		req, refused := grammar.Parse(s.Command, commands)
 		times, wrong := timetable.Parse(s.Cron, s.Timezone)
 		mayMakeFiles := req.Definition != "" || ops.OperationOn(c.Kind, req).Purpose == model.TakesBackup
 		if refused != nil || wrong != nil || req.Dry || !mayMakeFiles {
 			continue
 		}
+
 		record, _, unread := runs.Schedules.Get(tx, s.Key())
 		err = errors.Join(err, unread)
 		one := schedule{operation: req.Operation, args: strings.Join(req.Args, " "), times: times,
@@ -66,8 +70,10 @@ func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (all []sche
 				one.hosts[host] = true
 			}
 		}
+
 		all = append(all, one)
 	}
+
 	return all, err
 }
 
@@ -84,9 +90,11 @@ func dueBy(all []schedule, one backups.Archive, good *backups.Archive, records [
 			due = earlier(due, s.due(good, records, lastRun, limit))
 		}
 	}
+
 	if !due.IsZero() || one.Source == nil {
 		return due
 	}
+
 	for _, s := range all {
 		switch {
 		case !s.backsUp:
@@ -96,6 +104,7 @@ func dueBy(all []schedule, one backups.Archive, good *backups.Archive, records [
 			due = earlier(due, s.since.Add(limit))
 		}
 	}
+
 	return due
 }
 

@@ -33,11 +33,13 @@ func (st Overview) Screen(rest coverage.Cluster) (screen []model.Line) {
 		default:
 			good = append(good, row)
 		}
+
 		isOutOfReach[s.Host] = isOutOfReach[s.Host] || s.Good != nil && s.Good.Unseen() != ""
 		if s.Good != nil && len(s.Locations) > 0 && s.Copies() == 0 {
 			uncopied++
 		}
 	}
+
 	ofAll := func(count int, one, many string) string {
 		if count == 1 {
 			many = one
@@ -47,6 +49,7 @@ func (st Overview) Screen(rest coverage.Cluster) (screen []model.Line) {
 		}
 		return fmt.Sprintf("%d of %d backups %s.", count, len(st.Series), many)
 	}
+
 	headline := model.Line{Icon: model.IconWarn}
 	switch {
 	case len(bad)+len(doubtful) == 0:
@@ -56,6 +59,7 @@ func (st Overview) Screen(rest coverage.Cluster) (screen []model.Line) {
 	default:
 		headline.Text = ofAll(len(bad)+len(doubtful), "needs you", "need you")
 	}
+
 	rows := slices.Concat(bad, doubtful, good)
 	rest.Unsearched = slices.DeleteFunc(slices.Clone(rest.Unsearched), func(d coverage.UnsearchedHost) bool { return d.IsUnreachable && isOutOfReach[d.Host] })
 	troubled := min(len(rows)-len(good), maxRows)
@@ -67,6 +71,7 @@ func (st Overview) Screen(rest coverage.Cluster) (screen []model.Line) {
 		screen = append(screen, model.Line{Icon: model.IconWarn, Head: fmt.Sprintf("%d more", more),
 			Text: fmt.Sprintf("%d of them good", len(good))})
 	}
+
 	return screen
 }
 
@@ -84,6 +89,7 @@ func (st Overview) row(s State) model.Line {
 	case row.Wrong, s.Copies() < len(s.Locations), s.Good.Unseen() != "":
 		row.Icon = model.IconWarn
 	}
+
 	var facts []string
 	switch {
 	case has(Unloadable):
@@ -93,20 +99,24 @@ func (st Overview) row(s State) model.Line {
 	case hasLostTheNewest:
 		facts = append(facts, "the newest is "+s.Last)
 	}
+
 	if s.Good == nil {
 		row.Text = strings.Join(append(facts, "no good backup"), "; ")
 		return row
 	}
+
 	age := prose.Age(later(st.Now, s.Good.At), s.Good.At) + " old"
 	if len(facts) > 0 {
 		age = facts[0] + "; the last " + s.Good.Quality() + " one is " + age
 	}
+
 	facts = []string{age}
 	add := func(holds bool, words string) {
 		if holds {
 			facts = append(facts, words)
 		}
 	}
+
 	add(s.Good.Unseen() != "", "out of reach")
 	add(has(Overdue), "overdue")
 	add(has(Incomplete), backups.Incomplete)
@@ -114,6 +124,7 @@ func (st Overview) row(s State) model.Line {
 	if s.Copies() < len(s.Locations) && s.Good.OnNode() && s.Good.Away.IsZero() {
 		row.Do = model.Typed("backups fetch " + s.Good.Run)
 	}
+
 	add(has(Unproven), "an older one didn't load in a rehearsal")
 	add(!s.Rehearsed.IsZero() && !has(Unproven, Unloadable), "rehearsed "+prose.Age(st.Now, s.Rehearsed)+" ago"+s.Extent)
 	row.Text = strings.Join(facts, ", ")
@@ -137,5 +148,6 @@ func (st Overview) copyWords(s State) string {
 	case copies == 1:
 		return "1 copy"
 	}
+
 	return fmt.Sprintf("%d copies", copies)
 }

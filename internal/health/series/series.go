@@ -68,11 +68,13 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Arch
 	if len(makers) == 0 && !configured.HaveSources(in) {
 		return nil, nil
 	}
+
 	// A time in the future comes from a wrong clock.
 	isLeftOut := func(a backups.Archive) bool { return a.File == "" || a.At.After(now.Add(time.Minute)) }
 	if slices.ContainsFunc(all, isLeftOut) {
 		all = slices.DeleteFunc(slices.Clone(all), isLeftOut)
 	}
+
 	schedules, err := schedulesOf(tx, cfg, in)
 	positions := map[string][]int{} // A record is large, so each series only lists where its records are.
 	lastRun := map[string]time.Time{}
@@ -81,10 +83,12 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Arch
 		positions[name] = append(positions[name], i)
 		lastRun[commandOf(a)] = a.At
 	}
+
 	present := ofSources(in, all)
 	for _, m := range makers {
 		present = append(present, m.series(in, all, schedules)...)
 	}
+
 	states := slices.Grow([]State(nil), len(present))
 	listed := map[string]bool{}
 	var records []backups.Archive
@@ -93,19 +97,23 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Arch
 		if listed[name] {
 			continue
 		}
+
 		listed[name] = true
 		records = records[:0]
 		for _, i := range positions[name] {
 			records = append(records, all[i])
 		}
+
 		s := stateOf(one, records)
 		s.Due = dueBy(schedules, one, s.Good, records, lastRun[commandOf(one)], in.Backup.MaxAge)
 		s.Locations = Locate(records, in.Backup.Fetch)
 		if one.Source != nil || slices.ContainsFunc(makers, func(m maker) bool { return m.operation == one.Operation && m.onlyBacksUp }) {
 			s.Command = commandOf(one)
 		}
+
 		states = append(states, s)
 	}
+
 	return states, err
 }
 
@@ -118,6 +126,7 @@ func stateOf(one backups.Archive, records []backups.Archive) State {
 	if one.Source == nil {
 		s.Name = commandOf(one) + " (" + one.File + ")"
 	}
+
 	for _, a := range records {
 		s.Last, s.Run = a.Word(), a.Of
 		s.LastAt = a.At
@@ -126,15 +135,18 @@ func stateOf(one backups.Archive, records []backups.Archive) State {
 			a.Core = nil
 			s.Good, s.Last = &a, a.Verdict
 		}
+
 		if a.FailedRehearsal() {
 			s.Unrestorable = a.Run
 		} else if !a.Restored.IsZero() {
 			s.Unrestorable = ""
 		}
+
 		if a.Restored.After(s.Rehearsed) {
 			s.Rehearsed, s.Extent = a.Restored, archives.WhatWasRead(a)
 		}
 	}
+
 	return s
 }
 
@@ -144,6 +156,7 @@ func ofSources(in config.Cluster, all []backups.Archive) (present []backups.Arch
 	for _, a := range archives.LastRound(all) {
 		last[a.Node] = append(last[a.Node], *a.Source)
 	}
+
 	sources := configured.Sources(in)
 	for _, h := range in.Hosts {
 		own := slices.DeleteFunc(slices.Clone(sources), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })
@@ -153,5 +166,6 @@ func ofSources(in config.Cluster, all []backups.Archive) (present []backups.Arch
 			present = append(present, backups.Archive{Operation: archives.TakeSources, Node: h.Name, File: part.Name(), Source: &part})
 		}
 	}
+
 	return present
 }

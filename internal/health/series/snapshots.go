@@ -27,6 +27,7 @@ func ReadSnapshots(tx store.Tx, cfg *config.Config, now time.Time) (Snapshots, e
 	if len(cfg.Store.Snapshots.To) == 0 {
 		return all, nil
 	}
+
 	status, err := snapshotstore.Get(tx)
 	s := State{Name: "alsbot's store", Last: backups.Failed, Due: cmp.Or(status.Since, now).Add(margin)}
 	for _, where := range cfg.Store.Snapshots.To {
@@ -41,6 +42,7 @@ func ReadSnapshots(tx store.Tx, cfg *config.Config, now time.Time) (Snapshots, e
 			s.Due = l.Good.Add(snapshotLimit)
 		}
 	}
+
 	all.Series = []State{s}
 	return all, err
 }
@@ -51,10 +53,12 @@ func (s Snapshots) Trouble() string {
 	if fault == Fine {
 		return ""
 	}
+
 	last := "there is no good one"
 	if good := found[0].Good; good != nil {
 		last = "the last good one is " + prose.Age(s.Now, good.At) + " old"
 	}
+
 	switch fault {
 	case Failed:
 		return fmt.Sprintf("the snapshot of its store has failed, and %s (%s)", last, s.why)

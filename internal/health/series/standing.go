@@ -74,6 +74,7 @@ func (st Overview) Has(s State, f Fault) bool {
 		return s.Unrestorable == "" && !s.Rehearsed.IsZero() && st.Now.Sub(s.Rehearsed) > rehearsedWithin
 	case Fine:
 	}
+
 	return false
 }
 

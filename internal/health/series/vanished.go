@@ -33,12 +33,14 @@ func Losses(in config.Cluster, all []backups.Archive, accepted map[string]string
 			losses = append(losses, lostPlaces(a)...)
 		}
 	}
+
 	gone := slices.DeleteFunc(vanished(round, last), func(a backups.Archive) bool { return !covers(a) || accepted[a.Series()] == a.Run })
 	// A stack stands for its servers, and the accounts of a server for its databases.
 	rank := func(a backups.Archive) int {
 		return slices.Index([]bool{a.Source.Kind == source.Compose, a.Source.Accounts, true}, true)
 	}
 	slices.SortStableFunc(gone, func(a, b backups.Archive) int { return rank(a) - rank(b) })
+
 	for _, a := range gone {
 		i := slices.IndexFunc(losses, func(l Loss) bool { return l.includes(a) })
 		if i < 0 {
@@ -46,6 +48,7 @@ func Losses(in config.Cluster, all []backups.Archive, accepted map[string]string
 		}
 		losses[i].Ended = append(losses[i].Ended, a)
 	}
+
 	return losses
 }
 
@@ -96,6 +99,7 @@ func lostPlaces(a backups.Archive) (losses []Loss) {
 			losses[i].Places = append(losses[i].Places, p)
 		}
 	}
+
 	return losses
 }
 
@@ -112,6 +116,7 @@ func vanished(round, last []backups.Archive) []backups.Archive {
 			stacks[[2]string{a.Node, a.Source.Stack}] = a
 		}
 	}
+
 	return slices.DeleteFunc(last, func(a backups.Archive) bool {
 		// While a stack's server is stopped, the stack's archive has its data.
 		stack, hasStack := stacks[[2]string{a.Node, a.Source.Stack}]

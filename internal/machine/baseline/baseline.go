@@ -119,6 +119,7 @@ func (b *Baseline) Keep(earlier Baseline, now Observation) {
 			b.Services = append(b.Services, s)
 		}
 	}
+
 	b.NeedsProbation = earlier.NeedsProbation
 	b.Units = union(b.Units, earlier.Units)
 	b.Mounts = union(b.Mounts, earlier.Mounts)
@@ -150,11 +151,13 @@ func (b *Baseline) Request(service string, now Observation) {
 		if name != asked.Name && !isMember {
 			continue
 		}
+
 		if !b.Has(name) {
 			s := now.serviceOf(u)
 			s.Ports = now.portsOf(name)
 			b.Services = append(b.Services, s)
 		}
+
 		b.Services[b.index(name)].Requested = true
 	}
 }

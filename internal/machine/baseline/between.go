@@ -55,6 +55,7 @@ func (l Observation) Services() Services {
 	s.WebPorts = slices.DeleteFunc([]int{80, 443}, func(port int) bool {
 		return !slices.ContainsFunc(l.listeners, func(on listener) bool { return on.Number == port })
 	})
+
 	for _, u := range l.units {
 		name := strings.Clone(u.Name) // The name must not keep the whole answer in memory.
 		isYoung := u.runs() && (u.isContainer() && u.age < usualMaturity || u.hasRestarted() && u.age < usualRecovery)
@@ -71,6 +72,7 @@ func (l Observation) Services() Services {
 		case isYoung, u.isStarting(), u.awaitsRestart():
 			s.Starting = append(s.Starting, name)
 		}
+
 		if count, _ := strconv.Atoi(u.properties["NRestarts"]); count > 0 { // A unit without restarts lacks the property.
 			if s.Restarts == nil {
 				s.Restarts = map[string]int{}
@@ -80,6 +82,7 @@ func (l Observation) Services() Services {
 			s.Exits[name] = u.exits
 		}
 	}
+
 	return s
 }
 

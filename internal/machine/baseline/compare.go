@@ -104,10 +104,12 @@ func (b Baseline) Compare(l Observation, ignore Patterns) (lost, reported []Loss
 	if !l.HasUnits() {
 		return []Loss{{Kind: Unreadable, Detail: l.Unread}}, nil
 	}
+
 	for _, p := range parts {
 		if p.compare == nil {
 			continue
 		}
+
 		for _, loss := range p.compare(b, l, ignore) {
 			loss.Part = p.name
 			switch i := b.index(loss.Name); {
@@ -119,6 +121,7 @@ func (b Baseline) Compare(l Observation, ignore Patterns) (lost, reported []Loss
 			}
 		}
 	}
+
 	slices.SortStableFunc(lost, func(a, b Loss) int { return slices.Index(failing, a.Kind) - slices.Index(failing, b.Kind) })
 	return lost, reported
 }
@@ -155,5 +158,6 @@ func (b Baseline) Without(reported []Loss) Baseline {
 			return (!isGone || s.Server != loss.Name) && (loss.Kind != Expected || s.Name != loss.Name)
 		})
 	}
+
 	return b
 }

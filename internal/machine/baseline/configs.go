@@ -52,6 +52,7 @@ func (u Unit) complaint() string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -65,6 +66,7 @@ func (l *Observation) readPrograms(all sections) {
 			u = l.byName[name]
 			rest = program
 		}
+
 		switch owner := ownerLine.FindStringSubmatch(rest); {
 		case u == nil:
 		case word == "runs":
@@ -80,6 +82,7 @@ func (l *Observation) readPrograms(all sections) {
 			u.config.packages = append(u.config.packages, owner[1])
 		}
 	}
+
 	for _, u := range l.units {
 		hasConfig := u.Program != "" && u.Program != "alsbot" && !l.servesOneConnection(*u)
 		if hasConfig && u.runs() && !u.config.passed && u.complaint() == "" {

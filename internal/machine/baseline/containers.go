@@ -93,6 +93,7 @@ func (l *Observation) readContainers(all sections) {
 	var found []container
 	var now time.Time
 	isPartial, hasVanished := false, false
+
 	for _, line := range lines {
 		var c container
 		switch seconds, isClock := strings.CutPrefix(line, "now "); {
@@ -106,6 +107,7 @@ func (l *Observation) readContainers(all sections) {
 			hasVanished = hasVanished || strings.Contains(line, "No such ")
 		}
 	}
+
 	switch {
 	case lines == nil:
 	case slices.Contains(lines, timedOut):
@@ -126,6 +128,7 @@ func (l *Observation) addContainers(found []container, now time.Time, all sectio
 			started[word] = true
 		}
 	}
+
 	// systemd gives whole seconds.
 	dockerStarted := l.docker().since.Add(time.Second)
 	slices.SortFunc(found, func(a, b container) int { return strings.Compare(a.Name, b.Name) })
@@ -148,11 +151,13 @@ func (c container) unit(now time.Time) *Unit {
 	if u.age < 0 { // The clock was set back.
 		u.age = old
 	}
+
 	u.properties = map[string]string{"Id": u.Name, "LoadState": "loaded", "ActiveState": "inactive",
 		"InvocationID": fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(c.Started.String())))}
 	if c.Restarts > 0 {
 		u.properties["NRestarts"] = strconv.Itoa(c.Restarts)
 	}
+
 	switch {
 	case c.Status == "running":
 		u.properties["ActiveState"] = "active"
@@ -162,6 +167,7 @@ func (c container) unit(now time.Time) *Unit {
 	case c.hasDied():
 		u.properties["ActiveState"] = "failed"
 	}
+
 	return u
 }
 
@@ -185,6 +191,7 @@ func (b Baseline) compareContainers(l Observation, ignore Patterns) (losses []Lo
 			losses = append(losses, s.loss(Stopped))
 		}
 	}
+
 	return losses
 }
 
@@ -204,6 +211,7 @@ func (s Service) outcomeOf(u Unit) LossKind {
 	case c.Status == "exited" && c.Exit == 0 && !c.persists() && !u.hasFailed():
 		return Ended
 	}
+
 	return u.whyDown()
 }
 
@@ -230,6 +238,7 @@ func (l Observation) ownerOfPort(port int, daemon string) string {
 			}
 		}
 	}
+
 	return daemon
 }
 

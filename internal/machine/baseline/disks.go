@@ -39,5 +39,6 @@ func readDisks(all sections) (disks []Disk) {
 		percent, _ := strconv.Atoi(m[3])
 		disks = append(disks, Disk{Point: printed.Printable(m[4], 80), Percent: percent, Size: size << 10, Free: free << 10})
 	}
+
 	return disks
 }

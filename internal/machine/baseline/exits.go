@@ -41,12 +41,14 @@ func (c container) exitsIn(lines []string) Exits {
 	if c.Restarts < 2 { // The earlier exits may be a person's stops.
 		return ""
 	}
+
 	var wasClean []bool
 	for _, line := range lines {
 		if status, isOwn := strings.CutPrefix(line, "exit "+c.ID+" "); isOwn {
 			wasClean = append(wasClean, status == "0")
 		}
 	}
+
 	// Other events may have pushed the exits out of Docker's memory. It still has the last status until the next start.
 	switch exits := exitsOf(wasClean); {
 	case exits != "" || c.Status != "restarting":
@@ -54,6 +56,7 @@ func (c container) exitsIn(lines []string) Exits {
 	case c.Exit == 0:
 		return Clean
 	}
+
 	return Crashed
 }
 

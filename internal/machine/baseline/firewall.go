@@ -33,6 +33,7 @@ func (l *Observation) readTables(all sections) {
 		l.Gaps = append(l.Gaps, NoFirewall)
 		return
 	}
+
 	for _, line := range all["firewall"] {
 		m := ruleCount.FindStringSubmatch(line)
 		if m == nil || m[4] == m[5] || strings.HasPrefix(m[2], "f2b-") {
@@ -45,6 +46,7 @@ func (l *Observation) readTables(all sections) {
 			l.tables = append(l.tables, found)
 		}
 	}
+
 	slices.SortFunc(l.tables, func(a, b Table) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Family, b.Family)) })
 }
 
@@ -75,5 +77,6 @@ func (b Baseline) compareTables(l Observation, ignore Patterns) (losses []Loss) 
 		}
 		losses = append(losses, loss)
 	}
+
 	return losses
 }

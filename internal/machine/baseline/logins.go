@@ -49,12 +49,14 @@ func (l *Observation) readUsers(all sections) {
 		if len(f) != 3 {
 			continue
 		}
+
 		u := l.users[f[0]]
 		if f[1] == "user" {
 			u.name = notInName.ReplaceAllString(f[2], "")
 		} else if f[1] == "boots" || switchesUser.match(f[1]) {
 			u.boots = append(u.boots, f[2])
 		}
+
 		l.users[f[0]] = u
 	}
 }
@@ -72,23 +74,28 @@ func (l Observation) loginPrograms() (all []loginProgram) {
 		if !h.isOfLogin() || !h.port.Public || h.port.Number >= firstRandomPort || isKnown {
 			continue
 		}
+
 		var owner user
 		if m := userSlice.FindStringSubmatch(h.cgroup); m != nil {
 			owner = l.users[m[1]]
 		}
+
 		name := cmp.Or(notInName.ReplaceAllString(h.program, ""), "unnamed")
 		p := loginProgram{Program{Name: name, Port: h.port.Number}, ByLogin, owner.name}
 		if m := userService.FindStringSubmatch(h.cgroup); m != nil {
 			p.Name = m[1]
 			p.risk = ByUser
 		}
+
 		// `pm2 startup` makes a unit that starts the user's saved apps at the next boot.
 		hasPM2 := p.risk == ByLogin && l.Unit("pm2-"+owner.name+serviceSuffix).Boots
 		if hasPM2 || slices.Contains(owner.boots, p.Name) || slices.Contains(owner.boots, path.Base(h.cgroup)) {
 			p.risk = ""
 		}
+
 		all = append(all, p)
 	}
+
 	return all
 }
 

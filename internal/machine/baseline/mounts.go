@@ -33,11 +33,13 @@ func (l *Observation) readMounts(all sections) {
 			l.mounts[point] = kind
 		}
 	}
+
 	for _, line := range all["fstab"] {
 		if point, when := mountLine(line); when == "auto" {
 			l.fstab = append(l.fstab, strings.TrimSuffix(point, "/"))
 		}
 	}
+
 	if mounted == nil || len(l.lastingMounts()) > MaxMounts {
 		l.Gaps = append(l.Gaps, NoMounts)
 		l.mounts = nil
@@ -76,6 +78,7 @@ func (l Observation) lastingMounts() (mounts []Mount) {
 			hasUnit[u.properties["Where"]] = true
 		}
 	}
+
 	for _, point := range slices.Sorted(maps.Keys(l.mounts)) {
 		kind := l.mounts[point]
 		onDemand := Patterns(l.automatic).hasPath(point) || strings.Contains(point, "/.zfs/")
@@ -86,6 +89,7 @@ func (l Observation) lastingMounts() (mounts []Mount) {
 		boots := hasUnit[point] || slices.Contains(l.fstab, point) || kind == "zfs" || mountedByServices.hasPath(point)
 		mounts = append(mounts, Mount{Point: point, ByHand: !boots})
 	}
+
 	return mounts
 }
 
@@ -102,6 +106,7 @@ func (b Baseline) compareMounts(l Observation, ignore Patterns) (losses []Loss) 
 			losses = append(losses, Loss{Kind: Unmounted, Name: m.Point})
 		}
 	}
+
 	return losses
 }
 

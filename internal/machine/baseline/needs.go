@@ -46,5 +46,6 @@ func ReadNeeds(output string) map[string][]string {
 			}
 		}
 	}
+
 	return nil
 }

@@ -80,15 +80,18 @@ func Read(output []byte) Observation {
 		}
 		all[section] = append(all[section], line)
 	}
+
 	if all["no-systemd"] != nil {
 		return Observation{Gaps: []Gap{NoSystemd}, Disks: readDisks(all)}
 	}
+
 	l := Observation{byName: map[string]*Unit{}, owners: map[string]string{}}
 	seconds, err := strconv.ParseInt(strings.Join(all["clock"], ""), 10, 64)
 	l.readUnits(all["units"], time.Unix(seconds, 0))
 	if err != nil || all["end"] == nil || len(l.units) == 0 {
 		return Observation{Unread: "the answer is incomplete"}
 	}
+
 	l.Disks, l.boot = readDisks(all), printed.Printable(strings.Join(all["boot"], ""), 40)
 	l.readExits(all["exits"])
 	l.markBootSet()
@@ -99,11 +102,13 @@ func Read(output []byte) Observation {
 			l.owners[strings.TrimPrefix(m[2], "/usr")] = m[1]
 		}
 	}
+
 	for _, p := range parts {
 		if p.read != nil {
 			p.read(&l, all)
 		}
 	}
+
 	return l
 }
 
@@ -143,6 +148,7 @@ func (l Observation) RestartsWith(name string) []Unit {
 			}
 		}
 	}
+
 	return slices.DeleteFunc(all, func(u Unit) bool { return !u.isService() })
 }
 
@@ -155,17 +161,20 @@ func (l *Observation) readUnits(lines []string, now time.Time) {
 			key, value, _ := strings.Cut(line, "=")
 			u.properties[key] = value
 		}
+
 		// A start in the future means that the clock was set back. The unit then counts as old.
 		since, err := time.Parse("Mon 2006-01-02 15:04:05 MST", u.properties["ActiveEnterTimestamp"])
 		if err == nil && !since.After(now) {
 			u.age = now.Sub(since)
 		}
+
 		u.since = since
 		if names := u.units("Id"); len(names) == 1 && !IsContainer(names[0]) {
 			u.Name = names[0]
 			found[u.Name] = u
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		l.units = append(l.units, found[name])
 		for _, alias := range found[name].Names() {
@@ -182,6 +191,7 @@ func (l *Observation) markBootSet() {
 			starts[starter] = append(starts[starter], u)
 		}
 	}
+
 	for queue := []*Unit{l.byName["default.target"]}; len(queue) > 0; queue = queue[1:] {
 		if u := queue[0]; u != nil && !u.Boots && u.is("LoadState", "loaded") {
 			u.Boots = true

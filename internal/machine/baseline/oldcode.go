@@ -106,6 +106,7 @@ func readReplacements(lines []string) replacements {
 			r.owners[strings.TrimPrefix(words[1], "/usr")] = r.nameOf(strings.TrimSuffix(words[0], ":"))
 		}
 	}
+
 	return r
 }
 
@@ -118,6 +119,7 @@ func (r replacements) ownerOf(path string) string {
 	if owner, isOwned := r.owners[path]; isOwned {
 		return owner
 	}
+
 	owner, longest := "", 0
 	pattern := versionInPath.ReplaceAllString(path, "*")
 	for _, other := range slices.Sorted(maps.Keys(r.owners)) {
@@ -129,6 +131,7 @@ func (r replacements) ownerOf(path string) string {
 			owner, longest = r.owners[other], same
 		}
 	}
+
 	return owner
 }
 
@@ -152,11 +155,13 @@ func (r replacements) rollbackPackages(name string, started time.Time) (back []s
 	if was == "" || was == r.installed[name].version {
 		return nil
 	}
+
 	for other, has := range r.installed {
 		if has == r.installed[name] && r.before(other, started) == was {
 			back = append(back, other+"="+was)
 		}
 	}
+
 	slices.Sort(back)
 	return back[:min(len(back), maxBack)]
 }
@@ -170,6 +175,7 @@ func (l Observation) OldCode() (all []OldCode) {
 			users[name] = union(users[name], units)
 		}
 	}
+
 	byUse := func(a, b string) int { return cmp.Or(len(users[a])-len(users[b]), strings.Compare(a, b)) }
 	for _, name := range slices.SortedFunc(maps.Keys(users), byUse) {
 		for _, u := range l.units {
@@ -184,6 +190,7 @@ func (l Observation) OldCode() (all []OldCode) {
 			all[i].Units = append(all[i].Units, u.Name)
 		}
 	}
+
 	return all[:min(len(all), maxOldCode)]
 }
 
@@ -195,18 +202,22 @@ func FailedRestartRisks(old []OldCode, failed []FailedRestart) (found []RestartR
 			if same < 0 {
 				continue
 			}
+
 			cause := failed[same]
 			cause.Source, cause.Units = o.Source, []string{unit}
 			if len(cause.Back) > 0 && len(o.Back) > 0 { // The failed host has none if a downgrade would be unsafe.
 				cause.Back = o.Back
 			}
+
 			i := slices.IndexFunc(found, func(h RestartRisk) bool { return h.Name == unit })
 			if i < 0 {
 				i, found = len(found), append(found, RestartRisk{Kind: BadRestart, Name: unit, Units: []string{unit}})
 			}
+
 			found[i].Causes = append(found[i].Causes, cause)
 		}
 	}
+
 	return found
 }
 
@@ -215,6 +226,7 @@ func (l Observation) precheckRestarts(rules Rules) []RestartRisk {
 	if len(rules.FailedRestarts) == 0 {
 		return nil
 	}
+
 	found := FailedRestartRisks(l.OldCode(), rules.FailedRestarts)
 	for i := range found {
 		h := &found[i]
@@ -226,6 +238,7 @@ func (l Observation) precheckRestarts(rules Rules) []RestartRisk {
 			return !slices.ContainsFunc(h.Causes, func(f FailedRestart) bool { return f.Source != l.replaced.installed[name].source })
 		})
 	}
+
 	return found
 }
 
@@ -237,10 +250,12 @@ func (r replacements) packagesOf(u Unit) (names []string) {
 	if owner != "" {
 		names = append(names, owner)
 	}
+
 	for _, program := range r.programs[u.Name] {
 		if name := r.ownerOf(program); name != "" && (stem(name) == stem(u.Name) || stem(name) == stem(owner)) {
 			names = append(names, name)
 		}
 	}
+
 	return names
 }

@@ -74,16 +74,19 @@ func (l *Observation) readPorts(all sections) {
 			l.holders = append(l.holders, holder{path: f[1], cgroup: f[2], program: f[3]})
 		}
 	}
+
 	byPID := map[string]string{}
 	for _, u := range l.units {
 		byPID[u.properties["MainPID"]] = u.Name
 	}
+
 	namesOwners := false
 	for _, line := range all["ports"] {
 		m := listenLine.FindStringSubmatch(line)
 		if m == nil {
 			continue
 		}
+
 		_, cgroup, _ := strings.Cut(m[2], "cgroup:")
 		found := listener{Port: portOf(m[1]), address: listenAddress(m[1]), unit: l.unitIn(cgroup)}
 		for _, process := range ownerProcess.FindAllStringSubmatch(m[2], -1) {
@@ -91,15 +94,18 @@ func (l *Observation) readPorts(all sections) {
 				found.unit = unit
 			}
 		}
+
 		if slices.Contains(dockerUnits, found.unit) {
 			found.unit = l.ownerOfPort(found.Number, found.unit)
 		}
 		if slices.ContainsFunc(l.holders, func(h holder) bool { return h.port == found.Port && h.isOfLogin() }) {
 			found.unit = ""
 		}
+
 		namesOwners = namesOwners || strings.Contains(m[2], ".slice/") || strings.Contains(m[2], "pid=")
 		l.listeners = append(l.listeners, found)
 	}
+
 	if all["ports"] == nil || (len(l.listeners) > 0 && !namesOwners) {
 		l.Gaps = append(l.Gaps, NoPorts)
 	}
@@ -184,6 +190,7 @@ func (b *Baseline) takeSockets(l Observation, _ Rules) {
 		if i < 0 || !slices.Contains(l.sockets, pattern) {
 			continue
 		}
+
 		s := &b.Services[i]
 		if len(s.Sockets) < maxSockets && !slices.Concat(Unsafe, ofSystemd, startsOthers).HasUnit(s.Name) {
 			s.Sockets = union(s.Sockets, []string{pattern})
@@ -191,6 +198,7 @@ func (b *Baseline) takeSockets(l Observation, _ Rules) {
 			dirs = append(dirs, path.Dir(pattern))
 		}
 	}
+
 	for _, other := range l.sockets {
 		if slices.Contains(dirs, path.Dir(other)) && !slices.Contains(taken, other) && len(b.Neighbours) < maxSockets {
 			b.Neighbours = append(b.Neighbours, other)
@@ -204,6 +212,7 @@ func (b Baseline) compareSockets(l Observation, ignore Patterns) (losses []Loss)
 		has := func(s Service) bool { return slices.Contains(s.Sockets, socket) }
 		return !slices.Contains(b.Neighbours, socket) && !slices.ContainsFunc(b.Services, has)
 	}
+
 	for s := range b.back(l, ignore) {
 		for _, socket := range s.Sockets {
 			if slices.Contains(l.sockets, socket) || ignore.hasPath(socket) || slices.Contains(l.Gaps, NoPorts) {
@@ -213,5 +222,6 @@ func (b Baseline) compareSockets(l Observation, ignore Patterns) (losses []Loss)
 			losses = append(losses, Loss{Kind: SocketGone, Name: s.Name, Detail: socket, MayBeSlow: !hasMoved})
 		}
 	}
+
 	return losses
 }

@@ -82,6 +82,7 @@ func (l Observation) partOf(u Unit) Part {
 	case l.isStartedByHand(u) && !slices.ContainsFunc(u.starters(), func(by string) bool { return !l.Unit(by).IsStopped() }):
 		return PartOneshots
 	}
+
 	return ""
 }
 
@@ -203,6 +204,7 @@ func (b Baseline) compareService(s Service, l Observation) Loss {
 	case hasHeir:
 		return Loss{Kind: Renamed, Name: s.Name, Detail: heir.Name}
 	}
+
 	loss := s.loss(u.whyDown())
 	loss.MayHaveMoved = loss.Kind == Stopped && u.IsStopped() && !u.Boots && !s.Requested
 	return loss

@@ -51,6 +51,7 @@ func AppsFirst(services []string) []string {
 		}
 		return 1
 	}
+
 	return slices.SortedStableFunc(slices.Values(services), func(a, b string) int { return rank(a) - rank(b) })
 }
 
@@ -75,11 +76,13 @@ func (l Observation) listeningOn(targets []string) (units []string) {
 			units = union(units, []string{unit})
 		}
 	}
+
 	for _, on := range l.listeners {
 		if slices.Contains(targets, strconv.Itoa(on.Number)) {
 			add(on.unit)
 		}
 	}
+
 	for _, h := range l.holders { // A service that a socket starts is only among the holders.
 		unit := l.unitIn(h.cgroup)
 		isThere := slices.Contains(targets, belowRun(h.path)) || slices.Contains(targets, strconv.Itoa(h.port.Number))
@@ -87,6 +90,7 @@ func (l Observation) listeningOn(targets []string) (units []string) {
 			add(unit)
 		}
 	}
+
 	slices.Sort(units)
 	return units
 }

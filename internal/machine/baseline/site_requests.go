@@ -172,6 +172,7 @@ func (l *Observation) readSites(all sections) {
 	if lines != nil && !l.hasSites {
 		l.Gaps = append(l.Gaps, NoSites)
 	}
+
 	l.readTargets(lines)
 	l.readRepeats(lines)
 	l.redirects = map[SiteRequest]string{}
@@ -179,10 +180,12 @@ func (l *Observation) readSites(all sections) {
 		if name, isUnasked := strings.CutPrefix(line, "unasked "); isUnasked {
 			l.unasked = append(l.unasked, notInPattern.ReplaceAllString(name[:min(len(name), 80)], "?")+siteSuffix)
 		}
+
 		m := siteLine.FindStringSubmatch(strings.Clone(line)) // A site must not keep the whole answer in memory.
 		if m == nil || len(l.sites) >= 2*MaxRequests {
 			continue
 		}
+
 		s := Site{SiteRequest: requestOf(m), Status: statusOf(m[5])}
 		l.redirects[s.SiteRequest] = m[6]
 		s.Server = strings.Clone(l.serverOn(s.Port))
@@ -207,10 +210,12 @@ func (l Observation) serverOn(port int) string {
 			return p.Name
 		}
 	}
+
 	for _, on := range l.listeners {
 		if on.Number == port && l.Unit(on.unit).Exists() {
 			return on.unit
 		}
 	}
+
 	return ""
 }

@@ -124,12 +124,14 @@ func (w *Watch) sitesToRevive(now time.Time, isLastChance bool) []Loss {
 	} else if !OnlySites(w.Check.Lost) || now.Sub(w.slowSince) < w.Patience {
 		return nil
 	}
+
 	isFutile := func(loss Loss) bool {
 		return loss.Kind == Unmounted || loss.IsOfService() && keepsData.HasUnit(loss.Name)
 	}
 	if !w.MayRestart || w.sites.asked >= nth || slices.ContainsFunc(w.Check.Lost, isFutile) {
 		return nil
 	}
+
 	w.sites.asked = nth
 	return slices.DeleteFunc(slices.Clone(w.Check.Lost), func(loss Loss) bool { return !loss.IsOfSite() })
 }
@@ -180,6 +182,7 @@ func (w *Watch) withLastAnswers(l Observation) Observation {
 	if w.sites.answers == nil {
 		w.sites.answers, w.sites.streaks = map[SiteRequest]Site{}, map[SiteRequest]streak{}
 	}
+
 	l.sites = slices.Clone(l.sites)
 	for i, s := range l.sites {
 		if last, hasAnswered := w.sites.answers[s.SiteRequest]; s.isRefused && hasAnswered {
@@ -188,6 +191,7 @@ func (w *Watch) withLastAnswers(l Observation) Observation {
 			w.sites.answers[s.SiteRequest] = s
 		}
 	}
+
 	return l
 }
 

@@ -89,6 +89,7 @@ func (b *Baseline) AddNoted(noted Sites, l Observation, hasDrain bool) {
 			b.Sites[i].Unsteady = true
 		}
 	}
+
 	for _, s := range noted {
 		now, _ := l.sites.Find(s.SiteRequest)
 		if hasDrain || now.Fails() {
@@ -108,6 +109,7 @@ func (b Baseline) compareSites(l Observation, ignore Patterns) (losses []Loss) {
 		loss := s.loss(now.Status)
 		loss.Path = l.redirects[s.SiteRequest]
 		failure, failsOften := l.failsOften(s)
+
 		switch {
 		case ignore.HasSite(s):
 			continue
@@ -128,8 +130,10 @@ func (b Baseline) compareSites(l Observation, ignore Patterns) (losses []Loss) {
 		case now.Status.IsOfGateway() && b.lacksBackend:
 			loss.Kind = Expected
 		}
+
 		losses = append(losses, loss)
 	}
+
 	return worstOfEach(losses)
 }
 
@@ -188,6 +192,7 @@ func (l Observation) unseenSites(ignore Patterns) (unasked, broken []string) {
 			unasked = union(unasked, []string{s.Name})
 		}
 	}
+
 	return union(unasked, l.unasked), broken
 }
 

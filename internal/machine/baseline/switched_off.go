@@ -55,6 +55,7 @@ func (w *Watch) settleSwitchedOff(l Observation) (undecided []string) {
 		by := slices.DeleteFunc(slices.Clone(w.Packages), func(name string) bool {
 			return !slices.ContainsFunc(able, func(other string) bool { return withoutArchitecture(other) == withoutArchitecture(name) })
 		})
+
 		switch {
 		case hasHeir, w.Ignore.HasService(loss.Name):
 		case loss.Detail != "", len(by) == 0 && (isKnown || len(w.Packages) == 0):
@@ -67,6 +68,7 @@ func (w *Watch) settleSwitchedOff(l Observation) (undecided []string) {
 			}
 		}
 	}
+
 	return undecided
 }
 

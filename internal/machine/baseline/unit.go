@@ -48,6 +48,7 @@ func (u Unit) units(properties ...string) (names []string) {
 			}
 		}
 	}
+
 	return names
 }
 

@@ -236,14 +236,17 @@ func (w *Watch) follow(l Observation) (restartedAgain []Loss) {
 			w.Check.Restarted = append(w.Check.Restarted, s.Name)
 		}
 	}
+
 	for _, s := range w.Baseline.watched(l, w.Ignore) {
 		u := l.Unit(s.Name)
 		for _, heir := range w.Baseline.possibleHeirs(u, l) {
 			w.files = append(w.files, u.file(), heir.file())
 		}
+
 		if s.Restless || s.worksAs(u) {
 			continue
 		}
+
 		w.sawCrash = w.sawCrash || u.hasFailed() || u.awaitsRestart()
 		// A service that a socket starts may end when it is idle, and start again for the next client.
 		if u.invocation() != "" && (!s.OnDemand || u.hasRestarted()) && !slices.Contains(w.invocations[s.Name], u.invocation()) {
@@ -251,12 +254,14 @@ func (w *Watch) follow(l Observation) (restartedAgain []Loss) {
 			restartedAgain = append(restartedAgain, s.loss(Crashing))
 		}
 	}
+
 	w.files = slices.DeleteFunc(w.files, func(file string) bool { return file == "" })
 	for i, loss := range w.Check.Lost {
 		if len(w.invocations[loss.Name]) >= loopingStarts && loss.IsOfService() {
 			w.Check.Lost[i] = w.Baseline.Services[w.Baseline.index(loss.Name)].loss(Crashing)
 		}
 	}
+
 	return restartedAgain
 }
 
@@ -273,5 +278,6 @@ func (w *Watch) startable(l Observation) (names []string) {
 			names = append(names, s.Name)
 		}
 	}
+
 	return names
 }

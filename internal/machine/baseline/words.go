@@ -50,12 +50,14 @@ func CalledSites(names []string) string {
 	for _, name := range names {
 		plain = append(plain, Plain(name))
 	}
+
 	switch {
 	case len(names) > 1:
 		return "the sites " + prose.UpToThree(plain)
 	case names[0] == defaultSite:
 		return "the default site"
 	}
+
 	return "the site " + plain[0]
 }
 
@@ -108,6 +110,7 @@ func (loss Loss) Words(where, host string) Words {
 			words = own
 		}
 	}
+
 	if loss.Kind == Unreadable {
 		loss.Detail = cmp.Or(loss.Detail, "systemd gives no usable answer")
 	}
@@ -117,6 +120,7 @@ func (loss Loss) Words(where, host string) Words {
 	if loss.Path != "" {
 		loss.Path = " at " + loss.Path
 	}
+
 	words.Retried = cmp.Or(words.Retried, "didn't work after the boot")
 	return words.filled(loss, where, host)
 }
@@ -139,10 +143,12 @@ func (w Words) filled(facts Loss, where, host string) Words {
 	for _, text := range []*string{&w.Clause, &w.Fix, &w.Entry} {
 		*text = fill.Replace(*text)
 	}
+
 	name := shell.Names(Plain(facts.Name))
 	if strings.HasPrefix(facts.Name, "-") {
 		name = "-- " + name
 	}
+
 	w.Command = strings.NewReplacer("{plain}", name, "{detail}", shell.Names(facts.Detail)).Replace(w.Command)
 	return w
 }

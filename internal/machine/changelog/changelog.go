@@ -114,15 +114,18 @@ func (f Fixes) Add(other Fixes) Fixes {
 	if !f.IsKnown() {
 		f, other = other, f
 	}
+
 	if !other.IsKnown() {
 		f.Partial = f.IsKnown()
 		return f
 	}
+
 	f.CVEs = Union(f.CVEs, other.CVEs)
 	f.Partial = f.Partial || other.Partial
 	if f.Since.IsZero() || !other.Since.IsZero() && other.Since.Before(f.Since) {
 		f.Since = other.Since
 	}
+
 	return f
 }
 
@@ -152,6 +155,7 @@ func (f Fixes) Words(most int) string {
 	case len(f.CVEs) == 0:
 		return "names no CVE"
 	}
+
 	return "names " + f.Listed(most)
 }
 
@@ -164,11 +168,13 @@ func (f Fixes) Listed(most int) string {
 	if f.Partial {
 		text = "at least " + text
 	}
+
 	switch {
 	case most == 0:
 		return text
 	case len(f.CVEs) > most:
 		return text + ": " + strings.Join(f.CVEs[:most], ", ") + ", …"
 	}
+
 	return text + ": " + strings.Join(f.CVEs, ", ")
 }

@@ -63,11 +63,13 @@ func (p *Planned) Add(node string, packages []Package) {
 		}
 		indexes = append(indexes, slices.Index(p.Packages, one))
 	}
+
 	at := slices.IndexFunc(p.Groups, func(g Group) bool { return slices.Equal(g.Packages, indexes) })
 	if at < 0 {
 		at = len(p.Groups)
 		p.Groups = append(p.Groups, Group{Packages: indexes})
 	}
+
 	p.Groups[at].Nodes = append(p.Groups[at].Nodes, node)
 }
 
@@ -79,11 +81,13 @@ func (p *Planned) Only(stays func(node, name string) bool) *Planned {
 			rest.Add(node, slices.DeleteFunc(p.On(node), func(one Package) bool { return !stays(node, one.Name) }))
 		}
 	}
+
 	for _, source := range p.Sources {
 		if slices.ContainsFunc(rest.Packages, func(one Package) bool { return slices.Contains(source.Packages, one.Name) }) {
 			rest.Sources = append(rest.Sources, source)
 		}
 	}
+
 	return rest
 }
 

@@ -34,9 +34,11 @@ func wholeDisks(device string) (disks []string) {
 	if _, err := os.Stat(dir + "/partition"); err == nil {
 		return wholeDisks(filepath.Dir(dir))
 	}
+
 	lower, _ := os.ReadDir(dir + "/slaves") // A plain disk has none.
 	for _, one := range lower {
 		disks = append(disks, wholeDisks(filepath.Join(dir, "slaves", one.Name()))...)
 	}
+
 	return append(disks, dir)
 }

@@ -251,6 +251,7 @@ func (a Archive) Word() string {
 	case s == nil && a.Spoiled():
 		return a.Seen
 	}
+
 	if a.Verdict == Verified && a.FailedRehearsal() {
 		return "unloadable"
 	}
@@ -303,6 +304,7 @@ func (a Archive) Series() string {
 	if a.IsBeforeRestore() {
 		return "export before a restore"
 	}
+
 	name := a.Operation
 	if name == "export node" {
 		name += " of " + kato.NodeName(a.Node)

@@ -14,6 +14,7 @@ func RetainOnHost(count int, archives []Archive, now time.Time) map[string]Decis
 		alike[i].Named = a.NamedByPerson()
 		alike[i].Scheduled = true
 	}
+
 	decisions := Retain(Keep{Last: count}, alike, now)
 	for _, a := range archives {
 		switch {
@@ -24,5 +25,6 @@ func RetainOnHost(count int, archives []Archive, now time.Time) map[string]Decis
 			decisions[a.Run] = Decision{Why: justRequested}
 		}
 	}
+
 	return decisions
 }

@@ -59,6 +59,7 @@ func (c Copy) with(found Copy) Copy {
 	case c.Away.IsZero():
 		c.Away = found.Away
 	}
+
 	return c
 }
 
@@ -102,15 +103,18 @@ func (a Archive) Places() []Copy {
 	if s := a.snapshot(); s != nil {
 		return []Copy{placeOf(s)}
 	}
+
 	// The archive is no longer on its node, so only its copies are left.
 	if a.Gone != "" {
 		return a.Copies
 	}
+
 	node := Copy{Place: a.Place(), Seen: a.Seen, SeenAt: a.SeenAt, Away: a.Away, Original: true}
 	if node.Seen == "" { // The export has read the archive to its end.
 		node.Seen = Sound
 		node.SeenAt = a.At
 	}
+
 	return append([]Copy{node}, a.Copies...)
 }
 
@@ -133,6 +137,7 @@ func placeOf(s *source.Snapshot) Copy {
 		place.Seen = Missing
 	case source.InRepository:
 	}
+
 	return place
 }
 
@@ -179,6 +184,7 @@ func (a Archive) Unseen() string {
 			away = append(away, p.Place)
 		}
 	}
+
 	if away == nil {
 		return ""
 	}
@@ -231,6 +237,7 @@ func (a *Archive) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &old); err != nil {
 		return fmt.Errorf("reading an archive: %w", err)
 	}
+
 	if old.Fetched != "" {
 		a.Copies = append(a.Copies, Copy{Place: old.Fetched, Size: a.Size, SHA256: a.SHA256})
 	}

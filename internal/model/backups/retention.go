@@ -81,6 +81,7 @@ func (k Keep) classes() []class {
 		year, week := a.Taken().UTC().ISOWeek()
 		return fmt.Sprintf("%d-%d", year, week)
 	}
+
 	return []class{
 		{name: "last", left: k.Last, period: func(a Archive) string { return a.Run }},
 		{name: "hourly", left: k.Hourly, period: at("2006-01-02 15")},
@@ -169,6 +170,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Decision {
 			series[a.Series()] = append(series[a.Series()], a)
 		}
 	}
+
 	for _, some := range series {
 		slices.SortFunc(some, func(a, b Archive) int { return Older(b, a) })
 		judgeSeries(keep, some, now, decisions)
@@ -176,6 +178,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Decision {
 			judgeSeries(keep, slices.DeleteFunc(some, Archive.isAdopted), now, decisions)
 		}
 	}
+
 	keepLastAdopted(archives, now, decisions)
 	keepLastWithLost(archives, decisions)
 	for _, a := range archives {
@@ -183,6 +186,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Decision {
 			decisions[a.Run] = Decision{Why: "needed by an open run, or to repeat or undo the last import"}
 		}
 	}
+
 	keepAccounts(archives, decisions)
 	return decisions
 }
@@ -202,6 +206,7 @@ func keepLastAdopted(archives []Archive, now time.Time, decisions map[string]Dec
 			last[a.Series()] = a
 		}
 	}
+
 	for _, a := range last {
 		if decisions[a.Run].Go && now.Sub(a.AdoptedAt) < adoptedStay {
 			decisions[a.Run] = Decision{Why: "the last from before the recovery"}
@@ -216,6 +221,7 @@ func keepLastWithLost(archives []Archive, decisions map[string]Decision) {
 			newest[a.Series()] = a
 		}
 	}
+
 	for _, a := range newest {
 		for _, p := range a.Source.Layout.Lost() {
 			if decisions[p.Lost.Backup].Go {
@@ -234,6 +240,7 @@ func keepAccounts(archives []Archive, decisions map[string]Decision) {
 			needed[serverOf(a)] = true
 		}
 	}
+
 	for _, a := range archives {
 		if a.Source != nil && a.Source.Accounts && decisions[a.Run].Go && needed[serverOf(a)] {
 			decisions[a.Run] = Decision{Why: "needed to restore a database of its run"}
@@ -269,6 +276,7 @@ func judgeSeries(keep Keep, series []Archive, now time.Time, decisions map[strin
 		if judged[a.Run] {
 			continue
 		}
+
 		absent := a.Notes.AbsentPaths()
 		rivals := slices.DeleteFunc(slices.Clone(series), func(other Archive) bool {
 			return slices.ContainsFunc(other.Notes.AbsentPaths(), func(path string) bool { return !slices.Contains(absent, path) })
@@ -290,11 +298,13 @@ func generations(keep Keep, series []Archive, now time.Time, decisions map[strin
 	within := keep.within()
 	var since time.Time      // since is zero until the newest verified archive is found.
 	met := map[string]bool{} // met marks the rules that have kept an archive.
+
 	for _, a := range series {
 		if a.Verdict != Verified {
 			decisions[a.Run] = decideSuspect(a, now, since, within)
 			continue
 		}
+
 		var reasons []string
 		keepIfNewest := func(key, rule string, holds bool) {
 			if holds && !met[key] {
@@ -302,14 +312,17 @@ func generations(keep Keep, series []Archive, now time.Time, decisions map[strin
 				reasons = append(reasons, rule)
 			}
 		}
+
 		if a.IsIncomplete() {
 			keepIfNewest("verified", "the last usable", true)
 		} else {
 			keepIfNewest("verified", "the last verified", true)
 		}
+
 		if since.IsZero() {
 			since = keep.since(a.Taken())
 		}
+
 		keepIfNewest("on "+a.Node, "the last verified on "+kato.NodeName(a.Node), true)
 		keepIfNewest("whole", "the last that lacks nothing", len(a.Lacks) == 0 && len(a.Notes.Gaps()) == 0)
 		keepIfNewest("loadable", "the last that hasn't failed a rehearsal", !a.FailedRehearsal())
@@ -322,11 +335,13 @@ func generations(keep Keep, series []Archive, now time.Time, decisions map[strin
 		if classes[requester] == nil {
 			classes[requester] = keep.classes()
 		}
+
 		for i := range classes[requester] {
 			if c := &classes[requester][i]; c.keeps(a) {
 				reasons = append(reasons, c.name)
 			}
 		}
+
 		if a.Taken().After(since) {
 			reasons = append(reasons, within)
 		}
@@ -336,6 +351,7 @@ func generations(keep Keep, series []Archive, now time.Time, decisions map[strin
 		if len(reasons) == 0 && a.isJustRequested(now) {
 			reasons = append(reasons, justRequested)
 		}
+
 		decisions[a.Run] = Decision{Go: len(reasons) == 0, Why: strings.Join(reasons, ", ")}
 	}
 }

@@ -45,13 +45,16 @@ func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms
 			c.LeftOut = append(c.LeftOut, "other data on "+host)
 			continue
 		}
+
 		if s.WhyIncomplete != "" {
 			c.Unsearched = append(c.Unsearched, UnsearchedHost{host, s.WhyIncomplete, s.IsUnreachable, s.IncompleteSince})
 		}
+
 		finds, leftOut := Compare(host, s, terms[host])
 		for _, item := range leftOut {
 			c.LeftOut = append(c.LeftOut, item.Name())
 		}
+
 		for _, f := range finds {
 			key := fmt.Sprintf("%v %q %q %q", f.Item, f.Databases, f.Source.Names, f.Source.Exclude)
 			if i, isKnown := alike[key]; isKnown {
@@ -63,6 +66,7 @@ func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms
 			c.Finds = append(c.Finds, f)
 		}
 	}
+
 	for i, f := range c.Finds {
 		switch {
 		case f.IsShare: // The first host is enough.
@@ -72,6 +76,7 @@ func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms
 			c.Finds[i].Source.On = f.Hosts
 		}
 	}
+
 	c.LeftOut = prose.Unique(c.LeftOut)
 	slices.SortStableFunc(c.Finds, func(a, b Find) int { return cmp.Or(cmp.Compare(a.rank(), b.rank()), b.Since.Compare(a.Since)) })
 	return c

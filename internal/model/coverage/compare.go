@@ -49,12 +49,14 @@ func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 		case saved:
 		}
 	}
+
 	finds = c.joinFiles(joinDatabases(joinStacks(finds)))
 	for i := range finds {
 		finds[i].Hosts = []string{host}
 		finds[i].Source = c.sourceFor(finds[i], leftOut)
 		finds[i].Source.On = finds[i].Hosts
 	}
+
 	return finds, leftOut
 }
 
@@ -91,10 +93,12 @@ func (c comparison) treatmentOf(item Item) treatment {
 	if item.Kind == Files && c.needsNoArchive(c.Real(item.Path)) {
 		return saved
 	}
+
 	best := lacking
 	if slices.ContainsFunc(c.Ignore, func(pattern string) bool { return c.ignores(pattern, item) }) {
 		best = waived
 	}
+
 	for _, s := range c.Sources {
 		switch {
 		case s.Kind == source.Compose:
@@ -108,6 +112,7 @@ func (c comparison) treatmentOf(item Item) treatment {
 			best = max(best, waived)
 		}
 	}
+
 	return best
 }
 
@@ -144,6 +149,7 @@ func (c comparison) treatmentInArchive(s source.Source, item Item) treatment {
 	if s.SkipShares && item.IsShare {
 		return lacking
 	}
+
 	return saved
 }
 
@@ -170,14 +176,17 @@ func joinStacks(all []Find) (joined []Find) {
 			joined = append(joined, f)
 			continue
 		}
+
 		if _, isKnown := stacks[f.Stack]; !isKnown {
 			stacks[f.Stack] = len(joined)
 			joined = append(joined, Find{Kind: Stack, Stack: f.Stack, Since: f.Since})
 		}
+
 		whole := &joined[stacks[f.Stack]]
 		whole.include(f.Since)
 		whole.hasDatabase = whole.hasDatabase || f.IsLasting()
 	}
+
 	return joined
 }
 
@@ -189,15 +198,18 @@ func joinDatabases(all []Find) (joined []Find) {
 			joined = append(joined, f)
 			continue
 		}
+
 		name := f.Database
 		f.Database = ""
 		if _, isKnown := servers[f.Item]; !isKnown {
 			servers[f.Item] = len(joined)
 			joined = append(joined, f)
 		}
+
 		server := &joined[servers[f.Item]]
 		server.Databases = append(server.Databases, name)
 	}
+
 	return joined
 }
 
@@ -213,12 +225,14 @@ func (c comparison) joinFiles(all []Find) (joined []Find) {
 			all = append(all, Find{Kind: Files, Path: root, Since: inside[0].Since})
 		}
 	}
+
 	byPath := map[string]int{}
 	for i, f := range slices.Backward(all) {
 		if f.Kind == Files {
 			byPath[c.Real(f.Path)] = i
 		}
 	}
+
 	isHighest := make([]bool, len(all))
 	for i, f := range all {
 		highest := i
@@ -230,11 +244,13 @@ func (c comparison) joinFiles(all []Find) (joined []Find) {
 		all[highest].include(f.Since)
 		isHighest[highest] = true
 	}
+
 	for i, f := range all {
 		if isHighest[i] {
 			joined = append(joined, f)
 		}
 	}
+
 	return joined
 }
 
@@ -257,6 +273,7 @@ func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
 	case item.Path != "" && !item.IsEmpty:
 		s = c.archiveFor(item, leftOut)
 	}
+
 	s.Exclude = prose.Unique(s.Exclude)
 	return s
 }
@@ -278,6 +295,7 @@ func (c comparison) archiveFor(item Item, leftOut []Item) source.Source {
 	if slices.ContainsFunc(c.Own, func(own string) bool { return source.IsWithin(root, own) }) { // The copies lie directly in the root.
 		root = ""
 	}
+
 	top := cmp.Or(root, item.Path)
 	s := source.Source{Kind: source.Paths, Names: []string{top}, SkipShares: root != ""}
 	// Paths has patterns too, and leftOut has what those match.
@@ -285,11 +303,13 @@ func (c comparison) archiveFor(item Item, leftOut []Item) source.Source {
 	for _, other := range leftOut {
 		others = append(others, other.Path)
 	}
+
 	for _, other := range c.Items {
 		if other.IsShare && !item.IsShare && !s.SkipShares {
 			others = append(others, other.Path)
 		}
 	}
+
 	s.Exclude = c.Below(top, append(others, c.Live...))
 	return s
 }
@@ -312,11 +332,13 @@ func (c comparison) ignoredInStacks(leftOut []Item) (patterns []string) {
 			patterns = append(patterns, source.Literal(c.Real(item.Path)))
 		}
 	}
+
 	for _, pattern := range c.Ignore {
 		isInStack := func(i Item) bool { return i.Stack != "" && source.IsWithin(pattern, i.Path) }
 		if source.IsStackPattern(pattern) || slices.ContainsFunc(c.Items, isInStack) {
 			patterns = append(patterns, pattern)
 		}
 	}
+
 	return patterns
 }

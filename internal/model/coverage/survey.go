@@ -112,6 +112,7 @@ func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 		}
 		return since
 	}
+
 	s.Items = withKnownStacks(withKnownDatabases(s.Items, earlier.Items), earlier.Items)
 	if s.WhyIncomplete != "" {
 		s = s.with(earlier)
@@ -119,18 +120,21 @@ func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 	if s.WhyIncomplete != "" && !s.IsUnreachable {
 		s.IncompleteSince = dated(earlier.IncompleteSince)
 	}
+
 	s.Since = map[string]time.Time{}
 	for key, since := range earlier.Since {
 		if now.Sub(since) < remembered {
 			s.Since[key] = since
 		}
 	}
+
 	for _, item := range s.Items {
 		delete(s.Since, item.key())
 		if (comparison{s, t}).treatmentOf(item) == lacking {
 			s.Since[item.key()] = dated(earlier.Since[item.key()])
 		}
 	}
+
 	return s
 }
 
@@ -147,10 +151,12 @@ func withKnownDatabases(items, earlier []Item) (all []Item) {
 				}
 			}
 		}
+
 		if len(all) == count {
 			all = append(all, item)
 		}
 	}
+
 	return all
 }
 
@@ -162,6 +168,7 @@ func withKnownStacks(items, earlier []Item) []Item {
 			stacks[cmp.Or(old.Path, old.Server)] = old.Stack
 		}
 	}
+
 	for i, item := range items {
 		for _, above := range upwards(cmp.Or(item.Path, item.Server)) {
 			if items[i].Stack == "" && item.Container == "" && !item.IsShare {
@@ -169,6 +176,7 @@ func withKnownStacks(items, earlier []Item) []Item {
 			}
 		}
 	}
+
 	return items
 }
 
@@ -181,6 +189,7 @@ func (s Survey) with(earlier Survey) Survey {
 	for _, item := range s.Items {
 		known[item.key()] = true
 	}
+
 	s.Items = slices.Concat(s.Items, slices.DeleteFunc(slices.Clone(earlier.Items), func(i Item) bool { return known[i.key()] }))
 	s.Items = s.Items[:min(len(s.Items), MaxItems)]
 	s.Live = prose.Unique(slices.Concat(s.Live, earlier.Live))

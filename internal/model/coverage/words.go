@@ -37,6 +37,7 @@ func (i Item) Name() string {
 	case i.Server != "":
 		return title + " in " + source.Quoted(i.Server)
 	}
+
 	return title
 }
 
@@ -73,6 +74,7 @@ func (f Find) Fix() string {
 	case f.Product == Redis:
 		return "It has saved no file in a lasting directory. If it is only a cache, " + ignore
 	}
+
 	return "Dump it with a hook, as " + source.PageOfDumps + " shows. Then " + ignore
 }
 
@@ -104,6 +106,7 @@ func (f Find) entries() []string {
 	case len(names) == 0:
 		names = []string{cmp.Or(f.Container, f.Server, f.Product)}
 	}
+
 	return each(names, func(name string) string {
 		// On another host, the same name may stand for other data.
 		if !path.IsAbs(name) && (len(f.Hosts) == 1 || strings.Contains(name, ":")) {
@@ -160,11 +163,13 @@ func Line(s source.Source) string {
 	if len(s.Exclude) > 0 {
 		line += ", exclude: " + list(s.Exclude)
 	}
+
 	if len(s.On) == 1 {
 		line += ", on: " + scalar(s.On[0])
 	} else if len(s.On) > 1 {
 		line += ", on: " + list(s.On)
 	}
+
 	return "{" + line + "}"
 }
 

@@ -52,10 +52,12 @@ func (s Source) Covers(p Part) bool {
 	case p.Database == "":
 		return true
 	}
+
 	isExcluded := slices.ContainsFunc(s.Exclude, func(pattern string) bool {
 		matches, _ := path.Match(pattern, p.Database) // The config has checked the pattern.
 		return matches
 	})
+
 	return !isExcluded && (len(s.Names) == 0 || slices.Contains(s.Names, p.Database))
 }
 
@@ -124,6 +126,7 @@ func (p Part) Name() string {
 	if p.Container() != "" {
 		server = p.Kind.Title() + " in " + p.Container()
 	}
+
 	switch {
 	case p.Kind == Compose && p.Stack == "":
 		return "Compose stacks"
@@ -140,6 +143,7 @@ func (p Part) Name() string {
 	case p.Database == "":
 		return server
 	}
+
 	return Quoted(p.Database) + " (" + server + ")"
 }
 
@@ -185,5 +189,6 @@ func Present(sources []Source, last []Part) []Part {
 			}
 		}
 	}
+
 	return parts
 }

@@ -54,14 +54,17 @@ func (p Project) Options(stack string) (words []string) {
 	if p.Folder != path.Dir(p.Files[0]) {
 		words = append(words, "--project-directory", p.Folder)
 	}
+
 	for _, file := range p.EnvFiles {
 		if file != path.Join(p.Folder, ".env") || len(p.EnvFiles) > 1 {
 			words = append(words, "--env-file", file)
 		}
 	}
+
 	for _, file := range p.Files {
 		words = append(words, "-f", file)
 	}
+
 	return words
 }
 

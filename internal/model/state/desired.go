@@ -31,10 +31,12 @@ func Listed(desired []Desired) (lines []string) {
 		}
 		nodes[shared] = append(nodes[shared], w.Subject.Node)
 	}
+
 	for _, shared := range order {
 		shared.Subject.Node = strings.Join(nodes[shared], ", ")
 		lines = append(lines, shared.Subject.String()+": "+cmp.Or(strings.TrimSpace(string(shared.Relation)+" "+shared.Value), "as it should be"))
 	}
+
 	return lines
 }
 
@@ -75,6 +77,7 @@ func (m Miss) String() string {
 	case m.Found.Value == m.Desired.Value:
 		return subject + " is still " + found
 	}
+
 	return subject + " is " + found + ", not " +
 		strings.TrimSpace(strings.TrimPrefix(string(m.Desired.Relation), string(Within))+" "+m.Desired.Value)
 }
@@ -99,6 +102,7 @@ func (w Desired) holds(f Fact) (held, known bool) {
 	if w.Relation != Is && !number.MatchString(f.Value) {
 		return false, true
 	}
+
 	order, known := Compare(f.Value, w.Value)
 	// A value in another numbering can't be ordered, but it shows that the version has changed.
 	renumbered := !known && f.Value != w.Value
@@ -114,6 +118,7 @@ func (w Desired) holds(f Fact) (held, known bool) {
 	case AtLeast:
 		held = order >= 0
 	}
+
 	return held && known, known
 }
 
@@ -130,6 +135,7 @@ func Compare(a, b string) (order int, known bool) {
 	if strings.Replace(a, x, "", 1) != strings.Replace(b, y, "", 1) {
 		return 0, false
 	}
+
 	xs, ys := strings.Split(x, "."), strings.Split(y, ".")
 	for i := range min(len(xs), len(ys)) {
 		m, errM := strconv.ParseInt(xs[i], 10, 64)
@@ -141,5 +147,6 @@ func Compare(a, b string) (order int, known bool) {
 			return cmp.Compare(m, n), true
 		}
 	}
+
 	return cmp.Compare(len(xs), len(ys)), true
 }

@@ -20,6 +20,7 @@ func Judge(before, after State, desired []Desired, broken bool) Verdict {
 	for i, m := range v.Misses {
 		v.Misses[i].Proven = m.Proven || broken && !m.Desired.MissIsUnconfirmed
 	}
+
 	slices.SortStableFunc(v.Misses, func(a, b Miss) int {
 		switch {
 		case a.Proven == b.Proven:
@@ -29,6 +30,7 @@ func Judge(before, after State, desired []Desired, broken bool) Verdict {
 		}
 		return 1
 	})
+
 	return v
 }
 
@@ -81,9 +83,11 @@ func merged(misses []Miss) (out []Miss) {
 		}
 		nodes[like] = append(nodes[like], m.Desired.Subject.Node)
 	}
+
 	for i, m := range out {
 		out[i].Desired.Subject.Node = join(nodes[m], ", ", 4)
 	}
+
 	return out
 }
 

@@ -84,11 +84,13 @@ func newFollower(tx store.Tx, p Pass) (*follower, error) {
 			f.holding[subject] = &all[i]
 		}
 	}
+
 	for _, one := range slices.Backward(p.List.All) { // Of several problems with one subject, the worst counts.
 		if one.ShouldNotify() {
 			f.present[one.Subject] = one
 		}
 	}
+
 	return f, err
 }
 
@@ -137,6 +139,7 @@ func (f *follower) end() (err error) {
 	for _, p := range f.List.At(problem.Known).All {
 		muted[p.Subject] = true
 	}
+
 	var over []*problemstore.Alert
 	for _, a := range f.alerts {
 		hasEnded, wasMuted := false, false
@@ -151,6 +154,7 @@ func (f *follower) end() (err error) {
 				a.Gone = with(a.Gone, subject, f.now)
 			}
 		}
+
 		if wasMuted && a.IsOpen() {
 			a.Over = cmp.Or(problem.Over(f.problemsOf(a).All), a.Over)
 		}
@@ -158,9 +162,11 @@ func (f *follower) end() (err error) {
 			over = append(over, a)
 		}
 	}
+
 	for _, a := range over {
 		err = errors.Join(err, f.postEnd(a))
 	}
+
 	return err
 }
 
@@ -210,6 +216,7 @@ func (f *follower) beginAll(list problem.List) (err error) {
 		if !p.ShouldNotify() || !f.shouldNotify(p) {
 			continue
 		}
+
 		w, isDue := f.routeOf(p)
 		if !isDue {
 			continue
@@ -217,8 +224,10 @@ func (f *follower) beginAll(list problem.List) (err error) {
 		if batches[w] == nil {
 			order = append(order, w)
 		}
+
 		batches[w] = append(batches[w], p)
 	}
+
 	for _, w := range order {
 		list.All = batches[w]
 		a := f.open(w, list.All)
@@ -228,6 +237,7 @@ func (f *follower) beginAll(list problem.List) (err error) {
 			err = errors.Join(err, f.notifyBesideRun(a, list))
 		}
 	}
+
 	return err
 }
 
@@ -237,6 +247,7 @@ func (f *follower) shouldNotify(p problem.Problem) bool {
 	if p.IsEarly || isOfCheck && (f.Check == nil || !f.Check.Confirms(p)) {
 		return false
 	}
+
 	switch a := f.holding[p.Subject]; {
 	case a == nil, p.Stage > a.Open[p.Subject]:
 		return true
@@ -267,10 +278,12 @@ func (f *follower) routeOf(p problem.Problem) (w route, isDue bool) {
 	case p.Kind.Part() == problem.OfPatches && p.Level.NeedsPerson():
 		w.group = problem.Updates
 	}
+
 	cause, hasCause := f.present[p.Follows]
 	told := f.holding[p.Follows]
 	isAway := cause.Kind == problem.Unreachable || cause.Kind == problem.HostDown
 	earlier := f.endedLately(p.Subject)
+
 	switch {
 	case f.isReported(p):
 		w.voice, w.group = problemstore.ByRun, p.Kind.Group()
@@ -290,6 +303,7 @@ func (f *follower) routeOf(p problem.Problem) (w route, isDue bool) {
 	case f.Within != nil && p.Kind != problem.TokenRefused:
 		w.voice, w.behind = problemstore.InThread, f.Within
 	}
+
 	return w, true
 }
 
@@ -315,6 +329,7 @@ func (f *follower) open(w route, all []problem.Problem) *problemstore.Alert {
 	if w.isReturn {
 		a.Returned = f.now
 	}
+
 	for _, p := range all {
 		if f.holding[p.Subject] != a {
 			f.release(p.Subject)
@@ -324,6 +339,7 @@ func (f *follower) open(w route, all []problem.Problem) *problemstore.Alert {
 			a.Since = p.Since
 		}
 	}
+
 	a.About = slices.Sorted(maps.Keys(a.Open))
 	f.alerts, f.changed[a] = append(f.alerts, a), true
 	return a
@@ -336,6 +352,7 @@ func (f *follower) remind() (err error) {
 		if !f.Reminds || !a.IsOpen() || isRecent {
 			continue
 		}
+
 		list := f.problemsOf(a).Where(func(p problem.Problem) bool {
 			return p.Kind.IsReminded() && (f.List.Facts.Contact.Clause == "" || p.Follows == "" || p.Kind == problem.BackupOverdue)
 		})
@@ -345,9 +362,11 @@ func (f *follower) remind() (err error) {
 		if a.Since.After(f.now) {
 			a.Since = f.now
 		}
+
 		a.Notified, f.changed[a] = f.now, true
 		err = errors.Join(err, f.postAgain(a, list))
 	}
+
 	return err
 }
 

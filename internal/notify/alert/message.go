@@ -235,6 +235,7 @@ func (f *follower) called() []string {
 	case len(access.Approver) > 0:
 		return access.Approver
 	}
+
 	return access.Operator
 }
 

@@ -21,6 +21,7 @@ func Carry(tx store.Tx, cfg *config.Config, list problem.List, mails bool) (shou
 	if err != nil || len(list.All) == 0 {
 		return false, err
 	}
+
 	a := f.open(route{voice: problemstore.ByRead}, list.All)
 	if mails {
 		err = f.notify(a, list, f.messageOf(a, list))

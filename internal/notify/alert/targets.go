@@ -78,6 +78,7 @@ func (f *follower) send(m Message, targets []string) error {
 	if !f.Config.HasSlack() && (m.Mute != "" || len(m.Steps) > 0) {
 		details = append(details, "To run a command of this notice, put `alsbot` before it on the alsbot host.")
 	}
+
 	const anyEvent = ""
 	configured := f.Config.Notified(anyEvent, f.cluster)
 	targets = slices.DeleteFunc(slices.Clone(targets), func(target string) bool { return !slices.Contains(configured, target) })

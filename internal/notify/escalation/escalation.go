@@ -45,15 +45,18 @@ func After(tx store.Tx, r *runs.Run) (Call, error) {
 			return Call{About: &patch, Waits: !patch.Repair.Over, Due: patch.Repair.Over}, err
 		}
 	}
+
 	call := Call{About: r, Waits: r.Repair.InProgress() || followup.IsCatchUp(*r) && r.State != runs.Lost}
 	// A sequence has its own alarm for a later cluster whose run never began.
 	if r.Sequence != nil && r.Sequence.Unattended && !r.Sequence.At.IsZero() && r.Started.IsZero() {
 		return call, nil
 	}
+
 	isChange := slices.Contains([]model.Effect{model.Change, model.Restart, model.Destroy}, r.Effect) && !r.Request.Dry
 	if call.Waits || !isChange || r.OnGroup() || !hasFailed(*r) || !isUnattended(*r) {
 		return call, nil
 	}
+
 	repeats, err := repeatsFailure(tx, *r)
 	call.Due = !repeats
 	call.Waits = repeats && followup.IsCopy(*r)
@@ -95,10 +98,12 @@ func repeatsFailure(tx store.Tx, r runs.Run) (bool, error) {
 	if !recurs(r) || r.State == runs.Lost {
 		return false, nil
 	}
+
 	last, err := lastLike(tx, r)
 	if err != nil || !hasFailed(last) {
 		return false, err
 	}
+
 	machines, err := machinestore.Of(tx, r.Request.Cluster)
 	hasSuspects, unread := machinestore.HasSuspects(tx, r.ID)
 	err = errors.Join(err, unread)
@@ -110,12 +115,14 @@ func repeatsFailure(tx store.Tx, r runs.Run) (bool, error) {
 			return false, err
 		}
 	}
+
 	before := reasonsOf(last)
 	shouldNotify := func(why reason) bool {
 		// A host that the last run has left broken stops the next one in another way, and is still the same reason.
 		isStillOut := machines[why.node].IsOut() && slices.ContainsFunc(before, func(old reason) bool { return old.node == why.node })
 		return !isStillOut && !slices.Contains(before, why)
 	}
+
 	return !hasSuspects && !slices.ContainsFunc(reasonsOf(r), shouldNotify), err
 }
 
@@ -137,6 +144,7 @@ func lastLike(tx store.Tx, r runs.Run) (last runs.Run, err error) {
 	if err == nil && hasFailed(last) {
 		last, _, err = runs.Get(tx, last.ID)
 	}
+
 	return last, err
 }
 
@@ -153,12 +161,14 @@ func reasonsOf(r runs.Run) (all []reason) {
 			all = append(all, reason{r.Cluster.StepNode(cmp.Or(s.Step.Turn.Node, s.Step.Node)), key, s.Cause})
 		}
 	}
+
 	if r.Plan != nil {
 		for _, series := range r.Plan.Series {
 			if series.Blocker != "" {
 				all = append(all, reason{node: series.Node, key: fmt.Sprint(series.Part)})
 			}
 		}
+
 		if f, stopped := r.Plan.Stopped(); stopped {
 			nodes := slices.DeleteFunc(slices.Concat(f.Subjects, r.Plan.Unreached, []string{r.Repair.Host}), func(name string) bool {
 				return !slices.Contains(r.Cluster.NodeNames(), name)
@@ -171,6 +181,7 @@ func reasonsOf(r runs.Run) (all []reason) {
 			}
 		}
 	}
+
 	if len(all) == 0 {
 		return []reason{{key: string(r.State), cause: r.Cause.Code}}
 	}

@@ -25,6 +25,7 @@ func End(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification) erro
 			n.Signal = runs.SignalSuccess
 		}
 	}
+
 	return runs.Notify(tx, n, runs.PingOf(r.By.ID))
 }
 
@@ -40,6 +41,7 @@ func otherMembers(tx store.Tx, cfg *config.Config, r *runs.Run) (failed []string
 		if s.Name != r.By.ID || s.Cluster == r.Request.Cluster || !s.IsMember() {
 			continue
 		}
+
 		member, _, readErr := runs.Schedules.Get(tx, s.Key())
 		state, resultErr := lastResult(tx, member)
 		err = errors.Join(err, readErr, resultErr)
@@ -50,6 +52,7 @@ func otherMembers(tx store.Tx, cfg *config.Config, r *runs.Run) (failed []string
 			failed = append(failed, "@"+s.Cluster)
 		}
 	}
+
 	return failed, pending, err
 }
 
@@ -63,6 +66,7 @@ func lastResult(tx store.Tx, st runs.Schedule) (runs.State, error) {
 	case slot.Run == "":
 		return runs.Failed, err
 	}
+
 	r, kept, err := runs.Head(tx, slot.Run)
 	switch {
 	case kept && r.State == runs.Failed && st.Failing == "" && st.Run != "" && st.Run != r.ID: // alsbot has made the run up.
@@ -72,5 +76,6 @@ func lastResult(tx store.Tx, st runs.Schedule) (runs.State, error) {
 	case st.Failing == "": // Retention has removed the run, but the schedule records no failure since its last success.
 		return runs.Succeeded, err
 	}
+
 	return runs.Failed, err
 }

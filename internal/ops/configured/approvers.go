@@ -18,6 +18,7 @@ func Unapprovable(cfg *config.Config, c config.Cluster) (why string, fix model.A
 	approvers := slices.Compact(slices.Sorted(slices.Values(access.Approver)))
 	isGroup := func(id string) bool { return id == "*" || strings.HasPrefix(id, "S") }
 	onlyOperates := func(id string) bool { return !slices.Contains(approvers, id) }
+
 	switch {
 	case !cfg.HasSlack():
 		return "approvals need Slack", AdviseNoApprovals(cfg, c)
@@ -27,6 +28,7 @@ func Unapprovable(cfg *config.Config, c config.Cluster) (why string, fix model.A
 	case len(access.Operator) > 0 && !slices.ContainsFunc(access.Operator, onlyOperates):
 		return "a request needs every approver, and the requester's own approval doesn't count", AdviseOwnApprovals(cfg, c)
 	}
+
 	return "", model.Advice{}
 }
 

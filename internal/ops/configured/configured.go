@@ -17,19 +17,23 @@ func Procedure(p config.Procedure) procedure.Procedure {
 	for _, param := range p.Params {
 		out.Params = append(out.Params, parameter(param))
 	}
+
 	for _, c := range p.Checks {
 		out.Checks = append(out.Checks, model.Task{
 			Name: c.Name, On: c.On, Run: c.Run, Limit: c.Limit, Expect: model.Expect{Exit: c.Expect.Exit, Match: c.Expect.Match},
 			Level: model.Level(c.Level), Why: c.Why, Fix: c.Mend,
 		})
 	}
+
 	for _, s := range p.Steps {
 		out.Steps = append(out.Steps, Task(s, p.SecretOf(s)))
 	}
+
 	for _, v := range p.Verify {
 		out.Verify = append(out.Verify, model.Task{Name: v.Name, On: v.On, Run: v.Run, Limit: v.Limit,
 			Expect: model.Expect{Exit: v.Expect.Exit, Match: v.Expect.Match}, Patience: v.Patience})
 	}
+
 	return out
 }
 

@@ -25,6 +25,7 @@ func Terms(cfg *config.Config, in config.Cluster) map[string]coverage.Terms {
 			byName[machine.Name{Cluster: c.Name, Node: h.Name}] = t
 		}
 	}
+
 	all := map[string]coverage.Terms{}
 	machines := cfg.Machines()
 	for _, host := range machines.Of(in.Name) {
@@ -36,6 +37,7 @@ func Terms(cfg *config.Config, in config.Cluster) map[string]coverage.Terms {
 		}
 		all[host.Node] = t
 	}
+
 	return all
 }
 

@@ -10,6 +10,7 @@ func SelfReboot(cfg *config.Config, c config.Cluster) (s model.SelfReboot) {
 	if !c.OS.RebootSelf {
 		return s
 	}
+
 	s.IsSet = true
 	machines := cfg.Machines()
 	for _, own := range machines.Of(c.Name) {
@@ -23,5 +24,6 @@ func SelfReboot(cfg *config.Config, c config.Cluster) (s model.SelfReboot) {
 			}
 		}
 	}
+
 	return s
 }

@@ -41,6 +41,7 @@ func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (foun
 			catalogue = append(catalogue, ops.Lookup(Kind(c), name))
 		}
 	}
+
 	for i := range cfg.Schedules {
 		if s := &cfg.Schedules[i]; s.Cluster == c.Name {
 			if r, err := grammar.Parse(s.Command, catalogue); err == nil && !r.Dry && slices.Contains(operations, r.Operation) {
@@ -49,6 +50,7 @@ func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (foun
 			}
 		}
 	}
+
 	return found
 }
 
@@ -96,6 +98,7 @@ func Stages(cfg *config.Config) map[string]model.Stage {
 		if i < 0 {
 			continue
 		}
+
 		r := all[i].Request
 		staging, _ := cfg.Cluster(r.Flag(model.FlagTestedOn))
 		own, other := stages[c.Name], stages[staging.Name]
@@ -104,8 +107,10 @@ func Stages(cfg *config.Config) map[string]model.Stage {
 		if len(all) == 1 {                                                // Otherwise another schedule may do the rest.
 			own.Limits = r.FlagsAmong(model.FlagNode, model.FlagSkip, "no-reboot")
 		}
+
 		other.IsStaging = true
 		stages[staging.Name], stages[c.Name] = other, own
 	}
+
 	return stages
 }

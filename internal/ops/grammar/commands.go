@@ -23,6 +23,7 @@ func byAlias(c model.Catalogue, words []word) (model.Operation, bool) {
 	if len(words) == 0 {
 		return model.Operation{}, false
 	}
+
 	op, ok := aliased(c, words[0].text)
 	takesNode := slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == model.FlagNode })
 	if !takesNode && slices.ContainsFunc(words, isNodeFlag) {
@@ -31,6 +32,7 @@ func byAlias(c model.Catalogue, words []word) (model.Operation, bool) {
 	if !ok || len(words) == 1 {
 		return op, ok
 	}
+
 	next := words[1].text
 	// The alias holds only if the next word is a backup, a flag or a path. On plain hosts, no other restore can be meant.
 	takesBackup := len(op.Params) > 0 && op.Params[0].Names == model.NamesBackup

@@ -21,32 +21,38 @@ func CompleteWord(typed []string, last string, c model.Catalogue, values func(mo
 		w.addValues("@", model.KindName, model.NamesCluster)
 		return w.suggestions
 	}
+
 	words := commandWords(typed)
 	if len(words) > 0 {
 		if op, ok := aliased(c, words[0]); ok {
 			words = append(strings.Fields(op.Name), words[1:]...)
 		}
 	}
+
 	w.addVerbs(c, words)
 	op, ok := operationTyped(words, c)
 	if !ok || typed[0] == "help" {
 		return w.suggestions
 	}
+
 	rest := words[len(strings.Fields(op.Name)):]
 	if f, ok := valueMissing(op, rest); ok {
 		w.addFlagValues("", f)
 		return w.suggestions
 	}
+
 	if name, _, ok := strings.Cut(last, "="); ok {
 		if f, err := findFlag(op, name); err == nil {
 			w.addFlagValues(name+"=", f)
 		}
 		return w.suggestions
 	}
+
 	if strings.HasPrefix(last, "-") {
 		w.addFlags(op, rest)
 		return w.suggestions
 	}
+
 	if p, ok := nextParam(op, rest); ok && p.OneOf == nil {
 		w.addValues("", p.Kind, p.Names)
 	} else {
@@ -54,11 +60,13 @@ func CompleteWord(typed []string, last string, c model.Catalogue, values func(mo
 			w.add(v, p.Help)
 		}
 	}
+
 	hasCluster := slices.ContainsFunc(typed, func(t string) bool { return strings.HasPrefix(t, "@") })
 	// The operation's example shows whether it takes a cluster.
 	if !hasCluster && strings.Contains(op.Example, "@") {
 		w.addValues("@", model.KindName, model.NamesCluster)
 	}
+
 	return w.suggestions
 }
 
@@ -97,14 +105,17 @@ func (w *completion) addVerbs(c model.Catalogue, words []string) {
 		if len(words) == 0 && op.Alias != "" {
 			w.add(op.Alias, op.Summary)
 		}
+
 		name := strings.Fields(op.Name)
 		if len(name) <= len(words) || !slices.Equal(name[:len(words)], words) {
 			continue
 		}
+
 		help := op.Summary
 		if len(name) > len(words)+1 { // the first of a family
 			help = op.Name + ", …"
 		}
+
 		w.add(name[len(words)], help)
 	}
 }
@@ -138,6 +149,7 @@ func nextParam(op model.Operation, rest []string) (model.Param, bool) {
 			n++
 		}
 	}
+
 	if last := len(op.Params) - 1; last >= 0 && op.Params[last].Many {
 		n = min(n, last)
 	}

@@ -40,20 +40,24 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 	if g, found := p.guessMove(words, around); found {
 		return g, true
 	}
+
 	if err == nil {
 		words, err = p.takeClusters(words)
 	}
 	if err != nil || len(words) == 0 || hasLostName(words) {
 		return Guess{}, false
 	}
+
 	if p.req.Dry = strings.EqualFold(words[0].text, ops.PlanCommand.Name) && len(words) > 1; p.req.Dry {
 		words = words[1:]
 	}
+
 	for _, question := range []string{ops.HelpCommand.Name, "how do i", "how can i", "how to"} {
 		if topic, isAsked := cutWords(words, strings.Fields(question)); isAsked && len(topic) > 0 {
 			return p.guessTopic(topic, around)
 		}
 	}
+
 	g, found := p.guess(words, around)
 	if asksHelp(words) && (!isAmong(words[0].text, "df du free") ||
 		strings.Contains(text, "--help")) { // In `df -h`, the option asks for no help.
@@ -70,6 +74,7 @@ func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	op, _, _ := findByName(p.catalogue, asWords(w.commandIn(p.catalogue)))
 	topic.Args = strings.Fields(op.Name)
 	unused := s.besides(strings.Join([]string{fillers, doing, machines, updating, backingUp, w.words, w.answers, showing}, " "))
+
 	switch {
 	case !found && len(s.besides(fillers)) > 0:
 		return Guess{}, false
@@ -78,6 +83,7 @@ func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	case len(unused) > 0 && (w.names == nowhere || onlyReads(op)):
 		return refused(model.Offer("The nearest is %s.", model.Typed(topic.Command())), "There is no help on %q", s.spelled(unused[0]))
 	}
+
 	return Guess{Command: topic.Command()}, true
 }
 
@@ -94,6 +100,7 @@ func IsMisread(text string, r model.Request, c model.Catalogue) bool {
 		_, unknown := Help(c, strings.Join(r.Args, " "))
 		return unknown != nil
 	}
+
 	takesID := op.Name == "run" || op.Alias == "restore" && op.NeedsSources && len(r.Flags) == 0
 	return takesID && r.Arg(0) != model.Latest && !model.IDPattern.MatchString(r.Arg(0))
 }
@@ -127,10 +134,12 @@ func (p *parser) guess(words []word, around Surroundings) (Guess, bool) {
 	if p.mayMeanProcedure(words) {
 		return Guess{}, false
 	}
+
 	plural := slices.Concat([]word{{text: words[0].text + "s"}}, words[1:])
 	if op, _, found := findByName(p.catalogue, plural); found && strings.Contains(op.Name, " ") && op.Definition == "" {
 		return refused(p.corrections("Did you mean %s?", []string{op.Name}, plural), "There is no command %q", firstTwo(words))
 	}
+
 	s := readSentence(words, around)
 	if len(s.words) == 0 && s.runID != "" {
 		return p.fulfil(synonym{onHosts: "run", onALS: "run", names: asArgument}, s, words, around)
@@ -154,6 +163,7 @@ func (s sentence) synonym(c model.Catalogue) (synonym, bool) {
 			return w, true
 		}
 	}
+
 	return synonym{}, false
 }
 
@@ -191,15 +201,18 @@ func (p *parser) fulfil(w synonym, s sentence, typed []word, around Surroundings
 	if !found || op.Definition != "" { // A procedure may have replaced the operation, and no guess may lead to that.
 		return Guess{}, false
 	}
+
 	names, unused := w.divide(s, onlyReads(op))
 	if p.saysMore(typed, op, s, names) || w.names == asSeries && s.runID != "" { // No guess puts another backup in the place of an ID.
 		return Guess{}, false
 	}
+
 	flags, foreign, isDry := flagsFor(op, s.flags)
 	isDry = isDry || p.req.Dry
 	if isDry && op.Builtin { // The button would do what was only to be tried.
 		foreign = append(foreign, ops.PlanCommand.Name)
 	}
+
 	whole := parser{catalogue: p.catalogue, req: model.Request{Operation: op.Name, Cluster: p.req.Cluster, Dry: isDry && !op.Builtin}}
 	arguments, unplaced := w.arguments(op, s, names, around)
 	err := whole.rest(op, slices.Concat(rest, arguments, flags))
@@ -207,11 +220,13 @@ func (p *parser) fulfil(w synonym, s sentence, typed []word, around Surroundings
 	if err != nil && (no == nil || !no.Lacks) || op.Name == "cancel" && len(unplaced) > 0 { // `stop nginx` is about no run.
 		return Guess{}, false
 	}
+
 	unused = slices.Concat(unplaced, unused, s.lost, foreign)
 	isSure := !slices.ContainsFunc(names, func(name string) bool { return !s.isName(name, w.names, around) })
 	if err == nil && len(unused) == 0 && isSure && (whole.req.Dry && !w.doesMore && !s.has(negations) || onlyReads(op) && w.advice == "") {
 		return Guess{Command: whole.req.Command()}, true
 	}
+
 	next := w.offer(s, whole.req, onlyReads(op) || whole.req.Dry, len(unused) == 0 || w.names == harmless && len(unused) == len(names))
 	switch {
 	case len(unused) == 0 || w.advice != "" && onlyReads(op):
@@ -219,6 +234,7 @@ func (p *parser) fulfil(w synonym, s sentence, typed []word, around Surroundings
 	case slices.Contains(s.hosts, unused[0]):
 		return refused(next, "Nothing started, because alsbot can't limit that to %s", unused[0])
 	}
+
 	return refused(next, "Nothing started, because alsbot would have to ignore %q", s.spelled(unused[0]))
 }
 
@@ -228,6 +244,7 @@ func (w synonym) divide(s sentence, reads bool) (names, unused []string) {
 	if !reads {
 		used = []string{w.words, w.answers, fillers, doing, "last latest only", exceptions, fixes, machines, updating, backingUp}
 	}
+
 	for _, text := range s.besides(strings.Join(used, " ")) {
 		isOther := isAmong(text, later+" "+earlier+" "+negations) || clockTime.MatchString(text) || reads && isAmong(text, vocabulary())
 		switch {
@@ -238,9 +255,11 @@ func (w synonym) divide(s sentence, reads bool) (names, unused []string) {
 			names = append(names, text)
 		}
 	}
+
 	if w.names == asArgument && s.has(cron) && !slices.Contains(names, cron) {
 		names = append(names, cron)
 	}
+
 	// In `patch the db server`, a word that is a filler elsewhere names some hosts.
 	i := slices.IndexFunc(s.words, func(text string) bool { return isAmong(text, databases) })
 	if i >= 0 && !reads && w.names != asSeries && w.names != harmless {
@@ -260,6 +279,7 @@ func flagsFor(op model.Operation, typed []word) (flags []word, foreign []string,
 			keeps = unknown == nil
 			isForPlan = isAmong(name, "--dry-run --dryrun --simulate --check --plan --noop")
 		}
+
 		switch {
 		case keeps:
 			flags = append(flags, w)
@@ -269,6 +289,7 @@ func flagsFor(op model.Operation, typed []word) (flags []word, foreign []string,
 			foreign = append(foreign, w.text)
 		}
 	}
+
 	return flags, foreign, isDry
 }
 
@@ -283,6 +304,7 @@ func (p *parser) saysMore(typed []word, op model.Operation, s sentence, names []
 	if !found && beginsUnknown && slices.ContainsFunc(slices.Concat(p.catalogue, ops.Operations), isSlip) {
 		return true
 	}
+
 	// A command of the other kind of cluster is no guess if it has several words, or a first word that the table doesn't know.
 	first := strings.ToLower(typed[0].text)
 	beginsSo := func(other model.Operation) bool { return strings.HasPrefix(other.Name+" ", first+" ") }
@@ -298,6 +320,7 @@ func (p *parser) saysMore(typed []word, op model.Operation, s sentence, names []
 	if len(s.flags) > 0 || own.Name != op.Name && strings.Contains(own.Name, " ") { // Somebody who types that knows the command.
 		return true
 	}
+
 	hasOwnChoices := len(own.Params) > 0 && len(own.Params[0].OneOf) > 0
 	if hasOwnChoices && own.Name == op.Name {
 		return len(s.besides(strings.Join([]string{own.Name, fillers, asking, earlier}, " "))) > 0
@@ -312,6 +335,7 @@ func (w synonym) arguments(op model.Operation, s sentence, names []string, aroun
 			words = append(words, word{text: text})
 		}
 	}
+
 	takes := func(flag string) bool {
 		return slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == flag })
 	}
@@ -320,6 +344,7 @@ func (w synonym) arguments(op model.Operation, s sentence, names []string, aroun
 	if s.runID == "" && isUndo && around.LastUpdate != nil {
 		s.runID = around.LastUpdate()
 	}
+
 	switch {
 	case takesRun && s.runID != "":
 		add(s.runID)
@@ -343,18 +368,22 @@ func (w synonym) arguments(op model.Operation, s sentence, names []string, aroun
 	default:
 		unplaced = names
 	}
+
 	if s.runID != "" && !takesRun {
 		unplaced = append(unplaced, s.runID)
 	}
+
 	hostsFlag := model.FlagNode
 	if s.has(exceptions) {
 		hostsFlag = model.FlagSkip
 	}
+
 	if len(s.hosts) > 0 && takes(hostsFlag) {
 		add("--"+hostsFlag, strings.Join(s.hosts, ","))
 	} else {
 		unplaced = append(unplaced, s.hosts...)
 	}
+
 	return words, unplaced
 }
 
@@ -367,6 +396,7 @@ func (w synonym) offer(s sentence, req model.Request, reads, fits bool) model.Ad
 	} else if advice == "" {
 		advice = "The nearest is %s."
 	}
+
 	next := model.Advise(advice, command)
 	isLater := s.has(later) || slices.ContainsFunc(s.words, clockTime.MatchString)
 	switch {
@@ -390,6 +420,7 @@ func (w synonym) offer(s sentence, req model.Request, reads, fits bool) model.Ad
 	case fits && !w.doesMore && !s.has(negations):
 		next = next.WithOffers(command)
 	}
+
 	return next
 }
 

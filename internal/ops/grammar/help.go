@@ -23,6 +23,7 @@ func Usage(op model.Operation) string {
 		}
 		parts = append(parts, w)
 	}
+
 	for _, f := range op.Flags {
 		w := flagWords(f)
 		if !f.Required {
@@ -31,11 +32,13 @@ func Usage(op model.Operation) string {
 		if f.Group != "" {
 			w = "[--" + f.Group + " …]"
 		}
+
 		// The flags that every change takes are left out, and a group of flags is shown once.
 		if !f.Common && !slices.Contains(parts, w) {
 			parts = append(parts, w)
 		}
 	}
+
 	return strings.Join(parts, " ")
 }
 
@@ -96,12 +99,14 @@ func Help(c model.Catalogue, topic string) (string, error) {
 	if op, ok := aliased(c, topic); ok {
 		return describe(op), nil
 	}
+
 	var b strings.Builder
 	for _, op := range c {
 		if verb, _, _ := strings.Cut(op.Name, " "); verb == topic || strings.ToLower(op.Family) == topic {
 			fmt.Fprintf(&b, "%s\n    %s (%s)\n", Usage(op), op.Summary, op.Effect(model.Request{Operation: op.Name}))
 		}
 	}
+
 	if b.Len() > 0 {
 		return b.String(), nil
 	}
@@ -123,6 +128,7 @@ func wrap(list string, width int) []string {
 		}
 		line += item
 	}
+
 	if line == "" {
 		return lines
 	}
@@ -139,18 +145,22 @@ func describe(op model.Operation) string {
 	if len(op.Params)+len(op.Flags) > 0 {
 		b.WriteString("\n")
 	}
+
 	for _, p := range op.Params {
 		fmt.Fprintf(&b, "  %-20s %s\n", p.Name, p.Help)
 	}
+
 	groups := map[string]bool{}
 	for _, f := range op.Flags {
 		if f.Group == "" {
 			fmt.Fprintf(&b, "  %-20s %s\n", flagWords(f), f.Help)
 			continue
 		}
+
 		if groups[f.Group] {
 			continue
 		}
+
 		groups[f.Group] = true
 		var names []string
 		for _, g := range op.Flags {
@@ -158,11 +168,13 @@ func describe(op model.Operation) string {
 				names = append(names, "--"+g.Name)
 			}
 		}
+
 		fmt.Fprintf(&b, "  %s: %s\n", f.Group, f.Help)
 		for _, line := range wrap(strings.Join(names, ", "), 90) {
 			b.WriteString("      " + line + "\n")
 		}
 	}
+
 	fmt.Fprintf(&b, "\n%s%s\n", ExampleLabel, op.Example)
 	if op.Detail != "" {
 		b.WriteString("\n" + op.Detail + "\n")
@@ -170,6 +182,7 @@ func describe(op model.Operation) string {
 	if op.Proof != "" {
 		b.WriteString("\nProof: the run succeeds if " + op.Proof + "\n")
 	}
+
 	return b.String()
 }
 

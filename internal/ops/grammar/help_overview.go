@@ -37,12 +37,14 @@ func Overview(c model.Catalogue) (groups []HelpGroup) {
 		}
 		groups = append(groups, group)
 	}
+
 	own := HelpGroup{Title: ownTitle}
 	for _, op := range c {
 		if !slices.Contains(topics, op.Listing.Topic) {
 			own.Commands = append(own.Commands, HelpLine{op.Name, op.Summary})
 		}
 	}
+
 	return slices.DeleteFunc(append(groups, own), func(g HelpGroup) bool { return len(g.Commands) == 0 })
 }
 
@@ -67,6 +69,7 @@ func overview(c model.Catalogue) string {
 		}
 		b.WriteString("\n")
 	}
+
 	return b.String() + "Type help COMMAND for details.\n" +
 		"Add @cluster to choose a cluster, or @group or @all for several.\n" +
 		"Type clusters to list the clusters and groups.\n" +
@@ -108,6 +111,7 @@ func EveryDay(c model.Catalogue) []HelpGroup {
 			most.Commands = append(most.Commands, line)
 		}
 	}
+
 	return append([]HelpGroup{most}, slices.DeleteFunc(Overview(c), func(g HelpGroup) bool { return g.Title != ownTitle })...)
 }
 

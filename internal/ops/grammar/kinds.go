@@ -24,6 +24,7 @@ func NamedCluster(text string) string {
 			return words[i+1].text
 		}
 	}
+
 	return p.req.Cluster
 }
 
@@ -83,6 +84,7 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 		subject = "@" + p.req.Cluster + " has"
 		next = "It has %s. To see all commands, type %s."
 	}
+
 	isForBackups := op.Name == "export cluster" || op.Name == "import cluster" || op.NeedsSources
 	hasSources := slices.ContainsFunc(p.catalogue, func(own model.Operation) bool { return own.NeedsSources })
 	switch {
@@ -93,11 +95,13 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 	case isForBackups:
 		return model.Refuse(addSources, "%s no backup.sources, so alsbot doesn't know what to back up", subject)
 	}
+
 	if model.ActionOf(op.Name).Roles != "" {
 		next = strings.Replace(next, "They have", "Plain hosts have", 1)
 		next = "To " + op.Name + " a service, define a procedure with that name: see docs/procedures.md. " +
 			"`restart UNIT` restarts a service, or starts one that has failed. " + next
 	}
+
 	return model.Refuse(model.Advise(next, prose.JoinAll(p.mainCommands()), help), "%s no command `%s`", subject, op.Name)
 }
 

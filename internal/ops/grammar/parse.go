@@ -72,6 +72,7 @@ func (p *parser) takeClusters(words []word) ([]word, error) {
 			return nil, err
 		}
 	}
+
 	return rest, nil
 }
 
@@ -95,12 +96,14 @@ func (p *parser) parse(words []word) error {
 	if op.Name == "plan" && !asksHelp(rest) {
 		return p.plan(op, rest)
 	}
+
 	if op.Name != "help" && asksHelp(rest) {
 		p.req.Operation = "help"
 		p.req.Args = strings.Fields(op.Name)
 		p.req.Dry = false
 		return nil
 	}
+
 	p.req.Operation = op.Name
 	p.req.Definition = op.Definition
 	return p.rest(op, rest)
@@ -111,14 +114,17 @@ func (p *parser) plan(op model.Operation, words []word) error {
 	if len(words) == 0 {
 		return missing(op, op.Params[0].Name, op.Params[0].Help)
 	}
+
 	// Dry is already set if this `plan` follows another one.
 	if p.req.Dry {
 		return model.Refuse(model.Advise("Type %s once.", model.Typed("plan")), "`plan` can't plan itself")
 	}
+
 	p.req.Dry = true
 	if err := p.parse(words); err != nil {
 		return err
 	}
+
 	// `plan COMMAND --help` has become a request for help, which is no longer Dry and is not refused.
 	if inner, ok := p.catalogue.Find(p.req.Operation); ok && inner.Builtin && p.req.Dry {
 		return model.Refuse(model.Advise("%s works only with cluster commands, e.g. %s.", model.Typed("plan"), model.Typed(op.Example)),
@@ -139,6 +145,7 @@ func (p *parser) operation(words []word) (model.Operation, []word, error) {
 			return op, nil, nil
 		}
 	}
+
 	if op, rest, ok := findByName(p.catalogue, words); ok {
 		return op, rest, p.absentSubcommand(op, rest)
 	}
@@ -148,11 +155,13 @@ func (p *parser) operation(words []word) (model.Operation, []word, error) {
 	if ours, ok := fromShell(p.catalogue, words); ok {
 		return p.operation(ours)
 	}
+
 	if asksHelp(words) {
 		if op, ok := p.catalogue.Find("help"); ok {
 			return op, nil, nil
 		}
 	}
+
 	if err := p.absentOnHosts(words); err != nil {
 		return model.Operation{}, nil, err
 	}
@@ -178,6 +187,7 @@ func fromShell(c model.Catalogue, words []word) (ours []word, ok bool) {
 	if len(words) > 0 && slices.Contains([]string{"$", "#", "sudo", "kato"}, path.Base(strings.ToLower(words[0].text))) {
 		return words[1:], true
 	}
+
 	for _, op := range c {
 		for _, line := range op.Shell {
 			if rest, ok := cutWords(words, strings.Fields(line)); ok {
@@ -188,6 +198,7 @@ func fromShell(c model.Catalogue, words []word) (ours []word, ok bool) {
 			}
 		}
 	}
+
 	return nil, false
 }
 
@@ -212,20 +223,25 @@ func (p *parser) rest(op model.Operation, words []word) error {
 		if err := model.CheckMention(w.text); err != nil {
 			return err
 		}
+
 		if !w.quotes && len(words) > 0 && isBareTimeFlag(op, w.text) {
 			w.text = "--" + strings.ToLower(w.text)
 		}
+
 		if w.quoted || !strings.HasPrefix(w.text, "-") {
 			p.req.Args = append(p.req.Args, w.text)
 			continue
 		}
+
 		flag, value, left, err := readFlag(op, w.text, words)
 		if err != nil {
 			return err
 		}
+
 		if len(left) < len(words) {
 			w = words[0] // the flag's value
 		}
+
 		// A reason without quotation marks is one word. The words after it are arguments, and are noted to explain a refusal.
 		if flag.Name == model.FlagReason && !w.quotes {
 			p.loose = looseWords(left)
@@ -233,26 +249,32 @@ func (p *parser) rest(op model.Operation, words []word) error {
 			p.req.Args = append(p.req.Args, p.loose...)
 			left = left[len(p.loose):]
 		}
+
 		for flag.Kind == model.KindTime && !w.quotes && len(left) > 0 && continuesTime(flag, value, left[0].text) {
 			value += " " + left[0].text
 			left = left[1:]
 		}
+
 		if flag.Kind == model.KindDuration && !w.quotes {
 			value, left = withRestOfDuration(value, left)
 		}
 		if err := p.setFlag(op, flag, value); err != nil {
 			return err
 		}
+
 		words = left
 	}
+
 	if err := p.checkArgs(op); err != nil {
 		return p.looseRefusal(op, err)
 	}
+
 	for _, f := range op.Flags {
 		if f.Required && !p.req.Has(f.Name) {
 			return missing(op, "--"+f.Name, f.Help)
 		}
 	}
+
 	if op.Reasoned && p.req.Reason == "" {
 		return missing(op, "--"+model.FlagReason, "for those whom it concerns")
 	}
@@ -279,6 +301,7 @@ func readFlag(op model.Operation, typed string, words []word) (flag model.Flag, 
 	if flag, err = findFlag(op, name); err != nil {
 		return flag, "", nil, err
 	}
+
 	switch {
 	// A flag without a Kind is a switch.
 	case flag.Kind == "" && given:
@@ -288,6 +311,7 @@ func readFlag(op model.Operation, typed string, words []word) (flag model.Flag, 
 	case len(words) == 0 || !words[0].quoted && strings.HasPrefix(words[0].text, "--"):
 		return flag, "", nil, model.Refuse(usageLine(op), "--%s needs a value", flag.Name)
 	}
+
 	return flag, words[0].text, words[1:], nil
 }
 
@@ -297,6 +321,7 @@ func findFlag(op model.Operation, typed string) (model.Flag, error) {
 	if name == typed || name == "" || strings.ContainsFunc(name, unicode.IsSpace) {
 		return model.Flag{}, model.Refuse(usageLine(op), "%q isn't a flag: write flags in full, with two dashes", typed)
 	}
+
 	names := []string{model.FlagReason, flagCluster}
 	for _, f := range op.Flags {
 		if f.Name == name {
@@ -304,22 +329,26 @@ func findFlag(op model.Operation, typed string) (model.Flag, error) {
 		}
 		names = append(names, f.Name)
 	}
+
 	switch name {
 	case model.FlagReason:
 		return model.Flag{Name: model.FlagReason, Kind: model.KindWords}, nil
 	case flagCluster:
 		return model.Flag{Name: flagCluster, Kind: model.KindName}, nil
 	}
+
 	for _, r := range name {
 		if r > 127 {
 			return model.Flag{}, model.Refuse(model.Advise("Type it again by hand.").And(usageLine(op)),
 				"the flag --%s contains %s", name, prose.DescribeRune(r))
 		}
 	}
+
 	if name == flagFile && op.Purpose == model.RestoresBackup { // No similar flag is suggested, because an import wipes the cluster.
 		return model.Flag{}, model.Refuse(model.Advise("Only the backups of plain hosts give single files back."),
 			"`%s` has no flag --%s", op.Name, name)
 	}
+
 	hint := usageLine(op)
 	if near := prose.Nearest(name, names); len(near) > 0 {
 		hint = model.Advise("Did you mean --%s?", strings.Join(near, " or --")).And(hint)
@@ -334,40 +363,48 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 		if p.req.Reason != "" {
 			return model.Refuse(model.Advise("Give one reason."), "--reason is given twice")
 		}
+
 		value = strings.TrimSpace(mentionsAsNames(value))
 		if value == "" {
 			return model.Refuse(model.Advise("Type --reason \"why\"."), "the reason is empty")
 		}
+
 		value = strings.Join(strings.Fields(value), " ") // In a table, a run of blanks could look like a new line.
 		if len(value) > MaxReason {
 			return model.Refuse(model.Advise("Give a shorter one."), "the reason has %d bytes; %d are allowed", len(value), MaxReason)
 		}
+
 		p.req.Reason = value
 		return nil
 	case flagCluster:
 		return p.setCluster(value)
 	}
+
 	if f.Kind == model.KindCluster && model.CheckMention(value) != nil { // The usual advice, --cluster, would make it the run's cluster.
 		return model.Refuse(model.Advise("Type the cluster's name there without @ or #."),
 			"Slack turned the value of --%s into a mention", f.Name)
 	}
+
 	if f.Kind == model.KindPerson || f.Kind == model.KindCluster {
 		value = strings.TrimPrefix(mention.ReplaceAllString(value, "$1"), "@")
 	}
 	if d, err := span.ParseDuration(value); f.Kind == model.KindSeconds && err == nil {
 		value = strconv.FormatFloat(d.Seconds(), 'f', -1, 64)
 	}
+
 	if f.Kind != "" {
 		if err := model.CheckValue("--"+f.Name, f.Kind, value); err != nil {
 			return err
 		}
 	}
+
 	if _, again := p.req.Flags[f.Name]; again && !f.Repeat {
 		return model.Refuse(usageLine(op), "--%s is given twice", f.Name)
 	}
 	if p.req.Flags == nil {
 		p.req.Flags = map[string][]string{}
 	}
+
 	p.req.Flags[f.Name] = append(p.req.Flags[f.Name], value)
 	return nil
 }
@@ -382,19 +419,23 @@ func (p *parser) checkArgs(op model.Operation) error {
 			}
 			return nil
 		}
+
 		these := args[i : i+1]
 		if param.Many {
 			these = args[i:]
 		}
+
 		for _, v := range these {
 			if err := checkArg(op, param, v); err != nil {
 				return err
 			}
 		}
+
 		if param.Many {
 			return nil
 		}
 	}
+
 	if len(args) > len(op.Params) {
 		return model.Refuse(p.adviseOnPath(op, args[len(op.Params):]).Or(usageLine(op)),
 			"`%s` has one word too many: %q", op.Name, args[len(op.Params)])

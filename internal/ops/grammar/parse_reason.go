@@ -29,17 +29,20 @@ func (p *parser) looseRefusal(op model.Operation, wrong error) error {
 	if len(p.loose) == 0 || !ok || no.Lacks {
 		return wrong
 	}
+
 	quoted := *p
 	quoted.req.Args = slices.Delete(slices.Clone(p.req.Args), p.looseAt, p.looseAt+len(p.loose))
 	quoted.req.Reason = mentionsAsNames(p.req.Reason + " " + strings.Join(p.loose, " "))
 	if quoted.checkArgs(op) != nil {
 		return wrong
 	}
+
 	if next := len(quoted.req.Args); next < len(op.Params) && p.mayMean(op.Params[next]) {
 		// No button: without its argument, the command would apply to all roles, or to all patches.
 		no.Next = model.Advise("If that word is part of the reason, put the reason in quotation marks.").And(no.Next)
 		return no
 	}
+
 	return model.Refuse(model.Offer("To put the reason in quotation marks, type %s.", model.Typed(quoted.req.Command())),
 		"alsbot can't tell where the reason ends")
 }

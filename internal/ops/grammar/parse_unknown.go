@@ -18,6 +18,7 @@ func (p *parser) unknown(words []word) error {
 	if len(words) > 1 && words[0].text == "data" && isAmong(words[1].text, "export import") { // kato has both below `data`.
 		words = words[1:]
 	}
+
 	first := words[0].text
 	if strings.HasPrefix(first, "-") {
 		return model.Refuse(model.Advise("Start with a command, e.g. status %s.", first), "a command can't begin with the flag %s", first)
@@ -25,41 +26,50 @@ func (p *parser) unknown(words []word) error {
 	if err := model.CheckMention(first); err != nil {
 		return err
 	}
+
 	for _, r := range first {
 		if r > 127 {
 			return model.Refuse(model.Advise("Type it again by hand."), "%q isn't a command: it contains %s", first, prose.DescribeRune(r))
 		}
 	}
+
 	if changelog.IsMistypedCVE(first) {
 		return model.Refuse(model.HowToTypeACVE, "%q is a malformed CVE ID", first)
 	}
+
 	// The nearest spelling would mislead: `os revert` is no `os reboot`.
 	if g, found := p.guess(words, Surroundings{}); found && (p.catalogue.IsForHosts() || isAmong(strings.ToLower(first), "os apt apt-get cve")) {
 		return g.asRefusal(firstTwo(words))
 	}
+
 	var family []string
 	for _, op := range p.catalogue {
 		if verb, _, _ := strings.Cut(op.Name, " "); strings.EqualFold(verb, first) {
 			family = append(family, op.Name)
 		}
 	}
+
 	if len(family) > 0 && len(words) == 1 {
 		return model.Refuse(p.corrections("Type one of: %s.", family, words), "%q needs a second word", first)
 	}
+
 	typed := firstTwo(words)
 	second := ""
 	if len(words) > 1 {
 		second = words[1].text
 	}
+
 	meant := meantCommands(p.catalogue, typed)
 	if meant == nil && len(family) > 0 {
 		return model.Refuse(p.corrections("Type one of: %s.", family, words), "there is no command %q", typed)
 	}
+
 	for _, one := range []string{first, second} {
 		if meant == nil {
 			meant = meantCommands(p.catalogue, one)
 		}
 	}
+
 	if meant == nil {
 		return model.Refuse(model.Advise("To see all commands, type %s.", model.Typed("help")), "there is no command %q", typed)
 	}
@@ -83,6 +93,7 @@ func (p *parser) corrections(sentence string, names []string, words []word) mode
 		req := model.Request{Operation: name, Cluster: p.req.Cluster, Dry: p.req.Dry && !op.Builtin}
 		whole := parser{catalogue: p.catalogue, req: req}
 		err := whole.rest(op, withoutName(op, words))
+
 		// A command that only lacks an argument is still offered, because a form can ask for it.
 		if no, ok := errors.AsType[*model.Refusal](err); err == nil || ok && no.Lacks {
 			req = whole.req
@@ -90,9 +101,11 @@ func (p *parser) corrections(sentence string, names []string, words []word) mode
 			shown = append(shown, model.Typed(name))
 			continue
 		}
+
 		shown = append(shown, model.Typed(req.Command()))
 		offered = append(offered, model.Typed(req.Command()))
 	}
+
 	return model.Advise(sentence, shown).WithOffers(offered...)
 }
 
@@ -103,6 +116,7 @@ func withoutName(op model.Operation, words []word) (rest []word) {
 	if len(own) > 1 && len(words) > 1 && prose.Nearest(words[0].text+" "+words[1].text, []string{op.Name}) != nil {
 		return words[2:]
 	}
+
 	for i, w := range words {
 		text := strings.ToLower(w.text)
 		near := prose.Nearest(text, own)
@@ -117,6 +131,7 @@ func withoutName(op model.Operation, words []word) (rest []word) {
 			rest = append(rest, w)
 		}
 	}
+
 	return rest
 }
 
@@ -133,6 +148,7 @@ func meantCommands(c model.Catalogue, typed string) []string {
 			found = append(found, op.Name)
 		}
 	}
+
 	if found == nil {
 		found = prose.Nearest(typed, names)
 	}

@@ -33,5 +33,6 @@ func (p *parser) adviseOnPath(op model.Operation, extra []string) model.Advice {
 	case strings.HasPrefix(extra[0], "/"):
 		return model.Advise("For one file or folder, write --file %s.", model.Quote(strings.Join(extra, " ")))
 	}
+
 	return model.Advice{}
 }

@@ -54,11 +54,13 @@ func Markdown(c model.Catalogue) string {
 		there, isShared := onHosts.Find(op.Name)
 		return isShared && plainEffect(there) == plainEffect(op)
 	})
+
 	r := &reference{first: map[string]string{}}
 	common := ""
 	for _, f := range model.CommonFlags {
 		common += listItem(flagWords(f), f.Help)
 	}
+
 	r.WriteString(strings.NewReplacer(
 		"\n{common flags}\n", wrapped(common),
 		"{index of hosts}\n", index(onHosts),
@@ -114,10 +116,12 @@ func (r *reference) formOnALS(op, onHosts model.Operation) {
 	if len(own) == 0 && op.Summary == onHosts.Summary {
 		return
 	}
+
 	text := "**On ALS,** use `" + Usage(op) + "` to " + op.Summary + "."
 	if op.Example != onHosts.Example {
 		text += "\nExample: `" + op.Example + "`"
 	}
+
 	r.WriteString(wrapped(text + "\n" + strings.Join(own, "") + notes(op)))
 }
 
@@ -126,10 +130,12 @@ func (r *reference) arguments(op model.Operation) (items []string) {
 	for _, p := range op.Params {
 		items = append(items, listItem(p.Name, p.Help))
 	}
+
 	members := map[string][]string{}
 	for _, f := range op.Flags {
 		members[f.Group] = append(members[f.Group], "`--"+f.Name+"`")
 	}
+
 	for _, f := range op.Flags {
 		if f.Group != "" {
 			items = append(items, listItem("--"+f.Group, r.once(op, f.Help+". The flags are "+strings.Join(members[f.Group], ", "))))
@@ -137,6 +143,7 @@ func (r *reference) arguments(op model.Operation) (items []string) {
 			items = append(items, listItem(flagWords(f), f.Help))
 		}
 	}
+
 	return slices.Compact(items)
 }
 
@@ -169,10 +176,12 @@ func wrapped(text string) string {
 		if !item || !inList {
 			b.WriteString("\n")
 		}
+
 		inList = item
 		if item {
 			indent = "  "
 		}
+
 		words := strings.Fields(paragraph)
 		line := words[0]
 		for _, word := range words[1:] {
@@ -183,8 +192,10 @@ func wrapped(text string) string {
 				line += " " + word
 			}
 		}
+
 		b.WriteString(line + "\n")
 	}
+
 	return b.String()
 }
 
@@ -212,6 +223,7 @@ func approvalCell(op model.Operation) string {
 	if op.Guarded {
 		return "always"
 	}
+
 	byDefault := func(e model.Effect) string {
 		// A Scratch operation runs only on a cluster that holds nothing of value.
 		if (e == model.Restart || e == model.Destroy) && !op.Scratch {
@@ -219,6 +231,7 @@ func approvalCell(op model.Operation) string {
 		}
 		return "no"
 	}
+
 	plain := byDefault(plainEffect(op))
 	text := plain
 	for _, f := range op.Flags {
@@ -230,6 +243,7 @@ func approvalCell(op model.Operation) string {
 			text += fmt.Sprintf("; %s with `--%s`", with, f.Name)
 		}
 	}
+
 	return text
 }
 

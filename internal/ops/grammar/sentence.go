@@ -41,6 +41,7 @@ func readSentence(words []word, around Surroundings) (s sentence) {
 			s.flags = words[i:]
 			break
 		}
+
 		switch {
 		case w.text == "?":
 			line += "? "
@@ -60,6 +61,7 @@ func readSentence(words []word, around Surroundings) (s sentence) {
 			}
 		}
 	}
+
 	for _, text := range strings.Fields(phrases.Replace(line)) {
 		isIt := func(name string) bool { return strings.EqualFold(name, text) }
 		if i := slices.IndexFunc(around.Hosts, isIt); i >= 0 {
@@ -77,8 +79,10 @@ func readSentence(words []word, around Surroundings) (s sentence) {
 			s.lost = append(s.lost, text)
 			continue
 		}
+
 		s.words = append(s.words, text)
 	}
+
 	return s
 }
 
@@ -129,6 +133,7 @@ func (s sentence) order() string {
 			return text
 		}
 	}
+
 	return ""
 }
 

@@ -27,15 +27,18 @@ func withoutBold(text string) string {
 				before = append(before, first)
 			}
 		}
+
 		if first > last { // the word has only marks
 			continue
 		}
+
 		for _, i := range before {
 			open = append(open, i)
 			if n == 0 {
 				runes[i] = removed
 			}
 		}
+
 		for ; runes[last] == '*' || runes[last] == '`'; last-- {
 			if top := len(open) - 1; runes[last] == '*' && top >= 0 {
 				runes[last] = removed
@@ -44,6 +47,7 @@ func withoutBold(text string) string {
 			}
 		}
 	}
+
 	return string(slices.DeleteFunc(runes, func(r rune) bool { return r == removed }))
 }
 
@@ -57,15 +61,18 @@ func wordSpans(runes []rune) (spans [][2]int) {
 		} else if quotes == "" {
 			quotes = kind
 		}
+
 		blank := quotes == "" && unicode.IsSpace(r)
 		if !blank && !inWord {
 			spans = append(spans, [2]int{i, i})
 		}
+
 		inWord = !blank
 		if inWord {
 			spans[len(spans)-1][1] = i + 1
 		}
 	}
+
 	return spans
 }
 
@@ -102,9 +109,11 @@ func unslack(text string) string {
 			url, _, _ := strings.Cut(inner, "|")
 			return strings.TrimPrefix(url, "mailto:")
 		})
+
 		if plain == text { // The loop ends, because every change shortens the text.
 			return text
 		}
+
 		text = plain
 	}
 }
@@ -140,6 +149,7 @@ func split(text string) ([]word, error) {
 	if !utf8.ValidString(text) {
 		return nil, model.Refuse(model.Advise("Type it again instead of pasting it."), "the command isn't valid UTF-8 text")
 	}
+
 	var s splitter
 	runes := []rune(withoutBold(unmarked(text)))
 	for i, r := range runes {
@@ -153,13 +163,16 @@ func split(text string) ([]word, error) {
 		}
 		s.take(r, runes[i+1:])
 	}
+
 	if s.quotes != "" {
 		return nil, model.Refuse(model.Advise("Close it, or leave it out."), "the quote %c isn't closed", []rune(s.quotes)[0])
 	}
+
 	s.end()
 	if len(s.words) > MaxWords {
 		return nil, model.Refuse(model.Advise("Shorten the command."), "the command has %d words; %d are allowed", len(s.words), MaxWords)
 	}
+
 	for i, w := range s.words {
 		if !w.quotes {
 			w.text = cmp.Or(strings.Trim(w.text, model.CodeMark), w.text)
@@ -168,6 +181,7 @@ func split(text string) ([]word, error) {
 			s.words[i].text = model.RestoreDashes(w.text)
 		}
 	}
+
 	return s.words, nil
 }
 
@@ -270,6 +284,7 @@ func Join(words []string) string {
 			out[i] = model.Quote(w)
 		}
 	}
+
 	return strings.Join(out, " ")
 }
 

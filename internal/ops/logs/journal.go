@@ -37,11 +37,13 @@ func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan,
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return model.Plan{}, err
 	}
+
 	p := model.NewReadPlan(r)
 	hosts := c.NodeNames()
 	if r.Has(model.FlagNode) {
 		hosts = []string{r.Flag(model.FlagNode)}
 	}
+
 	for _, host := range hosts {
 		argv := journalScript.Command(r.Arg(0), "200")
 		if baseline.IsSite(r.Arg(0)) {
@@ -49,6 +51,7 @@ func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan,
 		}
 		p.Steps = append(p.Steps, stepJournal.Probe(host, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}
+
 	return p, nil
 }
 
@@ -69,6 +72,7 @@ func judgeJournal(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		for i := 0; i < len(lines) && baseline.IsSite(r.Arg(0)); i++ {
 			lines[i] = strings.TrimPrefix(lines[i], "| ")
 		}
+
 		switch f, bad := failure.Why(res, failure.ExpectationOf(s)); {
 		case bad && missed == nil:
 			missed = []string{s.Node}
@@ -83,14 +87,17 @@ func judgeJournal(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 			hosts = append(hosts, s.Node)
 		}
 	}
+
 	if missed != nil {
 		v.Concern = true
 		said = slices.Insert(said, 0, "Not read: "+prose.List(missed)+".")
 	}
+
 	name := r.Arg(0)
 	if baseline.IsContainer(name) || baseline.IsSite(name) {
 		name = baseline.Called(name)
 	}
+
 	shown := min(len(found), maxLogNodes)
 	switch {
 	case shown > 0:
@@ -103,24 +110,29 @@ func judgeJournal(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		if name != r.Arg(0) {
 			said[0] = fmt.Sprintf("There is no log of %s on %s.", name, prose.List(empty))
 		}
+
 		if baseline.IsSite(r.Arg(0)) {
 			v.Next = v.Next.Or(model.Advise("Check that its web server runs, and read the log of its app."))
 		} else if baseline.IsContainer(r.Arg(0)) {
 			v.Next = v.Next.Or(model.Advise("Check its name, and that Docker runs."))
 		}
+
 		if slices.Contains(c.NodeNames(), r.Arg(0)) {
 			example := c.Command("logs", "ssh", "--node", r.Arg(0))
 			v.Next = v.Next.Or(model.Advise("%s is a host. Name a service, as in %s.", r.Arg(0), example))
 		}
+
 		v.Next = v.Next.Or(model.Advise("Check the unit's name."))
 	default:
 		v.Outcome = model.Failed
 		v.Concern = false
 	}
+
 	if shown < len(found) {
 		v.Whole = false
 		v.Next = v.Next.Or(model.Advise("To see another host, type %s.", c.Command("logs", r.Arg(0), "--node", hosts[shown])))
 	}
+
 	v.Summary = strings.Join(said, " ")
 	return v
 }

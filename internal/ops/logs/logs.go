@@ -50,6 +50,7 @@ func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return model.Plan{}, err
 	}
+
 	p := model.NewReadPlan(r)
 	places := logPlaces(r, c, rs)
 	var others []string
@@ -62,10 +63,12 @@ func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		step.Tolerate = len(places) > 1
 		p.Steps = append(p.Steps, step)
 	}
+
 	// The first place is the worst one. These ranks mean that its process has crashed or is stopped.
 	if first := places[0]; first.rank() <= rankStopped {
 		p.Note(factLogDown, fmt.Sprintf("%s is %s on %s", first.process, first.is, model.NodeName(first.node)))
 	}
+
 	p.Note(factLogOthers, prose.List(others))
 	return p, nil
 }
@@ -83,10 +86,12 @@ func judgeLogs(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		read = append(read, res)
 		nodes = append(nodes, model.NodeName(res.Node))
 	}
+
 	var said []string
 	if down := p.Noted(factLogDown); down != "" {
 		said = append(said, down+".")
 	}
+
 	v := model.Verdict{Outcome: model.Failed}
 	if len(read) > 0 {
 		v.Outcome = model.Succeeded
@@ -98,14 +103,17 @@ func judgeLogs(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			said = append(said, fmt.Sprintf("The last lines of %s on %s.", cmp.Or(r.Arg(0), "the latest logs"), prose.List(nodes)))
 		}
 	}
+
 	for _, miss := range missed {
 		said = append(said, miss.Summary)
 		v.Next = v.Next.Or(miss.Next)
 	}
+
 	if others := p.Noted(factLogOthers); others != "" {
 		said = append(said, "Not read: "+others+".")
 		v.Next = v.Next.Or(model.Advise("To read another node, add %s.", model.Typed("--node IP")))
 	}
+
 	v.Summary = strings.Join(said, " ")
 	return v
 }
@@ -123,6 +131,7 @@ func logFailure(r model.Request, c model.Cluster, res model.Result, ran bool) (m
 		f, _ := failure.Why(res, failure.CompleteOutput)
 		return probe.UnreadVerdict(f.Finding), true
 	}
+
 	return model.Verdict{}, false
 }
 
@@ -136,12 +145,14 @@ func noLog(r model.Request, c model.Cluster, res model.Result) model.Verdict {
 			names = append(names, name)
 		}
 	}
+
 	if len(names) == 0 {
 		why, _, _ := strings.Cut(first, "; there are")
 		return model.Verdict{Outcome: model.Failed,
 			Summary: "No log was read on " + model.NodeName(res.Node) + ": " + printed.Quotation(why, 160) + ".",
 			Next:    model.Advise("To check whether that node is set up, type %s.", c.Command("status"))}
 	}
+
 	suggestions := append(prose.Nearest(r.Arg(0), names), names...)
 	again := []string{"logs", suggestions[0]}
 	if kato.IsIP(res.Node) {
@@ -149,6 +160,7 @@ func noLog(r model.Request, c model.Cluster, res model.Result) model.Verdict {
 	} else {
 		again = r.WithNode(again...)
 	}
+
 	return model.Verdict{Outcome: model.Failed,
 		Summary: fmt.Sprintf("There is no log %s on %s. Existing logs: %s.", r.Arg(0), model.NodeName(res.Node), strings.Join(names, ", ")),
 		Next:    model.Advise("For example, type %s.", c.Command(again...))}
@@ -162,11 +174,13 @@ func logExcerpt(read model.Results) (text string, whole bool) {
 		lines []string
 	}
 	var files []file
+
 	for _, res := range read {
 		// A node whose output is blank gets no heading.
 		if probe.ShownLines(res.Output) == 0 {
 			continue
 		}
+
 		for i, line := range printed.Lines(res.Output) {
 			if name, starts := strings.CutPrefix(line, "==> /"); starts {
 				files = append(files, file{title: printed.QuotedName(name[strings.LastIndexByte(name, '/')+1:], 80) + " on " + model.NodeName(res.Node)})
@@ -177,6 +191,7 @@ func logExcerpt(read model.Results) (text string, whole bool) {
 			}
 		}
 	}
+
 	files = slices.DeleteFunc(files, func(f file) bool { return len(f.lines) == 0 })
 	var b strings.Builder
 	whole = true
@@ -185,6 +200,7 @@ func logExcerpt(read model.Results) (text string, whole bool) {
 		whole = whole && from == 0
 		fmt.Fprintf(&b, "%s:\n  %s\n", f.title, strings.Join(f.lines[from:], "\n  "))
 	}
+
 	return b.String(), whole
 }
 

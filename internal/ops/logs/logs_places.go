@@ -55,11 +55,13 @@ func logPlaces(r model.Request, c model.Cluster, rs model.Results) (places []log
 	if r.Has(model.FlagNode) || len(nodes) == 0 {
 		return []logPlace{{node: cmp.Or(r.Flag(model.FlagNode), model.Core), log: name}}
 	}
+
 	processes, _ := probe.IfComplete(probe.ProcessesIn(rs, probe.ProcessesID))
 	processes = probe.WithCanonicalNames(c, processes)
 	for _, n := range nodes {
 		places = append(places, logPlaceOn(n, name, processes))
 	}
+
 	slices.SortStableFunc(places, func(a, b logPlace) int { return a.rank() - b.rank() })
 	return places
 }
@@ -93,6 +95,7 @@ func logPlaceOn(n kato.Node, name string, processes kato.Status) logPlace {
 			others = append(others, at)
 		}
 	}
+
 	if len(named)+len(others) == 0 {
 		return logPlace{node: n.IP, log: name}
 	}

@@ -63,6 +63,7 @@ func judgeReport(_ model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		}
 		return model.Verdict{Outcome: model.Failed, Summary: "kato ended, but alsbot found no new report.", Next: model.ReadOutput}
 	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Summary: fmt.Sprintf("The report is %s on the core, %s.", seen["file"], prose.Size(bytes)),
 		Report: prose.Table([][]string{{"file", seen["file"]}, {"size", prose.Size(bytes)}, {"sha256", seen["sha256"]}})}
 	said := kato.Complaint(r.Output)
@@ -73,6 +74,7 @@ func judgeReport(_ model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		v.Concern = true
 		v.Summary += " kato said " + said + ", so it may be incomplete."
 	}
+
 	switch {
 	case seen["sound"] != "yes":
 		v.Outcome = model.Failed
@@ -84,6 +86,7 @@ func judgeReport(_ model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		v.Summary += " alsbot will send it to the requester by direct message, then remove it from the core."
 		v.File = reportFile(c, seen, bytes)
 	}
+
 	return v
 }
 

@@ -76,16 +76,19 @@ func maintenanceSwitch(word string, on bool) model.Operation {
 				p.Findings.Add(probe.ModeUnread(err))
 				return p, nil
 			}
+
 			judge.SetDesiredState(&p, c, rs, "maintenance mode is "+word+" already", judge.DesiredMode(word))
 			if p.Nothing != "" {
 				return p, nil
 			}
+
 			p.Facts = []model.Fact{{Key: "maintenance", Name: "maintenance mode", Value: prose.OnOff(was)}}
 			p.Steps = []model.Step{probe.SetMaintenance(c, on)}
 			p.Verify = []model.Step{probe.Maintenance(c, probe.MaintenanceAfterID)}
 			if !on {
 				precheck.Apply(&p, c, []precheck.Need{precheck.NoneNeedsMaintenance}, rs)
 			}
+
 			return p, nil
 		},
 		Judge: judge.ByDesiredState(func(_ model.Request, c model.Cluster, _ model.Plan, _ model.Results, _ state.State) judge.Wording {

@@ -52,12 +52,15 @@ func nagios(c model.Cluster) string {
 			members[role] = append(members[role], name)
 		}
 	}
+
 	for _, role := range slices.Sorted(maps.Keys(members)) {
 		fmt.Fprintf(&groups, nagiosGroup, c.Name, role, strings.Join(members[role], ","))
 	}
+
 	for _, check := range NagiosChecks {
 		fmt.Fprintf(&checks, nagiosCheck, c.Name, c.CoreIP(), check)
 	}
+
 	return strings.NewReplacer("<cluster>", c.Name, "<own>", nagiosFlags(c), "<members>", strings.Join(all, ","),
 		"<hosts>\n", hosts.String(), "<groups>\n", groups.String(), "<checks>\n", checks.String()).Replace(nagiosText)
 }

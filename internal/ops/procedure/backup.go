@@ -25,11 +25,13 @@ func (p Procedure) neededFile(r model.Request, c model.Cluster, values model.Pla
 	if i < 0 {
 		return nil, nil
 	}
+
 	placeholder := "{" + p.Params[i].Name + "}"
 	node, err := p.readerOf(placeholder, c, values)
 	if err != nil {
 		return nil, err
 	}
+
 	a, err := archives.NamedBackup(p.Params[i], c, r.Arg(i), node)
 	if err != nil {
 		return nil, err
@@ -45,10 +47,12 @@ func (p Procedure) chooseLatest(r model.Request, c model.Cluster) (model.Request
 	if err == nil && c.IsHosts() {
 		host, err = p.readerOf("{"+p.Params[i].Name+"}", c, values)
 	}
+
 	if err == nil {
 		r.Args = slices.Clone(r.Args)
 		r.Args[i], err = archives.LatestFile(p.Params[i], c, host)
 	}
+
 	return r, err
 }
 
@@ -59,10 +63,12 @@ func (p Procedure) readerOf(placeholder string, c model.Cluster, values model.Pl
 	if err != nil {
 		return "", err
 	}
+
 	var nodes []string
 	for _, s := range readers {
 		nodes = append(nodes, s.Node)
 	}
+
 	nodes = prose.Unique(nodes)
 	if len(nodes) != 1 {
 		return "", model.Refuse(model.Advise("In alsbot's config, let `on` of these steps name one node."),

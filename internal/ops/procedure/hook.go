@@ -24,6 +24,7 @@ func WithHooks(p model.Plan, c model.Cluster, hooks []model.Hook) (model.Plan, e
 	if len(p.Steps) == 0 {
 		return p, nil
 	}
+
 	values := model.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
 	var before, after []model.Step
 	for _, h := range hooks {
@@ -31,17 +32,21 @@ func WithHooks(p model.Plan, c model.Cluster, hooks []model.Hook) (model.Plan, e
 		if err != nil {
 			return p, err
 		}
+
 		last, err := hookSteps(c, "after", h.After, h, values)
 		if err != nil {
 			return p, err
 		}
+
 		for i := range last {
 			// The hooks after an operation run even if it has failed.
 			last[i].Always = true
 		}
+
 		before = append(before, first...)
 		after = append(after, last...)
 	}
+
 	p.Steps = slices.Concat(before, p.Steps, after)
 	p.Facts = append(p.Facts, hookFailureFacts(slices.Concat(before, after))...)
 	return p, nil
@@ -62,6 +67,7 @@ func hookFailureFacts(hooks []model.Step) []model.Fact {
 			stop = append(stop, s.Name)
 		}
 	}
+
 	var facts []model.Fact
 	for _, f := range []model.Fact{{Key: "hooks-stop", Name: "fail the run", Value: strings.Join(prose.Unique(stop), ", ")},
 		{Key: "hooks-warn", Name: "only warn", Value: strings.Join(prose.Unique(warn), ", ")}} {
@@ -69,6 +75,7 @@ func hookFailureFacts(hooks []model.Step) []model.Fact {
 			facts = append(facts, f)
 		}
 	}
+
 	return facts
 }
 
@@ -103,12 +110,14 @@ func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 		if !model.IsHookKey(s.Key) {
 			continue
 		}
+
 		r, ran := rs.Find(s.Key, s.Node)
 		s.Name = ConfiguredName(s)
 		f, failed := failure.Why(r, failure.ExpectationOf(s))
 		if !failed || !ran && !s.Always { // A hook that didn't run follows one that has failed.
 			continue
 		}
+
 		switch {
 		// Always marks a hook after the operation. It fails only a run that has succeeded so far.
 		case s.Tolerate, s.Always && v.Outcome != model.Succeeded:

@@ -22,6 +22,7 @@ func (p Procedure) paramsOnHosts() []model.Param {
 			params[i].Kind = model.KindHost
 		}
 	}
+
 	return params
 }
 
@@ -50,6 +51,7 @@ func hostsOf(c model.Cluster, on string) ([]string, error) {
 	case !byRole:
 		return []string{on}, c.RequireNode(on)
 	}
+
 	var hosts, roles []string
 	for _, n := range c.Nodes {
 		roles = append(roles, n.Roles...)
@@ -57,6 +59,7 @@ func hostsOf(c model.Cluster, on string) ([]string, error) {
 			hosts = append(hosts, n.Name())
 		}
 	}
+
 	if hosts == nil {
 		return nil, model.Refuse(model.Advise("Its roles: %s.", prose.ListOrNone(prose.Unique(roles))),
 			"no host of @%s has the role %s", c.Name, role)

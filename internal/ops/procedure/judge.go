@@ -23,6 +23,7 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 		fix       model.Advice // This is the first advice that a failed step or verification has.
 	)
 	byNode := rs.ByNode()
+
 	// record adds steps to the table and to the state. It returns a text for each failure that isn't tolerated.
 	record := func(steps []model.Step, good string) (bad []string) {
 		for _, s := range steps {
@@ -34,6 +35,7 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 			if !ran || result.Trouble != "" {
 				now[desiredOf(s).Subject] = state.Fact{Unread: why}
 			}
+
 			switch {
 			case why == "":
 			case failureCounts(s):
@@ -43,8 +45,10 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 				tolerated = append(tolerated, "A tolerated step failed: "+f.Text)
 			}
 		}
+
 		return bad
 	}
+
 	failed := record(p.Steps, "done")
 	stepFix := fix
 	unmet := record(p.Verify, asExpected)
@@ -52,6 +56,7 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 	for _, s := range p.Verify {
 		desired = append(desired, desiredOf(s))
 	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Table: rows, Report: prose.Table(rows),
 		Found: state.Judge(nil, now, desired, len(failed) > 0)}
 	switch {
@@ -90,10 +95,12 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 			v.Next = model.Offer("Then type %s again.", c.Command(e.Then))
 		}
 	}
+
 	v = v.WithAccount()
 	for _, text := range tolerated {
 		v.AddRemark(text, model.Advice{})
 	}
+
 	return v.WithSummary()
 }
 

@@ -76,10 +76,12 @@ func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func
 		Archives: slices.ContainsFunc(p.Params, model.Param.TakesBackup),
 		Judge:    judgeConfigured, ChooseLatest: p.chooseLatest,
 	}
+
 	// A procedure that also restarts or destroys does more than take a backup.
 	if p.Effect == model.Change && slices.ContainsFunc(p.Steps, func(t model.Task) bool { return t.Produces != "" }) {
 		op.Purpose = model.TakesBackup
 	}
+
 	words := []string{p.Name}
 	for i, param := range params {
 		words = append(words, param.Example())
@@ -92,6 +94,7 @@ func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func
 			op.Params[i].Help = strings.TrimSuffix(op.Params[i].Help, ".") + "; or `latest`"
 		}
 	}
+
 	op.Example = strings.Join(words, " ")
 	if len(p.Clusters) > 0 { // The clusters aren't named, because not everyone may know of them.
 		op.Detail += " Not every cluster has it."
@@ -99,6 +102,7 @@ func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func
 	if p.Effect != model.Read && len(p.Verify) > 0 {
 		op.Proof = "these commands end as the config expects: " + taskNames(p.Verify) + "."
 	}
+
 	return op
 }
 
@@ -133,23 +137,28 @@ func (p Procedure) probes(r model.Request, c model.Cluster) ([]model.Step, error
 	if err != nil {
 		return nil, err
 	}
+
 	file, err := p.neededFile(r, c, values)
 	if err != nil {
 		return nil, err
 	}
+
 	tasks := p.Checks
 	if p.Once {
 		tasks = slices.Concat(tasks, p.Verify)
 	}
+
 	choice, err := p.choose(r, c, nil)
 	if err != nil {
 		return nil, err
 	}
+
 	needs, err := p.needs(tasks, c, values, choice)
 	probes := append(precheck.Probes(c, needs), file.probes()...)
 	if p.Roll {
 		probes = append(probes, roll.Checks(c)...)
 	}
+
 	return probes, err
 }
 
@@ -168,6 +177,7 @@ func (p Procedure) needs(tasks []model.Task, c model.Cluster, values model.Place
 			}
 		}
 	}
+
 	return needs, nil
 }
 
@@ -193,19 +203,23 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 	if out.Nothing != "" {
 		return out, nil
 	}
+
 	values, err := p.placeholders(r, c, rs)
 	if err != nil {
 		return out, err
 	}
+
 	if r.Definition != "" { // The definition also says how the steps are judged, so the approval must cover it.
 		out.Facts = []model.Fact{{Key: "definition", Name: "definition", Value: r.Definition}}
 	}
+
 	for _, f := range p.Facts {
 		f.Value = strings.Join(values.Expand(f.Value), ", ")
 		if f.Value != "" {
 			out.Facts = append(out.Facts, f)
 		}
 	}
+
 	choice, err := p.choose(r, c, rs)
 	if err != nil {
 		return out, err
@@ -213,10 +227,12 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 	if err := p.check(&out, c, values, rs, choice); err != nil {
 		return out, err
 	}
+
 	file, err := p.neededFile(r, c, values)
 	if err != nil {
 		return out, err
 	}
+
 	values, before, after := file.provide(&out, c, values, rs)
 	if _, stopped := out.Stopped(); stopped {
 		return out, nil
@@ -224,12 +240,14 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 	if out, err = p.withSteps(out, c, values, choice); err != nil {
 		return out, err
 	}
+
 	if p.Roll {
 		out = rolled(out, c, rs, choice)
 		if out.Nothing != "" {
 			return out, nil
 		}
 	}
+
 	if !p.Roll && len(c.Covered) > 0 { // A sequence changes each machine once.
 		out.Steps = slices.DeleteFunc(out.Steps, func(s model.Step) bool { return c.Covers(s.Node) })
 		out.Facts = append(out.Facts, c.CoveredFact())
@@ -238,6 +256,7 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 			return out, nil
 		}
 	}
+
 	out.Steps = slices.Concat(before, out.Steps, after)
 	return out, nil
 }
@@ -250,23 +269,28 @@ func (p Procedure) withSteps(out model.Plan, c model.Cluster, values model.Place
 	if out.Verify, err = p.steps("verify", p.Verify, c, values); err != nil {
 		return out, err
 	}
+
 	isConcerned := p.concerned(c, values, choice)
 	out.Verify = slices.DeleteFunc(out.Verify, func(s model.Step) bool { return !isConcerned(s.Node) })
 	for _, t := range p.Verify {
 		out.Patience = max(out.Patience, t.Patience)
 	}
+
 	for _, s := range out.Verify {
 		out.Desired = append(out.Desired, desiredOf(s))
 	}
+
 	if p.Effect != model.Read {
 		out.Notes = append(out.Notes, out.DurationNote(c)...)
 		return out, nil
 	}
+
 	for i := range out.Steps {
 		out.Steps[i].Repeatable = true
 		out.Steps[i].Parallel = p.Parallel
 		out.Steps[i].Tolerate = out.Steps[i].Tolerate || c.IsHosts() // One dead host must not keep the others from being read.
 	}
+
 	return out, nil
 }
 

@@ -15,10 +15,12 @@ func (p Procedure) choose(r model.Request, c model.Cluster, rs model.Results) (r
 	if !p.Roll {
 		return roll.Choice{}, nil
 	}
+
 	// With no node named, this only refuses a cluster whose list of nodes is unknown.
 	if err := c.RequireListedNode(""); err != nil {
 		return roll.Choice{}, err
 	}
+
 	choice, err := roll.ChooseForWork(r, c)
 	if rs == nil {
 		return choice, err
@@ -32,14 +34,17 @@ func (p Procedure) concerned(c model.Cluster, values model.Placeholders, choice 
 	if !p.Roll || !c.IsHosts() {
 		return func(string) bool { return true }
 	}
+
 	notChosen := map[string]bool{}
 	steps, _ := p.steps("step", p.Steps, c, values) // The plan reports an error.
 	for _, s := range steps {
 		notChosen[s.Node] = true
 	}
+
 	for _, node := range choice.Nodes {
 		delete(notChosen, node)
 	}
+
 	return func(node string) bool { return !notChosen[node] && !choice.Excludes(node) }
 }
 
@@ -49,6 +54,7 @@ func rolled(out model.Plan, c model.Cluster, rs model.Results, choice roll.Choic
 	for _, s := range out.Steps {
 		stepsOn[s.Node] = append(stepsOn[s.Node], s)
 	}
+
 	choice.LeftOut = slices.DeleteFunc(slices.Clone(choice.LeftOut), func(node string) bool { return stepsOn[node] == nil })
 	// No check can see a procedure's work as done, so Repeats makes a retry leave out what the earlier run has done.
 	work := roll.Work{Choice: choice, Repeats: true}
@@ -57,15 +63,18 @@ func rolled(out model.Plan, c model.Cluster, rs model.Results, choice roll.Choic
 			work.Turns = append(work.Turns, roll.Turn{Node: node, Steps: own})
 		}
 	}
+
 	out.Steps = nil
 	roll.Plan(&out, c, rs, work)
 	if pace := roll.Pace(out); pace != "" {
 		out.Brief.Extent = strings.TrimSpace(pace + " " + out.LastDurationNote())
 	}
+
 	if len(out.Steps) == 0 {
 		out.Nothing = strings.TrimSpace("no node is left to work on. " + strings.Join(roll.NeedingReboot(c, out, nil), " "))
 		out.Nothing = strings.TrimSuffix(out.Nothing, ".")
 	}
+
 	return out
 }
 
@@ -76,6 +85,7 @@ func judgeConfigured(r model.Request, c model.Cluster, p model.Plan, rs model.Re
 		_, found := byNode[s.Node].Find(s.Key, s.Node)
 		return found
 	}
+
 	// The table leaves out a roll's own waits, and the steps of turns that didn't run. Conclude reports on those.
 	commands := p
 	commands.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s model.Step) bool {
@@ -85,6 +95,7 @@ func judgeConfigured(r model.Request, c model.Cluster, p model.Plan, rs model.Re
 	commands.Verify = slices.DeleteFunc(slices.Clone(p.Verify), func(s model.Step) bool { return slices.Contains(leftOut, s.Node) })
 	v := archives.WithTransfers(judgeProcedure(r, c, commands, rs), c, p, rs)
 	first := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Turn.Node != "" })
+
 	switch {
 	case first < 0 && !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Reboots }):
 		return v
@@ -92,5 +103,6 @@ func judgeConfigured(r model.Request, c model.Cluster, p model.Plan, rs model.Re
 		v.Outcome == model.Failed: // The backup couldn't be brought, so the roll never began.
 		return v
 	}
+
 	return roll.Conclude(v, c, p, rs)
 }

@@ -17,12 +17,14 @@ func FillExpect(e model.Expect, values model.Placeholders) *model.Expect {
 	for name, all := range values {
 		literal[name] = []string{regexp.QuoteMeta(strings.Join(all, " "))}
 	}
+
 	e.Match = literal.Fill(e.Match)
 	e.Else = values.Fill(e.Else)
 	e.Also = slices.Clone(e.Also)
 	for i, also := range e.Also {
 		e.Also[i] = *FillExpect(also, values)
 	}
+
 	return &e
 }
 
@@ -32,11 +34,13 @@ func (p Procedure) placeholders(r model.Request, c model.Cluster, rs model.Resul
 	for i, param := range p.Params {
 		values["{"+param.Name+"}"] = []string{r.Arg(i)}
 	}
+
 	values["{RUN}"] = []string{c.Run}
 	values["{CLUSTER}"] = []string{c.Name}
 	if p.Words == nil {
 		return values, nil
 	}
+
 	own, err := p.Words(r, c, rs)
 	maps.Copy(values, own)
 	return values, err
@@ -54,6 +58,7 @@ func (p Procedure) steps(part string, tasks []model.Task, c model.Cluster, value
 			steps[i].Expect = &model.Expect{Exit: e.Exit, Match: e.Match, Private: true}
 		}
 	}
+
 	return steps, err
 }
 
@@ -77,10 +82,12 @@ func tasksOn(c model.Cluster, part string, tasks []model.Task, values model.Plac
 			}
 			nodes = append(nodes, some...)
 		}
+
 		var argv []string
 		for _, word := range t.Run {
 			argv = append(argv, values.Expand(word)...)
 		}
+
 		for _, node := range nodes {
 			s := model.StepID{Key: taskKey(t, part), Label: t.Name}.Step(node, argv)
 			s.Expect = &t.Expect
@@ -93,12 +100,14 @@ func tasksOn(c model.Cluster, part string, tasks []model.Task, values model.Plac
 			} else if part != "check" && part != "verify" { // alsbot's own tasks have keys, and only their verdict reads Expect.
 				s = roll.WithConduct(s, t)
 			}
+
 			out = append(out, s)
 			if t.Produces != "" {
 				out = append(out, readingStep(t, s, values.Fill(t.Produces)))
 			}
 		}
 	}
+
 	return out, nil
 }
 
@@ -108,15 +117,18 @@ func taskNodes(c model.Cluster, on string) ([]string, error) {
 	if c.IsHosts() {
 		return hostsOf(c, on)
 	}
+
 	var nodes []string
 	role, byRole := strings.CutPrefix(on, "role:")
 	if on == model.Core {
 		return []string{model.Core}, nil
 	}
+
 	// With no node named, this only refuses a cluster whose list of nodes is unknown.
 	if err := c.RequireListedNode(""); err != nil {
 		return nil, err
 	}
+
 	switch {
 	case on == "all":
 		for _, ip := range c.NodeNames() {
@@ -132,6 +144,7 @@ func taskNodes(c model.Cluster, on string) ([]string, error) {
 		}
 		nodes = []string{c.StepNode(on)}
 	}
+
 	if len(nodes) == 0 {
 		return nil, model.Refuse(model.Advise("To see the roles of each node, type %s.", c.Command("nodes")),
 			"no node of @%s has the role %s", c.Name, role)

@@ -30,6 +30,7 @@ func addRemoveOperation(name, summary, detail, proof string) model.Operation {
 	if name == opRoleRemoveName {
 		asks = "Remove {roles} from {target}"
 	}
+
 	return model.Operation{
 		Name: name, Family: familyRoles, Effect: model.FixedEffect(model.Restart), Survey: true,
 		Summary: summary, Detail: detail, Proof: proof,
@@ -68,20 +69,24 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	if err != nil {
 		return p, err
 	}
+
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
 		p.Findings.Add(model.FindingOf(model.Warn, err))
 	}
+
 	var have []string
 	for _, w := range c.AllRoles(status) {
 		if w.Node == ip {
 			have = append(have, w.Role)
 		}
 	}
+
 	if len(have) == 0 {
 		p.Findings.Stop("alsbot doesn't know which roles "+model.NodeName(ip)+" has", model.Advise("To check, type %s.", c.Command("nodes")))
 		return p, nil
 	}
+
 	remove := r.Operation == opRoleRemoveName
 	var pairs []model.RoleOnNode
 	var roles []string
@@ -93,6 +98,7 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 			pairs = append(pairs, model.RoleOnNode{Role: role, Node: ip})
 		}
 	}
+
 	if len(pairs) == 0 {
 		verb := " already has "
 		if remove {
@@ -101,14 +107,17 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 		p.Nothing = model.NodeName(ip) + verb + prose.List(r.Args)
 		return p, nil
 	}
+
 	p.Findings.Add(addRemoveFindings(c, status, pairs, remove)...)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	argv := append(c.KatoArgv(strings.Fields(r.Operation)...), roles...)
 	if c.StepNode(ip) != model.Core {
 		argv = append(argv, "--node", ip)
 	}
+
 	p.Facts = []model.Fact{{Key: "roles", Name: "roles", Value: model.AllRoleWords(pairs)}}
 	p.Steps = []model.Step{stepSetRoles.Step(model.Core, argv)}
 	p.Verify = []model.Step{probe.Kato(c, probe.NodesAfterID, "node", "list"), probe.Kato(c, probe.RolesAfterID, "status")}
@@ -141,6 +150,7 @@ func addRemoveFindings(c model.Cluster, s kato.Status, pairs []model.RoleOnNode,
 			out.Warn("the data that "+role+" has on this node doesn't move to the others", model.Advice{})
 		}
 	}
+
 	if remove {
 		out = append(out, stopFindings(c, opRoleRemoveName, pairs, s)...)
 	}
@@ -156,10 +166,12 @@ func desiredAfterAddRemove(c model.Cluster, operation string, pairs []model.Role
 	for _, on := range pairs {
 		roles = append(roles, on.Role)
 	}
+
 	if operation == opRoleRemoveName {
 		value = "stopped"
 		roles = slices.DeleteFunc(roles, func(role string) bool { return slices.Contains(pairs, model.RoleOnNode{Role: role, Node: node.IP}) })
 	}
+
 	list := state.Desired{Subject: state.Subject{Kind: judge.SubjectRoleList, Node: node.IP}, Value: judge.RolesValue(roles)}
 	return append([]state.Desired{list}, judge.DesiredRoles(pairs, value)...)
 }
@@ -173,6 +185,7 @@ func addRemoveWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 	} else {
 		end.Undo = append([]string{opRoleRemoveName}, r.Args...)
 	}
+
 	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
 	for _, on := range p.Roles {
 		_, shown := status[on.Node][on.Role]
@@ -194,5 +207,6 @@ func addRemoveWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 			end.Facts[on.Subject()] = found
 		}
 	}
+
 	return end
 }

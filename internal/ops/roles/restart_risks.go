@@ -21,6 +21,7 @@ func heedFailedRestarts(p *model.Plan, c model.Cluster, prechecked roll.Precheck
 			return h.Kind != baseline.BadRestart
 		})
 		inTheWay[t.Node] = baseline.Check{RestartRisks: risks}
+
 		switch {
 		case len(risks) == 0:
 		case c.IsSeen(suspect.FindingKey, t.Node) && !c.History.Rolls.Retry:
@@ -30,11 +31,13 @@ func heedFailedRestarts(p *model.Plan, c model.Cluster, prechecked roll.Precheck
 			leftOut = append(leftOut, t.Node)
 		}
 	}
+
 	w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t roll.Turn) bool { return slices.Contains(leftOut, t.Node) })
 	warnings := inTheWay.Findings(obeyed, func(string, baseline.RestartRisk) string { return "This run restarts it anyway" })
 	for i := range warnings { // People see a finding with this key also where no approval is needed.
 		warnings[i].Key, warnings[i].Fix = suspect.FindingKey, model.Advice{}
 	}
+
 	others := inTheWay.Findings(leftOut, func(string, baseline.RestartRisk) string { return "This run doesn't restart it there" })
 	p.Findings = slices.Concat(warnings, others, p.Findings)
 }

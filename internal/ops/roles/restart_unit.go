@@ -68,16 +68,19 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	if err != nil {
 		return p, err
 	}
+
 	choice = choice.Fit(c, rs)
 	name := baseline.Short(unitOf(r))
 	var down, up []roll.Turn
 	var off, running, followers []string
 	byNode := rs.ByNode()
+
 	for _, host := range choice.Nodes {
 		look := roll.ObservationOf(byNode[host], host)
 		u := look.Unit(unitOf(r))
 		running = prose.Unique(append(running, look.Running()...))
 		why, fix := whyNotRestart(c, host, look, u)
+
 		switch {
 		case look.Unread != "":
 			p.Findings.StopAt(host, "The services of "+host+" can't be read: "+look.Unread,
@@ -94,16 +97,19 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 			off = append(off, host)
 		}
 	}
+
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
 	if len(down)+len(up) == 0 {
 		return p, refuseAbsentUnit(r, c, off, running)
 	}
+
 	if len(off) > 0 {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "unit-off", Subjects: off,
 			Text: "The service is switched off on " + prose.Series(off) + ", and stays off"})
 	}
+
 	restarts := roll.Work{Choice: choice, Turns: append(down, up...), Repeats: true, Unit: unitOf(r)}
 	prechecked := roll.ReadPrecheck(c, rs)
 	heedFailedRestarts(&p, c, prechecked, &restarts)
@@ -112,6 +118,7 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		p.Nothing = "no host is left on which to restart " + name
 		return p, nil
 	}
+
 	prechecked.StopIfBlocked(&p)
 	p.Notes = p.DurationNote(c)
 	p.Brief = unitBrief(p, down, up, prose.Unique(followers))
@@ -126,6 +133,7 @@ func whyNotRestart(c model.Cluster, host string, look baseline.Observation, aske
 	if asked.IsJob() {
 		return "would repeat a job", byHand
 	}
+
 	for _, u := range look.RestartsWith(asked.Name) {
 		switch name := baseline.Short(u.Name); {
 		case roll.NeverRestarted(c, host).HasUnit(u.Names()...):
@@ -137,6 +145,7 @@ func whyNotRestart(c model.Cluster, host string, look baseline.Observation, aske
 				model.Advise("To reboot instead, type %s.", c.Command("os", "reboot", "--all", "--node", host))
 		}
 	}
+
 	return "", fix
 }
 
@@ -183,6 +192,7 @@ func refuseAbsentUnit(r model.Request, c model.Cluster, off, running []string) e
 	case len(running) == 0:
 		fix = model.Advise("This command needs systemd. For other hosts, define a procedure: see docs/procedures.md.")
 	}
+
 	return model.Refuse(fix.NeedingOtherWords(), "no host of this request has the service %s", name)
 }
 
@@ -191,6 +201,7 @@ func unitBrief(p model.Plan, down, up []roll.Turn, followers []string) model.Bri
 	for _, t := range down {
 		starting = append(starting, t.Node)
 	}
+
 	if len(starting) > 0 {
 		risk = append(risk, "It is down on "+prose.Series(starting)+", and starts there.")
 	}
@@ -200,6 +211,7 @@ func unitBrief(p model.Plan, down, up []roll.Turn, followers []string) model.Bri
 	if len(followers) > 0 {
 		risk = append(risk, "systemd also restarts "+prose.Series(followers)+".")
 	}
+
 	return model.Brief{Risk: strings.TrimSpace(strings.Join(append(risk, roll.Pace(p)), " ")), Extent: roll.Extent(p)}
 }
 
@@ -210,11 +222,13 @@ func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	byNode := rs.ByNode()
 	_, stopped := roll.StoppedAt(p, rs)
 	var hosts, services []string
+
 	for _, s := range p.Steps {
 		r, ran := byNode[s.Node].Find(s.Key, s.Node)
 		if s.Key != keyRestartUnit || !ran || r.Trouble != "" || len(v.Account.Wrong) > 0 {
 			continue
 		}
+
 		unit := s.Argv[len(s.Argv)-1]
 		name := baseline.Short(unit)
 		switch {
@@ -232,6 +246,7 @@ func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			v.Account.Result = "Restarted " + prose.List(services) + " on " + prose.NameOrCount(hosts, "host")
 		}
 	}
+
 	if !stopped { // The restart may have repaired a host at which another run has stopped.
 		left := openitem.List{Cluster: c.Name, Hosts: true, Items: c.History.Open}.Where(func(item machine.ShownItem) bool {
 			return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork && slices.Contains(hosts, item.Node)
@@ -240,5 +255,6 @@ func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			v.AddRemark(s.Sentence(), s.Advice)
 		}
 	}
+
 	return roll.Conclude(v, c, p, rs)
 }

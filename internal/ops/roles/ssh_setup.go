@@ -86,9 +86,11 @@ func sshPlaceholders(_ model.Request, c model.Cluster, rs model.Results) (model.
 	if err := c.RequireListedNode(""); err != nil || rs == nil {
 		return values, err
 	}
+
 	reached, _ := rs.Find(coreReachesAll.Key, model.Core)
 	keys, _ := rs.Find("keys", model.Core)
 	seen := model.KeyValues(keys.Output)
+
 	// The core has no key of its own, so this run only makes one.
 	if seen["own"] == "" {
 		values["{ASKING}"] = nil
@@ -97,6 +99,7 @@ func sshPlaceholders(_ model.Request, c model.Cluster, rs model.Results) (model.
 		values["{FINGERPRINT}"] = []string{"a new one, in ~/.ssh/id_rsa"}
 		return values, nil
 	}
+
 	values["{KEY}"] = []string{seen["own"]}
 	values["{FINGERPRINT}"] = []string{printed.QuotedName(cmp.Or(seen["fingerprint"], seen["own"]), 200)}
 	values["{AWAY}"] = strings.Fields(model.KeyValues(reached.Output)["bad"])
@@ -108,5 +111,6 @@ func sshPlaceholders(_ model.Request, c model.Cluster, rs model.Results) (model.
 			}
 		}
 	}
+
 	return values, nil
 }

@@ -44,6 +44,7 @@ func startStopOperation(name, summary, detail, proof string) model.Operation {
 		Plan:  planStartStop,
 		Judge: judge.ByDesiredState(startStopWording),
 	}
+
 	if name == opRestartName {
 		op.Holds = checkRestartedNode
 	}
@@ -93,6 +94,7 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return model.Plan{}, err
 	}
+
 	p := model.NewPlan(r, model.Restart)
 	p.Patience = probe.RolePatience
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
@@ -101,10 +103,12 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 		f.Text += "; alsbot can't check afterwards whether it worked"
 		p.Findings.Add(f)
 	}
+
 	pairs, err := requestedRoles(r, c, status)
 	if err != nil {
 		return model.Plan{}, err
 	}
+
 	left := slices.DeleteFunc(probe.UnlistedNodes(c.Nodes, status), func(ip string) bool {
 		return slices.ContainsFunc(pairs, func(p model.RoleOnNode) bool { return p.Node == ip })
 	})
@@ -113,15 +117,18 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 			Text: "kato's status has nodes that its list of nodes lacks, " + prose.List(left) + ": alsbot leaves their roles alone",
 			Fix:  model.Advise("Name one with %s.", model.Typed("--node IP"))})
 	}
+
 	already := "these roles run already: "
 	if r.Operation == opStopName {
 		already = "these roles are stopped already: "
 	}
+
 	judge.SetDesiredState(&p, c, rs, already+model.RoleWords(pairs), desiredAfterStartStop(r.Operation, pairs)...)
 	// SetDesiredState sets Nothing if the roles are as wanted already. A restart has work to do even then.
 	if p.Nothing != "" && r.Operation != opRestartName {
 		return p, nil
 	}
+
 	p.Nothing = ""
 	p.Facts = []model.Fact{{Key: "roles", Name: "roles", Value: model.AllRoleWords(pairs)}}
 	p.Steps = startStopSteps(r, c, pairs)
@@ -132,6 +139,7 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 		probe.NoteHistory(&p, rs, opRestartName)
 		probe.NoteProcesses(&p, c, rs)
 	}
+
 	p.Notes = p.DurationNote(c)
 	precheck.Apply(&p, c, roleNeeds(r, c), rs)
 	p.Findings.Add(startStopFindings(r, c, pairs, status)...)
@@ -149,12 +157,14 @@ func requestedRoles(r model.Request, c model.Cluster, s kato.Status) ([]model.Ro
 			out = append(out, pair)
 		}
 	}
+
 	for _, arg := range r.Args {
 		named := probe.ExpandGroups([]string{arg})
 		if !slices.ContainsFunc(out, func(p model.RoleOnNode) bool { return slices.Contains(named, p.Role) }) {
 			return nil, unknownRoleError(arg, r.Flag(model.FlagNode), have)
 		}
 	}
+
 	if len(out) == 0 {
 		return nil, model.Refuse(model.Advise("Name the roles: type %s.", c.Command(r.Operation, "ROLE")),
 			"alsbot doesn't know the cluster's roles")
@@ -169,11 +179,13 @@ func unknownRoleError(role, node string, have []model.RoleOnNode) error {
 			roles = append(roles, p.Role)
 		}
 	}
+
 	slices.Sort(roles)
 	place := "no node of the cluster has"
 	if node != "" {
 		place = "node " + node + " doesn't have"
 	}
+
 	return model.Refuse(model.Advice{Text: prose.DidYouMean(role, roles)}.And(model.Advise("Roles: %s.", prose.ListOrNone(roles))),
 		"%s the role %s", place, role)
 }
@@ -189,10 +201,12 @@ func startStopSteps(r model.Request, c model.Cluster, pairs []model.RoleOnNode) 
 		}
 		roles[p.Node] = append(roles[p.Node], p.Role)
 	}
+
 	coreOrder := -1
 	if r.Operation == opStopName {
 		coreOrder = 1
 	}
+
 	slices.SortStableFunc(nodes, func(a, b string) int {
 		aIsCore, bIsCore := a == c.CoreIP(), b == c.CoreIP()
 		switch {
@@ -203,16 +217,19 @@ func startStopSteps(r model.Request, c model.Cluster, pairs []model.RoleOnNode) 
 		}
 		return kato.ByIP(a, b)
 	})
+
 	var steps []model.Step
 	for _, ip := range nodes {
 		argv := c.KatoArgv(r.Operation)
 		if len(r.Args) > 0 {
 			argv = append(argv, roles[ip]...)
 		}
+
 		id := model.StepID{Key: r.Operation, Label: r.Operation + " roles"}.For(ip, " on "+model.NodeName(ip))
 		if c.StepNode(ip) != model.Core {
 			argv = append(argv, "--node", ip)
 		}
+
 		// If one node fails, a start or stop continues with the others, and the
 		// new status tells which failed. A restart ends there: if roles do not
 		// come back on one node, the next node must not go down too.
@@ -223,6 +240,7 @@ func startStopSteps(r model.Request, c model.Cluster, pairs []model.RoleOnNode) 
 			steps = append(steps, step.Tolerated())
 		}
 	}
+
 	return steps
 }
 
@@ -233,15 +251,18 @@ func startStopFindings(r model.Request, c model.Cluster, pairs []model.RoleOnNod
 		out.Warn(fmt.Sprintf("this affects everything, on all %d nodes", len(c.Nodes)),
 			model.Advise("One role only: %s.", c.Command(r.Operation, "dea")))
 	}
+
 	if r.Operation == opStartName {
 		return out
 	}
+
 	down := slices.DeleteFunc(slices.Clone(pairs), func(p model.RoleOnNode) bool { return !s.Of(p.Node, p.Role).Down() })
 	if len(down) > 0 && r.Operation == opRestartName {
 		out = append(out, model.Finding{Level: model.Warn, Key: "starts-stopped", Subjects: []string{model.RoleWords(down)},
 			Text: "stopped now, and the restart starts them: " + model.RoleWords(down),
 			Fix:  model.Advise("If somebody stopped them on purpose, name the roles to restart.")})
 	}
+
 	out = append(out, stopFindings(c, r.Operation, pairs, s)...)
 	return append(out, sharedFindings(c, pairs)...)
 }
@@ -255,12 +276,14 @@ func stopFindings(c model.Cluster, operation string, pairs []model.RoleOnNode, s
 	case opStopName:
 		until = ", until it starts again"
 	}
+
 	roles, _ := model.GroupByRole(pairs)
 	for _, role := range roles {
 		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, model.ActionOf(operation).Roles, pairs, s)); w != "" {
 			out = append(out, model.Finding{Level: model.Warn, Text: role + " stops: " + w + until, Stops: true})
 		}
 	}
+
 	return out
 }
 
@@ -281,11 +304,13 @@ func sharedFindings(c model.Cluster, pairs []model.RoleOnNode) []model.Finding {
 					staying = append(staying, role)
 				}
 			}
+
 			if len(stopping) > 0 && len(staying) > 0 {
 				out.Warn(fmt.Sprintf("this may also interrupt %s on %s: they share the process %s with %s", prose.List(staying), n.IP, process,
 					prose.List(stopping)), model.Advice{})
 			}
 		}
 	}
+
 	return out
 }

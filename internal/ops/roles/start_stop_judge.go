@@ -39,10 +39,12 @@ func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		if len(failed) > 0 {
 			end.Done += ". Failed before: " + model.RoleWords(failed)
 		}
+
 		// A role that had failed isn't running, so it is no miss that it doesn't show as stopped.
 		for _, on := range failed {
 			end.Moot = append(end.Moot, on.Subject())
 		}
+
 		stopped := slices.DeleteFunc(slices.Clone(pairs), func(on model.RoleOnNode) bool { return now[on.Subject()].Value != "stopped" })
 		if len(stopped) > 0 && len(stopped)+len(failed) < len(pairs) {
 			end.Touched = "Stopped: " + model.RoleWords(stopped)
@@ -54,14 +56,17 @@ func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		if left := stillToRestart(pairs, end.Facts); len(left) > 0 {
 			end.Again = model.Offer("To try again, type %s.", c.RoleCommands(opRestartName, left)...)
 		}
+
 		done := slices.DeleteFunc(slices.Clone(pairs), func(on model.RoleOnNode) bool {
 			is := now[on.Subject()].Value
 			return end.Facts[judge.RestartOf(on.Node)].Value != probe.CommandDone || is != "running" && is != ""
 		})
+
 		if len(done) > 0 {
 			end.Touched = "Restarted: " + model.RoleWords(done)
 		}
 	}
+
 	return end
 }
 
@@ -93,6 +98,7 @@ func desiredAfterRestart(c model.Cluster, p model.Plan, rs model.Results) (facts
 		facts[judge.RestartOf(node)] = seenInProcesses.Fact(saidByKato)
 		desired = append(desired, state.Desired{Subject: judge.RestartOf(node), Value: probe.CommandDone})
 	}
+
 	return facts, desired
 }
 
@@ -119,11 +125,13 @@ func checkRestartedNode(c model.Cluster, p model.Plan, after model.Step, rs mode
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
 	}
+
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	// Without a status, only kato's output is known, and it shows no error.
 	if err != nil {
 		return "", false
 	}
+
 	node := targetNode(c, after)
 	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(w model.RoleOnNode) bool {
 		return w.Node != node

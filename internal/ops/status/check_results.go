@@ -26,19 +26,23 @@ func checkResultsOfHosts(hosts []hostState) model.CheckResults {
 		default:
 			s.Found = append(s.Found, h.failedChecks...)
 		}
+
 		if h.services == nil {
 			s.Unread = append(s.Unread, h.name)
 		}
 		if h.disks != nil {
 			s.Disks[h.name] = h.disks
 		}
+
 		for _, name := range h.missing {
 			s.Found = append(s.Found, machine.CheckResult{What: machine.Missing, Host: h.name, Name: name})
 		}
+
 		for _, name := range h.failedUnits[:min(len(h.failedUnits), maxFailedUnits)] {
 			lesser = append(lesser, machine.CheckResult{What: machine.FailedUnit, Host: h.name, Name: name})
 		}
 	}
+
 	s.Found = append(s.Found, lesser...)
 	return s
 }

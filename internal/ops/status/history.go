@@ -40,6 +40,7 @@ func judgeHistory(answer model.Result) model.Verdict {
 	if err == nil && len(actions) == 0 {
 		return model.Verdict{Outcome: model.Succeeded, Summary: "kato's history is empty."}
 	}
+
 	// If the layout is unknown and no action was recognized, people get kato's output as it is.
 	if shown, only := probe.ShownAsItIs(answer); err != nil && len(actions) == 0 && only {
 		return shown
@@ -47,12 +48,14 @@ func judgeHistory(answer model.Result) model.Verdict {
 	if probe.NewestFirst(actions) {
 		slices.Reverse(actions)
 	}
+
 	const most, commandShown = 50, 300
 	skipped := max(0, len(actions)-most)
 	rows := [][]string{{"AT", "NODE", "STATUS", "COMMAND"}}
 	for _, a := range actions[skipped:] {
 		rows = append(rows, []string{toSecond(a.When), a.Node, a.Status, printed.Printable(a.Command, commandShown)})
 	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Whole: skipped == 0, Summary: prose.Count(len(actions), "action") + ".",
 		Report: prose.Table(rows), Table: rows}
 	if skipped > 0 {
@@ -61,5 +64,6 @@ func judgeHistory(answer model.Result) model.Verdict {
 	if err != nil {
 		return probe.PartialVerdict(err, prose.Count(len(actions), "action"), v)
 	}
+
 	return v
 }

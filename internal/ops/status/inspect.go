@@ -60,20 +60,24 @@ func judgeProcesses(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 	if _, ok := rs.Of(probe.ProcessesID, ""); !ok {
 		return probe.NoAnswer()
 	}
+
 	processes, err := probe.ProcessesIn(rs, probe.ProcessesID)
 	if len(c.Nodes) == 0 { // The operation has no survey, so the nodes come from the plan's own step.
 		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
 	}
+
 	processes = probe.WithCanonicalNames(c, processes)
 	if err == nil {
 		const checkRolesToo = false // This status has processes in the place of roles.
 		err = missingInStatus(p, rs, processes, checkRolesToo)
 	}
+
 	asked := r.Flag(model.FlagNode)
 	// The answer must be about the requested node alone, unless kato has named no node in it.
 	if err == nil && asked != "" && processes[""] == nil && (len(processes) > 1 || processes[asked] == nil) {
 		err = fmt.Errorf("alsbot asked kato for %s, but got %s", asked, prose.List(processes.Nodes("")))
 	}
+
 	rows := [][]string{{"NODE", "PROCESS", "STATE"}}
 	var bad []string
 	total, down := 0, 0
@@ -82,6 +86,7 @@ func judgeProcesses(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 		if name == "" {
 			name = asked
 		}
+
 		where := model.NodeName(name)
 		alike := map[kato.Condition][]string{}
 		for _, process := range processes.Roles(node) {
@@ -93,11 +98,13 @@ func judgeProcesses(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 				alike[condition] = append(alike[condition], process)
 			}
 		}
+
 		for _, condition := range slices.Sorted(maps.Keys(alike)) {
 			names := alike[condition]
 			bad = append(bad, fmt.Sprintf("%s on %s %s %s", prose.List(names), where, prose.IsOrAre(len(names)), condition))
 		}
 	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(rows), Table: rows, Whole: true,
 		Summary: "All " + prose.Count(total, "process") + " are running."}
 	if total == 1 {
@@ -106,11 +113,13 @@ func judgeProcesses(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 	if err != nil {
 		return probe.PartialVerdict(err, runningCount(processes, "process"), v)
 	}
+
 	if len(bad) > 0 {
 		v.Concern = true
 		v.Summary = fmt.Sprintf("%d of %s %sn't running: %s.", down, prose.Count(total, "process"), prose.IsOrAre(down), strings.Join(bad, "; "))
 		v.Next = model.Advise("To start a process, start its role. To find its role, type %s.", c.Command("roles"))
 	}
+
 	return v
 }
 
@@ -161,10 +170,12 @@ func judgeInspect(answer model.Result) model.Verdict {
 		// Status 1 only says that a test has failed, so the answer is valid.
 		tests, err = kato.ReadTests(answer.Output)
 	}
+
 	// If the layout is unknown and no test was recognized, people get kato's output as it is.
 	if shown, only := probe.ShownAsItIs(answer); err != nil && len(tests.Rows) == 0 && only {
 		return shown
 	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(tests.Rows), Summary: fmt.Sprintf("All %d tests passed.", tests.Passed)}
 	switch {
 	case err != nil:
@@ -175,6 +186,7 @@ func judgeInspect(answer model.Result) model.Verdict {
 		v.Next = model.Advise("Read the output of this run for the reasons.")
 		v.Summary = fmt.Sprintf("%d of %d tests failed: %s.", len(tests.Failed), tests.Passed+len(tests.Failed), prose.List(tests.Failed))
 	}
+
 	v.Report = ""
 	return v
 }

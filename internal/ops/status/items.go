@@ -54,6 +54,7 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 			v.Next = v.Next.And(model.Advise("After the repair, type %s.", statements[i].Do))
 		}
 	}
+
 	v.Data.OpenItems = items.WithNext()[:min(len(items.Items), maxStoredItems)]
 	return v
 }
@@ -75,12 +76,14 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 	for _, h := range hosts {
 		byName[h.name] = h
 	}
+
 	open := itemsOf(c).Where(func(item machine.ShownItem) bool {
 		h, isRead := byName[item.Node]
 		over := item.Kind == machine.Unfinished && item.Acknowledged && isRead && !h.bad()
 		readAnew := item.Kind == machine.FailedService && h.services != nil
 		return !over && !readAnew
 	})
+
 	var unhealthy []string
 	for _, h := range hosts {
 		if h.failed != "" && !h.silent {
@@ -90,6 +93,7 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 			open.Items = append(open.Items, machine.ShownItem{Node: h.name, Item: h.failures})
 		}
 	}
+
 	open.Items = open.WithSpread(unhealthy...).WithNext()
 	return open
 }
@@ -120,6 +124,7 @@ func worstFirst(hosts []hostState, items openitem.List) []listedHost {
 	for _, item := range items.Items {
 		itemsOf[item.Node] = append(itemsOf[item.Node], item)
 	}
+
 	all := make([]listedHost, len(hosts))
 	alike := map[string]int{}
 	for i, h := range hosts {
@@ -132,6 +137,7 @@ func worstFirst(hosts []hostState, items openitem.List) []listedHost {
 			alike[all[i].open]++
 		}
 	}
+
 	for i, h := range all {
 		switch {
 		case slices.ContainsFunc(itemsOf[h.name], machine.ShownItem.OutOfService):
@@ -144,6 +150,7 @@ func worstFirst(hosts []hostState, items openitem.List) []listedHost {
 			all[i].rank = commonItems
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b listedHost) int { return cmp.Compare(a.rank, b.rank) })
 	return all
 }
@@ -169,10 +176,12 @@ func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List
 	if len(items.Items) > 0 {
 		heads = append(slices.Clip(heads), "OPEN", "NEXT")
 	}
+
 	v.Table = [][]string{heads}
 	listed := 1
 	var counted []listedHost
 	listsAll := t.listsAll(len(hosts))
+
 	for nth, h := range worstFirst(hosts, items) {
 		for i, row := range t.rowsOf(h.hostState) {
 			if i == 0 && h.open != "" {
@@ -180,26 +189,31 @@ func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List
 			}
 			v.Table = append(v.Table, append(row, make([]string, len(heads)-len(row))...))
 		}
+
 		if listsAll || h.rank <= rareItems && nth < maxOddHosts {
 			listed = len(v.Table)
 		} else {
 			counted = append(counted, h)
 		}
 	}
+
 	if listed > 1 {
 		v.Report = prose.Table(v.Table[:listed])
 	}
 	if len(counted) == 0 {
 		return
 	}
+
 	if listed > 1 || counted[0].rank != healthy { // Otherwise the summary has said it all.
 		v.Report += countHosts(counted)
 	}
+
 	if t.listAll || counted[0].rank <= rareItems {
 		v.Sheet = prose.Table(v.Table)
 		v.Report += "The file has each host.\n"
 		return
 	}
+
 	v.Abridged = new(v.Report)
 	v.Report = prose.Table(v.Table)
 }
@@ -217,14 +231,18 @@ func countHosts(hosts []listedHost) (text string) {
 		case h.rank != commonItems, count[kind] == 0 && len(kinds) >= maxNamedHosts:
 			kind = various
 		}
+
 		if count[kind] == 0 {
 			kinds = append(kinds, kind)
 		}
+
 		count[kind]++
 	}
+
 	for _, kind := range kinds {
 		text += prose.Count(count[kind], "other host") + ": " + kind + "\n"
 	}
+
 	return text
 }
 

@@ -33,6 +33,7 @@ func judgeHostList(r model.Request, c model.Cluster, _ model.Plan, rs model.Resu
 		}
 		return [][]string{{h.name, strings.Join(node.Roles, " "), state}}
 	}
+
 	return judgeHosts(c, rs, hostTable{heads: []string{"HOST", "ROLES", "CHECKS"}, rowsOf: rowsOf, listAll: r.Has(flagAllHosts),
 		hasRoles: true})
 }

@@ -36,16 +36,20 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 		case row.Icon == model.IconWarn:
 			warned++
 		}
+
 		isOdd := h.rank <= rareItems || h.isOdd()
 		if !listsAll && (!isOdd || len(rows) >= maxOddHosts) {
 			counted = append(counted, row)
 			continue
 		}
+
 		if node, _ := c.Node(h.name); t.hasRoles && len(node.Roles) > 0 {
 			row.Text = "(" + strings.Join(node.Roles, ", ") + ") " + row.Text
 		}
+
 		rows = append(rows, row)
 	}
+
 	headline := allWell
 	switch {
 	case needy > 0:
@@ -57,6 +61,7 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 	case warned > 0:
 		headline = allRun(c) + ", but there is a warning on " + prose.Count(warned, "host") + "."
 	}
+
 	first := model.Line{Text: headline}
 	if why := needOf(items).Why; why != "" && needy+busy == 0 { // A broken host comes before any update.
 		first = model.Line{Icon: model.IconWarn, Text: allRun(c) + ", but the updates need you: " + why + "."}
@@ -64,6 +69,7 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 	if rows = append(rows, countRows(counted)...); !listsAll && len(rows) == 1 && rows[0].Icon == model.IconGood {
 		rows = nil // The row would repeat the headline.
 	}
+
 	return slices.Concat([]model.Line{first}, rows, notesOnHosts(items))
 }
 
@@ -96,20 +102,24 @@ func countRows(rows []model.Line) (kinds []model.Line) {
 		if !slices.Contains(kinds, row) && len(kinds) >= maxNamedHosts && !isGood(row) {
 			row = model.Line{Icon: row.Icon, Text: "something else"}
 		}
+
 		i := slices.Index(kinds, row)
 		if i < 0 {
 			i = len(kinds)
 			kinds = append(kinds, row)
 			counts = append(counts, 0)
 		}
+
 		counts[i]++
 	}
+
 	for i := range kinds {
 		kinds[i].Head = prose.Count(counts[i], "host")
 		if counts[i] > 1 {
 			kinds[i].Head = "each of " + kinds[i].Head
 		}
 	}
+
 	return kinds
 }
 
@@ -120,21 +130,25 @@ func (h listedHost) row(c model.Cluster) model.Line {
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.AtWork }); i >= 0 && (h.rebooting || !h.silent) {
 		return model.Line{Icon: model.IconBusy, Head: h.name, Text: statements[i].Label + " (" + string(statements[i].Do) + ")"}
 	}
+
 	row.Text = h.outage(statements)
 	if row.Text == "" {
 		row.Icon = model.IconWarn
 		row.Text = h.whyUnknown()
 	}
+
 	if _, isDrained := h.item(machine.Drained); isDrained && row.Text == "" {
 		row.Text = h.works(c) + ", but is still drained"
 	} else if isDrained {
 		row.Text += "; still drained"
 	}
+
 	remarks := h.unread // The list of problems adds the disks and the failed units.
 	if row.Text != "" {
 		row.Text = strings.Join(append([]string{row.Text}, remarks...), "; ")
 		return row
 	}
+
 	var needs []string
 	for _, s := range h.items.Unplanned().Statements() {
 		switch reboot, _ := h.item(machine.NeedsReboot); {
@@ -144,6 +158,7 @@ func (h listedHost) row(c model.Cluster) model.Line {
 			needs = append(needs, s.Label)
 		}
 	}
+
 	needs = slices.Concat(needs[:min(len(needs), maxSmallNeed)], remarks)
 	if len(needs) == 0 {
 		clauses := []string{h.works(c)}
@@ -154,6 +169,7 @@ func (h listedHost) row(c model.Cluster) model.Line {
 		}
 		return model.Line{Icon: model.IconGood, Head: h.name, Text: strings.Join(clauses, "; ")}
 	}
+
 	_, isLeftOut := h.item(machine.LeftOut)
 	_, hasLeak := h.item(machine.LeakingPin)
 	needsYou := isLeftOut || hasLeak || len(h.items.Hazardous().Items) > 0
@@ -182,6 +198,7 @@ func (h listedHost) outage(statements []openitem.Statement) string {
 	if update, found := h.item(machine.Suspect); found && !update.Undone && h.rank == outOfService {
 		afterUpdate = " after the update of " + prose.Written(update.Since)
 	}
+
 	cause := printed.Printable(h.cause, maxCause)
 	failsCheck := fmt.Sprintf("fails the check %q", h.failed)
 	i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Kind == machine.FailedService })
@@ -195,6 +212,7 @@ func (h listedHost) outage(statements []openitem.Statement) string {
 	case h.failed != "":
 		return failsCheck + afterUpdate + ": " + cause
 	}
+
 	return ""
 }
 
@@ -215,6 +233,7 @@ func (h listedHost) whyUnknown() string {
 		}
 		return what + " " + statewords.Of(change.RunState).Halfway + " here at " + prose.Written(change.Since)
 	}
+
 	return ""
 }
 
@@ -226,12 +245,14 @@ func notesOnHosts(items openitem.List) (notes []model.Line) {
 			held = append(held, item.BySource()...)
 		}
 	}
+
 	if held = prose.Unique(held); len(held) > 1 {
 		held = prose.Unique(machine.PackagesOf(held))
 	}
 	if len(held) > 0 {
 		notes = append(notes, model.Line{Text: "Updates that are held back: " + prose.UpToThree(held) + "."})
 	}
+
 	return append(notes, notesOf(items.Where(func(item machine.ShownItem) bool { return item.Node == "" && item.Kind != machine.Suspect }))...)
 }
 
@@ -245,6 +266,7 @@ func notesOf(items openitem.List) (notes []model.Line) {
 		}
 		notes = append(notes, note)
 	}
+
 	if more := len(statements) - len(notes); more > 0 {
 		notes = append(notes, model.Line{Text: "There " + prose.IsOrAre(more) + " " + prose.Count(more, "more thing") + " to do."})
 	}

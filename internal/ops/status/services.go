@@ -38,6 +38,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	if !roll.Compares(c) {
 		return g
 	}
+
 	look := roll.ObservationIn(answer)
 	ignore := roll.RulesOf(c).Ignore
 	g.disks = look.Disks
@@ -51,6 +52,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 		}
 		return g
 	}
+
 	seen := look.Services().Excusing(func(s baseline.Site) bool { return mayBeOwnWork(c, answer.Node, s) })
 	now := c.History.Services[answer.Node].After(seen, answer.Began)
 	g.services = &seen
@@ -62,20 +64,24 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	case slices.Contains(gaps, baseline.DockerFails):
 		g.unread = append(g.unread, "the containers couldn't be read")
 	}
+
 	if slices.Contains(look.GapsFor(ignore), baseline.NoSites) {
 		g.lacksSites = len(now.Sites) > 0
 	}
+
 	for _, unit := range seen.Failed {
 		// Hosts keep many containers that have ended long ago.
 		if !slices.Contains(now.Failed, unit) && !ignore.HasUnit(unit) && !baseline.IsContainer(unit) {
 			g.failedUnits = append(g.failedUnits, printed.Printable(baseline.Short(unit), 60))
 		}
 	}
+
 	for _, unit := range now.Boots.Missing {
 		if !ignore.HasUnit(unit) {
 			g.missing = append(g.missing, baseline.Short(unit))
 		}
 	}
+
 	return g
 }
 
@@ -114,6 +120,7 @@ func whyServicesAreUnknown(hosts []hostState) (clause string, check model.Typed)
 			noSites = append(noSites, h.name)
 		}
 	}
+
 	switch {
 	case len(noSystemd) > 0:
 		return "the services of " + prose.NameOrCount(noSystemd, "host") + " couldn't be read", "systemctl status"
@@ -122,5 +129,6 @@ func whyServicesAreUnknown(hosts []hostState) (clause string, check model.Typed)
 	case len(noSites) > 0:
 		return "the sites of " + prose.NameOrCount(noSites, "host") + " couldn't be asked", "sudo perl -v"
 	}
+
 	return "", ""
 }

@@ -49,6 +49,7 @@ func (h hostState) details() (rows []model.Line) {
 			rows = append(rows, model.Line{Head: head, Text: prose.JoinAll(names)})
 		}
 	}
+
 	var services, sites, disks []string
 	if h.services != nil {
 		for _, unit := range prose.Unique(slices.Concat(h.services.Listening, h.services.Running)) { // Those with a port matter most.
@@ -58,9 +59,11 @@ func (h hostState) details() (rows []model.Line) {
 			sites = append(sites, baseline.Plain(baseline.Sites{site}.Names()[0]))
 		}
 	}
+
 	for _, d := range h.disks {
 		disks = append(disks, fmt.Sprintf("%s is %d %% full", d.Point, d.Percent))
 	}
+
 	add("Running", services)
 	add("Answering", prose.Unique(sites))
 	add("Disks", disks)

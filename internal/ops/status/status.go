@@ -109,10 +109,12 @@ func missingInStatus(p model.Plan, rs model.Results, status kato.Status, roles b
 		// A plan for a single node doesn't list the nodes.
 		return nil
 	}
+
 	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
 	if err != nil {
 		return fmt.Errorf("alsbot couldn't check whether these are all nodes: %w", err)
 	}
+
 	absent, missing := status.Lacks(nodes)
 	switch {
 	case len(absent) > 0:
@@ -120,6 +122,7 @@ func missingInStatus(p model.Plan, rs model.Results, status kato.Status, roles b
 	case len(missing) > 0 && roles:
 		return errors.New("kato's status doesn't show roles that are in its list of nodes: " + prose.List(missing))
 	}
+
 	return nil
 }
 

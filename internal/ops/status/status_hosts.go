@@ -44,11 +44,13 @@ func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Pl
 	if err != nil {
 		return p, err
 	}
+
 	for _, host := range chosen.NodeNames() {
 		contact := probe.Contact(host)
 		if roll.Compares(c) { // One session proves the contact, and reads the services.
 			contact.Argv = baseline.GlanceCommand(append(roll.AllSites(c, host), c.History.Services[host].Boots.Subjects()...)...)
 		}
+
 		p.Steps = append(p.Steps, contact)
 		for _, t := range c.Roll.Healthy {
 			if s, applies := roll.OwnCheck(c, healthID(t), t, host); applies {
@@ -57,6 +59,7 @@ func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Pl
 			}
 		}
 	}
+
 	return p, nil
 }
 
@@ -90,12 +93,14 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 		h.rows = [][]string{{host, checkContact, "unreachable"}}
 		return h
 	}
+
 	h.glance = readGlance(c, answer)
 	for _, t := range c.Roll.Healthy {
 		check, applies := roll.OwnCheck(c, healthID(t), t, host)
 		if !applies {
 			continue
 		}
+
 		res, _ := byNode[check.Node].Find(check.Key, check.Node)
 		state := model.CheckPassed
 		if f, bad := failure.Why(res, failure.ExpectationOf(model.Step{Expect: &t.Expect})); bad {
@@ -107,8 +112,10 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 			h.cause = cmp.Or(h.cause, f.Reason)
 			h.failsOtherwise = h.failsOtherwise || !slices.Contains(h.failures.Subjects, service)
 		}
+
 		h.rows = append(h.rows, []string{host, t.Name, state})
 	}
+
 	if h.rows == nil {
 		h.rows = [][]string{{host, checkContact, model.CheckPassed}}
 	}
@@ -238,6 +245,7 @@ func hostsSentence(c model.Cluster, bad []hostState) string {
 	case checked:
 		return fmt.Sprintf("All %d hosts are healthy.", all)
 	}
+
 	return fmt.Sprintf("All %d hosts answer.", all)
 }
 
@@ -249,6 +257,7 @@ func problemsSentence(bad []hostState) string {
 		checks = append(checks, h.failed)
 		hosts[h.failed] = append(hosts[h.failed], h.name)
 	}
+
 	for _, check := range prose.Unique(checks) {
 		switch names := hosts[check]; {
 		// A host that has a problem without a failed check is one that gave no answer.
@@ -260,5 +269,6 @@ func problemsSentence(bad []hostState) string {
 			clauses = append(clauses, fmt.Sprintf("%s fail the check %q", prose.UpToThree(names), check))
 		}
 	}
+
 	return strings.Join(clauses, ", and ") + "."
 }

@@ -91,9 +91,11 @@ func storageWords(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 		return nil, model.Refuse(model.Advise("Choose another directory, such as /mnt/data."),
 			"%s is part of the node's operating system (%s)", to, s)
 	}
+
 	ip, err := r.NamedNode(c)
 	node, _ := c.Node(ip)
 	probe, _ := rs.Find(volumeMounted.Key, c.StepNode(ip))
+
 	// Each kind of data on the node gets a directory, unless the mount point itself is named after one kind.
 	var directories []string
 	for _, what := range []string{"services", "droplets", "containers"} {
@@ -105,6 +107,7 @@ func storageWords(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 			directories = append(directories, what)
 		}
 	}
+
 	return model.Placeholders{"{NODE}": {ip}, "{DEVICE}": {device}, "{MOUNT}": {to}, "{HOLDS}": {model.KeyValues(probe.Output)["device"]},
 		"{DIRECTORIES}": {strings.Join(directories, " ")}}, err
 }

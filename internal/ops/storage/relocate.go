@@ -115,12 +115,14 @@ func dataNode(r model.Request, c model.Cluster) (string, error) {
 		return "", model.Refuse(model.Advise("Choose a mounted directory, e.g. /mnt/data."), "%s is part of the node's operating system (%s)",
 			r.Arg(0), s)
 	}
+
 	var have []string
 	for _, n := range c.Nodes {
 		if slices.ContainsFunc(dataRoles[r.Operation], func(role string) bool { return slices.Contains(n.Roles, role) }) {
 			have = append(have, n.IP)
 		}
 	}
+
 	what := strings.TrimPrefix(r.Operation, "relocate ")
 	switch ip := r.Flag(model.FlagNode); {
 	case ip != "" && len(have) > 0 && !slices.Contains(have, ip):
@@ -132,6 +134,7 @@ func dataNode(r model.Request, c model.Cluster) (string, error) {
 	case len(have) == 0:
 		return "", model.Refuse(model.Advise("Name the node with --node IP."), "alsbot knows no node that holds %s", what)
 	}
+
 	return "", model.Refuse(model.AskForNode(r, have), "%d nodes hold %s", len(have), what)
 }
 
@@ -142,14 +145,17 @@ func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 	if err != nil {
 		return p, err
 	}
+
 	what := strings.TrimPrefix(r.Operation, "relocate ")
 	probed, _ := rs.Of(probePlace, "")
 	seen := model.KeyValues(probed.Output)
 	to := r.Arg(0)
+
 	// PATH has a subdirectory that is named after the data, so the data goes there.
 	if seen["inside"] == "yes" {
 		to = path.Join(to, what)
 	}
+
 	source := readMeasure(rs, probeData)
 	p.Findings = append(placeFindings(probed, seen, to, what, c.Command("quota", "enable", to, "--node", ip)),
 		freeSpaceFindings(seen, source, to, what)...)
@@ -157,21 +163,25 @@ func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
 		p.Findings.Add(model.FindingOf(model.Warn, err))
 	}
+
 	all := c.RolesOnNodes([]string{ip}, status)
 	if len(all) == 0 {
 		p.Findings.Stop("alsbot doesn't know which roles "+model.NodeName(ip)+" has, and all of them would stop",
 			model.Advise("To check, type %s and %s.", c.Command("nodes"), c.Command("status")))
 		return p, nil
 	}
+
 	pairs, stop, start := stopAndStart(c, all, status)
 	if what == "droplets" && len(c.NodesWith("controller")) > 1 {
 		p.Findings.Warn("several controllers share the droplets: this moves them for all",
 			model.Advise("Check that every controller sees the new place."))
 	}
+
 	node := c.StepNode(ip)
 	p.Facts = append([]model.Fact{{Key: "node", Name: "node", Value: model.NodeName(ip)}, {Key: "from", Name: "from", Value: what},
 		{Key: "to", Name: "to", Value: to + " on " + printed.QuotedName(seen["mount"], 100)}}, pausedFacts(all, pairs)...)
@@ -184,6 +194,7 @@ func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 	if len(pairs) > 0 {
 		p.Steps = append(p.Steps, stepStartNode.Step(node, start).AsCleanup())
 	}
+
 	p.Verify = []model.Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, precheck.DataDirs(what)...),
 		probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
@@ -191,6 +202,7 @@ func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 	if source.known {
 		p.Note(model.SubjectBytes, strconv.FormatInt(source.bytes, 10))
 	}
+
 	p.Notes = append(p.DurationNote(c), sizeNotes(source, seen["free"])...)
 	return p, nil
 }
@@ -238,6 +250,7 @@ func checkRolesStopped(c model.Cluster, p model.Plan, after model.Step, rs model
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
 	}
+
 	// The error is ignored, because kato may not answer while the core's roles are stopped.
 	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
 	pairs := p.Roles
@@ -245,6 +258,7 @@ func checkRolesStopped(c model.Cluster, p model.Plan, after model.Step, rs model
 	if len(pairs) > 0 {
 		pairs = c.RolesOnNodes([]string{pairs[0].Node}, status)
 	}
+
 	st := judge.StopStateOf(status, pairs)
 	if left := slices.Concat(st.Running, st.Moving); len(left) > 0 {
 		return "not stopped: " + prose.List(left), len(st.Running) == 0
@@ -259,6 +273,7 @@ func placeFindings(probe model.Result, seen map[string]string, path, what string
 		out = append(out, model.Finding{Level: l, Text: fmt.Sprintf(format, args...), Fix: fix, Nodes: []string{probe.Node}})
 	}
 	who := model.NodeName(probe.Node)
+
 	switch seen["state"] {
 	case "missing":
 		add(model.Stop, model.Advise("Mount the filesystem and make the directory first."), "there is no directory %s on %s", path, who)
@@ -270,11 +285,13 @@ func placeFindings(probe model.Result, seen map[string]string, path, what string
 		add(model.Stop, model.Advise("Try again."), "%s on %s couldn't be checked", path, who)
 		return out
 	}
+
 	if s, own := precheck.SystemDir(seen["real"]); own {
 		add(model.Stop, model.Advise("Choose a mounted directory."), "%s is %s, which is part of the node's operating system (%s)", path,
 			printed.QuotedName(seen["real"], 200), s)
 		out[len(out)-1].Fix.Reword = true
 	}
+
 	if seen["state"] == "readonly" {
 		add(model.Stop, model.Advise("Let the system user write there, or mount it for writing."), "%s on %s isn't writable", path, who)
 	}
@@ -287,11 +304,13 @@ func placeFindings(probe model.Result, seen map[string]string, path, what string
 	if seen["mount"] == "/" {
 		add(model.Warn, model.Advise("Mount the filesystem first, or the move gains nothing."), "%s is on the node's root filesystem", path)
 	}
+
 	if seen["fstab"] == "no" {
 		add(model.Stop, model.Advise("Add it to /etc/fstab on the node first."),
 			"/etc/fstab doesn't mount %s after a reboot: the %s would be missing then",
 			printed.QuotedName(seen["mount"], 100), what)
 	}
+
 	if seen["quotas"] != "on" {
 		add(model.Warn, model.Advise("To turn them on, type %s.", quotas),
 			"quotas are off for the filesystem of %s, so nothing limits disk use", path)
@@ -299,5 +318,6 @@ func placeFindings(probe model.Result, seen map[string]string, path, what string
 	if what == "services" && strings.HasPrefix(seen["type"], "nfs") {
 		add(model.Warn, model.Advise("Use block storage or SSHFS."), "%s is on NFS, which the filesystem service must not use", path)
 	}
+
 	return out
 }

@@ -88,6 +88,7 @@ func freeSpaceFindings(seen map[string]string, source measure, path, what string
 		return []model.Finding{{Level: model.Warn, Key: "free-space", Volatile: true,
 			Text: fmt.Sprintf("space is tight: the %s take up %s, and %s has %s free", what, prose.Size(source.bytes), path, prose.Size(free))}}
 	}
+
 	return nil
 }
 
@@ -120,9 +121,11 @@ func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Re
 	if !after.known {
 		after = there
 	}
+
 	facts[state.Subject{Kind: factPlace}] = after.fact(printed.QuotedName(after.real, 200))
 	devices := []string{printed.QuotedName(cmp.Or(after.device, there.device), 200), printed.QuotedName(there.device, 200)}
 	facts[state.Subject{Kind: factDevice}] = there.fact(strings.Join(prose.Unique(devices), ", then "))
+
 	// The old place should link to the new one. If it was only emptied, the run is unconfirmed instead of failed.
 	link := state.Desired{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, MissIsUnconfirmed: old.entries == 0 && before.entries > 0}
 	facts[link.Subject] = old.fact(old.String())
@@ -132,6 +135,7 @@ func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Re
 	case old.known && old.real == there.real:
 		facts[link.Subject] = state.Fact{Value: linksThere}
 	}
+
 	desired := append(desiredAtDestination(before, after, facts), link)
 	return judge.Wording{Done: "The data has moved", Again: findTheData, Facts: facts, Desired: desired}
 }
@@ -143,15 +147,18 @@ func desiredAtDestination(before, after measure, facts state.State) (desired []s
 		facts[subject] = after.fact(fmt.Sprintf("%d %s", is, unit))
 		desired = append(desired, state.Desired{Subject: subject, Relation: state.AtLeast, Value: fmt.Sprintf("%d %s", was, unit)})
 	}
+
 	want("entries", int64(before.entries), int64(after.entries))
 	// Missing entries explain the failure. Don't report the missing files and bytes as well.
 	if after.known && after.entries < before.entries {
 		return desired
 	}
+
 	if !before.known || before.partly || after.partly {
 		facts[state.Subject{Kind: judge.SubjectArrived}] = state.Fact{Unread: "alsbot couldn't measure everything"}
 		return append(desired, state.Desired{Subject: state.Subject{Kind: judge.SubjectArrived}, Value: "all"})
 	}
+
 	want("files", int64(before.files), int64(after.files))
 	want("bytes", before.length, after.length)
 	// The same files take more or less space on another filesystem.

@@ -47,28 +47,33 @@ func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error
 	if err := c.RequireListedNode(node); err != nil {
 		return p, err
 	}
+
 	name := model.NodeName(node)
 	// Somebody may have drained the node without alsbot, so the sentence is about what alsbot has done.
 	if !c.History.Machines[c.StepNode(node)].Has(machine.Drained) {
 		p.Nothing = "no run has left " + name + " drained"
 		return p, nil
 	}
+
 	if f, elsewhere := roll.DrainedElsewhere(c, node); elsewhere && !roll.CanUndrain(c, node) {
 		f.Level = model.Stop
 		p.Findings.Add(f)
 		return p, nil
 	}
+
 	if f, unhealthy := roll.Unhealthy(c, node, rs); unhealthy {
 		f.Text += ". It stays drained"
 		f.Fix = f.Fix.Or(model.Advise("Repair %s first.", name)).And(model.Advise("Then type %s.", c.Command("undrain", node)))
 		p.Findings.Add(f)
 		return p, nil
 	}
+
 	roll.PlanReturn(&p, c, node)
 	p.Brief = model.Brief{What: name, Risk: name + " passes its checks, and gets requests again."}
 	for _, s := range unfinished(c, node) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "undrain-unfinished", Volatile: true, Text: s.Text, Fix: s.Advice})
 	}
+
 	return p, nil
 }
 
@@ -85,12 +90,15 @@ func judge(r model.Request, c model.Cluster, p model.Plan, rs model.Results) mod
 	if _, stopped := roll.StoppedAt(p, rs); stopped {
 		return roll.Conclude(model.Verdict{}, c, p, rs)
 	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Account: model.VerdictContent{Result: model.NodeName(node) + " is back in service"}}
 	if f, elsewhere := roll.DrainedElsewhere(c, node); elsewhere {
 		v.AddRemark(f.Text, f.Fix)
 	}
+
 	for _, s := range unfinished(c, node) {
 		v.AddRemark(s.Sentence(), s.Advice)
 	}
+
 	return v.WithSummary()
 }

@@ -22,28 +22,34 @@ func desiredAfterUpgrade(r model.Request, nodes []string, before state.State, ro
 			were = append(were, v)
 		}
 	}
+
 	slices.SortFunc(were, func(a, b string) int {
 		order, _ := state.Compare(a, b)
 		return order
 	})
+
 	if len(were) > 0 {
 		want.Value = were[0]
 	}
+
 	if r.Has("rollback") {
 		want.Relation = state.Below
 		want.Value = strings.Join(were[max(0, len(were)-1):], "")
 	}
+
 	to := judge.WithNumbering(r.Flag("version"))
 	sameNumbering := want.Value == "" || strings.HasPrefix(to, "ALS") == strings.HasPrefix(want.Value, "ALS")
 	if to != "" && sameNumbering {
 		want.Relation = state.Within
 		want.Value = to
 	}
+
 	var desired []state.Desired
 	for _, ip := range nodes {
 		want.Subject = state.Subject{Kind: judge.SubjectVersion, Node: ip}
 		desired = append(desired, want)
 	}
+
 	desired = append(desired, judge.DesiredRoles(roles, "running")...)
 	// Versions that differ fail the run. An upgrade that kato still shows as in progress fails it only with --resume, and otherwise
 	// leaves it unconfirmed, as do nodes that kato's list lacks.
@@ -51,6 +57,7 @@ func desiredAfterUpgrade(r model.Request, nodes []string, before state.State, ro
 	if r.Operation == "upgrade cluster" {
 		desired = append(desired, judge.DesiredNone(judge.SubjectUnlisted, true))
 	}
+
 	return desired
 }
 

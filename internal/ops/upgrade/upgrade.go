@@ -82,6 +82,7 @@ func upgradeNodes(r model.Request, c model.Cluster) []string {
 		}
 		return []string{c.CoreIP()}
 	}
+
 	rank := func(ip string) int {
 		n, _ := c.Node(ip)
 		for i, role := range []string{"dea", "controller", "router"} {
@@ -89,14 +90,17 @@ func upgradeNodes(r model.Request, c model.Cluster) []string {
 				return i
 			}
 		}
+
 		switch {
 		case ip != c.CoreIP():
 			return 4
 		case c.Generation == model.ALS10:
 			return 3
 		}
+
 		return 5
 	}
+
 	out := c.NodeNames()
 	slices.SortStableFunc(out, func(a, b string) int { return rank(a) - rank(b) })
 	return out
@@ -113,11 +117,13 @@ func upgradeAllowed(r model.Request, c model.Cluster) error {
 		return model.Refuse(model.Advise("Export here, then import into a new cluster. To export, type %s.", c.Command("export", "cluster")),
 			"ALS %s can't be upgraded in place to %s", c.Version, to)
 	}
+
 	if r.Operation == "upgrade node" && !kato.IsIP(upgradeNodes(r, c)[0]) {
 		// Without --node some versions would upgrade the whole cluster.
 		return model.Refuse(model.Advise("Name the node: type %s.", c.Command("upgrade", "node", "--node", "IP")),
 			"kato's list of nodes doesn't have the core's address")
 	}
+
 	return c.RequireNode(r.Flag(model.FlagNode))
 }
 
@@ -147,15 +153,18 @@ func upgradeChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := upgradeAllowed(r, c); err != nil {
 		return nil, err
 	}
+
 	nodes := upgradeNodes(r, c)
 	steps := append([]model.Step{probe.Maintenance(c, probe.MaintenanceID)}, precheck.Probes(c, upgradeNeeds(c, nodes))...)
 	for _, ip := range slices.Concat(nodes, otherNodes(c, nodes)) {
 		steps = append(steps, versionStep(c, probe.VersionID, ip))
 	}
+
 	// Measure all DEAs, because those that aren't upgraded take over the apps of the others.
 	for _, n := range c.NodesWith("dea") {
 		steps = append(steps, precheck.SpaceProbe(c.StepNode(n.IP)))
 	}
+
 	if r.Has("resume") {
 		steps = append(steps, probe.Kato(c, probe.UpgradeID, "node", "upgrade", "--status"))
 	}
@@ -205,6 +214,7 @@ func deaMemoryNotes(c model.Cluster, rs model.Results, nodes []string) []string 
 		}
 		free = append(free, n.IP+" "+words)
 	}
+
 	// No note is needed if no DEA is upgraded. upgradeFindings warns if there is only one DEA.
 	if !empties || len(free) == 1 {
 		return nil
@@ -218,6 +228,7 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	if err := upgradeAllowed(r, c); err != nil {
 		return p, err
 	}
+
 	nodes := upgradeNodes(r, c)
 	precheck.Apply(&p, c, upgradeNeeds(c, nodes), rs)
 	// The error is ignored, because the precondition RolesRun has already reported it.
@@ -227,9 +238,11 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		p.Findings.Stop("no upgrade is in progress, so there is none to resume",
 			model.Advise("To begin one, type %s.", c.Command(r.WithNode(r.Operation)...)).NeedingOtherWords())
 	}
+
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	var versions []string
 	for _, ip := range nodes {
 		v, err := probe.ReadStep(rs, probe.NodeVersionID(probe.VersionID, ip), kato.ReadVersion)
@@ -239,6 +252,7 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		versions = append(versions, ip+" "+v)
 		p.Verify = append(p.Verify, versionStep(c, probe.VersionAfterID, ip))
 	}
+
 	to := r.Flag("version")
 	differs := func(version string) bool { return !strings.HasSuffix(version, " "+to) }
 	if to != "" && !r.Has("resume") && !slices.ContainsFunc(versions, differs) {
@@ -246,9 +260,11 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		p.Nothing = prose.CountIs(len(nodes), "node") + " at " + to + " already"
 		return p, nil
 	}
+
 	for _, ip := range otherNodes(c, nodes) {
 		p.Verify = append(p.Verify, versionStep(c, probe.VersionAfterID, ip))
 	}
+
 	p.Roles = c.RolesOnNodes(nodes, status)
 	p.Facts = []model.Fact{{Key: "upgrade-order", Name: "nodes, in this order", Value: prose.JoinAll(versions)},
 		{Key: "to", Name: "to", Value: targetVersion(r)},
@@ -256,10 +272,12 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	p.Verify = append(p.Verify, probe.Kato(c, probe.RolesAfterID, "status"),
 		probe.Kato(c, probe.UpgradeAfterID, "node", "upgrade", "--status"))
 	p.Steps = []model.Step{stepUpgrade.Step(model.Core, upgradeArgv(r, c, nodes)).WithLimit(12 * time.Hour)}
+
 	// If maintenance mode couldn't be read, the plan now has a finding that says so, and no steps.
 	if !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
 	}
+
 	desired := desiredAfterUpgrade(r, nodes, judge.ReadState(c, rs, judge.ReadingBefore, nil), p.Roles)
 	judge.SetDesiredState(&p, c, rs, "", append(desired, judge.DesiredModes(p)...)...)
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
@@ -278,14 +296,17 @@ func upgradeArgv(r model.Request, c model.Cluster, nodes []string) []string {
 	} else if kato.IsIP(nodes[0]) {
 		argv = append(argv, "--node", nodes[0])
 	}
+
 	if r.Has("version") {
 		argv = append(argv, "--version", r.Flag("version"))
 	}
+
 	for _, f := range []string{"resume", "rollback"} {
 		if r.Has(f) {
 			argv = append(argv, "--"+f)
 		}
 	}
+
 	return append(argv, "--skip-confirmation")
 }
 

@@ -20,6 +20,7 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 	ownPlan := procedure.PlanWithoutHooks(p)
 	ownResults := procedure.ResultsWithoutHooks(rs)
 	v := op.Judge(r, c, ownPlan, ownResults).WithAccount()
+
 	// Only a procedure of the config has a Definition. Its plan doesn't say which roles it restarts.
 	if op.Definition == "" {
 		judge.NoteRestarts(&v, c, ownPlan, ownResults)
@@ -27,10 +28,12 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 	if op.NotRestarted != nil {
 		v.Unturned, v.Untouched = op.NotRestarted(r, c, ownPlan, ownResults, v.Outcome)
 	}
+
 	i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == oldcode.FindingKey })
 	if i >= 0 && v.Outcome == model.Succeeded {
 		v.AddRemark(p.Findings[i].Text, p.Findings[i].Fix) // This run hasn't restarted those roles either.
 	}
+
 	procedure.NoteHooks(&v, p, rs)
 	noteProducedFiles(&v, c, p, rs)
 	for _, f := range p.Findings {
@@ -38,6 +41,7 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 			v.Said = append(v.Said, f.Text)
 		}
 	}
+
 	v = v.WithSummary()
 	v.Account = model.VerdictContent{}
 	if list, err := probe.ReadPatches(c, rs, probe.PatchesAfterID); err == nil {
@@ -45,9 +49,11 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 		v.Data.Patches = judge.CountPatches(list)
 		v.Data.PatchInventory = judge.PatchInventory(list, all)
 	}
+
 	if status, err := probe.ReadStatus(c, rs, probe.RolesAfterID); err == nil && probe.StatusIsComplete(c.Nodes, status) {
 		v.Data.Roles = judge.CountRoles(status)
 	}
+
 	judge.SetReadTimes(&v.Data, rs)
 	if on, err := probe.ReadStep(rs, probe.MaintenanceAfterID, kato.ReadBool); err == nil {
 		v.Data.Maintenance = prose.OnOff(on)

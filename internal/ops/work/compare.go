@@ -20,6 +20,7 @@ func (w Work) Same(other Work) bool {
 	case w.request.Definition != "": // Only its author knows whether the arguments of a procedure matter.
 		return false
 	}
+
 	return slices.Equal(factsWithoutTime(w.plan), factsWithoutTime(other.plan)) && model.SameCommands(w.plan, other.plan)
 }
 

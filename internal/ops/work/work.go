@@ -39,17 +39,20 @@ func Of(r model.Request, c model.Cluster, plan *model.Plan) Work {
 	if plan != nil {
 		w.plan = *plan
 	}
+
 	if w.restoresSource() {
 		into := w.plan.Series[0]
 		w.Machines = []string{into.Node}
 		w.Data = []string{restoredData(r, into)}
 		return w
 	}
+
 	w.Machines = machinesOf(c, r.Flag(model.FlagNode))
 	w.Skipped = machinesOf(c, r.Flag(model.FlagSkip))
 	if len(w.Machines) == 0 {
 		w.Machines = w.usualMachines(c)
 	}
+
 	w.Data = w.named()
 	if isList := len(w.op.Params) > 0 && w.op.Params[0].Many; !isList && len(w.Data) > 0 {
 		w.Data = []string{strings.Join(w.Data, " ")} // The words mean something only together.
@@ -78,6 +81,7 @@ func machinesOf(c model.Cluster, list string) (machines []string) {
 			machines = append(machines, n.Name())
 		}
 	}
+
 	return machines
 }
 
@@ -150,10 +154,12 @@ func (w Work) Extent() string {
 	if w.request.Has(archives.FlagFile) {
 		words = append(words, archives.FlagFile)
 	}
+
 	isProcedure := w.op.Name == ""
 	if isProcedure || len(w.op.Params) > 0 && slices.Contains([]model.ValueKind{model.KindRole, model.KindUnit}, w.op.Params[0].Kind) {
 		words = append(words, w.request.Args...)
 	}
+
 	slices.Sort(words)
 	return strings.Join(words, " ")
 }

@@ -65,11 +65,13 @@ func onlyCorePatched(c model.Cluster, p model.Plan, rs model.Results, _ state.St
 	if err != nil || len(left) == 0 || slices.ContainsFunc(p.Desired, onOne) {
 		return false
 	}
+
 	for _, patch := range left {
 		onlyOnCore := patch.Nodes && !slices.ContainsFunc(patch.InstalledOn, elsewhere) && slices.ContainsFunc(patch.MissingOn, elsewhere)
 		if !onlyOnCore {
 			return false
 		}
 	}
+
 	return true
 }

@@ -26,15 +26,18 @@ func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.
 	if !ok {
 		return nil, true
 	}
+
 	target := patchTarget(r, c)
 	candidates := pendingOn(c, lists.now, target)
 	if r.Operation != opInstallName {
 		candidates = installedOn(lists.all, lists.now, target)
 	}
+
 	// With --like, the patches that an earlier run has installed take the place of a name.
 	if c.Like != nil {
 		return chooseProved(p, c, lists, candidates, target)
 	}
+
 	name := r.Arg(0)
 	if name == "" {
 		if len(candidates) == 0 {
@@ -42,9 +45,11 @@ func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.
 		}
 		return candidates, false
 	}
+
 	if i := slices.IndexFunc(candidates, func(pt kato.Patch) bool { return pt.Name == name }); i >= 0 {
 		return candidates[i : i+1], false
 	}
+
 	explainNotCandidate(p, name, lists, r, c, rs)
 	return nil, true
 }
@@ -57,9 +62,11 @@ func readPatchLists(r model.Request, c model.Cluster, rs model.Results, p *model
 		p.Findings.Add(model.FindingOf(model.Stop, err))
 		return lists, false
 	}
+
 	if m := now.Mismatch(); m != "" {
 		p.Findings.Warn(m+"; alsbot uses the list", model.Advice{})
 	}
+
 	// Not every version of kato lists patches by node.
 	where, _ := probe.ReadPatches(c, rs, probe.PatchNodesID)
 	for _, pt := range where.Pending() {
@@ -67,6 +74,7 @@ func readPatchLists(r model.Request, c model.Cluster, rs model.Results, p *model
 			now.Patches = append(now.Patches, pt)
 		}
 	}
+
 	all, err := locatedPatches(c, rs, probe.AllPatchesID, probe.PatchNodesID)
 	_, waiting := now.Find(r.Arg(0))
 	needsAll := r.Operation != opInstallName || c.Like != nil || r.Arg(0) != "" && !waiting
@@ -74,6 +82,7 @@ func readPatchLists(r model.Request, c model.Cluster, rs model.Results, p *model
 		p.Findings.Add(model.FindingOf(model.Stop, err))
 		return lists, false
 	}
+
 	return patchLists{now: now, all: all}, true
 }
 
@@ -86,6 +95,7 @@ func explainNoPatches(r model.Request, p *model.Plan, c model.Cluster, rs model.
 		state = "installed"
 		elsewhere = installedOn(lists.all, lists.now, "")
 	}
+
 	p.Nothing = "no patch is " + state
 	if target != "" {
 		p.Nothing += " on " + model.NodeName(target)
@@ -135,6 +145,7 @@ func notMissing(c model.Cluster, p kato.Patch, target string, waiting bool) stri
 	case slices.Contains(p.InstalledOn, target):
 		return p.Name + " is installed on " + model.NodeName(target) + " already" + missingWords(p, target)
 	}
+
 	said := p.Name + " is not meant for " + model.NodeName(target)
 	if len(p.Roles) > 0 && !judge.AppliesTo(c, p, target) {
 		said += ", which has none of its roles (" + prose.List(p.Roles) + ")"
@@ -228,6 +239,7 @@ func installedOn(all, now kato.PatchList, target string) []kato.Patch {
 			out = append(out, p)
 		}
 	}
+
 	return out
 }
 
@@ -240,6 +252,7 @@ func affectedRoles(r model.Request, c model.Cluster, s kato.Status, patches []ka
 		if r.Operation != opInstallName {
 			nodes = p.InstalledOn
 		}
+
 		for _, role := range p.Roles {
 			for _, ip := range c.NodesWithRole(s, role) {
 				pair := model.RoleOnNode{Role: role, Node: ip}
@@ -250,12 +263,14 @@ func affectedRoles(r model.Request, c model.Cluster, s kato.Status, patches []ka
 			}
 		}
 	}
+
 	slices.SortFunc(out, func(a, b model.RoleOnNode) int {
 		if n := strings.Compare(a.Role, b.Role); n != 0 {
 			return n
 		}
 		return kato.ByIP(a.Node, b.Node)
 	})
+
 	return out
 }
 
@@ -265,12 +280,14 @@ func patchedNodes(c model.Cluster, patches []kato.Patch, target string, installe
 	if target != "" {
 		return model.NodeName(target)
 	}
+
 	var out []string
 	for _, p := range patches {
 		nodes := p.MissingOn
 		if installed {
 			nodes = p.InstalledOn
 		}
+
 		if !p.Nodes {
 			nodes = nil
 			for _, role := range p.Roles {
@@ -279,8 +296,10 @@ func patchedNodes(c model.Cluster, patches []kato.Patch, target string, installe
 				}
 			}
 		}
+
 		out = append(out, nodes...)
 	}
+
 	slices.SortFunc(out, kato.ByIP)
 	out = slices.Compact(out)
 	if len(out) == 0 {

@@ -68,10 +68,12 @@ func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		p.Steps = nil
 		return p, nil
 	}
+
 	i := slices.IndexFunc(p.Roles, func(on model.RoleOnNode) bool {
 		n, _ := c.Node(on.Node)
 		return slices.Contains(n.Roles, "dea") && c.StepNode(on.Node) != model.Core
 	})
+
 	leaveOut := model.Advise("Leave out --first.")
 	switch {
 	case r.Has(model.FlagNode) || r.Has(probe.FlagOnlyThis) || r.Has(probe.FlagNoRestart):
@@ -79,11 +81,13 @@ func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	case i < 0 || len(model.NodesOf(p.Roles)) < 2:
 		return p, model.Refuse(leaveOut, "no DEA can go first: this restarts %s", prose.TextOrNone(model.RoleWords(p.Roles)))
 	}
+
 	n, err := instances(c, rs)
 	if err != nil {
 		p.Findings.Add(model.Finding{Level: model.Stop, Text: err.Error(), Nodes: model.Cluster{Nodes: c.NodesWith("dea")}.NodeNames(),
 			Fix: model.Advise("Let the login user run %s there, or leave out --first.", model.Typed("sudo -n docker ps"))})
 	}
+
 	p.Note(factInstances, strconv.Itoa(n))
 	dea := p.Roles[i].Node
 	// Every version of kato can patch the node on which it runs.
@@ -92,9 +96,11 @@ func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	for _, s := range patchSteps(stepFirst, dea, r, c, p, pendingOn(c, kato.PatchList{Patches: patches}, dea)) {
 		steps = append(steps, roll.Bare(dea, s))
 	}
+
 	for _, s := range p.Steps { // kato itself goes through the other nodes, so they share one turn.
 		steps = append(steps, roll.Bare("the other nodes", s))
 	}
+
 	p.Steps = steps
 	p.Facts = append(p.Facts, model.Fact{Key: impact.FactFirstDEA, Name: "first", Value: dea})
 	p.Between = slices.Concat(instanceProbes(c), patchNodesProbe(c, probe.PatchNodesAfterID),
@@ -110,11 +116,13 @@ func checkFirstDEA(c model.Cluster, p model.Plan, after model.Step, rs model.Res
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
 	}
+
 	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
 	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
 		return on.Node != after.Node
 	}))
 	desired := desiredAfterPatch(model.Request{}, p.PatchNames(), after.Node, nil)
+
 	// Only the present state counts: there is no earlier state to compare with, and no step has failed.
 	missing := state.Judge(nil, judge.ReadState(c, rs, judge.ReadingAfter, desired), desired, false)
 	had, _ := strconv.Atoi(p.Noted(factInstances))
@@ -129,6 +137,7 @@ func checkFirstDEA(c model.Cluster, p model.Plan, after model.Step, rs model.Res
 	case has < had:
 		return fmt.Sprintf("only %d of %d instances of apps are back", has, had), true
 	}
+
 	return "", false
 }
 
@@ -146,6 +155,7 @@ func haltedAtFirst(end *judge.Wording, c model.Cluster, p model.Plan, rs model.R
 	if !stopped {
 		return
 	}
+
 	end.Halted = "Stopped at the first DEA, " + first.Node
 	end.Touched = "The other nodes weren't touched"
 	// The roles of the untouched nodes are no part of the failure, so their misses are moot.
@@ -154,6 +164,7 @@ func haltedAtFirst(end *judge.Wording, c model.Cluster, p model.Plan, rs model.R
 			end.Moot = append(end.Moot, on.Subject())
 		}
 	}
+
 	logs := probe.LogsCommand(c, model.RoleOnNode{Role: "dea", Node: first.Node})
 	there := judge.ReadState(c, rs, judge.ReadingAfter, desiredAfterPatch(model.Request{}, p.PatchNames(), first.Node, nil))
 	var back []model.Typed
@@ -162,6 +173,7 @@ func haltedAtFirst(end *judge.Wording, c model.Cluster, p model.Plan, rs model.R
 			back = append(back, c.Command(opRevertName, name, "--node", first.Node))
 		}
 	}
+
 	end.Again = model.Advise("To go back, type %s. To see why, type %s.", back, logs).WithOffers(append(back, logs)...)
 	switch {
 	case len(back) == 0:
@@ -190,5 +202,6 @@ func unhealthyPatchedDEA(c model.Cluster, rs model.Results, patches []kato.Patch
 			}
 		}
 	}
+
 	return model.Finding{}, false
 }

@@ -26,9 +26,11 @@ func desiredAfterPatch(r model.Request, names []string, node string, pairs []mod
 	if r.Operation == opRevertName || r.Operation == opResetName {
 		value = judge.PatchMissing
 	}
+
 	for _, name := range names {
 		desired = append(desired, state.Desired{Subject: judge.PatchOn(name, node), Value: value})
 	}
+
 	switch r.Operation {
 	// The list of patches can't prove a reinstall: it is the same before and after.
 	case opReinstallName:
@@ -41,12 +43,14 @@ func desiredAfterPatch(r model.Request, names []string, node string, pairs []mod
 			desired = append(desired, state.Desired{Subject: state.Subject{Kind: factRecord}})
 		}
 	}
+
 	if r.Operation == opResetName || r.Has(probe.FlagNoRestart) || len(pairs) == 0 {
 		return desired
 	}
 	if r.Operation != opReinstallName {
 		desired = append(desired, state.Desired{Subject: judge.RestartOf(""), Value: probe.CommandDone})
 	}
+
 	return append(desired, judge.DesiredRoles(pairs, "running")...)
 }
 
@@ -69,12 +73,14 @@ func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	if r.Operation == opReinstallName && said.Value != probe.CommandFailed { // The list is the same before and after a reinstall.
 		said = seen.Fact(said)
 	}
+
 	end := judge.Wording{Done: patchDone[r.Operation] + ": " + prose.List(p.PatchNames()), Facts: patchesByRecord(p, said, seen, now)}
 	end.Facts[state.Subject{Kind: r.Operation}] = said
 	end.Facts[judge.RestartOf("")] = patchRestart(seen, said)
 	if r.Operation == opInstallName {
 		end.Undo = undoInstall(c, p)
 	}
+
 	end.Besides = unplannedPatches(c, p, rs, now)
 	end.Desired = desiredCompleteLists(p.Before, now)
 	now = judge.WithFacts(now, end.Facts)
@@ -83,6 +89,7 @@ func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		end.Moot = []state.Subject{judge.RestartOf("")}
 		end.Touched = partialResult(p, missing, seen)
 	}
+
 	haltedAtFirst(&end, c, p, rs)
 	if !r.Has(probe.FlagNoRestart) {
 		end.More = " No role had to restart."
@@ -92,6 +99,7 @@ func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		remarkOnOmitted(&end, p)
 		return end
 	}
+
 	restarted := probe.RestartedRoles(c, p, rs, nil)
 	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool { return slices.Contains(restarted, on) })
 	end.More = " No role restarted."
@@ -99,6 +107,7 @@ func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		end.More = " Still running the old code: " + model.RoleWords(old) + "."
 		end.Next = model.Offer("To load the new code, type %s.", c.RoleCommands("restart", old)...)
 	}
+
 	remarkOnOmitted(&end, p)
 	return end
 }
@@ -137,6 +146,7 @@ func patchesByRecord(p model.Plan, said state.Fact, seen probe.Restarts, now sta
 			facts[w.Subject] = state.Fact{Value: opposite}
 		}
 	}
+
 	return facts
 }
 
@@ -148,9 +158,11 @@ func partialResult(p model.Plan, missing []state.Miss, seen probe.Restarts) (sai
 	if len(others) > 0 {
 		said = patchDone[p.Operation] + ": " + prose.UpToThree(others) + ". "
 	}
+
 	if restarted := slices.Concat(seen.Renewed, seen.Partly); len(restarted) > 0 {
 		return said + "Restarted: " + model.RoleWords(restarted)
 	}
+
 	// That nothing restarted is certain only if the processes of every role were seen.
 	if len(seen.Same) > 0 && len(seen.Unseen) == 0 {
 		return said + "Nothing was restarted"
@@ -181,6 +193,7 @@ func unplannedPatches(c model.Cluster, p model.Plan, rs model.Results, now state
 	if p.Operation == opInstallName {
 		names = append(names, newlyInstalled(c, p, rs, now)...)
 	}
+
 	for _, name := range prose.Unique(names) {
 		on := judge.PatchOn(name, "")
 		was, is := p.Before[on].Value, now[on].Value
@@ -189,6 +202,7 @@ func unplannedPatches(c model.Cluster, p model.Plan, rs model.Results, now state
 			changes = append(changes, state.Change{Subject: on, Before: cmp.Or(was, "not in the plan"), After: cmp.Or(is, judge.PatchInstalled)})
 		}
 	}
+
 	return changes
 }
 
@@ -202,6 +216,7 @@ func newlyInstalled(c model.Cluster, p model.Plan, rs model.Results, now state.S
 			return waits || !waitingRead || p.Before[judge.PatchOn(name, "")].Value == judge.PatchInstalled
 		})
 	}
+
 	return slices.DeleteFunc(patchesOf(now), func(name string) bool {
 		_, known := p.Before[judge.PatchOn(name, "")]
 		// A patch counts as new only if the list of all patches was read before the run too.
@@ -238,17 +253,20 @@ func patchAdvice(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	case r.Operation == opRevertName || r.Operation == opResetName:
 		return model.ReadOutput
 	}
+
 	again := installAgain(r, c)
 	next := model.Offer("To install what is missing, type %s.", again)
 	if bug, is := knownBug(r, c, p, rs, now); is {
 		next = bug
 	}
+
 	installed := func(name string) bool {
 		return now[judge.PatchOn(name, patchTarget(r, c))].Value == judge.PatchInstalled
 	}
 	if judge.StepFailed(p, rs) && slices.ContainsFunc(p.PatchNames(), installed) && len(old) > 0 {
 		next = next.And(restartAdvice("The others are in, but their", c, old))
 	}
+
 	return next
 }
 
@@ -272,11 +290,13 @@ func installAgain(r model.Request, c model.Cluster) model.Typed {
 			words = append(words, "--"+flag, r.Flag(flag))
 		}
 	}
+
 	for _, flag := range []string{probe.FlagOnlyThis, probe.FlagNoRestart} {
 		if r.Has(flag) {
 			words = append(words, "--"+flag)
 		}
 	}
+
 	return c.Command(words...)
 }
 
@@ -293,10 +313,12 @@ func updateWording(_ model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	case fetched.Unread != "":
 		fetched.Unread = "it is unchanged, and " + fetched.Unread
 	}
+
 	waiting, err := probe.ReadPatches(c, rs, probe.PatchesAfterID)
 	if err != nil {
 		fetched = judge.FactOf("", err)
 	}
+
 	missing := waiting.Pending()
 	fresh := slices.DeleteFunc(patchNames(missing), func(name string) bool { return slices.Contains(patchesOf(p.Before), name) })
 	done := fmt.Sprintf("The list was fetched: %s missing, %d of them new", prose.CountIs(len(missing), "patch"), len(fresh))
@@ -306,6 +328,7 @@ func updateWording(_ model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	if len(missing) > 0 {
 		end.Next = model.Offer("To install, type %s.", c.ScheduleOr(c.Command("patch", "install")))
 	}
+
 	return end
 }
 

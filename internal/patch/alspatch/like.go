@@ -23,6 +23,7 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 	if !checkRelease(p, c) {
 		return nil, true
 	}
+
 	var gone, absent, others []string
 	proved := c.Like.Software()
 	for _, one := range proved {
@@ -33,11 +34,13 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 			absent = append(absent, notMissing(c, known, target, waiting))
 		}
 	}
+
 	if len(gone) > 0 {
 		p.Findings.Stop("kato on @"+c.Name+" doesn't offer "+prose.List(gone)+", which run "+c.Like.Run+" installed",
 			model.Offer("To fetch the current list of patches, type %s.", c.Command("patch", "update")))
 		return nil, true
 	}
+
 	chosen := slices.DeleteFunc(slices.Clone(missing), func(pt kato.Patch) bool {
 		other := !slices.Contains(proved, model.Software{Name: pt.Name})
 		if other {
@@ -45,14 +48,17 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 		}
 		return other
 	})
+
 	if len(others) > 0 {
 		p.Notes = append(p.Notes, "Not part of run "+c.Like.Run+", and still missing afterwards: "+prose.List(others))
 	}
+
 	if len(chosen) == 0 {
 		p.Nothing = prose.UpToThree(absent)
 	} else if len(absent) > 0 {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-skipped", Volatile: true, Text: "Left out: " + prose.UpToThree(absent)})
 	}
+
 	return chosen, false
 }
 
@@ -70,6 +76,7 @@ func checkRelease(p *model.Plan, c model.Cluster) (ok bool) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -92,6 +99,7 @@ func patchSteps(id model.StepID, node string, r model.Request, c model.Cluster, 
 	if !goesOneByOne(c, p) {
 		return []model.Step{id.Step(node, patchArgv(r, c))}
 	}
+
 	for i, pt := range patches {
 		own := model.StepID{Key: id.Key + ":" + pt.Name, Label: id.Label + " for " + pt.Name}
 		r.Args = []string{pt.Name}
@@ -100,6 +108,7 @@ func patchSteps(id model.StepID, node string, r model.Request, c model.Cluster, 
 		}
 		steps = append(steps, own.Step(node, patchArgv(r, c)))
 	}
+
 	return steps
 }
 
@@ -121,12 +130,14 @@ func warnOfRepeatedRestarts(p *model.Plan, patches []kato.Patch) {
 			count[role]++
 		}
 	}
+
 	var roles []string
 	for _, on := range p.Roles {
 		if count[on.Role] > 1 {
 			roles = append(roles, on.Role)
 		}
 	}
+
 	if len(roles) > 0 {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-restarts",
 			Text: "The patches are installed one by one. These roles restart more than once: " + prose.UpToThree(prose.Unique(roles))})
@@ -139,18 +150,22 @@ func checkBetweenCalls(c model.Cluster, p model.Plan, after model.Step, rs model
 	if after.Key == stepFirst.Key {
 		return checkFirstDEA(c, p, after, rs)
 	}
+
 	r, _ := rs.Find(after.ResultKey(), after.Node)
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
 	}
+
 	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
 	if unread != nil {
 		return unread.Error(), true
 	}
+
 	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
 		was := p.Before[on.Subject()].Value
 		return was != "" && was != "running"
 	}))
+
 	if len(down)+len(moving) == 0 {
 		return "", false
 	}

@@ -22,6 +22,7 @@ func rolesWithOldCode(r model.Request, c model.Cluster, p model.Plan, rs model.R
 	if _, ran := lastCall(rs, stepPatch); !ran {
 		return nil
 	}
+
 	seen := probe.RestartsOf(c, p, rs, p.Roles)
 	roles := p.Roles
 	shouldHaveRestarted := !r.Has(probe.FlagNoRestart) && (p.Effect != model.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed)
@@ -31,6 +32,7 @@ func rolesWithOldCode(r model.Request, c model.Cluster, p model.Plan, rs model.R
 			return nil
 		}
 	}
+
 	after, unread := locatedPatches(c, rs, probe.PatchesAfterID, probe.PatchNodesAfterID)
 	where, _ := probe.ReadPatches(c, rs, probe.PatchNodesAfterID)
 	status, unseen := probe.ReadStatus(c, rs, probe.RolesAfterID)
@@ -51,6 +53,7 @@ func rolesWithOldCode(r model.Request, c model.Cluster, p model.Plan, rs model.R
 			}
 			return !pending
 		}
+
 		condition := status.Of(on.Node, on.Role)
 		notRunning := unseen == nil && !condition.Healthy() && !condition.Silent() // The roles of a silent node may be running.
 		unchanged := unread == nil && !slices.ContainsFunc(p.PatchNames(), changed)
@@ -64,6 +67,7 @@ func untouchedRoles(c model.Cluster, p model.Plan, rs model.Results, outcome mod
 	if outcome == model.Succeeded || len(p.PatchNames()) == 0 {
 		return nil
 	}
+
 	seen := probe.RestartsOf(c, p, rs, p.Roles)
 	claimed := probe.RestartedRoles(c, p, rs, nil)
 	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
@@ -86,6 +90,7 @@ func OldCodeAfter(c model.Cluster, before []model.OldCode, run string, started t
 		renewed := restarted && slices.Contains(p.Roles, on) && !slices.Contains(v.Untouched, on)
 		return renewed || slices.Contains(v.Unturned, on)
 	}
+
 	for _, o := range before {
 		o = oldcode.Without(o, superseded)
 		// Roles that are away from kato's status may come back with the old code, so they keep a record alive.
@@ -93,6 +98,7 @@ func OldCodeAfter(c model.Cluster, before []model.OldCode, run string, started t
 			left = append(left, o)
 		}
 	}
+
 	if len(v.Unturned) > 0 {
 		left = append(left, oldCodeOf(c, run, started, p, v.Unturned))
 	}
@@ -139,6 +145,7 @@ func noteOldCode(p *model.Plan, c model.Cluster, rs model.Results, target string
 		otherNode := target != "" && on.Node != target
 		return otherNode || slices.Contains(p.Roles, on) || !slices.Contains(n.Roles, on.Role)
 	}
+
 	for _, o := range oldcode.Remaining(c, c.History.OldCode, rs) {
 		o = oldcode.Without(o, irrelevant)
 		if len(o.Roles) > 0 {
@@ -146,9 +153,11 @@ func noteOldCode(p *model.Plan, c model.Cluster, rs model.Results, target string
 			all = append(all, o.Roles...)
 		}
 	}
+
 	if len(all) == 0 {
 		return
 	}
+
 	next := model.Offer("To restart them, type %s.", c.RoleCommands("restart", all)...)
 	text := strings.Join(said, ". Also, ")
 	p.Findings.Add(model.Finding{Level: model.Warn, Key: oldcode.FindingKey, Subjects: []string{model.AllRoleWords(all)},

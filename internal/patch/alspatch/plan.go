@@ -20,6 +20,7 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := patchAllowed(r, c); err != nil {
 		return nil, err
 	}
+
 	steps := []model.Step{patchesProbe(r, c, probe.PatchesID)}
 	// For installed patches ALS 1.0 prints the roles only with --all. Later versions
 	// also print them in the list by node.
@@ -29,6 +30,7 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if r.Operation != opUpdateName && r.Operation != opResetName {
 		steps = append(steps, patchNodesProbe(c, probe.PatchNodesID)...)
 	}
+
 	// A reset needs no history, because the record of patches shows its result.
 	if r.Operation != opResetName {
 		steps = append(steps, probe.HistoryBefore(c, patchNode(r, c))...)
@@ -39,6 +41,7 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if r.Has(flagFirst) {
 		steps = append(steps, instanceProbes(c)...)
 	}
+
 	return append(steps, precheck.Probes(c, patchNeeds(r, c))...), nil
 }
 
@@ -84,6 +87,7 @@ func patchAllowed(r model.Request, c model.Cluster) error {
 				c.KatoName())
 		}
 	}
+
 	return c.RequireNode(r.Flag(model.FlagNode))
 }
 
@@ -113,6 +117,7 @@ func patchArgv(r model.Request, c model.Cluster) []string {
 	if r.Has(probe.FlagNoRestart) {
 		argv = append(argv, "--no-restart")
 	}
+
 	switch {
 	case r.Has(probe.FlagOnlyThis) && c.Generation == model.ALS10:
 		argv = append(argv, "--only-this-node")
@@ -124,6 +129,7 @@ func patchArgv(r model.Request, c model.Cluster) []string {
 	case r.Has(model.FlagNode):
 		argv = append(argv, "--node", r.Flag(model.FlagNode))
 	}
+
 	return append(argv, r.Args...)
 }
 
@@ -132,31 +138,37 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if err := patchAllowed(r, c); err != nil {
 		return model.Plan{}, err
 	}
+
 	p := model.NewPlan(r, restarts(r))
 	patches, stop := choosePatches(r, c, rs, &p)
 	patches, err := narrow(&p, r, c, patches)
 	if err != nil {
 		return p, err
 	}
+
 	if p.Nothing != "" {
 		noteOldCode(&p, c, rs, patchTarget(r, c))
 	}
 	if stop || p.Nothing != "" {
 		return p, nil
 	}
+
 	precheck.Apply(&p, c, patchNeeds(r, c), rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
 		p.Findings.Warn("alsbot can't check afterwards whether the roles run", model.Advise("To check them, type %s.", c.Command("processes")))
 	}
+
 	pairs := affectedRoles(r, c, status, patches)
 	target := patchTarget(r, c)
 	p.Facts = slices.Insert(p.Facts, 0, model.Fact{Key: "patches", Name: "patches", Value: strings.Join(patchNames(patches), ", ")},
 		model.Fact{Key: "nodes", Name: "nodes", Value: patchedNodes(c, patches, target, r.Operation != opInstallName)})
 	key, label := "restarting-roles", "roles that restart"
+
 	if r.Has(probe.FlagNoRestart) {
 		key, label = "old-code-roles", "roles that keep the old code"
 		if r.Operation == opRevertName {
@@ -165,6 +177,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 				Text: "the next restart of these roles, whoever requests it, takes the patches out"})
 		}
 	}
+
 	p.Facts = append(p.Facts, model.Fact{Key: key, Name: label, Value: prose.TextOrNone(model.AllRoleWords(pairs))})
 	p.Steps = patchSteps(stepPatch, patchNode(r, c), r, c, p, patches)
 	p.Verify = patchVerify(r, c, rs)
@@ -173,6 +186,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if goesOneByOne(c, p) && !r.Has(probe.FlagNoRestart) {
 		warnOfRepeatedRestarts(&p, patches)
 	}
+
 	noteOldCode(&p, c, rs, target)
 	probe.NoteHistory(&p, rs, r.Operation)
 	judge.SetDesiredState(&p, c, rs, "", desiredAfterPatch(r, patchNames(patches), target, pairs)...)
@@ -181,6 +195,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	} else {
 		probe.NoteProcesses(&p, c, rs)
 	}
+
 	p.Notes = append(p.DurationNote(c), p.Notes...)
 	for _, pt := range patches {
 		note := "Patch " + pt.Name + ": " + printed.Quotation(pt.Description, 300)
@@ -189,6 +204,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		}
 		p.Notes = append(p.Notes, note)
 	}
+
 	if r.Has(flagFirst) {
 		return withFirstDEA(r, c, p, rs, patches)
 	}
@@ -211,12 +227,14 @@ func planUpdate(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if err := patchAllowed(r, c); err != nil {
 		return model.Plan{}, err
 	}
+
 	p := model.NewPlan(r, model.Change)
 	probe.NoteHistory(&p, rs, r.Operation)
 	precheck.Apply(&p, c, patchNeeds(r, c), rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	judge.SetDesiredState(&p, c, rs, "", desiredAfterPatch(r, nil, "", nil)...)
 	p.Steps = []model.Step{stepPatch.Step(patchNode(r, c), patchArgv(r, c))}
 	p.Verify = append([]model.Step{patchesProbe(r, c, probe.PatchesAfterID)}, probe.HistoryAfter(c, rs, r.Operation)...)
@@ -228,6 +246,7 @@ func planReset(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if err := patchAllowed(r, c); err != nil {
 		return model.Plan{}, err
 	}
+
 	p := model.NewPlan(r, model.Destroy)
 	var have []string
 	now, err := probe.ReadPatches(c, rs, probe.PatchesID)
@@ -251,10 +270,12 @@ func planReset(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		f.Text = "the current record couldn't be read: " + f.Text
 		p.Findings.Add(f)
 	}
+
 	precheck.Apply(&p, c, patchNeeds(r, c), rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	p.Findings.Warn("kato will forget which patches are installed and offer all of them again", model.Advice{})
 	p.Steps = []model.Step{stepPatch.Step(model.Core, patchArgv(r, c))}
 	p.Verify = []model.Step{probe.Kato(c, probe.PatchesAfterID, "patch", "status")}

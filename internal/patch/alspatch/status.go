@@ -71,10 +71,12 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 		}
 		return part
 	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Summary: "No patches are waiting.", Whole: true}
 	if where, err := probe.ReadPatches(c, rs, probeLocations); err == nil {
 		list = withPartialNodes(list, where)
 	}
+
 	pending := list.Pending()
 	if len(pending) > 0 {
 		v.Summary = prose.Count(len(pending), "patch") + " can be installed"
@@ -84,6 +86,7 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 		v.Summary += "." + partlyInstalled(pending)
 		v.Next = model.Offer("To install, type %s.", c.ScheduleOr(c.Command("patch", "install")))
 	}
+
 	shown := pending
 	if r.Has("all") {
 		shown = list.Patches
@@ -93,11 +96,13 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 				Summary: "kato knows " + prose.Count(len(shown), "patch") + ", but doesn't say which are installed."}
 		}
 	}
+
 	v.Report = patchTable(shown)
 	if m := list.Mismatch(); m != "" {
 		v.Summary += " " + m + "."
 		v.Report += "\n" + prose.Capitalized(m) + "; alsbot uses the list.\n"
 	}
+
 	v.Data.Patches = judge.CountPatches(list)
 	v.Data.PatchInventory = judge.PatchInventory(list, kato.PatchList{})
 	v.Concern = v.Data.Patches.Urgent > 0 || list.Mismatch() != ""
@@ -106,6 +111,7 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 		v.AddRemark(old, model.Advise("To see more of that, type %s.", model.Typed("run "+run)))
 		return v.WithSummary()
 	}
+
 	return v
 }
 
@@ -129,6 +135,7 @@ func patchTable(patches []kato.Patch) string {
 			fmt.Fprintf(&b, "  installed on: %s\n  missing on: %s\n", prose.ListOrNone(p.InstalledOn), prose.ListOrNone(p.MissingOn))
 		}
 	}
+
 	return b.String()
 }
 

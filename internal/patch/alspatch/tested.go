@@ -34,11 +34,13 @@ func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patc
 	if len(waiting) == 0 || c.Tested == nil && !bound {
 		return waiting, nil
 	}
+
 	out := skipped.List{}
 	var planned, failed []string
 	if bound {
 		planned = c.Planned.PatchNames()
 	}
+
 	for _, patch := range waiting {
 		why := trialOf(c, patch.Name, bound)
 		if bound && !slices.Contains(planned, patch.Name) {
@@ -46,15 +48,18 @@ func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patc
 		} else if bound && why != "" {
 			failed = append(failed, patch.Name)
 		}
+
 		if why == "" {
 			chosen = append(chosen, patch)
 		} else {
 			out.Add(why, patch.Name)
 		}
 	}
+
 	if len(failed) > 0 && !c.Later {
 		return nil, c.Tested.NoLonger(failed)
 	}
+
 	if c.Later && bound {
 		for _, name := range slices.Concat(skipped.Of(*c.Planned)[model.NotMissing], planned) {
 			if !slices.Contains(patchNames(waiting), name) {
@@ -62,9 +67,11 @@ func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patc
 			}
 		}
 	}
+
 	if !bound && c.Tested.Known && !hasSameKato(c) {
 		p.Findings.Warn("@"+c.Tested.On+" isn't known to have the same version of kato, so its patches don't count", model.Advice{})
 	}
+
 	out.Note(p, c, installer(r, c, out))
 	switch {
 	case len(chosen) > 0:
@@ -73,6 +80,7 @@ func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patc
 	default:
 		p.Nothing = c.Tested.Nothing()
 	}
+
 	return chosen, nil
 }
 
@@ -105,12 +113,14 @@ func installer(r model.Request, c model.Cluster, out skipped.List) skipped.Insta
 		if len(names) == 0 {
 			return ""
 		}
+
 		again := model.Request{Operation: r.Operation, Cluster: c.Name, Flags: map[string][]string{}}
 		for _, flag := range patchFlags {
 			if r.Has(flag.Name) {
 				again.Flags[flag.Name] = r.Flags[flag.Name]
 			}
 		}
+
 		if len(names) == 1 || len(out[model.Harmful]) > 0 {
 			again.Args = names[:1]
 		}
@@ -143,6 +153,7 @@ func alignNarrowed(shown, later model.Plan) model.Plan {
 		shown.Steps = later.Steps
 		shown.Desired = later.Desired
 	}
+
 	shown.Facts = slices.Concat(slices.DeleteFunc(slices.Clone(shown.Facts), follows),
 		slices.DeleteFunc(slices.Clone(later.Facts), func(f model.Fact) bool { return !follows(f) }))
 	return shown

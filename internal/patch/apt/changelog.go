@@ -85,10 +85,12 @@ func ReadChangelog(order changelog.Ordering, res model.Result, now time.Time) ch
 	} else if unknown != "" {
 		return changelog.Fixes{Read: now, Unknown: unknown}
 	}
+
 	entries, had, reached := entriesOf(res)
 	if len(entries) == 0 && !reached {
 		return changelog.Fixes{Read: now, Unknown: "it isn't in Debian's format"}
 	}
+
 	fixes := changelog.Fixes{Read: now, Partial: !reached, Rules: changelog.Rules}
 	var lists [][]string
 	for i, e := range entries {
@@ -96,10 +98,12 @@ func ReadChangelog(order changelog.Ordering, res model.Result, now time.Time) ch
 			fixes.Partial = false
 			break
 		}
+
 		// A backport brings the history of another release, which may have got the node's own fixes under higher versions.
 		if e.release() != entries[0].release() {
 			e.cves = slices.DeleteFunc(e.cves, func(id string) bool { return had[id] })
 		}
+
 		lists = append(lists, e.cves)
 		// Only a security suite publishes at once. An entry for a point release may be months older than its update.
 		isFix := e.suite == entries[0].release()+"-security"
@@ -110,11 +114,13 @@ func ReadChangelog(order changelog.Ordering, res model.Result, now time.Time) ch
 			fixes.Since = e.date
 		}
 	}
+
 	fixes.CVEs = changelog.Union(lists...)
 	if len(fixes.CVEs) > changelog.MaxCVEs {
 		fixes.CVEs = fixes.CVEs[:changelog.MaxCVEs]
 		fixes.Partial = true
 	}
+
 	return fixes
 }
 
@@ -141,6 +147,7 @@ func changelogProblem(res model.Result) (unknown string, mayPass bool) {
 	case res.Exit != 0 || res.Cut || !slices.Contains(lines, "apt:end"):
 		return "the download failed", true
 	}
+
 	return "", false
 }
 
@@ -172,5 +179,6 @@ func entriesOf(res model.Result) (entries []entry, had map[string]bool, reached 
 			entries[len(entries)-1].date = date.UTC()
 		}
 	}
+
 	return entries, had, reached
 }

@@ -77,6 +77,7 @@ func (c *Contents) add(sign string) {
 	case "boot", "lib/firmware", "lib/modules", "lib/grub", "lib/shim":
 		c.ForBoot = true
 	}
+
 	program, isScript := strings.CutPrefix(sign, "#!")
 	for _, l := range languages {
 		if slices.Contains(l.endings, sign) || isScript && l.isInterpreter(program) {

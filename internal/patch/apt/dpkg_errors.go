@@ -30,5 +30,6 @@ func NamedByDpkg(output []byte) (names []string) {
 			names = append(names, m[1])
 		}
 	}
+
 	return prose.Unique(names)
 }

@@ -62,11 +62,13 @@ func (r *Output) takeKernel(text string) bool {
 	if m == nil {
 		return false
 	}
+
 	i := indexOfKernel(r.OldKernels, m[1])
 	if i < 0 {
 		i = len(r.OldKernels)
 		r.OldKernels = append(r.OldKernels, OldKernel{Release: m[1], space: map[string]int64{}})
 	}
+
 	r.OldKernels[i].Packages = append(r.OldKernels[i].Packages, Package{Name: m[2], Version: m[3]})
 	return true
 }
@@ -93,11 +95,13 @@ func (r Output) PurgeSolves(p Blocker, purged []OldKernel) bool {
 	if _, err := fmt.Sscan(p.Detail, &mount, &free, &needed); err != nil || p.Kind != "full" {
 		return false
 	}
+
 	for _, k := range r.OldKernels {
 		if indexOfKernel(purged, k.Release) >= 0 {
 			freed += k.space[mount]
 		}
 	}
+
 	return freed > 0 && free+freed >= needed
 }
 

@@ -36,6 +36,7 @@ func LikeCommand(proof model.Proof, exclude []string) []string {
 			args = append(args, strings.ToLower(strings.ReplaceAll(release, " ", "-"))+"/"+name+"="+newest[name])
 		}
 	}
+
 	return readScript.Command(args...)
 }
 

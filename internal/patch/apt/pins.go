@@ -55,6 +55,7 @@ func (f *PinFacts) take(word, rest string) {
 			*list = append(*list, strings.Replace(rest, "=", " ", 1))
 		}
 	}
+
 	switch {
 	case word == "pinned":
 		addTo(&f.Versions)

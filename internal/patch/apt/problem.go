@@ -67,6 +67,7 @@ func problemOf(line string, output []byte) Blocker {
 			}
 		}
 	}
+
 	return Blocker{Kind: kind, Detail: detail}
 }
 
@@ -81,6 +82,7 @@ func noAnswer(res model.Result) Blocker {
 	case res.Key == "":
 		return Blocker{Kind: unanswered, Detail: "the command didn't run"}
 	}
+
 	lines := slices.DeleteFunc(printed.Lines(res.Output), model.AptMarker.MatchString)
 	last := printed.LastLine([]byte(strings.Join(lines, "\n")))
 	return Blocker{Kind: unanswered, Detail: fmt.Sprintf("the command ended early, with status %d%s", res.Exit, last)}
@@ -120,6 +122,7 @@ func (p Blocker) byKind(node string) (clause string, fix model.Advice) {
 	if clause != "" {
 		return clause, fix
 	}
+
 	names := p.names()
 	again := model.Advise("Request the command again, to see the versions that are available now.")
 	switch p.Kind {
@@ -155,6 +158,7 @@ func (p Blocker) byKind(node string) (clause string, fix model.Advice) {
 	case "missing":
 		return "apt reported success on " + node + ", but didn't install " + names, model.ReadOutput
 	}
+
 	return "alsbot can't read what apt printed on " + node, model.ReadOutput
 }
 
@@ -196,6 +200,7 @@ func (p Blocker) ofReading(node string) (clause string, fix model.Advice) {
 		return "apt can't plan the updates of " + node + p.quoted(),
 			model.Advise("To see why, run %s there.", model.Typed("sudo apt-get -s dist-upgrade"))
 	}
+
 	return "", model.Advice{}
 }
 

@@ -156,6 +156,7 @@ func read(res model.Result, skipped string) Output {
 		Proved: map[string]string{}, Origins: map[string]Origin{}}
 	ended := false
 	understood := true
+
 	for _, line := range printed.Lines(res.Output) {
 		fields, ours := strings.CutPrefix(line, "apt:")
 		// Hosts print mostly the same lines. Shared copies keep a thousand readings from holding on to their whole outputs.
@@ -174,6 +175,7 @@ func read(res model.Result, skipped string) Output {
 			r.Pins.take(word, rest)
 		}
 	}
+
 	// An installation prints much, and its last lines are all that matters. A list has to be whole.
 	isInstallation := len(r.Changed) > 0
 	if !understood || res.Cut && !isInstallation {
@@ -181,9 +183,11 @@ func read(res model.Result, skipped string) Output {
 		r.Described = false
 		r.Listed = false
 	}
+
 	if res.Trouble != "" || len(r.Problems) == 0 && (!ended || res.Exit != 0) {
 		r.Problems = append([]Blocker{noAnswer(res)}, r.Problems...)
 	}
+
 	slices.SortFunc(r.Plan, func(a, b Package) int { return strings.Compare(a.Name, b.Name) })
 	return r
 }
@@ -243,6 +247,7 @@ func (r *Output) takePackage(word, rest string) bool {
 	case "changed":
 		r.Changed = append(r.Changed, printed.QuotedName(rest, 100))
 	}
+
 	return true
 }
 
@@ -307,10 +312,12 @@ func rebootOf(answer string) (need model.RebootNeed, reason []string) {
 	case words[1] == "kernel":
 		return model.RebootNeeded, []string{printed.Printable(strings.Join(words[1:], " "), 80)}
 	}
+
 	const maxPackages = 20 // The script prints no more.
 	for _, name := range words[2:min(len(words), 2+maxPackages)] {
 		reason = append(reason, printed.Printable(name, 80))
 	}
+
 	return model.RebootNeeded, reason
 }
 
@@ -340,6 +347,7 @@ func (r *Output) BlameConfig(configured []string) {
 			r.Updates[i].Held = heldWords[badConfig]
 		}
 	}
+
 	for name, state := range r.Proved {
 		if isBlamed(name, heldWords[state]) {
 			r.Proved[name] = badConfig

@@ -42,6 +42,7 @@ func (r Release) End() time.Time {
 	case major == 11:
 		return firstOf(2026, 9)
 	}
+
 	// A release comes every second year, and its long-term support ends in June five years later: for Debian 12, in 2028.
 	return firstOf(2004+2*major, 7)
 }
@@ -66,6 +67,7 @@ func (r Release) ubuntuEnd(year, month int) time.Time {
 	case r.Extended && year > 12:
 		return firstOf(2010+year, month).AddDate(0, 0, cmp.Or(ubuntuLastDays[r.Version], usualExtendedDay))
 	}
+
 	return firstOf(2005+year, month+2)
 }
 

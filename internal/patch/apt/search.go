@@ -129,6 +129,7 @@ func ReadSearch(res model.Result) (s Search) {
 			}
 		}
 	}
+
 	return s
 }
 
@@ -163,6 +164,7 @@ func (h *Hit) take(word, rest string) bool {
 		h.Processes = append(h.Processes, Process{Began: timeOf(f[0]), RunsReplaced: f[1] != "0", Place: ProcessOwner(f[2]),
 			Unit: printed.Printable(f[3], 100), Command: printed.Printable(f[4], 20), Code: f[5:]})
 	}
+
 	return true
 }
 

@@ -24,11 +24,13 @@ func failedSourceOf(line string) FailedSource {
 	if parsed, err := url.Parse(archive); err == nil && parsed.Host != "" {
 		name = parsed.Host
 	}
+
 	reason = strings.ReplaceAll(reason, strings.TrimSuffix(archive, "/."), name)
 	name = printed.QuotedName(name, 80)
 	if hasSuite {
 		name += " (" + printed.QuotedName(suite, 40) + ")"
 	}
+
 	return FailedSource{Name: name, reason: reason}
 }
 

@@ -112,6 +112,7 @@ func (f *UndoFacts) take(word, rest string) {
 	if !slices.Contains([]string{"keep", "deb", "owns", "calls", "loads", "extends", "program", "removes"}, word) || !factLine.MatchString(rest) {
 		return
 	}
+
 	if f.Debs == nil {
 		f.Debs = map[string]DebState{}
 		f.Owners = map[string][]string{}
@@ -119,6 +120,7 @@ func (f *UndoFacts) take(word, rest string) {
 		f.Extensions = map[string][]string{}
 		f.Programs = map[string][]string{}
 	}
+
 	subject, fact, _ := strings.Cut(rest, " ")
 	switch word {
 	case "keep", "deb":

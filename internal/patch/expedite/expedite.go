@@ -51,6 +51,7 @@ func Next(install model.Request, stage model.Stage, updates []Update) Step {
 	case t.Hidden: // No text may describe the state of staging.
 		return Step{Do: typed(Promoted(install, stage, false)), Label: "Install what has been tested"}
 	}
+
 	var passed, lacking, broken, idle, due []Update
 	for _, u := range updates {
 		switch t.Trial(u.Release, u.Software).Why {
@@ -67,6 +68,7 @@ func Next(install model.Request, stage model.Stage, updates []Update) Step {
 			due = append(due, u)
 		}
 	}
+
 	staging := "@" + t.On
 	switch {
 	case len(broken) > 0:
@@ -91,6 +93,7 @@ func Next(install model.Request, stage model.Stage, updates []Update) Step {
 		return Step{Do: typed(Promoted(install, stage, false)), Label: "Install " + what(passed) + " on @" + install.Cluster + " now",
 			Why: staging + " already runs " + what(passed) + ". If this can't wait, you can end the test early."}
 	}
+
 	return Step{Why: staging + " has failed with " + what(updates) + "."}
 }
 
@@ -99,6 +102,7 @@ func partlyUntested(install model.Request, stage model.Stage, passed, lacking []
 	t := stage.Test
 	step := Step{Do: typed(Promoted(install, stage, true)), Why: cantTest(t, lacking),
 		Label: "Install now, with " + packages(lacking) + " untested"}
+
 	// --with-untestable leaves out a package that staging has on another release.
 	hasOtherRelease := slices.ContainsFunc(lacking, func(u Update) bool { return t.Has(u.Name) })
 	switch {
@@ -110,6 +114,7 @@ func partlyUntested(install model.Request, stage model.Stage, passed, lacking []
 	case hasOtherRelease:
 		step.Label = "Install " + what(passed) + " on @" + install.Cluster + " now"
 	}
+
 	return step
 }
 
@@ -126,10 +131,12 @@ func Promoted(install model.Request, stage model.Stage, withUntestable bool) mod
 		delete(flags, model.FlagNode)
 		delete(flags, model.FlagSkip)
 	}
+
 	maps.Copy(flags, install.Flags)
 	if withUntestable {
 		flags[model.FlagWithUntestable] = []string{""}
 	}
+
 	install.Flags = flags
 	return install
 }

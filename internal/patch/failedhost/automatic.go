@@ -51,6 +51,7 @@ func Automatic(ways map[string]machine.RollbackPlan, patch string, broken []stri
 	if len(taken) > 0 && (hasHarmed || taken[len(taken)-1].PutsBack) {
 		verb = Install
 	}
+
 	for _, host := range hosts {
 		a = Next(ways[host])
 		a.Hosts = only(a.Hosts, broken)
@@ -60,6 +61,7 @@ func Automatic(ways map[string]machine.RollbackPlan, patch string, broken []stri
 		for _, t := range same {
 			a.Hosts = without(a.Hosts, t.Reached)
 		}
+
 		a.Hosts = firstHosts(a.Hosts)
 		isRepeated := slices.ContainsFunc(same, func(t Taken) bool { return slices.Equal(t.Hosts, a.Hosts) })
 		isAllowed := verb == Install || len(a.Packages) <= maxPackages && ways[host].Exclusion.Why == ""
@@ -67,6 +69,7 @@ func Automatic(ways map[string]machine.RollbackPlan, patch string, broken []stri
 			return a, true
 		}
 	}
+
 	return a, false
 }
 

@@ -27,12 +27,14 @@ func (e Failed) apply(s State) State {
 		if f.WasFailing {
 			s[:first].excludeHarmless(&c)
 		}
+
 		s[:first].noteReplaced(c)
 		holdRefused(&c)
 		if len(c.Subjects) > 0 && !s[first:].standsFor(c) {
 			s = append(s, c)
 		}
 	}
+
 	return s
 }
 
@@ -41,6 +43,7 @@ func (s State) noteLoss(failed Case) {
 	if failed.Blame.Works {
 		return
 	}
+
 	for _, old := range s.openOf(failed.FailedHost) {
 		b := &old.Blame
 		if b.Works {
@@ -86,9 +89,11 @@ func (s State) excludeHarmless(c *Case) {
 		names = append(names, machine.PackagesOf(old.OnFailedHost())...)
 		lost = append(lost, old.Blame.Lost...)
 	}
+
 	if len(earlier) == 0 || len(without(c.Blame.Lost, lost)) > 0 {
 		return
 	}
+
 	c.Subjects = union(versionsOf(c.Subjects, names), c.Blame.Retried)
 	for _, old := range earlier {
 		c.Blame.Owners = union(old.Blame.Owners, c.Blame.Owners)
@@ -132,6 +137,7 @@ func (s State) standsFor(c Case) bool {
 	if len(s) < model.FewHosts {
 		return false
 	}
+
 	unheld, closest := c.Subjects, -1
 	shared := func(i int) int { return len(only(c.Subjects, s[i].Subjects)) }
 	for i, other := range s {
@@ -144,6 +150,7 @@ func (s State) standsFor(c Case) bool {
 			closest = i
 		}
 	}
+
 	if len(unheld) == 0 && c.IsAboutPackages() {
 		s[closest].Blame.Others = append(slices.Clip(s[closest].Blame.Others), c.FailedHost)
 	}

@@ -63,11 +63,13 @@ func FailedRestarts(c Case, cluster, failedHost string) (all []baseline.FailedRe
 			old = append(old, baseline.OldCode{Version: version, Units: b.Restarted})
 		}
 	}
+
 	for _, o := range old {
 		if slices.Contains(held, o.Version) {
 			all = append(all, baseline.FailedRestart{OldCode: o, Where: failedHost, Cluster: cluster, Run: c.Run})
 		}
 	}
+
 	return all
 }
 
@@ -78,12 +80,14 @@ func RestartRisksOf(failed []baseline.FailedRestart, services []string, has func
 	for _, service := range services {
 		units = append(units, service+".service")
 	}
+
 	var old []baseline.OldCode
 	for _, f := range failed {
 		if has(f.Version) {
 			old = append(old, baseline.OldCode{Version: f.Version, Units: units})
 		}
 	}
+
 	return baseline.FailedRestartRisks(old, failed)
 }
 
@@ -124,6 +128,7 @@ func (s State) addOldCode(w *machine.RollbackPlan) {
 			}
 		}
 	}
+
 	w.Gone = len(w.OldCode) > 0 && len(versionsOf(present, machine.PackagesOf(versionsIn(w.OldCode)))) == 0
 }
 

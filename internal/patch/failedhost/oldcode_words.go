@@ -49,10 +49,12 @@ func downgrade(old []baseline.OldCode, where string) model.Advice {
 			}
 		}
 	}
+
 	if len(back) == 0 {
 		return model.Advise("Replace %s %s with a version that works. /var/log/apt/history.log has the earlier ones.",
 			prose.UpToThree(versionsIn(old)), where)
 	}
+
 	install := "sudo apt-get install --allow-downgrades " + shell.Names(back[:min(len(back), maxPackages)]...)
 	return model.Advise("If the archive still has the old version, run %s %s.", model.Typed(install), where)
 }
@@ -76,6 +78,7 @@ func adviseOnOldCode(w machine.RollbackPlan) model.Advice {
 		start := Action{Verb: Start, Cluster: w.Cluster, Hosts: w.Nodes, Service: unit}
 		starts = starts.And(start.offer("To restart " + baseline.Short(unit) + " after the repair"))
 	}
+
 	switch a.Verb {
 	case Correct:
 		return a.offer("To try the newer version").And(byHand).And(starts)

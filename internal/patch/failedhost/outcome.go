@@ -68,11 +68,13 @@ func (o Outcome) String() string {
 	for _, t := range o.Taken {
 		helped, lost = union(helped, t.Helped), without(lost, t.Cost)
 	}
+
 	services := briefly(lost)
 	what := prose.NameOrCount(union(o.Broken, o.Repaired), "host")
 	if len(lost) > 0 {
 		what = services + " on " + what
 	}
+
 	say := func(words ...string) { sentences = append(sentences, strings.Join(words, " ")+".") }
 	switch {
 	case len(o.Broken) > 0:
@@ -91,12 +93,14 @@ func (o Outcome) String() string {
 		say("An update broke", what+", and was undone")
 		say(o.named(helped), "went back together, so it isn't known which was the cause")
 	}
+
 	if len(o.Broken) == 0 && len(helped) > 0 && len(lost) > 0 {
 		if baseline.IsSite(lost[0]) && len(lost) == 1 {
 			services = prose.Capitalized(baseline.Called(lost[0]))
 		}
 		say(services, agree(lost, "was", "were"), "down for at most", prose.Duration(o.Down)+", and", agree(lost, "runs", "run"), "again")
 	}
+
 	for i, t := range o.Taken {
 		switch back := o.Taken[min(i+1, len(o.Taken)-1)]; {
 		case len(t.Cost) > 0 && back.HasPutBack:
@@ -110,6 +114,7 @@ func (o Outcome) String() string {
 			say("The undo of", o.named(t.InVain), "didn't help")
 		}
 	}
+
 	sentences = append(sentences, firstStart(o.Rollback)...)
 	if why := o.whyStopped(); len(o.Broken) > 0 && why != "" {
 		say("alsbot has stopped:", why)
@@ -123,6 +128,7 @@ func (o Outcome) String() string {
 	if o.Missing > 0 && len(o.Broken) == 0 {
 		say(prose.NameOrCount(o.Lacking, "host"), agree(o.Lacking, "lacks", "lack"), prose.Count(o.Missing, "other update"))
 	}
+
 	return strings.Join(prose.Unique(sentences), " ")
 }
 
@@ -143,5 +149,6 @@ func (o Outcome) whyStopped() string {
 	case w.Run != "" && !w.CanUndo:
 		return "nothing more can go back"
 	}
+
 	return ""
 }

@@ -45,6 +45,7 @@ func (e Read) apply(s State) State {
 		if c.IsAboutOldCode() {
 			e.noteReturns(c)
 		}
+
 		e.noteVersions(c)
 		switch {
 		case !e.Healthy:
@@ -55,11 +56,13 @@ func (e Read) apply(s State) State {
 		case b.WellSince.IsZero() || e.Starts != b.Starts || !machine.IsPlausible(b.WellSince, e.At):
 			b.WellSince, b.Starts = e.At, e.Starts
 		}
+
 		isSteady := e.Observed || len(b.Lost) == 0 || e.At.Sub(b.WellSince) >= steadyFor
 		if isSteady && !e.Untried && !e.RunsOldCode {
 			c.Subjects = without(c.Subjects, where(c.OnFailedHost(), func(version string) bool { return e.Has[version] == Same }))
 		}
 	}
+
 	return s
 }
 
@@ -75,6 +78,7 @@ func (e Read) noteVersions(c *Case) {
 		case Older:
 		}
 	}
+
 	// A run that has ended early may never have installed its versions.
 	hadThem := b.Installed || !c.Unchecked
 	for _, version := range c.OnFailedHost() {
@@ -168,6 +172,7 @@ func (e Aged) apply(s State) State {
 		}
 		s[i].Subjects = only(c.Subjects, current)
 	}
+
 	return s
 }
 
@@ -204,6 +209,7 @@ func Shown(c Case, isOut bool) []machine.ShownItem {
 	if isOut && !c.Blame.Works {
 		return []machine.ShownItem{held}
 	}
+
 	unproven := held
 	unproven.Subjects, unproven.Unproven = Unproven(c), true
 	held.Subjects = without(c.Subjects, unproven.Subjects)
@@ -212,6 +218,7 @@ func Shown(c Case, isOut bool) []machine.ShownItem {
 	} else {
 		held.Subjects, unproven.Subjects = c.Subjects, nil
 	}
+
 	return slices.DeleteFunc([]machine.ShownItem{held, unproven}, func(item machine.ShownItem) bool { return len(item.Subjects) == 0 })
 }
 

@@ -60,6 +60,7 @@ func Next(w machine.RollbackPlan) Action {
 	default:
 		a.Verb = Output
 	}
+
 	return a
 }
 
@@ -73,6 +74,7 @@ func (s State) RollbackPlans(cluster string, isOut func(host string) bool) map[s
 			sameVerb := w.CanUndo && other.CanUndo || w.Reinstall && other.Reinstall
 			return sameVerb && w.Run == other.Run && w.Exclusion == other.Exclusion && slices.Equal(w.Packages, other.Packages)
 		})
+
 		if found && i >= 0 {
 			all[i].Nodes = append(all[i].Nodes, host)
 		} else if found {
@@ -80,12 +82,14 @@ func (s State) RollbackPlans(cluster string, isOut func(host string) bool) map[s
 			all = append(all, w)
 		}
 	}
+
 	ways := map[string]machine.RollbackPlan{}
 	for _, w := range all {
 		for _, host := range w.Nodes {
 			ways[host] = w
 		}
 	}
+
 	return ways
 }
 
@@ -94,11 +98,13 @@ func (s State) rollbackPlan() (w machine.RollbackPlan, found bool) {
 	if len(s) == 0 {
 		return w, false
 	}
+
 	last := s.leading()
 	b := last.Blame
 	w = machine.RollbackPlan{Run: last.InstalledBy(), FailedUndo: b.FailedUndo, AptFailed: b.AptFailed, Silent: b.Silent}
 	s.addOldCode(&w)
 	var needed []string
+
 	for _, c := range s {
 		w.Versions = union(w.Versions, versionsOf(left(c), c.Blame.Owners), versionsOf(left(c), c.Blame.Loaded), left(c))
 		needed = union(needed, without(only(c.Blame.Needed, machine.PackagesOf(only(c.Subjects, c.Blame.Withdrawn))), c.Blame.Added))
@@ -106,6 +112,7 @@ func (s State) rollbackPlan() (w machine.RollbackPlan, found bool) {
 			w.Service = c.Blame.Lost[0]
 		}
 	}
+
 	switch {
 	case w.Silent:
 	case b.Works:
@@ -118,10 +125,12 @@ func (s State) rollbackPlan() (w machine.RollbackPlan, found bool) {
 	default:
 		s.chooseUndo(&w)
 	}
+
 	if (!w.CanUndo && w.FailedUndo != "" || w.Exclusion.Why != "") && Works(last) { // No undo has helped, and something else has.
 		w.Works, w.Run = true, last.Run
 		w.CanUndo, w.Packages = false, nil
 	}
+
 	return w, w.CanUndo || w.Works || !Works(last) && (len(w.Versions)+len(w.OldCode) > 0 || w.FailedUndo != "")
 }
 
@@ -169,6 +178,7 @@ func (s State) steps() (all steps) {
 			}
 			continue
 		}
+
 		loaded := where(b.Loaded, func(name string) bool { return !IsCLibrary(sourceOf(c, name)) })
 		for _, spare := range b.Excluded {
 			its := where(untried, func(name string) bool { return sourceOf(c, name) == spare.Source })
@@ -179,10 +189,12 @@ func (s State) steps() (all steps) {
 			} else if spare.Why == machine.OwnsService && len(only(its, loaded)) == 0 {
 				step = &all.working
 			}
+
 			if len(its) > 0 {
 				step.Packages, step.Exclusion = append(step.Packages, withSources(c, its, its)...), cmp.Or(step.Exclusion, spare)
 			}
 		}
+
 		all.own = append(all.own, withSources(c, untried, b.Owners)...)
 		all.extensions = append(all.extensions, withSources(c, untried, b.Extensions)...)
 		all.servers = append(all.servers, withSources(c, untried, b.Servers)...)
@@ -191,6 +203,7 @@ func (s State) steps() (all steps) {
 		all.hasAdded = all.hasAdded || len(only(names, b.Added)) > 0
 		all.isNarrow = all.isNarrow || len(b.Needed) > 0
 	}
+
 	all.isNarrow = all.isNarrow || len(s.leading().Blame.Cleared) > 0
 	return all
 }
@@ -208,6 +221,7 @@ func (s State) chooseUndo(w *machine.RollbackPlan) {
 	spared := all.excluded
 	extensionsAreNext := len(all.own) == 0 || slices.ContainsFunc(last.Blame.Lost, baseline.IsSite)
 	w.CanUndo = true
+
 	switch {
 	case last.Blame.TriedAll:
 		w.CanUndo = false
@@ -235,13 +249,16 @@ func (s State) chooseUndo(w *machine.RollbackPlan) {
 	default:
 		w.CanUndo = len(all.rest) > 0 || all.hasAdded
 	}
+
 	if len(all.excludedOwn.Packages) > 0 {
 		spared = all.excludedOwn
 	}
+
 	if !w.CanUndo {
 		w.Packages, w.CanUndo = spared.Packages, len(spared.Packages) > 0
 		w.Exclusion = cmp.Or(spared.Exclusion, all.working.Exclusion)
 	}
+
 	w.Packages = slices.Compact(slices.Sorted(slices.Values(w.Packages)))
 }
 

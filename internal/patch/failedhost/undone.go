@@ -61,6 +61,7 @@ func (e Undone) apply(s State) State {
 		harmed := a.hasHarmed(s.Of(host))
 		s = e.withCaseFor(s, host)
 		var changed []*Case
+
 		for _, c := range s.openOf(host) {
 			if c.FailedHost != host {
 				continue
@@ -68,16 +69,19 @@ func (e Undone) apply(s State) State {
 			if len(only(a.Gone, c.OnFailedHost())) > 0 {
 				changed = append(changed, c)
 			}
+
 			e.note(c, a, harmed)
 			// A package's script fails in any version if it starts a service that other code has broken.
 			if a.Result == AptFailed && !c.IsAboutOldCode() && slices.ContainsFunc(s.Of(host), Case.IsAboutOldCode) {
 				c.Blame.Unproven = union(c.Blame.Unproven, only(a.Gone, c.Subjects))
 			}
 		}
+
 		for _, c := range changed { // The versions of several runs may have gone back in this one step.
 			c.Blame.Together = c.Blame.Together || a.Result == Helped && len(changed) > 1
 		}
 	}
+
 	return s
 }
 
@@ -95,8 +99,10 @@ func (s State) divided(resultOf func(host string) Result) (all State) {
 				parts = append(parts, c)
 			}
 		}
+
 		all = append(all, parts...)
 	}
+
 	return all
 }
 
@@ -116,6 +122,7 @@ func (e Undone) withCaseFor(s State, host string) State {
 	for _, own := range s.openOf(host) {
 		c.Subjects = without(c.Subjects, own.Subjects)
 	}
+
 	for _, other := range s {
 		if e.Hosts[host].Result == Helped {
 			c.Subjects = without(c.Subjects, heldForGood(other))
@@ -124,6 +131,7 @@ func (e Undone) withCaseFor(s State, host string) State {
 			}
 		}
 	}
+
 	if len(c.Subjects) == 0 {
 		return s
 	}
@@ -137,6 +145,7 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 	for _, version := range gone {
 		c.Withdraw(version, e.By.Since)
 	}
+
 	b.Unproven = without(b.Unproven, gone)
 	b.Tried = union(b.Tried, machine.PackagesOf(a.Gone))
 	b.Wider = nil
@@ -146,6 +155,7 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 	if c.IsAboutOldCode() { // The undo of a newer version brings the case's own back.
 		b.Replaced = without(b.Replaced, versionsOf(b.Replaced, machine.PackagesOf(a.Gone)))
 	}
+
 	switch a.Result {
 	case Unknown:
 		return
@@ -172,10 +182,12 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 		b.TriedAll, b.Excluded = true, nil
 	case CannotGoBack:
 	}
+
 	b.Tried = union(b.Tried, where(b.Kept, func(name string) bool {
 		isNamed := slices.Contains(e.Packages, name) || slices.Contains(e.Packages, sourceOf(*c, name))
 		return isNamed && exclusionOf(a.Excluded, sourceOf(*c, name)).Why == ""
 	}))
+
 	b.TriedAll = b.TriedAll || isWhole
 	b.FailedUndo = e.By.Run
 	b.AptFailed = a.Result == AptFailed
@@ -191,19 +203,23 @@ func inVain(c *Case, gone []string, a Attempt) []string {
 	if b.Passed && a.WasHealthy || slices.ContainsFunc(a.Lost, baseline.IsContainer) {
 		return nil
 	}
+
 	back := without(b.Lost, union(a.Lost, b.Back))
 	if !slices.ContainsFunc(a.Lost, baseline.IsSite) && len(a.Lost) > 0 { // A lost service hides the lost sites.
 		back = slices.DeleteFunc(back, baseline.IsSite)
 	}
+
 	if !a.Compared || len(back) == 0 {
 		return gone
 	}
+
 	usedBy := func(services []string) (names []string) {
 		for _, service := range services {
 			names = append(names, b.Uses[service]...)
 		}
 		return names
 	}
+
 	b.Back = union(b.Back, back)
 	cleared := without(usedBy(back), usedBy(a.Lost))
 	b.Loaded, b.Servers = without(b.Loaded, cleared), without(b.Servers, cleared)
@@ -211,6 +227,7 @@ func inVain(c *Case, gone []string, a Attempt) []string {
 	for _, version := range versionsOf(gone, usedBy(back)) {
 		sources = append(sources, sourceOf(*c, machine.PackageOf(version)))
 	}
+
 	return where(gone, func(version string) bool {
 		return len(sources) > 0 && !slices.Contains(sources, sourceOf(*c, machine.PackageOf(version)))
 	})

@@ -112,6 +112,7 @@ func Advice(w machine.RollbackPlan, own model.Advice) model.Advice {
 	if isByHand(w) {
 		return adviseOnOldCode(w)
 	}
+
 	a := Next(w)
 	log := Action{Verb: Log, Cluster: w.Cluster, Hosts: w.Nodes, Service: w.Service}
 	var advice model.Advice
@@ -133,17 +134,21 @@ func Advice(w machine.RollbackPlan, own model.Advice) model.Advice {
 	default:
 		advice = a.offer(purposeOfUndo(w))
 	}
+
 	if w.Service != "" {
 		advice = advice.And(log.offer(readLog))
 	}
+
 	if baseline.IsContainer(w.Service) { // Docker doesn't try again to start a container, and alsbot starts none.
 		start := model.Typed("docker start " + shell.Names(baseline.Plain(w.Service)))
 		advice = advice.And(remark(model.Advise("If the container stays down, run %s there.", start)))
 	}
+
 	if own = own.Specific(); !own.Empty() && (w.Service == "" || own.Reword) && !slices.Contains(own.Offers, advice.Offers[0]) {
 		own.Text = "By hand: " + own.Text
 		advice = advice.And(remark(own))
 	}
+
 	return advice
 }
 
@@ -206,6 +211,7 @@ func Consequences(w machine.RollbackPlan, held []string) (sentences []string) {
 	if len(held) > 0 {
 		sentences = append(sentences, HeldBack(held)+".")
 	}
+
 	return sentences
 }
 
@@ -230,15 +236,18 @@ func (o Outcome) Advice(cluster, patch, rest string) (advice model.Advice) {
 	if rest != "" {
 		advice = Action{Verb: Resume, Run: rest}.offer("To go on with the other updates now")
 	}
+
 	switch {
 	case rest == patch && o.Missing == 1:
 		advice.Buttons.Labels[0] = "Install the other one now…"
 	case rest == patch && o.Missing > 1:
 		advice.Buttons.Labels[0] = fmt.Sprintf("Install the other %d now…", o.Missing)
 	}
+
 	if len(o.Lost) == 0 {
 		return advice.And(a.as(Output).offer("To see what went wrong"))
 	}
+
 	a.Service = o.Lost[0]
 	return advice.And(a.as(Log).offer(readLog))
 }

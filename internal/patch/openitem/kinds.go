@@ -64,6 +64,7 @@ func (l List) wordWork(s *Statement, g group) {
 		s.Text = fmt.Sprintf("%s %s drained while %s is at work", prose.UpToThree(nodeNames(drained)), prose.IsOrAre(len(drained)),
 			runWords(g.first))
 	}
+
 	s.show("To follow it", model.Typed("run "+g.first.Run))
 }
 
@@ -168,6 +169,7 @@ func (l List) wordOldCode(s *Statement, g group) {
 	s.Label = "old code in " + services
 	s.Text = fmt.Sprintf("old code still runs in %s on %s", services, g.nodes)
 	s.Problem = l.Hosts
+
 	switch {
 	case g.first.Remedy == machine.ByReboot && !g.first.ByHand:
 		s.next("To reboot", l.command("os", "reboot"))

@@ -72,6 +72,7 @@ func (l List) Say(items ...machine.ShownItem) []Statement {
 	}
 	var order []sameness
 	groups := map[sameness][]machine.ShownItem{}
+
 	for _, item := range items {
 		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
 			services: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot, unproven: item.Unproven}
@@ -87,15 +88,19 @@ func (l List) Say(items ...machine.ShownItem) []Statement {
 		case item.Kind == machine.FailedService:
 			key.services = failedLabel(item.Subjects, item.Item) + prose.JoinAll(item.Subjects)
 		}
+
 		if groups[key] == nil {
 			order = append(order, key)
 		}
+
 		groups[key] = append(groups[key], item)
 	}
+
 	var all []Statement
 	for _, key := range order {
 		all = append(all, l.word(groups[key]))
 	}
+
 	return all
 }
 
@@ -108,10 +113,12 @@ func (l List) Sorted() []machine.ShownItem {
 		}
 		return rank
 	}
+
 	busy := map[string]bool{}
 	for _, item := range l.Items {
 		busy[item.Node] = busy[item.Node] || item.AtWork
 	}
+
 	// A service may be down for a moment in its host's turn. The turn's own comparison decides about that.
 	items := l.Where(func(item machine.ShownItem) bool { return item.Kind != machine.FailedService || !busy[item.Node] }).Items
 	return slices.SortedStableFunc(slices.Values(items), func(a, b machine.ShownItem) int { return cmp.Compare(urgency(a), urgency(b)) })
@@ -141,6 +148,7 @@ func failedLabel(subjects []string, item machine.Item) string {
 	if len(services) > 0 {
 		clauses = append(clauses, servicesLabel(services, item.Looping))
 	}
+
 	if len(sites) > 0 {
 		decision := prose.IsOrAre(len(sites)) + " down"
 		if item.Status != 0 {
@@ -148,6 +156,7 @@ func failedLabel(subjects []string, item machine.Item) string {
 		}
 		clauses = append(clauses, printed.Printable(baseline.CalledSites(sites), 2*maxCommand)+" "+decision)
 	}
+
 	return strings.Join(clauses, ", and ")
 }
 
@@ -160,15 +169,18 @@ func servicesLabel(subjects []string, isLooping bool) string {
 			names = append(names, subject)
 		}
 	}
+
 	list := prose.UpToThree(names)
 	if len(names) > 0 && len(containers) > 0 {
 		list += " and "
 	}
+
 	if len(containers) == 1 {
 		list += "the container " + containers[0]
 	} else if len(containers) > 1 {
 		list += "the containers " + prose.Series(containers)
 	}
+
 	list = printed.Printable(list, 2*maxCommand)
 	switch {
 	case !isLooping:
@@ -176,6 +188,7 @@ func servicesLabel(subjects []string, isLooping bool) string {
 	case len(subjects) == 1:
 		return list + " keeps restarting"
 	}
+
 	return list + " keep restarting"
 }
 
@@ -230,6 +243,7 @@ func (l List) word(items []machine.ShownItem) Statement {
 	default:
 		l.wordUpdates(&s, g)
 	}
+
 	if w, found := (List{Items: items}).RollbackPlan(); found {
 		s.Do = failedhost.Next(w).Command()
 		s.Advice = failedhost.Advice(w, model.Advice{})
@@ -237,6 +251,7 @@ func (l List) word(items []machine.ShownItem) Statement {
 	} else if other := l.workingOn(g.first); other != "" {
 		s.show("To follow the run that is at work there", model.Typed("run "+other))
 	}
+
 	return s
 }
 
@@ -256,6 +271,7 @@ func (l List) gather(items []machine.ShownItem) (Statement, group) {
 			s.Since = item.Since
 		}
 	}
+
 	s.Nodes = prose.Unique(s.Nodes)
 	g.names = prose.Unique(g.names)
 	g.subjects = prose.Unique(g.subjects)
@@ -264,6 +280,7 @@ func (l List) gather(items []machine.ShownItem) (Statement, group) {
 	if !l.Hosts { // ALS nodes have no names but their addresses.
 		g.fewNodes = prose.Count(len(g.names), "node")
 	}
+
 	return s, g
 }
 

@@ -22,6 +22,7 @@ func (l List) wordLeak(s *Statement, g group) {
 	s.Text = s.Label + " on " + g.nodes
 	policy := model.Typed("apt-cache policy " + shell.Names(machine.PackageOf(g.subjects[0])))
 	s.ByHand = "Run " + policy.String() + " there, and remove the cause."
+
 	switch {
 	case leak.Unwritten:
 		s.Text = pin + " couldn't be written on " + g.nodes
@@ -35,6 +36,7 @@ func (l List) wordLeak(s *Statement, g group) {
 		move := model.Typed("sudo mv -i " + shell.Names(leak.Rival, pinDirectory+"/00-local-"+path.Base(leak.Rival)))
 		s.ByHand = "Run " + move.String() + " there, so that apt reads alsbot's pin first."
 	}
+
 	s.Do = l.command("status")
 	s.Advice = model.Advice{Text: s.ByHand}.And(model.Offer("To check again, type %s.", s.Do))
 }
@@ -57,5 +59,6 @@ func (l List) WithSpread(unhealthy ...string) List {
 			}
 		}
 	}
+
 	return l
 }

@@ -26,6 +26,7 @@ func SuspectClause(item machine.Item, passed bool, failedHosts string) string {
 	if item.IsAboutPackages() {
 		what = suspects(item.Subjects) + " held back as suspect"
 	}
+
 	them := itOrThem(len(item.Subjects))
 	switch {
 	case passed:
@@ -33,6 +34,7 @@ func SuspectClause(item machine.Item, passed bool, failedHosts string) string {
 	case item.Unchecked:
 		return what + ": run " + item.Run + " ended before it had checked " + failedHosts
 	}
+
 	return what + ": " + failedHosts + " failed with " + them + " in run " + item.Run
 }
 
@@ -56,6 +58,7 @@ func (l List) wordSuspects(s *Statement, g group) {
 	s.Text = SuspectClause(first.Item, first.Undone, nodes)
 	s.Brief = suspects(first.Subjects) + " suspect"
 	updates := l.command("os", "status")
+
 	switch {
 	case !first.IsAboutPackages():
 		s.show("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
@@ -98,11 +101,13 @@ func (l List) wordRestartRisk(s *Statement, g group) {
 		s.Label = "reboot left out"
 		s.Text = "a reboot has to wait, because " + s.Text
 	}
+
 	if len(g.first.Corrected) > 0 {
 		install := l.command(append([]string{"os", "patch"}, g.first.Corrected...)...)
 		s.next("To install the newer version", model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}.ScheduleOr(install))
 		return
 	}
+
 	fix := failedhost.Fix(h, s.Nodes)
 	s.show("To check again", l.command("os", "status"))
 	s.ByHand, s.Advice = fix.Text, fix.And(s.Advice)

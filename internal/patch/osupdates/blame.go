@@ -71,6 +71,7 @@ func notePackages(b *machine.Blame, c model.Cluster, p model.Plan, host string, 
 		_, names := apt.KeptBy(p.Steps[i].Argv)
 		b.Kept = slices.DeleteFunc(names, func(name string) bool { return cmp.Or(kept.Debs[name], apt.DebKept) != apt.DebKept })
 	}
+
 	b.Sources = map[string]string{}
 	for _, one := range UpdatesOf(c, p).On(host) {
 		if source := sourceOfChange(one); source != one.Name {
@@ -99,6 +100,7 @@ func blameByDpkg(b *machine.Blame, planned []changelog.Package, install model.Re
 			unfinished = append(unfinished, one.Name)
 		}
 	}
+
 	if len(b.Owners) == len(b.Refused) {
 		b.Owners = append(b.Owners, unfinished...)
 	}
@@ -132,6 +134,7 @@ func noteFailedHosts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 	if v.Outcome == model.Succeeded || v.Data.OS == nil {
 		return
 	}
+
 	planned := UpdatesOf(c, p)
 	failed := roll.Failed(p, rs)
 	var got groups
@@ -140,6 +143,7 @@ func noteFailedHosts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 		if !slices.Contains(failed, n.listedName) {
 			continue
 		}
+
 		noted := &v.Data.OS.Nodes[i]
 		noted.Blame = new(BlameOf(c, p, rs, n.listedName))
 		installed := slices.DeleteFunc(planned.On(n.listedName), func(one changelog.Package) bool {
@@ -149,6 +153,7 @@ func noteFailedHosts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 			got.add(inOrderOfBlame(*noted.Blame, installed), n.name())
 		}
 	}
+
 	if len(got.texts) > 0 {
 		sentence := prose.NameOrCount(got.nodes[got.texts[0]], "node") + " got " + got.texts[0]
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, sentence)
@@ -162,11 +167,13 @@ func inOrderOfBlame(b machine.Blame, packages []changelog.Package) string {
 		steps := [][]string{b.Owners, b.Extensions, b.Servers, b.Loaded, {p.Name}}
 		return slices.IndexFunc(steps, func(names []string) bool { return slices.Contains(names, p.Name) })
 	}
+
 	packages = slices.SortedStableFunc(slices.Values(packages), func(x, y changelog.Package) int { return rank(x) - rank(y) })
 	first := packages[0]
 	names := []string{change(apt.Package{Name: first.Name, Old: first.Old, Version: first.New, New: first.Old == ""})}
 	for _, p := range packages[1:] {
 		names = append(names, p.Name)
 	}
+
 	return prose.Series(names)
 }

@@ -29,6 +29,7 @@ func restartsBehind(lost string, compared baseline.Check) []string {
 		stillRuns := slices.Contains(whileRunning, loss.Kind)
 		return loss.Name == lost && (stillRuns || compared.Relapsed)
 	}
+
 	switch behind, isBehindKnown := compared.Backends[lost]; {
 	case baseline.IsContainer(lost):
 		return restarted(func(unit string) bool { return unit == "docker.service" || unit == "containerd.service" })
@@ -41,6 +42,7 @@ func restartsBehind(lost string, compared baseline.Check) []string {
 	case slices.ContainsFunc(compared.Lost, mayHaveOldProcess):
 		return restarted(func(unit string) bool { return unit == lost })
 	}
+
 	return []string{lost}
 }
 
@@ -53,29 +55,36 @@ func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Resu
 	if b.Silent || b.NeedsStart || slices.ContainsFunc(check.Lost, func(loss baseline.Loss) bool { return loss.Kind == baseline.Unmounted }) {
 		return
 	}
+
 	download, _ := rs.Of(stepDownload, c.StepNode(host))
 	kept := apt.Read(download).Undo
 	lost := slices.Clone(b.Lost)
 	if len(lost)+len(check.Lost) == 0 {
 		lost = lostUncompared(*b, p, rs, kept, compared)
 	}
+
 	for _, name := range lost {
 		b.Restarted = prose.Unique(append(b.Restarted, restartsBehind(name, check)...))
 	}
+
 	planned := UpdatesOf(c, p).On(host)
 	if b.OldCode = oldCodeIn(b.Restarted, rs); len(b.OldCode) == 0 || slices.Contains(lost, "") {
 		return
 	}
+
 	b.Lost = lost
 	for _, unit := range b.Restarted {
 		b.Loaded = prose.Unique(slices.Concat(b.Loaded, kept.Owners[unit], kept.Loaded[unit]))
 	}
+
 	for _, old := range b.OldCode { // The run may have replaced the same package once more.
 		b.Loaded = prose.Unique(append(b.Loaded, KeptOfSource(*b, old.Source)...))
 	}
+
 	isUnexplained := func(loss baseline.Loss) bool {
 		return loss.Part == baseline.PartFirewall || loss.Part == baseline.PartLogins
 	}
+
 	// Any package's script may have caused an early loss, unless the service's own package was among them.
 	isEarly := len(b.Owners) == 0 && slices.ContainsFunc(rs, func(r model.Result) bool { return r.Services.LostEarly })
 	isTelling := slices.ContainsFunc(b.OldCode, func(old baseline.OldCode) bool { return !failedhost.IsCLibrary(old.Source) })
@@ -101,6 +110,7 @@ func lostUncompared(b machine.Blame, p model.Plan, rs model.Results, kept apt.Un
 			}
 		}
 	}
+
 	return lost
 }
 
@@ -117,6 +127,7 @@ func oldCodeIn(units []string, rs model.Results) (all []baseline.OldCode) {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -143,10 +154,12 @@ func unrelated(b machine.Blame, planned []changelog.Package, hasRebooted bool) (
 			related = append(related, sourceOfChange(one))
 		}
 	}
+
 	for _, one := range planned {
 		if !slices.Contains(related, sourceOfChange(one)) && (len(related) == 0 || !slices.Contains(b.Added, one.Name)) {
 			names = append(names, one.Name)
 		}
 	}
+
 	return names
 }

@@ -38,16 +38,19 @@ func (t ties) usageOf(service string) (u usage) {
 	if baseline.IsContainer(service) {
 		u.owners = slices.DeleteFunc(slices.Clone(t.blame.Kept), func(name string) bool { return !runtimes[name] })
 	}
+
 	for _, unit := range unitsOf(service) {
 		u.owners = append(u.owners, t.kept.Owners[unit]...)
 		u.extensions = append(u.extensions, t.kept.Extensions[unit]...)
 		u.loaded = append(u.loaded, t.kept.Loaded[unit]...)
 	}
+
 	for _, hit := range t.modules.Hits {
 		if (apt.Process{Code: t.kept.Programs[service]}).Interprets(hit.Contents.Languages) {
 			u.extensions = append(u.extensions, KeptOfSource(*t.blame, hit.Source)...)
 		}
 	}
+
 	u.loaded = append(u.loaded, u.extensions...)
 	shared := t.sharedSources()
 	u.extensions = slices.DeleteFunc(u.extensions, func(name string) bool { return shared[t.sourceOf(name)] })
@@ -98,10 +101,12 @@ func (t ties) blameSite(site, server string, behind []string, isGuess bool) {
 			hasFirst = true
 		}
 	}
+
 	if !hasFirst {
 		t.blameFirst(site, server)
 		return
 	}
+
 	u := t.usageOf(server)
 	t.blame.Servers = prose.Unique(slices.Concat(t.blame.Servers, u.owners, u.extensions))
 	t.blameLater(site, server)

@@ -25,10 +25,12 @@ func packageFacts(c model.Cluster, w work) (facts []model.Fact) {
 			byChange.add(change(p), model.NodeName(name))
 		}
 	}
+
 	var byNodes groups // Here each text is a list of nodes, and its members are the changes that those nodes get.
 	for _, text := range byChange.texts {
 		byNodes.add(prose.JoinAll(byChange.nodes[text]), text)
 	}
+
 	for i, nodes := range byNodes.texts {
 		on := strings.Split(nodes, ", ")
 		label := "packages on " + prose.List(on)
@@ -38,6 +40,7 @@ func packageFacts(c model.Cluster, w work) (facts []model.Fact) {
 		changes := byNodes.nodes[nodes]
 		facts = append(facts, model.Fact{Key: keptPrefix + strconv.Itoa(i), Name: label, Value: prose.JoinAll(changes)})
 	}
+
 	return facts
 }
 
@@ -79,6 +82,7 @@ func sourceLine(c model.Cluster, source changelog.SourceVersion) string {
 	if !source.Waiting.IsZero() {
 		age = []string{machine.Fix{Since: source.Waiting, Dated: source.Dated}.Waited(c.PlannedAt())}
 	}
+
 	version := source.Name + " → " + source.Version
 	switch fixes := source.Fixes; {
 	case fixes != nil && len(fixes.CVEs) > 0 && !c.IsHosts():
@@ -90,6 +94,7 @@ func sourceLine(c model.Cluster, source changelog.SourceVersion) string {
 	case fixes != nil && !fixes.IsKnown():
 		named = []string{"CVEs unknown"}
 	}
+
 	return strings.Join(slices.Concat([]string{version}, age, named), " · ")
 }
 
@@ -102,6 +107,7 @@ func patchBrief(r model.Request, c model.Cluster, p model.Plan, w work, e expect
 	case len(names) == 0:
 		return model.Brief{Risk: "No package is installed. " + interruptions(r, c, p, e), Extent: roll.Extent(p)}
 	}
+
 	b := model.Brief{What: prose.NameOrCount(names, "package"), Risk: interruptions(r, c, p, e), Extent: roll.Extent(p)}
 	b.Risk = untestableRisk(c, p, names) + b.Risk
 	if UndoesFailures(p) {
@@ -110,6 +116,7 @@ func patchBrief(r model.Request, c model.Cluster, p model.Plan, w work, e expect
 	if !c.IsHosts() {
 		b.Extent += " " + baseImageNote + "."
 	}
+
 	b.Extent += changeLines(sourceLines(c, p.Updates, names))
 	return b
 }
@@ -133,6 +140,7 @@ func rebootBrief(c model.Cluster, p model.Plan) model.Brief {
 	if len(names) > 0 {
 		b.What = prose.NameOrCount(names, "node")
 	}
+
 	var back []string
 	for _, drained := range p.Roll.Drained {
 		name := model.NodeName(drained)
@@ -140,6 +148,7 @@ func rebootBrief(c model.Cluster, p model.Plan) model.Brief {
 			back = append(back, name)
 		}
 	}
+
 	if len(back) > 0 {
 		b.Risk += " " + prose.NameOrCount(back, "node") + " " + prose.IsOrAre(len(back)) + " only put back in service."
 	}
@@ -171,10 +180,12 @@ func rebootRisk(c model.Cluster, p model.Plan) string {
 	if len(names) == 0 {
 		return "No node reboots."
 	}
+
 	risk := prose.NameOrCount(names, "node") + agree(names, " reboots", " reboot")
 	if !certain {
 		risk += " if needed"
 	}
+
 	if core || len(c.Nodes) == 1 {
 		return risk + "." + clusterIsDown(c)
 	}

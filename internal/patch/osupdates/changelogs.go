@@ -24,12 +24,14 @@ func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs c
 	if c.OS.NoChangelogs {
 		return needs
 	}
+
 	_, asksForCVE := changelog.ParseCVE(r.Arg(0))
 	position := map[changelog.Span]int{}
 	for _, res := range rs {
 		if res.Key != stepRead.Key && res.Key != stepAfter.Key {
 			continue
 		}
+
 		reading := apt.ReadUpdates(res)
 		// Only a first plan has read what apt would install, or could install if the changelogs made it a security update.
 		needs.Wait = asksForCVE || r.Operation == patchName && res.Key == stepRead.Key
@@ -39,6 +41,7 @@ func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs c
 				position[span] = len(needs.Orders)
 				needs.Orders = append(needs.Orders, changelog.Ordering{Span: span, Old: p.Old, Nodes: []string{res.Node}})
 			}
+
 			order := &needs.Orders[position[span]]
 			if one := p.Name + "=" + p.Version; order.Nodes[0] == res.Node && !slices.Contains(order.Packages, one) {
 				order.Packages = append(order.Packages, one)
@@ -48,6 +51,7 @@ func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs c
 			}
 		}
 	}
+
 	return needs
 }
 
@@ -58,11 +62,13 @@ func changedPackages(reading apt.Output) (packages []apt.Package) {
 			packages = append(packages, u.Package)
 		}
 	}
+
 	for _, p := range reading.Plan {
 		if !p.New {
 			packages = append(packages, p)
 		}
 	}
+
 	return packages
 }
 
@@ -97,6 +103,7 @@ func (n node) withChangelogs(c model.Cluster) node {
 				From: n.SpanOf(u.Package).From, Held: u.Held != "", Packages: u.Name})
 		}
 	}
+
 	n.clocks = machine.Clocks(c.History.Clocks[c.StepNode(n.listedName)], n.fixes, c.PlannedAt())
 	return n
 }
@@ -136,6 +143,7 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 	if w, bound := boundWork(c); bound {
 		return narrowAgain(c, w, rs)
 	}
+
 	prechecked := roll.ReadPrecheck(c, rs)
 	results := resultsOf(rs, stepRead)
 	for _, name := range c.NodeNames() {
@@ -144,17 +152,20 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 		if len(ids) > 0 && n.Listed && !n.waitsFor(ids[0]) {
 			steps = append(steps, probes(c, stepSearch, []string{name}, apt.SearchCommand(ids[0]))...)
 		}
+
 		var named []string
 		for _, u := range n.Updates {
 			if wantsSecurityUpdates(r, c) && !u.Security && u.Held == "" && len(n.fixesOf(c, u.Package).CVEs) > 0 {
 				named = append(named, u.Name+"="+u.Version)
 			}
 		}
+
 		if held := heldPackages(prechecked[name].RestartRisks); len(named) > 0 || len(held) > 0 || c.Tested != nil && n.Listed ||
 			slices.ContainsFunc(ids, n.waitsFor) {
 			steps = append(steps, planningRead(r, c, name, held, named, &n)...)
 		}
 	}
+
 	return steps
 }
 
@@ -179,12 +190,14 @@ func unreadClause(c model.Cluster, nodes []node) string {
 	if len(sources) == 0 {
 		return ""
 	}
+
 	state := " couldn't be read"
 	if slices.ContainsFunc(nodes, func(n node) bool {
 		return slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return isOther(u) && n.fixesOf(c, u.Package).Read.IsZero() })
 	}) {
 		state = agree(sources, " isn't", " aren't") + " read yet"
 	}
+
 	return "The " + agree(sources, "changelog", "changelogs") + " of " + prose.UpToThree(sources) + state + ", and may name CVEs"
 }
 
@@ -194,6 +207,7 @@ func fixesClause(c model.Cluster, nodes []node) string {
 	var oldest machine.Fix
 	all := changelog.Fixes{}
 	counted := map[changelog.Span]bool{}
+
 	for _, n := range nodes {
 		for _, u := range n.Updates {
 			if span := n.SpanOf(u.Package); u.Security && !counted[span] {
@@ -203,10 +217,12 @@ func fixesClause(c model.Cluster, nodes []node) string {
 				all.Partial = all.Partial || fixes.Partial || !fixes.IsKnown()
 			}
 		}
+
 		if len(n.clocks) > 0 && !isUnknown(n) && (oldest.Source == "" || n.clocks[0].Since.Before(oldest.Since)) {
 			oldest = n.clocks[0]
 		}
 	}
+
 	var clauses []string
 	if all.CVEs = changelog.Union(lists...); len(all.CVEs) > 0 && !c.InList {
 		clauses = append(clauses, "The changelogs name "+all.Listed(0))
@@ -214,6 +230,7 @@ func fixesClause(c model.Cluster, nodes []node) string {
 	if days := oldest.Days(c.PlannedAt()); oldest.Source != "" && days > 0 {
 		clauses = append(clauses, "The fix for "+oldest.Source+" has waited "+machine.DaysInWords(days))
 	}
+
 	return strings.Join(clauses, ". ")
 }
 
@@ -223,10 +240,12 @@ func plannedUpdates(c model.Cluster, w work, nodes []node) *changelog.Planned {
 	for _, n := range nodes {
 		read[n.listedName] = n
 	}
+
 	planned := &changelog.Planned{}
 	packageAt := map[changelog.Package]int{}
 	groupAt := map[string]int{}
 	sources := sourceList{at: map[[2]string]int{}, counted: map[changelog.Span]bool{}}
+
 	for _, name := range w.nodes(c) {
 		var indexes []int
 		var key []byte
@@ -235,21 +254,26 @@ func plannedUpdates(c model.Cluster, w work, nodes []node) *changelog.Planned {
 			if p.Old != "" {
 				one.Span = read[name].SpanOf(p)
 			}
+
 			if _, known := packageAt[one]; !known {
 				packageAt[one] = len(planned.Packages)
 				planned.Packages = append(planned.Packages, one)
 			}
+
 			indexes = append(indexes, packageAt[one])
 			key = append(strconv.AppendInt(key, int64(packageAt[one]), 10), ' ')
 			sources.add(c, read[name], one)
 		}
+
 		if _, known := groupAt[string(key)]; !known {
 			groupAt[string(key)] = len(planned.Groups)
 			planned.Groups = append(planned.Groups, changelog.Group{Packages: indexes})
 		}
+
 		group := &planned.Groups[groupAt[string(key)]]
 		group.Nodes = append(group.Nodes, name)
 	}
+
 	planned.Sources = sources.sorted()
 	return planned
 }
@@ -268,22 +292,27 @@ func (l *sourceList) add(c model.Cluster, n node, p changelog.Package) {
 		l.at[key] = len(l.all)
 		l.all = append(l.all, changelog.SourceVersion{Name: name, Version: p.New})
 	}
+
 	source := &l.all[l.at[key]]
 	if !slices.Contains(source.Packages, p.Name) {
 		source.Packages = append(source.Packages, p.Name)
 	}
+
 	if clock, waits := n.clockOf(name); waits && (source.Waiting.IsZero() || clock.Since.Before(source.Waiting)) {
 		source.Waiting = clock.Since
 		source.Dated = clock.Dated
 	}
+
 	if p.Old == "" || c.OS.NoChangelogs || l.counted[p.Span] {
 		return
 	}
+
 	l.counted[p.Span] = true
 	fixes := c.History.Changelogs[p.Span]
 	if source.Fixes != nil {
 		fixes = source.Fixes.Add(fixes)
 	}
+
 	source.Fixes = &fixes
 }
 
@@ -296,6 +325,7 @@ func (l *sourceList) sorted() []changelog.SourceVersion {
 		}
 		return s.Waiting.Format("20060102")
 	}
+
 	slices.SortStableFunc(l.all, func(a, b changelog.SourceVersion) int { return cmp.Compare(day(a), day(b)) })
 	var named []*changelog.Fixes
 	for _, s := range l.all {
@@ -303,6 +333,7 @@ func (l *sourceList) sorted() []changelog.SourceVersion {
 			named = append(named, s.Fixes)
 		}
 	}
+
 	slices.SortStableFunc(named, func(a, b *changelog.Fixes) int { return cmp.Compare(len(a.CVEs), len(b.CVEs)) })
 	space := changelog.MaxCVEs
 	for i, fixes := range named {
@@ -312,5 +343,6 @@ func (l *sourceList) sorted() []changelog.SourceVersion {
 		}
 		space -= len(fixes.CVEs)
 	}
+
 	return l.all
 }

@@ -65,9 +65,11 @@ func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
 			return answer
 		}
 	}
+
 	if !n.Described || !search.Whole {
 		return plain(model.FixUnknown, "the installed changelogs couldn't be searched")
 	}
+
 	answer := installedAnswer(n, search)
 	switch unread := mayHaveFix(c, n, answer.sources); {
 	case isWorse(answer.State, model.FixUnknown):
@@ -78,6 +80,7 @@ func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
 	case search.Searched == 0:
 		return plain(model.FixUnknown, "no installed package has a changelog")
 	}
+
 	return answer
 }
 
@@ -104,6 +107,7 @@ func installedAnswer(n node, search apt.Search) fixAnswer {
 			worst.reasons = append(worst.reasons, hit.Source+" "+hit.Version)
 		}
 	}
+
 	return worst
 }
 
@@ -125,6 +129,7 @@ func cveStatus(v *model.Verdict, r model.Request, c model.Cluster, nodes []node,
 	reading := &model.CVEReading{ID: id, Nodes: map[model.FixState][]string{}, Counts: map[model.FixState]int{}}
 	answers := map[model.FixState][]fixAnswer{}
 	var reasons, causes, without groups
+
 	for _, n := range nodes {
 		search := apt.ReadSearch(searches[c.StepNode(n.listedName)])
 		answer := answerOf(c, n, search, id)
@@ -135,6 +140,7 @@ func cveStatus(v *model.Verdict, r model.Request, c model.Cluster, nodes []node,
 		for _, reason := range prose.Unique(answer.reasons) {
 			reasons.add(fixCells[answer.State]+": "+reason, n.name())
 		}
+
 		switch {
 		case answer.Cause != NoCause:
 			causes.add(answer.causeClause(), n.name())
@@ -144,15 +150,18 @@ func cveStatus(v *model.Verdict, r model.Request, c model.Cluster, nodes []node,
 			without.add(prose.List(search.Without), n.name())
 		}
 	}
+
 	found = reading.Sentences(func(state model.FixState) string { return prose.NameOrCount(reading.Nodes[state], "node") })
 	v.Report = prose.Table(rows) + reasons.section("Packages", len(nodes)) + without.section("Installed without a changelog", len(nodes))
 	if behind := slices.Concat(answers[model.FixInstalled], answers[model.FixUnsure]); len(behind) > 0 {
 		first := behind[0].causeClause()
 		found = append(found, "On "+prose.NameOrCount(causes.nodes[first], "node")+", "+first)
 	}
+
 	if len(causes.texts) > 1 {
 		v.Report += causes.section("What the fix waits for", len(nodes))
 	}
+
 	v.Data.CVE = reading
 	v.Concern = reading.Counts[model.FixRuns] < len(nodes)
 	v.Next = cveAdvice(r, c, id, answers)

@@ -67,6 +67,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 	if _, stopped := p.Stopped(); len(ids) == 0 || stopped {
 		return ""
 	}
+
 	warn := func(key, text string, fix model.Advice) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: text, Fix: fix})
 	}
@@ -76,6 +77,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 				model.Offer("To see where its fix runs, type %s.", command(r, c, Status.Name, id)))
 		}
 	}
+
 	id := ids[0]
 	answers := answersOf(c, nodes, rs, id)
 	waiting, behind := answers[model.FixWaiting], slices.Concat(answers[model.FixInstalled], answers[model.FixUnsure])
@@ -93,6 +95,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 	if len(unnamed) > 0 && len(w) == 0 && len(waiting) == 0 {
 		doubts = append(doubts, "No changelog on "+on(unnamed)+" names "+id+". The flaw may be there all the same")
 	}
+
 	advice := func() model.Advice {
 		if len(behind)+len(unknown) == 0 { // The person has asked for one fix, and gets no offer of the others.
 			return checkTheID
@@ -100,6 +103,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 		delete(answers, model.FixWaiting)
 		return cveAdvice(r, c, id, answers)
 	}
+
 	switch {
 	case len(w) > 0, len(skipped.Of(*p)) > 0:
 		if stage := c.Stage; stage != nil && stage.Test != nil && c.Tested == nil {
@@ -117,6 +121,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 	default:
 		nothing = "the fix for " + id + " is already installed on " + on(slices.Concat(answers[model.FixRuns], behind))
 	}
+
 	if len(doubts) > 0 {
 		warn(keyFixUnknown, strings.Join(doubts, ". "), advice())
 	}

@@ -39,6 +39,7 @@ func (a fixAnswer) users() (names []string) {
 			names = append(names, p.Command)
 		}
 	}
+
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
@@ -73,6 +74,7 @@ func unnamedClauses(c model.Cluster, nodes []node) (clauses []string) {
 		clauses = append(clauses, prose.CountIs(len(waiting), "security update")+" waiting on "+prose.NameOrCount(on, "node")+
 			", and may have the fix")
 	}
+
 	var silent []string
 	for _, n := range nodes {
 		for _, u := range n.Updates {
@@ -81,9 +83,11 @@ func unnamedClauses(c model.Cluster, nodes []node) (clauses []string) {
 			}
 		}
 	}
+
 	if len(silent) > 0 {
 		clauses = append(clauses, "There are fixes without an ID for "+series(silent))
 	}
+
 	// A release without support may never get the fix.
 	if ended := endedClause(c, nodes); ended != "" {
 		clauses = append(clauses, ended)
@@ -117,6 +121,7 @@ func cveAdvice(r model.Request, c model.Cluster, id string, answers map[model.Fi
 	case len(answers[model.FixUnnamed]) > 0:
 		return model.Advise("The fix may not be released yet, or a changelog may leave the ID out.").And(checkTheID)
 	}
+
 	return model.Advice{}
 }
 
@@ -127,6 +132,7 @@ func adviceToRun(r model.Request, c model.Cluster, behind []fixAnswer) model.Adv
 	usedBy := func(services []string) bool {
 		return slices.ContainsFunc(first.users(), func(user string) bool { return slices.Contains(services, user) })
 	}
+
 	switch units := first.restartableUnits(c); {
 	case first.Cause == OtherKernel:
 		return askTheTracker
@@ -150,5 +156,6 @@ func adviceToRun(r model.Request, c model.Cluster, behind []fixAnswer) model.Adv
 		}
 		return model.Offer("To be sure, type %s.", c.Command("restart", unit, "--"+model.FlagNode, strings.Join(hosts, ",")))
 	}
+
 	return model.Advise("Restart %s on %s by hand.", prose.Series(first.users()), n.name())
 }

@@ -21,6 +21,7 @@ func (n node) unknown() (clause string, fix model.Advice) {
 		return n.name() + " has no security source, so apt can't tell which updates are security updates",
 			model.Advise("Add the security source of its release to apt's sources, or install all updates with --all.")
 	}
+
 	return "", model.Advice{}
 }
 
@@ -35,26 +36,31 @@ func (n node) counted(c model.Cluster) model.OSNode {
 		out.OldCodeUnknown = n.OldCode.Unknown
 		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != "", Lacks: n.lacking(c)}
 	}
+
 	if n.Described {
 		out.Pins, out.PinStamp = append([]string{}, n.Pins.Versions...), n.Pins.Stamp
 	}
+
 	out.Suspects, out.SuspectsInstalled = n.suspectsSeen(c)
 	out.Unknown, _ = n.unknown()
 	if out.Unknown != "" {
 		out.LacksLists = len(n.Problems) > 0 && n.Problems[0].IsOfTheMirror()
 		return out
 	}
+
 	out.Fixes = n.fixes
 	out.Unsorted = unsortedArchives(n)
 	for _, source := range n.Unrefreshed {
 		out.Unrefreshed = append(out.Unrefreshed, source.Name)
 	}
+
 	var installable, suspect []string
 	for _, u := range n.Updates {
 		out.Fixes.Offered = append(out.Fixes.Offered, unique.Make(softwareOf(u.Package).String()).Value()) // Hosts share the texts.
 		if u.Security {
 			out.SecurityNames = append(out.SecurityNames, u.Name)
 		}
+
 		switch {
 		case u.Suspect && u.Security:
 			suspect = append(suspect, u.Name)
@@ -72,6 +78,7 @@ func (n node) counted(c model.Cluster) model.OSNode {
 			installable = append(installable, u.Name)
 		}
 	}
+
 	out.Security, out.SuspectSecurity = len(installable)+len(suspect), len(suspect)
 	out.Names = slices.Concat(installable, suspect)[:min(out.Security, model.MaxOSNames)]
 	return out

@@ -39,11 +39,13 @@ func WeighEvidence(hit apt.Hit, node apt.Search, stale []string) Evidence {
 	if hit.IsKernel() {
 		return judgeKernel(hit, node)
 	}
+
 	// Code that is older than the installed version lacks the fix for certain only if that very version has brought the fix.
 	behind := model.FixUnsure
 	if hit.Newest {
 		behind = model.FixInstalled
 	}
+
 	replaced := processesWhere(hit.Processes, func(p apt.Process) bool { return p.RunsReplaced })
 	interpreters := mayRunOldModules(hit)
 	switch {
@@ -64,6 +66,7 @@ func WeighEvidence(hit apt.Hit, node apt.Search, stale []string) Evidence {
 	case hit.Contents.IsOnlyData():
 		return Evidence{State: model.FixUnsure, Cause: AnyProgram}
 	}
+
 	return Evidence{State: model.FixRuns}
 }
 
@@ -88,6 +91,7 @@ func judgeKernel(hit apt.Hit, node apt.Search) Evidence {
 	case apt.CompareVersions(hit.Kernel.Release, node.Running.Release) > 0:
 		return Evidence{State: model.FixInstalled, Cause: NeedsBoot}
 	}
+
 	return Evidence{State: model.FixUnsure, Cause: OtherKernel}
 }
 

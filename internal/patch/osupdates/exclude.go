@@ -58,14 +58,17 @@ func unmatchedExclusions(c model.Cluster, nodes []node) (found []model.Finding) 
 		if len(read) == 0 || slices.ContainsFunc(nodes, matchesThere) {
 			continue
 		}
+
 		fix := model.Advise("If it should protect a package, correct it in the config.")
 		if strings.Contains(pattern, ".*") {
 			fix = model.Advise("A dot matches only a dot, so you may mean `%s`.", strings.ReplaceAll(pattern, ".*", "*"))
 		}
+
 		// The warning is volatile because it changes nothing of what is installed, so no approval depends on it.
 		found = append(found, model.Finding{Level: model.Warn, Key: keptPrefix + "unmatched", Subjects: []string{pattern}, Volatile: true,
 			Text: "`" + pattern + "` in os.exclude matches no installed package on " + prose.NameOrCount(read, "node"), Fix: fix})
 	}
+
 	return found
 }
 
@@ -89,6 +92,7 @@ func checkNewExclusions(p *model.Plan, c model.Cluster, w work, rs model.Results
 			p.Findings.StopAt(n.listedName, clause, fix)
 			return
 		}
+
 		for _, planned := range w[n.listedName] {
 			if n.Excludes(exclusionsOf(c, n.listedName), planned.Name) {
 				p.Findings.Stop("os.exclude now names "+planned.Name, model.Advise("Request the command again."))

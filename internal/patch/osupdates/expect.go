@@ -23,6 +23,7 @@ func ForecastProbes(r model.Request, c model.Cluster, rs model.Results) (steps [
 	if _, bound := boundWork(c); !IsPatch(r) || !c.IsHosts() || bound {
 		return nil
 	}
+
 	results := resultsOf(rs, stepRead)
 	asked := map[string]bool{}
 	for _, host := range c.NodeNames() {
@@ -33,6 +34,7 @@ func ForecastProbes(r model.Request, c model.Cluster, rs model.Results) (steps [
 			steps = append(steps, stepForecast.Probe(host, apt.ForecastCommand(limits)).Tolerated().WithLimit(model.ProbeLimit))
 		}
 	}
+
 	return steps
 }
 
@@ -65,6 +67,7 @@ func expect(r model.Request, c model.Cluster, p model.Plan, w work, nodes []node
 	for host, res := range resultsOf(rs, stepForecast) {
 		forecasts[likeness(c, host, w[host])] = apt.ReadUpdates(res).OldCode
 	}
+
 	mayReboot, _, _ := rebootsOf(p)
 	e := expectation{isWhole: c.IsHosts()}
 	for _, n := range nodes {
@@ -72,18 +75,21 @@ func expect(r model.Request, c model.Cluster, p model.Plan, w work, nodes []node
 		if !hasTurn || slices.Contains(p.Roll.LeftOut, n.listedName) {
 			continue
 		}
+
 		after := forecasts[likeness(c, n.listedName, packages)]
 		e.isWhole = e.isWhole && (len(packages) == 0 || after.Inspected && after.Unknown == "")
 		services := after.Names(apt.Restartable)
 		if finishes(r, c, n) {
 			services = append(services, n.restartable()...)
 		}
+
 		if causes := rebootCauses(r, c, n, packages, after); len(causes) > 0 && slices.Contains(mayReboot, n.name()) {
 			e.reboots, e.causes = append(e.reboots, n.name()), append(e.causes, causes...)
 		} else {
 			e.services = append(e.services, services...)
 		}
 	}
+
 	return e
 }
 
@@ -92,18 +98,21 @@ func rebootCauses(r model.Request, c model.Cluster, n node, packages []apt.Packa
 	if len(n.rebootBlockers()) > 0 {
 		return nil
 	}
+
 	for _, name := range slices.DeleteFunc(namesOfPackages(packages), func(name string) bool { return !apt.AsksForReboot(name) }) {
 		if strings.HasPrefix(name, "linux-image-") {
 			name = "the kernel"
 		}
 		causes = append(causes, name)
 	}
+
 	if len(causes) == 0 {
 		causes = after.Names(apt.NeedsReboot)
 	}
 	if len(causes) == 0 && rebootHelps(c, n) && (len(packages) > 0 || finishes(r, c, n)) {
 		causes = []string{"an earlier update"}
 	}
+
 	return causes
 }
 
@@ -122,6 +131,7 @@ func (e expectation) sentence(c model.Cluster) string {
 	case len(e.services) > 0:
 		return "Expect " + restarts + "."
 	}
+
 	return "Expect no restart."
 }
 
@@ -132,6 +142,7 @@ func interruptions(r model.Request, c model.Cluster, p model.Plan, e expectation
 	if expected == "" || len(names) > 0 && certain {
 		return restartRule(r, c) + " " + outageRisk(c, p)
 	}
+
 	allowed := "A " + nounOf(c) + " reboots only if it asks for that."
 	switch {
 	case len(names) == 0:
@@ -142,6 +153,7 @@ func interruptions(r model.Request, c model.Cluster, p model.Plan, e expectation
 	case core || len(c.Nodes) == 1:
 		allowed += clusterIsDown(c)
 	}
+
 	return strings.Join(strings.Fields(expected+" "+restartRule(r, c)+" "+allowed+" "+roll.Pace(p)), " ")
 }
 

@@ -54,6 +54,7 @@ func LacksLists(p *model.Plan, v *model.Verdict) bool {
 			}
 		}
 	}
+
 	if v != nil && v.Data.OS != nil {
 		for _, n := range v.Data.OS.Nodes {
 			if n.Unknown != "" {
@@ -61,6 +62,7 @@ func LacksLists(p *model.Plan, v *model.Verdict) bool {
 			}
 		}
 	}
+
 	return len(isOfLists) > 0 && !slices.Contains(isOfLists, false)
 }
 
@@ -77,6 +79,7 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
 		p.Findings.Stop(clause, fix)
 	}
+
 	checkNodes(p, r, c, nodes)
 	held := leftOut(r, nodes)
 	// With --like, the versions come from an earlier run, and count only on the releases that it has patched.
@@ -90,6 +93,7 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 			p.Findings.Stop(nodes[i].unknown())
 		}
 	}
+
 	checkNamed(p, r, c, nodes)
 	warn := func(key, text string, fix model.Advice) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: keptPrefix + key, Text: text, Fix: fix})
@@ -101,11 +105,13 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	if clause, fix := failedSourceClause(nodes); clause != "" {
 		warn("unrefreshed", clause, fix)
 	}
+
 	// The warning is volatile because the changelogs may arrive at any moment, and the plan's versions are what is approved.
 	if unread := unreadClause(c, nodes); unread != "" && wantsSecurityUpdates(r, c) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: keptPrefix + "unread", Volatile: true, Text: unread,
 			Fix: model.Advise("Such an update is left out. To see why, type %s.", command(r, c, "os", "status"))})
 	}
+
 	if held != "" {
 		fix := model.Advise("To see all that is held back, type %s.", command(r, c, "os", "status"))
 		if slices.ContainsFunc(nodes, node.holdsBack) { // `os status` tests no configs, and another warning has the cure.
@@ -113,9 +119,11 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 		}
 		warn("held", held, fix)
 	}
+
 	if newer := newerThanProved(nodes); newer != "" {
 		warn("newer", newer, model.Advice{})
 	}
+
 	// Where logind ends a session's processes with the session, an installation doesn't outlive its connection.
 	if on := namesOf(nodes, func(n node) bool { return n.LogoutKills && len(n.Plan) > 0 }); len(on) > 0 {
 		warn("logout", "A lost connection would end dpkg on "+prose.NameOrCount(on, "node"),
@@ -134,10 +142,12 @@ func notInstalled(r model.Request, c model.Cluster, nodes []node, name string) (
 			packages = append(packages, u.Name)
 		}
 	}
+
 	if len(packages) == 0 {
 		return name + " isn't installed on " + prose.NameOrCount(namesOf(nodes, anyNode), "node"),
 			model.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status"))
 	}
+
 	meant := r
 	meant.Cluster = c.Name
 	meant.Args = prose.Unique(slices.Concat(slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return arg == name }), packages))
@@ -150,19 +160,23 @@ func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 		if isMisplacedNode(r, c, nodes, name) || !r.NamesPackages() {
 			continue
 		}
+
 		// A node whose installed packages weren't read may have the package.
 		if !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(name) || !n.Described }) {
 			clause, fix := notInstalled(r, c, nodes, name)
 			p.Findings.Stop(clause, fix.NeedingOtherWords())
 			continue
 		}
+
 		canUpdate := func(n node) bool {
 			u, waits := n.Update(n.NameOf(name))
 			return waits && (u.Held == "" || u.Untested || u.Suspect) && !isUnknown(n)
 		}
+
 		if slices.ContainsFunc(nodes, canUpdate) {
 			continue
 		}
+
 		for _, n := range nodes {
 			if u, has := n.Update(n.NameOf(name)); has && u.Held != "" {
 				p.Findings.Stop(name+" is held back on "+n.name()+": "+u.Held, model.Advise("Change that first, or update it by hand."))
@@ -193,6 +207,7 @@ func leftOut(r model.Request, nodes []node) string {
 			}
 		}
 	}
+
 	names = prose.Unique(names)
 	reasons = prose.Unique(reasons)
 	switch {
@@ -201,6 +216,7 @@ func leftOut(r model.Request, nodes []node) string {
 	case len(names) == 1 && len(reasons) == 1:
 		return "The update of " + names[0] + " is left out: " + reasons[0]
 	}
+
 	return "Updates that are held back are left out: " + prose.UpToThree(names)
 }
 
@@ -213,6 +229,7 @@ func checkBound(p *model.Plan, c model.Cluster, w work, rs model.Results) {
 			p.Facts = append(p.Facts, f)
 		}
 	}
+
 	for _, f := range c.Planned.Findings {
 		if strings.HasPrefix(f.Key, keptPrefix) {
 			p.Findings.Add(f)

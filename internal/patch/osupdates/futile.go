@@ -23,6 +23,7 @@ func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results,
 		record.SeeReboot(n.RebootNeed(), p.OS.At)
 		records[c.StepNode(n.Node)] = record
 	}
+
 	c.History.Machines = records
 	names := namesOf(nodes, func(n node) bool { return needsReboot(n) && !rebootHelps(c, n) })
 	if len(names) > 0 && warn {
@@ -31,6 +32,7 @@ func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results,
 			Fix: model.Advise("Check which kernel the boot loader starts. Then type %s.",
 				c.Command("os", "reboot", "--all", "--node", names[0]))})
 	}
+
 	return c
 }
 
@@ -42,15 +44,19 @@ func withoutPlan(c model.Cluster, planned []node, rs model.Results) []node {
 		if n.holdsBack() || c.Tested != nil {
 			first = slices.IndexFunc(rs, func(r model.Result) bool { return r.Key == stepRead.Key && r.Node == c.StepNode(n.listedName) })
 		}
+
 		if first >= 0 {
 			n.Output = apt.Read(rs[first])
 			n = n.withChangelogs(c)
 		}
+
 		if n.Listed {
 			n.Problems = n.Problems[:n.ListProblems]
 		}
+
 		nodes[i] = n
 	}
+
 	return nodes
 }
 

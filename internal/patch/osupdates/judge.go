@@ -18,6 +18,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	for _, name := range roll.LeftOut(p, rs) {
 		delete(w, name)
 	}
+
 	var installed []node
 	var patched []string
 	installations := resultsOf(rs, stepInstall)
@@ -33,6 +34,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 			patched = append(patched, n.listedName)
 		}
 	}
+
 	names := w.packageNames(c)
 	v.Account.Result = restartResult(c, p, rs) + rebootResult(p, rs)
 	if len(installed) > 0 && len(patched) == len(w) && !slices.ContainsFunc(installed, hasChanged) {
@@ -44,6 +46,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	} else if len(w) == 0 && len(workOf(p)) > 0 {
 		v.Account.Result = "Nothing was installed"
 	}
+
 	judgePurges(&v, c, p, rs, after)
 	remarkOnInstalls(&v, c, w, installed)
 	noteInstallations(v.Data.OS, w, installed, after)
@@ -52,6 +55,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if len(roll.Failed(p, rs)) == 0 { // A failure names what it holds back itself.
 		remarkOnHeldBack(&v, p)
 	}
+
 	remarkOnUnkept(&v, rs, installed)
 	// A run with --like installs only the versions of an earlier run, so even a complete one may leave security updates.
 	if c.Like != nil && len(patched) == len(w) {
@@ -66,11 +70,13 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if text := leftOut(r, after); text != "" && len(patched) > 0 {
 		v.AddRemark(text, model.Advice{})
 	}
+
 	restarts := resultsOf(rs, stepRestart)
 	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool {
 		restart, ran := restarts[c.StepNode(n.listedName)]
 		return !slices.Contains(patched, n.listedName) && (!ran || !restart.OK())
 	})
+
 	rebooted := roll.Rebooted(p, rs)
 	remarkOnReboots(&v, r, c, changed, rebooted)
 	if len(patched) > 0 && !c.IsHosts() {
@@ -79,6 +85,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if reasons := rebootReasons(c, rs, roll.RebootedNow(p, rs)); len(reasons) > 0 {
 		v.Account.Result += ". The reboot was needed for " + prose.UpToThree(reasons)
 	}
+
 	remarkOnRepeatedNeed(&v, c, rs, after, rebooted)
 	remarkOnOldCode(&v, r, c, p, rs, after)
 	if _, stopped := roll.StoppedAt(p, rs); !stopped { // A run that has stopped has a more urgent result.
@@ -87,6 +94,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 		}
 		remarkOnModules(&v, c, rs, patched)
 	}
+
 	v = conclude(v, r, c, p, rs)
 	noteFailedHosts(&v, c, p, rs, after)
 	offerUndoBeside(&v, c, p, rs)
@@ -135,6 +143,7 @@ func afterwardsOn(c model.Cluster, p model.Plan, rs model.Results, names []strin
 	for i := range nodes {
 		nodes[i].restartRisks = met[nodes[i].listedName].RestartRisks
 	}
+
 	if _, read := rs.Of(stepAfter, ""); read {
 		v.Data.OS = readingOf(c, nodes, rs, stepAfter)
 	}
@@ -147,31 +156,37 @@ func conclude(v model.Verdict, r model.Request, c model.Cluster, p model.Plan, r
 	if i < 0 {
 		return roll.Conclude(v, c, p, rs)
 	}
+
 	failed := rs[i]
 	name := failed.Node
 	if name == model.Core {
 		name = c.CoreIP()
 	}
+
 	problem := apt.Read(failed).Problems[0]
 	clause, fix := explain(c, problem, model.NodeName(name))
 	if problem.Kind == apt.ProblemRestart && len(problem.DownServices()) > 0 {
 		clause, fix = notBack(c, problem.DownServices(), model.NodeName(name))
 		roll.QuoteJournal(&v, printed.Lines(failed.Output))
 	}
+
 	if failed.Trouble != "" {
 		clause = "The download on " + model.NodeName(name) + " didn't finish: " + failed.Trouble
 	}
+
 	v.Outcome = model.Failed
 	v.Account.Wrong = []string{clause}
 	v.Next = fix
 	if failed.Key != stepDownload.Key {
 		return roll.Conclude(v, c, p, rs)
 	}
+
 	v.Account.Touched = []string{"Nothing was installed on any node"}
 	v.Next = fix.Specific().And(model.Advise("To try again, type %s.", model.Typed("retry "+c.Run)))
 	if FailedByItself(failed) {
 		v.Next = v.Next.And(roll.OfferSkip(r.Plain(), c, []string{name}))
 	}
+
 	return v.WithSummary()
 }
 
@@ -191,6 +206,7 @@ func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, aft
 	if unconfirmIfUnread(v, c, after) {
 		return
 	}
+
 	var missing []string
 	for _, p := range planned {
 		has := after.Installed[p.Name]
@@ -199,6 +215,7 @@ func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, aft
 			missing = append(missing, p.Name+" "+p.Version)
 		}
 	}
+
 	if len(missing) > 0 {
 		disprove(v, c, prose.UpToThree(missing)+" "+prose.IsOrAre(len(missing))+" not installed on "+after.name())
 	}
@@ -232,17 +249,20 @@ func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 		for _, file := range n.Kept {
 			kept.add(file, n.name())
 		}
+
 		for _, p := range w[n.listedName] {
 			if version := n.Newer[p.Name]; version != "" {
 				newer.add(p.Name+" "+version, n.name())
 			}
 		}
+
 		for _, name := range n.Changed {
 			if !slices.ContainsFunc(w[n.listedName], func(p apt.Package) bool { return p.Name == name }) {
 				unplanned.add(name, n.name())
 			}
 		}
 	}
+
 	remark := func(g groups, heading string) {
 		if len(g.texts) > 0 {
 			v.AddRemark(heading+": "+prose.UpToThree(g.texts), model.Advice{})
@@ -250,6 +270,7 @@ func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 			v.Report += g.section(heading, len(nodes)+1)
 		}
 	}
+
 	remark(unplanned, "Something else has changed packages at the same time")
 	const newerStay = "Newer versions were already installed, and stay"
 	if c.Later && len(newer.texts) > 0 { // A fix that couldn't wait may have overtaken the run.
@@ -257,6 +278,7 @@ func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 	} else {
 		remark(newer, newerStay)
 	}
+
 	remark(kept, "Local config files were kept. The packages' own are beside them")
 	v.Report = strings.TrimPrefix(v.Report, "\n")
 	if on := namesOf(nodes, func(n node) bool { return n.MarksLost }); len(on) > 0 {
@@ -289,6 +311,7 @@ func remarkOnRepeatedNeed(v *model.Verdict, c model.Cluster, rs model.Results, n
 			again = append(again, n.name())
 		}
 	}
+
 	if len(still) > 0 {
 		v.AddRemark(prose.NameOrCount(still, "node")+agree(still, " still asks", " still ask")+" for a reboot, and didn't get a second one",
 			model.Advise("Check which kernel the boot loader starts."))

@@ -33,6 +33,7 @@ func onlyByHand(p changelog.Package) (why string, instead model.Advice) {
 	if strings.HasPrefix(p.Name, "mariadb-") {
 		was, is = mariaDBSeries.FindString(was), mariaDBSeries.FindString(is)
 	}
+
 	switch {
 	case kernelPackage.MatchString(p.Name) || sourceOfChange(p) == changelog.Kernel:
 		return "it is a kernel", model.Advise("Start the old kernel from the boot loader's menu, and then remove the new one.")
@@ -41,6 +42,7 @@ func onlyByHand(p changelog.Package) (why string, instead model.Advice) {
 	case databaseServer.MatchString(p.Name) && p.Old != "" && was != is:
 		return "the new server may have converted its data", model.Advise("Install the old version by hand, and restore a backup.")
 	}
+
 	return "", instead
 }
 
@@ -50,6 +52,7 @@ func keepable(c model.Cluster, planned *changelog.Planned) map[string][]string {
 	if !c.IsHosts() || c.OS.UndoWithin == 0 {
 		return names
 	}
+
 	for _, group := range planned.Groups {
 		stays := map[string]bool{}
 		for _, i := range group.Packages {
@@ -57,16 +60,19 @@ func keepable(c model.Cluster, planned *changelog.Planned) map[string][]string {
 				stays[sourceOfChange(planned.Packages[i])] = true
 			}
 		}
+
 		var some []string
 		for _, i := range group.Packages {
 			if p := planned.Packages[i]; p.Old != "" && !stays[sourceOfChange(p)] {
 				some = append(some, p.Name)
 			}
 		}
+
 		for _, node := range group.Nodes {
 			names[node] = some
 		}
 	}
+
 	return names
 }
 
@@ -91,13 +97,16 @@ func remarkOnUnkept(v *model.Verdict, rs model.Results, patched []node) {
 				}
 			}
 		}
+
 		if len(hosts) == 0 {
 			continue
 		}
+
 		why := "/var/cache had no room for the old packages"
 		if state == apt.DebFailed {
 			why = "the old packages couldn't be rebuilt"
 		}
+
 		slices.Sort(names)
 		v.AddRemark("There is no way back for "+prose.UpToThree(slices.Compact(names))+" on "+prose.NameOrCount(prose.Unique(hosts), "host")+
 			": "+why, model.Advice{})

@@ -67,6 +67,7 @@ func planPurges(p *model.Plan, c model.Cluster, rs model.Results, nodes []node) 
 		if !asked {
 			continue
 		}
+
 		found := node{Output: apt.Read(result), listedName: n.listedName}
 		switch {
 		case bound:
@@ -78,8 +79,10 @@ func planPurges(p *model.Plan, c model.Cluster, rs model.Results, nodes []node) 
 		default:
 			all[n.listedName] = chooseKernels(c, found, n.Plan)
 		}
+
 		n.Problems = slices.DeleteFunc(n.Problems, func(one apt.Blocker) bool { return found.PurgeSolves(one, all[n.listedName]) })
 	}
+
 	warnOfUnreadKernels(p, unread)
 	return all
 }
@@ -100,6 +103,7 @@ func checkPurgeAllowed(p *model.Plan, c model.Cluster, found node, approved []ap
 	if _, stopped := p.Stopped(); stopped {
 		return
 	}
+
 	again := model.Advise("Request the command again.")
 	packages := packagesOfKernels(approved)
 	excluded := slices.IndexFunc(packages, func(one apt.Package) bool { return found.Excludes(exclusionsOf(c, found.listedName), one.Name) })
@@ -162,10 +166,12 @@ func (all purges) facts(c model.Cluster, w work) (facts []model.Fact) {
 			same.add(prose.JoinAll(listed), model.NodeName(name))
 		}
 	}
+
 	for i, text := range same.texts {
 		facts = append(facts, model.Fact{Key: purgePrefix + strconv.Itoa(i),
 			Name: "purged first on " + prose.List(same.nodes[text]), Value: text})
 	}
+
 	return facts
 }
 
@@ -178,6 +184,7 @@ func (all purges) phrase(c model.Cluster) string {
 			nodes = append(nodes, model.NodeName(name))
 		}
 	}
+
 	if releases = prose.Unique(releases); len(releases) == 0 {
 		return ""
 	}

@@ -30,10 +30,12 @@ func judgePurges(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 		if !ran {
 			continue
 		}
+
 		gone, left := sortPurged(planned[n.listedName], result, n)
 		if v.Data.OS != nil {
 			v.Data.OS.Nodes[i].Purged = gone
 		}
+
 		removed[n.listedName] = slices.DeleteFunc(planned[n.listedName], func(k apt.OldKernel) bool {
 			return !hasAny(k, gone) || hasAny(k, left)
 		})
@@ -43,6 +45,7 @@ func judgePurges(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 			v.Account.Wrong = append(v.Account.Wrong, prose.UpToThree(left)+" "+prose.IsOrAre(len(left))+" still installed on "+n.name())
 		}
 	}
+
 	if kernels := removed.phrase(c); kernels != "" {
 		v.Account.Remarks = append(v.Account.Remarks, "Removed "+kernels)
 	}
@@ -54,6 +57,7 @@ func sortPurged(planned []apt.OldKernel, purge model.Result, after node) (gone, 
 	listed := apt.Read(purge).Changed
 	// A purge that was killed has printed no list, and only the later reading says what it has done.
 	lacksList := len(listed) == 0 && !purge.OK()
+
 	for _, p := range packagesOfKernels(planned) {
 		switch {
 		case after.Has(p.Name):
@@ -62,6 +66,7 @@ func sortPurged(planned []apt.OldKernel, purge model.Result, after node) (gone, 
 			gone = append(gone, p.Name)
 		}
 	}
+
 	return gone, left
 }
 

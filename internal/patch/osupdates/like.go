@@ -21,6 +21,7 @@ func explain(c model.Cluster, problem apt.Blocker, name string) (clause string, 
 	if c.OS.RemoveOldKernels && problem.IsFullKernelDisk() {
 		fix = fullDiskAdvice(c, name)
 	}
+
 	// "gone" means that the archive no longer has a version, and "unproved" that a needed package is held back or new to the run.
 	if c.Like != nil && (problem.Kind == "gone" || problem.Kind == "unproved") {
 		fix = model.Advise("Patch the cluster of run %s again, and use the new run. To take the newest versions untried, type %s.",
@@ -29,6 +30,7 @@ func explain(c model.Cluster, problem apt.Blocker, name string) (clause string, 
 			fix = model.Advise("Update or release that package first. To see what is waiting, type %s.", c.Command("os", "status"))
 		}
 	}
+
 	return clause, fix
 }
 
@@ -74,9 +76,11 @@ func heldOfProved(nodes []node) string {
 		}
 		return isHeld
 	})
+
 	if len(names) == 0 {
 		return ""
 	}
+
 	text := prose.Series(names) + " " + prose.IsOrAre(len(names)) + " held back on " + prose.NameOrCount(on, "node") + ", and left out"
 	if len(names) == 1 && len(prose.Unique(reasons)) == 1 {
 		text += ": " + reasons[0]
@@ -100,6 +104,7 @@ func skippedFacts(nodes []node) (facts []model.Fact) {
 		{apt.ProvedSame, "already installed on "},
 		{apt.ProvedAbsent, "left out, because not installed on "},
 	}
+
 	for _, kind := range kinds {
 		names, on := unplanned(nodes, func(state string) bool { return state == kind.state })
 		if len(names) > 0 {
@@ -107,6 +112,7 @@ func skippedFacts(nodes []node) (facts []model.Fact) {
 			facts = append(facts, model.Fact{Key: keptPrefix + kind.state, Name: label, Value: prose.JoinAll(names)})
 		}
 	}
+
 	return facts
 }
 

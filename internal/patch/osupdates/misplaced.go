@@ -59,10 +59,12 @@ func offerNodeFlag(r model.Request, c model.Cluster, named []string) model.Advic
 	if c.IsHosts() { // There, --node takes a list.
 		named = []string{strings.Join(named, ",")}
 	}
+
 	var commands []model.Typed
 	for _, name := range named {
 		meant.Flags[model.FlagNode] = []string{name}
 		commands = append(commands, model.Typed(meant.Command()))
 	}
+
 	return model.Offer("Type %s.", commands...).NeedingOtherWords()
 }

@@ -31,6 +31,7 @@ func moduleProbes(c model.Cluster, w work) (steps []model.Step) {
 			steps = append(steps, stepModules.Probe(host, apt.ModulesCommand(names)).Tolerated().WithLimit(readLimit))
 		}
 	}
+
 	return steps
 }
 
@@ -40,6 +41,7 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 	restartable := map[string][]string{}
 	sourcesOn := map[string]map[string][]string{}
 	results := resultsOf(rs, stepModules)
+
 	for _, host := range patched {
 		sourcesOn[host] = map[string][]string{}
 		found := apt.ReadSearch(results[host])
@@ -51,6 +53,7 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 			if len(answer.In) == 0 {
 				continue
 			}
+
 			users = append(users, answer.users()...)
 			sources = append(sources, hit.Source)
 			hosts = append(hosts, host)
@@ -60,15 +63,18 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 			}
 		}
 	}
+
 	if len(users) == 0 {
 		return
 	}
+
 	for _, n := range cmp.Or(v.Data.OS, &model.OSReading{}).Nodes {
 		if n.Processes != nil {
 			n.Processes.ModuleSources = sourcesOn[n.Node]
 			n.Processes.OldModules = slices.Sorted(maps.Keys(sourcesOn[n.Node]))
 		}
 	}
+
 	clause := "Old modules of " + series(sources) + " may still run in " + series(users) +
 		" on " + prose.NameOrCount(prose.Unique(hosts), "host")
 	next := model.Advise("Restart %s by hand.", series(users))
@@ -81,6 +87,7 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 		next = model.Offer("To run and check the new ones, type %s.", restart).
 			And(model.Advise("If %s doesn't start, type %s.", baseline.Short(unit), c.Command(undoName, c.Run)))
 	}
+
 	v.AddRemark(clause, next)
 }
 

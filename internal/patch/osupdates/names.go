@@ -58,15 +58,18 @@ func (n node) packageFor(typed string) string {
 		}
 		return updates[0].Name
 	}
+
 	newest := n.NameOf(typed)
 	if n.Has(typed) {
 		return newest
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(n.Installed)) {
 		has := n.Installed[name]
 		if changelog.NameOf(has.Source) == typed && (!n.Has(newest) || apt.CompareVersions(has.Version, n.Installed[newest].Version) > 0) {
 			newest = name
 		}
 	}
+
 	return newest
 }

@@ -28,16 +28,19 @@ func failedTests(c model.Cluster, name string) map[string]model.Omission {
 	if c.Tested == nil || c.Tested.Releases == nil {
 		return failed
 	}
+
 	planned := c.Planned.Updates.On(name)
 	release := ""
 	for _, one := range planned {
 		release = cmp.Or(release, one.Span.Release) // A new package has no span.
 	}
+
 	for _, one := range planned {
 		if p := (apt.Package{Name: one.Name, Version: one.New}); !isSuspect(c, p) && c.Tested.Explain(release, softwareOf(p)) != "" {
 			failed[p.Name] = c.Tested.Trial(release, softwareOf(p)).Why
 		}
 	}
+
 	keepUntestable(c, planned, failed)
 	return failed
 }
@@ -69,6 +72,7 @@ func narrowAgain(c model.Cluster, w work, rs model.Results) (steps []model.Step)
 	if !c.Later && len(c.Suspects.Restarts) == 0 || c.Like != nil {
 		return nil
 	}
+
 	prechecked := roll.ReadPrecheck(c, rs)
 	for _, n := range readNodes(c, rs, stepCheck, w.nodes(c)) {
 		held := restartingPackages(prechecked[n.listedName].RestartRisks, w[n.listedName])
@@ -76,6 +80,7 @@ func narrowAgain(c model.Cluster, w work, rs model.Results) (steps []model.Step)
 			steps = append(steps, probes(c, stepCheck, []string{n.listedName}, narrowingRead(c, n.listedName, w[n.listedName], held...))...)
 		}
 	}
+
 	return steps
 }
 
@@ -96,10 +101,12 @@ func (w work) narrow(c model.Cluster, nodes []node) drops {
 		if len(n.Proved) == 0 || len(n.Problems) > 0 { // The node has only checked its packages.
 			continue
 		}
+
 		failed := failedTests(c, n.listedName)
 		states := slices.Collect(maps.Values(n.Proved))
 		onlySuspects := len(failed) == 0 && !slices.Contains(states, apt.ProvedGone) && slices.ContainsFunc(states, apt.IsSuspect)
 		var rest []apt.Package
+
 		for _, p := range w[n.listedName] {
 			isPlanned := slices.ContainsFunc(n.Plan, func(other apt.Package) bool { return softwareOf(other) == softwareOf(p) })
 			switch state := n.Proved[p.Name]; {
@@ -123,11 +130,13 @@ func (w work) narrow(c model.Cluster, nodes []node) drops {
 				d.omitted.Add(model.KeptBack, p.Name)
 			}
 		}
+
 		w[n.listedName] = rest
 		if len(rest) == 0 {
 			delete(w, n.listedName)
 		}
 	}
+
 	d.suspect = model.SortedSoftware(d.suspect)
 	return d
 }
@@ -138,12 +147,14 @@ func (d drops) note(p *model.Plan, r model.Request, c model.Cluster) error {
 	if len(d.untested) > 0 && !c.Later {
 		return c.Tested.NoLonger(prose.Unique(d.untested))
 	}
+
 	all := skipped.Of(*c.Planned)
 	for why, names := range d.omitted {
 		for _, name := range names {
 			all.Add(why, name)
 		}
 	}
+
 	all.Note(p, c, installer(r, c))
 	noteHeldBack(p, c, d.suspect)
 	return nil
@@ -209,11 +220,13 @@ func alignNarrowed(shown, later model.Plan) model.Plan {
 		maps.EqualFunc(skipped.Of(shown), skipped.Of(later), slices.Equal) {
 		return shown
 	}
+
 	type place struct{ turn, node, key string }
 	was := map[place]model.Step{}
 	for _, s := range shown.Steps {
 		was[place{s.Turn.Node, s.Node, s.Key}] = s
 	}
+
 	for _, s := range later.Steps {
 		before, existed := was[place{s.Turn.Node, s.Node, s.Key}]
 		namesPackages := strings.HasPrefix(s.Key, "os-") || roll.IsRebootQuestion(s.Result())
@@ -221,12 +234,14 @@ func alignNarrowed(shown, later model.Plan) model.Plan {
 			return shown
 		}
 	}
+
 	approved := workOf(shown)
 	for node, packages := range workOf(later) {
 		if slices.ContainsFunc(packages, func(p apt.Package) bool { return !slices.Contains(approved[node], p) }) {
 			return shown
 		}
 	}
+
 	follows := func(f model.Fact) bool { return strings.HasPrefix(f.Key, keptPrefix) || f.Key == roll.FactOrder }
 	shown.Steps = later.Steps
 	return withFactsOf(shown, later, follows)

@@ -21,14 +21,17 @@ func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(
 			}
 		}
 	}
+
 	direct := command(r, c, append([]string{patchName}, args...)...)
 	if len(args) == 0 {
 		direct = c.ScheduleOr(direct)
 	}
+
 	stage := c.Stage
 	if stage == nil || len(updates) == 0 {
 		return model.Offer("To install, type %s.", direct)
 	}
+
 	install := model.Request{Operation: patchName, Args: args, Cluster: c.Name, Flags: r.FlagsAmong(model.FlagNode, model.FlagSkip)}
 	return expedite.Next(install, *stage, updates).Advice()
 }

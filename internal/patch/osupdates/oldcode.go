@@ -33,9 +33,11 @@ func limitsOf(r model.Request, c model.Cluster, name string, installed []apt.Pac
 	if !choosesPackages(r, c) {
 		return limits
 	}
+
 	for _, p := range installed {
 		limits.Only = append(limits.Only, p.Name)
 	}
+
 	if len(installed) == 0 { // The turn finishes what an earlier run of the same command has installed.
 		if r.NamesPackages() { // With a CVE ID and nothing else, all old code counts.
 			limits.Only = slices.Clone(r.Args)
@@ -45,6 +47,7 @@ func limitsOf(r model.Request, c model.Cluster, name string, installed []apt.Pac
 		}
 		limits.Only = append(limits.Only, provedNames(c)...)
 	}
+
 	limits.Only = slices.Compact(slices.Sorted(slices.Values(limits.Only)))
 	return limits
 }
@@ -172,15 +175,18 @@ func restartResult(c model.Cluster, p model.Plan, rs model.Results) string {
 			on = append(on, n.name())
 		}
 	}
+
 	if len(on) == 0 {
 		return ""
 	}
 	if len(alike.texts) > maxRestartGroups {
 		return "Restarted services on " + prose.NameOrCount(on, "node") + ". "
 	}
+
 	for _, key := range alike.texts {
 		clauses = append(clauses, series(services[key])+" on "+prose.NameOrCount(alike.nodes[key], "node"))
 	}
+
 	return "Restarted " + strings.Join(clauses, ", and ") + ". "
 }
 
@@ -196,6 +202,7 @@ func restartList(c model.Cluster, p model.Plan, rs model.Results) string {
 			restarted.add(service, n.name())
 		}
 	}
+
 	differ := slices.ContainsFunc(restarted.texts, func(service string) bool {
 		return !slices.Equal(restarted.nodes[service], restarted.nodes[restarted.texts[0]])
 	})
@@ -210,6 +217,7 @@ func whyOld(c model.Cluster, class apt.Class) string {
 	if !c.IsHosts() {
 		return "alsbot restarts no services on ALS nodes"
 	}
+
 	return map[apt.Class]string{
 		apt.NeedsReboot:  "only a reboot is safe",
 		apt.NeverRestart: "os.never_restart forbids the restart",
@@ -233,6 +241,7 @@ func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 			reasons = append(reasons, whyOld(c, s.Class))
 		}
 	}
+
 	if len(names) > 0 {
 		clause := "Old code still runs in " + series(names) + onNodes(c, namesOf(nodes, runsOldCode))
 		if reasons = prose.Unique(reasons); len(reasons) == 1 && reasons[0] != "" {
@@ -240,15 +249,18 @@ func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 		}
 		clauses = append(clauses, clause)
 	}
+
 	unknown := func(n node) bool { return n.OldCode.Unknown != "" }
 	if i := slices.IndexFunc(nodes, unknown); i >= 0 {
 		clauses = append(clauses,
 			"It is unknown whether old code runs on "+prose.NameOrCount(namesOf(nodes, unknown), "node")+": "+nodes[i].OldCode.Unknown)
 	}
+
 	if i := slices.IndexFunc(nodes, func(n node) bool { return len(n.OldCode.Down) > 0 }); i >= 0 {
 		clause, _ := notBack(c, nodes[i].OldCode.Down, nodes[i].name())
 		clauses = append(clauses, clause)
 	}
+
 	return clauses
 }
 
@@ -270,9 +282,11 @@ func oldCodeList(c model.Cluster, nodes []node) string {
 		for _, s := range n.OldCode.Stale {
 			old.add(strings.TrimSuffix(s.Name+": "+whyOld(c, s.Class), ": "), n.name())
 		}
+
 		for _, service := range n.OldCode.Futile {
 			old.add(service+" deletes a library of its own, so a restart didn't help and isn't repeated", n.name())
 		}
+
 		if n.OldCode.Sessions > 0 {
 			old.add(processes(n.OldCode.Sessions)+" of logins and their jobs, which alsbot leaves alone", n.name())
 		}
@@ -280,6 +294,7 @@ func oldCodeList(c model.Cluster, nodes []node) string {
 			old.add(processes(n.OldCode.Containers)+" in containers, which alsbot leaves alone", n.name())
 		}
 	}
+
 	return old.section("Old code", len(nodes))
 }
 
@@ -297,15 +312,18 @@ func remarkOnOldCode(v *model.Verdict, r model.Request, c model.Cluster, p model
 		if tried := restartsOf(p); !choosesPackages(r, c) { // A run that chooses packages restarts only what uses those.
 			untried = slices.DeleteFunc(untried, func(n node) bool { return slices.Contains(tried, n.listedName) })
 		}
+
 		next := oldCodeAdvice(r, c, untried).And(userRestart(after))
 		for _, clause := range oldCodeClauses(c, after) {
 			v.AddRemark(clause, next)
 			next = model.Advice{}
 		}
+
 		if slices.ContainsFunc(after, runsOldCode) {
 			v.Report += oldCodeList(c, after)
 		}
 	}
+
 	v.Report = strings.TrimPrefix(v.Report, "\n")
 }
 
@@ -320,6 +338,7 @@ func warnOfOldCode(p *model.Plan, r model.Request, c model.Cluster, nodes []node
 		clauses = append(clauses, clause)
 		fix = fix.Or(reboot)
 	}
+
 	switch {
 	case len(clauses) == 0:
 	case len(p.Warnings()) > 0 && !skipped.Waits(*p):

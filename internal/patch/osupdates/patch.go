@@ -86,11 +86,13 @@ func workOf(p model.Plan) work {
 			w[name] = nil
 		}
 	}
+
 	for _, s := range p.Steps {
 		if s.Key == stepInstall.Key || s.Key == stepIdle.Key {
 			w[s.Turn.Node] = apt.PackagesOf(s.Argv)
 		}
 	}
+
 	return w
 }
 
@@ -122,6 +124,7 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	names := choice.Nodes
 	checks := slices.Concat(roll.Checks(c), roll.PrecheckProbes(c, names), kernelProbes(c, names))
 	if w, bound := boundWork(c); bound {
@@ -133,15 +136,18 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 		}
 		return append(checks, architectureProbes(c, w)...), nil
 	}
+
 	if len(r.Args) > 0 && r.Has(flagAll) && c.Like == nil {
 		if named := nodesAmongArgs(r, c); len(named) == len(r.Args) {
 			return nil, model.Refuse(offerNodeFlag(r, c, named), "--all takes no packages, and %s", areNodes(c, named))
 		}
 		return nil, model.Refuse(model.Advise("Leave out --all, or the names."), "--all installs every update, so it takes no packages")
 	}
+
 	for _, name := range names {
 		checks = append(checks, planningRead(r, c, name, nil, nil, nil)...)
 	}
+
 	return checks, refuseCVEs(r, c)
 }
 
@@ -162,6 +168,7 @@ func planningRead(r model.Request, c model.Cluster, name string, held, security 
 	case r.Has(flagAll):
 		read = apt.ReadCommand(apt.PlanAll, exclude)
 	}
+
 	if c.Tested != nil && first != nil {
 		read = apt.OnlyTested(read, first.testedVersions(c.Tested))
 	}
@@ -175,11 +182,13 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if err != nil {
 		return p, err
 	}
+
 	w, bound := boundWork(c)
 	read, asked := stepRead, choice.Nodes
 	if bound {
 		read, asked = stepCheck, w.nodes(c)
 	}
+
 	nodes := readNodes(c, rs, read, asked)
 	old := planPurges(&p, c, rs, nodes)
 	choice, nodes = withoutUnfit(&p, c, rs, choice, nodes)
@@ -187,10 +196,12 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	for _, name := range choice.LeftOut {
 		delete(w, name)
 	}
+
 	var restarts []string
 	var nothing string
 	keepsBrief := bound && !lacksOldVersions(*c.Planned) && len(c.HostChanges.All()) == 0
 	prechecked := roll.ReadPrecheck(c, rs)
+
 	if bound {
 		checkNodes(&p, r, c, nodes)
 		checkBound(&p, c, w, rs)
@@ -199,11 +210,13 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		if lacksOldVersions(*c.Planned) {
 			p.Updates = completeUpdates(c, w, rs)
 		}
+
 		dropped := w.narrow(c, nodes)
 		if !dropped.isEmpty() || hasUpdatesForExcluded(p, choice) {
 			keepsBrief = false
 			restate(&p, c, w, old)
 		}
+
 		if err := dropped.note(&p, r, c); err != nil {
 			return p, err
 		}
@@ -217,21 +230,25 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		if c.Undoable.Automatic {
 			stopAtOtherVersions(&p, c, w)
 		}
+
 		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes), undoFact(c, w), untestableFact(c, w))
 		untestedOf(r, c.Tested, nodes).Note(&p, c, installer(r, c))
 		noteHeldBack(&p, c, heldAsSuspect(r, c, nodes))
 		p.Updates = plannedUpdates(c, w, nodes)
 		nothing = explainCVEs(&p, r, c, nodes, w, rs)
 	}
+
 	if done := model.NewPlan(r, model.Restart); roll.EndIfCompleted(&done, c) {
 		done.OS = p.OS
 		done.Next = model.Offer("To see what waits now, type %s.", c.Command("os", "status"))
 		return done, nil
 	}
+
 	warnOfRestartRisks(&p, r, c, prechecked, nodes, names, w)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	addRoll(&p, r, c, rs, choice, w, old, restarts)
 	prechecked.StopIfBlocked(&p)
 	if p.FactByKey(roll.FactOrder).Value == "" {
@@ -241,6 +258,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		warnOfOldCode(&p, r, c, nodes)
 		return p, nil
 	}
+
 	p.Verify = append(readsOf(c, stepAfter, names, apt.Proof), moduleProbes(c, w)...)
 	p.Notes = p.DurationNote(c)
 	brief := patchBrief(r, c, p, w, expect(r, c, p, w, nodes, rs))
@@ -248,6 +266,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if keepsBrief && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}
+
 	return p, nil
 }
 
@@ -275,6 +294,7 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 			turns = append(turns, rebootTurn(c, byNode[c.StepNode(name)], name, apt.RebootNeedCommand(limits)))
 			continue
 		}
+
 		steps := []model.Step{idleStep(c, name)}
 		if len(w[name]) > 0 {
 			on := c.StepNode(name)
@@ -287,9 +307,11 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 			install.Guard = turn.StopsTurn
 			steps = append(old.steps(c, name), install)
 		}
+
 		turns = append(turns, roll.Turn{Node: name, Steps: steps, Reboot: !r.Has(flagNoReboot),
 			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
 	}
+
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns, Compares: true, First: goingFirst(c, w)})
 	p.Steps = slices.DeleteFunc(p.Steps, func(s model.Step) bool { return s.Parallel && slices.Contains(p.Roll.LeftOut, s.Node) })
 }
@@ -314,5 +336,6 @@ func nothingToInstall(r model.Request, c model.Cluster, p model.Plan, nodes []no
 	case r.Has(flagAll):
 		return "apt has no updates to install"
 	}
+
 	return strings.TrimSuffix("apt has no security updates to install. "+unratedClause(nodes), ". ")
 }

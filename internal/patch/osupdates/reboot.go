@@ -51,6 +51,7 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if err != nil {
 		return p, err
 	}
+
 	inOrder := slices.DeleteFunc(roll.Order(c), func(name string) bool { return !slices.Contains(choice.Nodes, name) })
 	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, stepRead, inOrder))
 	checkNodes(&p, r, c, nodes)
@@ -58,9 +59,11 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	for i := range p.OS.Nodes {
 		p.OS.Nodes[i].Unlisted = true
 	}
+
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	var turns []roll.Turn
 	byNode := rs.ByNode()
 	for _, n := range nodes {
@@ -68,14 +71,17 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 			turns = append(turns, rebootTurn(c, byNode[c.StepNode(n.listedName)], n.listedName, nil))
 		}
 	}
+
 	if text, fix := undecided(r, c, nodes); text != "" && !r.Has(flagAll) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-undecided", Volatile: true, Text: text, Fix: fix})
 	}
+
 	// Repeats makes a retry leave out the nodes that are done, which no check could tell with --all.
 	reboots := roll.Work{Choice: choice, Turns: turns, Repeats: true, Compares: true}
 	prechecked := roll.ReadPrecheck(c, rs)
 	applyRestartRisks(&p, c, prechecked, &reboots)
 	roll.Plan(&p, c, rs, reboots)
+
 	switch {
 	case len(p.Steps) > 0:
 		p.Verify = readsOf(c, stepAfter, choice.Nodes, apt.Proof)
@@ -91,6 +97,7 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 		p.Nothing = "no node asks for a reboot"
 		p.Next = model.Advise("To reboot anyway, type %s.", command(r, c, "os", "reboot", "--all"))
 	}
+
 	return p, nil
 }
 

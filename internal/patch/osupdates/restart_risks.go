@@ -62,6 +62,7 @@ func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, prechec
 	for _, n := range nodes {
 		waiting[n.listedName] = n.Updates
 	}
+
 	found := prechecked.Findings(hosts, func(host string, h baseline.RestartRisk) string {
 		_, hasWork := w[host]
 		mayReboot := !r.Has(flagNoReboot) && !slices.Contains(c.OS.NeverReboot, host)
@@ -69,6 +70,7 @@ func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, prechec
 		isCorrected := h.EndsWith(func(cause baseline.FailedRestart) bool {
 			return slices.ContainsFunc(w[host], func(p apt.Package) bool { return p.Name == cause.Package() })
 		})
+
 		switch {
 		case isCorrected:
 		case h.ForbidsRestart():
@@ -78,8 +80,10 @@ func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, prechec
 		case mayReboot && (hasWork || isDue):
 			return "alsbot doesn't reboot there"
 		}
+
 		return ""
 	})
+
 	p.Findings = slices.Insert(p.Findings, 0, found...)
 }
 
@@ -93,6 +97,7 @@ func applyRestartRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck,
 		_, isApproved := approved[host]
 		return c.Scheduled && prechecked.ForbidsReboot(host) || !isApproved && slices.ContainsFunc(prechecked[host].RestartRisks, isBadRestart)
 	}
+
 	var hosts []string
 	w.Accepted = map[string][]baseline.RestartRisk{}
 	for _, t := range w.Turns {
@@ -104,6 +109,7 @@ func applyRestartRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck,
 			w.Accepted[t.Node] = slices.DeleteFunc(slices.Clone(prechecked[t.Node].RestartRisks), isBadRestart)
 		}
 	}
+
 	w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t roll.Turn) bool { return len(t.Steps) > 0 && isLeftOut(t.Node) })
 	found := prechecked.Findings(hosts, func(host string, h baseline.RestartRisk) string {
 		switch {
@@ -115,15 +121,18 @@ func applyRestartRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck,
 		}
 		return ""
 	})
+
 	for i := range found { // alsbot obeys only against the warnings that approvers have seen.
 		found[i].Volatile = c.Scheduled
 	}
+
 	refused := prechecked.Findings(hosts, func(_ string, h baseline.RestartRisk) string {
 		if isBadRestart(h) {
 			return "alsbot doesn't reboot there"
 		}
 		return ""
 	})
+
 	p.Findings = slices.Concat(refused, found, p.Findings)
 }
 
@@ -173,9 +182,11 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 				canInstall = canInstall || u.Security
 			}
 		}
+
 		if len(way.OldCode) > 0 && way.Nodes[0] == n.listedName { // This reading may be the first to find a correction.
 			v.Next = failedhost.Advice(failedhost.State{}.WithOffers(way, offered), model.Advice{})
 		}
+
 		for _, h := range n.failedRestartRisks(c) {
 			item := machine.ShownItem{Node: n.listedName, Kind: machine.OldCode, RestartRisk: &h,
 				Corrected: failedhost.Corrections(h.Versions(), offered, nil)}
@@ -185,9 +196,11 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 			list.Items = append(list.Items, item)
 		}
 	}
+
 	if len(list.Items) == 0 {
 		return nil
 	}
+
 	first := list.Statements()[0]
 	// The trial of a version on the failed host may show that it is no hazard.
 	hasTrials := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool { return len(item.Together) > 0 })
@@ -197,5 +210,6 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 			v.Next = v.Next.And(model.Offer("To install the other updates, type %s.", c.ScheduleOr(c.Command(patchName))))
 		}
 	}
+
 	return []string{prose.Capitalized(first.Text)}
 }

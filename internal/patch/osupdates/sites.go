@@ -45,6 +45,7 @@ func offerUndoBeside(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 	if i < 0 || c.OS.UndoWithin == 0 {
 		return
 	}
+
 	failed := roll.Failed(p, rs)
 	for _, host := range rs[i].Services.Beside {
 		if len(UpdatesOf(c, p).On(host)) > 0 && !slices.Contains(failed, host) {

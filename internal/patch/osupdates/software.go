@@ -31,6 +31,7 @@ func ProvedPackages(p model.Plan, after model.OSReading) map[string][]model.Soft
 			}
 		}
 	}
+
 	for release, earlier := range after.Earlier {
 		for _, one := range earlier {
 			// A proof has one version of a package, which is the later run's.
@@ -39,9 +40,11 @@ func ProvedPackages(p model.Plan, after model.OSReading) map[string][]model.Soft
 			}
 		}
 	}
+
 	for release, list := range proved {
 		proved[release] = model.SortedSoftware(list)
 	}
+
 	return proved
 }
 
@@ -50,6 +53,7 @@ func noteEarlier(reading *model.OSReading, attempted []model.Software, nodes []n
 	if reading == nil || len(attempted) == 0 {
 		return
 	}
+
 	reading.Earlier = map[string][]model.Software{}
 	for _, n := range nodes {
 		release := n.Release.String()
@@ -68,10 +72,12 @@ func noteInstallations(reading *model.OSReading, w work, installed, after []node
 	if reading == nil {
 		return
 	}
+
 	position := map[string]int{}
 	for i, n := range after {
 		position[n.listedName] = i
 	}
+
 	for _, during := range installed {
 		i := position[during.listedName]
 		noted := &reading.Nodes[i]
@@ -82,11 +88,13 @@ func noteInstallations(reading *model.OSReading, w work, installed, after []node
 				noted.Untouched = append(noted.Untouched, p.Name)
 			}
 		}
+
 		// An installation that was killed has printed no list, and only the later reading says what it has done.
 		listed := len(during.Changed) > 0 || len(during.Problems) == 0
 		if !listed && !after[i].Described {
 			continue
 		}
+
 		noted.Changed = []string{}
 		for _, p := range w[during.listedName] {
 			has := after[i].Installed[p.Name]
@@ -138,6 +146,7 @@ func completeUpdates(c model.Cluster, w work, rs model.Results) *changelog.Plann
 			w[n.listedName][i].Old = installed[p.Name]
 		}
 	}
+
 	return plannedUpdates(c, w, nodes)
 }
 
@@ -154,6 +163,7 @@ func inventoryOf(c model.Cluster, nodes []node) *model.Inventory {
 			}
 		}
 	}
+
 	seen.Installed = model.SortedSoftware(slices.Collect(maps.Keys(distinct)))
 	return seen
 }

@@ -41,9 +41,11 @@ func unratedClause(nodes []node) string {
 			}
 		}
 	}
+
 	if len(sources) == 0 {
 		return ""
 	}
+
 	sources = prose.Unique(sources)
 	return "The " + agree(sources, "update", "updates") + " of " + prose.Series(sources) + " from " + series(archives) + " " +
 		prose.IsOrAre(len(sources)) + " unrated, and may have security fixes"
@@ -55,6 +57,7 @@ func failedSourceClause(nodes []node) (clause string, fix model.Advice) {
 	if i < 0 {
 		return "", model.Advice{}
 	}
+
 	first := nodes[i].Unrefreshed[0]
 	var on, others []string
 	for _, n := range nodes {
@@ -66,6 +69,7 @@ func failedSourceClause(nodes []node) (clause string, fix model.Advice) {
 			}
 		}
 	}
+
 	clause, fix = first.Explain(prose.NameOrCount(prose.Unique(on), "node"))
 	if len(others) > 0 {
 		clause += ". " + prose.Count(len(prose.Unique(others)), "other source") + " failed too"
@@ -90,11 +94,13 @@ func withUnknowns(v *model.Verdict, r model.Request, c model.Cluster, nodes []no
 		clauses = append(clauses, clause)
 		v.Next = v.Next.Or(fix)
 	}
+
 	// The status of one package says nothing about the updates of the others.
 	if clause := unratedClause(nodes); clause != "" && r.Arg(0) == "" {
 		clauses = append(clauses, clause)
 		v.Next = v.Next.Or(offerUnrated(r, c, nodes))
 	}
+
 	v.Concern = v.Concern || len(clauses) > 0
 	v.Report += failedSourceList(nodes)
 	return clauses
@@ -110,12 +116,14 @@ func offerUnrated(r model.Request, c model.Cluster, nodes []node) model.Advice {
 	if c.Scheduled {
 		return model.Advice{}
 	}
+
 	var names []string
 	for _, n := range nodes {
 		for _, u := range n.fixes.Unrated {
 			names = append(names, u.Package)
 		}
 	}
+
 	names = prose.Unique(names)
 	return offerInstall(r, c, nodes, node.isUnrated, names[:min(len(names), maxOffered)]...)
 }

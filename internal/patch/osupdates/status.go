@@ -71,6 +71,7 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		v.Next = fix
 		return v
 	}
+
 	var found []string
 	var rows [][]string
 	_, asksForCVE := changelog.ParseCVE(r.Arg(0))
@@ -95,10 +96,12 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		v.Report = statusTable(rows) + updateLists(c, nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
 		v.Concern = needsAttention(c, nodes, v.Data.OS)
 	}
+
 	if ended := endedClause(c, nodes); ended != "" && !asksForCVE {
 		found = append([]string{ended}, found...)
 		v.Concern = true
 	}
+
 	found = append(found, withUnknowns(&v, r, c, nodes)...)
 	if unknown := namesOf(nodes, isUnknown); len(unknown) > 0 {
 		clause, fix := nodes[slices.IndexFunc(nodes, isUnknown)].unknown()
@@ -107,10 +110,12 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		v.Next = fix.Or(model.ReadOutput)
 		v.Report += unknownList(nodes)
 	}
+
 	if r.Arg(0) == "" {
 		found = append(found, adviseOnHeld(&v, c, nodes)...)
 		found = append(found, adviseOnRestarts(&v, c, nodes)...)
 	}
+
 	if len(nodes) > model.FewHosts && c.IsHosts() {
 		v.Sheet = v.Report
 		counted := countAlike(rows)
@@ -119,6 +124,7 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		}
 		v.Report = prose.Table(counted) + "The file has each host, and each update.\n"
 	}
+
 	v.Summary = strings.Join(found, ". ") + "."
 	return v
 }
@@ -140,6 +146,7 @@ func countAlike(rows [][]string) (counted [][]string) {
 	for _, row := range rows {
 		alike.add(strings.Join(row[1:], between), row[0])
 	}
+
 	slices.SortStableFunc(alike.texts, func(a, b string) int { return cmp.Compare(len(alike.nodes[a]), len(alike.nodes[b])) })
 	var rest []string
 	for i, text := range alike.texts {
@@ -149,12 +156,15 @@ func countAlike(rows [][]string) (counted [][]string) {
 			rest = append(rest, hosts...)
 			continue
 		}
+
 		name := prose.Count(len(hosts), "host")
 		if len(hosts) <= 2 {
 			name = strings.Join(hosts, ",")
 		}
+
 		counted = append(counted, append([]string{name}, strings.Split(text, between)...))
 	}
+
 	if len(rest) > 0 {
 		counted = append(counted, []string{prose.Count(len(rest), "host"), "various"})
 	}
@@ -176,12 +186,14 @@ func endedClause(c model.Cluster, nodes []node) string {
 	if i < 0 {
 		return ""
 	}
+
 	same := namesOf(nodes, func(n node) bool { return ended(n) && n.Release.String() == nodes[i].Release.String() })
 	release := nodes[i].Release.String()
 	all := namesOf(nodes, ended)
 	if len(all) > len(same) {
 		release = "The release"
 	}
+
 	clause := release + onNodes(c, all) + " is no longer supported"
 	if c.InList {
 		return clause
@@ -219,6 +231,7 @@ func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, ne
 	held, _ := updateNames(nodes, isHeldFix)
 	other, _ := updateNames(nodes, isOther)
 	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !mayLackUnlistedFixes(n) && !n.Release.Ended(c.PlannedAt()) })
+
 	switch {
 	case len(security) > 0:
 		found = append(found, prose.CountIs(len(security), "security update")+" waiting"+onNodes(c, on)+", for "+
@@ -227,6 +240,7 @@ func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, ne
 	case len(held) == 0 && len(fine) > 0:
 		found = append(found, "No security updates are waiting on "+prose.NameOrCount(fine, "node"))
 	}
+
 	if len(held) > 0 {
 		found = append(found, prose.CountIs(len(held), "security update")+" held back, for "+series(updateSources(nodes, isHeldFix)))
 	}
@@ -239,10 +253,12 @@ func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, ne
 	if clause := unreadClause(c, nodes); clause != "" {
 		found = append(found, clause)
 	}
+
 	if names := namesOf(nodes, needsReboot); len(names) > 0 {
 		found = append(found, prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot")
 		next = next.Or(rebootAdvice(r, c, nodes))
 	}
+
 	return found, next
 }
 
@@ -270,8 +286,10 @@ func statusRows(c model.Cluster, nodes []node) (rows [][]string) {
 		case mayLackUnlistedFixes(n):
 			row[1] += " or more"
 		}
+
 		rows = append(rows, row)
 	}
+
 	return rows
 }
 
@@ -289,6 +307,7 @@ func ageList(nodes []node) string {
 			ages.add("never refreshed", n.name())
 		}
 	}
+
 	return ages.section("Package lists", len(nodes))
 }
 
@@ -300,6 +319,7 @@ func (g *groups) section(heading string, all int) string {
 	if len(g.texts) == 0 {
 		return ""
 	}
+
 	var b strings.Builder
 	b.WriteString("\n" + heading + ":\n")
 	for _, text := range g.texts {
@@ -312,6 +332,7 @@ func (g *groups) section(heading string, all int) string {
 			b.WriteString("    " + line + "\n")
 		}
 	}
+
 	return b.String()
 }
 
@@ -329,6 +350,7 @@ func rebootList(nodes []node) string {
 			reasons.add("unknown: /boot can't be read, or it lacks the running kernel and no hook writes reboot-required", n.name())
 		}
 	}
+
 	return reasons.section("Reboot", len(nodes))
 }
 
@@ -362,14 +384,17 @@ func packageStatus(r model.Request, c model.Cluster, nodes []node, name string) 
 			}
 		}
 	}
+
 	if len(installable) > 0 {
 		isNamed := func(_ node, u apt.Update) bool { return slices.Contains(installable, u.Name) }
 		installable = prose.Unique(installable)
 		next = offerInstall(r, c, nodes, isNamed, installable...)
 	}
+
 	for _, state := range states.texts[:min(len(states.texts), model.MaxProblems)] {
 		found = append(found, name+" on "+prose.NameOrCount(states.nodes[state], "node")+": "+state)
 	}
+
 	return found, rows, next
 }
 
@@ -381,6 +406,7 @@ func packageState(n node, name string) string {
 	if u.Security {
 		kind = "security update"
 	}
+
 	switch {
 	case !n.Described: // The node's installed packages weren't read.
 		return "unknown"
@@ -393,5 +419,6 @@ func packageState(n node, name string) string {
 	case u.Held != "":
 		return installed.Version + ", " + kind + " " + u.Version + " is held back: " + u.Held
 	}
+
 	return installed.Version + ", " + kind + " " + u.Version + " is waiting"
 }

@@ -60,6 +60,7 @@ func heldAsSuspect(r model.Request, c model.Cluster, nodes []node) (held []model
 			}
 		}
 	}
+
 	return model.SortedSoftware(held)
 }
 
@@ -68,6 +69,7 @@ func noteHeldBack(p *model.Plan, c model.Cluster, held []model.Software) {
 	if len(held) == 0 {
 		return
 	}
+
 	var all, others []string
 	for _, one := range held {
 		all = append(all, one.String())
@@ -75,6 +77,7 @@ func noteHeldBack(p *model.Plan, c model.Cluster, held []model.Software) {
 			others = append(others, one.Name)
 		}
 	}
+
 	all = prose.Unique(append(slices.DeleteFunc(p.FactByKey(model.FactHeldBack).Items(), func(s string) bool { return s == "" }), all...))
 	p.Facts = slices.DeleteFunc(p.Facts, func(f model.Fact) bool { return f.Key == model.FactHeldBack })
 	p.Facts = append(p.Facts, model.Fact{Key: model.FactHeldBack, Name: "held back", Value: prose.JoinAll(all)})
@@ -97,6 +100,7 @@ func goingFirst(c model.Cluster, w work) (hosts []string) {
 	if _, bound := boundWork(c); bound && c.Planned.Roll != nil {
 		return c.Planned.Roll.First
 	}
+
 	for version, host := range c.Suspects.Trials {
 		for _, packages := range w {
 			if slices.ContainsFunc(packages, func(p apt.Package) bool { return softwareOf(p).String() == version }) {
@@ -105,6 +109,7 @@ func goingFirst(c model.Cluster, w work) (hosts []string) {
 			}
 		}
 	}
+
 	return hosts
 }
 
@@ -115,25 +120,30 @@ func adviseOnHeld(v *model.Verdict, c model.Cluster, nodes []node) (clauses []st
 		v.Next, v.Concern = failedhost.Advice(w, model.Advice{}), true
 		return []string{"An update has failed on " + prose.NameOrCount(w.Nodes, "host")}
 	}
+
 	for _, item := range c.History.Open {
 		i := slices.IndexFunc(nodes, func(n node) bool { return len(item.Together) > 0 && n.listedName == item.Node })
 		if i < 0 {
 			continue
 		}
+
 		var bySource groups
 		for _, name := range item.Together {
 			if u, _ := nodes[i].Update(name); slices.Contains(item.Subjects, softwareOf(u.Package).String()) {
 				bySource.add(cmp.Or(nodes[i].Origins[name].Source, name), name)
 			}
 		}
+
 		var each [][]string
 		for _, source := range bySource.texts {
 			each = append(each, bySource.nodes[source])
 		}
+
 		if len(each) > 0 && v.Outcome == model.Succeeded {
 			v.Next, v.Concern = failedhost.TryEach(c.Name, item.Node, each), true
 			return []string{"Undone together on " + item.Node + ", and possibly innocent: " + prose.Series(bySource.texts)}
 		}
 	}
+
 	return nil
 }

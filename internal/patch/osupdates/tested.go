@@ -18,6 +18,7 @@ func (n node) testedVersions(t *model.Tested) []apt.Package {
 	for _, u := range n.Updates {
 		all = append(all, u.Package)
 	}
+
 	slices.SortFunc(all, func(a, b apt.Package) int { return cmp.Compare(a.Name, b.Name) })
 	return slices.DeleteFunc(slices.Compact(all), func(p apt.Package) bool {
 		if t.IsWaived(p.Name) {
@@ -44,6 +45,7 @@ func untestedOf(r model.Request, t *model.Tested, nodes []node) skipped.List {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -76,6 +78,7 @@ func remarkOnOmitted(v *model.Verdict, r model.Request, c model.Cluster, p model
 		}
 		return installer(r, c)(names)
 	}
+
 	for _, f := range still.Findings(c, install) {
 		if still.OnlyAwaitsTests() {
 			v.RemarkOnWaiting(f.Text, f.Fix)

@@ -95,6 +95,7 @@ func chooseForUndo(r model.Request, c model.Cluster) (roll.Choice, model.Cluster
 	if err != nil {
 		return choice, c, err
 	}
+
 	isUntouched := func(host string) bool { return c.Undoable.Hosts[host] == nil }
 	reached := slices.DeleteFunc(c.NodeNames(), isUntouched)
 	choice.Nodes = slices.DeleteFunc(choice.Nodes, isUntouched)
@@ -103,13 +104,16 @@ func chooseForUndo(r model.Request, c model.Cluster) (roll.Choice, model.Cluster
 		return choice, c, model.Refuse(model.Advise("It has changed only %s.", prose.NameOrCount(reached, "node")),
 			"run %s installed nothing on the nodes that you have chosen", r.Arg(0))
 	}
+
 	if due := stillBroken(c, choice.Nodes); c.Undoable.Automatic && len(due) > 0 {
 		choice.Nodes = due
 	}
+
 	c.History.Rolls.FailedHosts = slices.DeleteFunc(slices.Clone(choice.Nodes), func(host string) bool {
 		_, isFailedHost := c.Undoable.FailedHosts[host]
 		return !isFailedHost
 	})
+
 	return choice, c, requireInstalled(r, c, choice.Nodes)
 }
 
@@ -124,6 +128,7 @@ func requireInstalled(r model.Request, c model.Cluster, hosts []string) error {
 			}
 		}
 	}
+
 	for _, typed := range r.Args[1:] {
 		fix := model.Advise("It has replaced %s.", prose.ListOrNone(names))
 		if _, isHost := c.Node(typed); isHost {
@@ -133,6 +138,7 @@ func requireInstalled(r model.Request, c model.Cluster, hosts []string) error {
 			return model.Refuse(fix, "run %s has replaced no package %s", r.Arg(0), typed)
 		}
 	}
+
 	return nil
 }
 
@@ -177,10 +183,12 @@ func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	if c.Undoable.Automatic && stopIfNotDue(&p, c, choice.Nodes) {
 		return p, nil
 	}
+
 	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, stepInspect, choice.Nodes))
 	if checkNodes(&p, r, c, nodes); slices.ContainsFunc(nodes, func(n node) bool { return len(n.Problems) > 0 }) {
 		return p, nil
 	}
+
 	trials := resultsOf(rs, stepTry)
 	var all []goingBack
 	for _, n := range nodes {
@@ -194,17 +202,20 @@ func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		}
 		all = append(all, back)
 	}
+
 	noteStaying(&p, r, c, all)
 	noteExcluded(&p, all)
 	all = slices.DeleteFunc(all, func(back goingBack) bool { return !back.hasWork() })
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
 	if len(all) == 0 {
 		p.Nothing = "the old versions are already back on " + prose.NameOrCount(choice.Nodes, "host")
 		p.Next = model.Advise("To see how the hosts are, type %s.", c.Command("status"))
 		return p, nil
 	}
+
 	noteOtherHosts(&p, r, c, choice, all)
 	addUndoRoll(&p, c, rs, choice, all)
 	return p, nil
@@ -225,6 +236,7 @@ func noteOtherHosts(p *model.Plan, r model.Request, c model.Cluster, choice roll
 			}
 		}
 	}
+
 	if hosts = prose.Unique(hosts); len(hosts) > 0 {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: keyOtherHosts, Volatile: true,
 			Text: "The run has also brought " + prose.UpToThree(prose.Unique(versions)) + " to " + prose.NameOrCount(hosts, "host") +
@@ -244,6 +256,7 @@ func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.C
 		if now, isRead := seen[back.host]; isRead { // The record gets this reading only after the plan, and the next plan must be the same.
 			services = services.After(now, c.Now)
 		}
+
 		t := undoTurn(c, back, failedServices(c, back.host, services))
 		if back.isFailedHost {
 			failedHosts = append(failedHosts, t)
@@ -251,6 +264,7 @@ func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.C
 			others = append(others, t)
 		}
 	}
+
 	p.Updates = undoneUpdates(all)
 	p.Facts = undoFacts(all)
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: slices.Concat(failedHosts, others), Compares: true, OnlyTurns: true})
@@ -270,10 +284,12 @@ func undoTurn(c model.Cluster, back goingBack, failed []string) roll.Turn {
 	if !back.isFailedHost {
 		undo.Guard = turn.StopsTurn
 	}
+
 	limits := apt.Limits{Never: roll.NeverRestarted(c, back.host), Exclude: exclusionsOf(c, back.host), Afresh: true}
 	for _, p := range packages {
 		limits.Only = append(limits.Only, p.Name)
 	}
+
 	restart := stepRestart.Step(back.host, apt.RestartCommand(limits)).WithLimit(restartLimit)
 	restart.Guard = turn.ExemptsUnits
 	steps := []model.Step{undo, restart}
@@ -281,6 +297,7 @@ func undoTurn(c model.Cluster, back goingBack, failed []string) roll.Turn {
 		again := stepRestore.For(unit, " "+baseline.Short(unit)).Step(back.host, baseline.RestartCommand(unit, false))
 		steps = append(steps, again.WithLimit(restartLimit).Tolerated())
 	}
+
 	return roll.Turn{Node: back.host, Steps: steps}
 }
 
@@ -341,6 +358,7 @@ func undoBrief(c model.Cluster, p model.Plan, all []goingBack) model.Brief {
 			if slices.Contains(sources, source) {
 				continue
 			}
+
 			sources = append(sources, source)
 			line := source + " " + one.New + " → " + one.Old
 			switch fixes := fixesOfSource(c, source); {
@@ -349,9 +367,11 @@ func undoBrief(c model.Cluster, p model.Plan, all []goingBack) model.Brief {
 			case len(fixes.CVEs) > 0:
 				line += " · reopens " + prose.JoinAll(fixes.CVEs)
 			}
+
 			lines = append(lines, line)
 		}
 	}
+
 	for _, back := range all {
 		for _, one := range back.removed {
 			if line := one.Name + " " + one.New + " is removed"; !slices.Contains(lines, line) {
@@ -362,10 +382,12 @@ func undoBrief(c model.Cluster, p model.Plan, all []goingBack) model.Brief {
 			}
 		}
 	}
+
 	what := prose.Count(len(sources), "update")
 	if len(sources) == 1 {
 		what = "the update of " + sources[0]
 	}
+
 	return model.Brief{What: what, Risk: "Services that use the packages restart" + exceptions(c) + ". " + outageRisk(c, p),
 		Extent: roll.Extent(p) + changeLines(lines)}
 }

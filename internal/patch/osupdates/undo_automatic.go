@@ -46,6 +46,7 @@ func stopIfNotDue(p *model.Plan, c model.Cluster, hosts []string) bool {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingNeedless, Subjects: hosts,
 			Text: "Nothing was undone, because " + prose.NameOrCount(hosts, "host") + agree(hosts, " works", " work") + " again"})
 	}
+
 	return true
 }
 

@@ -80,6 +80,7 @@ func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
 	if !n.Described {
 		return back
 	}
+
 	bySource := map[string][]changelog.Package{}
 	for _, p := range c.Undoable.Hosts[n.listedName] {
 		if why, _ := onlyByHand(p); p.Old != "" || why != "" {
@@ -88,6 +89,7 @@ func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
 			back.added = append(back.added, p)
 		}
 	}
+
 	for _, source := range slices.Sorted(maps.Keys(bySource)) {
 		packages := bySource[source]
 		isNamed := slices.ContainsFunc(packages, func(p changelog.Package) bool {
@@ -96,6 +98,7 @@ func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
 		if len(r.Args) > 1 && !isNamed {
 			continue
 		}
+
 		var due []changelog.Package
 		hasFailed := false
 		for _, p := range packages {
@@ -107,10 +110,12 @@ func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
 				back.done = append(back.done, p)
 			}
 		}
+
 		if !c.Undoable.Automatic || !back.exclude(c, n, due) {
 			back.take(r, c, n, source, due, isNamed || hasFailed)
 		}
 	}
+
 	if back.trial() != "" { // What an earlier undo took back has its pin, and is no part of this step.
 		back.done = slices.DeleteFunc(back.done, func(p changelog.Package) bool { return slices.Contains(blame.Tried, p.Name) })
 	}
@@ -132,6 +137,7 @@ func (back *goingBack) take(r model.Request, c model.Cluster, n node, source str
 			doubt = "its maintainer scripts differ, so the update may have changed files or data for good"
 		}
 	}
+
 	switch {
 	case doubt != "" && !isWanted:
 		back.staying = append(back.staying, stay{source, doubt,
@@ -140,9 +146,11 @@ func (back *goingBack) take(r model.Request, c model.Cluster, n node, source str
 	case doubt != "":
 		back.risky = append(back.risky, source+" goes back although "+doubt)
 	}
+
 	if other := ofAnotherService(c, n, due); other.Why != "" && doubt == "" {
 		back.risky = append(back.risky, source+" goes back although its service "+baseline.Short(other.Service)+" works")
 	}
+
 	back.due = append(back.due, due...)
 }
 
@@ -155,6 +163,7 @@ func blocker(c model.Cluster, n node, p changelog.Package, ofSource []changelog.
 	if why, instead := onlyByHand(p); why != "" {
 		return why, instead
 	}
+
 	switch state := n.Undo.Debs[p.Name]; {
 	case has.OnHold:
 		return "it is on hold", model.Advise("Run %s there, and request the undo again.",
@@ -172,6 +181,7 @@ func blocker(c model.Cluster, n node, p changelog.Package, ofSource []changelog.
 	case c.PlannedAt().Sub(c.Undoable.Ended) > c.OS.UndoWithin:
 		return "old packages are kept only for " + inDays(c.OS.UndoWithin), byApt(ofSource)
 	}
+
 	return "its old version wasn't kept", byApt(ofSource)
 }
 
@@ -183,9 +193,11 @@ func byApt(packages []changelog.Package) model.Advice {
 			versions = append(versions, p.Name+"="+p.Old)
 		}
 	}
+
 	if len(versions) == 0 {
 		return model.Advise("The versions before are in /var/log/apt/history.log there.")
 	}
+
 	install := "sudo apt-get install --allow-downgrades " + shell.Names(versions[:min(len(versions), maxOffered)]...)
 	if len(versions) > maxOffered {
 		return model.Advise("If the archive still has them, run %s there. /var/log/apt/history.log has the other versions.", model.Typed(install))
@@ -207,6 +219,7 @@ func (back *goingBack) heed(p *model.Plan, r model.Request, c model.Cluster, tri
 		stop(key, clause, fix.And(model.Advise("Then type %s.", model.Typed("retry "+c.Run))))
 		return
 	}
+
 	var needed, foreign []string
 	for _, name := range trial.Undo.Removes {
 		hasName := func(one changelog.Package) bool { return one.Name == name }
@@ -219,6 +232,7 @@ func (back *goingBack) heed(p *model.Plan, r model.Request, c model.Cluster, tri
 			foreign = append(foreign, name)
 		}
 	}
+
 	text := prose.Series(slices.Concat(foreign, needed)) + " can't stay on " + back.host + " without the new versions"
 	switch {
 	case len(foreign) > 0:
@@ -241,6 +255,7 @@ func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBac
 	var risky groups
 	var stays []stay
 	hostsOf := map[[2]string][]string{}
+
 	for _, back := range all {
 		for _, text := range back.risky {
 			risky.add(text, back.host)
@@ -253,9 +268,11 @@ func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBac
 			hostsOf[key] = append(hostsOf[key], back.host)
 		}
 	}
+
 	for _, text := range risky.texts {
 		p.Findings.Add(model.Finding{Level: model.Warn, Text: text, Subjects: risky.nodes[text]})
 	}
+
 	for _, s := range stays {
 		hosts := hostsOf[[2]string{s.source, s.why}]
 		f := model.Finding{Level: model.Warn, Key: findingStays + ":" + s.source, Subjects: hosts, Fix: s.fix,
@@ -267,6 +284,7 @@ func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBac
 		}
 		p.Findings.Add(f)
 	}
+
 	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.isFailedHost }); i >= 0 && !hasWork && len(stays) == 0 && !hasExcluded {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingStays, Subjects: []string{all[i].host},
 			Text: all[i].host + " has none of the requested versions, and is still out of service",

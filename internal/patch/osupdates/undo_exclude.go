@@ -40,6 +40,7 @@ func whyExcluded(c model.Cluster, n node, packages []changelog.Package) machine.
 		}
 		return spare
 	}
+
 	return ofAnotherService(c, n, packages)
 }
 
@@ -51,6 +52,7 @@ func ofAnotherService(c model.Cluster, n node, packages []changelog.Package) mac
 	if len(lost) == 0 && !hasLosses {
 		return machine.Exclusion{}
 	}
+
 	var involved baseline.Patterns
 	for _, service := range slices.Concat(lost, serving) {
 		for _, unit := range unitsOf(service) {
@@ -58,12 +60,14 @@ func ofAnotherService(c model.Cluster, n node, packages []changelog.Package) mac
 			involved = append(involved, template)
 		}
 	}
+
 	for _, unit := range slices.Sorted(maps.Keys(n.Undo.Owners)) {
 		i := slices.IndexFunc(packages, func(p changelog.Package) bool { return slices.Contains(n.Undo.Owners[unit], p.Name) })
 		if i >= 0 && !involved.HasUnit(unit) {
 			return machine.Exclusion{Source: sourceOfChange(packages[i]), Package: packages[i].Name, Why: machine.OwnsService, Service: unit}
 		}
 	}
+
 	return machine.Exclusion{}
 }
 
@@ -81,6 +85,7 @@ func (back *goingBack) exclude(c model.Cluster, n node, due []changelog.Package)
 		back.leaveToAPerson(failedhost.WhyExcluded(spare))
 		return false
 	}
+
 	back.excluded = append(back.excluded, spare)
 	return true
 }
@@ -121,6 +126,7 @@ func noteExcluded(p *model.Plan, all []goingBack) {
 		p.Findings.StopAt(all[i].host, "A person has to decide about the next undo, because "+all[i].forAPerson, model.Advice{})
 		return
 	}
+
 	var exclusions []machine.Exclusion
 	var hosts []string
 	on := map[machine.Exclusion][]string{}
@@ -132,11 +138,13 @@ func noteExcluded(p *model.Plan, all []goingBack) {
 			on[s], hosts = append(on[s], back.host), append(hosts, back.host)
 		}
 	}
+
 	for _, s := range exclusions {
 		key := strings.Join([]string{findingExcluded, s.Source, s.Package, string(s.Why), s.Service}, " ")
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: key, Subjects: on[s],
 			Text: "The update of " + s.Source + " stays on " + prose.NameOrCount(on[s], "host") + ": " + failedhost.WhyExcluded(s)})
 	}
+
 	if len(exclusions) > 0 && !slices.ContainsFunc(all, goingBack.hasWork) {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingAllExcluded, Subjects: prose.Unique(hosts),
 			Text: "Nothing was undone, because " + failedhost.WhyExcluded(exclusions[0])})

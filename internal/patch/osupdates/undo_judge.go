@@ -35,17 +35,20 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			c.Suspects.Held = slices.Concat(c.Suspects.Held, UndoneBy(s))
 		}
 	}
+
 	c.Suspects.Held = model.SortedSoftware(c.Suspects.Held)
 	v, after := afterwardsOn(c, p, rs, hosts)
 	var undone []node
 	var gone, returned, removed []string
 	failed := roll.Failed(p, rs)
 	results := resultsOf(rs, stepUndo)
+
 	for i, n := range after {
 		result, ran := results[n.listedName]
 		if !ran || result.NotBegun {
 			continue
 		}
+
 		undone = append(undone, node{Output: apt.Read(result), listedName: n.listedName})
 		var missing, stayed []string
 		changed := []string{}
@@ -56,15 +59,18 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			} else {
 				missing = append(missing, softwareOf(one).String())
 			}
+
 			if n.Installed[one.Name].Version == one.Version {
 				stayed = append(stayed, one.Name)
 			}
+
 			if one.New {
 				removed = append(removed, softwareOf(one).String())
 			} else {
 				returned = append(returned, one.Name+" "+one.Old)
 			}
 		}
+
 		if n.Described && v.Data.OS != nil {
 			v.Data.OS.Nodes[i].Changed, v.Data.OS.Nodes[i].Untouched = changed, stayed
 		}
@@ -75,6 +81,7 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			disprove(&v, c, prose.UpToThree(missing)+" didn't go back on "+n.name())
 		}
 	}
+
 	v.Account.Result = whatWentBack(prose.Unique(returned), prose.Unique(removed)) + " on " +
 		prose.NameOrCount(namesOf(undone, anyNode), "host") + runningAgain(c, p, rs) + ". " + restartResult(c, p, rs)
 	remarkOnUndo(&v, r, c, p, rs, undone, after)
@@ -99,6 +106,7 @@ func Refusals(p model.Plan) map[string]failedhost.Attempt {
 		findingWider:    failedhost.NeedsMore,
 		findingNeedless: failedhost.Needless, findingAllExcluded: failedhost.AllExcluded}
 	refused := map[string]failedhost.Attempt{}
+
 	for _, f := range p.Findings {
 		for _, host := range f.Subjects {
 			if result, isKnown := results[f.Key]; isKnown && f.Level == model.Stop {
@@ -106,6 +114,7 @@ func Refusals(p model.Plan) map[string]failedhost.Attempt {
 			}
 		}
 	}
+
 	return refused
 }
 
@@ -123,6 +132,7 @@ func runningAgain(c model.Cluster, p model.Plan, rs model.Results) string {
 			services = append(services, baseline.Short(unit))
 		}
 	}
+
 	// The services behind a lost site have run all along, and were only restarted.
 	ranBefore := func(service string) bool {
 		return !slices.ContainsFunc(p.Roll.Lacking, func(host string) bool { return !slices.Contains(p.Roll.NotedOn(host), service+".service") })
@@ -133,6 +143,7 @@ func runningAgain(c model.Cluster, p model.Plan, rs model.Results) string {
 	if services = prose.Unique(services); len(services) == 0 {
 		return ""
 	}
+
 	return ", and " + prose.Series(services) + agree(services, " runs", " run") + " again"
 }
 
@@ -155,23 +166,28 @@ func remarkOnUndo(v *model.Verdict, r model.Request, c model.Cluster, p model.Pl
 	if _, stopped := roll.StoppedAt(p, rs); stopped {
 		return
 	}
+
 	var down groups
 	for _, result := range rs {
 		if unit, isRestart := strings.CutPrefix(result.Key, stepRestore.Key+":"); isRestart && !result.OK() {
 			down.add(baseline.Short(unit), result.Node)
 		}
 	}
+
 	for _, service := range slices.Sorted(maps.Keys(down.nodes)) {
 		v.AddRemark("The restart of "+service+" failed on "+prose.NameOrCount(down.nodes[service], "host"),
 			model.Offer("To read the log, type %s.", c.Command("logs", service, "--"+model.FlagNode, down.nodes[service][0])))
 	}
+
 	if on := namesOf(undone, func(n node) bool { return n.Undo.Unpinned }); len(on) > 0 {
 		v.AddRemark("The pin couldn't be written on "+prose.NameOrCount(on, "host")+", so unattended-upgrades may bring the update back", model.Advice{})
 	}
+
 	remarkOnInstalls(v, c, nil, slices.DeleteFunc(withoutChanges(undone), func(n node) bool { return len(n.Kept) == 0 && !n.MarksLost }))
 	if names := namesOf(after, needsReboot); len(names) > 0 {
 		v.AddRemark(prose.NameOrCount(names, "host")+agree(names, " needs", " need")+" a reboot", rebootAdvice(r, c, after))
 	}
+
 	for _, f := range p.Findings {
 		switch {
 		case strings.HasPrefix(f.Key, findingStays):

@@ -30,30 +30,36 @@ func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluste
 	u.Hosts, u.FailedHosts = maps.Clone(u.Hosts), maps.Clone(u.FailedHosts)
 	looks := resultsOf(rs, stepInspect)
 	unhealthy, services := roll.FailedHosts(c, rs), roll.ServicesIn(rs)
+
 	for host, planned := range u.Unreached {
 		look, wasAsked := looks[host]
 		read := apt.Read(look)
 		if wasAsked && !read.Described && r.Has(model.FlagNode) {
 			u.Hosts[host] = planned
 		}
+
 		got := spreadTo(r, c, read, planned)
 		if len(got) == 0 {
 			continue
 		}
+
 		u.Hosts[host] = got
 		blame := u.Blame
 		blame.Lost = nil
 		if now, isRead := services[host]; isRead {
 			blame.Lost = downAmong(u.Blame.Lost, c.History.Services[host].After(now, c.Now), now)
 		}
+
 		if down := sitesDown(c, rs, host); len(down) > 0 {
 			apps := slices.DeleteFunc(slices.Clone(u.Apps), func(unit string) bool { return !slices.Contains(services[host].Running, unit) })
 			blame.Lost = prose.Unique(slices.Concat(blame.Lost, down.Names(), apps))
 		}
+
 		if len(blame.Lost) > 0 || slices.Contains(unhealthy, host) {
 			u.FailedHosts[host] = blame
 		}
 	}
+
 	return c
 }
 
@@ -94,6 +100,7 @@ func spreadTo(r model.Request, c model.Cluster, read apt.Output, planned []chang
 			counts[sourceOfChange(p)] = true
 		}
 	}
+
 	var replaced, added []changelog.Package
 	for _, p := range planned {
 		has, exists := read.Installed[p.Name]
@@ -107,6 +114,7 @@ func spreadTo(r model.Request, c model.Cluster, read apt.Output, planned []chang
 			replaced = append(replaced, p)
 		}
 	}
+
 	if len(replaced) == 0 {
 		return nil
 	}

@@ -25,6 +25,7 @@ func (n node) whyUntestableWaits(t *model.Tested, p apt.Package) model.Omission 
 	if !t.HasBeenOffered(softwareOf(p)) {
 		return model.NewlyOffered
 	}
+
 	// Packages of one source share their code, so those that staging has must pass first.
 	source := n.sourceOf(p)
 	for _, u := range n.Updates {
@@ -34,6 +35,7 @@ func (n node) whyUntestableWaits(t *model.Tested, p apt.Package) model.Omission 
 			return model.NeedsUntested
 		}
 	}
+
 	return ""
 }
 
@@ -51,6 +53,7 @@ func keepUntestable(c model.Cluster, planned []changelog.Package, failed map[str
 			dropped[changelog.NameOf(one.Span.Source)] = true
 		}
 	}
+
 	for _, one := range kept {
 		delete(failed, one.Name)
 		if one.Old != "" && dropped[changelog.NameOf(one.Span.Source)] {

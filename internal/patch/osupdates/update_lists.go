@@ -51,6 +51,7 @@ func updateLists(c model.Cluster, nodes []node) string {
 			}
 		}
 	}
+
 	return security.show(c, "Security updates", len(nodes)) + held.show(c, "Held back", len(nodes)) +
 		other.show(c, "Other updates", len(nodes))
 }
@@ -68,6 +69,7 @@ func (l *updateList) addUpdate(c model.Cluster, n node, u apt.Update, remark str
 	if l.details[text] == nil {
 		l.details[text] = &updateDetails{source: source, fixes: n.fixesOf(c, u.Package)}
 	}
+
 	d := l.details[text]
 	if !slices.Contains(d.packages, u.Name) {
 		d.packages = append(d.packages, u.Name)
@@ -91,8 +93,10 @@ func (l *updateList) show(c model.Cluster, heading string, all int) string {
 		if !c.OS.NoChangelogs && (d.clock.Source != "" || !d.fixes.IsKnown() || d.fixes.Partial) {
 			lines = append(lines, "changelog "+d.fixes.Words(idsInList))
 		}
+
 		l.below[text] = lines
 	}
+
 	return l.section(heading, all)
 }
 
@@ -105,6 +109,7 @@ func packageFixes(c model.Cluster, nodes []node, name string) string {
 			updates.addUpdate(c, n, u, "")
 		}
 	}
+
 	updates.below = map[string][]string{}
 	for text, d := range updates.details {
 		var lines []string
@@ -117,10 +122,13 @@ func packageFixes(c model.Cluster, nodes []node, name string) string {
 		if !c.OS.NoChangelogs {
 			lines = append(lines, "changelog "+d.fixes.Words(0))
 		}
+
 		for ids := range slices.Chunk(d.fixes.CVEs, idsInALine) {
 			lines = append(lines, strings.Join(ids, " "))
 		}
+
 		updates.below[text] = lines
 	}
+
 	return updates.section("Update", len(nodes))
 }

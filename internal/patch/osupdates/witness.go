@@ -70,9 +70,11 @@ func UseProbes(t *model.Tested, p model.Plan) (steps []model.Step, sources []str
 			sources = append(sources, one.Span.Source)
 		}
 	}
+
 	for _, on := range byNode.texts {
 		steps = append(steps, stepUse.Probe(on, apt.UseCommand(prose.Unique(byNode.nodes[on]))).Tolerated().WithLimit(readLimit))
 	}
+
 	return steps, prose.Unique(sources)
 }
 

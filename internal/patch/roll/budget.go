@@ -98,6 +98,7 @@ func (f Fleet) Next() Decision {
 	if !slices.ContainsFunc(f.Hosts, func(h Host) bool { return h.First && h.Stage != Finished }) {
 		return f.next()
 	}
+
 	f.Hosts = slices.Clone(f.Hosts)
 	later := -1
 	for i, h := range slices.Backward(f.Hosts) {
@@ -105,6 +106,7 @@ func (f Fleet) Next() Decision {
 			f.Hosts[i].Stage, later = NoTurn, i
 		}
 	}
+
 	if d := f.next(); d.Reason != Complete || later < 0 {
 		return d
 	}
@@ -116,6 +118,7 @@ func (f Fleet) next() Decision {
 	if len(all.waiting) == 0 {
 		return Decision{Reason: Complete}
 	}
+
 	first := all.waiting[0]
 	next := f.Hosts[first]
 	busy := Decision{Reason: Busy, Host: first}
@@ -135,6 +138,7 @@ func (f Fleet) next() Decision {
 	case all.bringsBack:
 		return busy
 	}
+
 	healthy, anyHealthy := f.nextHealthy(all)
 	if healthy.Reason == MayGo {
 		return healthy
@@ -142,6 +146,7 @@ func (f Fleet) next() Decision {
 	if unhealthy := f.nextUnhealthy(all); unhealthy >= 0 && (all.atWork == 0 || !anyHealthy && !f.Hosts[unhealthy].Alone) {
 		return Decision{Reason: MayGo, Host: unhealthy}
 	}
+
 	switch {
 	case all.atWork > 0:
 		return busy
@@ -150,6 +155,7 @@ func (f Fleet) next() Decision {
 	case all.used < f.Budget:
 		return Decision{Reason: PassOver, Host: first}
 	}
+
 	return Decision{Reason: BudgetUsedUp, Host: first, Cause: first}
 }
 
@@ -182,6 +188,7 @@ func (f Fleet) MatesOf(nodes []string) (mates []string) {
 			}
 		}
 	}
+
 	for _, role := range prose.Unique(roles) {
 		hosts := staying[role]
 		if len(hosts) >= model.FewHosts {
@@ -191,6 +198,7 @@ func (f Fleet) MatesOf(nodes []string) (mates []string) {
 		}
 		mates = append(mates, hosts...)
 	}
+
 	return mates
 }
 
@@ -202,18 +210,22 @@ func (f Fleet) nextHealthy(all tally) (d Decision, found bool) {
 		if h.isOut() || h.Alone && (othersWait || all.atWork > 0) {
 			continue
 		}
+
 		if all.isTrying(h) {
 			d = Decision{Reason: Busy, Host: i}
 			found = true
 			continue
 		}
+
 		if all.used >= f.Budget {
 			return Decision{Reason: BudgetUsedUp, Host: i, Cause: all.firstOut}, true
 		}
+
 		full := slices.IndexFunc(h.Roles, func(role string) bool { return !all.roles[role].canLoseOne(h, f.Assumed[role]) })
 		if full < 0 || h.Elsewhere {
 			return Decision{Reason: MayGo, Host: i}, true
 		}
+
 		if !found {
 			d = Decision{Reason: LastOfARole, Host: i, Role: h.Roles[full]}
 			if !all.roles[d.Role].hasOneLeft() || h.Named {
@@ -222,6 +234,7 @@ func (f Fleet) nextHealthy(all tally) (d Decision, found bool) {
 			found = true
 		}
 	}
+
 	return d, found
 }
 
@@ -293,14 +306,17 @@ func (f Fleet) count() tally {
 			}
 		case NoTurn:
 		}
+
 		if h.isOut() && !h.Skipped {
 			all.used++
 			if h.Stage != AtWork && all.firstOut < 0 {
 				all.firstOut = i
 			}
 		}
+
 		all.addToRoles(h)
 	}
+
 	return all
 }
 
@@ -308,12 +324,14 @@ func (all *tally) addToRoles(h Host) {
 	if h.New && h.isOut() {
 		return
 	}
+
 	for _, name := range h.Roles {
 		role := all.roles[name]
 		if role == nil {
 			role = &roleTally{}
 			all.roles[name] = role
 		}
+
 		role.hosts++
 		if h.isOut() || h.Elsewhere {
 			role.out++

@@ -25,6 +25,7 @@ func Bind(c *model.Cluster, before model.Cluster, replaced []string) error {
 	if len(without(hostsWithTurns(*c.Planned), c.HostChanges.All())) > 0 {
 		return nil
 	}
+
 	return model.Refuse(model.Advice{}, "no host of this request is left: %s", strings.Join(changeSentences(c.HostChanges), ". "))
 }
 
@@ -52,6 +53,7 @@ func changeSentences(changes turn.HostChanges) (sentences []string) {
 			sentences = append(sentences, prose.NameOrCount(hosts, "host")+" "+several)
 		}
 	}
+
 	add(changes.Retired, "has left the config", "have left the config")
 	add(changes.Replaced, "has another address or host key, and waits for the next request",
 		"have other addresses or host keys, and wait for the next request")

@@ -39,6 +39,7 @@ func Choose(r model.Request, c model.Cluster) (Choice, error) {
 		choice.Nodes = []string{c.CanonicalName(r.Flag(model.FlagNode))}
 		return choice, c.RequireListedNode(choice.Nodes[0])
 	}
+
 	var err error
 	if r.Has(model.FlagNode) {
 		if choice.Nodes, err = hostsOf(c, r.Flag(model.FlagNode)); err != nil {
@@ -46,6 +47,7 @@ func Choose(r model.Request, c model.Cluster) (Choice, error) {
 		}
 		choice.named = only(choice.Nodes, strings.Split(r.Flag(model.FlagNode), ","))
 	}
+
 	choice.Nodes = without(choice.Nodes, c.HostChanges.All())
 	if r.Has(model.FlagSkip) {
 		if choice.skipped, err = hostsOf(c, r.Flag(model.FlagSkip)); err != nil {
@@ -54,12 +56,14 @@ func Choose(r model.Request, c model.Cluster) (Choice, error) {
 		choice.LeftOut = only(choice.Nodes, choice.skipped)
 		choice.Nodes = without(choice.Nodes, choice.skipped)
 	}
+
 	if len(choice.Nodes) == 0 && len(choice.skipped) > 0 {
 		return Choice{}, model.Refuse(model.Advise("Skip fewer hosts.").NeedingOtherWords(), "--skip leaves no host of this request")
 	}
 	if fewer := choice.skip(c, c.HostChanges.Muted, turn.Down); len(fewer.Nodes) > 0 {
 		choice = fewer
 	}
+
 	return choice, nil
 }
 
@@ -70,12 +74,14 @@ func ChooseForWork(r model.Request, c model.Cluster) (Choice, error) {
 		return Choice{}, model.Unanswered(*model.Refuse(model.Advise("Type %s to see why.", c.Command("nodes")),
 			"alsbot couldn't read which nodes @%s has", c.Name))
 	}
+
 	choice, err := Choose(r, c)
 	if len(choice.Nodes) > machine.MaxHosts {
 		fix := model.Advise("Choose fewer with --node role:NAME, or divide @%s into several clusters in the config.", c.Name)
 		return Choice{}, model.Refuse(fix.NeedingOtherWords(), "this is for %d hosts, and a roll takes up to %d", len(choice.Nodes),
 			machine.MaxHosts)
 	}
+
 	return choice, err
 }
 
@@ -104,6 +110,7 @@ func hostsOf(c model.Cluster, list string) ([]string, error) {
 			return nil, c.RequireNode(word)
 		}
 	}
+
 	return only(all, hosts), nil
 }
 
@@ -153,10 +160,12 @@ func leftOutText(r turn.Roll, hosts []string) string {
 			parts = append(parts, nodeList(some)+" ("+why+")")
 		}
 	}
+
 	unfit := map[turn.Absence][]string{}
 	for _, host := range without(hosts, slices.Concat(skipped, drained)) {
 		unfit[r.Absences[host]] = append(unfit[r.Absences[host]], host)
 	}
+
 	dead, last := only(hosts, r.SkippedAs(turn.Down)), only(hosts, r.SkippedAs(turn.LastOfRole))
 	add(slices.Concat(dead, unfit[turn.Unreachable]), "unreachable")
 	add(last, "last working host of its role")
@@ -213,6 +222,7 @@ func withAbsences(r turn.Roll, rs model.Results) turn.Roll {
 			all[res.Node] = turn.AptFails
 		}
 	}
+
 	r.Absences = all
 	return r
 }
@@ -222,29 +232,35 @@ func OfferSkip(r model.Request, c model.Cluster, hosts []string) (offer model.Ad
 	choice, err := Choose(r, c)
 	dead := without(only(c.NodeNames(), hosts), choice.skipped)
 	needed := len(only(delegates(c), hosts)) > 0
+
 	// The new request is no retry, so it has to name the hosts that the runs before it haven't done.
 	done := NodesIn(turn.Done, c.History.Rolls.Nodes)
 	rest := without(choice.Nodes, slices.Concat(dead, done))
 	if err != nil || len(dead) == 0 || len(rest) == 0 || needed || !c.IsHosts() {
 		return offer
 	}
+
 	r.Cluster = c.Name
 	r.Flags = maps.Clone(r.Flags)
 	if r.Flags == nil {
 		r.Flags = map[string][]string{}
 	}
+
 	r.Flags[model.FlagSkip] = []string{strings.Join(slices.Concat(r.Flags[model.FlagSkip], dead), ",")}
 	if len(done) > 0 {
 		r.Flags[model.FlagNode] = []string{strings.Join(without(choice.Nodes, done), ",")}
 	}
+
 	if len(r.Flag(model.FlagSkip))+len(r.Flag(model.FlagNode)) > maxTypedHosts {
 		return offer
 	}
+
 	words := "To go on without "
 	if r.Has(model.FlagAt) && isTooLateToAsk(c) {
 		delete(r.Flags, model.FlagAt)
 		words = "To go on now without "
 	}
+
 	return model.Offer(words+nodeList(dead)+", type %s.", model.Typed(r.Command()))
 }
 

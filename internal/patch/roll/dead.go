@@ -30,6 +30,7 @@ func (choice Choice) skipDead(c model.Cluster, rs model.Results) Choice {
 	default:
 		return choice
 	}
+
 	last := only(without(fewer.Nodes, choice.named), lastOfRoles(c, rs, dead))
 	fewer = fewer.skip(c, last, turn.LastOfRole)
 	if len(without(fewer.Nodes, dead)) == 0 && len(c.HostChanges.Muted) == 0 {
@@ -82,6 +83,7 @@ func WarnOfDeadFirst(p *model.Plan) {
 	if len(dead) == 0 || len(p.Steps) == 0 {
 		return
 	}
+
 	if i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == findingLeftOut }); i >= 0 {
 		p.Findings = slices.Concat(p.Findings[i:i+1], p.Findings[:i], p.Findings[i+1:])
 	}

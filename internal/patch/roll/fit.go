@@ -53,9 +53,11 @@ func isOwnFailedHost(c model.Cluster, node string) bool {
 			run = cmp.Or(run, item.Run)
 		}
 	}
+
 	if run == "" {
 		return false
 	}
+
 	isAcknowledged := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool { return item.Run == run && item.Acknowledged })
 	return slices.Contains(c.History.Rolls.Continued, run) || (!isAcknowledged && !c.IsSeen(findingLeftOut, node))
 }
@@ -68,6 +70,7 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 	if !c.IsHosts() {
 		return choice
 	}
+
 	choice = choice.skipDead(c, rs)
 	unfit := map[string]turn.Absence{}
 	for _, host := range only(choice.Nodes, FailedHosts(c, rs)) {
@@ -75,25 +78,31 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 			unfit[host] = turn.Unhealthy
 		}
 	}
+
 	for _, host := range only(choice.Nodes, c.Unprotected) {
 		unfit[host] = turn.NoBackup
 	}
+
 	for _, host := range withoutApt {
 		unfit[host] = turn.AptFails
 	}
+
 	for _, host := range only(c.NodeNames(), rs.Unreached()) {
 		unfit[host] = turn.Unreachable
 	}
+
 	maps.DeleteFunc(unfit, func(host string, _ turn.Absence) bool { return choice.Excludes(host) })
 	if len(unfit) >= c.Roll.MaxUnavailable {
 		clear(unfit)
 	}
+
 	maps.DeleteFunc(unfit, func(host string, _ turn.Absence) bool { return isOwnFailedHost(c, host) })
 	if IsBound(c) {
 		for _, host := range c.Planned.Roll.LeftOut {
 			unfit[host] = c.Planned.Roll.Absences[host]
 		}
 	}
+
 	if fewer := choice.leaveOut(c, unfit); len(fewer.Nodes) > 0 {
 		return fewer
 	}

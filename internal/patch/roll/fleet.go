@@ -19,6 +19,7 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 			roles[n.Name()] = prose.Unique(slices.Clone(n.Roles))
 		}
 	}
+
 	named := setOf(p.Roll.Named)
 	skipped := setOf(slices.Concat(p.Roll.Skipped, p.Roll.HostChanges.All()))
 	drained := setOf(slices.Concat(p.Roll.Drained, p.Roll.Lacking))
@@ -36,14 +37,17 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 			Elsewhere: slices.Contains(p.Roll.Elsewhere, node), First: slices.Contains(p.Roll.First, node), Untried: trials[node],
 			New: slices.Contains(p.Roll.HostChanges.Added, node)})
 	}
+
 	for i := range p.Steps {
 		if part := p.Steps[i].Turn; part.Node != "" { // Only a turn with work begins with the check of the other nodes.
 			add(part.Node, Waiting, part.Phase != turn.Others)
 		}
 	}
+
 	for _, node := range Order(c) {
 		add(node, NoTurn, false)
 	}
+
 	return f
 }
 
@@ -53,23 +57,28 @@ func trialsOf(p model.Plan) map[string][]string {
 	if p.Updates == nil || p.Roll.Rescues {
 		return nil
 	}
+
 	mayReboot := map[string]bool{}
 	for i := range p.Steps {
 		mayReboot[p.Steps[i].Turn.Node] = mayReboot[p.Steps[i].Turn.Node] || p.Steps[i].Reboots
 	}
+
 	trials := map[string][]string{}
 	for _, group := range p.Updates.Groups {
 		var versions []string
 		for _, i := range group.Packages {
 			versions = append(versions, p.Updates.Packages[i].Name+"="+p.Updates.Packages[i].New)
 		}
+
 		if len(versions) == 0 {
 			versions = []string{"earlier updates"}
 		}
+
 		withBoots := slices.Clone(versions)
 		for _, version := range versions {
 			withBoots = append(withBoots, "boot with "+version)
 		}
+
 		for _, node := range group.Nodes {
 			trials[node] = versions
 			if mayReboot[node] {
@@ -77,6 +86,7 @@ func trialsOf(p model.Plan) map[string][]string {
 			}
 		}
 	}
+
 	return trials
 }
 
@@ -113,6 +123,7 @@ func (f Fleet) Blocker(d Decision, checked map[string]Health) string {
 	if d.Reason == TooFew {
 		return fmt.Sprintf("without %s, fewer than half of the hosts with the role %s would be in service", f.Hosts[d.Host].Name, d.Role)
 	}
+
 	cause := f.Hosts[d.Cause]
 	text := model.NodeName(cause.Name) + " is still drained"
 	if cause.Unhealthy {
@@ -121,6 +132,7 @@ func (f Fleet) Blocker(d Decision, checked map[string]Health) string {
 	if d.Reason == BudgetUsedUp && f.Budget > 1 && f.count().used >= f.Budget {
 		text += fmt.Sprintf(". %d hosts are out of service, and roll.max_unavailable allows %d", f.count().used, f.Budget)
 	}
+
 	return text
 }
 
@@ -136,12 +148,14 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 			return
 		}
 	}
+
 	warnings := unhealthyWarnings(c, f)
 	ofRoles, out := roleWarnings(f)
 	p.Roll.Assumed = out
 	if IsBound(c) && !c.Renewed {
 		p.Roll.Assumed = c.Planned.Roll.Assumed
 	}
+
 	f.Assumed = p.Roll.Assumed
 	warnings = append(ofRoles, warnings...)
 	for d := f.Next(); d.Reason != Complete; d = f.Next() {
@@ -162,6 +176,7 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 			return
 		}
 	}
+
 	p.Findings.Add(warnings...)
 }
 
@@ -183,27 +198,32 @@ func roleWarnings(f Fleet) (found []model.Finding, out map[string]int) {
 			f.Finish(i)
 		}
 	}
+
 	roles := f.count().roles
 	out = map[string]int{}
 	for _, h := range f.Hosts {
 		if h.Stage != Waiting || h.isOut() || h.Elsewhere {
 			continue
 		}
+
 		for _, name := range h.Roles {
 			role := roles[name]
 			if _, warned := out[name]; warned || role.keepsHalf() {
 				continue
 			}
+
 			out[name] = role.out
 			if role.hasOneLeft() {
 				found = append(found, model.Finding{Level: model.Warn, Key: "roll-last", Subjects: []string{h.Name},
 					Text: fmt.Sprintf("%s is the last working host with the role %s. No host has that role during its turn", h.Name, name)})
 				continue
 			}
+
 			found = append(found, model.Finding{Level: model.Warn, Key: turn.KeyMinority, Subjects: []string{name},
 				Text: fmt.Sprintf("During a turn, %d of the %d hosts with the role %s are out of service", role.out+1, role.hosts, name)})
 		}
 	}
+
 	return found, out
 }
 
@@ -215,6 +235,7 @@ func unhealthyWarnings(c model.Cluster, f Fleet) (found []model.Finding) {
 			names = append(names, h.Name)
 		}
 	}
+
 	if len(names) == 0 {
 		return nil
 	}

@@ -37,6 +37,7 @@ func healthProbes(c model.Cluster) (probes []model.Step) {
 	if !c.IsHosts() {
 		probes = append(probes, probe.Roles(c))
 	}
+
 	for _, node := range c.NodeNames() {
 		probes = append(probes, BootProbe(c.StepNode(node)))
 		for _, s := range taskSteps(c, checkPrefix, healthTasks(c, node), node) {
@@ -47,9 +48,11 @@ func healthProbes(c model.Cluster) (probes []model.Step) {
 			probes = append(probes, s)
 		}
 	}
+
 	for _, host := range delegates(c) {
 		probes = append(probes, BootProbe(host))
 	}
+
 	return model.UniqueSteps(probes)
 }
 
@@ -120,6 +123,7 @@ func (list Checklist) Probes(nodes ...string) (probes []model.Step) {
 		}
 		probes = append(probes, checks...)
 	}
+
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -149,6 +153,7 @@ func (list Checklist) Read(rs model.Results, nodes ...string) map[string]Health 
 		subject := model.Step{Key: r.Key, Node: r.Node}.SubjectOfCheck()
 		about[subject] = append(about[subject], r)
 	}
+
 	checked := make(map[string]Health, len(nodes))
 	for _, node := range nodes {
 		h := failedCheck(list.ofNode[c.StepNode(node)], about[c.StepNode(node)])
@@ -157,6 +162,7 @@ func (list Checklist) Read(rs model.Results, nodes ...string) map[string]Health 
 		}
 		checked[node] = h
 	}
+
 	return checked
 }
 
@@ -178,6 +184,7 @@ func failedCheck(checks []model.Step, rs model.Results) Health {
 			return Health{Why: `the check "` + s.Name + `" failed (` + f.Reason + ")", Fix: f.Fix, Unasked: r.Unreachable}
 		}
 	}
+
 	return Health{}
 }
 
@@ -187,12 +194,14 @@ func rolesDown(c model.Cluster, node string, rs model.Results) string {
 	if err != nil {
 		return "its roles can't be read (" + printed.Printable(err.Error(), 150) + ")"
 	}
+
 	var down []string
 	for _, on := range c.AllRoles(status) {
 		if state := status.Of(on.Node, on.Role); on.Node == node && !state.Healthy() {
 			down = append(down, fmt.Sprintf("%s is %s", on.Role, state))
 		}
 	}
+
 	return prose.List(down)
 }
 
@@ -204,15 +213,18 @@ func FailedHosts(c model.Cluster, rs model.Results) []string {
 			checked = append(checked, r.Node)
 		}
 	}
+
 	if len(checked) == 0 {
 		return nil
 	}
+
 	// A delegate is asked only whether it answers, unless all hosts are checked.
 	if hosts := only(c.NodeNames(), checked); len(hosts) == len(c.Nodes) {
 		checked = hosts
 	} else {
 		checked = without(hosts, delegates(c))
 	}
+
 	health := ChecklistOf(c, healthProbes(c)).Read(rs, checked...)
 	return slices.DeleteFunc(checked, func(host string) bool { return health[host].Why == "" })
 }

@@ -101,10 +101,12 @@ func withLeftNodes(p *model.Plan, c model.Cluster, w Work, turns []Turn) []Turn 
 		if !isLeft || w.Choice.Excludes(node) {
 			continue
 		}
+
 		i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node })
 		if i < 0 && w.OnlyTurns {
 			continue
 		}
+
 		switch {
 		case drained && !mayReturn(c, node):
 			keepDrained(p, c, node, item, len(turns)+len(busy) > 0)
@@ -120,6 +122,7 @@ func withLeftNodes(p *model.Plan, c model.Cluster, w Work, turns []Turn) []Turn 
 			busy = append(busy, turns[i])
 			turns = slices.Delete(turns, i, i+1)
 		}
+
 		if f, elsewhere := DrainedElsewhere(c, node); elsewhere {
 			p.Findings.Add(f)
 		} else if drained && !isFailedHost(c, node) {
@@ -127,6 +130,7 @@ func withLeftNodes(p *model.Plan, c model.Cluster, w Work, turns []Turn) []Turn 
 				Text: stillDrained(c, node, item) + ". This run first puts it back in service"})
 		}
 	}
+
 	return slices.Concat(idle, busy, turns)
 }
 
@@ -142,10 +146,12 @@ func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item,
 	if other, elsewhere := DrainedElsewhere(c, node); elsewhere {
 		f.Fix = other.Fix
 	}
+
 	if hasWork && c.Roll.MaxUnavailable <= 1 {
 		f.Level = model.Stop
 		f.Text += ", and takes no other node out"
 	}
+
 	p.Findings.Add(f)
 }
 
@@ -168,6 +174,7 @@ func RefuseIfPending(p *model.Plan, c model.Cluster) {
 	if _, stopped := p.Stopped(); stopped || p.Roll != nil {
 		return
 	}
+
 	var nodes []string
 	for _, node := range Order(c) {
 		if slices.ContainsFunc(leftItems(c, node), func(item machine.Item) bool {
@@ -176,6 +183,7 @@ func RefuseIfPending(p *model.Plan, c model.Cluster) {
 			nodes = append(nodes, node)
 		}
 	}
+
 	if len(nodes) > 0 {
 		p.Findings.Stop(nodeList(nodes)+" "+prose.IsOrAre(len(nodes))+" still drained or unfinished, and this command is no longer a roll",
 			model.Advise("To see what is left, type %s.", c.Command("status")))

@@ -36,6 +36,7 @@ func LostClause(where string, lost []baseline.Loss) string {
 			others = append(others, loss.Subject())
 		}
 	}
+
 	if len(others) > 0 {
 		clause += ". Also affected: " + prose.UpToThree(prose.Unique(others))
 	}
@@ -55,6 +56,7 @@ func lostSentence(host string, check baseline.Check) string {
 	case first.Kind == baseline.Failed, first.Kind == baseline.Stopped:
 		return beginning(first, baseline.Called(first.Name)) + " went down on " + host + " after its turn"
 	}
+
 	return host + " had passed its turn, but " + LostClause("there", check.Lost)
 }
 
@@ -100,12 +102,14 @@ func fixOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) mode
 		name := baseline.Short(restarted)
 		return model.Offer("To read the log, type %s. Then repair "+name+".", c.Command("logs", name, "--"+model.FlagNode, host))
 	}
+
 	var hosts []string
 	for _, other := range failedHosts {
 		if slices.ContainsFunc(other.lost, func(loss baseline.Loss) bool { return loss.Name == first.Name }) {
 			hosts = append(hosts, other.host)
 		}
 	}
+
 	return OfferRestart(c, first.Name, hosts...)
 }
 
@@ -175,6 +179,7 @@ func LastEntries(lines []string) (entries []string, areOwn bool) {
 			own = append(own, entry)
 		}
 	}
+
 	own = slices.Compact(own) // Each of alsbot's requests repeats the error of a site.
 	if len(own) == 0 {
 		return all[max(0, len(all)-journalLines):], false
@@ -191,6 +196,7 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 	var reported []baseline.Loss
 	reportedOn := map[baseline.Loss][]string{}
 	seen := Precheck{}
+
 	for _, r := range rs {
 		switch {
 		case r.Key == stepBaseline.Key:
@@ -198,10 +204,12 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 		case r.Key != stepCompare.Key:
 			continue
 		}
+
 		if stopped := baseline.HadStopped(seen[r.Node].Baseline, r.Services.Started); r.OK() && len(stopped) > 0 {
 			started = append(started, shortNames(stopped)...)
 			startedOn = append(startedOn, r.Node)
 		}
+
 		for _, loss := range r.Services.Reported {
 			if reportedOn[loss] == nil {
 				reported = append(reported, loss)
@@ -209,13 +217,16 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 			reportedOn[loss] = append(reportedOn[loss], r.Node)
 		}
 	}
+
 	if len(started) > 0 {
 		v.Account.Touched = append(v.Account.Touched, startedSentence(started, startedOn))
 	}
+
 	v.Account.Touched = slices.Concat(v.Account.Touched, retrySentences(rs), revivalSentences(rs))
 	isHarmless := func(loss baseline.Loss) bool { return loss.Kind != baseline.Expected }
 	harmless := slices.DeleteFunc(slices.Clone(reported), func(loss baseline.Loss) bool { return !isHarmless(loss) })
 	reported = append(slices.DeleteFunc(reported, isHarmless), harmless...)
+
 	for i, loss := range reported {
 		if more := len(reported) - i; i == maxReported {
 			v.Account.Remarks = append(v.Account.Remarks, "There "+prose.IsOrAre(more)+" "+prose.Count(more, "more such change"))
@@ -228,6 +239,7 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 			v.AddRemark(clause, model.Advice{})
 		}
 	}
+
 	if v.Outcome == model.Succeeded { // A failure has a more urgent result.
 		remarkOnRisks(v, c, p, rs, seen)
 		v.Account.Remarks = append(v.Account.Remarks, seen.gapClauses(c.NodeNames())...)
@@ -283,20 +295,24 @@ func revivalSentences(rs model.Results) (sentences []string) {
 			}
 		}
 	}
+
 	if len(services) > 0 {
 		sentences = append(sentences, startedSentence(services, hosts)+" during another host's turn")
 	}
+
 	if len(apps) > 0 {
 		slices.Sort(siteHosts)
 		sentences = append(sentences, "Restarted "+prose.Series(prose.Unique(apps))+" on "+nodeList(prose.Unique(siteHosts))+
 			", which brought "+prose.Series(prose.Unique(sites))+" back")
 	}
+
 	if len(tried) > 0 {
 		sentences = append(sentences, "Tried one start of "+prose.UpToThree(tried))
 	}
 	if len(triedApps) > 0 {
 		sentences = append(sentences, "Tried one restart of "+prose.UpToThree(prose.Unique(triedApps)))
 	}
+
 	return sentences
 }
 
@@ -310,21 +326,25 @@ func remarkOnRisks(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Res
 	for _, r := range rs {
 		withheld[r.Node] = withheld[r.Node] || r.Reboot.State == turn.Withheld
 	}
+
 	found := RisksMet(rs).Findings(c.NodeNames(), func(host string, _ baseline.RestartRisk) string {
 		if withheld[host] {
 			return "The reboot was left out there"
 		}
 		return "alsbot has left it alone"
 	})
+
 	hadNoTurn := func(host string) bool {
 		_, had := hadTurn[host]
 		return !had
 	}
+
 	for _, f := range p.Findings {
 		if strings.HasPrefix(f.Key, riskPrefix) && slices.ContainsFunc(f.Subjects, hadNoTurn) {
 			found = append(found, f)
 		}
 	}
+
 	for _, f := range found[:min(len(found), model.MaxProblems)] {
 		v.AddRemark(f.Text, f.Fix)
 	}

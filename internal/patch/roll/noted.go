@@ -17,11 +17,13 @@ func noteServices(p *model.Plan, c model.Cluster, rs model.Results) {
 	if !p.Roll.Compares || !Compares(c) {
 		return
 	}
+
 	group := map[string]int{}
 	for _, r := range rs {
 		if r.Key != probeInspect.Key {
 			continue
 		}
+
 		look := ObservationIn(r)
 		noteSites(p.Roll, r.Node, look.Answering(c.Roll.Ignore))
 		services := look.Steady(RulesOf(c))
@@ -30,6 +32,7 @@ func noteServices(p *model.Plan, c model.Cluster, rs model.Results) {
 			group[same] = len(p.Roll.Noted)
 			p.Roll.Noted = append(p.Roll.Noted, turn.Noted{Services: services})
 		}
+
 		p.Roll.Noted[group[same]].Hosts = append(p.Roll.Noted[group[same]].Hosts, r.Node)
 	}
 }
@@ -52,6 +55,7 @@ func Moves(r *turn.Roll, lost []baseline.Loss, seen model.Results, underWay time
 	for _, result := range seen {
 		looks[result.Node] = ObservationIn(result)
 	}
+
 	for _, loss := range lost {
 		before, now := 0, 0
 		for _, group := range r.Noted {
@@ -59,6 +63,7 @@ func Moves(r *turn.Roll, lost []baseline.Loss, seen model.Results, underWay time
 				before += len(group.Hosts)
 			}
 		}
+
 		move := baseline.Loss{Kind: baseline.Moved, Part: loss.Part, Name: loss.Name}
 		for _, result := range seen {
 			age, runs := looks[result.Node].Runs(loss.Name)
@@ -69,10 +74,12 @@ func Moves(r *turn.Roll, lost []baseline.Loss, seen model.Results, underWay time
 				now++
 			}
 		}
+
 		if loss.MayHaveMoved && move.Detail != "" && now >= before {
 			moved = append(moved, move)
 		}
 	}
+
 	return moved
 }
 

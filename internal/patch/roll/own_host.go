@@ -23,9 +23,11 @@ func withOwnHostLast(p *model.Plan, c model.Cluster, byNode map[string]model.Res
 		return slices.ContainsFunc(t.Steps, func(s model.Step) bool { return s.Reboots }) &&
 			isOwnHost(c, bootID(c, byNode[c.StepNode(t.Node)], t.Node))
 	})
+
 	if i < 0 {
 		return turns
 	}
+
 	p.Roll.OwnHost = turns[i].Node
 	if !slices.Contains(p.Roll.Alone, p.Roll.OwnHost) {
 		p.Roll.Alone = append(p.Roll.Alone, p.Roll.OwnHost)

@@ -70,6 +70,7 @@ func Order(c model.Cluster) []string {
 	if c.IsHosts() {
 		return nodes
 	}
+
 	first := []string{"dea", "controller", "router"}
 	rank := func(ip string) int {
 		n, _ := c.Node(ip)
@@ -81,6 +82,7 @@ func Order(c model.Cluster) []string {
 		}
 		return len(first)
 	}
+
 	slices.SortStableFunc(nodes, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
 	return nodes
 }
@@ -93,6 +95,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t Turn) bool { return c.Covers(t.Node) })
 		p.Facts = append(p.Facts, c.CoveredFact())
 	}
+
 	p.Roll = &turn.Roll{Drained: Drained(c), Named: w.Choice.named, Skipped: w.Choice.skipped, LeftOut: slices.Clone(w.Choice.LeftOut),
 		Command: w.Choice.command, Compares: (w.Compares && Compares(c)) || w.Unit != "", Unit: w.Unit, Accepted: w.Accepted,
 		Absences: w.Choice.absences, HostChanges: c.HostChanges}
@@ -101,6 +104,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	for i := range turns {
 		turns[i].Steps = ownSteps(p, c, byNode[c.StepNode(turns[i].Node)], turns[i])
 	}
+
 	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 })
 	turns = withOwnHostLast(p, c, byNode, withDelegatesLast(p, c, w.First, turns))
 	turns = withFirst(p, w.First, withLeftNodes(p, c, w, turns))
@@ -110,10 +114,12 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		order = append(order, model.NodeName(t.Node))
 		p.Steps = append(p.Steps, turnSteps(c, *p.Roll, t, i == len(turns)-1)...)
 	}
+
 	noteLeftOut(p, c)
 	if len(turns) == 0 {
 		return
 	}
+
 	p.Health = healthProbes(c)
 	p.Roll.Rescues = !slices.ContainsFunc(turns, func(t Turn) bool { return !isFailedHost(c, t.Node) })
 	noteOrder(p, c, order)
@@ -125,6 +131,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	if w.Compares && w.Unit == "" && !p.Roll.Rescues { // A procedure, a restart or an undo may be the repair.
 		stopIfDelegateIsUnhealthy(p, c, rs, turns[0].Node)
 	}
+
 	stopIfStillLacking(p, c, rs, turns)
 	if _, stopped := p.Stopped(); !stopped {
 		checked := ChecklistOf(c, p.Health).Read(rs, c.NodeNames()...)
@@ -147,6 +154,7 @@ func withFirst(p *model.Plan, hosts []string, turns []Turn) []Turn {
 			others = append(others, t)
 		}
 	}
+
 	return slices.Concat(idle, first, others)
 }
 
@@ -160,13 +168,16 @@ func noteOrder(p *model.Plan, c model.Cluster, order []string) {
 		p.Roll.Budget = c.Roll.MaxUnavailable
 		budget.Value = "up to " + strconv.Itoa(p.Roll.Budget)
 	}
+
 	if c.Planned != nil && c.Planned.Roll.AtOnce() >= p.Roll.AtOnce() { // An approval holds for a smaller budget too.
 		budget.Value = c.Planned.FactByKey(factBudget).Value
 	}
+
 	if budget.Value == "" {
 		p.Facts = append(p.Facts, model.Fact{Key: FactOrder, Name: "one after the other", Value: strings.Join(order, ", ")})
 		return
 	}
+
 	p.Facts = append(p.Facts, model.Fact{Key: FactOrder, Name: "in this order", Value: strings.Join(order, ", ")}, budget)
 }
 
@@ -203,6 +214,7 @@ func turnSteps(c model.Cluster, r turn.Roll, t Turn, last bool) (steps []model.S
 			steps = append(steps, s)
 		}
 	}
+
 	if len(t.Steps) > 0 {
 		others := stepOthers.Probe(on, []string{"health", "checks"})
 		if c.IsHosts() && len(c.Roll.Healthy) == 0 {
@@ -212,19 +224,23 @@ func turnSteps(c model.Cluster, r turn.Roll, t Turn, last bool) (steps []model.S
 		add(turn.Others, others)
 		add(turn.Drain, taskSteps(c, "roll-drain", c.Roll.Drain, t.Node)...)
 	}
+
 	held, _ := heldBaseline(c, t.Node)
 	compares := r.Compares || held != nil
 	if compares {
 		add(turn.Baseline, baselineStep(on))
 	}
+
 	add(turn.Work, t.Steps...)
 	if compares {
 		add(turn.Compare, compareStep(c, on, r.Compares && len(t.Steps) > 0))
 	}
+
 	healthy := stepHealthy.Probe(on, []string{"health", "checks"})
 	if c.IsHosts() && !slices.ContainsFunc(healthTasks(c, t.Node), func(check model.Task) bool { return isFor(c, check, t.Node) }) {
 		healthy.Name = "check that the host answers"
 	}
+
 	healthy.Patience = healthPatience(c)
 	add(turn.Healthy, healthy)
 	add(turn.Undrain, taskSteps(c, "roll-undrain", c.Roll.Undrain, t.Node)...)
@@ -233,6 +249,7 @@ func turnSteps(c model.Cluster, r turn.Roll, t Turn, last bool) (steps []model.S
 		pause.Patience = c.Roll.Pause
 		add(turn.Pause, pause)
 	}
+
 	return steps
 }
 

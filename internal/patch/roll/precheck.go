@@ -43,6 +43,7 @@ func ReadPrecheck(c model.Cluster, rs model.Results) Precheck {
 			f[r.Node] = check
 		}
 	}
+
 	return f
 }
 
@@ -60,6 +61,7 @@ func ServicesIn(rs model.Results) map[string]baseline.Services {
 			seen[r.Node] = services
 		}
 	}
+
 	return seen
 }
 
@@ -147,12 +149,14 @@ func BlockingRisks(r turn.Roll, s model.Step, risks []baseline.RestartRisk) (fou
 			name, _, _ := strings.Cut(arg, "=")
 			return slices.Contains(h.Units, arg) || (name != arg && slices.Contains(h.Packages, name))
 		}
+
 		replaces := func(cause baseline.FailedRestart) bool {
 			return slices.ContainsFunc(s.Argv, func(arg string) bool {
 				words := strings.Split(arg, "=")
 				return len(words) > 1 && words[0] == cause.Package() && words[0]+" "+words[1] != cause.Version
 			})
 		}
+
 		switch {
 		case slices.ContainsFunc(r.Accepted[s.Node], h.Is), h.EndsWith(replaces):
 		case s.Guard == turn.SkipsReboot,
@@ -161,6 +165,7 @@ func BlockingRisks(r turn.Roll, s model.Step, risks []baseline.RestartRisk) (fou
 			found = append(found, h)
 		}
 	}
+
 	return found
 }
 
@@ -179,6 +184,7 @@ func (f Precheck) CheckLine(c model.Cluster, p model.Plan) string {
 	if !c.IsHosts() {
 		return ""
 	}
+
 	hosts := p.FactByKey(FactOrder).Items()
 	isCompared := func(host string) bool { return !slices.Contains(f[host].Gaps, baseline.NoSystemd) }
 	var checked []string
@@ -191,15 +197,18 @@ func (f Precheck) CheckLine(c model.Cluster, p model.Plan) string {
 	case p.Roll.Unit != "":
 		checked = []string{baseline.Short(p.Roll.Unit)}
 	}
+
 	var own []string
 	for _, t := range c.Roll.Healthy {
 		if checksItsOwnHost(t) || slices.ContainsFunc(hosts, func(host string) bool { return isFor(c, t, host) }) {
 			own = append(own, "“"+t.Name+"”")
 		}
 	}
+
 	if len(own) > 1 {
 		own = []string{prose.Count(len(own), "health check")}
 	}
+
 	line := "Checks " + cmp.Or(english.WordSeries(append(checked, own...), "and"), "only that each host answers") + askedClause(p.Roll, hosts)
 	clauses := slices.Concat([]string{line}, f.restartClauses(p, hosts), f.raceClauses(p, hosts), f.gapClauses(hosts), f.unseenClauses(hosts))
 	return strings.Join(clauses, ". ") + "."
@@ -214,6 +223,7 @@ func (f Precheck) gapClauses(hosts []string) []string {
 		}
 		return "on " + nodeList(on)
 	})
+
 	var services, on []string
 	for _, host := range hosts {
 		if len(f[host].Untested) > 0 {
@@ -221,6 +231,7 @@ func (f Precheck) gapClauses(hosts []string) []string {
 			on = append(on, host)
 		}
 	}
+
 	if len(on) > 0 {
 		clauses = append(clauses, "The config of "+prose.Series(prose.Unique(services))+" can't be tested on "+nodeList(on))
 	}

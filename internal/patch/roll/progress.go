@@ -19,6 +19,7 @@ func Progress(p model.Plan, rs model.Results) (all []turn.Progress) {
 	if p.Roll != nil {
 		earlier = p.Roll.Earlier
 	}
+
 	var order []string
 	steps := map[string][]model.Step{}
 	for _, ofTurn := range turnsOf(p) {
@@ -30,12 +31,14 @@ func Progress(p model.Plan, rs model.Results) (all []turn.Progress) {
 			steps[node] = append(steps[node], ofTurn...)
 		}
 	}
+
 	results := resultsByTurn(p, rs)
 	for _, was := range earlier {
 		if steps[was.Node] == nil {
 			all = append(all, was)
 		}
 	}
+
 	for _, node := range order {
 		at := progressOf(earlier, node)
 		at.Drained = p.Roll != nil && slices.Contains(p.Roll.Drained, node)
@@ -44,6 +47,7 @@ func Progress(p model.Plan, rs model.Results) (all []turn.Progress) {
 		}
 		all = append(all, advanced(at, steps[node], results[node]))
 	}
+
 	return all
 }
 
@@ -60,6 +64,7 @@ func turnsOf(p model.Plan) (turns [][]model.Step) {
 		}
 		first = end
 	}
+
 	return turns
 }
 
@@ -69,6 +74,7 @@ func resultsByTurn(p model.Plan, rs model.Results) map[string]model.Results {
 	for i := range rs {
 		last[[2]string{rs[i].Key, rs[i].Node}] = i
 	}
+
 	byTurn := map[string]model.Results{}
 	for i := range p.Steps {
 		s := &p.Steps[i]
@@ -76,6 +82,7 @@ func resultsByTurn(p model.Plan, rs model.Results) map[string]model.Results {
 			byTurn[s.Turn.Node] = append(byTurn[s.Turn.Node], rs[at])
 		}
 	}
+
 	return byTurn
 }
 
@@ -88,34 +95,41 @@ func advanced(at turn.Progress, steps []model.Step, rs model.Results) turn.Progr
 			at.State = turn.LeftOut
 			return at
 		}
+
 		if s.Turn.Phase == turn.Pause {
 			continue
 		}
+
 		if ran && !r.NotBegun && s.Turn.Disturbs() {
 			at.State = turn.Begun
 			if s.Turn.Phase == turn.Drain {
 				at.Drained = true
 			}
 		}
+
 		if r.Reboot.State != "" {
 			at.Reboot = r.Reboot
 			at.RebootKey = s.Key
 		}
+
 		if !passed(s, r, ran) {
 			complete = false
 			if s.Turn.Phase == turn.Work {
 				worked = false
 			}
 		}
+
 		if undrained(s, steps, rs) {
 			at.Drained = false
 		}
 	}
+
 	at.Worked = worked && at.State == turn.Begun
 	if complete {
 		at.State = turn.Done
 		at.Drained = false
 	}
+
 	return at
 }
 
@@ -187,9 +201,11 @@ func stops(p model.Plan, rs model.Results) []stop {
 			default:
 				failed = append(failed, stop{s, r, ran})
 			}
+
 			break
 		}
 	}
+
 	return slices.Concat(failed, refused, notRun)
 }
 
@@ -253,6 +269,7 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 			v.Next = r.Fix.AsSentence()
 			explainByServices(&v, c, all, cmp.Or(p.Roll, &turn.Roll{}).Unit)
 		}
+
 		if s.Key == stepReboot.Key && r.Exit == inhibited {
 			v.Next = model.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")
 		}
@@ -262,6 +279,7 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 		if others := otherFailures(all); len(others) > 0 {
 			v.Account.Wrong = append(v.Account.Wrong, "The turn has failed on "+nodeList(others)+" too")
 		}
+
 		v.Outcome = model.Failed
 		// The failure is certain, so the verdict neither waits for an unseen node nor says that there was nothing to do.
 		v.Unseen = false
@@ -275,6 +293,7 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 			v.Next = v.Next.And(GoOn(c.Run))
 		}
 	}
+
 	v = v.WithAccount()
 	if back := backInService(p, rs); v.Outcome == model.Succeeded && len(back) > 0 {
 		v.Account.Touched = append(v.Account.Touched, nodeList(back)+" "+prose.IsOrAre(len(back))+" back in service")
@@ -282,23 +301,28 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 	if v.Outcome == model.Succeeded && slices.Contains(p.Facts, c.CoveredFact()) {
 		v.Account.Touched = append(v.Account.Touched, prose.Capitalized(c.AllCovered()))
 	}
+
 	remarkOnServices(&v, c, p, rs)
 	if hosts := LeftOut(p, rs); len(hosts) > 0 {
 		v.AddRemark(leftOutText(withAbsences(*p.Roll, rs), hosts), catchUp(c, *p.Roll, hosts))
 	}
+
 	v.Account.Remarks = append(v.Account.Remarks, changeSentences(c.HostChanges)...)
 	for _, node := range cmp.Or(p.Roll, &turn.Roll{}).Elsewhere {
 		if f, elsewhere := DrainedElsewhere(c, node); elsewhere {
 			v.AddRemark(f.Text, f.Fix)
 		}
 	}
+
 	for _, sentence := range NeedingReboot(c, p, rs) {
 		v.AddRemark(sentence, model.Advice{})
 	}
+
 	if c.IsLarge() && p.Roll != nil {
 		v.Sheet = sheet(p, rs) + "\n" + v.Report
 		v.Abridged = new(string) // A message has the file in the place of the report.
 	}
+
 	return v.WithSummary()
 }
 
@@ -325,11 +349,13 @@ func sheet(p model.Plan, rs model.Results) string {
 			why[at.step.Turn.Node] = printed.Printable(whyStopped(at.step, at.result, at.ran), maxCell)
 		}
 	}
+
 	states := map[turn.State]string{turn.Done: "done", turn.Begun: "stopped", turn.Untouched: "untouched", turn.LeftOut: "left out"}
 	rows := [][]string{{"HOST", "TURN", "REBOOT", "DRAINED", "WHY"}}
 	for _, host := range p.Roll.LeftOut {
 		rows = append(rows, []string{host, states[turn.LeftOut]})
 	}
+
 	for _, at := range Progress(p, rs) {
 		drained := "no"
 		if at.Drained {
@@ -337,6 +363,7 @@ func sheet(p model.Plan, rs model.Results) string {
 		}
 		rows = append(rows, []string{at.Node, states[at.State], cmp.Or(string(at.Reboot.State), "none"), drained, why[at.Node]})
 	}
+
 	return prose.Table(rows)
 }
 
@@ -370,6 +397,7 @@ func whyStopped(s model.Step, r model.Result, ran bool) string {
 	case s.Reboots && r.Exit != 0:
 		return node + " refused or failed to reboot" + failure.LastWords(r.Output)
 	}
+
 	f, _ := failure.Why(r, failure.ExpectationOf(s))
 	return prose.Capitalized(f.Text)
 }
@@ -384,11 +412,13 @@ func whatWasTouched(all []turn.Progress, mayReboot bool) (sentences []string) {
 	var states []state
 	nodesIn := map[state][]string{}
 	var untouched []string
+
 	for _, at := range all {
 		now := state{begun: at.State == turn.Begun, drained: at.Drained}
 		if now.begun && (at.Reboot.State == turn.Rebooted || at.Reboot.State == turn.Ordered) {
 			now.reboot = at.Reboot.State
 		}
+
 		switch {
 		case now.begun || now.drained:
 			if nodesIn[now] == nil {
@@ -399,6 +429,7 @@ func whatWasTouched(all []turn.Progress, mayReboot bool) (sentences []string) {
 			untouched = append(untouched, at.Node)
 		}
 	}
+
 	for _, now := range states {
 		if nodes := nodesIn[now]; now.begun && mayReboot {
 			sentences = append(sentences, leftAs(nodes, now.reboot, now.drained))
@@ -406,12 +437,14 @@ func whatWasTouched(all []turn.Progress, mayReboot bool) (sentences []string) {
 			sentences = append(sentences, nodeList(nodes)+" "+prose.IsOrAre(len(nodes))+" still drained")
 		}
 	}
+
 	if done := NodesIn(turn.Done, all); len(done) > 0 {
 		sentences = append(sentences, nodeList(done)+" "+prose.IsOrAre(len(done))+" done")
 	}
 	if len(untouched) > 0 {
 		sentences = append(sentences, nodeList(untouched)+" "+prose.IsOrAre(len(untouched))+" untouched")
 	}
+
 	return sentences
 }
 
@@ -421,6 +454,7 @@ func leftAs(nodes []string, reboot turn.RebootState, drained bool) string {
 	if len(nodes) > 1 {
 		was, has = "were", "have"
 	}
+
 	var predicates []string
 	switch reboot {
 	case turn.Rebooted:
@@ -430,6 +464,7 @@ func leftAs(nodes []string, reboot turn.RebootState, drained bool) string {
 	default:
 		predicates = []string{was + "n't rebooted"}
 	}
+
 	if drained {
 		predicates = append(predicates, prose.IsOrAre(len(nodes))+" still drained")
 	}

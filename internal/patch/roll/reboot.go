@@ -101,18 +101,21 @@ func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.
 		}
 		steps = append(steps, reboot)
 	}
+
 	steps = append(steps, t.After...)
 	reboots := func(s model.Step) bool { return s.Reboots }
 	why := WhyNeverRebooted(c, rs, t.Node)
 	if why == "" || !slices.ContainsFunc(steps, reboots) {
 		return steps
 	}
+
 	p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-spared", Subjects: []string{t.Node},
 		Text: model.NodeName(t.Node) + " won't be rebooted, because " + why, Fix: AllowSelf(c, t.Node)})
 	// No probe will ask this node whether it needs a reboot, so the plan itself records that it does.
 	if t.Needed == nil || len(t.Steps) == 0 {
 		p.Roll.ExcludedFromReboot = append(p.Roll.ExcludedFromReboot, t.Node)
 	}
+
 	if len(t.Steps) == 0 { // Nothing is left for which the node should be drained.
 		return nil
 	}
@@ -126,6 +129,7 @@ func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences [
 	for i := range p.Steps {
 		planned[p.Steps[i].Node] = planned[p.Steps[i].Node] || p.Steps[i].Reboots
 	}
+
 	byNode := rs.ByNode()
 	var nodes []string
 	for _, node := range Order(c) {
@@ -140,12 +144,15 @@ func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences [
 			sentences = append(sentences, model.NodeName(node)+" wasn't rebooted, because alsbot runs on it and other runs were still at work.")
 		}
 	}
+
 	if len(nodes) > model.MaxProblems {
 		return append(sentences, nodeList(nodes)+" need a reboot by hand, because alsbot must not reboot them.")
 	}
+
 	for _, node := range nodes {
 		sentence := model.NodeName(node) + " needs a reboot by hand, because " + WhyNoReboot(c, node) + ". " + AllowSelf(c, node).Text
 		sentences = append(sentences, strings.TrimSpace(sentence))
 	}
+
 	return sentences
 }

@@ -17,6 +17,7 @@ func remaining(p *model.Plan, c model.Cluster, byNode map[string]model.Results, 
 	if !w.Repeats {
 		return slices.Clone(w.Turns)
 	}
+
 	var done []string
 	for _, t := range w.Turns {
 		was := progressOf(earlier.Nodes, t.Node)
@@ -29,6 +30,7 @@ func remaining(p *model.Plan, c model.Cluster, byNode map[string]model.Results, 
 		if now := bootID(c, byNode[c.StepNode(t.Node)], t.Node); was.Reboot.State == turn.Ordered && now != "" && now != was.Reboot.From {
 			was.Reboot.State = turn.Rebooted // The node has returned after alsbot gave up on it.
 		}
+
 		switch {
 		case was.State == turn.Done:
 			done = append(done, t.Node)
@@ -40,10 +42,12 @@ func remaining(p *model.Plan, c model.Cluster, byNode map[string]model.Results, 
 		default:
 			turns = append(turns, t)
 		}
+
 		if was.State != turn.Untouched {
 			p.Roll.Earlier = append(p.Roll.Earlier, was)
 		}
 	}
+
 	if len(done) > 0 {
 		p.Facts = append(p.Facts, model.Fact{Key: "roll-done", Name: "already done", Value: prose.UpToThree(nodeNames(done))})
 	}

@@ -95,19 +95,23 @@ func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Observat
 	if !l.HasUnits() {
 		return check
 	}
+
 	due := l.CrashingAmong(r.NotedOn(host), RulesOf(c))
 	if len(c.Roll.Drain) == 0 { // A service that a drain step has stopped may count as failed.
 		due = append(due, l.FailedAmong(r.NotedOn(host))...)
 	}
+
 	b := baseline.Take(l, RulesOf(c), due...)
 	b.AddNoted(slices.Concat(r.SitesOn(host), r.RevivesSites[host]), l, len(c.Roll.Drain) > 0)
 	if held != nil {
 		b.Keep(*held, l)
 	}
+
 	b.Request(r.Unit, l)
 	for _, unit := range r.Revives[host] {
 		b.Request(unit, l)
 	}
+
 	check.Baseline = &b
 	return check
 }
@@ -141,6 +145,7 @@ func failedHostsAmong(c model.Cluster, rs model.Results, hosts []string) (failed
 		if held == nil {
 			continue
 		}
+
 		r, _ := rs.Of(probeHeld, host)
 		if r.Trouble != "" { // A host that doesn't answer has a finding of its own.
 			continue
@@ -149,6 +154,7 @@ func failedHostsAmong(c model.Cluster, rs model.Results, hosts []string) (failed
 			failedHosts = append(failedHosts, failedHost{host, lost})
 		}
 	}
+
 	return failedHosts
 }
 
@@ -176,6 +182,7 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 	if len(failedHosts) == 0 {
 		return f, false
 	}
+
 	host := failedHosts[0].host
 	_, run := heldBaseline(c, host)
 	accept := "To accept " + host + " as it is"
@@ -184,6 +191,7 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 			accept = "To accept " + host + " as it is, and to let other hosts get " + prose.UpToThree(item.Subjects)
 		}
 	}
+
 	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{host},
 		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", failedHosts[0].lost),
 		Fix: fixOfLoss(c, failedHosts, "").And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
@@ -198,13 +206,16 @@ func stopIfStillLacking(p *model.Plan, c model.Cluster, rs model.Results, turns 
 			idle = append(idle, t.Node)
 		}
 	}
+
 	f, lacks := stillLacking(c, rs, idle...)
 	if !lacks {
 		return
 	}
+
 	if p.Roll.Unit != "" { // The restart of a service on another host may be the repair.
 		f.Fix = f.Fix.And(model.Advise("To go on without it, add --skip %s.", f.Subjects[0]))
 	}
+
 	p.Findings.Add(f)
 }
 

@@ -80,6 +80,7 @@ func (f Precheck) restartClauses(p model.Plan, hosts []string) []string {
 	for _, host := range hosts {
 		units = append(units, f[host].Restartable...)
 	}
+
 	names := shortNames(without(prose.Unique(units), []string{p.Roll.Unit}))
 	slices.Sort(names)
 	switch {
@@ -88,6 +89,7 @@ func (f Precheck) restartClauses(p model.Plan, hosts []string) []string {
 	case len(names) > 3:
 		return []string{"If a site fails, alsbot restarts the service behind it once"}
 	}
+
 	return []string{"If a site fails, alsbot restarts " + english.WordSeries(names, "or") + " once"}
 }
 
@@ -141,6 +143,7 @@ func (f Precheck) unseenClauses(hosts []string) (clauses []string) {
 			clauses = append(clauses, prose.Capitalized(baseline.CalledSites(prose.Unique(sites)))+fmt.Sprintf(what, nodeList(on)))
 		}
 	}
+
 	say(func(c baseline.Check) []string { return c.UnaskedSites }, " can't be asked on %s")
 	say(func(c baseline.Check) []string { return c.BrokenSites }, " can't be compared on %s: the status is 500 or above already")
 	return clauses

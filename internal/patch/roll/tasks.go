@@ -20,9 +20,11 @@ func taskStep(c model.Cluster, id model.StepID, t model.Task, node string) (s mo
 	if !isFor(c, t, node) {
 		return s, false
 	}
+
 	if t.On != "" && t.On != on {
 		id = model.StepID{Key: id.Key + turn.ForNode + on, Label: id.Label + " (" + model.NodeName(node) + ")"}
 	}
+
 	values := model.Placeholders{
 		"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}, "{NODE}": {node}, "{ADDRESS}": {cmp.Or(c.Roll.Addresses[node], node)},
 		"${NODE}": {"${NODE}"}, "${ADDRESS}": {"${ADDRESS}"}, // These are variables of a script, and stay.
@@ -33,6 +35,7 @@ func taskStep(c model.Cluster, id model.StepID, t model.Task, node string) (s mo
 			argv[i] = values.Fill(word)
 		}
 	}
+
 	return id.Step(cmp.Or(t.On, on), argv), true
 }
 
@@ -41,6 +44,7 @@ func isFor(c model.Cluster, t model.Task, node string) bool {
 	if len(t.For) == 0 {
 		return t.On != c.StepNode(node)
 	}
+
 	return slices.ContainsFunc(t.For, func(word string) bool {
 		role, isRole := strings.CutPrefix(word, model.RolePrefix)
 		if !isRole {
@@ -106,6 +110,7 @@ func taskSteps(c model.Cluster, prefix string, tasks []model.Task, node string) 
 		s.Secret = t.Secret
 		steps = append(steps, WithConduct(s, t))
 	}
+
 	return steps
 }
 
@@ -119,6 +124,7 @@ func WithConduct(s model.Step, t model.Task) model.Step {
 		s.Expect = nil
 		return s
 	}
+
 	// A step that waits, or expects more than status 0, fails as soon as it misses its Expect, and not only in the verdict.
 	s.Enforced = t.Patience > 0 || t.Expect.Exit != 0 || t.Expect.Match != ""
 	s.Patience = t.Patience
@@ -146,20 +152,24 @@ func withDelegatesLast(p *model.Plan, c model.Cluster, first []string, turns []T
 			others = append(others, t)
 			continue
 		}
+
 		last = append(last, t)
 		p.Roll.Alone = append(p.Roll.Alone, t.Node)
 		when := "last"
 		if slices.Contains(first, t.Node) {
 			when = "first"
 		}
+
 		how := "It goes " + when + ", and alone"
 		skips := func(task model.Task) bool { return task.On == c.StepNode(t.Node) && !isFor(c, task, t.Node) }
 		if slices.ContainsFunc(slices.Concat(c.Roll.Drain, healthTasks(c, t.Node), c.Roll.Undrain), skips) {
 			how = "It goes " + when + ", alone, and without those steps"
 		}
+
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-delegate", Subjects: []string{t.Node},
 			Text: model.NodeName(t.Node) + " runs steps for the other hosts. " + how})
 	}
+
 	return append(others, last...)
 }
 

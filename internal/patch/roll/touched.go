@@ -17,9 +17,11 @@ func Touched(all []turn.Progress) (sentences []string) {
 			all[i].Drained = false
 		}
 	}
+
 	if len(doubtful) > 0 {
 		sentences = append(sentences, nodeList(doubtful)+" may still be drained")
 	}
+
 	const mayReboot = true
 	return append(sentences, whatWasTouched(all, mayReboot)...)
 }

@@ -43,11 +43,13 @@ func TraceOf(steps []model.Step, rs model.Results) (t Trace) {
 			t.InService = undrained(s, steps, rs)
 		case turn.Baseline, turn.Pause:
 		}
+
 		if s.Reboots {
 			t.addReboot(s, r.Reboot)
 			t.Rebooting = t.Rebooting || r.Reboot.State == turn.Ordered || r.Reboot.State == turn.Rebooted
 		}
 	}
+
 	t.Rebooting = t.Rebooting && !t.Healthy
 	t.InService = t.InService || t.Healthy && !hasUndrain
 	return t

@@ -121,6 +121,7 @@ func (l List) Findings(c model.Cluster, install Installer) (found []model.Findin
 		}
 		found = append(found, model.Finding{Level: model.Warn, Key: keyOf(g[0]), Volatile: true, Text: text, Fix: first})
 	}
+
 	const withoutTest = "To install without a test, type %s."
 	t := c.Tested
 	if len(l.names(dropped)) > 0 {
@@ -130,6 +131,7 @@ func (l List) Findings(c model.Cluster, install Installer) (found []model.Findin
 		}
 		add(dropped, "Left out: "+l.withReasons(dropped, t), offer, model.Advice{})
 	}
+
 	if names := l.names(lacking); len(names) > 0 {
 		them := "them"
 		if len(names) == 1 {
@@ -137,6 +139,7 @@ func (l List) Findings(c model.Cluster, install Installer) (found []model.Findin
 		}
 		add(lacking, "@"+t.On+" lacks "+prose.UpToThree(names)+", and can't test "+them, withoutTest, model.Advice{})
 	}
+
 	if len(l.names(untested)) > 0 {
 		var check model.Advice
 		if status := (model.Cluster{Name: t.On}).Command("status"); !t.Known {
@@ -146,6 +149,7 @@ func (l List) Findings(c model.Cluster, install Installer) (found []model.Findin
 		}
 		add(untested, "Left out as untested: "+l.withReasons(untested, t), withoutTest, check)
 	}
+
 	return found
 }
 
@@ -163,10 +167,12 @@ func (l List) withReasons(g group, t *model.Tested) string {
 			}
 		}
 	}
+
 	var parts []string
 	for _, words := range prose.Unique(order) {
 		parts = append(parts, prose.UpToThree(names[words])+words)
 	}
+
 	return strings.Join(parts, "; ")
 }
 
@@ -180,6 +186,7 @@ func inBrackets(why model.Omission, t *model.Tested) string {
 		model.Unapproved:    "new since the request",
 		model.NeedsUntested: "needs an untested package",
 	}[why]
+
 	if words == "" && t != nil && !t.Hidden {
 		service := printed.Printable(t.Services[why], 60)
 		words = map[model.Omission]string{
@@ -194,6 +201,7 @@ func inBrackets(why model.Omission, t *model.Tested) string {
 			model.TooNew:       "tested for less than " + t.Time(),
 		}[why]
 	}
+
 	if words == "" {
 		return ""
 	}

@@ -35,15 +35,18 @@ func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
 	if _, present := c.Node(item.FailedHost); !present || len(item.OnFailedHost()) == 0 && !mayReturn && !c.History.Machines[on].IsOut() {
 		return nil
 	}
+
 	probes := roll.ChecksOf(c, item.FailedHost)
 	if !item.IsAboutPackages() {
 		probes = append(probes, probe.Kato(c, probe.PatchesID, "patch", "status"))
 		return append(probes, oldcode.Probes(c)...)
 	}
+
 	if lost := item.Blame.Lost; len(lost) > 0 {
 		sites := c.History.Services[on].Sites.Named(lost...).Subjects()
 		probes = append(probes, idFor(probeLost, item).Probe(on, baseline.InspectCommand(slices.Concat(lost, sites)...)).Tolerated())
 	}
+
 	read := apt.ReadCommand(apt.State, c.OS.Exclude, machine.PackagesOf(item.Subjects)...)
 	return append(probes, idFor(probeVersions, item).Probe(on, apt.WithNeverRestart(read, roll.NeverRestarted(c, item.FailedHost))).Tolerated())
 }
@@ -57,11 +60,13 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 		}
 		return item
 	}
+
 	on := c.StepNode(item.FailedHost)
 	if result, wasRead := rs.Of(idFor(probeVersions, item), on); wasRead {
 		read := apt.Read(result)
 		look, _ := rs.Of(idFor(probeLost, item), on)
 		starts, allRun := roll.ObservationIn(look).Starts(item.Blame.Lost)
+
 		// A complete turn has left out only the restarts and the reboot that nobody has asked for.
 		runsOldCode := read.Reboot == model.RebootNeeded || len(read.OldCode.Names(apt.Restartable)) > 0
 		item = after(item, failedhost.Read{
@@ -73,6 +78,7 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 			}),
 		})
 	}
+
 	if !c.History.Machines[on].IsOut() {
 		item = after(item, failedhost.InService{Host: item.FailedHost})
 	}
@@ -111,6 +117,7 @@ func presence(versions []string, read apt.Output) map[string]failedhost.Presence
 			has[version] = failedhost.Older
 		}
 	}
+
 	return has
 }
 

@@ -47,6 +47,7 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 		return slices.ContainsFunc(r.Args, func(arg string) bool { return bare(arg) == bare(machine.PackageOf(version)) })
 	}
 	allowed := map[string]bool{}
+
 	for _, u := range all {
 		switch {
 		case !u.IsAboutPackages() || !isTyped || !c.IsSeen(FindingKey, u.Run):
@@ -61,10 +62,12 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 			s.Unpins = r.NamesPackages()
 		}
 	}
+
 	if installs {
 		s.Trials = trials(r, c, all)
 		maps.DeleteFunc(s.Trials, func(version, _ string) bool { return allowed[version] })
 	}
+
 	for _, u := range all {
 		s.Restarts = append(s.Restarts, u.failedRestarts(r, c, installs)...)
 		for _, version := range u.Subjects {
@@ -78,6 +81,7 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 			}
 		}
 	}
+
 	s.Held = model.SortedSoftware(s.Held)
 	s.Allowed = slices.DeleteFunc(model.SortedSoftware(s.Allowed), func(one model.Software) bool { return slices.Contains(s.Held, one) })
 	return s
@@ -144,20 +148,24 @@ func Note(p *model.Plan, c model.Cluster, all []Update) {
 		f.Fix = f.Fix.And(openitem.HowToRelease(c.Name, held[0].Subjects))
 		p.Findings = slices.Insert(p.Findings, 0, f)
 	}
+
 	found := withoutTrials(p, c, Among(*p, all))
 	if len(found) == 0 {
 		return
 	}
+
 	f := warning(FindingKey, found)
 	if found[0].IsAboutPackages() {
 		f.Text += ". This run installs " + prose.UpToThree(found[0].Subjects) + " anyway"
 	}
+
 	if i := slices.IndexFunc(found, func(u Update) bool { return !mayInstall(c, u) }); i >= 0 {
 		f.Level = model.Stop
 		f.Text = found[i].Clause() + ". Nothing was installed"
 		f.Fix = found[i].HowToResume()
 		p.Findings = nil // The other findings may offer a way around the victim.
 	}
+
 	p.Findings = slices.Insert(p.Findings, 0, f)
 }
 

@@ -30,11 +30,13 @@ func trials(r model.Request, c model.Cluster, all []Update) map[string]string {
 			}
 		}
 	}
+
 	for _, u := range all {
 		maps.DeleteFunc(hosts, func(version, _ string) bool {
 			return slices.Contains(u.Subjects, version) && !slices.Contains(failedhost.Unproven(u.ClusterItem), version)
 		})
 	}
+
 	return hosts
 }
 
@@ -49,17 +51,20 @@ func WithoutFailedTrials(p model.Plan, c model.Cluster, all []Update) (next []Up
 			if host == "" || host != u.Host {
 				continue
 			}
+
 			gets := slices.ContainsFunc(p.Updates.On(host), func(one changelog.Package) bool { return one.Name+" "+one.New == version })
 			hasTurn := !isStopped && p.Roll != nil && slices.Contains(p.Roll.First, host)
 			if hasTurn && (gets || slices.Contains(u.OnFailedHost(), version)) {
 				continue
 			}
+
 			changed = true
 			for i := range next {
 				next[i].Blame.Unproven = slices.DeleteFunc(slices.Clone(next[i].Blame.Unproven), func(one string) bool { return one == version })
 			}
 		}
 	}
+
 	return next, changed
 }
 
@@ -78,10 +83,12 @@ func withoutTrials(p *model.Plan, c model.Cluster, found []Update) (others []Upd
 			others = append(others, u)
 		}
 	}
+
 	if len(versions) > 0 {
 		p.Findings = slices.Insert(p.Findings, 0, model.Finding{Level: model.Warn, Key: keyTrial, Volatile: true,
 			Text: failedhost.TheUpdate(prose.Unique(versions)) + " was part of a failed run, so it is tried on " +
 				prose.Series(prose.Unique(hosts)) + " first"})
 	}
+
 	return others
 }

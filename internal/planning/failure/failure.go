@@ -66,13 +66,16 @@ func Why(r model.Result, by criterion) (f Cause, failed bool) {
 		}
 		return Cause{Finding: stop(by.subject+": "+reason, r.Fix.AsSentence()), Reason: reason}, true
 	}
+
 	text, fix := uncleanExit(r, by.command)
 	if text == "" && by.complete {
 		text = incompleteOutput(r)
 	}
+
 	if text == "" {
 		return Cause{}, false
 	}
+
 	_, asks := kato.Prompt(r.Output)
 	return Cause{Finding: stop(text, fix), AtPrompt: asks}, true
 }
@@ -107,6 +110,7 @@ func uncleanExit(r model.Result, command string) (text string, fix model.Advice)
 	case complaint != "":
 		return subject + ": " + complaint, model.Advice{}
 	}
+
 	return "", model.Advice{}
 }
 
@@ -131,6 +135,7 @@ func firstUnmet(e model.Expect, r model.Result) (reason string, unmet model.Expe
 		last = ""
 		r.Trouble = printed.WithoutQuotations(r.Trouble)
 	}
+
 	switch {
 	// A step that didn't run has the zero Result.
 	case r.Key == "":
@@ -152,6 +157,7 @@ func firstUnmet(e model.Expect, r model.Result) (reason string, unmet model.Expe
 	case r.Cut:
 		return fmt.Sprintf("the last 1 MiB of its output doesn't match %q", e.Match), model.Expect{}
 	}
+
 	return fmt.Sprintf("its output doesn't match %q%s", e.Match, last), model.Expect{}
 }
 
@@ -176,6 +182,7 @@ func PromptFix(p string) model.Advice {
 	case strings.Contains(l, "continue connecting"):
 		return model.Advise("Log in once from that node to the other to accept its host key, or add it to the node's known_hosts.")
 	}
+
 	return model.Advise("To see what it asks, run the command once by hand on the node.")
 }
 

@@ -26,6 +26,7 @@ func DisruptionOf(p model.Plan) Disruption {
 		Ends: p.Action().Roles == model.StartsRoles || mode == "off"}
 	var clauses []string
 	roles, _ := model.GroupByRole(p.Roles)
+
 	for _, role := range roles {
 		switch others := slices.Contains(rolesCovered(p), role); {
 		case p.Effect != model.Restart || p.Action().Roles == model.AddsRoles:
@@ -35,9 +36,11 @@ func DisruptionOf(p model.Plan) Disruption {
 			clauses = append(clauses, OutageByRole[role])
 		}
 	}
+
 	if slices.ContainsFunc(p.Steps, func(s model.Step) bool { _, sets := probe.SetsMaintenance(s); return sets }) {
 		clauses = append(clauses, "no one can deploy or change apps")
 	}
+
 	d.What = strings.Join(prose.Unique(clauses), "; ")
 	switch {
 	case p.Effect == model.Destroy && len(roles) > 0:
@@ -48,6 +51,7 @@ func DisruptionOf(p model.Plan) Disruption {
 	case d.What == "" && !stops.Known:
 		d.What = "apps may be interrupted"
 	}
+
 	if d.Stays {
 		d.Lasts = "That lasts until further notice."
 	}
@@ -66,6 +70,7 @@ func OutageOfStatus(status kato.Status) string {
 			}
 		}
 	}
+
 	if slices.Contains(clauses, OutageByRole["primary"]) {
 		return OutageByRole["primary"]
 	}

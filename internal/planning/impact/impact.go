@@ -43,6 +43,7 @@ func Of(p model.Plan) model.Impact {
 		}
 		i.Known = len(roles) > 0
 	}
+
 	i.Nodes = affectedNodes(p)
 	return i
 }
@@ -54,6 +55,7 @@ func otherOutage(p model.Plan) string {
 		turnsOn, _ := probe.SetsMaintenance(s)
 		return turnsOn
 	})
+
 	switch {
 	case maintenance && hooks:
 		return "deployments and all other changes by users, while maintenance mode is on; its hooks may stop more"
@@ -62,6 +64,7 @@ func otherOutage(p model.Plan) string {
 	case hooks:
 		return "nothing, unless a hook does"
 	}
+
 	return "nothing"
 }
 
@@ -80,6 +83,7 @@ func severityRank(p model.Plan, role string) int {
 	case i < 0:
 		return len(rolesBySeverity)
 	}
+
 	return i
 }
 
@@ -92,6 +96,7 @@ func affectedNodes(p model.Plan) []string {
 			names = append(names, name)
 		}
 	}
+
 	for _, f := range p.Facts {
 		if f.Key == "nodes" {
 			for _, name := range f.Items() {
@@ -99,6 +104,7 @@ func affectedNodes(p model.Plan) []string {
 			}
 		}
 	}
+
 	reached := len(names) > 0
 	for _, s := range p.Steps {
 		// A Repeatable step only reads. A step on the core counts only if roles and facts have named no node.
@@ -106,6 +112,7 @@ func affectedNodes(p model.Plan) []string {
 			add(model.NodeName(s.Node))
 		}
 	}
+
 	return names
 }
 
@@ -134,10 +141,12 @@ func RolesElsewhere(c model.Cluster, action model.RoleAction, pairs []model.Role
 			// Without a status, a role that the plan leaves alone is taken to be running.
 			return len(s) == 0 || s.Of(node, role).Healthy()
 		})
+
 		if goesOn || role == "dea" && stopping > 1 && !action.OnlyStops() {
 			roles = append(roles, role)
 		}
 	}
+
 	return roles
 }
 

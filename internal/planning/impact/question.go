@@ -21,36 +21,43 @@ func Question(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 	if len(op.Params) > 0 {
 		values["{"+op.Params[0].Name+"}"] = r.Args
 	}
+
 	for _, f := range p.Facts {
 		values["{"+f.StableKey()+"}"] = []string{strings.Replace(f.Value, NewestKnown, "the newest version", 1)}
 	}
+
 	if p.Brief.What != "" {
 		values["{what}"] = []string{p.Brief.What}
 	}
 	if names := p.FactByKey("patches"); names.Value != "" {
 		values["{patches}"] = []string{prose.NameOrCount(names.Items(), "patch")}
 	}
+
 	values["{roles}"] = []string{"everything"}
 	if len(r.Args) > 0 {
 		values["{roles}"] = []string{prose.NameOrCount(r.Args, "role")}
 	}
+
 	// The last word of the name gives the scope. This also holds for procedures of the config, such as "drain node".
 	if node := cmp.Or(r.Flag(model.FlagNode), p.FactByKey("node").Value); node != "" && !strings.HasSuffix(r.Operation, " cluster") {
 		values["{target}"] = []string{node + " of @" + r.Cluster}
 	} else if !c.IsHosts() && strings.HasSuffix(r.Operation, " node") || r.Has(probe.FlagOnlyThis) {
 		values["{target}"] = []string{"the core of @" + r.Cluster}
 	}
+
 	for _, a := range c.History.Archives {
 		if a.Run == r.Arg(0) || r.FromArchive() && a.SHA256 != "" && a.SHA256 == p.FactByKey("sha256").Value {
 			values["{backup}"] = []string{"@" + a.Cluster + "'s backup of " + c.FormatTime(a.Taken())}
 		}
 	}
+
 	if file := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool {
 		return r.Definition != "" && a.File != "" && slices.Contains(r.Args, a.Run)
 	}); file >= 0 && c.IsHosts() {
 		a := c.History.Archives[file]
 		return fmt.Sprintf("Run %s on %s with %s's backup of %s", r.Operation, values.Fill("{target}"), a.Node, c.FormatTime(a.Taken()))
 	}
+
 	unfilled := func(name string) bool { return values[name] == nil }
 	if op.Asks == "" || slices.ContainsFunc(placeholderPattern.FindAllString(op.Asks, -1), unfilled) {
 		return "Run " + r.Operation + " on " + values.Fill("{target}")
@@ -65,6 +72,7 @@ func Risk(op model.Operation, p model.Plan) string {
 	if p.Brief.Risk != "" {
 		return p.Brief.Risk
 	}
+
 	impact := Of(p)
 	switch {
 	case p.Effect == model.Destroy, op.Loses != "":
@@ -77,6 +85,7 @@ func Risk(op model.Operation, p model.Plan) string {
 	case len(impact.Stops) == 0:
 		return "Stops " + impact.Else + "."
 	}
+
 	worst := cmp.Or(impact.Stops[0].For, impact.Stops[0].Role+" is down")
 	if serviceByRole[impact.Stops[0].Role] != "" {
 		worst = outageOfServices(lostServices(impact.Stops)...)
@@ -84,6 +93,7 @@ func Risk(op model.Operation, p model.Plan) string {
 	if role := impact.Stops[0].Role; (role == "dea" || role == "router") && !slices.Contains(rolesCovered(p), role) {
 		worst += ": no other " + role + " runs"
 	}
+
 	if p.Action().Roles.OnlyStops() {
 		return "From then on, " + worst + "."
 	}
@@ -105,6 +115,7 @@ func Extent(p model.Plan) string {
 	if p.Brief.Extent != "" {
 		return p.Brief.Extent
 	}
+
 	var sentences []string
 	impact := Of(p)
 	if roles, _ := model.GroupByRole(p.Roles); len(impact.Stops) > 0 {
@@ -114,6 +125,7 @@ func Extent(p model.Plan) string {
 		}
 		sentences = append(sentences, verb+prose.NameOrCount(roles, "role")+" on "+prose.NameOrCount(model.NodesOf(p.Roles), "node")+".")
 	}
+
 	// DEAs that restart in turn take over each other's apps, so the number of untouched DEAs would mislead.
 	inTurn := p.Action().Roles == model.RestartsRoles && len(impact.Nodes) > 1
 	if len(impact.Stops) > 0 && impact.Stops[0].Role == "dea" && (!inTurn || len(impact.Stops[0].Nodes) == 1) {
@@ -131,6 +143,7 @@ func Extent(p model.Plan) string {
 	if p.Restore > 0 {
 		sentences = append(sentences, RestoreWords(p))
 	}
+
 	return strings.TrimSpace(strings.Join(sentences, " "))
 }
 
@@ -162,6 +175,7 @@ func NothingYet(r model.Request, p model.Plan) string {
 		them = "it"
 		theyAre = "it is"
 	}
+
 	switch action := r.Action(); {
 	case action.Roles == model.StartsRoles:
 		now, then = rolesAre+" running now", "starts "+them+" if "+theyAre+" stopped"
@@ -172,6 +186,7 @@ func NothingYet(r model.Request, p model.Plan) string {
 	case action.Maintenance == "off":
 		now, then = "Maintenance mode is off now", "turns it off if it is on"
 	}
+
 	return now + ". alsbot checks again at that time, and " + then + "."
 }
 

@@ -36,6 +36,7 @@ func stepFailure(p model.Plan, rs model.Results) (first model.Finding, others []
 			bad = true
 		}
 	}
+
 	return first, others, bad
 }
 
@@ -63,6 +64,7 @@ func katoClaimedSuccess(p model.Plan, rs model.Results) (claimed bool) {
 		}
 		claimed = true
 	}
+
 	return claimed
 }
 
@@ -75,11 +77,13 @@ func LogProbes(v model.Verdict, c model.Cluster) []model.Step {
 	if !fell {
 		return nil
 	}
+
 	name := on.Role
 	// No process is named after these two roles, so supervisord's own log is read.
 	if on.Role == "base" || on.Role == "primary" {
 		name = "supervisord"
 	}
+
 	tail := probe.LogTailScript.Command(name, "200")
 	return []model.Step{probeFailedRoleLog.Probe(c.StepNode(on.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
 }

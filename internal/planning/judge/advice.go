@@ -28,6 +28,7 @@ func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, end Wording) m
 	if end.Halted != "" {
 		return end.Again
 	}
+
 	var silent []string
 	var mode model.Advice
 	roles := map[string][]model.RoleOnNode{}
@@ -51,6 +52,7 @@ func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, end Wording) m
 			mode = model.Offer("To check, type %s.", c.Command("maintenance", "status"))
 		}
 	}
+
 	switch down := roles["running"]; {
 	case len(silent) > 0:
 		return model.Offer("Check the connection to "+prose.UpToThree(prose.Unique(silent))+", then type %s.", c.Command("status")).And(mode)
@@ -65,6 +67,7 @@ func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, end Wording) m
 	case len(roles[""]) > 0 && onlyRoles(misses):
 		return model.Offer("To check, type %s.", c.Command("status"))
 	}
+
 	return mode.Or(end.Again).Or(model.ReadOutput)
 }
 
@@ -75,6 +78,7 @@ func causeFirst(next model.Advice, c model.Cluster, p model.Plan, rs model.Resul
 	if !repeats || slices.ContainsFunc(rs, wasCancelled) {
 		return next
 	}
+
 	logs := c.Command("logs", "kato")
 	if len(p.Steps) > 0 && kato.IsIP(p.Steps[0].Node) {
 		logs = c.Command("logs", "kato", "--node", p.Steps[0].Node)
@@ -82,6 +86,7 @@ func causeFirst(next model.Advice, c model.Cluster, p model.Plan, rs model.Resul
 	if role, down := firstRoleDown(misses); down {
 		logs = probe.LogsCommand(c, role)
 	}
+
 	return model.Offer("Find the cause first: type %s.", logs).And(next)
 }
 

@@ -24,6 +24,7 @@ func SetReadTimes(d *model.Data, rs model.Results) {
 			}
 		}
 	}
+
 	if d.Roles != nil {
 		began(&d.Roles.At, probe.RolesID, probe.RolesAfterID)
 	}
@@ -44,6 +45,7 @@ func CountPatches(list kato.PatchList) *model.PatchCount {
 		if s == "" || len(s) > 20 || strings.Trim(s, "abcdefghijklmnopqrstuvwxyz") != "" {
 			s = model.UnknownSeverity
 		}
+
 		n.Waiting++
 		if len(n.Names) < maxPatchNames && model.CheckValue("NAME", model.KindName, p.Name) == nil {
 			n.Names = append(n.Names, p.Name)
@@ -51,11 +53,13 @@ func CountPatches(list kato.PatchList) *model.PatchCount {
 				n.Mild = append(n.Mild, p.Name)
 			}
 		}
+
 		n.Severities[s]++
 		if !model.Mild(s) {
 			n.Urgent++
 		}
 	}
+
 	return n
 }
 
@@ -69,11 +73,13 @@ func CountRoles(status kato.Status) *model.RoleCount {
 	case roles == 1:
 		text = "The only role is running."
 	}
+
 	count := &model.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
 	if len(bad) > 0 {
 		count.Running, count.NotRunning = sortRoles(status)
 		count.Brief = nameRolesDown(status)
 	}
+
 	return count
 }
 
@@ -90,12 +96,14 @@ func nameRolesDown(status kato.Status) string {
 			roles = prose.Unique(append(roles, down...))
 		}
 	}
+
 	if away > 0 {
 		clauses = append(clauses, prose.CountIs(away, "node")+" unreachable")
 	}
 	if affected > 0 {
 		clauses = append(clauses, prose.Series(roles)+" "+prose.IsOrAre(len(roles))+" down on "+prose.Count(affected, "node"))
 	}
+
 	return strings.Join(clauses, ", and ")
 }
 
@@ -118,6 +126,7 @@ func sortRoles(status kato.Status) (*model.RolePairs, *[]string) {
 			}
 		}
 	}
+
 	return &running, &down
 }
 
@@ -134,10 +143,12 @@ func describeRolesDown(status kato.Status, down, all int) string {
 		}
 		rest[node] = status[node]
 	}
+
 	if len(away) > 0 {
 		text = fmt.Sprintf("%d of %s %s unreachable (%s), ", len(away), prose.Count(len(status), "node"), prose.IsOrAre(len(away)),
 			prose.List(away))
 	}
+
 	text += fmt.Sprintf("%d of %s %s running", all-down, prose.Count(all, "role"), prose.IsOrAre(all-down))
 	if bad, _ := probe.Unhealthy(rest); len(bad) > 0 {
 		text += ": " + prose.List(bad)

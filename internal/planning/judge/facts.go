@@ -45,29 +45,34 @@ func ReadState(c model.Cluster, rs model.Results, in Probes, desired []state.Des
 	if _, asked := rs.Of(in.roles, model.AnyNode); asked {
 		readRoles(c, s, rs, in.roles, desired)
 	}
+
 	for id, kind := range map[model.StepID]string{in.mode: subjectMode, probe.MaintenanceDuringID: subjectModeDuring} {
 		if _, asked := rs.Of(id, model.AnyNode); asked {
 			on, err := probe.ReadStep(rs, id, kato.ReadBool)
 			s[state.Subject{Kind: kind}] = FactOf(prose.OnOff(on), err)
 		}
 	}
+
 	nodes := c.NodeNames()
 	for _, w := range desired {
 		if w.Subject.Kind == SubjectVersion {
 			nodes = append(nodes, w.Subject.Node)
 		}
 	}
+
 	for _, node := range nodes {
 		if _, asked := rs.Of(probe.NodeVersionID(in.version, node), model.AnyNode); asked {
 			s[state.Subject{Kind: SubjectVersion, Node: node}] = versionFact(rs, probe.NodeVersionID(in.version, node))
 		}
 	}
+
 	if _, asked := rs.Of(probe.UpgradeAfterID, model.AnyNode); asked {
 		s[state.Subject{Kind: SubjectUpgrading}] = state.Fact{Value: prose.ListOrNone(unfinishedUpgrades(c, rs, desired))}
 	}
 	if _, asked := rs.Of(in.patches, model.AnyNode); asked {
 		readPatches(c, s, rs, in, desired)
 	}
+
 	readNodes(c, s, rs, in, desired)
 	s[state.Subject{Kind: SubjectVersions}] = state.Fact{Value: differing(versionsOf(s, desired))}
 	return s
@@ -80,6 +85,7 @@ func readNodes(c model.Cluster, s state.State, rs model.Results, in Probes, desi
 	if in != ReadingBefore {
 		nodes, err = probe.NodeListIn(rs, probe.NodesAfterID)
 	}
+
 	for _, w := range desired {
 		if w.Subject.Kind == SubjectRoleList {
 			s[w.Subject] = FactOf("", cmp.Or(err, errors.New("kato's list lacks the node")))
@@ -88,6 +94,7 @@ func readNodes(c model.Cluster, s state.State, rs model.Results, in Probes, desi
 	if err != nil {
 		return
 	}
+
 	for _, n := range nodes {
 		// An entry is skipped if its roles couldn't be read, or if it is a second name of another node.
 		if len(n.Roles) > 0 && c.CanonicalName(n.IP) == n.IP {
@@ -116,11 +123,13 @@ func readRoles(c model.Cluster, s state.State, rs model.Results, id model.StepID
 	if err != nil {
 		return
 	}
+
 	for node, roles := range status {
 		for role, is := range roles {
 			s[model.RoleOnNode{Role: role, Node: node}.Subject()] = roleFact(is, nil)
 		}
 	}
+
 	s[state.Subject{Kind: SubjectUnlisted}] = state.Fact{Value: prose.ListOrNone(probe.UnlistedNodes(c.Nodes, status))}
 }
 
@@ -149,6 +158,7 @@ func roleFact(is kato.Condition, err error) state.Fact {
 	case is.Down():
 		return state.Fact{Value: "stopped"}
 	}
+
 	return state.Fact{Value: string(is), Moving: is.Moving()}
 }
 
@@ -206,6 +216,7 @@ func unfinishedUpgrades(c model.Cluster, rs model.Results, desired []state.Desir
 			left = append(left, n.Node+" ("+printed.QuotedName(n.State, 40)+")")
 		}
 	}
+
 	return left
 }
 

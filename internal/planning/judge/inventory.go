@@ -19,6 +19,7 @@ func PatchInventory(waiting, all kato.PatchList) *model.Inventory {
 		if located, ok := all.Find(p.Name); ok && located.Nodes && !p.Nodes && (located.Pending() || !waits) {
 			p = located
 		}
+
 		switch one := (model.Software{Name: p.Name}); {
 		case done[p.Name]:
 		case p.Nodes && len(p.InstalledOn) > 0 && p.Pending():
@@ -29,7 +30,9 @@ func PatchInventory(waiting, all kato.PatchList) *model.Inventory {
 		case p.Pending() && (p.Nodes || waits):
 			seen.Missing = append(seen.Missing, one)
 		}
+
 		done[p.Name] = true
 	}
+
 	return seen
 }

@@ -150,6 +150,7 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 		Archives:     wording.Archives,
 		ShouldNotify: wording.ShouldNotify,
 	}
+
 	switch {
 	// The operation says that its change didn't begin or continue, whatever the reading shows.
 	case wording.Halted != "":
@@ -158,6 +159,7 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 		v.Outcome = model.Waiting
 		v.Unseen = found.Outcome() == state.Unconfirmed
 	}
+
 	failedStep, failedToo, anyFailed := stepFailure(p, rs)
 	// Whole means that people needn't see the output. Told means that the operation's own texts describe the failed step.
 	v.Whole = !anyFailed && (!wording.DescribesFailedStep || v.Outcome == model.Succeeded)
@@ -165,6 +167,7 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 		failedStep = model.Finding{}
 		failedToo = nil
 	}
+
 	if v.Outcome == model.Succeeded {
 		v.Idle = wording.Idle && len(p.Before.Changes(now, nil)) == 0
 		v.Account.Result = prose.Capitalized(wording.Done) + "." + wording.More
@@ -185,6 +188,7 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 			v.Report = missTable(found.Misses)
 		}
 	}
+
 	noteSideEffects(&v, c, p, now, failedToo)
 	v.Account.Remarks = append(v.Account.Remarks, wording.Remarks...)
 	if len(wording.Archives) > 0 {
@@ -193,6 +197,7 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 	if versions := versionsOf(now, p.Desired); len(versions) == 1 && versions[0] != katoGone && v.Outcome != model.Waiting {
 		v.Data.Version = strings.TrimPrefix(versions[0], "ALS ")
 	}
+
 	return v
 }
 
@@ -205,12 +210,14 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 			return m.Desired.Subject.Kind != model.SubjectRole || m.Found.Value == ""
 		})
 	}
+
 	groups := groupMisses(misses)
 	wrong, untouched, unread := describeMisses(groups, p)
 	account := model.VerdictContent{Wrong: wrong, Cause: cmp.Or(wording.Cause, failedStep.Text, unread), Log: lastLogError(rs, misses)}
 	if slices.ContainsFunc(misses, func(m state.Miss) bool { return repeats(failedStep.Text, m) }) {
 		account.Cause = ""
 	}
+
 	switch {
 	case wording.Halted != "":
 		account.Wrong = append([]string{wording.Halted}, wrong...)
@@ -224,15 +231,18 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 		blamesKato := !roleFell && worst.Found.Value != probe.CommandFailed && worst.Desired.Subject.Kind != SubjectRestored
 		account.Claimed = blamesKato && katoClaimedSuccess(p, rs)
 	}
+
 	// If only roles are missing, the change itself has worked.
 	if wording.Halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Desired)) {
 		account.Touched = append(account.Touched, prose.Capitalized(wording.Done))
 	}
+
 	if len(untouched) == 1 {
 		account.Touched = append(account.Touched, untouched[0]+" wasn't touched")
 	} else if len(untouched) > 1 {
 		account.Touched = append(account.Touched, prose.UpToThree(untouched)+" weren't touched")
 	}
+
 	account.Touched = append(account.Touched, wording.Touched)
 	if wording.Halted == "" {
 		account.Touched = append(account.Touched, rolesRunningNote(p.Desired, found.Misses))
@@ -254,12 +264,14 @@ func noteSideEffects(v *model.Verdict, c model.Cluster, p model.Plan, now state.
 	if started := startedAlong(p, now); len(started) > 0 {
 		v.Account.Remarks = append(v.Account.Remarks, "Started along, though stopped before: "+model.RoleWords(started))
 	}
+
 	// An unreachable node that is reported as a miss is not reported again as a side effect.
 	besides := slices.DeleteFunc(slices.Clone(v.Found.Besides), func(change state.Change) bool {
 		return change.After == Unreachable && slices.ContainsFunc(groupMisses(v.Found.Misses), func(g missGroup) bool {
 			return g.silent() && slices.Contains(g.nodes, change.Subject.Node)
 		})
 	})
+
 	next := model.Advice{}
 	if slices.ContainsFunc(besides, func(c state.Change) bool { return c.Subject.Kind == model.SubjectRole }) {
 		next = model.Offer("To see all roles, type %s.", c.Command("status"))

@@ -23,11 +23,13 @@ func WithMaintenance(c model.Cluster, p *model.Plan, rs model.Results) (ok bool)
 		p.Steps = nil
 		return false
 	}
+
 	p.Verify = append(p.Verify, probe.Maintenance(c, probe.MaintenanceAfterID))
 	if was {
 		p.Facts = append(p.Facts, model.Fact{Key: "maintenance", Name: "maintenance mode", Value: "on already; it stays on"})
 		return true
 	}
+
 	p.Facts = append(p.Facts, model.Fact{Key: "maintenance", Name: "maintenance mode", Value: "off; on meanwhile, then off again"})
 	meanwhile := probe.Maintenance(c, probe.MaintenanceDuringID)
 	off := probe.SetMaintenance(c, false)

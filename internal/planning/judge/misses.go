@@ -32,6 +32,7 @@ func groupMisses(misses []state.Miss) (groups []missGroup) {
 		groups[i].names = prose.Unique(append(groups[i].names, about.Name))
 		groups[i].nodes = prose.Unique(append(groups[i].nodes, about.Node))
 	}
+
 	rank := func(g missGroup) int {
 		switch {
 		case g.silent():
@@ -44,6 +45,7 @@ func groupMisses(misses []state.Miss) (groups []missGroup) {
 		}
 		return 2
 	}
+
 	slices.SortStableFunc(groups, func(a, b missGroup) int { return cmp.Compare(rank(a), rank(b)) })
 	return groups
 }
@@ -112,6 +114,7 @@ func (g missGroup) sentence(p model.Plan) string {
 	case commandNames[kind] != "":
 		return commandNames[kind] + " didn't happen"
 	}
+
 	return prose.Capitalized(g.String())
 }
 
@@ -146,6 +149,7 @@ func (g missGroup) unknown(p model.Plan) string {
 	case kind == SubjectRoleList:
 		return "The " + kind + g.on() + " are unknown"
 	}
+
 	return prose.Capitalized(cmp.Or(g.names[0], g.Desired.Subject.Kind)) + " is unknown"
 }
 
@@ -217,6 +221,7 @@ func (g missGroup) ofRoleList(p model.Plan) string {
 	if p.Action().Roles == model.RemovesRoles {
 		return prose.UpToThree(g.nodes) + " still has the role " + prose.UpToThree(without(has, wanted))
 	}
+
 	return prose.UpToThree(g.nodes) + " has the role " + prose.UpToThree(without(has, wanted))
 }
 
@@ -239,14 +244,17 @@ func describeMisses(groups []missGroup, p model.Plan) (wrong, untouched []string
 		case kind == SubjectVersion:
 			down = append(down, "") // A wrong version explains the misses about the whole cluster, whose node is "".
 		}
+
 		if g.followsRoleList() && slices.ContainsFunc(groups, missGroup.isRoleList) {
 			continue
 		}
+
 		wrong = append(wrong, g.sentence(p))
 		if g.Found.Value == "" && !g.silent() {
 			cause = cmp.Or(cause, g.Found.Unread)
 		}
 	}
+
 	return wrong, untouched, prose.Capitalized(cause)
 }
 

@@ -52,6 +52,7 @@ func readPatches(c model.Cluster, s state.State, rs model.Results, in Probes, de
 	if err != nil {
 		return
 	}
+
 	s[state.Subject{Kind: SubjectCounted}] = state.Fact{Value: state.None}
 	if m := waiting.Mismatch(); m != "" {
 		s[state.Subject{Kind: SubjectCounted}] = state.Fact{Unread: m}
@@ -59,6 +60,7 @@ func readPatches(c model.Cluster, s state.State, rs model.Results, in Probes, de
 	if unread == nil {
 		s[state.Subject{Kind: SubjectListed}] = state.Fact{Value: fmt.Sprintf("%d patches", len(all.Patches))}
 	}
+
 	for _, patch := range slices.Concat(waiting.Patches, all.Patches) {
 		onOneNode := func(w state.Desired) bool { return w.Subject.Name == patch.Name && w.Subject.Node != "" }
 		if on := PatchOn(patch.Name, ""); !slices.ContainsFunc(desired, onOneNode) {
@@ -88,6 +90,7 @@ func patchFact(c model.Cluster, on state.Subject, waiting, all kato.PatchList, e
 		waits = true
 		err = nil
 	}
+
 	missingOn := slices.DeleteFunc(slices.Clone(patch.MissingOn), func(node string) bool { return on.Node != "" && node != on.Node })
 	switch {
 	case err != nil:
@@ -100,5 +103,6 @@ func patchFact(c model.Cluster, on state.Subject, waiting, all kato.PatchList, e
 	case on.Node != "" && !patch.Nodes && !onlyFor(c, patch, on.Node):
 		return state.Fact{Unread: NotByNode}
 	}
+
 	return state.Fact{Value: PatchMissing}
 }

@@ -15,11 +15,13 @@ func NoteRestarts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resu
 	if p.Effect != model.Restart {
 		return
 	}
+
 	roles := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, p.Roles), func(on model.RoleOnNode) bool {
 		// When kato stops all roles, it also names those that didn't run.
 		was, known := p.Before[on.Subject()]
 		return p.Before != nil && (!known || was.Value == "stopped")
 	})
+
 	if len(roles) > 0 {
 		v.AddRemark("kato's output says that it stopped or restarted roles that were to keep running: "+model.RoleWords(roles),
 			model.Offer("To check the roles, type %s.", c.Command("status")))
@@ -54,6 +56,7 @@ func CommandFact(c model.Cluster, p model.Plan, rs model.Results, steps []model.
 	case said == probe.EvidenceSuccess:
 		return state.Fact{Value: probe.CommandDone}
 	}
+
 	return state.Fact{Unread: "kato's log and history don't tell how it ended"}
 }
 
@@ -76,5 +79,6 @@ func StopStateOf(status kato.Status, pairs []model.RoleOnNode) (st StopState) {
 			st.Running = append(st.Running, words)
 		}
 	}
+
 	return st
 }

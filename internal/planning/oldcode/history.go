@@ -29,10 +29,12 @@ func readCommand(a kato.Action) katoCommand {
 			command.node = ip
 			continue
 		}
+
 		next := ""
 		if i+1 < len(fields) {
 			next = fields[i+1]
 		}
+
 		switch w := fields[i]; {
 		case (w == "--node" || w == "-n") && kato.IsIP(next):
 			command.node = next
@@ -45,6 +47,7 @@ func readCommand(a kato.Action) katoCommand {
 			command.words = append(command.words, w)
 		}
 	}
+
 	// Without --node, kato restarts, stops or removes the roles of the node on which it
 	// runs.
 	if !all && command.node == "" && command.is("restart", "stop", "role") && kato.IsIP(a.Node) {

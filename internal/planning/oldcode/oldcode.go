@@ -22,6 +22,7 @@ func Describe(o model.OldCode) string {
 	if action, _ := commandOf(o); action == model.RevertsPatches {
 		code = "patched"
 	}
+
 	if o.Unsure {
 		return fmt.Sprintf("%s may still run the %s code: run %s broke off while it changed their patches", model.RoleWords(o.Roles), code,
 			o.Run)
@@ -64,6 +65,7 @@ func Remaining(c model.Cluster, known []model.OldCode, rs model.Results) (left [
 	if err != nil {
 		history, _ = probe.ReadStep(rs, probe.KatoID.For("history", ""), kato.ReadHistory)
 	}
+
 	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
 	patches, _ := probe.ReadPatches(c, rs, probe.PatchNodesID)
 	for _, o := range known {
@@ -71,12 +73,14 @@ func Remaining(c model.Cluster, known []model.OldCode, rs model.Results) (left [
 		if o.Run == "" {
 			continue
 		}
+
 		// The results may be older than a record that the cluster didn't have when they were requested.
 		if slices.ContainsFunc(c.History.OldCode, func(had model.OldCode) bool { return had.Run == o.Run }) {
 			o = Without(o, func(on model.RoleOnNode) bool {
 				return hasNewProcesses(c, o, rs, on) || wasNotReached(o, patches, on.Node)
 			})
 		}
+
 		old := oldCode{core: cmp.Or(o.Core, c.CoreIP()), roles: slices.Concat(o.Roles, o.Away)}
 		for _, a := range history {
 			if at, err := time.Parse(time.RFC3339Nano, a.When); err != nil || !at.Before(o.Since) {
@@ -84,20 +88,24 @@ func Remaining(c model.Cluster, known []model.OldCode, rs model.Results) (left [
 				old.follow(a)
 			}
 		}
+
 		if len(old.roles) == 0 {
 			continue
 		}
+
 		away := func(on model.RoleOnNode) bool {
 			if unread != nil {
 				return slices.Contains(o.Away, on)
 			}
 			return !slices.Contains(status.Nodes(on.Role), on.Node)
 		}
+
 		now := o
 		now.Roles = slices.DeleteFunc(slices.Clone(old.roles), away)
 		now.Away = slices.DeleteFunc(slices.Clone(old.roles), func(on model.RoleOnNode) bool { return !away(on) })
 		left = append(left, now)
 	}
+
 	return left
 }
 
@@ -121,6 +129,7 @@ func Warnings(c model.Cluster, p model.Plan, rs model.Results) (out model.Findin
 	if p.Effect != model.Restart && p.Effect != model.Destroy {
 		return nil
 	}
+
 	for _, o := range Remaining(c, c.History.OldCode, rs) {
 		o = Without(o, func(on model.RoleOnNode) bool { return !slices.Contains(p.Roles, on) })
 		if len(o.Roles) == 0 || waitsOnlyFor(o, p.PatchNames()) {
@@ -129,11 +138,13 @@ func Warnings(c model.Cluster, p model.Plan, rs model.Results) (out model.Findin
 		if c.History.HidesCommandOf(o.Run) {
 			o.What = ""
 		}
+
 		text := fmt.Sprintf("%s will load other code when started again: run %s changed their patches (%s) and didn't restart them",
 			model.RoleWords(o.Roles), o.Run, cmp.Or(printed.QuotedName(o.What, 200), "kato patch"))
 		out = append(out, model.Finding{Level: model.Warn, Key: "loads-code", Subjects: []string{o.Run, model.AllRoleWords(o.Roles)},
 			Text: text,
 			Fix:  model.Advise("To see what was changed, type %s.", model.Typed("run "+o.Run))})
 	}
+
 	return out
 }

@@ -14,12 +14,14 @@ func Probes(c model.Cluster) []model.Step {
 	if len(c.History.OldCode) == 0 {
 		return nil
 	}
+
 	var nodes []string
 	for _, o := range c.History.OldCode {
 		for node := range o.Processes {
 			nodes = append(nodes, stepNode(c, o, node))
 		}
 	}
+
 	slices.Sort(nodes)
 	return append(probe.SupervisedOn(c, slices.Compact(nodes)), probe.History(c, probe.HistoryID))
 }
@@ -55,6 +57,7 @@ func wasNotReached(o model.OldCode, list kato.PatchList, node string) bool {
 	if !o.Unsure || len(names) == 0 {
 		return false
 	}
+
 	for _, name := range names {
 		patch, listed := list.Find(name)
 		var changed bool
@@ -66,10 +69,12 @@ func wasNotReached(o model.OldCode, list kato.PatchList, node string) bool {
 		default: // The list is the same before and after a reinstall.
 			changed = true
 		}
+
 		if !listed || !patch.Nodes || changed {
 			return false
 		}
 	}
+
 	return true
 }
 

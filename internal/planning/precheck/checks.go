@@ -125,6 +125,7 @@ func FreeResource(what, key string, need int64, level model.Level, why string, f
 				why := prose.TextOrNone(printed.Printable(r.Trouble, 160))
 				return unseen(model.Stop, model.NodeName(node)+" didn't report its free "+what+": "+why, r.Fix.AsSentence())
 			}
+
 			free, err := strconv.ParseInt(model.KeyValues(r.Output)[key], 10, 64)
 			switch {
 			case err != nil:
@@ -135,6 +136,7 @@ func FreeResource(what, key string, need int64, level model.Level, why string, f
 					Text:     fmt.Sprintf("%s has %s of free %s, but needs %s", model.NodeName(node), prose.Size(free), what, prose.Size(need)),
 					Volatile: true}
 			}
+
 			return model.Finding{}
 		},
 	}

@@ -110,12 +110,14 @@ func (n Need) Finding(c model.Cluster, rs model.Results) (model.Finding, bool) {
 		f.Text += ": " + n.Why
 		f.Fix = f.Fix.Or(n.Fix.Filled(strings.NewReplacer("NODE", model.NodeName(n.Node), "@CLUSTER", "@"+c.Name)))
 	}
+
 	if len(f.Subjects) == 0 {
 		f.Subjects = []string{n.Node}
 	}
 	if n.Warn {
 		f.Level = model.Warn
 	}
+
 	return f, true
 }
 
@@ -144,12 +146,14 @@ func Evaluate(c model.Cluster, needs []Need, rs model.Results) (findings []model
 			met = append(met, n.Name)
 		}
 	}
+
 	met = slices.DeleteFunc(met, func(name string) bool { return slices.Contains(unmet, name) })
 	for i, name := range met {
 		if on := prose.Unique(nodes[name]); len(on) > 0 {
 			met[i] += " on " + prose.List(on)
 		}
 	}
+
 	return findings, met
 }
 

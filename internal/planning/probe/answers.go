@@ -51,11 +51,13 @@ func sourceTests(c model.Cluster) []sourceTest {
 		katoTest(c, HistoryID, "history --json", kato.ReadHistory, "The daily report doesn't list what others ran."),
 		katoTest(c, UpgradeID, "node upgrade --status", kato.ReadUpgrade, asItIs),
 	}
+
 	// The oldest generation of kato isn't asked for its patches as JSON.
 	if c.Generation != model.ALS10 {
 		tests = append(tests, katoTest(c, PatchNodesID, "patch status --all --json --quiet", kato.ReadPatches,
 			"alsbot may not know on which nodes a patch is."))
 	}
+
 	return append(tests,
 		sourceTest{probe: logProbe(model.Core), source: "kato.log", consequence: "Only kato's history can confirm an import.",
 			read: func(rs model.Results) error {
@@ -94,15 +96,18 @@ func CheckAnswers(c model.Cluster, rs model.Results) (answers []model.Readabilit
 		if err := t.read(rs); err != nil {
 			a.Problem = model.FindingOf(model.Warn, err).Text
 		}
+
 		if a.Problem == "" || t.second == nil {
 			answers = append(answers, a)
 			continue
 		}
+
 		if t.second(rs) == nil {
 			a.Consequence = "alsbot reads kato's JSON instead, so nothing is lost."
 			answers = append(answers, a)
 			continue
 		}
+
 		answers = append(answers, a)
 		for _, s := range SecondSources(c, []model.Step{t.probe}, rs) {
 			second, _ := rs.Find(s.Key, model.AnyNode)
@@ -110,5 +115,6 @@ func CheckAnswers(c model.Cluster, rs model.Results) (answers []model.Readabilit
 				Problem: "it doesn't make up for `" + t.source + "`"})
 		}
 	}
+
 	return answers
 }

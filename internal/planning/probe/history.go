@@ -153,9 +153,11 @@ func readHistory(rs model.Results, id model.StepID, command string) (entries []k
 			entries = append(entries, a)
 		}
 	}
+
 	if NewestFirst(entries) {
 		slices.Reverse(entries)
 	}
+
 	// The history may be empty before the run, which is the probe HistoryID. After kato has run, an empty history can't be right.
 	return entries, err == nil && (len(all) > 0 || id == HistoryID)
 }
@@ -206,6 +208,7 @@ func newEntries(p model.Plan, rs model.Results, command string) (fresh []kato.Ac
 	if !known || err != nil || had < 0 {
 		return nil, false
 	}
+
 	switch at := lastMarked(now, newest); {
 	case had == 0:
 		fresh = now
@@ -216,6 +219,7 @@ func newEntries(p model.Plan, rs model.Results, command string) (fresh []kato.Ac
 	default:
 		return nil, false
 	}
+
 	return markEarlierUnclear(fresh, p.Noted(SubjectClock))
 }
 
@@ -236,6 +240,7 @@ func markEarlierUnclear(entries []kato.Action, clock string) (out []kato.Action,
 	if err != nil { // Without a clock, the position in the list decides.
 		return entries, true
 	}
+
 	for _, a := range entries {
 		at, err := time.Parse(time.RFC3339Nano, a.When)
 		switch {
@@ -246,6 +251,7 @@ func markEarlierUnclear(entries []kato.Action, clock string) (out []kato.Action,
 		}
 		out = append(out, a)
 	}
+
 	return out, true
 }
 
@@ -258,9 +264,11 @@ func entryOf(a kato.Action, c model.Cluster, s model.Step, command string) bool 
 	if stepNode == model.Core {
 		stepNode = core // It stays Core if the core's address is unknown.
 	}
+
 	if node != "" && stepNode != model.Core && node != stepNode {
 		return false
 	}
+
 	words := strings.Fields(a.Command)
 	return namesStep(a, s) || command != "" && len(words) > 1 && strings.Join(words[1:], " ") == command
 }
@@ -292,6 +300,7 @@ func RecordedOf(c model.Cluster, p model.Plan, rs model.Results, steps []model.S
 	case listed == EvidenceMissing, historyUnchanged(p, rs):
 		return EvidenceDisputed
 	}
+
 	return EvidenceSuccess
 }
 
@@ -313,6 +322,7 @@ func matchEntries(c model.Cluster, fresh []kato.Action, steps []model.Step, comm
 	if withArguments {
 		command = ""
 	}
+
 	for i, s := range steps {
 		// kato may first note that a command began, and then how it ended.
 		for j, a := range fresh {
@@ -326,6 +336,7 @@ func matchEntries(c model.Cluster, fresh []kato.Action, steps []model.Step, comm
 			}
 		}
 	}
+
 	return found
 }
 

@@ -50,17 +50,20 @@ func loggedOf(c model.Cluster, rs model.Results, steps []model.Step, step int, c
 	if !r.OK() || r.Cut {
 		return evidenceNone
 	}
+
 	lines := slices.DeleteFunc(printed.Lines(r.Output), func(l string) bool { return !strings.Contains(l, "INVOKE-ADMIN-ACTION") })
 	fresh, err := kato.ReadHistory([]byte(strings.Join(lines, "\n") + "\n"))
 	if err != nil {
 		return evidenceNone
 	}
+
 	for i := range fresh {
 		fresh[i].Node = r.Node
 		if r.Node == model.Core {
 			fresh[i].Node = c.CoreIP()
 		}
 	}
+
 	return evidenceOf(matchEntries(c, fresh, steps, command, recordsArguments(fresh, command))[step])
 }
 

@@ -27,12 +27,14 @@ func UnlistedNodes(nodes []kato.Node, status kato.Status) []string {
 	if len(nodes) == 1 && len(status) == 1 || len(nodes) == 0 {
 		return nil
 	}
+
 	var out []string
 	for _, node := range status.Nodes(model.AnyRole) {
 		if !slices.ContainsFunc(nodes, func(n kato.Node) bool { return n.Name() == node }) {
 			out = append(out, model.NodeName(node))
 		}
 	}
+
 	return out
 }
 
@@ -60,16 +62,19 @@ func MergeUnreachable(p *model.Plan, c model.Cluster, checks model.Results) {
 	if len(nodes) == 0 {
 		return
 	}
+
 	isSilent := map[string]bool{}
 	for _, node := range nodes {
 		isSilent[node] = true
 	}
+
 	about := func(f model.Finding) bool {
 		return slices.ContainsFunc(slices.Concat(f.Subjects, f.Nodes), func(node string) bool { return isSilent[node] })
 	}
 	if !slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Level == model.Stop && about(f) }) {
 		return
 	}
+
 	once := model.Finding{Level: model.Stop, Key: FindingUnreachable, Subjects: nodes,
 		Text: areUnreachable(nodes) + ". Nothing changed",
 		Fix: model.Advise("Check that the node is up and that sshd is running there. If it is permanently gone, run %s on the core.",
@@ -78,6 +83,7 @@ func MergeUnreachable(p *model.Plan, c model.Cluster, checks model.Results) {
 		once.Fix = model.Advise("Check that the host is up and that sshd is running there. " +
 			"If it is permanently gone, remove it from the config.")
 	}
+
 	p.Findings = append(model.Findings{once}, slices.DeleteFunc(p.Findings, about)...)
 }
 

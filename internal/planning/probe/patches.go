@@ -19,6 +19,7 @@ func ReadPatches(c model.Cluster, rs model.Results, id model.StepID) (kato.Patch
 		}
 		list.Patches[i] = p
 	}
+
 	return list, err
 }
 

@@ -44,9 +44,11 @@ func ReadAnswer[T any](r model.Result, label string, read func([]byte) (T, error
 		f, _ := failure.Why(r, failure.CleanExit)
 		return v, model.Unanswered(model.Refusal{Text: f.Text, Next: f.Fix})
 	}
+
 	if p, asks := kato.Prompt(r.Output); asks && (err != nil || r.Exit != 0) {
 		return v, model.Unanswered(model.Refusal{Text: label + " hung at a prompt: " + p, Next: failure.PromptFix(p)})
 	}
+
 	var why []string
 	if err != nil {
 		why = append(why, err.Error())
@@ -57,12 +59,14 @@ func ReadAnswer[T any](r model.Result, label string, read func([]byte) (T, error
 	if r.Exit != 0 {
 		why = append(why, fmt.Sprintf("kato ended with status %d", r.Exit))
 	}
+
 	if len(why) == 0 {
 		return v, nil
 	}
 	if err == nil && len(why) == 1 && r.Exit != 0 {
 		why[0] = fmt.Sprintf("%s on %s ended with status %d", label, model.NodeName(r.Node), r.Exit)
 	}
+
 	return v, errors.New(strings.Join(why, "; "))
 }
 

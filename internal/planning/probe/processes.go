@@ -107,6 +107,7 @@ func noteProcesses(p *model.Plan, c model.Cluster, rs model.Results, keepsRunnin
 		if asked[on.Node] {
 			continue
 		}
+
 		asked[on.Node] = true
 		subject := state.Subject{Kind: factProcesses, Node: on.Node}
 		if processes, known := readSupervised(c, rs, probeSupervised, on.Node); known && p.Before[subject].Value == "" {
@@ -134,12 +135,14 @@ func RestartsOf(c model.Cluster, p model.Plan, rs model.Results, pairs []model.R
 		if on.Role == "base" && slices.ContainsFunc(pairs, func(o model.RoleOnNode) bool { return o.Node == on.Node && o != on }) {
 			continue
 		}
+
 		before := NotedProcesses(p, on.Node)
 		now, known := readSupervised(c, rs, probeSupervisedAfter, on.Node)
 		now = slices.DeleteFunc(now, func(process string) bool {
 			name, _, _ := strings.Cut(process, "=")
 			return !kato.OwnProcess(on.Role, name)
 		})
+
 		old := slices.DeleteFunc(slices.Clone(now), func(process string) bool { return !slices.Contains(before, process) })
 		switch {
 		case !known || len(before) == 0 || len(now) == 0:
@@ -152,6 +155,7 @@ func RestartsOf(c model.Cluster, p model.Plan, rs model.Results, pairs []model.R
 			seen.Same = append(seen.Same, on)
 		}
 	}
+
 	return seen
 }
 
@@ -169,5 +173,6 @@ func (seen Restarts) Fact(said state.Fact) state.Fact {
 	case some && len(seen.Unseen) == 0 && said.Value != CommandFailed:
 		return state.Fact{Value: CommandDone}
 	}
+
 	return said
 }

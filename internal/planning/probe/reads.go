@@ -82,6 +82,7 @@ func JudgeEveryNode(id model.StepID, row nodeRow, unhealthy string) judgeFunc {
 		silent := 0
 		concerns := 0
 		fix := model.Advice{}
+
 		for _, node := range c.NodeNames() {
 			r, _ := rs.Of(id, c.StepNode(node))
 			text, healthy := row(r.Output)
@@ -94,16 +95,19 @@ func JudgeEveryNode(id model.StepID, row nodeRow, unhealthy string) judgeFunc {
 			}
 			rows = append(rows, []string{model.NodeName(node), text})
 		}
+
 		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Concern: concerns > 0}
 		v.Summary = "All " + prose.Count(len(rows), "node") + " answered."
 		if unhealthy != "" {
 			v.Summary = fmt.Sprintf("%d of %s %s.", concerns, prose.Count(len(rows), "node"), unhealthy)
 		}
+
 		if silent > 0 {
 			v.Outcome = model.Failed
 			v.Summary = prose.Count(silent, "node") + " didn't answer."
 			v.Next = fix.Or(model.Advise("To check these nodes, type %s.", c.Command("status")))
 		}
+
 		return v
 	}
 }

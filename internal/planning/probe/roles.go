@@ -81,6 +81,7 @@ func NotRunning(s kato.Status, want []model.RoleOnNode) (down, moving []string) 
 			down = append(down, fmt.Sprintf("%s is %s", w, c))
 		}
 	}
+
 	return down, moving
 }
 
@@ -110,10 +111,12 @@ func Fallen(c model.Cluster, p model.Plan, rs model.Results) (string, error) {
 	if p.Action().Roles.OnlyStops() {
 		return "", nil
 	}
+
 	status, err := ReadStatus(c, rs, RolesID)
 	if err != nil {
 		return "", err
 	}
+
 	down, _ := NotRunning(status, p.Roles)
 	if len(down) == 0 {
 		return "", nil
@@ -129,10 +132,12 @@ func RestartedRoles(c model.Cluster, p model.Plan, rs model.Results, shown []mod
 		if own == model.Core {
 			own = c.CoreIP()
 		}
+
 		asked := own
 		if i := slices.Index(s.Argv, "--node"); i >= 0 && i+1 < len(s.Argv) {
 			asked = s.Argv[i+1]
 		}
+
 		r, _ := rs.Find(s.ResultKey(), s.Node)
 		for _, t := range kato.ReadTurned(r.Output) {
 			on := model.RoleOnNode{Role: t.Role, Node: own}
@@ -146,6 +151,7 @@ func RestartedRoles(c model.Cluster, p model.Plan, rs model.Results, shown []mod
 			}
 		}
 	}
+
 	return roles
 }
 
@@ -160,6 +166,7 @@ func StatusAdvice(c model.Cluster, status kato.Status) (advice model.Advice) {
 			if st == "FATAL" {
 				fallen = append(fallen, model.RoleOnNode{Node: node, Role: role})
 			}
+
 			switch {
 			case st.Silent() && !slices.Contains(silent, model.NodeName(node)):
 				silent = append(silent, model.NodeName(node))
@@ -171,6 +178,7 @@ func StatusAdvice(c model.Cluster, status kato.Status) (advice model.Advice) {
 			}
 		}
 	}
+
 	if len(silent) > 0 {
 		advice = model.Advise("Check the connection to %s: the state of the roles there is unknown.", prose.List(silent))
 	}
@@ -183,6 +191,7 @@ func StatusAdvice(c model.Cluster, status kato.Status) (advice model.Advice) {
 	if resting {
 		advice = advice.And(model.Advise("To start FATAL or STOPPED roles, type %s.", c.Command("start", "ROLE", "--node", "IP")))
 	}
+
 	return advice
 }
 

@@ -57,11 +57,13 @@ func SecondSources(c model.Cluster, steps []model.Step, rs model.Results) (more 
 		if !ran || r.Trouble != "" || failure.MissingKato(r) {
 			continue
 		}
+
 		for _, s := range sources {
 			i := slices.IndexFunc(s.probes, func(id model.StepID) bool { return id.Key == step.ResultKey() })
 			if i < 0 || r.Exit == 0 && !r.Cut && s.readable(r.Output) {
 				continue
 			}
+
 			for _, second := range s.instead {
 				// The array of patches isn't asked of the oldest kato. It also lacks the installed patches, which --all lists.
 				arrayHelps := c.Generation != model.ALS10 && !slices.Contains(step.Argv, "--all")
@@ -71,6 +73,7 @@ func SecondSources(c model.Cluster, steps []model.Step, rs model.Results) (more 
 			}
 		}
 	}
+
 	return more
 }
 
@@ -107,12 +110,14 @@ func RolesIn(rs model.Results, id model.StepID) (kato.Status, error) {
 	if err == nil {
 		return status, nil
 	}
+
 	nodes, noNodes := ReadStep(rs, nodeMap.ID(id), kato.ReadNodeConfig)
 	processes, noProcesses := ReadStep(rs, processMap.ID(id), kato.ReadProcessStates)
 	first, _ := rs.Of(id, model.AnyNode)
 	if second := processes.ByRole(nodes); noNodes == nil && len(second) > 0 && !second.DeniedBy(first.Output) {
 		return second, nil
 	}
+
 	if r, asked := rs.Of(processMap.ID(id), model.AnyNode); asked && kato.Complaint(r.Output) != "" && !complains(rs, id) {
 		err = noProcesses // What kato complains of helps more than a line in an unknown layout.
 	}
@@ -135,6 +140,7 @@ func PatchesIn(rs model.Results, id model.StepID) (kato.PatchList, error) {
 	if err == nil || unread != nil {
 		return list, err
 	}
+
 	// Some versions print an empty array whatever waits. It counts only beside a text that shows no patch and no trouble.
 	first, _ := rs.Of(id, model.AnyNode)
 	textMayHavePatches := len(list.Patches) > 0 || list.Count > 0 || !onlyOneSentence(first)

@@ -29,6 +29,7 @@ func ReadSurvey(rs model.Results, configured model.Generation) (model.Generation
 	if err != nil && generation == "" {
 		return "", "", nil, append(findings, stopFor(rs, VersionID, err, FixGeneration))
 	}
+
 	if generation == "" {
 		generation = GenerationOf(version)
 		if generation == "" {
@@ -36,16 +37,19 @@ func ReadSurvey(rs model.Results, configured model.Generation) (model.Generation
 				model.Finding{Level: model.Stop, Text: "kato " + version + " is a version that alsbot doesn't know", Fix: FixGeneration})
 		}
 	}
+
 	r, ok := rs.Of(NodesID, model.AnyNode)
 	if !ok {
 		return generation, version, []kato.Node{{IP: model.Core}},
 			append(findings, model.Finding{Level: model.Warn,
 				Text: "kato didn't list the nodes: alsbot knows only the core, and there may be other nodes"})
 	}
+
 	if r.Trouble != "" || failure.MissingKato(r) {
 		f, _ := failure.Why(r, failure.CleanExit)
 		return generation, version, nil, append(findings, f.Finding)
 	}
+
 	nodes, err := NodeListIn(rs, NodesID)
 	if err != nil && len(nodes) > 0 && !(model.Cluster{Nodes: nodes}).Micro() { // the nodes that could not be read may be all others
 		return generation, version, nodes, append(findings,
@@ -57,6 +61,7 @@ func ReadSurvey(rs model.Results, configured model.Generation) (model.Generation
 			append(findings, model.Finding{Level: model.Warn, Text: err.Error() + "; alsbot knows only the core, and there may be other nodes",
 				Fix: model.Advise("Run %s on the core by hand and see what it prints.", model.Typed("kato node list"))})
 	}
+
 	return generation, version, nodes, append(findings, twoCores(nodes)...)
 }
 
@@ -95,6 +100,7 @@ func GenerationOf(version string) model.Generation {
 	case "1.2", "1.3", "3.5", "3.6":
 		return model.ALS13
 	}
+
 	if major == "2" && minor != "" {
 		return model.ALS10
 	}

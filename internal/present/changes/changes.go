@@ -71,15 +71,18 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 	if err := s.verify(ctx, found, &header); err != nil {
 		return Report{}, err
 	}
+
 	found.finish()
 	header.Begins = found.begins
 	header.Gaps = found.gaps
 	for _, name := range q.Clusters {
 		header.Clusters = append(header.Clusters, found.presentName(name, q.Seen))
 	}
+
 	for _, name := range q.Sharing {
 		header.Sharing = append(header.Sharing, found.presentName(name, q.Seen))
 	}
+
 	var others otherNames
 	if err := s.Store.View(ctx, func(tx store.Tx) (err error) {
 		others, err = otherNamesOf(tx, s.Config, header.Clusters)
@@ -87,6 +90,7 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 	}); err != nil {
 		return Report{}, err
 	}
+
 	asked := func(r Row) (Row, bool) {
 		if q.ByHost && len(r.Installed) == 0 && !r.HostsUnknown {
 			return r, false
@@ -96,12 +100,14 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 		}
 		return r, q.Clusters == nil || slices.Contains(header.Clusters, r.Cluster)
 	}
+
 	err := s.eachRow(ctx, found, func(r Row) error {
 		if r, isAsked := asked(r); isAsked {
 			header.count(r, q.All)
 		}
 		return nil
 	})
+
 	return Report{Header: header, Rows: func(fn func(Row) error) error {
 		return s.eachRow(ctx, found, func(r Row) error {
 			r, isAsked := asked(r)
@@ -119,11 +125,13 @@ func (s Source) verify(ctx context.Context, x *index, h *Header) error {
 	if err != nil {
 		return err
 	}
+
 	headErr := HeadFile(s.Config).Check(ctx, s.Store)
 	// ErrHead means that the log doesn't match the head file, which the header reports like a broken chain.
 	if headErr != nil && chain.Broken == nil && !errors.Is(headErr, auditlog.ErrHead) {
 		return headErr
 	}
+
 	problem := cmp.Or(chain.Broken, headErr)
 	h.Verified = problem == nil
 	h.Entries = chain.Entries
@@ -131,6 +139,7 @@ func (s Source) verify(ctx context.Context, x *index, h *Header) error {
 	if problem != nil {
 		h.Problem = s.Clean(problem.Error())
 	}
+
 	return nil
 }
 
@@ -145,6 +154,7 @@ func (h *Header) count(r Row, all bool) {
 		h.Routine++
 		return
 	}
+
 	h.Count++
 	h.Results[string(r.Result)]++
 	h.ByCluster[r.Cluster]++
@@ -168,6 +178,7 @@ func (s Source) eachRow(ctx context.Context, x *index, fn func(Row) error) error
 		var rows []Row
 		err := s.Store.View(ctx, func(tx store.Tx) error {
 			defer store.ReleasePages(tx)
+
 			for n := 0; n < rowsAtOnce && len(rest) > 0; n++ {
 				var own []link
 				own, rest = cutChange(rest)
@@ -179,8 +190,10 @@ func (s Source) eachRow(ctx context.Context, x *index, fn func(Row) error) error
 					rows = append(rows, r)
 				}
 			}
+
 			return nil
 		})
+
 		for i := 0; i < len(rows) && err == nil; i++ {
 			err = fn(rows[i])
 		}
@@ -188,5 +201,6 @@ func (s Source) eachRow(ctx context.Context, x *index, fn func(Row) error) error
 			return err
 		}
 	}
+
 	return nil
 }

@@ -21,23 +21,28 @@ func (r Report) WriteCSV(w io.Writer) error {
 	if _, err := io.WriteString(w, "\uFEFF"); err != nil {
 		return err
 	}
+
 	out := csv.NewWriter(w)
 	out.UseCRLF = true
 	lines := r.Header.Lines()
 	if r.Header.Verified && r.Header.Entries > 0 {
 		lines = append(lines, "Head of the audit log: "+r.Header.Head.String())
 	}
+
 	heads := csvHeads
 	if r.Header.ByHost {
 		heads = hostHeads
 	}
+
 	var top [][]string
 	for _, line := range append(lines, "") {
 		top = append(top, append([]string{textCell(line)}, make([]string, len(heads)-1)...))
 	}
+
 	if err := out.WriteAll(append(top, heads)); err != nil {
 		return err
 	}
+
 	zone := r.Header.Location()
 	write := func(row Row) error { return out.Write(row.csv(zone)) }
 	if r.Header.ByHost {
@@ -45,9 +50,11 @@ func (r Report) WriteCSV(w io.Writer) error {
 			return row.eachHostRow(func(one HostRow) error { return out.Write(one.csv(zone)) })
 		}
 	}
+
 	if err := r.Rows(write); err != nil {
 		return err
 	}
+
 	out.Flush()
 	return out.Error()
 }

@@ -30,11 +30,13 @@ func (x *index) earlier(tx store.Tx, s story, r *Row) (change *auditlog.Change, 
 	if change.Command == "" {
 		r.NotRecorded = append(r.NotRecorded, "command", "reason")
 	}
+
 	change.Operation, change.Effect = x.operationOf(change.Command)
 	needsSoftware := slices.Contains(namesSoftware, change.Operation) || change.Command == ""
 	if change.Effect != "" && !needsSoftware {
 		return change, cluster
 	}
+
 	recorded, ok := fromRecord(tx, r.Run)
 	change.Effect = cmp.Or(change.Effect, recorded.Effect)
 	change.Software = recorded.Software
@@ -42,10 +44,12 @@ func (x *index) earlier(tx store.Tx, s story, r *Row) (change *auditlog.Change, 
 	if needsSoftware && !ok {
 		r.NotRecorded = append(r.NotRecorded, "software")
 	}
+
 	if change.Effect == "" {
 		r.NotRecorded = append(r.NotRecorded, "effect")
 		r.addDetail("Whether this command only reads is not recorded")
 	}
+
 	return change, cluster
 }
 
@@ -55,12 +59,14 @@ func fromRecord(tx store.Tx, id string) (c auditlog.Change, ok bool) {
 	if ok && err == nil {
 		c, err = runs.ChangeOf(tx, record)
 	}
+
 	for _, f := range cmp.Or(record.Plan, &model.Plan{}).Facts {
 		// Plans from before release 1.0.0 name their patches only in a fact.
 		if c.Software == nil && (f.Name == "patches" || f.Name == "patches on record") {
 			c.Software = strings.Split(f.Value, ", ")
 		}
 	}
+
 	return c, ok && err == nil
 }
 
@@ -74,11 +80,13 @@ func (x *index) operationOf(command string) (name, effect string) {
 	if begins("daily") || begins("plan") { // These reads have no operation in the catalogue.
 		return "", string(model.Read)
 	}
+
 	for i := range ops.Operations { // An operation is too large to copy.
 		if op := &ops.Operations[i]; len(op.Name) > len(name) && begins(op.Name) {
 			name, effect = op.Name, string(op.Effect(model.Request{Operation: op.Name}))
 		}
 	}
+
 	return name, effect
 }
 

@@ -78,6 +78,7 @@ func (r Row) eachHostRow(fn func(HostRow) error) (err error) {
 		row.Package, row.New, _ = strings.Cut(r.Software[i], " ")
 		err = fn(row)
 	}
+
 	fixes := r.fixes()
 	for _, one := range r.Installed {
 		for _, host := range one.Hosts {
@@ -87,6 +88,7 @@ func (r Row) eachHostRow(fn func(HostRow) error) (err error) {
 			}
 		}
 	}
+
 	return err
 }
 
@@ -103,13 +105,16 @@ func (r HostRow) with(host changelog.Host, p changelog.Package, fixes changelog.
 	case fixes.IsKnown():
 		r.Changelog = "read"
 	}
+
 	if len(fixes.CVEs) > 0 {
 		r.CVEs = fixes.CVEs
 	}
+
 	if !fixes.Since.IsZero() {
 		r.Since = fixes.Since
 		r.Days = new(max(int(host.Time.Sub(fixes.Since).Hours())/24, 0))
 	}
+
 	return r
 }
 
@@ -125,6 +130,7 @@ func (r HostRow) Cells(short bool) HostCells {
 	case "incomplete":
 		c.CVEs = strings.TrimSpace(c.CVEs + " (the changelog is incomplete)")
 	}
+
 	if r.Days != nil {
 		c.Days = strconv.Itoa(*r.Days)
 	}

@@ -76,6 +76,7 @@ func (x *index) add(en auditlog.Entry) {
 	case en.Action == actionRenamed:
 		x.addRenaming(en)
 	}
+
 	x.last = en.At
 	if x.begins.IsZero() {
 		x.begins = en.At

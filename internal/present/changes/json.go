@@ -24,6 +24,7 @@ func writeList[T any](w io.Writer, header Header, name string, rows func(func(T)
 	if err := values.Encode(header); err != nil {
 		return err
 	}
+
 	_, _ = out.WriteString(`,"` + name + `":[`)
 	separator := ""
 	err := rows(func(row T) error {
@@ -34,6 +35,7 @@ func writeList[T any](w io.Writer, header Header, name string, rows func(func(T)
 	if err != nil {
 		return err
 	}
+
 	_, _ = out.WriteString("]}\n")
 	return out.Flush()
 }
@@ -45,6 +47,7 @@ func ReadJSON(in io.Reader) (r Report, err error) {
 	if err := errors.Join(expect(values, json.Delim('{'), "header"), values.Decode(&r.Header)); err != nil {
 		return r, err
 	}
+
 	r.Rows = func(fn func(Row) error) error {
 		for values.More() {
 			var row Row
@@ -57,6 +60,7 @@ func ReadJSON(in io.Reader) (r Report, err error) {
 		}
 		return expect(values, json.Delim(']'), json.Delim('}'))
 	}
+
 	return r, expect(values, "changes", json.Delim('['))
 }
 

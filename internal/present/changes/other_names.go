@@ -35,6 +35,7 @@ func otherNamesOf(tx store.Tx, cfg *config.Config, clusters []string) (otherName
 			}
 		}
 	}
+
 	all, err := machinestore.AllStays(tx)
 	for name, stays := range all {
 		if renamed, known := cfg.Cluster(name.Cluster); known {
@@ -46,9 +47,11 @@ func otherNamesOf(tx store.Tx, cfg *config.Config, clusters []string) (otherName
 			}
 		}
 	}
+
 	for _, cluster := range clusters {
 		delete(found, cluster)
 	}
+
 	return found, err
 }
 
@@ -63,13 +66,16 @@ func (o otherNames) narrow(r Row) (_ Row, touches bool) {
 			stillShares = stillShares || name.isPresent
 		}
 	}
+
 	if stillShares || slices.Contains(nodes, model.Core) || len(r.Installed) == 0 {
 		return r, len(nodes) > 0
 	}
+
 	for i, one := range r.Installed {
 		r.Installed[i].Hosts = slices.DeleteFunc(one.Hosts, func(h changelog.Host) bool { return !slices.Contains(nodes, h.Name) })
 		touches = touches || len(r.Installed[i].Hosts) > 0
 	}
+
 	return r, touches
 }
 

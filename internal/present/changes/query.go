@@ -55,10 +55,12 @@ func NewQuery(tx store.Tx, cfg *config.Config, req model.Request, clusters []str
 	if err != nil {
 		return q, err
 	}
+
 	q.Sharing = slices.Sorted(maps.Keys(others))
 	if q.Since, q.Until, err = period(cfg, req, now); err != nil {
 		return q, err
 	}
+
 	if q.Until.IsZero() || q.Until.After(now) {
 		q.Until = now.Truncate(time.Second).Add(time.Second)
 	}
@@ -72,15 +74,19 @@ func Named(tx store.Tx, cfg *config.Config, name string) (clusters []string, ok 
 	if name == "" || isGroup && name == config.GroupAll {
 		return nil, true, nil
 	}
+
 	if c, known := cfg.Cluster(name); known {
 		members = append(members, c)
 	}
+
 	for _, c := range members {
 		clusters = append(clusters, c.Name)
 	}
+
 	if clusters != nil {
 		return clusters, true, nil
 	}
+
 	ok, err = Removed(tx, cfg, name)
 	return []string{name}, ok, err
 }
@@ -94,6 +100,7 @@ func Removed(tx store.Tx, cfg *config.Config, name string) (bool, error) {
 	if _, isGroup := cfg.Group(name); isCluster || isGroup || name == "" || len(name) > maxName {
 		return false, nil
 	}
+
 	// The store knows a cluster if it has a record of its core, or any run on it.
 	marks, err := runs.Core(tx, name)
 	known := marks != nil
@@ -101,6 +108,7 @@ func Removed(tx store.Tx, cfg *config.Config, name string) (bool, error) {
 		known = true
 		return false
 	})
+
 	return known, cmp.Or(err, unread)
 }
 
@@ -112,11 +120,13 @@ func localNow(cfg *config.Config, clusters []string) time.Time {
 			zones[c.Zone] = c
 		}
 	}
+
 	if len(zones) == 1 {
 		for _, c := range zones {
 			return c.Now()
 		}
 	}
+
 	return time.Now().UTC()
 }
 
@@ -138,6 +148,7 @@ func period(cfg *config.Config, req model.Request, now time.Time) (since, until 
 		}
 		until, err = flagTime(cfg, req, FlagUntil, when.Through, now)
 	}
+
 	switch {
 	case err != nil:
 	case since.After(now):
@@ -147,6 +158,7 @@ func period(cfg *config.Config, req model.Request, now time.Time) (since, until 
 		err = &model.Refusal{Text: fmt.Sprintf("That period would begin %s and end %s", when.Full(since), when.Full(until)),
 			Next: model.Advise("Give --until a later time than --since. Write dates with their year.")}
 	}
+
 	return since, until, err
 }
 
@@ -159,10 +171,12 @@ func flagTime(cfg *config.Config, req model.Request, flag string, read timeReade
 	if text == "" {
 		return time.Time{}, nil
 	}
+
 	at, err := read(text, now)
 	if err == nil {
 		return at, nil
 	}
+
 	next := model.Advise(`Type it like 2026-07-01, "1 Jul 14:00", "last quarter" or 30d.`)
 	switch readings := inOtherZones(cfg, text, read, now); len(readings) {
 	case 0:
@@ -172,6 +186,7 @@ func flagTime(cfg *config.Config, req model.Request, flag string, read timeReade
 		err = &when.AmbiguousError{Readings: []time.Time{readings[0].UTC(), readings[1].UTC()}}
 		next = model.Advise("Type the time in UTC.")
 	}
+
 	return at, &model.Refusal{Text: "--" + flag + " " + model.Code(text) + " " + err.Error(), Next: next}
 }
 
@@ -190,5 +205,6 @@ func inOtherZones(cfg *config.Config, text string, read timeReader, now time.Tim
 			readings = append(readings, at)
 		}
 	}
+
 	return readings
 }

@@ -76,6 +76,7 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 		}
 		r.read(en, &s)
 	}
+
 	for _, seq := range x.later[r.Run] {
 		en, err := auditlog.EntryAt(tx, uint64(seq))
 		if err != nil {
@@ -83,12 +84,14 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 		}
 		r.addDetail(strings.TrimSuffix(afterwards[en.Action]+person(en.By)+": "+en.Detail, ": "))
 	}
+
 	change := s.start.Change
 	clusterThen := s.start.Cluster
 	// The entries of earlier versions don't describe their change.
 	if change == nil {
 		change, clusterThen = x.earlier(tx, s, &r)
 	}
+
 	r.Command = change.Command
 	r.Software = change.Software
 	r.drained = change.Drained
@@ -98,16 +101,19 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	if r.Cluster != clusterThen {
 		r.Former = clusterThen
 	}
+
 	r.Requester = s.asked.By
 	if s.asked.Action == "" {
 		r.NotRecorded = append(r.NotRecorded, "requester")
 	}
+
 	r.CVEs = r.namedCVEs()
 	isRecorded := len(r.Installed) > 0 || change.ByHost && r.Result != runs.Running
 	r.HostsUnknown = change.Operation == osupdates.Patch.Name && len(r.Software) > 0 && !isRecorded
 	if !x.query.ByHost {
 		r.Installed = nil
 	}
+
 	r.routine = isRoutine(tx, *change, r)
 	return r, isChange(*change), nil
 }
@@ -162,10 +168,12 @@ func isRoutine(tx store.Tx, change auditlog.Change, r Row) bool {
 	if change.OnlyBacksUp {
 		return true
 	}
+
 	// The entries of earlier releases don't say it. For alsbot's own commands the name is enough, and a procedure needs its record.
 	if ops.Lookup(model.ALSCluster, change.Operation).Name != "" {
 		return work.OfRequest(model.Request{Operation: change.Operation}).OnlyBacksUp()
 	}
+
 	recorded, _ := fromRecord(tx, r.Run)
 	return recorded.OnlyBacksUp
 }
@@ -176,6 +184,7 @@ func (r Row) cleaned(clean func(string) string) Row {
 	for i := range r.Approvers {
 		texts = append(texts, &r.Approvers[i].ID, &r.Approvers[i].Handle)
 	}
+
 	for _, one := range r.Installed {
 		for i := range one.Hosts {
 			texts = append(texts, &one.Hosts[i].Name)
@@ -184,15 +193,18 @@ func (r Row) cleaned(clean func(string) string) Row {
 			texts = append(texts, &one.Packages[i].Name, &one.Packages[i].Old, &one.Packages[i].New)
 		}
 	}
+
 	for _, list := range [][]string{r.Software, r.Unplanned, r.Hosts} {
 		for i := range list {
 			texts = append(texts, &list[i])
 		}
 	}
+
 	for _, text := range texts {
 		if *text != "" {
 			*text = clean(*text)
 		}
 	}
+
 	return r
 }

@@ -29,10 +29,12 @@ func (h Header) Lines() (lines []string) {
 		lines = append(lines, "⛔ AUDIT LOG NOT VERIFIED: "+h.Problem+".",
 			"Do not rely on this list: changes may be missing or altered. Run `alsbot audit verify` on the alsbot host.")
 	}
+
 	lines = append(lines, h.title()+": "+h.tally()+".")
 	if h.Verified {
 		lines = append(lines, "The audit log's hash chain is verified, up to entry "+fmt.Sprint(h.Head.Seq)+".")
 	}
+
 	for _, gap := range h.Gaps {
 		if gap.From.IsZero() {
 			lines = append(lines, "⚠️ The store was lost. Changes before "+h.moment(gap.To)+" are missing.")
@@ -40,6 +42,7 @@ func (h Header) Lines() (lines []string) {
 			lines = append(lines, "⚠️ The store was restored. Changes from "+h.moment(gap.From)+" to "+h.moment(gap.To)+" may be missing.")
 		}
 	}
+
 	if h.Since.Before(h.Begins) {
 		lines = append(lines, "The audit log begins "+h.moment(h.Begins)+".")
 	}
@@ -61,6 +64,7 @@ func (h Header) notes() (lines []string) {
 			lines = append(lines, fmt.Sprintf(note.says, prose.Count(note.n, note.noun)))
 		}
 	}
+
 	return lines
 }
 
@@ -82,6 +86,7 @@ func (h Header) Period() string {
 	if h.beginsDay(h.Until) {
 		end = "through " + h.day(h.Until.Add(-time.Second))
 	}
+
 	switch {
 	case h.Since.IsZero():
 	case h.beginsDay(h.Since):
@@ -89,6 +94,7 @@ func (h Header) Period() string {
 	default:
 		end = "from " + h.exactly(h.Since) + " " + end
 	}
+
 	return end + " (" + h.Zone + ")"
 }
 
@@ -127,6 +133,7 @@ func (h Header) Summary() string {
 		h.Clusters[maxClustersCounted-1] += fmt.Sprintf(" and %d more", len(h.Clusters)-maxClustersCounted)
 		h.Clusters = h.Clusters[:maxClustersCounted]
 	}
+
 	lines := h.Lines()
 	busiest := slices.SortedFunc(maps.Keys(h.ByCluster), func(a, b string) int {
 		return cmp.Or(h.ByCluster[b]-h.ByCluster[a], cmp.Compare(a, b))
@@ -135,12 +142,14 @@ func (h Header) Summary() string {
 	for _, name := range busiest[:min(len(busiest), maxClustersCounted)] {
 		counts = append(counts, fmt.Sprintf("@%s %d", name, h.ByCluster[name]))
 	}
+
 	if more := len(busiest) - len(counts); more > 0 {
 		counts = append(counts, fmt.Sprintf("and %d more", more))
 	}
 	if len(busiest) > 1 {
 		lines = append(lines, "By cluster: "+strings.Join(counts, " · "))
 	}
+
 	return strings.Join(lines, "\n")
 }
 
@@ -156,6 +165,7 @@ func (h Header) FileName() string {
 	if !h.Since.IsZero() {
 		name += "-" + h.day(h.Since)
 	}
+
 	return name + "-to-" + h.day(h.Until.Add(-time.Second)) + ".csv"
 }
 
@@ -203,6 +213,7 @@ func (r Row) Cells() Cells {
 		}
 		return text
 	}
+
 	c := Cells{
 		Cluster: known("cluster", r.Cluster), Command: known("command", r.Command),
 		Software: known("software", r.softwareWords()), Requester: known("requester", person(r.Requester)),
@@ -212,5 +223,6 @@ func (r Row) Cells() Cells {
 	if r.BrokeGlass {
 		c.BrokenGlass = "yes"
 	}
+
 	return c
 }

@@ -62,6 +62,7 @@ func Rows(r runs.Run) []Row {
 		}
 		rows = append(rows, row)
 	}
+
 	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(b.weight(), a.weight())) })
 	return rows
 }
@@ -105,6 +106,7 @@ func Summary(r runs.Run) string {
 	for _, row := range Rows(r) {
 		names[row.State] = append(names[row.State], row.Cluster)
 	}
+
 	var says []string
 	say := func(s State, one, many string) {
 		if len(names[s]) == 1 {
@@ -113,6 +115,7 @@ func Summary(r runs.Run) string {
 			says = append(says, fmt.Sprintf(many, nameOrCount(names[s])))
 		}
 	}
+
 	all := prose.Count(len(r.Members), "cluster")
 	switch fixes := fixesOf(r); {
 	case r.Request.Dry:
@@ -125,6 +128,7 @@ func Summary(r runs.Run) string {
 		say(Failed, "%s couldn't be read.", "%s couldn't be read.")
 		say(Unhealthy, "%s needs attention.", "%s need attention.")
 	}
+
 	say(Pending, "%s hasn't answered.", "%s haven't answered.")
 	switch {
 	case r.Request.Dry && len(says) > 0:
@@ -139,6 +143,7 @@ func Summary(r runs.Run) string {
 	default:
 		says = append(says, "All "+all+" answered.")
 	}
+
 	if waiting := waitingPatches(r); waiting != "" {
 		says = append(says, waiting)
 	}
@@ -158,6 +163,7 @@ func fixesOf(r runs.Run) string {
 			all.Counts[state] += count
 		}
 	}
+
 	sentences := all.Sentences(func(state model.FixState) string { return prose.Count(all.Counts[state], "node") })
 	if len(sentences) == 0 {
 		return ""
@@ -196,12 +202,14 @@ func Verdict(r runs.Run) model.Verdict {
 	if patches := PatchesOf(r); len(patches.Names) > 0 {
 		v.Report += "\n" + prose.Table(patches.Table(columnsInTerminal))
 	}
+
 	// The output needn't be shown for a dry run, for an operation on archives, or if each cluster's report has all its output.
 	v.Whole = r.Request.Dry || ops.OperationOf(r.Request).Archives ||
 		!slices.ContainsFunc(rows, func(row Row) bool { return !row.verdict.Whole })
 	if rows[0].State == Failed {
 		v.Outcome = model.Failed
 	}
+
 	v.Next = nextStep(r, rows)
 	return v.Truncated()
 }
@@ -223,6 +231,7 @@ func nextStep(r runs.Run, rows []Row) (next model.Advice) {
 			break
 		}
 	}
+
 	retry := "retry " + r.ID
 	if rows[0].State == Failed && !slices.Contains(next.Commands, retry) {
 		return next.And(model.Advise("To ask all clusters again, type %s.", model.Typed(retry)))

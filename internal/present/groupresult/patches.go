@@ -37,6 +37,7 @@ func PatchesOf(r runs.Run) (p Patches) {
 	if r.Request.Operation != PatchStatus {
 		return p
 	}
+
 	waitsOn := map[string]int{}
 	for _, m := range r.Members {
 		if !strings.HasPrefix(m.Command, PatchStatus) {
@@ -50,6 +51,7 @@ func PatchesOf(r runs.Run) (p Patches) {
 			waitsOn[name]++
 		}
 	}
+
 	for name := range waitsOn {
 		if len(p.where(name, installed)) == len(p.clusters) && !r.Request.Has("all") {
 			p.Everywhere++
@@ -57,6 +59,7 @@ func PatchesOf(r runs.Run) (p Patches) {
 			p.Names = append(p.Names, name)
 		}
 	}
+
 	slices.SortFunc(p.Names, func(a, b string) int { return cmp.Or(cmp.Compare(waitsOn[b], waitsOn[a]), cmp.Compare(a, b)) })
 	return p
 }
@@ -105,6 +108,7 @@ func (p Patches) Table(columns int) [][]string {
 			heads = append(heads, "@"+m.Cluster)
 		}
 	}
+
 	table := [][]string{heads}
 	for _, patch := range p.Names {
 		if !wide {
@@ -117,6 +121,7 @@ func (p Patches) Table(columns int) [][]string {
 		}
 		table = append(table, row)
 	}
+
 	return table
 }
 

@@ -65,6 +65,7 @@ func expandTabs(s string) string {
 	if strings.IndexByte(s, '\t') < 0 {
 		return s
 	}
+
 	var b strings.Builder
 	for piece := range strings.SplitAfterSeq(s, "\t") {
 		piece, tab := strings.CutSuffix(piece, "\t")
@@ -75,6 +76,7 @@ func expandTabs(s string) string {
 			b.WriteString(strings.Repeat(" ", tabWidth-col%tabWidth))
 		}
 	}
+
 	return b.String()
 }
 

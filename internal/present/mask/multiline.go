@@ -30,6 +30,7 @@ func (k *keyBlock) mask(text string) string {
 	if !k.inside && !strings.Contains(text, "PRIVATE KEY") {
 		return text
 	}
+
 	text, ended := strings.CutSuffix(text, "\n")
 	var out []string
 	for line := range strings.SplitSeq(text, "\n") {
@@ -41,11 +42,13 @@ func (k *keyBlock) mask(text string) string {
 			}
 			line = line[:end[0]] + privateKey + line[end[1]:]
 		}
+
 		line, keep := k.maskLine(line)
 		if keep {
 			out = append(out, line)
 		}
 	}
+
 	if ended {
 		out = append(out, "")
 	}
@@ -73,16 +76,19 @@ func (k *keyBlock) maskLine(line string) (string, bool) {
 		}
 		k.inside = false // The key was cut off, and ordinary text follows.
 	}
+
 	begin := keyBegin.FindStringIndex(line)
 	if begin == nil {
 		return line, true
 	}
+
 	head := line[:begin[0]] + privateKey
 	tail := line[begin[1]:]
 	if end := keyEnd.FindStringIndex(tail); end != nil {
 		rest, _ := k.maskLine(tail[end[1]:])
 		return head + rest, true
 	}
+
 	k.inside = true
 	k.prefixWords = len(strings.Fields(line[:begin[0]]))
 	return head, true
@@ -102,12 +108,14 @@ func (y *yamlBlock) mask(text string) string {
 	if !y.inside && !strings.ContainsAny(text, "|>") {
 		return text
 	}
+
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		bare := strings.TrimSuffix(line, "\n")
 		if y.inside && (len(bare) <= y.column || bare[y.column] == ' ') {
 			continue
 		}
+
 		y.inside = false
 		if mayStartBlock(bare) {
 			if at := blockStart.FindStringSubmatchIndex(bare); at != nil {
@@ -116,8 +124,10 @@ func (y *yamlBlock) mask(text string) string {
 				line = line[:at[2]] + placeholder + line[at[3]:]
 			}
 		}
+
 		b.WriteString(line)
 	}
+
 	return b.String()
 }
 

@@ -16,9 +16,11 @@ func maskPatterns(text string) string {
 			likely = append(likely, p)
 		}
 	}
+
 	if len(likely) == 0 && !nameMarkers.markedIn(all) {
 		return text
 	}
+
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		markers := normalized(line)
@@ -32,6 +34,7 @@ func maskPatterns(text string) string {
 		}
 		b.WriteString(line)
 	}
+
 	return b.String()
 }
 

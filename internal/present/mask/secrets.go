@@ -39,16 +39,19 @@ func newSecrets(values []config.Secret) (s secrets) {
 		if len(v) < config.Maskable {
 			continue
 		}
+
 		s.literal = append(s.literal, v, hex.EncodeToString([]byte(v)))
 		inJSON, _ := json.Marshal(v) // Encoding a string can't fail.
 		for _, quoted := range []string{strconv.Quote(v), string(inJSON)} {
 			s.literal = append(s.literal, quoted[1:len(quoted)-1])
 		}
+
 		s.literal = append(s.literal, base64Forms(v)...)
 		if e := newEscapedSecret(v); e.part != v {
 			s.escaped = append(s.escaped, e)
 		}
 	}
+
 	slices.SortFunc(s.literal, longestFirst)
 	s.literal = slices.Compact(s.literal)
 	return s
@@ -63,6 +66,7 @@ func newEscapedSecret(v string) (e escapedSecret) {
 			e.part = part
 		}
 	}
+
 	e.re = sync.OnceValue(func() *regexp.Regexp {
 		var b strings.Builder
 		for rest := v; rest != ""; {
@@ -72,6 +76,7 @@ func newEscapedSecret(v string) (e escapedSecret) {
 		}
 		return regexp.MustCompile(b.String())
 	})
+
 	return e
 }
 
@@ -84,10 +89,12 @@ func escapedForms(char string) string {
 	if !escapable(r) {
 		return char
 	}
+
 	ways := []string{
 		regexp.QuoteMeta(string(r)), regexp.QuoteMeta(html.EscapeString(string(r))),
 		fmt.Sprintf(`u(?i:%04x)`, r), fmt.Sprintf(`&#0*(?:%d|(?i:x0*%x));`, r, r),
 	}
+
 	switch r {
 	case ' ':
 		ways = append(ways, `\+`)
@@ -96,11 +103,13 @@ func escapedForms(char string) string {
 	case '\'':
 		ways = append(ways, "&apos;", `''`, `'\\''`, `'"'"'`)
 	}
+
 	slices.SortFunc(ways, longestFirst) // The mask has to cover all of an escape at the end of a secret.
 	inURL := ""
 	for _, c := range []byte(char) {
 		inURL += fmt.Sprintf("%%%02x", c)
 	}
+
 	return `(?:(?i:` + inURL + `)|\\*(?:` + strings.Join(ways, "|") + `))`
 }
 
@@ -115,6 +124,7 @@ func base64Forms(v string) []string {
 			if shift > 0 {
 				head = shift + 1 // Skip the characters that also depend on the bytes before the value.
 			}
+
 			tail := len(e)
 			if (shift+len(v))%3 != 0 {
 				tail-- // Skip the last character, which also depends on the bytes after the value.
@@ -124,6 +134,7 @@ func base64Forms(v string) []string {
 			}
 		}
 	}
+
 	return forms
 }
 

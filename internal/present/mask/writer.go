@@ -33,13 +33,16 @@ func (w *writer) Write(p []byte) (int, error) {
 	if len(w.buf) < chunkSize {
 		return len(p), nil
 	}
+
 	at := bytes.LastIndexByte(w.buf, '\n') + 1
 	if at == 0 && len(w.buf) >= maxLineBuffer {
 		at = w.safeCut()
 	}
+
 	if at == 0 {
 		return len(p), nil
 	}
+
 	err := w.flush(w.buf[:at])
 	w.buf = append(w.buf[:0], w.buf[at:]...)
 	return len(p), err

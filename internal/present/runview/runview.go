@@ -60,6 +60,7 @@ func Of(r runs.Run) View {
 	if r.Mistyped() {
 		v.State = strings.ToLower(v.Label)
 	}
+
 	if r.Verdict != nil {
 		v.Summary = about(r, r.Verdict.Summary)
 		v.Next = r.Next.Or(r.Verdict.Next)
@@ -67,17 +68,20 @@ func Of(r runs.Run) View {
 			v.Summary.Sentence = model.Advice{Text: r.Verdict.Summary}.Ended().Text
 		}
 	}
+
 	if r.Attention.Text != "" {
 		v.Summary.Recorded += " " + r.Attention.Text
 		v.Summary.Sentence += " " + r.Attention.Text
 		v.Next = r.Next
 	}
+
 	if r.Rechecked != nil {
 		v.Later = about(r, r.Rechecked.Text)
 	}
 	if back := r.Back; back != nil {
 		v.Since = prose.NameOrCount(back.Nodes, "host") + " came back into service at " + prose.Written(back.At) + "."
 	}
+
 	v.LogLine = logLine(r)
 	switch {
 	case r.Request.Dry:
@@ -90,6 +94,7 @@ func Of(r runs.Run) View {
 	case r.State == runs.Unconfirmed && r.Plan != nil && len(r.Plan.Verify) > 0: // Such a summary begins with the state.
 		v.Headline = v.Summary.Sentence
 	}
+
 	v.addCommands(r)
 	return v
 }
@@ -147,6 +152,7 @@ func labelOf(r runs.Run) (icon, label string) {
 	case r.State == runs.Succeeded && HasConcern(r), r.Repair.Works:
 		return Concern, words.Label
 	}
+
 	return OfState(r.State)
 }
 
@@ -164,6 +170,7 @@ func (v *View) addCommands(r runs.Run) {
 	if !r.State.Final() || r.State == runs.Succeeded {
 		return
 	}
+
 	isFollowUp := r.After != ""
 	hasBetterWay := r.Next.Buttons != nil || suggestsChange(r)
 	isTakenCareOf := r.Repair.InProgress() || r.Repair.Works || slices.Contains(r.Offers(), "retry "+r.ID)

@@ -56,12 +56,14 @@ func Turns(r runs.Run) (turns []Turn) {
 	if len(all) == 0 || (len(all) == 1 && r.Plan.Roll == nil) {
 		return nil
 	}
+
 	sent := map[string][]*runs.StepRecord{}
 	for i := range r.Steps {
 		if s := &r.Steps[i]; s.Sent && s.Step.Turn.Node != "" {
 			sent[s.Step.Turn.Node] = append(sent[s.Step.Turn.Node], s)
 		}
 	}
+
 	stepsAreOver := r.Verifying() || (r.State.Final() && r.State != runs.Lost)
 	packages := packagesByNode(*r.Plan)
 	for _, at := range all {
@@ -76,6 +78,7 @@ func Turns(r runs.Run) (turns []Turn) {
 				t.PauseEnds = last.Started.Add(last.Step.Patience)
 			}
 		}
+
 		t.Activity = activityOf(r, at, last, stepsAreOver)
 		if t.Failure != "" && at.Drained {
 			t.Failure += drainedNote
@@ -83,13 +86,16 @@ func Turns(r runs.Run) (turns []Turn) {
 		if t.Standing == Done && last != nil {
 			t.Result = resultOf(at, sent[at.Node], packages[at.Node])
 		}
+
 		turns = append(turns, t)
 	}
+
 	if r.Plan.Roll != nil {
 		for _, node := range r.Plan.Roll.LeftOut {
 			turns = append(turns, Turn{Node: node, Activity: Activity{LeftOut, "left out"}})
 		}
 	}
+
 	return turns
 }
 
@@ -121,6 +127,7 @@ func failureOf(s runs.StepRecord) string {
 	case s.Cause == cause.Unhealthy:
 		return "not healthy"
 	}
+
 	return "stopped at: " + taskName(s.Step)
 }
 
@@ -130,16 +137,19 @@ func resultOf(at turn.Progress, steps []*runs.StepRecord, packages int) string {
 	if packages > 0 {
 		parts = append(parts, prose.Count(packages, "package"))
 	}
+
 	for _, s := range steps {
 		for _, unit := range slices.DeleteFunc(slices.Clone(s.Services.Restarted), baseline.IsContainer) {
 			restarted = append(restarted, baseline.Plain(unit))
 		}
 	}
+
 	if at.Reboot.State == turn.Rebooted {
 		parts = append(parts, "rebooted")
 	} else if len(restarted) > 0 {
 		parts = append(parts, "restarted "+prose.UpToThree(prose.Unique(restarted)))
 	}
+
 	return strings.Join(parts, ", ")
 }
 
@@ -176,6 +186,7 @@ func activityOf(r runs.Run, at turn.Progress, last *runs.StepRecord, stepsAreOve
 	default:
 		doing.Text = taskName(last.Step)
 	}
+
 	if at.Drained {
 		doing.Text += drainedNote
 	}

@@ -54,6 +54,7 @@ func Current(tx store.Tx, cluster string, now time.Time) (list []backups.Archive
 	if len(keys) > 0 && keys[len(keys)-1] > prefix+now.Add(time.Minute).UTC().Format(keyTime) {
 		keys = nil
 	}
+
 	// An earlier release keeps no index, so everything from the index's last key on is read too.
 	list = make([]backups.Archive, 0, len(keys))
 	last := ""
@@ -65,6 +66,7 @@ func Current(tx store.Tx, cluster string, now time.Time) (list []backups.Archive
 			list = append(list, b)
 		}
 	}
+
 	return list, errors.Join(err, Records.Scan(tx, store.Range{Prefix: prefix, From: last}, func(_ string, b backups.Archive) bool {
 		list = append(list, b)
 		return true
@@ -89,6 +91,7 @@ func Index(tx store.Tx, cluster string) error {
 	if err != nil {
 		return err
 	}
+
 	wanted := c.keys()
 	had, err := indexed(tx, cluster)
 	for _, key := range had {
@@ -96,11 +99,13 @@ func Index(tx store.Tx, cluster string) error {
 			err = errors.Join(err, index.Delete(tx, key))
 		}
 	}
+
 	for _, key := range wanted {
 		if _, isThere := slices.BinarySearch(had, key); !isThere {
 			err = errors.Join(err, index.Put(tx, key, true))
 		}
 	}
+
 	return err
 }
 

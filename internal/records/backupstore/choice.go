@@ -36,17 +36,20 @@ func (c *choice) add(key string, b backups.Archive) {
 	if b.File == "" { // Health tells the exports of different cores apart.
 		name += " " + strings.Join(b.Core, " ")
 	}
+
 	s := c.series[name]
 	if s == nil {
 		s = &series{byRole: map[string]string{"first": key}}
 		c.series[name] = s
 	}
+
 	isVerified := b.Verdict == backups.Verified
 	keepIf := func(role string, holds bool) {
 		if holds {
 			s.byRole[role] = key
 		}
 	}
+
 	keepIf("last", true)
 	keepIf("last good", b.Good())
 	keepIf("last that was meant", b.Scheduled || b.Verdict != backups.Failed)
@@ -56,6 +59,7 @@ func (c *choice) add(key string, b backups.Archive) {
 		s.rehearsed = b.Restored
 		s.byRole["last rehearsed"] = key
 	}
+
 	if isVerified {
 		for _, location := range s.unfollowed {
 			s.byRole["first without a copy in "+location] = key
@@ -68,6 +72,7 @@ func (c *choice) add(key string, b backups.Archive) {
 			}
 		}
 	}
+
 	now := c.now.Add(-time.Hour) // Health may ask for a time that is a little earlier.
 	if (b.Whole() && isVerified && now.Sub(b.At) < ExportsBack) || b.ReadingTrouble(now.Add(-TroubleBack)) != "" {
 		c.recent = append(c.recent, key)

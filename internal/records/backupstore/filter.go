@@ -55,6 +55,7 @@ func Scan(tx store.Tx, r store.Range, chooses Filter, fn func(key string, b back
 		}
 		return bad == nil && fn(key, b)
 	})
+
 	return errors.Join(err, bad)
 }
 

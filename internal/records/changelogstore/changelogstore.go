@@ -40,8 +40,10 @@ func Forget(tx store.Tx, now time.Time) error {
 		}
 		return true
 	})
+
 	for _, key := range old {
 		err = errors.Join(err, changelogs.Delete(tx, key))
 	}
+
 	return err
 }

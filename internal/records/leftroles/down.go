@@ -17,6 +17,7 @@ func RecordRun(tx store.Tx, c model.Cluster, run string, ended time.Time, p mode
 	if len(wanted) == 0 {
 		return nil
 	}
+
 	command := strings.Join(append([]string{p.Operation}, p.PatchNames()...), " ")
 	return replace(tx, c.Name, machine.Unfinished, func(items []machine.Item) []machine.Item {
 		// A role that is still down keeps the item of the run that brought it down.
@@ -34,6 +35,7 @@ func RecordRun(tx store.Tx, c model.Cluster, run string, ended time.Time, p mode
 					Subjects: roles, ALS: &machine.ALS{Node: node, Core: c.CoreIP()}})
 			}
 		}
+
 		return items
 	})
 }
@@ -51,6 +53,7 @@ func rolesAfter(p model.Plan, verdict *model.Verdict) (wanted, down []model.Role
 		if want.Subject.Kind != model.SubjectRole || want.Value != "running" {
 			continue
 		}
+
 		missed := verdict == nil
 		found := ""
 		if verdict != nil {
@@ -61,15 +64,18 @@ func rolesAfter(p model.Plan, verdict *model.Verdict) (wanted, down []model.Role
 				}
 			}
 		}
+
 		if missed && p.Before[want.Subject].Value == "stopped" && (found == "stopped" || found == "") {
 			continue
 		}
+
 		on := model.RoleOnNode{Role: want.Subject.Name, Node: want.Subject.Node}
 		wanted = append(wanted, on)
 		if missed {
 			down = append(down, on)
 		}
 	}
+
 	return wanted, down
 }
 

@@ -30,15 +30,18 @@ func byRun(items []machine.Item) (list []model.OldCode) {
 			list = append(list, model.OldCode{Run: item.Run, Since: item.Since, Core: item.ALS.Core, What: item.Command,
 				Pending: item.Pending, Unsure: item.ALS.Unsure})
 		}
+
 		old := &list[i]
 		node := item.ALS.Node
 		old.Roles = append(old.Roles, pairsOf(item.Subjects, node)...)
 		old.Away = append(old.Away, pairsOf(item.ALS.Away, node)...)
 		*old = old.WithProcesses(node, item.ALS.Processes)
 	}
+
 	for _, old := range list { // Plans have their roles in this order too.
 		slices.SortStableFunc(old.Roles, func(a, b model.RoleOnNode) int { return strings.Compare(a.Role, b.Role) })
 	}
+
 	return list
 }
 

@@ -19,6 +19,7 @@ func NotePending(p *model.Plan, c model.Cluster, seen model.Results, continues b
 	if _, stopped := p.Stopped(); stopped || p.Effect == model.Read {
 		return
 	}
+
 	var pending model.Findings
 	if down, run := stillDown(*p, c); len(down) > 0 && (continues || p.Nothing != "") { // A plan with steps already warns of such roles.
 		pending = append(pending, downFinding(c, seen, down, run))
@@ -26,12 +27,14 @@ func NotePending(p *model.Plan, c model.Cluster, seen model.Results, continues b
 	if continues && p.Effect == model.Restart { // Any patch plan already warns of old code.
 		pending = append(pending, missedRestarts(*p, c)...)
 	}
+
 	if continues && len(pending) > 0 {
 		p.Nothing = ""
 		for i := range pending {
 			pending[i].Level = model.Stop
 		}
 	}
+
 	p.Findings = append(pending, p.Findings...)
 }
 

@@ -35,6 +35,7 @@ func itemsOf(records map[string]machine.Record, kind machine.Kind) (items []mach
 			}
 		}
 	}
+
 	slices.SortFunc(items, func(a, b machine.Item) int {
 		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Run, b.Run), kato.ByIP(a.ALS.Node, b.ALS.Node))
 	})
@@ -47,14 +48,17 @@ func replace(tx store.Tx, cluster string, kind machine.Kind, change func([]machi
 	if err != nil {
 		return err
 	}
+
 	before := itemsOf(records, kind)
 	after := map[string][]machine.Item{}
 	for _, item := range before {
 		after[recordName(item)] = nil
 	}
+
 	for _, item := range change(before) {
 		after[recordName(item)] = append(after[recordName(item)], item)
 	}
+
 	for _, node := range slices.Sorted(maps.Keys(after)) {
 		err = errors.Join(err, machinestore.Update(tx, machine.Name{Cluster: cluster, Node: node}, func(s *machine.State) {
 			s.Left.CloseIf(func(item machine.Item) bool { return item.Kind == kind && item.ALS != nil })
@@ -63,6 +67,7 @@ func replace(tx store.Tx, cluster string, kind machine.Kind, change func([]machi
 			}
 		}))
 	}
+
 	return err
 }
 

@@ -39,6 +39,7 @@ func SeeServices(tx store.Tx, cluster string, seen map[string]baseline.Services,
 			return err
 		}
 	}
+
 	return nil
 }
 

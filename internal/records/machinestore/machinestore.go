@@ -57,6 +57,7 @@ func States(tx store.Tx, cluster string) (machine.Cluster, error) {
 		}
 		found[node] = s.WithChangelogs(changelogs)
 	}
+
 	for key, id := range ids {
 		s, stored, unread := states.Get(tx, string(id))
 		if unread != nil {
@@ -66,15 +67,18 @@ func States(tx store.Tx, cluster string) (machine.Cluster, error) {
 			add(strings.TrimPrefix(key, cluster+"/"), s)
 		}
 	}
+
 	core, isALS := ids[keyOf(machine.Name{Cluster: cluster, Node: kato.Core})]
 	if !isALS {
 		return found, err
 	}
+
 	prefix := string(core) + behindCore
 	unread := states.Scan(tx, store.Range{Prefix: prefix}, func(id string, s machine.State) bool {
 		add(strings.TrimPrefix(id, prefix), s)
 		return true
 	})
+
 	return found, errors.Join(err, unread)
 }
 
@@ -140,9 +144,11 @@ func CloseAll(tx store.Tx, over func(machine.Item) bool) (found bool, err error)
 		}
 		return true
 	})
+
 	for _, id := range ids {
 		err = errors.Join(err, UpdateID(tx, id, func(s *machine.State) { s.Left.CloseIf(over) }))
 	}
+
 	return len(ids) > 0, err
 }
 
@@ -170,6 +176,7 @@ func Register(tx store.Tx, config map[machine.Name]machine.ID) error {
 	if err != nil {
 		return err
 	}
+
 	present := map[machine.ID]bool{}
 	movedTo := map[machine.ID]machine.ID{}
 	for name, id := range config {
@@ -183,10 +190,12 @@ func Register(tx store.Tx, config map[machine.Name]machine.ID) error {
 		if known {
 			movedTo[old] = id
 		}
+
 		if err := names.Put(tx, key, id); err != nil {
 			return err
 		}
 	}
+
 	for key, old := range before {
 		cluster, node, _ := strings.Cut(key, "/")
 		if core, isALS := config[machine.Name{Cluster: cluster, Node: kato.Core}]; isALS && kato.IsIP(node) {
@@ -196,6 +205,7 @@ func Register(tx store.Tx, config map[machine.Name]machine.ID) error {
 			return err
 		}
 	}
+
 	return moveOrRemove(tx, present, movedTo)
 }
 
@@ -208,6 +218,7 @@ func moveOrRemove(tx store.Tx, present map[machine.ID]bool, movedTo map[machine.
 		}
 		return true
 	})
+
 	for id, former := range gone {
 		err = errors.Join(err, states.Delete(tx, string(id)))
 		listed, node, isBehindCore := strings.Cut(string(id), behindCore)
@@ -222,5 +233,6 @@ func moveOrRemove(tx store.Tx, present map[machine.ID]bool, movedTo map[machine.
 			err = errors.Join(err, UpdateID(tx, to, func(s *machine.State) { s.Merge(former) }))
 		}
 	}
+
 	return err
 }

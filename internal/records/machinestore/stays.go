@@ -41,12 +41,14 @@ func recordStays(tx store.Tx, before map[string]machine.ID, config map[machine.N
 			err = errors.Join(err, unread, Stays.Put(tx, key, stays))
 		}
 	}
+
 	for name, id := range config {
 		if key := keyOf(name); known[name.Cluster] && before[key] != id {
 			stays, _, unread := Stays.Get(tx, key)
 			err = errors.Join(err, unread, Stays.Put(tx, key, append(stays, Stay{ID: id, From: now})))
 		}
 	}
+
 	return err
 }
 
@@ -70,10 +72,12 @@ func AllStays(tx store.Tx) (map[machine.Name][]Stay, error) {
 		all[nameOf(key)] = stays
 		return true
 	}))
+
 	for key, id := range registered {
 		stays, unread := withOpenStay(tx, key, id)
 		all[nameOf(key)] = stays
 		err = errors.Join(err, unread)
 	}
+
 	return all, err
 }

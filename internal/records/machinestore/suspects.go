@@ -98,6 +98,7 @@ func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current 
 				onFailedHost = nil
 			}
 		}
+
 		if len(onFailedHost) < len(item.Subjects) {
 			if seen == nil {
 				seen = map[string]bool{}
@@ -110,10 +111,12 @@ func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current 
 				return seen[version] || slices.Contains(onFailedHost, version) || mayBeOffered && slices.Contains(item.Blame.Withdrawn, version)
 			})
 		}
+
 		if len(item.Subjects) > 0 {
 			current = append(current, item)
 		}
 	}
+
 	return current, err
 }
 
@@ -137,9 +140,11 @@ func RollbackPlans(tx store.Tx, cluster string) (map[string]machine.RollbackPlan
 		offered[host] = s.Updates.Offers.Versions()
 		return s.Left.IsOut()
 	})
+
 	for host, w := range ways {
 		ways[host] = cases.WithOffers(w, offered[host])
 	}
+
 	return ways, err
 }
 
@@ -152,23 +157,28 @@ func followFailedHosts(tx store.Tx, before map[string]machine.ID, config map[mac
 		if id, wasListed := before[keyOf(name)]; wasListed && item.IsAboutPackages() {
 			item.Machine = id
 		}
+
 		if item.Machine == "" || config[name] == item.Machine {
 			item.Machine = ""
 			return
 		}
+
 		now, isListed := nameFor(item.Machine, cluster, config)
 		if !isListed {
 			return
 		}
+
 		item.FailedHost, item.Machine = now.Node, ""
 		if now.Cluster != cluster {
 			moved[now.Cluster] = append(moved[now.Cluster], *item)
 			item.Subjects = nil
 		}
 	})
+
 	for cluster, items := range moved {
 		err = errors.Join(err, UpdateCluster(tx, cluster, func(machine.ClusterItem) bool { return false }, items...))
 	}
+
 	return err
 }
 

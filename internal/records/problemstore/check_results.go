@@ -80,6 +80,7 @@ func (c Check) After(tx store.Tx, before []machine.CheckResult) ([]machine.Check
 	for _, s := range before {
 		earlier[keyOf(s)] = s
 	}
+
 	disks, err := c.fullDisks(tx, earlier)
 	all := slices.DeleteFunc(slices.Concat(c.Found, disks), func(s machine.CheckResult) bool { return s.What == machine.Rebooting })
 	for i, s := range all {
@@ -89,11 +90,13 @@ func (c Check) After(tx store.Tx, before []machine.CheckResult) ([]machine.Check
 			all[i].Cause = ""
 		}
 	}
+
 	for _, s := range before {
 		if !s.IsOutage() && slices.Contains(c.Unread, s.Host) && (s.What != machine.FullDisk || c.Disks[s.Host] == nil) {
 			all = append(all, s)
 		}
 	}
+
 	return all[:min(len(all), maxCheckResults)], err
 }
 
@@ -101,6 +104,7 @@ func (c Check) fullDisks(tx store.Tx, earlier map[checkResultKey]machine.CheckRe
 	if len(c.Disks) == 0 {
 		return nil, nil
 	}
+
 	needs, err := backupSizes(tx, c.Cluster)
 	for host, disks := range c.Disks {
 		for _, d := range disks {
@@ -113,10 +117,12 @@ func (c Check) fullDisks(tx store.Tx, earlier map[checkResultKey]machine.CheckRe
 			}
 		}
 	}
+
 	isNew := func(s machine.CheckResult) bool { return earlier[keyOf(s)].What == "" }
 	if slices.ContainsFunc(full, isNew) && c.IsBackingUp() {
 		full = slices.DeleteFunc(full, isNew)
 	}
+
 	slices.SortFunc(full, func(a, b machine.CheckResult) int {
 		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Name, b.Name))
 	})
@@ -132,11 +138,13 @@ func backupSizes(tx store.Tx, cluster string) (map[checkResultKey]int64, error) 
 			last[a.Series()] = a
 		}
 	}
+
 	sizes := map[checkResultKey]int64{}
 	for _, a := range archives.LastRound(all) {
 		if mount := cmp.Or(a.Mount, last[a.Series()].Mount); mount != nil {
 			sizes[checkResultKey{machine.FullDisk, a.Node, mount.Point}] += last[a.Series()].Size
 		}
 	}
+
 	return sizes, err
 }

@@ -45,12 +45,14 @@ func UpdateBackups(tx store.Tx, cluster string, change func(*Backups)) error {
 	if err != nil {
 		return err
 	}
+
 	if b.Ended == nil {
 		b.Ended = map[string]string{}
 	}
 	if b.Rehearsals == nil {
 		b.Rehearsals = map[string]Failure{}
 	}
+
 	change(&b)
 	return backupFacts.Put(tx, cluster, b)
 }

@@ -25,6 +25,7 @@ func SeeNode(s *machine.State, n model.OSNode, read Event, rebooted bool) {
 			s.SeeProcesses(*n.Processes, n.OldCodeUnknown, read.At)
 		}
 	}
+
 	if !n.Unlisted && !machine.IsNewer(s.Updates.At, read.At, now) {
 		s.SeeUpdates(UpdatesOf(n, read), n.Fixes)
 	}

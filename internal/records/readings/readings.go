@@ -105,6 +105,7 @@ func (c Cluster) See(tx store.Tx, seen Seen) (err error) {
 		one.Data.OpenItems = nil
 		err = errors.Join(err, c.SeeSubject(tx, of, one))
 	}
+
 	if roles := seen.Data.Roles; roles != nil {
 		see(model.SubjectRoles, roles.At, roles.Text)
 	}
@@ -114,6 +115,7 @@ func (c Cluster) See(tx store.Tx, seen Seen) (err error) {
 	if seen.Data.Maintenance != "" {
 		see(Mode, seen.At, seen.Summary)
 	}
+
 	return err
 }
 

@@ -24,6 +24,7 @@ func Benches(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem
 		})
 		benches[i] = Bench{Name: n.Name, State: state, Ignore: c.Roll.Ignore, IsOut: isOut}
 	}
+
 	return nodes, benches, err
 }
 
@@ -48,6 +49,7 @@ func (s Staging) AddTrials(t *model.Tested, at time.Time, counts func(node strin
 	t.Silent = len(s.Nodes) == 0
 	t.Releases = map[string]model.Trials{}
 	t.Troubles = nil
+
 	for i, n := range s.Nodes {
 		bench := s.Benches[i]
 		bench.Roles = t.Roles
@@ -55,12 +57,14 @@ func (s Staging) AddTrials(t *model.Tested, at time.Time, counts func(node strin
 		if _, known := t.Releases[n.Release]; !known {
 			t.Releases[n.Release] = model.Trials{Best: map[model.Software]model.Trial{}, Has: map[string]bool{}}
 		}
+
 		trials := t.Releases[n.Release]
 		t.Partial = t.Partial || len(n.Stays) == 0
 		if !counts(n.Name) {
 			t.Silent = true
 			continue
 		}
+
 		t.Known = true
 		for one, stay := range n.Stays {
 			trials.Has[one.Name] = trials.Has[one.Name] || stay.Until.IsZero()

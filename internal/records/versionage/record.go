@@ -34,6 +34,7 @@ func pack(nodes []Node) (r record) {
 		Stay
 	}
 	on := map[dated][]int{}
+
 	for i, n := range nodes {
 		for one, stay := range n.Stays {
 			key := dated{one.String(), stay}
@@ -42,6 +43,7 @@ func pack(nodes []Node) (r record) {
 		n.Stays = nil
 		r.Nodes = append(r.Nodes, n)
 	}
+
 	inOrder := func(a, b dated) int {
 		return cmp.Or(a.compare(b.Stay), slices.Compare(on[a], on[b]), cmp.Compare(a.version, b.version))
 	}
@@ -52,6 +54,7 @@ func pack(nodes []Node) (r record) {
 		last := &r.Batches[len(r.Batches)-1]
 		last.Versions = append(last.Versions, d.version)
 	}
+
 	return r
 }
 
@@ -60,6 +63,7 @@ func (r record) unpack() []Node {
 	for i := range nodes {
 		nodes[i].Stays = map[model.Software]Stay{}
 	}
+
 	for _, b := range r.Batches {
 		for _, text := range b.Versions {
 			name, version, _ := strings.Cut(text, " ")
@@ -68,5 +72,6 @@ func (r record) unpack() []Node {
 			}
 		}
 	}
+
 	return nodes
 }

@@ -48,15 +48,18 @@ func (b Bench) Try(one model.Software, stay Stay, at time.Time, enough time.Dura
 		b.State.NoteUndo(now) // b is a copy, which shows what an undo at this moment would leave.
 		stay.Since = cmp.Or(stay.Since, now)
 	}
+
 	for i, s := range setbacks {
 		if s.Lasts() {
 			broken.Why, broken.Service = model.Broken, cmp.Or(broken.Service, s.service)
 			setbacks[i].Until = now
 		}
 	}
+
 	if broken.Why == "" {
 		return b.count(stay, setbacks, at, enough)
 	}
+
 	broken.Suspended = b.count(stay, setbacks, at, enough).Why == ""
 	return broken
 }
@@ -70,6 +73,7 @@ func (b Bench) count(stay Stay, setbacks []setback, at time.Time, enough time.Du
 	for _, s := range setbacks {
 		idle = append(idle, s.Spell)
 	}
+
 	var lastFailed, setBackBy string
 	for _, s := range setbacks {
 		if !s.Until.After(trial.Since) {
@@ -81,6 +85,7 @@ func (b Bench) count(stay Stay, setbacks []setback, at time.Time, enough time.Du
 			setBackBy = s.service
 		}
 	}
+
 	blamed := cmp.Or(setBackBy, lastFailed)
 	switch {
 	case stay.Since.IsZero():
@@ -93,6 +98,7 @@ func (b Bench) count(stay Stay, setbacks []setback, at time.Time, enough time.Du
 	default:
 		trial.Why = model.TooNew
 	}
+
 	return trial
 }
 
@@ -111,12 +117,14 @@ func (b Bench) setbacks(one model.Software, stay Stay) (all []setback) {
 			all = append(all, setback{Spell: spell, service: baseline.Called(service), isOwn: isOwn, isRepeated: count >= repeatedAt})
 		}
 	}
+
 	add("", false, b.State.UnhealthyBefore.With(b.State.Unhealthy)...)
 	for role, spell := range b.State.RolesDown {
 		if own := b.Roles[one.Name]; len(own) == 0 || slices.Contains(own, role) || slices.Contains(own, "all") {
 			add("", true, spell)
 		}
 	}
+
 	came := cmp.Or(stay.After, stay.Since) // Release 1.3.0 has stored only Since.
 	for service, fault := range b.State.Services.Faults {
 		switch {
@@ -127,6 +135,7 @@ func (b Bench) setbacks(one model.Software, stay Stay) (all []setback) {
 			add(service, false, slices.DeleteFunc(fault.Confirmed(), func(s machine.Spell) bool { return !s.From.After(came) })...)
 		}
 	}
+
 	slices.SortFunc(all, func(a, b setback) int { return cmp.Or(a.From.Compare(b.From), cmp.Compare(a.service, b.service)) })
 	return all
 }
@@ -139,11 +148,13 @@ func (b Bench) Troubles() (found []string) {
 		hasFailed := !isRestless || slices.Contains(b.State.Services.Failed, service)
 		lasts[service] = fault.Lasts() && hasFailed && !b.State.Services.Ignores(service, b.Ignore)
 	}
+
 	for trouble, isThere := range lasts {
 		if isThere {
 			found = append(found, b.Name+" "+trouble)
 		}
 	}
+
 	return found
 }
 

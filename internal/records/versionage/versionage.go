@@ -86,6 +86,7 @@ func See(tx store.Tx, cluster string, kind Kind, witnesses []model.Witness, by I
 	err = errors.Join(err, unread)
 	before := stored.unpack()
 	var after []Node
+
 	for _, w := range witnesses {
 		name := machine.Name{Cluster: cluster, Node: w.Node}
 		id, unknown := machinestore.IDOf(tx, name)
@@ -96,17 +97,21 @@ func See(tx store.Tx, cluster string, kind Kind, witnesses []model.Witness, by I
 			settled, unread = isSettled(tx, cluster)
 			err = errors.Join(err, unread)
 		}
+
 		n := Node{ID: id}
 		if i := slices.IndexFunc(before, func(old Node) bool { return old.ID == id }); i >= 0 {
 			n = before[i]
 		}
+
 		n.Name = w.Node
 		if w.Runs != nil {
 			n.see(w, by, func(one model.Software) bool { return settled && !suspects[one.String()] })
 			n.LastFault = state.Services.LastFault()
 		}
+
 		after = append(after, n)
 	}
+
 	if packed := pack(after); err == nil && !reflect.DeepEqual(packed, stored) {
 		return records.Put(tx, cluster+"/"+string(kind), packed)
 	}
@@ -119,6 +124,7 @@ func (n *Node) see(w model.Witness, by Installation, mayCount func(model.Softwar
 	if n.Release != w.Release {
 		n.Stays = nil
 	}
+
 	stays := map[model.Software]Stay{}
 	installed := map[string]string{}
 	for one, runs := range w.Runs {
@@ -128,17 +134,21 @@ func (n *Node) see(w model.Witness, by Installation, mayCount func(model.Softwar
 			stay.Away = machine.Spell{From: cmp.Or(stay.Away.From, stay.Until), Until: now}
 			stay.Until = time.Time{}
 		}
+
 		if !known || !stay.Until.IsZero() || !machine.IsPlausible(stay.Since, now) {
 			stay = Stay{After: cmp.Or(n.LastFault, machine.LongAgo)}
 			if slices.Contains(by.Versions, one) {
 				stay.After = by.Began
 			}
 		}
+
 		if stay.Since.IsZero() && runs && mayCount(one) {
 			stay.Since = now
 		}
+
 		stays[one] = stay
 	}
+
 	for one, stay := range n.Stays {
 		// What is gone was taken back, and so was a version with an older one in its place. Only old kernels just go.
 		has, isInstalled := installed[one.Name]
@@ -151,6 +161,7 @@ func (n *Node) see(w model.Witness, by Installation, mayCount func(model.Softwar
 			stays[one] = stay
 		}
 	}
+
 	n.Release, n.Stays = w.Release, stays
 }
 

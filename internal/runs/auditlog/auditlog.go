@@ -88,6 +88,7 @@ func Append(tx store.Tx, en Entry) error {
 	if err != nil {
 		return err
 	}
+
 	en.Seq = head.Seq + 1
 	en.Prev = head.Hash
 	en.At = time.Now().UTC().Round(0)
@@ -98,6 +99,7 @@ func Append(tx store.Tx, en Entry) error {
 	if en.Run != "" {
 		en.Form = DigestForm
 	}
+
 	unhashed, err := json.Marshal(en)
 	if err != nil {
 		return fmt.Errorf("hashing audit entry %d: %w", en.Seq, err)
@@ -116,6 +118,7 @@ func lastHead(tx store.Tx) (head AuditHead, err error) {
 	if err != nil || len(head.Hash) == 2*sha256.Size {
 		return head, err
 	}
+
 	last, err := LastEntry(tx)
 	return last.Head(), err
 }

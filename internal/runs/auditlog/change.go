@@ -44,11 +44,13 @@ func (c Change) valid() *Change {
 	for i := range c.Approvers {
 		makeValid(&c.Approvers[i].ID, &c.Approvers[i].Handle)
 	}
+
 	for _, list := range [][]string{c.Software, c.Besides, c.Unplanned} {
 		for i := range list {
 			makeValid(&list[i])
 		}
 	}
+
 	return &c
 }
 

@@ -60,6 +60,7 @@ func (h AuditHead) Next(key string, raw []byte) (en Entry, _ error) {
 	case en.Hash != HexSum(bytes.Replace(raw, []byte(`"hash":"`+en.Hash), []byte(`"hash":"`), 1)):
 		return en, fmt.Errorf("audit entry %d (%s) was changed after it was written", n, Describe(en))
 	}
+
 	return en, nil
 }
 

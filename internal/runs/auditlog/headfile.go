@@ -40,6 +40,7 @@ func (f HeadFile) Read() (AuditHead, error) {
 	if err != nil {
 		return AuditHead{}, fmt.Errorf("reading the head of the audit log: %w", err)
 	}
+
 	head, err := ParseHead(strings.TrimSpace(string(raw)))
 	if err != nil {
 		return head, fmt.Errorf("%w: %s cannot be read: %w", ErrHead, f.Path, err)
@@ -78,6 +79,7 @@ func (f HeadFile) replace(text []byte) error {
 		return err
 	}
 	defer file.Cleanup() //nolint:errcheck // only removes the temporary file
+
 	if info, err := os.Stat(f.Store); err == nil && os.Getuid() == 0 {
 		if of, ok := info.Sys().(*syscall.Stat_t); ok {
 			if err := file.Chown(int(of.Uid), int(of.Gid)); err != nil {
@@ -85,6 +87,7 @@ func (f HeadFile) replace(text []byte) error {
 			}
 		}
 	}
+
 	if _, err := file.Write(text); err != nil {
 		return err
 	}
@@ -98,16 +101,19 @@ func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last Audit
 	if unread != nil && !errors.Is(unread, ErrHead) {
 		return kept, last, unread
 	}
+
 	err = st.Update(ctx, func(tx store.Tx) error {
 		en, err := LastEntry(tx)
 		if err != nil {
 			return err
 		}
+
 		last = en.Head()
 		err = f.agrees(tx, kept, en)
 		if err == nil {
 			err = unread
 		}
+
 		if !errors.Is(err, ErrHead) {
 			return err
 		}
@@ -116,6 +122,7 @@ func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last Audit
 		}
 		return err
 	})
+
 	return kept, last, err
 }
 
@@ -161,11 +168,13 @@ func (f HeadFile) Restored(ctx context.Context, st store.Store, found string, te
 		if last, err = LastEntry(tx); err != nil {
 			return err
 		}
+
 		return tell(tx, before.At)
 	})
 	if err != nil {
 		return fmt.Errorf("recording that the store was restored: %w", err)
 	}
+
 	return f.write(last.Head())
 }
 
@@ -194,6 +203,7 @@ func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 		}
 		return restored || en.At.After(since)
 	})
+
 	return from, to, err
 }
 
@@ -209,10 +219,12 @@ func (f HeadFile) Follow(ctx context.Context, st store.Store, report func(error)
 			failed = fails
 			report(err)
 		}
+
 		select {
 		case <-time.After(keepEvery):
 		case <-ctx.Done():
 		}
+
 		if failed {
 			continue
 		}
@@ -220,5 +232,6 @@ func (f HeadFile) Follow(ctx context.Context, st store.Store, report func(error)
 			return nil
 		}
 	}
+
 	return nil
 }

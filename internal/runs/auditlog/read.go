@@ -38,15 +38,18 @@ func EntriesOf(tx store.Tx, run string, most int) (list []Entry, older bool, err
 		if !bytes.Contains(raw, needle) {
 			return true
 		}
+
 		var en Entry
 		bad = json.Unmarshal(raw, &en)
 		older = len(list) == most
 		if bad != nil || older {
 			return false
 		}
+
 		list = append([]Entry{en}, list...)
 		return en.Action != ActionAsked
 	})
+
 	return list, older, errors.Join(err, bad)
 }
 
@@ -89,6 +92,7 @@ func oneLine(raw []byte) []byte {
 			b.WriteRune(r)
 		}
 	}
+
 	return b.Bytes()
 }
 

@@ -27,6 +27,7 @@ func Walk(ctx context.Context, st store.Store, fn func(Entry)) (c Chain, err err
 		read := 0
 		err = st.View(ctx, func(tx store.Tx) error {
 			defer store.ReleasePages(tx)
+
 			return tx.Scan(Bucket.Name, "", from, false, func(key string, raw []byte) bool {
 				en, broken := c.Head.Next(key, raw)
 				c.Entries++
@@ -36,10 +37,12 @@ func Walk(ctx context.Context, st store.Store, fn func(Entry)) (c Chain, err err
 				if c.Broken == nil {
 					c.Head = en.Head()
 				}
+
 				if seq, bad := strconv.ParseUint(key, 16, 64); bad == nil && key == auditKey(seq) && (broken == nil || readable(raw)) {
 					en.Seq = seq // In a forged entry, the number may differ from the key by which EntryAt finds it.
 					fn(en)
 				}
+
 				from = key + "\x00"
 				read += len(raw)
 				return read < walkAtOnce

@@ -56,21 +56,25 @@ func (b Backups) Create(tx store.Tx, cfg *config.Config) error {
 	if !b.mayNeedRuns() {
 		return nil
 	}
+
 	c, _ := cfg.Cluster(b.of.Request.Cluster)
 	all, err := runs.Backups(tx, c.Name)
 	if err != nil {
 		return err
 	}
+
 	for _, id := range b.ids {
 		if len(c.Backup.Fetch) > 0 {
 			err = errors.Join(err, runs.Create(tx, b.run(fetch, id)))
 		}
 	}
+
 	all = slices.DeleteFunc(all, func(a runs.Backup) bool { return archives.HasLeft(b.of.Cluster, a) })
 	keep := backups.Keep(c.Backup.Keep)
 	if (len(b.ids) > 0 && backups.Prunable(keep, all, time.Now())) || (!keep.Off() && len(archives.Leftovers(all)) > 0) {
 		err = errors.Join(err, runs.Create(tx, b.run(prune)))
 	}
+
 	return err
 }
 

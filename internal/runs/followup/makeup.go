@@ -58,6 +58,7 @@ func Gaps(tx store.Tx, c config.Cluster, all []backups.Archive, where string, no
 		if slices.ContainsFunc(a.Copies, func(one backups.Copy) bool { return known.Vanished[one.Place].GivenUp }) {
 			continue
 		}
+
 		id := a.Run
 		if a.Operation == archives.TakeSources {
 			id = a.Of
@@ -65,8 +66,10 @@ func Gaps(tx store.Tx, c config.Cluster, all []backups.Archive, where string, no
 		if len(gaps) == 0 || gaps[len(gaps)-1].id != id {
 			gaps = append(gaps, Gap{where: where, id: id})
 		}
+
 		gaps[len(gaps)-1].Files = append(gaps[len(gaps)-1].Files, a)
 	}
+
 	for _, g := range gaps {
 		isWanted, unread := g.readAttempts(tx)
 		err = errors.Join(err, unread)
@@ -74,6 +77,7 @@ func Gaps(tx store.Tx, c config.Cluster, all []backups.Archive, where string, no
 			open = append(open, g)
 		}
 	}
+
 	return open, err
 }
 
@@ -85,6 +89,7 @@ func lacking(c config.Cluster, all []backups.Archive, where string, now time.Tim
 			_, isThere := copies.In(where, one.Place)
 			return isThere && one.Seen != backups.Missing && one.Seen != backups.Damaged
 		})
+
 		hasNode := a.Node != "" && (!c.IsHosts() || slices.ContainsFunc(c.Hosts, func(h config.Host) bool { return h.Name == a.Node }))
 		isTooLarge := a.File == "" && c.Backup.MaxSize > 0 && a.Size > int64(c.Backup.MaxSize)
 		a.Held = false // A hold ends, and brings no removed copy back.
@@ -95,9 +100,11 @@ func lacking(c config.Cluster, all []backups.Archive, where string, now time.Tim
 			missing = append(missing, a)
 		}
 	}
+
 	if len(missing) == 0 {
 		return nil
 	}
+
 	decisions := backups.Retain(backups.Keep(c.Backup.Keep), slices.Concat(there, missing), now)
 	return slices.DeleteFunc(missing, func(a backups.Archive) bool { return decisions[a.Run].Go })
 }
@@ -108,6 +115,7 @@ func (g *Gap) readAttempts(tx store.Tx) (isWanted bool, err error) {
 	if !found || err != nil {
 		return false, err
 	}
+
 	g.Maker = &maker
 	first := Backups{of: g.Maker}.runID(fetch, g.id)
 	g.Files = slices.DeleteFunc(g.Files, func(a backups.Archive) bool {
@@ -122,6 +130,7 @@ func (g *Gap) readAttempts(tx store.Tx) (isWanted bool, err error) {
 	if len(g.Files) == 0 || err != nil {
 		return false, err
 	}
+
 	for ; ; g.attempts++ {
 		r, found, err := runs.Get(tx, g.next().runID(fetch, g.id))
 		if err != nil || r.State == runs.Cancelled {
@@ -130,6 +139,7 @@ func (g *Gap) readAttempts(tx store.Tx) (isWanted bool, err error) {
 		if !found {
 			return true, nil
 		}
+
 		if slices.ContainsFunc(g.Files, func(a backups.Archive) bool { return slices.Contains(r.CatchesUp, a.Run) }) {
 			g.futile++
 			g.lastAttempt = r.Asked
@@ -155,6 +165,7 @@ func Due(gaps []Gap, now time.Time) []Gap {
 			pause = min(2*pause, longestPause)
 		}
 	}
+
 	pauses := slices.ContainsFunc(gaps, func(g Gap) bool { return now.Sub(g.lastAttempt).Abs() < pause })
 	due := slices.DeleteFunc(slices.Clone(gaps), func(g Gap) bool {
 		return g.futile > 0 && pauses || now.Sub(g.Maker.Ended) < shortestPause
@@ -169,10 +180,12 @@ func (g Gap) Create(tx store.Tx, cluster string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	maker := *g.Maker
 	maker.Request.Cluster = cluster // The cluster may have been renamed.
 	g.Maker = &maker
 	r := g.next().run(fetch, g.id)
+
 	for _, id := range append(open, r.ID) {
 		other, _, err := runs.Head(tx, id)
 		isCopying := IsCopy(other) || other.Request.Operation == fetch && other.State == runs.Running
@@ -180,9 +193,11 @@ func (g Gap) Create(tx store.Tx, cluster string) (string, error) {
 			return "", err
 		}
 	}
+
 	r.CatchesUpIn = g.where
 	for _, a := range g.Files {
 		r.CatchesUp = append(r.CatchesUp, a.Run)
 	}
+
 	return r.ID, runs.Create(tx, r)
 }

@@ -27,11 +27,13 @@ func Offload(tx store.Tx, c config.Cluster, now time.Time) (r *runs.Run, isDue b
 	if err != nil || len(work) == 0 {
 		return nil, false, err
 	}
+
 	newest := all[len(all)-1]
 	id, err := backupToFollow(tx, c, cmp.Or(newest.Of, newest.Run))
 	if err != nil || id == "" {
 		return nil, false, err
 	}
+
 	maker, _, err := runs.Get(tx, id)
 	maker.Request.Cluster = c.Name // The cluster may have been renamed.
 	r = Backups{of: &maker, occasion: fmt.Sprint("/offload/", model.DigestOf(work), c.Backup.AgeIdentity != "")}.run(prune)
@@ -53,6 +55,7 @@ func surplusOf(c config.Cluster, all []backups.Archive, now time.Time) (work []s
 			return nil
 		}
 	}
+
 	decisions := archives.DecidePruning(backups.Keep(c.Backup.Keep), c.Backup.FilesOnHost(), there, all, now)
 	for _, a := range there {
 		var copied []int64
@@ -65,6 +68,7 @@ func surplusOf(c config.Cluster, all []backups.Archive, now time.Time) (work []s
 			work = append(work, fmt.Sprint(a.Run, copied))
 		}
 	}
+
 	return work
 }
 

@@ -51,17 +51,20 @@ func Set(tx store.Tx, run string, scripts map[string]string) error {
 			err = errors.Join(err, store.Bucket[bool]{Name: users}.Put(tx, hash+"/"+run, true))
 		}
 	}
+
 	for _, hash := range before {
 		if !slices.Contains(now, hash) {
 			err = errors.Join(err, release(tx, hash, run))
 		}
 	}
+
 	switch {
 	case err != nil || slices.Equal(before, now):
 		return err
 	case len(now) == 0:
 		return ofRuns.Delete(tx, run)
 	}
+
 	return ofRuns.Put(tx, run, now)
 }
 
@@ -71,6 +74,7 @@ func keep(tx store.Tx, hash, text string) error {
 	if err != nil || string(stored) == text {
 		return err
 	}
+
 	used, err := isUsed(tx, hash)
 	if err == nil && used {
 		damage := "was missing"
@@ -80,6 +84,7 @@ func keep(tx store.Tx, hash, text string) error {
 		err = auditlog.Note(tx, auditlog.Entry{By: auditlog.System, Action: auditlog.ActionRepaired,
 			Detail: "the stored script " + hash + " " + damage})
 	}
+
 	return errors.Join(err, tx.Put(texts, hash, []byte(text)))
 }
 

@@ -24,10 +24,12 @@ func Read(text string) (time.Time, error) {
 	case 1:
 		return all[0], nil
 	}
+
 	var names []string
 	for _, d := range all {
 		names = append(names, strings.TrimSuffix(d.Format("2 Jan 2006"), " 0000"))
 	}
+
 	return time.Time{}, fmt.Errorf("can mean %s", strings.Join(names, " or "))
 }
 
@@ -61,6 +63,7 @@ func Readings(text string) (all []time.Time) {
 	if !shape.MatchString(text) {
 		return nil
 	}
+
 	parts := part.FindAllString(text, -1)
 	weekday := ""
 	for d := range time.Weekday(7) {
@@ -69,12 +72,14 @@ func Readings(text string) (all []time.Time) {
 			weekday = d.String()
 		}
 	}
+
 	for _, order := range orders(text, parts) {
 		d, ok := inOrder(parts, order)
 		if ok && (weekday == "" || weekday == d.Weekday().String()) && !slices.ContainsFunc(all, d.Equal) {
 			all = append(all, d)
 		}
 	}
+
 	slices.SortFunc(all, time.Time.Compare)
 	return all
 }
@@ -94,6 +99,7 @@ func orders(text string, parts []string) []string {
 	case strings.Contains(text, ".") && (len(parts[1]) == 1 || parts[1] <= "12"): // the countries that write dots put the day first
 		return []string{"dm", "dmy"}
 	}
+
 	return []string{"dm", "md", "dmy", "mdy", "ymd"}
 }
 
@@ -102,6 +108,7 @@ func inOrder(parts []string, order string) (time.Time, bool) {
 	if len(parts) != len(order) {
 		return time.Time{}, false
 	}
+
 	var year, month, day int
 	for i, p := range parts {
 		n, err := strconv.Atoi(p)
@@ -122,6 +129,7 @@ func inOrder(parts []string, order string) (time.Time, bool) {
 			day = n
 		}
 	}
+
 	d := time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
 	return d, int(d.Month()) == month && d.Day() == day
 }

@@ -71,12 +71,14 @@ func Parse(text string) ([]Host, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	hosts := make([]Host, len(texts))
 	for i, one := range texts {
 		if hosts[i], err = ParseOne(one); err != nil {
 			return nil, err
 		}
 	}
+
 	return hosts, nil
 }
 
@@ -89,6 +91,7 @@ func ParseOne(text string) (h Host, err error) {
 		h.User = user
 		text = rest
 	}
+
 	if h.Host, h.Port, err = splitPort(text); err != nil {
 		return h, err
 	}
@@ -109,10 +112,12 @@ func splitPort(text string) (host, port string, err error) {
 	if strings.Count(text, ":") < 2 {
 		return text, "", nil
 	}
+
 	last := strings.LastIndexByte(text, ':')
 	_, notWhole := netip.ParseAddr(text)
 	_, notShorter := netip.ParseAddr(text[:last])
 	_, noPort := strconv.ParseUint(text[last+1:], 10, 16)
+
 	switch withPort := `"[` + text[:last] + "]" + text[last:] + `"`; {
 	case notShorter != nil || noPort != nil:
 		return text, "", nil
@@ -127,6 +132,7 @@ func checkHost(host string) error {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return nil
 	}
+
 	decimal := leadingZero.ReplaceAllString(host, "$1$2")
 	_, noAddress := netip.ParseAddr(decimal)
 	switch {
@@ -136,6 +142,7 @@ func checkHost(host string) error {
 	case numbersOnly.MatchString(host), !hostForm.MatchString(host):
 		return errors.New("isn't a host: write it like web1, deploy@web1:22, 10.0.0.5 or web[01:20], one in each entry")
 	}
+
 	return nil
 }
 
@@ -145,11 +152,13 @@ func Expand(text string) ([]string, error) {
 	if at == nil {
 		return []string{text}, nil
 	}
+
 	parts := rangeForm.FindStringSubmatch(text)
 	values, err := valuesOf(parts[1], parts[2], cmp.Or(parts[3], "1"))
 	if err != nil {
 		return nil, err
 	}
+
 	ends, err := Expand(text[at[1]:])
 	if err != nil {
 		return nil, err
@@ -157,12 +166,14 @@ func Expand(text string) ([]string, error) {
 	if len(values)*len(ends) > MaxRange {
 		return nil, errTooMany
 	}
+
 	var all []string
 	for _, value := range values {
 		for _, end := range ends {
 			all = append(all, text[:at[0]]+value+end)
 		}
 	}
+
 	return all, nil
 }
 
@@ -174,6 +185,7 @@ func valuesOf(first, last, steps string) (values []string, err error) {
 	to, lastIsLetter := positionOf(last)
 	step, _ := strconv.Atoi(steps) // The pattern has matched a few digits.
 	isPadded := func(number string) bool { return len(number) > 1 && number[0] == '0' }
+
 	switch {
 	case firstIsLetter != lastIsLetter, step == 0:
 		return nil, errors.New("has no range that alsbot knows: write it like web[01:20], web[a:c] or web[1:9:2]")
@@ -186,6 +198,7 @@ func valuesOf(first, last, steps string) (values []string, err error) {
 		return nil, fmt.Errorf("has two readings: write [%d:%d] for numbers without leading zeros, or [%0*d:%0*d] for numbers with them",
 			from, to, width, from, width, to)
 	}
+
 	for n := from; n <= to; n += step {
 		if firstIsLetter {
 			values = append(values, string(rune(n)))
@@ -193,6 +206,7 @@ func valuesOf(first, last, steps string) (values []string, err error) {
 			values = append(values, fmt.Sprintf("%0*d", len(first), n))
 		}
 	}
+
 	return values, nil
 }
 

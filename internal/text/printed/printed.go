@@ -29,8 +29,10 @@ func Lines(out []byte) []string {
 			}
 			return r
 		}, StripANSI(l[strings.LastIndexByte(l, '\r')+1:]))
+
 		lines[i] = strings.TrimRight(l, " ")
 	}
+
 	return lines
 }
 
@@ -52,6 +54,7 @@ func Printable(s string, n int) string {
 			s += "”"
 		}
 	}
+
 	return s
 }
 

@@ -18,6 +18,7 @@ func Nearest(s string, names []string) []string {
 	if len(s) > 64 {
 		return nil
 	}
+
 	var found []near
 	for _, n := range names {
 		far := edlib.OSADamerauLevenshteinDistance(s, strings.ToLower(n))
@@ -28,6 +29,7 @@ func Nearest(s string, names []string) []string {
 			found = append(found, near{n, far})
 		}
 	}
+
 	slices.SortStableFunc(found, func(a, b near) int { return a.far - b.far })
 	var out []string
 	for _, f := range found {
@@ -35,6 +37,7 @@ func Nearest(s string, names []string) []string {
 			out = append(out, f.name)
 		}
 	}
+
 	return out
 }
 

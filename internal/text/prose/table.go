@@ -15,6 +15,7 @@ func Table(rows [][]string) string {
 			width[i] = max(width[i], len([]rune(cell)))
 		}
 	}
+
 	var b strings.Builder
 	for _, row := range rows {
 		line := ""
@@ -23,6 +24,7 @@ func Table(rows [][]string) string {
 		}
 		b.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
+
 	return b.String()
 }
 

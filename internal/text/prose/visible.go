@@ -44,16 +44,19 @@ func Visible(s string) string {
 	if !hasInvisible(s) {
 		return s
 	}
+
 	var b strings.Builder
 	b.Grow(len(s) + len(s)/8)
 	before := rune(0)
 	marks := 0
+
 	for len(s) > 0 {
 		r, n := utf8.DecodeRuneInString(s)
 		marks++
 		if !isMark(r) {
 			marks = 0
 		}
+
 		switch {
 		case r == '\n' || r == '\t':
 			b.WriteByte(s[0])
@@ -64,9 +67,11 @@ func Visible(s string) string {
 		default:
 			b.WriteString(s[:n])
 		}
+
 		before = r
 		s = s[n:]
 	}
+
 	return b.String()
 }
 
@@ -80,12 +85,15 @@ func hasInvisible(s string) bool {
 			i++
 			continue
 		}
+
 		r, n := utf8.DecodeRuneInString(s[i:])
 		if r == utf8.RuneError && n == 1 || Invisible(r) || isMark(r) {
 			return true
 		}
+
 		i += n
 	}
+
 	return false
 }
 

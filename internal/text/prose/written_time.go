@@ -22,21 +22,25 @@ func InZone(text, zone string) string {
 	if !strings.Contains(text, " UTC") {
 		return text
 	}
+
 	location, err := time.LoadLocation(zone)
 	if err != nil {
 		return text
 	}
+
 	return writtenOrQuoted.ReplaceAllStringFunc(text, func(match string) string {
 		part := writtenOrQuoted.FindStringSubmatch(match)
 		t, err := time.Parse(writtenLayout, part[2]+" UTC")
 		if err != nil {
 			return match
 		}
+
 		t = t.In(location)
 		weekday := ""
 		if part[1] != "" {
 			weekday = t.Format("Mon ")
 		}
+
 		return weekday + t.Format("2006-01-02 15:04") + part[3] + t.Format(" MST")
 	})
 }

@@ -21,6 +21,7 @@ func Quote(text string) string {
 	if plain.MatchString(text) {
 		return text
 	}
+
 	body := strings.TrimRight(text, "\n") // A command substitution would drop these newlines.
 	var b strings.Builder
 	for rest := body; rest != "" || b.Len() == 0; {
@@ -32,6 +33,7 @@ func Quote(text string) string {
 			b.WriteString(`"$(printf '` + octal(escaped) + `')"`)
 		}
 	}
+
 	return b.String() + strings.Repeat(`$'\n'`, len(text)-len(body))
 }
 

@@ -59,6 +59,7 @@ func read(text string) (terms []term, ok bool) {
 	if rest == "0" { // Zero needs no unit.
 		rest += "h"
 	}
+
 	for rest != "" {
 		m := termForm.FindStringSubmatch(rest)
 		if m == nil {
@@ -71,6 +72,7 @@ func read(text string) (terms []term, ok bool) {
 		terms = append(terms, term{units[i], m[1], m[2]})
 		rest = rest[len(m[0]):]
 	}
+
 	return terms, len(terms) > 0
 }
 
@@ -114,6 +116,7 @@ func Parse(text string) (span [4]int, err error) {
 	if !ok && text != "" {
 		return span, errSpan
 	}
+
 	for i, t := range terms {
 		if t.name == "m" {
 			t.unit = month
@@ -124,6 +127,7 @@ func Parse(text string) (span [4]int, err error) {
 		}
 		span[t.field] += count
 	}
+
 	if slices.Max(span[:]) > maxCount {
 		return [4]int{}, errSpan
 	}

@@ -21,10 +21,12 @@ func distance(text string) (length time.Duration, ago bool) {
 	if dottedClock.MatchString(text) && !strings.HasSuffix(text, "ago") {
 		return 0, false
 	}
+
 	if at := direction.FindStringIndex(text); at != nil {
 		ago = text[at[0]:at[1]] == "ago"
 		text = text[:at[0]] + " " + text[at[1]:]
 	}
+
 	length, err := span.ParseDuration(text)
 	if err != nil || length < time.Second {
 		return 0, false

@@ -28,6 +28,7 @@ func Period(text string, now time.Time) (from, to time.Time, err error) {
 		from, to = relative(m[2], m[1] == "last", now)
 		return from, to, nil
 	}
+
 	if year, first, months := namedMonths(words); months > 0 {
 		if year == 0 {
 			year = now.Year()
@@ -37,6 +38,7 @@ func Period(text string, now time.Time) (from, to time.Time, err error) {
 		}
 		return dayBegins(year, first, 1, now), dayBegins(year, first+time.Month(months), 1, now), nil
 	}
+
 	p, err := read(strings.TrimPrefix(text, "last "), now)
 	switch {
 	// A distance such as "2h", or a time of day, is a moment and not a period.
@@ -45,10 +47,12 @@ func Period(text string, now time.Time) (from, to time.Time, err error) {
 	case err != nil:
 		return from, to, err
 	}
+
 	// Since refuses a day that hasn't come yet, and End reads such a day.
 	if from, err = Since(text, now); err != nil {
 		from, err = End(text, now)
 	}
+
 	day := from.In(p.from.Location()) // The text may name a zone of its own.
 	return from, dayBegins(day.Year(), day.Month(), day.Day()+1, day).In(now.Location()), err
 }
@@ -76,11 +80,13 @@ func relative(unit string, last bool, now time.Time) (from, to time.Time) {
 	if last {
 		back = 1
 	}
+
 	year, month, day := now.Date()
 	if unit == "week" {
 		monday := day - (int(now.Weekday())+6)%7 - 7*back
 		return dayBegins(year, month, monday, now), dayBegins(year, month, monday+7, now)
 	}
+
 	months := map[string]time.Month{"month": 1, "quarter": 3, "year": 12}[unit]
 	first := month - (month-1)%months - months*time.Month(back)
 	return dayBegins(year, first, 1, now), dayBegins(year, first+months, 1, now)
@@ -92,21 +98,25 @@ func namedMonths(words string) (year int, first time.Month, months int) {
 		n, _ := strconv.Atoi(digits) // The patterns match only digits, or nothing, which is 0.
 		return n
 	}
+
 	if yearForm.MatchString(words) {
 		return number(words), time.January, 12
 	}
 	if m := quarterForm.FindStringSubmatch(words); m != nil && (m[1] == "" || m[3] == "") {
 		return number(m[1] + m[3]), time.Month(3*number(m[2]) - 2), 3
 	}
+
 	m := monthForm.FindStringSubmatch(words)
 	if m != nil && m[1] != "" {
 		return number(m[1]), time.Month(number(m[2])), 1
 	}
+
 	for month := time.January; m != nil && month <= time.December; month++ {
 		if strings.HasPrefix(strings.ToLower(month.String()), m[3]) {
 			return number(m[4]), month, 1
 		}
 	}
+
 	return 0, 0, 0
 }
 

@@ -48,6 +48,7 @@ func End(text string, now time.Time) (time.Time, error) {
 	if err != nil || p.span > 0 && !p.ago {
 		return now.Add(p.span).Truncate(time.Second), err
 	}
+
 	past, coming := p.around(now)
 	switch {
 	case p.ago:
@@ -63,6 +64,7 @@ func End(text string, now time.Time) (time.Time, error) {
 	case p.hours != nil && now.Sub(past) < 12*time.Hour, p.yearly && now.Sub(past) < coming[0].Sub(now):
 		return now, &AmbiguousError{[]time.Time{past, coming[0]}}
 	}
+
 	return coming[0], nil
 }
 
@@ -84,23 +86,28 @@ func Since(text string, now time.Time) (time.Time, error) {
 		from, _ := relative(m[2], m[1] == "last", now)
 		return from, nil
 	}
+
 	rest, last := strings.CutPrefix(text, "last ")
 	// "Last hour" is read as the distance "1 hour".
 	if one, _ := distance("1 " + rest); last && one > 0 {
 		rest = "1 " + rest
 	}
+
 	p, err := read(rest, now)
 	if err != nil || p.span > 0 {
 		return now.Add(-p.span).Truncate(time.Second), err
 	}
+
 	// A spreadsheet prints 09:05 as 9:05, so a date with hours and minutes is read on the 24-hour clock.
 	if p.dated && p.hasMinutes {
 		p.hours = p.hours[:1]
 	}
+
 	// On a Monday, "last Monday" is a week ago.
 	if last && p.weekday {
 		p.days = append(p.days, noon(p.from, 0).After)
 	}
+
 	past, _ := p.around(now)
 	if past.IsZero() {
 		return past, errors.New("hasn't come yet")
@@ -160,15 +167,18 @@ func read(text string, now time.Time) (p phrase, err error) {
 	if p.span > 0 {
 		return p, nil
 	}
+
 	words := p.takeZone(strings.Fields(text))
 	for len(words) > 0 {
 		taken, err := p.takeDate(words)
 		if err != nil {
 			return p, err
 		}
+
 		if taken == 0 && len(words) > 1 && p.takeComingDay(strings.ToLower(words[0]), strings.ToLower(words[1])) {
 			taken = 2
 		}
+
 		if taken == 0 {
 			word := strings.ToLower(words[0])
 			understood := word == "at" || word == "on" || p.takeDay(word) || p.takeClock(word)
@@ -176,8 +186,10 @@ func read(text string, now time.Time) (p phrase, err error) {
 				return p, errNoTime
 			}
 		}
+
 		words = words[max(taken, 1):]
 	}
+
 	if strings.Contains(strings.ToLower(text), "tonight") && p.hours != nil && !p.explicit {
 		p.hours = []int{((p.hours[0]+6)%12 + 18) % 24} // "Tonight" lasts from 18:00 to 05:59.
 	}
@@ -192,22 +204,26 @@ func (p *phrase) takeZone(words []string) []string {
 	if len(words) == 0 {
 		return nil
 	}
+
 	last := strings.Trim(words[len(words)-1], "()")
 	rest := words[:len(words)-1]
 	if zone := offsetZone(last); zone != nil {
 		p.from = p.from.In(zone)
 		return rest
 	}
+
 	for month := range 12 {
 		if name, seconds := p.from.AddDate(0, month, 0).Zone(); strings.EqualFold(name, last) {
 			p.offset = time.FixedZone(name, seconds)
 			return rest
 		}
 	}
+
 	if zone, err := time.LoadLocation(strings.Replace(last, "utc", "UTC", 1)); err == nil && last != "Local" && last != "" {
 		p.from = p.from.In(zone)
 		return rest
 	}
+
 	return words
 }
 
@@ -237,6 +253,7 @@ func (p *phrase) takeDate(words []string) (taken int, err error) {
 		if dates == nil || !dateForm.MatchString(text) {
 			continue
 		}
+
 		p.ambiguousDay = len(dates) > 1
 		p.yearly = calendar.Yearly(dates[0])
 		if !p.yearly {
@@ -246,14 +263,17 @@ func (p *phrase) takeDate(words []string) (taken int, err error) {
 			}
 			p.from = date.In(p.from.Location())
 		}
+
 		p.dated = true
 		p.days = append(p.days, func(t time.Time) bool {
 			return slices.ContainsFunc(dates, func(d time.Time) bool {
 				return d.Month() == t.Month() && d.Day() == t.Day() && (calendar.Yearly(d) || d.Year() == t.Year())
 			})
 		})
+
 		return n, nil
 	}
+
 	return 0, nil
 }
 
@@ -286,6 +306,7 @@ func (p *phrase) takeComingDay(which, word string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -297,6 +318,7 @@ func (p *phrase) takeDay(word string) bool {
 		ahead = []int{0, 1}
 		p.ambiguousDay = true
 	}
+
 	matches := func(day time.Time) bool {
 		return namesWeekday(word, day) || slices.ContainsFunc(ahead, func(n int) bool { return noon(now, n).Equal(day) })
 	}
@@ -307,6 +329,7 @@ func (p *phrase) takeDay(word string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -321,11 +344,13 @@ func (p *phrase) takeClock(word string) bool {
 	if m == nil || p.hours != nil {
 		return false
 	}
+
 	hour, _ := strconv.Atoi(m[1])
 	p.minute, _ = strconv.Atoi(m[2])
 	p.second, _ = strconv.Atoi(m[3])
 	p.hasMinutes = m[2] != ""
 	p.explicit = m[4] != "" || hour > 12 || word[0] == '0'
+
 	switch fitsTwelveHours := hour >= 1 && hour <= 12; {
 	// The word ends in am or pm.
 	case m[4] != "":
@@ -340,6 +365,7 @@ func (p *phrase) takeClock(word string) bool {
 	default:
 		p.hours = []int{hour}
 	}
+
 	return hour < 24
 }
 
@@ -350,6 +376,7 @@ func (p phrase) around(now time.Time) (past time.Time, coming []time.Time) {
 		if slices.ContainsFunc(p.days, func(is func(time.Time) bool) bool { return !is(day) }) {
 			continue
 		}
+
 		for _, t := range p.on(day) {
 			t = t.In(now.Location())
 			if t.After(now) {
@@ -359,6 +386,7 @@ func (p phrase) around(now time.Time) (past time.Time, coming []time.Time) {
 			}
 		}
 	}
+
 	return past, coming
 }
 
@@ -367,6 +395,7 @@ func (p phrase) on(day time.Time) (readings []time.Time) {
 	if p.hours == nil {
 		return []time.Time{calendar.Begins(day.Year(), day.Month(), day.Day(), day.Location())}
 	}
+
 	for _, hour := range p.hours {
 		in := func(zone *time.Location) time.Time {
 			return time.Date(day.Year(), day.Month(), day.Day(), hour, p.minute, p.second, 0, zone)
@@ -374,6 +403,7 @@ func (p phrase) on(day time.Time) (readings []time.Time) {
 		hidden := func(t time.Time) bool { return t.In(day.Location()).Hour() != hour }
 		both := []time.Time{in(time.FixedZone(noon(day, -1).Zone())), in(time.FixedZone(noon(day, 1).Zone()))}
 		shown := slices.DeleteFunc(slices.Clone(both), hidden)
+
 		switch {
 		case len(shown) == 0:
 			shown = both
@@ -385,8 +415,10 @@ func (p phrase) on(day time.Time) (readings []time.Time) {
 		default:
 			shown = []time.Time{in(p.offset)}
 		}
+
 		readings = append(readings, shown...)
 	}
+
 	slices.SortFunc(readings, time.Time.Compare)
 	return slices.CompactFunc(readings, time.Time.Equal)
 }

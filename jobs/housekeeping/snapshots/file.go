@@ -66,12 +66,14 @@ func Read(ctx context.Context, from offsite.Location, r offsite.Record, identity
 		return fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
 	defer f.Close()
+
 	raw := &watched{Reader: copies.Unhurried(ctx, f)}
 	defer func() {
 		if raw.failure != nil {
 			err = fmt.Errorf("%w: %w", ErrUnreadable, raw.failure)
 		}
 	}()
+
 	stored := sha256.New()
 	content := io.TeeReader(raw, stored)
 	var locked error
@@ -85,6 +87,7 @@ func Read(ctx context.Context, from offsite.Location, r offsite.Record, identity
 			return err
 		}
 	}
+
 	if _, err := io.Copy(w, content); err != nil {
 		return err
 	}

@@ -154,6 +154,7 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 	for _, c := range s.cfg.Clusters {
 		about.Clusters = append(about.Clusters, c.Name)
 	}
+
 	// A log that ends in a snapshot's entry, and has no head beside it, would count as a restored snapshot.
 	_ = changes.HeadFile(s.cfg).Keep(ctx, st) // The bot reports a head that can't be written.
 	err := st.Update(ctx, func(tx store.Tx) error {
@@ -161,6 +162,7 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 		if status.Since.IsZero() {
 			status.Since = about.Time
 		}
+
 		s.before = status
 		hasRuns, unread := HasRuns(tx)
 		about.Empty = !hasRuns
@@ -170,11 +172,13 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 		if last.Seq > 0 { // An empty log has no head yet.
 			unlogged = auditlog.Note(tx, auditlog.Entry{By: by, Action: auditlog.ActionSnapshot, Detail: strings.Join(to, ", ")})
 		}
+
 		return errors.Join(err, unread, unnamed, unlogged, snapshotstore.Put(tx, status))
 	})
 	if err = errors.Join(err, os.RemoveAll(s.dir), os.Mkdir(s.dir, 0o700)); err != nil {
 		return fmt.Errorf("preparing the snapshot: %w", err)
 	}
+
 	s.record.File = name(about.Time, s.record.Name, len(s.record.Keys) > 0)
 	f, err := os.OpenFile(s.file(), os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -183,6 +187,7 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 	if err := errors.Join(st.Snapshot(ctx, f), f.Close()); err != nil {
 		return fmt.Errorf("writing the snapshot beside the store: %w", err)
 	}
+
 	sum := &counter{Hash: sha256.New()}
 	err = store.CopySparingly(s.file(), sum)
 	about.Size, about.SHA256 = sum.size, hex.EncodeToString(sum.Sum(nil))
@@ -193,19 +198,23 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 func (s *snapshot) store(ctx context.Context, where string) error {
 	ctx, cancel := context.WithTimeout(ctx, writeLimit)
 	defer cancel()
+
 	location, err := offsite.Open(s.cfg, where)
 	if err != nil {
 		return err
 	}
+
 	space, err := location.FreeSpace(ctx)
 	if err != nil {
 		return err
 	}
+
 	s.point = space.Point
 	if disk := (backups.Copy{Point: s.before.Locations[where].Point}).Unmounted(s.point); disk != "" {
 		return fmt.Errorf("nothing is mounted at %s now, and the last snapshot in %s was on a mount. "+
 			"Mount it, or set another directory in store.snapshots.to", disk, where)
 	}
+
 	record := s.record
 	w, err := copies.Create(ctx, s.cfg, model.Save{Dir: where, Name: record.File, Size: record.Snapshot.Size,
 		SHA256: record.Snapshot.SHA256, Recipients: s.cfg.Store.Snapshots.AgeRecipients})
@@ -213,22 +222,26 @@ func (s *snapshot) store(ctx context.Context, where string) error {
 		return err
 	}
 	defer w.Drop() //nolint:errcheck // This does nothing after Keep, and Tidy removes what is left.
+
 	f, err := os.Open(s.file())
 	if err != nil {
 		return err
 	}
 	defer f.Close() //nolint:errcheck // Closing a file that was opened for reading loses no data.
+
 	if _, err := io.Copy(w, copies.Unhurried(ctx, f)); err != nil {
 		return err
 	}
 	if record.Size, record.SHA256, err = w.Keep(); err != nil {
 		return err
 	}
+
 	if err = Read(ctx, location, record, s.cfg.Store.Snapshots.AgeIdentity.Reveal(), io.Discard); err == nil || errors.Is(err, ErrLocked) {
 		err = location.Write(ctx, record)
 	} else {
 		err = fmt.Errorf("reading %s back: %w", location.PlaceOf(record.File), err)
 	}
+
 	// A file that can't be read back may be sound. The first one stays, and later ones would fill the location.
 	if errors.Is(err, ErrUnreadable) && s.before.Locations[where].Failing.IsZero() {
 		return errors.Join(err, location.Write(ctx, record))
@@ -252,6 +265,7 @@ func (s *snapshot) note(tx store.Tx, where string, failure error) error {
 	default:
 		l.Why = strings.TrimSuffix(printed.Printable(failure.Error(), 300), ".")
 	}
+
 	status.Locations[where] = l
 	return errors.Join(err, snapshotstore.Put(tx, status))
 }
@@ -262,6 +276,7 @@ func (s *snapshot) prune(ctx context.Context, where string) error {
 	if err != nil {
 		return err
 	}
+
 	files, err := location.Files(ctx)
 	var own []offsite.Record
 	for file := range files {
@@ -272,6 +287,7 @@ func (s *snapshot) prune(ctx context.Context, where string) error {
 			}
 		}
 	}
+
 	slices.SortFunc(own, func(a, b offsite.Record) int { return strings.Compare(b.File, a.File) })
 	var refusal error
 	for _, r := range own[min(len(own), s.cfg.Store.Snapshots.Keep):] {
@@ -284,5 +300,6 @@ func (s *snapshot) prune(ctx context.Context, where string) error {
 			err = errors.Join(err, bad)
 		}
 	}
+
 	return errors.Join(refusal, err, location.Tidy(ctx, time.Now().AddDate(0, 0, -7))) // Unfinished copies may be there too.
 }

@@ -45,6 +45,7 @@ func (b *RecordError) Error() string {
 	case b.Field != "":
 		return fmt.Sprintf("it is damaged: its %s can't be right", b.Field)
 	}
+
 	return "it is damaged"
 }
 
@@ -77,11 +78,13 @@ func parse(raw []byte, name string) (r Record, err error) {
 	case r.File != name:
 		return Record{}, &RecordError{Flaw: Astray}
 	}
+
 	for _, f := range r.fields() {
 		if !f.isRight {
 			return Record{}, &RecordError{Flaw: Damaged, Field: f.name}
 		}
 	}
+
 	return r, nil
 }
 
@@ -100,10 +103,12 @@ func (r Record) fields() []field {
 	if s := r.Snapshot; s != nil {
 		fields = append(fields, field{"time", IsPast(s.Time)}, field{"sha256", model.SHA256Pattern.MatchString(s.SHA256)})
 	}
+
 	b := r.Backup
 	if b == nil {
 		return fields
 	}
+
 	isExport := b.Operation == "export cluster" || b.Operation == "export node"
 	isPlain := !IsEncrypted(r.File)
 	return append(fields,
@@ -130,10 +135,12 @@ func IsPart(p source.Part) bool {
 	if !isLayout(p.Layout) || p.Stack != "" && !source.IsContainerName(p.Stack) {
 		return false
 	}
+
 	if !p.Kind.HasServers() {
 		isKind := p.Kind == source.Paths && p.Stack == "" || p.Kind == source.Compose && p.Stack != ""
 		return isKind && len(p.Paths) > 0 && all(p.Paths, IsPath) && p.Server+p.Database == "" && !p.Accounts
 	}
+
 	const longest = 256
 	isName := len(p.Database) <= longest && !strings.ContainsRune(p.Database, 0)
 	isServer := serverForm.MatchString(p.Server) || source.IsContainerName(p.Container())
@@ -158,12 +165,14 @@ func isLayout(l source.Layout) bool {
 			return false
 		}
 	}
+
 	for _, s := range l.Project.Servers {
 		names = append(names, s.Container, s.Service)
 		if s.IsArchived && !path.IsAbs(s.Directory) {
 			return false
 		}
 	}
+
 	return all(names, func(name string) bool { return name == "" || source.IsContainerName(name) })
 }
 

@@ -111,6 +111,7 @@ func (l Location) Update(ctx context.Context, r Record) error {
 	case old.SHA256 == r.SHA256:
 		r.Keys = old.Keys // The config may have other recipients by now.
 	}
+
 	return l.Write(ctx, r)
 }
 

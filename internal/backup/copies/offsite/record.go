@@ -94,11 +94,13 @@ func Describe(a backups.Archive, c backups.Copy, by installation.Identity, recip
 	if a.Source == nil {
 		b.Step = a.File
 	}
+
 	if a.File == "" {
 		b.Core = a.Core
 		b.Kato = a.Version
 		b.Services = a.Services
 	}
+
 	r := Record{Version: Version, File: path.Base(c.Place), Size: c.Size, SHA256: c.SHA256, Identity: by, Backup: b}
 	if c.Encrypted {
 		r.Keys = Fingerprints(recipients)
@@ -146,6 +148,7 @@ func Opener(identities string) func(Record) bool {
 			recipients = append(recipients, id.Recipient().String())
 		}
 	}
+
 	own := Fingerprints(recipients)
 	return func(r Record) bool {
 		fits := len(r.Keys) == 0 || slices.ContainsFunc(own, func(mark string) bool { return slices.Contains(r.Keys, mark) })

@@ -61,6 +61,7 @@ func resolve(path string) (target string, links []string) {
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}
+
 	target = "/"
 	for rest := strings.Split(path, "/"); len(rest) > 0; {
 		next := filepath.Join(target, rest[0])
@@ -70,11 +71,13 @@ func resolve(path string) (target string, links []string) {
 			target = next
 			continue
 		}
+
 		links = append(links, next)
 		rest = append(strings.Split(to, "/"), rest...)
 		if filepath.IsAbs(to) {
 			target = "/"
 		}
 	}
+
 	return target, links
 }

@@ -19,6 +19,7 @@ func SpaceOf(ctx context.Context, where string) (s Space, isKnown bool) {
 	if _, _, isBucket := config.Bucket(where); isBucket {
 		return s, false
 	}
+
 	place, err := Open(new(config.Config), where) // Only a bucket needs the config.
 	if err == nil {
 		s.Files, err = place.Files(ctx)
@@ -26,6 +27,7 @@ func SpaceOf(ctx context.Context, where string) (s Space, isKnown bool) {
 	if err != nil {
 		return s, false
 	}
+
 	s.Free = copies.Free(where)
 	return s, s.Free >= 0
 }

@@ -46,12 +46,14 @@ func readService(folders []string) service {
 			}
 		}
 	}
+
 	s := service{settings: map[string][]word{}}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if err := s.read(files[name]); err != nil {
 			s.unread = append(s.unread, files[name])
 		}
 	}
+
 	return s
 }
 
@@ -60,6 +62,7 @@ func (s service) read(file string) error {
 	if err != nil {
 		return err
 	}
+
 	options, err := unit.DeserializeOptions(bytes.NewReader(content))
 	unquote := strings.NewReplacer(`"`, "", "'", "").Replace
 	for _, o := range options {
@@ -74,6 +77,7 @@ func (s service) read(file string) error {
 			s.settings[o.Name] = append(s.settings[o.Name], word{unquote(text), file, len(options) == 1 && len(words) == 1})
 		}
 	}
+
 	return err
 }
 
@@ -112,6 +116,7 @@ func (s service) sandbox() sandbox {
 		writable: slices.Concat(s.paths("ReadWritePaths", "/"), s.paths("StateDirectory", "/var/lib"), s.paths("RuntimeDirectory", "/run")),
 		bound:    s.paths("BindPaths", "/"),
 	}
+
 	switch s.choice("ProtectSystem") {
 	case "":
 	case "strict":
@@ -121,6 +126,7 @@ func (s service) sandbox() sandbox {
 	default:
 		box.readOnly = append(box.readOnly, "/usr", "/boot", "/efi")
 	}
+
 	switch s.choice("ProtectHome") {
 	case "":
 	case "read-only":
@@ -128,6 +134,7 @@ func (s service) sandbox() sandbox {
 	default:
 		box.private = append(box.private, homeTrees...)
 	}
+
 	if s.choice("PrivateTmp") != "" {
 		box.private = append(box.private, temporaryTrees...)
 	}

@@ -31,8 +31,10 @@ func UnitWarnings(ctx context.Context, cfg *config.Config) []string {
 	if !s.uses(cfg.Path) {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, linksLimit)
 	defer cancel()
+
 	found := make(chan []string, 1)
 	go func() { found <- s.warnings(cfg) }() // A call on a hung mount can't be interrupted.
 	select {
@@ -51,6 +53,7 @@ func (s service) warnings(cfg *config.Config) (all []string) {
 			}
 		}
 	}
+
 	check("store.path", filepath.Dir(cfg.Store.Path))
 	check("admin.socket", filepath.Dir(cfg.Admin.Socket))
 	check("store.output.url", cfg.Store.Output.URL)
@@ -58,9 +61,11 @@ func (s service) warnings(cfg *config.Config) (all []string) {
 	for _, c := range cfg.Clusters {
 		check("backup.fetch", c.Backup.Fetch...)
 	}
+
 	for _, w := range s.settings["ReadWritePaths"] {
 		all = append(all, s.fragile(w))
 	}
+
 	return prose.Unique(slices.DeleteFunc(all, func(warning string) bool { return warning == "" }))
 }
 
@@ -80,6 +85,7 @@ func (s service) forbidden(key, dir string) (warning string) {
 			"add the lines `[Service]` and `ReadWritePaths=%s`, and restart alsbot", key, dir, another,
 			executor.Quote([]string{"-" + target}))
 	}
+
 	if len(s.unread) > 0 {
 		warning += ". This check can't read " + strings.Join(s.unread, ", ") + ", which may already allow the directory"
 	}
@@ -99,11 +105,13 @@ func (s service) fragile(w word) string {
 	if isOptional {
 		harm = "alsbot may go on using a disk that you have unmounted"
 	}
+
 	problem := fmt.Sprintf("%s has ReadWritePaths=%s, so %s", w.file, w.text, harm)
 	without := s.sandbox()
 	without.writable = nil
 	isNeeded := without.protects(w.path())
 	_, err := os.Stat(w.path())
+
 	switch {
 	case without.hides(w.path()):
 		return fmt.Sprintf("%s has ReadWritePaths=%s, but systemd hides that directory. Remove the path, and run `%s`",
@@ -120,5 +128,6 @@ func (s service) fragile(w word) string {
 	case errors.Is(err, os.ErrNotExist):
 		return fmt.Sprintf("%s. Put a minus sign before the path, and run `%s`", problem, applyUnit)
 	}
+
 	return ""
 }
