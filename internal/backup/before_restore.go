@@ -21,7 +21,7 @@ var wholeExport = model.Request{Operation: "export cluster"}
 const (
 	// keySuffix keeps the keys of the export's steps apart from those of the steps that bring a backup to the node.
 	keySuffix = ":" + backups.BeforeRestore
-	// factRollbackExport is the key of the plan's fact that has the archive's path.
+	// factRollbackExport is the key of the plan's fact that contains the archive's path.
 	factRollbackExport = "way-back"
 )
 
@@ -43,7 +43,8 @@ func ChecksBeforeRestore(c model.Cluster) []model.Step {
 	}
 
 	node := c.StepNode(archives.ExportNode(wholeExport, c))
-	probes := append(precheck.Probes(c, needsBeforeRestore(c)), targetProbe(archives.TargetID, node, dir, nameBeforeRestore(c), temp))
+	probes := precheck.Probes(c, needsBeforeRestore(c))
+	probes = append(probes, targetProbe(archives.TargetID, node, dir, nameBeforeRestore(c), temp))
 	for i := range probes {
 		probes[i].Tolerate = true
 	}
@@ -60,6 +61,7 @@ func needsBeforeRestore(c model.Cluster) []precheck.Need {
 	return needs
 }
 
+// nameBeforeRestore returns the file name of the archive that a restore exports first.
 func nameBeforeRestore(c model.Cluster) string {
 	const withRunID = true
 	return strings.TrimSuffix(archiveName(c, withRunID), ".tgz") + "-" + backups.BeforeRestore + ".tgz"
@@ -72,29 +74,30 @@ func PlanBeforeRestore(c model.Cluster, rs model.Results) BeforeRestore {
 		return BeforeRestore{Findings: model.Findings{model.FindingOf(model.Stop, err)}}
 	}
 
-	var checked model.Plan
-	precheck.Apply(&checked, c, needsBeforeRestore(c), rs)
+	var prechecks model.Plan
+	precheck.Apply(&prechecks, c, needsBeforeRestore(c), rs)
 
 	base := nameBeforeRestore(c)
 	target, _ := rs.Of(archives.TargetID, "")
 	seen := model.KeyValues(target.Output)
-	if f, isBad := (archives.TargetArg{Value: c.BackupDir, Word: "backup.directory"}).Finding(target, seen, base); isBad {
-		return BeforeRestore{Findings: append(checked.Findings, f)}
+	targetArg := archives.TargetArg{Value: c.BackupDir, Word: "backup.directory"}
+	if finding, isUnusable := targetArg.Finding(target, seen, base); isUnusable {
+		return BeforeRestore{Findings: append(prechecks.Findings, finding)}
 	}
 
 	c.History = historyOfBackups(c)
 	node := archives.ExportNode(wholeExport, c)
 	dest := destinationOf(c, c.StepNode(node), base, temp, seen)
-	checked.Findings.Add(spaceFindings(c, seen, node)...)
-	checked.Findings.Add(archives.MountFindings(c, dest.node, dest.dir, dest.mount)...)
-	if _, isStopped := checked.Stopped(); isStopped {
-		return BeforeRestore{Findings: checked.Findings}
+	prechecks.Findings.Add(spaceFindings(c, seen, node)...)
+	prechecks.Findings.Add(archives.MountFindings(c, dest.node, dest.dir, dest.mount)...)
+	if _, isStopped := prechecks.Stopped(); isStopped {
+		return BeforeRestore{Findings: prechecks.Findings}
 	}
 
 	export := BeforeRestore{
 		Steps:    stepsBeforeRestore(c, dest),
 		Fact:     model.Fact{Key: factRollbackExport, Name: "export before the restore", Value: dest.target},
-		Findings: checked.Findings,
+		Findings: prechecks.Findings,
 	}
 	if dest.node == model.Core && !dest.mount.Remote() {
 		export.CoreBytes = archives.UsualSize(c.History)
@@ -103,23 +106,24 @@ func PlanBeforeRestore(c model.Cluster, rs model.Results) BeforeRestore {
 }
 
 // historyOfBackups returns what the checks of an export's directory need: the cluster's own archives, and the size of its last backup.
-func historyOfBackups(c model.Cluster) (h model.History) {
+func historyOfBackups(c model.Cluster) (history model.History) {
 	for _, a := range archives.Listed(c) {
 		if a.Cluster == c.Name && a.File == "" {
-			h.Earlier = append(h.Earlier, a)
+			history.Earlier = append(history.Earlier, a)
 		}
 	}
 	if last := c.History.Backup; last != nil {
-		h.Sizes = []int64{last.Size}
+		history.Sizes = []int64{last.Size}
 	}
-	return h
+	return history
 }
 
+// stepsBeforeRestore returns the steps of a plain export, adapted to run inside a restore.
 func stepsBeforeRestore(c model.Cluster, dest destination) []model.Step {
 	steps := exportSteps(wholeExport, c, dest)
 	for i := range steps {
 		step := &steps[i]
-		// A suspect archive is kept, and its step exits with 0. It is no way back, so the restore must stop there.
+		// A suspect archive is kept, and its step exits with 0. Nobody can rely on it for a rollback, so the restore must stop there.
 		if step.Key == stepKeep.Key {
 			step.Enforced = true
 			step.Expect = &model.Expect{Match: "^verdict=" + backups.Verified + "$", Else: "the archive is suspect"}
@@ -132,7 +136,7 @@ func stepsBeforeRestore(c model.Cluster, dest destination) []model.Step {
 	return steps
 }
 
-// ExportsFirst reports whether the plan of a restore has the export.
+// ExportsFirst reports whether the plan of a restore contains the export.
 func ExportsFirst(p model.Plan) bool { return slices.ContainsFunc(p.Steps, NamesArchiveBeforeRestore) }
 
 // NamesArchiveBeforeRestore reports whether a step gives the archive its name. After that step, the archive is complete.
@@ -144,18 +148,18 @@ func AlignBeforeRestore(shown, later model.Plan) model.Plan {
 }
 
 // resultsBeforeRestore returns the results of the export's steps, under the keys that they have in a plain export.
-func resultsBeforeRestore(rs model.Results) (own model.Results) {
+func resultsBeforeRestore(rs model.Results) (exportResults model.Results) {
 	for _, result := range rs {
 		key, hasSuffix := strings.CutSuffix(result.Key, keySuffix)
 		if hasSuffix || key == model.StepExport.Key {
 			result.Key = key
-			own = append(own, result)
+			exportResults = append(exportResults, result)
 		}
 	}
-	return own
+	return exportResults
 }
 
-// HasBegunBeforeRestore reports whether a restore has reached its export.
+// HasBegunBeforeRestore reports whether a restore got as far as its export.
 func HasBegunBeforeRestore(rs model.Results) bool { return len(resultsBeforeRestore(rs)) > 0 }
 
 // FixBeforeRestore returns the fix for a failed export. It is empty if alsbot knows none.
@@ -163,39 +167,39 @@ func FixBeforeRestore(rs model.Results) model.Advice {
 	return exportAdvice(backups.Archive{}, resultsBeforeRestore(rs)).Specific()
 }
 
-// FiguresBeforeRestore is the ComputeFigures of a restore.
+// FiguresBeforeRestore is the ComputeFigures of a restore. It returns the numbers for the step that gives the archive its name.
 func FiguresBeforeRestore(_ model.Request, c model.Cluster, rs model.Results) []int64 {
 	c.History = model.History{}
 	return exportFigures(wholeExport, c, resultsBeforeRestore(rs))
 }
 
-// ArchiveBeforeRestore returns the archive that a restore has exported. Its Path is empty if the export has left none. why is a clause
+// ArchiveBeforeRestore returns the archive that a restore exported. Its Path is empty if the export left no archive. why is a clause
 // that says what went wrong, and is empty for a verified archive.
-func ArchiveBeforeRestore(c model.Cluster, rs model.Results) (a backups.Archive, why string) {
+func ArchiveBeforeRestore(c model.Cluster, rs model.Results) (archive backups.Archive, why string) {
 	c.History = model.History{}
 	rs = resultsBeforeRestore(rs)
 	keep, _ := rs.Of(stepKeep, "")
-	named := model.KeyValues(keep.Output)
+	keepOutput := model.KeyValues(keep.Output)
 
-	// The worker fails the step that keeps a suspect archive, although its command has worked.
-	if named["path"] != "" {
+	// The worker fails the step that keeps a suspect archive, although its command worked. Append the result without that failure.
+	if keepOutput["path"] != "" {
 		keep.Trouble = ""
 		rs = append(rs, keep)
 	}
 
-	a, found := newArchive(wholeExport, c, rs)
-	if a.Verdict == backups.Failed {
-		return backups.Archive{}, found.Misses[0].Found.Value
+	archive, assessment := newArchive(wholeExport, c, rs)
+	if archive.Verdict == backups.Failed {
+		return backups.Archive{}, assessment.Misses[0].Found.Value
 	}
-	if named["path"] == "" {
+	if keepOutput["path"] == "" {
 		return backups.Archive{}, cmp.Or(prose.Uncapitalized(keep.Trouble), "the archive didn't get its name")
 	}
 
-	a.Path = named["path"]
-	a.Operation = wholeExport.Operation
-	a.Contents = backups.BeforeRestore
-	if a.Verdict == backups.Suspect {
-		return a, "the archive is suspect: " + found.Missing()
+	archive.Path = keepOutput["path"]
+	archive.Operation = wholeExport.Operation
+	archive.Contents = backups.BeforeRestore
+	if archive.Verdict == backups.Suspect {
+		return archive, "the archive is suspect: " + assessment.Missing()
 	}
-	return a, ""
+	return archive, ""
 }

@@ -18,9 +18,8 @@ import (
 	"alsbot/internal/planning/probe"
 )
 
-// In an export, kato writes the archive into a private directory beside the target,
-// the node reads it back, alsbot judges the reading, and only then the
-// archive gets the target's name.
+// In an export, kato writes the archive into a private directory beside the target. The node reads the archive back, and alsbot judges
+// the result. Only then does the archive get the target's name.
 
 var (
 	probeTargetAfter = model.StepID{Key: "target-after", Label: "look at the target again"}
@@ -91,6 +90,7 @@ func exportOp(name, summary string, flags []model.Flag) model.Operation {
 	}
 }
 
+// exportChecks returns the probes that planExport needs.
 func exportChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := exportAllowed(r, c); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func exportChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 }
 
 // exportNeeds returns an export's preconditions, on its node and on the core. To export a cluster, kato connects by SSH from both to
-// the other nodes. Which of them it needs depends on the contents, so that check only warns.
+// the other nodes. Which nodes kato needs depends on the contents, so the check of those connections only warns.
 func exportNeeds(r model.Request, c model.Cluster) []precheck.Need {
 	var needs []precheck.Need
 	if !r.Has(model.FlagNode) {
@@ -131,6 +131,7 @@ func exportNeeds(r model.Request, c model.Cluster) []precheck.Need {
 	return needs
 }
 
+// exportAllowed returns an error if the cluster doesn't support one of the request's flags, or doesn't have the requested node.
 func exportAllowed(r model.Request, c model.Cluster) error {
 	if err := c.RequireFlags(r, archives.ContentFlags()); err != nil {
 		return err
@@ -138,6 +139,7 @@ func exportAllowed(r model.Request, c model.Cluster) error {
 	return c.RequireNode(r.Flag(model.FlagNode))
 }
 
+// planExport plans an export from the results of exportChecks. If a finding stops the export, the plan has no steps.
 func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	c.History = comparableHistory(r, c)
@@ -151,41 +153,41 @@ func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	}
 
 	precheck.Apply(&p, c, exportNeeds(r, c), rs)
-	probe, ok := rs.Of(archives.TargetID, "")
+	target, ok := rs.Of(archives.TargetID, "")
 	if !ok {
 		p.Findings.Stop("alsbot didn't check the target's directory", model.Advise("Try again."))
 		return p, nil
 	}
 
-	seen := model.KeyValues(probe.Output)
-	if f, bad := (archives.TargetArg{Value: cmp.Or(r.Arg(0), c.BackupDir), Word: "FILE"}).Finding(probe, seen, base); bad {
-		p.Findings.Add(f)
+	seen := model.KeyValues(target.Output)
+	targetArg := archives.TargetArg{Value: cmp.Or(r.Arg(0), c.BackupDir), Word: "FILE"}
+	if finding, isUnusable := targetArg.Finding(target, seen, base); isUnusable {
+		p.Findings.Add(finding)
 		return p, nil
 	}
 
 	if r.Arg(0) == "" && seen["target"] == "file" {
-		// Another export began in the same second. An archive may replace another
-		// one only if a person named the file.
+		// Another export began in the same second. An archive may replace another one only if a person named the file.
 		const withRunID = true
 		base = archiveName(c, withRunID)
 		seen["target"] = "absent"
 	}
 
 	dest := destinationOf(c, c.StepNode(archives.ExportNode(r, c)), base, temp, seen)
-	if of := foreignBackupAt(r, c, dest.node, dest.target, dest.mount); of != "" && seen["target"] == "file" {
-		p.Findings.Stop(dest.target+" is the backup of "+of, model.Advise("Name another FILE."))
+	if origin := foreignBackupAt(r, c, dest.node, dest.target, dest.mount); origin != "" && seen["target"] == "file" {
+		p.Findings.Stop(dest.target+" is the backup of "+origin, model.Advise("Name another FILE."))
 		return p, nil
 	}
 
 	p.Findings = append(p.Findings, spaceFindings(c, seen, archives.ExportNode(r, c))...)
 	p.Findings = append(p.Findings, archives.MountFindings(c, dest.node, dest.dir, dest.mount)...)
-	if _, full := p.Stopped(); full {
+	if _, isStopped := p.Stopped(); isStopped {
 		return p, nil
 	}
 
 	p.Facts = []model.Fact{
 		{Key: "node", Name: "node", Value: model.NodeName(archives.ExportNode(r, c))},
-		{Key: "archive", Name: "archive", Value: dest.target + dest.replaces(seen)},
+		{Key: "archive", Name: "archive", Value: dest.target + dest.replacementNote(seen)},
 		{Key: "mount", Name: "filesystem", Value: dest.mount.String()},
 	}
 	if flags := archives.ExportFlags(r); len(flags) > 0 {
@@ -199,56 +201,65 @@ func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 		return p, nil
 	}
 
-	want := desiredExport(dest.node, dest.target)
-	judge.SetDesiredState(&p, c, rs, "", append([]state.Desired{want}, judge.DesiredModes(p)...)...)
-	p.Before[want.Subject] = fileFact(seen)
-	if other := archives.OtherMount(c, dest.node, dest.dir, dest.mount); other != "" {
-		p.Notes = append(p.Notes, other)
+	desired := desiredExport(dest.node, dest.target)
+	allDesired := append([]state.Desired{desired}, judge.DesiredModes(p)...)
+	judge.SetDesiredState(&p, c, rs, "", allDesired...)
+	p.Before[desired.Subject] = fileFact(seen)
+
+	p.Notes = append(p.Notes, exportPlanNotes(r, c, p, dest)...)
+	return p, nil
+}
+
+// exportPlanNotes returns the notes that people see below the plan of an export.
+func exportPlanNotes(r model.Request, c model.Cluster, p model.Plan, dest destination) (notes []string) {
+	if mountNote := archives.OtherMount(c, dest.node, dest.dir, dest.mount); mountNote != "" {
+		notes = append(notes, mountNote)
 	}
 
-	p.Notes = append(p.Notes, p.DurationNote(c)...)
-	p.Notes = append(p.Notes,
+	notes = append(notes, p.DurationNote(c)...)
+	notes = append(notes,
 		"The export doesn't include external databases, DEAs, or database settings that applications got when they were built.")
 	if !r.Has("maintenance") {
-		p.Notes = append(p.Notes, "Applications keep writing during the export; --maintenance at least stops deployments.")
+		notes = append(notes, "Applications keep writing during the export; --maintenance at least stops deployments.")
 	}
-
-	return p, nil
+	return notes
 }
 
 // destination says where an export goes.
 type destination struct {
 	node, dir, temp string // temp is the private directory in dir
-	target, suspect string
-	was             string // the size of the file at the target, or absent
-	aside           string // the name that this file gets; "" if the archive replaces it
+	target, suspect string // the path of a verified archive, and that of a suspect one
+	existingSize    string // the size of the file that is at the target now, or "absent"
+	aside           string // the path to which the existing file is moved; "" if the archive replaces that file
 	// mount is the filesystem that holds dir.
 	mount backups.Mount
 }
 
-// destinationOf returns the destination of an export, from what the probe of its target has seen.
+// destinationOf returns the destination of an export. seen is the output of the probe of its target.
 func destinationOf(c model.Cluster, node, base, temp string, seen map[string]string) destination {
 	dest := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base),
-		was: cmp.Or(seen["size"], "absent"), mount: archives.ReadMount(seen)}
+		existingSize: cmp.Or(seen["size"], "absent"), mount: archives.ReadMount(seen)}
 	name := strings.TrimSuffix(dest.target, ".tgz")
 
 	// Keep an earlier suspect archive: people may not have examined it yet.
 	if seen["suspect"] == "present" {
 		name += "-" + c.Run
 	}
-
 	dest.suspect = name + ".suspect.tgz"
-	there, known := archiveAt(c, node, dest.target, seen["size"], dest.mount)
+
 	// Only a scheduled export replaces a file, and only an earlier scheduled archive that isn't held.
-	if seen["target"] == "file" && (!known || !c.Scheduled || !there.Scheduled || there.Held) {
+	existing, isRecorded := archiveAt(c, node, dest.target, seen["size"], dest.mount)
+	isReplaceable := isRecorded && existing.Scheduled && !existing.Held
+	mayReplace := c.Scheduled && isReplaceable
+	if seen["target"] == "file" && !mayReplace {
 		dest.aside = AsideName(dest.target, c.Run)
 	}
 
 	return dest
 }
 
-// replaces says what becomes of the file that is at the target.
-func (dest destination) replaces(seen map[string]string) string {
+// replacementNote returns a clause that says what happens to the file that is at the target now, or "" if there is no such file.
+func (dest destination) replacementNote(seen map[string]string) string {
 	switch {
 	case dest.aside != "":
 		return "; the file that is there is kept as " + path.Base(dest.aside)
@@ -263,17 +274,16 @@ func (dest destination) replaces(seen map[string]string) string {
 func exportSteps(r model.Request, c model.Cluster, dest destination) []model.Step {
 	private := path.Join(dest.dir, dest.temp)
 	archive := path.Join(private, "archive.tgz")
-	prepare := archives.PrepareScript.Command(dest.dir, dest.temp,
-		archives.MountLines(dest.mount))
+	prepare := archives.PrepareScript.Command(dest.dir, dest.temp, archives.MountLines(dest.mount))
 	return []model.Step{
 		model.StepPrepare.Step(dest.node, prepare).WithLimit(model.ProbeLimit),
 		model.StepExport.Step(dest.node, append(exportArgv(r, c), archive)).Tolerated(),
 		{Key: stepSettle.Key, Name: stepSettle.Label, Node: dest.node,
 			Argv:    exportSettle.Command(archive),
 			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
-		// With Weigh, this step's figures are computed from the reading, and tell the script which name the archive gets.
+		// Weigh makes exportFigures compute this step's figures from the earlier results. They select the name that the archive gets.
 		{Key: stepKeep.Key, Name: stepKeep.Label, Node: dest.node,
-			Argv: exportKeep.Command(archive, dest.target, dest.suspect, dest.was, dest.aside), Weigh: true,
+			Argv: exportKeep.Command(archive, dest.target, dest.suspect, dest.existingSize, dest.aside), Weigh: true,
 			Limit: model.ReadLimit},
 		model.StepClean.Step(dest.node, archives.CleanScript.Command(private)).AsCleanup().WithLimit(model.ProbeLimit),
 	}

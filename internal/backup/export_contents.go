@@ -21,110 +21,154 @@ import (
 
 // katoWarning quotes the line of kato's output that makes a readable archive suspect. It returns "" if there is none.
 func katoWarning(r model.Result) string {
-	if said := kato.WhyExportIsSuspect(r.Output, r.Exit); said != "" {
-		return fmt.Sprintf("%s (status %d)", said, r.Exit)
+	if warning := kato.WhyExportIsSuspect(r.Output, r.Exit); warning != "" {
+		return fmt.Sprintf("%s (status %d)", warning, r.Exit)
 	}
 	return ""
 }
 
-// readMembers returns the first two components of the paths in the archive. The node lists them only if there are not too many.
+// readMembers returns the first two components of the paths in the archive, sorted. It returns nil if the node found too many to list.
 func readMembers(seen map[string]string) (members []string) {
 	// The node prints members=many if there are too many, and otherwise the keys m1, m2 and so on.
-	for i := 1; seen["members"] == ""; i++ {
-		m, ok := seen["m"+strconv.Itoa(i)]
+	if seen["members"] != "" {
+		return nil
+	}
+
+	for i := 1; ; i++ {
+		member, ok := seen["m"+strconv.Itoa(i)]
 		if !ok {
 			break
 		}
-		members = append(members, volatileNamePart.ReplaceAllString(printed.Printable(m, 120), "*"))
+		members = append(members, volatileNamePart.ReplaceAllString(printed.Printable(member, 120), "*"))
 	}
+
 	slices.Sort(members)
 	return slices.Compact(members)
 }
 
-// readServices returns the services whose data an archive has, as far as the names in it tell; nil if the node hasn't looked.
+// readServices returns the services whose data an archive contains, judged by the file names in it. The result is nil only if the node
+// didn't inspect the names.
 func readServices(seen map[string]string) []string {
-	held, listed := seen["holds"]
-	if !listed {
+	names, isListed := seen["holds"]
+	if !isListed {
 		return nil
 	}
-	return slices.DeleteFunc(strings.Fields(held), func(s string) bool { return !slices.Contains(archives.Services, s) })
+
+	services := []string{}
+	for name := range strings.FieldsSeq(names) {
+		if slices.Contains(archives.Services, name) {
+			services = append(services, name)
+		}
+	}
+	return services
 }
 
 // volatileNamePart matches what differs from one export to the next although the
 // contents are the same: times, numbers and IDs in names.
 var volatileNamePart = regexp.MustCompile(`[0-9a-fA-F-]*[0-9][0-9a-fA-F-]{6,}`)
 
-// missingParts returns the parts that an archive lacks although all recent archives of the same node and kato version have them.
-func missingParts(c model.Cluster, a backups.Archive) (parts []string) {
-	first := true
+// missingParts returns the parts that an archive lacks although all recent archives of the same node and kato version contain them.
+func missingParts(c model.Cluster, archive backups.Archive) (parts []string) {
+	isFirst := true
 	for _, old := range c.History.Earlier {
-		usable := old.Verdict == backups.Verified && old.Members != nil && old.Node == a.Node
-		sameVersion := c.Version == "" || old.Version == c.Version
-		switch {
-		case !usable || !sameVersion:
-		case first:
-			parts = partsNotIn(c, a, old.Members)
-			first = false
-		default:
-			parts = slices.DeleteFunc(parts, func(m string) bool { return !slices.Contains(old.Members, m) })
+		isSameVersion := c.Version == "" || old.Version == c.Version
+		if !isReferenceFor(old, archive.Node) || !isSameVersion {
+			continue
 		}
+
+		if isFirst {
+			parts = partsNotIn(c, archive, old.Members)
+			isFirst = false
+			continue
+		}
+		// A part that this earlier archive lacked too isn't expected.
+		parts = slices.DeleteFunc(parts, func(part string) bool { return !slices.Contains(old.Members, part) })
 	}
 
 	return parts
 }
 
-// partsNotIn returns the parts of other archives that an archive doesn't have. The data of a service whose role no node has
-// any more isn't missed. The node also lists the data in a key, which counts only if there is such a key.
-func partsNotIn(c model.Cluster, a backups.Archive, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(others), func(m string) bool {
-		key, data := strings.CutPrefix(m, "data in ")
-		return a.Members == nil || slices.Contains(a.Members, m) || data && !slices.Contains(a.Members, key) || withoutRole(c, m)
-	})
+// isReferenceFor reports whether the parts of a node's new export can be compared with those of an earlier archive.
+func isReferenceFor(earlier backups.Archive, node string) bool {
+	return earlier.Verdict == backups.Verified && earlier.Members != nil && earlier.Node == node
 }
 
-// withoutRole reports whether a part is the data of a service whose role no node of the cluster has. A node whose roles
-// couldn't be read may have it.
-func withoutRole(c model.Cluster, part string) bool {
-	name, _, _ := strings.Cut(path.Base(part), ".")
-	unread := slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return len(n.Roles) == 0 })
-	return len(c.Nodes) > 0 && !unread && slices.Contains(archives.Services, name) && len(c.NodesWith(name)) == 0
+// partsNotIn returns those of the expected parts that an archive lacks. It returns none if the archive's members are unknown.
+// The data of a service doesn't count as lacking if no node has the service's role any more.
+func partsNotIn(c model.Cluster, archive backups.Archive, expected []string) (lacking []string) {
+	if archive.Members == nil {
+		return nil
+	}
+
+	for _, part := range expected {
+		if slices.Contains(archive.Members, part) || isDataOfAbsentRole(c, part) {
+			continue
+		}
+
+		// For a key file that isn't empty, the node also lists "data in FILE". If the file itself is missing, it is reported only once.
+		keyFile, isKeyData := strings.CutPrefix(part, "data in ")
+		if isKeyData && !slices.Contains(archive.Members, keyFile) {
+			continue
+		}
+		lacking = append(lacking, part)
+	}
+
+	return lacking
 }
 
-// noteExport gives a new archive its notes, and the gaps that somebody has accepted for its series.
-func noteExport(a *backups.Archive, r model.Request, c model.Cluster, rs model.Results) {
-	for _, part := range a.Lacks {
-		a.Notes.Add(source.NoPart, part)
+// isDataOfAbsentRole reports whether a part of an archive is the data of a service whose role no node of the cluster has.
+// It reports false if the roles of a node couldn't be read, because that node may have the role.
+func isDataOfAbsentRole(c model.Cluster, part string) bool {
+	hasUnknownRoles := func(node kato.Node) bool { return len(node.Roles) == 0 }
+	if len(c.Nodes) == 0 || slices.ContainsFunc(c.Nodes, hasUnknownRoles) {
+		return false
+	}
+
+	service, _, _ := strings.Cut(path.Base(part), ".")
+	return slices.Contains(archives.Services, service) && len(c.NodesWith(service)) == 0
+}
+
+// noteExport gives a new archive its notes, and the gaps that somebody accepted for its series.
+func noteExport(archive *backups.Archive, r model.Request, c model.Cluster, rs model.Results) {
+	for _, part := range archive.Lacks {
+		archive.Notes.Add(source.NoPart, part)
 	}
 	for _, node := range otherFilesystemNodes(r, c) {
-		a.Notes.Add(source.OtherNode, node)
+		archive.Notes.Add(source.OtherNode, node)
 	}
 	if mode := openMode(rs); mode != "" {
-		a.Notes.Add(source.Readable, mode)
+		archive.Notes.Add(source.Readable, mode)
 	}
-	if a.Mount != nil && a.Mount.InMemory() && len(c.CopyTo) == 0 {
-		a.Notes.Add(source.InMemory, a.Mount.Point)
+	isInMemory := archive.Mount != nil && archive.Mount.InMemory()
+	if isInMemory && len(c.CopyTo) == 0 {
+		archive.Notes.Add(source.InMemory, archive.Mount.Point)
 	}
 
-	if i := slices.IndexFunc(c.History.Earlier, func(old backups.Archive) bool { return old.Verdict == backups.Verified }); i >= 0 {
-		a.AcceptedGaps = c.History.Earlier[i].AcceptedGaps
+	// The accepted gaps are inherited from the newest verified archive.
+	for _, old := range c.History.Earlier {
+		if old.Verdict == backups.Verified {
+			archive.AcceptedGaps = old.AcceptedGaps
+			break
+		}
 	}
-	a.Notes = a.Notes.MarkIntended(a.AcceptedGaps, func(string) bool { return false })
+	archive.Notes = archive.Notes.MarkIntended(archive.AcceptedGaps, func(string) bool { return false })
 }
 
-// openMode returns the archive's mode if it lets other users in, which happens on a filesystem that ignores file modes.
+// openMode returns the archive's mode if other users have access, which happens on a filesystem that ignores file modes. Otherwise it
+// returns "".
 func openMode(rs model.Results) string {
 	for _, id := range []model.StepID{model.StepPrepare, stepSettle} {
-		r, _ := rs.Of(id, "")
-		// The mode looks like -rw-------, whose last six characters are the rights of the group and of others.
-		if mode := model.KeyValues(r.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {
+		result, _ := rs.Of(id, "")
+		// In a mode such as -rw-------, the last six characters are the rights of the group and of others.
+		if mode := model.KeyValues(result.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {
 			return mode
 		}
 	}
 	return ""
 }
 
-// whyFirstExportIsSuspect names the services of which a first archive seems to have no data, or returns "". That is only a guess by the
-// names in the archive, and a service that nobody uses has no data.
+// whyFirstExportIsSuspect returns a sentence that names the services of which a first archive seems to contain no data, or "".
+// This is only a guess from the file names in the archive: a service that nobody uses has no data.
 func whyFirstExportIsSuspect(r model.Request, c model.Cluster, a backups.Archive) string {
 	lacks := servicesWithoutData(r, c, a.Services)
 	if len(lacks) == 0 || len(comparableHistory(r, c).Sizes) > 0 {
@@ -133,43 +177,62 @@ func whyFirstExportIsSuspect(r model.Request, c model.Cluster, a backups.Archive
 	return "It seems to hold no data of " + prose.List(lacks) + ", although the cluster has such roles."
 }
 
-// lastVerifiedOn returns the last verified archive of a node whose parts are known.
-func lastVerifiedOn(h model.History, node string) (last backups.Archive) {
-	i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool {
-		return a.Verdict == backups.Verified && a.Members != nil && a.Node == node
-	})
-	if i >= 0 {
-		last = h.Earlier[i]
+// lastVerifiedOn returns the last verified archive of a node whose parts are known, or the zero Archive if there is none.
+func lastVerifiedOn(history model.History, node string) backups.Archive {
+	for _, archive := range history.Earlier {
+		if isReferenceFor(archive, node) {
+			return archive
+		}
 	}
-	return last
+	return backups.Archive{}
 }
 
-// lackingParts returns the parts that the last archive lacked, and those that it had if another version of kato made it.
-func lackingParts(c model.Cluster, a backups.Archive) []string {
-	last := lastVerifiedOn(c.History, a.Node)
-	lacks := partsNotIn(c, a, last.Lacks)
-	if c.Version != "" && last.Version != "" && last.Version != c.Version {
-		lacks = append(lacks, partsNotIn(c, a, last.Members)...)
+// lackingParts returns the value of a new archive's Lacks: the parts that the last verified archive lacked and that are still missing.
+// If another version of kato made the last archive, the result also has the parts that disappeared with the new version.
+func lackingParts(c model.Cluster, archive backups.Archive) []string {
+	last := lastVerifiedOn(c.History, archive.Node)
+	lacks := partsNotIn(c, archive, last.Lacks)
+
+	areVersionsKnown := c.Version != "" && last.Version != ""
+	if areVersionsKnown && last.Version != c.Version {
+		lacks = append(lacks, partsNotIn(c, archive, last.Members)...)
 	}
 	return lacks
 }
 
-// servicesWithoutData returns the services that an export covers and whose data the archive doesn't have, as far as the names in it
-// tell. memcached keeps none.
-func servicesWithoutData(r model.Request, c model.Cluster, holds []string) []string {
-	return slices.DeleteFunc(slices.Clone(archives.Services), func(s string) bool {
-		onNode := func(n kato.Node) bool { return r.Operation == "export cluster" || n.IP == archives.ExportNode(r, c) }
-		return holds == nil || s == "memcached" || slices.Contains(holds, s) || !archives.Covers(r, s) ||
-			!slices.ContainsFunc(c.NodesWith(s), onNode)
-	})
+// servicesWithoutData returns the services that an export covers, but whose data its archive doesn't contain.
+// archived lists the services whose data the archive contains. If it is nil, the contents are unknown, and the result is empty.
+func servicesWithoutData(r model.Request, c model.Cluster, archived []string) (services []string) {
+	if archived == nil {
+		return nil
+	}
+
+	isExported := func(node kato.Node) bool {
+		return r.Operation == "export cluster" || node.IP == archives.ExportNode(r, c)
+	}
+	for _, service := range archives.Services {
+		// memcached stores no data.
+		if service == "memcached" || slices.Contains(archived, service) {
+			continue
+		}
+		if archives.Covers(r, service) && slices.ContainsFunc(c.NodesWith(service), isExported) {
+			services = append(services, service)
+		}
+	}
+
+	return services
 }
 
-// otherFilesystemNodes returns the other nodes with the filesystem service. kato reads its files with a local shell, so those of one
-// node only.
+// otherFilesystemNodes returns the nodes with the filesystem service whose files an export of the cluster misses. kato reads those
+// files with a local shell, so it gets only the files of the node on which it runs.
 func otherFilesystemNodes(r model.Request, c model.Cluster) (nodes []string) {
-	for _, n := range c.NodesWith("filesystem") {
-		if r.Operation == "export cluster" && archives.Covers(r, "filesystem") && n.IP != archives.ExportNode(r, c) {
-			nodes = append(nodes, n.IP)
+	if r.Operation != "export cluster" || !archives.Covers(r, "filesystem") {
+		return nil
+	}
+
+	for _, node := range c.NodesWith("filesystem") {
+		if node.IP != archives.ExportNode(r, c) {
+			nodes = append(nodes, node.IP)
 		}
 	}
 	return nodes

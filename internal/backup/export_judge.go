@@ -21,8 +21,8 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// An export must produce an archive that its node has read to the end and that nothing casts doubt on. The archive's
-// properties are judged as a state of their own. An unmet want marked Doubt makes it suspect; any other makes it failed.
+// An export must produce an archive that its node read to the end and that isn't suspect. The archive's properties are judged as a
+// state of their own. An unmet desired state with MissIsUnconfirmed makes the archive suspect; any other makes it failed.
 
 const (
 	factFailure = "failure"
@@ -35,43 +35,52 @@ const (
 	factTaken   = "FILE"
 )
 
-// desiredExport wants the file at a path on a node to be a verified archive.
+// desiredExport returns the desired state of an export: the file at a path on a node is a verified archive.
 func desiredExport(node, file string) state.Desired {
 	return state.Desired{Subject: state.Subject{Kind: judge.SubjectFile, Name: file, Node: node}, Value: backups.Verified}
 }
 
-// newArchive returns the archive that an export has made, as far as its steps have come, and what is wrong with it.
-func newArchive(r model.Request, c model.Cluster, rs model.Results) (a backups.Archive, found state.Verdict) {
+// newArchive returns the archive that an export made, as far as its steps ran. The Misses of assessment say what is wrong with it.
+func newArchive(r model.Request, c model.Cluster, rs model.Results) (archive backups.Archive, assessment state.Verdict) {
 	settle, _ := rs.Of(stepSettle, "")
 	seen := model.KeyValues(settle.Output)
-	a = backups.Archive{Node: settle.Node, Size: prose.ParseBytes(seen["size"]), SHA256: seen["sha256"], Version: c.Version,
-		Files: printed.QuotedName(seen["files"], 20), Members: readMembers(seen), Services: readServices(seen)}
+	archive = backups.Archive{
+		Node:     settle.Node,
+		Size:     prose.ParseBytes(seen["size"]),
+		SHA256:   seen["sha256"],
+		Version:  c.Version,
+		Files:    printed.QuotedName(seen["files"], 20),
+		Members:  readMembers(seen),
+		Services: readServices(seen),
+	}
+
 	prepare, _ := rs.Of(model.StepPrepare, "")
 	if mount := archives.ReadMount(model.KeyValues(prepare.Output)); mount != (backups.Mount{}) {
-		a.Mount = &mount
+		archive.Mount = &mount
 	}
 
 	c.History = comparableHistory(r, c)
-	now, desired := archiveState(c, a, seen, rs)
-	// The archive has no earlier state. A failed step is one of its facts, so Judge is not told of it separately.
-	found = state.Judge(nil, now, desired, false)
+	actual, desired := archiveState(c, archive, seen, rs)
+	// The archive has no earlier state. A failed step is one of the archive's facts, so Judge needs no separate report of it.
+	const stepFailed = false
+	assessment = state.Judge(nil, actual, desired, stepFailed)
 
-	switch found.Outcome() {
+	switch assessment.Outcome() {
 	case state.Succeeded:
-		a.Verdict = backups.Verified
+		archive.Verdict = backups.Verified
 	case state.Unconfirmed:
-		a.Verdict = backups.Suspect
+		archive.Verdict = backups.Suspect
 	case state.Failed:
-		a.Verdict = backups.Failed
+		archive.Verdict = backups.Failed
 	}
 
-	a.OnlySmall = len(found.Misses) == 1 && found.Misses[0].Desired.Subject.Kind == factSize
-	if a.Verdict == backups.Verified || a.OnlySmall {
-		a.Lacks = lackingParts(c, a)
-		noteExport(&a, r, c, rs)
+	archive.OnlySmall = len(assessment.Misses) == 1 && assessment.Misses[0].Desired.Subject.Kind == factSize
+	if archive.Verdict == backups.Verified || archive.OnlySmall {
+		archive.Lacks = lackingParts(c, archive)
+		noteExport(&archive, r, c, rs)
 	}
 
-	return a, found
+	return archive, assessment
 }
 
 // exportAdvice says what to do after an export that made no archive.
@@ -83,125 +92,141 @@ func exportAdvice(a backups.Archive, rs model.Results) model.Advice {
 	return exportFailure(a, rs).Fix.Or(model.ReadOutput)
 }
 
-// archiveState returns what is known of an archive, and what is wanted of one that counts as a backup.
-func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs model.Results) (now state.State, desired []state.Desired) {
-	export, _ := rs.Of(model.StepExport, "")
-	keep, _ := rs.Of(stepKeep, "")
-	now = state.State{
-		{Kind: factFiles}: {Value: a.Files},
-		{Kind: factSize}:  {Value: fmt.Sprintf("%d bytes", a.Size)},
+// archiveState returns the actual state of an archive, and the desired state of an archive that counts as a backup.
+// seen is the output of the step that read the archive back.
+func archiveState(c model.Cluster, archive backups.Archive, seen map[string]string, rs model.Results) (state.State, []state.Desired) {
+	actual := state.State{
+		{Kind: factFiles}: {Value: archive.Files},
+		{Kind: factSize}:  {Value: byteCount(archive.Size)},
 	}
-	if a.Files == "unknown" {
-		now[state.Subject{Kind: factFiles}] = state.Fact{Unread: "it unpacks to more than 200 times its size, so the node stopped reading it"}
+	if archive.Files == "unknown" {
+		actual[state.Subject{Kind: factFiles}] = state.Fact{
+			Unread: "it unpacks to more than 200 times its size, so the node stopped reading it",
+		}
 	}
 
-	desired = []state.Desired{
+	desired := []state.Desired{
 		{Subject: state.Subject{Kind: factFiles}, Relation: state.AtLeast, Value: "1", MissIsUnconfirmed: true},
-		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", archives.MinSize(c)), MissIsUnconfirmed: true},
+		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: byteCount(archives.MinSize(c)), MissIsUnconfirmed: true},
 	}
+
+	export, _ := rs.Of(model.StepExport, "")
 	report := katoWarning(export)
 	if report == "" && export.Cut {
 		report = "longer than the 1 MiB that alsbot reads"
 	}
 
+	keep, _ := rs.Of(stepKeep, "")
 	taken := ""
 	if model.KeyValues(keep.Output)["taken"] != "" {
 		taken = "another file has come there since the plan"
 	}
 
-	for _, wrong := range []struct {
-		kind, value string
-		whySuspect  bool
+	// The text of each defect is empty for a good archive.
+	defects := []struct {
+		kind, text  string
+		onlySuspect bool // The defect makes the archive suspect instead of failed.
 	}{
-		{factFailure, exportFailure(a, rs).Text, false},
-		{factReport, report, true},
-		{factEmpty, printed.QuotedName(seen["hollow"], 120), true},
-		{factCopy, duplicateOf(c.History, a.SHA256), true},
-		{factLacking, prose.List(printed.QuotedNames(missingParts(c, a))), true},
-		{factTaken, taken, true},
-	} {
-		now[state.Subject{Kind: wrong.kind}] = state.Fact{Value: prose.TextOrNone(wrong.value)}
-		desired = append(desired, judge.DesiredNone(wrong.kind, wrong.whySuspect))
+		{kind: factFailure, text: exportFailure(archive, rs).Text},
+		{kind: factReport, text: report, onlySuspect: true},
+		{kind: factEmpty, text: printed.QuotedName(seen["hollow"], 120), onlySuspect: true},
+		{kind: factCopy, text: duplicateOf(c.History, archive.SHA256), onlySuspect: true},
+		{kind: factLacking, text: prose.List(printed.QuotedNames(missingParts(c, archive))), onlySuspect: true},
+		{kind: factTaken, text: taken, onlySuspect: true},
+	}
+	for _, defect := range defects {
+		actual[state.Subject{Kind: defect.kind}] = state.Fact{Value: prose.TextOrNone(defect.text)}
+		desired = append(desired, judge.DesiredNone(defect.kind, defect.onlySuspect))
 	}
 
-	return now, desired
+	return actual, desired
 }
 
-// exportFailure says why the export produced no usable archive, or returns the zero Finding. If kato names the part that failed,
-// that is no failure here: the rest may be worth keeping.
-func exportFailure(a backups.Archive, rs model.Results) model.Finding {
-	said := ""
+// exportFailure says why the export produced no usable archive, or returns the zero Finding. If kato fails and names the part that
+// failed, the export doesn't count as failed here: the rest of the archive may be worth keeping.
+func exportFailure(archive backups.Archive, rs model.Results) model.Finding {
+	warning := "" // kato's warning, which is added to the failure of a later step
 	for _, id := range []model.StepID{model.StepPrepare, model.StepExport, stepSettle, stepKeep} {
-		r, ran := rs.Of(id, "")
-		if id == model.StepExport && r.Trouble == "" {
-			said = katoWarning(r)
+		result, ran := rs.Of(id, "")
+		if id == model.StepExport && result.Trouble == "" {
+			warning = katoWarning(result)
 		}
-		if !ran || r.OK() || id == model.StepExport && said != "" {
+
+		isExplainedByKato := id == model.StepExport && warning != ""
+		if !ran || result.OK() || isExplainedByKato {
 			continue
 		}
 
-		f, _ := failure.Why(r, failure.CleanExit)
-		if why := printed.Quotation(model.KeyValues(r.Output)["why"], 300); why != "" {
-			f.Text = why
+		reason, _ := failure.Why(result, failure.CleanExit)
+		if why := printed.Quotation(model.KeyValues(result.Output)["why"], 300); why != "" {
+			reason.Text = why
 		}
-		if said != "" {
-			f.Text += "; " + factReport + ": " + said
+		if warning != "" {
+			reason.Text += "; " + factReport + ": " + warning
 		}
-
-		return f.Finding
+		return reason.Finding
 	}
 
-	if settle, _ := rs.Of(stepSettle, ""); settle.Cut || a.Size <= 0 || !model.SHA256Pattern.MatchString(a.SHA256) {
+	settle, _ := rs.Of(stepSettle, "")
+	hasSizeAndSum := archive.Size > 0 && model.SHA256Pattern.MatchString(archive.SHA256)
+	if settle.Cut || !hasSizeAndSum {
 		return model.Finding{Text: "it wasn't read back"}
 	}
 	return model.Finding{}
 }
 
-// duplicateOf names the earlier archive that has this SHA-256; "" if none has.
-func duplicateOf(h model.History, sum string) string {
-	if i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool { return a.SHA256 == sum }); i >= 0 {
-		return "the archive of run " + h.Earlier[i].Run
+// duplicateOf describes the earlier archive that has this SHA-256. It returns "" if there is none.
+func duplicateOf(history model.History, sum string) string {
+	for _, earlier := range history.Earlier {
+		if earlier.SHA256 == sum {
+			return "the archive of run " + earlier.Run
+		}
 	}
-	if slices.Contains(h.Elsewhere, sum) {
+	if slices.Contains(history.Elsewhere, sum) {
 		return "an archive of another cluster"
 	}
 	return ""
 }
 
-// keepFigures returns what stepKeep needs: the name that the archive gets (1 is the target, 2 the suspect name, 0 none), its
-// size, its stamp from before it was read, and its SHA-256 in numbers.
-func keepFigures(a backups.Archive, stamp int64) []int64 {
-	var name int64
-	switch a.Verdict {
+// keepFigures returns the numbers that the script of stepKeep needs: the name that the archive gets, its size, its stamp from before
+// it was read, and its SHA-256 as eight numbers.
+func keepFigures(archive backups.Archive, stamp int64) []int64 {
+	const (
+		noName      = 0
+		targetName  = 1
+		suspectName = 2
+	)
+	var name int64 = noName
+	switch archive.Verdict {
 	case backups.Verified:
-		name = 1
+		name = targetName
 	case backups.Suspect:
-		name = 2
+		name = suspectName
 	}
 
-	out := []int64{name, a.Size}
-	// The stamp lets the node notice a write since the reading. It is 0 if the node has printed none.
-	if stamp == 0 || a.Verdict == backups.Failed {
-		return out
+	figures := []int64{name, archive.Size}
+	// The stamp lets the node notice that the file changed after it was read. It is 0 if the node printed none.
+	if stamp == 0 || archive.Verdict == backups.Failed {
+		return figures
 	}
 
-	out = append(out, stamp)
-	for part := range slices.Chunk([]byte(a.SHA256), 8) {
-		n, _ := strconv.ParseInt(string(part), 16, 64)
-		out = append(out, n)
+	figures = append(figures, stamp)
+	for hexDigits := range slices.Chunk([]byte(archive.SHA256), 8) {
+		number, _ := strconv.ParseInt(string(hexDigits), 16, 64)
+		figures = append(figures, number)
 	}
 
-	return out
+	return figures
 }
 
 // exportFigures returns the figures of the step that names the archive: the verdict on the archive decides which name it gets.
 func exportFigures(r model.Request, c model.Cluster, rs model.Results) []int64 {
-	a, _ := newArchive(r, c, rs)
+	archive, _ := newArchive(r, c, rs)
 	settle, _ := rs.Of(stepSettle, "")
-	return keepFigures(a, prose.ParseBytes(model.KeyValues(settle.Output)["stamp"]))
+	return keepFigures(archive, prose.ParseBytes(model.KeyValues(settle.Output)["stamp"]))
 }
 
-// judgeExport adds the notes about a verified archive to the verdict on an export.
+// judgeExport returns the verdict on an export. For a verified archive, the verdict also reports its gaps and exposures.
 func judgeExport(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := judge.ByDesiredState(exportWording)(r, c, p, rs)
 	if len(v.Archives) == 0 || v.Archives[0].Verdict != backups.Verified {
@@ -213,100 +238,117 @@ func judgeExport(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		accept := model.Advise("If the gap is intended, type %s.", c.Command("backups", "accept", c.Run))
 		v.ReportGap("Incomplete backup: "+gap.String(), model.Advice{Text: gap.Advice()}.And(accept))
 	}
-	for _, n := range notes {
-		if n.Kind.IsExposure() {
-			v.AddRemark(prose.Capitalized(n.String()), model.Advice{Text: n.Advice()})
+	for _, note := range notes {
+		if note.Kind.IsExposure() {
+			v.AddRemark(prose.Capitalized(note.String()), model.Advice{Text: note.Advice()})
 		}
 	}
 	return v.WithSummary()
 }
 
-// exportWording judges the archive, and words the result of the export.
+// exportWording judges the new archive, and describes the result of the export.
 func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, _ state.State) judge.Wording {
-	a, found := newArchive(r, c, rs)
+	archive, assessment := newArchive(r, c, rs)
 	keep, _ := rs.Of(stepKeep, "")
-	probe, _ := rs.Of(probeTargetAfter, "")
-	named := model.KeyValues(keep.Output)
-	again := fileFact(model.KeyValues(probe.Output))
-	why := found.Missing()
-	file := p.Desired[0].Subject
-	_, began := rs.Of(model.StepPrepare, "")
+	keepOutput := model.KeyValues(keep.Output)
+	archive.Path = keepOutput["path"]
 
-	// Once the export has begun, this wording describes a failed step itself.
-	end := judge.Wording{DescribesFailedStep: began, Again: exportAdvice(a, rs)}
-	a.Path = named["path"]
+	recheck, _ := rs.Of(probeTargetAfter, "")
+	fileNow := fileFact(model.KeyValues(recheck.Output))
+	wasRechecked := recheck.OK() && fileNow.Value != ""
+
+	// Once the export began, this wording describes a failed step itself.
+	_, began := rs.Of(model.StepPrepare, "")
+	wording := judge.Wording{DescribesFailedStep: began, Again: exportAdvice(archive, rs)}
+
+	file := p.Desired[0].Subject
+	why := assessment.Missing() // why the archive isn't verified
 	switch {
-	case a.Verdict == backups.Failed:
-		why = found.Misses[0].Found.Value
-	case a.Path == "":
-		a.Verdict = backups.Failed
+	case archive.Verdict == backups.Failed:
+		why = assessment.Misses[0].Found.Value
+	case archive.Path == "":
+		archive.Verdict = backups.Failed
 		why = stepKeep.Label + " didn't run"
-	// The small size is the only doubt, and an approver can accept that.
-	case a.OnlySmall:
-		why, end.Again = tooSmallAdvice(c, comparableHistory(r, c), a)
-	case a.Verdict == backups.Suspect:
-		end.Again = model.Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.",
-			model.Typed("tar -tzf "+shell.Names(a.Path)), model.NodeName(a.Node), c.Command("status"))
-	case probe.OK() && again.Value != "" && again.Value != byteCount(a.Size):
-		a.Verdict = backups.Failed
+	// The archive is suspect only because of its small size, which an approver can accept.
+	case archive.OnlySmall:
+		why, wording.Again = tooSmallAdvice(c, comparableHistory(r, c), archive)
+	case archive.Verdict == backups.Suspect:
+		wording.Again = model.Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.",
+			model.Typed("tar -tzf "+shell.Names(archive.Path)), model.NodeName(archive.Node), c.Command("status"))
+	case wasRechecked && fileNow.Value != byteCount(archive.Size):
+		archive.Verdict = backups.Failed
 		why = "the archive was good, but is no longer there"
 	default:
 		why = ""
-		end.Report = exportReport(a)
-		end.Archives = displacedArchives(c, a, p.Before[file].Value, named["aside"])
-		end.Done = fmt.Sprintf("Backup %s is good: %s", c.Run, prose.Size(a.Size))
-		if a.IsIncomplete() {
-			end.Done = fmt.Sprintf("Backup %s has %s", c.Run, prose.Size(a.Size))
-		}
-		if aside := named["aside"]; aside != "" {
-			end.More = " The file that was there is now " + printed.QuotedName(aside, 400) + "." + end.More
-		}
-		if a.Mount != nil {
-			end.More += strings.TrimSuffix(" "+archives.OtherMount(c, a.Node, path.Dir(a.Path), *a.Mount), " ")
-		}
-
-		if doubt := whyFirstExportIsSuspect(r, c, a); doubt != "" {
-			end.More += " " + doubt
-			end.Next = model.Advise("Check its contents with %s.", model.Typed("tar -tzf"))
-			end.Concern = true
-		}
+		describeGoodExport(&wording, r, c, archive, keepOutput["aside"])
+		wording.Archives = displacedArchives(c, archive, p.Before[file].Value, keepOutput["aside"])
 	}
 
-	if a.Verdict == backups.Failed {
-		a = backups.Archive{Verdict: backups.Failed}
+	if archive.Verdict == backups.Failed {
+		archive = backups.Archive{Verdict: backups.Failed}
 	}
+	wording.Facts = state.State{file: {Value: exportedFileState(archive.Verdict)}}
+	wording.Touched = lastBackupAge(c)
 
-	var became string
-	switch a.Verdict {
-	case backups.Verified:
-		became = backups.Verified
-	case backups.Suspect:
-		became = "this backup is suspect"
-	case backups.Failed:
-		became = "no backup was made"
-	}
-
-	end.Facts = state.State{file: {Value: became}}
-	end.Touched = lastBackupAge(c)
 	export, exported := rs.Of(model.StepExport, "")
-	cancelled := export.CauseCode() == cause.Cancelled
-	if (began || exported) && a.Verdict != backups.Verified && !cancelled {
-		end.Cause = "Cause: " + why
+	wasTried := began || exported
+	wasCanceled := export.CauseCode() == cause.Cancelled
+	if wasTried && !wasCanceled && archive.Verdict != backups.Verified {
+		wording.Cause = "Cause: " + why
 	}
 
-	end.Archives = append([]backups.Archive{a}, end.Archives...)
-	return end
+	wording.Archives = append([]backups.Archive{archive}, wording.Archives...)
+	return wording
 }
 
-// lastBackupAge says how old the last good backup is, for the result of a failed export.
-func lastBackupAge(c model.Cluster) string {
-	if i := slices.IndexFunc(c.History.Earlier, func(a backups.Archive) bool { return a.Good() && a.Whole() }); i >= 0 {
-		return "The last good backup is " + prose.Age(c.PlannedAt(), c.History.Earlier[i].Taken()) + " old"
+// describeGoodExport sets the texts for an export whose archive is verified. aside is the path to which the export moved the file
+// that was at its target, or "" if it moved none.
+func describeGoodExport(wording *judge.Wording, r model.Request, c model.Cluster, archive backups.Archive, aside string) {
+	wording.Report = exportReport(archive)
+	wording.Done = fmt.Sprintf("Backup %s is good: %s", c.Run, prose.Size(archive.Size))
+	if archive.IsIncomplete() {
+		wording.Done = fmt.Sprintf("Backup %s has %s", c.Run, prose.Size(archive.Size))
+	}
+
+	if aside != "" {
+		wording.More = " The file that was there is now " + printed.QuotedName(aside, 400) + "." + wording.More
+	}
+	if archive.Mount != nil {
+		mountNote := archives.OtherMount(c, archive.Node, path.Dir(archive.Path), *archive.Mount)
+		wording.More += strings.TrimSuffix(" "+mountNote, " ")
+	}
+
+	if warning := whyFirstExportIsSuspect(r, c, archive); warning != "" {
+		wording.More += " " + warning
+		wording.Next = model.Advise("Check its contents with %s.", model.Typed("tar -tzf"))
+		wording.Concern = true
+	}
+}
+
+// exportedFileState returns the actual state of an export's file, given the verdict on its archive. It is compared with desiredExport.
+func exportedFileState(verdict string) string {
+	switch verdict {
+	case backups.Verified:
+		return backups.Verified
+	case backups.Suspect:
+		return "this backup is suspect"
+	case backups.Failed:
+		return "no backup was made"
 	}
 	return ""
 }
 
-// fileFact returns what a probe has found at FILE.
+// lastBackupAge says how old the last good backup is, for the result of a failed export.
+func lastBackupAge(c model.Cluster) string {
+	for _, earlier := range c.History.Earlier {
+		if earlier.Good() && earlier.Whole() {
+			return "The last good backup is " + prose.Age(c.PlannedAt(), earlier.Taken()) + " old"
+		}
+	}
+	return ""
+}
+
+// fileFact returns what a probe found at an export's target: the size of a regular file, or else the probe's word, such as "absent".
 func fileFact(seen map[string]string) state.Fact {
 	if seen["target"] != "file" {
 		return state.Fact{Value: seen["target"]}
@@ -318,31 +360,50 @@ func byteCount(n int64) string { return fmt.Sprintf("%d bytes", n) }
 
 // displacedArchives returns updates to the records of earlier archives at the new archive's path. Their file was moved aside, or had
 // already been changed or removed.
-// was describes what the plan found at the path, such as "12 bytes". aside is the new name of that file, or "" if none was moved.
-func displacedArchives(c model.Cluster, a backups.Archive, was, aside string) (news []backups.Archive) {
+// before describes what the plan found at the path, such as "12 bytes". aside is the new name of that file, or "" if none was moved.
+func displacedArchives(c model.Cluster, archive backups.Archive, before, aside string) (updates []backups.Archive) {
+	if before == "" {
+		return nil
+	}
+
 	var mount backups.Mount
-	if a.Mount != nil {
-		mount = *a.Mount
+	if archive.Mount != nil {
+		mount = *archive.Mount
 	}
 
 	for _, old := range c.History.Earlier {
-		own := c.StepNode(old.Node) == a.Node && (old.Mount == nil || *old.Mount == mount)
-		switch same := byteCount(old.Size) == was; {
-		case was == "" || old.Gone != "" || !archives.IsAt(c, old, a.Node, a.Path, mount):
-		case same && aside != "":
-			news = append(news, backups.Archive{Run: old.Run, Path: AsideName(a.Path, c.Run)})
-		case !same && own && aside != "":
-			news = append(news, backups.Archive{Run: old.Run, Seen: backups.Altered})
-		case !same && own:
-			news = append(news, backups.Archive{Run: old.Run, Seen: backups.Missing})
+		if old.Gone != "" || !archives.IsAt(c, old, archive.Node, archive.Path, mount) {
+			continue
+		}
+
+		hadRecordedSize := byteCount(old.Size) == before
+		isSameMount := old.Mount == nil || *old.Mount == mount
+		isSameDisk := c.StepNode(old.Node) == archive.Node && isSameMount
+		switch {
+		case hadRecordedSize:
+			if aside != "" {
+				updates = append(updates, backups.Archive{Run: old.Run, Path: AsideName(archive.Path, c.Run)})
+			}
+		case isSameDisk && aside != "":
+			updates = append(updates, backups.Archive{Run: old.Run, Seen: backups.Altered})
+		case isSameDisk:
+			updates = append(updates, backups.Archive{Run: old.Run, Seen: backups.Missing})
 		}
 	}
 
-	return news
+	return updates
 }
 
-// exportReport is the table of a verified archive.
+// exportReport returns the table that describes a verified archive.
 func exportReport(a backups.Archive) string {
-	return prose.Table([][]string{{"verdict", a.VerdictWord()}, {"archive", a.Path}, {"node", model.NodeName(a.Node)},
-		{"size", prose.Size(a.Size)}, {"files", a.Files}, {"sha256", a.SHA256}, {"filesystem", cmp.Or(a.Mount, new(backups.Mount)).String()}})
+	mount := cmp.Or(a.Mount, new(backups.Mount))
+	return prose.Table([][]string{
+		{"verdict", a.VerdictWord()},
+		{"archive", a.Path},
+		{"node", model.NodeName(a.Node)},
+		{"size", prose.Size(a.Size)},
+		{"files", a.Files},
+		{"sha256", a.SHA256},
+		{"filesystem", mount.String()},
+	})
 }

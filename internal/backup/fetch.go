@@ -35,6 +35,7 @@ var Fetch = model.Both(
 	fetchOperation(hostsFetchChecks, planHostsFetch, judgeHostsFetch),
 )
 
+// fetchOperation builds `backups fetch` for one kind of cluster.
 func fetchOperation(
 	checks func(model.Request, model.Cluster) ([]model.Step, error),
 	plan func(model.Request, model.Cluster, model.Results) (model.Plan, error),
@@ -62,6 +63,7 @@ func fetchOperation(
 	}
 }
 
+// fetchChecks returns the probe that checks whether the requested archive is still on its node.
 func fetchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	a, err := fetchable(r, c)
 	if err != nil {
@@ -70,37 +72,42 @@ func fetchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return archives.Probes(c, archives.ListID, []backups.Archive{a}), nil
 }
 
-// fetchable returns the archive that the request names. It refuses if the config has no place for copies.
+// fetchable returns the archive that the request names. It refuses if the config has no location for copies.
 func fetchable(r model.Request, c model.Cluster) (backups.Archive, error) {
-	a, err := archives.OnNode(c, r.Arg(0))
-	if err == nil && len(c.CopyTo) == 0 {
-		err = model.Refuse(
+	archive, err := archives.OnNode(c, r.Arg(0))
+	if err != nil {
+		return archive, err
+	}
+	if len(c.CopyTo) == 0 {
+		return archive, model.Refuse(
 			model.Advise("Set clusters[].backup.fetch to a directory on the alsbot host or s3://bucket/prefix, and restart alsbot."),
 			"the config sets no place for copies of @%s's archives", c.Name)
 	}
-	return a, err
+	return archive, nil
 }
 
+// planFetch plans the copies of one archive, with a step for each location that can take a copy now.
 func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
-	a, err := fetchable(r, c)
+	archive, err := fetchable(r, c)
 	if err != nil {
 		return p, err
 	}
 
-	p.Findings = fetchFindings(c, a, rs)
+	p.Findings = fetchFindings(c, archive, rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
 
-	p.Facts = []model.Fact{{Key: "archive", Name: "archive", Value: a.Place()}}
-	for _, to := range c.CopyTo {
-		if f, bad := destinationProblem(c, a, to); bad {
-			p.Notes = append(p.Notes, "No copy goes to "+to.Dir+": "+f.Text+".")
+	p.Facts = []model.Fact{{Key: "archive", Name: "archive", Value: archive.Place()}}
+	for _, location := range c.CopyTo {
+		if blocker, isBlocked := locationBlocker(c, archive, location); isBlocked {
+			p.Notes = append(p.Notes, "No copy goes to "+location.Dir+": "+blocker.Text+".")
 			continue
 		}
+
 		i := len(p.Steps)
-		p.Steps = append(p.Steps, copyStep(fetchStep(i), c, a, to))
+		p.Steps = append(p.Steps, copyStep(fetchStep(i), c, archive, location))
 		p.Facts = append(p.Facts, model.Fact{Key: numberedKey("to", i), Name: "to", Value: p.Steps[i].Save.Place()})
 	}
 
@@ -108,7 +115,7 @@ func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		p.Facts = append(p.Facts, model.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
 	}
 
-	note := prose.Size(a.Size) + " to copy over SSH"
+	note := prose.Size(archive.Size) + " to copy over SSH"
 	if len(p.Steps) > 1 {
 		note += " for each copy"
 	}
@@ -118,17 +125,27 @@ func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 }
 
 // copyStep returns the step that copies an archive to one location.
-func copyStep(id model.StepID, c model.Cluster, a backups.Archive, to model.CopyLocation) model.Step {
-	send := archives.SendScript.Command(a.Path, strconv.FormatInt(a.Size, 10))
-	s := id.Probe(a.Node, send).Tolerated().WithLimit(archives.FetchLimit)
-	s.Save = &model.Save{Dir: to.Dir, Name: copyName(c, a, to.Dir), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
-	if len(c.Recipients) > 0 {
-		s.Save.Name += backups.SealedSuffix
+func copyStep(id model.StepID, c model.Cluster, archive backups.Archive, location model.CopyLocation) model.Step {
+	save := &model.Save{
+		Dir:        location.Dir,
+		Name:       copyName(c, archive, location.Dir),
+		Size:       archive.Size,
+		SHA256:     archive.SHA256,
+		Run:        archive.Run,
+		Recipients: c.Recipients,
 	}
-	s.Save.Replaces = slices.ContainsFunc(a.Copies, func(one backups.Copy) bool {
-		return one.Place == s.Save.Place() && one.Seen == backups.Damaged
+	if len(c.Recipients) > 0 {
+		save.Name += backups.SealedSuffix
+	}
+	// The new copy may overwrite an existing one only if that is on record as damaged.
+	save.Replaces = slices.ContainsFunc(archive.Copies, func(existing backups.Copy) bool {
+		return existing.Place == save.Place() && existing.Seen == backups.Damaged
 	})
-	return s
+
+	send := archives.SendScript.Command(archive.Path, strconv.FormatInt(archive.Size, 10))
+	step := id.Probe(archive.Node, send).Tolerated().WithLimit(archives.FetchLimit)
+	step.Save = save
+	return step
 }
 
 // fetchStep returns the ID of the step that makes the i-th copy.
@@ -148,214 +165,228 @@ func numberedKey(key string, i int) string {
 }
 
 // fetchFindings returns the reasons not to copy an archive.
-func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model.Finding {
-	var out model.Findings
+func fetchFindings(c model.Cluster, archive backups.Archive, rs model.Results) []model.Finding {
+	var findings model.Findings
 	stop := func(fix model.Advice, format string, args ...any) {
-		out.StopAt(a.Node, fmt.Sprintf(format, args...), fix)
+		findings.StopAt(archive.Node, fmt.Sprintf(format, args...), fix)
 	}
-	others := model.Advise("To see others, type %s.", c.Command("backups"))
+	seeOthers := model.Advise("To see others, type %s.", c.Command("backups"))
 
-	switch state := archives.States(rs, archives.ListID, []backups.Archive{a})[a.Run]; {
+	state := archives.States(rs, archives.ListID, []backups.Archive{archive})[archive.Run]
+	switch {
 	case state == backups.Missing:
-		stop(others, "%s is gone", a.Place())
+		stop(seeOthers, "%s is gone", archive.Place())
 	case state == backups.Altered:
-		stop(others, "%s isn't the archive that run %s made", a.Place(), cmp.Or(a.Of, a.Run))
+		stop(seeOthers, "%s isn't the archive that run %s made", archive.Place(), cmp.Or(archive.Of, archive.Run))
 	case !archives.IsPresent(state):
 		stop(model.Advise("Check that the node is up, that the file's disk is mounted, and that the login user can read it."),
-			"%s can't be reached", a.Place())
+			"%s can't be reached", archive.Place())
 	}
 
-	if c.MaxSize > 0 && a.Size > c.MaxSize {
+	if c.MaxSize > 0 && archive.Size > c.MaxSize {
 		stop(model.Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."),
-			"%s has a recorded size of %s, more than backup.max_size (%s)", a.Place(), prose.Size(a.Size), prose.Size(c.MaxSize))
+			"%s has a recorded size of %s, more than backup.max_size (%s)", archive.Place(), prose.Size(archive.Size), prose.Size(c.MaxSize))
 	}
 
 	var blockers []model.Finding
-	for _, to := range c.CopyTo {
-		if f, bad := destinationProblem(c, a, to); bad {
-			blockers = append(blockers, f)
+	for _, location := range c.CopyTo {
+		if blocker, isBlocked := locationBlocker(c, archive, location); isBlocked {
+			blockers = append(blockers, blocker)
 		}
 	}
 
-	// Stop only if no place can take a copy. Otherwise the usable places get theirs.
+	// Stop only if no location can take a copy. Otherwise the usable locations get their copies.
 	if len(blockers) == len(c.CopyTo) {
-		out = append(out, blockers...)
-	}
-	if a.Verdict != backups.Verified || a.Seen == backups.Altered || a.Seen == backups.Damaged {
-		out.Warn("the archive is "+a.Word(), model.Advise("Do not rely on it."))
+		findings = append(findings, blockers...)
 	}
 
-	return out
+	isCorrupt := archive.Seen == backups.Altered || archive.Seen == backups.Damaged
+	if archive.Verdict != backups.Verified || isCorrupt {
+		findings.Warn("the archive is "+archive.Word(), model.Advise("Do not rely on it."))
+	}
+
+	return findings
 }
 
-// destinationProblem says why a place can't take a copy now.
-func destinationProblem(c model.Cluster, a backups.Archive, to model.CopyLocation) (model.Finding, bool) {
-	if to.Undecided {
-		return model.Finding{Level: model.Stop, Text: "no copies go to " + to.Dir + " until the config chooses whether to encrypt them",
-			Fix: model.Advice{Text: backups.ChooseEncryption("`backup` of @" + c.Name)}}, true
+// locationBlocker returns the reason why a location can't take a copy of an archive now. It reports false if there is none.
+func locationBlocker(c model.Cluster, archive backups.Archive, location model.CopyLocation) (model.Finding, bool) {
+	if location.Undecided {
+		return model.Finding{Level: model.Stop,
+			Text: "no copies go to " + location.Dir + " until the config chooses whether to encrypt them",
+			Fix:  model.Advice{Text: backups.ChooseEncryption("`backup` of @" + c.Name)}}, true
 	}
-	if to.Silent {
-		return model.Finding{Level: model.Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer",
+	if location.Silent {
+		return model.Finding{Level: model.Stop, Text: "the disk of " + location.Dir + " on the alsbot host doesn't answer",
 			Fix: model.Advise("Check its server.")}, true
 	}
 
-	if disk := lastCopy(c.History, to.Dir).Unmounted(to.Point); disk != "" {
+	if disk := lastCopy(c.History, location.Dir).Unmounted(location.Point); disk != "" {
 		return model.Finding{Level: model.Stop,
 			Text: fmt.Sprintf("nothing is mounted at %s on the alsbot host now, and the last copy in %s was on a mount",
-				disk, to.Dir),
+				disk, location.Dir),
 			Fix: model.Advise("Mount it again, or set another directory in backup.fetch.")}, true
 	}
 
-	// Parts has the bytes of an interrupted copy, which need no new room. Free is negative if it is unknown.
-	if still := a.Size - to.Parts[copyName(c, a, to.Dir)]; to.Free >= 0 && to.Free-ReservedSpace < still {
+	// Parts contains the size of an interrupted copy, whose bytes need no new space. Free is negative if it is unknown.
+	needed := archive.Size - location.Parts[copyName(c, archive, location.Dir)]
+	if location.Free >= 0 && location.Free-ReservedSpace < needed {
 		return model.Finding{Level: model.Stop,
 			Text: fmt.Sprintf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free",
-				prose.Size(to.Free), to.Dir, prose.Size(still), prose.Size(ReservedSpace)), Fix: model.Advise("Make room there.")}, true
+				prose.Size(location.Free), location.Dir, prose.Size(needed), prose.Size(ReservedSpace)),
+			Fix: model.Advise("Make room there.")}, true
 	}
 
 	return model.Finding{}, false
 }
 
-// Fitting returns those of some archives that a place can take now, one after the other.
-func Fitting(c model.Cluster, all []backups.Archive, to model.CopyLocation) (fitting []backups.Archive) {
-	for _, a := range all {
-		if _, bad := destinationProblem(c, a, to); bad {
+// Fitting returns the candidates that a location can take now. Each archive that fits reduces the free space for the later ones.
+func Fitting(c model.Cluster, candidates []backups.Archive, location model.CopyLocation) (fitting []backups.Archive) {
+	for _, archive := range candidates {
+		if _, isBlocked := locationBlocker(c, archive, location); isBlocked {
 			continue
 		}
-		fitting = append(fitting, a)
-		if to.Free > 0 {
-			to.Free = max(0, to.Free-a.Size)
+		fitting = append(fitting, archive)
+		if location.Free > 0 {
+			location.Free = max(0, location.Free-archive.Size)
 		}
 	}
 	return fitting
 }
 
-// CopyAgain is the advice after a copy has failed for a reason that may pass.
+// CopyAgain returns the advice for a copy that failed for a reason that may be temporary. command makes the copy again.
 func CopyAgain(command model.Typed) model.Advice {
 	return model.Advise("Remove the cause. alsbot then tries missing copies again by itself. To try at once, type %s.", command)
 }
 
 // lastCopy returns the newest copy in a directory; the zero Copy if there is none.
-func lastCopy(h model.History, dir string) (last backups.Copy) {
-	for _, a := range h.Archives {
-		for _, one := range a.Copies {
-			if one.Dir() == strings.TrimSuffix(dir, "/") && !one.At.Before(last.At) {
-				last = one
+func lastCopy(history model.History, dir string) (last backups.Copy) {
+	for _, archive := range history.Archives {
+		for _, candidate := range archive.Copies {
+			if isCopyIn(candidate, dir) && !candidate.At.Before(last.At) {
+				last = candidate
 			}
 		}
 	}
 	return last
 }
 
-// copyName returns the file name of a copy in a directory, without the ending of an encrypted one. A copy that is made again keeps its
-// name. An export has archives.LocalName, unless another one has that name too, which can happen because people choose file names.
-func copyName(c model.Cluster, a backups.Archive, dir string) string {
-	isThere := func(one backups.Copy) bool { return one.Dir() == strings.TrimSuffix(dir, "/") }
-	if i := slices.IndexFunc(a.Copies, isThere); i >= 0 && a.File != "" {
-		return strings.TrimSuffix(path.Base(a.Copies[i].Place), backups.SealedSuffix)
+// isCopyIn reports whether a copy is in a directory. The directory's name may end in a slash.
+func isCopyIn(archiveCopy backups.Copy, dir string) bool {
+	return archiveCopy.Dir() == strings.TrimSuffix(dir, "/")
+}
+
+// copyName returns the file name of an archive's copy in a directory, without the suffix of an encrypted copy.
+func copyName(c model.Cluster, archive backups.Archive, dir string) string {
+	// A copy of a file that is no export keeps its name when it is made again.
+	if existing, exists := archives.CopyIn(archive, dir); exists && archive.File != "" {
+		return strings.TrimSuffix(path.Base(existing.Place), backups.SealedSuffix)
 	}
 
 	// An encrypted copy can't be compared with an existing file, so it needs a name of its own.
-	if len(c.Recipients) > 0 || a.File != "" {
-		return archives.CopyName(a)
+	if len(c.Recipients) > 0 || archive.File != "" {
+		return archives.CopyName(archive)
 	}
 
-	name := archives.LocalName(a)
-	if slices.ContainsFunc(c.History.Archives, func(o backups.Archive) bool { return o.Run != a.Run && archives.LocalName(o) == name }) {
-		return archives.OwnCopyName(a)
+	// The copy of an export is named like the export. People choose those names, so another export can have the same one.
+	name := archives.LocalName(archive)
+	for _, other := range c.History.Archives {
+		if other.Run != archive.Run && archives.LocalName(other) == name {
+			return archives.OwnCopyName(archive)
+		}
 	}
 	return name
 }
 
-// judgeFetch succeeds only if every copy was made. Those that were made
-// are on record in any case.
+// judgeFetch returns the verdict on a fetch, which succeeds only if every copy was made. The copies that were made are always recorded.
 func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	a, err := archives.OnNode(c, r.Arg(0))
+	archive, err := archives.OnNode(c, r.Arg(0))
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
 
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
-	got := backups.Archive{Run: a.Run}
-	rows := [][]string{{"archive", a.Place()}, {"verdict", a.VerdictWord()}, {"sha256", a.SHA256}}
-	var missed []string
+	update := backups.Archive{Run: archive.Run}
+	rows := [][]string{{"archive", archive.Place()}, {"verdict", archive.VerdictWord()}, {"sha256", archive.SHA256}}
+	var sentences []string
 
-	for i, s := range p.Steps {
-		res, _ := rs.Of(fetchStep(i), "")
-		made, why, next := fetchedCopy(c, a, *s.Save, res)
+	for i, step := range p.Steps {
+		result, _ := rs.Of(fetchStep(i), "")
+		newCopy, why, next := fetchedCopy(c, archive, *step.Save, result)
 		if why != "" {
-			// The transfer was complete, so the archive itself has changed.
-			if model.KeyValues(res.Output)["state"] == "different" {
-				got.Seen = backups.Altered
-				v.ShouldNotify = a.Seen != backups.Altered
+			// The transfer was complete and its SHA-256 differs, so the archive itself changed.
+			if model.KeyValues(result.Output)["state"] == "different" {
+				update.Seen = backups.Altered
+				v.ShouldNotify = archive.Seen != backups.Altered
 			}
 			v.Outcome = model.Failed
 			v.Next = v.Next.Or(next)
-			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", s.Save.Dir, why))
+			sentences = append(sentences, fmt.Sprintf("Not fetched to %s: %s.", step.Save.Dir, why))
 			continue
 		}
 
-		got.Copies = append(got.Copies, made)
-		rows = append(rows, []string{"copy", made.Place})
+		update.Copies = append(update.Copies, newCopy)
+		rows = append(rows, []string{"copy", newCopy.Place})
 	}
 
-	for _, to := range c.CopyTo {
-		if f, bad := destinationProblem(c, a, to); bad {
+	for _, location := range c.CopyTo {
+		if blocker, isBlocked := locationBlocker(c, archive, location); isBlocked {
 			v.Outcome = model.Failed
-			v.Next = v.Next.Or(f.Fix)
-			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", to.Dir, f.Text))
+			v.Next = v.Next.Or(blocker.Fix)
+			sentences = append(sentences, fmt.Sprintf("Not fetched to %s: %s.", location.Dir, blocker.Text))
 		}
 	}
 
-	if len(got.Copies) > 0 {
+	if len(update.Copies) > 0 {
+		var places []string
+		for _, newCopy := range update.Copies {
+			places = append(places, newCopy.Place)
+		}
+		sentences = append(sentences, fmt.Sprintf("Fetched: %s, %s. The SHA-256 matches the archive's.", strings.Join(places, " and "),
+			prose.Size(archive.Size)))
 		v.Report = prose.Table(rows)
 	}
 
-	v.Archives = []backups.Archive{got}
-	var done []string
-	for _, made := range got.Copies {
-		done = append(done, made.Place)
-	}
-
-	if len(done) > 0 {
-		missed = append(missed, fmt.Sprintf("Fetched: %s, %s. The SHA-256 matches the archive's.", strings.Join(done, " and "),
-			prose.Size(a.Size)))
-	}
-
-	v.Summary = strings.Join(missed, " ")
+	v.Archives = []backups.Archive{update}
+	v.Summary = strings.Join(sentences, " ")
 	return v
 }
 
-// fetchedCopy returns the copy that a step made, or why there is none and what to
-// do next.
-func fetchedCopy(c model.Cluster, a backups.Archive, want model.Save, res model.Result) (backups.Copy, string, model.Advice) {
-	seen := model.KeyValues(res.Output)
+// fetchedCopy returns the copy that a step made, given the step's Save and its result. If the step made no copy, why is a clause with
+// the reason, and next says what to do.
+func fetchedCopy(c model.Cluster, archive backups.Archive, save model.Save, result model.Result) (
+	newCopy backups.Copy, why string, next model.Advice) {
+	seen := model.KeyValues(result.Output)
+	isSaved := seen["state"] == "saved" && seen["sha256"] == archive.SHA256
 	switch {
-	case res.Trouble != "":
-		f, _ := failure.Why(res, failure.CleanExit)
-		return backups.Copy{}, printed.Printable(res.Trouble, 300),
-			f.Fix.And(CopyAgain(c.Command("backups", "fetch", a.Run)))
-	case res.Exit == exitFileGone:
-		return backups.Copy{}, fmt.Sprintf("%s is gone", a.Place()), model.Advise("To see others, type %s.", c.Command("backups"))
-	case res.Exit == exitFileDiffers || seen["state"] == "different":
-		return backups.Copy{}, fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", a.Place(), cmp.Or(a.Of, a.Run)),
-			model.Advise("To read it again, type %s.", c.Command("backups", "verify", a.Run))
-	case res.Exit != 0 || seen["state"] != "saved" || seen["sha256"] != a.SHA256:
-		return backups.Copy{}, fmt.Sprintf("the command on the node ended with status %d%s", res.Exit, failure.LastWords(res.Output)),
-			model.Advise("Try again.")
+	case result.Trouble != "":
+		reason, _ := failure.Why(result, failure.CleanExit)
+		why = printed.Printable(result.Trouble, 300)
+		return backups.Copy{}, why, reason.Fix.And(CopyAgain(c.Command("backups", "fetch", archive.Run)))
+	case result.Exit == exitFileGone:
+		why = fmt.Sprintf("%s is gone", archive.Place())
+		return backups.Copy{}, why, model.Advise("To see others, type %s.", c.Command("backups"))
+	case result.Exit == exitFileDiffers || seen["state"] == "different":
+		why = fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", archive.Place(), cmp.Or(archive.Of, archive.Run))
+		return backups.Copy{}, why, model.Advise("To read it again, type %s.", c.Command("backups", "verify", archive.Run))
+	case result.Exit != 0 || !isSaved:
+		why = fmt.Sprintf("the command on the node ended with status %d%s", result.Exit, failure.LastWords(result.Output))
+		return backups.Copy{}, why, model.Advise("Try again.")
 	}
 
-	made := backups.Copy{Place: want.Place(), Size: a.Size, SHA256: a.SHA256, At: c.Asked, Read: true, File: a.File != "",
-		Point: seen["point"], Host: seen["host"]}
-	if len(want.Recipients) > 0 {
-		stored, err := strconv.ParseInt(seen["storedsize"], 10, 64)
-		if err != nil || len(seen["storedsha256"]) != 64 {
-			return backups.Copy{}, "alsbot didn't record what it stored" + failure.LastWords(res.Output), model.Advise("Try again.")
+	newCopy = backups.Copy{Place: save.Place(), Size: archive.Size, SHA256: archive.SHA256, At: c.Asked, Read: true,
+		File: archive.File != "", Point: seen["point"], Host: seen["host"]}
+
+	// An encrypted copy has a size and a SHA-256 of its own.
+	if len(save.Recipients) > 0 {
+		const sha256HexLen = 64
+		storedSize, err := strconv.ParseInt(seen["storedsize"], 10, 64)
+		if err != nil || len(seen["storedsha256"]) != sha256HexLen {
+			return backups.Copy{}, "alsbot didn't record what it stored" + failure.LastWords(result.Output), model.Advise("Try again.")
 		}
-		made.Size = stored
-		made.SHA256 = seen["storedsha256"]
-		made.Encrypted = true
+		newCopy.Size = storedSize
+		newCopy.SHA256 = seen["storedsha256"]
+		newCopy.Encrypted = true
 	}
 
-	return made, "", model.Advice{}
+	return newCopy, "", model.Advice{}
 }

@@ -54,7 +54,7 @@ func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs mod
 		p.Facts = append(p.Facts, model.Fact{Key: numberedKey("to", len(p.Facts)), Name: "to", Value: to.Dir})
 		isThere := func(one backups.Copy) bool { return one.Dir() == strings.TrimSuffix(to.Dir, "/") }
 		for _, a := range files {
-			switch f, bad := destinationProblem(c, a, to); {
+			switch f, bad := locationBlocker(c, a, to); {
 			case slices.ContainsFunc(a.GoodCopies(), isThere):
 			case !archives.IsPresent(states[a.Run]):
 				blockers.Stop(fmt.Sprintf("%s can't be read (%s)", a.Place(), states[a.Run]), archives.SeeBackups(c))
