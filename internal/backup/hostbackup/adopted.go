@@ -8,45 +8,66 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// Adopted returns the adopted files that a request may load. A request that takes several backups still has `latest`.
+// Adopted returns the adopted backups that a request may load. Those are the files that `alsbot recover` found, and whose author is
+// unknown. A request that loads several backups still contains `latest` instead of a backup's ID.
 func Adopted(r model.Request, c model.Cluster) (loaded []backups.Archive) {
-	isAdopted := func(a backups.Archive) bool { return a.AdoptedFrom != "" }
 	if r.Has(flagUndo) || !slices.ContainsFunc(c.History.Archives, isAdopted) {
 		return nil
 	}
 
+	candidates := backupsLoadedBy(r, c)
+	for _, a := range candidates {
+		loadsAccounts := a.Source != nil && !isAdopted(a) && !r.Has(flagBeside)
+		if loadsAccounts {
+			candidates = append(candidates, AccountsOf(c.History.Archives, a)...)
+		}
+	}
+
+	for _, a := range candidates {
+		if isAdopted(a) {
+			loaded = append(loaded, a)
+		}
+	}
+	return loaded
+}
+
+func isAdopted(a backups.Archive) bool { return a.AdoptedFrom != "" }
+
+// backupsLoadedBy returns the backups that a restore or a rehearsal may load, apart from the database accounts that go with them.
+func backupsLoadedBy(r model.Request, c model.Cluster) (loaded []backups.Archive) {
 	for _, a := range c.History.Archives {
-		if slices.Contains(r.Args, a.Run) || (a.Of != "" && slices.Contains(r.Args, a.Of)) {
+		isNamed := slices.Contains(r.Args, a.Run)
+		isOfNamedRun := a.Of != "" && slices.Contains(r.Args, a.Of)
+		if isNamed || isOfNamedRun {
 			loaded = append(loaded, a)
 		}
 	}
 
-	if r.Operation == rehearseName && r.Arg(0) == model.Latest && c.IsHosts() && !c.Scheduled { // A schedule leaves them out itself.
-		loaded = slices.DeleteFunc(archives.OfPresentSeries(c, archives.NewestUsable(c)), func(a backups.Archive) bool {
-			return a.Source == nil || (r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode))
-		})
-	}
-
-	if searchesAll(r) {
-		all, _, _ := toSearch(r, c) // A request that is refused loads nothing.
-		loaded = forOneRun(all)
-	}
-
-	if r.Has(flagMissing) {
-		w, _ := wantedOn(r, c, listed{}) // A request that is refused loads nothing.
-		loaded = w.backups()
-	}
-
-	if r.Has(flagReplace) {
-		w, _ := replacementOf(r, c) // A request that is refused loads nothing.
-		loaded = append(loaded, w.databases...)
-	}
-
-	for _, a := range loaded {
-		if a.Source != nil && !isAdopted(a) && !r.Has(flagBeside) {
-			loaded = append(loaded, AccountsOf(c.History.Archives, a)...)
+	rehearsesLatest := r.Operation == rehearseName && r.Arg(0) == model.Latest
+	if rehearsesLatest && c.IsHosts() && !c.Scheduled { // A scheduled rehearsal skips adopted backups by itself.
+		loaded = nil
+		for _, a := range archives.OfPresentSeries(c, archives.NewestUsable(c)) {
+			isOfOtherHost := r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode)
+			if a.Source != nil && !isOfOtherHost {
+				loaded = append(loaded, a)
+			}
 		}
 	}
 
-	return slices.DeleteFunc(loaded, func(a backups.Archive) bool { return !isAdopted(a) })
+	if searchesAll(r) {
+		candidates, _, _ := backupsToSearch(r, c) // A request that is refused loads nothing.
+		loaded = forOneRun(candidates)
+	}
+
+	if r.Has(flagMissing) {
+		missing, _ := wantedOn(r, c, listed{}) // A request that is refused loads nothing.
+		loaded = missing.backups()
+	}
+
+	if r.Has(flagReplace) {
+		replaced, _ := replacementOf(r, c) // A request that is refused loads nothing.
+		loaded = append(loaded, replaced.databases...)
+	}
+
+	return loaded
 }

@@ -10,40 +10,44 @@ import (
 
 // This file writes the commands that people are advised to type.
 
-// commandWith returns a request's command with one more flag, and without some others.
+// commandWith returns a request's command with one more flag. It drops --of, and the flags that are listed in without.
 func commandWith(r model.Request, c model.Cluster, flag, value string, without ...string) model.Typed {
 	flags := map[string][]string{}
 	maps.Copy(flags, r.Plain().Flags)
 	for _, name := range append(without, archives.FlagOf) {
 		delete(flags, name)
 	}
+
 	flags[flag] = []string{value}
 	return model.Typed(model.Request{Operation: r.Operation, Args: r.Args, Flags: flags, Cluster: c.Name}.Command())
 }
 
-// undoCommand returns the command that puts back what a request's run has replaced.
+// undoCommand returns the command that puts back what a request's run replaced.
 func undoCommand(r model.Request, c model.Cluster) model.Typed {
 	return commandWith(r, c, flagUndo, c.Run, flagPartial)
 }
 
-// Beside returns the request that loads a restore's backup beside the live database on its own host. It fails for other requests.
+// Beside returns a variant of a restore request, which loads the backup beside the live database on the backup's own host.
+// It reports false if r is no restore that would replace a database.
 func Beside(r model.Request) (model.Request, bool) {
 	beside := r.Plain()
 	beside.Flags = map[string][]string{flagBeside: {""}}
 	maps.Copy(beside.Flags, r.Plain().Flags)
-	if r.Arg(0) != model.Latest { // With `latest`, the host also chooses the backup.
+	if r.Arg(0) != model.Latest { // With `latest`, --node has to stay, because it also chooses the backup.
 		delete(beside.Flags, model.FlagNode)
 	}
+
 	isOfFiles := path.IsAbs(r.Flag(archives.FlagOf)) || r.Has(flagFile) || r.Has(flagMissing) || r.Has(flagReplace)
-	return beside, r.Operation == archives.RestoreSource && !r.Has(flagUndo) && !r.Has(flagBeside) && !isOfFiles
+	isPlainRestore := r.Operation == archives.RestoreSource && !r.Has(flagUndo) && !r.Has(flagBeside)
+	return beside, isPlainRestore && !isOfFiles
 }
 
-// OfferCopy says how a restore's backup gets onto another host, if it has a copy. It names the ID, because `latest` with another
-// host means that host's own backup.
+// OfferCopy advises how to restore a request's backup on another host. The advice is empty unless the backup has a good copy.
+// The advised command names the backup's ID, because `latest` with another host means that host's own backup.
 func OfferCopy(r model.Request, c model.Cluster) model.Advice {
 	if searchesAll(r) {
-		if all, _, err := toSearch(r, c); err == nil {
-			r.Args = []string{all[0].Run}
+		if candidates, _, err := backupsToSearch(r, c); err == nil {
+			r.Args = []string{candidates[0].Run}
 		}
 	}
 

@@ -23,14 +23,14 @@ type blocker struct {
 	fix model.Advice
 }
 
-func (o blocker) isSet() bool { return o.why != "" }
+func (b blocker) isSet() bool { return b.why != "" }
 
-// maxQuoted is how many characters of a program's error a message has.
+// maxQuoted is how many characters of a program's error a message quotes.
 const maxQuoted = 220
 
 var makeSpace = model.Advise("Make room there. alsbot leaves a tenth of each disk free, up to 5 GiB.")
 
-// problems has the words for each problem that the scripts print. What the script has printed as `why` follows them.
+// problems describes each value that the scripts print as `problem`. In a message, the script's own `why` follows the description.
 var problems = map[string]blocker{
 	"sudo":      {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
 	"directory": {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
@@ -65,15 +65,12 @@ var problems = map[string]blocker{
 
 const problemLoad = "load"
 
-// blockerOf says why a script hasn't succeeded.
+// blockerOf explains the result of a script that failed or didn't run.
 func blockerOf(res model.Result) blocker {
 	seen := model.KeyValues(res.Output)
 	problem, isKnown := problems[seen["problem"]]
-	notes := readNotes(res)
-	broken, isBroken := notes.Of(source.Broken)
-	if profile, ok := notes.Of(source.AppArmor); ok {
-		problem.fix = model.Advise("AppArmor may forbid its directory in /var/tmp. Check the profile %s.", profile.Names())
-	}
+	containerBlocker := containerTrouble(seen)
+	const maxOwnStatus = 128 // A shell reports a higher exit status for a command that a signal ended.
 
 	switch {
 	case res.Key == "":
@@ -84,21 +81,29 @@ func blockerOf(res model.Result) blocker {
 		return blocker{printed.Printable(res.Trouble, maxQuoted), res.Fix.AsSentence()}
 	case seen["full"] != "":
 		return problems["room"]
-	case containerTrouble(seen).isSet():
-		return containerTrouble(seen)
-	case res.Exit > 128:
+	case containerBlocker.isSet():
+		return containerBlocker
+	case res.Exit > maxOwnStatus:
 		return blocker{why: "the command was killed"}
 	case !isKnown:
 		return blocker{why: fmt.Sprintf("the command ended with status %d%s", res.Exit, failure.LastWords(res.Output))}
-	case isBroken:
-		return blocker{why: problems[problemLoad].why + ": " + broken.Names()}
-	case immovable(notes).isSet():
-		return immovable(notes)
-	case seen["why"] != "":
-		problem.why += ": " + printed.Quotation(seen["why"], maxQuoted)
 	}
 
-	if seen["problem"] == "dump" { // The dumper doesn't read a password that is only in the group [mysql].
+	notes := readNotes(res)
+	if broken, ok := notes.Of(source.Broken); ok {
+		return blocker{why: problems[problemLoad].why + ": " + broken.Names()}
+	}
+	if tableBlocker := immovableTables(notes); tableBlocker.isSet() {
+		return tableBlocker
+	}
+
+	if seen["why"] != "" {
+		problem.why += ": " + printed.Quotation(seen["why"], maxQuoted)
+	}
+	if profile, ok := notes.Of(source.AppArmor); ok {
+		problem.fix = model.Advise("AppArmor may forbid its directory in /var/tmp. Check the profile %s.", profile.Names())
+	}
+	if seen["problem"] == "dump" { // The dump program doesn't read a password that is only in the group [mysql] of .my.cnf.
 		problem.fix = allowLogin(seen["why"])
 	}
 	return problem
@@ -116,8 +121,9 @@ func allowLogin(complaint string) model.Advice {
 		"with mode 600.")
 }
 
-// immovable returns the obstacle of the live tables that a switch can't move, if some notes have any.
-func immovable(notes source.Notes) blocker {
+// immovableTables returns a blocker if a script's notes name live tables that a restore can't move out of the live database.
+// Otherwise it returns the zero value.
+func immovableTables(notes source.Notes) blocker {
 	if tables, ok := notes.Of(source.Damaged); ok {
 		return blocker{"the live table " + tables.Names() + " is damaged, and the server can't move it aside",
 			model.Advise("If you want to repair it later, copy its files from the server's data directory. " +
@@ -128,6 +134,7 @@ func immovable(notes source.Notes) blocker {
 		return blocker{"the live table " + tables.Names() + " has a DATA DIRECTORY, and the server would lose it in the switch",
 			model.Advise("Restore with --beside. Or dump the table if you need its rows, drop it with DROP TABLE, and restore again.")}
 	}
+
 	if keys, ok := notes.Of(source.Referrer); ok {
 		return blocker{"the foreign key " + keys.Names() + " would follow its table into the old database",
 			model.Advise("Restore with --beside. Or drop that key with ALTER TABLE, restore again, and add the key afterwards.")}
@@ -136,12 +143,13 @@ func immovable(notes source.Notes) blocker {
 	return blocker{}
 }
 
-// resultOf returns the result of the step of a series, and whether that has run. rs has the results of its host.
+// resultOf returns the result of a series' step, and whether that step ran. rs contains the results of the series' host.
 func resultOf(work model.SeriesWork, rs model.Results) (model.Result, bool) {
 	return rs.Of(stepOf("", work.Part), work.Node)
 }
 
-// outcomeOf returns what the step of a series has printed, or why it has no result. rs has the results of its host.
+// outcomeOf returns the keys and values that a series' step printed, and a blocker unless that step succeeded.
+// rs contains the results of the series' host.
 func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[string]string, blocker) {
 	if work.Blocker != "" {
 		return nil, blocker{work.Blocker, work.Fix}
@@ -155,75 +163,89 @@ func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[st
 
 	// A failed preparation or a lost contact explains all later failures.
 	for _, earlier := range rs {
-		if (earlier.Key == stepPrepare.Key && !earlier.OK()) || (!ran && earlier.Cause == cause.Unreachable) {
+		preparationFailed := earlier.Key == stepPrepare.Key && !earlier.OK()
+		lostContact := !ran && earlier.Cause == cause.Unreachable
+		if preparationFailed || lostContact {
 			return nil, blockerOf(earlier)
 		}
 	}
 
-	o := blockerOf(res)
-	if s := work.Part.Snapshot; s != nil {
-		o = repository{c.Name, work.Node, s.Repository}.blockerOf(res)
+	reason := blockerOf(res)
+	if snapshot := work.Part.Snapshot; snapshot != nil {
+		reason = repository{c.Name, work.Node, snapshot.Repository}.blockerOf(res)
 	}
-	if problem := seen["problem"]; (problem == "room" || problem == "size") && work.Path != "" && work.Part.Ending() == ".tgz" {
-		o.fix = o.fix.And(archives.UseRestic(slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Incremental })))
+
+	isTooLarge := seen["problem"] == "room" || seen["problem"] == "size"
+	if isTooLarge && work.Path != "" && work.Part.Ending() == ".tgz" {
+		usesRestic := slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Incremental })
+		reason.fix = reason.fix.And(archives.UseRestic(usesRestic))
 	}
 	if seen["problem"] == "path" && len(work.Part.Paths) == 1 {
-		o.fix = ifLost(work.Node, work.Part.Paths[0])
+		reason.fix = adviseOnLostPath(work.Node, work.Part.Paths[0])
 	}
 
-	return seen, o
+	return seen, reason
 }
 
-// failures collects the series that have failed, so that a message says each cause once.
+// maxNamedSeries is how many series a sentence names. It only counts a larger number of them.
+const maxNamedSeries = 2
+
+// failures collects the series that failed, so that a message says each cause once.
 type failures struct {
 	causes []blocker
-	of     map[string][]model.SeriesWork
+	// seriesByCause contains the failed series, by the `why` of their blocker.
+	seriesByCause map[string][]model.SeriesWork
 }
 
-func (f *failures) add(work model.SeriesWork, o blocker) {
-	if f.of == nil {
-		f.of = map[string][]model.SeriesWork{}
+// add records that a series failed for a reason. Reasons with the same text count as one cause.
+func (f *failures) add(work model.SeriesWork, reason blocker) {
+	if f.seriesByCause == nil {
+		f.seriesByCause = map[string][]model.SeriesWork{}
 	}
-	if f.of[o.why] == nil {
-		f.causes = append(f.causes, o)
+	if f.seriesByCause[reason.why] == nil {
+		f.causes = append(f.causes, reason)
 	}
-	f.of[o.why] = append(f.of[o.why], work)
+	f.seriesByCause[reason.why] = append(f.seriesByCause[reason.why], work)
 }
 
-// sentence says which series have failed for a cause. It begins with the given words.
-func (f *failures) sentence(lead string, o blocker) string {
+// sentence says which series failed for a reason, and on which hosts. lead is the beginning of the sentence.
+func (f *failures) sentence(lead string, reason blocker) string {
 	var names, hosts []string
-	for _, work := range f.of[o.why] {
+	for _, work := range f.seriesByCause[reason.why] {
 		names = append(names, work.Part.Name())
 		hosts = append(hosts, work.Node)
 	}
+
 	names = prose.Unique(names)
-	if len(names) > 2 {
-		names = []string{fmt.Sprintf("%d series", len(f.of[o.why]))}
+	if len(names) > maxNamedSeries {
+		names = []string{fmt.Sprintf("%d series", len(f.seriesByCause[reason.why]))}
 	}
-	return fmt.Sprintf("%s %s on %s: %s", lead, strings.Join(names, " and "), prose.NameOrCount(prose.Unique(hosts), "host"), o.why)
+
+	return fmt.Sprintf("%s %s on %s: %s", lead, strings.Join(names, " and "), prose.NameOrCount(prose.Unique(hosts), "host"), reason.why)
 }
 
-// report fails a verdict if any series has failed.
+// report fails a verdict if any series failed, and adds a sentence for each cause. lead is the beginning of each sentence.
 func (f *failures) report(v *model.Verdict, lead string) {
-	for _, o := range f.causes {
+	for _, reason := range f.causes {
 		v.Outcome = model.Failed
-		v.Account.Wrong = append(v.Account.Wrong, f.sentence(lead, o))
-		v.Next = v.Next.Or(o.fix)
+		v.Account.Wrong = append(v.Account.Wrong, f.sentence(lead, reason))
+		v.Next = v.Next.Or(reason.fix)
 	}
 }
 
-// details lists each series with its cause, unless the summary has all of them.
+// details lists the failed series under their causes. It returns "" if there is at most one cause, or if the verdict's summary
+// already names every cause and series.
 func (f *failures) details() string {
-	isCounted := func(o blocker) bool { return len(f.of[o.why]) > 2 }
-	if len(f.causes) < 2 || (len(f.causes) <= model.MaxProblems && !slices.ContainsFunc(f.causes, isCounted)) {
+	isOnlyCounted := func(reason blocker) bool { return len(f.seriesByCause[reason.why]) > maxNamedSeries }
+	summaryIsComplete := len(f.causes) <= model.MaxProblems && !slices.ContainsFunc(f.causes, isOnlyCounted)
+	if len(f.causes) < 2 || summaryIsComplete {
 		return ""
 	}
 
 	var b strings.Builder
-	for _, o := range f.causes {
-		b.WriteString("\n" + prose.Sentence(o.why) + "\n")
-		for _, work := range f.of[o.why] {
+	for _, reason := range f.causes {
+		b.WriteString("\n" + prose.Sentence(reason.why) + "\n")
+		for _, work := range f.seriesByCause[reason.why] {
 			b.WriteString("  " + work.Part.Name() + " on " + work.Node + "\n")
 		}
 	}
@@ -231,7 +253,7 @@ func (f *failures) details() string {
 	return b.String()
 }
 
-// noteSweeps remarks on the hosts that still have temporary data.
+// noteSweeps adds a remark to a verdict if the step that removes temporary data failed on any host.
 func noteSweeps(v *model.Verdict, rs model.Results) {
 	var hosts []string
 	for _, res := range rs {
@@ -239,13 +261,15 @@ func noteSweeps(v *model.Verdict, rs model.Results) {
 			hosts = append(hosts, res.Node)
 		}
 	}
+
 	if len(hosts) > 0 {
 		v.AddRemark("Temporary data may be left on "+prose.NameOrCount(prose.Unique(hosts), "host")+", until this command runs again",
 			model.Advice{})
 	}
 }
 
-// withTable adds a table with a row for each series to a verdict, and some details below it. A long one goes into a file.
+// withTable adds a table with a row for each series to a verdict, and some details below the table. The first row is the header.
+// A long table goes into a file.
 func withTable(v model.Verdict, rows [][]string, details string) model.Verdict {
 	v.Report = prose.Table(rows) + details
 	if len(rows) > model.FewHosts+1 {
@@ -257,16 +281,17 @@ func withTable(v model.Verdict, rows [][]string, details string) model.Verdict {
 	return v.WithSummary()
 }
 
-// ifRetired names the call of setup that takes some data out of a host's sources.
-func ifRetired(host, data string) model.Advice {
+// adviseOnRetiredData advises the call of `alsbot setup` that removes some data, such as a path or a container, from a host's sources.
+func adviseOnRetiredData(host, data string) model.Advice {
 	return model.Advise("If it is gone for good, run %s on the alsbot host.", model.Code("alsbot setup --ignore "+shell.Quote(host+":"+data)))
 }
 
-// ifLost is the advice for a path that a host no longer has.
-func ifLost(host, path string) model.Advice {
-	if slices.ContainsFunc(coverage.Roots, func(root string) bool { return root != path && source.IsWithin(path, root) }) {
+// adviseOnLostPath returns the advice for a configured path that no longer exists on a host.
+func adviseOnLostPath(host, path string) model.Advice {
+	isBelow := func(root string) bool { return root != path && source.IsWithin(path, root) }
+	if slices.ContainsFunc(coverage.Roots, isBelow) {
 		return model.Advise("If it is lost, restore it. Otherwise run %s on the alsbot host, which then follows the folder around it.",
 			model.Code("alsbot setup "+shell.Quote(host)))
 	}
-	return model.Advise("If it is lost, restore it.").And(ifRetired(host, path))
+	return model.Advise("If it is lost, restore it.").And(adviseOnRetiredData(host, path))
 }

@@ -26,19 +26,19 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 		if len(sources) > 0 {
 			probes = append(probes, siteOf(c, host).inspectForBackup(c, nil, paths...))
 		}
-		if r, isUsed := repositoryOn(c, host); isUsed {
-			probes = append(probes, r.probe(c, host))
+		if repo, isUsed := repositoryOn(c, host); isUsed {
+			probes = append(probes, repo.probe(c, host))
 		}
 	}
 
 	return probes
 }
 
-// SourceFindings names what the next backup would fail to save on the hosts that were probed. Each obstacle fails a backup of any of
-// its Nodes.
+// SourceFindings reports what the next backup would fail to save on the hosts that were probed. rs contains the results of SourceProbes.
+// Each blocker would fail a backup on every host in its Nodes. The remarks are about conditions that only need attention.
 func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.Findings) {
 	var failed failures
-	series := 0
+	seriesCount := 0
 	absentOn := map[string][]string{}
 	byNode := rs.ByNode()
 
@@ -47,26 +47,26 @@ func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.
 			continue
 		}
 
-		l := listSeries(c, readHost(c, host, byNode[host]), nil)
-		series += len(l.series)
-		r, _ := repositoryOn(c, host)
-		opened, _ := byNode[host].Of(probeRepository, host)
+		hostListing := listSeries(c, readHost(c, host, byNode[host]), nil)
+		seriesCount += len(hostListing.series)
+		repo, _ := repositoryOn(c, host)
+		repoResult, _ := byNode[host].Of(probeRepository, host)
 
-		for _, work := range l.series {
+		for _, work := range hostListing.series {
 			if work.Blocker != "" {
 				failed.add(work, blocker{work.Blocker, work.Fix})
-			} else if isIncremental(sourcesOn(c, host), work.Part) && !opened.OK() {
-				failed.add(work, r.blockerOf(opened))
+			} else if isIncremental(sourcesOn(c, host), work.Part) && !repoResult.OK() {
+				failed.add(work, repo.blockerOf(repoResult))
 			}
 		}
 
-		for _, path := range prose.Unique(l.absent) {
+		for _, path := range prose.Unique(hostListing.absent) {
 			absentOn[path] = append(absentOn[path], host)
 		}
 
-		for _, f := range l.remarks {
-			if f.Key == findingUntested || f.Key == findingLimited {
-				remarks.Add(f)
+		for _, remark := range hostListing.remarks {
+			if remark.Key == findingUntested || remark.Key == findingLimited {
+				remarks.Add(remark)
 			}
 		}
 	}
@@ -75,29 +75,33 @@ func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.
 		blockers.Add(absentPath(c, path, absentOn[path]))
 	}
 
-	for _, o := range failed.causes {
-		f := model.Finding{Level: model.Warn, Text: failed.sentence("alsbot can't back up", o), Fix: o.fix}
-		for _, work := range failed.of[o.why] {
-			f.Nodes = append(f.Nodes, work.Node)
+	for _, reason := range failed.causes {
+		finding := model.Finding{Level: model.Warn, Text: failed.sentence("alsbot can't back up", reason), Fix: reason.fix}
+		for _, work := range failed.seriesByCause[reason.why] {
+			finding.Nodes = append(finding.Nodes, work.Node)
 		}
-		blockers.Add(f)
+		blockers.Add(finding)
 	}
 
-	if series > source.MaxSeries {
-		remarks.Warn(fmt.Sprintf("backup.sources has %d series, and `backup` takes at most %d", series, source.MaxSeries), divideCluster(c))
+	if seriesCount > source.MaxSeries {
+		remarks.Warn(fmt.Sprintf("backup.sources has %d series, and `backup` takes at most %d", seriesCount, source.MaxSeries), divideCluster(c))
 	}
 	return blockers, remarks
 }
 
-// absentPath says that some hosts lack a path. Its fix keeps the backups of that path on all other hosts.
+// absentPath returns the finding that some hosts lack a path. Its fix keeps the backups of that path on all other hosts.
 func absentPath(c model.Cluster, path string, hosts []string) model.Finding {
 	hasPath := func(s source.Source) bool { return slices.Contains(s.Scope().Paths, path) }
-	others := slices.DeleteFunc(c.NodeNames(), func(host string) bool {
-		return slices.Contains(hosts, host) || !slices.ContainsFunc(sourcesOn(c, host), hasPath)
-	})
+	var others []string
+	for _, host := range c.NodeNames() {
+		if !slices.Contains(hosts, host) && slices.ContainsFunc(sourcesOn(c, host), hasPath) {
+			others = append(others, host)
+		}
+	}
+
 	fix := problems["path"].fix
 	if len(hosts) == 1 {
-		fix = ifLost(hosts[0], path)
+		fix = adviseOnLostPath(hosts[0], path)
 	}
 	if len(others) > 0 {
 		fix = model.Advise("If it doesn't belong there, move it to its own entry of backup.sources, with `on: [%s]`.", strings.Join(others, ", "))

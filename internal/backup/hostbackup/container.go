@@ -26,19 +26,20 @@ const (
 	dockerSilent     containerState = "silent"
 )
 
-// pageOfContainers has the variables and programs that a container needs.
+// pageOfContainers is the page of the manual that lists the variables and programs that a container needs.
 const pageOfContainers = "docs/reference/containers.md"
 
 // wrongPassword matches the errors with which PostgreSQL refuses a login.
 var wrongPassword = regexp.MustCompile(`authentication failed|no password supplied|role ".*" does not exist`)
 
-// blocker words the state of a server's container. refusal is the error of a program, if there is one.
+// blocker says why a database server can't be used while its container is in this state, and what to do about that.
+// It returns the zero value if the server is online. refusal is the error that a program printed, if there is one.
 func (state containerState) blocker(server source.Part, refusal string) blocker {
 	name := server.Container()
-	it := "the container " + name
-	docker := func(verb string) model.Typed { return model.Typed("sudo docker " + verb + " " + shell.Names(name)) }
-	readLog := model.Advise("To see why, run %s there.", docker("logs --tail 20"))
-	again := model.Advise("Try again when its server is up.")
+	theContainer := "the container " + name
+	dockerCommand := func(verb string) model.Typed { return model.Typed("sudo docker " + verb + " " + shell.Names(name)) }
+	readLog := model.Advise("To see why, run %s there.", dockerCommand("logs --tail 20"))
+	tryAgain := model.Advise("Try again when its server is up.")
 	otherContainer := model.Advise("Name the container of the database server itself. For an image that can't work, see %s#limits.",
 		pageOfContainers)
 	quoted := printed.Quotation(refusal, maxQuoted)
@@ -56,33 +57,34 @@ func (state containerState) blocker(server source.Part, refusal string) blocker 
 		return blocker{"there is no container " + name,
 			model.Advise("Start its stack. If it has a new name, correct `container` in backup.sources.")}
 	case "paused":
-		return blocker{it + " is paused", model.Advise("Run %s there.", docker("unpause"))}
+		return blocker{theContainer + " is paused", model.Advise("Run %s there.", dockerCommand("unpause"))}
 	case "hung":
-		return blocker{it + " doesn't answer", readLog}
+		return blocker{theContainer + " doesn't answer", readLog}
 	case "restarting":
-		return blocker{it + " keeps restarting", readLog}
+		return blocker{theContainer + " keeps restarting", readLog}
 	case "restarted", "recreated":
-		return blocker{it + " was " + string(state) + " meanwhile", again}
+		return blocker{theContainer + " was " + string(state) + " meanwhile", tryAgain}
 	case "removing", "dead":
-		return blocker{it + " is being removed", model.Advise("Start its stack again.")}
+		return blocker{theContainer + " is being removed", model.Advise("Start its stack again.")}
 	case "starting":
-		return blocker{it + " is still setting up its server", again}
+		return blocker{theContainer + " is still setting up its server", tryAgain}
 	case "interrupted":
 		return blocker{"the throw-away container was stopped", model.Advise("Try again.")}
 	case "foreign":
-		return blocker{it + " has no server of " + productsOf(server.Kind), otherContainer}
+		return blocker{theContainer + " has no server of " + productsOf(server.Kind), otherContainer}
 	case "closed":
-		return blocker{it + " can't run a shell: " + quoted, otherContainer}
+		return blocker{theContainer + " can't run a shell: " + quoted, otherContainer}
 	case "refused":
 		if refusedLogin.MatchString(refusal) || wrongPassword.MatchString(refusal) {
-			return blocker{"no password of " + it + " works: " + quoted, givePassword(server)}
+			return blocker{"no password of " + theContainer + " works: " + quoted, givePassword(server)}
 		}
-		return blocker{"the server in " + it + " doesn't answer: " + quoted, readLog}
+		return blocker{"the server in " + theContainer + " doesn't answer: " + quoted, readLog}
 	default:
-		return blocker{it + " is stopped", model.Advise("Run %s there.", docker("start"))}
+		return blocker{theContainer + " is stopped", model.Advise("Run %s there.", dockerCommand("start"))}
 	}
 }
 
+// productsOf names the products that a source of a kind accepts. MariaDB and MySQL can stand for each other.
 func productsOf(kind source.Kind) string {
 	if kind.StandsFor(source.MySQL) {
 		return "MariaDB or MySQL"
@@ -90,16 +92,20 @@ func productsOf(kind source.Kind) string {
 	return kind.Title()
 }
 
-// containerTrouble returns what a failed script has found out about its container.
+// containerTrouble returns what a failed script found wrong with its container, or the zero value. seen contains the keys and values
+// that the script printed. The value of `container` has the form "STATE KIND NAME".
 func containerTrouble(seen map[string]string) blocker {
 	words := strings.Fields(seen["container"])
 	if len(words) != 3 || !source.IsContainerName(words[2]) {
 		return blocker{}
 	}
-	return containerState(words[0]).blocker(source.Part{Kind: source.Kind(words[1]), Server: source.ServerIn(words[2])}, seen["why"])
+
+	state := containerState(words[0])
+	server := source.Part{Kind: source.Kind(words[1]), Server: source.ServerIn(words[2])}
+	return state.blocker(server, seen["why"])
 }
 
-// offerNeighbours names the containers that run on the host of a server whose own is absent.
+// offerNeighbours lists the containers that run on the host, as a hint if the server's own container doesn't exist.
 func (s server) offerNeighbours() model.Advice {
 	if len(s.neighbours) == 0 {
 		return model.Advice{}
@@ -108,7 +114,7 @@ func (s server) offerNeighbours() model.Advice {
 }
 
 var (
-	// taskOfSwarm matches the end of a container's name that changes at each deployment.
+	// taskOfSwarm matches the end of the name of a Docker Swarm container, which changes at each deployment.
 	taskOfSwarm = regexp.MustCompile(`\.\w+\.[a-z0-9]{25}$`)
 	// shortID matches what the scripts print of a container that Docker doesn't know, such as one of podman.
 	shortID = regexp.MustCompile(`^[0-9a-f]{12}$`)

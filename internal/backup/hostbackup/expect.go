@@ -10,63 +10,93 @@ import (
 	"alsbot/internal/model/source"
 )
 
-// This file says what a new backup is compared with. That follows the data, because a series gets a new name with a new server,
-// a new host or another list of paths.
+// This file says what a new backup is compared with. The comparison follows the data rather than the name of the series, because
+// a series gets a new name with a new server, a new host or another list of paths.
 
-// expect notes what a series' new backup should be like, from the last verified backups of its data.
-// Among all databases of a server, one that has never had tables is normal.
+// expect fills in what a series' new backup is compared with: whether it should contain data, its minimum size, its number of rows and
+// the gaps that were accepted. These come from the last verified backups of the same data. orphans is the result of orphansOf.
 func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []backups.Archive) {
-	const compared = 7
-	work.HasData = work.Part.Database == "" || slices.ContainsFunc(sourcesOn(c, work.Node), func(s source.Source) bool {
-		return len(s.Names) > 0 && s.Covers(work.Part)
-	})
+	// If a source takes all databases of a server, it is normal that one of them has never had tables.
+	namesDatabase := func(s source.Source) bool { return len(s.Names) > 0 && s.Covers(work.Part) }
+	work.HasData = work.Part.Database == "" || slices.ContainsFunc(sourcesOn(c, work.Node), namesDatabase)
+
 	earlier := l.earlierBackups(work.Part, orphans)
 	if len(earlier) > 0 {
-		work.AcceptedGaps = earlier[0].AcceptedGaps
-	}
-	if len(earlier) > 0 && earlier[0].Rows != nil {
-		work.Rows, work.RowsAt = *earlier[0].Rows, earlier[0].At
+		newest := earlier[0]
+		work.AcceptedGaps = newest.AcceptedGaps
+		if newest.Rows != nil {
+			work.Rows, work.RowsAt = *newest.Rows, newest.At
+		}
 	}
 
-	// An archive is compressed, and the size of a snapshot is that of its files.
-	if last := slices.IndexFunc(earlier, func(a backups.Archive) bool { return archives.SnapshotOf(a) != nil }); work.Part.Snapshot == nil &&
-		last >= 0 {
-		earlier = earlier[:last]
+	// An archive can't be compared with a snapshot: an archive is compressed, and the size of a snapshot is that of its files.
+	newestSnapshot := slices.IndexFunc(earlier, func(a backups.Archive) bool { return archives.SnapshotOf(a) != nil })
+	if work.Part.Snapshot == nil && newestSnapshot >= 0 {
+		earlier = earlier[:newestSnapshot]
 	}
+
 	layout := &work.Part.Layout
 	if len(earlier) > 0 && !work.Part.Kind.HasServers() {
-		layout.Accepted = earlier[0].Source.Layout.Accepted
-		if earlier[0].AcceptedBy != "" {
-			layout.Accepted = &source.Accepted{Size: archives.DataSize(earlier[0]), IsEmpty: isEmpty(earlier[0])}
-		}
+		layout.Accepted = acceptedSizeAfter(earlier[0])
 	}
-	// An archive that had what another series has now is no measure.
-	earlier = slices.DeleteFunc(earlier, func(a backups.Archive) bool {
-		return slices.ContainsFunc(layout.Apart, func(label string) bool { return !slices.Contains(a.Source.Layout.Apart, label) })
-	})
-	c.History.Sizes = nil
-	for _, a := range earlier[:min(len(earlier), compared)] {
+
+	// An archive can't be compared either if it contains files that another series saves now.
+	earlier = slices.DeleteFunc(earlier, func(a backups.Archive) bool { return !leavesOutAll(a.Source.Layout, layout.Apart) })
+	if len(earlier) > 0 {
 		work.HasData = !isEmpty(earlier[0])
-		c.History.Sizes = append(c.History.Sizes, archives.DataSize(a))
-		if a.AcceptedBy != "" || a.Source.Layout.BeginsAnew { // Sizes from before such a backup no longer count.
-			break
-		}
 	}
+	c.History.Sizes = comparableSizes(earlier)
+
 	// Files may come and go, as in an inbox. So for them, an accepted size stays normal.
 	if accepted := layout.Accepted; accepted != nil {
 		c.History.Sizes = []int64{min(archives.UsualSize(c.History), accepted.Size)}
 		work.HasData = work.HasData && !accepted.IsEmpty
 	}
-	work.HasData = work.HasData && !l.followsServer(work.Part) && len(layout.Apart) == 0
+
+	mayBeEmpty := l.followsServer(work.Part) || len(layout.Apart) > 0
+	work.HasData = work.HasData && !mayBeEmpty
 	work.MinSize = archives.MinSize(c)
 }
 
-// orphansOf returns the recent backups of the databases that the config no longer has on their hosts, the newest first.
+// acceptedSizeAfter returns the small size that somebody last accepted for a series of files, up to and including a backup.
+// It returns nil if there is none.
+func acceptedSizeAfter(a backups.Archive) *source.Accepted {
+	if a.AcceptedBy != "" {
+		return &source.Accepted{Size: archives.DataSize(a), IsEmpty: isEmpty(a)}
+	}
+	return a.Source.Layout.Accepted
+}
+
+// leavesOutAll reports whether the archive with a layout leaves everything that the labels name to other series.
+func leavesOutAll(layout source.Layout, labels []string) bool {
+	for _, label := range labels {
+		if !slices.Contains(layout.Apart, label) {
+			return false
+		}
+	}
+	return true
+}
+
+// comparableSizes returns the sizes that a new backup is compared with. earlier contains the series' backups, the newest first.
+func comparableSizes(earlier []backups.Archive) (sizes []int64) {
+	const maxCompared = 7
+	for _, a := range earlier[:min(len(earlier), maxCompared)] {
+		sizes = append(sizes, archives.DataSize(a))
+		if a.AcceptedBy != "" || a.Source.Layout.BeginsAnew { // Sizes from before such a backup no longer count.
+			break
+		}
+	}
+	return sizes
+}
+
+// orphansOf returns the recent verified backups of the databases that are no longer configured on their hosts, the newest first.
+// Such a database may have moved to another host.
 func orphansOf(c model.Cluster) (orphans []backups.Archive) {
-	const moveTakes = 30 * 24 * time.Hour // After that, a database of the same name is probably another one.
+	const maxMoveTime = 30 * 24 * time.Hour // After that, a database of the same name is probably another one.
 	for _, a := range c.History.Archives {
-		isRecent := a.Verdict == backups.Verified && c.Asked.Sub(a.At) < moveTakes
-		if isRecent && a.Source != nil && a.Source.Database != "" && !archives.IsConfigured(c, a) {
+		isRecent := a.Verdict == backups.Verified && c.Asked.Sub(a.At) < maxMoveTime
+		isOfDatabase := a.Source != nil && a.Source.Database != ""
+		if isRecent && isOfDatabase && !archives.IsConfigured(c, a) {
 			orphans = append(orphans, a)
 		}
 	}
@@ -74,41 +104,69 @@ func orphansOf(c model.Cluster) (orphans []backups.Archive) {
 }
 
 // earlierBackups returns the verified backups of a part, the newest first. If the part has had no data yet, and takes the place of a
-// series that has ended, it returns the backups of that series.
-func (l *listing) earlierBackups(part source.Part, orphans []backups.Archive) (own []backups.Archive) {
+// series that ended, it returns the backups of that series. orphans is the result of orphansOf.
+func (l *listing) earlierBackups(part source.Part, orphans []backups.Archive) []backups.Archive {
+	var ownBackups []backups.Archive
 	name := part.Name()
 	for _, a := range l.verified {
 		if a.File == name {
-			own = append(own, a)
+			ownBackups = append(ownBackups, a)
 		}
 	}
 
-	if len(own) > 0 && (!isEmpty(own[0]) || own[0].AcceptedBy != "") {
-		return own
+	hasOwnBackups := len(ownBackups) > 0
+	if hasOwnBackups {
+		if newest := ownBackups[0]; !isEmpty(newest) || newest.AcceptedBy != "" {
+			return ownBackups
+		}
 	}
 
-	all := l.verified
-	if len(own) == 0 { // A host that has had its own database all along doesn't replace one that leaves.
-		all = slices.Concat(all, orphans)
+	candidates := l.verified
+	if !hasOwnBackups { // A database that this host has had all along is no successor of a database that leaves another host.
+		candidates = slices.Concat(candidates, orphans)
 	}
 
-	i := slices.IndexFunc(all, func(a backups.Archive) bool {
-		return l.continues(part, *a.Source) && (a.Node != l.host.host || !l.backsUp(a.File))
-	})
-	if i < 0 || isEmpty(all[i]) || (len(own) > 0 && own[0].Taken().After(all[i].Taken())) {
-		return own
+	predecessor, ok := l.predecessorOf(part, candidates)
+	if !ok || isEmpty(predecessor) {
+		return ownBackups
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return a.Series() != all[i].Series() })
+	if hasOwnBackups && ownBackups[0].Taken().After(predecessor.Taken()) {
+		return ownBackups
+	}
+
+	var inherited []backups.Archive
+	for _, a := range candidates {
+		if a.Series() == predecessor.Series() {
+			inherited = append(inherited, a)
+		}
+	}
+	return inherited
 }
 
-// continues reports whether a part should have the data of an older one: it is a database of the same name, or has all its paths.
+// predecessorOf returns the first of some backups whose data a part should contain now, and whose own series gets no new backup here.
+func (l *listing) predecessorOf(part source.Part, candidates []backups.Archive) (backups.Archive, bool) {
+	for _, a := range candidates {
+		if !l.continues(part, *a.Source) {
+			continue
+		}
+		if a.Node != l.host.host || !l.backsUp(a.File) {
+			return a, true
+		}
+	}
+	return backups.Archive{}, false
+}
+
+// continues reports whether a part should contain the data of an older part: it is a database of the same name, or has all its paths.
 // A container that still has a source keeps its own data, because two stacks may use one name for their databases.
 func (l *listing) continues(part, old source.Part) bool {
-	if part.Container() != old.Container() && old.Container() != "" && len(l.serversOf(old.Kind, old.Container())) > 0 {
+	wasInOtherContainer := old.Container() != "" && old.Container() != part.Container()
+	if wasInOtherContainer && len(l.serversOf(old.Kind, old.Container())) > 0 {
 		return false
 	}
+
 	lacksPath := slices.ContainsFunc(old.Paths, func(path string) bool { return !slices.Contains(part.Paths, path) })
-	return part.Kind.StandsFor(old.Kind) && !old.Accounts && part.Database == old.Database && !lacksPath
+	hasSameData := part.Database == old.Database && !lacksPath
+	return part.Kind.StandsFor(old.Kind) && !old.Accounts && hasSameData
 }
 
 // backsUp reports whether the series with a name gets a new file.
@@ -118,34 +176,50 @@ func (l *listing) backsUp(name string) bool {
 
 // hasMoved reports whether a database of the last backup has appeared on another server of the host.
 func (l *listing) hasMoved(old source.Part) bool {
-	return slices.ContainsFunc(l.series, func(work model.SeriesWork) bool {
-		return l.continues(work.Part, old) && !slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Name() == work.Part.Name() })
-	})
+	for _, work := range l.series {
+		wasInLastBackup := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Name() == work.Part.Name() })
+		if !wasInLastBackup && l.continues(work.Part, old) {
+			return true
+		}
+	}
+	return false
 }
 
-// ifEmpty returns the option that tells measure.sh how to judge a path without files. A path that has had none needs no option.
-func (l *listing) ifEmpty(path string) []string {
-	if slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.Notes.Has(source.MayBeEmpty, path) }) {
+// emptyPathOptions returns the option that makes measure.sh judge a path correctly if it contains no files. The option depends on what
+// earlier backups found there. A path that had no files in its last verified backup needs no option.
+func (l *listing) emptyPathOptions(path string) []string {
+	mayBeEmpty := slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.Notes.Has(source.MayBeEmpty, path) })
+	if mayBeEmpty {
 		return []string{"--may-be-empty"}
 	}
 
 	i := slices.IndexFunc(l.verified, func(a backups.Archive) bool {
-		return a.Source.Kind == source.Paths && slices.Contains(a.Source.Paths, path) && !a.Notes.Has(source.NoPath, path)
+		listsPath := a.Source.Kind == source.Paths && slices.Contains(a.Source.Paths, path)
+		return listsPath && !a.Notes.Has(source.NoPath, path)
 	})
-	switch {
-	case i < 0 || l.verified[i].Notes.Has(source.Empty, path):
+	if i < 0 {
 		return nil
-	case l.verified[i].Notes.Has(source.Emptied, path):
-		return []string{"--had-files"}
-	case archives.SnapshotOf(l.verified[i]) != nil:
-		if !slices.ContainsFunc(l.verified[i].Source.Layout.Places, func(p source.Subtree) bool {
-			return p.HasFiles && (p.Link == path || source.IsWithin(p.Path, path))
-		}) {
-			return nil
-		}
-		return []string{"--had-files"}
 	}
 
-	// Adopted records and those of 1.4.0 don't note empty paths, so only the archive can tell.
-	return []string{"--compare=" + l.verified[i].Path}
+	switch newest := l.verified[i]; {
+	case newest.Notes.Has(source.Empty, path):
+		return nil
+	case newest.Notes.Has(source.Emptied, path):
+		return []string{"--had-files"}
+	case archives.SnapshotOf(newest) == nil:
+		// Adopted records and those of 1.4.0 don't note empty paths, so the script has to read the archive.
+		return []string{"--compare=" + newest.Path}
+	case hasFilesAt(newest.Source.Layout, path):
+		return []string{"--had-files"}
+	default:
+		return nil
+	}
+}
+
+// hasFilesAt reports whether a backup's layout records any files at or below a configured path, which may be a link.
+func hasFilesAt(layout source.Layout, path string) bool {
+	return slices.ContainsFunc(layout.Places, func(place source.Subtree) bool {
+		isAtPath := place.Link == path || source.IsWithin(place.Path, path)
+		return isAtPath && place.HasFiles
+	})
 }

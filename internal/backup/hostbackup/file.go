@@ -17,8 +17,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file plans `restore --file`. Nothing records which files an archive has, so `latest` stays in the request, and the run searches
-// the backups that existed at the request.
+// This file plans `restore --file`. Nothing records which files an archive contains, so `latest` stays in the request, and the run
+// searches the backups that existed at the time of the request.
 
 var (
 	fileScript     = nodescript.Load("backup/paths/file.sh")
@@ -30,13 +30,20 @@ var (
 // maxSearched is how many backups one run searches, because its record has a step for each.
 const maxSearched = 100
 
-// forOneRun returns those of some backups that one run searches. An adopted backup would make every search need approval for as long as
-// retention keeps it, so it counts only while alsbot has no backup of its own.
-func forOneRun(all []backups.Archive) []backups.Archive {
-	if own := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return a.AdoptedFrom != "" }); len(own) > 0 {
-		all = own
+// forOneRun chooses the backups that one run searches, from candidates that have the newest first. An adopted backup would make every
+// search need approval for as long as retention keeps it, so adopted backups are searched only while alsbot has none of its own.
+func forOneRun(candidates []backups.Archive) []backups.Archive {
+	var chosen []backups.Archive
+	for _, a := range candidates {
+		if !isAdopted(a) {
+			chosen = append(chosen, a)
+		}
 	}
-	return all[:min(len(all), maxSearched)]
+	if len(chosen) == 0 {
+		chosen = candidates
+	}
+
+	return chosen[:min(len(chosen), maxSearched)]
 }
 
 // A plan notes these for its verdict: how many backups it leaves out, and the pattern that excludes the path.
@@ -45,13 +52,13 @@ const (
 	notedExcluded = "excluded by"
 )
 
-// searchesAll reports whether a request looks for a file in all backups of a host. Those never leave that host.
+// searchesAll reports whether a request searches all backups of a host for a file. Such a search restores only on that same host.
 func searchesAll(r model.Request) bool {
 	return r.Operation == archives.RestoreSource && r.Has(flagFile) && r.Arg(0) == model.Latest
 }
 
-// toSearch returns the backups that may have a request's file, the newest first, and the host that gets the file.
-func toSearch(r model.Request, c model.Cluster) (all []backups.Archive, host string, err error) {
+// backupsToSearch returns the backups that may contain the file of `restore --file`, the newest first, and the host that gets the file.
+func backupsToSearch(r model.Request, c model.Cluster) (candidates []backups.Archive, host string, err error) {
 	if err := checkFile(r); err != nil {
 		return nil, "", err
 	}
@@ -60,73 +67,97 @@ func toSearch(r model.Request, c model.Cluster) (all []backups.Archive, host str
 	}
 
 	a, host, err := namedBackup(r, c)
-	switch file := wantedPath(r); {
-	case err != nil:
-	case a.Source.Kind.HasServers():
+	if err != nil {
+		return nil, "", err
+	}
+
+	file := wantedPath(r)
+	if a.Source.Kind.HasServers() {
 		next := offerSearch(c, a, file).And(model.Advise("For one table, use --beside in the place of --file."))
-		err = model.Refuse(next, "--file is for files, and backup %s is of %s", a.Run, a.File)
-	case nearest(savedPaths(a), file) == "":
-		err = model.Refuse(offerSearch(c, a, file), "backup %s doesn't have %s: it has only %s", a.Run, source.Quoted(file),
+		return nil, "", model.Refuse(next, "--file is for files, and backup %s is of %s", a.Run, a.File)
+	}
+	if nearest(savedPaths(a), file) == "" {
+		return nil, "", model.Refuse(offerSearch(c, a, file), "backup %s doesn't have %s: it has only %s", a.Run, source.Quoted(file),
 			listPaths(savedPaths(a)))
 	}
 
-	return []backups.Archive{a}, host, err
+	return []backups.Archive{a}, host, nil
 }
 
+// listPaths quotes some paths, and lists each of them once, for a message.
 func listPaths(paths []string) string {
 	var quoted []string
-	for _, one := range prose.Unique(paths) {
-		quoted = append(quoted, source.Quoted(one))
+	for _, name := range prose.Unique(paths) {
+		quoted = append(quoted, source.Quoted(name))
 	}
 	return prose.List(quoted)
 }
 
-// backupsWithPath is toSearch for `latest`. Ended series count, and so do suspect backups: a large deletion makes them small.
-func backupsWithPath(r model.Request, c model.Cluster) (all []backups.Archive, host string, err error) {
+// backupsWithPath is backupsToSearch for `latest`. It returns the backups of one host that may contain the request's file, and that host.
+// It refuses the request if no host or several hosts have such backups. Series that ended count, and so do suspect backups,
+// because a large deletion makes a backup small and therefore suspect.
+func backupsWithPath(r model.Request, c model.Cluster) (candidates []backups.Archive, host string, err error) {
 	file, host := wantedPath(r), r.Flag(model.FlagNode)
 	if err := c.RequireNode(host); err != nil {
 		return nil, "", err
 	}
 
-	var saved, hosts []string
-	var ofOthers []backups.Archive
+	var otherPaths, hosts []string
+	var ofOtherHosts []backups.Archive
 	for _, a := range archives.Of(archives.Listed(c), r.Flag(archives.FlagOf)) {
+		if !isSearchable(c, a) {
+			continue
+		}
+
+		isOfOtherHost := host != "" && a.Node != host
 		switch {
-		case a.Cluster != c.Name || a.Verdict == backups.Failed || a.At.After(c.Asked):
-		case archives.SnapshotOf(a) != nil && a.Source.Snapshot.State == source.Released:
 		case nearest(savedPaths(a), file) == "":
-			saved = append(saved, savedPaths(a)...)
-		case archives.HasLeft(c, a) || host != "" && a.Node != host:
-			ofOthers = append(ofOthers, a)
+			otherPaths = append(otherPaths, savedPaths(a)...)
+		case isOfOtherHost || archives.HasLeft(c, a):
+			ofOtherHosts = append(ofOtherHosts, a)
 		default:
-			all = append(all, a)
+			candidates = append(candidates, a)
 			hosts = append(hosts, a.Node)
 		}
 	}
 
-	switch hosts = slices.Compact(slices.Sorted(slices.Values(hosts))); {
+	slices.Sort(hosts)
+	hosts = slices.Compact(hosts)
+	switch {
 	case len(hosts) == 1:
-		return all, hosts[0], nil
+		return candidates, hosts[0], nil
 	case len(hosts) > 1:
 		return nil, "", model.Refuse(chooseHost(r, c, hosts), "%d hosts have backups that may have %s", len(hosts), source.Quoted(file))
-	case len(ofOthers) > 0:
-		r.Args = []string{ofOthers[0].Run}
-		next := model.Advise("To take it from the newest backup of %s, type %s.", ofOthers[0].Node,
+	case len(ofOtherHosts) > 0:
+		r.Args = []string{ofOtherHosts[0].Run}
+		next := model.Advise("To take it from the newest backup of %s, type %s.", ofOtherHosts[0].Node,
 			commandWith(r, c, model.FlagNode, cmp.Or(host, "HOST")))
 		return nil, "", model.Refuse(next.NeedingOtherWords(), "no backup of %s has %s", cmp.Or(host, "a host in the config"),
 			source.Quoted(file))
 	case r.Has(archives.FlagOf):
 		return nil, "", model.Refuse(model.Advise("Leave --of out.").NeedingOtherWords(), "no backup of %s has %s",
 			source.Quoted(r.Flag(archives.FlagOf)), source.Quoted(file))
-	case len(saved) == 0:
+	case len(otherPaths) == 0:
 		return nil, "", model.Refuse(archives.SeeBackups(c), "@%s has no backup of files", c.Name)
 	}
 
 	next := model.Advise("Name one of those paths, or something below it. To save more, add it to `paths` in backup.sources.")
-	return nil, "", model.Refuse(next.NeedingOtherWords(), "no backup has %s: the backups have only %s", source.Quoted(file), listPaths(saved))
+	return nil, "", model.Refuse(next.NeedingOtherWords(), "no backup has %s: the backups have only %s", source.Quoted(file),
+		listPaths(otherPaths))
 }
 
-// chooseHost offers a request for each of a few hosts. It keeps --of, because a host may have backups of several things.
+// isSearchable reports whether a search for a file considers a backup. The backup must be of this cluster, must have existed at the time
+// of the request, and must neither have failed nor be a snapshot that alsbot released.
+func isSearchable(c model.Cluster, a backups.Archive) bool {
+	if a.Cluster != c.Name || a.Verdict == backups.Failed || a.At.After(c.Asked) {
+		return false
+	}
+	snapshot := archives.SnapshotOf(a)
+	return snapshot == nil || snapshot.State != source.Released
+}
+
+// chooseHost asks the user to choose among hosts. If they are few, it offers the request's command for each of them.
+// Those commands keep --of, because a host may have backups of several things.
 func chooseHost(r model.Request, c model.Cluster, hosts []string) model.Advice {
 	if len(hosts) > model.MaxOffers {
 		return model.Advise("Choose the host with --node: %s.", prose.List(hosts)).NeedingOtherWords()
@@ -146,94 +177,107 @@ func chooseHost(r model.Request, c model.Cluster, hosts []string) model.Advice {
 	return next.NeedingOtherWords()
 }
 
+// checksOfFile returns the probes whose results planFile reads.
 func checksOfFile(r model.Request, c model.Cluster) ([]model.Step, error) {
-	all, host, err := toSearch(r, c)
+	candidates, host, err := backupsToSearch(r, c)
 	if err != nil {
 		return nil, err
 	}
-	return append(probesOfRepository(c, host, all[0]), siteOf(c, host).inspect([]source.Part{{Kind: source.Paths}}, "")), nil
+	probes := probesOfRepository(c, host, candidates[0])
+	return append(probes, siteOf(c, host).inspect([]source.Part{{Kind: source.Paths}}, "")), nil
 }
 
+// planFile plans `restore --file`. The run searches the backups from the newest to the oldest, and unpacks the first match into a new
+// directory, so that no live file changes.
 func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, effectOfRestore(r))
-	all, name, err := toSearch(r, c)
+	candidates, hostName, err := backupsToSearch(r, c)
 	if err != nil {
 		return p, err
 	}
 
-	h := readHost(c, name, rs)
-	opened, _ := rs.Of(probeRepository, name)
-	if !h.blocker.isSet() && archives.HasSnapshot(all[0]) && (!opened.OK() || !searchesAll(r)) {
-		h.blocker = lacksOrOffers(r, all[0], c, name, rs)
+	h := readHost(c, hostName, rs)
+	if !h.blocker.isSet() && archives.HasSnapshot(candidates[0]) {
+		// A search of all backups only needs the repository to open, because it passes over a snapshot that is gone.
+		repoResult, _ := rs.Of(probeRepository, hostName)
+		if !repoResult.OK() || !searchesAll(r) {
+			h.blocker = lacksOrOffers(r, candidates[0], c, hostName, rs)
+		}
 	}
 
 	if h.blocker.isSet() {
-		p.Findings.StopAt(name, h.blocker.why, h.blocker.fix)
+		p.Findings.StopAt(hostName, h.blocker.why, h.blocker.fix)
 		return p, nil
 	}
 
-	if chosen := forOneRun(all); len(chosen) < len(all) {
-		p.Note(notedOlder, strconv.Itoa(len(all)-len(chosen)))
-		all = chosen
+	if chosen := forOneRun(candidates); len(chosen) < len(candidates) {
+		p.Note(notedOlder, strconv.Itoa(len(candidates)-len(chosen)))
+		candidates = chosen
 	}
 
 	file, into := wantedPath(r), h.restoredDir()
-	p.Note(notedExcluded, excludedBy(c, all[0].Node, file))
-	p.Facts = []model.Fact{{Key: "node", Name: "host", Value: name}, {Key: "file", Name: "file or folder", Value: source.Quoted(file)},
+	p.Note(notedExcluded, excludedBy(c, candidates[0].Node, file))
+	p.Facts = []model.Fact{{Key: "node", Name: "host", Value: hostName}, {Key: "file", Name: "file or folder", Value: source.Quoted(file)},
 		{Key: factInto, Name: "unpacks into", Value: into}}
-	p.Brief = model.Brief{What: "Restore " + source.Quoted(file) + " on " + name + " of @" + c.Name + " from ",
+	p.Brief = model.Brief{What: "Restore " + source.Quoted(file) + " on " + hostName + " of @" + c.Name + " from ",
 		Risk: "No live file changes: it goes to " + source.Quoted(into) + "."}
 
 	if searchesAll(r) {
 		p.Brief.What += "the newest backup that has it"
-		p.Brief.Extent = "Searches " + prose.Count(len(all), "backup") + ", back to " + c.FormatTime(all[len(all)-1].Taken()) + "."
+		oldest := candidates[len(candidates)-1]
+		p.Brief.Extent = "Searches " + prose.Count(len(candidates), "backup") + ", back to " + c.FormatTime(oldest.Taken()) + "."
 	} else {
-		p.Brief.What += originOf(c, all[0])
-		p.Facts = append(p.Facts, archives.Facts(all[0], c)...)
+		p.Brief.What += originOf(c, candidates[0])
+		p.Facts = append(p.Facts, archives.Facts(candidates[0], c)...)
 	}
 
-	for _, a := range all {
-		p.Series = append(p.Series, model.SeriesWork{Node: name, Part: a.Source.Lasting(), Backup: a.Run})
+	for _, a := range candidates {
+		p.Series = append(p.Series, model.SeriesWork{Node: hostName, Part: a.Source.Lasting(), Backup: a.Run})
 	}
 
 	keep := h.step(stepKeepFile, fileKeepScript, source.Part{}, into)
 	keep.Finishes = true
 	clean := h.step(stepSweep, sweepScript, source.Part{}).AsCleanup().Tolerated()
-	p.Steps = slices.Concat([]model.Step{h.prepare()}, h.search(c, all, file), []model.Step{keep, clean})
+	p.Steps = slices.Concat([]model.Step{h.prepare()}, h.search(c, candidates, file), []model.Step{keep, clean})
 	return p, nil
 }
 
 // restoredDir returns the new directory into which a run unpacks files.
 func (h host) restoredDir() string { return path.Join(h.unpackIn, "restored-"+h.run) }
 
-// search returns the steps that look for a file in some backups.
-func (s hostRun) search(c model.Cluster, all []backups.Archive, file string) (steps []model.Step) {
-	var saved []string
-	for _, a := range all {
-		saved = append(saved, savedPaths(a)...)
+// search returns one step for each backup, which searches that backup for a file.
+func (s hostRun) search(c model.Cluster, candidates []backups.Archive, file string) (steps []model.Step) {
+	var allSavedPaths []string
+	for _, a := range candidates {
+		allSavedPaths = append(allSavedPaths, savedPaths(a)...)
 	}
 
-	for i, a := range all {
+	for i, a := range candidates {
 		onLink := archives.SearchLink
-		if nearest(savedPaths(a), file) != nearest(saved, file) { // Another series may have what the link leads to.
+		if nearest(savedPaths(a), file) != nearest(allSavedPaths, file) { // Another series has a nearer path, which a link may lead to.
 			onLink = archives.SearchAbsent
 		}
-		label := fmt.Sprintf("search the backup of %s (%d of %d)", c.FormatTime(a.Taken()), i+1, len(all))
+
+		label := fmt.Sprintf("search the backup of %s (%d of %d)", c.FormatTime(a.Taken()), i+1, len(candidates))
 		if archives.SnapshotOf(a) != nil {
 			steps = append(steps, s.searchSnapshot(a, label, file, onLink))
 		} else {
-			steps = append(steps, archives.SearchStep(a, label, s.host, s.argv(fileScript, source.Part{}, searchArgs(a, file, onLink)...)))
+			argv := s.argv(fileScript, source.Part{}, searchArgs(a, file, onLink)...)
+			steps = append(steps, archives.SearchStep(a, label, s.host, argv))
 		}
 	}
 
 	return steps
 }
 
-// searchArgs returns the arguments of file.sh, without the last two.
+// searchArgs returns the arguments with which file.sh searches a backup for a file, without the script's last two.
+// onLink is the state that the script prints if a link is in the way.
 func searchArgs(a backups.Archive, file, onLink string) []string {
 	saved := savedPaths(a)
-	listed := nearest(saved, file)
-	rest := strings.TrimPrefix(file[len(listed):], "/")
+	savedPath := nearest(saved, file)
+	position := slices.Index(saved, savedPath) + 1
+	relative := strings.TrimPrefix(file[len(savedPath):], "/")
+
 	return []string{a.Run, a.Path, a.SHA256, strconv.FormatInt(unpackedSize(a), 10),
-		listed, strconv.Itoa(slices.Index(saved, listed) + 1), strconv.Itoa(len(saved)), rest, spellings(rest), onLink}
+		savedPath, strconv.Itoa(position), strconv.Itoa(len(saved)), relative, spellings(relative), onLink}
 }

@@ -11,7 +11,8 @@ import (
 
 // This file writes the commands that get one file back.
 
-// offerSearch offers to look for a path in all backups of the host that has made a backup.
+// offerSearch offers the command that searches all backups of a backup's host for a file.
+// If that host isn't in this cluster's config, it advises a restore by ID instead.
 func offerSearch(c model.Cluster, a backups.Archive, file string) model.Advice {
 	if a.Cluster != c.Name || archives.HasLeft(c, a) {
 		return model.Advise("To unpack only one path, use --file with an ID from %s.", model.Typed("backups --all @"+a.Cluster)).
@@ -28,18 +29,21 @@ func offerSearch(c model.Cluster, a backups.Archive, file string) model.Advice {
 	return next.NeedingOtherWords()
 }
 
-// OnlyFile returns the request that unpacks only the path of a restore's --of, on the backup's own host. It fails for other requests.
+// OnlyFile returns a variant of a restore request, which unpacks only the path of --of, on the backup's own host.
+// It reports false unless r is a restore whose --of is a path, and that has no --file yet.
 func OnlyFile(r model.Request) (model.Request, bool) {
-	only := r.Plain()
-	only.Flags = map[string][]string{flagFile: {r.Flag(archives.FlagOf)}}
+	onlyFile := r.Plain()
+	onlyFile.Flags = map[string][]string{flagFile: {r.Flag(archives.FlagOf)}}
 	if r.Arg(0) == model.Latest && r.Has(model.FlagNode) {
-		only.Flags[model.FlagNode] = r.Flags[model.FlagNode]
+		onlyFile.Flags[model.FlagNode] = r.Flags[model.FlagNode]
 	}
-	return only, r.Operation == archives.RestoreSource && path.IsAbs(r.Flag(archives.FlagOf)) && !r.Has(flagFile)
+
+	restoresPath := r.Operation == archives.RestoreSource && path.IsAbs(r.Flag(archives.FlagOf))
+	return onlyFile, restoresPath && !r.Has(flagFile)
 }
 
-// putInPlace returns the command that copies an unpacked file to its live place, from what file_keep.sh has printed. No such command
-// loses live data, even if it is pasted twice.
+// putInPlace advises the shell command that copies an unpacked file or folder to its live path. No such command loses live data, even if
+// it is pasted twice. into is the new directory, and seen contains the keys and values that file_keep.sh printed.
 func putInPlace(host, into string, seen map[string]string) model.Advice {
 	from, to := shell.Names(fromHex(seen["from"])), shell.Names(fromHex(seen["to"]))
 	aside := shell.Names(into + "/replaced")
@@ -47,27 +51,28 @@ func putInPlace(host, into string, seen map[string]string) model.Advice {
 	const keeps = " That keeps the live version as `replaced` in the new directory."
 	after := ""
 
-	switch unpacked, live := seen["fromtype"], seen["totype"]; {
-	case seen["linked"] != "": // Whoever has made the link would choose where root writes.
+	// A type is "d" for a folder, "f" for a file, and "" if the path doesn't exist.
+	switch unpackedType, liveType := seen["fromtype"], seen["totype"]; {
+	case seen["linked"] != "": // Whoever made the link would choose where root writes.
 		return model.Advise("A folder above the live file has become a link. Check where that leads, and copy %s by hand.", "`"+from+"`")
-	case seen["orphan"] != "":
+	case seen["orphan"] != "": // The folder above the live path is gone.
 		command = "sudo install -d " + shell.Names(path.Dir(fromHex(seen["to"]))) + " && " + command
-	case seen["sqlite"] != "" && unpacked == "f": // The live journal would corrupt the restored database.
+	case seen["sqlite"] != "" && unpackedType == "f": // The live journal would corrupt the restored database.
 		lead = "Stop the program that uses this SQLite database. " + lead
 		command = "for e in '' -wal -shm -journal; do sudo test ! -e " + to + "$e || " +
 			"sudo mv -T --backup=t " + to + "$e " + aside + "$e; done; " + command
-		if live != "" {
+		if liveType != "" {
 			after = keeps
 		}
-	case live == "":
+	case liveType == "": // Nothing is in the way, so the plain copy is enough.
 	case seen["sqlite"] != "": // A live database would stay, and a live journal would corrupt the restored one.
 		lead = "The folder has a SQLite database, so stop its program. " + lead
 		command = "sudo mv -T --backup=t " + to + " " + aside + " && " + command
 		after = " That keeps the live folder, with any newer files, as `replaced` in the new directory."
-	case unpacked == "d" && live == "d":
+	case unpackedType == "d" && liveType == "d":
 		lead = "To add the files that the live folder lacks"
 		after = " To overwrite its other files too, write -aT in the place of -anT."
-	case unpacked == "d" || live == "d":
+	case unpackedType == "d" || liveType == "d":
 		command, after = "sudo mv -T --backup=t "+to+" "+aside+" && "+command, keeps
 	default: // The live file isn't moved away first, because sudo itself may need it.
 		lead = "To replace the live file"

@@ -17,54 +17,55 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// searched is what a run has learned from its backups about one path.
-type searched struct {
+// fileSearch is what a run learned from its backups about one path.
+type fileSearch struct {
 	cluster model.Cluster
 	file    string
-	// lacking has the backups without the path, and unread those that couldn't be searched. Both have the newest first.
+	// lacking contains the backups without the path, and unread those that couldn't be searched. Both have the newest first.
 	lacking, unread []backups.Archive
-	wasEmpty        bool    // One of the lacking backups has the path as a folder without files.
+	wasEmpty        bool    // One of the lacking backups contains the path as a folder without files.
 	whyUnread       blocker // whyUnread is about the first unread backup.
-	stop            blocker // stop has ended the search without the file.
+	stop            blocker // stop is what ended the search early and without the file.
 	report          []string
 }
 
-// judgeFile says from which backup the file is, and how it gets into its place. It names each backup that couldn't be searched.
+// judgeFile gives the verdict of `restore --file`: from which backup the file came and how to put it in place, or why it wasn't restored.
+// The verdict also names each backup that couldn't be searched.
 func judgeFile(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Failed, Whole: true}
 	host := p.Series[0].Node
-	s := searched{cluster: c, file: wantedPath(r)}
+	search := fileSearch{cluster: c, file: wantedPath(r)}
 	for _, work := range p.Series {
 		if res, ran := rs.Of(archives.SearchID(work.Backup, ""), host); ran {
 			a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
 			spoiled := archives.DeliveryVerdict(c, a, p, rs).Archives
 			v.Archives = append(v.Archives, spoiled...)
-			s.add(a, res, spoiledPlaces(a, spoiled))
+			search.add(a, res, spoiledPlaces(a, spoiled))
 		}
 	}
 
-	kept, _ := rs.Of(stepKeepFile, host)
-	switch seen := model.KeyValues(kept.Output); {
-	case kept.OK() && seen["backup"] != "":
-		s.succeed(&v, p, seen, readNotes(rs...))
-	case len(s.lacking)+len(s.unread) == len(p.Series):
-		s.explainAbsence(&v, r, p)
+	keepResult, _ := rs.Of(stepKeepFile, host)
+	switch seen := model.KeyValues(keepResult.Output); {
+	case keepResult.OK() && seen["backup"] != "":
+		search.succeed(&v, p, seen, readNotes(rs...))
+	case len(search.lacking)+len(search.unread) == len(p.Series):
+		search.explainAbsence(&v, r, p)
 	default:
-		if !s.stop.isSet() {
-			s.stop = firstFailure(slices.DeleteFunc(slices.Clone(rs), func(res model.Result) bool { return res.Exit == archives.SearchGoesOn }))
+		if !search.stop.isSet() {
+			search.stop = firstFailure(withoutContinuedSearches(rs))
 		}
-		v.Account.Wrong = []string{"No restore of " + source.Quoted(s.file) + " on " + host + ": " + s.stop.why}
+		v.Account.Wrong = []string{"No restore of " + source.Quoted(search.file) + " on " + host + ": " + search.stop.why}
 		v.Account.Touched = []string{"No live file has changed"}
-		v.Next = s.stop.fix
+		v.Next = search.stop.fix
 	}
 
-	s.noteUnread(&v)
+	search.noteUnread(&v)
 	v.ShouldNotify = len(v.Archives) > 0
-	if v.ShouldNotify && len(s.unread) == 0 {
+	if v.ShouldNotify && len(search.unread) == 0 {
 		v.AddRemark("Some files of the backups are missing or altered, so alsbot has read other copies", model.Advice{})
 	}
-	if len(s.unread) > 1 || v.ShouldNotify {
-		v.Report = strings.Join(s.report, "\n") + "\n"
+	if len(search.unread) > 1 || v.ShouldNotify {
+		v.Report = strings.Join(search.report, "\n") + "\n"
 	}
 
 	repeatWarnings(&v, p)
@@ -72,35 +73,49 @@ func judgeFile(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	return v.WithSummary()
 }
 
-// spoiledPlaces lists the locations of a backup that a run has found missing or altered.
-func spoiledPlaces(a backups.Archive, news []backups.Archive) (places []string) {
-	for _, one := range news {
-		if one.Seen != "" {
-			places = append(places, "its file on "+a.Node+" is "+one.Seen)
+// withoutContinuedSearches returns the results apart from those whose exit status only says that the search goes on in the next backup.
+func withoutContinuedSearches(rs model.Results) (others model.Results) {
+	for _, res := range rs {
+		if res.Exit != archives.SearchGoesOn {
+			others = append(others, res)
 		}
-		for _, made := range one.Copies {
-			places = append(places, "its copy in "+made.Dir()+" is "+made.Seen)
+	}
+	return others
+}
+
+// spoiledPlaces describes each location of a backup that a run found missing or altered.
+// updates contains the changes that the run's verdict makes to the backup's record.
+func spoiledPlaces(a backups.Archive, updates []backups.Archive) (places []string) {
+	for _, update := range updates {
+		if update.Seen != "" {
+			places = append(places, "its file on "+a.Node+" is "+update.Seen)
+		}
+		for _, spoiledCopy := range update.Copies {
+			places = append(places, "its copy in "+spoiledCopy.Dir()+" is "+spoiledCopy.Seen)
 		}
 	}
 	return places
 }
 
-// add takes the result of the step that has searched a backup.
-func (s *searched) add(a backups.Archive, res model.Result, spoiled []string) {
+// add records the result of the step that searched a backup. spoiled describes the backup's locations that were missing or altered.
+func (s *fileSearch) add(a backups.Archive, res model.Result, spoiled []string) {
 	seen := model.KeyValues(res.Output)
 	trouble := strings.Join(spoiled, ", and ")
 	goesOn := res.Trouble == "" && res.Exit == archives.SearchGoesOn
-	switch state := seen["state"]; {
-	case goesOn && (state == archives.SearchAbsent || state == archives.SearchEmpty):
+	state := seen["state"]
+	lacksFile := state == archives.SearchAbsent || state == archives.SearchEmpty
+
+	switch {
+	case goesOn && lacksFile:
 		s.lacking = append(s.lacking, a)
 		s.wasEmpty = s.wasEmpty || state == archives.SearchEmpty
 	case goesOn:
-		why := s.whyNotSearched(a, seen, trouble)
+		reason := s.whyNotSearched(a, seen, trouble)
 		if len(s.unread) == 0 {
-			s.whyUnread = why
+			s.whyUnread = reason
 		}
 		s.unread = append(s.unread, a)
-		trouble = "not searched: " + why.why
+		trouble = "not searched: " + reason.why
 	case res.Cause == cause.Cancelled:
 		s.stop = blocker{why: "the search was cancelled at the backup of " + s.cluster.FormatTime(a.Taken())}
 	case seen["need"] != "":
@@ -126,11 +141,13 @@ func (s *searched) add(a backups.Archive, res model.Result, spoiled []string) {
 	}
 }
 
-func (s *searched) nameOf(a backups.Archive) string {
+func (s *fileSearch) nameOf(a backups.Archive) string {
 	return a.Run + " of " + s.cluster.FormatTime(a.Taken())
 }
 
-func (s *searched) whyNotSearched(a backups.Archive, seen map[string]string, spoiled string) blocker {
+// whyNotSearched says why a search passed over a backup. seen contains the keys and values that its step printed, and spoiled describes
+// the backup's locations that were missing or altered.
+func (s *fileSearch) whyNotSearched(a backups.Archive, seen map[string]string, spoiled string) blocker {
 	switch {
 	case seen["state"] == archives.SearchElsewhere:
 		return ledElsewhere(s.cluster, a, s.file)
@@ -146,8 +163,8 @@ func (s *searched) whyNotSearched(a backups.Archive, seen map[string]string, spo
 	return blocker{why: cmp.Or(spoiled, "no usable copy of it is left")}
 }
 
-// noteUnread names the backups that couldn't be searched. The report has all of them.
-func (s *searched) noteUnread(v *model.Verdict) {
+// noteUnread adds a remark that names the newest backup that couldn't be searched, and counts the others. The report lists all of them.
+func (s *fileSearch) noteUnread(v *model.Verdict) {
 	if len(s.unread) == 0 {
 		return
 	}
@@ -163,8 +180,9 @@ func (s *searched) noteUnread(v *model.Verdict) {
 	v.AddRemark(text, s.whyUnread.fix)
 }
 
-// succeed describes the unpacked file. seen is what file_keep.sh has printed.
-func (s *searched) succeed(v *model.Verdict, p model.Plan, seen map[string]string, notes source.Notes) {
+// succeed fills in the verdict of a search that unpacked the file. seen contains the keys and values that file_keep.sh printed, and notes
+// contains the notes of all steps.
+func (s *fileSearch) succeed(v *model.Verdict, p model.Plan, seen map[string]string, notes source.Notes) {
 	c := s.cluster
 	a, _ := archives.Recorded(c, seen["backup"]) // The plan was made from this record.
 	size := prose.Size(prose.ParseBytes(seen["size"]))
@@ -175,15 +193,16 @@ func (s *searched) succeed(v *model.Verdict, p model.Plan, seen map[string]strin
 	into := p.FactByKey(factInto).Value
 	v.Outcome = model.Succeeded
 	v.Account.Result = "Unpacked " + source.Quoted(s.file) + " (" + size + ") from " + originOf(c, a)
-	if newer := slices.DeleteFunc(slices.Clone(s.lacking), func(o backups.Archive) bool { return o.Of == a.Of }); len(newer) > 0 {
-		v.Account.Touched = []string{"It is " + s.lack() + " in " + prose.Count(len(newer), "newer backup")}
+	if newer := s.countNewerLacking(a); newer > 0 {
+		v.Account.Touched = []string{"It is " + s.describeAbsence() + " in " + prose.Count(newer, "newer backup")}
 	}
 
 	v.Account.Touched = append(v.Account.Touched, "No live file has changed")
 	v.Next = putInPlace(p.Series[0].Node, into, seen)
+	isFolderInBoth := seen["type"] == "d" && seen["totype"] == "d"
 	if seen["same"] != "" {
 		v.AddRemark("The live file has the same contents", s.chooseOlder(a))
-	} else if seen["type"] == "d" && seen["totype"] == "d" && len(p.Series) > 1 {
+	} else if isFolderInBoth && len(p.Series) > 1 {
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The folder lacks what was deleted before that backup")
 		v.Next = v.Next.And(s.chooseOlder(a))
 	}
@@ -192,9 +211,10 @@ func (s *searched) succeed(v *model.Verdict, p model.Plan, seen map[string]strin
 		v.AddRemark("Backup "+a.Run+" is "+a.Verdict, model.Advice{})
 	}
 
-	member := strings.TrimPrefix(fromHex(seen["unpacked"]), into)
-	for _, n := range slices.Concat(notesAbout(a, s.file, member), notes.AtLeast(source.Concern)) {
-		if text := "Backup " + a.Run + ": " + n.String(); n.Kind.Class() == source.Gap && !n.IsIntended {
+	nameInArchive := strings.TrimPrefix(fromHex(seen["unpacked"]), into)
+	for _, note := range slices.Concat(notesAbout(a, s.file, nameInArchive), notes.AtLeast(source.Concern)) {
+		text := "Backup " + a.Run + ": " + note.String()
+		if note.Kind.Class() == source.Gap && !note.IsIntended {
 			v.ReportGap(text, model.Advice{})
 		} else {
 			v.AddRemark(text, model.Advice{})
@@ -202,43 +222,67 @@ func (s *searched) succeed(v *model.Verdict, p model.Plan, seen map[string]strin
 	}
 }
 
-func (s *searched) lack() string {
+// countNewerLacking counts the backups without the file that were searched before the backup in which it was found.
+// Other series of that backup's own run don't count, because they aren't newer.
+func (s *fileSearch) countNewerLacking(foundIn backups.Archive) (count int) {
+	for _, a := range s.lacking {
+		if a.Of != foundIn.Of {
+			count++
+		}
+	}
+	return count
+}
+
+// describeAbsence returns the words for the state of the path in the backups that lack it.
+func (s *fileSearch) describeAbsence() string {
 	if s.wasEmpty {
 		return "empty or missing"
 	}
 	return "missing"
 }
 
-func (s *searched) chooseOlder(a backups.Archive) model.Advice {
-	return model.Advise("To restore from an older backup, take its ID from %s.", listOf(a.Cluster, s.file))
+// chooseOlder advises how to find an older backup of the file in the cluster of a backup.
+func (s *fileSearch) chooseOlder(a backups.Archive) model.Advice {
+	return model.Advise("To restore from an older backup, take its ID from %s.", listBackupsCommand(a.Cluster, s.file))
 }
 
-// listOf returns the command that lists the backups which may have a path.
-func listOf(cluster, file string) model.Typed {
+// listBackupsCommand returns the command that lists the backups which may contain a path.
+func listBackupsCommand(cluster, file string) model.Typed {
 	list := model.Request{Operation: "backups", Cluster: cluster, Flags: map[string][]string{archives.FlagOf: {file}}}
 	return model.Typed(list.Command())
 }
 
-// notesAbout returns the warnings of a backup that concern a path, under one of its names.
-func notesAbout(a backups.Archive, names ...string) (found source.Notes) {
-	for _, n := range a.Notes.AtLeast(source.Detail) {
-		n.More = 0
-		n.Subjects = slices.DeleteFunc(slices.Clone(n.Subjects), func(subject string) bool {
-			if !path.IsAbs(subject) { // The name of a server may stand before the path.
-				subject = subject[strings.Index(subject, " /")+1:]
+// notesAbout returns the notes of a backup that concern a path, which may have several names. Each note keeps only its subjects that are
+// at, above or below that path.
+func notesAbout(a backups.Archive, names ...string) (relevant source.Notes) {
+	for _, note := range a.Notes.AtLeast(source.Detail) {
+		var subjects []string
+		for _, subject := range note.Subjects {
+			if concernsPath(subject, names) {
+				subjects = append(subjects, subject)
 			}
-			return !slices.ContainsFunc(names, func(name string) bool { return source.IsWithin(subject, name) || source.IsWithin(name, subject) })
-		})
-		if len(n.Subjects) > 0 {
-			found = append(found, n)
+		}
+
+		if len(subjects) > 0 {
+			note.Subjects = subjects
+			note.More = 0
+			relevant = append(relevant, note)
 		}
 	}
 
-	return found
+	return relevant
 }
 
-// explainAbsence describes a search that has been through all its backups.
-func (s *searched) explainAbsence(v *model.Verdict, r model.Request, p model.Plan) {
+// concernsPath reports whether the subject of a note is at, above or below any of a path's names.
+func concernsPath(subject string, names []string) bool {
+	if !path.IsAbs(subject) { // The name of a server may stand before the path.
+		subject = subject[strings.Index(subject, " /")+1:]
+	}
+	return slices.ContainsFunc(names, func(name string) bool { return source.IsWithin(subject, name) || source.IsWithin(name, subject) })
+}
+
+// explainAbsence fills in the verdict of a search that went through all its backups without finding the file.
+func (s *fileSearch) explainAbsence(v *model.Verdict, r model.Request, p model.Plan) {
 	c, file := s.cluster, source.Quoted(s.file)
 	if len(s.lacking) == 0 {
 		v.Account.Wrong = []string{"No restore of " + file + " on " + p.Series[0].Node}
@@ -247,13 +291,13 @@ func (s *searched) explainAbsence(v *model.Verdict, r model.Request, p model.Pla
 	}
 
 	oldest := s.lacking[len(s.lacking)-1]
-	v.Account.Wrong = []string{file + " is " + s.lack() + " in " + originOf(c, oldest)}
+	v.Account.Wrong = []string{file + " is " + s.describeAbsence() + " in " + originOf(c, oldest)}
 	v.Next = offerSearch(c, oldest, s.file)
 	if searchesAll(r) {
-		v.Account.Wrong = []string{file + " is " + s.lack() + " in " + prose.Count(len(s.lacking), "backup") + " of " + oldest.Node +
-			", back to " + c.FormatTime(oldest.Taken())}
+		v.Account.Wrong = []string{file + " is " + s.describeAbsence() + " in " + prose.Count(len(s.lacking), "backup") +
+			" of " + oldest.Node + ", back to " + c.FormatTime(oldest.Taken())}
 		v.Next = model.Advise("Check the spelling, also of capital letters. If you don't know the name, restore its folder with --file, "+
-			"from a backup that is older than the loss. %s has the IDs.", listOf(c.Name, s.file)).NeedingOtherWords()
+			"from a backup that is older than the loss. %s has the IDs.", listBackupsCommand(c.Name, s.file)).NeedingOtherWords()
 	}
 
 	if pattern := p.Noted(notedExcluded); pattern != "" {
@@ -271,38 +315,42 @@ func (s *searched) explainAbsence(v *model.Verdict, r model.Request, p model.Pla
 	v.Next = s.whyUnread.fix.Or(v.Next)
 }
 
-// blockedByLink says that a backup has a link at a path or above it. alsbot follows no link, and offers the path that it leads to.
+// blockedByLink says that a backup contains a link at a file's path or above it. alsbot follows no link, and offers to search for the path
+// that the link leads to. seen contains the keys and values that the search printed.
 func blockedByLink(c model.Cluster, a backups.Archive, file string, seen map[string]string) blocker {
-	link, target := path.Join(nearest(savedPaths(a), file), fromHex(seen["link"])), fromHex(seen["target"])
-	behind := path.Join(target, strings.TrimPrefix(file, link))
+	link := path.Join(nearest(savedPaths(a), file), fromHex(seen["link"]))
+	target := fromHex(seen["target"])
+	resolved := path.Join(target, strings.TrimPrefix(file, link))
 	if !path.IsAbs(target) {
-		behind = path.Join(path.Dir(link), behind)
+		resolved = path.Join(path.Dir(link), resolved)
 	}
 
-	o := blocker{why: "in " + originOf(c, a) + ", " + source.Quoted(link) + " is only a link to " + source.Quoted(target)}
+	reason := blocker{why: "in " + originOf(c, a) + ", " + source.Quoted(link) + " is only a link to " + source.Quoted(target)}
 	saved := savedPaths(a)
 	for _, s := range sourcesOn(c, a.Node) {
 		saved = append(saved, s.Scope().Paths...)
 	}
 
-	if nearest(saved, behind) != "" {
-		o.fix = offerSearch(c, a, behind)
+	if nearest(saved, resolved) != "" {
+		reason.fix = offerSearch(c, a, resolved)
 	} else {
-		o.why += ", which is outside the backup"
-		o.fix = model.Advise("To save what it leads to from now on, add the link to `paths`.").NeedingOtherWords()
+		reason.why += ", which is outside the backup"
+		reason.fix = model.Advise("To save what it leads to from now on, add the link to `paths`.").NeedingOtherWords()
 	}
 
 	if link == file {
-		o.fix = o.fix.And(model.Advise("To make the link again, run %s.", model.Typed("sudo ln -sT -- "+shell.Names(target, link))))
+		reason.fix = reason.fix.And(model.Advise("To make the link again, run %s.", model.Typed("sudo ln -sT -- "+shell.Names(target, link))))
 	}
-	return o
+	return reason
 }
 
+// ledElsewhere says that a backup wasn't searched, because the saved path above a file was a link with another target than today's.
 func ledElsewhere(c model.Cluster, a backups.Archive, file string) blocker {
 	return blocker{source.Quoted(nearest(savedPaths(a), file)) + " was a link to another place than today",
 		model.Advise("To unpack that whole backup, type %s.", c.Command(archives.RestoreSource, a.Run)).NeedingOtherWords()}
 }
 
+// fromHex decodes a name that a script printed in hex, because names may contain any character.
 func fromHex(encoded string) string {
 	text, _ := hex.DecodeString(encoded) // The scripts print nothing but hex there.
 	return string(text)

@@ -68,7 +68,7 @@ func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
 			l.addPaths(s)
 		case !slices.ContainsFunc(servers, func(one server) bool { return !one.retired }):
 			l.fail(s, s.Named(), blocker{"no " + s.Kind.Title() + " runs there",
-				model.Advise("Start it.").And(ifRetired(h.host, cmp.Or(s.Container, string(s.Kind))))})
+				model.Advise("Start it.").And(adviseOnRetiredData(h.host, cmp.Or(s.Container, string(s.Kind))))})
 		default:
 			l.addDatabases(s, servers)
 		}
@@ -141,7 +141,7 @@ func (l *listing) addDatabases(s source.Source, servers []server) {
 	for _, one := range servers {
 		one.blocker.fix = one.blocker.fix.And(one.offerNeighbours())
 		if one.state == containerAbsent {
-			one.blocker.fix = one.blocker.fix.And(ifRetired(l.host.host, s.Container))
+			one.blocker.fix = one.blocker.fix.And(adviseOnRetiredData(l.host.host, s.Container))
 		}
 
 		hadDatabase := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && one.Includes(p) && s.Covers(p) })

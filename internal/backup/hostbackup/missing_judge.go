@@ -148,7 +148,7 @@ func whyNotUnpacked(c model.Cluster, index int, work model.SeriesWork, a backups
 	case !ran || res.OK():
 		return blocker{}
 	case res.Trouble == "" && res.Exit == archives.SearchGoesOn:
-		s := searched{cluster: c}
+		s := fileSearch{cluster: c}
 		why := s.whyNotSearched(a, model.KeyValues(res.Output), strings.Join(spoiledPlaces(a, brought.Archives), ", and "))
 		return blocker{"backup " + a.Run + " can't be read: " + why.why, why.fix.Or(archives.SeeBackups(c))}
 	}

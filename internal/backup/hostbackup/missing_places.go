@@ -279,7 +279,7 @@ func (f *restorePlan) findGaps() (gaps []gap) {
 // locate finds the live place of a saved one. If there is none, it notes why.
 func (f *restorePlan) locate(p savedPlace) (g gap, isKnown bool) {
 	part := about(p.backup, p.Subtree)
-	if m := ofVolume.FindStringSubmatch(p.Path); m != nil && p.Volume == nil && !ofAnonymousVolume.MatchString(p.Path) {
+	if m := volumeDirectory.FindStringSubmatch(p.Path); m != nil && p.Volume == nil && !ofAnonymousVolume.MatchString(p.Path) {
 		p.Volume = &source.Volume{Name: m[1]} // A source of paths names the volume's directory.
 	}
 
@@ -331,7 +331,7 @@ func (f *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
 	g.target = c.mounts[i].source
 	g.liveTarget = f.targets.at[g.target]
 	// Docker fills a new volume from the image. Until the container runs, that is nobody's data.
-	if id := ofVolume.FindStringSubmatch(g.target); c.status == containerCreated && g.made >= c.created.Unix() && !c.created.IsZero() &&
+	if id := volumeDirectory.FindStringSubmatch(g.target); c.status == containerCreated && g.made >= c.created.Unix() && !c.created.IsZero() &&
 		!g.isFree() && ofAnonymousVolume.MatchString(g.target) {
 		g.state, g.prelude = "empty", "fresh="+c.name+":"+id[1]
 	}

@@ -98,7 +98,7 @@ func (w *replacement) choosePlaces(c model.Cluster) error {
 		top, isSaved := placeAt(all, w.only)
 		isExcluded := source.Source{Exclude: leftOutPatterns(c, a)}.ExcludedBy(top.Path) != ""
 		if !isSaved || isExcluded || top.Lost != nil {
-			return model.Refuse(model.Advise("To see its backups, type %s.", listOf(a.Cluster, w.only)), "%s doesn't have %s", originOf(c, a),
+			return model.Refuse(model.Advise("To see its backups, type %s.", listBackupsCommand(a.Cluster, w.only)), "%s doesn't have %s", originOf(c, a),
 				source.Quoted(w.only))
 		}
 
@@ -113,7 +113,7 @@ func (w *replacement) choosePlaces(c model.Cluster) error {
 			return model.Refuse(model.Advise("To get its files in a new directory, type %s.", c.Command("restore", a.Run)).NeedingOtherWords(),
 				"alsbot never replaces %s, because the host itself depends on it", source.Quoted(p.Path))
 		case isHalfRestored(a, p):
-			return model.Refuse(model.Advise("Choose an older one. To see them, type %s.", listOf(a.Cluster, p.Path)),
+			return model.Refuse(model.Advise("Choose an older one. To see them, type %s.", listBackupsCommand(a.Cluster, p.Path)),
 				"%s has only a part of %s", originOf(c, a), p.Name())
 		case p.Lost == nil:
 			w.places = append(w.places, savedPlace{Subtree: p, backup: a})

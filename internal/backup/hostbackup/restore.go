@@ -287,8 +287,8 @@ func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs
 		t.refuseReplica(p, r, c)
 	case slices.Contains(t.server.databases, other):
 		why = blocker{"the name " + source.Quoted(other) + " is taken", model.Advise("Request the restore again, and it gets another name.")}
-	case immovable(t.server.notes).isSet() && !r.Has(flagBeside):
-		why = immovable(t.server.notes)
+	case immovableTables(t.server.notes).isSet() && !r.Has(flagBeside):
+		why = immovableTables(t.server.notes)
 	case t.part.Database != "":
 		t.warnOfReplication(p, r)
 	}

@@ -278,7 +278,7 @@ func (f *facts) addFiles() {
 	}
 
 	for _, v := range f.volumes {
-		if !ofAnonymousVolume.MatchString(v.own) {
+		if !ofAnonymousVolume.MatchString(v.mountpoint) {
 			found[v.directory] = coverage.Item{Volume: v.Name}
 		}
 	}

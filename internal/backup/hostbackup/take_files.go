@@ -85,7 +85,7 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 		case secrets.Has(listed):
 			args = append(args, "--secret")
 		case !l.followsServer(*part) && !mayBeHollow:
-			args = append(args, l.ifEmpty(listed)...)
+			args = append(args, l.emptyPathOptions(listed)...)
 		}
 		args = append(args, listed)
 	}

@@ -124,7 +124,7 @@ func lostPaths(a backups.Archive) (lost blocker) {
 	var clauses []string
 	if absent, ok := a.Notes.Of(source.NoPath); ok {
 		clauses = append(clauses, problems["path"].why+": "+absent.Names())
-		lost.fix = ifLost(a.Node, absent.Subjects[0])
+		lost.fix = adviseOnLostPath(a.Node, absent.Subjects[0])
 	}
 
 	if emptied, ok := a.Notes.Of(source.Emptied); ok && (!isEmpty(a) || a.Verdict == backups.Verified) {
