@@ -13,26 +13,26 @@ import (
 	"alsbot/store"
 )
 
-// This file ends a run whose record doesn't let it go on.
+// This file ends a run that can't continue because its record is too large, damaged or too old.
 
-// EndTooLarge ends a run whose next move the store has refused with store.ErrTooLong. The message says what the run has touched. A
-// step is stored before it is sent, so the record knows that even though its last change is missing.
+// EndTooLarge ends a run whose next update the store refused with store.ErrTooLong. The run's message says what the run already
+// touched. The record is reliable for that although its last update is missing, because each step is stored before it is sent.
 func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
 	why := fmt.Sprintf("the run's record would exceed the %d MiB that alsbot can store", store.MaxValue>>20)
-	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error { return r.abort(tx, why, r.askForLess()) })
+	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error { return r.abort(tx, why, r.adviseSmallerRequest()) })
 	return err
 }
 
-// EndIfDamaged ends an open run if one of its stored scripts is missing or altered. seen is the run as Load has returned it.
-// If damaged is true, the caller must not carry seen out.
-func (l *Ledger) EndIfDamaged(ctx context.Context, seen Run) (damaged bool, err error) {
-	if seen.damagedScript() == "" {
+// EndIfDamaged ends an open run if one of its stored scripts is missing or altered. loaded is the run as Load returned it.
+// If damaged is true, the caller must not execute the run.
+func (l *Ledger) EndIfDamaged(ctx context.Context, loaded Run) (damaged bool, err error) {
+	if loaded.damagedScript() == "" {
 		return false, nil
 	}
 
-	_, err = l.Transition(ctx, seen.ID, System, func(tx store.Tx, r *Run) error {
+	_, err = l.Transition(ctx, loaded.ID, System, func(tx store.Tx, r *Run) error {
 		why := r.damagedScript()
-		if why == "" { // Another run has stored the same script in the meantime.
+		if why == "" { // Another run stored the same script in the meantime, which repaired it.
 			return ErrUnchanged
 		}
 		verify := model.Advise("To check the store, run %s on the alsbot host.", model.Typed("alsbot audit verify"))
@@ -42,28 +42,28 @@ func (l *Ledger) EndIfDamaged(ctx context.Context, seen Run) (damaged bool, err 
 	return true, err
 }
 
-// The oldest release whose started runs this program can carry on and judge.
+// This program can continue and verify a run only if release oldestMajor.oldestMinor.0, or a later one, started it.
 const oldestMajor, oldestMinor = 1, 6
 
-// EndIfTooOld ends a run that a release before the oldest supported one has started. own is the version of this program.
-// If tooOld is true, the caller must not carry seen out.
-func (l *Ledger) EndIfTooOld(ctx context.Context, seen Run, own string) (tooOld bool, err error) {
+// EndIfTooOld ends a run that was started by a release before the oldest supported one. ownVersion is the version of this program.
+// If tooOld is true, the caller must not execute the run.
+func (l *Ledger) EndIfTooOld(ctx context.Context, loaded Run, ownVersion string) (tooOld bool, err error) {
 	// A run on a group has no plan. Its members have runs of their own.
-	isStarted := seen.State == Running && seen.Plan != nil
-	if !isStarted || seen.Plan.Version == own || !isTooOld(*seen.Plan) {
+	isStarted := loaded.State == Running && loaded.Plan != nil
+	if !isStarted || loaded.Plan.Version == ownVersion || !isTooOld(*loaded.Plan) {
 		return false, nil
 	}
 
-	release, _, _ := strings.Cut(seen.Plan.Version, "+")
+	release, _, _ := strings.Cut(loaded.Plan.Version, "+")
 	why := fmt.Sprintf("alsbot %s started this run, and this version continues only the runs of %d.%d.0 or later",
 		cmp.Or(release, "before 1.0.0"), oldestMajor, oldestMinor)
 
-	_, err = l.Transition(ctx, seen.ID, System, func(tx store.Tx, r *Run) error {
+	_, err = l.Transition(ctx, loaded.ID, System, func(tx store.Tx, r *Run) error {
 		if r.State != Running {
 			return ErrUnchanged
 		}
 
-		if r.Effect == model.Read || r.Request.Dry { // It leaves nothing for a person to check.
+		if r.Effect == model.Read || r.Request.Dry { // A read or a dry run leaves nothing for a person to check.
 			return r.abort(tx, why, model.Advise("Type %s.", model.Typed("retry "+r.ID)))
 		}
 
@@ -73,9 +73,10 @@ func (l *Ledger) EndIfTooOld(ctx context.Context, seen Run, own string) (tooOld 
 	return true, err
 }
 
-// isTooOld reports whether a release before the oldest supported one made a plan. A development build counts as the release before it.
+// isTooOld reports whether a plan was made by a release before the oldest supported one.
+// A development build counts as the release before it.
 func isTooOld(p model.Plan) bool {
-	if p.Version == "" { // Plans have had a version and their wants since 1.0.0.
+	if p.Version == "" { // Plans contain a version and the desired state since release 1.0.0.
 		return p.Format < model.PlanFormat
 	}
 
@@ -83,10 +84,13 @@ func isTooOld(p model.Plan) bool {
 	if _, err := fmt.Sscanf(p.Version, "%d.%d.", &major, &minor); err != nil {
 		return false
 	}
-	return cmp.Or(cmp.Compare(major, oldestMajor), cmp.Compare(minor, oldestMinor)) < 0
+	if major != oldestMajor {
+		return major < oldestMajor
+	}
+	return minor < oldestMinor
 }
 
-// abandon ends a started change as lost, even if none of its commands is at work. why is a clause.
+// abandon ends a started change in the state Lost, even if none of its commands is running. why is a clause for the run's message.
 func (r *Run) abandon(why string) {
 	r.Unstall()
 	r.Remark = ""
@@ -103,10 +107,12 @@ func (r *Run) abandon(why string) {
 		}
 	}
 
-	r.Trouble = strings.Join(append([]string{r.Trouble}, roll.Touched(r.RollProgress())...), ". ") + cleanUp
+	sentences := append([]string{r.Trouble}, roll.Touched(r.RollProgress())...)
+	r.Trouble = strings.Join(sentences, ". ") + cleanUp
 }
 
-// abort ends an open run in the state that says how far it has come. why is a clause, and fix is what people can do about it.
+// abort ends an open run. Its final state and its message depend on how far the run got. why is a clause that gives the reason,
+// and fix is what people can do about it. abort returns ErrUnchanged for a run that already ended.
 func (r *Run) abort(tx store.Tx, why string, fix model.Advice) error {
 	if r.State.Final() {
 		return ErrUnchanged
@@ -114,14 +120,17 @@ func (r *Run) abort(tx store.Tx, why string, fix model.Advice) error {
 
 	r.Unstall()
 	r.Remark = ""
+	onlyReads := r.Effect == model.Read || r.Request.Dry
+	sentChange := slices.ContainsFunc(r.Steps, StepRecord.OnNode)
+
 	switch {
 	case r.State == Awaiting:
 		return Invalidate(tx, r, why+". Nothing changed")
 	case r.IsSequence():
 		r.State = Failed
-		r.Trouble = why + ". " + r.reachOfSequence()
+		r.Trouble = why + ". " + r.describeSequenceProgress()
 		r.Next = model.Advise("Request the command on each remaining cluster. To see the latest runs, type %s.", model.Typed("runs"))
-	case r.Effect == model.Read || r.Request.Dry || !slices.ContainsFunc(r.Steps, StepRecord.OnNode):
+	case onlyReads || !sentChange:
 		r.State = Failed
 		r.Cause = cause.Cause{Code: cause.Unprepared, Clause: why}
 		r.Trouble = why + ". Nothing changed"
@@ -133,8 +142,8 @@ func (r *Run) abort(tx store.Tx, why string, fix model.Advice) error {
 	return nil
 }
 
-// askForLess returns the advice that leads to a smaller record.
-func (r *Run) askForLess() model.Advice {
+// adviseSmallerRequest tells the user how to word the request so that the run's record fits into the store.
+func (r *Run) adviseSmallerRequest() model.Advice {
 	if r.Request.Cluster == "" { // The run is on a group, or on all clusters.
 		return model.Advise("Request it for fewer clusters at a time. To see the clusters, type %s.", model.Typed("clusters"))
 	}
@@ -142,31 +151,37 @@ func (r *Run) askForLess() model.Advice {
 		r.Request.Cluster)
 }
 
-// reachOfSequence says how far a sequence has come. The run of a member doesn't end with its sequence.
-func (r *Run) reachOfSequence() string {
+// describeSequenceProgress says how many clusters of an aborted sequence are done, and what happens to the others.
+// A member's own run continues although its sequence ends.
+func (r *Run) describeSequenceProgress() string {
 	turn := r.Turn()
 	text := fmt.Sprintf("%d of %d clusters are done", turn, len(r.Members))
 	if turn == len(r.Members) {
 		return text
 	}
+
 	member := r.Members[turn]
 	if member.Run == "" {
 		return text + ". The others are untouched"
 	}
+
 	return text + fmt.Sprintf(". Run %s on @%s wasn't cancelled. The clusters after it are untouched", member.Run, member.Cluster)
 }
 
-// stopHalfway ends a run that has sent a change to a node.
+// stopHalfway ends a run that already sent a change to a node. The run becomes Lost if a command may still be running, Unconfirmed
+// if all steps ended well, and Failed otherwise. why is a clause that gives the reason, and fix is what people can do about it.
 func (r *Run) stopHalfway(why string, fix model.Advice) {
 	if i := r.InFlight(); i >= 0 {
 		r.Lose(i, why)
-		r.Trouble = strings.Join(append([]string{r.Trouble}, roll.Touched(r.RollProgress())...), ". ")
+		sentences := append([]string{r.Trouble}, roll.Touched(r.RollProgress())...)
+		r.Trouble = strings.Join(sentences, ". ")
 		r.Next = r.Next.AsSentence().And(fix)
 		return
 	}
 
-	next := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.Ended.IsZero() })
-	if next < 0 && !slices.ContainsFunc(r.Steps, StepRecord.Bad) {
+	hasOpenStep := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Ended.IsZero() })
+	failed := slices.IndexFunc(r.Steps, StepRecord.Bad)
+	if !hasOpenStep && failed < 0 {
 		r.State = Unconfirmed
 		r.Trouble = "all steps have run, but their result is unknown: " + why
 		r.Next = model.Advise("Check %s.", r.ShownBy())
@@ -175,8 +190,8 @@ func (r *Run) stopHalfway(why string, fix model.Advice) {
 
 	last := r.lastChange()
 	sentences := []string{why, fmt.Sprintf("The last command was %q on %s", r.Steps[last].Step.Name, r.Steps[last].Step.Node)}
-	if bad := slices.IndexFunc(r.Steps, StepRecord.Bad); bad >= 0 {
-		sentences = append(sentences, fmt.Sprintf("%q on %s has failed", r.Steps[bad].Step.Name, r.Steps[bad].Step.Node))
+	if failed >= 0 {
+		sentences = append(sentences, fmt.Sprintf("%q on %s has failed", r.Steps[failed].Step.Name, r.Steps[failed].Step.Node))
 	}
 
 	sentences = append(sentences, roll.Touched(r.RollProgress())...)
@@ -185,7 +200,7 @@ func (r *Run) stopHalfway(why string, fix model.Advice) {
 	r.Next = model.Advise("Check %s.", r.ShownBy()).And(fix)
 }
 
-// lastChange returns the index of the last step that has sent a change to a node, or -1.
+// lastChange returns the index of the last step that sent a change to a node, or -1.
 func (r *Run) lastChange() int {
 	for i, s := range slices.Backward(r.Steps) {
 		if s.OnNode() {

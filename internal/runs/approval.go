@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"errors"
 	"time"
 
 	"alsbot/internal/model"
@@ -32,7 +31,7 @@ type Approval struct {
 	Quorum  int           `json:"quorum"`
 	Posted  time.Time     `json:"posted"`
 	Expires time.Time     `json:"expires"`
-	Votes   []Vote        `json:"votes,omitempty"`  // Votes has one entry for each person who approved.
+	Votes   []Vote        `json:"votes,omitempty"`  // Votes contains one entry for each person who approved.
 	Closed  *Vote         `json:"closed,omitempty"` // Closed records the rejection, or when the request expired or became void.
 	Why     string        `json:"why,omitempty"`
 	// Unshown is a clause that says why approvers can't read the whole plan, or "" if they can. While it is set, nobody can
@@ -56,27 +55,38 @@ func SetPosted(tx store.Tx, run, channel string) error {
 	return approvals.Put(tx, run, a)
 }
 
-// SetCurrent records that the request in Slack shows the plan with this digest. It reports false, and changes
-// nothing, if the plan has changed again.
+// SetCurrent records that the approval request in Slack now shows the plan with this digest. It reports whether the request is up
+// to date. If the plan changed again in the meantime, it reports false and changes nothing.
 func SetCurrent(tx store.Tx, run, digest string) (current bool, err error) {
-	a, ok, err := approvals.Get(tx, run)
-	if err != nil || !ok || !a.Outdated || a.Digest != digest {
-		return !a.Outdated, err
+	approval, ok, err := approvals.Get(tx, run)
+	if err != nil {
+		return false, err
 	}
-	a.Outdated = false
-	return true, approvals.Put(tx, run, a)
+	if !ok || !approval.Outdated {
+		return true, nil
+	}
+	if approval.Digest != digest {
+		return false, nil
+	}
+
+	approval.Outdated = false
+	return true, approvals.Put(tx, run, approval)
 }
 
 // SetShown sets Approval.Unshown and Approval.Filed, and reports whether the record changed. Call it in the transaction that
 // records where the request was posted. It sends no message.
 func SetShown(tx store.Tx, run, unshown string, filed bool) (changed bool, err error) {
-	a, ok, err := approvals.Get(tx, run)
-	if err != nil || !ok || a.Unshown == unshown && a.Filed == filed {
+	approval, ok, err := approvals.Get(tx, run)
+	if err != nil || !ok {
 		return false, err
 	}
-	a.Unshown = unshown
-	a.Filed = filed
-	return true, approvals.Put(tx, run, a)
+	if approval.Unshown == unshown && approval.Filed == filed {
+		return false, nil
+	}
+
+	approval.Unshown = unshown
+	approval.Filed = filed
+	return true, approvals.Put(tx, run, approval)
 }
 
 // GetApproval reads the approval of a run; ok is false if there is none.
@@ -87,22 +97,29 @@ func GetApproval(tx store.Tx, run string) (a Approval, ok bool, err error) {
 // EachWaiting calls fn with each approval that people can give now.
 func EachWaiting(tx store.Tx, fn func(Approval)) error {
 	ids, err := Active(tx)
+	if err != nil {
+		return err
+	}
+
 	for _, id := range ids {
-		a, ok, bad := approvals.Get(tx, id)
-		if bad != nil {
-			return bad
+		approval, ok, err := approvals.Get(tx, id)
+		if err != nil {
+			return err
 		}
-		if ok && a.State == ApprovalWaiting {
-			fn(a)
+		if ok && approval.State == ApprovalWaiting {
+			fn(approval)
 		}
 	}
 
-	return err
+	return nil
 }
 
 // PutApproval writes an approval, and the outbox row that updates its message.
 func PutApproval(tx store.Tx, a Approval) error {
-	return errors.Join(approvals.Put(tx, a.Run, a), Post(tx, Outgoing{Kind: PostApproval, Run: a.Run}))
+	if err := approvals.Put(tx, a.Run, a); err != nil {
+		return err
+	}
+	return Post(tx, Outgoing{Kind: PostApproval, Run: a.Run})
 }
 
 // RequestApproval makes a run wait for approval of its plan.
@@ -116,7 +133,7 @@ func RequestApproval(tx store.Tx, r *Run, quorum int, expiresAfter time.Duration
 }
 
 // Invalidate voids a run that no longer matches what was requested, and closes its approval. It returns ErrUnchanged for a run that
-// has ended.
+// already ended.
 func Invalidate(tx store.Tx, r *Run, why string) error {
 	return endBeforeStart(tx, r, Void, ApprovalVoid, why)
 }
@@ -127,7 +144,7 @@ func Expire(tx store.Tx, r *Run, why string) error {
 }
 
 // endBeforeStart gives a run that hasn't started a final state, and closes its approval if it has one.
-func endBeforeStart(tx store.Tx, r *Run, state State, approval ApprovalState, why string) error {
+func endBeforeStart(tx store.Tx, r *Run, state State, approvalState ApprovalState, why string) error {
 	if r.State.Final() {
 		return ErrUnchanged
 	}
@@ -135,13 +152,14 @@ func endBeforeStart(tx store.Tx, r *Run, state State, approval ApprovalState, wh
 	r.State = state
 	r.Trouble = why
 	r.Next = model.Advise("To request it again, type %s.", model.Typed("retry "+r.ID))
-	a, ok, err := approvals.Get(tx, r.ID)
+
+	approval, ok, err := approvals.Get(tx, r.ID)
 	if err != nil || !ok {
 		return err
 	}
 
-	a.State = approval
-	a.Why = why
-	a.Closed = &Vote{By: System, At: time.Now().UTC().Round(0)}
-	return PutApproval(tx, a)
+	approval.State = approvalState
+	approval.Why = why
+	approval.Closed = &Vote{By: System, At: time.Now().UTC().Round(0)}
+	return PutApproval(tx, approval)
 }

@@ -5,17 +5,20 @@ import (
 	"alsbot/store"
 )
 
-// Attention says how much the warning of a successful run needs people.
+// Attention says how urgently people need to see the warning of a successful run.
 type Attention struct {
 	// OnPlan is true if the run warns only of updates that a schedule will take care of.
 	OnPlan bool `json:"on_plan,omitempty"`
-	// Announced is true if people have heard of all that it warns of.
+	// Announced is true if people were already notified of everything that the run warns of.
 	Announced bool `json:"announced,omitempty"`
-	// Text says in a sentence when the updates go out, or why they won't.
+	// Text is a sentence that says when the updates will be installed, or why they won't.
 	Text string `json:"text,omitempty"`
 }
 
-// SetAttention stores that for a run that has ended, with its next step. The audit log covers neither.
+// SetAttention sets Run.Attention and Run.Next of a run that already ended. The audit log covers neither field.
 func SetAttention(tx store.Tx, id string, a Attention, next model.Advice) error {
-	return amend(tx, id, func(r *Run) { r.Attention, r.Next = a, next })
+	return amend(tx, id, func(r *Run) {
+		r.Attention = a
+		r.Next = next
+	})
 }

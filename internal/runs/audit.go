@@ -11,52 +11,60 @@ import (
 // Record appends a decision about a run to the audit log, in the transaction that makes the decision. Within a transition of that
 // run, the entry covers everything that the transition changes.
 func Record(tx store.Tx, by Principal, action, run, detail string) error {
-	en := auditlog.Entry{By: by, Action: action, Detail: detail}
+	entry := auditlog.Entry{By: by, Action: action, Detail: detail}
 	// A transition wraps its transaction in a revision, which writes the entries once the record is stored.
 	if rev, ok := tx.(*revision); ok && rev.run == run {
-		rev.decisions = append(rev.decisions, en)
+		rev.decisions = append(rev.decisions, entry)
 		return nil
 	}
-	return (&revision{Tx: tx, run: run, decisions: []auditlog.Entry{en}}).close(by)
+
+	rev := &revision{Tx: tx, run: run, decisions: []auditlog.Entry{entry}}
+	return rev.close(by)
 }
 
-// recordAsked appends the first entry of a run that has just been stored. The digest covers the stored form. A bare request has
-// that form already, unless storing has replaced invalid UTF-8, so it needn't be decoded again.
+// recordAsked appends the first audit entry of a run that was just stored. The entry's digest must cover the run in its stored
+// form, so Record reads the run back. That decoding is skipped for a run that is only a request, because such a run equals its
+// stored form, unless the JSON encoder replaced invalid UTF-8.
 func recordAsked(tx store.Tx, r *Run) error {
 	raw, err := tx.Get(records.Name, r.ID)
 	if err != nil {
 		return err
 	}
-	bare := r.Plan == nil && r.Verdict == nil && len(r.Steps) == 0
-	if !bare || bytes.Contains(raw, []byte(`\ufffd`)) || bytes.ContainsRune(raw, utf8.RuneError) {
+
+	isOnlyRequest := r.Plan == nil && r.Verdict == nil && len(r.Steps) == 0
+	hasReplacedText := bytes.Contains(raw, []byte(`\ufffd`)) || bytes.ContainsRune(raw, utf8.RuneError)
+	if !isOnlyRequest || hasReplacedText {
 		return Record(tx, r.By, auditlog.ActionAsked, r.ID, r.Text)
 	}
+
 	rev := revision{Tx: tx, run: r.ID, decisions: []auditlog.Entry{{By: r.By, Action: auditlog.ActionAsked, Detail: r.Text}}}
 	return rev.closeWith(*r, r.By)
 }
 
-// revision is a transaction that changes one run. It holds the decisions back until the record is written.
+// revision is a transaction that changes one run. It collects the run's audit entries, and appends them after the record is written.
 type revision struct {
 	store.Tx
-	run       string
-	was       string // was is the run's digest before the change.
-	decisions []auditlog.Entry
+	run          string
+	digestBefore string // digestBefore is the run's digest before the change.
+	decisions    []auditlog.Entry
 }
 
-// revise lets fn change the stored run r and its approval, and then writes the entries that fn has recorded. If the digest changes
-// and fn has recorded nothing, revise writes an entry of its own.
+// revise lets fn change the stored run r and its approval, and then writes the audit entries that fn recorded. If the run's digest
+// changed and fn recorded nothing, revise writes an entry of its own, in the name of by.
 func revise(tx store.Tx, r Run, by Principal, fn func(tx store.Tx) error) error {
-	was, err := digestOf(tx, r)
+	digestBefore, err := digestOf(tx, r)
 	if err != nil {
 		return err
 	}
-	rev := &revision{Tx: tx, run: r.ID, was: was}
+
+	rev := &revision{Tx: tx, run: r.ID, digestBefore: digestBefore}
 	if err := fn(rev); err != nil {
 		return err
 	}
 	return rev.close(by)
 }
 
+// close reads the run from the store, and appends the collected entries to the audit log. See closeWith.
 func (rev *revision) close(by Principal) error {
 	r, err := must(rev.Tx, rev.run)
 	if err != nil {
@@ -65,27 +73,29 @@ func (rev *revision) close(by Principal) error {
 	return rev.closeWith(r, by)
 }
 
-// closeWith is close for a caller that has the run as the store would return it.
+// closeWith appends the collected entries to the audit log, each with the run's digest before and after. r must be the run as the
+// store would return it. If the digest changed without any entry, closeWith adds one in the name of by.
 func (rev *revision) closeWith(r Run, by Principal) error {
-	now, err := digestOf(rev.Tx, r)
+	digest, err := digestOf(rev.Tx, r)
 	if err != nil {
 		return err
 	}
 
-	if now != rev.was && len(rev.decisions) == 0 {
+	if digest != rev.digestBefore && len(rev.decisions) == 0 {
 		rev.decisions = []auditlog.Entry{{By: by, Action: auditlog.ActionChanged}}
 	}
 
-	for _, en := range rev.decisions {
-		en.Run = r.ID
-		en.Cluster = r.Request.Cluster
-		en.Was = rev.was
-		en.Covers = now
-		if en.Change, err = changeAt(rev.Tx, r, en.Action); err != nil {
+	for _, entry := range rev.decisions {
+		entry.Run = r.ID
+		entry.Cluster = r.Request.Cluster
+		entry.Was = rev.digestBefore
+		entry.Covers = digest
+		if entry.Change, err = changeAt(rev.Tx, r, entry.Action); err != nil {
 			return err
 		}
 
-		if r.State.Final() && en.Action == string(r.State) {
+		isEndOfRun := r.State.Final() && entry.Action == string(r.State)
+		if isEndOfRun {
 			if err := notePurged(rev.Tx, r); err != nil {
 				return err
 			}
@@ -94,11 +104,11 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 			}
 		}
 
-		if err := auditlog.Append(rev.Tx, en); err != nil {
+		if err := auditlog.Append(rev.Tx, entry); err != nil {
 			return err
 		}
 
-		rev.was = now
+		rev.digestBefore = digest
 	}
 
 	return nil

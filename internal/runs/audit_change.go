@@ -8,70 +8,96 @@ import (
 	"alsbot/store"
 )
 
-// changeAt returns what an entry with this action records of a run. It is nil unless the action is the run's start, or the end of a
-// change that has a verdict.
+// changeAt returns the details that an audit entry with this action records about a run. The result is nil unless the action is
+// the run's start, or the end of a change that has a verdict.
 func changeAt(tx store.Tx, r Run, action string) (*auditlog.Change, error) {
-	switch {
-	case action != string(r.State): // Only the entry of a new state has that state as its action.
-	case r.State == Running:
-		c, err := ChangeOf(tx, r)
-		c.ByHost = r.patchesOS()
-		return &c, err
-	case r.State.Final() && r.Effect != model.Read && !r.Started.IsZero() && r.Verdict != nil:
-		c := &auditlog.Change{}
-		if r.State == Succeeded {
-			c.Summary = auditlog.Cut(r.Verdict.Summary, maxSummaryBytes)
-		}
-
-		for _, other := range r.Verdict.Found.Besides {
-			c.Besides = append(c.Besides, other.String())
-		}
-
-		for _, patch := range ops.UnplannedPatches(*r.Verdict) {
-			c.Unplanned = append(c.Unplanned, patch.Name)
-		}
-
-		return c, nil
+	if action != string(r.State) { // Only the entry of a new state has that state as its action.
+		return nil, nil
 	}
 
-	return nil, nil
+	if r.State == Running {
+		change, err := ChangeOf(tx, r)
+		if err != nil {
+			return nil, err
+		}
+		change.ByHost = r.patchesOS()
+		return &change, nil
+	}
+
+	isStartedChange := r.Effect != model.Read && !r.Started.IsZero()
+	hasFinalVerdict := r.State.Final() && r.Verdict != nil
+	if !isStartedChange || !hasFinalVerdict {
+		return nil, nil
+	}
+	return changeAtEnd(r), nil
+}
+
+// changeAtEnd returns what the audit log records when a change ends: the summary of a success, and the side effects and
+// unplanned patches that the verdict found. r must have a verdict.
+func changeAtEnd(r Run) *auditlog.Change {
+	change := &auditlog.Change{}
+	if r.State == Succeeded {
+		change.Summary = auditlog.Cut(r.Verdict.Summary, maxSummaryBytes)
+	}
+
+	for _, other := range r.Verdict.Found.Besides {
+		change.Besides = append(change.Besides, other.String())
+	}
+
+	for _, patch := range ops.UnplannedPatches(*r.Verdict) {
+		change.Unplanned = append(change.Unplanned, patch.Name)
+	}
+
+	return change
 }
 
 const maxSummaryBytes = 2000
 
 // ChangeOf returns what the audit log records when a run starts.
-func ChangeOf(tx store.Tx, r Run) (c auditlog.Change, err error) {
+func ChangeOf(tx store.Tx, r Run) (change auditlog.Change, err error) {
 	if r.Effect == model.Read || r.Request.Dry {
 		return auditlog.Change{Effect: string(model.Read)}, nil
 	}
 
+	// The entry has fields of its own for the reason and the cluster, so the command is recorded without them.
 	bare := r.Request
 	bare.Reason = ""
 	bare.Cluster = ""
-	c = auditlog.Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: bare.Command(),
-		Reason: r.Request.Reason, OnlyBacksUp: r.work().OnlyBacksUp()}
+	change = auditlog.Change{
+		Effect:      string(r.Effect),
+		Group:       r.Request.Group,
+		Operation:   bare.Operation,
+		Command:     bare.Command(),
+		Reason:      r.Request.Reason,
+		OnlyBacksUp: r.work().OnlyBacksUp(),
+	}
+
 	if r.Plan != nil {
 		for _, s := range ops.SoftwareOf(*r.Plan) {
-			c.Software = append(c.Software, s.String())
+			change.Software = append(change.Software, s.String())
 		}
 	}
 
-	if osupdates.IsUndo(r.Request) && r.Plan != nil && r.Plan.Updates != nil {
+	hasPlannedUpdates := r.Plan != nil && r.Plan.Updates != nil
+	if osupdates.IsUndo(r.Request) && hasPlannedUpdates {
 		for _, p := range r.Plan.Updates.Packages {
-			c.Software = append(c.Software, model.Software{Name: p.Name, Version: p.New}.String())
+			change.Software = append(change.Software, model.Software{Name: p.Name, Version: p.New}.String())
 		}
 	}
 
 	if r.Plan != nil && r.Plan.Roll != nil {
-		c.Drained = r.Plan.Roll.Drained
+		change.Drained = r.Plan.Roll.Drained
 	}
 
-	a, _, err := approvals.Get(tx, r.ID)
-	c.Approvers = a.Approvers()
-	return c, err
+	approval, _, err := approvals.Get(tx, r.ID)
+	if err != nil {
+		return change, err
+	}
+	change.Approvers = approval.Approvers()
+	return change, nil
 }
 
-// Approvers returns the people who have approved so far, in the order of their approvals. a is nil for a run that needs none.
+// Approvers returns the people who approved so far, in the order of their approvals. a is nil for a run that needs no approval.
 func (a *Approval) Approvers() (people []Principal) {
 	if a == nil {
 		return nil

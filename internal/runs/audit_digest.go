@@ -18,18 +18,18 @@ import (
 // Stored entries depend on every byte that is hashed here. A new field of a record changes no digest, since the
 // lists are explicit. To cover one, append it to a list only where it is set, as coveredVerdict does.
 func digestOf(tx store.Tx, r Run) (string, error) {
-	a, asked, err := approvals.Get(tx, r.ID)
+	a, hasApproval, err := approvals.Get(tx, r.ID)
 	if err != nil {
 		return "", err
 	}
 
 	var approval, votes any
-	if asked {
+	if hasApproval {
 		approval = coveredApproval(a)
 		votes = coveredVotes(a)
 	}
 
-	all := fmt.Appendf(nil, "alsbot run %d\n", auditlog.DigestForm)
+	sums := fmt.Appendf(nil, "alsbot run %d\n", auditlog.DigestForm)
 	for _, part := range []any{
 		coveredCommand(r),
 		slices.Concat(coveredPerson(r.By), []string{stamp(r.Asked), stamp(r.Slot), r.Replaces, r.After}, coveredSequence(r)),
@@ -42,13 +42,13 @@ func digestOf(tx store.Tx, r Run) (string, error) {
 			return "", fmt.Errorf("digesting run %s: %w", r.ID, err)
 		}
 		sum := sha256.Sum256(text)
-		all = append(all, sum[:]...)
+		sums = append(sums, sum[:]...)
 	}
 
-	return auditlog.HexSum(all), nil
+	return auditlog.HexSum(sums), nil
 }
 
-// stamp renders a time without its zone; "" if it is not set.
+// stamp renders a time in UTC, so that a digest doesn't depend on the time zone. It returns "" for the zero time.
 func stamp(t time.Time) string {
 	if t.IsZero() {
 		return ""
@@ -56,29 +56,33 @@ func stamp(t time.Time) string {
 	return t.UTC().Format(time.RFC3339Nano)
 }
 
+// coveredPerson returns the fields of a principal that a run's digest covers.
 func coveredPerson(p Principal) []string { return []string{string(p.Source), p.ID, p.Handle} }
 
-// coveredSequence covers which runs belong to a sequence. It is empty for a run that has nothing to do with one.
-func coveredSequence(r Run) (all []string) {
+// coveredSequence returns the fields by which a run's digest covers a sequence: for a member, the ID of its sequence, and for the
+// sequence itself, its members. The result is empty for any other run.
+func coveredSequence(r Run) (fields []string) {
 	if r.Sequence != nil {
 		return []string{r.Sequence.Run}
 	}
 	if r.IsSequence() {
-		all = []string{r.Request.Group, r.Continues}
+		fields = []string{r.Request.Group, r.Continues}
 		for _, m := range r.Members {
-			all = append(all, m.Cluster, m.Command, m.Run)
+			fields = append(fields, m.Cluster, m.Command, m.Run)
 		}
 	}
-	return all
+	return fields
 }
 
-func coveredDecision(d *Vote) any {
-	if d == nil {
+// coveredDecision returns what a run's digest covers of a decision: who made it, and when. It returns nil for no decision.
+func coveredDecision(decision *Vote) any {
+	if decision == nil {
 		return nil
 	}
-	return append(coveredPerson(d.By), stamp(d.At))
+	return append(coveredPerson(decision.By), stamp(decision.At))
 }
 
+// coveredCommand returns what a run's digest covers of the request. The names and the order of the fields are part of the digest.
 func coveredCommand(r Run) any {
 	return struct {
 		ID, Text, Operation string
@@ -89,11 +93,22 @@ func coveredCommand(r Run) any {
 		Effect              string
 		At                  string `json:",omitempty"`
 		Quorum              int    `json:",omitempty"`
-	}{r.ID, r.Text, r.Request.Operation, r.Request.Args, r.Request.Flags, r.Request.Reason, r.Request.Cluster, r.Request.Dry,
-		string(r.Effect), stamp(r.At), r.Quorum}
+	}{
+		ID:        r.ID,
+		Text:      r.Text,
+		Operation: r.Request.Operation,
+		Args:      r.Request.Args,
+		Flags:     r.Request.Flags,
+		Reason:    r.Request.Reason,
+		Cluster:   r.Request.Cluster,
+		Dry:       r.Request.Dry,
+		Effect:    string(r.Effect),
+		At:        stamp(r.At),
+		Quorum:    r.Quorum,
+	}
 }
 
-// coveredPlan covers the plan's own digest, and the findings and facts that people were shown.
+// coveredPlan returns what a run's digest covers of the plan: the plan's own digest, and the findings and facts that people saw.
 func coveredPlan(r Run) any {
 	if r.Plan == nil {
 		return []string{r.Digest}
@@ -111,41 +126,52 @@ func coveredPlan(r Run) any {
 	return []any{shown, r.Plan.Notes, coveredArgv(r.Plan, r.Plan.Verify)}
 }
 
+// coveredStep is what a run's digest covers of one step. The names and the order of the fields are part of the digest.
 type coveredStep struct {
 	Key, Name, Node  string
 	Argv             []string `json:",omitempty"`
 	Secret           string
 	Always, Tolerate bool
-	Save             []string      `json:",omitempty"` // Save has the directory, name, SHA-256 and recipients.
-	Load             []string      `json:",omitempty"` // Load has the run, cluster, node, SHA-256 and the locations of the copies.
+	Save             []string      `json:",omitempty"` // Save contains the directory, name, SHA-256 and recipients.
+	Load             []string      `json:",omitempty"` // Load contains the run, cluster, node, SHA-256 and the copies' locations.
 	Expect           *model.Expect `json:",omitempty"`
 }
 
-// coveredArgv covers the commands of some steps. plan is the run's plan, or nil.
-func coveredArgv(plan *model.Plan, steps []model.Step) (all []coveredStep) {
+// coveredArgv returns what a run's digest covers of the commands of some steps. plan is the run's plan, or nil.
+func coveredArgv(plan *model.Plan, steps []model.Step) (covered []coveredStep) {
 	if plan != nil {
 		steps = model.AsDigested(plan.Format, steps)
 	}
 
-	for _, s := range steps {
-		c := coveredStep{s.ResultKey(), s.Name, s.Node, s.Argv, s.Secret, s.Always, s.Tolerate, nil, nil, s.Expect}
-		if s.Save != nil {
-			c.Save = append([]string{s.Save.Dir, s.Save.Name, s.Save.SHA256}, s.Save.Recipients...)
+	for _, step := range steps {
+		fields := coveredStep{
+			Key:      step.ResultKey(),
+			Name:     step.Name,
+			Node:     step.Node,
+			Argv:     step.Argv,
+			Secret:   step.Secret,
+			Always:   step.Always,
+			Tolerate: step.Tolerate,
+			Expect:   step.Expect,
+		}
+		if step.Save != nil {
+			fields.Save = append([]string{step.Save.Dir, step.Save.Name, step.Save.SHA256}, step.Save.Recipients...)
 		}
 
-		if s.Load != nil {
-			c.Load = []string{s.Load.Archive, s.Load.Cluster, s.Load.Node, s.Load.SHA256}
-			for _, made := range s.Load.Copies {
-				c.Load = append(c.Load, made.Place)
+		if step.Load != nil {
+			fields.Load = []string{step.Load.Archive, step.Load.Cluster, step.Load.Node, step.Load.SHA256}
+			for _, backupCopy := range step.Load.Copies {
+				fields.Load = append(fields.Load, backupCopy.Place)
 			}
 		}
 
-		all = append(all, c)
+		covered = append(covered, fields)
 	}
 
-	return all
+	return covered
 }
 
+// coveredSteps returns what a run's digest covers of its steps: their IDs, the names of their outputs, and their commands.
 func coveredSteps(r Run) any {
 	var ids []string
 	var steps []model.Step
@@ -156,7 +182,8 @@ func coveredSteps(r Run) any {
 	return []any{ids, coveredArgv(r.Plan, steps)}
 }
 
-// coveredExits covers how the steps ended, but only for a final run. While a run is open, its steps change without audit entries.
+// coveredExits returns what a run's digest covers of how the steps ended. It covers nothing while the run is open, because the steps
+// of an open run change without audit entries.
 func coveredExits(r Run) any {
 	type exit struct {
 		Exit           *int
@@ -164,6 +191,7 @@ func coveredExits(r Run) any {
 		Place          string
 		Started, Ended string
 	}
+
 	var exits []exit
 	if r.State.Final() {
 		for _, s := range r.Steps {
@@ -174,22 +202,26 @@ func coveredExits(r Run) any {
 	return exits
 }
 
+// coveredVerdict returns what a run's digest covers of its verdict, or nil if there is none. Optional fields are appended only if
+// they are set, so that the digests of older records stay valid.
 func coveredVerdict(r Run) any {
 	if r.Verdict == nil {
 		return nil
 	}
 
-	v := []string{string(r.Verdict.Outcome), r.Verdict.Summary, r.Verdict.Report}
+	fields := []string{string(r.Verdict.Outcome), r.Verdict.Summary, r.Verdict.Report}
 	if r.Rechecked != nil {
-		v = append(v, stamp(r.Rechecked.At), r.Rechecked.Text)
+		fields = append(fields, stamp(r.Rechecked.At), r.Rechecked.Text)
 	}
 	if r.Verdict.Sheet != "" {
-		v = append(v, r.Verdict.Sheet)
+		fields = append(fields, r.Verdict.Sheet)
 	}
 
-	return v
+	return fields
 }
 
+// coveredApproval returns what a run's digest covers of its approval, apart from the votes. The names and the order of the fields
+// are part of the digest.
 func coveredApproval(a Approval) any {
 	return struct {
 		Run, Cluster, Digest, State string
@@ -197,9 +229,20 @@ func coveredApproval(a Approval) any {
 		Posted, Expires             string
 		Closed                      any
 		Why                         string
-	}{a.Run, a.Cluster, a.Digest, string(a.State), a.Quorum, stamp(a.Posted), stamp(a.Expires), coveredDecision(a.Closed), a.Why}
+	}{
+		Run:     a.Run,
+		Cluster: a.Cluster,
+		Digest:  a.Digest,
+		State:   string(a.State),
+		Quorum:  a.Quorum,
+		Posted:  stamp(a.Posted),
+		Expires: stamp(a.Expires),
+		Closed:  coveredDecision(a.Closed),
+		Why:     a.Why,
+	}
 }
 
+// coveredVotes returns what a run's digest covers of the votes for its approval.
 func coveredVotes(a Approval) any {
 	var votes []any
 	for _, v := range a.Votes {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"alsbot/internal/machine/changelog"
-	"alsbot/internal/model"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/internal/runs/auditlog"
@@ -13,18 +12,20 @@ import (
 	"alsbot/store"
 )
 
-// This file records in the audit log which packages a run of `os patch` or `os undo` has installed on which hosts, however the run
-// has ended. The entries come just before that of the run's end.
+// This file records in the audit log which packages a run of `os patch` or `os undo` installed on which hosts, also if the run
+// failed. These entries come just before the entry of the run's end.
 
-// hostsInEntry keeps an entry from growing with the cluster.
-const hostsInEntry = 100
+// maxHostsInEntry keeps an audit entry from growing with the cluster.
+const maxHostsInEntry = 100
 
-// patchesOS reports whether a run is one of alsbot's own `os patch` or `os undo` that has started.
+// patchesOS reports whether a run is one of alsbot's own `os patch` or `os undo`, and has started.
 func (r *Run) patchesOS() bool {
-	return (osupdates.IsPatch(r.Request) || osupdates.IsUndo(r.Request)) && r.Plan != nil && !r.Started.IsZero()
+	isOSChange := osupdates.IsPatch(r.Request) || osupdates.IsUndo(r.Request)
+	return isOSChange && r.Plan != nil && !r.Started.IsZero()
 }
 
-// noteInstalled appends the entries of a run that ends. Hosts that got the same packages share one.
+// noteInstalled records in the audit log what a run of `os patch` or `os undo` installed: first the CVEs that the updates fix, then
+// the packages and their hosts. Hosts that got the same packages share an entry. It is called when the run ends.
 func noteInstalled(tx store.Tx, r Run) error {
 	if !r.patchesOS() {
 		return nil
@@ -36,102 +37,116 @@ func noteInstalled(tx store.Tx, r Run) error {
 		return nil
 	}
 
-	note := func(detail string, what changelog.Installation) error {
+	note := func(detail string, installation changelog.Installation) error {
 		return auditlog.Note(tx, auditlog.Entry{By: System, Action: auditlog.ActionInstalled, Run: r.ID, Cluster: r.Request.Cluster,
-			Detail: detail, Change: &auditlog.Change{Installed: &what}})
+			Detail: detail, Change: &auditlog.Change{Installed: &installation}})
 	}
 
-	var err error
-	for _, named := range fixesOf(tx, planned) {
-		err = cmp.Or(err, note("the CVEs that are named for "+prose.Count(len(named), "update"), changelog.Installation{Fixes: named}))
+	for _, fixes := range fixesOf(tx, planned) {
+		detail := "the CVEs that are named for " + prose.Count(len(fixes), "update")
+		if err := note(detail, changelog.Installation{Fixes: fixes}); err != nil {
+			return err
+		}
 	}
 
-	for _, one := range installations {
-		for hosts := range slices.Chunk(one.Hosts, hostsInEntry) {
+	for _, installation := range installations {
+		for hosts := range slices.Chunk(installation.Hosts, maxHostsInEntry) {
 			var names []string
 			for _, host := range hosts {
 				names = append(names, host.Name)
 			}
-			detail := prose.Count(len(one.Packages), "package") + " on " + prose.UpToThree(names)
-			err = cmp.Or(err, note(detail, changelog.Installation{Hosts: hosts, Packages: one.Packages}))
+
+			detail := prose.Count(len(installation.Packages), "package") + " on " + prose.UpToThree(names)
+			if err := note(detail, changelog.Installation{Hosts: hosts, Packages: installation.Packages}); err != nil {
+				return err
+			}
 		}
 	}
 
-	return err
+	return nil
 }
 
-// installations returns the hosts by the packages that they got. The verdict knows that for a host that it has read again. Otherwise
-// the installation's exit status counts, which is 0 only if dpkg lists all planned versions.
-func (r *Run) installations(planned *changelog.Planned) (all []changelog.Installation) {
-	read := map[string]model.OSNode{}
+// installations groups the run's hosts by the planned packages that they got. For a host that was inspected after the run, the
+// verdict says which packages changed. Otherwise the installation's exit status counts, which is 0 only if dpkg lists all planned
+// versions.
+func (r *Run) installations(planned *changelog.Planned) (groups []changelog.Installation) {
+	changedOn := map[string][]string{}
 	if r.Verdict != nil && r.Verdict.Data.OS != nil {
-		for _, n := range r.Verdict.Data.OS.Nodes {
-			read[n.Node] = n
+		for _, inspected := range r.Verdict.Data.OS.Nodes {
+			changedOn[inspected.Node] = inspected.Changed
 		}
 	}
 
-	wanted := map[string][]int{}
+	plannedOn := map[string][]int{} // The values are indexes into planned.Packages.
 	for _, group := range planned.Groups {
 		for _, node := range group.Nodes {
-			wanted[node] = group.Packages
+			plannedOn[node] = group.Packages
 		}
 	}
 
-	for _, s := range r.Steps {
-		if !osupdates.IsInstallation(s.Step) && !osupdates.IsUndoing(s.Step) || !s.Sent {
+	for _, step := range r.Steps {
+		installsPackages := osupdates.IsInstallation(step.Step) || osupdates.IsUndoing(step.Step)
+		if !installsPackages || !step.Sent {
 			continue
 		}
 
-		node := s.Step.Turn.Node
-		changed := read[node].Changed
-		var got []changelog.Package
-		for _, i := range wanted[node] {
-			p := planned.Packages[i]
-			if slices.Contains(changed, p.Name) || changed == nil && s.Exit != nil && *s.Exit == 0 {
-				got = append(got, p)
+		node := step.Step.Turn.Node
+		allInstalled := changedOn[node] == nil && step.exitedWithZero()
+		var installed []changelog.Package
+		for _, i := range plannedOn[node] {
+			pkg := planned.Packages[i]
+			if allInstalled || slices.Contains(changedOn[node], pkg.Name) {
+				installed = append(installed, pkg)
 			}
 		}
 
-		if len(got) == 0 {
-			continue
+		if len(installed) > 0 {
+			host := changelog.Host{Name: node, Time: cmp.Or(step.Ended, step.Started)}
+			groups = addInstallation(groups, host, installed)
 		}
-
-		at := slices.IndexFunc(all, func(one changelog.Installation) bool { return slices.Equal(one.Packages, got) })
-		if at < 0 {
-			at = len(all)
-			all = append(all, changelog.Installation{Packages: got})
-		}
-
-		all[at].Hosts = append(all[at].Hosts, changelog.Host{Name: node, Time: cmp.Or(s.Ended, s.Started)})
 	}
 
-	return all
+	return groups
 }
 
-// fixesOf returns what the changelogs of a plan's packages name, by the keys of their spans, in parts that each fit an entry.
-// The store may know more by now than the plan did.
+// addInstallation adds a host to the group that got exactly these packages, or to a new group. It returns the updated groups.
+func addInstallation(groups []changelog.Installation, host changelog.Host, packages []changelog.Package) []changelog.Installation {
+	for i := range groups {
+		if slices.Equal(groups[i].Packages, packages) {
+			groups[i].Hosts = append(groups[i].Hosts, host)
+			return groups
+		}
+	}
+	return append(groups, changelog.Installation{Hosts: []changelog.Host{host}, Packages: packages})
+}
+
+// exitedWithZero reports whether the step's command is known to have ended with exit status 0.
+func (s StepRecord) exitedWithZero() bool { return s.Exit != nil && *s.Exit == 0 }
+
+// fixesOf returns the CVEs that the changelogs of a plan's packages list, by the key of each package's span of versions. The result
+// is divided into parts that each fit into an audit entry. The CVEs come from the store, which may know more by now than the plan.
 func fixesOf(tx store.Tx, planned *changelog.Planned) (parts []map[string]changelog.Fixes) {
-	done := map[changelog.Span]bool{{}: true}
-	space := 0
-	for _, p := range planned.Packages {
-		if done[p.Span] {
+	done := map[changelog.Span]bool{{}: true} // A package without a span is skipped.
+	space := 0                                // space is how many more CVEs fit into the last part.
+	for _, pkg := range planned.Packages {
+		if done[pkg.Span] {
 			continue
 		}
 
-		done[p.Span] = true
-		fixes, err := changelogstore.Get(tx, p.Span)
+		done[pkg.Span] = true
+		fixes, err := changelogstore.Get(tx, pkg.Span)
 		if err != nil { // A record that can't be read must not keep the run from ending. Its CVEs are unknown.
 			fixes = changelog.Fixes{}
 		}
 
-		fixes.Since = cmp.Or(fixes.Since, planned.WaitingSince(p))
+		fixes.Since = cmp.Or(fixes.Since, planned.WaitingSince(pkg))
 		space -= len(fixes.CVEs) + 1
 		if space < 0 {
 			parts = append(parts, map[string]changelog.Fixes{})
 			space = changelog.MaxCVEs - len(fixes.CVEs)
 		}
 
-		parts[len(parts)-1][p.Span.Key()] = fixes
+		parts[len(parts)-1][pkg.Span.Key()] = fixes
 	}
 
 	return parts

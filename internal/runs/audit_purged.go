@@ -10,21 +10,23 @@ import (
 	"alsbot/store"
 )
 
-// notePurged records in the audit log which packages of old kernels a run of `os patch` has removed, however the run has ended.
+// notePurged records in the audit log which packages of old kernels a run of `os patch` removed, also if the run failed.
 // Each host gets an entry.
 func notePurged(tx store.Tx, r Run) error {
 	if !r.patchesOS() {
 		return nil
 	}
 
-	for _, s := range r.Steps {
-		purged := r.purgedBy(s)
+	for _, step := range r.Steps {
+		purged := r.purgedBy(step)
 		if len(purged) == 0 {
 			continue
 		}
-		err := auditlog.Note(tx, auditlog.Entry{By: System, Action: auditlog.ActionPurged, Run: r.ID, Cluster: r.Request.Cluster,
-			Detail: "on " + model.NodeName(s.Step.Turn.Node) + ": " + prose.UpToThree(purged), Change: &auditlog.Change{Software: purged}})
-		if err != nil {
+
+		detail := "on " + model.NodeName(step.Step.Turn.Node) + ": " + prose.UpToThree(purged)
+		entry := auditlog.Entry{By: System, Action: auditlog.ActionPurged, Run: r.ID, Cluster: r.Request.Cluster,
+			Detail: detail, Change: &auditlog.Change{Software: purged}}
+		if err := auditlog.Note(tx, entry); err != nil {
 			return err
 		}
 	}
@@ -32,25 +34,28 @@ func notePurged(tx store.Tx, r Run) error {
 	return nil
 }
 
-// purgedBy returns the packages that a step has removed, with their versions. Where the verdict doesn't know them, the step's exit
+// purgedBy returns the packages that a step removed, with their versions. If the verdict doesn't list them, the step's exit
 // status counts, which is 0 only if dpkg lists none of the planned packages.
-func (r *Run) purgedBy(s StepRecord) (purged []string) {
-	planned := osupdates.PurgedBy(s.Step)
-	if len(planned) == 0 || !s.Sent {
+func (r *Run) purgedBy(step StepRecord) (purged []string) {
+	planned := osupdates.PurgedBy(step.Step)
+	if len(planned) == 0 || !step.Sent {
 		return nil
 	}
 
-	var judged []string
+	var confirmed []string
 	if r.Verdict != nil && r.Verdict.Data.OS != nil {
-		nodes := r.Verdict.Data.OS.Nodes
-		if i := slices.IndexFunc(nodes, func(n model.OSNode) bool { return n.Node == s.Step.Turn.Node }); i >= 0 {
-			judged = nodes[i].Purged
+		for _, inspected := range r.Verdict.Data.OS.Nodes {
+			if inspected.Node == step.Step.Turn.Node {
+				confirmed = inspected.Purged
+				break
+			}
 		}
 	}
 
-	for _, one := range planned {
-		if slices.Contains(judged, one.Name) || judged == nil && s.Exit != nil && *s.Exit == 0 {
-			purged = append(purged, one.String())
+	allPurged := confirmed == nil && step.exitedWithZero()
+	for _, pkg := range planned {
+		if allPurged || slices.Contains(confirmed, pkg.Name) {
+			purged = append(purged, pkg.String())
 		}
 	}
 

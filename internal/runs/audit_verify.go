@@ -13,7 +13,7 @@ import (
 	"alsbot/store"
 )
 
-// Verified describes what VerifyAudit has found intact.
+// Verified describes what VerifyAudit found intact.
 type Verified struct {
 	Entries uint64             `json:"entries"`
 	Head    auditlog.AuditHead `json:"head"`    // Head is the newest entry.
@@ -27,14 +27,19 @@ type Verified struct {
 func VerifyAudit(ctx context.Context, st store.Store, head auditlog.AuditHead) (Verified, error) {
 	v := verifier{newest: map[string]auditlog.Entry{}}
 	err := st.View(ctx, func(tx store.Tx) error {
-		if err := tx.Scan(auditlog.Bucket.Name, "", "", false, v.link); err != nil || v.broken {
-			return err // After a break in the chain, nothing can be verified.
+		if err := tx.Scan(auditlog.Bucket.Name, "", "", false, v.checkLink); err != nil {
+			return err
 		}
+		if v.broken { // After a break in the chain, nothing can be verified.
+			return nil
+		}
+
 		why, err := head.LackedBy(tx, v.last)
 		if why != "" {
 			v.complain("the log doesn't have the given head: %s", why)
 		}
-		return errors.Join(err, v.records(tx))
+		// The records are checked even if the head can't be read, so that the operator sees every problem at once.
+		return errors.Join(err, v.checkRecords(tx))
 	})
 
 	v.Entries = v.last.Seq
@@ -54,12 +59,12 @@ func VerifyAudit(ctx context.Context, st store.Store, head auditlog.AuditHead) (
 // maxComplaints is how many complaints are printed.
 const maxComplaints = 20
 
-// verifier is one reading of the log and of the records.
+// verifier is the state of one check of the audit log and of the records.
 type verifier struct {
 	Verified
 	last       auditlog.Entry            // last is the end of the intact part of the chain.
 	broken     bool                      // broken is true if the entry after last is damaged.
-	newest     map[string]auditlog.Entry // newest has the newest decision about each run.
+	newest     map[string]auditlog.Entry // newest contains the newest decision about each run.
 	complaints []string
 }
 
@@ -67,40 +72,48 @@ func (v *verifier) complain(format string, args ...any) {
 	v.complaints = append(v.complaints, fmt.Sprintf(format, args...))
 }
 
-// link checks the next entry byte by byte, and reports whether the chain is still intact.
-func (v *verifier) link(key string, raw []byte) bool {
-	en, err := v.last.Head().Next(key, raw)
-	v.broken = err != nil
-	if v.broken {
+// checkLink checks the next entry of the audit log byte by byte, and reports whether the hash chain is still intact.
+// It is a callback for Tx.Scan.
+func (v *verifier) checkLink(key string, raw []byte) bool {
+	entry, err := v.last.Head().Next(key, raw)
+	if err != nil {
+		v.broken = true
 		v.complain("%v", err)
 		return false
 	}
-	v.last = en
-	v.decision(en)
+
+	v.last = entry
+	v.followDigest(entry)
 	return true
 }
 
-// decision follows the digest of a run from one entry to the next.
-func (v *verifier) decision(en auditlog.Entry) {
-	// Covers is the run's digest. The first release, whose entries have Form 0, recorded decisions without it.
-	if en.Run == "" || en.Form != 0 && en.Covers == "" {
-		return // A note has no digest.
-	}
-	if before := v.newest[en.Run]; before.Covers != "" && en.Covers != "" && en.Was != before.Covers {
-		v.complain("run %s: its record was changed between audit entry %d (%s) and entry %d (%s)",
-			en.Run, before.Seq, auditlog.Describe(before), en.Seq, auditlog.Describe(en))
+// followDigest checks that an entry begins with the digest with which the previous entry about the same run ended. A difference
+// means that the record was changed in between. The entry then becomes the run's newest.
+func (v *verifier) followDigest(entry auditlog.Entry) {
+	// Covers is the run's digest. A note has none. The first release, whose entries have Form 0, also recorded decisions without it.
+	isNote := entry.Form != 0 && entry.Covers == ""
+	if entry.Run == "" || isNote {
+		return
 	}
 
-	v.newest[en.Run] = auditlog.Entry{Seq: en.Seq, At: en.At, Action: en.Action, Covers: en.Covers}
-	if en.Action == auditlog.ActionRemoved {
-		delete(v.newest, en.Run)
+	before := v.newest[entry.Run]
+	bothHaveDigests := before.Covers != "" && entry.Covers != ""
+	if bothHaveDigests && entry.Was != before.Covers {
+		v.complain("run %s: its record was changed between audit entry %d (%s) and entry %d (%s)",
+			entry.Run, before.Seq, auditlog.Describe(before), entry.Seq, auditlog.Describe(entry))
+	}
+
+	v.newest[entry.Run] = auditlog.Entry{Seq: entry.Seq, At: entry.At, Action: entry.Action, Covers: entry.Covers}
+	if entry.Action == auditlog.ActionRemoved {
+		delete(v.newest, entry.Run)
 	}
 }
 
-// records compares every record with the newest entry about it.
-func (v *verifier) records(tx store.Tx) error {
+// checkRecords compares the record of every run with the newest audit entry about it. It also complains about entries whose record
+// is gone, and about approvals without a run.
+func (v *verifier) checkRecords(tx store.Tx) error {
 	err := tx.Scan(records.Name, "", "", false, func(id string, raw []byte) bool {
-		if err := v.record(tx, id, raw); err != nil {
+		if err := v.checkRecord(tx, id, raw); err != nil {
 			v.complain("run %s: %v", id, err)
 		}
 		delete(v.newest, id)
@@ -110,10 +123,11 @@ func (v *verifier) records(tx store.Tx) error {
 		return err
 	}
 
+	// The scan removed each run that has a record from v.newest.
 	for _, id := range slices.Sorted(maps.Keys(v.newest)) {
-		if en := v.newest[id]; en.Covers != "" {
+		if entry := v.newest[id]; entry.Covers != "" {
 			v.complain("run %s: its record is gone since audit entry %d (%s), and retention didn't remove it",
-				id, en.Seq, auditlog.Describe(en))
+				id, entry.Seq, auditlog.Describe(entry))
 		}
 	}
 
@@ -125,8 +139,8 @@ func (v *verifier) records(tx store.Tx) error {
 	})
 }
 
-// record counts a record, or returns what is wrong with it.
-func (v *verifier) record(tx store.Tx, id string, raw []byte) error {
+// checkRecord compares one stored run with its newest audit entry. It counts an intact record, or returns what is wrong with it.
+func (v *verifier) checkRecord(tx store.Tx, id string, raw []byte) error {
 	var outline packedRun
 	if err := json.Unmarshal(raw, &outline); err != nil {
 		return fmt.Errorf("its record can't be read: %w", err)
@@ -137,20 +151,23 @@ func (v *verifier) record(tx store.Tx, id string, raw []byte) error {
 		return fmt.Errorf("its record can't be read: %w", err)
 	}
 
-	en, logged := v.newest[id]
-	switch digest, err := digestOf(tx, r); {
-	case err != nil:
+	digest, err := digestOf(tx, r)
+	if err != nil {
 		return err
-	case !logged:
+	}
+
+	entry, isLogged := v.newest[id]
+	switch {
+	case !isLogged:
 		return errors.New("its record exists, but the audit log has no entry for it, or says that retention removed it")
 	case r.damagedScript() != "":
 		return errors.New(r.damagedScript())
-	case en.Covers == "" && r.ID == id: // The entry comes from a release without digests.
+	case entry.Covers == "" && r.ID == id: // The entry comes from a release without digests.
 		v.Earlier++
-	case en.Covers == digest:
+	case entry.Covers == digest:
 		v.Runs++
 	default:
-		return fmt.Errorf("its record was changed after audit entry %d (%s)", en.Seq, auditlog.Describe(en))
+		return fmt.Errorf("its record was changed after audit entry %d (%s)", entry.Seq, auditlog.Describe(entry))
 	}
 
 	return nil

@@ -11,27 +11,32 @@ import (
 	"alsbot/store"
 )
 
-// This file tells a failed roll that the hosts which it has left out of service are back. Its message would go on saying that they aren't.
+// This file updates a failed roll when the hosts that it left out of service are back. Without that, the roll's message would
+// keep saying that they are out of service.
 
-// Back is the end of what a failed roll has left behind. The audit log doesn't cover it.
+// Back records when the nodes that a failed roll left out of service were back in service. The audit log doesn't cover it.
 type Back struct {
 	At    time.Time `json:"at"`
 	Nodes []string  `json:"nodes"`
 }
 
-// backWithin is how long after its end a roll still hears of that.
+// backWithin is how long after its end a failed roll is still updated when its hosts come back.
 const backWithin = 14 * 24 * time.Hour
 
-// noteBackInService looks at a cluster's failed rolls, once a run has ended that may have repaired their hosts.
+// noteBackInService is called when a run ends. If that run may have repaired hosts, it updates each recent failed roll of the
+// cluster whose hosts are all back in service.
 func noteBackInService(tx store.Tx, ended *Run) error {
-	if ended.Effect == model.Read || ended.Started.IsZero() || ops.BacksUp(ended.Request) {
+	isStartedChange := ended.Effect != model.Read && !ended.Started.IsZero()
+	if !isStartedChange || ops.BacksUp(ended.Request) {
 		return nil
 	}
 
 	var failed []string
 	searched := 0
 	if err := LatestHeads(tx, ended.Request.Cluster, func(r Run) bool {
-		if r.State == Failed && r.ID != ended.ID && !r.Started.IsZero() && ended.Ended.Sub(r.Ended) < backWithin {
+		failedAfterStart := r.State == Failed && !r.Started.IsZero()
+		isRecent := ended.Ended.Sub(r.Ended) < backWithin
+		if r.ID != ended.ID && failedAfterStart && isRecent {
 			failed = append(failed, r.ID)
 		}
 		searched++
@@ -48,36 +53,50 @@ func noteBackInService(tx store.Tx, ended *Run) error {
 	return nil
 }
 
+// noteBack sets Run.Back in a failed roll, and updates the roll's message, if all nodes that the roll left out of service are
+// back. It leaves alone a roll whose message already reports a repair.
 func noteBack(tx store.Tx, id string, now time.Time) error {
 	r, _, err := Get(tx, id)
-	isAccountedFor := r.Back != nil || r.Repair.Works || r.Repair.InProgress()
-	if err != nil || isAccountedFor {
+	if err != nil {
 		return err
 	}
 
-	left := r.leftOutOfService()
-	if len(left) == 0 {
+	isAlreadyReported := r.Back != nil || r.Repair.Works || r.Repair.InProgress()
+	if isAlreadyReported {
 		return nil
 	}
-	for _, node := range left {
-		s, err := machinestore.Get(tx, r.machineName(node))
-		if err != nil || s.Left.IsOut() {
+
+	nodes := r.leftOutOfService()
+	if len(nodes) == 0 {
+		return nil
+	}
+	for _, node := range nodes {
+		state, err := machinestore.Get(tx, r.machineName(node))
+		if err != nil {
 			return err
+		}
+		if state.Left.IsOut() {
+			return nil
 		}
 	}
 
-	if err := amend(tx, id, func(r *Run) { r.Back = &Back{At: now, Nodes: left} }); err != nil {
+	if err := amend(tx, id, func(r *Run) { r.Back = &Back{At: now, Nodes: nodes} }); err != nil {
 		return err
 	}
 	return Post(tx, Outgoing{Kind: PostRun, Run: id})
 }
 
-// leftOutOfService returns the nodes whose turn a roll has begun, and hasn't brought to a good end.
+// leftOutOfService returns the sorted nodes that a roll drained or changed, and that weren't in service at its end.
 func (r *Run) leftOutOfService() []string {
 	traces := r.traces()
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(traces)), func(node string) bool {
-		t := traces[node]
-		isUntouched := !t.Drained && !t.Changed
-		return isUntouched || (t.InService && !t.Relapsed)
-	})
+	var nodes []string
+	for _, node := range slices.Sorted(maps.Keys(traces)) {
+		trace := traces[node]
+		wasTouched := trace.Drained || trace.Changed
+		stayedInService := trace.InService && !trace.Relapsed
+		if wasTouched && !stayedInService {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
 }

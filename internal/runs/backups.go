@@ -3,7 +3,6 @@ package runs
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -27,13 +26,14 @@ type Backup = backups.Archive
 
 var (
 	backupRecords = backupstore.Records
-	// clusterExports includes every backup that is Whole.
+	// clusterExports selects the exports of a whole cluster. They include every backup that is Whole.
 	clusterExports = backupstore.MadeBy("export cluster")
 	// durations holds how long the last successful run of an operation took. The key is cluster/operation#scope, or
 	// cluster/operation/part#scope for a run on a part of the cluster. Keys of earlier versions have no #scope.
 	durations = store.Bucket[time.Duration]{Name: clusterkeys.Durations}
 )
 
+// durationKey returns a request's key in the bucket durations, without the #scope at its end.
 func durationKey(req model.Request) string {
 	key := req.Cluster + "/" + req.Operation
 	if part := work.OfRequest(req).Extent(); part != "" {
@@ -42,50 +42,66 @@ func durationKey(req model.Request) string {
 	return key
 }
 
-// IsIncompleteBackup reports whether a run has made all its backups, and some of them lack data.
+// IsIncompleteBackup reports whether a run made all its backups, but some of them lack data.
 func (r Run) IsIncompleteBackup() bool {
 	return r.State == Unconfirmed && r.Request.Operation == archives.TakeSources
 }
 
-// HasDoneItsWork reports whether what waits for a run may go on, and nothing has to be made up. An incomplete backup counts: it is a
-// problem of its own, and would only have the same gap again.
+// HasDoneItsWork reports whether runs that wait for this run may continue, and no run has to catch up on its work. That is also
+// true of an incomplete backup: it is reported as a problem of its own, and a second attempt would lack the same data.
 func (r Run) HasDoneItsWork() bool { return r.State == Succeeded || r.IsIncompleteBackup() }
 
 // recordResults stores what later runs need from a finished run: its duration, and the archives that it made or found changed.
 func recordResults(tx store.Tx, r *Run) error {
 	took := r.workedUntil().Sub(r.Started) // This is negative if the clock was set back.
-	succeeded := r.HasDoneItsWork() && r.Plan != nil && r.Verdict != nil
-	didWork := succeeded && !r.Verdict.Idle && len(r.Steps) > 0 && r.Effect != model.Read
-	if didWork && took > 0 {
-		if err := durations.Put(tx, durationKey(r.Request)+"#"+r.Plan.Scope(), took); err != nil {
-			return err
-		}
+	if err := recordDuration(tx, r, took); err != nil {
+		return err
 	}
 
-	var seen, made []Backup
+	var checked, made []Backup
 	for _, b := range slices.Concat(r.archives(), r.failedFiles()) {
 		b.By = r.backupOwner()
 		if !b.Restored.IsZero() && !r.Cluster.IsHosts() {
 			b.RestoreTook = took
 		}
-		// A backup that is already on record has an ID. One that this run has made has none yet.
+		// A backup that is already on record has an ID. A backup that this run made has none yet.
 		if b.Run != "" {
-			seen = append(seen, b)
+			checked = append(checked, b)
 		} else {
 			made = append(made, b)
 		}
 	}
 
 	// Record the readings first, because a new archive may have the path of an archive that was moved.
-	err := RecordBackupReadings(tx, r.Request.Cluster, seen, r.Ended)
-	for i, b := range made {
-		err = errors.Join(err, addBackup(tx, r, b, time.Duration(i)))
+	if err := RecordBackupReadings(tx, r.Request.Cluster, checked, r.Ended); err != nil {
+		return err
 	}
 
-	if len(made) > 0 {
-		err = errors.Join(err, backupstore.Index(tx, r.Request.Cluster))
+	for i, b := range made {
+		if err := addBackup(tx, r, b, time.Duration(i)); err != nil {
+			return err
+		}
 	}
-	return err
+
+	if len(made) == 0 {
+		return nil
+	}
+	return backupstore.Index(tx, r.Request.Cluster)
+}
+
+// recordDuration stores how long a successful change took, as an estimate for later runs. Reads and runs that had nothing to do
+// are ignored.
+func recordDuration(tx store.Tx, r *Run, took time.Duration) error {
+	succeeded := r.HasDoneItsWork() && r.Plan != nil && r.Verdict != nil
+	if !succeeded || took <= 0 {
+		return nil
+	}
+
+	wasIdle := r.Verdict.Idle || len(r.Steps) == 0
+	if wasIdle || r.Effect == model.Read {
+		return nil
+	}
+	return durations.Put(tx, durationKey(r.Request)+"#"+r.Plan.Scope(), took)
 }
 
 // backupOwner returns the value of Backup.By for the backups of a run.
@@ -96,7 +112,7 @@ func (r *Run) backupOwner() string {
 	return string(r.By.Source) + " " + r.By.ID
 }
 
-// AddExportBeforeRestore records the export that a restore has made, unless it is on record already.
+// AddExportBeforeRestore records the export that a restore made before it replaced data, unless the export is on record already.
 func AddExportBeforeRestore(tx store.Tx, r *Run, b Backup) error {
 	_, isRecorded, err := backupstore.Find(tx, r.Request.Cluster, r.ID)
 	if err != nil || isRecorded {
@@ -121,51 +137,53 @@ func AddExportBeforeRestore(tx store.Tx, r *Run, b Backup) error {
 const maxPause = 10 * time.Minute
 
 // workedUntil returns when a run ended. If alsbot was down for long during the run, it returns the end of the last step before the
-// outage, which is the true age of what the run has made.
-func (r *Run) workedUntil() (last time.Time) {
+// outage, which is the true age of what the run made.
+func (r *Run) workedUntil() (lastEnd time.Time) {
 	for _, s := range r.Steps {
-		switch {
-		case s.Ended.IsZero():
-		case !last.IsZero() && s.Started.Sub(last) > maxPause:
-			return last
-		default:
-			last = s.Ended
+		if s.Ended.IsZero() {
+			continue
 		}
+		if !lastEnd.IsZero() && s.Started.Sub(lastEnd) > maxPause {
+			return lastEnd
+		}
+		lastEnd = s.Ended
 	}
 
-	verifying := maxPause
+	// After the last step, the verification may wait for as long as the plan's Patience.
+	maxVerification := maxPause
 	if r.Plan != nil {
-		verifying += r.Plan.Patience
+		maxVerification += r.Plan.Patience
 	}
 
-	if !last.IsZero() && r.Ended.Sub(last) > verifying {
-		return last
+	if !lastEnd.IsZero() && r.Ended.Sub(lastEnd) > maxVerification {
+		return lastEnd
 	}
 	return r.Ended
 }
 
-// RecordBackupReadings updates recorded backups with what was found at a time. A reading belongs to the given cluster unless it
-// names another cluster.
-func RecordBackupReadings(tx store.Tx, cluster string, found []Backup, at time.Time) error {
+// RecordBackupReadings updates recorded backups with what a check found at a time. Each reading contains the ID of a backup and
+// the fields that changed. A reading belongs to the given cluster unless it names another cluster.
+func RecordBackupReadings(tx store.Tx, cluster string, readings []Backup, at time.Time) error {
 	// Index the readings by cluster and ID, because there may be a thousand.
-	readings := map[string]map[string][]Backup{}
-	for _, news := range found {
-		news.SeenAt, news.GoneAt = at, at
-		name := cmp.Or(news.Cluster, cluster)
-		if readings[name] == nil {
-			readings[name] = map[string][]Backup{}
+	byCluster := map[string]map[string][]Backup{}
+	for _, reading := range readings {
+		reading.SeenAt, reading.GoneAt = at, at
+		name := cmp.Or(reading.Cluster, cluster)
+		if byCluster[name] == nil {
+			byCluster[name] = map[string][]Backup{}
 		}
-		readings[name][news.Run] = append(readings[name][news.Run], news)
+		byCluster[name][reading.Run] = append(byCluster[name][reading.Run], reading)
 	}
 
-	for name, all := range readings {
-		if err := UpdateBackups(tx, name, func(b Backup) (Backup, bool) {
-			news := all[b.Run]
-			for _, one := range news {
-				b = b.With(one)
+	for name, byID := range byCluster {
+		applyReadings := func(b Backup) (Backup, bool) {
+			updates := byID[b.Run]
+			for _, update := range updates {
+				b = b.With(update)
 			}
-			return b, len(news) > 0
-		}); err != nil {
+			return b, len(updates) > 0
+		}
+		if err := UpdateBackups(tx, name, applyReadings); err != nil {
 			return err
 		}
 	}
@@ -173,7 +191,7 @@ func RecordBackupReadings(tx store.Tx, cluster string, found []Backup, at time.T
 	return nil
 }
 
-// NewBackups returns the IDs of the verified backups that a run has made.
+// NewBackups returns the IDs of the verified backups that a run made.
 func NewBackups(r *Run) (ids []string) {
 	for _, b := range BackupsMadeBy(r) {
 		if b.Verdict == backups.Verified {
@@ -183,70 +201,80 @@ func NewBackups(r *Run) (ids []string) {
 	return ids
 }
 
-// BackupsMadeBy returns the backups that a run has made or tried, each with its ID and the time of its end.
+// BackupsMadeBy returns the backups that a run made or tried to make, each with its ID and the time of its end.
 func BackupsMadeBy(r *Run) (made []Backup) {
 	for _, b := range r.archives() {
-		if b.Run == "" { // One that has an ID was only checked by the run.
-			b.Run, b.At = idOf(r, b), r.workedUntil()
+		if b.Run == "" { // A backup that already has an ID was only checked by the run.
+			b.Run, b.At = backupID(r, b), r.workedUntil()
 			made = append(made, b)
 		}
 	}
 	return made
 }
 
-// idOf returns the ID of a backup that a run has made. An archive has the run's ID, and each file gets an ID derived from it.
-func idOf(r *Run, b Backup) string {
+// backupID returns the ID of a backup that a run made. An archive has the run's ID, and each file gets an ID derived from it.
+func backupID(r *Run, b Backup) string {
 	if b.File == "" {
 		return r.ID
 	}
 	return ids.OfFile(r.ID, b.Node, cmp.Or(b.Path, "/"+b.File))
 }
 
-// addBackup records a new archive or file, and marks an earlier backup at the same path as replaced. If the earlier backup was
-// already missing or altered and somebody else made it, it stays on record in that state. after is added to the time, so that each
-// backup of one run has its own key.
-func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
+// addBackup records an archive or file that a run made. A new archive replaces any earlier one at the same path. offset is added to
+// the backup's time, so that each backup of one run has its own key.
+func addBackup(tx store.Tx, r *Run, b Backup, offset time.Duration) error {
 	if b.IsBeforeRestore() {
 		return AddExportBeforeRestore(tx, r, b)
 	}
 
-	b.Run = idOf(r, b)
+	b.Run = backupID(r, b)
 	b.Operation = r.Request.Operation
 	b.Cluster = r.Request.Cluster
 	b.Contents = archives.Contents(r.Request)
 	b.Core = r.Cluster.Core
 	b.Former = r.Former
 	b.Begun = r.Started
-	b.At = r.workedUntil().Add(after)
+	b.At = r.workedUntil().Add(offset)
 	b.Scheduled = r.By.Source == FromSchedule
 	if b.File != "" {
 		b.Of = r.ID
 		b.Contents = strings.Join(r.Request.Args, " ")
 	}
-	if b.Path != "" && b.File == "" { // The path of a file has its run's ID, so it replaces none.
-		gone := Backup{Gone: "replaced by that of run " + r.ID, GoneAt: r.Ended}
-		if err := UpdateBackups(tx, b.Cluster, func(old Backup) (Backup, bool) {
-			samePlace := old.Path == b.Path && old.Node == b.Node && old.Gone == ""
-			missingOrAltered := old.Seen == backups.Missing || old.Seen == backups.Altered
-			if samePlace && missingOrAltered && old.By != b.By {
-				old.Path = backup.AsideName(b.Path, r.ID) // If the old archive still exists, it has this name now.
-				return old, true
-			}
-			return old.With(gone), samePlace
-		}); err != nil {
+
+	// The path of a file contains its run's ID, so only an archive can replace an earlier backup.
+	if b.Path != "" && b.File == "" {
+		if err := markReplaced(tx, r, b); err != nil {
 			return err
 		}
 	}
 	return backupstore.Add(tx, b)
 }
 
-// UpdateBackups rewrites those of a cluster's backups for which fn returns
-// true.
+// markReplaced marks an earlier backup as gone if a run's new archive has the same node and path. If the earlier backup was already
+// missing or altered and somebody else made it, it stays on record in that state, under another path.
+func markReplaced(tx store.Tx, r *Run, archive Backup) error {
+	gone := Backup{Gone: "replaced by that of run " + r.ID, GoneAt: r.Ended}
+	return UpdateBackups(tx, archive.Cluster, func(old Backup) (Backup, bool) {
+		isAtSamePath := old.Path == archive.Path && old.Node == archive.Node && old.Gone == ""
+		if !isAtSamePath {
+			return old, false
+		}
+
+		isMissingOrAltered := old.Seen == backups.Missing || old.Seen == backups.Altered
+		if isMissingOrAltered && old.By != archive.By {
+			old.Path = backup.AsideName(archive.Path, r.ID) // If the old archive still exists, it has this name now.
+			return old, true
+		}
+		return old.With(gone), true
+	})
+}
+
+// UpdateBackups calls fn with each backup of a cluster. If fn returns true, the backup that it returns replaces the stored one.
 func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) error {
 	changed := map[string]Backup{}
 	if err := backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, b Backup) bool {
-		if b, ok := fn(b); ok {
-			changed[key] = withoutNeedlessLayout(b)
+		if updated, isChanged := fn(b); isChanged {
+			changed[key] = withoutNeedlessLayout(updated)
 		}
 		return true
 	}); err != nil {
@@ -265,9 +293,10 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 	return backupstore.Index(tx, cluster)
 }
 
-// withoutNeedlessLayout shortens the record of an archive that is gone everywhere. Records outlast their files by months.
+// withoutNeedlessLayout drops the layout from the record of an archive that is gone everywhere. That saves space, because records
+// outlast their files by months.
 func withoutNeedlessLayout(b Backup) Backup {
-	if b.Source != nil && b.Gone != "" && len(b.Copies) == 0 && !archives.HasSnapshot(b) {
+	if b.Source != nil && isGoneEverywhere(b) {
 		part := *b.Source
 		part.Layout = source.Layout{}
 		b.Source = &part
@@ -275,48 +304,67 @@ func withoutNeedlessLayout(b Backup) Backup {
 	return b
 }
 
+// isGoneEverywhere reports whether a backup is gone from its node, and has neither a copy nor a snapshot.
+func isGoneEverywhere(b Backup) bool {
+	return b.Gone != "" && len(b.Copies) == 0 && !archives.HasSnapshot(b)
+}
+
 // Backups returns all backups of a cluster, oldest first.
 func Backups(tx store.Tx, cluster string) (list []Backup, err error) {
 	return chosenBackups(tx, cluster, backupstore.All)
 }
 
-// BackupsWithCopies is Backups without those that have no copy.
+// BackupsWithCopies returns the backups of a cluster that have a copy, oldest first.
 func BackupsWithCopies(tx store.Tx, cluster string) ([]Backup, error) {
 	return chosenBackups(tx, cluster, backupstore.WithCopies)
 }
 
+// chosenBackups returns the backups of a cluster that pass the filter, oldest first, and sets Held in each.
 func chosenBackups(tx store.Tx, cluster string, filter backupstore.Filter) (list []Backup, err error) {
 	err = backupstore.Scan(tx, store.Range{Prefix: cluster + "/"}, filter, func(_ string, b Backup) bool {
 		list = append(list, b)
 		return true
 	})
-
-	if len(list) == 0 { // heldBackups reads the open and the unfinished runs of all clusters.
+	if err != nil {
 		return nil, err
 	}
-
-	held, bad := heldBackups(tx)
-	for i, b := range list {
-		list[i].Held = isAmong(b, held)
+	if len(list) == 0 { // Skip heldBackups, which reads the open and the unfinished runs of all clusters.
+		return nil, nil
 	}
 
-	return list, errors.Join(err, bad)
+	held, err := heldBackups(tx)
+	if err != nil {
+		return nil, err
+	}
+	for i, b := range list {
+		list[i].Held = held.contains(b)
+	}
+
+	return list, nil
 }
 
 // IsBackupHeld reports whether a run needs a backup now, so that retention must keep it.
 func IsBackupHeld(tx store.Tx, b Backup) (bool, error) {
 	held, err := heldBackups(tx)
-	return isAmong(b, held), err
+	if err != nil {
+		return false, err
+	}
+	return held.contains(b), nil
 }
 
-func isAmong(b Backup, held map[string]bool) bool {
+// heldSet contains the IDs, checksums and paths of the backups that retention must keep.
+type heldSet map[string]bool
+
+// contains reports whether a backup is held by its own ID, by the ID of the run that made it, by its checksum or by its path.
+func (held heldSet) contains(b Backup) bool {
 	return held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path]
 }
 
-// checksumAt returns the SHA-256 that the run's plan found for the archive at a path, or "". The checksum identifies the archive
-// even if another file takes its path later.
-func (r Run) checksumAt(word string) string {
-	if r.Plan == nil || !strings.HasPrefix(word, "/") {
+// checksumAt returns the SHA-256 that the run's plan found for the archive at a path. It returns "" if arg, an argument of the
+// run's command, is no path, or if the plan has no checksum. The checksum identifies the archive even if another file takes its
+// path later.
+func (r Run) checksumAt(arg string) string {
+	if r.Plan == nil || !strings.HasPrefix(arg, "/") {
 		return ""
 	}
 	i := slices.IndexFunc(r.Plan.Facts, func(f model.Fact) bool { return f.Key == "sha256" })
@@ -326,65 +374,143 @@ func (r Run) checksumAt(word string) string {
 	return r.Plan.Facts[i].Value
 }
 
-// heldBackups returns the IDs, checksums and paths of the backups that retention must keep. These are the arguments of every change
-// that is open, or lost and not acknowledged. Reads hold nothing. The last run that replaced a cluster's data holds its source, in
-// case it has to be repeated. It holds its own export and the last good backup before it, in case it has to be undone. An unfinished
-// run of that kind holds them until the same command succeeds or somebody acknowledges it.
-func heldBackups(tx store.Tx) (map[string]bool, error) {
-	held := map[string]bool{}
-	hold := func(r Run) error {
-		// A run with After was started by alsbot itself as the follow-up of another run, and holds nothing.
-		if r.Effect != model.Read && r.After == "" {
-			for _, word := range r.Request.Args {
-				held[cmp.Or(r.checksumAt(word), word)] = true
-			}
-		}
-		return nil
+// heldBackups returns the backups that retention must keep, in all clusters. Three kinds of runs hold backups:
+//   - A change that is open, or lost and not acknowledged, holds the backups that it names.
+//   - The last run that replaced a cluster's data holds what is needed to repeat or undo it.
+//   - An unfinished run of that kind holds the same, until the same command succeeds or somebody acknowledges the run.
+func heldBackups(tx store.Tx) (heldSet, error) {
+	held := heldSet{}
+	if err := held.addForOpenRuns(tx); err != nil {
+		return nil, err
 	}
-	var bad error
-	open, err := Active(tx)
-	err = errors.Join(err, queue.Scan(tx, store.Range{}, func(_, id string) bool { open = append(open, id); return true }))
-	for _, id := range open {
-		// A run without arguments holds nothing, and isn't decoded.
-		if raw, err := tx.Get(records.Name, id); err != nil || bytes.Contains(raw, []byte(`"args":`)) {
-			r, _, err := records.Get(tx, id)
-			bad = errors.Join(bad, err, hold(r), holdSearched(tx, r, held))
-		}
+	if err := held.addForLastReplacements(tx); err != nil {
+		return nil, err
 	}
-	// A run that replaced data holds its source, its own export, and the last good backup before its start.
-	holdReplaced := func(r Run) error {
-		if r.Plan != nil && backup.ExportsFirst(*r.Plan) {
-			held[r.ID] = true
+	if err := held.addForUnfinishedReplacements(tx); err != nil {
+		return nil, err
+	}
+	return held, nil
+}
+
+// addForOpenRuns holds the backups that open runs use. A lost run counts until it is acknowledged, because it stays in its queue.
+func (held heldSet) addForOpenRuns(tx store.Tx) error {
+	runIDs, err := Active(tx)
+	if err != nil {
+		return err
+	}
+	if err := queue.Scan(tx, store.Range{}, func(_, id string) bool {
+		runIDs = append(runIDs, id)
+		return true
+	}); err != nil {
+		return err
+	}
+
+	for _, id := range runIDs {
+		raw, err := tx.Get(records.Name, id)
+		if err != nil {
+			return err
+		}
+		if !bytes.Contains(raw, []byte(`"args":`)) { // A run without arguments holds nothing, so it needn't be decoded.
+			continue
 		}
 
-		cluster := r.Request.Cluster + "/"
-		before := store.Range{Prefix: cluster, From: cluster + TimeKey(r.Started), Reverse: true}
-		return errors.Join(hold(r), backupstore.Scan(tx, before, clusterExports, func(_ string, b Backup) bool {
-			good := b.Whole() && b.Good()
-			if good {
-				held[b.Run] = true
-			}
-			return !good
-		}))
+		r, _, err := records.Get(tx, id)
+		if err != nil {
+			return err
+		}
+		held.addArguments(r)
+		if err := holdSearched(tx, r, held); err != nil {
+			return err
+		}
 	}
-	changedErr := changed.Scan(tx, store.Range{}, func(key, id string) bool {
+
+	return nil
+}
+
+// addForLastReplacements holds the backups that are needed to repeat or undo the last run that replaced each cluster's data.
+func (held heldSet) addForLastReplacements(tx store.Tx) error {
+	var runIDs []string
+	if err := changed.Scan(tx, store.Range{}, func(key, id string) bool {
 		if strings.HasSuffix(key, replacedData) {
-			r, _, err := records.Get(tx, id)
-			bad = errors.Join(bad, err, holdReplaced(r))
+			runIDs = append(runIDs, id)
 		}
 		return true
-	})
-	unfinishedErr := machinestore.ClusterItems.Scan(tx, store.Range{}, func(_ string, items []machine.ClusterItem) bool {
+	}); err != nil {
+		return err
+	}
+
+	for _, id := range runIDs {
+		r, _, err := records.Get(tx, id)
+		if err != nil {
+			return err
+		}
+		if err := held.addForReplacement(tx, r); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// addForUnfinishedReplacements holds the backups that are needed to repeat or undo each run that began to replace data, didn't
+// finish, and is still an open item of its cluster.
+func (held heldSet) addForUnfinishedReplacements(tx store.Tx) error {
+	var runIDs []string
+	if err := machinestore.ClusterItems.Scan(tx, store.Range{}, func(_ string, items []machine.ClusterItem) bool {
 		for _, item := range items {
-			r, _, err := records.Get(tx, item.Run)
-			bad = errors.Join(bad, err)
-			if r.Effect == model.Destroy && r.Unfinished() {
-				bad = errors.Join(bad, holdReplaced(r))
-			}
+			runIDs = append(runIDs, item.Run)
 		}
 		return true
+	}); err != nil {
+		return err
+	}
+
+	for _, id := range runIDs {
+		r, _, err := records.Get(tx, id)
+		if err != nil {
+			return err
+		}
+		if r.Effect != model.Destroy || !r.Unfinished() {
+			continue
+		}
+		if err := held.addForReplacement(tx, r); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// addForReplacement holds the backups of a run that replaced a cluster's data. It holds the run's source, in case the run has to be
+// repeated. It holds the run's own export and the last good backup before its start, in case the run has to be undone.
+func (held heldSet) addForReplacement(tx store.Tx, r Run) error {
+	held.addArguments(r)
+	if r.Plan != nil && backup.ExportsFirst(*r.Plan) {
+		held[r.ID] = true
+	}
+
+	prefix := r.Request.Cluster + "/"
+	beforeStart := store.Range{Prefix: prefix, From: prefix + TimeKey(r.Started), Reverse: true}
+	return backupstore.Scan(tx, beforeStart, clusterExports, func(_ string, b Backup) bool {
+		isGood := b.Whole() && b.Good()
+		if isGood {
+			held[b.Run] = true
+		}
+		return !isGood
 	})
-	return held, errors.Join(err, bad, changedErr, unfinishedErr)
+}
+
+// addArguments holds the backups that a change names in its arguments. An archive that is named by its path is held by its
+// checksum, if the plan knows it. A read holds nothing, and neither does a follow-up that alsbot itself started after another run.
+func (held heldSet) addArguments(r Run) {
+	isFollowUp := r.After != ""
+	if r.Effect == model.Read || isFollowUp {
+		return
+	}
+
+	for _, arg := range r.Request.Args {
+		held[cmp.Or(r.checksumAt(arg), arg)] = true
+	}
 }
 
 // BackupsElsewhere returns the backups with these IDs that don't belong to the given cluster.
@@ -398,6 +524,7 @@ func BackupsOf(tx store.Tx, sha256 string) ([]Backup, error) {
 	return backupsOf(tx, func(b Backup) bool { return b.SHA256 == sha256 && b.File == "" })
 }
 
+// backupsOf returns the wanted backups of all clusters, without their lists of members, which are large.
 func backupsOf(tx store.Tx, wanted func(Backup) bool) (list []Backup, err error) {
 	err = backupRecords.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		b.Members = nil
@@ -409,56 +536,64 @@ func backupsOf(tx store.Tx, wanted func(Backup) bool) (list []Backup, err error)
 	return list, err
 }
 
-// LastBackup returns the newest backup of the whole cluster that was verified
-// and has not been found damaged since.
+// LastBackup returns the newest backup of the whole cluster that was verified, and wasn't found damaged since.
 func LastBackup(tx store.Tx, cluster string) (last Backup, ok bool, err error) {
-	found, err := lastBackup(tx, cluster)
-	if found != nil {
-		last = *found
+	newest, err := lastBackup(tx, cluster)
+	if err != nil || newest == nil {
+		return Backup{}, false, err
 	}
-	return last, found != nil, err
+	return *newest, true, nil
 }
 
-func lastBackup(tx store.Tx, cluster string) (*Backup, error) {
-	core, bad := Core(tx, cluster)
-	found, err := newest(tx, cluster, core, Backup.Good)
-	return found, errors.Join(err, bad)
-}
+// lastBackup returns the newest good backup of a whole cluster, or nil. It ignores a backup that a wrong clock dated in the future,
+// because that backup would never become too old. If the cluster's core is on record, it also ignores the backups of other cores.
+func lastBackup(tx store.Tx, cluster string) (last *Backup, err error) {
+	core, err := Core(tx, cluster)
+	if err != nil {
+		return nil, err
+	}
 
-// newest returns the newest wanted backup of a whole cluster, or nil. It ignores a backup that a wrong clock has dated in the
-// future, which would never become too old. If core is given, it also ignores the backups of other cores.
-func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool) (found *Backup, err error) {
-	now := time.Now().Add(time.Minute)
+	future := time.Now().Add(time.Minute)
 	err = backupstore.Scan(tx, backupstore.NewestFirst(cluster), clusterExports, func(_ string, b Backup) bool {
-		if b.Whole() && b.At.Before(now) && SameCore(b.Core, core) && wanted(b) {
-			found = &b
+		isCandidate := b.Whole() && b.At.Before(future) && SameCore(b.Core, core)
+		if isCandidate && b.Good() {
+			last = &b
 		}
-		return found == nil
+		return last == nil
 	})
-	return found, err
+	return last, err
 }
 
 // ForgetBackups removes the records of archives that were gone before limit, and of exports that failed before limit. One call
-// removes no more than most.
+// removes at most `most` records, or any number if most is 0.
 func ForgetBackups(tx store.Tx, limit time.Time, most int) error {
-	var old []string
+	var expiredKeys []string
 	// A backup is made before it is gone, unless a wrong clock has dated it in the future.
 	err := backupstore.Scan(tx, store.Range{}, backupstore.Outside(limit, time.Now()), func(key string, b Backup) bool {
-		if b.Gone != "" && len(b.Copies) == 0 && !archives.HasSnapshot(b) && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit) {
-			old = append(old, key)
+		goneBeforeLimit := isGoneEverywhere(b) && b.GoneAt.Before(limit)
+		failedBeforeLimit := b.Path == "" && b.At.Before(limit)
+		if goneBeforeLimit || failedBeforeLimit {
+			expiredKeys = append(expiredKeys, key)
 		}
-		return most == 0 || len(old) < most
+		return most == 0 || len(expiredKeys) < most
 	})
+	if err != nil {
+		return err
+	}
 
 	clusters := map[string]bool{}
-	for _, key := range old {
+	for _, key := range expiredKeys {
 		clusters[backupstore.ClusterOf(key)] = true
-		err = errors.Join(err, backupRecords.Delete(tx, key))
+		if err := backupRecords.Delete(tx, key); err != nil {
+			return err
+		}
 	}
 
 	for cluster := range clusters {
-		err = errors.Join(err, backupstore.Index(tx, cluster))
+		if err := backupstore.Index(tx, cluster); err != nil {
+			return err
+		}
 	}
 
-	return err
+	return nil
 }

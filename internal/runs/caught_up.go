@@ -9,34 +9,38 @@ import (
 	"alsbot/store"
 )
 
-// This file finds the run that has made up for one that failed or never started.
+// This file finds the run that caught up on the work of a run that failed or never started.
 
 // maxSearched is how many of a cluster's runs are searched.
 const maxSearched = 500
 
-// CaughtUpBy returns the newest run that has done the work of a request, and has succeeded after a time.
+// CaughtUpBy returns the ID of the newest run that did all the work of a request, and succeeded after a time.
 func CaughtUpBy(tx store.Tx, req model.Request, since time.Time) (id string, found bool, err error) {
 	searched := 0
 	err = LatestHeads(tx, req.Cluster, func(r Run) bool {
 		if r.HasDoneItsWork() && r.Ended.After(since) && includes(r.Request, req) {
 			id = r.ID
+			return false
 		}
 		searched++
-		return id == "" && searched < maxSearched && !r.Asked.Before(since)
+		return searched < maxSearched && !r.Asked.Before(since)
 	})
 	return id, id != "", err
 }
 
-// includes reports whether one request does all that another does. It may lack the flags that only narrow the work.
+// includes reports whether the request wide does everything that req does. Both must be the same command, except that wide may
+// lack flags of req that only narrow the work, such as --node.
 func includes(wide, req model.Request) bool {
-	flags, wanted := wide.Plain().Flags, req.Plain().Flags
+	wideFlags, wantedFlags := wide.Plain().Flags, req.Plain().Flags
 	for _, name := range []string{model.FlagNode, model.FlagSkip, model.FlagTestedOn, model.FlagTestedFor} {
 		if !wide.Has(name) {
-			delete(wanted, name)
+			delete(wantedFlags, name)
 		}
 	}
 	if !wide.Has(model.FlagTestedOn) {
-		delete(wanted, model.FlagWithUntestable)
+		delete(wantedFlags, model.FlagWithUntestable)
 	}
-	return wide.Operation == req.Operation && !wide.Dry && slices.Equal(wide.Args, req.Args) && maps.EqualFunc(flags, wanted, slices.Equal)
+
+	isSameCommand := wide.Operation == req.Operation && slices.Equal(wide.Args, req.Args)
+	return isSameCommand && !wide.Dry && maps.EqualFunc(wideFlags, wantedFlags, slices.Equal)
 }

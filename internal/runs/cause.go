@@ -10,7 +10,8 @@ import (
 // Mistyped reports whether a person's command was refused for its wording before it began. The run is recorded as failed, but
 // nothing is wrong with the cluster.
 func (r *Run) Mistyped() bool {
-	return r.State == Failed && r.Trouble != "" && r.Started.IsZero() && r.By.Source != FromSchedule && r.Misworded()
+	wasRefused := r.State == Failed && r.Trouble != "" && r.Started.IsZero()
+	return wasRefused && r.By.Source != FromSchedule && r.Misworded()
 }
 
 // Misworded reports whether the command has to be reworded, because the same command would be refused again.
@@ -18,14 +19,19 @@ func (r *Run) Misworded() bool {
 	if r.Plan == nil {
 		return r.Cause.Code == cause.Wording
 	}
-	f, stopped := r.Plan.Stopped()
-	return stopped && f.Fix.Reword || r.Next.Reword
+
+	finding, isStopped := r.Plan.Stopped()
+	isStoppedForWording := isStopped && finding.Fix.Reword
+	return isStoppedForWording || r.Next.Reword
 }
 
-// completeCause gives a code to a failed run that has none.
+// completeCause sets the code of the cause in a failed run that has no code yet.
 func (r *Run) completeCause() {
+	if r.State != Failed || r.Cause.Code != "" {
+		return
+	}
+
 	switch {
-	case r.State != Failed, r.Cause.Code != "":
 	case r.isHeldBack():
 		r.Cause.Code = cause.Suspect
 	case r.Misworded():
@@ -35,16 +41,18 @@ func (r *Run) completeCause() {
 	}
 }
 
-// isHeldBack reports whether a suspect update has stopped the run, in its plan or between two turns.
+// isHeldBack reports whether a suspect update stopped the run, in its plan or between two turns.
 func (r *Run) isHeldBack() bool {
-	betweenTurns := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Cause == cause.Suspect })
-	return betweenTurns || (r.Plan != nil && suspect.Stops(*r.Plan))
+	stoppedBetweenTurns := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Cause == cause.Suspect })
+	stoppedInPlan := r.Plan != nil && suspect.Stops(*r.Plan)
+	return stoppedBetweenTurns || stoppedInPlan
 }
 
-// deriveEarlierCause gives a code to a run that a release before 1.3.0 has failed without a plan. Those releases advised a retry
-// unless the command's wording was at fault.
+// deriveEarlierCause sets the code of the cause in a run that failed without a plan under a release before 1.3.0. Those releases
+// stored no code, but they advised a retry unless the command's wording was at fault.
 func (r *Run) deriveEarlierCause() {
-	if r.State == Failed && r.Cause.Code == "" && r.Plan == nil && !slices.Contains(r.Next.Commands, "retry "+r.ID) {
+	failedWithoutCode := r.State == Failed && r.Cause.Code == "" && r.Plan == nil
+	if failedWithoutCode && !slices.Contains(r.Next.Commands, "retry "+r.ID) {
 		r.Cause.Code = cause.Wording
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/model"
 )
 
-// bulk has the parts of a run that grow with the number of its nodes or clusters. They repeat themselves, and so compress well.
+// bulk contains the parts of a run that grow with the number of its nodes or clusters. They are repetitive, and so compress well.
 type bulk struct {
 	Plan    *model.Plan  `json:"plan,omitempty"`
 	Steps   []StepRecord `json:"steps,omitempty"`
@@ -23,7 +23,8 @@ func compress(r Run) (packedRun, error) {
 	r.Plan = nil
 	r.Steps = nil
 
-	// Head and RenameAll find members only in plain text. A sequence has no other bulk, and Head reads a failed one in full.
+	// Head and RenameAll find the members only in plain text, so the members are compressed only in a failed sequence.
+	// A sequence has no other bulk, and Head decodes a failed sequence in full.
 	if r.IsSequence() && r.State == Failed {
 		parts.Members = r.Members
 		r.Members = nil
@@ -37,14 +38,15 @@ func compress(r Run) (packedRun, error) {
 	return packedRun{plainRun: (*plainRun)(&r), Compressed: compressed.Bytes()}, nil
 }
 
-// decompress gives a run its bulk back.
+// decompress restores the plan, the steps and the members of a run that was stored compressed.
 func (p packedRun) decompress() error {
-	var parts bulk
 	reader, err := gzip.NewReader(bytes.NewReader(p.Compressed))
-	if err == nil {
-		err = json.NewDecoder(reader).Decode(&parts)
-	}
 	if err != nil {
+		return fmt.Errorf("its compressed part is damaged: %w", err)
+	}
+
+	var parts bulk
+	if err := json.NewDecoder(reader).Decode(&parts); err != nil {
 		return fmt.Errorf("its compressed part is damaged: %w", err)
 	}
 
