@@ -9,12 +9,12 @@ import (
 
 // This file decides which node may have its turn next. Planning and the running roll both ask Fleet.Next.
 
-// TurnStage says where a node's turn stands.
+// TurnStage says how far the turn of a node has come.
 type TurnStage int
 
 // The stages of a turn.
 const (
-	NoTurn TurnStage = iota // The roll leaves the node alone, or has passed it over.
+	NoTurn TurnStage = iota // The node has no turn in the roll, or the roll passed it over.
 	Waiting
 	AtWork
 	Finished
@@ -26,26 +26,26 @@ type Host struct {
 	Roles []string
 	Stage TurnStage
 
-	// Untried has what its turn brings, such as versions, and what no host has survived in this roll.
+	// Untried contains what the host's turn brings, such as package versions, as far as no host has passed with it in this roll.
 	Untried []string
 
-	OnlyWell  bool // Its turn would put it into service, so it gets none while it is unwell.
-	First     bool // It gets unproven versions, so no other host gets work before it has passed.
-	Needed    bool // The roll doesn't pass it over.
-	Elsewhere bool // Another cluster keeps it drained, so it does nothing for its roles.
+	OnlyWell  bool // The host's turn would put it into service, so the host gets no turn while it is unhealthy.
+	First     bool // The host gets unproven versions, so no other host gets work until this host has passed.
+	Needed    bool // The roll must not go on without the host.
+	Elsewhere bool // Another cluster keeps the host drained, so it does nothing for its roles.
 
-	Returns bool // Its turn has no work, and only puts it back in service.
-	Alone   bool // It runs steps for the turns of others, so no other turn may be at work beside its own.
-	Named   bool // --node names it, so it may go even as the last working host of a role.
-	Skipped bool // It is skipped, or has changed in the config, so it doesn't use the budget.
-	New     bool // It has joined the config since the request, so it counts for its roles only while it works.
+	Returns bool // The host's turn has no work, and only puts the host back in service.
+	Alone   bool // The host runs steps for the turns of others, so no other turn may run at the same time as its own.
+	Named   bool // --node names the host, so it may go even as the last working host of a role.
+	Skipped bool // The host is skipped, or changed in the config, so it doesn't use the budget.
+	New     bool // The host joined the config after the request, so it counts for its roles only while it works.
 
-	Drained   bool // An earlier run has left it drained or without a service, and no turn has brought it back yet.
-	Unhealthy bool // It has failed its last check.
-	Silent    bool // It is unwell because it doesn't answer.
+	Drained   bool // An earlier run left the host drained or without a service, and no turn has brought it back yet.
+	Unhealthy bool // The host failed its last check.
+	Silent    bool // The host is unhealthy because it doesn't answer.
 }
 
-// isOut reports whether the node serves nobody at present.
+// isOut reports whether the node is out of service at present.
 func (h Host) isOut() bool { return h.Stage == AtWork || h.Drained || h.Unhealthy }
 
 // isUnfit reports whether the node can't have a turn now.
@@ -58,7 +58,7 @@ type Fleet struct {
 	Assumed map[string]int
 	// Rescues is true if all turns bring broken hosts back. No turn waits for another to pass then.
 	Rescues bool
-	Hosts   []Host // Hosts has all nodes of the cluster. Those with a turn are in the order of the plan.
+	Hosts   []Host // Hosts contains all nodes of the cluster. Those with a turn are in the order of the plan.
 }
 
 // Reason says why Next has chosen a node, or why it has chosen none.
@@ -69,10 +69,10 @@ const (
 	Complete     Reason = iota // No turn is waiting.
 	MayGo                      // The node may have its turn now.
 	Busy                       // A turn that is at work has to end first.
-	PassOver                   // The node is unfit, nobody else is waiting, and the budget has room for it to stay out.
-	TooFew                     // The node is left out, because hosts of its role have failed since the plan.
+	PassOver                   // The node is unfit, no other node is waiting, and the budget allows it to stay out of service.
+	TooFew                     // The node is left out, because hosts of its role failed after the plan was made.
 	BudgetUsedUp               // Nodes that are out of service use up the budget.
-	Relapsed                   // A node has become unwell after its turn.
+	Relapsed                   // A node became unhealthy after its turn.
 	LastOfARole                // The node is the last working host of a role.
 )
 
@@ -80,91 +80,116 @@ const (
 type Decision struct {
 	Reason Reason
 	Host   int    // Host is the node that may go, or that has to wait.
-	Cause  int    // Cause is the node that is in the way, for BudgetUsedUp and Relapsed.
+	Cause  int    // Cause is the node that blocks the roll, for BudgetUsedUp and Relapsed.
 	Role   string // Role is set for LastOfARole and TooFew.
 }
 
 // Next says which node may have its turn now. These are the rules:
 //
 //   - Nodes that are at work, drained, unhealthy or unreachable all use the budget, unless they are skipped.
-//   - Nodes that an earlier run has left come first. The first turn with work goes alone.
-//   - Hosts that get unproven versions have passed before any other turn with work begins.
-//   - Two turns at once share no version that no host has survived yet.
-//   - A node that is unwell after its turn stops the roll.
+//   - Nodes that an earlier run left out of service come first. The first turn with work goes alone.
+//   - Hosts that get unproven versions must pass before any other turn with work begins.
+//   - Two turns at once share no version with which no host has passed yet.
+//   - A node that is unhealthy after its turn stops the roll.
 //   - Of the hosts that share a role, at most half are out at once. One turn is allowed in any case, but not that of the last working host.
 //   - If more hosts of a role are out than the plan assumed, a node whose turn would leave fewer than half in service is left out.
-//   - A node that is unwell already may go without room in the budget, since that takes nothing away. Healthy nodes are preferred.
+//   - A node that is already unhealthy may go even if the budget is used up, since its turn takes nothing out of service.
+//     Healthy nodes are preferred.
 func (f Fleet) Next() Decision {
-	if !slices.ContainsFunc(f.Hosts, func(h Host) bool { return h.First && h.Stage != Finished }) {
+	isUnprovenPending := slices.ContainsFunc(f.Hosts, func(h Host) bool { return h.First && h.Stage != Finished })
+	if !isUnprovenPending {
 		return f.next()
 	}
 
+	// Decide on a copy of the fleet in which the other turns with work don't exist.
 	f.Hosts = slices.Clone(f.Hosts)
-	later := -1
-	for i, h := range slices.Backward(f.Hosts) {
-		if h.Stage == Waiting && !h.First && !h.Returns {
-			f.Hosts[i].Stage, later = NoTurn, i
+	firstPostponed := -1
+	for i, host := range slices.Backward(f.Hosts) {
+		mustWait := host.Stage == Waiting && !host.First && !host.Returns
+		if mustWait {
+			f.Hosts[i].Stage = NoTurn
+			firstPostponed = i
 		}
 	}
 
-	if d := f.next(); d.Reason != Complete || later < 0 {
-		return d
+	decision := f.next()
+	if decision.Reason == Complete && firstPostponed >= 0 {
+		return Decision{Reason: Busy, Host: firstPostponed}
 	}
-	return Decision{Reason: Busy, Host: later}
+	return decision
 }
 
+// next applies the rules of Next, except for the rule that hosts with unproven versions must pass first.
 func (f Fleet) next() Decision {
-	all := f.count()
-	if len(all.waiting) == 0 {
+	counts := f.count()
+	if len(counts.waiting) == 0 {
 		return Decision{Reason: Complete}
 	}
 
-	first := all.waiting[0]
-	next := f.Hosts[first]
+	first := counts.waiting[0]
+	host := f.Hosts[first]
 	busy := Decision{Reason: Busy, Host: first}
+	// The first turn with work goes alone, and so does the turn of a node that runs steps for others.
+	runningTurnGoesAlone := counts.atWork > 0 && (!counts.proven || counts.exclusive)
+	canBeBroughtBack := host.Drained && !host.isUnfit()
+	needsOthersToEnd := host.Alone && counts.atWork > 0
 	switch {
-	case all.atWork >= f.Budget, all.atWork > 0 && (!all.proven || all.exclusive):
+	case counts.atWork >= f.Budget, runningTurnGoesAlone:
 		return busy
-	case next.Returns:
+	case host.Returns:
 		return Decision{Reason: MayGo, Host: first}
-	case all.relapsed >= 0:
-		return Decision{Reason: Relapsed, Host: first, Cause: all.relapsed}
-	case next.Needed && next.isUnfit():
+	case counts.relapsed >= 0:
+		return Decision{Reason: Relapsed, Host: first, Cause: counts.relapsed}
+	case host.Needed && host.isUnfit():
 		return Decision{Reason: BudgetUsedUp, Host: first, Cause: first}
-	case next.Drained && !next.isUnfit() && all.isTrying(next):
+	case canBeBroughtBack && counts.isTrying(host):
 		return busy
-	case next.Drained && !next.isUnfit() && (!next.Alone || all.atWork == 0):
+	case canBeBroughtBack && !needsOthersToEnd:
 		return Decision{Reason: MayGo, Host: first}
-	case all.bringsBack:
+	case counts.bringsBack:
 		return busy
 	}
 
-	healthy, anyHealthy := f.nextHealthy(all)
+	return f.nextByHealth(counts)
+}
+
+// nextByHealth chooses among the waiting nodes, of which there must be at least one. It prefers a healthy node to an unhealthy
+// node. If no node may go, the decision says why.
+func (f Fleet) nextByHealth(counts tally) Decision {
+	healthy, anyHealthy := f.nextHealthy(counts)
 	if healthy.Reason == MayGo {
 		return healthy
 	}
-	if unhealthy := f.nextUnhealthy(all); unhealthy >= 0 && (all.atWork == 0 || !anyHealthy && !f.Hosts[unhealthy].Alone) {
-		return Decision{Reason: MayGo, Host: unhealthy}
+
+	if unhealthy := f.nextUnhealthy(counts); unhealthy >= 0 {
+		mayJoinRunningTurns := !anyHealthy && !f.Hosts[unhealthy].Alone
+		if counts.atWork == 0 || mayJoinRunningTurns {
+			return Decision{Reason: MayGo, Host: unhealthy}
+		}
 	}
 
+	first := counts.waiting[0]
 	switch {
-	case all.atWork > 0:
-		return busy
+	case counts.atWork > 0:
+		return Decision{Reason: Busy, Host: first}
 	case anyHealthy:
 		return healthy
-	case all.used < f.Budget:
+	case counts.used < f.Budget:
 		return Decision{Reason: PassOver, Host: first}
 	}
 
 	return Decision{Reason: BudgetUsedUp, Host: first, Cause: first}
 }
 
-// LeavesOut reports whether a decision lets the roll go on without its node.
+// LeavesOut reports whether a decision lets the roll go on without the node that the decision is about.
 func (f Fleet) LeavesOut(d Decision) bool {
-	return d.Reason == PassOver || d.Reason == TooFew && !f.Hosts[d.Host].Needed
+	if d.Reason == TooFew {
+		return !f.Hosts[d.Host].Needed
+	}
+	return d.Reason == PassOver
 }
 
-// WouldGo returns the nodes whose turns may begin together, if no check brings news.
+// WouldGo returns the nodes whose turns may begin together now, provided that no health check changes the state of a node.
 func (f Fleet) WouldGo() (nodes []string) {
 	f.Hosts = slices.Clone(f.Hosts)
 	for next := f.Next(); next.Reason == MayGo; next = f.Next() {
@@ -174,7 +199,8 @@ func (f Fleet) WouldGo() (nodes []string) {
 	return nodes
 }
 
-// MatesOf returns the hosts that have to keep the roles of some nodes working. Of a large role, one such host is enough to check.
+// MatesOf returns the hosts that have to keep the roles of some nodes working while those nodes are out of service. For a role with
+// many working hosts, it returns only one of them, which is enough to check.
 func (f Fleet) MatesOf(nodes []string) (mates []string) {
 	leaving := setOf(nodes)
 	var roles []string
@@ -193,8 +219,8 @@ func (f Fleet) MatesOf(nodes []string) (mates []string) {
 		hosts := staying[role]
 		if len(hosts) >= model.FewHosts {
 			// Taking a different host for each turn spreads the checks.
-			at := len(f.count().waiting) % len(hosts)
-			hosts = hosts[at : at+1]
+			i := len(f.count().waiting) % len(hosts)
+			hosts = hosts[i : i+1]
 		}
 		mates = append(mates, hosts...)
 	}
@@ -202,75 +228,84 @@ func (f Fleet) MatesOf(nodes []string) (mates []string) {
 	return mates
 }
 
-// nextHealthy decides about the waiting nodes that are in service. found is false if there is none.
-func (f Fleet) nextHealthy(all tally) (d Decision, found bool) {
-	othersWait := slices.ContainsFunc(all.waiting, func(i int) bool { return !f.Hosts[i].Alone && !f.Hosts[i].isUnfit() })
-	for _, i := range all.waiting {
-		h := f.Hosts[i]
-		if h.isOut() || h.Alone && (othersWait || all.atWork > 0) {
+// nextHealthy returns the decision about the waiting nodes that are in service: MayGo for the first node that may have its turn, or
+// else a reason why they must wait. found is false if there is no such node to decide about.
+func (f Fleet) nextHealthy(counts tally) (decision Decision, found bool) {
+	othersWait := slices.ContainsFunc(counts.waiting, func(i int) bool { return !f.Hosts[i].Alone && !f.Hosts[i].isUnfit() })
+	for _, i := range counts.waiting {
+		host := f.Hosts[i]
+		// A node that goes alone also goes last.
+		goesLater := host.Alone && (othersWait || counts.atWork > 0)
+		if host.isOut() || goesLater {
 			continue
 		}
 
-		if all.isTrying(h) {
-			d = Decision{Reason: Busy, Host: i}
+		if counts.isTrying(host) {
+			decision = Decision{Reason: Busy, Host: i}
 			found = true
 			continue
 		}
 
-		if all.used >= f.Budget {
-			return Decision{Reason: BudgetUsedUp, Host: i, Cause: all.firstOut}, true
+		if counts.used >= f.Budget {
+			return Decision{Reason: BudgetUsedUp, Host: i, Cause: counts.firstOut}, true
 		}
 
-		full := slices.IndexFunc(h.Roles, func(role string) bool { return !all.roles[role].canLoseOne(h, f.Assumed[role]) })
-		if full < 0 || h.Elsewhere {
+		cannotLoseHost := func(role string) bool { return !counts.roles[role].canLoseOne(host, f.Assumed[role]) }
+		blockingRole := slices.IndexFunc(host.Roles, cannotLoseHost)
+		if blockingRole < 0 || host.Elsewhere {
 			return Decision{Reason: MayGo, Host: i}, true
 		}
 
 		if !found {
-			d = Decision{Reason: LastOfARole, Host: i, Role: h.Roles[full]}
-			if !all.roles[d.Role].hasOneLeft() || h.Named {
-				d.Reason = TooFew
+			decision = Decision{Reason: LastOfARole, Host: i, Role: host.Roles[blockingRole]}
+			if !counts.roles[decision.Role].hasOneLeft() || host.Named {
+				decision.Reason = TooFew
 			}
 			found = true
 		}
 	}
 
-	return d, found
+	return decision, found
 }
 
-// nextUnhealthy returns the first waiting node if it is out of service and fit, or else -1. A node that goes last isn't counted as
-// first. Nor is one that is unfit, while the budget has room.
-func (f Fleet) nextUnhealthy(all tally) int {
-	for _, i := range all.waiting {
-		switch h := f.Hosts[i]; {
-		case h.isUnfit() && all.used < f.Budget, h.Alone && !h.isOut():
-		case h.isOut() && !h.isUnfit() && !all.isTrying(h):
-			return i
-		default:
-			return -1
+// nextUnhealthy returns the index of the first waiting node if that node is out of service and may have a turn, or else -1.
+// Two kinds of nodes don't count as the first: an unfit node while the budget isn't used up, and a healthy node that goes last.
+func (f Fleet) nextUnhealthy(counts tally) int {
+	for _, i := range counts.waiting {
+		host := f.Hosts[i]
+		mayStayOut := host.isUnfit() && counts.used < f.Budget
+		goesLast := host.Alone && !host.isOut()
+		if mayStayOut || goesLast {
+			continue
 		}
+
+		mayGo := host.isOut() && !host.isUnfit() && !counts.isTrying(host)
+		if mayGo {
+			return i
+		}
+		return -1
 	}
 	return -1
 }
 
-// tally has the sums that Next needs. Its nodes are indexes into Fleet.Hosts, or -1 for none.
+// tally contains the sums that Next needs. Its nodes are indexes into Fleet.Hosts, or -1 for none.
 type tally struct {
 	waiting  []int
 	atWork   int
 	used     int // used is how much of the budget is taken.
-	firstOut int // firstOut uses the budget, and isn't at work.
-	relapsed int
+	firstOut int // firstOut is the first node that uses the budget although it isn't at work.
+	relapsed int // relapsed is the first node that is unhealthy after its turn.
 	roles    map[string]*roleTally
-	trying   map[string]bool // trying has what is untried in the turns at work.
+	trying   map[string]bool // trying contains Host.Untried of all nodes that are at work.
 
 	proven     bool // A turn with work has finished.
 	exclusive  bool // A node that goes alone is at work.
-	bringsBack bool // A node that an earlier run has drained is at work.
+	bringsBack bool // A node that an earlier run left drained is at work.
 }
 
-// isTrying reports whether a host would get something untried that a turn at work has too.
-func (all *tally) isTrying(h Host) bool {
-	return len(all.trying) > 0 && slices.ContainsFunc(h.Untried, func(trial string) bool { return all.trying[trial] })
+// isTrying reports whether a running turn is trying something, such as a new version, that h would get too.
+func (t *tally) isTrying(h Host) bool {
+	return len(t.trying) > 0 && slices.ContainsFunc(h.Untried, func(trial string) bool { return t.trying[trial] })
 }
 
 // roleTally counts the hosts that share a role.
@@ -278,58 +313,69 @@ type roleTally struct{ hosts, out, atWork int }
 
 func (r roleTally) hasOneLeft() bool { return r.hosts > 1 && r.out == r.hosts-1 }
 
-// keepsHalf reports whether half of the role's hosts stay in service if one more leaves.
+// keepsHalf reports whether half of the role's hosts stay in service if one more leaves. It is always true for a role with one host.
 func (r roleTally) keepsHalf() bool { return r.hosts == 1 || r.out+1 <= r.hosts/2 }
 
-// canLoseOne reports whether a working host of the role may leave service. assumed is how many were out in the plan.
+// canLoseOne reports whether the working host h of the role may leave service. assumed is how many hosts of the role were out of
+// service when the plan was made.
 func (r roleTally) canLoseOne(h Host, assumed int) bool {
-	return r.keepsHalf() || r.atWork == 0 && r.out <= assumed && (h.Named || !r.hasOneLeft())
+	if r.keepsHalf() {
+		return true
+	}
+
+	// Below half, the role allows one turn at a time, and only if no more hosts are out than approvers were warned of.
+	if r.atWork > 0 || r.out > assumed {
+		return false
+	}
+	return h.Named || !r.hasOneLeft()
 }
 
+// count sums up the present state of all hosts.
 func (f Fleet) count() tally {
-	all := tally{firstOut: -1, relapsed: -1, roles: map[string]*roleTally{}, trying: map[string]bool{}, proven: f.Rescues}
-	for i, h := range f.Hosts {
-		switch h.Stage {
+	counts := tally{firstOut: -1, relapsed: -1, roles: map[string]*roleTally{}, trying: map[string]bool{}, proven: f.Rescues}
+	for i, host := range f.Hosts {
+		switch host.Stage {
 		case Waiting:
-			all.waiting = append(all.waiting, i)
+			counts.waiting = append(counts.waiting, i)
 		case AtWork:
-			all.atWork++
-			for _, trial := range h.Untried {
-				all.trying[trial] = true
+			counts.atWork++
+			for _, trial := range host.Untried {
+				counts.trying[trial] = true
 			}
-			all.exclusive = all.exclusive || h.Alone
-			all.bringsBack = all.bringsBack || h.Drained
+			counts.exclusive = counts.exclusive || host.Alone
+			counts.bringsBack = counts.bringsBack || host.Drained
 		case Finished:
-			all.proven = all.proven || !h.Returns
-			if h.Unhealthy && all.relapsed < 0 {
-				all.relapsed = i
+			counts.proven = counts.proven || !host.Returns
+			if host.Unhealthy && counts.relapsed < 0 {
+				counts.relapsed = i
 			}
 		case NoTurn:
 		}
 
-		if h.isOut() && !h.Skipped {
-			all.used++
-			if h.Stage != AtWork && all.firstOut < 0 {
-				all.firstOut = i
+		if host.isOut() && !host.Skipped {
+			counts.used++
+			if host.Stage != AtWork && counts.firstOut < 0 {
+				counts.firstOut = i
 			}
 		}
 
-		all.addToRoles(h)
+		counts.addToRoles(host)
 	}
 
-	return all
+	return counts
 }
 
-func (all *tally) addToRoles(h Host) {
+// addToRoles counts a host in the tally of each of its roles.
+func (t *tally) addToRoles(h Host) {
 	if h.New && h.isOut() {
 		return
 	}
 
 	for _, name := range h.Roles {
-		role := all.roles[name]
+		role := t.roles[name]
 		if role == nil {
 			role = &roleTally{}
-			all.roles[name] = role
+			t.roles[name] = role
 		}
 
 		role.hosts++

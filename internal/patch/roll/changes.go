@@ -11,8 +11,9 @@ import (
 
 // This file makes the hosts and the budget of a run's first plan an upper bound for its later plans.
 
-// Bind limits a cluster to what its run was planned for. before is the cluster of c.Planned, and replaced has the hosts that have
-// another address or host key since. Bind refuses if no host with a turn is left.
+// Bind limits the cluster c to the hosts and the budget that its run was planned for, and sets c.HostChanges. before is the cluster
+// for which c.Planned was made, and replaced contains the hosts whose address or host key changed since then.
+// Bind refuses if no host with a turn is left.
 func Bind(c *model.Cluster, before model.Cluster, replaced []string) error {
 	earlier, present := before.HostChanges, c.NodeNames()
 	approved := without(before.NodeNames(), earlier.Added)
@@ -22,14 +23,15 @@ func Bind(c *model.Cluster, before model.Cluster, replaced []string) error {
 		Replaced: only(present, slices.Concat(earlier.Replaced, replaced)),
 	}
 	c.Roll.MaxUnavailable = min(c.Roll.MaxUnavailable, c.Planned.Roll.Budget)
-	if len(without(hostsWithTurns(*c.Planned), c.HostChanges.All())) > 0 {
-		return nil
-	}
 
-	return model.Refuse(model.Advice{}, "no host of this request is left: %s", strings.Join(changeSentences(c.HostChanges), ". "))
+	unchanged := without(hostsWithTurns(*c.Planned), c.HostChanges.All())
+	if len(unchanged) == 0 {
+		return model.Refuse(model.Advice{}, "no host of this request is left: %s", strings.Join(changeSentences(c.HostChanges), ". "))
+	}
+	return nil
 }
 
-// RequirePlannedHosts refuses if a host that has a turn in c.Planned has left the config.
+// RequirePlannedHosts refuses if a host that has a turn in c.Planned is no longer in the config.
 func RequirePlannedHosts(c model.Cluster) error {
 	if gone := without(hostsWithTurns(*c.Planned), c.NodeNames()); len(gone) > 0 {
 		return model.Refuse(model.Advice{}, "%s", changeSentences(turn.HostChanges{Retired: gone})[0])
@@ -44,13 +46,13 @@ func hostsWithTurns(p model.Plan) (hosts []string) {
 	return hosts
 }
 
-// changeSentences says which hosts get no turn because the config has changed.
+// changeSentences says which hosts get no turn because the config changed.
 func changeSentences(changes turn.HostChanges) (sentences []string) {
-	add := func(hosts []string, one, several string) {
+	add := func(hosts []string, singular, plural string) {
 		if len(hosts) == 1 {
-			sentences = append(sentences, hosts[0]+" "+one)
+			sentences = append(sentences, hosts[0]+" "+singular)
 		} else if len(hosts) > 1 {
-			sentences = append(sentences, prose.NameOrCount(hosts, "host")+" "+several)
+			sentences = append(sentences, prose.NameOrCount(hosts, "host")+" "+plural)
 		}
 	}
 

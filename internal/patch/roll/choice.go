@@ -15,14 +15,14 @@ import (
 
 // This file says which nodes a request is about, and which of them a roll leaves out.
 
-// Choice has the nodes of a request, each list in the order of the cluster.
+// Choice contains the nodes of a request. Each list is in the order of the cluster.
 type Choice struct {
-	// Nodes has the nodes to work on.
+	// Nodes contains the nodes to work on.
 	Nodes []string
-	// LeftOut has the hosts that the request is about, and that are skipped or unfit.
+	// LeftOut contains the hosts that the request is about, and that are skipped or unfit.
 	LeftOut []string
 
-	named    []string // named has the hosts that --node names one by one.
+	named    []string // named contains the hosts that --node names one by one.
 	skipped  []string
 	changes  turn.HostChanges
 	absences map[string]turn.Absence
@@ -30,6 +30,7 @@ type Choice struct {
 }
 
 // Choose returns the nodes that --node and --skip choose. It refuses an unknown host or role, and a choice that leaves nothing.
+// It also skips the muted hosts that don't answer, unless no other host would be left.
 func Choose(r model.Request, c model.Cluster) (Choice, error) {
 	choice := Choice{Nodes: c.NodeNames(), command: withoutHosts(r), changes: c.HostChanges}
 	if !c.IsHosts() {
@@ -60,8 +61,8 @@ func Choose(r model.Request, c model.Cluster) (Choice, error) {
 	if len(choice.Nodes) == 0 && len(choice.skipped) > 0 {
 		return Choice{}, model.Refuse(model.Advise("Skip fewer hosts.").NeedingOtherWords(), "--skip leaves no host of this request")
 	}
-	if fewer := choice.skip(c, c.HostChanges.Muted, turn.Down); len(fewer.Nodes) > 0 {
-		choice = fewer
+	if withoutMuted := choice.skip(c, c.HostChanges.Muted, turn.Down); len(withoutMuted.Nodes) > 0 {
+		choice = withoutMuted
 	}
 
 	return choice, nil
@@ -76,25 +77,33 @@ func ChooseForWork(r model.Request, c model.Cluster) (Choice, error) {
 	}
 
 	choice, err := Choose(r, c)
+	if err != nil {
+		return choice, err
+	}
+
 	if len(choice.Nodes) > machine.MaxHosts {
 		fix := model.Advise("Choose fewer with --node role:NAME, or divide @%s into several clusters in the config.", c.Name)
 		return Choice{}, model.Refuse(fix.NeedingOtherWords(), "this is for %d hosts, and a roll takes up to %d", len(choice.Nodes),
 			machine.MaxHosts)
 	}
 
-	return choice, err
+	return choice, nil
 }
 
-// hostsOf returns the hosts that a list of names and roles stands for.
+// hostsOf returns the hosts that a comma-separated list of names and roles stands for, in the order of the cluster. It refuses an
+// unknown name or role, but ignores a host that left the config after the request was made.
 func hostsOf(c model.Cluster, list string) ([]string, error) {
-	all := c.NodeNames()
-	exists := setOf(all)
+	names := c.NodeNames()
+	exists := setOf(names)
 	var hosts []string
 	for word := range strings.SplitSeq(list, ",") {
 		role, isRole := strings.CutPrefix(word, model.RolePrefix)
+		// A role without hosts is no mistake if hosts left the config, because they may have had that role.
+		isUnknownRole := isRole && len(c.NodesWith(role)) == 0 && len(c.HostChanges.Retired) == 0
 		switch {
 		case slices.Contains(c.HostChanges.Retired, word):
-		case isRole && len(c.NodesWith(role)) == 0 && len(c.HostChanges.Retired) == 0:
+			continue
+		case isUnknownRole:
 			fix := model.Advise("Its roles: %s.", prose.ListOrNone(rolesOf(c)))
 			return nil, model.Refuse(fix, "no host of @%s has the role %s", c.Name, role)
 		case isRole:
@@ -111,7 +120,7 @@ func hostsOf(c model.Cluster, list string) ([]string, error) {
 		}
 	}
 
-	return only(all, hosts), nil
+	return only(names, hosts), nil
 }
 
 func rolesOf(c model.Cluster) (roles []string) {
@@ -129,22 +138,25 @@ func withoutHosts(r model.Request) string {
 	return bare.Command()
 }
 
-// Excludes reports whether the request must do without a host, because it is skipped, is unfit, or has changed in the config.
+// Excludes reports whether the request must do without a host, because the host is skipped, is unfit, or changed in the config.
 func (choice Choice) Excludes(node string) bool {
 	return slices.Contains(choice.skipped, node) || slices.Contains(choice.LeftOut, node) || choice.changes.Has(node)
 }
 
-// noteLeftOut tells approvers which hosts a plan leaves out, and why.
+// noteLeftOut adds a fact and a warning to a plan, which show approvers the hosts that the plan leaves out, and why.
 func noteLeftOut(p *model.Plan, c model.Cluster) {
-	if len(p.Roll.LeftOut) == 0 {
+	hosts := p.Roll.LeftOut
+	if len(hosts) == 0 {
 		return
 	}
-	p.Facts = append(p.Facts, model.Fact{Key: turn.KeyLeftOut, Name: "left out", Value: strings.Join(p.Roll.LeftOut, ", ")})
-	f := model.Finding{Level: model.Warn, Key: findingLeftOut, Subjects: p.Roll.LeftOut, Text: leftOutText(*p.Roll, p.Roll.LeftOut)}
-	if len(p.Steps) == 0 { // No verdict will follow.
-		f.Fix = catchUp(c, *p.Roll, p.Roll.LeftOut)
+
+	p.Facts = append(p.Facts, model.Fact{Key: turn.KeyLeftOut, Name: "left out", Value: strings.Join(hosts, ", ")})
+
+	warning := model.Finding{Level: model.Warn, Key: findingLeftOut, Subjects: hosts, Text: leftOutText(*p.Roll, hosts)}
+	if len(p.Steps) == 0 { // A plan without steps gets no verdict, which would otherwise offer the command.
+		warning.Fix = catchUp(c, *p.Roll, hosts)
 	}
-	p.Findings = slices.Insert(p.Findings, 0, f)
+	p.Findings = slices.Insert(p.Findings, 0, warning)
 }
 
 // findingLeftOut is the key of the warning that names the hosts which a plan leaves out.
@@ -153,20 +165,22 @@ const findingLeftOut = turn.KeyLeftOut
 // leftOutText names some hosts that a roll leaves out, each with its reason.
 func leftOutText(r turn.Roll, hosts []string) string {
 	skipped := only(hosts, r.Skipped)
+	dead := only(hosts, r.SkippedAs(turn.Down))
+	last := only(hosts, r.SkippedAs(turn.LastOfRole))
 	drained := without(only(hosts, slices.Concat(r.Drained, r.Elsewhere)), skipped)
+	unfit := map[turn.Absence][]string{}
+	for _, host := range without(hosts, slices.Concat(skipped, drained)) {
+		why := r.Absences[host]
+		unfit[why] = append(unfit[why], host)
+	}
+
 	var parts []string
-	add := func(some []string, why string) {
-		if len(some) > 0 {
-			parts = append(parts, nodeList(some)+" ("+why+")")
+	add := func(group []string, why string) {
+		if len(group) > 0 {
+			parts = append(parts, nodeList(group)+" ("+why+")")
 		}
 	}
 
-	unfit := map[turn.Absence][]string{}
-	for _, host := range without(hosts, slices.Concat(skipped, drained)) {
-		unfit[r.Absences[host]] = append(unfit[r.Absences[host]], host)
-	}
-
-	dead, last := only(hosts, r.SkippedAs(turn.Down)), only(hosts, r.SkippedAs(turn.LastOfRole))
 	add(slices.Concat(dead, unfit[turn.Unreachable]), "unreachable")
 	add(last, "last working host of its role")
 	add(unfit[turn.Unhealthy], "unhealthy")
@@ -181,20 +195,21 @@ func leftOutText(r turn.Roll, hosts []string) string {
 // maxTypedHosts is the longest list of hosts, in bytes, that alsbot puts into a command for people.
 const maxTypedHosts = 300
 
-// catchUp offers the command for the hosts that a roll has left out.
+// catchUp offers the command that repeats a roll on the hosts that it left out. If they are too many to list, it points to `status`.
 func catchUp(c model.Cluster, r turn.Roll, hosts []string) model.Advice {
 	list := strings.Join(hosts, ",")
 	if len(list) > maxTypedHosts {
 		return model.Advise("To see the hosts, type %s.", c.Command("status"))
 	}
-	words := "To catch up, type %s."
+
+	format := "To catch up, type %s."
 	if dead := r.SkippedAs(turn.Down); len(dead) > 0 {
-		words = "If " + nodeList(dead) + " " + prose.IsOrAre(len(dead)) + " back, type %s to catch up now."
+		format = "If " + nodeList(dead) + " " + prose.IsOrAre(len(dead)) + " back, type %s to catch up now."
 	}
-	return model.Offer(words, c.Command(r.Command, "--"+model.FlagNode, list))
+	return model.Offer(format, c.Command(r.Command, "--"+model.FlagNode, list))
 }
 
-// LeftOut returns the hosts that a roll has left out, in its plan or when their turn had come.
+// LeftOut returns the hosts that a roll left out, either in its plan or when their turn came.
 func LeftOut(p model.Plan, rs model.Results) []string {
 	if p.Roll == nil {
 		return nil
@@ -208,36 +223,42 @@ func LeftOut(p model.Plan, rs model.Results) []string {
 	return prose.Unique(hosts)
 }
 
-// withAbsences returns a roll with the reasons for which it has left hosts out since its start.
+// withAbsences returns a copy of a roll whose Absences also contain the reasons for the hosts that it left out while it was running.
 func withAbsences(r turn.Roll, rs model.Results) turn.Roll {
-	all := map[string]turn.Absence{}
-	maps.Copy(all, r.Absences)
-	for _, res := range rs {
+	absences := map[string]turn.Absence{}
+	maps.Copy(absences, r.Absences)
+	for _, result := range rs {
 		switch {
-		case res.LeftOut && res.Cause == cause.Unhealthy:
-			all[res.Node] = turn.Unhealthy
-		case res.LeftOut && res.Cause == cause.TooFew:
-			all[res.Node] = turn.RoleIsShort
-		case res.LeftOut && res.Exit != 0:
-			all[res.Node] = turn.AptFails
+		case result.LeftOut && result.Cause == cause.Unhealthy:
+			absences[result.Node] = turn.Unhealthy
+		case result.LeftOut && result.Cause == cause.TooFew:
+			absences[result.Node] = turn.RoleIsShort
+		case result.LeftOut && result.Exit != 0:
+			absences[result.Node] = turn.AptFails
 		}
 	}
 
-	r.Absences = all
+	r.Absences = absences
 	return r
 }
 
-// OfferSkip offers the same request without some hosts that can't have a turn. The advice is empty if that wouldn't help.
-func OfferSkip(r model.Request, c model.Cluster, hosts []string) (offer model.Advice) {
+// OfferSkip offers the same request with --skip for some hosts that can't have a turn. The advice is empty if skipping wouldn't
+// help, or if the command would be too long.
+func OfferSkip(r model.Request, c model.Cluster, hosts []string) model.Advice {
 	choice, err := Choose(r, c)
-	dead := without(only(c.NodeNames(), hosts), choice.skipped)
-	needed := len(only(delegates(c), hosts)) > 0
+	if err != nil || !c.IsHosts() {
+		return model.Advice{}
+	}
+	if len(only(delegates(c), hosts)) > 0 { // The other turns need the steps that a delegate runs for them.
+		return model.Advice{}
+	}
 
 	// The new request is no retry, so it has to name the hosts that the runs before it haven't done.
+	dead := without(only(c.NodeNames(), hosts), choice.skipped)
 	done := NodesIn(turn.Done, c.History.Rolls.Nodes)
 	rest := without(choice.Nodes, slices.Concat(dead, done))
-	if err != nil || len(dead) == 0 || len(rest) == 0 || needed || !c.IsHosts() {
-		return offer
+	if len(dead) == 0 || len(rest) == 0 {
+		return model.Advice{}
 	}
 
 	r.Cluster = c.Name
@@ -252,31 +273,41 @@ func OfferSkip(r model.Request, c model.Cluster, hosts []string) (offer model.Ad
 	}
 
 	if len(r.Flag(model.FlagSkip))+len(r.Flag(model.FlagNode)) > maxTypedHosts {
-		return offer
+		return model.Advice{}
 	}
 
-	words := "To go on without "
+	intro := "To go on without "
 	if r.Has(model.FlagAt) && isTooLateToAsk(c) {
 		delete(r.Flags, model.FlagAt)
-		words = "To go on now without "
+		intro = "To go on now without "
 	}
 
-	return model.Offer(words+nodeList(dead)+", type %s.", model.Typed(r.Command()))
+	return model.Offer(intro+nodeList(dead)+", type %s.", model.Typed(r.Command()))
 }
 
-// isTooLateToAsk reports whether a run's time will have passed when people read its advice. Nobody waits for a schedule's message.
+// isTooLateToAsk reports whether the start time of a run will probably have passed when people read its advice. Nobody is waiting
+// for the message of a schedule, so there it assumes that they need an hour.
 func isTooLateToAsk(c model.Cluster) bool {
-	left := c.Starts.Sub(c.PlannedAt())
-	return left < time.Second || c.Scheduled && left < time.Hour
+	untilStart := c.Starts.Sub(c.PlannedAt())
+	if c.Scheduled {
+		return untilStart < time.Hour
+	}
+	return untilStart < time.Second
 }
 
-// only returns those of some nodes that a list has too.
+// only returns the nodes that are also in list, in their order. The result is nil only if nodes is nil.
 func only(nodes, list []string) []string {
 	listed := setOf(list)
-	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !listed[node] })
+	kept := nodes[:0:0]
+	for _, node := range nodes {
+		if listed[node] {
+			kept = append(kept, node)
+		}
+	}
+	return kept
 }
 
-// without returns those of some nodes that a list lacks.
+// without returns the nodes that are not in list, in their order.
 func without(nodes, list []string) []string {
 	listed := setOf(list)
 	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return listed[node] })

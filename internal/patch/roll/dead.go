@@ -12,34 +12,40 @@ import (
 
 // This file lets a run for later skip hosts by itself, as --skip would: dead hosts, and the last working hosts of their roles.
 
-// skipDead returns the choice without those hosts. A skipped host doesn't use the budget, so a dead host is skipped only in a plan
-// that approvers have yet to see. It stays skipped in the later plans of its run, even if it is back.
+// skipDead returns the choice without the hosts that don't answer, and without the last working hosts of their roles. It applies to
+// runs for later, and to muted hosts. A skipped host doesn't use the budget, so a dead host that isn't muted is skipped only in a
+// plan that approvers have yet to see. The host stays skipped in the later plans of its run, even if it is back.
 func (choice Choice) skipDead(c model.Cluster, rs model.Results) Choice {
 	dead := without(only(c.NodeNames(), rs.Unreached()), c.HostChanges.Added)
-	var fewer Choice
+	hasMuted := len(c.HostChanges.Muted) > 0
+	var reduced Choice
 	switch {
-	case IsBound(c) && c.Later:
+	case IsBound(c) && c.Later: // Skip what the earlier plan of the run skipped.
 		for _, why := range []turn.Absence{turn.Down, turn.LastOfRole} {
 			choice = choice.skip(c, c.Planned.Roll.SkippedAs(why), why)
 		}
-		fewer = choice
-	case c.AskedAhead && c.Planned == nil:
-		fewer = choice.skip(c, dead, turn.Down)
-	case len(c.HostChanges.Muted) > 0:
-		dead, fewer = c.HostChanges.Muted, choice
+		reduced = choice
+	case c.AskedAhead && c.Planned == nil: // This is the first plan of a schedule that asks for approval.
+		reduced = choice.skip(c, dead, turn.Down)
+	case hasMuted: // Choose already skips the muted hosts.
+		dead = c.HostChanges.Muted
+		reduced = choice
 	default:
 		return choice
 	}
 
-	last := only(without(fewer.Nodes, choice.named), lastOfRoles(c, rs, dead))
-	fewer = fewer.skip(c, last, turn.LastOfRole)
-	if len(without(fewer.Nodes, dead)) == 0 && len(c.HostChanges.Muted) == 0 {
+	// A host that --node names keeps its turn, even as the last working host of a role.
+	last := only(without(reduced.Nodes, choice.named), lastOfRoles(c, rs, dead))
+	reduced = reduced.skip(c, last, turn.LastOfRole)
+
+	leavesNoLiveHost := len(without(reduced.Nodes, dead)) == 0
+	if leavesNoLiveHost && !hasMuted {
 		return choice
 	}
-	return fewer
+	return reduced
 }
 
-// skip returns the choice with some further skipped hosts.
+// skip returns a copy of the choice in which some further hosts are skipped for the reason why.
 func (choice Choice) skip(c model.Cluster, hosts []string, why turn.Absence) Choice {
 	hosts = without(only(c.NodeNames(), hosts), choice.skipped)
 	reasons := map[string]turn.Absence{}
@@ -50,51 +56,62 @@ func (choice Choice) skip(c model.Cluster, hosts []string, why turn.Absence) Cho
 	return choice.leaveOut(c, reasons)
 }
 
-// leaveOut returns the choice without some hosts. A host that was left out before keeps its reason.
+// leaveOut returns a copy of the choice in which the hosts that are keys of reasons have moved from Nodes to LeftOut. A host that
+// was left out before keeps its earlier reason.
 func (choice Choice) leaveOut(c model.Cluster, reasons map[string]turn.Absence) Choice {
 	if len(reasons) == 0 {
 		return choice
 	}
+
 	hosts := slices.Collect(maps.Keys(reasons))
 	choice.LeftOut = only(c.NodeNames(), slices.Concat(choice.LeftOut, only(choice.Nodes, hosts)))
 	choice.Nodes = without(choice.Nodes, hosts)
-	all := maps.Clone(reasons)
-	maps.Copy(all, choice.absences)
-	choice.absences = all
+
+	absences := maps.Clone(reasons)
+	maps.Copy(absences, choice.absences)
+	choice.absences = absences
 	return choice
 }
 
-// lastOfRoles returns each host that is the only one to work in a role of a dead host. It returns no host at which a run has stopped,
-// because a turn may be its repair.
+// lastOfRoles returns each host that is the only working host in a role of a dead host. It returns no host at which an earlier run
+// stopped, because a turn may be the repair of such a host.
 func lastOfRoles(c model.Cluster, rs model.Results, dead []string) (last []string) {
 	out := slices.Concat(dead, FailedHosts(c, rs), Drained(c))
 	for _, role := range rolesOf(c) {
 		hosts := model.Cluster{Nodes: c.NodesWith(role)}.NodeNames()
-		if working := without(hosts, out); len(working) == 1 && len(only(hosts, dead)) > 0 {
+		working := without(hosts, out)
+		hasDeadHost := len(only(hosts, dead)) > 0
+		if hasDeadHost && len(working) == 1 {
 			last = append(last, working[0])
 		}
 	}
-	return slices.DeleteFunc(last, func(host string) bool { return machine.Record{Items: leftItems(c, host)}.IsOut() })
+
+	isLeftOutOfService := func(host string) bool { return machine.Record{Items: leftItems(c, host)}.IsOut() }
+	return slices.DeleteFunc(last, isLeftOutOfService)
 }
 
-// WarnOfDeadFirst makes the dead hosts that a plan skips the first warning of its request.
+// WarnOfDeadFirst puts the warnings about the dead hosts that a plan skips before all its other findings.
 func WarnOfDeadFirst(p *model.Plan) {
 	dead := p.Roll.SkippedAs(turn.Down)
 	if len(dead) == 0 || len(p.Steps) == 0 {
 		return
 	}
 
-	if i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == findingLeftOut }); i >= 0 {
+	i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == findingLeftOut })
+	if i >= 0 { // Move the warning about the hosts that are left out to the front.
 		p.Findings = slices.Concat(p.Findings[i:i+1], p.Findings[:i], p.Findings[i+1:])
 	}
-	if others := only(without(dead, p.Roll.LeftOut), p.Unreached); len(others) > 0 { // The request has no work for these hosts.
+
+	// That warning doesn't name the dead hosts for which the request has no work.
+	others := only(without(dead, p.Roll.LeftOut), p.Unreached)
+	if len(others) > 0 {
 		p.Findings = slices.Insert(p.Findings, 0, model.Finding{Level: model.Warn, Key: "roll-down", Subjects: others, Volatile: true,
 			Text: nodeList(others) + " " + prose.IsOrAre(len(others)) + " unreachable. The roll goes on anyway"})
 	}
 }
 
-// OfferSkipOfDead is OfferSkip for hosts that don't answer. It also skips the last working hosts of their roles. A request that names
-// such a host keeps it, unless it names a dead host too: its author has then expected that host to work.
+// OfferSkipOfDead is OfferSkip for hosts that don't answer. It also skips the last working hosts of their roles. Such a host keeps
+// its turn if --node names it, unless --node names a dead host too: the author of the request then expected the dead host to work.
 func OfferSkipOfDead(r model.Request, c model.Cluster, rs model.Results, dead []string) model.Advice {
 	choice, _ := Choose(r, c) // OfferSkip offers nothing for a wrong choice.
 	last := only(choice.Nodes, lastOfRoles(c, rs, dead))

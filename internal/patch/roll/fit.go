@@ -11,9 +11,9 @@ import (
 	"alsbot/internal/model/turn"
 )
 
-// This file says which hosts are fit for a turn. Each plan of a run asks it, and gives the answers to the running roll.
+// This file decides which hosts are fit for a turn. Each plan of a run decides that anew, and stores the answers for the running roll.
 
-// These warnings tell a person that a request includes a node which is out of service.
+// These are the keys of the warnings that a request includes a node which is out of service.
 const (
 	findingDrained         = "roll-drained"
 	findingUnhealthyBefore = "roll-unwell-before"
@@ -24,32 +24,41 @@ func undrains(c model.Cluster, node string) bool {
 	return slices.ContainsFunc(c.Roll.Undrain, func(t model.Task) bool { return isFor(c, t, node) })
 }
 
-// isFailedHost reports whether the roll exists to bring a host back.
+// isFailedHost reports whether node is one of the broken hosts that this roll exists to bring back, as the roll of an undo does.
 func isFailedHost(c model.Cluster, node string) bool {
 	return slices.Contains(c.History.Rolls.FailedHosts, node)
 }
 
-// mayReturn reports whether a run may give a turn to a node that is drained or unhealthy. Somebody may be repairing that node, so
-// a person must have seen it in the request, unless the same command has drained it while it was healthy.
+// mayReturn reports whether a run may give a turn to a node that is drained or unhealthy. The turn would put the node back in service
+// while somebody may be repairing it. So a person must have seen a warning about the node in the request, unless the same command
+// drained the node while it was healthy.
 func mayReturn(c model.Cluster, node string) bool {
-	item, drained := drainedItem(c, node)
 	if c.Renewed || isFailedHost(c, node) {
 		return true
 	}
+
+	item, drained := drainedItem(c, node)
 	if !drained {
 		return !undrains(c, node) || c.IsSeen(findingUnhealthyBefore, node)
 	}
-	isOwn := item.Command == c.History.Rolls.Command && !item.WasUnhealthy && !isForeign(c, item)
-	return isOwn || c.IsSeen(findingDrained, node) || (!undrains(c, node) && !c.Scheduled)
+
+	isOwnDrain := item.Command == c.History.Rolls.Command && !item.WasUnhealthy && !isForeign(c, item)
+	if isOwnDrain || c.IsSeen(findingDrained, node) {
+		return true
+	}
+	return !undrains(c, node) && !c.Scheduled
 }
 
-// isOwnFailedHost reports whether the same command has stopped at a node, and the run must not go on without that node. Only a
-// person's new request may, and an unseen run once the earlier run is acknowledged.
+// isOwnFailedHost reports whether an earlier run of the same command stopped at a node, so that this run must not go on without the
+// node. A retry never may. A new request may if a person sees the warning about the node, or has acknowledged the earlier run.
 func isOwnFailedHost(c model.Cluster, node string) bool {
 	run := stoppedAt(c, node)
+
+	// A reboot activates what a patch installed, so all `os` commands count as the same command.
 	changesOS := func(command string) bool { return strings.HasPrefix(command, "os ") }
-	for _, item := range leftItems(c, node) { // A reboot brings to life what a patch has installed, so the two count as one command.
-		if item.Kind == machine.Unfinished && changesOS(item.Command) && changesOS(c.History.Rolls.Command) {
+	for _, item := range leftItems(c, node) {
+		bothChangeOS := changesOS(item.Command) && changesOS(c.History.Rolls.Command)
+		if item.Kind == machine.Unfinished && bothChangeOS {
 			run = cmp.Or(run, item.Run)
 		}
 	}
@@ -57,15 +66,19 @@ func isOwnFailedHost(c model.Cluster, node string) bool {
 	if run == "" {
 		return false
 	}
+	if slices.Contains(c.History.Rolls.Continued, run) {
+		return true
+	}
 
 	isAcknowledged := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool { return item.Run == run && item.Acknowledged })
-	return slices.Contains(c.History.Rolls.Continued, run) || (!isAcknowledged && !c.IsSeen(findingLeftOut, node))
+	return !isAcknowledged && !c.IsSeen(findingLeftOut, node)
 }
 
-// Fit returns the choice without the plain hosts that can't have a turn, if the budget has room for them and for one turn.
-// Otherwise they stay, and stop the plan. rs has the results of Checks, and withoutApt the hosts whose apt fails.
+// Fit returns the choice without the plain hosts that can't have a turn, if the budget covers all of them and one turn more.
+// Otherwise those hosts stay in the choice, and stop the plan. rs contains the results of Checks, and withoutApt the hosts on which
+// apt fails.
 //
-// A host that an earlier plan of the run has left out stays out, because approvers haven't seen any work for it.
+// A host that an earlier plan of the run left out stays out, because approvers haven't seen any work for it.
 func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string) Choice {
 	if !c.IsHosts() {
 		return choice
@@ -92,7 +105,7 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 	}
 
 	maps.DeleteFunc(unfit, func(host string, _ turn.Absence) bool { return choice.Excludes(host) })
-	if len(unfit) >= c.Roll.MaxUnavailable {
+	if len(unfit) >= c.Roll.MaxUnavailable { // No budget would be left for a turn.
 		clear(unfit)
 	}
 
@@ -103,8 +116,8 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 		}
 	}
 
-	if fewer := choice.leaveOut(c, unfit); len(fewer.Nodes) > 0 {
-		return fewer
+	if reduced := choice.leaveOut(c, unfit); len(reduced.Nodes) > 0 {
+		return reduced
 	}
 	return choice
 }
@@ -114,11 +127,13 @@ func IsBound(c model.Cluster) bool {
 	return c.Planned != nil && c.Planned.Roll != nil && len(c.Planned.Steps) > 0
 }
 
-// noteFitness records which of a plan's nodes may have their turns while they are unhealthy, and which the roll can't do without.
+// noteFitness records in p.Roll.Ailing the nodes that may have their turns although they are out of service, and in p.Roll.Needed
+// the nodes that the roll can't do without. checked contains the health of each node.
 func noteFitness(p *model.Plan, c model.Cluster, turns []Turn, checked map[string]Health) {
 	for _, t := range turns {
 		_, drained := drainedItem(c, t.Node)
-		if (drained || isFailedHost(c, t.Node) || checked[t.Node].Why != "") && mayReturn(c, t.Node) {
+		isOut := drained || isFailedHost(c, t.Node) || checked[t.Node].Why != ""
+		if isOut && mayReturn(c, t.Node) {
 			p.Roll.Ailing = append(p.Roll.Ailing, t.Node)
 		}
 		if stoppedAt(c, t.Node) != "" || slices.Contains(p.Roll.First, t.Node) {
@@ -130,6 +145,8 @@ func noteFitness(p *model.Plan, c model.Cluster, turns []Turn, checked map[strin
 // MayLeaveOut reports whether a roll that has yet to begin its turns can do without some hosts.
 func MayLeaveOut(c model.Cluster, p model.Plan, hosts []string) bool {
 	out := len(hosts) + len(without(p.Roll.LeftOut, p.Roll.Skipped))
-	isNeeded := len(only(hosts, p.Roll.Needed)) > 0
-	return c.IsHosts() && out < p.Roll.AtOnce() && len(hosts) < len(turnsOf(p)) && !isNeeded
+	budgetAllowsTurn := out < p.Roll.AtOnce()
+	anyTurnRemains := len(hosts) < len(turnsOf(p))
+	isAnyNeeded := len(only(hosts, p.Roll.Needed)) > 0
+	return c.IsHosts() && budgetAllowsTurn && anyTurnRemains && !isAnyNeeded
 }

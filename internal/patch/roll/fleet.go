@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file makes the Fleet of a plan, and tries the roll out on it before anybody is asked.
+// This file makes the Fleet of a plan, and simulates the roll on it before anybody is asked for approval.
 
 // FleetOf returns the state of a guarded roll before its first turn. All nodes count as healthy until See says otherwise.
 func FleetOf(c model.Cluster, p model.Plan) Fleet {
@@ -25,34 +25,45 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 	drained := setOf(slices.Concat(p.Roll.Drained, p.Roll.Lacking))
 	trials := trialsOf(p)
 	listed := map[string]bool{}
-	f := Fleet{Budget: p.Roll.AtOnce(), Assumed: p.Roll.Assumed, Rescues: p.Roll.Rescues}
-	add := func(node string, stage TurnStage, returns bool) {
+	fleet := Fleet{Budget: p.Roll.AtOnce(), Assumed: p.Roll.Assumed, Rescues: p.Roll.Rescues}
+	// add completes a host from the plan and adds it to the fleet, unless the fleet already lists it.
+	add := func(host Host) {
+		node := host.Name
 		if listed[node] {
 			return
 		}
 		listed[node] = true
-		f.Hosts = append(f.Hosts, Host{Name: node, Roles: roles[node], Stage: stage, Returns: returns,
-			Alone: slices.Contains(p.Roll.Alone, node), Named: named[node], Skipped: skipped[node], Drained: drained[node],
-			OnlyWell: undrains(c, node) && !slices.Contains(p.Roll.Ailing, node), Needed: slices.Contains(p.Roll.Needed, node),
-			Elsewhere: slices.Contains(p.Roll.Elsewhere, node), First: slices.Contains(p.Roll.First, node), Untried: trials[node],
-			New: slices.Contains(p.Roll.HostChanges.Added, node)})
+
+		host.Roles = roles[node]
+		host.Untried = trials[node]
+		host.OnlyWell = undrains(c, node) && !slices.Contains(p.Roll.Ailing, node)
+		host.First = slices.Contains(p.Roll.First, node)
+		host.Needed = slices.Contains(p.Roll.Needed, node)
+		host.Elsewhere = slices.Contains(p.Roll.Elsewhere, node)
+		host.Alone = slices.Contains(p.Roll.Alone, node)
+		host.Named = named[node]
+		host.Skipped = skipped[node]
+		host.New = slices.Contains(p.Roll.HostChanges.Added, node)
+		host.Drained = drained[node]
+		fleet.Hosts = append(fleet.Hosts, host)
 	}
 
 	for i := range p.Steps {
-		if part := p.Steps[i].Turn; part.Node != "" { // Only a turn with work begins with the check of the other nodes.
-			add(part.Node, Waiting, part.Phase != turn.Others)
+		if part := p.Steps[i].Turn; part.Node != "" {
+			// The first step of a turn decides: only a turn with work begins with the check of the other nodes.
+			add(Host{Name: part.Node, Stage: Waiting, Returns: part.Phase != turn.Others})
 		}
 	}
 
 	for _, node := range Order(c) {
-		add(node, NoTurn, false)
+		add(Host{Name: node, Stage: NoTurn})
 	}
 
-	return f
+	return fleet
 }
 
-// trialsOf returns what the turn of each node puts to the test: its versions, and a boot with each of them. A turn without
-// packages brings code to life that was installed earlier, so all those turns share one trial.
+// trialsOf returns, by node, what its turn puts to the test: each new version, and a boot with each version if the turn may reboot.
+// A turn without packages activates code that was installed earlier, so all those turns share one trial.
 func trialsOf(p model.Plan) map[string][]string {
 	if p.Updates == nil || p.Roll.Rescues {
 		return nil
@@ -60,7 +71,9 @@ func trialsOf(p model.Plan) map[string][]string {
 
 	mayReboot := map[string]bool{}
 	for i := range p.Steps {
-		mayReboot[p.Steps[i].Turn.Node] = mayReboot[p.Steps[i].Turn.Node] || p.Steps[i].Reboots
+		if step := &p.Steps[i]; step.Reboots {
+			mayReboot[step.Turn.Node] = true
+		}
 	}
 
 	trials := map[string][]string{}
@@ -90,7 +103,7 @@ func trialsOf(p model.Plan) map[string][]string {
 	return trials
 }
 
-// See notes the health of the nodes that were checked. A node that is at work keeps its state, because it is down on purpose.
+// See records the health of the nodes that were checked. A node that is at work keeps its state, because it is down on purpose.
 func (f Fleet) See(checked map[string]Health) {
 	for i := range f.Hosts {
 		h := &f.Hosts[i]
@@ -101,21 +114,24 @@ func (f Fleet) See(checked map[string]Health) {
 	}
 }
 
-// Finish notes that a node's turn is complete. The node is healthy and in service, and has survived its trials.
+// Finish records that the turn of f.Hosts[host] is complete, so that the node is healthy and in service. What the node passed with
+// no longer counts as untried for any host.
 func (f Fleet) Finish(host int) {
 	h := &f.Hosts[host]
-	if survived := setOf(h.Untried); len(survived) > 0 {
+	if tried := setOf(h.Untried); len(tried) > 0 {
+		isTried := func(trial string) bool { return tried[trial] }
 		for i := range f.Hosts {
-			f.Hosts[i].Untried = slices.DeleteFunc(slices.Clone(f.Hosts[i].Untried), func(trial string) bool { return survived[trial] })
+			f.Hosts[i].Untried = slices.DeleteFunc(slices.Clone(f.Hosts[i].Untried), isTried) // Hosts share their lists.
 		}
 	}
+
 	h.Stage = Finished
 	h.Drained = false
 	h.Unhealthy = false
 	h.Silent = false
 }
 
-// Blocker says, as a clause, why a decision stops the roll. checked has the last health of the nodes.
+// Blocker says, as a clause, why a decision stops the roll. checked contains the last known health of the nodes.
 func (f Fleet) Blocker(d Decision, checked map[string]Health) string {
 	if d.Reason == LastOfARole {
 		return fmt.Sprintf("%s is the last working host with the role %s", f.Hosts[d.Host].Name, d.Role)
@@ -129,50 +145,60 @@ func (f Fleet) Blocker(d Decision, checked map[string]Health) string {
 	if cause.Unhealthy {
 		text = checked[cause.Name].clause(cause.Name)
 	}
-	if d.Reason == BudgetUsedUp && f.Budget > 1 && f.count().used >= f.Budget {
-		text += fmt.Sprintf(". %d hosts are out of service, and roll.max_unavailable allows %d", f.count().used, f.Budget)
+
+	if d.Reason == BudgetUsedUp && f.Budget > 1 {
+		if used := f.count().used; used >= f.Budget {
+			text += fmt.Sprintf(". %d hosts are out of service, and roll.max_unavailable allows %d", used, f.Budget)
+		}
 	}
 
 	return text
 }
 
-// tryOut adds the findings of a roll whose turns all succeed. It stops a plan that couldn't get through with the nodes as they are.
-func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
-	f := FleetOf(c, *p)
-	f.See(checked)
-	for _, h := range f.Hosts {
-		// A turn can't heal a node if it has no work, or if the same work has already failed there.
-		failedThere := stoppedAt(c, h.Name) != "" && !mayRepair(*p, h.Name)
-		if h.Stage == Waiting && h.Unhealthy && (h.Returns || h.isUnfit() || failedThere) {
-			p.Findings.Add(unhealthyFinding(c, h.Name, checked[h.Name].clause(h.Name), checked[h.Name].Fix))
+// simulate plays the roll of a plan through, on the assumption that all turns succeed. If the roll couldn't get through with the
+// present health of the nodes, which is in checked, it adds a finding that stops the plan. Otherwise it adds the roll's warnings.
+// It also sets p.Roll.Assumed.
+func simulate(p *model.Plan, c model.Cluster, checked map[string]Health) {
+	fleet := FleetOf(c, *p)
+	fleet.See(checked)
+	for _, host := range fleet.Hosts {
+		if host.Stage != Waiting || !host.Unhealthy {
+			continue
+		}
+
+		// A turn can't repair a node if it has no work, or if the same work already failed there.
+		failedThere := stoppedAt(c, host.Name) != "" && !mayRepair(*p, host.Name)
+		staysUnhealthy := host.Returns || host.isUnfit() || failedThere
+		if staysUnhealthy {
+			health := checked[host.Name]
+			p.Findings.Add(unhealthyFinding(c, host.Name, health.clause(host.Name), health.Fix))
 			return
 		}
 	}
 
-	warnings := unhealthyWarnings(c, f)
-	ofRoles, out := roleWarnings(f)
-	p.Roll.Assumed = out
-	if IsBound(c) && !c.Renewed {
+	warnings, outByRole := roleWarnings(fleet)
+	warnings = append(warnings, unhealthyWarnings(c, fleet)...)
+	p.Roll.Assumed = outByRole
+	if IsBound(c) && !c.Renewed { // Keep the numbers that approvers were warned of.
 		p.Roll.Assumed = c.Planned.Roll.Assumed
 	}
+	fleet.Assumed = p.Roll.Assumed
 
-	f.Assumed = p.Roll.Assumed
-	warnings = append(ofRoles, warnings...)
-	for d := f.Next(); d.Reason != Complete; d = f.Next() {
-		switch d.Reason {
+	for next := fleet.Next(); next.Reason != Complete; next = fleet.Next() {
+		switch next.Reason {
 		case MayGo:
-			f.Finish(d.Host)
-		case TooFew: // The roll decides at the host's turn, because the others may be back by then.
-			f.Hosts[d.Host].Stage = NoTurn
+			fleet.Finish(next.Host)
+		case TooFew: // The roll decides at the host's turn, because the other hosts may be back by then.
+			fleet.Hosts[next.Host].Stage = NoTurn
 		case LastOfARole:
-			host := f.Hosts[d.Host].Name
-			p.Findings.Add(model.Finding{Level: model.Stop, Key: "roll-last", Subjects: []string{host}, Text: f.Blocker(d, checked),
+			host := fleet.Hosts[next.Host].Name
+			p.Findings.Add(model.Finding{Level: model.Stop, Key: "roll-last", Subjects: []string{host}, Text: fleet.Blocker(next, checked),
 				Fix: model.Advise("Repair the other hosts of that role first, or add %s to --skip. To take it out anyway, type %s.",
 					host, c.Command(p.Roll.Command, "--node", host))})
 			return
 		default:
-			cause := f.Hosts[d.Cause].Name
-			p.Findings.Add(unhealthyFinding(c, cause, f.Blocker(d, checked), checked[cause].Fix))
+			cause := fleet.Hosts[next.Cause].Name
+			p.Findings.Add(unhealthyFinding(c, cause, fleet.Blocker(next, checked), checked[cause].Fix))
 			return
 		}
 	}
@@ -180,58 +206,63 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 	p.Findings.Add(warnings...)
 }
 
-// unhealthyFinding returns the finding that stops a plan because of a node that is out of service.
+// unhealthyFinding returns the finding that stops a plan because of a node that is out of service. text says what is wrong.
+// If fix is empty, the finding asks for a repair of the node.
 func unhealthyFinding(c model.Cluster, node, text string, fix model.Advice) model.Finding {
 	if run := stoppedAt(c, node); run != "" {
 		text += ". Run " + run + " stopped there"
 	}
-	fix = fix.Or(model.Advise("Repair %s first.", model.NodeName(node))).And(model.Advise("Then type %s.", model.Typed("retry "+c.Run)))
+
+	repair := fix.Or(model.Advise("Repair %s first.", model.NodeName(node)))
+	fix = repair.And(model.Advise("Then type %s.", model.Typed("retry "+c.Run)))
 	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{node}, Text: text, Fix: fix}
 }
 
-// roleWarnings warns of each role of which a turn would leave fewer than half of the hosts in service. It also says how many hosts of
-// each such role are out already.
-func roleWarnings(f Fleet) (found []model.Finding, out map[string]int) {
+// roleWarnings returns a warning for each role in which a turn would leave fewer than half of the hosts in service. outByRole says
+// how many hosts of each such role are already out of service.
+func roleWarnings(f Fleet) (warnings []model.Finding, outByRole map[string]int) {
 	f.Hosts = slices.Clone(f.Hosts)
 	for i := range f.Hosts {
-		if h := &f.Hosts[i]; h.Stage == Waiting && h.Drained { // It is back before any other host leaves service.
+		if h := &f.Hosts[i]; h.Stage == Waiting && h.Drained { // A drained host is back before any other host leaves service.
 			f.Finish(i)
 		}
 	}
 
 	roles := f.count().roles
-	out = map[string]int{}
-	for _, h := range f.Hosts {
-		if h.Stage != Waiting || h.isOut() || h.Elsewhere {
+	outByRole = map[string]int{}
+	for _, host := range f.Hosts {
+		if host.Stage != Waiting || host.isOut() || host.Elsewhere {
 			continue
 		}
 
-		for _, name := range h.Roles {
+		for _, name := range host.Roles {
 			role := roles[name]
-			if _, warned := out[name]; warned || role.keepsHalf() {
+			if _, warned := outByRole[name]; warned || role.keepsHalf() {
 				continue
 			}
 
-			out[name] = role.out
+			outByRole[name] = role.out
 			if role.hasOneLeft() {
-				found = append(found, model.Finding{Level: model.Warn, Key: "roll-last", Subjects: []string{h.Name},
-					Text: fmt.Sprintf("%s is the last working host with the role %s. No host has that role during its turn", h.Name, name)})
+				warnings = append(warnings, model.Finding{Level: model.Warn, Key: "roll-last", Subjects: []string{host.Name},
+					Text: fmt.Sprintf("%s is the last working host with the role %s. No host has that role during its turn", host.Name, name)})
 				continue
 			}
 
-			found = append(found, model.Finding{Level: model.Warn, Key: turn.KeyMinority, Subjects: []string{name},
+			warnings = append(warnings, model.Finding{Level: model.Warn, Key: turn.KeyMinority, Subjects: []string{name},
 				Text: fmt.Sprintf("During a turn, %d of the %d hosts with the role %s are out of service", role.out+1, role.hosts, name)})
 		}
 	}
 
-	return found, out
+	return warnings, outByRole
 }
 
-// unhealthyWarnings warns of the nodes that answer and fail their checks, and that don't stop the roll.
-func unhealthyWarnings(c model.Cluster, f Fleet) (found []model.Finding) {
+// unhealthyWarnings returns a warning about the nodes that answer but fail their checks. It is for a plan that these nodes don't stop.
+func unhealthyWarnings(c model.Cluster, f Fleet) []model.Finding {
 	var names []string
 	for _, h := range f.Hosts {
-		if h.Unhealthy && !h.Silent && !h.Skipped && !isFailedHost(c, h.Name) {
+		failsChecks := h.Unhealthy && !h.Silent
+		isAlreadyKnown := h.Skipped || isFailedHost(c, h.Name)
+		if failsChecks && !isAlreadyKnown {
 			names = append(names, h.Name)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 const (
 	// defaultPatience is how long a node may take to become healthy, if no check of the config has a patience.
 	defaultPatience = 5 * time.Minute
-	// othersPatience limits the wait for the other nodes. They should be healthy already, so it only has to outlast a hiccup.
+	// othersPatience limits the wait for the other nodes. They should be healthy already, so it only has to outlast a brief failure.
 	othersPatience = 30 * time.Second
 )
 
@@ -72,7 +72,7 @@ func longestPatience(c model.Cluster) (longest time.Duration) {
 	return longest
 }
 
-// Health is what the checks have found of one node. The zero value is a healthy node.
+// Health is the result of the checks of one node. The zero value is a healthy node.
 type Health struct {
 	Why     string // Why says, as a clause, what is wrong. A state that can't be read is wrong too.
 	Fix     model.Advice
@@ -88,14 +88,14 @@ func (h Health) clause(node string) string {
 	return model.NodeName(node) + " isn't healthy: " + h.Why
 }
 
-// Checklist has the probes of Checks by node.
+// Checklist contains the probes of Checks, grouped by the node that they are about.
 type Checklist struct {
 	cluster model.Cluster
 	roles   []model.Step            // On ALS, one probe reads the roles of all nodes.
 	ofNode  map[string][]model.Step // The key is the node as steps name it.
 }
 
-// ChecklistOf sorts the probes of Checks, such as those in Plan.Health.
+// ChecklistOf groups the probes of Checks, such as those in Plan.Health, by node.
 func ChecklistOf(c model.Cluster, checks []model.Step) Checklist {
 	list := Checklist{cluster: c, ofNode: map[string][]model.Step{}}
 	for _, check := range checks {
@@ -113,9 +113,13 @@ func (list Checklist) Of(node string) []model.Step {
 	return slices.Concat(list.roles, list.ofNode[list.cluster.StepNode(node)])
 }
 
-// Probes returns the probes that show whether some nodes are healthy. A check that ends on a node proves the contact with it, so
-// such a node gets the probe of its contact only from FollowUps.
+// Probes returns the probes that show whether some nodes are healthy. A health check that runs on a node also proves that the node
+// answers, so such a node gets its contact probe only later, from FollowUps.
 func (list Checklist) Probes(nodes ...string) (probes []model.Step) {
+	if len(nodes) == 0 {
+		return nil
+	}
+
 	for _, node := range nodes {
 		checks := list.ofNode[list.cluster.StepNode(node)]
 		if slices.ContainsFunc(checks, isOwnCheck) {
@@ -123,44 +127,47 @@ func (list Checklist) Probes(nodes ...string) (probes []model.Step) {
 		}
 		probes = append(probes, checks...)
 	}
-
-	if len(nodes) == 0 {
-		return nil
-	}
 	return slices.Concat(list.roles, probes)
 }
 
-// FollowUps returns the probes that tell a silent node from a failed check, given the results of Probes.
+// FollowUps returns a contact probe for each node on which a health check didn't run to its end, given the results of Probes.
+// These probes distinguish a node that doesn't answer from a check that failed.
 func (list Checklist) FollowUps(rs model.Results) (probes []model.Step) {
-	for _, r := range rs {
-		if r.Trouble != "" && slices.ContainsFunc(list.ofNode[r.Node], func(s model.Step) bool { return isOwnCheck(s) && s.Key == r.Key }) {
-			probes = append(probes, BootProbe(r.Node))
+	for _, result := range rs {
+		if result.Trouble == "" {
+			continue
+		}
+
+		isOfOwnCheck := slices.ContainsFunc(list.ofNode[result.Node], func(s model.Step) bool { return isOwnCheck(s) && s.Key == result.Key })
+		if isOfOwnCheck {
+			probes = append(probes, BootProbe(result.Node))
 		}
 	}
 	return model.UniqueSteps(probes)
 }
 
+// isContact reports whether a step is the contact probe, which reads the boot ID to show that its node answers.
 func isContact(s model.Step) bool { return s.Key == probeBoot.Key }
 
-// isOwnCheck reports whether a step is a check of the config that runs on the node which it is about.
+// isOwnCheck reports whether a step is a health check of the config that runs on the node which it is about.
 func isOwnCheck(s model.Step) bool { return !isContact(s) && s.Node == s.SubjectOfCheck() }
 
 // Read returns the health of some nodes, from the results of their Probes.
 func (list Checklist) Read(rs model.Results, nodes ...string) map[string]Health {
 	c := list.cluster
-	about := map[string]model.Results{}
+	resultsAbout := map[string]model.Results{}
 	for _, r := range rs {
 		subject := model.Step{Key: r.Key, Node: r.Node}.SubjectOfCheck()
-		about[subject] = append(about[subject], r)
+		resultsAbout[subject] = append(resultsAbout[subject], r)
 	}
 
 	checked := make(map[string]Health, len(nodes))
 	for _, node := range nodes {
-		h := failedCheck(list.ofNode[c.StepNode(node)], about[c.StepNode(node)])
-		if h.Why == "" && !c.IsHosts() {
-			h.Why = rolesDown(c, node, rs)
+		health := failedCheck(list.ofNode[c.StepNode(node)], resultsAbout[c.StepNode(node)])
+		if health.Why == "" && !c.IsHosts() {
+			health.Why = rolesDown(c, node, rs)
 		}
-		checked[node] = h
+		checked[node] = health
 	}
 
 	return checked
@@ -171,18 +178,22 @@ func (list Checklist) Unhealthy(rs model.Results, node string) string {
 	return list.Read(rs, node)[node].clause(node)
 }
 
-// failedCheck says why the first of a node's checks has failed, and what to do.
+// failedCheck returns the health of a node according to the first of its checks that failed: why it failed, and what to do.
+// It returns the zero value if none failed.
 func failedCheck(checks []model.Step, rs model.Results) Health {
-	for _, s := range checks {
-		r, asked := rs.Find(s.Key, s.Node)
-		switch f, failed := failure.Why(r, failure.ExpectationOf(s)); {
-		case !failed, !asked && isContact(s) && slices.ContainsFunc(checks, isOwnCheck):
-		// This probe only tests the contact with the node, and is no check of the config that could be named.
-		case isContact(s):
-			return Health{Why: f.Reason, Fix: f.Fix, Silent: true}
-		default:
-			return Health{Why: `the check "` + s.Name + `" failed (` + f.Reason + ")", Fix: f.Fix, Unasked: r.Unreachable}
+	for _, check := range checks {
+		result, ran := rs.Find(check.Key, check.Node)
+		why, failed := failure.Why(result, failure.ExpectationOf(check))
+		// Probes leaves out the contact probe of a node that runs a health check itself.
+		wasLeftOut := !ran && isContact(check) && slices.ContainsFunc(checks, isOwnCheck)
+		if !failed || wasLeftOut {
+			continue
 		}
+
+		if isContact(check) { // This probe is no check of the config that could be named.
+			return Health{Why: why.Reason, Fix: why.Fix, Silent: true}
+		}
+		return Health{Why: `the check "` + check.Name + `" failed (` + why.Reason + ")", Fix: why.Fix, Unasked: result.Unreachable}
 	}
 
 	return Health{}
@@ -192,20 +203,21 @@ func failedCheck(checks []model.Step, rs model.Results) Health {
 func rolesDown(c model.Cluster, node string, rs model.Results) string {
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
-		return "its roles can't be read (" + printed.Printable(err.Error(), 150) + ")"
+		const maxErrorLength = 150
+		return "its roles can't be read (" + printed.Printable(err.Error(), maxErrorLength) + ")"
 	}
 
 	var down []string
-	for _, on := range c.AllRoles(status) {
-		if state := status.Of(on.Node, on.Role); on.Node == node && !state.Healthy() {
-			down = append(down, fmt.Sprintf("%s is %s", on.Role, state))
+	for _, instance := range c.AllRoles(status) {
+		if state := status.Of(instance.Node, instance.Role); instance.Node == node && !state.Healthy() {
+			down = append(down, fmt.Sprintf("%s is %s", instance.Role, state))
 		}
 	}
 
 	return prose.List(down)
 }
 
-// FailedHosts returns the plain hosts that have failed one of Checks. rs may lack those results, or have them for some hosts only.
+// FailedHosts returns the plain hosts that failed one of Checks. rs may lack those results, or contain them for some hosts only.
 func FailedHosts(c model.Cluster, rs model.Results) []string {
 	var checked []string
 	for _, r := range rs {

@@ -9,28 +9,33 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file reads in the records of the machines what earlier rolls have left, and plans what follows from that.
+// This file reads from the records of the machines what earlier rolls left undone, and plans what follows from that.
 
-// leftItems returns the open items that ended runs have left on a node. A run that is still at work will probably close its own, and
-// a request that waits behind it is planned again.
+// leftItems returns the open items that ended runs left on a node, except for those about ALS roles. A run that is still at work will
+// probably close its own items, and a request that waits behind that run is planned again.
 func leftItems(c model.Cluster, node string) []machine.Item {
-	return slices.DeleteFunc(slices.Clone(c.History.Machines[c.StepNode(node)].Items), func(item machine.Item) bool {
+	items := slices.Clone(c.History.Machines[c.StepNode(node)].Items)
+	return slices.DeleteFunc(items, func(item machine.Item) bool {
 		return item.ALS != nil || slices.Contains(c.History.Rolls.AtWork, item.Run)
 	})
 }
 
-// drainedItem returns the item of a node that was left drained. One that this cluster can end comes first.
+// drainedItem returns the open item which says that a node was left drained. If there are several, it prefers an item that the
+// undrain steps of this cluster can close.
 func drainedItem(c model.Cluster, node string) (item machine.Item, drained bool) {
-	for _, one := range leftItems(c, node) {
-		if one.Kind == machine.Drained && (!drained || isForeign(c, item)) {
-			item = one
+	for _, candidate := range leftItems(c, node) {
+		if candidate.Kind != machine.Drained {
+			continue
+		}
+		if !drained || isForeign(c, item) {
+			item = candidate
 			drained = true
 		}
 	}
 	return item, drained
 }
 
-// isForeign reports whether an item says that another cluster has drained a node, in a way that this cluster doesn't undo.
+// isForeign reports whether an item says that another cluster drained a node, with steps that this cluster doesn't undo.
 func isForeign(c model.Cluster, item machine.Item) bool {
 	return item.Kind == machine.Drained && slices.Contains(c.ForeignDrains, item.Run)
 }
@@ -41,10 +46,11 @@ func CanUndrain(c model.Cluster, node string) bool {
 	return drained && !isForeign(c, item)
 }
 
-// DrainedElsewhere returns a warning if a node stays drained whatever this cluster does.
+// DrainedElsewhere returns a warning if another cluster drained a node, so that the node stays drained whatever this cluster does.
 func DrainedElsewhere(c model.Cluster, node string) (f model.Finding, found bool) {
 	for _, item := range c.History.Open {
-		if isForeign(c, item.Item) && item.Node == c.StepNode(node) && !item.AtWork {
+		isAboutNode := item.Node == c.StepNode(node)
+		if isAboutNode && isForeign(c, item.Item) && !item.AtWork {
 			return model.Finding{Level: model.Warn, Key: findingDrained, Subjects: []string{node}, Volatile: true,
 				Text: "Another cluster has drained " + model.NodeName(node) + " in run " + item.Run + ", so it stays drained",
 				Fix:  model.Advise("To put it back in service, type %s.", model.Typed(item.Next))}, true
@@ -53,31 +59,41 @@ func DrainedElsewhere(c model.Cluster, node string) (f model.Finding, found bool
 	return f, false
 }
 
-// Drained returns the nodes that were left drained, in the order of a roll. Those of DrainedElsewhere count only if this cluster
-// has undrain steps too, which may be for the same load balancer.
+// Drained returns the nodes that were left drained, in the order of a roll. A node that another cluster drained counts only if this
+// cluster has undrain steps for it too, which may be for the same load balancer.
 func Drained(c model.Cluster) (nodes []string) {
 	for _, node := range Order(c) {
-		if item, drained := drainedItem(c, node); drained && (!isForeign(c, item) || undrains(c, node)) {
+		item, drained := drainedItem(c, node)
+		if !drained {
+			continue
+		}
+		if !isForeign(c, item) || undrains(c, node) {
 			nodes = append(nodes, node)
 		}
 	}
 	return nodes
 }
 
-// PendingWork returns what earlier runs of the requested command have promised a node, and haven't done.
+// PendingWork returns the open items for what earlier runs of the requested command planned for a node, and didn't finish.
 func PendingWork(c model.Cluster, node string) machine.Record {
-	return machine.Record{Items: slices.DeleteFunc(leftItems(c, node), func(item machine.Item) bool {
-		return !item.Pending || isForeign(c, item) || item.Command != c.History.Rolls.Command
-	})}
+	var pending machine.Record
+	for _, item := range leftItems(c, node) {
+		isOfThisCommand := item.Command == c.History.Rolls.Command
+		if item.Pending && isOfThisCommand && !isForeign(c, item) {
+			pending.Items = append(pending.Items, item)
+		}
+	}
+	return pending
 }
 
-// stoppedAt returns the run of the requested command that has stopped in a node's turn, or "".
+// stoppedAt returns the ID of an earlier run of the requested command that stopped in a node's turn, or "".
 func stoppedAt(c model.Cluster, node string) (run string) {
 	for _, item := range PendingWork(c, node).Items {
 		if item.Kind == machine.Drained || item.Kind == machine.Unfinished {
 			return item.Run
 		}
 	}
+
 	// A turn that only reads and has no drain steps leaves no item.
 	if progressOf(c.History.Rolls.Nodes, node).State == turn.Begun {
 		return c.History.Rolls.Run
@@ -85,101 +101,116 @@ func stoppedAt(c model.Cluster, node string) (run string) {
 	return ""
 }
 
-// withLeftNodes gives a turn to each node that is drained, that isn't back at its baseline, or at which the same command has
-// stopped, unless the request must do without it. The turns without steps come first, and then those of the other such nodes, so
-// that no node leaves service before they are back.
+// withLeftNodes returns the turns, adjusted for the nodes that earlier runs left: nodes that are drained, that aren't back at their
+// baseline, or at which the same command stopped. Each such node gets a turn, unless the request must do without it.
+// The turns without steps come first. Then come the turns of the drained nodes and of those that lack their baseline, so that no node
+// leaves service before these are back. It also adds warnings about drained nodes to the plan.
 func withLeftNodes(p *model.Plan, c model.Cluster, w Work, turns []Turn) []Turn {
-	var idle, busy []Turn
+	var withoutWork, withWork []Turn
 	for _, node := range Order(c) {
-		item, drained := drainedItem(c, node)
-		held, _ := heldBaseline(c, node)
-		unproven := held != nil && p.Roll.Compares
-		isLeft := drained || unproven || stoppedAt(c, node) != ""
-		if slices.ContainsFunc(leftItems(c, node), func(left machine.Item) bool { return isForeign(c, left) }) {
+		hasForeignDrain := slices.ContainsFunc(leftItems(c, node), func(item machine.Item) bool { return isForeign(c, item) })
+		if hasForeignDrain {
 			p.Roll.Elsewhere = append(p.Roll.Elsewhere, node)
 		}
+
+		item, drained := drainedItem(c, node)
+		held, _ := heldBaseline(c, node)
+		awaitsBaseline := held != nil && p.Roll.Compares
+		stoppedHere := stoppedAt(c, node) != ""
+		isLeft := drained || awaitsBaseline || stoppedHere
 		if !isLeft || w.Choice.Excludes(node) {
 			continue
 		}
 
 		i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node })
-		if i < 0 && w.OnlyTurns {
+		hasTurn := i >= 0
+		if !hasTurn && w.OnlyTurns {
 			continue
 		}
 
-		switch {
-		case drained && !mayReturn(c, node):
-			keepDrained(p, c, node, item, len(turns)+len(busy) > 0)
-			if i >= 0 {
+		if drained && !mayReturn(c, node) {
+			planHasWork := len(turns)+len(withWork) > 0
+			keepDrained(p, c, node, item, planHasWork)
+			if hasTurn {
 				p.Roll.LeftOut = append(p.Roll.LeftOut, node)
 				turns = slices.Delete(turns, i, i+1)
 			}
 			continue
-		case i < 0 && !unproven && stoppedAt(c, node) == "" && !slices.Contains(p.Roll.Drained, node): // A turn would change nothing.
-		case i < 0:
-			idle = append(idle, Turn{Node: node})
-		case drained, unproven:
-			busy = append(busy, turns[i])
+		}
+
+		switch {
+		case !hasTurn:
+			// A turn would change nothing on a node that only another cluster can undrain.
+			needsTurn := awaitsBaseline || stoppedHere || slices.Contains(p.Roll.Drained, node)
+			if needsTurn {
+				withoutWork = append(withoutWork, Turn{Node: node})
+			}
+		case drained, awaitsBaseline:
+			withWork = append(withWork, turns[i])
 			turns = slices.Delete(turns, i, i+1)
 		}
 
-		if f, elsewhere := DrainedElsewhere(c, node); elsewhere {
-			p.Findings.Add(f)
+		if warning, elsewhere := DrainedElsewhere(c, node); elsewhere {
+			p.Findings.Add(warning)
 		} else if drained && !isFailedHost(c, node) {
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingDrained, Subjects: []string{node}, Volatile: true,
 				Text: stillDrained(c, node, item) + ". This run first puts it back in service"})
 		}
 	}
 
-	return slices.Concat(idle, busy, turns)
+	return slices.Concat(withoutWork, withWork, turns)
 }
 
-// keepDrained adds the finding about a drained node that the run must not put back. It stops a plan that has work, if the budget has no
-// room beside that node.
+// keepDrained adds the warning about a drained node that the run must not put back in service. If the plan has work, and that node
+// alone uses up the budget, the finding stops the plan.
 func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item, hasWork bool) {
-	f := model.Finding{Level: model.Warn, Key: "roll-stays-drained", Subjects: []string{node}, Volatile: true,
+	finding := model.Finding{Level: model.Warn, Key: "roll-stays-drained", Subjects: []string{node}, Volatile: true,
 		Text: stillDrained(c, node, item) + ". A schedule doesn't put it back in service",
 		Fix:  model.Advise("Check %s, then type %s.", model.NodeName(node), c.Command("undrain", node))}
 	if !c.Scheduled {
-		f.Text = stillDrained(c, node, item) + ". This run doesn't put it back in service"
+		finding.Text = stillDrained(c, node, item) + ". This run doesn't put it back in service"
 	}
 	if other, elsewhere := DrainedElsewhere(c, node); elsewhere {
-		f.Fix = other.Fix
+		finding.Fix = other.Fix
 	}
 
 	if hasWork && c.Roll.MaxUnavailable <= 1 {
-		f.Level = model.Stop
-		f.Text += ", and takes no other node out"
+		finding.Level = model.Stop
+		finding.Text += ", and takes no other node out"
 	}
 
-	p.Findings.Add(f)
+	p.Findings.Add(finding)
 }
 
-// stillDrained quotes the command that has drained a node only if screens do, because it may be that of a hidden cluster.
+// stillDrained says that a node is still drained, and which run drained it. It quotes the command of that run only if screens show
+// it, because the command may belong to a hidden cluster.
 func stillDrained(c model.Cluster, node string, item machine.Item) string {
 	text := model.NodeName(node) + " is still drained"
 	switch {
 	case item.Run == "":
+		return text
 	case c.History.HidesCommandOf(item.Run):
-		text += " after run " + item.Run
+		return text + " after run " + item.Run
 	default:
-		text += " after " + model.Code(item.Command) + " in run " + item.Run
+		return text + " after " + model.Code(item.Command) + " in run " + item.Run
 	}
-	return text
 }
 
-// RefuseIfPending stops the plan of a retry that would succeed although the run that it continues has left a node drained or unfinished.
-// A roll works those off, so this concerns a procedure that is no longer one.
+// RefuseIfPending stops the plan of a retry that would succeed although the run that it continues left a node drained or unfinished.
+// A roll finishes such nodes itself, so this concerns only a procedure that was a roll, and has since become a plain procedure.
 func RefuseIfPending(p *model.Plan, c model.Cluster) {
 	if _, stopped := p.Stopped(); stopped || p.Roll != nil {
 		return
 	}
 
+	isLeftByContinuedRun := func(item machine.Item) bool {
+		isOutOfService := item.Kind == machine.Drained || item.Kind == machine.Unfinished
+		return isOutOfService && slices.Contains(c.History.Rolls.Continued, item.Run)
+	}
+
 	var nodes []string
 	for _, node := range Order(c) {
-		if slices.ContainsFunc(leftItems(c, node), func(item machine.Item) bool {
-			return (item.Kind == machine.Drained || item.Kind == machine.Unfinished) && slices.Contains(c.History.Rolls.Continued, item.Run)
-		}) {
+		if slices.ContainsFunc(leftItems(c, node), isLeftByContinuedRun) {
 			nodes = append(nodes, node)
 		}
 	}

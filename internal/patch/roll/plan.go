@@ -136,7 +136,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	if _, stopped := p.Stopped(); !stopped {
 		checked := ChecklistOf(c, p.Health).Read(rs, c.NodeNames()...)
 		noteFitness(p, c, turns, checked)
-		tryOut(p, c, checked)
+		simulate(p, c, checked)
 	}
 }
 
