@@ -14,9 +14,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file reads from the results of a run what a failed host has lost, and which packages are tied to that.
+// This file reads from the results of a run which services a failed host lost, and which packages may have caused that loss.
 
-// LeftDpkgWhole reports whether an installation has failed without leaving a package unfinished.
+// LeftDpkgWhole reports whether r is the result of an installation that failed without leaving a package unfinished.
 func LeftDpkgWhole(r model.Result) bool {
 	return r.Key == stepInstall.Key && r.Trouble == "" && r.Exit == apt.FailedWhole
 }
@@ -24,23 +24,39 @@ func LeftDpkgWhole(r model.Result) bool {
 // IsRestarting reports whether a step restarts the services that run old code.
 func IsRestarting(s model.Step) bool { return s.Key == stepRestart.Key }
 
-// HasLostARestart reports whether a patch or an undo has restarted the services that run old code, and one of them hasn't come back.
+// HasLostARestart reports whether r shows that a service didn't come back after a patch or an undo restarted the services that ran
+// old code.
 func HasLostARestart(r model.Result) bool {
-	return (r.Key == stepRestart.Key || r.Key == stepRestore.Key) && r.Trouble == "" && r.Exit != 0
+	restartsServices := r.Key == stepRestart.Key || r.Key == stepRestore.Key
+	return restartsServices && exitedWithError(r)
 }
 
-// BlameOf returns what the results of a run say about a host that has failed. It works without the outputs too, and knows less then.
+// exitedWithError reports whether the command of a step ran to its end, and exited with a status other than 0.
+func exitedWithError(r model.Result) bool { return r.Trouble == "" && r.Exit != 0 }
+
+// BlameOf returns what the results of a run say about a failed host: which services it lost, and which packages are suspect.
+// It also works on results without their outputs, but the blame is then less complete.
 func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b machine.Blame) {
-	on := c.StepNode(host)
-	rs = slices.DeleteFunc(slices.Clone(rs), func(r model.Result) bool { return r.Node != on })
+	stepNode := c.StepNode(host)
+	var hostResults model.Results
+	for _, r := range rs {
+		if r.Node == stepNode {
+			hostResults = append(hostResults, r)
+		}
+	}
+
 	resultOf := func(id model.StepID) model.Result {
-		r, _ := rs.Of(id, on)
+		r, _ := hostResults.Of(id, stepNode)
 		return r
 	}
-	install, after := resultOf(stepInstall), apt.Read(resultOf(stepAfter))
+
+	install := resultOf(stepInstall)
+	after := apt.Read(resultOf(stepAfter))
+	installSucceeded := install.Key != "" && install.OK()
 	b.Silent = after.IsLockedOut()
-	b.Installed = install.Key != "" && install.OK() || after.Described
-	for _, r := range rs {
+	b.Installed = installSucceeded || after.Described
+
+	for _, r := range hostResults {
 		b.Lost = append(b.Lost, r.Services.LostServices()...)
 	}
 	for _, problem := range apt.Read(resultOf(stepRestart)).Problems {
@@ -51,53 +67,73 @@ func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b ma
 	kept := apt.Read(resultOf(stepDownload)).Undo
 	notePackages(&b, c, p, host, kept)
 	blameByDpkg(&b, UpdatesOf(c, p).On(host), install, after)
-	compared, ran := roll.Compared(rs, on)
-	blameByLosses(ties{&b, kept, apt.ReadSearch(resultOf(stepModules))}, compared.Services, rs)
+
+	compared, wasCompared := roll.Compared(hostResults, stepNode)
+	blamer := serviceBlamer{blame: &b, kept: kept, modules: apt.ReadSearch(resultOf(stepModules))}
+	blameByLosses(blamer, compared.Services, hostResults)
 	b.NeedsStart = b.NeedsStart || baseline.NeedsPerson(compared.Services.Lost)
 	if baseline.BlamesNoPackage(compared.Services.Lost) {
 		b.NeedsStart = true
-		for _, one := range UpdatesOf(c, p).On(host) {
-			b.Cleared = append(b.Cleared, one.Name)
+		for _, pkg := range UpdatesOf(c, p).On(host) {
+			b.Cleared = append(b.Cleared, pkg.Name)
 		}
 	}
-	b.Works = len(b.Refused) > 0 && LeftDpkgWhole(install) && (ran && compared.OK() || !roll.Compares(c)) && c.IsHosts()
-	blameOldCode(&b, c, p, rs, host)
+
+	// The host needs no undo if dpkg only refused some packages, and no service is known to be lost.
+	onlyRefused := len(b.Refused) > 0 && LeftDpkgWhole(install)
+	passedComparison := wasCompared && compared.OK()
+	noKnownLoss := passedComparison || !roll.Compares(c)
+	b.Works = c.IsHosts() && onlyRefused && noKnownLoss
+
+	blameOldCode(&b, c, p, hostResults, host)
 	return b
 }
 
-// notePackages notes which of a host's packages are kept or added, and their sources.
+// notePackages sets three fields of a host's blame: the packages whose old versions are kept for an undo, the source of each
+// package, and the packages that are new to the host. kept is what the download step reported.
 func notePackages(b *machine.Blame, c model.Cluster, p model.Plan, host string, kept apt.UndoFacts) {
-	if i := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Key == stepDownload.Key && s.Node == c.StepNode(host) }); i >= 0 {
+	isDownload := func(s model.Step) bool { return s.Key == stepDownload.Key && s.Node == c.StepNode(host) }
+	if i := slices.IndexFunc(p.Steps, isDownload); i >= 0 {
 		_, names := apt.KeptBy(p.Steps[i].Argv)
-		b.Kept = slices.DeleteFunc(names, func(name string) bool { return cmp.Or(kept.Debs[name], apt.DebKept) != apt.DebKept })
+		// A package counts as kept unless the host reported another state for it.
+		b.Kept = slices.DeleteFunc(names, func(name string) bool {
+			state := kept.Debs[name]
+			return state != "" && state != apt.DebKept
+		})
 	}
 
 	b.Sources = map[string]string{}
-	for _, one := range UpdatesOf(c, p).On(host) {
-		if source := sourceOfChange(one); source != one.Name {
-			b.Sources[one.Name] = source
+	for _, pkg := range UpdatesOf(c, p).On(host) {
+		if source := sourceOfChange(pkg); source != pkg.Name {
+			b.Sources[pkg.Name] = source
 		}
-		if why, _ := onlyByHand(one); one.Old == "" && why == "" && len(b.Kept) > 0 {
-			b.Added = append(b.Added, one.Name)
+
+		whyByHand, _ := onlyByHand(pkg)
+		isRemovableAddition := pkg.Old == "" && whyByHand == ""
+		if isRemovableAddition && len(b.Kept) > 0 {
+			b.Added = append(b.Added, pkg.Name)
 		}
 	}
 }
 
-// blameByDpkg blames the packages that dpkg's errors name. The unfinished ones count too if no error names a package, or if they wait
-// for a version that dpkg has refused.
+// blameByDpkg blames the planned packages that dpkg's errors name. It also blames the unfinished packages if no error names a package,
+// or if dpkg refused all named packages, for which the unfinished ones then wait. after is the reading after the installation.
 func blameByDpkg(b *machine.Blame, planned []changelog.Package, install model.Result, after apt.Output) {
-	named := apt.NamedByDpkg(install.Output)
+	namedInErrors := apt.NamedByDpkg(install.Output)
 	var unfinished []string
-	for _, one := range planned {
-		has, exists := after.Installed[one.Name]
-		isUnfinished := exists && has.State != "installed"
-		if bare, _, _ := strings.Cut(one.Name, ":"); slices.Contains(named, bare) {
-			b.Owners = append(b.Owners, one.Name)
-			if after.Described && has.Version == one.Old && !isUnfinished {
-				b.Refused = append(b.Refused, one.Name)
+	for _, pkg := range planned {
+		current, exists := after.Installed[pkg.Name]
+		isUnfinished := exists && current.State != "installed"
+		nameWithoutArch, _, _ := strings.Cut(pkg.Name, ":")
+
+		if slices.Contains(namedInErrors, nameWithoutArch) {
+			b.Owners = append(b.Owners, pkg.Name)
+			isUnchanged := current.Version == pkg.Old && !isUnfinished
+			if after.Described && isUnchanged {
+				b.Refused = append(b.Refused, pkg.Name)
 			}
 		} else if isUnfinished {
-			unfinished = append(unfinished, one.Name)
+			unfinished = append(unfinished, pkg.Name)
 		}
 	}
 
@@ -106,30 +142,40 @@ func blameByDpkg(b *machine.Blame, planned []changelog.Package, install model.Re
 	}
 }
 
-// blameByLosses blames the packages of the lost services and sites. check is the comparison among a host's results.
-func blameByLosses(t ties, check baseline.Check, rs model.Results) {
-	b := t.blame
+// blameByLosses blames the packages of the lost services and sites. rs contains the results of one host, and check is the comparison
+// of that host with its baseline.
+func blameByLosses(blamer serviceBlamer, check baseline.Check, rs model.Results) {
+	b := blamer.blame
 	b.Uses = map[string][]string{}
 	b.Owners = prose.Unique(append(b.Owners, check.Disablers...))
+
 	for _, lost := range b.Lost {
 		i := slices.IndexFunc(check.Lost, func(loss baseline.Loss) bool { return loss.IsOfSite() && loss.Name == lost })
 		if i < 0 {
-			t.blameFirst(lost, lost)
+			blamer.blameFirst(lost, lost)
 			continue
 		}
+
 		behind, isGuess := baselineIn(rs).Behind(lost, check, hasRebooted(rs))
-		t.blameSite(lost, check.Lost[i].Detail, behind, isGuess)
+		blamer.blameSite(lost, check.Lost[i].Detail, behind, isGuess)
 		b.NeedsStart = lacksUpstream(check)
 	}
 }
 
-// KeptOfSource returns the kept packages of a source, or all of them for "".
+// KeptOfSource returns the packages of a source whose old versions are kept on a failed host. If source is "", it returns the kept
+// packages of all sources.
 func KeptOfSource(b machine.Blame, source string) []string {
-	return slices.DeleteFunc(slices.Clone(b.Kept), func(name string) bool { return source != "" && cmp.Or(b.Sources[name], name) != source })
+	var names []string
+	for _, name := range b.Kept {
+		if source == "" || cmp.Or(b.Sources[name], name) == source {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
-// noteFailedHosts gives each host that has failed its blame, and names its new packages in the verdict.
-// The verdict's reading has the nodes of after, in that order.
+// noteFailedHosts adds the blame of each failed host to a verdict, and a sentence that names the packages that such a host received.
+// v.Data.OS.Nodes must contain the same nodes as after, in the same order.
 func noteFailedHosts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, after []node) {
 	if v.Outcome == model.Succeeded || v.Data.OS == nil {
 		return
@@ -137,35 +183,40 @@ func noteFailedHosts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 
 	planned := UpdatesOf(c, p)
 	failed := roll.Failed(p, rs)
-	var got groups
+	var received groups
 	for i, n := range after {
-		install, ran := rs.Of(stepInstall, c.StepNode(n.listedName))
 		if !slices.Contains(failed, n.listedName) {
 			continue
 		}
 
-		noted := &v.Data.OS.Nodes[i]
-		noted.Blame = new(BlameOf(c, p, rs, n.listedName))
-		installed := slices.DeleteFunc(planned.On(n.listedName), func(one changelog.Package) bool {
-			return slices.Contains(noted.Untouched, one.Name) || slices.Contains(noted.Blame.Cleared, one.Name)
+		record := &v.Data.OS.Nodes[i]
+		record.Blame = new(BlameOf(c, p, rs, n.listedName))
+		installed := slices.DeleteFunc(planned.On(n.listedName), func(pkg changelog.Package) bool {
+			return slices.Contains(record.Untouched, pkg.Name) || slices.Contains(record.Blame.Cleared, pkg.Name)
 		})
-		if ran && !install.NotBegun && len(installed) > 0 {
-			got.add(inOrderOfBlame(*noted.Blame, installed), n.name())
+
+		install, ran := rs.Of(stepInstall, c.StepNode(n.listedName))
+		installBegan := ran && !install.NotBegun
+		if installBegan && len(installed) > 0 {
+			received.add(inOrderOfBlame(*record.Blame, installed), n.name())
 		}
 	}
 
-	if len(got.texts) > 0 {
-		sentence := prose.NameOrCount(got.nodes[got.texts[0]], "node") + " got " + got.texts[0]
+	if len(received.texts) > 0 {
+		packages := received.texts[0]
+		sentence := prose.NameOrCount(received.nodes[packages], "node") + " got " + packages
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, sentence)
 		*v = v.WithSummary()
 	}
 }
 
-// inOrderOfBlame names the packages that a victim has got. Only the likeliest cause has its versions, so that the text fits a phone.
+// inOrderOfBlame lists the packages that a failed host received, the likeliest cause first. Only the first package is shown with its
+// versions, so that the text fits a phone. packages must not be empty.
 func inOrderOfBlame(b machine.Blame, packages []changelog.Package) string {
 	rank := func(p changelog.Package) int {
-		steps := [][]string{b.Owners, b.Extensions, b.Servers, b.Loaded, {p.Name}}
-		return slices.IndexFunc(steps, func(names []string) bool { return slices.Contains(names, p.Name) })
+		// The last tier matches every package.
+		tiers := [][]string{b.Owners, b.Extensions, b.Servers, b.Loaded, {p.Name}}
+		return slices.IndexFunc(tiers, func(names []string) bool { return slices.Contains(names, p.Name) })
 	}
 
 	packages = slices.SortedStableFunc(slices.Values(packages), func(x, y changelog.Package) int { return rank(x) - rank(y) })

@@ -15,51 +15,60 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file blames the updates that a host had before its turn, and with which a service has started for the first time in that turn.
-// Usually, unattended-upgrades has installed them.
+// This file blames old code: updates that were installed on a host before its turn, and with which a service started for the first
+// time in that turn. Usually, unattended-upgrades installed these updates.
 
-// restartsBehind returns the services whose restart may have caused the loss of a name in Blame.Lost. A site has no process of its
-// own, and neither has a health check, whose name is "".
+// restartsBehind returns the services whose restart may have caused a loss. lost is a name from Blame.Lost: a service, a container or
+// a site, or "" for a health check. Sites and health checks have no process of their own, so the services that serve them count.
 func restartsBehind(lost string, compared baseline.Check) []string {
-	restarted := func(keep func(unit string) bool) []string {
-		return slices.DeleteFunc(slices.Clone(compared.Restarted), func(unit string) bool { return !keep(unit) })
+	restartedWhere := func(matches func(unit string) bool) (units []string) {
+		for _, unit := range compared.Restarted {
+			if matches(unit) {
+				units = append(units, unit)
+			}
+		}
+		return units
 	}
+
+	// After some losses, the service may still have its old process. It then counts only if the comparison saw a restart.
 	mayHaveOldProcess := func(loss baseline.Loss) bool {
 		whileRunning := []baseline.LossKind{baseline.PortClosed, baseline.AddressClosed, baseline.SocketGone, baseline.ConfigFails}
 		stillRuns := slices.Contains(whileRunning, loss.Kind)
 		return loss.Name == lost && (stillRuns || compared.Relapsed)
 	}
 
-	switch behind, isBehindKnown := compared.Backends[lost]; {
+	backends, areBackendsKnown := compared.Backends[lost]
+	switch {
 	case baseline.IsContainer(lost):
-		return restarted(func(unit string) bool { return unit == "docker.service" || unit == "containerd.service" })
-	case isBehindKnown:
-		return restarted(func(unit string) bool {
-			return !baseline.IsContainer(unit) && slices.Contains(slices.Concat(behind, compared.SiteServers()), unit)
-		})
+		return restartedWhere(func(unit string) bool { return unit == "docker.service" || unit == "containerd.service" })
+	case areBackendsKnown:
+		serving := slices.Concat(backends, compared.SiteServers())
+		return restartedWhere(func(unit string) bool { return !baseline.IsContainer(unit) && slices.Contains(serving, unit) })
 	case baseline.IsSite(lost), lost == "":
-		return restarted(func(unit string) bool { return !baseline.IsContainer(unit) && baseline.MayServeSites(unit) })
+		return restartedWhere(func(unit string) bool { return !baseline.IsContainer(unit) && baseline.MayServeSites(unit) })
 	case slices.ContainsFunc(compared.Lost, mayHaveOldProcess):
-		return restarted(func(unit string) bool { return unit == lost })
+		return restartedWhere(func(unit string) bool { return unit == lost })
 	}
 
 	return []string{lost}
 }
 
-// blameOldCode completes the blame of a host, whose results rs has. If old code explains what is lost, it clears the run's packages
-// that have nothing to do with those services.
+// blameOldCode adds to a host's blame the old code that the restarted services ran: updates that were installed before the run.
+// If old code explains the losses, it clears the run's packages that have nothing to do with those services.
+// rs contains only the results of that host.
 func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Results, host string) {
 	compared, _ := roll.Compared(rs, c.StepNode(host))
 	check := compared.Services
-	// A filesystem that is missing explains the services too.
-	if b.Silent || b.NeedsStart || slices.ContainsFunc(check.Lost, func(loss baseline.Loss) bool { return loss.Kind == baseline.Unmounted }) {
+	// A missing filesystem already explains the lost services.
+	lostFilesystem := slices.ContainsFunc(check.Lost, func(loss baseline.Loss) bool { return loss.Kind == baseline.Unmounted })
+	if b.Silent || b.NeedsStart || lostFilesystem {
 		return
 	}
 
 	download, _ := rs.Of(stepDownload, c.StepNode(host))
 	kept := apt.Read(download).Undo
 	lost := slices.Clone(b.Lost)
-	if len(lost)+len(check.Lost) == 0 {
+	if len(lost) == 0 && len(check.Lost) == 0 {
 		lost = lostUncompared(*b, p, rs, kept, compared)
 	}
 
@@ -67,8 +76,9 @@ func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Resu
 		b.Restarted = prose.Unique(append(b.Restarted, restartsBehind(name, check)...))
 	}
 
-	planned := UpdatesOf(c, p).On(host)
-	if b.OldCode = oldCodeIn(b.Restarted, rs); len(b.OldCode) == 0 || slices.Contains(lost, "") {
+	b.OldCode = oldCodeIn(b.Restarted, rs)
+	failedHealthCheck := slices.Contains(lost, "")
+	if len(b.OldCode) == 0 || failedHealthCheck {
 		return
 	}
 
@@ -81,85 +91,129 @@ func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Resu
 		b.Loaded = prose.Unique(append(b.Loaded, KeptOfSource(*b, old.Source)...))
 	}
 
-	isUnexplained := func(loss baseline.Loss) bool {
-		return loss.Part == baseline.PartFirewall || loss.Part == baseline.PartLogins
-	}
-
-	// Any package's script may have caused an early loss, unless the service's own package was among them.
-	isEarly := len(b.Owners) == 0 && slices.ContainsFunc(rs, func(r model.Result) bool { return r.Services.LostEarly })
-	isTelling := slices.ContainsFunc(b.OldCode, func(old baseline.OldCode) bool { return !failedhost.IsCLibrary(old.Source) })
-	if len(b.Refused) == 0 && isTelling && !isEarly && !slices.ContainsFunc(check.Lost, isUnexplained) {
-		b.Cleared = unrelated(*b, planned, hasRebooted(rs))
+	if isExplainedByOldCode(*b, check, rs) {
+		b.Cleared = unrelatedPackages(*b, UpdatesOf(c, p).On(host), hasRebooted(rs))
 	}
 }
 
-// lostUncompared returns what a host has lost if no comparison names it: a health check, the service of `restart`, or the services
-// of a package whose scripts have failed.
-func lostUncompared(b machine.Blame, p model.Plan, rs model.Results, kept apt.UndoFacts, compared model.Result) (lost []string) {
-	hasFailed := slices.ContainsFunc(rs, func(r model.Result) bool { return r.Trouble == "" && r.Exit != 0 })
-	switch {
-	case len(b.Refused) > 0:
-	case compared.Key != "" && compared.OK():
-		return []string{""}
-	case p.Roll != nil && p.Roll.Unit != "" && hasFailed:
-		return []string{p.Roll.Unit}
-	default:
-		for _, unit := range slices.Sorted(maps.Keys(kept.Owners)) {
-			if slices.ContainsFunc(kept.Owners[unit], func(name string) bool { return slices.Contains(b.Owners, name) }) {
-				lost = append(lost, unit)
-			}
-		}
+// isExplainedByOldCode reports whether b.OldCode is a likelier cause of a host's losses than the packages of the run.
+// check is the comparison of the host with its baseline, and rs contains the results of the host.
+func isExplainedByOldCode(b machine.Blame, check baseline.Check, rs model.Results) bool {
+	if len(b.Refused) > 0 {
+		return false
 	}
 
+	// Every service loads the C library, so an old version of it says nothing about the cause.
+	hasMoreThanLibc := slices.ContainsFunc(b.OldCode, func(old baseline.OldCode) bool { return !failedhost.IsCLibrary(old.Source) })
+	if !hasMoreThanLibc {
+		return false
+	}
+
+	// Any package's script may have caused a loss before alsbot's restarts, unless the run updated the service's own package.
+	lostEarly := slices.ContainsFunc(rs, func(r model.Result) bool { return r.Services.LostEarly })
+	if lostEarly && len(b.Owners) == 0 {
+		return false
+	}
+
+	lostFirewallOrLogin := slices.ContainsFunc(check.Lost, func(loss baseline.Loss) bool {
+		return loss.Part == baseline.PartFirewall || loss.Part == baseline.PartLogins
+	})
+	return !lostFirewallOrLogin
+}
+
+// lostUncompared returns what a failed host lost, if the comparison with its baseline names no loss. That is a health check, whose name
+// is "", or the service of `restart`, or the services of a package whose scripts failed.
+func lostUncompared(b machine.Blame, p model.Plan, rs model.Results, kept apt.UndoFacts, compared model.Result) (lost []string) {
+	passedComparison := compared.Key != "" && compared.OK()
+	restartsOneUnit := p.Roll != nil && p.Roll.Unit != ""
+	switch {
+	case len(b.Refused) > 0:
+		return nil
+	case passedComparison:
+		return []string{""}
+	case restartsOneUnit && slices.ContainsFunc(rs, exitedWithError):
+		return []string{p.Roll.Unit}
+	}
+
+	for _, unit := range slices.Sorted(maps.Keys(kept.Owners)) {
+		if containsAny(kept.Owners[unit], b.Owners) {
+			lost = append(lost, unit)
+		}
+	}
 	return lost
 }
 
-// oldCodeIn returns the old code that some services ran when a host's turn began.
-func oldCodeIn(units []string, rs model.Results) (all []baseline.OldCode) {
+// oldCodeIn returns the old code that the given services ran when a host's turn began. Each entry names only those services, and
+// contains the earlier versions only if a downgrade to them is safe.
+func oldCodeIn(units []string, rs model.Results) (oldCode []baseline.OldCode) {
 	for _, r := range rs {
 		for _, old := range r.Services.OldCode {
-			old.Units = slices.DeleteFunc(slices.Clone(old.Units), func(unit string) bool { return !slices.Contains(units, unit) })
+			var users []string
+			for _, unit := range old.Units {
+				if slices.Contains(units, unit) {
+					users = append(users, unit)
+				}
+			}
+			if len(users) == 0 {
+				continue
+			}
+
+			old.Units = users
 			if !isSafeDowngrade(old) {
 				old.Back = nil
 			}
-			if len(old.Units) > 0 {
-				all = append(all, old)
-			}
+			oldCode = append(oldCode, old)
 		}
 	}
 
-	return all
+	return oldCode
 }
 
+// isSafeDowngrade reports whether alsbot may take each package in old.Back back to its earlier version. For some packages, such as a
+// kernel, only a person may do that.
 func isSafeDowngrade(old baseline.OldCode) bool {
-	_, version, _ := strings.Cut(old.Version, " ")
-	return !slices.ContainsFunc(old.Back, func(back string) bool {
-		name, was, _ := strings.Cut(back, "=")
-		why, _ := onlyByHand(changelog.Package{Name: name, Old: was, New: version})
-		return why != ""
-	})
+	_, installedVersion, _ := strings.Cut(old.Version, " ")
+	for _, back := range old.Back {
+		name, earlierVersion, _ := strings.Cut(back, "=")
+		whyByHand, _ := onlyByHand(changelog.Package{Name: name, Old: earlierVersion, New: installedVersion})
+		if whyByHand != "" {
+			return false
+		}
+	}
+	return true
 }
 
-// unrelated returns the packages of a turn that no lost service belongs to or loads. That is known only of those that were kept.
-// An added package counts with the updates that may need it, and a kernel counts once it runs.
-func unrelated(b machine.Blame, planned []changelog.Package, hasRebooted bool) (names []string) {
-	var related []string
-	for _, one := range planned {
-		isRelated := slices.Contains(b.Owners, one.Name) || slices.Contains(b.Loaded, one.Name) ||
-			one.Old != "" && !slices.Contains(b.Kept, one.Name)
-		if kernelPackage.MatchString(one.Name) || sourceOfChange(one) == changelog.Kernel || bootLoader.MatchString(one.Name) {
-			isRelated = hasRebooted
-		}
-		if isRelated {
-			related = append(related, sourceOfChange(one))
+// unrelatedPackages returns the packages of a turn that no lost service belongs to or loads. If one package of a source is related to
+// the loss, the whole source is.
+func unrelatedPackages(b machine.Blame, planned []changelog.Package, hasRebooted bool) (names []string) {
+	var relatedSources []string
+	for _, pkg := range planned {
+		if isRelatedToLoss(b, pkg, hasRebooted) {
+			relatedSources = append(relatedSources, sourceOfChange(pkg))
 		}
 	}
 
-	for _, one := range planned {
-		if !slices.Contains(related, sourceOfChange(one)) && (len(related) == 0 || !slices.Contains(b.Added, one.Name)) {
-			names = append(names, one.Name)
+	for _, pkg := range planned {
+		// A related update may need a package that is new to the host.
+		mayBeDependency := len(relatedSources) > 0 && slices.Contains(b.Added, pkg.Name)
+		if !slices.Contains(relatedSources, sourceOfChange(pkg)) && !mayBeDependency {
+			names = append(names, pkg.Name)
 		}
 	}
 
 	return names
+}
+
+// isRelatedToLoss reports whether a package of a turn may have to do with the services that the host lost.
+func isRelatedToLoss(b machine.Blame, pkg changelog.Package, hasRebooted bool) bool {
+	// A kernel or a boot loader has no effect before a reboot.
+	isKernel := kernelPackage.MatchString(pkg.Name) || sourceOfChange(pkg) == changelog.Kernel
+	if isKernel || bootLoader.MatchString(pkg.Name) {
+		return hasRebooted
+	}
+
+	isUsed := slices.Contains(b.Owners, pkg.Name) || slices.Contains(b.Loaded, pkg.Name)
+	// Which services use a package is known only if its old version was kept.
+	isUseUnknown := pkg.Old != "" && !slices.Contains(b.Kept, pkg.Name)
+	return isUsed || isUseUnknown
 }

@@ -2,7 +2,6 @@ package osupdates
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"alsbot/internal/machine"
@@ -11,20 +10,21 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file ties a service to the packages of a run: those that own it, its modules and extensions, and what it loads.
+// This file finds the packages of a run that a service uses: those that own it, its modules and extensions, and those that it loads.
 
-// runtimes has the packages that start containers, and have no process afterwards.
-var runtimes = map[string]bool{"runc": true, "crun": true}
+// containerRuntimes contains the packages that start containers, and that have no process afterwards.
+var containerRuntimes = map[string]bool{"runc": true, "crun": true}
 
-// ties has what a host has said about its services before and after an installation.
-type ties struct {
+// serviceBlamer adds the packages of lost services to a host's blame. It works from what the host reported about its services before
+// the installation (kept) and after it (modules).
+type serviceBlamer struct {
 	blame   *machine.Blame
 	kept    apt.UndoFacts
 	modules apt.Search
 }
 
-// usage has the kept packages of one service. loaded includes the extensions.
-type usage struct{ owners, extensions, loaded []string }
+// servicePackages contains the kept packages that one service uses. loaded includes the extensions.
+type servicePackages struct{ owners, extensions, loaded []string }
 
 // unitsOf returns the units of the host that a service needs. A container has its own files, and needs only Docker.
 func unitsOf(service string) []string {
@@ -34,80 +34,97 @@ func unitsOf(service string) []string {
 	return []string{service}
 }
 
-func (t ties) usageOf(service string) (u usage) {
+// packagesUsedBy returns the kept packages that own a service or a container, that extend it, and that it loads.
+func (s serviceBlamer) packagesUsedBy(service string) (used servicePackages) {
 	if baseline.IsContainer(service) {
-		u.owners = slices.DeleteFunc(slices.Clone(t.blame.Kept), func(name string) bool { return !runtimes[name] })
+		for _, name := range s.blame.Kept {
+			if containerRuntimes[name] {
+				used.owners = append(used.owners, name)
+			}
+		}
 	}
 
 	for _, unit := range unitsOf(service) {
-		u.owners = append(u.owners, t.kept.Owners[unit]...)
-		u.extensions = append(u.extensions, t.kept.Extensions[unit]...)
-		u.loaded = append(u.loaded, t.kept.Loaded[unit]...)
+		used.owners = append(used.owners, s.kept.Owners[unit]...)
+		used.extensions = append(used.extensions, s.kept.Extensions[unit]...)
+		used.loaded = append(used.loaded, s.kept.Loaded[unit]...)
 	}
 
-	for _, hit := range t.modules.Hits {
-		if (apt.Process{Code: t.kept.Programs[service]}).Interprets(hit.Contents.Languages) {
-			u.extensions = append(u.extensions, KeptOfSource(*t.blame, hit.Source)...)
+	// A module for an interpreted language extends each service that runs an interpreter of that language.
+	process := apt.Process{Code: s.kept.Programs[service]}
+	for _, hit := range s.modules.Hits {
+		if process.Interprets(hit.Contents.Languages) {
+			used.extensions = append(used.extensions, KeptOfSource(*s.blame, hit.Source)...)
 		}
 	}
 
-	u.loaded = append(u.loaded, u.extensions...)
-	shared := t.sharedSources()
-	u.extensions = slices.DeleteFunc(u.extensions, func(name string) bool { return shared[t.sourceOf(name)] })
-	return u
+	used.loaded = append(used.loaded, used.extensions...)
+	shared := s.sharedSources()
+	used.extensions = slices.DeleteFunc(used.extensions, func(name string) bool { return shared[s.sourceOf(name)] })
+	return used
 }
 
-func (t ties) sourceOf(name string) string { return cmp.Or(t.blame.Sources[name], name) }
+// sourceOf returns the name of the source of a package.
+func (s serviceBlamer) sourceOf(name string) string { return cmp.Or(s.blame.Sources[name], name) }
 
-// sharedSources returns the sources that have a service, a program or a shared library in use. They go back with all their packages,
-// so none of them is a mere extension.
-func (t ties) sharedSources() map[string]bool {
+// sharedSources returns the sources from which a service, a program or a shared library is in use. An undo takes such a source back
+// with all its packages, so none of these packages counts as a mere extension.
+func (s serviceBlamer) sharedSources() map[string]bool {
 	shared := map[string]bool{}
-	for unit, names := range t.kept.Loaded {
+	for unit, names := range s.kept.Loaded {
 		for _, name := range names {
-			shared[t.sourceOf(name)] = shared[t.sourceOf(name)] || !slices.Contains(t.kept.Extensions[unit], name)
+			if !slices.Contains(s.kept.Extensions[unit], name) {
+				shared[s.sourceOf(name)] = true
+			}
 		}
 	}
-	for _, name := range slices.Concat(slices.Collect(maps.Values(t.kept.Owners))...) {
-		shared[t.sourceOf(name)] = true
+
+	for _, names := range s.kept.Owners {
+		for _, name := range names {
+			shared[s.sourceOf(name)] = true
+		}
 	}
 	return shared
 }
 
-// blameFirst puts the packages of a service into the first step of the repair of what is lost.
-func (t ties) blameFirst(lost, service string) {
-	b, u := t.blame, t.usageOf(service)
-	b.Owners = prose.Unique(append(b.Owners, u.owners...))
-	b.Extensions = prose.Unique(append(b.Extensions, u.extensions...))
-	b.Loaded = prose.Unique(append(b.Loaded, u.loaded...))
-	b.Uses[lost] = prose.Unique(slices.Concat(b.Uses[lost], u.owners, u.loaded))
+// blameFirst makes the packages of a service the main suspects for a lost service or site, so that a repair begins with them.
+func (s serviceBlamer) blameFirst(lost, service string) {
+	b := s.blame
+	used := s.packagesUsedBy(service)
+	b.Owners = prose.Unique(append(b.Owners, used.owners...))
+	b.Extensions = prose.Unique(append(b.Extensions, used.extensions...))
+	b.Loaded = prose.Unique(append(b.Loaded, used.loaded...))
+	b.Uses[lost] = prose.Unique(slices.Concat(b.Uses[lost], used.owners, used.loaded))
 }
 
-// blameLater puts them among what the lost service or site loads.
-func (t ties) blameLater(lost, service string) {
-	b, u := t.blame, t.usageOf(service)
-	b.Loaded = prose.Unique(slices.Concat(b.Loaded, u.owners, u.loaded))
-	b.Uses[lost] = prose.Unique(slices.Concat(b.Uses[lost], u.owners, u.loaded))
+// blameLater makes the packages of a service lesser suspects for a lost service or site. They all count as merely loaded, so that a
+// repair reaches them in a later step.
+func (s serviceBlamer) blameLater(lost, service string) {
+	b := s.blame
+	used := s.packagesUsedBy(service)
+	b.Loaded = prose.Unique(slices.Concat(b.Loaded, used.owners, used.loaded))
+	b.Uses[lost] = prose.Unique(slices.Concat(b.Uses[lost], used.owners, used.loaded))
 }
 
-// blameSite blames the services behind a lost site, and then its web server. Of mere guesses, only PHP is good enough to go first.
-func (t ties) blameSite(site, server string, behind []string, isGuess bool) {
-	hasFirst := false
-	for _, service := range behind {
+// blameSite blames the backends of a lost site, and then its web server. isGuess is true if the backends are only guessed. Among
+// guessed backends, only PHP is likely enough to be a main suspect. If no backend is a main suspect, the web server is.
+func (s serviceBlamer) blameSite(site, server string, backends []string, isGuess bool) {
+	hasMainSuspect := false
+	for _, service := range backends {
 		if isGuess && !baseline.IsPHP(service) {
-			t.blameLater(site, service)
+			s.blameLater(site, service)
 		} else {
-			t.blameFirst(site, service)
-			hasFirst = true
+			s.blameFirst(site, service)
+			hasMainSuspect = true
 		}
 	}
 
-	if !hasFirst {
-		t.blameFirst(site, server)
+	if !hasMainSuspect {
+		s.blameFirst(site, server)
 		return
 	}
 
-	u := t.usageOf(server)
-	t.blame.Servers = prose.Unique(slices.Concat(t.blame.Servers, u.owners, u.extensions))
-	t.blameLater(site, server)
+	used := s.packagesUsedBy(server)
+	s.blame.Servers = prose.Unique(slices.Concat(s.blame.Servers, used.owners, used.extensions))
+	s.blameLater(site, server)
 }

@@ -12,12 +12,13 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has what approvers read. Its first lines have the same length for 200 packages on 50 nodes as for three on three.
+// This file writes the brief, which approvers read first. Its first lines are as short for 200 packages on 50 nodes as for three
+// packages on three nodes.
 
 // baseImageNote is for ALS, whose applications run in containers with an operating system of their own.
 const baseImageNote = "The apps' base image isn't patched"
 
-// packageFacts lists each version once, in one fact for each set of nodes that get the same.
+// packageFacts returns the facts of a plan that list its package versions. Nodes that get the same versions share one fact.
 func packageFacts(c model.Cluster, w work) (facts []model.Fact) {
 	var byChange groups
 	for _, name := range w.nodes(c) {
@@ -31,20 +32,21 @@ func packageFacts(c model.Cluster, w work) (facts []model.Fact) {
 		byNodes.add(prose.JoinAll(byChange.nodes[text]), text)
 	}
 
-	for i, nodes := range byNodes.texts {
-		on := strings.Split(nodes, ", ")
-		label := "packages on " + prose.List(on)
-		if len(on) == len(w) && len(on) > 1 {
+	for i, nodeList := range byNodes.texts {
+		nodeNames := strings.Split(nodeList, ", ")
+		label := "packages on " + prose.List(nodeNames)
+		if len(nodeNames) == len(w) && len(nodeNames) > 1 {
 			label = "packages on each node"
 		}
-		changes := byNodes.nodes[nodes]
+
+		changes := byNodes.nodes[nodeList]
 		facts = append(facts, model.Fact{Key: keptPrefix + strconv.Itoa(i), Name: label, Value: prose.JoinAll(changes)})
 	}
 
 	return facts
 }
 
-// isPackageFact reports whether packageFacts has made a fact.
+// isPackageFact reports whether f is one of the facts that packageFacts returns. Only their keys end in a number.
 func isPackageFact(f model.Fact) bool {
 	_, err := strconv.Atoi(strings.TrimPrefix(f.Key, keptPrefix))
 	return err == nil
@@ -63,39 +65,46 @@ func (w work) packageNames(c model.Cluster) (names []string) {
 // idsInBrief is how many CVE IDs of a source fit on a phone.
 const idsInBrief = 2
 
-// sourceLines returns a line for each source of some packages: its new version, how long it has waited, and its CVEs. The old
-// version wouldn't fit on a phone.
+// sourceLines returns one line for each source of the given packages, with its new version, how long it has waited, and its CVEs.
+// The old version is left out, because it wouldn't fit on a phone.
 func sourceLines(c model.Cluster, planned *changelog.Planned, packages []string) (lines []string) {
 	for _, source := range planned.Sources {
-		if !slices.ContainsFunc(source.Packages, func(name string) bool { return slices.Contains(packages, name) }) {
-			continue
+		if containsAny(source.Packages, packages) {
+			lines = append(lines, sourceLine(c, source))
 		}
-		lines = append(lines, sourceLine(c, source))
 	}
 	return lines
 }
 
-// sourceLine returns the line of one source. A request on ALS has more to say about its risk, so each line must fit a phone's width
-// there. The plan has the rest.
+// sourceLine describes the update of one source in one line. A request on ALS has more to say about its risk, so the line is shorter
+// there, and fits the width of a phone. The plan contains the details.
 func sourceLine(c model.Cluster, source changelog.SourceVersion) string {
-	var age, named []string
+	var age []string
 	if !source.Waiting.IsZero() {
-		age = []string{machine.Fix{Since: source.Waiting, Dated: source.Dated}.Waited(c.PlannedAt())}
+		fix := machine.Fix{Since: source.Waiting, Dated: source.Dated}
+		age = []string{fix.Waited(c.PlannedAt())}
 	}
 
 	version := source.Name + " → " + source.Version
-	switch fixes := source.Fixes; {
-	case fixes != nil && len(fixes.CVEs) > 0 && !c.IsHosts():
-		return source.Name + ": " + strings.Join(append([]string{fixes.Listed(0)}, age...), ", ")
-	case !c.IsHosts():
-		return version
-	case fixes != nil && len(fixes.CVEs) > 0:
-		named = []string{fixes.Listed(idsInBrief)}
-	case fixes != nil && !fixes.IsKnown():
-		named = []string{"CVEs unknown"}
+	fixes := source.Fixes
+	namesCVEs := fixes != nil && len(fixes.CVEs) > 0
+
+	if !c.IsHosts() {
+		if !namesCVEs {
+			return version
+		}
+		cveCount := fixes.Listed(0)
+		return source.Name + ": " + strings.Join(append([]string{cveCount}, age...), ", ")
 	}
 
-	return strings.Join(slices.Concat([]string{version}, age, named), " · ")
+	parts := append([]string{version}, age...)
+	switch {
+	case namesCVEs:
+		parts = append(parts, fixes.Listed(idsInBrief))
+	case fixes != nil && !fixes.IsKnown():
+		parts = append(parts, "CVEs unknown")
+	}
+	return strings.Join(parts, " · ")
 }
 
 // patchBrief returns what approvers of `os patch` read first: the packages, the reboots, and the order of the nodes.
@@ -121,19 +130,21 @@ func patchBrief(r model.Request, c model.Cluster, p model.Plan, w work, e expect
 	return b
 }
 
-// maxChangeLines is how many lines of versions approvers get before the plan, which has them all.
+// maxChangeLines is how many lines of versions a brief contains. The plan lists all versions.
 const maxChangeLines = 4
 
-// changeLines gives each change a line. The last line counts those that don't fit.
+// changeLines formats changes as a bulleted list of at most maxChangeLines lines. If some changes don't fit, the last line counts them.
 func changeLines(changes []string) string {
 	if len(changes) > maxChangeLines {
-		named := changes[:maxChangeLines-1]
-		changes = slices.Concat(named, []string{"and " + strconv.Itoa(len(changes)-len(named)) + " more in the plan"})
+		shown := changes[:maxChangeLines-1]
+		rest := "and " + strconv.Itoa(len(changes)-len(shown)) + " more in the plan"
+		changes = slices.Concat(shown, []string{rest})
 	}
 	return "\n• " + strings.Join(changes, "\n• ")
 }
 
-// rebootBrief asks only about the nodes that the plan reboots. A node that an earlier run has left drained may need no reboot.
+// rebootBrief returns what approvers of `os reboot` read first. Its subject is only the nodes that the plan reboots. A node that an
+// earlier run left drained may need no reboot, and the brief then says that the node is only put back in service.
 func rebootBrief(c model.Cluster, p model.Plan) model.Brief {
 	b := model.Brief{Risk: outageRisk(c, p), Extent: roll.Extent(p)}
 	names, _, _ := rebootsOf(p)
@@ -141,27 +152,29 @@ func rebootBrief(c model.Cluster, p model.Plan) model.Brief {
 		b.What = prose.NameOrCount(names, "node")
 	}
 
-	var back []string
+	var onlyPutBack []string
 	for _, drained := range p.Roll.Drained {
 		name := model.NodeName(drained)
-		if !slices.Contains(names, name) && slices.Contains(p.FactByKey(roll.FactOrder).Items(), name) {
-			back = append(back, name)
+		hasTurn := slices.Contains(p.FactByKey(roll.FactOrder).Items(), name)
+		if hasTurn && !slices.Contains(names, name) {
+			onlyPutBack = append(onlyPutBack, name)
 		}
 	}
 
-	if len(back) > 0 {
-		b.Risk += " " + prose.NameOrCount(back, "node") + " " + prose.IsOrAre(len(back)) + " only put back in service."
+	if len(onlyPutBack) > 0 {
+		b.Risk += " " + prose.NameOrCount(onlyPutBack, "node") + " " + prose.IsOrAre(len(onlyPutBack)) + " only put back in service."
 	}
 	return b
 }
 
-// rebootsOf returns the nodes that a plan reboots or may reboot, whether all of that is certain, and whether the core is among them.
+// rebootsOf returns the names of the nodes that a plan reboots or may reboot. certain is false if one of the reboots happens only if
+// needed, and core is true if the core is among the nodes.
 func rebootsOf(p model.Plan) (names []string, certain, core bool) {
 	certain = true
 	for _, s := range p.Steps {
 		if s.Reboots && s.Turn.Node != "" {
 			names = append(names, model.NodeName(s.Turn.Node))
-			// If names a probe that decides in the turn whether the node reboots.
+			// Step.If names a probe that decides during the turn whether the node reboots.
 			certain = certain && s.If == ""
 			core = core || s.Node == model.Core
 		}
@@ -169,7 +182,8 @@ func rebootsOf(p model.Plan) (names []string, certain, core bool) {
 	return prose.Unique(names), certain, core
 }
 
-// outageRisk says which nodes reboot, and how many go at once. That is part of the risk, because a request may fold its extent away.
+// outageRisk says which nodes reboot, and how many at once. The pace belongs to the brief's risk, because a request may be shown
+// without the brief's extent.
 func outageRisk(c model.Cluster, p model.Plan) string {
 	return strings.TrimSpace(rebootRisk(c, p) + " " + roll.Pace(p))
 }
@@ -192,17 +206,20 @@ func rebootRisk(c model.Cluster, p model.Plan) string {
 	return risk + "."
 }
 
+// clusterIsDown returns the sentence that warns of a reboot of the core, or of the only node. It begins with a space.
 func clusterIsDown(c model.Cluster) string {
 	return " The whole cluster is down while " + agree(c.NodeNames(), "it", "the core") + " reboots."
 }
 
-// withExcludedReboots adds to the reason why there is nothing to do which nodes need a reboot that alsbot doesn't give them.
-func withExcludedReboots(nothing string, c model.Cluster, p model.Plan) string {
-	sentences := append([]string{nothing + "."}, roll.NeedingReboot(c, p, nil)...)
+// withExcludedReboots extends whyNothing, the reason why a plan has nothing to do. It adds which nodes need a reboot that alsbot
+// doesn't perform. Neither whyNothing nor the result ends with a period.
+func withExcludedReboots(whyNothing string, c model.Cluster, p model.Plan) string {
+	sentences := append([]string{whyNothing + "."}, roll.NeedingReboot(c, p, nil)...)
 	return strings.TrimSuffix(strings.Join(sentences, " "), ".")
 }
 
-// withChecks adds to a brief the line that says what is checked. It is part of the risk, because a request may fold its extent away.
+// withChecks adds to a brief the line that says what is checked. The line belongs to the brief's risk, because a request may be shown
+// without the brief's extent.
 func withChecks(b model.Brief, line string) model.Brief {
 	b.Risk = strings.TrimSpace(b.Risk + " " + line)
 	return b

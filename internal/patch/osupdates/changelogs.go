@@ -16,46 +16,56 @@ import (
 
 // This file adds to a node's updates what their changelogs name. An update that names a CVE is a security update.
 
-// maxOrderNodes is how many nodes an order offers for its download.
+// maxOrderNodes is the highest number of nodes that an order lists as able to download its changelog.
 const maxOrderNodes = 5
 
-// changelogNeeds returns an order for each span of a changelog that the readings among some results have found.
+// changelogNeeds returns the changelogs that alsbot must read for the updates that the results list. There is one order for each span,
+// which is the part of a changelog between the installed version and the new version.
 func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs changelog.Needs) {
 	if c.OS.NoChangelogs {
 		return needs
 	}
 
 	_, asksForCVE := changelog.ParseCVE(r.Arg(0))
-	position := map[changelog.Span]int{}
+	orderIndex := map[changelog.Span]int{}
 	for _, res := range rs {
 		if res.Key != stepRead.Key && res.Key != stepAfter.Key {
 			continue
 		}
 
 		reading := apt.ReadUpdates(res)
-		// Only a first plan has read what apt would install, or could install if the changelogs made it a security update.
-		needs.Wait = asksForCVE || r.Operation == patchName && res.Key == stepRead.Key
+		// Only a first plan read what apt would install, or could install if the changelogs made it a security update.
+		isFirstPatchPlan := r.Operation == patchName && res.Key == stepRead.Key
+		needs.Wait = asksForCVE || isFirstPatchPlan
+
 		for _, p := range changedPackages(reading) {
 			span := reading.SpanOf(p)
-			if _, known := position[span]; !known {
-				position[span] = len(needs.Orders)
+			if _, known := orderIndex[span]; !known {
+				orderIndex[span] = len(needs.Orders)
 				needs.Orders = append(needs.Orders, changelog.Ordering{Span: span, Old: p.Old, Nodes: []string{res.Node}})
 			}
 
-			order := &needs.Orders[position[span]]
-			if one := p.Name + "=" + p.Version; order.Nodes[0] == res.Node && !slices.Contains(order.Packages, one) {
-				order.Packages = append(order.Packages, one)
-			}
-			if len(order.Nodes) < maxOrderNodes && !slices.Contains(order.Nodes, res.Node) {
-				order.Nodes = append(order.Nodes, res.Node)
-			}
+			addToOrder(&needs.Orders[orderIndex[span]], res.Node, p)
 		}
 	}
 
 	return needs
 }
 
-// changedPackages returns the installed packages that would get a newer version. With --like, a plan has other versions than the updates.
+// addToOrder notes in an order that a node can download the changelog with package p. Only the packages of the order's first node
+// are listed.
+func addToOrder(order *changelog.Ordering, stepNode string, p apt.Package) {
+	version := p.Name + "=" + p.Version
+	if order.Nodes[0] == stepNode && !slices.Contains(order.Packages, version) {
+		order.Packages = append(order.Packages, version)
+	}
+	if len(order.Nodes) < maxOrderNodes && !slices.Contains(order.Nodes, stepNode) {
+		order.Nodes = append(order.Nodes, stepNode)
+	}
+}
+
+// changedPackages returns the installed packages that would get a newer version. It reads both the updates and apt's plan, because
+// with --like, the plan contains other versions than the updates.
 func changedPackages(reading apt.Output) (packages []apt.Package) {
 	for _, u := range reading.Updates {
 		if u.Held == "" || apt.CompareVersions(u.Version, u.Old) > 0 { // A pin may hold a package at an older version.
@@ -72,7 +82,7 @@ func changedPackages(reading apt.Output) (packages []apt.Package) {
 	return packages
 }
 
-// fixesOf returns what the changelog of a package's update names.
+// fixesOf returns the CVEs and dates that the changelog of a package's update names.
 func (n node) fixesOf(c model.Cluster, p apt.Package) changelog.Fixes {
 	return c.History.Changelogs[n.SpanOf(p)]
 }
@@ -80,14 +90,17 @@ func (n node) fixesOf(c model.Cluster, p apt.Package) changelog.Fixes {
 // sourceOf returns the name under which an update is grouped.
 func (n node) sourceOf(p apt.Package) string { return changelog.NameOf(n.SpanOf(p).Source) }
 
-// withChangelogs returns the node with its updates sorted by what their changelogs name, and with the clocks of its fixes.
+// withChangelogs returns the node with its updates classified by their changelogs: an update that names a CVE is a security update.
+// It also sets n.fixes for the machine's record, and n.clocks, which says since when each fix has been waiting.
 func (n node) withChangelogs(c model.Cluster) node {
 	n.changelogs = c.History.Changelogs
 	n.fixes = machine.FixReading{Stale: n.StaleSources()}
+
 	for i := range n.Updates {
 		u := &n.Updates[i]
 		fixes := n.fixesOf(c, u.Package)
 		u.Security = u.Security || len(fixes.CVEs) > 0
+
 		if isUnsorted(*u) && !u.Security {
 			n.fixes.Unrated = append(n.fixes.Unrated, machine.Unrated{Package: u.Name, From: u.Old, Version: u.Version,
 				Source: n.sourceOf(u.Package), Archive: u.Unsorted})
@@ -98,6 +111,7 @@ func (n node) withChangelogs(c model.Cluster) node {
 		if !c.OS.NoChangelogs && !fixes.IsConclusive() {
 			n.notePending(*u)
 		}
+
 		if u.Security {
 			n.fixes.Waiting = append(n.fixes.Waiting, machine.Fix{Source: n.sourceOf(u.Package), Since: fixes.Since, Rules: fixes.Rules,
 				From: n.SpanOf(u.Package).From, Held: u.Held != "", Packages: u.Name})
@@ -108,21 +122,23 @@ func (n node) withChangelogs(c model.Cluster) node {
 	return n
 }
 
-// notePending keeps an update for the machine's reading, so that its changelog counts as soon as it arrives.
+// notePending records an update whose changelog isn't conclusive yet, so that the changelog counts as soon as it arrives.
+// Updates that differ only in their package share one entry.
 func (n *node) notePending(u apt.Update) {
-	own := machine.Pending{Span: n.SpanOf(u.Package), Security: u.Security, Held: u.Held != "", Suspect: u.Suspect, Unsorted: u.Unsorted}
+	entry := machine.Pending{Span: n.SpanOf(u.Package), Security: u.Security, Held: u.Held != "", Suspect: u.Suspect, Unsorted: u.Unsorted}
 	i := slices.IndexFunc(n.fixes.Pending, func(p machine.Pending) bool {
-		return p.Span == own.Span && p.Security == own.Security && p.Held == own.Held && p.Suspect == own.Suspect &&
-			p.Unsorted == own.Unsorted
+		sameRating := p.Security == entry.Security && p.Unsorted == entry.Unsorted
+		sameHold := p.Held == entry.Held && p.Suspect == entry.Suspect
+		return p.Span == entry.Span && sameRating && sameHold
 	})
 	if i < 0 {
 		i = len(n.fixes.Pending)
-		n.fixes.Pending = append(n.fixes.Pending, own)
+		n.fixes.Pending = append(n.fixes.Pending, entry)
 	}
 	n.fixes.Pending[i].Packages = append(n.fixes.Pending[i].Packages, u.Name)
 }
 
-// clockOf returns the clock of a source's fix. ok is false if the node waits for no fix of that source.
+// clockOf returns since when the node has been waiting for the fix of a source. ok is false if no fix of that source is waiting.
 func (n node) clockOf(source string) (clock machine.Fix, ok bool) {
 	i := slices.IndexFunc(n.clocks, func(fix machine.Fix) bool { return fix.Source == source })
 	if i < 0 {
@@ -136,9 +152,11 @@ func wantsSecurityUpdates(r model.Request, c model.Cluster) bool {
 	return len(r.Args) == 0 && !r.Has(flagAll) && c.Like == nil
 }
 
-// replan returns another read for each node on which apt has left out an update that only its changelog makes a security update,
-// and for each node that has packages to hold back. With --tested-on, that is every node. With a CVE ID, it is each node for which
-// the fix waits, and the other nodes search their installed changelogs.
+// replan returns the reads that `os patch` still needs after the first reads and the changelogs are known. A node is read again if:
+//   - apt left out an update that is a security update only because of its changelog,
+//   - the node has packages to hold back,
+//   - the request has --tested-on, or
+//   - the request names a CVE whose fix waits on the node. The other nodes search their installed changelogs for the ID.
 func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
 	if w, bound := boundWork(c); bound {
 		return narrowAgain(c, w, rs)
@@ -153,27 +171,46 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 			steps = append(steps, probes(c, stepSearch, []string{name}, apt.SearchCommand(ids[0]))...)
 		}
 
-		var named []string
-		for _, u := range n.Updates {
-			if wantsSecurityUpdates(r, c) && !u.Security && u.Held == "" && len(n.fixesOf(c, u.Package).CVEs) > 0 {
-				named = append(named, u.Name+"="+u.Version)
-			}
+		var securityByChangelog []string
+		if wantsSecurityUpdates(r, c) {
+			securityByChangelog = n.securityByChangelog(c)
 		}
 
-		if held := heldPackages(prechecked[name].RestartRisks); len(named) > 0 || len(held) > 0 || c.Tested != nil && n.Listed ||
-			slices.ContainsFunc(ids, n.waitsFor) {
-			steps = append(steps, planningRead(r, c, name, held, named, &n)...)
+		held := heldPackages(prechecked[name].RestartRisks)
+		changesSelection := len(securityByChangelog) > 0 || len(held) > 0
+		followsTest := c.Tested != nil && n.Listed
+		if changesSelection || followsTest || slices.ContainsFunc(ids, n.waitsFor) {
+			steps = append(steps, planningRead(r, c, name, held, securityByChangelog, &n)...)
 		}
 	}
 
 	return steps
 }
 
-// unreadSources returns the sources of the updates that meet a condition, and whose changelogs are unknown.
+// securityByChangelog returns the installable updates that apt doesn't mark as security updates, but whose changelogs name a CVE.
+// Each is written NAME=VERSION.
+func (n node) securityByChangelog(c model.Cluster) (versions []string) {
+	for _, u := range n.Updates {
+		if u.Security || u.Held != "" {
+			continue
+		}
+		if len(n.fixesOf(c, u.Package).CVEs) > 0 {
+			versions = append(versions, u.Name+"="+u.Version)
+		}
+	}
+	return versions
+}
+
+// unreadSources returns the sources of the updates that meet a condition, and whose changelogs are unknown. It returns none if the
+// cluster doesn't read changelogs.
 func unreadSources(c model.Cluster, nodes []node, meets func(apt.Update) bool) (sources []string) {
+	if c.OS.NoChangelogs {
+		return nil
+	}
+
 	for _, n := range nodes {
 		for _, u := range n.Updates {
-			if !c.OS.NoChangelogs && meets(u) && !n.fixesOf(c, u.Package).IsKnown() {
+			if meets(u) && !n.fixesOf(c, u.Package).IsKnown() {
 				sources = append(sources, n.sourceOf(u.Package))
 			}
 		}
@@ -181,20 +218,24 @@ func unreadSources(c model.Cluster, nodes []node, meets func(apt.Update) bool) (
 	return prose.Unique(sources)
 }
 
-// isOther reports whether an update can be installed, and is no security update as far as alsbot knows.
-func isOther(u apt.Update) bool { return !u.Security && u.Held == "" && !isUnsorted(u) }
+// isOtherUpdate reports whether an update can be installed, and is no security update as far as alsbot knows.
+func isOtherUpdate(u apt.Update) bool { return !u.Security && u.Held == "" && !isUnsorted(u) }
 
 // unreadClause says which other updates may be security updates, because their changelogs are unknown; "" if there are none.
 func unreadClause(c model.Cluster, nodes []node) string {
-	sources := unreadSources(c, nodes, isOther)
+	sources := unreadSources(c, nodes, isOtherUpdate)
 	if len(sources) == 0 {
 		return ""
 	}
 
+	awaitsChangelog := func(n node) bool {
+		return slices.ContainsFunc(n.Updates, func(u apt.Update) bool {
+			return isOtherUpdate(u) && n.fixesOf(c, u.Package).Read.IsZero()
+		})
+	}
+
 	state := " couldn't be read"
-	if slices.ContainsFunc(nodes, func(n node) bool {
-		return slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return isOther(u) && n.fixesOf(c, u.Package).Read.IsZero() })
-	}) {
+	if slices.ContainsFunc(nodes, awaitsChangelog) {
 		state = agree(sources, " isn't", " aren't") + " read yet"
 	}
 
@@ -203,9 +244,9 @@ func unreadClause(c model.Cluster, nodes []node) string {
 
 // fixesClause sums up what the changelogs of the security updates name, and which fix has waited longest; "" if neither is known.
 func fixesClause(c model.Cluster, nodes []node) string {
-	var lists [][]string
+	var cveLists [][]string
 	var oldest machine.Fix
-	all := changelog.Fixes{}
+	total := changelog.Fixes{}
 	counted := map[changelog.Span]bool{}
 
 	for _, n := range nodes {
@@ -213,19 +254,23 @@ func fixesClause(c model.Cluster, nodes []node) string {
 			if span := n.SpanOf(u.Package); u.Security && !counted[span] {
 				counted[span] = true
 				fixes := c.History.Changelogs[span]
-				lists = append(lists, fixes.CVEs)
-				all.Partial = all.Partial || fixes.Partial || !fixes.IsKnown()
+				cveLists = append(cveLists, fixes.CVEs)
+				total.Partial = total.Partial || fixes.Partial || !fixes.IsKnown()
 			}
 		}
 
-		if len(n.clocks) > 0 && !isUnknown(n) && (oldest.Source == "" || n.clocks[0].Since.Before(oldest.Since)) {
-			oldest = n.clocks[0]
+		if len(n.clocks) == 0 || isUnknown(n) {
+			continue
+		}
+		if oldestOfNode := n.clocks[0]; oldest.Source == "" || oldestOfNode.Since.Before(oldest.Since) {
+			oldest = oldestOfNode
 		}
 	}
 
 	var clauses []string
-	if all.CVEs = changelog.Union(lists...); len(all.CVEs) > 0 && !c.InList {
-		clauses = append(clauses, "The changelogs name "+all.Listed(0))
+	total.CVEs = changelog.Union(cveLists...)
+	if len(total.CVEs) > 0 && !c.InList {
+		clauses = append(clauses, "The changelogs name "+total.Listed(0))
 	}
 	if days := oldest.Days(c.PlannedAt()); oldest.Source != "" && days > 0 {
 		clauses = append(clauses, "The fix for "+oldest.Source+" has waited "+machine.DaysInWords(days))
@@ -234,43 +279,45 @@ func fixesClause(c model.Cluster, nodes []node) string {
 	return strings.Join(clauses, ". ")
 }
 
-// plannedUpdates returns what a plan keeps of its packages. nodes is nil for a plan of an earlier alsbot, which has only new versions.
+// plannedUpdates returns the packages of w in the compact form that a plan stores: each package once, and one group for the nodes that
+// get the same packages. nodes is nil for a plan of an earlier release of alsbot, which contains only the new versions.
 func plannedUpdates(c model.Cluster, w work, nodes []node) *changelog.Planned {
-	read := map[string]node{}
+	nodeByName := map[string]node{}
 	for _, n := range nodes {
-		read[n.listedName] = n
+		nodeByName[n.listedName] = n
 	}
 
 	planned := &changelog.Planned{}
-	packageAt := map[changelog.Package]int{}
-	groupAt := map[string]int{}
-	sources := sourceList{at: map[[2]string]int{}, counted: map[changelog.Span]bool{}}
+	packageIndex := map[changelog.Package]int{}
+	groupIndex := map[string]int{}
+	sources := sourceList{index: map[[2]string]int{}, counted: map[changelog.Span]bool{}}
 
 	for _, name := range w.nodes(c) {
 		var indexes []int
-		var key []byte
+		var groupKey []byte
 		for _, p := range w[name] {
-			one := changelog.Package{Name: p.Name, Old: p.Old, New: p.Version}
+			pkg := changelog.Package{Name: p.Name, Old: p.Old, New: p.Version}
 			if p.Old != "" {
-				one.Span = read[name].SpanOf(p)
+				pkg.Span = nodeByName[name].SpanOf(p)
 			}
 
-			if _, known := packageAt[one]; !known {
-				packageAt[one] = len(planned.Packages)
-				planned.Packages = append(planned.Packages, one)
+			if _, known := packageIndex[pkg]; !known {
+				packageIndex[pkg] = len(planned.Packages)
+				planned.Packages = append(planned.Packages, pkg)
 			}
 
-			indexes = append(indexes, packageAt[one])
-			key = append(strconv.AppendInt(key, int64(packageAt[one]), 10), ' ')
-			sources.add(c, read[name], one)
+			indexes = append(indexes, packageIndex[pkg])
+			groupKey = strconv.AppendInt(groupKey, int64(packageIndex[pkg]), 10)
+			groupKey = append(groupKey, ' ')
+			sources.add(c, nodeByName[name], pkg)
 		}
 
-		if _, known := groupAt[string(key)]; !known {
-			groupAt[string(key)] = len(planned.Groups)
+		if _, known := groupIndex[string(groupKey)]; !known {
+			groupIndex[string(groupKey)] = len(planned.Groups)
 			planned.Groups = append(planned.Groups, changelog.Group{Packages: indexes})
 		}
 
-		group := &planned.Groups[groupAt[string(key)]]
+		group := &planned.Groups[groupIndex[string(groupKey)]]
 		group.Nodes = append(group.Nodes, name)
 	}
 
@@ -280,30 +327,35 @@ func plannedUpdates(c model.Cluster, w work, nodes []node) *changelog.Planned {
 
 // sourceList collects the new versions of source packages.
 type sourceList struct {
-	all     []changelog.SourceVersion
-	at      map[[2]string]int // at has the position of each name and version.
-	counted map[changelog.Span]bool
+	versions []changelog.SourceVersion
+	index    map[[2]string]int // index contains the position in versions of each pair of name and version.
+	counted  map[changelog.Span]bool
 }
 
+// add adds package p of node n to the new version of its source. That version keeps the earliest time since which a node has been
+// waiting for it, and the CVEs of each span, counted once.
 func (l *sourceList) add(c model.Cluster, n node, p changelog.Package) {
 	name := changelog.NameOf(cmp.Or(p.Span.Source, p.Name))
 	key := [2]string{name, cmp.Or(p.Span.To, p.New)}
-	if _, known := l.at[key]; !known {
-		l.at[key] = len(l.all)
-		l.all = append(l.all, changelog.SourceVersion{Name: name, Version: p.New})
+	if _, known := l.index[key]; !known {
+		l.index[key] = len(l.versions)
+		l.versions = append(l.versions, changelog.SourceVersion{Name: name, Version: p.New})
 	}
 
-	source := &l.all[l.at[key]]
+	source := &l.versions[l.index[key]]
 	if !slices.Contains(source.Packages, p.Name) {
 		source.Packages = append(source.Packages, p.Name)
 	}
 
-	if clock, waits := n.clockOf(name); waits && (source.Waiting.IsZero() || clock.Since.Before(source.Waiting)) {
+	clock, waits := n.clockOf(name)
+	isEarliest := source.Waiting.IsZero() || clock.Since.Before(source.Waiting)
+	if waits && isEarliest {
 		source.Waiting = clock.Since
 		source.Dated = clock.Dated
 	}
 
-	if p.Old == "" || c.OS.NoChangelogs || l.counted[p.Span] {
+	hasChangelog := p.Old != "" && !c.OS.NoChangelogs
+	if !hasChangelog || l.counted[p.Span] {
 		return
 	}
 
@@ -316,33 +368,40 @@ func (l *sourceList) add(c model.Cluster, n node, p changelog.Package) {
 	source.Fixes = &fixes
 }
 
-// sorted returns the security updates before the others, and among them those that have waited more days first. The list keeps at
-// most changelog.MaxCVEs IDs, because a plan is stored whole. The source with the most IDs loses some first.
+// sorted returns the security updates first, ordered by the day since which they have been waiting, and then the other updates.
+// It also shortens their lists of CVE IDs to what a plan can store.
 func (l *sourceList) sorted() []changelog.SourceVersion {
 	day := func(s changelog.SourceVersion) string {
 		if s.Waiting.IsZero() {
-			return "never"
+			return "never" // Letters sort after all dates.
 		}
 		return s.Waiting.Format("20060102")
 	}
 
-	slices.SortStableFunc(l.all, func(a, b changelog.SourceVersion) int { return cmp.Compare(day(a), day(b)) })
-	var named []*changelog.Fixes
-	for _, s := range l.all {
+	slices.SortStableFunc(l.versions, func(a, b changelog.SourceVersion) int { return cmp.Compare(day(a), day(b)) })
+	l.limitCVEs()
+	return l.versions
+}
+
+// limitCVEs keeps at most changelog.MaxCVEs IDs for all sources together, because a plan is stored whole. The sources with the most IDs
+// lose some first.
+func (l *sourceList) limitCVEs() {
+	var changelogs []*changelog.Fixes
+	for _, s := range l.versions {
 		if s.Fixes != nil {
-			named = append(named, s.Fixes)
+			changelogs = append(changelogs, s.Fixes)
 		}
 	}
 
-	slices.SortStableFunc(named, func(a, b *changelog.Fixes) int { return cmp.Compare(len(a.CVEs), len(b.CVEs)) })
+	// The shortest lists come first, so that the longer lists can use what is left of their shares.
+	slices.SortStableFunc(changelogs, func(a, b *changelog.Fixes) int { return cmp.Compare(len(a.CVEs), len(b.CVEs)) })
 	space := changelog.MaxCVEs
-	for i, fixes := range named {
-		if share := space / (len(named) - i); len(fixes.CVEs) > share {
+	for i, fixes := range changelogs {
+		share := space / (len(changelogs) - i)
+		if len(fixes.CVEs) > share {
 			fixes.CVEs = fixes.CVEs[:share]
 			fixes.Partial = true
 		}
 		space -= len(fixes.CVEs)
 	}
-
-	return l.all
 }

@@ -13,7 +13,7 @@ import (
 
 var stepSearch = model.StepID{Key: "os-search", Label: "search the installed changelogs"}
 
-// fixCells has each answer as a cell of the table.
+// fixCells contains the text that the table shows for each state of a fix.
 var fixCells = map[model.FixState]string{
 	model.FixWaiting:   "waiting",
 	model.FixInstalled: "installed, doesn't run yet",
@@ -42,24 +42,28 @@ type fixAnswer struct {
 	node node
 	// reasons names the packages, or says why the answer is unknown.
 	reasons []string
-	// sources has the installed packages whose fix has this state.
+	// sources contains the installed packages whose fix has this state.
 	sources []string
 	held    bool // held is true if the fix is waiting, and `os patch` wouldn't install it.
 }
 
+// isWorse reports whether state a of a fix is worse than state b. model.FixStates lists the worst state first.
 func isWorse(a, b model.FixState) bool {
 	return slices.Index(model.FixStates, a) < slices.Index(model.FixStates, b)
 }
 
-// answerOf judges a node by the changelogs of its updates, and by those of its installed packages. The worst answer counts.
+// answerOf returns the state of the fix for the CVE id on a node. It judges by the changelogs of the node's updates, and by search, which
+// is the result of searching the changelogs of the installed packages. The worst answer counts.
 func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
-	plain := func(state model.FixState, reason string) fixAnswer {
+	answerWith := func(state model.FixState, reason string) fixAnswer {
 		return fixAnswer{State: state, node: n, reasons: []string{reason}}
 	}
+
 	for _, u := range n.Updates {
 		if slices.Contains(n.fixesOf(c, u.Package).CVEs, id) {
-			answer := plain(model.FixWaiting, n.sourceOf(u.Package)+" "+u.Version)
-			if answer.held = u.Held != ""; answer.held {
+			answer := answerWith(model.FixWaiting, n.sourceOf(u.Package)+" "+u.Version)
+			answer.held = u.Held != ""
+			if answer.held {
 				answer.reasons[0] += " is held back: " + u.Held
 			}
 			return answer
@@ -67,42 +71,55 @@ func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
 	}
 
 	if !n.Described || !search.Whole {
-		return plain(model.FixUnknown, "the installed changelogs couldn't be searched")
+		return answerWith(model.FixUnknown, "the installed changelogs couldn't be searched")
 	}
 
 	answer := installedAnswer(n, search)
-	switch unread := mayHaveFix(c, n, answer.sources); {
-	case isWorse(answer.State, model.FixUnknown):
+	if isWorse(answer.State, model.FixUnknown) {
+		return answer
+	}
+
+	// A better answer than "unknown" holds only if nothing is missing.
+	unread := mayHaveFix(c, n, answer.sources)
+	switch {
 	case isUnknown(n):
-		return plain(model.FixUnknown, "the updates couldn't be read")
+		return answerWith(model.FixUnknown, "the updates couldn't be read")
 	case len(unread) > 0:
-		return plain(model.FixUnknown, "the changelog of the update of "+prose.UpToThree(unread)+" isn't read")
+		return answerWith(model.FixUnknown, "the changelog of the update of "+prose.UpToThree(unread)+" isn't read")
 	case search.Searched == 0:
-		return plain(model.FixUnknown, "no installed package has a changelog")
+		return answerWith(model.FixUnknown, "no installed package has a changelog")
 	}
 
 	return answer
 }
 
-// mayHaveFix returns the sources whose updates may have a fix, or a second one, in a changelog that isn't read. fixed has the installed
-// sources that name the ID. Once there are such sources, another package that never has a changelog leaves no doubt.
+// mayHaveFix returns the sources whose updates may contain a fix, or a second fix, in a changelog that isn't read.
+// fixed lists the installed sources whose changelogs name the CVE.
 func mayHaveFix(c model.Cluster, n node, fixed []string) []string {
 	return unreadSources(c, []node{n}, func(u apt.Update) bool {
+		if slices.Contains(fixed, n.sourceOf(u.Package)) {
+			return true
+		}
+
+		// Once an installed source names the CVE, another package whose changelog can never be read doesn't make the answer unknown.
 		fixes := n.fixesOf(c, u.Package)
-		counts := len(fixed) == 0 || fixes.Read.IsZero() || fixes.Failures > 0
-		return slices.Contains(fixed, n.sourceOf(u.Package)) || counts && (u.Held == "" || u.Security)
+		mayStillBeRead := fixes.Read.IsZero() || fixes.Failures > 0
+		if len(fixed) > 0 && !mayStillBeRead {
+			return false
+		}
+		return u.Held == "" || u.Security
 	})
 }
 
-// installedAnswer returns the worst answer of the installed packages that name an ID.
+// installedAnswer returns the worst answer among the installed packages in whose changelogs the search found the CVE.
 func installedAnswer(n node, search apt.Search) fixAnswer {
 	worst := fixAnswer{State: model.FixUnnamed, node: n}
 	for i, hit := range search.Hits {
-		found := WeighEvidence(hit, search, n.StaleSources())
-		if i == 0 || isWorse(found.State, worst.State) {
-			worst = fixAnswer{Evidence: found, node: n}
+		evidence := WeighEvidence(hit, search, n.StaleSources())
+		if i == 0 || isWorse(evidence.State, worst.State) {
+			worst = fixAnswer{Evidence: evidence, node: n}
 		}
-		if found.State == worst.State {
+		if evidence.State == worst.State {
 			worst.sources = append(worst.sources, hit.Source)
 			worst.reasons = append(worst.reasons, hit.Source+" "+hit.Version)
 		}
@@ -111,7 +128,7 @@ func installedAnswer(n node, search apt.Search) fixAnswer {
 	return worst
 }
 
-// answersOf sorts the answers of some nodes by their states.
+// answersOf returns the answer of each node about the CVE id, grouped by the state of the fix.
 func answersOf(c model.Cluster, nodes []node, rs model.Results, id string) map[model.FixState][]fixAnswer {
 	searches := resultsOf(rs, stepSearch)
 	answers := map[model.FixState][]fixAnswer{}
@@ -122,13 +139,14 @@ func answersOf(c model.Cluster, nodes []node, rs model.Results, id string) map[m
 	return answers
 }
 
-// cveStatus puts the answer for each node into a verdict. It returns the summary's sentences, and the rows of the table.
-func cveStatus(v *model.Verdict, r model.Request, c model.Cluster, nodes []node, rs model.Results) (found []string, rows [][]string) {
+// cveStatus answers `os status CVE-…`: it writes the state of the fix on each node into a verdict. It returns the sentences for the
+// summary, and the rows of the table.
+func cveStatus(v *model.Verdict, r model.Request, c model.Cluster, nodes []node, rs model.Results) (sentences []string, rows [][]string) {
 	id, _ := changelog.ParseCVE(r.Arg(0))
 	searches := resultsOf(rs, stepSearch)
 	reading := &model.CVEReading{ID: id, Nodes: map[model.FixState][]string{}, Counts: map[model.FixState]int{}}
 	answers := map[model.FixState][]fixAnswer{}
-	var reasons, causes, without groups
+	var reasons, causes, withoutChangelog groups
 
 	for _, n := range nodes {
 		search := apt.ReadSearch(searches[c.StepNode(n.listedName)])
@@ -147,15 +165,16 @@ func cveStatus(v *model.Verdict, r model.Request, c model.Cluster, nodes []node,
 		case answer.State == model.FixRuns:
 			reading.RunsIn = prose.Unique(append(reading.RunsIn, answer.sources...))
 		case answer.State == model.FixUnnamed && len(search.Without) > 0:
-			without.add(prose.List(search.Without), n.name())
+			withoutChangelog.add(prose.List(search.Without), n.name())
 		}
 	}
 
-	found = reading.Sentences(func(state model.FixState) string { return prose.NameOrCount(reading.Nodes[state], "node") })
-	v.Report = prose.Table(rows) + reasons.section("Packages", len(nodes)) + without.section("Installed without a changelog", len(nodes))
-	if behind := slices.Concat(answers[model.FixInstalled], answers[model.FixUnsure]); len(behind) > 0 {
-		first := behind[0].causeClause()
-		found = append(found, "On "+prose.NameOrCount(causes.nodes[first], "node")+", "+first)
+	sentences = reading.Sentences(func(state model.FixState) string { return prose.NameOrCount(reading.Nodes[state], "node") })
+	v.Report = prose.Table(rows) + reasons.section("Packages", len(nodes))
+	v.Report += withoutChangelog.section("Installed without a changelog", len(nodes))
+	if notRunning := installedButNotRunning(answers); len(notRunning) > 0 {
+		cause := notRunning[0].causeClause()
+		sentences = append(sentences, "On "+prose.NameOrCount(causes.nodes[cause], "node")+", "+cause)
 	}
 
 	if len(causes.texts) > 1 {
@@ -165,7 +184,13 @@ func cveStatus(v *model.Verdict, r model.Request, c model.Cluster, nodes []node,
 	v.Data.CVE = reading
 	v.Concern = reading.Counts[model.FixRuns] < len(nodes)
 	v.Next = cveAdvice(r, c, id, answers)
-	return append(found, unnamedClauses(c, nodesOf(answers[model.FixUnnamed]))...), rows
+	sentences = append(sentences, unnamedClauses(c, nodesOf(answers[model.FixUnnamed]))...)
+	return sentences, rows
+}
+
+// installedButNotRunning returns the answers of the nodes on which the fix is installed, but doesn't run yet or may not run yet.
+func installedButNotRunning(answers map[model.FixState][]fixAnswer) []fixAnswer {
+	return slices.Concat(answers[model.FixInstalled], answers[model.FixUnsure])
 }
 
 func nodesOf(answers []fixAnswer) (nodes []node) {

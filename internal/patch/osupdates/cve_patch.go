@@ -11,8 +11,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has `os patch CVE-…`. The ID chooses the updates of each source whose changelog names it. Unlike the name of a package,
-// it releases no suspect version.
+// This file implements `os patch CVE-…`. The ID chooses the updates of each source whose changelog names it. Unlike the name of a
+// package, an ID releases no suspect version.
 
 // The keys of the findings about a CVE.
 const (
@@ -20,33 +20,39 @@ const (
 	keySkipsTest  = keptPrefix + "cve-untested"
 )
 
+// cvesOf returns the CVE IDs among the arguments of a request, in capitals and each once.
 func cvesOf(r model.Request) []string { return changelog.CVEsAmong(r.Args) }
 
-// refuseCVEs refuses a request whose IDs can't choose its packages.
+// refuseCVEs returns a refusal if a request contains a malformed CVE ID, mixes IDs with packages, or names an ID on a cluster that
+// doesn't read changelogs.
 func refuseCVEs(r model.Request, c model.Cluster) error {
-	isOther := func(arg string) bool { _, isCVE := changelog.ParseCVE(arg); return !isCVE }
 	if i := slices.IndexFunc(r.Args, changelog.IsMistypedCVE); i >= 0 {
 		return model.Refuse(model.HowToTypeACVE, "%q is a malformed CVE ID", r.Args[i])
 	}
-	if len(cvesOf(r)) > 0 && slices.ContainsFunc(r.Args, isOther) {
+
+	namesPackage := slices.ContainsFunc(r.Args, func(arg string) bool {
+		_, isCVE := changelog.ParseCVE(arg)
+		return !isCVE
+	})
+	if len(cvesOf(r)) > 0 && namesPackage {
 		return model.Refuse(model.Advise("Make one request for each kind."), "`%s` takes CVE IDs or packages, but not both", patchName)
 	}
+
 	_, err := searchSteps(r, c, nil)
 	return err
 }
 
-// fixesAny reports whether an update belongs to a source whose changelog names one of some IDs. The whole source counts, because
+// fixesAny reports whether an update belongs to a source whose changelog names one of the CVEs in ids. The whole source counts, because
 // the package that brings a new kernel may have a changelog without IDs.
 func (n node) fixesAny(ids []string, u apt.Update) bool {
 	source := n.sourceOf(u.Package)
 	return slices.ContainsFunc(n.Updates, func(other apt.Update) bool {
-		return n.sourceOf(other.Package) == source &&
-			slices.ContainsFunc(n.changelogs[n.SpanOf(other.Package)].CVEs, func(id string) bool { return slices.Contains(ids, id) })
+		return n.sourceOf(other.Package) == source && containsAny(n.changelogs[n.SpanOf(other.Package)].CVEs, ids)
 	})
 }
 
-// packagesFor returns the packages that the arguments of a request choose on a node. An ID that chooses none stands for itself, and
-// apt has no update of that name.
+// packagesFor returns the packages that the arguments of a request choose on a node: the updates that fix its CVEs, or else the
+// arguments themselves. So an ID that no update fixes is passed on as a package name, for which apt finds no update.
 func (n node) packagesFor(r model.Request) (names []string) {
 	ids := cvesOf(r)
 	for _, u := range n.Updates {
@@ -60,8 +66,8 @@ func (n node) packagesFor(r model.Request) (names []string) {
 	return names
 }
 
-// explainCVEs says in a first plan what becomes of each node that doesn't get the fix. A plan without any work is stopped, unless the
-// fix is installed already. In that case, the result is why there is nothing to do.
+// explainCVEs adds findings to the first plan of `os patch CVE-…` about the nodes that don't get the fix. It stops a plan that has no
+// work, unless the fix is installed already. In that case, it returns the reason why there is nothing to do, and otherwise "".
 func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, w work, rs model.Results) (nothing string) {
 	ids := cvesOf(r)
 	if _, stopped := p.Stopped(); len(ids) == 0 || stopped {
@@ -71,8 +77,11 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 	warn := func(key, text string, fix model.Advice) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: text, Fix: fix})
 	}
+
+	// The nodes searched their installed changelogs only for the first ID. For the other IDs, only the waiting updates are known.
 	for _, id := range ids[1:] {
-		if !slices.ContainsFunc(nodes, func(n node) bool { return n.waitsFor(id) }) {
+		isWaiting := slices.ContainsFunc(nodes, func(n node) bool { return n.waitsFor(id) })
+		if !isWaiting {
 			warn(keyFixUnknown+":"+id, "No waiting update names "+id,
 				model.Offer("To see where its fix runs, type %s.", command(r, c, Status.Name, id)))
 		}
@@ -80,54 +89,70 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 
 	id := ids[0]
 	answers := answersOf(c, nodes, rs, id)
-	waiting, behind := answers[model.FixWaiting], slices.Concat(answers[model.FixInstalled], answers[model.FixUnsure])
-	unknown, unnamed := answers[model.FixUnknown], answers[model.FixUnnamed]
-	on := func(some []fixAnswer) string {
-		return prose.NameOrCount(namesOf(nodesOf(some), anyNode), "node")
-	}
-	var doubts []string
-	if len(behind) > 0 {
-		doubts = append(doubts, "The fix for "+id+" is installed on "+on(behind)+", but "+behind[0].causeClause())
-	}
-	if len(unknown) > 0 {
-		doubts = append(doubts, "It is unknown whether "+on(unknown)+" can get a fix for "+id+": "+unknown[0].reasons[0])
-	}
-	if len(unnamed) > 0 && len(w) == 0 && len(waiting) == 0 {
-		doubts = append(doubts, "No changelog on "+on(unnamed)+" names "+id+". The flaw may be there all the same")
-	}
-
-	advice := func() model.Advice {
-		if len(behind)+len(unknown) == 0 { // The person has asked for one fix, and gets no offer of the others.
-			return checkTheID
-		}
-		delete(answers, model.FixWaiting)
-		return cveAdvice(r, c, id, answers)
-	}
+	waiting := answers[model.FixWaiting]
+	caveats := fixCaveats(id, answers, len(w) > 0)
 
 	switch {
 	case len(w) > 0, len(skipped.Of(*p)) > 0:
-		if stage := c.Stage; stage != nil && stage.Test != nil && c.Tested == nil {
-			warn(keySkipsTest, "This skips the test on @"+stage.Test.On,
+		hasTestCluster := c.Stage != nil && c.Stage.Test != nil
+		if hasTestCluster && c.Tested == nil {
+			warn(keySkipsTest, "This skips the test on @"+c.Stage.Test.On,
 				model.Advise("To test the fix first, type %s.", c.Command(Status.Name, id)))
 		}
 	case len(waiting) > 0:
 		p.Findings = nil // The warnings about what is left out would say the same.
-		p.Findings.Stop("The fix for "+id+" waits on "+on(waiting)+", but "+waiting[0].reasons[0],
+		p.Findings.Stop("The fix for "+id+" waits on "+nameNodesOf(waiting)+", but "+waiting[0].reasons[0],
 			model.Offer("To see what the fix waits for, type %s.", command(r, c, Status.Name)).NeedingOtherWords())
 		return ""
-	case len(unknown)+len(unnamed) == len(nodes):
-		p.Findings.Stop(strings.Join(doubts, ". "), advice().NeedingOtherWords())
+	case len(answers[model.FixUnknown])+len(answers[model.FixUnnamed]) == len(nodes):
+		p.Findings.Stop(strings.Join(caveats, ". "), adviceOnCaveats(r, c, id, answers).NeedingOtherWords())
 		return ""
 	default:
-		nothing = "the fix for " + id + " is already installed on " + on(slices.Concat(answers[model.FixRuns], behind))
+		installed := slices.Concat(answers[model.FixRuns], installedButNotRunning(answers))
+		nothing = "the fix for " + id + " is already installed on " + nameNodesOf(installed)
 	}
 
-	if len(doubts) > 0 {
-		warn(keyFixUnknown, strings.Join(doubts, ". "), advice())
+	if len(caveats) > 0 {
+		warn(keyFixUnknown, strings.Join(caveats, ". "), adviceOnCaveats(r, c, id, answers))
 	}
 	return nothing
 }
 
+// fixCaveats returns sentences about the nodes on which the fix for the CVE id may still not run after `os patch`.
+// hasWork is true if the plan changes at least one node.
+func fixCaveats(id string, answers map[model.FixState][]fixAnswer, hasWork bool) (caveats []string) {
+	if notRunning := installedButNotRunning(answers); len(notRunning) > 0 {
+		caveats = append(caveats, "The fix for "+id+" is installed on "+nameNodesOf(notRunning)+", but "+notRunning[0].causeClause())
+	}
+	if unknown := answers[model.FixUnknown]; len(unknown) > 0 {
+		caveats = append(caveats, "It is unknown whether "+nameNodesOf(unknown)+" can get a fix for "+id+": "+unknown[0].reasons[0])
+	}
+
+	isFixAvailable := hasWork || len(answers[model.FixWaiting]) > 0
+	if unnamed := answers[model.FixUnnamed]; len(unnamed) > 0 && !isFixAvailable {
+		caveats = append(caveats, "No changelog on "+nameNodesOf(unnamed)+" names "+id+". The flaw may be there all the same")
+	}
+	return caveats
+}
+
+// adviceOnCaveats says what to do about the nodes on which `os patch` doesn't get the fix for the CVE id running. It may delete the
+// nodes with a waiting fix from answers, because the plan deals with those.
+func adviceOnCaveats(r model.Request, c model.Cluster, id string, answers map[model.FixState][]fixAnswer) model.Advice {
+	// The person asked for one fix, and so gets no offer to install the other security updates.
+	if len(installedButNotRunning(answers)) == 0 && len(answers[model.FixUnknown]) == 0 {
+		return checkTheID
+	}
+
+	delete(answers, model.FixWaiting)
+	return cveAdvice(r, c, id, answers)
+}
+
+// nameNodesOf names the nodes that gave some answers, or counts them if they are many.
+func nameNodesOf(answers []fixAnswer) string {
+	return prose.NameOrCount(namesOf(nodesOf(answers), anyNode), "node")
+}
+
+// waitsFor reports whether the node has an update that fixes the CVE id.
 func (n node) waitsFor(id string) bool {
 	return slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return n.fixesAny([]string{id}, u) })
 }
@@ -137,7 +162,7 @@ func LeavesFixUnknown(p model.Plan) bool {
 	return slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Key == keyFixUnknown })
 }
 
-// offerProof ends a successful patch for a CVE with the question that proves where its fix runs.
+// offerProof ends the verdict of a successful patch for a CVE with the command that shows where the fix runs, unless it has other advice.
 func offerProof(v *model.Verdict, r model.Request, c model.Cluster) {
 	if ids := cvesOf(r); len(ids) > 0 && v.Outcome == model.Succeeded {
 		v.Next = v.Next.Or(model.Offer("To see where the fix runs, type %s.", command(r, c, Status.Name, ids[0])))

@@ -15,51 +15,72 @@ import (
 
 // causeClause says why an installed fix doesn't run, or may not.
 func (a fixAnswer) causeClause() string {
-	source, users := a.sources[0], a.users()
-	return map[Cause]string{
-		ReplacedFile:    "an older " + source + " still runs in " + prose.Series(users),
-		Interpreter:     prose.Series(users) + " started before " + source + " was installed",
-		AnyProgram:      "running programs may have read the old files of " + source,
-		NeedsBoot:       source + " takes effect at the next boot",
-		OtherKernel:     "only a kernel that doesn't run names the ID",
-		Guest:           "the microcode comes from the machine that hosts it",
-		UnreadProcesses: "not all processes could be read",
-	}[a.Cause]
+	source := a.sources[0]
+	switch a.Cause {
+	case ReplacedFile:
+		return "an older " + source + " still runs in " + prose.Series(a.users())
+	case Interpreter:
+		return prose.Series(a.users()) + " started before " + source + " was installed"
+	case AnyProgram:
+		return "running programs may have read the old files of " + source
+	case NeedsBoot:
+		return source + " takes effect at the next boot"
+	case OtherKernel:
+		return "only a kernel that doesn't run names the ID"
+	case Guest:
+		return "the microcode comes from the machine that hosts it"
+	case UnreadProcesses:
+		return "not all processes could be read"
+	}
+	return ""
 }
 
-// users names the services and processes that run older code, or may.
+// users returns the names of the services and processes that run or may run older code, sorted and each once.
 func (a fixAnswer) users() (names []string) {
 	for _, p := range a.In {
+		hasUnit := p.Unit != "-" && slices.Contains([]apt.ProcessOwner{apt.InService, apt.InSession, apt.InMachine}, p.Place)
 		switch {
 		case isService(p), isUserManager(p):
 			names = append(names, baseline.Short(p.Unit))
-		case p.Unit != "-" && slices.Contains([]apt.ProcessOwner{apt.InService, apt.InSession, apt.InMachine}, p.Place):
+		case hasUnit:
 			names = append(names, p.Command+" ("+p.Unit+")")
 		default:
 			names = append(names, p.Command)
 		}
 	}
 
-	return slices.Compact(slices.Sorted(slices.Values(names)))
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
-// isUserManager reports whether a process is a user's own systemd, or its helper. The user's services have a longer unit.
+// isUserManager reports whether a process is a user's own systemd, or its helper. The units of that user's services have the same
+// prefix, followed by a slash and their own name.
 func isUserManager(p apt.Process) bool {
 	return strings.HasPrefix(p.Unit, "user@") && !strings.Contains(p.Unit, "/")
 }
 
-// isService reports whether a process ends with a restart of its unit. What cron or a login has started outlives that.
+// isService reports whether a restart of its unit ends a process. A process that cron or a login started outlives such a restart.
 func isService(p apt.Process) bool {
 	unit := baseline.Short(p.Unit)
 	startsOthers := slices.Contains([]string{"ssh", "sshd", "cron", "atd"}, unit)
-	return p.Place == apt.InService && (!startsOthers || strings.HasPrefix(p.Command, unit))
+	mayOutliveRestart := startsOthers && !strings.HasPrefix(p.Command, unit)
+	return p.Place == apt.InService && !mayOutliveRestart
 }
 
 // restartableUnits returns the units among the users of older code for which `restart` can be offered.
 func (a fixAnswer) restartableUnits(c model.Cluster) (units []string) {
+	if !c.IsHosts() {
+		return nil
+	}
+
 	for _, p := range a.In {
 		isExcluded := p.Job || baseline.Unsafe.HasUnit(p.Unit) || roll.NeverRestarted(c, a.node.listedName).HasUnit(p.Unit)
-		if c.IsHosts() && isService(p) && !isExcluded && model.CheckForm("UNIT", model.KindUnit, p.Unit) == nil {
+		if !isService(p) || isExcluded {
+			continue
+		}
+
+		// The offer must be a command that a person can type.
+		if model.CheckForm("UNIT", model.KindUnit, p.Unit) == nil {
 			units = append(units, p.Unit)
 		}
 	}
@@ -68,24 +89,27 @@ func (a fixAnswer) restartableUnits(c model.Cluster) (units []string) {
 
 func isInstallableFix(u apt.Update) bool { return u.Security && u.Held == "" }
 
-// unnamedClauses says what else is known of the nodes on which no changelog names an ID.
+// unnamedClauses returns further sentences for the nodes on which no changelog names a CVE: which security updates may contain the fix
+// all the same, and which releases no longer get fixes.
 func unnamedClauses(c model.Cluster, nodes []node) (clauses []string) {
-	if waiting, on := updateNames(nodes, func(u apt.Update) bool { return u.Security }); len(waiting) > 0 {
-		clauses = append(clauses, prose.CountIs(len(waiting), "security update")+" waiting on "+prose.NameOrCount(on, "node")+
+	if waiting, nodeNames := updateNames(nodes, func(u apt.Update) bool { return u.Security }); len(waiting) > 0 {
+		clauses = append(clauses, prose.CountIs(len(waiting), "security update")+" waiting on "+prose.NameOrCount(nodeNames, "node")+
 			", and may have the fix")
 	}
 
-	var silent []string
+	var sourcesWithoutIDs []string
 	for _, n := range nodes {
 		for _, u := range n.Updates {
-			if fixes := n.fixesOf(c, u.Package); u.Security && (fixes.LacksIDs || len(fixes.CVEs) == 0) {
-				silent = append(silent, n.sourceOf(u.Package))
+			fixes := n.fixesOf(c, u.Package)
+			lacksIDs := fixes.LacksIDs || len(fixes.CVEs) == 0
+			if u.Security && lacksIDs {
+				sourcesWithoutIDs = append(sourcesWithoutIDs, n.sourceOf(u.Package))
 			}
 		}
 	}
 
-	if len(silent) > 0 {
-		clauses = append(clauses, "There are fixes without an ID for "+series(silent))
+	if len(sourcesWithoutIDs) > 0 {
+		clauses = append(clauses, "There are fixes without an ID for "+series(sourcesWithoutIDs))
 	}
 
 	// A release without support may never get the fix.
@@ -100,18 +124,21 @@ var (
 	checkTheID    = model.Advise("Check the ID in your distribution's security tracker.")
 )
 
-// cveAdvice says what to do about the worst answer.
+// cveAdvice says what to do about the CVE id. answers contains the nodes by the state of the fix, and the worst state decides.
 func cveAdvice(r model.Request, c model.Cluster, id string, answers map[model.FixState][]fixAnswer) model.Advice {
-	behind := slices.Concat(answers[model.FixInstalled], answers[model.FixUnsure])
+	waiting := answers[model.FixWaiting]
+	canInstallFix := slices.ContainsFunc(waiting, func(a fixAnswer) bool { return !a.held })
+	notRunning := installedButNotRunning(answers)
 	installable, _ := updateNames(nodesOf(answers[model.FixUnnamed]), isInstallableFix)
+
 	switch {
-	case slices.ContainsFunc(answers[model.FixWaiting], func(a fixAnswer) bool { return !a.held }):
-		fixesIt := func(n node, u apt.Update) bool { return n.fixesAny([]string{id}, u) }
-		return offerInstall(r, c, nodesOf(answers[model.FixWaiting]), fixesIt, id)
-	case len(answers[model.FixWaiting]) > 0:
+	case canInstallFix:
+		fixesCVE := func(n node, u apt.Update) bool { return n.fixesAny([]string{id}, u) }
+		return offerInstall(r, c, nodesOf(waiting), fixesCVE, id)
+	case len(waiting) > 0:
 		return model.Offer("To see what the fix waits for, type %s.", command(r, c, "os", "status"))
-	case len(behind) > 0:
-		return adviceToRun(r, c, behind)
+	case len(notRunning) > 0:
+		return adviceToRun(r, c, notRunning)
 	case len(answers[model.FixUnknown]) > 0:
 		return model.Offer("To ask again, type %s.", command(r, c, "os", "status", id))
 	case len(installable) > 0:
@@ -125,31 +152,33 @@ func cveAdvice(r model.Request, c model.Cluster, id string, answers map[model.Fi
 	return model.Advice{}
 }
 
-// adviceToRun says how to get an installed fix running on the first of some nodes, and on those that need the same.
-func adviceToRun(r model.Request, c model.Cluster, behind []fixAnswer) model.Advice {
-	first := behind[0]
+// adviceToRun says how to get an installed fix running. notRunning contains the answers of the nodes on which the fix doesn't run yet,
+// and must not be empty. The advice is for the first of these nodes, and for the others that need the same restart.
+func adviceToRun(r model.Request, c model.Cluster, notRunning []fixAnswer) model.Advice {
+	first := notRunning[0]
 	n := first.node
-	usedBy := func(services []string) bool {
-		return slices.ContainsFunc(first.users(), func(user string) bool { return slices.Contains(services, user) })
-	}
+	units := first.restartableUnits(c)
+	hasNoProcess := len(first.In) == 0
+	rebootWouldHelp := hasNoProcess || containsAny(first.users(), n.OldCode.Names(apt.NeedsReboot))
+	hasMoreThanJobs := slices.ContainsFunc(first.In, func(p apt.Process) bool { return !p.Job })
 
-	switch units := first.restartableUnits(c); {
+	switch {
 	case first.Cause == OtherKernel:
 		return askTheTracker
 	case first.Cause == Guest:
 		return model.Advise("Update the microcode of that machine.")
-	case usedBy(n.restartable()):
+	case containsAny(first.users(), n.restartable()):
 		return oldCodeAdvice(r, c, []node{n})
-	case needsReboot(n) && (len(first.In) == 0 || usedBy(n.OldCode.Names(apt.NeedsReboot))):
+	case needsReboot(n) && rebootWouldHelp:
 		return rebootAdvice(r, c, []node{n})
-	case len(first.In) == 0:
+	case hasNoProcess:
 		return rebootAnyway(c, n)
-	case !slices.ContainsFunc(first.In, func(p apt.Process) bool { return !p.Job }):
+	case !hasMoreThanJobs:
 		return model.Advise("Let the job end, and ask again.")
 	case first.Cause == Interpreter && len(units) > 0:
 		unit := slices.Min(units)
 		var hosts []string
-		for _, a := range behind {
+		for _, a := range notRunning {
 			if slices.Contains(a.restartableUnits(c), unit) && len(hosts) < model.FewHosts {
 				hosts = append(hosts, a.node.listedName)
 			}

@@ -71,7 +71,7 @@ func (n node) counted(c model.Cluster) model.OSNode {
 			out.Held++
 		case !u.Security:
 			out.Other++
-			if isOther(u) && !c.OS.NoChangelogs && !n.fixesOf(c, u.Package).IsKnown() {
+			if isOtherUpdate(u) && !c.OS.NoChangelogs && !n.fixesOf(c, u.Package).IsKnown() {
 				out.Unread++
 			}
 		default:

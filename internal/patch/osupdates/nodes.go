@@ -2,6 +2,7 @@ package osupdates
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"alsbot/internal/machine"
@@ -85,6 +86,11 @@ func namesOf(nodes []node, holds func(node) bool) (names []string) {
 }
 
 func anyNode(node) bool { return true }
+
+// containsAny reports whether list contains at least one of the wanted strings.
+func containsAny(list, wanted []string) bool {
+	return slices.ContainsFunc(list, func(item string) bool { return slices.Contains(wanted, item) })
+}
 
 // agree returns the verb for a subject that names one thing, or several.
 func agree(names []string, one, several string) string {

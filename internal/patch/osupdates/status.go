@@ -229,7 +229,7 @@ func isHeldFix(u apt.Update) bool { return u.Security && u.Held != "" }
 func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, next model.Advice) {
 	security, on := updateNames(nodes, isInstallableFix)
 	held, _ := updateNames(nodes, isHeldFix)
-	other, _ := updateNames(nodes, isOther)
+	other, _ := updateNames(nodes, isOtherUpdate)
 	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !mayLackUnlistedFixes(n) && !n.Release.Ended(c.PlannedAt()) })
 
 	switch {
