@@ -16,46 +16,58 @@ import (
 
 // This file writes the line about a cluster's backup in the daily report's message.
 
-// backupTrouble says what is wrong with a cluster's last backup, for the section's headline and for the backup's line.
-// Both are "" if that backup is good and recent.
+// backupTrouble describes what is wrong with a cluster's last backup. It contains one text for the section's headline,
+// and one for the line about the backup. Both are "" if the last backup is good and recent.
 type backupTrouble struct{ headline, line string }
 
+// backupTrouble describes the worst fault of the cluster's backups. The texts name the affected series,
+// unless a single series stands for the whole cluster.
 func (d Day) backupTrouble(now time.Time) backupTrouble {
-	st := d.Standing(now)
-	fault, all := st.Worst()
-	switch alone := len(all) > 0 && st.StandsAlone(all[0]); {
-	case fault == series.Failed && alone:
-		became := "failed " + atTime(all[0].LastAt, now)
-		return backupTrouble{"backup " + became, became}
-	case fault == series.Suspect && alone:
-		return backupTrouble{"the last backup is suspect", "suspect since " + shortTime(all[0].LastAt, now)}
+	overview := d.Standing(now)
+	fault, affected := overview.Worst()
+	standsAlone := len(affected) > 0 && overview.StandsAlone(affected[0])
+
+	switch {
+	case fault == series.Failed && standsAlone:
+		failure := "failed " + atTime(affected[0].LastAt, now)
+		return backupTrouble{"backup " + failure, failure}
+	case fault == series.Suspect && standsAlone:
+		return backupTrouble{"the last backup is suspect", "suspect since " + shortTime(affected[0].LastAt, now)}
 	case fault == series.None && d.Former != nil:
 		return backupTrouble{"its only backups are of another core", "only of another core"}
 	case fault == series.None && d.BackingUp != "":
 		return backupTrouble{"the first backup is still running", "the first one is still running"}
 	case fault == series.None:
 		return backupTrouble{"no backup", "none"}
-	case fault == series.Overdue && alone:
+	case fault == series.Overdue && standsAlone:
 		return backupTrouble{"the backup is overdue", "overdue"}
 	}
 
-	// The faults of copies and of earlier rehearsals have lines of their own.
-	words, isStated := map[series.Fault][2]string{
-		series.Failed: {"failed", "failed"}, series.Suspect: {"is suspect", "suspect"}, series.Unloadable: {"didn't load", "didn't load"},
-		series.Overdue: {"is overdue", "overdue"}, series.Incomplete: {"is incomplete", "incomplete"},
-		series.OutOfReach: {"is out of reach", "out of reach"},
-	}[fault]
-	if !isStated {
+	phrases, ok := faultPhrases[fault]
+	if !ok {
 		return backupTrouble{}
 	}
 
-	return backupTrouble{"the backup of " + nameSeries(all) + " " + words[0], words[1] + " for " + nameSeries(all)}
+	names := nameSeries(affected)
+	return backupTrouble{"the backup of " + names + " " + phrases.headline, phrases.line + " for " + names}
 }
 
-// failedBackup returns the series that stands for the whole cluster, if its newest backup has failed or is suspect.
+// faultPhrases contains the words that go with the name of a faulty series. The faults of copies and of earlier rehearsals
+// are missing here, because they get lines of their own.
+var faultPhrases = map[series.Fault]backupTrouble{
+	series.Failed:     {"failed", "failed"},
+	series.Suspect:    {"is suspect", "suspect"},
+	series.Unloadable: {"didn't load", "didn't load"},
+	series.Overdue:    {"is overdue", "overdue"},
+	series.Incomplete: {"is incomplete", "incomplete"},
+	series.OutOfReach: {"is out of reach", "out of reach"},
+}
+
+// failedBackup returns the series that stands for the whole cluster, if its newest backup failed or is suspect. Otherwise it returns nil.
 func (d Day) failedBackup(now time.Time) *series.State {
-	st := d.Standing(now)
-	if failed := st.With(series.Failed, series.Suspect); len(failed) > 0 && st.StandsAlone(failed[0]) {
+	overview := d.Standing(now)
+	failed := overview.With(series.Failed, series.Suspect)
+	if len(failed) > 0 && overview.StandsAlone(failed[0]) {
 		return &failed[0]
 	}
 	return nil
@@ -68,9 +80,10 @@ type goodSeries struct {
 	oldest time.Time // oldest is the present time if there is no such series.
 }
 
-func sumUp(st series.Overview) goodSeries {
-	good := goodSeries{oldest: st.Now}
-	for _, s := range st.Verified() {
+// sumGoodSeries counts the verified series, adds up the sizes of their last good backups, and finds the oldest of those backups.
+func sumGoodSeries(overview series.Overview) goodSeries {
+	good := goodSeries{oldest: overview.Now}
+	for _, s := range overview.Verified() {
 		good.count++
 		good.size = prose.AddSizes(good.size, archives.DataSize(*s.Good))
 		if s.Good.Taken().Before(good.oldest) {
@@ -83,62 +96,83 @@ func sumUp(st series.Overview) goodSeries {
 func (d Day) hasSeveralSeries() bool { return d.IsHosts() && len(d.Series) > 1 }
 
 // nameSeries names the first of some series, and counts the others.
-func nameSeries(all []series.State) string {
-	return prose.FirstNames([]string{printed.Printable(all[0].String(), report.MaxHeadline)}, len(all), 1, "")
+func nameSeries(states []series.State) string {
+	return prose.FirstNames([]string{printed.Printable(states[0].String(), report.MaxHeadline)}, len(states), 1, "")
 }
 
-// backupLine says how a cluster's backup stands, without what the headline says. It returns "" if nothing is left to say.
+// backupLine returns the text of a cluster's "Backup:" line: what is wrong, and which good backup exists.
+// It doesn't repeat the section's headline, and returns "" if nothing is left to say.
 func (w *sectionWriter) backupLine(d Day, headline problem.Line) string {
 	trouble := d.backupTrouble(w.now).line
-	good := ""
-	st := d.Standing(w.now)
-	switch several := sumUp(st); {
-	case !d.HasBackups() && trouble == "":
+	if !d.HasBackups() && trouble == "" {
 		return "not set up"
-	case d.hasSeveralSeries() && d.Backup != nil && trouble != "":
-		good = fmt.Sprintf("%d of %d verified", several.count, len(d.Series))
-	case d.hasSeveralSeries() && d.Backup != nil:
-		good = fmt.Sprintf("%d of %d verified", several.count, len(d.Series))
-		if several.count > 0 {
-			good += " " + atTime(several.oldest, w.now) + w.extent(several.size, st.Copies(), d.Places, headline)
-		}
-	case d.Backup == nil && d.failedBackup(w.now) != nil:
-		good = "no good one"
-	case d.Backup == nil:
-	case d.failedBackup(w.now) != nil, trouble != "" && (d.IsHosts() || st.Series[0].IsOverdue(w.now)):
-		good = "last " + d.Backup.Quality() + " one " + roughAge(w.now, d.Backup.Taken()) + " old"
-	default:
-		b := d.Backup
-		good = "verified " + atTime(b.Taken(), w.now) + b.LeftOut() + w.extent(archives.DataSize(*b), st.Copies(), d.Places, headline)
-		if b.Unseen() != "" {
-			good += ", out of reach"
-		}
 	}
 
+	good := w.describeGoodBackup(d, headline, trouble != "")
 	if d.BackingUp != "" && d.Backup != nil {
 		good = joinClauses("; ", good, "a new one is running")
 	}
-	if isOfBackup(headline) {
+
+	if isBackupProblem(headline) {
 		return good
 	}
 	return joinClauses("; ", trouble, good)
 }
 
-// extent returns the size and the copies of a good backup, as the end of its line.
-func (w *sectionWriter) extent(size int64, have, places int, headline problem.Line) (text string) {
-	if w.extras && headline.Kind != problem.BackupSize {
-		text = ", " + prose.Size(size)
+// describeGoodBackup returns the part of a cluster's "Backup:" line that is about its last good backup, or "".
+// hasTrouble is true if something is wrong with the cluster's backups. The text can then be shorter.
+func (w *sectionWriter) describeGoodBackup(d Day, headline problem.Line, hasTrouble bool) string {
+	backup := d.Backup
+	newestFailed := d.failedBackup(w.now) != nil
+	if backup == nil {
+		if newestFailed {
+			return "no good one"
+		}
+		return ""
 	}
-	if (w.extras || have < places) && headline.Kind != problem.CopyMissing {
-		text += copiesWords(have, places)
+
+	overview := d.Standing(w.now)
+	if d.hasSeveralSeries() {
+		good := sumGoodSeries(overview)
+		text := fmt.Sprintf("%d of %d verified", good.count, len(d.Series))
+		if !hasTrouble && good.count > 0 {
+			text += " " + atTime(good.oldest, w.now) + w.sizeAndCopies(good.size, overview.Copies(), d.Places, headline)
+		}
+		return text
+	}
+
+	isHostsOrOverdue := d.IsHosts() || overview.Series[0].IsOverdue(w.now)
+	showsOnlyAge := hasTrouble && isHostsOrOverdue
+	if newestFailed || showsOnlyAge {
+		return "last " + backup.Quality() + " one " + roughAge(w.now, backup.Taken()) + " old"
+	}
+
+	text := "verified " + atTime(backup.Taken(), w.now) + backup.LeftOut()
+	text += w.sizeAndCopies(archives.DataSize(*backup), overview.Copies(), d.Places, headline)
+	if backup.Unseen() != "" {
+		text += ", out of reach"
 	}
 	return text
 }
 
-// sharedBackups sums up the backups of several clusters. It names the clusters whose backup isn't good.
+// sizeAndCopies returns the end of a good backup's line, such as ", 1.2 GiB, 2 copies". It doesn't repeat the headline.
+// A layout without extras omits the size, and mentions the copies only if there are fewer than wanted.
+func (w *sectionWriter) sizeAndCopies(size int64, copies, wantedCopies int, headline problem.Line) (text string) {
+	if w.extras && headline.Kind != problem.BackupSize {
+		text = ", " + prose.Size(size)
+	}
+
+	showsCopies := w.extras || copies < wantedCopies
+	if showsCopies && headline.Kind != problem.CopyMissing {
+		text += copiesWords(copies, wantedCopies)
+	}
+	return text
+}
+
+// sharedBackups returns the text of the "Backups:" line in a section for several clusters. It names those whose backup isn't good.
 func sharedBackups(clusters []judgedDay, now time.Time) string {
-	var bad, partial []string
-	verified, without := 0, 0
+	var troubled, partial []string
+	verified, notSetUp := 0, 0
 	oldest := now
 	for _, c := range clusters {
 		if len(c.Coverage.Finds) > 0 {
@@ -147,18 +181,19 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 
 		switch {
 		case c.backupTrouble(now).line != "":
-			bad = append(bad, c.Name)
+			troubled = append(troubled, c.Name)
 		case c.Backup == nil:
-			without++
+			notSetUp++
 		default:
 			verified++
-			oldest = slices.MinFunc([]time.Time{oldest, c.Backup.Taken(), sumUp(c.Standing(now)).oldest}, time.Time.Compare)
+			oldestOfSeries := sumGoodSeries(c.Standing(now)).oldest
+			oldest = slices.MinFunc([]time.Time{oldest, c.Backup.Taken(), oldestOfSeries}, time.Time.Compare)
 		}
 	}
 
 	var parts []string
-	if len(bad) > 0 {
-		parts = append(parts, "failed or missing on "+report.NameClusters(bad))
+	if len(troubled) > 0 {
+		parts = append(parts, "failed or missing on "+report.NameClusters(troubled))
 	}
 	if verified > 0 {
 		parts = append(parts, fmt.Sprintf("%d verified, at most %s old", verified, prose.Age(now, oldest)))
@@ -166,8 +201,8 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 	if len(partial) > 0 {
 		parts = append(parts, "some data has none on "+report.NameClusters(partial))
 	}
-	if without > 0 && len(parts) > 0 {
-		parts = append(parts, fmt.Sprintf("%d not set up", without))
+	if notSetUp > 0 && len(parts) > 0 {
+		parts = append(parts, fmt.Sprintf("%d not set up", notSetUp))
 	}
 
 	return cmp.Or(joinClauses("; ", parts...), "not set up")

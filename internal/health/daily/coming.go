@@ -19,31 +19,35 @@ const ComingWithin = 24 * time.Hour
 
 const maxReasons = 2 // A message has at most this many lines of skipped events.
 
-// nextLines names the first events that will start, up to a limit.
+// nextLines returns a line for each of the next events that will start, but no more than limit lines.
+// It omits the times of schedules that are more than ComingWithin away.
 func (d Report) nextLines(limit int) (lines []model.Line) {
-	starting := slices.DeleteFunc(report.Fold(report.Starting(d.comingOnce())), func(e report.Folded) bool {
-		return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin
+	starting := report.Fold(report.Starting(d.comingOnce()))
+	starting = slices.DeleteFunc(starting, func(event report.Folded) bool {
+		return event.Schedule != "" && event.At.Sub(d.To) > ComingWithin
 	})
-	for i, e := range starting[:min(len(starting), limit)] {
+
+	for i, event := range starting[:min(len(starting), limit)] {
 		text := "Next: "
 		if i > 0 {
 			text = "Then: "
 		}
 
+		isOnOneCluster := event.Clusters == nil && event.Cluster != ""
 		switch {
-		case e.Command == "":
-			text += e.What
-		case e.Clusters == nil && e.Cluster != "" && len(d.Clusters) > 1:
-			text += e.Command + " @" + e.Cluster
+		case event.Command == "":
+			text += event.What
+		case isOnOneCluster && len(d.Clusters) > 1:
+			text += event.Command + " @" + event.Cluster
 		default:
-			text += e.Command + e.Where()
+			text += event.Command + event.Where()
 		}
 
-		line := model.Line{At: e.At, Text: text + ", " + shortTime(e.At, d.now())}
-		if e.InQueue {
+		line := model.Line{At: event.At, Text: text + ", " + shortTime(event.At, d.now())}
+		if event.InQueue {
 			line = model.Line{Text: text + ", in the queue"}
 		}
-		if e.Asks {
+		if event.Asks {
 			line.Text += " (will need approval)"
 		}
 
@@ -53,37 +57,42 @@ func (d Report) nextLines(limit int) (lines []model.Line) {
 	return lines
 }
 
-// comingOnce returns the events without the time of a schedule whose approved run is among them.
-func (d Report) comingOnce() []report.Event {
-	return slices.DeleteFunc(slices.Clone(d.Coming), func(e report.Event) bool {
-		requester := runs.Principal{Source: runs.FromSchedule, ID: e.Schedule}.Name()
-		return slices.ContainsFunc(d.Coming, func(run report.Event) bool {
-			return run.By == requester && run.Cluster == e.Cluster && run.At.Equal(e.At)
-		})
-	})
+// comingOnce returns the coming events without duplicates. If a schedule's run is approved in advance, d.Coming contains
+// both the run and the schedule's time. Only the run is kept.
+func (d Report) comingOnce() (events []report.Event) {
+	for _, event := range d.Coming {
+		requester := runs.Principal{Source: runs.FromSchedule, ID: event.Schedule}.Name()
+		isItsRun := func(run report.Event) bool {
+			return run.By == requester && run.Cluster == event.Cluster && run.At.Equal(event.At)
+		}
+		if !slices.ContainsFunc(d.Coming, isItsRun) {
+			events = append(events, event)
+		}
+	}
+	return events
 }
 
-// skippedLines names the events that won't start, in one line for each reason.
+// skippedLines names the events that won't start, in one line for each reason. After maxReasons lines, it only counts the events.
 func (d Report) skippedLines() (lines []model.Line) {
 	var reasons []string
-	names := map[string][]string{}
-	for _, e := range report.Fold(d.Coming) {
-		if why := e.ShortReason(); why != "" {
-			if names[why] == nil {
-				reasons = append(reasons, why)
+	namesByReason := map[string][]string{}
+	for _, event := range report.Fold(d.Coming) {
+		if reason := event.ShortReason(); reason != "" {
+			if namesByReason[reason] == nil {
+				reasons = append(reasons, reason)
 			}
-			names[why] = append(names[why], cmp.Or(e.Schedule, e.What)+e.Where())
+			namesByReason[reason] = append(namesByReason[reason], cmp.Or(event.Schedule, event.What)+event.Where())
 		}
 	}
 
 	more := 0
-	for i, why := range reasons {
+	for i, reason := range reasons {
 		if i >= maxReasons {
-			more += len(names[why])
+			more += len(namesByReason[reason])
 			continue
 		}
-		which := prose.FirstNames(names[why], len(names[why]), report.MaxNames, ", ")
-		lines = append(lines, model.Line{Text: fmt.Sprintf("Won't start: %s (%s)", which, why)})
+		names := prose.FirstNames(namesByReason[reason], len(namesByReason[reason]), report.MaxNames, ", ")
+		lines = append(lines, model.Line{Text: fmt.Sprintf("Won't start: %s (%s)", names, reason)})
 	}
 
 	if more > 0 {
@@ -92,32 +101,32 @@ func (d Report) skippedLines() (lines []model.Line) {
 	return lines
 }
 
-// comingText returns a line of the details for each event.
+// comingText returns the lines of the report's details that list the coming events, one line for each.
 func (d Report) comingText() (lines []string) {
 	zone := d.now().Location()
 	reasons := report.Reasons{}
-	for _, e := range report.Fold(d.comingOnce()) {
-		at := e.At.In(zone).Format("Mon 15:04 MST")
+	for _, event := range report.Fold(d.comingOnce()) {
+		at := event.At.In(zone).Format("Mon 15:04 MST")
 		switch {
-		case e.InQueue:
+		case event.InQueue:
 			at = "in the queue"
-		case e.At.Sub(d.To) > 6*ComingWithin: // The name of the day would be ambiguous.
-			at = when.Full(e.At.In(zone))
+		case event.At.Sub(d.To) > 6*ComingWithin: // The name of the day would be ambiguous.
+			at = when.Full(event.At.In(zone))
 		}
 
-		line := at + "  " + printed.Printable(e.What, 150) + e.Where()
-		if e.Run != "" {
-			line += fmt.Sprintf(" (%s, run %s)", printed.Printable(e.By, 40), e.Run)
+		line := at + "  " + printed.Printable(event.What, 150) + event.Where()
+		if event.Run != "" {
+			line += fmt.Sprintf(" (%s, run %s)", printed.Printable(event.By, 40), event.Run)
 		}
 
-		if e.Skipped != "" {
-			line += " won't start: " + reasons.Of(e.Event)
-		} else if e.Asks {
+		if event.Skipped != "" {
+			line += " won't start: " + reasons.Of(event.Event)
+		} else if event.Asks {
 			line += " will need approval"
 		}
 
-		if !e.Resumes.IsZero() {
-			line += ". Next run: " + when.Full(e.Resumes.In(zone))
+		if !event.Resumes.IsZero() {
+			line += ". Next run: " + when.Full(event.Resumes.In(zone))
 		}
 
 		lines = append(lines, line)
@@ -126,9 +135,15 @@ func (d Report) comingText() (lines []string) {
 	return lines
 }
 
-// pausedBesides returns the paused schedules that the list of what is coming doesn't name.
-func (d Report) pausedBesides() []string {
-	return slices.DeleteFunc(slices.Clone(d.Slots.Paused), func(name string) bool {
-		return slices.ContainsFunc(d.Coming, func(e report.Event) bool { return e.Schedule == name || e.Schedule+" @"+e.Cluster == name })
-	})
+// pausedBesides returns the paused schedules that don't already appear among the coming events.
+func (d Report) pausedBesides() (paused []string) {
+	for _, name := range d.Slots.Paused {
+		isOfSchedule := func(event report.Event) bool {
+			return event.Schedule == name || event.Schedule+" @"+event.Cluster == name
+		}
+		if !slices.ContainsFunc(d.Coming, isOfSchedule) {
+			paused = append(paused, name)
+		}
+	}
+	return paused
 }

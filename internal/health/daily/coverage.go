@@ -4,14 +4,16 @@ import (
 	"time"
 )
 
-// coverageLine returns the daily report's line about a search for data that has failed today, which needs nobody yet.
+// coverageLine returns a line that names the hosts on which the search for data without a backup failed, or "".
+// It covers only failures that need nobody yet, and is "" if the search found such data on any host.
 func (d Day) coverageLine(now time.Time) string {
 	var unsearched []string
-	for _, d := range d.Coverage.Unsearched {
-		if !d.IsUnreachable && !d.NeedsYou(now) {
-			unsearched = append(unsearched, d.Host)
+	for _, failure := range d.Coverage.Unsearched {
+		if !failure.IsUnreachable && !failure.NeedsYou(now) {
+			unsearched = append(unsearched, failure.Host)
 		}
 	}
+
 	if len(unsearched) > 0 && len(d.Coverage.Finds) == 0 {
 		return "Not backed up: unknown " + onHosts(unsearched)
 	}

@@ -1,9 +1,8 @@
-// Package daily words the daily report: its message, its details, its table and its JSON. It also decides whether all is well.
+// Package daily writes the daily report: its message, its details, its table and its JSON. It also decides whether all is well.
 // The facts and the problems of each cluster come from package report.
 package daily
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -21,24 +20,25 @@ type Report struct {
 	To       time.Time
 	Late     time.Duration // Late is how long after its scheduled time the report was made.
 	Clusters []Day
-	Runs     []report.Run // Runs has the runs that changed something or didn't succeed.
+	Runs     []report.Run // Runs contains the runs that changed something or didn't succeed.
 	Reads    int          // Reads counts the reads that succeeded.
 	Slots    Slots
-	Waiting  []report.Run   // Waiting has the requests that wait for approval.
-	Coming   []report.Event // Coming has the waiting runs, and the next day's schedules and windows, in order.
+	Waiting  []report.Run   // Waiting contains the requests that wait for approval.
+	Coming   []report.Event // Coming contains the waiting runs, and the next day's schedules and windows, in order.
 	Audit    string         // Audit is the head of the audit log, as SEQ:HASH.
 	Own      string         // Own says what is wrong with alsbot itself.
 	// Snapshot describes the newest snapshot of alsbot's store, if store.snapshots has one.
 	Snapshot string
 
-	// Settled has the IDs of the unsuccessful runs, and the schedules with a missed time, that need nobody any more.
+	// Settled contains the IDs of unsuccessful runs, and the names of schedules with a missed time, that no longer need anybody.
 	Settled []string
-	// Lasting has the successful runs that got no message, because their warning is no news. Why has that warning.
+	// Lasting contains the successful runs that got no message, because people were already notified of their warning.
+	// The field Why of each run contains the warning.
 	Lasting []report.Run
 	// Zone is the time zone of the report's texts. If it is nil, the zone of To is used.
 	Zone *time.Location
 
-	// OwnList has the problems of alsbot itself.
+	// OwnList contains the problems of alsbot itself.
 	OwnList problem.List
 }
 
@@ -58,10 +58,10 @@ type Day struct {
 	Roles       *model.RoleCount
 	Patches     *model.PatchCount
 	Maintenance string
-	Others      []kato.Action // Others has the kato commands that somebody ran without alsbot.
+	Others      []kato.Action // Others contains the kato commands that somebody ran without alsbot.
 	Unread      []string
 
-	Closed []string // Closed has a clause for each of the cluster's channels that refuses messages.
+	Closed []string // Closed contains a clause for each of the cluster's channels that refuses messages.
 }
 
 // Slots counts the outcomes of the scheduled times. Came is the number of times according to the cron lines, so the other counts
@@ -72,54 +72,66 @@ type Slots struct {
 	Skipped int `json:"skipped"`
 	Missed  int `json:"missed"`
 	Idle    int `json:"idle,omitzero"` // Idle counts runs that were requested in time and haven't begun.
-	// Misses has the schedules that missed a time.
+	// Misses contains the schedules that missed a time.
 	Misses []string `json:"misses,omitempty"`
-	Paused []string `json:"paused,omitempty"` // Paused has the names of the paused schedules.
+	Paused []string `json:"paused,omitempty"` // Paused contains the names of the paused schedules.
 }
 
-// Count adds the outcomes of a schedule's times to d.Slots. Times before since belong to an earlier cron line, so they are also
-// added to Came.
+// Count adds the outcomes of a schedule's times to d.Slots. since is when the schedule's current cron line took effect.
+// The caller counts Came from that line, so Count adds only the earlier times to Came.
 func (d *Report) Count(tx store.Tx, schedule string, since time.Time) error {
 	rows, err := runs.SlotsBetween(tx, schedule, d.From, d.To)
+	if err != nil {
+		return err
+	}
+
 	for _, row := range rows {
-		n := 1 + row.More // A row also stands for earlier times that had the same outcome.
+		times := 1 + row.More // A row also stands for earlier times that had the same outcome.
 		if row.At.Before(since) {
-			d.Slots.Came += n
+			d.Slots.Came += times
 		}
 
 		var r runs.Run
 		if row.Run != "" { // A skipped or missed time has no run.
-			var bad error
-			r, _, bad = runs.Get(tx, row.Run)
-			err = errors.Join(err, bad)
+			r, _, err = runs.Get(tx, row.Run)
+			if err != nil {
+				return err
+			}
 		}
 
+		isChange := r.ID != "" && r.Effect != model.Read
+		// Such a run still waits, or ended before its turn. A run that had nothing to do succeeds without a start.
+		hasNotBegun := r.Started.IsZero() && r.State != runs.Succeeded
 		switch {
-		// The run still waits, or ended before its turn. A run that had nothing to do has succeeded without a start.
-		case r.ID != "" && r.Effect != model.Read && r.Started.IsZero() && r.State != runs.Succeeded:
-			d.Slots.Idle += n
+		case isChange && hasNotBegun:
+			d.Slots.Idle += times
 		case row.Outcome == runs.SlotRan:
-			d.Slots.Ran += n
+			d.Slots.Ran += times
 		case row.Outcome == runs.SlotSkipped:
-			d.Slots.Skipped += n
+			d.Slots.Skipped += times
 		case row.Outcome == runs.SlotMissed:
-			d.Slots.Missed += n
+			d.Slots.Missed += times
 			if !slices.Contains(d.Slots.Misses, schedule) {
 				d.Slots.Misses = append(d.Slots.Misses, schedule)
 			}
 		}
 	}
 
-	return err
+	return nil
 }
 
-// SeenSince returns the roles and patches that were read since a time, each nil if the last attempt failed.
+// SeenSince returns the last readings of the cluster's roles and patches. Each is nil if it is older than at,
+// or if the last attempt to read it failed.
 func (d Day) SeenSince(at time.Time) (roles *model.RoleCount, patches *model.PatchCount) {
-	if l := d.Cluster.Roles; l != nil && l.Failed == "" && !l.At.Before(at) {
-		roles = l.Data.Roles
+	isUsable := func(reading *report.LastRead) bool {
+		return reading != nil && reading.Failed == "" && !reading.At.Before(at)
 	}
-	if l := d.Cluster.Patches; l != nil && l.Failed == "" && !l.At.Before(at) {
-		patches = l.Data.Patches
+
+	if isUsable(d.Cluster.Roles) {
+		roles = d.Cluster.Roles.Data.Roles
+	}
+	if isUsable(d.Cluster.Patches) {
+		patches = d.Cluster.Patches.Data.Patches
 	}
 	return roles, patches
 }

@@ -8,9 +8,9 @@ import (
 	"alsbot/internal/present/runjson"
 )
 
-// This file has the daily report as `alsbot daily --json` prints it. docs/reference/json.md lists the fields.
+// This file contains the daily report as `alsbot daily --json` prints it. docs/reference/json.md lists the fields.
 
-// Figures is that report.
+// Figures is the daily report in the form of its JSON.
 type Figures struct {
 	From     time.Time        `json:"from"`
 	To       time.Time        `json:"to"`
@@ -23,7 +23,7 @@ type Figures struct {
 	Audit    string           `json:"audit"`
 }
 
-// ClusterFigures is one cluster in it.
+// ClusterFigures is one cluster in the daily report's JSON.
 type ClusterFigures struct {
 	Name          string           `json:"name"`
 	Backup        *runjson.Backup  `json:"backup"`
@@ -38,7 +38,7 @@ type ClusterFigures struct {
 	Unread        []string         `json:"unread,omitempty"`
 }
 
-// OtherCommand is a command of kato that somebody has run without alsbot, as kato's history has it.
+// OtherCommand is a kato command that somebody ran without alsbot, as kato's history records it.
 type OtherCommand struct {
 	When    string `json:"when"`
 	Node    string `json:"node"`
@@ -54,7 +54,7 @@ type SeriesFigures struct {
 	Copies int             `json:"copies"`
 }
 
-// RunFigures is one run in it.
+// RunFigures is one run in the daily report's JSON.
 type RunFigures struct {
 	ID      string `json:"id"`
 	Text    string `json:"text"`
@@ -64,27 +64,43 @@ type RunFigures struct {
 	Why     string `json:"why,omitempty"`
 }
 
-// Figures returns the report for programs.
+// Figures returns the report in the form of its JSON.
 func (d Report) Figures() Figures {
-	f := Figures{From: d.From, To: d.To, Runs: runFigures(d.Runs), Slots: d.Slots, Waiting: runFigures(d.Waiting), Coming: d.Coming,
-		Audit: d.Audit}
+	f := Figures{
+		From:    d.From,
+		To:      d.To,
+		Runs:    runFigures(d.Runs),
+		Slots:   d.Slots,
+		Waiting: runFigures(d.Waiting),
+		Coming:  d.Coming,
+		Audit:   d.Audit,
+	}
 
 	var lists []problem.List
 	for _, c := range d.Clusters {
 		f.Clusters = append(f.Clusters, c.figures(d.To))
 		lists = append(lists, c.Health(d.now()).List)
 	}
-	f.Problems = problem.Entries(append(lists, d.OwnList)...) // `problems` has the same order.
+	f.Problems = problem.Entries(append(lists, d.OwnList)...) // The command `problems` uses the same order.
 	return f
 }
 
+// figures returns the cluster's part of the daily report's JSON.
 func (d Day) figures(now time.Time) ClusterFigures {
-	f := ClusterFigures{Name: d.Name, Backup: runjson.BackupOf(d.Backup, now), Newest: runjson.BackupOf(d.Newest, now),
-		Roles: runjson.RolesOf(d.Roles), Patches: runjson.PatchesOf(d.Patches), FixAgeSeconds: int64(d.OldestFix().Age(now).Seconds()),
-		Maintenance: d.Maintenance, OpenItems: runjson.ItemsOf(d.Items, now), Unread: d.Unread}
+	f := ClusterFigures{
+		Name:          d.Name,
+		Backup:        runjson.BackupOf(d.Backup, now),
+		Newest:        runjson.BackupOf(d.Newest, now),
+		Roles:         runjson.RolesOf(d.Roles),
+		Patches:       runjson.PatchesOf(d.Patches),
+		FixAgeSeconds: int64(d.OldestFix().Age(now).Seconds()),
+		Maintenance:   d.Maintenance,
+		OpenItems:     runjson.ItemsOf(d.Items, now),
+		Unread:        d.Unread,
+	}
 
-	for _, a := range d.Others {
-		f.Others = append(f.Others, OtherCommand{When: a.When, Node: a.Node, Command: a.Command, Status: a.Status})
+	for _, action := range d.Others {
+		f.Others = append(f.Others, OtherCommand{When: action.When, Node: action.Node, Command: action.Command, Status: action.Status})
 	}
 	for _, s := range d.Series {
 		if !s.IsWhole() {
@@ -94,8 +110,8 @@ func (d Day) figures(now time.Time) ClusterFigures {
 	return f
 }
 
-func runFigures(all []report.Run) (figures []RunFigures) {
-	for _, r := range all {
+func runFigures(reported []report.Run) (figures []RunFigures) {
+	for _, r := range reported {
 		figures = append(figures, RunFigures{ID: r.ID, Text: r.Text, By: r.By, Cluster: r.Cluster, State: r.State, Why: r.Why})
 	}
 	return figures

@@ -16,12 +16,21 @@ import (
 // This file lays the daily report out as a message: a title, a section for each cluster, and what comes next.
 
 const (
-	// Up to fewClusters, each cluster has its own section, and the message has one screen of a phone. With more, it has two.
+	// Up to fewClusters, each cluster has its own section, and the message may fill one screen of a phone. With more, it may fill two.
 	fewClusters = 5
 
-	// A phone's screen of 390 by 700 px has this much room, besides the sender, the small print and the link to the thread.
-	screenPixels, phoneColumns                            = 585, 37
-	rowPixels, paragraphPixels, buttonPixels, chartPixels = 22, 6, 42, 270
+	// A phone's screen of 390 by 700 px has this much free space, besides the sender, the small print and the link to the thread.
+	screenPixels = 585
+	phoneColumns = 37
+
+	// These are the heights of the parts of a message.
+	rowPixels       = 22
+	paragraphPixels = 6
+	buttonPixels    = 42
+	chartPixels     = 270
+
+	// maxCharts limits the charts of one message.
+	maxCharts = 2
 )
 
 // layout says how much a message shows.
@@ -48,38 +57,49 @@ var layouts = []layout{
 	{buttons: 1, names: 1},
 }
 
-// Verdict writes the report as a message. Its summary has the title and the worst problem, for a notification. Text has the details.
+// Verdict returns the report as a message, in the longest layout that fits on a phone. Its summary contains the title and
+// the worst problem, for a notification. Report.Text returns the details.
 func (d Report) Verdict() model.Verdict {
 	clusters := d.judged()
 	title := d.title(clusters)
 	v := model.Verdict{Outcome: model.Succeeded, Summary: title + ".", Table: d.table()}
-	warns := func(c judgedDay) bool { return report.NeedSomebody(c.problems) || c.hasUnknowns() }
-	v.Concern = slices.ContainsFunc(clusters, warns) || len(d.setbacks(clusters).open) > 0
 	v.Report = prose.Table(v.Table)
 
-	space := screenPixels
+	warns := func(c judgedDay) bool { return report.NeedSomebody(c.problems) || c.hasUnknowns() }
+	v.Concern = slices.ContainsFunc(clusters, warns) || len(d.setbacks(clusters).open) > 0
+
+	maxPixels := screenPixels
 	if len(clusters) > fewClusters {
-		space *= 2
+		maxPixels *= 2
 	}
 	for _, l := range layouts {
-		if v.Lines = d.lines(title, clusters, l, space); pixels(v.Lines) <= space {
+		v.Lines = d.lines(title, clusters, l, maxPixels)
+		if pixels(v.Lines) <= maxPixels {
 			break
 		}
 	}
-	if i := slices.IndexFunc(v.Lines, func(l model.Line) bool { return l.Wrong }); i >= 0 {
-		v.Summary += " " + strings.TrimSuffix(v.Lines[i].Text, ".") + "."
-	}
-	var todo []model.Typed
+
 	for _, line := range v.Lines {
-		if line.Do != "" {
-			todo = append(todo, line.Do)
+		if line.Wrong {
+			v.Summary += " " + strings.TrimSuffix(line.Text, ".") + "."
+			break
 		}
 	}
-	if len(todo) > 0 {
-		v.Next = model.Offer("Begin with %s.", todo...)
+
+	var commands []model.Typed
+	for _, line := range v.Lines {
+		if line.Do != "" {
+			commands = append(commands, line.Do)
+		}
 	}
+	if len(commands) > 0 {
+		v.Next = model.Offer("Begin with %s.", commands...)
+	}
+
+	// Charts get only the space that the lines leave free.
+	freePixels := max(maxPixels-pixels(v.Lines), 0)
 	charts := d.charts()
-	v.Charts = charts[:min(len(charts), max(space-pixels(v.Lines), 0)/chartPixels)]
+	v.Charts = charts[:min(len(charts), freePixels/chartPixels)]
 	return v
 }
 
@@ -92,77 +112,100 @@ func (d Report) title(clusters []judgedDay) string {
 		}
 	}
 
-	result := fmt.Sprintf("%d of %d clusters need you", needy, len(clusters))
+	var result string
 	switch {
-	case needy == 0 && d.Own != "":
-		result = "alsbot itself needs you"
-	case needy == 0 && len(d.setbacks(clusters).open) > 0:
-		result = "not everything ran as planned"
-	case needy == 0 && slices.ContainsFunc(clusters, judgedDay.hasUnknowns):
-		result = "not everything could be checked"
-	case needy == 0 && (len(fineOf(clusters)) < len(clusters) || slices.ContainsFunc(clusters, judgedDay.isMuted) ||
-		len(d.OwnList.At(problem.Known).All) > 0):
-		result = "nothing needs you"
 	case needy == 0:
-		result = "all is well"
+		result = d.resultWithoutNeedyClusters(clusters)
 	case len(clusters) == 1:
 		result = "1 cluster needs you"
 	case needy == 1:
 		result = fmt.Sprintf("1 of %d clusters needs you", len(clusters))
+	default:
+		result = fmt.Sprintf("%d of %d clusters need you", needy, len(clusters))
 	}
 
 	return "Daily report, " + d.now().Format("Mon 2 Jan") + ": " + result
 }
 
-// lines returns the whole message in one layout.
-func (d Report) lines(title string, clusters []judgedDay, l layout, space int) []model.Line {
+// resultWithoutNeedyClusters returns the end of the title for a day on which no cluster needs somebody.
+// It says "all is well" only if no cluster has a problem and nothing is muted.
+func (d Report) resultWithoutNeedyClusters(clusters []judgedDay) string {
+	hasMutes := slices.ContainsFunc(clusters, judgedDay.isMuted) || len(d.OwnList.At(problem.Known).All) > 0
+	switch {
+	case d.Own != "":
+		return "alsbot itself needs you"
+	case len(d.setbacks(clusters).open) > 0:
+		return "not everything ran as planned"
+	case slices.ContainsFunc(clusters, judgedDay.hasUnknowns):
+		return "not everything could be checked"
+	case !areAllFine(clusters), hasMutes:
+		return "nothing needs you"
+	default:
+		return "all is well"
+	}
+}
+
+// lines returns the whole message in one layout. If there are many clusters, those with nothing to report share a section.
+// The clusters whose own sections would make the message higher than maxPixels share another one.
+func (d Report) lines(title string, clusters []judgedDay, l layout, maxPixels int) []model.Line {
 	lines := []model.Line{{Text: title, Head: title, Opens: true}}
 	w := sectionWriter{layout: l, now: d.now(), commonFreeze: commonFreeze(clusters)}
 	closing := d.closingLines(w, clusters)
 
-	var fine, rest []judgedDay
-	if len(clusters) > fewClusters {
-		hasNews := func(c judgedDay) bool { return w.hasProblem(c) || len(c.list.Plain()) > 0 }
-		fine = slices.DeleteFunc(slices.Clone(clusters), hasNews)
-		clusters = slices.DeleteFunc(slices.Clone(clusters), func(c judgedDay) bool { return !hasNews(c) })
+	var separate, fine []judgedDay
+	for _, c := range clusters {
+		if len(clusters) > fewClusters && !w.hasSomethingToReport(c) {
+			fine = append(fine, c)
+		} else {
+			separate = append(separate, c)
+		}
 	}
-	const sharedPixels = 2 * (paragraphPixels + 6*rowPixels) // This is room for the two sections that clusters may share.
-	for i, c := range clusters {
+
+	const sharedPixels = 2 * (paragraphPixels + 6*rowPixels) // This space is reserved for the two shared sections.
+	var overflow []judgedDay
+	for i, c := range separate {
 		section := w.section(c)
-		if i >= fewClusters && pixels(lines)+pixels(section)+sharedPixels+pixels(closing) > space {
-			rest = clusters[i:]
+		height := pixels(lines) + pixels(section) + sharedPixels + pixels(closing)
+		if i >= fewClusters && height > maxPixels {
+			overflow = separate[i:]
 			break
 		}
 		lines = append(lines, section...)
 	}
-	return slices.Concat(lines, w.shared(rest), w.shared(fine), closing)
+
+	return slices.Concat(lines, w.sharedSection(overflow), w.sharedSection(fine), closing)
 }
 
-// closingLines says what else has happened, and what comes next. They get a button only if all clusters are fine.
+// closingLines returns the end of the message: what else happened during the day, and what comes next.
+// These lines get a button only if all clusters are fine.
 func (d Report) closingLines(w sectionWriter, clusters []judgedDay) (lines []model.Line) {
-	areFine := len(fineOf(clusters)) == len(clusters)
+	areFine := areAllFine(clusters)
 	say := func(format string, args ...any) {
 		lines = append(lines, model.Line{Text: fmt.Sprintf(format, args...)})
 	}
-	s := d.setbacks(clusters)
-	if len(s.open) > 0 {
-		lines = append(lines, model.Line{Icon: model.IconWarn, Text: strings.Join(s.open, ". "), Wrong: true})
+
+	daySetbacks := d.setbacks(clusters)
+	if len(daySetbacks.open) > 0 {
+		lines = append(lines, model.Line{Icon: model.IconWarn, Text: strings.Join(daySetbacks.open, ". "), Wrong: true})
 		if areFine {
-			lines[0].Do = s.do
+			lines[0].Do = daySetbacks.nextStep
 		}
 	}
-
-	if len(s.settled) > 0 && areFine {
-		say("%s. That needs nothing more.", strings.Join(s.settled, ". "))
+	if len(daySetbacks.settled) > 0 && areFine {
+		say("%s. That needs nothing more.", strings.Join(daySetbacks.settled, ". "))
 	}
 
 	for _, line := range d.OwnList.Plain() {
 		say("%s.", line)
 	}
 
-	if i := slices.IndexFunc(d.Runs, func(r report.Run) bool { return r.OwnReboot != "" }); i >= 0 {
-		say("%s", d.Runs[i].OwnReboot)
+	for _, r := range d.Runs {
+		if r.OwnReboot != "" {
+			say("%s", r.OwnReboot)
+			break
+		}
 	}
+
 	if d.Late > time.Minute {
 		say("This report is %s late.", prose.Duration(d.Late))
 	}
@@ -170,13 +213,12 @@ func (d Report) closingLines(w sectionWriter, clusters []judgedDay) (lines []mod
 		say("All clusters are frozen until %s.", shortTime(w.commonFreeze, d.now()))
 	}
 
-	others := 0
+	katoCommands := 0
 	for _, c := range d.Clusters {
-		others += len(c.Others)
+		katoCommands += len(c.Others)
 	}
-
-	if others > 0 {
-		say("Others ran %s of kato.", prose.Count(others, "command"))
+	if katoCommands > 0 {
+		say("Others ran %s of kato.", prose.Count(katoCommands, "command"))
 	}
 	if n := len(d.Waiting); n > 0 {
 		say("%s for approval: type `approvals`.", prose.Count(n, "open request"))
@@ -189,7 +231,7 @@ func (d Report) closingLines(w sectionWriter, clusters []judgedDay) (lines []mod
 	return append(lines, model.Line{Text: d.now().Format("MST"), Small: true})
 }
 
-// shortTime writes a time in the zone of now, which the message names once. It has the day unless that is today.
+// shortTime formats a time in the zone of now, with its day unless that is today. It omits the zone, which the message names once.
 func shortTime(t, now time.Time) string {
 	t = t.In(now.Location())
 	switch {
@@ -201,7 +243,7 @@ func shortTime(t, now time.Time) string {
 	return t.Format("2 Jan 15:04")
 }
 
-// atTime is shortTime for the middle of a clause.
+// atTime is like shortTime, but puts "at" before a time of today, so that the result fits into the middle of a clause.
 func atTime(t, now time.Time) string {
 	if t.In(now.Location()).Format(time.DateOnly) == now.Format(time.DateOnly) {
 		return "at " + shortTime(t, now)
@@ -209,31 +251,31 @@ func atTime(t, now time.Time) string {
 	return shortTime(t, now)
 }
 
-// pixels estimates how high some lines are on a phone, which breaks them after a blank or a hyphen.
+// pixels estimates the height of some lines on a phone, which wraps them after a space or a hyphen.
 func pixels(lines []model.Line) (height int) {
-	for _, l := range lines {
-		if l.Small {
+	for _, line := range lines {
+		if line.Small {
 			continue
 		}
 
-		text := strings.ReplaceAll(l.Text, "-", " ")
-		if l.Icon != "" {
+		text := strings.ReplaceAll(line.Text, "-", " ")
+		if line.Icon != "" {
 			text = "... " + text // An icon is about as wide as three letters.
 		}
-		if l.Opens {
+		if line.Opens {
 			height += paragraphPixels
 		}
-		if l.Do != "" {
+		if line.Do != "" {
 			height += buttonPixels
 		}
 
-		used := phoneColumns
+		usedColumns := phoneColumns // The row counts as full, so that the first word starts a new one.
 		for word := range strings.FieldsSeq(text) {
 			width := utf8.RuneCountInString(word)
-			used += 1 + width
-			if used > phoneColumns {
+			usedColumns += 1 + width
+			if usedColumns > phoneColumns {
 				height += rowPixels
-				used = width
+				usedColumns = width
 			}
 		}
 	}
@@ -242,18 +284,26 @@ func pixels(lines []model.Line) (height int) {
 }
 
 // charts returns a chart of recent backup sizes for up to two clusters whose last backup has an unusual size.
-func (d Report) charts() (out []model.Chart) {
+func (d Report) charts() (charts []model.Chart) {
 	for _, c := range d.Clusters {
-		if last, usual, ok := c.UsualSize(); !ok || !c.IsUnusual(last, usual) || len(out) == 2 {
+		if len(charts) == maxCharts {
+			break
+		}
+
+		last, usual, ok := c.UsualSize()
+		if !ok || !c.IsUnusual(last, usual) {
 			continue
 		}
-		ch := model.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}
-		for _, b := range c.Exports[max(len(c.Exports)-report.UsualOf-1, 0):] {
-			ch.Labels = append(ch.Labels, b.At.Format("2 Jan 15:04"))
-			ch.Values = append(ch.Values, float64(b.Size>>20))
+
+		// The chart shows the last backup, and the backups from which the usual size comes.
+		first := max(len(c.Exports)-report.UsualOf-1, 0)
+		chart := model.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}
+		for _, backup := range c.Exports[first:] {
+			chart.Labels = append(chart.Labels, backup.At.Format("2 Jan 15:04"))
+			chart.Values = append(chart.Values, float64(backup.Size>>20))
 		}
-		out = append(out, ch)
+		charts = append(charts, chart)
 	}
 
-	return out
+	return charts
 }

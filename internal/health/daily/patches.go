@@ -23,29 +23,36 @@ func (d Day) patchesLabel() string {
 
 // waiting returns the names of kato's patches that wait on ALS, or of the security updates that wait on plain hosts, and their number.
 func (d Day) waiting() (names []string, count int) {
-	switch {
-	case d.IsHosts() && len(d.Updates().Insecure) == 0:
-	case d.IsHosts():
-		names = d.SourcePackages
-		if len(names) == 0 { // A reading of an earlier alsbot has only the binary packages.
-			names = d.Updates().Names
+	if !d.IsHosts() {
+		if d.Patches == nil {
+			return nil, 0
 		}
-		return names, max(len(names), 1)
-	case d.Patches != nil:
 		return d.Patches.Names, d.Patches.Waiting
 	}
 
-	return nil, 0
+	if len(d.Updates().Insecure) == 0 {
+		return nil, 0
+	}
+
+	names = d.SourcePackages
+	if len(names) == 0 { // A reading by an earlier version of alsbot contains only the binary packages.
+		names = d.Updates().Names
+	}
+	return names, max(len(names), 1)
 }
 
-// patchesLine says what waits on a cluster, without what the headline says. It returns "" if nothing is left to say.
+// patchesLine says which patches or updates wait on a cluster, or when they go out if all are on plan. It doesn't repeat the
+// section's headline, and returns "" if nothing is left to say. It remembers the names, so that the next section can say "as above".
 func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	d := c.Day
 	d.Cluster = d.Answering()
 	names, count := d.waiting()
-	above := w.patchesAbove
+	namesAbove := w.patchesAbove
 	w.patchesAbove = names
-	if plan := d.Forecast.Plan(w.names); plan != "" && d.Forecast.IsOnPlan() && !c.updatesUnknown {
+
+	plan := d.Forecast.Plan(w.names)
+	isOnPlan := plan != "" && d.Forecast.IsOnPlan()
+	if isOnPlan && !c.updatesUnknown {
 		w.patchesAbove = nil
 		return printed.Printable(plan, 2*report.MaxHeadline)
 	}
@@ -55,27 +62,38 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	}
 
 	text := w.namePatches(names, count)
-	if len(names) > 1 && len(names) == count && slices.Equal(names, above) {
+	hasAllNames := len(names) > 1 && len(names) == count
+	if hasAllNames && slices.Equal(names, namesAbove) {
 		text = "as above"
 	}
+	return text + w.patchesSuffix(d, headline)
+}
 
-	switch {
-	case d.IsHosts() && w.extras:
-		text += ", " + onHosts(d.Updates().Insecure)
-	case d.IsHosts(), !w.urgency:
-	case d.Patches.Urgent > 0 && (!headline.IsAboutUpdates || headline.Late):
-		text += fmt.Sprintf(" (%d urgent)", d.Patches.Urgent)
+// patchesSuffix returns what follows the names of a cluster's waiting patches or updates, as far as the layout shows it:
+// the affected hosts, the number of urgent patches, and the age of the oldest fix. It warns if the reading of plain hosts is stale.
+func (w *sectionWriter) patchesSuffix(d Day, headline problem.Line) (text string) {
+	if d.IsHosts() {
+		if w.extras {
+			text += ", " + onHosts(d.Updates().Insecure)
+		}
+	} else if w.urgency {
+		headlineStatesUrgency := headline.IsAboutUpdates && !headline.Late
+		if d.Patches.Urgent > 0 && !headlineStatesUrgency {
+			text += fmt.Sprintf(" (%d urgent)", d.Patches.Urgent)
+		}
 	}
 
 	oldest := d.OldestFix()
 	days := machine.Fix{Since: oldest.Since}.Days(w.now)
-	if w.urgency && oldest.Name != "" && oldest.State == "" && days > 0 && !headline.Late {
+	hasWaited := oldest.Name != "" && oldest.State == "" && days > 0
+	showsAge := w.urgency && !headline.Late // A headline about a late fix already states the age.
+	if hasWaited && showsAge {
 		text += "; waited " + machine.DaysInWords(days)
 	}
+
 	if d.IsHosts() && d.WhyOSIsStale(w.now) != "" {
 		text += "; there may be more"
 	}
-
 	return text
 }
 
@@ -87,7 +105,8 @@ func (w *sectionWriter) namePatches(names []string, count int) string {
 	return printed.Printable(prose.FirstNames(names, count, w.names, ", "), 2*report.MaxHeadline)
 }
 
-// nothingWaits returns the line of a cluster on which alsbot knows of nothing to install.
+// nothingWaits returns the text of the patches' line for a cluster on which alsbot knows of no patch or security update to install.
+// It returns "" if the headline already says that the updates are unknown.
 func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 	if !d.IsHosts() {
 		if d.Patches == nil || d.Patches.WhyUncertain != "" {
@@ -96,45 +115,46 @@ func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 		return "none"
 	}
 
-	u := d.Updates()
-	switch isUnknown := d.WhyOSIsStale(w.now) != ""; {
+	updates := d.Updates()
+	isUnknown := d.WhyOSIsStale(w.now) != ""
+	switch {
 	case isUnknown && headline.IsAboutUpdates:
 		return ""
 	case d.OS == nil:
 		return "not read yet"
-	case isUnknown, len(u.Unsupported) > 0:
+	case isUnknown, len(updates.Unsupported) > 0:
 		return "unknown"
-	case len(u.Held) > 0:
+	case len(updates.Held) > 0:
 		return "none that alsbot may install"
-	case u.Unread > 0, len(u.Unsorted) > 0:
-		return prose.Count(u.Other, "update") + ", of unknown urgency"
-	case u.Other > 0:
-		return fmt.Sprintf("none for security, %d other", u.Other)
+	case updates.Unread > 0, len(updates.Unsorted) > 0:
+		return prose.Count(updates.Other, "update") + ", of unknown urgency"
+	case updates.Other > 0:
+		return fmt.Sprintf("none for security, %d other", updates.Other)
 	}
 
 	return "none"
 }
 
-// sharedPatches names what waits on any of several clusters.
+// sharedPatches returns the text of the "Patches:" line in a section for several clusters. It names what waits on any of them.
 func (w *sectionWriter) sharedPatches(clusters []judgedDay) string {
-	var all []string
-	most, unknown := 0, 0
+	var allNames []string
+	highestCount, unknownClusters := 0, 0
 	for _, c := range clusters {
 		names, count := c.waiting()
-		all = append(all, names...)
-		most = max(most, count)
+		allNames = append(allNames, names...)
+		highestCount = max(highestCount, count)
 		if c.updatesUnknown {
-			unknown++
+			unknownClusters++
 		}
 	}
 
-	all = prose.Unique(all)
+	allNames = prose.Unique(allNames)
 	var parts []string
-	if most > 0 {
-		parts = append(parts, w.namePatches(all, max(most, len(all))))
+	if highestCount > 0 {
+		parts = append(parts, w.namePatches(allNames, max(highestCount, len(allNames))))
 	}
-	if unknown > 0 {
-		parts = append(parts, "unknown on "+prose.Count(unknown, "cluster"))
+	if unknownClusters > 0 {
+		parts = append(parts, "unknown on "+prose.Count(unknownClusters, "cluster"))
 	}
 
 	return cmp.Or(joinClauses("; ", parts...), "none")

@@ -16,14 +16,14 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// judge returns the cluster with its problems, and then with what only the daily report finds out. Without contact, the reads that
-// failed aren't listed.
+// judge returns the cluster with the lines of its problems. The problems that only the daily report finds follow the others:
+// channels that refuse messages, and reads that failed. The failed reads aren't listed for an unreachable cluster.
 func (d Day) judge(now time.Time) judgedDay {
-	h := d.Health(now)
-	lines := slices.Clone(h.Problems)
-	add := func(level problem.Level, w problem.Words) {
-		w.Rank = problem.RankRest
-		p := problem.Problem{Level: level, Subject: w.Text, Words: w}
+	health := d.Health(now)
+	lines := slices.Clone(health.Problems)
+	add := func(level problem.Level, words problem.Words) {
+		words.Rank = problem.RankRest
+		p := problem.Problem{Level: level, Subject: words.Text, Words: words}
 		lines = append(lines, problem.Line{Problem: p, All: []problem.Problem{p}})
 	}
 
@@ -32,13 +32,16 @@ func (d Day) judge(now time.Time) judgedDay {
 	}
 
 	switch {
-	case h.Unreachable():
+	case health.Unreachable(): // The lost contact explains the failed reads.
 	case len(d.Unread) > 0:
 		add(problem.Unknown, problem.Words{Text: problem.Some(d.Unread), Next: report.CheckAgain(d.Name)})
 	case !report.NeedSomebody(lines): // A cluster with an unknown part must not count as fine.
-		lines = append(lines, h.List.Where(func(p problem.Problem) bool { return p.Kind == problem.UnknownState }).Lines()...)
+		unknowns := health.List.Where(func(p problem.Problem) bool { return p.Kind == problem.UnknownState })
+		lines = append(lines, unknowns.Lines()...)
 	}
-	return judgedDay{Day: d, problems: lines, list: h.List, updatesUnknown: h.Patches.IsUnknown() || h.Unreachable()}
+
+	updatesUnknown := health.Patches.IsUnknown() || health.Unreachable()
+	return judgedDay{Day: d, problems: lines, list: health.List, updatesUnknown: updatesUnknown}
 }
 
 // hasUnknowns reports whether something about the cluster couldn't be checked.
@@ -50,15 +53,15 @@ func (c judgedDay) hasUnknowns() bool {
 type judgedDay struct {
 	Day
 	problems []problem.Line
-	// list also has what needs nobody.
+	// list also contains the problems that need nobody.
 	list           problem.List
 	updatesUnknown bool
 }
 
-// isMuted reports whether somebody has muted one of the cluster's problems.
+// isMuted reports whether somebody muted one of the cluster's problems.
 func (c judgedDay) isMuted() bool { return len(c.list.At(problem.Known).All) > 0 }
 
-// judged returns the clusters in the order of their worst problems. Those without one come last.
+// judged returns the clusters with their problems, sorted by each cluster's worst problem. Clusters without a problem come last.
 func (d Report) judged() []judgedDay {
 	var clusters []judgedDay
 	for _, c := range d.Clusters {
@@ -79,61 +82,30 @@ func (d Report) judged() []judgedDay {
 	return clusters
 }
 
-// fineOf returns the clusters that have no problem.
-func fineOf(clusters []judgedDay) []judgedDay {
-	return slices.DeleteFunc(slices.Clone(clusters), func(c judgedDay) bool { return len(c.problems) > 0 })
+// areAllFine reports whether none of the clusters has a problem.
+func areAllFine(clusters []judgedDay) bool {
+	return !slices.ContainsFunc(clusters, func(c judgedDay) bool { return len(c.problems) > 0 })
 }
 
 // setbacks is what went wrong during the day, and isn't a current problem of any cluster.
 type setbacks struct {
-	// open has a clause for each kind that needs somebody, and settled for each that doesn't.
+	// open contains a clause for each kind of setback that needs somebody, and settled a clause for each kind that doesn't.
 	open, settled []string
-	do            model.Typed
+	// nextStep is the command that helps with the first open setback.
+	nextStep model.Typed
 }
 
+// setbacks collects the day's unsuccessful runs, missed schedules and lasting warnings, and the problems of alsbot itself.
 func (d Report) setbacks(clusters []judgedDay) (s setbacks) {
-	var failed, unconfirmed int
-	var settled []string
-	for _, r := range d.Runs {
-		mayHaveWorked := r.State == string(runs.Lost) || r.State == string(runs.Unconfirmed)
-		switch {
-		case r.State != string(runs.Failed) && !mayHaveWorked,
-			slices.ContainsFunc(clusters, func(c judgedDay) bool { return c.explains(r, d.To) }):
-			continue
-		case slices.Contains(d.Settled, r.ID):
-			settled = append(settled, printed.Printable(r.Text, report.MaxProblem))
-			continue
-		case mayHaveWorked:
-			unconfirmed++
-		default:
-			failed++
-		}
+	s.addUnsuccessfulRuns(d, clusters)
+	s.addMissedSchedules(d)
 
-		s.do = cmp.Or(s.do, r.Again, model.Typed("run "+r.ID))
-	}
-
-	note := func(clauses *[]string, count int, noun, what string) {
-		if count > 0 {
-			*clauses = append(*clauses, prose.Count(count, noun)+what)
-		}
-	}
-
-	note(&s.open, failed, "run", " failed")
-	note(&s.open, unconfirmed, "run", " not confirmed")
-	note(&s.settled, len(settled), "run", " failed ("+prose.FirstNames(settled, len(settled), 1, "")+")")
-	missed := &s.open
-	if i := slices.IndexFunc(d.Slots.Misses, func(name string) bool { return !slices.Contains(d.Settled, name) }); i >= 0 {
-		s.do = cmp.Or(s.do, model.Typed("schedule run "+d.Slots.Misses[i]))
-	} else if len(d.Slots.Misses) > 0 {
-		missed = &s.settled
-	}
-
-	note(missed, d.Slots.Missed, "scheduled run", " didn't start")
 	if len(d.Lasting) > 0 {
 		first := d.Lasting[0]
-		s.open = append(s.open, first.By+" still warns: "+strings.TrimSuffix(printed.Printable(first.Why, report.MaxHeadline), "."))
-		note(&s.open, len(d.Lasting)-1, "other schedule", " too")
-		s.do = cmp.Or(s.do, model.Typed("run "+first.ID))
+		warning := strings.TrimSuffix(printed.Printable(first.Why, report.MaxHeadline), ".")
+		s.open = append(s.open, first.By+" still warns: "+warning)
+		s.open = appendCount(s.open, len(d.Lasting)-1, "other schedule", " too")
+		s.nextStep = cmp.Or(s.nextStep, model.Typed("run "+first.ID))
 	}
 
 	if d.Own != "" {
@@ -142,17 +114,85 @@ func (d Report) setbacks(clusters []judgedDay) (s setbacks) {
 	return s
 }
 
+// addUnsuccessfulRuns counts the report's runs that failed or weren't confirmed. It omits those that a cluster's section explains.
+func (s *setbacks) addUnsuccessfulRuns(d Report, clusters []judgedDay) {
+	var failed, unconfirmed int
+	var settled []string
+	for _, r := range d.Runs {
+		mayHaveWorked := r.State == string(runs.Lost) || r.State == string(runs.Unconfirmed)
+		if r.State != string(runs.Failed) && !mayHaveWorked {
+			continue
+		}
+
+		isExplained := slices.ContainsFunc(clusters, func(c judgedDay) bool { return c.explains(r, d.To) })
+		if isExplained {
+			continue
+		}
+		if slices.Contains(d.Settled, r.ID) {
+			settled = append(settled, printed.Printable(r.Text, report.MaxProblem))
+			continue
+		}
+
+		if mayHaveWorked {
+			unconfirmed++
+		} else {
+			failed++
+		}
+		s.nextStep = cmp.Or(s.nextStep, r.Again, model.Typed("run "+r.ID))
+	}
+
+	s.open = appendCount(s.open, failed, "run", " failed")
+	s.open = appendCount(s.open, unconfirmed, "run", " not confirmed")
+	s.settled = appendCount(s.settled, len(settled), "run", " failed ("+prose.FirstNames(settled, len(settled), 1, "")+")")
+}
+
+// addMissedSchedules counts the scheduled runs that didn't start. They are settled if each schedule that missed a time is settled.
+func (s *setbacks) addMissedSchedules(d Report) {
+	areSettled := len(d.Slots.Misses) > 0
+	for _, schedule := range d.Slots.Misses {
+		if !slices.Contains(d.Settled, schedule) {
+			areSettled = false
+			s.nextStep = cmp.Or(s.nextStep, model.Typed("schedule run "+schedule))
+			break
+		}
+	}
+
+	clauses := &s.open
+	if areSettled {
+		clauses = &s.settled
+	}
+	*clauses = appendCount(*clauses, d.Slots.Missed, "scheduled run", " didn't start")
+}
+
+// appendCount appends a clause such as "2 runs failed", unless count is zero.
+func appendCount(clauses []string, count int, noun, suffix string) []string {
+	if count > 0 {
+		return append(clauses, prose.Count(count, noun)+suffix)
+	}
+	return clauses
+}
+
 // explains reports whether the cluster's section already accounts for a run that didn't succeed.
 func (c judgedDay) explains(r report.Run, now time.Time) bool {
-	switch failed := c.Standing(now).With(series.Failed, series.Suspect, series.Incomplete); {
-	case slices.ContainsFunc(failed, func(s series.State) bool { return s.Run == r.ID }):
-		return true
-	case slices.ContainsFunc(c.list.All, func(p problem.Problem) bool { return p.Kind == problem.RehearsalFailed && p.Run == r.ID }):
-		return true
-	// Lost contact is then the cluster's only problem. It explains failed reads, and no other run.
-	case c.Contact.Lost():
-		return r.Cluster == c.Name && r.Effect == model.Read
-	case c.IsHosts() && c.Roles != nil && c.Roles.Down > 0 && r.Cluster == c.Name && r.Effect == model.Read:
+	for _, s := range c.Standing(now).With(series.Failed, series.Suspect, series.Incomplete) {
+		if s.Run == r.ID {
+			return true
+		}
+	}
+	for _, p := range c.list.All {
+		if p.Kind == problem.RehearsalFailed && p.Run == r.ID {
+			return true
+		}
+	}
+
+	isReadOfCluster := r.Cluster == c.Name && r.Effect == model.Read
+	if c.Contact.Lost() {
+		// Lost contact is then the cluster's only problem. It explains failed reads, and no other run.
+		return isReadOfCluster
+	}
+
+	hasHostsDown := c.IsHosts() && c.Roles != nil && c.Roles.Down > 0
+	if hasHostsDown && isReadOfCluster {
 		return true
 	}
 

@@ -16,8 +16,8 @@ import (
 
 // This file writes a cluster's section of the daily report: its worst problem, further problems, its backup and its patches.
 
-// isOfBackup reports whether a section's line about the backup states a problem anyway.
-func isOfBackup(line problem.Line) bool {
+// isBackupProblem reports whether a problem is a failed or overdue backup. A section states those in its "Backup:" line.
+func isBackupProblem(line problem.Line) bool {
 	return line.Kind == problem.BackupOverdue || line.Kind == problem.BackupFailed
 }
 
@@ -28,13 +28,16 @@ type sectionWriter struct {
 	// commonFreeze is the end of a freeze that holds on all clusters. The message states it once, and no section does.
 	commonFreeze time.Time
 
-	hasAdvised   bool          // Only the first section with a problem says what to do by hand. The details say that of each.
-	offered      []model.Typed // offered has the buttons so far. Clusters that share a machine may have the same next step.
-	patchesAbove []string      // patchesAbove has the patches or updates that the last section has.
+	// hasAdvised is true after the first section with a problem. Only that section says what to do by hand; the details always do.
+	hasAdvised bool
+	// offered contains the commands of the buttons so far. Clusters that share a machine may have the same next step.
+	offered []model.Typed
+	// patchesAbove contains the patches or updates that the previous section named.
+	patchesAbove []string
 }
 
-// section returns the lines of one cluster. A problem that the backup's or the patches' line states gets no line of its own.
-// If it is the worst, it is in the headline instead.
+// section returns the lines of one cluster: a headline with its worst problem, its further problems, its backup and its patches.
+// The headline gets a button for the first next step that no earlier section offered, if the layout allows another button.
 func (w *sectionWriter) section(c judgedDay) []model.Line {
 	head := model.Line{Icon: model.IconGood, Head: "@" + c.Name, Text: "@" + c.Name, Opens: true}
 	problems := w.problemsOf(c)
@@ -44,6 +47,7 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 		}
 		return append([]model.Line{head}, w.topicLines(c, problem.Line{})...)
 	}
+
 	worst := problems[0]
 	head.Icon = worst.Level.Icon()
 	head.Wrong = true
@@ -54,32 +58,16 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 		head.Text += ": " + briefly(worst)
 	}
 
-	lines := []model.Line{head}
-	visible := []problem.Line{worst}
-	shown, counted := 0, 0
-	for _, about := range problems[1:] {
-		switch {
-		case isOfBackup(about), about.IsAboutUpdates:
-		// A drained machine is easy to forget, and a freeze explains why a button is missing. No layout leaves them out.
-		case about.Kind == problem.Drained, about.Kind == problem.Frozen, about.IsAlwaysShown:
-			lines = append(lines, model.Line{Text: "Also: " + briefly(about), Wrong: true})
-		case shown < w.problems:
-			shown++
-			lines = append(lines, model.Line{Text: "Also: " + briefly(about), Wrong: true})
-		default:
-			counted += problem.Count(about.All)
-			continue
+	lines, visible := w.withFurtherProblems(head, problems)
+	for _, p := range visible {
+		isNewStep := p.Next != "" && !slices.Contains(w.offered, p.Next)
+		if isNewStep && len(w.offered) < w.buttons {
+			w.offered = append(w.offered, p.Next)
+			lines[0].Do = p.Next
+			break
 		}
-		visible = append(visible, about)
 	}
-	if counted > 0 {
-		lines[len(lines)-1].Text += " (+" + prose.Count(counted, "problem") + ")"
-	}
-	hasNewStep := func(about problem.Line) bool { return about.Next != "" && !slices.Contains(w.offered, about.Next) }
-	if i := slices.IndexFunc(visible, hasNewStep); i >= 0 && len(w.offered) < w.buttons {
-		w.offered = append(w.offered, visible[i].Next)
-		lines[0].Do = visible[i].Next
-	}
+
 	lines = append(lines, w.topicLines(c, worst)...)
 	if worst.ByHand != "" && !w.hasAdvised {
 		lines = append(lines, model.Line{Text: "To do: " + worst.ByHand})
@@ -88,16 +76,47 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 	return lines
 }
 
-// topicLines returns the lines about a cluster's backup and patches, without what its headline says.
-func (w *sectionWriter) topicLines(c judgedDay, headline problem.Line) (lines []model.Line) {
-	plain := c.list.Plain()
-	for _, text := range plain[:min(len(plain), max(w.problems, 1))] {
-		lines = append(lines, model.Line{Text: text})
+// withFurtherProblems returns a section's headline, which states problems[0], followed by an "Also:" line for each further problem.
+// The problems beyond the layout's limit are only counted. visible contains all the others, including the first.
+func (w *sectionWriter) withFurtherProblems(head model.Line, problems []problem.Line) (lines []model.Line, visible []problem.Line) {
+	lines = []model.Line{head}
+	visible = []problem.Line{problems[0]}
+	shown, counted := 0, 0
+	for _, p := range problems[1:] {
+		switch {
+		case isBackupProblem(p), p.IsAboutUpdates:
+			// The line about the backup or the patches states this problem.
+		case p.Kind == problem.Drained, p.Kind == problem.Frozen, p.IsAlwaysShown:
+			// A drained machine is easy to forget, and a freeze explains why a button is missing. No layout leaves them out.
+			lines = append(lines, model.Line{Text: "Also: " + briefly(p), Wrong: true})
+		case shown < w.problems:
+			shown++
+			lines = append(lines, model.Line{Text: "Also: " + briefly(p), Wrong: true})
+		default:
+			counted += problem.Count(p.All)
+			continue
+		}
+		visible = append(visible, p)
 	}
 
-	if more := len(plain) - len(lines); more > 0 {
+	if counted > 0 {
+		lines[len(lines)-1].Text += " (+" + prose.Count(counted, "problem") + ")"
+	}
+	return lines, visible
+}
+
+// topicLines returns the lines that follow a cluster's problems: notes that need nobody, its backup, and its patches.
+// They don't repeat the section's headline.
+func (w *sectionWriter) topicLines(c judgedDay, headline problem.Line) (lines []model.Line) {
+	notes := c.list.Plain()
+	maxNotes := max(w.problems, 1)
+	for _, text := range notes[:min(len(notes), maxNotes)] {
+		lines = append(lines, model.Line{Text: text})
+	}
+	if more := len(notes) - len(lines); more > 0 {
 		lines[len(lines)-1].Text += fmt.Sprintf(" (+%d more)", more)
 	}
+
 	if text := w.backupLine(c.Day, headline); text != "" {
 		lines = append(lines, model.Line{Text: "Backup: " + text})
 	}
@@ -111,49 +130,75 @@ func (w *sectionWriter) topicLines(c judgedDay, headline problem.Line) (lines []
 	return lines
 }
 
-func (w *sectionWriter) hasProblem(c judgedDay) bool { return len(w.problemsOf(c)) > 0 }
-
-// problemsOf returns the problems of a cluster as its section states them: each fact once, and what people have chosen last.
-func (w *sectionWriter) problemsOf(c judgedDay) (list []problem.Line) {
-	for _, about := range c.problems {
-		switch {
-		case about.Kind == problem.Frozen && !w.commonFreeze.IsZero():
-			continue
-		case about.Kind == problem.Frozen:
-			about.Brief = "frozen until " + shortTime(c.Freezes[0].Until, w.now)
-		case isOfBackup(about):
-			about.Brief = c.backupTrouble(w.now).headline
-		case about.Kind == problem.ServiceDown && len(list) > 0 && list[len(list)-1].Kind.Group() == problem.RoleDown &&
-			c.servicesExplainChecks():
-			list[len(list)-1].Brief, list[len(list)-1].ByHand = briefly(about), about.ByHand
-			continue
-		}
-		list = append(list, about)
-	}
-
-	isChosen := func(line problem.Line) bool { return line.Level == problem.Chosen }
-	chosen := slices.DeleteFunc(slices.Clone(list), func(line problem.Line) bool { return !isChosen(line) })
-	return append(slices.DeleteFunc(list, isChosen), chosen...)
+// hasSomethingToReport reports whether a cluster's section would contain a problem or a note.
+func (w *sectionWriter) hasSomethingToReport(c judgedDay) bool {
+	return len(w.problemsOf(c)) > 0 || len(c.list.Plain()) > 0
 }
 
-// servicesExplainChecks reports whether each host that isn't healthy answers, and has a failed service.
+// problemsOf returns the problems of a cluster as its section states them. Each fact appears once.
+// What people chose themselves, such as a freeze, comes last.
+func (w *sectionWriter) problemsOf(c judgedDay) []problem.Line {
+	var lines []problem.Line
+	for _, p := range c.problems {
+		followsRoleDown := len(lines) > 0 && lines[len(lines)-1].Kind.Group() == problem.RoleDown
+		switch {
+		case p.Kind == problem.Frozen && !w.commonFreeze.IsZero():
+			continue // The message states a common freeze once, at its end.
+		case p.Kind == problem.Frozen:
+			p.Brief = "frozen until " + shortTime(c.Freezes[0].Until, w.now)
+		case isBackupProblem(p):
+			p.Brief = c.backupTrouble(w.now).headline
+		case p.Kind == problem.ServiceDown && followsRoleDown && c.servicesExplainChecks():
+			// Both lines describe the same failure, so the service's words replace those of the previous line.
+			previous := &lines[len(lines)-1]
+			previous.Brief, previous.ByHand = briefly(p), p.ByHand
+			continue
+		}
+		lines = append(lines, p)
+	}
+
+	var others, chosen []problem.Line
+	for _, line := range lines {
+		if line.Level == problem.Chosen {
+			chosen = append(chosen, line)
+		} else {
+			others = append(others, line)
+		}
+	}
+	return append(others, chosen...)
+}
+
+// servicesExplainChecks reports whether failed services explain all failed health checks:
+// each host that isn't healthy answers, and has a failed service.
 func (d Day) servicesExplainChecks() bool {
 	if d.Roles == nil || d.Roles.Healthy == nil || d.Roles.Services == nil {
 		return false
 	}
-	failed := d.OpenItems().Where(func(item machine.ShownItem) bool { return item.Kind == machine.FailedService }).Nodes()
-	return !slices.ContainsFunc(d.Hosts, func(host string) bool {
+
+	withFailedService := d.nodesWithItem(machine.FailedService)
+	for _, host := range d.Hosts {
+		if slices.Contains(*d.Roles.Healthy, host) {
+			continue
+		}
 		_, answers := (*d.Roles.Services)[host]
-		return !slices.Contains(*d.Roles.Healthy, host) && (!answers || !slices.Contains(failed, host))
-	})
+		if !answers || !slices.Contains(withFailedService, host) {
+			return false
+		}
+	}
+	return true
 }
 
-// briefly returns a line as the daily report's message has it.
+// nodesWithItem returns the cluster's nodes that have an open item of a kind.
+func (d Day) nodesWithItem(kind machine.Kind) []string {
+	return d.OpenItems().Where(func(item machine.ShownItem) bool { return item.Kind == kind }).Nodes()
+}
+
+// briefly returns the short text of a problem, cut to the length that the daily report's message allows.
 func briefly(line problem.Line) string {
 	return printed.Printable(line.Briefly(), 2*report.MaxHeadline)
 }
 
-// commonFreeze returns the end of the freeze that several clusters all have, or the zero time.
+// commonFreeze returns the end of the freeze that all clusters share. It returns the zero time without one, and for a single cluster.
 func commonFreeze(clusters []judgedDay) time.Time {
 	if len(clusters) < 2 {
 		return time.Time{}
@@ -166,8 +211,8 @@ func commonFreeze(clusters []judgedDay) time.Time {
 	return clusters[0].Freezes[0].Until
 }
 
-// shared returns one section for several clusters. Either all of them are fine, or the message has no room for their problems.
-func (w *sectionWriter) shared(clusters []judgedDay) []model.Line {
+// sharedSection returns one section for several clusters. Either all of them are fine, or the message has no space for their problems.
+func (w *sectionWriter) sharedSection(clusters []judgedDay) []model.Line {
 	switch len(clusters) {
 	case 0:
 		return nil
@@ -188,7 +233,11 @@ func (w *sectionWriter) shared(clusters []judgedDay) []model.Line {
 		head.Urgent = problems[0].Level == problem.Urgent
 	}
 
-	return []model.Line{head, {Text: "Backups: " + sharedBackups(clusters, w.now)}, {Text: "Patches: " + w.sharedPatches(clusters)}}
+	return []model.Line{
+		head,
+		{Text: "Backups: " + sharedBackups(clusters, w.now)},
+		{Text: "Patches: " + w.sharedPatches(clusters)},
+	}
 }
 
 // joinClauses joins the parts of a line that aren't empty.

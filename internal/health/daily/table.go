@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// table has a row for each cluster, those with the most problems first. Programs read it as `verdict.table`, so its columns
+// table returns a row for each cluster, those with the most problems first. Programs read it as `verdict.table`, so its columns
 // keep their names and their order.
 func (d Report) table() [][]string {
 	var clusters []judgedDay
@@ -32,62 +32,70 @@ func (d Report) table() [][]string {
 	return rows
 }
 
+// backupCells returns the cluster's cells in the columns BACKUP, COPIES and SIZE of the report's table.
 func (d Day) backupCells(now time.Time) (backup, copies, size string) {
-	b := d.Backup
-	st := d.Standing(now)
-	fault, _ := st.Worst()
+	lastGood := d.Backup
+	overview := d.Standing(now)
+	fault, _ := overview.Worst()
 	if !d.HasBackups() {
 		return fault.String(), "", ""
 	}
-	if b == nil {
+	if lastGood == nil {
 		return "none", "", ""
 	}
 
-	proof, _ := b.Proof()
-	backup = prose.Age(now, cmp.Or(b.Begun, b.At)) + ", " + string(proof)
-	size = prose.Size(archives.DataSize(*b))
-	if b.LeftOut() != "" { // The export was told to exclude something.
+	proof, _ := lastGood.Proof()
+	backup = prose.Age(now, cmp.Or(lastGood.Begun, lastGood.At)) + ", " + string(proof)
+	size = prose.Size(archives.DataSize(*lastGood))
+	if lastGood.LeftOut() != "" { // The export was asked to exclude something.
 		backup += ", partial"
 	}
 	if fault != series.Fine {
 		backup += ", " + fault.String()
 	}
-	if last, usual, ok := d.UsualSize(); ok && d.Exports[len(d.Exports)-1].Run == b.Run {
+
+	last, usual, ok := d.UsualSize()
+	isLastExport := ok && d.Exports[len(d.Exports)-1].Run == lastGood.Run
+	if isLastExport {
 		size += fmt.Sprintf(" %+d%%", (last-usual)*100/usual)
 	}
 	if d.Places > 0 {
-		copies = fmt.Sprintf("%d of %d", st.Copies(), d.Places)
+		copies = fmt.Sprintf("%d of %d", overview.Copies(), d.Places)
 	}
 
 	return backup, copies, size
 }
 
+// patchesCell returns the cluster's cell in the column PATCHES, such as "5 (2 urgent)". It is "?" if the number is unknown.
+// On plain hosts, the security updates that alsbot can install count as urgent.
 func (d Day) patchesCell(now time.Time) string {
-	p := d.Patches
-	if u := d.Updates(); d.IsHosts() && d.WhyOSIsStale(now) == "" && len(u.Unsupported) == 0 {
-		p = &model.PatchCount{Waiting: u.Installable + u.Other, Urgent: u.Installable}
+	patches := d.Patches
+	updates := d.Updates()
+	areUpdatesKnown := d.IsHosts() && d.WhyOSIsStale(now) == "" && len(updates.Unsupported) == 0
+	if areUpdatesKnown {
+		patches = &model.PatchCount{Waiting: updates.Installable + updates.Other, Urgent: updates.Installable}
 	}
-
-	if p == nil {
+	if patches == nil {
 		return "?"
 	}
 
 	cell := "none"
-	if p.Waiting > 0 {
-		cell = strconv.Itoa(p.Waiting)
+	if patches.Waiting > 0 {
+		cell = strconv.Itoa(patches.Waiting)
 	}
-	if p.Urgent > 0 {
-		cell += fmt.Sprintf(" (%d urgent)", p.Urgent)
+	if patches.Urgent > 0 {
+		cell += fmt.Sprintf(" (%d urgent)", patches.Urgent)
 	}
-	if p.WhyUncertain != "" { // kato's own count differs from its list.
+	if patches.WhyUncertain != "" { // kato's own count differs from its list.
 		cell += "?"
 	}
 
 	return cell
 }
 
+// rolesCell returns the cluster's cell in the column ROLES. It is "run" if nothing is down or drained, and "?" without a reading.
 func (d Day) rolesCell() string {
-	drained := d.OpenItems().Where(func(item machine.ShownItem) bool { return item.Kind == machine.Drained }).Nodes()
+	drained := d.nodesWithItem(machine.Drained)
 	switch {
 	case d.Roles == nil:
 		return "?"

@@ -4,108 +4,142 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
 
-// maxListedUpdates is how many characters the details have for the names of a cluster's updates.
+// maxListedUpdates limits the characters that the details spend on the names of a cluster's updates.
 const maxListedUpdates = 1000
+
+// detailsWriter collects the lines of the report's details.
+type detailsWriter struct{ text strings.Builder }
+
+// line formats one line, and adds it.
+func (w *detailsWriter) line(format string, args ...any) {
+	fmt.Fprintf(&w.text, format+"\n", args...)
+}
 
 // Text returns the details of the report, with the worst clusters first.
 func (d Report) Text() string {
-	var b strings.Builder
-	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	var w detailsWriter
 	for _, c := range d.judged() {
-		say("%s", c.details(d.now()))
-		for _, w := range c.problems {
-			advice := ""
-			if !strings.HasSuffix(w.Text, string(w.Next)) { // A text that ends with "in run ID" doesn't repeat that command.
-				advice = ": " + string(w.Next)
-			}
-			say("  %s %s%s", w.Level.Icon(), w.Text, advice)
-			if w.ByHand != "" {
-				say("    %s", w.ByHand)
-			}
-		}
+		w.writeCluster(c, d.now())
+	}
+	w.writeRuns(d)
+	w.writeSchedules(d)
+	w.writeComing(d)
 
-		for _, line := range c.list.Plain() {
-			say("  %s", line)
-		}
+	w.line("")
+	if d.Snapshot != "" {
+		w.line("Snapshot of alsbot's store: %s", d.Snapshot)
+	}
+	w.line("Audit log: %s", d.Audit)
+	return w.text.String()
+}
 
-		for _, sentence := range c.Coverage.Sentences() {
-			say("  %s", sentence)
+// writeCluster writes a cluster's line, followed by its problems, its notes, its security updates, and the kato commands of others.
+func (w *detailsWriter) writeCluster(c judgedDay, now time.Time) {
+	w.line("%s", c.details(now))
+	for _, p := range c.problems {
+		advice := ""
+		if !strings.HasSuffix(p.Text, string(p.Next)) { // A text that ends with "in run ID" doesn't repeat that command.
+			advice = ": " + string(p.Next)
 		}
-
-		if names, _ := c.waiting(); c.IsHosts() && len(names) > 0 {
-			say("  security updates: %s", printed.Printable(prose.JoinAll(names), maxListedUpdates))
-		}
-
-		for _, a := range c.Others {
-			say("  run by others: %s on %s, %s %s", printed.Quotation(a.Command, 100), cmp.Or(printed.Printable(a.Node, 45), "a node"),
-				printed.Printable(a.Status, 40), printed.Printable(a.When, 40))
+		w.line("  %s %s%s", p.Level.Icon(), p.Text, advice)
+		if p.ByHand != "" {
+			w.line("    %s", p.ByHand)
 		}
 	}
 
-	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"), prose.Count(d.Reads, "check"))
-	routine := 0
+	for _, note := range c.list.Plain() {
+		w.line("  %s", note)
+	}
+	for _, sentence := range c.Coverage.Sentences() {
+		w.line("  %s", sentence)
+	}
+
+	if names, _ := c.waiting(); c.IsHosts() && len(names) > 0 {
+		w.line("  security updates: %s", printed.Printable(prose.JoinAll(names), maxListedUpdates))
+	}
+
+	for _, action := range c.Others {
+		node := cmp.Or(printed.Printable(action.Node, 45), "a node")
+		w.line("  run by others: %s on %s, %s %s", printed.Quotation(action.Command, 100), node,
+			printed.Printable(action.Status, 40), printed.Printable(action.When, 40))
+	}
+}
+
+// writeRuns lists the day's runs and their lasting warnings. It only counts the successful runs that copied or pruned backups.
+func (w *detailsWriter) writeRuns(d Report) {
+	w.line("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"), prose.Count(d.Reads, "check"))
+
+	housekeepingRuns := 0
 	for _, r := range d.Runs {
-		if r.After != "" && r.Good && r.Effect != model.Restart { // An automatic undo also follows another run.
-			routine++
+		isHousekeeping := r.After != "" && r.Effect != model.Restart // An automatic undo also follows another run.
+		if isHousekeeping && r.Good {
+			housekeepingRuns++
 			continue
 		}
+
 		why := ""
 		if !r.Good && r.Why != "" {
 			why = ": " + strings.TrimSuffix(printed.Printable(r.Why, 150), ".")
 		}
-		say("  %s %s%s (%s, run %s)", printed.Printable(r.Text, 60), r.State, why, printed.Printable(r.By, 40), r.ID)
+		w.line("  %s %s%s (%s, run %s)", printed.Printable(r.Text, 60), r.State, why, printed.Printable(r.By, 40), r.ID)
 	}
 
 	for _, r := range d.Lasting {
-		say("  %s still warns: %s (run %s)", printed.Printable(r.Text, 60), printed.Printable(r.Why, maxListedUpdates), r.ID)
+		w.line("  %s still warns: %s (run %s)", printed.Printable(r.Text, 60), printed.Printable(r.Why, maxListedUpdates), r.ID)
 	}
 
-	if routine > 0 {
-		say("  %s of alsbot's own copied or pruned backups", prose.Count(routine, "run"))
+	if housekeepingRuns > 0 {
+		w.line("  %s of alsbot's own copied or pruned backups", prose.Count(housekeepingRuns, "run"))
 	}
+}
+
+// writeSchedules writes the outcomes of the day's scheduled times, and names the paused schedules.
+func (w *detailsWriter) writeSchedules(d Report) {
 	if d.Slots.Came > 0 {
-		say("  %s", d.Slots.words())
+		w.line("  %s", d.Slots.words())
 	}
 	if paused := d.pausedBesides(); len(paused) > 0 {
-		say("  Paused: %s", strings.Join(paused, ", "))
+		w.line("  Paused: %s", strings.Join(paused, ", "))
 	}
+}
+
+// writeComing lists the requests that wait for approval, and the coming events.
+func (w *detailsWriter) writeComing(d Report) {
 	if len(d.Waiting)+len(d.Coming) > 0 {
-		say("\nComing up")
+		w.line("\nComing up")
 	}
-
 	for _, r := range d.Waiting {
-		say("  needs approval: %s (%s, run %s)", printed.Printable(r.Text, 60), printed.Printable(r.By, 40), r.ID)
+		w.line("  needs approval: %s (%s, run %s)", printed.Printable(r.Text, 60), printed.Printable(r.By, 40), r.ID)
 	}
-
-	for _, line := range d.comingText() {
-		say("  %s", line)
+	for _, event := range d.comingText() {
+		w.line("  %s", event)
 	}
-
-	say("")
-	if d.Snapshot != "" {
-		say("Snapshot of alsbot's store: %s", d.Snapshot)
-	}
-
-	say("Audit log: %s", d.Audit)
-	return b.String()
 }
 
 // words lists the outcomes of the scheduled times. The numbers add up to Came.
 func (s Slots) words() string {
+	outcomes := []struct {
+		count int
+		word  string
+	}{
+		{s.Ran, "ran"},
+		{s.Idle, "not started"},
+		{s.Skipped, "skipped"},
+		{s.Came - s.Ran - s.Idle - s.Skipped - s.Missed, "not recorded"},
+		{s.Missed, "missed"},
+	}
+
 	var parts []string
-	for _, one := range []struct {
-		n    int
-		word string
-	}{{s.Ran, "ran"}, {s.Idle, "not started"}, {s.Skipped, "skipped"}, {s.Came - s.Ran - s.Idle - s.Skipped - s.Missed, "not recorded"},
-		{s.Missed, "missed"}} {
-		if one.n != 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", one.n, one.word))
+	for _, outcome := range outcomes {
+		if outcome.count != 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", outcome.count, outcome.word))
 		}
 	}
 
