@@ -11,9 +11,9 @@ import (
 // Address is a specific address and port on which a service listens.
 type Address struct {
 	At netip.AddrPort `json:"at"`
-	// LeasedOn is the interface, if DHCP or a router assigned the address. Another one may take its place there.
+	// LeasedOn is the interface, if DHCP or a router assigned the address. Another address may replace it on that interface.
 	LeasedOn string `json:"leased_on,omitempty"`
-	// MayLeave is true for a floating address, and for that of a network of containers or virtual machines.
+	// MayLeave is true for a floating address, and for the address of a network of containers or virtual machines.
 	MayLeave bool `json:"may_leave,omitempty"`
 }
 
@@ -21,21 +21,21 @@ type Address struct {
 type hostAddress struct {
 	ip     netip.Addr
 	device string
-	// isAdded is true if the interface has an earlier address of the same family.
-	isAdded, isLeased, isTemporary bool
+	// isSecondary is true if the interface has an earlier address of the same family that isn't temporary.
+	isSecondary, isLeased, isTemporary bool
 }
 
 var (
-	// movesAddresses has the services that pass addresses from host to host.
-	movesAddresses = Patterns{"keepalived", "pacemaker", "heartbeat", "ucarp", "ctdb", "vip-manager*"}
-	// passingDevices has the interfaces that come and go with guests, or with a floating address.
-	passingDevices = Patterns{"docker*", "br-*", "veth*", "virbr*", "vnet*", "lx[cd]br*", "cni*", "podman*", "kube-*", "vrrp*"}
+	// addressManagers lists the services that move floating addresses from host to host.
+	addressManagers = Patterns{"keepalived", "pacemaker", "heartbeat", "ucarp", "ctdb", "vip-manager*"}
+	// transientDevices lists the interfaces that come and go with containers, virtual machines or a floating address.
+	transientDevices = Patterns{"docker*", "br-*", "veth*", "virbr*", "vnet*", "lx[cd]br*", "cni*", "podman*", "kube-*", "vrrp*"}
 )
 
 // maxAddresses limits the addresses of one service.
 const maxAddresses = 50
 
-// listenAddress returns the address in a local address of ss. It returns the zero value if a socket listens on all addresses.
+// listenAddress returns the IP address of a local ADDRESS:PORT from ss. It returns the zero value if the socket listens on all addresses.
 func listenAddress(local string) netip.Addr {
 	text, _, _ := strings.Cut(local[:strings.LastIndex(local, ":")], "%")
 	ip, err := netip.ParseAddr(strings.Trim(text, "[]"))
@@ -47,8 +47,8 @@ func listenAddress(local string) netip.Addr {
 }
 
 // readAddresses reads the output of `ip -o address show`. It leaves out the addresses that can't be used yet.
-func (l *Observation) readAddresses(all sections) {
-	for _, line := range all["addresses"] {
+func (obs *Observation) readAddresses(output sections) {
+	for _, line := range output["addresses"] {
 		words := strings.Fields(line)
 		if len(words) < 4 || slices.Contains(words, "tentative") {
 			continue
@@ -60,21 +60,27 @@ func (l *Observation) readAddresses(all sections) {
 			continue
 		}
 
-		found := hostAddress{ip: ip, device: words[1], isLeased: slices.Contains(words, "dynamic"),
-			isTemporary: slices.Contains(words, "temporary") || ip.IsLinkLocalUnicast()}
-		found.isAdded = slices.ContainsFunc(l.addresses, func(earlier hostAddress) bool { return earlier.isLasting(found.device, ip) })
-		l.addresses = append(l.addresses, found)
+		address := hostAddress{
+			ip:          ip,
+			device:      words[1],
+			isLeased:    slices.Contains(words, "dynamic"),
+			isTemporary: slices.Contains(words, "temporary") || ip.IsLinkLocalUnicast(),
+		}
+		address.isSecondary = obs.hasLastingAddress(address.device, ip)
+		obs.addresses = append(obs.addresses, address)
 	}
 }
 
-// isLasting reports whether an address is on an interface, has the family of another address, and isn't temporary.
-func (a hostAddress) isLasting(device string, like netip.Addr) bool {
-	return a.device == device && a.ip.Is4() == like.Is4() && !a.isTemporary
+// hasLastingAddress reports whether an interface has an address that isn't temporary, in the family (IPv4 or IPv6) of sameFamilyAs.
+func (obs Observation) hasLastingAddress(device string, sameFamilyAs netip.Addr) bool {
+	return slices.ContainsFunc(obs.addresses, func(a hostAddress) bool {
+		return a.device == device && a.ip.Is4() == sameFamilyAs.Is4() && !a.isTemporary
+	})
 }
 
-// findAddress returns one of the host's addresses. All of 127.0.0.0/8 is the host's, although ip lists only one of them.
-func (l Observation) findAddress(ip netip.Addr) (found hostAddress, exists bool) {
-	for _, a := range l.addresses {
+// findAddress looks up ip among the host's addresses. All of 127.0.0.0/8 belongs to the host, although `ip` lists only one such address.
+func (obs Observation) findAddress(ip netip.Addr) (address hostAddress, exists bool) {
+	for _, a := range obs.addresses {
 		if a.ip == ip {
 			return a, true
 		}
@@ -83,24 +89,29 @@ func (l Observation) findAddress(ip netip.Addr) (found hostAddress, exists bool)
 	return hostAddress{ip: ip}, ip.Is4() && ip.IsLoopback()
 }
 
-func (b *Baseline) takeAddresses(l Observation, _ Rules) {
-	hasManager := slices.ContainsFunc(l.units, func(u *Unit) bool { return u.runs() && movesAddresses.HasUnit(u.Name) })
+// takeAddresses records the specific addresses on which each service listens. It leaves out temporary addresses and random ports.
+func (b *Baseline) takeAddresses(obs Observation, _ Rules) {
+	hasManager := slices.ContainsFunc(obs.units, func(u *Unit) bool { return u.runs() && addressManagers.HasUnit(u.Name) })
 
-	for _, on := range l.listeners {
-		i := b.index(on.unit)
-		own, isOwn := l.findAddress(on.address)
-		isLasting := isOwn && !own.isTemporary && on.Number < firstRandomPort
-		if i < 0 || !isLasting || len(b.Services[i].Addresses) >= maxAddresses {
+	for _, socket := range obs.listeners {
+		i := b.index(socket.unit)
+		if i < 0 || len(b.Services[i].Addresses) >= maxAddresses {
 			continue
 		}
 
-		a := Address{At: netip.AddrPortFrom(on.address, uint16(on.Number))}
-		isFloating := hasManager && own.isAdded
-		a.MayLeave = isFloating || passingDevices.match(own.device)
-		if own.isLeased {
-			a.LeasedOn = own.device
+		local, isOnHost := obs.findAddress(socket.address)
+		isLasting := isOnHost && !local.isTemporary && socket.Number < firstRandomPort
+		if !isLasting {
+			continue
 		}
-		b.Services[i].Addresses = union(b.Services[i].Addresses, []Address{a})
+
+		address := Address{At: netip.AddrPortFrom(socket.address, uint16(socket.Number))}
+		isFloating := hasManager && local.isSecondary
+		address.MayLeave = isFloating || transientDevices.match(local.device)
+		if local.isLeased {
+			address.LeasedOn = local.device
+		}
+		b.Services[i].Addresses = union(b.Services[i].Addresses, []Address{address})
 	}
 }
 
@@ -108,50 +119,53 @@ func (a Address) port() Port {
 	return Port{Number: int(a.At.Port()), Public: !a.At.Addr().IsLoopback()}
 }
 
-// checkAddresses returns those of a service's addresses that the host lacks, and those that it has and on which nothing listens.
-func (l Observation) checkAddresses(s Service, ignore Patterns) (absent, unbound []Address) {
-	if len(l.addresses) == 0 || slices.Contains(l.Gaps, NoPorts) || ignore.hasPart(PartAddresses) {
+// checkAddresses returns the addresses of a service that don't work. absent contains those that the host lacks, unless they may
+// leave the host or a new lease replaced them. unbound contains those that the host has, but on which nothing listens.
+func (obs Observation) checkAddresses(s Service, ignore Patterns) (absent, unbound []Address) {
+	isUnreadable := len(obs.addresses) == 0 || slices.Contains(obs.Gaps, NoPorts)
+	if isUnreadable || ignore.hasPart(PartAddresses) {
 		return nil, nil
 	}
 
-	for _, a := range s.Addresses {
-		ip := a.At.Addr()
-		if ignore.match(ip.String()) || ignore.hasPort(a.port().Number) {
+	for _, address := range s.Addresses {
+		ip := address.At.Addr()
+		if ignore.match(ip.String()) || ignore.hasPort(address.port().Number) {
 			continue
 		}
 
-		_, isOwn := l.findAddress(ip)
-		isBound := slices.ContainsFunc(l.listeners, func(on listener) bool {
-			hasAddress := on.address == ip || !on.address.IsValid()
-			return hasAddress && on.Number == a.port().Number
+		_, isOnHost := obs.findAddress(ip)
+		isBound := slices.ContainsFunc(obs.listeners, func(socket listener) bool {
+			hasAddress := socket.address == ip || !socket.address.IsValid()
+			return hasAddress && socket.Number == address.port().Number
 		})
-		hasNewLease := slices.ContainsFunc(l.addresses, func(other hostAddress) bool { return other.isLasting(a.LeasedOn, ip) })
+		hasNewLease := obs.hasLastingAddress(address.LeasedOn, ip)
 
 		switch {
-		case isOwn && !isBound:
-			unbound = append(unbound, a)
-		case !isOwn && !a.MayLeave && !hasNewLease:
-			absent = append(absent, a)
+		case isOnHost && !isBound:
+			unbound = append(unbound, address)
+		case !isOnHost && !address.MayLeave && !hasNewLease:
+			absent = append(absent, address)
 		}
 	}
 
 	return absent, unbound
 }
 
-// compareAddresses leaves a port that is closed to all its former clients to comparePorts.
-func (b Baseline) compareAddresses(l Observation, ignore Patterns) (losses []Loss) {
-	for _, s := range b.watched(l, ignore) {
-		absent, _ := l.checkAddresses(s, ignore)
+// compareAddresses returns the addresses that the host lost, and those on which a running service no longer listens.
+// It skips a port that is closed to all its former clients, because comparePorts reports that loss.
+func (b Baseline) compareAddresses(obs Observation, ignore Patterns) (losses []Loss) {
+	for _, s := range b.watched(obs, ignore) {
+		absent, _ := obs.checkAddresses(s, ignore)
 		for _, a := range absent {
 			losses = union(losses, []Loss{{Kind: AddressGone, Name: a.At.Addr().String()}})
 		}
 	}
 
-	for s := range b.back(l, ignore) {
-		_, unbound := l.checkAddresses(s, ignore)
+	for s := range b.back(obs, ignore) {
+		_, unbound := obs.checkAddresses(s, ignore)
 		for _, a := range unbound {
-			if !l.lacks(a.port()) {
-				losses = append(losses, a.closedOn(s))
+			if !obs.lacksPort(a.port()) {
+				losses = append(losses, a.closedLoss(s))
 			}
 		}
 	}
@@ -159,6 +173,7 @@ func (b Baseline) compareAddresses(l Observation, ignore Patterns) (losses []Los
 	return losses
 }
 
-func (a Address) closedOn(s Service) Loss {
+// closedLoss returns the loss which says that a service no longer listens on the address.
+func (a Address) closedLoss(s Service) Loss {
 	return Loss{Kind: AddressClosed, Part: PartAddresses, Name: s.Name, Port: a.port().Number, Detail: a.At.Addr().String()}
 }

@@ -1,10 +1,10 @@
 // Package baseline says whether a host with systemd still does its job after a change.
 //
-// A host prints facts, which Read turns into a Observation. Before the change, Take keeps the lasting part of a look as the host's Baseline.
-// Afterwards, a Watch compares further looks with it. Look.RestartRisks says beforehand which restart or reboot would fail.
-// Each part of a baseline is one row of the table in parts.go. The package is pure.
+// A host prints facts, which Read turns into an Observation. Before the change, Take keeps the lasting part of an observation as the
+// host's Baseline. Afterwards, a Watch compares further observations with the baseline. Observation.RestartRisks says beforehand which
+// restart or reboot would fail. Each part of a baseline is one row of the table in parts.go. The package is pure.
 //
-// A container is a unit with the suffix .container, so that the rules for services hold for it. A site's name has the suffix .site.
+// A container is a unit with the suffix .container, so that the rules for services apply to it. A site's name has the suffix .site.
 package baseline
 
 import (
@@ -13,35 +13,36 @@ import (
 	"time"
 )
 
-// Baseline is what has to be back on a host after a change. One that release 1.3.0 stored has only Services, Units and Mounts.
+// Baseline is what has to work again on a host after a change. A baseline that release 1.3.0 stored has only Services, Units and Mounts.
 type Baseline struct {
-	// Services has the containers too.
+	// Services includes the containers.
 	Services []Service `json:"services,omitempty"`
-	// Units has the other active units that a boot starts, such as sockets. They may end, but must not fail.
+	// Units contains the other active units that a boot starts, such as sockets. They may end, but must not fail.
 	Units    []string  `json:"units,omitempty"`
 	Mounts   []Mount   `json:"mounts,omitempty"`
 	Programs []Program `json:"programs,omitempty"`
 	Tables   []Table   `json:"tables,omitempty"`
 	Sites    Sites     `json:"sites,omitempty"`
-	// Forwarding has the kernel's settings of forwarding that were on.
+	// Forwarding contains the kernel's settings of IP forwarding that were on.
 	Forwarding []string `json:"forwarding,omitempty"`
-	// Neighbours has the other Unix sockets in the directories of the services' own. They needn't be back.
+	// Neighbours contains the other Unix sockets in the directories of the services' sockets. They needn't come back.
 	Neighbours []string `json:"neighbours,omitempty"`
 
-	// NeedsProbation is true if a restart has hidden the loss of a site for a while. An undo restarts too, so a few good looks prove nothing.
+	// NeedsProbation is true if a restart hid the loss of a site for a while. An undo restarts services too, so a few good
+	// observations prove nothing.
 	NeedsProbation bool `json:"needs_probation,omitempty"`
-	// lacksBackend is true if Without has met the loss of a service that used to listen.
+	// lacksBackend is true if Without removed a service that used to listen, and that moved or was switched off without a successor.
 	lacksBackend bool
-	// isBetweenTurns is true if no package can have caused a change.
+	// isBetweenTurns is true if the host isn't having its turn, so that no package can have caused a change.
 	isBetweenTurns bool
 }
 
-// Rules has the config's settings for the comparison.
+// Rules contains the config's settings for the comparison.
 type Rules struct {
 	Ignore Patterns
-	// Observe is the time between the two looks that show a crash loop.
+	// Observe is the time between the two observations that show a crash loop.
 	Observe time.Duration
-	// FailedRestarts has the restarts that no host may repeat.
+	// FailedRestarts contains the restarts that no host may repeat.
 	FailedRestarts []FailedRestart
 }
 
@@ -53,10 +54,10 @@ const (
 	usualRecovery = time.Minute
 )
 
-// Maturity is how long a service must have run to count as lasting. A younger one may be a job of the boot, or in a crash loop.
+// Maturity is how long a service must have run to count as lasting. A younger service may be a job of the boot, or in a crash loop.
 func (r Rules) Maturity() time.Duration { return min(r.Observe, usualMaturity) }
 
-// Recovery is how long a service must run after it has restarted by itself, for a later look at its host to be clean.
+// Recovery is how long a service must run after it restarted by itself, before a recheck of its host counts it as healthy.
 func (r Rules) Recovery() time.Duration { return min(r.Observe, usualRecovery) }
 
 // Of returns a baseline that knows only the names of some services.
@@ -67,21 +68,22 @@ func Of(services ...string) (b Baseline) {
 	return b
 }
 
-// Take returns the baseline of a look from PrecheckCommand. It also has the services in due, whether or not they run.
-func Take(l Observation, rules Rules, due ...string) Baseline {
-	b := Of(due...)
-	for i, name := range due {
-		b.Services[i].Worker = l.Unit(name).exits == Clean
+// Take returns the baseline of an observation from PrecheckCommand. It includes the services in required, whether or not they run.
+func Take(obs Observation, rules Rules, required ...string) Baseline {
+	b := Of(required...)
+	for i, name := range required {
+		b.Services[i].Worker = obs.Unit(name).exits == Clean
 	}
+
 	for _, p := range parts {
 		if p.take != nil {
-			p.take(&b, l, rules)
+			p.take(&b, obs, rules)
 		}
 	}
 	return b
 }
 
-// index returns the place of a service in Services, or -1.
+// index returns the index of a service in Services, or -1.
 func (b Baseline) index(service string) int {
 	return slices.IndexFunc(b.Services, func(s Service) bool { return s.Name == service })
 }
@@ -89,7 +91,7 @@ func (b Baseline) index(service string) int {
 // Has reports whether a service or a site belongs to the baseline.
 func (b Baseline) Has(name string) bool { return b.index(name) >= 0 || len(b.Sites.Named(name)) > 0 }
 
-// Subjects returns the subjects with which InspectCommand reads all that Compare needs.
+// Subjects returns the arguments for InspectCommand that make it read everything that Compare needs.
 func (b Baseline) Subjects() []string {
 	subjects := append(b.Names(), b.Sites.Subjects()...)
 	for _, s := range b.Hidden() {
@@ -106,13 +108,16 @@ func (b Baseline) Names() (names []string) {
 	return names
 }
 
-// Keep adds what an earlier baseline has, so that the damage of a failed change doesn't pass for normal.
+// Keep merges an earlier baseline into b, so that the damage of a failed change isn't taken for the normal state.
+// The earlier services get their process IDs from the observation now, so that only later restarts count.
 func (b *Baseline) Keep(earlier Baseline, now Observation) {
 	for _, s := range earlier.Services {
-		s.Invocation = now.Unit(s.Name).invocation()
-		s.PID = now.Unit(s.Name).mainPID()
+		u := now.Unit(s.Name)
+		s.Invocation = u.invocation()
+		s.PID = u.mainPID()
 		s.Requested = false
-		s.ByHand = !now.Unit(s.Name).Boots
+		s.ByHand = !u.Boots
+
 		if i := b.index(s.Name); i >= 0 {
 			b.Services[i] = s
 		} else {
@@ -126,29 +131,34 @@ func (b *Baseline) Keep(earlier Baseline, now Observation) {
 	b.Forwarding = union(b.Forwarding, earlier.Forwarding)
 	b.Programs = union(b.Programs, earlier.Programs)
 	b.Tables = union(b.Tables, earlier.Tables)
-	b.Sites = slices.Concat(earlier.Sites, b.Sites.Where(func(s Site) bool {
-		_, isKept := earlier.Sites.Find(s.SiteRequest)
-		return !isKept
-	}))
+
+	newSites := b.Sites.Where(func(s Site) bool {
+		_, isKnown := earlier.Sites.Find(s.SiteRequest)
+		return !isKnown
+	})
+	b.Sites = slices.Concat(earlier.Sites, newSites)
 }
 
-func union[S ~[]T, T comparable](all, more S) S {
-	for _, one := range more {
-		if !slices.Contains(all, one) {
-			all = append(all, one)
+// union appends to list each item of more that list doesn't contain yet.
+func union[S ~[]T, T comparable](list, more S) S {
+	for _, item := range more {
+		if !slices.Contains(list, item) {
+			list = append(list, item)
 		}
 	}
-	return all
+	return list
 }
 
-// Request adds a service that is to be restarted, whether or not it runs. If it only groups others, as postgresql does, those
-// that a boot starts are added too.
+// Request adds a service that is to be restarted, whether or not it runs. If the service only groups other services, as postgresql
+// does, Request also adds those members of the group that a boot starts.
 func (b *Baseline) Request(service string, now Observation) {
-	asked := now.Unit(service)
-	for _, name := range asked.units("Id", "ConsistsOf") {
+	requested := now.Unit(service)
+	isGroup := requested.is("Type", "oneshot")
+	for _, name := range requested.units("Id", "ConsistsOf") {
 		u := now.Unit(name)
-		isMember := asked.is("Type", "oneshot") && u.Boots && u.isService() && !u.IsJob()
-		if name != asked.Name && !isMember {
+		isBootService := u.Boots && u.isService() && !u.IsJob()
+		isMember := isGroup && isBootService
+		if name != requested.Name && !isMember {
 			continue
 		}
 
@@ -162,12 +172,14 @@ func (b *Baseline) Request(service string, now Observation) {
 	}
 }
 
-// Required returns the services, containers and sites that work on a host which has passed its comparison.
+// Required returns the services, containers and sites that are certain to work on a host which passed its comparison.
 func (b Baseline) Required(ignore Patterns) (names []string) {
 	for _, s := range b.Services {
 		if !s.MayExit && !ignore.HasService(s.Name) {
 			names = append(names, s.Name)
 		}
 	}
-	return append(names, b.Sites.Where(func(s Site) bool { return s.Only == "" && !ignore.HasSite(s) }).Names()...)
+
+	sites := b.Sites.Where(func(s Site) bool { return s.Only == "" && !ignore.HasSite(s) })
+	return append(names, sites.Names()...)
 }

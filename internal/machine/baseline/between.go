@@ -6,36 +6,37 @@ import (
 	"strings"
 )
 
-// This file has what a look says about a host between rolls.
+// This file has what an observation says about a host between rolls.
 
-// Services has the names of a host's services and containers, by their states.
+// Services contains the names of a host's services and containers, by their states.
 type Services struct {
-	// Running has only the lasting ones. A container, and a service that has restarted by itself, have to have run for a while,
+	// Running contains only the lasting services. A container, and a service that restarted by itself, must have run for a while,
 	// unless their exits are clean.
 	Running  []string
 	Starting []string
 	Failed   []string
 
-	// Restarts says how often systemd or Docker has restarted each by itself.
+	// Restarts says how often systemd or Docker restarted each service on its own.
 	Restarts map[string]int
-	// Exits says how those with several restarts have ended, where the host knows.
+	// Exits says how the services with several restarts ended, where the host knows.
 	Exits map[string]Exits
-	// HasContainers is true if Docker has listed its containers. DockerIsBusy is true if it hasn't, and isn't off either.
+	// HasContainers is true if Docker listed its containers. DockerIsBusy is true if Docker didn't, although it is active or starting.
 	HasContainers, DockerIsBusy bool
 
-	// HasSites is true if the look has searched for sites. Sites has their answers, and WebPorts says which of their ports listen.
+	// HasSites is true if the host searched for sites. Sites contains their answers, and WebPorts says which of the ports 80 and 443 listen.
 	HasSites bool
 	Sites    Sites
 	WebPorts []int
 
-	// Boot is the host's boot ID, and Listening has those of Running that have a port. Only a glance has the ID.
+	// Boot is the host's boot ID, which only GlanceCommand reads. Listening contains the services in Running that listen on a port.
 	Boot      string
 	Listening []string
-	// Gone has the services among a glance's subjects that nobody could or should start any more.
+	// Gone contains the services among the subjects of GlanceCommand that were removed, so that nobody should start them any more.
 	Gone []string
 }
 
-// Excusing returns the services with the failures of some sites made unknown, because alsbot's own work may explain them.
+// Excusing returns a copy in which each failing site for which isExcused is true has the status Unasked.
+// Callers use it for failures that alsbot's own work may explain.
 func (s Services) Excusing(isExcused func(Site) bool) Services {
 	s.Sites = slices.Clone(s.Sites)
 	for i, site := range s.Sites {
@@ -47,24 +48,30 @@ func (s Services) Excusing(isExcused func(Site) bool) Services {
 }
 
 // Services returns the states of the host's services.
-func (l Observation) Services() Services {
-	s := Services{HasContainers: l.hasDocker, DockerIsBusy: !l.hasDocker && (l.docker().IsActive() || l.docker().isStarting())}
-	s.HasSites = l.hasSites
-	s.Sites = l.sites
-	s.Boot = l.boot
-	s.WebPorts = slices.DeleteFunc([]int{80, 443}, func(port int) bool {
-		return !slices.ContainsFunc(l.listeners, func(on listener) bool { return on.Number == port })
-	})
+func (obs Observation) Services() Services {
+	docker := obs.docker()
+	isDockerOn := docker.IsActive() || docker.isStarting()
+	s := Services{
+		HasContainers: obs.hasDocker,
+		DockerIsBusy:  isDockerOn && !obs.hasDocker,
+		HasSites:      obs.hasSites,
+		Sites:         obs.sites,
+		WebPorts:      obs.listeningWebPorts(),
+		Boot:          obs.boot,
+	}
+	isGlance := obs.boot != "" // Only GlanceCommand reads the boot ID.
 
-	for _, u := range l.units {
+	for _, u := range obs.units {
 		name := strings.Clone(u.Name) // The name must not keep the whole answer in memory.
-		isYoung := u.runs() && (u.isContainer() && u.age < usualMaturity || u.hasRestarted() && u.age < usualRecovery)
+		isYoung := u.isYoung()
+		isStable := !isYoung || u.exits == Clean
+
 		switch {
-		case l.boot != "" && u.isGone():
+		case isGlance && u.isGone():
 			s.Gone = append(s.Gone, name)
-		case l.isLasting(*u) && (!isYoung || u.exits == Clean):
+		case obs.isLasting(*u) && isStable:
 			s.Running = append(s.Running, name)
-			if l.partOf(*u) == PartServices && slices.ContainsFunc(l.listeners, func(on listener) bool { return on.unit == name }) {
+			if obs.partOf(*u) == PartServices && obs.hasListener(name) {
 				s.Listening = append(s.Listening, name)
 			}
 		case u.hasFailed():
@@ -86,8 +93,31 @@ func (l Observation) Services() Services {
 	return s
 }
 
-// isGone reports whether a service was removed. The unit of a cluster of PostgreSQL outlives its data, but no boot starts it once the
-// cluster was upgraded or dropped.
+// listeningWebPorts returns those of the ports 80 and 443 on which something listens. The result is never nil.
+func (obs Observation) listeningWebPorts() []int {
+	ports := []int{}
+	for _, port := range []int{80, 443} {
+		if slices.ContainsFunc(obs.listeners, func(socket listener) bool { return socket.Number == port }) {
+			ports = append(ports, port)
+		}
+	}
+	return ports
+}
+
+// hasListener reports whether a unit listens on any TCP port.
+func (obs Observation) hasListener(unit string) bool {
+	return slices.ContainsFunc(obs.listeners, func(socket listener) bool { return socket.unit == unit })
+}
+
+// isYoung reports whether a unit runs, but started so recently that it may be a short job or in a crash loop.
+func (u Unit) isYoung() bool {
+	isNewContainer := u.isContainer() && u.age < usualMaturity
+	justRestarted := u.hasRestarted() && u.age < usualRecovery
+	return u.runs() && (isNewContainer || justRestarted)
+}
+
+// isGone reports whether a service was removed. The unit of a PostgreSQL cluster outlives its data, but no boot starts the unit once
+// the cluster was upgraded or dropped.
 func (u Unit) isGone() bool {
 	isRetiredCluster := strings.HasPrefix(u.Name, "postgresql@") && !u.Boots
 	isRetired := isRetiredCluster || !u.Exists()
@@ -95,16 +125,21 @@ func (u Unit) isGone() bool {
 	return isRetired && u.isService() && u.IsStopped()
 }
 
-// Starts returns a text that changes with each new start of some services. allRun is false if one of them is down, or if
-// a site that the look has asked doesn't work.
-func (l Observation) Starts(services []string) (starts string, allRun bool) {
+// Starts returns a text that changes whenever one of the services starts anew. allRun is false if a service is down, unhealthy or
+// unknown, or if a site in the observation doesn't work.
+func (obs Observation) Starts(services []string) (starts string, allRun bool) {
 	for _, name := range services {
-		u := l.Unit(name)
-		isUnknown := !l.HasUnits() || IsContainer(name) && !l.hasDocker
-		if isUnknown || u.Exists() && !u.IsActive() && !l.isIdle(u) || u.container.Health == unhealthy {
+		u := obs.Unit(name)
+		isUnlistedContainer := IsContainer(name) && !obs.hasDocker
+		isUnknown := !obs.HasUnits() || isUnlistedContainer
+		isDown := u.Exists() && !u.IsActive() && !obs.isIdle(u)
+		if isUnknown || isDown || u.container.Health == unhealthy {
 			return "", false
 		}
 		starts += u.invocation() + " "
 	}
-	return starts, !slices.Contains(l.Gaps, NoSites) && !slices.ContainsFunc(l.sites, func(s Site) bool { return !s.Works() && s.Status != Away })
+
+	sitesAreUnknown := slices.Contains(obs.Gaps, NoSites)
+	hasBrokenSite := slices.ContainsFunc(obs.sites, func(s Site) bool { return !s.Works() && s.Status != Away })
+	return starts, !sitesAreUnknown && !hasBrokenSite
 }

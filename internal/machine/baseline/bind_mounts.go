@@ -7,9 +7,9 @@ import (
 )
 
 // This file has the part that is about what containers mount from their host. A bind mount keeps the directory or the socket that it
-// got at the container's start, also after the host has replaced that, or has mounted a filesystem over it.
+// got at the container's start, even after the host replaced that path, or mounted a filesystem over it.
 
-// BindMount is something of the host's that a container sees.
+// BindMount is a path of the host that a container sees.
 type BindMount struct {
 	Source string `json:"source"` // Source is the path on the host.
 	Target string `json:"target"` // Target is the path in the container.
@@ -24,42 +24,52 @@ type mountEntry struct {
 	isDeleted bool
 }
 
-// hostTable is the owner of the host's own lines in the answer of bind_mounts.sh.
+// hostTable stands in place of a process ID in the lines of bind_mounts.sh that are about the host itself.
 const hostTable = "host"
 
 // maxBindMounts limits the bind mounts of one container.
 const maxBindMounts = 20
 
-// ofTheKernel has the directories whose content no update replaces, and in which Docker keeps its own mounts.
-var ofTheKernel = Patterns{"/proc", "/sys", "/dev", "/var/lib/docker/*", "/var/snap/docker/common/var-lib-docker/*"}
+// kernelAndDockerDirs lists the directories whose content no update replaces, and those in which Docker keeps its own mounts.
+var kernelAndDockerDirs = Patterns{"/proc", "/sys", "/dev", "/var/lib/docker/*", "/var/snap/docker/common/var-lib-docker/*"}
 
 // readBindMounts reads lines "OWNER DEVICE STATE ROOT POINT". The owner is the process ID of a container, or hostTable.
-func (l *Observation) readBindMounts(all sections) {
-	l.mountTables = map[string][]mountEntry{}
-	for _, line := range all["bind-mounts"] {
-		if f := strings.Fields(line); len(f) == 5 {
-			entry := mountEntry{device: f[1], isDeleted: f[2] == "deleted", root: unescaped(f[3]), point: unescaped(f[4])}
-			l.mountTables[f[0]] = append(l.mountTables[f[0]], entry)
-		}
-	}
-}
-
-// below returns the rest of a path that is a directory, or lies below it.
-func below(dir, file string) (rest string, isBelow bool) {
-	return strings.CutPrefix(strings.TrimSuffix(file, "/")+"/", strings.TrimSuffix(dir, "/")+"/")
-}
-
-// sourceOf returns the path at which the host sees what a container has mounted, or "" if it doesn't see that.
-func (l Observation) sourceOf(mounted mountEntry) string {
-	host := l.mountTables[hostTable]
-	for _, own := range host {
-		rest, contains := below(own.root, mounted.root)
-		if mounted.isDeleted || own.device != mounted.device || !contains || ofTheKernel.hasPath(own.point) {
+func (obs *Observation) readBindMounts(output sections) {
+	obs.mountTables = map[string][]mountEntry{}
+	for _, line := range output["bind-mounts"] {
+		fields := strings.Fields(line)
+		if len(fields) != 5 {
 			continue
 		}
 
-		source := path.Join(own.point, rest)
-		isCovered := slices.ContainsFunc(host, func(other mountEntry) bool { return other.covers(own, source) })
+		owner := fields[0]
+		entry := mountEntry{device: fields[1], isDeleted: fields[2] == "deleted", root: unescaped(fields[3]), point: unescaped(fields[4])}
+		obs.mountTables[owner] = append(obs.mountTables[owner], entry)
+	}
+}
+
+// cutDir reports whether file is dir or lies below it. If so, rest is the path of file within dir.
+func cutDir(dir, file string) (rest string, isBelow bool) {
+	return strings.CutPrefix(strings.TrimSuffix(file, "/")+"/", strings.TrimSuffix(dir, "/")+"/")
+}
+
+// sourceOf returns the path at which the host sees what a container mounted. It returns "" if the host no longer sees that content,
+// because it was deleted or another mount hides it.
+func (obs Observation) sourceOf(mounted mountEntry) string {
+	if mounted.isDeleted {
+		return ""
+	}
+
+	hostMounts := obs.mountTables[hostTable]
+	for _, hostMount := range hostMounts {
+		rest, isBelow := cutDir(hostMount.root, mounted.root)
+		containsSource := hostMount.device == mounted.device && isBelow
+		if !containsSource || kernelAndDockerDirs.hasPath(hostMount.point) {
+			continue
+		}
+
+		source := path.Join(hostMount.point, rest)
+		isCovered := slices.ContainsFunc(hostMounts, func(other mountEntry) bool { return other.covers(hostMount, source) })
 		if !isCovered {
 			return source
 		}
@@ -68,44 +78,51 @@ func (l Observation) sourceOf(mounted mountEntry) string {
 	return ""
 }
 
-// covers reports whether a mount hides a path of another mount.
+// covers reports whether m hides file, which is a path within the other mount.
 func (m mountEntry) covers(other mountEntry, file string) bool {
-	_, isOnTheWay := below(m.point, file)
-	return isOnTheWay && len(m.point) > len(other.point)
+	_, containsFile := cutDir(m.point, file)
+	return containsFile && len(m.point) > len(other.point)
 }
 
-// bindMountsOf returns what a container shares with the host now. isRead is false if the look lacks one of their tables.
-func (l Observation) bindMountsOf(u Unit) (shared []BindMount, isRead bool) {
-	table := l.mountTables[u.container.PID.String()]
+// bindMountsOf returns the paths that a container shares with the host now. isRead is false if the observation lacks the mount table
+// of the container or of the host.
+func (obs Observation) bindMountsOf(u Unit) (shared []BindMount, isRead bool) {
+	table := obs.mountTables[u.container.PID.String()]
 	for _, mounted := range table {
-		if source := l.sourceOf(mounted); source != "" && mounted.point != "/" {
+		if source := obs.sourceOf(mounted); source != "" && mounted.point != "/" {
 			shared = append(shared, BindMount{Source: source, Target: mounted.point})
 		}
 	}
 
-	return shared, len(table) > 0 && len(l.mountTables[hostTable]) > 0
+	return shared, len(table) > 0 && len(obs.mountTables[hostTable]) > 0
 }
 
-// takeBindMounts leaves out the host's mounts that come and go, which a container gets with a directory above them.
-func (b *Baseline) takeBindMounts(l Observation, _ Rules) {
+// takeBindMounts records the bind mounts of each container. It leaves out the host's mounts that come and go, which a container gets
+// when it mounts a directory above them.
+func (b *Baseline) takeBindMounts(obs Observation, _ Rules) {
 	for i, s := range b.Services {
-		shared, _ := l.bindMountsOf(l.Unit(s.Name))
-		for _, m := range shared {
-			isLasting := slices.ContainsFunc(b.Mounts, func(own Mount) bool { return own.Point == m.Source })
-			isPassingMount := l.mounts[m.Source] != "" && !isLasting
-			isPassing := isPassingMount || ofTheKernel.hasPath(m.Source)
-			if !isPassing && len(b.Services[i].BindMounts) < maxBindMounts {
-				b.Services[i].BindMounts = append(b.Services[i].BindMounts, m)
-				b.Services[i].ContainerID = l.Unit(s.Name).container.shortID()
+		u := obs.Unit(s.Name)
+		shared, _ := obs.bindMountsOf(u)
+		for _, bind := range shared {
+			isLasting := slices.ContainsFunc(b.Mounts, func(m Mount) bool { return m.Point == bind.Source })
+			isTransientMount := obs.mounts[bind.Source] != "" && !isLasting
+			if isTransientMount || kernelAndDockerDirs.hasPath(bind.Source) {
+				continue
+			}
+
+			if len(b.Services[i].BindMounts) < maxBindMounts {
+				b.Services[i].BindMounts = append(b.Services[i].BindMounts, bind)
+				b.Services[i].ContainerID = u.container.shortID()
 			}
 		}
 	}
 }
 
-// compareBindMounts skips a container that somebody has created anew, because it may have other mounts on purpose.
-func (b Baseline) compareBindMounts(l Observation, ignore Patterns) (losses []Loss) {
-	for s, u := range b.back(l, ignore) {
-		shared, isRead := l.bindMountsOf(u)
+// compareBindMounts returns a loss for each path that a running container no longer shares with the host.
+// It skips a container that somebody created anew, because that container may have other mounts on purpose.
+func (b Baseline) compareBindMounts(obs Observation, ignore Patterns) (losses []Loss) {
+	for s, u := range b.back(obs, ignore) {
+		shared, isRead := obs.bindMountsOf(u)
 		if !isRead || u.container.shortID() != s.ContainerID {
 			continue
 		}

@@ -4,7 +4,7 @@ import (
 	"slices"
 )
 
-// Loss is a difference between a baseline and a later look.
+// Loss is a difference between a baseline and a later observation.
 type Loss struct {
 	Kind LossKind `json:"kind"`
 	Part Part     `json:"part,omitempty"` // A loss that release 1.3.0 stored has none.
@@ -17,16 +17,16 @@ type Loss struct {
 	// Was and Is are the statuses of a site.
 	Was HTTPStatus `json:"was,omitempty"`
 	Is  HTTPStatus `json:"is,omitempty"`
-	// Path is where a site has failed after a redirect.
+	// Path is the URL path at which a site failed after a redirect.
 	Path string `json:"path,omitempty"`
 
-	// MayBeSlow is true if a service runs, and may not have got as far as to listen or to answer.
+	// MayBeSlow is true if the service runs, and may only need more time to listen or to answer.
 	MayBeSlow bool `json:"-"`
 	// MayHaveMoved is true if a disabled service was stopped cleanly, as a cluster manager does it.
 	MayHaveMoved bool `json:"-"`
 }
 
-// LossKind says what has become of a part of a baseline.
+// LossKind says what happened to something in a baseline.
 type LossKind string
 
 // The kinds of loss that fail a host.
@@ -39,7 +39,7 @@ const (
 	Starting    LossKind = "starting"
 	Stopped     LossKind = "stopped"
 	Missing     LossKind = "missing"   // No service or container has the name.
-	Unstarted   LossKind = "unstarted" // A container without a restart policy has stopped with Docker.
+	Unstarted   LossKind = "unstarted" // A container without a restart policy stopped with Docker.
 	Unhealthy   LossKind = "unhealthy"
 	PortClosed  LossKind = "port"
 	SocketGone  LossKind = "socket"
@@ -62,47 +62,57 @@ const (
 const (
 	Removed  LossKind = "removed" // The service no longer exists, and its ports and sockets still listen.
 	Renamed  LossKind = "renamed"
-	Moved    LossKind = "moved"    // Another host has taken the service over.
-	Ended    LossKind = "ended"    // A container has done its work.
-	Expected LossKind = "foreseen" // A site lacks a back end that has moved, or was switched off.
-	// SwitchedOff is a service that was stopped and disabled, and by no package. Detail is the instance that has taken its place, or "".
+	Moved    LossKind = "moved"    // Another host took the service over.
+	Ended    LossKind = "ended"    // A container finished its work.
+	Expected LossKind = "foreseen" // A site lacks a back end that moved, or was switched off.
+	// SwitchedOff is a service that was stopped and disabled, but not by a package. Detail is the instance that took its place, or "".
 	SwitchedOff LossKind = "switched-off"
 )
 
-// failing has the kinds of loss that fail a host. Each may be the cause of those after it.
-var failing = []LossKind{Unreadable, Unmounted, AddressGone, Crashing, Failed, Silent, Starting, Stopped, Missing, Unstarted, StaleMount,
-	ForwardingOff, Unhealthy, PortClosed, AddressClosed, SocketGone, ProgramGone, TableGone, InputGone, ConfigFails, SiteFails, Unsteady,
-	SiteSilent, SiteUnasked}
+// failingKinds lists the kinds of loss that fail a host. Each kind may be the cause of those after it.
+var failingKinds = []LossKind{
+	Unreadable, Unmounted, AddressGone, Crashing, Failed, Silent, Starting, Stopped, Missing, Unstarted, StaleMount, ForwardingOff,
+	Unhealthy, PortClosed, AddressClosed, SocketGone, ProgramGone, TableGone, InputGone, ConfigFails, SiteFails, Unsteady, SiteSilent,
+	SiteUnasked,
+}
 
 // IsOfService reports whether a loss names a service or a container, which has a log.
 func (loss Loss) IsOfService() bool {
-	return loss.Part != PartLogins && loss.Part != PartFirewall && !loss.IsOfSite() && Plain(loss.Name) != loss.Name
+	if loss.Part == PartLogins || loss.Part == PartFirewall || loss.IsOfSite() {
+		return false
+	}
+
+	hasUnitSuffix := Plain(loss.Name) != loss.Name
+	return hasUnitSuffix
 }
 
 // HasLog reports whether the journal of what a loss names may explain it.
 func (loss Loss) HasLog() bool {
 	isUnit := loss.Part != PartLogins && loss.Part != PartFirewall
-	return isUnit && !slices.Contains([]LossKind{Unreadable, Missing, AddressGone, StaleMount, ForwardingOff, ConfigFails, SiteUnasked}, loss.Kind)
+	kindsWithoutLog := []LossKind{Unreadable, Missing, AddressGone, StaleMount, ForwardingOff, ConfigFails, SiteUnasked}
+	return isUnit && !slices.Contains(kindsWithoutLog, loss.Kind)
 }
 
-// NeedsStart reports whether only a person can end a loss, whichever versions the host has.
+// NeedsStart reports whether only a person can repair a loss, whichever package versions the host has.
 func (loss Loss) NeedsStart() bool {
 	return slices.Contains([]LossKind{Unstarted, ProgramGone, StaleMount, ForwardingOff}, loss.Kind)
 }
 
-// NeedsPerson reports whether no undo would end some losses. Those that NeedsStart is true for explain the sites among them.
+// NeedsPerson reports whether an undo of packages would be useless for the losses. That is so if there are losses besides sites, and
+// NeedsStart is true for all of them. Those losses then explain the lost sites too.
 func NeedsPerson(lost []Loss) bool {
 	mayNeedUndo := func(loss Loss) bool { return !loss.NeedsStart() && !loss.IsOfSite() }
 	return len(lost) > 0 && !OnlySites(lost) && !slices.ContainsFunc(lost, mayNeedUndo)
 }
 
-// BlamesNoPackage reports whether the likeliest cause of some losses is one that any update could have had.
+// BlamesNoPackage reports whether the likeliest cause of the losses, which is the first, is a stale bind mount. Any update could have
+// caused that, so no particular package is to blame.
 func BlamesNoPackage(lost []Loss) bool { return len(lost) > 0 && lost[0].Kind == StaleMount }
 
 // Compare returns the losses that fail a host, the likeliest cause first, and those that are only reported.
-func (b Baseline) Compare(l Observation, ignore Patterns) (lost, reported []Loss) {
-	if !l.HasUnits() {
-		return []Loss{{Kind: Unreadable, Detail: l.Unread}}, nil
+func (b Baseline) Compare(obs Observation, ignore Patterns) (lost, reported []Loss) {
+	if !obs.HasUnits() {
+		return []Loss{{Kind: Unreadable, Detail: obs.Unread}}, nil
 	}
 
 	for _, p := range parts {
@@ -110,52 +120,71 @@ func (b Baseline) Compare(l Observation, ignore Patterns) (lost, reported []Loss
 			continue
 		}
 
-		for _, loss := range p.compare(b, l, ignore) {
+		for _, loss := range p.compare(b, obs, ignore) {
 			loss.Part = p.name
-			switch i := b.index(loss.Name); {
-			case ignore.hasPart(p.name) && (i < 0 || !b.Services[i].Requested || b.Services[i].part() != p.name):
-			case slices.Contains(failing, loss.Kind):
+			// The service whose restart was requested has to be back, even if the config ignores its whole part.
+			if ignore.hasPart(p.name) && !b.isRequestedIn(p.name, loss.Name) {
+				continue
+			}
+
+			if slices.Contains(failingKinds, loss.Kind) {
 				lost = append(lost, loss)
-			default:
+			} else {
 				reported = append(reported, loss)
 			}
 		}
 	}
 
-	slices.SortStableFunc(lost, func(a, b Loss) int { return slices.Index(failing, a.Kind) - slices.Index(failing, b.Kind) })
+	slices.SortStableFunc(lost, func(a, b Loss) int { return slices.Index(failingKinds, a.Kind) - slices.Index(failingKinds, b.Kind) })
 	return lost, reported
 }
 
-// IsWhole reports whether each service is active, and nothing but sites is lost.
-func (b Baseline) IsWhole(l Observation, ignore Patterns) bool {
-	lost, _ := b.Compare(l, ignore)
-	isDown := func(s Service) bool { return !l.Unit(s.Name).IsActive() }
-	return (len(lost) == 0 || OnlySites(lost)) && !slices.ContainsFunc(b.Services, isDown)
+// isRequestedIn reports whether a service belongs to a part, and its restart was requested.
+func (b Baseline) isRequestedIn(p Part, service string) bool {
+	i := b.index(service)
+	return i >= 0 && b.Services[i].Requested && b.Services[i].part() == p
 }
 
-// Recheck returns the losses of a host that has passed. A service in a crash loop runs at most looks, so a service also counts as
-// lost while it has only just restarted by itself. The caller looks again until Rules.Recovery could have passed.
-func (b Baseline) Recheck(l Observation, rules Rules) []Loss {
-	lost, _ := b.Compare(l, rules.Ignore)
-	for _, s := range b.watched(l, rules.Ignore) {
-		if u := l.Unit(s.Name); u.runs() && !s.Restless && !s.worksAs(u) && u.hasRestarted() && u.age < rules.Recovery() {
+// IsWhole reports whether each service is active, and nothing but sites is lost.
+func (b Baseline) IsWhole(obs Observation, ignore Patterns) bool {
+	lost, _ := b.Compare(obs, ignore)
+	lostAtMostSites := len(lost) == 0 || OnlySites(lost)
+	isDown := func(s Service) bool { return !obs.Unit(s.Name).IsActive() }
+	return lostAtMostSites && !slices.ContainsFunc(b.Services, isDown)
+}
+
+// Recheck returns the losses of a host that passed its comparison earlier. A service in a crash loop is running in most observations,
+// so a service also counts as lost if it just restarted by itself. The caller inspects the host again until Rules.Recovery is over.
+func (b Baseline) Recheck(obs Observation, rules Rules) []Loss {
+	lost, _ := b.Compare(obs, rules.Ignore)
+	for _, s := range b.watched(obs, rules.Ignore) {
+		u := obs.Unit(s.Name)
+		justRestarted := u.runs() && u.hasRestarted() && u.age < rules.Recovery()
+		if justRestarted && !s.expectsRestarts(u) {
 			lost = slices.Insert(lost, 0, s.loss(Crashing))
 		}
 	}
 	return lost
 }
 
-// Without returns the baseline without the services and sites whose loss a host has passed with.
+// Without returns the baseline without the services and sites whose losses were only reported, so that later comparisons don't expect
+// them back. If a service moved, or was switched off without a successor, the sites that it served are removed too.
 func (b Baseline) Without(reported []Loss) Baseline {
 	for _, loss := range reported {
-		isGone := loss.Kind == Moved || loss.Kind == SwitchedOff && loss.Detail == ""
+		hasNoSuccessor := loss.Kind == SwitchedOff && loss.Detail == ""
+		isGone := loss.Kind == Moved || hasNoSuccessor
 		if i := b.index(loss.Name); i >= 0 {
-			b.lacksBackend = b.lacksBackend || isGone && b.Services[i].listens()
+			if isGone && b.Services[i].listens() {
+				b.lacksBackend = true
+			}
 			b.Services = slices.Concat(b.Services[:i], b.Services[i+1:])
 		}
-		// A site whose address has moved stays, because the address may return.
+
+		// A site whose address moved stays, because the address may return.
 		b.Sites = b.Sites.Where(func(s Site) bool {
-			return (!isGone || s.Server != loss.Name) && (loss.Kind != Expected || s.Name != loss.Name)
+			lostItsServer := isGone && s.Server == loss.Name
+			isExpectedToFail := loss.Kind == Expected && s.Name == loss.Name
+			return !lostItsServer && !isExpectedToFail
 		})
 	}
 

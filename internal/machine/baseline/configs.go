@@ -14,7 +14,7 @@ import (
 type configTest struct {
 	passed   bool
 	status   string
-	said     []string
+	output   []string
 	packages []string
 	// isGuessed is true if the options were taken from the title of the process, so that they may be wrong.
 	isGuessed bool
@@ -25,8 +25,8 @@ type configTest struct {
 var rejections = []struct {
 	program, status string
 	line            *regexp.Regexp
-	// ofOptions is true if wrong options can cause the complaint.
-	ofOptions bool
+	// dependsOnOptions is true if wrong options can cause the complaint.
+	dependsOnOptions bool
 }{
 	{"nginx", "1", regexp.MustCompile(`\[emerg] (?:\d+#\d+: )?(.*)`), false},
 	{"sshd", "255", regexp.MustCompile(`^(/.*)`), false},
@@ -37,17 +37,22 @@ var rejections = []struct {
 	{"postgres", "1", regexp.MustCompile(`(?:LOG|FATAL|postgres): +(.*)`), false},
 }
 
-// beside matches lines that say nothing against a config: mere warnings, and what only the service's unit provides.
-var beside = regexp.MustCompile(`Deprecated option|Unsupported option|bind\(\) to .* failed \(13:|Missing privilege separation`)
+// harmlessLine matches lines that don't show a broken config: mere warnings, and complaints about what only the service's unit provides.
+var harmlessLine = regexp.MustCompile(`Deprecated option|Unsupported option|bind\(\) to .* failed \(13:|Missing privilege separation`)
 
-// complaint returns why a service's program rejects its config. It returns "" if it doesn't, or if the test couldn't be run.
+// complaint returns why a service's program rejects its config. It returns "" if the config passed, or if the test couldn't be run.
 func (u Unit) complaint() string {
 	for _, rejection := range rejections {
-		if rejection.program != u.Program || rejection.status != u.config.status || rejection.ofOptions && u.config.isGuessed {
+		if rejection.program != u.Program || rejection.status != u.config.status {
 			continue
 		}
-		for _, line := range u.config.said {
-			if m := rejection.line.FindStringSubmatch(line); m != nil && !beside.MatchString(line) {
+		// The complaint may be about the guessed options, and not about the config.
+		if rejection.dependsOnOptions && u.config.isGuessed {
+			continue
+		}
+
+		for _, line := range u.config.output {
+			if m := rejection.line.FindStringSubmatch(line); m != nil && !harmlessLine.MatchString(line) {
 				return printed.Printable(strings.TrimRight(m[1], ":. \r"), 200)
 			}
 		}
@@ -56,43 +61,51 @@ func (u Unit) complaint() string {
 	return ""
 }
 
-// readPrograms reads the tests of the configs. A line "runs UNIT PROGRAM" begins each service's lines.
-func (l *Observation) readPrograms(all sections) {
+// readConfigTests reads the results of the config tests, and lists the running services whose config couldn't be tested in Untested.
+// A line "runs UNIT PROGRAM" begins the lines of each service.
+func (obs *Observation) readConfigTests(output sections) {
 	var u *Unit
-	for _, line := range all["programs"] {
+	for _, line := range output["programs"] {
 		word, rest, _ := strings.Cut(line, " ")
 		if word == "runs" {
 			name, program, _ := strings.Cut(rest, " ")
-			u = l.byName[name]
+			u = obs.byName[name]
 			rest = program
 		}
 
-		switch owner := ownerLine.FindStringSubmatch(rest); {
-		case u == nil:
-		case word == "runs":
+		if u == nil {
+			continue
+		}
+
+		switch word {
+		case "runs":
 			u.Program = rest
-		case word == "guessed":
+		case "guessed":
 			u.config.isGuessed = true
-		case word == "status":
+		case "status":
 			u.config.status = rest
 			u.config.passed = rest == "0"
-		case word == "said":
-			u.config.said = append(u.config.said, rest)
-		case word == "owner" && owner != nil && !slices.Contains(u.config.packages, owner[1]):
-			u.config.packages = append(u.config.packages, owner[1])
+		case "said":
+			u.config.output = append(u.config.output, rest)
+		case "owner":
+			if m := ownerLine.FindStringSubmatch(rest); m != nil {
+				u.config.packages = union(u.config.packages, []string{m[1]})
+			}
 		}
 	}
 
-	for _, u := range l.units {
-		hasConfig := u.Program != "" && u.Program != "alsbot" && !l.servesOneConnection(*u)
-		if hasConfig && u.runs() && !u.config.passed && u.complaint() == "" {
-			l.Untested = append(l.Untested, u.Name)
+	for _, u := range obs.units {
+		hasConfig := u.Program != "" && u.Program != "alsbot" && !obs.servesOneConnection(*u)
+		hasResult := u.config.passed || u.complaint() != ""
+		if hasConfig && u.runs() && !hasResult {
+			obs.Untested = append(obs.Untested, u.Name)
 		}
 	}
 }
 
-func (b Baseline) compareConfigs(l Observation, ignore Patterns) (losses []Loss) {
-	for s, u := range b.back(l, ignore) {
+// compareConfigs returns a loss for each running service whose config passed its test in the baseline, and fails it now.
+func (b Baseline) compareConfigs(obs Observation, ignore Patterns) (losses []Loss) {
+	for s, u := range b.back(obs, ignore) {
 		if s.ConfigPassed && u.complaint() != "" {
 			losses = append(losses, Loss{Kind: ConfigFails, Name: s.Name, Detail: u.complaint()})
 		}
@@ -100,20 +113,28 @@ func (b Baseline) compareConfigs(l Observation, ignore Patterns) (losses []Loss)
 	return losses
 }
 
-func (l Observation) precheckConfigs(rules Rules) (found []RestartRisk) {
-	for _, u := range l.units {
-		if complaint := u.complaint(); complaint != "" && u.runs() && !rules.Ignore.hasUnit(*u) {
-			found = append(found,
-				RestartRisk{Kind: BadConfig, Name: u.Name, Complaint: complaint, Units: l.restarters(u.Name), Packages: u.config.packages})
+// precheckConfigs returns a risk for each running service whose config fails its test, so that it wouldn't start again.
+func (obs Observation) precheckConfigs(rules Rules) (risks []RestartRisk) {
+	for _, u := range obs.units {
+		complaint := u.complaint()
+		if complaint == "" || !u.runs() || rules.Ignore.hasUnit(*u) {
+			continue
 		}
+
+		risks = append(risks,
+			RestartRisk{Kind: BadConfig, Name: u.Name, Complaint: complaint, Units: obs.restarters(u.Name), Packages: u.config.packages})
 	}
-	return found
+	return risks
 }
 
-// restarters returns the services whose restart would restart a unit.
-func (l Observation) restarters(unit string) (names []string) {
-	for _, u := range l.units {
-		if u.isService() && u.IsActive() && slices.ContainsFunc(l.RestartsWith(u.Name), func(other Unit) bool { return other.Name == unit }) {
+// restarters returns the active services whose restart would restart a unit, including the unit itself.
+func (obs Observation) restarters(unit string) (names []string) {
+	isTheUnit := func(other Unit) bool { return other.Name == unit }
+	for _, u := range obs.units {
+		if !u.isService() || !u.IsActive() {
+			continue
+		}
+		if slices.ContainsFunc(obs.RestartsWith(u.Name), isTheUnit) {
 			names = append(names, u.Name)
 		}
 	}

@@ -19,11 +19,11 @@ const containerSuffix = ".container"
 // IsContainer reports whether a name is that of a container.
 func IsContainer(name string) bool { return strings.HasSuffix(name, containerSuffix) }
 
-// dockerUnits has the services in which Docker's daemon may run.
+// dockerUnits lists the services in which Docker's daemon may run: that of the package, and that of the snap.
 var dockerUnits = []string{"docker.service", "snap.docker.dockerd.service"}
 
-// restartsDocker has the packages whose installation restarts the daemon. Debian's and Ubuntu's docker.io leaves it running.
-var restartsDocker = []string{"docker-ce", "moby-engine"}
+// packagesRestartingDocker lists the packages whose installation restarts the daemon. Debian's and Ubuntu's docker.io doesn't.
+var packagesRestartingDocker = []string{"docker-ce", "moby-engine"}
 
 // container is what Docker says about a container. containers.sh has the source of each field.
 type container struct {
@@ -60,100 +60,127 @@ var (
 // shortID returns as much of the ID as Docker shows.
 func (c container) shortID() string { return c.ID[:min(len(c.ID), 12)] }
 
+// isManaged reports whether an orchestrator, a CI runner or `docker compose run` starts and removes the container.
 func (c container) isManaged() bool {
-	return slices.ContainsFunc(c.Labels, managedLabels.match) || managedNames.match(c.Name) || managedNetworks.match(c.Network) ||
-		c.OneOff == "True"
+	hasManagedLabel := slices.ContainsFunc(c.Labels, managedLabels.match)
+	isCIJob := managedNames.match(c.Name) || managedNetworks.match(c.Network)
+	return hasManagedLabel || isCIJob || c.OneOff == "True"
 }
 
-// persists reports whether Docker starts the container again when it starts itself. The policy on-failure doesn't promise that.
-func (c container) persists() bool { return c.Policy == "always" || c.Policy == "unless-stopped" }
+// unitName returns the name of the Unit that stands for the container.
+func (c container) unitName() string { return strings.TrimPrefix(c.Name, "/") + containerSuffix }
 
-// hasDied reports whether a container is down although nobody is known to have stopped it. One that persists stays down only if a
-// person has stopped it, or if Docker can't start it.
+// startsWithDocker reports whether Docker starts the container whenever the daemon starts. The policy on-failure doesn't promise that.
+func (c container) startsWithDocker() bool {
+	return c.Policy == "always" || c.Policy == "unless-stopped"
+}
+
+// hasDied reports whether a container is down although nobody is known to have stopped it. A container that starts with Docker stays
+// down only if a person stopped it, or if Docker can't start it.
 func (c container) hasDied() bool {
-	const interrupted, terminated = 130, 143
+	if c.Status == "dead" || c.Error != "" {
+		return true
+	}
+
+	const interrupted, terminated = 130, 143 // These are the exit statuses after SIGINT and SIGTERM.
 	endedWell := slices.Contains([]int{0, interrupted, terminated}, c.Exit) && !c.OOM && !c.stoppedWithDocker
-	return c.Status == "dead" || c.Error != "" || c.Status == "exited" && !c.persists() && !endedWell
+	return c.Status == "exited" && !c.startsWithDocker() && !endedWell
 }
 
-// docker returns the service of Docker's daemon.
-func (l Observation) docker() Unit {
-	if snap := l.Unit(dockerUnits[1]); snap.Exists() && !l.Unit(dockerUnits[0]).IsActive() {
+// docker returns the service of Docker's daemon. That is the snap's service if it exists and the package's service isn't active.
+func (obs Observation) docker() Unit {
+	packaged, snap := obs.Unit(dockerUnits[0]), obs.Unit(dockerUnits[1])
+	if snap.Exists() && !packaged.IsActive() {
 		return snap
 	}
-	return l.Unit(dockerUnits[0])
+	return packaged
 }
 
-// timedOut is the line with the exit status of a command that `timeout` has ended.
+// timedOut is the line with the exit status of a command that `timeout` ended.
 const timedOut = "status 124"
 
-// readContainers reads Docker's answer. The section is missing if Docker is off, or wasn't asked.
-func (l *Observation) readContainers(all sections) {
-	lines := all["containers"]
-	var found []container
-	var now time.Time
-	isPartial, hasVanished := false, false
-
-	for _, line := range lines {
-		var c container
-		switch seconds, isClock := strings.CutPrefix(line, "now "); {
-		case json.Unmarshal([]byte(line), &c) == nil && containerName.MatchString(c.Name):
-			found = append(found, c)
-		case isClock:
-			since, _ := strconv.ParseInt(seconds, 10, 64) // Without a time, all containers count as old.
-			now = time.Unix(since, 0)
-		default:
-			isPartial = isPartial || line == "partial"
-			hasVanished = hasVanished || strings.Contains(line, "No such ")
-		}
+// readContainers reads Docker's answer, and notes a gap if it is unusable. The section is missing if Docker is off, or wasn't asked.
+func (obs *Observation) readContainers(output sections) {
+	lines := output["containers"]
+	if lines == nil {
+		return
 	}
 
+	var containers []container
+	var now time.Time
+	isPartial, hasVanished := false, false
+	for _, line := range lines {
+		var c container
+		if err := json.Unmarshal([]byte(line), &c); err == nil && containerName.MatchString(c.Name) {
+			containers = append(containers, c)
+			continue
+		}
+		if text, isClock := strings.CutPrefix(line, "now "); isClock {
+			seconds, _ := strconv.ParseInt(text, 10, 64) // Without a time, all containers count as old.
+			now = time.Unix(seconds, 0)
+			continue
+		}
+
+		isPartial = isPartial || line == "partial"
+		hasVanished = hasVanished || strings.Contains(line, "No such ")
+	}
+
+	// A partial answer is harmless if a container was removed while Docker was being asked.
+	isIncomplete := isPartial && !hasVanished
 	switch {
-	case lines == nil:
 	case slices.Contains(lines, timedOut):
-		l.Gaps = append(l.Gaps, DockerHangs)
-	case now.IsZero(), isPartial && !hasVanished:
-		l.Gaps = append(l.Gaps, DockerFails)
+		obs.Gaps = append(obs.Gaps, DockerHangs)
+	case now.IsZero(), isIncomplete:
+		obs.Gaps = append(obs.Gaps, DockerFails)
 	default:
-		l.hasDocker = true
-		l.addContainers(found, now, all)
+		obs.hasDocker = true
+		obs.addContainers(containers, now, output)
 	}
 }
 
-// addContainers adds a unit for each container that is meant to last.
-func (l *Observation) addContainers(found []container, now time.Time, all sections) {
-	started := map[string]bool{}
-	for _, line := range all["starters"] { // Each line has a unit, and a word of its command.
-		if unit, word, _ := strings.Cut(line, " "); l.Unit(unit).Boots && word != "" {
-			started[word] = true
+// addContainers adds a unit for each container that is meant to last. now is the time on the host.
+func (obs *Observation) addContainers(containers []container, now time.Time, output sections) {
+	// A container also starts at boot if a unit that a boot starts names it, or its Compose directory, in a command.
+	namedByBootUnit := map[string]bool{}
+	for _, line := range output["starters"] { // Each line has a unit, and a word of its command.
+		if unit, word, _ := strings.Cut(line, " "); obs.Unit(unit).Boots && word != "" {
+			namedByBootUnit[word] = true
 		}
 	}
 
 	// systemd gives whole seconds.
-	dockerStarted := l.docker().since.Add(time.Second)
-	slices.SortFunc(found, func(a, b container) int { return strings.Compare(a.Name, b.Name) })
-	l.containers = found
-	for _, c := range found {
+	dockerStarted := obs.docker().since.Add(time.Second)
+
+	slices.SortFunc(containers, func(a, b container) int { return strings.Compare(a.Name, b.Name) })
+	obs.containers = containers
+	for _, c := range containers {
 		if c.AutoRemove || c.isManaged() {
 			continue
 		}
-		c.stoppedWithDocker = c.Status == "exited" && !c.persists() && c.Finished.Before(dockerStarted)
+
+		c.stoppedWithDocker = c.Status == "exited" && !c.startsWithDocker() && c.Finished.Before(dockerStarted)
 		u := c.unit(now)
-		u.exits = c.exitsIn(all["containers"])
-		u.Boots = c.persists() || started[Plain(u.Name)] || started[c.Project]
-		l.units = append(l.units, u)
-		l.byName[u.Name] = u
+		u.exits = c.exitsIn(output["containers"])
+		u.Boots = c.startsWithDocker() || namedByBootUnit[Plain(u.Name)] || namedByBootUnit[c.Project]
+		obs.units = append(obs.units, u)
+		obs.byName[u.Name] = u
 	}
 }
 
+// unit returns the container as a Unit, with its state in the terms of systemd. now is the time on the host.
 func (c container) unit(now time.Time) *Unit {
-	u := &Unit{Name: strings.TrimPrefix(c.Name, "/") + containerSuffix, container: c, age: now.Sub(c.Started.Truncate(time.Second))}
+	u := &Unit{Name: c.unitName(), container: c, age: now.Sub(c.Started.Truncate(time.Second))}
 	if u.age < 0 { // The clock was set back.
-		u.age = old
+		u.age = unknownAge
 	}
 
-	u.properties = map[string]string{"Id": u.Name, "LoadState": "loaded", "ActiveState": "inactive",
-		"InvocationID": fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(c.Started.String())))}
+	u.properties = map[string]string{
+		"Id":          u.Name,
+		"LoadState":   "loaded",
+		"ActiveState": "inactive",
+		// Like the ID that systemd gives a service, this changes with each start.
+		"InvocationID": fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(c.Started.String()))),
+	}
 	if c.Restarts > 0 {
 		u.properties["NRestarts"] = strconv.Itoa(c.Restarts)
 	}
@@ -171,23 +198,29 @@ func (c container) unit(now time.Time) *Unit {
 	return u
 }
 
-// compareContainers returns no loss for the containers of a Docker that is down and lost itself, because that loss says it all.
-func (b Baseline) compareContainers(l Observation, ignore Patterns) (losses []Loss) {
-	watched := b.watched(l, ignore)
-	docker := l.docker()
+// compareContainers returns a loss for each container that isn't back. If Docker is down and counts as lost itself, it returns no
+// losses for the containers, because the loss of Docker explains them.
+func (b Baseline) compareContainers(obs Observation, ignore Patterns) (losses []Loss) {
+	watched := b.watched(obs, ignore)
+	docker := obs.docker()
 	watchesDocker := slices.ContainsFunc(watched, func(s Service) bool { return s.Name == docker.Name })
+	dockerCountsAsLost := watchesDocker && !obs.isIdle(docker) && docker.Exists()
+
 	for _, s := range watched {
+		if !IsContainer(s.Name) {
+			continue
+		}
+
 		switch {
-		case !IsContainer(s.Name):
-		case l.hasDocker:
-			if kind := s.outcomeOf(l.Unit(s.Name)); kind != "" {
+		case obs.hasDocker:
+			if kind := s.containerLoss(obs.Unit(s.Name)); kind != "" {
 				losses = append(losses, s.loss(kind))
 			}
 		case docker.IsActive():
 			return []Loss{{Kind: Silent, Name: docker.Name}}
 		case docker.isStarting():
 			losses = append(losses, s.loss(Starting))
-		case !watchesDocker || l.isIdle(docker) || !docker.Exists():
+		case !dockerCountsAsLost:
 			losses = append(losses, s.loss(Stopped))
 		}
 	}
@@ -195,12 +228,16 @@ func (b Baseline) compareContainers(l Observation, ignore Patterns) (losses []Lo
 	return losses
 }
 
-// outcomeOf returns what has become of a container; "" if it is back.
-func (s Service) outcomeOf(u Unit) LossKind {
-	switch c := u.container; {
-	case u.runs() && s.Healthy && c.Health == checking:
+// containerLoss compares a container of the baseline with its present state u. It returns the kind of loss, or "" if it is back.
+func (s Service) containerLoss(u Unit) LossKind {
+	c := u.container
+	mustBeHealthy := u.runs() && s.Healthy
+	exitedCleanly := c.Status == "exited" && c.Exit == 0 && !u.hasFailed()
+
+	switch {
+	case mustBeHealthy && c.Health == checking:
 		return Starting
-	case u.runs() && s.Healthy && c.Health == unhealthy:
+	case mustBeHealthy && c.Health == unhealthy:
 		return Unhealthy
 	case u.runs(), s.isBetweenJobs(u):
 		return ""
@@ -208,44 +245,61 @@ func (s Service) outcomeOf(u Unit) LossKind {
 		return Missing
 	case c.stoppedWithDocker && !u.Boots:
 		return Unstarted
-	case c.Status == "exited" && c.Exit == 0 && !c.persists() && !u.hasFailed():
+	case exitedCleanly && !c.startsWithDocker():
 		return Ended
 	}
 
 	return u.whyDown()
 }
 
-func (l Observation) precheckContainers(rules Rules) (found []RestartRisk) {
-	for _, u := range l.units {
-		if l.partOf(*u) == PartContainers && !u.Boots && u.age >= rules.Maturity() && !rules.Ignore.hasUnit(*u) {
-			found = append(found, RestartRisk{Kind: NoPolicy, Name: u.Name, Packages: restartsDocker})
+// precheckContainers returns a risk for each lasting container that nothing would start again after a restart of Docker.
+func (obs Observation) precheckContainers(rules Rules) (risks []RestartRisk) {
+	for _, u := range obs.units {
+		isLastingContainer := obs.partOf(*u) == PartContainers && u.age >= rules.Maturity()
+		if isLastingContainer && !u.Boots && !rules.Ignore.hasUnit(*u) {
+			risks = append(risks, RestartRisk{Kind: NoPolicy, Name: u.Name, Packages: packagesRestartingDocker})
 		}
 	}
-	return found
+	return risks
 }
 
-// ownerOfPort returns the unit to which a port of Docker's daemon belongs. It returns "" for the port of a container that somebody
-// else manages. The port of a container with --rm stays the daemon's, because a unit may start that container again.
-func (l Observation) ownerOfPort(port int, daemon string) string {
-	for _, c := range l.containers {
-		for _, bindings := range c.Ports {
-			switch {
-			case c.Status != "running", !slices.Contains(bindings, struct{ HostPort string }{strconv.Itoa(port)}):
-			case c.isManaged():
-				return ""
-			case !c.AutoRemove:
-				return strings.TrimPrefix(c.Name, "/") + containerSuffix
-			}
+// ownerOfPort returns the container that publishes a port on which Docker's daemon listens, or else daemon, which is the daemon's unit.
+// It returns "" for the port of a container that somebody else manages. The port of a container with --rm stays the daemon's, because
+// a unit may start that container again.
+func (obs Observation) ownerOfPort(port int, daemon string) string {
+	for _, c := range obs.containers {
+		if c.Status != "running" || !c.publishes(port) {
+			continue
+		}
+
+		if c.isManaged() {
+			return ""
+		}
+		if !c.AutoRemove {
+			return c.unitName()
 		}
 	}
 
 	return daemon
 }
 
-// containerWithID returns the unit of a container, or "".
-func (l Observation) containerWithID(id string) string {
-	if i := slices.IndexFunc(l.containers, func(c container) bool { return c.ID == id }); i >= 0 {
-		return strings.TrimPrefix(l.containers[i].Name, "/") + containerSuffix
+// publishes reports whether a port of the host leads to the container.
+func (c container) publishes(port int) bool {
+	binding := struct{ HostPort string }{strconv.Itoa(port)}
+	for _, bindings := range c.Ports {
+		if slices.Contains(bindings, binding) {
+			return true
+		}
+	}
+	return false
+}
+
+// containerWithID returns the unit name of the container that has an ID, or "".
+func (obs Observation) containerWithID(id string) string {
+	for _, c := range obs.containers {
+		if c.ID == id {
+			return c.unitName()
+		}
 	}
 	return ""
 }

@@ -2,9 +2,9 @@ package baseline
 
 import "strings"
 
-// This file tells a worker, which exits with 0 after each job and is started again, from a service in a crash loop.
+// This file distinguishes a worker, which exits with 0 after each job and is started again, from a service in a crash loop.
 
-// Exits says how a service or a container that keeps restarting has ended. It is "" if the host doesn't say.
+// Exits says how a service or a container that keeps restarting ended. It is "" if the host doesn't say.
 type Exits string
 
 // One failed job doesn't make a crash loop, so a service has crashed only if both of its last two exits were failures.
@@ -13,7 +13,7 @@ const (
 	Crashed Exits = "crashed"
 )
 
-// exitsOf sums up some exits, the oldest first.
+// exitsOf judges a service by its last two exits. wasClean has an entry for each exit, the oldest first. With fewer exits, it returns "".
 func exitsOf(wasClean []bool) Exits {
 	switch n := len(wasClean); {
 	case n < 2:
@@ -24,19 +24,19 @@ func exitsOf(wasClean []bool) Exits {
 	return Crashed
 }
 
-// readExits reads the lines of exits.sh.
-func (l *Observation) readExits(lines []string) {
+// readExits reads the lines "UNIT clean" and "UNIT crashed" of exits.sh.
+func (obs *Observation) readExits(lines []string) {
 	wasClean := map[string][]bool{}
 	for _, line := range lines {
 		name, how, _ := strings.Cut(line, " ")
 		wasClean[name] = append(wasClean[name], Exits(how) == Clean)
 	}
-	for _, u := range l.units {
+	for _, u := range obs.units {
 		u.exits = exitsOf(wasClean[u.Name])
 	}
 }
 
-// exitsIn returns how a container has ended, by the lines of containers.sh.
+// exitsIn returns how a container that keeps restarting ended, or "" if that is unknown. lines is the output of containers.sh.
 func (c container) exitsIn(lines []string) Exits {
 	if c.Restarts < 2 { // The earlier exits may be a person's stops.
 		return ""
@@ -44,15 +44,19 @@ func (c container) exitsIn(lines []string) Exits {
 
 	var wasClean []bool
 	for _, line := range lines {
-		if status, isOwn := strings.CutPrefix(line, "exit "+c.ID+" "); isOwn {
+		if status, isOfContainer := strings.CutPrefix(line, "exit "+c.ID+" "); isOfContainer {
 			wasClean = append(wasClean, status == "0")
 		}
 	}
 
-	// Other events may have pushed the exits out of Docker's memory. It still has the last status until the next start.
-	switch exits := exitsOf(wasClean); {
-	case exits != "" || c.Status != "restarting":
+	if exits := exitsOf(wasClean); exits != "" {
 		return exits
+	}
+
+	// Other events may have pushed the exits out of Docker's memory. Docker still has the last status until the next start.
+	switch {
+	case c.Status != "restarting":
+		return ""
 	case c.Exit == 0:
 		return Clean
 	}
@@ -60,8 +64,11 @@ func (c container) exitsIn(lines []string) Exits {
 	return Crashed
 }
 
-// worksAs reports whether a service that was a worker before a change still is one.
-func (s Service) worksAs(u Unit) bool { return s.Worker && u.exits == Clean }
+// isStillWorker reports whether a service was a worker in the baseline, and its present state u still shows clean exits.
+func (s Service) isStillWorker(u Unit) bool { return s.Worker && u.exits == Clean }
 
-// isBetweenJobs reports whether such a worker is down only until its next start.
-func (s Service) isBetweenJobs(u Unit) bool { return s.worksAs(u) && u.awaitsRestart() }
+// expectsRestarts reports whether restarts are normal for a service, and so no sign of a crash loop. u is its present state.
+func (s Service) expectsRestarts(u Unit) bool { return s.Restless || s.isStillWorker(u) }
+
+// isBetweenJobs reports whether a service is a worker that is down only until its next start. u is its present state.
+func (s Service) isBetweenJobs(u Unit) bool { return s.isStillWorker(u) && u.awaitsRestart() }

@@ -13,69 +13,89 @@ import (
 type Table struct {
 	Family string `json:"family"`
 	Name   string `json:"name"`
-	// Input is true if it has rules for the packets to the host itself. Docker shares its tables with the host's own firewall, so
-	// the table alone doesn't show that those are lost.
+	// Input is true if the table has rules for the packets to the host itself. Docker shares its tables with the host's own firewall,
+	// so a table may still exist after those rules were lost.
 	Input bool `json:"input,omitempty"`
 }
 
 var (
-	// firewalls has the services that load tables.
+	// firewalls lists the services that load tables.
 	firewalls = Patterns{"nftables", "*firewall*", "ufw", "netfilter-persistent", "ip*tables", "ferm", "shorewall*", "docker", "wg-quick"}
-	// ruleCount matches a line of firewall.sh.
+	// ruleCount matches a line "FAMILY TABLE HOOK RULES BANS" of firewall.sh. BANS counts the rules of fail2ban and sshguard.
 	ruleCount = regexp.MustCompile(`^([a-z0-9]{2,10}) ([A-Za-z0-9_./-]{1,100}) ([a-z]+) (\d+) (\d+)$`)
 )
 
 // maxTables limits the tables of a baseline.
 const maxTables = 100
 
-func (l *Observation) readTables(all sections) {
-	if slices.Contains(all["firewall"], "failed") {
-		l.Gaps = append(l.Gaps, NoFirewall)
+// readTables reads the firewall's tables from the output of firewall.sh, and sorts them by name and family.
+func (obs *Observation) readTables(output sections) {
+	if slices.Contains(output["firewall"], "failed") {
+		obs.Gaps = append(obs.Gaps, NoFirewall)
 		return
 	}
 
-	for _, line := range all["firewall"] {
+	for _, line := range output["firewall"] {
 		m := ruleCount.FindStringSubmatch(line)
-		if m == nil || m[4] == m[5] || strings.HasPrefix(m[2], "f2b-") {
+		if m == nil {
 			continue
 		}
-		found := Table{Family: m[1], Name: m[2], Input: m[3] == "input"}
-		if i := slices.IndexFunc(l.tables, found.is); i >= 0 {
-			l.tables[i].Input = l.tables[i].Input || found.Input
+
+		// The bans of fail2ban and sshguard come and go, so they don't count as rules.
+		table := Table{Family: m[1], Name: m[2], Input: m[3] == "input"}
+		hasOnlyBans := m[4] == m[5] || strings.HasPrefix(table.Name, "f2b-")
+		if hasOnlyBans {
+			continue
+		}
+
+		if i := slices.IndexFunc(obs.tables, table.is); i >= 0 {
+			obs.tables[i].Input = obs.tables[i].Input || table.Input
 		} else {
-			l.tables = append(l.tables, found)
+			obs.tables = append(obs.tables, table)
 		}
 	}
 
-	slices.SortFunc(l.tables, func(a, b Table) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Family, b.Family)) })
+	slices.SortFunc(obs.tables, func(a, b Table) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Family, b.Family)) })
 }
 
+// is reports whether two values describe the same table, whatever rules they have.
 func (t Table) is(other Table) bool { return t.Family == other.Family && t.Name == other.Name }
 
-func (b *Baseline) takeTables(l Observation, rules Rules) {
-	// From version 28 on, Docker has rules in the table raw only while some container runs.
-	b.Tables = slices.DeleteFunc(slices.Clone(l.tables[:min(len(l.tables), maxTables)]), func(t Table) bool {
-		return t.Name == "raw" && l.docker().IsActive()
-	})
+// takeTables records the firewall's tables that have to be back after a change.
+func (b *Baseline) takeTables(obs Observation, rules Rules) {
+	b.Tables = slices.Clone(obs.tables[:min(len(obs.tables), maxTables)])
+	if obs.docker().IsActive() {
+		// From version 28 on, Docker has rules in the table raw only while some container runs.
+		b.Tables = slices.DeleteFunc(b.Tables, func(t Table) bool { return t.Name == "raw" })
+	}
 
 	// If no boot starts a firewall and the config ignores that, its tables needn't be back.
-	for _, u := range l.units {
-		if u.IsActive() && firewalls.HasUnit(u.Name) && l.isStartedByHand(*u) && rules.Ignore.hasUnit(*u) {
+	for _, u := range obs.units {
+		isActiveFirewall := u.IsActive() && firewalls.HasUnit(u.Name)
+		if isActiveFirewall && obs.isStartedByHand(*u) && rules.Ignore.hasUnit(*u) {
 			b.Tables = nil
 		}
 	}
 }
 
-func (b Baseline) compareTables(l Observation, ignore Patterns) (losses []Loss) {
-	for _, t := range b.Tables {
-		loss := Loss{Kind: TableGone, Name: t.Name, Detail: t.Family}
-		switch i := slices.IndexFunc(l.tables, t.is); {
-		case i >= 0 && (l.tables[i].Input || !t.Input), ignore.match(t.Name), slices.Contains(l.Gaps, NoFirewall):
+// compareTables returns a loss for each table of the firewall that is gone, or that lost its rules for input.
+func (b Baseline) compareTables(obs Observation, ignore Patterns) (losses []Loss) {
+	if slices.Contains(obs.Gaps, NoFirewall) {
+		return nil
+	}
+
+	for _, table := range b.Tables {
+		if ignore.match(table.Name) {
 			continue
-		case i >= 0:
-			loss.Kind = InputGone
 		}
-		losses = append(losses, loss)
+
+		i := slices.IndexFunc(obs.tables, table.is)
+		switch {
+		case i < 0:
+			losses = append(losses, Loss{Kind: TableGone, Name: table.Name, Detail: table.Family})
+		case table.Input && !obs.tables[i].Input:
+			losses = append(losses, Loss{Kind: InputGone, Name: table.Name, Detail: table.Family})
+		}
 	}
 
 	return losses

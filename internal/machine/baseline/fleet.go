@@ -1,38 +1,52 @@
 package baseline
 
 import (
-	"slices"
 	"time"
 )
 
 // This file has what a roll needs to know about the hosts whose turn it isn't.
 
-// Steady returns the lasting services and containers that don't keep restarting. A roll notes those of all its hosts when it starts.
-func (l Observation) Steady(rules Rules) (names []string) {
-	for _, u := range l.units {
+// Steady returns the lasting services and containers that don't keep restarting. A roll notes these for all its hosts when it starts.
+func (obs Observation) Steady(rules Rules) (names []string) {
+	for _, u := range obs.units {
 		mayBeAJob := u.isContainer() && u.age < rules.Maturity()
-		if l.isLasting(*u) && !mayBeAJob && !u.isRestless(rules) && !rules.Ignore.hasUnit(*u) && !rules.Ignore.hasPart(l.partOf(*u)) {
+		isSteady := obs.isLasting(*u) && !mayBeAJob && !u.isRestless(rules)
+		if isSteady && !obs.isIgnored(*u, rules.Ignore) {
 			names = append(names, u.Name)
 		}
 	}
 	return names
 }
 
-// FailedAmong returns those of some noted services that have failed. One that was stopped, or has ended well, doesn't count.
-func (l Observation) FailedAmong(noted []string) []string {
-	return slices.DeleteFunc(slices.Clone(noted), func(name string) bool { return !l.Unit(name).hasFailed() })
+// isIgnored reports whether the config ignores a unit, or the whole part to which it belongs.
+func (obs Observation) isIgnored(u Unit, ignore Patterns) bool {
+	return ignore.hasUnit(u) || ignore.hasPart(obs.partOf(u))
 }
 
-// CrashingAmong returns those of some noted services that keep restarting.
-func (l Observation) CrashingAmong(noted []string, rules Rules) []string {
-	return slices.DeleteFunc(slices.Clone(noted), func(name string) bool {
-		u := l.Unit(name)
-		return !u.awaitsRestart() && (!u.runs() || !u.hasRestarted() || u.age >= rules.Maturity())
-	})
+// FailedAmong returns the services in noted that failed. A service that was stopped, or ended cleanly, doesn't count.
+func (obs Observation) FailedAmong(noted []string) (failed []string) {
+	for _, name := range noted {
+		if obs.Unit(name).hasFailed() {
+			failed = append(failed, name)
+		}
+	}
+	return failed
+}
+
+// CrashingAmong returns the services in noted that keep restarting.
+func (obs Observation) CrashingAmong(noted []string, rules Rules) (crashing []string) {
+	for _, name := range noted {
+		u := obs.Unit(name)
+		justRestarted := u.runs() && u.hasRestarted() && u.age < rules.Maturity()
+		if u.awaitsRestart() || justRestarted {
+			crashing = append(crashing, name)
+		}
+	}
+	return crashing
 }
 
 // Runs reports whether a service is active, and for how long it has been.
-func (l Observation) Runs(service string) (age time.Duration, runs bool) {
-	u := l.Unit(service)
+func (obs Observation) Runs(service string) (age time.Duration, runs bool) {
+	u := obs.Unit(service)
 	return u.age, u.IsActive()
 }

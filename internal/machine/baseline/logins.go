@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// This file has the part that is about programs without a unit of the system: those that a login or a user's systemd has started.
+// This file has the part that is about programs without a unit of the system: those that a login or a user's systemd started.
 
-// Program is such a program, with one of its public TCP ports.
+// Program is a program that a login or a user's systemd started, with one of its public TCP ports.
 type Program struct {
 	// Name is that of its process, or of its service in the user's systemd.
 	Name string `json:"name"`
 	Port int    `json:"port"`
 }
 
-// user is a user who runs such a program.
+// user is a user who runs a Program.
 type user struct {
 	name string
-	// boots has the services that the user's systemd starts at a boot, and the sessions that services of the system have opened.
+	// boots contains the services that the user's systemd starts at a boot, and the sessions that services of the system opened.
 	boots []string
 }
 
@@ -31,98 +31,109 @@ var (
 	notInName   = regexp.MustCompile(`[^A-Za-z0-9_.:@+-].*`)
 )
 
-// isOfLogin reports whether a login or a user's systemd has started a process. Without PAM, logins stay in the service of sshd.
-// The ports that sshd forwards belong to its clients.
+// isOfLogin reports whether a login or a user's systemd started a process. Without PAM, logins stay in the service of sshd.
+// sshd itself doesn't count, because the ports that it forwards belong to its clients.
 func (h holder) isOfLogin() bool {
-	return (userSlice.MatchString(h.cgroup) || sshService.MatchString(h.cgroup)) && !strings.HasPrefix(h.program, "sshd")
+	isInSession := userSlice.MatchString(h.cgroup) || sshService.MatchString(h.cgroup)
+	return isInSession && !strings.HasPrefix(h.program, "sshd")
 }
 
-// switchesUser has the services of PAM with which an init script or a job starts a program as another user. Within a login, they
+// userSwitchers lists the services of PAM with which an init script or a job starts a program as another user. Within a login, they
 // open no session of their own.
-var switchesUser = Patterns{"su", "su-l", "runuser", "runuser-l", "sudo", "sudo-i", "cron"}
+var userSwitchers = Patterns{"su", "su-l", "runuser", "runuser-l", "sudo", "sudo-i", "cron"}
 
 // readUsers reads lines "UID user NAME", "UID boots UNIT" and "UID SERVICE SCOPE".
-func (l *Observation) readUsers(all sections) {
-	l.users = map[string]user{}
-	for _, line := range all["users"] {
-		f := strings.Fields(line)
-		if len(f) != 3 {
+func (obs *Observation) readUsers(output sections) {
+	obs.users = map[string]user{}
+	for _, line := range output["users"] {
+		fields := strings.Fields(line)
+		if len(fields) != 3 {
 			continue
 		}
 
-		u := l.users[f[0]]
-		if f[1] == "user" {
-			u.name = notInName.ReplaceAllString(f[2], "")
-		} else if f[1] == "boots" || switchesUser.match(f[1]) {
-			u.boots = append(u.boots, f[2])
+		uid, key := fields[0], fields[1]
+		account := obs.users[uid]
+		if key == "user" {
+			account.name = notInName.ReplaceAllString(fields[2], "")
+		} else if key == "boots" || userSwitchers.match(key) {
+			account.boots = append(account.boots, fields[2])
 		}
-
-		l.users[f[0]] = u
+		obs.users[uid] = account
 	}
 }
 
-// loginProgram is a Program, with the hazard that it has. That is "" if a boot would start it.
+// loginProgram is a Program with its user and its restart risk. risk is "" if a boot would start the program.
 type loginProgram struct {
 	Program
 	risk RiskKind
 	user string
 }
 
-func (l Observation) loginPrograms() (all []loginProgram) {
-	for _, h := range l.holders {
-		isKnown := slices.ContainsFunc(all, func(p loginProgram) bool { return p.Port == h.port.Number })
-		if !h.isOfLogin() || !h.port.Public || h.port.Number >= firstRandomPort || isKnown {
-			continue
+// loginPrograms returns the programs that a login or a user's systemd started, once for each public port that isn't random.
+func (obs Observation) loginPrograms() (programs []loginProgram) {
+	for _, process := range obs.holders {
+		port := process.port
+		isFixedPublicPort := port.Public && port.Number < firstRandomPort
+		isListed := slices.ContainsFunc(programs, func(p loginProgram) bool { return p.Port == port.Number })
+		if process.isOfLogin() && isFixedPublicPort && !isListed {
+			programs = append(programs, obs.loginProgramOf(process))
 		}
-
-		var owner user
-		if m := userSlice.FindStringSubmatch(h.cgroup); m != nil {
-			owner = l.users[m[1]]
-		}
-
-		name := cmp.Or(notInName.ReplaceAllString(h.program, ""), "unnamed")
-		p := loginProgram{Program{Name: name, Port: h.port.Number}, ByLogin, owner.name}
-		if m := userService.FindStringSubmatch(h.cgroup); m != nil {
-			p.Name = m[1]
-			p.risk = ByUser
-		}
-
-		// `pm2 startup` makes a unit that starts the user's saved apps at the next boot.
-		hasPM2 := p.risk == ByLogin && l.Unit("pm2-"+owner.name+serviceSuffix).Boots
-		if hasPM2 || slices.Contains(owner.boots, p.Name) || slices.Contains(owner.boots, path.Base(h.cgroup)) {
-			p.risk = ""
-		}
-
-		all = append(all, p)
 	}
 
-	return all
+	return programs
+}
+
+// loginProgramOf describes a process that a login or a user's systemd started, and finds out whether a boot would start it again.
+func (obs Observation) loginProgramOf(process holder) loginProgram {
+	var owner user
+	if m := userSlice.FindStringSubmatch(process.cgroup); m != nil {
+		owner = obs.users[m[1]]
+	}
+
+	name := cmp.Or(notInName.ReplaceAllString(process.program, ""), "unnamed")
+	risk := ByLogin
+	if m := userService.FindStringSubmatch(process.cgroup); m != nil {
+		name = m[1]
+		risk = ByUser
+	}
+
+	// `pm2 startup` makes a unit that starts the user's saved apps at the next boot.
+	hasPM2 := risk == ByLogin && obs.Unit("pm2-"+owner.name+serviceSuffix).Boots
+	startsAtBoot := slices.Contains(owner.boots, name) || slices.Contains(owner.boots, path.Base(process.cgroup))
+	if hasPM2 || startsAtBoot {
+		risk = ""
+	}
+
+	return loginProgram{Program: Program{Name: name, Port: process.port.Number}, risk: risk, user: owner.name}
 }
 
 func (p Program) isIgnored(ignore Patterns) bool {
 	return ignore.hasPort(p.Port) || ignore.HasUnit(p.Name)
 }
 
-func (b *Baseline) takePrograms(l Observation, _ Rules) {
-	for _, p := range l.loginPrograms() {
+// takePrograms records the programs that a login or a user's systemd started, and that listen on a public port.
+func (b *Baseline) takePrograms(obs Observation, _ Rules) {
+	for _, p := range obs.loginPrograms() {
 		b.Programs = append(b.Programs, p.Program)
 	}
 }
 
-func (b Baseline) comparePrograms(l Observation, ignore Patterns) (losses []Loss) {
+// comparePrograms returns a loss for each program of the baseline whose public port no longer listens.
+func (b Baseline) comparePrograms(obs Observation, ignore Patterns) (losses []Loss) {
 	for _, p := range b.Programs {
-		if l.lacks(Port{Number: p.Port, Public: true}) && !p.isIgnored(ignore) {
+		if obs.lacksPort(Port{Number: p.Port, Public: true}) && !p.isIgnored(ignore) {
 			losses = append(losses, Loss{Kind: ProgramGone, Name: p.Name, Port: p.Port})
 		}
 	}
 	return losses
 }
 
-func (l Observation) precheckPrograms(rules Rules) (found []RestartRisk) {
-	for _, p := range l.loginPrograms() {
+// precheckPrograms returns a risk for each program of a login or of a user's systemd that no boot would start again.
+func (obs Observation) precheckPrograms(rules Rules) (risks []RestartRisk) {
+	for _, p := range obs.loginPrograms() {
 		if p.risk != "" && !p.isIgnored(rules.Ignore) {
-			found = append(found, RestartRisk{Kind: p.risk, Name: p.Name, Port: p.Port, User: p.user})
+			risks = append(risks, RestartRisk{Kind: p.risk, Name: p.Name, Port: p.Port, User: p.user})
 		}
 	}
-	return found
+	return risks
 }

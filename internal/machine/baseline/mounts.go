@@ -21,38 +21,39 @@ type Mount struct {
 // MaxMounts limits the mounts of a baseline, which is stored with each turn.
 const MaxMounts = 500
 
-// readMounts reads the outputs of findmnt.
-func (l *Observation) readMounts(all sections) {
-	mounted := all["mounts"] // It is nil if the host has no findmnt.
-	l.mounts = map[string]string{}
+// readMounts reads the outputs of findmnt: what is mounted, what is mounted on demand, and what /etc/fstab mounts at boot.
+// It notes a gap if the host has no findmnt, or too many mounts.
+func (obs *Observation) readMounts(output sections) {
+	mounted := output["mounts"] // It is nil if the host has no findmnt.
+	obs.mounts = map[string]string{}
 	for _, line := range mounted {
 		switch point, kind := mountLine(line); {
 		case kind == "autofs":
-			l.automatic = append(l.automatic, point)
+			obs.automounts = append(obs.automounts, point)
 		case strings.HasPrefix(point, "/"):
-			l.mounts[point] = kind
+			obs.mounts[point] = kind
 		}
 	}
 
-	for _, line := range all["fstab"] {
+	for _, line := range output["fstab"] {
 		if point, when := mountLine(line); when == "auto" {
-			l.fstab = append(l.fstab, strings.TrimSuffix(point, "/"))
+			obs.fstab = append(obs.fstab, strings.TrimSuffix(point, "/"))
 		}
 	}
 
-	if mounted == nil || len(l.lastingMounts()) > MaxMounts {
-		l.Gaps = append(l.Gaps, NoMounts)
-		l.mounts = nil
+	if mounted == nil || len(obs.lastingMounts()) > MaxMounts {
+		obs.Gaps = append(obs.Gaps, NoMounts)
+		obs.mounts = nil
 	}
 }
 
-// mountLine splits a line of findmnt.
+// mountLine splits a line of findmnt into the mount point and the rest.
 func mountLine(line string) (point, rest string) {
 	point, rest, _ = strings.Cut(line, " ")
 	return unescaped(point), rest
 }
 
-// unescaped returns a path as it is shown. findmnt writes a blank as \x20, and the kernel as \040.
+// unescaped returns a path without its escapes, and safe to show. findmnt writes a blank as \x20, and the kernel as \040.
 func unescaped(file string) string {
 	if plain, err := strconv.Unquote(`"` + file + `"`); err == nil {
 		file = plain
@@ -61,48 +62,58 @@ func unescaped(file string) string {
 }
 
 var (
-	// passingMounts has the directories whose mounts belong to the kernel, to logins or to containers.
-	passingMounts = Patterns{"/run", "/proc", "/sys", "/dev", "/tmp", "/snap", "/var/snap/*", "/var/lib/lxcfs", "/var/lib/docker/*",
+	// transientMounts lists the directories whose mounts belong to the kernel, to logins or to containers.
+	transientMounts = Patterns{"/run", "/proc", "/sys", "/dev", "/tmp", "/snap", "/var/snap/*", "/var/lib/lxcfs", "/var/lib/docker/*",
 		"/var/lib/containerd/*", "/var/lib/containers/*", "/var/lib/kubelet/*", "/var/lib/lx[cd]/*", "/var/lib/incus/*"}
-	// passingTypes has the filesystems that containers and logins mount wherever they keep their files.
-	passingTypes = []string{"overlay", "nsfs", "ecryptfs", "fuse.fuse-overlayfs", "fuse.portal", "fuse.gvfsd-fuse"}
-	// mountedByServices has what Proxmox, Ceph and NFS mount when they start.
+	// transientTypes lists the filesystems that containers and logins mount wherever they keep their files.
+	transientTypes = []string{"overlay", "nsfs", "ecryptfs", "fuse.fuse-overlayfs", "fuse.portal", "fuse.gvfsd-fuse"}
+	// mountedByServices lists what Proxmox, Ceph and NFS mount when they start.
 	mountedByServices = Patterns{"/etc/pve", "/var/lib/ceph/*", "/var/lib/nfs/rpc_pipefs"}
 )
 
 // lastingMounts returns the mounts that are meant to stay. The root is left out, because a host without it doesn't answer.
-func (l Observation) lastingMounts() (mounts []Mount) {
+func (obs Observation) lastingMounts() (mounts []Mount) {
 	hasUnit := map[string]bool{}
-	for _, u := range l.units {
+	for _, u := range obs.units {
 		if u.Boots && u.file() != "" {
 			hasUnit[u.properties["Where"]] = true
 		}
 	}
 
-	for _, point := range slices.Sorted(maps.Keys(l.mounts)) {
-		kind := l.mounts[point]
-		onDemand := Patterns(l.automatic).hasPath(point) || strings.Contains(point, "/.zfs/")
-		if point == "/" || passingMounts.hasPath(point) || slices.Contains(passingTypes, kind) || onDemand {
+	for _, point := range slices.Sorted(maps.Keys(obs.mounts)) {
+		kind := obs.mounts[point]
+		isTransient := transientMounts.hasPath(point) || slices.Contains(transientTypes, kind)
+		isOnDemand := Patterns(obs.automounts).hasPath(point) || strings.Contains(point, "/.zfs/")
+		if point == "/" || isTransient || isOnDemand {
 			continue
 		}
-		// ZFS keeps its own list of what to mount.
-		boots := hasUnit[point] || slices.Contains(l.fstab, point) || kind == "zfs" || mountedByServices.hasPath(point)
-		mounts = append(mounts, Mount{Point: point, ByHand: !boots})
+
+		isConfigured := hasUnit[point] || slices.Contains(obs.fstab, point)
+		isMountedByService := kind == "zfs" || mountedByServices.hasPath(point) // ZFS keeps its own list of what to mount.
+		mounts = append(mounts, Mount{Point: point, ByHand: !isConfigured && !isMountedByService})
 	}
 
 	return mounts
 }
 
-func (b *Baseline) takeMounts(l Observation, _ Rules) { b.Mounts = l.lastingMounts() }
+func (b *Baseline) takeMounts(obs Observation, _ Rules) { b.Mounts = obs.lastingMounts() }
 
-func (b Baseline) compareMounts(l Observation, ignore Patterns) (losses []Loss) {
+// compareMounts returns a loss for each mount of the baseline that is missing. Its kind is Starting while systemd is mounting it.
+func (b Baseline) compareMounts(obs Observation, ignore Patterns) (losses []Loss) {
+	if slices.Contains(obs.Gaps, NoMounts) {
+		return nil
+	}
+
 	for _, m := range b.Mounts {
-		isComing := func(u *Unit) bool { return u.is("Where", m.Point) && u.isStarting() }
-		switch {
-		case l.mounts[m.Point] != "", ignore.hasPath(m.Point), slices.Contains(l.automatic, m.Point), slices.Contains(l.Gaps, NoMounts):
-		case slices.ContainsFunc(l.units, isComing):
+		isAvailable := obs.mounts[m.Point] != "" || slices.Contains(obs.automounts, m.Point)
+		if isAvailable || ignore.hasPath(m.Point) {
+			continue
+		}
+
+		isBeingMounted := slices.ContainsFunc(obs.units, func(u *Unit) bool { return u.is("Where", m.Point) && u.isStarting() })
+		if isBeingMounted {
 			losses = append(losses, Loss{Kind: Starting, Name: m.Point})
-		default:
+		} else {
 			losses = append(losses, Loss{Kind: Unmounted, Name: m.Point})
 		}
 	}
@@ -110,34 +121,37 @@ func (b Baseline) compareMounts(l Observation, ignore Patterns) (losses []Loss) 
 	return losses
 }
 
-func (l Observation) precheckMounts(rules Rules) (found []RestartRisk) {
-	for _, m := range l.lastingMounts() {
+// precheckMounts returns a risk for each filesystem that was mounted by hand, and so would be missing after a reboot.
+func (obs Observation) precheckMounts(rules Rules) (risks []RestartRisk) {
+	for _, m := range obs.lastingMounts() {
 		if m.ByHand && !rules.Ignore.hasPath(m.Point) {
-			found = append(found, RestartRisk{Kind: HandMount, Name: m.Point})
+			risks = append(risks, RestartRisk{Kind: HandMount, Name: m.Point})
 		}
 	}
-	return found
+	return risks
 }
 
-// asksNobody matches the options of crypttab with which a boot needs no person.
-var asksNobody = regexp.MustCompile(`(^|,)(noauto|keyscript|tpm2-device)\b`)
+// unattendedOption matches the options of crypttab with which a boot asks for no passphrase.
+var unattendedOption = regexp.MustCompile(`(^|,)(noauto|keyscript|tpm2-device)\b`)
 
-// readCrypttab reads lines with the name, the key and the options of each encrypted disk.
-func (l *Observation) readCrypttab(all sections) {
-	for _, line := range all["crypttab"] {
+// readCrypttab finds the encrypted disks that may ask for a passphrase at boot. Each line has the name, the key and the options of a disk.
+func (obs *Observation) readCrypttab(output sections) {
+	for _, line := range output["crypttab"] {
 		name, rest, _ := strings.Cut(line, " ")
 		key, options, _ := strings.Cut(rest, " ")
-		if name != "" && slices.Contains([]string{"", "none", "-"}, key) && !asksNobody.MatchString(options) {
-			l.prompts = append(l.prompts, printed.Printable(name, 80))
+		hasKeyFile := key != "" && key != "none" && key != "-"
+		if name != "" && !hasKeyFile && !unattendedOption.MatchString(options) {
+			obs.passphraseDisks = append(obs.passphraseDisks, printed.Printable(name, 80))
 		}
 	}
 }
 
-func (l Observation) precheckPrompts(rules Rules) (found []RestartRisk) {
-	for _, disk := range l.prompts {
+// precheckPassphrases returns a risk for each encrypted disk that may stop a reboot to ask for its passphrase.
+func (obs Observation) precheckPassphrases(rules Rules) (risks []RestartRisk) {
+	for _, disk := range obs.passphraseDisks {
 		if !rules.Ignore.match(disk) {
-			found = append(found, RestartRisk{Kind: Passphrase, Name: disk})
+			risks = append(risks, RestartRisk{Kind: Passphrase, Name: disk})
 		}
 	}
-	return found
+	return risks
 }

@@ -22,33 +22,33 @@ type Observation struct {
 	// Disks has the local filesystems that can be written. Only GlanceCommand reads them.
 	Disks []Disk
 
-	boot        string
-	units       []*Unit           // units has those of systemd, sorted by name, and then the containers.
-	byName      map[string]*Unit  // byName has each unit under its aliases too.
-	owners      map[string]string // owners has the packages of the files that were asked for.
-	containers  []container       // containers also has those that have no unit.
-	hasDocker   bool              // hasDocker is true if Docker has listed its containers.
-	replaced    replacements
-	listeners   []listener
-	addresses   []hostAddress
-	forwards    map[string]bool // forwards has the settings of forwarding that were read.
-	holders     []holder
-	users       map[string]user // The key is the user's ID.
-	sockets     []string        // sockets has the paths of the Unix sockets that listen.
-	sites       Sites
-	unasked     []string                     // unasked has the names in the web servers' configs for which no request was sent.
-	repeats     map[SiteRequest][]HTTPStatus // repeats has the answers to the requests that were sent again.
-	redirects   map[SiteRequest]string       // redirects has the paths at which requests failed after a redirect.
-	passes      map[string][]string          // passes has the targets of each site whose config was read.
-	targets     []string                     // targets has those of all configs.
-	scripts     map[string][]string          // scripts has, for the units that were asked about, the packages that could have disabled them.
-	hasSites    bool                         // hasSites is true if the host has asked its sites.
-	tables      []Table
-	mounts      map[string]string       // mounts has the type of each mounted filesystem, by its mount point.
-	mountTables map[string][]mountEntry // mountTables has the mounts of the host, and of each container by its process ID.
-	automatic   []string                // automatic has the directories in which filesystems are mounted on demand.
-	fstab       []string                // fstab has the mount points that /etc/fstab mounts at boot.
-	prompts     []string                // prompts has the encrypted disks that may ask for a passphrase at boot.
+	boot            string
+	units           []*Unit           // units has those of systemd, sorted by name, and then the containers.
+	byName          map[string]*Unit  // byName has each unit under its aliases too.
+	owners          map[string]string // owners has the packages of the files that were asked for.
+	containers      []container       // containers also has those that have no unit.
+	hasDocker       bool              // hasDocker is true if Docker has listed its containers.
+	replaced        replacements
+	listeners       []listener
+	addresses       []hostAddress
+	forwards        map[string]bool // forwards has the settings of forwarding that were read.
+	holders         []holder
+	users           map[string]user // The key is the user's ID.
+	sockets         []string        // sockets has the paths of the Unix sockets that listen.
+	sites           Sites
+	unasked         []string                     // unasked has the names in the web servers' configs for which no request was sent.
+	repeats         map[SiteRequest][]HTTPStatus // repeats has the answers to the requests that were sent again.
+	redirects       map[SiteRequest]string       // redirects has the paths at which requests failed after a redirect.
+	passes          map[string][]string          // passes has the targets of each site whose config was read.
+	targets         []string                     // targets has those of all configs.
+	scripts         map[string][]string          // scripts has, for the units that were asked about, the packages that could have disabled them.
+	hasSites        bool                         // hasSites is true if the host has asked its sites.
+	tables          []Table
+	mounts          map[string]string       // mounts has the type of each mounted filesystem, by its mount point.
+	mountTables     map[string][]mountEntry // mountTables has the mounts of the host, and of each container by its process ID.
+	automounts      []string                // automounts has the directories in which filesystems are mounted on demand.
+	fstab           []string                // fstab has the mount points that /etc/fstab mounts at boot.
+	passphraseDisks []string                // passphraseDisks has the encrypted disks that may ask for a passphrase at boot.
 }
 
 // Gap is a reason why something can't be compared on a host.
@@ -156,7 +156,7 @@ func (l Observation) RestartsWith(name string) []Unit {
 func (l *Observation) readUnits(lines []string, now time.Time) {
 	found := map[string]*Unit{}
 	for block := range strings.SplitSeq(strings.Join(lines, "\n"), "\n\n") {
-		u := &Unit{properties: map[string]string{}, age: old}
+		u := &Unit{properties: map[string]string{}, age: unknownAge}
 		for line := range strings.SplitSeq(block, "\n") {
 			key, value, _ := strings.Cut(line, "=")
 			u.properties[key] = value

@@ -111,7 +111,7 @@ var parts = []part{{
 		SocketGone: {Clause: "{name} no longer listens on {detail} {where}", Entry: "{detail}"},
 	},
 }, {
-	name: PartConfigs, read: (*Observation).readPrograms, compare: Baseline.compareConfigs, precheck: Observation.precheckConfigs,
+	name: PartConfigs, read: (*Observation).readConfigTests, compare: Baseline.compareConfigs, precheck: Observation.precheckConfigs,
 	losses: map[LossKind]Words{
 		ConfigFails: {Clause: "{name} no longer passes its config test {where}: {quotation}",
 			Fix: "Repair the config on {host}. Do not restart {name} before that."},
@@ -176,7 +176,7 @@ var parts = []part{{
 			Command: "docker restart {plain}", Entry: "{detail}", Retried: "had a stale mount"},
 	},
 }, {
-	name: PartDisks, read: (*Observation).readCrypttab, precheck: Observation.precheckPrompts,
+	name: PartDisks, read: (*Observation).readCrypttab, precheck: Observation.precheckPassphrases,
 	risks: map[RiskKind]Words{
 		Passphrase: {Clause: "The disk {name} may ask for a passphrase {where}", Fix: "Give it a key in /etc/crypttab",
 			IfRebooted: "A reboot may then wait at the console"},

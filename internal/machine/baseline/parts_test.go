@@ -17,7 +17,7 @@ func kinds(losses []Loss) (all []LossKind) {
 }
 
 func TestEachKindHasItsWords(t *testing.T) {
-	for _, kind := range slices.Concat(failing, []LossKind{Removed, Renamed, Moved, Ended, Expected}) {
+	for _, kind := range slices.Concat(failingKinds, []LossKind{Removed, Renamed, Moved, Ended, Expected}) {
 		words := Loss{Kind: kind, Name: "shop.service"}.Words("there", "web1")
 		if words.Clause == "" || strings.Contains(fmt.Sprint(words), "{n") {
 			t.Errorf("the loss %s has the words %+v", kind, words)

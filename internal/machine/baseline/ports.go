@@ -130,8 +130,8 @@ func (b *Baseline) takePorts(l Observation, _ Rules) {
 	}
 }
 
-// lacks reports whether a port is known not to listen as widely as it did.
-func (l Observation) lacks(port Port) bool {
+// lacksPort reports whether a port is known not to listen as widely as it did.
+func (l Observation) lacksPort(port Port) bool {
 	serves := func(on listener) bool { return on.Number == port.Number && (on.Public || !port.Public) }
 	return !slices.ContainsFunc(l.listeners, serves) && !slices.Contains(l.Gaps, NoPorts)
 }
@@ -139,8 +139,8 @@ func (l Observation) lacks(port Port) bool {
 func (b Baseline) comparePorts(l Observation, ignore Patterns) (losses []Loss) {
 	for s := range b.back(l, ignore) {
 		for _, port := range s.Ports {
-			if l.lacks(port) && !ignore.hasPort(port.Number) {
-				losses = append(losses, Loss{Kind: PortClosed, Name: s.Name, Port: port.Number, MayBeSlow: l.lacks(Port{Number: port.Number})})
+			if l.lacksPort(port) && !ignore.hasPort(port.Number) {
+				losses = append(losses, Loss{Kind: PortClosed, Name: s.Name, Port: port.Number, MayBeSlow: l.lacksPort(Port{Number: port.Number})})
 			}
 		}
 	}

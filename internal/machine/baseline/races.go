@@ -61,7 +61,7 @@ func (w *Watch) lostRace(s Service, l Observation, now time.Time, isLastChance b
 	unbound, since := w.followAddresses(s, l, now)
 
 	// Docker doesn't try again if it couldn't start a container.
-	if u.hasFailed() && u.container.Error != "" && u.container.persists() {
+	if u.hasFailed() && u.container.Error != "" && u.container.startsWithDocker() {
 		return s.loss(Failed), true
 	}
 	if stale, isStale := w.lossOf(s.Name, StaleMount); isStale {
@@ -75,9 +75,9 @@ func (w *Watch) lostRace(s Service, l Observation, now time.Time, isLastChance b
 	// A service that hasn't opened the port anywhere may just be slow, unless the address is known to have come late.
 	isGraceOver := isLastChance || now.Sub(since) >= bindGrace
 	for _, a := range unbound {
-		hasMissed := !l.lacks(Port{Number: a.port().Number}) || slices.Contains(w.races.late, a)
+		hasMissed := !l.lacksPort(Port{Number: a.port().Number}) || slices.Contains(w.races.late, a)
 		if hasMissed && isGraceOver {
-			return a.closedOn(s), true
+			return a.closedLoss(s), true
 		}
 	}
 

@@ -213,7 +213,7 @@ func (b Baseline) compareService(s Service, l Observation) Loss {
 // isServedIn reports whether a service had ports or sockets, and all of them listen.
 func (s Service) isServedIn(l Observation) bool {
 	lacksSocket := func(socket string) bool { return !slices.Contains(l.sockets, socket) }
-	return s.listens() && !slices.ContainsFunc(s.Ports, l.lacks) && !slices.ContainsFunc(s.Sockets, lacksSocket)
+	return s.listens() && !slices.ContainsFunc(s.Ports, l.lacksPort) && !slices.ContainsFunc(s.Sockets, lacksSocket)
 }
 
 func (u Unit) whyDown() LossKind {

@@ -118,7 +118,7 @@ func (b Baseline) compareSites(l Observation, ignore Patterns) (losses []Loss) {
 			loss.Kind = Unsteady
 		case s.isKeptBy(now), now.isRefused:
 			continue
-		case l.lacks(Port{Number: s.Port}):
+		case l.lacksPort(Port{Number: s.Port}):
 			// The loss of the port says it all, unless the drain had stopped the server. One that stays stopped may have failed over.
 			server := l.Unit(s.Server)
 			if s.Only != InService || !server.Exists() || server.IsStopped() {
@@ -139,7 +139,7 @@ func (b Baseline) compareSites(l Observation, ignore Patterns) (losses []Loss) {
 
 // worstOfEach returns one loss for each name. Errors come first, and what is only reported comes last.
 func worstOfEach(losses []Loss) (worst []Loss) {
-	fails := func(loss Loss) bool { return slices.Contains(failing, loss.Kind) }
+	fails := func(loss Loss) bool { return slices.Contains(failingKinds, loss.Kind) }
 	for _, isNext := range []func(Loss) bool{Loss.IsError, fails, Loss.IsOfSite} {
 		for _, loss := range losses {
 			if isNext(loss) && !slices.ContainsFunc(worst, func(other Loss) bool { return other.Name == loss.Name }) {

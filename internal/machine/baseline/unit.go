@@ -30,8 +30,8 @@ var unitName = regexp.MustCompile(`^[A-Za-z0-9:_.@\\-]{1,250}\.[a-z]{4,9}$`)
 
 const serviceSuffix = ".service"
 
-// old is the age of a unit whose start is unknown.
-const old = time.Duration(math.MaxInt64)
+// unknownAge is the age of a unit whose start is unknown.
+const unknownAge = time.Duration(math.MaxInt64)
 
 // Short returns the name of a unit as people say it, without ".service".
 func Short(unit string) string { return strings.TrimSuffix(unit, serviceSuffix) }

@@ -243,7 +243,7 @@ func (w *Watch) follow(l Observation) (restartedAgain []Loss) {
 			w.files = append(w.files, u.file(), heir.file())
 		}
 
-		if s.Restless || s.worksAs(u) {
+		if s.Restless || s.isStillWorker(u) {
 			continue
 		}
 
