@@ -16,6 +16,7 @@ import (
 // findingNotCopied is the key of the warnings that say why a plan lacks a copy.
 const findingNotCopied = "not-copied"
 
+// hostsFetchChecks returns the probes of `backups fetch` on plain hosts, whose ID names either all files of a run or one backup.
 func hostsFetchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if files := filesToFetch(r, c); len(files) > 0 {
 		return archives.Probes(c, archives.ListID, files), nil
@@ -23,6 +24,7 @@ func hostsFetchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return fetchChecks(r, c)
 }
 
+// planHostsFetch plans `backups fetch` on plain hosts, for all files of a run or for one backup.
 func planHostsFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	if files := filesToFetch(r, c); len(files) > 0 {
 		return planFetchAll(model.NewPlan(r, model.Change), c, files, rs), nil
@@ -30,6 +32,7 @@ func planHostsFetch(r model.Request, c model.Cluster, rs model.Results) (model.P
 	return planFetch(r, c, rs)
 }
 
+// judgeHostsFetch returns the verdict on `backups fetch` on plain hosts, for all files of a run or for one backup.
 func judgeHostsFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	if files := filesToFetch(r, c); len(files) > 0 {
 		return judgeFetchAll(r, c, files, p, rs)
@@ -37,35 +40,47 @@ func judgeHostsFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Re
 	return judgeFetch(r, c, p, rs)
 }
 
-// filesToFetch returns the verified files of the run that a request names. It returns none for the ID of a backup.
-func filesToFetch(r model.Request, c model.Cluster) []backups.Archive {
+// filesToFetch returns the verified files of the run that a request names, as far as they are still on a configured host.
+// It returns none for the ID of a single backup, and none if the config has no location for copies.
+func filesToFetch(r model.Request, c model.Cluster) (files []backups.Archive) {
 	if len(c.CopyTo) == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(archives.FilesOf(c, r.Arg(0)), func(a backups.Archive) bool {
-		return a.Verdict != backups.Verified || a.Gone != "" || archives.HasLeft(c, a)
-	})
+
+	for _, file := range archives.FilesOf(c, r.Arg(0)) {
+		isOnHost := file.Gone == "" && !archives.HasLeft(c, file)
+		if file.Verdict == backups.Verified && isOnHost {
+			files = append(files, file)
+		}
+	}
+	return files
 }
 
+// planFetchAll adds a step to a plan for each copy that one of the files lacks. A copy that can't be made now gets a finding instead.
 func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs model.Results) model.Plan {
 	states := archives.States(rs, archives.ListID, files)
 	var blockers model.Findings
-	for _, to := range c.CopyTo {
-		p.Facts = append(p.Facts, model.Fact{Key: numberedKey("to", len(p.Facts)), Name: "to", Value: to.Dir})
-		isThere := func(one backups.Copy) bool { return one.Dir() == strings.TrimSuffix(to.Dir, "/") }
-		for _, a := range files {
-			switch f, bad := locationBlocker(c, a, to); {
-			case slices.ContainsFunc(a.GoodCopies(), isThere):
-			case !archives.IsPresent(states[a.Run]):
-				blockers.Stop(fmt.Sprintf("%s can't be read (%s)", a.Place(), states[a.Run]), archives.SeeBackups(c))
-			case bad:
-				blockers.Add(f)
-			default:
-				id := model.StepID{Key: fetchStep(len(p.Steps)).Key, Label: "copy " + a.File}
-				p.Steps = append(p.Steps, copyStep(id, c, a, to))
-				if to.Free > 0 { // The free space of S3 is unknown, which is -1.
-					to.Free = max(0, to.Free-a.Size)
-				}
+	for _, location := range c.CopyTo {
+		p.Facts = append(p.Facts, model.Fact{Key: numberedKey("to", len(p.Facts)), Name: "to", Value: location.Dir})
+		isInLocation := func(existing backups.Copy) bool { return isCopyIn(existing, location.Dir) }
+
+		for _, file := range files {
+			if slices.ContainsFunc(file.GoodCopies(), isInLocation) {
+				continue
+			}
+			if !archives.IsPresent(states[file.Run]) {
+				blockers.Stop(fmt.Sprintf("%s can't be read (%s)", file.Place(), states[file.Run]), archives.SeeBackups(c))
+				continue
+			}
+			if blocker, isBlocked := locationBlocker(c, file, location); isBlocked {
+				blockers.Add(blocker)
+				continue
+			}
+
+			id := model.StepID{Key: fetchStep(len(p.Steps)).Key, Label: "copy " + file.File}
+			p.Steps = append(p.Steps, copyStep(id, c, file, location))
+			if location.Free > 0 { // The free space of S3 is unknown, which is -1.
+				location.Free = max(0, location.Free-file.Size)
 			}
 		}
 	}
@@ -74,20 +89,22 @@ func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs mod
 		p.Facts = append(p.Facts, model.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
 	}
 
-	for _, f := range blockers[:min(len(blockers), model.MaxProblems)] {
+	// The blockers stop the plan only if it makes no copy at all.
+	for _, blocker := range blockers[:min(len(blockers), model.MaxProblems)] {
 		if len(p.Steps) > 0 {
-			f.Level = model.Warn
-			f.Key = findingNotCopied
+			blocker.Level = model.Warn
+			blocker.Key = findingNotCopied
 		}
-		p.Findings.Add(f)
+		p.Findings.Add(blocker)
 	}
 
-	if len(p.Steps)+len(blockers) == 0 {
+	if len(p.Steps) == 0 && len(blockers) == 0 {
 		p.Nothing = "every file has all its copies"
 	}
 	return p
 }
 
+// judgeFetchAll returns the verdict on a plan of planFetchAll. The run fails if a copy failed, or if the plan had to leave one out.
 func judgeFetchAll(r model.Request, c model.Cluster, files []backups.Archive, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	fail := func(text string, fix model.Advice) {
@@ -102,32 +119,35 @@ func judgeFetchAll(r model.Request, c model.Cluster, files []backups.Archive, p 
 		}
 	}
 
-	var bytes int64
-	var fetched, places []string
-	for _, s := range p.Steps {
-		a := files[slices.IndexFunc(files, func(a backups.Archive) bool { return a.Run == s.Save.Run })]
-		res, _ := rs.Find(s.Key, s.Node)
-		made, why, _ := fetchedCopy(c, a, *s.Save, res)
-		if model.KeyValues(res.Output)["state"] == "different" {
-			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: backups.Altered})
+	var totalSize int64
+	var fetchedIDs, locations []string
+	for _, step := range p.Steps {
+		i := slices.IndexFunc(files, func(file backups.Archive) bool { return file.Run == step.Save.Run })
+		file := files[i]
+		result, _ := rs.Find(step.Key, step.Node)
+		// The transfer was complete and its SHA-256 differs, so the file itself changed.
+		if model.KeyValues(result.Output)["state"] == "different" {
+			v.Archives = append(v.Archives, backups.Archive{Run: file.Run, Seen: backups.Altered})
 		}
 
+		newCopy, why, _ := fetchedCopy(c, file, *step.Save, result)
 		if why != "" {
-			fail(a.Series()+": "+why, res.Fix.AsSentence().And(CopyAgain(c.Command(r.Operation, r.Arg(0)))))
+			retry := CopyAgain(c.Command(r.Operation, r.Arg(0)))
+			fail(file.Series()+": "+why, result.Fix.AsSentence().And(retry))
 			continue
 		}
 
-		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Copies: []backups.Copy{made}})
-		places = append(places, s.Save.Dir)
-		if !slices.Contains(fetched, a.Run) {
-			fetched = append(fetched, a.Run)
-			bytes = prose.AddSizes(bytes, a.Size)
+		v.Archives = append(v.Archives, backups.Archive{Run: file.Run, Copies: []backups.Copy{newCopy}})
+		locations = append(locations, step.Save.Dir)
+		if !slices.Contains(fetchedIDs, file.Run) {
+			fetchedIDs = append(fetchedIDs, file.Run)
+			totalSize = prose.AddSizes(totalSize, file.Size)
 		}
 	}
 
-	if len(fetched) > 0 {
-		v.Account.Result = fmt.Sprintf("Fetched %s, %s, to %s. Each SHA-256 matches", prose.Count(len(fetched), "backup"), prose.Size(bytes),
-			strings.Join(prose.Unique(places), " and "))
+	if len(fetchedIDs) > 0 {
+		v.Account.Result = fmt.Sprintf("Fetched %s, %s, to %s. Each SHA-256 matches",
+			prose.Count(len(fetchedIDs), "backup"), prose.Size(totalSize), strings.Join(prose.Unique(locations), " and "))
 		v.Account.Touched = []string{v.Account.Result}
 	}
 

@@ -25,85 +25,102 @@ var listOnALS = model.Operation{
 	Summary: "list the backups, their locations, and when each was last verified",
 	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
 	Detail: "Each row says how old a backup is, whether it was verified or rehearsed, and where its files are. " +
-		"To read one again in full, type `backups verify ID`.\n" + inPipes,
+		"To read one again in full, type `backups verify ID`.\n" + pipeDetail,
 	Flags:   []model.Flag{{Name: flagAllFiles, Help: "also list the older backups, and why each is kept"}},
 	Example: "backups @prod",
 	Plan:    planList,
 	Judge:   judgeList,
 }
 
-const inPipes = "A pipe gets a table. Its column PLACES has the locations, with a question mark if one didn't answer. " +
+// pipeDetail is the part of the help for `backups` that describes its output in a pipe.
+const pipeDetail = "A pipe gets a table. Its column PLACES has the locations, with a question mark if one didn't answer. " +
 	"PROOF is `restored` after a rehearsal, `read` after a full reading, and otherwise `listed`. A second table says why each backup is kept."
 
+// planList plans the probes that check which of the recorded archives are still on their nodes.
 func planList(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
-	return model.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
+	onNodes := backups.OnNodes(archives.Listed(c))
+	return model.NewReadPlan(r, archives.Probes(c, archives.ListID, onNodes)...), nil
 }
 
-// retainable returns the archives that retention decides on: those in the backup
-// directory with the recorded size.
-func retainable(all []backups.Archive, states map[string]string) []backups.Archive {
-	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return states[a.Run] != backups.Sound })
+// retainable returns the archives that retention decides on: those that are in the backup directory with the recorded size.
+// states contains what a probe found of each archive, by ID.
+func retainable(records []backups.Archive, states map[string]string) (present []backups.Archive) {
+	for _, archive := range records {
+		if states[archive.Run] == backups.Sound {
+			present = append(present, archive)
+		}
+	}
+	return present
 }
 
 // maxListed limits the archives in a list, since a message is limited too.
 const maxListed = 30
 
+// judgeList returns the answer to `backups` on an ALS cluster: the list of its archives, and the updates to their records.
 func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
-	all := archives.Listed(c)
-	if len(all) == 0 {
+	listed := archives.Listed(c)
+	if len(listed) == 0 {
 		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
 		v.Next = model.Offer("To take one, type %s.", c.Command("export", "cluster"))
 		return v
 	}
 
-	states := archives.States(rs, archives.ListID, backups.OnNodes(all))
-	c, news := archives.WithStates(c, states)
-	all = archives.Listed(c)
-	shown := all[:min(len(all), maxListed)]
+	states := archives.States(rs, archives.ListID, backups.OnNodes(listed))
+	c, updates := archives.WithStates(c, states)
+	listed = archives.Listed(c)
+
+	shown := listed[:min(len(listed), maxListed)]
 	rows := [][]string{listColumns}
-	for _, a := range shown {
-		rows = append(rows, backupRow(c, a))
+	for _, archive := range shown {
+		rows = append(rows, backupRow(c, archive))
 	}
 
 	// Older counts the archives on record that the history leaves out.
-	total := prose.Count(len(all)+c.History.Older, "archive") + " of @" + c.Name + "."
-	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: archives.LastBackup(c) + archives.FailedSince(c) + " " + total,
-		Report: prose.Table(rows), Table: rows, Archives: news}
-	if n := len(all) - len(shown) + c.History.Older; n > 0 {
-		v.Report += fmt.Sprintf("and %d older\n", n)
+	total := len(listed) + c.History.Older
+	headline := archives.LastBackup(c) + archives.FailedSince(c)
+	v := model.Verdict{
+		Outcome:  model.Succeeded,
+		Whole:    true,
+		Summary:  headline + " " + prose.Count(total, "archive") + " of @" + c.Name + ".",
+		Report:   prose.Table(rows),
+		Table:    rows,
+		Archives: updates,
 	}
+	if older := total - len(shown); older > 0 {
+		v.Report += fmt.Sprintf("and %d older\n", older)
+	}
+	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(listed, states))
 
-	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
 	if !r.Has(flagAllFiles) {
 		shown = shown[:min(len(shown), fewFiles)]
 	}
-
-	v.Screen = screenOfFiles(r, c, archives.LastBackup(c)+archives.FailedSince(c), shown, states, len(all)-len(shown)+c.History.Older)
-	return withConcerns(v, c, all)
+	v.Screen = screenOfFiles(r, c, headline, shown, states, total-len(shown))
+	return withConcerns(v, c, listed)
 }
 
 // withConcerns marks a list as a concern if the last backup is too old, or an archive isn't on its node as recorded.
-func withConcerns(v model.Verdict, c model.Cluster, all []backups.Archive) model.Verdict {
+func withConcerns(v model.Verdict, c model.Cluster, listed []backups.Archive) model.Verdict {
 	last := archives.LastGood(c)
-	v.Concern = v.Concern || last == nil || archives.IsOldExport(c, *last)
+	if last == nil || archives.IsOldExport(c, *last) {
+		v.Concern = true
+	}
 	if last != nil {
 		v.Data.Unseen = last.Unseen()
 	}
 
 	var lost []backups.Archive
-	for _, a := range backups.OnNodes(all) {
-		if archives.HasLeft(c, a) {
+	for _, archive := range backups.OnNodes(listed) {
+		if archives.HasLeft(c, archive) {
 			continue
 		}
 
-		// Away is set if the check couldn't tell whether the archive is on its node.
-		if !a.OnNode() || !a.Away.IsZero() {
+		// Away is set if the check couldn't find out whether the archive is on its node.
+		if !archive.Away.IsZero() || isTroubledSnapshot(archive) {
 			v.Concern = true
 		}
-
-		v.Concern = v.Concern || archives.SnapshotOf(a) != nil && (a.Word() != a.Verdict || a.Unseen() != "")
-		if !a.OnNode() {
-			lost = append(lost, a)
+		if !archive.OnNode() {
+			v.Concern = true
+			lost = append(lost, archive)
 		}
 	}
 
@@ -113,32 +130,53 @@ func withConcerns(v model.Verdict, c model.Cluster, all []backups.Archive) model
 	return v
 }
 
+// isTroubledSnapshot reports whether a backup is a restic snapshot that is out of reach, or whose state no longer matches its verdict.
+func isTroubledSnapshot(archive backups.Archive) bool {
+	if archives.SnapshotOf(archive) == nil {
+		return false
+	}
+	return archive.Word() != archive.Verdict || archive.Unseen() != ""
+}
+
 // WithReadings updates the cluster's history with what a request's checks found out about the recorded archives. It also returns the
 // changes, for the caller to store.
 func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Cluster, []backups.Archive) {
-	some := backups.OnNodes(c.History.Archives)
-	if len(r.Args) > 0 {
-		some = slices.DeleteFunc(some, func(a backups.Archive) bool { return r.Arg(0) != a.Run && r.Arg(0) != a.Path })
+	// If the request has an argument, its checks cover only the archive with that ID or path.
+	var checked []backups.Archive
+	for _, archive := range backups.OnNodes(c.History.Archives) {
+		isNamed := r.Arg(0) == archive.Run || r.Arg(0) == archive.Path
+		if len(r.Args) == 0 || isNamed {
+			checked = append(checked, archive)
+		}
 	}
 
-	states := archives.States(rs, archives.ListID, some)
-	if probe, ok := rs.Of(archives.ReadID, ""); ok && probe.OK() {
-		seen := model.KeyValues(probe.Output)
-		for _, a := range some {
-			file := r.Arg(0)
-			if r.FromBackup() {
-				file = path.Join(c.BackupDir, archives.LocalName(a))
-			}
+	states := archives.States(rs, archives.ListID, checked)
+	reading, wasRead := rs.Of(archives.ReadID, "")
+	if !wasRead || !reading.OK() {
+		return archives.WithStates(c, states)
+	}
 
-			switch {
-			case a.Cluster != c.Name || a.Node == "":
-			case c.StepNode(a.Node) == c.StepNode(probe.Node):
-				states[a.Run], _ = archives.ReadOutcome(a, "", seen)
-			// Another node has read the same file on a shared filesystem. Only a different SHA-256 counts from there.
-			case archives.IsAt(c, a, c.StepNode(probe.Node), file, archives.ReadMount(seen)) && model.SHA256Pattern.MatchString(seen["sha256"]) &&
-				seen["sha256"] != a.SHA256:
-				states[a.Run] = backups.Altered
-			}
+	// A check read the whole file, which says more than the listing does.
+	seen := model.KeyValues(reading.Output)
+	readingNode := c.StepNode(reading.Node)
+	for _, archive := range checked {
+		if archive.Cluster != c.Name || archive.Node == "" {
+			continue
+		}
+		if c.StepNode(archive.Node) == readingNode {
+			states[archive.Run], _ = archives.ReadOutcome(archive, "", seen)
+			continue
+		}
+
+		// Another node may have read the same file on a shared filesystem. Only a different SHA-256 counts from there.
+		file := r.Arg(0)
+		if r.FromBackup() {
+			file = path.Join(c.BackupDir, archives.LocalName(archive))
+		}
+		isSameFile := archives.IsAt(c, archive, readingNode, file, archives.ReadMount(seen))
+		hasOtherSum := model.SHA256Pattern.MatchString(seen["sha256"]) && seen["sha256"] != archive.SHA256
+		if isSameFile && hasOtherSum {
+			states[archive.Run] = backups.Altered
 		}
 	}
 
@@ -147,60 +185,70 @@ func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Clu
 
 var listColumns = []string{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE"}
 
-// backupRow returns the line of a backup in the list. Slack breaks lines of more
-// than 120 characters or so: the file's name comes last, without its directory.
-func backupRow(c model.Cluster, a backups.Archive) []string {
+// backupRow returns the cells of a backup's row, in the order of listColumns. Slack breaks lines of more than about 120 characters,
+// so the file's name comes last, without its directory.
+func backupRow(c model.Cluster, archive backups.Archive) []string {
 	var places []string
-	for _, one := range a.Places() {
-		word := archives.PlaceOf(c, one)
-		if !one.Away.IsZero() {
+	for _, place := range archive.Places() {
+		label := archives.PlaceOf(c, place)
+		if !place.Away.IsZero() {
 			// The question mark shows that the place didn't answer.
-			word += "?"
+			label += "?"
 		}
-		if one.Good() {
-			places = append(places, word)
+		if place.Good() {
+			places = append(places, label)
 		}
 	}
 
-	proof, at := a.Proof()
-	proven := string(proof)
-	if !at.IsZero() {
-		proven += " " + at.UTC().Format(time.DateOnly)
+	proof, provenAt := archive.Proof()
+	proofText := string(proof)
+	if !provenAt.IsZero() {
+		proofText += " " + provenAt.UTC().Format(time.DateOnly)
 	}
 
-	word := a.Word()
+	status := archive.Word()
 	if len(places) > 0 {
-		word = archives.Standing(a)
+		status = archives.Standing(archive)
 	}
 
-	return []string{a.Run, prose.Age(c.Asked, a.Taken()), prose.Size(archives.DataSize(a)), word, proven,
-		cmp.Or(strings.Join(places, ", "), "NONE"), path.Base(a.Path)}
+	return []string{
+		archive.Run,
+		prose.Age(c.Asked, archive.Taken()),
+		prose.Size(archives.DataSize(archive)),
+		status,
+		proofText,
+		cmp.Or(strings.Join(places, ", "), "NONE"),
+		path.Base(archive.Path),
+	}
 }
 
-// placeLegend explains the short names of places in the list.
+// placeLegend returns the lines that explain the short names in the list's column PLACES. states contains each archive's state, by ID.
 func placeLegend(c model.Cluster, shown []backups.Archive, states map[string]string) string {
 	var b strings.Builder
-	var nodes, repositories []string
-	for _, a := range shown {
-		if s := archives.SnapshotOf(a); s != nil {
-			repositories = append(repositories, s.Repository)
-		} else if a.Source != nil && states[a.Run] == backups.Sound {
-			nodes = append(nodes, c.BackupDir+" on the backup's host")
-		} else if a.Gone == "" {
-			nodes = append(nodes, path.Dir(a.Path)+" on "+model.NodeName(a.Node))
+	var directories, repositories []string
+	for _, archive := range shown {
+		if snapshot := archives.SnapshotOf(archive); snapshot != nil {
+			repositories = append(repositories, snapshot.Repository)
+		} else if archive.Source != nil && states[archive.Run] == backups.Sound {
+			directories = append(directories, c.BackupDir+" on the backup's host")
+		} else if archive.Gone == "" {
+			directories = append(directories, path.Dir(archive.Path)+" on "+model.NodeName(archive.Node))
 		}
 	}
 
-	if len(nodes) > 0 {
-		fmt.Fprintf(&b, "\n%s: %s\n", archives.OnItsNode, prose.List(prose.Unique(nodes)))
+	if len(directories) > 0 {
+		fmt.Fprintf(&b, "\n%s: %s\n", archives.OnItsNode, prose.List(prose.Unique(directories)))
 	}
 	if len(repositories) > 0 {
 		fmt.Fprintf(&b, "%s: %s\n", archives.InRestic, prose.List(prose.Unique(repositories)))
 	}
 
-	for _, p := range archives.CopyPlaces(c) {
-		if slices.ContainsFunc(shown, func(a backups.Archive) bool { return slices.Contains(archives.PlacesOf(c, a), p.Word) }) {
-			fmt.Fprintf(&b, "%s: %s\n", p.Word, p.Dir)
+	for _, location := range archives.CopyPlaces(c) {
+		isInLocation := func(archive backups.Archive) bool {
+			return slices.Contains(archives.PlacesOf(c, archive), location.Word)
+		}
+		if slices.ContainsFunc(shown, isInLocation) {
+			fmt.Fprintf(&b, "%s: %s\n", location.Word, location.Dir)
 		}
 	}
 
@@ -210,13 +258,16 @@ func placeLegend(c model.Cluster, shown []backups.Archive, states map[string]str
 // placeRemarks lists the copies that are damaged, missing or unreachable.
 func placeRemarks(c model.Cluster, shown []backups.Archive) string {
 	var b strings.Builder
-	for _, a := range shown {
-		for _, one := range a.Places() {
+	for _, archive := range shown {
+		for _, place := range archive.Places() {
+			label := archives.PlaceOf(c, place)
+			// noteHosts reports the plain hosts that are unreachable.
+			isOnPlainHost := place.Original && c.IsHosts()
 			switch {
-			case !one.Good():
-				fmt.Fprintf(&b, "%s: %s at %s, found at %s\n", a.Run, one.Seen, archives.PlaceOf(c, one), c.FormatTime(one.SeenAt))
-			case !one.Away.IsZero() && (!one.Original || !c.IsHosts()):
-				fmt.Fprintf(&b, "%s: %s has been unreachable since %s\n", a.Run, archives.PlaceOf(c, one), c.FormatTime(one.Away))
+			case !place.Good():
+				fmt.Fprintf(&b, "%s: %s at %s, found at %s\n", archive.Run, place.Seen, label, c.FormatTime(place.SeenAt))
+			case !place.Away.IsZero() && !isOnPlainHost:
+				fmt.Fprintf(&b, "%s: %s has been unreachable since %s\n", archive.Run, label, c.FormatTime(place.Away))
 			}
 		}
 	}
@@ -224,27 +275,28 @@ func placeRemarks(c model.Cluster, shown []backups.Archive) string {
 	return b.String()
 }
 
-// retentionTable shows why retention keeps each archive on its node.
-func retentionTable(c model.Cluster, shown, there []backups.Archive) string {
+// retentionTable shows why retention keeps or removes each of the shown archives. present lists all archives that retention decides on.
+func retentionTable(c model.Cluster, shown, present []backups.Archive) string {
 	if c.Keep.Off() {
 		return ""
 	}
 
-	decisions := archives.DecidePruning(c.Keep, c.KeepOnHost, there, c.History.Archives, c.Asked)
+	decisions := archives.DecidePruning(c.Keep, c.KeepOnHost, present, c.History.Archives, c.Asked)
 	rows := [][]string{{"ID", "RETENTION ON THE NODE"}}
-	for _, a := range shown {
-		why := decisions[a.Run].Why
-		if decisions[a.Run].Go {
+	for _, archive := range shown {
+		decision := decisions[archive.Run]
+		why := decision.Why
+		if decision.Go {
 			why = "removed next"
-		} else if decisions[a.Run].Leaves {
+		} else if decision.Leaves {
 			why = "removed once its copies are read"
 		}
-		if why != "" && a.Gone == "" {
-			rows = append(rows, []string{a.Run, why})
+		if why != "" && archive.Gone == "" {
+			rows = append(rows, []string{archive.Run, why})
 		}
 	}
 
-	if len(rows) == 1 {
+	if len(rows) == 1 { // There is only the header.
 		return ""
 	}
 	return "\n" + prose.Table(rows)

@@ -18,7 +18,7 @@ var listOnHosts = model.Operation{
 	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
 	Detail: "A backup is a file of one of backup.sources, or a file that a step declares with `produces`.\n" +
 		"Each thing that is backed up has one row, with the age of its last good backup and its copies. " +
-		"With a flag, each file has a row, with its ID.\n" + inPipes,
+		"With a flag, each file has a row, with its ID.\n" + pipeDetail,
 	Example: "backups @prod",
 	Flags: []model.Flag{
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "only the backups that this host has made"},
@@ -29,89 +29,113 @@ var listOnHosts = model.Operation{
 	Judge: judgeListOfHosts,
 }
 
-// judgeListOfHosts names each backup's host, and speaks of each series.
+// judgeListOfHosts returns the answer to `backups` on plain hosts. It names each backup's host, and sums up the state of the series.
 func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	if len(archives.Listed(c)) == 0 {
 		return model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "@" + c.Name + " has no backups yet.",
-			Next: archives.TakeOneOnHosts(c).And(ifLost(c))}
+			Next: archives.TakeOneOnHosts(c).And(recoveryAdvice(c))}
 	}
 
 	states := archives.States(rs, archives.ListID, backups.OnNodes(archives.Listed(c)))
-	c, news := archives.WithStates(c, states)
-	all := archives.Listed(c)
-	chosen := slices.DeleteFunc(archives.Of(all, r.Flag(archives.FlagOf)), func(a backups.Archive) bool {
-		return r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode)
-	})
-	slices.SortStableFunc(chosen, func(a, b backups.Archive) int { return cmp.Or(b.Taken().Compare(a.Taken()), a.At.Compare(b.At)) })
+	c, updates := archives.WithStates(c, states)
+	listed := archives.Listed(c)
+	matching := matchingBackups(r, listed)
+	shown := matching[:min(len(matching), maxListed)]
+	unlisted := len(matching) - len(shown) + c.History.Older
 
-	shown := chosen[:min(len(chosen), maxListed)]
 	rows := hostRows(c, shown)
-	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Archives: news}
-
-	v.Account.Result = archives.LastBackup(c)
-	newest := slices.DeleteFunc(archives.OfPresentSeries(c, archives.NewestGood(c)), func(a backups.Archive) bool {
-		return a.IsInUnreachableRepository() || a.IsIncomplete()
-	})
-	if len(newest) > 1 {
-		oldest := newest[len(newest)-1]
-		v.Account.Result = fmt.Sprintf("%d series have a good backup. The oldest is that of %s: %s old.", len(newest), oldest.Series(),
-			prose.Age(c.Asked, oldest.Taken()))
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Archives: updates}
+	if unlisted > 0 {
+		v.Report += fmt.Sprintf("and %d older: choose with --node HOST and --of NAME\n", unlisted)
 	}
-	v.Account.Result += " " + prose.Count(len(all)+c.History.Older, "backup") + " of @" + c.Name
-	if len(chosen) < len(all) {
-		v.Account.Result += fmt.Sprintf(", and %d of them fit", len(chosen))
+	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(listed, states))
+
+	v.Account.Result = seriesSummary(c) + " " + prose.Count(len(listed)+c.History.Older, "backup") + " of @" + c.Name
+	if len(matching) < len(listed) {
+		v.Account.Result += fmt.Sprintf(", and %d of them fit", len(matching))
 	}
 
-	if len(chosen) == 0 {
+	headline := prose.Count(len(matching), "backup") + ", the newest first."
+	v.Screen = screenOfFiles(r, c, headline, shown, states, unlisted)
+	if len(matching) == 0 {
+		v.Screen[0] = model.Line{Icon: model.IconWarn, Text: noMatchText(r, c)}
 		v.Next = archives.SeeBackups(c)
-	}
-	if n := len(chosen) - len(shown) + c.History.Older; n > 0 {
-		v.Report += fmt.Sprintf("and %d older: choose with --node HOST and --of NAME\n", n)
-	}
-	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
-	headline := prose.Count(len(chosen), "backup") + ", the newest first."
-	v.Screen = screenOfFiles(r, c, headline, shown, states, len(chosen)-len(shown)+c.History.Older)
-	if len(chosen) == 0 {
-		v.Screen[0] = model.Line{Icon: model.IconWarn, Text: noneFits(r, c)}
 	}
 
 	noteSeries(&v, c)
-	if notes := noteHosts(&v, c); ShowsSeries(r, c) { // The engine adds the rows, because only it knows what is due.
-		v.Screen = notes
+	hostNotes := noteHosts(&v, c)
+	if ShowsSeries(r, c) {
+		// The engine adds the rows of the series, because only the engine knows which backups are due.
+		v.Screen = hostNotes
 	} else {
 		for _, remark := range v.Account.Remarks {
 			v.Screen = append(v.Screen, model.Line{Icon: model.IconWarn, Text: prose.Sentence(remark)})
 		}
 	}
-	return withConcerns(v.WithSummary(), c, all)
+
+	return withConcerns(v.WithSummary(), c, listed)
 }
 
-// ifLost points to the copies that an earlier alsbot may have left.
-func ifLost(c model.Cluster) model.Advice {
+// matchingBackups returns the listed backups that match a request's --of and --node, the newest first.
+func matchingBackups(r model.Request, listed []backups.Archive) (matching []backups.Archive) {
+	for _, archive := range archives.Of(listed, r.Flag(archives.FlagOf)) {
+		if !r.Has(model.FlagNode) || archive.Node == r.Flag(model.FlagNode) {
+			matching = append(matching, archive)
+		}
+	}
+
+	// Backups that began at the same time are sorted in the order in which they were verified.
+	slices.SortStableFunc(matching, func(a, b backups.Archive) int {
+		return cmp.Or(b.Taken().Compare(a.Taken()), a.At.Compare(b.At))
+	})
+	return matching
+}
+
+// seriesSummary says how many series have a good backup, and which of those backups is the oldest. If fewer than two series have one,
+// it describes the last backup instead.
+func seriesSummary(c model.Cluster) string {
+	var good []backups.Archive // one backup for each series, the newest first
+	for _, archive := range archives.OfPresentSeries(c, archives.NewestGood(c)) {
+		if !archive.IsInUnreachableRepository() && !archive.IsIncomplete() {
+			good = append(good, archive)
+		}
+	}
+	if len(good) < 2 {
+		return archives.LastBackup(c)
+	}
+
+	oldest := good[len(good)-1]
+	return fmt.Sprintf("%d series have a good backup. The oldest is that of %s: %s old.", len(good), oldest.Series(),
+		prose.Age(c.Asked, oldest.Taken()))
+}
+
+// recoveryAdvice says how to recover the copies that an earlier alsbot may have left. It is empty if no copies are configured.
+func recoveryAdvice(c model.Cluster) model.Advice {
 	if len(c.CopyTo) == 0 {
 		return model.Advice{}
 	}
 	return model.Advise("If an earlier alsbot has made copies, stop this one and run %s.", model.Code("alsbot recover"))
 }
 
-// hostRows returns the table of some backups. Without sources, it keeps the columns that programs read, and PLACES names the host.
-// alsbot names the files of sources itself, and their names would only make the lines too long.
+// hostRows returns the table of some backups of plain hosts. Without backup.sources, the table keeps the columns that programs read,
+// and PLACES names the host. For the file of a source, it shows the name of the source's part: alsbot chooses the names of those
+// files itself, and they would make the lines too long.
 func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
-	const places, file = 5, 6
+	const placesColumn, fileColumn = 5, 6 // indexes in listColumns
 	rows := [][]string{listColumns}
 	if len(c.Sources) > 0 {
-		rows[0] = slices.Concat([]string{"ID", "HOST", "WHAT"}, listColumns[1:file])
+		rows[0] = slices.Concat([]string{"ID", "HOST", "WHAT"}, listColumns[1:fileColumn])
 	}
 
-	for _, a := range shown {
-		row := backupRow(c, a)
-		if a.Source != nil {
-			row[file] = a.File
+	for _, archive := range shown {
+		row := backupRow(c, archive)
+		if archive.Source != nil {
+			row[fileColumn] = archive.File
 		}
 		if len(c.Sources) > 0 {
-			row = slices.Concat([]string{a.Run, a.Node, row[file]}, row[1:file])
+			row = slices.Concat([]string{archive.Run, archive.Node, row[fileColumn]}, row[1:fileColumn])
 		} else {
-			row[places] += " (from " + a.Node + ")"
+			row[placesColumn] += " (from " + archive.Node + ")"
 		}
 		rows = append(rows, row)
 	}
@@ -119,26 +143,26 @@ func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
 	return rows
 }
 
-// noteSeries names the present series whose last backup isn't good.
+// noteSeries adds remarks to a verdict about the present series whose last backup failed, is suspect, didn't load, or lacks data.
 func noteSeries(v *model.Verdict, c model.Cluster) {
-	var bad []string
-	for _, a := range archives.OfPresentSeries(c, archives.LastRound(c.History.Archives)) {
-		if a.Verdict != backups.Verified {
-			bad = append(bad, a.Series())
+	var unverified []string
+	for _, archive := range archives.OfPresentSeries(c, archives.LastRound(c.History.Archives)) {
+		if archive.Verdict != backups.Verified {
+			unverified = append(unverified, archive.Series())
 		}
 	}
 
 	var unloadable, lacking []string
-	for _, a := range archives.OfPresentSeries(c, archives.NewestUsable(c)) {
-		if a.FailedRehearsal() {
-			unloadable = append(unloadable, a.Run+" of "+a.Series())
-		} else if len(a.Notes.Gaps()) > 0 {
-			lacking = append(lacking, a.Series())
+	for _, archive := range archives.OfPresentSeries(c, archives.NewestUsable(c)) {
+		if archive.FailedRehearsal() {
+			unloadable = append(unloadable, archive.Run+" of "+archive.Series())
+		} else if len(archive.Notes.Gaps()) > 0 {
+			lacking = append(lacking, archive.Series())
 		}
 	}
 
-	if len(bad) > 0 {
-		v.AddRemark("Failed or suspect last time: "+prose.UpToThree(bad), model.Advice{})
+	if len(unverified) > 0 {
+		v.AddRemark("Failed or suspect last time: "+prose.UpToThree(unverified), model.Advice{})
 	}
 	if len(unloadable) > 0 {
 		v.AddRemark("Didn't load in a rehearsal: "+prose.UpToThree(unloadable), model.Advice{})
@@ -148,25 +172,26 @@ func noteSeries(v *model.Verdict, c model.Cluster) {
 	}
 }
 
-// noteHosts names the hosts with backups that couldn't be asked, or have left the config. It returns the same as lines of a screen.
+// noteHosts adds remarks to a verdict about the hosts with backups that are unreachable or no longer in the config.
+// It also returns those remarks as lines of a screen.
 func noteHosts(v *model.Verdict, c model.Cluster) (notes []model.Line) {
-	var silent, gone []string
-	for _, a := range backups.OnNodes(c.History.Archives) {
-		if archives.HasLeft(c, a) {
-			gone = append(gone, a.Node)
-		} else if !a.Away.IsZero() {
-			silent = append(silent, a.Node)
+	var unreachable, unconfigured []string
+	for _, archive := range backups.OnNodes(c.History.Archives) {
+		if archives.HasLeft(c, archive) {
+			unconfigured = append(unconfigured, archive.Node)
+		} else if !archive.Away.IsZero() {
+			unreachable = append(unreachable, archive.Node)
 		}
 	}
 
-	if len(silent) > 0 {
-		clause := "The files on " + prose.NameOrCount(prose.Unique(silent), "host") + " can't be reached"
+	if len(unreachable) > 0 {
+		clause := "The files on " + prose.NameOrCount(prose.Unique(unreachable), "host") + " can't be reached"
 		v.AddRemark(clause, model.Advice{})
 		notes = append(notes, model.Line{Icon: model.IconWarn, Text: clause + "."})
 	}
 
-	if len(gone) > 0 {
-		clause := "No longer in the config: " + prose.UpToThree(prose.Unique(gone))
+	if len(unconfigured) > 0 {
+		clause := "No longer in the config: " + prose.UpToThree(prose.Unique(unconfigured))
 		v.Account.Remarks = append(v.Account.Remarks, clause)
 		notes = append(notes, model.Line{Text: clause + "."})
 	}

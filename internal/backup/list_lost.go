@@ -12,18 +12,20 @@ import (
 // adviseOnLost says which nodes no longer have some backups as they were recorded, and whether copies remain.
 func adviseOnLost(c model.Cluster, lost []backups.Archive) model.Advice {
 	var nodes, uncopied []string
-	state := "gone from"
-	for _, a := range lost {
-		nodes = append(nodes, model.NodeName(a.Node))
-		if a.Seen != backups.Missing {
-			state = "missing or changed on"
+	condition := "gone from"
+	isUsable := func(place backups.Copy) bool { return place.Good() && place.Away.IsZero() }
+	for _, archive := range lost {
+		nodes = append(nodes, model.NodeName(archive.Node))
+		if archive.Seen != backups.Missing {
+			condition = "missing or changed on"
 		}
-		if !slices.ContainsFunc(a.Places(), func(one backups.Copy) bool { return one.Good() && one.Away.IsZero() }) {
-			uncopied = append(uncopied, a.Run)
+		if !slices.ContainsFunc(archive.Places(), isUsable) {
+			uncopied = append(uncopied, archive.Run)
 		}
 	}
 
-	what := fmt.Sprintf("%s %s %s %s", prose.Count(len(lost), "backup"), prose.IsOrAre(len(lost)), state, prose.UpToThree(prose.Unique(nodes)))
+	what := fmt.Sprintf("%s %s %s %s",
+		prose.Count(len(lost), "backup"), prose.IsOrAre(len(lost)), condition, prose.UpToThree(prose.Unique(nodes)))
 	switch {
 	case len(uncopied) > 0:
 		return model.Advise("%s. No copy of %s is within reach. To check again, type %s.", what, prose.UpToThree(uncopied),

@@ -15,14 +15,13 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// maxPruned limits the archives that one run removes. The next run
-// continues.
+// maxPruned limits the archives that one run removes. The next run continues.
 const maxPruned = 50
 
 // maxOffloadSteps limits the steps for backup.keep_on_host, so that the run's record fits into the store.
 const maxOffloadSteps = 1000
 
-// maxPruneNotes limits the archives of which a plan says why they stay.
+// maxPruneNotes limits the notes in which a plan says why an archive stays.
 const maxPruneNotes = 200
 
 var stepPrune = model.StepID{Key: "prune", Label: "remove what retention does not keep"}
@@ -57,6 +56,8 @@ var Prune = model.Operation{
 	Kinds: model.OnBoth,
 }
 
+// planPrune plans the removal of three kinds of files: the unfinished files of failed backups, the archives that backup.keep no longer
+// keeps, and those that backup.keep_on_host offloads.
 func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	if c.Keep.Off() {
@@ -64,92 +65,144 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 			"retention is off for @%s: every value in its backup.keep is 0", c.Name)
 	}
 
-	all := slices.DeleteFunc(backups.OnNodes(c.History.Archives), func(a backups.Archive) bool { return archives.HasLeft(c, a) })
-	states := archives.States(rs, archives.ListID, all)
-	there := retainable(all, states)
-	decisions := archives.DecidePruning(c.Keep, c.KeepOnHost, there, c.History.Archives, retentionTime(c.Asked, all, rs))
-	expired := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool { return !decisions[a.Run].Go })
-	slices.SortFunc(expired, backups.Older)
-	most := maxPruned
-	if c.IsHosts() { // Each night adds a file to every series.
-		most += 2 * len(archives.NewestGood(c))
+	var records []backups.Archive
+	for _, archive := range backups.OnNodes(c.History.Archives) {
+		if !archives.HasLeft(c, archive) {
+			records = append(records, archive)
+		}
 	}
+	states := archives.States(rs, archives.ListID, records)
+	present := retainable(records, states)
+	decisions := archives.DecidePruning(c.Keep, c.KeepOnHost, present, c.History.Archives, retentionTime(c.Asked, records, rs))
 
-	expired = expired[:min(len(expired), most)]
-	leaving := withoutShared(&p, c, chooseOffloads(&p, c, there, decisions), rs)
-	leaving = leaving[:min(len(leaving), most-len(expired), maxOffloadSteps/(len(c.CopyTo)+1), readInOneRun(leaving, len(c.CopyTo)))]
-	going := slices.SortedFunc(slices.Values(slices.Concat(expired, leaving)), backups.Older)
+	expired, offloaded := chooseRemovals(&p, c, present, decisions, rs)
+	removals := slices.Concat(expired, offloaded)
+	slices.SortFunc(removals, backups.Older)
+
 	planLeftovers(&p, c, rs)
-	if silent := silentNodes(all, states); len(silent) > 0 {
+	if silent := silentNodes(records, states); len(silent) > 0 {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "unseen-archives", Subjects: silent,
 			Text: "no answer from " + prose.List(silent) + ", so alsbot removes no archives there",
 			Fix:  model.Advise("When it is back, type %s.", c.Command("backups", "prune"))})
 	}
 
-	if len(going) == 0 && len(p.Steps) == 0 {
+	if len(removals) == 0 && len(p.Steps) == 0 {
 		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups --all` shows why each one stays", c.Keep,
-			prose.Count(len(there), "archive"))
+			prose.Count(len(present), "archive"))
 		return p, nil
 	}
 
-	var bytes int64
-	for _, a := range going {
-		bytes = prose.AddSizes(bytes, a.Size)
-		p.Facts = append(p.Facts, model.Fact{Key: "removes:" + a.Run, Name: "removes " + a.Run,
-			Value: fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.VerdictWord(), c.FormatTime(a.Taken()), prose.Size(a.Size))})
-	}
-
-	p.Facts = append(p.Facts, model.Fact{Key: "total", Name: "in all",
-		Value: fmt.Sprintf("%s, %s", prose.Count(len(going), "archive"), prose.Size(bytes))})
-	for _, a := range all {
-		switch {
-		case states[a.Run] != backups.Sound:
-			why := states[a.Run]
-			if why == archives.StateOutside {
-				why = "not in the backup directory"
-			}
-			p.Notes = append(p.Notes, a.Place()+" is left alone: "+why)
-		case !decisions[a.Run].Go && !decisions[a.Run].Leaves && len(p.Notes) < maxPruneNotes:
-			p.Notes = append(p.Notes, a.Place()+" stays: "+decisions[a.Run].Why)
-		}
-	}
-
-	stays := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool {
-		return decisions[a.Run].Go || decisions[a.Run].Leaves || a.Verdict != backups.Verified || a.Spoiled()
-	})
-	for _, b := range archives.Batches(stepPrune, expired) {
-		p.Steps = append(p.Steps, pruneStep(c, b, stays))
-	}
-
-	bySeries := map[string][]backups.Archive{}
-	for _, a := range stays {
-		bySeries[a.Series()] = append(bySeries[a.Series()], a)
-	}
-
-	for _, a := range leaving {
-		p.Steps = append(p.Steps, offloadSteps(c, a, bySeries[a.Series()])...)
-	}
-
-	p.Verify = archives.Probes(c, probeArchivesAfter, going)
+	p.Facts = append(p.Facts, removalFacts(c, removals)...)
+	noteKeptArchives(&p, records, states, decisions)
+	p.Steps = append(p.Steps, removalSteps(c, expired, offloaded, keptGoodArchives(present, decisions))...)
+	p.Verify = archives.Probes(c, probeArchivesAfter, removals)
 	return p, nil
 }
 
-// retentionTime returns the time by which retention decides. That is now, unless a node's clock is more than a day behind: then the
-// node's time counts, so that a host clock that has jumped ahead expires nothing.
-func retentionTime(now time.Time, all []backups.Archive, rs model.Results) time.Time {
-	for _, b := range archives.Batches(archives.ListID, all) {
-		r, _ := rs.Of(b.ID, b.Node)
-		if at := time.Unix(prose.ParseBytes(model.KeyValues(r.Output)["now"]), 0); at.Unix() > 0 && now.After(at.AddDate(0, 0, 1)) {
-			now = at
+// chooseRemovals returns the present archives that one run removes because they expired, and those that it offloads, within the limits
+// of a run. It adds warnings to the plan about the archives that can't be offloaded.
+func chooseRemovals(p *model.Plan, c model.Cluster, present []backups.Archive, decisions map[string]archives.PruneDecision,
+	rs model.Results) (expired, offloaded []backups.Archive) {
+	limit := maxPruned
+	if c.IsHosts() { // Each night adds a file to every series.
+		limit += 2 * len(archives.NewestGood(c))
+	}
+
+	for _, archive := range present {
+		if decisions[archive.Run].Go {
+			expired = append(expired, archive)
+		}
+	}
+	slices.SortFunc(expired, backups.Older)
+	expired = expired[:min(len(expired), limit)]
+
+	candidates := chooseOffloads(p, c, present, decisions)
+	candidates = withoutShared(p, c, candidates, rs)
+	stepsPerOffload := len(c.CopyTo) + 1
+	count := min(len(candidates), limit-len(expired), maxOffloadSteps/stepsPerOffload, readInOneRun(candidates, len(c.CopyTo)))
+	return expired, candidates[:count]
+}
+
+// removalFacts returns a plan's fact for each archive that it removes, and one with their total size.
+func removalFacts(c model.Cluster, removals []backups.Archive) (facts []model.Fact) {
+	var totalSize int64
+	for _, archive := range removals {
+		totalSize = prose.AddSizes(totalSize, archive.Size)
+		description := fmt.Sprintf("%s: %s, of %s, %s",
+			archive.Place(), archive.VerdictWord(), c.FormatTime(archive.Taken()), prose.Size(archive.Size))
+		facts = append(facts, model.Fact{Key: "removes:" + archive.Run, Name: "removes " + archive.Run, Value: description})
+	}
+
+	total := fmt.Sprintf("%s, %s", prose.Count(len(removals), "archive"), prose.Size(totalSize))
+	return append(facts, model.Fact{Key: "total", Name: "in all", Value: total})
+}
+
+// noteKeptArchives adds notes to a plan that say why archives stay on their nodes. states and decisions are by ID.
+func noteKeptArchives(p *model.Plan, records []backups.Archive, states map[string]string, decisions map[string]archives.PruneDecision) {
+	for _, archive := range records {
+		decision := decisions[archive.Run]
+		isKept := !decision.Go && !decision.Leaves
+		switch {
+		case states[archive.Run] != backups.Sound:
+			why := states[archive.Run]
+			if why == archives.StateOutside {
+				why = "not in the backup directory"
+			}
+			p.Notes = append(p.Notes, archive.Place()+" is left alone: "+why)
+		case isKept && len(p.Notes) < maxPruneNotes:
+			p.Notes = append(p.Notes, archive.Place()+" stays: "+decision.Why)
+		}
+	}
+}
+
+// keptGoodArchives returns the verified, undamaged archives that retention keeps on their nodes.
+func keptGoodArchives(present []backups.Archive, decisions map[string]archives.PruneDecision) (kept []backups.Archive) {
+	for _, archive := range present {
+		isKept := !decisions[archive.Run].Go && !decisions[archive.Run].Leaves
+		isGood := archive.Verdict == backups.Verified && !archive.Spoiled()
+		if isKept && isGood {
+			kept = append(kept, archive)
+		}
+	}
+	return kept
+}
+
+// removalSteps returns the steps that remove the expired archives, followed by those that offload archives.
+// Before a step removes anything, it checks that the newest of the kept archives are unchanged.
+func removalSteps(c model.Cluster, expired, offloaded, kept []backups.Archive) (steps []model.Step) {
+	for _, batch := range archives.Batches(stepPrune, expired) {
+		steps = append(steps, pruneStep(c, batch, kept))
+	}
+
+	keptBySeries := map[string][]backups.Archive{}
+	for _, archive := range kept {
+		keptBySeries[archive.Series()] = append(keptBySeries[archive.Series()], archive)
+	}
+	for _, archive := range offloaded {
+		steps = append(steps, offloadSteps(c, archive, keptBySeries[archive.Series()])...)
+	}
+
+	return steps
+}
+
+// retentionTime returns the time by which retention decides. That is now, unless a node's clock is more than a day behind. Then the
+// node's time counts, so that no archive expires because the clock of the alsbot host jumped ahead.
+func retentionTime(now time.Time, records []backups.Archive, rs model.Results) time.Time {
+	for _, batch := range archives.Batches(archives.ListID, records) {
+		result, _ := rs.Of(batch.ID, batch.Node)
+		seconds := prose.ParseBytes(model.KeyValues(result.Output)["now"])
+		nodeTime := time.Unix(seconds, 0)
+		if seconds > 0 && now.After(nodeTime.AddDate(0, 0, 1)) {
+			now = nodeTime
 		}
 	}
 	return now
 }
 
-// silentNodes returns the nodes that did not tell which archives are there.
-func silentNodes(all []backups.Archive, states map[string]string) []string {
+// silentNodes returns the nodes that didn't report which of the recorded archives they have.
+func silentNodes(records []backups.Archive, states map[string]string) []string {
 	var nodes []string
-	for _, a := range all {
+	for _, a := range records {
 		if states[a.Run] == archives.StateUnknown {
 			nodes = append(nodes, model.NodeName(a.Node))
 		}
@@ -157,28 +210,33 @@ func silentNodes(all []backups.Archive, states map[string]string) []string {
 	return prose.Unique(nodes)
 }
 
-// newestKept returns the two newest archives of each series that stay on a node. The script reads them, and removes nothing from the
-// node if one has changed. One is not enough: the newest may be only minutes old, so damage that recurs daily would go unnoticed.
-func newestKept(stays []backups.Archive, node string) (out []backups.Archive) {
-	kept := map[string]int{}
-	slices.SortFunc(stays, backups.Older)
-	for _, a := range slices.Backward(stays) {
-		if a.Node == node && !a.NamedByPerson() && kept[a.Series()] < 2 {
-			kept[a.Series()]++
-			out = append(out, a)
+// newestKept returns the two newest of the kept archives of each series on a node, and sorts kept in place. The prune script reads
+// those archives, and removes nothing from the node if one of them changed. A single archive is not enough: the newest may be only
+// minutes old, so damage that recurs daily would go unnoticed.
+func newestKept(kept []backups.Archive, node string) (newest []backups.Archive) {
+	const perSeries = 2
+	counts := map[string]int{}
+	slices.SortFunc(kept, backups.Older)
+	for _, archive := range slices.Backward(kept) {
+		if archive.Node != node || archive.NamedByPerson() {
+			continue
+		}
+		if counts[archive.Series()] < perSeries {
+			counts[archive.Series()]++
+			newest = append(newest, archive)
 		}
 	}
-	return out
+	return newest
 }
 
-// pruneStep returns the step that removes a batch of archives, provided that the newest archives in stays are unchanged.
-func pruneStep(c model.Cluster, b archives.Batch, stays []backups.Archive) model.Step {
-	stays = newestKept(stays, b.Node)
-	args := []string{c.BackupDir, strconv.Itoa(len(stays))}
-	for _, a := range slices.Concat(stays, b.Archives) {
-		args = append(args, a.Path, strconv.FormatInt(a.Size, 10), a.SHA256)
+// pruneStep returns the step that removes a batch of archives, provided that the newest of the kept archives are unchanged.
+func pruneStep(c model.Cluster, batch archives.Batch, kept []backups.Archive) model.Step {
+	mustBeUnchanged := newestKept(kept, batch.Node)
+	args := []string{c.BackupDir, strconv.Itoa(len(mustBeUnchanged))}
+	for _, archive := range slices.Concat(mustBeUnchanged, batch.Archives) {
+		args = append(args, archive.Path, strconv.FormatInt(archive.Size, 10), archive.SHA256)
 	}
-	return b.ID.Step(b.Node, archives.PruneScript.Command(args...)).Tolerated().WithLimit(model.ReadLimit)
+	return batch.ID.Step(batch.Node, archives.PruneScript.Command(args...)).Tolerated().WithLimit(model.ReadLimit)
 }
 
 // keepReasons explains the words by which the script says why a file stays.
@@ -188,78 +246,99 @@ var keepReasons = map[string]string{
 	"stuck":     "the login user can't remove it",
 }
 
-// judgePrune counts an archive as removed only if a new probe no longer
-// finds it.
+// judgePrune returns the verdict on `backups prune`. An archive counts as removed only if a new probe no longer finds it.
 func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	going := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
-		return p.FactByKey("removes:"+a.Run).Value == ""
-	})
-	slices.SortFunc(going, backups.Older)
-	states := archives.States(rs, probeArchivesAfter, going)
-	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Archives: copyReadings(c, going, rs)}
-	batches, spared := removalsOf(p, going, rs)
-	var bytes int64
-	var rows [][]string
-	var removed, alreadyGone int
-	var fix model.Advice
-
-	for _, b := range batches {
-		res, _ := rs.Of(b.ID, b.Node)
-		said := model.KeyValues(res.Output)
-		f, _ := failure.Why(res, failure.CleanExit)
-		fix = fix.Or(f.Fix)
-		for _, a := range c.History.Archives {
-			// The script names an archive that has to stay if it finds it changed.
-			if said["altered"] != "" && a.Node == b.Node && a.Path == said["altered"] && a.Gone == "" {
-				v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: backups.Altered})
-			}
-		}
-
-		for i, a := range b.Archives {
-			word := said["f"+strconv.Itoa(i)]
-			where := a.Place()
-			found := backups.Archive{Run: a.Run}
-			switch {
-			// If the script gives a reason, it has removed nothing.
-			case states[a.Run] != backups.Missing || said["why"] != "":
-				where += ": " + cmp.Or(keepReasons[word], printed.Printable(cmp.Or(res.Trouble, said["why"]), 200), "unknown reason")
-				if word == backups.Altered {
-					found.Seen = backups.Altered
-				}
-				word = "STAYS"
-			// Someone else has removed or moved the file.
-			case word == backups.Missing:
-				alreadyGone++
-				found.Seen = backups.Missing
-			default:
-				removed++
-				bytes = prose.AddSizes(bytes, a.Size)
-				word = "removed"
-				found.Gone = "removed by retention"
-				if b.ID == offloadOf(a).ID {
-					where += ": its copies stay"
-				}
-			}
-
-			rows = append(rows, []string{a.Run, word, prose.Size(a.Size), where})
-			if found.Seen != "" || found.Gone != "" {
-				v.Archives = append(v.Archives, found)
-			}
+	var planned []backups.Archive
+	for _, archive := range c.History.Archives {
+		if p.FactByKey("removes:"+archive.Run).Value != "" {
+			planned = append(planned, archive)
 		}
 	}
+	slices.SortFunc(planned, backups.Older)
 
-	v.Summary = fmt.Sprintf("Removed %s, %s.", prose.Count(removed, "archive"), prose.Size(bytes))
-	if removed+alreadyGone+len(spared) < len(going) {
+	statesAfter := archives.States(rs, probeArchivesAfter, planned)
+	batches, skipped := removalsOf(p, planned, rs)
+	tally := pruneTally{updates: copyReadings(c, planned, rs)}
+	var fix model.Advice
+	for _, batch := range batches {
+		result, _ := rs.Of(batch.ID, batch.Node)
+		reason, _ := failure.Why(result, failure.CleanExit)
+		fix = fix.Or(reason.Fix)
+		tally.updates = append(tally.updates, alteredKeptArchives(c, batch.Node, result)...)
+		tally.addBatch(batch, result, statesAfter)
+	}
+
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Archives: tally.updates}
+	v.Summary = fmt.Sprintf("Removed %s, %s.", prose.Count(tally.removed, "archive"), prose.Size(tally.bytes))
+	if tally.removed+tally.alreadyGone+len(skipped) < len(planned) {
 		v.Outcome = model.Failed
 		v.Next = fix.And(model.Advise("Check the reasons, then type %s.", c.Command("backups")))
-		v.Summary = fmt.Sprintf("Removed %d of %s, %s.", removed, prose.Count(len(going), "archive"), prose.Size(bytes))
+		v.Summary = fmt.Sprintf("Removed %d of %s, %s.", tally.removed, prose.Count(len(planned), "archive"), prose.Size(tally.bytes))
+	}
+	if tally.alreadyGone > 0 {
+		v.Summary += fmt.Sprintf(" Already gone: %s.", prose.Count(tally.alreadyGone, "archive"))
 	}
 
-	if alreadyGone > 0 {
-		v.Summary += fmt.Sprintf(" Already gone: %s.", prose.Count(alreadyGone, "archive"))
-	}
-
-	keptRows := noteKeptWithoutCopy(&v, c, p, spared, rs)
-	v.Report = prose.Table(append(rows, keptRows...))
+	keptRows := noteKeptWithoutCopy(&v, c, p, skipped, rs)
+	v.Report = prose.Table(append(tally.rows, keptRows...))
 	return withLeftovers(v, c, p, rs)
+}
+
+// alteredKeptArchives returns the updates to the records if the prune script on a node found that an archive that has to stay changed.
+func alteredKeptArchives(c model.Cluster, node string, result model.Result) (updates []backups.Archive) {
+	alteredPath := model.KeyValues(result.Output)["altered"]
+	if alteredPath == "" {
+		return nil
+	}
+
+	for _, archive := range c.History.Archives {
+		isAtPath := archive.Node == node && archive.Path == alteredPath
+		if isAtPath && archive.Gone == "" {
+			updates = append(updates, backups.Archive{Run: archive.Run, Seen: backups.Altered})
+		}
+	}
+	return updates
+}
+
+// pruneTally sums up what the steps of a prune did.
+type pruneTally struct {
+	removed     int
+	bytes       int64 // the total size of the removed archives
+	alreadyGone int
+	rows        [][]string        // a row of the report for each archive
+	updates     []backups.Archive // the changes to store in the records
+}
+
+// addBatch adds the outcome for each archive of a batch. result is that of the step that was to remove them, and statesAfter contains
+// what a later probe found of each archive, by ID.
+func (t *pruneTally) addBatch(batch archives.Batch, result model.Result, statesAfter map[string]string) {
+	output := model.KeyValues(result.Output)
+	for i, archive := range batch.Archives {
+		outcome := output["f"+strconv.Itoa(i)]
+		detail := archive.Place()
+		switch {
+		// If the script gives a reason, it removed nothing.
+		case statesAfter[archive.Run] != backups.Missing || output["why"] != "":
+			stepFailure := printed.Printable(cmp.Or(result.Trouble, output["why"]), 200)
+			detail += ": " + cmp.Or(keepReasons[outcome], stepFailure, "unknown reason")
+			if outcome == backups.Altered {
+				t.updates = append(t.updates, backups.Archive{Run: archive.Run, Seen: backups.Altered})
+			}
+			outcome = "STAYS"
+		// Someone else removed or moved the file.
+		case outcome == backups.Missing:
+			t.alreadyGone++
+			t.updates = append(t.updates, backups.Archive{Run: archive.Run, Seen: backups.Missing})
+		default:
+			t.removed++
+			t.bytes = prose.AddSizes(t.bytes, archive.Size)
+			t.updates = append(t.updates, backups.Archive{Run: archive.Run, Gone: "removed by retention"})
+			outcome = "removed"
+			if batch.ID == offloadBatch(archive).ID {
+				detail += ": its copies stay"
+			}
+		}
+
+		t.rows = append(t.rows, []string{archive.Run, outcome, prose.Size(archive.Size), detail})
+	}
 }

@@ -21,43 +21,52 @@ const factLeftover = "leftover:"
 // planLeftovers adds the steps that remove the unfinished files of failed backups.
 func planLeftovers(p *model.Plan, c model.Cluster, rs model.Results) {
 	unreached := rs.Unreached()
-	left := slices.DeleteFunc(archives.Leftovers(c.History.Archives), func(a backups.Archive) bool {
-		return archives.HasLeft(c, a) || slices.Contains(unreached, a.Node)
-	})
-
-	for _, b := range archives.Batches(stepLeftovers, left) {
-		var paths []string
-		for _, a := range b.Archives {
-			paths = append(paths, a.Leftover)
-			p.Facts = append(p.Facts, model.Fact{Key: factLeftover + a.Run, Name: "unfinished", Value: a.Leftover + " on " + model.NodeName(a.Node)})
+	var leftovers []backups.Archive
+	for _, archive := range archives.Leftovers(c.History.Archives) {
+		if !archives.HasLeft(c, archive) && !slices.Contains(unreached, archive.Node) {
+			leftovers = append(leftovers, archive)
 		}
-		remove := b.ID.Step(b.Node, leftoversScript.Command(paths...)).Tolerated().WithLimit(model.ProbeLimit)
+	}
+
+	for _, batch := range archives.Batches(stepLeftovers, leftovers) {
+		var paths []string
+		for _, archive := range batch.Archives {
+			paths = append(paths, archive.Leftover)
+			where := archive.Leftover + " on " + model.NodeName(archive.Node)
+			p.Facts = append(p.Facts, model.Fact{Key: factLeftover + archive.Run, Name: "unfinished", Value: where})
+		}
+
+		remove := batch.ID.Step(batch.Node, leftoversScript.Command(paths...)).Tolerated().WithLimit(model.ProbeLimit)
 		remove.Harmless = true
 		p.Steps = append(p.Steps, remove)
 	}
 }
 
-// withLeftovers adds to a verdict what has become of the unfinished files.
+// withLeftovers adds to a verdict what happened to the unfinished files that the plan was to remove.
 func withLeftovers(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	left := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
-		return a.Leftover == "" || p.FactByKey(factLeftover+a.Run).Value == ""
-	})
+	var planned []backups.Archive
+	for _, archive := range c.History.Archives {
+		if archive.Leftover != "" && p.FactByKey(factLeftover+archive.Run).Value != "" {
+			planned = append(planned, archive)
+		}
+	}
+
 	removed := 0
 	var staying []string
-
-	for _, b := range archives.Batches(stepLeftovers, left) {
-		res, _ := rs.Of(b.ID, b.Node)
-		said := model.KeyValues(res.Output)
-		for i, a := range b.Archives {
-			switch said["f"+strconv.Itoa(i)] {
-			case "removed":
-				removed++
-			case backups.Missing:
-			default:
-				staying = append(staying, p.FactByKey(factLeftover+a.Run).Value)
+	for _, batch := range archives.Batches(stepLeftovers, planned) {
+		result, _ := rs.Of(batch.ID, batch.Node)
+		output := model.KeyValues(result.Output)
+		for i, archive := range batch.Archives {
+			outcome := output["f"+strconv.Itoa(i)]
+			if outcome != "removed" && outcome != backups.Missing {
+				staying = append(staying, p.FactByKey(factLeftover+archive.Run).Value)
 				continue
 			}
-			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Gone: "removed by retention"})
+
+			if outcome == "removed" {
+				removed++
+			}
+			v.Archives = append(v.Archives, backups.Archive{Run: archive.Run, Gone: "removed by retention"})
 		}
 	}
 

@@ -23,41 +23,44 @@ const (
 	stateSealed     = "sealed"   // alsbot has no key for the copy.
 )
 
-func offloadOf(a backups.Archive) archives.Batch {
+// offloadBatch returns the batch that contains only this archive, with the ID of the step that offloads it.
+func offloadBatch(a backups.Archive) archives.Batch {
 	id := model.StepID{Key: offloadKey + a.Run, Label: "remove backup " + a.Run + " if its copies are intact"}
 	return archives.Batch{Node: a.Node, ID: id, Archives: []backups.Archive{a}}
 }
 
-func readingOf(a backups.Archive, location string) model.StepID {
+// copyReadingID returns the ID of the step that reads a backup's copy in a location.
+func copyReadingID(a backups.Archive, location string) model.StepID {
 	return model.StepID{Key: "copy:" + a.Run + ":" + model.DigestOf(location)[:12], Label: "read a copy of backup " + a.Run}
 }
 
 // Offloads returns the ID of the backup whose file a step offloads, if it is such a step.
 func Offloads(s model.Step) (id string, ok bool) { return strings.CutPrefix(s.Key, offloadKey) }
 
-// HasCopies reports whether a run has read an intact copy of a backup in each of some locations.
+// HasCopies reports whether a run read an intact copy of a backup in each of the locations. It reports false if there are no locations.
 func HasCopies(a backups.Archive, locations []string, rs model.Results) bool {
-	return len(locations) > 0 && !slices.ContainsFunc(locations, func(location string) bool {
-		state, _ := readCopy(a, location, rs)
-		return state != backups.Sound
-	})
+	for _, location := range locations {
+		if state, _ := copyState(a, location, rs); state != backups.Sound {
+			return false
+		}
+	}
+	return len(locations) > 0
 }
 
-// readCopy returns the state in which a run has found a backup's copy, and words such as "is damaged". They don't name the file,
-// so that a lasting cause has the same words every night.
-func readCopy(a backups.Archive, location string, rs model.Results) (state, why string) {
-	res, ran := rs.Of(readingOf(a, location), model.Here)
-	if !ran || !res.OK() {
+// copyState returns the state in which a run found a backup's copy in a location, and words such as "is damaged". The words don't name
+// the file, so that a lasting cause is described in the same way every night. The state is "" if the copy wasn't read to its end.
+func copyState(archive backups.Archive, location string, rs model.Results) (state, why string) {
+	result, ran := rs.Of(copyReadingID(archive, location), model.Here)
+	if !ran || !result.OK() {
 		return "", "wasn't read to its end"
 	}
 
-	seen := model.KeyValues(res.Output)
-	state, _ = archives.ReadOutcome(a, "", seen)
+	seen := model.KeyValues(result.Output)
+	state, _ = archives.ReadOutcome(archive, "", seen)
 	if state != archives.StateUnreachable {
 		return state, "is " + state
 	}
 
-	one, _ := archives.CopyIn(a, location)
 	if seen["archived"] != "" {
 		return stateArchived, "is in archive storage"
 	}
@@ -65,41 +68,58 @@ func readCopy(a backups.Archive, location string, rs model.Results) (state, why 
 		return stateSealed, "is encrypted, and alsbot lacks the key"
 	}
 
-	unnamed := strings.NewReplacer(one.Place, "the copy", path.Base(one.Place), "the copy").Replace(seen["why"])
+	archiveCopy, _ := archives.CopyIn(archive, location)
+	hideName := strings.NewReplacer(archiveCopy.Place, "the copy", path.Base(archiveCopy.Place), "the copy")
+	unnamed := hideName.Replace(seen["why"])
 	return state, "can't be read: " + printed.Printable(unnamed, 300)
 }
 
-// chooseOffloads returns the files that leave and have all their copies on record, and warns of those that lack one. The newest come
-// first, so that old files with unreadable copies can't use up a run's limit.
-func chooseOffloads(p *model.Plan, c model.Cluster, there []backups.Archive, decisions map[string]archives.PruneDecision) (chosen []backups.Archive) {
-	var lacking []string
-	var fetch model.Advice
-	for _, a := range slices.Backward(slices.SortedFunc(slices.Values(there), backups.Older)) {
-		i := slices.IndexFunc(c.CopyTo, func(to model.CopyLocation) bool { _, has := archives.CopyIn(a, to.Dir); return !has })
-		switch {
-		case !decisions[a.Run].Leaves:
-		case i < 0:
-			chosen = append(chosen, a)
-		default:
-			lacking = append(lacking, c.CopyTo[i].Dir)
-			fetch = fetch.Or(offerCopy(c, a))
+// chooseOffloads returns the present archives that are to leave their node and have a copy on record in every location. It adds a
+// warning to the plan about those that lack a copy. The newest come first, so that old archives with unreadable copies can't use up
+// a run's limit.
+func chooseOffloads(p *model.Plan, c model.Cluster, present []backups.Archive,
+	decisions map[string]archives.PruneDecision) (chosen []backups.Archive) {
+	var lackingLocations []string
+	var fix model.Advice
+	oldestFirst := slices.SortedFunc(slices.Values(present), backups.Older)
+	for _, archive := range slices.Backward(oldestFirst) {
+		if !decisions[archive.Run].Leaves {
+			continue
 		}
+
+		if location, isLacking := locationWithoutCopy(c, archive); isLacking {
+			lackingLocations = append(lackingLocations, location)
+			fix = fix.Or(offerCopy(c, archive))
+			continue
+		}
+		chosen = append(chosen, archive)
 	}
 
-	if len(lacking) > 0 {
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingUncopied, Volatile: true, Fix: fetch,
-			Text: "Old backups stay on their nodes, because they have no copy in " + prose.UpToThree(prose.Unique(lacking))})
+	if len(lackingLocations) > 0 {
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingUncopied, Volatile: true, Fix: fix,
+			Text: "Old backups stay on their nodes, because they have no copy in " + prose.UpToThree(prose.Unique(lackingLocations))})
 	}
 	return chosen
 }
 
-// readInOneRun returns how many of some files one run offloads. The run holds the cluster's queue while it reads their copies.
+// locationWithoutCopy returns the first configured location in which an archive has no copy on record, if there is such a location.
+func locationWithoutCopy(c model.Cluster, archive backups.Archive) (dir string, found bool) {
+	for _, location := range c.CopyTo {
+		if _, hasCopy := archives.CopyIn(archive, location.Dir); !hasCopy {
+			return location.Dir, true
+		}
+	}
+	return "", false
+}
+
+// readInOneRun returns how many of the files one run may offload, given the number of locations in which it reads their copies.
+// The run holds the cluster's queue while it reads, so the bytes are limited. The first file is always allowed.
 func readInOneRun(files []backups.Archive, locations int) int {
-	const most = 8 << 30
+	const maxBytes = 8 << 30
 	var bytes int64
-	for i, a := range files {
-		bytes += a.Size * int64(locations)
-		if bytes > most {
+	for i, file := range files {
+		bytes += file.Size * int64(locations)
+		if bytes > maxBytes {
 			return max(i, 1)
 		}
 	}
@@ -110,61 +130,75 @@ func offerCopy(c model.Cluster, a backups.Archive) model.Advice {
 	return model.Offer("To make the copy now, type %s.", c.Command("backups", "fetch", a.Run))
 }
 
-// offloadSteps returns the steps that offload one file. stays has the files of its series that stay.
-func offloadSteps(c model.Cluster, a backups.Archive, stays []backups.Archive) (steps []model.Step) {
-	for _, to := range c.CopyTo {
-		one, _ := archives.CopyIn(a, to.Dir)
-		read := readingOf(a, to.Dir).Probe(model.Here, []string{"read", one.Place}).Tolerated().WithLimit(model.ReadLimit)
-		read.Copy = &one
+// offloadSteps returns the steps that offload one file: one that reads each copy, and one that removes the file.
+// kept contains the files of the same series that stay.
+func offloadSteps(c model.Cluster, archive backups.Archive, kept []backups.Archive) (steps []model.Step) {
+	for _, location := range c.CopyTo {
+		archiveCopy, _ := archives.CopyIn(archive, location.Dir)
+		read := copyReadingID(archive, location.Dir).Probe(model.Here, []string{"read", archiveCopy.Place})
+		read = read.Tolerated().WithLimit(model.ReadLimit)
+		read.Copy = &archiveCopy
 		steps = append(steps, read)
 	}
-	return append(steps, pruneStep(c, offloadOf(a), stays))
+	return append(steps, pruneStep(c, offloadBatch(archive), kept))
 }
 
-// removalsOf sorts the files of a plan into the batches of its steps. Those whose step the worker has left out are spared.
-func removalsOf(p model.Plan, files []backups.Archive, rs model.Results) (batches []archives.Batch, spared []backups.Archive) {
+// removalsOf groups the files that a plan removes into the batches of its steps.
+// skipped contains the files whose offload step the worker didn't send. They are in no batch.
+func removalsOf(p model.Plan, files []backups.Archive, rs model.Results) (batches []archives.Batch, skipped []backups.Archive) {
 	var expired []backups.Archive
-	for _, a := range files {
-		b := offloadOf(a)
-		switch res, ended := rs.Of(b.ID, b.Node); {
-		case !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Key == b.ID.Key }):
-			expired = append(expired, a)
-		case ended && res.OK() && len(res.Output) == 0:
-			spared = append(spared, a)
-		default:
-			batches = append(batches, b)
+	var offloads []archives.Batch
+	for _, file := range files {
+		offload := offloadBatch(file)
+		isOffload := slices.ContainsFunc(p.Steps, func(step model.Step) bool { return step.Key == offload.ID.Key })
+		if !isOffload {
+			expired = append(expired, file)
+			continue
+		}
+
+		// A step that the worker didn't send succeeds without any output.
+		result, ended := rs.Of(offload.ID, offload.Node)
+		wasSkipped := ended && result.OK() && len(result.Output) == 0
+		if wasSkipped {
+			skipped = append(skipped, file)
+		} else {
+			offloads = append(offloads, offload)
 		}
 	}
 
-	return append(archives.Batches(stepPrune, expired), batches...), spared
+	return append(archives.Batches(stepPrune, expired), offloads...), skipped
 }
 
-// copyReadings returns what a run has learned of the contents of some files' copies. The hourly check of each location records and
-// announces the copies that are missing or out of reach.
-func copyReadings(c model.Cluster, files []backups.Archive, rs model.Results) (news []backups.Archive) {
-	for _, a := range files {
-		for _, to := range c.CopyTo {
-			one, _ := archives.CopyIn(a, to.Dir)
-			if state, _ := readCopy(a, to.Dir, rs); state == backups.Sound || state == backups.Altered || state == backups.Damaged {
-				news = append(news, backups.Archive{Run: a.Run, Copies: []backups.Copy{{Place: one.Place, Seen: state, SeenAt: c.PlannedAt()}}})
+// copyReadings returns updates to the records of the files, with what a run learned of the contents of their copies. It leaves out the
+// copies that are missing or out of reach, because the hourly check of each location records and announces those.
+func copyReadings(c model.Cluster, files []backups.Archive, rs model.Results) (updates []backups.Archive) {
+	for _, file := range files {
+		for _, location := range c.CopyTo {
+			state, _ := copyState(file, location.Dir, rs)
+			switch state {
+			case backups.Sound, backups.Altered, backups.Damaged:
+				fileCopy, _ := archives.CopyIn(file, location.Dir)
+				reading := backups.Copy{Place: fileCopy.Place, Seen: state, SeenAt: c.PlannedAt()}
+				updates = append(updates, backups.Archive{Run: file.Run, Copies: []backups.Copy{reading}})
 			}
 		}
 	}
-	return news
+	return updates
 }
 
-// noteKeptWithoutCopy gives a verdict one warning about the files that stay for lack of a copy, and returns a row for each spared file.
-func noteKeptWithoutCopy(v *model.Verdict, c model.Cluster, p model.Plan, spared []backups.Archive, rs model.Results) (rows [][]string) {
+// noteKeptWithoutCopy gives a verdict one warning about the files that stay because they lack a good copy. skipped contains the files
+// whose offload step the worker didn't send. The result has a row of the report for each of them.
+func noteKeptWithoutCopy(v *model.Verdict, c model.Cluster, p model.Plan, skipped []backups.Archive, rs model.Results) (rows [][]string) {
 	var warnings model.Findings
-	for _, a := range spared {
+	for _, archive := range skipped {
 		reason := "an open run needs it, or the config has changed"
-		for _, to := range c.CopyTo {
-			if state, why := readCopy(a, to.Dir, rs); state != backups.Sound {
-				reason = fmt.Sprintf("its copy in %s %s", to.Dir, why)
-				warnings.Warn("An old backup stays on its node, because "+reason, fixOfCopy(c, a, to.Dir, state))
+		for _, location := range c.CopyTo {
+			if state, why := copyState(archive, location.Dir, rs); state != backups.Sound {
+				reason = fmt.Sprintf("its copy in %s %s", location.Dir, why)
+				warnings.Warn("An old backup stays on its node, because "+reason, fixOfCopy(c, archive, location.Dir, state))
 			}
 		}
-		rows = append(rows, []string{a.Run, "stays", prose.Size(a.Size), a.Place() + ": " + reason})
+		rows = append(rows, []string{archive.Run, "stays", prose.Size(archive.Size), archive.Place() + ": " + reason})
 	}
 
 	if i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == findingUncopied }); i >= 0 {
@@ -177,20 +211,21 @@ func noteKeptWithoutCopy(v *model.Verdict, c model.Cluster, p model.Plan, spared
 	return rows
 }
 
-func fixOfCopy(c model.Cluster, a backups.Archive, location, state string) model.Advice {
-	again := model.Advise("Then type %s.", c.Command("backups", "fetch", a.Run))
-	one, _ := archives.CopyIn(a, location)
+// fixOfCopy says what to do about a backup's copy in a location that isn't intact. state is the result of copyState.
+func fixOfCopy(c model.Cluster, archive backups.Archive, location, state string) model.Advice {
+	fetchAgain := model.Advise("Then type %s.", c.Command("backups", "fetch", archive.Run))
+	badCopy, _ := archives.CopyIn(archive, location)
 	switch state {
 	case backups.Missing:
-		return offerCopy(c, a)
+		return offerCopy(c, archive)
 	case backups.Altered, backups.Damaged:
-		return model.Advise("Move %s away.", one.Place).And(again)
+		return model.Advise("Move %s away.", badCopy.Place).And(fetchAgain)
 	case stateSealed:
-		return model.Advise("Add the key of %s to backup.age_identity. Then reload alsbot, and type %s.", one.Place,
+		return model.Advise("Add the key of %s to backup.age_identity. Then reload alsbot, and type %s.", badCopy.Place,
 			c.Command("backups", "prune"))
 	case stateArchived:
-		return model.Advise("Let the bucket's lifecycle rule wait longer, and delete %s.", one.Place).And(again)
+		return model.Advise("Let the bucket's lifecycle rule wait longer, and delete %s.", badCopy.Place).And(fetchAgain)
 	default:
-		return model.Advise("When alsbot can read %s, type %s.", one.Place, c.Command("backups", "prune"))
+		return model.Advise("When alsbot can read %s, type %s.", badCopy.Place, c.Command("backups", "prune"))
 	}
 }

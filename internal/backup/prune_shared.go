@@ -14,25 +14,37 @@ import (
 
 var probeShared = model.StepID{Key: "shared", Label: "check that the copies are separate files"}
 
-// recordsBeside returns the exports that may be their own copies. Each has the path that offsite.RecordName would give its record.
+// recordsBeside returns the exports that may be the same file as one of their copies. In each result, Path is replaced by the path
+// beside the export at which the record of such a copy would be, as offsite.RecordName builds it.
 func recordsBeside(c model.Cluster) (records []backups.Archive) {
-	for _, a := range backups.OnNodes(c.History.Archives) {
-		dir, name := path.Split(a.Path)
-		isNamesake := func(one backups.Copy) bool { return path.IsAbs(one.Place) && path.Base(one.Place) == name }
-		if c.KeepOnHost > 0 && slices.ContainsFunc(a.Copies, isNamesake) {
-			a.Path = path.Join(dir, ".alsbot", name+".json")
-			records = append(records, a)
+	if c.KeepOnHost <= 0 {
+		return nil
+	}
+
+	for _, archive := range backups.OnNodes(c.History.Archives) {
+		dir, name := path.Split(archive.Path)
+		isLocalWithSameName := func(archiveCopy backups.Copy) bool {
+			return path.IsAbs(archiveCopy.Place) && path.Base(archiveCopy.Place) == name
+		}
+		if slices.ContainsFunc(archive.Copies, isLocalWithSameName) {
+			archive.Path = path.Join(dir, ".alsbot", name+".json")
+			records = append(records, archive)
 		}
 	}
 	return records
 }
 
-// withoutShared returns those of some files that are known to be separate from their copies, and warns of the others.
+// withoutShared returns the files that are known to be separate from their copies, and adds a warning about the others to the plan.
 func withoutShared(p *model.Plan, c model.Cluster, files []backups.Archive, rs model.Results) []backups.Archive {
-	states := archives.States(rs, probeShared, recordsBeside(c))
-	separate := slices.DeleteFunc(slices.Clone(files), func(a backups.Archive) bool {
-		return states[a.Run] != "" && states[a.Run] != backups.Missing
-	})
+	recordStates := archives.States(rs, probeShared, recordsBeside(c))
+	var separate []backups.Archive
+	for _, file := range files {
+		// The file is separate if it needed no check, or if its node sees no record of a copy beside it.
+		if state := recordStates[file.Run]; state == "" || state == backups.Missing {
+			separate = append(separate, file)
+		}
+	}
+
 	if len(separate) < len(files) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingUncopied, Volatile: true,
 			Text: "Old backups stay on their nodes, because backup.directory and backup.fetch seem to be the same directory",

@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file writes what people read of `backups` if it lists files. Package series has the rows of the things that are backed up.
+// This file builds the screen of `backups` that lists files. Package series builds the rows of the things that are backed up.
 
 const (
 	listName     = "backups"
@@ -23,7 +23,8 @@ const (
 
 // ShowsSeries reports whether a request is for a list of backups with one row for each thing that is backed up.
 func ShowsSeries(r model.Request, c model.Cluster) bool {
-	return r.Operation == listName && c.IsHosts() && !r.Has(flagAllFiles) && !r.Has(archives.FlagOf) && !r.Has(model.FlagNode)
+	asksForFiles := r.Has(flagAllFiles) || r.Has(archives.FlagOf) || r.Has(model.FlagNode)
+	return r.Operation == listName && c.IsHosts() && !asksForFiles
 }
 
 // ShowsExports reports whether a request is for the list of an ALS cluster's archives.
@@ -31,22 +32,26 @@ func ShowsExports(r model.Request, c model.Cluster) bool {
 	return r.Operation == listName && !c.IsHosts()
 }
 
-// screenOfFiles returns a row for each of some backups. unlisted counts the others that fit the request.
+// screenOfFiles returns a screen with a headline and a row for each of the shown backups. states contains the state of each archive,
+// by ID. unlisted counts the other backups that match the request.
 func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []backups.Archive, states map[string]string,
 	unlisted int) []model.Line {
 	screen := []model.Line{{Text: headline}}
 	var decisions map[string]archives.PruneDecision
 	if !c.Keep.Off() {
-		decisions = archives.DecidePruning(c.Keep, c.KeepOnHost, retainable(archives.Listed(c), states), c.History.Archives, c.Asked)
+		present := retainable(archives.Listed(c), states)
+		decisions = archives.DecidePruning(c.Keep, c.KeepOnHost, present, c.History.Archives, c.Asked)
 	}
 
-	for _, a := range shown {
-		row := fileRow(c, a)
-		if decision := decisions[a.Run]; decision.Go {
+	for _, archive := range shown {
+		row := fileRow(c, archive)
+		decision := decisions[archive.Run]
+		switch {
+		case decision.Go:
 			row.Text += "; removed next"
-		} else if decision.Leaves {
-			row.Text += "; leaves " + model.NodeName(a.Node) + " once its copies are read"
-		} else if decision.Why != "" && r.Has(flagAllFiles) {
+		case decision.Leaves:
+			row.Text += "; leaves " + model.NodeName(archive.Node) + " once its copies are read"
+		case decision.Why != "" && r.Has(flagAllFiles):
 			row.Text += "; kept: " + decision.Why
 		}
 		screen = append(screen, row)
@@ -56,19 +61,19 @@ func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []ba
 		return screen
 	}
 
-	more := ": add --all"
+	hint := ": add --all"
 	switch {
 	case c.IsHosts():
-		more = ": add --node HOST or --of NAME"
+		hint = ": add --node HOST or --of NAME"
 	case len(shown) == maxListed:
-		more = ""
+		hint = ""
 	}
 
-	return append(screen, model.Line{Small: true, Text: fmt.Sprintf("%d older%s", unlisted, more)})
+	return append(screen, model.Line{Small: true, Text: fmt.Sprintf("%d older%s", unlisted, hint)})
 }
 
-// noneFits says what a request has looked for in vain.
-func noneFits(r model.Request, c model.Cluster) string {
+// noMatchText returns the sentence that says that no backup matches a request's flags.
+func noMatchText(r model.Request, c model.Cluster) string {
 	text := "There is no backup"
 	if c.History.Older > 0 { // The oldest records weren't searched.
 		text = "There is no recent backup"
@@ -83,58 +88,67 @@ func noneFits(r model.Request, c model.Cluster) string {
 	return text + "."
 }
 
-func fileRow(c model.Cluster, a backups.Archive) model.Line {
-	row := model.Line{Icon: model.IconGood, Head: a.Run}
-	facts := []string{prose.Age(c.Asked, a.Taken()) + " old", prose.Size(archives.DataSize(a))}
-	if c.IsHosts() {
-		facts = slices.Insert(facts, 0, a.Series())
-	} else if what := cmp.Or(a.File, partOf(a)); what != "" {
-		facts = slices.Insert(facts, 0, what)
-	}
+// fileRow returns the row of one backup on the screen: what it is, its age and size, its state, and where its files are.
+func fileRow(c model.Cluster, archive backups.Archive) model.Line {
+	row := model.Line{Icon: model.IconGood, Head: archive.Run}
+	facts := append(fileLabels(c, archive), prose.Age(c.Asked, archive.Taken())+" old", prose.Size(archives.DataSize(archive)))
 
-	if name := path.Base(a.Path); !c.IsHosts() && a.File == "" && !backups.OwnCopy(name) { // A person has chosen the name.
-		facts = slices.Insert(facts, 0, name)
-	}
-
-	var there, lost []string
-	for _, one := range a.Places() {
-		where := placeWords(c, a, one)
+	var goodPlaces, badPlaces []string
+	for _, place := range archive.Places() {
+		where := placeWords(c, archive, place)
 		switch {
-		case !one.Good():
-			lost = append(lost, one.Seen+" "+where)
-		case !one.Away.IsZero():
-			lost = append(lost, "out of reach "+where)
+		case !place.Good():
+			badPlaces = append(badPlaces, place.Seen+" "+where)
+		case !place.Away.IsZero():
+			badPlaces = append(badPlaces, "out of reach "+where)
 		default:
-			there = append(there, where)
+			goodPlaces = append(goodPlaces, where)
 		}
 	}
 
-	if slices.ContainsFunc(a.Places(), backups.Copy.Good) {
-		facts = append(facts, archives.Standing(a))
-	} else if len(lost) == 0 {
-		facts = append(facts, a.Word())
+	if slices.ContainsFunc(archive.Places(), backups.Copy.Good) {
+		facts = append(facts, archives.Standing(archive))
+	} else if len(badPlaces) == 0 {
+		facts = append(facts, archive.Word())
 	}
 
-	if !a.Restored.IsZero() && !a.FailedRehearsal() {
-		facts = append(facts, "rehearsed "+prose.Age(c.Asked, a.Restored)+" ago"+archives.WhatWasRead(a))
+	if !archive.Restored.IsZero() && !archive.FailedRehearsal() {
+		facts = append(facts, "rehearsed "+prose.Age(c.Asked, archive.Restored)+" ago"+archives.WhatWasRead(archive))
 	}
-	if len(there) > 0 {
-		facts = append(facts, strings.Join(there, " and "))
+	if len(goodPlaces) > 0 {
+		facts = append(facts, strings.Join(goodPlaces, " and "))
 	}
 
 	switch {
-	case !a.Good() || a.FailedRehearsal():
+	case !archive.Good() || archive.FailedRehearsal():
 		row.Icon = model.IconBad
-	case len(lost) > 0:
+	case len(badPlaces) > 0:
 		row.Icon = model.IconWarn
 	}
 
-	row.Text = strings.Join(append(facts, lost...), ", ")
+	row.Text = strings.Join(append(facts, badPlaces...), ", ")
 	return row
 }
 
-// partOf returns the command that has made an archive, unless that is a plain export of the cluster.
-func partOf(a backups.Archive) string {
+// fileLabels returns the words that distinguish a backup from others in a list. A plain export that alsbot named needs none.
+func fileLabels(c model.Cluster, archive backups.Archive) (labels []string) {
+	if c.IsHosts() {
+		return []string{archive.Series()}
+	}
+
+	name := path.Base(archive.Path)
+	isNamedByPerson := archive.File == "" && !backups.OwnCopy(name)
+	if isNamedByPerson {
+		labels = append(labels, name)
+	}
+	if what := cmp.Or(archive.File, exportKind(archive)); what != "" {
+		labels = append(labels, what)
+	}
+	return labels
+}
+
+// exportKind returns the command that made an archive, or "" if that was a plain export of the cluster.
+func exportKind(a backups.Archive) string {
 	if a.IsBeforeRestore() {
 		return a.Series()
 	}
@@ -145,14 +159,15 @@ func partOf(a backups.Archive) string {
 }
 
 // placeWords says where one file of a backup is, with a preposition.
-func placeWords(c model.Cluster, a backups.Archive, one backups.Copy) string {
-	switch s := archives.SnapshotOf(a); {
-	case s != nil:
-		return "in " + s.Repository
-	case one.Original && c.IsHosts():
+func placeWords(c model.Cluster, a backups.Archive, place backups.Copy) string {
+	snapshot := archives.SnapshotOf(a)
+	switch {
+	case snapshot != nil:
+		return "in " + snapshot.Repository
+	case place.Original && c.IsHosts():
 		return "on its host"
-	case one.Original:
+	case place.Original:
 		return "on " + model.NodeName(a.Node)
 	}
-	return "in " + one.Dir()
+	return "in " + place.Dir()
 }

@@ -7,18 +7,18 @@ import (
 	"alsbot/internal/model"
 )
 
-// SpaceAfter returns how many bytes a backup has left for further ones in the backup directory of each node that has said so.
+// SpaceAfter returns how many bytes are left for further backups after a backup run, for each node that reported the number.
 func SpaceAfter(r model.Request, rs model.Results) map[string]int64 {
 	space := map[string]int64{}
-	for _, res := range rs {
-		said := ""
+	for _, result := range rs {
+		reported := ""
 		if r.Operation == archives.TakeSources {
-			said = model.KeyValues(res.Output)["roomleft"]
-		} else if res.Key == probeTargetAfter.Key && len(r.Args) == 0 { // An export to a FILE replaces that file.
-			said = model.KeyValues(res.Output)["free"]
+			reported = model.KeyValues(result.Output)["roomleft"]
+		} else if result.Key == probeTargetAfter.Key && len(r.Args) == 0 { // An export to a FILE replaces that file.
+			reported = model.KeyValues(result.Output)["free"]
 		}
-		if bytes, err := strconv.ParseInt(said, 10, 64); err == nil {
-			space[res.Node] = bytes
+		if bytes, err := strconv.ParseInt(reported, 10, 64); err == nil {
+			space[result.Node] = bytes
 		}
 	}
 

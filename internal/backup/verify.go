@@ -38,6 +38,7 @@ var Verify = model.Both(
 	verifyOperation(verifyDetailOnHosts, "`node`, `alsbot` or `s3`"),
 )
 
+// verifyOperation builds `backups verify` for one kind of cluster. places lists the values of --copy, for the help.
 func verifyOperation(detail, places string) model.Operation {
 	return model.Operation{
 		Name: "backups verify", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true,
@@ -54,40 +55,43 @@ func verifyOperation(detail, places string) model.Operation {
 	}
 }
 
+// planVerify plans the step that reads the requested archive, either on its node or in one of its copies.
 func planVerify(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
-	a, one, err := verifiable(r, c)
-	switch {
-	case err != nil:
+	archive, archiveCopy, err := verifiable(r, c)
+	if err != nil {
 		return model.Plan{}, err
-	case one != nil:
-		return model.NewReadPlan(r, ReadCopyStep(one)), nil
+	}
+	if archiveCopy != nil {
+		return model.NewReadPlan(r, ReadCopyStep(archiveCopy)), nil
 	}
 
-	read := archives.InspectScript.Command(a.Path)
+	read := archives.InspectScript.Command(archive.Path)
 	// The file of a hook or a procedure needn't be a tar archive, so only its size and SHA-256 are read.
-	if a.File != "" {
-		read = archives.FileScript.Command(a.Path)
+	if archive.File != "" {
+		read = archives.FileScript.Command(archive.Path)
 	}
 
-	return model.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(model.ReadLimit)), nil
+	return model.NewReadPlan(r, stepReadAgain.Step(archive.Node, read).Tolerated().WithLimit(model.ReadLimit)), nil
 }
 
 // ReadCopyStep returns the step that reads a copy to its end.
-func ReadCopyStep(one *backups.Copy) model.Step {
+func ReadCopyStep(archiveCopy *backups.Copy) model.Step {
 	return model.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: model.Here,
-		Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: model.ReadLimit}
+		Argv: []string{"read", archiveCopy.Place}, Copy: archiveCopy, Repeatable: true, Tolerate: true, Limit: model.ReadLimit}
 }
 
-// CopiesToVerify returns the copy that a plan reads, followed by those that would answer its request too.
+// CopiesToVerify returns the copies that could answer a request whose plan reads the planned copy. If the request names no copy and
+// the planned one is good, those are all good copies, the planned one first. Otherwise only the planned copy will do.
 func CopiesToVerify(r model.Request, c model.Cluster, planned backups.Copy) []backups.Copy {
-	if a, _, err := verifiable(r, c); err == nil && r.Flag(flagCopy) == "" && planned.Good() {
-		return a.GoodCopies()
+	archive, _, err := verifiable(r, c)
+	anyCopyWillDo := r.Flag(flagCopy) == "" && planned.Good()
+	if err != nil || !anyCopyWillDo {
+		return []backups.Copy{planned}
 	}
-	return []backups.Copy{planned}
+	return archive.GoodCopies()
 }
 
-// verifiable returns the backup that a request names, and the copy to read; nil
-// is the archive on its node.
+// verifiable returns the backup that a request names, and the copy to read. A nil copy stands for the archive on its node.
 func verifiable(r model.Request, c model.Cluster) (backups.Archive, *backups.Copy, error) {
 	if r.Arg(0) == model.Latest { // Earlier versions stored the word, not the ID.
 		const takesOtherClusters = false
@@ -98,62 +102,69 @@ func verifiable(r model.Request, c model.Cluster) (backups.Archive, *backups.Cop
 		r.Args = []string{id}
 	}
 
-	a, err := archives.Recorded(c, r.Arg(0))
+	archive, err := archives.Recorded(c, r.Arg(0))
 	if err != nil {
-		return a, nil, err
+		return archive, nil, err
 	}
-	if s := archives.SnapshotOf(a); s != nil {
-		return a, nil, model.Refuse(model.Advise("To read its data, type %s. By hand, that is %s.", c.Command("backups", "rehearse", a.Run),
-			"`"+string(archives.ResticCommand(s.Repository, "check --read-data"))+"`"), "backup %s is in restic, and its file is only a receipt", a.Run)
+	if snapshot := archives.SnapshotOf(archive); snapshot != nil {
+		byHand := "`" + string(archives.ResticCommand(snapshot.Repository, "check --read-data")) + "`"
+		fix := model.Advise("To read its data, type %s. By hand, that is %s.", c.Command("backups", "rehearse", archive.Run), byHand)
+		return archive, nil, model.Refuse(fix, "backup %s is in restic, and its file is only a receipt", archive.Run)
 	}
 
-	one, err := archives.CopyToRead(c, a, r.Flag(flagCopy))
-	return a, one, err
+	archiveCopy, err := archives.CopyToRead(c, archive, r.Flag(flagCopy))
+	return archive, archiveCopy, err
 }
 
+// judgeVerify compares the reading of an archive or of its copy with the record. It notifies the channel if the state changed.
 func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	a, one, err := verifiable(r, c)
+	archive, archiveCopy, err := verifiable(r, c)
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
 
-	for _, s := range p.Steps { // The planner replaces a copy that is in archive storage.
-		one = cmp.Or(s.Copy, one)
+	for _, plannedStep := range p.Steps { // The planner may have chosen another copy, because the first one is in archive storage.
+		archiveCopy = cmp.Or(plannedStep.Copy, archiveCopy)
 	}
 
 	step := stepReadAgain
-	where := a.Place()
-	was := a.Seen
-	if one != nil {
+	where := archive.Place()
+	previousState := archive.Seen
+	if archiveCopy != nil {
 		step = stepReadCopy
-		where = one.Place
-		was = one.Seen
-		if !one.Away.IsZero() {
-			was = archives.StateUnreachable
+		where = archiveCopy.Place
+		previousState = archiveCopy.Seen
+		if !archiveCopy.Away.IsZero() {
+			previousState = archives.StateUnreachable
 		}
 	}
 
-	res, _ := rs.Of(step, "")
-	if !res.OK() {
-		f, _ := failure.Why(res, failure.CleanExit)
-		return probe.UnreadVerdict(f.Finding)
+	result, _ := rs.Of(step, "")
+	if !result.OK() {
+		reason, _ := failure.Why(result, failure.CleanExit)
+		return probe.UnreadVerdict(reason.Finding)
 	}
 
-	seen := model.KeyValues(res.Output)
-	state, found := archives.ReadOutcome(a, where, seen)
+	seen := model.KeyValues(result.Output)
+	state, summary := archives.ReadOutcome(archive, where, seen)
 	if state == "" {
 		return probe.UnreadVerdict(model.Finding{Level: model.Stop, Text: where + " couldn't be read",
 			Fix: model.Advise("Check that the login user can read it.")})
 	}
 
-	v := model.Verdict{Outcome: model.Failed, Whole: true, Summary: found, Archives: []backups.Archive{{Run: a.Run, Seen: state}},
-		ShouldNotify: state != cmp.Or(was, backups.Sound)}
-	if one != nil {
-		news := backups.Copy{Place: one.Place, Seen: state, SeenAt: c.Asked}
+	v := model.Verdict{
+		Outcome:      model.Failed,
+		Whole:        true,
+		Summary:      summary,
+		Archives:     []backups.Archive{{Run: archive.Run, Seen: state}},
+		ShouldNotify: state != cmp.Or(previousState, backups.Sound),
+	}
+	if archiveCopy != nil {
+		reading := backups.Copy{Place: archiveCopy.Place, Seen: state, SeenAt: c.Asked}
 		if state == archives.StateUnreachable {
-			news = backups.Copy{Place: one.Place, Away: c.Asked}
+			reading = backups.Copy{Place: archiveCopy.Place, Away: c.Asked}
 		}
-		v.Archives = []backups.Archive{{Run: a.Run, Copies: []backups.Copy{news}}}
+		v.Archives = []backups.Archive{{Run: archive.Run, Copies: []backups.Copy{reading}}}
 	} else if state == archives.StateUnreachable {
 		// An unreachable node says nothing about the archive, so its record stays.
 		v.Archives = nil
@@ -161,67 +172,88 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	}
 
 	if state != backups.Sound {
-		v.Next = badCopyAdvice(c, a, one, state)
+		v.Next = badCopyAdvice(c, archive, archiveCopy, state)
 		return v
 	}
 
 	v.Outcome = model.Succeeded
-	if a.Source != nil {
+	if archive.Source != nil {
 		v.Next = model.Advise("That is one file. To test the latest backup of everything, type %s.",
 			c.Command("backups", "rehearse", model.Latest))
 	}
 	if v.ShouldNotify {
-		v.Summary = "Intact again: " + archives.Unchanged(a, where)
+		v.Summary = "Intact again: " + archives.Unchanged(archive, where)
 	}
 
-	// The request didn't ask for a copy, so say why the original wasn't read.
-	if isOffloaded := a.Gone != "" && c.KeepOnHost > 0; !isOffloaded && one != nil && r.Flag(flagCopy) == "" {
-		how := "gone"
-		// The original is still there, and the last reading found it altered or damaged.
-		if a.Gone == "" && a.Seen != backups.Missing {
-			how = a.Seen
-		}
+	// If the request didn't ask for a copy, say why the original wasn't read. An offloaded original needs no explanation.
+	isUnrequestedCopy := archiveCopy != nil && r.Flag(flagCopy) == ""
+	isOffloaded := archive.Gone != "" && c.KeepOnHost > 0
+	if isUnrequestedCopy && !isOffloaded {
 		v.Concern = true
-		v.Summary = fmt.Sprintf("%s is %s. %s", a.Place(), how, v.Summary)
+		v.Summary = fmt.Sprintf("%s is %s. %s", archive.Place(), lostOriginalState(archive), v.Summary)
 	}
 
-	v.Report = prose.Table([][]string{
-		{"verdict", a.VerdictWord()}, {"read", where}, {"taken", c.FormatTime(a.Taken())},
-		{"size", fmt.Sprintf("%s (%s bytes)", prose.Size(a.Size), humanize.Comma(a.Size))},
-		{"files", printed.Printable(cmp.Or(seen["files"], a.Files), 20)}, {"sha256", a.SHA256}})
+	v.Report = verifyReport(c, archive, where, seen)
 	return v
 }
 
-// badCopyAdvice says what to do about a copy that is not good; nil is the archive on
-// its node.
-func badCopyAdvice(c model.Cluster, a backups.Archive, bad *backups.Copy, state string) model.Advice {
+// lostOriginalState returns the word for an archive that can't be used on its node: "gone", or what the last reading found of a file
+// that is still there, such as "damaged".
+func lostOriginalState(archive backups.Archive) string {
+	if archive.Gone != "" || archive.Seen == backups.Missing {
+		return "gone"
+	}
+	return archive.Seen
+}
+
+// verifyReport returns the table that describes an intact archive. where names the file that was read, and seen is the reading.
+func verifyReport(c model.Cluster, archive backups.Archive, where string, seen map[string]string) string {
+	return prose.Table([][]string{
+		{"verdict", archive.VerdictWord()},
+		{"read", where},
+		{"taken", c.FormatTime(archive.Taken())},
+		{"size", fmt.Sprintf("%s (%s bytes)", prose.Size(archive.Size), humanize.Comma(archive.Size))},
+		{"files", printed.Printable(cmp.Or(seen["files"], archive.Files), 20)},
+		{"sha256", archive.SHA256},
+	})
+}
+
+// badCopyAdvice says what to do about a copy that was found in a bad state. A nil badCopy stands for the archive on its node.
+func badCopyAdvice(c model.Cluster, archive backups.Archive, badCopy *backups.Copy, state string) model.Advice {
 	var others []string
-	for _, one := range a.Places() {
-		isBad := bad == nil && one.Original || bad != nil && one.Place == bad.Place
-		if !isBad && one.Good() {
-			others = append(others, archives.PlaceOf(c, one))
+	for _, place := range archive.Places() {
+		isBad := place.Original
+		if badCopy != nil {
+			isBad = place.Place == badCopy.Place
+		}
+		if !isBad && place.Good() {
+			others = append(others, archives.PlaceOf(c, place))
 		}
 	}
+
 	var next model.Advice
 	if len(others) > 0 {
 		next = model.Advise("The backup is also at: %s.", prose.JoinAll(others))
 	}
+
+	canCopyAgain := badCopy != nil && archive.OnNode()
 	switch {
 	case state == archives.StateUnreachable:
 		return model.Advise("Check that the place is mounted and that alsbot may read it, then try again.").And(next)
-	case bad != nil && a.OnNode() && state == backups.Missing:
-		return next.And(model.Advise("To make a new copy, type %s.", c.Command("backups", "fetch", a.Run)))
-	case bad != nil && a.OnNode():
-		return next.And(model.Advise("Move %s away. To make a new copy, type %s.", bad.Place, c.Command("backups", "fetch", a.Run)))
+	case canCopyAgain && state == backups.Missing:
+		return next.And(model.Advise("To make a new copy, type %s.", c.Command("backups", "fetch", archive.Run)))
+	case canCopyAgain:
+		return next.And(model.Advise("Move %s away. To make a new copy, type %s.", badCopy.Place, c.Command("backups", "fetch", archive.Run)))
 	}
-	if a.IsBeforeRestore() { // No new export has that data, and a retry of its run would wipe the cluster.
+
+	if archive.IsBeforeRestore() { // No new export contains that data, and a retry of its run would wipe the cluster.
 		return next
 	}
 
 	again := c.Command("export", "cluster")
 	// A backup of one node, of chosen contents or of a file is made again by repeating its run.
-	if a.Series() != "export cluster" {
-		again = model.Typed("retry " + cmp.Or(a.Of, a.Run))
+	if archive.Series() != "export cluster" {
+		again = model.Typed("retry " + cmp.Or(archive.Of, archive.Run))
 	}
 	return next.And(model.Advise("To take a new one, type %s.", again))
 }
