@@ -15,20 +15,26 @@ import (
 	"alsbot/jobs/reach"
 )
 
-// This file guards the files that `alsbot recover` has adopted. Anybody who can write to their location may have planted them.
+// This file guards the backup files that `alsbot recover` adopted. Anybody who can write to their location may have planted them.
 
 // loadsBackups reports whether an operation may run what a backup contains.
 func loadsBackups(op model.Operation) bool {
+	if !op.Archives {
+		return false
+	}
+
 	isProcedure := op.Definition != "" // A procedure may both load a file and produce one.
-	return op.Archives && (isProcedure || (op.Purpose != model.KeepsBackups && op.Purpose != model.TakesBackup))
+	onlyTakesOrKeeps := op.Purpose == model.KeepsBackups || op.Purpose == model.TakesBackup
+	return isProcedure || !onlyTakesOrKeeps
 }
 
-// WithEffectOfBackup returns a new run with the effect that follows from its backup. One that loads an adopted file is approved like
-// a restore.
+// WithEffectOfBackup returns a new run with the effect that follows from the backup that the run names. A run that loads an adopted
+// file needs the same approval as a restore. If the backup can't be determined, the run keeps its effect.
 func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 	r = p.withoutOwnHost(ctx, r)
 	op := p.Rules.OperationOf(r.Request)
-	if !loadsBackups(op) || (r.Effect == model.Destroy && !op.Scratch) || r.OnGroup() {
+	isApprovedLikeRestore := r.Effect == model.Destroy && !op.Scratch
+	if !loadsBackups(op) || isApprovedLikeRestore || r.OnGroup() {
 		return r
 	}
 
@@ -36,6 +42,7 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 	c, _ := p.Config.Cluster(r.Request.Cluster)
 	cluster := model.Cluster{Name: c.Name, Kind: configured.Kind(c), Nodes: reach.Hosts(c), Asked: r.Asked, Scratch: c.Scratch,
 		Sources: configured.Sources(c)}
+
 	const withArchives, withEarlier = true, false
 	var err error
 	if cluster.History, err = p.Ledger.History(ctx, r.Request, withArchives, withEarlier); err != nil {
@@ -45,12 +52,17 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 		return r
 	}
 
-	// Planning reports what is wrong with a request, and stops one whose effect is too weak.
-	if req, err := archives.WithBackupID(op, r.Request, cluster); err == nil && len(hostbackup.Adopted(req, cluster)) > 0 {
-		r.Effect = model.Destroy
-		if p.skipsApproval(op, r) {
-			r.Quorum = p.Rules.ApprovalFor(r).Quorum
-		}
+	req, err := archives.WithBackupID(op, r.Request, cluster)
+	if err != nil {
+		return r // Planning reports what is wrong with the request, and stops a run whose effect is too weak.
+	}
+	if len(hostbackup.Adopted(req, cluster)) == 0 {
+		return r
+	}
+
+	r.Effect = model.Destroy
+	if p.skipsApproval(op, r) {
+		r.Quorum = p.Rules.ApprovalFor(r).Quorum
 	}
 
 	return r
@@ -59,45 +71,72 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 // skipsApproval reports whether a run needs no approval only because it is a rehearsal on a scratch cluster.
 func (p *Planner) skipsApproval(op model.Operation, r runs.Run) bool {
 	guardsRestores := slices.Contains(p.Rules.ApprovalFor(r).Effects, string(model.Destroy))
-	return op.Scratch && guardsRestores && !r.Request.Dry && !p.Rules.NeedsApproval(r)
+	isRealRehearsal := op.Scratch && !r.Request.Dry
+	return isRealRehearsal && guardsRestores && !p.Rules.NeedsApproval(r)
 }
 
-// guardAdopted says where the adopted files of a plan come from. It stops a schedule, and a run that isn't approved like a restore.
+// guardAdopted adds a finding that says where the adopted files of a plan come from. The finding stops a scheduled run, and a run that
+// isn't approved like a restore. For other runs it is a warning.
 func (p *Planner) guardAdopted(op model.Operation, r runs.Run, c model.Cluster, plan *model.Plan) {
 	if !loadsBackups(op) {
 		return
 	}
-	loaded := hostbackup.Adopted(r.Request, c)
-	for _, work := range plan.Series { // An older backup may have taken the place of a snapshot that restic has forgotten.
-		a, err := archives.Recorded(c, work.Backup)
-		isLoaded := err == nil && work.Blocker == "" && r.Request.Has(archives.FlagMissing)
-		if isLoaded && a.AdoptedFrom != "" && !slices.ContainsFunc(loaded, func(had backups.Archive) bool { return had.Run == a.Run }) {
-			loaded = append(loaded, a)
-		}
-	}
 
-	sum := plan.FactByKey("sha256").Value // An import may name its archive by a path.
-	if i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.SHA256 == sum }); i >= 0 && len(loaded) == 0 {
-		if a := c.History.Archives[i]; a.AdoptedFrom != "" && a.File == "" {
-			loaded = append(loaded, a)
-		}
-	}
-	if len(loaded) == 0 {
+	adopted := adoptedBackupsOf(r.Request, c, *plan)
+	if len(adopted) == 0 {
 		return
 	}
-	first := loaded[0]
-	f := model.Finding{Level: model.Warn, Key: archives.FindingAdopted, Subjects: []string{first.Run},
+
+	first := adopted[0]
+	finding := model.Finding{Level: model.Warn, Key: archives.FindingAdopted, Subjects: []string{first.Run},
 		Text: fmt.Sprintf("Backup %s was adopted from %s, and whoever can write there may have made it", first.Run, first.AdoptedFrom)}
-	if len(loaded) > 1 {
-		f.Text += " (and " + prose.Count(len(loaded)-1, "other backup") + ")"
+	if len(adopted) > 1 {
+		finding.Text += " (and " + prose.Count(len(adopted)-1, "other backup") + ")"
 	}
+
 	switch {
 	case r.By.Source == runs.FromSchedule:
-		f.Level = model.Stop
-		f.Fix = model.Advise("No schedule loads such a file. Take a new backup, or request this yourself.")
+		finding.Level = model.Stop
+		finding.Fix = model.Advise("No schedule loads such a file. Take a new backup, or request this yourself.")
 	case r.Effect != model.Destroy, p.skipsApproval(op, r):
-		f.Level = model.Stop
-		f.Fix = model.Advise("That is approved like a restore. Request it anew, on @%s alone.", c.Name)
+		finding.Level = model.Stop
+		finding.Fix = model.Advise("That is approved like a restore. Request it anew, on @%s alone.", c.Name)
 	}
-	plan.Findings = slices.Insert(plan.Findings, 0, f)
+
+	plan.Findings = slices.Insert(plan.Findings, 0, finding)
+}
+
+// adoptedBackupsOf returns the adopted backups that a request and its plan load.
+func adoptedBackupsOf(req model.Request, c model.Cluster, plan model.Plan) []backups.Archive {
+	adopted := hostbackup.Adopted(req, c)
+
+	// With --missing, an older backup may have taken the place of a snapshot that restic has forgotten.
+	for _, work := range plan.Series {
+		archive, err := archives.Recorded(c, work.Backup)
+		if err != nil || archive.AdoptedFrom == "" {
+			continue
+		}
+
+		isLoaded := work.Blocker == "" && req.Has(archives.FlagMissing)
+		isListed := slices.ContainsFunc(adopted, func(listed backups.Archive) bool { return listed.Run == archive.Run })
+		if isLoaded && !isListed {
+			adopted = append(adopted, archive)
+		}
+	}
+	if len(adopted) > 0 {
+		return adopted
+	}
+
+	// An import may name its archive by a path. Then only the checksum identifies the backup.
+	sum := plan.FactByKey("sha256").Value
+	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.SHA256 == sum })
+	if i < 0 {
+		return nil
+	}
+
+	archive := c.History.Archives[i]
+	if archive.AdoptedFrom == "" || archive.File != "" {
+		return nil
+	}
+	return []backups.Archive{archive}
 }

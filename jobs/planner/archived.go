@@ -20,7 +20,8 @@ import (
 // openLimit is how long a location may take to open a copy.
 const openLimit = 15 * time.Second
 
-// checkArchived stops a plan that can't read a backup until somebody has thawed a copy.
+// checkArchived stops a plan that can't read a backup until somebody restores a copy from archive storage. A step that verifies
+// a copy is changed to read another copy, if another one is readable.
 func (p *Planner) checkArchived(ctx context.Context, r model.Request, c model.Cluster, plan *model.Plan) error {
 	if IsStopped(*plan) {
 		return nil
@@ -35,16 +36,18 @@ func (p *Planner) checkArchived(ctx context.Context, r model.Request, c model.Cl
 			if readable != nil {
 				plan.Steps[i] = backup.ReadCopyStep(readable)
 			}
-		// A run can do without a tolerated step, unless that searches its only backup.
-		// The transfer itself goes on to the next copy, and then to the original.
-		case s.Load != nil && (!s.Tolerate || r.Has(archives.FlagMissing) || archives.IsSearch(s) && len(plan.Series) == 1):
+		case s.Load != nil && isLoadRequired(r, *plan, s):
+			// The transfer itself tries the next copy, and then the original, so the step needs no change.
 			_, archived = p.avoidArchived(ctx, s.Load.Cluster, s.Load.Copies)
 			if archived == nil {
 				continue
 			}
-			if has, err := p.hasOriginal(ctx, c, *s.Load); err != nil {
+
+			hasOriginal, err := p.hasOriginal(ctx, c, *s.Load)
+			if err != nil {
 				return err
-			} else if has {
+			}
+			if hasOriginal {
 				continue
 			}
 		}
@@ -57,19 +60,30 @@ func (p *Planner) checkArchived(ctx context.Context, r model.Request, c model.Cl
 	return nil
 }
 
-// avoidArchived opens copies in their order. If it meets one in archive storage, it returns a later copy that opens, or else that
-// obstacle. Otherwise it returns nothing, and leaves other faults to the run.
-func (p *Planner) avoidArchived(ctx context.Context, of string, all []backups.Copy) (_ *backups.Copy, archived *copies.ArchivedError) {
-	if !slices.ContainsFunc(all, func(one backups.Copy) bool { _, _, remote := config.Bucket(one.Place); return remote }) {
+// isLoadRequired reports whether a run can't do without the backup that a step loads. A run can do without a tolerated step, unless
+// the run restores what is missing, or the step searches the run's only backup.
+func isLoadRequired(req model.Request, plan model.Plan, s model.Step) bool {
+	if !s.Tolerate || req.Has(archives.FlagMissing) {
+		return true
+	}
+	return archives.IsSearch(s) && len(plan.Series) == 1
+}
+
+// avoidArchived tries to open the copies of a backup in order. If it meets a copy in archive storage, it returns the first later
+// copy that opens, or else the error of the archived copy. Otherwise both results are nil, and other faults are left to the run.
+func (p *Planner) avoidArchived(ctx context.Context, clusterName string, candidates []backups.Copy) (
+	readable *backups.Copy, archived *copies.ArchivedError) {
+	if !slices.ContainsFunc(candidates, isInBucket) {
 		return nil, nil
 	}
 
-	for _, one := range all {
-		switch err := p.tryOpening(ctx, of, one); {
+	for _, candidate := range candidates {
+		err := p.tryOpening(ctx, clusterName, candidate)
+		switch {
 		case err == nil && archived == nil:
 			return nil, nil
 		case err == nil:
-			return &one, nil
+			return &candidate, nil
 		case archived == nil:
 			archived, _ = errors.AsType[*copies.ArchivedError](err)
 		}
@@ -78,22 +92,39 @@ func (p *Planner) avoidArchived(ctx context.Context, of string, all []backups.Co
 	return nil, archived
 }
 
-func (p *Planner) tryOpening(ctx context.Context, of string, one backups.Copy) error {
-	ctx, cancel := context.WithTimeout(ctx, openLimit)
-	defer cancel()
-	cluster, _ := p.Config.Cluster(of) // For a cluster that the config lacks, the keys of all clusters count.
-	archive, err := copies.Open(ctx, p.Config, cluster, one, 0)
-	if err == nil {
-		_ = archive.Close() // Nothing was written.
-	}
-	return err
+func isInBucket(backupCopy backups.Copy) bool {
+	_, _, remote := config.Bucket(backupCopy.Place)
+	return remote
 }
 
-// hasOriginal reports whether a backup is on record on a node that answers. The node of another cluster isn't asked.
-func (p *Planner) hasOriginal(ctx context.Context, c model.Cluster, load model.Load) (bool, error) {
-	if load.Node == "" || load.Cluster != c.Name {
-		return load.Node != "", nil
+// tryOpening opens a copy of a cluster's backup and closes it again. It returns the error of opening the copy, or nil.
+func (p *Planner) tryOpening(ctx context.Context, clusterName string, backupCopy backups.Copy) error {
+	ctx, cancel := context.WithTimeout(ctx, openLimit)
+	defer cancel()
+
+	cluster, _ := p.Config.Cluster(clusterName) // If the config lacks the cluster, the keys of all clusters are tried.
+	archive, err := copies.Open(ctx, p.Config, cluster, backupCopy, 0)
+	if err != nil {
+		return err
 	}
+
+	_ = archive.Close() // Nothing was written.
+	return nil
+}
+
+// hasOriginal reports whether the original of a backup is recorded on a node that answers. A node of another cluster isn't asked,
+// and is assumed to answer.
+func (p *Planner) hasOriginal(ctx context.Context, c model.Cluster, load model.Load) (bool, error) {
+	if load.Node == "" {
+		return false, nil
+	}
+	if load.Cluster != c.Name {
+		return true, nil
+	}
+
 	answers, err := p.Prober.Probe(ctx, c, []model.Step{probe.Contact(c.StepNode(load.Node))})
-	return len(answers) > 0 && answers[0].OK(), err
+	if err != nil {
+		return false, err
+	}
+	return len(answers) > 0 && answers[0].OK(), nil
 }

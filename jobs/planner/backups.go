@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/backup/copies"
 	"alsbot/internal/backup/hostbackup"
+	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/model/source"
@@ -47,8 +48,8 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	return r, nil
 }
 
-// withoutOwnHost returns a new run without a --node that only names its backup's own host, where that lowers the run's effect.
-// Any other run stays as it is, and planning reports what is wrong with it.
+// withoutOwnHost removes --node from a new run if the flag only names the host from which the backup was taken. Without the flag,
+// the run has a weaker effect. Any other run is returned unchanged, and planning reports what is wrong with it.
 func (p *Planner) withoutOwnHost(ctx context.Context, r runs.Run) runs.Run {
 	if !hostbackup.MayNameOwnHost(r.Request) {
 		return r
@@ -72,8 +73,8 @@ func (p *Planner) withoutOwnHost(ctx context.Context, r runs.Run) runs.Run {
 // ResolveLatest stores the ID of the backup that a new run names as `latest`, before the run is planned. From then on the run means
 // that backup, however long it waits, and retention keeps the backup.
 func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, error) {
-	settled, err := p.WithBackupID(ctx, r)
-	if err != nil || settled.Text == r.Text {
+	resolved, err := p.WithBackupID(ctx, r)
+	if err != nil || resolved.Text == r.Text {
 		return r, err
 	}
 
@@ -81,73 +82,75 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged // The run was cancelled in the meantime.
 		}
-		r.Typed = settled.Typed
-		r.Text = settled.Text
-		r.Request = settled.Request
+		r.Typed = resolved.Typed
+		r.Text = resolved.Text
+		r.Request = resolved.Request
 		return nil
 	})
 
-	return settled, err
+	return resolved, err
 }
 
-// noteAcceptedLosses marks the last backups of the series that have ended on purpose, so that `restore --missing` skips them.
-func noteAcceptedLosses(tx store.Tx, req model.Request, all []backups.Archive) error {
+// noteAcceptedLosses marks the last backup of each series that was ended on purpose, so that `restore --missing` skips the series.
+// It changes the elements of history.
+func noteAcceptedLosses(tx store.Tx, req model.Request, history []backups.Archive) error {
 	if req.Operation != archives.RestoreSource || !req.Has(archives.FlagMissing) {
 		return nil
 	}
+
 	stored, err := problemstore.BackupsOf(tx, req.Cluster)
-	for i, a := range all {
-		if stored.Ended[a.Series()] == a.Run {
-			all[i].Notes.Add(source.LossAccepted, a.Run)
+	if err != nil {
+		return err
+	}
+
+	for i, archive := range history {
+		if stored.Ended[archive.Series()] == archive.Run {
+			history[i].Notes.Add(source.LossAccepted, archive.Run)
 		}
 	}
-	return err
+	return nil
 }
 
-// mayMeanLatestOf reports whether `latest` in a request may stand for the backup of another cluster. A rehearsal needs no --from.
+// mayMeanLatestOf reports whether `latest` in a request may stand for the last backup of another cluster.
 func mayMeanLatestOf(op model.Operation, req model.Request, cluster string) bool {
-	return op.Scratch || op.NamesLatest(req) && req.Flag(model.FlagFrom) == cluster
+	if op.Scratch { // A rehearsal needs no --from.
+		return true
+	}
+	return op.NamesLatest(req) && req.Flag(model.FlagFrom) == cluster
 }
 
 // addForeignBackups adds to a history the backups of other clusters that a request names, or may mean by `latest`. It adds only
 // backups of clusters that the requester operates.
 func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r runs.Run, h *model.History) error {
-	var found []runs.Backup
-	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
-		found, err = runs.BackupsElsewhere(tx, r.Request.Cluster, r.Request.Args)
-		for _, c := range p.Config.Clusters {
-			if !mayMeanLatestOf(op, r.Request, c.Name) || c.Name == r.Request.Cluster || err != nil {
-				continue
-			}
-			last, ok, bad := runs.LastBackup(tx, c.Name)
-			last.Members = nil
-			if ok && !slices.Contains(r.Request.Args, last.Run) {
-				found = append(found, last)
-			}
-			err = bad
-		}
-
+	var foreign []runs.Backup
+	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
+		foreign, err = p.foreignBackupsOf(tx, op, r.Request)
 		return err
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 
-	if len(found) == 1 && found[0].Source != nil { // A database is restored together with the accounts of its server.
-		if err := p.Store.View(ctx, func(tx store.Tx) error {
-			all, err := runs.Backups(tx, found[0].Cluster)
-			found = append(found, hostbackup.AccountsOf(all, found[0])...)
-			return err
-		}); err != nil {
+	if len(foreign) == 1 && foreign[0].Source != nil { // A database is restored together with the accounts of its server.
+		err := p.Store.View(ctx, func(tx store.Tx) error {
+			ofSameCluster, err := runs.Backups(tx, foreign[0].Cluster)
+			if err != nil {
+				return err
+			}
+			foreign = append(foreign, hostbackup.AccountsOf(ofSameCluster, foreign[0])...)
+			return nil
+		})
+		if err != nil {
 			return err
 		}
 	}
 
-	for _, b := range found {
-		ok, err := p.Rights.May(ctx, r.By, reply.Operator, b.Cluster, access.Fresh)
+	for _, b := range foreign {
+		isOperator, err := p.Rights.May(ctx, r.By, reply.Operator, b.Cluster, access.Fresh)
 		if err != nil {
 			return p.Rights.LookupFailed(r.By, err)
 		}
-		if ok {
+		if isOperator {
 			h.Archives = append(h.Archives, b)
 		}
 	}
@@ -155,47 +158,81 @@ func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r r
 	return nil
 }
 
-// addBackupsAtPath adds to a history the records of the archive that an import has found at a path. It refuses an archive of
-// another cluster that the requester doesn't operate.
+// foreignBackupsOf returns the backups of other clusters that a request names, or may mean by `latest`. It checks no rights.
+func (p *Planner) foreignBackupsOf(tx store.Tx, op model.Operation, req model.Request) ([]runs.Backup, error) {
+	foreign, err := runs.BackupsElsewhere(tx, req.Cluster, req.Args)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, c := range p.Config.Clusters {
+		if !mayMeanLatestOf(op, req, c.Name) || c.Name == req.Cluster {
+			continue
+		}
+
+		last, exists, err := runs.LastBackup(tx, c.Name)
+		if err != nil {
+			return nil, err
+		}
+
+		last.Members = nil
+		if exists && !slices.Contains(req.Args, last.Run) { // A backup that the request names is in the list already.
+			foreign = append(foreign, last)
+		}
+	}
+
+	return foreign, nil
+}
+
+// addBackupsAtPath adds to a history the records of the archive that an import found at a path. sum is the SHA-256 of that archive,
+// or "" if no archive was read. It refuses an archive that belongs only to other clusters, which the requester doesn't operate.
 func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, h *model.History) error {
 	if sum == "" {
 		return nil
 	}
 
-	var found []runs.Backup
-	if err := p.Store.View(ctx, func(tx store.Tx) (err error) { found, err = runs.BackupsOf(tx, sum); return err }); err != nil {
+	var records []runs.Backup
+	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
+		records, err = runs.BackupsOf(tx, sum)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 
-	own := false
-	foreign := false
-	for _, b := range found {
-		ok := b.Cluster == r.Request.Cluster
-		if !ok {
-			var err error
-			if ok, err = p.Rights.May(ctx, r.By, reply.Operator, b.Cluster, access.Fresh); err != nil {
+	anyAllowed := false
+	anyForbidden := false
+	for _, b := range records {
+		isAllowed := b.Cluster == r.Request.Cluster
+		if !isAllowed {
+			if isAllowed, err = p.Rights.May(ctx, r.By, reply.Operator, b.Cluster, access.Fresh); err != nil {
 				return p.Rights.LookupFailed(r.By, err)
 			}
 		}
 
-		_, known := p.Config.Cluster(b.Cluster) // A cluster that the config lacks may have been renamed.
-		own = own || ok
-		foreign = foreign || known && !ok
-		if ok && !slices.ContainsFunc(h.Archives, func(a backups.Archive) bool { return a.Run == b.Run }) {
+		if !isAllowed {
+			// A cluster that the config lacks forbids nothing, because it may have been renamed.
+			_, isConfigured := p.Config.Cluster(b.Cluster)
+			anyForbidden = anyForbidden || isConfigured
+			continue
+		}
+
+		anyAllowed = true
+		if !slices.ContainsFunc(h.Archives, func(a backups.Archive) bool { return a.Run == b.Run }) {
 			h.Archives = append(h.Archives, b)
 		}
 	}
 
-	if foreign && !own {
+	if anyForbidden && !anyAllowed {
 		return &model.Refusal{Text: r.Request.Arg(0) + " is a backup of another cluster, and you aren't an operator there",
 			Next: model.Advise("Ask one of its operators to run the import.")}
 	}
 	return nil
 }
 
-// mayImport refuses an import from the core of another cluster that the requester doesn't operate. That core has the same data as
-// its backups.
-func (p *Planner) mayImport(ctx context.Context, op model.Operation, r runs.Run) error {
+// checkImportRights refuses an import from the core of another cluster that the requester doesn't operate. That core contains the
+// same data as the cluster's backups.
+func (p *Planner) checkImportRights(ctx context.Context, op model.Operation, r runs.Run) error {
 	host := op.OldCore(r.Request)
 	if host == "" {
 		return nil
@@ -206,11 +243,11 @@ func (p *Planner) mayImport(ctx context.Context, op model.Operation, r runs.Run)
 			continue
 		}
 
-		ok, err := p.Rights.May(ctx, r.By, reply.Operator, c.Name, access.Fresh)
+		isOperator, err := p.Rights.May(ctx, r.By, reply.Operator, c.Name, access.Fresh)
 		if err != nil {
 			return p.Rights.LookupFailed(r.By, err)
 		}
-		if !ok {
+		if !isOperator {
 			return &model.Refusal{Text: "you aren't an operator of the cluster to which " + host + " belongs",
 				Next: model.Advise("Ask one of its operators to run the import.")}
 		}
@@ -219,31 +256,31 @@ func (p *Planner) mayImport(ctx context.Context, op model.Operation, r runs.Run)
 	return nil
 }
 
-// recordArchives records what the checks have found out about archives. If the operation needs the last verified backup, it checks
-// that the backup still exists, and otherwise falls back to an earlier one.
+// recordArchives records what the checks found out about archives. If the operation needs the last verified backup, it checks
+// that the backup still exists, and otherwise falls back to an earlier backup.
 func (p *Planner) recordArchives(ctx context.Context, op model.Operation, r runs.Run, seen model.Results, cluster *model.Cluster) error {
-	now, news := backup.WithReadings(r.Request, *cluster, seen)
+	updated, changed := backup.WithReadings(r.Request, *cluster, seen)
 	if !op.Relies { // The operation doesn't need the last verified backup.
-		return p.recordBackups(ctx, cluster, news)
+		return p.recordBackups(ctx, cluster, changed)
 	}
 
-	seen, err := p.Prober.Probe(ctx, now, archives.BackupProbes(now))
+	seen, err := p.Prober.Probe(ctx, updated, archives.BackupProbes(updated))
 	if err != nil {
 		return err
 	}
 
-	var all []backups.Copy
+	var knownCopies []backups.Copy
 	for _, a := range cluster.History.Archives {
-		all = append(all, a.Copies...)
+		knownCopies = append(knownCopies, a.Copies...)
 	}
 
 	var lost []backups.Archive
-	*cluster, lost = archives.FindBackup(now, seen, func(c backups.Copy) backups.Copy {
-		found, _ := copies.Probe(ctx, p.Config, c, all) // Upkeep reports why a copy is unreachable.
-		return found
+	*cluster, lost = archives.FindBackup(updated, seen, func(c backups.Copy) backups.Copy {
+		probed, _ := copies.Probe(ctx, p.Config, c, knownCopies) // Housekeeping reports why a copy is unreachable.
+		return probed
 	})
 
-	return p.recordBackups(ctx, cluster, append(news, lost...))
+	return p.recordBackups(ctx, cluster, append(changed, lost...))
 }
 
 // findMissing searches again for missing backups that a request may use. Someone may have moved them back, or mounted their
@@ -259,36 +296,7 @@ func (p *Planner) findMissing(ctx context.Context, op model.Operation, r runs.Ru
 			continue
 		}
 
-		cluster := model.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked,
-			Now: time.Now().UTC().Round(0)}
-		if err := p.Store.View(ctx, func(tx store.Tx) error {
-			all, err := runs.Backups(tx, c.Name)
-			cluster.History.Archives = slices.DeleteFunc(all, func(b runs.Backup) bool {
-				mayBeUsed := c.Name == r.Request.Cluster || mayMeanLatestOf(op, r.Request, c.Name) || slices.Contains(r.Request.Args, b.Run)
-				return b.Seen != backups.Missing || !mayBeUsed
-			})
-			return err
-		}); err != nil {
-			return err
-		}
-
-		if c.Name != r.Request.Cluster && len(cluster.History.Archives) > 0 { // An error of the search could reveal a hidden cluster.
-			ok, err := p.Rights.May(ctx, r.By, reply.Operator, c.Name, access.Fresh)
-			if err != nil {
-				return p.Rights.LookupFailed(r.By, err)
-			}
-			if !ok {
-				continue
-			}
-		}
-
-		seen, err := p.Prober.Probe(ctx, cluster, archives.ProbeAll(cluster))
-		if err != nil {
-			return err
-		}
-
-		_, news := backup.WithReadings(model.Request{}, cluster, seen)
-		if err := p.recordBackups(ctx, &cluster, news); err != nil {
+		if err := p.findMissingOf(ctx, op, r, c); err != nil {
 			return err
 		}
 	}
@@ -296,24 +304,72 @@ func (p *Planner) findMissing(ctx context.Context, op model.Operation, r runs.Ru
 	return nil
 }
 
-func (p *Planner) recordBackups(ctx context.Context, cluster *model.Cluster, news []backups.Archive) error {
-	if len(news) == 0 || ctx.Err() != nil {
-		return ctx.Err()
+// findMissingOf searches the nodes of the cluster c for those of its missing backups that a run may use, and records what it finds.
+// It skips another cluster than the run's, unless the requester operates that cluster.
+func (p *Planner) findMissingOf(ctx context.Context, op model.Operation, r runs.Run, c config.Cluster) error {
+	isOwnCluster := c.Name == r.Request.Cluster
+	cluster := model.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked,
+		Now: time.Now().UTC().Round(0)}
+
+	err := p.Store.View(ctx, func(tx store.Tx) error {
+		recorded, err := runs.Backups(tx, c.Name)
+		if err != nil {
+			return err
+		}
+
+		for _, b := range recorded {
+			mayBeUsed := isOwnCluster || mayMeanLatestOf(op, r.Request, c.Name) || slices.Contains(r.Request.Args, b.Run)
+			if b.Seen == backups.Missing && mayBeUsed {
+				cluster.History.Archives = append(cluster.History.Archives, b)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	return p.Store.Update(ctx, func(tx store.Tx) error { return runs.RecordBackupReadings(tx, cluster.Name, news, cluster.Now) })
+
+	if !isOwnCluster && len(cluster.History.Archives) > 0 { // An error of the search could reveal a hidden cluster.
+		isOperator, err := p.Rights.May(ctx, r.By, reply.Operator, c.Name, access.Fresh)
+		if err != nil {
+			return p.Rights.LookupFailed(r.By, err)
+		}
+		if !isOperator {
+			return nil
+		}
+	}
+
+	seen, err := p.Prober.Probe(ctx, cluster, archives.ProbeAll(cluster))
+	if err != nil {
+		return err
+	}
+
+	_, changed := backup.WithReadings(model.Request{}, cluster, seen)
+	return p.recordBackups(ctx, &cluster, changed)
 }
 
-// nightly has the operations of each night's backup. Their verdicts read only the backups that their plans name, and the records of
-// the others would fill half of the store.
-var nightly = []string{archives.TakeSources, backup.Fetch.Name, backup.Prune.Name}
+// recordBackups stores the new state of the backups that a reading of a cluster found changed.
+func (p *Planner) recordBackups(ctx context.Context, cluster *model.Cluster, changed []backups.Archive) error {
+	if len(changed) == 0 || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return p.Store.Update(ctx, func(tx store.Tx) error { return runs.RecordBackupReadings(tx, cluster.Name, changed, cluster.Now) })
+}
 
-// keepBackupsForVerdict leaves in a cluster's history the backups with which the run of a plan is judged.
+// nightlyOperations lists the operations of each night's backup. Their verdicts read only the backups that their plans name. If their
+// runs also kept the records of all other backups, those would fill half of the store.
+var nightlyOperations = []string{archives.TakeSources, backup.Fetch.Name, backup.Prune.Name}
+
+// keepBackupsForVerdict reduces the backups in a cluster's history, which is stored with the run, to those that the verdict needs.
+// If a step produces a file, it also adds the records of earlier files.
 func (p *Planner) keepBackupsForVerdict(ctx context.Context, op model.Operation, req model.Request, c *model.Cluster,
 	plan model.Plan) (err error) {
-	if c.IsHosts() && op.Archives && op.Name != backup.List.Name {
-		withSimilar := !slices.Contains(nightly, op.Name)
+	usesHostBackups := c.IsHosts() && op.Archives
+	if usesHostBackups && op.Name != backup.List.Name {
+		withSimilar := !slices.Contains(nightlyOperations, op.Name)
 		c.History.Archives = archives.NeededForVerdict(req, *c, plan, withSimilar)
 	}
+
 	if slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Produces != "" }) {
 		c.History.Files, err = p.Ledger.Files(ctx, req)
 	}

@@ -15,15 +15,17 @@ import (
 
 // This file runs an operation's checks, with as few calls of kato in a row as the evidence allows.
 
-// answered are checks that have run, and what Probe has returned for them.
-type answered struct {
+// earlyProbes contains the checks that run at the same time as the survey, and what Probe returned for them.
+type earlyProbes struct {
 	steps   []model.Step
 	results model.Results
 	err     error
 }
 
-// runChecks runs those of the operation's checks that early doesn't answer, and returns the results of all.
-func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run, cluster *model.Cluster, early answered) (model.Results, error) {
+// runChecks runs the operation's checks, except those that already ran early, and returns the results of all checks.
+// It also adds to cluster what the checks lead to: changelogs, the records of an imported archive, and Busy.
+func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run, cluster *model.Cluster,
+	early earlyProbes) (model.Results, error) {
 	if op.Checks == nil {
 		return nil, nil
 	}
@@ -34,44 +36,72 @@ func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run,
 	}
 
 	seen, err := p.probeRest(ctx, *cluster, checks, early)
-	if err == nil && p.mayStartOnThisReading(r) {
-		seen, err = p.renewHistory(ctx, *cluster, checks, seen)
-	}
-	if err == nil {
-		seen, err = p.withChangelogs(ctx, op, r.Request, cluster, seen)
+	if err != nil {
+		return nil, err
 	}
 
-	if err == nil && (r.Request.Dry || p.Rules.NeedsApproval(r) || r.ID == PreviewID(r.By, r.Asked) && r.Shown == "") {
-		var forecasts model.Results // Only a person who reads the plan has a use for them.
-		forecasts, err = p.Prober.Probe(ctx, *cluster, osupdates.ForecastProbes(r.Request, *cluster, seen))
+	if p.mayStartOnThisReading(r) {
+		if seen, err = p.renewHistory(ctx, *cluster, checks, seen); err != nil {
+			return nil, err
+		}
+	}
+
+	if seen, err = p.withChangelogs(ctx, op, r.Request, cluster, seen); err != nil {
+		return nil, err
+	}
+
+	if p.isPlanReadByPerson(r) { // Nobody else has a use for the forecasts.
+		forecasts, err := p.Prober.Probe(ctx, *cluster, osupdates.ForecastProbes(r.Request, *cluster, seen))
+		if err != nil {
+			return nil, err
+		}
 		seen = append(seen, forecasts...)
 	}
 
-	if err == nil {
-		err = p.addBackupsAtPath(ctx, r, alsrestore.ReadAtPath(r.Request, seen), &cluster.History)
+	if err := p.addBackupsAtPath(ctx, r, alsrestore.ReadAtPath(r.Request, seen), &cluster.History); err != nil {
+		return nil, err
 	}
 
-	// Busy is the ID of another run that is at work on the cluster.
-	if err != nil || cluster.Busy != "" {
-		return seen, err
+	// Busy is the ID of another run that is working on the cluster. Such a run may have started during the checks.
+	if cluster.Busy == "" {
+		if cluster.Busy, err = p.holder(ctx, r); err != nil {
+			return nil, err
+		}
 	}
 
-	cluster.Busy, err = p.holder(ctx, r) // Another run may have started during the checks.
-	return seen, err
+	return seen, nil
 }
 
-// withChangelogs adds the changelogs of the updates that the checks have found, and runs the checks again that those affect.
+// isPlanReadByPerson reports whether a person will read a run's plan: in a dry run, in a request for approval, or in a preview.
+func (p *Planner) isPlanReadByPerson(r runs.Run) bool {
+	if r.Request.Dry || p.Rules.NeedsApproval(r) {
+		return true
+	}
+
+	// The run that follows a preview has the same ID, but it also records which plan was shown.
+	return r.ID == PreviewID(r.By, r.Asked) && r.Shown == ""
+}
+
+// withChangelogs adds to cluster the changelogs of the updates that the checks found. It repeats the checks that depend on
+// changelogs, and returns seen with their results appended.
 func (p *Planner) withChangelogs(ctx context.Context, op model.Operation, req model.Request, cluster *model.Cluster,
 	seen model.Results) (model.Results, error) {
-	if err := p.Changelogs.Consult(ctx, ctx, op, req, cluster, seen); err != nil || op.Rechecks == nil {
-		return seen, err
+	if err := p.Changelogs.Consult(ctx, ctx, op, req, cluster, seen); err != nil {
+		return nil, err
 	}
-	again, err := p.Prober.Probe(ctx, *cluster, op.Rechecks(req, *cluster, seen))
-	return append(seen, again...), err
+	if op.Rechecks == nil {
+		return seen, nil
+	}
+
+	rechecked, err := p.Prober.Probe(ctx, *cluster, op.Rechecks(req, *cluster, seen))
+	if err != nil {
+		return nil, err
+	}
+	return append(seen, rechecked...), nil
 }
 
-// checksOf returns the checks of a run. kato's history waits for the other checks only if one of them may take long. Otherwise the
-// clock, which is read after all of them, tells which entries are older than the run.
+// checksOf returns the checks of a run. The check of kato's history waits for the other checks only if one of them may take long.
+// Otherwise the node's clock, which is read after all checks, shows which entries of the history are older than the run.
 func (p *Planner) checksOf(op model.Operation, r runs.Run, c model.Cluster) ([]model.Step, error) {
 	if op.Checks == nil {
 		return nil, nil
@@ -87,7 +117,8 @@ func (p *Planner) checksOf(op model.Operation, r runs.Run, c model.Cluster) ([]m
 		checks = oldcode.WithProbe(c, checks)
 	}
 
-	if !p.mayStartOnThisReading(r) || !slices.ContainsFunc(checks, isLong) {
+	historyMustWait := p.mayStartOnThisReading(r) && slices.ContainsFunc(checks, isLong)
+	if !historyMustWait {
 		for i := range checks {
 			// A check that is Last waits for the others. Now only the VeryLast checks still do.
 			checks[i].Last = checks[i].VeryLast
@@ -97,24 +128,36 @@ func (p *Planner) checksOf(op model.Operation, r runs.Run, c model.Cluster) ([]m
 	return checks, nil
 }
 
-// mayStartOnThisReading is false for a dry run and for the first plan of a request, whose cluster is read again after the approval.
+// mayStartOnThisReading reports whether a run may start without another reading of its cluster. That is false for a dry run, and for
+// the first plan of a run that needs approval, because the cluster is read again after the approval.
 func (p *Planner) mayStartOnThisReading(r runs.Run) bool {
-	return !r.Request.Dry && (r.State != runs.Planned || !p.Rules.NeedsApproval(r))
+	if r.Request.Dry {
+		return false
+	}
+	return r.State != runs.Planned || !p.Rules.NeedsApproval(r)
 }
 
+// isLong reports whether a check may take longer than an ordinary probe.
 func isLong(s model.Step) bool { return s.Limit > reach.ProbeLimit }
 
-// probeRest runs the checks that early lacks. It returns the results of all checks in their order, and then those of second
-// sources. If early has a step that isn't among the checks, all of them run.
-func (p *Planner) probeRest(ctx context.Context, c model.Cluster, checks []model.Step, early answered) (model.Results, error) {
-	if slices.ContainsFunc(early.steps, func(s model.Step) bool { return indexOf(checks, s) < 0 }) {
-		early = answered{}
+// probeRest runs the checks that didn't run early. It returns the results of all checks in their order, followed by the results that
+// Probe added from second sources. If an early step isn't among the checks, the early results are dropped, and all checks run.
+func (p *Planner) probeRest(ctx context.Context, c model.Cluster, checks []model.Step, early earlyProbes) (model.Results, error) {
+	isObsolete := func(s model.Step) bool { return indexOf(checks, s) < 0 }
+	if slices.ContainsFunc(early.steps, isObsolete) {
+		early = earlyProbes{}
 	}
 	if early.err != nil {
 		return nil, early.err
 	}
 
-	rest := slices.DeleteFunc(slices.Clone(checks), func(s model.Step) bool { return indexOf(early.steps, s) >= 0 })
+	var rest []model.Step
+	for _, s := range checks {
+		if indexOf(early.steps, s) < 0 {
+			rest = append(rest, s)
+		}
+	}
+
 	results, err := p.Prober.Probe(ctx, c, rest)
 	if err != nil {
 		return nil, err
@@ -133,21 +176,34 @@ func (p *Planner) probeRest(ctx context.Context, c model.Cluster, checks []model
 	return slices.Concat(seen, early.results[len(early.steps):], results), nil
 }
 
-// indexOf finds a step that reads the same as s, in the same way and at the same time. It returns -1 if there is none.
+// indexOf returns the index of a step that reads the same as s, in the same manner and at the same time, or -1 if there is none.
 func indexOf(steps []model.Step, s model.Step) int {
 	return slices.IndexFunc(steps, func(o model.Step) bool {
-		return o.Key == s.Key && o.Node == s.Node && o.Tolerate == s.Tolerate && o.Last == s.Last && slices.Equal(o.Command(), s.Command())
+		isSameCheck := o.Key == s.Key && o.Node == s.Node
+		runsAlike := o.Tolerate == s.Tolerate && o.Last == s.Last
+		return isSameCheck && runsAlike && slices.Equal(o.Command(), s.Command())
 	})
 }
 
-// renewHistory reads kato's history again if it was read beside other checks, and the clock can't make up for that. The checks that
-// have to be the newest follow it again.
+// renewHistory reads kato's history again if it was read at the same time as other checks, and the node's clock can't date its
+// entries. The checks that must be the newest (Last) are repeated too. It returns seen with the new results appended.
 func (p *Planner) renewHistory(ctx context.Context, c model.Cluster, checks []model.Step, seen model.Results) (model.Results, error) {
 	history, undated := probe.UndatedHistory(checks, seen)
 	if !undated || history.Last {
 		return seen, nil
 	}
-	again := append(slices.DeleteFunc(slices.Clone(checks), func(s model.Step) bool { return !s.Last }), history)
-	newer, err := p.Prober.Probe(ctx, c, again)
-	return append(seen, newer...), err
+
+	var repeated []model.Step
+	for _, s := range checks {
+		if s.Last {
+			repeated = append(repeated, s)
+		}
+	}
+	repeated = append(repeated, history)
+
+	newer, err := p.Prober.Probe(ctx, c, repeated)
+	if err != nil {
+		return nil, err
+	}
+	return append(seen, newer...), nil
 }

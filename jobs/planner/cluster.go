@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -30,14 +29,16 @@ import (
 	"alsbot/store"
 )
 
-// patchSchedule returns the schedule that patches a cluster. Finding it parses all schedules of the cluster, which mustn't happen for
-// each of their runs.
+// patchSchedule returns the schedule that patches a cluster. The result is cached, because the search parses all schedules of the
+// cluster, which is too slow to repeat for each run.
 func (p *Planner) patchSchedule(c config.Cluster) configured.Schedule {
-	find, _ := p.patchSchedules.LoadOrStore(c.Name, sync.OnceValue(func() configured.Schedule { return configured.PatchSchedule(p.Config, c) }))
-	return find.(func() configured.Schedule)()
+	findOnce := sync.OnceValue(func() configured.Schedule { return configured.PatchSchedule(p.Config, c) })
+	cached, _ := p.patchSchedules.LoadOrStore(c.Name, findOnce)
+	find := cached.(func() configured.Schedule)
+	return find()
 }
 
-// clusterOf returns what the config and the store know of a run's cluster.
+// clusterOf returns what the config and the store know of a run's cluster. With an error, it returns what it had read until then.
 func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run) (cluster model.Cluster, err error) {
 	c, ok := p.Config.Cluster(r.Request.Cluster)
 	if !ok {
@@ -48,30 +49,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		return cluster, err
 	}
 
-	cluster = model.Cluster{
-		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID,
-		Asked: r.Asked,
-		Now:   time.Now().UTC().Round(0), Starts: expectedStart(r),
-		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
-		MaxSize: int64(c.Backup.MaxSize), KeepOnHost: p.Config.KeepOnHostNow(c),
-		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
-		Kind: configured.Kind(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: clusteridentity.OSOf(p.Config, c),
-		OwnBootID: ownhost.BootID(), SystemdBootID: ownhost.SystemdBootID(),
-		Unattended: r.Sequence != nil && r.Sequence.Unattended,
-	}
-	cluster.SelfReboot = configured.SelfReboot(p.Config, c)
-	if c.IsHosts() {
-		cluster.Kato = ""
-	}
-
-	// In Slack, an offer is a button, which mustn't lead around a test.
-	s := p.patchSchedule(c)
-	hasButton := r.By.Source == runs.FromSlack && !r.Request.Has(model.FlagNode) && !r.Request.Has(model.FlagSkip)
-	readsItsWork := !ops.InstallsSoftware(r.Request) && (c.IsHosts() || op.Family != osupdates.Patch.Family) // kato installs no packages.
-	if readsItsWork && (cluster.Scheduled || hasButton && s.Request.Has(model.FlagTestedOn)) {
-		cluster.PatchedBy = s.Name
-	}
-
+	cluster = p.clusterFromConfig(op, r, c)
 	if cluster.Socket, err = filepath.Abs(p.Config.Admin.Socket); err != nil {
 		return cluster, fmt.Errorf("finding the socket %s: %w", p.Config.Admin.Socket, err)
 	}
@@ -84,12 +62,12 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if cluster.Like, err = p.Promotions().Proof(ctx, r); err != nil {
 		return cluster, err
 	}
-	if cluster.Covered, err = p.covered(ctx, r, c); err != nil {
+	if cluster.Covered, err = p.coveredNodes(ctx, r, c); err != nil {
 		return cluster, err
 	}
 
 	if op.Agent { // The operation needs the settings of New Relic's agent.
-		cluster.Agent = agent(p.Config.Monitoring.NewRelic)
+		cluster.Agent = agentSettings(p.Config.Monitoring.NewRelic)
 	}
 
 	if op.Archives {
@@ -105,38 +83,16 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if err := p.findMissing(ctx, op, r); err != nil {
 		return cluster, err
 	}
-	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
+	if err := p.addHistory(ctx, op, r, c, &cluster); err != nil {
 		return cluster, err
 	}
-
-	followup.Narrow(r, &cluster)
-	// An archive of an unknown cluster may be this cluster's, under a former name.
-	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool {
-		of, known := p.Config.Cluster(a.Cluster)
-		return !known || of.Name == c.Name
-	})
-	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
-		if cluster.History.Open, err = report.OpenItems(tx, p.Config, c); err != nil {
-			return err
-		}
-		if cluster.Unprotected, err = p.Queues.Unprotected(tx, r); err != nil {
-			return err
-		}
-		cluster.Changed, err = runs.LastChange(tx, c.Name)
-		return errors.Join(err, noteAcceptedLosses(tx, r.Request, cluster.History.Archives), runs.AddContinued(tx, r, &cluster.History))
-	}); err != nil {
-		return cluster, err
-	}
-
-	for _, item := range cluster.History.Open {
-		// Once the cluster that has drained a host no longer lists it, `undrain` in any cluster puts the host back.
-		if item.Foreign && (!item.Abandoned || op.Name != undrain.Undrain.Name) && !slices.Contains(cluster.ForeignDrains, item.Run) {
-			cluster.ForeignDrains = append(cluster.ForeignDrains, item.Run)
-		}
-	}
+	addForeignDrains(op, &cluster)
 
 	if op.AnyCluster { // The request may name a backup of another cluster.
-		if err := errors.Join(p.addForeignBackups(ctx, op, r, &cluster.History), p.mayImport(ctx, op, r)); err != nil {
+		if err := p.addForeignBackups(ctx, op, r, &cluster.History); err != nil {
+			return cluster, err
+		}
+		if err := p.checkImportRights(ctx, op, r); err != nil {
 			return cluster, err
 		}
 	}
@@ -145,8 +101,110 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	return cluster, err
 }
 
-// destinations returns the state of each location of a cluster's copies.
-func (p *Planner) destinations(ctx context.Context, c config.Cluster) (all []model.CopyLocation, err error) {
+// clusterFromConfig returns a run's cluster with the settings that every operation needs. It doesn't read the store.
+func (p *Planner) clusterFromConfig(op model.Operation, r runs.Run, c config.Cluster) model.Cluster {
+	cluster := model.Cluster{
+		Name:          c.Name,
+		Host:          reach.CoreHost(c),
+		Kato:          c.Kato,
+		BackupDir:     c.Backup.Directory,
+		Config:        p.Config.Path,
+		Run:           r.ID,
+		Asked:         r.Asked,
+		Now:           time.Now().UTC().Round(0),
+		Starts:        expectedStart(r),
+		Generation:    reach.ConfiguredGeneration(c),
+		Keep:          backups.Keep(c.Backup.Keep),
+		MaxAge:        c.Backup.MaxAge,
+		MaxSize:       int64(c.Backup.MaxSize),
+		KeepOnHost:    p.Config.KeepOnHostNow(c),
+		Scratch:       policy.IsScratch(p.Config, c.Name),
+		Scheduled:     r.By.Source == runs.FromSchedule,
+		Zone:          c.Zone,
+		Band:          c.Backup.Band,
+		Kind:          configured.Kind(c),
+		Nodes:         reach.Hosts(c),
+		Roll:          rollOf(p.Config, c),
+		OS:            clusteridentity.OSOf(p.Config, c),
+		OwnBootID:     ownhost.BootID(),
+		SystemdBootID: ownhost.SystemdBootID(),
+		Unattended:    r.Sequence != nil && r.Sequence.Unattended,
+		SelfReboot:    configured.SelfReboot(p.Config, c),
+		PatchedBy:     p.scheduleToOffer(op, r, c),
+	}
+	if c.IsHosts() {
+		cluster.Kato = ""
+	}
+	return cluster
+}
+
+// scheduleToOffer returns the name of the patch schedule that the answer to a run should offer instead of the bare command for
+// patching. It returns "" if the answer may offer the command.
+func (p *Planner) scheduleToOffer(op model.Operation, r runs.Run, c config.Cluster) string {
+	// On ALS, the schedule installs kato's patches, and kato installs no packages.
+	isAboutPackagesOnALS := !c.IsHosts() && op.Family == osupdates.Patch.Family
+	if ops.InstallsSoftware(r.Request) || isAboutPackagesOnALS {
+		return ""
+	}
+
+	// In Slack, an offer is a button. The button must not bypass the schedule's --tested-on.
+	patching := p.patchSchedule(c)
+	choosesHosts := r.Request.Has(model.FlagNode) || r.Request.Has(model.FlagSkip)
+	hasButton := r.By.Source == runs.FromSlack && !choosesHosts
+	buttonWouldSkipTest := hasButton && patching.Request.Has(model.FlagTestedOn)
+	if r.By.Source == runs.FromSchedule || buttonWouldSkipTest {
+		return patching.Name
+	}
+	return ""
+}
+
+// addHistory adds to cluster what the store knows of its past: earlier runs, backups, open items and the last change.
+func (p *Planner) addHistory(ctx context.Context, op model.Operation, r runs.Run, c config.Cluster, cluster *model.Cluster) (err error) {
+	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
+		return err
+	}
+
+	followup.Narrow(r, cluster)
+
+	// An archive of an unknown cluster doesn't count as foreign, because it may be this cluster's, under a former name.
+	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool {
+		owner, isConfigured := p.Config.Cluster(a.Cluster)
+		return !isConfigured || owner.Name == c.Name
+	})
+
+	return p.Store.View(ctx, func(tx store.Tx) (err error) {
+		if cluster.History.Open, err = report.OpenItems(tx, p.Config, c); err != nil {
+			return err
+		}
+		if cluster.Unprotected, err = p.Queues.Unprotected(tx, r); err != nil {
+			return err
+		}
+		if cluster.Changed, err = runs.LastChange(tx, c.Name); err != nil {
+			return err
+		}
+		if err := noteAcceptedLosses(tx, r.Request, cluster.History.Archives); err != nil {
+			return err
+		}
+		return runs.AddContinued(tx, r, &cluster.History)
+	})
+}
+
+// addForeignDrains lists in c.ForeignDrains the runs of other clusters that drained one of its hosts, if op can't undo that drain.
+func addForeignDrains(op model.Operation, c *model.Cluster) {
+	for _, item := range c.History.Open {
+		// Once the cluster that drained a host no longer lists the host, `undrain` in any cluster puts the host back.
+		mayPutBack := item.Abandoned && op.Name == undrain.Undrain.Name
+		if !item.Foreign || mayPutBack {
+			continue
+		}
+		if !slices.Contains(c.ForeignDrains, item.Run) {
+			c.ForeignDrains = append(c.ForeignDrains, item.Run)
+		}
+	}
+}
+
+// destinations returns the state of each location to which a cluster's backups are copied.
+func (p *Planner) destinations(ctx context.Context, c config.Cluster) (locations []model.CopyLocation, err error) {
 	var closed []string
 	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
 		closed, err = plainfiles.ClosedToCopies(tx, p.Config, c)
@@ -157,20 +215,20 @@ func (p *Planner) destinations(ctx context.Context, c config.Cluster) (all []mod
 	}
 
 	for _, dir := range c.Backup.Fetch {
-		to := offsite.FreeSpace(ctx, p.Config, dir)
-		to.Undecided = slices.Contains(closed, dir)
-		all = append(all, to)
+		location := offsite.FreeSpace(ctx, p.Config, dir)
+		location.Undecided = slices.Contains(closed, dir)
+		locations = append(locations, location)
 	}
-	return all, nil
+	return locations, nil
 }
 
-// Promotions returns the finder of other clusters' patches.
+// Promotions returns the finder that looks up which patches other clusters have installed and tested.
 func (p *Planner) Promotions() promotion.Finder {
 	return promotion.Finder{Config: p.Config, Store: p.Store, Rights: p.Rights, Commands: p.Commands}
 }
 
-// expectedStart returns the time by which a run's plan names an archive. A run that has waited is planned again before it
-// starts, so its last plan has the true time.
+// expectedStart returns the time after which a run's plan names its archive. A run that waited is planned again before it
+// starts, so its last plan contains the true time.
 func expectedStart(r runs.Run) time.Time {
 	start := time.Now().UTC().Round(0)
 	switch {
@@ -187,7 +245,7 @@ func expectedStart(r runs.Run) time.Time {
 }
 
 // holder returns the ID of another run in the same queue that is working on the cluster, or may be. It returns "" if there is none.
-// A run behind it waits, and is planned again at its turn.
+// A run that is queued behind the holder waits, and is planned again at its turn.
 func (p *Planner) holder(ctx context.Context, r runs.Run) (id string, err error) {
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		id, err = runs.Holder(tx, runs.QueueOf(r.Request), r.ID)
@@ -196,9 +254,15 @@ func (p *Planner) holder(ctx context.Context, r runs.Run) (id string, err error)
 	return id, err
 }
 
-// agent returns the config's settings for New Relic, without the license key itself.
-func agent(n config.NewRelic) model.Agent {
-	return model.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile,
-		Start:   n.Start,
-		Process: n.Process}
+// agentSettings returns the config's settings for New Relic's agent, without the license key itself.
+func agentSettings(settings config.NewRelic) model.Agent {
+	return model.Agent{
+		Key:     settings.LicenseKey != "",
+		Package: settings.Package,
+		Source:  settings.Source,
+		Install: settings.Install,
+		Config:  settings.ConfigFile,
+		Start:   settings.Start,
+		Process: settings.Process,
+	}
 }

@@ -12,81 +12,109 @@ import (
 	"alsbot/store"
 )
 
-// covered returns the nodes of a run's cluster on which its sequence has already done the same work, through an earlier cluster.
-func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (nodes []string, err error) {
+// coveredNodes returns the nodes of a run's cluster on which the run's sequence has already done the same work. That happens if
+// a machine is also listed in an earlier cluster of the sequence.
+func (p *Planner) coveredNodes(ctx context.Context, r runs.Run, c config.Cluster) (nodes []string, err error) {
 	machines := p.Config.Machines()
 	if len(machines.Sharing(c.Name)) == 0 {
 		return nil, nil
 	}
 
-	var place *runs.Position
-	var seq runs.Run
-	leftOut := map[machine.Name]bool{}
+	var position *runs.Position
+	var sequence runs.Run
+	var leftOut map[machine.Name]bool
 	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
-		if place, err = placeOf(tx, r); place != nil {
-			seq, _, err = runs.Get(tx, place.Run)
+		if position, err = positionOf(tx, r); err != nil || position == nil {
+			return err
 		}
-
-		for _, m := range seq.Members {
-			if m.State != runs.Succeeded || err != nil {
-				continue
-			}
-			var member runs.Run
-			member, _, err = runs.Get(tx, m.Run)
-			for _, host := range member.LeftOut() {
-				leftOut[machine.Name{Cluster: m.Cluster, Node: host}] = true
-			}
+		if sequence, _, err = runs.Get(tx, position.Run); err != nil {
+			return err
 		}
-
+		leftOut, err = hostsLeftOut(tx, sequence)
 		return err
 	})
-	if err != nil || place == nil || len(seq.Members) < place.Nth {
+	if err != nil {
 		return nil, err
 	}
-
-	done := map[string]bool{}
-	for i, m := range seq.Members {
-		willBeDone := gate.IsEarly(r) && i < place.Nth-1 // An early run starts only if the clusters before it succeed.
-		done[m.Cluster] = (m.State == runs.Succeeded || willBeDone) && m.Command == seq.Members[place.Nth-1].Command
+	if position == nil || len(sequence.Members) < position.Nth {
+		return nil, nil
 	}
 
-	for _, own := range machines.Of(c.Name) {
-		hadWork := func(other machine.Name) bool {
-			return done[other.Cluster] && !leftOut[other] && p.isSameWork(r.Request.Operation, own.Name, other)
+	ownIndex := position.Nth - 1
+	isDone := map[string]bool{}
+	for i, m := range sequence.Members {
+		willBeDone := gate.IsEarly(r) && i < ownIndex // An early run starts only if the clusters before it succeed.
+		succeeds := m.State == runs.Succeeded || willBeDone
+		isDone[m.Cluster] = succeeds && m.Command == sequence.Members[ownIndex].Command
+	}
+
+	for _, host := range machines.Of(c.Name) {
+		hadWork := func(alias machine.Name) bool {
+			wasIncluded := isDone[alias.Cluster] && !leftOut[alias]
+			return wasIncluded && p.isSameWork(r.Request.Operation, host.Name, alias)
 		}
-		if slices.ContainsFunc(machines.Names(own.ID), hadWork) {
-			nodes = append(nodes, own.Node)
+		if slices.ContainsFunc(machines.Names(host.ID), hadWork) {
+			nodes = append(nodes, host.Node)
 		}
 	}
 
 	return nodes, nil
 }
 
-// placeOf returns a run's place in a sequence, or nil. The retry of a member's unfinished run has that run's place.
-func placeOf(tx store.Tx, r runs.Run) (*runs.Position, error) {
-	for r.Sequence == nil && r.RetryOf != "" {
-		earlier, kept, err := runs.Get(tx, r.RetryOf)
-		if err != nil || !kept || earlier.State == runs.Succeeded {
+// hostsLeftOut returns the hosts that the successful members of a sequence left out.
+func hostsLeftOut(tx store.Tx, sequence runs.Run) (map[machine.Name]bool, error) {
+	leftOut := map[machine.Name]bool{}
+	for _, m := range sequence.Members {
+		if m.State != runs.Succeeded {
+			continue
+		}
+
+		member, _, err := runs.Get(tx, m.Run)
+		if err != nil {
 			return nil, err
+		}
+		for _, host := range member.LeftOut() {
+			leftOut[machine.Name{Cluster: m.Cluster, Node: host}] = true
+		}
+	}
+
+	return leftOut, nil
+}
+
+// positionOf returns a run's position in a sequence, or nil. The retry of a member that didn't succeed has that member's position.
+func positionOf(tx store.Tx, r runs.Run) (*runs.Position, error) {
+	for r.Sequence == nil && r.RetryOf != "" {
+		earlier, exists, err := runs.Get(tx, r.RetryOf)
+		if err != nil {
+			return nil, err
+		}
+		if !exists || earlier.State == runs.Succeeded {
+			return nil, nil
 		}
 		r = earlier
 	}
 	return r.Sequence, nil
 }
 
-// isSameWork reports whether an operation does the same to a machine under two names, and can leave the machine out. A procedure
-// can't if its steps on one node may serve those on another, or if it takes each cluster's own backup.
-func (p *Planner) isSameWork(operation string, own, other machine.Name) bool {
-	i := slices.IndexFunc(p.Config.Procedures, func(one config.Procedure) bool { return one.Name == operation })
+// isSameWork reports whether an operation does the same to a machine under the names a and b, so that the second run can leave the
+// machine out. That is true of alsbot's own operations. It is false of a procedure whose steps on one node may serve its steps on
+// another node, and of a procedure that takes each cluster's own backup.
+func (p *Planner) isSameWork(operation string, a, b machine.Name) bool {
+	i := slices.IndexFunc(p.Config.Procedures, func(procedure config.Procedure) bool { return procedure.Name == operation })
 	if i < 0 {
 		return true
 	}
+
 	procedure := p.Config.Procedures[i]
-	differs := func(s config.Step) bool {
-		byRole := strings.HasPrefix(s.On, "role:") && procedure.Roll && p.haveSameRoles(own, other)
-		return s.Produces != "" || s.On != "all" && !byRole
+	for _, s := range procedure.Steps {
+		rollsOverRole := procedure.Roll && strings.HasPrefix(s.On, "role:")
+		matchesBothByRole := rollsOverRole && p.haveSameRoles(a, b)
+		treatsBothAlike := s.On == "all" || matchesBothByRole
+		if s.Produces != "" || !treatsBothAlike {
+			return false
+		}
 	}
-	return !slices.ContainsFunc(procedure.Steps, differs)
+	return true
 }
 
 // haveSameRoles reports whether two names are plain hosts with the same roles.

@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"slices"
@@ -21,91 +20,111 @@ import (
 
 // rollOf converts the roll of a cluster in the config to the type that operations use.
 func rollOf(cfg *config.Config, c config.Cluster) model.Roll {
-	tasks := func(steps []config.Step) (out []model.Task) {
+	tasks := func(steps []config.Step) (converted []model.Task) {
 		for _, s := range steps {
 			t := configured.Task(s, c.SecretOf(s))
 			t.On = delegateOf(cfg, c, s)
 			t.For = s.For
-			out = append(out, t)
+			converted = append(converted, t)
 		}
-		return out
+		return converted
 	}
 
-	out := model.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
+	converted := model.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
 	if c.Budget() > 1 {
-		out.MaxUnavailable = c.Budget()
+		converted.MaxUnavailable = c.Budget()
 	}
 
 	if c.IsHosts() {
-		out.Ignore = c.Roll.Ignore
-		out.Observe = c.Roll.Observe
-		out.Addresses = make(map[string]string, len(c.Hosts))
+		converted.Ignore = c.Roll.Ignore
+		converted.Observe = c.Roll.Observe
+		converted.Addresses = make(map[string]string, len(c.Hosts))
 	}
 
 	for _, h := range c.Hosts {
-		out.Addresses[h.Name], _, _ = net.SplitHostPort(h.Address) // The config has checked the address.
+		converted.Addresses[h.Name], _, _ = net.SplitHostPort(h.Address) // The config has checked the address.
 	}
 
-	return out
+	return converted
 }
 
-// delegateOf returns the host on which a step of a cluster's roll runs, as steps name it. It returns "" for a step without `on`.
+// delegateOf returns the host on which a step of a cluster's roll runs, under the name that steps use for that host.
+// It returns "" for a step without `on`.
 func delegateOf(cfg *config.Config, c config.Cluster, s config.Step) string {
 	if s.On == "" {
 		return ""
 	}
 
-	found := cfg.Machines().Find(c.Name, s.On)
+	matches := cfg.Machines().Find(c.Name, s.On)
 	switch {
-	case len(found) != 1: // Loading the config refuses this. Otherwise nothing is reached under this name, and the plan stops.
+	case len(matches) != 1: // Loading the config refuses this. If it still happens, no host is reached under this name, and the plan stops.
 		return s.On
-	case found[0].Cluster == c.Name:
-		return found[0].Node
+	case matches[0].Cluster == c.Name:
+		return matches[0].Node
 	}
 
-	return model.OfCluster(found[0].Node, found[0].Cluster)
+	return model.OfCluster(matches[0].Node, matches[0].Cluster)
 }
 
-// bindHosts keeps a roll to the plain hosts that people have approved, or have planned a time for. Only a run for later goes on without
-// a retired host, because the people of any other run are there to request it again. A run whose hooks have run has fixed steps.
+// bindHosts limits a roll to the plain hosts for which people approved it or chose a time. If one of those hosts has left the config,
+// only a run that was planned for later goes on without it. Any other run is refused, because its people are there to request it again.
 func (p *Planner) bindHosts(r runs.Run, c *model.Cluster) error {
-	if !c.IsHosts() || !roll.IsBound(*c) || !p.Rules.NeedsApproval(r) && gate.TimeOf(r).IsZero() {
+	if !c.IsHosts() || !roll.IsBound(*c) {
+		return nil
+	}
+	isApprovedOrTimed := p.Rules.NeedsApproval(r) || !gate.TimeOf(r).IsZero()
+	if !isApprovedOrTimed {
 		return nil
 	}
 
 	switch {
 	case !c.Later:
 		return roll.RequirePlannedHosts(*c)
-	case r.State == runs.Running:
-		return cmp.Or(roll.RequirePlannedHosts(*c), roll.Bind(c, r.Cluster, nil))
+	case r.State == runs.Running: // The run's hooks have run, so its steps are fixed.
+		if err := roll.RequirePlannedHosts(*c); err != nil {
+			return err
+		}
+		return roll.Bind(c, r.Cluster, nil)
 	case c.Renewed: // Approvers see the request anew, with each address and host key that has changed.
 		return roll.Bind(c, r.Cluster, nil)
 	}
 
-	var replaced []string
-	for _, planned := range r.Plan.Targets {
-		t, err := p.Prober.Target(*c, planned.Node) // A retired host has no target.
-		if err == nil && (reach.TargetOf(planned.Node, t).Addr != planned.Addr || !slices.Equal(executor.KnownKeys(t), planned.HostKeys)) {
+	return roll.Bind(c, r.Cluster, p.replacedHosts(*c, *r.Plan))
+}
+
+// replacedHosts returns the hosts whose address or host keys have changed since a plan was made.
+func (p *Planner) replacedHosts(c model.Cluster, plan model.Plan) (replaced []string) {
+	for _, planned := range plan.Targets {
+		target, err := p.Prober.Target(c, planned.Node)
+		if err != nil { // A retired host has no target.
+			continue
+		}
+
+		hasMoved := reach.TargetOf(planned.Node, target).Addr != planned.Addr
+		if hasMoved || !slices.Equal(executor.KnownKeys(target), planned.HostKeys) {
 			replaced = append(replaced, planned.Node)
 		}
 	}
-
-	return roll.Bind(c, r.Cluster, replaced)
+	return replaced
 }
 
-// offerOtherHosts lets a plan that unreachable hosts have stopped offer the command that goes on without them.
+// offerOtherHosts improves the advice of a plan that was stopped by unreachable hosts. It offers the command that goes on without them.
 func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, seen model.Results, plan *model.Plan) {
-	if !c.IsHosts() || len(plan.Findings) == 0 || plan.Findings[0].Key != probe.FindingUnreachable {
+	startsWithUnreachable := len(plan.Findings) > 0 && plan.Findings[0].Key == probe.FindingUnreachable
+	if !c.IsHosts() || !startsWithUnreachable {
 		return
 	}
 
-	takesSkip := slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
+	unreachable := plan.Findings[0].Subjects
+	takesSkip := takesFlag(op, model.FlagSkip)
+	isRoll := takesSkip && plan.Effect != model.Read && !op.Archives
+
 	var offer model.Advice
 	switch {
-	case takesSkip && plan.Effect != model.Read && !op.Archives && !osupdates.IsUndo(req): // The operation is a roll, and no repair.
-		offer = roll.OfferSkipOfDead(req, c, seen, plan.Findings[0].Subjects)
+	case isRoll && !osupdates.IsUndo(req):
+		offer = roll.OfferSkipOfDead(req, c, seen, unreachable)
 	case takesSkip:
-		offer = roll.OfferSkip(req, c, plan.Findings[0].Subjects)
+		offer = roll.OfferSkip(req, c, unreachable)
 	case op.Name == hostbackup.Restore.Name:
 		offer = hostbackup.OfferCopy(req, c)
 	}
@@ -115,35 +134,47 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, see
 	}
 }
 
+func takesFlag(op model.Operation, name string) bool {
+	return slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == name })
+}
+
 // RequireOperation refuses an operation that a cluster doesn't have. The config may have changed since the request was parsed.
 func RequireOperation(op model.Operation, c config.Cluster) error {
 	lacksSources := op.NeedsSources && c.IsHosts() && !configured.HaveSources(c)
-	if op.AvailableOn(configured.Kind(c)) && !lacksSources && (len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)) {
+	allowsCluster := len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)
+	if op.AvailableOn(configured.Kind(c)) && !lacksSources && allowsCluster {
 		return nil
 	}
 	return &model.Refusal{Text: "@" + c.Name + " has no command `" + op.Name + "`",
 		Next: model.Advise("To see the commands that it has, type %s.", model.Typed("help"))}
 }
 
-// checkContact stops a procedure that would change plain hosts if one of them doesn't answer. Its own checks may not reach every
-// host, and the gate can wait only for a host that planning has missed. A roll checks the hosts itself.
-// It returns seen with the new results.
+// checkContact stops a procedure that would change plain hosts if one of them doesn't answer. The procedure's own checks may not
+// reach every host, and the gate can wait only for a host that planning found unreachable. A roll checks its hosts itself.
+// It returns seen with the new results appended.
 func (p *Planner) checkContact(ctx context.Context, op model.Operation, c model.Cluster, plan *model.Plan,
 	seen model.Results) (model.Results, error) {
 	isProcedure := op.Definition != ""
+	changesHosts := c.IsHosts() && plan.Effect != model.Read
 	checksHealthItself := len(plan.Health) > 0
-	if !c.IsHosts() || !isProcedure || plan.Effect == model.Read || IsStopped(*plan) || checksHealthItself {
+	needsCheck := isProcedure && changesHosts && !checksHealthItself
+	if !needsCheck || IsStopped(*plan) {
 		return seen, nil
 	}
 
 	var probes []model.Step
 	for _, host := range c.NodeNames() {
-		if slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Node == host && !s.Tolerate }) {
+		requiresHost := func(s model.Step) bool { return s.Node == host && !s.Tolerate }
+		if slices.ContainsFunc(plan.Steps, requiresHost) {
 			probes = append(probes, probe.Contact(host))
 		}
 	}
 
 	answers, err := p.Prober.Probe(ctx, c, probes)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, a := range answers {
 		if a.Trouble != "" {
 			plan.Findings = append(plan.Findings, model.Finding{Level: model.Stop, Key: "no-contact", Subjects: []string{a.Node},
@@ -151,5 +182,5 @@ func (p *Planner) checkContact(ctx context.Context, op model.Operation, c model.
 		}
 	}
 
-	return slices.Concat(seen, answers), err
+	return slices.Concat(seen, answers), nil
 }

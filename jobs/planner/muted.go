@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"alsbot/internal/model"
@@ -11,19 +10,21 @@ import (
 	"alsbot/store"
 )
 
-// mutedAway returns the muted hosts that a scheduled run leaves out, because they don't answer now. A run that people approve has
-// its own rule for dead hosts.
-func (p *Planner) mutedAway(ctx context.Context, op model.Operation, c model.Cluster) ([]string, error) {
-	takesSkip := slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
-	if !c.IsHosts() || !c.Scheduled || c.AskedAhead || !takesSkip && !op.NeedsSources {
+// mutedUnreachableHosts returns the muted hosts that a scheduled run leaves out, because they don't answer now. It returns none for
+// a run that people approve, which has its own rule for dead hosts.
+func (p *Planner) mutedUnreachableHosts(ctx context.Context, op model.Operation, c model.Cluster) ([]string, error) {
+	isUnattended := c.Scheduled && !c.AskedAhead
+	canLeaveOutHosts := takesFlag(op, model.FlagSkip) || op.NeedsSources
+	if !c.IsHosts() || !isUnattended || !canLeaveOutHosts {
 		return nil, nil
 	}
 
 	var mutes map[string]problemstore.Mute
-	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
+	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		mutes, err = problemstore.Mutes(tx, c.Name, time.Now())
 		return err
-	}); err != nil || len(mutes) == 0 {
+	})
+	if err != nil || len(mutes) == 0 {
 		return nil, err
 	}
 

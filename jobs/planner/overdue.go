@@ -2,7 +2,6 @@ package planner
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"alsbot/internal/backup"
@@ -17,34 +16,53 @@ import (
 // findingOverdue is the key of the warning that a host should have a newer backup.
 const findingOverdue = "backup-overdue"
 
-// warnOfOverdue tells the approvers of a roll which of its hosts should have a newer backup. A list of files says that of all hosts.
+// warnOfOverdue warns the approvers of a roll if a backup of one of its hosts is overdue. A list of backup files gets the same
+// warning, for all hosts of the cluster.
 func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error {
 	c, _ := p.Config.Cluster(r.Request.Cluster)
-	showsSeries := backup.ShowsSeries(r.Request, model.Cluster{Kind: model.HostsCluster}) // That screen follows the list of problems.
+
+	// The screen of series needs no warning, because it follows the list of problems.
+	showsSeries := backup.ShowsSeries(r.Request, model.Cluster{Kind: model.HostsCluster})
 	isList := r.Request.Operation == backup.List.Name && c.IsHosts() && !showsSeries
-	if (plan.Roll == nil && !isList) || plan.Nothing != "" || (len(c.Backup.Sources) == 0 && len(series.Procedures(p.Config, c)) == 0) {
+	isRollOrList := plan.Roll != nil || isList
+	if !isRollOrList || plan.Nothing != "" {
+		return nil
+	}
+
+	hasBackups := len(c.Backup.Sources) > 0 || len(series.Procedures(p.Config, c)) > 0
+	if !hasBackups {
 		return nil
 	}
 
 	now := time.Now()
-	known, err := report.Read(tx, p.Config, c, now)
-	hosts := map[string]bool{}
-	for _, s := range plan.Steps {
-		hosts[s.Node] = true
-	}
-
-	st := known.Standing(now)
-	late := slices.DeleteFunc(st.With(series.Overdue), func(s series.State) bool { return !isList && !hosts[s.Host] })
-	if len(late) == 0 {
+	records, err := report.Read(tx, p.Config, c, now)
+	if err != nil {
 		return err
 	}
 
-	text := st.Lateness(late[0])
+	isInPlan := map[string]bool{}
+	for _, s := range plan.Steps {
+		isInPlan[s.Node] = true
+	}
+
+	standing := records.Standing(now)
+	var late []series.State
+	for _, overdue := range standing.With(series.Overdue) {
+		if isList || isInPlan[overdue.Host] {
+			late = append(late, overdue)
+		}
+	}
+	if len(late) == 0 {
+		return nil
+	}
+
+	text := standing.Lateness(late[0])
 	if len(late) > 1 {
 		text += " (and " + prose.Count(len(late)-1, "other backup") + ")"
 	}
 
+	command := cmp.Or(late[0].Command, "backups") + " @" + c.Name
 	plan.Findings.Add(model.Finding{Level: model.Warn, Key: findingOverdue, Volatile: true, Text: text,
-		Fix: model.Advise("To take one, type %s.", model.Typed(cmp.Or(late[0].Command, "backups")+" @"+c.Name))})
-	return err
+		Fix: model.Advise("To take one, type %s.", model.Typed(command))})
+	return nil
 }

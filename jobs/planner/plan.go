@@ -4,9 +4,10 @@
 // A survey reads a cluster's version and nodes. The planner starts the checks that the stored survey suggests, and makes a new survey at
 // the same time. The results count only if the new survey leads to the same checks (survey.go).
 //
-// The planner stops a plan whose results can't fit a record (size.go), and guards the adopted backups (adopted.go). It finds the nodes
-// that earlier members of a sequence have done, so that each machine is changed once (covered.go). An undo takes its versions from the
-// plans of earlier runs, and asks each host which kept debs are whole (undo.go). The store lists the kept debs only so that they expire.
+// The planner stops a plan whose results can't fit into a record (size.go), and guards the adopted backups (adopted.go). It finds the
+// nodes on which earlier members of a sequence did the work, so that each machine is changed once (covered.go). An undo takes its
+// versions from the plans of earlier runs, and asks each host which kept debs are intact (undo.go). The store lists the kept debs only
+// so that they expire.
 package planner
 
 import (
@@ -21,7 +22,6 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/config"
 	"alsbot/internal/gate"
-	"alsbot/internal/health/problem"
 	"alsbot/internal/health/report"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
@@ -62,7 +62,7 @@ type Planner struct {
 	Version  string // the version of this alsbot
 
 	Changelogs *changelogs.Library
-	// Checked gets what a read without a run of its own has found, and the nodes that it couldn't reach.
+	// Checked receives what a read without a run of its own found, and the nodes that the read couldn't reach.
 	Checked func(ctx context.Context, cluster string, d model.Data, silent []string) bool
 
 	surveys        sync.Map // the result of each cluster's last survey, by the cluster's name
@@ -71,10 +71,10 @@ type Planner struct {
 	stages         map[string]model.Stage // see configured.Stages
 }
 
-// OperationOf returns the operation of a stored request, as a kind of cluster has it. It returns a refusal if this version of alsbot or
-// its config no longer has the operation.
-func OperationOf(all model.Catalogue, req model.Request, kind model.ClusterKind) (model.Operation, error) {
-	op, ok := all.Find(req.Operation)
+// OperationOf returns the operation of a stored request, in its form for a kind of cluster. It returns a refusal if this version of
+// alsbot or its config no longer has the operation.
+func OperationOf(commands model.Catalogue, req model.Request, kind model.ClusterKind) (model.Operation, error) {
+	op, ok := commands.Find(req.Operation)
 	if !ok || op.Builtin {
 		return op, &model.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", req.Operation),
 			Next: model.Advise("To see all commands, type %s", model.Typed("help"))}
@@ -82,14 +82,14 @@ func OperationOf(all model.Catalogue, req model.Request, kind model.ClusterKind)
 	return op.OnKind(kind), nil
 }
 
-// operationOf returns the operation of a run, as its cluster has it in the present config.
+// operationOf returns the operation of a run, in its form for the kind that the run's cluster has in the present config.
 func (p *Planner) operationOf(r runs.Run) (model.Operation, error) {
 	c, _ := p.Config.Cluster(r.Request.Cluster)
 	return OperationOf(p.Commands, r.Request, configured.Kind(c))
 }
 
-// FailRun ends a run that could not be planned, with the cause and the fix. If the store was unavailable or full, or has
-// refused a record, it only returns that error.
+// FailRun ends a run that could not be planned because of err, and records the cause and the fix. If err says that the store was
+// unavailable or full, or refused a record, FailRun only returns err.
 func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) error {
 	if driver.WaitsForStore(err) {
 		return err
@@ -98,42 +98,43 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 		return err
 	}
 
-	if ref, ok := errors.AsType[*model.Refusal](err); ok {
-		why := ref.Cause
-		if why.Code != cause.NoAnswer && !ref.Next.Empty() { // Without advice, nobody would know how to reword the command.
+	if refusal, ok := errors.AsType[*model.Refusal](err); ok {
+		why := refusal.Cause
+		if why.Code != cause.NoAnswer && !refusal.Next.Empty() { // Without advice, nobody would know how to reword the command.
 			why.Code = cause.Wording
 		}
-		return ledger.FailFor(ctx, id, why, ref.Text, ref.Next)
+		return ledger.FailFor(ctx, id, why, refusal.Text, refusal.Next)
 	}
 
-	var away *reach.UnreachableError
-	if errors.As(err, &away) {
-		why := cause.Cause{Code: cause.Unreachable, Clause: away.Clause}
-		return ledger.FailFor(ctx, id, why, away.Sentence+". Nothing changed", away.NextStep(id))
+	var unreachable *reach.UnreachableError
+	if errors.As(err, &unreachable) {
+		why := cause.Cause{Code: cause.Unreachable, Clause: unreachable.Clause}
+		return ledger.FailFor(ctx, id, why, unreachable.Sentence+". Nothing changed", unreachable.NextStep(id))
 	}
 
-	what := err.Error()
+	clause := err.Error()
 	fix := model.Advice{}
-	if node, ok := errors.AsType[*executor.Error](err); ok {
-		bare, advice := reach.SplitAdvice(node)
-		what = bare.Error()
+	if nodeErr, ok := errors.AsType[*executor.Error](err); ok {
+		withoutAdvice, advice := reach.SplitAdvice(nodeErr)
+		clause = withoutAdvice.Error()
 		fix = advice.Ended()
-		if node.Kind == executor.Unreachable && node.Node != "" {
-			away = &reach.UnreachableError{Fix: advice}
-			why := cause.Cause{Code: cause.Unreachable, Clause: reach.NodeName(node) + " is unreachable: " + node.NoContact("it")}
-			return ledger.FailFor(ctx, id, why, why.Clause+". Nothing changed", away.NextStep(id))
+		if nodeErr.Kind == executor.Unreachable && nodeErr.Node != "" {
+			unreachable = &reach.UnreachableError{Fix: advice}
+			why := cause.Cause{Code: cause.Unreachable, Clause: reach.NodeName(nodeErr) + " is unreachable: " + nodeErr.NoContact("it")}
+			return ledger.FailFor(ctx, id, why, why.Clause+". Nothing changed", unreachable.NextStep(id))
 		}
 	}
 
-	return ledger.FailFor(ctx, id, cause.Cause{Code: cause.Unprepared, Clause: what}, what+". Nothing changed",
+	return ledger.FailFor(ctx, id, cause.Cause{Code: cause.Unprepared, Clause: clause}, clause+". Nothing changed",
 		fix.And(model.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", model.Typed("retry "+id),
 			model.Typed("alsbot check --connect"))))
 }
 
-// BuildUntilCancelled is Build that returns driver.ErrInterrupted as soon as a person cancels or ends the run.
+// BuildUntilCancelled is like Build, but returns driver.ErrInterrupted as soon as a person cancels or ends the run.
 func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r runs.Run) (model.Cluster, model.Plan, error) {
 	probing, stop := d.CancelOnDecision(ctx, p.Ledger, r)
 	defer stop()
+
 	cluster, plan, err := p.Build(probing, r)
 	if probing.Err() != nil {
 		err = driver.ErrInterrupted
@@ -141,8 +142,8 @@ func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r r
 	return cluster, plan, err
 }
 
-// Build surveys the cluster, runs the operation's checks and plans. It
-// changes nothing, so it may be called again at any time.
+// Build surveys the cluster, runs the operation's checks, and makes the plan. It changes nothing on the cluster, so it may be called
+// again at any time.
 func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.Plan, error) {
 	op, err := p.operationOf(r)
 	if err != nil {
@@ -156,46 +157,62 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	}
 
 	installs := ops.InstallsSoftware(r.Request)
-	if installs || osupdates.IsUndo(r.Request) || op.Name == status.Status.Name {
+	reviewsSuspects := installs || osupdates.IsUndo(r.Request) || op.Name == status.Status.Name
+	if reviewsSuspects {
 		if err := p.ReviewSuspects(ctx, r); err != nil {
 			return model.Cluster{}, model.Plan{}, err
 		}
 	}
 
-	other, err := p.readStaging(ctx, r)
+	testedOn, err := p.readStaging(ctx, r)
 	if err != nil {
 		return model.Cluster{}, model.Plan{}, err
 	}
 
-	r.Cluster.Tested = other.tested
+	r.Cluster.Tested = testedOn.tested
+
 	var suspects []suspect.Update
-	if installs || op.Family == osupdates.Patch.Family || roles.IsRestart(r.Request) {
+	needsSuspects := installs || op.Family == osupdates.Patch.Family || roles.IsRestart(r.Request)
+	if needsSuspects {
 		if suspects, err = p.SuspectsFor(ctx, r.Request.Cluster); err != nil {
 			return model.Cluster{}, model.Plan{}, err
 		}
 	}
 
 	cluster, plan, err := p.readAndPlan(ctx, op, r, suspects)
-	for again := true; again && err == nil; { // Each round holds at least one more version back.
-		if suspects, again = suspect.WithoutFailedTrials(plan, cluster, suspects); again {
-			cluster, plan, err = p.readAndPlan(ctx, op, r, suspects)
+	if err != nil {
+		return cluster, plan, err
+	}
+
+	// An unproven version that the plan can't try on its failed host is held back, which needs a new plan.
+	// The loop ends, because each round holds at least one more version back.
+	for {
+		var changed bool
+		suspects, changed = suspect.WithoutFailedTrials(plan, cluster, suspects)
+		if !changed {
+			break
+		}
+		if cluster, plan, err = p.readAndPlan(ctx, op, r, suspects); err != nil {
+			return cluster, plan, err
 		}
 	}
 
-	if err == nil && cluster.Scheduled && op.Family == osupdates.Patch.Family {
-		err = p.readNeedsAhead(ctx, cluster)
+	if cluster.Scheduled && op.Family == osupdates.Patch.Family {
+		if err := p.readNeedsAhead(ctx, cluster); err != nil {
+			return cluster, plan, err
+		}
 	}
 
-	if err == nil && installs {
-		p.noteTrials(ctx, other, &plan)
+	if installs {
+		p.noteTrials(ctx, testedOn, &plan)
 		suspect.Note(&plan, cluster, suspects)
 	}
 
 	roll.WarnOfDeadFirst(&plan)
-	if !osupdates.IsUndo(r.Request) { // What stops an undo changes the next step, so the run's end gives that advice.
+	if !osupdates.IsUndo(r.Request) { // If an undo is stopped, the next step of the repair changes, so the run's end gives that advice.
 		stopAtBrokenHosts(&plan, cluster)
 	}
-	return cluster, plan, err
+	return cluster, plan, nil
 }
 
 // readAndPlan makes the plan of an operation from the present state of its cluster.
@@ -205,64 +222,31 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if err != nil {
 		return cluster, model.Plan{}, err
 	}
-
-	cluster.Planned = r.Plan
-	cluster.Tested = r.Cluster.Tested
-	cluster.Later = p.isForLater(r)
-	cluster.Renewed = r.Plan != nil && r.Plan.Version != p.Version && p.Rules.NeedsApproval(r)
-	cluster.AskedAhead = gate.IsAskedAhead(r)
-	if err := p.bindHosts(r, &cluster); err != nil {
-		return cluster, model.Plan{}, err
-	}
-	if cluster.HostChanges.Muted, err = p.mutedAway(ctx, op, cluster); err != nil {
+	if err := p.addRunState(ctx, op, r, suspects, &cluster); err != nil {
 		return cluster, model.Plan{}, err
 	}
 
-	if osupdates.IsUndo(r.Request) {
-		if cluster.Undoable, err = p.undoable(ctx, r, cluster); err != nil {
-			return cluster, model.Plan{}, err
-		}
-	}
-
-	if osupdates.IsPatch(r.Request) && r.By == runs.System {
-		cluster.Undoable.Automatic = true
-		cluster.History.Rolls.FailedHosts = strings.Split(r.Request.Flag(model.FlagNode), ",")
-	}
-
-	if cluster.Suspects, err = p.hold(ctx, op, r, cluster, suspects); err != nil {
-		return cluster, model.Plan{}, err
-	}
-
-	var found model.Plan
-	var early answered
+	var surveyPlan model.Plan // This plan contains only the findings of the survey.
+	var early earlyProbes
 	hooks := hooksOf(p.Config, op.Name, cluster.Name)
 	if op.Survey || procedure.HooksSurvey(hooks) {
-		if found, early, err = p.survey(ctx, op, r, &cluster); err != nil {
+		if surveyPlan, early, err = p.survey(ctx, op, r, &cluster); err != nil {
 			return cluster, model.Plan{}, err
 		}
-		if IsStopped(found) {
-			found.Operation = op.Name
-			found.Version = p.Version
-			found.Effect = r.Effect
-			return cluster, found, nil
+		if IsStopped(surveyPlan) {
+			surveyPlan.Operation = op.Name
+			surveyPlan.Version = p.Version
+			surveyPlan.Effect = r.Effect
+			return cluster, surveyPlan, nil
 		}
 	}
 
 	seen, err := p.runChecks(ctx, op, r, &cluster, early)
-	if err == nil {
-		err = p.RecordReading(ctx, r.ID, cluster, judge.Counts(cluster, seen), seen)
-	}
-	if err == nil {
-		err = p.closeRoleItems(ctx, &cluster, seen)
-	}
 	if err != nil {
 		return cluster, model.Plan{}, err
 	}
-
-	if op.Archives {
-		if err := p.recordArchives(ctx, op, r, seen, &cluster); err != nil {
-			return cluster, model.Plan{}, err
-		}
+	if err := p.recordChecks(ctx, op, r, seen, &cluster); err != nil {
+		return cluster, model.Plan{}, err
 	}
 
 	plan, err := op.Plan(r.Request, cluster, seen)
@@ -284,11 +268,14 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 		return cluster, plan, err
 	}
 
-	leftroles.NotePending(&plan, cluster, seen, r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r))
+	// The success of such a run would mean that earlier work is done too, so pending work stops the run.
+	stopsIfPending := r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r)
+	leftroles.NotePending(&plan, cluster, seen, stopsIfPending)
 	impact.AddRestart(&plan, cluster, seen)
 	probe.MergeUnreachable(&plan, cluster, seen)
 	offerOtherHosts(op, r.Request, cluster, seen, &plan)
 	plan.Unreached = seen.Unreached()
+
 	if err := p.recordHosts(ctx, cluster, seen); err != nil {
 		return cluster, plan, err
 	}
@@ -299,7 +286,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 		return cluster, plan, err
 	}
 
-	plan.Findings = append(found.Findings, plan.Findings...)
+	plan.Findings = append(surveyPlan.Findings, plan.Findings...)
 	plan.Version = p.Version
 	if cluster.IsLarge() {
 		plan.Format = model.CondensedFormat
@@ -313,25 +300,83 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	return cluster, plan, err
 }
 
-// addBindings adds to a plan the other things that an approval covers: how each node is reached, and when the run may start.
-func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Cluster, plan *model.Plan) error {
-	seen := map[string]bool{}
+// addRunState adds to cluster what depends on the run and its earlier plan: the hosts that it is limited to, what an undo takes back,
+// and the suspect versions that it leaves out.
+func (p *Planner) addRunState(ctx context.Context, op model.Operation, r runs.Run, suspects []suspect.Update,
+	cluster *model.Cluster) (err error) {
+	isPlannedByOtherVersion := r.Plan != nil && r.Plan.Version != p.Version
+	cluster.Planned = r.Plan
+	cluster.Tested = r.Cluster.Tested
+	cluster.Later = p.isForLater(r)
+	cluster.Renewed = isPlannedByOtherVersion && p.Rules.NeedsApproval(r)
+	cluster.AskedAhead = gate.IsAskedAhead(r)
+
+	if err := p.bindHosts(r, cluster); err != nil {
+		return err
+	}
+	if cluster.HostChanges.Muted, err = p.mutedUnreachableHosts(ctx, op, *cluster); err != nil {
+		return err
+	}
+
+	if osupdates.IsUndo(r.Request) {
+		if cluster.Undoable, err = p.undoable(ctx, r, *cluster); err != nil {
+			return err
+		}
+	}
+
+	// alsbot requests a patch by itself only to put back the versions that its automatic undo removed.
+	if osupdates.IsPatch(r.Request) && r.By == runs.System {
+		cluster.Undoable.Automatic = true
+		cluster.History.Rolls.FailedHosts = strings.Split(r.Request.Flag(model.FlagNode), ",")
+	}
+
+	cluster.Suspects, err = p.hold(ctx, op, r, *cluster, suspects)
+	return err
+}
+
+// recordChecks stores what a run's checks found out about the cluster, its roles and its backups. It updates cluster accordingly.
+func (p *Planner) recordChecks(ctx context.Context, op model.Operation, r runs.Run, seen model.Results, cluster *model.Cluster) error {
+	if err := p.RecordReading(ctx, r.ID, *cluster, judge.Counts(*cluster, seen), seen); err != nil {
+		return err
+	}
+	if err := p.closeRoleItems(ctx, cluster, seen); err != nil {
+		return err
+	}
+	if !op.Archives {
+		return nil
+	}
+	return p.recordArchives(ctx, op, r, seen, cluster)
+}
+
+// addTargets records in a plan how each of its nodes is reached.
+func (p *Planner) addTargets(cluster model.Cluster, plan *model.Plan) error {
+	isAdded := map[string]bool{}
 	for _, s := range slices.Concat(plan.Steps, plan.Verify) {
-		if seen[s.Node] || s.Copy != nil { // A step that reads a copy runs on the alsbot host.
+		if isAdded[s.Node] || s.Copy != nil { // A step that reads a copy runs on the alsbot host.
 			continue
 		}
 
-		seen[s.Node] = true
-		t, err := p.Prober.Target(cluster, s.Node)
+		isAdded[s.Node] = true
+		target, err := p.Prober.Target(cluster, s.Node)
 		if err != nil {
 			return err
 		}
 
-		bound := reach.TargetOf(s.Node, t)
-		bound.HostKeys = executor.KnownKeys(t)
-		bound.RunsDir = t.RunsDir
+		bound := reach.TargetOf(s.Node, target)
+		bound.HostKeys = executor.KnownKeys(target)
+		bound.RunsDir = target.RunsDir
 		bound.Kato = cluster.Kato
 		plan.Targets = append(plan.Targets, bound)
+	}
+
+	return nil
+}
+
+// addBindings adds to a plan the other things that an approval covers: how each node is reached, when the run may start, and the
+// warnings about other runs.
+func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Cluster, plan *model.Plan) error {
+	if err := p.addTargets(cluster, plan); err != nil {
+		return err
 	}
 
 	planned := r
@@ -363,32 +408,42 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 // warnOfLaterBackup warns if a disruptive run has the time of a scheduled backup. People expect that backup to protect the run.
 func (p *Planner) warnOfLaterBackup(r runs.Run, plan *model.Plan) {
 	at := gate.TimeOf(r)
-	disrupts := r.Effect == model.Restart || r.Effect == model.Destroy
-	if !disrupts || !time.Now().Before(at) || p.Rules.GatePolicy(r).Resumes {
+	isDisruptiveAndAhead := isDisruptive(r) && time.Now().Before(at)
+	if !isDisruptiveAndAhead || p.Rules.GatePolicy(r).Resumes {
 		return
 	}
 
-	s, found := p.Rules.BackupAt(r.Request.Cluster, at)
-	if !found || p.Config.ScheduleOn(s.Name, s.Cluster) < p.Rules.ScheduleOf(r) {
+	backupSchedule, found := p.Rules.BackupAt(r.Request.Cluster, at)
+	if !found {
 		return
 	}
 
-	fix := model.Advise("For a backup before it, cancel this run, and first plan %s with the same --at.", model.Code(s.Command))
+	// Schedules with the same time run in the order of the config.
+	backupComesFirst := p.Config.ScheduleOn(backupSchedule.Name, backupSchedule.Cluster) < p.Rules.ScheduleOf(r)
+	if backupComesFirst {
+		return
+	}
+
+	fix := model.Advise("For a backup before it, cancel this run, and first plan %s with the same --at.", model.Code(backupSchedule.Command))
 	if gate.IsAskedAhead(r) {
 		fix = model.Advise("For a backup before it, list that schedule first in the config.")
 	}
 
 	plan.Findings.Add(model.Finding{Level: model.Warn, Key: "backup-later", Volatile: true, Fix: fix,
-		Text: "The scheduled backup " + s.Name + " has the same time, and comes after this run"})
+		Text: "The scheduled backup " + backupSchedule.Name + " has the same time, and comes after this run"})
 }
 
-// settleWithMachines records what the checks of a plan have read of the machines. It stops a retry that would call its work done
-// although their records say otherwise.
+// isDisruptive reports whether a run restarts something or destroys data.
+func isDisruptive(r runs.Run) bool { return r.Effect == model.Restart || r.Effect == model.Destroy }
+
+// settleWithMachines moves what a plan's checks read of the machines' operating systems from the plan to the store. It also stops
+// a retry that would report its work as done although the machines' records say otherwise.
 func (p *Planner) settleWithMachines(ctx context.Context, cluster *model.Cluster, plan *model.Plan) error {
 	roll.RefuseIfPending(plan, *cluster)
 	if plan.Roll != nil {
 		cluster.History.Rolls.Drained = plan.Roll.Drained
 	}
+
 	seen := model.Data{OS: plan.OS}
 	plan.OS = nil
 	if seen.OS == nil {
@@ -398,54 +453,108 @@ func (p *Planner) settleWithMachines(ctx context.Context, cluster *model.Cluster
 }
 
 // addWarnings adds to a plan what approvers need to know about other runs. If the run destroys data, it also adds the last good
-// backup. It doesn't warn about the run that the plan continues.
+// backup. continued is the ID of the run that the plan continues, or "". There is no warning about that run.
 func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string, plan *model.Plan) error {
 	return p.Store.View(ctx, func(tx store.Tx) error {
-		lost, err := runs.LostRuns(tx, runs.QueueOf(r.Request))
-		if len(lost) > 0 && r.Effect != model.Read {
-			plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "blocked", Volatile: true,
-				Text: fmt.Sprintf("this run must wait, because the outcome of run %s is unknown", lost[0]),
-				Fix:  model.Advise("Find out how that run ended, then type %s.", model.Typed("acknowledge "+lost[0]))})
+		if err := warnOfLostRun(tx, r, plan); err != nil {
+			return err
 		}
-
-		if err == nil && plan.Nothing == "" && (r.Effect == model.Restart || r.Effect == model.Destroy) {
-			var half problem.Words
-			half, err = report.HalfChanged(tx, r.Request.Cluster, continued, time.Now())
-			if half.Text != "" {
-				plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "change", Volatile: true, Text: half.Text,
-					Fix: model.Advise("To see what it did, type %s.", half.Next)})
-			}
+		if err := warnOfPartialChange(tx, r, continued, plan); err != nil {
+			return err
 		}
-
-		err = errors.Join(err, p.warnOfOverdue(tx, r, plan))
-		if r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
-			meant := r
-			meant.Request.Dry = false
-			if ans, _ := p.Queues.Forecast(tx, meant); ans.Ends() {
-				plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Text: ans.Why})
-			}
-		}
-
-		if r.By.Source == runs.FromLocal && p.Config.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
-			p.Rules.NeedsApproval(r) {
-			plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "unlinked", Volatile: true,
-				Text: "From the alsbot host, by Unix user " + r.By.ID + ". alsbot doesn't know which person that is"})
-		}
-
-		// If only a backup can undo the run, or the run reports that backup (Relies), the plan says how long a restore took.
-		if err == nil && (r.Effect == model.Destroy || p.Rules.OperationOf(r.Request).Relies) {
-			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)
-		}
-		if err != nil || r.Effect != model.Destroy {
+		if err := p.warnOfOverdue(tx, r, plan); err != nil {
 			return err
 		}
 
-		last, ok, err := runs.LastBackup(tx, r.Request.Cluster)
-		if ok {
-			plan.Backup, plan.BackupAt = last.Run, last.At
-		}
-		return err
+		p.warnOfRefusal(tx, r, plan)
+		p.warnOfUnlinkedUser(r, plan)
+		return p.addRestoreFacts(tx, r, plan)
 	})
+}
+
+// warnOfLostRun warns that a change must wait, if another run in its queue has an unknown outcome.
+func warnOfLostRun(tx store.Tx, r runs.Run, plan *model.Plan) error {
+	lost, err := runs.LostRuns(tx, runs.QueueOf(r.Request))
+	if err != nil {
+		return err
+	}
+
+	if len(lost) > 0 && r.Effect != model.Read {
+		plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "blocked", Volatile: true,
+			Text: fmt.Sprintf("this run must wait, because the outcome of run %s is unknown", lost[0]),
+			Fix:  model.Advise("Find out how that run ended, then type %s.", model.Typed("acknowledge "+lost[0]))})
+	}
+	return nil
+}
+
+// warnOfPartialChange warns before a disruptive run if an earlier run may have left the cluster half changed. It ignores the run
+// with the ID continued.
+func warnOfPartialChange(tx store.Tx, r runs.Run, continued string, plan *model.Plan) error {
+	if plan.Nothing != "" || !isDisruptive(r) {
+		return nil
+	}
+
+	partial, err := report.HalfChanged(tx, r.Request.Cluster, continued, time.Now())
+	if err != nil {
+		return err
+	}
+
+	if partial.Text != "" {
+		plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "change", Volatile: true, Text: partial.Text,
+			Fix: model.Advise("To see what it did, type %s.", partial.Next)})
+	}
+	return nil
+}
+
+// warnOfRefusal warns in a dry run if the gate would end the real run. A real run needs no such warning, because it is refused, or
+// ends at its turn.
+func (p *Planner) warnOfRefusal(tx store.Tx, r runs.Run, plan *model.Plan) {
+	if !r.Request.Dry {
+		return
+	}
+
+	realRun := r
+	realRun.Request.Dry = false
+	if answer, _ := p.Queues.Forecast(tx, realRun); answer.Ends() {
+		plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Text: answer.Why})
+	}
+}
+
+// warnOfUnlinkedUser warns approvers if a request comes from a Unix user whom the config doesn't link to a person.
+func (p *Planner) warnOfUnlinkedUser(r runs.Run, plan *model.Plan) {
+	isUnlinked := r.By.Source == runs.FromLocal && p.Config.Admin.Users[r.By.ID] == ""
+	if !isUnlinked || r.Request.Dry {
+		return
+	}
+
+	if p.Rules.NeedsApproval(r) {
+		plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "unlinked", Volatile: true,
+			Text: "From the alsbot host, by Unix user " + r.By.ID + ". alsbot doesn't know which person that is"})
+	}
+}
+
+// addRestoreFacts adds to a plan how long a restore took, if only a backup can undo the run, or if the run reports that backup
+// (Relies). For a run that destroys data, it also adds the last good backup.
+func (p *Planner) addRestoreFacts(tx store.Tx, r runs.Run, plan *model.Plan) (err error) {
+	destroys := r.Effect == model.Destroy
+	if destroys || p.Rules.OperationOf(r.Request).Relies {
+		if plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster); err != nil {
+			return err
+		}
+	}
+	if !destroys {
+		return nil
+	}
+
+	last, exists, err := runs.LastBackup(tx, r.Request.Cluster)
+	if err != nil {
+		return err
+	}
+	if exists {
+		plan.Backup = last.Run
+		plan.BackupAt = last.At
+	}
+	return nil
 }
 
 // IsStopped reports whether a plan has a finding that stops the run.
@@ -460,12 +569,13 @@ func PreviewID(by runs.Principal, at time.Time) string {
 }
 
 // Parse reads a command, and returns its request and its operation.
-func Parse(all model.Catalogue, text string) (model.Request, model.Operation, error) {
-	req, err := grammar.Parse(text, all)
+func Parse(commands model.Catalogue, text string) (model.Request, model.Operation, error) {
+	req, err := grammar.Parse(text, commands)
 	if err != nil {
 		return req, model.Operation{}, err // The request is empty, unless only an argument is missing.
 	}
-	op, ok := all.Find(req.Operation)
+
+	op, ok := commands.Find(req.Operation)
 	if !ok {
 		return req, op, &model.Refusal{Text: fmt.Sprintf("%s isn't an alsbot command", model.Code(req.Operation)),
 			Next: model.Advise("Type %s", model.Typed("help"))}

@@ -32,9 +32,9 @@ func surveyOf(c model.Cluster) surveyed { return surveyed{c.Generation, c.Versio
 
 // survey reads the version and the nodes into cluster. It returns a plan that has only the survey's findings, and the answers to
 // the checks that ran beside the survey.
-func (p *Planner) survey(ctx context.Context, op model.Operation, r runs.Run, cluster *model.Cluster) (model.Plan, answered, error) {
+func (p *Planner) survey(ctx context.Context, op model.Operation, r runs.Run, cluster *model.Cluster) (model.Plan, earlyProbes, error) {
 	if cluster.IsHosts() { // The config has already named the nodes.
-		return model.Plan{}, answered{}, nil
+		return model.Plan{}, earlyProbes{}, nil
 	}
 
 	assumed, early := p.earlyChecks(ctx, op, r, *cluster)
@@ -54,7 +54,7 @@ func (p *Planner) survey(ctx context.Context, op model.Operation, r runs.Run, cl
 
 	_ = g.Wait() // The error of the early checks counts only if the new survey leads to the same checks.
 	if cluster.Generation != assumed.Generation {
-		early = answered{} // The generation decides which second sources are asked.
+		early = earlyProbes{} // The generation decides which second sources are asked.
 	}
 	return found, early, err
 }
@@ -82,10 +82,10 @@ func (p *Planner) readSurvey(ctx context.Context, cluster *model.Cluster) (found
 }
 
 // earlyChecks returns the cluster as it was last surveyed, and the checks that may run before a new survey has confirmed that.
-func (p *Planner) earlyChecks(ctx context.Context, op model.Operation, r runs.Run, c model.Cluster) (model.Cluster, answered) {
+func (p *Planner) earlyChecks(ctx context.Context, op model.Operation, r runs.Run, c model.Cluster) (model.Cluster, earlyProbes) {
 	last := p.lastSurvey(ctx, r)
 	if len(last.nodes) == 0 {
-		return c, answered{}
+		return c, earlyProbes{}
 	}
 
 	c.Version = last.version
@@ -96,9 +96,9 @@ func (p *Planner) earlyChecks(ctx context.Context, op model.Operation, r runs.Ru
 
 	checks, err := p.checksOf(op, r, c)
 	if err != nil { // Only the new survey can be a reason to refuse the request.
-		return c, answered{}
+		return c, earlyProbes{}
 	}
-	return c, answered{steps: slices.DeleteFunc(checks, func(s model.Step) bool { return !mayRunEarly(c, s) })}
+	return c, earlyProbes{steps: slices.DeleteFunc(checks, func(s model.Step) bool { return !mayRunEarly(c, s) })}
 }
 
 // mayRunEarly reports whether a check is a short call of kato on the core that names no node. Any other check might reach a machine
