@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file chooses the backup of another cluster, which --from names. The history has only backups of clusters that the requester
+// This file chooses the backup of another cluster, which --from names. The history contains only backups of clusters that the requester
 // operates, so a hidden cluster gets the same refusal as one that doesn't exist.
 
 const fromLabel = "Cluster of the backup"
@@ -18,41 +18,46 @@ const fromLabel = "Cluster of the backup"
 var importFrom = model.Flag{Name: model.FlagFrom, Label: fromLabel, Kind: model.KindCluster,
 	Help: "the other cluster whose `latest` backup to import"}
 
-// chooseImport returns an import of `latest` as the import of that backup's ID. The result has no --from, so that both ways to
-// request it are the same work, and a later change of the cluster's name doesn't matter.
+// chooseImport turns an import of `latest` into the import of that backup's ID. The result has no --from, so that both forms of the
+// request count as the same work, and a later change of the cluster's name doesn't matter.
 func chooseImport(r model.Request, c model.Cluster) (model.Request, error) {
 	if !r.Has(model.FlagFrom) {
 		id, err := archives.LatestBackupOr(r, c, model.Advise("To use the backup of another cluster, add --from and that cluster's name."))
-		if err == nil {
-			r.Args = []string{id}
+		if err != nil {
+			return r, err
 		}
-		return r, err
+		r.Args = []string{id}
+		return r, nil
 	}
 
 	if err := checkFrom(r, c); err != nil {
 		return r, err
 	}
-
 	r, err := withLatestElsewhere(r, c)
-	if err == nil {
-		r.Flags = maps.Clone(r.Flags)
-		delete(r.Flags, model.FlagFrom)
+	if err != nil {
+		return r, err
 	}
 
-	return r, err
+	r.Flags = maps.Clone(r.Flags)
+	delete(r.Flags, model.FlagFrom)
+	return r, nil
 }
 
 // checkFrom refuses an import whose --from contradicts its source or its cluster.
 func checkFrom(r model.Request, c model.Cluster) error {
 	from := r.Flag(model.FlagFrom)
-	isNamed := func(a backups.Archive) bool { return a.Run == r.Arg(0) && a.Cluster == from }
-	switch {
-	case from == "", isRehearsal(r):
+	if from == "" || isRehearsal(r) {
 		return nil
-	case from == c.Name: // In the old cluster's channel, a move without its target would wipe the old cluster.
+	}
+
+	// Somebody who moves a cluster may type the command in the old cluster's channel and forget the target. That would wipe the old cluster.
+	if from == c.Name {
 		return model.Refuse(model.Advise("Add the cluster that is to get the data, with @. To restore @%s itself, leave out --from.", from),
 			"--from names @%s, which this import would wipe", from)
-	case r.Arg(0) == model.Latest, slices.ContainsFunc(c.History.Archives, isNamed):
+	}
+
+	isRequested := func(archive backups.Archive) bool { return archive.Run == r.Arg(0) && archive.Cluster == from }
+	if r.Arg(0) == model.Latest || slices.ContainsFunc(c.History.Archives, isRequested) {
 		return nil
 	}
 
@@ -63,11 +68,17 @@ func checkFrom(r model.Request, c model.Cluster) error {
 // withLatestElsewhere returns the request with the ID of the last verified backup of the cluster in --from. Without that flag,
 // exactly one other cluster must have such a backup.
 func withLatestElsewhere(r model.Request, c model.Cluster) (model.Request, error) {
-	last := map[string]backups.Archive{}
-	for _, a := range c.History.Archives {
-		from := r.Flag(model.FlagFrom)
-		if a.Cluster != c.Name && (from == "" || a.Cluster == from) && a.Whole() && a.Good() && a.At.After(last[a.Cluster].At) {
-			last[a.Cluster] = a
+	from := r.Flag(model.FlagFrom)
+	last := map[string]backups.Archive{} // by cluster
+	for _, archive := range c.History.Archives {
+		matchesFrom := from == "" || archive.Cluster == from
+		if archive.Cluster == c.Name || !matchesFrom {
+			continue
+		}
+
+		isGoodBackup := archive.Whole() && archive.Good()
+		if isGoodBackup && archive.At.After(last[archive.Cluster].At) {
+			last[archive.Cluster] = archive
 		}
 	}
 
@@ -77,8 +88,8 @@ func withLatestElsewhere(r model.Request, c model.Cluster) (model.Request, error
 		return r, model.Refuse(model.Advise("Name one: %s.", model.Typed("--from "+clusters[0])),
 			"more than one cluster has a verified backup: %s", prose.List(clusters))
 	case len(clusters) == 0 && r.Has(model.FlagFrom):
-		return r, model.Refuse(model.Advise("To see the backups, type %s.", model.Typed("backups @"+r.Flag(model.FlagFrom))),
-			"there is no verified backup of @%s, or you aren't an operator there", r.Flag(model.FlagFrom))
+		return r, model.Refuse(model.Advise("To see the backups, type %s.", model.Typed("backups @"+from)),
+			"there is no verified backup of @%s, or you aren't an operator there", from)
 	case len(clusters) == 0:
 		return r, model.Refuse(model.Advise("To take one, type %s.", model.Typed("export cluster")),
 			"there is no verified backup of another cluster")

@@ -1,5 +1,5 @@
-// Package alsrestore has the operations that bring a backup of ALS back: they copy it to a node, import it, or rehearse the import on a
-// scratch cluster.
+// Package alsrestore contains the operations that bring a backup of ALS back: they copy it to a node, import it, or rehearse the import
+// on a scratch cluster.
 package alsrestore
 
 import (
@@ -58,6 +58,7 @@ const importDetail = "The import deletes the cluster's current data before it re
 const importProof = "kato reports no failed part or application, no service's data is skipped, " + probe.NewEntryWords +
 	", and the roles are running. If alsbot can read neither the log nor the history, the run ends as not confirmed."
 
+// legacyFlags are kato's flags for an import of data from an old version.
 var legacyFlags = []model.Flag{
 	{Name: "fix-app-paths", Help: "rewrite the /app paths in applications that come from an old version", Since: "3.4"},
 	{Name: "timeout", Label: "Seconds for staging", Kind: model.KindSeconds,
@@ -78,27 +79,25 @@ var ImportNode = importOp(opImportNodeName, "replace one node's data with data f
 	WithListing(model.TopicBackup, 50, "WIPE and restore one node")
 
 // importOp builds an import operation. kato's report, a new entry in its log or history, and the running roles prove success. Only
-// the owners of the applications can check more. wayBack begins the help, and says how people keep the current data.
-func importOp(name, summary, restores, wayBack string, flags []model.Flag) model.Operation {
-	flags = slices.Concat(flags, []model.Flag{importFrom}, legacyFlags)
+// the owners of the applications can check more.
+// restores names an export whose archives are enough for this import although they don't cover the cluster, or is "".
+// rollbackHelp begins the help, and says how people keep the current data.
+func importOp(name, summary, restores, rollbackHelp string, flags []model.Flag) model.Operation {
+	contentFlags := slices.DeleteFunc(archives.ContentFlags(), func(f model.Flag) bool { return f.Name == archives.OnlyUsers })
 	return model.Operation{
 		Name: name, Also: "restore recover", Shell: archives.KatoData(name), Family: archives.Family,
 		Purpose: model.RestoresBackup,
 		Effect:  model.FixedEffect(model.Destroy), Survey: true, Archives: true,
 		Relies: true, AnyCluster: true, Restores: restores,
-		Leaves: func(r model.Request) bool {
-			return !r.FromArchive() && !r.FromBackup() && r.Arg(0) != model.Latest
-		},
-		Summary: summary, Detail: wayBack + importDetail,
+		Leaves:  isFromOldCore,
+		Summary: summary, Detail: rollbackHelp + importDetail,
 		Loses:   importLoses,
 		Proof:   importProof,
 		Example: name + " /mnt/nas/helion-backup.tgz @fresh",
 		Asks:    "WIPE {target} and restore {backup}",
 		Params: []model.Param{{Name: "SOURCE", Kind: model.KindSource, Names: model.NamesBackup,
 			Help: "an archive on the node, the ID of a backup, `latest`, or the old core's host name"}},
-		Flags: append(flags, slices.DeleteFunc(archives.ContentFlags(), func(f model.Flag) bool {
-			return f.Name == archives.OnlyUsers
-		})...),
+		Flags:  slices.Concat(flags, []model.Flag{importFrom}, legacyFlags, contentFlags),
 		Checks: importChecks,
 		Plan:   planImport,
 		Judge:  judge.ByDesiredState(importWording),
@@ -108,8 +107,14 @@ func importOp(name, summary, restores, wayBack string, flags []model.Flag) model
 	}
 }
 
+// isFromOldCore reports whether the source of an import is a running old core, instead of an archive or a backup.
+func isFromOldCore(r model.Request) bool {
+	return !r.FromArchive() && !r.FromBackup() && r.Arg(0) != model.Latest
+}
+
 func isImportStep(s model.Step) bool { return s.Key == stepImport.Key }
 
+// importNode returns the node on which an import runs: the node in --node, or else the core.
 func importNode(r model.Request, c model.Cluster) string {
 	if r.Has(model.FlagNode) {
 		return c.StepNode(r.Flag(model.FlagNode))
@@ -120,28 +125,26 @@ func importNode(r model.Request, c model.Cluster) string {
 // wholeCluster reports whether an import replaces the data of all nodes.
 func wholeCluster(r model.Request) bool { return r.Operation != opImportNodeName }
 
+// importChecks returns the probes that planImport needs: those of the source, of the cluster, and of the export that comes first.
 func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(c.RequireFlags(r, legacyFlags), checkFrom(r, c)); err != nil {
+	if err := c.RequireFlags(r, legacyFlags); err != nil {
+		return nil, err
+	}
+	if err := checkFrom(r, c); err != nil {
 		return nil, err
 	}
 
-	on := importNode(r, c)
-	source := []model.Step{archiveProbe(on, r.Arg(0))}
-	switch {
-	case r.FromBackup():
-		var err error
-		if source, err = sourceProbes(r, c); err != nil {
-			return nil, err
-		}
-	case !r.FromArchive():
-		source = oldCoreProbes(r.Arg(0), on)
+	probes, err := sourceProbes(r, c)
+	if err != nil {
+		return nil, err
 	}
 
-	probes := append(source, precheck.SpaceProbe(on), probe.Kato(c, probeAdmins, "config", "get", "cloud_controller_ng", "admins"))
-	probes = append(probes, probe.HistoryBefore(c, on)...)
+	node := importNode(r, c)
+	probes = append(probes, precheck.SpaceProbe(node), probe.Kato(c, probeAdmins, "config", "get", "cloud_controller_ng", "admins"))
+	probes = append(probes, probe.HistoryBefore(c, node)...)
 	probes = append(probes, precheck.Probes(c, importNeeds(r, c))...)
 	if exportsFirst(r) {
 		probes = model.UniqueSteps(append(probes, backup.ChecksBeforeRestore(c)...))
@@ -150,6 +153,19 @@ func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return probes, nil
 }
 
+// sourceProbes returns the probes of an import's source, which is a backup, an archive on the node, or an old core.
+func sourceProbes(r model.Request, c model.Cluster) ([]model.Step, error) {
+	switch {
+	case r.FromBackup():
+		return backupProbes(r, c)
+	case r.FromArchive():
+		return []model.Step{archiveProbe(importNode(r, c), r.Arg(0))}, nil
+	default:
+		return oldCoreProbes(r.Arg(0), importNode(r, c)), nil
+	}
+}
+
+// archiveProbe returns the probe that reads an archive on a node in full.
 func archiveProbe(node, file string) model.Step {
 	read := archives.InspectScript.Command(file)
 	return archives.ReadID.Probe(node, read).WithLimit(2 * time.Hour)
@@ -158,34 +174,28 @@ func archiveProbe(node, file string) model.Step {
 // importNeeds returns an import's preconditions, which catch what would prompt, refuse or be missing halfway through. What kato
 // really needs depends on the contents, so some only warn.
 func importNeeds(r model.Request, c model.Cluster) []precheck.Need {
-	on := importNode(r, c)
-	needs := []precheck.Need{{Check: precheck.SudoAsksNothing, Node: on, Warn: true}, {Check: precheck.NotInMaintenance, Node: model.Core},
-		{Check: precheck.RolesRun, Node: model.Core}}
-	needs = append(needs, precheck.NoOtherJobs(on)...)
+	node := importNode(r, c)
+	needs := []precheck.Need{
+		{Check: precheck.SudoAsksNothing, Node: node, Warn: true},
+		{Check: precheck.NotInMaintenance, Node: model.Core},
+		{Check: precheck.RolesRun, Node: model.Core},
+	}
+	needs = append(needs, precheck.NoOtherJobs(node)...)
 	if wholeCluster(r) && len(c.Nodes) > 1 {
 		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: model.Core, Warn: true})
 	}
 	return needs
 }
 
+// planImport plans an import or a rehearsal from the results of importChecks. If a finding stops the import, the plan has no steps.
 func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Destroy)
 	p.Patience = probe.RolePatience
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return p, err
 	}
-	var size importSize
-	// The delivery steps run before the import, except for their cleanup, which follows it.
-	var delivery []model.Step
-	source := r.Arg(0)
-	switch {
-	case r.FromBackup():
-		source, size, delivery = backupFindings(r, c, rs, &p)
-	case r.FromArchive():
-		source, size, delivery = archiveFindings(r, c, rs, &p)
-	default:
-		size = oldCoreFindings(r, c, rs, &p)
-	}
+
+	source, size, delivery := planSource(r, c, rs, &p)
 	precheck.Apply(&p, c, importNeeds(r, c), rs)
 	adminFindings(rs, &p)
 	if _, stopped := p.Stopped(); stopped {
@@ -200,12 +210,54 @@ func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 		return p, nil
 	}
 
+	node := importNode(r, c)
 	size.archive = prose.AddSizes(size.archive, export.CoreBytes)
-	checkImportSpace(&p, c, importNode(r, c), size, rs)
+	checkImportSpace(&p, c, node, size, rs)
+	if !isRehearsal(r) && !exportsFirst(r) {
+		p.Findings.Add(wipeWarning(c))
+	}
+
+	p.Facts = append([]model.Fact{
+		{Key: "source", Name: "source", Value: r.Arg(0)},
+		{Key: "node", Name: "node", Value: model.NodeName(node)},
+	}, p.Facts...)
+
+	importStep := stepImport.Step(node, importArgv(r, c, source))
+	p.Steps = slices.Concat(export.Steps, insertBeforeCleanup(delivery, importStep))
+	p.Verify = append([]model.Step{probe.Kato(c, probe.RolesAfterID, "status")}, probe.HistoryAfter(c, rs, judge.SubjectImport)...)
+	p.Roles = currentRoles(c, rs)
+
+	p.Note(model.SubjectBytes, strconv.FormatInt(size.bytes, 10))
+	p.Notes = append(p.Notes, p.DurationNote(c)...)
+	p.Notes = append(p.Notes,
+		"The import doesn't include external databases or DEAs. "+
+			"Applications that got database settings when they were built must be built again (restaged).")
+
+	probe.NoteHistory(&p, rs, judge.SubjectImport)
+	judge.SetDesiredState(&p, c, rs, "", desiredAfterImport(p.Roles)...)
+	return p, nil
+}
+
+// planSource adds the facts and findings about an import's source to its plan. It returns the path or host name that kato imports from,
+// the size of the data, and the steps that deliver the archive to the node or check it there.
+func planSource(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) (source string, size importSize, steps []model.Step) {
+	switch {
+	case r.FromBackup():
+		return backupFindings(r, c, rs, p)
+	case r.FromArchive():
+		return archiveFindings(r, c, rs, p)
+	default:
+		return r.Arg(0), oldCoreFindings(r, c, rs, p), nil
+	}
+}
+
+// importArgv returns kato's command line for an import from a path or an old core.
+func importArgv(r model.Request, c model.Cluster, source string) []string {
 	mode := "--cluster"
 	if !wholeCluster(r) || c.Micro() {
 		mode = "--only-this-node"
 	}
+
 	argv := append(c.KatoArgv("data", "import", mode), archives.ExportFlags(r)...)
 	if r.Has("fix-app-paths") {
 		argv = append(argv, "--fix-app-paths")
@@ -213,179 +265,211 @@ func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if r.Has("timeout") {
 		argv = append(argv, "--timeout", r.Flag("timeout"))
 	}
-	p.Facts = append([]model.Fact{{Key: "source", Name: "source", Value: r.Arg(0)},
-		{Key: "node", Name: "node", Value: model.NodeName(importNode(r, c))}}, p.Facts...)
-	p.Steps = []model.Step{stepImport.Step(importNode(r, c), append(argv, source))}
-	// The steps that run even after a failure are the cleanup.
-	cleanup := slices.IndexFunc(delivery, func(s model.Step) bool { return s.Always })
+	return append(argv, source)
+}
+
+// insertBeforeCleanup inserts a step into steps, before the first one that runs even after a failure, or else at the end.
+func insertBeforeCleanup(steps []model.Step, step model.Step) []model.Step {
+	cleanup := slices.IndexFunc(steps, func(s model.Step) bool { return s.Always })
 	if cleanup < 0 {
-		cleanup = len(delivery)
+		return append(steps, step)
 	}
-	p.Steps = slices.Concat(export.Steps, slices.Insert(delivery, cleanup, p.Steps...))
-	if !isRehearsal(r) && !exportsFirst(r) {
-		p.Findings.Add(wipeWarning(c))
-	}
-	p.Verify = append([]model.Step{probe.Kato(c, probe.RolesAfterID, "status")}, probe.HistoryAfter(c, rs, judge.SubjectImport)...)
-	var pairs []model.RoleOnNode
+	return slices.Insert(steps, cleanup, step)
+}
+
+// currentRoles returns every role on every node, as the checks before an import found them in kato's status.
+func currentRoles(c model.Cluster, rs model.Results) (roles []model.RoleOnNode) {
 	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
 	for _, ip := range status.Nodes("") {
 		for _, role := range status.Roles(ip) {
-			pairs = append(pairs, model.RoleOnNode{Role: role, Node: ip})
+			roles = append(roles, model.RoleOnNode{Role: role, Node: ip})
 		}
 	}
-	p.Roles = pairs
-	p.Note(model.SubjectBytes, strconv.FormatInt(size.bytes, 10))
-	p.Notes = append(p.Notes, p.DurationNote(c)...)
-	p.Notes = append(p.Notes,
-		"The import doesn't include external databases or DEAs. "+
-			"Applications that got database settings when they were built must be built again (restaged).")
-	probe.NoteHistory(&p, rs, judge.SubjectImport)
-	judge.SetDesiredState(&p, c, rs, "", desiredAfterImport(pairs)...)
-	return p, nil
+	return roles
 }
 
 // wipeWarning warns of what an import without an export wipes, and says whether a backup could restore it.
 func wipeWarning(c model.Cluster) model.Finding {
-	f := model.Finding{Level: model.Warn, Key: "wipe-without-backup", Text: "@" + c.Name + " has no verified backup",
-		Fix: model.Advise("To back up first, type %s.", c.Command("export", "cluster"))}
-	if last := c.History.Backup; last != nil {
-		f.Key = "wipe"
-		age := prose.Age(c.PlannedAt(), last.Taken()) + " old" + last.LeftOut()
-		f.Text = fmt.Sprintf("Data since @%s's last backup (%s) will be lost", c.Name, age)
-		if but := last.ButUnseen(); but != "" {
-			f.Text = fmt.Sprintf("@%s's last verified backup is %s%s", c.Name, age, but)
-		}
-		// Approvers rely on the last backup, so one that wasn't found makes this a different finding.
-		if last.Unseen() != "" {
-			f.Key = "wipe-unseen-backup"
-		}
+	fix := model.Advise("To back up first, type %s.", c.Command("export", "cluster"))
+	last := c.History.Backup
+	if last == nil {
+		return model.Finding{Level: model.Warn, Key: "wipe-without-backup", Text: "@" + c.Name + " has no verified backup", Fix: fix}
 	}
 
-	return f
+	age := prose.Age(c.PlannedAt(), last.Taken()) + " old" + last.LeftOut()
+	text := fmt.Sprintf("Data since @%s's last backup (%s) will be lost", c.Name, age)
+	if caveat := last.ButUnseen(); caveat != "" {
+		text = fmt.Sprintf("@%s's last verified backup is %s%s", c.Name, age, caveat)
+	}
+
+	// Approvers rely on the last backup, so a backup that wasn't found makes this a different finding.
+	key := "wipe"
+	if last.Unseen() != "" {
+		key = "wipe-unseen-backup"
+	}
+	return model.Finding{Level: model.Warn, Key: key, Text: text, Fix: fix}
 }
 
 // ReadAtPath returns the SHA-256 that an import's checks computed for the archive at the requested path. It returns "" if the
 // request names no path or the archive wasn't read.
 func ReadAtPath(r model.Request, rs model.Results) string {
-	probe, _ := rs.Of(archives.ReadID, "")
 	if !r.FromArchive() {
 		return ""
 	}
-	return model.KeyValues(probe.Output)["sha256"]
+	reading, _ := rs.Of(archives.ReadID, "")
+	return model.KeyValues(reading.Output)["sha256"]
 }
 
-// originFindings looks up the run that made an archive with this SHA-256, and adds the warnings that an import by its ID would get.
-// If no run made it, it warns of a different backup recorded at that path.
+// originFindings finds the recorded backup with the SHA-256 of the archive to import, and adds the facts and warnings that an import by
+// its ID would get. If there is no such backup, it warns of each different backup that is recorded at the archive's path.
 func originFindings(r model.Request, c model.Cluster, sum string, p *model.Plan) {
-	made := func(a backups.Archive) bool { return a.SHA256 == sum }
-	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return made(a) && a.Verdict == backups.Verified })
-	// A verified archive is preferred, because a later run may have recorded the same bytes under another name.
-	if i < 0 {
-		i = slices.IndexFunc(c.History.Archives, made)
-	}
-
-	if i >= 0 {
-		a := c.History.Archives[i]
-		p.Facts = append(p.Facts, model.Fact{Key: "archive", Name: "archive", Value: "of " + a.Origin() + ", begun " + c.FormatTime(a.Taken())})
-		if a.Cluster != c.Name {
-			p.Facts = append(p.Facts, model.Fact{Key: "from", Name: "from", Value: "@" + a.Cluster})
-		}
-		p.Findings = append(p.Findings, archives.WarnIfUnverified(a)...)
-		p.Findings = append(p.Findings, sourceFindings(r, a, c)...)
+	origin, isRecorded := archiveWithSum(c, sum)
+	if !isRecorded {
+		warnOfOtherBackupsAtPath(r, c, p)
 		return
 	}
 
-	for _, a := range c.History.Archives {
-		switch {
-		// This backup is known to have left its node, or was never at the path.
-		case a.Gone != "" || a.Path != r.Arg(0):
-		case c.StepNode(a.Node) == importNode(r, c):
-			p.Findings.Warn(fmt.Sprintf("%s has changed since run %s made it: its SHA-256 is different", a.Path, a.Run),
-				model.Advise("Find out who changed it."))
-		// The backup was made on another node, which may share the filesystem.
-		default:
-			p.Findings.Warn(fmt.Sprintf("%s isn't the backup that run %s made at this path on %s: its SHA-256 is different", a.Path, a.Run,
-				model.NodeName(a.Node)), model.Advise("To import that backup, name its ID, %s.", model.Typed(a.Run)))
+	description := "of " + origin.Origin() + ", begun " + c.FormatTime(origin.Taken())
+	p.Facts = append(p.Facts, model.Fact{Key: "archive", Name: "archive", Value: description})
+	if origin.Cluster != c.Name {
+		p.Facts = append(p.Facts, model.Fact{Key: "from", Name: "from", Value: "@" + origin.Cluster})
+	}
+	p.Findings = append(p.Findings, archives.WarnIfUnverified(origin)...)
+	p.Findings = append(p.Findings, sourceFindings(r, origin, c)...)
+}
+
+// archiveWithSum returns the recorded archive with a SHA-256. It prefers a verified archive, because a later run may have recorded the
+// same bytes under another name.
+func archiveWithSum(c model.Cluster, sum string) (backups.Archive, bool) {
+	for _, archive := range c.History.Archives {
+		if archive.SHA256 == sum && archive.Verdict == backups.Verified {
+			return archive, true
 		}
+	}
+	for _, archive := range c.History.Archives {
+		if archive.SHA256 == sum {
+			return archive, true
+		}
+	}
+	return backups.Archive{}, false
+}
+
+// warnOfOtherBackupsAtPath adds a warning for each backup that is recorded at the path to import. The caller found that the file at
+// that path is none of the recorded backups.
+func warnOfOtherBackupsAtPath(r model.Request, c model.Cluster, p *model.Plan) {
+	for _, archive := range c.History.Archives {
+		if archive.Gone != "" || archive.Path != r.Arg(0) {
+			continue
+		}
+
+		if c.StepNode(archive.Node) == importNode(r, c) {
+			text := fmt.Sprintf("%s has changed since run %s made it: its SHA-256 is different", archive.Path, archive.Run)
+			p.Findings.Warn(text, model.Advise("Find out who changed it."))
+			continue
+		}
+
+		// The backup was made on another node, which may share the filesystem.
+		text := fmt.Sprintf("%s isn't the backup that run %s made at this path on %s: its SHA-256 is different",
+			archive.Path, archive.Run, model.NodeName(archive.Node))
+		p.Findings.Warn(text, model.Advise("To import that backup, name its ID, %s.", model.Typed(archive.Run)))
 	}
 }
 
-// importSize is how much data an import brings, as far as a probe can tell.
+// importSize is how much data an import brings, as far as a probe could measure it.
 type importSize struct {
 	bytes   int64  // A lower bound of the data's size; 0 if unknown.
-	words   string // A note that says what was measured and what was not.
+	note    string // A note that says what was measured and what was not.
 	archive int64  // The size of the archives that are first written to the same disk.
 }
 
-// checkImportSpace compares the free disk of the node on which kato runs with
-// the size of the import. It only warns, since some data may belong on other
-// nodes.
+// checkImportSpace compares the free space of the node on which kato runs with the size of the import, and notes both in the plan.
+// Too little space is only a warning, since some data may belong on other nodes.
 func checkImportSpace(p *model.Plan, c model.Cluster, node string, size importSize, rs model.Results) {
 	disk := precheck.FreeResource("disk", "free", prose.AddSizes(size.bytes, size.archive), model.Warn,
 		"an import wipes first, and a full disk would then leave only part of the new data",
 		model.Advise("Make room on NODE first. Data for other nodes or filesystems must fit there: check with %s.", model.Typed("df")))
-	if f, found := (precheck.Need{Check: disk, Node: node, Warn: true}).Finding(c, rs); found {
-		p.Findings.Add(f)
+	need := precheck.Need{Check: disk, Node: node, Warn: true}
+	if finding, found := need.Finding(c, rs); found {
+		p.Findings.Add(finding)
 	}
-	if size.words != "" {
-		p.Notes = append(p.Notes, size.words)
+	if size.note != "" {
+		p.Notes = append(p.Notes, size.note)
 	}
 
-	probe, _ := rs.Of(precheck.SpaceID, node)
-	if free, err := strconv.ParseInt(model.KeyValues(probe.Output)["free"], 10, 64); err == nil {
+	space, _ := rs.Of(precheck.SpaceID, node)
+	if free, err := strconv.ParseInt(model.KeyValues(space.Output)["free"], 10, 64); err == nil {
 		p.Notes = append(p.Notes, prose.Size(free)+" of disk space is free on "+model.NodeName(node)+".")
 	}
 }
 
-// archiveFindings checks the archive at a path against what an import needs. It returns the path that kato imports, the unpacked
-// size, and the steps that precede the import.
+// archiveFindings checks the archive at a path against what an import needs, and adds the findings to the plan. It returns the path
+// that kato imports, the unpacked size, and the steps that precede the import. They are all empty if the archive is unusable.
 func archiveFindings(r model.Request, c model.Cluster, rs model.Results,
 	p *model.Plan) (file string, size importSize, steps []model.Step) {
-	probe, _ := rs.Of(archives.ReadID, "")
-	seen := model.KeyValues(probe.Output)
-	who := model.NodeName(probe.Node)
+	file = r.Arg(0)
+	reading, _ := rs.Of(archives.ReadID, "")
+	if !checkArchiveReading(p, file, reading) {
+		return "", size, nil
+	}
+
+	seen := model.KeyValues(reading.Output)
+	sum := seen["sha256"]
+	p.Facts = append(p.Facts, model.Fact{Key: "sha256", Name: "sha256", Value: sum})
+
+	// The archive is on the node already, so size.archive stays 0: no space is needed for a copy.
+	packedBytes, _ := strconv.ParseInt(seen["size"], 10, 64)
+	size.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
+	size.note = fmt.Sprintf("The archive has %s and %s files, and unpacks to %s. The node read it in full.", prose.Size(packedBytes),
+		printed.QuotedName(seen["files"], 20), prose.Size(size.bytes))
+
+	originFindings(r, c, sum, p)
+	serviceFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
+
+	node := importNode(r, c)
+	runIDs := archives.RunsThatMade(c, node, file, sum, archives.ReadMount(seen))
+	p.Note(factRecorded, strings.Join(runIDs, " "))
+	return file, size, []model.Step{archives.UnchangedStep(node, file, sum)}
+}
+
+// checkArchiveReading reports whether a node read a usable archive at the path file. If not, it adds the reason to the plan's findings.
+func checkArchiveReading(p *model.Plan, file string, reading model.Result) bool {
+	seen := model.KeyValues(reading.Output)
+	node := model.NodeName(reading.Node)
 	stop := func(fix model.Advice, format string, args ...any) {
 		p.Findings.Stop(fmt.Sprintf(format, args...), fix)
 	}
 
-	// another is like stop, for problems that only a different SOURCE solves.
-	another := func(fix model.Advice, format string, args ...any) {
+	// rejectSource is like stop, for problems that only a different SOURCE solves.
+	rejectSource := func(fix model.Advice, format string, args ...any) {
 		stop(fix, format, args...)
 		p.Findings[len(p.Findings)-1].Fix.Reword = true
 	}
 
+	wasRead := seen["state"] == "read"
+	tarFailed := wasRead && seen["tar"] != "0"
 	switch {
 	case seen["state"] == "missing":
-		stop(model.Advise("Copy it there, or name another SOURCE."), "there is no %s on %s", r.Arg(0), who)
+		stop(model.Advise("Copy it there, or name another SOURCE."), "there is no %s on %s", file, node)
 	case seen["state"] == "other":
-		another(model.Advise("Name an archive."), "%s on %s isn't a regular file", r.Arg(0), who)
+		rejectSource(model.Advise("Name an archive."), "%s on %s isn't a regular file", file, node)
 	case seen["state"] == "unreadable":
-		stop(model.Advise("Give the system user read access."), "%s on %s couldn't be read", r.Arg(0), who)
-	case seen["state"] == "damaged", seen["state"] == "read" && seen["tar"] != "0":
-		another(model.Advise("Use a different archive."), "%s on %s is damaged: %s", r.Arg(0), who,
+		stop(model.Advise("Give the system user read access."), "%s on %s couldn't be read", file, node)
+	case seen["state"] == "damaged" || tarFailed:
+		rejectSource(model.Advise("Use a different archive."), "%s on %s is damaged: %s", file, node,
 			cmp.Or(printed.Quotation(seen["why"], 200), "it can't be read in full"))
-	case seen["state"] != "read" || !model.SHA256Pattern.MatchString(seen["sha256"]):
-		if f, bad := failure.Why(probe, failure.CleanExit); bad {
-			p.Findings.Add(f.Finding)
-			break
+	case !wasRead || !model.SHA256Pattern.MatchString(seen["sha256"]):
+		if reason, failed := failure.Why(reading, failure.CleanExit); failed {
+			p.Findings.Add(reason.Finding)
+		} else {
+			stop(model.Advise("Try again."), "%s on %s couldn't be checked", file, node)
 		}
-		stop(model.Advise("Try again."), "%s on %s couldn't be checked", r.Arg(0), who)
 	case seen["files"] == "0":
-		another(model.Advise("Use a different archive."), "%s on %s contains no files", r.Arg(0), who)
+		rejectSource(model.Advise("Use a different archive."), "%s on %s contains no files", file, node)
 	default:
-		p.Facts = append(p.Facts, model.Fact{Key: "sha256", Name: "sha256", Value: seen["sha256"]})
-		size.archive, _ = strconv.ParseInt(seen["size"], 10, 64)
-		size.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
-		size.words = fmt.Sprintf("The archive has %s and %s files, and unpacks to %s. The node read it in full.", prose.Size(size.archive),
-			printed.QuotedName(seen["files"], 20), prose.Size(size.bytes))
-		originFindings(r, c, seen["sha256"], p)
-		serviceFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
-		p.Note(factRecorded, strings.Join(archives.RunsThatMade(c, importNode(r, c), r.Arg(0), seen["sha256"], archives.ReadMount(seen)), " "))
-		size.archive = 0 // The archive is on the node already, so no room is needed for a copy.
-		return r.Arg(0), size, []model.Step{archives.UnchangedStep(importNode(r, c), r.Arg(0), seen["sha256"])}
+		return true
 	}
 
-	return "", size, nil
+	return false
 }
 
 // adminFindings stops the import if the cluster's first user is not set up.

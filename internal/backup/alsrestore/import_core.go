@@ -31,16 +31,14 @@ var (
 	probeOldData    = model.StepID{Key: "old-data", Label: "measure what the old core holds"}
 )
 
-// oldCoreProbes returns the probes of the old core, made from a node of the
-// new cluster.
+// oldCoreProbes returns the probes of the old core at host. They run on a node of the new cluster.
 func oldCoreProbes(host, node string) []model.Step {
 	reach := importCore.Command(host)
-	probes := []model.Step{probeOldCore.Probe(node, reach).Tolerated().WithLimit(2 * time.Minute)}
-	for _, l := range []struct {
-		id   model.StepID
-		kato string
-	}{{probeOldVersion, "version"}, {probe.OldNodesID, "node list"}, {probe.OldRolesID, "status"}} {
-		probes = append(probes, probe.KatoOnOldCore(l.id, host, node, l.kato))
+	probes := []model.Step{
+		probeOldCore.Probe(node, reach).Tolerated().WithLimit(2 * time.Minute),
+		probe.KatoOnOldCore(probeOldVersion, host, node, "version"),
+		probe.KatoOnOldCore(probe.OldNodesID, host, node, "node list"),
+		probe.KatoOnOldCore(probe.OldRolesID, host, node, "status"),
 	}
 
 	measure := probe.OnOldCore(probeOldData, host, node, "exec sh -c '"+measureCommand()+"'")
@@ -48,71 +46,74 @@ func oldCoreProbes(host, node string) []model.Step {
 	return append(probes, measure)
 }
 
-// measureCommand returns a shell command that measures, for services and for droplets, the first directory that exists. It contains
-// no single quote.
+// measureCommand returns a shell command that measures, for services and for droplets, the first directory that exists. The command
+// contains no single quote, so that the caller can put it between single quotes.
 func measureCommand() string {
-	words := `s=; sudo -n true 2>/dev/null && s="sudo -n"; `
-	for _, what := range []string{"services", "droplets"} {
-		words += "for d in " + strings.Join(precheck.DataDirs(what), "/ ") +
+	command := `s=; sudo -n true 2>/dev/null && s="sudo -n"; `
+	for _, kind := range []string{"services", "droplets"} {
+		command += "for d in " + strings.Join(precheck.DataDirs(kind), "/ ") +
 			`/; do [ -d "$d" ] || continue; $s du -s -k "$d" 2>/dev/null || echo partly; break; done; `
 	}
-	return words + "exit 0"
+	return command + "exit 0"
 }
 
-// oldCoreSize returns how much data the old core has for an import.
+// oldCoreSize returns how much data the old core has for an import, from the output of measureCommand.
 func oldCoreSize(rs model.Results) importSize {
-	probed, _ := rs.Of(probeOldData, "")
+	measurement, _ := rs.Of(probeOldData, "")
 	var bytes int64
-	partly := false
-	sizes := 0
-
-	for _, l := range printed.Lines(probed.Output) {
-		words := strings.Fields(l)
+	isPartial := false
+	sizeCount := 0
+	for _, line := range printed.Lines(measurement.Output) {
+		// A line is either the word "partly", or du's output: a size in KiB and a path.
+		words := strings.Fields(line)
 		switch {
 		case len(words) == 1 && words[0] == "partly":
-			partly = true
+			isPartial = true
 		case len(words) == 2 && strings.HasPrefix(words[1], "/"):
-			if kb, err := strconv.ParseInt(words[0], 10, 64); err == nil && kb >= 0 && kb < 1<<40 {
-				bytes += kb << 10
-				sizes++
+			kib, err := strconv.ParseInt(words[0], 10, 64)
+			isPlausible := kib >= 0 && kib < 1<<40
+			if err != nil || !isPlausible {
+				continue
 			}
+
+			bytes += kib << 10
+			sizeCount++
 			// Only two sizes are expected, for services and droplets. A sum of many could overflow.
-			if sizes > 2 {
-				return importSize{words: "alsbot couldn't measure the old core's data: it returned too many sizes."}
+			if sizeCount > 2 {
+				return importSize{note: "alsbot couldn't measure the old core's data: it returned too many sizes."}
 			}
 		}
 	}
 
 	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.OldNodesID))
-	held := prose.Size(bytes) + " of services and droplets"
+	amount := prose.Size(bytes) + " of services and droplets"
 	switch {
-	case !probed.OK() || bytes == 0:
-		return importSize{words: "alsbot couldn't measure the old core's data: check there with `du`."}
+	case !measurement.OK() || bytes == 0:
+		return importSize{note: "alsbot couldn't measure the old core's data: check there with `du`."}
 	case err != nil || len(nodes) > 1:
-		return importSize{bytes: bytes, words: "The old core alone holds " + held + "; the old cluster's other nodes weren't measured."}
-	case partly:
-		return importSize{bytes: bytes, words: "The old core holds at least " + held + ": alsbot can't read all of it."}
+		return importSize{bytes: bytes, note: "The old core alone holds " + amount + "; the old cluster's other nodes weren't measured."}
+	case isPartial:
+		return importSize{bytes: bytes, note: "The old core holds at least " + amount + ": alsbot can't read all of it."}
 	}
 
-	return importSize{bytes: bytes, words: "The old cluster holds " + held + "."}
+	return importSize{bytes: bytes, note: "The old cluster holds " + amount + "."}
 }
 
-// oldCoreFindings checks the old core against what an import needs, and
-// returns how much data it has.
+// oldCoreFindings checks the old core against what an import needs, and adds the findings to the plan. It returns the size of the data.
 func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) importSize {
 	host := r.Arg(0)
-	if f, bad := oldCoreReach(rs, host, model.NodeName(importNode(r, c))); bad {
-		p.Findings.Add(f)
+	if blocker, isBlocked := oldCoreBlocker(rs, host, model.NodeName(importNode(r, c))); isBlocked {
+		p.Findings.Add(blocker)
 		return importSize{}
 	}
 
-	probed, _ := rs.Of(probeOldCore, "")
-	seen := model.KeyValues(probed.Output)
-	at := append(strings.Fields(seen["at"]), host)
+	login, _ := rs.Of(probeOldCore, "")
+	seen := model.KeyValues(login.Output)
+	addresses := append(strings.Fields(seen["at"]), host)
 	isOwnNode := func(address string) bool {
 		return !kato.IsLoopback(address) && slices.Contains(c.NodeNames(), c.CanonicalName(address))
 	}
-	if wholeCluster(r) && slices.ContainsFunc(at, isOwnNode) {
+	if wholeCluster(r) && slices.ContainsFunc(addresses, isOwnNode) {
 		p.Findings.Stop(host+" is a node of this cluster: an import would wipe its own source",
 			model.Advise("Name the core of the old cluster.").NeedingOtherWords())
 		return importSize{}
@@ -131,49 +132,74 @@ func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *mode
 	}
 
 	p.Facts = append(p.Facts, model.Fact{Key: "old-version", Name: "old core's version", Value: version})
-	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.OldNodesID))
-	if err != nil {
-		p.Findings.Warn("the old cluster's nodes couldn't be listed: "+err.Error(),
-			model.Advise("Check that kato answers there: %s.", model.Typed("kato node list")))
-	}
 
-	var held []string
-	var pairs []model.RoleOnNode
-	core := model.CoreOf(nodes, "")
-	for _, n := range nodes {
-		// The host is a node of the old cluster but not its core. model.Core would mean that the list doesn't tell which node that is.
-		if wholeCluster(r) && slices.Contains(at, n.IP) && core != n.IP && core != model.Core {
-			p.Findings.Stop(host+" isn't the core of the old cluster, "+core+" is", model.Advise("Name that one.").NeedingOtherWords())
-		}
-		for _, role := range n.Roles {
-			pairs = append(pairs, model.RoleOnNode{Role: role, Node: n.IP})
-			if slices.Contains(archives.Services, role) && !slices.Contains(held, role) {
-				held = append(held, role)
-			}
-		}
-	}
-
-	serviceFindings(r, c, held, "the old cluster", p)
-	status, err := probe.IfComplete(probe.RolesIn(rs, probe.OldRolesID))
-	if err != nil {
-		p.Findings.Warn("the old cluster's roles couldn't be checked: "+err.Error(),
-			model.Advise("Check that they run: %s there.", model.Typed("kato status")))
-	} else if down, moving := probe.NotRunning(status, pairs); len(down)+len(moving) > 0 {
-		p.Findings.Warn("on the old cluster "+prose.List(append(down, moving...))+": the import can't read stopped roles",
-			model.Advise("Start them there first."))
-	}
+	roles := checkOldNodes(r, rs, addresses, p)
+	serviceFindings(r, c, servicesAmong(roles), "the old cluster", p)
+	checkOldRoles(rs, roles, p)
 
 	p.Notes = append(p.Notes, "People can still change things on the old core during the import. "+
 		"To prevent this, first turn its maintenance mode on.")
 	return oldCoreSize(rs)
 }
 
-// oldCoreReach returns the finding that stops the import if ssh does not reach
-// the old core without a question.
-func oldCoreReach(rs model.Results, host, from string) (model.Finding, bool) {
-	probe, ok := rs.Of(probeOldCore, "")
-	seen := model.KeyValues(probe.Output)
-	said := printed.Quotation(seen["said"], 160)
+// checkOldNodes returns the roles on the nodes of the old cluster. It stops the import of a whole cluster if the source, which has
+// these addresses, is a node other than the old cluster's core.
+func checkOldNodes(r model.Request, rs model.Results, addresses []string, p *model.Plan) (roles []model.RoleOnNode) {
+	// After an error there are no nodes to check, but the import can still run.
+	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.OldNodesID))
+	if err != nil {
+		p.Findings.Warn("the old cluster's nodes couldn't be listed: "+err.Error(),
+			model.Advise("Check that kato answers there: %s.", model.Typed("kato node list")))
+	}
+
+	// CoreOf returns model.Core if the list doesn't show which node is the core.
+	core := model.CoreOf(nodes, "")
+	mustBeCore := wholeCluster(r) && core != model.Core
+	for _, node := range nodes {
+		isSource := slices.Contains(addresses, node.IP)
+		if mustBeCore && isSource && node.IP != core {
+			p.Findings.Stop(r.Arg(0)+" isn't the core of the old cluster, "+core+" is", model.Advise("Name that one.").NeedingOtherWords())
+		}
+		for _, role := range node.Roles {
+			roles = append(roles, model.RoleOnNode{Role: role, Node: node.IP})
+		}
+	}
+
+	return roles
+}
+
+// servicesAmong returns the names of the roles that hold the data of applications, each name once.
+func servicesAmong(roles []model.RoleOnNode) (services []string) {
+	for _, role := range roles {
+		if slices.Contains(archives.Services, role.Role) && !slices.Contains(services, role.Role) {
+			services = append(services, role.Role)
+		}
+	}
+	return services
+}
+
+// checkOldRoles adds a warning to the plan unless all these roles of the old cluster are known to run.
+func checkOldRoles(rs model.Results, roles []model.RoleOnNode, p *model.Plan) {
+	status, err := probe.IfComplete(probe.RolesIn(rs, probe.OldRolesID))
+	if err != nil {
+		p.Findings.Warn("the old cluster's roles couldn't be checked: "+err.Error(),
+			model.Advise("Check that they run: %s there.", model.Typed("kato status")))
+		return
+	}
+
+	down, starting := probe.NotRunning(status, roles)
+	if notRunning := append(down, starting...); len(notRunning) > 0 {
+		p.Findings.Warn("on the old cluster "+prose.List(notRunning)+": the import can't read stopped roles",
+			model.Advise("Start them there first."))
+	}
+}
+
+// oldCoreBlocker returns the finding that stops the import if ssh can't log in to the old core at host without a prompt, or if host
+// is the very node from which ssh connects. from is the name of that node.
+func oldCoreBlocker(rs model.Results, host, from string) (model.Finding, bool) {
+	login, ran := rs.Of(probeOldCore, "")
+	seen := model.KeyValues(login.Output)
+	sshMessage := printed.Quotation(seen["said"], 160)
 	stop := func(text string, fix model.Advice) (model.Finding, bool) {
 		return model.Finding{Level: model.Stop, Text: text, Fix: fix}, true
 	}
@@ -202,66 +228,100 @@ func oldCoreReach(rs model.Results, host, from string) (model.Finding, bool) {
 		return stop("the name "+host+" is unknown on "+from,
 			model.Advise("Use a name or address that %s can resolve, or add it to /etc/hosts there.", from))
 	case "away":
-		return stop("the old core "+host+" is unreachable by SSH from "+from+": "+prose.TextOrNone(said),
+		return stop("the old core "+host+" is unreachable by SSH from "+from+": "+prose.TextOrNone(sshMessage),
 			model.Advise("Check that it is up and that its firewall lets %s in on port 22.", from))
 	}
 
-	if f, bad := failure.Why(probe, failure.CleanExit); ok && bad {
-		return f.Finding, true
+	if reason, failed := failure.Why(login, failure.CleanExit); ran && failed {
+		return reason.Finding, true
 	}
 	return stop("alsbot couldn't check whether "+from+" reaches the old core "+host, model.Advise("Try again."))
 }
 
-// serviceFindings warns of services whose data no role of the cluster can take, and of roles for which the source has no data. held
-// lists the services in the source, and is nil if they aren't known. memcached keeps no data.
-func serviceFindings(r model.Request, c model.Cluster, held []string, who string, p *model.Plan) {
-	nodes := c.Nodes
-	if r.Operation == "import node" {
-		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n kato.Node) bool { return c.StepNode(n.IP) != importNode(r, c) })
+// serviceFindings adds warnings to a plan about services whose data no role of the cluster can take, and about roles for which the
+// source contains no data. inSource lists the services in the source, and is nil if they aren't known. sourceName is how the
+// warnings refer to the source, such as "the archive".
+func serviceFindings(r model.Request, c model.Cluster, inSource []string, sourceName string, p *model.Plan) {
+	nodes := nodesToImportInto(r, c)
+	hasRole := func(service string) bool {
+		return slices.ContainsFunc(nodes, func(node kato.Node) bool { return slices.Contains(node.Roles, service) })
 	}
-	unread := slices.ContainsFunc(nodes, func(n kato.Node) bool { return len(n.Roles) == 0 })
-	here := func(service string) bool {
-		return slices.ContainsFunc(nodes, func(n kato.Node) bool { return slices.Contains(n.Roles, service) })
+
+	var empty []string
+	for _, service := range archives.Services {
+		isExpected := importsDataOf(r, service) && hasRole(service)
+		if isExpected && !slices.Contains(inSource, service) {
+			empty = append(empty, service)
+		}
 	}
-	empty := slices.DeleteFunc(slices.Clone(archives.Services), func(s string) bool {
-		return s == "memcached" || slices.Contains(held, s) || !archives.Covers(r, s) || !here(s)
-	})
-	if len(empty) > 0 && held != nil && (r.FromArchive() || r.FromBackup()) && !isRehearsal(r) {
-		p.Findings.Warn(who+" seems to hold no data of "+prose.List(empty)+
+	isKnownArchive := inSource != nil && (r.FromArchive() || r.FromBackup())
+	if len(empty) > 0 && isKnownArchive && !isRehearsal(r) {
+		p.Findings.Warn(sourceName+" seems to hold no data of "+prose.List(empty)+
 			", although this cluster has such roles: these services will be empty",
 			model.Advise("If anyone needs their data, use an archive that has it."))
 	}
-	for _, service := range held {
-		hasWantedData := slices.Contains(archives.Services, service) && service != "memcached" && archives.Covers(r, service)
-		if !hasWantedData || here(service) {
-			continue
-		}
-		fix := model.Advise("Add the role on a node with %s first.", model.Typed("kato role add "+shell.Names(service)))
-		// A node whose roles couldn't be read may have the role.
-		if unread {
-			p.Findings.Warn(who+" seems to hold "+service+" data, and alsbot found no node here with that role: without one, it won't be imported",
-				fix)
-			continue
-		}
-		// Whoever imports one node from a source with the whole cluster doesn't ask for the data of the other nodes.
-		if len(c.NodesWith(service)) > 0 && !isExportOfNode(c, *p) {
-			p.Findings.Warn(who+" seems to hold "+service+" data, which belongs to another node: it won't be imported", model.Advice{})
-			continue
-		}
 
-		p.Note(judge.SubjectWithout, strings.TrimSpace(p.Noted(judge.SubjectWithout)+" "+service))
-		if service == "rabbit" {
-			fix = model.Advise("Data of RabbitMQ 2.4 needs the role rabbit, which is off by default: rabbit3 can't take it. First type %s.",
-				c.Command("role", "add", "rabbit", "--node", "IP"))
+	for _, service := range inSource {
+		if importsDataOf(r, service) && !hasRole(service) {
+			warnOfMissingRole(c, nodes, service, sourceName, p)
 		}
-		p.Findings.Warn(who+" seems to hold "+service+" data, but no node here has that role: the run will skip that data, and fail", fix)
 	}
 }
 
-// isExportOfNode reports whether a plan imports a recorded archive that `export node` has made.
+// nodesToImportInto returns the nodes whose data an import replaces.
+func nodesToImportInto(r model.Request, c model.Cluster) (nodes []kato.Node) {
+	if wholeCluster(r) {
+		return c.Nodes
+	}
+
+	for _, node := range c.Nodes {
+		if c.StepNode(node.IP) == importNode(r, c) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// importsDataOf reports whether a role is a service that stores data, and the flags of an import include that data.
+func importsDataOf(r model.Request, role string) bool {
+	storesData := slices.Contains(archives.Services, role) && role != "memcached"
+	return storesData && archives.Covers(r, role)
+}
+
+// warnOfMissingRole warns that the source of an import contains data of a service whose role none of the importing nodes is known to
+// have. If the loss of that data must fail the run, it also notes the service in the plan.
+func warnOfMissingRole(c model.Cluster, nodes []kato.Node, service, sourceName string, p *model.Plan) {
+	holdsData := sourceName + " seems to hold " + service
+	fix := model.Advise("Add the role on a node with %s first.", model.Typed("kato role add "+shell.Names(service)))
+
+	// A node whose roles couldn't be read may have the role.
+	hasUnknownRoles := func(node kato.Node) bool { return len(node.Roles) == 0 }
+	if slices.ContainsFunc(nodes, hasUnknownRoles) {
+		p.Findings.Warn(holdsData+" data, and alsbot found no node here with that role: without one, it won't be imported", fix)
+		return
+	}
+
+	// Whoever imports one node from a source with the whole cluster doesn't ask for the data of the other nodes.
+	if len(c.NodesWith(service)) > 0 && !isExportOfNode(c, *p) {
+		p.Findings.Warn(holdsData+" data, which belongs to another node: it won't be imported", model.Advice{})
+		return
+	}
+
+	p.Note(judge.SubjectWithout, strings.TrimSpace(p.Noted(judge.SubjectWithout)+" "+service))
+	if service == "rabbit" {
+		fix = model.Advise("Data of RabbitMQ 2.4 needs the role rabbit, which is off by default: rabbit3 can't take it. First type %s.",
+			c.Command("role", "add", "rabbit", "--node", "IP"))
+	}
+	p.Findings.Warn(holdsData+" data, but no node here has that role: the run will skip that data, and fail", fix)
+}
+
+// isExportOfNode reports whether a plan imports a recorded archive that `export node` made.
 func isExportOfNode(c model.Cluster, p model.Plan) bool {
 	sum := p.FactByKey("sha256").Value
-	return sum != "" && slices.ContainsFunc(c.History.Archives, func(a backups.Archive) bool {
-		return a.SHA256 == sum && a.Operation == "export node"
+	if sum == "" {
+		return false
+	}
+	return slices.ContainsFunc(c.History.Archives, func(archive backups.Archive) bool {
+		return archive.SHA256 == sum && archive.Operation == "export node"
 	})
 }

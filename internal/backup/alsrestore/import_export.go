@@ -12,8 +12,8 @@ import (
 	"alsbot/internal/planning/judge"
 )
 
-// `import cluster` exports the cluster before the import. That export is the way back from a restore of the wrong backup, or into the
-// wrong cluster.
+// `import cluster` exports the cluster before the import. With that export, people can roll back a restore of the wrong backup, or
+// into the wrong cluster.
 
 const flagNoBackup = "no-backup"
 
@@ -23,7 +23,8 @@ var noBackup = model.Flag{Name: flagNoBackup, Label: "Don't export first",
 const exportFirstDetail = "alsbot exports the cluster first, so that you can undo the restore. " +
 	"That export has the ID of this run, and is never `latest`. If the export fails, nothing is imported.\n"
 
-// exportsFirst reports whether a request begins with an export. A plan from an earlier release has none, so verdicts ask the plan.
+// exportsFirst reports whether a request begins with an export. A plan from an earlier release contains no export, so verdicts use
+// backup.ExportsFirst, which checks the plan.
 func exportsFirst(r model.Request) bool {
 	return r.Operation == opImportClusterName && !r.Has(flagNoBackup)
 }
@@ -31,16 +32,16 @@ func exportsFirst(r model.Request) bool {
 // planExportFirst adds the export's fact and findings to a plan, and returns the export.
 func planExportFirst(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) backup.BeforeRestore {
 	export := backup.PlanBeforeRestore(c, rs)
-	for _, f := range export.Findings {
+	for _, finding := range export.Findings {
 		// The export's own advice names arguments that a restore doesn't have.
-		f.Fix = model.Advice{}
-		if f.Level == model.Stop {
-			f.Text = "@" + c.Name + " can't be exported before the restore: " + f.Text
-			f.Fix = fixAndRepeat.And(adviseNoBackup(r))
+		finding.Fix = model.Advice{}
+		if finding.Level == model.Stop {
+			finding.Text = "@" + c.Name + " can't be exported before the restore: " + finding.Text
+			finding.Fix = fixAndRepeat.And(adviseNoBackup(r))
 		} else {
-			f.Text = "For the export before the restore, " + f.Text
+			finding.Text = "For the export before the restore, " + finding.Text
 		}
-		p.Findings.Add(f)
+		p.Findings.Add(finding)
 	}
 
 	if len(export.Steps) > 0 {
@@ -52,7 +53,7 @@ func planExportFirst(r model.Request, c model.Cluster, rs model.Results, p *mode
 
 var fixAndRepeat = model.Advise("Fix that, and request the restore again.")
 
-// adviseNoBackup is the advice if the export can't be made. It names the same command with --no-backup.
+// adviseNoBackup returns the advice for a restore whose export can't be made. The advice names the same command with --no-backup.
 func adviseNoBackup(r model.Request) model.Advice {
 	r = r.Plain()
 	r.Dry = false
@@ -63,11 +64,11 @@ func adviseNoBackup(r model.Request) model.Advice {
 	return model.Advise("To restore without a way back, type %s.", model.Typed(r.Command()))
 }
 
-// addExportOutcome adds to the wording what became of the export, and names the way back.
-func addExportOutcome(end *judge.Wording, r model.Request, c model.Cluster, p model.Plan, rs model.Results) {
-	hasImportBegun := end.Halted == ""
+// addExportOutcome adds the outcome of the export before a restore to the wording, and names the backup for a rollback.
+func addExportOutcome(wording *judge.Wording, r model.Request, c model.Cluster, p model.Plan, rs model.Results) {
+	hasImportBegun := wording.Halted == ""
 	if hasImportBegun && !isRehearsal(r) {
-		end.Rollback = earlierRollbackExport(r, c)
+		wording.Rollback = earlierRollbackExport(r, c)
 	}
 	if !backup.ExportsFirst(p) {
 		return
@@ -75,37 +76,41 @@ func addExportOutcome(end *judge.Wording, r model.Request, c model.Cluster, p mo
 
 	archive, why := backup.ArchiveBeforeRestore(c, rs)
 	if archive.Path != "" {
-		end.Archives = append(end.Archives, archive)
+		wording.Archives = append(wording.Archives, archive)
 	}
 
 	switch {
 	case hasImportBegun:
 		// This advice names no command. It must not take the place of the next step, which is rarely to wipe the cluster again.
-		end.Rollback = model.Advise("The way back is backup %s, which has the data from just before this restore.", c.Run).And(end.Rollback)
+		rollback := model.Advise("The way back is backup %s, which has the data from just before this restore.", c.Run)
+		wording.Rollback = rollback.And(wording.Rollback)
 	case why != "" && hasExportFailed(rs):
-		end.DescribesFailedStep = true
-		end.Cause = "The export before the restore failed: " + why
-		end.Again = backup.FixBeforeRestore(rs).Or(fixAndRepeat).And(adviseNoBackup(r))
+		wording.DescribesFailedStep = true
+		wording.Cause = "The export before the restore failed: " + why
+		wording.Again = backup.FixBeforeRestore(rs).Or(fixAndRepeat).And(adviseNoBackup(r))
 	}
 }
 
 // hasExportFailed reports whether a run without a verified export was stopped by that export, and not by a hook or a person.
 func hasExportFailed(rs model.Results) bool {
-	isCancelled := func(result model.Result) bool { return result.CauseCode() == cause.Cancelled }
-	return backup.HasBegunBeforeRestore(rs) && !slices.ContainsFunc(rs, isCancelled)
+	isCanceled := func(result model.Result) bool { return result.CauseCode() == cause.Cancelled }
+	return backup.HasBegunBeforeRestore(rs) && !slices.ContainsFunc(rs, isCanceled)
 }
 
-// earlierRollbackExport names the first export that a restore has made since the last backup. If people repeat a restore, only that export
-// has the data from before their first try.
+// earlierRollbackExport returns advice that names the first export that a restore made since the last backup. If people repeat a
+// restore, only that export contains the data from before their first try. The advice is empty if there is no such export, or if this
+// request restores it.
 func earlierRollbackExport(r model.Request, c model.Cluster) model.Advice {
 	var first backups.Archive
-	for _, a := range archives.Listed(c) {
-		isSinceBackup := c.History.Backup == nil || a.At.After(c.History.Backup.At)
-		isWayBack := a.IsBeforeRestore() && a.Cluster == c.Name && a.Good()
-		if isWayBack && isSinceBackup {
-			first = a
+	// Listed returns the newest first, so the last match is the oldest.
+	for _, archive := range archives.Listed(c) {
+		isSinceBackup := c.History.Backup == nil || archive.At.After(c.History.Backup.At)
+		isRollbackExport := archive.IsBeforeRestore() && archive.Cluster == c.Name && archive.Good()
+		if isRollbackExport && isSinceBackup {
+			first = archive
 		}
 	}
+
 	if first.Run == "" || first.Run == r.Arg(0) {
 		return model.Advice{}
 	}

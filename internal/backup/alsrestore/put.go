@@ -13,10 +13,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// A backup goes back to a node from its best copy, by way of the alsbot host:
-// no node needs a way to another one. The bytes come into a private directory
-// beside the target, and get the target's name once the node has found their
-// SHA-256.
+// A backup goes back to a node from its best copy, through the alsbot host, so no node needs a route to another one. The bytes go into
+// a private directory beside the target. The file gets the target's name once the node has checked its SHA-256.
 
 const flagTo = "to"
 
@@ -24,7 +22,7 @@ const flagTo = "to"
 var Put = model.Operation{
 	Name: "backups put", Family: archives.Family, Effect: model.FixedEffect(model.Change), Survey: true, Archives: true, AnyCluster: true,
 	Purpose: model.KeepsBackups,
-	// A copy to a chosen node needs approval, because a backup has the cluster's passwords and keys.
+	// A copy to a chosen node needs approval, because a backup contains the cluster's passwords and keys.
 	GuardedWith:         model.FlagNode,
 	Summary:             "copy a backup back to a node",
 	Listing:             model.HelpListing{Topic: model.TopicBackup, Rank: 90, Text: "copy a backup to a node"},
@@ -57,6 +55,7 @@ var Put = model.Operation{
 }
 
 // deliveryOf returns the backup that a request names by its ID, and its destination on the node.
+// With an error, the result's Archive is still set if the backup is on record.
 func deliveryOf(r model.Request, c model.Cluster) (archives.Delivery, error) {
 	put := archives.Delivery{Node: importNode(r, c), To: r.Flag(flagTo), Dir: c.BackupDir, Temp: ".alsbot-" + c.Run}
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
@@ -77,22 +76,26 @@ func deliveryOf(r model.Request, c model.Cluster) (archives.Delivery, error) {
 		put.Dir = path.Clean(put.Dir)
 	}
 
-	if s, own := precheck.SystemDir(put.Dir); own {
-		return put, precheck.RefuseSystemDir(put.Dir, s)
+	if systemDir, isSystemDir := precheck.SystemDir(put.Dir); isSystemDir {
+		return put, precheck.RefuseSystemDir(put.Dir, systemDir)
 	}
 	return put, nil
 }
 
 // checkExtension refuses a target that ends neither like the backup's file nor in .tgz. An import needs the ending
 // .tgz, and a dump must not get the name of a file that the node acts on, such as authorized_keys.
-func checkExtension(a backups.Archive, to string) error {
+func checkExtension(a backups.Archive, target string) error {
 	ending := path.Ext(archives.LocalName(a))
-	if strings.HasSuffix(to, ending) || strings.HasSuffix(to, ".tgz") || path.Base(to) == path.Base(a.Path) {
+	hasAllowedEnding := strings.HasSuffix(target, ending) || strings.HasSuffix(target, ".tgz")
+	hasOriginalName := path.Base(target) == path.Base(a.Path)
+	if hasAllowedEnding || hasOriginalName {
 		return nil
 	}
-	return model.Refuse(model.Advise("Type a path such as %s.", to+ending), "--to must end in %s for backup %s: %q", ending, a.Run, to)
+	return model.Refuse(model.Advise("Type a path such as %s.", target+ending),
+		"--to must end in %s for backup %s: %q", ending, a.Run, target)
 }
 
+// planPut plans the copy of a backup to a node. The plan has nothing to do if the backup is already at the target.
 func planPut(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	put, err := deliveryOf(r, c)
@@ -100,9 +103,9 @@ func planPut(r model.Request, c model.Cluster, rs model.Results) (model.Plan, er
 		return p, err
 	}
 
-	there, mount, findings := put.ReadTarget(rs)
+	isAtTarget, mount, findings := put.ReadTarget(rs)
 	p.Findings = findings
-	if there {
+	if isAtTarget {
 		p.Nothing = fmt.Sprintf("backup %s is already at %s on %s, with the recorded SHA-256", put.Archive.Run, put.Target(),
 			model.NodeName(put.Node))
 		return p, nil
@@ -114,30 +117,40 @@ func planPut(r model.Request, c model.Cluster, rs model.Results) (model.Plan, er
 
 	p.Findings = append(p.Findings, put.Secrets(c)...)
 	p.Findings = append(p.Findings, archives.WarnIfUnverified(put.Archive)...)
-	p.Facts = append([]model.Fact{{Key: "node", Name: "node", Value: model.NodeName(put.Node)},
-		{Key: "to", Name: "to", Value: put.Target()}}, archives.Facts(put.Archive, c)...)
+	p.Facts = append([]model.Fact{
+		{Key: "node", Name: "node", Value: model.NodeName(put.Node)},
+		{Key: "to", Name: "to", Value: put.Target()},
+	}, archives.Facts(put.Archive, c)...)
 	p.Steps = put.Steps(mount, put.LoadStep())
 	p.Notes = []string{archives.AgeNote(c, put.Archive)}
 	return p, nil
 }
 
+// judgePut returns the verdict on `backups put`. After a success, it says where the file is and how to import it.
 func judgePut(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	a, err := archives.Usable(c, r.Arg(0))
+	archive, err := archives.Usable(c, r.Arg(0))
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
 
-	v := archives.DeliveryVerdict(c, a, p, rs)
+	v := archives.DeliveryVerdict(c, archive, p, rs)
 	if v.Outcome != model.Succeeded {
 		return v
 	}
 
-	to := p.FactByKey("to").Value + " on " + model.NodeName(importNode(r, c))
-	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s", a.Run, to,
-		prose.Size(a.Size), v.Summary))
-	v.Report = prose.Table([][]string{{"archive", p.FactByKey("to").Value}, {"node", model.NodeName(importNode(r, c))},
-		{"from", "@" + a.Cluster}, {"taken", c.FormatTime(a.Taken())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
-	v.Next = howToImport(c, a)
+	target := p.FactByKey("to").Value
+	node := model.NodeName(importNode(r, c))
+	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s",
+		archive.Run, target+" on "+node, prose.Size(archive.Size), v.Summary))
+	v.Report = prose.Table([][]string{
+		{"archive", target},
+		{"node", node},
+		{"from", "@" + archive.Cluster},
+		{"taken", c.FormatTime(archive.Taken())},
+		{"verdict", archive.Verdict},
+		{"sha256", archive.SHA256},
+	})
+	v.Next = howToImport(c, archive)
 	return v
 }
 
