@@ -14,7 +14,7 @@ func (n node) unknown() (clause string, fix model.Advice) {
 	switch {
 	case len(n.Problems) > 0:
 		return n.Problems[0].Explain(n.name())
-	// The script named no problem, and gave no list of updates. The empty problem says that its output can't be read.
+		// The script reported no problem, and printed no list of updates. An empty Blocker explains that its output can't be read.
 	case !n.Listed:
 		return apt.Blocker{}.Explain(n.name())
 	case !n.SecuritySource:
@@ -25,11 +25,20 @@ func (n node) unknown() (clause string, fix model.Advice) {
 	return "", model.Advice{}
 }
 
-// counted returns what monitoring keeps of a node.
-func (n node) counted(c model.Cluster) model.OSNode {
-	out := model.OSNode{Node: n.listedName, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
-		ListsAge: max(n.ListsAge, 0), RebootFor: n.RebootReason, BootID: n.BootID, RebootBlockers: n.rebootBlockers()}
-	out.SupportEnd = n.Release.End()
+// summary returns what monitoring stores about a node: its release, its need for a reboot, its old code, and the counts of its updates.
+func (n node) summary(c model.Cluster) model.OSNode {
+	out := model.OSNode{
+		Node:           n.listedName,
+		Release:        n.Release.String(),
+		Unsupported:    n.Release.Ended(c.PlannedAt()),
+		SupportEnd:     n.Release.End(),
+		ListsAge:       max(n.ListsAge, 0),
+		Reboot:         n.Reboot,
+		RebootFor:      n.RebootReason,
+		BootID:         n.BootID,
+		RebootBlockers: n.rebootBlockers(),
+	}
+
 	if n.Described && n.OldCode.Inspected {
 		names := n.OldCode.Names()
 		out.OldCode = names[:min(len(names), model.MaxOSNames)]
@@ -38,7 +47,8 @@ func (n node) counted(c model.Cluster) model.OSNode {
 	}
 
 	if n.Described {
-		out.Pins, out.PinStamp = append([]string{}, n.Pins.Versions...), n.Pins.Stamp
+		out.Pins = append([]string{}, n.Pins.Versions...)
+		out.PinStamp = n.Pins.Stamp
 	}
 
 	out.Suspects, out.SuspectsInstalled = n.suspectsSeen(c)
@@ -54,9 +64,18 @@ func (n node) counted(c model.Cluster) model.OSNode {
 		out.Unrefreshed = append(out.Unrefreshed, source.Name)
 	}
 
+	n.countUpdates(c, &out)
+	return out
+}
+
+// countUpdates adds the names and the counts of the node's updates to its summary. A security update that is held back as a suspect
+// version still counts as a waiting security update.
+func (n node) countUpdates(c model.Cluster, out *model.OSNode) {
 	var installable, suspect []string
 	for _, u := range n.Updates {
-		out.Fixes.Offered = append(out.Fixes.Offered, unique.Make(softwareOf(u.Package).String()).Value()) // Hosts share the texts.
+		// Many hosts have the same updates, so they share one copy of each text.
+		offered := unique.Make(softwareOf(u.Package).String()).Value()
+		out.Fixes.Offered = append(out.Fixes.Offered, offered)
 		if u.Security {
 			out.SecurityNames = append(out.SecurityNames, u.Name)
 		}
@@ -71,7 +90,8 @@ func (n node) counted(c model.Cluster) model.OSNode {
 			out.Held++
 		case !u.Security:
 			out.Other++
-			if isOtherUpdate(u) && !c.OS.NoChangelogs && !n.fixesOf(c, u.Package).IsKnown() {
+			lacksChangelog := !c.OS.NoChangelogs && !n.fixesOf(c, u.Package).IsKnown()
+			if isOtherUpdate(u) && lacksChangelog {
 				out.Unread++
 			}
 		default:
@@ -79,12 +99,12 @@ func (n node) counted(c model.Cluster) model.OSNode {
 		}
 	}
 
-	out.Security, out.SuspectSecurity = len(installable)+len(suspect), len(suspect)
+	out.Security = len(installable) + len(suspect)
+	out.SuspectSecurity = len(suspect)
 	out.Names = slices.Concat(installable, suspect)[:min(out.Security, model.MaxOSNames)]
-	return out
 }
 
-// remedyOf returns what ends a node's old code, if `os patch` has nothing to restart there.
+// remedyOf says whether a reboot or only a person can end a node's old code. It returns "" if `os patch` has a service to restart there.
 func remedyOf(old apt.OldCode) machine.Remedy {
 	switch {
 	case len(old.Names(apt.Restartable)) > 0:
@@ -95,11 +115,11 @@ func remedyOf(old apt.OldCode) machine.Remedy {
 	return machine.ByPerson
 }
 
-// readingOf returns what monitoring keeps of the nodes that a step has read.
+// readingOf returns what monitoring stores about the nodes that the step id read. Its time is the start of the first node's step.
 func readingOf(c model.Cluster, nodes []node, rs model.Results, id model.StepID) *model.OSReading {
 	reading := &model.OSReading{Partial: len(nodes) < len(c.Nodes)}
 	for _, n := range nodes {
-		reading.Nodes = append(reading.Nodes, n.counted(c))
+		reading.Nodes = append(reading.Nodes, n.summary(c))
 		if reading.At.IsZero() {
 			result, _ := rs.Of(id, c.StepNode(n.listedName))
 			reading.At = result.Began

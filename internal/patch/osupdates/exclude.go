@@ -12,16 +12,19 @@ import (
 
 var stepExclude = model.StepID{Key: "os-exclude", Label: "compare os.exclude with the packages"}
 
-// exclusionsOf returns the patterns of os.exclude that hold on a node, under any of its names.
+// exclusionsOf returns the patterns of os.exclude that apply to a node, under any of its names.
 func exclusionsOf(c model.Cluster, name string) []string {
 	return slices.Concat(c.OS.Exclude, c.OS.ExcludeOn[c.StepNode(name)])
 }
 
-// readsOf returns a read of some nodes, each with its own limits.
+// readsOf returns a probe for each named node that reads its updates. Each probe respects the settings of its node: the excluded
+// packages, the suspect versions, and the services that are never restarted.
 func readsOf(c model.Cluster, id model.StepID, names []string, scope apt.Scope, packages ...string) (steps []model.Step) {
 	for _, name := range names {
-		read := holdingBack(c, apt.ReadCommand(scope, exclusionsOf(c, name), packages...))
-		steps = append(steps, probes(c, id, []string{name}, apt.WithNeverRestart(read, roll.NeverRestarted(c, name)))...)
+		read := apt.ReadCommand(scope, exclusionsOf(c, name), packages...)
+		read = holdingBack(c, read)
+		read = apt.WithNeverRestart(read, roll.NeverRestarted(c, name))
+		steps = append(steps, probes(c, id, []string{name}, read)...)
 	}
 	return steps
 }
@@ -34,7 +37,7 @@ func ExclusionProbes(c model.Cluster) []model.Step {
 	return probes(c, stepExclude, c.NodeNames(), apt.ReadCommand(apt.State, c.OS.Exclude))
 }
 
-// ExclusionFindings warns of each pattern of os.exclude that matches no installed package, or that no node could be asked.
+// ExclusionFindings warns of each pattern of os.exclude that matches no installed package. If no node could be read, it warns of that.
 func ExclusionFindings(c model.Cluster, rs model.Results) []model.Finding {
 	nodes := readNodes(c, rs, stepExclude, c.NodeNames())
 	if len(c.OS.Exclude) == 0 || len(nodes) == 0 {
@@ -43,6 +46,7 @@ func ExclusionFindings(c model.Cluster, rs model.Results) []model.Finding {
 	if slices.ContainsFunc(nodes, isDescribed) {
 		return unmatchedExclusions(c, nodes)
 	}
+
 	clause, fix := nodes[0].unknown()
 	return []model.Finding{{Level: model.Warn, Text: "os.exclude couldn't be checked: " + clause, Fix: fix}}
 }
@@ -51,11 +55,15 @@ func ExclusionFindings(c model.Cluster, rs model.Results) []model.Finding {
 func isDescribed(n node) bool { return n.Described }
 
 // unmatchedExclusions warns of each pattern of os.exclude that matches no package on any of the nodes that could be read.
-func unmatchedExclusions(c model.Cluster, nodes []node) (found []model.Finding) {
-	read := namesOf(nodes, isDescribed)
+func unmatchedExclusions(c model.Cluster, nodes []node) (findings []model.Finding) {
+	readNames := namesOf(nodes, isDescribed)
+	if len(readNames) == 0 {
+		return nil
+	}
+
 	for _, pattern := range prose.Unique(slices.Clone(c.OS.Exclude)) {
-		matchesThere := func(n node) bool { return n.Described && !slices.Contains(n.Unmatched, pattern) }
-		if len(read) == 0 || slices.ContainsFunc(nodes, matchesThere) {
+		hasMatch := func(n node) bool { return n.Described && !slices.Contains(n.Unmatched, pattern) }
+		if slices.ContainsFunc(nodes, hasMatch) {
 			continue
 		}
 
@@ -65,25 +73,30 @@ func unmatchedExclusions(c model.Cluster, nodes []node) (found []model.Finding) 
 		}
 
 		// The warning is volatile because it changes nothing of what is installed, so no approval depends on it.
-		found = append(found, model.Finding{Level: model.Warn, Key: keptPrefix + "unmatched", Subjects: []string{pattern}, Volatile: true,
-			Text: "`" + pattern + "` in os.exclude matches no installed package on " + prose.NameOrCount(read, "node"), Fix: fix})
+		findings = append(findings, model.Finding{Level: model.Warn, Key: keptPrefix + "unmatched", Subjects: []string{pattern}, Volatile: true,
+			Text: "`" + pattern + "` in os.exclude matches no installed package on " + prose.NameOrCount(readNames, "node"), Fix: fix})
 	}
 
-	return found
+	return findings
 }
 
-// excludesByArchitecture reports whether a pattern that holds on a node has an architecture, as libc6:amd64 does.
+// excludesByArchitecture reports whether a pattern of os.exclude for a node names an architecture, as libc6:amd64 does.
 func excludesByArchitecture(c model.Cluster, name string) bool {
 	return slices.ContainsFunc(exclusionsOf(c, name), func(pattern string) bool { return strings.Contains(pattern, ":") })
 }
 
 // architectureProbes returns the reads that checkNewExclusions needs.
 func architectureProbes(c model.Cluster, w work) []model.Step {
-	names := slices.DeleteFunc(w.nodes(c), func(name string) bool { return !excludesByArchitecture(c, name) })
+	var names []string
+	for _, name := range w.nodes(c) {
+		if excludesByArchitecture(c, name) {
+			names = append(names, name)
+		}
+	}
 	return probes(c, stepExclude, names, apt.ReadCommand(apt.State, nil))
 }
 
-// checkNewExclusions stops a plan that is bound to a package which os.exclude has come to name since the first plan.
+// checkNewExclusions stops a later plan if os.exclude now names a package that the run's first plan contains. w is that plan's work.
 func checkNewExclusions(p *model.Plan, c model.Cluster, w work, rs model.Results) {
 	for _, n := range readNodes(c, rs, stepExclude, w.nodes(c)) {
 		// A pattern such as libc6:amd64 can't be matched without the node's architecture, so a node that wasn't read stops the plan.

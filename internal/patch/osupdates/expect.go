@@ -11,16 +11,21 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file tells approvers which restarts and reboots to expect. It is a forecast, and binds nothing: each host decides in its turn.
+// This file forecasts for approvers which restarts and reboots a patch will cause. The forecast binds nothing: each host decides in
+// its turn.
 
 var stepForecast = model.StepID{Key: "os-forecast", Label: "find the services that use the packages"}
 
-// maxForecasts is how many hosts are asked. Hosts with the same roles and updates share an answer.
+// maxForecasts is how many hosts are asked for a forecast. Hosts with the same roles and updates share an answer.
 const maxForecasts = 12
 
-// ForecastProbes returns the reads that follow the checks of a first plan of `os patch`, if somebody is going to read that plan.
+// ForecastProbes returns the probes that ask which services use the packages of a first plan of `os patch`. They run after the checks
+// of that plan, whose results are rs, and only if somebody is going to read the plan.
 func ForecastProbes(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
-	if _, bound := boundWork(c); !IsPatch(r) || !c.IsHosts() || bound {
+	if !IsPatch(r) || !c.IsHosts() {
+		return nil
+	}
+	if _, bound := boundWork(c); bound {
 		return nil
 	}
 
@@ -28,18 +33,23 @@ func ForecastProbes(r model.Request, c model.Cluster, rs model.Results) (steps [
 	asked := map[string]bool{}
 	for _, host := range c.NodeNames() {
 		packages := apt.ReadUpdates(results[host]).Plan
-		if kind := likeness(c, host, packages); len(packages) > 0 && !asked[kind] && len(steps) < maxForecasts {
-			asked[kind] = true
-			limits := apt.Limits{Never: roll.NeverRestarted(c, host), Exclude: exclusionsOf(c, host), Only: namesOfPackages(packages)}
-			steps = append(steps, stepForecast.Probe(host, apt.ForecastCommand(limits)).Tolerated().WithLimit(model.ProbeLimit))
+		key := forecastKey(c, host, packages)
+		needsForecast := len(packages) > 0 && !asked[key]
+		if !needsForecast || len(steps) >= maxForecasts {
+			continue
 		}
+
+		asked[key] = true
+		limits := apt.Limits{Never: roll.NeverRestarted(c, host), Exclude: exclusionsOf(c, host), Only: namesOfPackages(packages)}
+		steps = append(steps, stepForecast.Probe(host, apt.ForecastCommand(limits)).Tolerated().WithLimit(model.ProbeLimit))
 	}
 
 	return steps
 }
 
-// likeness is the same for the hosts that share a forecast. In a small cluster, each host has its own.
-func likeness(c model.Cluster, host string, packages []apt.Package) string {
+// forecastKey returns a key that is the same for the hosts that share a forecast, because they have the same roles and get the same
+// packages. In a small cluster, each host has its own key.
+func forecastKey(c model.Cluster, host string, packages []apt.Package) string {
 	if len(c.Nodes) <= maxForecasts {
 		return host
 	}
@@ -54,52 +64,68 @@ func namesOfPackages(packages []apt.Package) (names []string) {
 	return names
 }
 
-// expectation is what a patch will probably interrupt.
-type expectation struct {
-	reboots, causes, services []string
-	// isWhole is true if the services of every host are known.
-	isWhole bool
+// containsPackage reports whether one of the packages has the given name.
+func containsPackage(packages []apt.Package, name string) bool {
+	return slices.ContainsFunc(packages, func(p apt.Package) bool { return p.Name == name })
 }
 
-// expect makes the forecast for a plan.
+// expectation is what a patch will probably interrupt.
+type expectation struct {
+	reboots  []string // reboots contains the nodes that will reboot.
+	causes   []string // causes contains the packages or services that make those reboots necessary.
+	services []string // services contains the services that will restart on the other nodes.
+	// isComplete is true if the services of every host are known.
+	isComplete bool
+}
+
+// expect forecasts which nodes a plan will reboot, and which services it will restart. rs contains the results of ForecastProbes.
 func expect(r model.Request, c model.Cluster, p model.Plan, w work, nodes []node, rs model.Results) expectation {
 	forecasts := map[string]apt.OldCode{}
 	for host, res := range resultsOf(rs, stepForecast) {
-		forecasts[likeness(c, host, w[host])] = apt.ReadUpdates(res).OldCode
+		forecasts[forecastKey(c, host, w[host])] = apt.ReadUpdates(res).OldCode
 	}
 
 	mayReboot, _, _ := rebootsOf(p)
-	e := expectation{isWhole: c.IsHosts()}
+	e := expectation{isComplete: c.IsHosts()}
 	for _, n := range nodes {
 		packages, hasTurn := w[n.listedName]
 		if !hasTurn || slices.Contains(p.Roll.LeftOut, n.listedName) {
 			continue
 		}
 
-		after := forecasts[likeness(c, n.listedName, packages)]
-		e.isWhole = e.isWhole && (len(packages) == 0 || after.Inspected && after.Unknown == "")
-		services := after.Names(apt.Restartable)
-		if finishes(r, c, n) {
-			services = append(services, n.restartable()...)
+		forecast := forecasts[forecastKey(c, n.listedName, packages)]
+		isKnown := forecast.Inspected && forecast.Unknown == ""
+		if len(packages) > 0 && !isKnown {
+			e.isComplete = false
 		}
 
-		if causes := rebootCauses(r, c, n, packages, after); len(causes) > 0 && slices.Contains(mayReboot, n.name()) {
-			e.reboots, e.causes = append(e.reboots, n.name()), append(e.causes, causes...)
-		} else {
-			e.services = append(e.services, services...)
+		causes := rebootCauses(r, c, n, packages, forecast)
+		if len(causes) > 0 && slices.Contains(mayReboot, n.name()) {
+			e.reboots = append(e.reboots, n.name())
+			e.causes = append(e.causes, causes...)
+			continue
+		}
+
+		e.services = append(e.services, forecast.Names(apt.Restartable)...)
+		if finishes(r, c, n) {
+			e.services = append(e.services, n.restartable()...)
 		}
 	}
 
 	return e
 }
 
-// rebootCauses returns the packages or the services for which a node is going to ask for a reboot.
-func rebootCauses(r model.Request, c model.Cluster, n node, packages []apt.Package, after apt.OldCode) (causes []string) {
+// rebootCauses returns the packages or the services for which a node is going to ask for a reboot once it has the given packages.
+// forecast is the old code that the node will run then. A node with a blocker for reboots has no causes.
+func rebootCauses(r model.Request, c model.Cluster, n node, packages []apt.Package, forecast apt.OldCode) (causes []string) {
 	if len(n.rebootBlockers()) > 0 {
 		return nil
 	}
 
-	for _, name := range slices.DeleteFunc(namesOfPackages(packages), func(name string) bool { return !apt.AsksForReboot(name) }) {
+	for _, name := range namesOfPackages(packages) {
+		if !apt.AsksForReboot(name) {
+			continue
+		}
 		if strings.HasPrefix(name, "linux-image-") {
 			name = "the kernel"
 		}
@@ -107,39 +133,47 @@ func rebootCauses(r model.Request, c model.Cluster, n node, packages []apt.Packa
 	}
 
 	if len(causes) == 0 {
-		causes = after.Names(apt.NeedsReboot)
+		causes = forecast.Names(apt.NeedsReboot)
 	}
-	if len(causes) == 0 && rebootHelps(c, n) && (len(packages) > 0 || finishes(r, c, n)) {
-		causes = []string{"an earlier update"}
+	if len(causes) > 0 {
+		return causes
 	}
 
-	return causes
+	mayRebootNow := len(packages) > 0 || finishes(r, c, n)
+	if mayRebootNow && rebootHelps(c, n) {
+		return []string{"an earlier update"}
+	}
+	return nil
 }
 
-// sentence returns "" if too little is known.
+// sentence describes the expected reboots and restarts for approvers. It returns "" if too little is known.
 func (e expectation) sentence(c model.Cluster) string {
 	restarts := "a restart of " + series(e.services)
-	switch reboots := prose.Count(len(e.reboots), "reboot") + ", for " + series(e.causes); {
-	case len(e.reboots) > 0 && len(e.services) > 0 && c.IsHosts():
+	reboots := prose.Count(len(e.reboots), "reboot") + ", for " + series(e.causes)
+	expectsRestarts := len(e.services) > 0 && c.IsHosts()
+
+	switch {
+	case len(e.reboots) > 0 && expectsRestarts:
 		return "Expect " + reboots + ", and " + restarts + "."
 	case len(e.reboots) > 0:
 		return "Expect " + reboots + "."
 	case !c.IsHosts():
 		return "Expect no reboot."
-	case !e.isWhole:
+	case !e.isComplete:
 		return ""
-	case len(e.services) > 0:
+	case expectsRestarts:
 		return "Expect " + restarts + "."
 	}
 
 	return "Expect no restart."
 }
 
-// interruptions says what to expect of a patch, and then what its approval allows.
+// interruptions says which restarts and reboots to expect of a patch, and then which of them its approval allows.
 func interruptions(r model.Request, c model.Cluster, p model.Plan, e expectation) string {
 	expected := e.sentence(c)
 	names, certain, core := rebootsOf(p)
-	if expected == "" || len(names) > 0 && certain {
+	rebootsForCertain := len(names) > 0 && certain
+	if expected == "" || rebootsForCertain {
 		return restartRule(r, c) + " " + outageRisk(c, p)
 	}
 
@@ -154,9 +188,12 @@ func interruptions(r model.Request, c model.Cluster, p model.Plan, e expectation
 		allowed += clusterIsDown(c)
 	}
 
-	return strings.Join(strings.Fields(expected+" "+restartRule(r, c)+" "+allowed+" "+roll.Pace(p)), " ")
+	// Some of the sentences may be empty, which would leave extra spaces.
+	text := expected + " " + restartRule(r, c) + " " + allowed + " " + roll.Pace(p)
+	return strings.Join(strings.Fields(text), " ")
 }
 
+// nounOf returns what messages call a machine of the cluster.
 func nounOf(c model.Cluster) string {
 	if c.IsHosts() {
 		return "host"

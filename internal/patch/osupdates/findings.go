@@ -13,7 +13,7 @@ import (
 // keptPrefix begins the keys of the facts and findings that only a run's first plan can make. Later plans take them over.
 const keptPrefix = "os-first:"
 
-// checkNodes stops a plan for each node that has a problem, and warns of a held lock.
+// checkNodes stops a plan for each node that has a problem, and warns of each node on which a process holds dpkg's lock.
 func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	skip := roll.OfferSkip(r, c, namesOf(nodes, hasSickApt))
 	for _, n := range nodes {
@@ -22,7 +22,7 @@ func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 			clause, fix := explain(c, n.Problems[0], n.name())
 			p.Findings.Add(model.Finding{Level: model.Stop, Key: keyOfProblem(n.Problems[0]), Nodes: []string{n.listedName}, Text: clause,
 				Fix: fix.And(skip)})
-			skip = model.Advice{}
+			skip = model.Advice{} // Only the first finding offers --skip.
 		case n.Lock != "":
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-lock", Subjects: []string{n.listedName}, Volatile: true,
 				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: model.Advise("alsbot waits a few minutes for it, then stops.")})
@@ -30,7 +30,7 @@ func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	}
 }
 
-// keyOfProblem returns the key of the finding about a node's problem. Without a key, a finding is known by its text.
+// keyOfProblem returns the key of the finding about a node's problem, or "". A finding without a key is identified by its text.
 func keyOfProblem(problem apt.Blocker) string {
 	switch {
 	case problem.IsOfTheMirror():
@@ -41,53 +41,68 @@ func keyOfProblem(problem apt.Blocker) string {
 	return ""
 }
 
-const keyUnanswered, keyNoLists = keptPrefix + "unanswered", keptPrefix + "no-lists"
+// The keys of the findings about a problem that may pass, and about package lists that couldn't be refreshed.
+const (
+	keyUnanswered = keptPrefix + "unanswered"
+	keyNoLists    = keptPrefix + "no-lists"
+)
 
-// LacksLists reports whether a run has failed only because hosts couldn't refresh their package lists. It takes the run's plan, and
+// LacksLists reports whether a run failed only because hosts couldn't refresh their package lists. It takes the run's plan, and
 // the verdict as it was made. Each may be nil.
 func LacksLists(p *model.Plan, v *model.Verdict) bool {
-	var isOfLists []bool
+	lacksLists := false
 	if p != nil {
 		for _, f := range p.Findings {
-			if f.Level == model.Stop {
-				isOfLists = append(isOfLists, f.Key == keyNoLists)
+			if f.Level != model.Stop {
+				continue
 			}
+			if f.Key != keyNoLists {
+				return false
+			}
+			lacksLists = true
 		}
 	}
 
 	if v != nil && v.Data.OS != nil {
 		for _, n := range v.Data.OS.Nodes {
-			if n.Unknown != "" {
-				isOfLists = append(isOfLists, n.LacksLists)
+			if n.Unknown == "" {
+				continue
 			}
+			if !n.LacksLists {
+				return false
+			}
+			lacksLists = true
 		}
 	}
 
-	return len(isOfLists) > 0 && !slices.Contains(isOfLists, false)
+	return lacksLists
 }
 
 // Unanswered says, as a clause, on which node a plan couldn't read the updates for a reason that may pass; "" if on none.
 func Unanswered(p model.Plan) string {
-	if i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == keyUnanswered || f.Key == keyNoLists }); i >= 0 {
-		return p.Findings[i].Text
+	for _, f := range p.Findings {
+		if f.Key == keyUnanswered || f.Key == keyNoLists {
+			return f.Text
+		}
 	}
 	return ""
 }
 
-// checkFresh adds the findings of a run's first plan, the worst first.
-func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
+// checkFirstPlan adds the findings of a run's first plan, the worst first.
+func checkFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
 		p.Findings.Stop(clause, fix)
 	}
 
 	checkNodes(p, r, c, nodes)
-	held := leftOut(r, nodes)
-	// With --like, the versions come from an earlier run, and count only on the releases that it has patched.
+	heldClause := leftOutClause(r, nodes)
+	// With --like, the versions come from an earlier run, and count only on the releases that the earlier run patched.
 	if c.Like != nil {
 		checkReleases(p, c, nodes)
-		held = heldOfProved(nodes)
+		heldClause = heldOfProved(nodes)
 	} else if wantsSecurityUpdates(r, c) {
-		// Only security updates are wanted, so apt must be able to tell them from the others. checkNodes has reported any problem.
+		// The request is only for security updates, so apt must be able to distinguish them from the others. If the node has a problem,
+		// checkNodes already reported it.
 		i := slices.IndexFunc(nodes, isUnknown)
 		if i >= 0 && len(nodes[i].Problems) == 0 {
 			p.Findings.Stop(nodes[i].unknown())
@@ -95,9 +110,16 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	}
 
 	checkNamed(p, r, c, nodes)
+	warnInFirstPlan(p, r, c, nodes, heldClause)
+}
+
+// warnInFirstPlan adds the warnings that only a run's first plan can make, because only that plan reads all updates. Later plans take
+// them over. heldClause names the requested updates that are held back, and is "" if there are none.
+func warnInFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []node, heldClause string) {
 	warn := func(key, text string, fix model.Advice) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: keptPrefix + key, Text: text, Fix: fix})
 	}
+
 	p.Findings.Add(unmatchedExclusions(c, nodes)...)
 	if ended := endedClause(c, nodes); ended != "" {
 		warn("unsupported", ended, model.Advice{})
@@ -112,12 +134,13 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 			Fix: model.Advise("Such an update is left out. To see why, type %s.", command(r, c, "os", "status"))})
 	}
 
-	if held != "" {
+	if heldClause != "" {
 		fix := model.Advise("To see all that is held back, type %s.", command(r, c, "os", "status"))
-		if slices.ContainsFunc(nodes, node.holdsBack) { // `os status` tests no configs, and another warning has the cure.
+		// `os status` tests no configs, so it wouldn't show a restart risk. The warning about that risk contains the fix.
+		if slices.ContainsFunc(nodes, node.holdsBack) {
 			fix = model.Advice{}
 		}
-		warn("held", held, fix)
+		warn("held", heldClause, fix)
 	}
 
 	if newer := newerThanProved(nodes); newer != "" {
@@ -125,16 +148,21 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	}
 
 	// Where logind ends a session's processes with the session, an installation doesn't outlive its connection.
-	if on := namesOf(nodes, func(n node) bool { return n.LogoutKills && len(n.Plan) > 0 }); len(on) > 0 {
-		warn("logout", "A lost connection would end dpkg on "+prose.NameOrCount(on, "node"),
+	killedAtLogout := namesOf(nodes, func(n node) bool { return n.LogoutKills && len(n.Plan) > 0 })
+	if len(killedAtLogout) > 0 {
+		warn("logout", "A lost connection would end dpkg on "+prose.NameOrCount(killedAtLogout, "node"),
 			model.Advise("Set KillUserProcesses=no in /etc/systemd/logind.conf."))
 	}
-	if on := namesOf(nodes, func(n node) bool { return n.Unattended && len(n.Plan) > 0 }); len(on) > 0 {
-		warn("unattended", "unattended-upgrades also installs updates on "+prose.NameOrCount(on, "node")+", without approval", model.Advice{})
+
+	unattended := namesOf(nodes, func(n node) bool { return n.Unattended && len(n.Plan) > 0 })
+	if len(unattended) > 0 {
+		warn("unattended", "unattended-upgrades also installs updates on "+prose.NameOrCount(unattended, "node")+", without approval",
+			model.Advice{})
 	}
 }
 
-// notInstalled says that no node has a package. People may have taken the name from `os status`, which shows source packages.
+// notInstalled explains that no node has a package with the given name. People may have taken the name from `os status`, which shows
+// source packages. For a source package, the fix is the same request with the names of its packages.
 func notInstalled(r model.Request, c model.Cluster, nodes []node, name string) (clause string, fix model.Advice) {
 	var packages []string
 	for _, n := range nodes {
@@ -148,13 +176,21 @@ func notInstalled(r model.Request, c model.Cluster, nodes []node, name string) (
 			model.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status"))
 	}
 
-	meant := r
-	meant.Cluster = c.Name
-	meant.Args = prose.Unique(slices.Concat(slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return arg == name }), packages))
-	return name + " is a source package", model.Offer("To update its packages, type %s.", model.Typed(meant.Command()))
+	var args []string
+	for _, arg := range r.Args {
+		if arg != name {
+			args = append(args, arg)
+		}
+	}
+
+	corrected := r
+	corrected.Cluster = c.Name
+	corrected.Args = prose.Unique(append(args, packages...))
+	return name + " is a source package", model.Offer("To update its packages, type %s.", model.Typed(corrected.Command()))
 }
 
-// checkNamed stops a plan if a package that the request names can be updated on no node, unless it is up to date.
+// checkNamed stops a plan if the request names a package that no node has installed, or that is held back and can be updated on
+// no node. A package that is up to date stops nothing.
 func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	for _, name := range r.Args {
 		if isMisplacedNode(r, c, nodes, name) || !r.NamesPackages() {
@@ -162,7 +198,8 @@ func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 		}
 
 		// A node whose installed packages weren't read may have the package.
-		if !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(name) || !n.Described }) {
+		mayBeInstalled := slices.ContainsFunc(nodes, func(n node) bool { return n.Has(name) || !n.Described })
+		if !mayBeInstalled {
 			clause, fix := notInstalled(r, c, nodes, name)
 			p.Findings.Stop(clause, fix.NeedingOtherWords())
 			continue
@@ -170,15 +207,14 @@ func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 
 		canUpdate := func(n node) bool {
 			u, waits := n.Update(n.NameOf(name))
-			return waits && (u.Held == "" || u.Untested || u.Suspect) && !isUnknown(n)
+			return waits && !isHeldOnNode(u) && !isUnknown(n)
 		}
-
 		if slices.ContainsFunc(nodes, canUpdate) {
 			continue
 		}
 
 		for _, n := range nodes {
-			if u, has := n.Update(n.NameOf(name)); has && u.Held != "" {
+			if u, waits := n.Update(n.NameOf(name)); waits && u.Held != "" {
 				p.Findings.Stop(name+" is held back on "+n.name()+": "+u.Held, model.Advise("Change that first, or update it by hand."))
 				break
 			}
@@ -186,22 +222,31 @@ func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	}
 }
 
-// asksFor reports whether a request is about one of the node's updates.
+// isHeldOnNode reports whether an update is held back for another reason than that it is untested or suspect, such as os.exclude.
+func isHeldOnNode(u apt.Update) bool {
+	isUntestedOrSuspect := u.Untested || u.Suspect
+	return u.Held != "" && !isUntestedOrSuspect
+}
+
+// asksFor reports whether a request chooses the node's update u: by a CVE ID, by the package's name, or else as a security update or
+// with --all.
 func (n node) asksFor(r model.Request, u apt.Update) bool {
 	if ids := cvesOf(r); len(ids) > 0 {
 		return n.fixesAny(ids, u)
 	}
-	named := slices.ContainsFunc(r.Args, func(typed string) bool { return n.NameOf(typed) == u.Name })
-	return named || len(r.Args) == 0 && (u.Security || r.Has(flagAll))
+	if len(r.Args) > 0 {
+		return slices.ContainsFunc(r.Args, func(typed string) bool { return n.NameOf(typed) == u.Name })
+	}
+	return u.Security || r.Has(flagAll)
 }
 
-// leftOut names the updates that a request asks for, and that are held back. It returns "" if there are none.
-func leftOut(r model.Request, nodes []node) string {
+// leftOutClause names the updates that a request asks for, and that are held back. It returns "" if there are none.
+func leftOutClause(r model.Request, nodes []node) string {
 	var names, reasons []string
 	for _, n := range nodes {
 		for _, u := range n.Updates {
-			planned := slices.ContainsFunc(n.Plan, func(p apt.Package) bool { return p.Name == u.Name })
-			if n.asksFor(r, u) && u.Held != "" && !u.Untested && !u.Suspect && !planned {
+			isLeftOut := isHeldOnNode(u) && !containsPackage(n.Plan, u.Name)
+			if isLeftOut && n.asksFor(r, u) {
 				names = append(names, u.Name)
 				reasons = append(reasons, u.Held)
 			}
@@ -220,10 +265,11 @@ func leftOut(r model.Request, nodes []node) string {
 	return "Updates that are held back are left out: " + prose.UpToThree(names)
 }
 
-// checkBound adds the facts and findings of a plan that is bound to the versions of an earlier one.
+// checkBound adds the facts and findings of a later plan, which is bound to the versions of the run's first plan.
 func checkBound(p *model.Plan, c model.Cluster, w work, rs model.Results) {
 	checkNewExclusions(p, c, w, rs)
-	// Only the first plan has read the updates, so its facts and findings about them are taken over.
+
+	// Only the first plan read the updates, so its facts and findings about them are taken over.
 	for _, f := range c.Planned.Facts {
 		if strings.HasPrefix(f.Key, keptPrefix) {
 			p.Facts = append(p.Facts, f)

@@ -10,12 +10,13 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file keeps alsbot from rebooting a node again for a reason against which a reboot hasn't helped.
+// This file keeps alsbot from rebooting a node again for a reason that the last reboot didn't remove.
 
-// withReading puts what the checks have read into a plan, for the records of the machines. It returns the cluster with the records
-// as they will be then, and with warn it names the nodes that get no reboot because the last one didn't help.
+// withReading stores the reading of the nodes in a plan, from where it reaches the records of the machines. It returns the cluster with
+// the records as they will be after that. If warn is true, it warns of the nodes that get no reboot because the last one didn't help.
 func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results, warn bool) model.Cluster {
 	p.OS = readingOf(c, withoutPlan(c, nodes, rs), rs, stepRead)
+
 	records := map[string]machine.Record{}
 	maps.Copy(records, c.History.Machines)
 	for _, n := range p.OS.Nodes {
@@ -25,6 +26,7 @@ func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results,
 	}
 
 	c.History.Machines = records
+
 	names := namesOf(nodes, func(n node) bool { return needsReboot(n) && !rebootHelps(c, n) })
 	if len(names) > 0 && warn {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-futile", Volatile: true,
@@ -36,18 +38,18 @@ func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results,
 	return c
 }
 
-// withoutPlan returns nodes as `os status` would have read them: without the problems of this plan, and the packages that it holds back.
+// withoutPlan returns the nodes as `os status` would have read them: without the problems that only this plan has, and without holding
+// back the packages that only this plan holds back.
 func withoutPlan(c model.Cluster, planned []node, rs model.Results) []node {
 	nodes := slices.Clone(planned)
 	for i, n := range planned {
-		first := -1
+		// A later read of such a node held packages back, so its first read counts.
 		if n.holdsBack() || c.Tested != nil {
-			first = slices.IndexFunc(rs, func(r model.Result) bool { return r.Key == stepRead.Key && r.Node == c.StepNode(n.listedName) })
-		}
-
-		if first >= 0 {
-			n.Output = apt.Read(rs[first])
-			n = n.withChangelogs(c)
+			isRead := func(r model.Result) bool { return r.Key == stepRead.Key && r.Node == c.StepNode(n.listedName) }
+			if first := slices.IndexFunc(rs, isRead); first >= 0 {
+				n.Output = apt.Read(rs[first])
+				n = n.withChangelogs(c)
+			}
 		}
 
 		if n.Listed {
@@ -60,34 +62,36 @@ func withoutPlan(c model.Cluster, planned []node, rs model.Results) []node {
 	return nodes
 }
 
-// repeatsNeed reports whether a node that a run has rebooted gives a reason that it had before. Other packages come from something
-// else, such as unattended-upgrades. A kernel that doesn't run always counts, because the packages' request may have hidden it.
+// repeatsNeed reports whether a node that a run rebooted asks for another reboot only for reasons that are in earlier, the reasons before
+// the reboot. A new reason has another origin, such as unattended-upgrades. A kernel that doesn't run always counts as repeated, because
+// the packages' request for a reboot may have hidden that reason before.
 func repeatsNeed(n node, earlier []string) bool {
 	isNew := func(reason string) bool { return !slices.Contains(earlier, reason) }
 	return machine.IsKernel(n.RebootReason) || !slices.ContainsFunc(n.RebootReason, isNew)
 }
 
-// futileReason returns why a node needs a reboot, if its last reboot didn't help against that.
+// futileReason returns why the record of a node says that it needs a reboot. futile is true if the last reboot didn't remove that reason.
 func futileReason(c model.Cluster, name string) (reason []string, futile bool) {
 	item, _ := c.History.Machines[c.StepNode(name)].Find(machine.NeedsReboot)
 	return item.Subjects, item.Futile
 }
 
-// rebootHelps reports whether a node needs a reboot, and hasn't had one for the same reason.
+// rebootHelps reports whether a node needs a reboot, and wasn't already rebooted in vain for the same reason.
 func rebootHelps(c model.Cluster, n node) bool {
 	_, futile := futileReason(c, n.listedName)
 	return needsReboot(n) && !futile
 }
 
-// rebootQuestion returns the command that asks a node after an installation whether it needs a reboot. A reason against which a
-// reboot hasn't helped doesn't count, unless the installation may bring that reason anew.
+// rebootQuestion returns the command that asks a node after an installation whether it needs a reboot. The command ignores a reason
+// that the last reboot didn't remove, unless one of the installed packages may bring that reason anew.
 func rebootQuestion(c model.Cluster, name string, installed []apt.Package, limits apt.Limits) []string {
 	reason, futile := futileReason(c, name)
 	renewed := slices.ContainsFunc(installed, func(p apt.Package) bool { return len(reason) == 0 || slices.Contains(reason, p.Name) })
 	if !futile || renewed {
 		return apt.RebootNeedCommand(limits)
 	}
-	if len(reason) == 0 { // The node has named no package.
+
+	if len(reason) == 0 { // The node named no package as the reason.
 		reason = []string{"packages"}
 	}
 	return apt.RebootNeedCommand(limits, reason...)

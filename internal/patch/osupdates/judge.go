@@ -11,7 +11,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// judgePatch compares dpkg's list of each node whose installation has run with the versions of the plan.
+// judgePatch returns the verdict of `os patch`. For each node whose installation ran, it compares dpkg's list with the versions of the
+// plan. It then adds remarks on everything else that the run changed or left open.
 func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v, after := afterwards(r, c, p, rs)
 	w := workOf(p)
@@ -19,14 +20,15 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 		delete(w, name)
 	}
 
-	var installed []node
-	var patched []string
+	var installed []node // installed contains the output of each installation that ran, whether it succeeded or not.
+	var patched []string // patched contains the nodes whose installation succeeded.
 	installations := resultsOf(rs, stepInstall)
 	for _, n := range after {
 		result, ran := installations[c.StepNode(n.listedName)]
 		if !ran {
 			continue
 		}
+
 		during := node{Output: apt.Read(result), listedName: n.listedName}
 		installed = append(installed, during)
 		if result.OK() {
@@ -35,30 +37,21 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 		}
 	}
 
-	names := w.packageNames(c)
-	v.Account.Result = restartResult(c, p, rs) + rebootResult(p, rs)
-	if len(installed) > 0 && len(patched) == len(w) && !slices.ContainsFunc(installed, hasChanged) {
-		v.Account.Result = "The updates were already installed on " + prose.NameOrCount(namesOf(installed, anyNode), "node") + ". " +
-			v.Account.Result
-	} else if names = withoutOvertaken(names, w, installed); len(names) > 0 {
-		v.Account.Result = "Installed " + prose.NameOrCount(names, "package") + " on " +
-			prose.NameOrCount(namesOf(installed, anyNode), "node") + ". " + v.Account.Result
-	} else if len(w) == 0 && len(workOf(p)) > 0 {
-		v.Account.Result = "Nothing was installed"
-	}
+	allPatched := len(patched) == len(w)
+	v.Account.Result = patchResult(c, p, rs, w, installed, allPatched)
 
 	judgePurges(&v, c, p, rs, after)
 	remarkOnInstalls(&v, c, w, installed)
 	noteInstallations(v.Data.OS, w, installed, after)
 	noteEarlier(v.Data.OS, c.History.Attempted, after)
 	remarkOnOmitted(&v, r, c, p, after)
-	if len(roll.Failed(p, rs)) == 0 { // A failure names what it holds back itself.
+	if len(roll.Failed(p, rs)) == 0 { // The report of a failed host already names what is held back.
 		remarkOnHeldBack(&v, p)
 	}
 
 	remarkOnUnkept(&v, rs, installed)
-	// A run with --like installs only the versions of an earlier run, so even a complete one may leave security updates.
-	if c.Like != nil && len(patched) == len(w) {
+	// A run with --like installs only the versions of an earlier run, so even a complete run may leave security updates.
+	if c.Like != nil && allPatched {
 		remarkOnWaiting(&v, r, c, after)
 	}
 	if clause, fix := failedSourceClause(after); clause != "" {
@@ -67,18 +60,12 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if clause := unratedClause(after); clause != "" && wantsSecurityUpdates(r, c) {
 		v.Account.Remarks = append(v.Account.Remarks, clause)
 	}
-	if text := leftOut(r, after); text != "" && len(patched) > 0 {
+	if text := leftOutClause(r, after); text != "" && len(patched) > 0 {
 		v.AddRemark(text, model.Advice{})
 	}
 
-	restarts := resultsOf(rs, stepRestart)
-	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool {
-		restart, ran := restarts[c.StepNode(n.listedName)]
-		return !slices.Contains(patched, n.listedName) && (!ran || !restart.OK())
-	})
-
 	rebooted := roll.Rebooted(p, rs)
-	remarkOnReboots(&v, r, c, changed, rebooted)
+	remarkOnReboots(&v, r, c, patchedOrRestarted(c, rs, after, patched), rebooted)
 	if len(patched) > 0 && !c.IsHosts() {
 		v.Account.Remarks = append(v.Account.Remarks, baseImageNote)
 	}
@@ -88,7 +75,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 
 	remarkOnRepeatedNeed(&v, c, rs, after, rebooted)
 	remarkOnOldCode(&v, r, c, p, rs, after)
-	if _, stopped := roll.StoppedAt(p, rs); !stopped { // A run that has stopped has a more urgent result.
+	if _, stopped := roll.StoppedAt(p, rs); !stopped { // A run that stopped has a more urgent result.
 		if clause, fix := missedReboots(r, c, p, after); clause != "" {
 			v.AddRemark(clause, fix)
 		}
@@ -102,23 +89,72 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	return v
 }
 
+// patchResult says what a patch installed, restarted and rebooted. w is the plan's work without the nodes that the roll left out, and
+// installed contains the output of each installation that ran. allPatched is true if the installation succeeded on all nodes of w.
+func patchResult(c model.Cluster, p model.Plan, rs model.Results, w work, installed []node, allPatched bool) string {
+	restartsAndReboots := restartResult(c, p, rs) + rebootResult(p, rs)
+	nodes := prose.NameOrCount(namesOf(installed, anyNode), "node")
+	packages := withoutOvertaken(w.packageNames(c), w, installed)
+
+	changedNothing := len(installed) > 0 && !slices.ContainsFunc(installed, hasChanged)
+	allLeftOut := len(w) == 0 && len(workOf(p)) > 0
+	switch {
+	case allPatched && changedNothing:
+		return "The updates were already installed on " + nodes + ". " + restartsAndReboots
+	case len(packages) > 0:
+		return "Installed " + prose.NameOrCount(packages, "package") + " on " + nodes + ". " + restartsAndReboots
+	case allLeftOut:
+		return "Nothing was installed"
+	}
+	return restartsAndReboots
+}
+
+// patchedOrRestarted returns those of the nodes whose names are in patched, or on which the run restarted services with success.
+func patchedOrRestarted(c model.Cluster, rs model.Results, nodes []node, patched []string) (changed []node) {
+	restarts := resultsOf(rs, stepRestart)
+	for _, n := range nodes {
+		restart, ran := restarts[c.StepNode(n.listedName)]
+		wasRestarted := ran && restart.OK()
+		if wasRestarted || slices.Contains(patched, n.listedName) {
+			changed = append(changed, n)
+		}
+	}
+	return changed
+}
+
+// hasChanged reports whether the output of an installation lists a package that it changed.
 func hasChanged(during node) bool { return len(during.Changed) > 0 }
 
-// withoutOvertaken leaves out the packages that every node which was to get them has had in a newer version, unless that leaves none.
+// withoutOvertaken returns the names of the packages that aren't overtaken: see isOvertaken. If all are overtaken, it returns all names.
 func withoutOvertaken(names []string, w work, installed []node) []string {
-	rest := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		hadNewer := func(n node) bool { return n.Newer[name] != "" }
-		return slices.ContainsFunc(installed, hadNewer) && !slices.ContainsFunc(installed, func(n node) bool {
-			return !hadNewer(n) && slices.ContainsFunc(w[n.listedName], func(p apt.Package) bool { return p.Name == name })
-		})
-	})
+	var rest []string
+	for _, name := range names {
+		if !isOvertaken(name, w, installed) {
+			rest = append(rest, name)
+		}
+	}
+
 	if len(rest) == 0 {
 		return names
 	}
 	return rest
 }
 
-// judgeReboot leaves the proof to the roll, whose step ends only with a new boot ID.
+// isOvertaken reports whether every node that was to get a package already had a newer version of it. installed contains the output of
+// each installation that ran.
+func isOvertaken(name string, w work, installed []node) bool {
+	foundNewer := false
+	for _, n := range installed {
+		if n.Newer[name] != "" {
+			foundNewer = true
+		} else if containsPackage(w[n.listedName], name) {
+			return false
+		}
+	}
+	return foundNewer
+}
+
+// judgeReboot returns the verdict of `os reboot`. It needn't verify the reboots, because the roll's step ends only with a new boot ID.
 func judgeReboot(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v, after := afterwards(r, c, p, rs)
 	v.Account.Result = rebootResult(p, rs)
@@ -126,31 +162,33 @@ func judgeReboot(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	return conclude(v, r, c, p, rs)
 }
 
-// afterwards returns a success that has the verification as its data, and the nodes as the verification has read them.
+// afterwards begins a verdict from the reading at the end of a run. It returns a successful verdict with that reading as its data, and
+// the nodes as they were read.
 func afterwards(r model.Request, c model.Cluster, p model.Plan, rs model.Results) (model.Verdict, []node) {
-	names, _ := chosen(r, c) // The plan has refused an unknown node.
+	names, _ := chosen(r, c) // An unknown node can't occur here, because the plan would have refused it.
 	return afterwardsOn(c, p, rs, names)
 }
 
-// afterwardsOn is afterwards for a verification of some nodes.
+// afterwardsOn is like afterwards, but for the named nodes. It omits the nodes that the roll left out, and may modify names.
 func afterwardsOn(c model.Cluster, p model.Plan, rs model.Results, names []string) (model.Verdict, []node) {
 	leftOut := roll.LeftOut(p, rs)
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(leftOut, name) })
+
 	v := model.Verdict{Outcome: model.Succeeded}
 	nodes := readNodes(c, rs, stepAfter, names)
 	v.Data.PackageInventory = inventoryOf(c, nodes)
-	met := roll.RisksMet(rs)
+	risks := roll.RisksMet(rs)
 	for i := range nodes {
-		nodes[i].restartRisks = met[nodes[i].listedName].RestartRisks
+		nodes[i].restartRisks = risks[nodes[i].listedName].RestartRisks
 	}
 
-	if _, read := rs.Of(stepAfter, ""); read {
+	if _, wasRead := rs.Of(stepAfter, ""); wasRead {
 		v.Data.OS = readingOf(c, nodes, rs, stepAfter)
 	}
 	return v, nodes
 }
 
-// conclude adds the problem of the script that has stopped a run, if one has, and how far the roll has come.
+// conclude completes a verdict. If an apt script failed, the verdict fails with that script's problem. It also adds how far the roll got.
 func conclude(v model.Verdict, r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	i := slices.IndexFunc(rs, isFailedScript)
 	if i < 0 {
@@ -181,6 +219,7 @@ func conclude(v model.Verdict, r model.Request, c model.Cluster, p model.Plan, r
 		return roll.Conclude(v, c, p, rs)
 	}
 
+	// All nodes download before the first node installs anything.
 	v.Account.Touched = []string{"Nothing was installed on any node"}
 	v.Next = fix.Specific().And(model.Advise("To try again, type %s.", model.Typed("retry "+c.Run)))
 	if FailedByItself(failed) {
@@ -196,12 +235,13 @@ func isFailedScript(r model.Result) bool {
 	case stepDownload.Key:
 		return !r.OK() && !r.LeftOut
 	case stepInstall.Key, stepIdle.Key, stepPurge.Key, stepRestart.Key, stepUndo.Key:
-		return r.Trouble == "" && r.Exit != 0
+		return exitedWithError(r)
 	}
 	return false
 }
 
-// prove fails a verdict unless a node has each planned version, or the newer one that the installation has found there.
+// prove fails a verdict unless a node has each planned version, or the newer version that the installation found there.
+// during is the output of the installation, and after is the reading of the node at the end of the run.
 func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, after node) {
 	if unconfirmIfUnread(v, c, after) {
 		return
@@ -209,9 +249,9 @@ func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, aft
 
 	var missing []string
 	for _, p := range planned {
-		has := after.Installed[p.Name]
-		rightVersion := has.Version == p.Version || has.Version == during.Newer[p.Name]
-		if has.State != "installed" || !rightVersion {
+		current := after.Installed[p.Name]
+		rightVersion := current.Version == p.Version || current.Version == during.Newer[p.Name]
+		if current.State != "installed" || !rightVersion {
 			missing = append(missing, p.Name+" "+p.Version)
 		}
 	}
@@ -221,18 +261,25 @@ func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, aft
 	}
 }
 
-// unconfirmIfUnread makes a success unconfirmed if a node's installed packages weren't read, and reports whether they weren't.
+// unconfirmIfUnread reports whether a node's installed packages couldn't be read. In that case, it turns a successful verdict into an
+// unconfirmed one.
 func unconfirmIfUnread(v *model.Verdict, c model.Cluster, after node) bool {
-	if !after.Described && v.Outcome == model.Succeeded { // An earlier node's problem keeps its place.
+	if after.Described {
+		return false
+	}
+
+	// If the verdict already names the problem of an earlier node, that problem stays.
+	if v.Outcome == model.Succeeded {
 		clause, _ := after.unknown()
 		v.Outcome = model.Unconfirmed
 		v.Account.Wrong = []string{clause}
 		v.Next = model.Offer("Check this: %s.", c.Command("os", "status"))
 	}
-	return !after.Described
+	return true
 }
 
-// disprove fails a verdict because of what dpkg lists. That takes the place of the doubt about an earlier node.
+// disprove fails a verdict because dpkg's list differs from the plan, as clause says. If the verdict was unconfirmed because of an
+// earlier node, the failure replaces that reason.
 func disprove(v *model.Verdict, c model.Cluster, clause string) {
 	if v.Outcome == model.Unconfirmed {
 		v.Account.Wrong = nil
@@ -242,7 +289,8 @@ func disprove(v *model.Verdict, c model.Cluster, clause string) {
 	v.Account.Wrong = append(v.Account.Wrong, clause)
 }
 
-// remarkOnInstalls reports what the installations have met besides the plan. The report has each item, with its nodes.
+// remarkOnInstalls reports what the installations found besides the plan: packages that something else changed, newer versions, and
+// kept config files. The verdict's report lists each item with its nodes.
 func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 	var kept, newer, unplanned groups
 	for _, n := range nodes {
@@ -257,7 +305,7 @@ func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 		}
 
 		for _, name := range n.Changed {
-			if !slices.ContainsFunc(w[n.listedName], func(p apt.Package) bool { return p.Name == name }) {
+			if !containsPackage(w[n.listedName], name) {
 				unplanned.add(name, n.name())
 			}
 		}
@@ -266,14 +314,14 @@ func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 	remark := func(g groups, heading string) {
 		if len(g.texts) > 0 {
 			v.AddRemark(heading+": "+prose.UpToThree(g.texts), model.Advice{})
-			// A total that no item reaches makes the section name the nodes of every item.
+			// A section omits the nodes of an item that all nodes have. With a total above the number of nodes, it always names them.
 			v.Report += g.section(heading, len(nodes)+1)
 		}
 	}
 
 	remark(unplanned, "Something else has changed packages at the same time")
 	const newerStay = "Newer versions were already installed, and stay"
-	if c.Later && len(newer.texts) > 0 { // A fix that couldn't wait may have overtaken the run.
+	if c.Later && len(newer.texts) > 0 { // An urgent fix may have been installed between the plan and the start of the run.
 		v.Account.Remarks = append(v.Account.Remarks, newerStay+": "+prose.UpToThree(newer.texts))
 	} else {
 		remark(newer, newerStay)
@@ -281,12 +329,14 @@ func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 
 	remark(kept, "Local config files were kept. The packages' own are beside them")
 	v.Report = strings.TrimPrefix(v.Report, "\n")
-	if on := namesOf(nodes, func(n node) bool { return n.MarksLost }); len(on) > 0 {
-		v.AddRemark("apt's auto marks couldn't be restored on "+prose.NameOrCount(on, "node"), model.Advice{})
+
+	if lostMarks := namesOf(nodes, func(n node) bool { return n.MarksLost }); len(lostMarks) > 0 {
+		v.AddRemark("apt's auto marks couldn't be restored on "+prose.NameOrCount(lostMarks, "node"), model.Advice{})
 	}
 }
 
-// remarkOnReboots reports the patched nodes that weren't rebooted, and may need it. The roll reports those that it has spared.
+// remarkOnReboots reports the patched nodes that weren't rebooted, and may need a reboot. The roll itself reports the nodes that it
+// excluded from reboots. The function may modify patched.
 func remarkOnReboots(v *model.Verdict, r model.Request, c model.Cluster, patched []node, rebooted []string) {
 	patched = slices.DeleteFunc(patched, func(n node) bool { return slices.Contains(rebooted, n.listedName) })
 	if names := namesOf(patched, needsReboot); len(names) > 0 && r.Has(flagNoReboot) {
@@ -297,52 +347,58 @@ func remarkOnReboots(v *model.Verdict, r model.Request, c model.Cluster, patched
 	}
 }
 
-// remarkOnRepeatedNeed reports the nodes that ask for a reboot although they have just had one.
+// remarkOnRepeatedNeed reports the nodes that ask for a reboot although the run just rebooted them. If the reason is the same as
+// before, it also marks that in the verdict's data. v.Data.OS.Nodes must contain the same nodes as nodes, in the same order.
 func remarkOnRepeatedNeed(v *model.Verdict, c model.Cluster, rs model.Results, nodes []node, rebooted []string) {
-	var still, again []string
-	asked := rebootQuestions(rs)
+	var sameReason, newReason []string
+	answers := rebootAnswers(rs)
 	for i, n := range nodes {
-		switch {
-		case !needsReboot(n) || !slices.Contains(rebooted, n.listedName):
-		case repeatsNeed(n, apt.RebootReasonOf(asked[c.StepNode(n.listedName)])):
-			still = append(still, n.name())
+		if !needsReboot(n) || !slices.Contains(rebooted, n.listedName) {
+			continue
+		}
+
+		earlierReason := apt.RebootReasonOf(answers[c.StepNode(n.listedName)])
+		if repeatsNeed(n, earlierReason) {
+			sameReason = append(sameReason, n.name())
 			v.Data.OS.Nodes[i].RebootRepeated = true
-		default:
-			again = append(again, n.name())
+		} else {
+			newReason = append(newReason, n.name())
 		}
 	}
 
-	if len(still) > 0 {
-		v.AddRemark(prose.NameOrCount(still, "node")+agree(still, " still asks", " still ask")+" for a reboot, and didn't get a second one",
+	if len(sameReason) > 0 {
+		asking := prose.NameOrCount(sameReason, "node") + agree(sameReason, " still asks", " still ask")
+		v.AddRemark(asking+" for a reboot, and didn't get a second one",
 			model.Advise("Check which kernel the boot loader starts."))
 	}
-	if len(again) > 0 {
-		v.AddRemark(prose.NameOrCount(again, "node")+agree(again, " asks", " ask")+" for another reboot, and didn't get a second one",
+	if len(newReason) > 0 {
+		asking := prose.NameOrCount(newReason, "node") + agree(newReason, " asks", " ask")
+		v.AddRemark(asking+" for another reboot, and didn't get a second one",
 			model.Offer("To see why, type %s.", c.Command("os", "status")))
 	}
 }
 
-// rebootQuestions returns each node's answer to whether it needs a reboot.
-func rebootQuestions(rs model.Results) map[string]model.Result {
-	asked := map[string]model.Result{}
+// rebootAnswers returns each node's answer to the question whether it needs a reboot, by the node as steps name it.
+func rebootAnswers(rs model.Results) map[string]model.Result {
+	answers := map[string]model.Result{}
 	for _, r := range rs {
 		if roll.IsRebootQuestion(r) {
-			asked[r.Node] = r
+			answers[r.Node] = r
 		}
 	}
-	return asked
+	return answers
 }
 
-// rebootReasons returns why some nodes have asked for their reboots.
+// rebootReasons returns why the rebooted nodes asked for their reboots, each reason once.
 func rebootReasons(c model.Cluster, rs model.Results, rebooted []string) (reasons []string) {
-	asked := rebootQuestions(rs)
+	answers := rebootAnswers(rs)
 	for _, name := range rebooted {
-		reasons = append(reasons, apt.RebootReasonOf(asked[c.StepNode(name)])...)
+		reasons = append(reasons, apt.RebootReasonOf(answers[c.StepNode(name)])...)
 	}
 	return prose.Unique(reasons)
 }
 
-// rebootResult says which nodes this run has rebooted.
+// rebootResult says which nodes this run rebooted.
 func rebootResult(p model.Plan, rs model.Results) string {
 	var names []string
 	for _, name := range roll.RebootedNow(p, rs) {

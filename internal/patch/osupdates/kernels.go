@@ -17,18 +17,18 @@ var (
 	stepPurge   = model.StepID{Key: "os-purge", Label: "remove old kernels"}
 )
 
-// purges has the kernels to purge on each node.
+// purges contains the kernels to purge, by node.
 type purges map[string][]apt.OldKernel
 
 // purgesOf returns the kernels that a plan purges.
 func purgesOf(p model.Plan) purges {
-	all := purges{}
+	kernels := purges{}
 	for _, s := range p.Steps {
 		if s.Key == stepPurge.Key {
-			all[s.Turn.Node] = apt.KernelsOf(s.Argv)
+			kernels[s.Turn.Node] = apt.KernelsOf(s.Argv)
 		}
 	}
-	return all
+	return kernels
 }
 
 // removesKernels reports whether os.remove_old_kernels is on under all names of a node.
@@ -36,7 +36,7 @@ func removesKernels(c model.Cluster, name string) bool {
 	return c.OS.RemoveOldKernels && !slices.Contains(c.OS.KeepKernelsOn, c.StepNode(name))
 }
 
-// boundPurges returns the kernels of the plan that a run is bound to.
+// boundPurges returns the kernels that a run's first plan purges. bound is false if the run isn't bound to an earlier plan yet.
 func boundPurges(c model.Cluster) (approved purges, bound bool) {
 	if _, bound = boundWork(c); !bound {
 		return purges{}, false
@@ -48,17 +48,19 @@ func boundPurges(c model.Cluster) (approved purges, bound bool) {
 func kernelProbes(c model.Cluster, names []string) (steps []model.Step) {
 	approved, bound := boundPurges(c)
 	for _, name := range names {
-		if len(approved[name]) > 0 || !bound && removesKernels(c, name) {
+		checksApproved := len(approved[name]) > 0
+		choosesNow := !bound && removesKernels(c, name)
+		if checksApproved || choosesNow {
 			steps = append(steps, probes(c, stepKernels, []string{name}, apt.OldKernelsCommand(approved[name]))...)
 		}
 	}
 	return steps
 }
 
-// planPurges returns the kernels to purge. A first plan chooses them, and a later plan only checks them. It updates the problems of
-// the nodes: a filesystem isn't too full if the purge makes enough room.
+// planPurges returns the kernels to purge. A first plan chooses them, and a later plan only checks them. It also updates the problems
+// of the nodes: a filesystem isn't too full if the purge frees enough space.
 func planPurges(p *model.Plan, c model.Cluster, rs model.Results, nodes []node) purges {
-	all, bound := boundPurges(c)
+	kernels, bound := boundPurges(c)
 	results := resultsOf(rs, stepKernels)
 	var unread []node
 	for i := range nodes {
@@ -68,50 +70,62 @@ func planPurges(p *model.Plan, c model.Cluster, rs model.Results, nodes []node) 
 			continue
 		}
 
-		found := node{Output: apt.Read(result), listedName: n.listedName}
+		listing := node{Output: apt.Read(result), listedName: n.listedName}
 		switch {
 		case bound:
-			n.Problems = slices.Concat(found.Problems, n.Problems)
-			checkPurgeAllowed(p, c, found, all[n.listedName])
+			n.Problems = slices.Concat(listing.Problems, n.Problems)
+			checkPurgeAllowed(p, c, listing, kernels[n.listedName])
 		case len(n.Plan) == 0: // Old kernels alone are no reason to take a node out of service.
-		case len(found.Problems) > 0:
-			unread = append(unread, found)
+		case len(listing.Problems) > 0:
+			unread = append(unread, listing)
 		default:
-			all[n.listedName] = chooseKernels(c, found, n.Plan)
+			kernels[n.listedName] = chooseKernels(c, listing, n.Plan)
 		}
 
-		n.Problems = slices.DeleteFunc(n.Problems, func(one apt.Blocker) bool { return found.PurgeSolves(one, all[n.listedName]) })
+		n.Problems = slices.DeleteFunc(n.Problems, func(problem apt.Blocker) bool {
+			return listing.PurgeSolves(problem, kernels[n.listedName])
+		})
 	}
 
 	warnOfUnreadKernels(p, unread)
-	return all
+	return kernels
 }
 
-// chooseKernels returns a node's old kernels, the oldest first. A kernel stays if one of its packages is excluded or gets an update.
-func chooseKernels(c model.Cluster, found node, updates []apt.Package) []apt.OldKernel {
-	stays := func(p apt.Package) bool {
-		return found.Excludes(exclusionsOf(c, found.listedName), p.Name) ||
-			slices.ContainsFunc(updates, func(update apt.Package) bool { return update.Name == p.Name })
+// chooseKernels returns the old kernels to purge on a node, the oldest first. A kernel stays if one of its packages is excluded or
+// gets an update.
+func chooseKernels(c model.Cluster, n node, updates []apt.Package) []apt.OldKernel {
+	mustStay := func(p apt.Package) bool {
+		return n.Excludes(exclusionsOf(c, n.listedName), p.Name) || containsPackage(updates, p.Name)
 	}
-	kernels := slices.DeleteFunc(slices.Clone(found.OldKernels), func(k apt.OldKernel) bool { return slices.ContainsFunc(k.Packages, stays) })
+
+	var kernels []apt.OldKernel
+	for _, kernel := range n.OldKernels {
+		if !slices.ContainsFunc(kernel.Packages, mustStay) {
+			kernels = append(kernels, kernel)
+		}
+	}
+
 	slices.SortFunc(kernels, func(a, b apt.OldKernel) int { return apt.CompareVersions(a.Release, b.Release) })
 	return kernels
 }
 
-// checkPurgeAllowed stops a plan that is bound to a purge which the config has come to forbid.
-func checkPurgeAllowed(p *model.Plan, c model.Cluster, found node, approved []apt.OldKernel) {
+// checkPurgeAllowed stops a later plan if the config now forbids the purge of the approved kernels on a node.
+func checkPurgeAllowed(p *model.Plan, c model.Cluster, n node, approved []apt.OldKernel) {
 	if _, stopped := p.Stopped(); stopped {
 		return
 	}
 
-	again := model.Advise("Request the command again.")
-	packages := packagesOfKernels(approved)
-	excluded := slices.IndexFunc(packages, func(one apt.Package) bool { return found.Excludes(exclusionsOf(c, found.listedName), one.Name) })
-	switch {
-	case !removesKernels(c, found.listedName):
-		p.Findings.Stop("os.remove_old_kernels is now off for "+found.name(), again)
-	case excluded >= 0:
-		p.Findings.Stop("os.exclude now names "+packages[excluded].Name, again)
+	requestAgain := model.Advise("Request the command again.")
+	if !removesKernels(c, n.listedName) {
+		p.Findings.Stop("os.remove_old_kernels is now off for "+n.name(), requestAgain)
+		return
+	}
+
+	for _, pkg := range packagesOfKernels(approved) {
+		if n.Excludes(exclusionsOf(c, n.listedName), pkg.Name) {
+			p.Findings.Stop("os.exclude now names "+pkg.Name, requestAgain)
+			return
+		}
 	}
 }
 
@@ -120,10 +134,11 @@ func warnOfUnreadKernels(p *model.Plan, unread []node) {
 	if len(unread) == 0 {
 		return
 	}
+
 	clause, fix := unread[0].unknown()
-	on := prose.NameOrCount(namesOf(unread, anyNode), "node")
+	nodes := prose.NameOrCount(namesOf(unread, anyNode), "node")
 	p.Findings.Add(model.Finding{Level: model.Warn, Key: keptPrefix + "kernels", Volatile: true, Fix: fix,
-		Text: "Old kernels stay on " + on + ", because " + clause})
+		Text: "Old kernels stay on " + nodes + ", because " + clause})
 }
 
 func packagesOfKernels(kernels []apt.OldKernel) (packages []apt.Package) {
@@ -133,19 +148,20 @@ func packagesOfKernels(kernels []apt.OldKernel) (packages []apt.Package) {
 	return packages
 }
 
-// steps returns the steps that come before a node's installation. The first one waits for dpkg's lock.
-func (all purges) steps(c model.Cluster, name string) []model.Step {
-	if len(all[name]) == 0 {
+// steps returns the steps that purge a node's old kernels before its installation. The first step waits for dpkg's lock.
+func (kernels purges) steps(c model.Cluster, name string) []model.Step {
+	if len(kernels[name]) == 0 {
 		return nil
 	}
-	purge := stepPurge.Step(c.StepNode(name), apt.PurgeCommand(all[name]))
+
+	purge := stepPurge.Step(c.StepNode(name), apt.PurgeCommand(kernels[name]))
 	purge.Finishes = true // dpkg must not be interrupted.
 	return []model.Step{idleStep(c, name), purge}
 }
 
-// downloadCommand returns the command that downloads a node's packages.
-func (all purges) downloadCommand(name string, packages []apt.Package) []string {
-	if len(all[name]) > 0 {
+// downloadCommand returns the command that downloads a node's packages. It is another command if a purge follows on that node.
+func (kernels purges) downloadCommand(name string, packages []apt.Package) []string {
+	if len(kernels[name]) > 0 {
 		return apt.DownloadBeforePurge(packages)
 	}
 	return apt.InstallCommand(apt.Download, packages)
@@ -154,45 +170,47 @@ func (all purges) downloadCommand(name string, packages []apt.Package) []string 
 // purgePrefix begins the keys of the facts about kernels to purge.
 const purgePrefix = keptPrefix + "kernels-"
 
-// facts lists the packages to purge, in one fact for each set of nodes that lose the same.
-func (all purges) facts(c model.Cluster, w work) (facts []model.Fact) {
-	var same groups
+// facts lists the packages to purge. Nodes that purge the same packages share one fact.
+func (kernels purges) facts(c model.Cluster, w work) (facts []model.Fact) {
+	var byPackages groups
 	for _, name := range w.nodes(c) {
 		var listed []string
-		for _, p := range packagesOfKernels(all[name]) {
+		for _, p := range packagesOfKernels(kernels[name]) {
 			listed = append(listed, p.Name+" "+p.Version)
 		}
 		if len(listed) > 0 && len(w[name]) > 0 {
-			same.add(prose.JoinAll(listed), model.NodeName(name))
+			byPackages.add(prose.JoinAll(listed), model.NodeName(name))
 		}
 	}
 
-	for i, text := range same.texts {
+	for i, text := range byPackages.texts {
 		facts = append(facts, model.Fact{Key: purgePrefix + strconv.Itoa(i),
-			Name: "purged first on " + prose.List(same.nodes[text]), Value: text})
+			Name: "purged first on " + prose.List(byPackages.nodes[text]), Value: text})
 	}
 
 	return facts
 }
 
 // phrase names the kernels and their nodes, as the object of a sentence. It returns "" if there are none.
-func (all purges) phrase(c model.Cluster) string {
+func (kernels purges) phrase(c model.Cluster) string {
 	var releases, nodes []string
 	for _, name := range c.NodeNames() {
-		for _, k := range all[name] {
+		for _, k := range kernels[name] {
 			releases = append(releases, k.Release)
 			nodes = append(nodes, model.NodeName(name))
 		}
 	}
 
-	if releases = prose.Unique(releases); len(releases) == 0 {
+	releases = prose.Unique(releases)
+	if len(releases) == 0 {
 		return ""
 	}
 	return "the old " + agree(releases, "kernel ", "kernels ") + prose.Series(releases) + " from " +
 		prose.NameOrCount(prose.Unique(nodes), "node")
 }
 
-// withPurges adds a plan's old kernels to its brief. They are part of the risk, because a request may fold its extent away.
+// withPurges adds the kernels that a plan purges to its brief. They belong to the brief's risk, because a request may be shown without
+// the brief's extent.
 func withPurges(b model.Brief, c model.Cluster, p model.Plan) model.Brief {
 	if kernels := purgesOf(p).phrase(c); kernels != "" {
 		b.Risk = strings.TrimSpace("First removes " + kernels + ". " + b.Risk)

@@ -8,22 +8,24 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file says which old kernels a run has removed.
+// This file says which old kernels a run removed.
 
 // PurgedBy returns the packages that a step is to purge. It returns none for any other step.
-func PurgedBy(s model.Step) (all []model.Software) {
+func PurgedBy(s model.Step) (packages []model.Software) {
 	if s.Key != stepPurge.Key {
 		return nil
 	}
-	for _, one := range packagesOfKernels(apt.KernelsOf(s.Argv)) {
-		all = append(all, model.Software{Name: one.Name, Version: one.Version})
+	for _, pkg := range packagesOfKernels(apt.KernelsOf(s.Argv)) {
+		packages = append(packages, model.Software{Name: pkg.Name, Version: pkg.Version})
 	}
-	return all
+	return packages
 }
 
-// judgePurges compares dpkg's list of each node whose purge has run with the plan, and adds the removed kernels to the verdict.
+// judgePurges compares dpkg's list with the plan, for each node whose purge ran. It adds the removed kernels to the verdict, and fails
+// the verdict if a successful purge left a package.
 func judgePurges(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, after []node) {
-	planned, removed := purgesOf(p), purges{}
+	planned := purgesOf(p)
+	removed := purges{}
 	results := resultsOf(rs, stepPurge)
 	for i, n := range after {
 		result, ran := results[c.StepNode(n.listedName)]
@@ -36,9 +38,12 @@ func judgePurges(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 			v.Data.OS.Nodes[i].Purged = gone
 		}
 
-		removed[n.listedName] = slices.DeleteFunc(planned[n.listedName], func(k apt.OldKernel) bool {
-			return !hasAny(k, gone) || hasAny(k, left)
-		})
+		for _, kernel := range planned[n.listedName] {
+			if hasAnyPackage(kernel, gone) && !hasAnyPackage(kernel, left) {
+				removed[n.listedName] = append(removed[n.listedName], kernel)
+			}
+		}
+
 		if result.OK() && len(left) > 0 {
 			v.Outcome = model.Failed
 			v.Next = model.ReadOutput
@@ -51,11 +56,11 @@ func judgePurges(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 	}
 }
 
-// sortPurged returns the planned packages that a purge has removed, and those that the node still has. gone is never nil.
+// sortPurged divides the planned packages into those that a purge removed, and those that the node still has. gone is never nil.
 func sortPurged(planned []apt.OldKernel, purge model.Result, after node) (gone, left []string) {
 	gone = []string{}
 	listed := apt.Read(purge).Changed
-	// A purge that was killed has printed no list, and only the later reading says what it has done.
+	// A purge that was killed printed no list, so only the later reading shows what it removed.
 	lacksList := len(listed) == 0 && !purge.OK()
 
 	for _, p := range packagesOfKernels(planned) {
@@ -70,6 +75,7 @@ func sortPurged(planned []apt.OldKernel, purge model.Result, after node) (gone, 
 	return gone, left
 }
 
-func hasAny(k apt.OldKernel, names []string) bool {
+// hasAnyPackage reports whether one of the named packages belongs to a kernel.
+func hasAnyPackage(k apt.OldKernel, names []string) bool {
 	return slices.ContainsFunc(k.Packages, func(p apt.Package) bool { return slices.Contains(names, p.Name) })
 }

@@ -222,7 +222,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		}
 	} else {
 		nodes = withRestartRisks(c, nodes, prechecked)
-		checkFresh(&p, r, c, nodes)
+		checkFirstPlan(&p, r, c, nodes)
 		stopIfDown(&p, c, nodes)
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
 		restarts = dueForRestart(r, c, nodes)

@@ -272,7 +272,7 @@ func statusTable(rows [][]string) string {
 // statusRows returns a row for each node.
 func statusRows(c model.Cluster, nodes []node) (rows [][]string) {
 	for _, n := range nodes {
-		counted := n.counted(c).WithSuspectsHeld()
+		counted := n.summary(c).WithSuspectsHeld()
 		row := []string{n.name(), strconv.Itoa(counted.Security), strconv.Itoa(counted.Other), string(n.Reboot)}
 		switch {
 		case !n.Described: // Not even the node's need for a reboot was read.
