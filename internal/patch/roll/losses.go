@@ -15,7 +15,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file says what has become of the hosts' services, and what to do about it.
+// This file describes what happened to the services of the hosts, and what to do about it.
 
 // failedHost is a host with the losses that fail it.
 type failedHost struct {
@@ -23,10 +23,12 @@ type failedHost struct {
 	lost []baseline.Loss
 }
 
-// LostClause says what a host lacks. where is "on web1", or "there". The clause may begin with a name that must keep its spelling.
+// LostClause says what a host lacks. It describes the first loss, and only names the others. where is "on web1", or "there".
+// The clause may begin with a name that must keep its spelling.
 func LostClause(where string, lost []baseline.Loss) string {
 	first := lost[0]
 	clause := first.Words(where, "").Clause
+
 	var others []string
 	for _, loss := range lost[1:] {
 		switch {
@@ -43,57 +45,68 @@ func LostClause(where string, lost []baseline.Loss) string {
 	return clause
 }
 
-// lostSentence says why a comparison has failed its host.
+// lostSentence says why a comparison with its baseline failed a host. check must contain at least one loss.
 func lostSentence(host string, check baseline.Check) string {
 	first := check.Lost[0]
 	switch {
 	case first.IsOfSite() && len(check.Beside) > 0:
-		return beginning(first, LostClause("on "+host, check.Lost)) + ". That began while the roll was at work on " + nodeList(check.Beside)
+		sentence := asSentenceStart(first, LostClause("on "+host, check.Lost))
+		return sentence + ". That began while the roll was at work on " + nodeList(check.Beside)
 	case !check.Relapsed, first.IsOfSite():
-		return beginning(first, LostClause("on "+host, check.Lost))
+		return asSentenceStart(first, LostClause("on "+host, check.Lost))
 	case check.Baseline != nil: // Only the check of a host that waits for its turn has both a baseline and losses.
-		return beginning(first, baseline.Called(first.Name)) + " failed on " + host + " while the roll was at work on other hosts"
+		return asSentenceStart(first, baseline.Called(first.Name)) + " failed on " + host + " while the roll was at work on other hosts"
 	case first.Kind == baseline.Failed, first.Kind == baseline.Stopped:
-		return beginning(first, baseline.Called(first.Name)) + " went down on " + host + " after its turn"
+		return asSentenceStart(first, baseline.Called(first.Name)) + " went down on " + host + " after its turn"
 	}
 
 	return host + " had passed its turn, but " + LostClause("there", check.Lost)
 }
 
-// beginning makes a clause about a loss fit to begin a sentence. A message would capitalize the name of a service there.
-func beginning(loss baseline.Loss, clause string) string {
+// asSentenceStart makes a clause about a loss fit to begin a sentence. A message would capitalize the name of a service at the
+// start of a sentence, so such a name gets other words before it.
+func asSentenceStart(loss baseline.Loss, clause string) string {
+	isOtherUnit := loss.Part == baseline.PartUnits && !loss.IsOfService()
 	switch {
 	case loss.Kind == baseline.Unreadable, loss.Kind == baseline.Silent:
 		return clause
 	case loss.IsOfService() && !baseline.IsContainer(loss.Name):
 		return "The service " + clause
-	case loss.Part == baseline.PartMounts, loss.Part == baseline.PartUnits && !loss.IsOfService():
+	case loss.Part == baseline.PartMounts, isOtherUnit:
 		return clause
 	}
 	return prose.Capitalized(clause)
 }
 
-// keyFor names the key of the config that would let a roll accept the first of some losses, or all lost sites.
-func keyFor(lost []baseline.Loss) string {
+// configHint says which setting of the config would let a roll accept the first of some losses. If all losses are sites, the
+// setting covers all of them.
+func configHint(lost []baseline.Loss) string {
 	words := lost[0].Words("", "")
 	if words.Key == baseline.Observe {
 		return "To let rolls wait longer, raise roll.observe"
 	}
+
 	entries := []string{words.Entry}
-	for i := 1; i < len(lost) && baseline.OnlySites(lost); i++ {
-		entries = append(entries, lost[i].Words("", "").Entry)
+	if baseline.OnlySites(lost) {
+		for _, loss := range lost[1:] {
+			entries = append(entries, loss.Words("", "").Entry)
+		}
 	}
 	return "To turn this check off, add " + english.WordSeries(prose.Unique(entries), "and") + " to roll.ignore"
 }
 
-// fixOfLoss returns the next step for the first loss of the first victim. restarted is a service whose restart has just failed, or "".
+// fixOfLoss returns the next step for the first loss of the first failed host. restarted is a service whose restart just failed, or "".
+// If the next step is a restart, it covers all failed hosts that lost the same service.
 func fixOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) model.Advice {
 	host := failedHosts[0].host
 	first := failedHosts[0].lost[0]
-	switch words := first.Words("", host); {
-	case baseline.IsContainer(first.Name) && first.Kind != baseline.Missing, first.IsOfSite() && first.HasLog():
-		return fixOf(words).Or(model.Advise("Repair %s on %s.", baseline.Called(first.Name), host)).
-			And(model.Offer("To read its log, type %s.", c.Command("logs", first.Name, "--"+model.FlagNode, host)))
+	words := first.Words("", host)
+	isExistingContainer := baseline.IsContainer(first.Name) && first.Kind != baseline.Missing
+	isSiteWithLog := first.IsOfSite() && first.HasLog()
+	switch {
+	case isExistingContainer, isSiteWithLog:
+		fix := fixOf(words).Or(model.Advise("Repair %s on %s.", baseline.Called(first.Name), host))
+		return fix.And(model.Offer("To read its log, type %s.", c.Command("logs", first.Name, "--"+model.FlagNode, host)))
 	case words.Fix != "":
 		return fixOf(words)
 	case first.Kind == baseline.PortClosed && baseline.Unsafe.HasUnit(first.Name): // Docker listens for its containers.
@@ -103,9 +116,10 @@ func fixOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) mode
 		return model.Offer("To read the log, type %s. Then repair "+name+".", c.Command("logs", name, "--"+model.FlagNode, host))
 	}
 
+	isSameLoss := func(loss baseline.Loss) bool { return loss.Name == first.Name }
 	var hosts []string
 	for _, other := range failedHosts {
-		if slices.ContainsFunc(other.lost, func(loss baseline.Loss) bool { return loss.Name == first.Name }) {
+		if slices.ContainsFunc(other.lost, isSameLoss) {
 			hosts = append(hosts, other.host)
 		}
 	}
@@ -118,31 +132,37 @@ func fixOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) mode
 func OfferRestart(c model.Cluster, unit string, hosts ...string) model.Advice {
 	name := baseline.Short(unit)
 	list := strings.Join(hosts, ",")
-	canBeTyped := name != unit && model.CheckForm("UNIT", model.KindUnit, unit) == nil && len(list) <= maxTypedHosts
+	hasSuffix := name != unit
+	canBeTyped := hasSuffix && model.CheckForm("UNIT", model.KindUnit, unit) == nil && len(list) <= maxTypedHosts
 	if !canBeTyped || NeverRestarted(c, hosts[0]).HasUnit(unit) {
 		return model.Advise("Repair %s on %s, and start it.", name, nodeList(hosts))
 	}
 	return model.Offer("Repair "+name+", then type %s.", c.Command("restart", unit, "--"+model.FlagNode, list))
 }
 
-// explainByServices gives a failed verdict its cause and its cure, if a comparison or a guard has stopped the roll.
-// requested is the service that the roll was to restart, or "".
-func explainByServices(v *model.Verdict, c model.Cluster, all []stop, requested string) {
-	first := all[0]
-	switch check := first.result.Services; {
+// explainByServices gives a failed verdict its cause and its fix, if a comparison with a baseline or a restart risk stopped the roll.
+// allStops is the result of stops, and must not be empty. requested is the service that the roll was to restart, or "".
+func explainByServices(v *model.Verdict, c model.Cluster, allStops []stop, requested string) {
+	first := allStops[0]
+	check := first.result.Services
+	switch {
 	case len(check.Lost) > 0:
 		var failedHosts []failedHost
-		for _, at := range all {
-			failedHosts = append(failedHosts, failedHost{at.step.Turn.Node, at.result.Services.Lost})
+		for _, stopped := range allStops {
+			failedHosts = append(failedHosts, failedHost{host: stopped.step.Turn.Node, lost: stopped.result.Services.Lost})
 		}
 		v.Next = fixOfLoss(c, failedHosts, requested)
-		if loss := check.Lost[0]; loss.Name != requested || loss.Part != baseline.PartServices { // Nothing exempts a requested service.
-			v.Report = strings.TrimSpace(v.Report+"\n"+keyFor(check.Lost)) + ".\n"
+
+		// No setting of the config lets a roll accept the loss of the requested service.
+		lostRequested := check.Lost[0].Name == requested && check.Lost[0].Part == baseline.PartServices
+		if !lostRequested {
+			v.Report = strings.TrimSpace(v.Report+"\n"+configHint(check.Lost)) + ".\n"
 		}
 		QuoteJournal(v, check.Journal)
 	case first.step.Guard == turn.StopsTurn && len(check.RestartRisks) > 0:
-		v.Account.Wrong = []string{riskClause(check.RestartRisks[0], first.step.Node) + ". It still runs, because alsbot has left it alone"}
-		v.Next = fixOfRisk(check.RestartRisks[0], first.step.Node)
+		risk := check.RestartRisks[0]
+		v.Account.Wrong = []string{riskClause(risk, first.step.Node) + ". It still runs, because alsbot has left it alone"}
+		v.Next = fixOfRisk(risk, first.step.Node)
 	}
 }
 
@@ -153,164 +173,188 @@ var journalLine = regexp.MustCompile(`^(?:[A-Z][a-z]{2} +\d+ [0-9:]{8} \S+|\|(?:
 // journalLines is how many entries of a journal fit on a phone, below a failure.
 const journalLines = 3
 
-// QuoteJournal makes the end of a service's journal the report of a failure. lines may have other output too.
+// QuoteJournal puts the end of a service's journal, or of the log of a container or a site, at the top of a verdict's report.
+// lines may contain other output too.
 func QuoteJournal(v *model.Verdict, lines []string) {
 	heading := "The journal ends with:"
-	if slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "| ") }) {
+	isLog := slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "| ") })
+	if isLog {
 		heading = "Its log ends with:"
 	}
+
 	if entries, _ := LastEntries(lines); len(entries) > 0 {
 		v.Report = strings.TrimSpace(heading+"\n  "+strings.Join(entries, "\n  ")+"\n\n"+v.Report) + "\n"
 	}
 }
 
-// LastEntries returns the end of a journal. The service's own entries are preferred to those of systemd, which only say that it has ended.
-// areOwn is false if it has none.
+// LastEntries returns the last few entries of a journal. It prefers the service's own entries to those of systemd, which only say
+// that the service ended. areOwn is false if the journal contains no entry of the service itself.
 func LastEntries(lines []string) (entries []string, areOwn bool) {
-	var all, own []string
+	var allEntries, ownEntries []string
 	for _, line := range lines {
-		m := journalLine.FindStringSubmatch(line)
-		if m == nil {
+		match := journalLine.FindStringSubmatch(line)
+		if match == nil {
 			continue
 		}
-		entry := printed.Printable(m[1], maxCell)
-		all = append(all, entry)
-		if !strings.HasPrefix(m[1], "systemd[") {
-			own = append(own, entry)
+
+		entry := printed.Printable(match[1], maxCell)
+		allEntries = append(allEntries, entry)
+		if !strings.HasPrefix(match[1], "systemd[") {
+			ownEntries = append(ownEntries, entry)
 		}
 	}
 
-	own = slices.Compact(own) // Each of alsbot's requests repeats the error of a site.
-	if len(own) == 0 {
-		return all[max(0, len(all)-journalLines):], false
+	ownEntries = slices.Compact(ownEntries) // Each of alsbot's requests repeats the error of a site.
+	if len(ownEntries) == 0 {
+		return allEntries[max(0, len(allEntries)-journalLines):], false
 	}
-	return own[max(0, len(own)-journalLines):], true
+	return ownEntries[max(0, len(ownEntries)-journalLines):], true
 }
 
-// maxReported is how many losses a result names that have failed no host. A host may have hundreds of containers.
+// maxReported is how many harmless losses, which failed no host, a verdict names. A host may have hundreds of containers.
 const maxReported = 5
 
-// remarkOnServices adds to a verdict what alsbot has started, left out, or couldn't compare.
+// remarkOnServices adds to a verdict which services alsbot started, which restarts it left out, and what it couldn't compare.
 func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
 	var started, startedOn []string
 	var reported []baseline.Loss
 	reportedOn := map[baseline.Loss][]string{}
-	seen := Precheck{}
+	baselines := Precheck{}
 
-	for _, r := range rs {
-		switch {
-		case r.Key == stepBaseline.Key:
-			seen[r.Node] = r.Services
-		case r.Key != stepCompare.Key:
+	for _, result := range rs {
+		if result.Key != stepBaseline.Key && result.Key != stepCompare.Key {
 			continue
 		}
 
-		if stopped := baseline.HadStopped(seen[r.Node].Baseline, r.Services.Started); r.OK() && len(stopped) > 0 {
-			started = append(started, shortNames(stopped)...)
-			startedOn = append(startedOn, r.Node)
+		host := result.Node
+		if result.Key == stepBaseline.Key {
+			baselines[host] = result.Services
 		}
 
-		for _, loss := range r.Services.Reported {
+		stopped := baseline.HadStopped(baselines[host].Baseline, result.Services.Started)
+		if result.OK() && len(stopped) > 0 {
+			started = append(started, shortNames(stopped)...)
+			startedOn = append(startedOn, host)
+		}
+
+		for _, loss := range result.Services.Reported {
 			if reportedOn[loss] == nil {
 				reported = append(reported, loss)
 			}
-			reportedOn[loss] = append(reportedOn[loss], r.Node)
+			reportedOn[loss] = append(reportedOn[loss], host)
 		}
 	}
 
 	if len(started) > 0 {
 		v.Account.Touched = append(v.Account.Touched, startedSentence(started, startedOn))
 	}
-
 	v.Account.Touched = slices.Concat(v.Account.Touched, retrySentences(rs), revivalSentences(rs))
-	isHarmless := func(loss baseline.Loss) bool { return loss.Kind != baseline.Expected }
-	harmless := slices.DeleteFunc(slices.Clone(reported), func(loss baseline.Loss) bool { return !isHarmless(loss) })
-	reported = append(slices.DeleteFunc(reported, isHarmless), harmless...)
+	remarkOnReportedLosses(v, reported, reportedOn)
 
-	for i, loss := range reported {
-		if more := len(reported) - i; i == maxReported {
-			v.Account.Remarks = append(v.Account.Remarks, "There "+prose.IsOrAre(more)+" "+prose.Count(more, "more such change"))
-			break
-		}
-		clause := beginning(loss, loss.Words("on "+nodeList(reportedOn[loss]), "").Clause)
-		if isHarmless(loss) {
-			v.Account.Remarks = append(v.Account.Remarks, clause)
-		} else {
-			v.AddRemark(clause, model.Advice{})
-		}
-	}
-
-	if v.Outcome == model.Succeeded { // A failure has a more urgent result.
-		remarkOnRisks(v, c, p, rs, seen)
-		v.Account.Remarks = append(v.Account.Remarks, seen.gapClauses(c.NodeNames())...)
+	if v.Outcome == model.Succeeded { // After a failure, people have more urgent things to read.
+		remarkOnRisks(v, c, p, rs, baselines)
+		v.Account.Remarks = append(v.Account.Remarks, baselines.gapClauses(c.NodeNames())...)
 	}
 }
 
-// retrySentences says which services and containers a roll has restarted because they may have lost a race, and whether that has helped.
+// remarkOnReportedLosses adds remarks about the losses that failed no host. hostsOf contains the hosts of each loss.
+// A loss of the kind Expected means that a site is down, so those losses come first, and are warnings.
+func remarkOnReportedLosses(v *model.Verdict, losses []baseline.Loss, hostsOf map[baseline.Loss][]string) {
+	var expected, harmless []baseline.Loss
+	for _, loss := range losses {
+		if loss.Kind == baseline.Expected {
+			expected = append(expected, loss)
+		} else {
+			harmless = append(harmless, loss)
+		}
+	}
+
+	for i, loss := range slices.Concat(expected, harmless) {
+		if i == maxReported {
+			more := len(losses) - i
+			v.Account.Remarks = append(v.Account.Remarks, "There "+prose.IsOrAre(more)+" "+prose.Count(more, "more such change"))
+			break
+		}
+
+		clause := asSentenceStart(loss, loss.Words("on "+nodeList(hostsOf[loss]), "").Clause)
+		if loss.Kind == baseline.Expected {
+			v.AddRemark(clause, model.Advice{})
+		} else {
+			v.Account.Remarks = append(v.Account.Remarks, clause)
+		}
+	}
+}
+
+// retrySentences says which services and containers a roll restarted because they may have lost a race at their start, such as for
+// an address or a mount, and whether the restart helped.
 func retrySentences(rs model.Results) (sentences []string) {
-	var reasons, tried []string
-	names, hosts := map[string][]string{}, map[string][]string{}
-	for _, r := range rs {
-		for _, loss := range r.Services.Retried {
-			if slices.Contains(baseline.NamesOf(r.Services.Lost), loss.Name) {
-				tried = append(tried, loss.Subject()+" on "+r.Node)
+	var reasons, inVain []string
+	namesByReason, hostsByReason := map[string][]string{}, map[string][]string{}
+	for _, result := range rs {
+		for _, loss := range result.Services.Retried {
+			isStillLost := slices.Contains(baseline.NamesOf(result.Services.Lost), loss.Name)
+			if isStillLost {
+				inVain = append(inVain, loss.Subject()+" on "+result.Node)
 				continue
 			}
 
 			reason := loss.Words("", "").Retried
 			reasons = append(reasons, reason)
-			names[reason] = append(names[reason], baseline.Called(loss.Name))
-			hosts[reason] = append(hosts[reason], r.Node)
+			namesByReason[reason] = append(namesByReason[reason], baseline.Called(loss.Name))
+			hostsByReason[reason] = append(hostsByReason[reason], result.Node)
 		}
 	}
 
 	for _, reason := range prose.Unique(reasons) {
-		restarted := prose.Series(prose.Unique(names[reason]))
-		sentences = append(sentences, "Restarted "+restarted+" on "+nodeList(prose.Unique(hosts[reason]))+", which "+reason)
+		restarted := prose.Series(prose.Unique(namesByReason[reason]))
+		sentences = append(sentences, "Restarted "+restarted+" on "+nodeList(prose.Unique(hostsByReason[reason]))+", which "+reason)
 	}
-	if len(tried) > 0 {
-		sentences = append(sentences, "Tried one restart of "+prose.UpToThree(tried))
+	if len(inVain) > 0 {
+		sentences = append(sentences, "Tried one restart of "+prose.UpToThree(inVain))
 	}
 
 	return sentences
 }
 
-// revivalSentences says which services a roll has started between its turns or restarted for their sites, and whether that has lasted.
+// revivalSentences says which stopped services a roll started outside their hosts' turns, which services it restarted because their
+// sites failed, and whether that helped.
 func revivalSentences(rs model.Results) (sentences []string) {
-	var services, hosts, tried, apps, sites, siteHosts, triedApps []string
-	for _, r := range rs {
-		for _, revival := range r.Services.Revivals {
+	var started, startedOn, startedInVain []string
+	var restarted, restartedOn, restartedInVain, recoveredSites []string
+	for _, result := range rs {
+		for _, revival := range result.Services.Revivals {
+			isForSite := revival.Service != ""
 			switch {
-			case revival.Service != "" && revival.Lasted:
-				apps = append(apps, baseline.Short(revival.Service))
-				sites = append(sites, revival.Loss.Subject())
-				siteHosts = append(siteHosts, revival.Host)
-			case revival.Service != "":
-				triedApps = append(triedApps, baseline.Short(revival.Service)+" on "+revival.Host)
+			case isForSite && revival.Lasted:
+				restarted = append(restarted, baseline.Short(revival.Service))
+				recoveredSites = append(recoveredSites, revival.Loss.Subject())
+				restartedOn = append(restartedOn, revival.Host)
+			case isForSite:
+				restartedInVain = append(restartedInVain, baseline.Short(revival.Service)+" on "+revival.Host)
 			case revival.Lasted:
-				services = append(services, revival.Loss.Subject())
-				hosts = append(hosts, revival.Host)
+				started = append(started, revival.Loss.Subject())
+				startedOn = append(startedOn, revival.Host)
 			default:
-				tried = append(tried, revival.Loss.Subject()+" on "+revival.Host)
+				startedInVain = append(startedInVain, revival.Loss.Subject()+" on "+revival.Host)
 			}
 		}
 	}
 
-	if len(services) > 0 {
-		sentences = append(sentences, startedSentence(services, hosts)+" during another host's turn")
+	if len(started) > 0 {
+		sentences = append(sentences, startedSentence(started, startedOn)+" during another host's turn")
 	}
 
-	if len(apps) > 0 {
-		slices.Sort(siteHosts)
-		sentences = append(sentences, "Restarted "+prose.Series(prose.Unique(apps))+" on "+nodeList(prose.Unique(siteHosts))+
-			", which brought "+prose.Series(prose.Unique(sites))+" back")
+	if len(restarted) > 0 {
+		slices.Sort(restartedOn)
+		sentences = append(sentences, "Restarted "+prose.Series(prose.Unique(restarted))+" on "+nodeList(prose.Unique(restartedOn))+
+			", which brought "+prose.Series(prose.Unique(recoveredSites))+" back")
 	}
 
-	if len(tried) > 0 {
-		sentences = append(sentences, "Tried one start of "+prose.UpToThree(tried))
+	if len(startedInVain) > 0 {
+		sentences = append(sentences, "Tried one start of "+prose.UpToThree(startedInVain))
 	}
-	if len(triedApps) > 0 {
-		sentences = append(sentences, "Tried one restart of "+prose.UpToThree(prose.Unique(triedApps)))
+	if len(restartedInVain) > 0 {
+		sentences = append(sentences, "Tried one restart of "+prose.UpToThree(prose.Unique(restartedInVain)))
 	}
 
 	return sentences
@@ -320,32 +364,35 @@ func startedSentence(services, hosts []string) string {
 	return "Started " + prose.Series(prose.Unique(services)) + ", which had stopped on " + nodeList(prose.Unique(hosts))
 }
 
-// remarkOnRisks says which restarts and reboots were left out, in a turn or already in the plan. hadTurn has the hosts with a turn.
-func remarkOnRisks(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, hadTurn Precheck) {
-	withheld := map[string]bool{}
-	for _, r := range rs {
-		withheld[r.Node] = withheld[r.Node] || r.Reboot.State == turn.Withheld
+// remarkOnRisks adds remarks about the restarts and reboots that were left out because of restart risks, either in a turn or already
+// in the plan. baselines has an entry for each host that had a turn.
+func remarkOnRisks(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, baselines Precheck) {
+	rebootWithheld := map[string]bool{}
+	for _, result := range rs {
+		if result.Reboot.State == turn.Withheld {
+			rebootWithheld[result.Node] = true
+		}
 	}
 
-	found := RisksMet(rs).Findings(c.NodeNames(), func(host string, _ baseline.RestartRisk) string {
-		if withheld[host] {
+	findings := RisksMet(rs).Findings(c.NodeNames(), func(host string, _ baseline.RestartRisk) string {
+		if rebootWithheld[host] {
 			return "The reboot was left out there"
 		}
 		return "alsbot has left it alone"
 	})
 
+	// The risks of a host without a turn appear only in the plan.
 	hadNoTurn := func(host string) bool {
-		_, had := hadTurn[host]
-		return !had
+		_, hadTurn := baselines[host]
+		return !hadTurn
 	}
-
-	for _, f := range p.Findings {
-		if strings.HasPrefix(f.Key, riskPrefix) && slices.ContainsFunc(f.Subjects, hadNoTurn) {
-			found = append(found, f)
+	for _, finding := range p.Findings {
+		if strings.HasPrefix(finding.Key, riskPrefix) && slices.ContainsFunc(finding.Subjects, hadNoTurn) {
+			findings = append(findings, finding)
 		}
 	}
 
-	for _, f := range found[:min(len(found), model.MaxProblems)] {
-		v.AddRemark(f.Text, f.Fix)
+	for _, finding := range findings[:min(len(findings), model.MaxProblems)] {
+		v.AddRemark(finding.Text, finding.Fix)
 	}
 }

@@ -10,87 +10,110 @@ import (
 	"alsbot/internal/model/turn"
 )
 
-// This file has what a roll knows about the services of the hosts whose turn it isn't.
+// This file contains what a roll knows about the services of the hosts whose turn it isn't.
 
-// noteServices notes in a plan what runs on each host that its checks have looked at.
+// noteServices records in a plan which services run and which sites answer on each host that its checks inspected. Hosts with the
+// same services share one entry.
 func noteServices(p *model.Plan, c model.Cluster, rs model.Results) {
 	if !p.Roll.Compares || !Compares(c) {
 		return
 	}
 
-	group := map[string]int{}
-	for _, r := range rs {
-		if r.Key != probeInspect.Key {
+	indexByServices := map[string]int{}
+	for _, result := range rs {
+		if result.Key != probeInspect.Key {
 			continue
 		}
 
-		look := ObservationIn(r)
-		noteSites(p.Roll, r.Node, look.Answering(c.Roll.Ignore))
-		services := look.Steady(RulesOf(c))
-		same := strings.Join(services, " ")
-		if _, exists := group[same]; !exists {
-			group[same] = len(p.Roll.Noted)
+		observation := ObservationIn(result)
+		noteSites(p.Roll, result.Node, observation.Answering(c.Roll.Ignore))
+
+		services := observation.Steady(RulesOf(c))
+		key := strings.Join(services, " ")
+		i, exists := indexByServices[key]
+		if !exists {
+			i = len(p.Roll.Noted)
+			indexByServices[key] = i
 			p.Roll.Noted = append(p.Roll.Noted, turn.Noted{Services: services})
 		}
-
-		p.Roll.Noted[group[same]].Hosts = append(p.Roll.Noted[group[same]].Hosts, r.Node)
+		p.Roll.Noted[i].Hosts = append(p.Roll.Noted[i].Hosts, result.Node)
 	}
 }
 
-// FailedWhileWaiting returns a loss for each noted service or site that has failed on a host which waits for its turn.
-func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, l baseline.Observation) (lost []baseline.Loss) {
-	if l.HasUnits() {
-		b := baseline.Of(l.FailedAmong(r.NotedOn(host))...)
-		b.Sites = r.SitesOn(host)
-		lost, _ = b.BetweenTurns().Compare(l, c.Roll.Ignore)
+// FailedWhileWaiting is for a host that waits for its turn. It returns a loss for each service or site that worked there when the
+// roll started, and that has failed according to the observation.
+func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, observation baseline.Observation) (lost []baseline.Loss) {
+	if !observation.HasUnits() {
+		return nil
 	}
+
+	expected := baseline.Of(observation.FailedAmong(r.NotedOn(host))...)
+	expected.Sites = r.SitesOn(host)
+	lost, _ = expected.BetweenTurns().Compare(observation, c.Roll.Ignore)
 	return lost
 }
 
-// Moves returns those of a host's losses whose services other hosts have taken over. seen has looks at all other hosts, and the roll
-// has been under way for a while. A service has moved if it runs on as many hosts as it did when the roll started, so a host that
-// has always run it is no replacement.
+// Moves returns those of a host's losses whose services other hosts took over, as losses of the kind Moved. seen contains the results
+// of inspecting all other hosts, and underWay is how long the roll has been running. A service has moved if it runs on as many hosts
+// as it did when the roll started, so a host that has always run the service is no replacement.
 func Moves(r *turn.Roll, lost []baseline.Loss, seen model.Results, underWay time.Duration) (moved []baseline.Loss) {
-	looks := map[string]baseline.Observation{}
+	observations := map[string]baseline.Observation{}
 	for _, result := range seen {
-		looks[result.Node] = ObservationIn(result)
+		observations[result.Node] = ObservationIn(result)
 	}
 
 	for _, loss := range lost {
-		before, now := 0, 0
+		if !loss.MayHaveMoved {
+			continue
+		}
+
+		hostsBefore := 0
 		for _, group := range r.Noted {
 			if slices.Contains(group.Services, loss.Name) {
-				before += len(group.Hosts)
+				hostsBefore += len(group.Hosts)
 			}
 		}
 
-		move := baseline.Loss{Kind: baseline.Moved, Part: loss.Part, Name: loss.Name}
+		hostsNow := 0
+		newHost := ""
 		for _, result := range seen {
-			age, runs := looks[result.Node].Runs(loss.Name)
-			if runs && age <= underWay {
-				move.Detail = result.Node
+			age, isRunning := observations[result.Node].Runs(loss.Name)
+			if !isRunning {
+				continue
 			}
-			if runs && (age <= underWay || slices.Contains(r.NotedOn(result.Node), loss.Name)) {
-				now++
+
+			startedDuringRoll := age <= underWay
+			if startedDuringRoll {
+				newHost = result.Node
+			}
+			if startedDuringRoll || slices.Contains(r.NotedOn(result.Node), loss.Name) {
+				hostsNow++
 			}
 		}
 
-		if loss.MayHaveMoved && move.Detail != "" && now >= before {
-			moved = append(moved, move)
+		if newHost != "" && hostsNow >= hostsBefore {
+			moved = append(moved, baseline.Loss{Kind: baseline.Moved, Part: loss.Part, Name: loss.Name, Detail: newHost})
 		}
 	}
 
 	return moved
 }
 
-// CostOf returns what worked on a host when a roll started, among the services that it lacks after its turn, and the sites in its losses.
-// A lost service explains a site that doesn't answer.
+// CostOf returns the services and sites that a roll broke on a host: those that worked when the roll started, and that the host
+// lacks after its turn. services contains the services that the host lacks, and losses all its losses.
+// A site isn't returned if the loss of a service explains why it doesn't answer.
 func CostOf(r *turn.Roll, host string, services []string, losses []baseline.Loss) []string {
 	cost := only(services, r.NotedOn(host))
+	lostMoreThanSites := !baseline.OnlySites(losses)
 	for _, loss := range losses {
-		isExplained := (loss.MayBeSlow || loss.Kind != baseline.SiteFails) && !baseline.OnlySites(losses)
-		isWorse := func(s baseline.Site) bool { return s.IsLostIn(baseline.Site{Status: loss.Is}) }
-		if loss.IsOfSite() && !isExplained && slices.ContainsFunc(r.SitesOn(host).Named(loss.Name), isWorse) {
+		mayFollowFromService := loss.MayBeSlow || loss.Kind != baseline.SiteFails
+		isExplained := mayFollowFromService && lostMoreThanSites
+		if !loss.IsOfSite() || isExplained {
+			continue
+		}
+
+		workedBetter := func(before baseline.Site) bool { return before.IsLostIn(baseline.Site{Status: loss.Is}) }
+		if slices.ContainsFunc(r.SitesOn(host).Named(loss.Name), workedBetter) {
 			cost = append(cost, loss.Name)
 		}
 	}

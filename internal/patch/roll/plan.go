@@ -24,7 +24,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Turn is what an operation wants done for one node.
+// Turn is the work that an operation has for one node.
 type Turn struct {
 	Node string // Node is the name that Order has returned for the node.
 	// Steps usually run on Cluster.StepNode(Node). Set Finishes in a step that a cancel or a time limit must wait for.
@@ -33,20 +33,20 @@ type Turn struct {
 	// reboot=yes on the node. Any other answer, and a failure, is no reason to reboot.
 	Reboot bool
 	Needed []string
-	// After has the steps that follow the reboot, whether or not the node got one. They need Steps before them.
+	// After contains the steps that follow the reboot, whether or not the node got one. They need Steps before them.
 	After []model.Step
 }
 
-// Work is what an operation wants of a roll.
+// Work is what an operation asks a roll to do.
 type Work struct {
 	Choice Choice // Choice is the result of Choice.Fit.
-	Turns  []Turn // in the order of the roll; leave out the nodes that need nothing
+	Turns  []Turn // Turns are in the order of the roll. Leave out the nodes that need nothing.
 	// Repeats is for work that the checks can't see as done, such as `os reboot --all`. A retry then leaves out what the earlier
-	// run has done.
+	// run did.
 	Repeats bool
 	// Compares makes each plain host's turn end well only if its services, ports and mounts are back.
 	Compares bool
-	// OnlyTurns gives no turn to the other nodes that earlier runs have left.
+	// OnlyTurns gives no turn to the other nodes that earlier runs left drained or unfinished.
 	OnlyTurns bool
 	// First, Unit and Accepted are those of turn.Roll.
 	First    []string
@@ -71,48 +71,56 @@ func Order(c model.Cluster) []string {
 		return nodes
 	}
 
-	first := []string{"dea", "controller", "router"}
+	firstRoles := []string{"dea", "controller", "router"}
 	rank := func(ip string) int {
-		n, _ := c.Node(ip)
+		node, _ := c.Node(ip)
 		if c.StepNode(ip) == model.Core {
-			return len(first) + 1
+			return len(firstRoles) + 1
 		}
-		if i := slices.IndexFunc(first, func(role string) bool { return slices.Contains(n.Roles, role) }); i >= 0 {
-			return i
+
+		for i, role := range firstRoles {
+			if slices.Contains(node.Roles, role) {
+				return i
+			}
 		}
-		return len(first)
+		return len(firstRoles)
 	}
 
 	slices.SortStableFunc(nodes, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
 	return nodes
 }
 
-// Plan adds a roll to a plan: its steps, its order as a fact, and a finding that stops it if it couldn't get through. rs must have the
-// results of Checks. Call it even without turns, because an earlier roll may have left a node drained. If it adds no step, there is
-// nothing to do, and the caller says so.
+// Plan adds a roll to a plan: its steps, its order as a fact, and a finding that stops the plan if the roll couldn't get through.
+// rs must contain the results of Checks. Call Plan even without turns, because an earlier roll may have left a node drained.
+// If Plan adds no step, there is nothing to do, and the caller has to say so.
 func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	if w.Repeats && len(c.Covered) > 0 { // A sequence changes each machine once.
 		w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t Turn) bool { return c.Covers(t.Node) })
 		p.Facts = append(p.Facts, c.CoveredFact())
 	}
 
-	p.Roll = &turn.Roll{Drained: Drained(c), Named: w.Choice.named, Skipped: w.Choice.skipped, LeftOut: slices.Clone(w.Choice.LeftOut),
-		Command: w.Choice.command, Compares: (w.Compares && Compares(c)) || w.Unit != "", Unit: w.Unit, Accepted: w.Accepted,
-		Absences: w.Choice.absences, HostChanges: c.HostChanges}
-	byNode := rs.ByNode()
-	turns := remaining(p, c, byNode, w)
-	for i := range turns {
-		turns[i].Steps = ownSteps(p, c, byNode[c.StepNode(turns[i].Node)], turns[i])
+	comparesBaselines := w.Compares && Compares(c)
+	p.Roll = &turn.Roll{
+		Drained:     Drained(c),
+		Named:       w.Choice.named,
+		Skipped:     w.Choice.skipped,
+		LeftOut:     slices.Clone(w.Choice.LeftOut),
+		Command:     w.Choice.command,
+		Compares:    comparesBaselines || w.Unit != "",
+		Unit:        w.Unit,
+		Accepted:    w.Accepted,
+		Absences:    w.Choice.absences,
+		HostChanges: c.HostChanges,
 	}
 
-	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 })
-	turns = withOwnHostLast(p, c, byNode, withDelegatesLast(p, c, w.First, turns))
-	turns = withFirst(p, w.First, withLeftNodes(p, c, w, turns))
+	turns := orderedTurns(p, c, rs, w)
 	noteOwnHost(p, turns)
+
 	var order []string
 	for i, t := range turns {
 		order = append(order, model.NodeName(t.Node))
-		p.Steps = append(p.Steps, turnSteps(c, *p.Roll, t, i == len(turns)-1)...)
+		isLast := i == len(turns)-1
+		p.Steps = append(p.Steps, turnSteps(c, *p.Roll, t, isLast)...)
 	}
 
 	noteLeftOut(p, c)
@@ -121,14 +129,17 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	}
 
 	p.Health = healthProbes(c)
-	p.Roll.Rescues = !slices.ContainsFunc(turns, func(t Turn) bool { return !isFailedHost(c, t.Node) })
+	hasOrdinaryTurn := slices.ContainsFunc(turns, func(t Turn) bool { return !isFailedHost(c, t.Node) })
+	p.Roll.Rescues = !hasOrdinaryTurn
 	noteOrder(p, c, order)
 	noteIgnored(p, c)
 	noteLacking(p, c, rs)
 	noteServices(p, c, rs)
+
 	stopIfForNobody(p, c)
 	stopIfDelegateIsDown(p, c, rs)
-	if w.Compares && w.Unit == "" && !p.Roll.Rescues { // A procedure, a restart or an undo may be the repair.
+	mayBeRepair := !w.Compares || w.Unit != "" || p.Roll.Rescues // A procedure, a restart or an undo may repair the delegate.
+	if !mayBeRepair {
 		stopIfDelegateIsUnhealthy(p, c, rs, turns[0].Node)
 	}
 
@@ -140,13 +151,30 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	}
 }
 
-// withFirst puts the turns of some hosts before all other turns with work.
+// orderedTurns returns the turns that a roll really takes, with their reboots, in their final order. It records in the plan what it
+// changed or left out.
+func orderedTurns(p *model.Plan, c model.Cluster, rs model.Results, w Work) []Turn {
+	byNode := rs.ByNode()
+	turns := remaining(p, c, byNode, w)
+	for i, t := range turns {
+		turns[i].Steps = stepsWithReboot(p, c, byNode[c.StepNode(t.Node)], t)
+	}
+	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 })
+
+	turns = withDelegatesLast(p, c, w.First, turns)
+	turns = withOwnHostLast(p, c, byNode, turns)
+	turns = withLeftNodes(p, c, w, turns)
+	return withFirst(p, w.First, turns)
+}
+
+// withFirst puts the turns of some hosts before all other turns with work, and records those hosts in p.Roll.First. Turns without
+// work, which only put a node back in service, still come before them.
 func withFirst(p *model.Plan, hosts []string, turns []Turn) []Turn {
-	var idle, first, others []Turn
+	var withoutWork, first, others []Turn
 	for _, t := range turns {
 		switch {
 		case len(t.Steps) == 0:
-			idle = append(idle, t)
+			withoutWork = append(withoutWork, t)
 		case slices.Contains(hosts, t.Node):
 			first = append(first, t)
 			p.Roll.First = append(p.Roll.First, t.Node)
@@ -155,13 +183,13 @@ func withFirst(p *model.Plan, hosts []string, turns []Turn) []Turn {
 		}
 	}
 
-	return slices.Concat(idle, first, others)
+	return slices.Concat(withoutWork, first, others)
 }
 
 // factBudget is the key of the fact that says how many hosts may be out of service at once. A budget of 1 has none.
 const factBudget = "roll-budget"
 
-// noteOrder gives a plan its budget, and the facts that say in which order and how many at once.
+// noteOrder gives a plan its budget, and the facts that show approvers the order of the nodes and how many go at once.
 func noteOrder(p *model.Plan, c model.Cluster, order []string) {
 	budget := model.Fact{Key: factBudget, Name: "out of service at once"}
 	if c.IsHosts() && c.Roll.MaxUnavailable > 1 {
@@ -169,7 +197,8 @@ func noteOrder(p *model.Plan, c model.Cluster, order []string) {
 		budget.Value = "up to " + strconv.Itoa(p.Roll.Budget)
 	}
 
-	if c.Planned != nil && c.Planned.Roll.AtOnce() >= p.Roll.AtOnce() { // An approval holds for a smaller budget too.
+	// An approval holds for a smaller budget too, so keep the approved fact.
+	if c.Planned != nil && c.Planned.Roll.AtOnce() >= p.Roll.AtOnce() {
 		budget.Value = c.Planned.FactByKey(factBudget).Value
 	}
 
@@ -190,23 +219,24 @@ func Pace(p model.Plan) string {
 	return fmt.Sprintf("%d hosts: the first alone, then up to %d at once.", hosts, min(p.Roll.AtOnce(), hosts-1))
 }
 
-// Extent gives the order of a plan's nodes and the duration, for its Brief.
+// Extent describes the order of a plan's nodes and the duration of the last such run, for the plan's Brief.
 func Extent(p model.Plan) string {
 	order := p.FactByKey(FactOrder).Items()
 	if len(order) == 1 {
 		return strings.TrimSpace("Only on " + order[0] + ". " + p.LastDurationNote())
 	}
-	if Pace(p) != "" { // The risk has the pace.
+	if Pace(p) != "" { // The brief's risk already says how many hosts go at once.
 		return p.LastDurationNote()
 	}
 	return strings.TrimSpace("One after the other: " + prose.UpToThree(order) + ". " + p.LastDurationNote())
 }
 
-// turnSteps returns all steps of a turn. A turn without steps of its own only brings its node back into service.
-func turnSteps(c model.Cluster, r turn.Roll, t Turn, last bool) (steps []model.Step) {
+// turnSteps returns all steps of a turn: the operation's own, and the roll's checks, drain and undrain steps around them. A turn
+// without steps of its own only brings its node back into service. The last turn gets no pause.
+func turnSteps(c model.Cluster, r turn.Roll, t Turn, isLast bool) (steps []model.Step) {
 	on := c.StepNode(t.Node)
-	add := func(phase turn.Phase, some ...model.Step) {
-		for _, s := range some {
+	add := func(phase turn.Phase, phaseSteps ...model.Step) {
+		for _, s := range phaseSteps {
 			s.Turn = turn.Part{Node: t.Node, Phase: phase}
 			if !r.Compares {
 				s.Guard = ""
@@ -225,6 +255,7 @@ func turnSteps(c model.Cluster, r turn.Roll, t Turn, last bool) (steps []model.S
 		add(turn.Drain, taskSteps(c, "roll-drain", c.Roll.Drain, t.Node)...)
 	}
 
+	// A host that an earlier run left with a baseline is compared in any roll.
 	held, _ := heldBaseline(c, t.Node)
 	compares := r.Compares || held != nil
 	if compares {
@@ -233,18 +264,20 @@ func turnSteps(c model.Cluster, r turn.Roll, t Turn, last bool) (steps []model.S
 
 	add(turn.Work, t.Steps...)
 	if compares {
-		add(turn.Compare, compareStep(c, on, r.Compares && len(t.Steps) > 0))
+		mayStartServices := r.Compares && len(t.Steps) > 0
+		add(turn.Compare, compareStep(c, on, mayStartServices))
 	}
 
 	healthy := stepHealthy.Probe(on, []string{"health", "checks"})
-	if c.IsHosts() && !slices.ContainsFunc(healthTasks(c, t.Node), func(check model.Task) bool { return isFor(c, check, t.Node) }) {
+	hasHealthCheck := slices.ContainsFunc(healthTasks(c, t.Node), func(check model.Task) bool { return isFor(c, check, t.Node) })
+	if c.IsHosts() && !hasHealthCheck {
 		healthy.Name = "check that the host answers"
 	}
-
 	healthy.Patience = healthPatience(c)
 	add(turn.Healthy, healthy)
+
 	add(turn.Undrain, taskSteps(c, "roll-undrain", c.Roll.Undrain, t.Node)...)
-	if c.Roll.Pause > 0 && !last {
+	if c.Roll.Pause > 0 && !isLast {
 		pause := stepPause.Probe(on, []string{"wait", c.Roll.Pause.String()})
 		pause.Patience = c.Roll.Pause
 		add(turn.Pause, pause)

@@ -28,113 +28,128 @@ func PrecheckProbes(c model.Cluster, hosts []string) (probes []model.Step) {
 	return probes
 }
 
-// Precheck has the hazards and the gaps of each host that was looked at.
+// Precheck contains, for each host that was inspected, its restart risks and what can't be compared there.
 type Precheck map[string]baseline.Check
 
 // ReadPrecheck reads the results of PrecheckProbes.
 func ReadPrecheck(c model.Cluster, rs model.Results) Precheck {
-	f := Precheck{}
-	for _, r := range rs {
-		if r.Key == probeInspect.Key {
-			look := ObservationIn(r)
-			check := look.Precheck(RulesOf(c))
-			check.Restartable = look.Restartable(RulesOf(c), NeverRestarted(c, r.Node))
-			check.MayLoseRaces = look.MayLoseRaces(RulesOf(c), NeverRestarted(c, r.Node))
-			f[r.Node] = check
-		}
-	}
-
-	return f
-}
-
-// ServicesIn returns, by host, the services that the looks among a plan's checks have seen. Only `status` finds that a site has
-// failed, because it knows what alsbot's own work explains.
-func ServicesIn(rs model.Results) map[string]baseline.Services {
-	seen := map[string]baseline.Services{}
-	for _, r := range rs {
-		if r.Key != probeInspect.Key && r.Key != probeHeld.Key {
+	checks := Precheck{}
+	for _, result := range rs {
+		if result.Key != probeInspect.Key {
 			continue
 		}
-		if l := ObservationIn(r); l.HasUnits() {
-			services := l.Services().Excusing(func(baseline.Site) bool { return true })
-			services.HasSites = services.HasSites && r.Key == probeInspect.Key // The other look has asked only a baseline's sites.
-			seen[r.Node] = services
-		}
+
+		observation := ObservationIn(result)
+		rules := RulesOf(c)
+		neverRestarted := NeverRestarted(c, result.Node)
+		check := observation.Precheck(rules)
+		check.Restartable = observation.Restartable(rules, neverRestarted)
+		check.MayLoseRaces = observation.MayLoseRaces(rules, neverRestarted)
+		checks[result.Node] = check
 	}
 
-	return seen
+	return checks
 }
 
-// RisksMet returns, for each host, the hazards that the first of its guarded steps has run into. A reboot comes before the
-// restarts, and has their hazards too.
+// ServicesIn returns, by host, the services that the checks of a plan observed. A site that failed is returned as unknown: only
+// `status` reports that a site failed, because it knows what alsbot's own work explains.
+func ServicesIn(rs model.Results) map[string]baseline.Services {
+	servicesByHost := map[string]baseline.Services{}
+	for _, result := range rs {
+		if result.Key != probeInspect.Key && result.Key != probeHeld.Key {
+			continue
+		}
+
+		observation := ObservationIn(result)
+		if !observation.HasUnits() {
+			continue
+		}
+
+		services := observation.Services().Excusing(func(baseline.Site) bool { return true })
+		if result.Key == probeHeld.Key { // That probe asks only the sites of a baseline, and not all sites of the host.
+			services.HasSites = false
+		}
+		servicesByHost[result.Node] = services
+	}
+
+	return servicesByHost
+}
+
+// RisksMet returns, for each host, the restart risks of the first guarded step that ran into any. The first step is enough, because
+// a reboot comes before the restarts, and has their risks too.
 func RisksMet(rs model.Results) Precheck {
 	met := Precheck{}
-	for _, r := range rs {
-		if r.Key != stepBaseline.Key && len(met[r.Node].RestartRisks) == 0 && len(r.Services.RestartRisks) > 0 {
-			met[r.Node] = r.Services
+	for _, result := range rs {
+		ranIntoRisks := result.Key != stepBaseline.Key && len(result.Services.RestartRisks) > 0
+		isFirst := len(met[result.Node].RestartRisks) == 0
+		if ranIntoRisks && isFirst {
+			met[result.Node] = result.Services
 		}
 	}
 	return met
 }
 
-// ForbidsReboot reports whether a host has a hazard.
-func (f Precheck) ForbidsReboot(host string) bool { return len(f[host].RestartRisks) > 0 }
+// ForbidsReboot reports whether a host has a restart risk, so that a reboot would lose something.
+func (checks Precheck) ForbidsReboot(host string) bool { return len(checks[host].RestartRisks) > 0 }
 
-// Findings returns a warning for each hazard of some hosts, with its cure. Hosts with the same hazard share one.
-// consequence says what alsbot does about a hazard. If it returns "", the hazard doesn't matter on that host.
-func (f Precheck) Findings(hosts []string, consequence func(host string, h baseline.RestartRisk) string) (found []model.Finding) {
-	type sameness struct{ key, consequence string }
-	var order []sameness
-	first := map[sameness]baseline.RestartRisk{}
-	on := map[sameness][]string{}
+// Findings returns a warning for each restart risk of some hosts, with its fix. Hosts with the same risk and the same consequence
+// share a warning. consequence says what alsbot does about a risk. If it returns "", the risk doesn't matter on that host.
+func (checks Precheck) Findings(hosts []string, consequence func(host string, risk baseline.RestartRisk) string) (found []model.Finding) {
+	type riskGroup struct{ key, consequence string }
+	var groups []riskGroup
+	firstRisk := map[riskGroup]baseline.RestartRisk{}
+	hostsIn := map[riskGroup][]string{}
 	for _, host := range hosts {
-		for _, h := range f[host].RestartRisks {
-			same := sameness{riskPrefix + string(h.Kind) + ":" + h.Name, consequence(host, h)}
-			if h.Port != 0 {
-				same.key += fmt.Sprint(":", h.Port)
-			}
-			if same.consequence == "" {
+		for _, risk := range checks[host].RestartRisks {
+			group := riskGroup{key: riskPrefix + string(risk.Kind) + ":" + risk.Name, consequence: consequence(host, risk)}
+			if group.consequence == "" {
 				continue
 			}
-
-			if on[same] == nil {
-				order = append(order, same)
-				first[same] = h
+			if risk.Port != 0 {
+				group.key += fmt.Sprint(":", risk.Port)
 			}
-			on[same] = append(on[same], host)
+
+			if hostsIn[group] == nil {
+				groups = append(groups, group)
+				firstRisk[group] = risk
+			}
+			hostsIn[group] = append(hostsIn[group], host)
 		}
 	}
 
-	for _, same := range order {
-		h := first[same]
-		found = append(found, model.Finding{Level: model.Warn, Key: same.key, Subjects: on[same], Volatile: true,
-			Text: riskClause(h, nodeList(on[same])) + ". " + same.consequence, Fix: fixOfRisk(h, on[same]...)})
+	for _, group := range groups {
+		risk, affected := firstRisk[group], hostsIn[group]
+		found = append(found, model.Finding{Level: model.Warn, Key: group.key, Subjects: affected, Volatile: true,
+			Text: riskClause(risk, nodeList(affected)) + ". " + group.consequence, Fix: fixOfRisk(risk, affected...)})
 	}
 	return found
 }
 
-// riskPrefix begins the key of a finding about a hazard.
+// riskPrefix begins the key of a finding about a restart risk.
 const riskPrefix = "hazard:"
 
-// IfRebooted says what a reboot does to a host with a hazard.
-func IfRebooted(h baseline.RestartRisk) string { return h.Words("").IfRebooted }
+// IfRebooted says what a reboot does to a host with a restart risk.
+func IfRebooted(risk baseline.RestartRisk) string { return risk.Words("").IfRebooted }
 
-func riskClause(h baseline.RestartRisk, hosts string) string {
-	if h.Kind == baseline.BadRestart {
-		return prose.Capitalized(failedhost.RestartRiskClause(h, hosts))
+// riskClause describes a restart risk. hosts is the text that names the hosts which have it.
+func riskClause(risk baseline.RestartRisk, hosts string) string {
+	if risk.Kind == baseline.BadRestart {
+		return prose.Capitalized(failedhost.RestartRiskClause(risk, hosts))
 	}
-	return h.Words("on " + hosts).Clause
+	return risk.Words("on " + hosts).Clause
 }
 
-// fixOfRisk offers roll.ignore too, because the usual cure is wrong for what a cluster manager owns.
-func fixOfRisk(h baseline.RestartRisk, hosts ...string) model.Advice {
-	if h.Kind == baseline.BadRestart {
-		return failedhost.Fix(h, hosts)
+// fixOfRisk says how to remove a restart risk. It offers roll.ignore too, because the usual fix is wrong for a service that a cluster
+// manager controls.
+func fixOfRisk(risk baseline.RestartRisk, hosts ...string) model.Advice {
+	if risk.Kind == baseline.BadRestart {
+		return failedhost.Fix(risk, hosts)
 	}
-	words := h.Words("")
+	words := risk.Words("")
 	return model.Advise("%s, or add %s to roll.ignore.", fixOf(words), words.Entry)
 }
 
+// fixOf returns the fix for a loss or a restart risk as advice, with its command if it has one.
 func fixOf(words baseline.Words) model.Advice {
 	if words.Command == "" {
 		return model.Advice{Text: words.Fix}
@@ -142,98 +157,144 @@ func fixOf(words baseline.Words) model.Advice {
 	return model.Advise(words.Fix, model.Typed(words.Command))
 }
 
-// BlockingRisks returns those of a host's hazards that a guarded step would run into.
-func BlockingRisks(r turn.Roll, s model.Step, risks []baseline.RestartRisk) (found []baseline.RestartRisk) {
-	for _, h := range risks {
-		isTouched := func(arg string) bool {
-			name, _, _ := strings.Cut(arg, "=")
-			return slices.Contains(h.Units, arg) || (name != arg && slices.Contains(h.Packages, name))
-		}
-
-		replaces := func(cause baseline.FailedRestart) bool {
-			return slices.ContainsFunc(s.Argv, func(arg string) bool {
-				words := strings.Split(arg, "=")
-				return len(words) > 1 && words[0] == cause.Package() && words[0]+" "+words[1] != cause.Version
-			})
+// BlockingRisks returns those of a host's restart risks that the guarded step s would run into. A risk doesn't block if approvers
+// accepted it, or if the step replaces all versions that cause it.
+func BlockingRisks(r turn.Roll, s model.Step, risks []baseline.RestartRisk) (blocking []baseline.RestartRisk) {
+	replaces := func(cause baseline.FailedRestart) bool { return installsOtherVersion(s, cause) }
+	for _, risk := range risks {
+		isAccepted := slices.ContainsFunc(r.Accepted[s.Node], risk.Is)
+		if isAccepted || risk.EndsWith(replaces) {
+			continue
 		}
 
 		switch {
-		case slices.ContainsFunc(r.Accepted[s.Node], h.Is), h.EndsWith(replaces):
 		case s.Guard == turn.SkipsReboot,
-			s.Guard == turn.ExemptsUnits && h.ForbidsRestart(),
-			s.Guard == turn.StopsTurn && slices.ContainsFunc(s.Argv, isTouched):
-			found = append(found, h)
+			s.Guard == turn.ExemptsUnits && risk.ForbidsRestart(),
+			s.Guard == turn.StopsTurn && namesUnitOrPackage(s, risk):
+			blocking = append(blocking, risk)
 		}
 	}
 
-	return found
+	return blocking
 }
 
-// StopIfBlocked stops a plan that has a step at which its turn would stop.
-func (f Precheck) StopIfBlocked(p *model.Plan) {
-	for _, s := range p.Steps {
-		if found := BlockingRisks(*p.Roll, s, f[s.Node].RestartRisks); s.Guard == turn.StopsTurn && len(found) > 0 {
-			p.Findings.Stop(riskClause(found[0], s.Node)+". It wouldn't start again", fixOfRisk(found[0], s.Node))
+// installsOtherVersion reports whether a step has an argument NAME=VERSION that replaces the version with which a restart failed.
+func installsOtherVersion(s model.Step, failed baseline.FailedRestart) bool {
+	for _, arg := range s.Argv {
+		parts := strings.Split(arg, "=")
+		if len(parts) < 2 {
+			continue
+		}
+
+		name, version := parts[0], parts[1]
+		if name == failed.Package() && name+" "+version != failed.Version {
+			return true
+		}
+	}
+	return false
+}
+
+// namesUnitOrPackage reports whether the arguments of a step contain one of the units of a risk, or one of its packages in the
+// form NAME=VERSION.
+func namesUnitOrPackage(s model.Step, risk baseline.RestartRisk) bool {
+	for _, arg := range s.Argv {
+		if slices.Contains(risk.Units, arg) {
+			return true
+		}
+		if name, _, isPackage := strings.Cut(arg, "="); isPackage && slices.Contains(risk.Packages, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// StopIfBlocked stops a plan if it contains a step at which a restart risk would stop the turn.
+func (checks Precheck) StopIfBlocked(p *model.Plan) {
+	for _, step := range p.Steps {
+		risks := BlockingRisks(*p.Roll, step, checks[step.Node].RestartRisks)
+		if step.Guard == turn.StopsTurn && len(risks) > 0 {
+			p.Findings.Stop(riskClause(risks[0], step.Node)+". It wouldn't start again", fixOfRisk(risks[0], step.Node))
 			return
 		}
 	}
 }
 
 // CheckLine says in one line what alsbot checks after each turn of a plan. It returns "" on ALS, whose requests speak of roles.
-func (f Precheck) CheckLine(c model.Cluster, p model.Plan) string {
+func (checks Precheck) CheckLine(c model.Cluster, p model.Plan) string {
 	if !c.IsHosts() {
 		return ""
 	}
 
 	hosts := p.FactByKey(FactOrder).Items()
-	isCompared := func(host string) bool { return !slices.Contains(f[host].Gaps, baseline.NoSystemd) }
-	var checked []string
-	switch {
-	case Compares(c) && slices.ContainsFunc(hosts, isCompared):
-		checked = []string{"services", "ports", "mounts"}
-		if slices.ContainsFunc(p.Roll.Noted, func(n turn.Noted) bool { return slices.ContainsFunc(n.Services, baseline.IsContainer) }) {
-			checked = slices.Insert(checked, 1, "containers")
-		}
-	case p.Roll.Unit != "":
-		checked = []string{baseline.Short(p.Roll.Unit)}
-	}
+	checked := append(checks.comparedParts(c, p, hosts), healthCheckNames(c, hosts)...)
+	what := cmp.Or(english.WordSeries(checked, "and"), "only that each host answers")
 
-	var own []string
-	for _, t := range c.Roll.Healthy {
-		if checksItsOwnHost(t) || slices.ContainsFunc(hosts, func(host string) bool { return isFor(c, t, host) }) {
-			own = append(own, "“"+t.Name+"”")
-		}
-	}
-
-	if len(own) > 1 {
-		own = []string{prose.Count(len(own), "health check")}
-	}
-
-	line := "Checks " + cmp.Or(english.WordSeries(append(checked, own...), "and"), "only that each host answers") + askedClause(p.Roll, hosts)
-	clauses := slices.Concat([]string{line}, f.restartClauses(p, hosts), f.raceClauses(p, hosts), f.gapClauses(hosts), f.unseenClauses(hosts))
+	clauses := []string{"Checks " + what + askedClause(p.Roll, hosts)}
+	clauses = append(clauses, checks.restartClauses(p, hosts)...)
+	clauses = append(clauses, checks.raceClauses(p, hosts)...)
+	clauses = append(clauses, checks.gapClauses(hosts)...)
+	clauses = append(clauses, checks.unseenClauses(hosts)...)
 	return strings.Join(clauses, ". ") + "."
 }
 
-// gapClauses says what can't be compared or tested on some hosts.
-func (f Precheck) gapClauses(hosts []string) []string {
-	clauses := baseline.GapClauses(func(gap baseline.Gap) string {
-		on := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !slices.Contains(f[host].Gaps, gap) })
-		if len(on) == 0 {
-			return ""
-		}
-		return "on " + nodeList(on)
-	})
+// comparedParts names what a roll compares with the baselines of some hosts. Where there are no baselines, that is at most the
+// service that the roll restarts.
+func (checks Precheck) comparedParts(c model.Cluster, p model.Plan, hosts []string) []string {
+	hasSystemd := func(host string) bool { return !slices.Contains(checks[host].Gaps, baseline.NoSystemd) }
+	hasContainers := func(noted turn.Noted) bool { return slices.ContainsFunc(noted.Services, baseline.IsContainer) }
+	hasBaselines := Compares(c) && slices.ContainsFunc(hosts, hasSystemd)
+	switch {
+	case hasBaselines && slices.ContainsFunc(p.Roll.Noted, hasContainers):
+		return []string{"services", "containers", "ports", "mounts"}
+	case hasBaselines:
+		return []string{"services", "ports", "mounts"}
+	case p.Roll.Unit != "":
+		return []string{baseline.Short(p.Roll.Unit)}
+	}
+	return nil
+}
 
-	var services, on []string
-	for _, host := range hosts {
-		if len(f[host].Untested) > 0 {
-			services = append(services, shortNames(f[host].Untested)...)
-			on = append(on, host)
+// healthCheckNames returns the quoted name of the config's health check for some hosts. If there are several, it returns one entry
+// that counts them.
+func healthCheckNames(c model.Cluster, hosts []string) (names []string) {
+	for _, task := range c.Roll.Healthy {
+		isForAnyHost := slices.ContainsFunc(hosts, func(host string) bool { return isFor(c, task, host) })
+		if checksItsOwnHost(task) || isForAnyHost {
+			names = append(names, "“"+task.Name+"”")
 		}
 	}
 
-	if len(on) > 0 {
-		clauses = append(clauses, "The config of "+prose.Series(prose.Unique(services))+" can't be tested on "+nodeList(on))
+	if len(names) > 1 {
+		return []string{prose.Count(len(names), "health check")}
+	}
+	return names
+}
+
+// gapClauses says what can't be compared or tested on some hosts.
+func (checks Precheck) gapClauses(hosts []string) []string {
+	clauses := baseline.GapClauses(func(gap baseline.Gap) string {
+		var withGap []string
+		for _, host := range hosts {
+			if slices.Contains(checks[host].Gaps, gap) {
+				withGap = append(withGap, host)
+			}
+		}
+		if len(withGap) == 0 {
+			return ""
+		}
+		return "on " + nodeList(withGap)
+	})
+
+	var untested, untestedOn []string
+	for _, host := range hosts {
+		if len(checks[host].Untested) > 0 {
+			untested = append(untested, shortNames(checks[host].Untested)...)
+			untestedOn = append(untestedOn, host)
+		}
+	}
+
+	if len(untestedOn) > 0 {
+		clauses = append(clauses, "The config of "+prose.Series(prose.Unique(untested))+" can't be tested on "+nodeList(untestedOn))
 	}
 	return clauses
 }

@@ -12,9 +12,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Progress says what a roll has done to each of its nodes, in their order. It needs no output in the results. It returns nil for a
-// plan that is no roll.
-func Progress(p model.Plan, rs model.Results) (all []turn.Progress) {
+// Progress says what a roll did to each of its nodes, in their order. For a retry, the nodes that only the earlier run worked on come
+// first. Progress needs no output in the results. It returns nil for a plan that is no roll.
+func Progress(p model.Plan, rs model.Results) (progress []turn.Progress) {
 	var earlier []turn.Progress
 	if p.Roll != nil {
 		earlier = p.Roll.Earlier
@@ -22,33 +22,33 @@ func Progress(p model.Plan, rs model.Results) (all []turn.Progress) {
 
 	var order []string
 	steps := map[string][]model.Step{}
-	for _, ofTurn := range turnsOf(p) {
-		node := ofTurn[0].Turn.Node
+	for _, stepsOfTurn := range turnsOf(p) {
+		node := stepsOfTurn[0].Turn.Node
 		if steps[node] == nil {
 			order = append(order, node)
-			steps[node] = slices.Clip(ofTurn)
+			steps[node] = slices.Clip(stepsOfTurn) // Clip keeps a later append from overwriting the plan's steps.
 		} else {
-			steps[node] = append(steps[node], ofTurn...)
+			steps[node] = append(steps[node], stepsOfTurn...)
 		}
 	}
 
 	results := resultsByTurn(p, rs)
-	for _, was := range earlier {
-		if steps[was.Node] == nil {
-			all = append(all, was)
+	for _, before := range earlier {
+		if steps[before.Node] == nil {
+			progress = append(progress, before)
 		}
 	}
 
 	for _, node := range order {
-		at := progressOf(earlier, node)
-		at.Drained = p.Roll != nil && slices.Contains(p.Roll.Drained, node)
-		if at.State == turn.Done { // Another roll has drained the node since.
-			at.State = turn.Begun
+		ofNode := progressOf(earlier, node)
+		ofNode.Drained = p.Roll != nil && slices.Contains(p.Roll.Drained, node)
+		if ofNode.State == turn.Done { // The node has a turn again, because another roll drained it after the earlier run.
+			ofNode.State = turn.Begun
 		}
-		all = append(all, advanced(at, steps[node], results[node]))
+		progress = append(progress, progressAfter(ofNode, steps[node], results[node]))
 	}
 
-	return all
+	return progress
 }
 
 // turnsOf returns the steps of each turn, in the order of the plan.
@@ -68,91 +68,103 @@ func turnsOf(p model.Plan) (turns [][]model.Step) {
 	return turns
 }
 
-// resultsByTurn returns the results of each node's turn, wherever its steps have run.
+// resultsByTurn returns the results of each node's turn, also those of steps that ran on another host.
 func resultsByTurn(p model.Plan, rs model.Results) map[string]model.Results {
-	last := make(map[[2]string]int, len(rs))
+	type resultID struct{ key, node string }
+	lastIndex := make(map[resultID]int, len(rs))
 	for i := range rs {
-		last[[2]string{rs[i].Key, rs[i].Node}] = i
+		lastIndex[resultID{rs[i].Key, rs[i].Node}] = i
 	}
 
 	byTurn := map[string]model.Results{}
 	for i := range p.Steps {
-		s := &p.Steps[i]
-		if at, ran := last[[2]string{s.ResultKey(), s.Node}]; ran && s.Turn.Node != "" {
-			byTurn[s.Turn.Node] = append(byTurn[s.Turn.Node], rs[at])
+		step := &p.Steps[i]
+		index, ran := lastIndex[resultID{step.ResultKey(), step.Node}]
+		if ran && step.Turn.Node != "" {
+			byTurn[step.Turn.Node] = append(byTurn[step.Turn.Node], rs[index])
 		}
 	}
 
 	return byTurn
 }
 
-// advanced returns a node's progress after the steps of its turn.
-func advanced(at turn.Progress, steps []model.Step, rs model.Results) turn.Progress {
-	complete, worked := true, true
-	for _, s := range steps {
-		r, ran := rs.Find(s.ResultKey(), s.Node)
-		if r.LeftOut {
-			at.State = turn.LeftOut
-			return at
+// progressAfter returns the progress of a node after the steps of its turn, given its progress before them.
+func progressAfter(progress turn.Progress, steps []model.Step, rs model.Results) turn.Progress {
+	allPassed, workPassed := true, true
+	for _, step := range steps {
+		result, ran := rs.Find(step.ResultKey(), step.Node)
+		if result.LeftOut {
+			progress.State = turn.LeftOut
+			return progress
 		}
 
-		if s.Turn.Phase == turn.Pause {
+		if step.Turn.Phase == turn.Pause {
 			continue
 		}
 
-		if ran && !r.NotBegun && s.Turn.Disturbs() {
-			at.State = turn.Begun
-			if s.Turn.Phase == turn.Drain {
-				at.Drained = true
+		begun := ran && !result.NotBegun
+		if begun && step.Turn.Disturbs() {
+			progress.State = turn.Begun
+			if step.Turn.Phase == turn.Drain {
+				progress.Drained = true
 			}
 		}
 
-		if r.Reboot.State != "" {
-			at.Reboot = r.Reboot
-			at.RebootKey = s.Key
+		if result.Reboot.State != "" {
+			progress.Reboot = result.Reboot
+			progress.RebootKey = step.Key
 		}
 
-		if !passed(s, r, ran) {
-			complete = false
-			if s.Turn.Phase == turn.Work {
-				worked = false
+		if !passed(step, result, ran) {
+			allPassed = false
+			if step.Turn.Phase == turn.Work {
+				workPassed = false
 			}
 		}
 
-		if undrained(s, steps, rs) {
-			at.Drained = false
+		if step.Turn.Phase == turn.Undrain && undrainPassed(steps, rs) {
+			progress.Drained = false
 		}
 	}
 
-	at.Worked = worked && at.State == turn.Begun
-	if complete {
-		at.State = turn.Done
-		at.Drained = false
+	progress.Worked = workPassed && progress.State == turn.Begun
+	if allPassed {
+		progress.State = turn.Done
+		progress.Drained = false
 	}
 
-	return at
+	return progress
 }
 
-// undrained reports whether s is an undrain step of a turn in which all of those have passed. They may run after a failure too.
-func undrained(s model.Step, steps []model.Step, rs model.Results) bool {
-	return s.Turn.Phase == turn.Undrain && !slices.ContainsFunc(steps, func(other model.Step) bool {
-		r, ran := rs.Find(other.ResultKey(), other.Node)
-		return other.Turn.Phase == turn.Undrain && !passed(other, r, ran)
-	})
+// undrainPassed reports whether all undrain steps among the steps of a turn passed. They may run after a failure too.
+func undrainPassed(steps []model.Step, rs model.Results) bool {
+	for _, step := range steps {
+		if step.Turn.Phase != turn.Undrain {
+			continue
+		}
+		if result, ran := rs.Find(step.ResultKey(), step.Node); !passed(step, result, ran) {
+			return false
+		}
+	}
+	return true
 }
 
-// passed reports whether a roll goes on after a step.
+// passed reports whether a roll goes on after a step. ran is false if the step has no result.
 func passed(s model.Step, r model.Result, ran bool) bool {
 	if !ran || r.NotBegun {
 		return false
 	}
-	// A tolerated step may fail. Any other must have ended by itself, with the expected status.
-	return s.Tolerate || r.Trouble == "" && r.Exit == GoodExit(s)
+	if s.Tolerate { // A tolerated step may fail.
+		return true
+	}
+
+	endedByItself := r.Trouble == ""
+	return endedByItself && r.Exit == GoodExit(s)
 }
 
 // GoodExit returns the exit status with which a step succeeds.
 func GoodExit(s model.Step) int {
-	// Unless a step is Enforced, only the verdict looks at its Expect.
+	// Unless a step is Enforced, only the verdict checks its Expect.
 	if s.Enforced && s.Expect != nil {
 		return s.Expect.Exit
 	}
@@ -161,72 +173,81 @@ func GoodExit(s model.Step) int {
 
 // Unmet says, as a clause, why a result doesn't meet the Expect of its step. It returns "" if it does.
 func Unmet(s model.Step, r model.Result) string {
-	f, _ := failure.Why(r, failure.ExpectationOf(s))
-	return f.Reason
+	why, _ := failure.Why(r, failure.ExpectationOf(s))
+	return why.Reason
 }
 
-// StoppedAt returns the step at which a roll has stopped: the first that has failed, or else the first that didn't run. stopped is
+// StoppedAt returns the step at which a roll stopped: the first that failed, or else the first that didn't run. stopped is
 // false if the roll went through.
 func StoppedAt(p model.Plan, rs model.Results) (s model.Step, stopped bool) {
-	all := stops(p, rs)
-	if len(all) == 0 {
+	allStops := stops(p, rs)
+	if len(allStops) == 0 {
 		return s, false
 	}
-	return all[0].step, true
+	return allStops[0].step, true
 }
 
-// stop is the step at which a turn has ended early.
+// stop is the step at which a turn ended early.
 type stop struct {
 	step   model.Step
 	result model.Result
 	ran    bool
 }
 
-// stops returns where each incomplete turn has ended. Failures within a turn come first, then the check that has kept a turn from
+// stops returns where each incomplete turn ended. Failures within a turn come first, then the checks that kept a turn from
 // beginning, and then the steps that didn't run. A turn that was left out is no stop.
 func stops(p model.Plan, rs model.Results) []stop {
 	var failed, refused, notRun []stop
 	results := resultsByTurn(p, rs)
 	for _, steps := range turnsOf(p) {
-		for _, s := range steps {
-			r, ran := results[s.Turn.Node].Find(s.ResultKey(), s.Node)
-			switch {
-			case passed(s, r, ran):
-				continue
-			case r.LeftOut:
-			case !ran:
-				notRun = append(notRun, stop{s, r, ran})
-			case s.Turn.Phase == turn.Others:
-				refused = append(refused, stop{s, r, ran})
-			default:
-				failed = append(failed, stop{s, r, ran})
-			}
+		stopped, isIncomplete := firstStop(steps, results[steps[0].Turn.Node])
+		if !isIncomplete || stopped.result.LeftOut {
+			continue
+		}
 
-			break
+		switch {
+		case !stopped.ran:
+			notRun = append(notRun, stopped)
+		case stopped.step.Turn.Phase == turn.Others:
+			refused = append(refused, stopped)
+		default:
+			failed = append(failed, stopped)
 		}
 	}
 
 	return slices.Concat(failed, refused, notRun)
 }
 
-// Failed returns the nodes whose turns have failed.
+// firstStop returns the first of the steps of one turn that didn't pass. found is false if all of them passed.
+func firstStop(steps []model.Step, rs model.Results) (_ stop, found bool) {
+	for _, step := range steps {
+		result, ran := rs.Find(step.ResultKey(), step.Node)
+		if !passed(step, result, ran) {
+			return stop{step: step, result: result, ran: ran}, true
+		}
+	}
+	return stop{}, false
+}
+
+// Failed returns the nodes whose turns failed. A stop in the check of the other nodes, in an undrain step or in the pause doesn't count.
 func Failed(p model.Plan, rs model.Results) (nodes []string) {
-	for _, at := range stops(p, rs) {
-		if at.ran && !slices.Contains([]turn.Phase{turn.Others, turn.Undrain, turn.Pause}, at.step.Turn.Phase) {
-			nodes = append(nodes, at.step.Turn.Node)
+	harmlessPhases := []turn.Phase{turn.Others, turn.Undrain, turn.Pause}
+	for _, stopped := range stops(p, rs) {
+		if stopped.ran && !slices.Contains(harmlessPhases, stopped.step.Turn.Phase) {
+			nodes = append(nodes, stopped.step.Turn.Node)
 		}
 	}
 	return nodes
 }
 
-// Compared returns the result of a host's comparison with its baseline. ran is false if the turn has ended before that.
+// Compared returns the result of a host's comparison with its baseline. ran is false if the turn ended before the comparison.
 func Compared(rs model.Results, host string) (r model.Result, ran bool) {
 	return rs.Of(stepCompare, host)
 }
 
 // NodesIn returns the nodes whose turn is in a state.
-func NodesIn(state turn.State, all []turn.Progress) (nodes []string) {
-	for _, at := range all {
+func NodesIn(state turn.State, progress []turn.Progress) (nodes []string) {
+	for _, at := range progress {
 		if at.State == state {
 			nodes = append(nodes, at.Node)
 		}
@@ -237,11 +258,11 @@ func NodesIn(state turn.State, all []turn.Progress) (nodes []string) {
 // Done returns the nodes whose turn is complete.
 func Done(p model.Plan, rs model.Results) []string { return NodesIn(turn.Done, Progress(p, rs)) }
 
-// Rebooted returns the nodes that have proved a reboot with a new boot ID.
+// Rebooted returns the nodes that proved a reboot with a new boot ID.
 func Rebooted(p model.Plan, rs model.Results) (nodes []string) {
-	for _, at := range Progress(p, rs) {
-		if at.Reboot.State == turn.Rebooted {
-			nodes = append(nodes, at.Node)
+	for _, progress := range Progress(p, rs) {
+		if progress.Reboot.State == turn.Rebooted {
+			nodes = append(nodes, progress.Node)
 		}
 	}
 	return nodes
@@ -254,99 +275,135 @@ func RebootedNow(p model.Plan, rs model.Results) []string {
 	return Rebooted(p, rs)
 }
 
-// Conclude adds the roll to an operation's verdict. If the roll went through, it only reports the spared nodes that need a reboot.
-// Otherwise the verdict fails, and says why, in what state the failed node was left, and which nodes are done or untouched.
-// If one of the operation's own steps has failed, the verdict's own Account.Wrong and Next are kept, where it has them.
+// Conclude adds the outcome of the roll to an operation's verdict. If the roll went through, it only adds remarks, such as the hosts
+// that were left out, and the nodes that need a reboot which alsbot must not order. Otherwise the verdict fails, and says why, in what
+// state the failed node was left, and which nodes are done or untouched.
+// If one of the operation's own steps failed, the verdict's own Account.Wrong and Next are kept, where it has them.
 func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	if all := stops(p, rs); len(all) > 0 {
-		s := all[0].step
-		r := all[0].result
-		ran := all[0].ran
-		explained := ran && !r.NotBegun && s.Turn.Phase == turn.Work && !s.Reboots && len(v.Account.Wrong) > 0
-		if !explained {
-			v.Account.Wrong = []string{whyStopped(s, r, ran)}
-			v.Account.Cause = ""
-			v.Next = r.Fix.AsSentence()
-			explainByServices(&v, c, all, cmp.Or(p.Roll, &turn.Roll{}).Unit)
-		}
-
-		if s.Key == stepReboot.Key && r.Exit == inhibited {
-			v.Next = model.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")
-		}
-		if compared, _ := rs.Of(stepCompare, s.Node); s.Turn.Phase == turn.Work && len(compared.Services.Lost) > 0 {
-			v.Account.Wrong = append(v.Account.Wrong, lostSentence(s.Node, compared.Services))
-		}
-		if others := otherFailures(all); len(others) > 0 {
-			v.Account.Wrong = append(v.Account.Wrong, "The turn has failed on "+nodeList(others)+" too")
-		}
-
-		v.Outcome = model.Failed
-		// The failure is certain, so the verdict neither waits for an unseen node nor says that there was nothing to do.
-		v.Unseen = false
-		v.Idle = false
-		v.Account.Touched = whatWasTouched(Progress(p, rs), p.Roll == nil || p.Roll.Unit == "")
-		v.Next = v.Next.Specific()
-		if v.Next.Empty() && s.Turn.Phase == turn.Healthy {
-			v.Next = model.Advise("Repair %s.", model.NodeName(s.Turn.Node))
-		}
-		if r.Cause != cause.Suspect { // A retry would install the suspect update.
-			v.Next = v.Next.And(GoOn(c.Run))
-		}
+	if allStops := stops(p, rs); len(allStops) > 0 {
+		explainStop(&v, c, p, rs, allStops)
+		failVerdict(&v, c, p, rs, allStops[0])
 	}
 
 	v = v.WithAccount()
-	if back := backInService(p, rs); v.Outcome == model.Succeeded && len(back) > 0 {
-		v.Account.Touched = append(v.Account.Touched, nodeList(back)+" "+prose.IsOrAre(len(back))+" back in service")
-	}
-	if v.Outcome == model.Succeeded && slices.Contains(p.Facts, c.CoveredFact()) {
-		v.Account.Touched = append(v.Account.Touched, prose.Capitalized(c.AllCovered()))
+	if v.Outcome == model.Succeeded {
+		if back := backInService(p, rs); len(back) > 0 {
+			v.Account.Touched = append(v.Account.Touched, nodeList(back)+" "+prose.IsOrAre(len(back))+" back in service")
+		}
+		if slices.Contains(p.Facts, c.CoveredFact()) {
+			v.Account.Touched = append(v.Account.Touched, prose.Capitalized(c.AllCovered()))
+		}
 	}
 
 	remarkOnServices(&v, c, p, rs)
+	remarkOnHosts(&v, c, p, rs)
+
+	if c.IsLarge() && p.Roll != nil {
+		v.Sheet = sheet(p, rs) + "\n" + v.Report
+		v.Abridged = new(string) // A message attaches the sheet as a file, and shows no report.
+	}
+
+	return v.WithSummary()
+}
+
+// explainStop writes into a verdict why a roll stopped. allStops is the result of stops, and must not be empty. If one of the
+// operation's own steps failed, and the verdict already explains that, the explanation is kept.
+func explainStop(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, allStops []stop) {
+	first := allStops[0]
+	step, result := first.step, first.result
+	begun := first.ran && !result.NotBegun
+	isOwnStep := step.Turn.Phase == turn.Work && !step.Reboots
+	isExplained := begun && isOwnStep && len(v.Account.Wrong) > 0
+	if !isExplained {
+		v.Account.Wrong = []string{whyStopped(step, result, first.ran)}
+		v.Account.Cause = ""
+		v.Next = result.Fix.AsSentence()
+
+		requested := ""
+		if p.Roll != nil {
+			requested = p.Roll.Unit
+		}
+		explainByServices(v, c, allStops, requested)
+	}
+
+	if step.Key == stepReboot.Key && result.Exit == inhibited {
+		v.Next = model.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")
+	}
+
+	compared, _ := rs.Of(stepCompare, step.Node)
+	if step.Turn.Phase == turn.Work && len(compared.Services.Lost) > 0 {
+		v.Account.Wrong = append(v.Account.Wrong, lostSentence(step.Node, compared.Services))
+	}
+	if others := otherFailures(allStops); len(others) > 0 {
+		v.Account.Wrong = append(v.Account.Wrong, "The turn has failed on "+nodeList(others)+" too")
+	}
+}
+
+// failVerdict marks the verdict of a stopped roll as failed, says in what state the nodes are, and completes the advice.
+// first is the first result of stops.
+func failVerdict(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, first stop) {
+	v.Outcome = model.Failed
+	// The failure is certain, so the verdict neither waits for an unseen node nor says that there was nothing to do.
+	v.Unseen = false
+	v.Idle = false
+
+	mayReboot := p.Roll == nil || p.Roll.Unit == "" // A roll that restarts a service reboots nothing.
+	v.Account.Touched = whatWasTouched(Progress(p, rs), mayReboot)
+
+	v.Next = v.Next.Specific()
+	if v.Next.Empty() && first.step.Turn.Phase == turn.Healthy {
+		v.Next = model.Advise("Repair %s.", model.NodeName(first.step.Turn.Node))
+	}
+	if first.result.Cause != cause.Suspect { // A retry would install the suspect update.
+		v.Next = v.Next.And(GoOn(c.Run))
+	}
+}
+
+// remarkOnHosts adds remarks about the hosts that a roll left out, that changed in the config, that another cluster keeps drained,
+// or that need a reboot by hand.
+func remarkOnHosts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
 	if hosts := LeftOut(p, rs); len(hosts) > 0 {
 		v.AddRemark(leftOutText(withAbsences(*p.Roll, rs), hosts), catchUp(c, *p.Roll, hosts))
 	}
 
 	v.Account.Remarks = append(v.Account.Remarks, changeSentences(c.HostChanges)...)
-	for _, node := range cmp.Or(p.Roll, &turn.Roll{}).Elsewhere {
-		if f, elsewhere := DrainedElsewhere(c, node); elsewhere {
-			v.AddRemark(f.Text, f.Fix)
+
+	if p.Roll != nil {
+		for _, node := range p.Roll.Elsewhere {
+			if warning, elsewhere := DrainedElsewhere(c, node); elsewhere {
+				v.AddRemark(warning.Text, warning.Fix)
+			}
 		}
 	}
 
 	for _, sentence := range NeedingReboot(c, p, rs) {
 		v.AddRemark(sentence, model.Advice{})
 	}
-
-	if c.IsLarge() && p.Roll != nil {
-		v.Sheet = sheet(p, rs) + "\n" + v.Report
-		v.Abridged = new(string) // A message has the file in the place of the report.
-	}
-
-	return v.WithSummary()
 }
 
-// GoOn ends the advice of a roll that has stopped.
+// GoOn returns the last sentence of the advice for a roll that stopped, which names the command to retry the run.
 func GoOn(run string) model.Advice {
 	return model.Advise("To go on from there, type %s.", model.Typed("retry "+run))
 }
 
-// otherFailures returns the nodes whose turns have failed besides that of the first stop.
-func otherFailures(all []stop) (nodes []string) {
-	for _, other := range all[1:] {
-		if phase := other.step.Turn.Phase; other.ran && phase != turn.Others && phase != turn.Pause {
+// otherFailures returns the nodes whose turns failed, except for the node of the first stop.
+func otherFailures(allStops []stop) (nodes []string) {
+	for _, other := range allStops[1:] {
+		phase := other.step.Turn.Phase
+		isBetweenTurns := phase == turn.Others || phase == turn.Pause
+		if other.ran && !isBetweenTurns {
 			nodes = append(nodes, other.step.Turn.Node)
 		}
 	}
 	return nodes
 }
 
-// sheet returns a table of what a roll has done to each of its hosts.
+// sheet returns a table of what a roll did to each of its hosts.
 func sheet(p model.Plan, rs model.Results) string {
 	why := map[string]string{}
-	for _, at := range stops(p, rs) {
-		if at.ran {
-			why[at.step.Turn.Node] = printed.Printable(whyStopped(at.step, at.result, at.ran), maxCell)
+	for _, stopped := range stops(p, rs) {
+		if stopped.ran {
+			why[stopped.step.Turn.Node] = printed.Printable(whyStopped(stopped.step, stopped.result, stopped.ran), maxCell)
 		}
 	}
 
@@ -356,21 +413,22 @@ func sheet(p model.Plan, rs model.Results) string {
 		rows = append(rows, []string{host, states[turn.LeftOut]})
 	}
 
-	for _, at := range Progress(p, rs) {
+	for _, progress := range Progress(p, rs) {
 		drained := "no"
-		if at.Drained {
+		if progress.Drained {
 			drained = "yes"
 		}
-		rows = append(rows, []string{at.Node, states[at.State], cmp.Or(string(at.Reboot.State), "none"), drained, why[at.Node]})
+		reboot := cmp.Or(string(progress.Reboot.State), "none")
+		rows = append(rows, []string{progress.Node, states[progress.State], reboot, drained, why[progress.Node]})
 	}
 
 	return prose.Table(rows)
 }
 
-// maxCell limits the reason in a row of a sheet.
+// maxCell limits the length of the reason in a row of a sheet, and of a quoted entry of a journal.
 const maxCell = 300
 
-// backInService returns the nodes that an earlier roll has left drained, and whose turn is complete now.
+// backInService returns the nodes that an earlier roll left drained, and that their turns in this roll put back in service.
 func backInService(p model.Plan, rs model.Results) []string {
 	if p.Roll == nil {
 		return nil
@@ -378,7 +436,7 @@ func backInService(p model.Plan, rs model.Results) []string {
 	return without(only(Done(p, rs), p.Roll.Drained), p.Roll.Elsewhere)
 }
 
-// whyStopped says why a step has stopped the roll. It begins with a node's name where it can, which must keep its spelling.
+// whyStopped says why a step stopped the roll. The sentence may begin with the name of a node, which must keep its spelling.
 func whyStopped(s model.Step, r model.Result, ran bool) string {
 	node := model.NodeName(s.Turn.Node)
 	switch {
@@ -398,47 +456,49 @@ func whyStopped(s model.Step, r model.Result, ran bool) string {
 		return node + " refused or failed to reboot" + failure.LastWords(r.Output)
 	}
 
-	f, _ := failure.Why(r, failure.ExpectationOf(s))
-	return prose.Capitalized(f.Text)
+	why, _ := failure.Why(r, failure.ExpectationOf(s))
+	return prose.Capitalized(why.Text)
 }
 
-// whatWasTouched says in what state the nodes are at which a roll has stopped, which are done, and which are untouched. Nodes in the
+// whatWasTouched says in what state the nodes are at which a roll stopped, which nodes are done, and which are untouched. Nodes in the
 // same state share a sentence. Without mayReboot, no sentence speaks of a reboot.
-func whatWasTouched(all []turn.Progress, mayReboot bool) (sentences []string) {
-	type state struct {
+func whatWasTouched(progress []turn.Progress, mayReboot bool) (sentences []string) {
+	type nodeState struct {
 		begun, drained bool
 		reboot         turn.RebootState
 	}
-	var states []state
-	nodesIn := map[state][]string{}
+	var states []nodeState
+	nodesIn := map[nodeState][]string{}
 	var untouched []string
 
-	for _, at := range all {
-		now := state{begun: at.State == turn.Begun, drained: at.Drained}
-		if now.begun && (at.Reboot.State == turn.Rebooted || at.Reboot.State == turn.Ordered) {
-			now.reboot = at.Reboot.State
+	for _, ofNode := range progress {
+		state := nodeState{begun: ofNode.State == turn.Begun, drained: ofNode.Drained}
+		wasOrdered := ofNode.Reboot.State == turn.Rebooted || ofNode.Reboot.State == turn.Ordered
+		if state.begun && wasOrdered {
+			state.reboot = ofNode.Reboot.State
 		}
 
 		switch {
-		case now.begun || now.drained:
-			if nodesIn[now] == nil {
-				states = append(states, now)
+		case state.begun || state.drained:
+			if nodesIn[state] == nil {
+				states = append(states, state)
 			}
-			nodesIn[now] = append(nodesIn[now], at.Node)
-		case at.State == turn.Untouched:
-			untouched = append(untouched, at.Node)
+			nodesIn[state] = append(nodesIn[state], ofNode.Node)
+		case ofNode.State == turn.Untouched:
+			untouched = append(untouched, ofNode.Node)
 		}
 	}
 
-	for _, now := range states {
-		if nodes := nodesIn[now]; now.begun && mayReboot {
-			sentences = append(sentences, leftAs(nodes, now.reboot, now.drained))
-		} else if now.drained {
+	for _, state := range states {
+		nodes := nodesIn[state]
+		if state.begun && mayReboot {
+			sentences = append(sentences, leftAs(nodes, state.reboot, state.drained))
+		} else if state.drained {
 			sentences = append(sentences, nodeList(nodes)+" "+prose.IsOrAre(len(nodes))+" still drained")
 		}
 	}
 
-	if done := NodesIn(turn.Done, all); len(done) > 0 {
+	if done := NodesIn(turn.Done, progress); len(done) > 0 {
 		sentences = append(sentences, nodeList(done)+" "+prose.IsOrAre(len(done))+" done")
 	}
 	if len(untouched) > 0 {
@@ -448,7 +508,7 @@ func whatWasTouched(all []turn.Progress, mayReboot bool) (sentences []string) {
 	return sentences
 }
 
-// leftAs says in what state a roll has left some nodes at which it stopped.
+// leftAs says in what state a roll left some nodes at which it stopped: whether they were rebooted, and whether they are drained.
 func leftAs(nodes []string, reboot turn.RebootState, drained bool) string {
 	was, has := "was", "has"
 	if len(nodes) > 1 {

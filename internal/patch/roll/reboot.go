@@ -25,7 +25,7 @@ var (
 	onlyInThisBoot = nodescript.Load("host/reboot_once.sh")
 )
 
-// inhibited is the exit status of shutDown if a program has blocked the shutdown for too long.
+// inhibited is the exit status of shutDown if a program blocked the shutdown for too long.
 const inhibited = 75
 
 // BootProbe returns the probe whose output turn.BootID reads. It also shows that alsbot has contact with the node.
@@ -33,7 +33,8 @@ func BootProbe(node string) model.Step {
 	return probeBoot.Probe(node, readBootID.Command()).Tolerated()
 }
 
-// RebootOrder returns the command of a step that reboots, in a form that a node obeys only while it has a certain boot ID.
+// RebootOrder wraps the command of a step that reboots, so that the node obeys it only while it still has a certain boot ID.
+// That makes the order safe to send twice.
 func RebootOrder(s model.Step, bootID string) []string {
 	return onlyInThisBoot.Command(append([]string{bootID}, s.Command()...)...)
 }
@@ -44,18 +45,20 @@ func RebootWanted(s model.Step, rs model.Results) bool {
 	return unconditional || saysNeeded(rs, s.If, s.Node)
 }
 
-// saysNeeded reports whether the step with a key has printed that its node needs a reboot.
+// saysNeeded reports whether the step with a key succeeded on a node, and printed that the node needs a reboot.
 func saysNeeded(rs model.Results, key, node string) bool {
 	r, ran := rs.Find(key, node)
 	return ran && r.OK() && model.KeyValues(r.Output)["reboot"] == string(model.RebootNeeded)
 }
 
+// bootID returns the boot ID that the BootProbe of a node read, or "".
 func bootID(c model.Cluster, rs model.Results, node string) string {
 	r, _ := rs.Of(probeBoot, c.StepNode(node))
 	return turn.BootID(r.Output)
 }
 
-// WhyNeverRebooted says, as a clause, why alsbot never reboots a node. It returns "" for a node that may reboot. rs has the results of Checks.
+// WhyNeverRebooted says, as a clause, why alsbot never reboots a node. It returns "" for a node that may reboot.
+// rs contains the results of Checks.
 func WhyNeverRebooted(c model.Cluster, rs model.Results, node string) string {
 	if MayReboot(c, node, bootID(c, rs, node)) {
 		return ""
@@ -65,13 +68,19 @@ func WhyNeverRebooted(c model.Cluster, rs model.Results, node string) string {
 
 // MayReboot reports whether alsbot may reboot a node that has a certain boot ID.
 func MayReboot(c model.Cluster, node, id string) bool {
-	return !neverReboots(c, node) && (!isOwnHost(c, id) || rebootsSelf(c, node))
+	if neverReboots(c, node) {
+		return false
+	}
+	return !isOwnHost(c, id) || rebootsSelf(c, node)
 }
 
 // neverReboots reports whether os.never_reboot lists a node, on ALS under any of its addresses.
 func neverReboots(c model.Cluster, node string) bool {
 	return slices.ContainsFunc(c.OS.NeverReboot, func(name string) bool {
-		return name == node || !c.IsHosts() && c.StepNode(c.CanonicalName(name)) == c.StepNode(node)
+		if name == node {
+			return true
+		}
+		return !c.IsHosts() && c.StepNode(c.CanonicalName(name)) == c.StepNode(node)
 	})
 }
 
@@ -86,8 +95,9 @@ func WhyNoReboot(c model.Cluster, node string) string {
 // IsRebootQuestion reports whether a result is the answer to Turn.Needed.
 func IsRebootQuestion(r model.Result) bool { return r.Key == probeNeeded.Key }
 
-// ownSteps returns the steps of a turn with its reboot. A node that is spared gets no step that reboots.
-func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.Step {
+// stepsWithReboot returns the operation's steps for a turn, together with the reboot that the turn asks for. A node that alsbot must
+// not reboot gets no step that reboots, and the plan gets a warning instead. rs contains the results of Checks for the node.
+func stepsWithReboot(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.Step {
 	on := c.StepNode(t.Node)
 	steps := slices.Clone(t.Steps)
 	if t.Reboot {
@@ -103,6 +113,7 @@ func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.
 	}
 
 	steps = append(steps, t.After...)
+
 	reboots := func(s model.Step) bool { return s.Reboots }
 	why := WhyNeverRebooted(c, rs, t.Node)
 	if why == "" || !slices.ContainsFunc(steps, reboots) {
@@ -111,6 +122,7 @@ func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.
 
 	p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-spared", Subjects: []string{t.Node},
 		Text: model.NodeName(t.Node) + " won't be rebooted, because " + why, Fix: AllowSelf(c, t.Node)})
+
 	// No probe will ask this node whether it needs a reboot, so the plan itself records that it does.
 	if t.Needed == nil || len(t.Steps) == 0 {
 		p.Roll.ExcludedFromReboot = append(p.Roll.ExcludedFromReboot, t.Node)
@@ -122,25 +134,27 @@ func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.
 	return slices.DeleteFunc(steps, reboots)
 }
 
-// NeedingReboot returns sentences about the nodes that need a reboot and that alsbot has spared. Without results, it knows only
-// the nodes that were to reboot in any case. Use it so where Plan has added no step.
+// NeedingReboot returns sentences about the nodes that need a reboot which alsbot didn't order, because it must not reboot them or
+// because it runs there. If Plan added no step, call it without results: it then knows only the nodes that were to reboot in any case.
 func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences []string) {
-	planned := map[string]bool{}
+	hasRebootStep := map[string]bool{}
 	for i := range p.Steps {
-		planned[p.Steps[i].Node] = planned[p.Steps[i].Node] || p.Steps[i].Reboots
+		if step := &p.Steps[i]; step.Reboots {
+			hasRebootStep[step.Node] = true
+		}
 	}
 
 	byNode := rs.ByNode()
 	var nodes []string
 	for _, node := range Order(c) {
 		on := c.StepNode(node)
-		noticed := slices.ContainsFunc(byNode[on], func(r model.Result) bool { return r.Reboot.State == turn.RebootExcluded })
+		excludedInTurn := hasRebootState(byNode[on], turn.RebootExcluded)
 		excludedByPlan := p.Roll != nil && slices.Contains(p.Roll.ExcludedFromReboot, node)
-		needsUnplanned := !planned[on] && saysNeeded(byNode[on], probeNeeded.Key, on)
-		if noticed || needsUnplanned || excludedByPlan {
+		needsUnplanned := !hasRebootStep[on] && saysNeeded(byNode[on], probeNeeded.Key, on)
+		if excludedInTurn || needsUnplanned || excludedByPlan {
 			nodes = append(nodes, node)
 		}
-		if slices.ContainsFunc(byNode[on], func(r model.Result) bool { return r.Reboot.State == turn.Yielded }) {
+		if hasRebootState(byNode[on], turn.Yielded) {
 			sentences = append(sentences, model.NodeName(node)+" wasn't rebooted, because alsbot runs on it and other runs were still at work.")
 		}
 	}
@@ -155,4 +169,9 @@ func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences [
 	}
 
 	return sentences
+}
+
+// hasRebootState reports whether one of some results records a reboot in a certain state.
+func hasRebootState(rs model.Results, state turn.RebootState) bool {
+	return slices.ContainsFunc(rs, func(r model.Result) bool { return r.Reboot.State == state })
 }

@@ -12,26 +12,38 @@ func ChecksOf(c model.Cluster, node string) []model.Step {
 	return append(ChecklistOf(c, healthProbes(c)).Of(node), heldProbes(c, node)...)
 }
 
-// Unhealthy returns a finding that stops a plan if a node isn't healthy. rs must have the results of ChecksOf.
+// Unhealthy returns a finding that stops a plan if a node isn't healthy. rs must contain the results of ChecksOf.
 func Unhealthy(c model.Cluster, node string, rs model.Results) (f model.Finding, unhealthy bool) {
-	h := ChecklistOf(c, healthProbes(c)).Read(rs, node)[node]
-	if f, lacks := stillLacking(c, rs, node); lacks && h.Why == "" {
-		return f, true
+	health := ChecklistOf(c, healthProbes(c)).Read(rs, node)[node]
+	unhealthy = health.Why != ""
+
+	// A node that passes its checks may still lack a part of the baseline that an earlier run left.
+	if finding, lacks := stillLacking(c, rs, node); lacks && !unhealthy {
+		return finding, true
 	}
-	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{node}, Text: h.clause(node), Fix: h.Fix}, h.Why != ""
+
+	f = model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{node}, Text: health.clause(node), Fix: health.Fix}
+	return f, unhealthy
 }
 
-// HasRecovered reports whether a node is healthy, and in no crash loop. rs must have the results of ChecksOf.
+// HasRecovered reports whether a node is healthy, and in no crash loop. rs must contain the results of ChecksOf.
 func HasRecovered(c model.Cluster, node string, rs model.Results) bool {
 	if _, unhealthy := Unhealthy(c, node, rs); unhealthy {
 		return false
 	}
+
 	held, _ := heldBaseline(c, node)
-	if held != nil && len(held.Hidden()) < len(c.History.Machines[node].Baseline.Hidden()) { // The drain still hides some sites.
+	if held == nil {
+		return true
+	}
+
+	drainHidesSites := len(held.Hidden()) < len(c.History.Machines[node].Baseline.Hidden())
+	if drainHidesSites {
 		return false
 	}
-	look, _ := rs.Of(probeHeld, node)
-	return held == nil || len(held.Recheck(ObservationIn(look), RulesOf(c))) == 0
+
+	result, _ := rs.Of(probeHeld, node)
+	return len(held.Recheck(ObservationIn(result), RulesOf(c))) == 0
 }
 
 // PlanReturn adds the end of a node's turn to a plan: the health check and the undrain steps. The other nodes don't matter.

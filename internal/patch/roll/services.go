@@ -195,7 +195,7 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{host},
 		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", failedHosts[0].lost),
 		Fix: fixOfLoss(c, failedHosts, "").And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
-			And(model.Advise("%s.", keyFor(failedHosts[0].lost)))}, true
+			And(model.Advise("%s.", configHint(failedHosts[0].lost)))}, true
 }
 
 // stopIfStillLacking stops a plan that has no work for a host which isn't back at its baseline. Work may be the host's repair.

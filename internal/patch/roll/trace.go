@@ -40,7 +40,7 @@ func TraceOf(steps []model.Step, rs model.Results) (t Trace) {
 			t.Relapsed = t.Relapsed || r.Services.Relapsed
 		case turn.Undrain:
 			hasUndrain = true
-			t.InService = undrained(s, steps, rs)
+			t.InService = undrainPassed(steps, rs)
 		case turn.Baseline, turn.Pause:
 		}
 
