@@ -36,10 +36,11 @@ type Work struct {
 	Name string
 	// From is the installed version of a source package that has a fix.
 	From string
-	// Software has the versions to install, or the names of what has to restart. It is empty if an earlier alsbot has read the node.
+	// Software contains the versions to install, or the names of what has to restart.
+	// It is empty if an earlier version of alsbot read the node.
 	Software []model.Software
 	Release  string
-	// Since is when the work's clock has started, and Seen is when alsbot first saw these very versions.
+	// Since is when the work began to wait, and Seen is when alsbot first saw these exact versions.
 	Since, Seen time.Time
 	// CanWait is true for a patch that never becomes late.
 	CanWait bool
@@ -52,20 +53,20 @@ type Cause int
 const (
 	OnPlan      Cause = iota
 	Paused            // The schedule is paused.
-	Failing           // The schedule's last run has failed.
-	Missed            // Nobody has approved the schedule's last request.
-	Stopped           // A bad update has stopped the schedule's last run.
-	LeftOut           // That run has gone on without the host.
+	Failing           // The schedule's last run failed.
+	Missed            // Nobody approved the schedule's last request.
+	Stopped           // A bad update stopped the schedule's last run.
+	LeftOut           // The schedule's last run went on without the host.
 	Untestable        // Staging lacks the package.
 	TooLate           // The schedule comes after the work's limit.
-	Slipped           // The fix has missed the day that a report has named.
-	PassedOver        // The last run should have done the work, and hasn't.
+	Slipped           // The fix missed the day that a daily report named.
+	PassedOver        // The last run should have done the work, and didn't.
 	Untried           // No schedule brings the version to staging.
 	Blocked           // Staging doesn't work.
-	Unread            // An earlier alsbot has read the host, and hasn't kept the versions.
+	Unread            // An earlier version of alsbot read the host, and didn't keep the versions.
 	Uncovered         // Schedules patch the cluster, but not this package or host.
 	Unscheduled       // No schedule does this kind of work.
-	Uncorrected       // A held version has had no correction in time.
+	Uncorrected       // A held version got no correction in time.
 )
 
 // Decision is what will become of some work.
@@ -75,23 +76,23 @@ type Decision struct {
 	// At is when the work will be done. It is zero if nothing will do it.
 	At time.Time
 
-	by    *ScheduledChange // by will do the work, or is the reason why nothing will. It may belong to staging.
-	ready readiness
+	change *ScheduledChange // change will do the work, or is the reason why nothing will. It may belong to staging.
+	ready  readiness
 }
 
-// Cluster has what patches a cluster.
+// Cluster contains the schedules and requests that patch a cluster, and the limits that they have to keep.
 type Cluster struct {
 	Name             string
 	IsHosts          bool
 	MaxAge           time.Duration
 	ScheduledChanges []*ScheduledChange
-	// HeldTogether has the packages that went back together with others, so that it is unknown which is bad.
+	// HeldTogether contains the packages that were rolled back together with others, so that it is unknown which is bad.
 	HeldTogether []string
-	// Promised has the times that daily reports have named for the fixes that still wait. See Forecast.Promises.
+	// Promised contains the times that daily reports named for the fixes that still wait. See Promises.
 	Promised map[string]time.Time
 }
 
-// Forecast has the fates of all work that waits on a cluster.
+// Forecast contains the decisions about all work that waits on a cluster.
 type Forecast struct {
 	Decisions []Decision
 
@@ -100,46 +101,59 @@ type Forecast struct {
 	now     time.Time
 }
 
-// Judge decides about each piece of work. Commands have their times in the zone of now.
-// Only Judge calls the functions of routines, so those may read from a transaction that the outlook outlives.
-func Judge(c Cluster, all []Work, now time.Time) *Forecast {
-	o := &Forecast{cluster: c, now: now, Decisions: make([]Decision, 0, len(all))}
-	for _, w := range all {
-		f := c.decide(w, now)
-		if isLate := c.MaxAge > 0 && !w.CanWait && latest(f.At, now).Sub(w.Since) > c.MaxAge; isLate && f.Cause == OnPlan {
-			f.Cause = TooLate
-			if f.Kind == Held {
-				f.Cause = Uncorrected
+// Judge decides about each piece of work. The commands that it suggests contain their times in the zone of now.
+// Only Judge calls the function fields of the scheduled changes, so those may read from a transaction that the forecast outlives.
+func Judge(c Cluster, waiting []Work, now time.Time) *Forecast {
+	result := &Forecast{cluster: c, now: now, Decisions: make([]Decision, 0, len(waiting))}
+	for _, work := range waiting {
+		decision := c.decide(work, now)
+
+		hasLimit := c.MaxAge > 0 && !work.CanWait
+		isLate := hasLimit && latest(decision.At, now).Sub(work.Since) > c.MaxAge
+		if decision.Cause == OnPlan && isLate {
+			decision.Cause = TooLate
+			if decision.Kind == Held {
+				decision.Cause = Uncorrected
 			}
 		}
-
-		if f.Cause == OnPlan && o.hasSlipped(f) {
-			f.Cause = Slipped
+		if decision.Cause == OnPlan && result.hasSlipped(decision) {
+			decision.Cause = Slipped
 		}
 
-		o.Decisions = append(o.Decisions, f)
+		result.Decisions = append(result.Decisions, decision)
 	}
 
-	o.need = o.firstNeed()
-	return o
+	result.need = result.firstNeed()
+	return result
 }
 
-// decide returns the best fate that any routine gives some work, however late that is.
+// decide returns the best decision that any scheduled change of the cluster gives some work, however late that is.
+// The best decision is the earliest that is on plan, or else the one with the lowest cause.
 func (c Cluster) decide(w Work, now time.Time) Decision {
 	if w.Kind == Held {
 		return Decision{Work: w}
 	}
 
 	best := Decision{Work: w, Cause: Unscheduled}
-	for _, r := range c.ScheduledChanges {
-		f := r.decide(w, now)
-		keepsTest := f.Cause == Uncovered && best.Cause == Uncovered && r.Test != nil
-		if keepsTest || f.Cause < best.Cause || f.Cause == OnPlan && f.At.Before(best.At) {
-			best = f
+	for _, change := range c.ScheduledChanges {
+		decision := change.decide(w, now)
+
+		// Among schedules that don't cover the work, prefer one with a test, so that the suggested command keeps that test.
+		bothUncovered := decision.Cause == Uncovered && best.Cause == Uncovered
+		keepsTest := bothUncovered && change.Test != nil
+		isSooner := decision.Cause == OnPlan && decision.At.Before(best.At)
+		if decision.Cause < best.Cause || isSooner || keepsTest {
+			best = decision
 		}
 	}
 
 	return best
 }
+
+// compareAt orders decisions by the time at which their work will be done.
+func compareAt(a, b Decision) int { return a.At.Compare(b.At) }
+
+// compareSince orders decisions by the time at which their work began to wait.
+func compareSince(a, b Decision) int { return a.Since.Compare(b.Since) }
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }

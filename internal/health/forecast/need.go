@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/text/when"
 )
 
-// This file words why fixes need a person, and chooses what that person should do.
+// This file describes why fixes need a person, and chooses what that person should do.
 
 // Need is the first thing to do about the fixes that aren't on plan.
 type Need struct {
@@ -26,56 +26,69 @@ type Need struct {
 	ByHand string
 }
 
-// IsReported reports whether the channel has had a message about the need's cause.
+// IsReported reports whether the channel already got a message about the need's cause.
 func (n Need) IsReported() bool { return n.Cause.IsReported() }
 
-// IsReported is true for what a schedule or its run says in a message of its own.
+// IsReported is true for the causes from Paused to LeftOut. A schedule or its run posts a message of its own about those.
 func (c Cause) IsReported() bool { return c > OnPlan && c <= LeftOut }
 
 // Need returns the first need. found is false if there is none, or if the lack of a schedule is all that there is to say.
-func (o *Forecast) Need() (n Need, found bool) { return o.need, o.need.Cause != OnPlan }
+func (f *Forecast) Need() (n Need, found bool) { return f.need, f.need.Cause != OnPlan }
 
-func (o *Forecast) firstNeed() (n Need) {
-	needy := o.where(func(f Decision) bool {
-		return f.Cause != OnPlan && f.Cause != Unscheduled && !f.CanWait && f.Kind != Reboot && f.Kind != Restart
+// firstNeed returns the need with the lowest cause, which covers all work that the same scheduled change leaves undone for that cause.
+// It returns the zero Need if there is none. Reboots, restarts, and work that can wait or has no schedule don't count.
+func (f *Forecast) firstNeed() Need {
+	needy := f.where(func(d Decision) bool {
+		hasBlocker := d.Cause != OnPlan && d.Cause != Unscheduled
+		isInstallation := d.Kind != Reboot && d.Kind != Restart
+		return hasBlocker && isInstallation && !d.CanWait
 	})
 	if len(needy) == 0 {
-		return n
+		return Need{}
 	}
 
-	first := slices.MinFunc(needy, func(a, b Decision) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), a.ready.at.Compare(b.ready.at)) })
-	alike := o.where(func(f Decision) bool { return f.Cause == first.Cause && f.by == first.by && f.Name != "" })
-	n = Need{Cause: first.Cause, Why: o.why(first, alike)}
-	n.Do, n.ByHand = o.remedy(first, alike)
-	return n
+	first := slices.MinFunc(needy, func(a, b Decision) int {
+		return cmp.Or(cmp.Compare(a.Cause, b.Cause), a.ready.at.Compare(b.ready.at))
+	})
+	alike := f.where(func(d Decision) bool {
+		hasSameReason := d.Cause == first.Cause && d.change == first.change
+		return hasSameReason && d.Name != ""
+	})
+
+	need := Need{Cause: first.Cause, Why: f.why(first, alike)}
+	need.Do, need.ByHand = f.remedy(first, alike)
+	return need
 }
 
-func (o *Forecast) where(keep func(Decision) bool) (some []Decision) {
-	for _, f := range o.Decisions {
-		if keep(f) {
-			some = append(some, f)
+// where returns the decisions that keep accepts.
+func (f *Forecast) where(keep func(Decision) bool) (kept []Decision) {
+	for _, d := range f.Decisions {
+		if keep(d) {
+			kept = append(kept, d)
 		}
 	}
-	return some
+	return kept
 }
 
-func (o *Forecast) why(f Decision, alike []Decision) string {
+// why returns a clause that says why some work isn't on plan. alike contains all decisions with the same cause and
+// the same scheduled change as d. The clause names their fixes.
+func (f *Forecast) why(d Decision, alike []Decision) string {
 	fixes := prose.Series(namesOf(alike))
-	if f.Cause == Uncorrected && o.mayBeInnocent(f) {
+	if d.Cause == Uncorrected && f.mayBeInnocent(d) {
 		return fixes + " went back together with other updates, and may be innocent"
 	}
-	if f.Cause == Uncorrected {
-		return o.whyHeld(namesOf(alike))
+	if d.Cause == Uncorrected {
+		return f.whyHeld(namesOf(alike))
 	}
-	if f.isAtWork() {
+	if d.isAtWork() {
 		return fixes + " " + prose.IsOrAre(len(namesOf(alike))) + " being installed"
 	}
-	if f.by.AwaitsApproval && f.by.Schedule == "" {
+	if d.change.AwaitsApproval && d.change.Schedule == "" {
 		return "the request for " + fixes + " still needs an approval"
 	}
 
-	schedule := "schedule " + f.by.Schedule
-	switch f.Cause {
+	schedule := "schedule " + d.change.Schedule
+	switch d.Cause {
 	case Paused:
 		return schedule + " is paused, and won't install " + fixes
 	case Failing:
@@ -87,167 +100,201 @@ func (o *Forecast) why(f Decision, alike []Decision) string {
 	case LeftOut:
 		return schedule + " has left out " + prose.Series(nodesOf(alike))
 	case Untestable:
-		return "@" + f.by.Test.Staging.Name + " can't test " + fixes
+		return "@" + d.change.Test.Staging.Name + " can't test " + fixes
 	case Unread:
 		return "the waiting versions of " + fixes + " aren't known yet"
 	case Uncovered:
 		return "no schedule installs " + fixes
 	case Slipped:
-		return o.whySlipped(f, namesOf(alike))
+		return f.whySlipped(d, namesOf(alike))
 	case PassedOver:
 		return schedule + " has run without installing " + fixes
 	case Untried:
-		return "no schedule brings " + fixes + " to @" + f.by.Test.Staging.Name
+		return "no schedule brings " + fixes + " to @" + d.change.Test.Staging.Name
 	case Blocked:
 		return "the test of " + fixes + " can't go on"
-	default:
-		if f.At.IsZero() {
+	default: // TooLate
+		if d.At.IsZero() {
 			return schedule + " can't start in time for " + fixes
 		}
-		return fixes + " would go out too late, " + day(f.At, o.now)
+		return fixes + " would go out too late, " + day(d.At, f.now)
 	}
 }
 
-// whyHeld says since when some late fixes are held back. Their own age says nothing about that.
-func (o *Forecast) whyHeld(fixes []string) string {
+// whyHeld returns a clause that says since when some late fixes are held back. That time comes from the cluster's suspect versions,
+// because the age of a fix doesn't show when it was held back.
+func (f *Forecast) whyHeld(fixes []string) string {
 	held := prose.Series(fixes) + " " + prose.IsOrAre(len(fixes)) + " held back"
-	suspects := o.where(func(f Decision) bool { return f.Item == machine.Suspect })
-	if len(suspects) == 0 { // A host of another cluster has failed with them.
+	suspects := f.where(func(d Decision) bool { return d.Item == machine.Suspect })
+	if len(suspects) == 0 { // A host of another cluster failed with these fixes.
 		return held + " until a corrected version comes"
 	}
 
-	first := slices.MinFunc(suspects, func(a, b Decision) int { return a.Since.Compare(b.Since) })
-	if o.now.Sub(first.Since) > o.cluster.MaxAge {
-		return "no corrected version of " + prose.Series(fixes) + " has come in " + prose.Age(o.now, first.Since)
+	oldest := slices.MinFunc(suspects, compareSince)
+	if f.now.Sub(oldest.Since) > f.cluster.MaxAge {
+		return "no corrected version of " + prose.Series(fixes) + " has come in " + prose.Age(f.now, oldest.Since)
 	}
 
-	since := first.Since.In(o.now.Location())
+	since := oldest.Since.In(f.now.Location())
 	held += " since "
-	if since.Format(time.DateOnly) != o.now.Format(time.DateOnly) {
+	if since.Format(time.DateOnly) != f.now.Format(time.DateOnly) {
 		held += since.Format("Mon 2 Jan ")
 	}
-
 	held += since.Format("15:04")
-	if others := slices.DeleteFunc(namesOf(suspects), func(name string) bool { return slices.Contains(fixes, name) }); len(others) > 0 {
+
+	others := slices.DeleteFunc(namesOf(suspects), func(name string) bool { return slices.Contains(fixes, name) })
+	if len(others) > 0 {
 		held += ", together with " + prose.Series(others)
 	}
 	return held
 }
 
-func (o *Forecast) mayBeInnocent(f Decision) bool {
-	return slices.ContainsFunc(f.Software, func(one model.Software) bool { return slices.Contains(o.cluster.HeldTogether, one.Name) })
+// mayBeInnocent reports whether a held version was rolled back together with other packages, so that it may not be the bad one.
+func (f *Forecast) mayBeInnocent(d Decision) bool {
+	return slices.ContainsFunc(d.Software, func(software model.Software) bool {
+		return slices.Contains(f.cluster.HeldTogether, software.Name)
+	})
 }
 
-func (f Decision) isAtWork() bool { return f.by != nil && f.by.IsAtWork }
+// isAtWork reports whether the request that will do the work is already running.
+func (d Decision) isAtWork() bool { return d.change != nil && d.change.IsAtWork }
 
-func (o *Forecast) remedy(f Decision, alike []Decision) (do model.Typed, byHand string) {
-	if f.isAtWork() {
-		return model.Cluster{Name: o.cluster.Name}.Command("runs", "running"), ""
+// remedy returns what a person should do about work that isn't on plan: a command to type, and a sentence about what to do by hand.
+// Either may be empty. alike contains all decisions with the same cause and the same scheduled change as d.
+func (f *Forecast) remedy(d Decision, alike []Decision) (do model.Typed, byHand string) {
+	if d.isAtWork() {
+		return model.Cluster{Name: f.cluster.Name}.Command("runs", "running"), ""
 	}
 
-	switch f.Cause {
+	switch d.Cause {
 	case Uncorrected:
-		if o.mayBeInnocent(f) {
-			return o.cluster.read(), "" // That offers to try each.
-		}
-		if slices.ContainsFunc(o.Decisions, func(other Decision) bool { return other.Kind == Fix && other.Cause == Unscheduled }) {
-			do = model.Cluster{Name: o.cluster.Name}.Command(patchHosts) // The other fixes needn't wait for the correction.
-		}
-		return do, model.Advise("Ask the maintainer for a correction. If the version is safe, type %s.", o.untested(f)).Text
+		return f.remedyUncorrected(d)
 	case Paused:
-		return f.by.command("resume"), ""
+		return d.change.command("resume"), ""
 	case LeftOut:
-		return onNodes(f.by.Request, nodesOf(alike)), ""
+		return onNodes(d.change.Request, nodesOf(alike)), ""
 	case Unread:
-		return o.cluster.read(), ""
+		return f.cluster.statusCommand(), ""
 	case Uncovered:
-		all := f.by.Request
-		all.Args = nil
-		return onNodes(all, nodesOf(alike)), "Add a schedule that covers the rest."
+		forAllPackages := d.change.Request
+		forAllPackages.Args = nil
+		return onNodes(forAllPackages, nodesOf(alike)), "Add a schedule that covers the rest."
 	case Untestable:
-		if ready := slices.DeleteFunc(alike, func(f Decision) bool { return f.ready.at.After(o.now) }); len(ready) > 0 {
-			do = o.untested(ready...)
-		}
-		if !o.cluster.IsHosts || f.by.Test.WithUntestable {
-			return do, "Give @" + f.by.Test.Staging.Name + " a host with the same release."
-		}
-		return do, "Add --" + model.FlagWithUntestable + " to schedule " + f.by.Schedule + ", so that such fixes go out too."
+		return f.remedyUntestable(d, alike)
 	case TooLate, Slipped:
-		return o.sooner(f)
+		return f.remedyLate(d)
 	case PassedOver:
-		return f.by.command("run"), model.Advise("Remove the obstacle first. To see it, type %s.", model.Typed("run "+f.by.Last().Run)).Text
+		showLastRun := model.Typed("run " + d.change.Last().Run)
+		return d.change.command("run"), model.Advise("Remove the obstacle first. To see it, type %s.", showLastRun).Text
 	case Untried:
-		return model.Cluster{Name: f.by.Test.Staging.Name}.Command(f.by.Request.Operation), ""
+		return model.Cluster{Name: d.change.Test.Staging.Name}.Command(d.change.Request.Operation), ""
 	case Blocked:
-		staging := f.by.Test.Staging
-		if len(staging.Nodes) == 0 && !f.by.Test.Hidden { // alsbot has never read its software.
-			return staging.read(), ""
+		staging := d.change.Test.Staging
+		if len(staging.Nodes) == 0 && !d.change.Test.Hidden { // alsbot has never read the software of staging.
+			return staging.statusCommand(), ""
 		}
 		return "", "Find out why @" + staging.Name + " doesn't run the fix, and repair that."
 	default:
-		return f.by.command("run"), ""
+		return d.change.command("run"), ""
 	}
 }
 
-// read returns the command that lists what waits on the cluster.
-func (c Cluster) read() model.Typed {
+// remedyUncorrected returns the command and the advice for a held version that got no correction in time.
+func (f *Forecast) remedyUncorrected(d Decision) (do model.Typed, byHand string) {
+	if f.mayBeInnocent(d) {
+		return f.cluster.statusCommand(), "" // The answer to this command offers to try each held version.
+	}
+
+	isUnscheduledFix := func(other Decision) bool { return other.Kind == Fix && other.Cause == Unscheduled }
+	if slices.ContainsFunc(f.Decisions, isUnscheduledFix) {
+		do = model.Cluster{Name: f.cluster.Name}.Command(patchHosts) // The other fixes needn't wait for the correction.
+	}
+	return do, model.Advise("Ask the maintainer for a correction. If the version is safe, type %s.", f.installUntested(d)).Text
+}
+
+// remedyUntestable returns the command and the advice for fixes that staging can't test. The command installs those fixes of alike
+// that wait for no other test. alike is overwritten.
+func (f *Forecast) remedyUntestable(d Decision, alike []Decision) (do model.Typed, byHand string) {
+	ready := slices.DeleteFunc(alike, func(other Decision) bool { return other.ready.at.After(f.now) })
+	if len(ready) > 0 {
+		do = f.installUntested(ready...)
+	}
+
+	if !f.cluster.IsHosts || d.change.Test.WithUntestable {
+		return do, "Give @" + d.change.Test.Staging.Name + " a host with the same release."
+	}
+	return do, "Add --" + model.FlagWithUntestable + " to schedule " + d.change.Schedule + ", so that such fixes go out too."
+}
+
+// statusCommand returns the command that lists the patches or updates that wait on the cluster.
+func (c Cluster) statusCommand() model.Typed {
 	if c.IsHosts {
 		return model.Cluster{Name: c.Name}.Command("os", "status")
 	}
 	return model.Cluster{Name: c.Name}.Command("patch", "status")
 }
 
-// sooner returns the quickest way for a fix that keeps its test.
-func (o *Forecast) sooner(f Decision) (do model.Typed, byHand string) {
-	if isReplaced := f.by.Test != nil && f.Seen.Sub(f.Since) > f.by.Test.For; isReplaced {
-		byHand = model.Advise("If a newer version comes before each test has ended, type %s.", o.untested(f)).Text
+// remedyLate returns the quickest command that installs a late fix without skipping its test.
+// If there is no such command, byHand says how to install the fix without the test.
+func (f *Forecast) remedyLate(d Decision) (do model.Typed, byHand string) {
+	// The offered version appeared long after the fix began to wait, so a newer version replaced an earlier one.
+	wasReplaced := d.change.Test != nil && d.Seen.Sub(d.Since) > d.change.Test.For
+	if wasReplaced {
+		byHand = model.Advise("If a newer version comes before each test has ended, type %s.", f.installUntested(d)).Text
 	}
 
-	switch bringer := f.ready.bringer; {
-	case bringer != nil && bringer.Schedule != "":
-		return bringer.command("run"), byHand
-	case !f.ready.at.After(o.now):
-		return f.by.command("run"), ""
-	case bringer == nil && f.by.Schedule != "":
-		if night := f.by.Night(f.ready.at); !night.IsZero() && (f.At.IsZero() || night.Before(f.At)) {
-			return model.Typed(withFlag(f.by.Request, model.FlagAt, when.Full(night.In(o.now.Location()))).Command()), byHand
+	onStaging := d.ready.stagingChange
+	switch {
+	case onStaging != nil && onStaging.Schedule != "": // The test can begin sooner.
+		return onStaging.command("run"), byHand
+	case !d.ready.at.After(f.now): // No test remains to wait for.
+		return d.change.command("run"), ""
+	case onStaging == nil && d.change.Schedule != "": // An extra run after the test may come before the schedule.
+		night := d.change.Night(d.ready.at)
+		isSooner := d.At.IsZero() || night.Before(d.At)
+		if !night.IsZero() && isSooner {
+			request := withFlag(d.change.Request, model.FlagAt, when.Full(night.In(f.now.Location())))
+			return model.Typed(request.Command()), byHand
 		}
 	}
 
-	return "", model.Advise("Decide whether it can wait for its test. If not, type %s.", o.untested(f)).Text
+	return "", model.Advise("Decide whether it can wait for its test. If not, type %s.", f.installUntested(d)).Text
 }
 
-// command returns the command that runs or resumes a schedule. For a request, it returns the same without a time.
-func (r *ScheduledChange) command(verb string) model.Typed {
-	if r.Schedule == "" {
-		return model.Typed(r.Request.Plain().Command())
+// command returns the command `schedule VERB NAME` for a schedule, where verb is "run" or "resume".
+// For a request, it ignores verb and returns the request's own command without a time.
+func (sc *ScheduledChange) command(verb string) model.Typed {
+	if sc.Schedule == "" {
+		return model.Typed(sc.Request.Plain().Command())
 	}
-	return model.Cluster{Name: r.Request.Cluster}.Command("schedule", verb, r.Schedule)
+	return model.Cluster{Name: sc.Request.Cluster}.Command("schedule", verb, sc.Schedule)
 }
 
 // maxNamed is how many packages or hosts a command names. The next report offers the others.
 const maxNamed = 20
 
-// untested returns the command that installs some fixes without a test.
-func (o *Forecast) untested(fixes ...Decision) model.Typed {
-	c := model.Cluster{Name: o.cluster.Name}
-	if !o.cluster.IsHosts {
+// installUntested returns the command that installs some fixes without a test. On ALS, it installs only the first fix.
+func (f *Forecast) installUntested(fixes ...Decision) model.Typed {
+	c := model.Cluster{Name: f.cluster.Name}
+	if !f.cluster.IsHosts {
 		return c.Command(patchALS, fixes[0].Name)
 	}
 
 	words := []string{patchHosts}
-	for _, f := range fixes {
-		for _, one := range f.Software {
-			words = append(words, one.Name)
+	for _, fix := range fixes {
+		for _, software := range fix.Software {
+			words = append(words, software.Name)
 		}
 	}
 
-	if words = prose.Unique(words); len(words) == 1 {
+	words = prose.Unique(words)
+	if len(words) == 1 { // No version is known, so the command names the source package.
 		words = append(words, fixes[0].Name)
 	}
 	return c.Command(words[:min(len(words), 1+maxNamed)]...)
 }
 
+// onNodes returns a request's command, limited to the first maxNamed nodes and without --skip. Without nodes, the request is unchanged.
 func onNodes(r model.Request, nodes []string) model.Typed {
 	if len(nodes) > 0 {
 		r = withFlag(r, model.FlagNode, strings.Join(nodes[:min(len(nodes), maxNamed)], ","))
@@ -256,6 +303,7 @@ func onNodes(r model.Request, nodes []string) model.Typed {
 	return model.Typed(r.Command())
 }
 
+// withFlag returns a copy of a request in which a flag has one value. The copy has its own map of flags.
 func withFlag(r model.Request, name, value string) model.Request {
 	flags := map[string][]string{}
 	maps.Copy(flags, r.Flags)
@@ -264,24 +312,29 @@ func withFlag(r model.Request, name, value string) model.Request {
 	return r
 }
 
-// Mark gives open items what people's screens say about their work. Items without any work stay as they are.
-func (o *Forecast) Mark(items []machine.ShownItem) {
-	type place struct {
+// Mark adds the forecast to open items, for the screens: the plan if all work of an item is on plan, or else the first need
+// of the cluster for updates and suspect versions. Items without any work stay as they are.
+func (f *Forecast) Mark(items []machine.ShownItem) {
+	type itemKey struct {
 		node string
-		item machine.Kind
+		kind machine.Kind
 	}
-	decisions := map[place][]Decision{}
-	for _, f := range o.Decisions {
-		decisions[place{f.Node, f.Item}] = append(decisions[place{f.Node, f.Item}], f)
+	decisions := map[itemKey][]Decision{}
+	for _, d := range f.Decisions {
+		key := itemKey{d.Node, d.Item}
+		decisions[key] = append(decisions[key], d)
 	}
 
-	need, _ := o.Need()
+	need, _ := f.Need()
 	for i, item := range items {
-		own := Forecast{cluster: o.cluster, now: o.now, Decisions: decisions[place{item.Node, item.Kind}]}
+		ofItem := Forecast{cluster: f.cluster, now: f.now, Decisions: decisions[itemKey{item.Node, item.Kind}]}
+		if len(ofItem.Decisions) == 0 || !isPlannable(item) {
+			continue
+		}
+
 		switch {
-		case len(own.Decisions) == 0 || !isPlannable(item):
-		case own.IsOnPlan():
-			items[i].Forecast = machine.ItemForecast{Plan: own.Plan(0)}
+		case ofItem.IsOnPlan():
+			items[i].Forecast = machine.ItemForecast{Plan: ofItem.Plan(0)}
 		case item.Kind == machine.Updates || item.Kind == machine.Suspect:
 			items[i].Forecast = machine.ItemForecast{Why: need.Why, Do: string(need.Do)}
 		}
@@ -289,6 +342,6 @@ func (o *Forecast) Mark(items []machine.ShownItem) {
 }
 
 // IsOnPlan reports whether all work is on plan.
-func (o *Forecast) IsOnPlan() bool {
-	return !slices.ContainsFunc(o.Decisions, func(f Decision) bool { return f.Cause != OnPlan })
+func (f *Forecast) IsOnPlan() bool {
+	return !slices.ContainsFunc(f.Decisions, func(d Decision) bool { return d.Cause != OnPlan })
 }

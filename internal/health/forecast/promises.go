@@ -8,66 +8,92 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file holds a fix to the day that a daily report has named for it.
+// This file checks that a fix goes out on the day that a daily report named for it. Such a day is called a promise.
 
 // key identifies a fix for as long as it waits. It stays the same when a newer version takes the place of the offered one.
 func (w Work) key() string { return strings.TrimSpace(w.Name + " " + w.From) }
 
-// Promises returns what has been promised once a daily report has shown an outlook, which may be nil. A promise ends with its fix.
-// A later forecast doesn't move it, unless a request has taken the fix over or somebody has decided that the fix can wait.
-// isInDoubt is true if the report couldn't tell which updates wait, and so has named no day.
-func Promises(o *Forecast, isInDoubt bool) map[string]time.Time {
+// Promises returns the promised time of each waiting fix, after a daily report showed a forecast, which may be nil.
+// A promise ends with its fix. A later forecast doesn't postpone a promise, unless a request took the fix over
+// or somebody decided that the fix can wait.
+// updatesUnknown is true if the report didn't know which updates wait, and so named no day.
+func Promises(f *Forecast, updatesUnknown bool) map[string]time.Time {
 	promised := map[string]time.Time{}
-	if o == nil {
+	if f == nil {
 		return promised
 	}
 
-	fixes := o.where(func(f Decision) bool { return f.Kind == Fix && !f.CanWait })
-	if len(fixes) > 0 && o.IsOnPlan() && !isInDoubt {
-		byTime := func(a, b Decision) int { return a.At.Compare(b.At) }
-		first, last := day(slices.MinFunc(fixes, byTime).At, o.now), slices.MaxFunc(fixes, byTime).At
-		for _, f := range fixes {
-			if day(f.At, o.now) != first { // The report names only the first day and the last.
-				f.At = last
-			}
-			if !f.by.AwaitsApproval {
-				promised[f.key()] = latest(promised[f.key()], f.At.UTC())
-			}
-		}
+	fixes := f.where(func(d Decision) bool { return d.Kind == Fix && !d.CanWait })
+	reportNamedDays := f.IsOnPlan() && !updatesUnknown
+	if len(fixes) > 0 && reportNamedDays {
+		promised = f.newPromises(fixes)
 	}
 
-	for _, f := range fixes {
-		before, anew := o.cluster.Promised[f.key()], promised[f.key()]
-		if !before.IsZero() && (anew.IsZero() || before.Before(anew) && !o.isOverdue(before)) {
-			promised[f.key()] = before
+	for _, fix := range fixes {
+		previous := f.cluster.Promised[fix.key()]
+		if previous.IsZero() {
+			continue
+		}
+
+		current := promised[fix.key()]
+		wouldPostpone := previous.Before(current) && !f.isOverdue(previous)
+		if current.IsZero() || wouldPostpone {
+			promised[fix.key()] = previous
 		}
 	}
 
 	return promised
 }
 
+// newPromises returns the times that a daily report promises for some fixes, by their keys. There has to be at least one fix,
+// and all have to be on plan. A request that awaits approval promises nothing.
+func (f *Forecast) newPromises(fixes []Decision) map[string]time.Time {
+	firstDay := day(slices.MinFunc(fixes, compareAt).At, f.now)
+	lastTime := slices.MaxFunc(fixes, compareAt).At
+
+	promised := map[string]time.Time{}
+	for _, fix := range fixes {
+		at := fix.At
+		if day(at, f.now) != firstDay { // The report names only the first day and the last.
+			at = lastTime
+		}
+		if !fix.change.AwaitsApproval {
+			promised[fix.key()] = latest(promised[fix.key()], at.UTC())
+		}
+	}
+	return promised
+}
+
 // startPatience is how long after its time a schedule may take to plan its run.
 const startPatience = time.Hour
 
-func (o *Forecast) isOverdue(promised time.Time) bool {
-	return o.now.After(promised.Add(startPatience))
+// isOverdue reports whether a promised time passed more than startPatience ago.
+func (f *Forecast) isOverdue(promised time.Time) bool {
+	return f.now.After(promised.Add(startPatience))
 }
 
-// hasSlipped reports whether a fix that is otherwise on plan has missed its day. People have seen the time of a request themselves.
-func (o *Forecast) hasSlipped(f Decision) bool {
-	promised := o.cluster.Promised[f.key()]
-	if f.Kind != Fix || promised.IsZero() || !o.isOverdue(promised) || f.by.Schedule == "" || f.by.HasOpenRun {
+// hasSlipped reports whether a fix that is otherwise on plan missed its promised day, and now goes out on a later day.
+func (f *Forecast) hasSlipped(d Decision) bool {
+	promised := f.cluster.Promised[d.key()]
+	isPromisedFix := d.Kind == Fix && !promised.IsZero()
+	if !isPromisedFix || !f.isOverdue(promised) {
 		return false
 	}
-	date := func(t time.Time) string { return t.In(o.now.Location()).Format(time.DateOnly) }
-	return date(f.At) > date(promised) && !f.by.Last().IsRejected
+
+	// People saw the time of a request themselves, and a schedule's open run may still install the fix.
+	if d.change.Schedule == "" || d.change.HasOpenRun {
+		return false
+	}
+
+	date := func(t time.Time) string { return t.In(f.now.Location()).Format(time.DateOnly) }
+	return date(d.At) > date(promised) && !d.change.Last().IsRejected
 }
 
-// whySlipped words the slip of some fixes.
-func (o *Forecast) whySlipped(f Decision, fixes []string) string {
-	promised := o.cluster.Promised[f.key()].In(o.now.Location()).Format("Mon 2 Jan")
+// whySlipped returns a clause that names the day that some fixes missed, and their new day. Both days come from d.
+func (f *Forecast) whySlipped(d Decision, fixes []string) string {
+	promised := f.cluster.Promised[d.key()].In(f.now.Location()).Format("Mon 2 Jan")
 	if len(fixes) == 1 {
-		return "the fix for " + fixes[0] + " has missed its day, " + promised + ", and would go out " + day(f.At, o.now)
+		return "the fix for " + fixes[0] + " has missed its day, " + promised + ", and would go out " + day(d.At, f.now)
 	}
-	return "the fixes for " + prose.Series(fixes) + " have missed their day, " + promised + ", and would go out " + day(f.At, o.now)
+	return "the fixes for " + prose.Series(fixes) + " have missed their day, " + promised + ", and would go out " + day(d.At, f.now)
 }

@@ -24,120 +24,153 @@ func Operations(isHosts bool) []string {
 	return []string{patchALS, restart}
 }
 
-// ScheduledChange is a schedule of one of those operations, or an open request for it.
+// ScheduledChange is a schedule of an operation that patches, reboots or restarts, or an open request for such an operation.
 type ScheduledChange struct {
 	// Schedule is "" for a request.
 	Schedule string
 	Request  model.Request
-	// AwaitsApproval is true for a request that nobody has approved yet.
+	// AwaitsApproval is true for a request that is not approved yet.
 	AwaitsApproval bool
-	// IsAtWork is true for a request that has started.
+	// IsAtWork is true for a request that is running.
 	IsAtWork bool
 	// HasOpenRun is true for a schedule whose run is due, and hasn't ended.
 	HasOpenRun bool
-	// Hosts has the plain hosts that it works on, and is nil for ALS.
+	// Hosts contains the plain hosts that the change works on, and is nil for ALS.
 	Hosts map[string]bool
-	// Only has the versions to which a request is bound. It is nil for a schedule.
+	// Only contains the versions to which a request is bound. It is nil for a schedule.
 	Only map[model.Software]bool
-	// Next returns the first start for work that can be planned from one time on, and installed from another. It is zero if there is none.
+	// Next returns the first start for work that can be planned from known on, and installed from ready on.
+	// It returns the zero time if there is no such start.
 	Next func(known, ready time.Time) time.Time
-	// Night returns the first time from another one on at which the schedule's work would be no surprise.
+	// Night returns the first time, not before from, at which the schedule's work would be no surprise to people.
 	Night func(from time.Time) time.Time
 	// Test is nil without --tested-on.
 	Test *Test
 	// Inactive is Paused, Failing or OnPlan.
 	Inactive Cause
-	// Last returns what the schedule's last time has left undone.
+	// Last returns what the schedule's last time left undone.
 	Last func() Last
 }
 
 // Last is the last time of a schedule, or the later run of its command by a person.
 type Last struct {
 	Run string
-	// Asked is when its work was chosen, and At is when that was due.
+	// Asked is when the run's work was chosen, and At is when the run was due.
 	Asked, At time.Time
-	// Cause is what holds for work that was due and still waits: Missed, Stopped, Failing or PassedOver. With OnPlan, the next time will do.
+	// Cause applies to work that was due and still waits: Missed, Stopped, Failing or PassedOver.
+	// OnPlan means that the schedule's next time is good enough.
 	Cause   Cause
 	LeftOut []string
-	// Excused has the packages and patches that the run has left out for a reason which ends by itself.
+	// Excused contains the packages and patches that the run left out for a reason which ends by itself.
 	Excused []string
-	// IsRejected is true if somebody has decided that the work can wait.
+	// IsRejected is true if somebody decided that the work can wait.
 	IsRejected bool
 }
 
-func (r *ScheduledChange) installs() bool {
-	return r.Request.Operation == patchHosts || r.Request.Operation == patchALS
+// installs reports whether the change installs updates or patches, rather than only rebooting or restarting.
+func (sc *ScheduledChange) installs() bool {
+	return sc.Request.Operation == patchHosts || sc.Request.Operation == patchALS
 }
 
-// does reports whether the routine's command does some work, once that is ready.
-func (r *ScheduledChange) does(w Work) bool {
-	takesAll := len(r.Request.Args) == 0
-	isLeft := func(one model.Software) bool {
-		if r.Only != nil {
-			return !r.Only[one]
+// covers reports whether the change's command does some work, once that work is ready.
+func (sc *ScheduledChange) covers(w Work) bool {
+	isOnOtherHost := sc.Hosts != nil && !sc.Hosts[w.Node]
+	if w.Kind == Excluded || isOnOtherHost {
+		return false
+	}
+
+	operation := sc.Request.Operation
+	namesNothing := len(sc.Request.Args) == 0
+	patchesEverything := operation == patchHosts && namesNothing
+
+	switch w.Kind {
+	case Reboot:
+		rebootsAfterPatching := patchesEverything && !sc.Request.Has("no-reboot")
+		return operation == reboot || rebootsAfterPatching
+	case Restart:
+		restartsServices := operation == restart && sc.coversSoftware(w.Software)
+		rebootsEveryHost := operation == reboot && sc.Request.Has("all")
+		return restartsServices || patchesEverything || rebootsEveryHost
+	case Unrated:
+		// An unrated update is installed only if a request chooses it, or with --all.
+		choosesPackages := !namesNothing || sc.Only != nil
+		if !choosesPackages && !sc.Request.Has("all") {
+			return false
 		}
-		isIt := func(name string) bool { return name == one.Name || baseline.Short(name) == one.Name }
-		return !takesAll && !slices.ContainsFunc(r.Request.Args, isIt)
 	}
 
-	hasAll := !slices.ContainsFunc(w.Software, isLeft) && (takesAll || len(w.Software) > 0)
-	switch operation := r.Request.Operation; {
-	case w.Kind == Excluded, r.Hosts != nil && !r.Hosts[w.Node]:
-		return false
-	case w.Kind == Unrated && takesAll && r.Only == nil && !r.Request.Has("all"):
-		return false
-	case w.Kind == Reboot:
-		return operation == reboot || operation == patchHosts && takesAll && !r.Request.Has("no-reboot")
-	case w.Kind == Restart:
-		return operation == restart && hasAll || operation == patchHosts && takesAll || operation == reboot && r.Request.Has("all")
-	}
-
-	return r.installs() && hasAll
+	return sc.installs() && sc.coversSoftware(w.Software)
 }
 
-// decide returns what one routine will do about some work. A request that won't do it is no reason for anything.
-func (r *ScheduledChange) decide(w Work, now time.Time) Decision {
-	none := Decision{Work: w, Cause: Unscheduled}
-	isRequest, does := r.Schedule == "", r.does(w)
-	if !does && (isRequest || w.Kind != Fix || !r.installs()) {
-		return none
+// coversSoftware reports whether the change's command includes all the given packages, patches or services.
+// An empty list stands for unknown software, which only a command without arguments includes.
+func (sc *ScheduledChange) coversSoftware(needed []model.Software) bool {
+	namesNothing := len(sc.Request.Args) == 0
+	if len(needed) == 0 {
+		return namesNothing
 	}
 
-	f := Decision{Work: w, by: r, ready: r.Test.readiness(w, now)}
+	for _, software := range needed {
+		namesSoftware := func(arg string) bool { return arg == software.Name || baseline.Short(arg) == software.Name }
+		isIncluded := namesNothing || slices.ContainsFunc(sc.Request.Args, namesSoftware)
+		if sc.Only != nil {
+			isIncluded = sc.Only[software]
+		}
+		if !isIncluded {
+			return false
+		}
+	}
+	return true
+}
+
+// decide returns when this change will do some work, or why it won't. The cause is Unscheduled if the change is irrelevant to the work.
+// A request that won't do the work is always irrelevant: only schedules are named as the reason why work waits.
+func (sc *ScheduledChange) decide(w Work, now time.Time) Decision {
+	unscheduled := Decision{Work: w, Cause: Unscheduled}
+	isRequest := sc.Schedule == ""
+	isCovered := sc.covers(w)
+	// A schedule that installs other fixes is still relevant to a fix: it gives the cause Uncovered.
+	isScheduleForFixes := !isRequest && w.Kind == Fix && sc.installs()
+	if !isCovered && !isScheduleForFixes {
+		return unscheduled
+	}
+
+	decision := Decision{Work: w, change: sc, ready: sc.Test.readiness(w, now)}
+	ready := decision.ready
 	switch {
-	case f.ready.isSuspect && r.Hosts != nil:
-		f.Kind = Held
-	case !does:
-		f.Cause = Uncovered
-	case r.Inactive != OnPlan:
-		f.Cause = r.Inactive
-	case f.ready.blocker != OnPlan:
-		f.Cause = f.ready.blocker
-		if f.ready.bringer != nil {
-			f.by = f.ready.bringer
+	case ready.isSuspect && sc.Hosts != nil:
+		decision.Kind = Held
+	case !isCovered:
+		decision.Cause = Uncovered
+	case sc.Inactive != OnPlan:
+		decision.Cause = sc.Inactive
+	case ready.blocker != OnPlan:
+		decision.Cause = ready.blocker
+		if ready.stagingChange != nil {
+			decision.change = ready.stagingChange
 		}
 	default:
-		f.At = r.Next(f.ready.known, f.ready.at)
-		if f.At.IsZero() {
-			f.Cause = TooLate
-		} else if !isRequest && f.ready.at.Before(now) {
-			f.Cause = r.Last().causeFor(w, f.ready)
+		decision.At = sc.Next(ready.known, ready.at)
+		if decision.At.IsZero() {
+			decision.Cause = TooLate
+		} else if !isRequest && ready.at.Before(now) {
+			decision.Cause = sc.Last().causeFor(w, ready)
 		}
 	}
 
-	if isRequest && f.Cause != OnPlan {
-		return none
+	if isRequest && decision.Cause != OnPlan {
+		return unscheduled
 	}
-	return f
+	return decision
 }
 
-// causeFor says why work still waits although it was due at a schedule's last time. It returns OnPlan for newer work.
+// causeFor says why work still waits although it was due at a schedule's last time. It returns OnPlan for newer or excused work.
 func (l Last) causeFor(w Work, ready readiness) Cause {
-	isExcused := func(one model.Software) bool { return slices.Contains(l.Excused, one.Name) }
+	isExcused := func(software model.Software) bool { return slices.Contains(l.Excused, software.Name) }
 	switch {
 	case ready.at.After(l.At), ready.known.After(l.Asked):
 		return OnPlan
-	case slices.Contains(l.LeftOut, w.Node): // alsbot sees the updates of a dead host only when that is back.
+	case slices.Contains(l.LeftOut, w.Node): // This comes before w.Seen: alsbot sees the updates of a dead host only when the host is back.
 		return LeftOut
 	case w.Seen.After(l.Asked), slices.ContainsFunc(w.Software, isExcused):
 		return OnPlan

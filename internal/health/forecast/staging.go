@@ -14,14 +14,15 @@ import (
 
 // This file forecasts when a version will have passed its test, if nothing goes wrong on staging.
 
-// Test is the --tested-on of a routine.
+// Test is the --tested-on of a scheduled change: a version has to work on Staging for the duration For.
 type Test struct {
 	Staging *Staging
 	For     time.Duration
-	// WithUntestable is true with that flag, and Hidden if some viewers of the routine's cluster may not see staging.
+	// WithUntestable is true with the flag of that name. Hidden is true if some viewers of the change's cluster may not see staging.
 	WithUntestable, Hidden bool
 
-	forecasts map[question]readiness
+	// forecasts caches the answers of the method forecast.
+	forecasts map[candidate]readiness
 }
 
 // Staging is a cluster that --tested-on names.
@@ -30,149 +31,188 @@ type Staging struct {
 	versionage.Staging
 }
 
-type question struct {
+// candidate is a version that has to pass a test, with the release of the host that needs it.
+type candidate struct {
 	model.Software
 	release   string
 	isUnrated bool
 }
 
-// readiness says when a routine may install some work. The zero value means at any time.
+// readiness says when a scheduled change may install some work. The zero value means at any time.
 type readiness struct {
-	// known is from when a request can have the work, and at is when its test ends.
+	// known is the time from which a request can include the work, and at is when the work's test ends.
 	known, at time.Time
-	blocker   Cause
-	// bringer is the routine that has yet to bring the version to staging.
-	bringer   *ScheduledChange
-	isSuspect bool
+	// blocker is why the test can't end, or OnPlan.
+	blocker Cause
+	// stagingChange is the scheduled change that has yet to bring the version to staging.
+	stagingChange *ScheduledChange
+	isSuspect     bool
 	// isLacking is true if no node of staging has the package, with any release.
 	isLacking bool
 }
 
-// rollTime is allowed for the run that brings a version to staging.
+// rollTime is the time that the forecast allows for the run that brings a version to staging.
 const rollTime = 30 * time.Minute
 
-// readiness returns when the last version of some work will have passed.
-func (t *Test) readiness(w Work, now time.Time) (all readiness) {
+// readiness returns when all versions of some work will have passed the test, or what blocks that. A nil Test demands no test.
+func (t *Test) readiness(w Work, now time.Time) (total readiness) {
 	switch {
 	case t == nil, w.Kind == Reboot, w.Kind == Restart:
-		return all
+		return readiness{}
 	case len(w.Software) == 0:
 		return readiness{blocker: Unread}
 	}
 
-	for _, one := range w.Software {
-		r := t.forecast(question{one, w.Release, w.Kind == Unrated}, now)
-		if r.isLacking && t.WithUntestable {
-			r = readiness{at: w.Seen.Add(t.For)}
+	for _, software := range w.Software {
+		ready := t.forecast(candidate{Software: software, release: w.Release, isUnrated: w.Kind == Unrated}, now)
+		if ready.isLacking && t.WithUntestable {
+			ready = readiness{at: w.Seen.Add(t.For)} // Instead of a test, the version waits for as long as a test would take.
 		}
-		all.known, all.at = latest(all.known, r.known), latest(all.at, r.at)
-		all.isSuspect = all.isSuspect || r.isSuspect
-		// An obstacle to a test that staging can give comes first, so that no button skips that test.
-		if all.blocker == OnPlan || all.blocker == Untestable && r.blocker != OnPlan {
-			all.blocker, all.bringer = r.blocker, r.bringer
+
+		total.known = latest(total.known, ready.known)
+		total.at = latest(total.at, ready.at)
+		total.isSuspect = total.isSuspect || ready.isSuspect
+
+		// A blocker of a test that staging can give takes priority over Untestable, so that no button skips that test.
+		replacesUntestable := total.blocker == Untestable && ready.blocker != OnPlan
+		if total.blocker == OnPlan || replacesUntestable {
+			total.blocker, total.stagingChange = ready.blocker, ready.stagingChange
 		}
 	}
 
-	return all
+	return total
 }
 
-// forecast returns the readiness of one version on the node of staging where it stands best. Most hosts ask the same questions.
-func (t *Test) forecast(q question, now time.Time) readiness {
-	if known, isKnown := t.forecasts[q]; isKnown {
-		return known
+// forecast returns the readiness of one version. It caches its answers, because most hosts need the same versions.
+func (t *Test) forecast(c candidate, now time.Time) readiness {
+	if cached, ok := t.forecasts[c]; ok {
+		return cached
 	}
 	if t.forecasts == nil {
-		t.forecasts = map[question]readiness{}
+		t.forecasts = map[candidate]readiness{}
 	}
-	t.forecasts[q] = readiness{blocker: Untried} // This is the answer if two clusters wait for each other.
+	t.forecasts[c] = readiness{blocker: Untried} // This ends the recursion if two clusters wait for each other.
 
-	s := t.Staging
-	best := readiness{blocker: Untestable, isLacking: true}
-	if len(s.Nodes) == 0 {
-		best = readiness{blocker: Blocked}
-	}
-	for i, n := range s.Nodes {
-		installed, has := versionOn(n, q.Name)
-		best.isLacking = best.isLacking && !has
-		r := readiness{blocker: Blocked}
-		switch {
-		case !s.IsHosts, has && (n.Release == q.release || q.release == ""): // A host that couldn't be read has no release.
-			r = t.forecastOn(i, q, installed, now)
-		case len(n.Stays) > 0:
-			continue
-		}
-		if best.blocker == Untestable || r.blocker < best.blocker || r.blocker == OnPlan && r.at.Before(best.at) {
-			best = r
-		}
-	}
-	if s.Suspects[q.String()] {
+	best := t.forecastOnBestNode(c, now)
+	if t.Staging.Suspects[c.String()] {
 		best = readiness{blocker: Blocked, isSuspect: true}
 	}
-	t.forecasts[q] = best
+
+	t.forecasts[c] = best
 	return best
 }
 
-// versionOn returns the version of a package that a node has.
+// forecastOnBestNode returns the readiness of a version on the node of staging where its test ends first, or else has the lowest blocker.
+// The blocker is Untestable if no node has both the package and the right release.
+func (t *Test) forecastOnBestNode(c candidate, now time.Time) readiness {
+	if len(t.Staging.Nodes) == 0 {
+		return readiness{blocker: Blocked}
+	}
+
+	best := readiness{blocker: Untestable, isLacking: true}
+	for i, node := range t.Staging.Nodes {
+		installed, hasPackage := versionOn(node, c.Name)
+		best.isLacking = best.isLacking && !hasPackage
+		releaseFits := node.Release == c.release || c.release == "" // A host that couldn't be read has no release.
+
+		var onNode readiness
+		switch {
+		case !t.Staging.IsHosts, hasPackage && releaseFits:
+			onNode = t.forecastOn(i, c, installed, now)
+		case len(node.Stays) == 0: // alsbot knows no software of this node.
+			onNode = readiness{blocker: Blocked}
+		default:
+			continue
+		}
+
+		isSooner := onNode.blocker == OnPlan && onNode.at.Before(best.at)
+		if best.blocker == Untestable || onNode.blocker < best.blocker || isSooner {
+			best = onNode
+		}
+	}
+
+	return best
+}
+
+// versionOn returns the version of a package that is installed on a node, and whether there is one.
 func versionOn(n versionage.Node, name string) (model.Software, bool) {
-	for one, stay := range n.Stays {
-		if one.Name == name && stay.Until.IsZero() {
-			return one, true
+	for software, stay := range n.Stays {
+		if software.Name == name && stay.Until.IsZero() {
+			return software, true
 		}
 	}
 	return model.Software{}, false
 }
 
-// forecastOn returns the readiness of a version on one node of staging.
-func (t *Test) forecastOn(node int, q question, installed model.Software, now time.Time) readiness {
-	n, bench := t.Staging.Nodes[node], t.Staging.Benches[node]
-	one := q.Software
-	stay, isThere := n.Stays[one]
-	passesBy := func(at time.Time) bool { return bench.Try(one, stay, at, t.For).Why == "" }
-	if hasNewer := apt.CompareVersions(installed.Version, one.Version) > 0; hasNewer && (!isThere || !passesBy(now)) {
-		one, isThere = installed, true // The next reading will find that version in the archive.
-		stay = n.Stays[one]
-	}
+// forecastOn returns the readiness of a version on the node of staging that has the index i.
+// installed is the version of the same package that the node has now.
+func (t *Test) forecastOn(i int, c candidate, installed model.Software, now time.Time) readiness {
+	node, bench := t.Staging.Nodes[i], t.Staging.Benches[i]
+	version := c.Software
+	stay, isOnNode := node.Stays[version]
+	passesBy := func(at time.Time) bool { return bench.Try(version, stay, at, t.For).Why == "" }
 
-	isExcluded := bench.State.Updates.HeldSecurity > 0 && slices.ContainsFunc(bench.State.Left.Fixes, func(fix machine.Fix) bool {
-		return fix.Held && slices.Contains(strings.Fields(fix.Packages), one.Name)
-	})
-	if stay.Since.IsZero() && !bench.IsOut && !isExcluded {
-		first := Work{Kind: Fix, Node: n.Name, Software: []model.Software{one}, Release: q.release, Seen: now}
-		if isThere {
-			first.Kind = Reboot
-		} else if q.isUnrated {
-			first.Kind = Unrated
+	if apt.CompareVersions(installed.Version, version.Version) > 0 {
+		hasPassed := isOnNode && passesBy(now)
+		if !hasPassed {
+			// Follow the newer version that the node has instead. The next reading will find that version in the archive.
+			version, isOnNode = installed, true
+			stay = node.Stays[version]
 		}
-		return t.after(t.Staging.decide(first, now))
 	}
 
-	end := now.Add(t.For + time.Minute)
-	if !passesBy(end) {
+	// If the version doesn't run yet, its test begins when staging installs it, or reboots.
+	mayRunLater := !bench.IsOut && !isExcludedOn(bench.State, version.Name)
+	if stay.Since.IsZero() && mayRunLater {
+		work := Work{Kind: Fix, Node: node.Name, Software: []model.Software{version}, Release: c.release, Seen: now}
+		if isOnNode {
+			work.Kind = Reboot
+		} else if c.isUnrated {
+			work.Kind = Unrated
+		}
+		return t.after(t.Staging.decide(work, now))
+	}
+
+	latestEnd := now.Add(t.For + time.Minute)
+	if !passesBy(latestEnd) {
 		return readiness{blocker: Blocked}
 	}
 
-	second := func(n int) time.Time { return stay.Since.Add(time.Duration(n) * time.Second) }
-	passed := sort.Search(int(end.Sub(stay.Since).Seconds()), func(n int) bool { return passesBy(second(n)) })
-	return readiness{known: stay.Since, at: second(passed)}
+	// Search for the first second at which the version passes.
+	timeAfter := func(seconds int) time.Time { return stay.Since.Add(time.Duration(seconds) * time.Second) }
+	maxSeconds := int(latestEnd.Sub(stay.Since).Seconds())
+	neededSeconds := sort.Search(maxSeconds, func(seconds int) bool { return passesBy(timeAfter(seconds)) })
+	return readiness{known: stay.Since, at: timeAfter(neededSeconds)}
 }
 
-// after returns the readiness of a version whose test begins when staging has done some work.
+// isExcludedOn reports whether a person or the config holds back the security update of a binary package on a machine.
+func isExcludedOn(state machine.State, packageName string) bool {
+	if state.Updates.HeldSecurity <= 0 {
+		return false
+	}
+	return slices.ContainsFunc(state.Left.Fixes, func(fix machine.Fix) bool {
+		return fix.Held && slices.Contains(strings.Fields(fix.Packages), packageName)
+	})
+}
+
+// after returns the readiness of a version whose test begins once staging has done some work. onStaging is the decision about that work.
+// If staging is hidden, the result reveals neither its scheduled change nor the exact blocker.
 func (t *Test) after(onStaging Decision) readiness {
-	r := readiness{bringer: onStaging.by, isSuspect: onStaging.Kind == Held}
+	ready := readiness{stagingChange: onStaging.change, isSuspect: onStaging.Kind == Held}
 	switch cause := onStaging.Cause; {
 	case !onStaging.At.IsZero():
-		r.known = onStaging.At // A request waits for a run that is at work on staging.
-		r.at = r.known.Add(rollTime + t.For)
+		ready.known = onStaging.At // A request waits for a run that is in progress on staging.
+		ready.at = ready.known.Add(rollTime + t.For)
 	case t.Hidden:
-		r.blocker = Blocked
+		ready.blocker = Blocked
 	case cause == Paused, cause == Failing:
-		r.blocker = cause
+		ready.blocker = cause
 	default:
-		r.blocker, r.bringer = Untried, nil
+		ready.blocker, ready.stagingChange = Untried, nil
 	}
 
 	if t.Hidden {
-		r.bringer = nil
+		ready.stagingChange = nil
 	}
-	return r
+	return ready
 }

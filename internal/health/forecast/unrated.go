@@ -14,93 +14,110 @@ import (
 // UnratedPatience is how long an unrated update may wait without a plan before it needs a person.
 const UnratedPatience = 30 * 24 * time.Hour
 
-// Vendor has the unrated updates from one archive, either those that are on plan or the others.
+// Vendor contains the unrated updates from one archive: either those that are on plan, or the others.
 type Vendor struct {
 	Archive        string
 	Sources, Hosts []string
-	// Since is when the first of them began to wait.
+	// Since is when the first of these updates began to wait.
 	Since time.Time
 	// Plan says when they go out, as in "on Thursday". It is "" if nothing will install them.
 	Plan string
-	// IsDue is true if they have waited for too long without a plan. Do then installs them, and ByHand says how to get the next ones.
+	// IsDue is true if the updates have waited for too long without a plan. Do then installs them,
+	// and ByHand says how to get later updates installed by a schedule.
 	IsDue  bool
 	Do     model.Typed
 	ByHand string
 }
 
-// JudgeUnrated decides about the unrated updates of some machines.
-func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (all []Vendor) {
-	type group struct {
+// JudgeUnrated decides about the unrated updates of some machines. It groups them by their archive and by whether they are on plan.
+// It omits the versions that are held back.
+func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (vendors []Vendor) {
+	type groupKey struct {
 		archive  string
 		isOnPlan bool
 	}
-	var order []group
-	decisions := map[group][]Decision{}
+	var order []groupKey
+	groups := map[groupKey][]Decision{}
 
-	for _, n := range nodes {
-		for _, u := range n.Fixes.Unrated {
-			f := c.decide(Work{Kind: Unrated, Node: n.Node, Name: u.Source, Release: n.Release, Since: u.Since, Seen: u.Since,
-				Software: []model.Software{{Name: u.Package, Version: u.Version}}}, now)
-			g := group{u.Archive, f.Cause == OnPlan}
-			if f.Kind == Held {
+	for _, node := range nodes {
+		for _, update := range node.Fixes.Unrated {
+			work := Work{
+				Kind:     Unrated,
+				Node:     node.Node,
+				Name:     update.Source,
+				Release:  node.Release,
+				Since:    update.Since,
+				Seen:     update.Since,
+				Software: []model.Software{{Name: update.Package, Version: update.Version}},
+			}
+			decision := c.decide(work, now)
+			if decision.Kind == Held {
 				continue
 			}
-			if decisions[g] == nil {
-				order = append(order, g)
+
+			key := groupKey{update.Archive, decision.Cause == OnPlan}
+			if groups[key] == nil {
+				order = append(order, key)
 			}
-			decisions[g] = append(decisions[g], f)
+			groups[key] = append(groups[key], decision)
 		}
 	}
 
-	for _, g := range order {
-		v := Vendor{Archive: g.archive, Sources: namesOf(decisions[g]), Hosts: nodesOf(decisions[g])}
-		v.Since = slices.MinFunc(decisions[g], func(a, b Decision) int { return a.Since.Compare(b.Since) }).Since
-		if g.isOnPlan {
-			v.Plan = day(slices.MaxFunc(decisions[g], func(a, b Decision) int { return a.At.Compare(b.At) }).At, now)
-		} else if v.IsDue = now.Sub(v.Since) > UnratedPatience; v.IsDue {
-			v.Do, v.ByHand = c.nextStepFor(decisions[g], now)
+	for _, key := range order {
+		decisions := groups[key]
+		vendor := Vendor{Archive: key.archive, Sources: namesOf(decisions), Hosts: nodesOf(decisions)}
+		vendor.Since = slices.MinFunc(decisions, compareSince).Since
+		if key.isOnPlan {
+			vendor.Plan = day(slices.MaxFunc(decisions, compareAt).At, now)
+		} else if now.Sub(vendor.Since) > UnratedPatience {
+			vendor.IsDue = true
+			vendor.Do, vendor.ByHand = c.nextStepFor(decisions, now)
 		}
-		all = append(all, v)
+		vendors = append(vendors, vendor)
 	}
 
-	return all
+	return vendors
 }
 
-// nextStepFor returns the next step for some unrated updates, which keeps their test, and the change of the config that brings later ones.
+// nextStepFor returns the next command for some unrated updates. The command keeps the test of the first schedule that has one.
+// byHand describes the change of the config with which schedules would install later updates.
 func (c Cluster) nextStepFor(decisions []Decision, now time.Time) (do model.Typed, byHand string) {
 	install := model.Request{Operation: patchHosts, Cluster: c.Name}
 	var updates []expedite.Update
-	for _, f := range decisions {
-		if one := f.Software[0]; !slices.Contains(install.Args, one.Name) && len(install.Args) < maxNamed {
-			install.Args = append(install.Args, one.Name)
-			updates = append(updates, expedite.Update{Software: one, Source: f.Name, Release: f.Release})
+	for _, d := range decisions {
+		software := d.Software[0]
+		if !slices.Contains(install.Args, software.Name) && len(install.Args) < maxNamed {
+			install.Args = append(install.Args, software.Name)
+			updates = append(updates, expedite.Update{Software: software, Source: d.Name, Release: d.Release})
 		}
 	}
 
 	var stage model.Stage
-	if i := slices.IndexFunc(c.ScheduledChanges, func(r *ScheduledChange) bool { return r.Schedule != "" && r.Test != nil }); i >= 0 {
-		test := c.ScheduledChanges[i].Test
-		stage.Test = &model.Tested{On: test.Staging.Name, Hidden: test.Hidden}
-		test.Staging.AddTrials(stage.Test, now, versionage.AnyNode)
+	for _, change := range c.ScheduledChanges {
+		if test := change.Test; change.Schedule != "" && test != nil {
+			stage.Test = &model.Tested{On: test.Staging.Name, Hidden: test.Hidden}
+			test.Staging.AddTrials(stage.Test, now, versionage.AnyNode)
+			break
+		}
 	}
 
 	return expedite.Next(install, stage, updates).Do, c.forLaterUpdates(decisions[0], stage)
 }
 
-// forLaterUpdates says what keeps the schedules from installing a vendor's updates.
-func (c Cluster) forLaterUpdates(f Decision, stage model.Stage) string {
-	where := "@" + c.Name
+// forLaterUpdates returns a sentence that says what to change, so that schedules install a vendor's later updates.
+func (c Cluster) forLaterUpdates(d Decision, stage model.Stage) string {
+	clusters := "@" + c.Name
 	switch {
-	case f.Cause == Untestable:
-		return "For later updates, give @" + f.by.Test.Staging.Name + " the package too, or add --" + model.FlagWithUntestable +
-			" to schedule " + f.by.Schedule + "."
-	case f.Cause == Untried:
-		where = "@" + f.by.Test.Staging.Name
-	case f.Cause != Unscheduled:
-		return "For later updates, find out why schedule " + f.by.Schedule + " hasn't installed these."
+	case d.Cause == Untestable:
+		return "For later updates, give @" + d.change.Test.Staging.Name + " the package too, or add --" + model.FlagWithUntestable +
+			" to schedule " + d.change.Schedule + "."
+	case d.Cause == Untried:
+		clusters = "@" + d.change.Test.Staging.Name
+	case d.Cause != Unscheduled:
+		return "For later updates, find out why schedule " + d.change.Schedule + " hasn't installed these."
 	case stage.Test != nil:
-		where = "@" + stage.Test.On + " and " + where
+		clusters = "@" + stage.Test.On + " and " + clusters
 	}
 
-	return "For later updates, schedule `os patch --all` on " + where + "."
+	return "For later updates, schedule `os patch --all` on " + clusters + "."
 }

@@ -10,34 +10,36 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file words the work that is on plan.
+// This file describes the work that is on plan.
 
-// Plan says when the work that is on plan will be done, and names up to most of the fixes that come first. It is "" without such work.
-func (o *Forecast) Plan(most int) string {
-	if o == nil {
+// Plan says when the work that is on plan will be done. It names up to maxNames of the fixes that come first.
+// It returns "" if there is no such work, or if the forecast is nil.
+func (f *Forecast) Plan(maxNames int) string {
+	if f == nil {
 		return ""
 	}
 
-	planned := func(kinds ...Kind) []Decision {
-		some := o.where(func(f Decision) bool { return f.Cause == OnPlan && slices.Contains(kinds, f.Kind) })
-		slices.SortStableFunc(some, func(a, b Decision) int { return a.At.Compare(b.At) })
-		return some
+	planned := func(kind Kind) []Decision {
+		decisions := f.where(func(d Decision) bool { return d.Cause == OnPlan && d.Kind == kind })
+		slices.SortStableFunc(decisions, compareAt)
+		return decisions
 	}
+	lastDay := func(sorted []Decision) string { return day(sorted[len(sorted)-1].At, f.now) }
 
 	var clauses []string
 	if fixes := planned(Fix); len(fixes) > 0 {
-		clauses = append(clauses, o.fixesClause(fixes, most))
+		clauses = append(clauses, f.fixesClause(fixes, maxNames))
 	}
-	if hosts := planned(Reboot); len(hosts) > 0 {
-		clauses = append(clauses, prose.NameOrCount(nodesOf(hosts), "host")+" will reboot "+day(hosts[len(hosts)-1].At, o.now))
+	if reboots := planned(Reboot); len(reboots) > 0 {
+		clauses = append(clauses, prose.NameOrCount(nodesOf(reboots), "host")+" will reboot "+lastDay(reboots))
 	}
-	if old := planned(Restart); len(old) > 0 {
-		clauses = append(clauses, "what runs old code restarts "+day(old[len(old)-1].At, o.now))
+	if restarts := planned(Restart); len(restarts) > 0 {
+		clauses = append(clauses, "what runs old code restarts "+lastDay(restarts))
 	}
 
 	trials := planned(Trial)
 	if len(trials) > 0 {
-		clauses = append(clauses, prose.Series(namesOf(trials))+" will be tried again "+day(trials[len(trials)-1].At, o.now))
+		clauses = append(clauses, prose.Series(namesOf(trials))+" will be tried again "+lastDay(trials))
 	}
 
 	tried := namesOf(trials)
@@ -49,38 +51,40 @@ func (o *Forecast) Plan(most int) string {
 	return strings.Join(clauses, "; ")
 }
 
-// fixesClause words some fixes, which are in the order of their times.
-func (o *Forecast) fixesClause(fixes []Decision, most int) string {
-	first, last := day(fixes[0].At, o.now), day(fixes[len(fixes)-1].At, o.now)
+// fixesClause says when some fixes go out: "2 fixes go out today (curl, openssl), and 3 by Friday".
+// The fixes are sorted by their times. It names up to maxNames of those that go out on the first day.
+func (f *Forecast) fixesClause(fixes []Decision, maxNames int) string {
+	firstDay, lastDay := day(fixes[0].At, f.now), day(fixes[len(fixes)-1].At, f.now)
 	split := len(fixes)
-	if first != last {
-		split = slices.IndexFunc(fixes, func(f Decision) bool { return !f.At.Equal(fixes[0].At) && day(f.At, o.now) != first })
+	if firstDay != lastDay {
+		split = slices.IndexFunc(fixes, func(d Decision) bool { return !d.At.Equal(fixes[0].At) && day(d.At, f.now) != firstDay })
 	}
+	soon, later := fixes[:split], fixes[split:]
 
-	soon, count := namesOf(fixes[:split]), countOf(fixes[:split])
-	text := fmt.Sprintf("%d fixes go out %s", count, first)
+	count := countOf(soon)
+	text := fmt.Sprintf("%d fixes go out %s", count, firstDay)
 	if count == 1 {
-		text = "1 fix goes out " + first
+		text = "1 fix goes out " + firstDay
 	}
 	if fixes[0].isAtWork() {
 		text = prose.CountIs(count, "fix") + " being installed"
 	}
-	if fixes[0].by.AwaitsApproval {
+	if fixes[0].change.AwaitsApproval {
 		text += " if somebody approves"
 	}
 
-	if named := strings.Join(soon[:min(len(soon), most)], ", "); len(soon) > most && most > 0 {
-		text += fmt.Sprintf(" (%s and %d more)", named, len(soon)-most)
-	} else if most > 0 {
-		text += " (" + named + ")"
+	if maxNames > 0 {
+		names := namesOf(soon)
+		text += " (" + prose.FirstNames(names, len(names), maxNames, ", ") + ")"
 	}
-	if later := countOf(fixes[split:]); later > 0 {
-		text += fmt.Sprintf(", and %d by %s", later, strings.TrimPrefix(last, "on "))
+	if laterCount := countOf(later); laterCount > 0 {
+		text += fmt.Sprintf(", and %d by %s", laterCount, strings.TrimPrefix(lastDay, "on "))
 	}
 	return text
 }
 
-// day names a coming day in the zone of now. The name of the weekday is clear for six days.
+// day names a coming day in the zone of now: "today", "on Friday" or "on Friday 2 Jan". A past day counts as today.
+// The weekday alone is unambiguous for the next six days.
 func day(t, now time.Time) string {
 	t = t.In(now.Location())
 	switch date := t.Format(time.DateOnly); {
@@ -95,43 +99,45 @@ func day(t, now time.Time) string {
 // countOf counts fixes as `status` and `os status` do: one for each binary package.
 func countOf(fixes []Decision) int {
 	packages := map[string]bool{}
-	for _, f := range fixes {
-		for _, one := range f.Software {
-			packages[one.Name] = true
+	for _, d := range fixes {
+		for _, software := range d.Software {
+			packages[software.Name] = true
 		}
-		if len(f.Software) == 0 {
-			packages[f.Name] = true
+		if len(d.Software) == 0 {
+			packages[d.Name] = true
 		}
 	}
 	return len(packages)
 }
 
+// namesOf returns the source packages or patches of some decisions, each once.
 func namesOf(decisions []Decision) (names []string) {
-	for _, f := range decisions {
-		names = append(names, f.Name)
+	for _, d := range decisions {
+		names = append(names, d.Name)
 	}
 	return prose.Unique(names)
 }
 
+// nodesOf returns the nodes of some decisions, each once.
 func nodesOf(decisions []Decision) (nodes []string) {
-	for _, f := range decisions {
-		if f.Node != "" {
-			nodes = append(nodes, f.Node)
+	for _, d := range decisions {
+		if d.Node != "" {
+			nodes = append(nodes, d.Node)
 		}
 	}
 	return prose.Unique(nodes)
 }
 
 // OfHost says what becomes of the fixes that wait on one host. It is "" if there is none.
-func (o *Forecast) OfHost(host string) string {
-	if o == nil {
+func (f *Forecast) OfHost(host string) string {
+	if f == nil {
 		return ""
 	}
 
-	fixes := o.where(func(f Decision) bool { return f.Node == host && f.Item == machine.Updates })
-	own := Forecast{cluster: o.cluster, now: o.now, Decisions: fixes}
-	if !own.IsOnPlan() {
+	fixes := f.where(func(d Decision) bool { return d.Node == host && d.Item == machine.Updates })
+	ofHost := Forecast{cluster: f.cluster, now: f.now, Decisions: fixes}
+	if !ofHost.IsOnPlan() {
 		return prose.CountIs(countOf(fixes), "fix") + " waiting"
 	}
-	return own.Plan(0)
+	return ofHost.Plan(0)
 }

@@ -11,61 +11,73 @@ import (
 
 // This file finds the waiting work in the open items of machines.
 
-// isPlannable reports whether an item can end without a person.
+// isPlannable reports whether a schedule or a request can end an open item, so that no person has to act.
 func isPlannable(item machine.ShownItem) bool {
 	switch item.Kind {
 	case machine.Updates:
 		return !item.Unread
 	case machine.Suspect:
-		return item.IsAboutPackages() && item.Rollback == nil && len(item.Together) == 0 && !item.Unchecked
+		needsRepair := item.Rollback != nil || len(item.Together) > 0 || item.Unchecked
+		return item.IsAboutPackages() && !needsRepair
 	case machine.NeedsReboot, machine.OldCode:
-		return !item.ByHand && !item.Futile && len(item.Blockers) == 0 && item.Remedy != machine.ByPerson && item.RestartRisk == nil
+		needsPerson := item.ByHand || item.Remedy == machine.ByPerson
+		isBlocked := len(item.Blockers) > 0 || item.RestartRisk != nil
+		return !needsPerson && !isBlocked && !item.Futile
 	default:
 		return false
 	}
 }
 
 // WorkOf returns the work that would end an open item of a machine. It returns none if only a person can end the item.
-func WorkOf(item machine.ShownItem, s machine.State) (all []Work) {
-	w := Work{Node: item.Node, Item: item.Kind, Release: s.Updates.Release, Since: item.Since, Seen: item.Since}
+func WorkOf(item machine.ShownItem, s machine.State) []Work {
+	work := Work{Node: item.Node, Item: item.Kind, Release: s.Updates.Release, Since: item.Since, Seen: item.Since}
 	switch {
 	case !isPlannable(item), item.Kind == machine.Suspect && s.Left.IsOut():
 		return nil
 	case item.Kind == machine.Updates:
-		return fixesOf(w, s)
+		return fixesOf(work, s)
 	case item.Kind == machine.Suspect:
-		w.Kind = Held
-		if item.Unproven {
-			w.Kind = Trial
-		}
-		for _, version := range item.Subjects {
-			w.Software = []model.Software{softwareOf(version)}
-			w.Name = cmp.Or(item.Sources[w.Software[0].Name], w.Software[0].Name)
-			all = append(all, w)
-		}
-		return all
+		return suspectsOf(work, item)
 	case item.Kind == machine.NeedsReboot, item.Remedy == machine.ByReboot:
-		w.Kind = Reboot
+		work.Kind = Reboot
 	default:
-		w.Kind = Restart
+		work.Kind = Restart
 		for _, name := range item.Subjects {
-			w.Software = append(w.Software, model.Software{Name: name})
+			work.Software = append(work.Software, model.Software{Name: name})
 		}
 	}
 
 	if item.Oldest != nil {
-		w.Since = item.Oldest.Since
+		work.Since = item.Oldest.Since
 	}
-	return []Work{w}
+	return []Work{work}
 }
 
-// fixesOf returns the security updates that wait on a machine. What a person or the config holds back is among them.
-func fixesOf(common Work, s machine.State) (all []Work) {
+// suspectsOf returns one piece of work for each suspect version of an item. common contains the fields that all of them share.
+func suspectsOf(common Work, item machine.ShownItem) (suspects []Work) {
+	common.Kind = Held
+	if item.Unproven {
+		common.Kind = Trial
+	}
+
+	for _, version := range item.Subjects {
+		software := softwareOf(version)
+		work := common
+		work.Software = []model.Software{software}
+		work.Name = cmp.Or(item.Sources[software.Name], software.Name)
+		suspects = append(suspects, work)
+	}
+	return suspects
+}
+
+// fixesOf returns the security updates that wait on a machine, including those that a person or the config holds back.
+// common contains the fields that all of them share.
+func fixesOf(common Work, s machine.State) (fixes []Work) {
 	versions, seen := map[string]model.Software{}, map[string]time.Time{}
 	for _, offer := range s.Updates.Offers {
 		for _, version := range offer.Versions {
-			one := softwareOf(version)
-			versions[one.Name], seen[one.Name] = one, offer.Since
+			software := softwareOf(version)
+			versions[software.Name], seen[software.Name] = software, offer.Since
 		}
 	}
 
@@ -74,29 +86,31 @@ func fixesOf(common Work, s machine.State) (all []Work) {
 			continue
 		}
 
-		w := common
-		w.Name, w.Since = fix.Source, fix.Since
-		w.From = fix.From
-		w.Seen = time.Time{}
+		work := common
+		work.Name, work.Since = fix.Source, fix.Since
+		work.From = fix.From
+		work.Seen = time.Time{}
 		for _, name := range strings.Fields(fix.Packages) {
-			if one, isOffered := versions[name]; isOffered {
-				w.Software, w.Seen = append(w.Software, one), latest(w.Seen, seen[name])
+			if software, isOffered := versions[name]; isOffered {
+				work.Software = append(work.Software, software)
+				work.Seen = latest(work.Seen, seen[name])
 			}
 		}
+		work.Seen = cmp.Or(work.Seen, s.Updates.At)
 
-		w.Seen = cmp.Or(w.Seen, s.Updates.At)
 		if fix.Held && s.Updates.HeldSecurity > 0 {
-			w.Kind = Excluded
+			work.Kind = Excluded
 		} else if fix.Held {
-			w.Kind = Held
+			work.Kind = Held
 		}
 
-		all = append(all, w)
+		fixes = append(fixes, work)
 	}
 
-	return all
+	return fixes
 }
 
+// softwareOf parses a text of the form "NAME VERSION".
 func softwareOf(text string) model.Software {
 	name, version, _ := strings.Cut(text, " ")
 	return model.Software{Name: name, Version: version}

@@ -13,48 +13,53 @@ import (
 	"alsbot/internal/model"
 )
 
-// This file has the figures of the checks, from the last readings however old they are. They decide no state.
+// This file contains the figures of the checks. They come from the last readings, however old those are, and decide no state.
 
+// backupFigures describes the cluster's last good backup, with its age and its size as performance data.
+// It returns the zero Finding if there is no such backup.
 func backupFigures(c report.Cluster, now time.Time) Finding {
-	b := c.Backup
-	if b == nil {
+	backup := c.Backup
+	if backup == nil {
 		return Finding{}
 	}
 
-	age := now.Sub(b.At)
-	old := age.Round(time.Minute).String()
+	age := now.Sub(backup.At)
+	ageText := age.Round(time.Minute).String()
 	if age < time.Minute {
-		old = "less than a minute"
+		ageText = "less than a minute"
 	}
 
-	where := b.Path
-	switch snapshot := archives.SnapshotOf(*b); {
+	location := backup.Path
+	switch snapshot := archives.SnapshotOf(*backup); {
 	case snapshot != nil:
-		where = "backup " + b.Run + " in " + snapshot.Repository
-	case !b.OnNode():
-		where = "backup " + b.Run + ", of which only copies are left"
+		location = "backup " + backup.Run + " in " + snapshot.Repository
+	case !backup.OnNode():
+		location = "backup " + backup.Run + ", of which only copies are left"
 	case c.IsHosts():
-		where = b.Place()
+		location = backup.Place()
 	}
 
+	limit := c.Limit.Seconds()
 	return Finding{
-		Text: fmt.Sprintf("the last %s backup of %s is %s old%s: %s", b.VerdictWord(), c.Name, old, b.LeftOut(), where),
-		Data: fmt.Sprintf("age=%.0fs;%.0f;%.0f;0 size=%dB;;;0", age.Seconds(), c.Limit.Seconds(), 2*c.Limit.Seconds(), archives.DataSize(*b)),
+		Text: fmt.Sprintf("the last %s backup of %s is %s old%s: %s", backup.VerdictWord(), c.Name, ageText, backup.LeftOut(), location),
+		Data: fmt.Sprintf("age=%.0fs;%.0f;%.0f;0 size=%dB;;;0", age.Seconds(), limit, 2*limit, archives.DataSize(*backup)),
 	}
 }
 
-// patchFigures counts what waits, and says for how long the oldest fix has.
+// patchFigures counts the waiting patches or updates, and says how long the oldest fix has waited.
+// It returns the zero Finding if they were never read.
 func patchFigures(c report.Cluster, now time.Time) (f Finding) {
+	hasPatchCount := c.Patches != nil && c.Patches.Data.Patches != nil
 	switch {
 	case c.IsHosts() && c.OS != nil:
-		u := c.Updates()
-		f.Text = fmt.Sprintf("updates waiting on %s: %d for security, %d other", c.Name, u.Security, u.Other)
-		f.Data = fmt.Sprintf("security=%d;;;0 other=%d;;;0 reboots=%d;;;0", u.Security, u.Other, len(u.Reboot))
-	case !c.IsHosts() && c.Patches != nil && c.Patches.Data.Patches != nil:
-		n := c.Patches.Data.Patches
-		words, data := severities(n.Severities)
-		f.Text = fmt.Sprintf("patches waiting on %s: %d%s", c.Name, n.Waiting, words)
-		f.Data = fmt.Sprintf("waiting=%d;;;0%s", n.Waiting, data)
+		updates := c.Updates()
+		f.Text = fmt.Sprintf("updates waiting on %s: %d for security, %d other", c.Name, updates.Security, updates.Other)
+		f.Data = fmt.Sprintf("security=%d;;;0 other=%d;;;0 reboots=%d;;;0", updates.Security, updates.Other, len(updates.Reboot))
+	case !c.IsHosts() && hasPatchCount:
+		patches := c.Patches.Data.Patches
+		words, data := severities(patches.Severities)
+		f.Text = fmt.Sprintf("patches waiting on %s: %d%s", c.Name, patches.Waiting, words)
+		f.Data = fmt.Sprintf("waiting=%d;;;0%s", patches.Waiting, data)
 	default:
 		return f
 	}
@@ -71,28 +76,30 @@ func patchFigures(c report.Cluster, now time.Time) (f Finding) {
 // a count of zero is written as U, Nagios's mark for an unknown value.
 func severities(counts map[string]int) (words, data string) {
 	unknown, isCounted := counts[model.UnknownSeverity]
-	isVague := !isCounted || unknown > 0
+	mayHaveUnknown := !isCounted || unknown > 0
 
-	var said []string
+	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		number := strconv.Itoa(counts[name])
 		switch {
 		case counts[name] > 0 && name == model.UnknownSeverity:
-			said = append(said, number+" of unknown severity")
+			parts = append(parts, number+" of unknown severity")
 		case counts[name] > 0:
-			said = append(said, number+" "+name)
-		case isVague:
+			parts = append(parts, number+" "+name)
+		case mayHaveUnknown:
 			number = "U"
 		}
 		data += " " + name + "=" + number + ";;;0"
 	}
 
-	if len(said) > 0 {
-		words = " (" + strings.Join(said, ", ") + ")"
+	if len(parts) > 0 {
+		words = " (" + strings.Join(parts, ", ") + ")"
 	}
 	return words, data
 }
 
+// roleFigures counts the roles or hosts that are down, as performance data. The text names a run that is in progress,
+// or sums the roles up if they are healthy. It returns the zero Finding if the roles were never read.
 func roleFigures(c report.Cluster, h report.Health) Finding {
 	if c.Roles == nil || c.Roles.Data.Roles == nil {
 		return Finding{}

@@ -43,23 +43,25 @@ func (f Finding) Line(check string) string {
 	return line
 }
 
-// Health is the check of whole lists. It names the worst problems, and those that are known.
+// Health is the check of all problems in some lists. Its text names the worst problems, and those that are muted.
 func Health(lists ...problem.List) Finding {
-	all := problem.Entries(lists...)
+	entries := problem.Entries(lists...)
 	count := map[problem.Level]int{}
 	var clauses []string
-	for _, e := range all {
-		level := e.AsLevel()
+	for _, entry := range entries {
+		level := entry.AsLevel()
 		count[level]++
 
-		isMutedCause := level == problem.Known && e.Follows == ""
+		isMutedCause := level == problem.Known && entry.Follows == ""
 		if level <= problem.Unknown || isMutedCause {
-			clauses = append(clauses, e.Where()+": "+e.Sentence())
+			clauses = append(clauses, entry.Where()+": "+entry.Sentence())
 		}
 	}
 
-	f := Finding{Text: strings.TrimSpace(problem.Headline(all).Text + " " + problem.Some(clauses)),
-		Data: fmt.Sprintf("urgent=%d;;0;0 needs_you=%d;0;;0 known=%d;;;0", count[problem.Urgent], count[problem.NeedsYou], count[problem.Known])}
+	f := Finding{
+		Text: strings.TrimSpace(problem.Headline(entries).Text + " " + problem.Some(clauses)),
+		Data: fmt.Sprintf("urgent=%d;;0;0 needs_you=%d;0;;0 known=%d;;;0", count[problem.Urgent], count[problem.NeedsYou], count[problem.Known]),
+	}
 	switch {
 	case count[problem.Urgent] > 0:
 		f.State = Critical
@@ -69,47 +71,55 @@ func Health(lists ...problem.List) Finding {
 		f.State = Unknown
 	}
 
-	if f.State != OK && all[0].Next != "" {
-		f.Text += ". Next, type `" + all[0].Next + "`"
+	if f.State != OK && entries[0].Next != "" {
+		f.Text += ". Next, type `" + entries[0].Next + "`"
 	}
 	return f
 }
 
-// Own is the check of alsbot itself, and of its work on one cluster. notReady says why alsbot can't take commands, or is "".
+// Own is the check of alsbot itself, and of its work on one cluster. cluster contains the problems of that cluster,
+// and own those of alsbot. notReady says why alsbot can't take commands, or is "".
 func Own(cluster, own problem.List, notReady string) Finding {
 	f := Finding{Text: "alsbot is ready", Data: fmt.Sprintf("lost=%d;0;;0", len(cluster.Facts.Lost))}
 	if notReady != "" {
 		f.State, f.Text = Critical, "alsbot isn't ready: "+notReady
 	}
-	return f.with(cluster.In(problem.OfQueue)).with(own)
+	return f.withProblems(cluster.In(problem.OfQueue)).withProblems(own)
 }
 
 // Backup is the check of a cluster's backups.
 func Backup(c report.Cluster, h report.Health) Finding {
 	list := h.List.In(problem.OfBackup)
 	if !c.HasBackups() && len(list.All) == 0 {
-		return Finding{State: Unknown, Text: "no procedure produces a backup of " + c.Name + ": add one or set backup.sources, or remove this check"}
+		text := "no procedure produces a backup of " + c.Name + ": add one or set backup.sources, or remove this check"
+		return Finding{State: Unknown, Text: text}
 	}
-	return backupFigures(c, list.Facts.Now).with(list)
+	return backupFigures(c, list.Facts.Now).withProblems(list)
 }
 
 // Patches is the check of a cluster's patches or updates.
 func Patches(c report.Cluster, h report.Health) Finding {
-	f := patchFigures(c, h.List.Facts.Now).with(h.List.In(problem.OfPatches))
+	f := patchFigures(c, h.List.Facts.Now).withProblems(h.List.In(problem.OfPatches))
 	return f.withStaleReading(h, h.Patches, report.PatchesFresh)
 }
 
 // Roles is the check of a cluster's roles or hosts.
 func Roles(c report.Cluster, h report.Health) Finding {
-	f := roleFigures(c, h).with(h.List.In(problem.OfContact, problem.OfRoles, problem.OfMaintenance).WithoutConsequences())
-	if last := h.List.Facts.Roles; h.Unreachable() && (last == nil || last.Down == 0) { // Nobody knows whether that still holds.
+	list := h.List.In(problem.OfContact, problem.OfRoles, problem.OfMaintenance).WithoutConsequences()
+	f := roleFigures(c, h).withProblems(list)
+
+	// Nobody knows whether the roles of an unreachable cluster still run, so the data must not claim that none is down.
+	lastCount := h.List.Facts.Roles
+	noneWasDown := lastCount == nil || lastCount.Down == 0
+	if h.Unreachable() && noneWasDown {
 		f.Data = ""
 	}
 	return f.withStaleReading(h, h.Roles, report.RolesFresh)
 }
 
-// with adds the problems of a list. Those that need a person decide the state, and come first.
-func (f Finding) with(list problem.List) Finding {
+// withProblems adds the problems of a list to a finding. Those that need a person decide the state, and come before the finding's text.
+// Muted problems follow that text.
+func (f Finding) withProblems(list problem.List) Finding {
 	needy := list.Needy()
 	for _, p := range needy.All {
 		f.State = max(f.State, Warning)
@@ -131,24 +141,27 @@ func (f Finding) with(list problem.List) Finding {
 	return f
 }
 
-// withStaleReading says that a part's reading doesn't count any more. A problem that it has found still does. fresh is how long it counts.
-func (f Finding) withStaleReading(h report.Health, p report.Part, fresh time.Duration) Finding {
-	isStatedByProblem := h.Unreachable() && p.Name == problem.OfRoles
-	if p.Why == "" || isStatedByProblem {
+// withStaleReading adds why the reading of a part of the cluster's health no longer counts, if that is so. An OK finding can become
+// Unknown, but a problem that the stale reading found keeps its state. maxAge is how long a reading counts.
+func (f Finding) withStaleReading(h report.Health, part report.Part, maxAge time.Duration) Finding {
+	isStatedByProblem := h.Unreachable() && part.Name == problem.OfRoles
+	if part.Why == "" || isStatedByProblem {
 		return f
 	}
 
-	now, why := h.List.Facts.Now, p.Why
-	if p.IsUnknown() && now.Sub(p.At) > fresh {
-		why += fmt.Sprintf(": check that a schedule runs %s at least every %s", p.Check, prose.Duration(fresh))
+	now, why := h.List.Facts.Now, part.Why
+	if part.IsUnknown() && now.Sub(part.At) > maxAge {
+		why += fmt.Sprintf(": check that a schedule runs %s at least every %s", part.Check, prose.Duration(maxAge))
 	}
 
-	if f.State == OK && (p.IsUnknown() || h.Unreachable()) {
+	isUnknown := part.IsUnknown() || h.Unreachable()
+	if f.State == OK && isUnknown {
 		return Finding{State: Unknown, Text: why}
 	}
-	f.Text = strings.TrimPrefix(f.Text+". But ", ". But ") + why
-	if !p.At.IsZero() {
-		f.Text += ". The data is " + prose.Age(now, p.At) + " old"
+
+	f.Text = strings.TrimPrefix(f.Text+". But ", ". But ") + why // An empty text needs no "But".
+	if !part.At.IsZero() {
+		f.Text += ". The data is " + prose.Age(now, part.At) + " old"
 	}
 	return f
 }

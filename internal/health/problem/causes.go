@@ -10,66 +10,89 @@ import (
 
 // This file says which problems follow from others.
 
-// relate gives each consequence its cause, and the next step of that cause.
-func (s *search) relate() {
-	causes := map[string][]Problem{}
+// linkCauses sets Follows in each problem that another problem explains. Lost contact explains nearly everything.
+// A problem that has its cause on the same host also takes over the next steps of that cause.
+func (s *search) linkCauses() {
+	causesByHost := map[string][]Problem{}
 	for _, p := range s.all {
-		if slices.Contains([]Kind{HostDown, ServiceDown, ServiceMissing, DiskFull}, p.Kind) && !baseline.IsSite(p.Name) {
-			causes[p.Host] = append(causes[p.Host], p)
+		canBeCause := slices.Contains([]Kind{HostDown, ServiceDown, ServiceMissing, DiskFull}, p.Kind)
+		if canBeCause && !baseline.IsSite(p.Name) {
+			causesByHost[p.Host] = append(causesByHost[p.Host], p)
 		}
 	}
 
+	isUnreachable := s.Contact.Clause != ""
 	for i := range s.all {
 		p := &s.all[i]
-		if s.Contact.Clause != "" && p.Kind != Unreachable && p.Kind != Frozen && !kinds[p.Kind].blocks {
+		isIndependentOfContact := p.Kind == Unreachable || p.Kind == Frozen || kinds[p.Kind].blocks
+		if isUnreachable && !isIndependentOfContact {
 			p.Follows = subjectOfContact
-		} else if at := slices.IndexFunc(causes[p.Host], p.followsFrom); at >= 0 {
-			cause := causes[p.Host][at]
-			p.Follows = cause.Subject
-			if p.Kind != Drained && p.Kind != Unfinished {
-				p.Next, p.Also = cause.Next, cause.Also
-			}
+			continue
+		}
+
+		causes := causesByHost[p.Host]
+		index := slices.IndexFunc(causes, p.followsFrom)
+		if index < 0 {
+			continue
+		}
+
+		cause := causes[index]
+		p.Follows = cause.Subject
+		if p.Kind != Drained && p.Kind != Unfinished { // These two keep their own next steps.
+			p.Next, p.Also = cause.Next, cause.Also
 		}
 	}
 }
 
-// followsFrom reports whether another problem of the same host explains this one. That both are there at once proves no link.
+// followsFrom reports whether cause, another problem of the same host, explains p.
+// Two problems aren't linked only because they exist at the same time.
 func (p Problem) followsFrom(cause Problem) bool {
-	isBackup := (p.Kind == BackupFailed || p.Kind == BackupOverdue) && p.series != nil
+	isFailedOrOverdue := p.Kind == BackupFailed || p.Kind == BackupOverdue
+	isBackup := isFailedOrOverdue && p.series != nil
+
 	switch cause.Kind {
 	case HostDown:
 		return p.Kind != HostDown && p.Kind != DataGone
 	case DiskFull:
 		return cause.hasBackups && isBackup
-	default:
-		isDump := isBackup && p.series.Good != nil && p.series.Good.Source != nil && cause.stops(p.series.Good.Source.Kind)
-		return isDump || p.service == cause.Name
+	default: // The cause is a service that is down or missing.
+		hasSource := isBackup && p.series.Good != nil && p.series.Good.Source != nil
+		isDumpOfService := hasSource && cause.isAboutServerOf(p.series.Good.Source.Kind)
+		return isDumpOfService || p.service == cause.Name
 	}
 }
 
-// stops reports whether a problem is about the service of a kind of database server.
-func (p Problem) stops(kind source.Kind) bool {
+// isAboutServerOf reports whether a problem is about the service of the database server that a kind of backup source needs.
+func (p Problem) isAboutServerOf(kind source.Kind) bool {
 	if kind == source.PostgreSQL {
 		return strings.HasPrefix(p.Name, "postgres")
 	}
-	return kind.HasServers() && (strings.HasPrefix(p.Name, "mariadb") || strings.HasPrefix(p.Name, "mysql"))
+	isMySQL := strings.HasPrefix(p.Name, "mariadb") || strings.HasPrefix(p.Name, "mysql")
+	return kind.HasServers() && isMySQL
 }
 
-// CauseOfFailure returns the subject of the problem that explains why a run has failed on a host, or "".
+// CauseOfFailure returns the subject of the problem that explains why a run failed on a host, or "".
 // isBackup is true for a run that takes backups.
 func (l List) CauseOfFailure(host string, isBackup bool) string {
 	for _, p := range l.All {
+		isHostDown := p.Kind == HostDown && p.Host == host
+		isBackupDiskFull := p.Kind == DiskFull && p.Host == host && p.hasBackups
 		switch {
-		case p.Kind == Unreachable, p.Kind == HostDown && p.Host == host:
+		case p.Kind == Unreachable, isHostDown:
 			return p.Subject
-		case isBackup && p.Kind == DiskFull && p.Host == host && p.hasBackups:
+		case isBackup && isBackupDiskFull:
 			return p.Subject
 		}
 	}
+	if !isBackup {
+		return ""
+	}
 
+	// Otherwise a backup's failure is explained only if each failed series of the host follows from another problem.
 	cause := ""
 	for _, p := range l.All {
-		if isBackup && p.Host == host && p.series != nil && p.series.HasFailed() {
+		isFailedSeries := p.series != nil && p.series.HasFailed()
+		if p.Host == host && isFailedSeries {
 			if p.Follows == "" {
 				return ""
 			}

@@ -20,7 +20,7 @@ type Entry struct {
 	Subject string    `json:"subject"`
 	Host    string    `json:"host,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
-	// AgeSeconds is 0 if nothing tells when the problem began.
+	// AgeSeconds is 0 if it is unknown when the problem began.
 	AgeSeconds int64  `json:"age_seconds"`
 	Text       string `json:"text"`
 	Cause      string `json:"cause,omitempty"`
@@ -34,40 +34,59 @@ type Entry struct {
 
 // Entries returns an entry for each subject of some lists, the most urgent first.
 func Entries(lists ...List) []Entry {
-	all := []Entry{}
+	entries := []Entry{}
 	for _, l := range lists {
-		all = append(all, l.entries()...)
+		entries = append(entries, l.entries()...)
 	}
 
-	slices.SortStableFunc(all, func(a, b Entry) int { return cmp.Compare(a.AsLevel(), b.AsLevel()) })
-	return all
+	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.AsLevel(), b.AsLevel()) })
+	return entries
 }
 
-// entries joins the problems of one subject, such as two kinds of missing updates. Those at its worst level speak for it.
-func (l List) entries() (all []Entry) {
-	at := map[string]int{}
+// entries returns one entry for each subject of the list. If a subject has several problems, such as two kinds of missing updates,
+// its entry joins the texts of those at the worst level.
+func (l List) entries() (entries []Entry) {
+	indexOfSubject := map[string]int{}
 	for _, p := range l.All {
-		e := Entry{Cluster: l.Facts.Cluster, Kind: p.Kind, Level: p.Level.String(), Subject: p.Subject, Host: p.Host,
-			Since: p.Since.UTC(), Text: p.Text, Cause: p.Cause, Follows: p.Follows, Next: string(p.Next), ByHand: p.ByHand,
-			MutedUntil: p.Mute.Until.UTC(), IsMutedUntilSolved: p.Mute.EndsWhenSolved}
-		if !p.Since.IsZero() {
-			e.AgeSeconds = max(int64(l.Facts.Now.Sub(p.Since).Seconds()), 0)
-		}
-
-		switch i, isListed := at[p.Subject]; {
+		entry := l.entryOf(p)
+		i, isListed := indexOfSubject[p.Subject]
+		switch {
 		case !isListed:
-			at[p.Subject] = len(all)
-			all = append(all, e)
-		case p.Level < all[i].AsLevel():
-			all[i] = e
-		case p.Level == all[i].AsLevel():
-			all[i].Text += "; " + e.Text
+			indexOfSubject[p.Subject] = len(entries)
+			entries = append(entries, entry)
+		case p.Level < entries[i].AsLevel():
+			entries[i] = entry
+		case p.Level == entries[i].AsLevel():
+			entries[i].Text += "; " + entry.Text
 		}
 	}
-	return all
+	return entries
 }
 
-// AsLevel returns the entry's level. One that a later version has added counts as unknown.
+// entryOf converts one problem of the list to an entry, whose times are in UTC.
+func (l List) entryOf(p Problem) Entry {
+	entry := Entry{
+		Cluster:            l.Facts.Cluster,
+		Kind:               p.Kind,
+		Level:              p.Level.String(),
+		Subject:            p.Subject,
+		Host:               p.Host,
+		Since:              p.Since.UTC(),
+		Text:               p.Text,
+		Cause:              p.Cause,
+		Follows:            p.Follows,
+		Next:               string(p.Next),
+		ByHand:             p.ByHand,
+		MutedUntil:         p.Mute.Until.UTC(),
+		IsMutedUntilSolved: p.Mute.EndsWhenSolved,
+	}
+	if !p.Since.IsZero() {
+		entry.AgeSeconds = max(int64(l.Facts.Now.Sub(p.Since).Seconds()), 0)
+	}
+	return entry
+}
+
+// AsLevel parses the entry's level. A level that a later version of alsbot added counts as Unknown.
 func (e Entry) AsLevel() Level {
 	for l := Urgent; l <= Known; l++ {
 		if l.String() == e.Level {
@@ -80,7 +99,7 @@ func (e Entry) AsLevel() Level {
 // NeedsPerson reports whether somebody has to act.
 func (e Entry) NeedsPerson() bool { return e.AsLevel().NeedsPerson() }
 
-// Where names the entry's cluster.
+// Where names the entry's cluster, or alsbot itself if the entry has no cluster.
 func (e Entry) Where() string {
 	if e.Cluster == "" {
 		return itself
@@ -88,7 +107,7 @@ func (e Entry) Where() string {
 	return "@" + e.Cluster
 }
 
-// Sentence returns the text, with the end of its mute.
+// Sentence returns the entry's text. For a muted problem, it adds when the mute ends.
 func (e Entry) Sentence() string {
 	switch {
 	case e.AsLevel() != Known:
@@ -99,28 +118,36 @@ func (e Entry) Sentence() string {
 	return e.Text + " (muted until " + prose.Written(e.MutedUntil) + ")"
 }
 
-// Row returns the entry's row on a screen.
+// Row returns the entry's row on a screen. If people can mute the problem, the row ends with the subject that they have to type.
 func (e Entry) Row() model.Line {
 	const maxText = 300
 	row := model.Line{Icon: e.AsLevel().Icon(), Head: e.Where(), Text: printed.Within(e.Sentence(), maxText), Wrong: e.NeedsPerson()}
-	if e.Kind.CanBeMuted() && e.Kind != IdleMute && e.AsLevel() != OnPlan {
+
+	offersMute := e.Kind.CanBeMuted() && e.Kind != IdleMute && e.AsLevel() != OnPlan
+	if offersMute {
 		row.Text += " · `" + e.Subject + "`"
 	}
 	return row
 }
 
-// Headline sums some entries up. They are in the order of Entries.
-func Headline(all []Entry) model.Line {
-	needy := len(slices.DeleteFunc(slices.Clone(all), func(e Entry) bool { return !e.NeedsPerson() }))
+// Headline sums some entries up in one line. They have to be sorted as Entries sorts them, the most urgent first.
+func Headline(entries []Entry) model.Line {
+	needy := 0
+	for _, entry := range entries {
+		if entry.NeedsPerson() {
+			needy++
+		}
+	}
+
 	isUnusual := func(e Entry) bool { return e.AsLevel() != OnPlan && e.AsLevel() != Noted }
 	switch {
 	case needy == 1:
-		return model.Line{Icon: all[0].AsLevel().Icon(), Text: "1 problem needs you."}
+		return model.Line{Icon: entries[0].AsLevel().Icon(), Text: "1 problem needs you."}
 	case needy > 1:
-		return model.Line{Icon: all[0].AsLevel().Icon(), Text: fmt.Sprintf("%d problems need you.", needy)}
-	case len(all) > 0 && all[0].AsLevel() == Unknown:
+		return model.Line{Icon: entries[0].AsLevel().Icon(), Text: fmt.Sprintf("%d problems need you.", needy)}
+	case len(entries) > 0 && entries[0].AsLevel() == Unknown:
 		return model.Line{Icon: Unknown.Icon(), Text: "No problem is known, but not everything could be checked."}
-	case slices.ContainsFunc(all, isUnusual):
+	case slices.ContainsFunc(entries, isUnusual):
 		return model.Line{Icon: Chosen.Icon(), Text: nothingNeedsYou}
 	}
 

@@ -178,7 +178,7 @@ func (s *search) command(words ...string) model.Typed {
 
 // finish relates the problems to their causes and their mutes, and sorts them.
 func (s *search) finish() List {
-	s.relate()
+	s.linkCauses()
 	for i := range s.all {
 		p := &s.all[i]
 		p.Words = s.withPossibleSteps(p.Kind, p.Words)
