@@ -66,7 +66,7 @@ func revise(tx store.Tx, r Run, by Principal, fn func(tx store.Tx) error) error 
 
 // close reads the run from the store, and appends the collected entries to the audit log. See closeWith.
 func (rev *revision) close(by Principal) error {
-	r, err := must(rev.Tx, rev.run)
+	r, err := getExisting(rev.Tx, rev.run)
 	if err != nil {
 		return err
 	}

@@ -419,7 +419,7 @@ func (held heldSet) addForOpenRuns(tx store.Tx) error {
 			return err
 		}
 		held.addArguments(r)
-		if err := holdSearched(tx, r, held); err != nil {
+		if err := held.addSearched(tx, r); err != nil {
 			return err
 		}
 	}

@@ -15,8 +15,8 @@ import (
 	"alsbot/store"
 )
 
-// cores holds the marks of each cluster's core: its address and its host keys. They reveal when the config gives a cluster's name
-// to another machine.
+// cores holds the marks of each cluster's core. A mark identifies a machine: it is an address or a host key. The marks reveal when
+// the config gives a cluster's name to another machine.
 var cores = store.Bucket[[]string]{Name: clusterkeys.Cores}
 
 // moreHosts holds the marks of a large cluster's hosts after the first model.FewHosts. Runs and readings copy a cluster's record in
@@ -26,7 +26,8 @@ var moreHosts = store.Bucket[[]string]{Name: clusterkeys.CoresHosts}
 // marksPerRecord is how many marks share a record of moreHosts.
 const marksPerRecord = 200
 
-// HostMark returns the mark of a plain host. A cluster of plain hosts has one for each host, in place of its core's address.
+// HostMark returns the mark that identifies a plain host by its address and its bastions, via, which may be "". A cluster of
+// plain hosts has such a mark for each host, in place of its core's address.
 func HostMark(address, via string) string {
 	return strings.TrimSpace(machine.HostMark + address + " " + via)
 }
@@ -34,40 +35,44 @@ func HostMark(address, via string) string {
 // IsHostMark reports whether a mark is the address of a plain host.
 func IsHostMark(mark string) bool { return strings.HasPrefix(mark, machine.HostMark) }
 
-// Core returns the address and host keys of a cluster's core, or nil if they aren't recorded. Of plain hosts, it returns only the
-// first few, which are enough for SameCore.
+// Core returns the marks of a cluster's core, which are its address and its host keys, or nil if they aren't recorded. For a
+// cluster of plain hosts, it returns only the marks of the first few hosts, which are enough for SameCore.
 func Core(tx store.Tx, cluster string) (marks []string, err error) {
 	marks, _, err = cores.Get(tx, cluster)
 	return marks, err
 }
 
-// Marks is Core with the marks of all hosts.
+// Marks returns all marks of a cluster. Unlike Core, it includes every host of a large cluster.
 func Marks(tx store.Tx, cluster string) ([]string, error) {
 	marks, err := Core(tx, cluster)
 	if err != nil || len(marks) < model.FewHosts {
 		return marks, err
 	}
+
 	var more []string
-	err = moreHosts.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, some []string) bool {
-		more = append(more, some...)
+	if err := moreHosts.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, chunk []string) bool {
+		more = append(more, chunk...)
 		return true
-	})
-	return withMoreHosts(marks, more), err
+	}); err != nil {
+		return nil, err
+	}
+	return withMoreHosts(marks, more), nil
 }
 
-// SplitMarks divides all marks of a cluster into those that Core returns, and the rest.
-func SplitMarks(all []string) (core, more []string) {
+// SplitMarks divides the marks of a cluster into those that Core returns, and the rest. The addresses of hosts come first in marks,
+// and the host keys follow. core gets the first model.FewHosts addresses and the host keys, and more gets the other addresses.
+func SplitMarks(marks []string) (core, more []string) {
 	end := model.FewHosts
-	for end < len(all) && IsHostMark(all[end]) {
+	for end < len(marks) && IsHostMark(marks[end]) {
 		end++
 	}
 	if end == model.FewHosts {
-		return all, nil
+		return marks, nil
 	}
-	return slices.Concat(all[:model.FewHosts], all[end:]), all[model.FewHosts:end]
+	return slices.Concat(marks[:model.FewHosts], marks[end:]), marks[model.FewHosts:end]
 }
 
-// withMoreHosts undoes SplitMarks.
+// withMoreHosts joins the two results of SplitMarks to the original list.
 func withMoreHosts(core, more []string) []string {
 	return slices.Insert(core, min(len(core), model.FewHosts), more...)
 }
@@ -75,99 +80,130 @@ func withMoreHosts(core, more []string) []string {
 // SetCore records the address and host keys of a cluster's core, or the marks of all its hosts.
 func SetCore(tx store.Tx, cluster string, marks []string) error {
 	core, more := SplitMarks(marks)
-	err := errors.Join(cores.Put(tx, cluster, core), deleteBelow(tx, moreHosts.Name, cluster))
-	for number, some := range slices.Collect(slices.Chunk(more, marksPerRecord)) {
-		err = errors.Join(err, moreHosts.Put(tx, fmt.Sprintf("%s/%06d", cluster, number), some))
+	if err := cores.Put(tx, cluster, core); err != nil {
+		return err
 	}
-	return err
+	if err := deleteBelow(tx, moreHosts.Name, cluster); err != nil {
+		return err
+	}
+
+	chunks := slices.Collect(slices.Chunk(more, marksPerRecord))
+	for number, chunk := range chunks {
+		if err := moreHosts.Put(tx, fmt.Sprintf("%s/%06d", cluster, number), chunk); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// SameCore reports whether two cores may be one machine: they have the address or a host key
-// in common, or one of them isn't on record.
+// SameCore reports whether two lists of marks may belong to one machine. That is the case if they have the address or a host key
+// in common, or if one list is empty because the core isn't on record.
 func SameCore(a, b []string) bool {
 	return machine.ShareMark(a, b)
 }
 
 // Cores returns the marks of every recorded core by cluster. The first mark is the address, and the others are host keys.
-func Cores(tx store.Tx) (all map[string][]string, err error) {
-	all = map[string][]string{}
-	err = cores.Scan(tx, store.Range{}, func(name string, marks []string) bool {
-		all[name] = marks
+func Cores(tx store.Tx) (map[string][]string, error) {
+	marksOf := map[string][]string{}
+	if err := cores.Scan(tx, store.Range{}, func(cluster string, marks []string) bool {
+		marksOf[cluster] = marks
 		return true
-	})
-
-	for name := range all {
-		marks, unread := Marks(tx, name)
-		all[name] = marks
-		err = errors.Join(err, unread)
+	}); err != nil {
+		return nil, err
 	}
 
-	return all, err
+	// The records in cores lack most hosts of a large cluster.
+	for cluster := range marksOf {
+		marks, err := Marks(tx, cluster)
+		if err != nil {
+			return nil, err
+		}
+		marksOf[cluster] = marks
+	}
+
+	return marksOf, nil
 }
 
-// CoresAt does what Cores does in the file of a store that no bot uses.
-func CoresAt(ctx context.Context, path string) (all map[string][]string, err error) {
+// CoresAt is like Cores, but reads the file of a store that no bot has open.
+func CoresAt(ctx context.Context, path string) (marksOf map[string][]string, err error) {
 	return CoresFrom(func(bucket string) (map[string]json.RawMessage, error) { return store.Records(ctx, path, bucket) })
 }
 
-// CoresFrom does what Cores does with a function that returns the records of a bucket.
-func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (all map[string][]string, err error) {
-	records, err := read(cores.Name)
-	further, unread := read(moreHosts.Name)
-	err = errors.Join(err, unread)
-	more := map[string][]string{}
-	for _, key := range slices.Sorted(maps.Keys(further)) {
-		var some []string
-		err = errors.Join(err, json.Unmarshal(further[key], &some))
-		name, _, _ := strings.Cut(key, "/")
-		more[name] = append(more[name], some...)
+// CoresFrom is like Cores, but gets the records of each bucket from read. After an error it continues, and also returns the marks
+// that it could read, because the check of the config uses them anyway.
+func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (map[string][]string, error) {
+	coreRecords, coresErr := read(cores.Name)
+	hostRecords, hostsErr := read(moreHosts.Name)
+	errs := []error{coresErr, hostsErr}
+
+	moreOf := map[string][]string{}
+	for _, key := range slices.Sorted(maps.Keys(hostRecords)) {
+		var chunk []string
+		errs = append(errs, json.Unmarshal(hostRecords[key], &chunk))
+		cluster, _, _ := strings.Cut(key, "/")
+		moreOf[cluster] = append(moreOf[cluster], chunk...)
 	}
 
-	all = map[string][]string{}
-	for name, raw := range records {
+	marksOf := map[string][]string{}
+	for cluster, raw := range coreRecords {
 		var marks []string
-		err = errors.Join(err, json.Unmarshal(raw, &marks))
-		all[name] = withMoreHosts(marks, more[name])
+		errs = append(errs, json.Unmarshal(raw, &marks))
+		marksOf[cluster] = withMoreHosts(marks, moreOf[cluster])
 	}
 
-	return all, err
+	return marksOf, errors.Join(errs...)
 }
 
-// namesSharing returns a cluster's name, and the other names in the keys of a bucket that have one of its machines. It reads the
-// stored marks and not the config, because a run may still be at work under a name that has left the config. It compares only
-// addresses, because a cloned cluster has the host keys of its original.
+// namesSharing returns a cluster's name, followed by the other clusters that share a machine with it. It considers the clusters
+// whose names begin a key of the bucket. It reads the stored marks and not the config, because a run may still be active under a
+// name that was removed from the config. It compares only addresses, because a cloned cluster has the host keys of its original.
 func namesSharing(tx store.Tx, cluster, bucket string) ([]string, error) {
 	names := []string{cluster}
 	if cluster == "" {
 		return names, nil
 	}
 
-	marks, bad := Marks(tx, cluster)
-	if len(marks) == 0 {
-		return names, bad
+	marks, err := Marks(tx, cluster)
+	if err != nil || len(marks) == 0 {
+		return names, err
 	}
 
-	own := map[machine.ID]bool{}
+	isOwnMachine := map[machine.ID]bool{}
 	for _, id := range machine.Marked(marks) {
-		own[id] = true
+		isOwnMachine[id] = true
 	}
 
+	others, err := otherClustersIn(tx, bucket, cluster)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, other := range others {
+		otherMarks, err := Marks(tx, other)
+		if err != nil {
+			return nil, err
+		}
+
+		sharesMachine := slices.ContainsFunc(machine.Marked(otherMarks), func(id machine.ID) bool { return isOwnMachine[id] })
+		if sharesMachine {
+			names = append(names, other)
+		}
+	}
+
+	return names, nil
+}
+
+// otherClustersIn returns the names of the clusters that begin the keys of a bucket, each once, except for the given cluster.
+func otherClustersIn(tx store.Tx, bucket, cluster string) (names []string, err error) {
 	seen := map[string]bool{"": true, cluster: true}
-	err := tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
+	err = tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
 		name, _, _ := strings.Cut(key, "/")
 		name = strings.TrimSuffix(name, ownQueueSuffix)
-		if seen[name] {
-			return true
-		}
-
-		seen[name] = true
-		marks, bad = Marks(tx, name)
-		if slices.ContainsFunc(machine.Marked(marks), func(id machine.ID) bool { return own[id] }) {
+		if !seen[name] {
+			seen[name] = true
 			names = append(names, name)
 		}
-
-		return bad == nil
+		return true
 	})
-
-	return names, errors.Join(err, bad)
+	return names, err
 }

@@ -1,16 +1,14 @@
 package runs
 
 import (
-	"cmp"
 	"slices"
 
 	"alsbot/internal/backup/archives"
-	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops/procedure"
 )
 
-// archives returns what a run's verdict reports of backups.
+// archives returns the backups that a run's verdict reports, or nil if the run has no verdict.
 func (r *Run) archives() []Backup {
 	if r.Verdict == nil {
 		return nil
@@ -18,46 +16,56 @@ func (r *Run) archives() []Backup {
 	return r.Verdict.Archives
 }
 
-// failedFiles returns a record for each file that a run was to make and hasn't, however the run has ended.
-func (r *Run) failedFiles() []Backup {
-	if r.Plan == nil || r.Request.Dry || (r.Started.IsZero() && r.State != Failed) {
+// failedFiles returns a failed record for each file that a run was to make and didn't, in whichever state the run ended.
+func (r *Run) failedFiles() (failed []Backup) {
+	wasAttempted := !r.Started.IsZero() || r.State == Failed
+	if r.Plan == nil || r.Request.Dry || !wasAttempted {
 		return nil
 	}
-	made := map[[2]string]bool{}
+
+	type fileOnNode struct{ node, file string }
+	made := map[fileOnNode]bool{}
 	for _, b := range r.archives() {
-		made[[2]string{b.Node, b.File}] = true
+		made[fileOnNode{b.Node, b.File}] = true
 	}
-	all := slices.Concat(r.sourceFiles(), r.producedFiles())
-	return slices.DeleteFunc(all, func(b Backup) bool { return made[[2]string{b.Node, b.File}] })
+
+	for _, b := range slices.Concat(r.sourceFiles(), r.producedFiles()) {
+		if !made[fileOnNode{b.Node, b.File}] {
+			failed = append(failed, b)
+		}
+	}
+	return failed
 }
 
-// sourceFiles returns a failed record for each series that the run backs up. The script removes its own unfinished file, so a file
-// is left only if nobody knows how its step has ended.
-func (r *Run) sourceFiles() (all []Backup) {
+// sourceFiles returns a failed record for each series that the run backs up. failedFiles drops those that the run did make.
+// The backup script removes its own unfinished file, so a record names a leftover file only if its step's outcome is unknown.
+func (r *Run) sourceFiles() (files []Backup) {
 	if r.Request.Operation != archives.TakeSources {
 		return nil
 	}
 
-	unknown := map[string]bool{}
+	hasUnknownOutcome := map[string]bool{}
 	for _, s := range r.Steps {
-		unknown[s.Step.Node] = unknown[s.Step.Node] || (s.Sent && s.Exit == nil)
-	}
-
-	for _, work := range r.Plan.Series {
-		b := Backup{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Verdict: backups.Failed,
-			Trouble: work.Blocker, Fix: work.Fix.Text}
-		if unknown[work.Node] && r.State != Lost {
-			b.Leftover = work.Path
+		if s.Sent && s.Exit == nil {
+			hasUnknownOutcome[s.Step.Node] = true
 		}
-		all = append(all, b)
 	}
 
-	return all
+	for _, series := range r.Plan.Series {
+		b := Backup{File: series.Part.Name(), Source: &series.Part, Node: series.Node, Verdict: backups.Failed,
+			Trouble: series.Blocker, Fix: series.Fix.Text}
+		if hasUnknownOutcome[series.Node] && r.State != Lost {
+			b.Leftover = series.Path
+		}
+		files = append(files, b)
+	}
+
+	return files
 }
 
-// producedFiles returns a failed record for each step with `produces`. Only the file of a step that is known to have failed is a
-// leftover. Any other may be whole.
-func (r *Run) producedFiles() (all []Backup) {
+// producedFiles returns a failed record for each step of a procedure or hook with `produces`. failedFiles drops those that the run
+// did make. A record names a leftover file only if the step is known to have failed, because any other file may be complete.
+func (r *Run) producedFiles() (files []Backup) {
 	for i, s := range r.Steps {
 		// Produces marks the step that reads a file. The step before it makes that file.
 		if s.Step.Produces == "" || i == 0 {
@@ -65,17 +73,22 @@ func (r *Run) producedFiles() (all []Backup) {
 		}
 
 		maker := r.Steps[i-1]
-		if !maker.Sent && r.State != Failed { // The run was cancelled, or has left the host out.
+		if !maker.Sent && r.State != Failed { // The run was cancelled, or it left the host out.
 			continue
 		}
 
+		expectedExit := 0
+		if maker.Step.Expect != nil {
+			expectedExit = maker.Step.Expect.Exit
+		}
+
 		b := Backup{File: procedure.ConfiguredName(maker.Step), Node: s.Step.Node, Verdict: backups.Failed}
-		if wanted := cmp.Or(maker.Step.Expect, &model.Expect{}).Exit; maker.Exit != nil && *maker.Exit != wanted {
+		if maker.Exit != nil && *maker.Exit != expectedExit {
 			b.Leftover = s.Step.Produces
 		}
 
-		all = append(all, b)
+		files = append(files, b)
 	}
 
-	return all
+	return files
 }

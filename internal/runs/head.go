@@ -12,7 +12,7 @@ import (
 	"alsbot/store"
 )
 
-// head has the fields of a stored run that lists show. It decodes several times faster than a Run.
+// head contains the fields of a stored run that lists show. It decodes several times faster than a Run.
 type head struct {
 	ID, Text              string
 	Request               model.Request
@@ -29,37 +29,55 @@ type head struct {
 	Verdict               struct{ Summary string }
 }
 
-// Head is Get without the plan, the steps and the verdict. A run that failed before it began is returned in full, because Mistyped
-// needs its plan. Why works, unless the run is stored in parts or compressed: it returns "" then.
+// Head is a faster Get that leaves out the plan, the steps and the verdict. A run that failed before it began is returned in full,
+// because Mistyped needs its plan. Run.Why works on the result, but may return "" if the run is stored in parts or compressed.
 func Head(tx store.Tx, id string) (Run, bool, error) {
 	h, ok, err := store.Bucket[head]{Name: records.Name}.Get(tx, id)
 	if h.State == Failed && h.Started.IsZero() {
 		return Get(tx, id)
 	}
+
+	// The result has no verdict, so Trouble carries the explanation that Why would take from the verdict.
 	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &model.Verdict{Summary: h.Verdict.Summary}}.Why()
-	return Run{ID: h.ID, Trouble: why, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked,
-		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unresponsive: h.Unresponsive, Settled: h.Settled, Members: h.Members,
-		RetryOf: h.RetryOf, CatchesUpIn: h.CatchesUpIn}, ok, err
+	return Run{
+		ID:           h.ID,
+		Text:         h.Text,
+		Request:      h.Request,
+		By:           h.By,
+		State:        h.State,
+		Asked:        h.Asked,
+		Started:      h.Started,
+		Ended:        h.Ended,
+		Queued:       h.Queued,
+		Unresponsive: h.Unresponsive,
+		Settled:      h.Settled,
+		Members:      h.Members,
+		Trouble:      why,
+		RetryOf:      h.RetryOf,
+		CatchesUpIn:  h.CatchesUpIn,
+	}, ok, err
 }
 
-// UnmarshalJSON reads the head of a record. Lists read the same few records again and again, so it remembers the result.
+// UnmarshalJSON reads the head of a record. It caches the result, because lists read the same few records again and again.
 func (h *head) UnmarshalJSON(record []byte) error {
 	key := sha256.Sum256(record)
-	if known, ok := decodedHeads.get(key); ok {
-		*h = known
+	if cached, ok := decodedHeads.get(key); ok {
+		*h = cached
 		return nil
 	}
 
 	type fields head // This type has no methods, so decoding it doesn't lead here again.
-	err := json.Unmarshal(record, (*fields)(h))
-	if err == nil && h.Members == nil { // The members of a run on a group can be large, because each has a verdict.
-		decodedHeads.put(key, *h)
+	if err := json.Unmarshal(record, (*fields)(h)); err != nil {
+		return err
 	}
 
-	return err
+	if h.Members == nil { // A run on a group isn't cached. Its members can be large, because each has a verdict.
+		decodedHeads.put(key, *h)
+	}
+	return nil
 }
 
-// clone returns a copy of a head without members. The two share nothing that a caller could change.
+// clone returns a copy of a head that shares nothing that a caller could change. The head must have no members.
 func (h head) clone() head {
 	h.Request.Args = slices.Clone(h.Request.Args)
 	h.Request.Flags = maps.Clone(h.Request.Flags)
@@ -76,7 +94,7 @@ func (h head) clone() head {
 // maxCachedHeads is how many heads a headCache holds. A full cache starts anew.
 const maxCachedHeads = 256
 
-// headCache has decoded heads. The key is the digest of the whole record, so an entry is never out of date, whoever writes the store.
+// headCache holds decoded heads. The key is the digest of the whole record, so an entry is never stale, whoever writes the store.
 type headCache struct {
 	mu    sync.Mutex
 	heads map[[sha256.Size]byte]head

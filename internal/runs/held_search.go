@@ -5,21 +5,23 @@ import (
 	"alsbot/store"
 )
 
-// holdSearched marks the backups in which an open run looks for a file, or from which it restores several things.
-// Only its plan names them all.
-func holdSearched(tx store.Tx, open Run, held map[string]bool) error {
-	if !open.Request.Has(archives.FlagFile) && !open.Request.Has(archives.FlagMissing) && !open.Request.Has(archives.FlagReplace) {
+// addSearched holds the backups that an open run searches for a file, or from which it restores several things.
+// The run's arguments don't name all those backups, but its plan does.
+func (held heldSet) addSearched(tx store.Tx, openRun Run) error {
+	req := openRun.Request
+	usesSeveralBackups := req.Has(archives.FlagFile) || req.Has(archives.FlagMissing) || req.Has(archives.FlagReplace)
+	if !usesSeveralBackups {
 		return nil
 	}
 
-	whole, _, err := Get(tx, open.ID) // The plan of a large run is stored apart.
+	whole, _, err := Get(tx, openRun.ID) // The plan of a large run is stored apart.
 	if err != nil || whole.Plan == nil {
 		return err
 	}
 
-	for _, work := range whole.Plan.Series {
-		if work.Backup != "" {
-			held[work.Backup] = true
+	for _, series := range whole.Plan.Series {
+		if series.Backup != "" {
+			held[series.Backup] = true
 		}
 	}
 

@@ -2,7 +2,6 @@ package runs
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -24,111 +23,192 @@ const (
 )
 
 // History returns what the store knows about an operation on a cluster. withArchives adds the existing archives and the last good
-// backup. earlier adds the archives with which a new archive is compared.
-func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, earlier bool) (h model.History, err error) {
+// backup. withEarlier adds the earlier archives with which a new archive is compared.
+func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, withEarlier bool) (h model.History, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) (err error) {
-		h, err = ownArchives(tx, req, withArchives, earlier)
-		if err == nil && earlier {
-			err = othersArchives(tx, req, &h)
-		}
-		if err == nil && withArchives {
-			h.Backup, err = lastBackup(tx, req.Cluster)
-		}
-
-		var rollsErr error
-		states, machinesErr := machinestore.States(tx, req.Cluster)
-		h.Machines = states.Records()
-		h.Services = states.Services()
-		h.OldCode = leftroles.OldCode(h.Machines)
-		h.Rolls, rollsErr = rollsLeft(tx, req, h.Machines)
-		return errors.Join(err, rollsErr, machinesErr, pastDurations(tx, req, &h))
+		h, err = readHistory(tx, req, withArchives, withEarlier)
+		return err
 	})
+	return h, err
+}
 
+// readHistory does the work of Ledger.History within a transaction.
+func readHistory(tx store.Tx, req model.Request, withArchives, withEarlier bool) (model.History, error) {
+	h, err := ownArchives(tx, req, withArchives, withEarlier)
+	if err != nil {
+		return h, err
+	}
+
+	if withEarlier {
+		if err := addForeignArchives(tx, req, &h); err != nil {
+			return h, err
+		}
+	}
+
+	if withArchives {
+		if h.Backup, err = lastBackup(tx, req.Cluster); err != nil {
+			return h, err
+		}
+	}
+
+	states, err := machinestore.States(tx, req.Cluster)
+	if err != nil {
+		return h, err
+	}
+	h.Machines = states.Records()
+	h.Services = states.Services()
+	h.OldCode = leftroles.OldCode(h.Machines)
+
+	if h.Rolls, err = rollsLeft(tx, req, h.Machines); err != nil {
+		return h, err
+	}
+
+	err = addPastDurations(tx, req, &h)
 	return h, err
 }
 
 // ownArchives returns a history with the backups of the request's cluster, newest first. For an export, it fills in Sizes, the
-// baseline for a new backup. With earlier, it fills in Earlier. With withArchives, it fills in Archives and Older.
-func ownArchives(tx store.Tx, req model.Request, withArchives, earlier bool) (h model.History, err error) {
-	if !withArchives && !earlier && !strings.HasPrefix(req.Operation, "export ") { // Only an export has Sizes.
-		return h, nil
+// baseline for a new backup. With withEarlier, it fills in Earlier. With withArchives, it fills in Archives and Older.
+func ownArchives(tx store.Tx, req model.Request, withArchives, withEarlier bool) (model.History, error) {
+	listsBackups := withArchives || withEarlier
+	isExport := strings.HasPrefix(req.Operation, "export ")
+	if !listsBackups && !isExport {
+		return model.History{}, nil
 	}
-	var held map[string]bool
-	var heldErr error
-	if withArchives || earlier { // heldBackups reads every open run, so it is called only when needed.
-		held, heldErr = heldBackups(tx)
-	}
-	core, coreErr := Core(tx, req.Cluster)
-	contents := archives.Contents(req)
 
-	withMembers := map[string]int{} // withMembers counts, by node, the archives that have kept their list of members.
-	baselineComplete := false
-	passedGoodBackup := false
-	passedSeries := map[string]bool{}
+	collector := archiveCollector{
+		req:          req,
+		contents:     archives.Contents(req),
+		withArchives: withArchives,
+		withEarlier:  withEarlier,
+		withMembers:  map[string]int{},
+		passedSeries: map[string]bool{},
+	}
+
+	var err error
+	if listsBackups { // heldBackups reads every open run, so it is called only when needed.
+		if collector.held, err = heldBackups(tx); err != nil {
+			return model.History{}, err
+		}
+	}
+	if collector.core, err = Core(tx, req.Cluster); err != nil {
+		return model.History{}, err
+	}
+
 	err = backupRecords.Scan(tx, backupstore.NewestFirst(req.Cluster), func(_ string, b Backup) bool {
-		// An export's own request names its path, which doesn't hold the earlier archive there.
-		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path] && !earlier
-		isArchiveOfCore := SameCore(b.Core, core) && b.File == ""
-		b.Core = nil
-
-		// Only a verified archive of the same command says what a new archive should look like.
-		alike := isArchiveOfCore && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == contents
-		if alike && !baselineComplete {
-			h.Sizes = append(h.Sizes, b.Size)
-			// Sizes from before an accepted backup are no baseline.
-			baselineComplete = b.AcceptedBy != "" || len(h.Sizes) == maxSizes
-		}
-
-		// Lists of members are large, so only the newest alike archives of each node keep theirs, and only in Earlier.
-		if alike && withMembers[b.Node] < maxSizes {
-			withMembers[b.Node]++
-		} else {
-			b.Members = nil
-		}
-		if earlier && isArchiveOfCore && b.Path != "" && len(h.Earlier) < maxArchives {
-			h.Earlier = append(h.Earlier, b)
-		}
-		b.Members = nil
-
-		if b.Whole() && b.Good() {
-			passedGoodBackup = true
-		}
-		if withArchives {
-			superseded := passedGoodBackup
-			if b.File != "" {
-				superseded = passedSeries[b.Series()] && (b.Leftover == "" || b.Gone != "")
-				passedSeries[b.Series()] = true
-			}
-			listArchive(&h, req, b, superseded)
-		}
-		return withArchives || earlier || !baselineComplete
+		collector.add(b)
+		return listsBackups || !collector.hasAllSizes
 	})
-	return h, errors.Join(err, heldErr, coreErr)
+	return collector.history, err
 }
 
-// listArchive adds a backup to h.Archives if the request names it, if it still exists, or if it has failed and no good backup has
-// superseded it. Beyond maxArchives, a backup that exists and isn't named is only counted in h.Older.
-func listArchive(h *model.History, req model.Request, b Backup, superseded bool) {
-	requested := slices.Contains(req.Args, b.Run)
-	exists := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0 || archives.HasSnapshot(b))
-	recentFailure := b.Verdict == backups.Failed && !superseded
-	hasSpace := len(h.Archives) < maxArchives || (b.File != "" && model.IsHostName(b.Node) && len(h.Archives) < maxHostFiles)
+// archiveCollector builds the history for a request from the backups of its cluster, which it gets newest first.
+type archiveCollector struct {
+	req          model.Request
+	contents     string   // contents is the Contents of a backup that req would make.
+	core         []string // core contains the marks of the cluster's present core.
+	held         heldSet
+	withArchives bool // withArchives selects history.Archives and history.Older.
+	withEarlier  bool // withEarlier selects history.Earlier.
+
+	history          model.History
+	hasAllSizes      bool            // hasAllSizes is true once history.Sizes is complete.
+	withMembers      map[string]int  // withMembers counts, by node, the archives that kept their list of members.
+	passedGoodBackup bool            // passedGoodBackup is true once a good backup of the whole cluster was added.
+	passedSeries     map[string]bool // passedSeries contains the series of the files that were added.
+}
+
+// add enters the next older backup into the lists of the history to which it belongs.
+func (c *archiveCollector) add(b Backup) {
+	// An export's own request names its path. That must not hold the earlier archive at that path.
+	isHeldByPath := c.held[b.Path] && !c.withEarlier
+	b.Held = isHeldByPath || c.held[b.Run] || c.held[b.Of] || c.held[b.SHA256]
+
+	isArchiveOfCore := SameCore(b.Core, c.core) && b.File == ""
+	b.Core = nil
+
+	// A new archive is compared only with verified archives of the same command.
+	isOfSameCommand := b.Operation == c.req.Operation && b.Contents == c.contents
+	isComparable := isArchiveOfCore && isOfSameCommand && b.Verdict == backups.Verified
+	if isComparable && !c.hasAllSizes {
+		c.history.Sizes = append(c.history.Sizes, b.Size)
+		// Sizes from before an accepted backup are no baseline.
+		c.hasAllSizes = b.AcceptedBy != "" || len(c.history.Sizes) == maxSizes
+	}
+
+	// Lists of members are large, so only the newest comparable archives of each node keep theirs, and only in Earlier.
+	if isComparable && c.withMembers[b.Node] < maxSizes {
+		c.withMembers[b.Node]++
+	} else {
+		b.Members = nil
+	}
+
+	wantsEarlier := c.withEarlier && len(c.history.Earlier) < maxArchives
+	if wantsEarlier && isArchiveOfCore && b.Path != "" {
+		c.history.Earlier = append(c.history.Earlier, b)
+	}
+
+	if c.withArchives {
+		b.Members = nil
+		isSuperseded := c.checkSuperseded(b)
+		listArchive(&c.history, c.req, b, isSuperseded)
+	}
+}
+
+// checkSuperseded reports whether a newer backup makes a failure of b irrelevant, and remembers b for the older backups that follow.
+// An archive is superseded by a good backup of the whole cluster. A file is superseded by any newer file of its series, unless its
+// failure left a partial file that is still on the host.
+func (c *archiveCollector) checkSuperseded(b Backup) bool {
+	if b.Whole() && b.Good() {
+		c.passedGoodBackup = true
+	}
+	if b.File == "" {
+		return c.passedGoodBackup
+	}
+
+	hasNewerFile := c.passedSeries[b.Series()]
+	c.passedSeries[b.Series()] = true
+	hasLeftover := b.Leftover != "" && b.Gone == ""
+	return hasNewerFile && !hasLeftover
+}
+
+// listArchive adds a backup to h.Archives if the request names it, if it still exists, or if it failed and isn't superseded by a
+// newer backup. Once the list is full, a backup that exists and isn't named is only counted in h.Older.
+func listArchive(h *model.History, req model.Request, b Backup, isSuperseded bool) {
+	isRequested := slices.Contains(req.Args, b.Run)
+	exists := b.Path != "" && !isGoneEverywhere(b)
+	isRecentFailure := b.Verdict == backups.Failed && !isSuperseded
+
+	limit := maxArchives
+	if b.File != "" && model.IsHostName(b.Node) {
+		limit = maxHostFiles
+	}
+	hasSpace := len(h.Archives) < limit
+	isWorthListing := exists || isRecentFailure
+
 	switch {
-	case requested, hasSpace && (exists || recentFailure):
+	case isRequested, isWorthListing && hasSpace:
 		h.Archives = append(h.Archives, b)
 	case exists:
 		h.Older++
 	}
 }
 
-// othersArchives adds the archives of other clusters that a new archive may equal or replace.
-func othersArchives(tx store.Tx, req model.Request, h *model.History) error {
+// addForeignArchives adds to h the archives of other clusters that a new archive may equal or replace. h.Elsewhere gets their
+// checksums, and h.Foreign gets the archives at a path that the request names.
+func addForeignArchives(tx store.Tx, req model.Request, h *model.History) error {
 	return backupRecords.Scan(tx, store.Range{Reverse: true}, func(_ string, b Backup) bool {
-		// File is empty for an archive, and Gone is empty unless the archive is known to have left its node.
-		if b.Cluster != req.Cluster && b.SHA256 != "" && b.File == "" && len(h.Elsewhere) < maxArchives {
+		if b.Cluster == req.Cluster {
+			return true
+		}
+
+		isArchiveWithChecksum := b.File == "" && b.SHA256 != ""
+		if isArchiveWithChecksum && len(h.Elsewhere) < maxArchives {
 			h.Elsewhere = append(h.Elsewhere, b.SHA256)
 		}
-		if b.Cluster != req.Cluster && b.Gone == "" && slices.Contains(req.Args, b.Path) {
+
+		mayBeOnNode := b.Gone == ""
+		if mayBeOnNode && slices.Contains(req.Args, b.Path) {
 			b.Members = nil
 			h.Foreign = append(h.Foreign, b)
 		}
@@ -136,8 +216,8 @@ func othersArchives(tx store.Tx, req model.Request, h *model.History) error {
 	})
 }
 
-// pastDurations adds to h how long the last successful runs of the request's operation took, by scope.
-func pastDurations(tx store.Tx, req model.Request, h *model.History) (err error) {
+// addPastDurations adds to h how long the last successful runs of the request's operation took, by scope.
+func addPastDurations(tx store.Tx, req model.Request, h *model.History) (err error) {
 	if h.Last, _, err = durations.Get(tx, durationKey(req)); err != nil {
 		return err
 	}
@@ -145,26 +225,31 @@ func pastDurations(tx store.Tx, req model.Request, h *model.History) (err error)
 		if h.Took == nil {
 			h.Took = map[string]time.Duration{}
 		}
-		h.Took[key[strings.LastIndex(key, "#")+1:]] = took
+		scope := key[strings.LastIndex(key, "#")+1:]
+		h.Took[scope] = took
 		return len(h.Took) < maxScopes
 	})
 }
 
-// Files returns the last verified files that hooks or a procedure have made for a command, newest first. It returns up to maxSizes
-// of each file.
+// Files returns the last verified files that hooks or a procedure made for a command, newest first. It returns up to maxSizes
+// versions of each file, so that a new file can be compared with their sizes.
 func (l *Ledger) Files(ctx context.Context, req model.Request) (files []Backup, err error) {
-	alike := map[string]int{}
+	contents := strings.Join(req.Args, " ")
+	versions := map[string]int{} // versions counts the results by node and file name.
 	err = l.st.View(ctx, func(tx store.Tx) error {
 		return backupRecords.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
-			of := b.Node + "/" + b.File
-			if b.File != "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == strings.Join(req.Args, " ") &&
-				alike[of] < maxSizes {
-				alike[of]++
-				if b.AcceptedBy != "" { // Sizes from before an accepted backup are no baseline.
-					alike[of] = maxSizes
-				}
-				files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size})
+			isVerifiedFile := b.File != "" && b.Verdict == backups.Verified
+			isOfSameCommand := b.Operation == req.Operation && b.Contents == contents
+			key := b.Node + "/" + b.File
+			if !isVerifiedFile || !isOfSameCommand || versions[key] >= maxSizes {
+				return true
 			}
+
+			versions[key]++
+			if b.AcceptedBy != "" { // Sizes from before an accepted backup are no baseline.
+				versions[key] = maxSizes
+			}
+			files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size})
 			return true
 		})
 	})
@@ -176,7 +261,8 @@ func (l *Ledger) Files(ctx context.Context, req model.Request) (files []Backup, 
 func RestoreTime(tx store.Tx, cluster string) (time.Duration, error) {
 	var last Backup
 	err := backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
-		if b.RestoreTook > 0 && b.Whole() && b.Restored.After(last.Restored) {
+		isTimedRestore := b.RestoreTook > 0 && b.Whole()
+		if isTimedRestore && b.Restored.After(last.Restored) {
 			last = b
 		}
 		return true

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -28,40 +27,45 @@ var (
 // with the facts of many hosts.
 func (r *Run) isStoredInParts() bool {
 	const fewBackups, fewSeries = 100, 10
-	manyBackups := len(r.Cluster.History.Archives) > fewBackups || (r.Plan != nil && len(r.Plan.Series) > fewSeries)
-	return r.Cluster.IsLarge() || (r.Cluster.IsHosts() && manyBackups) || r.Verdict != nil && len(r.Verdict.Data.Night) > pieceSize
+	hasManySeries := r.Plan != nil && len(r.Plan.Series) > fewSeries
+	hasManyBackups := len(r.Cluster.History.Archives) > fewBackups || hasManySeries
+	isLargeBackup := r.Cluster.IsHosts() && hasManyBackups
+	isLargeReport := r.Verdict != nil && len(r.Verdict.Data.Night) > pieceSize
+	return r.Cluster.IsLarge() || isLargeBackup || isLargeReport
 }
 
-// layout is in the outline of a run whose other parts have their own records.
+// layout describes the parts of a run that have their own records. It is stored in the run's outline.
 type layout struct {
 	Steps int  `json:"steps"`
 	Roll  bool `json:"roll,omitempty"` // Roll is true if the plan is a guarded roll.
 }
 
-// placedStep is a step with its index in the run. Its Argv is left out if the plan has the same at that index.
+// placedStep is a step with its index in the run. Its Argv is left out if the plan's step at that index has the same Argv.
 type placedStep struct {
 	Index int `json:"index"`
 	StepRecord
 }
 
-// hostKey returns the key of the record that has a step. All steps of a host's turn share one, wherever they run.
+// hostKey returns the key of the record that contains a step. All steps of a host's turn share a record, wherever they run.
 func hostKey(run string, s model.Step) string { return run + "/" + cmp.Or(s.Turn.Node, s.Node) }
 
-// divide returns the outline of a run, and a run that has only what the outline lacks, apart from the steps.
+// divide splits a run that is stored in parts. rest contains the plan, the verdict, and what the run knows of each host and backup.
+// outline contains everything else, except for the steps, which are in neither result.
 func divide(r Run) (outline, rest packedRun) {
 	parts := Run{Plan: r.Plan, Verdict: r.Verdict}
 	shape := &layout{Steps: len(r.Steps), Roll: r.Plan != nil && r.Plan.Roll != nil}
 	exchangeHosts(&r.Cluster, &parts.Cluster)
 	moveBackups(&r.Cluster.History, &parts.Cluster.History)
+
 	r.Plan = nil
 	r.Steps = nil
-	if r.Verdict != nil { // RenameAll changes the commands of the advice, and finds them only in the outline.
+	if r.Verdict != nil { // The outline keeps the advice, because RenameAll changes its commands and reads only the outline.
 		r.Verdict = &model.Verdict{Outcome: r.Verdict.Outcome, Next: r.Verdict.Next}
 	}
 	return packedRun{plainRun: (*plainRun)(&r), Layout: shape}, pack(parts)
 }
 
-// exchangeHosts swaps the fields of two clusters that have an entry for each host.
+// exchangeHosts swaps those fields of two clusters that contain an entry for each host.
 func exchangeHosts(a, b *model.Cluster) {
 	a.Nodes, b.Nodes = b.Nodes, a.Nodes
 	a.Covered, b.Covered = b.Covered, a.Covered
@@ -71,7 +75,8 @@ func exchangeHosts(a, b *model.Cluster) {
 	a.History.Rolls, b.History.Rolls = b.History.Rolls, a.History.Rolls
 }
 
-// moveBackups moves the backups of one history to another. 1.2.0 has stored them in the outline, where they then stay.
+// moveBackups appends the backups of one history to another, and removes them from the first. It appends rather than swaps,
+// because release 1.2.0 stored the backups in the outline, and they must not be lost when such a run is read.
 func moveBackups(from, to *model.History) {
 	to.Archives = append(to.Archives, from.Archives...)
 	to.Files = append(to.Files, from.Files...)
@@ -79,11 +84,12 @@ func moveBackups(from, to *model.History) {
 	from.Files = nil
 }
 
-// placedSteps returns the steps of a run by the keys of their records.
+// placedSteps groups the steps of a run by the keys of the records in which they are stored.
 func placedSteps(r Run) map[string][]placedStep {
 	byHost := map[string][]placedStep{}
 	for i, s := range r.Steps {
-		if r.Plan != nil && i < len(r.Plan.Steps) && slices.Equal(s.Step.Argv, r.Plan.Steps[i].Argv) {
+		isAsPlanned := r.Plan != nil && i < len(r.Plan.Steps) && slices.Equal(s.Step.Argv, r.Plan.Steps[i].Argv)
+		if isAsPlanned { // readSteps takes the command from the plan.
 			s.Step.Argv = nil
 		}
 		key := hostKey(r.ID, s.Step)
@@ -92,24 +98,31 @@ func placedSteps(r Run) map[string][]placedStep {
 	return byHost
 }
 
-// putLarge stores a run in parts. It rewrites the steps of a host only if they have changed.
+// putLarge stores a run in parts. It rewrites the steps of a host only if they changed.
 func putLarge(tx store.Tx, r Run) error {
 	outline, rest := divide(r)
-	if err := errors.Join(storedRuns.Put(tx, r.ID, outline), largeParts.Put(tx, r.ID, rest)); err != nil {
+	if err := storedRuns.Put(tx, r.ID, outline); err != nil {
+		return err
+	}
+	if err := largeParts.Put(tx, r.ID, rest); err != nil {
 		return err
 	}
 
 	for key, steps := range placedSteps(r) {
-		now, err := json.Marshal(steps)
+		encoded, err := json.Marshal(steps)
 		if err != nil {
 			return fmt.Errorf("writing the steps %s to the store: %w", key, err)
 		}
 
-		before, err := tx.Get(stepsByHost.Name, key)
-		if err == nil && !bytes.Equal(before, now) {
-			err = tx.Put(stepsByHost.Name, key, now)
-		}
+		stored, err := tx.Get(stepsByHost.Name, key)
 		if err != nil {
+			return err
+		}
+		if bytes.Equal(stored, encoded) {
+			continue
+		}
+
+		if err := tx.Put(stepsByHost.Name, key, encoded); err != nil {
 			return err
 		}
 	}
@@ -117,16 +130,18 @@ func putLarge(tx store.Tx, r Run) error {
 	return nil
 }
 
-// complete returns the whole run of an outline.
+// complete returns the whole run for its stored record. It reads the parts that have their own records, and the scripts.
 func complete(tx store.Tx, outline packedRun) (Run, error) {
 	r, err := withParts(tx, outline)
-	if err == nil {
-		err = r.readScripts(tx)
+	if err != nil {
+		return r, err
 	}
+	err = r.readScripts(tx)
 	return r, err
 }
 
-// withParts returns the run of an outline with the parts that have their own records.
+// withParts returns the run for its stored record, with the parts that have their own records. Scripts remain references.
+// The record of a run that isn't stored in parts is complete already.
 func withParts(tx store.Tx, outline packedRun) (Run, error) {
 	r := outline.run()
 	if outline.Layout == nil {
@@ -142,18 +157,20 @@ func withParts(tx store.Tx, outline packedRun) (Run, error) {
 	exchangeHosts(&r.Cluster, &parts.Cluster)
 	moveBackups(&parts.Cluster.History, &r.Cluster.History)
 	r.Plan = parts.Plan
+
+	// The outline has the current advice, because RenameAll changes only the outline.
 	if r.Verdict != nil && parts.Verdict != nil {
 		parts.Verdict.Next = r.Verdict.Next
 	}
-
 	r.Verdict = parts.Verdict
+
 	if outline.Layout.Steps > 0 {
 		r.Steps, err = readSteps(tx, r, outline.Layout.Steps)
 	}
 	return r, err
 }
 
-// readSteps returns the steps of a run from the records of its hosts.
+// readSteps returns the steps of a run from the records of its hosts. count is the number of steps according to the run's outline.
 func readSteps(tx store.Tx, r Run, count int) ([]StepRecord, error) {
 	const implausible = 1 << 20 // A damaged count must not exhaust the memory.
 	if count < 0 || count > implausible {
@@ -161,28 +178,34 @@ func readSteps(tx store.Tx, r Run, count int) ([]StepRecord, error) {
 	}
 
 	steps := make([]StepRecord, count)
-	found := 0
-	var damaged error
+	numRead := 0
+	var positionErr error
 	err := stepsByHost.Scan(tx, store.Range{Prefix: r.ID + "/"}, func(_ string, placed []placedStep) bool {
 		for _, s := range placed {
-			if s.Index < 0 || s.Index >= count || steps[s.Index].ID != "" {
-				damaged = fmt.Errorf("reading run %s from the store: the position of its step %s is damaged", r.ID, s.ID)
+			isFreePosition := s.Index >= 0 && s.Index < count && steps[s.Index].ID == ""
+			if !isFreePosition {
+				positionErr = fmt.Errorf("reading run %s from the store: the position of its step %s is damaged", r.ID, s.ID)
 				return false
 			}
-			if s.Step.Argv == nil && r.Plan != nil && s.Index < len(r.Plan.Steps) {
+
+			isInPlan := r.Plan != nil && s.Index < len(r.Plan.Steps)
+			if s.Step.Argv == nil && isInPlan { // The command was left out because it equals the plan's.
 				s.Step.Argv = r.Plan.Steps[s.Index].Argv
 			}
 			steps[s.Index] = s.StepRecord
 		}
 
-		found += len(placed)
+		numRead += len(placed)
 		return true
 	})
-	if err := cmp.Or(err, damaged); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	if found != count {
-		return nil, fmt.Errorf("reading run %s from the store: it has %d of its %d steps", r.ID, found, count)
+	if positionErr != nil {
+		return nil, positionErr
+	}
+	if numRead != count {
+		return nil, fmt.Errorf("reading run %s from the store: it has %d of its %d steps", r.ID, numRead, count)
 	}
 
 	return steps, nil
@@ -190,28 +213,33 @@ func readSteps(tx store.Tx, r Run, count int) ([]StepRecord, error) {
 
 // deleteParts removes the records that a large run has besides its outline.
 func deleteParts(tx store.Tx, id string) error {
-	return errors.Join(largeParts.Delete(tx, id), deleteBelow(tx, stepsByHost.Name, id))
+	if err := largeParts.Delete(tx, id); err != nil {
+		return err
+	}
+	return deleteBelow(tx, stepsByHost.Name, id)
 }
 
 // largestRecord returns the size in bytes of the largest record of a run that is stored in parts.
 func largestRecord(r Run) (size int, err error) {
 	outline, _ := divide(r)
-	all := []any{outline}
+	values := []any{outline}
 	for _, steps := range placedSteps(r) {
-		all = append(all, steps)
+		values = append(values, steps)
 	}
 
-	for _, one := range all {
-		record, unwritten := json.Marshal(one)
+	for _, value := range values {
+		record, err := json.Marshal(value)
+		if err != nil {
+			return 0, err
+		}
 		size = max(size, len(record))
-		err = errors.Join(err, unwritten)
 	}
 
-	return size, err
+	return size, nil
 }
 
-// ofHost returns a run that has only the steps of one host, which is enough to tell what that host's turn has done.
-func ofHost(outline packedRun, steps []placedStep) Run {
+// runOfHost returns a run that contains only the steps of one host. That is enough to find out what the host's turn did.
+func runOfHost(outline packedRun, steps []placedStep) Run {
 	r := outline.run()
 	if outline.Layout.Roll {
 		r.Plan = &model.Plan{Roll: &turn.Roll{}}

@@ -33,12 +33,10 @@ const timeKeyLayout = "20060102T150405.000000000Z"
 // TimeKey renders a time as a key that sorts by it.
 func TimeKey(t time.Time) string { return t.UTC().Format(timeKeyLayout) }
 
-// ErrUnchanged ends a transition that would change nothing. Transition does
-// not return it.
+// ErrUnchanged ends a transition that would change nothing. Transition does not return it.
 var ErrUnchanged = errors.New("nothing to change")
 
-// EndHook is called in the transaction that makes a run final. What it writes
-// is committed with the end, or not at all.
+// EndHook is called in the transaction that makes a run final. What it writes is committed with the run's end, or not at all.
 type EndHook func(tx store.Tx, r *Run) error
 
 // Ledger reads and changes the records of runs in a store.
@@ -48,26 +46,35 @@ type Ledger struct {
 	refusals refusals
 }
 
-// NewLedger returns a ledger on a store. It calls the hooks in order for each
-// run that becomes final.
+// NewLedger returns a ledger on a store. The ledger calls the hooks in order for each run that becomes final.
 func NewLedger(st store.Store, onEnd ...EndHook) *Ledger { return &Ledger{st: st, onEnd: onEnd} }
 
 // Create writes a new run with its indexes, its audit entry and the outbox row for its message. A private read gets no message
 // until it ends.
 func Create(tx store.Tx, r *Run) error {
-	at := TimeKey(r.Asked) + "/" + r.ID
-	err := errors.Join(
-		byTime.Put(tx, at, r.ID),
-		byCluster.Put(tx, r.Request.Cluster+"/"+at, r.ID),
-		records.Put(tx, r.ID, *r),
-		active.Put(tx, r.ID, r.State),
-		addToNight(tx, *r),
-		recordAsked(tx, r),
-	)
-	if err != nil || r.Private {
+	timeAndID := TimeKey(r.Asked) + "/" + r.ID
+	if err := byTime.Put(tx, timeAndID, r.ID); err != nil {
+		return err
+	}
+	if err := byCluster.Put(tx, r.Request.Cluster+"/"+timeAndID, r.ID); err != nil {
+		return err
+	}
+	if err := records.Put(tx, r.ID, *r); err != nil {
+		return err
+	}
+	if err := active.Put(tx, r.ID, r.State); err != nil {
+		return err
+	}
+	if err := addToNight(tx, *r); err != nil {
+		return err
+	}
+	if err := recordAsked(tx, r); err != nil {
 		return err
 	}
 
+	if r.Private {
+		return nil
+	}
 	return Post(tx, Outgoing{Kind: PostRun, Run: r.ID})
 }
 
@@ -77,39 +84,46 @@ func Get(tx store.Tx, id string) (r Run, ok bool, err error) { return records.Ge
 // maxIDLength limits an ID that a person types, because the store refuses long keys. No run has a longer ID.
 const maxIDLength = 64
 
-// must reads a run and returns a *NotFoundError if there is none.
-func must(tx store.Tx, id string) (Run, error) {
-	outline, err := mustOutline(tx, id)
+// getExisting reads a run. Unlike Get, it returns a *NotFoundError if the run doesn't exist.
+func getExisting(tx store.Tx, id string) (Run, error) {
+	outline, err := getExistingOutline(tx, id)
 	if err != nil {
 		return outline.run(), err
 	}
 	return complete(tx, outline)
 }
 
-// mustOutline is must for the run's own record. On a small cluster, that has the whole run apart from its scripts.
-func mustOutline(tx store.Tx, id string) (packedRun, error) {
+// getExistingOutline reads only a run's own record, and returns a *NotFoundError if the run doesn't exist. On a small cluster,
+// that record contains the whole run apart from its scripts.
+func getExistingOutline(tx store.Tx, id string) (packedRun, error) {
 	if id == "" || len(id) > maxIDLength {
-		return packedRun{}, &NotFoundError{ID: strings.ToValidUTF8(id[:min(len(id), maxIDLength)], "")}
+		shortID := strings.ToValidUTF8(id[:min(len(id), maxIDLength)], "")
+		return packedRun{}, &NotFoundError{ID: shortID}
 	}
+
 	outline, ok, err := storedRuns.Get(tx, id)
-	if err == nil && !ok {
-		err = &NotFoundError{ID: id}
+	if err != nil {
+		return outline, err
 	}
-	return outline, err
+	if !ok {
+		return outline, &NotFoundError{ID: id}
+	}
+	return outline, nil
 }
 
-// Load reads a run, and its approval if it has one. The error is a
-// *NotFoundError for an unknown ID.
+// Load reads a run, and its approval if it has one. The error is a *NotFoundError for an unknown ID.
 func (l *Ledger) Load(ctx context.Context, id string) (r Run, a *Approval, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) error {
-		if r, err = must(tx, id); err != nil {
+		if r, err = getExisting(tx, id); err != nil {
 			return err
 		}
-		got, ok, err := approvals.Get(tx, id)
-		if ok {
-			a = &got
+
+		approval, ok, err := approvals.Get(tx, id)
+		if err != nil || !ok {
+			return err
 		}
-		return err
+		a = &approval
+		return nil
 	})
 
 	return r, a, err
@@ -119,73 +133,91 @@ func (l *Ledger) Load(ctx context.Context, id string) (r Run, a *Approval, err e
 // outbox rows from the difference. Any change of the run's digest gets an audit entry, even if fn records none. fn may return
 // ErrUnchanged to leave everything as it is. Transition returns the run after the change.
 func (l *Ledger) Transition(ctx context.Context, id string, by Principal, fn func(tx store.Tx, r *Run) error) (Run, error) {
-	var now Run
+	var result Run
 	err := l.st.Update(ctx, func(tx store.Tx) error {
-		r, err := must(tx, id)
+		r, err := getExisting(tx, id)
 		if err != nil {
 			return err
 		}
 
-		now = r
-		before := r.State
-		traces := r.traces()
+		result = r
+		stateBefore := r.State
+		tracesBefore := r.tracesBefore()
 		err = revise(tx, r, by, func(tx store.Tx) error {
 			if err := fn(tx, &r); err != nil {
 				return err
 			}
-			now = r
-			if err := recordTurns(tx, &r, traces); err != nil {
+			result = r
+			if err := recordTurns(tx, &r, tracesBefore); err != nil {
 				return err
 			}
-			return write(tx, by, before, &r)
+			return storeChanged(tx, by, stateBefore, &r)
 		})
 		if errors.Is(err, ErrUnchanged) {
 			return nil
 		}
-		if err != nil || r.State == before {
+		if err != nil {
 			return err
 		}
 
-		return l.enter(tx, &r)
+		if r.State == stateBefore {
+			return nil
+		}
+		return l.enterState(tx, &r)
 	})
 
-	return now, err
+	return result, err
 }
 
-// write stores a changed run, and records a new state.
-func write(tx store.Tx, by Principal, before State, r *Run) error {
+// storeChanged stores a run that a transition changed. If the run's state differs from stateBefore, it records the new state in
+// the audit log, in the name of by.
+func storeChanged(tx store.Tx, by Principal, stateBefore State, r *Run) error {
+	hasNewState := r.State != stateBefore
 	if r.State.Final() {
-		if r.Ended.IsZero() {
-			r.Ended = time.Now()
-		}
-		if err := r.flagIfStoreWasRestored(tx); err != nil {
+		if err := completeFinal(tx, r, hasNewState); err != nil {
 			return err
 		}
-
-		if r.State != before {
-			if err := recordSuspects(tx, r); err != nil {
-				return err
-			}
-		}
-
-		r.completeCause()
-		r.completeAdvice()
 	}
 
-	if err := records.Put(tx, r.ID, *r); err != nil || r.State == before {
+	if err := records.Put(tx, r.ID, *r); err != nil {
 		return err
+	}
+	if !hasNewState {
+		return nil
 	}
 	return Record(tx, by, string(r.State), r.ID, r.Why())
 }
 
-// enter writes what follows from a run's new state.
-func (l *Ledger) enter(tx store.Tx, r *Run) error {
+// completeFinal fills in what a final run still lacks before it is stored: the time of its end, its cause and its advice. If the
+// run just entered its final state, completeFinal also records which updates the run makes suspect.
+func completeFinal(tx store.Tx, r *Run, hasNewState bool) error {
+	if r.Ended.IsZero() {
+		r.Ended = time.Now()
+	}
+	if err := r.flagIfStoreWasRestored(tx); err != nil {
+		return err
+	}
+
+	if hasNewState {
+		if err := recordSuspects(tx, r); err != nil {
+			return err
+		}
+	}
+
+	r.completeCause()
+	r.completeAdvice()
+	return nil
+}
+
+// enterState writes what follows from a run's new state: the outbox row for its message, and its entry in the active list or its end.
+func (l *Ledger) enterState(tx store.Tx, r *Run) error {
 	// A read goes from planned to running at once, so its message is sent only at the end, or as a progress update.
 	if r.Effect != model.Read || r.State.Final() {
 		if err := Post(tx, Outgoing{Kind: PostRun, Run: r.ID}); err != nil {
 			return err
 		}
 	}
+
 	if !r.State.Final() {
 		return active.Put(tx, r.ID, r.State)
 	}
@@ -205,14 +237,11 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 		}
 	}
 
-	if err := recordReadings(tx, r); err != nil {
-		return err
-	}
-	if err := errors.Join(recordChange(tx, r), recordLeftovers(tx, r), recordResults(tx, r)); err != nil {
-		return err
-	}
-	if err := errors.Join(renewAdvice(tx, r), noteBackInService(tx, r), continueRepair(tx, r)); err != nil {
-		return err
+	recorders := []EndHook{recordReadings, recordChange, recordLeftovers, recordResults, renewAdvice, noteBackInService, continueRepair}
+	for _, record := range recorders {
+		if err := record(tx, r); err != nil {
+			return err
+		}
 	}
 
 	for _, hook := range l.onEnd {
@@ -221,18 +250,25 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 		}
 	}
 
+	return postAttachments(tx, r)
+}
+
+// postAttachments adds the outbox rows for what follows the message of a final run: its sheet, its file and its output.
+func postAttachments(tx store.Tx, r *Run) error {
 	if r.Verdict != nil && r.Verdict.Sheet != "" {
 		if err := Post(tx, Outgoing{Kind: PostSheet, Run: r.ID}); err != nil {
 			return err
 		}
 	}
 
-	if r.Verdict != nil && r.Verdict.File != nil && r.State == Succeeded {
+	hasFile := r.Verdict != nil && r.Verdict.File != nil
+	if hasFile && r.State == Succeeded {
 		if err := Post(tx, Outgoing{Kind: PostFile, Run: r.ID, Cluster: r.Request.Cluster}); err != nil {
 			return err
 		}
 	}
 
+	// The output adds nothing to a successful run's report if that report is complete.
 	reportIsWhole := r.Verdict != nil && r.Verdict.Whole && r.State == Succeeded
 	if r.Printed() == 0 || reportIsWhole {
 		return nil
@@ -246,15 +282,20 @@ func (l *Ledger) Amend(ctx context.Context, id string, fn func(r *Run)) error {
 	return l.st.Update(ctx, func(tx store.Tx) error { return amend(tx, id, fn) })
 }
 
+// amend is Ledger.Amend within a transaction.
 func amend(tx store.Tx, id string, fn func(r *Run)) error {
-	r, err := must(tx, id)
+	r, err := getExisting(tx, id)
 	if err != nil {
 		return err
 	}
+
 	return revise(tx, r, System, func(tx store.Tx) error {
-		traces := r.traces()
+		tracesBefore := r.tracesBefore()
 		fn(&r)
-		return errors.Join(records.Put(tx, id, r), recordTurns(tx, &r, traces))
+		if err := records.Put(tx, id, r); err != nil {
+			return err
+		}
+		return recordTurns(tx, &r, tracesBefore)
 	})
 }
 
@@ -264,21 +305,23 @@ func (l *Ledger) Begin(ctx context.Context, r Run) error { return l.BeginWith(ct
 // BeginWith is Begin with a function that calls Create and writes more in the same transaction.
 func (l *Ledger) BeginWith(ctx context.Context, r Run, create func(store.Tx, *Run) error) error {
 	return l.st.Update(ctx, func(tx store.Tx) error {
-		if _, ok, err := records.Get(tx, r.ID); ok || err != nil {
+		_, exists, err := records.Get(tx, r.ID)
+		if err != nil || exists {
 			return err
 		}
-		fresh := r // The store may call this function again.
+
+		fresh := r // The store may call this function again, so create must not change r.
 		return create(tx, &fresh)
 	})
 }
 
 // Fail ends a run with an explanation and advice. If a command may still be running on a node, the run becomes lost instead, which
-// blocks the cluster's queue until a person has checked. A run that waits for approval becomes void, and so does its request.
+// blocks the cluster's queue until a person checks. A run that waits for approval becomes void, and so does its approval request.
 func (l *Ledger) Fail(ctx context.Context, id, trouble string, next model.Advice) error {
 	return l.FailFor(ctx, id, cause.Cause{Code: cause.Other}, trouble, next)
 }
 
-// FailFor is Fail with a cause.
+// FailFor is like Fail, and also records the cause of the failure for programs.
 func (l *Ledger) FailFor(ctx context.Context, id string, why cause.Cause, trouble string, next model.Advice) error {
 	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error {
 		if r.State.Final() {
@@ -316,36 +359,42 @@ func (r *Run) completeAdvice() {
 	if len(r.Next.Commands) > 0 {
 		return
 	}
-	if next := r.nextAdvice(); !next.Empty() {
+	if next := r.defaultAdvice(); !next.Empty() {
 		r.Next = r.Next.Specific().And(next)
 	}
 }
 
-// nextAdvice returns the default advice for a run that didn't succeed.
-func (r *Run) nextAdvice() model.Advice {
-	retry := model.Typed("retry " + r.ID)
+// defaultAdvice returns the advice for a run that didn't succeed. It is empty for any other run, and for a lost run.
+func (r *Run) defaultAdvice() model.Advice {
 	switch r.State {
 	case Failed, Unconfirmed:
-		if !r.Next.Empty() && r.refused() { // The refusal has its own advice.
-			return model.Advice{}
-		}
-
-		// The cause is unknown if the advice is only the generic sentence about reading the output.
-		causeUnknown := r.Next.Generic && r.Next.Specific().Empty()
-		switch {
-		case r.After != "" && r.Request.Operation == backup.Fetch.Name:
-			return backup.CopyAgain(model.Typed(r.Text))
-		case r.Printed() > 0:
-			return model.Advise("To see the output, type %s.", model.Typed("output "+r.ID))
-		case !r.Repeats() || causeUnknown:
-			return model.Advise("Check %s.", r.ShownBy())
-		}
-
-		return model.Advise("When that is fixed, type %s.", retry)
+		return r.adviceAfterFailure()
 	case Cancelled, Rejected, Expired, Void:
-		return model.Advise("To request it again, type %s.", retry)
+		return model.Advise("To request it again, type %s.", model.Typed("retry "+r.ID))
 	default:
 		return model.Advice{}
+	}
+}
+
+// adviceAfterFailure returns the default advice for a failed or unconfirmed run. It suggests a retry only if there is no output to
+// read first, the cause is known, and repeating the command is safe.
+func (r *Run) adviceAfterFailure() model.Advice {
+	if !r.Next.Empty() && r.refused() { // The refusal has its own advice.
+		return model.Advice{}
+	}
+
+	isAutomaticCopy := r.After != "" && r.Request.Operation == backup.Fetch.Name
+	// The cause is unknown if the advice is only the generic sentence about reading the output.
+	isCauseUnknown := r.Next.Generic && r.Next.Specific().Empty()
+	switch {
+	case isAutomaticCopy:
+		return backup.CopyAgain(model.Typed(r.Text))
+	case r.Printed() > 0:
+		return model.Advise("To see the output, type %s.", model.Typed("output "+r.ID))
+	case !r.Repeats() || isCauseUnknown:
+		return model.Advise("Check %s.", r.ShownBy())
+	default:
+		return model.Advise("When that is fixed, type %s.", model.Typed("retry "+r.ID))
 	}
 }
 
@@ -355,18 +404,25 @@ func (r *Run) flagIfStoreWasRestored(tx store.Tx) (err error) {
 	if r.State != Void || slices.ContainsFunc(r.Steps, StepRecord.OnNode) {
 		return nil
 	}
-	r.MayHaveRun, err = auditlog.RestoredSince(tx, r.Asked)
+
+	if r.MayHaveRun, err = auditlog.RestoredSince(tx, r.Asked); err != nil {
+		return err
+	}
+
 	// A run that offers a new request keeps its own advice.
 	if r.MayHaveRun && len(r.Next.Offers) == 0 {
-		r.Next = model.Advise("It may have run before the store was restored, and may still run. To find out, run %s on the alsbot host.", model.Typed("alsbot reconcile"))
+		r.Next = model.Advise(
+			"It may have run before the store was restored, and may still run. To find out, run %s on the alsbot host.",
+			model.Typed("alsbot reconcile"))
 	}
-	return err
+	return nil
 }
 
-// Repeats reports whether it is safe to suggest the run's command again. A destructive command that has probably worked would
+// Repeats reports whether it is safe to suggest the run's command again. A destructive command that probably worked would
 // destroy the data written since.
 func (r *Run) Repeats() bool {
-	return !r.MayHaveRun && (r.State != Unconfirmed || r.Effect != model.Destroy)
+	mayHaveDestroyed := r.State == Unconfirmed && r.Effect == model.Destroy
+	return !r.MayHaveRun && !mayHaveDestroyed
 }
 
 // refused reports whether a run ended without a plan, or because its command has to be reworded.

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -13,65 +12,89 @@ import (
 	"alsbot/store"
 )
 
-// This file records what an ended roll means for the hosts that it hasn't reached.
+// This file records what the end of a roll means for the hosts that the roll didn't reach.
 
-// recordLeftOut keeps the hosts in sight that a roll has left out. After `os patch`, each counts as lacking updates until a
-// reading says otherwise. A procedure leaves no such trace, so its item stays until the procedure succeeds there.
-func recordLeftOut(tx store.Tx, r *Run) (err error) {
+// recordLeftOut opens an item on each host that a roll left out, so that the host isn't forgotten. After `os patch`, such a host
+// counts as lacking updates until a reading says otherwise. No reading can show whether a host had a procedure, so that item stays
+// until the procedure succeeds on the host.
+func recordLeftOut(tx store.Tx, r *Run) error {
 	item := machine.Item{Since: time.Now().UTC().Round(0), Run: r.ID, Procedure: r.procedure()}
+	isOSPatch := item.Procedure == "" && r.Request.Operation == osupdates.Patch.Name
+	wasCarriedOut := !r.Started.IsZero() || r.State == Succeeded
 	switch {
 	case r.hasRolledOut():
 		item.Kind = machine.LeftOut
 		item.Command = itemCommand(r.Request)
 		item.CatchUp = r.catchUp()
-	case item.Procedure == "" && r.Request.Operation == osupdates.Patch.Name && (!r.Started.IsZero() || r.State == Succeeded):
+	case isOSPatch && wasCarriedOut:
 		item.Kind = machine.Updates
 		item.Unread = true
 	default:
 		return nil
 	}
 
-	// The item of a run that has failed must not hide that the host has missed a good one.
-	goesFirst := func(old machine.Item) bool {
-		return old.Kind == machine.LeftOut && old.IsOfProcedure(item.Procedure) && old.CatchUp != "" && item.CatchUp == ""
+	// The item of a failed run has no CatchUp. It must not replace an item which says that the host missed a successful run.
+	takesPrecedence := func(old machine.Item) bool {
+		missedSameProcedure := old.Kind == machine.LeftOut && old.IsOfProcedure(item.Procedure)
+		return missedSameProcedure && old.CatchUp != "" && item.CatchUp == ""
 	}
-	for _, host := range slices.DeleteFunc(slices.Clone(r.LeftOut()), r.wasDoneEarlier) {
-		err = errors.Join(err, machinestore.Update(tx, r.machineName(host), func(s *machine.State) {
-			if !slices.ContainsFunc(s.Left.Items, goesFirst) {
-				s.Left.Open(item)
-			}
-		}))
+	openItem := func(state *machine.State) {
+		if !slices.ContainsFunc(state.Left.Items, takesPrecedence) {
+			state.Left.Open(item)
+		}
 	}
 
-	return err
+	for _, host := range r.LeftOut() {
+		if r.wasDoneEarlier(host) {
+			continue
+		}
+		if err := machinestore.Update(tx, r.machineName(host), openItem); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
-// redirectRetries gives a procedure's command to the items that it has left earlier with other arguments. A retry of those runs would
-// bring the older arguments to hosts that have had the newer ones.
+// redirectRetries is called when a rolling procedure ends. It finds the open items that the same procedure left earlier with other
+// arguments, and sets their CatchUp to this run's command. A retry of the earlier runs would bring the older arguments to
+// hosts that already got the newer ones.
 func redirectRetries(tx store.Tx, r *Run) error {
 	if !r.hasRolledOut() || r.catchUp() == "" {
 		return nil
 	}
 
-	records, err := machinestore.Of(tx, r.Request.Cluster)
-	for node, record := range records {
+	machines, err := machinestore.Of(tx, r.Request.Cluster)
+	if err != nil {
+		return err
+	}
+
+	for node, record := range machines {
 		for _, item := range record.Items {
 			if !item.IsOfProcedure(r.procedure()) || item.Kind == machine.LeftOut {
 				continue
 			}
-			earlier, _, unread := Head(tx, item.Run)
-			if earlier.Request.Cluster == r.Request.Cluster && !slices.Equal(earlier.Request.Args, r.Request.Args) {
-				item.CatchUp = r.catchUp()
-				err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) { s.Left.Open(item) }))
+
+			earlier, _, err := Head(tx, item.Run)
+			if err != nil {
+				return err
 			}
-			err = errors.Join(err, unread)
+			if earlier.Request.Cluster != r.Request.Cluster || slices.Equal(earlier.Request.Args, r.Request.Args) {
+				continue
+			}
+
+			item.CatchUp = r.catchUp()
+			if err := machinestore.Update(tx, r.machineName(node), func(s *machine.State) { s.Left.Open(item) }); err != nil {
+				return err
+			}
 		}
 	}
 
-	return err
+	return nil
 }
 
-// catchUp returns the run's command without a choice of hosts. It is "" if the run has failed, so that nobody is told to spread it.
+// catchUp returns the command with which other hosts can catch up on this run: the run's own command without --node. It returns ""
+// if the run failed, so that nobody is advised to spread a failing command.
 func (r *Run) catchUp() string {
 	if !r.State.isWithoutFault() {
 		return ""
@@ -81,24 +104,33 @@ func (r *Run) catchUp() string {
 	return itemCommand(onAnyHost)
 }
 
-// isWithoutFault reports whether a run has ended with nothing known to be wrong. A procedure that verifies nothing ends unconfirmed.
+// isWithoutFault reports whether a run ended with nothing known to be wrong. A procedure that verifies nothing ends unconfirmed.
 func (s State) isWithoutFault() bool { return s == Succeeded || s == Unconfirmed }
 
-// hasRolledOut reports whether the run is a rolling procedure that has changed a machine, or has gone on with one that had.
+// hasRolledOut reports whether the run is a rolling procedure that changed a machine, or that began a turn in continuing an earlier run.
 func (r *Run) hasRolledOut() bool {
 	if r.procedure() == "" {
 		return false
 	}
-	for _, t := range r.traces() {
-		if t.Changed || len(r.Plan.Roll.Earlier) > 0 {
+	for _, trace := range r.tracesBefore() {
+		if trace.Changed || len(r.Plan.Roll.Earlier) > 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// wasDoneEarlier reports whether a host has had this run's procedure: before a retry, or under another name in a sequence.
+// wasDoneEarlier reports whether a host already got this run's procedure: from the run that this run retries, or as a part of
+// another cluster in the same sequence.
 func (r *Run) wasDoneEarlier(host string) bool {
-	isDone := func(was turn.Progress) bool { return was.Node == host && was.State == turn.Done }
-	return r.procedure() != "" && (r.Cluster.Covers(host) || slices.ContainsFunc(r.Cluster.History.Rolls.Nodes, isDone))
+	if r.procedure() == "" {
+		return false
+	}
+	if r.Cluster.Covers(host) {
+		return true
+	}
+
+	return slices.ContainsFunc(r.Cluster.History.Rolls.Nodes, func(earlier turn.Progress) bool {
+		return earlier.Node == host && earlier.State == turn.Done
+	})
 }

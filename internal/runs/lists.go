@@ -23,39 +23,49 @@ func Active(tx store.Tx) (ids []string, err error) {
 }
 
 // EachTouched calls fn with the runs that are open or have audit entries since a time, however long ago they were requested. The
-// most recently changed run comes first. An empty cluster selects all clusters.
+// most recently changed run comes first. An empty cluster selects all clusters. A damaged record doesn't hide the others:
+// EachTouched continues, and returns all errors at the end.
 func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) error {
+	ids, err := touchedIDs(tx, cluster, since)
+	for _, id := range ids {
+		r, ok, readErr := records.Get(tx, id)
+		err = errors.Join(err, readErr)
+
+		isSelected := cluster == "" || r.Request.Cluster == cluster
+		if ok && isSelected {
+			fn(r)
+		}
+	}
+	return err
+}
+
+// touchedIDs returns the IDs of the runs for EachTouched, each once: first those from the audit log, then the other open runs.
+// Some may belong to other clusters. If either list can't be read, the IDs that were found are returned along with the error.
+func touchedIDs(tx store.Tx, cluster string, since time.Time) ([]string, error) {
 	var ids []string
-	known := map[string]bool{"": true}
+	isListed := map[string]bool{"": true} // An entry that isn't about a run has the ID "".
 	add := func(id string) {
-		if !known[id] {
-			known[id] = true
+		if !isListed[id] {
+			isListed[id] = true
 			ids = append(ids, id)
 		}
 	}
 
-	err := auditlog.EachEntry(tx, func(en auditlog.Entry) bool {
+	logErr := auditlog.EachEntry(tx, func(entry auditlog.Entry) bool {
 		// Entries of early versions name no cluster.
-		if cluster == "" || en.Cluster == "" || en.Cluster == cluster {
-			add(en.Run)
+		mayBeOfCluster := entry.Cluster == cluster || entry.Cluster == ""
+		if cluster == "" || mayBeOfCluster {
+			add(entry.Run)
 		}
-		return !en.At.Before(since)
+		return !entry.At.Before(since)
 	})
 
-	open, readErr := Active(tx)
-	for _, id := range open {
+	openIDs, activeErr := Active(tx)
+	for _, id := range openIDs {
 		add(id)
 	}
 
-	for _, id := range ids {
-		r, ok, getErr := records.Get(tx, id)
-		if ok && (cluster == "" || r.Request.Cluster == cluster) {
-			fn(r)
-		}
-		readErr = errors.Join(readErr, getErr)
-	}
-
-	return errors.Join(err, readErr)
+	return ids, errors.Join(logErr, activeErr)
 }
 
 // ActiveState returns the state of a run; ok is false once it is final.
@@ -63,31 +73,34 @@ func ActiveState(tx store.Tx, id string) (s State, ok bool, err error) { return 
 
 // Open counts the runs that are not final, by state.
 func Open(tx store.Tx) (map[State]int, error) {
-	n := map[State]int{}
+	counts := map[State]int{}
 	err := active.Scan(tx, store.Range{}, func(_ string, s State) bool {
-		n[s]++
+		counts[s]++
 		return true
 	})
-	return n, err
+	return counts, err
 }
 
-// EachActive calls fn with each run that is not final and for whose state keep
-// is true, until fn returns an error.
+// EachActive calls fn with each run that is not final and whose state keep accepts. It stops at the first error of fn.
 func EachActive(tx store.Tx, keep func(State) bool, fn func(Run) error) error {
-	var bad error
-	err := active.Scan(tx, store.Range{}, func(id string, s State) bool {
-		if !keep(s) {
-			return true
-		}
+	visit := func(id string) error {
 		r, ok, err := records.Get(tx, id)
-		bad = err
-		if ok {
-			bad = errors.Join(err, fn(r))
+		if err != nil || !ok {
+			return err
 		}
-		return bad == nil
-	})
+		return fn(r)
+	}
 
-	return errors.Join(err, bad)
+	var visitErr error
+	if err := active.Scan(tx, store.Range{}, func(id string, state State) bool {
+		if keep(state) {
+			visitErr = visit(id)
+		}
+		return visitErr == nil
+	}); err != nil {
+		return err
+	}
+	return visitErr
 }
 
 // Latest calls fn with the runs of a cluster, newest first, until fn returns false. An empty cluster selects all clusters.
@@ -103,45 +116,67 @@ func LatestHeads(tx store.Tx, cluster string, fn func(Run) bool) error {
 // Reader reads a run. It is Get or Head.
 type Reader func(tx store.Tx, id string) (Run, bool, error)
 
-// LatestSince is Latest for the runs that were requested, have run or have ended since a time. The zero time chooses all runs.
+// LatestSince is like Latest, but only for the runs that were requested, were running or ended since a time. The zero time selects
+// all runs. get reads each run.
 func LatestSince(tx store.Tx, cluster string, since time.Time, get Reader, fn func(Run) bool) error {
-	older := false
+	reachedOlderRuns := false
 	err := latest(tx, cluster, get, func(r Run) bool {
-		older = r.Asked.Before(since)
-		return !older && fn(r)
+		reachedOlderRuns = r.Asked.Before(since)
+		return !reachedOlderRuns && fn(r)
 	})
-	if err != nil || !older {
+	if err != nil || !reachedOlderRuns {
 		return err
 	}
 	return olderThatRanSince(tx, cluster, since, get, fn)
 }
 
-// olderThatRanSince is the part of LatestSince for runs that were requested before the time, which no index finds.
+// olderThatRanSince calls fn, newest first and until it returns false, with the runs that were requested before a time, and that
+// ended since or are still running. No index finds those runs, so it reads the audit log and the list of open runs.
 func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader, fn func(Run) bool) error {
-	ended, err := enteredSince(tx, since.Add(-time.Nanosecond), Succeeded, Unconfirmed, Failed, Cancelled, Lost, Rejected, Expired, Void)
-	open, bad := Active(tx)
-	err = errors.Join(err, bad)
-	var found []Run
+	justBefore := since.Add(-time.Nanosecond) // enteredSince excludes the time itself.
+	endedIDs, err := enteredSince(tx, justBefore, Succeeded, Unconfirmed, Failed, Cancelled, Lost, Rejected, Expired, Void)
+	if err != nil {
+		return err
+	}
+	openIDs, err := Active(tx)
+	if err != nil {
+		return err
+	}
 
-	for _, id := range slices.Compact(slices.Sorted(slices.Values(append(open, ended...)))) {
-		h, ok, bad := Head(tx, id)
-		err = errors.Join(err, bad)
-		if ok && h.Asked.Before(since) && (h.State == Running || h.State.Final()) && (cluster == "" || h.Request.Cluster == cluster) {
-			found = append(found, h)
+	ids := slices.Concat(openIDs, endedIDs)
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
+
+	var heads []Run
+	for _, id := range ids {
+		r, ok, err := Head(tx, id)
+		if err != nil {
+			return err
+		}
+
+		isOlder := ok && r.Asked.Before(since)
+		isRunningOrEnded := r.State == Running || r.State.Final()
+		isSelected := cluster == "" || r.Request.Cluster == cluster
+		if isOlder && isRunningOrEnded && isSelected {
+			heads = append(heads, r)
 		}
 	}
 
-	slices.SortStableFunc(found, func(a, b Run) int { return b.Asked.Compare(a.Asked) })
-	for _, h := range found {
-		r, _, bad := get(tx, h.ID)
-		if bad != nil || !fn(r) {
-			return errors.Join(err, bad)
+	slices.SortStableFunc(heads, func(a, b Run) int { return b.Asked.Compare(a.Asked) })
+	for _, older := range heads {
+		r, _, err := get(tx, older.ID)
+		if err != nil {
+			return err
+		}
+		if !fn(r) {
+			return nil
 		}
 	}
 
-	return err
+	return nil
 }
 
+// latest is like Latest, and reads each run with get.
 func latest(tx store.Tx, cluster string, get Reader, fn func(Run) bool) error {
 	if cluster != "" {
 		return latestIn(tx, byCluster, cluster+"/", get, fn)
@@ -156,17 +191,21 @@ func LatestWithoutCluster(tx store.Tx, get Reader, fn func(Run) bool) error {
 
 // latestIn calls fn with the runs that an index lists under a prefix, newest first, until fn returns false.
 func latestIn(tx store.Tx, index store.Bucket[string], prefix string, get Reader, fn func(Run) bool) error {
-	var bad error
-	err := index.Scan(tx, store.Range{Prefix: prefix, Reverse: true}, func(_, id string) bool {
+	var readErr error
+	if err := index.Scan(tx, store.Range{Prefix: prefix, Reverse: true}, func(_, id string) bool {
 		r, ok, err := get(tx, id)
-		bad = err
-		return err == nil && (!ok || fn(r))
-	})
-	return errors.Join(err, bad)
+		if err != nil {
+			readErr = err
+			return false
+		}
+		return !ok || fn(r)
+	}); err != nil {
+		return err
+	}
+	return readErr
 }
 
-// Recent returns the last n runs, newest first, of one cluster or, with "", of
-// all.
+// Recent returns the last n runs of a cluster, newest first. An empty cluster selects all clusters.
 func (l *Ledger) Recent(ctx context.Context, cluster string, n int) ([]Run, error) {
 	var list []Run
 	err := l.st.View(ctx, func(tx store.Tx) error {
@@ -192,31 +231,48 @@ func (l *Ledger) InProgress(ctx context.Context) ([]Run, error) {
 	return open, err
 }
 
-// EndedBefore returns the runs that ended before limit, oldest first and no more than most. It leaves out the runs that people
-// still have to be able to acknowledge: lost ones, and those whose updates are suspect.
+// EndedBefore returns the runs that ended before limit, oldest first, and at most `most` of them. It leaves out the runs that people
+// still have to be able to acknowledge: lost runs, and runs whose updates are suspect.
 func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (old []Run, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) error {
-		var bad error
-		err := byTime.Scan(tx, store.Range{}, func(key, id string) bool {
-			if key > TimeKey(limit) {
+		var readErr error
+		if err := byTime.Scan(tx, store.Range{}, func(key, id string) bool {
+			if key > TimeKey(limit) { // This run and all later runs were requested after limit.
 				return false
 			}
 
-			r, ok, err := records.Get(tx, id)
-			hasSuspects, unread := r.hasSuspects(tx)
-			bad = errors.Join(err, unread)
-			unacknowledged := hasSuspects || (r.State == Lost && r.Settled == nil)
-			if ok && r.State.Final() && r.Ended.Before(limit) && !unacknowledged {
+			r, isRemovable, err := removableRun(tx, id, limit)
+			if err != nil {
+				readErr = err
+				return false
+			}
+			if isRemovable {
 				old = append(old, r)
 			}
-
-			return bad == nil && len(old) < most
-		})
-
-		return errors.Join(err, bad)
+			return len(old) < most
+		}); err != nil {
+			return err
+		}
+		return readErr
 	})
 
 	return old, err
+}
+
+// removableRun reads a run, and reports whether retention may remove it: it ended before limit, and needs no acknowledgment.
+func removableRun(tx store.Tx, id string, limit time.Time) (r Run, isRemovable bool, err error) {
+	r, ok, err := records.Get(tx, id)
+	if err != nil || !ok {
+		return r, false, err
+	}
+	hasSuspects, err := r.hasSuspects(tx)
+	if err != nil {
+		return r, false, err
+	}
+
+	endedBeforeLimit := r.State.Final() && r.Ended.Before(limit)
+	isUnacknowledgedLoss := r.State == Lost && r.Settled == nil
+	return r, endedBeforeLimit && !hasSuspects && !isUnacknowledgedLoss, nil
 }
 
 // Forget removes runs with their indexes and approvals. The audit log keeps its entries, and gets a new entry with the last digest
@@ -226,18 +282,32 @@ func Forget(tx store.Tx, old []Run) error {
 		if err := recordRemoval(tx, r.ID); err != nil {
 			return err
 		}
-
-		at := TimeKey(r.Asked) + "/" + r.ID
-		if err := errors.Join(
-			byTime.Delete(tx, at), byCluster.Delete(tx, r.Request.Cluster+"/"+at),
-			approvals.Delete(tx, r.ID), records.Delete(tx, r.ID), removeFromNight(tx, r),
-			forgetItems(tx, r),
-		); err != nil {
+		if err := deleteRun(tx, r); err != nil {
 			return err
 		}
 	}
-
 	return nil
+}
+
+// deleteRun removes a run's record and everything that refers to it, apart from its audit entries.
+func deleteRun(tx store.Tx, r Run) error {
+	timeAndID := TimeKey(r.Asked) + "/" + r.ID
+	if err := byTime.Delete(tx, timeAndID); err != nil {
+		return err
+	}
+	if err := byCluster.Delete(tx, r.Request.Cluster+"/"+timeAndID); err != nil {
+		return err
+	}
+	if err := approvals.Delete(tx, r.ID); err != nil {
+		return err
+	}
+	if err := records.Delete(tx, r.ID); err != nil {
+		return err
+	}
+	if err := removeFromNight(tx, r); err != nil {
+		return err
+	}
+	return forgetItems(tx, r)
 }
 
 // recordRemoval writes the audit entry which says that retention removes a run.
@@ -251,14 +321,19 @@ func recordRemoval(tx store.Tx, id string) error {
 	})
 }
 
-// Counts says how many records there are of each kind.
+// Counts returns a line for diagnostics that says how many records there are of each kind, such as "runs 12, approvals 3".
+// If a bucket can't be read, the others are still counted, and the line is returned along with the error.
 func Counts(tx store.Tx) (string, error) {
-	var text []string
-	var bad error
-	for _, b := range []string{byTime.Name, approvals.Name, auditlog.Bucket.Name, backupRecords.Name, slots.Name, outbox.Name} {
-		n := 0
-		bad = errors.Join(bad, tx.Scan(b, "", "", false, func(string, []byte) bool { n++; return true }))
-		text = append(text, fmt.Sprintf("%s %d", strings.TrimSuffix(b, ".time"), n))
+	var parts []string
+	var errs []error
+	for _, bucket := range []string{byTime.Name, approvals.Name, auditlog.Bucket.Name, backupRecords.Name, slots.Name, outbox.Name} {
+		count := 0
+		err := tx.Scan(bucket, "", "", false, func(string, []byte) bool {
+			count++
+			return true
+		})
+		errs = append(errs, err)
+		parts = append(parts, fmt.Sprintf("%s %d", strings.TrimSuffix(bucket, ".time"), count))
 	}
-	return strings.Join(text, ", "), bad
+	return strings.Join(parts, ", "), errors.Join(errs...)
 }

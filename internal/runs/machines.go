@@ -85,8 +85,8 @@ func (r *Run) procedure() string {
 	return r.Request.Operation
 }
 
-// traces returns what each turn of the run's roll has done so far, by node. Turns that haven't begun are left out.
-func (r *Run) traces() map[string]roll.Trace {
+// tracesBefore returns what each turn of the run's roll has done so far, by node. Turns that haven't begun are left out.
+func (r *Run) tracesBefore() map[string]roll.Trace {
 	if r.Plan == nil || r.Plan.Roll == nil {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (r *Run) traces() map[string]roll.Trace {
 // recordTurns changes the records of machines by what a run's turns have done since they had the traces in before. Only the
 // difference counts, so a late change of an old run opens nothing that another run has closed.
 func recordTurns(tx store.Tx, r *Run, before map[string]roll.Trace) (err error) {
-	for node, now := range r.traces() {
+	for node, now := range r.tracesBefore() {
 		if was := before[node]; was != now {
 			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) { r.applyTurn(s, node, was, now) }))
 		}

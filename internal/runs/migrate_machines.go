@@ -72,7 +72,7 @@ func moveDrained(tx store.Tx, cluster string, nodes []string) error {
 		if newest.ID == "" && len(r.Cluster.Nodes) > 0 {
 			newest = r
 		}
-		for node, t := range r.traces() {
+		for node, t := range r.tracesBefore() {
 			if t.Drained && r.State.Final() && drainedBy[node].ID == "" && slices.Contains(nodes, node) {
 				drainedBy[node] = r
 			}
@@ -101,7 +101,7 @@ func moveStopped(tx store.Tx, cluster string, left rollsOfSchema3) (err error) {
 			continue
 		}
 
-		traces := r.traces()
+		traces := r.tracesBefore()
 		for _, at := range stopped.Nodes {
 			begunEarlier := slices.ContainsFunc(r.Plan.Roll.Earlier, func(was turn.Progress) bool {
 				return was.Node == at.Node && was.State == turn.Begun

@@ -174,7 +174,7 @@ func closeRedone(tx store.Tx, r *Run) (err error) {
 		return kept && earlier.State.Final() && !earlier.Ended.After(r.Started)
 	}
 
-	for node, t := range r.traces() {
+	for node, t := range r.tracesBefore() {
 		if t.Changed && t.Healthy {
 			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) { s.Left.CloseIf(isRedone) }))
 		}

@@ -37,7 +37,7 @@ func RenameAll(tx store.Tx, present map[string]string) (found []string, err erro
 	}
 
 	err = errors.Join(err, renameSchedules(tx, names), eachNaming(tx, records.Name, names.inJSON, func(id string, now []byte) error {
-		r, err := must(tx, id)
+		r, err := getExisting(tx, id)
 		if err != nil {
 			return err
 		}
@@ -177,7 +177,7 @@ func renameRun(tx store.Tx, id, from string, names newNames, now []byte) error {
 		return err
 	}
 
-	r, err := must(tx, id)
+	r, err := getExisting(tx, id)
 	if err != nil {
 		return err
 	}

@@ -87,7 +87,7 @@ func renewAdvice(tx store.Tx, ended *Run) error {
 	ways, unread := machinestore.RollbackPlans(tx, ended.Request.Cluster)
 	err = errors.Join(err, unread)
 	for _, id := range failed {
-		outline, unread := mustOutline(tx, id)
+		outline, unread := getExistingOutline(tx, id)
 		old := outline.run()
 		err = errors.Join(err, unread)
 		if old.Repair.Host == "" || old.Repair.InProgress() {

@@ -15,7 +15,7 @@ import (
 // their scripts, the verdict and the hosts may be missing.
 func (l *Ledger) LoadOutline(ctx context.Context, id string) (r Run, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) error {
-		outline, err := mustOutline(tx, id)
+		outline, err := getExistingOutline(tx, id)
 		r = outline.run()
 		return err
 	})
@@ -25,7 +25,7 @@ func (l *Ledger) LoadOutline(ctx context.Context, id string) (r Run, err error) 
 // AmendOutline is Amend for the fields that LoadOutline has and that the audit log doesn't cover, such as Remark.
 func (l *Ledger) AmendOutline(ctx context.Context, id string, fn func(r *Run)) error {
 	return l.st.Update(ctx, func(tx store.Tx) error {
-		outline, err := mustOutline(tx, id)
+		outline, err := getExistingOutline(tx, id)
 		if err != nil {
 			return err
 		}
@@ -38,7 +38,7 @@ func (l *Ledger) AmendOutline(ctx context.Context, id string, fn func(r *Run)) e
 // If the run has ended and the step hasn't, somebody has given up on the run. PutStep then stores nothing, and givenUp is true.
 func (l *Ledger) PutStep(ctx context.Context, id string, s StepRecord) (givenUp bool, err error) {
 	err = l.st.Update(ctx, func(tx store.Tx) error {
-		outline, err := mustOutline(tx, id)
+		outline, err := getExistingOutline(tx, id)
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ func putStep(tx store.Tx, outline packedRun, s StepRecord) error {
 		if placed, _, err = stepsByHost.Get(tx, key); err != nil {
 			return err
 		}
-		r = ofHost(outline, placed)
+		r = runOfHost(outline, placed)
 	}
 
 	i := r.stepIndex(s.ID)
@@ -84,7 +84,7 @@ func putStep(tx store.Tx, outline packedRun, s StepRecord) error {
 		return amend(tx, r.ID, func(whole *Run) { whole.Steps[whole.stepIndex(s.ID)] = s })
 	}
 
-	before := r.traces()
+	before := r.tracesBefore()
 	s.Step.Argv = r.Steps[i].Step.Argv
 	r.Steps[i] = s
 	if outline.Layout == nil {
@@ -99,7 +99,7 @@ func (r *Run) stepIndex(id string) int {
 	return slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.ID == id })
 }
 
-// putOutline stores what mustOutline has returned.
+// putOutline stores what getExistingOutline has returned.
 func putOutline(tx store.Tx, outline packedRun) error {
 	if outline.Layout == nil {
 		return records.Put(tx, outline.ID, outline.run())

@@ -52,7 +52,7 @@ func (r *Run) attempts() map[string]failedhost.Attempt {
 	}
 
 	attempts := osupdates.Refusals(*r.Plan)
-	traces := r.traces()
+	traces := r.tracesBefore()
 	read := r.readNodes()
 	results := r.resultsOf(r.Steps)
 
