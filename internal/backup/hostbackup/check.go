@@ -24,7 +24,7 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 		}
 
 		if len(sources) > 0 {
-			probes = append(probes, siteOf(c, host).inspectForBackup(c, nil, paths...))
+			probes = append(probes, newHostRun(c, host).inspectForBackup(c, nil, paths...))
 		}
 		if repo, isUsed := repositoryOn(c, host); isUsed {
 			probes = append(probes, repo.probe(c, host))

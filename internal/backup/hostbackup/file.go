@@ -71,7 +71,7 @@ func backupsToSearch(r model.Request, c model.Cluster) (candidates []backups.Arc
 		return nil, "", err
 	}
 
-	file := wantedPath(r)
+	file := requestedPath(r)
 	if a.Source.Kind.HasServers() {
 		next := offerSearch(c, a, file).And(model.Advise("For one table, use --beside in the place of --file."))
 		return nil, "", model.Refuse(next, "--file is for files, and backup %s is of %s", a.Run, a.File)
@@ -97,7 +97,7 @@ func listPaths(paths []string) string {
 // It refuses the request if no host or several hosts have such backups. Series that ended count, and so do suspect backups,
 // because a large deletion makes a backup small and therefore suspect.
 func backupsWithPath(r model.Request, c model.Cluster) (candidates []backups.Archive, host string, err error) {
-	file, host := wantedPath(r), r.Flag(model.FlagNode)
+	file, host := requestedPath(r), r.Flag(model.FlagNode)
 	if err := c.RequireNode(host); err != nil {
 		return nil, "", err
 	}
@@ -184,7 +184,7 @@ func checksOfFile(r model.Request, c model.Cluster) ([]model.Step, error) {
 		return nil, err
 	}
 	probes := probesOfRepository(c, host, candidates[0])
-	return append(probes, siteOf(c, host).inspect([]source.Part{{Kind: source.Paths}}, "")), nil
+	return append(probes, newHostRun(c, host).inspect([]source.Part{{Kind: source.Paths}}, "")), nil
 }
 
 // planFile plans `restore --file`. The run searches the backups from the newest to the oldest, and unpacks the first match into a new
@@ -215,7 +215,7 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		candidates = chosen
 	}
 
-	file, into := wantedPath(r), h.restoredDir()
+	file, into := requestedPath(r), h.restoredDir()
 	p.Note(notedExcluded, excludedBy(c, candidates[0].Node, file))
 	p.Facts = []model.Fact{{Key: "node", Name: "host", Value: hostName}, {Key: "file", Name: "file or folder", Value: source.Quoted(file)},
 		{Key: factInto, Name: "unpacks into", Value: into}}
@@ -246,7 +246,7 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 func (h host) restoredDir() string { return path.Join(h.unpackIn, "restored-"+h.run) }
 
 // search returns one step for each backup, which searches that backup for a file.
-func (s hostRun) search(c model.Cluster, candidates []backups.Archive, file string) (steps []model.Step) {
+func (hr hostRun) search(c model.Cluster, candidates []backups.Archive, file string) (steps []model.Step) {
 	var allSavedPaths []string
 	for _, a := range candidates {
 		allSavedPaths = append(allSavedPaths, savedPaths(a)...)
@@ -260,10 +260,10 @@ func (s hostRun) search(c model.Cluster, candidates []backups.Archive, file stri
 
 		label := fmt.Sprintf("search the backup of %s (%d of %d)", c.FormatTime(a.Taken()), i+1, len(candidates))
 		if archives.SnapshotOf(a) != nil {
-			steps = append(steps, s.searchSnapshot(a, label, file, onLink))
+			steps = append(steps, hr.searchSnapshot(a, label, file, onLink))
 		} else {
-			argv := s.argv(fileScript, source.Part{}, searchArgs(a, file, onLink)...)
-			steps = append(steps, archives.SearchStep(a, label, s.host, argv))
+			argv := hr.argv(fileScript, source.Part{}, searchArgs(a, file, onLink)...)
+			steps = append(steps, archives.SearchStep(a, label, hr.host, argv))
 		}
 	}
 

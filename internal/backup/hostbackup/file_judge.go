@@ -34,7 +34,7 @@ type fileSearch struct {
 func judgeFile(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Failed, Whole: true}
 	host := p.Series[0].Node
-	search := fileSearch{cluster: c, file: wantedPath(r)}
+	search := fileSearch{cluster: c, file: requestedPath(r)}
 	for _, work := range p.Series {
 		if res, ran := rs.Of(archives.SearchID(work.Backup, ""), host); ran {
 			a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.

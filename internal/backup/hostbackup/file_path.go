@@ -16,24 +16,24 @@ import (
 
 // This file reads the path of --file, and compares it with the paths of backups and sources.
 
-// wantedPath returns the path of a request's --file.
-func wantedPath(r model.Request) string { return path.Clean(r.Flag(flagFile)) }
+// requestedPath returns the path of a request's --file.
+func requestedPath(r model.Request) string { return path.Clean(r.Flag(flagFile)) }
 
 // checkFile refuses a path that names no single file or folder, and the flags that make no sense beside it.
 func checkFile(r model.Request) error {
 	typed := r.Flag(flagFile)
-	whole := model.Advise("Type the whole path, such as /srv/uploads/3.jpg.").NeedingOtherWords()
+	typeWholePath := model.Advise("Type the whole path, such as /srv/uploads/3.jpg.").NeedingOtherWords()
 	switch {
 	case strings.HasPrefix(typed, "-"):
-		return model.Refuse(whole, "--file can't begin with a dash: %s", source.Quoted(typed))
+		return model.Refuse(typeWholePath, "--file can't begin with a dash: %s", source.Quoted(typed))
 	case !path.IsAbs(typed):
-		return model.Refuse(whole, "--file must begin with a slash: %s", source.Quoted(typed))
+		return model.Refuse(typeWholePath, "--file must begin with a slash: %s", source.Quoted(typed))
 	case slices.Contains(strings.Split(typed, "/"), ".."):
-		return model.Refuse(whole, `--file can't contain "..": %s`, source.Quoted(typed))
+		return model.Refuse(typeWholePath, `--file can't contain "..": %s`, source.Quoted(typed))
 	case strings.Contains(typed, "*"):
 		return model.Refuse(model.Advise("Name one file, or the folder that has the files.").NeedingOtherWords(),
 			"--file takes no wildcards: %s", source.Quoted(typed))
-	case wantedPath(r) == "/":
+	case requestedPath(r) == "/":
 		return model.Refuse(model.Advise("For all files of a backup, leave --file out.").NeedingOtherWords(), "--file takes one file or folder")
 	}
 
@@ -47,43 +47,52 @@ func checkFile(r model.Request) error {
 	return nil
 }
 
-// savedPaths returns the paths of a backup's source that existed on its night, in the archive's order.
-func savedPaths(a backups.Archive) []string {
+// savedPaths returns the paths of a backup's source that existed when the backup was taken, in the archive's order.
+func savedPaths(a backups.Archive) (saved []string) {
 	if a.Source == nil {
 		return nil
 	}
-	absent, _ := a.Notes.Of(source.NoPath)
-	return slices.DeleteFunc(slices.Clone(a.Source.Paths), func(one string) bool { return slices.Contains(absent.Subjects, one) })
-}
 
-// nearest returns the longest of some paths that a file is within, or "".
-func nearest(paths []string, file string) (found string) {
-	for _, one := range paths {
-		if source.IsWithin(file, one) && len(one) > len(found) {
-			found = one
+	absent, _ := a.Notes.Of(source.NoPath)
+	for _, configured := range a.Source.Paths {
+		if !slices.Contains(absent.Subjects, configured) {
+			saved = append(saved, configured)
 		}
 	}
-	return found
+	return saved
 }
 
-// lookalikes has the characters that the parser replaces, by what it makes of them.
+// nearest returns the longest of some paths that equals a file's path or is above it. It returns "" if there is none.
+func nearest(paths []string, file string) (longest string) {
+	for _, candidate := range paths {
+		if source.IsWithin(file, candidate) && len(candidate) > len(longest) {
+			longest = candidate
+		}
+	}
+	return longest
+}
+
+// lookalikes maps a character to those that alsbot's command parser replaces with it.
 var lookalikes = map[rune]string{
 	' ': " \u00a0\u2002\u2003\u2007\u2009\u202f\u3000", '"': model.DoubleQuotes, '\'': model.SingleQuotes, 'ˋ': "ˋ`",
 }
 
-// anyQuotes stands in a pattern of locate.pl for quotation marks. The parser takes those for its own, unless others enclose them.
+// anyQuotes stands for optional quotation marks in a pattern of locate.pl. A typed name may have lost its quotation marks, because
+// the command parser removes them unless other quotation marks enclose them.
 const anyQuotes = "~"
 
-// spellings returns a pattern of Perl for all names that people would type alike. A Mac writes ä as two characters, and puts a
-// narrow blank into the name of a screenshot.
+// spellings returns a Perl pattern that matches all file names that people would type like the given name. For example, a Mac writes ä
+// as two characters, and puts a narrow blank into the name of a screenshot.
 func spellings(name string) string {
 	var pattern strings.Builder
 	for _, r := range norm.NFC.String(name) {
 		pattern.WriteString(anyQuotes)
-		forms := prose.Unique(append(strings.Split(lookalikes[r], ""), string(r), norm.NFD.String(string(r))))
+		forms := strings.Split(lookalikes[r], "")
+		forms = prose.Unique(append(forms, string(r), norm.NFD.String(string(r))))
 		for i, form := range forms {
 			forms[i] = escapeBytes(form)
 		}
+
 		if len(forms) == 1 {
 			pattern.WriteString(forms[0])
 		} else {
@@ -98,11 +107,13 @@ func spellings(name string) string {
 	return pattern.String()
 }
 
-// escapeBytes writes each byte of a text in hex, apart from ASCII's letters and digits.
+// escapeBytes writes each byte of a text as \xNN, apart from ASCII's letters and digits.
 func escapeBytes(text string) string {
 	var out strings.Builder
 	for _, b := range []byte(text) {
-		if 'a' <= b && b <= 'z' || 'A' <= b && b <= 'Z' || '0' <= b && b <= '9' {
+		isLetter := ('a' <= b && b <= 'z') || ('A' <= b && b <= 'Z')
+		isDigit := '0' <= b && b <= '9'
+		if isLetter || isDigit {
 			out.WriteByte(b)
 		} else {
 			fmt.Fprintf(&out, `\x%02x`, b)
@@ -111,19 +122,22 @@ func escapeBytes(text string) string {
 	return out.String()
 }
 
-// excludedBy returns the pattern with which a host's sources leave a path out today, or "".
+// excludedBy returns the `exclude` pattern with which a host's sources leave a path out today. It returns "" if no pattern does,
+// or if any source of paths saves that path all the same.
 func excludedBy(c model.Cluster, host, file string) string {
-	found := ""
+	excluding := ""
 	for _, s := range sourcesOn(c, host) {
-		if s.Kind != source.Compose && nearest(s.Scope().Paths, file) == "" {
+		mayContainFile := s.Kind == source.Compose || nearest(s.Scope().Paths, file) != ""
+		if !mayContainFile {
 			continue
 		}
+
 		if pattern := s.ExcludedBy(file); pattern != "" {
-			found = pattern
+			excluding = pattern
 		} else if s.Kind == source.Paths {
 			return ""
 		}
 	}
 
-	return found
+	return excluding
 }

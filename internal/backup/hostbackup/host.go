@@ -17,7 +17,7 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// host is what look.sh has found on one host.
+// host is what the inspection by look.sh found on one host.
 type host struct {
 	hostRun
 	// blocker is set if nothing can be done on the host.
@@ -26,9 +26,9 @@ type host struct {
 	isOwn   bool // This is the alsbot host.
 	mount   backups.Mount
 	servers []server
-	facts   *facts   // facts has nothing unless the look has asked Docker.
-	absent  []string // absent has the paths that were asked for, and don't exist.
-	// unpackIn is the directory for restored files. room and homeSpace are the bytes that alsbot may write there and in the home.
+	facts   *facts   // facts is empty unless the inspection asked Docker.
+	absent  []string // absent contains the paths that the inspection was asked to check, and that don't exist.
+	// unpackIn is the directory for restored files. space and homeSpace are the bytes that alsbot may write there and in the home directory.
 	unpackIn         string
 	space, homeSpace int64
 }
@@ -39,42 +39,46 @@ type server struct {
 	blocker blocker
 	retired bool // The server is stopped, and isn't meant to start at boot. pg_upgradecluster leaves the old one like this.
 	space   int64
-	// directory is the real path of the data of a host's own server.
+	// directory is the real path of the data directory, for a server that runs on the host itself.
 	directory string
-	// databases has all names, and closed those that accept no connections.
+	// databases contains the names of all databases, and closed those that accept no connections.
 	databases, closed []string
-	notes             source.Notes // notes has the tables that would break a switch of the database that was asked for.
-	// tables counts the tables of each database, if the look was asked to.
+	notes             source.Notes // notes names the tables that would keep a restore from replacing the inspected database.
+	// tables counts the tables of each database, if the inspection was asked to.
 	tables map[string]int64
 	rows   map[string]rowCount
-	// version is what the server calls itself, if its kind has an oldest version.
+	// version is the version that the server reports. It is set only if alsbot requires a minimum version of the server's kind.
 	version string
 	replication
 
-	// The remaining fields are for a server in a container. neighbours has the running containers if its own is absent, and folders
-	// has those of its data directory if the login is limited.
+	// The remaining fields are for a server in a container. neighbours contains the running containers if the server's container is absent.
+	// folders contains the folders of the server's data directory if the login is limited.
 	state               containerState
 	login               login
 	neighbours, folders []string
 }
 
+// readHost parses the result of a host's inspection. If the host can't be used, the returned host has a blocker.
 func readHost(c model.Cluster, name string, rs model.Results) host {
 	res, _ := rs.Of(probeInspect, name)
 	seen := model.KeyValues(res.Output)
-	h := host{hostRun: siteOf(c, name), mount: archives.ReadMount(seen), unpackIn: seen["local"], facts: readFacts(res),
+	h := host{hostRun: newHostRun(c, name), mount: archives.ReadMount(seen), unpackIn: seen["local"], facts: readFacts(res),
 		space: prose.ParseBytes(seen["room"]), homeSpace: prose.ParseBytes(seen["homeroom"])}
 
-	switch {
-	case !res.OK() || res.Cut || seen["complete"] == "" || !path.IsAbs(seen["real"]):
+	isComplete := res.OK() && !res.Cut && seen["complete"] != ""
+	if !isComplete || !path.IsAbs(seen["real"]) {
 		h.blocker = blockerOf(res)
 		return h
-	case seen["writable"] == "no":
+	}
+	if seen["writable"] == "no" {
 		h.blocker = blocker{"alsbot's login user can't write to " + c.BackupDir,
 			model.Advise("Give that directory to the user, or set backup.directory to one that alsbot may create.")}
 	}
 
 	h.dir = seen["real"]
-	h.isOwn = seen["boot"] != "" && (seen["boot"] == c.OwnBootID || seen["boot"] == c.SystemdBootID)
+	if bootID := seen["boot"]; bootID != "" {
+		h.isOwn = bootID == c.OwnBootID || bootID == c.SystemdBootID
+	}
 	for _, line := range printed.Lines(res.Output) {
 		h.read(line)
 	}
@@ -82,26 +86,42 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 	return h
 }
 
+// serverLine matches the line that begins the facts of a server. Its groups are the server's kind, name, state and free space.
 var serverLine = regexp.MustCompile(`^server=(\w+) (?:-|((?:[0-9.]+|docker)/[\w.-]+)) (\w+) (\d+)$`)
 
+// read adds one line of the inspection's output to the host. The lines after a server's line belong to that server.
 func (h *host) read(line string) {
-	m := serverLine.FindStringSubmatch(line)
-	switch absent, isAbsent := strings.CutPrefix(line, "absent="); {
-	case isAbsent:
+	if absent, ok := strings.CutPrefix(line, "absent="); ok {
 		h.absent = append(h.absent, absent)
-	case m != nil && source.Kind(m[1]).HasServers():
-		s := server{Kind: source.Kind(m[1]), Server: m[2], retired: m[3] == "retired", space: prose.ParseBytes(m[4]),
-			tables: map[string]int64{}, rows: map[string]rowCount{}}
-		if s.Container() != "" {
-			s.state = containerState(m[3])
-			s.blocker = s.state.blocker(s.Part, "")
-		} else if m[3] != "online" {
-			s.blocker = blocker{s.Name() + " isn't running", s.howToStart()}
-		}
+		return
+	}
+	if s, ok := readServerLine(line); ok {
 		h.servers = append(h.servers, s)
-	case len(h.servers) > 0:
+		return
+	}
+	if len(h.servers) > 0 {
 		h.servers[len(h.servers)-1].read(line)
 	}
+}
+
+// readServerLine parses the line that begins the facts of a database server, and reports false for any other line.
+// A server that isn't online gets a blocker.
+func readServerLine(line string) (server, bool) {
+	m := serverLine.FindStringSubmatch(line)
+	if m == nil || !source.Kind(m[1]).HasServers() {
+		return server{}, false
+	}
+
+	state := m[3]
+	s := server{Kind: source.Kind(m[1]), Server: m[2], retired: state == "retired", space: prose.ParseBytes(m[4]),
+		tables: map[string]int64{}, rows: map[string]rowCount{}}
+	if s.Container() != "" {
+		s.state = containerState(state)
+		s.blocker = s.state.blocker(s.Part, "")
+	} else if state != "online" {
+		s.blocker = blocker{s.Name() + " isn't running", s.howToStart()}
+	}
+	return s, true
 }
 
 // howToStart is the advice for a cluster of PostgreSQL that is stopped.
@@ -110,26 +130,17 @@ func (s server) howToStart() model.Advice {
 	return model.Advise("To start it, run %s there. If it is unused, write manual into its start.conf.", start)
 }
 
-// read takes one of the lines that follow the server's own.
+// read adds one KEY=VALUE line of the inspection's output to the server that the line is about.
 func (s *server) read(line string) {
 	switch key, value, _ := strings.Cut(line, "="); key {
 	case "version":
-		s.version = value
-		if oldest := s.Kind.Traits().Oldest; s.isOlderThan(oldest) {
-			s.blocker = blocker{s.product() + " runs there, and alsbot needs " + s.Kind.Title() + " " + oldest + " or newer",
-				model.Advise("Upgrade it, or back it up with a procedure that produces a file.")}
-		}
+		s.readVersion(value)
 	case "datadir":
 		s.directory = fromHex(value)
 	case "login":
 		s.login = readLogin(value)
 	case "tables":
-		encoded, count, _ := strings.Cut(value, " ")
-		count, rows, _ := strings.Cut(count, " ")
-		if n, err := strconv.ParseInt(count, 10, 64); err == nil {
-			s.tables[fromHex(encoded)] = n
-			s.rows[fromHex(encoded)] = readRowCount(rows)
-		}
+		s.readTables(value)
 	case "socket":
 		s.login.socket = value
 	case "folder":
@@ -141,28 +152,62 @@ func (s *server) read(line string) {
 	case "note", "more":
 		addNote(&s.notes, line)
 	case "refusal":
-		if s.Container() != "" && s.state != containerOnline {
-			s.blocker = s.state.blocker(s.Part, value)
-		}
-		if s.blocker.isSet() { // The container's state, or the server's age, explains the refusal.
-			return
-		}
-		s.blocker = blocker{s.Name() + " doesn't answer: " + printed.Quotation(value, maxQuoted),
-			allowLogin(value).Or(
-				model.Advise("Check that it runs, and that its local superuser can log in through the socket without a password."))}
+		s.readRefusal(value)
 	case "database":
-		encoded, isOpen, _ := strings.Cut(value, " ")
-		name, err := hex.DecodeString(encoded)
-		if err != nil || len(name) == 0 {
-			s.blocker = blocker{"the list of databases couldn't be read", model.Advise("Try again.")}
-			return
-		}
-		s.databases = append(s.databases, string(name))
-		if isOpen != "true" {
-			s.closed = append(s.closed, string(name))
-		}
+		s.readDatabase(value)
 	default:
 		s.replication.read(key, value)
+	}
+}
+
+// readVersion records the server's version, and sets a blocker if that version is too old for alsbot.
+func (s *server) readVersion(version string) {
+	s.version = version
+	if oldest := s.Kind.Traits().Oldest; s.isOlderThan(oldest) {
+		s.blocker = blocker{s.product() + " runs there, and alsbot needs " + s.Kind.Title() + " " + oldest + " or newer",
+			model.Advise("Upgrade it, or back it up with a procedure that produces a file.")}
+	}
+}
+
+// readTables records the size of one database. The value contains the database's name in hex, its number of tables, and its rows.
+func (s *server) readTables(value string) {
+	encodedName, counts, _ := strings.Cut(value, " ")
+	tables, rows, _ := strings.Cut(counts, " ")
+	tableCount, err := strconv.ParseInt(tables, 10, 64)
+	if err != nil {
+		return
+	}
+
+	name := fromHex(encodedName)
+	s.tables[name] = tableCount
+	s.rows[name] = readRowCount(rows)
+}
+
+// readRefusal sets the server's blocker from the error with which the server refused a connection.
+func (s *server) readRefusal(refusal string) {
+	if s.Container() != "" && s.state != containerOnline {
+		s.blocker = s.state.blocker(s.Part, refusal)
+	}
+	if s.blocker.isSet() { // The container's state, or the server's age, explains the refusal.
+		return
+	}
+
+	checkServer := model.Advise("Check that it runs, and that its local superuser can log in through the socket without a password.")
+	s.blocker = blocker{s.Name() + " doesn't answer: " + printed.Quotation(refusal, maxQuoted), allowLogin(refusal).Or(checkServer)}
+}
+
+// readDatabase adds one database to the server. The value contains the database's name in hex, and whether it accepts connections.
+func (s *server) readDatabase(value string) {
+	encodedName, isOpen, _ := strings.Cut(value, " ")
+	name, err := hex.DecodeString(encodedName)
+	if err != nil || len(name) == 0 {
+		s.blocker = blocker{"the list of databases couldn't be read", model.Advise("Try again.")}
+		return
+	}
+
+	s.databases = append(s.databases, string(name))
+	if isOpen != "true" {
+		s.closed = append(s.closed, string(name))
 	}
 }
 
@@ -176,6 +221,7 @@ func (s server) release() string {
 	return ""
 }
 
+// isOlderThan reports whether the server's version is known, and is older than a release such as "10.4".
 func (s server) isOlderThan(release string) bool {
 	numbers := func(release string) []int64 {
 		major, minor, _ := strings.Cut(release, ".")
@@ -184,13 +230,13 @@ func (s server) isOlderThan(release string) bool {
 	return s.release() != "" && slices.Compare(numbers(s.release()), numbers(release)) < 0
 }
 
-// isFork reports whether the server is Percona's build of MySQL.
-func (s server) isFork() bool { return strings.Contains(s.version, "Percona") }
+// isPercona reports whether the server is Percona's build of MySQL.
+func (s server) isPercona() bool { return strings.Contains(s.version, "Percona") }
 
 // product names the server with its version.
 func (s server) product() string {
 	title := s.Kind.Title()
-	if s.isFork() {
+	if s.isPercona() {
 		title = "Percona Server"
 	}
 	return strings.TrimSpace(title + " " + versionNumber.FindString(s.version))
@@ -199,5 +245,8 @@ func (s server) product() string {
 // isUntested reports whether alsbot works with the server although no test covers it.
 func (s server) isUntested() bool {
 	tested := s.Kind.Traits().Tested
-	return len(tested) > 0 && (s.isFork() || !slices.Contains(tested, s.release()))
+	if len(tested) == 0 { // Only a kind whose other versions are uncertain lists the tested ones.
+		return false
+	}
+	return s.isPercona() || !slices.Contains(tested, s.release())
 }

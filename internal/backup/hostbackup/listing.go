@@ -18,7 +18,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file says which series a host has now. Whatever a source names, or had last time, is backed up, fails, or is remarked on.
+// This file says which series a host has now. Whatever a source names, or contained last time, is backed up, fails, or gets a remark.
 
 // These are the keys of the findings that a backup's result repeats.
 const (
@@ -28,27 +28,28 @@ const (
 	findingLimited  = "limited-login"
 )
 
-// ofRestore matches the names of the databases that a restore loads, keeps, or sets beside the live one.
-var ofRestore = regexp.MustCompile(`(^alsbot_loading_|` + keptMark + `|` + besideMark + `)[a-z0-9]{10}$`)
+// restoreDatabaseName matches the names of the databases that a restore loads, keeps, or sets beside the live one.
+var restoreDatabaseName = regexp.MustCompile(`(^alsbot_loading_|` + keptMark + `|` + besideMark + `)[a-z0-9]{10}$`)
 
-// listing has the series of one host.
+// listing contains the series that a backup of one host works on.
 type listing struct {
 	host
-	series      []model.SeriesWork
-	excluded    map[string][]string // excluded has the patterns for paths, by the name of their part.
+	series []model.SeriesWork
+	// excluded contains the `exclude` patterns, and skipsShares the setting that leaves out file servers, by the name of their part.
+	excluded    map[string][]string
 	skipsShares map[string]bool
 	claims      []claim
 	remarks     model.Findings
-	// ofRestores has the databases that restores have left.
-	ofRestores []string
+	// leftByRestores contains the databases that restores left behind.
+	leftByRestores []string
 
-	last     []source.Part     // last has the series of the host's last backup.
-	verified []backups.Archive // verified has the host's verified backups, the newest first.
+	last     []source.Part     // last contains the series of the host's last backup.
+	verified []backups.Archive // verified contains the host's verified backups, the newest first.
 }
 
-// listSeries compares a host with its sources and its recorded backups, of which the newest come first.
+// listSeries returns the series that a backup of a host has to save, from the host's inspection, its sources and its earlier backups.
+// A series that can't be saved has a blocker. recorded contains the host's backups, the newest first.
 func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
-	sources := sourcesOn(c, h.host)
 	l := &listing{host: h, excluded: map[string][]string{}, skipsShares: map[string]bool{}}
 	for _, a := range recorded {
 		if a.Source != nil && a.Verdict == backups.Verified {
@@ -59,70 +60,112 @@ func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
 		l.last = append(l.last, *a.Source)
 	}
 	l.checkMount(recorded)
+
+	sources := sourcesOn(c, h.host)
 	for _, s := range sources {
-		switch servers := h.serversOf(s.Kind, s.Container); {
-		case s.Kind == source.Compose:
-		case l.blocker.isSet():
-			l.fail(s, s.Named(), l.blocker)
-		case !s.Kind.HasServers():
-			l.addPaths(s)
-		case !slices.ContainsFunc(servers, func(one server) bool { return !one.retired }):
-			l.fail(s, s.Named(), blocker{"no " + s.Kind.Title() + " runs there",
-				model.Advise("Start it.").And(adviseOnRetiredData(h.host, cmp.Or(s.Container, string(s.Kind))))})
-		default:
-			l.addDatabases(s, servers)
+		if s.Kind != source.Compose { // Stacks come last, because they leave out what other sources save.
+			l.addSource(s)
 		}
 	}
-	for _, s := range sources { // An archive around a large tree leaves that tree to restic.
-		for _, listed := range s.Scope().Paths {
-			if s.Incremental {
-				l.claims = append(l.claims, claim{h.facts.Real(listed), source.Part{Kind: s.Kind, Paths: s.Names, Snapshot: &source.Snapshot{}}})
-			}
-		}
-	}
+	l.claimIncrementalPaths(sources)
 	if hasStacks(sources) {
-		l.addStacks(sources, lastLayouts(recorded), append(h.ownDirectories(c), c.Secrets.On(h.isOwn).Paths...))
+		alsbotPaths := append(h.ownDirectories(c), c.Secrets.On(h.isOwn).Paths...)
+		l.addStacks(sources, lastLayouts(recorded), alsbotPaths)
 	}
 	l.claimDataDirectories(sources)
 
-	if names := prose.Unique(l.ofRestores); len(names) > 0 {
+	if names := prose.Unique(l.leftByRestores); len(names) > 0 {
 		l.remark(findingLeftOut, "Left out: %s on %s (from restores; drop what you no longer need)", prose.UpToThree(names), h.host)
 	}
 	l.remarkOnEnded(sources)
 	return l
 }
 
-// remarkOnEnded names the series of the last backup that the config still wants, and that get no new file.
-func (l *listing) remarkOnEnded(sources []source.Source) {
-	h := l.host
-	var stacks []string
-	for _, part := range l.last {
-		isWanted := slices.ContainsFunc(sources, func(s source.Source) bool { return s.Covers(part) })
-		switch {
-		case !isWanted || l.has(part):
-		case part.Kind == source.Compose && slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() }):
-			stacks = append(stacks, part.Name())
-		case part.Database == "" || l.hasMoved(part):
-		case part.Stack != "" && !l.has(source.Part{Kind: source.Compose, Stack: part.Stack}):
-		case slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return work.Part.Archives(part.Container()) }):
-			l.remark(findingLeftOut, "The %s on %s has the files of %s in the place of a dump", source.StackName(part.Stack), h.host, part.Container())
-		case slices.ContainsFunc(l.servers, func(s server) bool { return s.retired && s.Includes(part) }):
-			l.remark(findingEnded, "The database %s on %s gets no more backups, because its server is stopped", part.Name(), h.host)
-		default:
-			l.remark(findingEnded, "The database %s no longer exists on %s. Its backups stay", part.Name(), h.host)
-		}
-	}
+// addSource adds the series of a source of paths or of databases. They fail if the host has a blocker, or has no such server in use.
+func (l *listing) addSource(s source.Source) {
+	servers := l.serversOf(s.Kind, s.Container)
+	hasServerInUse := slices.ContainsFunc(servers, func(srv server) bool { return !srv.retired })
 
-	if len(stacks) > 0 {
-		l.remark(findingEnded, "Gone from %s: %s. The backups stay", h.host, prose.Series(stacks))
+	switch {
+	case l.blocker.isSet():
+		l.fail(s, s.Named(), l.blocker)
+	case !s.Kind.HasServers():
+		l.addPaths(s)
+	case !hasServerInUse:
+		ifRetired := adviseOnRetiredData(l.host.host, cmp.Or(s.Container, string(s.Kind)))
+		l.fail(s, s.Named(), blocker{"no " + s.Kind.Title() + " runs there", model.Advise("Start it.").And(ifRetired)})
+	default:
+		l.addDatabases(s, servers)
 	}
 }
 
-// checkMount keeps backups off the disk below a filesystem that is no longer mounted.
+// claimIncrementalPaths claims the paths of incremental sources, so that an archive around a large tree leaves that tree to restic.
+func (l *listing) claimIncrementalPaths(sources []source.Source) {
+	for _, s := range sources {
+		if !s.Incremental {
+			continue
+		}
+		for _, configured := range s.Scope().Paths {
+			owner := source.Part{Kind: s.Kind, Paths: s.Names, Snapshot: &source.Snapshot{}}
+			l.claims = append(l.claims, claim{l.facts.Real(configured), owner})
+		}
+	}
+}
+
+// remarkOnEnded adds remarks about the series of the last backup that the config still covers, and that get no new file.
+func (l *listing) remarkOnEnded(sources []source.Source) {
+	var goneStacks []string
+	for _, part := range l.last {
+		isConfigured := slices.ContainsFunc(sources, func(s source.Source) bool { return s.Covers(part) })
+		if !isConfigured || l.has(part) {
+			continue
+		}
+
+		wasVerified := slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() })
+		switch {
+		case part.Kind == source.Compose && wasVerified:
+			goneStacks = append(goneStacks, part.Name())
+		case part.Database != "":
+			l.remarkOnEndedDatabase(part)
+		}
+	}
+
+	if len(goneStacks) > 0 {
+		l.remark(findingEnded, "Gone from %s: %s. The backups stay", l.host.host, prose.Series(goneStacks))
+	}
+}
+
+// remarkOnEndedDatabase says why a database of the last backup gets no new dump. It says nothing if the database moved to another server
+// of the host, or if its whole stack gets no backup.
+func (l *listing) remarkOnEndedDatabase(part source.Part) {
+	stackIsGone := part.Stack != "" && !l.has(source.Part{Kind: source.Compose, Stack: part.Stack})
+	if l.hasMoved(part) || stackIsGone {
+		return
+	}
+
+	isInArchive := slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return work.Part.Archives(part.Container()) })
+	serverIsRetired := slices.ContainsFunc(l.servers, func(s server) bool { return s.retired && s.Includes(part) })
+	switch {
+	case isInArchive:
+		l.remark(findingLeftOut, "The %s on %s has the files of %s in the place of a dump", source.StackName(part.Stack), l.host.host,
+			part.Container())
+	case serverIsRetired:
+		l.remark(findingEnded, "The database %s on %s gets no more backups, because its server is stopped", part.Name(), l.host.host)
+	default:
+		l.remark(findingEnded, "The database %s no longer exists on %s. Its backups stay", part.Name(), l.host.host)
+	}
+}
+
+// checkMount blocks the host if the filesystem that received the last backup is no longer mounted. Otherwise new backups would fill
+// the disk below that mount point. recorded contains the host's backups, the newest first.
 func (l *listing) checkMount(recorded []backups.Archive) {
 	i := slices.IndexFunc(recorded, func(a backups.Archive) bool { return a.Mount != nil && path.Dir(a.Path) == l.dir })
-	if i >= 0 && recorded[i].Hidden(l.mount.Point) {
-		l.blocker = blocker{"nothing is mounted at " + recorded[i].Mount.Point + ", where the last backup went",
+	if i < 0 {
+		return
+	}
+
+	if last := recorded[i]; last.Hidden(l.mount.Point) {
+		l.blocker = blocker{"nothing is mounted at " + last.Mount.Point + ", where the last backup went",
 			model.Advise("Mount it again, or set another backup.directory.")}
 	}
 }
@@ -130,112 +173,140 @@ func (l *listing) checkMount(recorded []backups.Archive) {
 // addPaths adds the paths of a source. If two sources have the same paths, only what both exclude is left out.
 func (l *listing) addPaths(s source.Source) {
 	part := s.Scope()
-	before, twice := l.excluded[part.Name()]
-	l.skipsShares[part.Name()] = s.SkipShares && (!twice || l.skipsShares[part.Name()])
-	l.excluded[part.Name()] = slices.DeleteFunc(slices.Clone(s.Exclude), func(p string) bool { return twice && !slices.Contains(before, p) })
+	name := part.Name()
+	earlierPatterns, isDuplicate := l.excluded[name]
+
+	var patterns []string
+	for _, pattern := range s.Exclude {
+		if !isDuplicate || slices.Contains(earlierPatterns, pattern) {
+			patterns = append(patterns, pattern)
+		}
+	}
+	l.excluded[name] = patterns
+
+	othersSkipShares := !isDuplicate || l.skipsShares[name]
+	l.skipsShares[name] = s.SkipShares && othersSkipShares
 	l.add(part, blocker{})
 }
 
+// addDatabases adds the series of a source of databases from the servers of its kind, of which there must be at least one.
+// A database that the source names and that no usable server has becomes a failed series.
 func (l *listing) addDatabases(s source.Source, servers []server) {
-	unknown := blocker{"there is no such database", model.Advise("Correct its name in backup.sources, or restore it.")}
-	for _, one := range servers {
-		one.blocker.fix = one.blocker.fix.And(one.offerNeighbours())
-		if one.state == containerAbsent {
-			one.blocker.fix = one.blocker.fix.And(adviseOnRetiredData(l.host.host, s.Container))
+	whyMissing := blocker{"there is no such database", model.Advise("Correct its name in backup.sources, or restore it.")}
+	for _, srv := range servers {
+		srv.blocker.fix = srv.blocker.fix.And(srv.offerNeighbours())
+		if srv.state == containerAbsent {
+			srv.blocker.fix = srv.blocker.fix.And(adviseOnRetiredData(l.host.host, s.Container))
 		}
 
-		hadDatabase := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && one.Includes(p) && s.Covers(p) })
 		switch {
-		case !one.blocker.isSet():
-			l.addServer(s, one)
-		case one.retired:
-			l.remark(findingLeftOut, "Left out: %s on %s (stopped, and not started at boot)", one.Name(), l.host.host)
-		case len(s.Names) == 0 || hadDatabase:
-			l.fail(s, []source.Part{one.Part}, one.blocker)
-			fallthrough
+		case !srv.blocker.isSet():
+			l.addServer(s, srv)
+		case srv.retired:
+			l.remark(findingLeftOut, "Left out: %s on %s (stopped, and not started at boot)", srv.Name(), l.host.host)
 		default:
-			unknown = one.blocker
+			if len(s.Names) == 0 || l.hadDatabaseOn(srv, s) {
+				l.fail(s, []source.Part{srv.Part}, srv.blocker)
+			}
+			whyMissing = srv.blocker // A missing database may be on this server.
 		}
 	}
 
 	missing := slices.DeleteFunc(s.Named(), l.has)
 	for i := range missing {
-		missing[i].Kind = servers[0].Kind // The config may have the key of the other dialect.
+		missing[i].Kind = servers[0].Kind // The config may say mysql for MariaDB, or the other way round.
 	}
 
-	l.fail(s, missing, unknown)
+	l.fail(s, missing, whyMissing)
+}
+
+// hadDatabaseOn reports whether the last backup contained a database of a source that was on a server.
+func (l *listing) hadDatabaseOn(srv server, s source.Source) bool {
+	return slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && srv.Includes(p) && s.Covers(p) })
 }
 
 // addServer adds the databases that a source has on a running server, and that server's accounts.
-func (l *listing) addServer(s source.Source, one server) {
-	isAll := len(s.Names) == 0
-	isUsed := isAll
-	if one.isUntested() {
-		l.remark(findingUntested, "%s runs %s, and alsbot is tested with %s %s. Rehearse its backups", l.host.host, one.product(),
-			one.Kind.Title(), prose.Series(one.Kind.Traits().Tested))
+func (l *listing) addServer(s source.Source, srv server) {
+	takesAll := len(s.Names) == 0
+	needsAccounts := takesAll
+
+	if srv.isUntested() {
+		l.remark(findingUntested, "%s runs %s, and alsbot is tested with %s %s. Rehearse its backups", l.host.host, srv.product(),
+			srv.Kind.Title(), prose.Series(srv.Kind.Traits().Tested))
 	}
-	if one.login.isLimited {
-		l.remarkOnLogin(one)
+	if srv.login.isLimited {
+		l.remarkOnLogin(srv)
 	}
 
-	hidden := one.hiddenDatabases()
-	for _, name := range slices.Concat(one.databases, hidden) {
-		part := one.Part
+	hidden := srv.hiddenDatabases()
+	for _, name := range slices.Concat(srv.databases, hidden) {
+		part := srv.Part
 		part.Database = name
 		switch {
-		case ofRestore.MatchString(name) && !slices.Contains(s.Names, name):
-			l.ofRestores = append(l.ofRestores, source.Quoted(name))
-		case !s.Covers(part):
+		case restoreDatabaseName.MatchString(name) && !slices.Contains(s.Names, name):
+			l.leftByRestores = append(l.leftByRestores, source.Quoted(name))
+		case !s.Covers(part): // The source doesn't name the database, or excludes it.
 		case slices.Contains(hidden, name):
-			l.add(part, blocker{"the user " + source.Quoted(one.login.user) + " can't read it",
-				givePassword(one.Part).And(model.Advise("Or leave the database out in backup.sources."))})
-		case isAll && l.isClosed(part):
+			l.add(part, blocker{"the user " + source.Quoted(srv.login.user) + " can't read it",
+				givePassword(srv.Part).And(model.Advise("Or leave the database out in backup.sources."))})
+		case takesAll && l.isClosed(part):
 			l.add(part, blocker{"it accepts no connections", model.Advise("Allow connections to it, or add it to `exclude` in backup.sources.")})
 		case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
 			part.Database = strings.ToValidUTF8(name, "?")
 			l.add(part, blocker{"its name has a character that can't be printed", model.Advise("Rename the database, or exclude it.")})
 		default:
 			l.add(part, blocker{})
-			isUsed = true
+			needsAccounts = true
 		}
 	}
 
-	if isUsed && one.hasAccounts() {
-		l.add(source.Part{Kind: one.Kind, Server: one.Server, Accounts: true, Stack: one.Stack}, blocker{})
+	if needsAccounts && srv.hasAccounts() {
+		l.add(source.Part{Kind: srv.Kind, Server: srv.Server, Accounts: true, Stack: srv.Stack}, blocker{})
 	}
 }
 
-// remarkOnLogin says what follows from a login without a superuser's rights. That needs attention on the night on which it begins.
-func (l *listing) remarkOnLogin(one server) {
-	unless := ", unless it is one with --missing"
-	if one.Kind == source.PostgreSQL {
-		unless = ""
+// remarkOnLogin says what follows from a login without a superuser's rights. If the last backup still contained the server's accounts,
+// it adds a second remark that their series ends, because that needs attention.
+func (l *listing) remarkOnLogin(srv server) {
+	exception := ", unless it is one with --missing"
+	if srv.Kind == source.PostgreSQL {
+		exception = ""
 	}
-	l.remarkWith(givePassword(one.Part), findingLimited,
-		"On %s, %s. The backup has what the user %s can read, and a restore needs that password%s", l.host.host, one.lackOfRights(),
-		source.Quoted(one.login.user), unless)
-	if !one.hasAccounts() && slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Accounts && one.Includes(p) }) {
-		l.remark(findingEnded, "The users of %s on %s get no more backups", one.Name(), l.host.host)
+	l.remarkWith(givePassword(srv.Part), findingLimited,
+		"On %s, %s. The backup has what the user %s can read, and a restore needs that password%s", l.host.host, srv.lackOfRights(),
+		source.Quoted(srv.login.user), exception)
+
+	hadAccounts := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Accounts && srv.Includes(p) })
+	if hadAccounts && !srv.hasAccounts() {
+		l.remark(findingEnded, "The users of %s on %s get no more backups", srv.Name(), l.host.host)
 	}
 }
 
-// fail adds what some parts of a source stand for, as failed. Those are the series of the last backup, if it has any.
+// fail adds failed series for some scopes of a source, such as a whole server. Each series of the last backup that lies within a scope
+// fails by its own name. If there is no such series, the scope itself is added.
 func (l *listing) fail(s source.Source, scopes []source.Part, why blocker) {
 	for _, scope := range scopes {
-		known := slices.DeleteFunc(slices.Clone(l.last), func(p source.Part) bool { return !scope.Includes(p) || !s.Covers(p) })
-		if len(known) == 0 {
-			known = []source.Part{scope}
+		var failed []source.Part
+		for _, part := range l.last {
+			if scope.Includes(part) && s.Covers(part) {
+				failed = append(failed, part)
+			}
 		}
-		for _, part := range known {
+		if len(failed) == 0 {
+			failed = []source.Part{scope}
+		}
+
+		for _, part := range failed {
 			part.Layout, part.Snapshot = source.Layout{}, nil // A failed backup has no files.
 			l.add(part, why)
 		}
 	}
 }
 
-// add adds a series, unless another source has done so.
+// add adds a series, unless another source already added it. why is the zero value for a series that can be saved.
 func (l *listing) add(part source.Part, why blocker) {
-	if !slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return reflect.DeepEqual(work.Part.Lasting(), part.Lasting()) }) {
+	isSameSeries := func(work model.SeriesWork) bool { return reflect.DeepEqual(work.Part.Lasting(), part.Lasting()) }
+	if !slices.ContainsFunc(l.series, isSameSeries) {
 		l.series = append(l.series, model.SeriesWork{Node: l.host.host, Part: part, Blocker: why.why, Fix: why.fix})
 	}
 }
@@ -252,13 +323,16 @@ func (l *listing) isClosed(part source.Part) bool {
 	})
 }
 
+// remark is remarkWith for a remark without advice.
 func (l *listing) remark(key, format string, args ...any) {
 	l.remarkWith(model.Advice{}, key, format, args...)
 }
 
+// remarkWith adds a warning with a finding's key and a fix to the listing's remarks, unless they already contain the same text.
 func (l *listing) remarkWith(fix model.Advice, key, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	if !slices.ContainsFunc(l.remarks, func(f model.Finding) bool { return f.Text == text }) {
+	isDuplicate := slices.ContainsFunc(l.remarks, func(f model.Finding) bool { return f.Text == text })
+	if !isDuplicate {
 		l.remarks.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: text, Fix: fix})
 	}
 }

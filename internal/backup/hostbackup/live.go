@@ -27,16 +27,18 @@ func (l *listing) claimDataDirectories(sources []source.Source) {
 	}
 }
 
-// directoryOf returns the real path on the host in which a running server works, or "".
+// directoryOf returns the real path on the host of a running server's data directory, or "" if it is unknown or only in the container.
 func (l *listing) directoryOf(s server) string {
 	if s.Container() == "" {
 		return s.directory
 	}
 
-	c, _ := l.facts.containerOf("", "", s.Container())
-	for _, p := range l.facts.processes {
-		if m := c.mountOf(p.directory); p.where == "/"+c.name && s.Kind.StandsFor(source.Kind(p.product)) && m.source != "" {
-			return l.facts.Real(m.source) + strings.TrimPrefix(p.directory, m.target)
+	ctr, _ := l.facts.containerOf("", "", s.Container())
+	for _, proc := range l.facts.processes {
+		isOfServer := proc.where == "/"+ctr.name && s.Kind.StandsFor(source.Kind(proc.product))
+		mount := ctr.mountOf(proc.directory)
+		if isOfServer && mount.source != "" {
+			return l.facts.Real(mount.source) + strings.TrimPrefix(proc.directory, mount.target)
 		}
 	}
 	return ""
@@ -46,27 +48,30 @@ func (l *listing) directoryOf(s server) string {
 func (l *listing) dumpsAll(s server, sources []source.Source) bool {
 	dumped := map[string]bool{}
 	for _, work := range l.series {
-		if s.Includes(work.Part) {
-			if work.Blocker != "" {
-				return false
-			}
-			dumped[work.Part.Database] = true
+		if !s.Includes(work.Part) {
+			continue
 		}
+		if work.Blocker != "" {
+			return false
+		}
+		dumped[work.Part.Database] = true
 	}
 
 	// A source of all databases lacks only those that it excludes.
-	isAll := slices.ContainsFunc(sources, func(one source.Source) bool { return len(one.Names) == 0 && one.Covers(s.Part) })
+	takesAll := slices.ContainsFunc(sources, func(src source.Source) bool { return len(src.Names) == 0 && src.Covers(s.Part) })
 	for _, name := range s.databases {
-		isNeedless := ofRestore.MatchString(name) || s.Kind == source.PostgreSQL && name == "postgres"
-		isExcluded := isAll && !slices.Contains(s.closed, name)
+		isMaintenanceDatabase := s.Kind == source.PostgreSQL && name == "postgres"
+		isNeedless := isMaintenanceDatabase || restoreDatabaseName.MatchString(name)
+		isExcluded := takesAll && !slices.Contains(s.closed, name)
 		if !dumped[name] && !isNeedless && !isExcluded {
 			return false
 		}
 	}
+
 	return !s.blocker.isSet() && len(dumped) > 0
 }
 
-// liveServer is a server whose files an archive has read while it ran, as live.sh has printed it.
+// liveServer is a database server that was running while its files were archived, as live.sh printed it.
 type liveServer struct {
 	source.Part
 	isReachable bool // A source can dump the server.
@@ -74,9 +79,11 @@ type liveServer struct {
 	dir         string
 }
 
+// liveLine matches a line of live.sh. Its groups are the server's product, how it can be reached, its name and its data directory.
 var liveLine = regexp.MustCompile(`^live=(postgresql|mariadb|mysql|mongodb) (source|container|other):([\w./,-]*) (/.*)$`)
 
-func readLiveServers(output []byte) (found []liveServer) {
+// readLiveServers returns the running servers that the output of a backup step names.
+func readLiveServers(output []byte) (servers []liveServer) {
 	for _, line := range printed.Lines(output) {
 		m := liveLine.FindStringSubmatch(line)
 		if m == nil {
@@ -93,12 +100,13 @@ func readLiveServers(output []byte) (found []liveServer) {
 		default:
 			s.container = name
 		}
-		found = append(found, s)
+		servers = append(servers, s)
 	}
-	return found
+	return servers
 }
 
-// noteLiveServers gives a new archive the gap of its running servers. That gap is intended if backup.ignore names them all.
+// noteLiveServers adds a gap to a new archive's notes if the archive contains the files of running database servers.
+// That gap is intended if backup.ignore names all those servers. res is the result of the step that wrote the archive.
 func noteLiveServers(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) {
 	gap := source.Note{Kind: source.Live, IsIntended: true}
 	var fixes []string
@@ -119,7 +127,7 @@ func noteLiveServers(a *backups.Archive, work model.SeriesWork, res model.Result
 	}
 }
 
-// title names the server. MongoDB is the only product here that is no kind of source.
+// title names the server for people. MongoDB is the only product here that is no kind of source, and so has no title of its own.
 func (s liveServer) title() string {
 	title := cmp.Or(s.Kind.Title(), "MongoDB")
 	if s.container != "" {
@@ -128,15 +136,15 @@ func (s liveServer) title() string {
 	return strings.TrimSpace(title + " " + s.Server)
 }
 
-// fix says how the server gets a backup that can be trusted.
+// fix says how the server gets a backup that can be trusted. work is the series whose archive contains the server's files.
 func (s liveServer) fix(work model.SeriesWork) string {
 	if s.isReachable {
 		return "Add `" + coverage.Line(source.Source{Kind: s.Kind, Container: s.container, On: []string{work.Node}}) + "` to backup.sources."
 	}
 
 	leaveOut := "add " + printed.QuotedName(s.dir, maxQuoted) + " to `exclude`"
-	isListed := func(path string) bool { return source.IsWithin(path, s.dir) }
-	if i := slices.IndexFunc(work.Part.Paths, isListed); i >= 0 && work.Part.Kind == source.Paths {
+	i := slices.IndexFunc(work.Part.Paths, func(path string) bool { return source.IsWithin(path, s.dir) })
+	if i >= 0 && work.Part.Kind == source.Paths {
 		leaveOut = "remove " + source.Quoted(work.Part.Paths[i]) + " from `paths`"
 	}
 	return fmt.Sprintf("Dump %s with a hook, as %s shows. Then %s.", s.title(), source.PageOfDumps, leaveOut)

@@ -24,193 +24,236 @@ var (
 	missingCleanScript   = nodescript.Load("backup/missing/clean.sh")
 )
 
-// stepOfGap returns the ID of the step that puts back the entry of a plan's series with an index.
-func stepOfGap(index int, label string) model.StepID {
-	return model.StepID{Key: keyOfGap + strconv.Itoa(index), Label: label}
+// stepOfEntry returns the ID of the step that puts back one entry of a plan. index is the entry's position in the plan's series.
+func stepOfEntry(index int, label string) model.StepID {
+	return model.StepID{Key: keyOfEntry + strconv.Itoa(index), Label: label}
 }
 
-const keyOfGap = "missing:"
+const keyOfEntry = "missing:"
 
 // findingLeft is the key of the warning about what the run can't put back.
 const findingLeft = "left-missing"
 
+// checksOfMissing returns the probes whose results planMissing reads.
 func checksOfMissing(r model.Request, c model.Cluster) ([]model.Step, error) {
-	w, err := wantedOn(r, c, listed{})
+	expected, err := expectedDataOn(r, c, listed{})
 	if err != nil {
 		return nil, err
 	}
-	return append(w.probes(c), archives.Probes(c, probeOwnFiles, w.onHost(c))...), nil
+	return append(expected.probes(c), archives.Probes(c, probeOwnFiles, expected.copiedFromHost(c))...), nil
 }
 
-// probes returns the probes that look at the live places and databases, and for the backups. further has more arguments of spots.pl.
-func (w wanted) probes(c model.Cluster, further ...string) []model.Step {
+// probes returns the probes that inspect the live places and databases, and that check where the backups are available.
+// further contains more arguments of spots.pl.
+func (e expectedData) probes(c model.Cluster, further ...string) []model.Step {
 	var scopes []source.Part
-	for _, a := range w.databases {
+	for _, a := range e.databases {
 		scopes = append(scopes, *a.Source)
 	}
 
-	// A command line is too short for the children of a root, so the host lists those.
-	words := append([]string{placeWords("spot", nil)}, further...)
+	words := slices.Concat([]string{placeWords("spot", nil)}, further, e.placeArgs())
+	inspection := newHostRun(c, e.host).inspectWith(inspectMissingScript, scopes, "", []string{strings.Join(words, " ")})
+	probes := []model.Step{inspection.WithLimit(model.ReadLimit)}
+	for _, probe := range e.transfers(c).Probes() {
+		probes = append(probes, probe.Tolerated())
+	}
+	return append(probes, probesOfRepository(c, e.host, e.backups()...)...)
+}
+
+// placeArgs returns the arguments that make spots.pl examine the live path of each expected place.
+// A command line is too short for the children of a root such as /var/www, so it names the root, and the host lists the children.
+func (e expectedData) placeArgs() (words []string) {
 	var roots []string
-	for _, p := range w.places {
-		if root := p.root(); root != "" {
+	for _, place := range e.places {
+		if root := place.root(); root != "" {
 			roots = append(roots, root)
 			continue
 		}
 
-		words = append(words, keyed("spot", []string{p.Path})...)
-		if p.Inode != "" {
-			words = append(words, "known="+p.Inode)
+		words = append(words, keyed("spot", []string{place.Path})...)
+		if place.Inode != "" {
+			words = append(words, "known="+place.Inode)
 		}
-		if p.Others > 0 {
-			words = append(words, keyed("others", []string{p.Path})...)
+		if place.Others > 0 {
+			words = append(words, keyed("others", []string{place.Path})...)
 		}
 	}
-	if roots = prose.Unique(roots); len(roots) > 0 {
-		oldest := slices.MinFunc(w.backups(), backups.Older).Taken()
-		words = slices.Concat(words, keyed("spot", roots), keyed("children", roots), []string{"since=" + strconv.FormatInt(oldest.Unix(), 10)})
+	if len(roots) == 0 {
+		return words
 	}
 
-	look := siteOf(c, w.host).inspectWith(inspectMissingScript, scopes, "", []string{strings.Join(words, " ")})
-	probes := []model.Step{look.WithLimit(model.ReadLimit)}
-	for _, probe := range w.transfers(c).Probes() {
-		probes = append(probes, probe.Tolerated())
-	}
-	return append(probes, probesOfRepository(c, w.host, w.backups()...)...)
+	roots = prose.Unique(roots)
+	oldest := slices.MinFunc(e.backups(), backups.Older).Taken()
+	words = append(words, keyed("spot", roots)...)
+	words = append(words, keyed("children", roots)...)
+	return append(words, "since="+strconv.FormatInt(oldest.Unix(), 10))
 }
 
 var probeOwnFiles = model.StepID{Key: "own-files", Label: "look for the host's backups"}
 
-// onHost returns the backups that the records have on the host, and that have a copy too.
-func (w wanted) onHost(c model.Cluster) []backups.Archive {
-	return slices.DeleteFunc(backups.OnNodes(c.History.Archives), func(a backups.Archive) bool {
-		return a.Node != w.host || a.Cluster != c.Name || len(a.GoodCopies()) == 0
-	})
+// copiedFromHost returns the backups whose files are on the host according to the records, and that also have a good copy.
+func (e expectedData) copiedFromHost(c model.Cluster) (copied []backups.Archive) {
+	for _, a := range backups.OnNodes(c.History.Archives) {
+		isOnHost := a.Node == e.host && a.Cluster == c.Name
+		if isOnHost && len(a.GoodCopies()) > 0 {
+			copied = append(copied, a)
+		}
+	}
+	return copied
 }
 
 // notedLost is the key under which a plan notes the IDs of the backups that were lost together with the host's data.
 const notedLost = "lost with the host"
 
-// noteLostBackups keeps the files that a rebuilt host lacks from being reported as damage. Their copies remain.
-func (f *restorePlan) noteLostBackups(rs model.Results) {
+// noteLostBackups notes the backups whose files are missing on a host that lost all its data, as a rebuilt host has.
+// That keeps those files from being reported as damaged. Their copies remain.
+func (rp *restorePlan) noteLostBackups(rs model.Results) {
 	var lost []string
-	for id, state := range archives.States(rs, probeOwnFiles, f.onHost(f.cluster)) {
+	for id, state := range archives.States(rs, probeOwnFiles, rp.copiedFromHost(rp.cluster)) {
 		if state == backups.Missing {
 			lost = append(lost, id)
 		}
 	}
-	if len(lost) > 0 && LacksAll(f.plan) {
-		f.plan.Note(notedLost, strings.Join(slices.Sorted(slices.Values(lost)), " "))
+
+	if len(lost) > 0 && LacksAll(rp.plan) {
+		rp.plan.Note(notedLost, strings.Join(slices.Sorted(slices.Values(lost)), " "))
 	}
 }
 
-// restorePlan is the plan of one such restore while it is made.
+// restorePlan builds the plan of one `restore --missing` or `restore --replace`.
 type restorePlan struct {
-	wanted
+	expectedData
 	host    host
 	cluster model.Cluster
 	plan    model.Plan
 	targets liveTargets
 	results model.Results
-	// waits has what each stack needs of Compose before more can come back. isStuck has the stacks that lack something else.
-	waits               map[string]*wait
-	isStuck, isRefilled map[string]bool
+	// waits contains what Compose has to do for each stack before more of its data can come back. isStuck marks the stacks of which
+	// something can't come back for another reason, and getsData those that the plan restores something of.
+	waits             map[string]*wait
+	isStuck, getsData map[string]bool
 
-	// isReplacing is true for --replace. undone is then the run whose work is taken back, or "".
+	// isReplacing is true for --replace. With --undo, undone is the ID of the run whose work is taken back. Otherwise it is "".
 	isReplacing bool
 	undone      string
 }
 
-// newRestorePlan reads the results of the probes. It stops the plan if nothing can be done on the host.
-func newRestorePlan(r model.Request, c model.Cluster, w wanted, rs model.Results) *restorePlan {
-	looked, _ := rs.Of(probeInspect, w.host)
-	f := &restorePlan{wanted: w, host: readHost(c, w.host, rs), cluster: c, plan: model.NewPlan(r, model.Destroy), targets: readLiveTargets(looked.Output),
-		results: rs, waits: map[string]*wait{}, isStuck: map[string]bool{}, isRefilled: map[string]bool{}}
+// newRestorePlan begins a plan from the results of the probes. It stops the plan if nothing can be done on the host.
+func newRestorePlan(r model.Request, c model.Cluster, expected expectedData, rs model.Results) *restorePlan {
+	inspection, _ := rs.Of(probeInspect, expected.host)
+	rp := &restorePlan{
+		expectedData: expected,
+		host:         readHost(c, expected.host, rs),
+		cluster:      c,
+		plan:         model.NewPlan(r, model.Destroy),
+		targets:      readLiveTargets(inspection.Output),
+		results:      rs,
+		waits:        map[string]*wait{},
+		isStuck:      map[string]bool{},
+		getsData:     map[string]bool{},
+	}
 
-	if f.host.facts.docker == dockerSilent && !f.host.blocker.isSet() {
-		f.host.blocker = dockerSilent.blocker(source.Part{}, "")
+	if rp.host.facts.docker == dockerSilent && !rp.host.blocker.isSet() {
+		rp.host.blocker = dockerSilent.blocker(source.Part{}, "")
 	}
-	if why := f.host.blocker; why.isSet() {
-		f.plan.Findings.StopAt(w.host, why.why, why.fix)
+	if why := rp.host.blocker; why.isSet() {
+		rp.plan.Findings.StopAt(expected.host, why.why, why.fix)
 	}
-	return f
+	return rp
 }
 
+// planMissing plans `restore --missing`: first the files that the host lacks, then its databases. The plan's series have an entry for
+// everything that comes back, is skipped or can't come back.
 func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-	w, err := wantedOn(r, c, repositoryIn(rs))
+	expected, err := expectedDataOn(r, c, repositoryIn(rs))
 	if err != nil {
 		return model.NewPlan(r, model.Destroy), err
 	}
 
-	f := newRestorePlan(r, c, w, rs)
-	if isStopped(f.plan) {
-		return f.plan, nil
+	rp := newRestorePlan(r, c, expected, rs)
+	if isStopped(rp.plan) {
+		return rp.plan, nil
 	}
 
-	files, clean := f.planPlaces()
-	dumps, after := f.planDatabases()
-	for _, a := range w.accepted {
-		f.skip(a.Source.Lasting(), "", "somebody has accepted its loss")
+	fileSteps, fileCleanup := rp.planPlaces()
+	databaseSteps, databaseCleanup := rp.planDatabases()
+	for _, a := range expected.accepted {
+		rp.skip(a.Source.Lasting(), "", "somebody has accepted its loss")
 	}
-	for _, a := range w.unusable {
-		f.refuse(a.Source.Lasting(), blocker{"none of its backups can be used, so it may be missing", archives.SeeBackups(c)})
+	for _, a := range expected.unusable {
+		rp.refuse(a.Source.Lasting(), blocker{"none of its backups can be used, so it may be missing", archives.SeeBackups(c)})
 	}
-	if len(files)+len(dumps) > 0 {
-		sweep := f.host.step(stepSweep, sweepScript, source.Part{}).AsCleanup().Tolerated()
-		f.plan.Steps = slices.Concat([]model.Step{f.host.prepare()}, files, dumps, clean, after, []model.Step{sweep})
+
+	if len(fileSteps)+len(databaseSteps) > 0 {
+		sweep := rp.host.step(stepSweep, sweepScript, source.Part{}).AsCleanup().Tolerated()
+		rp.plan.Steps = slices.Concat([]model.Step{rp.host.prepare()}, fileSteps, databaseSteps, fileCleanup, databaseCleanup,
+			[]model.Step{sweep})
 	}
-	f.plan.Next = f.adviseCompose()
-	f.noteLostBackups(rs)
-	for _, work := range f.plan.Series {
+
+	rp.plan.Next = rp.adviseCompose()
+	rp.noteLostBackups(rs)
+	for _, work := range rp.plan.Series {
 		if a, err := archives.Recorded(c, work.Backup); err == nil {
-			warnOfSnapshot(&f.plan, a, a.AdoptedFrom != "" || f.plan.Noted(notedLost) != "", isInPlace)
+			isNewHost := isAdopted(a) || rp.plan.Noted(notedLost) != ""
+			warnOfSnapshot(&rp.plan, a, isNewHost, isInPlace)
 		}
 	}
-	f.brief()
-	return f.plan, nil
+
+	rp.brief()
+	return rp.plan, nil
 }
 
-// add notes something that comes from a backup, and returns its index among the plan's series.
-func (f *restorePlan) add(part source.Part, from backups.Archive) int {
-	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Backup: from.Run})
-	f.isRefilled[from.Source.Stack] = true
-	for _, n := range from.Notes.AtLeast(source.Gap) {
-		if f.undone == "" {
-			warnOfNote(&f.plan, from, n, true, model.Advice{})
+// add records that a part comes back from a backup, and returns the index of its entry among the plan's series.
+// It also warns of the backup's gaps, unless the run undoes an earlier one.
+func (rp *restorePlan) add(part source.Part, from backups.Archive) int {
+	rp.plan.Series = append(rp.plan.Series, model.SeriesWork{Node: rp.expectedData.host, Part: part, Backup: from.Run})
+	rp.getsData[from.Source.Stack] = true
+
+	if rp.undone == "" {
+		const isLive = true // The restored data goes into use.
+		for _, note := range from.Notes.AtLeast(source.Gap) {
+			warnOfNote(&rp.plan, from, note, isLive, model.Advice{})
 		}
 	}
-	return len(f.plan.Series) - 1
+	return len(rp.plan.Series) - 1
 }
 
-// refuse notes something that is missing, and can't come back now.
-func (f *restorePlan) refuse(part source.Part, why blocker) {
-	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Blocker: why.why, Fix: why.fix})
-	f.isStuck[part.Stack] = true
+// refuse records that a part is missing, and why it can't come back now.
+func (rp *restorePlan) refuse(part source.Part, why blocker) {
+	rp.plan.Series = append(rp.plan.Series, model.SeriesWork{Node: rp.expectedData.host, Part: part, Blocker: why.why, Fix: why.fix})
+	rp.isStuck[part.Stack] = true
 }
 
-// skip notes something that stays as it is, without anything being wrong.
-func (f *restorePlan) skip(part source.Part, code model.Skip, why string) {
-	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Blocker: why, IsSkipped: true, Skip: code})
+// skip records that a part stays as it is, without anything being wrong. code classifies the reason for programs, and may be "".
+func (rp *restorePlan) skip(part source.Part, code model.Skip, why string) {
+	rp.plan.Series = append(rp.plan.Series, model.SeriesWork{Node: rp.expectedData.host, Part: part, Blocker: why, IsSkipped: true, Skip: code})
 }
 
-func (f *restorePlan) skipPresent(part source.Part) {
-	f.skip(part, model.SkipPresent, "it is already there")
+func (rp *restorePlan) skipPresent(part source.Part) {
+	rp.skip(part, model.SkipPresent, "it is already there")
 }
 
-// LacksAll reports whether a plan of `restore --missing` has found data missing, and none present. Beside missing databases and stacks,
-// a plain path such as /home doesn't count, because a new host has files there too.
+// LacksAll reports whether a plan of `restore --missing` found data missing, and none present. If all databases and stacks are missing,
+// a plain path such as /home doesn't count as present, because a new host has files there too.
 func LacksAll(p model.Plan) bool {
-	lacksAll := func(series []model.SeriesWork) bool {
-		isMissing := func(work model.SeriesWork) bool { return !work.IsSkipped || work.Skip == model.SkipWaiting }
-		isPresent := func(work model.SeriesWork) bool { return work.Skip == model.SkipPresent }
-		return slices.ContainsFunc(series, isMissing) && !slices.ContainsFunc(series, isPresent)
+	var databasesAndStacks []model.SeriesWork
+	for _, work := range p.Series {
+		if work.Part.Kind != source.Paths {
+			databasesAndStacks = append(databasesAndStacks, work)
+		}
 	}
-	isOfPaths := func(work model.SeriesWork) bool { return work.Part.Kind == source.Paths }
-	return lacksAll(p.Series) || lacksAll(slices.DeleteFunc(slices.Clone(p.Series), isOfPaths))
+	return hasOnlyMissing(p.Series) || hasOnlyMissing(databasesAndStacks)
 }
 
-// nameOfGap names the places or the database of one entry of the plan.
-func nameOfGap(work model.SeriesWork) string {
+// hasOnlyMissing reports whether any of a plan's entries is missing on the host, and none is present.
+func hasOnlyMissing(entries []model.SeriesWork) bool {
+	isMissing := func(work model.SeriesWork) bool { return !work.IsSkipped || work.Skip == model.SkipWaiting }
+	isPresent := func(work model.SeriesWork) bool { return work.Skip == model.SkipPresent }
+	return slices.ContainsFunc(entries, isMissing) && !slices.ContainsFunc(entries, isPresent)
+}
+
+// nameOfEntry names the places or the database of one entry of a plan's series.
+func nameOfEntry(work model.SeriesWork) string {
 	var names []string
 	for _, p := range work.Part.Layout.Places {
 		names = append(names, p.Name())
@@ -218,10 +261,10 @@ func nameOfGap(work model.SeriesWork) string {
 	return cmp.Or(prose.UpToThree(names), work.Part.Name())
 }
 
-// countGaps says how many folders, files, volumes and databases some entries have.
-func countGaps(all []model.SeriesWork) string {
+// countEntries says how many folders, files, volumes and databases some entries of a plan contain, such as "2 folders and 1 database".
+func countEntries(entries []model.SeriesWork) string {
 	counts := map[string]int{}
-	for _, work := range all {
+	for _, work := range entries {
 		if work.Part.Kind.HasServers() {
 			counts["database"]++
 		}
@@ -248,59 +291,72 @@ func countGaps(all []model.SeriesWork) string {
 	return prose.Series(words)
 }
 
-// brief tells approvers what comes back, and what doesn't. A plan without steps stops if something is missing all the same.
-func (f *restorePlan) brief() {
-	p, c := &f.plan, f.cluster
-	coming := slices.DeleteFunc(slices.Clone(p.Series), func(work model.SeriesWork) bool { return work.Backup == "" })
-	v := leftOf(*p)
-	if len(v.Account.Wrong) > 0 {
-		finding := model.Finding{Level: model.Warn, Key: findingLeft, Volatile: true, Fix: v.Next,
-			Text: strings.TrimSuffix(model.Verdict{Account: model.VerdictContent{Wrong: v.Account.Wrong}}.WithSummary().Summary, ".")}
+// brief describes for approvers what comes back, and what doesn't. If nothing can come back although something is missing,
+// it stops the plan.
+func (rp *restorePlan) brief() {
+	p := &rp.plan
+	var coming []model.SeriesWork
+	for _, work := range p.Series {
+		if work.Backup != "" {
+			coming = append(coming, work)
+		}
+	}
+
+	left := leftOf(*p)
+	hasRefusals := len(left.Account.Wrong) > 0
+	if hasRefusals {
+		refusals := model.Verdict{Account: model.VerdictContent{Wrong: left.Account.Wrong}}.WithSummary().Summary
+		finding := model.Finding{Level: model.Warn, Key: findingLeft, Volatile: true, Fix: left.Next, Text: strings.TrimSuffix(refusals, ".")}
 		if len(coming) == 0 {
-			finding.Level, finding.Fix = model.Stop, v.Next.And(p.Next)
+			finding.Level, finding.Fix = model.Stop, left.Next.And(p.Next)
 		}
 		p.Findings = slices.Insert(p.Findings, 0, finding)
 	}
 
-	if len(coming) == 0 {
-		switch waiting := stillMissing(*p); {
-		case len(v.Account.Wrong) > 0:
-		case waiting != "":
-			p.Findings.Stop("No data can come back on "+f.wanted.host+" yet. "+waiting, p.Next)
-		default:
-			v.Account.Result = "No data is missing on " + f.wanted.host
-			p.Nothing = v.WithSummary().Summary
-		}
-		return
+	switch waiting := stillMissing(*p); {
+	case len(coming) > 0:
+		rp.describeComing(coming)
+	case hasRefusals: // The finding above already stops the plan.
+	case waiting != "":
+		p.Findings.Stop("No data can come back on "+rp.expectedData.host+" yet. "+waiting, p.Next)
+	default:
+		left.Account.Result = "No data is missing on " + rp.expectedData.host
+		p.Nothing = left.WithSummary().Summary
 	}
+}
 
+// describeComing writes the plan's facts and brief. coming contains the entries that come back, of which there is at least one.
+func (rp *restorePlan) describeComing(coming []model.SeriesWork) {
+	p, c := &rp.plan, rp.cluster
 	var names []string
 	var used []backups.Archive
-	for _, work := range coming {
+	for i, work := range coming {
 		a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
 		used = append(used, a)
 		if a.Source.Kind == source.Compose {
 			names = append(names, a.File)
 		} else {
-			names = append(names, nameOfGap(work))
+			names = append(names, nameOfEntry(work))
 		}
-		p.Facts = append(p.Facts, model.Fact{Key: "missing:" + strconv.Itoa(len(used)), Name: "from backup " + a.Run, Value: nameOfGap(work)})
+		p.Facts = append(p.Facts, model.Fact{Key: "missing:" + strconv.Itoa(i+1), Name: "from backup " + a.Run, Value: nameOfEntry(work)})
 	}
 
-	p.Facts = slices.Insert(p.Facts, 0, model.Fact{Key: "node", Name: "host", Value: f.wanted.host})
-	p.Brief = model.Brief{What: "Put back " + countGaps(coming) + " on " + f.wanted.host + " of @" + c.Name,
+	p.Facts = slices.Insert(p.Facts, 0, model.Fact{Key: "node", Name: "host", Value: rp.expectedData.host})
+	p.Brief = model.Brief{What: "Put back " + countEntries(coming) + " on " + rp.expectedData.host + " of @" + c.Name,
 		Risk:   "Each is absent or empty now. Nothing is overwritten.",
 		Extent: "From " + describeTimes(c, used) + ": " + prose.List(prose.Unique(names)) + "."}
 	if later := waitingIn(*p); len(later) > 0 {
-		p.Brief.Extent += " A second request is needed for " + countGaps(later) + "."
+		p.Brief.Extent += " A second request is needed for " + countEntries(later) + "."
 	}
 
-	p.IfLost = model.Advise("Nothing was overwritten. To put back what is still missing, type %s.", RestoreMissing(c.Name, f.wanted.host))
+	again := RestoreMissing(c.Name, rp.expectedData.host)
+	p.IfLost = model.Advise("Nothing was overwritten. To put back what is still missing, type %s.", again)
 }
 
-// describeTimes says when some backups were taken.
+// describeTimes says when some backups were taken. There must be at least one.
 func describeTimes(c model.Cluster, used []backups.Archive) string {
-	first, last := c.FormatTime(slices.MinFunc(used, backups.Older).Taken()), c.FormatTime(slices.MaxFunc(used, backups.Older).Taken())
+	first := c.FormatTime(slices.MinFunc(used, backups.Older).Taken())
+	last := c.FormatTime(slices.MaxFunc(used, backups.Older).Taken())
 	if first == last {
 		return "the backup of " + first
 	}

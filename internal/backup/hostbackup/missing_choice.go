@@ -14,36 +14,37 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file says what `restore --missing` looks for, and from which backups.
+// This file says which data `restore --missing` expects on a host, and from which backups that data can come.
 
-// wanted has what a host should have.
-type wanted struct {
+// expectedData is the data that a host should have, according to its backups.
+type expectedData struct {
 	host string
 	// places is sorted by path, and databases has the newest backups first.
 	places    []savedPlace
 	databases []backups.Archive
-	// projects has the stacks by their names. accepted has the last backups of the series whose loss somebody has accepted.
+	// projects contains the stacks by their names. accepted contains the last backups of the series whose loss somebody accepted.
 	projects map[string]source.Project
 	accepted []backups.Archive
-	// unusable has a backup of each present series whose backups are all lost or damaged.
+	// unusable contains a backup of each present series whose backups are all lost or damaged.
 	unusable []backups.Archive
-	// stale has the data directories whose files stay in their archives, because dumps are better.
+	// stale contains the data directories whose files aren't restored, because their servers' dumps are the better choice.
 	stale []string
 }
 
-// savedPlace is a place with the newest backup that has it.
+// savedPlace is a place with the newest backup that contains it.
 type savedPlace struct {
 	source.Subtree
 	backup backups.Archive
-	// isFallback is true if a newer backup had the place, and its repository has forgotten that snapshot.
+	// isFallback is true if a newer backup contained the place, but its snapshot is no longer in the repository.
 	isFallback bool
 }
 
 // root returns the path of the root whose child the place is, such as /var/www, or "".
 func (p savedPlace) root() string {
 	parent := path.Dir(p.Path)
-	around, _ := p.backup.Source.Layout.Find(parent)
-	if p.backup.Source.Kind != source.Paths || !slices.Contains(coverage.Roots, cmp.Or(around.Link, around.Path)) {
+	parentPlace, _ := p.backup.Source.Layout.Find(parent)
+	isRoot := slices.Contains(coverage.Roots, cmp.Or(parentPlace.Link, parentPlace.Path))
+	if p.backup.Source.Kind != source.Paths || !isRoot {
 		return ""
 	}
 	return parent
@@ -60,6 +61,7 @@ func checkMissing(r model.Request) error {
 		return model.Refuse(model.Advise("Write latest in the place of %s.", r.Arg(0)).NeedingOtherWords(),
 			"--missing chooses a backup for each thing, and takes no ID")
 	}
+
 	for _, flag := range []string{flagFile, archives.FlagOf, flagBeside, flagPartial, flagUndo, flagServer, flagReplace} {
 		if r.Has(flag) {
 			return model.Refuse(model.Advise("Leave out one of the two.").NeedingOtherWords(), "--missing is for a whole host, and --%s isn't", flag)
@@ -68,123 +70,196 @@ func checkMissing(r model.Request) error {
 	return nil
 }
 
-// wantedOn returns what the backups of a request's host have, as far as the config still has a source for it.
-// repository is the zero value until the host has listed its snapshots. That list can change the backup of a place, but adds no place.
-func wantedOn(r model.Request, c model.Cluster, repository listed) (w wanted, err error) {
-	w = wanted{host: r.Flag(model.FlagNode), projects: map[string]source.Project{}}
-	if err := cmp.Or(checkMissing(r), c.RequireNode(w.host)); err != nil {
-		return w, err
+// expectedDataOn returns what the backups of a request's host contain, as far as the config still has a source for it.
+// Without --node, only one host may have backups. repository is the zero value until the host has listed its snapshots.
+// That list can change the backup of a place, but adds no place.
+func expectedDataOn(r model.Request, c model.Cluster, repository listed) (expectedData, error) {
+	expected := expectedData{host: r.Flag(model.FlagNode), projects: map[string]source.Project{}}
+	if err := checkMissing(r); err != nil {
+		return expected, err
 	}
-	all := slices.DeleteFunc(archives.Listed(c), func(a backups.Archive) bool {
-		return a.Source == nil || a.Source.Accounts || a.Cluster != c.Name || a.At.After(c.Asked) || !archives.IsUsable(a) ||
-			w.host != "" && a.Node != w.host || !archives.IsConfigured(c, a)
-	})
-	series := map[string][]backups.Archive{}
-	var hosts, names []string
-	for _, a := range all {
-		series[a.File] = append(series[a.File], a)
-		hosts, names = append(hosts, a.Node), append(names, a.File)
+	if err := c.RequireNode(expected.host); err != nil {
+		return expected, err
 	}
-	switch hosts = slices.Compact(slices.Sorted(slices.Values(hosts))); {
-	case len(hosts) == 0:
-		return w, model.Refuse(archives.SeeBackups(c), "%s has no verified backup of a source in the config", cmp.Or(w.host, "@"+c.Name))
-	case len(hosts) > 1:
-		return w, model.Refuse(chooseHost(r, c, hosts), "--missing is for one host, and %d have backups", len(hosts))
-	}
-	w.host = hosts[0]
-	for _, name := range prose.Unique(names) {
-		w.add(series[name], repository)
-	}
-	w.unusable = unusableOn(c, w.host, series)
 
-	for _, stack := range slices.Sorted(maps.Keys(w.projects)) {
-		ofStack := series[source.StackName(stack)]
-		newestLeft := slices.IndexFunc(ofStack, func(a backups.Archive) bool { return !repository.hasForgotten(a) })
-		w.chooseServers(ofStack[max(newestLeft, 0)])
+	series := map[string][]backups.Archive{}
+	var hosts, seriesNames []string
+	for _, a := range archives.Listed(c) {
+		isOfOtherHost := expected.host != "" && a.Node != expected.host
+		if isOfOtherHost || !canRestoreMissing(c, a) {
+			continue
+		}
+		series[a.File] = append(series[a.File], a)
+		hosts = append(hosts, a.Node)
+		seriesNames = append(seriesNames, a.File)
 	}
-	slices.SortStableFunc(w.places, func(a, b savedPlace) int { return cmp.Compare(a.Path, b.Path) })
-	w.places = slices.CompactFunc(w.places, func(a, b savedPlace) bool { return a.Path == b.Path })
-	return w, nil
+
+	hosts = sortedUnique(hosts)
+	switch {
+	case len(hosts) == 0:
+		where := cmp.Or(expected.host, "@"+c.Name)
+		return expected, model.Refuse(archives.SeeBackups(c), "%s has no verified backup of a source in the config", where)
+	case len(hosts) > 1:
+		return expected, model.Refuse(chooseHost(r, c, hosts), "--missing is for one host, and %d have backups", len(hosts))
+	}
+
+	expected.host = hosts[0]
+	for _, name := range prose.Unique(seriesNames) {
+		expected.add(series[name], repository)
+	}
+	expected.unusable = unusableOn(c, expected.host, series)
+
+	// A stack's newest backup that still exists decides about its servers. If none exists, its newest backup does.
+	for _, stack := range slices.Sorted(maps.Keys(expected.projects)) {
+		stackBackups := series[source.StackName(stack)]
+		newestLeft := slices.IndexFunc(stackBackups, func(a backups.Archive) bool { return !repository.hasForgotten(a) })
+		expected.chooseServers(stackBackups[max(newestLeft, 0)])
+	}
+
+	// If several series contain a path, the first of them restores it.
+	slices.SortStableFunc(expected.places, func(a, b savedPlace) int { return cmp.Compare(a.Path, b.Path) })
+	expected.places = slices.CompactFunc(expected.places, func(a, b savedPlace) bool { return a.Path == b.Path })
+	return expected, nil
+}
+
+// canRestoreMissing reports whether `restore --missing` may take data from a backup. The backup must be usable, and must belong to
+// a source that is still in the config.
+func canRestoreMissing(c model.Cluster, a backups.Archive) bool {
+	return isDataAtRequest(c, a) && archives.IsUsable(a) && archives.IsConfigured(c, a)
+}
+
+// isDataAtRequest reports whether a backup is of this cluster's files or databases, rather than of accounts, and already existed
+// at the time of the request.
+func isDataAtRequest(c model.Cluster, a backups.Archive) bool {
+	isOfData := a.Source != nil && !a.Source.Accounts
+	return isOfData && a.Cluster == c.Name && !a.At.After(c.Asked)
 }
 
 // unusableOn returns a backup of each present series of a host that had a verified backup with data, and has no usable one left.
-func unusableOn(c model.Cluster, host string, usable map[string][]backups.Archive) (found []backups.Archive) {
-	isFound := map[string]bool{}
+// usable contains the usable backups by the name of their series.
+func unusableOn(c model.Cluster, host string, usable map[string][]backups.Archive) (unusable []backups.Archive) {
+	isListed := map[string]bool{}
 	for _, a := range archives.OfPresentSeries(c, c.History.Archives) {
-		hadData := a.Source != nil && !a.Source.Accounts && a.Verdict == backups.Verified && !isEmpty(a)
-		if hadData && a.Node == host && a.Cluster == c.Name && usable[a.File] == nil && !isFound[a.File] && !a.At.After(c.Asked) {
-			isFound[a.File] = true
-			found = append(found, a)
+		if a.Node != host || !isDataAtRequest(c, a) {
+			continue
+		}
+
+		hadData := a.Verdict == backups.Verified && !isEmpty(a)
+		if hadData && usable[a.File] == nil && !isListed[a.File] {
+			isListed[a.File] = true
+			unusable = append(unusable, a)
 		}
 	}
-	return found
+	return unusable
 }
 
-// isHalfRestored reports whether a backup has read a place while a restore of it was unfinished.
+// isHalfRestored reports whether a backup read a place while a restore of that place was unfinished.
 func isHalfRestored(a backups.Archive, p source.Subtree) bool {
 	unfinished, _ := a.Notes.Of(source.Unfinished)
 	return nearest(unfinished.Subjects, p.Path) != ""
 }
 
-// add takes the usable backups of one series, the newest first. A place that the newest one has lost comes from an older one.
-func (w *wanted) add(series []backups.Archive, repository listed) {
+// add adds what one series should restore: its database, or the places of its files. series contains its usable backups,
+// the newest first. repository lists the snapshots that still exist.
+func (e *expectedData) add(series []backups.Archive, repository listed) {
 	newest := series[0]
 	_, isAccepted := newest.Notes.Of(source.LossAccepted)
 	switch {
 	case isEmpty(newest) && newest.Source.Kind.HasServers():
 		return
 	case isAccepted:
-		w.accepted = append(w.accepted, newest)
+		e.accepted = append(e.accepted, newest)
 		return
 	case newest.Source.Kind.HasServers():
-		w.databases = append(w.databases, newest)
+		e.databases = append(e.databases, newest)
 		return
-	case newest.Source.Kind == source.Compose:
+	}
+
+	if newest.Source.Kind == source.Compose {
+		// A stack without containers that also lost places may be down only because its host was rebuilt.
 		project := newest.Source.Layout.Project
-		project.IsDown = project.IsDown && len(newest.Source.Layout.Lost()) == 0 // Otherwise its host may have been rebuilt.
-		w.projects[newest.Source.Stack] = project
-	}
-	absent := slices.DeleteFunc(newest.Notes.AbsentPaths(), func(name string) bool { return !slices.Contains(newest.Source.Paths, name) })
-	found := map[string]savedPlace{}
-	for i, a := range series {
-		hasLost := false
-		for _, p := range placesOf(a) {
-			now, _ := newest.Source.Layout.Find(p.Key())
-			had, isFound := found[p.Key()]
-			isWhole := p.Lost == nil && !isHalfRestored(a, p)
-			isLost := now.Lost != nil || nearest(absent, cmp.Or(p.Link, p.Path)) != "" || isHalfRestored(newest, p)
-			isBetter := !isFound || !had.HasFiles && p.HasFiles
-
-			if isWhole && (i == 0 || isLost && isBetter) {
-				found[p.Key()] = savedPlace{Subtree: p, backup: a}
-				hasLost = i > 0
-			}
-		}
-		for _, p := range placesOf(a) { // A folder without files of its own has gone with the others, and has their owner.
-			if _, isFound := found[p.Key()]; hasLost && !isFound && !p.HasFiles && a.Source.Kind == source.Compose {
-				found[p.Key()] = savedPlace{Subtree: p, backup: a}
-			}
-		}
+		project.IsDown = project.IsDown && len(newest.Source.Layout.Lost()) == 0
+		e.projects[newest.Source.Stack] = project
 	}
 
-	for _, p := range found {
-		w.places = append(w.places, p.orFallback(series, repository))
+	for _, place := range choosePlaces(series) {
+		e.places = append(e.places, place.orFallback(series, repository))
 	}
 }
 
-// orFallback returns the place from the next older backup of its series, if the repository has forgotten the snapshot of its own.
-// If no older backup has the place, it stays as it is, and the plan refuses it.
+// choosePlaces chooses the backup for each place of a series of files, and returns the places by their keys. series contains the usable
+// backups, the newest first. A place comes from the newest backup, unless that backup lost it. Then it comes from the newest
+// older backup in which it was whole, and preferably had files.
+func choosePlaces(series []backups.Archive) map[string]savedPlace {
+	newest := series[0]
+	var absentPaths []string
+	for _, name := range newest.Notes.AbsentPaths() {
+		if slices.Contains(newest.Source.Paths, name) {
+			absentPaths = append(absentPaths, name)
+		}
+	}
+
+	isLostInNewest := func(place source.Subtree) bool {
+		inNewest, _ := newest.Source.Layout.Find(place.Key())
+		isAbsent := nearest(absentPaths, cmp.Or(place.Link, place.Path)) != ""
+		return inNewest.Lost != nil || isAbsent || isHalfRestored(newest, place)
+	}
+
+	chosen := map[string]savedPlace{}
+	for i, a := range series {
+		isNewest := i == 0
+		suppliesLostPlace := false
+		for _, place := range placesOf(a) {
+			if place.Lost != nil || isHalfRestored(a, place) {
+				continue
+			}
+
+			current, isChosen := chosen[place.Key()]
+			addsFiles := place.HasFiles && !current.HasFiles
+			isBetter := !isChosen || addsFiles
+			if isNewest {
+				chosen[place.Key()] = savedPlace{Subtree: place, backup: a}
+			} else if isBetter && isLostInNewest(place) {
+				chosen[place.Key()] = savedPlace{Subtree: place, backup: a}
+				suppliesLostPlace = true
+			}
+		}
+
+		if suppliesLostPlace && a.Source.Kind == source.Compose {
+			addPlacesWithoutFiles(chosen, a)
+		}
+	}
+
+	return chosen
+}
+
+// addPlacesWithoutFiles adds the places of a stack's backup that have no files of their own, unless they are chosen already.
+// Such a folder was lost together with the stack's other places, and the backup records its owner.
+func addPlacesWithoutFiles(chosen map[string]savedPlace, a backups.Archive) {
+	for _, place := range placesOf(a) {
+		_, isChosen := chosen[place.Key()]
+		if !isChosen && !place.HasFiles {
+			chosen[place.Key()] = savedPlace{Subtree: place, backup: a}
+		}
+	}
+}
+
+// orFallback returns the place from the next older backup of its series, if the repository no longer has the snapshot of the place's
+// own backup. If no older backup contains the place, the place stays as it is, and the plan refuses it.
 func (p savedPlace) orFallback(series []backups.Archive, repository listed) savedPlace {
 	if !repository.hasForgotten(p.backup) {
 		return p
 	}
 
 	for _, a := range series {
-		if backups.Older(a, p.backup) >= 0 || repository.hasForgotten(a) {
+		isOlder := backups.Older(a, p.backup) < 0
+		if !isOlder || repository.hasForgotten(a) {
 			continue
 		}
+
 		for _, older := range placesOf(a) {
-			if older.Path == p.Path && older.Lost == nil && (older.HasFiles || !p.HasFiles) {
+			lacksFiles := p.HasFiles && !older.HasFiles
+			if older.Path == p.Path && older.Lost == nil && !lacksFiles {
 				return savedPlace{Subtree: older, backup: a, isFallback: true}
 			}
 		}
@@ -192,66 +267,86 @@ func (p savedPlace) orFallback(series []backups.Archive, repository listed) save
 	return p
 }
 
-// chooseServers ties the dumps of a stack's servers to that stack, also if a source names their container. If the stack's archive has a
-// server's files, either those or the dumps come back. The files win only if they are newer, and were read while the server was stopped.
-func (w *wanted) chooseServers(stack backups.Archive) {
-	_, isTorn := stack.Notes.Of(source.Live)
+// chooseServers decides for each database server in a stack's backup whether its files or its dumps come back.
+// It also ties the dumps to that stack, even if another source names their container.
+func (e *expectedData) chooseServers(stack backups.Archive) {
 	for _, server := range stack.Source.Layout.Project.Servers {
-		isOfServer := func(a backups.Archive) bool { return a.Source.Container() == server.Container }
-		first := slices.IndexFunc(w.databases, isOfServer)
-		switch {
-		case !server.IsArchived || first < 0:
-		case !isTorn && stack.Taken().After(w.databases[first].Taken()):
-			w.databases = slices.DeleteFunc(w.databases, isOfServer)
-		default:
-			w.stale = append(w.stale, server.Directory)
-			for i, p := range w.places {
-				w.places[i].HasFiles = p.HasFiles && !source.IsWithin(p.Path, server.Directory)
-			}
+		if server.IsArchived {
+			e.chooseFilesOrDumps(stack, server)
 		}
 
-		for i, a := range w.databases {
-			if part := *a.Source; part.Container() == server.Container {
+		for i, a := range e.databases {
+			if a.Source.Container() == server.Container {
+				part := *a.Source // The record's own part must not change.
 				part.Stack = stack.Source.Stack
-				w.databases[i].Source = &part
+				e.databases[i].Source = &part
 			}
 		}
 	}
 }
 
-// placesOf returns the places of an archive. One of 1.5.0 has only its listed paths.
+// chooseFilesOrDumps drops either the dumps or the files of a server whose files are in a stack's archive.
+// The files win only if they are newer than the dumps, and were read while the server was stopped.
+func (e *expectedData) chooseFilesOrDumps(stack backups.Archive, server source.StackServer) {
+	isOfServer := func(a backups.Archive) bool { return a.Source.Container() == server.Container }
+	i := slices.IndexFunc(e.databases, isOfServer)
+	if i < 0 {
+		return
+	}
+
+	newestDump := e.databases[i]
+	_, wasRunning := stack.Notes.Of(source.Live)
+	if !wasRunning && stack.Taken().After(newestDump.Taken()) {
+		e.databases = slices.DeleteFunc(e.databases, isOfServer)
+		return
+	}
+
+	e.stale = append(e.stale, server.Directory)
+	for i, place := range e.places {
+		if source.IsWithin(place.Path, server.Directory) {
+			e.places[i].HasFiles = false
+		}
+	}
+}
+
+// placesOf returns the places of an archive. Version 1.5.0 recorded no places, so for its archives the configured paths stand in.
 func placesOf(a backups.Archive) []source.Subtree {
 	if len(a.Source.Layout.Places) > 0 {
 		return a.Source.Layout.Places
 	}
+
 	var places []source.Subtree
-	for _, listed := range savedPaths(a) {
-		isEmptied := a.Notes.Has(source.Empty, listed) || a.Notes.Has(source.Emptied, listed)
-		places = append(places, source.Subtree{Path: listed, HasFiles: !isEmptied && !isEmpty(a)})
+	for _, saved := range savedPaths(a) {
+		isEmptied := a.Notes.Has(source.Empty, saved) || a.Notes.Has(source.Emptied, saved)
+		places = append(places, source.Subtree{Path: saved, HasFiles: !isEmptied && !isEmpty(a)})
 	}
 	return places
 }
 
-// backups returns all backups from which something may come.
-func (w wanted) backups() []backups.Archive {
-	all := slices.Clone(w.databases)
-	for _, p := range w.places {
-		if !slices.ContainsFunc(all, func(a backups.Archive) bool { return a.Run == p.backup.Run }) {
-			all = append(all, p.backup)
-		}
+// backups returns all backups from which something may come, each of them once.
+func (e expectedData) backups() []backups.Archive {
+	needed := slices.Clone(e.databases)
+	for _, place := range e.places {
+		needed = appendBackupOnce(needed, place.backup)
 	}
-	return all
+	return needed
 }
 
-// transfers returns the supply of the dumps, and of the accounts that may go with them.
-func (w wanted) transfers(c model.Cluster) archives.Transfers {
-	all := slices.Clone(w.databases)
-	for _, database := range w.databases {
+// transfers returns the transfers that bring the dumps to the host, together with the accounts that may go with those dumps.
+func (e expectedData) transfers(c model.Cluster) archives.Transfers {
+	needed := slices.Clone(e.databases)
+	for _, database := range e.databases {
 		for _, accounts := range AccountsOf(c.History.Archives, database) {
-			if !slices.ContainsFunc(all, func(a backups.Archive) bool { return a.Run == accounts.Run }) {
-				all = append(all, accounts)
-			}
+			needed = appendBackupOnce(needed, accounts)
 		}
 	}
-	return archives.NewTransfers(c, w.host, all...)
+	return archives.NewTransfers(c, e.host, needed...)
+}
+
+// appendBackupOnce appends a backup to a list, unless the list already contains a backup with the same ID.
+func appendBackupOnce(list []backups.Archive, backup backups.Archive) []backups.Archive {
+	if slices.ContainsFunc(list, func(a backups.Archive) bool { return a.Run == backup.Run }) {
+		return list
+	}
+	return append(list, backup)
 }

@@ -18,15 +18,15 @@ import (
 type wait struct{ toCreate, toStart []string }
 
 // await notes that a volume or a database needs the container of a service. A database needs it running.
-func (f *restorePlan) await(part source.Part, service string, exists bool) {
-	if !f.hasComposeFiles(part.Stack) {
-		f.refuse(part, blocker{"its container has to be created first, and no backup has its Compose file",
+func (rp *restorePlan) await(part source.Part, service string, exists bool) {
+	if !rp.hasComposeFiles(part.Stack) {
+		rp.refuse(part, blocker{"its container has to be created first, and no backup has its Compose file",
 			model.Advise("Deploy the %s again in its manager. Start only its databases.", source.StackName(part.Stack))})
 		return
 	}
 
-	w := cmp.Or(f.waits[part.Stack], new(wait))
-	f.waits[part.Stack] = w
+	w := cmp.Or(rp.waits[part.Stack], new(wait))
+	rp.waits[part.Stack] = w
 	if !exists {
 		w.toCreate = prose.Unique(append(w.toCreate, service))
 	}
@@ -34,13 +34,13 @@ func (f *restorePlan) await(part source.Part, service string, exists bool) {
 		w.toStart = prose.Unique(append(w.toStart, service))
 	}
 
-	f.skip(part, model.SkipWaiting, "its container has to be created first")
+	rp.skip(part, model.SkipWaiting, "its container has to be created first")
 }
 
-func (f *restorePlan) hasComposeFiles(stack string) bool {
-	files := f.projects[stack].Files
+func (rp *restorePlan) hasComposeFiles(stack string) bool {
+	files := rp.projects[stack].Files
 	return len(files) > 0 && !slices.ContainsFunc(files, func(file string) bool {
-		return !slices.ContainsFunc(f.places, func(p savedPlace) bool { return p.HasFiles && (p.Path == file || p.Link == file) })
+		return !slices.ContainsFunc(rp.places, func(p savedPlace) bool { return p.HasFiles && (p.Path == file || p.Link == file) })
 	})
 }
 
@@ -49,26 +49,26 @@ const maxStacks = 10
 
 // adviseCompose returns the command that creates the containers and starts the databases, if the restore waits for those. Otherwise
 // it returns the one that starts the stacks.
-func (f *restorePlan) adviseCompose() model.Advice {
-	names := slices.SortedFunc(maps.Keys(f.projects), func(a, b string) int { // A stack may use the network of another.
-		return cmp.Or(cmp.Compare(len(f.projects[a].After), len(f.projects[b].After)), cmp.Compare(a, b))
+func (rp *restorePlan) adviseCompose() model.Advice {
+	names := slices.SortedFunc(maps.Keys(rp.projects), func(a, b string) int { // A stack may use the network of another.
+		return cmp.Or(cmp.Compare(len(rp.projects[a].After), len(rp.projects[b].After)), cmp.Compare(a, b))
 	})
 	var prepare, start commandLine
 	isWaiting := false
 
 	for _, name := range names {
-		own := slices.DeleteFunc(slices.Clone(f.host.facts.containers), func(c container) bool { return c.stack != name })
+		own := slices.DeleteFunc(slices.Clone(rp.host.facts.containers), func(c container) bool { return c.stack != name })
 		isNew := slices.ContainsFunc(own, func(c container) bool { return c.status == containerCreated })
-		isDue := isNew || len(own) == 0 && f.isRefilled[name] && !f.projects[name].IsDown
-		w, waits := f.waits[name]
-		if f.isStuck[name] || !f.hasComposeFiles(name) || !isDue && !waits {
+		isDue := isNew || len(own) == 0 && rp.getsData[name] && !rp.projects[name].IsDown
+		w, waits := rp.waits[name]
+		if rp.isStuck[name] || !rp.hasComposeFiles(name) || !isDue && !waits {
 			continue
 		}
 
 		isWaiting = isWaiting || waits
 		var steps [][]string
 		if len(own) == 0 {
-			steps = append(steps, f.projects[name].Up("--no-start"))
+			steps = append(steps, rp.projects[name].Up("--no-start"))
 		} else if waits && len(w.toCreate) > 0 {
 			steps = append(steps, append([]string{"up", "--no-start", "--no-recreate"}, w.toCreate...))
 		}
@@ -77,20 +77,20 @@ func (f *restorePlan) adviseCompose() model.Advice {
 			steps = append(steps, append([]string{"up", "-d", "--no-deps"}, w.toStart...))
 		}
 
-		prepare.add(f, name, steps...)
-		start.add(f, name, f.projects[name].Up("-d"))
+		prepare.add(rp, name, steps...)
+		start.add(rp, name, rp.projects[name].Up("-d"))
 	}
 
-	again := RestoreMissing(f.cluster.Name, f.wanted.host)
+	again := RestoreMissing(rp.cluster.Name, rp.expectedData.host)
 	switch {
 	case isWaiting:
 		return model.Advise("To create the containers and start only the databases, run this on %s: %s. Then type %s again.",
-			f.wanted.host, prepare.text(), again)
+			rp.expectedData.host, prepare.text(), again)
 	case start.stacks > maxStacks:
-		return model.Advise("To start the first %d stacks, run this on %s: %s. For the others, type %s again.", maxStacks, f.wanted.host,
+		return model.Advise("To start the first %d stacks, run this on %s: %s. For the others, type %s again.", maxStacks, rp.expectedData.host,
 			start.text(), again)
 	case start.stacks > 0:
-		return model.Advise("To start the stacks, run this on %s: %s.", f.wanted.host, start.text())
+		return model.Advise("To start the stacks, run this on %s: %s.", rp.expectedData.host, start.text())
 	}
 
 	return model.Advice{}

@@ -27,7 +27,7 @@ func leftOf(p model.Plan) model.Verdict {
 	for _, o := range reasons {
 		var names []string
 		for _, work := range entries[o.why] {
-			names = append(names, nameOfGap(work))
+			names = append(names, nameOfEntry(work))
 		}
 
 		switch list := prose.UpToThree(prose.Unique(names)); {
@@ -36,7 +36,7 @@ func leftOf(p model.Plan) model.Verdict {
 			v.Account.Wrong = append(v.Account.Wrong, "No restore of "+list+" on "+p.Series[0].Node+": "+o.why)
 		case entries[o.why][0].Skip == model.SkipWaiting: // The callers word these.
 		case entries[o.why][0].Skip == model.SkipPresent:
-			v.Account.Remarks = append(v.Account.Remarks, "Already there, and not touched: "+countGaps(entries[o.why]))
+			v.Account.Remarks = append(v.Account.Remarks, "Already there, and not touched: "+countEntries(entries[o.why]))
 		default:
 			v.Account.Remarks = append(v.Account.Remarks, "Left: "+list+", because "+o.why)
 		}
@@ -68,7 +68,7 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 			}
 		}
 
-		rows = append(rows, []string{nameOfGap(work), result, work.Backup})
+		rows = append(rows, []string{nameOfEntry(work), result, work.Backup})
 	}
 
 	v := leftOf(p)
@@ -78,7 +78,7 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	}
 
 	if len(done) > 0 {
-		v.Account.Result = "Put back " + countGaps(done) + " on " + host + ", from " + describeTimes(c, used)
+		v.Account.Result = "Put back " + countEntries(done) + " on " + host + ", from " + describeTimes(c, used)
 	}
 
 	v.Account.Touched = []string{v.Account.Result, "Nothing was overwritten"}
@@ -116,7 +116,7 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 // outcomeOfGap returns the result of one entry of a plan, or why it isn't back. brought is the verdict on the transfer of its backup.
 func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, brought model.Verdict, rs model.Results) (
 	string, blocker) {
-	res, ran := rs.Of(stepOfGap(index, ""), work.Node)
+	res, ran := rs.Of(stepOfEntry(index, ""), work.Node)
 	seen := model.KeyValues(res.Output)
 	notUnpacked := whyNotUnpacked(c, index, work, a, brought, rs)
 	switch {
@@ -173,7 +173,7 @@ func waitingIn(p model.Plan) []model.SeriesWork {
 // stillMissing says what waits for its containers, or returns "".
 func stillMissing(p model.Plan) string {
 	if waiting := waitingIn(p); len(waiting) > 0 {
-		return "Still missing, until their containers exist: " + countGaps(waiting)
+		return "Still missing, until their containers exist: " + countEntries(waiting)
 	}
 	return ""
 }

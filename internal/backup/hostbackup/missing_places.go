@@ -126,23 +126,23 @@ func (g gap) isMadeAnew() bool {
 }
 
 // hasTooFewFiles is the obstacle of such a place.
-func (f *restorePlan) hasTooFewFiles(g gap) blocker {
+func (rp *restorePlan) hasTooFewFiles(g gap) blocker {
 	saved := prose.Size(g.Bytes)
 	if g.Files > 0 {
 		saved = prose.Count(int(g.Files), "file") + " with " + saved
 	}
 	return blocker{"it was created after its backup, and has " + prose.Count(int(g.size.files), "file") + " with " + prose.Size(g.size.bytes) +
 		" where the backup has " + saved,
-		model.Advise("To replace only that, type %s.", replaceCommand(f.cluster, g.backup.Run, g.Path)).And(f.offerWholeStack(g.backup.Source.Stack))}
+		model.Advise("To replace only that, type %s.", replaceCommand(rp.cluster, g.backup.Run, g.Path)).And(rp.offerWholeStack(g.backup.Source.Stack))}
 }
 
 // offerWholeStack names the command that replaces all data of a stack. It is empty for "".
-func (f *restorePlan) offerWholeStack(stack string) model.Advice {
-	if _, isSaved := f.projects[stack]; !isSaved {
+func (rp *restorePlan) offerWholeStack(stack string) model.Advice {
+	if _, isSaved := rp.projects[stack]; !isSaved {
 		return model.Advice{}
 	}
 	return model.Advise("To replace all data of the stack, type %s.",
-		f.cluster.Command("restore", model.Latest, "--of", model.Quote(source.StackName(stack)), "--node", f.wanted.host, "--"+flagReplace))
+		rp.cluster.Command("restore", model.Latest, "--of", model.Quote(source.StackName(stack)), "--node", rp.expectedData.host, "--"+flagReplace))
 }
 
 // batch has the places that one pass over an archive unpacks. Those below another one of the batch come with it, and are no members.
@@ -164,20 +164,20 @@ func about(a backups.Archive, places ...source.Subtree) source.Part {
 }
 
 // planPlaces returns the steps that put back the places which are absent or empty, and their clean-up.
-func (f *restorePlan) planPlaces() (steps, clean []model.Step) {
-	gaps := f.findGaps()
+func (rp *restorePlan) planPlaces() (steps, clean []model.Step) {
+	gaps := rp.findGaps()
 	for _, g := range gaps {
 		if g.isFallback {
-			f.warnOfFallback(g.backup)
+			rp.warnOfFallback(g.backup)
 		}
 	}
 
-	batches := f.batchesOf(gaps)
+	batches := rp.batchesOf(gaps)
 	for _, b := range batches {
-		put := f.put(b, stepOfGap(b.entry, "put "+f.nameOf(b)+" in place"), f.presentInside(b)...)
-		steps = append(steps, f.unpack(b), put.Tolerated())
+		put := rp.put(b, stepOfEntry(b.entry, "put "+rp.nameOf(b)+" in place"), rp.presentInside(b)...)
+		steps = append(steps, rp.unpack(b), put.Tolerated())
 	}
-	return steps, f.cleanDisks(batches)
+	return steps, rp.cleanDisks(batches)
 }
 
 // maxListed is how many places one command lists. A command line has a limit.
@@ -185,13 +185,13 @@ const maxListed = 100
 
 // presentInside returns the arguments that tell put.pl of the places below a batch's members which have files. If those are too many,
 // the members get only the children that they lack.
-func (f *restorePlan) presentInside(b *batch) []string {
+func (rp *restorePlan) presentInside(b *batch) []string {
 	var members, present []string
 	for _, m := range b.members {
 		members = append(members, m.target)
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.targets.at)) {
-		if around := nearest(members, name); around != "" && around != name && !f.targets.at[name].isFree() {
+	for _, name := range slices.Sorted(maps.Keys(rp.targets.at)) {
+		if around := nearest(members, name); around != "" && around != name && !rp.targets.at[name].isFree() {
 			present = append(present, name)
 		}
 	}
@@ -203,22 +203,22 @@ func (f *restorePlan) presentInside(b *batch) []string {
 }
 
 // batchesOf divides some gaps, which are sorted by their paths, and adds an entry for each batch to the plan's series.
-func (f *restorePlan) batchesOf(gaps []gap) (batches []*batch) {
+func (rp *restorePlan) batchesOf(gaps []gap) (batches []*batch) {
 	for _, g := range gaps {
-		batches = f.place(g, batches)
+		batches = rp.place(g, batches)
 	}
 
 	for _, b := range batches {
-		b.entry = f.add(about(b.backup, f.shown(b)...), b.backup)
-		b.stage = path.Join(b.disk, ".alsbot-"+f.host.tag()+"-"+f.cluster.Run+"-"+strconv.Itoa(b.entry))
+		b.entry = rp.add(about(b.backup, rp.shown(b)...), b.backup)
+		b.stage = path.Join(b.disk, ".alsbot-"+rp.host.tag()+"-"+rp.cluster.Run+"-"+strconv.Itoa(b.entry))
 	}
 	return batches
 }
 
-func (f *restorePlan) nameOf(b *batch) string { return nameOfGap(f.plan.Series[b.entry]) }
+func (rp *restorePlan) nameOf(b *batch) string { return nameOfEntry(rp.plan.Series[b.entry]) }
 
 // cleanDisks returns the step that removes what is left of the unpacked files, if there are any.
-func (f *restorePlan) cleanDisks(batches []*batch) []model.Step {
+func (rp *restorePlan) cleanDisks(batches []*batch) []model.Step {
 	var disks []string
 	for _, b := range batches {
 		disks = append(disks, b.disk)
@@ -226,24 +226,24 @@ func (f *restorePlan) cleanDisks(batches []*batch) []model.Step {
 	if len(disks) == 0 {
 		return nil
 	}
-	return []model.Step{f.host.step(stepSweep.For("disks", ""), missingCleanScript, source.Part{}, prose.Unique(disks)...).AsCleanup().Tolerated()}
+	return []model.Step{rp.host.step(stepSweep.For("disks", ""), missingCleanScript, source.Part{}, prose.Unique(disks)...).AsCleanup().Tolerated()}
 }
 
 // warnOfFallback says that an older backup takes the place of a forgotten snapshot.
-func (f *restorePlan) warnOfFallback(older backups.Archive) {
-	text := "The newest backup of " + older.File + " is no longer in its repository, so that of " + f.cluster.FormatTime(older.Taken()) +
+func (rp *restorePlan) warnOfFallback(older backups.Archive) {
+	text := "The newest backup of " + older.File + " is no longer in its repository, so that of " + rp.cluster.FormatTime(older.Taken()) +
 		" takes its place"
-	warnOnce(&f.plan, text, model.Advice{}, older.Run, "fallback")
+	warnOnce(&rp.plan, text, model.Advice{}, older.Run, "fallback")
 }
 
 // findGaps returns the places to put back, and notes why the others stay. A place without files comes back only for its owner and
 // mode: if it is absent, and something else of its series comes back.
-func (f *restorePlan) findGaps() (gaps []gap) {
+func (rp *restorePlan) findGaps() (gaps []gap) {
 	present := map[string][]source.Subtree{}
 	var series []backups.Archive
 	comesBack := map[string]bool{}
-	for _, p := range f.places {
-		g, isKnown := f.locate(p)
+	for _, p := range rp.places {
+		g, isKnown := rp.locate(p)
 		if !isKnown {
 			continue
 		}
@@ -251,10 +251,10 @@ func (f *restorePlan) findGaps() (gaps []gap) {
 			g.state, g.prelude = "unfinished", keyed("fill", []string{g.Path})[0]
 		}
 
-		why := f.blockerOf(g)
+		why := rp.blockerOf(g)
 		switch {
 		case g.isMadeAnew():
-			f.refuse(about(p.backup, p.Subtree), f.hasTooFewFiles(g))
+			rp.refuse(about(p.backup, p.Subtree), rp.hasTooFewFiles(g))
 		case !g.isFree() && p.IsFile && p.backup.Source.Kind == source.Compose: // These would crowd out the folders and volumes.
 		case !g.isFree() && p.HasFiles:
 			if present[p.backup.File] == nil {
@@ -263,57 +263,57 @@ func (f *restorePlan) findGaps() (gaps []gap) {
 			present[p.backup.File] = append(present[p.backup.File], p.Subtree)
 		case !p.HasFiles && (!g.isAbsent() || why.isSet()):
 		case why.isSet():
-			f.refuse(about(p.backup, p.Subtree), why)
+			rp.refuse(about(p.backup, p.Subtree), why)
 		default:
-			f.targets.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
+			rp.targets.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
 			comesBack[p.backup.File] = comesBack[p.backup.File] || p.HasFiles
 			gaps = append(gaps, g)
 		}
 	}
 	for _, a := range series {
-		f.skipPresent(about(a, present[a.File]...))
+		rp.skipPresent(about(a, present[a.File]...))
 	}
 	return slices.DeleteFunc(gaps, func(g gap) bool { return !comesBack[g.backup.File] })
 }
 
 // locate finds the live place of a saved one. If there is none, it notes why.
-func (f *restorePlan) locate(p savedPlace) (g gap, isKnown bool) {
+func (rp *restorePlan) locate(p savedPlace) (g gap, isKnown bool) {
 	part := about(p.backup, p.Subtree)
 	if m := volumeDirectory.FindStringSubmatch(p.Path); m != nil && p.Volume == nil && !ofAnonymousVolume.MatchString(p.Path) {
 		p.Volume = &source.Volume{Name: m[1]} // A source of paths names the volume's directory.
 	}
 
-	g = gap{savedPlace: p, target: p.Path, liveTarget: f.targets.of(p)}
+	g = gap{savedPlace: p, target: p.Path, liveTarget: rp.targets.of(p)}
 	switch {
 	case part.Kind == source.Paths && source.IsWithin(p.Path, "/etc"):
 		if p.HasFiles {
-			f.skip(part, "", "alsbot never puts /etc in place")
+			rp.skip(part, "", "alsbot never puts /etc in place")
 		}
 		return g, false
 	case p.Volume == nil:
 		return g, true
-	case f.targets.dockerRoot == "":
+	case rp.targets.dockerRoot == "":
 		if g.isFree() && p.HasFiles {
-			f.refuse(part, blocker{"Docker isn't running", model.Advise("Install Docker and Compose there, and start Docker.")})
+			rp.refuse(part, blocker{"Docker isn't running", model.Advise("Install Docker and Compose there, and start Docker.")})
 		}
 		return g, !g.isFree()
 	case !p.IsAnonymous():
-		volumes := path.Join(f.targets.dockerRoot, "volumes")
+		volumes := path.Join(rp.targets.dockerRoot, "volumes")
 		g.target = path.Join(volumes, p.Volume.Name, "_data")
-		if g.liveTarget, isKnown = f.targets.at[g.target]; !isKnown || g.isAbsent() {
-			g.liveTarget = f.targets.at[volumes]
+		if g.liveTarget, isKnown = rp.targets.at[g.target]; !isKnown || g.isAbsent() {
+			g.liveTarget = rp.targets.at[volumes]
 			g.state, g.prelude = "absent", "volume="+strings.Join([]string{p.Volume.Name, p.Volume.Stack, p.Volume.Key}, ":")
 		}
 		return g, true
 	}
 
-	return f.locateAnonymous(g)
+	return rp.locateAnonymous(g)
 }
 
 // locateAnonymous finds the volume that a container has now in the place of a saved one.
-func (f *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
+func (rp *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
 	part := about(g.backup, g.Subtree)
-	c, exists := f.host.facts.containerOf(part.Stack, g.Service, g.Container)
+	c, exists := rp.host.facts.containerOf(part.Stack, g.Service, g.Container)
 	i := slices.IndexFunc(c.mounts, func(m containerMount) bool { return m.target == g.Volume.Target && !m.isBind })
 	switch {
 	case !g.HasFiles:
@@ -321,15 +321,15 @@ func (f *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
 	case !exists && !g.isFree(): // The stack is down, and its volume is still there.
 		return g, true
 	case !exists:
-		f.await(part, g.Service, false)
+		rp.await(part, g.Service, false)
 		return g, false
 	case i < 0:
-		f.refuse(part, blocker{"the container no longer has a volume there", f.unpackElsewhere(g)})
+		rp.refuse(part, blocker{"the container no longer has a volume there", rp.unpackElsewhere(g)})
 		return g, false
 	}
 
 	g.target = c.mounts[i].source
-	g.liveTarget = f.targets.at[g.target]
+	g.liveTarget = rp.targets.at[g.target]
 	// Docker fills a new volume from the image. Until the container runs, that is nobody's data.
 	if id := volumeDirectory.FindStringSubmatch(g.target); c.status == containerCreated && g.made >= c.created.Unix() && !c.created.IsZero() &&
 		!g.isFree() && ofAnonymousVolume.MatchString(g.target) {
@@ -340,28 +340,28 @@ func (f *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
 }
 
 // blockerOf says why a place can't be put back.
-func (f *restorePlan) blockerOf(g gap) blocker {
+func (rp *restorePlan) blockerOf(g gap) blocker {
 	wasOn, isOn := backups.Mount{Point: g.Mount}, backups.Mount{Point: g.mount}
 	switch {
 	case source.IsWithin(g.target, g.Mount) && isOn.Above(wasOn):
-		return blocker{"nothing is mounted at " + source.Quoted(g.Mount), model.Advise("Mount that disk.").And(f.unpackElsewhere(g))}
+		return blocker{"nothing is mounted at " + source.Quoted(g.Mount), model.Advise("Mount that disk.").And(rp.unpackElsewhere(g))}
 	case g.isLinked: // Whoever has made the link would choose where root writes.
-		return blocker{"a folder above it has become a link", f.unpackElsewhere(g)}
-	case min(g.Bytes, unpackedSize(g.backup)) > f.targets.free[g.disk]:
+		return blocker{"a folder above it has become a link", rp.unpackElsewhere(g)}
+	case min(g.Bytes, unpackedSize(g.backup)) > rp.targets.free[g.disk]:
 		return blocker{"its disk has too little room", makeSpace}
 	case archives.HasSnapshot(g.backup):
-		return lacks(g.backup, f.cluster, f.wanted.host, f.results)
+		return lacks(g.backup, rp.cluster, rp.expectedData.host, rp.results)
 	}
 
 	return blocker{}
 }
 
-func (f *restorePlan) unpackElsewhere(g gap) model.Advice {
-	return model.Advise("To get the files in a new directory instead, type %s.", f.cluster.Command("restore", g.backup.Run))
+func (rp *restorePlan) unpackElsewhere(g gap) model.Advice {
+	return model.Advise("To get the files in a new directory instead, type %s.", rp.cluster.Command("restore", g.backup.Run))
 }
 
 // place adds a gap to the batch of the place around it, or else to a batch of its archive and its disk that doesn't leave it out.
-func (f *restorePlan) place(g gap, batches []*batch) []*batch {
+func (rp *restorePlan) place(g gap, batches []*batch) []*batch {
 	var around source.Subtree
 	for _, p := range placesOf(g.backup) {
 		if p.Path != g.Path && source.IsWithin(g.Path, p.Path) && len(p.Path) > len(around.Path) {
@@ -385,7 +385,7 @@ func (f *restorePlan) place(g gap, batches []*batch) []*batch {
 }
 
 // put returns the step that moves a batch to its live places. further has more arguments of put.pl.
-func (f *restorePlan) put(b *batch, id model.StepID, further ...string) model.Step {
+func (rp *restorePlan) put(b *batch, id model.StepID, further ...string) model.Step {
 	words := []string{b.stage}
 	for _, m := range b.members {
 		if m.prelude != "" {
@@ -411,7 +411,7 @@ func (f *restorePlan) put(b *batch, id model.StepID, further ...string) model.St
 		}
 	}
 
-	step := f.host.step(id, missingPutScript, source.Part{}, append(words, further...)...)
+	step := rp.host.step(id, missingPutScript, source.Part{}, append(words, further...)...)
 	step.Harmless, step.Finishes = false, true
 	return step
 }
@@ -429,10 +429,10 @@ func leftOutOf(b *batch) (paths []string) {
 }
 
 // unpack returns the step that unpacks the members of a batch into its private directory.
-func (f *restorePlan) unpack(b *batch) model.Step {
-	label := "unpack " + f.nameOf(b)
+func (rp *restorePlan) unpack(b *batch) model.Step {
+	label := "unpack " + rp.nameOf(b)
 	without := leftOutOf(b)
-	if len(without) > maxListed && !f.isReplacing { // What is present stays in the private directory.
+	if len(without) > maxListed && !rp.isReplacing { // What is present stays in the private directory.
 		without = nil
 	}
 
@@ -444,20 +444,20 @@ func (f *restorePlan) unpack(b *batch) model.Step {
 		}
 	}
 	if archives.HasSnapshot(b.backup) {
-		return f.host.unpackPlaces(archives.UnpackID(b.entry, label), b.backup, b.stage, paths, without, f.stale)
+		return rp.host.unpackPlaces(archives.UnpackID(b.entry, label), b.backup, b.stage, paths, without, rp.stale)
 	}
 	for _, name := range without {
 		options = append(options, "--exclude="+name[1:])
 	}
-	for _, directory := range f.stale {
+	for _, directory := range rp.stale {
 		options = append(options, "--wildcards", "--exclude="+source.Literal(directory[1:])+"/*", "--no-wildcards")
 	}
-	argv := f.host.argv(missingUnpackScript, source.Part{}, slices.Concat([]string{b.backup.Path, b.backup.SHA256, b.stage}, options, members)...)
-	return archives.UnpackStep(b.entry, b.backup, label, f.wanted.host, argv)
+	argv := rp.host.argv(missingUnpackScript, source.Part{}, slices.Concat([]string{b.backup.Path, b.backup.SHA256, b.stage}, options, members)...)
+	return archives.UnpackStep(b.entry, b.backup, label, rp.expectedData.host, argv)
 }
 
 // shown returns the places by which people know a batch. A root stands for its children, and a volume without files for nothing.
-func (f *restorePlan) shown(b *batch) (places []source.Subtree) {
+func (rp *restorePlan) shown(b *batch) (places []source.Subtree) {
 	var members []source.Subtree
 	for _, m := range b.members {
 		members = append(members, m.Subtree)
@@ -466,7 +466,7 @@ func (f *restorePlan) shown(b *batch) (places []source.Subtree) {
 	for _, p := range placesOf(b.backup) {
 		isInner := slices.ContainsFunc(places, func(had source.Subtree) bool { return source.IsWithin(p.Path, had.Path) })
 		isMember := slices.ContainsFunc(members, func(m source.Subtree) bool { return m.Path == p.Path })
-		isFolder := isMember && p.Path == f.projects[b.backup.Source.Stack].Folder
+		isFolder := isMember && p.Path == rp.projects[b.backup.Source.Stack].Folder
 		if slices.Contains(b.keys, p.Path) && !isInner && (p.HasFiles || isFolder) {
 			places = append(places, p)
 		}

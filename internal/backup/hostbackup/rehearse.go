@@ -78,7 +78,7 @@ func inspectSources(r model.Request, c model.Cluster) (probes []model.Step, err 
 				scopes = append(scopes, part)
 			}
 		}
-		probes = append(probes, siteOf(c, host).inspect(scopes, ""))
+		probes = append(probes, newHostRun(c, host).inspect(scopes, ""))
 	}
 
 	return probes, err
@@ -88,12 +88,12 @@ func inspectSources(r model.Request, c model.Cluster) (probes []model.Step, err 
 const emptyServer = 200 << 20
 
 // rehearse returns the step that rehearses one file. accounts is the zero Archive if the file needs none.
-func (s hostRun) rehearse(part source.Part, file, accounts backups.Archive) model.Step {
+func (hr hostRun) rehearse(part source.Part, file, accounts backups.Archive) model.Step {
 	need := unpackedSize(file)
 	if part.Kind.HasServers() {
 		need = prose.AddSizes(need, emptyServer)
 	}
-	return s.act(stepOf("rehearse", *file.Source), rehearse, part, strconv.FormatInt(need, 10), file.Path, file.SHA256,
+	return hr.act(stepOf("rehearse", *file.Source), rehearse, part, strconv.FormatInt(need, 10), file.Path, file.SHA256,
 		accounts.Path, accounts.SHA256)
 }
 

@@ -76,7 +76,7 @@ func planReplace(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		return model.NewPlan(r, model.Destroy), err
 	}
 
-	f := replacer{restorePlan: newRestorePlan(r, c, w.wanted, rs), what: w, kept: leftOutPatterns(c, w.backup)}
+	f := replacer{restorePlan: newRestorePlan(r, c, w.expectedData, rs), what: w, kept: leftOutPatterns(c, w.backup)}
 	f.isReplacing, f.undone = true, r.Flag(flagUndo)
 	if isStopped(f.plan) {
 		return f.plan, nil
@@ -208,7 +208,7 @@ func (f *replacer) databaseFor(a backups.Archive) (source.Part, blocker) {
 
 func (f *replacer) lacksContainer() blocker {
 	return blocker{"its container doesn't exist", model.Advise("Start the stack first. If it is gone, type %s.",
-		RestoreMissing(f.cluster.Name, f.wanted.host))}
+		RestoreMissing(f.cluster.Name, f.expectedData.host))}
 }
 
 // stopIfRefused stops the plan unless all of it can be done.
@@ -219,13 +219,13 @@ func (f *replacer) stopIfRefused() {
 			why = f.lacksContainer()
 		}
 		if why.isSet() {
-			f.plan.Findings.StopAt(f.wanted.host, nameOfGap(work)+" can't be replaced: "+why.why, why.fix)
+			f.plan.Findings.StopAt(f.expectedData.host, nameOfEntry(work)+" can't be replaced: "+why.why, why.fix)
 			return
 		}
 	}
 
 	if len(f.batches) == 0 {
-		f.plan.Findings.StopAt(f.wanted.host, f.what.name()+" has no place there", archives.SeeBackups(f.cluster))
+		f.plan.Findings.StopAt(f.expectedData.host, f.what.name()+" has no place there", archives.SeeBackups(f.cluster))
 	}
 }
 
@@ -344,7 +344,7 @@ func (f *replacer) isAffected(c container) bool {
 
 // isHome reports whether the data goes to the host that it is from. Elsewhere, a second copy of an application must not start by itself.
 func (f *replacer) isHome() bool {
-	return f.what.backup.Node == f.wanted.host && f.what.backup.Cluster == f.cluster.Name
+	return f.what.backup.Node == f.expectedData.host && f.what.backup.Cluster == f.cluster.Name
 }
 
 // planContainers returns the steps that stop the containers, that start the database servers again, and that start all others.
@@ -429,7 +429,7 @@ func (f *replacer) howToStart(containers, command []string) model.Advice {
 	if len(commands) == 0 {
 		return model.Advice{}
 	}
-	return model.Advise("alsbot starts nothing on another host. To do that, run this on %s: %s.", f.wanted.host,
+	return model.Advise("alsbot starts nothing on another host. To do that, run this on %s: %s.", f.expectedData.host,
 		model.Typed(strings.Join(commands, " && ")))
 }
 
@@ -446,7 +446,7 @@ func undoOfReplace(r model.Request, c model.Cluster) model.Typed {
 func (f *replacer) brief(r model.Request) {
 	p, c := &f.plan, f.cluster
 	a := f.what.backup
-	where := f.what.name() + " on " + f.wanted.host + " of @" + c.Name
+	where := f.what.name() + " on " + f.expectedData.host + " of @" + c.Name
 
 	var asides []string
 	for _, b := range f.batches {
@@ -456,7 +456,7 @@ func (f *replacer) brief(r model.Request) {
 		asides = append(asides, source.Quoted(keptName(one.part.Database, f.siteFor(c.Run, one).run)))
 	}
 	aside := prose.JoinAll(prose.Unique(asides))
-	p.Facts = append(p.Facts, model.Fact{Key: "node", Name: "host", Value: f.wanted.host},
+	p.Facts = append(p.Facts, model.Fact{Key: "node", Name: "host", Value: f.expectedData.host},
 		model.Fact{Key: factReplaced, Name: "replaces", Value: f.what.name()}, model.Fact{Key: factAside, Name: "keeps the old data in", Value: aside})
 
 	stops := "No program is stopped meanwhile."
@@ -475,7 +475,7 @@ func (f *replacer) brief(r model.Request) {
 	p.Brief = model.Brief{What: "Replace " + where + " with " + originOf(c, a),
 		Risk: stops + " Data that is newer than the backup moves aside, and --undo puts it back.",
 		Extent: fmt.Sprintf("Backup %s: %s, %s old, with %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()),
-			cmp.Or(countGaps(p.Series), "no files"))}
+			cmp.Or(countEntries(p.Series), "no files"))}
 	p.Findings.Add(archives.WarnIfUnverified(a)...)
 	warnOfSnapshot(p, a, !f.isHome() || a.AdoptedFrom != "", isInPlace)
 	if lost, lacks := a.Notes.Of(source.Departed); lacks && f.what.only == "" {

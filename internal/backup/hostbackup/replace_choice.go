@@ -16,7 +16,7 @@ import (
 
 // replacement has what one such request is about.
 type replacement struct {
-	wanted
+	expectedData
 	backup backups.Archive
 	// only is the one folder that is replaced, or "".
 	only string

@@ -57,7 +57,7 @@ func (r repository) open(s model.Step) model.Step {
 // probe returns the step that lists the snapshots from a host. A plan is made before its approval, so only a host that has the keys
 // anyway gets them. Any other host only says whether it has restic.
 func (r repository) probe(c model.Cluster, from string) model.Step {
-	s := probeRepository.Probe(from, siteOf(c, from).argv(inspectResticScript, source.Part{})).Tolerated().WithLimit(3 * time.Minute)
+	s := probeRepository.Probe(from, newHostRun(c, from).argv(inspectResticScript, source.Part{})).Tolerated().WithLimit(3 * time.Minute)
 	if _, isUsed := repositoryOn(c, from); r.cluster != c.Name || from != r.host && !isUsed {
 		return s
 	}
@@ -260,7 +260,7 @@ func blockerAt(a backups.Archive, res model.Result) blocker {
 // the repository, unless that exists.
 func PrepareRestic(c model.Cluster, host string, creates bool) (_ model.Step, isNeeded bool) {
 	r, isUsed := repositoryOn(c, host)
-	argv := siteOf(c, host).argv(resticCreateScript, source.Part{}, source.LocalRepository(r.address))
+	argv := newHostRun(c, host).argv(resticCreateScript, source.Part{}, source.LocalRepository(r.address))
 	s := probeRepository.Probe(host, argv).WithLimit(15 * time.Minute)
 	if creates {
 		s = r.open(s)

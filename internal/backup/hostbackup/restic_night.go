@@ -86,7 +86,7 @@ func (r repository) tend(c model.Cluster, taken int) model.Step {
 // check returns the step with which a host checks the repository, and reads a portion of its data.
 func (r repository) check(c model.Cluster, from, id string, read source.Portion, then ...string) model.Step {
 	args := append([]string{id, string(read), r.host}, then...)
-	return r.open(siteOf(c, from).step(stepTend, resticTendScript, source.Part{}, args...)).Tolerated()
+	return r.open(newHostRun(c, from).step(stepTend, resticTendScript, source.Part{}, args...)).Tolerated()
 }
 
 func lastSnapshot(snapshots []backups.Archive) source.Snapshot {

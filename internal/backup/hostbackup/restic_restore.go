@@ -25,12 +25,12 @@ var (
 const searchForgotten = "forgotten"
 
 // fromSnapshot returns a step that runs a script with the keys of a backup's repository.
-func (s hostRun) fromSnapshot(id model.StepID, script nodescript.Script, a backups.Archive, args ...string) model.Step {
-	return repositoryOf(a).open(s.step(id, script, source.Part{}, args...))
+func (hr hostRun) fromSnapshot(id model.StepID, script nodescript.Script, a backups.Archive, args ...string) model.Step {
+	return repositoryOf(a).open(hr.step(id, script, source.Part{}, args...))
 }
 
 // searchSnapshot is the step of a search for a snapshot.
-func (s hostRun) searchSnapshot(a backups.Archive, label, file, onLink string) model.Step {
+func (hr hostRun) searchSnapshot(a backups.Archive, label, file, onLink string) model.Step {
 	listed := nearest(savedPaths(a), file)
 	rest := strings.TrimPrefix(file[len(listed):], "/")
 	top := listed
@@ -39,13 +39,13 @@ func (s hostRun) searchSnapshot(a backups.Archive, label, file, onLink string) m
 			top = p.Path
 		}
 	}
-	return s.fromSnapshot(archives.SearchID(a.Run, label), resticFileScript, a, a.Run, archives.SnapshotOf(a).ID, listed, top, rest,
+	return hr.fromSnapshot(archives.SearchID(a.Run, label), resticFileScript, a, a.Run, archives.SnapshotOf(a).ID, listed, top, rest,
 		spellings(rest), onLink).Tolerated()
 }
 
 // unpackPlaces returns the step that unpacks some places of a snapshot into a private directory, without some paths below them and
 // without the contents of some directories.
-func (s hostRun) unpackPlaces(id model.StepID, a backups.Archive, stage string, places, without, emptied []string) model.Step {
+func (hr hostRun) unpackPlaces(id model.StepID, a backups.Archive, stage string, places, without, emptied []string) model.Step {
 	args := []string{archives.SnapshotOf(a).ID, stage}
 	for _, name := range places {
 		args = append(args, source.Literal(name))
@@ -59,7 +59,7 @@ func (s hostRun) unpackPlaces(id model.StepID, a backups.Archive, stage string, 
 		args = append(args, "!"+source.Literal(name)+"/*")
 	}
 
-	return s.fromSnapshot(id, resticMissingScript, a, args...).Tolerated()
+	return hr.fromSnapshot(id, resticMissingScript, a, args...).Tolerated()
 }
 
 // probesOfRepository returns the probe for the repository of some backups of one host, if any of them has a snapshot.

@@ -310,7 +310,7 @@ func TestAPlaceOfAForgottenSnapshotComesFromTheNextOlderOne(t *testing.T) {
 		{listed{"ours", map[string]bool{}}, "/srv/new third, /srv/photos third"},
 		{listed{"another", map[string]bool{"first": true}}, "/srv/new third, /srv/photos third"},
 	} {
-		var w wanted
+		var w expectedData
 		w.add(series, tt.repository)
 
 		var chosen []string

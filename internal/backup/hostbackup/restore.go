@@ -67,7 +67,7 @@ var Restore = model.Operation{
 
 	ChooseLatest: chooseLatest,
 	// What --missing has put back is whole, and all else still counts as missing.
-	LeavesPartialChange: func(s model.Step) bool { return !strings.HasPrefix(s.Key, keyOfGap) },
+	LeavesPartialChange: func(s model.Step) bool { return !strings.HasPrefix(s.Key, keyOfEntry) },
 }
 
 var (

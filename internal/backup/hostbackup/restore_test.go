@@ -86,7 +86,7 @@ func TestARestoreOnAReplicaOffersItsPrimary(t *testing.T) {
 	part := source.Part{Kind: source.MySQL, Database: "shop"}
 	c := model.Cluster{Name: "web", Kind: model.HostsCluster, Nodes: []kato.Node{{IP: "db1"}, {IP: "db2"}}}
 	c.Roll.Addresses = map[string]string{"db1": "10.0.0.1", "db2": "10.0.0.2"}
-	replica := target{hostRun: siteOf(c, "db2"), part: part,
+	replica := target{hostRun: newHostRun(c, "db2"), part: part,
 		server: server{Part: part, replication: readReplication([]byte("source=10.0.0.1\nreadonly=yes\n"))}}
 	var p model.Plan
 	replica.checkServer(&p, model.Request{Operation: Restore.Name, Args: []string{"b1"}}, c, nil, "other")

@@ -46,36 +46,38 @@ type hostRun struct {
 	dir                string // dir is the backup directory.
 }
 
-func siteOf(c model.Cluster, host string) hostRun { return hostRun{host, c.Name, c.Run, c.BackupDir} }
+func newHostRun(c model.Cluster, host string) hostRun {
+	return hostRun{host, c.Name, c.Run, c.BackupDir}
+}
 
 // tag stands for the host in the names of temporary files. Several hosts may share a directory.
-func (s hostRun) tag() string { return model.DigestOf([]string{s.cluster, s.host})[:8] }
+func (hr hostRun) tag() string { return model.DigestOf([]string{hr.cluster, hr.host})[:8] }
 
 // argv returns the command that runs a script with the arguments of common.sh, and further ones.
-func (s hostRun) argv(script nodescript.Script, part source.Part, args ...string) []string {
-	return script.Command(append([]string{s.dir, s.tag(), s.run, string(part.Kind), part.Server, part.Database}, args...)...)
+func (hr hostRun) argv(script nodescript.Script, part source.Part, args ...string) []string {
+	return script.Command(append([]string{hr.dir, hr.tag(), hr.run, string(part.Kind), part.Server, part.Database}, args...)...)
 }
 
 // step returns a step that changes no live data.
-func (s hostRun) step(id model.StepID, script nodescript.Script, part source.Part, args ...string) model.Step {
-	step := id.Step(s.host, s.argv(script, part, args...))
+func (hr hostRun) step(id model.StepID, script nodescript.Script, part source.Part, args ...string) model.Step {
+	step := id.Step(hr.host, hr.argv(script, part, args...))
 	step.Harmless = true
 	return step
 }
 
 // act returns the step that runs an action on one part of a source.
-func (s hostRun) act(id model.StepID, a action, part source.Part, args ...string) model.Step {
-	return s.step(id, nodescript.Load(path.Join("backup", part.Kind.Traits().Script, string(a))), part, args...)
+func (hr hostRun) act(id model.StepID, a action, part source.Part, args ...string) model.Step {
+	return hr.step(id, nodescript.Load(path.Join("backup", part.Kind.Traits().Script, string(a))), part, args...)
 }
 
 // inspect returns the probe whose result readHost reads. It lists the servers that some parts may be on, checks one of their databases
 // unless that is "", and checks that some paths exist.
-func (s hostRun) inspect(scopes []source.Part, database string, paths ...string) model.Step {
-	return s.inspectWith(inspectScript, scopes, database, paths)
+func (hr hostRun) inspect(scopes []source.Part, database string, paths ...string) model.Step {
+	return hr.inspectWith(inspectScript, scopes, database, paths)
 }
 
 // inspectWith is look for a script that ends like look.sh.
-func (s hostRun) inspectWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
+func (hr hostRun) inspectWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
 	var folders, containers []string
 	for _, part := range scopes {
 		if part.Container() == "" {
@@ -87,7 +89,7 @@ func (s hostRun) inspectWith(script nodescript.Script, scopes []source.Part, dat
 
 	words := func(all []string) string { return strings.Join(prose.Unique(all), " ") }
 	subject := source.Part{Kind: source.Kind(words(folders)), Server: words(containers), Database: database}
-	return probeInspect.Probe(s.host, s.argv(script, subject, args...)).Tolerated()
+	return probeInspect.Probe(hr.host, hr.argv(script, subject, args...)).Tolerated()
 }
 
 // containerWord returns the argument with which a script looks into the container of a part.
@@ -99,11 +101,11 @@ func containerWord(part source.Part) string {
 const keyRelease = "source-release:"
 
 // releases returns a clean-up for each container of some parts. A cancel ends the programs on the host, but none in a container.
-func (s hostRun) releases(parts ...source.Part) (steps []model.Step) {
+func (hr hostRun) releases(parts ...source.Part) (steps []model.Step) {
 	for _, part := range parts {
 		id := model.StepID{Key: keyRelease + containerWord(part), Label: "clean up in the container " + part.Container()}
 		if part.Container() != "" && !slices.ContainsFunc(steps, func(step model.Step) bool { return step.Key == id.Key }) {
-			steps = append(steps, s.act(id, release, source.Part{Kind: part.Kind, Server: part.Server}).AsCleanup().Tolerated())
+			steps = append(steps, hr.act(id, release, source.Part{Kind: part.Kind, Server: part.Server}).AsCleanup().Tolerated())
 		}
 	}
 	return steps
@@ -114,13 +116,13 @@ func isSweep(res model.Result) bool {
 	return strings.HasPrefix(res.Key, stepSweep.Key) || strings.HasPrefix(res.Key, keyRelease)
 }
 
-func (s hostRun) prepare() model.Step { return s.step(stepPrepare, prepareScript, source.Part{}) }
+func (hr hostRun) prepare() model.Step { return hr.step(stepPrepare, prepareScript, source.Part{}) }
 
 // lane returns a host's steps between their preparation and their clean-up. Hosts work at once, and no failure stops a later step.
 // parts has what the steps work on.
-func (s hostRun) lane(work []model.Step, parts ...source.Part) []model.Step {
-	steps := slices.Concat([]model.Step{s.prepare()}, work, s.releases(parts...),
-		[]model.Step{s.step(stepSweep, sweepScript, source.Part{}).AsCleanup()})
+func (hr hostRun) lane(work []model.Step, parts ...source.Part) []model.Step {
+	steps := slices.Concat([]model.Step{hr.prepare()}, work, hr.releases(parts...),
+		[]model.Step{hr.step(stepSweep, sweepScript, source.Part{}).AsCleanup()})
 	for i := range steps {
 		steps[i].Parallel = true
 		steps[i].Tolerate = true

@@ -203,8 +203,8 @@ func (f *facts) isAlive(s *stack) bool {
 		slices.ContainsFunc(s.places, func(p source.Subtree) bool { return (p.Volume != nil || s.isManaged) && f.exists(p.Path) })
 }
 
-// claim says how strongly a stack owns one of its places. Of two stacks with the same place, the stronger one saves it.
-func (s *stack) claim(p source.Subtree) int {
+// claimStrength says how strongly a stack owns one of its places. Of two stacks with the same place, the stronger one saves it.
+func (s *stack) claimStrength(p source.Subtree) int {
 	strength := 0
 	if p.Container == "" || p.Volume != nil && p.Volume.Stack == s.name {
 		strength++

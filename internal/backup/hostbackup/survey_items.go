@@ -73,7 +73,7 @@ func (f *facts) addServers() {
 		default:
 			for _, name := range slices.Concat(s.databases, s.hiddenDatabases()) {
 				isUnused := name == "postgres" && store.hasEmptyDefault
-				if !isUnused && !ofRestore.MatchString(name) && !slices.Contains(s.closed, name) {
+				if !isUnused && !restoreDatabaseName.MatchString(name) && !slices.Contains(s.closed, name) {
 					item.Database = strings.ToValidUTF8(name, "?")
 					f.Items = append(f.Items, item)
 				}

@@ -113,7 +113,7 @@ func checksOfTake(r model.Request, c model.Cluster) (probes []model.Step, err er
 	hosts, err := HostsWithSources(r, c)
 	recorded := backupsByHost(c)
 	for _, host := range hosts {
-		probes = append(probes, siteOf(c, host).inspectForBackup(c, recorded[host]))
+		probes = append(probes, newHostRun(c, host).inspectForBackup(c, recorded[host]))
 	}
 	return probes, err
 }

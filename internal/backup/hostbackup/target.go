@@ -98,7 +98,7 @@ func inspectTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 		return nil, err
 	}
 
-	probes := []model.Step{siteOf(c, host).inspect(scopesFor(*a.Source, r.Flag(flagServer)), a.Source.Database)}
+	probes := []model.Step{newHostRun(c, host).inspect(scopesFor(*a.Source, r.Flag(flagServer)), a.Source.Database)}
 	if archives.HasSnapshot(a) {
 		return append(probes, probesOfRepository(c, host, a)...), nil
 	}
