@@ -78,12 +78,17 @@ var addSources = model.Advise("To set up backups, add the three lines below to t
 // refuseOnHosts says that plain hosts don't have an operation, and what they have instead. typed is the command's first word.
 func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 	subject := "Plain hosts have"
-	next := "They have %s. To see all commands, type %s."
+	nextSubject := "They have"
+	isRoleCommand := model.ActionOf(op.Name).Roles != ""
+	if isRoleCommand { // The advice then speaks of services first, so "they" would be unclear.
+		nextSubject = subject
+	}
 	help := model.Cluster{Name: p.req.Cluster}.Command("help")
 	if p.req.Cluster != "" {
 		subject = "@" + p.req.Cluster + " has"
-		next = "It has %s. To see all commands, type %s."
+		nextSubject = "It has"
 	}
+	next := nextSubject + " %s. To see all commands, type %s."
 
 	isForBackups := op.Name == "export cluster" || op.Name == "import cluster" || op.NeedsSources
 	hasSources := slices.ContainsFunc(p.catalogue, func(own model.Operation) bool { return own.NeedsSources })
@@ -96,8 +101,7 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 		return model.Refuse(addSources, "%s no backup.sources, so alsbot doesn't know what to back up", subject)
 	}
 
-	if model.ActionOf(op.Name).Roles != "" {
-		next = strings.Replace(next, "They have", "Plain hosts have", 1)
+	if isRoleCommand {
 		next = "To " + op.Name + " a service, define a procedure with that name: see docs/procedures.md. " +
 			"`restart UNIT` restarts a service, or starts one that has failed. " + next
 	}
