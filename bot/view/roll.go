@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"time"
 
@@ -112,17 +111,6 @@ func tailLinesOf(r runs.Run) int {
 		return rollTailLines
 	}
 	return tailLines
-}
-
-// emptySteps matches headings of steps that have no output below them. Its last group is the next heading, if there is one.
-var emptySteps = regexp.MustCompile(`(?m)(?:^Step \d+, ".*:\n)+(^Step \d+, ".*:\n|\z)`)
-
-// withoutEmptySteps returns the output of a roll without the headings of steps that have printed nothing for people.
-func withoutEmptySteps(r runs.Run, output string) string {
-	if r.Plan == nil || r.Plan.Roll == nil {
-		return output
-	}
-	return emptySteps.ReplaceAllString(output, "$1")
 }
 
 // cancelInRoll says what a cancel does to a running step that it can't simply end. It returns "" for all other steps.

@@ -1,7 +1,6 @@
 package view_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -28,24 +27,6 @@ func TestTheProgressOfFiftyNodesHasThreeLines(t *testing.T) {
 	for _, want := range []string{"✅ 24 nodes, of which web1,", "⏳ web25: rebooting", "25 nodes, of which web26,"} {
 		if !strings.Contains(text, want) || strings.Contains(text, "web50") {
 			t.Errorf("the message lacks %q, or names every node: %s", want, text)
-		}
-	}
-}
-
-func TestARunningRollHidesTheStepsThatPrintedNothing(t *testing.T) {
-	r := run(runs.Running, nil)
-	if err := json.Unmarshal([]byte(`{"roll": {}}`), r.Plan); err != nil {
-		t.Fatal(err)
-	}
-	const output = "Step 1, \"install\" on web1:\nweb1 | Setting up apt:amd64\n" +
-		"Step 2, \"check\" on web1:\nStep 3, \"read\" on web1:\n"
-	_, _, text := parts(render.Run(view.RunStatus{Run: r, Tail: []byte(output)}))
-	if !strings.Contains(text, "Step 1, \"install\" on web1:\nweb1 | Setting up apt:amd64") {
-		t.Errorf("the message lacks the output of the installation: %s", text)
-	}
-	for _, hidden := range []string{"Step 2", "Step 3"} {
-		if strings.Contains(text, hidden) {
-			t.Errorf("the message shows %q: %s", hidden, text)
 		}
 	}
 }

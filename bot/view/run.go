@@ -18,7 +18,6 @@ import (
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/runs"
-	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
 
@@ -121,7 +120,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	isRepair := len(r.Repair.Steps) > 0 || r.Repair.Host != "" // The warnings from before the failure would bury its buttons.
 	addFindings(card, r, v.Approval != nil || isRepair)
 	if r.State == runs.Running {
-		card.tail(withoutEmptySteps(r, printed.WithoutDpkgProgress(string(v.Tail))), tailLinesOf(r), maxTail)
+		card.tail(string(v.Tail), tailLinesOf(r), maxTail)
 	}
 	if v.WasRequest && r.State != runs.Running && r.State != runs.Failed { // Those two need the room, and `run ID` has the plan.
 		addApproved(card, r, *v.Approval)

@@ -2,6 +2,7 @@ package output
 
 import (
 	"errors"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -54,5 +55,35 @@ func TestPeopleGetNoMarkers(t *testing.T) {
 		if judged, err := rd.Tail(t.Context(), step, 1<<20); err != nil || string(judged) != tt.printed {
 			t.Errorf("%s: the judge gets %q, %v", tt.name, judged, err)
 		}
+	}
+}
+
+func TestAStepThatPrintedOnlyProgressGetsNoHeading(t *testing.T) {
+	st, err := store.OpenBolt(filepath.Join(t.TempDir(), "a.db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer st.Close()
+	rd := Reader{Store: st, Ledger: runs.NewLedger(st)}
+
+	const progress = "(Reading database ... \r(Reading database ... 5%\r\n"
+	r := runs.Run{ID: "roll", Request: model.Request{Operation: "os patch"}, Effect: model.Restart, State: runs.Running}
+	for i, output := range []string{progress + "Setting up shop\n", progress, ""} {
+		step := runs.StepRecord{Step: model.Step{Name: "install", Node: "web1", Argv: []string{"true"}}, Blob: fmt.Sprint("roll-", i)}
+		r.Steps = append(r.Steps, step)
+		if err := st.WriteBlob(t.Context(), step.Blob, 0, []byte(output)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := rd.Ledger.Begin(t.Context(), r); err != nil {
+		t.Fatal(err)
+	}
+
+	const want = "Step 1, \"install\" on web1:\nweb1 | Setting up shop\n"
+	if got, _, err := rd.Output(t.Context(), r.ID, 1<<20); err != nil || string(got) != want {
+		t.Errorf("a message gets %q, %v", got, err)
+	}
+	if got, _, _, err := rd.Excerpt(t.Context(), r.ID, 1<<20); err != nil || !strings.Contains(string(got), "Reading database") {
+		t.Errorf("a program gets %q, %v", got, err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"alsbot/internal/runs"
+	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
 )
@@ -23,15 +24,28 @@ type Reader struct {
 }
 
 // Output returns the end of what the run's steps printed, about max bytes, and
-// how many bytes there are in all.
+// how many bytes there are in all. It is for messages, so it leaves out dpkg's lines of progress.
 func (rd *Reader) Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error) {
-	tail, size, _, err = rd.Excerpt(ctx, id, max)
+	tail, size, _, err = rd.excerpt(ctx, id, max, withoutProgress)
 	return tail, size, err
 }
 
-// Excerpt is Output that also reports whether it returns the whole output. Each step gets a share of max, so no step can push out
-// the output of the others.
+// Excerpt returns about max bytes of a run's output, with dpkg's progress. It also returns how many bytes there are in all, and
+// whether the excerpt contains all of them.
 func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte, size int64, whole bool, err error) {
+	return rd.excerpt(ctx, id, max, withProgress)
+}
+
+// progress says whether an excerpt contains dpkg's "Reading database" lines.
+type progress bool
+
+const (
+	withProgress    progress = true
+	withoutProgress progress = false
+)
+
+// excerpt gives each step a share of max, so that no step can push out the output of the others.
+func (rd *Reader) excerpt(ctx context.Context, id string, max int, dpkg progress) (tail []byte, size int64, whole bool, err error) {
 	r, _, err := rd.Ledger.Load(ctx, id)
 	if err != nil {
 		return nil, 0, false, err
@@ -39,7 +53,7 @@ func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte,
 
 	if len(r.Steps) > maxSteps && r.Cluster.IsLarge() {
 		size = r.Printed()
-		tail, _, _, err = rd.excerptOf(ctx, r, newestSteps(r), max)
+		tail, _, _, err = rd.excerptOf(ctx, r, newestSteps(r), max, dpkg)
 		return tail, size, false, err
 	}
 
@@ -48,7 +62,7 @@ func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte,
 		all[i] = i
 	}
 
-	return rd.excerptOf(ctx, r, all, max)
+	return rd.excerptOf(ctx, r, all, max, dpkg)
 }
 
 // maxSteps is how many steps of a run on a large cluster share an excerpt.
@@ -76,8 +90,9 @@ func newestSteps(r runs.Run) (indexes []int) {
 	return indexes[len(indexes)-min(len(indexes), maxSteps):]
 }
 
-// excerptOf is Excerpt for the steps with some indexes.
-func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, max int) (tail []byte, size int64, whole bool, err error) {
+// excerptOf is excerpt for the steps with some indexes.
+func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, max int, dpkg progress) (
+	tail []byte, size int64, whole bool, err error) {
 	whole = true
 	parts := make([][]byte, len(indexes))
 	rooms := make([]int, len(indexes))
@@ -97,6 +112,11 @@ func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, max 
 		}
 
 		size += unread + int64(len(parts[k]))
+
+		// This comes before the labels, so that a step which printed only progress gets no heading.
+		if dpkg == withoutProgress {
+			parts[k] = []byte(printed.WithoutDpkgProgress(string(parts[k])))
+		}
 		if len(r.Steps) == 1 {
 			return parts[k], size, whole, nil
 		}
