@@ -330,7 +330,7 @@ func (p *Planner) addRunState(ctx context.Context, op model.Operation, r runs.Ru
 		cluster.History.Rolls.FailedHosts = strings.Split(r.Request.Flag(model.FlagNode), ",")
 	}
 
-	cluster.Suspects, err = p.hold(ctx, op, r, *cluster, suspects)
+	cluster.Suspects, err = p.heldBackVersions(ctx, op, r, *cluster, suspects)
 	return err
 }
 

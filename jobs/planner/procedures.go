@@ -8,21 +8,27 @@ import (
 	"alsbot/internal/ops/configured"
 )
 
-// HookApplies reports whether a hook is meant for a cluster. `restart` means roles on ALS and a service on plain hosts, so a hook
-// around it that reaches an ALS cluster is only for ALS.
+// HookApplies reports whether a hook is meant for a cluster. `restart` means roles on ALS and a service on plain hosts. If a hook
+// around such an operation includes an ALS cluster, it applies only to ALS clusters.
 func HookApplies(cfg *config.Config, h config.Hook, c config.Cluster) bool {
 	return h.AppliesTo(c.Name) && !MeansRoles(cfg, h.Around, c, h.AppliesTo)
 }
 
-// MeansRoles reports whether a cluster of plain hosts is no target of an operation on roles, because ALS clusters are meant too.
+// MeansRoles reports whether an operation stands for its ALS form, which works on roles, and so excludes the cluster of plain hosts c.
+// That is the case if ALS clusters are among its targets too. isMeant reports whether a cluster is among the targets.
 func MeansRoles(cfg *config.Config, operation string, c config.Cluster, isMeant func(cluster string) bool) bool {
-	isALS := func(other config.Cluster) bool { return !other.IsHosts() && isMeant(other.Name) }
-	return c.IsHosts() && model.ActionOf(operation).Roles != "" && slices.ContainsFunc(cfg.Clusters, isALS)
+	worksOnRoles := model.ActionOf(operation).Roles != ""
+	if !c.IsHosts() || !worksOnRoles {
+		return false
+	}
+
+	isALSTarget := func(other config.Cluster) bool { return !other.IsHosts() && isMeant(other.Name) }
+	return slices.ContainsFunc(cfg.Clusters, isALSTarget)
 }
 
 // hooksOf returns the config's hooks around an operation.
 func hooksOf(cfg *config.Config, operation, cluster string) []model.Hook {
-	var out []model.Hook
+	var hooks []model.Hook
 	c, _ := cfg.Cluster(cluster)
 	for _, h := range cfg.Hooks {
 		if h.Around != operation || !HookApplies(cfg, h, c) {
@@ -38,8 +44,8 @@ func hooksOf(cfg *config.Config, operation, cluster string) []model.Hook {
 			hook.After = append(hook.After, configured.Task(s, h.SecretOf(s)))
 		}
 
-		out = append(out, hook)
+		hooks = append(hooks, hook)
 	}
 
-	return out
+	return hooks
 }

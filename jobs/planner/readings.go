@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -26,10 +25,10 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 	began := time.Now().UTC().Round(0)
 	r := runs.Run{Asked: began, Request: model.Request{Operation: "status", Cluster: cluster}, Effect: model.Read}
 	op, err := p.operationOf(r)
-	if err == nil {
-		err = p.ReviewSuspects(ctx, r)
-	}
 	if err != nil {
+		return model.Verdict{}, err
+	}
+	if err := p.ReviewSuspects(ctx, r); err != nil {
 		return model.Verdict{}, err
 	}
 
@@ -48,46 +47,67 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 		return model.Verdict{}, ctx.Err()
 	}
 
-	v := model.Verdict{Outcome: model.Failed}
+	verdict := model.Verdict{Outcome: model.Failed}
 	if err != nil {
-		v.Summary, v.Next = reach.Explain(err)
+		verdict.Summary, verdict.Next = reach.Explain(err)
 	} else {
-		v = op.Judge(r.Request, c, plan, seen) // Conclude would drop the table of a large cluster.
+		verdict = op.Judge(r.Request, c, plan, seen) // Conclude would drop the table of a large cluster.
 	}
 
 	const noRun = ""
-	if v.Data.Roles == nil {
-		return v, p.Store.Update(ctx, func(tx store.Tx) error {
+	if verdict.Data.Roles == nil {
+		return verdict, p.Store.Update(ctx, func(tx store.Tx) error {
 			contact, err := report.ReadContact(tx, cluster)
-			if !contact.Lost() {
-				why := strings.TrimSuffix(printed.Printable(v.Summary, 300), ".")
-				err = errors.Join(err, problemstore.SeeUnreadable(tx, cluster, why, began))
+			if err != nil {
+				return err
 			}
-			return errors.Join(err, report.RecordFailure(tx, noRun, cluster, op.Name, began))
+
+			if !contact.Lost() { // A lost contact is reported by itself, and explains the failure.
+				const maxReasonLength = 300
+				why := strings.TrimSuffix(printed.Printable(verdict.Summary, maxReasonLength), ".")
+				if err := problemstore.SeeUnreadable(tx, cluster, why, began); err != nil {
+					return err
+				}
+			}
+
+			return report.RecordFailure(tx, noRun, cluster, op.Name, began)
 		})
 	}
 
-	v.Data.Roles.At = began
-	p.Checked(ctx, cluster, v.Data, seen.Unreached())
-	return v, p.RecordReading(ctx, noRun, c, v.Data, seen)
+	verdict.Data.Roles.At = began
+	p.Checked(ctx, cluster, verdict.Data, seen.Unreached())
+	return verdict, p.RecordReading(ctx, noRun, c, verdict.Data, seen)
 }
 
-// RecordReading records for monitoring what a run has read of a cluster in passing: the data in d, and the restarts in kato's
-// history.
+// RecordReading records for monitoring what a run happened to read of a cluster: the data in d, and the restarts in kato's history.
+// run is the ID of that run, or "" for a read without a run.
 func (p *Planner) RecordReading(ctx context.Context, run string, c model.Cluster, d model.Data, seen model.Results) error {
-	if d.Roles == nil && d.OS == nil && d.Patches == nil && d.PackageInventory == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
+	hasSoftware := d.OS != nil || d.Patches != nil || d.PackageInventory != nil
+	hasState := d.Roles != nil || d.Maintenance != ""
+	awaitsRestarts := len(c.History.OldCode) > 0
+	if !hasSoftware && !hasState && !awaitsRestarts {
 		return nil
 	}
+
 	return p.Store.Update(ctx, func(tx store.Tx) error {
-		err := errors.Join(runs.RecordRestarts(tx, c, seen), runs.RecordMachines(tx, c, d), report.RecordReading(tx, run, c, d))
-		if d.Maintenance != "" && len(seen) > 0 {
-			err = errors.Join(err, report.RecordMode(tx, run, c.Name, d.Maintenance, seen[0].Began))
+		if err := runs.RecordRestarts(tx, c, seen); err != nil {
+			return err
 		}
-		return err
+		if err := runs.RecordMachines(tx, c, d); err != nil {
+			return err
+		}
+		if err := report.RecordReading(tx, run, c, d); err != nil {
+			return err
+		}
+
+		if d.Maintenance == "" || len(seen) == 0 {
+			return nil
+		}
+		return report.RecordMode(tx, run, c.Name, d.Maintenance, seen[0].Began)
 	})
 }
 
-// recordHosts records the services that the checks of a plan have seen, and the plain hosts that were unhealthy or unreachable.
+// recordHosts records the services that the checks of a plan found, and the plain hosts that were unhealthy or unreachable.
 func (p *Planner) recordHosts(ctx context.Context, c model.Cluster, seen model.Results) error {
 	if !c.IsHosts() {
 		return nil
@@ -95,30 +115,34 @@ func (p *Planner) recordHosts(ctx context.Context, c model.Cluster, seen model.R
 
 	unhealthy := slices.Concat(seen.Unreached(), roll.FailedHosts(c, seen))
 	services := roll.ServicesIn(seen)
-	if len(unhealthy)+len(services) == 0 {
+	if len(unhealthy) == 0 && len(services) == 0 {
 		return nil
 	}
 
 	now := time.Now().UTC().Round(0)
 	return p.Store.Update(ctx, func(tx store.Tx) error {
-		return errors.Join(machinestore.NoteFailedChecks(tx, c.Name, unhealthy, now), machinestore.SeeServices(tx, c.Name, services, c.Now))
+		if err := machinestore.NoteFailedChecks(tx, c.Name, unhealthy, now); err != nil {
+			return err
+		}
+		return machinestore.SeeServices(tx, c.Name, services, c.Now)
 	})
 }
 
-// recordNodes records which nodes a survey has found in an ALS cluster. Nearly always nothing has changed, and nothing is written.
+// recordNodes records which nodes a survey found in an ALS cluster. Nearly always nothing has changed, and nothing is written.
 func (p *Planner) recordNodes(ctx context.Context, c model.Cluster) error {
 	core := machine.Name{Cluster: c.Name, Node: model.Core}
-	found := machine.NodeReading{Names: c.NodeNames(), Core: c.CoreIP()}
-	var known machine.State
+	current := machine.NodeReading{Names: c.NodeNames(), Core: c.CoreIP()}
+
+	var stored machine.State
 	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
-		known, err = machinestore.Get(tx, core)
+		stored, err = machinestore.Get(tx, core)
 		return err
 	})
-	if err != nil || reflect.DeepEqual(known.Nodes, found) {
+	if err != nil || reflect.DeepEqual(stored.Nodes, current) {
 		return err
 	}
 
 	return p.Store.Update(ctx, func(tx store.Tx) error {
-		return machinestore.Update(tx, core, func(s *machine.State) { s.Nodes = found })
+		return machinestore.Update(tx, core, func(s *machine.State) { s.Nodes = current })
 	})
 }

@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"errors"
 
 	"alsbot/internal/model"
 	"alsbot/internal/planning/judge"
@@ -12,7 +11,7 @@ import (
 	"alsbot/store"
 )
 
-// closeRoleItems closes the open items about ALS roles whose cause a plan's checks have found gone. The cluster gets the new records.
+// closeRoleItems closes the open items about ALS roles if a plan's checks show that their cause is gone. It puts the new records into c.
 func (p *Planner) closeRoleItems(ctx context.Context, c *model.Cluster, seen model.Results) error {
 	if len(seen) == 0 || !leftroles.Any(c.History.Machines) {
 		return nil
@@ -20,10 +19,20 @@ func (p *Planner) closeRoleItems(ctx context.Context, c *model.Cluster, seen mod
 
 	roles := judge.Counts(*c, seen).Roles
 	return p.Store.Update(ctx, func(tx store.Tx) error {
-		err := errors.Join(runs.RecordRestarts(tx, *c, seen), leftroles.RecordRunning(tx, *c, roles))
-		records, unread := machinestore.Of(tx, c.Name)
+		if err := runs.RecordRestarts(tx, *c, seen); err != nil {
+			return err
+		}
+		if err := leftroles.RecordRunning(tx, *c, roles); err != nil {
+			return err
+		}
+
+		records, err := machinestore.Of(tx, c.Name)
+		if err != nil {
+			return err
+		}
+
 		c.History.Machines = records
 		c.History.OldCode = leftroles.OldCode(records)
-		return errors.Join(err, unread)
+		return nil
 	})
 }

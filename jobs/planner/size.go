@@ -2,7 +2,6 @@ package planner
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"alsbot/internal/model"
@@ -14,12 +13,14 @@ import (
 	"alsbot/store"
 )
 
-// usualBootID has the length of every boot ID.
-const usualBootID = "00000000-0000-0000-0000-000000000000"
+// placeholderBootID stands for a boot ID in the estimate of a record's size. Every boot ID has this length.
+const placeholderBootID = "00000000-0000-0000-0000-000000000000"
 
 // stopIfTooLarge stops the plan of a change whose record can't hold the results of all its steps. Such a run would end halfway.
 func (p *Planner) stopIfTooLarge(op model.Operation, r runs.Run, cluster model.Cluster, plan *model.Plan) error {
-	if r.Effect == model.Read || r.State == runs.Running || len(plan.Steps) == 0 || IsStopped(*plan) {
+	isUnstartedChange := r.Effect != model.Read && r.State != runs.Running
+	wouldRun := len(plan.Steps) > 0 && !IsStopped(*plan)
+	if !isUnstartedChange || !wouldRun {
 		return nil
 	}
 
@@ -38,7 +39,7 @@ func (p *Planner) stopIfTooLarge(op model.Operation, r runs.Run, cluster model.C
 
 // howToShrink returns the advice that leads to a smaller plan. fitting is how many nodes the plan could have.
 func howToShrink(op model.Operation, cluster model.Cluster, fitting int) model.Advice {
-	takesNodes := slices.ContainsFunc(op.Flags, func(flag model.Flag) bool { return flag.Name == model.FlagNode })
+	takesNodes := takesFlag(op, model.FlagNode)
 	nodes := prose.Count(fitting, "node")
 	switch {
 	case fitting > 0 && cluster.IsHosts():
@@ -49,17 +50,18 @@ func howToShrink(op model.Operation, cluster model.Cluster, fitting int) model.A
 	return model.Advise("Divide the work into several commands with fewer steps.")
 }
 
-// afterLastStep returns the smallest record that a run can have when all steps of a plan have succeeded. It has no output and no
-// verdict, so that no plan is stopped that could be completed.
+// afterLastStep returns the smallest record that a run can have when all steps of a plan have succeeded. The record contains no output
+// and no verdict, so that its size stops no plan that could be completed.
 func (p *Planner) afterLastStep(r runs.Run, cluster model.Cluster, plan *model.Plan) runs.Run {
 	r.Cluster = cluster
 	r.Plan = plan
 	queue.MarkRunning(&r)
 	now := r.Started.Truncate(10 * time.Nanosecond) // A time is stored without its final zeros, so some are shorter than others.
-	places := map[string]string{}
+
+	runsDirIDs := map[string]string{}
 	for _, bound := range plan.Targets {
 		if target, err := p.Prober.Target(cluster, bound.Node); err == nil {
-			places[bound.Node] = reach.RunsDirID(target)
+			runsDirIDs[bound.Node] = reach.RunsDirID(target)
 		}
 	}
 
@@ -76,10 +78,10 @@ func (p *Planner) afterLastStep(r runs.Run, cluster model.Cluster, plan *model.P
 			s.Sent = true
 		default:
 			s.Sent = true
-			s.Place = places[s.Step.Node]
+			s.Place = runsDirIDs[s.Step.Node]
 			s.Begun = !s.Step.Repeatable && !s.Step.Reboots // A node may go down before it confirms the order to reboot.
 			if s.Step.Reboots {
-				s.Reboot = turn.Reboot{State: turn.Rebooted, From: usualBootID}
+				s.Reboot = turn.Reboot{State: turn.Rebooted, From: placeholderBootID}
 			}
 		}
 	}

@@ -13,7 +13,8 @@ import (
 	"alsbot/store"
 )
 
-// AddStage tells an answer that may offer updates to a person what staging runs. A schedule's answer offers the schedule instead.
+// AddStage sets c.Stage for a run whose answer may offer updates to a person. The stage says which versions the cluster's staging runs.
+// A scheduled run needs no stage, because its answer offers the schedule instead.
 func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) error {
 	if !osupdates.NeedsStage(r.Request) || c.Scheduled {
 		return nil
@@ -27,7 +28,7 @@ func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) er
 	}
 
 	staging, _ := p.Config.Cluster(stage.Test.On)
-	visible, _ := p.Rights.SeenByViewersOf(ctx, c.Name, access.Clusters{staging}) // After a failed lookup, it is hidden.
+	visible, _ := p.Rights.SeenByViewersOf(ctx, c.Name, access.Clusters{staging}) // After a failed lookup, staging is hidden.
 	stage.Test = &model.Tested{On: staging.Name, Hidden: len(visible) == 0}
 	return p.Store.View(ctx, func(tx store.Tx) error {
 		return p.Promotions().AddTrials(tx, stage.Test, versionage.Packages, time.Now(), versionage.AnyNode)

@@ -8,25 +8,30 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
 	"alsbot/jobs/driver"
 	"alsbot/jobs/promotion"
 	"alsbot/store"
 )
 
-// This file waits for a broken staging. It reads only staging's health, which costs far less than a plan.
+// This file lets a run wait while staging (the cluster that --tested-on names) is broken. It reads only staging's health, which costs
+// far less than a plan.
 
 const (
-	// recoveryPoll is how often a schedule that has yet to ask checks staging.
+	// recoveryPoll is how often staging is checked for a schedule that hasn't requested its approval yet.
 	recoveryPoll = 5 * time.Minute
 	// startPatience is how long after its time a run waits for staging. The rest of gate.StartBy is for reading its own cluster.
 	startPatience = gate.StartBy / 2
 )
 
-// AwaitStaging spends the pause before a schedule plans its request again, if the last plan has found trouble on staging. It returns
+// AwaitStaging waits out the pause before a schedule plans its request again, if the last plan found trouble on staging. It returns
 // as soon as some of that trouble has ended, or the driver is woken. The result is how long the driver still has to sleep.
-func (p *Planner) AwaitStaging(ctx context.Context, d *driver.Driver, r runs.Run, t *model.Tested, pause time.Duration) time.Duration {
-	if t == nil || len(t.Troubles) == 0 || !t.Suspended && !t.Silent {
+func (p *Planner) AwaitStaging(ctx context.Context, d *driver.Driver, r runs.Run, tested *model.Tested, pause time.Duration) time.Duration {
+	if tested == nil || len(tested.Troubles) == 0 {
+		return pause
+	}
+	if !tested.Suspended && !tested.Silent { // The trouble holds no version back.
 		return pause
 	}
 
@@ -41,7 +46,7 @@ func (p *Planner) AwaitStaging(ctx context.Context, d *driver.Driver, r runs.Run
 		}
 
 		probing, stop := d.CancelOnDecision(ctx, p.Ledger, r)
-		isBetter := p.hasImproved(probing, r, t)
+		isBetter := p.hasImproved(probing, r, tested)
 		stop()
 		if isBetter {
 			return 0
@@ -51,11 +56,12 @@ func (p *Planner) AwaitStaging(ctx context.Context, d *driver.Driver, r runs.Run
 	return time.Until(until)
 }
 
-// outwaitsFault lets a run that is due wait for a fault that suspends one of its versions. It reports whether staging has improved.
-func (p *Planner) outwaitsFault(ctx context.Context, r runs.Run, t *model.Tested) bool {
-	isSuspended := func(one model.Software) bool {
-		for release := range t.Releases {
-			if t.Trial(release, one).Suspended {
+// awaitRecovery lets a run that is due wait while a fault on staging suspends one of the run's versions. It waits until startPatience
+// after the run's time at most, and reports whether staging has improved.
+func (p *Planner) awaitRecovery(ctx context.Context, r runs.Run, tested *model.Tested) bool {
+	isSuspended := func(software model.Software) bool {
+		for release := range tested.Releases {
+			if tested.Trial(release, software).Suspended {
 				return true
 			}
 		}
@@ -72,7 +78,7 @@ func (p *Planner) outwaitsFault(ctx context.Context, r runs.Run, t *model.Tested
 			return false
 		case <-time.After(time.Minute):
 		}
-		if p.hasImproved(ctx, r, t) {
+		if p.hasImproved(ctx, r, tested) {
 			return true
 		}
 	}
@@ -80,20 +86,26 @@ func (p *Planner) outwaitsFault(ctx context.Context, r runs.Run, t *model.Tested
 	return false
 }
 
-// hasImproved reads staging's health, and reports whether one of the troubles that a plan has found is over.
-func (p *Planner) hasImproved(ctx context.Context, r runs.Run, t *model.Tested) bool {
-	if _, err := p.CheckRoles(ctx, t.On); err != nil {
+// hasImproved reads staging's health, and reports whether at least one of the troubles that a plan found is over.
+func (p *Planner) hasImproved(ctx context.Context, r runs.Run, tested *model.Tested) bool {
+	if _, err := p.CheckRoles(ctx, tested.On); err != nil {
 		return false
 	}
 
-	var left []string
-	err := p.Store.View(ctx, func(tx store.Tx) error {
-		_, benches, err := p.Promotions().Benches(tx, t.On, promotion.KindOf(r.Request))
-		for _, b := range benches {
-			left = append(left, b.Troubles()...)
-		}
+	var benches []versionage.Bench
+	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
+		_, benches, err = p.Promotions().Benches(tx, tested.On, promotion.KindOf(r.Request))
 		return err
 	})
+	if err != nil {
+		return false
+	}
 
-	return err == nil && slices.ContainsFunc(t.Troubles, func(trouble string) bool { return !slices.Contains(left, trouble) })
+	var remaining []string
+	for _, b := range benches {
+		remaining = append(remaining, b.Troubles()...)
+	}
+
+	isOver := func(trouble string) bool { return !slices.Contains(remaining, trouble) }
+	return slices.ContainsFunc(tested.Troubles, isOver)
 }

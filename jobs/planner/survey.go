@@ -21,34 +21,34 @@ import (
 // runsSearched is how many of a cluster's newest runs are searched for a survey after a start of alsbot.
 const runsSearched = 50
 
-// surveyed is what a survey has found.
-type surveyed struct {
+// surveyResult is what a survey found.
+type surveyResult struct {
 	generation model.Generation
 	version    string
 	nodes      []kato.Node
 }
 
-func surveyOf(c model.Cluster) surveyed { return surveyed{c.Generation, c.Version, c.Nodes} }
+func surveyOf(c model.Cluster) surveyResult { return surveyResult{c.Generation, c.Version, c.Nodes} }
 
-// survey reads the version and the nodes into cluster. It returns a plan that has only the survey's findings, and the answers to
-// the checks that ran beside the survey.
+// survey reads the version and the nodes into cluster. It returns a plan that contains only the survey's findings, and the results of
+// the checks that ran at the same time as the survey.
 func (p *Planner) survey(ctx context.Context, op model.Operation, r runs.Run, cluster *model.Cluster) (model.Plan, earlyProbes, error) {
 	if cluster.IsHosts() { // The config has already named the nodes.
 		return model.Plan{}, earlyProbes{}, nil
 	}
 
 	assumed, early := p.earlyChecks(ctx, op, r, *cluster)
-	beside, cancel := context.WithCancel(ctx)
+	earlyCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
 	var g errgroup.Group
 	g.Go(func() error {
-		early.results, early.err = p.Prober.Probe(beside, assumed, early.steps)
+		early.results, early.err = p.Prober.Probe(earlyCtx, assumed, early.steps)
 		return nil
 	})
 
-	found, err := p.readSurvey(ctx, cluster)
-	if err != nil || IsStopped(found) {
+	surveyPlan, err := p.readSurvey(ctx, cluster)
+	if err != nil || IsStopped(surveyPlan) {
 		cancel()
 	}
 
@@ -56,29 +56,32 @@ func (p *Planner) survey(ctx context.Context, op model.Operation, r runs.Run, cl
 	if cluster.Generation != assumed.Generation {
 		early = earlyProbes{} // The generation decides which second sources are asked.
 	}
-	return found, early, err
+	return surveyPlan, early, err
 }
 
-func (p *Planner) readSurvey(ctx context.Context, cluster *model.Cluster) (found model.Plan, err error) {
+// readSurvey reads the generation, the version and the nodes of an ALS cluster into cluster, and remembers them for the next survey.
+// It returns a plan that contains only the survey's findings and the nodes that didn't answer.
+func (p *Planner) readSurvey(ctx context.Context, cluster *model.Cluster) (surveyPlan model.Plan, err error) {
 	seen, err := p.Prober.Probe(ctx, *cluster, probe.SurveySteps(cluster.Kato))
 	if err != nil {
-		return found, err
+		return surveyPlan, err
 	}
 
-	cluster.Generation, cluster.Version, cluster.Nodes, found.Findings = probe.ReadSurvey(seen, cluster.Generation)
+	cluster.Generation, cluster.Version, cluster.Nodes, surveyPlan.Findings = probe.ReadSurvey(seen, cluster.Generation)
 	c, _ := p.Config.Cluster(cluster.Name)
-	machines, more := reach.Machines(c, cluster.Nodes)
+	machines, machineFindings := reach.Machines(c, cluster.Nodes)
 	cluster.Nodes = machines
-	found.Findings = append(found.Findings, more...)
-	found.Unreached = seen.Unreached()
+	surveyPlan.Findings = append(surveyPlan.Findings, machineFindings...)
+	surveyPlan.Unreached = seen.Unreached()
 	if len(machines) > 0 {
 		p.surveys.Store(cluster.Name, surveyOf(*cluster))
 	}
 
-	if IsStopped(found) || !cluster.HasNodeList() || !probe.ListsAllNodes(seen) {
-		return found, nil
+	isComplete := !IsStopped(surveyPlan) && cluster.HasNodeList() && probe.ListsAllNodes(seen)
+	if !isComplete {
+		return surveyPlan, nil
 	}
-	return found, p.recordNodes(ctx, *cluster)
+	return surveyPlan, p.recordNodes(ctx, *cluster)
 }
 
 // earlyChecks returns the cluster as it was last surveyed, and the checks that may run before a new survey has confirmed that.
@@ -98,37 +101,51 @@ func (p *Planner) earlyChecks(ctx context.Context, op model.Operation, r runs.Ru
 	if err != nil { // Only the new survey can be a reason to refuse the request.
 		return c, earlyProbes{}
 	}
-	return c, earlyProbes{steps: slices.DeleteFunc(checks, func(s model.Step) bool { return !mayRunEarly(c, s) })}
+
+	var early earlyProbes
+	for _, s := range checks {
+		if mayRunEarly(c, s) {
+			early.steps = append(early.steps, s)
+		}
+	}
+	return c, early
 }
 
 // mayRunEarly reports whether a check is a short call of kato on the core that names no node. Any other check might reach a machine
 // that has left the cluster.
 func mayRunEarly(c model.Cluster, s model.Step) bool {
-	if s.Node != model.Core || s.Last || isLong(s) || len(s.Argv) == 0 || s.Argv[0] != c.KatoArgv()[0] {
+	if s.Node != model.Core || s.Last || isLong(s) {
 		return false
 	}
+
+	callsKato := len(s.Argv) > 0 && s.Argv[0] == c.KatoArgv()[0]
+	if !callsKato {
+		return false
+	}
+
 	line := strings.Join(s.Argv, " ")
 	return !slices.ContainsFunc(c.NodeNames(), func(node string) bool { return strings.Contains(line, node) })
 }
 
-// lastSurvey returns the newest survey of a run's cluster. It has no nodes if there is none.
-func (p *Planner) lastSurvey(ctx context.Context, r runs.Run) surveyed {
-	known, _ := p.surveys.Load(r.Request.Cluster)
-	if last, ok := known.(surveyed); ok {
+// lastSurvey returns the newest survey of a run's cluster, from memory or from recent runs. Without a survey, the result has no nodes.
+func (p *Planner) lastSurvey(ctx context.Context, r runs.Run) surveyResult {
+	cached, _ := p.surveys.Load(r.Request.Cluster)
+	if last, ok := cached.(surveyResult); ok {
 		return last
 	}
 
 	last := surveyOf(r.Cluster)
-	read := 0
 	if len(last.nodes) > 0 {
 		return last
 	}
 
-	_ = p.Store.View(ctx, func(tx store.Tx) error { // Without the store's answer, the checks only wait for the survey.
+	// An error of the store does no harm: without a last survey, the checks just wait for the new one.
+	searched := 0
+	_ = p.Store.View(ctx, func(tx store.Tx) error {
 		return runs.Latest(tx, r.Request.Cluster, func(other runs.Run) bool {
 			last = surveyOf(other.Cluster)
-			read++
-			return len(last.nodes) == 0 && read < runsSearched
+			searched++
+			return len(last.nodes) == 0 && searched < runsSearched
 		})
 	})
 

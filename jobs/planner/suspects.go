@@ -23,43 +23,58 @@ import (
 
 // This file gets the facts for package suspect.
 
-func (p *Planner) storedSuspects(ctx context.Context) (all map[string][]machine.ClusterItem, err error) {
+// storedSuspects returns the items about suspect updates, by cluster. With an error, it returns the items that could be read.
+func (p *Planner) storedSuspects(ctx context.Context) (itemsByCluster map[string][]machine.ClusterItem, err error) {
 	err = p.Store.View(ctx, func(tx store.Tx) error {
-		all, err = machinestore.Suspects(tx)
+		itemsByCluster, err = machinestore.Suspects(tx)
 		return err
 	})
-	return all, err
+	return itemsByCluster, err
 }
 
-// ReviewSuspects reads the victims that a run's cluster has under any name, and releases the versions with which they are healthy
-// again. It also reads the victims whose acknowledgement waits for that. A cluster on which another run works keeps its items.
+// ReviewSuspects inspects the failed hosts that a run's cluster contains under any name. If a host is healthy again, it releases the
+// host's suspect versions. It also inspects the failed hosts whose acknowledgement waits for such a reading. A cluster on which
+// another run works keeps its items.
 func (p *Planner) ReviewSuspects(ctx context.Context, r runs.Run) error {
-	all, err := p.storedSuspects(ctx)
-	own := r.Request.Cluster
-	for _, cluster := range slices.Sorted(maps.Keys(all)) {
-		isDue := func(item machine.ClusterItem) bool {
-			return cluster == own || item.Blame.Accepted || item.IsAboutPackages() && p.nameIn(own, cluster, item.FailedHost) != ""
+	// Each cluster whose items could be read gets its review, whatever fails for the others.
+	itemsByCluster, err := p.storedSuspects(ctx)
+	for _, cluster := range slices.Sorted(maps.Keys(itemsByCluster)) {
+		var due []machine.ClusterItem
+		for _, item := range itemsByCluster[cluster] {
+			if p.isDueForReview(r, cluster, item) {
+				due = append(due, item)
+			}
 		}
-		if items := slices.DeleteFunc(all[cluster], func(item machine.ClusterItem) bool { return !isDue(item) }); len(items) > 0 {
-			err = errors.Join(err, p.review(ctx, r, cluster, items))
+		if len(due) > 0 {
+			err = errors.Join(err, p.review(ctx, r, cluster, due))
 		}
 	}
 
 	return err
 }
 
-// nameIn returns the name that a node of the cluster other has in a cluster, or "".
+// isDueForReview reports whether a run is a reason to review a suspect item of the given cluster.
+func (p *Planner) isDueForReview(r runs.Run, cluster string, item machine.ClusterItem) bool {
+	if cluster == r.Request.Cluster || item.Blame.Accepted {
+		return true
+	}
+
+	// The failed host of another cluster counts if the run's cluster lists the same machine.
+	return item.IsAboutPackages() && p.nameIn(r.Request.Cluster, cluster, item.FailedHost) != ""
+}
+
+// nameIn returns the name under which cluster lists the machine that is called node in the cluster other. It returns "" if there is none.
 func (p *Planner) nameIn(cluster, other, node string) string {
 	if cluster == other {
 		return node
 	}
 
 	machines := p.Config.Machines()
-	for _, own := range machines.Of(other) {
-		if own.Node != node {
+	for _, host := range machines.Of(other) {
+		if host.Node != node {
 			continue
 		}
-		for _, name := range machines.Names(own.ID) {
+		for _, name := range machines.Names(host.ID) {
 			if name.Cluster == cluster {
 				return name.Node
 			}
@@ -69,7 +84,8 @@ func (p *Planner) nameIn(cluster, other, node string) string {
 	return ""
 }
 
-// review reads the victims of some items of one cluster, and stores what follows.
+// review inspects the failed hosts of some suspect items of one cluster, and stores the updated items. If the hosts can't be read,
+// it only carries out the items' acknowledgements.
 func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items []machine.ClusterItem) error {
 	c, seen, isRead := p.readFailedHosts(ctx, r, cluster, items)
 	if ctx.Err() != nil || c.Busy != "" {
@@ -80,7 +96,8 @@ func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items 
 	for i, item := range items {
 		reviewed[i] = suspect.Settle(c, item)
 		if isRead {
-			reviewed[i] = suspect.Review(c, item, seen, hasObserved(r, p.nameIn(r.Request.Cluster, cluster, item.FailedHost)))
+			ownName := p.nameIn(r.Request.Cluster, cluster, item.FailedHost)
+			reviewed[i] = suspect.Review(c, item, seen, hasObserved(r, ownName))
 		}
 	}
 
@@ -90,37 +107,51 @@ func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items 
 
 	return p.Store.Update(ctx, func(tx store.Tx) error {
 		holder, err := runs.Holder(tx, cluster, r.ID)
-		last, unread := runs.LastChange(tx, cluster)
-		if err = errors.Join(err, unread); err != nil || isRead && (holder != "" || last != c.Changed) { // A run has overtaken the reading.
+		if err != nil {
+			return err
+		}
+		lastChange, err := runs.LastChange(tx, cluster)
+		if err != nil {
 			return err
 		}
 
-		return machinestore.ReviseSuspects(tx, func(of string, stored *machine.ClusterItem) {
+		isStale := holder != "" || lastChange != c.Changed // Another run has started or ended since the reading.
+		if isRead && isStale {
+			return nil
+		}
+
+		// An item that has changed in the store since it was read stays as it is.
+		return machinestore.ReviseSuspects(tx, func(storedCluster string, stored *machine.ClusterItem) {
 			i := slices.IndexFunc(items, func(item machine.ClusterItem) bool { return reflect.DeepEqual(item, *stored) })
-			if of == cluster && i >= 0 {
+			if storedCluster == cluster && i >= 0 {
 				*stored = reviewed[i]
 			}
 		})
 	})
 }
 
-// hasObserved reports whether a run has watched the services of a host for a crash loop, and has found none.
+// hasObserved reports whether a run watched the services of a host for a crash loop, and found none.
 func hasObserved(r runs.Run, host string) bool {
 	return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool {
-		return s.Step.Turn == turn.Part{Node: host, Phase: turn.Compare} && s.Services.Observed && !s.Bad()
+		comparesHost := s.Step.Turn == turn.Part{Node: host, Phase: turn.Compare}
+		return comparesHost && s.Services.Observed && !s.Bad()
 	})
 }
 
-// readFailedHosts runs the probes of a review. The run itself reports why a cluster can't be read.
+// readFailedHosts runs the probes of a review. ok is false if the cluster is busy or can't be read. There is no error, because the run
+// itself reports why a cluster can't be read.
 func (p *Planner) readFailedHosts(ctx context.Context, r runs.Run, cluster string, items []machine.ClusterItem) (
 	c model.Cluster, seen model.Results, ok bool) {
-	read := runs.Run{ID: r.ID, Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: cluster}}
-	c, err := p.clusterOf(ctx, status.Status, read)
-	if err == nil && c.Busy == "" && !c.IsHosts() {
-		_, err = p.readSurvey(ctx, &c)
-	}
+	statusRun := runs.Run{ID: r.ID, Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: cluster}}
+	c, err := p.clusterOf(ctx, status.Status, statusRun)
 	if err != nil || c.Busy != "" {
 		return c, nil, false
+	}
+
+	if !c.IsHosts() {
+		if _, err := p.readSurvey(ctx, &c); err != nil {
+			return c, nil, false
+		}
 	}
 
 	var probes []model.Step
@@ -132,64 +163,79 @@ func (p *Planner) readFailedHosts(ctx context.Context, r runs.Run, cluster strin
 	return c, seen, err == nil
 }
 
-// SuspectsFor returns the suspect updates that count for a cluster: those whose victims its viewers may see. If that is unknown,
-// an update counts too, and its victim has no name.
+// SuspectsFor returns the suspect updates that count for a cluster: those whose failed hosts the cluster's viewers may see. If their
+// rights are unknown, an update counts too, but its failed host isn't named. With an error, it returns the updates that could be read.
 func (p *Planner) SuspectsFor(ctx context.Context, cluster string) ([]suspect.Update, error) {
-	all, err := p.storedSuspects(ctx)
-	return p.SuspectsAmong(ctx, cluster, all), err
+	itemsByCluster, err := p.storedSuspects(ctx)
+	return p.SuspectsAmong(ctx, cluster, itemsByCluster), err
 }
 
-// SuspectsAmong is SuspectsFor with the items of each cluster at hand.
-func (p *Planner) SuspectsAmong(ctx context.Context, cluster string, all map[string][]machine.ClusterItem) (found []suspect.Update) {
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		of, isConfigured := p.Config.Cluster(name)
-		visible, unknown := p.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{of})
-		for _, item := range all[name] {
-			u := suspect.Update{ClusterItem: item, Host: p.nameIn(cluster, name, item.FailedHost)}
+// SuspectsAmong is like SuspectsFor, for a caller that has already read the items of each cluster.
+func (p *Planner) SuspectsAmong(ctx context.Context, cluster string, itemsByCluster map[string][]machine.ClusterItem) []suspect.Update {
+	var updates []suspect.Update
+	for _, name := range slices.Sorted(maps.Keys(itemsByCluster)) {
+		owner, isConfigured := p.Config.Cluster(name)
+		visible, lookupErr := p.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{owner})
+		for _, item := range itemsByCluster[name] {
+			update := suspect.Update{ClusterItem: item, Host: p.nameIn(cluster, name, item.FailedHost)}
 			switch {
 			case name == cluster:
-				u.Where = model.NodeName(u.FailedHost)
-			case !isConfigured || unknown != nil:
-				u.Where = "a machine of another cluster"
+				update.Where = model.NodeName(update.FailedHost)
+			case !isConfigured || lookupErr != nil:
+				update.Where = "a machine of another cluster"
 			case len(visible) > 0:
-				u.Where = model.NodeName(u.FailedHost) + " of @" + name
+				update.Where = model.NodeName(update.FailedHost) + " of @" + name
 			default:
 				continue
 			}
 
-			found = append(found, u)
+			updates = append(updates, update)
 		}
 	}
 
-	return found
+	return updates
 }
 
-// hold says which suspect versions a run leaves out. The pins on hosts follow that list, and may be out of date, so they count only
-// where the list can lack something: after an undo, and on a machine that has failed in a cluster which this one may not see.
-func (p *Planner) hold(ctx context.Context, op model.Operation, r runs.Run, c model.Cluster, visible []suspect.Update) (model.Suspects, error) {
-	s := suspect.Hold(r.Request, c, visible, osupdates.IsPatch(r.Request))
-	if !c.IsHosts() || op.Family != osupdates.Patch.Family || osupdates.IsUndo(r.Request) {
-		return s, nil
+// heldBackVersions returns the suspect versions that a run leaves out. visible contains the suspect updates that count for the cluster.
+//
+// The apt pins on hosts follow the list of suspect updates, and may be out of date. So the pins count only where the list can be
+// incomplete: after an undo, and on a machine that failed in a cluster which this cluster's viewers may not see.
+func (p *Planner) heldBackVersions(ctx context.Context, op model.Operation, r runs.Run, c model.Cluster,
+	visible []suspect.Update) (model.Suspects, error) {
+	held := suspect.Hold(r.Request, c, visible, osupdates.IsPatch(r.Request))
+	isAboutHostPackages := c.IsHosts() && op.Family == osupdates.Patch.Family
+	if !isAboutHostPackages || osupdates.IsUndo(r.Request) {
+		return held, nil
 	}
 
-	all, err := p.storedSuspects(ctx)
+	itemsByCluster, err := p.storedSuspects(ctx)
+	if err != nil {
+		return held, err
+	}
+
 	isHidden := func(item machine.ClusterItem) bool {
 		return !slices.ContainsFunc(visible, func(u suspect.Update) bool { return u.Run == item.Run })
 	}
-	s.Unpins = s.Unpins || !slices.ContainsFunc(p.Config.Machines().Sharing(c.Name), func(other string) bool {
-		return slices.ContainsFunc(all[other], isHidden)
-	})
-	return s, err
+	for _, other := range p.Config.Machines().Sharing(c.Name) {
+		if slices.ContainsFunc(itemsByCluster[other], isHidden) {
+			return held, nil
+		}
+	}
+
+	held.Unpins = true // The list is complete, so the pins don't count.
+	return held, nil
 }
 
 // stopAtBrokenHosts gives each finding that stops a plan at a broken host the next step of that host's repair.
-func stopAtBrokenHosts(p *model.Plan, c model.Cluster) {
-	for i, f := range p.Findings {
+func stopAtBrokenHosts(plan *model.Plan, c model.Cluster) {
+	for i, finding := range plan.Findings {
 		isAbout := func(item machine.ShownItem) bool {
-			return slices.Contains(f.Subjects, item.Node) || slices.Contains(f.Nodes, item.Node)
+			return slices.Contains(finding.Subjects, item.Node) || slices.Contains(finding.Nodes, item.Node)
 		}
-		if w, found := (openitem.List{Items: c.History.Open}).Where(isAbout).RollbackPlan(); found && f.Level == model.Stop {
-			p.Findings[i] = failedhost.Finding(w, f)
+		brokenHosts := openitem.List{Items: c.History.Open}.Where(isAbout)
+		rollback, found := brokenHosts.RollbackPlan()
+		if found && finding.Level == model.Stop {
+			plan.Findings[i] = failedhost.Finding(rollback, finding)
 		}
 	}
 }

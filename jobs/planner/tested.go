@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -34,83 +33,127 @@ const (
 	stagingPoll     = 5 * time.Second
 )
 
-// staging is the result of that read. Its zero value belongs to a request without the flag.
+// staging is what a run has read of the cluster that --tested-on names. A request without that flag has the zero value.
 type staging struct {
 	tested  *model.Tested
 	cluster model.Cluster
 	isBound bool // The run already has a plan with work.
 }
 
-// readStaging finds out what counts as tested. A first plan asks what will have been tested for long enough by the run's time, and
-// needs a reading of staging. The check before the start asks what has been, and takes the records if staging doesn't answer.
+// faultPeriod returns how far back the faults of staging's services are examined: twice the time of the test.
+func (s staging) faultPeriod() time.Duration { return 2 * s.tested.For }
+
+// readStaging finds out which versions count as tested for a run.
+//
+// For a first plan, a version counts if it will have been tested for long enough by the run's time. That needs a reading of staging.
+// For the check before the start, a version counts if it has been tested by now. If staging doesn't answer then, the records are used.
 func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err error) {
-	finder := p.Promotions()
-	s.isBound = r.Cluster.Tested != nil && r.Plan != nil && len(r.Plan.Steps) > 0
+	hasPlanWithWork := r.Plan != nil && len(r.Plan.Steps) > 0
+	s.isBound = r.Cluster.Tested != nil && hasPlanWithWork
 	starts := gate.StartsAt(r, time.Now(), p.Rules.GatePolicy(r))
+
 	if s.isBound {
 		s.tested = new(*r.Cluster.Tested)
 		if r.State == runs.Running || starts.After(time.Now()) {
 			return s, nil
 		}
-	} else if s.tested, err = p.newTest(ctx, r); s.tested == nil {
-		return s, err
+	} else {
+		s.tested, err = p.newTest(ctx, r)
+		if err != nil || s.tested == nil {
+			return s, err
+		}
 	}
 
-	other, _ := p.Config.Cluster(s.tested.On)
-	visible, _ := p.Rights.SeenByViewersOf(ctx, r.Request.Cluster, access.Clusters{other}) // After a failed lookup, it is hidden.
-	s.tested.Hidden = len(visible) == 0
-	kind := promotion.KindOf(r.Request)
-	var read []string
-	if !s.isBound || p.isForLater(r) {
-		read, err = p.checkStaging(ctx, r, &s, kind)
-	} else if kind == versionage.Packages && p.findCluster(ctx, r, &s) == nil {
-		err = p.readNeeds(ctx, s.cluster, 2*s.tested.For) // A service may have failed since the request.
-	}
+	stagingConfig, _ := p.Config.Cluster(s.tested.On)
+	visible, _ := p.Rights.SeenByViewersOf(ctx, r.Request.Cluster, access.Clusters{stagingConfig})
+	s.tested.Hidden = len(visible) == 0 // After a failed lookup, staging is hidden too.
+
+	readNodes, err := p.refreshStaging(ctx, r, &s)
 	if err != nil {
 		return s, err
 	}
-
-	counts := func(node string) bool { return s.isBound || slices.Contains(read, node) }
-	at := slices.MaxFunc([]time.Time{starts, time.Now()}, time.Time.Compare)
-	err = p.Store.View(ctx, func(tx store.Tx) error {
-		return errors.Join(finder.AddTrials(tx, s.tested, kind, at, counts), promotion.AddOffers(tx, s.tested, r.Request.Cluster, at))
-	})
-	if kind == versionage.Patches {
-		s.tested.Releases = map[string]model.Trials{s.cluster.Version: s.tested.Releases[""]}
+	if err := p.addTrials(ctx, r, s, starts, readNodes); err != nil {
+		return s, err
 	}
 
-	if err == nil && s.isBound && p.outwaitsFault(ctx, r, s.tested) {
+	if s.isBound && p.awaitRecovery(ctx, r, s.tested) {
 		return p.readStaging(ctx, r)
 	}
-	return s, err
+	return s, nil
 }
 
-// newTest returns the terms of a request's --tested-on, or nil. For a schedule, it waits for the change that is at work on staging.
+// refreshStaging brings the store's records of staging up to date, as far as a run needs that. It returns the nodes whose software
+// it read. Before a start that people are watching, it reads only the packages of failed services.
+func (p *Planner) refreshStaging(ctx context.Context, r runs.Run, s *staging) (readNodes []string, err error) {
+	kind := promotion.KindOf(r.Request)
+	if !s.isBound || p.isForLater(r) {
+		return p.checkStaging(ctx, r, s, kind)
+	}
+
+	if kind == versionage.Packages && p.findCluster(ctx, r, s) == nil {
+		return nil, p.readNeeds(ctx, s.cluster, s.faultPeriod()) // A service may have failed since the request.
+	}
+	return nil, nil
+}
+
+// addTrials fills s.tested from the store with how each version will stand when a run starts. In a first plan, only the readNodes of
+// staging can pass a version.
+func (p *Planner) addTrials(ctx context.Context, r runs.Run, s staging, starts time.Time, readNodes []string) error {
+	if now := time.Now(); now.After(starts) {
+		starts = now
+	}
+
+	kind := promotion.KindOf(r.Request)
+	nodeCounts := func(node string) bool { return s.isBound || slices.Contains(readNodes, node) }
+	err := p.Store.View(ctx, func(tx store.Tx) error {
+		if err := p.Promotions().AddTrials(tx, s.tested, kind, starts, nodeCounts); err != nil {
+			return err
+		}
+		return promotion.AddOffers(tx, s.tested, r.Request.Cluster, starts)
+	})
+	if err != nil {
+		return err
+	}
+
+	if kind == versionage.Patches { // The trials of ALS patches come without a release. They are valid for staging's version of ALS.
+		s.tested.Releases = map[string]model.Trials{s.cluster.Version: s.tested.Releases[""]}
+	}
+	return nil
+}
+
+// newTest returns the terms of a request's --tested-on, or nil without that flag. For a scheduled run, it first waits a while for
+// a change that is running on staging.
 func (p *Planner) newTest(ctx context.Context, r runs.Run) (*model.Tested, error) {
 	if err := p.Promotions().CheckTested(ctx, r); err != nil || !promotion.IsTested(r.Request) {
 		return nil, err
 	}
 
-	other, _ := p.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
-	t := &model.Tested{On: other.Name, WithUntestable: r.Request.Has(model.FlagWithUntestable)}
-	t.For, _ = span.ParseDuration(r.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
+	stagingConfig, _ := p.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
+	tested := &model.Tested{On: stagingConfig.Name, WithUntestable: r.Request.Has(model.FlagWithUntestable)}
+	tested.For, _ = span.ParseDuration(r.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
+
 	if gate.IsAskedAhead(r) {
-		p.awaitChanges(ctx, other.Name, time.Until(r.At)/4) // The approvers keep most of their time.
+		p.awaitChanges(ctx, stagingConfig.Name, time.Until(r.At)/4) // The approvers keep most of their time.
 	} else if r.By.Source == runs.FromSchedule {
-		p.awaitChanges(ctx, other.Name, stagingPatience)
+		p.awaitChanges(ctx, stagingConfig.Name, stagingPatience)
 	}
 
-	return t, nil
+	return tested, nil
 }
 
 // isForLater reports whether nobody is expected to watch a run's start: it has a time, a schedule, or has had to wait for its window.
 func (p *Planner) isForLater(r runs.Run) bool {
+	if r.Cluster.Later || r.By.Source == runs.FromSchedule {
+		return true
+	}
+
 	rules := p.Rules.GatePolicy(r)
 	hadToWait := func(from time.Time) bool { return !from.IsZero() && gate.StartsAt(r, from, rules).After(from) }
-	return r.Cluster.Later || r.By.Source == runs.FromSchedule || slices.ContainsFunc([]time.Time{r.Asked, r.Queued, time.Now()}, hadToWait)
+	return hadToWait(r.Asked) || hadToWait(r.Queued) || hadToWait(time.Now())
 }
 
-// awaitChanges waits a while for the runs in a cluster's queue. A run with an unknown outcome may stay there for days.
+// awaitChanges waits until no run is active in a cluster's queue, but no longer than patience. The limit is needed because a run with
+// an unknown outcome may stay in the queue for days.
 func (p *Planner) awaitChanges(ctx context.Context, cluster string, patience time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -119,9 +162,10 @@ func (p *Planner) awaitChanges(ctx context.Context, cluster string, patience tim
 		busy := false
 		err := p.Store.View(ctx, func(tx store.Tx) error {
 			ids, err := runs.Queue(tx, cluster)
-			if len(ids) > 0 {
-				_, busy, err = runs.ActiveState(tx, ids[0])
+			if err != nil || len(ids) == 0 {
+				return err
 			}
+			_, busy, err = runs.ActiveState(tx, ids[0])
 			return err
 		})
 		if err != nil || !busy {
@@ -136,40 +180,44 @@ func (p *Planner) awaitChanges(ctx context.Context, cluster string, patience tim
 }
 
 // checkStaging reads staging's health and software, and records both. It returns the nodes that were read.
-func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind versionage.Kind) (read []string, err error) {
-	other, isConfigured := p.Config.Cluster(s.tested.On)
+func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind versionage.Kind) (readNodes []string, err error) {
+	stagingConfig, isConfigured := p.Config.Cluster(s.tested.On)
 	if !isConfigured {
 		return nil, nil
 	}
 
-	s.tested.On = other.Name
-	health, err := p.CheckRoles(ctx, other.Name)
+	s.tested.On = stagingConfig.Name
+	health, err := p.CheckRoles(ctx, stagingConfig.Name)
 	if err != nil || health.Data.Roles == nil {
 		return nil, err
 	}
 
-	found, seen, isRead := p.readSoftware(ctx, r, s, kind)
+	software, seen, isRead := p.readSoftware(ctx, r, s, kind)
 	if !isRead {
 		return nil, ctx.Err()
 	}
 
 	const noRun = "" // The run belongs to another cluster.
-	if err := p.RecordReading(ctx, noRun, s.cluster, found, seen); err != nil || kind == versionage.Patches {
-		return []string{model.Core}, err
+	if err := p.RecordReading(ctx, noRun, s.cluster, software, seen); err != nil {
+		return nil, err
+	}
+	if kind == versionage.Patches {
+		return []string{model.Core}, nil
 	}
 
-	for _, w := range found.PackageInventory.Witnesses {
-		if w.Runs != nil {
-			read = append(read, w.Node)
+	for _, witness := range software.PackageInventory.Witnesses {
+		if witness.Runs != nil {
+			readNodes = append(readNodes, witness.Node)
 		}
 	}
 
-	return read, p.readNeeds(ctx, s.cluster, 2*s.tested.For)
+	return readNodes, p.readNeeds(ctx, s.cluster, s.faultPeriod())
 }
 
 var stepNeeds = model.StepID{Key: "tested-needs", Label: "find the packages of failed services"}
 
-// readNeedsAhead is readNeeds for a cluster on which a schedule tests. Until then, reports must count a fault against every version.
+// readNeedsAhead calls readNeeds for a cluster with failed services, if a patch schedule uses the cluster as its staging. As long as
+// the packages of a failed service are unknown, reports must count its fault against every version.
 func (p *Planner) readNeedsAhead(ctx context.Context, c model.Cluster) error {
 	const recently = 2 * 24 * time.Hour
 	hasFaults := slices.ContainsFunc(c.NodeNames(), func(host string) bool { return len(c.History.Services[host].Faults) > 0 })
@@ -182,13 +230,16 @@ func (p *Planner) readNeedsAhead(ctx context.Context, c model.Cluster) error {
 	return p.readNeeds(ctx, c, recently)
 }
 
-// readNeeds records which packages the services with recent faults on staging belong to or load.
+// readNeeds finds the services on staging that had a fault within the given time. It records which packages they belong to or load.
 func (p *Planner) readNeeds(ctx context.Context, c model.Cluster, within time.Duration) error {
 	var benches []versionage.Bench
 	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		_, benches, err = p.Promotions().Benches(tx, c.Name, versionage.Packages)
 		return err
 	})
+	if err != nil {
+		return err
+	}
 
 	var probes []model.Step
 	for _, b := range benches {
@@ -196,60 +247,66 @@ func (p *Planner) readNeeds(ctx context.Context, c model.Cluster, within time.Du
 			probes = append(probes, stepNeeds.Probe(b.Name, baseline.NeedsCommand(services...)).Tolerated())
 		}
 	}
-	if err != nil || len(probes) == 0 {
-		return err
+	if len(probes) == 0 {
+		return nil
 	}
 
-	seen, _ := p.Prober.Probe(ctx, c, probes) // A service whose packages are unknown counts against all.
-	return p.Store.Update(ctx, func(tx store.Tx) (err error) {
-		for _, r := range seen {
-			name := machine.Name{Cluster: c.Name, Node: r.Node}
-			err = errors.Join(err, machinestore.SeeNeeds(tx, name, baseline.ReadNeeds(string(r.Output))))
+	seen, _ := p.Prober.Probe(ctx, c, probes) // If a service's packages stay unknown, its fault counts against all packages.
+	return p.Store.Update(ctx, func(tx store.Tx) error {
+		for _, result := range seen {
+			name := machine.Name{Cluster: c.Name, Node: result.Node}
+			if err := machinestore.SeeNeeds(tx, name, baseline.ReadNeeds(string(result.Output))); err != nil {
+				return err
+			}
 		}
-		return err
+		return nil
 	})
 }
 
 // findCluster sets staging's cluster from the config and the store.
 func (p *Planner) findCluster(ctx context.Context, r runs.Run, s *staging) (err error) {
-	read := runs.Run{Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: s.tested.On}}
-	s.cluster, err = p.clusterOf(ctx, status.Status, read)
+	statusRun := runs.Run{Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: s.tested.On}}
+	s.cluster, err = p.clusterOf(ctx, status.Status, statusRun)
 	return err
 }
 
-// readSoftware reads staging's packages or patches, and sets its cluster.
+// readSoftware reads staging's packages or patches, and sets s.cluster. For patches, it also notes in s.tested the roles that each
+// patch affects. ok is false if the reading failed, or if the list of patches is incomplete.
 func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind versionage.Kind) (
-	found model.Data, seen model.Results, ok bool) {
-	err := p.findCluster(ctx, r, s)
-	if err == nil && !s.cluster.IsHosts() {
-		_, err = p.readSurvey(ctx, &s.cluster)
+	software model.Data, seen model.Results, ok bool) {
+	if err := p.findCluster(ctx, r, s); err != nil {
+		return software, nil, false
 	}
-	if err != nil {
-		return found, nil, false
+	if !s.cluster.IsHosts() {
+		if _, err := p.readSurvey(ctx, &s.cluster); err != nil {
+			return software, nil, false
+		}
 	}
 
 	c := s.cluster
 	if kind == versionage.Packages {
-		seen, err = p.Prober.Probe(ctx, c, osupdates.InventoryProbes(c))
+		seen, err := p.Prober.Probe(ctx, c, osupdates.InventoryProbes(c))
 		return model.Data{PackageInventory: osupdates.ReadInventory(c, seen)}, seen, err == nil
 	}
 
-	seen, err = p.Prober.Probe(ctx, c, alspatch.InventoryProbes(c))
-	found = judge.Counts(c, seen)
-	if all, _ := judge.AllPatches(c, seen, judge.ReadingBefore); len(all.Patches) > 0 {
+	seen, err := p.Prober.Probe(ctx, c, alspatch.InventoryProbes(c))
+	software = judge.Counts(c, seen)
+	if list, _ := judge.AllPatches(c, seen, judge.ReadingBefore); len(list.Patches) > 0 {
 		s.tested.Roles = map[string][]string{}
-		for _, patch := range all.Patches {
+		for _, patch := range list.Patches {
 			s.tested.Roles[patch.Name] = patch.Roles
 		}
 	}
 
-	return found, seen, err == nil && found.PatchInventory != nil && found.PatchInventory.Whole
+	isComplete := software.PatchInventory != nil && software.PatchInventory.Whole
+	return software, seen, err == nil && isComplete
 }
 
-// noteTrials warns if some of what a plan installs may not run on staging yet.
+// noteTrials warns if some of what a plan installs may not run on staging yet. It also drops the trials and offers from s.tested,
+// which only planning needs.
 func (p *Planner) noteTrials(ctx context.Context, s staging, plan *model.Plan) {
-	t := s.tested
-	if t == nil {
+	tested := s.tested
+	if tested == nil {
 		return
 	}
 
@@ -257,26 +314,29 @@ func (p *Planner) noteTrials(ctx context.Context, s staging, plan *model.Plan) {
 		p.findUse(ctx, s, *plan)
 	}
 
-	t.Releases, t.Offered = nil, nil
-	if len(t.Unsure) > 0 {
+	tested.Releases, tested.Offered = nil, nil
+	if len(tested.Unsure) > 0 {
 		plan.Findings.Add(model.Finding{Level: model.Warn, Key: "tested-unsure", Volatile: true,
-			Text: "Installed on @" + t.On + ", but may not run there yet: " + prose.UpToThree(t.Unsure)})
+			Text: "Installed on @" + tested.On + ", but may not run there yet: " + prose.UpToThree(tested.Unsure)})
 	}
 }
 
-// findUse finds out since when staging has run what a first plan installs, and which of that may not run there yet.
+// findUse notes in s.tested since when staging has run what a first plan installs (Since), and which of that software is installed
+// there but may not run yet (Unsure).
 func (p *Planner) findUse(ctx context.Context, s staging, plan model.Plan) {
-	t := s.tested
-	for release := range t.Releases {
-		for _, one := range ops.SoftwareOf(plan) {
-			if trial := t.Trial(release, one); trial.Why == "" && trial.Since.After(t.Since) {
-				t.Since = trial.Since
+	tested := s.tested
+	for release := range tested.Releases {
+		for _, software := range ops.SoftwareOf(plan) {
+			trial := tested.Trial(release, software)
+			hasPassed := trial.Why == ""
+			if hasPassed && trial.Since.After(tested.Since) {
+				tested.Since = trial.Since
 			}
 		}
 	}
 
-	if probes, sources := osupdates.UseProbes(t, plan); len(probes) > 0 {
+	if probes, sources := osupdates.UseProbes(tested, plan); len(probes) > 0 {
 		seen, _ := p.Prober.Probe(ctx, s.cluster, probes) // A failed read is no evidence.
-		t.Unsure = osupdates.Unproved(sources, seen)
+		tested.Unsure = osupdates.Unproved(sources, seen)
 	}
 }

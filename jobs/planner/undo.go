@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -28,7 +27,10 @@ const maxRunsSearched = 2000
 // OfferLastUndo offers the undo of a cluster's last update. The advice is empty if there is none.
 func (p *Planner) OfferLastUndo(ctx context.Context, cluster string) (offer model.Advice, err error) {
 	last, err := p.LastUpdate(ctx, cluster)
-	return osupdates.OfferUndo(cluster, last), err
+	if err != nil {
+		return model.Advice{}, err
+	}
+	return osupdates.OfferUndo(cluster, last), nil
 }
 
 // LastUpdate returns the ID of the run that an undo on a cluster usually means, or "".
@@ -40,12 +42,14 @@ func (p *Planner) LastUpdate(ctx context.Context, cluster string) (id string, er
 	return id, err
 }
 
-// lastUpdate returns the ID of a cluster's last run that has sent an installation of packages, or "".
+// lastUpdate returns the ID of a cluster's last run that sent an installation of packages, or "". A run that can't be read doesn't
+// end the search, so an ID may come together with an error.
 func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 	var candidates []string
 	searched := 0
 	err = runs.LatestHeads(tx, cluster, func(r runs.Run) bool {
-		if osupdates.IsPatch(r.Request) && !r.Started.IsZero() && r.State.Final() {
+		hasRunToEnd := !r.Started.IsZero() && r.State.Final()
+		if osupdates.IsPatch(r.Request) && hasRunToEnd {
 			candidates = append(candidates, r.ID)
 		}
 		searched++
@@ -53,9 +57,9 @@ func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 	})
 
 	for _, id := range candidates {
-		r, _, unread := runs.Get(tx, id)
-		err = errors.Join(err, unread)
-		if len(reachedBy(r)) > 0 {
+		r, _, getErr := runs.Get(tx, id)
+		err = errors.Join(err, getErr)
+		if len(installedOn(r)) > 0 {
 			return id, err
 		}
 	}
@@ -63,8 +67,8 @@ func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 	return "", err
 }
 
-// reachedBy returns the nodes to which a run has sent an installation of packages.
-func reachedBy(r runs.Run) (nodes []string) {
+// installedOn returns the nodes to which a run sent an installation of packages, whether or not the installation succeeded.
+func installedOn(r runs.Run) (nodes []string) {
 	for _, s := range r.Steps {
 		if osupdates.IsInstallation(s.Step) && s.Sent {
 			nodes = append(nodes, s.Step.Turn.Node)
@@ -73,9 +77,10 @@ func reachedBy(r runs.Run) (nodes []string) {
 	return nodes
 }
 
-// undoable returns what the run that a request names has installed on the cluster c, together with the runs that it continues.
+// undoable returns what an undo is to take back on the cluster c. That is what was installed by the run that the request names, and by
+// the runs which that run continues.
 func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (model.Undoable, error) {
-	seen, err := p.Rights.Visible(ctx, r.By, access.AllClusters)
+	visible, err := p.Rights.Visible(ctx, r.By, access.AllClusters)
 	if err != nil {
 		return model.Undoable{}, err
 	}
@@ -84,11 +89,20 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 		FailedHosts: map[string]machine.Blame{}, Serving: map[string][]string{}, Automatic: r.By == runs.System}
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		id := r.Request.Arg(0)
-		named, kept, err := runs.Get(tx, id)
-		last, unread := lastUpdate(tx, c.Name)
-		continued, unreadBefore := runs.Continued(tx, named)
-		items, unreadItems := machinestore.SuspectsOf(tx, c.Name)
-		if err := errors.Join(err, unread, unreadBefore, unreadItems); err != nil {
+		named, exists, err := runs.Get(tx, id)
+		if err != nil {
+			return err
+		}
+		last, err := lastUpdate(tx, c.Name)
+		if err != nil {
+			return err
+		}
+		continued, err := runs.Continued(tx, named)
+		if err != nil {
+			return err
+		}
+		cases, err := machinestore.SuspectsOf(tx, c.Name)
+		if err != nil {
 			return err
 		}
 
@@ -96,55 +110,62 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 			u.Last = last
 		}
 
-		other := osupdates.OfferUndo(c.Name, u.Last).Or(model.Advise("To see the latest runs, type %s.", c.Command("runs")))
-		if err := requireUpdate(id, named, kept && p.Rights.ShowsRun(seen, named), other); err != nil {
+		alternative := osupdates.OfferUndo(c.Name, u.Last).Or(model.Advise("To see the latest runs, type %s.", c.Command("runs")))
+		isVisible := exists && p.Rights.ShowsRun(visible, named)
+		if err := requireUpdate(id, named, isVisible, alternative); err != nil {
 			return err
 		}
 
-		u.Ended = named.Ended
-		u.Gone = map[string][]string{}
-		for _, one := range items {
-			u.Gone[one.FailedHost] = append(u.Gone[one.FailedHost], one.Blame.Withdrawn...)
+		if installedAny := p.addUpdates(u, c, named, continued, cases); !installedAny {
+			return model.Refuse(alternative, "run %s installed nothing, so there is nothing to undo", id)
 		}
-
-		reached := len(reachedBy(named)) > 0
-		p.addInstalled(u, c, named, "")
-		for host, packages := range u.Hosts {
-			u.Own[host] = slices.Clone(packages)
-		}
-
-		for _, one := range continued {
-			reached = reached || len(reachedBy(one)) > 0
-			p.addInstalled(u, c, one, "")
-		}
-
-		if reached && !u.Automatic {
-			p.addUnreached(u, c, named, items)
-		}
-
-		switch {
-		case !reached:
-			return model.Refuse(other, "run %s installed nothing, so there is nothing to undo", id)
-		case len(u.Hosts)+len(u.Unreached) == 0:
+		if len(u.Hosts) == 0 && len(u.Unreached) == 0 {
 			return model.Refuse(model.Advise("To see where it ran, type %s.", model.Typed("run "+id)), "run %s installed nothing on @%s", id, c.Name)
 		}
 
-		return p.addCases(tx, u, c, named, items)
+		return p.addCases(tx, u, c, named, cases)
 	})
 
 	return *u, err
 }
 
-// requireUpdate refuses a run that can't be undone. A run that the person may not see gets the refusal of one that doesn't exist.
-func requireUpdate(id string, r runs.Run, isVisible bool, other model.Advice) error {
+// addUpdates adds to u what the named run and the runs that it continues installed on the hosts of c. It reports whether any of those
+// runs sent an installation, to whichever host.
+func (p *Planner) addUpdates(u *model.Undoable, c model.Cluster, named runs.Run, continued []runs.Run, cases failedhost.State) bool {
+	u.Ended = named.Ended
+	u.Gone = map[string][]string{}
+	for _, hostCase := range cases {
+		u.Gone[hostCase.FailedHost] = append(u.Gone[hostCase.FailedHost], hostCase.Blame.Withdrawn...)
+	}
+
+	installedAny := len(installedOn(named)) > 0
+	p.addInstalled(u, c, named, allHosts)
+	for host, packages := range u.Hosts {
+		u.Own[host] = slices.Clone(packages)
+	}
+
+	for _, earlier := range continued {
+		installedAny = installedAny || len(installedOn(earlier)) > 0
+		p.addInstalled(u, c, earlier, allHosts)
+	}
+
+	if installedAny && !u.Automatic {
+		p.addUnreached(u, c, named, cases)
+	}
+	return installedAny
+}
+
+// requireUpdate refuses a run that can't be undone. A run that the person may not see gets the same refusal as a run that doesn't exist.
+// alternative is the advice that leads to another run.
+func requireUpdate(id string, r runs.Run, isVisible bool, alternative model.Advice) error {
 	show := model.Typed("run " + id)
 	switch {
 	case !isVisible:
-		return model.Refuse(other, "there is no run %s", model.Code(id))
+		return model.Refuse(alternative, "there is no run %s", model.Code(id))
 	case r.OnGroup():
 		return model.Refuse(model.Advise("Name the run of one cluster. To list them, type %s.", show), "run %s was for a group of clusters", id)
 	case !osupdates.IsPatch(r.Request):
-		return model.Refuse(other, "run %s was %s, and only `os patch` can be undone", id, model.Code(r.Request.Operation))
+		return model.Refuse(alternative, "run %s was %s, and only `os patch` can be undone", id, model.Code(r.Request.Operation))
 	case !r.State.Final():
 		return model.Refuse(model.Advise("Wait for its end, or type %s.", model.Typed("cancel "+id)), "run %s hasn't ended yet", id)
 	}
@@ -152,10 +173,14 @@ func requireUpdate(id string, r runs.Run, isVisible bool, other model.Advice) er
 	return nil
 }
 
-// addInstalled adds the packages of a run that is older than those which u has so far. With only, it adds those of that host alone.
-func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, only string) {
-	reached := reachedBy(r)
-	if len(reached) == 0 {
+// allHosts is the argument with which addInstalled isn't limited to one host.
+const allHosts = ""
+
+// addInstalled adds to u the packages that a run installed. The run must be older than the runs that were added so far.
+// Unless onlyHost is allHosts, it adds the packages of that host alone.
+func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, onlyHost string) {
+	installed := installedOn(r)
+	if len(installed) == 0 {
 		return
 	}
 
@@ -165,46 +190,57 @@ func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, o
 	for _, group := range planned.Groups {
 		for _, node := range group.Nodes {
 			host, isListed := names[node]
-			if !isListed || !slices.Contains(reached, node) || host != cmp.Or(only, host) {
+			isWanted := onlyHost == allHosts || host == onlyHost
+			if !isListed || !isWanted || !slices.Contains(installed, node) {
 				continue
 			}
+
 			for _, i := range group.Packages {
 				u.Hosts[host] = withEarlier(u.Hosts[host], planned.Packages[i])
 			}
-			if only == "" && c.History.Machines[c.StepNode(host)].IsOut() {
+			if onlyHost == allHosts && c.History.Machines[c.StepNode(host)].IsOut() {
 				addFailedHost(u, c, r, node, host)
 			}
 		}
 	}
 }
 
-// addUnreached adds the hosts on which a run has kept the old packages, and has installed nothing.
+// addUnreached adds to u the hosts on which a run kept the old packages, but installed nothing. It also adds the services that the
+// run's versions cost other hosts.
 func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, cases failedhost.State) {
 	if r.Plan == nil {
 		return
 	}
 
-	planned, names := osupdates.UpdatesOf(r.Cluster, *r.Plan), p.presentNames(c, r)
-	u.Unreached, u.Sites = map[string][]changelog.Package{}, map[string]baseline.Sites{}
+	planned := osupdates.UpdatesOf(r.Cluster, *r.Plan)
+	names := p.presentNames(c, r)
+	u.Unreached = map[string][]changelog.Package{}
+	u.Sites = map[string]baseline.Sites{}
+
 	for _, s := range r.Steps {
 		if len(s.Services.Lost) > 0 {
 			_, apps := osupdates.Serving(resultsOfTurn(r, s.Step.Turn.Node))
 			u.Apps = prose.Unique(append(u.Apps, apps...))
 		}
-		if host, isListed := names[s.Step.Node]; isListed && s.Sent && u.Hosts[host] == nil && osupdates.KeptSetOf(s.Step) != "" {
-			u.Unreached[host], u.Sites[host] = planned.On(s.Step.Node), r.Plan.Roll.SitesOn(s.Step.Node)
+
+		host, isListed := names[s.Step.Node]
+		keptOldPackages := s.Sent && osupdates.KeptSetOf(s.Step) != ""
+		if isListed && keptOldPackages && u.Hosts[host] == nil {
+			u.Unreached[host] = planned.On(s.Step.Node)
+			u.Sites[host] = r.Plan.Roll.SitesOn(s.Step.Node)
 		}
 	}
 
-	for _, one := range cases {
-		if one.InstalledBy() == r.ID {
-			u.Blame.Lost = prose.Unique(slices.Concat(u.Blame.Lost, one.Blame.Lost))
-			u.Blame.Owners = prose.Unique(slices.Concat(u.Blame.Owners, one.Blame.Owners))
+	for _, hostCase := range cases {
+		if hostCase.InstalledBy() == r.ID {
+			u.Blame.Lost = prose.Unique(slices.Concat(u.Blame.Lost, hostCase.Blame.Lost))
+			u.Blame.Owners = prose.Unique(slices.Concat(u.Blame.Owners, hostCase.Blame.Owners))
 		}
 	}
 }
 
-// withEarlier adds an earlier change of a package. If a later one has replaced its version, the two become one.
+// withEarlier adds an earlier change of a package to a list of later changes. If a later change replaced the version of the earlier
+// change, the two are merged, so that an undo goes back to the oldest version.
 func withEarlier(packages []changelog.Package, earlier changelog.Package) []changelog.Package {
 	i := slices.IndexFunc(packages, func(later changelog.Package) bool { return later.Name == earlier.Name })
 	switch {
@@ -216,11 +252,14 @@ func withEarlier(packages []changelog.Package, earlier changelog.Package) []chan
 	return packages
 }
 
-// addFailedHost notes a host that is out of service as a victim, if its turn in a run has failed or an undo has left it so.
+// addFailedHost adds a host that is out of service to u.FailedHosts, if its turn in a run failed or an undo left it out of service.
+// node is the host's name in that run, and host is its present name.
 func addFailedHost(u *model.Undoable, c model.Cluster, r runs.Run, node, host string) {
 	blame := u.FailedHosts[host]
 	hasFailed := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool {
-		return item.Node == c.StepNode(host) && item.OutOfService() && (item.Run == r.ID || item.OfUndo)
+		isHostOut := item.Node == c.StepNode(host) && item.OutOfService()
+		isCausedByRunOrUndo := item.Run == r.ID || item.OfUndo
+		return isHostOut && isCausedByRunOrUndo
 	})
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == node {
@@ -232,14 +271,17 @@ func addFailedHost(u *model.Undoable, c model.Cluster, r runs.Run, node, host st
 	results := resultsOfTurn(r, node)
 	serving, apps := osupdates.Serving(results)
 	blame.Lost = prose.Unique(append(blame.Lost, apps...))
-	if slices.ContainsFunc(results, func(r model.Result) bool { return len(r.Services.Lost) > 0 }) {
+	lostServices := slices.ContainsFunc(results, func(result model.Result) bool { return len(result.Services.Lost) > 0 })
+	if lostServices {
 		u.Serving[host] = prose.Unique(append(u.Serving[host], serving...))
 	}
+
 	if hasFailed {
 		u.FailedHosts[host] = blame
 	}
 }
 
+// resultsOfTurn returns the results of the steps that make up a node's turn in a run.
 func resultsOfTurn(r runs.Run, node string) (rs model.Results) {
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == node {
@@ -249,44 +291,52 @@ func resultsOfTurn(r runs.Run, node string) (rs model.Results) {
 	return rs
 }
 
-// addCases adds what the open cases of a cluster know of the victims.
-func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, cases failedhost.State) (err error) {
+// addCases adds to u.FailedHosts what the open cases of a cluster know of each failed host. A case holds back the versions of one
+// failure of one host. named is the run that the undo names.
+func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, cases failedhost.State) error {
 	for host := range u.Hosts {
 		open := cases.Of(host)
 		blame, isFailedHost := u.FailedHosts[host]
-		hasCase := slices.ContainsFunc(open, func(one failedhost.Case) bool { return one.InstalledBy() == named.ID })
-		if !isFailedHost && (!hasCase || !c.History.Machines[c.StepNode(host)].IsOut()) {
+		hasCase := slices.ContainsFunc(open, func(hostCase failedhost.Case) bool { return hostCase.InstalledBy() == named.ID })
+		isOutWithCase := hasCase && c.History.Machines[c.StepNode(host)].IsOut()
+		if !isFailedHost && !isOutWithCase {
 			continue
 		}
 
-		blame.Works = !hasCase // A reading releases the versions of a host that works.
-		for _, one := range slices.Backward(open) {
-			err = errors.Join(err, p.addEarlier(tx, u, c, named, one, host))
-			blame.Lost = prose.Unique(slices.Concat(blame.Lost, one.Blame.Lost))
-			blame.Owners = slices.Concat(blame.Owners, one.Blame.Owners)
-			blame.Withdrawn = slices.Concat(blame.Withdrawn, one.Blame.Withdrawn)
-			blame.Tried = slices.Concat(blame.Tried, one.Blame.Tried)
-			if one.FailedHost == host && one.InstalledBy() == named.ID {
-				blame.Works, blame.Silent = failedhost.Works(one), one.Blame.Silent
+		blame.Works = !hasCase // The case of a host that works is closed by the next reading.
+		for _, hostCase := range slices.Backward(open) {
+			if err := p.addEarlier(tx, u, c, named, hostCase, host); err != nil {
+				return err
+			}
+
+			blame.Lost = prose.Unique(slices.Concat(blame.Lost, hostCase.Blame.Lost))
+			blame.Owners = slices.Concat(blame.Owners, hostCase.Blame.Owners)
+			blame.Withdrawn = slices.Concat(blame.Withdrawn, hostCase.Blame.Withdrawn)
+			blame.Tried = slices.Concat(blame.Tried, hostCase.Blame.Tried)
+			if hostCase.FailedHost == host && hostCase.InstalledBy() == named.ID {
+				blame.Works = failedhost.Works(hostCase)
+				blame.Silent = hostCase.Blame.Silent
 			}
 		}
 
 		u.FailedHosts[host] = blame
 	}
 
-	return err
+	return nil
 }
 
-// addEarlier adds all that a host has got since it failed, if that was before the named run. The undo would otherwise end at a
-// suspect version.
-func (p *Planner) addEarlier(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, one failedhost.Case, host string) error {
-	if one.Blame.From != "" {
+// addEarlier adds to u the packages that a host received between the failure of a case and the named run. Without them, the undo
+// would end at a suspect version.
+func (p *Planner) addEarlier(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, hostCase failedhost.Case, host string) error {
+	if hostCase.Blame.From != "" {
 		return nil
 	}
 
-	ids := one.Blame.Later
-	if slices.ContainsFunc(one.Subjects, func(version string) bool { return !slices.Contains(one.Blame.Withdrawn, version) }) {
-		ids = slices.Concat([]string{one.Run}, ids)
+	// The run that caused the failure counts too, as long as one of its suspect versions is still installed.
+	ids := hostCase.Blame.Later
+	isStillInstalled := func(version string) bool { return !slices.Contains(hostCase.Blame.Withdrawn, version) }
+	if slices.ContainsFunc(hostCase.Subjects, isStillInstalled) {
+		ids = slices.Concat([]string{hostCase.Run}, ids)
 	}
 
 	for _, id := range slices.Backward(ids) {
@@ -305,29 +355,31 @@ func (p *Planner) addEarlier(tx store.Tx, u *model.Undoable, c model.Cluster, na
 	return nil
 }
 
-// presentNames returns the names that the nodes of a run have in the cluster c now, by their names in the run.
+// presentNames maps the names that nodes had in a run to the names that they have in the cluster c now. A node with the address of
+// a present host gets that host's name. A node that c no longer contains has no entry.
 func (p *Planner) presentNames(c model.Cluster, r runs.Run) map[string]string {
-	in, _ := p.Config.Cluster(c.Name)
-	of, _ := p.Config.Cluster(r.Request.Cluster)
-	byAddress := map[[2]string]string{}
-	for _, host := range in.HostNames() {
-		if t, err := reach.Target(in, nil, host); err == nil {
-			byAddress[[2]string{t.Addr, t.Via}] = host
+	type route struct{ addr, via string }
+
+	present, _ := p.Config.Cluster(c.Name)
+	hostByRoute := map[route]string{}
+	for _, host := range present.HostNames() {
+		if target, err := reach.Target(present, nil, host); err == nil {
+			hostByRoute[route{target.Addr, target.Via}] = host
 		}
 	}
 
 	names := map[string]string{}
-	if of.Name == in.Name {
-		for _, node := range slices.Concat(reachedBy(r), r.Cluster.NodeNames()) {
-			if _, isListed := in.Host(node); isListed || !in.IsHosts() {
+	if clusterOfRun, _ := p.Config.Cluster(r.Request.Cluster); clusterOfRun.Name == present.Name {
+		for _, node := range slices.Concat(installedOn(r), r.Cluster.NodeNames()) {
+			if _, isListed := present.Host(node); isListed || !present.IsHosts() {
 				names[node] = node
 			}
 		}
 	}
 
-	for _, t := range r.Plan.Targets {
-		if host, isListed := byAddress[[2]string{t.Addr, t.Via}]; isListed {
-			names[t.Node] = host
+	for _, target := range r.Plan.Targets {
+		if host, isListed := hostByRoute[route{target.Addr, target.Via}]; isListed {
+			names[target.Node] = host
 		}
 	}
 

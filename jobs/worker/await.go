@@ -18,21 +18,28 @@ import (
 	"alsbot/jobs/reach"
 )
 
-// This file has the steps that wait: for a healthy node, or for a command to end as expected.
+// This file contains the steps that wait: for a healthy node, or for a command to end as expected.
 
 // watchEvery is how often a step that waits records that alsbot is still there.
 const watchEvery = time.Minute
 
-// blocker says, as a clause, why a run can't go on yet; "" if it can. waits is true if the obstacle may soon go away.
-type blocker func() (why string, waits bool, err error)
+// A blockerCheck returns why a run can't go on yet, as a clause, or "" if the run can go on. waits is true if the blocker may soon
+// go away.
+type blockerCheck func() (why string, waits bool, err error)
 
-// await calls look until the obstacle is gone or final, or the patience is over, and returns the last obstacle. It also returns when
-// ctx ends, so the caller must check ctx before it believes the answer.
-func await(ctx context.Context, patience time.Duration, look blocker) (string, error) {
-	for until := time.Now().Add(patience); ; {
-		why, waits, err := look()
-		if err != nil || why == "" || !waits || time.Now().After(until) {
+// await repeats a check until its blocker is gone or final, or until patience has passed, and returns the last blocker. It also returns
+// when ctx ends, so the caller must check ctx before it trusts the result.
+func await(ctx context.Context, patience time.Duration, check blockerCheck) (string, error) {
+	deadline := time.Now().Add(patience)
+	for {
+		why, waits, err := check()
+		if err != nil {
 			return why, err
+		}
+
+		isSettled := why == "" || !waits
+		if isSettled || time.Now().After(deadline) {
+			return why, nil
 		}
 		if !sleep(ctx, verifyPause) {
 			return why, nil
@@ -40,9 +47,9 @@ func await(ctx context.Context, patience time.Duration, look blocker) (string, e
 	}
 }
 
-// stillWatching records from time to time that alsbot is attending to a step, so that the next start can tell an absence from a
-// long wait.
-func (w *Worker) stillWatching(ctx context.Context, run string, s *runs.StepRecord) error {
+// recordHeartbeat records, at most once in watchEvery, that alsbot is still watching a step. After a restart, alsbot can then
+// distinguish its own absence from a long wait.
+func (w *Worker) recordHeartbeat(ctx context.Context, run string, s *runs.StepRecord) error {
 	if time.Since(s.Started) < watchEvery || time.Since(s.Watched) < watchEvery {
 		return nil
 	}
@@ -50,38 +57,44 @@ func (w *Worker) stillWatching(ctx context.Context, run string, s *runs.StepReco
 	return w.putStep(ctx, run, *s)
 }
 
-// resume prepares the steps of a change that an earlier attempt has left. It marks as late a step that has long been unattended, if
-// no record on its node will show that. It also repeats the check of the other nodes if nothing has followed that check yet.
-func resume(r *runs.Run) {
+// prepareResumedSteps prepares the steps of a change that an earlier attempt left unfinished. It marks as late a step that alsbot didn't
+// watch for a long time, if no record on the step's node will show that. It also resets a turn's check of the other nodes, so that it
+// runs again, if no step has followed that check yet.
+func prepareResumedSteps(r *runs.Run) {
 	for i := range r.Steps {
 		s := &r.Steps[i]
 		checkedOthers := s.Step.Turn.Phase == turn.Others && s.Exit != nil
-		if checkedOthers && !r.Steps[i+1].Sent && r.Steps[i+1].Ended.IsZero() {
-			s.Watched = s.Ended
-			s.Ended = time.Time{}
-			s.Exit = nil
+		if checkedOthers {
+			next := &r.Steps[i+1]
+			if !next.Sent && next.Ended.IsZero() {
+				s.Watched = s.Ended
+				s.Ended = time.Time{}
+				s.Exit = nil
+			}
 		}
 
 		underWay := s.Sent && s.Ended.IsZero()
-		needsAlsbot := s.Step.Patience != 0 || s.Step.Turn.Node != "" && s.Step.Repeatable // The step waits, or is a read in a roll.
+		waits := s.Step.Patience != 0
+		isReadInRoll := s.Step.Turn.Node != "" && s.Step.Repeatable
+		needsAlsbot := waits || isReadInRoll
 		if !underWay || !needsAlsbot {
 			continue
 		}
 
-		attended := cmp.Or(s.Watched, s.Started)
+		watchedUntil := cmp.Or(s.Watched, s.Started)
 		if s.Step.Turn.Phase == turn.Pause {
-			attended = s.Started.Add(s.Step.Patience)
+			watchedUntil = s.Started.Add(s.Step.Patience)
 		}
-		if i == queue.OwnReboot(*r) { // alsbot is away for as long as its own host may take to return.
-			attended = attended.Add(s.Step.Patience)
+		if i == queue.OwnReboot(*r) { // alsbot may be absent for as long as its own host may take to return.
+			watchedUntil = watchedUntil.Add(s.Step.Patience)
 		}
 
-		s.Late = s.Late || time.Since(attended) > gate.StartBy
+		s.Late = s.Late || time.Since(watchedUntil) > gate.StartBy
 	}
 }
 
-// begin records that a step which alsbot carries out itself has begun, and shows it.
-func (w *Worker) begin(ctx context.Context, r *runs.Run, i int) error {
+// beginStep records the start of step i, which alsbot carries out itself, and signals the progress to those who follow the run.
+func (w *Worker) beginStep(ctx context.Context, r *runs.Run, i int) error {
 	s := &r.Steps[i]
 	s.Sent = true
 	s.Started = cmp.Or(s.Started, time.Now().UTC().Round(0))
@@ -94,15 +107,16 @@ func (w *Worker) begin(ctx context.Context, r *runs.Run, i int) error {
 
 // awaitHealth carries out the step of a turn that waits until its node is healthy.
 func (w *Worker) awaitHealth(ctx context.Context, d *driver.Driver, r *runs.Run, i int) error {
-	return w.attend(ctx, d, r, i, func(waiting context.Context) (string, error) {
-		return await(waiting, r.Steps[i].Step.Patience, func() (string, bool, error) { return w.checkHealth(ctx, waiting, r, i) })
+	return w.runOwnStep(ctx, d, r, i, func(waiting context.Context) (string, error) {
+		check := func() (string, bool, error) { return w.checkHealth(ctx, waiting, r, i) }
+		return await(waiting, r.Steps[i].Step.Patience, check)
 	})
 }
 
-// attend records the beginning and the end of a step that alsbot carries out itself. work returns why the step fails, or "". Its
-// context ends when a person cancels or ends the run.
-func (w *Worker) attend(ctx context.Context, d *driver.Driver, r *runs.Run, i int, work func(context.Context) (string, error)) error {
-	if err := w.begin(ctx, r, i); err != nil {
+// runOwnStep runs work as step i, which alsbot carries out itself, and records the step's start and end. work returns why the step
+// failed, or "". The context of work ends when a person cancels or ends the run.
+func (w *Worker) runOwnStep(ctx context.Context, d *driver.Driver, r *runs.Run, i int, work func(context.Context) (string, error)) error {
+	if err := w.beginStep(ctx, r, i); err != nil {
 		return err
 	}
 
@@ -110,10 +124,14 @@ func (w *Worker) attend(ctx context.Context, d *driver.Driver, r *runs.Run, i in
 	defer stop()
 
 	why, err := work(waiting)
+	if err != nil {
+		return err
+	}
+
 	switch decision := context.Cause(waiting); {
-	case err != nil, ctx.Err() != nil, errors.Is(decision, driver.ErrEnded):
-		return cmp.Or(err, decision)
-	case decision != nil:
+	case ctx.Err() != nil, errors.Is(decision, driver.ErrEnded): // alsbot is stopping, or the run's end is already stored.
+		return decision
+	case decision != nil: // A person cancelled the run.
 		return w.endStep(ctx, r, i, executor.Exit{}, decision)
 	case why != "":
 		return w.endStep(ctx, r, i, executor.Exit{}, errors.New(why))
@@ -122,11 +140,12 @@ func (w *Worker) attend(ctx context.Context, d *driver.Driver, r *runs.Run, i in
 	return w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
-// checkHealth is the obstacle of a step that waits for a healthy node.
+// checkHealth is the blockerCheck of step i, which waits for a healthy node. ctx is for the store, and probing is for the probes, which
+// a person may interrupt.
 func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (why string, waits bool, err error) {
 	s := &r.Steps[i]
 	s.Cause = ""
-	if err := w.stillWatching(ctx, r.ID, s); err != nil {
+	if err := w.recordHeartbeat(ctx, r.ID, s); err != nil {
 		return "", false, err
 	}
 
@@ -147,48 +166,49 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 	return why, true, nil
 }
 
-// probeHealth runs some probes, among them those of a checklist, and then the checklist's follow-ups.
+// probeHealth runs probes that include those of a checklist, and then the follow-up probes that the checklist derives from the results.
 func (w *Worker) probeHealth(ctx context.Context, c model.Cluster, list roll.Checklist, probes []model.Step) (model.Results, error) {
 	seen, err := w.Prober.Probe(ctx, c, probes)
 	if err != nil {
 		return seen, err
 	}
-	more, err := w.Prober.Probe(ctx, c, list.FollowUps(seen))
-	return append(seen, more...), err
+	followUps, err := w.Prober.Probe(ctx, c, list.FollowUps(seen))
+	return append(seen, followUps...), err
 }
 
-// readPatiently is readUntil for a step that may have patience. Such a step runs again until it ends as expected.
-func (w *Worker) readPatiently(ctx, reading context.Context, recorder *stepRecorder, cancelled bool) (exit executor.Exit, trouble error) {
+// readPatiently is like readUntil, but repeats a step that has a Patience until the step ends as expected, or that time has passed.
+func (w *Worker) readPatiently(ctx, reading context.Context, recorder *stepRecorder, cancelled bool) (exit executor.Exit, stepErr error) {
 	if recorder.rec.Step.Patience == 0 || cancelled {
 		return w.readUntil(ctx, reading, recorder, cancelled)
 	}
 
 	_, err := await(reading, recorder.rec.Step.Patience, func() (string, bool, error) {
-		exit, trouble = w.readUntil(ctx, reading, recorder, false)
-		if trouble == nil && w.unmet(ctx, *recorder.rec, exit) == nil {
+		exit, stepErr = w.readUntil(ctx, reading, recorder, false)
+		if stepErr == nil && w.checkExpectation(ctx, *recorder.rec, exit) == nil {
 			return "", false, nil
 		}
 		if recorder.onlyReads {
 			return "not yet", true, nil
 		}
-		return "not yet", true, w.stillWatching(ctx, recorder.run, recorder.rec)
+		return "not yet", true, w.recordHeartbeat(ctx, recorder.run, recorder.rec)
 	})
-	if why := context.Cause(reading); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
-		recorder.setCut(why)
+	if decision := context.Cause(reading); errors.Is(decision, driver.ErrCancelled) || errors.Is(decision, driver.ErrEnded) {
+		recorder.setCut(decision)
 	}
 
-	return exit, cmp.Or(err, trouble)
+	return exit, cmp.Or(err, stepErr)
 }
 
-// unmet returns an error if a command that has ended doesn't meet the Expect of its step.
-func (w *Worker) unmet(ctx context.Context, s runs.StepRecord, exit executor.Exit) (err error) {
-	res := s.Step.Result()
-	res.Exit = exit.Status
-	res.Cut = s.Size > reach.MaxResultSize
-	if res.Output, err = w.Outputs.Tail(ctx, s, reach.MaxResultSize); err != nil {
+// checkExpectation returns an error if a command that has ended doesn't meet the Expect of its step.
+func (w *Worker) checkExpectation(ctx context.Context, s runs.StepRecord, exit executor.Exit) (err error) {
+	result := s.Step.Result()
+	result.Exit = exit.Status
+	result.Cut = s.Size > reach.MaxResultSize
+	if result.Output, err = w.Outputs.Tail(ctx, s, reach.MaxResultSize); err != nil {
 		return err
 	}
-	if why := roll.Unmet(s.Step, res); why != "" {
+
+	if why := roll.Unmet(s.Step, result); why != "" {
 		return errors.New(why)
 	}
 	return nil

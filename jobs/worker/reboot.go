@@ -133,7 +133,7 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 		s.Place = RunsDirID(b.recorder.target)
 	}
 
-	if err := cmp.Or(b.recorder.loadEarlierOutput(), b.w.begin(ctx, b.r, b.step)); err != nil {
+	if err := cmp.Or(b.recorder.loadEarlierOutput(), b.w.beginStep(ctx, b.r, b.step)); err != nil {
 		return nil, err
 	}
 
@@ -144,7 +144,7 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 				return "", false, nil
 			}
 			again = waits
-			return trouble.Error(), waits && !b.running, b.w.stillWatching(ctx, b.r.ID, s)
+			return trouble.Error(), waits && !b.running, b.w.recordHeartbeat(ctx, b.r.ID, s)
 		})
 		again = again && trouble != nil && b.running && waiting.Err() == nil // The patience counts from the end of the command.
 	}
@@ -259,7 +259,7 @@ func (b *reboot) order(ctx context.Context) {
 	switch {
 	case exit.State == executor.Finished && exit.Status != 0 && exit.Status < bySignal:
 		b.exit = exit
-		b.refusal = b.w.unmet(b.recorder.ctx, *s, exit)
+		b.refusal = b.w.checkExpectation(b.recorder.ctx, *s, exit)
 	case forbidden && (exit.State == executor.NotBegun || exit.State == executor.Revoked):
 		b.refusal = errors.New("the order wasn't sent, because os.never_reboot now lists the node")
 		if !roll.AllowSelf(b.r.Cluster, s.Step.Node).Empty() {

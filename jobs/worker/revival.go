@@ -324,7 +324,7 @@ func (ro *rolling) noteAttendance(ctx context.Context) error {
 	if i := inPhase(ro.run.Steps, turn.Others); i < 0 || ro.w.Rules.MaySendStep(*ro.run, i).Ends() {
 		return nil
 	}
-	return ro.w.stillWatching(ctx, ro.run.ID, ro.recordOfRevivals())
+	return ro.w.recordHeartbeat(ctx, ro.run.ID, ro.recordOfRevivals())
 }
 
 func probationRemark(open []*probation) string {

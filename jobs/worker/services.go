@@ -37,7 +37,7 @@ type ownWork func(s ownStep, ctx, waiting context.Context) (why string, err erro
 func (ro *rolling) runOwnStep(ctx context.Context, l *lane, i int, work ownWork) error {
 	begins, err := ro.w.maySend(ctx, &l.run, i)
 	if begins && err == nil {
-		err = ro.w.attend(ctx, l.driver, &l.run, i, func(waiting context.Context) (string, error) {
+		err = ro.w.runOwnStep(ctx, l.driver, &l.run, i, func(waiting context.Context) (string, error) {
 			return work(ownStep{lane: l, w: ro.w, record: &l.run.Steps[i]}, ctx, waiting)
 		})
 	}
@@ -162,7 +162,7 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 
 		err := errors.Join(s.start(ctx, waiting, next.Start), s.retry(ctx, waiting, next.Retry),
 			s.w.restartInTurn(ctx, waiting, s.lane, s.record, watch, next))
-		if err := cmp.Or(err, s.w.stillWatching(ctx, s.run.ID, s.record)); err != nil {
+		if err := cmp.Or(err, s.w.recordHeartbeat(ctx, s.run.ID, s.record)); err != nil {
 			return "", err
 		}
 

@@ -105,7 +105,7 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.S
 		if next.Wait == 0 || !sleep(waiting, next.Wait) {
 			break
 		}
-		if err := ro.w.stillWatching(ctx, l.run.ID, last); err != nil {
+		if err := ro.w.recordHeartbeat(ctx, l.run.ID, last); err != nil {
 			return err
 		}
 	}

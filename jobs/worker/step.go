@@ -127,7 +127,7 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 		record.Late = !record.Ended.IsZero()
 	}
 	if err == nil && record.Step.Enforced { // Such a step fails if its result isn't as expected.
-		err = w.unmet(ctx, *record, exit)
+		err = w.checkExpectation(ctx, *record, exit)
 	}
 	return exit, w.endStep(ctx, r, i, exit, err)
 }

@@ -78,7 +78,7 @@ func (ro *rolling) pause(ctx context.Context, l *lane, i int) error {
 		return err
 	}
 
-	if err := ro.w.begin(ctx, &l.run, i); err != nil {
+	if err := ro.w.beginStep(ctx, &l.run, i); err != nil {
 		return err
 	}
 

@@ -97,7 +97,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	if err != nil {
 		return planner.FailRun(ctx, w.Ledger, r.ID, err)
 	}
-	resume(&r)
+	prepareResumedSteps(&r)
 	readCopiesAnew(&r)
 	ahead := new(readAhead)
 	defer ahead.end()
