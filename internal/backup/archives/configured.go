@@ -8,11 +8,18 @@ import (
 	"alsbot/internal/model/source"
 )
 
-// IsConfigured reports whether the config still has a backup's host, and for the file of a source also that source on that host.
+// IsConfigured reports whether the config still contains a backup's host. For the file of a source, the config must also still have
+// that source on that host.
 func IsConfigured(c model.Cluster, a backups.Archive) bool {
 	if a.Source == nil {
 		return !HasLeft(c, a)
 	}
-	n, isListed := c.Node(a.Node)
-	return isListed && slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.IsOn(a.Node, n.Roles) && s.Covers(*a.Source) })
+
+	host, isListed := c.Node(a.Node)
+	if !isListed {
+		return false
+	}
+	return slices.ContainsFunc(c.Sources, func(configured source.Source) bool {
+		return configured.IsOn(a.Node, host.Roles) && configured.Covers(*a.Source)
+	})
 }

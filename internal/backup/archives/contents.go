@@ -23,12 +23,12 @@ func KatoData(name string) []string {
 
 // ContentFlags returns kato's flags that choose the contents of an export.
 func ContentFlags() []model.Flag {
-	var out []model.Flag
-	words := strings.NewReplacer("exclude-", "", "mongodb", "MongoDB", "db", "database", "aok", "sign-in (AOK)", "rest", "REST",
+	var flags []model.Flag
+	toLabel := strings.NewReplacer("exclude-", "", "mongodb", "MongoDB", "db", "database", "aok", "sign-in (AOK)", "rest", "REST",
 		"mysql", "MySQL", "postgresql", "PostgreSQL", "rabbit3", "RabbitMQ 3", "rabbit", "RabbitMQ", "-", " ")
 	add := func(group, help string, names ...string) {
-		for _, n := range names {
-			out = append(out, model.Flag{Name: n, Label: words.Replace(n), Group: group, Help: help})
+		for _, name := range names {
+			flags = append(flags, model.Flag{Name: name, Label: toLabel.Replace(name), Group: group, Help: help})
 		}
 	}
 
@@ -36,34 +36,33 @@ func ContentFlags() []model.Flag {
 		"helion-rest-db", "stackato-rest-db", "filesystem", "harbor", "mysql", "postgresql", "mongodb", "memcached", "redis",
 		"rabbit", "rabbit3"}
 	var exclude []string
-	for _, n := range contents {
-		exclude = append(exclude, "exclude-"+n)
+	for _, name := range contents {
+		exclude = append(exclude, "exclude-"+name)
 	}
-
-	for _, n := range []string{"harbor", "mysql", "postgresql", "mongodb", "memcached", "redis", "rabbit", "rabbit3"} {
-		exclude = append(exclude, "exclude-"+n+"-data", "exclude-"+n+"-metadata")
+	for _, service := range []string{"harbor", "mysql", "postgresql", "mongodb", "memcached", "redis", "rabbit", "rabbit3"} {
+		exclude = append(exclude, "exclude-"+service+"-data", "exclude-"+service+"-metadata")
 	}
-
 	exclude = append(exclude, "exclude-filesystem-data", "exclude-filesystem-user-creation")
+
 	add("CONTENT", "what to include; default: everything except resources and aok-config. Only exports can include aok-config",
 		append(contents, OnlyUsers)...)
-	out[len(out)-1].Since = "3.4.2"
+	flags[len(flags)-1].Since = "3.4.2" // The last flag is OnlyUsers, which older versions of kato lack.
 	add("exclude-CONTENT", "what to leave out", exclude...)
-	return out
+	return flags
 }
 
 // OnlyUsers is kato's flag that limits an export or import to users and organizations.
 const OnlyUsers = "only-users-orgs"
 
-// ExportFlags returns the content flags that a request has set, in the form that kato takes.
+// ExportFlags returns the content flags that a request sets, in the form that kato takes.
 func ExportFlags(r model.Request) []string {
-	var out []string
-	for _, f := range ContentFlags() {
-		if r.Has(f.Name) {
-			out = append(out, "--"+f.Name)
+	var args []string
+	for _, flag := range ContentFlags() {
+		if r.Has(flag.Name) {
+			args = append(args, "--"+flag.Name)
 		}
 	}
-	return out
+	return args
 }
 
 // ExportNode returns the node on which an export runs, as kato names it.
@@ -71,20 +70,22 @@ func ExportNode(r model.Request, c model.Cluster) string {
 	if r.Has(model.FlagNode) {
 		return r.Flag(model.FlagNode)
 	}
-	if n, ok := c.NodeWith("filesystem"); ok {
-		return n.IP
+	if node, ok := c.NodeWith("filesystem"); ok {
+		return node.IP
 	}
 	return c.CoreIP()
 }
 
-// Contents lists the flags of an export that choose its contents, in the form
-// that Archive stores.
+// Contents lists the flags of an export that choose its contents, in the form that Archive stores.
 func Contents(r model.Request) string { return strings.Join(ExportFlags(r), " ") }
 
 // Covers reports whether the flags of an export choose a service's data.
 func Covers(r model.Request, service string) bool {
-	chosen := slices.ContainsFunc(ExportFlags(r), func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") })
-	return (!chosen || r.Has(service)) && !r.Has("exclude-"+service) && !r.Has("exclude-"+service+"-data")
+	// Without a flag that includes something, kato includes every service.
+	namesContents := slices.ContainsFunc(ExportFlags(r), func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") })
+	isIncluded := !namesContents || r.Has(service)
+	isExcluded := r.Has("exclude-"+service) || r.Has("exclude-"+service+"-data")
+	return isIncluded && !isExcluded
 }
 
 // Services lists the roles that hold the data of applications.
@@ -103,5 +104,6 @@ func UsualSize(h model.History) int64 {
 	if len(h.Sizes) == 0 {
 		return 0
 	}
-	return slices.Sorted(slices.Values(h.Sizes))[len(h.Sizes)/2]
+	sorted := slices.Sorted(slices.Values(h.Sizes))
+	return sorted[len(sorted)/2]
 }

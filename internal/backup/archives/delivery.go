@@ -26,150 +26,176 @@ var (
 
 // Delivery describes the transfer of an archive to a node. ReadTarget must be called before Target, Steps and LoadStep.
 type Delivery struct {
-	Archive         backups.Archive
-	Node            string
-	To              string // To is the target path as a person typed it, or "".
-	Dir, Base, Temp string
-	nth             int    // nth tells the deliveries of one plan apart.
-	real            string // real is Dir with its links resolved. ReadTarget sets it.
+	Archive backups.Archive
+	Node    string
+	To      string // To is the target path as a person typed it, or "".
+	Dir     string // Dir is the target's directory; "" is the login user's home.
+	Base    string // Base is the target's path within Dir.
+	Temp    string // Temp is the name of the private directory in Dir that receives the bytes.
+	index   int    // index distinguishes the deliveries of one plan.
+	realDir string // realDir is Dir with its links resolved. ReadTarget sets it.
 }
 
-// Usable returns the archive that a command names by its run's ID, if it can
-// still be read somewhere. It may be another cluster's.
+// Usable returns the archive that a command names by its run's ID, if the archive can still be read somewhere. It may belong to another
+// cluster. With an error, the archive is still returned if it is on record.
 func Usable(c model.Cluster, id string) (backups.Archive, error) {
-	see := model.Advise("To see the backups, type %s.", c.Command("backups"))
-	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.Run == id })
+	i := slices.IndexFunc(c.History.Archives, func(archive backups.Archive) bool { return archive.Run == id })
 	if i < 0 {
-		return backups.Archive{}, model.Refuse(see, "there is no backup with the ID %s", id)
+		return backups.Archive{}, model.Refuse(SeeBackups(c), "there is no backup with the ID %s", id)
 	}
 
-	a := c.History.Archives[i]
-	switch {
-	case a.Path == "":
-		return a, leftNothing(c, a)
-	case HasSnapshot(a):
-	case SnapshotOf(a) != nil:
-		return a, withoutSnapshot(c, a)
-	// Without a good copy, only the original is left. Its node must be on record, and it must be unchanged there.
-	case len(a.GoodCopies()) == 0 && (a.Node == "" || !a.OnNode()):
-		again := model.Advice{}
-		if slices.ContainsFunc(a.Places(), func(one backups.Copy) bool { return one.Seen != backups.Missing }) {
-			again = model.Advise("It was found changed. To read it again, type %s. If it is sound, you can use it.",
-				model.Typed("backups verify "+id+" @"+a.Cluster))
-		}
-		return a, model.Refuse(again.And(see), "no usable copy of backup %s is left", id)
+	archive := c.History.Archives[i]
+	if archive.Path == "" {
+		return archive, refuseFailedBackup(c, archive)
+	}
+	if HasSnapshot(archive) {
+		return archive, nil
+	}
+	if SnapshotOf(archive) != nil {
+		return archive, withoutSnapshot(c, archive)
 	}
 
-	return a, nil
+	hasUsableOriginal := archive.Node != "" && archive.OnNode()
+	if hasUsableOriginal || len(archive.GoodCopies()) > 0 {
+		return archive, nil
+	}
+
+	var readAgain model.Advice
+	mayExist := func(place backups.Copy) bool { return place.Seen != backups.Missing }
+	if slices.ContainsFunc(archive.Places(), mayExist) {
+		readAgain = model.Advise("It was found changed. To read it again, type %s. If it is sound, you can use it.",
+			model.Typed("backups verify "+id+" @"+archive.Cluster))
+	}
+	return archive, model.Refuse(readAgain.And(SeeBackups(c)), "no usable copy of backup %s is left", id)
 }
 
 // Probe returns the step that inspects the target. If a file of the archive's size is there, the step computes its SHA-256.
-func (t Delivery) Probe() model.Step {
-	return t.own(probePut).Probe(t.Node, backupsPutProbe.Command(t.Dir, t.Base, t.Temp,
-		strconv.FormatInt(t.Archive.Size, 10))).WithLimit(model.ReadLimit)
+func (d Delivery) Probe() model.Step {
+	argv := backupsPutProbe.Command(d.Dir, d.Base, d.Temp, strconv.FormatInt(d.Archive.Size, 10))
+	return d.stepID(probePut).Probe(d.Node, argv).WithLimit(model.ReadLimit)
 }
 
-// own returns the ID that a step has in this delivery.
-func (t Delivery) own(id model.StepID) model.StepID {
-	if t.nth == 0 {
+// stepID returns the ID that a step has in this delivery. The steps of a plan's later deliveries get a number.
+func (d Delivery) stepID(id model.StepID) model.StepID {
+	if d.index == 0 {
 		return id
 	}
-	return id.For(strconv.Itoa(t.nth+1), "")
+	return id.For(strconv.Itoa(d.index+1), "")
 }
 
 // Target returns the path that the archive gets.
-func (t Delivery) Target() string { return path.Join(t.real, t.Base) }
+func (d Delivery) Target() string { return path.Join(d.realDir, d.Base) }
 
-// ReadTarget reads the result of Probe. The result "there" is true if the archive is already at the target. The findings report
-// obstacles, such as a different file at the target or too little space.
-func (t *Delivery) ReadTarget(rs model.Results) (there bool, mount backups.Mount, out model.Findings) {
-	stop := func(fix model.Advice, format string, args ...any) {
-		out.Stop(fmt.Sprintf(format, args...), fix)
-	}
-	probe, ok := rs.Of(t.own(probePut), "")
+// ReadTarget reads the result of Probe, and remembers the target's real directory. isAtTarget is true if the archive is already at the
+// target. The findings report blockers, such as a different file at the target or too little free space.
+func (d *Delivery) ReadTarget(rs model.Results) (isAtTarget bool, mount backups.Mount, findings model.Findings) {
+	probe, ok := rs.Of(d.stepID(probePut), "")
 	if !ok {
-		stop(model.Advise("Try again."), "alsbot didn't check the target's directory")
-		return false, mount, out
+		findings.Stop("alsbot didn't check the target's directory", model.Advise("Try again."))
+		return false, mount, findings
 	}
 
 	seen := model.KeyValues(probe.Output)
-	t.real = seen["real"]
+	d.realDir = seen["real"]
 	mount = ReadMount(seen)
-	who := model.NodeName(t.Node)
-	if seen["target"] == "file" && seen["sha256"] == t.Archive.SHA256 {
+	if seen["target"] == "file" && seen["sha256"] == d.Archive.SHA256 {
 		return true, mount, nil
 	}
 
-	name := TargetArg{Value: cmp.Or(t.To, t.Dir), Word: "--to PATH"}
-	if f, bad := name.Finding(probe, seen, t.Base); bad {
-		return false, mount, []model.Finding{f}
+	target := TargetArg{Value: cmp.Or(d.To, d.Dir), Word: "--to PATH"}
+	if finding, isUnusable := target.Finding(probe, seen, d.Base); isUnusable {
+		return false, mount, []model.Finding{finding}
 	}
 
 	if seen["target"] == "file" {
-		stop(model.Advise("Move it away, or name another path with %s.", model.Typed("--to")), "%s on %s is a different file, not backup %s",
-			t.Target(), who, t.Archive.Run)
+		text := fmt.Sprintf("%s on %s is a different file, not backup %s", d.Target(), model.NodeName(d.Node), d.Archive.Run)
+		findings.Stop(text, model.Advise("Move it away, or name another path with %s.", model.Typed("--to")))
+	}
+	return false, mount, append(findings, d.spaceFindings(seen["free"])...)
+}
+
+// spaceFindings compares the archive's size with the free bytes in the target's directory, as the probe printed them.
+func (d Delivery) spaceFindings(printedFree string) []model.Finding {
+	node := model.NodeName(d.Node)
+	free, err := strconv.ParseInt(printedFree, 10, 64)
+	if err != nil {
+		return []model.Finding{{Level: model.Warn, Key: "unseen-free-space", Subjects: []string{d.Node},
+			Text: "the free space in " + d.realDir + " on " + node + " couldn't be read",
+			Fix:  model.Advise("Check with %s there.", model.Typed("df"))}}
+	}
+	if free >= d.Archive.Size {
+		return nil
 	}
 
-	switch free, err := strconv.ParseInt(seen["free"], 10, 64); {
-	case err != nil:
-		out = append(out, model.Finding{Level: model.Warn, Key: "unseen-free-space", Subjects: []string{t.Node},
-			Text: "the free space in " + t.real + " on " + who + " couldn't be read",
-			Fix:  model.Advise("Check with %s there.", model.Typed("df"))})
-	case free < t.Archive.Size:
-		fix := model.Advise("Make room, or name a path on another filesystem with %s.", model.Typed("--to"))
-		// Imports and procedures use a private directory, and have no --to flag.
-		if strings.HasPrefix(t.Base, t.Temp) {
-			fix = model.Advise("Make room there: alsbot works with a private copy.")
-		}
-		out = append(out, model.Finding{Level: model.Stop, Key: "free-space", Subjects: []string{t.Node}, Volatile: true,
-			Text: fmt.Sprintf("%s is free in %s on %s, but the backup needs %s", prose.Size(free), t.real, who, prose.Size(t.Archive.Size)),
-			Fix:  fix})
+	fix := model.Advise("Make room, or name a path on another filesystem with %s.", model.Typed("--to"))
+	// Imports and procedures use a private directory, and have no --to flag.
+	if strings.HasPrefix(d.Base, d.Temp) {
+		fix = model.Advise("Make room there: alsbot works with a private copy.")
 	}
-
-	return false, mount, out
+	text := fmt.Sprintf("%s is free in %s on %s, but the backup needs %s", prose.Size(free), d.realDir, node, prose.Size(d.Archive.Size))
+	return []model.Finding{{Level: model.Stop, Key: "free-space", Subjects: []string{d.Node}, Volatile: true, Text: text, Fix: fix}}
 }
 
 // Steps returns three steps: one prepares a temporary directory, the given one transfers the archive, and the last one removes the
 // temporary directory.
-func (t Delivery) Steps(mount backups.Mount, bring model.Step) []model.Step {
-	prepare := PrepareScript.Command(t.real, t.Temp, MountLines(mount))
+func (d Delivery) Steps(mount backups.Mount, bring model.Step) []model.Step {
+	prepare := PrepareScript.Command(d.realDir, d.Temp, MountLines(mount))
+	tempDir := path.Join(d.realDir, d.Temp)
 	return []model.Step{
-		model.StepPrepare.Step(t.Node, prepare).WithLimit(model.ProbeLimit),
+		model.StepPrepare.Step(d.Node, prepare).WithLimit(model.ProbeLimit),
 		bring,
-		{Key: model.StepClean.Key, Name: model.StepClean.Label + " in " + path.Join(t.real, t.Temp), Node: t.Node,
-			Argv: CleanScript.Command(path.Join(t.real, t.Temp)), Always: true, Limit: model.ProbeLimit},
+		{Key: model.StepClean.Key, Name: model.StepClean.Label + " in " + tempDir, Node: d.Node,
+			Argv: CleanScript.Command(tempDir), Always: true, Limit: model.ProbeLimit},
 	}
 }
 
 // LoadStep returns the step that brings a backup from its best copy.
-func (t Delivery) LoadStep() model.Step {
-	a := t.Archive
-	load := &model.Load{Archive: a.Run, Cluster: a.Cluster, Copies: a.GoodCopies(), Size: a.Size, SHA256: a.SHA256}
-	if a.OnNode() && a.Node != "" {
-		load.Node, load.Send = a.Node, SendScript.Command(a.Path, strconv.FormatInt(a.Size, 10))
+func (d Delivery) LoadStep() model.Step {
+	archive := d.Archive
+	size := strconv.FormatInt(archive.Size, 10)
+	load := &model.Load{
+		Archive: archive.Run,
+		Cluster: archive.Cluster,
+		Copies:  archive.GoodCopies(),
+		Size:    archive.Size,
+		SHA256:  archive.SHA256,
 	}
-	argv := backupsPut.Command(path.Join(t.real, t.Temp, "archive.tgz"), t.Target(), strconv.FormatInt(a.Size, 10),
-		a.SHA256)
-	return model.Step{Key: t.own(stepPut).Key, Name: stepPut.Label, Node: t.Node, Argv: argv, Repeatable: true, Limit: FetchLimit, Load: load}
+	// The original on its node is a possible source too.
+	if archive.OnNode() && archive.Node != "" {
+		load.Node = archive.Node
+		load.Send = SendScript.Command(archive.Path, size)
+	}
+
+	tempFile := path.Join(d.realDir, d.Temp, "archive.tgz")
+	return model.Step{
+		Key:        d.stepID(stepPut).Key,
+		Name:       stepPut.Label,
+		Node:       d.Node,
+		Argv:       backupsPut.Command(tempFile, d.Target(), size, archive.SHA256),
+		Repeatable: true,
+		Limit:      FetchLimit,
+		Load:       load,
+	}
 }
 
 // Secrets warns if a backup, which contains passwords and keys, goes to a node other than the core. The core has them anyway.
-func (t Delivery) Secrets(c model.Cluster) []model.Finding {
-	if t.Node == model.Core {
+func (d Delivery) Secrets(c model.Cluster) []model.Finding {
+	if d.Node == model.Core {
 		return nil
 	}
 
-	who := t.Node
-	has := "may have"
-	if n, _ := c.Node(t.Node); len(n.Roles) > 0 {
-		who += " (" + prose.List(n.Roles) + ")"
-	}
-	if t.Archive.Whole() || t.Archive.IsBeforeRestore() {
-		has = "has"
+	recipient := d.Node
+	if node, _ := c.Node(d.Node); len(node.Roles) > 0 {
+		recipient += " (" + prose.List(node.Roles) + ")"
 	}
 
-	return []model.Finding{{Level: model.Warn, Key: "secrets", Subjects: []string{t.Node},
-		Text: fmt.Sprintf("the backup %s the passwords and keys of @%s, and a copy goes to %s", has, t.Archive.Cluster, who)}}
+	verb := "may have"
+	if d.Archive.Whole() || d.Archive.IsBeforeRestore() {
+		verb = "has"
+	}
+
+	return []model.Finding{{Level: model.Warn, Key: "secrets", Subjects: []string{d.Node},
+		Text: fmt.Sprintf("the backup %s the passwords and keys of @%s, and a copy goes to %s", verb, d.Archive.Cluster, recipient)}}
 }
 
 // Facts returns the facts that identify a backup to approvers. They don't change while the backup stays the same.
@@ -178,9 +204,11 @@ func Facts(a backups.Archive, c model.Cluster) []model.Fact {
 	if a.Version != "" {
 		from += ", kato " + printed.QuotedName(a.Version, 60)
 	}
-	return []model.Fact{{Key: "archive", Name: "archive", Value: "of " + a.Origin() + ", begun " + c.FormatTime(a.Taken())},
+	return []model.Fact{
+		{Key: "archive", Name: "archive", Value: "of " + a.Origin() + ", begun " + c.FormatTime(a.Taken())},
 		{Key: "from", Name: "from", Value: from},
-		{Key: "sha256", Name: "sha256", Value: a.SHA256}}
+		{Key: "sha256", Name: "sha256", Value: a.SHA256},
+	}
 }
 
 // AgeNote says how old the backup is.
@@ -198,112 +226,124 @@ func WarnIfUnverified(a backups.Archive) []model.Finding {
 }
 
 // DeliveryVerdict judges the steps that transfer a backup to a node. It also reports copies that turned out altered or missing.
-func DeliveryVerdict(c model.Cluster, a backups.Archive, p model.Plan, rs model.Results) model.Verdict {
+func DeliveryVerdict(c model.Cluster, archive backups.Archive, p model.Plan, rs model.Results) model.Verdict {
+	var loads []*model.Load
+	var result model.Result // that of the last step that loads this backup
+	for _, step := range p.Steps {
+		if step.Load != nil && step.Load.Archive == archive.Run {
+			loads = append(loads, step.Load)
+			result, _ = rs.Find(step.ResultKey(), model.AnyNode)
+		}
+	}
+
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
-	var res model.Result
-	for _, s := range p.Steps {
-		if s.Load != nil && s.Load.Archive == a.Run {
-			res, _ = rs.Find(s.ResultKey(), model.AnyNode)
-		}
-	}
-
-	seen := model.KeyValues(res.Output)
-	news := backups.Archive{Run: a.Run, Cluster: a.Cluster}
-	bad := []string{}
-	wrong := func(key string) bool { return seen[key] == backups.Altered || seen[key] == backups.Missing }
-
-	for _, s := range p.Steps {
-		if s.Load == nil || s.Load.Archive != a.Run {
-			continue
-		}
-
-		for i, made := range s.Load.Copies {
-			// The transfer reports on each copy that it has tried as c0, c1 and so on, and on the original as "node".
-			if key := "c" + strconv.Itoa(i); wrong(key) {
-				made.Seen, made.SeenAt = seen[key], c.Asked
-				news.Copies = append(news.Copies, made)
-				bad = append(bad, made.Place+" is "+made.Seen)
-			}
-		}
-	}
-
-	if wrong("node") {
-		news.Seen = seen["node"]
-		bad = append(bad, a.Place()+" is "+seen["node"])
-	}
-
-	if len(bad) > 0 {
-		v.Archives = []backups.Archive{news}
+	seen := model.KeyValues(result.Output)
+	update, problems := badSources(c, archive, loads, seen)
+	if len(problems) > 0 {
+		v.Archives = []backups.Archive{update}
 		v.ShouldNotify = true
 		v.Concern = true
 	}
 
-	if res.OK() && seen["state"] == "there" {
-		if len(bad) > 0 {
-			v.Summary = "Not used: " + prose.List(bad) + "."
+	if result.OK() && seen["state"] == "there" {
+		if len(problems) > 0 {
+			v.Summary = "Not used: " + prose.List(problems) + "."
 		}
 		return v
 	}
 
 	v.Outcome = model.Failed
-	// No location was readable, and one will be after it is thawed.
-	if seen["archived"] != "" && res.Trouble != "" {
-		v.Summary = "The backup wasn't copied: " + prose.List(append([]string{printed.Printable(seen["archived"], 600)}, bad...)) + "."
-		v.Next = model.Advise("%s.", printed.Printable(seen["thaw"], 900))
-		return v
-	}
-
-	again := model.Advise("When that is fixed, try again.")
-	if f, failed := putFailure(p, rs); failed && len(bad) == 0 {
-		why := f.Text
-		if seen["why"] != "" {
-			why = printed.Quotation(seen["why"], 300)
-		}
-		v.Summary = "The backup wasn't copied: " + why + "."
-		v.Next = f.Fix.And(again)
-		return v
-	}
-
-	left := ", and a partial copy may be left on the node"
-	if clean, ran := rs.Of(model.StepClean, ""); ran && clean.OK() {
-		left = ", and no partial copy is left on the node"
-	}
-
-	v.Summary = "The backup wasn't copied" + left + ": " + prose.List(bad) + "."
-	if len(bad) == 0 {
-		v.Summary = "The backup wasn't copied: the step didn't run."
-	}
-
-	v.Next = model.Advise("To see other backups, type %s.", c.Command("backups"))
+	v.Summary, v.Next = describeFailedDelivery(c, p, rs, result, problems)
 	return v
 }
 
-// putFailure says why the first step of a transfer failed. It ignores clean-up steps and tolerated steps.
-func putFailure(p model.Plan, rs model.Results) (failure.Cause, bool) {
-	for _, s := range p.Steps {
-		if r, ran := rs.Find(s.ResultKey(), s.Node); ran && !s.Always && !s.Tolerate && !r.OK() {
-			return failure.Why(r, failure.CleanExit)
+// badSources returns the update to an archive's record for the files that its transfer found altered or missing, and a clause about
+// each such file. seen is the output of the transfer.
+func badSources(c model.Cluster, archive backups.Archive, loads []*model.Load,
+	seen map[string]string) (update backups.Archive, problems []string) {
+	isBad := func(state string) bool { return state == backups.Altered || state == backups.Missing }
+	update = backups.Archive{Run: archive.Run, Cluster: archive.Cluster}
+
+	// The transfer reports on each copy that it tried as c0, c1 and so on, and on the original as "node".
+	for _, load := range loads {
+		for i, tried := range load.Copies {
+			if state := seen["c"+strconv.Itoa(i)]; isBad(state) {
+				tried.Seen, tried.SeenAt = state, c.Asked
+				update.Copies = append(update.Copies, tried)
+				problems = append(problems, tried.Place+" is "+state)
+			}
+		}
+	}
+	if state := seen["node"]; isBad(state) {
+		update.Seen = state
+		problems = append(problems, archive.Place()+" is "+state)
+	}
+
+	return update, problems
+}
+
+// describeFailedDelivery says why a backup didn't reach its node, and what to do. result is that of the step that transfers the backup,
+// and problems describes the sources that the step found altered or missing.
+func describeFailedDelivery(c model.Cluster, p model.Plan, rs model.Results, result model.Result,
+	problems []string) (summary string, next model.Advice) {
+	seen := model.KeyValues(result.Output)
+
+	// No location was readable, but a copy in archive storage will be readable after it is thawed.
+	if seen["archived"] != "" && result.Trouble != "" {
+		reasons := append([]string{printed.Printable(seen["archived"], 600)}, problems...)
+		return "The backup wasn't copied: " + prose.List(reasons) + ".", model.Advise("%s.", printed.Printable(seen["thaw"], 900))
+	}
+
+	seeOthers := model.Advise("To see other backups, type %s.", c.Command("backups"))
+	if len(problems) > 0 {
+		leftover := ", and a partial copy may be left on the node"
+		if clean, ran := rs.Of(model.StepClean, ""); ran && clean.OK() {
+			leftover = ", and no partial copy is left on the node"
+		}
+		return "The backup wasn't copied" + leftover + ": " + prose.List(problems) + ".", seeOthers
+	}
+
+	reason, failed := firstFailure(p, rs)
+	if !failed {
+		return "The backup wasn't copied: the step didn't run.", seeOthers
+	}
+	why := reason.Text
+	if seen["why"] != "" {
+		why = printed.Quotation(seen["why"], 300)
+	}
+	return "The backup wasn't copied: " + why + ".", reason.Fix.And(model.Advise("When that is fixed, try again."))
+}
+
+// firstFailure says why the first failed step of a plan failed. It ignores clean-up steps and tolerated steps.
+func firstFailure(p model.Plan, rs model.Results) (failure.Cause, bool) {
+	for _, step := range p.Steps {
+		if step.Always || step.Tolerate {
+			continue
+		}
+		if result, ran := rs.Find(step.ResultKey(), step.Node); ran && !result.OK() {
+			return failure.Why(result, failure.CleanExit)
 		}
 	}
 	return failure.Cause{}, false
 }
 
-// PrivateDelivery returns where an import brings a backup: to a private directory in the login user's
-// home, until the import has ended.
+// PrivateDelivery returns a delivery to a private directory in the login user's home, where the file, named base, stays only until
+// the run ends. The caller sets Archive.
 func PrivateDelivery(c model.Cluster, node, base string) Delivery {
 	temp := ".alsbot-" + c.Run
 	return Delivery{Node: node, Base: path.Join(temp, base), Temp: temp}
 }
 
-// LocalPath returns the path at which the archive may be on the node already; "" if there is none. The
-// cluster's backup directory may be shared with the node that made it.
-func (t Delivery) LocalPath(c model.Cluster) string {
-	a := t.Archive
+// LocalPath returns the path at which the archive may be on the target node already, or "" if there is none. That is the original's
+// path if this node made the archive. Otherwise it is in the cluster's backup directory, which the nodes may share.
+func (d Delivery) LocalPath(c model.Cluster) string {
+	archive := d.Archive
+	isFromThisNode := archive.Node != "" && d.isHome(c)
 	switch {
-	case a.OnNode() && a.Cluster == c.Name && a.Node != "" && c.StepNode(a.Node) == t.Node:
-		return a.Path
+	case isFromThisNode && archive.OnNode():
+		return archive.Path
 	case c.BackupDir != "":
-		return path.Join(c.BackupDir, LocalName(a))
+		return path.Join(c.BackupDir, LocalName(archive))
 	}
 	return ""
 }
@@ -311,8 +351,8 @@ func (t Delivery) LocalPath(c model.Cluster) string {
 // StepSame identifies the step that UnchangedStep returns.
 var StepSame = model.StepID{Key: "same-archive", Label: "compare the archive's SHA-256 with the approved one"}
 
-// UnchangedStep returns the step that keeps kato from importing another archive than the approved one: a nightly export may
-// have replaced it.
+// UnchangedStep returns the step that checks that a file still has the approved SHA-256. It keeps kato from importing a different
+// archive, because a nightly export may have replaced the file.
 func UnchangedStep(node, file, sum string) model.Step {
 	return StepSame.Probe(node, importSame.Command(file, sum)).WithLimit(model.ReadLimit)
 }

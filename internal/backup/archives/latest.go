@@ -41,14 +41,14 @@ func LatestBackup(r model.Request, c model.Cluster, takesOthers bool) (string, e
 	return LatestBackupOr(r, c, next)
 }
 
-// LatestBackupOr is LatestBackup with the advice for an ALS cluster that has no backup.
+// LatestBackupOr is like LatestBackup. next is the advice that the refusal gives if an ALS cluster has no backup.
 func LatestBackupOr(r model.Request, c model.Cluster, next model.Advice) (string, error) {
-	if a, ok := formerBackup(c); ok {
+	if former, ok := formerBackup(c); ok {
 		byID := r.Plain()
-		byID.Args = []string{a.Run}
+		byID.Args = []string{former.Run}
 		byID.Reason = ""
 		return "", model.Refuse(model.Advise("To use that backup, type %s.", model.Typed(byID.Command())),
-			"@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
+			"@%s has no verified backup of its present core: %s", c.Name, former.OfFormerCore())
 	}
 
 	if last := LastGood(c); last != nil {
@@ -60,73 +60,89 @@ func LatestBackupOr(r model.Request, c model.Cluster, next model.Advice) (string
 	return "", model.Refuse(next, "@%s has no verified backup of the whole cluster yet", c.Name)
 }
 
-// LatestFile returns the ID of the newest verified file that fits a procedure's parameter. A host that has such a file gets its
-// own. If the file's run has produced several that fit, LatestFile refuses to choose.
-func LatestFile(p model.Param, c model.Cluster, host string) (string, error) {
-	fitting := slices.DeleteFunc(Listed(c), func(a backups.Archive) bool {
-		return !fits(p, a) || !a.Good() || a.At.After(c.PlannedAt())
-	})
+// LatestFile returns the ID of the newest verified file that fits a procedure's parameter. If the host made such a file, only its own
+// files count. If the file's run produced several that fit, LatestFile refuses to choose.
+func LatestFile(param model.Param, c model.Cluster, host string) (string, error) {
+	var fitting []backups.Archive
+	for _, archive := range Listed(c) {
+		isUsable := archive.Good() && !archive.At.After(c.PlannedAt())
+		if isUsable && fitsParam(param, archive) {
+			fitting = append(fitting, archive)
+		}
+	}
 	if len(fitting) == 0 {
-		return "", model.Refuse(SeeBackups(c), "@%s has no verified backup named %s yet", c.Name, p.Files)
+		return "", model.Refuse(SeeBackups(c), "@%s has no verified backup named %s yet", c.Name, param.Files)
 	}
 
+	// The ID of the file's run must lead to the same file. Otherwise that run made several, or the host's own file isn't good.
 	newest := PreferHost(c, fitting, host)[0]
-	a, err := NamedBackup(p, c, newest.Of, host)
-	if err == nil && a.Run != newest.Run {
-		err = model.Refuse(SeeBackups(c), "%s has no verified backup named %s", host, p.Files)
+	fileOfRun, err := NamedBackup(param, c, newest.Of, host)
+	if err != nil {
+		return newest.Run, err
 	}
-
-	return newest.Run, err
+	if fileOfRun.Run != newest.Run {
+		return newest.Run, model.Refuse(SeeBackups(c), "%s has no verified backup named %s", host, param.Files)
+	}
+	return newest.Run, nil
 }
 
-func fits(p model.Param, a backups.Archive) bool {
-	matches, _ := path.Match(p.Files, path.Base(a.Path))
+// fitsParam reports whether a backup is a produced file whose name matches the pattern of a procedure's parameter.
+func fitsParam(param model.Param, a backups.Archive) bool {
+	matches, _ := path.Match(param.Files, path.Base(a.Path))
 	return matches && a.File != ""
 }
 
-// PreferHost returns those of some backups that a plain host has made, or all of them if it has made none.
-func PreferHost(c model.Cluster, all []backups.Archive, host string) []backups.Archive {
-	own := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return a.Node != host })
-	if !c.IsHosts() || len(own) == 0 {
-		return all
+// PreferHost returns the candidates that a plain host made, or all candidates if the host made none of them or the cluster is ALS.
+func PreferHost(c model.Cluster, candidates []backups.Archive, host string) []backups.Archive {
+	var ofHost []backups.Archive
+	for _, archive := range candidates {
+		if archive.Node == host {
+			ofHost = append(ofHost, archive)
+		}
 	}
-	return own
+
+	if !c.IsHosts() || len(ofHost) == 0 {
+		return candidates
+	}
+	return ofHost
 }
 
 // Choices lists some backups for a person who has to choose one.
-func Choices(c model.Cluster, all []backups.Archive) string {
+func Choices(c model.Cluster, candidates []backups.Archive) string {
 	var lines []string
-	for _, a := range all {
+	for _, a := range candidates {
 		lines = append(lines, a.Run+" for "+a.File+" on "+model.NodeName(a.Node)+" of "+c.FormatTime(a.Taken()))
 	}
 	return prose.List(lines)
 }
 
 // NamedBackup returns the file that a parameter's value names: by its own ID, or by that of the run that produced it.
-// Among the files of a run, a plain host gets its own.
-func NamedBackup(p model.Param, c model.Cluster, id, host string) (backups.Archive, error) {
-	var named []string
+// Among the files of a run, those that the plain host made are preferred. The file must fit the parameter, and must be usable.
+func NamedBackup(param model.Param, c model.Cluster, id, host string) (backups.Archive, error) {
+	var fileNames []string
 	var fitting []backups.Archive
-	for _, a := range c.History.Archives {
+	for _, archive := range c.History.Archives {
 		// A produced file has its own ID in Run, and that of its run in Of. A record without a path has no file.
-		if a.Run != id && a.Of != id || a.Path == "" {
+		hasID := archive.Run == id || archive.Of == id
+		if !hasID || archive.Path == "" {
 			continue
 		}
-		named = append(named, path.Base(a.Path))
-		if fits(p, a) {
-			fitting = append(fitting, a)
+		fileNames = append(fileNames, path.Base(archive.Path))
+		if fitsParam(param, archive) {
+			fitting = append(fitting, archive)
 		}
 	}
 
-	switch fitting = PreferHost(c, fitting, host); {
+	fitting = PreferHost(c, fitting, host)
+	switch {
 	case len(fitting) == 1:
 		return Usable(c, fitting[0].Run)
 	case len(fitting) > 1:
 		return backups.Archive{}, model.Refuse(model.Advise("Type the ID of one of them: %s.", Choices(c, fitting)),
 			"run %s produced %s", id, prose.Count(len(fitting), "file"))
-	case len(named) > 0:
+	case len(fileNames) > 0:
 		return backups.Archive{}, model.Refuse(SeeBackups(c),
-			"backup %s is %s, but %s must be a produced file named %s", id, named[0], p.Name, p.Files)
+			"backup %s is %s, but %s must be a produced file named %s", id, fileNames[0], param.Name, param.Files)
 	}
 
 	return backups.Archive{}, model.Refuse(SeeBackups(c), "@%s has no backup with the ID %s", c.Name, id)

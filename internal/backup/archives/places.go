@@ -26,13 +26,12 @@ const (
 // CopyLocation is a directory that holds copies. Word is its short name in commands and messages, such as host, s3 or host-2.
 type CopyLocation struct{ Word, Dir string }
 
-// CopyPlaces returns the places of copies: first those of the config, in its order,
-// then those that are only on record.
+// CopyPlaces returns the locations of copies: first those of the config, in its order, then those that are only on record.
 func CopyPlaces(c model.Cluster) []CopyLocation {
-	var all []CopyLocation
+	var locations []CopyLocation
 	count := map[string]int{}
 	add := func(dir string) {
-		if slices.ContainsFunc(all, func(p CopyLocation) bool { return p.Dir == dir }) {
+		if slices.ContainsFunc(locations, func(known CopyLocation) bool { return known.Dir == dir }) {
 			return
 		}
 
@@ -44,72 +43,79 @@ func CopyPlaces(c model.Cluster) []CopyLocation {
 			word = "s3"
 		}
 
+		// Further locations of the same kind get a number.
 		count[word]++
 		if count[word] > 1 {
 			word = fmt.Sprintf("%s-%d", word, count[word])
 		}
 
-		all = append(all, CopyLocation{word, dir})
+		locations = append(locations, CopyLocation{Word: word, Dir: dir})
 	}
 
-	for _, to := range c.CopyTo {
-		add(strings.TrimSuffix(to.Dir, "/"))
+	for _, configured := range c.CopyTo {
+		add(strings.TrimSuffix(configured.Dir, "/"))
 	}
 
-	for _, a := range c.History.Archives {
-		for _, one := range a.Copies {
-			add(one.Dir())
+	for _, archive := range c.History.Archives {
+		for _, archiveCopy := range archive.Copies {
+			add(archiveCopy.Dir())
 		}
 	}
 
-	return all
+	return locations
 }
 
-// PlaceOf returns the word for the place of a copy.
-func PlaceOf(c model.Cluster, one backups.Copy) string {
-	if one.Original {
+// PlaceOf returns the short name of the place where a copy is, such as node or s3. For an unknown location, it returns the copy's path.
+func PlaceOf(c model.Cluster, archiveCopy backups.Copy) string {
+	if archiveCopy.Original {
 		return OnItsNode
 	}
-	if strings.HasPrefix(one.Place, source.RepositoryScheme) {
+	if strings.HasPrefix(archiveCopy.Place, source.RepositoryScheme) {
 		return InRestic
 	}
 
-	for _, p := range CopyPlaces(c) {
-		if p.Dir == one.Dir() {
-			return p.Word
+	for _, location := range CopyPlaces(c) {
+		if location.Dir == archiveCopy.Dir() {
+			return location.Word
 		}
 	}
 
-	return one.Place
+	return archiveCopy.Place
 }
 
 // PlacesOf returns the short names of all places that hold the archive or once held it.
 func PlacesOf(c model.Cluster, a backups.Archive) (words []string) {
-	for _, one := range a.Places() {
-		words = append(words, PlaceOf(c, one))
+	for _, place := range a.Places() {
+		words = append(words, PlaceOf(c, place))
 	}
 	return words
 }
 
 // CopyToRead returns the copy of an archive at a place. A nil copy stands for the original on its node. If place is "", it prefers
 // a good original, and otherwise returns the best copy, even if that one was found damaged before.
-func CopyToRead(c model.Cluster, a backups.Archive, place string) (*backups.Copy, error) {
-	_, err := OnNode(c, a.Run)
-	goodOriginal := err == nil && a.OnNode()
-	if place == OnItsNode || place == "" && (len(a.Copies) == 0 || goodOriginal) {
+func CopyToRead(c model.Cluster, archive backups.Archive, place string) (*backups.Copy, error) {
+	_, err := OnNode(c, archive.Run)
+	if place == OnItsNode {
 		return nil, err
 	}
 
 	if place == "" {
-		best := slices.MinFunc(a.Copies, backups.Better)
+		isOriginalGood := err == nil && archive.OnNode()
+		if isOriginalGood || len(archive.Copies) == 0 {
+			return nil, err
+		}
+		best := slices.MinFunc(archive.Copies, backups.Better)
 		return &best, nil
 	}
 
-	for i, one := range a.Copies {
-		if strings.Replace(PlaceOf(c, one), onAlsbotOfALS, onAlsbot, 1) == strings.Replace(place, onAlsbotOfALS, onAlsbot, 1) {
-			return &a.Copies[i], nil
+	// People may type either of the two words for the alsbot host.
+	normalize := func(word string) string { return strings.Replace(word, onAlsbotOfALS, onAlsbot, 1) }
+	for i, archiveCopy := range archive.Copies {
+		if normalize(PlaceOf(c, archiveCopy)) == normalize(place) {
+			return &archive.Copies[i], nil
 		}
 	}
 
-	return nil, model.Refuse(model.Advise("It is at: %s.", prose.ListOrNone(PlacesOf(c, a))), "backup %s has no copy at %q", a.Run, place)
+	return nil, model.Refuse(model.Advise("It is at: %s.", prose.ListOrNone(PlacesOf(c, archive))),
+		"backup %s has no copy at %q", archive.Run, place)
 }

@@ -1,4 +1,4 @@
-// Package archives has what the operations on backups share: it finds a backup in the history, checks that its file exists, and
+// Package archives contains what the operations on backups share: it finds a backup in the history, checks that its file exists, and
 // delivers a copy to a node.
 package archives
 
@@ -27,53 +27,54 @@ type Batch struct {
 
 const maxBatchSize = 200
 
-// Batches groups archives by node. The same archives always give the same
-// batches, since Judge finds the results by their IDs.
-func Batches(id model.StepID, all []backups.Archive) []Batch {
-	var out []Batch
-	for _, a := range all {
-		// Early versions didn't record the node, so there is nobody to ask about such an archive.
-		if a.Node == "" {
+// Batches groups archives by node, into batches of at most maxBatchSize. A node's first batch gets the given ID, and its further batches
+// get numbered IDs. The same archives always give the same batches, because a verdict finds the results by those IDs.
+func Batches(id model.StepID, records []backups.Archive) []Batch {
+	var batches []Batch
+	for _, archive := range records {
+		// Early versions didn't record the node, so no node can be asked about such an archive.
+		if archive.Node == "" {
 			continue
 		}
 
 		count := 0 // The node has this many batches so far.
-		last := -1
-		for i, b := range out {
-			if b.Node == a.Node {
+		last := -1 // This is the index of the node's last batch.
+		for i, batch := range batches {
+			if batch.Node == archive.Node {
 				last = i
 				count++
 			}
 		}
 
-		if last < 0 || len(out[last].Archives) == maxBatchSize {
-			part := id
+		if last < 0 || len(batches[last].Archives) == maxBatchSize {
+			batchID := id
 			if count > 0 {
-				part = id.For(strconv.Itoa(count+1), fmt.Sprintf(", part %d", count+1))
+				batchID = id.For(strconv.Itoa(count+1), fmt.Sprintf(", part %d", count+1))
 			}
-			last = len(out)
-			out = append(out, Batch{Node: a.Node, ID: part})
+			last = len(batches)
+			batches = append(batches, Batch{Node: archive.Node, ID: batchID})
 		}
 
-		out[last].Archives = append(out[last].Archives, a)
+		batches[last].Archives = append(batches[last].Archives, archive)
 	}
 
-	return out
+	return batches
 }
 
 // Probes returns one step for each batch of archives. The steps read the sizes of the files, and States reads their results.
-func Probes(c model.Cluster, id model.StepID, all []backups.Archive) []model.Step {
+func Probes(c model.Cluster, id model.StepID, records []backups.Archive) []model.Step {
 	var steps []model.Step
-	for _, b := range Batches(id, all) {
-		if HasLeft(c, b.Archives[0]) {
+	for _, batch := range Batches(id, records) {
+		if HasLeft(c, batch.Archives[0]) {
 			continue
 		}
+
 		args := []string{c.BackupDir}
-		for _, a := range b.Archives {
-			args = append(args, a.Path)
+		for _, archive := range batch.Archives {
+			args = append(args, archive.Path)
 		}
 		argv := backupsProbe.Command(args...)
-		steps = append(steps, b.ID.Probe(b.Node, argv).Tolerated().WithLimit(model.ProbeLimit))
+		steps = append(steps, batch.ID.Probe(batch.Node, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}
 
 	return steps
@@ -93,35 +94,23 @@ const (
 
 // States returns the state of each archive by run ID, from the results of Probes. A state is backups.Sound (present with the
 // recorded size), backups.Missing, backups.Altered, StateUnknown, StateOutside or stateHidden.
-func States(rs model.Results, id model.StepID, all []backups.Archive) map[string]string {
+func States(rs model.Results, id model.StepID, records []backups.Archive) map[string]string {
 	states := map[string]string{}
-	for _, a := range all {
-		states[a.Run] = StateUnknown
+	for _, archive := range records {
+		states[archive.Run] = StateUnknown
 	}
 
-	for _, b := range Batches(id, all) {
-		r, ok := rs.Of(b.ID, b.Node)
-		if !ok || !r.OK() || r.Cut {
+	for _, batch := range Batches(id, records) {
+		result, ran := rs.Of(batch.ID, batch.Node)
+		isComplete := ran && result.OK() && !result.Cut
+		if !isComplete {
 			continue
 		}
 
-		seen := model.KeyValues(r.Output)
-		for i, a := range b.Archives {
-			switch found := seen["f"+strconv.Itoa(i)]; found {
-			case "", "unreadable":
-			case backups.Missing:
-				states[a.Run] = backups.Missing
-				// The file may still exist if the filesystem that it was on isn't mounted now.
-				if a.Hidden(seen["p"+strconv.Itoa(i)]) {
-					states[a.Run] = stateHidden
-				}
-			case strconv.FormatInt(a.Size, 10):
-				states[a.Run] = backups.Sound
-				if path.Dir(a.Path) != seen["dir"] {
-					states[a.Run] = StateOutside
-				}
-			default:
-				states[a.Run] = backups.Altered
+		seen := model.KeyValues(result.Output)
+		for i, archive := range batch.Archives {
+			if state := probedState(archive, i, seen); state != StateUnknown {
+				states[archive.Run] = state
 			}
 		}
 	}
@@ -129,37 +118,64 @@ func States(rs model.Results, id model.StepID, all []backups.Archive) map[string
 	return states
 }
 
+// probedState returns the state of the i-th archive of a batch. seen is the output of the batch's probe: the key f0 has the size of
+// the first file or a word such as "missing", p0 the mount point of a missing file, and dir the backup directory.
+func probedState(archive backups.Archive, i int, seen map[string]string) string {
+	switch seen["f"+strconv.Itoa(i)] {
+	case "", "unreadable":
+		return StateUnknown
+	case backups.Missing:
+		// The file may still exist if the filesystem that it was on isn't mounted now.
+		if archive.Hidden(seen["p"+strconv.Itoa(i)]) {
+			return stateHidden
+		}
+		return backups.Missing
+	case strconv.FormatInt(archive.Size, 10):
+		if path.Dir(archive.Path) != seen["dir"] {
+			return StateOutside
+		}
+		return backups.Sound
+	default:
+		return backups.Altered
+	}
+}
+
 // WithStates applies the result of States to the cluster's history, and returns the changes to store in the backup records. If the
 // last verified backup is gone, the newest good one takes its place.
 func WithStates(c model.Cluster, states map[string]string) (model.Cluster, []backups.Archive) {
-	var news []backups.Archive
+	var updates []backups.Archive
 	c.History.Archives = slices.Clone(c.History.Archives)
 	last := c.History.Backup
-	for i, a := range c.History.Archives {
-		found := backups.Archive{Run: a.Run, Cluster: a.Cluster, SeenAt: c.Asked}
-		if IsPresent(states[a.Run]) {
-			a.Away = time.Time{}
+	for i, archive := range c.History.Archives {
+		update := backups.Archive{Run: archive.Run, Cluster: archive.Cluster, SeenAt: c.Asked}
+		state := states[archive.Run]
+		if IsPresent(state) {
+			archive.Away = time.Time{}
 		}
 
-		switch state := states[a.Run]; {
-		case state == StateUnknown || state == stateHidden:
-			// Away marks that nobody can tell at present whether the archive is there. It isn't stored.
-			a.Away = c.PlannedAt()
-		// A problem is news only if the last reading hadn't found one already.
-		case (state == backups.Missing || state == backups.Altered || state == backups.Damaged) && !a.Spoiled():
-			found.Seen = state
-		case IsPresent(state) && a.Seen == backups.Missing:
-			found.Seen = backups.Present
+		switch state {
+		case StateUnknown, stateHidden:
+			// Away marks that nobody knows at present whether the archive is there. It isn't stored.
+			archive.Away = c.PlannedAt()
+		case backups.Missing, backups.Altered, backups.Damaged:
+			// A problem is recorded only if the last reading didn't find one already.
+			if !archive.Spoiled() {
+				update.Seen = state
+			}
+		case backups.Sound, StateOutside:
+			if archive.Seen == backups.Missing {
+				update.Seen = backups.Present
+			}
 		}
 
-		if found.Seen != "" {
-			news = append(news, found)
-			a = a.With(found)
+		if update.Seen != "" {
+			updates = append(updates, update)
+			archive = archive.With(update)
 		}
 
-		c.History.Archives[i] = a
-		if last != nil && a.Run == last.Run {
-			c.History.Backup = &a
+		c.History.Archives[i] = archive
+		if last != nil && archive.Run == last.Run {
+			c.History.Backup = &archive
 		}
 	}
 
@@ -171,7 +187,7 @@ func WithStates(c model.Cluster, states map[string]string) (model.Cluster, []bac
 		}
 	}
 
-	return c, news
+	return c, updates
 }
 
 // IsPresent reports whether a state is that of an archive that is on its node.
@@ -180,10 +196,11 @@ func IsPresent(state string) bool { return state == backups.Sound || state == St
 // StateUnreachable is a reading's state if nothing could be learned of the copy.
 const StateUnreachable = "unreachable"
 
-// ReadOutcome interprets the output of a script that has read an archive in full. It returns the state to record and a sentence for
-// people. Both are "" if the output has no result.
+// ReadOutcome interprets seen, the output of a script that read an archive in full. It returns the state to record, and a sentence for
+// people that calls the file where. Both results are "" if the output contains no outcome.
 func ReadOutcome(a backups.Archive, where string, seen map[string]string) (state, words string) {
 	why := printed.Quotation(seen["why"], 300)
+	tarFailed := seen["state"] == "read" && seen["tar"] != "0"
 	switch {
 	case seen["state"] == "missing" && a.Hidden(seen["point"]):
 		return StateUnreachable, fmt.Sprintf("Unreachable: %s was on %s, and nothing is mounted there now.", where, a.Mount)
@@ -193,7 +210,7 @@ func ReadOutcome(a backups.Archive, where string, seen map[string]string) (state
 		return backups.Altered, fmt.Sprintf("Altered: %s isn't a regular file.", where)
 	case seen["state"] == StateUnreachable:
 		return StateUnreachable, fmt.Sprintf("Unreachable: alsbot couldn't read %s, so its state is unknown: %s.", where, why)
-	case seen["state"] == "damaged" || seen["state"] == "read" && seen["tar"] != "0":
+	case seen["state"] == "damaged" || tarFailed:
 		return backups.Damaged, fmt.Sprintf("Damaged: %s is no longer usable: %s.", where, cmp.Or(why, "it can't be read in full"))
 	case seen["state"] == "read" && seen["sha256"] != a.SHA256:
 		return backups.Altered, fmt.Sprintf("Altered: %s has changed since run %s made it.", where, cmp.Or(a.Of, a.Run))
@@ -207,7 +224,7 @@ func ReadOutcome(a backups.Archive, where string, seen map[string]string) (state
 // ReadID identifies the step that reads an archive in full.
 var ReadID = model.StepID{Key: "archive", Label: "read the archive"}
 
-// Unchanged says that an archive was read, and is as its run has made it.
+// Unchanged returns the sentence that says that an archive was read at where, and is still as its run made it.
 func Unchanged(a backups.Archive, where string) string {
 	return fmt.Sprintf("alsbot read %s in full, and it is unchanged since run %s made it (%s).", where, cmp.Or(a.Of, a.Run), a.Verdict)
 }

@@ -9,18 +9,18 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// PruneDecision is what backup.keep and backup.keep_on_host decide about a backup. Go means that backup.keep no longer wants it at all.
+// PruneDecision is what backup.keep and backup.keep_on_host decide about a backup. Go means that backup.keep no longer keeps it at all.
 type PruneDecision struct {
 	backups.Decision
-	// Leaves is true if the backup stays in the locations of copies, and its file on the node is one too many.
+	// Leaves is true if the backup's copies stay, but its file is removed from the node because of backup.keep_on_host.
 	Leaves bool
 }
 
-// DecidePruning applies retention to there, which has the files that are on their nodes. all has every record of the cluster.
+// DecidePruning applies retention to the files that are present on their nodes. records contains every record of the cluster.
 // onHost is backup.keep_on_host, or 0. The result is by ID.
-func DecidePruning(keep backups.Keep, onHost int, there, all []backups.Archive, now time.Time) map[string]PruneDecision {
+func DecidePruning(keep backups.Keep, onHost int, present, records []backups.Archive, now time.Time) map[string]PruneDecision {
 	decisions := map[string]PruneDecision{}
-	for id, decision := range backups.Retain(keep, there, now) {
+	for id, decision := range backups.Retain(keep, present, now) {
 		decisions[id] = PruneDecision{Decision: decision}
 	}
 
@@ -28,24 +28,26 @@ func DecidePruning(keep backups.Keep, onHost int, there, all []backups.Archive, 
 		return decisions
 	}
 
-	// The backups that have left count too. Among a node's few files, an old one would pass for a daily one long after its copies are gone.
-	existing := slices.Clone(there)
-	for _, a := range all {
-		if a.Gone != "" && a.Reachable() > 0 {
-			a.Seen = a.GoodCopies()[0].Seen
-			existing = append(existing, a)
+	// The backups that exist only as copies count too. Among a node's few files alone, retention would keep an old file as a daily
+	// backup long after its copies are gone.
+	existing := slices.Clone(present)
+	for _, archive := range records {
+		if archive.Gone != "" && archive.Reachable() > 0 {
+			archive.Seen = archive.GoodCopies()[0].Seen
+			existing = append(existing, archive)
 		}
 	}
 
-	own := backups.RetainOnHost(onHost, there, now)
-	for id, decision := range backups.Retain(keep, existing, now) {
-		switch onNode, isThere := own[id]; {
-		case !isThere:
-			decisions[id] = PruneDecision{Why: decision.Why}
-		case decisions[id].Go:
-		case onNode.Go:
-			decisions[id] = PruneDecision{Decision: decision, Leaves: !decision.Go}
-		case decision.Go:
+	nodeDecisions := backups.RetainOnHost(onHost, present, now)
+	for id, overall := range backups.Retain(keep, existing, now) {
+		onNode, isOnNode := nodeDecisions[id]
+		switch {
+		case !isOnNode: // There is no file to remove.
+			decisions[id] = PruneDecision{Why: overall.Why}
+		case decisions[id].Go: // The file already expired among the node's own files.
+		case onNode.Go: // keep_on_host removes the file, and backup.keep decides whether the backup stays as copies.
+			decisions[id] = PruneDecision{Decision: overall, Leaves: !overall.Go}
+		case overall.Go: // Only keep_on_host still keeps the file.
 			decisions[id] = PruneDecision{Decision: onNode}
 		}
 	}
@@ -55,9 +57,9 @@ func DecidePruning(keep backups.Keep, onHost int, there, all []backups.Archive, 
 
 // CopyIn returns the record of a backup's copy in a location, whatever its state.
 func CopyIn(a backups.Archive, location string) (backups.Copy, bool) {
-	for _, one := range a.Copies {
-		if one.Dir() == strings.TrimSuffix(location, "/") {
-			return one, true
+	for _, archiveCopy := range a.Copies {
+		if archiveCopy.Dir() == strings.TrimSuffix(location, "/") {
+			return archiveCopy, true
 		}
 	}
 	return backups.Copy{}, false

@@ -24,7 +24,7 @@ var TargetScript = nodescript.Load("archive/export_probe.sh")
 // PrepareScript creates the temporary directory in which an archive is written.
 var PrepareScript = nodescript.Load("archive/export_prepare.sh")
 
-// CleanScript removes the temporary directory that PrepareScript has created.
+// CleanScript removes the temporary directory that PrepareScript created.
 var CleanScript = nodescript.Load("archive/export_clean.sh")
 
 // InspectScript inspects an archive before an import.
@@ -32,5 +32,5 @@ var InspectScript = nodescript.Load("archive/import_probe.sh")
 
 var importSame = nodescript.Load("archive/import_same.sh")
 
-// FileScript prints the size and the SHA-256 of a file that a hook or a procedure has produced.
+// FileScript prints the size and the SHA-256 of a file that a hook or a procedure produced.
 var FileScript = nodescript.Load("archive/file_read.sh")

@@ -8,24 +8,24 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// A search looks for one file in several backups, with a step for each. Such a step reads its archive as a stream, on the host or from
-// a copy. Its command gets two more arguments, which internal/nodescript/backup/paths/file.sh describes.
+// A search tries to find one file in several backups, with a step for each backup. Such a step reads its archive as a stream, on the
+// host or from a copy. Its command gets two more arguments, which internal/nodescript/backup/paths/file.sh describes.
 
 // FlagFile makes a restore unpack only one file or folder.
 const FlagFile = "file"
 
-// NamesDump is the list of a form that has only the backups of databases.
+// NamesDump identifies the list of choices in a Slack form that contains only the backups of databases.
 const NamesDump model.Named = "backup of a database"
 
 // SearchGoesOn is the exit status of a step whose backup lacks the file, or can't be read. Any other end skips the further backups.
 const SearchGoesOn = 3
 
-// These are the states that a step of a search prints when it has read its archive.
+// These are the states that a step of a search prints after it read its archive.
 const (
-	SearchListed    = "listed"    // The archive has the file, which isn't unpacked yet.
+	SearchListed    = "listed"    // The archive contains the file, which isn't unpacked yet.
 	SearchFound     = "found"     // The file is unpacked.
 	SearchLink      = "link"      // The path, or a folder above it, is a link.
-	SearchAmbiguous = "ambiguous" // Several names look like the typed one.
+	SearchAmbiguous = "ambiguous" // Several names resemble the typed one.
 	SearchAbsent    = "absent"    // The archive lacks the path.
 	SearchEmpty     = "empty"     // The path is a folder without files.
 	SearchElsewhere = "elsewhere" // The source's path was a link, and nothing shows where it led.
@@ -38,11 +38,11 @@ func SearchID(backup, label string) model.StepID {
 	return model.StepID{Key: searchKey + backup, Label: label}
 }
 
-// SearchStep returns the step that gives a backup to a command on a node.
+// SearchStep returns the step of a search that streams a backup to the command argv on a node.
 func SearchStep(a backups.Archive, label, node string, argv []string) model.Step {
-	s := SearchID(a.Run, label).Probe(node, argv).Tolerated().WithLimit(FetchLimit)
-	s.Load = Delivery{Archive: a}.LoadStep().Load
-	return s
+	step := SearchID(a.Run, label).Probe(node, argv).Tolerated().WithLimit(FetchLimit)
+	step.Load = Delivery{Archive: a}.LoadStep().Load
+	return step
 }
 
 // IsSearch reports whether a step is one of a search.
@@ -50,16 +50,17 @@ func IsSearch(s model.Step) bool { return strings.HasPrefix(s.Key, searchKey) }
 
 const unpackKey = "unpack:"
 
-// UnpackID returns the ID of one of a plan's steps that unpack a backup.
+// UnpackID returns the ID of the nth of a plan's steps that unpack a backup.
 func UnpackID(nth int, label string) model.StepID {
 	return model.StepID{Key: unpackKey + strconv.Itoa(nth), Label: label}
 }
 
-// UnpackStep is SearchStep for a command that mostly unpacks what it needs in its first pass. Its end skips no other step.
+// UnpackStep is like SearchStep, for a command that mostly unpacks what it needs in its first pass. Unlike a step of a search, it never
+// causes other steps to be skipped.
 func UnpackStep(nth int, a backups.Archive, label, node string, argv []string) model.Step {
-	s := SearchStep(a, label, node, argv)
-	s.Key = UnpackID(nth, label).Key
-	return s
+	step := SearchStep(a, label, node, argv)
+	step.Key = UnpackID(nth, label).Key
+	return step
 }
 
 // IsStream reports whether a step reads its archive as a stream.

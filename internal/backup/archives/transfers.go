@@ -21,7 +21,7 @@ func NewTransfers(c model.Cluster, node string, needed ...backups.Archive) (s Tr
 	for i, a := range needed {
 		one := PrivateDelivery(c, node, LocalName(a))
 		one.Archive = a
-		one.nth = i
+		one.index = i
 		s = append(s, one)
 	}
 	return s
@@ -31,7 +31,7 @@ func NewTransfers(c model.Cluster, node string, needed ...backups.Archive) (s Tr
 // because it may be on a shared disk.
 func (s Transfers) Probes() (steps []model.Step) {
 	for _, t := range s {
-		read := t.own(probeFile).Probe(t.Node, FileScript.Command(t.Archive.Path))
+		read := t.stepID(probeFile).Probe(t.Node, FileScript.Command(t.Archive.Path))
 		steps = append(steps, t.Probe(), read.Tolerated().WithLimit(model.ReadLimit))
 	}
 	return steps
@@ -41,7 +41,7 @@ func (s Transfers) Probes() (steps []model.Step) {
 func (s Transfers) OriginProbes(c model.Cluster) (steps []model.Step) {
 	for _, t := range s {
 		if a := t.Archive; len(a.GoodCopies()) == 0 && a.Cluster == c.Name && !HasLeft(c, a) && !t.isHome(c) {
-			steps = append(steps, t.own(probeOrigin).Probe(a.Node, FileScript.Command(a.Path)).WithLimit(model.ReadLimit))
+			steps = append(steps, t.stepID(probeOrigin).Probe(a.Node, FileScript.Command(a.Path)).WithLimit(model.ReadLimit))
 		}
 	}
 	return steps
@@ -51,7 +51,7 @@ func (s Transfers) OriginProbes(c model.Cluster) (steps []model.Step) {
 // isn't asked, and is taken to have it.
 func (t Delivery) CanCome(c model.Cluster, rs model.Results) bool {
 	isSound := func(id model.StepID, node string) bool {
-		read, _ := rs.Of(t.own(id), node)
+		read, _ := rs.Of(t.stepID(id), node)
 		state, _ := ReadOutcome(t.Archive, "", model.KeyValues(read.Output))
 		return read.OK() && state == backups.Sound
 	}
@@ -70,11 +70,11 @@ func (s Transfers) Provide(out *model.Plan, c model.Cluster, rs model.Results) (
 	}
 
 	for _, t := range s {
-		read, _ := rs.Of(t.own(probeFile), t.Node)
+		read, _ := rs.Of(t.stepID(probeFile), t.Node)
 		state, _ := ReadOutcome(t.Archive, "", model.KeyValues(read.Output))
 		if read.OK() && state == backups.Sound {
 			unchanged := UnchangedStep(t.Node, t.Archive.Path, t.Archive.SHA256)
-			unchanged.Key = t.own(StepSame).Key
+			unchanged.Key = t.stepID(StepSame).Key
 			unchanged.Expect = &model.Expect{Else: "the backup's file on {HERE} is no longer the one that was approved",
 				Fix: "Find out what wrote to it"}
 			paths = append(paths, t.Archive.Path)
