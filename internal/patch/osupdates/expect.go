@@ -107,7 +107,7 @@ func expect(r model.Request, c model.Cluster, p model.Plan, w work, nodes []node
 		}
 
 		e.services = append(e.services, forecast.Names(apt.Restartable)...)
-		if finishes(r, c, n) {
+		if finishesEarlierUpdates(r, c, n) {
 			e.services = append(e.services, n.restartable()...)
 		}
 	}
@@ -139,7 +139,7 @@ func rebootCauses(r model.Request, c model.Cluster, n node, packages []apt.Packa
 		return causes
 	}
 
-	mayRebootNow := len(packages) > 0 || finishes(r, c, n)
+	mayRebootNow := len(packages) > 0 || finishesEarlierUpdates(r, c, n)
 	if mayRebootNow && rebootHelps(c, n) {
 		return []string{"an earlier update"}
 	}

@@ -10,95 +10,112 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// With --like, the first plan has the versions that an earlier run has proved, in place of the newest ones.
+// With --like, the first plan contains the versions that an earlier run proved, in place of the newest versions. A run proves a version
+// by installing and verifying it.
 
 var likeFlag = model.Flag{Name: model.FlagLike, Kind: model.KindRun, Label: "The same as run",
 	Help: "install exactly the package versions that this successful run installed"}
 
-// explain says what a node's first problem is, and what to do. With --like, another request would want the same versions.
+// explain says what a problem of apt on the named node is, and what to do. It adapts apt's usual advice to os.remove_old_kernels and
+// to --like. With --like, it is no use to repeat the request, which would ask for the same versions.
 func explain(c model.Cluster, problem apt.Blocker, name string) (clause string, fix model.Advice) {
 	clause, fix = problem.Explain(name)
 	if c.OS.RemoveOldKernels && problem.IsFullKernelDisk() {
 		fix = fullDiskAdvice(c, name)
 	}
-
-	// "gone" means that the archive no longer has a version, and "unproved" that a needed package is held back or new to the run.
-	if c.Like != nil && (problem.Kind == "gone" || problem.Kind == "unproved") {
-		fix = model.Advise("Patch the cluster of run %s again, and use the new run. To take the newest versions untried, type %s.",
-			c.Like.Run, c.Command("os", "patch"))
-		if problem.Kind == "unproved" {
-			fix = model.Advise("Update or release that package first. To see what is waiting, type %s.", c.Command("os", "status"))
-		}
+	if c.Like == nil {
+		return clause, fix
 	}
 
+	switch problem.Kind {
+	case "gone": // The archive no longer has a version.
+		fix = model.Advise("Patch the cluster of run %s again, and use the new run. To take the newest versions untried, type %s.",
+			c.Like.Run, c.Command("os", "patch"))
+	case "unproved": // A needed package is held back, or the earlier run didn't install it.
+		fix = model.Advise("Update or release that package first. To see what is waiting, type %s.", c.Command("os", "status"))
+	}
 	return clause, fix
 }
 
-// checkReleases stops a plan unless the run has proved versions for each node's release, and the node has accounted for all of them.
+// checkReleases stops a plan with --like unless the earlier run proved versions for the release of each node, and each node reported
+// its state for all of these versions.
 func checkReleases(p *model.Plan, c model.Cluster, nodes []node) {
 	for _, n := range nodes {
-		proved := c.Like.Releases[n.Release.String()]
-		switch {
-		case len(n.Problems) > 0:
-		case len(proved) == 0 || n.Release.String() == "":
-			p.Findings.Stop(n.name()+" runs "+cmp.Or(n.Release.String(), "an unknown release")+", and run "+c.Like.Run+
-				" installed packages only on "+cmp.Or(prose.List(slices.Sorted(maps.Keys(c.Like.Releases))), "an unknown release"),
+		if len(n.Problems) > 0 {
+			continue // checkNodes reports the problem.
+		}
+
+		release := n.Release.String()
+		proved := c.Like.Releases[release]
+		if len(proved) == 0 || release == "" {
+			provedReleases := prose.List(slices.Sorted(maps.Keys(c.Like.Releases)))
+			p.Findings.Stop(n.name()+" runs "+cmp.Or(release, "an unknown release")+", and run "+c.Like.Run+
+				" installed packages only on "+cmp.Or(provedReleases, "an unknown release"),
 				model.Advise("Name a run on the same release, or choose another node with --node.").NeedingOtherWords())
 			return
-		// The node's answer leaves out a proved package. The empty problem says that its output can't be read.
-		case slices.ContainsFunc(proved, func(s model.Software) bool { return n.Proved[s.Name] == "" }):
+		}
+
+		// If the node's answer leaves out a proved package, an empty Blocker explains that its output can't be read.
+		isIncomplete := slices.ContainsFunc(proved, func(s model.Software) bool { return n.Proved[s.Name] == "" })
+		if isIncomplete {
 			p.Findings.Stop(apt.Blocker{}.Explain(n.name()))
 		}
 	}
 }
 
-// unplanned returns the proved packages that are in some state on a node, and that this node doesn't get. It also returns those nodes.
-func unplanned(nodes []node, is func(state string) bool) (names, on []string) {
+// unplannedProved returns the packages of the --like run that a node doesn't get, and whose state on that node matches. It also returns
+// the names of those nodes. The states are the values of apt.Output.Proved.
+func unplannedProved(nodes []node, matches func(state string) bool) (names, nodeNames []string) {
 	for _, n := range nodes {
 		for name, state := range n.Proved {
-			if is(state) && !slices.ContainsFunc(n.Plan, func(p apt.Package) bool { return p.Name == name }) {
+			if matches(state) && !containsPackage(n.Plan, name) {
 				names = append(names, name)
-				on = append(on, n.name())
+				nodeNames = append(nodeNames, n.name())
 			}
 		}
 	}
+
 	slices.Sort(names)
-	return slices.Compact(names), prose.Unique(on)
+	return slices.Compact(names), prose.Unique(nodeNames)
 }
 
-// heldOfProved says which proved versions are held back, and why. It returns "" if there are none.
+// heldOfProved says which versions of the --like run are held back, and why. It returns "" if there are none.
 func heldOfProved(nodes []node) string {
-	var reasons []string
-	names, on := unplanned(nodes, func(state string) bool {
-		isHeld := apt.HeldWords(state) != "" && state != "suspect" // A finding of its own names the victim.
-		if isHeld {
-			reasons = append(reasons, apt.HeldWords(state))
-		}
-		return isHeld
-	})
-
+	// Suspect versions have a finding of their own, which names the failed host.
+	isHeld := func(state string) bool { return apt.HeldWords(state) != "" && state != "suspect" }
+	names, nodeNames := unplannedProved(nodes, isHeld)
 	if len(names) == 0 {
 		return ""
 	}
 
-	text := prose.Series(names) + " " + prose.IsOrAre(len(names)) + " held back on " + prose.NameOrCount(on, "node") + ", and left out"
-	if len(names) == 1 && len(prose.Unique(reasons)) == 1 {
+	var reasons []string
+	for _, n := range nodes {
+		for _, state := range n.Proved {
+			if isHeld(state) {
+				reasons = append(reasons, apt.HeldWords(state))
+			}
+		}
+	}
+	reasons = prose.Unique(reasons)
+
+	text := prose.Series(names) + " " + prose.IsOrAre(len(names)) + " held back on " + prose.NameOrCount(nodeNames, "node") + ", and left out"
+	if len(names) == 1 && len(reasons) == 1 {
 		text += ": " + reasons[0]
 	}
 	return text
 }
 
-// newerThanProved says which packages are newer than the proved versions. It returns "" if there are none.
+// newerThanProved says which installed packages are newer than the versions of the --like run. It returns "" if there are none.
 func newerThanProved(nodes []node) string {
-	names, on := unplanned(nodes, func(state string) bool { return state == apt.ProvedNewer })
+	names, nodeNames := unplannedProved(nodes, func(state string) bool { return state == apt.ProvedNewer })
 	if len(names) == 0 {
 		return ""
 	}
-	return prose.Series(names) + " " + prose.IsOrAre(len(names)) + " already newer on " + prose.NameOrCount(on, "node") +
+	return prose.Series(names) + " " + prose.IsOrAre(len(names)) + " already newer on " + prose.NameOrCount(nodeNames, "node") +
 		", and not downgraded"
 }
 
-// skippedFacts lists the proved packages that some nodes don't need.
+// skippedFacts returns the facts that list the packages of the --like run that some nodes have already, or don't have installed at all.
 func skippedFacts(nodes []node) (facts []model.Fact) {
 	kinds := []struct{ state, label string }{
 		{apt.ProvedSame, "already installed on "},
@@ -106,9 +123,9 @@ func skippedFacts(nodes []node) (facts []model.Fact) {
 	}
 
 	for _, kind := range kinds {
-		names, on := unplanned(nodes, func(state string) bool { return state == kind.state })
+		names, nodeNames := unplannedProved(nodes, func(state string) bool { return state == kind.state })
 		if len(names) > 0 {
-			label := kind.label + prose.NameOrCount(on, "node")
+			label := kind.label + prose.NameOrCount(nodeNames, "node")
 			facts = append(facts, model.Fact{Key: keptPrefix + kind.state, Name: label, Value: prose.JoinAll(names)})
 		}
 	}
@@ -116,18 +133,19 @@ func skippedFacts(nodes []node) (facts []model.Fact) {
 	return facts
 }
 
-// nothingLike says why no node gets one of the proved versions. A finding reports those that are held back or older.
-func nothingLike(c model.Cluster, skipped []model.Fact) string {
+// nothingLike says why no node gets one of the versions of the --like run. facts comes from skippedFacts. The versions that are held
+// back, or older than the installed ones, are in a finding instead.
+func nothingLike(c model.Cluster, facts []model.Fact) string {
 	text := "no version of run " + c.Like.Run + " is left to install"
-	for _, f := range skipped {
+	for _, f := range facts {
 		text += ". " + prose.Capitalized(f.Name) + ": " + prose.UpToThree(f.Items())
 	}
 	return text
 }
 
-// remarkOnWaiting reports the security updates that a run with --like has left, because people may take the cluster for up to date.
+// remarkOnWaiting reports the security updates that a run with --like left, because people may think that the cluster is up to date.
 func remarkOnWaiting(v *model.Verdict, r model.Request, c model.Cluster, after []node) {
-	if names, _ := updateNames(after, func(u apt.Update) bool { return u.Security && u.Held == "" }); len(names) > 0 {
+	if names, _ := updateNames(after, isInstallableFix); len(names) > 0 {
 		v.AddRemark("Security updates that run "+c.Like.Run+" didn't install are still waiting: "+prose.UpToThree(names),
 			model.Offer("To see them, type %s.", command(r, c, "os", "status")))
 	}

@@ -10,9 +10,9 @@ import (
 )
 
 // People type `os patch web2` and mean `os patch --node web2`. A host may also be named like a package, such as nginx, so only the
-// nodes can tell which is meant.
+// nodes' installed packages show which of the two is meant.
 
-// nodesAmongArgs returns the arguments that are names of nodes. A request with --node has none, because it has chosen its node.
+// nodesAmongArgs returns the arguments that are names of nodes. It returns none for a request with --node, which already chose its node.
 func nodesAmongArgs(r model.Request, c model.Cluster) (named []string) {
 	if r.Has(model.FlagNode) {
 		return nil
@@ -27,43 +27,58 @@ func nodesAmongArgs(r model.Request, c model.Cluster) (named []string) {
 
 // isMisplacedNode reports whether an argument is the name of a node, and no node is known to have a package of that name.
 func isMisplacedNode(r model.Request, c model.Cluster, nodes []node, arg string) bool {
-	return slices.Contains(nodesAmongArgs(r, c), arg) && !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(arg) })
+	if !slices.Contains(nodesAmongArgs(r, c), arg) {
+		return false
+	}
+	return !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(arg) })
 }
 
-// misplacedNodes says which nodes a request has in the place of packages, and what to type. The clause is "" if it has none.
+// misplacedNodes says which nodes a request names in the place of packages, and what to type. The clause is "" if there are none.
 func misplacedNodes(r model.Request, c model.Cluster, nodes []node) (clause string, fix model.Advice) {
-	misplaced := slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return !isMisplacedNode(r, c, nodes, arg) })
+	var misplaced []string
+	for _, arg := range r.Args {
+		if isMisplacedNode(r, c, nodes, arg) {
+			misplaced = append(misplaced, arg)
+		}
+	}
+
 	misplaced = prose.Unique(misplaced)
 	if len(misplaced) == 0 {
-		return "", fix
+		return "", model.Advice{}
 	}
 	return areNodes(c, misplaced) + ", and this command expects a package there", offerNodeFlag(r, c, misplaced)
 }
 
-// areNodes says in a clause that some names are those of nodes.
+// areNodes returns a clause such as "web1 and web2 are hosts".
 func areNodes(c model.Cluster, names []string) string {
-	noun := "node"
-	if c.IsHosts() {
-		noun = "host"
-	}
+	noun := nounOf(c)
 	return prose.UpToThree(names) + agree(names, " is a "+noun, " are "+noun+"s")
 }
 
-// offerNodeFlag offers the request with some nodes among its arguments behind --node. On ALS, that is one command for each node.
+// offerNodeFlag offers a corrected request, in which the named nodes are no longer arguments but follow --node. On ALS, --node takes
+// only one node, so the offer contains one command for each node.
 func offerNodeFlag(r model.Request, c model.Cluster, named []string) model.Advice {
-	meant := r
-	meant.Cluster = c.Name
-	meant.Args = slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return slices.Contains(named, arg) })
-	meant.Flags = map[string][]string{}
-	maps.Copy(meant.Flags, r.Flags)
-	if c.IsHosts() { // There, --node takes a list.
-		named = []string{strings.Join(named, ",")}
+	corrected := r
+	corrected.Cluster = c.Name
+	corrected.Args = nil
+	for _, arg := range r.Args {
+		if !slices.Contains(named, arg) {
+			corrected.Args = append(corrected.Args, arg)
+		}
+	}
+
+	corrected.Flags = map[string][]string{}
+	maps.Copy(corrected.Flags, r.Flags)
+
+	flagValues := named
+	if c.IsHosts() {
+		flagValues = []string{strings.Join(named, ",")}
 	}
 
 	var commands []model.Typed
-	for _, name := range named {
-		meant.Flags[model.FlagNode] = []string{name}
-		commands = append(commands, model.Typed(meant.Command()))
+	for _, value := range flagValues {
+		corrected.Flags[model.FlagNode] = []string{value}
+		commands = append(commands, model.Typed(corrected.Command()))
 	}
 
 	return model.Offer("Type %s.", commands...).NeedingOtherWords()

@@ -1,7 +1,6 @@
 package osupdates
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -13,13 +12,17 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file names the services that may still run old modules after an update. The turn has restarted the others: these mustn't be
-// restarted, or belong to a package that doesn't depend on the modules.
+// This file names the services that may still run old modules after an update, and that the turn didn't restart. Such a service either
+// mustn't be restarted, or belongs to a package that doesn't depend on the modules.
 
 var stepModules = model.StepID{Key: "os-modules", Label: "find the services that may run old modules"}
 
-// moduleProbes returns a probe for each plain host that gets packages.
+// moduleProbes returns a probe for each plain host that gets updates. The probe finds the services that may run old modules of those.
 func moduleProbes(c model.Cluster, w work) (steps []model.Step) {
+	if !c.IsHosts() {
+		return nil
+	}
+
 	for _, host := range w.nodes(c) {
 		var names []string
 		for _, p := range w[host] {
@@ -27,7 +30,7 @@ func moduleProbes(c model.Cluster, w work) (steps []model.Step) {
 				names = append(names, p.Name)
 			}
 		}
-		if c.IsHosts() && len(names) > 0 {
+		if len(names) > 0 {
 			steps = append(steps, stepModules.Probe(host, apt.ModulesCommand(names)).Tolerated().WithLimit(readLimit))
 		}
 	}
@@ -35,21 +38,19 @@ func moduleProbes(c model.Cluster, w work) (steps []model.Step) {
 	return steps
 }
 
-// remarkOnModules names the services that started before their language got new modules, and offers the restart of the first.
+// remarkOnModules reports the services that started before their language got new modules on a patched host, and offers to restart
+// the first of them. It also records those services in the verdict's data.
 func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patched []string) {
 	var users, sources, hosts []string
-	restartable := map[string][]string{}
-	sourcesOn := map[string]map[string][]string{}
+	hostsByUnit := map[string][]string{}              // It contains only the units whose restart can be offered.
+	sourcesByHost := map[string]map[string][]string{} // For each host, it contains the sources of the modules by unit.
 	results := resultsOf(rs, stepModules)
 
 	for _, host := range patched {
-		sourcesOn[host] = map[string][]string{}
-		found := apt.ReadSearch(results[host])
-		for _, hit := range found.Hits {
+		sourcesByHost[host] = map[string][]string{}
+		for _, hit := range apt.ReadSearch(results[host]).Hits {
 			answer := fixAnswer{node: node{listedName: host}}
-			answer.In = slices.DeleteFunc(mayRunOldModules(hit), func(p apt.Process) bool {
-				return p.Job || !isService(p) && !strings.Contains(p.Unit, "/")
-			})
+			answer.In = processesWhere(mayRunOldModules(hit), isLastingService)
 			if len(answer.In) == 0 {
 				continue
 			}
@@ -58,8 +59,8 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 			sources = append(sources, hit.Source)
 			hosts = append(hosts, host)
 			for _, unit := range answer.restartableUnits(c) {
-				restartable[unit] = prose.Unique(append(restartable[unit], host))
-				sourcesOn[host][unit] = append(sourcesOn[host][unit], hit.Source)
+				hostsByUnit[unit] = prose.Unique(append(hostsByUnit[unit], host))
+				sourcesByHost[host][unit] = append(sourcesByHost[host][unit], hit.Source)
 			}
 		}
 	}
@@ -68,34 +69,48 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 		return
 	}
 
-	for _, n := range cmp.Or(v.Data.OS, &model.OSReading{}).Nodes {
-		if n.Processes != nil {
-			n.Processes.ModuleSources = sourcesOn[n.Node]
-			n.Processes.OldModules = slices.Sorted(maps.Keys(sourcesOn[n.Node]))
+	if v.Data.OS != nil {
+		for _, n := range v.Data.OS.Nodes {
+			if n.Processes != nil {
+				n.Processes.ModuleSources = sourcesByHost[n.Node]
+				n.Processes.OldModules = slices.Sorted(maps.Keys(sourcesByHost[n.Node]))
+			}
 		}
 	}
 
 	clause := "Old modules of " + series(sources) + " may still run in " + series(users) +
 		" on " + prose.NameOrCount(prose.Unique(hosts), "host")
-	next := model.Advise("Restart %s by hand.", series(users))
-	if len(restartable) > 0 {
-		unit := slices.Min(slices.Collect(maps.Keys(restartable)))
-		restart := c.Command("restart", unit)
-		if on := restartable[unit]; len(on) <= model.FewHosts {
-			restart = c.Command("restart", unit, "--"+model.FlagNode, strings.Join(on, ","))
-		}
-		next = model.Offer("To run and check the new ones, type %s.", restart).
-			And(model.Advise("If %s doesn't start, type %s.", baseline.Short(unit), c.Command(undoName, c.Run)))
+	v.AddRemark(clause, moduleAdvice(c, users, hostsByUnit))
+}
+
+// isLastingService reports whether a process belongs to a service of the system or of a user, and not to a job that ends by itself.
+func isLastingService(p apt.Process) bool {
+	isUserService := strings.Contains(p.Unit, "/")
+	return !p.Job && (isService(p) || isUserService)
+}
+
+// moduleAdvice offers to restart the first of the units that may run old modules. hostsByUnit contains the hosts of each unit that alsbot
+// can restart. If it is empty, the advice is to restart users, the services with old modules, by hand.
+func moduleAdvice(c model.Cluster, users []string, hostsByUnit map[string][]string) model.Advice {
+	if len(hostsByUnit) == 0 {
+		return model.Advise("Restart %s by hand.", series(users))
 	}
 
-	v.AddRemark(clause, next)
+	unit := slices.Min(slices.Collect(maps.Keys(hostsByUnit)))
+	restart := c.Command("restart", unit)
+	if hosts := hostsByUnit[unit]; len(hosts) <= model.FewHosts {
+		restart = c.Command("restart", unit, "--"+model.FlagNode, strings.Join(hosts, ","))
+	}
+
+	return model.Offer("To run and check the new ones, type %s.", restart).
+		And(model.Advise("If %s doesn't start, type %s.", baseline.Short(unit), c.Command(undoName, c.Run)))
 }
 
 // userRestart says how a person restarts the first service in a user's systemd that runs old code.
 func userRestart(nodes []node) model.Advice {
 	for _, n := range nodes {
-		for _, name := range n.OldCode.Names(apt.OfUser) {
-			user, service, _ := strings.Cut(name, "/")
+		if names := n.OldCode.Names(apt.OfUser); len(names) > 0 {
+			user, service, _ := strings.Cut(names[0], "/")
 			return model.Advise("As %s, run %s there.", user, model.Typed("systemctl --user restart "+shell.Names(service)))
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // `os status` calls a package by the name of its source, such as glibc for libc6, as changelogs and the lists of requests do.
 // This file translates between the two names.
 
-// updateSources returns the sources of the updates that meet a condition. Unknown nodes don't count.
+// updateSources returns the sources of the updates that meet a condition. Nodes whose updates are unknown don't count.
 func updateSources(nodes []node, meets func(apt.Update) bool) (sources []string) {
 	for _, n := range nodes {
 		for _, u := range n.Updates {
@@ -34,10 +34,12 @@ func (n node) rebootSources() string {
 		}
 		reasons = append(reasons, reason)
 	}
-	return printed.Printable(prose.JoinAll(prose.Unique(reasons)), 80)
+
+	const maxLength = 80
+	return printed.Printable(prose.JoinAll(prose.Unique(reasons)), maxLength)
 }
 
-// updatesOf returns the updates of the package or the source that a person has typed.
+// updatesOf returns the updates of the package or the source that a person typed.
 func (n node) updatesOf(typed string) (updates []apt.Update) {
 	for _, u := range n.Updates {
 		if u.Name == n.NameOf(typed) || n.sourceOf(u.Package) == typed {
@@ -47,26 +49,30 @@ func (n node) updatesOf(typed string) (updates []apt.Update) {
 	return updates
 }
 
-// packageFor returns the package whose state answers a question about a package or a source. Of a source, that is the package with
-// the most urgent update, or else the one with the newest version.
+// packageFor returns the package whose state answers a question about the package or the source that a person typed. For a source,
+// that is the package with the most urgent update, or else the installed package with the newest version.
 func (n node) packageFor(typed string) string {
 	if updates := n.updatesOf(typed); len(updates) > 0 {
-		for _, isUrgent := range []func(apt.Update) bool{isHeldFix, isInstallableFix} {
-			if i := slices.IndexFunc(updates, isUrgent); i >= 0 {
-				return updates[i].Name
-			}
+		if i := slices.IndexFunc(updates, isHeldFix); i >= 0 {
+			return updates[i].Name
+		}
+		if i := slices.IndexFunc(updates, isInstallableFix); i >= 0 {
+			return updates[i].Name
 		}
 		return updates[0].Name
 	}
 
-	newest := n.NameOf(typed)
 	if n.Has(typed) {
-		return newest
+		return n.NameOf(typed)
 	}
 
+	newest := n.NameOf(typed)
 	for _, name := range slices.Sorted(maps.Keys(n.Installed)) {
-		has := n.Installed[name]
-		if changelog.NameOf(has.Source) == typed && (!n.Has(newest) || apt.CompareVersions(has.Version, n.Installed[newest].Version) > 0) {
+		installed := n.Installed[name]
+		if changelog.NameOf(installed.Source) != typed {
+			continue
+		}
+		if !n.Has(newest) || apt.CompareVersions(installed.Version, n.Installed[newest].Version) > 0 {
 			newest = name
 		}
 	}

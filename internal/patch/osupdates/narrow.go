@@ -14,15 +14,15 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// A run's first plan is an upper bound. This file drops from it the versions that have since become suspect, are no longer tested, or
-// have left the archive. apt decides what has to go with them.
+// A run's first plan is an upper bound. This file drops from it the versions that became suspect since then, are no longer tested, or
+// left the archive. apt decides which other packages must be dropped with them.
 
-// isSuspect reports whether a package of a run has become suspect since its first plan.
+// isSuspect reports whether a package version is held back as suspect. For a planned version, that happened after the first plan.
 func isSuspect(c model.Cluster, p apt.Package) bool {
 	return slices.Contains(c.Suspects.Held, softwareOf(p))
 }
 
-// failedTests returns, by name, why some of a node's planned packages are no longer tested.
+// failedTests returns the planned packages of the named node that no longer count as tested, each with the reason.
 func failedTests(c model.Cluster, name string) map[string]model.Omission {
 	failed := map[string]model.Omission{}
 	if c.Tested == nil || c.Tested.Releases == nil {
@@ -31,12 +31,16 @@ func failedTests(c model.Cluster, name string) map[string]model.Omission {
 
 	planned := c.Planned.Updates.On(name)
 	release := ""
-	for _, one := range planned {
-		release = cmp.Or(release, one.Span.Release) // A new package has no span.
+	for _, pkg := range planned {
+		release = cmp.Or(release, pkg.Span.Release) // A new package has no span.
 	}
 
-	for _, one := range planned {
-		if p := (apt.Package{Name: one.Name, Version: one.New}); !isSuspect(c, p) && c.Tested.Explain(release, softwareOf(p)) != "" {
+	for _, pkg := range planned {
+		p := apt.Package{Name: pkg.Name, Version: pkg.New}
+		if isSuspect(c, p) {
+			continue
+		}
+		if c.Tested.Explain(release, softwareOf(p)) != "" {
 			failed[p.Name] = c.Tested.Trial(release, softwareOf(p)).Why
 		}
 	}
@@ -45,95 +49,84 @@ func failedTests(c model.Cluster, name string) map[string]model.Omission {
 	return failed
 }
 
-// boundCheck returns the command that checks the packages to which a run is bound on a node.
+// boundCheck returns the command with which a later plan checks the packages of the first plan on a node. If some of them became
+// suspect or are no longer tested, the command asks apt what can be installed without those.
 func boundCheck(c model.Cluster, name string, packages []apt.Package) []string {
 	hasSuspects := slices.ContainsFunc(packages, func(p apt.Package) bool { return isSuspect(c, p) })
+	startsNow := c.Later && c.Starts.Sub(c.PlannedAt()) < time.Minute
 	switch {
 	case hasSuspects && c.Like != nil:
 		return holdingBack(c, apt.LikeCommand(*c.Like, exclusionsOf(c, name)))
 	case hasSuspects, len(failedTests(c, name)) > 0:
 		return narrowingRead(c, name, packages)
-	case c.Later && c.Starts.Sub(c.PlannedAt()) < time.Minute: // The download would fail for a version that has just left the archive.
+	case startsNow:
+		// Refresh the lists, because the download would fail for a version that just left the archive.
 		return apt.FreshCheckCommand(packages)
 	}
 	return apt.InstallCommand(apt.Check, packages)
 }
 
-// narrowingRead returns the command with which apt plans what is left of a node's packages, without those in held.
+// narrowingRead returns the command with which apt plans what is left of a node's packages. It leaves out the packages that are
+// suspect, excluded, no longer tested, or in held.
 func narrowingRead(c model.Cluster, name string, packages []apt.Package, held ...string) []string {
 	failed := failedTests(c, name)
-	rest := slices.DeleteFunc(slices.Clone(packages), func(p apt.Package) bool { return failed[p.Name] != "" })
-	return apt.OnlyTested(holdingBack(c, apt.NarrowCommand(packages, slices.Concat(exclusionsOf(c, name), held))), rest)
+	var stillTested []apt.Package
+	for _, p := range packages {
+		if failed[p.Name] == "" {
+			stillTested = append(stillTested, p)
+		}
+	}
+
+	read := apt.NarrowCommand(packages, slices.Concat(exclusionsOf(c, name), held))
+	return apt.OnlyTested(holdingBack(c, read), stillTested)
 }
 
-// narrowAgain returns another read for each node whose check has missed a version in the archive, or that has a package which would
-// repeat a failed restart. --like stays all or nothing.
+// narrowAgain returns another read for each node whose check missed a version in the archive, or that has a package whose installation
+// would repeat a failed restart. A run with --like gets none, because it installs all its versions or none.
 func narrowAgain(c model.Cluster, w work, rs model.Results) (steps []model.Step) {
-	if !c.Later && len(c.Suspects.Restarts) == 0 || c.Like != nil {
+	mayDropVersions := c.Later || len(c.Suspects.Restarts) > 0
+	if !mayDropVersions || c.Like != nil {
 		return nil
 	}
 
 	prechecked := roll.ReadPrecheck(c, rs)
 	for _, n := range readNodes(c, rs, stepCheck, w.nodes(c)) {
 		held := restartingPackages(prechecked[n.listedName].RestartRisks, w[n.listedName])
-		if len(held) > 0 || c.Later && slices.ContainsFunc(n.Problems, apt.Blocker.IsGone) {
-			steps = append(steps, probes(c, stepCheck, []string{n.listedName}, narrowingRead(c, n.listedName, w[n.listedName], held...))...)
+		missesVersion := c.Later && slices.ContainsFunc(n.Problems, apt.Blocker.IsGone)
+		if len(held) > 0 || missesVersion {
+			read := narrowingRead(c, n.listedName, w[n.listedName], held...)
+			steps = append(steps, probes(c, stepCheck, []string{n.listedName}, read)...)
 		}
 	}
 
 	return steps
 }
 
-// drops is what a later plan has taken out of a run's work.
+// drops contains the versions that a later plan took out of a run's work.
 type drops struct {
-	suspect []model.Software // suspect has the suspect versions, and what needs them.
+	suspect []model.Software // suspect contains the suspect versions, and the packages that need them.
 	omitted skipped.List
-	// untested has the versions that are no longer tested.
+	// untested contains the versions that are no longer tested.
 	untested []string
 }
 
 func (d drops) isEmpty() bool { return len(d.suspect)+len(d.omitted) == 0 }
 
-// narrow takes out of bound work what apt has left out. A node that has no package left gets no turn.
+// narrow removes from the work of a first plan the packages that apt left out in a later plan, and returns them.
+// A node that has no package left gets no turn.
 func (w work) narrow(c model.Cluster, nodes []node) drops {
 	d := drops{omitted: skipped.List{}}
 	for _, n := range nodes {
-		if len(n.Proved) == 0 || len(n.Problems) > 0 { // The node has only checked its packages.
+		// A node that only checked its packages reports no states.
+		if len(n.Proved) == 0 || len(n.Problems) > 0 {
 			continue
 		}
 
-		failed := failedTests(c, n.listedName)
-		states := slices.Collect(maps.Values(n.Proved))
-		onlySuspects := len(failed) == 0 && !slices.Contains(states, apt.ProvedGone) && slices.ContainsFunc(states, apt.IsSuspect)
-		var rest []apt.Package
-
-		for _, p := range w[n.listedName] {
-			isPlanned := slices.ContainsFunc(n.Plan, func(other apt.Package) bool { return softwareOf(other) == softwareOf(p) })
-			switch state := n.Proved[p.Name]; {
-			case isSuspect(c, p), apt.IsSuspect(state):
-				d.suspect = append(d.suspect, softwareOf(p))
-			case isPlanned, state == apt.ProvedSame, state == apt.ProvedNewer:
-				rest = append(rest, p)
-			case failed[p.Name] != "":
-				d.untested = append(d.untested, softwareOf(p).String())
-				if !p.New {
-					d.omitted.Add(failed[p.Name], p.Name)
-				}
-			case onlySuspects && (p.New || state == apt.ProvedNeeds):
-				d.suspect = append(d.suspect, softwareOf(p))
-			case p.New: // Only an update that is dropped has needed the package.
-			case state == apt.ProvedGone:
-				d.omitted.Add(model.Gone, p.Name)
-			case state == apt.ProvedNeeds:
-				d.omitted.Add(model.NeedsDropped, p.Name)
-			default:
-				d.omitted.Add(model.KeptBack, p.Name)
-			}
-		}
-
-		w[n.listedName] = rest
+		rest := d.dropFrom(c, n, w[n.listedName])
 		if len(rest) == 0 {
 			delete(w, n.listedName)
+		} else {
+			w[n.listedName] = rest
 		}
 	}
 
@@ -141,21 +134,61 @@ func (w work) narrow(c model.Cluster, nodes []node) drops {
 	return d
 }
 
-// note puts the drops into a plan, beside what the plans before it have left out. Only a run for later goes on without a version that
-// is no longer tested, because the people of any other run are there to request it again.
+// dropFrom returns those of a node's packages that stay in the work, and adds the others to d, each with its reason.
+// n is what apt answered to narrowingRead.
+func (d *drops) dropFrom(c model.Cluster, n node, packages []apt.Package) (rest []apt.Package) {
+	failed := failedTests(c, n.listedName)
+	states := slices.Collect(maps.Values(n.Proved))
+	hasOtherReason := len(failed) > 0 || slices.Contains(states, apt.ProvedGone)
+	// If suspect versions are the only reason to drop anything, the packages that are dropped with them count as suspect too.
+	onlySuspects := !hasOtherReason && slices.ContainsFunc(states, apt.IsSuspect)
+
+	for _, p := range packages {
+		state := n.Proved[p.Name]
+		isPlanned := slices.ContainsFunc(n.Plan, func(other apt.Package) bool { return softwareOf(other) == softwareOf(p) })
+		dependsOnDropped := p.New || state == apt.ProvedNeeds
+
+		switch {
+		case isSuspect(c, p), apt.IsSuspect(state):
+			d.suspect = append(d.suspect, softwareOf(p))
+		case isPlanned, state == apt.ProvedSame, state == apt.ProvedNewer:
+			rest = append(rest, p)
+		case failed[p.Name] != "":
+			d.untested = append(d.untested, softwareOf(p).String())
+			if !p.New {
+				d.omitted.Add(failed[p.Name], p.Name)
+			}
+		case onlySuspects && dependsOnDropped:
+			d.suspect = append(d.suspect, softwareOf(p))
+		case p.New:
+			// Only a dropped update needed this package, so it isn't reported.
+		case state == apt.ProvedGone:
+			d.omitted.Add(model.Gone, p.Name)
+		case state == apt.ProvedNeeds:
+			d.omitted.Add(model.NeedsDropped, p.Name)
+		default:
+			d.omitted.Add(model.KeptBack, p.Name)
+		}
+	}
+
+	return rest
+}
+
+// note records the dropped versions in a plan, beside those that earlier plans left out. It refuses the run if a version is no longer
+// tested, unless the run was planned for later: for any other run, the people are there to request it again.
 func (d drops) note(p *model.Plan, r model.Request, c model.Cluster) error {
 	if len(d.untested) > 0 && !c.Later {
 		return c.Tested.NoLonger(prose.Unique(d.untested))
 	}
 
-	all := skipped.Of(*c.Planned)
+	omitted := skipped.Of(*c.Planned)
 	for why, names := range d.omitted {
 		for _, name := range names {
-			all.Add(why, name)
+			omitted.Add(why, name)
 		}
 	}
 
-	all.Note(p, c, installer(r, c))
+	omitted.Note(p, c, installer(r, c))
 	noteHeldBack(p, c, d.suspect)
 	return nil
 }
@@ -164,17 +197,21 @@ func (d drops) note(p *model.Plan, r model.Request, c model.Cluster) error {
 // It doesn't name the nodes that alsbot must not reboot if the roll already reports them.
 func missedReboots(r model.Request, c model.Cluster, p model.Plan, nodes []node) (clause string, fix model.Advice) {
 	w := workOf(p)
-	due := slices.DeleteFunc(slices.Clone(nodes), func(n node) bool {
-		_, inRoll := w[n.listedName]
-		return inRoll || !rebootHelps(c, n)
-	})
+	var due []node
+	for _, n := range nodes {
+		if _, hasTurn := w[n.listedName]; !hasTurn && rebootHelps(c, n) {
+			due = append(due, n)
+		}
+	}
+
 	if len(due) == 0 || !skipped.Waits(p) {
-		return "", fix
+		return "", model.Advice{}
 	}
 	return "A reboot is due on " + prose.NameOrCount(namesOf(due, needsReboot), "node"), rebootAdvice(r, c, due)
 }
 
-// hasUpdatesForExcluded reports whether a plan still lists the updates of a host that gets no turn. One of those may have become suspect.
+// hasUpdatesForExcluded reports whether a plan still lists the updates of a host that gets no turn. The list must then be corrected,
+// because one of these updates may have become suspect.
 func hasUpdatesForExcluded(p model.Plan, choice roll.Choice) bool {
 	if p.Updates == nil {
 		return false
@@ -190,59 +227,102 @@ func hasUpdatesForExcluded(p model.Plan, choice roll.Choice) bool {
 // listsWork reports whether a fact lists what some nodes install or purge.
 func listsWork(f model.Fact) bool { return isPackageFact(f) || strings.HasPrefix(f.Key, purgePrefix) }
 
-// withFactsOf returns a plan that has some of its facts from a later plan.
-func withFactsOf(shown, later model.Plan, follows func(model.Fact) bool) model.Plan {
-	shown.Facts = slices.Concat(slices.DeleteFunc(slices.Clone(shown.Facts), follows),
-		slices.DeleteFunc(slices.Clone(later.Facts), func(f model.Fact) bool { return !follows(f) }))
+// withFactsOf returns the plan shown, in which the facts that match isReplaced are replaced by those of the plan later.
+func withFactsOf(shown, later model.Plan, isReplaced func(model.Fact) bool) model.Plan {
+	var facts []model.Fact
+	for _, f := range shown.Facts {
+		if !isReplaced(f) {
+			facts = append(facts, f)
+		}
+	}
+	for _, f := range later.Facts {
+		if isReplaced(f) {
+			facts = append(facts, f)
+		}
+	}
+
+	shown.Facts = facts
 	return shown
 }
 
-// restate gives a plan whose work was narrowed the packages and the facts of that work.
-func restate(p *model.Plan, c model.Cluster, w work, old purges) {
-	p.Updates = p.Updates.Only(func(node, name string) bool {
-		return slices.ContainsFunc(w[node], func(one apt.Package) bool { return one.Name == name })
-	})
-	for node, packages := range w {
-		for _, one := range p.Updates.On(node) {
-			packages[slices.IndexFunc(packages, func(p apt.Package) bool { return p.Name == one.Name })].Old = one.Old
+// restate rewrites the list of updates and the facts of a plan after its work w was narrowed. kernels is what the plan purges.
+// It also fills in the old versions of the packages in w, which the facts show.
+func restate(p *model.Plan, c model.Cluster, w work, kernels purges) {
+	p.Updates = p.Updates.Only(func(host, name string) bool { return containsPackage(w[host], name) })
+	for host, packages := range w {
+		for _, update := range p.Updates.On(host) {
+			i := slices.IndexFunc(packages, func(pkg apt.Package) bool { return pkg.Name == update.Name })
+			packages[i].Old = update.Old
 		}
 	}
-	others := slices.DeleteFunc(p.Facts, listsWork)
-	p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), others)
+
+	otherFacts := slices.DeleteFunc(p.Facts, listsWork)
+	p.Facts = slices.Concat(packageFacts(c, w), kernels.facts(c, w), otherFacts)
 }
 
-// alignNarrowed lets an approval hold for a later plan that does the same with fewer versions.
+// alignNarrowed lets an approval hold for a later plan that does the same with fewer versions. shown is the plan that approvers saw.
+// If later only dropped versions, the result is shown with the steps and the facts of later, so that the two plans compare as equal.
 func alignNarrowed(shown, later model.Plan) model.Plan {
-	if later.Roll != nil && len(later.Roll.LeftOut)+len(later.Roll.HostChanges.All()) > 0 { // The steps still bind each host's versions.
-		shown = withFactsOf(shown, later, listsWork)
+	// The facts about packages may differ if hosts get no turn. The steps still bind the versions of each host.
+	if later.Roll != nil {
+		losesHosts := len(later.Roll.LeftOut) > 0 || len(later.Roll.HostChanges.All()) > 0
+		if losesHosts {
+			shown = withFactsOf(shown, later, listsWork)
+		}
 	}
-	if shown.Version != later.Version || shown.FactByKey(model.FactHeldBack) == later.FactByKey(model.FactHeldBack) &&
-		maps.EqualFunc(skipped.Of(shown), skipped.Of(later), slices.Equal) {
+
+	if shown.Version != later.Version || leaveOutSameUpdates(shown, later) {
+		return shown
+	}
+	if !hasOnlyApprovedSteps(shown, later) || !hasOnlyApprovedPackages(shown, later) {
 		return shown
 	}
 
-	type place struct{ turn, node, key string }
-	was := map[place]model.Step{}
+	isReplaced := func(f model.Fact) bool { return strings.HasPrefix(f.Key, keptPrefix) || f.Key == roll.FactOrder }
+	shown.Steps = later.Steps
+	return withFactsOf(shown, later, isReplaced)
+}
+
+// leaveOutSameUpdates reports whether two plans hold back the same suspect versions, and skip the same updates for the same reasons.
+func leaveOutSameUpdates(a, b model.Plan) bool {
+	if a.FactByKey(model.FactHeldBack) != b.FactByKey(model.FactHeldBack) {
+		return false
+	}
+	return maps.EqualFunc(skipped.Of(a), skipped.Of(b), slices.Equal)
+}
+
+// hasOnlyApprovedSteps reports whether each step of the plan later is also in the plan shown, which approvers saw.
+// Only a step that names packages may have another command.
+func hasOnlyApprovedSteps(shown, later model.Plan) bool {
+	type stepKey struct{ turn, node, key string }
+	approved := map[stepKey]model.Step{}
 	for _, s := range shown.Steps {
-		was[place{s.Turn.Node, s.Node, s.Key}] = s
+		approved[stepKey{s.Turn.Node, s.Node, s.Key}] = s
 	}
 
 	for _, s := range later.Steps {
-		before, existed := was[place{s.Turn.Node, s.Node, s.Key}]
+		before, existed := approved[stepKey{s.Turn.Node, s.Node, s.Key}]
+		if !existed {
+			return false
+		}
+
 		namesPackages := strings.HasPrefix(s.Key, "os-") || roll.IsRebootQuestion(s.Result())
-		if !existed || !namesPackages && !model.SameCommands(model.Plan{Steps: []model.Step{before}}, model.Plan{Steps: []model.Step{s}}) {
-			return shown
+		if !namesPackages && !model.SameCommands(model.Plan{Steps: []model.Step{before}}, model.Plan{Steps: []model.Step{s}}) {
+			return false
 		}
 	}
+	return true
+}
 
+// hasOnlyApprovedPackages reports whether the plan later installs on each node only versions that the plan shown installs there too.
+func hasOnlyApprovedPackages(shown, later model.Plan) bool {
 	approved := workOf(shown)
-	for node, packages := range workOf(later) {
-		if slices.ContainsFunc(packages, func(p apt.Package) bool { return !slices.Contains(approved[node], p) }) {
-			return shown
+	for host, packages := range workOf(later) {
+		for _, p := range packages {
+			if !slices.Contains(approved[host], p) {
+				return false
+			}
 		}
 	}
-
-	follows := func(f model.Fact) bool { return strings.HasPrefix(f.Key, keptPrefix) || f.Key == roll.FactOrder }
-	shown.Steps = later.Steps
-	return withFactsOf(shown, later, follows)
+	return true
 }

@@ -15,12 +15,12 @@ import (
 
 const family = "operating system"
 
-// readLimit leaves a read the time to refresh the package lists from a slow mirror.
+// readLimit is the time limit of a read. It is long enough to refresh the package lists from a slow mirror.
 const readLimit = 5 * time.Minute
 
 var stepRead = model.StepID{Key: "os", Label: "read the updates"}
 
-// node is a node with what a script has printed there.
+// node is one node together with the parsed output of an apt script that ran there.
 type node struct {
 	apt.Output
 	listedName string // This is the name in Cluster.Nodes: an IP address on ALS, and the host's name on plain hosts.
@@ -28,21 +28,21 @@ type node struct {
 	changelogs map[changelog.Span]changelog.Fixes // All nodes share this map.
 
 	fixes  machine.FixReading
-	clocks []machine.Fix // clocks has since when each fix has been waiting, the oldest first.
-	// restartRisks has what a restart or a reboot would run into. It is empty where nobody has looked.
+	clocks []machine.Fix // clocks says since when each fix has been waiting, the oldest first.
+	// restartRisks contains the reasons why a restart or a reboot would lose something. It is empty if the node wasn't prechecked.
 	restartRisks []baseline.RestartRisk
 }
 
 // name returns the node's name for messages.
 func (n node) name() string { return model.NodeName(n.listedName) }
 
-// chosen returns the nodes that a request is about, in the cluster's order.
+// chosen returns the nodes that a request is about, in the cluster's order. With an error, it may still return the requested node.
 func chosen(r model.Request, c model.Cluster) ([]string, error) {
 	choice, err := roll.Choose(r, c)
 	return choice.Nodes, err
 }
 
-// probes returns the same read for some nodes. The reads run together, and a node that fails hinders no other.
+// probes returns one probe with the command argv for each named node. The probes run together, and one that fails hinders no other.
 func probes(c model.Cluster, id model.StepID, names []string, argv []string) (steps []model.Step) {
 	for _, name := range names {
 		steps = append(steps, id.Probe(c.StepNode(name), argv).Tolerated().WithLimit(readLimit))
@@ -50,7 +50,7 @@ func probes(c model.Cluster, id model.StepID, names []string, argv []string) (st
 	return steps
 }
 
-// readNodes reads the results of one step on some nodes. A node without a result has a problem.
+// readNodes parses the results of the step id on the named nodes. A node without a result is returned with a problem.
 func readNodes(c model.Cluster, rs model.Results, id model.StepID, names []string) (nodes []node) {
 	results := resultsOf(rs, id)
 	for i, name := range names {
@@ -85,6 +85,7 @@ func namesOf(nodes []node, holds func(node) bool) (names []string) {
 	return names
 }
 
+// anyNode is the condition for namesOf that holds for every node.
 func anyNode(node) bool { return true }
 
 // containsAny reports whether list contains at least one of the wanted strings.
@@ -92,12 +93,12 @@ func containsAny(list, wanted []string) bool {
 	return slices.ContainsFunc(list, func(item string) bool { return slices.Contains(wanted, item) })
 }
 
-// agree returns the verb for a subject that names one thing, or several.
-func agree(names []string, one, several string) string {
+// agree chooses between the singular and the plural of a word, so that the word agrees with the number of names.
+func agree(names []string, singular, plural string) string {
 	if len(names) == 1 {
-		return one
+		return singular
 	}
-	return several
+	return plural
 }
 
 // command returns a command for people to type, with the cluster, the --node and the --skip of a request.
@@ -108,13 +109,14 @@ func command(r model.Request, c model.Cluster, words ...string) model.Typed {
 	return c.Command(r.WithNode(words...)...)
 }
 
-// groups collects the nodes for which the same is true, in the order in which each text has first come.
+// groups collects, for each text, the nodes of which that text is true. The texts keep the order in which they were first added.
 type groups struct {
 	texts []string
 	nodes map[string][]string
-	below map[string][]string // below has further lines for some of the texts.
+	below map[string][]string // below contains further lines for some of the texts.
 }
 
+// add notes that a text is true of a node.
 func (g *groups) add(text, node string) {
 	if g.nodes == nil {
 		g.nodes = map[string][]string{}

@@ -6,18 +6,22 @@ import (
 	"alsbot/internal/patch/expedite"
 )
 
-// This file makes the button with which a read offers the updates that it has found.
+// This file makes the button with which a read offers to install the updates that it found.
 
-// offerInstall offers some updates of the nodes. args has the packages or the CVE ID that choose them, or nothing for all fixes.
+// offerInstall offers to install the updates of the nodes that match isWanted. args contains the packages or the CVE ID that choose
+// these updates, and is empty for all security updates. If the cluster has a stage, package expedite chooses the next step.
 func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(node, apt.Update) bool, args ...string) model.Advice {
 	var updates []expedite.Update
 	seen := map[expedite.Update]bool{}
 	for _, n := range nodes {
 		for _, u := range n.Updates {
-			one := expedite.Update{Software: softwareOf(u.Package), Source: n.sourceOf(u.Package), Release: n.Release.String()}
-			if u.Held == "" && !seen[one] && isWanted(n, u) && !isUnknown(n) {
-				seen[one] = true
-				updates = append(updates, one)
+			update := expedite.Update{Software: softwareOf(u.Package), Source: n.sourceOf(u.Package), Release: n.Release.String()}
+			if u.Held != "" || seen[update] {
+				continue
+			}
+			if isWanted(n, u) && !isUnknown(n) {
+				seen[update] = true
+				updates = append(updates, update)
 			}
 		}
 	}
@@ -36,9 +40,12 @@ func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(
 	return expedite.Next(install, *stage, updates).Advice()
 }
 
+// isSecurity is the condition for offerInstall that chooses all security updates.
 func isSecurity(_ node, u apt.Update) bool { return u.Security }
 
-// NeedsStage reports whether the answer to a request may offer updates.
+// NeedsStage reports whether the answer to a request may offer updates, and so needs Cluster.Stage.
 func NeedsStage(r model.Request) bool {
-	return r.Definition == "" && r.Operation == Status.Name || IsPatch(r) && len(cvesOf(r)) > 0
+	isStatus := r.Definition == "" && r.Operation == Status.Name
+	isPatchForCVE := IsPatch(r) && len(cvesOf(r)) > 0
+	return isStatus || isPatchForCVE
 }

@@ -14,9 +14,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file restarts the services that still run files which an update has replaced, and reports what remains.
+// This file restarts the services that still run files which an update replaced (old code), and reports the old code that remains.
 
-// restartLimit leaves a database the time to stop and to start.
+// restartLimit is the time limit of the restarts on a node. It is long enough for a database to stop and to start.
 const restartLimit = 30 * time.Minute
 
 var stepRestart = model.StepID{Key: "os-restart", Label: "restart the services that run old code"}
@@ -26,8 +26,9 @@ func choosesPackages(r model.Request, c model.Cluster) bool {
 	return len(r.Args) > 0 || c.Like != nil
 }
 
-// limitsOf returns what a turn that installs some packages may act on. A request that chooses packages acts only on the files of
-// the packages that it names or installs, and of those that the runs before a retry were to install.
+// limitsOf returns the limits for the restarts and the reboot in the turn of the named node, which installs the given packages.
+// A request that chooses packages acts only on the files of the packages that it names or installs, and of the packages that the runs
+// before a retry were to install.
 func limitsOf(r model.Request, c model.Cluster, name string, installed []apt.Package) apt.Limits {
 	limits := apt.Limits{Never: roll.NeverRestarted(c, name), Exclude: exclusionsOf(c, name)}
 	if !choosesPackages(r, c) {
@@ -38,17 +39,18 @@ func limitsOf(r model.Request, c model.Cluster, name string, installed []apt.Pac
 		limits.Only = append(limits.Only, p.Name)
 	}
 
-	if len(installed) == 0 { // The turn finishes what an earlier run of the same command has installed.
+	if len(installed) == 0 { // The turn finishes what an earlier run of the same command installed.
 		if r.NamesPackages() { // With a CVE ID and nothing else, all old code counts.
 			limits.Only = slices.Clone(r.Args)
 		}
-		for _, one := range c.History.Attempted {
-			limits.Only = append(limits.Only, one.Name)
+		for _, attempted := range c.History.Attempted {
+			limits.Only = append(limits.Only, attempted.Name)
 		}
 		limits.Only = append(limits.Only, provedNames(c)...)
 	}
 
-	limits.Only = slices.Compact(slices.Sorted(slices.Values(limits.Only)))
+	slices.Sort(limits.Only)
+	limits.Only = slices.Compact(limits.Only)
 	return limits
 }
 
@@ -58,45 +60,49 @@ func provedNames(c model.Cluster) (names []string) {
 		return nil
 	}
 	for _, proved := range c.Like.Releases {
-		for _, one := range proved {
-			names = append(names, one.Name)
+		for _, software := range proved {
+			names = append(names, software.Name)
 		}
 	}
 	return names
 }
 
-// restartSteps returns the steps that end the work on a node. After a reboot they find nothing to restart.
+// restartSteps returns the last step of a plain host's turn, which restarts the services that run old code. After a reboot, the step
+// finds nothing to restart. ALS nodes get no such step.
 func restartSteps(c model.Cluster, name string, limits apt.Limits) []model.Step {
 	if !c.IsHosts() {
 		return nil
 	}
+
+	// While the host awaits a repair, the services that didn't come back from an earlier restart are remembered.
 	limits.Afresh = !awaitsRepair(c, name)
 	restart := stepRestart.Step(c.StepNode(name), apt.RestartCommand(limits)).WithLimit(restartLimit)
 	restart.Guard = turn.ExemptsUnits
 	return []model.Step{restart}
 }
 
-// IsRestart reports whether a step restarts the services that run old code. It needn't be sent if the node has just said, in its
-// answer about a reboot, that there are none: see apt.HasNothingToRestart.
+// IsRestart reports whether a step restarts the services that run old code. The step needn't be sent if the node just said, in its
+// answer about a reboot, that there are no such services: see apt.HasNothingToRestart.
 func IsRestart(s model.Step) bool { return s.Key == stepRestart.Key }
 
-// awaitsRepair reports whether a run has left a node drained or unfinished, and nobody has accepted that.
+// awaitsRepair reports whether a run left the named node drained or unfinished, and nobody acknowledged that.
 func awaitsRepair(c model.Cluster, name string) bool {
 	return slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool {
-		return item.Node == c.StepNode(name) && item.OutOfService() && !item.Acknowledged && !item.AtWork
+		isUnattended := !item.Acknowledged && !item.AtWork
+		return item.Node == c.StepNode(name) && item.OutOfService() && isUnattended
 	})
 }
 
-// finishes reports whether a request may finish on a node what was installed before it. If the request chooses packages, it
-// finishes only what an earlier run of the same command has left.
-func finishes(r model.Request, c model.Cluster, n node) bool {
+// finishesEarlierUpdates reports whether a request may restart or reboot a node for updates that were installed before the request.
+// A request that chooses packages may do that only if an earlier run of the same command left work there.
+func finishesEarlierUpdates(r model.Request, c model.Cluster, n node) bool {
 	return !choosesPackages(r, c) || len(roll.PendingWork(c, n.listedName).Items) > 0
 }
 
 // dueForRestart returns the nodes that have services to restart before anything is installed.
 func dueForRestart(r model.Request, c model.Cluster, nodes []node) (names []string) {
 	for _, n := range nodes {
-		if finishes(r, c, n) && len(n.restartable()) > 0 {
+		if finishesEarlierUpdates(r, c, n) && len(n.restartable()) > 0 {
 			names = append(names, n.listedName)
 		}
 	}
@@ -113,25 +119,26 @@ func restartsOf(p model.Plan) (names []string) {
 	return names
 }
 
-// stopIfDown stops a plan that would put a node back in service, although a service hasn't come back from its restart there.
-// A node that gets packages may have its turn, because they may be its repair.
+// stopIfDown stops a plan that would put a node back in service, although a service didn't come back from its restart there.
+// A node that gets packages may have its turn, because the packages may repair it.
 func stopIfDown(p *model.Plan, c model.Cluster, nodes []node) {
 	for _, n := range nodes {
-		if len(n.OldCode.Down) > 0 && len(n.Plan) == 0 && awaitsRepair(c, n.listedName) {
+		isStillBroken := len(n.OldCode.Down) > 0 && awaitsRepair(c, n.listedName)
+		if isStillBroken && len(n.Plan) == 0 {
 			clause, fix := notBack(c, n.OldCode.Down, n.name())
 			p.Findings.StopAt(n.listedName, clause, fix.And(model.Advise("Then type %s.", model.Typed("retry "+c.Run))))
 		}
 	}
 }
 
-// notBack says that services don't run after their restart.
-func notBack(c model.Cluster, services []string, node string) (clause string, fix model.Advice) {
-	return "The " + agree(services, "service ", "services ") + series(services) + " didn't come back on " + node +
-			" after " + agree(services, "its", "their") + " restart",
-		roll.OfferRestart(c, services[0]+".service", node)
+// notBack says that services on a node don't run after their restart, and offers to restart the first of them again.
+func notBack(c model.Cluster, services []string, nodeName string) (clause string, fix model.Advice) {
+	subject := "The " + agree(services, "service ", "services ") + series(services)
+	clause = subject + " didn't come back on " + nodeName + " after " + agree(services, "its", "their") + " restart"
+	return clause, roll.OfferRestart(c, services[0]+".service", nodeName)
 }
 
-// restartRule is what approvers read about restarts. The list of services exists only after the installation.
+// restartRule tells approvers by which rule services restart. A list of the services exists only after the installation.
 func restartRule(r model.Request, c model.Cluster) string {
 	switch {
 	case !c.IsHosts():
@@ -142,7 +149,7 @@ func restartRule(r model.Request, c model.Cluster) string {
 	return "Services that run old code restart" + exceptions(c) + "."
 }
 
-// exceptions names the patterns of os.never_restart that hold on all nodes, as the end of a sentence.
+// exceptions names the patterns of os.never_restart that apply to all nodes, as the end of a sentence. It returns "" if there are none.
 func exceptions(c model.Cluster) string {
 	if len(c.OS.NeverRestart) == 0 {
 		return ""
@@ -150,7 +157,8 @@ func exceptions(c model.Cluster) string {
 	return ", except " + series(c.OS.NeverRestart)
 }
 
-// restartedNodes returns the nodes with all services that have restarted there, through alsbot, a package or systemd.
+// restartedNodes returns the nodes on which a plan restarts services. OldCode.Restarted of each node lists all services that restarted
+// there, whether through alsbot, a package or systemd.
 func restartedNodes(c model.Cluster, p model.Plan, rs model.Results) []node {
 	nodes := readNodes(c, rs, stepRestart, restartsOf(p))
 	compared := roll.Restarted(rs)
@@ -161,30 +169,30 @@ func restartedNodes(c model.Cluster, p model.Plan, rs model.Results) []node {
 	return nodes
 }
 
-// restartResult says which services a run has restarted; "" if none. Hosts with the same services share a clause, and restartList
-// has the details if there are many such groups.
+// restartResult says which services a run restarted; "" if none. Hosts with the same services share a clause. If there are many such
+// groups, the sentence only names the hosts, and restartList gives the details.
 func restartResult(c model.Cluster, p model.Plan, rs model.Results) string {
-	var alike groups
-	var on, clauses []string
+	var byServices groups
+	var nodeNames, clauses []string
 	services := map[string][]string{}
 	for _, n := range restartedNodes(c, p, rs) {
 		if restarted := n.OldCode.Restarted; len(restarted) > 0 {
 			key := strings.Join(slices.Sorted(slices.Values(restarted)), " ")
-			alike.add(key, n.name())
+			byServices.add(key, n.name())
 			services[key] = restarted
-			on = append(on, n.name())
+			nodeNames = append(nodeNames, n.name())
 		}
 	}
 
-	if len(on) == 0 {
+	if len(nodeNames) == 0 {
 		return ""
 	}
-	if len(alike.texts) > maxRestartGroups {
-		return "Restarted services on " + prose.NameOrCount(on, "node") + ". "
+	if len(byServices.texts) > maxRestartGroups {
+		return "Restarted services on " + prose.NameOrCount(nodeNames, "node") + ". "
 	}
 
-	for _, key := range alike.texts {
-		clauses = append(clauses, series(services[key])+" on "+prose.NameOrCount(alike.nodes[key], "node"))
+	for _, key := range byServices.texts {
+		clauses = append(clauses, series(services[key])+" on "+prose.NameOrCount(byServices.nodes[key], "node"))
 	}
 
 	return "Restarted " + strings.Join(clauses, ", and ") + ". "
@@ -193,7 +201,8 @@ func restartResult(c model.Cluster, p model.Plan, rs model.Results) string {
 // maxRestartGroups is how many groups of hosts a sentence about restarts names.
 const maxRestartGroups = 2
 
-// restartList names each restarted service with its nodes, if the result has no room for all.
+// restartList returns a section that names each restarted service with its nodes. It returns "" if the sentence of restartResult is
+// enough, because all nodes restarted the same few services.
 func restartList(c model.Cluster, p model.Plan, rs model.Results) string {
 	nodes := restartedNodes(c, p, rs)
 	var restarted groups
@@ -206,10 +215,25 @@ func restartList(c model.Cluster, p model.Plan, rs model.Results) string {
 	differ := slices.ContainsFunc(restarted.texts, func(service string) bool {
 		return !slices.Equal(restarted.nodes[service], restarted.nodes[restarted.texts[0]])
 	})
-	if len(restarted.texts) <= 3 && !differ {
+	const maxServicesInSentence = 3
+	if len(restarted.texts) <= maxServicesInSentence && !differ {
 		return ""
 	}
+
+	// With a total above the number of nodes, the section names the nodes of every service.
 	return restarted.section("Restarted", len(nodes)+1)
+}
+
+// whyNotRestarted says for each class of old code on a plain host why alsbot doesn't restart it.
+var whyNotRestarted = map[apt.Class]string{
+	apt.NeedsReboot:  "only a reboot is safe",
+	apt.NeverRestart: "os.never_restart forbids the restart",
+	apt.OfExcluded:   "os.exclude names the package",
+	apt.Own:          "alsbot doesn't restart itself",
+	apt.Job:          "a restart would repeat a job",
+	apt.OfUser:       "alsbot restarts no service of a user's systemd",
+	apt.Unowned:      "no service owns the process",
+	apt.Unmanaged:    "without systemd, alsbot restarts nothing",
 }
 
 // whyOld says, as a clause, why alsbot leaves a class of old code running; "" for the class that it restarts.
@@ -217,22 +241,12 @@ func whyOld(c model.Cluster, class apt.Class) string {
 	if !c.IsHosts() {
 		return "alsbot restarts no services on ALS nodes"
 	}
-
-	return map[apt.Class]string{
-		apt.NeedsReboot:  "only a reboot is safe",
-		apt.NeverRestart: "os.never_restart forbids the restart",
-		apt.OfExcluded:   "os.exclude names the package",
-		apt.Own:          "alsbot doesn't restart itself",
-		apt.Job:          "a restart would repeat a job",
-		apt.OfUser:       "alsbot restarts no service of a user's systemd",
-		apt.Unowned:      "no service owns the process",
-		apt.Unmanaged:    "without systemd, alsbot restarts nothing",
-	}[class]
+	return whyNotRestarted[class]
 }
 
 func runsOldCode(n node) bool { return len(n.OldCode.Stale) > 0 }
 
-// oldCodeClauses says what runs old code on some nodes, where that is unknown, and which services are down.
+// oldCodeClauses says what runs old code on some nodes, on which nodes that is unknown, and which services are down.
 func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 	var names, reasons []string
 	for _, n := range nodes {
@@ -244,16 +258,17 @@ func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 
 	if len(names) > 0 {
 		clause := "Old code still runs in " + series(names) + onNodes(c, namesOf(nodes, runsOldCode))
-		if reasons = prose.Unique(reasons); len(reasons) == 1 && reasons[0] != "" {
+		reasons = prose.Unique(reasons)
+		if len(reasons) == 1 && reasons[0] != "" {
 			clause += ": " + reasons[0]
 		}
 		clauses = append(clauses, clause)
 	}
 
-	unknown := func(n node) bool { return n.OldCode.Unknown != "" }
-	if i := slices.IndexFunc(nodes, unknown); i >= 0 {
-		clauses = append(clauses,
-			"It is unknown whether old code runs on "+prose.NameOrCount(namesOf(nodes, unknown), "node")+": "+nodes[i].OldCode.Unknown)
+	isOldCodeUnknown := func(n node) bool { return n.OldCode.Unknown != "" }
+	if i := slices.IndexFunc(nodes, isOldCodeUnknown); i >= 0 {
+		nodeNames := prose.NameOrCount(namesOf(nodes, isOldCodeUnknown), "node")
+		clauses = append(clauses, "It is unknown whether old code runs on "+nodeNames+": "+nodes[i].OldCode.Unknown)
 	}
 
 	if i := slices.IndexFunc(nodes, func(n node) bool { return len(n.OldCode.Down) > 0 }); i >= 0 {
@@ -264,23 +279,26 @@ func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 	return clauses
 }
 
-// oldCodeAdvice offers the command that restarts services, if it has any to restart.
+// oldCodeAdvice offers `os patch` if that would restart a service with old code on one of the nodes. A restart that is known to fail
+// doesn't count.
 func oldCodeAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
-	if !slices.ContainsFunc(nodes, func(n node) bool {
-		n.restartRisks = slices.Concat(n.restartRisks, n.failedRestartRisks(c))
-		return len(n.restartable()) > 0
-	}) {
-		return model.Advice{}
+	for _, n := range nodes {
+		n.restartRisks = slices.Concat(n.restartRisks, n.failedRestartRisks(c)) // n is a copy.
+		if len(n.restartable()) > 0 {
+			return model.Offer("To run the new code, type %s.", c.ScheduleOr(command(r, c, "os", "patch")))
+		}
 	}
-	return model.Offer("To run the new code, type %s.", c.ScheduleOr(command(r, c, "os", "patch")))
+	return model.Advice{}
 }
 
-// oldCodeList lists what runs old code, with the reason why alsbot leaves it, and counts the processes that are no reason for anything.
+// oldCodeList returns a section that lists what runs old code, with the reason why alsbot leaves it running. The processes of logins and
+// containers are only counted, because they cause no restart and no reboot.
 func oldCodeList(c model.Cluster, nodes []node) string {
 	var old groups
 	for _, n := range nodes {
 		for _, s := range n.OldCode.Stale {
-			old.add(strings.TrimSuffix(s.Name+": "+whyOld(c, s.Class), ": "), n.name())
+			text := s.Name + ": " + whyOld(c, s.Class)
+			old.add(strings.TrimSuffix(text, ": "), n.name()) // A restartable service has no reason.
 		}
 
 		for _, service := range n.OldCode.Futile {
@@ -303,20 +321,15 @@ func series(names []string) string { return prose.Series(prose.Unique(slices.Clo
 
 func processes(count int) string { return prose.Count(count, "process") }
 
-// remarkOnOldCode reports what runs old code after a run that has gone through. A run that has stopped has a more urgent result,
-// and the records of the machines have the rest.
+// remarkOnOldCode reports the services that a run restarted, and what still runs old code. It leaves out the old code if the run stopped:
+// such a run has a more urgent result, and the records of the machines contain the rest.
 func remarkOnOldCode(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, rs model.Results, after []node) {
 	v.Report += restartList(c, p, rs)
 	if _, stopped := roll.StoppedAt(p, rs); !stopped {
-		untried := slices.Clone(after)
-		if tried := restartsOf(p); !choosesPackages(r, c) { // A run that chooses packages restarts only what uses those.
-			untried = slices.DeleteFunc(untried, func(n node) bool { return slices.Contains(tried, n.listedName) })
-		}
-
-		next := oldCodeAdvice(r, c, untried).And(userRestart(after))
+		next := oldCodeAdvice(r, c, withoutTriedRestarts(r, c, p, after)).And(userRestart(after))
 		for _, clause := range oldCodeClauses(c, after) {
 			v.AddRemark(clause, next)
-			next = model.Advice{}
+			next = model.Advice{} // Only the first remark has the advice.
 		}
 
 		if slices.ContainsFunc(after, runsOldCode) {
@@ -327,23 +340,44 @@ func remarkOnOldCode(v *model.Verdict, r model.Request, c model.Cluster, p model
 	v.Report = strings.TrimPrefix(v.Report, "\n")
 }
 
+// withoutTriedRestarts returns the nodes on which a run didn't try to restart all services with old code. If the request chooses
+// packages, that is all nodes, because such a run restarts only the services that use those packages.
+func withoutTriedRestarts(r model.Request, c model.Cluster, p model.Plan, nodes []node) (untried []node) {
+	if choosesPackages(r, c) {
+		return nodes
+	}
+
+	tried := restartsOf(p)
+	for _, n := range nodes {
+		if !slices.Contains(tried, n.listedName) {
+			untried = append(untried, n)
+		}
+	}
+	return untried
+}
+
 // FindingOldCode is the key of the warning about old code in a plan that has nothing to do.
 const FindingOldCode = "os-old-code"
 
-// warnOfOldCode tells of old code in a plan that has nothing to do. The answer to such a plan has room for only one warning, unless
-// updates are waiting. A node whose updates were all dropped has lost its restarts and its reboot with its turn.
+// warnOfOldCode reports old code in a plan that has nothing to do. It also reports the reboots that are due, because a node whose
+// updates were all dropped gets no turn, and so no restarts and no reboot.
 func warnOfOldCode(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
-	clauses, fix := oldCodeClauses(c, nodes), oldCodeAdvice(r, c, nodes)
+	clauses := oldCodeClauses(c, nodes)
+	fix := oldCodeAdvice(r, c, nodes)
 	if clause, reboot := missedReboots(r, c, *p, nodes); clause != "" {
 		clauses = append(clauses, clause)
 		fix = fix.Or(reboot)
 	}
-
-	switch {
-	case len(clauses) == 0:
-	case len(p.Warnings()) > 0 && !skipped.Waits(*p):
-		p.Nothing += ". " + strings.Join(clauses, ". ")
-	default:
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: FindingOldCode, Volatile: true, Text: strings.Join(clauses, ". "), Fix: fix})
+	if len(clauses) == 0 {
+		return
 	}
+
+	// The answer to such a plan shows only one warning, unless updates are waiting. If there is a warning already, the text is appended
+	// to the reason why there is nothing to do.
+	text := strings.Join(clauses, ". ")
+	if len(p.Warnings()) > 0 && !skipped.Waits(*p) {
+		p.Nothing += ". " + text
+		return
+	}
+	p.Findings.Add(model.Finding{Level: model.Warn, Key: FindingOldCode, Volatile: true, Text: text, Fix: fix})
 }

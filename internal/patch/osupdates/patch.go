@@ -33,10 +33,15 @@ var (
 // Patch is `os patch`. dpkg's list of each node proves success.
 var Patch = model.Both(patchOperation(model.NodeFlag(nodeHelp)), patchOperation(model.HostsFlags()))
 
+// patchOperation defines `os patch` for one kind of cluster. nodeFlags are the flags that choose the nodes on that kind of cluster.
 func patchOperation(nodeFlags []model.Flag) model.Operation {
 	return model.Operation{
-		Name: patchName, Family: family, Effect: model.FixedEffect(model.Restart), // Packages restart their services.
-		Survey: true, Overridable: true,
+		Name:        patchName,
+		Family:      family,
+		Effect:      model.FixedEffect(model.Restart), // Packages restart their services.
+		Survey:      true,
+		Overridable: true,
+
 		Summary: "install security updates node by node, and restart or reboot as needed",
 		Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 64, Text: "install security updates"},
 		Detail: "alsbot updates one node at a time, or as many hosts as roll.max_unavailable allows, and stops at the first failure. " +
@@ -56,6 +61,7 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 			"and each node is healthy. A plain host has its services, containers, ports, firewall and mounts back.",
 		Example: "os patch @prod",
 		Asks:    "Install {what} on {target}",
+
 		Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackageOrCVE, Optional: true, Many: true,
 			Help: "update only these packages and their dependencies; with an ID such as CVE-2026-1234, those whose changelogs name it"}},
 		Flags: slices.Concat([]model.Flag{
@@ -63,6 +69,7 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 			{Name: flagNoReboot, Help: "don't reboot; restart services, and report which nodes need a reboot"},
 			likeFlag,
 		}, model.TestedFlags, []model.Flag{untestableFlag}, nodeFlags),
+
 		Shows:               model.FixedShows("os status", "status"),
 		LeavesPartialChange: func(s model.Step) bool { return s.Key != stepDownload.Key },
 		Checks:              patchChecks,
@@ -74,13 +81,13 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 	}
 }
 
-// work has the packages for each node of a roll. A node without packages is only there for its reboot or its restarts.
+// work contains the packages for each node of a roll. A node without packages is only there for its reboot or its restarts.
 type work map[string][]apt.Package
 
 // workOf returns the work of a plan.
 func workOf(p model.Plan) work {
 	w := work{}
-	// A node that is spared its reboot may have no step, and still belongs to the work.
+	// A node that is excluded from its reboot may have no step, and still belongs to the work.
 	if p.Roll != nil {
 		for _, name := range p.Roll.ExcludedFromReboot {
 			w[name] = nil
@@ -96,12 +103,14 @@ func workOf(p model.Plan) work {
 	return w
 }
 
-// boundWork returns the work that a run is bound to: that of its first plan with something to do. Approvers have seen those
-// versions, or a schedule has planned them, so a later plan only checks that they can still be installed.
+// boundWork returns the work that a run is bound to, which is the work of its first plan with something to do. Approvers saw those
+// versions, or a schedule planned them, so a later plan only checks that they can still be installed. bound is false if the run has no
+// such plan yet. Hosts that changed in the config since that plan are left out.
 func boundWork(c model.Cluster) (w work, bound bool) {
 	if c.Planned == nil || len(c.Planned.Steps) == 0 {
 		return nil, false
 	}
+
 	w = workOf(*c.Planned)
 	for _, host := range c.HostChanges.All() {
 		delete(w, host)
@@ -111,10 +120,13 @@ func boundWork(c model.Cluster) (w work, bound bool) {
 
 // nodes returns the nodes of the work, in the order of a roll.
 func (w work) nodes(c model.Cluster) []string {
-	return slices.DeleteFunc(roll.Order(c), func(name string) bool {
-		_, has := w[name]
-		return !has
-	})
+	var names []string
+	for _, name := range roll.Order(c) {
+		if _, hasWork := w[name]; hasWork {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // patchChecks returns the reads that planPatch needs. A first plan asks apt what it would install. A later plan only checks that
@@ -137,25 +149,37 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 		return append(checks, architectureProbes(c, w)...), nil
 	}
 
-	if len(r.Args) > 0 && r.Has(flagAll) && c.Like == nil {
+	namesPackagesWithAll := len(r.Args) > 0 && r.Has(flagAll)
+	if namesPackagesWithAll && c.Like == nil {
 		if named := nodesAmongArgs(r, c); len(named) == len(r.Args) {
 			return nil, model.Refuse(offerNodeFlag(r, c, named), "--all takes no packages, and %s", areNodes(c, named))
 		}
 		return nil, model.Refuse(model.Advise("Leave out --all, or the names."), "--all installs every update, so it takes no packages")
 	}
 
-	for _, name := range names {
-		checks = append(checks, planningRead(r, c, name, nil, nil, nil)...)
+	if err := refuseCVEs(r, c); err != nil {
+		return nil, err
 	}
 
-	return checks, refuseCVEs(r, c)
+	for _, name := range names {
+		checks = append(checks, firstPlanningRead(r, c, name)...)
+	}
+
+	return checks, nil
 }
 
-// planningRead asks apt what it would install on a node. held has packages that stay as they are, besides those of os.exclude.
-// security has further versions that count as security updates. first is the result of the first such read, or nil.
+// firstPlanningRead is planningRead for a node of which nothing is known yet.
+func firstPlanningRead(r model.Request, c model.Cluster, name string) []model.Step {
+	return planningRead(r, c, name, nil, nil, nil)
+}
+
+// planningRead returns the probe that asks apt what it would install on the named node. held lists packages that must stay as they are,
+// besides those of os.exclude. security lists further versions that count as security updates. first is the result of the node's first
+// planning read, or nil if this is the first.
 func planningRead(r model.Request, c model.Cluster, name string, held, security []string, first *node) []model.Step {
 	exclude := append(exclusionsOf(c, name), held...)
-	read := apt.ReadCommand(apt.PlanSecurity, exclude, security...)
+
+	var read []string
 	switch {
 	case c.Like != nil:
 		read = apt.LikeCommand(*c.Like, exclude)
@@ -167,15 +191,20 @@ func planningRead(r model.Request, c model.Cluster, name string, held, security 
 		read = apt.ReadCommand(apt.PlanNamed, exclude, r.Args...)
 	case r.Has(flagAll):
 		read = apt.ReadCommand(apt.PlanAll, exclude)
+	default:
+		read = apt.ReadCommand(apt.PlanSecurity, exclude, security...)
 	}
 
 	if c.Tested != nil && first != nil {
 		read = apt.OnlyTested(read, first.testedVersions(c.Tested))
 	}
-	return probes(c, stepRead, []string{name}, apt.WithNeverRestart(holdingBack(c, read), roll.NeverRestarted(c, name)))
+	read = holdingBack(c, read)
+	read = apt.WithNeverRestart(read, roll.NeverRestarted(c, name))
+	return probes(c, stepRead, []string{name}, read)
 }
 
-// planPatch plans the downloads, and then the installation and reboot of one node after the other.
+// planPatch plans the downloads, and then the installation and reboot of one node after the other. A run's first plan takes its packages
+// from apt's answers. A later plan is bound to the packages of the first plan, and can only drop some.
 func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	choice, err := roll.ChooseForWork(r, c)
@@ -184,61 +213,48 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	}
 
 	w, bound := boundWork(c)
-	read, asked := stepRead, choice.Nodes
+	readStep, readNames := stepRead, choice.Nodes
 	if bound {
-		read, asked = stepCheck, w.nodes(c)
+		readStep, readNames = stepCheck, w.nodes(c)
 	}
 
-	nodes := readNodes(c, rs, read, asked)
-	old := planPurges(&p, c, rs, nodes)
+	nodes := readNodes(c, rs, readStep, readNames)
+	kernels := planPurges(&p, c, rs, nodes)
 	choice, nodes = withoutUnfit(&p, c, rs, choice, nodes)
 	names := choice.Nodes
 	for _, name := range choice.LeftOut {
 		delete(w, name)
 	}
 
-	var restarts []string
-	var nothing string
-	keepsBrief := bound && !lacksOldVersions(*c.Planned) && len(c.HostChanges.All()) == 0
+	var restarts []string // restarts contains the nodes with services to restart even if they get no packages.
+	var whyNothing string
+	keepsBrief := false
 	prechecked := roll.ReadPrecheck(c, rs)
 
 	if bound {
-		checkNodes(&p, r, c, nodes)
-		checkBound(&p, c, w, rs)
 		restarts = restartsOf(*c.Planned)
-		p.Updates = c.Planned.Updates
-		if lacksOldVersions(*c.Planned) {
-			p.Updates = completeUpdates(c, w, rs)
-		}
-
-		dropped := w.narrow(c, nodes)
-		if !dropped.isEmpty() || hasUpdatesForExcluded(p, choice) {
-			keepsBrief = false
-			restate(&p, c, w, old)
-		}
-
-		if err := dropped.note(&p, r, c); err != nil {
+		isNarrowed, err := fillLaterPlan(&p, r, c, rs, choice, nodes, w, kernels)
+		if err != nil {
 			return p, err
 		}
+		hasSameHosts := len(c.HostChanges.All()) == 0
+		keepsBrief = hasSameHosts && !isNarrowed && !lacksOldVersions(*c.Planned)
 	} else {
 		nodes = withRestartRisks(c, nodes, prechecked)
 		checkFirstPlan(&p, r, c, nodes)
 		stopIfDown(&p, c, nodes)
-		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
+		warnOfFutileReboots := !r.Has(flagNoReboot)
+		c = withReading(&p, c, nodes, rs, warnOfFutileReboots)
+
 		restarts = dueForRestart(r, c, nodes)
 		w = freshWork(r, c, nodes, restarts)
-		if c.Undoable.Automatic {
-			stopAtOtherVersions(&p, c, w)
-		}
-
-		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes), undoFact(c, w), untestableFact(c, w))
-		untestedOf(r, c.Tested, nodes).Note(&p, c, installer(r, c))
-		noteHeldBack(&p, c, heldAsSuspect(r, c, nodes))
-		p.Updates = plannedUpdates(c, w, nodes)
-		nothing = explainCVEs(&p, r, c, nodes, w, rs)
+		fillFirstPlan(&p, r, c, nodes, w, kernels)
+		whyNothing = explainCVEs(&p, r, c, nodes, w, rs)
 	}
 
-	if done := model.NewPlan(r, model.Restart); roll.EndIfCompleted(&done, c) {
+	// A retry has nothing to do if another retry already completed its roll.
+	done := model.NewPlan(r, model.Restart)
+	if roll.EndIfCompleted(&done, c) {
 		done.OS = p.OS
 		done.Next = model.Offer("To see what waits now, type %s.", c.Command("os", "status"))
 		return done, nil
@@ -249,12 +265,13 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		return p, nil
 	}
 
-	addRoll(&p, r, c, rs, choice, w, old, restarts)
+	addRoll(&p, r, c, rs, choice, w, kernels, restarts)
 	prechecked.StopIfBlocked(&p)
-	if p.FactByKey(roll.FactOrder).Value == "" {
+	if hasTurns := p.FactByKey(roll.FactOrder).Value != ""; !hasTurns {
 		p.Steps = nil // A download is of no use to a host that gets no turn.
 		p.Updates = nil
-		p.Nothing = withExcludedReboots(cmp.Or(nothing, nothingToInstall(r, c, p, nodes)), c, p)
+		whyNothing = cmp.Or(whyNothing, nothingToInstall(r, c, p, nodes))
+		p.Nothing = withExcludedReboots(whyNothing, c, p)
 		warnOfOldCode(&p, r, c, nodes)
 		return p, nil
 	}
@@ -263,71 +280,124 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	p.Notes = p.DurationNote(c)
 	brief := patchBrief(r, c, p, w, expect(r, c, p, w, nodes, rs))
 	p.Brief = withChecks(withPurges(brief, c, p), prechecked.CheckLine(c, p))
-	if keepsBrief && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
-		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
+	if keepsBrief && hasSameRoll(p, *c.Planned) {
+		p.Brief = c.Planned.Brief // Only the first plan read the versions that were installed before.
 	}
 
 	return p, nil
 }
 
-// freshWork returns what apt would install on each node. It adds the nodes that only need a reboot, and those in restarts.
+// hasSameRoll reports whether the rolls of two plans leave out the same hosts, and take the same number of hosts at once.
+func hasSameRoll(a, b model.Plan) bool {
+	return slices.Equal(a.Roll.LeftOut, b.Roll.LeftOut) && a.Roll.AtOnce() == b.Roll.AtOnce()
+}
+
+// fillFirstPlan gives a run's first plan its facts and its list of updates, and notes which updates it leaves out.
+// w is the work of the plan, and kernels is what it purges.
+func fillFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []node, w work, kernels purges) {
+	if c.Undoable.Automatic {
+		stopAtOtherVersions(p, c, w)
+	}
+
+	p.Facts = slices.Concat(packageFacts(c, w), kernels.facts(c, w), skippedFacts(nodes), undoFact(c, w), untestableFact(c, w))
+	untestedOf(r, c.Tested, nodes).Note(p, c, installer(r, c))
+	noteHeldBack(p, c, heldAsSuspect(r, c, nodes))
+	p.Updates = plannedUpdates(c, w, nodes)
+}
+
+// fillLaterPlan checks a later plan, and gives it the facts and the updates of the run's first plan. It removes from w, the work of the
+// first plan, the versions that can no longer be installed. isNarrowed is true if the plan therefore lists fewer updates than the first.
+func fillLaterPlan(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, nodes []node, w work,
+	kernels purges) (isNarrowed bool, err error) {
+	checkNodes(p, r, c, nodes)
+	checkBound(p, c, w, rs)
+
+	p.Updates = c.Planned.Updates
+	if lacksOldVersions(*c.Planned) {
+		p.Updates = completeUpdates(c, w, rs)
+	}
+
+	dropped := w.narrow(c, nodes)
+	isNarrowed = !dropped.isEmpty() || hasUpdatesForExcluded(*p, choice)
+	if isNarrowed {
+		restate(p, c, w, kernels)
+	}
+
+	if err := dropped.note(p, r, c); err != nil {
+		return false, err
+	}
+	return isNarrowed, nil
+}
+
+// freshWork returns the work of a first plan, which is what apt would install on each node. It adds the nodes that only need a reboot,
+// and the nodes in restarts, which have services to restart.
 func freshWork(r model.Request, c model.Cluster, nodes []node, restarts []string) work {
 	w := work{}
 	for _, n := range nodes {
-		mayReboot := !r.Has(flagNoReboot) && finishes(r, c, n) && len(n.rebootBlockers()) == 0
-		if len(n.Plan) > 0 || mayReboot && rebootHelps(c, n) || slices.Contains(restarts, n.listedName) {
+		mayReboot := !r.Has(flagNoReboot) && finishesEarlierUpdates(r, c, n) && len(n.rebootBlockers()) == 0
+		isDueForReboot := mayReboot && rebootHelps(c, n)
+		isDueForRestart := slices.Contains(restarts, n.listedName)
+		if len(n.Plan) > 0 || isDueForReboot || isDueForRestart {
 			w[n.listedName] = n.Plan
 		}
 	}
 	return w
 }
 
-// addRoll adds the steps. All downloads come before the roll, so that no node is touched unless every node has its packages.
-// restarts has the nodes that have services to restart even if they get no packages.
-func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, w work, old purges, restarts []string) {
+// addRoll adds the steps to a plan: the downloads, and a turn for each node of w. All downloads come before the roll, so that no node is
+// touched unless every node has its packages. kernels is what the nodes purge before their installation. restarts contains the nodes
+// that have services to restart even if they get no packages.
+func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, w work, kernels purges,
+	restarts []string) {
 	var turns []roll.Turn
-	byNode := rs.ByNode()
-	kept := keepable(c, p.Updates)
+	resultsByNode := rs.ByNode()
+	keptForUndo := keepable(c, p.Updates)
+
 	for _, name := range w.nodes(c) {
-		limits := limitsOf(r, c, name, w[name])
-		if len(w[name]) == 0 && !slices.Contains(restarts, name) {
-			turns = append(turns, rebootTurn(c, byNode[c.StepNode(name)], name, apt.RebootNeedCommand(limits)))
+		packages := w[name]
+		stepNode := c.StepNode(name)
+		limits := limitsOf(r, c, name, packages)
+		needsOnlyReboot := len(packages) == 0 && !slices.Contains(restarts, name)
+		if needsOnlyReboot {
+			turns = append(turns, rebootTurn(c, resultsByNode[stepNode], name, apt.RebootNeedCommand(limits)))
 			continue
 		}
 
 		steps := []model.Step{idleStep(c, name)}
-		if len(w[name]) > 0 {
-			on := c.StepNode(name)
-			download := stepDownload.Step(on, apt.Keeping(old.downloadCommand(name, w[name]), kept[name])).WithLimit(downloadLimit)
+		if len(packages) > 0 {
+			downloadCommand := apt.Keeping(kernels.downloadCommand(name, packages), keptForUndo[name])
+			download := stepDownload.Step(stepNode, downloadCommand).WithLimit(downloadLimit)
 			download.Parallel = c.IsHosts()
 			p.Steps = append(p.Steps, download)
-			install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
+
+			install := stepInstall.Step(stepNode, apt.InstallCommand(apt.Install, packages))
 			// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
 			install.Finishes = true
 			install.Guard = turn.StopsTurn
-			steps = append(old.steps(c, name), install)
+			steps = append(kernels.steps(c, name), install)
 		}
 
 		turns = append(turns, roll.Turn{Node: name, Steps: steps, Reboot: !r.Has(flagNoReboot),
-			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
+			Needed: rebootQuestion(c, name, packages, limits), After: restartSteps(c, name, limits)})
 	}
 
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns, Compares: true, First: goingFirst(c, w)})
+	// The hosts that the roll left out need no download.
 	p.Steps = slices.DeleteFunc(p.Steps, func(s model.Step) bool { return s.Parallel && slices.Contains(p.Roll.LeftOut, s.Node) })
 }
 
 // nothingToInstall says why a request leads to no installation.
 func nothingToInstall(r model.Request, c model.Cluster, p model.Plan, nodes []node) string {
 	_, bound := boundWork(c)
-	switch omits := len(skipped.Of(p)) > 0; {
-	case omits && bound:
+	omitsUpdates := len(skipped.Of(p)) > 0
+	switch {
+	case omitsUpdates && bound:
 		return skipped.NothingLeft
-	case omits:
+	case omitsUpdates:
 		return c.Tested.Nothing()
 	case slices.ContainsFunc(nodes, node.holdsBack), p.FactByKey(model.FactHeldBack).Value != "":
 		return nothingSafe
-	case len(p.Roll.SkippedAs(turn.Down))+len(p.Roll.SkippedAs(turn.LastOfRole)) > 0,
-		slices.ContainsFunc(p.Roll.LeftOut, func(host string) bool { return !slices.Contains(p.Roll.Skipped, host) }):
+	case leavesOutUnfitHosts(p):
 		return "apt has none of these updates for the hosts that can have a turn"
 	case c.Like != nil: // With --like, only the versions of another run count.
 		return nothingLike(c, p.Facts)
@@ -337,5 +407,15 @@ func nothingToInstall(r model.Request, c model.Cluster, p model.Plan, nodes []no
 		return "apt has no updates to install"
 	}
 
-	return strings.TrimSuffix("apt has no security updates to install. "+unratedClause(nodes), ". ")
+	text := "apt has no security updates to install. " + unratedClause(nodes)
+	return strings.TrimSuffix(text, ". ")
+}
+
+// leavesOutUnfitHosts reports whether a plan's roll gives no turn to a host because that host is unfit or unreachable, or because it is
+// the last that works in the role of an unreachable host. A host that a person skipped doesn't count.
+func leavesOutUnfitHosts(p model.Plan) bool {
+	if len(p.Roll.SkippedAs(turn.Down)) > 0 || len(p.Roll.SkippedAs(turn.LastOfRole)) > 0 {
+		return true
+	}
+	return slices.ContainsFunc(p.Roll.LeftOut, func(host string) bool { return !slices.Contains(p.Roll.Skipped, host) })
 }
