@@ -9,13 +9,13 @@ import (
 
 // This file decides which steps alsbot takes by itself under `os.on_failure: undo`.
 
-// Progress is what a failed run keeps of the repair that follows it.
+// Progress is what a failed run stores about the automatic repair that follows it.
 type Progress struct {
 	// Host is the host whose next step the run offers.
 	Host string `json:"host,omitempty"`
-	// Steps has the runs that alsbot has requested by itself.
+	// Steps contains the IDs of the runs that alsbot requested by itself.
 	Steps []string `json:"steps,omitempty"`
-	// Late is true once people have been told that those take long.
+	// Late is true once people were notified that those runs take long.
 	Late bool `json:"late,omitempty"`
 	// Over is true once no further step follows, and Works if all of the run's hosts worked again then.
 	Over  bool `json:"over,omitempty"`
@@ -25,55 +25,70 @@ type Progress struct {
 // InProgress reports whether alsbot is still repairing by itself.
 func (p Progress) InProgress() bool { return len(p.Steps) > 0 && !p.Over }
 
-// Taken is a step that alsbot has taken by itself.
+// Taken is a step of a repair that alsbot took by itself.
 type Taken struct {
-	// Packages and Hosts are what it has named.
+	// Packages and Hosts are what the step's request named.
 	Packages, Hosts []string
-	// Reached has the hosts whose turns have begun, and Passed those that were healthy afterwards.
+	// Reached contains the hosts whose turns began, and Passed those that were healthy afterwards.
 	Reached, Passed []string
-	// Helped and InVain have the versions that it has taken off hosts which then passed, and off the other hosts.
+	// Helped contains the versions that the step took off hosts which then passed, and InVain those that it took off the other hosts.
 	Helped, InVain []string
-	// Cost has the services and sites that it has cost those hosts.
+	// Cost contains the services and sites that the step broke on the hosts which didn't pass.
 	Cost []string
-	// PutsBack is true if it was to install the versions of the step before again, and HasPutBack if that has worked. Lost has
+	// PutsBack is true if the step was to install again what the step before had undone, and HasPutBack if that worked. Lost contains
 	// what was down afterwards.
 	PutsBack, HasPutBack bool
 	Lost                 []string
 }
 
-// Automatic returns the next step that alsbot may take by itself after a patch. broken has the hosts that the patch has broken.
-// If a step has cost a service, its versions are put back first, and no undo follows.
+// Automatic returns the next step that alsbot may take by itself after the run patch failed. plans contains the rollback plan of each
+// host, broken the hosts that the run broke, and taken the steps so far.
+// If an undo broke a further service, its versions are installed again first, and no undo follows.
 // No host gets a step twice, and no request is repeated, so the steps come to an end.
-func Automatic(ways map[string]machine.RollbackPlan, patch string, broken []string, taken []Taken) (a Action, found bool) {
+func Automatic(plans map[string]machine.RollbackPlan, patch string, broken []string, taken []Taken) (action Action, found bool) {
+	hosts := only(slices.Sorted(maps.Keys(plans)), broken)
 	verb := Undo
-	hosts := only(slices.Sorted(maps.Keys(ways)), broken)
-	hasHarmed := slices.ContainsFunc(hosts, func(host string) bool { return ways[host].Reinstall })
-	if len(taken) > 0 && (hasHarmed || taken[len(taken)-1].PutsBack) {
-		verb = Install
+	if len(taken) > 0 {
+		undoHarmed := slices.ContainsFunc(hosts, func(host string) bool { return plans[host].Reinstall })
+		if undoHarmed || taken[len(taken)-1].PutsBack {
+			verb = Install
+		}
 	}
 
 	for _, host := range hosts {
-		a = Next(ways[host])
-		a.Hosts = only(a.Hosts, broken)
-		same := slices.DeleteFunc(slices.Clone(taken), func(t Taken) bool {
-			return !slices.Equal(t.Packages, a.Packages) || t.PutsBack != (verb == Install)
-		})
-		for _, t := range same {
-			a.Hosts = without(a.Hosts, t.Reached)
-		}
+		action = Next(plans[host])
+		action.Hosts = only(action.Hosts, broken)
 
-		a.Hosts = firstHosts(a.Hosts)
-		isRepeated := slices.ContainsFunc(same, func(t Taken) bool { return slices.Equal(t.Hosts, a.Hosts) })
-		isAllowed := verb == Install || len(a.Packages) <= maxPackages && ways[host].Exclusion.Why == ""
-		if a.Verb == verb && a.Run == patch && len(a.Hosts) > 0 && isAllowed && !isRepeated {
-			return a, true
+		sameSteps := takenWith(taken, verb, action.Packages)
+		for _, step := range sameSteps {
+			action.Hosts = without(action.Hosts, step.Reached)
+		}
+		action.Hosts = firstHosts(action.Hosts)
+
+		isDue := action.Verb == verb && action.Run == patch && len(action.Hosts) > 0
+		undoNeedsPerson := len(action.Packages) > maxPackages || plans[host].Exclusion.Why != ""
+		isAllowed := verb == Install || !undoNeedsPerson
+		isRepeated := slices.ContainsFunc(sameSteps, func(step Taken) bool { return slices.Equal(step.Hosts, action.Hosts) })
+		if isDue && isAllowed && !isRepeated {
+			return action, true
 		}
 	}
 
-	return a, false
+	return action, false
 }
 
-// LostIn returns the services that a run has cost its hosts.
+// takenWith returns the steps that had a certain verb, which is Undo or Install, and that named exactly these packages.
+func takenWith(taken []Taken, verb Verb, packages []string) (steps []Taken) {
+	installs := verb == Install
+	for _, step := range taken {
+		if step.PutsBack == installs && slices.Equal(step.Packages, packages) {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+// LostIn returns the services that the hosts lost in a run.
 func (s State) LostIn(run string) (lost []string) {
 	for _, c := range s {
 		if c.Run == run {
@@ -83,21 +98,24 @@ func (s State) LostIn(run string) (lost []string) {
 	return lost
 }
 
-// HeldBy returns the versions that stay held back because of a run. If its hosts work again, the unproven ones don't count.
+// HeldBy returns the versions that stay held back because of a run. works is true if the run's hosts work again, and the unproven
+// versions don't count then. Otherwise the versions of the packages that own the lost services come first.
 func (s State) HeldBy(run string, works bool) (held []string) {
 	for _, c := range s {
-		switch {
-		case c.Run != run:
-		case works:
+		if c.Run != run {
+			continue
+		}
+
+		if works {
 			held = union(held, without(c.Subjects, Unproven(c)))
-		default:
+		} else {
 			held = union(held, versionsOf(c.Subjects, c.Blame.Owners), c.Subjects)
 		}
 	}
 	return held
 }
 
-// SourcesIn returns the source of each package of a run whose source has another name.
+// SourcesIn maps the packages in the cases of a run to their source packages. It leaves out a package whose source has the same name.
 func (s State) SourcesIn(run string) map[string]string {
 	sources := map[string]string{}
 	for _, c := range s {

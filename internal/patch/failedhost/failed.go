@@ -8,29 +8,31 @@ import (
 	"alsbot/internal/model"
 )
 
-// Failed says that a run other than an undo has ended, and that some hosts haven't passed it.
+// Failed is the event that a run other than an undo ended, and that some hosts didn't pass it.
 type Failed []Failure
 
-// Failure is what became of one of those hosts. The case has the versions that the host has got, which may be none.
+// Failure describes one of those hosts. The case contains the versions that the host got in the run, which may be none.
 type Failure struct {
 	Case
-	// WasFailing is true if the host had failed before its turn, and the installation itself has gone well.
+	// WasFailing is true if the host had failed before its turn, and the installation itself succeeded.
 	WasFailing bool
 }
 
+// apply opens a case for each failure that has suspect versions, and updates the earlier cases of the same hosts.
 func (e Failed) apply(s State) State {
-	first := len(s)
-	for _, f := range e {
-		c := f.Case
-		s[:first].noteLoss(c)
-		s[:first].takeOver(&c, f.WasFailing)
-		if f.WasFailing {
-			s[:first].excludeHarmless(&c)
+	firstNew := len(s)
+	for _, failure := range e {
+		c := failure.Case
+		earlier, opened := s[:firstNew], s[firstNew:]
+		earlier.noteLoss(c)
+		earlier.takeOver(&c, failure.WasFailing)
+		if failure.WasFailing {
+			earlier.excludeHarmless(&c)
 		}
-
-		s[:first].noteReplaced(c)
+		earlier.noteReplaced(c)
 		holdRefused(&c)
-		if len(c.Subjects) > 0 && !s[first:].standsFor(c) {
+
+		if len(c.Subjects) > 0 && !opened.absorb(c) {
 			s = append(s, c)
 		}
 	}
@@ -38,63 +40,76 @@ func (e Failed) apply(s State) State {
 	return s
 }
 
-// noteLoss takes back what earlier cases have concluded from a host that seemed to work.
+// noteLoss updates the open cases of a host that failed again. If they said that the host works, they no longer do, and the versions
+// that the host still has no longer count as probably innocent. A failure after which the host still works changes nothing.
 func (s State) noteLoss(failed Case) {
 	if failed.Blame.Works {
 		return
 	}
 
 	for _, old := range s.openOf(failed.FailedHost) {
-		b := &old.Blame
-		if b.Works {
-			b.Lost = union(b.Lost, failed.Blame.Lost)
-			b.Unproven = without(b.Unproven, old.OnFailedHost())
+		blame := &old.Blame
+		if blame.Works {
+			blame.Lost = union(blame.Lost, failed.Blame.Lost)
+			blame.Unproven = without(blame.Unproven, old.OnFailedHost())
 		}
-		b.Works, b.WellSince = false, time.Time{}
+		blame.Works = false
+		blame.WellSince = time.Time{}
 	}
 }
 
-// takeOver decides which case holds a version that a host has got once more.
+// takeOver decides which case holds a version that a host got once more: the new case c, or an earlier case of the same host in s.
+// It removes the version from the other case. wasFailing is that of Failure.
 func (s State) takeOver(c *Case, wasFailing bool) {
 	for i := range s {
-		old, b := &s[i], &s[i].Blame
-		again := only(only(c.Subjects, old.Subjects), union(b.Withdrawn, b.Unproven))
+		old := &s[i]
+		if old.FailedHost != c.FailedHost {
+			continue
+		}
+
+		blame := &old.Blame
+		inBoth := only(c.Subjects, old.Subjects)
+		reinstalled := only(inBoth, union(blame.Withdrawn, blame.Unproven))
 		switch {
-		case old.FailedHost != c.FailedHost:
-		case c.IsAboutOldCode(): // The earlier case may be over, and another installer has brought its versions back.
+		case c.IsAboutOldCode(): // The earlier case may be over, and another installer brought its versions back.
 			old.Subjects = without(old.Subjects, c.Subjects)
 		case c.Blame.From != "": // The modules of an earlier run need only one case.
 			c.Subjects = without(c.Subjects, old.Subjects)
-		case len(again) == 0 || !c.Blame.Installed:
-		case wasFailing && len(versionsOf(again, b.Needed)) > 0: // The repair goes on where it was.
-			b.Withdrawn, b.Unproven = without(b.Withdrawn, again), without(b.Unproven, again)
-			if len(c.Blame.Lost) > 0 { // What the undo had cost may be back.
-				b.Lost = c.Blame.Lost
+		case len(reinstalled) == 0 || !c.Blame.Installed:
+			continue
+		case wasFailing && len(versionsOf(reinstalled, blame.Needed)) > 0:
+			// The run put back what a harmful undo had removed, so the repair goes on in the earlier case.
+			blame.Withdrawn = without(blame.Withdrawn, reinstalled)
+			blame.Unproven = without(blame.Unproven, reinstalled)
+			if len(c.Blame.Lost) > 0 { // What the undo broke may be back, so the new list replaces the old.
+				blame.Lost = c.Blame.Lost
 			}
-			c.Subjects = without(c.Subjects, again)
-			c.Blame.Kept = without(c.Blame.Kept, machine.PackagesOf(again))
-		default:
-			*old = Only(*old, func(version string) bool { return !slices.Contains(again, version) })
-			c.Blame.Retried = union(c.Blame.Retried, again)
+			c.Subjects = without(c.Subjects, reinstalled)
+			c.Blame.Kept = without(c.Blame.Kept, machine.PackagesOf(reinstalled))
+		default: // The host failed with these versions a second time.
+			*old = Only(*old, func(version string) bool { return !slices.Contains(reinstalled, version) })
+			c.Blame.Retried = union(c.Blame.Retried, reinstalled)
 		}
 	}
 }
 
-// excludeHarmless takes the versions out of a case that came to a broken host which has lost nothing more with them. A version that
-// has replaced a held one stays, because it hasn't repaired the host.
+// excludeHarmless is for the new case c of a host that was already broken. If the host lost nothing more, the new versions aren't
+// suspect, and are removed from c. A version that replaced a held version stays, because it didn't repair the host. c then inherits
+// from the earlier cases which packages are tied to the lost services.
 func (s State) excludeHarmless(c *Case) {
 	earlier := slices.DeleteFunc(s.openOf(c.FailedHost), func(old *Case) bool { return len(old.OnFailedHost()) == 0 })
-	var names, lost []string
+	var heldPackages, lost []string
 	for _, old := range earlier {
-		names = append(names, machine.PackagesOf(old.OnFailedHost())...)
+		heldPackages = append(heldPackages, machine.PackagesOf(old.OnFailedHost())...)
 		lost = append(lost, old.Blame.Lost...)
 	}
 
-	if len(earlier) == 0 || len(without(c.Blame.Lost, lost)) > 0 {
+	lostMore := len(without(c.Blame.Lost, lost)) > 0
+	if len(earlier) == 0 || lostMore {
 		return
 	}
 
-	c.Subjects = union(versionsOf(c.Subjects, names), c.Blame.Retried)
+	c.Subjects = union(versionsOf(c.Subjects, heldPackages), c.Blame.Retried)
 	for _, old := range earlier {
 		c.Blame.Owners = union(old.Blame.Owners, c.Blame.Owners)
 		c.Blame.Extensions = union(old.Blame.Extensions, c.Blame.Extensions)
@@ -102,25 +117,30 @@ func (s State) excludeHarmless(c *Case) {
 		c.Blame.Loaded = union(old.Blame.Loaded, c.Blame.Loaded)
 		c.Blame.Cleared = union(old.Blame.Cleared, c.Blame.Cleared)
 		c.Blame.Restarted = union(old.Blame.Restarted, c.Blame.Restarted)
-		if old.IsAboutOldCode() && old.Blame.From == "" { // The kept file has the version with which the host has failed first.
+
+		// The file that is kept of such a package contains the version with which the host failed first, so an undo wouldn't help.
+		if old.IsAboutOldCode() && old.Blame.From == "" {
 			c.Blame.Kept = without(c.Blame.Kept, machine.PackagesOf(old.Subjects))
 		}
+		// A case without versions ends at once, so the earlier case remembers that this run can be undone too.
 		if len(c.Subjects) == 0 && len(c.Blame.Kept) > 0 {
 			old.Blame.Later = union(old.Blame.Later, []string{c.Run})
 		}
 	}
 }
 
-// noteReplaced notes which versions of a host's earlier cases a new case has replaced.
+// noteReplaced records in a host's earlier cases which of their versions the versions of the new case c replaced.
 func (s State) noteReplaced(c Case) {
 	for _, old := range s.openOf(c.FailedHost) {
-		if replaced := without(versionsOf(old.OnFailedHost(), machine.PackagesOf(c.Subjects)), c.Subjects); len(replaced) > 0 {
+		ofSamePackages := versionsOf(old.OnFailedHost(), machine.PackagesOf(c.Subjects))
+		if replaced := without(ofSamePackages, c.Subjects); len(replaced) > 0 {
 			old.Blame.Replaced = union(old.Blame.Replaced, replaced)
 		}
 	}
 }
 
-// holdRefused holds the versions that dpkg has refused for good. If the host works, the run's other versions are only unproven.
+// holdRefused marks the versions that dpkg refused to unpack as withdrawn, so that they stay held until a person releases them.
+// If the host works, the other versions of the run are only unproven.
 func holdRefused(c *Case) {
 	refused := versionsOf(c.Subjects, c.Blame.Refused)
 	for _, version := range refused {
@@ -131,28 +151,34 @@ func holdRefused(c *Case) {
 	}
 }
 
-// standsFor lets one of a run's new cases stand for another host too, and reports whether one does. That begins once there are many,
-// so that the record stays small.
-func (s State) standsFor(c Case) bool {
+// absorb keeps the record small if many hosts fail in one run. s contains the cases that the run has opened so far. If they are many,
+// and similar cases among them already hold all versions of c, absorb lists the host of c in the most similar case, and returns true.
+// c then needs no case of its own.
+func (s State) absorb(c Case) bool {
 	if len(s) < model.FewHosts {
 		return false
 	}
 
-	unheld, closest := c.Subjects, -1
-	shared := func(i int) int { return len(only(c.Subjects, s[i].Subjects)) }
+	unheld := c.Subjects
+	closest := -1
+	sharedVersions := func(i int) int { return len(only(c.Subjects, s[i].Subjects)) }
 	for i, other := range s {
 		isAlike := other.Blame.Silent == c.Blame.Silent && other.Blame.Works == c.Blame.Works && other.Blame.From == c.Blame.From
 		if !isAlike || len(unheld) == 0 {
 			continue
 		}
+
 		unheld = without(unheld, other.Subjects)
-		if closest < 0 || shared(i) > shared(closest) {
+		if closest < 0 || sharedVersions(i) > sharedVersions(closest) {
 			closest = i
 		}
 	}
 
-	if len(unheld) == 0 && c.IsAboutPackages() {
+	if len(unheld) > 0 {
+		return false
+	}
+	if c.IsAboutPackages() {
 		s[closest].Blame.Others = append(slices.Clip(s[closest].Blame.Others), c.FailedHost)
 	}
-	return len(unheld) == 0
+	return true
 }

@@ -1,11 +1,11 @@
-// Package failedhost owns what alsbot knows of a host that has failed with new packages, and the next step for that host.
+// Package failedhost owns what alsbot knows of a host that failed with new packages, and the next step for that host.
 //
 // Events go in, an action comes out, and text is made last:
 //
 //	s = failedhost.Apply(s, failedhost.Undone{…})    // failed.go, undone.go and release.go have the events
-//	way := s.Ways(cluster, isOut)["web1"]            // steps.go has the order of the steps
-//	action := failedhost.Next(way)
-//	advice := failedhost.Advice(way, model.Advice{})
+//	plan := s.RollbackPlans(cluster, isOut)["web1"]  // steps.go has the order of the steps
+//	action := failedhost.Next(plan)
+//	advice := failedhost.Advice(plan, model.Advice{})
 //
 // The package is pure. Package runs makes events from the ends of runs, package suspect makes them from readings, and package
 // machinestore keeps the state. A version is written "NAME VERSION".
@@ -19,29 +19,32 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Case has the versions that are held back because of one failure of one host, and what is known about them.
+// Case contains the versions that are held back because of one failure of one host, and what is known about them.
 type Case = machine.ClusterItem
 
-// State has the cases of one cluster, the oldest first.
+// State contains the cases of one cluster, the oldest first.
 type State []Case
 
-// Event is something that alsbot has done to hosts, or has found out about them.
+// Event is something that alsbot did to hosts, or found out about them.
 type Event interface {
-	// apply may change the cases in place. It replaces their slices and maps, which an earlier state shares.
+	// apply may change the cases in place. It must replace their slices and maps instead of changing them, because an earlier state
+	// shares those.
 	apply(State) State
 }
 
 // Apply returns the state after an event. A case ends when it holds no version any more.
 func Apply(s State, e Event) State {
-	return slices.DeleteFunc(e.apply(slices.Clone(s)), func(c Case) bool { return len(c.Subjects) == 0 })
+	next := e.apply(slices.Clone(s))
+	return slices.DeleteFunc(next, func(c Case) bool { return len(c.Subjects) == 0 })
 }
 
-// openOf returns the cases that may explain why a host is broken.
+// openOf is like Of, but returns pointers into s, through which the caller can change the cases.
 func (s State) openOf(host string) (open []*Case) {
 	for i := range s {
 		c := &s[i]
 		isOfHost := c.FailedHost == host || slices.Contains(c.Blame.Others, host)
-		if isOfHost && c.IsAboutPackages() && (!c.Blame.Over || len(c.OnFailedHost()) > 0) {
+		isClosed := c.Blame.Over && len(c.OnFailedHost()) == 0
+		if isOfHost && c.IsAboutPackages() && !isClosed {
 			open = append(open, c)
 		}
 	}
@@ -51,13 +54,15 @@ func (s State) openOf(host string) (open []*Case) {
 // Hosts returns the hosts of all cases.
 func (s State) Hosts() (hosts []string) {
 	for _, c := range s {
-		hosts = append(append(hosts, c.FailedHost), c.Blame.Others...)
+		hosts = append(hosts, c.FailedHost)
+		hosts = append(hosts, c.Blame.Others...)
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)
 }
 
-// Of returns the cases that may explain why a host is broken.
+// Of returns the open cases of a host, which may explain why it is broken. A case is open until the host is back in service without
+// any of the case's versions.
 func (s State) Of(host string) (open State) {
 	for _, c := range s.openOf(host) {
 		open = append(open, *c)
@@ -68,26 +73,30 @@ func (s State) Of(host string) (open State) {
 // sourceOf returns the source package of one of a case's packages.
 func sourceOf(c Case, name string) string { return cmp.Or(c.Blame.Sources[name], name) }
 
+// union returns the entries of all lists, each once, in the order of their first appearance.
 func union(lists ...[]string) []string { return prose.Unique(slices.Concat(lists...)) }
 
-func where(list []string, keep func(string) bool) (kept []string) {
-	for _, one := range list {
-		if keep(one) {
-			kept = append(kept, one)
+// filter returns the entries of a list for which keep is true, or nil if there are none.
+func filter(list []string, keep func(string) bool) (kept []string) {
+	for _, entry := range list {
+		if keep(entry) {
+			kept = append(kept, entry)
 		}
 	}
 	return kept
 }
 
+// only returns the entries of a list that are also in wanted.
 func only(list, wanted []string) []string {
-	return where(list, func(one string) bool { return slices.Contains(wanted, one) })
+	return filter(list, func(entry string) bool { return slices.Contains(wanted, entry) })
 }
 
+// without returns the entries of a list that aren't in unwanted.
 func without(list, unwanted []string) []string {
-	return where(list, func(one string) bool { return !slices.Contains(unwanted, one) })
+	return filter(list, func(entry string) bool { return !slices.Contains(unwanted, entry) })
 }
 
 // versionsOf returns those of some versions that belong to the named packages.
 func versionsOf(versions, names []string) []string {
-	return where(versions, func(version string) bool { return slices.Contains(names, machine.PackageOf(version)) })
+	return filter(versions, func(version string) bool { return slices.Contains(names, machine.PackageOf(version)) })
 }

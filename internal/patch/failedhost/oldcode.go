@@ -8,92 +8,104 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// This file has the cases about old code: versions that a host had got earlier, usually from unattended-upgrades, and with which a
-// service has failed at its first start. Other hosts may have them already, so the restart is what has to be held back.
+// This file contains the cases about old code: versions that a host got earlier, usually from unattended-upgrades, and with which a
+// service failed at its first start. Other hosts may already have those versions, so the restart is what has to be held back.
 
-// OfOldCode returns the case about some of the old code in a failure.
+// OfOldCode returns a separate case for some of the old code in a failure: versions that were installed before the run, and with which
+// a service failed at its first start.
 func OfOldCode(failed Case, old []baseline.OldCode) Case {
 	c := Case{Item: failed.Item, FailedHost: failed.FailedHost, Blame: machine.Blame{
 		Lost: failed.Blame.Lost, Cleared: failed.Blame.Cleared, OldCode: old, Installed: true, Sources: map[string]string{},
 	}}
-	c.Subjects, c.Unchecked = versionsIn(old), false
+	c.Subjects = versionsIn(old)
+	c.Unchecked = false
 	c.Blame.Loaded = machine.PackagesOf(c.Subjects)
-	for _, o := range old {
-		c.Blame.Restarted = union(c.Blame.Restarted, o.Units)
-		c.Blame.Sources[o.Package()] = o.Source
+	for _, code := range old {
+		c.Blame.Restarted = union(c.Blame.Restarted, code.Units)
+		c.Blame.Sources[code.Package()] = code.Source
 	}
 	return c
 }
 
-// WithoutOldCode returns the case about the run's own packages in a failure.
+// WithoutOldCode returns the case about the packages that the failed run itself installed. It drops the old code, and the packages
+// that aren't suspect because the old code is the likelier cause.
 func WithoutOldCode(c Case) Case {
-	b := &c.Blame
-	c.Subjects = without(c.Subjects, versionsOf(c.Subjects, b.Cleared))
-	b.OldCode = nil
+	c.Subjects = without(c.Subjects, versionsOf(c.Subjects, c.Blame.Cleared))
+	c.Blame.OldCode = nil
 	return c
 }
 
-// Unexplained returns the old code that is to blame for a further failure of the broken host whose open cases these are.
-// If the host has lost nothing more, only a version counts that has replaced a held one, because it hasn't repaired the host.
-func (s State) Unexplained(b machine.Blame) []baseline.OldCode {
+// Unexplained returns the old code that is to blame for a further failure of a broken host. s contains the open cases of that host,
+// and blame describes the new failure. If the host lost nothing more, only a version that replaced a held version counts, because it
+// didn't repair the host.
+func (s State) Unexplained(blame machine.Blame) []baseline.OldCode {
 	var lost, replaced []string
 	for _, c := range s {
-		lost, replaced = append(lost, c.Blame.Lost...), append(replaced, machine.PackagesOf(c.Blame.Replaced)...)
+		lost = append(lost, c.Blame.Lost...)
+		replaced = append(replaced, machine.PackagesOf(c.Blame.Replaced)...)
 	}
-	return slices.DeleteFunc(slices.Clone(b.OldCode), func(o baseline.OldCode) bool {
-		return len(without(b.Lost, lost)) == 0 && !slices.Contains(replaced, o.Package())
-	})
+
+	lostMore := len(without(blame.Lost, lost)) > 0
+	var unexplained []baseline.OldCode
+	for _, code := range blame.OldCode {
+		if lostMore || slices.Contains(replaced, code.Package()) {
+			unexplained = append(unexplained, code)
+		}
+	}
+	return unexplained
 }
 
 func versionsIn(old []baseline.OldCode) (versions []string) {
-	for _, o := range old {
-		versions = append(versions, o.Version)
+	for _, code := range old {
+		versions = append(versions, code.Version)
 	}
 	return union(versions)
 }
 
-// FailedRestarts returns the restarts of a case that no host of a cluster may repeat. victim names the case's host for that cluster.
-// A case about a run's own packages has some too, because another installer may have brought those to other hosts.
-func FailedRestarts(c Case, cluster, failedHost string) (all []baseline.FailedRestart) {
-	b := c.Blame
+// FailedRestarts returns the restarts that failed in a case, and that no host of a cluster may repeat. failedHost is how the readers of
+// that cluster know the case's host. A case about a run's own packages has such restarts too, because another installer may have
+// brought those packages to other hosts.
+func FailedRestarts(c Case, cluster, failedHost string) (restarts []baseline.FailedRestart) {
+	blame := c.Blame
 	held := without(c.Subjects, Unproven(c))
-	old := b.OldCode
-	if !c.IsAboutOldCode() && len(b.Restarted) > 0 {
-		for _, version := range versionsOf(held, union(b.Owners, b.Loaded)) {
-			old = append(old, baseline.OldCode{Version: version, Units: b.Restarted})
+	old := blame.OldCode
+	if !c.IsAboutOldCode() && len(blame.Restarted) > 0 {
+		for _, version := range versionsOf(held, union(blame.Owners, blame.Loaded)) {
+			old = append(old, baseline.OldCode{Version: version, Units: blame.Restarted})
 		}
 	}
 
-	for _, o := range old {
-		if slices.Contains(held, o.Version) {
-			all = append(all, baseline.FailedRestart{OldCode: o, Where: failedHost, Cluster: cluster, Run: c.Run})
+	for _, code := range old {
+		if slices.Contains(held, code.Version) {
+			restarts = append(restarts, baseline.FailedRestart{OldCode: code, Where: failedHost, Cluster: cluster, Run: c.Run})
 		}
 	}
 
-	return all
+	return restarts
 }
 
-// RestartRisksOf returns the hazards of a host as far as a reading of its updates shows them. services has the short names of what runs
-// old code there, and has reports whether the host has a version.
-func RestartRisksOf(failed []baseline.FailedRestart, services []string, has func(version string) bool) []baseline.RestartRisk {
+// RestartRisksOf returns the restart risks of a host, as far as a reading of its updates shows them. services contains the short names
+// of the services that run old code there, and hasVersion reports whether a version is installed there.
+func RestartRisksOf(failed []baseline.FailedRestart, services []string, hasVersion func(version string) bool) []baseline.RestartRisk {
 	var units []string
 	for _, service := range services {
 		units = append(units, service+".service")
 	}
 
 	var old []baseline.OldCode
-	for _, f := range failed {
-		if has(f.Version) {
-			old = append(old, baseline.OldCode{Version: f.Version, Units: units})
+	for _, restart := range failed {
+		if hasVersion(restart.Version) {
+			old = append(old, baseline.OldCode{Version: restart.Version, Units: units})
 		}
 	}
 
 	return baseline.FailedRestartRisks(old, failed)
 }
 
-// Corrections returns the packages of some versions for which a host is offered another version that isn't held.
+// Corrections returns those packages of some bad versions for which a host is offered another version that isn't held back.
 func Corrections(versions, offered, held []string) []string {
-	return machine.PackagesOf(without(versionsOf(offered, machine.PackagesOf(versions)), union(versions, held)))
+	ofSamePackages := versionsOf(offered, machine.PackagesOf(versions))
+	return machine.PackagesOf(without(ofSamePackages, union(versions, held)))
 }
 
 // Held returns the versions of all cases.
@@ -104,44 +116,48 @@ func (s State) Held() (versions []string) {
 	return versions
 }
 
-// WithOffers returns a way that knows the corrections among the updates which its host is offered.
-func (s State) WithOffers(w machine.RollbackPlan, offered []string) machine.RollbackPlan {
-	w.Corrected = Corrections(versionsIn(w.OldCode), offered, s.Held())
-	return w
+// WithOffers returns a rollback plan with Corrected set: the packages of its old code for which a new version is among the updates
+// that its host is offered.
+func (s State) WithOffers(plan machine.RollbackPlan, offered []string) machine.RollbackPlan {
+	plan.Corrected = Corrections(versionsIn(plan.OldCode), offered, s.Held())
+	return plan
 }
 
-// addOldCode gives a way the old code of its host's open cases.
-func (s State) addOldCode(w *machine.RollbackPlan) {
-	var present []string
+// addOldCode adds the old code in the open cases of a host, which are s, to the host's rollback plan. It also sets Cleared and Gone.
+func (s State) addOldCode(plan *machine.RollbackPlan) {
+	var installed []string
 	for _, c := range s {
-		present = append(present, c.OnFailedHost()...)
-		for _, f := range FailedRestarts(c, "", "") {
-			if !c.IsAboutOldCode() {
-				continue
+		installed = append(installed, c.OnFailedHost()...)
+		if !c.IsAboutOldCode() {
+			continue
+		}
+
+		for _, restart := range FailedRestarts(c, "", "") {
+			if slices.Contains(c.Blame.Withdrawn, restart.Version) { // The version is gone, so it needs no downgrade.
+				restart.Back = nil
 			}
-			if slices.Contains(c.Blame.Withdrawn, f.Version) {
-				f.Back = nil
-			}
-			w.OldCode = append(w.OldCode, f.OldCode)
+			plan.OldCode = append(plan.OldCode, restart.OldCode)
 			if len(c.Blame.Cleared) > 0 {
-				w.Cleared = c.Run
+				plan.Cleared = c.Run
 			}
 		}
 	}
 
-	w.Gone = len(w.OldCode) > 0 && len(versionsOf(present, machine.PackagesOf(versionsIn(w.OldCode)))) == 0
+	stillInstalled := versionsOf(installed, machine.PackagesOf(versionsIn(plan.OldCode)))
+	plan.Gone = len(plan.OldCode) > 0 && len(stillInstalled) == 0
 }
 
-// noteReturns notes which versions of a case about old code its host runs again, after it had others.
+// noteReturns records which versions of a case about old code its host runs again, after they were withdrawn or replaced.
 func (e Read) noteReturns(c *Case) {
-	b := &c.Blame
-	for _, version := range union(b.Withdrawn, b.Replaced) {
+	blame := &c.Blame
+	for _, version := range union(blame.Withdrawn, blame.Replaced) {
 		isBack := e.Has[version] == Same && !e.RunsOldCode
 		if isBack || e.Has[version] == Older {
-			b.Replaced = without(b.Replaced, []string{version})
+			blame.Replaced = without(blame.Replaced, []string{version})
 		}
 		if isBack {
-			b.Withdrawn, b.WellSince = without(b.Withdrawn, []string{version}), time.Time{}
+			blame.Withdrawn = without(blame.Withdrawn, []string{version})
+			blame.WellSince = time.Time{}
 		}
 	}
 }

@@ -11,41 +11,48 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file words the cases about old code, and the hazards that follow from them.
+// This file describes the cases about old code, and the restart risks that follow from them.
 
-// isByHand reports whether a way's next step is about old code that alsbot can't take back.
-func isByHand(w machine.RollbackPlan) bool {
-	return len(w.OldCode) > 0 && slices.Contains([]Verb{Log, Output, Start, Correct}, Next(w).Verb)
+// isByHand reports whether the next step of a rollback plan is about old code that alsbot can't take back, so that a person has to.
+func isByHand(plan machine.RollbackPlan) bool {
+	return len(plan.OldCode) > 0 && slices.Contains([]Verb{Log, Output, Start, Correct}, Next(plan).Verb)
 }
 
+// unitsIn returns the units that ran some old code, with the applications first.
 func unitsIn(old []baseline.OldCode) (units []string) {
-	for _, o := range old {
-		units = union(units, o.Units)
+	for _, code := range old {
+		units = union(units, code.Units)
 	}
 	return baseline.AppsFirst(units)
 }
 
-// firstStart returns the sentence that names the old code of a way, or none.
-func firstStart(w machine.RollbackPlan) []string {
-	if len(w.OldCode) == 0 || w.Gone {
+// firstStart returns the sentence which says that services failed at their first start with versions that were installed earlier.
+// It returns none if the rollback plan has no such versions, or if the host no longer has them.
+func firstStart(plan machine.RollbackPlan) []string {
+	if len(plan.OldCode) == 0 || plan.Gone {
 		return nil
 	}
+
 	var services []string
-	for _, unit := range unitsIn(w.OldCode) {
+	for _, unit := range unitsIn(plan.OldCode) {
 		services = append(services, baseline.Short(unit))
 	}
-	versions := versionsIn(w.OldCode)
+
+	versions := versionsIn(plan.OldCode)
 	return []string{"Until the restart, " + prose.Series(services) + " ran the code from before " + prose.List(versions) + ", which " +
 		agree(versions, "was", "were") + " installed earlier."}
 }
 
-// downgrade says how a person takes old code's versions off some hosts. where is "on web1", or "there".
+// downgrade says how a person takes the versions of some old code off some hosts. where is "on web1", or "there".
 func downgrade(old []baseline.OldCode, where string) model.Advice {
+	// back gets one earlier version of each package, as NAME=VERSION.
 	var back, names []string
-	for _, o := range old {
-		for _, version := range o.Back {
-			if name, _, _ := strings.Cut(version, "="); !slices.Contains(names, name) {
-				back, names = append(back, version), append(names, name)
+	for _, code := range old {
+		for _, version := range code.Back {
+			name, _, _ := strings.Cut(version, "=")
+			if !slices.Contains(names, name) {
+				back = append(back, version)
+				names = append(names, name)
 			}
 		}
 	}
@@ -59,57 +66,62 @@ func downgrade(old []baseline.OldCode, where string) model.Advice {
 	return model.Advise("If the archive still has the old version, run %s %s.", model.Typed(install), where)
 }
 
-// ToDo says what a person has to do on a way's host before any command helps. It is "" if there is nothing.
-func ToDo(w machine.RollbackPlan) string {
-	if !isByHand(w) || w.Gone || len(w.Corrected) > 0 {
+// ToDo says what a person has to do on the host of a rollback plan before any command of alsbot helps. It is "" if there is nothing.
+func ToDo(plan machine.RollbackPlan) string {
+	hasCommand := plan.Gone || len(plan.Corrected) > 0
+	if !isByHand(plan) || hasCommand {
 		return ""
 	}
-	start := Action{Verb: Start, Cluster: w.Cluster, Hosts: w.Nodes, Service: unitsIn(w.OldCode)[0]}
-	return downgrade(w.OldCode, "on "+w.Nodes[0]).And(model.Advise("Then type %s.", start.Command())).Text
+
+	start := Action{Verb: Start, Cluster: plan.Cluster, Hosts: plan.Nodes, Service: unitsIn(plan.OldCode)[0]}
+	return downgrade(plan.OldCode, "on "+plan.Nodes[0]).And(model.Advise("Then type %s.", start.Command())).Text
 }
 
-// adviseOnOldCode is Advice for a way that isByHand.
-func adviseOnOldCode(w machine.RollbackPlan) model.Advice {
-	a := Next(w)
-	byHand := remark(downgrade(w.OldCode, "on "+w.Nodes[0]))
-	var starts model.Advice
-	units := unitsIn(w.OldCode)
+// adviseOnOldCode is Advice for a rollback plan whose old code a person has to replace. It offers the next step, says how to downgrade
+// by hand, and offers the restarts that follow the repair.
+func adviseOnOldCode(plan machine.RollbackPlan) model.Advice {
+	action := Next(plan)
+	howToDowngrade := remark(downgrade(plan.OldCode, "on "+plan.Nodes[0]))
+
+	var restarts model.Advice
+	units := unitsIn(plan.OldCode)
 	for _, unit := range units[:min(len(units), model.MaxOffers-1)] {
-		start := Action{Verb: Start, Cluster: w.Cluster, Hosts: w.Nodes, Service: unit}
-		starts = starts.And(start.offer("To restart " + baseline.Short(unit) + " after the repair"))
+		start := Action{Verb: Start, Cluster: plan.Cluster, Hosts: plan.Nodes, Service: unit}
+		restarts = restarts.And(start.offer("To restart " + baseline.Short(unit) + " after the repair"))
 	}
 
-	switch a.Verb {
+	switch action.Verb {
 	case Correct:
-		return a.offer("To try the newer version").And(byHand).And(starts)
+		return action.offer("To try the newer version").And(howToDowngrade).And(restarts)
 	case Start:
-		return starts.And(a.as(Log).offer(readLog)).And(lastResort(w))
+		return restarts.And(action.as(Log).offer(readLog)).And(lastResort(plan))
 	default:
-		return a.offer("To see what went wrong").And(byHand).And(starts).And(lastResort(w))
+		return action.offer("To see what went wrong").And(howToDowngrade).And(restarts).And(lastResort(plan))
 	}
 }
 
-// lastResort names the undo of the packages that old code has cleared. That old code may be innocent.
-func lastResort(w machine.RollbackPlan) model.Advice {
-	if w.Cleared == "" {
+// lastResort names the undo of the run's own packages, if they were cleared of suspicion because old code is the likelier cause.
+// That old code may be innocent.
+func lastResort(plan machine.RollbackPlan) model.Advice {
+	if plan.Cleared == "" {
 		return remark(model.Advice{})
 	}
-	undo := Action{Verb: Undo, Cluster: w.Cluster, Run: w.Cleared, Hosts: w.Nodes}
+	undo := Action{Verb: Undo, Cluster: plan.Cluster, Run: plan.Cleared, Hosts: plan.Nodes}
 	return remark(model.Advise("If the log shows another cause, type %s.", undo.Command()))
 }
 
-// RestartRiskClause says why a service with a hazard of the kind BadRestart must keep its old code on some hosts.
-func RestartRiskClause(h baseline.RestartRisk, hosts string) string {
-	return "a restart of " + baseline.Short(h.Name) + " on " + hosts + " would load " + prose.Series(h.Versions()) + ", with which " +
-		h.Causes[0].Where + " has failed"
+// RestartRiskClause says why a service with a restart risk of the kind BadRestart must keep running its old code on some hosts.
+func RestartRiskClause(risk baseline.RestartRisk, hosts string) string {
+	return "a restart of " + baseline.Short(risk.Name) + " on " + hosts + " would load " + prose.Series(risk.Versions()) + ", with which " +
+		risk.Causes[0].Where + " has failed"
 }
 
-// Fix says how such a hazard ends. No button leads to the restart.
-func Fix(h baseline.RestartRisk, hosts []string) model.Advice {
+// Fix says how to end a restart risk of the kind BadRestart on some hosts. It names the risky restart, but gives it no button.
+func Fix(risk baseline.RestartRisk, hosts []string) model.Advice {
 	var old []baseline.OldCode
-	for _, cause := range h.Causes {
+	for _, cause := range risk.Causes {
 		old = append(old, cause.OldCode)
 	}
-	anyway := Action{Verb: Start, Cluster: h.Causes[0].Cluster, Hosts: hosts, Service: h.Name}
+	anyway := Action{Verb: Start, Cluster: risk.Causes[0].Cluster, Hosts: hosts, Service: risk.Name}
 	return downgrade(old, "on "+prose.Series(hosts)).And(model.Advise("If you know that the restart is safe, type %s.", anyway.Command()))
 }

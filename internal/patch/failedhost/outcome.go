@@ -11,13 +11,13 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file words the outcome of the steps that alsbot has taken by itself.
+// This file describes the outcome of the steps that alsbot took by itself.
 
-// Outcome has the facts of an automatic repair that has ended.
+// Outcome contains the facts of an automatic repair that has ended.
 type Outcome struct {
-	// Repaired has the hosts that work again, and Broken those that don't.
+	// Repaired contains the hosts that work again, and Broken those that don't.
 	Repaired, Broken []string
-	// Lost has the services that the patch has cost, and Down is the longest that they can have been down.
+	// Lost contains the services that the patch broke, and Down is the longest that they can have been down.
 	Lost  []string
 	Down  time.Duration
 	Taken []Taken
@@ -25,14 +25,15 @@ type Outcome struct {
 	Sources map[string]string
 	// Blocker says, as a clause, why the last step didn't run to its end; "" if it did.
 	Blocker string
-	// OnlyDrained is true if the first broken host has passed its checks, and its undrain steps have failed.
+	// OnlyDrained is true if the first broken host passed its checks, and its undrain steps failed.
 	OnlyDrained bool
-	// Rollback is the way back of the first broken host, if it has one.
+	// Rollback is the rollback plan of the first broken host, if it has one.
 	Rollback machine.RollbackPlan
-	// Held has the versions that stay held back. Lacking has the hosts that lack other updates of the patch, and Missing counts those.
+	// Held contains the versions that stay held back. Lacking contains the hosts that lack other updates of the patch, and Missing
+	// counts those updates.
 	Held, Lacking []string
 	Missing       int
-	// Keeping has the hosts that have passed with a held version, and still have it.
+	// Keeping contains the hosts that passed with a held version, and still have it.
 	Keeping []string
 }
 
@@ -52,70 +53,107 @@ func (o Outcome) named(versions []string) string {
 	return prose.Series(o.sourcesOf(versions))
 }
 
-func briefly(names []string) string {
-	var all []string
+// briefNames lists some services, containers and sites for a sentence.
+func briefNames(names []string) string {
+	var brief []string
 	for _, name := range names {
-		all = append(all, baseline.Brief(name))
+		brief = append(brief, baseline.Brief(name))
 	}
-	return prose.Series(all)
+	return prose.Series(brief)
 }
 
-// String returns the sentences of an outcome. The first can stand alone. It calls a package the cause only if the step that helped has
-// taken nothing else back.
+// String returns the sentences of an outcome. The first sentence can stand alone.
 func (o Outcome) String() string {
-	var helped, sentences []string
+	// lost becomes what the update itself broke, without what an undo broke.
+	var helped []string
 	lost := o.Lost
-	for _, t := range o.Taken {
-		helped, lost = union(helped, t.Helped), without(lost, t.Cost)
+	for _, step := range o.Taken {
+		helped = union(helped, step.Helped)
+		lost = without(lost, step.Cost)
 	}
 
-	services := briefly(lost)
+	sentences := o.summary(helped, lost)
+	wasUndone := len(o.Broken) == 0 && len(helped) > 0
+	if wasUndone && len(lost) > 0 {
+		sentences = append(sentences, o.downtime(lost))
+	}
+	sentences = append(sentences, o.failedUndos()...)
+	sentences = append(sentences, firstStart(o.Rollback)...)
+	sentences = append(sentences, o.whatRemains()...)
+
+	return strings.Join(prose.Unique(sentences), " ")
+}
+
+// sentence joins some words with spaces, and adds a full stop.
+func sentence(words ...string) string { return strings.Join(words, " ") + "." }
+
+// summary says what failed, and whether it works again. helped contains the versions whose undo helped, and lost the services that the
+// update broke. It calls a package the cause only if the undo that helped took nothing else back.
+func (o Outcome) summary(helped, lost []string) []string {
 	what := prose.NameOrCount(union(o.Broken, o.Repaired), "host")
 	if len(lost) > 0 {
-		what = services + " on " + what
+		what = briefNames(lost) + " on " + what
 	}
 
-	say := func(words ...string) { sentences = append(sentences, strings.Join(words, " ")+".") }
 	switch {
 	case len(o.Broken) > 0:
-		say("After an update,", what, "failed, and", prose.NameOrCount(o.Broken, "host"), agree(o.Broken, "needs", "need"), "you")
+		sentences := []string{
+			sentence("After an update,", what, "failed, and", prose.NameOrCount(o.Broken, "host"), agree(o.Broken, "needs", "need"), "you"),
+		}
 		if o.OnlyDrained {
-			say("The undo has helped, but", o.Broken[0], "is still drained")
+			sentences = append(sentences, sentence("The undo has helped, but", o.Broken[0], "is still drained"))
 		}
 		if len(o.Repaired) > 0 {
-			say(prose.NameOrCount(o.Repaired, "host"), agree(o.Repaired, "works", "work"), "again")
+			sentences = append(sentences, sentence(prose.NameOrCount(o.Repaired, "host"), agree(o.Repaired, "works", "work"), "again"))
 		}
+		return sentences
 	case len(helped) == 0:
-		say("After an update,", what, "failed, and that has since been repaired")
+		return []string{sentence("After an update,", what, "failed, and that has since been repaired")}
 	case len(o.sourcesOf(helped)) == 1:
-		say("The update", agree(helped, "to", "of"), o.named(helped), "broke", what+", and was undone")
+		return []string{sentence("The update", agree(helped, "to", "of"), o.named(helped), "broke", what+", and was undone")}
 	default:
-		say("An update broke", what+", and was undone")
-		say(o.named(helped), "went back together, so it isn't known which was the cause")
-	}
-
-	if len(o.Broken) == 0 && len(helped) > 0 && len(lost) > 0 {
-		if baseline.IsSite(lost[0]) && len(lost) == 1 {
-			services = prose.Capitalized(baseline.Called(lost[0]))
+		return []string{
+			sentence("An update broke", what+", and was undone"),
+			sentence(o.named(helped), "went back together, so it isn't known which was the cause"),
 		}
-		say(services, agree(lost, "was", "were"), "down for at most", prose.Duration(o.Down)+", and", agree(lost, "runs", "run"), "again")
 	}
+}
 
-	for i, t := range o.Taken {
-		switch back := o.Taken[min(i+1, len(o.Taken)-1)]; {
-		case len(t.Cost) > 0 && back.HasPutBack:
-			say("The undo of", o.named(t.InVain), "cost", briefly(t.Cost)+", so alsbot has installed that update again")
-			if down := only(t.Cost, back.Lost); len(down) > 0 {
-				say(briefly(down), agree(down, "is", "are"), "still down")
+// downtime says for how long some lost services, which run again, were down at most.
+func (o Outcome) downtime(lost []string) string {
+	services := briefNames(lost)
+	if len(lost) == 1 && baseline.IsSite(lost[0]) {
+		services = prose.Capitalized(baseline.Called(lost[0]))
+	}
+	return sentence(services, agree(lost, "was", "were"), "down for at most", prose.Duration(o.Down)+", and", agree(lost, "runs", "run"),
+		"again")
+}
+
+// failedUndos returns sentences about the undos that didn't help, or that broke something themselves.
+func (o Outcome) failedUndos() (sentences []string) {
+	say := func(words ...string) { sentences = append(sentences, sentence(words...)) }
+	for i, step := range o.Taken {
+		// The following step may have put the update back. The last step stands in for its own successor.
+		following := o.Taken[min(i+1, len(o.Taken)-1)]
+		switch {
+		case len(step.Cost) > 0 && following.HasPutBack:
+			say("The undo of", o.named(step.InVain), "cost", briefNames(step.Cost)+", so alsbot has installed that update again")
+			if down := only(step.Cost, following.Lost); len(down) > 0 {
+				say(briefNames(down), agree(down, "is", "are"), "still down")
 			}
-		case len(t.Cost) > 0:
-			say("The undo of", o.named(t.InVain), "cost", briefly(t.Cost))
-		case len(t.InVain) > 0:
-			say("The undo of", o.named(t.InVain), "didn't help")
+		case len(step.Cost) > 0:
+			say("The undo of", o.named(step.InVain), "cost", briefNames(step.Cost))
+		case len(step.InVain) > 0:
+			say("The undo of", o.named(step.InVain), "didn't help")
 		}
 	}
+	return sentences
+}
 
-	sentences = append(sentences, firstStart(o.Rollback)...)
+// whatRemains returns sentences about what is left after the repair: why alsbot stopped, which versions are held back, and which
+// hosts still have those versions or lack other updates.
+func (o Outcome) whatRemains() (sentences []string) {
+	say := func(words ...string) { sentences = append(sentences, sentence(words...)) }
 	if why := o.whyStopped(); len(o.Broken) > 0 && why != "" {
 		say("alsbot has stopped:", why)
 	}
@@ -128,25 +166,28 @@ func (o Outcome) String() string {
 	if o.Missing > 0 && len(o.Broken) == 0 {
 		say(prose.NameOrCount(o.Lacking, "host"), agree(o.Lacking, "lacks", "lack"), prose.Count(o.Missing, "other update"))
 	}
-
-	return strings.Join(prose.Unique(sentences), " ")
+	return sentences
 }
 
-// whyStopped says, as a clause, why alsbot takes no further step for a broken host; "" if that is unknown.
+// whyStopped says, as a clause, why alsbot takes no further step for a broken host. It returns "" if the reason is unknown, or if
+// another sentence gives it.
 func (o Outcome) whyStopped() string {
-	switch w := o.Rollback; {
+	plan := o.Rollback
+	undoHarmed := slices.ContainsFunc(o.Taken, func(step Taken) bool { return len(step.Cost) > 0 })
+	switch {
 	case o.Blocker != "":
 		return strings.TrimSuffix(prose.Uncapitalized(o.Blocker), ".")
-	case w.Silent:
-		return "it can't log in to " + w.Nodes[0]
-	case slices.ContainsFunc(o.Taken, func(t Taken) bool { return len(t.Cost) > 0 }): // Another sentence says that.
-	case w.Exclusion.Why != "":
-		return WhyExcluded(w.Exclusion)
-	case w.Earlier:
-		return "the next undo is for the modules of run " + w.Run
-	case isByHand(w):
+	case plan.Silent:
+		return "it can't log in to " + plan.Nodes[0]
+	case undoHarmed: // failedUndos describes that.
+		return ""
+	case plan.Exclusion.Why != "":
+		return WhyExcluded(plan.Exclusion)
+	case plan.Earlier:
+		return "the next undo is for the modules of run " + plan.Run
+	case isByHand(plan):
 		return "it has no file of the version before"
-	case w.Run != "" && !w.CanUndo:
+	case plan.Run != "" && !plan.CanUndo:
 		return "nothing more can go back"
 	}
 

@@ -9,10 +9,10 @@ import (
 
 // This file says when a held version is released, and which held versions deserve another try.
 
-// steadyFor is how long lost services must run without a break. One that crashes every few minutes is up at most readings.
+// steadyFor is how long lost services must run without a break. A service that crashes every few minutes is up at most readings.
 const steadyFor = 5 * time.Minute
 
-// Presence says what a host has in the place of a version.
+// Presence says how the installed version of a package compares with a suspect version.
 type Presence int
 
 // The zero value means that dpkg hasn't finished with the package, or that it wasn't read.
@@ -22,7 +22,7 @@ const (
 	Older // The host has an older version, or none.
 )
 
-// Read is a reading of a case's host. Apply it to a state with only that case.
+// Read is the event that alsbot read the state of a case's host. Apply it to a state with only that case.
 type Read struct {
 	At     time.Time
 	Silent bool
@@ -38,65 +38,78 @@ type Read struct {
 	RunsOldCode bool
 }
 
+// apply records the reading in the case. Once the host has been healthy for long enough with a suspect version, it releases that version.
 func (e Read) apply(s State) State {
 	for i := range s {
-		c, b := &s[i], &s[i].Blame
-		b.Silent = e.Silent
+		c, blame := &s[i], &s[i].Blame
+		blame.Silent = e.Silent
 		if c.IsAboutOldCode() {
 			e.noteReturns(c)
 		}
-
 		e.noteVersions(c)
-		switch {
-		case !e.Healthy:
-			b.Works = b.Works && e.Silent
-			b.WellSince = time.Time{}
-			b.Starts = ""
+
+		if !e.Healthy {
+			if !e.Silent { // A host that doesn't answer may still work.
+				blame.Works = false
+			}
+			blame.WellSince = time.Time{}
+			blame.Starts = ""
 			continue
-		case b.WellSince.IsZero() || e.Starts != b.Starts || !machine.IsPlausible(b.WellSince, e.At):
-			b.WellSince, b.Starts = e.At, e.Starts
 		}
 
-		isSteady := e.Observed || len(b.Lost) == 0 || e.At.Sub(b.WellSince) >= steadyFor
-		if isSteady && !e.Untried && !e.RunsOldCode {
-			c.Subjects = without(c.Subjects, where(c.OnFailedHost(), func(version string) bool { return e.Has[version] == Same }))
+		// A restart of a lost service begins a new healthy period.
+		isSamePeriod := !blame.WellSince.IsZero() && e.Starts == blame.Starts && machine.IsPlausible(blame.WellSince, e.At)
+		if !isSamePeriod {
+			blame.WellSince = e.At
+			blame.Starts = e.Starts
+		}
+
+		isSteady := e.Observed || len(blame.Lost) == 0 || e.At.Sub(blame.WellSince) >= steadyFor
+		runsNewCode := !e.Untried && !e.RunsOldCode
+		if isSteady && runsNewCode {
+			proven := filter(c.OnFailedHost(), func(version string) bool { return e.Has[version] == Same })
+			c.Subjects = without(c.Subjects, proven)
 		}
 	}
 
 	return s
 }
 
-// noteVersions notes which versions have left a case's host, and which unproven ones are there again.
+// noteVersions records which versions of a case have left its host, and which unproven versions are installed there again.
 func (e Read) noteVersions(c *Case) {
-	b := &c.Blame
-	for _, version := range only(Unproven(*c), b.Withdrawn) {
+	blame := &c.Blame
+	for _, version := range only(Unproven(*c), blame.Withdrawn) {
 		switch e.Has[version] {
 		case Same:
-			b.Withdrawn, b.WellSince = without(b.Withdrawn, []string{version}), time.Time{}
+			blame.Withdrawn = without(blame.Withdrawn, []string{version})
+			blame.WellSince = time.Time{}
 		case Newer:
-			b.Unproven = without(b.Unproven, []string{version})
+			blame.Unproven = without(blame.Unproven, []string{version})
 		case Older:
 		}
 	}
 
-	// A run that has ended early may never have installed its versions.
-	hadThem := b.Installed || !c.Unchecked
+	// A run that ended early may never have installed its versions.
+	wereInstalled := blame.Installed || !c.Unchecked
 	for _, version := range c.OnFailedHost() {
-		switch has := e.Has[version]; {
-		case has == Same:
-			b.Installed = true
-		case has == Newer:
-			b.Replaced = union(b.Replaced, []string{version})
-		case has == Older && hadThem:
-			c.Withdraw(version, e.At)
-			b.Unproven = without(b.Unproven, []string{version})
+		switch e.Has[version] {
+		case Same:
+			blame.Installed = true
+		case Newer:
+			blame.Replaced = union(blame.Replaced, []string{version})
+		case Older:
+			if wereInstalled { // Somebody downgraded or removed the package.
+				c.Withdraw(version, e.At)
+				blame.Unproven = without(blame.Unproven, []string{version})
+			}
 		}
 	}
 }
 
-// InService says that no run has left a host drained or unfinished any more.
+// InService is the event that a host is no longer drained or unfinished.
 type InService struct{ Host string }
 
+// apply closes the host's own cases of which it has no version any more. Their versions stay held back.
 func (e InService) apply(s State) State {
 	for _, c := range s.openOf(e.Host) {
 		if c.FailedHost == e.Host && len(c.OnFailedHost()) == 0 {
@@ -106,46 +119,62 @@ func (e InService) apply(s State) State {
 	return s
 }
 
-// Acknowledged says that a person has acknowledged some runs. Their versions wait for Settled, because the hosts have to be read first.
+// Acknowledged is the event that a person acknowledged the runs with these IDs. Their versions are released only by Settled, because
+// the hosts have to be read first.
 type Acknowledged []string
 
+// apply marks the cases of the acknowledged runs as accepted.
 func (e Acknowledged) apply(s State) State {
 	for i, c := range s {
-		s[i].Blame.Accepted = c.Blame.Accepted || c.IsAboutPackages() && slices.Contains(e, c.Run)
-	}
-	return s
-}
-
-// Settled carries out the acknowledgements. A version that was taken off its host, or whose package is excluded, stays held.
-// So does old code, whose release would let the next schedule restart the service on all other hosts.
-type Settled struct{ Excludes func(name string) bool }
-
-func (e Settled) apply(s State) State {
-	for i, c := range s {
-		if c.Blame.Accepted {
-			s[i].Blame.Accepted = false
-			s[i].Subjects = where(c.Subjects, func(version string) bool {
-				return c.IsAboutOldCode() || e.Excludes(machine.PackageOf(version)) || slices.Contains(c.Blame.Withdrawn, version)
-			})
+		if c.IsAboutPackages() && slices.Contains(e, c.Run) {
+			s[i].Blame.Accepted = true
 		}
 	}
 	return s
 }
 
-// Proved says that a host has passed its turn with some held versions.
+// Settled is the event that carries out the acknowledgements. Excludes reports whether the config excludes a package.
+type Settled struct{ Excludes func(name string) bool }
+
+// apply releases the versions of the acknowledged cases. A version that was taken off its host, or whose package is excluded, stays
+// held. So does old code, whose release would let the next schedule restart the service on all other hosts.
+func (e Settled) apply(s State) State {
+	for i, c := range s {
+		if !c.Blame.Accepted {
+			continue
+		}
+
+		staysHeld := func(version string) bool {
+			return c.IsAboutOldCode() || e.Excludes(machine.PackageOf(version)) || slices.Contains(c.Blame.Withdrawn, version)
+		}
+		s[i].Blame.Accepted = false
+		s[i].Subjects = filter(c.Subjects, staysHeld)
+	}
+	return s
+}
+
+// Proved is the event that a host passed its turn with some held versions.
 type Proved struct {
-	// Began is when the run began. It proves nothing about a later failure.
+	// Began is when the run began. The run proves nothing about a failure after that time.
 	Began time.Time
-	// Named has the versions that a person has asked for. Tried has the unproven ones of which this is the failed host.
+	// Named contains the versions that a person asked for. Tried contains the unproven versions with which this very host had failed.
 	Named, Tried []string
 	// Runs reports whether the host runs a service.
 	Runs func(service string) bool
 }
 
+// apply releases the versions with which the host passed. If a case lost services, the host must run one of them, or its success
+// proves nothing about that case.
 func (e Proved) apply(s State) State {
 	for i, c := range s {
-		if c.Since.Before(e.Began) && (len(c.Blame.Lost) == 0 || slices.ContainsFunc(c.Blame.Lost, e.Runs)) {
-			s[i].Subjects = without(c.Subjects, union(e.Named, only(e.Tried, Unproven(c))))
+		if !c.Since.Before(e.Began) {
+			continue
+		}
+
+		isComparable := len(c.Blame.Lost) == 0 || slices.ContainsFunc(c.Blame.Lost, e.Runs)
+		if isComparable {
+			proven := union(e.Named, only(e.Tried, Unproven(c)))
+			s[i].Subjects = without(c.Subjects, proven)
 		}
 	}
 	return s
@@ -154,19 +183,21 @@ func (e Proved) apply(s State) State {
 // forgetAfter is how long a version stays held that no host has or is offered.
 const forgetAfter = 90 * 24 * time.Hour
 
-// Aged says which held versions some host still has or is offered. A package that a run has added is offered to no host, so it stays
-// held for as long as another version of its case.
+// Aged is the event that time has passed. Current contains the held versions that some host still has or is offered.
 type Aged struct {
 	At      time.Time
 	Current map[string]bool
 }
 
+// apply forgets the versions of old cases that no host has or is offered any more. A package that a run added is offered to no host,
+// so it stays held for as long as another version of its case does.
 func (e Aged) apply(s State) State {
 	for i, c := range s {
 		if e.At.Sub(c.Since) <= forgetAfter {
 			continue
 		}
-		current := where(c.Subjects, func(version string) bool { return e.Current[version] })
+
+		current := filter(c.Subjects, func(version string) bool { return e.Current[version] })
 		if len(current) > 0 {
 			current = append(current, versionsOf(c.Subjects, c.Blame.Added)...)
 		}
@@ -176,18 +207,18 @@ func (e Aged) apply(s State) State {
 	return s
 }
 
-// Unproven returns the versions of a case that its host gets once more, before any other host does. A version with which the host has
-// failed twice is among them only if another undo has helped.
+// Unproven returns the versions of a case that are probably innocent, so that its host gets them once more, before any other host
+// does. A version with which the host failed twice is among them only if the undo of something else helped.
 func Unproven(c Case) []string { return without(only(c.Subjects, c.Blame.Unproven), c.Blame.Retried) }
 
 // Works reports whether a case's host was healthy when alsbot last saw it.
 func Works(c Case) bool { return c.Blame.Works || !c.Blame.WellSince.IsZero() }
 
-// heldForGood returns the versions of a case that only a person can release.
+// heldForGood returns the versions of a case that only a person can release: those that were withdrawn, and aren't unproven.
 func heldForGood(c Case) []string { return without(only(c.Subjects, c.Blame.Withdrawn), Unproven(c)) }
 
-// HeldTogether returns the packages of a case that went back together, if they are of several sources. Usually only one is bad, and
-// a person has to find out which. The likeliest culprits come last.
+// HeldTogether returns the packages of a case that were undone together, if they come from several source packages. Usually only one
+// of them is bad, and a person has to find out which. The likeliest culprits come last.
 func HeldTogether(c Case) []string {
 	names := without(machine.PackagesOf(heldForGood(c)), union(c.Blame.Added, c.Blame.Refused))
 	if len(sourcesOf(c, names)) < 2 && !c.Blame.Together {
@@ -196,32 +227,37 @@ func HeldTogether(c Case) []string {
 	return append(without(names, c.Blame.Owners), only(names, c.Blame.Owners)...)
 }
 
-// Only returns a case with some of its versions. If those went back together with others, they may still be innocent.
+// Only returns a case with only the versions for which keep is true. It records whether they were undone together with other versions,
+// because they may still be innocent then.
 func Only(c Case, keep func(version string) bool) Case {
 	c.Blame.Together = len(HeldTogether(c)) > 0
-	c.Subjects = where(c.Subjects, keep)
+	c.Subjects = filter(c.Subjects, keep)
 	return c
 }
 
-// Shown returns a case as screens show it. Once its host is back in service, the unproven versions stand apart from the others.
+// Shown returns a case as screens show it. isOut is true while the case's host is out of service. Once the host works again, the
+// unproven versions get an item of their own.
 func Shown(c Case, isOut bool) []machine.ShownItem {
-	held := machine.ShownItem{Node: c.FailedHost, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode(), Sources: c.Blame.Sources}
+	held := machine.ShownItem{Node: c.FailedHost, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode(),
+		Sources: c.Blame.Sources}
 	if isOut && !c.Blame.Works {
 		return []machine.ShownItem{held}
 	}
 
 	unproven := held
-	unproven.Subjects, unproven.Unproven = Unproven(c), true
-	held.Subjects = without(c.Subjects, unproven.Subjects)
-	if c.Machine == "" { // Otherwise the host has left the config, and can try nothing.
+	unproven.Unproven = true
+	unproven.Subjects = nil
+	// A host that left the config can try nothing again, so all its versions count as held.
+	if isInConfig := c.Machine == ""; isInConfig {
+		unproven.Subjects = Unproven(c)
+		held.Subjects = without(c.Subjects, unproven.Subjects)
 		held.Together = HeldTogether(c)
-	} else {
-		held.Subjects, unproven.Subjects = c.Subjects, nil
 	}
 
 	return slices.DeleteFunc([]machine.ShownItem{held, unproven}, func(item machine.ShownItem) bool { return len(item.Subjects) == 0 })
 }
 
+// sourcesOf returns the source packages of some packages of a case, each once.
 func sourcesOf(c Case, names []string) (sources []string) {
 	for _, name := range names {
 		sources = append(sources, sourceOf(c, name))

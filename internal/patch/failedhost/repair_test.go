@@ -232,7 +232,7 @@ func TestAutomaticStepsComeToAnEnd(t *testing.T) {
 				had[key] = true
 				result := []Result{Helped, DidNotHelp, DidNotHelp, AptFailed, CannotGoBack}[random.IntN(5)]
 				ended.Hosts[host] = undo(result, cmp.Or(strings.Join(a.Packages, " "), all)).Hosts["web1"]
-				broken = where(broken, func(one string) bool { return one != host || result != Helped })
+				broken = filter(broken, func(one string) bool { return one != host || result != Helped })
 			}
 			before, was := s, fmt.Sprint(s)
 			if s, taken = Apply(s, ended), append(taken, step); fmt.Sprint(before) != was {

@@ -68,7 +68,7 @@ func Next(w machine.RollbackPlan) Action {
 // A host has none if nothing that is held is in the way of a retry, or if no undo would bring back what it has lost.
 func (s State) RollbackPlans(cluster string, isOut func(host string) bool) map[string]machine.RollbackPlan {
 	var all []machine.RollbackPlan
-	for _, host := range where(s.Hosts(), isOut) {
+	for _, host := range filter(s.Hosts(), isOut) {
 		w, found := s.Of(host).rollbackPlan()
 		i := slices.IndexFunc(all, func(other machine.RollbackPlan) bool {
 			sameVerb := w.CanUndo && other.CanUndo || w.Reinstall && other.Reinstall
@@ -179,9 +179,9 @@ func (s State) steps() (all steps) {
 			continue
 		}
 
-		loaded := where(b.Loaded, func(name string) bool { return !IsCLibrary(sourceOf(c, name)) })
+		loaded := filter(b.Loaded, func(name string) bool { return !IsCLibrary(sourceOf(c, name)) })
 		for _, spare := range b.Excluded {
-			its := where(untried, func(name string) bool { return sourceOf(c, name) == spare.Source })
+			its := filter(untried, func(name string) bool { return sourceOf(c, name) == spare.Source })
 			untried = without(untried, its)
 			step := &all.excluded
 			if len(only(its, b.Owners)) > 0 {
@@ -275,7 +275,7 @@ func exclusionOf(all []machine.Exclusion, source string) machine.Exclusion {
 func withSources(c Case, names, wanted []string) []string {
 	const many = 10
 	sources := sourcesOf(c, only(names, wanted))
-	if names = where(names, func(name string) bool { return slices.Contains(sources, sourceOf(c, name)) }); len(names) > many {
+	if names = filter(names, func(name string) bool { return slices.Contains(sources, sourceOf(c, name)) }); len(names) > many {
 		return sources
 	}
 	return names

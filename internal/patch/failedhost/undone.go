@@ -183,7 +183,7 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 	case CannotGoBack:
 	}
 
-	b.Tried = union(b.Tried, where(b.Kept, func(name string) bool {
+	b.Tried = union(b.Tried, filter(b.Kept, func(name string) bool {
 		isNamed := slices.Contains(e.Packages, name) || slices.Contains(e.Packages, sourceOf(*c, name))
 		return isNamed && exclusionOf(a.Excluded, sourceOf(*c, name)).Why == ""
 	}))
@@ -228,7 +228,7 @@ func inVain(c *Case, gone []string, a Attempt) []string {
 		sources = append(sources, sourceOf(*c, machine.PackageOf(version)))
 	}
 
-	return where(gone, func(version string) bool {
+	return filter(gone, func(version string) bool {
 		return len(sources) > 0 && !slices.Contains(sources, sourceOf(*c, machine.PackageOf(version)))
 	})
 }

@@ -26,7 +26,7 @@ const (
 // firstHosts returns as many hosts as one command can name.
 func firstHosts(hosts []string) []string {
 	size := 0
-	return where(hosts, func(host string) bool {
+	return filter(hosts, func(host string) bool {
 		size += len(host) + len(",")
 		return size <= maxHostBytes
 	})

@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file plans the comparison of a plain host with its baseline. Package baseline has the rules, and the worker takes the looks.
+// This file plans the comparison of a plain host with its baseline. Package baseline has the rules, and the worker inspects the host.
 
 var (
 	stepBaseline = model.StepID{Key: "roll-baseline", Label: "note the services, ports and mounts"}
@@ -38,20 +38,23 @@ func NeverRestarted(c model.Cluster, node string) baseline.Patterns {
 	return slices.Concat(c.OS.NeverRestart, c.OS.NeverRestartOn[c.StepNode(node)])
 }
 
+// baselineStep returns the step that records the baseline of a host before the work of its turn.
 func baselineStep(host string) model.Step {
 	s := stepBaseline.Probe(host, []string{"baseline"})
 	s.Patience = othersPatience
 	return s
 }
 
-// startsServices is the last word of a comparison that starts a stopped service once, and restarts the service behind a lost site once.
+// startsServices is the last argument of a comparison step that may start a stopped service once, and restart the service behind a
+// lost site once.
 const startsServices = "start"
 
-// compareStep returns the step that waits for a host's baseline. A crash loop needs two observations to show.
-func compareStep(c model.Cluster, host string, starts bool) model.Step {
+// compareStep returns the step that waits until a host is back at its baseline. With mayStart, the step also starts a stopped service
+// once. It waits for at least two periods of observation, because a crash loop needs that long to show.
+func compareStep(c model.Cluster, host string, mayStart bool) model.Step {
 	s := stepCompare.Probe(host, []string{"compare"})
 	s.Patience = max(2*RulesOf(c).Observe, longestPatience(c))
-	if starts {
+	if mayStart {
 		s.Name += ", and start a stopped service once"
 		s.Argv = append(s.Argv, startsServices)
 	}
@@ -60,9 +63,9 @@ func compareStep(c model.Cluster, host string, starts bool) model.Step {
 
 // WatchOf returns the watch that carries out a step of the phase Compare. The caller sets its IsTrial.
 func WatchOf(c model.Cluster, s model.Step, b baseline.Baseline) *baseline.Watch {
-	starts := slices.Contains(s.Argv, startsServices)
+	mayStart := slices.Contains(s.Argv, startsServices)
 	return &baseline.Watch{Rules: RulesOf(c), Baseline: b.While(baseline.Drained), Patience: s.Patience,
-		NeverStart: NeverRestarted(c, s.Node), OnlyTries: !starts, MayRestart: starts}
+		NeverStart: NeverRestarted(c, s.Node), OnlyTries: !mayStart, MayRestart: mayStart}
 }
 
 // InspectProbe returns the probe that runs a command of package baseline on a host.
@@ -70,10 +73,10 @@ func InspectProbe(host string, argv []string) model.Step {
 	return probeInspect.Probe(host, argv).Tolerated()
 }
 
-// ObservationIn reads the result of a InspectProbe.
+// ObservationIn reads the result of an InspectProbe. If the probe failed, or its output was cut, the observation only says so.
 func ObservationIn(r model.Result) baseline.Observation {
-	if f, failed := failure.Why(r, failure.ExpectationOf(model.Step{})); failed {
-		return baseline.Observation{Unread: f.Reason}
+	if why, failed := failure.Why(r, failure.ExpectationOf(model.Step{})); failed {
+		return baseline.Observation{Unread: why.Reason}
 	}
 	if r.Cut {
 		return baseline.Observation{Gaps: []baseline.Gap{baseline.TooMany}}
@@ -81,64 +84,71 @@ func ObservationIn(r model.Result) baseline.Observation {
 	return baseline.Read(r.Output)
 }
 
-// ObservationOf returns what the InspectProbe of a host has seen.
+// ObservationOf returns what the InspectProbe of a host observed.
 func ObservationOf(rs model.Results, host string) baseline.Observation {
 	r, _ := rs.Of(probeInspect, host)
 	return ObservationIn(r)
 }
 
-// TakeBaseline returns the result of a step of the phase Baseline. held is the baseline in the host's record, or nil.
-func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Observation, held *baseline.Baseline) baseline.Check {
-	check := l.Precheck(RulesOf(c))
+// TakeBaseline returns the result of a step of the phase Baseline, which contains what the host has to get back after its turn.
+// held is the baseline that an earlier run left in the host's record, or nil.
+func TakeBaseline(c model.Cluster, r turn.Roll, host string, observation baseline.Observation, held *baseline.Baseline) baseline.Check {
+	check := observation.Precheck(RulesOf(c))
 	check.Inherited = held != nil
-	check.OldCode = l.OldCode()
-	if !l.HasUnits() {
+	check.OldCode = observation.OldCode()
+	if !observation.HasUnits() {
 		return check
 	}
 
-	due := l.CrashingAmong(r.NotedOn(host), RulesOf(c))
-	if len(c.Roll.Drain) == 0 { // A service that a drain step has stopped may count as failed.
-		due = append(due, l.FailedAmong(r.NotedOn(host))...)
+	// A service that ran when the roll started belongs to the baseline, even if it is crashing or has failed by now.
+	hasDrainSteps := len(c.Roll.Drain) > 0
+	due := observation.CrashingAmong(r.NotedOn(host), RulesOf(c))
+	if !hasDrainSteps { // A service that a drain step stopped may count as failed.
+		due = append(due, observation.FailedAmong(r.NotedOn(host))...)
 	}
 
-	b := baseline.Take(l, RulesOf(c), due...)
-	b.AddNoted(slices.Concat(r.SitesOn(host), r.RevivesSites[host]), l, len(c.Roll.Drain) > 0)
+	taken := baseline.Take(observation, RulesOf(c), due...)
+	taken.AddNoted(slices.Concat(r.SitesOn(host), r.RevivesSites[host]), observation, hasDrainSteps)
 	if held != nil {
-		b.Keep(*held, l)
+		taken.Keep(*held, observation)
 	}
 
-	b.Request(r.Unit, l)
+	// The services that the roll exists to restart or to bring back have to run afterwards.
+	taken.Request(r.Unit, observation)
 	for _, unit := range r.Revives[host] {
-		b.Request(unit, l)
+		taken.Request(unit, observation)
 	}
 
-	check.Baseline = &b
+	check.Baseline = &taken
 	return check
 }
 
-// heldBaseline returns the baseline that a host had before a run that has ended there, and that run. It returns nil if there is none.
+// heldBaseline returns the baseline that a host had before an earlier run left it unfinished, and the ID of that run. The host's
+// record holds that baseline until the host is back at it. held is nil if there is none.
 func heldBaseline(c model.Cluster, host string) (held *baseline.Baseline, run string) {
-	item, isLeft := machine.Record{Items: leftItems(c, host)}.Find(machine.Unfinished)
-	if !isLeft || !Compares(c) {
+	item, isUnfinished := machine.Record{Items: leftItems(c, host)}.Find(machine.Unfinished)
+	if !isUnfinished || !Compares(c) {
 		return nil, ""
 	}
+
 	if held = c.History.Machines[host].Baseline; held != nil {
 		held = new(held.While(stageOf(c, host)))
 	}
 	return held, item.Run
 }
 
-// heldProbes returns a look at each of some hosts that has a held baseline.
+// heldProbes returns a probe that inspects each of some hosts that has a held baseline.
 func heldProbes(c model.Cluster, hosts ...string) (probes []model.Step) {
 	for _, host := range hosts {
 		if held, _ := heldBaseline(c, host); held != nil {
-			probes = append(probes, probeHeld.Probe(host, baseline.PrecheckCommand(append(held.Subjects(), held.Sites.Repeats()...)...)).Tolerated())
+			subjects := append(held.Subjects(), held.Sites.Repeats()...)
+			probes = append(probes, probeHeld.Probe(host, baseline.PrecheckCommand(subjects...)).Tolerated())
 		}
 	}
 	return probes
 }
 
-// failedHostsAmong returns those of some hosts that aren't back at their held baselines. rs has the results of heldProbes.
+// failedHostsAmong returns those of some hosts that aren't back at their held baselines. rs contains the results of heldProbes.
 func failedHostsAmong(c model.Cluster, rs model.Results, hosts []string) (failedHosts []failedHost) {
 	for _, host := range hosts {
 		held, _ := heldBaseline(c, host)
@@ -146,11 +156,11 @@ func failedHostsAmong(c model.Cluster, rs model.Results, hosts []string) (failed
 			continue
 		}
 
-		r, _ := rs.Of(probeHeld, host)
-		if r.Trouble != "" { // A host that doesn't answer has a finding of its own.
+		result, _ := rs.Of(probeHeld, host)
+		if result.Trouble != "" { // A host that doesn't answer has a finding of its own.
 			continue
 		}
-		if lost, _ := held.Compare(ObservationIn(r), c.Roll.Ignore); len(lost) > 0 {
+		if lost, _ := held.Compare(ObservationIn(result), c.Roll.Ignore); len(lost) > 0 {
 			failedHosts = append(failedHosts, failedHost{host, lost})
 		}
 	}
@@ -164,16 +174,20 @@ func noteLacking(p *model.Plan, c model.Cluster, rs model.Results) {
 	if !p.Roll.Compares {
 		return
 	}
-	for _, v := range failedHostsAmong(c, rs, without(c.NodeNames(), p.Roll.Lacking)) {
-		p.Roll.Lacking = append(p.Roll.Lacking, v.host)
+	for _, failed := range failedHostsAmong(c, rs, without(c.NodeNames(), p.Roll.Lacking)) {
+		p.Roll.Lacking = append(p.Roll.Lacking, failed.host)
 	}
 }
 
-// mayRepair reports whether a host's turn may heal what the same command has left there: it restarts a service after a repair by
-// hand, or brings new packages to a host that has lost one.
+// mayRepair reports whether a host's turn may repair what an earlier run of the same command broke there. That is so if the roll
+// restarts a service, which may follow a repair by hand, or brings new packages to a host that lost a service.
 func mayRepair(p model.Plan, host string) bool {
+	if p.Roll.Unit != "" {
+		return true
+	}
+
 	installs := func(s model.Step) bool { return s.Finishes && s.Node == host }
-	return p.Roll.Unit != "" || (slices.Contains(p.Roll.Lacking, host) && slices.ContainsFunc(p.Steps, installs))
+	return slices.Contains(p.Roll.Lacking, host) && slices.ContainsFunc(p.Steps, installs)
 }
 
 // stillLacking returns the finding that stops a plan if one of some hosts isn't back at its held baseline.
@@ -183,57 +197,64 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 		return f, false
 	}
 
-	host := failedHosts[0].host
+	host, lost := failedHosts[0].host, failedHosts[0].lost
 	_, run := heldBaseline(c, host)
+
+	// Acknowledging the run also releases the versions that are held back because of the host.
 	accept := "To accept " + host + " as it is"
 	for _, item := range c.History.Open {
-		if item.Kind == machine.Suspect && item.Node == host && !item.OfOldCode {
+		isSuspectUpdate := item.Kind == machine.Suspect && !item.OfOldCode
+		if isSuspectUpdate && item.Node == host {
 			accept = "To accept " + host + " as it is, and to let other hosts get " + prose.UpToThree(item.Subjects)
 		}
 	}
 
+	fix := fixOfLoss(c, failedHosts, "").
+		And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
+		And(model.Advise("%s.", configHint(lost)))
 	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{host},
-		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", failedHosts[0].lost),
-		Fix: fixOfLoss(c, failedHosts, "").And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
-			And(model.Advise("%s.", configHint(failedHosts[0].lost)))}, true
+		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", lost), Fix: fix}, true
 }
 
-// stopIfStillLacking stops a plan that has no work for a host which isn't back at its baseline. Work may be the host's repair.
+// stopIfStillLacking stops a plan that has no work for a host which isn't back at its baseline. A turn with work doesn't stop the
+// plan, because the work may repair the host.
 func stopIfStillLacking(p *model.Plan, c model.Cluster, rs model.Results, turns []Turn) {
-	var idle []string
+	var withoutWork []string
 	for _, t := range turns {
 		if len(t.Steps) == 0 {
-			idle = append(idle, t.Node)
+			withoutWork = append(withoutWork, t.Node)
 		}
 	}
 
-	f, lacks := stillLacking(c, rs, idle...)
+	finding, lacks := stillLacking(c, rs, withoutWork...)
 	if !lacks {
 		return
 	}
 
 	if p.Roll.Unit != "" { // The restart of a service on another host may be the repair.
-		f.Fix = f.Fix.And(model.Advise("To go on without it, add --skip %s.", f.Subjects[0]))
+		finding.Fix = finding.Fix.And(model.Advise("To go on without it, add --skip %s.", finding.Subjects[0]))
 	}
 
-	p.Findings.Add(f)
+	p.Findings.Add(finding)
 }
 
-// noteIgnored makes an approval depend on what the comparison leaves out.
+// noteIgnored adds roll.ignore to the facts of a plan, so that an approval depends on what the comparison leaves out.
 func noteIgnored(p *model.Plan, c model.Cluster) {
 	if p.Roll.Compares && len(c.Roll.Ignore) > 0 {
 		p.Facts = append(p.Facts, model.Fact{Key: "roll-ignore", Name: "not compared", Value: prose.JoinAll(c.Roll.Ignore)})
 	}
 }
 
-// Restarted returns, by host, the short names of the lasting services that have new processes without a reboot.
+// Restarted returns, by host, the short names of the long-running services that got new processes without a reboot.
 func Restarted(rs model.Results) map[string][]string {
 	restarted := map[string][]string{}
 	rebooted := map[string]bool{}
-	for _, r := range rs {
-		rebooted[r.Node] = rebooted[r.Node] || r.Reboot.State == turn.Rebooted
-		if r.Key == stepCompare.Key && !rebooted[r.Node] {
-			restarted[r.Node] = shortNames(r.Services.RestartedServices())
+	for _, result := range rs {
+		if result.Reboot.State == turn.Rebooted {
+			rebooted[result.Node] = true
+		}
+		if result.Key == stepCompare.Key && !rebooted[result.Node] {
+			restarted[result.Node] = shortNames(result.Services.RestartedServices())
 		}
 	}
 	return restarted

@@ -14,9 +14,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has what a roll plans and says about the sites of its hosts.
+// This file contains what a roll plans and says about the web sites of its hosts.
 
-// PrecheckCommand returns the look that a plan or a baseline needs. It finds the host's sites, and also reads some units.
+// PrecheckCommand returns the command that inspects a host for a plan or a baseline. It finds the host's sites, and also reads units.
 func PrecheckCommand(c model.Cluster, host string, units ...string) []string {
 	sites := AllSites(c, host)
 	if len(sites) > 0 { // A drain may hide a site from the baseline, and a host that waits for its turn has no baseline yet.
@@ -26,16 +26,21 @@ func PrecheckCommand(c model.Cluster, host string, units ...string) []string {
 	return baseline.PrecheckCommand(append(units, sites...)...)
 }
 
-// AllSites returns the subjects with which a look finds and asks the sites of a host.
+// AllSites returns the subjects for an inspection that finds the sites of a host, and sends a request to each.
 func AllSites(c model.Cluster, host string) []string {
 	return baseline.AllSites(c.Roll.Ignore, c.History.Services[host].Sites)
 }
 
-// noteSites notes in a plan which sites answer on a host.
+// noteSites records in a roll which sites answer on a host. Hosts with the same sites share one entry.
 func noteSites(r *turn.Roll, host string, sites baseline.Sites) {
-	if i := slices.IndexFunc(r.Sites, func(group turn.NotedSites) bool { return slices.Equal(group.Sites, sites) }); i >= 0 {
-		r.Sites[i].Hosts = append(r.Sites[i].Hosts, host)
-	} else if len(sites) > 0 {
+	for i, group := range r.Sites {
+		if slices.Equal(group.Sites, sites) {
+			r.Sites[i].Hosts = append(r.Sites[i].Hosts, host)
+			return
+		}
+	}
+
+	if len(sites) > 0 {
 		r.Sites = append(r.Sites, turn.NotedSites{Hosts: []string{host}, Sites: sites})
 	}
 }
@@ -48,16 +53,18 @@ func stageOf(c model.Cluster, host string) baseline.DrainStage {
 	return baseline.InService
 }
 
-// BaselineOfWaiting returns what a host has to get back, if it has lost something while it waited for its turn.
+// BaselineOfWaiting returns what a host has to get back if it lost something while it waited for its turn. lost contains the names
+// of those services and sites.
 func BaselineOfWaiting(c model.Cluster, r *turn.Roll, host string, lost []string) baseline.Baseline {
-	b := baseline.Of(slices.DeleteFunc(slices.Clone(lost), baseline.IsSite)...)
-	b.Sites = r.SitesOn(host).Named(lost...)
-	if len(c.Roll.Drain) > 0 {
-		for i := range b.Sites {
-			b.Sites[i].Only = baseline.InService
+	services := slices.DeleteFunc(slices.Clone(lost), baseline.IsSite)
+	expected := baseline.Of(services...)
+	expected.Sites = r.SitesOn(host).Named(lost...)
+	if len(c.Roll.Drain) > 0 { // A drain may hide these sites, so they have to answer only while the host is in service.
+		for i := range expected.Sites {
+			expected.Sites[i].Only = baseline.InService
 		}
 	}
-	return b
+	return expected
 }
 
 // askedClause ends the sentence about a plan's checks with the number of the sites on some hosts. It returns "" if they have none.
@@ -74,11 +81,14 @@ func askedClause(r *turn.Roll, hosts []string) string {
 	return ", and asks " + prose.Count(len(prose.Unique(names)), "site")
 }
 
-// restartClauses names the services on some hosts that a plan's roll may restart for their sites.
-func (f Precheck) restartClauses(p model.Plan, hosts []string) []string {
+// maxNamedServices is how many services a clause about restarts names. For more, it speaks of services in general.
+const maxNamedServices = 3
+
+// restartClauses names the services on some hosts that a plan's roll may restart if their sites fail.
+func (checks Precheck) restartClauses(p model.Plan, hosts []string) []string {
 	var units []string
 	for _, host := range hosts {
-		units = append(units, f[host].Restartable...)
+		units = append(units, checks[host].Restartable...)
 	}
 
 	names := shortNames(without(prose.Unique(units), []string{p.Roll.Unit}))
@@ -86,26 +96,27 @@ func (f Precheck) restartClauses(p model.Plan, hosts []string) []string {
 	switch {
 	case len(names) == 0 || !p.Roll.Compares:
 		return nil
-	case len(names) > 3:
+	case len(names) > maxNamedServices:
 		return []string{"If a site fails, alsbot restarts the service behind it once"}
 	}
 
 	return []string{"If a site fails, alsbot restarts " + english.WordSeries(names, "or") + " once"}
 }
 
-// raceClauses names the services and containers on some hosts that a plan's roll may restart for an address or a mount.
-func (f Precheck) raceClauses(p model.Plan, hosts []string) []string {
+// raceClauses names the services and containers on some hosts that a plan's roll may restart if they lose an address or a mount.
+func (checks Precheck) raceClauses(p model.Plan, hosts []string) []string {
 	var units []string
 	for _, host := range hosts {
-		units = append(units, f[host].MayLoseRaces...)
+		units = append(units, checks[host].MayLoseRaces...)
 	}
 	if len(units) == 0 || !p.Roll.Compares {
 		return nil
 	}
 
-	names := slices.Sorted(slices.Values(shortNames(prose.Unique(units))))
+	names := shortNames(prose.Unique(units))
+	slices.Sort(names)
 	who := english.WordSeries(names, "or")
-	if len(names) > 3 {
+	if len(names) > maxNamedServices {
 		who = "a service or a container"
 	}
 
@@ -117,12 +128,14 @@ func HasHealthCheck(c model.Cluster, host string) bool {
 	return slices.ContainsFunc(c.Roll.Healthy, func(t model.Task) bool { return isFor(c, t, host) })
 }
 
-// UnreadServersFinding warns that rolls don't see the named sites of a host. The look is from GlanceCommand with AllSites.
-func UnreadServersFinding(c model.Cluster, host string, l baseline.Observation) (f model.Finding, found bool) {
-	servers := l.UnreadServers(c.Roll.Ignore)
+// UnreadServersFinding warns that rolls can't check the sites of a host, because alsbot can't read their names from its web server.
+// The observation comes from baseline.GlanceCommand with AllSites.
+func UnreadServersFinding(c model.Cluster, host string, observation baseline.Observation) (f model.Finding, found bool) {
+	servers := observation.UnreadServers(c.Roll.Ignore)
 	if len(servers) == 0 {
 		return f, false
 	}
+
 	server := cmp.Or(baseline.Called(servers[0]), "the web server")
 	line := fmt.Sprintf(`{name: the site answers, for: %s, run: [curl, -fsk, --connect-to, "::127.0.0.1:", "https://example.com/"]}`, host)
 	return model.Finding{Level: model.Warn, Nodes: []string{host},
@@ -130,21 +143,24 @@ func UnreadServersFinding(c model.Cluster, host string, l baseline.Observation) 
 		Fix:  model.Advise("Add this line to roll.healthy, with the name of a site: %s", model.Typed(line))}, true
 }
 
-// unseenClauses names the sites of some hosts whose loss the roll wouldn't see.
-func (f Precheck) unseenClauses(hosts []string) (clauses []string) {
-	say := func(of func(baseline.Check) []string, what string) {
-		var sites, on []string
+// unseenClauses names the sites of some hosts whose loss the roll wouldn't notice: those that can't be asked, and those that already fail.
+func (checks Precheck) unseenClauses(hosts []string) (clauses []string) {
+	addClause := func(sitesIn func(baseline.Check) []string, format string) {
+		var sites, affected []string
 		for _, host := range hosts {
-			if own := of(f[host]); len(own) > 0 {
-				sites, on = append(sites, own...), append(on, host)
+			if ofHost := sitesIn(checks[host]); len(ofHost) > 0 {
+				sites = append(sites, ofHost...)
+				affected = append(affected, host)
 			}
 		}
-		if len(on) > 0 {
-			clauses = append(clauses, prose.Capitalized(baseline.CalledSites(prose.Unique(sites)))+fmt.Sprintf(what, nodeList(on)))
+
+		if len(affected) > 0 {
+			subject := prose.Capitalized(baseline.CalledSites(prose.Unique(sites)))
+			clauses = append(clauses, subject+fmt.Sprintf(format, nodeList(affected)))
 		}
 	}
 
-	say(func(c baseline.Check) []string { return c.UnaskedSites }, " can't be asked on %s")
-	say(func(c baseline.Check) []string { return c.BrokenSites }, " can't be compared on %s: the status is 500 or above already")
+	addClause(func(c baseline.Check) []string { return c.UnaskedSites }, " can't be asked on %s")
+	addClause(func(c baseline.Check) []string { return c.BrokenSites }, " can't be compared on %s: the status is 500 or above already")
 	return clauses
 }

@@ -21,13 +21,13 @@ func taskStep(c model.Cluster, id model.StepID, t model.Task, node string) (s mo
 		return s, false
 	}
 
-	if t.On != "" && t.On != on {
+	if t.On != "" && t.On != on { // A delegate runs the task once for each node, so the step's ID has to name the node.
 		id = model.StepID{Key: id.Key + turn.ForNode + on, Label: id.Label + " (" + model.NodeName(node) + ")"}
 	}
 
 	values := model.Placeholders{
 		"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}, "{NODE}": {node}, "{ADDRESS}": {cmp.Or(c.Roll.Addresses[node], node)},
-		"${NODE}": {"${NODE}"}, "${ADDRESS}": {"${ADDRESS}"}, // These are variables of a script, and stay.
+		"${NODE}": {"${NODE}"}, "${ADDRESS}": {"${ADDRESS}"}, // These are variables of a script, and stay as they are.
 	}
 	argv := slices.Clone(t.Run)
 	for i, word := range argv {
@@ -39,31 +39,40 @@ func taskStep(c model.Cluster, id model.StepID, t model.Task, node string) (s mo
 	return id.Step(cmp.Or(t.On, on), argv), true
 }
 
-// isFor reports whether a task belongs to the turn of a node.
+// isFor reports whether a task belongs to the turn of a node. A task without For belongs to the turns of all nodes, except for the
+// host that runs it for the others.
 func isFor(c model.Cluster, t model.Task, node string) bool {
 	if len(t.For) == 0 {
 		return t.On != c.StepNode(node)
 	}
 
-	return slices.ContainsFunc(t.For, func(word string) bool {
-		role, isRole := strings.CutPrefix(word, model.RolePrefix)
-		if !isRole {
-			return word == node || (!c.IsHosts() && c.CanonicalName(word) == node)
-		}
+	return slices.ContainsFunc(t.For, func(word string) bool { return selects(c, word, node) })
+}
+
+// selects reports whether a word of a task's `for` stands for a node. The word is a role, the node's name, or on ALS another of its
+// addresses.
+func selects(c model.Cluster, word, node string) bool {
+	if role, isRole := strings.CutPrefix(word, model.RolePrefix); isRole {
 		n, _ := c.Node(node)
 		return slices.Contains(n.Roles, role)
-	})
+	}
+
+	isOtherAddress := !c.IsHosts() && c.CanonicalName(word) == node
+	return word == node || isOtherAddress
 }
 
 // nodePlaceholder matches what stands for the node whose turn it is. With a dollar sign, it would be a variable of a script.
 var nodePlaceholder = regexp.MustCompile(`(^|[^$])\{(NODE|ADDRESS)}`)
 
-// checksItsOwnHost reports whether a health check runs on one host, and is the same whichever node it is run for.
+// checksItsOwnHost reports whether a health check is about the host that runs it: it runs on one fixed host, and its command is the
+// same in every node's turn.
 func checksItsOwnHost(t model.Task) bool {
-	return t.On != "" && len(t.For) == 0 && !slices.ContainsFunc(t.Run, nodePlaceholder.MatchString)
+	runsInEveryTurnOnOneHost := t.On != "" && len(t.For) == 0
+	return runsInEveryTurnOnOneHost && !slices.ContainsFunc(t.Run, nodePlaceholder.MatchString)
 }
 
-// healthTasks returns the config's health checks as they are for one node. A check of its own host counts for that host too.
+// healthTasks returns the config's health checks as they apply to one node. If the node runs a check about itself in the turns of
+// the others, that check loses its On, so that it applies to the node's own turn too.
 func healthTasks(c model.Cluster, node string) []model.Task {
 	tasks := slices.Clone(c.Roll.Healthy)
 	for i, t := range tasks {
@@ -74,8 +83,8 @@ func healthTasks(c model.Cluster, node string) []model.Task {
 	return tasks
 }
 
-// OwnCheck returns a health check as a step for one host. ok is false unless its failure would be that host's own. A roll also
-// waits for the checks of other hosts, but those hosts get the blame.
+// OwnCheck returns a health check as a step for one host. ok is true only if a failure of the check would be a failure of that host.
+// In a host's turn, a roll also waits for the checks that are about other hosts, but a failure there belongs to those hosts.
 func OwnCheck(c model.Cluster, id model.StepID, t model.Task, host string) (s model.Step, ok bool) {
 	isOfThisCluster := !strings.Contains(t.On, "@")
 	if isOfThisCluster && checksItsOwnHost(t) {
@@ -84,31 +93,34 @@ func OwnCheck(c model.Cluster, id model.StepID, t model.Task, host string) (s mo
 	return taskStep(c, id, t, host)
 }
 
-// stopIfForNobody stops a plan if a task is for a node or a role that the cluster lacks. The config can't know those of ALS.
+// stopIfForNobody stops a plan if a task is for a node or a role that the cluster lacks. That can't be checked when the config is
+// loaded, because the config doesn't list the nodes of ALS.
 func stopIfForNobody(p *model.Plan, c model.Cluster) {
-	for _, t := range slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain) {
-		for _, word := range t.For {
-			if !slices.ContainsFunc(c.NodeNames(), func(node string) bool { return isFor(c, model.Task{For: []string{word}}, node) }) {
-				p.Findings.Stop(`The roll's step "`+t.Name+`" is for `+word+", and @"+c.Name+" has no such node",
+	for _, task := range slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain) {
+		for _, word := range task.For {
+			selectsAnyNode := slices.ContainsFunc(c.NodeNames(), func(node string) bool { return selects(c, word, node) })
+			if !selectsAnyNode {
+				p.Findings.Stop(`The roll's step "`+task.Name+`" is for `+word+", and @"+c.Name+" has no such node",
 					model.Advise("Correct its `for` in the config. To see the nodes, type %s.", c.Command("nodes")))
 			}
 		}
 	}
 }
 
-// taskSteps returns the steps of the config's tasks for one node.
+// taskSteps returns the steps of those of the config's tasks that are for one node. prefix begins the key of each step.
 func taskSteps(c model.Cluster, prefix string, tasks []model.Task, node string) (steps []model.Step) {
-	for _, t := range tasks {
-		s, ok := taskStep(c, model.StepID{Key: prefix + ":" + t.Name, Label: t.Name}, t, node)
+	for _, task := range tasks {
+		step, ok := taskStep(c, model.StepID{Key: prefix + ":" + task.Name, Label: task.Name}, task, node)
 		if !ok {
 			continue
 		}
-		s.Expect = &t.Expect
-		s.Limit = t.Limit
-		s.Always = t.Always
-		s.Tolerate = t.Tolerate
-		s.Secret = t.Secret
-		steps = append(steps, WithConduct(s, t))
+
+		step.Expect = &task.Expect
+		step.Limit = task.Limit
+		step.Always = task.Always
+		step.Tolerate = task.Tolerate
+		step.Secret = task.Secret
+		steps = append(steps, WithConduct(step, task))
 	}
 
 	return steps
@@ -118,7 +130,7 @@ func taskSteps(c model.Cluster, prefix string, tasks []model.Task, node string) 
 // again until it ends as expected, unless it reboots.
 func WithConduct(s model.Step, t model.Task) model.Step {
 	if t.Reboots {
-		// The new boot ID is what counts.
+		// Only a new boot ID shows that a reboot succeeded, so the step expects nothing of the command.
 		s.Reboots = true
 		s.Patience = cmp.Or(t.Patience, RebootPatience)
 		s.Expect = nil
@@ -135,15 +147,20 @@ func WithConduct(s model.Step, t model.Task) model.Step {
 // delegates returns the hosts that run tasks for the turns of other nodes, as steps name them.
 func delegates(c model.Cluster) (hosts []string) {
 	for _, t := range slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain) {
+		if t.On == "" {
+			continue
+		}
+
 		isForAnother := func(node string) bool { return c.StepNode(node) != t.On && isFor(c, t, node) }
-		if t.On != "" && (len(t.For) == 0 || slices.ContainsFunc(c.NodeNames(), isForAnother)) {
+		if len(t.For) == 0 || slices.ContainsFunc(c.NodeNames(), isForAnother) {
 			hosts = append(hosts, t.On)
 		}
 	}
 	return prose.Unique(hosts)
 }
 
-// withDelegatesLast moves the turns of delegates to the end, and tells approvers of that.
+// withDelegatesLast moves the turns of the hosts that run tasks for other nodes to the end, lets them go alone, and warns approvers of
+// that. first is Work.First: withFirst later moves those hosts to the front, so their warnings say that they go first.
 func withDelegatesLast(p *model.Plan, c model.Cluster, first []string, turns []Turn) []Turn {
 	hosts := delegates(c)
 	var others, last []Turn
@@ -161,8 +178,9 @@ func withDelegatesLast(p *model.Plan, c model.Cluster, first []string, turns []T
 		}
 
 		how := "It goes " + when + ", and alone"
-		skips := func(task model.Task) bool { return task.On == c.StepNode(t.Node) && !isFor(c, task, t.Node) }
-		if slices.ContainsFunc(slices.Concat(c.Roll.Drain, healthTasks(c, t.Node), c.Roll.Undrain), skips) {
+		ownTasks := slices.Concat(c.Roll.Drain, healthTasks(c, t.Node), c.Roll.Undrain)
+		runsOnlyForOthers := func(task model.Task) bool { return task.On == c.StepNode(t.Node) && !isFor(c, task, t.Node) }
+		if slices.ContainsFunc(ownTasks, runsOnlyForOthers) {
 			how = "It goes " + when + ", alone, and without those steps"
 		}
 
@@ -176,21 +194,27 @@ func withDelegatesLast(p *model.Plan, c model.Cluster, first []string, turns []T
 // stopIfDelegateIsDown stops a plan whose turns need a host that doesn't answer.
 func stopIfDelegateIsDown(p *model.Plan, c model.Cluster, rs model.Results) {
 	for _, host := range delegates(c) {
-		if h := failedCheck([]model.Step{BootProbe(host)}, rs); h.Why != "" {
-			p.Findings.Add(unhealthyFinding(c, host, model.NodeName(host)+" runs steps of the roll, and doesn't answer: "+h.Why, h.Fix))
+		if health := failedCheck([]model.Step{BootProbe(host)}, rs); health.Why != "" {
+			p.Findings.Add(unhealthyFinding(c, host, model.NodeName(host)+" runs steps of the roll, and doesn't answer: "+health.Why, health.Fix))
 		}
 	}
 }
 
-// stopIfDelegateIsUnhealthy stops a plan whose first turn would wait in vain for a check of another host.
+// stopIfDelegateIsUnhealthy stops a plan if a host of the cluster fails a check about itself that it runs in every turn. The first
+// turn would wait for that check in vain. first is the node of the first turn.
 func stopIfDelegateIsUnhealthy(p *model.Plan, c model.Cluster, rs model.Results, first string) {
-	for _, t := range c.Roll.Healthy {
-		if _, listed := c.Node(t.On); !listed || t.On == first || !checksItsOwnHost(t) {
+	for _, task := range c.Roll.Healthy {
+		host := task.On
+		_, isInCluster := c.Node(host)
+		isAboutOtherHost := isInCluster && host != first && checksItsOwnHost(task)
+		if !isAboutOtherHost {
 			continue
 		}
-		t.For = []string{t.On}
-		if h := failedCheck(taskSteps(c, checkPrefix, []model.Task{t}, t.On), rs); h.Why != "" {
-			p.Findings.Add(unhealthyFinding(c, t.On, h.clause(t.On), h.Fix))
+
+		task.For = []string{host}
+		steps := taskSteps(c, checkPrefix, []model.Task{task}, host)
+		if health := failedCheck(steps, rs); health.Why != "" {
+			p.Findings.Add(unhealthyFinding(c, host, health.clause(host), health.Fix))
 		}
 	}
 }

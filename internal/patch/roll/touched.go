@@ -6,22 +6,22 @@ import (
 	"alsbot/internal/model/turn"
 )
 
-// Touched says what a roll has done to its nodes, for a run that ends without a verdict. The last command of such a run may have
-// no result on record, so the node whose turn it was only may be drained.
-func Touched(all []turn.Progress) (sentences []string) {
-	all = slices.Clone(all)
-	var doubtful []string
-	for i, at := range all {
-		if at.State == turn.Begun && at.Drained {
-			doubtful = append(doubtful, at.Node)
-			all[i].Drained = false
+// Touched says what a roll did to its nodes, for a run that ends without a verdict. The last command of such a run may have no
+// recorded result, so for a node whose turn had begun, the sentence says only that it may still be drained.
+func Touched(progress []turn.Progress) (sentences []string) {
+	progress = slices.Clone(progress)
+	var maybeDrained []string
+	for i, ofNode := range progress {
+		if ofNode.State == turn.Begun && ofNode.Drained {
+			maybeDrained = append(maybeDrained, ofNode.Node)
+			progress[i].Drained = false
 		}
 	}
 
-	if len(doubtful) > 0 {
-		sentences = append(sentences, nodeList(doubtful)+" may still be drained")
+	if len(maybeDrained) > 0 {
+		sentences = append(sentences, nodeList(maybeDrained)+" may still be drained")
 	}
 
 	const mayReboot = true
-	return append(sentences, whatWasTouched(all, mayReboot)...)
+	return append(sentences, whatWasTouched(progress, mayReboot)...)
 }

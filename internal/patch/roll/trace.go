@@ -22,61 +22,71 @@ type Trace struct {
 	BootID string
 }
 
-// TraceOf returns what the steps of one turn have done. It needs no output in the results.
-func TraceOf(steps []model.Step, rs model.Results) (t Trace) {
+// TraceOf returns what the steps of one turn have done to its machine so far. It needs no output in the results.
+func TraceOf(steps []model.Step, rs model.Results) (trace Trace) {
 	hasUndrain := false
-	for _, s := range steps {
-		r, ran := rs.Find(s.ResultKey(), s.Node)
-		begun := ran && !r.NotBegun
-		switch s.Turn.Phase {
+	for _, step := range steps {
+		result, ran := rs.Find(step.ResultKey(), step.Node)
+		begun := ran && !result.NotBegun
+		switch step.Turn.Phase {
 		case turn.Drain:
-			t.Drained = t.Drained || begun
+			trace.Drained = trace.Drained || begun
 		case turn.Work:
-			t.Changed = t.Changed || begun && changes(s, r)
+			if begun && mayHaveChanged(step, result) {
+				trace.Changed = true
+			}
 		case turn.Others, turn.Compare:
-			t.Relapsed = t.Relapsed || r.Services.Relapsed
+			trace.Relapsed = trace.Relapsed || result.Services.Relapsed
 		case turn.Healthy:
-			t.Healthy = passed(s, r, ran)
-			t.Relapsed = t.Relapsed || r.Services.Relapsed
+			trace.Healthy = passed(step, result, ran)
+			trace.Relapsed = trace.Relapsed || result.Services.Relapsed
 		case turn.Undrain:
 			hasUndrain = true
-			t.InService = undrainPassed(steps, rs)
+			trace.InService = undrainPassed(steps, rs)
 		case turn.Baseline, turn.Pause:
 		}
 
-		if s.Reboots {
-			t.addReboot(s, r.Reboot)
-			t.Rebooting = t.Rebooting || r.Reboot.State == turn.Ordered || r.Reboot.State == turn.Rebooted
+		if step.Reboots {
+			trace.addReboot(step, result.Reboot)
+			wasOrdered := result.Reboot.State == turn.Ordered || result.Reboot.State == turn.Rebooted
+			trace.Rebooting = trace.Rebooting || wasOrdered
 		}
 	}
 
-	t.Rebooting = t.Rebooting && !t.Healthy
-	t.InService = t.InService || t.Healthy && !hasUndrain
-	return t
+	if trace.Healthy {
+		trace.Rebooting = false
+	}
+	if trace.Healthy && !hasUndrain {
+		trace.InService = true
+	}
+	return trace
 }
 
+// addReboot records in the trace how far the reboot of the step s has come.
 func (t *Trace) addReboot(s model.Step, reboot turn.Reboot) {
+	// A reboot with a condition is ordered or left out only if the node asked for it.
+	nodeAsked := s.If != ""
 	switch reboot.State {
 	case turn.Rebooted:
 		t.Rebooted = true
 	case turn.Needless:
 	case turn.RebootExcluded, turn.Withheld, turn.Yielded:
-		t.RebootDue = s.If != ""
+		t.RebootDue = nodeAsked
 	case turn.Ordered, turn.Refused:
-		t.RebootDue = s.If != "" // A reboot with a condition gets this far only if the node has asked for it.
+		t.RebootDue = nodeAsked
 		t.RebootPromised = true
 		t.BootID = reboot.From
-	default:
+	default: // The turn hasn't reached the step yet.
 		t.RebootPromised = true
 	}
 }
 
-// changes reports whether a step of the work, once it has begun, may have changed its machine.
-func changes(s model.Step, r model.Result) bool {
+// mayHaveChanged reports whether a step of the work, once it has begun, may have changed its machine.
+func mayHaveChanged(s model.Step, r model.Result) bool {
 	if s.Reboots {
-		// A procedure's command may do more than reboot, so it counts even if it has failed.
-		refusedOwn := r.Reboot.State == turn.Refused && s.Key != stepReboot.Key
-		return r.Reboot.State == turn.Ordered || r.Reboot.State == turn.Rebooted || refusedOwn
+		// A procedure's command may do more than reboot, so it counts even if it failed.
+		isFailedProcedureStep := r.Reboot.State == turn.Refused && s.Key != stepReboot.Key
+		return r.Reboot.State == turn.Ordered || r.Reboot.State == turn.Rebooted || isFailedProcedureStep
 	}
 	// A step with patience is repeatable too, because it runs until it ends as expected, but it may change things.
 	return !s.Repeatable || s.Patience > 0
