@@ -161,7 +161,7 @@ func (b Baseline) compareAddresses(obs Observation, ignore Patterns) (losses []L
 		}
 	}
 
-	for s := range b.back(obs, ignore) {
+	for s := range b.upAgain(obs, ignore) {
 		_, unbound := obs.checkAddresses(s, ignore)
 		for _, a := range unbound {
 			if !obs.lacksPort(a.port()) {

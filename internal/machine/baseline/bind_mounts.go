@@ -121,7 +121,7 @@ func (b *Baseline) takeBindMounts(obs Observation, _ Rules) {
 // compareBindMounts returns a loss for each path that a running container no longer shares with the host.
 // It skips a container that somebody created anew, because that container may have other mounts on purpose.
 func (b Baseline) compareBindMounts(obs Observation, ignore Patterns) (losses []Loss) {
-	for s, u := range b.back(obs, ignore) {
+	for s, u := range b.upAgain(obs, ignore) {
 		shared, isRead := obs.bindMountsOf(u)
 		if !isRead || u.container.shortID() != s.ContainerID {
 			continue

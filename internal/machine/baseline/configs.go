@@ -105,7 +105,7 @@ func (obs *Observation) readConfigTests(output sections) {
 
 // compareConfigs returns a loss for each running service whose config passed its test in the baseline, and fails it now.
 func (b Baseline) compareConfigs(obs Observation, ignore Patterns) (losses []Loss) {
-	for s, u := range b.back(obs, ignore) {
+	for s, u := range b.upAgain(obs, ignore) {
 		if s.ConfigPassed && u.complaint() != "" {
 			losses = append(losses, Loss{Kind: ConfigFails, Name: s.Name, Detail: u.complaint()})
 		}

@@ -12,37 +12,43 @@ import (
 
 var (
 	needsScript = nodescript.Load("baseline/needs.sh")
-	// ownersLine matches a line of `dpkg-query -S`. Its group has the packages.
+	// ownersLine matches a line of `dpkg-query -S`. Its group contains the packages, separated by commas.
 	ownersLine = regexp.MustCompile(`^([a-z0-9][a-z0-9+.:-]*(?:, [a-z0-9][a-z0-9+.:-]*)*): /`)
 )
 
-// maxNeeds is how many packages are kept of a service.
+// maxNeeds limits how many packages are kept for one service.
 const maxNeeds = 300
 
-// NeedsCommand returns the command whose output ReadNeeds takes.
+// NeedsCommand returns the command that prints the packages which each service belongs to or loads. ReadNeeds reads its output.
 func NeedsCommand(services ...string) []string {
 	return needsScript.Command(services...)
 }
 
-// ReadNeeds returns the packages of each service that could be read, sorted and without their architectures.
+// ReadNeeds reads the output of NeedsCommand. It returns the packages of each service, sorted and without their architectures.
+// It returns nil if the output is cut off.
 func ReadNeeds(output string) map[string][]string {
 	needs := map[string][]string{}
 	service := ""
 	for line := range strings.Lines(output) {
 		line = strings.TrimSpace(line)
-		name, begins := strings.CutPrefix(line, "host:needs ")
-		switch m := ownersLine.FindStringSubmatch(line); {
-		case line == "host:end":
+		if line == "host:end" {
 			return needs
-		case begins:
+		}
+		if name, isHeading := strings.CutPrefix(line, "host:needs "); isHeading {
 			service = name
 			needs[service] = nil
-		case m != nil && service != "" && len(needs[service]) < maxNeeds:
-			for owner := range strings.SplitSeq(m[1], ", ") {
-				owner, _, _ = strings.Cut(owner, ":")
-				if at, has := slices.BinarySearch(needs[service], owner); !has {
-					needs[service] = slices.Insert(needs[service], at, owner)
-				}
+			continue
+		}
+
+		m := ownersLine.FindStringSubmatch(line)
+		if m == nil || service == "" || len(needs[service]) >= maxNeeds {
+			continue
+		}
+
+		for owner := range strings.SplitSeq(m[1], ", ") {
+			owner = withoutArchitecture(owner)
+			if i, isListed := slices.BinarySearch(needs[service], owner); !isListed {
+				needs[service] = slices.Insert(needs[service], i, owner)
 			}
 		}
 	}

@@ -10,41 +10,42 @@ import (
 	"time"
 )
 
-// This file finds the installed versions with which services haven't started yet. If such a start has failed on another host, that
-// is a hazard.
+// This file finds the installed versions with which services haven't started yet. If such a start failed on another host, a restart
+// is a risk.
 
-// OldCode says that some services still run the files which an installed version has replaced.
+// OldCode says that some services still run the files which an installed version replaced.
 type OldCode struct {
 	// Version is the installed version, as "NAME VERSION".
 	Version string   `json:"version"`
 	Source  string   `json:"source,omitempty"`
 	Units   []string `json:"units"`
-	// Back has what the package and the others of its source were before, each as NAME=VERSION. It is empty if that is unknown.
+	// Back contains the earlier version of the package and of the others of its source, each as NAME=VERSION.
+	// It is empty if that version is unknown.
 	Back []string `json:"back,omitempty"`
 }
 
-// Package returns the name in the version.
+// Package returns the package's name in Version.
 func (o OldCode) Package() string {
 	name, _, _ := strings.Cut(o.Version, " ")
 	return name
 }
 
-// IsOf reports whether a unit, or another instance of its template, is among the services.
+// IsOf reports whether a unit, or another instance of its template, is among Units.
 func (o OldCode) IsOf(unit string) bool {
 	template, _, _ := strings.Cut(unit, "@")
-	return slices.ContainsFunc(o.Units, func(own string) bool { return own == unit || strings.HasPrefix(own, template+"@") })
+	return slices.ContainsFunc(o.Units, func(listed string) bool { return listed == unit || strings.HasPrefix(listed, template+"@") })
 }
 
-// FailedRestart says that a host has failed when some services started with a version.
+// FailedRestart says that a host failed when some services started with a version.
 type FailedRestart struct {
 	OldCode
-	// Where names that host for the readers of Cluster, which is the cluster that has to avoid the same restart.
+	// Where names the failed host for the readers of Cluster, which is the cluster that has to avoid the same restart.
 	Where   string `json:"where"`
 	Cluster string `json:"cluster"`
 	Run     string `json:"run"`
 }
 
-// Limits for one look, because its old code is stored with each turn.
+// These limit the old code of one observation, because it is stored with each turn.
 const (
 	maxOldCode = 100
 	maxBack    = 30
@@ -63,41 +64,49 @@ var (
 	versionInPath = regexp.MustCompile(`[0-9][^/]*/|[0-9][0-9.]*`)
 )
 
-// replacements has the facts of replaced.sh. No path has /usr in front, and no package has the host's own architecture in its name.
+// replacements contains the facts of replaced.sh. No path has /usr in front, and no package has the host's own architecture in its name.
 type replacements struct {
-	native    string
-	users     map[string][]string // users has the units that run each replaced file.
-	programs  map[string][]string // programs has the paths of each such unit's programs.
-	owners    map[string]string
-	installed map[string]installed
-	upgrades  []upgrade // upgrades has the oldest first.
+	architecture string              // architecture is the host's own.
+	unitsByFile  map[string][]string // unitsByFile contains the units that run each replaced file.
+	programs     map[string][]string // programs contains the paths of the programs of each such unit.
+	owners       map[string]string   // owners contains the package of each file.
+	installed    map[string]installed
+	upgrades     []upgrade // upgrades is sorted with the oldest first.
 }
 
+// installed is the present version of a package, with the name of its source package.
 type installed struct{ version, source string }
 
+// upgrade is an entry of dpkg's log. at is its time in Unix seconds, or 0 if that is unknown.
 type upgrade struct {
 	name, from, to string
 	at             int64
 }
 
+// readReplacements reads the lines of replaced.sh. The times of the upgrades come in separate lines "at", in the same order.
 func readReplacements(lines []string) replacements {
-	r := replacements{users: map[string][]string{}, programs: map[string][]string{}, owners: map[string]string{},
-		installed: map[string]installed{}}
-	dated := 0
+	r := replacements{
+		unitsByFile: map[string][]string{},
+		programs:    map[string][]string{},
+		owners:      map[string]string{},
+		installed:   map[string]installed{},
+	}
+	dated := 0 // dated counts the upgrades whose time was read.
+
 	for _, line := range lines {
 		switch words := strings.Fields(line); {
 		case len(words) < 2:
 		case words[0] == "native":
-			r.native = words[1]
+			r.architecture = words[1]
 		case words[0] == "file":
-			r.users[words[1]] = words[2:]
+			r.unitsByFile[words[1]] = words[2:]
 		case words[0] == "program" && len(words) == 3:
 			r.programs[words[2]] = append(r.programs[words[2]], words[1])
 		case haveLine.MatchString(line):
 			r.installed[r.nameOf(words[1]+":"+words[2])] = installed{version: words[3], source: words[4]}
 		case upgradeLine.MatchString(line):
 			r.upgrades = append(r.upgrades, upgrade{name: r.nameOf(words[1]), from: words[2], to: words[3]})
-		case words[0] == "upgrade": // It has a line with its time too.
+		case words[0] == "upgrade": // A malformed upgrade has a line "at" too, so it needs an entry.
 			r.upgrades = append(r.upgrades, upgrade{})
 		case words[0] == "at" && dated < len(r.upgrades):
 			r.upgrades[dated].at, _ = strconv.ParseInt(words[1], 10, 64) // Without a time, only the last upgrade counts.
@@ -110,55 +119,66 @@ func readReplacements(lines []string) replacements {
 	return r
 }
 
+// nameOf returns the name in NAME:ARCHITECTURE. It keeps the architecture only if that is a foreign one.
 func (r replacements) nameOf(qualified string) string {
-	return strings.TrimSuffix(strings.TrimSuffix(qualified, ":all"), ":"+r.native)
+	return strings.TrimSuffix(strings.TrimSuffix(qualified, ":all"), ":"+r.architecture)
 }
 
-// ownerOf returns the package that has a file, or else the most similar file with another version in its path.
+// ownerOf returns the package that owns a file. If no package does, it returns the owner of the most similar file whose path differs
+// only in version numbers, or "".
 func (r replacements) ownerOf(path string) string {
 	if owner, isOwned := r.owners[path]; isOwned {
 		return owner
 	}
 
-	owner, longest := "", 0
+	owner, longestPrefix := "", 0
 	pattern := versionInPath.ReplaceAllString(path, "*")
 	for _, other := range slices.Sorted(maps.Keys(r.owners)) {
-		same := 0
-		for same < min(len(path), len(other)) && path[same] == other[same] {
-			same++
+		commonPrefix := 0
+		for commonPrefix < min(len(path), len(other)) && path[commonPrefix] == other[commonPrefix] {
+			commonPrefix++
 		}
-		if same > longest && versionInPath.ReplaceAllString(other, "*") == pattern {
-			owner, longest = r.owners[other], same
+		if commonPrefix > longestPrefix && versionInPath.ReplaceAllString(other, "*") == pattern {
+			owner, longestPrefix = r.owners[other], commonPrefix
 		}
 	}
 
 	return owner
 }
 
-// before returns the version that a package had when a service started, or "" if the log doesn't lead to the installed one.
-func (r replacements) before(name string, started time.Time) (version string) {
-	for _, u := range slices.Backward(r.upgrades) {
-		if u.name != name {
+// versionBefore returns the version that a package had when a service started. It returns "" if dpkg's log doesn't lead to the
+// installed version. It always goes back by the last upgrade, and by earlier upgrades only if they came after the start.
+func (r replacements) versionBefore(name string, started time.Time) (version string) {
+	for _, entry := range slices.Backward(r.upgrades) {
+		if entry.name != name {
 			continue
 		}
-		if u.to != cmp.Or(version, r.installed[name].version) || version != "" && (started.IsZero() || u.at <= started.Unix()) {
+		if entry.to != cmp.Or(version, r.installed[name].version) {
 			break
 		}
-		version = u.from
+
+		isLastUpgrade := version == ""
+		cameAfterStart := !started.IsZero() && entry.at > started.Unix()
+		if !isLastUpgrade && !cameAfterStart {
+			break
+		}
+		version = entry.from
 	}
+
 	return version
 }
 
-// rollbackPackages returns OldCode.Back. The packages of one source usually need each other in the same version.
+// rollbackPackages returns, as NAME=VERSION, what to install to take a package back to its version when a service started. It includes
+// the other packages of the same source, because they usually need each other in the same version. It returns nil if that is unknown.
 func (r replacements) rollbackPackages(name string, started time.Time) (back []string) {
-	was := r.before(name, started)
-	if was == "" || was == r.installed[name].version {
+	earlier := r.versionBefore(name, started)
+	if earlier == "" || earlier == r.installed[name].version {
 		return nil
 	}
 
-	for other, has := range r.installed {
-		if has == r.installed[name] && r.before(other, started) == was {
-			back = append(back, other+"="+was)
+	for other, current := range r.installed {
+		if current == r.installed[name] && r.versionBefore(other, started) == earlier {
+			back = append(back, other+"="+earlier)
 		}
 	}
 
@@ -166,93 +186,131 @@ func (r replacements) rollbackPackages(name string, started time.Time) (back []s
 	return back[:min(len(back), maxBack)]
 }
 
-// OldCode returns the old code in a look from PrecheckCommand. The versions that the fewest services load come first.
-func (l Observation) OldCode() (all []OldCode) {
-	r := l.replaced
-	users := map[string][]string{}
-	for path, units := range r.users {
+// OldCode returns the installed versions whose services still run the replaced files. The observation must be from PrecheckCommand.
+// The versions that the fewest services load come first.
+func (obs Observation) OldCode() (oldCode []OldCode) {
+	unitsByPackage := obs.replaced.unitsByPackage()
+	fewestUnitsFirst := func(a, b string) int {
+		return cmp.Or(len(unitsByPackage[a])-len(unitsByPackage[b]), strings.Compare(a, b))
+	}
+
+	for _, name := range slices.SortedFunc(maps.Keys(unitsByPackage), fewestUnitsFirst) {
+		current := obs.replaced.installed[name]
+		version := name + " " + current.version
+		for _, u := range obs.units {
+			if !u.runs() || !slices.Contains(unitsByPackage[name], u.Name) {
+				continue
+			}
+
+			// Services share an entry only if they started with the same earlier version.
+			back := obs.replaced.rollbackPackages(name, u.since)
+			i := slices.IndexFunc(oldCode, func(o OldCode) bool { return o.Version == version && slices.Equal(o.Back, back) })
+			if i < 0 {
+				i = len(oldCode)
+				oldCode = append(oldCode, OldCode{Version: version, Source: current.source, Back: back})
+			}
+			oldCode[i].Units = append(oldCode[i].Units, u.Name)
+		}
+	}
+
+	return oldCode[:min(len(oldCode), maxOldCode)]
+}
+
+// unitsByPackage returns, for each installed package, the units that still run a file which the package replaced.
+func (r replacements) unitsByPackage() map[string][]string {
+	byPackage := map[string][]string{}
+	for path, units := range r.unitsByFile {
 		if name := r.ownerOf(path); r.installed[name].version != "" {
-			users[name] = union(users[name], units)
+			byPackage[name] = union(byPackage[name], units)
 		}
 	}
-
-	byUse := func(a, b string) int { return cmp.Or(len(users[a])-len(users[b]), strings.Compare(a, b)) }
-	for _, name := range slices.SortedFunc(maps.Keys(users), byUse) {
-		for _, u := range l.units {
-			if !u.runs() || !slices.Contains(users[name], u.Name) {
-				continue
-			}
-			o := OldCode{Version: name + " " + r.installed[name].version, Source: r.installed[name].source, Back: r.rollbackPackages(name, u.since)}
-			i := slices.IndexFunc(all, func(other OldCode) bool { return other.Version == o.Version && slices.Equal(other.Back, o.Back) })
-			if i < 0 {
-				i, all = len(all), append(all, o)
-			}
-			all[i].Units = append(all[i].Units, u.Name)
-		}
-	}
-
-	return all[:min(len(all), maxOldCode)]
+	return byPackage
 }
 
-// FailedRestartRisks returns a hazard for each service of a host whose restart would repeat one that has failed.
-func FailedRestartRisks(old []OldCode, failed []FailedRestart) (found []RestartRisk) {
-	for _, o := range old {
-		for _, unit := range o.Units {
-			same := slices.IndexFunc(failed, func(f FailedRestart) bool { return f.Version == o.Version && f.IsOf(unit) })
-			if same < 0 {
+// FailedRestartRisks returns a risk for each service with old code whose restart would repeat a restart that failed on another host.
+func FailedRestartRisks(oldCode []OldCode, failed []FailedRestart) (risks []RestartRisk) {
+	for _, code := range oldCode {
+		for _, unit := range code.Units {
+			match := slices.IndexFunc(failed, func(f FailedRestart) bool { return f.Version == code.Version && f.IsOf(unit) })
+			if match < 0 {
 				continue
 			}
 
-			cause := failed[same]
-			cause.Source, cause.Units = o.Source, []string{unit}
-			if len(cause.Back) > 0 && len(o.Back) > 0 { // The failed host has none if a downgrade would be unsafe.
-				cause.Back = o.Back
+			cause := failed[match]
+			cause.Source = code.Source
+			cause.Units = []string{unit}
+			// The failed host has no versions to go back to if a downgrade would be unsafe.
+			if len(cause.Back) > 0 && len(code.Back) > 0 {
+				cause.Back = code.Back
 			}
 
-			i := slices.IndexFunc(found, func(h RestartRisk) bool { return h.Name == unit })
+			i := slices.IndexFunc(risks, func(risk RestartRisk) bool { return risk.Name == unit })
 			if i < 0 {
-				i, found = len(found), append(found, RestartRisk{Kind: BadRestart, Name: unit, Units: []string{unit}})
+				i = len(risks)
+				risks = append(risks, RestartRisk{Kind: BadRestart, Name: unit, Units: []string{unit}})
 			}
 
-			found[i].Causes = append(found[i].Causes, cause)
+			risks[i].Causes = append(risks[i].Causes, cause)
 		}
 	}
 
-	return found
+	return risks
 }
 
-// precheckRestarts returns the hazards of the kind BadRestart. A package is no hazard if its update would replace all their causes.
-func (l Observation) precheckRestarts(rules Rules) []RestartRisk {
+// precheckRestarts returns the risks of the kind BadRestart, each with the units and packages that would cause the restart.
+func (obs Observation) precheckRestarts(rules Rules) []RestartRisk {
 	if len(rules.FailedRestarts) == 0 {
 		return nil
 	}
 
-	found := FailedRestartRisks(l.OldCode(), rules.FailedRestarts)
-	for i := range found {
-		h := &found[i]
-		h.Units = l.restarters(h.Name)
-		for _, unit := range h.Units {
-			h.Packages = union(h.Packages, l.replaced.packagesOf(l.Unit(unit)))
+	risks := FailedRestartRisks(obs.OldCode(), rules.FailedRestarts)
+	for i := range risks {
+		risk := &risks[i]
+		risk.Units = obs.restarters(risk.Name)
+		for _, unit := range risk.Units {
+			risk.Packages = union(risk.Packages, obs.replaced.packagesOf(obs.Unit(unit)))
 		}
-		h.Packages = slices.DeleteFunc(h.Packages, func(name string) bool {
-			return !slices.ContainsFunc(h.Causes, func(f FailedRestart) bool { return f.Source != l.replaced.installed[name].source })
+
+		// An update of a package is no risk if it would replace all the versions that cause the risk.
+		risk.Packages = slices.DeleteFunc(risk.Packages, func(name string) bool {
+			source := obs.replaced.installed[name].source
+			return risk.isCausedOnlyBy(source)
 		})
 	}
 
-	return found
+	return risks
 }
 
-// packagesOf returns the packages whose scripts restart a service: that of its unit, and that of a program with a related name.
-// The package of a shell or an interpreter restarts nothing.
+// isCausedOnlyBy reports whether all causes of a risk are versions of one source package.
+func (risk RestartRisk) isCausedOnlyBy(source string) bool {
+	for _, cause := range risk.Causes {
+		if cause.Source != source {
+			return false
+		}
+	}
+	return true
+}
+
+// stem returns the name of a package or a unit up to its first "-", "@" or ".".
+func stem(name string) string {
+	if end := strings.IndexAny(name, "-@."); end >= 0 {
+		return name[:end]
+	}
+	return name
+}
+
+// packagesOf returns the packages whose scripts restart a service: the package of its unit file, and the package of its program if
+// that has a related name. The package of a shell or an interpreter restarts nothing.
 func (r replacements) packagesOf(u Unit) (names []string) {
-	stem := func(name string) string { return name[:strings.IndexAny(name+"-", "-@.")] }
 	owner := r.owners[u.file()]
 	if owner != "" {
 		names = append(names, owner)
 	}
 
 	for _, program := range r.programs[u.Name] {
-		if name := r.ownerOf(program); name != "" && (stem(name) == stem(u.Name) || stem(name) == stem(owner)) {
+		name := r.ownerOf(program)
+		isRelated := stem(name) == stem(u.Name) || stem(name) == stem(owner)
+		if name != "" && isRelated {
 			names = append(names, name)
 		}
 	}

@@ -27,7 +27,7 @@ const (
 	PartDisks      Part = "disks"
 )
 
-// part says how one part of a baseline is read, taken, compared, foreseen and worded. A function is nil if it has nothing to do.
+// part says how one part of a baseline is read, taken, compared, prechecked and described. A function is nil if it has nothing to do.
 type part struct {
 	name     Part
 	read     func(*Observation, sections)
@@ -35,13 +35,13 @@ type part struct {
 	compare  func(Baseline, Observation, Patterns) []Loss
 	precheck func(Observation, Rules) []RestartRisk
 
-	// losses has the words for the part's losses. A kind that it lacks has the words of the first part that has the kind.
+	// losses contains the words for the part's losses. A kind that is missing here gets the words of the first part that has the kind.
 	losses map[LossKind]Words
 	risks  map[RiskKind]Words
-	gaps   map[Gap]string // gaps has a clause for each gap, with the placeholder {where}.
+	gaps   map[Gap]string // gaps contains a clause for each gap, with the placeholder {where}.
 }
 
-// parts is the table of all parts. They are read and taken in this order, so a row may use what earlier rows have found.
+// parts is the table of all parts. They are read and taken in this order, so a row may use what earlier rows found.
 var parts = []part{{
 	name: PartServices, take: takeAs(PartServices), compare: compareAs(PartServices), precheck: precheckDisabled(PartServices),
 	losses: map[LossKind]Words{
@@ -159,7 +159,8 @@ var parts = []part{{
 			Command: "sysctl -w {plain}=1"},
 	},
 }, {
-	name: PartMounts, read: (*Observation).readMounts, take: (*Baseline).takeMounts, compare: Baseline.compareMounts, precheck: Observation.precheckMounts,
+	name: PartMounts, read: (*Observation).readMounts, take: (*Baseline).takeMounts, compare: Baseline.compareMounts,
+	precheck: Observation.precheckMounts,
 	losses: map[LossKind]Words{
 		Unmounted: {Clause: "{name} isn't mounted {where}",
 			Fix: "Mount {name} on {host}, restart the services that use it, and check its line in /etc/fstab."},

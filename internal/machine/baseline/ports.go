@@ -20,7 +20,7 @@ type Port struct {
 	Public bool `json:"public,omitempty"` // Public is false if only the host itself can connect.
 }
 
-// firstRandomPort is the lowest port that Linux gives to a program which asks for any.
+// firstRandomPort is the lowest port that Linux gives to a program which asks for any free port.
 const firstRandomPort = 32768
 
 // listener is a TCP socket that accepts connections.
@@ -46,16 +46,16 @@ var (
 	ownerProcess   = regexp.MustCompile(`,pid=(\d+),`)
 )
 
-// portOf reads a local address of ss.
+// portOf returns the port of a local ADDRESS:PORT from ss. If there is no valid number, Number is 0, which no service has.
 func portOf(address string) Port {
-	number, _ := strconv.Atoi(address[strings.LastIndex(address, ":")+1:]) // No service has port 0.
+	number, _ := strconv.Atoi(address[strings.LastIndex(address, ":")+1:])
 	return Port{Number: number, Public: !loopback.MatchString(address)}
 }
 
 // unitIn returns the service or the container to which a cgroup belongs, or "".
-func (l Observation) unitIn(cgroup string) string {
+func (obs Observation) unitIn(cgroup string) string {
 	if m := ownerContainer.FindStringSubmatch(cgroup); m != nil {
-		return l.containerWithID(m[1])
+		return obs.containerWithID(m[1])
 	}
 	if m := ownerService.FindStringSubmatch(cgroup); m != nil {
 		return m[1]
@@ -63,84 +63,122 @@ func (l Observation) unitIn(cgroup string) string {
 	return ""
 }
 
-// readPorts reads the outputs of ss.
-func (l *Observation) readPorts(all sections) {
-	for _, line := range all["holders"] {
-		switch f := strings.SplitN(line, " ", 4); {
-		case len(f) < 4:
-		case f[0] == "tcp":
-			l.holders = append(l.holders, holder{port: portOf(f[1]), cgroup: f[2], program: f[3]})
-		default:
-			l.holders = append(l.holders, holder{path: f[1], cgroup: f[2], program: f[3]})
-		}
-	}
+// readPorts reads the listening TCP sockets from the output of ss. It notes a gap if ss is missing, or names no owner of any socket.
+func (obs *Observation) readPorts(output sections) {
+	obs.readHolders(output["holders"])
 
-	byPID := map[string]string{}
-	for _, u := range l.units {
-		byPID[u.properties["MainPID"]] = u.Name
+	unitByPID := map[string]string{}
+	for _, u := range obs.units {
+		unitByPID[u.properties["MainPID"]] = u.Name
 	}
 
 	namesOwners := false
-	for _, line := range all["ports"] {
+	for _, line := range output["ports"] {
 		m := listenLine.FindStringSubmatch(line)
 		if m == nil {
 			continue
 		}
 
-		_, cgroup, _ := strings.Cut(m[2], "cgroup:")
-		found := listener{Port: portOf(m[1]), address: listenAddress(m[1]), unit: l.unitIn(cgroup)}
-		for _, process := range ownerProcess.FindAllStringSubmatch(m[2], -1) {
-			if unit := byPID[process[1]]; unit != "" {
-				found.unit = unit
-			}
-		}
+		local, ownerText := m[1], m[2]
+		socket := listener{Port: portOf(local), address: listenAddress(local)}
+		socket.unit = obs.unitListeningOn(socket.Port, ownerText, unitByPID)
+		obs.listeners = append(obs.listeners, socket)
 
-		if slices.Contains(dockerUnits, found.unit) {
-			found.unit = l.ownerOfPort(found.Number, found.unit)
+		if strings.Contains(ownerText, ".slice/") || strings.Contains(ownerText, "pid=") {
+			namesOwners = true
 		}
-		if slices.ContainsFunc(l.holders, func(h holder) bool { return h.port == found.Port && h.isOfLogin() }) {
-			found.unit = ""
-		}
-
-		namesOwners = namesOwners || strings.Contains(m[2], ".slice/") || strings.Contains(m[2], "pid=")
-		l.listeners = append(l.listeners, found)
 	}
 
-	if all["ports"] == nil || (len(l.listeners) > 0 && !namesOwners) {
-		l.Gaps = append(l.Gaps, NoPorts)
+	lacksOwners := len(obs.listeners) > 0 && !namesOwners
+	if output["ports"] == nil || lacksOwners {
+		obs.Gaps = append(obs.Gaps, NoPorts)
 	}
 }
 
-func (l Observation) portsOf(unit string) (ports []Port) {
-	public := map[int]bool{}
-	for _, on := range l.listeners {
-		if on.unit == unit && on.Number < firstRandomPort {
-			public[on.Number] = public[on.Number] || on.Public
+// readHolders reads lines "KIND ADDRESS CGROUP PROGRAM", one for each listening socket that a process other than systemd has open.
+func (obs *Observation) readHolders(lines []string) {
+	for _, line := range lines {
+		fields := strings.SplitN(line, " ", 4)
+		if len(fields) < 4 {
+			continue
+		}
+
+		process := holder{cgroup: fields[2], program: fields[3]}
+		if fields[0] == "tcp" {
+			process.port = portOf(fields[1])
+		} else {
+			process.path = fields[1]
+		}
+		obs.holders = append(obs.holders, process)
+	}
+}
+
+// unitListeningOn returns the service or container that owns a listening port. It returns "" if that is unknown, or if the port belongs
+// to a program of a login. ownerText is what ss prints about the socket's processes and cgroup, and unitByPID has the main processes.
+func (obs Observation) unitListeningOn(port Port, ownerText string, unitByPID map[string]string) string {
+	if slices.ContainsFunc(obs.holders, func(h holder) bool { return h.port == port && h.isOfLogin() }) {
+		return ""
+	}
+
+	// The main process of a unit counts more than the socket's cgroup.
+	_, cgroup, _ := strings.Cut(ownerText, "cgroup:")
+	unit := obs.unitIn(cgroup)
+	for _, process := range ownerProcess.FindAllStringSubmatch(ownerText, -1) {
+		if name := unitByPID[process[1]]; name != "" {
+			unit = name
 		}
 	}
-	for _, number := range slices.Sorted(maps.Keys(public)) {
-		ports = append(ports, Port{Number: number, Public: public[number]})
+
+	if slices.Contains(dockerUnits, unit) {
+		return obs.ownerOfPort(port.Number, unit)
+	}
+	return unit
+}
+
+// portsOf returns the TCP ports of a unit in ascending order, without random ports. A port is public if any of its sockets is.
+func (obs Observation) portsOf(unit string) (ports []Port) {
+	isPublic := map[int]bool{}
+	for _, socket := range obs.listeners {
+		if socket.unit == unit && socket.Number < firstRandomPort {
+			isPublic[socket.Number] = isPublic[socket.Number] || socket.Public
+		}
+	}
+
+	for _, number := range slices.Sorted(maps.Keys(isPublic)) {
+		ports = append(ports, Port{Number: number, Public: isPublic[number]})
 	}
 	return ports
 }
 
-func (b *Baseline) takePorts(l Observation, _ Rules) {
+func (b *Baseline) takePorts(obs Observation, _ Rules) {
 	for i, s := range b.Services {
-		b.Services[i].Ports = l.portsOf(s.Name)
+		b.Services[i].Ports = obs.portsOf(s.Name)
 	}
 }
 
-// lacksPort reports whether a port is known not to listen as widely as it did.
-func (l Observation) lacksPort(port Port) bool {
-	serves := func(on listener) bool { return on.Number == port.Number && (on.Public || !port.Public) }
-	return !slices.ContainsFunc(l.listeners, serves) && !slices.Contains(l.Gaps, NoPorts)
+// lacksPort reports whether a port is known not to listen. A public port also counts as missing if it now listens only on loopback.
+func (obs Observation) lacksPort(port Port) bool {
+	if slices.Contains(obs.Gaps, NoPorts) {
+		return false
+	}
+
+	for _, socket := range obs.listeners {
+		isReachable := socket.Public || !port.Public
+		if socket.Number == port.Number && isReachable {
+			return false
+		}
+	}
+	return true
 }
 
-func (b Baseline) comparePorts(l Observation, ignore Patterns) (losses []Loss) {
-	for s := range b.back(l, ignore) {
+// comparePorts returns a loss for each port on which a running service no longer listens.
+func (b Baseline) comparePorts(obs Observation, ignore Patterns) (losses []Loss) {
+	for s := range b.upAgain(obs, ignore) {
 		for _, port := range s.Ports {
-			if l.lacksPort(port) && !ignore.hasPort(port.Number) {
-				losses = append(losses, Loss{Kind: PortClosed, Name: s.Name, Port: port.Number, MayBeSlow: l.lacksPort(Port{Number: port.Number})})
+			if obs.lacksPort(port) && !ignore.hasPort(port.Number) {
+				// If the port already listens on loopback, the service isn't just slow.
+				mayBeSlow := obs.lacksPort(Port{Number: port.Number})
+				losses = append(losses, Loss{Kind: PortClosed, Name: s.Name, Port: port.Number, MayBeSlow: mayBeSlow})
 			}
 		}
 	}
@@ -148,12 +186,12 @@ func (b Baseline) comparePorts(l Observation, ignore Patterns) (losses []Loss) {
 }
 
 var (
-	// passingSockets has the directories whose sockets belong to logins or to systemd, or get any name.
-	passingSockets = Patterns{"/tmp", "/var/tmp", "/dev/shm", "/run/user", "/run/systemd", "/run/passenger*", "/home/*/.*", "/root/.*"}
-	// startsOthers has the services whose sockets come and go with the programs of people, of jobs, or of Apache's modules.
-	startsOthers = Patterns{"ssh", "sshd", "cron", "atd", "apache2"}
-	// changing matches the pieces of a socket's name that may be new after each start, such as a process ID.
-	changing = regexp.MustCompile(`[0-9a-f]{8,}|\d{2,}`)
+	// transientSocketDirs lists the directories whose sockets belong to logins or to systemd, or get random names.
+	transientSocketDirs = Patterns{"/tmp", "/var/tmp", "/dev/shm", "/run/user", "/run/systemd", "/run/passenger*", "/home/*/.*", "/root/.*"}
+	// programLaunchers lists the services whose sockets come and go with the programs of people, of jobs, or of Apache's modules.
+	programLaunchers = Patterns{"ssh", "sshd", "cron", "atd", "apache2"}
+	// variablePiece matches the pieces of a socket's name that may be new after each start, such as a process ID.
+	variablePiece = regexp.MustCompile(`[0-9a-f]{8,}|\d{2,}`)
 )
 
 // maxSockets limits the sockets of one service.
@@ -161,67 +199,80 @@ const maxSockets = 50
 
 // socketPattern returns the path of a socket in a form that stays the same across starts.
 func socketPattern(file string) string {
-	return printed.Printable(changing.ReplaceAllString(belowRun(file), "*"), 250)
+	return printed.Printable(variablePiece.ReplaceAllString(withoutVarRun(file), "*"), 250)
 }
 
-// belowRun spells a path below /var/run with the present name of that directory.
-func belowRun(file string) string {
+// withoutVarRun replaces /var/run at the start of a path by /run, which is the present name of that directory.
+func withoutVarRun(file string) string {
 	if rest, isOldName := strings.CutPrefix(file, "/var/run/"); isOldName {
 		return "/run/" + rest
 	}
 	return file
 }
 
-func (l *Observation) readSockets(all sections) {
-	for _, file := range all["sockets"] {
-		if pattern := socketPattern(file); strings.HasPrefix(pattern, "/") && !passingSockets.hasPath(pattern) {
-			l.sockets = append(l.sockets, pattern)
+// readSockets reads the paths of the listening Unix sockets as sorted patterns. It leaves out abstract and transient sockets.
+func (obs *Observation) readSockets(output sections) {
+	for _, file := range output["sockets"] {
+		if pattern := socketPattern(file); strings.HasPrefix(pattern, "/") && !transientSocketDirs.hasPath(pattern) {
+			obs.sockets = append(obs.sockets, pattern)
 		}
 	}
-	l.sockets = slices.Compact(slices.Sorted(slices.Values(l.sockets)))
+	obs.sockets = slices.Compact(slices.Sorted(slices.Values(obs.sockets)))
 }
 
-// takeSockets leaves out the services that have a socket for each guest, such as Docker and libvirt.
-func (b *Baseline) takeSockets(l Observation, _ Rules) {
+// takeSockets records the Unix sockets of each service, and the other sockets in their directories as Neighbours. It leaves out the
+// services whose sockets come and go, such as Docker and libvirt, which have a socket for each guest.
+func (b *Baseline) takeSockets(obs Observation, _ Rules) {
+	leftOut := slices.Concat(Unsafe, ofSystemd, programLaunchers)
 	var taken, dirs []string
-	for _, h := range l.holders {
-		i := b.index(l.unitIn(h.cgroup))
-		pattern := socketPattern(h.path)
-		if i < 0 || !slices.Contains(l.sockets, pattern) {
+	for _, process := range obs.holders {
+		i := b.index(obs.unitIn(process.cgroup))
+		pattern := socketPattern(process.path)
+		if i < 0 || !slices.Contains(obs.sockets, pattern) {
 			continue
 		}
 
 		s := &b.Services[i]
-		if len(s.Sockets) < maxSockets && !slices.Concat(Unsafe, ofSystemd, startsOthers).HasUnit(s.Name) {
+		if len(s.Sockets) < maxSockets && !leftOut.HasUnit(s.Name) {
 			s.Sockets = union(s.Sockets, []string{pattern})
 			taken = append(taken, pattern)
 			dirs = append(dirs, path.Dir(pattern))
 		}
 	}
 
-	for _, other := range l.sockets {
-		if slices.Contains(dirs, path.Dir(other)) && !slices.Contains(taken, other) && len(b.Neighbours) < maxSockets {
+	for _, other := range obs.sockets {
+		isNeighbor := slices.Contains(dirs, path.Dir(other)) && !slices.Contains(taken, other)
+		if isNeighbor && len(b.Neighbours) < maxSockets {
 			b.Neighbours = append(b.Neighbours, other)
 		}
 	}
 }
 
-// compareSockets takes a new socket beside a missing one as a sign that the service has moved it, and isn't just slow.
-func (b Baseline) compareSockets(l Observation, ignore Patterns) (losses []Loss) {
-	isNew := func(socket string) bool {
-		has := func(s Service) bool { return slices.Contains(s.Sockets, socket) }
-		return !slices.Contains(b.Neighbours, socket) && !slices.ContainsFunc(b.Services, has)
+// compareSockets returns a loss for each Unix socket on which a running service no longer listens.
+func (b Baseline) compareSockets(obs Observation, ignore Patterns) (losses []Loss) {
+	if slices.Contains(obs.Gaps, NoPorts) {
+		return nil
 	}
 
-	for s := range b.back(l, ignore) {
+	for s := range b.upAgain(obs, ignore) {
 		for _, socket := range s.Sockets {
-			if slices.Contains(l.sockets, socket) || ignore.hasPath(socket) || slices.Contains(l.Gaps, NoPorts) {
+			if slices.Contains(obs.sockets, socket) || ignore.hasPath(socket) {
 				continue
 			}
-			hasMoved := slices.ContainsFunc(l.sockets, func(other string) bool { return path.Dir(other) == path.Dir(socket) && isNew(other) })
+
+			// A new socket beside the missing one is a sign that the service moved its socket, and isn't just slow.
+			hasMoved := slices.ContainsFunc(obs.sockets, func(other string) bool {
+				return path.Dir(other) == path.Dir(socket) && !b.knowsSocket(other)
+			})
 			losses = append(losses, Loss{Kind: SocketGone, Name: s.Name, Detail: socket, MayBeSlow: !hasMoved})
 		}
 	}
 
 	return losses
+}
+
+// knowsSocket reports whether a socket belongs to a service of the baseline, or is among Neighbours.
+func (b Baseline) knowsSocket(socket string) bool {
+	ownsSocket := func(s Service) bool { return slices.Contains(s.Sockets, socket) }
+	return slices.Contains(b.Neighbours, socket) || slices.ContainsFunc(b.Services, ownsSocket)
 }

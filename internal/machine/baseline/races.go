@@ -13,9 +13,9 @@ const addressLimit = 3 * time.Minute
 // bindGrace is how long a service gets to listen on an address by itself.
 const bindGrace = 5 * time.Second
 
-// raceWatch is what a Watch remembers for those restarts.
+// raceWatch is what a Watch remembers to find the services that started before their address was there.
 type raceWatch struct {
-	// late has the addresses that the host lacked in some look.
+	// late contains the addresses that the host lacked in some observation.
 	late []Address
 	// unboundSince says since when each service hasn't listened on an address that the host has.
 	unboundSince map[string]time.Time
@@ -23,31 +23,38 @@ type raceWatch struct {
 
 // awaitsAddress reports whether the host lacks an address that may still come.
 func (w *Watch) awaitsAddress(now time.Time) bool {
-	isGone := func(loss Loss) bool { return loss.Kind == AddressGone }
-	return slices.ContainsFunc(w.Check.Lost, isGone) && now.Sub(w.began) < addressLimit-w.Patience
+	return hasKind(w.Check.Lost, AddressGone) && now.Sub(w.began) < addressLimit-w.Patience
 }
 
 // isTooEarlyFor reports whether a start of a service would be wasted, because an address or a filesystem is still missing.
-// A service doesn't wait for a mount that no boot makes, because that may be its own work.
-func (w *Watch) isTooEarlyFor(s Service, l Observation) bool {
-	absent, _ := l.checkAddresses(s, w.Ignore)
+// A service doesn't wait for a mount that no boot makes, because the service itself may make that mount.
+func (w *Watch) isTooEarlyFor(s Service, obs Observation) bool {
+	absent, _ := obs.checkAddresses(s, w.Ignore)
 	lacksMount := slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool {
-		waitsForIt := IsContainer(s.Name) || slices.Contains(w.Baseline.Mounts, Mount{Point: loss.Name})
-		return loss.Part == PartMounts && waitsForIt
+		isMountedAtBoot := slices.Contains(w.Baseline.Mounts, Mount{Point: loss.Name, ByHand: false})
+		mustWait := IsContainer(s.Name) || isMountedAtBoot
+		return loss.Part == PartMounts && mustWait
 	})
 
 	return len(absent) > 0 || lacksMount
 }
 
-// retry returns the losses whose services and containers get their restart now, and notes them in the check.
-func (w *Watch) retry(l Observation, now time.Time, isLastChance bool) (due []Loss) {
-	for _, s := range w.Baseline.Without(w.Settled).watched(l, w.Ignore) {
-		loss, hasLost := w.lostRace(s, l, now, isLastChance)
+// retry returns the losses whose services and containers get their one restart now, and notes them in Check.Retried.
+// isLastChance is true if the host would fail otherwise.
+func (w *Watch) retry(obs Observation, now time.Time, isLastChance bool) (due []Loss) {
+	for _, s := range w.Baseline.Without(w.Settled).watched(obs, w.Ignore) {
+		// lostRace also records the state of the addresses, so it runs for every service.
+		loss, hasLost := w.lostRace(s, obs, now, isLastChance)
 		hadItsRestart := slices.Contains(NamesOf(w.Check.Retried), s.Name) || s.Requested
-		if hasLost && w.MayRestart && !hadItsRestart && !w.isTooEarlyFor(s, l) && l.maySafelyRestart(s.Name, w.NeverStart) {
-			due = append(due, loss)
-			delete(w.invocations, s.Name)
+		if !hasLost || !w.MayRestart || hadItsRestart {
+			continue
 		}
+		if w.isTooEarlyFor(s, obs) || !obs.maySafelyRestart(s.Name, w.NeverStart) {
+			continue
+		}
+
+		due = append(due, loss)
+		delete(w.invocations, s.Name)
 	}
 
 	w.Check.Retried = slices.Concat(w.Check.Retried, due)
@@ -55,46 +62,52 @@ func (w *Watch) retry(l Observation, now time.Time, isLastChance bool) (due []Lo
 	return due
 }
 
-// lostRace returns the loss that a restart of a service may end.
-func (w *Watch) lostRace(s Service, l Observation, now time.Time, isLastChance bool) (loss Loss, hasLost bool) {
-	u := l.Unit(s.Name)
-	unbound, since := w.followAddresses(s, l, now)
+// lostRace reports whether a service seems to have started before something that it needs, such as an address or a mount.
+// If so, it returns the loss that a restart may repair. isLastChance is true if the host would fail without a restart.
+func (w *Watch) lostRace(s Service, obs Observation, now time.Time, isLastChance bool) (loss Loss, hasLost bool) {
+	u := obs.Unit(s.Name)
+	unbound, since := w.followAddresses(s, obs, now)
 
 	// Docker doesn't try again if it couldn't start a container.
-	if u.hasFailed() && u.container.Error != "" && u.container.startsWithDocker() {
+	dockerCouldNotStart := u.hasFailed() && u.container.Error != ""
+	if dockerCouldNotStart && u.container.startsWithDocker() {
 		return s.loss(Failed), true
 	}
 	if stale, isStale := w.lossOf(s.Name, StaleMount); isStale {
 		return stale, true
 	}
 
+	// Only a service that started anew since the baseline can have lost a race.
 	if !u.runs() || !s.hasNewProcessIn(u) {
 		return Loss{}, false
 	}
 
 	// A service that hasn't opened the port anywhere may just be slow, unless the address is known to have come late.
 	isGraceOver := isLastChance || now.Sub(since) >= bindGrace
-	for _, a := range unbound {
-		hasMissed := !l.lacksPort(Port{Number: a.port().Number}) || slices.Contains(w.races.late, a)
-		if hasMissed && isGraceOver {
-			return a.closedLoss(s), true
+	for _, address := range unbound {
+		listensElsewhere := !obs.lacksPort(Port{Number: address.port().Number})
+		missedAddress := listensElsewhere || slices.Contains(w.races.late, address)
+		if missedAddress && isGraceOver {
+			return address.closedLoss(s), true
 		}
 	}
 
-	// A boot has other races too. A database may be in its recovery, which a restart would begin again.
-	if isLastChance && w.HasRebooted && !keepsData.HasUnit(s.Name, Plain(s.Name)) {
+	// A boot has other races too. A database is left alone, because it may be in its recovery, which a restart would begin again.
+	isDatabase := keepsData.HasUnit(s.Name, Plain(s.Name))
+	if isLastChance && w.HasRebooted && !isDatabase {
 		return w.lossOf(s.Name, Unhealthy, PortClosed, SocketGone)
 	}
 
 	return Loss{}, false
 }
 
-// followAddresses returns the addresses that the host has and on which a service doesn't listen, and since when there are some.
-func (w *Watch) followAddresses(s Service, l Observation, now time.Time) (unbound []Address, since time.Time) {
-	absent, unbound := l.checkAddresses(s, w.Ignore)
+// followAddresses records the state of a service's addresses. It returns those that the host has and on which the service doesn't
+// listen. since is when the running service first had such an address, or zero.
+func (w *Watch) followAddresses(s Service, obs Observation, now time.Time) (unbound []Address, since time.Time) {
+	absent, unbound := obs.checkAddresses(s, w.Ignore)
 	w.races.late = union(w.races.late, absent)
 
-	if len(unbound) == 0 || !l.Unit(s.Name).runs() {
+	if len(unbound) == 0 || !obs.Unit(s.Name).runs() {
 		delete(w.races.unboundSince, s.Name)
 	} else if w.races.unboundSince[s.Name].IsZero() {
 		w.races.unboundSince[s.Name] = now
@@ -103,11 +116,11 @@ func (w *Watch) followAddresses(s Service, l Observation, now time.Time) (unboun
 	return unbound, w.races.unboundSince[s.Name]
 }
 
-// lossOf returns a service's present loss of one of some kinds.
-func (w *Watch) lossOf(service string, kinds ...LossKind) (found Loss, exists bool) {
-	for _, loss := range w.Check.Lost {
-		if loss.Name == service && slices.Contains(kinds, loss.Kind) {
-			return loss, true
+// lossOf returns the first present loss of a service that has one of the kinds.
+func (w *Watch) lossOf(service string, kinds ...LossKind) (loss Loss, exists bool) {
+	for _, lost := range w.Check.Lost {
+		if lost.Name == service && slices.Contains(kinds, lost.Kind) {
+			return lost, true
 		}
 	}
 
@@ -115,23 +128,30 @@ func (w *Watch) lossOf(service string, kinds ...LossKind) (found Loss, exists bo
 }
 
 // maySafelyRestart reports whether alsbot may restart a container, or a service with all that systemd restarts with it.
-func (l Observation) maySafelyRestart(name string, never Patterns) bool {
+// never lists what must not be restarted on this host. alsbot also never restarts itself, a job, or an unsafe unit.
+func (obs Observation) maySafelyRestart(name string, never Patterns) bool {
 	if IsContainer(name) {
-		return !never.HasUnit(name, Plain(name)) && !(Patterns{"alsbot*"}).match(name)
+		isAlsbot := Patterns{"alsbot*"}.match(name)
+		return !isAlsbot && !never.HasUnit(name, Plain(name))
 	}
 
-	return !slices.ContainsFunc(l.RestartsWith(name), func(u Unit) bool {
+	for _, u := range obs.RestartsWith(name) {
 		isAlsbot := u.Program == "alsbot" || Short(u.Name) == "alsbot"
-		return isAlsbot || u.IsUnsafe() || u.IsJob() || never.HasUnit(u.Names()...)
-	})
+		isHarmful := isAlsbot || u.IsUnsafe() || u.IsJob()
+		if isHarmful || never.HasUnit(u.Names()...) {
+			return false
+		}
+	}
+	return true
 }
 
-// MayLoseRaces returns the services and containers that depend on an address or a bind mount, and that alsbot would restart for it.
-func (l Observation) MayLoseRaces(rules Rules, never Patterns) (names []string) {
-	for _, s := range Take(l, rules).watched(l, rules.Ignore) {
+// MayLoseRaces returns the services and containers that depend on a public address or a bind mount, and that alsbot would restart if
+// they started too early for it. never lists what must not be restarted on this host.
+func (obs Observation) MayLoseRaces(rules Rules, never Patterns) (names []string) {
+	for _, s := range Take(obs, rules).watched(obs, rules.Ignore) {
 		hasAddress := slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.port().Public })
 		mayLose := hasAddress || len(s.BindMounts) > 0
-		if mayLose && l.maySafelyRestart(s.Name, never) {
+		if mayLose && obs.maySafelyRestart(s.Name, never) {
 			names = append(names, s.Name)
 		}
 	}
@@ -139,7 +159,7 @@ func (l Observation) MayLoseRaces(rules Rules, never Patterns) (names []string) 
 	return names
 }
 
-// NamesOf returns what some losses are about.
+// NamesOf returns the name of each loss, without duplicates.
 func NamesOf(losses []Loss) (names []string) {
 	for _, loss := range losses {
 		names = union(names, []string{loss.Name})

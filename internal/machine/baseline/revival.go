@@ -5,29 +5,30 @@ import (
 	"time"
 )
 
-// This file has the rules for a service that a host has lost during the turn of another host, and for the restart that a lost site gets.
+// This file has the rules for a service that a host lost during the turn of another host, and for the restart that a lost site gets.
 
-// Probation is how long such a service or site has to work afterwards, unless Rules.Observe is longer.
+// Probation is how long a service or a site has to work after a Revival, unless Rules.Observe is longer.
 const Probation = 5 * time.Minute
 
-// ProbationPause is the longest time between two looks during a probation.
+// ProbationPause is the longest time between two observations during a probation.
 const ProbationPause = 20 * time.Second
 
-// Revival is the one start that a roll gives such a service, or the one restart of the service behind a site.
+// Revival is the one start that a roll gives a service which a host lost during the turn of another host, or the one restart of the
+// service behind a lost site.
 type Revival struct {
 	Host string `json:"host"`
 	Loss Loss   `json:"loss"`
 	// Service is the service behind the site, if the loss is that of a site.
 	Service string `json:"service,omitempty"`
-	// Helped is true once the site has worked after the restart, if only for a while.
+	// Helped is true once the site worked after the restart, even if only for a while.
 	Helped bool `json:"helped,omitempty"`
-	// Lasted is true once the service or the site has worked for its probation. Until then, the loss counts.
+	// Lasted is true once the service or the site worked for its whole probation. Until then, the loss counts.
 	Lasted bool `json:"lasted,omitempty"`
 }
 
-// Revived returns the services that some revivals have restarted for their sites.
-func Revived(all []Revival) (services []string) {
-	for _, r := range all {
+// Revived returns the services that the revivals restarted for their sites.
+func Revived(revivals []Revival) (services []string) {
+	for _, r := range revivals {
 		if r.Service != "" {
 			services = union(services, []string{r.Service})
 		}
@@ -35,41 +36,74 @@ func Revived(all []Revival) (services []string) {
 	return services
 }
 
-// Revivable returns the losses in a look whose services alsbot may start now. The look must have the inactive units too.
-func (w *Watch) Revivable(l Observation) []Loss {
-	lost, _ := w.Baseline.Compare(l, w.Ignore)
-	if slices.ContainsFunc(lost, func(loss Loss) bool { return loss.Kind == Starting }) {
+// Revivable returns the losses in an observation whose services alsbot may start now. It returns none while something is still
+// starting. The observation must include the inactive units.
+func (w *Watch) Revivable(obs Observation) (revivable []Loss) {
+	lost, _ := w.Baseline.Compare(obs, w.Ignore)
+	if hasKind(lost, Starting) {
 		return nil
 	}
-	startable := w.startable(l)
-	return slices.DeleteFunc(lost, func(loss Loss) bool { return !slices.Contains(startable, loss.Name) })
+
+	startable := w.startable(obs)
+	for _, loss := range lost {
+		if slices.Contains(startable, loss.Name) {
+			revivable = append(revivable, loss)
+		}
+	}
+	return revivable
 }
 
-// OnProbation returns a watch that starts nothing, and ends well once the services and sites of some losses have worked for their probation.
+// hasKind reports whether any of the losses is of a kind.
+func hasKind(losses []Loss, kind LossKind) bool {
+	return slices.ContainsFunc(losses, func(loss Loss) bool { return loss.Kind == kind })
+}
+
+// OnProbation returns a watch for only the services and sites in lost. That watch starts nothing, and succeeds once they have worked
+// for their probation.
 func (w *Watch) OnProbation(lost []Loss) *Watch {
-	isLost := func(name string) bool {
-		return slices.ContainsFunc(lost, func(loss Loss) bool { return loss.Name == name })
+	names := NamesOf(lost)
+	onlyLost := Baseline{Sites: w.Baseline.Sites.Named(names...), Neighbours: w.Baseline.Neighbours}
+	for _, s := range w.Baseline.Services {
+		if slices.Contains(names, s.Name) {
+			onlyLost.Services = append(onlyLost.Services, s)
+		}
 	}
+
 	return &Watch{
-		Ignore: w.Ignore, Observe: max(w.Observe, Probation),
-		Baseline: Baseline{
-			Services:   slices.DeleteFunc(slices.Clone(w.Baseline.Services), func(s Service) bool { return !isLost(s.Name) }),
-			Sites:      w.Baseline.Sites.Where(func(s Site) bool { return isLost(s.Name) }),
-			Neighbours: w.Baseline.Neighbours,
-		},
-		Patience: w.Patience, NeverStart: Patterns{"*"}, IsTrial: func([]string) bool { return true },
+		Ignore:     w.Ignore,
+		Observe:    max(w.Observe, Probation),
+		Baseline:   onlyLost,
+		Patience:   w.Patience,
+		NeverStart: Patterns{"*"},
+		IsTrial:    func([]string) bool { return true },
 	}
 }
 
-// HadStopped returns the started services without those that a socket starts. It is normal for such a one to be idle.
-func HadStopped(b *Baseline, started []string) []string {
-	return slices.DeleteFunc(slices.Clone(started), func(name string) bool {
-		return b != nil && slices.ContainsFunc(b.Services, func(s Service) bool { return s.Name == name && s.OnDemand })
-	})
+// HadStopped returns the services in started that were down unexpectedly. It leaves out those that a socket starts according to the
+// baseline, because it is normal for them to be idle. b may be nil.
+func HadStopped(b *Baseline, started []string) (stopped []string) {
+	for _, name := range started {
+		isOnDemand := b != nil && slices.ContainsFunc(b.Services, func(s Service) bool { return s.Name == name && s.OnDemand })
+		if !isOnDemand {
+			stopped = append(stopped, name)
+		}
+	}
+	return stopped
 }
 
-// AfterFailure returns the baseline that a host has to get back after a comparison has failed it.
+// AfterFailure returns the baseline that a host has to get back after it failed the comparison c. The services that somebody switched
+// off needn't come back.
 func (b Baseline) AfterFailure(c Check) Baseline {
-	b.NeedsProbation = b.NeedsProbation || slices.ContainsFunc(c.Revivals, func(r Revival) bool { return r.Helped && !r.Lasted })
-	return b.Without(slices.DeleteFunc(slices.Clone(c.Reported), func(loss Loss) bool { return loss.Kind != SwitchedOff }))
+	helpedOnlyBriefly := func(r Revival) bool { return r.Helped && !r.Lasted }
+	if slices.ContainsFunc(c.Revivals, helpedOnlyBriefly) {
+		b.NeedsProbation = true
+	}
+
+	var switchedOff []Loss
+	for _, loss := range c.Reported {
+		if loss.Kind == SwitchedOff {
+			switchedOff = append(switchedOff, loss)
+		}
+	}
+	return b.Without(switchedOff)
 }

@@ -18,21 +18,28 @@ var (
 )
 
 // InspectCommand returns the command whose output Read takes. A subject is a unit to read even if systemd hasn't loaded it, or a
-// unit's file whose package is wanted. Docker is asked only if a subject is a container. Sites are asked only for the subjects from
+// unit's file whose package is needed. Docker is asked only if a subject is a container. Sites are asked only for the subjects from
 // Sites.Subjects and AllSites.
 func InspectCommand(subjects ...string) []string {
-	return inspectScript.Command(arguments(subjects, slices.ContainsFunc(subjects, IsContainer))...)
+	asksDocker := slices.ContainsFunc(subjects, IsContainer)
+	return inspectScript.Command(arguments(subjects, asksDocker)...)
 }
 
-// OnlyActive makes InspectCommand or PrecheckCommand several times quicker. The look then lacks the inactive units that are no subjects,
-// so it shows what runs and which configs fail, but may be wrong about what a boot would start.
+// OnlyActive makes InspectCommand or PrecheckCommand several times quicker. The observation then lacks the inactive units that are no
+// subjects, so it shows what runs and which configs fail, but may be wrong about what a boot would start.
 func OnlyActive(command []string) []string { return append(command, "active") }
 
-// arguments returns the arguments of look.sh.
-func arguments(subjects []string, asksDocker bool) []string {
-	args := slices.DeleteFunc(slices.Clone(subjects), func(name string) bool {
-		return (IsContainer(name) || IsSite(name)) && !strings.Contains(name, "=")
-	})
+// arguments returns the arguments of look.sh and foresee.sh. It leaves out the bare names of containers and sites, which systemd
+// doesn't know. With asksDocker, the script lists all containers.
+func arguments(subjects []string, asksDocker bool) (args []string) {
+	for _, subject := range subjects {
+		isOption := strings.Contains(subject, "=")
+		isContainerOrSite := IsContainer(subject) || IsSite(subject)
+		if isOption || !isContainerOrSite {
+			args = append(args, subject)
+		}
+	}
+
 	if asksDocker {
 		return append(args, "containers")
 	}
@@ -41,17 +48,18 @@ func arguments(subjects []string, asksDocker bool) []string {
 
 // PrecheckCommand is InspectCommand with what Take and Observation.RestartRisks need besides. It runs the tests of the services' configs.
 func PrecheckCommand(subjects ...string) []string {
-	return precheckScript.Command(arguments(subjects, true)...)
+	const asksDocker = true
+	return precheckScript.Command(arguments(subjects, asksDocker)...)
 }
 
-// GlanceCommand returns a command that is cheap enough for every few minutes. Its output serves only Observation.Services and Observation.Disks.
-// The subjects are those of sites, whose comparison it serves too, and units to read even if they are inactive.
+// GlanceCommand returns a command that is cheap enough to run every few minutes. Its output serves only Observation.Services,
+// Observation.Disks and the comparison of sites. The subjects are those of sites, and units to read even if they are inactive.
 func GlanceCommand(subjects ...string) []string { return glanceScript.Command(subjects...) }
 
 // StartCommand returns the command that orders the start of some units.
 func StartCommand(units ...string) []string { return startScript.Command(units...) }
 
-// RenewCommand returns the command that orders the restart of those of some units that run, and of some containers.
+// RenewCommand returns the command that orders the restart of some units and containers. A unit that is stopped stays stopped.
 func RenewCommand(units ...string) []string { return renewScript.Command(units...) }
 
 // RestartCommand returns the command that restarts a unit, and waits for that. With onlyStart, it leaves a running unit alone.
@@ -62,17 +70,19 @@ func RestartCommand(unit string, onlyStart bool) []string {
 	return restartScript.Command("restart", unit)
 }
 
-// RestartedBy returns the unit of a command that RestartCommand has made.
+// RestartedBy returns the unit that a command restarts. isRestart is false unless RestartCommand made the command, without onlyStart.
 func RestartedBy(argv []string) (unit string, isRestart bool) {
 	if len(argv) == 0 {
 		return "", false
 	}
+
 	unit = argv[len(argv)-1]
-	return unit, slices.Equal(argv, RestartCommand(unit, false))
+	const onlyStart = false
+	return unit, slices.Equal(argv, RestartCommand(unit, onlyStart))
 }
 
 // JournalCommand returns the command that prints the end of a unit's journal, or of the log of a container or a site.
-// A web server's log may be silent about a failure, so its old entries are left out.
+// A web server's log may say nothing about a failure, so the command leaves out its old entries, which would mislead.
 func JournalCommand(unit string) []string {
 	const minutes = "5"
 	return journalScript.Command(unit, minutes)

@@ -149,8 +149,8 @@ func (b Baseline) watched(l Observation, ignore Patterns) []Service {
 	})
 }
 
-// back yields the watched services that are up again, each with the unit that does its work now.
-func (b Baseline) back(l Observation, ignore Patterns) iter.Seq2[Service, Unit] {
+// upAgain yields the watched services that are up again, each with the unit that does its work now.
+func (b Baseline) upAgain(l Observation, ignore Patterns) iter.Seq2[Service, Unit] {
 	return func(yield func(Service, Unit) bool) {
 		for _, s := range b.watched(l, ignore) {
 			u := l.Unit(s.Name)

@@ -57,14 +57,14 @@ func AppsFirst(services []string) []string {
 
 // readTargets reads the lines "behind" and "targets".
 func (l *Observation) readTargets(lines []string) {
-	l.passes = map[string][]string{}
+	l.siteTargets = map[string][]string{}
 	for _, line := range lines {
 		words := strings.Fields(line)
 		switch words = words[:min(len(words), maxTargets)]; {
 		case len(words) > 1 && words[0] == "behind":
-			l.passes[words[1]+siteSuffix] = words[2:]
+			l.siteTargets[words[1]+siteSuffix] = words[2:]
 		case len(words) > 0 && words[0] == "targets":
-			l.targets = words[1:]
+			l.allTargets = words[1:]
 		}
 	}
 }
@@ -85,7 +85,7 @@ func (l Observation) listeningOn(targets []string) (units []string) {
 
 	for _, h := range l.holders { // A service that a socket starts is only among the holders.
 		unit := l.unitIn(h.cgroup)
-		isThere := slices.Contains(targets, belowRun(h.path)) || slices.Contains(targets, strconv.Itoa(h.port.Number))
+		isThere := slices.Contains(targets, withoutVarRun(h.path)) || slices.Contains(targets, strconv.Itoa(h.port.Number))
 		if isThere && !slices.Contains(dockerUnits, unit) {
 			add(unit)
 		}
@@ -97,9 +97,9 @@ func (l Observation) listeningOn(targets []string) (units []string) {
 
 // behind returns the services that may be behind a site. isCertain is true if that is one, which gets all of the site's requests.
 func (l Observation) behind(site string) (units []string, isCertain bool) {
-	targets := l.passes[site]
+	targets := l.siteTargets[site]
 	if slices.Contains(targets, targetUnknown) {
-		return l.listeningOn(l.targets), false
+		return l.listeningOn(l.allTargets), false
 	}
 	units = l.listeningOn(targets)
 	return units, len(units) == 1 && !slices.Contains(targets, targetAway)
@@ -112,7 +112,7 @@ type Backends map[string][]string
 func (l Observation) Backends(lost []Loss) Backends {
 	found := Backends{}
 	for _, loss := range lost {
-		if _, isKnown := l.passes[loss.Name]; isKnown {
+		if _, isKnown := l.siteTargets[loss.Name]; isKnown {
 			found[loss.Name], _ = l.behind(loss.Name)
 		}
 	}
@@ -202,7 +202,7 @@ func (b Baseline) Serving(c Check, hasRebooted bool) (all, apps []string) {
 // A server is "" if the look doesn't name it.
 func (l Observation) UnreadServers(ignore Patterns) (servers []string) {
 	for _, s := range l.sites {
-		if _, isRead := l.passes[s.Name]; !isRead && !ignore.HasSite(s) {
+		if _, isRead := l.siteTargets[s.Name]; !isRead && !ignore.HasSite(s) {
 			servers = union(servers, []string{s.Server})
 		}
 	}

@@ -178,7 +178,7 @@ func (l *Observation) readSites(all sections) {
 	l.redirects = map[SiteRequest]string{}
 	for _, line := range lines {
 		if name, isUnasked := strings.CutPrefix(line, "unasked "); isUnasked {
-			l.unasked = append(l.unasked, notInPattern.ReplaceAllString(name[:min(len(name), 80)], "?")+siteSuffix)
+			l.unaskedSites = append(l.unaskedSites, notInPattern.ReplaceAllString(name[:min(len(name), 80)], "?")+siteSuffix)
 		}
 
 		m := siteLine.FindStringSubmatch(strings.Clone(line)) // A site must not keep the whole answer in memory.

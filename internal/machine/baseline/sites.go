@@ -193,7 +193,7 @@ func (l Observation) unseenSites(ignore Patterns) (unasked, broken []string) {
 		}
 	}
 
-	return union(unasked, l.unasked), broken
+	return union(unasked, l.unaskedSites), broken
 }
 
 // entryFor returns what roll.ignore has to list for a site. A name without a dot keeps its suffix, because it may also be a service's.

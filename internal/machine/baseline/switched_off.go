@@ -11,10 +11,10 @@ import (
 const scriptsSubject = "+"
 
 func (l *Observation) readScripts(lines []string) {
-	l.scripts = map[string][]string{}
+	l.disablers = map[string][]string{}
 	for _, line := range lines {
 		if words := strings.Fields(line); len(words) > 1 && words[0] == "scripts" {
-			l.scripts[words[1]] = words[2:]
+			l.disablers[words[1]] = words[2:]
 		}
 	}
 }
@@ -51,7 +51,7 @@ func (w *Watch) settleSwitchedOff(l Observation) (undecided []string) {
 	w.disabled = nil
 	for _, loss := range w.Baseline.Without(w.Settled).SwitchedOff(l) {
 		_, hasHeir := w.Baseline.heirOf(l.Unit(loss.Name), l)
-		able, isKnown := l.scripts[loss.Name]
+		able, isKnown := l.disablers[loss.Name]
 		by := slices.DeleteFunc(slices.Clone(w.Packages), func(name string) bool {
 			return !slices.ContainsFunc(able, func(other string) bool { return withoutArchitecture(other) == withoutArchitecture(name) })
 		})
