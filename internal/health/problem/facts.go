@@ -15,30 +15,31 @@ import (
 	"alsbot/internal/records/problemstore"
 )
 
-// Facts is what alsbot knows of a cluster. Texts have their times in the zone of Now.
+// Facts is what alsbot knows of a cluster. The times in its texts are in the zone of Now.
 type Facts struct {
 	Cluster string
 	Hosts   []string // Hosts is empty for ALS.
 	Now     time.Time
 
 	Contact Contact
-	// Lost has the runs whose outcome is unknown, and Unresponsive is a run whose node doesn't answer.
+	// Lost contains the runs whose outcome is unknown, and Unresponsive is a run whose node doesn't answer.
 	Lost         []Run
 	Unresponsive Run
 	Roles        *model.RoleCount
 	Items        openitem.List
-	// Rollback is set if an update has broken a host.
+	// Rollback is set if an update broke a host.
 	Rollback   *machine.RollbackPlan
 	OldCode    []model.OldCode
 	Unreviewed []Review
-	// Freeze describes the freeze that holds, if any. IsFrozenOut is set then, and reports whether a freeze refuses a command.
+	// Freeze describes the freeze that is in effect, or is "". During a freeze, IsFrozenOut is set,
+	// and reports whether the freeze refuses a command.
 	Freeze      string
 	IsFrozenOut func(model.Typed) bool
-	// Broken has the schedules that don't run because of a mistake, with one entry for each.
+	// Broken contains one entry for each schedule that doesn't run because of a mistake.
 	Broken []Mistake
-	// Maintenance is true if the last reading has found that mode on.
+	// Maintenance is true if maintenance mode was on at the last reading.
 	Maintenance bool
-	// MaintenanceLeft and AbandonedNode are what the hourly probes have found.
+	// MaintenanceLeft and AbandonedNode are what the hourly probes found.
 	MaintenanceLeft, AbandonedNode problemstore.Finding
 	Backups                        Backups
 	Patches                        *model.PatchCount
@@ -47,7 +48,7 @@ type Facts struct {
 	Late *Words
 
 	CheckResults []machine.CheckResult
-	// Sites has the sites of each host.
+	// Sites contains the web sites of each host.
 	Sites map[string]baseline.Sites
 	// OwnHost is the host on which alsbot runs, or "".
 	OwnHost  string
@@ -55,15 +56,16 @@ type Facts struct {
 	Unrated  []forecast.Vendor
 	Coverage coverage.Cluster
 	Stored   problemstore.Backups
-	// Losses has the data that the last backups of the hosts haven't found.
+	// Losses contains the data that the last backups of the hosts no longer found.
 	Losses []series.Loss
-	// SupportEnds has the last day of updates for the release of each host.
+	// SupportEnds contains the release of each host, with the end of its updates.
 	SupportEnds map[string]Release
-	// Patched has when alsbot last patched each host.
+	// Patched contains the time at which alsbot last patched each host.
 	Patched map[string]time.Time
-	// Unchecked has the hosts that no check has covered yet.
+	// Unchecked contains the hosts that no check has covered yet.
 	Unchecked []string
-	// Unknowns says what is unknown. Check is the command that reads it, and IsAtWork is true if only a run's work is the reason.
+	// Unknowns contains a clause for each thing that is unknown, and Check is the command that reads those things.
+	// IsAtWork is true if a run in progress is the only reason why they are unknown.
 	Unknowns                 []string
 	Check                    model.Typed
 	IsAtWork, UpdatesUnknown bool
@@ -71,13 +73,13 @@ type Facts struct {
 	AlertHistory
 }
 
-// AlertHistory is what people have muted on a cluster, and since when each subject has had an alert.
+// AlertHistory contains the mutes of a cluster, and the time of the first alert about each subject. Both maps have subjects as keys.
 type AlertHistory struct {
 	Mutes         map[string]problemstore.Mute
 	FirstNotified map[string]time.Time
 }
 
-// Run is a run with the time at which it has become a problem.
+// Run is a run with the time at which it became a problem.
 type Run struct {
 	ID    string
 	Since time.Time
@@ -85,7 +87,7 @@ type Run struct {
 
 // Contact says why a cluster is unreachable. It is the zero value for one that isn't.
 type Contact struct {
-	// Clause says since when and why, Headline only since when, and Detail has sentences about the cause.
+	// Clause says since when and why, Headline says only since when, and Detail contains sentences about the cause.
 	Clause, Headline, Detail string
 	Since                    time.Time
 	// Fix is set if the cause is a key or a setting.
@@ -97,39 +99,39 @@ type Mistake struct {
 	Schedule, Text string
 }
 
-// Review is a run that has started without an approval.
+// Review is a run that started without an approval.
 type Review struct {
 	ID, By, Command string
-	// IsOwn is true if the requester may review it.
+	// IsOwn is true if the requester may review the run.
 	IsOwn bool
 }
 
-// Backups has the facts about a cluster's backups.
+// Backups contains the facts about a cluster's backups.
 type Backups struct {
 	series.Overview
-	// Take is the command that backs the cluster up, and Places the number of locations for copies.
+	// Take is the command that backs the cluster up, and Places is the number of locations for copies.
 	Take   model.Typed
 	Places int
-	// IsUndecided is true if the config hasn't chosen whether to encrypt the copies.
+	// IsUndecided is true if the config doesn't say whether to encrypt the copies.
 	IsUndecided bool
 	// Former is set if only a former core has a good backup.
 	Former *backups.Archive
 	// IsFirstDay is true while a new cluster may be without a backup.
 	IsFirstDay bool
-	// Size and Duration are clauses about an unusual export, and Damage has one for each file that a reading has found wrong.
+	// Size and Duration are clauses about an unusual export. Damage contains a clause for each file that a reading found wrong.
 	Size, Duration string
 	Damage         []string
 	// Running is the run that is backing the cluster up, or "".
 	Running string
-	// Vanished has the last losses of copies, by location.
+	// Vanished contains the last losses of copies, by location.
 	Vanished map[string]copystore.Episode
 }
 
-// OS has the facts about the operating system of plain hosts.
+// OS contains the facts about the operating system of plain hosts.
 type OS struct {
-	// Items has the reboots and the security updates that the hosts need.
+	// Items contains the reboots and the security updates that the hosts need.
 	Items openitem.List
-	// Unsupported and Held name hosts.
+	// Unsupported names the hosts whose release is no longer supported, and Held those on which security updates are held back.
 	Unsupported, Held []string
 }
 

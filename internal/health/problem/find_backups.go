@@ -14,108 +14,130 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file words the faults of a cluster's series as problems.
+// This file turns the faults of a cluster's backup series into problems.
 
+// findBackups adds the problems of a cluster's backups. Problems with the same rank are shown in the order in which they are added,
+// so a failed export of the whole cluster comes before the overdue backups, and the other failed series come after those.
 func findBackups(s *search) {
-	b := s.Backups
-	// An overdue series is a problem of its own, and so is a cluster without any backup.
-	failed := slices.DeleteFunc(b.With(series.Failed, series.Suspect), func(one series.State) bool {
-		return (one.IsWhole() && one.Good == nil) || (!one.IsWhole() && one.IsOverdue(s.Now))
-	})
+	failed := s.failedSeries()
 	if len(failed) > 0 && failed[0].IsWhole() {
 		s.addSeries(BackupFailed, failed[0], failedWords(failed[:1], nil))
 		failed = failed[1:]
 	}
 
 	s.findOverdue()
-	for _, one := range failed {
-		s.addSeries(BackupFailed, one, failedWords([]series.State{one}, nil))
+	for _, state := range failed {
+		s.addSeries(BackupFailed, state, failedWords([]series.State{state}, nil))
 	}
 
-	for _, one := range b.With(series.Incomplete) {
-		if len(gapsOf(one)) > 0 {
-			s.addSeries(BackupFailed, one, failedWords(nil, []series.State{one})).Run = one.Run
+	for _, state := range s.Backups.With(series.Incomplete) {
+		if len(gapsOf(state)) > 0 {
+			p := s.addSeries(BackupFailed, state, failedWords(nil, []series.State{state}))
+			p.Run = state.Run
 		}
 	}
 
 	s.findMissingCopies()
-	s.addClause(BackupSize, b.Size)
-	s.addClause(BackupDuration, b.Duration)
+	s.addBackupClause(BackupSize, s.Backups.Size)
+	s.addBackupClause(BackupDuration, s.Backups.Duration)
 	s.findUnrestorable()
-	s.addClause(BackupDamaged, Some(b.Damage))
+	s.addBackupClause(BackupDamaged, Some(s.Backups.Damage))
 	s.findUnreachableRepositories()
 	s.findUncheckedRepositories()
 }
 
-// uncheckedFor is how long the backups of a host may go without the check of their repository. It is less than two nights are apart.
+// failedSeries returns the series whose last backup failed or is suspect. It omits those that findOverdue reports instead:
+// an overdue series of a host, and the export of a cluster that has no good backup at all.
+func (s *search) failedSeries() (failed []series.State) {
+	for _, state := range s.Backups.With(series.Failed, series.Suspect) {
+		isClusterWithoutBackup := state.IsWhole() && state.Good == nil
+		isOverdueOnHost := !state.IsWhole() && state.IsOverdue(s.Now)
+		if !isClusterWithoutBackup && !isOverdueOnHost {
+			failed = append(failed, state)
+		}
+	}
+	return failed
+}
+
+// uncheckedFor is how long the backups of a host may go without a check of their repository.
+// It is a little less than the time between two nightly backups.
 const uncheckedFor = 20 * time.Hour
 
-// findUncheckedRepositories finds the hosts whose backups have missed that check for a day, as when another restic keeps the lock.
+// findUncheckedRepositories adds a problem for each host whose backups skipped the check of their restic repository for a day.
+// That happens, for example, when another restic keeps the lock.
 func (s *search) findUncheckedRepositories() {
-	isFound := map[string]bool{}
-	for _, one := range s.Backups.Series {
-		if one.Good == nil || isFound[one.Host] {
+	hasProblem := map[string]bool{}
+	for _, state := range s.Backups.Series {
+		if state.Good == nil || hasProblem[state.Host] {
 			continue
 		}
-		snapshot := source.SnapshotOf(one.Good.Source)
-		if snapshot == nil || snapshot.UncheckedSince.IsZero() || one.Good.At.Sub(snapshot.UncheckedSince) < uncheckedFor {
-			continue
-		}
-		isFound[one.Host] = true
 
-		s.add(Unchecked, one.Host, "", Words{
-			Text:   "the repository of " + one.Host + " hasn't been checked for " + prose.Age(s.Now, snapshot.UncheckedSince),
+		snapshot := source.SnapshotOf(state.Good.Source)
+		isUnchecked := snapshot != nil && !snapshot.UncheckedSince.IsZero()
+		if !isUnchecked || state.Good.At.Sub(snapshot.UncheckedSince) < uncheckedFor {
+			continue
+		}
+		hasProblem[state.Host] = true
+
+		p := s.add(Unchecked, state.Host, "", Words{
+			Text:   "the repository of " + state.Host + " hasn't been checked for " + prose.Age(s.Now, snapshot.UncheckedSince),
 			ByHand: "That run names the cause, such as the lock of another restic. Remove it, and back up again.",
-			Next:   model.Typed("run " + one.Good.Of),
-		}).Since = snapshot.UncheckedSince
+			Next:   model.Typed("run " + state.Good.Of),
+		})
+		p.Since = snapshot.UncheckedSince
 	}
 }
 
-// findUnreachableRepositories finds the hosts whose repository restic couldn't open. The next backup or rehearsal tries again.
+// findUnreachableRepositories adds a problem for each host whose repository restic couldn't open. The next backup or rehearsal tries again.
 func (s *search) findUnreachableRepositories() {
-	isFound := map[string]bool{}
-	for _, one := range s.Backups.With(series.OutOfReach) {
-		if isFound[one.Host] {
+	hasProblem := map[string]bool{}
+	for _, state := range s.Backups.With(series.OutOfReach) {
+		if hasProblem[state.Host] {
 			continue
 		}
-		isFound[one.Host] = true
+		hasProblem[state.Host] = true
 
-		address := one.Good.Source.Snapshot.Repository
-		s.add(BackupDamaged, one.Host, "", Words{
-			Text:     "restic on " + one.Host + " can't open " + address + ", so its backups are out of reach",
-			ByHand:   "Check that " + one.Host + " reaches " + address + ".",
-			Next:     model.Typed(one.Command + " --node " + one.Host + " @" + s.Cluster),
+		address := state.Good.Source.Snapshot.Repository
+		s.add(BackupDamaged, state.Host, "", Words{
+			Text:     "restic on " + state.Host + " can't open " + address + ", so its backups are out of reach",
+			ByHand:   "Check that " + state.Host + " reaches " + address + ".",
+			Next:     model.Typed(state.Command + " --node " + state.Host + " @" + s.Cluster),
 			Critical: true,
 		})
 	}
 }
 
-func (s *search) addClause(kind Kind, text string) {
+// addBackupClause adds a problem of the whole cluster, whose next step is `backups`. It adds nothing if text is "".
+func (s *search) addBackupClause(kind Kind, text string) {
 	if text != "" {
 		s.add(kind, "", "", Words{Text: text, Next: s.command("backups")})
 	}
 }
 
-func (s *search) addSeries(kind Kind, one series.State, w Words) *Problem {
-	name := one.Name
-	if one.IsWhole() {
+// addSeries adds a problem about one backup series. The result is valid until the next problem is added.
+func (s *search) addSeries(kind Kind, state series.State, w Words) *Problem {
+	name := state.Name
+	if state.IsWhole() {
 		name = ""
 	}
-	p := s.add(kind, one.Host, name, w)
-	p.series, p.row = &one, one.String()
-	if one.HasFailed() {
-		p.Run = one.Run
+
+	p := s.add(kind, state.Host, name, w)
+	p.series, p.row = &state, state.String()
+	if state.HasFailed() {
+		p.Run = state.Run
 	}
 	return p
 }
 
-func became(s series.State) string {
+// lastOutcome returns the verb of a clause about a series' last backup, such as "failed" or "is suspect".
+func lastOutcome(s series.State) string {
 	if s.Last == backups.Failed {
 		return "failed"
 	}
 	return "is " + s.Last
 }
 
+// lastBackupOf returns the subject of a clause about a series' last backup. The series of a whole cluster needs no name.
 func lastBackupOf(s series.State) string {
 	if s.IsWhole() {
 		return "its last backup"
@@ -123,33 +145,38 @@ func lastBackupOf(s series.State) string {
 	return "the last backup of " + s.String()
 }
 
-// andMore returns the end of a clause about the first of some series.
-func andMore(all []series.State) string {
-	switch len(all) {
+// andMore returns a suffix for a clause about the first of some series. The suffix names a second series, or counts several more.
+// There has to be at least one series.
+func andMore(states []series.State) string {
+	switch len(states) {
 	case 1:
 		return ""
 	case 2:
-		return " (also " + all[1].String() + ")"
+		return " (also " + states[1].String() + ")"
 	}
-	return fmt.Sprintf(" (also %d more series)", len(all)-1)
+	return fmt.Sprintf(" (also %d more series)", len(states)-1)
 }
 
-// gapsOf returns what the last backup of a series lacks. A disk that isn't mounted is left out, because that is a problem of lost data.
+// gapsOf returns what the last good backup of a series lacks. It omits disks that aren't mounted,
+// because those are reported as lost data.
 func gapsOf(s series.State) source.Notes {
 	return slices.DeleteFunc(s.Good.Notes.Gaps(), func(n source.Note) bool { return n.Kind == source.Unmounted })
 }
 
+// failedWords describes the series whose last backup failed or is suspect, and those whose last backup is incomplete.
+// Either list may be empty, but not both. The next step is about the first failed series, or else the first incomplete one.
 func failedWords(failed, incomplete []series.State) Words {
 	var clauses []string
-	w := Words{Next: model.Typed("run " + slices.Concat(failed, incomplete)[0].Run)}
+	first := slices.Concat(failed, incomplete)[0]
+	w := Words{Next: model.Typed("run " + first.Run)}
 
 	if len(failed) > 0 && failed[0].IsWhole() {
-		clauses = append(clauses, fmt.Sprintf("its last export, run %s, %s", failed[0].Run, became(failed[0])))
+		clauses = append(clauses, fmt.Sprintf("its last export, run %s, %s", failed[0].Run, lastOutcome(failed[0])))
 		failed = failed[1:]
 	}
 
 	if len(failed) > 0 {
-		clause := fmt.Sprintf("the last backup of %s %s%s", failed[0], became(failed[0]), andMore(failed))
+		clause := fmt.Sprintf("the last backup of %s %s%s", failed[0], lastOutcome(failed[0]), andMore(failed))
 		if failed[0].Trouble != "" {
 			clause += ": " + failed[0].Trouble
 			w.ByHand = failed[0].Fix
@@ -158,28 +185,35 @@ func failedWords(failed, incomplete []series.State) Words {
 	}
 
 	if len(incomplete) > 0 {
-		first := incomplete[0]
-		gap := gapsOf(first)[0]
+		gap := gapsOf(incomplete[0])[0]
 		if len(clauses) == 0 {
-			w.ByHand = gap.Advice()
+			w = withGapAdvice(w, incomplete[0], gap)
 		}
-		if len(clauses) == 0 && !first.IsWhole() {
-			w.Next = model.Typed(first.Command + " --node " + first.Host + " @" + first.Good.Cluster)
-		}
-		if len(clauses) == 0 && gap.CanBeAccepted() {
-			w.Also = model.Typed("backups accept " + first.Good.Run + " @" + first.Good.Cluster)
-			w.ByHand = model.Advice{Text: w.ByHand}.And(model.Advise("If the gap is intended, type %s.", w.Also)).Text
-		}
-		clauses = append(clauses, fmt.Sprintf("%s is incomplete%s: %s", lastBackupOf(first), andMore(incomplete), gap))
+		clauses = append(clauses, fmt.Sprintf("%s is incomplete%s: %s", lastBackupOf(incomplete[0]), andMore(incomplete), gap))
 	}
 
 	w.Text = strings.Join(clauses, "; ")
 	return w
 }
 
-func joinFailed(_ List, all []Problem) Words {
+// withGapAdvice returns w with the steps that close a gap in the last backup of a series, or that accept the gap.
+func withGapAdvice(w Words, state series.State, gap source.Note) Words {
+	w.ByHand = gap.Advice()
+	if !state.IsWhole() {
+		w.Next = model.Typed(state.Command + " --node " + state.Host + " @" + state.Good.Cluster)
+	}
+
+	if gap.CanBeAccepted() {
+		w.Also = model.Typed("backups accept " + state.Good.Run + " @" + state.Good.Cluster)
+		w.ByHand = model.Advice{Text: w.ByHand}.And(model.Advise("If the gap is intended, type %s.", w.Also)).Text
+	}
+	return w
+}
+
+// joinFailed describes several failed or incomplete backups in one line. If a problem belongs to no series, its words stand for all.
+func joinFailed(_ List, problems []Problem) Words {
 	var failed, incomplete []series.State
-	for _, p := range all {
+	for _, p := range problems {
 		switch {
 		case p.series == nil:
 			return p.Words
@@ -193,78 +227,92 @@ func joinFailed(_ List, all []Problem) Words {
 	return failedWords(failed, incomplete)
 }
 
-// findOverdue finds the backups that are missing or overdue. One that stands for the whole cluster has no name in its text.
+// findOverdue adds the problems of backups that are missing or overdue. If a series stands for the whole cluster, its text doesn't name it.
 func (s *search) findOverdue() {
-	b := s.Backups
-	late := b.With(series.Overdue)
-	whole := slices.IndexFunc(late, func(one series.State) bool { return one.Good != nil && b.StandsAlone(one) })
+	facts := s.Backups
+	overdue := facts.With(series.Overdue)
+	whole := slices.IndexFunc(overdue, func(state series.State) bool { return state.Good != nil && facts.StandsAlone(state) })
 
 	switch {
-	case b.Lacks:
-		s.findNoBackup()
+	case facts.Lacks:
+		s.addNoBackup()
+		if s.IsHosts() { // This one problem stands for all series of the hosts.
+			return
+		}
 	case whole >= 0:
-		text := fmt.Sprintf("its last backup is %s old, the limit is %s", prose.Age(b.Now, late[whole].Good.At), prose.Duration(b.Limit))
-		s.addSeries(BackupOverdue, late[whole], Words{Text: text, Next: b.Take, Critical: b.IsCritical(late[whole])}).isOfAllSeries = true
-		late = slices.Delete(late, whole, whole+1)
-	}
-	if b.Lacks && s.IsHosts() {
-		return
+		state := overdue[whole]
+		text := fmt.Sprintf("its last backup is %s old, the limit is %s", prose.Age(facts.Now, state.Good.At), prose.Duration(facts.Limit))
+		p := s.addSeries(BackupOverdue, state, Words{Text: text, Next: facts.Take, Critical: facts.IsCritical(state)})
+		p.isOfAllSeries = true
+		overdue = slices.Delete(overdue, whole, whole+1)
 	}
 
-	for _, one := range late {
-		s.addSeries(BackupOverdue, one, Words{Text: b.Lateness(one), Next: model.Typed(cmp.Or(one.Command, "backups") + " @" + s.Cluster),
-			Critical: b.IsCritical(one)})
+	for _, state := range overdue {
+		s.addSeries(BackupOverdue, state, Words{
+			Text:     facts.Lateness(state),
+			Next:     model.Typed(cmp.Or(state.Command, "backups") + " @" + s.Cluster),
+			Critical: facts.IsCritical(state),
+		})
 	}
 }
 
-// findNoBackup words the lack of any backup. A first backup that runs on a cluster's first day needs nobody.
-func (s *search) findNoBackup() {
-	b := s.Backups
-	p := s.add(BackupOverdue, "", "", Words{Text: "no backup", Next: b.Take, Critical: true})
+// addNoBackup adds the problem of a cluster without any backup. A first backup that runs on the cluster's first day needs nobody.
+func (s *search) addNoBackup() {
+	facts := s.Backups
+	p := s.add(BackupOverdue, "", "", Words{Text: "no backup", Next: facts.Take, Critical: true})
 	p.isOfAllSeries = true
 
-	if b.Former != nil {
-		p.Text, p.Next = b.Former.OfFormerCore(), "backups"
+	if facts.Former != nil {
+		p.Text, p.Next = facts.Former.OfFormerCore(), "backups"
 		return
 	}
 
-	p.IsEarly = b.IsFirstDay
-	if b.Running != "" {
-		p.Text, p.Next = "its first backup is still running", model.Typed("run "+b.Running)
+	p.IsEarly = facts.IsFirstDay
+	if facts.Running != "" {
+		p.Text, p.Next = "its first backup is still running", model.Typed("run "+facts.Running)
 	}
-	if b.Running != "" && b.IsFirstDay {
+	if facts.Running != "" && facts.IsFirstDay {
 		p.Level = OnPlan
 	}
 }
 
-func joinOverdue(_ List, all []Problem) Words {
-	w := all[0].Words
-	if all[0].isOfAllSeries {
-		if all = all[1:]; len(all) == 0 {
+// joinOverdue describes several overdue backups in one line. If the first problem is about the whole cluster,
+// the text of the second follows. The further series are only named or counted.
+func joinOverdue(_ List, problems []Problem) Words {
+	w := problems[0].Words
+	if problems[0].isOfAllSeries {
+		problems = problems[1:]
+		if len(problems) == 0 {
 			return w
 		}
-		w.Text += "; " + all[0].Text
+		w.Text += "; " + problems[0].Text
 	}
 
-	var late []series.State
-	for _, p := range all {
-		late = append(late, *p.series)
-	}
-	w.Text += andMore(late)
+	w.Text += andMore(seriesOf(problems))
 	return w
 }
 
+// seriesOf returns the backup series of some problems. Each problem has to belong to a series.
+func seriesOf(problems []Problem) (states []series.State) {
+	for _, p := range problems {
+		states = append(states, *p.series)
+	}
+	return states
+}
+
+// findMissingCopies adds one problem for all series whose last good backup lacks a copy. Its words describe the first of these series.
 func (s *search) findMissingCopies() {
-	b := s.Backups
-	lacking := b.With(series.Uncopied)
+	facts := s.Backups
+	lacking := facts.With(series.Uncopied)
 	if len(lacking) == 0 {
 		return
 	}
 
 	first := lacking[0]
-	count := fmt.Sprintf("%d of %d copies", first.Copies(), b.Places)
+	count := fmt.Sprintf("%d of %d copies", first.Copies(), facts.Places)
 	// Away is set while the location of a copy is unreachable.
-	if slices.ContainsFunc(first.Good.Copies, func(one backups.Copy) bool { return one.Good() && !one.Away.IsZero() }) {
+	isOutOfReach := func(c backups.Copy) bool { return c.Good() && !c.Away.IsZero() }
+	if slices.ContainsFunc(first.Good.Copies, isOutOfReach) {
 		count += " within reach"
 	}
 
@@ -278,31 +326,42 @@ func (s *search) findMissingCopies() {
 		next = cmp.Or(first.Command, "backups")
 	}
 
-	behind := first.Behind(b.Now)[0]
-	w := Words{Text: fmt.Sprintf("backup %s has %s%s", first.Good.Run, count, andMore(lacking)), Brief: "a backup has " + count,
-		Next: model.Typed(next + " @" + s.Cluster), ByHand: "Check that " + behind.Place + " is reachable, and has room."}
-	if b.IsUndecided && behind.Newest.IsZero() {
+	behind := first.Behind(facts.Now)[0]
+	w := Words{
+		Text:   fmt.Sprintf("backup %s has %s%s", first.Good.Run, count, andMore(lacking)),
+		Brief:  "a backup has " + count,
+		Next:   model.Typed(next + " @" + s.Cluster),
+		ByHand: "Check that " + behind.Place + " is reachable, and has room.",
+	}
+	if facts.IsUndecided && behind.Newest.IsZero() {
 		w.ByHand = backups.ChooseEncryption("`backup` of @" + s.Cluster)
 	}
 	if !behind.Newest.IsZero() {
-		w.Text += fmt.Sprintf(", and the newest copy in %s is %s old", behind.Place, prose.Age(b.Now, behind.Newest))
+		w.Text += fmt.Sprintf(", and the newest copy in %s is %s old", behind.Place, prose.Age(facts.Now, behind.Newest))
 	}
 
 	s.add(CopyMissing, "", "", w)
 }
 
+// findUnrestorable adds one problem if a backup didn't load in its rehearsal, or else if a rehearsal is overdue.
 func (s *search) findUnrestorable() {
-	b := s.Backups
+	unloadable := s.Backups.With(series.Unloadable, series.Unproven)
+	unrehearsed := s.Backups.With(series.Unrehearsed)
+
 	var w Words
-	switch bad, old := b.With(series.Unloadable, series.Unproven), b.With(series.Unrehearsed); {
-	case len(bad) > 0:
-		w = Words{Text: fmt.Sprintf("backup %s of %s didn't load in its rehearsal%s", bad[0].Unrestorable, bad[0], andMore(bad)),
-			Next: model.Typed("backups rehearse " + bad[0].Unrestorable + " @" + s.Cluster), Rank: RankLoss}
-	case len(old) > 0 && old[0].IsWhole():
-		w = Words{Text: "its backups haven't been rehearsed for " + prose.Age(s.Now, old[0].Rehearsed), Next: s.command("backups")}
-	case len(old) > 0:
-		w = Words{Text: fmt.Sprintf("%s hasn't been rehearsed for %s%s", old[0], prose.Age(s.Now, old[0].Rehearsed), andMore(old)),
-			Next: s.command("backups", "rehearse", "latest")}
+	switch {
+	case len(unloadable) > 0:
+		first := unloadable[0]
+		w.Text = fmt.Sprintf("backup %s of %s didn't load in its rehearsal%s", first.Unrestorable, first, andMore(unloadable))
+		w.Next = model.Typed("backups rehearse " + first.Unrestorable + " @" + s.Cluster)
+		w.Rank = RankLoss
+	case len(unrehearsed) > 0 && unrehearsed[0].IsWhole():
+		w.Text = "its backups haven't been rehearsed for " + prose.Age(s.Now, unrehearsed[0].Rehearsed)
+		w.Next = s.command("backups")
+	case len(unrehearsed) > 0:
+		first := unrehearsed[0]
+		w.Text = fmt.Sprintf("%s hasn't been rehearsed for %s%s", first, prose.Age(s.Now, first.Rehearsed), andMore(unrehearsed))
+		w.Next = s.command("backups", "rehearse", "latest")
 	default:
 		return
 	}

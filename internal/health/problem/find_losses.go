@@ -15,153 +15,202 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file finds the ways in which data could be lost although every backup is good.
+// This file finds the problems through which data could be lost although every backup is good.
 
+// findLosses adds the problems through which data could be lost although every backup is good.
 func findLosses(s *search) {
-	s.findVanished()
+	s.findGoneData()
 	s.findFailedRehearsals()
 	s.findUnprotected()
 	s.findExposedBackups()
 	s.findVanishingCopies()
 
+	// A copy on alsbot's own machine doesn't protect the data of that same machine.
 	if host := s.OwnHost; slices.Contains(s.Stored.ExposedIfOwn, host) {
-		s.add(CopiesExposed, host, "", Words{Text: "the only copies of " + host + "'s backups are on the same disk as its data",
-			Next: s.command("backups"), ByHand: "Add a bucket, or a directory on another machine, to backup.fetch."})
+		s.add(CopiesExposed, host, "", Words{
+			Text:   "the only copies of " + host + "'s backups are on the same disk as its data",
+			Next:   s.command("backups"),
+			ByHand: "Add a bucket, or a directory on another machine, to backup.fetch.",
+		})
 	}
 }
 
-// findVanishingCopies finds the locations in which something else than alsbot deletes copies.
+// findVanishingCopies adds a problem for each location in which something other than alsbot deletes copies.
 func (s *search) findVanishingCopies() {
-	for _, where := range slices.Sorted(maps.Keys(s.Backups.Vanished)) {
-		episode := s.Backups.Vanished[where]
+	for _, location := range slices.Sorted(maps.Keys(s.Backups.Vanished)) {
+		episode := s.Backups.Vanished[location]
 		if !episode.Lasts(s.Now) {
 			continue
 		}
 
-		w := Words{Text: fmt.Sprintf("%d copies have vanished from %s", episode.Count, where), Next: s.command("backups", "--all"),
-			ByHand: "Look for a cleanup job that deletes sooner than backup.keep."}
-		if episode.Count == 1 {
-			w.Text = "1 copy has vanished from " + where
+		w := Words{
+			Text:   fmt.Sprintf("%d copies have vanished from %s", episode.Count, location),
+			Next:   s.command("backups", "--all"),
+			ByHand: "Look for a cleanup job that deletes sooner than backup.keep.",
 		}
-		if _, _, isBucket := config.Bucket(where); isBucket {
+		if episode.Count == 1 {
+			w.Text = "1 copy has vanished from " + location
+		}
+		if _, _, isBucket := config.Bucket(location); isBucket {
 			w.ByHand = "Look for a lifecycle rule that deletes sooner than backup.keep."
 		}
 		if lost := episode.Lost; len(lost) > 0 {
 			w.Text += ", and nothing is left of " + prose.Count(len(lost), "backup") + ": " + prose.UpToThree(lost)
 		}
 
-		p := s.add(CopiesVanish, "", where, w)
-		p.Since, p.Stage = episode.Began, min(len(episode.Lost), 1)
+		p := s.add(CopiesVanish, "", location, w)
+		p.Since = episode.Began
+		if len(episode.Lost) > 0 { // The problem gets worse once a backup is lost completely.
+			p.Stage = 1
+		}
 	}
 }
 
-// findExposedBackups finds the series whose last backup is in an unsafe place.
+// findExposedBackups adds a problem for each series whose last good backup is in an unsafe location.
 func (s *search) findExposedBackups() {
-	for _, one := range s.Backups.Series {
-		if one.Good == nil {
+	for _, state := range s.Backups.Series {
+		if state.Good == nil {
 			continue
 		}
 
-		if i := slices.IndexFunc(one.Good.Notes, func(n source.Note) bool { return n.Kind.IsExposure() }); i >= 0 {
-			note := one.Good.Notes[i]
-			s.addSeries(CopiesExposed, one, Words{Text: lastBackupOf(one) + " isn't safe: " + note.String(), Next: s.command("backups"),
-				ByHand: note.Advice()})
+		for _, note := range state.Good.Notes {
+			if note.Kind.IsExposure() {
+				s.addSeries(CopiesExposed, state, Words{
+					Text:   lastBackupOf(state) + " isn't safe: " + note.String(),
+					Next:   s.command("backups"),
+					ByHand: note.Advice(),
+				})
+				break
+			}
 		}
 	}
 }
 
-// findVanished finds the databases, servers, stacks and folders that are gone.
-func (s *search) findVanished() {
-	if s.Stored.Began.IsZero() { // alsbot hasn't yet noted which series had ended before.
+// findGoneData adds a problem for each database, server, stack or folder that an earlier backup contained, and that is now gone.
+func (s *search) findGoneData() {
+	if s.Stored.Began.IsZero() { // alsbot hasn't yet recorded which series ended before it began to watch for lost data.
 		return
 	}
-	for _, loss := range s.Losses {
-		a := loss.Of
-		accept := s.command("backups", "accept", loss.ID)
-		w := Words{Also: accept, IsAlwaysShown: true, Next: s.command("backups", "restore", model.Latest, "--missing", "--node", a.Node)}
-		w.ByHand = model.Advise("Restore it while its backups are kept. If it was removed on purpose, type %s.", accept).Text
-		var name, server string
-		switch {
-		case loss.Places != nil && loss.Places[0].Lost.IsUnmounted:
-			first := loss.Places[0]
-			name, w.Text = first.Key(), first.Name()+" on "+a.Node+" has lost its disk: nothing is mounted at "+source.Quoted(first.Mount)
-			w.Next = s.command("backups", "take", "--node", a.Node)
-			w.ByHand = model.Advise("Mount that disk, and restart what uses it. If it was removed on purpose, type %s.", accept).Text
-		case loss.Places != nil:
-			var names []string
-			for _, p := range loss.Places {
-				names = append(names, p.Name())
-			}
-			name, w.Text = loss.Places[0].Key(), prose.UpToThree(names)+" on "+a.Node+" "+prose.IsOrAre(len(names))+" gone or empty"
-		case a.Source.Kind == source.Compose:
-			name, w.Text = a.File, "the "+a.Series()+" is gone"
-		case a.Source.Accounts:
-			name = strings.TrimSpace(a.Source.Kind.Title() + " " + a.Source.Server)
-			w.Text, w.Next = name+" on "+a.Node+" has stopped or is gone, so its databases get no backup", s.command("backups")
-			w.ByHand = model.Advise("Start that server. If it was retired, type %s.", accept).Text
-		default:
-			name, server = a.Source.Database, string(a.Source.Kind)+" "+a.Source.Server
-			w.Text, w.Next = "the database "+a.Series()+" is gone", s.command("backups", "restore", a.Run)
-			w.ByHand = model.Advise("Restore it while its backups are kept. If it was dropped on purpose, type %s.", accept).Text
-		}
 
-		p := s.add(DataGone, a.Node, name, w)
+	for _, loss := range s.Losses {
+		w, name, server := s.describeLoss(loss)
+		p := s.add(DataGone, loss.Of.Node, name, w)
 		p.Subject = withPart(p.Subject, plainWord(server))
 	}
 }
 
-// findFailedRehearsals finds the series whose last rehearsal has failed for another reason than their backup.
-func (s *search) findFailedRehearsals() {
-	for _, one := range s.Backups.Series {
-		failure, hasFailed := s.Stored.Rehearsals[one.String()]
-		if ofAll := s.Stored.Rehearsals[""]; ofAll.At.After(failure.At) {
-			failure, hasFailed = ofAll, true
+// describeLoss returns the words for some data that is gone, and the name of that data for the problem's subject.
+// server is set only for a single database, so that equally named databases of two servers get different subjects.
+func (s *search) describeLoss(loss series.Loss) (w Words, name, server string) {
+	backup := loss.Of
+	accept := s.command("backups", "accept", loss.ID)
+	w = Words{
+		Next:          s.command("backups", "restore", model.Latest, "--missing", "--node", backup.Node),
+		Also:          accept,
+		ByHand:        model.Advise("Restore it while its backups are kept. If it was removed on purpose, type %s.", accept).Text,
+		IsAlwaysShown: true,
+	}
+
+	switch {
+	case loss.Places != nil && loss.Places[0].Lost.IsUnmounted:
+		first := loss.Places[0]
+		name = first.Key()
+		w.Text = first.Name() + " on " + backup.Node + " has lost its disk: nothing is mounted at " + source.Quoted(first.Mount)
+		w.Next = s.command("backups", "take", "--node", backup.Node)
+		w.ByHand = model.Advise("Mount that disk, and restart what uses it. If it was removed on purpose, type %s.", accept).Text
+	case loss.Places != nil:
+		var names []string
+		for _, place := range loss.Places {
+			names = append(names, place.Name())
 		}
-		if !hasFailed || !one.Rehearsed.Before(failure.At) || one.Unrestorable != "" || one.Good == nil {
+		name = loss.Places[0].Key()
+		w.Text = prose.UpToThree(names) + " on " + backup.Node + " " + prose.IsOrAre(len(names)) + " gone or empty"
+	case backup.Source.Kind == source.Compose:
+		name = backup.File
+		w.Text = "the " + backup.Series() + " is gone"
+	case backup.Source.Accounts: // The series of a server's accounts stands for the whole database server.
+		name = strings.TrimSpace(backup.Source.Kind.Title() + " " + backup.Source.Server)
+		w.Text = name + " on " + backup.Node + " has stopped or is gone, so its databases get no backup"
+		w.Next = s.command("backups")
+		w.ByHand = model.Advise("Start that server. If it was retired, type %s.", accept).Text
+	default:
+		name = backup.Source.Database
+		server = string(backup.Source.Kind) + " " + backup.Source.Server
+		w.Text = "the database " + backup.Series() + " is gone"
+		w.Next = s.command("backups", "restore", backup.Run)
+		w.ByHand = model.Advise("Restore it while its backups are kept. If it was dropped on purpose, type %s.", accept).Text
+	}
+
+	return w, name, server
+}
+
+// findFailedRehearsals adds a problem for each series whose last rehearsal failed for another reason than a bad backup.
+func (s *search) findFailedRehearsals() {
+	for _, state := range s.Backups.Series {
+		failure, hasFailed := s.Stored.Rehearsals[state.String()]
+		// A failure that is stored under the empty name applies to all series.
+		if general := s.Stored.Rehearsals[""]; general.At.After(failure.At) {
+			failure, hasFailed = general, true
+		}
+
+		stillFails := hasFailed && state.Rehearsed.Before(failure.At)
+		hasUsableBackup := state.Good != nil && state.Unrestorable == ""
+		if !stillFails || !hasUsableBackup {
 			continue
 		}
 
-		w := Words{Text: "the rehearsal of " + one.String() + " failed", Cause: failure.Why, Next: model.Typed("run " + failure.Run)}
-		w.ByHand = model.Advise("Remove the cause, and type %s.", model.Typed("retry "+failure.Run)).Text
-		p := s.addSeries(RehearsalFailed, one, w)
+		p := s.addSeries(RehearsalFailed, state, Words{
+			Text:   "the rehearsal of " + state.String() + " failed",
+			Cause:  failure.Why,
+			Next:   model.Typed("run " + failure.Run),
+			ByHand: model.Advise("Remove the cause, and type %s.", model.Typed("retry "+failure.Run)).Text,
+		})
 		p.Since, p.Run = failure.At, failure.Run
 	}
 }
 
-func joinRehearsals(_ List, all []Problem) Words {
-	var failed []series.State
-	for _, p := range all {
-		failed = append(failed, *p.series)
-	}
-	w := all[0].Words
-	w.Text += andMore(failed)
+// joinRehearsals describes several failed rehearsals in one line: the first in full, and the others by their name or their number.
+func joinRehearsals(_ List, problems []Problem) Words {
+	w := problems[0].Words
+	w.Text += andMore(seriesOf(problems))
 	return w
 }
 
-// findUnprotected finds the data without a backup.
+// findUnprotected adds a problem for each piece of data without a backup, and for each host that has long failed the search for such data.
 func (s *search) findUnprotected() {
-	for _, f := range s.Coverage.Finds {
-		host := ""
-		if len(f.Hosts) == 1 {
-			host = f.Hosts[0]
+	for _, find := range s.Coverage.Finds {
+		host := "" // Data that several hosts have is a problem of the whole cluster.
+		if len(find.Hosts) == 1 {
+			host = find.Hosts[0]
 		}
-		p := s.add(NoBackup, host, nameOfFind(f), Words{Text: "no backup of " + f.String(), Cause: f.Fix(), Next: s.command("backups"),
-			ByHand: f.BySetup(), IsAlwaysShown: true})
-		p.Since, p.row = f.Since, f.String()
-		if len(f.Databases) > 0 {
-			p.Subject = withPart(p.Subject, plainWord(f.Name()))
+
+		p := s.add(NoBackup, host, nameOfFind(find), Words{
+			Text:          "no backup of " + find.String(),
+			Cause:         find.Fix(),
+			Next:          s.command("backups"),
+			ByHand:        find.BySetup(),
+			IsAlwaysShown: true,
+		})
+		p.Since, p.row = find.Since, find.String()
+		if len(find.Databases) > 0 {
+			p.Subject = withPart(p.Subject, plainWord(find.Name()))
 		}
 	}
 
-	for _, d := range s.Coverage.Unsearched {
-		if d.NeedsYou(s.Now) {
-			s.add(Unsearched, d.Host, "", Words{Text: d.Host + " can't be searched for data without a backup: " + d.Why,
-				Next: s.command("backups"), ByHand: "Repair that, or add `\"" + d.Host + ":*\"` to backup.ignore."}).Since = d.Since
+	for _, failure := range s.Coverage.Unsearched {
+		if failure.NeedsYou(s.Now) {
+			p := s.add(Unsearched, failure.Host, "", Words{
+				Text:   failure.Host + " can't be searched for data without a backup: " + failure.Why,
+				Next:   s.command("backups"),
+				ByHand: "Repair that, or add `\"" + failure.Host + ":*\"` to backup.ignore.",
+			})
+			p.Since = failure.Since
 		}
 	}
 }
 
-// nameOfFind has the databases of a find, so that a mute doesn't hide the next one on the same server.
+// nameOfFind returns the name of some data without a backup, for its problem's subject. For a database server, the name lists
+// the databases, so that a mute doesn't hide the next database on the same server.
 func nameOfFind(f coverage.Find) string {
 	if len(f.Databases) > 0 {
 		return strings.Join(f.Databases, ",")
@@ -169,10 +218,11 @@ func nameOfFind(f coverage.Find) string {
 	return cmp.Or(f.Volume, f.Path, f.Name())
 }
 
-func joinFinds(_ List, all []Problem) Words {
-	w := all[0].Words
-	if len(all) > 1 {
-		w.Text += fmt.Sprintf(", and %d more", len(all)-1)
+// joinFinds describes the first piece of data without a backup, and counts the others.
+func joinFinds(_ List, problems []Problem) Words {
+	w := problems[0].Words
+	if len(problems) > 1 {
+		w.Text += fmt.Sprintf(", and %d more", len(problems)-1)
 	}
 	return w
 }

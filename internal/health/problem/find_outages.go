@@ -13,102 +13,134 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file finds what is down, and what the periodic check sees beside that.
+// This file finds what is down, and the other things that the periodic check sees.
 
+// findLostContact adds a problem if the whole cluster is unreachable.
 func findLostContact(s *search) {
-	if c := s.Contact; c.Clause != "" {
-		s.add(Unreachable, "", "", Words{Text: c.Clause, Brief: c.Headline, Cause: c.Detail, Next: s.command("status"),
-			ByHand: cmp.Or(c.Fix, "Check the machines, the network and the login.")}).Since = c.Since
+	contact := s.Contact
+	if contact.Clause == "" {
+		return
 	}
+
+	p := s.add(Unreachable, "", "", Words{
+		Text:   contact.Clause,
+		Brief:  contact.Headline,
+		Cause:  contact.Detail,
+		Next:   s.command("status"),
+		ByHand: cmp.Or(contact.Fix, "Check the machines, the network and the login."),
+	})
+	p.Since = contact.Since
 }
 
-func (s *search) checkResultsOf(what ...machine.CheckResultKind) []machine.CheckResult {
-	return slices.DeleteFunc(slices.Clone(s.CheckResults), func(one machine.CheckResult) bool { return !slices.Contains(what, one.What) })
+// checkResultsOf returns the results of the last periodic check that are of one kind.
+func (s *search) checkResultsOf(kind machine.CheckResultKind) (results []machine.CheckResult) {
+	for _, result := range s.CheckResults {
+		if result.What == kind {
+			results = append(results, result)
+		}
+	}
+	return results
 }
 
-// outageWords returns the words for all hosts or roles that are down.
+// outageWords describes all hosts or roles that are down, in one clause. f.Roles must not be nil.
 func (f Facts) outageWords() Words {
-	w := Words{Text: strings.TrimSuffix(f.Roles.Text, "."), Brief: f.Roles.Brief, Next: model.Cluster{Name: f.Cluster}.Command("status"),
-		ByHand: "Find out what has stopped the roles, and start them."}
+	w := Words{
+		Text:   strings.TrimSuffix(f.Roles.Text, "."),
+		Brief:  f.Roles.Brief,
+		Next:   model.Cluster{Name: f.Cluster}.Command("status"),
+		ByHand: "Find out what has stopped the roles, and start them.",
+	}
 	if f.IsHosts() {
 		w.ByHand = "Start or repair the host. If it is gone, remove it from the config."
 	}
 	return w
 }
 
+// findOutages adds a problem if the cluster's status can't be read, and one for each host, check or role that is down.
 func findOutages(s *search) {
-	for _, one := range s.checkResultsOf(machine.Unreadable) {
-		what := "its roles can't be read: "
+	for _, result := range s.checkResultsOf(machine.Unreadable) {
+		prefix := "its roles can't be read: "
 		if s.IsHosts() {
-			what = "its hosts can't be checked: "
+			prefix = "its hosts can't be checked: "
 		}
-		s.add(Unreadable, "", "", Words{Text: what + one.Cause, Next: s.command("status")}).Since = one.Since
+		p := s.add(Unreadable, "", "", Words{Text: prefix + result.Cause, Next: s.command("status")})
+		p.Since = result.Since
 	}
-	if s.Roles == nil || s.Roles.Down == 0 || s.Roles.WhyUncertain != "" {
+
+	areRolesKnown := s.Roles != nil && s.Roles.WhyUncertain == ""
+	if !areRolesKnown || s.Roles.Down == 0 {
 		return
 	}
 
 	outages := s.outages()
-	if len(outages) == 0 { // Only `status` says which they are.
+	if len(outages) == 0 { // Only the reading of `status` says what is down, so one problem stands for all of it.
 		s.add(RoleDown, "", "", s.outageWords())
 	}
-	for _, one := range outages {
-		s.addOutage(one)
+	for _, outage := range outages {
+		s.addOutage(outage)
 	}
 }
 
-// outages returns the hosts, checks and roles that are down. The roles of a silent node of ALS count as one silent host.
-func (f Facts) outages() (all []machine.CheckResult) {
-	isSilent := map[string]bool{}
-	for _, one := range f.CheckResults {
-		switch {
-		case !one.IsOutage():
-		case one.What != machine.RoleDown || !kato.Condition(one.Cause).Silent():
-			all = append(all, one)
-		case !isSilent[one.Host]:
-			isSilent[one.Host] = true
-			all = append(all, machine.CheckResult{What: machine.Silent, Host: one.Host, Since: one.Since})
+// outages returns the hosts, checks and roles that are down. All roles of an unresponsive ALS node count as one unresponsive host.
+func (f Facts) outages() (outages []machine.CheckResult) {
+	isListed := map[string]bool{}
+	for _, result := range f.CheckResults {
+		if !result.IsOutage() {
+			continue
+		}
+
+		isRoleOfSilentNode := result.What == machine.RoleDown && kato.Condition(result.Cause).Silent()
+		if !isRoleOfSilentNode {
+			outages = append(outages, result)
+		} else if !isListed[result.Host] {
+			isListed[result.Host] = true
+			outages = append(outages, machine.CheckResult{What: machine.Silent, Host: result.Host, Since: result.Since})
 		}
 	}
 
-	return all
+	return outages
 }
 
-func (s *search) addOutage(one machine.CheckResult) {
+// addOutage adds the problem of one unreachable host, failed check, or role that is down.
+func (s *search) addOutage(outage machine.CheckResult) {
 	w := s.outageWords()
 	w.Brief = ""
-	kind, name := RoleDown, one.Name
+	kind, name := RoleDown, outage.Name
 
-	switch one.What {
+	switch outage.What {
 	case machine.Silent:
 		kind, name = HostDown, ""
-		w.Text = one.Host + " is unreachable"
+		w.Text = outage.Host + " is unreachable"
 		if !s.IsHosts() {
 			w.ByHand = "Start or repair that node."
 		}
 	case machine.FailedCheck:
-		kind, w.Text = CheckFails, fmt.Sprintf("%s fails the check %q", one.Host, one.Name)
+		kind = CheckFails
+		w.Text = fmt.Sprintf("%s fails the check %q", outage.Host, outage.Name)
 		w.ByHand = "Repair what the check tests."
 	default:
-		w.Text = one.Name + " on " + one.Host + " is " + one.Cause
-	}
-	if kind != RoleDown && one.Cause != "" {
-		w.Cause = prose.Sentence("On " + one.Host + ": " + one.Cause)
+		w.Text = outage.Name + " on " + outage.Host + " is " + outage.Cause
 	}
 
-	p := s.add(kind, one.Host, name, w)
-	p.Since, p.service = one.Since, one.Service
+	if kind != RoleDown && outage.Cause != "" { // The text about a role already contains the cause.
+		w.Cause = prose.Sentence("On " + outage.Host + ": " + outage.Cause)
+	}
+
+	p := s.add(kind, outage.Host, name, w)
+	p.Since, p.service = outage.Since, outage.Service
 }
 
-func joinOutages(l List, all []Problem) Words {
-	w := joinTexts(l, all)
-	if len(all) >= len(l.Facts.outages()) {
-		whole := l.Facts.outageWords()
-		w.Text, w.Brief = whole.Text, whole.Brief
+// joinOutages describes several outages in one line. If they are all outages of the cluster, the line is the summary from `status`.
+func joinOutages(l List, problems []Problem) Words {
+	w := joinTexts(l, problems)
+	if len(problems) >= len(l.Facts.outages()) {
+		summary := l.Facts.outageWords()
+		w.Text, w.Brief = summary.Text, summary.Brief
 	}
 	return w
 }
 
+// plainName returns the name of a service or a web site in the form that people read.
 func plainName(name string) string {
 	if baseline.IsSite(name) {
 		return baseline.CalledSites([]string{name})
@@ -116,58 +148,94 @@ func plainName(name string) string {
 	return baseline.Plain(name)
 }
 
+// findServices adds the problems of services: those that are down, those that didn't start after a reboot, and other failed units.
 func findServices(s *search) {
+	s.findDownServices()
+	s.findMissingServices()
+	s.findFailedUnits()
+}
+
+// findDownServices adds a problem for each service or web site that an open item names as failed.
+func (s *search) findDownServices() {
 	for _, item := range s.itemsOf(machine.FailedService) {
+		// A service that keeps restarting, or that an update broke, would only fail again after a restart.
+		isBrokenByUpdate := item.Rollback != nil || s.Rollback != nil
+		restartMayHelp := !item.Looping && !isBrokenByUpdate
+
 		for _, name := range item.Subjects {
-			one := item
-			one.Subjects = []string{name}
-			p := s.addItem(ServiceDown, name, one)
+			single := item
+			single.Subjects = []string{name}
+			p := s.addItem(ServiceDown, name, single)
+
 			if sites := s.Sites[item.Node].Named(name); len(sites) > 0 {
 				p.service = sites[0].Server
 			}
-			// A service that keeps restarting, or that an update has broken, would only fail again.
-			if !item.Looping && item.Rollback == nil && s.Rollback == nil && baseline.Plain(name) == name {
+			isPlainService := baseline.Plain(name) == name
+			if restartMayHelp && isPlainService {
 				p.Also = s.command("restart", name, "--"+model.FlagNode, item.Node)
 			}
 		}
 	}
+}
 
-	for _, one := range s.checkResultsOf(machine.Missing) {
-		if slices.ContainsFunc(s.ofNode[one.Host], machine.ShownItem.OutOfService) { // The run's own comparison speaks for the host.
+// findMissingServices adds a problem for each service that didn't start after the reboot of its host.
+// It skips the hosts that a run left out of service, because that run's own comparison covers them.
+func (s *search) findMissingServices() {
+	for _, result := range s.checkResultsOf(machine.Missing) {
+		if slices.ContainsFunc(s.itemsByNode[result.Host], machine.ShownItem.OutOfService) {
 			continue
 		}
-		p := s.add(ServiceMissing, one.Host, one.Name, Words{Text: one.Name + " hasn't started on " + one.Host + " since its reboot",
-			Label:  one.Name + " hasn't started since the reboot",
-			Next:   s.command("restart", one.Name, "--"+model.FlagNode, one.Host),
-			ByHand: "Enable " + one.Name + " there, so that the next reboot starts it. If it is retired, add it to roll.ignore."})
-		p.Since, p.IsEarly = one.Since, !one.Again
-	}
 
-	for _, one := range s.checkResultsOf(machine.FailedUnit) {
-		s.add(FailedUnit, one.Host, one.Name, Words{Text: one.Name + " is a failed unit on " + one.Host, Label: one.Name + " is a failed unit",
-			Next: s.command("logs", one.Name, "--"+model.FlagNode, one.Host)}).Since = one.Since
+		p := s.add(ServiceMissing, result.Host, result.Name, Words{
+			Text:   result.Name + " hasn't started on " + result.Host + " since its reboot",
+			Label:  result.Name + " hasn't started since the reboot",
+			Next:   s.command("restart", result.Name, "--"+model.FlagNode, result.Host),
+			ByHand: "Enable " + result.Name + " there, so that the next reboot starts it. If it is retired, add it to roll.ignore.",
+		})
+		p.Since, p.IsEarly = result.Since, !result.Again
 	}
 }
 
+// findFailedUnits adds a problem for each failed unit that the periodic check saw.
+func (s *search) findFailedUnits() {
+	for _, result := range s.checkResultsOf(machine.FailedUnit) {
+		p := s.add(FailedUnit, result.Host, result.Name, Words{
+			Text:  result.Name + " is a failed unit on " + result.Host,
+			Label: result.Name + " is a failed unit",
+			Next:  s.command("logs", result.Name, "--"+model.FlagNode, result.Host),
+		})
+		p.Since = result.Since
+	}
+}
+
+// findDisks adds a problem for each full disk. The problem is early, and so not announced, until a second check sees the disk full.
 func findDisks(s *search) {
-	for _, one := range s.checkResultsOf(machine.FullDisk) {
-		w := Words{Text: fmt.Sprintf("the disk %s on %s is %d %% full", one.Name, one.Host, one.Percent), Next: s.command("status"),
-			Label: fmt.Sprintf("%s is %d %% full", one.Name, one.Percent), ByHand: "Make room there, or enlarge the disk."}
-		if one.LacksSpace {
-			const more = ", and has no room for the next backup"
-			w.Text, w.Label = w.Text+more, w.Label+more
+	for _, disk := range s.checkResultsOf(machine.FullDisk) {
+		w := Words{
+			Text:   fmt.Sprintf("the disk %s on %s is %d %% full", disk.Name, disk.Host, disk.Percent),
+			Label:  fmt.Sprintf("%s is %d %% full", disk.Name, disk.Percent),
+			Next:   s.command("status"),
+			ByHand: "Make room there, or enlarge the disk.",
 		}
-		p := s.add(DiskFull, one.Host, one.Name, w)
-		p.Since = one.Since
-		p.IsEarly = !one.Again
-		p.hasBackups = one.HasBackups
+		if disk.LacksSpace {
+			const suffix = ", and has no room for the next backup"
+			w.Text += suffix
+			w.Label += suffix
+		}
+
+		p := s.add(DiskFull, disk.Host, disk.Name, w)
+		p.Since = disk.Since
+		p.IsEarly = !disk.Again
+		p.hasBackups = disk.HasBackups
 	}
 }
 
+// findUnknowns adds one problem for all that is unknown about the cluster. Its level is Chosen if a run in progress is the only reason.
 func findUnknowns(s *search) {
 	if len(s.Unknowns) == 0 {
 		return
 	}
+
 	p := s.add(UnknownState, "", "", Words{Text: Some(s.Unknowns), Next: s.Check, IsAboutUpdates: s.UpdatesUnknown})
 	if s.IsAtWork {
 		p.Level = Chosen

@@ -12,8 +12,9 @@ import (
 	"alsbot/internal/records/problemstore"
 )
 
-// This file finds what runs and people have left behind.
+// This file finds what runs and people left behind.
 
+// findLostRuns adds a problem for each run whose outcome is unknown.
 func findLostRuns(s *search) {
 	for _, r := range s.Lost {
 		p := s.add(LostRun, "", r.ID, Words{Text: "nobody knows how run " + r.ID + " ended, so changes wait", Next: model.Typed("run " + r.ID)})
@@ -21,26 +22,33 @@ func findLostRuns(s *search) {
 	}
 }
 
+// findSilentNode adds a problem if a run waits for an unresponsive node, or else if the hourly probe found an abandoned node.
 func findSilentNode(s *search) {
 	if r := s.Unresponsive; r.ID != "" {
-		s.add(SilentNode, "", "", Words{Text: "the node of run " + r.ID + " doesn't answer", Next: model.Typed("run " + r.ID)}).Since = r.Since
+		p := s.add(SilentNode, "", "", Words{Text: "the node of run " + r.ID + " doesn't answer", Next: model.Typed("run " + r.ID)})
+		p.Since = r.Since
 	} else if s.AbandonedNode.Text != "" {
 		s.addFinding(SilentNode, s.AbandonedNode)
 	}
 }
 
-func (s *search) addFinding(kind Kind, found problemstore.Finding) {
-	s.add(kind, "", "", Words{Text: found.Text, Next: found.Next}).Since = found.Since
+// addFinding adds a stored finding of the hourly probes as a problem of the whole cluster.
+func (s *search) addFinding(kind Kind, finding problemstore.Finding) {
+	p := s.add(kind, "", "", Words{Text: finding.Text, Next: finding.Next})
+	p.Since = finding.Since
 }
 
+// findUnreviewed adds a problem for each run that started without an approval, and that nobody has acknowledged yet.
 func findUnreviewed(s *search) {
 	for _, r := range s.Unreviewed {
 		review := "An approver should read it"
 		if r.IsOwn {
 			review = "Read it"
 		}
-		s.add(Unreviewed, "", r.ID, Words{Next: model.Typed("run " + r.ID),
-			Text: fmt.Sprintf("%s started `%s` alone. %s, then type `acknowledge %s`", r.By, r.Command, review, r.ID)})
+		s.add(Unreviewed, "", r.ID, Words{
+			Text: fmt.Sprintf("%s started `%s` alone. %s, then type `acknowledge %s`", r.By, r.Command, review, r.ID),
+			Next: model.Typed("run " + r.ID),
+		})
 	}
 }
 
@@ -50,20 +58,26 @@ func findFreeze(s *search) {
 	}
 }
 
+// findBrokenSchedules adds a problem for each schedule that doesn't run because of a mistake in the config.
 func findBrokenSchedules(s *search) {
-	for _, m := range s.Broken {
-		brief := "the schedule " + m.Schedule + " doesn't run"
-		s.add(BrokenSchedule, "", m.Schedule, Words{Text: brief + ": " + m.Text, Brief: brief,
-			ByHand: "Correct the config, then run `alsbot reload` on the alsbot host.", Next: s.command("schedule", "list")})
+	for _, mistake := range s.Broken {
+		brief := "the schedule " + mistake.Schedule + " doesn't run"
+		s.add(BrokenSchedule, "", mistake.Schedule, Words{
+			Text:   brief + ": " + mistake.Text,
+			Brief:  brief,
+			Next:   s.command("schedule", "list"),
+			ByHand: "Correct the config, then run `alsbot reload` on the alsbot host.",
+		})
 	}
 }
 
-// findMaintenance takes maintenance mode for chosen, until the hourly probe has found that no run needs it.
+// findMaintenance adds a problem if maintenance mode is on. Its level is Chosen until the hourly probe finds that no run needs the mode.
 func findMaintenance(s *search) {
 	if s.MaintenanceLeft.Text != "" {
 		s.addFinding(Maintenance, s.MaintenanceLeft)
 	} else if s.Maintenance {
-		s.add(Maintenance, "", "", Words{Text: "maintenance mode is on", Next: s.command("maintenance", "status")}).Level = Chosen
+		p := s.add(Maintenance, "", "", Words{Text: "maintenance mode is on", Next: s.command("maintenance", "status")})
+		p.Level = Chosen
 	}
 }
 
@@ -77,19 +91,24 @@ func (s *search) itemsOf(kind machine.Kind) (items []machine.ShownItem) {
 	return items
 }
 
+// wordsOf converts a statement about open items to the words of a problem.
 func wordsOf(s openitem.Statement) Words {
 	return Words{Text: s.Text, Brief: s.Brief, Next: s.Do, ByHand: s.ByHand, IsAboutUpdates: s.Installable}
 }
 
-// addItem adds the problem of an open item.
+// addItem adds the problem of an open item. If a schedule will end the item, the problem is OnPlan, and has no next step.
+// The result is valid until the next problem is added.
 func (s *search) addItem(kind Kind, name string, item machine.ShownItem) *Problem {
-	ofNode := s.Items
-	ofNode.Items = s.ofNode[item.Node]
-	p := s.add(kind, item.Node, name, wordsOf(ofNode.Say(item)[0]))
+	// The statement about the item depends only on the other items of its own node.
+	nodeItems := s.Items
+	nodeItems.Items = s.itemsByNode[item.Node]
+	statement := nodeItems.Say(item)[0]
+
+	p := s.add(kind, item.Node, name, wordsOf(statement))
 	p.Since = item.Since
 	p.Run = item.Run
 	p.item = &item
-	p.Reported = s.leftBySchedule[place{item.Node, item.Kind}]
+	p.Reported = s.leftBySchedule[itemKey{item.Node, item.Kind}]
 
 	if item.Forecast.Plan != "" {
 		p.Level = OnPlan
@@ -102,15 +121,18 @@ func (s *search) addItem(kind Kind, name string, item machine.ShownItem) *Proble
 	return p
 }
 
-// joinItems words the items together, so that hosts with the same item share a clause.
-func joinItems(l List, all []Problem) Words {
+// joinItems describes the open items of several problems in one line, so that hosts with the same item share a clause.
+// Problems without an item, and those on plan, keep their own clauses at the end.
+func joinItems(l List, problems []Problem) Words {
 	var items []machine.ShownItem
 	var others []Words
-	for _, p := range all {
-		switch last := len(items) - 1; {
+	for _, p := range problems {
+		last := len(items) - 1
+		isOnSameHost := last >= 0 && items[last].Node == p.Host
+		switch {
 		case p.item == nil || p.Level == OnPlan:
 			others = append(others, p.Words)
-		case p.Kind == ServiceDown && last >= 0 && items[last].Node == p.Host:
+		case p.Kind == ServiceDown && isOnSameHost: // The services of one host become one item again.
 			items[last].Subjects = slices.Concat(items[last].Subjects, p.item.Subjects)
 		default:
 			items = append(items, *p.item)
@@ -118,41 +140,54 @@ func joinItems(l List, all []Problem) Words {
 	}
 
 	var words []Words
-	for _, s := range l.Facts.Items.Say(items...) {
-		words = append(words, wordsOf(s))
+	for _, statement := range l.Facts.Items.Say(items...) {
+		words = append(words, wordsOf(statement))
 	}
 
 	w := joinWords(append(words, others...))
-	w.Also, w.IsAlwaysShown = all[0].Also, all[0].IsAlwaysShown
-	w.Reported = !slices.ContainsFunc(all, func(p Problem) bool { return !p.Reported })
+	w.Also, w.IsAlwaysShown = problems[0].Also, problems[0].IsAlwaysShown
+	hasUnreported := slices.ContainsFunc(problems, func(p Problem) bool { return !p.Reported })
+	w.Reported = !hasUnreported
 	return w
 }
 
+// findLeftByRuns adds the problems of what runs left on the hosts: drained hosts, unfinished changes, suspect versions and leaking pins.
+// While an update has a host broken, no layout may hide the changes and the pins.
 func findLeftByRuns(s *search) {
 	for _, item := range s.itemsOf(machine.Drained) {
-		isOfRepair := item.Rollback != nil && item.Rollback.Cluster == s.Cluster || item.OfUndo && !item.Foreign
-		s.addItem(Drained, "", item).Reported = isOfRepair
+		// The messages of a repair in this cluster already said that the host is drained.
+		awaitsRollback := item.Rollback != nil && item.Rollback.Cluster == s.Cluster
+		isDrainedByUndo := item.OfUndo && !item.Foreign
+		p := s.addItem(Drained, "", item)
+		p.Reported = awaitsRollback || isDrainedByUndo
 	}
-	_, isBroken := s.Items.RollbackPlan()
-	onNodes := map[string]bool{}
+
+	_, hasBrokenHost := s.Items.RollbackPlan()
+	runHasProblem := map[string]bool{}
 	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.Suspect} {
 		for _, item := range s.itemsOf(kind) {
-			// The problem of the updates speaks for a suspect version that the outlook has judged.
-			if kind == machine.Suspect && item.Forecast.Why != "" || item.Node == "" && kind == machine.Unfinished && onNodes[item.Run] {
+			// The problem of the updates already covers a suspect version that the forecast explains.
+			isCoveredByUpdates := kind == machine.Suspect && item.Forecast.Why != ""
+			// A run's item about the whole cluster adds nothing to that run's items about single nodes.
+			isCoveredByNodes := kind == machine.Unfinished && item.Node == "" && runHasProblem[item.Run]
+			if isCoveredByUpdates || isCoveredByNodes {
 				continue
 			}
-			onNodes[item.Run] = true
-			s.addItem(Unfinished, item.Run, item).IsAlwaysShown = isBroken
+
+			runHasProblem[item.Run] = true
+			p := s.addItem(Unfinished, item.Run, item)
+			p.IsAlwaysShown = hasBrokenHost
 		}
 	}
 
 	for _, item := range s.itemsOf(machine.LeakingPin) {
-		s.addItem(LeakingPin, "", item).IsAlwaysShown = isBroken
+		p := s.addItem(LeakingPin, "", item)
+		p.IsAlwaysShown = hasBrokenHost
 	}
 }
 
-// withPossibleSteps gives the words about a cluster's hosts the first step of its repair, if an update has broken a host.
-// It takes out a step that a freeze would refuse.
+// withPossibleSteps returns w with next steps that can work now. If an update broke a host, the first step of that host's repair
+// becomes the next step of each kind that the repair ends. A step that a freeze would refuse moves into the advice.
 func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
 	if f.Rollback != nil && kinds[kind].isOfRepair {
 		w.Next = failedhost.Next(*f.Rollback).Command()
@@ -161,6 +196,7 @@ func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
 		}
 	}
 
+	// Next comes last, so that the advice names it if the freeze refuses both steps.
 	for _, step := range []*model.Typed{&w.Also, &w.Next} {
 		if f.IsFrozenOut != nil && f.IsFrozenOut(*step) {
 			w.ByHand = "Lift the freeze, or wait for its end. Then type " + step.String() + "."
@@ -170,25 +206,31 @@ func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
 	return w
 }
 
-// findOldCode finds the services and roles that run old code. An earlier release has recorded those roles only in OldCode.
+// findOldCode adds the problems of services and roles that run old code.
 func findOldCode(s *search) {
-	items := s.itemsOf(machine.OldCode)
-	for _, item := range items {
-		// The operating system of ALS nodes is no problem of the cluster.
-		if !s.IsHosts() && item.ALS == nil && item.RestartRisk == nil {
+	for _, item := range s.itemsOf(machine.OldCode) {
+		// On ALS nodes, old code of the operating system is no problem of the cluster, unless a restart is risky.
+		isALSOrRisky := item.ALS != nil || item.RestartRisk != nil
+		if !s.IsHosts() && !isALSOrRisky {
 			continue
 		}
+
 		p := s.addItem(OldCode, "", item)
-		p.Reported = p.Reported || item.ALS != nil || item.RestartRisk != nil
+		p.Reported = p.Reported || isALSOrRisky
 		if item.RestartRisk != nil {
 			p.Rank = RankLoss
 		}
 	}
 
-	others := slices.DeleteFunc(slices.Clone(s.OldCode), func(old model.OldCode) bool {
-		return slices.ContainsFunc(s.items, func(item machine.ShownItem) bool { return item.Run == old.Run && item.Kind == machine.OldCode })
-	})
-	if text, run := oldcode.Summary(others); text != "" {
+	// An earlier release of alsbot recorded roles with old code only in s.OldCode, without an open item.
+	var withoutItem []model.OldCode
+	for _, old := range s.OldCode {
+		isSameRecord := func(item machine.ShownItem) bool { return item.Run == old.Run && item.Kind == machine.OldCode }
+		if !slices.ContainsFunc(s.items, isSameRecord) {
+			withoutItem = append(withoutItem, old)
+		}
+	}
+	if text, run := oldcode.Summary(withoutItem); text != "" {
 		s.add(OldCode, "", "", Words{Text: text, Next: model.Typed("run " + run), Reported: true})
 	}
 }

@@ -11,6 +11,8 @@ import (
 
 // This file finds the patches and updates that wait, and sets those that are on plan apart.
 
+// findUpdates adds the problems of waiting patches or updates. It then merges them with the late fix and with the forecast,
+// if there are any, so that no update is reported twice.
 func findUpdates(s *search) {
 	first := len(s.all)
 	if s.IsHosts() {
@@ -19,7 +21,7 @@ func findUpdates(s *search) {
 		s.findPatches()
 	}
 
-	if late := s.Late; late != nil { // It takes the place of the problem with the same next step.
+	if late := s.Late; late != nil { // The late fix replaces the critical problem that has the same next step.
 		s.removeFrom(first, func(p Problem) bool { return p.Critical && p.Next == late.Next })
 		p := s.add(Updates, "", "", *late)
 		p.Rank, p.Stage = RankLate, 1
@@ -30,65 +32,70 @@ func findUpdates(s *search) {
 	}
 }
 
-// removeFrom removes some of the problems from a position on.
+// removeFrom removes the problems for which remove is true, but only among those from the index first on.
 func (s *search) removeFrom(first int, remove func(Problem) bool) {
-	s.all = s.all[:first+len(slices.DeleteFunc(s.all[first:], remove))]
+	kept := slices.DeleteFunc(s.all[first:], remove)
+	s.all = s.all[:first+len(kept)]
 }
 
 // unplanned returns the hosts on which some kind of work needs a person. The patches of ALS have the host "".
 func (s *search) unplanned(kind forecast.Kind) map[string]bool {
 	hosts := map[string]bool{}
-	for _, f := range s.Forecast.Decisions {
-		if f.Kind == kind && f.Cause != forecast.OnPlan && !f.CanWait {
-			hosts[f.Node] = true
+	for _, decision := range s.Forecast.Decisions {
+		needsPerson := decision.Cause != forecast.OnPlan && !decision.CanWait
+		if decision.Kind == kind && needsPerson {
+			hosts[decision.Node] = true
 		}
 	}
 	return hosts
 }
 
+// findPatches adds a problem if urgent patches of ALS wait and aren't known to be on plan, or else if the number of patches is uncertain.
 func (s *search) findPatches() {
-	n, read := s.Patches, s.command("patch", "status")
+	patches := s.Patches
+	if patches == nil {
+		return
+	}
+
+	// The forecast can judge only the patches whose names are known.
+	isForecastComplete := s.Forecast != nil && len(patches.Names) == patches.Waiting
+	areOnPlan := isForecastComplete && !s.unplanned(forecast.Fix)[""]
+	status := s.command("patch", "status")
+
 	switch {
-	case n == nil:
-	case n.Urgent > 0 && (s.Forecast == nil || len(n.Names) != n.Waiting || s.unplanned(forecast.Fix)[""]):
-		urgent := prose.Count(n.Urgent, "urgent patch")
-		s.add(Updates, "", "", Words{Text: urgent + " missing", Brief: urgent, Next: read, Critical: true, IsAboutUpdates: true})
-	case n.WhyUncertain != "": // kato's own count differs from its list.
-		s.add(Updates, "", "count", Words{Text: n.WhyUncertain, Next: read, Rank: RankRest})
+	case patches.Urgent > 0 && !areOnPlan:
+		urgent := prose.Count(patches.Urgent, "urgent patch")
+		s.add(Updates, "", "", Words{Text: urgent + " missing", Brief: urgent, Next: status, Critical: true, IsAboutUpdates: true})
+	case patches.WhyUncertain != "": // kato's own count differs from its list.
+		s.add(Updates, "", "count", Words{Text: patches.WhyUncertain, Next: status, Rank: RankRest})
 	}
 }
 
+// findOSUpdates adds the problems of the operating system: missing security updates, unsupported releases, held updates, and reboots.
 func (s *search) findOSUpdates() {
-	var lacksFixes, isExcluded map[string]bool
-	if s.Forecast != nil {
-		lacksFixes, isExcluded = s.unplanned(forecast.Fix), s.unplanned(forecast.Excluded)
-	}
-
-	isSilent := map[string]bool{}
-	for _, one := range s.checkResultsOf(machine.Silent) {
-		isSilent[one.Host] = true
-	}
-
-	missing := s.OS.Items.Unplanned().Where(func(item machine.ShownItem) bool {
-		isAway := item.Unread && isSilent[item.Node] // The host's absence says as much.
-		return item.Kind == machine.Updates && !item.AtWork && !isAway && (lacksFixes[item.Node] || !isExcluded[item.Node])
-	})
-
-	for _, one := range s.OS.Items.Say(missing.Items...) {
-		w := wordsOf(one)
+	for _, statement := range s.OS.Items.Say(s.missingUpdates()...) {
+		w := wordsOf(statement)
 		w.Critical = true
-		s.add(Updates, "", "", w).Since = one.Since
+		p := s.add(Updates, "", "", w)
+		p.Since = statement.Since
 	}
 
-	read := s.command("os", "status")
+	status := s.command("os", "status")
 	for _, host := range s.OS.Unsupported {
-		s.add(Unsupported, host, "", Words{Text: noSupport([]string{host}), Next: read, Critical: true,
-			ByHand: "Upgrade to a supported release."})
+		s.add(Unsupported, host, "", Words{
+			Text:     noSupport([]string{host}),
+			Next:     status,
+			ByHand:   "Upgrade to a supported release.",
+			Critical: true,
+		})
 	}
 
 	if held := s.OS.Held; len(held) > 0 {
-		s.add(UpdatesHeld, "", "", Words{Text: "security updates are held back on " + FewNames(held), Next: read,
-			ByHand: "Lift the hold, or install the updates by hand."})
+		s.add(UpdatesHeld, "", "", Words{
+			Text:   "security updates are held back on " + FewNames(held),
+			Next:   status,
+			ByHand: "Lift the hold, or install the updates by hand.",
+		})
 	}
 
 	for _, item := range s.OS.Items.Items {
@@ -98,109 +105,176 @@ func (s *search) findOSUpdates() {
 	}
 }
 
+// missingUpdates returns the open items of security updates that are neither on plan nor being installed.
+// It omits the hosts for which another problem says the same.
+func (s *search) missingUpdates() []machine.ShownItem {
+	var lacksFixes, hasExcluded map[string]bool
+	if s.Forecast != nil {
+		lacksFixes, hasExcluded = s.unplanned(forecast.Fix), s.unplanned(forecast.Excluded)
+	}
+
+	isSilent := map[string]bool{}
+	for _, result := range s.checkResultsOf(machine.Silent) {
+		isSilent[result.Host] = true
+	}
+
+	missing := s.OS.Items.Unplanned().Where(func(item machine.ShownItem) bool {
+		isWaitingUpdate := item.Kind == machine.Updates && !item.AtWork
+		isUnreadBecauseDown := item.Unread && isSilent[item.Node]
+		hasOnlyExcluded := hasExcluded[item.Node] && !lacksFixes[item.Node]
+		return isWaitingUpdate && !isUnreadBecauseDown && !hasOnlyExcluded
+	})
+	return missing.Items
+}
+
 func noSupport(hosts []string) string {
 	return "the release on " + FewNames(hosts) + " is no longer supported"
 }
 
-func joinUnsupported(_ List, all []Problem) Words {
+// joinUnsupported names the hosts of several unsupported releases in one line.
+func joinUnsupported(_ List, problems []Problem) Words {
 	var hosts []string
-	for _, p := range all {
+	for _, p := range problems {
 		hosts = append(hosts, p.Host)
 	}
-	w := all[0].Words
+
+	w := problems[0].Words
 	w.Text = noSupport(hosts)
 	return w
 }
 
-// explainByForecast says why the schedules won't install the updates, or when they will. The problems about updates begin at first.
+// explainByForecast adds the forecast to the problems about updates, which begin at the index first.
+// It says why the schedules won't install the updates, or when they will.
 func (s *search) explainByForecast(first int) {
-	isMissing := func(p Problem) bool { return p.Late || p.IsAboutUpdates }
-	i := slices.IndexFunc(s.all, func(p Problem) bool { return p.Late })
-	if i < 0 {
-		i = slices.IndexFunc(s.all, isMissing)
+	// A late fix is the most important problem about missing updates.
+	worst := slices.IndexFunc(s.all, func(p Problem) bool { return p.Late })
+	if worst < 0 {
+		worst = slices.IndexFunc(s.all, isMissingUpdate)
 	}
+	areMissing := worst >= 0
 
-	need, isNeeded := s.Forecast.Need()
-	switch plan := s.Forecast.Plan(0); {
-	case !isNeeded && i >= 0 && !s.IsHosts():
-		s.all[i].Next = s.command("patch", "install")
-	case !isNeeded && i < 0 && plan != "":
-		s.add(Updates, "", "", Words{Text: plan}).Level = OnPlan
-	}
-
-	if !isNeeded {
+	need, needsPerson := s.Forecast.Need()
+	if needsPerson {
+		var missing *Problem
+		if areMissing {
+			missing = &s.all[worst]
+		}
+		s.replaceByNeed(first, need, missing)
 		return
 	}
 
+	plan := s.Forecast.Plan(0)
+	switch {
+	case areMissing && !s.IsHosts():
+		s.all[worst].Next = s.command("patch", "install")
+	case !areMissing && plan != "":
+		p := s.add(Updates, "", "", Words{Text: plan})
+		p.Level = OnPlan
+	}
+}
+
+// isMissingUpdate reports whether a problem is about updates that are missing or late.
+func isMissingUpdate(p Problem) bool { return p.Late || p.IsAboutUpdates }
+
+// replaceByNeed replaces the problems about missing updates, from the index first on, by one problem that says why
+// the schedules won't install them. missing is the most important of those problems, or nil. Its text is kept.
+func (s *search) replaceByNeed(first int, need forecast.Need, missing *Problem) {
 	w := Words{Text: need.Why, Why: need.Why, Next: need.Do, ByHand: need.ByHand, Critical: true, Reported: need.IsReported()}
-	stage := 0
-	if i >= 0 {
-		w.Text, w.Brief = s.all[i].Text+"; "+need.Why, need.Why
+	if missing != nil {
+		w.Text, w.Brief = missing.Text+"; "+need.Why, need.Why
 	}
 
-	if i >= 0 && s.all[i].Late {
+	stage := 0
+	if missing != nil && missing.Late {
 		w.Late = true
 		w.Rank = RankLate
 		stage = 1
-		if need.Cause != forecast.Uncorrected { // That clause has the age already.
-			w.Brief = s.all[i].Briefly() + "; " + need.Why
+		if need.Cause != forecast.Uncorrected { // The clause for that cause already contains the age.
+			w.Brief = missing.Briefly() + "; " + need.Why
 		}
 	}
 
-	// The host that was left out is probably still down.
-	cause := ""
-	if at := slices.IndexFunc(s.all, func(p Problem) bool { return p.Kind.Group() == RoleDown }); need.Cause == forecast.LeftOut && at >= 0 {
-		w.Next, cause = "", s.all[at].Subject
+	// A host that the schedule left out is probably still down. The updates then follow from that outage, and have no step of their own.
+	follows := ""
+	outage := slices.IndexFunc(s.all, func(p Problem) bool { return p.Kind.Group() == RoleDown })
+	if need.Cause == forecast.LeftOut && outage >= 0 {
+		w.Next = ""
+		follows = s.all[outage].Subject
 	}
 
-	s.removeFrom(first, isMissing)
+	s.removeFrom(first, isMissingUpdate)
 	p := s.add(Updates, "", "", w)
-	p.Stage, p.Follows = stage, cause
+	p.Stage, p.Follows = stage, follows
 }
 
-// findUnrated gives each vendor's archive a problem. What is on plan goes without saying beside updates of the same archive that aren't.
+// findUnrated adds one problem for the unrated updates of each vendor's archive. If only some updates of an archive are on plan,
+// the problem is about the others.
 func findUnrated(s *search) {
-	for _, v := range s.Unrated {
-		what := prose.Series(v.Sources) + " from " + v.Archive
-		has := "has an unrated update"
-		if len(v.Sources) > 1 {
-			has = "have unrated updates"
+	hasUnplanned := map[string]bool{}
+	for _, vendor := range s.Unrated {
+		if vendor.Plan == "" {
+			hasUnplanned[vendor.Archive] = true
 		}
+	}
 
-		w := Words{Text: what + " " + has + ", which no schedule will install", Cause: "No changelog names a CVE, but vendors often leave those out."}
-		level := Noted
-		switch {
-		case v.Plan != "" && slices.ContainsFunc(s.Unrated, func(o forecast.Vendor) bool { return o.Archive == v.Archive && o.Plan == "" }):
+	for _, vendor := range s.Unrated {
+		if vendor.Plan != "" && hasUnplanned[vendor.Archive] {
 			continue
-		case v.Plan != "":
-			level = OnPlan
-			w.Text = what + " " + has + ", which will go out " + v.Plan
-		case v.IsDue:
-			level = NeedsYou
-			w.Text = what + " " + has + " on " + FewNames(v.Hosts) + ", which no schedule has installed in " + prose.Age(s.Now, v.Since)
-			w.Why = "no schedule installs " + what
-			w.Next, w.ByHand = v.Do, v.ByHand
 		}
 
-		p := s.add(Unrated, "", v.Archive, w)
-		p.Level, p.Since = level, v.Since
+		w, level := describeUnrated(vendor, s.Now)
+		p := s.add(Unrated, "", vendor.Archive, w)
+		p.Level, p.Since = level, vendor.Since
 	}
 }
 
-// supportNotice is how long before the end of a release's support people hear of it.
+// describeUnrated returns the words and the level for a vendor's unrated updates.
+// They need a person only after they have waited too long without a plan.
+func describeUnrated(vendor forecast.Vendor, now time.Time) (Words, Level) {
+	packages := prose.Series(vendor.Sources) + " from " + vendor.Archive
+	verb := "has an unrated update"
+	if len(vendor.Sources) > 1 {
+		verb = "have unrated updates"
+	}
+	clause := packages + " " + verb
+
+	w := Words{Cause: "No changelog names a CVE, but vendors often leave those out."}
+	switch {
+	case vendor.Plan != "":
+		w.Text = clause + ", which will go out " + vendor.Plan
+		return w, OnPlan
+	case vendor.IsDue:
+		w.Text = clause + " on " + FewNames(vendor.Hosts) + ", which no schedule has installed in " + prose.Age(now, vendor.Since)
+		w.Why = "no schedule installs " + packages
+		w.Next, w.ByHand = vendor.Do, vendor.ByHand
+		return w, NeedsYou
+	default:
+		w.Text = clause + ", which no schedule will install"
+		return w, Noted
+	}
+}
+
+// supportNotice is how long before the end of a release's support alsbot begins to mention that end.
 const supportNotice = 90 * 24 * time.Hour
 
+// findReleases adds a problem for each host whose release loses its support within supportNotice.
 func findReleases(s *search) {
 	for _, host := range s.Hosts {
-		if r := s.SupportEnds[host]; r.End.After(s.Now) && r.End.Sub(s.Now) <= supportNotice {
-			lastDay := r.End.AddDate(0, 0, -1).Format("2 Jan")
-			s.add(SupportEnds, host, "", Words{Text: "the support of " + r.Name + " on " + host + " ends on " + lastDay,
-				ByHand: "Upgrade to a newer release by then."})
+		release := s.SupportEnds[host]
+		endsSoon := release.End.After(s.Now) && release.End.Sub(s.Now) <= supportNotice
+		if !endsSoon {
+			continue
 		}
+
+		lastDay := release.End.AddDate(0, 0, -1).Format("2 Jan")
+		s.add(SupportEnds, host, "", Words{
+			Text:   "the support of " + release.Name + " on " + host + " ends on " + lastDay,
+			ByHand: "Upgrade to a newer release by then.",
+		})
 	}
 }
 
-// Clauses says what is wrong with the operating system, also of nodes for which that is no problem.
+// Clauses says what is wrong with the operating system. It also covers ALS nodes, where those faults don't count as problems.
 func (os OS) Clauses() (clauses []string) {
 	s := newSearch(Facts{Cluster: os.Items.Cluster, Items: os.Items, OS: os})
 	s.findOSUpdates()

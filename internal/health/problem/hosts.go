@@ -12,86 +12,105 @@ import (
 
 // This file sums up single hosts, for Home and for `status --node`.
 
-// Host is how one plain host stands.
+// Host is the summary of one plain host.
 type Host struct {
 	Name, Icon string
-	// State is the host's worst problem as a clause, or says that it works. Fixes says what becomes of its waiting fixes, or is "".
+	// State is the host's worst problem as a clause, or says that the host works.
+	// Fixes says what becomes of the host's waiting fixes, or is "".
 	State, Fixes string
 	// Patched is when alsbot last patched the host. BackedUp is the time of the oldest of its series' last good backups.
 	Patched, BackedUp time.Time
 }
 
-// Hosts returns the worst hosts of the cluster, no more than most. If some are left out, those that work are all left out, and counted.
-func (l List) Hosts(most int) (worst []Host, working, others int) {
-	ofHost, othersWork := l.worstByHost(), l.areSeenWorking()
+// Hosts returns the summaries of up to limit hosts, the worst first. If the cluster has more hosts than that, none of the hosts that
+// are known to work is returned: working counts them. others counts the remaining hosts that didn't fit.
+func (l List) Hosts(limit int) (worst []Host, working, others int) {
+	problemOf, wereSeenWorking := l.worstByHost(), l.areSeenWorking()
 	level := func(host string) Level {
-		if p, has := ofHost[host]; has {
+		if p, ok := problemOf[host]; ok {
 			return p.Level
 		}
-		return Known + 1
+		return Known + 1 // A host without a problem comes after all levels.
 	}
 
 	hosts := slices.Clone(l.Facts.Hosts)
 	slices.SortStableFunc(hosts, func(a, b string) int { return cmp.Compare(level(a), level(b)) })
+
 	for _, name := range hosts {
-		_, hasProblem := ofHost[name]
+		_, hasProblem := problemOf[name]
+		works := !hasProblem && wereSeenWorking && !slices.Contains(l.Facts.Unchecked, name)
 		switch {
-		case len(hosts) > most && !hasProblem && othersWork && !slices.Contains(l.Facts.Unchecked, name):
+		case len(hosts) > limit && works:
 			working++
-		case len(worst) == most:
+		case len(worst) == limit:
 			others++
 		default:
-			worst = append(worst, l.host(name, ofHost))
+			worst = append(worst, l.summarizeHost(name, problemOf))
 		}
 	}
 
 	return worst, working, others
 }
 
-// Host returns how one host stands.
-func (l List) Host(name string) Host { return l.host(name, l.worstByHost()) }
+// Host returns the summary of one host.
+func (l List) Host(name string) Host { return l.summarizeHost(name, l.worstByHost()) }
 
-// worstByHost leaves out what is on plan or only noted, and the waiting fixes, which have their own words.
+// worstByHost returns the worst problem of each host that has one. It ignores what is on plan or only noted,
+// and the waiting fixes, which a host's summary states separately.
 func (l List) worstByHost() map[string]Problem {
 	worst := map[string]Problem{}
 	for _, p := range l.All {
-		known, has := worst[p.Host]
-		if p.Host != "" && p.Level != OnPlan && p.Level != Noted && !p.IsAboutUpdates && (!has || p.Level < known.Level) {
+		isHarmless := p.Level == OnPlan || p.Level == Noted
+		if p.Host == "" || isHarmless || p.IsAboutUpdates {
+			continue
+		}
+
+		if previous, ok := worst[p.Host]; !ok || p.Level < previous.Level {
 			worst[p.Host] = p
 		}
 	}
 	return worst
 }
 
-// areSeenWorking reports whether the last check has found all hosts working that have no problem of their own.
+// areSeenWorking reports whether a host without a problem of its own can be shown as working.
+// For that, the last check has to be conclusive, and has to name each host that is down.
 func (l List) areSeenWorking() bool {
-	roles := l.Facts.Roles
 	down := map[string]bool{}
-	for _, one := range l.Facts.CheckResults {
-		if one.What == machine.Unreadable || one.What == machine.Rebooting {
+	for _, result := range l.Facts.CheckResults {
+		if result.What == machine.Unreadable || result.What == machine.Rebooting {
 			return false
 		}
-		if one.IsOutage() {
-			down[one.Host] = true
+		if result.IsOutage() {
+			down[result.Host] = true
 		}
 	}
 
-	return l.Facts.Contact.Clause == "" && roles != nil && roles.WhyUncertain == "" && len(down) >= roles.Down
+	roles := l.Facts.Roles
+	isReachable := l.Facts.Contact.Clause == ""
+	areRolesKnown := roles != nil && roles.WhyUncertain == ""
+	return isReachable && areRolesKnown && len(down) >= roles.Down
 }
 
-func (l List) host(name string, worst map[string]Problem) Host {
-	h := Host{Name: name, Icon: model.IconGood, State: "works", Fixes: l.Facts.Forecast.OfHost(name), Patched: l.Facts.Patched[name]}
-	if p, has := worst[name]; has {
-		h.Icon, h.State = p.Level.Icon(), cmp.Or(p.Label, strings.TrimSuffix(strings.TrimPrefix(p.Briefly(), name+" "), " on "+name))
+// summarizeHost returns the summary of one host. worst is the result of worstByHost.
+func (l List) summarizeHost(name string, worst map[string]Problem) Host {
+	host := Host{Name: name, Icon: model.IconGood, State: "works", Fixes: l.Facts.Forecast.OfHost(name), Patched: l.Facts.Patched[name]}
+	if p, ok := worst[name]; ok {
+		// The summary already shows the host's name, so the clause doesn't repeat it.
+		clause := strings.TrimPrefix(p.Briefly(), name+" ")
+		clause = strings.TrimSuffix(clause, " on "+name)
+		host.Icon, host.State = p.Level.Icon(), cmp.Or(p.Label, clause)
 	} else if !l.areSeenWorking() || slices.Contains(l.Facts.Unchecked, name) {
-		h.Icon, h.State = Unknown.Icon(), "not known to work"
+		host.Icon, host.State = Unknown.Icon(), "not known to work"
 	}
 
-	for _, s := range l.Facts.Backups.Series {
-		if s.Host == name && s.Good != nil && (h.BackedUp.IsZero() || s.Good.At.Before(h.BackedUp)) {
-			h.BackedUp = s.Good.At
+	for _, state := range l.Facts.Backups.Series {
+		if state.Host != name || state.Good == nil {
+			continue
+		}
+		if host.BackedUp.IsZero() || state.Good.At.Before(host.BackedUp) {
+			host.BackedUp = state.Good.At
 		}
 	}
 
-	return h
+	return host
 }

@@ -94,53 +94,56 @@ const (
 	OfMaintenance Part = "maintenance"
 )
 
-// EventProblem is the event of notify for the kinds without an event of their own.
+// EventProblem is the event for the config's notify section that announces the kinds without an event of their own.
 const EventProblem = "problem"
 
 // Delivery says how people learn of a kind of problem.
 type Delivery int
 
-// The ways of telling.
+// The deliveries.
 const (
-	ByAlert Delivery = iota // It gets an alert, unless a run has reported it.
-	ByCheck                 // It gets an alert when two periodic checks in a row have found it, and no run explains it.
-	ByRun                   // The message of a run says it, or the notifier's.
-	Never                   // Only screens have it.
+	ByAlert Delivery = iota // The problem gets an alert, unless a run reported it.
+	ByCheck                 // The problem gets an alert when two periodic checks in a row found it, and no run explains it.
+	ByRun                   // The message of a run, or of the notifier, states the problem.
+	Never                   // Only screens show the problem.
 )
 
-// row has all that depends on a problem's kind.
-type row struct {
-	// word stands in the subject.
+// kindRules contains all that depends on a problem's kind.
+type kindRules struct {
+	// word stands for the kind in a problem's subject.
 	word     string
 	level    Level
 	rank     Rank
 	part     Part
 	delivery Delivery
-	// event is the event of notify. The default is EventProblem.
+	// event is the event for the config's notify section. The default is EventProblem.
 	event string
-	// over says what is true when the problem has ended. %s stands for the hosts and names. Without it, no message tells the end.
+	// over is a clause that says what is true when the problem has ended. %s stands for the hosts and names.
+	// If over is "", no message announces the end.
 	over string
-	// join words several problems in one line. Without it, each has its own. Kinds with the same group share a line.
+	// join describes several problems in one line. If join is nil, each problem has its own line.
+	// Kinds with the same group share a line.
 	join  func(List, []Problem) Words
 	group Kind
-	// isOfRepair is true if the repair after a bad update is the next step. blocks is true if changes wait, so that no mute helps.
+	// isOfRepair is true if the repair after a bad update is the next step.
+	// blocks is true if changes wait because of the problem, so that a mute wouldn't help.
 	isOfRepair, blocks bool
-	// namesData is true if the name is that of somebody's data, so that each of its characters counts.
+	// namesData is true if the problem's name is that of somebody's data, so that each character of the name matters in the subject.
 	namesData bool
 }
 
 const cameBack = "%s came back"
 
 // kinds is filled by init, because the functions that join problems read it too.
-var kinds map[Kind]row
+var kinds map[Kind]kindRules
 
 func init() {
-	down := row{level: Urgent, rank: RankDown, part: OfRoles, delivery: ByCheck, event: config.OnRolesDown, over: cameBack, join: joinOutages, group: RoleDown, isOfRepair: true}
+	down := kindRules{word: "role", level: Urgent, rank: RankDown, part: OfRoles, delivery: ByCheck, event: config.OnRolesDown,
+		over: cameBack, join: joinOutages, group: RoleDown, isOfRepair: true}
 	failing := down
-	down.word = "role"
-	failing.word = "role"
 	failing.over = "%s passed again"
-	kinds = map[Kind]row{
+
+	kinds = map[Kind]kindRules{
 		Unreachable: {word: "contact", level: Urgent, rank: RankUnreachable, part: OfContact, delivery: ByCheck, event: config.OnUnreachable,
 			over: "it is reachable again"},
 		LostRun: {word: "lost", level: Urgent, rank: RankLost, part: OfQueue, delivery: ByRun, blocks: true},
@@ -158,7 +161,8 @@ func init() {
 		Unreviewed:  {word: "review", level: NeedsYou, rank: RankRest, part: OfQueue, delivery: ByRun, blocks: true},
 		Frozen:      {word: "freeze", level: Chosen, rank: RankRest, part: OfFreeze, delivery: Never},
 		Maintenance: {word: "maintenance", level: NeedsYou, rank: RankRest, part: OfMaintenance, over: "maintenance is off"},
-		Drained:     {word: "drained", level: NeedsYou, rank: RankDrained, part: OfRoles, over: "nothing is drained any more", join: joinItems, isOfRepair: true},
+		Drained: {word: "drained", level: NeedsYou, rank: RankDrained, part: OfRoles, over: "nothing is drained any more",
+			join: joinItems, isOfRepair: true},
 		Unfinished: {word: "change", level: NeedsYou, rank: RankChange, part: OfRoles, delivery: ByRun,
 			join: joinItems, isOfRepair: true},
 		LeakingPin: {word: "pin", level: NeedsYou, rank: RankChange, part: OfRoles, over: "alsbot's pins hold again", join: joinItems},
@@ -215,23 +219,35 @@ func (k Kind) Part() Part { return kinds[k].part }
 // Delivery returns how people learn of the kind.
 func (k Kind) Delivery() Delivery { return kinds[k].delivery }
 
-// CanBeMuted is false for a kind that keeps changes waiting until a person has acted, and for keys whose loss would cost all copies.
+// CanBeMuted reports whether people may mute problems of the kind. They can't mute a kind that keeps changes waiting until a person
+// acts, a freeze, an unknown state, or unsaved keys, whose loss would cost all copies.
 func (k Kind) CanBeMuted() bool {
-	return !kinds[k].blocks && k != Frozen && k != UnknownState && k != KeysUnsaved
+	switch k {
+	case Frozen, UnknownState, KeysUnsaved:
+		return false
+	default:
+		return !kinds[k].blocks
+	}
 }
 
-// IsReminded reports whether the channel hears of the kind once a day where there is no daily report. What is down gets no reminder,
-// and the scheduled reads speak for the updates.
+// IsReminded reports whether a channel without a daily report gets a daily reminder of the kind. What is down gets no reminder.
+// Neither do the updates, because the scheduled reads report those.
 func (k Kind) IsReminded() bool {
-	r := kinds[k]
-	isOfUpdates := r.part == OfPatches && k != OldCode
+	if k == SilentNode {
+		return true
+	}
+
+	rules := kinds[k]
+	isOfUpdates := rules.part == OfPatches && k != OldCode
 	isOfNotifier := k == MailRefused || k == HookRefused
-	lasts := r.level == NeedsYou && !r.blocks && !isOfUpdates && !isOfNotifier
-	return k == SilentNode || lasts
+	if rules.blocks || isOfUpdates || isOfNotifier {
+		return false
+	}
+	return rules.level == NeedsYou
 }
 
-// ReportedAs returns the event with which the targets of notify have heard of the run that has caused a problem of the kind.
-// It is "" if only the channel has heard of it.
+// ReportedAs returns the event with which mail and webhooks were notified of the run that caused a problem of the kind.
+// It is "" if only the channel was notified.
 func (k Kind) ReportedAs() string {
 	switch k {
 	case LostRun:
@@ -243,7 +259,7 @@ func (k Kind) ReportedAs() string {
 	}
 }
 
-// Event returns the event of notify that announces the kind.
+// Event returns the event for the config's notify section that announces the kind.
 func (k Kind) Event() string {
 	if event := kinds[k].event; event != "" {
 		return event

@@ -134,29 +134,29 @@ var finders = []func(*search){
 type search struct {
 	Facts
 	all []Problem
-	// items has the open items in the order of their statements, and ofNode has them by their nodes.
-	items  []machine.ShownItem
-	ofNode map[string][]machine.ShownItem
+	// items has the open items in the order of their statements, and itemsByNode has them by their nodes.
+	items       []machine.ShownItem
+	itemsByNode map[string][]machine.ShownItem
 	// leftBySchedule has the items that wait because a schedule has stopped, failed or been missed. That had its own message.
-	leftBySchedule map[place]bool
+	leftBySchedule map[itemKey]bool
 }
 
-type place struct {
+type itemKey struct {
 	node string
 	item machine.Kind
 }
 
 func newSearch(f Facts) *search {
-	s := &search{Facts: f, items: f.Items.Sorted(), ofNode: map[string][]machine.ShownItem{}}
+	s := &search{Facts: f, items: f.Items.Sorted(), itemsByNode: map[string][]machine.ShownItem{}}
 	for _, item := range f.Items.Items {
-		s.ofNode[item.Node] = append(s.ofNode[item.Node], item)
+		s.itemsByNode[item.Node] = append(s.itemsByNode[item.Node], item)
 	}
 
 	if f.Forecast != nil {
-		s.leftBySchedule = map[place]bool{}
+		s.leftBySchedule = map[itemKey]bool{}
 		for _, decision := range f.Forecast.Decisions {
 			if decision.Cause.IsReported() {
-				s.leftBySchedule[place{decision.Node, decision.Item}] = true
+				s.leftBySchedule[itemKey{decision.Node, decision.Item}] = true
 			}
 		}
 	}
