@@ -154,7 +154,7 @@ func union[S ~[]T, T comparable](list, more S) S {
 func (b *Baseline) Request(service string, now Observation) {
 	requested := now.Unit(service)
 	isGroup := requested.is("Type", "oneshot")
-	for _, name := range requested.units("Id", "ConsistsOf") {
+	for _, name := range requested.unitsIn("Id", "ConsistsOf") {
 		u := now.Unit(name)
 		isBootService := u.Boots && u.isService() && !u.IsJob()
 		isMember := isGroup && isBootService

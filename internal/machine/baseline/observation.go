@@ -109,7 +109,7 @@ func Read(output []byte) Observation {
 	obs.readExits(bySection["exits"])
 	obs.markBootSet()
 	obs.replaced = readReplacements(bySection["replaced"])
-	obs.readScripts(bySection["owners"])
+	obs.readDisablers(bySection["owners"])
 	obs.readOwners(bySection["owners"])
 
 	for _, p := range parts {
@@ -161,7 +161,7 @@ func (obs Observation) RestartsWith(name string) []Unit {
 
 	// The list grows during the loop, because each unit may restart further units.
 	for i := 0; i < len(restarted); i++ {
-		for _, follower := range restarted[i].units("RequiredBy", "BoundBy", "ConsistsOf") {
+		for _, follower := range restarted[i].unitsIn("RequiredBy", "BoundBy", "ConsistsOf") {
 			if u := obs.Unit(follower); u.IsActive() && !seen[u.Name] {
 				seen[u.Name] = true
 				restarted = append(restarted, u)
@@ -189,7 +189,7 @@ func (obs *Observation) readUnits(lines []string, now time.Time) {
 		}
 
 		u.since = since
-		if names := u.units("Id"); len(names) == 1 && !IsContainer(names[0]) {
+		if names := u.unitsIn("Id"); len(names) == 1 && !IsContainer(names[0]) {
 			u.Name = names[0]
 			units[u.Name] = u
 		}

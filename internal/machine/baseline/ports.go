@@ -223,7 +223,7 @@ func (obs *Observation) readSockets(output sections) {
 // takeSockets records the Unix sockets of each service, and the other sockets in their directories as Neighbours. It leaves out the
 // services whose sockets come and go, such as Docker and libvirt, which have a socket for each guest.
 func (b *Baseline) takeSockets(obs Observation, _ Rules) {
-	leftOut := slices.Concat(Unsafe, ofSystemd, programLaunchers)
+	leftOut := slices.Concat(Unsafe, systemdHelpers, programLaunchers)
 	var taken, dirs []string
 	for _, process := range obs.holders {
 		i := b.index(obs.unitIn(process.cgroup))

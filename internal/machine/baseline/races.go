@@ -93,7 +93,7 @@ func (w *Watch) lostRace(s Service, obs Observation, now time.Time, isLastChance
 	}
 
 	// A boot has other races too. A database is left alone, because it may be in its recovery, which a restart would begin again.
-	isDatabase := keepsData.HasUnit(s.Name, Plain(s.Name))
+	isDatabase := dataServices.HasUnit(s.Name, Plain(s.Name))
 	if isLastChance && w.HasRebooted && !isDatabase {
 		return w.lossOf(s.Name, Unhealthy, PortClosed, SocketGone)
 	}

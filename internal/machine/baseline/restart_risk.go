@@ -89,7 +89,7 @@ func (obs Observation) RestartRisks(rules Rules) (risks []RestartRisk) {
 // Precheck returns what a plan says about a host: its restart risks, and what can't be compared or tested there.
 func (obs Observation) Precheck(rules Rules) Check {
 	check := Check{RestartRisks: obs.RestartRisks(rules), Gaps: obs.GapsFor(rules.Ignore)}
-	check.UnaskedSites, check.BrokenSites = obs.unseenSites(rules.Ignore)
+	check.UnaskedSites, check.BrokenSites = obs.uncomparableSites(rules.Ignore)
 
 	for _, name := range obs.Untested {
 		if !rules.Ignore.hasPart(PartConfigs) && !rules.Ignore.hasUnit(obs.Unit(name)) {

@@ -14,7 +14,7 @@ import (
 type Service struct {
 	Name  string `json:"name"`
 	Ports []Port `json:"ports,omitempty"`
-	// Sockets has the patterns of the paths of its Unix sockets.
+	// Sockets contains the path patterns of the service's Unix sockets.
 	Sockets   []string  `json:"sockets,omitempty"`
 	Addresses []Address `json:"addresses,omitempty"`
 	// BindMounts are those of the container with ContainerID.
@@ -23,7 +23,7 @@ type Service struct {
 	// Invocation and PID change when the service restarts. nginx can replace its processes within one invocation.
 	Invocation string `json:"invocation,omitempty"`
 	PID        int    `json:"pid,omitempty"`
-	// ConfigPassed is true if the service has passed the test of its config, and Healthy if the container has passed its health check.
+	// ConfigPassed is true if the service passed the test of its config, and Healthy if the container passed its health check.
 	ConfigPassed bool `json:"config_passed,omitempty"`
 	Healthy      bool `json:"healthy,omitempty"`
 	// Restless is true if the service had just restarted by itself, as a worker may after each job. Further restarts are no fault.
@@ -32,7 +32,7 @@ type Service struct {
 	Worker bool `json:"worker,omitempty"`
 	// MayExit is true for a service that needs no process to be active, and had none.
 	MayExit bool `json:"may_exit,omitempty"`
-	// OnDemand is true if a socket has started the service. It may be idle afterwards, but has to start.
+	// OnDemand is true if a socket started the service. The service may be idle afterwards, but has to be able to start.
 	OnDemand bool `json:"on_demand,omitempty"`
 	// ByHand is true if no boot was going to start the service when the turn began.
 	ByHand bool `json:"by_hand,omitempty"`
@@ -40,6 +40,7 @@ type Service struct {
 	Requested bool `json:"requested,omitempty"`
 }
 
+// part returns the part of the baseline to which the service belongs.
 func (s Service) part() Part {
 	switch {
 	case IsContainer(s.Name):
@@ -52,109 +53,174 @@ func (s Service) part() Part {
 	return PartServices
 }
 
+// loss returns a loss of the service, of the given kind.
 func (s Service) loss(kind LossKind) Loss { return Loss{Kind: kind, Part: s.part(), Name: s.Name} }
 
-func (l Observation) serviceOf(u Unit) Service {
-	return Service{Name: u.Name, Invocation: u.invocation(), PID: u.mainPID(), ConfigPassed: u.config.passed,
-		Healthy: u.container.Health == healthy, MayExit: !u.runs() && (u.IsActive() || u.is("RemainAfterExit", "yes")),
-		OnDemand: l.partOf(u) == PartOnDemand, Worker: u.exits == Clean, ByHand: !u.Boots}
+// serviceOf returns the baseline's entry for a unit in its present state. Ports, sockets, addresses and mounts are added later.
+func (obs Observation) serviceOf(u Unit) Service {
+	needsNoProcess := u.IsActive() || u.is("RemainAfterExit", "yes")
+	return Service{
+		Name:         u.Name,
+		Invocation:   u.invocation(),
+		PID:          u.mainPID(),
+		ConfigPassed: u.config.passed,
+		Healthy:      u.container.Health == healthy,
+		MayExit:      !u.runs() && needsNoProcess,
+		OnDemand:     obs.partOf(u) == PartOnDemand,
+		Worker:       u.exits == Clean,
+		ByHand:       !u.Boots,
+	}
 }
 
 var (
-	// ofLogins has the services that come and go with the people who log in.
-	ofLogins = Patterns{"*getty*", "user@*"}
-	// ofSystemd has systemd's own helpers, whose ways change from one version to the next.
-	ofSystemd = Patterns{"systemd-*"}
+	// loginServices lists the services that come and go with the people who log in.
+	loginServices = Patterns{"*getty*", "user@*"}
+	// systemdHelpers lists systemd's own services, whose behavior changes from one version to the next.
+	systemdHelpers = Patterns{"systemd-*"}
 )
 
-// partOf returns the part in which a unit is a Service, as it is now. It returns "" if the unit is none.
-func (l Observation) partOf(u Unit) Part {
-	switch {
-	case u.isContainer() && u.runs():
+// partOf returns the part of a baseline that would hold a unit as a Service, judged by the unit's present state.
+// It returns "" if the unit doesn't have to be back as a Service.
+func (obs Observation) partOf(u Unit) Part {
+	if u.isContainer() && u.runs() {
 		return PartContainers
-	case !u.isService() || !u.IsActive() || u.hasTimer() || ofLogins.HasUnit(u.Name):
-	case u.runs() && (u.Boots || l.isStartedByHand(u) || u.is("UnitFileState", "enabled") && !u.isOnDemand()):
+	}
+	if !u.isService() || !u.IsActive() {
+		return ""
+	}
+
+	switch {
+	case u.hasTimer(), loginServices.HasUnit(u.Name): // These come and go by themselves.
+		return ""
+	case u.runs() && obs.isMeantToRun(u):
 		return PartServices
-	case ofSystemd.HasUnit(u.Name):
-	case u.runs() && len(l.socketsOf(u)) > 0 && !l.servesOneConnection(u):
+	case systemdHelpers.HasUnit(u.Name):
+		return ""
+	case u.runs() && obs.isSocketActivated(u):
 		return PartOnDemand
-	case u.runs(), u.is("UnitFileState", "masked"):
-	case l.isStartedByHand(u) && !slices.ContainsFunc(u.starters(), func(by string) bool { return !l.Unit(by).IsStopped() }):
+	case !u.runs() && obs.isOneshotStartedByHand(u):
 		return PartOneshots
 	}
 
 	return ""
 }
 
-// isLasting reports whether a service or a container runs, and is meant to be there all the time.
-func (l Observation) isLasting(u Unit) bool { return u.runs() && l.partOf(u) != "" }
-
-// isStartedByHand reports whether nothing that systemd knows would start a service again.
-func (l Observation) isStartedByHand(u Unit) bool {
-	comesByItself := func(starter string) bool {
-		other := l.Unit(starter)
-		return strings.HasSuffix(starter, ".device") || other.isOnDemand() || other.is("UnitFileState", "enabled")
-	}
-	isOff := u.is("UnitFileState", "disabled", "masked", "linked", "generated", "indirect", "enabled-runtime")
-	return isOff && !u.Boots && !u.isOnDemand() && !slices.ContainsFunc(u.starters(), comesByItself)
+// isMeantToRun reports whether a running service should run all the time, because a boot starts it, a person started it, or it is
+// enabled and not started on demand.
+func (obs Observation) isMeantToRun(u Unit) bool {
+	isEnabledForGood := u.is("UnitFileState", "enabled") && !u.isOnDemand()
+	return u.Boots || isEnabledForGood || obs.isStartedByHand(u)
 }
 
-// socketsOf returns the active socket units that start a service, and that a boot or a person has started.
-func (l Observation) socketsOf(u Unit) (sockets []Unit) {
-	for _, name := range u.units("TriggeredBy") {
-		if socket := l.Unit(name); strings.HasSuffix(name, ".socket") && socket.IsActive() && (socket.Boots || socket.IsDisabled()) {
+// isSocketActivated reports whether an active socket unit starts a service that serves many clients.
+func (obs Observation) isSocketActivated(u Unit) bool {
+	return len(obs.socketsOf(u)) > 0 && !obs.servesOneConnection(u)
+}
+
+// isOneshotStartedByHand reports whether a person started a service that is active without a process. The service must not be masked,
+// and all units that could have started it must be stopped.
+func (obs Observation) isOneshotStartedByHand(u Unit) bool {
+	if u.is("UnitFileState", "masked") || !obs.isStartedByHand(u) {
+		return false
+	}
+
+	for _, starter := range u.starters() {
+		if !obs.Unit(starter).IsStopped() {
+			return false
+		}
+	}
+	return true
+}
+
+// isLasting reports whether a service or a container runs, and is meant to be there all the time.
+func (obs Observation) isLasting(u Unit) bool { return u.runs() && obs.partOf(u) != "" }
+
+// isStartedByHand reports whether nothing that systemd knows would start a service again.
+func (obs Observation) isStartedByHand(u Unit) bool {
+	isNotEnabled := u.is("UnitFileState", "disabled", "masked", "linked", "generated", "indirect", "enabled-runtime")
+	if !isNotEnabled || u.Boots || u.isOnDemand() {
+		return false
+	}
+
+	startsByItself := func(starter string) bool {
+		other := obs.Unit(starter)
+		return strings.HasSuffix(starter, ".device") || other.isOnDemand() || other.is("UnitFileState", "enabled")
+	}
+	return !slices.ContainsFunc(u.starters(), startsByItself)
+}
+
+// socketsOf returns the active socket units that start a service, and that a boot or a person started.
+func (obs Observation) socketsOf(u Unit) (sockets []Unit) {
+	for _, name := range u.unitsIn("TriggeredBy") {
+		socket := obs.Unit(name)
+		isActiveSocket := strings.HasSuffix(name, ".socket") && socket.IsActive()
+		startedByBootOrPerson := socket.Boots || socket.IsDisabled()
+		if isActiveSocket && startedByBootOrPerson {
 			sockets = append(sockets, socket)
 		}
 	}
 	return sockets
 }
 
-// servesOneConnection reports whether a socket has started a service for a single client.
-func (l Observation) servesOneConnection(u Unit) bool {
-	return slices.ContainsFunc(u.units("TriggeredBy"), func(name string) bool { return l.Unit(name).is("Accept", "yes") })
+// servesOneConnection reports whether a socket started a service for a single client.
+func (obs Observation) servesOneConnection(u Unit) bool {
+	return slices.ContainsFunc(u.unitsIn("TriggeredBy"), func(name string) bool { return obs.Unit(name).is("Accept", "yes") })
 }
 
 // Immaturity returns how much longer the youngest service has to run before Take counts it. It is 0 if Take counts all.
-func (l Observation) Immaturity(rules Rules) (longest time.Duration) {
-	for _, u := range l.units {
-		if l.isLasting(*u) && !rules.Ignore.hasUnit(*u) && !rules.Ignore.hasPart(l.partOf(*u)) {
+func (obs Observation) Immaturity(rules Rules) (longest time.Duration) {
+	for _, u := range obs.units {
+		if obs.isLasting(*u) && !obs.isIgnored(*u, rules.Ignore) {
 			longest = max(longest, rules.Maturity()-u.age)
 		}
 	}
 	return longest
 }
 
-// takeAs returns the function that takes the services of a part.
+// takeAs returns the function that adds the services of a part to a baseline. That function leaves out a service that has run for less
+// than Rules.Maturity, because it may be a job of the boot, or in a crash loop.
 func takeAs(p Part) func(*Baseline, Observation, Rules) {
-	return func(b *Baseline, l Observation, rules Rules) {
-		for _, u := range l.units {
-			if l.partOf(*u) == p && (u.age >= rules.Maturity() || !u.runs()) && !b.Has(u.Name) {
-				s := l.serviceOf(*u)
-				s.Restless = u.isRestless(rules)
-				b.Services = append(b.Services, s)
+	return func(b *Baseline, obs Observation, rules Rules) {
+		for _, u := range obs.units {
+			isTooYoung := u.runs() && u.age < rules.Maturity()
+			if obs.partOf(*u) != p || isTooYoung || b.Has(u.Name) {
+				continue
 			}
+
+			s := obs.serviceOf(*u)
+			s.Restless = u.isRestless(rules)
+			b.Services = append(b.Services, s)
 		}
 	}
 }
 
+// isRestless reports whether a unit restarted by itself so recently that further restarts are to be expected.
 func (u Unit) isRestless(rules Rules) bool { return u.hasRestarted() && u.age < 2*rules.Observe }
 
-// watched returns the services that the config doesn't ignore.
-func (b Baseline) watched(l Observation, ignore Patterns) []Service {
-	return slices.DeleteFunc(slices.Clone(b.Services), func(s Service) bool {
-		u := l.Unit(s.Name)
-		isIgnored := ignore.HasUnit(s.Name, Plain(s.Name)) || ignore.hasUnit(u) || ignore.hasPart(s.part()) ||
-			s.OnDemand && ignore.HasUnit(u.units("TriggeredBy")...)
-		return isIgnored && !s.Requested
-	})
+// watched returns the services that have to be compared: those that the config doesn't ignore, and those whose restart was requested.
+func (b Baseline) watched(obs Observation, ignore Patterns) (services []Service) {
+	for _, s := range b.Services {
+		if s.Requested || !s.isIgnored(obs.Unit(s.Name), ignore) {
+			services = append(services, s)
+		}
+	}
+	return services
+}
+
+// isIgnored reports whether the config ignores a service by its name, an alias, its part, or the socket that starts it.
+// u is the service's present state.
+func (s Service) isIgnored(u Unit, ignore Patterns) bool {
+	isNamed := ignore.HasUnit(s.Name, Plain(s.Name)) || ignore.hasUnit(u)
+	isSocketNamed := s.OnDemand && ignore.HasUnit(u.unitsIn("TriggeredBy")...)
+	return isNamed || isSocketNamed || ignore.hasPart(s.part())
 }
 
 // upAgain yields the watched services that are up again, each with the unit that does its work now.
-func (b Baseline) upAgain(l Observation, ignore Patterns) iter.Seq2[Service, Unit] {
+func (b Baseline) upAgain(obs Observation, ignore Patterns) iter.Seq2[Service, Unit] {
 	return func(yield func(Service, Unit) bool) {
-		for _, s := range b.watched(l, ignore) {
-			u := l.Unit(s.Name)
-			if heir, exists := b.heirOf(u, l); exists {
+		for _, s := range b.watched(obs, ignore) {
+			u := obs.Unit(s.Name)
+			if heir, exists := b.heirOf(u, obs); exists {
 				u = heir
 			}
 			if s.isUpAs(u) && !yield(s, u) {
@@ -164,21 +230,25 @@ func (b Baseline) upAgain(l Observation, ignore Patterns) iter.Seq2[Service, Uni
 	}
 }
 
-// hasNewProcessIn reports whether a service has restarted since the baseline.
+// hasNewProcessIn reports whether a service restarted since the baseline. u is its present state.
 func (s Service) hasNewProcessIn(u Unit) bool {
 	return u.invocation() != s.Invocation || u.mainPID() != s.PID
 }
 
-func (s Service) isUpAs(u Unit) bool { return u.runs() || u.IsActive() && s.MayExit }
+// isUpAs reports whether a service is up in its present state u. It needs a process, unless it had none in the baseline either.
+func (s Service) isUpAs(u Unit) bool {
+	isUpWithoutProcess := s.MayExit && u.IsActive()
+	return u.runs() || isUpWithoutProcess
+}
 
 // compareAs returns the function that compares the services of a part.
 func compareAs(p Part) func(Baseline, Observation, Patterns) []Loss {
-	return func(b Baseline, l Observation, ignore Patterns) (losses []Loss) {
-		for _, s := range b.watched(l, ignore) {
+	return func(b Baseline, obs Observation, ignore Patterns) (losses []Loss) {
+		for _, s := range b.watched(obs, ignore) {
 			if s.part() != p {
 				continue
 			}
-			if loss := b.compareService(s, l); loss.Kind != "" {
+			if loss := b.compareService(s, obs); loss.Kind != "" {
 				losses = append(losses, loss)
 			}
 		}
@@ -186,36 +256,45 @@ func compareAs(p Part) func(Baseline, Observation, Patterns) []Loss {
 	}
 }
 
-// compareService returns the zero Loss for a service that is back.
-func (b Baseline) compareService(s Service, l Observation) Loss {
-	u := l.Unit(s.Name)
-	heir, hasHeir := b.heirOf(u, l)
+// compareService returns what happened to a service of the baseline. It returns the zero Loss if the service is back, or is idle.
+func (b Baseline) compareService(s Service, obs Observation) Loss {
+	u := obs.Unit(s.Name)
 	switch {
-	case s.isUpAs(u) && u.Name != s.Name:
+	case s.isUpAs(u) && u.Name != s.Name: // The old name is now an alias.
 		return Loss{Kind: Renamed, Name: s.Name, Detail: u.Name}
 	case s.isUpAs(u), s.isBetweenJobs(u):
 		return Loss{}
-	case !u.Exists() && b.isBetweenTurns, !u.Exists() && s.isServedIn(l):
-		return s.loss(Removed)
-	case !u.Exists():
+	}
+
+	if !u.Exists() {
+		// Between turns, no update can have removed the service. If its ports and sockets still listen, something else does its work.
+		if b.isBetweenTurns || s.isServedIn(obs) {
+			return s.loss(Removed)
+		}
 		return s.loss(Missing)
-	case l.isIdle(u):
+	}
+
+	if obs.isIdle(u) {
 		return Loss{}
-	case hasHeir:
+	}
+	if heir, hasHeir := b.heirOf(u, obs); hasHeir {
 		return Loss{Kind: Renamed, Name: s.Name, Detail: heir.Name}
 	}
 
 	loss := s.loss(u.whyDown())
-	loss.MayHaveMoved = loss.Kind == Stopped && u.IsStopped() && !u.Boots && !s.Requested
+	stoppedCleanly := loss.Kind == Stopped && u.IsStopped()
+	loss.MayHaveMoved = stoppedCleanly && !u.Boots && !s.Requested
 	return loss
 }
 
-// isServedIn reports whether a service had ports or sockets, and all of them listen.
-func (s Service) isServedIn(l Observation) bool {
-	lacksSocket := func(socket string) bool { return !slices.Contains(l.sockets, socket) }
-	return s.listens() && !slices.ContainsFunc(s.Ports, l.lacksPort) && !slices.ContainsFunc(s.Sockets, lacksSocket)
+// isServedIn reports whether a service had ports or sockets, and all of them listen in an observation, whoever owns them now.
+func (s Service) isServedIn(obs Observation) bool {
+	lacksPort := slices.ContainsFunc(s.Ports, obs.lacksPort)
+	lacksSocket := slices.ContainsFunc(s.Sockets, func(socket string) bool { return !slices.Contains(obs.sockets, socket) })
+	return s.listens() && !lacksPort && !lacksSocket
 }
 
+// whyDown returns the kind of loss for a unit that is down.
 func (u Unit) whyDown() LossKind {
 	switch {
 	case u.awaitsRestart():
@@ -228,76 +307,106 @@ func (u Unit) whyDown() LossKind {
 	return Stopped
 }
 
-// isIdle reports whether a service has ended in good order, and will be started when it is needed.
-func (l Observation) isIdle(u Unit) bool {
-	return u.IsStopped() && !u.isStarting() && (l.hasActiveTrigger(u) || (!u.Boots && !u.is("BusName", "")))
+// isIdle reports whether a service ended cleanly, and a trigger or D-Bus will start it when it is needed.
+func (obs Observation) isIdle(u Unit) bool {
+	if !u.IsStopped() || u.isStarting() {
+		return false
+	}
+
+	isStartedByBus := !u.Boots && !u.is("BusName", "")
+	return isStartedByBus || obs.hasActiveTrigger(u)
 }
 
-func (l Observation) hasActiveTrigger(u Unit) bool {
-	return slices.ContainsFunc(u.units("TriggeredBy"), func(trigger string) bool { return l.Unit(trigger).IsActive() })
+// hasActiveTrigger reports whether a unit that starts u on demand, such as a socket, is active.
+func (obs Observation) hasActiveTrigger(u Unit) bool {
+	return slices.ContainsFunc(u.unitsIn("TriggeredBy"), func(trigger string) bool { return obs.Unit(trigger).IsActive() })
 }
 
-// possibleHeirs returns the new services that may have taken the place of one which is switched off.
-func (b Baseline) possibleHeirs(former Unit, l Observation) (heirs []Unit) {
-	if former.Boots || !former.IsStopped() || !former.isService() {
+// possibleHeirs returns the new services that may have taken the place of a former service, if that is stopped and no boot starts it.
+func (b Baseline) possibleHeirs(former Unit, obs Observation) (heirs []Unit) {
+	isSwitchedOff := former.isService() && former.IsStopped() && !former.Boots
+	if !isSwitchedOff {
 		return nil
 	}
-	for _, u := range l.units {
-		if u.Boots && l.partOf(*u) == PartServices && !b.Has(u.Name) && u.file() != former.file() {
+
+	for _, u := range obs.units {
+		isBootService := u.Boots && obs.partOf(*u) == PartServices
+		isNew := !b.Has(u.Name) && u.file() != former.file()
+		if isBootService && isNew {
 			heirs = append(heirs, *u)
 		}
 	}
 	return heirs
 }
 
-// heirOf returns the new service of the same package that has taken the place of one which is switched off.
-func (b Baseline) heirOf(former Unit, l Observation) (heir Unit, exists bool) {
-	for _, heir := range b.possibleHeirs(former, l) {
-		if owner := l.owners[former.file()]; owner != "" && owner == l.owners[heir.file()] {
-			return heir, true
+// heirOf returns the new service that took the place of a former service which is switched off. The same package must own both.
+func (b Baseline) heirOf(former Unit, obs Observation) (heir Unit, exists bool) {
+	owner := obs.owners[former.file()]
+	if owner == "" {
+		return Unit{}, false
+	}
+
+	for _, candidate := range b.possibleHeirs(former, obs) {
+		if obs.owners[candidate.file()] == owner {
+			return candidate, true
 		}
 	}
-	return heir, false
+	return Unit{}, false
 }
 
 // precheckDisabled returns the function that finds the units of a part which no boot would start.
 func precheckDisabled(p Part) func(Observation, Rules) []RestartRisk {
-	return func(l Observation, rules Rules) (found []RestartRisk) {
-		for _, u := range l.units {
-			if l.partOf(*u) == p && l.isStartedByHand(*u) && !rules.Ignore.hasUnit(*u) {
-				found = append(found, RestartRisk{Kind: NotEnabled, Name: u.Name})
+	return func(obs Observation, rules Rules) (risks []RestartRisk) {
+		for _, u := range obs.units {
+			if obs.partOf(*u) != p || rules.Ignore.hasUnit(*u) {
+				continue
+			}
+			if obs.isStartedByHand(*u) {
+				risks = append(risks, RestartRisk{Kind: NotEnabled, Name: u.Name})
 			}
 		}
-		return found
+		return risks
 	}
 }
 
-func (l Observation) precheckSocketUnits(rules Rules) (found []RestartRisk) {
-	for _, u := range l.units {
-		if l.partOf(*u) != PartOnDemand || rules.Ignore.hasUnit(*u) {
+// precheckSocketUnits returns a risk for each service that only sockets start, if no boot would start any of them. The risk names a socket.
+func (obs Observation) precheckSocketUnits(rules Rules) (risks []RestartRisk) {
+	for _, u := range obs.units {
+		if obs.partOf(*u) != PartOnDemand || rules.Ignore.hasUnit(*u) {
 			continue
 		}
-		sockets := l.socketsOf(*u)
-		if !slices.ContainsFunc(sockets, func(socket Unit) bool { return socket.Boots || rules.Ignore.hasUnit(socket) }) {
-			found = append(found, RestartRisk{Kind: NotEnabled, Name: sockets[0].Name})
+
+		sockets := obs.socketsOf(*u) // A service of PartOnDemand has at least one.
+		bootsOrIsIgnored := func(socket Unit) bool { return socket.Boots || rules.Ignore.hasUnit(socket) }
+		if !slices.ContainsFunc(sockets, bootsOrIsIgnored) {
+			risks = append(risks, RestartRisk{Kind: NotEnabled, Name: sockets[0].Name})
 		}
 	}
-	return found
+	return risks
 }
 
-func (b *Baseline) takeUnits(l Observation, _ Rules) {
-	for _, u := range l.units {
-		onlyGroups := strings.HasSuffix(u.Name, ".target")
+// takeUnits records the active units that a boot starts and that have no process, such as sockets and finished oneshot services.
+// It leaves out targets, which only group other units, mounts, which have their own part, and the jobs of timers.
+func (b *Baseline) takeUnits(obs Observation, _ Rules) {
+	for _, u := range obs.units {
+		isActiveWithoutProcess := u.IsActive() && !u.runs()
+		isTarget := strings.HasSuffix(u.Name, ".target")
 		isMount := !u.is("Where", "")
-		if u.Boots && u.IsActive() && !u.runs() && !u.hasTimer() && !onlyGroups && !isMount {
+		isLeftOut := isTarget || isMount || u.hasTimer()
+		if u.Boots && isActiveWithoutProcess && !isLeftOut {
 			b.Units = append(b.Units, u.Name)
 		}
 	}
 }
 
-func (b Baseline) compareUnits(l Observation, ignore Patterns) (losses []Loss) {
+// compareUnits returns a loss for each of Units that failed or is still starting. It skips those that are compared as services.
+func (b Baseline) compareUnits(obs Observation, ignore Patterns) (losses []Loss) {
 	for _, name := range b.Units {
-		if u := l.Unit(name); u.Exists() && (u.hasFailed() || u.isStarting()) && !b.Has(name) && !ignore.hasUnit(u) {
+		u := obs.Unit(name)
+		if !u.Exists() || b.Has(name) || ignore.hasUnit(u) {
+			continue
+		}
+		if u.hasFailed() || u.isStarting() {
 			losses = append(losses, Loss{Kind: u.whyDown(), Name: name})
 		}
 	}

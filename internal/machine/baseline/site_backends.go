@@ -9,7 +9,7 @@ import (
 
 // This file finds the service behind a site, which listens where the web server passes that site's requests.
 
-// These are the targets of backends.pl that are neither a port nor a socket.
+// These are the targets of backends.pl that are neither a port nor a socket: another machine, and a target that the config doesn't show.
 const (
 	targetAway    = "away"
 	targetUnknown = "unknown"
@@ -19,74 +19,91 @@ const (
 const maxTargets = 200
 
 var (
-	// servesNoSite has the services that restart with many updates, and that no site needs.
-	servesNoSite = slices.Concat(Patterns{"ssh", "sshd", "cron", "atd", "rsyslog"}, ofSystemd, Unsafe)
-	// keepsData has the services that a site may need, and that alsbot never restarts for one.
-	keepsData = Patterns{"postgres*", "mysql*", "mariadb*", "redis*", "valkey*", "memcached", "mongo*", "rabbitmq*", "*search", "etcd"}
-	// managers has the services that run several apps. Their restart would hit all of those.
-	managers = Patterns{"supervisor*", "pm2*", "uwsgi-emperor", "emperor.uwsgi", "circus*", "runit", "daemontools", "monit", "nomad", "unit"}
+	// unrelatedToSites lists the services that restart with many updates, and that no site needs.
+	unrelatedToSites = slices.Concat(Patterns{"ssh", "sshd", "cron", "atd", "rsyslog"}, systemdHelpers, Unsafe)
+	// dataServices lists the databases, caches and queues that a site may need, and that alsbot never restarts for a site.
+	dataServices = Patterns{"postgres*", "mysql*", "mariadb*", "redis*", "valkey*", "memcached", "mongo*", "rabbitmq*", "*search", "etcd"}
+	// appManagers lists the services that run several apps. Their restart would hit all of those apps.
+	appManagers = Patterns{"supervisor*", "pm2*", "uwsgi-emperor", "emperor.uwsgi", "circus*", "runit", "daemontools", "monit", "nomad",
+		"unit"}
 )
 
 // MayServeSites reports whether a site or a health check may depend on a service.
-func MayServeSites(unit string) bool { return !servesNoSite.HasUnit(unit) }
+func MayServeSites(unit string) bool { return !unrelatedToSites.HasUnit(unit) }
 
 // IsApp reports whether a service is of a kind that alsbot restarts for a site.
 func IsApp(unit string) bool {
-	return strings.HasSuffix(unit, serviceSuffix) && MayServeSites(unit) && !keepsData.HasUnit(unit) && !managers.HasUnit(unit)
+	if !strings.HasSuffix(unit, serviceSuffix) || !MayServeSites(unit) {
+		return false
+	}
+	return !dataServices.HasUnit(unit) && !appManagers.HasUnit(unit)
 }
 
 // IsPHP reports whether a service is PHP-FPM, which runs new files without a restart.
 func IsPHP(service string) bool { return Patterns{"php*fpm*"}.HasUnit(service) }
 
-// AppsFirst sorts some services by how likely their restart is to bring a site back.
+// AppsFirst returns the services sorted by how likely their restart is to bring a site back: PHP-FPM, other apps, proxies, and last
+// the databases and the services of the system.
 func AppsFirst(services []string) []string {
+	const (
+		rankPHP = iota
+		rankApp
+		rankProxy
+		rankUnlikely
+	)
+	proxies := Patterns{"nginx", "haproxy"}
+	systemServices := Patterns{"fail2ban", "postfix", "exim4", "chrony", "ntp*", "unattended-upgrades"}
+
 	rank := func(service string) int {
 		switch {
 		case IsPHP(service):
-			return 0
-		case keepsData.HasUnit(service), Patterns{"fail2ban", "postfix", "exim4", "chrony", "ntp*", "unattended-upgrades"}.HasUnit(service):
-			return 3
-		case Patterns{"nginx", "haproxy"}.HasUnit(service):
-			return 2
+			return rankPHP
+		case dataServices.HasUnit(service), systemServices.HasUnit(service):
+			return rankUnlikely
+		case proxies.HasUnit(service):
+			return rankProxy
 		}
-		return 1
+		return rankApp
 	}
 
 	return slices.SortedStableFunc(slices.Values(services), func(a, b string) int { return rank(a) - rank(b) })
 }
 
-// readTargets reads the lines "behind" and "targets".
-func (l *Observation) readTargets(lines []string) {
-	l.siteTargets = map[string][]string{}
+// readTargets reads where the web servers pass requests: "behind SITE TARGET…" for one site, and "targets TARGET…" for all configs.
+func (obs *Observation) readTargets(lines []string) {
+	obs.siteTargets = map[string][]string{}
 	for _, line := range lines {
 		words := strings.Fields(line)
-		switch words = words[:min(len(words), maxTargets)]; {
+		words = words[:min(len(words), maxTargets)]
+		switch {
 		case len(words) > 1 && words[0] == "behind":
-			l.siteTargets[words[1]+siteSuffix] = words[2:]
+			obs.siteTargets[words[1]+siteSuffix] = words[2:]
 		case len(words) > 0 && words[0] == "targets":
-			l.allTargets = words[1:]
+			obs.allTargets = words[1:]
 		}
 	}
 }
 
-// listeningOn returns the services and containers that listen on some targets.
-func (l Observation) listeningOn(targets []string) (units []string) {
+// listeningOn returns the services and containers that listen on any of the targets, sorted. A target is a port or the path of a socket.
+// It leaves out the services that no site needs, except for Docker's daemon, which holds the ports of containers.
+func (obs Observation) listeningOn(targets []string) (units []string) {
 	add := func(unit string) {
-		if l.Unit(unit).Exists() && (MayServeSites(unit) || slices.Contains(dockerUnits, unit)) {
+		mayBeBackend := MayServeSites(unit) || slices.Contains(dockerUnits, unit)
+		if mayBeBackend && obs.Unit(unit).Exists() {
 			units = union(units, []string{unit})
 		}
 	}
 
-	for _, on := range l.listeners {
-		if slices.Contains(targets, strconv.Itoa(on.Number)) {
-			add(on.unit)
+	for _, socket := range obs.listeners {
+		if slices.Contains(targets, strconv.Itoa(socket.Number)) {
+			add(socket.unit)
 		}
 	}
 
-	for _, h := range l.holders { // A service that a socket starts is only among the holders.
-		unit := l.unitIn(h.cgroup)
-		isThere := slices.Contains(targets, withoutVarRun(h.path)) || slices.Contains(targets, strconv.Itoa(h.port.Number))
-		if isThere && !slices.Contains(dockerUnits, unit) {
+	for _, process := range obs.holders { // A service that a socket starts is only among the holders.
+		unit := obs.unitIn(process.cgroup)
+		isTarget := slices.Contains(targets, withoutVarRun(process.path)) || slices.Contains(targets, strconv.Itoa(process.port.Number))
+		if isTarget && !slices.Contains(dockerUnits, unit) {
 			add(unit)
 		}
 	}
@@ -95,49 +112,57 @@ func (l Observation) listeningOn(targets []string) (units []string) {
 	return units
 }
 
-// behind returns the services that may be behind a site. isCertain is true if that is one, which gets all of the site's requests.
-func (l Observation) behind(site string) (units []string, isCertain bool) {
-	targets := l.siteTargets[site]
+// servicesBehind returns the services that may be behind a site. isCertain is true if there is exactly one, and it gets all of the
+// site's requests. If the site's own target is unknown, any target in the web servers' configs may be the one.
+func (obs Observation) servicesBehind(site string) (units []string, isCertain bool) {
+	targets := obs.siteTargets[site]
 	if slices.Contains(targets, targetUnknown) {
-		return l.listeningOn(l.allTargets), false
+		return obs.listeningOn(obs.allTargets), false
 	}
-	units = l.listeningOn(targets)
+	units = obs.listeningOn(targets)
 	return units, len(units) == 1 && !slices.Contains(targets, targetAway)
 }
 
-// Backends has, by site, the services that may be behind it. A site is missing if alsbot can't read the config of its web server.
+// Backends contains, by site, the services that may be behind it. A site is missing if alsbot can't read the config of its web server.
 type Backends map[string][]string
 
-// Backends returns those of the sites among some losses. The look is from PrecheckCommand with AllSites.
-func (l Observation) Backends(lost []Loss) Backends {
-	found := Backends{}
+// Backends returns the services that may be behind each site in lost. The observation must be from PrecheckCommand with AllSites.
+func (obs Observation) Backends(lost []Loss) Backends {
+	backends := Backends{}
 	for _, loss := range lost {
-		if _, isKnown := l.siteTargets[loss.Name]; isKnown {
-			found[loss.Name], _ = l.behind(loss.Name)
+		if _, isKnown := obs.siteTargets[loss.Name]; isKnown {
+			backends[loss.Name], _ = obs.servicesBehind(loss.Name)
 		}
 	}
-	return found
+	return backends
 }
 
-// restartableBehind returns the service that alsbot may restart for a site, or "".
-func (l Observation) restartableBehind(site string, never Patterns, risks []RestartRisk) string {
-	units, isCertain := l.behind(site)
-	if !isCertain || !l.Unit(units[0]).runs() {
+// restartableBehind returns the service that alsbot may restart for a site, or "". The service must be the only one behind the site,
+// and it and all that restarts with it must be apps. never lists what must not be restarted, and risks are those of the host.
+func (obs Observation) restartableBehind(site string, never Patterns, risks []RestartRisk) string {
+	units, isCertain := obs.servicesBehind(site)
+	if !isCertain {
 		return ""
 	}
-	areApps := !slices.ContainsFunc(l.RestartsWith(units[0]), func(u Unit) bool { return !IsApp(u.Name) })
-	forbids := func(h RestartRisk) bool { return h.ForbidsRestart() && slices.Contains(h.Units, units[0]) }
-	if !IsApp(units[0]) || !areApps || !l.maySafelyRestart(units[0], never) || slices.ContainsFunc(risks, forbids) {
+
+	unit := units[0]
+	if !obs.Unit(unit).runs() || !IsApp(unit) {
 		return ""
 	}
-	return units[0]
+
+	restartsMoreThanApps := slices.ContainsFunc(obs.RestartsWith(unit), func(u Unit) bool { return !IsApp(u.Name) })
+	isRisky := slices.ContainsFunc(risks, func(risk RestartRisk) bool { return risk.ForbidsRestart() && slices.Contains(risk.Units, unit) })
+	if restartsMoreThanApps || isRisky || !obs.maySafelyRestart(unit, never) {
+		return ""
+	}
+	return unit
 }
 
-// Restartable returns the services that alsbot would restart if their sites were lost.
-func (l Observation) Restartable(rules Rules, never Patterns) (units []string) {
-	risks := l.RestartRisks(rules)
-	for _, site := range l.Answering(rules.Ignore).Names() {
-		if unit := l.restartableBehind(site, never, risks); unit != "" {
+// Restartable returns the services that alsbot would restart if their sites were lost. never lists what must not be restarted.
+func (obs Observation) Restartable(rules Rules, never Patterns) (units []string) {
+	risks := obs.RestartRisks(rules)
+	for _, site := range obs.Answering(rules.Ignore).Names() {
+		if unit := obs.restartableBehind(site, never, risks); unit != "" {
 			units = union(units, []string{unit})
 		}
 	}
@@ -145,14 +170,20 @@ func (l Observation) Restartable(rules Rules, never Patterns) (units []string) {
 	return units
 }
 
-// RestartsFor returns the restarts that a watch has asked about, and that are due on a host. The look is from PrecheckCommand with
-// AllSites. A service that is younger than underWay may still be starting, so only an error or the last chance counts against it.
-func (w *Watch) RestartsFor(asked Next, host string, l Observation, underWay time.Duration) (due []Revival) {
-	risks := l.RestartRisks(w.Rules)
-	for _, loss := range asked.LostSites {
-		unit := l.restartableBehind(loss.Name, w.NeverStart, risks)
-		mayBeStarting := l.Unit(unit).age <= underWay && !loss.IsError() && !asked.IsLastChance
-		if unit != "" && !mayBeStarting && !slices.Contains(slices.Concat(w.RestartedBefore, Revived(w.Check.Revivals)), unit) {
+// RestartsFor returns the restarts that are due on a host for the sites in next.LostSites. A service gets only one such restart.
+// The observation must be from PrecheckCommand with AllSites. A service that is younger than underWay may still be starting, so it
+// is restarted only for an error, or at the last chance.
+func (w *Watch) RestartsFor(next Next, host string, obs Observation, underWay time.Duration) (due []Revival) {
+	risks := obs.RestartRisks(w.Rules)
+	alreadyRestarted := slices.Concat(w.RestartedBefore, Revived(w.Check.Revivals))
+	for _, loss := range next.LostSites {
+		unit := obs.restartableBehind(loss.Name, w.NeverStart, risks)
+		if unit == "" || slices.Contains(alreadyRestarted, unit) {
+			continue
+		}
+
+		mayBeStarting := obs.Unit(unit).age <= underWay
+		if !mayBeStarting || loss.IsError() || next.IsLastChance {
 			due = append(due, Revival{Host: host, Loss: loss, Service: unit})
 		}
 	}
@@ -161,48 +192,65 @@ func (w *Watch) RestartsFor(asked Next, host string, l Observation, underWay tim
 
 // SiteServers returns the web servers of the lost sites among Check.LostServices.
 func (c Check) SiteServers() (servers []string) {
+	lost := c.LostServices()
 	for _, loss := range c.Lost {
-		if loss.Detail != "" && loss.IsOfSite() && slices.Contains(c.LostServices(), loss.Name) {
+		namesServer := loss.IsOfSite() && loss.Detail != ""
+		if namesServer && slices.Contains(lost, loss.Name) {
 			servers = union(servers, []string{loss.Detail})
 		}
 	}
 	return servers
 }
 
-// Behind returns the services that may be behind a site that a check has lost. If the config of its web server is unknown, they are a
-// guess: PHP-FPM, and the apps that listen and that the turn has restarted. A reboot restarts all of them, so it counts for none.
+// Behind returns the services that may be behind a site that was lost in a check. If the config of its web server is unknown, they are a
+// guess: PHP-FPM, and the apps that listen and that the turn restarted. A reboot restarts every app, so after one a restart is no clue.
 func (b Baseline) Behind(site string, c Check, hasRebooted bool) (units []string, isGuess bool) {
 	if units, isKnown := c.Backends[site]; isKnown {
 		return units, false
 	}
+
+	webServers := c.SiteServers()
 	for _, s := range b.Services {
-		wasRestarted := !hasRebooted && s.listens() && slices.Contains(c.Restarted, s.Name)
-		if IsApp(s.Name) && (wasRestarted || IsPHP(s.Name)) && !slices.Contains(c.SiteServers(), s.Name) {
+		if !IsApp(s.Name) || slices.Contains(webServers, s.Name) {
+			continue
+		}
+
+		wasRestarted := !hasRebooted && slices.Contains(c.Restarted, s.Name)
+		isRestartedListener := wasRestarted && s.listens()
+		if isRestartedListener || IsPHP(s.Name) {
 			units = append(units, s.Name)
 		}
 	}
 	return units, true
 }
 
-// Serving returns the web servers of the sites among Check.LostServices, and the services that may be behind those sites. apps has
-// those that an undo restarts. One that has failed to load a new file runs no old code afterwards, so nothing else would restart it.
-func (b Baseline) Serving(c Check, hasRebooted bool) (all, apps []string) {
-	all = c.SiteServers()
-	for _, site := range slices.DeleteFunc(c.LostServices(), func(name string) bool { return !IsSite(name) }) {
-		units, _ := b.Behind(site, c, hasRebooted)
-		all = union(all, units)
-		apps = union(apps, slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
-			return !IsApp(unit) || len(units) > 1 && !slices.Contains(c.Restarted, unit)
-		}))
+// Serving returns the web servers of the sites among Check.LostServices, and the services that may be behind those sites.
+// apps contains the services that an undo has to restart: an app that failed to load a new file runs no old code afterwards, so nothing
+// else would restart it. If several services may be behind a site, only those that the turn restarted count for apps.
+func (b Baseline) Serving(c Check, hasRebooted bool) (services, apps []string) {
+	services = c.SiteServers()
+	for _, name := range c.LostServices() {
+		if !IsSite(name) {
+			continue
+		}
+
+		backends, _ := b.Behind(name, c, hasRebooted)
+		services = union(services, backends)
+		for _, unit := range backends {
+			isSuspect := len(backends) == 1 || slices.Contains(c.Restarted, unit)
+			if isSuspect && IsApp(unit) {
+				apps = union(apps, []string{unit})
+			}
+		}
 	}
-	return all, apps
+	return services, apps
 }
 
-// UnreadServers returns what listens on port 80 or 443 with a config that alsbot can't read, so that it knows no names of sites there.
-// A server is "" if the look doesn't name it.
-func (l Observation) UnreadServers(ignore Patterns) (servers []string) {
-	for _, s := range l.sites {
-		if _, isRead := l.siteTargets[s.Name]; !isRead && !ignore.HasSite(s) {
+// UnreadServers returns the servers on port 80 or 443 whose config alsbot can't read, so that it doesn't know the names of their sites.
+// A server is "" if the observation doesn't name it.
+func (obs Observation) UnreadServers(ignore Patterns) (servers []string) {
+	for _, s := range obs.sites {
+		if _, isRead := obs.siteTargets[s.Name]; !isRead && !ignore.HasSite(s) {
 			servers = union(servers, []string{s.Server})
 		}
 	}

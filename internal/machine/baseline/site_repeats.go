@@ -6,19 +6,20 @@ import (
 	"strings"
 )
 
-// This file tells a site that fails some of its requests from a steady one. A single request would often miss that.
+// This file distinguishes a site that fails some of its requests from a steady site. A single request would often miss the difference.
 
-// Repeatedly is the subject with which a look finds out whether its sites are steady. sites.pl explains the numbers.
+// Repeatedly is the subject that makes a host find out whether its sites are steady. sites.pl explains the numbers.
 const Repeatedly = "repeat=8,23"
 
-// briefly is the subject with which a look finds out whether steady sites still are.
-const briefly = "repeat=1,11"
+// repeatBriefly is the subject that makes a host find out whether steady sites still are steady.
+const repeatBriefly = "repeat=1,11"
 
+// repeatsLine matches a line "repeats REQUEST ANSWER…" of sites.pl. Its fifth group contains the answers.
 var repeatsLine = regexp.MustCompile(`^repeats ` + requestPattern + `((?: (?:[2-5]\d\d|[a-z]+))+)$`)
 
 // readRepeats reads the answers to repeated requests.
-func (l *Observation) readRepeats(lines []string) {
-	l.repeats = map[SiteRequest][]HTTPStatus{}
+func (obs *Observation) readRepeats(lines []string) {
+	obs.repeats = map[SiteRequest][]HTTPStatus{}
 	for _, line := range lines {
 		m := repeatsLine.FindStringSubmatch(strings.Clone(line))
 		if m == nil {
@@ -27,20 +28,20 @@ func (l *Observation) readRepeats(lines []string) {
 
 		request := requestOf(m)
 		for answer := range strings.FieldsSeq(m[5]) {
-			l.repeats[request] = append(l.repeats[request], statusOf(answer))
+			obs.repeats[request] = append(obs.repeats[request], statusOf(answer))
 		}
 	}
 }
 
-// requestOf returns the request in the first four groups of a match.
-func requestOf(m []string) SiteRequest {
-	port, _ := strconv.Atoi(m[4]) // The pattern has matched a number.
-	return SiteRequest{Name: m[1] + siteSuffix, Host: m[2], Address: m[3], Port: port}
+// requestOf returns the request in the first four groups of a match, which must be those of requestPattern.
+func requestOf(match []string) SiteRequest {
+	port, _ := strconv.Atoi(match[4]) // The pattern matched a number.
+	return SiteRequest{Name: match[1] + siteSuffix, Host: match[2], Address: match[3], Port: port}
 }
 
-// failuresOf returns the answers to the repetitions of a site's request that are worse than the site's own.
-func (l Observation) failuresOf(s Site) (failures []HTTPStatus) {
-	for _, status := range l.repeats[s.SiteRequest] {
+// failuresOf returns the answers to the repetitions of a site's request that are worse than the site's Status.
+func (obs Observation) failuresOf(s Site) (failures []HTTPStatus) {
+	for _, status := range obs.repeats[s.SiteRequest] {
 		if s.IsLostIn(Site{Status: status}) {
 			failures = append(failures, status)
 		}
@@ -49,13 +50,14 @@ func (l Observation) failuresOf(s Site) (failures []HTTPStatus) {
 	return failures
 }
 
-// withSteadiness returns a site of the look with what its repetitions say. One request that is unsteady makes its whole site so.
-func (l Observation) withSteadiness(s Site) Site {
-	for _, same := range l.sites.Named(s.Name) {
-		s.Unsteady = s.Unsteady || len(l.failuresOf(same)) > 0
+// withSteadiness returns a site with Unsteady and Worked set from its repeated requests. A site has a request for each port, and a
+// failure of any of them makes the whole site unsteady.
+func (obs Observation) withSteadiness(s Site) Site {
+	for _, request := range obs.sites.Named(s.Name) {
+		s.Unsteady = s.Unsteady || len(obs.failuresOf(request)) > 0
 	}
 
-	if repeats := len(l.repeats[s.SiteRequest]); repeats > 0 && !s.Unsteady {
+	if repeats := len(obs.repeats[s.SiteRequest]); repeats > 0 && !s.Unsteady {
 		s.Worked = 1 + repeats
 	}
 
@@ -65,26 +67,33 @@ func (l Observation) withSteadiness(s Site) Site {
 // isSteady reports whether a site is known to have answered every request before the turn.
 func (s Site) isSteady() bool { return s.Worked > 0 && !s.Unsteady }
 
-// failsOften returns a failure of a steady site, if it fails so often that it would have done so twice in the requests before the turn.
-// A third of the requests is always enough.
-func (l Observation) failsOften(s Site) (failure HTTPStatus, fails bool) {
-	failures := l.failuresOf(s)
-	asked := 1 + len(l.repeats[s.SiteRequest])
-	if !s.isSteady() || len(failures)*max(s.Worked, 6) < 2*asked {
+// failsOften reports whether a steady site now fails so often that it would have failed twice in the requests before the turn.
+// A third of the requests is always enough. failure is the first bad answer.
+func (obs Observation) failsOften(s Site) (failure HTTPStatus, fails bool) {
+	const minRequestsBefore = 6 // Two failures in six requests are a third.
+	failures := obs.failuresOf(s)
+	requestsNow := 1 + len(obs.repeats[s.SiteRequest])
+	requestsBefore := max(s.Worked, minRequestsBefore)
+
+	// This is failures/requestsNow >= 2/requestsBefore, without fractions.
+	isOften := len(failures)*requestsBefore >= 2*requestsNow
+	if !s.isSteady() || !isOften {
 		return Unasked, false
 	}
 
 	return failures[0], true
 }
 
-// Repeats returns the further subjects with which a look repeats the requests of the steady sites.
-func (all Sites) Repeats() []string {
-	if len(all.Where(Site.isSteady)) == 0 {
+// Repeats returns the further subjects that make a host repeat the requests of its steady sites. The unsteady sites are asked only once.
+// It returns nil if no site is steady.
+func (sites Sites) Repeats() []string {
+	if len(sites.Where(Site.isSteady)) == 0 {
 		return nil
 	}
 
-	subjects := []string{briefly}
-	for _, name := range all.Where(func(s Site) bool { return s.Unsteady }).Names() {
+	subjects := []string{repeatBriefly}
+	unsteady := sites.Where(func(s Site) bool { return s.Unsteady })
+	for _, name := range unsteady.Names() {
 		subjects = append(subjects, "once="+Plain(name))
 	}
 

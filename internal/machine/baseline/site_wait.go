@@ -11,142 +11,189 @@ import (
 // silenceLimit is how long a site may give no answer. An app that a socket starts accepts connections before it is ready.
 const silenceLimit = 3 * time.Minute
 
-// A site is lost once a request has failed failuresInARow times in a row. If it was unsteady before, that has to go on for unsteadyLimit.
-// If it was steady, as many errors with only a few good answers between them are enough.
+// A site is lost once a request failed failuresInARow times in a row. If the site was unsteady before, the failures have to go on for
+// unsteadyLimit. If it was steady, the same number of errors with only a few good answers between them is enough.
 const (
 	failuresInARow = 3
 	unsteadyLimit  = time.Minute
 )
 
-// passesAfterError is how many good looks in a row end an error. A load balancer may pass only some requests to a broken upstream.
+// passesAfterError is how many good observations in a row a site needs after an error. A load balancer may pass only some requests to a
+// broken upstream.
 const passesAfterError = 6
 
 // siteWatch is what a Watch remembers of its sites.
 type siteWatch struct {
-	answers map[SiteRequest]Site // answers has the last answer to each request that no rate limit has given.
+	answers map[SiteRequest]Site // answers contains the last answer to each request that didn't come from a rate limit.
 	streaks map[SiteRequest]streak
-	// passesPending is how many good looks the sites still need after an error, and wasLost is true if that error counts as a loss.
+	// passesPending is how many good observations the sites still need after an error. wasLost is true if that error counts as a loss.
 	passesPending int
 	wasLost       bool
-	// flakySince is when the present series of looks with single failures began.
+	// flakySince is when the present series of observations with single failures began.
 	flakySince time.Time
-	// asked counts the times that the caller was asked for restarts, and restarted is when it last made one.
-	asked     int
-	restarted time.Time
+	// revivalStage is the last stage at which sitesToRevive asked for restarts. restartedAt is the time of the last restart.
+	revivalStage int
+	restartedAt  time.Time
 }
 
-// streak has the failures of one request.
+// streak counts the failures of one request.
 type streak struct {
-	length      int // length counts the looks with failures since the last one without, the first of which was at since.
-	since       time.Time
-	withoutGood int // withoutGood counts the looks since the last one with any good answer.
-	errors      int // errors counts the errors that followed a good answer, until the sites have had passesAfterError clean looks.
+	// length counts the observations in a row in which the request failed. since is the time of the first of them.
+	length int
+	since  time.Time
+	// withoutGood counts the observations since the last one with any good answer.
+	withoutGood int
+	// errors counts the errors that followed a good answer, until the sites had passesAfterError clean observations.
+	errors int
 }
 
-// followSites counts the failures in a look. It reports whether the look has lost only sites, and none of them counts as lost yet.
-func (w *Watch) followSites(l Observation, now time.Time) (isInDoubt bool) {
-	memory := &w.sites
+// followSites counts the failures of the sites in an observation. It reports whether Check.Lost contains only sites, and none of them
+// failed often enough yet to count as lost. The watch then needs a further observation.
+func (w *Watch) followSites(obs Observation, now time.Time) (isUndecided bool) {
 	isLost, hasError := false, false
 	for _, s := range w.Baseline.Sites {
-		own, isError := w.followRequest(s, l, now)
+		failures, isError := w.followRequest(s, obs, now)
 		hasError = hasError || isError
+		isLost = isLost || w.sites.countsAsLost(s, failures, isError, now)
+	}
 
-		hasBecomeUnsteady := s.isSteady() && own.errors >= failuresInARow
-		hasFailedBefore := memory.wasLost || hasBecomeUnsteady
-		hasHadItsTime := !s.Unsteady || now.Sub(own.since) >= unsteadyLimit
-		failsAgain := isError && hasFailedBefore
-		failsInARow := own.length >= failuresInARow && hasHadItsTime
-		isLost = isLost || failsAgain || failsInARow
-	}
-	isInDoubt = OnlySites(w.Check.Lost) && !isLost
+	isUndecided = OnlySites(w.Check.Lost) && !isLost
 	switch {
-	case !isInDoubt:
-		memory.flakySince = time.Time{}
-	case memory.flakySince.IsZero():
-		memory.flakySince = now
-	case now.Sub(memory.flakySince) >= 2*unsteadyLimit: // Several sites take turns to fail, so no look is ever clean.
-		w.Check.Lost, isInDoubt = nil, false
+	case !isUndecided:
+		w.sites.flakySince = time.Time{}
+	case w.sites.flakySince.IsZero():
+		w.sites.flakySince = now
+	case now.Sub(w.sites.flakySince) >= 2*unsteadyLimit:
+		// Several sites take turns to fail, so no observation is ever clean. None of them is lost, so the failures are dropped.
+		w.Check.Lost = nil
+		isUndecided = false
 	}
+
+	w.countPasses(hasError, isLost, now)
+	return isUndecided
+}
+
+// countsAsLost reports whether a site's request failed often enough to be a loss. isError is true if its latest failure is an error.
+func (sw *siteWatch) countsAsLost(s Site, failures streak, isError bool, now time.Time) bool {
+	becameUnsteady := s.isSteady() && failures.errors >= failuresInARow
+	failedBefore := sw.wasLost || becameUnsteady
+	failsAgain := isError && failedBefore
+
+	hadEnoughTime := !s.Unsteady || now.Sub(failures.since) >= unsteadyLimit
+	failsInARow := failures.length >= failuresInARow && hadEnoughTime
+
+	return failsAgain || failsInARow
+}
+
+// countPasses updates how many good observations the sites still need. hasError says whether some site has an error in this
+// observation, and isLost whether some site counts as lost. After the deadline, an error restarts the count only together with a loss.
+func (w *Watch) countPasses(hasError, isLost bool, now time.Time) {
+	errorCounts := isLost || now.Before(w.deadline)
 	switch {
-	case hasError && (isLost || now.Before(w.deadline)):
-		memory.passesPending = passesAfterError
+	case hasError && errorCounts:
+		w.sites.passesPending = passesAfterError
 	case len(w.Check.Lost) == 0:
-		memory.passesPending--
+		w.sites.passesPending--
 	}
-	memory.wasLost = memory.passesPending > 0 && (memory.wasLost || isLost && hasError)
-	return isInDoubt
+
+	switch {
+	case w.sites.passesPending <= 0:
+		w.sites.wasLost = false
+	case isLost && hasError:
+		w.sites.wasLost = true
+	}
 }
 
-// followRequest notes the answer to one request, and returns its streak. isError is true for a failure that no slow start explains.
-func (w *Watch) followRequest(s Site, l Observation, now time.Time) (own streak, isError bool) {
-	answer, _ := l.sites.Find(s.SiteRequest)
-	_, failsOften := l.failsOften(s)
-	named := slices.IndexFunc(w.Check.Lost, func(loss Loss) bool { return loss.Name == s.Name })
-	isKept := s.isKeptBy(answer) && !answer.isRefused && !failsOften
+// followRequest adds the answer to one site's request to its streak of failures, and returns the streak. isError is true for a failure
+// that no slow start explains. If the site fails on and off, the kind of its loss in Check.Lost becomes Unsteady.
+func (w *Watch) followRequest(s Site, obs Observation, now time.Time) (failures streak, isError bool) {
+	answer, _ := obs.sites.Find(s.SiteRequest)
+	_, failsOften := obs.failsOften(s)
+	works := s.stillWorksIn(answer) && !answer.isRateLimited && !failsOften
+	lossIndex := slices.IndexFunc(w.Check.Lost, func(loss Loss) bool { return loss.Name == s.Name })
+	isFailure := lossIndex >= 0 && !works
 
-	own = w.sites.streaks[s.SiteRequest]
+	failures = w.sites.streaks[s.SiteRequest]
+	if isFailure {
+		failures.length++
+	} else {
+		failures.length = 0
+	}
+	isFirstFailure := failures.length == 1
+	if isFirstFailure {
+		failures.since = now
+	}
+
 	if w.sites.passesPending <= 0 {
-		own.errors = 0
+		failures.errors = 0
 	}
-	if own.length++; named < 0 || isKept {
-		own.length = 0
-	}
-
 	isSevere := failsOften || s.loss(answer.Status).IsError()
-	isError = isSevere && own.length > 0 && !s.Unsteady
-	if own.length == 1 {
-		own.since = now
-	}
-	if isNew := own.length == 1 || failsOften; isError && isNew {
-		own.errors++
+	isError = isFailure && isSevere && !s.Unsteady
+	isNewFailure := isFirstFailure || failsOften
+	if isError && isNewFailure {
+		failures.errors++
 	}
 
-	// A site that fails on and off is called so, whatever its last answer was.
-	if own.withoutGood++; s.isKeptBy(answer) {
-		own.withoutGood = 0
+	if s.stillWorksIn(answer) {
+		failures.withoutGood = 0
+	} else {
+		failures.withoutGood++
 	}
-	if isError && own.errors > 1 && own.withoutGood < failuresInARow {
-		w.Check.Lost[named].Kind = Unsteady
+	failsOnAndOff := failures.errors > 1 && failures.withoutGood < failuresInARow
+	if isError && failsOnAndOff {
+		w.Check.Lost[lossIndex].Kind = Unsteady
 	}
 
-	w.sites.streaks[s.SiteRequest] = own
-
-	return own, isError
+	w.sites.streaks[s.SiteRequest] = failures
+	return failures, isError
 }
 
-// sitesToRevive returns the lost sites for which the caller should look for restarts now. It is asked once when no other turn has
-// explained the loss for a while, and once more before the host fails. A restart can't help while a database or a filesystem is missing.
-func (w *Watch) sitesToRevive(now time.Time, isLastChance bool) []Loss {
-	const early, last = 1, 2
-	nth := early
+// sitesToRevive returns the lost sites for which the caller should now consider restarts. It returns sites at most twice: early, when no
+// other turn explained the loss for a while, and at the last chance before the host fails.
+func (w *Watch) sitesToRevive(now time.Time, isLastChance bool) (lostSites []Loss) {
+	const earlyStage, lastStage = 1, 2
+	stage := earlyStage
 	if isLastChance {
-		nth = last
+		stage = lastStage
 	} else if !OnlySites(w.Check.Lost) || now.Sub(w.slowSince) < w.Patience {
 		return nil
 	}
 
-	isFutile := func(loss Loss) bool {
-		return loss.Kind == Unmounted || loss.IsOfService() && keepsData.HasUnit(loss.Name)
+	if !w.MayRestart || w.sites.revivalStage >= stage {
+		return nil
 	}
-	if !w.MayRestart || w.sites.asked >= nth || slices.ContainsFunc(w.Check.Lost, isFutile) {
+	// A restart can't help while a database or a filesystem is missing.
+	if slices.ContainsFunc(w.Check.Lost, Loss.isOfData) {
 		return nil
 	}
 
-	w.sites.asked = nth
-	return slices.DeleteFunc(slices.Clone(w.Check.Lost), func(loss Loss) bool { return !loss.IsOfSite() })
+	w.sites.revivalStage = stage
+	for _, loss := range w.Check.Lost {
+		if loss.IsOfSite() {
+			lostSites = append(lostSites, loss)
+		}
+	}
+	return lostSites
 }
 
-// NoteRestarts tells a watch of restarts that are about to be ordered. The sites then get their wait anew, and a probation.
+// isOfData reports whether a loss is that of a filesystem, or of a service that keeps data, such as a database.
+func (loss Loss) isOfData() bool {
+	isDataService := loss.IsOfService() && dataServices.HasUnit(loss.Name)
+	return loss.Kind == Unmounted || isDataService
+}
+
+// NoteRestarts records restarts that are about to be ordered. The wait for the sites then begins anew, and a probation follows.
 func (w *Watch) NoteRestarts(due []Revival, now time.Time) {
 	w.Check.Revivals = slices.Concat(w.Check.Revivals, due)
-	w.sites.restarted = now
+	w.sites.restartedAt = now
 	w.deadline = now.Add(w.Patience)
 	for _, r := range due {
 		delete(w.invocations, r.Service)
 	}
 }
 
-// SeeOthers takes the hosts whose turns are at work after a look. The slow wait for a site begins when none is changing any more.
+// SeeOthers records, after an observation, the other hosts whose turns are at work, because a lost site may depend on them.
+// isChanging is true if one of those turns is changing its host. The slow wait for a site begins only when that is over.
 func (w *Watch) SeeOthers(hosts []string, isChanging bool, now time.Time) {
 	if !OnlySites(w.Check.Lost) {
 		w.Check.Beside = nil
@@ -155,74 +202,110 @@ func (w *Watch) SeeOthers(hosts []string, isChanging bool, now time.Time) {
 	if len(w.Check.Beside) == 0 {
 		w.Check.Beside = hosts
 	}
-	if isChanging && slices.ContainsFunc(hosts, func(host string) bool { return slices.Contains(w.Check.Beside, host) }) {
+
+	// Only the hosts that were at work when the site was lost can explain the loss.
+	mayExplainLoss := slices.ContainsFunc(hosts, func(host string) bool { return slices.Contains(w.Check.Beside, host) })
+	if isChanging && mayExplainLoss {
 		w.slowSince = now
 	}
 }
 
-// isSlow reports whether the present losses get the wait of a slow start. While a service is missing, its sites wait as it does.
+// isSlow reports whether the present losses get the long wait of a slow start. While anything other than sites is lost, only those other
+// losses decide. Lost sites alone also get that wait if the turns of other hosts may explain them.
 func (w *Watch) isSlow() bool {
-	lost := w.Check.Lost
-	if !OnlySites(lost) {
-		lost = slices.DeleteFunc(slices.Clone(lost), Loss.IsOfSite)
-	} else if len(w.Check.Beside) > 0 {
+	onlySites := OnlySites(w.Check.Lost)
+	if onlySites && len(w.Check.Beside) > 0 {
 		return true
 	}
-	return len(lost) > 0 && !slices.ContainsFunc(lost, func(loss Loss) bool { return !loss.MayBeSlow })
+
+	for _, loss := range w.Check.Lost {
+		decides := onlySites || !loss.IsOfSite()
+		if decides && !loss.MayBeSlow {
+			return false
+		}
+	}
+	return len(w.Check.Lost) > 0
 }
 
-// awaitsAnswer reports whether a site without an error may still be starting.
+// awaitsAnswer reports whether only sites are lost, none with an error, and they may still be starting.
 func (w *Watch) awaitsAnswer(now time.Time) bool {
-	waited := now.Sub(cmp.Or(w.sites.restarted, w.began))
-	return OnlySites(w.Check.Lost) && !slices.ContainsFunc(w.Check.Lost, Loss.IsError) && waited < silenceLimit-w.Patience
+	if !OnlySites(w.Check.Lost) || slices.ContainsFunc(w.Check.Lost, Loss.IsError) {
+		return false
+	}
+
+	// Patience follows after this wait, so together they last silenceLimit.
+	waited := now.Sub(cmp.Or(w.sites.restartedAt, w.began))
+	return waited < silenceLimit-w.Patience
 }
 
-// withLastAnswers replaces each refusal by a rate limit in a look with the last answer that the site itself has given.
-func (w *Watch) withLastAnswers(l Observation) Observation {
+// withLastAnswers returns the observation with each answer of a rate limit replaced by the last answer that the site itself gave.
+// It remembers the other answers for later calls.
+func (w *Watch) withLastAnswers(obs Observation) Observation {
 	if w.sites.answers == nil {
-		w.sites.answers, w.sites.streaks = map[SiteRequest]Site{}, map[SiteRequest]streak{}
+		w.sites.answers = map[SiteRequest]Site{}
+		w.sites.streaks = map[SiteRequest]streak{}
 	}
 
-	l.sites = slices.Clone(l.sites)
-	for i, s := range l.sites {
-		if last, hasAnswered := w.sites.answers[s.SiteRequest]; s.isRefused && hasAnswered {
-			l.sites[i] = last
-		} else if !s.isRefused {
+	obs.sites = slices.Clone(obs.sites)
+	for i, s := range obs.sites {
+		if !s.isRateLimited {
 			w.sites.answers[s.SiteRequest] = s
+		} else if last, hasAnswered := w.sites.answers[s.SiteRequest]; hasAnswered {
+			obs.sites[i] = last
 		}
 	}
 
-	return l
+	return obs
 }
 
-// refusedIn returns a loss for each site that has only been refused so far. 429 is below 500, so the watch accepts it in the end.
-func (w *Watch) refusedIn(l Observation, now time.Time) (losses []Loss) {
+// rateLimitedLosses returns a loss for each site from which only a rate limit answered so far. 429 is below 500, so the watch accepts
+// it once Patience is over, or at once if the baseline has 429 too.
+func (w *Watch) rateLimitedLosses(obs Observation, now time.Time) (losses []Loss) {
 	for _, s := range w.Baseline.Sites {
-		answer, _ := l.sites.Find(s.SiteRequest)
-		isAccepted := answer.Status.IsGood() && (answer.Status == s.Status || now.Sub(w.began) >= w.Patience)
-		if answer.isRefused && !isAccepted && !w.Ignore.HasSite(s) {
-			loss := s.loss(answer.Status)
-			loss.MayBeSlow = true
-			losses = append(losses, loss)
+		answer, _ := obs.sites.Find(s.SiteRequest)
+		if !answer.isRateLimited || w.Ignore.HasSite(s) {
+			continue
 		}
+
+		isPatienceOver := now.Sub(w.began) >= w.Patience
+		mayAccept := answer.Status == s.Status || isPatienceOver
+		if answer.Status.IsGood() && mayAccept {
+			continue
+		}
+
+		loss := s.loss(answer.Status)
+		loss.MayBeSlow = true
+		losses = append(losses, loss)
 	}
 	return losses
 }
 
-// sitesToAsk returns the sites that haven't answered well first, because a rate limit may let only one request through.
+// sitesToAsk returns the baseline's sites that the config doesn't ignore. Those without a good answer so far come first, because a rate
+// limit may let only one request through.
 func (w *Watch) sitesToAsk() Sites {
-	due := w.Baseline.Sites.Where(func(s Site) bool { return !w.sites.answers[s.SiteRequest].Works() })
-	return union(due, w.Baseline.Sites).Where(func(s Site) bool { return !w.Ignore.HasSite(s) })
+	withoutGoodAnswer := w.Baseline.Sites.Where(func(s Site) bool { return !w.sites.answers[s.SiteRequest].Works() })
+	ordered := union(withoutGoodAnswer, w.Baseline.Sites)
+	return ordered.Where(func(s Site) bool { return !w.Ignore.HasSite(s) })
 }
 
-// OfSites returns a watch with the same settings for only some sites. It takes looks from GlanceCommand, and starts no service.
-// found has the losses so far, and Check.Beside.
-func (w *Watch) OfSites(sites Sites, found Check) *Watch {
-	only := Baseline{Sites: sites, NeedsProbation: w.Baseline.NeedsProbation, lacksBackend: w.Baseline.lacksBackend}
-	own := &Watch{Rules: w.Rules, Baseline: only, Patience: w.Patience, Check: found,
-		NeverStart: w.NeverStart, MayRestart: w.MayRestart, RestartedBefore: w.RestartedBefore, IsTrial: func([]string) bool { return false }}
-	if slices.ContainsFunc(found.Lost, func(loss Loss) bool { return loss.IsError() && !sites.Named(loss.Name)[0].Unsteady }) {
-		own.sites.passesPending = passesAfterError
+// OfSites returns a watch with the same settings for only some sites. It takes observations from GlanceCommand, and starts no service.
+// soFar contains the losses of those sites that are already known, and Check.Beside.
+func (w *Watch) OfSites(sites Sites, soFar Check) *Watch {
+	watch := &Watch{
+		Rules:           w.Rules,
+		Baseline:        Baseline{Sites: sites, NeedsProbation: w.Baseline.NeedsProbation, lacksBackend: w.Baseline.lacksBackend},
+		Patience:        w.Patience,
+		Check:           soFar,
+		NeverStart:      w.NeverStart,
+		MayRestart:      w.MayRestart,
+		RestartedBefore: w.RestartedBefore,
+		IsTrial:         func([]string) bool { return false },
 	}
-	return own
+
+	// After a known error of a site that wasn't unsteady before, one good answer isn't enough.
+	isNewError := func(loss Loss) bool { return loss.IsError() && !sites.Named(loss.Name)[0].Unsteady }
+	if slices.ContainsFunc(soFar.Lost, isNewError) {
+		watch.sites.passesPending = passesAfterError
+	}
+	return watch
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// This file has the part that is about sites: what has answered below 500 on port 80 or 443 has to do so again. Within a turn,
-// the same holds for 400.
+// This file has the part that is about sites: a site that answered below 500 on port 80 or 443 has to do so again. Within a turn,
+// a site that answered below 400 has to stay below 400 too.
 
 // DrainStage says whether a host's drain steps are in effect.
 type DrainStage string
@@ -23,38 +23,47 @@ func (b Baseline) While(stage DrainStage) Baseline {
 	return b
 }
 
-// Hidden returns the sites that only a look after the undrain can compare.
+// Hidden returns the sites that the drain hides, so that they can be compared only after the undrain.
 func (b Baseline) Hidden() Sites {
 	return b.Sites.Where(func(s Site) bool { return s.Only == InService })
 }
 
-// ofSites returns the patterns that may mean sites. One such as shop* was written for units, because it has no dot.
-func (all Patterns) ofSites() Patterns {
-	return slices.DeleteFunc(slices.Clone(all), func(pattern string) bool {
-		isOfUnits := strings.ContainsAny(pattern, "*?") && !strings.Contains(pattern, ".") && strings.Trim(pattern, "0123456789*?") != ""
-		return isOfUnits || strings.HasPrefix(pattern, "/")
-	})
+// ofSites returns the patterns that may mean sites. It leaves out paths, and patterns with a wildcard but no dot, such as shop*, which
+// were written for units. A pattern of only digits and wildcards stays, because it may mean a port.
+func (patterns Patterns) ofSites() (forSites Patterns) {
+	for _, pattern := range patterns {
+		isWildcardWithoutDot := strings.ContainsAny(pattern, "*?") && !strings.Contains(pattern, ".")
+		mayBePort := strings.Trim(pattern, "0123456789*?") == ""
+		isForUnits := isWildcardWithoutDot && !mayBePort
+		if !isForUnits && !strings.HasPrefix(pattern, "/") {
+			forSites = append(forSites, pattern)
+		}
+	}
+	return forSites
 }
 
 // HasSite reports whether a pattern matches a site, its port or its server, or is the name of the whole part.
-func (all Patterns) HasSite(s Site) bool {
-	return all.HasService(s.Name) || all.hasPort(s.Port) || s.Server != "" && all.HasService(s.Server)
+func (patterns Patterns) HasSite(s Site) bool {
+	if patterns.HasService(s.Name) || patterns.hasPort(s.Port) {
+		return true
+	}
+	return s.Server != "" && patterns.HasService(s.Server)
 }
 
 // Answering returns the sites that answer below 500, and that the config doesn't ignore.
-func (l Observation) Answering(ignore Patterns) (answering Sites) {
-	for _, s := range l.sites {
+func (obs Observation) Answering(ignore Patterns) (answering Sites) {
+	for _, s := range obs.sites {
 		if s.Status.IsGood() && !ignore.HasSite(s) {
-			answering = append(answering, l.withSteadiness(s))
+			answering = append(answering, obs.withSteadiness(s))
 		}
 	}
 
 	return answering
 }
 
-func (b *Baseline) takeSites(l Observation, rules Rules) { b.Sites = l.Answering(rules.Ignore) }
+func (b *Baseline) takeSites(obs Observation, rules Rules) { b.Sites = obs.Answering(rules.Ignore) }
 
-// NoteUnsteady marks the sites that are known to fail from time to time.
+// NoteUnsteady marks the sites as unsteady for which hasFailed is true, because they are known to fail from time to time.
 func (b *Baseline) NoteUnsteady(hasFailed func(site string) bool) {
 	for i, s := range b.Sites {
 		b.Sites[i].Unsteady = s.Unsteady || hasFailed(s.Name)
@@ -66,21 +75,25 @@ func (b *Baseline) NoteUnsteady(hasFailed func(site string) bool) {
 func (b Baseline) BetweenTurns() Baseline {
 	b.isBetweenTurns = true
 	b.Mounts = slices.DeleteFunc(slices.Clone(b.Mounts), func(m Mount) bool { return m.ByHand })
-	b.Sites, b.NeedsProbation = slices.Clone(b.Sites), false
+
+	b.NeedsProbation = false
+	b.Sites = slices.Clone(b.Sites)
 	for i := range b.Sites {
 		b.Sites[i].mayReject = true
 	}
 	return b
 }
 
-// AddNoted adds the sites that answered when the roll started, and that don't in the baseline's look. A page of maintenance may hide
-// a working site as well as a broken one.
-func (b *Baseline) AddNoted(noted Sites, l Observation, hasDrain bool) {
+// AddNoted merges the sites that answered when the roll started, which are in noted, with those of the baseline's observation obs.
+// hasDrain is true if the host was drained in between. A maintenance page may hide a working site as well as a broken one, so a site
+// that the drain changed has to answer only in the stage in which it did before.
+func (b *Baseline) AddNoted(noted Sites, obs Observation, hasDrain bool) {
 	for i, s := range b.Sites {
-		switch before, isNoted := noted.Find(s.SiteRequest); {
+		before, isNoted := noted.Find(s.SiteRequest)
+		switch {
 		case !isNoted && hasDrain:
 			b.Sites[i].Only = Drained
-		case !isNoted:
+		case !isNoted: // The site answers now, but didn't when the roll started.
 			b.Sites[i].Unsteady = true
 		case hasDrain && before.IsLostIn(s):
 			b.Sites[i] = before
@@ -90,59 +103,90 @@ func (b *Baseline) AddNoted(noted Sites, l Observation, hasDrain bool) {
 		}
 	}
 
+	b.addMissingNoted(noted, obs, hasDrain)
+}
+
+// addMissingNoted adds the sites in noted that have no good answer in obs, if the drain, a failure or a rate limit explains that.
+// A site that fails without a drain counts as unsteady.
+func (b *Baseline) addMissingNoted(noted Sites, obs Observation, hasDrain bool) {
 	for _, s := range noted {
-		now, _ := l.sites.Find(s.SiteRequest)
-		if hasDrain || now.Fails() {
+		answer, _ := obs.sites.Find(s.SiteRequest)
+		if answer.Status.IsGood() {
+			continue
+		}
+
+		if hasDrain || answer.Fails() {
 			s.Only = InService
 			s.Unsteady = s.Unsteady || !hasDrain
 		}
-		if !now.Status.IsGood() && (s.Only != "" || now.isRefused) {
+		if s.Only != "" || answer.isRateLimited {
 			b.Sites = append(b.Sites, s)
 		}
 	}
 }
 
 // compareSites returns the worst loss of each site.
-func (b Baseline) compareSites(l Observation, ignore Patterns) (losses []Loss) {
+func (b Baseline) compareSites(obs Observation, ignore Patterns) (losses []Loss) {
 	for _, s := range b.Sites {
-		now, _ := l.sites.Find(s.SiteRequest)
-		loss := s.loss(now.Status)
-		loss.Path = l.redirects[s.SiteRequest]
-		failure, failsOften := l.failsOften(s)
-
-		switch {
-		case ignore.HasSite(s):
+		if ignore.HasSite(s) {
 			continue
-		case failsOften && s.isKeptBy(now):
-			loss = s.loss(failure)
-			loss.Kind = Unsteady
-		case s.isKeptBy(now), now.isRefused:
-			continue
-		case l.lacksPort(Port{Number: s.Port}):
-			// The loss of the port says it all, unless the drain had stopped the server. One that stays stopped may have failed over.
-			server := l.Unit(s.Server)
-			if s.Only != InService || !server.Exists() || server.IsStopped() {
-				continue
-			}
-			loss.MayBeSlow = !server.hasFailed()
-		case now.Status == Away:
-			loss.Kind = Moved
-		case now.Status.IsOfGateway() && b.lacksBackend:
-			loss.Kind = Expected
 		}
-
-		losses = append(losses, loss)
+		if loss, isLost := b.compareSite(s, obs); isLost {
+			losses = append(losses, loss)
+		}
 	}
 
 	return worstOfEach(losses)
 }
 
-// worstOfEach returns one loss for each name. Errors come first, and what is only reported comes last.
+// compareSite compares one request of the baseline with its answer in an observation. isLost is false if there is nothing to report.
+func (b Baseline) compareSite(s Site, obs Observation) (loss Loss, isLost bool) {
+	answer, _ := obs.sites.Find(s.SiteRequest)
+	if s.stillWorksIn(answer) {
+		failure, failsOften := obs.failsOften(s)
+		if !failsOften {
+			return Loss{}, false
+		}
+
+		loss = s.loss(failure)
+		loss.Kind = Unsteady
+		return loss, true
+	}
+	if answer.isRateLimited {
+		return Loss{}, false
+	}
+
+	loss = s.loss(answer.Status)
+	loss.Path = obs.redirects[s.SiteRequest]
+	switch {
+	case obs.lacksPort(Port{Number: s.Port}):
+		// The loss of the port is reported by itself, unless the drain had stopped the server.
+		// A server that stays stopped may have failed over to another host.
+		server := obs.Unit(s.Server)
+		if s.Only != InService || !server.Exists() || server.IsStopped() {
+			return Loss{}, false
+		}
+		loss.MayBeSlow = !server.hasFailed()
+	case answer.Status == Away:
+		loss.Kind = Moved
+	case answer.Status.IsOfGateway() && b.lacksBackend:
+		loss.Kind = Expected
+	}
+
+	return loss, true
+}
+
+// worstOfEach returns the worst loss of each site. Errors come first, then the other losses that fail a host, and last those that are
+// only reported.
 func worstOfEach(losses []Loss) (worst []Loss) {
-	fails := func(loss Loss) bool { return slices.Contains(failingKinds, loss.Kind) }
-	for _, isNext := range []func(Loss) bool{Loss.IsError, fails, Loss.IsOfSite} {
+	failsHost := func(loss Loss) bool { return slices.Contains(failingKinds, loss.Kind) }
+	worstFirst := []func(Loss) bool{Loss.IsError, failsHost, Loss.IsOfSite}
+
+	hasLoss := map[string]bool{}
+	for _, isOfSeverity := range worstFirst {
 		for _, loss := range losses {
-			if isNext(loss) && !slices.ContainsFunc(worst, func(other Loss) bool { return other.Name == loss.Name }) {
+			if isOfSeverity(loss) && !hasLoss[loss.Name] {
+				hasLoss[loss.Name] = true
 				worst = append(worst, loss)
 			}
 		}
@@ -150,13 +194,17 @@ func worstOfEach(losses []Loss) (worst []Loss) {
 	return worst
 }
 
-func (s Site) loss(now HTTPStatus) Loss {
-	loss := Loss{Kind: SiteFails, Part: PartSites, Name: s.Name, Detail: s.Server, Was: s.Status, Is: now}
-	// Docker's proxy closes the connection where another would answer 502.
-	loss.MayBeSlow = now.IsOfGateway() || now == Closed && IsContainer(s.Server)
-	if now == Unasked {
+// loss returns the loss of a site whose request now has the given status.
+func (s Site) loss(status HTTPStatus) Loss {
+	loss := Loss{Kind: SiteFails, Part: PartSites, Name: s.Name, Detail: s.Server, Was: s.Status, Is: status}
+
+	// Docker's proxy closes the connection where another proxy would answer 502.
+	isClosedByDocker := status == Closed && IsContainer(s.Server)
+	loss.MayBeSlow = status.IsOfGateway() || isClosedByDocker
+
+	if status == Unasked {
 		loss.Kind = SiteUnasked
-	} else if !now.IsAnswer() {
+	} else if !status.IsAnswer() {
 		loss.Kind = SiteSilent
 	}
 	return loss
@@ -165,7 +213,7 @@ func (s Site) loss(now HTTPStatus) Loss {
 // IsOfSite reports whether a loss is that of a site.
 func (loss Loss) IsOfSite() bool { return loss.Part == PartSites }
 
-// OnlySites reports whether a host has lost sites, and nothing that would explain it.
+// OnlySites reports whether there are losses and all of them are sites, so that no other loss explains them.
 func OnlySites(lost []Loss) bool {
 	return len(lost) > 0 && !slices.ContainsFunc(lost, func(loss Loss) bool { return !loss.IsOfSite() })
 }
@@ -177,27 +225,32 @@ func (loss Loss) IsError() bool {
 	return hasStatus && loss.Is >= serverError && !loss.MayBeSlow
 }
 
+// listens reports whether the service had a port or a socket in the baseline.
 func (s Service) listens() bool { return len(s.Ports)+len(s.Sockets) > 0 }
 
-// unseenSites returns the names of the sites whose loss no comparison would show: those that can't be asked, and those that fail
-// already. Many hosts refuse a request without a name on purpose, so that one counts only if no site answers on its port.
-func (l Observation) unseenSites(ignore Patterns) (unasked, broken []string) {
-	answering := l.Answering(ignore)
-	for _, s := range l.sites {
-		switch {
-		case s.Status.IsGood(), ignore.HasSite(s), s.Host == "" && answering.HasPort(s.Port):
-		case s.Fails() && s.Status.IsAnswer():
+// uncomparableSites returns the names of the sites whose loss no comparison would show: those that can't be asked, and those that fail
+// already. Many hosts refuse a request without a name on purpose, so such a request counts only if no site answers on its port.
+func (obs Observation) uncomparableSites(ignore Patterns) (unasked, broken []string) {
+	answering := obs.Answering(ignore)
+	for _, s := range obs.sites {
+		isRefusedOnPurpose := s.Host == "" && answering.HasPort(s.Port)
+		if s.Status.IsGood() || ignore.HasSite(s) || isRefusedOnPurpose {
+			continue
+		}
+
+		if s.Fails() && s.Status.IsAnswer() {
 			broken = union(broken, []string{s.Name})
-		default:
+		} else {
 			unasked = union(unasked, []string{s.Name})
 		}
 	}
 
-	return union(unasked, l.unaskedSites), broken
+	return union(unasked, obs.unaskedSites), broken
 }
 
-// entryFor returns what roll.ignore has to list for a site. A name without a dot keeps its suffix, because it may also be a service's.
-func entryFor(site string) string {
+// ignoreEntryFor returns what roll.ignore has to list for a site. A name without a dot keeps its suffix, because a service may have the
+// same name.
+func ignoreEntryFor(site string) string {
 	if plain := Plain(site); strings.Contains(plain, ".") {
 		return plain
 	}

@@ -19,7 +19,7 @@ type Unit struct {
 
 	properties map[string]string
 	age        time.Duration // age is how long ago the unit became active.
-	since      time.Time
+	since      time.Time     // since is when the unit became active, or zero if that is unknown.
 	exits      Exits
 	config     configTest
 	container  container
@@ -36,8 +36,8 @@ const unknownAge = time.Duration(math.MaxInt64)
 // Short returns the name of a unit as people say it, without ".service".
 func Short(unit string) string { return strings.TrimSuffix(unit, serviceSuffix) }
 
-// units returns the units that some properties list.
-func (u Unit) units(properties ...string) (names []string) {
+// unitsIn returns the units that the given properties of u list. It leaves out names that aren't valid.
+func (u Unit) unitsIn(properties ...string) (names []string) {
 	for _, property := range properties {
 		for name := range strings.FieldsSeq(u.properties[property]) {
 			if unquoted, err := strconv.Unquote(name); err == nil { // systemd quotes a name that has a backslash.
@@ -52,13 +52,13 @@ func (u Unit) units(properties ...string) (names []string) {
 	return names
 }
 
-// is reports whether a property has one of some values. The script leaves out the values "no" and "0", so they are "" here.
+// is reports whether a property has one of the values. The script leaves out the values "no" and "0", so they are "" here.
 func (u Unit) is(property string, values ...string) bool {
 	return slices.Contains(values, u.properties[property])
 }
 
 // Names returns the unit's name and its aliases.
-func (u Unit) Names() []string { return u.units("Id", "Names") }
+func (u Unit) Names() []string { return u.unitsIn("Id", "Names") }
 
 // Exists reports whether the host has a file for the unit.
 func (u Unit) Exists() bool { return !u.is("LoadState", "", "not-found") }
@@ -87,16 +87,18 @@ func (u Unit) isService() bool { return strings.HasSuffix(u.Name, serviceSuffix)
 
 func (u Unit) isContainer() bool { return IsContainer(u.Name) }
 
+// hasRestarted reports whether systemd or Docker restarted the unit automatically.
 func (u Unit) hasRestarted() bool { return !u.is("NRestarts", "") }
 
 // runs reports whether the unit is a service or a container with a process. A service can be active without one.
 func (u Unit) runs() bool {
-	return (u.isService() || u.isContainer()) && u.IsActive() && !u.is("SubState", "exited")
+	canHaveProcess := u.isService() || u.isContainer()
+	return canHaveProcess && u.IsActive() && !u.is("SubState", "exited")
 }
 
 func (u Unit) hasFailed() bool { return u.is("ActiveState", "failed") }
 
-// awaitsRestart reports whether the service has ended, and systemd is going to start it again.
+// awaitsRestart reports whether the service ended, and systemd is going to start it again.
 func (u Unit) awaitsRestart() bool { return strings.Contains(u.properties["SubState"], "auto-restart") }
 
 // isStarting reports whether systemd is working on the unit, or waits for other units before it does.
@@ -105,21 +107,22 @@ func (u Unit) isStarting() bool {
 	return busy && !u.awaitsRestart()
 }
 
+// hasTimer reports whether a timer starts the unit.
 func (u Unit) hasTimer() bool {
-	return slices.ContainsFunc(u.units("TriggeredBy"), func(name string) bool { return strings.HasSuffix(name, ".timer") })
+	return slices.ContainsFunc(u.unitsIn("TriggeredBy"), func(name string) bool { return strings.HasSuffix(name, ".timer") })
 }
 
 // isOnDemand reports whether a socket, a path or the bus starts the unit when it is needed.
 func (u Unit) isOnDemand() bool { return !u.is("TriggeredBy", "") || !u.is("BusName", "") }
 
 // starters returns the units whose start also starts this one.
-func (u Unit) starters() []string { return u.units("WantedBy", "UpheldBy", "RequiredBy", "BoundBy") }
+func (u Unit) starters() []string { return u.unitsIn("WantedBy", "UpheldBy", "RequiredBy", "BoundBy") }
 
-// invocation tells one start of the unit from the next.
+// invocation returns a short ID that changes with each start of the unit.
 func (u Unit) invocation() string {
-	const enough = 8
+	const maxLength = 8
 	id := u.properties["InvocationID"]
-	return id[:min(len(id), enough)]
+	return id[:min(len(id), maxLength)]
 }
 
 func (u Unit) mainPID() int {

@@ -115,7 +115,7 @@ func (loss Loss) Words(where, host string) Words {
 		loss.Detail = cmp.Or(loss.Detail, "systemd gives no usable answer")
 	}
 	if loss.IsOfSite() {
-		words.Entry = entryFor(loss.Name)
+		words.Entry = ignoreEntryFor(loss.Name)
 	}
 	if loss.Path != "" {
 		loss.Path = " at " + loss.Path
