@@ -103,7 +103,7 @@ func (r *Run) abandon(why string) {
 		r.Trouble = why + ". alsbot sends no further step, and hasn't checked the result"
 		if last := r.lastChange(); last >= 0 {
 			r.Trouble += fmt.Sprintf(". The last command was %q on %s", r.Steps[last].Step.Name, r.Steps[last].Step.Node)
-			cleanUp = r.notCleaned(last)
+			cleanUp = r.describeSkippedCleanUp(last)
 		}
 	}
 
@@ -196,7 +196,7 @@ func (r *Run) stopHalfway(why string, fix model.Advice) {
 
 	sentences = append(sentences, roll.Touched(r.RollProgress())...)
 	r.State = Failed
-	r.Trouble = strings.Join(sentences, ". ") + r.notCleaned(last)
+	r.Trouble = strings.Join(sentences, ". ") + r.describeSkippedCleanUp(last)
 	r.Next = model.Advise("Check %s.", r.ShownBy()).And(fix)
 }
 

@@ -88,7 +88,7 @@ func noteBack(tx store.Tx, id string, now time.Time) error {
 
 // leftOutOfService returns the sorted nodes that a roll drained or changed, and that weren't in service at its end.
 func (r *Run) leftOutOfService() []string {
-	traces := r.tracesBefore()
+	traces := r.traces()
 	var nodes []string
 	for _, node := range slices.Sorted(maps.Keys(traces)) {
 		trace := traces[node]

@@ -142,7 +142,7 @@ func (l *Ledger) Transition(ctx context.Context, id string, by Principal, fn fun
 
 		result = r
 		stateBefore := r.State
-		tracesBefore := r.tracesBefore()
+		tracesBefore := r.traces()
 		err = revise(tx, r, by, func(tx store.Tx) error {
 			if err := fn(tx, &r); err != nil {
 				return err
@@ -290,7 +290,7 @@ func amend(tx store.Tx, id string, fn func(r *Run)) error {
 	}
 
 	return revise(tx, r, System, func(tx store.Tx) error {
-		tracesBefore := r.tracesBefore()
+		tracesBefore := r.traces()
 		fn(&r)
 		if err := records.Put(tx, id, r); err != nil {
 			return err

@@ -38,7 +38,7 @@ func recordLeftOut(tx store.Tx, r *Run) error {
 		missedSameProcedure := old.Kind == machine.LeftOut && old.IsOfProcedure(item.Procedure)
 		return missedSameProcedure && old.CatchUp != "" && item.CatchUp == ""
 	}
-	openItem := func(state *machine.State) {
+	openUnlessPreceded := func(state *machine.State) {
 		if !slices.ContainsFunc(state.Left.Items, takesPrecedence) {
 			state.Left.Open(item)
 		}
@@ -48,7 +48,7 @@ func recordLeftOut(tx store.Tx, r *Run) error {
 		if r.wasDoneEarlier(host) {
 			continue
 		}
-		if err := machinestore.Update(tx, r.machineName(host), openItem); err != nil {
+		if err := machinestore.Update(tx, r.machineName(host), openUnlessPreceded); err != nil {
 			return err
 		}
 	}
@@ -112,7 +112,7 @@ func (r *Run) hasRolledOut() bool {
 	if r.procedure() == "" {
 		return false
 	}
-	for _, trace := range r.tracesBefore() {
+	for _, trace := range r.traces() {
 		if trace.Changed || len(r.Plan.Roll.Earlier) > 0 {
 			return true
 		}

@@ -10,35 +10,36 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Lose ends a run because the outcome of step i is unknown. So is that of every other step in flight, since nothing follows those
-// any more. The run blocks its queue until a person acknowledges it.
+// Lose ends a run in the state Lost, because the outcome of step i is unknown. why is a clause that gives the reason. The outcome of
+// every other step in flight becomes unknown too, since alsbot no longer follows those steps. The run blocks its queue until a
+// person acknowledges it.
 func (r *Run) Lose(i int, why string) {
 	now := time.Now().UTC().Round(0)
-	var others []string
+	var otherNodes []string
 	for k := range r.Steps {
-		s := &r.Steps[k]
+		step := &r.Steps[k]
 		switch {
 		case k == i:
-			s.Trouble = why
-		case s.InFlight():
-			s.Trouble = "the run has ended meanwhile"
-			others = append(others, s.Step.Node)
+			step.Trouble = why
+		case step.InFlight():
+			step.Trouble = "the run has ended meanwhile"
+			otherNodes = append(otherNodes, step.Step.Node)
 		default:
 			continue
 		}
 
-		s.Ended = now
-		s.Unknown = true
+		step.Ended = now
+		step.Unknown = true
 	}
 
 	r.becomeLost()
 	r.Trouble = fmt.Sprintf("alsbot can't tell whether %q on %s finished: %s. Its output until then is kept. ",
 		r.Steps[i].Step.Name, r.Steps[i].Step.Node, why)
-	if len(others) > 0 {
-		r.Trouble += "The outcome on " + prose.Series(others) + " is unknown too. "
+	if len(otherNodes) > 0 {
+		r.Trouble += "The outcome on " + prose.Series(otherNodes) + " is unknown too. "
 	}
 
-	r.Trouble += "The later steps didn't run, and alsbot won't rerun anything" + r.notCleaned(i)
+	r.Trouble += "The later steps didn't run, and alsbot won't rerun anything" + r.describeSkippedCleanUp(i)
 }
 
 // becomeLost gives a run the state Lost, and the advice that goes with it.
@@ -52,16 +53,18 @@ func (r *Run) becomeLost() {
 	}
 }
 
-// LostStep returns the index of the first step with an unknown outcome; -1 if there is none.
+// LostStep returns the index of a lost run's first step with an unknown outcome, or -1 if there is none.
 func (r *Run) LostStep() int {
 	if r.State != Lost {
 		return -1
 	}
-	if i := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.Unknown && s.OnNode() && s.Exit == nil }); i >= 0 {
+
+	hasUnknownOutcome := func(s StepRecord) bool { return s.Unknown && s.OnNode() && s.Exit == nil }
+	if i := slices.IndexFunc(r.Steps, hasUnknownOutcome); i >= 0 {
 		return i
 	}
 
-	// Earlier releases didn't mark the step. They sent one step at a time, so it is the last one.
+	// Earlier releases didn't set Unknown. They sent one step at a time, so the lost step is the last one that was sent.
 	last := r.lastChange()
 	if last < 0 || r.Steps[last].Exit != nil {
 		return -1
@@ -69,40 +72,43 @@ func (r *Run) LostStep() int {
 	return last
 }
 
-// ShownBy returns a phrase with the commands that show what a run has changed.
+// ShownBy returns a phrase that names the commands which show what a run changed, such as "the cluster (type `status @prod`)".
+// Callers put it after "Check".
 func (r *Run) ShownBy() model.Advice {
-	words := []string{"status"}
+	names := []string{"status"}
 	if op := r.Operation(); op.Shows != nil {
-		words = op.Shows(r.Request)
+		names = op.Shows(r.Request)
 	}
-	commands := make([]model.Typed, len(words))
-	for i, w := range words {
-		commands[i] = model.Typed(w + " @" + r.Request.Cluster)
+
+	commands := make([]model.Typed, len(names))
+	for i, name := range names {
+		commands[i] = model.Typed(name + " @" + r.Request.Cluster)
 	}
 	return model.Advise("the cluster (type %s)", commands)
 }
 
-// maxNotCleaned is how many clean-up steps a message lists. A run may have one for each of its nodes.
-const maxNotCleaned = 20
+// maxListedCleanUpSteps is how many clean-up steps a message lists. A run may have one for each of its nodes.
+const maxListedCleanUpSteps = 20
 
-// notCleaned returns a sentence that lists the clean-up steps after step i, which people have to run. It leaves out those of the
-// nodes whose turn in a roll hasn't come.
-func (r *Run) notCleaned(i int) string {
-	var left []string
+// describeSkippedCleanUp returns a sentence that lists the clean-up steps after step i that didn't run, so that people can run them.
+// The text begins with ". ", to be appended to a message, and is "" if there are no such steps. It leaves out the steps of the
+// nodes whose turn in a roll didn't come.
+func (r *Run) describeSkippedCleanUp(i int) string {
+	var skipped []string
 	for _, s := range r.Steps[i+1:] {
 		hadTurn := s.Step.Turn.Node == "" || s.Step.Turn.Node == r.Steps[i].Step.Turn.Node
 		isCleanUp := s.Step.Always
 		if isCleanUp && s.Ended.IsZero() && hadTurn {
-			left = append(left, fmt.Sprintf("%q on %s (`%s`)", s.Step.Name, s.Step.Node, s.Step.Line()))
+			skipped = append(skipped, fmt.Sprintf("%q on %s (`%s`)", s.Step.Name, s.Step.Node, s.Step.Line()))
 		}
 	}
 
-	if len(left) == 0 {
+	if len(skipped) == 0 {
 		return ""
 	}
-	if more := len(left) - maxNotCleaned; more > 0 {
-		left = append(left[:maxNotCleaned], fmt.Sprintf("and %d more", more))
+	if more := len(skipped) - maxListedCleanUpSteps; more > 0 {
+		skipped = append(skipped[:maxListedCleanUpSteps], fmt.Sprintf("and %d more", more))
 	}
 
-	return ". These clean-up steps didn't run: " + strings.Join(left, ", ")
+	return ". These clean-up steps didn't run: " + strings.Join(skipped, ", ")
 }

@@ -2,7 +2,6 @@ package runs
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -17,10 +16,10 @@ import (
 	"alsbot/store"
 )
 
-// This file records what runs leave on machines, in the transaction of the step that does so.
+// This file records what runs leave open on machines. It does so in the transaction that records the step.
 
-// itemCommand returns a request as the items of machines name it: without its cluster, time and reason, and without the hosts
-// that it skips.
+// itemCommand returns a request's command in the form that the open items of machines store in Item.Command: without its cluster,
+// time and reason, and without the hosts that it skips.
 func itemCommand(req model.Request) string {
 	req = req.Plain()
 	req.Cluster = ""
@@ -30,7 +29,8 @@ func itemCommand(req model.Request) string {
 	return req.Command()
 }
 
-// rollsLeft returns what a plan needs to tell its own items in the records of a cluster's machines from those of others.
+// rollsLeft returns what a plan needs to classify the open items of a cluster's machines: the request's command in the form that
+// items store, and the IDs of the runs that opened an item and are still active.
 func rollsLeft(tx store.Tx, req model.Request, machines map[string]machine.Record) (turn.Left, error) {
 	left := turn.Left{Command: itemCommand(req)}
 	for _, record := range machines {
@@ -38,11 +38,12 @@ func rollsLeft(tx store.Tx, req model.Request, machines map[string]machine.Recor
 			if item.Run == "" || slices.Contains(left.AtWork, item.Run) {
 				continue
 			}
-			_, open, err := active.Get(tx, item.Run)
+
+			_, isActive, err := active.Get(tx, item.Run)
 			if err != nil {
 				return left, err
 			}
-			if open {
+			if isActive {
 				left.AtWork = append(left.AtWork, item.Run)
 			}
 		}
@@ -51,30 +52,45 @@ func rollsLeft(tx store.Tx, req model.Request, machines map[string]machine.Recor
 	return left, nil
 }
 
-// LeftUnfinished reports whether a run has left a change on a machine that no run has completed since.
+// LeftUnfinished reports whether a run left a partial change on a machine that no run completed since.
 func LeftUnfinished(tx store.Tx, r Run) (bool, error) {
 	machines, err := machinestore.Of(tx, r.Request.Cluster)
+	if err != nil {
+		return false, err
+	}
+
 	for _, record := range machines {
-		if slices.ContainsFunc(record.Items, func(item machine.Item) bool { return isUnfinishedTurn(item) && item.Run == r.ID }) {
-			return true, err
+		for _, item := range record.Items {
+			if isUnfinishedTurn(item) && item.Run == r.ID {
+				return true, nil
+			}
 		}
 	}
-	return false, err
+	return false, nil
 }
 
-// isUnfinishedTurn reports whether an item is an unfinished change that a roll has left. Items about ALS roles have their own rules.
+// isUnfinishedTurn reports whether an item is an unfinished change that a roll left. Items about ALS roles have their own rules.
 func isUnfinishedTurn(item machine.Item) bool {
 	return item.Kind == machine.Unfinished && item.ALS == nil
 }
 
+// machineName returns the name by which the store knows the machine of a step's node in the run's cluster.
 func (r *Run) machineName(node string) machine.Name {
 	return machine.Name{Cluster: r.Request.Cluster, Node: r.Cluster.StepNode(node)}
 }
 
-// pendingItem returns an item that the run opens now.
+// pendingItem returns a new item of a machine, opened now by this run. The item is marked as pending, which means that the run's
+// plan promised a machine without it.
 func (r *Run) pendingItem(kind machine.Kind) machine.Item {
-	return machine.Item{Kind: kind, Since: time.Now().UTC().Round(0), Run: r.ID, Command: itemCommand(r.Request),
-		Procedure: r.procedure(), Pending: true, OfRepair: r.By == System && osupdates.IsPatch(r.Request)}
+	return machine.Item{
+		Kind:      kind,
+		Since:     time.Now().UTC().Round(0),
+		Run:       r.ID,
+		Command:   itemCommand(r.Request),
+		Procedure: r.procedure(),
+		Pending:   true,
+		OfRepair:  r.By == System && osupdates.IsPatch(r.Request),
+	}
 }
 
 // procedure returns the name of the run's procedure, or "" for one of alsbot's own commands.
@@ -85,28 +101,33 @@ func (r *Run) procedure() string {
 	return r.Request.Operation
 }
 
-// tracesBefore returns what each turn of the run's roll has done so far, by node. Turns that haven't begun are left out.
-func (r *Run) tracesBefore() map[string]roll.Trace {
+// traces returns, by node, what each turn of the run's roll did to its machine so far. Turns that haven't begun are left out.
+func (r *Run) traces() map[string]roll.Trace {
 	if r.Plan == nil || r.Plan.Roll == nil {
 		return nil
 	}
 
-	turns := map[string][]StepRecord{}
+	stepsByNode := map[string][]StepRecord{}
 	for i := range r.Steps {
-		// The steps of a turn follow each other, so they needn't be copied.
-		if node := r.Steps[i].Step.Turn.Node; node != "" {
-			turns[node] = r.Steps[i-len(turns[node]) : i+1]
+		node := r.Steps[i].Step.Turn.Node
+		if node == "" {
+			continue
 		}
+
+		// The steps of a turn follow each other, so a subslice of r.Steps contains them all, and they needn't be copied.
+		first := i - len(stepsByNode[node])
+		stepsByNode[node] = r.Steps[first : i+1]
 	}
 
 	traces := map[string]roll.Trace{}
-	for node, ofTurn := range turns {
-		results := r.resultsOf(ofTurn)
+	for node, turnSteps := range stepsByNode {
+		results := r.resultsOf(turnSteps)
 		if len(results) == 0 {
 			continue
 		}
-		steps := make([]model.Step, len(ofTurn))
-		for i, s := range ofTurn {
+
+		steps := make([]model.Step, len(turnSteps))
+		for i, s := range turnSteps {
 			steps[i] = s.Step
 		}
 		traces[node] = roll.TraceOf(steps, results)
@@ -115,98 +136,144 @@ func (r *Run) tracesBefore() map[string]roll.Trace {
 	return traces
 }
 
-// recordTurns changes the records of machines by what a run's turns have done since they had the traces in before. Only the
-// difference counts, so a late change of an old run opens nothing that another run has closed.
-func recordTurns(tx store.Tx, r *Run, before map[string]roll.Trace) (err error) {
-	for node, now := range r.tracesBefore() {
-		if was := before[node]; was != now {
-			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) { r.applyTurn(s, node, was, now) }))
+// recordTurns updates the records of machines with what a run's turns did since tracesBefore was taken. Only the difference counts,
+// so a late change of an old run reopens nothing that another run closed.
+func recordTurns(tx store.Tx, r *Run, tracesBefore map[string]roll.Trace) error {
+	for node, after := range r.traces() {
+		before := tracesBefore[node]
+		if before == after {
+			continue
+		}
+
+		apply := func(state *machine.State) { r.applyTurn(state, node, before, after) }
+		if err := machinestore.Update(tx, r.machineName(node), apply); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // applyTurn changes a machine's state by the difference between two traces of its turn.
-func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
-	record := &s.Left
-	if now.Drained || now.Changed {
-		s.Worked = time.Now().UTC().Round(0)
+func (r *Run) applyTurn(state *machine.State, node string, before, after roll.Trace) {
+	record := &state.Left
+	if after.Drained || after.Changed {
+		state.Worked = time.Now().UTC().Round(0)
 	}
 
-	follow := func(kind machine.Kind, before, after bool) {
+	// followFlag opens an item when a flag of the trace becomes true, and closes the item when the flag becomes false.
+	followFlag := func(kind machine.Kind, wasSet, isSet bool) {
 		switch {
-		case after && !before && kind == machine.Drained:
+		case wasSet == isSet:
+			// Nothing changed.
+		case !isSet: // It turned out that the step never began.
+			r.withdrawItem(record, kind)
+		case kind == machine.Drained:
 			r.noteDrain(record, node)
-		case after && !before:
+		default:
 			record.Open(r.pendingItem(kind))
-		case before && !after: // The step has turned out never to have begun. What was open before the run stays open.
-			record.CloseIf(func(item machine.Item) bool {
-				return item.Kind == kind && item.Run == r.ID && !item.Since.Before(r.Started)
-			})
 		}
 	}
+	followFlag(machine.Drained, before.Drained, after.Drained)
+	followFlag(machine.Unfinished, before.Changed, after.Changed)
+	followFlag(machine.Unfinished, before.Relapsed, after.Relapsed)
 
-	follow(machine.Drained, was.Drained, now.Drained)
-	follow(machine.Unfinished, was.Changed, now.Changed)
-	follow(machine.Unfinished, was.Relapsed, now.Relapsed)
-	if (now.Changed && !was.Changed) || (now.Relapsed && !was.Relapsed) {
+	// Until it is healthy again, a machine keeps the baseline that it has to get back.
+	justChanged := after.Changed && !before.Changed
+	justRelapsed := after.Relapsed && !before.Relapsed
+	if justChanged || justRelapsed {
 		record.Baseline = cmp.Or(r.baselineOf(node), record.Baseline)
 	}
 
-	if now.Rebooting {
-		s.RebootingIn = r.ID
-	} else if s.RebootingIn == r.ID {
-		s.RebootingIn = ""
-	}
+	r.applyReboot(state, before, after)
 
-	if now.Rebooted && !was.Rebooted {
-		s.Rebooted()
+	if after.Healthy && !before.Healthy {
+		r.noteHealthy(state, node, after)
 	}
-	if now.RebootDue && !was.RebootDue {
-		r.noteRebootDue(s, now)
-	}
-
-	if now.Healthy && !was.Healthy {
-		at := time.Now().UTC().Round(0)
-		if osupdates.IsUndo(r.Request) {
-			s.NoteUndo(at)
-		}
-
-		record.Baseline = nil
-		// A retry may only have to wait for the health of a machine that the run before it has changed.
-		hasWorked := now.Changed || slices.ContainsFunc(record.Items, func(item machine.Item) bool {
-			return isUnfinishedTurn(item) && item.Procedure != "" && item.CatchUp == "" && item.Command == itemCommand(r.Request)
-		})
-		record.CloseIf(func(item machine.Item) bool { return r.completes(item, hasWorked) })
-		if r.Cluster.IsHosts() {
-			s.Unhealthy = s.Unhealthy.After(false, at)
-		}
-		if passed := r.baselineOf(node); passed != nil {
-			s.Services = s.Services.AfterTurn(passed.Without(r.reportedOf(node)).Required(r.Cluster.Roll.Ignore), at)
-		}
-	}
-
-	if now.InService && !was.InService {
+	if after.InService && !before.InService {
 		record.CloseIf(r.undrains)
 	}
 }
 
-// undrains reports whether the run's undrain steps end an item.
+// withdrawItem closes the item of a kind that this run opened on a machine. An item that was open before the run started stays open.
+func (r *Run) withdrawItem(record *machine.Record, kind machine.Kind) {
+	record.CloseIf(func(item machine.Item) bool {
+		isOpenedByRun := item.Run == r.ID && !item.Since.Before(r.Started)
+		return item.Kind == kind && isOpenedByRun
+	})
+}
+
+// applyReboot changes what a machine's state says about reboots by the difference between two traces of its turn.
+func (r *Run) applyReboot(state *machine.State, before, after roll.Trace) {
+	if after.Rebooting {
+		state.RebootingIn = r.ID
+	} else if state.RebootingIn == r.ID {
+		state.RebootingIn = ""
+	}
+
+	if after.Rebooted && !before.Rebooted {
+		state.Rebooted()
+	}
+	if after.RebootDue && !before.RebootDue {
+		r.noteRebootDue(state, after)
+	}
+}
+
+// noteHealthy records that a machine passed its checks after the work of its turn. It closes the items that the turn completes,
+// and records the services with which the machine passed.
+func (r *Run) noteHealthy(state *machine.State, node string, trace roll.Trace) {
+	now := time.Now().UTC().Round(0)
+	if osupdates.IsUndo(r.Request) {
+		state.NoteUndo(now)
+	}
+
+	record := &state.Left
+	record.Baseline = nil
+
+	// A retry may only have to wait for the health of a machine that the run before it changed. That counts as work too.
+	didWork := trace.Changed || slices.ContainsFunc(record.Items, r.continuesProcedure)
+	record.CloseIf(func(item machine.Item) bool { return r.completes(item, didWork) })
+
+	if r.Cluster.IsHosts() {
+		const isUnhealthy = false
+		state.Unhealthy = state.Unhealthy.After(isUnhealthy, now)
+	}
+
+	if passed := r.baselineOf(node); passed != nil {
+		required := passed.Without(r.reportedOf(node)).Required(r.Cluster.Roll.Ignore)
+		state.Services = state.Services.AfterTurn(required, now)
+	}
+}
+
+// continuesProcedure reports whether an item is an unfinished turn of a procedure with the same command as this run. An item with
+// a CatchUp doesn't count, because the procedure ran on other hosts with newer arguments since.
+func (r *Run) continuesProcedure(item machine.Item) bool {
+	isUnfinishedProcedure := isUnfinishedTurn(item) && item.Procedure != ""
+	return isUnfinishedProcedure && item.CatchUp == "" && item.Command == itemCommand(r.Request)
+}
+
+// undrains reports whether the run's undrain steps close an item. They close every drain, except one that another run made in a
+// way that these steps don't undo.
 func (r *Run) undrains(item machine.Item) bool {
 	return item.Kind == machine.Drained && !slices.Contains(r.Cluster.ForeignDrains, item.Run)
 }
 
-// noteDrain records that the run has drained a node. If the node was drained already, the item keeps its age, and what is known of
-// the node's health at that time.
+// noteDrain records that the run drained a node. If the node was drained already, the new item replaces the old one, and keeps its
+// age and what is known of the node's health at that time.
 func (r *Run) noteDrain(record *machine.Record, node string) {
 	item := r.pendingItem(machine.Drained)
 	item.WasUnhealthy = slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unhealthy && s.Step.Turn.Node == node })
+
 	if i := slices.IndexFunc(record.Items, r.undrains); i >= 0 {
 		old := record.Items[i]
 		item.Since = old.Since
-		item.WasUnhealthy = old.WasUnhealthy || (item.WasUnhealthy && old.Command != item.Command)
+
+		// If the same command drained the node before, only the node's health at that first drain counts.
+		isUnhealthyAtOtherCommand := item.WasUnhealthy && old.Command != item.Command
+		item.WasUnhealthy = old.WasUnhealthy || isUnhealthyAtOtherCommand
+
 		if r.By == System { // An automatic undo belongs to its patch, whose next run may put the node back.
-			item.Command, item.WasUnhealthy = old.Command, old.WasUnhealthy
+			item.Command = old.Command
+			item.WasUnhealthy = old.WasUnhealthy
 		}
 	}
 
@@ -214,7 +281,7 @@ func (r *Run) noteDrain(record *machine.Record, node string) {
 	record.Open(item)
 }
 
-// baselineOf returns the baseline that the run has taken of a host, or nil.
+// baselineOf returns the baseline that the run took of a host, or nil.
 func (r *Run) baselineOf(host string) *baseline.Baseline {
 	for i := range r.Steps {
 		if s := &r.Steps[i]; s.Step.Turn.Node == host && s.Services.Baseline != nil {
@@ -224,7 +291,7 @@ func (r *Run) baselineOf(host string) *baseline.Baseline {
 	return nil
 }
 
-// reportedOf returns the losses with which a host has passed its comparison.
+// reportedOf returns the losses that the comparison with a host's baseline only reported, without failing the host.
 func (r *Run) reportedOf(host string) []baseline.Loss {
 	for i := range r.Steps {
 		if r.Steps[i].Step.Turn == (turn.Part{Node: host, Phase: turn.Compare}) {
@@ -234,54 +301,74 @@ func (r *Run) reportedOf(host string) []baseline.Loss {
 	return nil
 }
 
-// noteRebootDue records that a machine needs a reboot which its turn hasn't given it.
-func (r *Run) noteRebootDue(s *machine.State, t roll.Trace) {
+// noteRebootDue records that a machine needs a reboot which it didn't get in its turn.
+func (r *Run) noteRebootDue(state *machine.State, trace roll.Trace) {
 	item := r.pendingItem(machine.NeedsReboot)
-	item.Pending = t.RebootPromised
-	item.BootID = t.BootID
-	s.LeaveReboot(item)
+	item.Pending = trace.RebootPromised
+	item.BootID = trace.BootID
+	state.LeaveReboot(item)
 }
 
-// completes reports whether a turn that has ended healthy makes up for an unfinished or a missed one. The same command completes
-// an unfinished change. A turn that has changed the machine ends all items of its operation, whatever their arguments.
-func (r *Run) completes(item machine.Item, hasWorked bool) bool {
-	sameOperation := item.Procedure == r.procedure() && strings.HasPrefix(item.Command+" ", r.Request.Operation+" ")
-	redone := sameOperation && hasWorked
+// completes reports whether a turn of this run that ended healthy closes an item about an unfinished or a missed turn. didWork is
+// true if the turn changed the machine. Such a turn closes all items of its operation, whatever their arguments. An unfinished
+// change is also closed by the same command, and by an operation that repairs it.
+func (r *Run) completes(item machine.Item, didWork bool) bool {
+	isOfSameOperation := item.Procedure == r.procedure() && strings.HasPrefix(item.Command+" ", r.Request.Operation+" ")
+	isRedone := isOfSameOperation && didWork
 	if item.Kind == machine.LeftOut {
-		return redone
+		return isRedone
 	}
-	// A patch ends a failed undo even without work, because a repaired host may have nothing left to install.
-	redone = redone || (hasWorked || osupdates.IsPatch(r.Request)) && r.repairs(item)
-	return isUnfinishedTurn(item) && (redone || item.Command == itemCommand(r.Request))
+	if !isUnfinishedTurn(item) {
+		return false
+	}
+
+	// A patch closes a failed undo even without work, because a repaired host may have nothing left to install.
+	canRepair := didWork || osupdates.IsPatch(r.Request)
+	isRepaired := canRepair && r.repairs(item)
+	return isRedone || isRepaired || item.Command == itemCommand(r.Request)
 }
 
-// recordReboots records the reboots that an ended procedure has made without a roll.
-func recordReboots(tx store.Tx, r *Run) (err error) {
+// recordReboots records the reboots that an ended procedure made without a roll. recordTurns records those of a roll.
+func recordReboots(tx store.Tx, r *Run) error {
 	for _, step := range r.Steps {
-		if step.Reboot.State != turn.Rebooted || step.Step.Turn.Node != "" {
+		isInRoll := step.Step.Turn.Node != ""
+		if step.Reboot.State != turn.Rebooted || isInRoll {
 			continue
 		}
-		err = errors.Join(err, machinestore.Update(tx, r.machineName(step.Step.Node), func(s *machine.State) {
-			s.Worked = step.Ended
-			if !s.Reboot.At.After(step.Ended) {
-				s.Rebooted()
+
+		if err := machinestore.Update(tx, r.machineName(step.Step.Node), func(state *machine.State) {
+			state.Worked = step.Ended
+			if !state.Reboot.At.After(step.Ended) { // A later reading knows better whether the machine needs a reboot.
+				state.Rebooted()
 			}
-		}))
-	}
-
-	return err
-}
-
-// reviseBaselines lets what a run's comparisons have found out change the baselines that its failed hosts have to get back.
-func reviseBaselines(tx store.Tx, r *Run) (err error) {
-	for _, s := range r.Steps {
-		if s.Step.Turn.Phase == turn.Compare && r.State != Succeeded && len(s.Services.Reported)+len(s.Services.Revivals) > 0 {
-			err = errors.Join(err, machinestore.Update(tx, r.machineName(s.Step.Turn.Node), func(state *machine.State) {
-				if held := state.Left.Baseline; held != nil {
-					state.Left.Baseline = new(held.AfterFailure(s.Services))
-				}
-			}))
+		}); err != nil {
+			return err
 		}
 	}
-	return err
+
+	return nil
+}
+
+// reviseBaselines adjusts the baselines that the failed hosts of a run have to get back, by what the run's comparisons found.
+// For example, a service that somebody switched off needn't come back.
+func reviseBaselines(tx store.Tx, r *Run) error {
+	if r.State == Succeeded {
+		return nil
+	}
+
+	for _, step := range r.Steps {
+		hasFindings := len(step.Services.Reported) > 0 || len(step.Services.Revivals) > 0
+		if step.Step.Turn.Phase != turn.Compare || !hasFindings {
+			continue
+		}
+
+		if err := machinestore.Update(tx, r.machineName(step.Step.Turn.Node), func(state *machine.State) {
+			if held := state.Left.Baseline; held != nil {
+				state.Left.Baseline = new(held.AfterFailure(step.Services))
+			}
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -1,13 +1,12 @@
 package runs
 
 import (
-	"errors"
 	"time"
 
 	"alsbot/store"
 )
 
-// freezeOfSchema3 is a record of the bucket "freezes" as schema 3 has introduced it. Schema 2 had no ID.
+// freezeOfSchema3 is a record of the bucket "freezes" as schema 3 introduced it. Schema 2 had no ID.
 type freezeOfSchema3 struct {
 	ID      string      `json:"id,omitempty"`
 	Until   time.Time   `json:"until,omitzero"`
@@ -17,29 +16,40 @@ type freezeOfSchema3 struct {
 	Lifted  []time.Time `json:"lifted,omitempty"`
 }
 
-// freezesAreAList moves the one typed freeze that a cluster could have from the key CLUSTER to CLUSTER/ID, where others can
-// stand beside it. The ends of the config's freezes that were lifted stay at CLUSTER. An earlier version would overlook every
-// typed freeze, so it must refuse the store.
+// freezesAreAList is the migration to schema 3. Until then, a cluster could have only one freeze that a person typed. The migration
+// moves that freeze from the key CLUSTER to CLUSTER/ID, so that there can be several. The key CLUSTER keeps only the list of the
+// config's freezes that were lifted. An earlier version would overlook every typed freeze, so it must refuse the store.
 func freezesAreAList(tx store.Tx) error {
 	freezes := store.Bucket[freezeOfSchema3]{Name: "freezes"}
-	old := map[string]freezeOfSchema3{}
-	err := freezes.Scan(tx, store.Range{}, func(cluster string, f freezeOfSchema3) bool {
-		old[cluster] = f
+	oldByCluster := map[string]freezeOfSchema3{}
+	if err := freezes.Scan(tx, store.Range{}, func(cluster string, freeze freezeOfSchema3) bool {
+		oldByCluster[cluster] = freeze
 		return true
-	})
+	}); err != nil {
+		return err
+	}
 
-	for cluster, f := range old {
-		if len(f.Lifted) > 0 {
-			err = errors.Join(err, freezes.Put(tx, cluster, freezeOfSchema3{Lifted: f.Lifted}))
+	for cluster, freeze := range oldByCluster {
+		var err error
+		if len(freeze.Lifted) > 0 {
+			err = freezes.Put(tx, cluster, freezeOfSchema3{Lifted: freeze.Lifted})
 		} else {
-			err = errors.Join(err, freezes.Delete(tx, cluster))
+			err = freezes.Delete(tx, cluster)
 		}
-		if !f.Until.IsZero() {
-			f.ID = NewID("freeze/" + TimeKey(f.Until) + "/" + f.By + "/" + f.Reason)
-			f.Lifted = nil
-			err = errors.Join(err, freezes.Put(tx, cluster+"/"+f.ID, f))
+		if err != nil {
+			return err
+		}
+
+		if freeze.Until.IsZero() { // Nobody typed a freeze for this cluster.
+			continue
+		}
+
+		freeze.ID = NewID("freeze/" + TimeKey(freeze.Until) + "/" + freeze.By + "/" + freeze.Reason)
+		freeze.Lifted = nil
+		if err := freezes.Put(tx, cluster+"/"+freeze.ID, freeze); err != nil {
+			return err
 		}
 	}
 
-	return err
+	return nil
 }

@@ -2,7 +2,6 @@ package runs
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -18,75 +17,116 @@ import (
 // readingsAreRecords is the migration to schema 5. Until then, health was rebuilt from a week of runs, and from readings that were
 // stored in the form of runs. A run that can't be read only leaves a part of the health unknown, and the store still opens.
 func readingsAreRecords(tx store.Tx) error {
-	looks, err := takeAll[Run](tx, "looks")
-	err = errors.Join(err, moveRecords(tx), moveFailedChecks(tx), moveUnfinished(tx))
-	osChanges, unreplayed := replayRuns(tx)
-	err = errors.Join(err, unreplayed)
+	oldReadings, err := takeAll[Run](tx, "looks") // The keys begin with the cluster's name and a slash.
+	if err != nil {
+		return err
+	}
 
-	for _, key := range slices.Sorted(maps.Keys(looks)) {
-		look := looks[key]
-		look.Request.Cluster, _, _ = strings.Cut(key, "/")
-		if !isOfPresentCore(tx, look) {
-			continue
-		}
-		err = errors.Join(err, recordClusterReadings(tx, &look))
-		if look.Verdict != nil && look.Verdict.Data.OS != nil {
-			err = errors.Join(err, moveOS(tx, key, look, osChanges[look.Request.Cluster]))
+	if err := moveRecords(tx); err != nil {
+		return err
+	}
+	if err := moveFailedChecks(tx); err != nil {
+		return err
+	}
+	if err := moveUnfinished(tx); err != nil {
+		return err
+	}
+
+	osChanges, err := replayRuns(tx)
+	if err != nil {
+		return err
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(oldReadings)) {
+		if err := moveReading(tx, key, oldReadings[key], osChanges); err != nil {
+			return err
 		}
 	}
 
-	_, unremoved := takeAll[[]byte](tx, hostsOfReadings.Name)
-	return errors.Join(err, unremoved)
+	_, err = takeAll[[]byte](tx, hostsOfReadings.Name)
+	return err
 }
 
-// hostsOfReadings had the nodes of a large cluster's reading of the operating system.
+// moveReading converts one reading that schema 4 stored under key in the form of a run. It drops the reading if the cluster has
+// another core by now. osChanges contains, by cluster, the last change of the operating system.
+func moveReading(tx store.Tx, key string, reading Run, osChanges map[string]readings.Event) error {
+	reading.Request.Cluster, _, _ = strings.Cut(key, "/")
+	if !isOfPresentCore(tx, reading) {
+		return nil
+	}
+
+	if err := recordClusterReadings(tx, &reading); err != nil {
+		return err
+	}
+
+	if reading.Verdict == nil || reading.Verdict.Data.OS == nil {
+		return nil
+	}
+	return moveOS(tx, key, reading, osChanges[reading.Request.Cluster])
+}
+
+// hostsOfReadings is where schema 4 stored the nodes of a large cluster's reading of the operating system.
 var hostsOfReadings = piecesBucket[[]model.OSNode]{Name: "looks.hosts"}
 
-// takeAll empties a bucket, and returns what it had.
+// takeAll empties a bucket, and returns what it contained, by key.
 func takeAll[T any](tx store.Tx, bucket string) (map[string]T, error) {
 	const noLimit = 0
-	all := map[string]T{}
-	return all, store.Bucket[T]{Name: bucket}.DeleteFunc(tx, store.Range{}, noLimit, func(key string, value T) bool {
-		all[key] = value
+	taken := map[string]T{}
+	err := store.Bucket[T]{Name: bucket}.DeleteFunc(tx, store.Range{}, noLimit, func(key string, value T) bool {
+		taken[key] = value
 		return true
 	})
+	return taken, err
 }
 
+// isOfPresentCore reports whether a run was on the core that its cluster has now. It reports false if the core can't be read.
 func isOfPresentCore(tx store.Tx, r Run) bool {
 	core, err := Core(tx, r.Request.Cluster)
 	return err == nil && SameCore(r.Cluster.Core, core)
 }
 
-// moveRecords divides each machine's items into those that runs have left, and those that stand for a reading.
+// moveRecords converts each machine's record of schema 4 to a machine.State.
 func moveRecords(tx store.Tx) error {
-	all, err := takeAll[machine.Record](tx, "machines")
-	for id, record := range all {
-		s := machine.State{Left: machine.Record{Fixes: record.Fixes, Baseline: record.Baseline}}
-		for _, item := range record.Items {
-			switch {
-			case item.Kind == machine.NeedsReboot:
-				s.LeaveReboot(item)
-				s.Reboot.Reason = item.Subjects
-				s.Reboot.Futile = item.Futile
-				s.Reboot.Blockers = item.Blockers
-			case item.IsOldService():
-				s.Processes = machine.ProcessReading{Since: item.Since, Old: item.Subjects, Remedy: item.Remedy}
-			case item.Kind == machine.Updates && !item.Unread:
-				s.Updates.Since = item.Since
-				s.Updates.Packages = item.Subjects
-			default:
-				item.Procedure = procedureOf(tx, item)
-				s.Left.Items = append(s.Left.Items, item)
-			}
-		}
-
-		err = errors.Join(err, machinestore.UpdateID(tx, machine.ID(id), func(stored *machine.State) { *stored = s }))
+	oldRecords, err := takeAll[machine.Record](tx, "machines")
+	if err != nil {
+		return err
 	}
 
-	return err
+	for id, record := range oldRecords {
+		state := stateFromRecord(tx, record)
+		if err := machinestore.UpdateID(tx, machine.ID(id), func(stored *machine.State) { *stored = state }); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
-// procedureOf returns the procedure that has left an item, or "" if that was none or its run is gone.
+// stateFromRecord divides the items of a machine's record of schema 4. Those that stand for a reading become the state's readings of
+// reboots, processes and updates. Those that runs left remain open items.
+func stateFromRecord(tx store.Tx, record machine.Record) machine.State {
+	state := machine.State{Left: machine.Record{Fixes: record.Fixes, Baseline: record.Baseline}}
+	for _, item := range record.Items {
+		switch {
+		case item.Kind == machine.NeedsReboot:
+			state.LeaveReboot(item)
+			state.Reboot.Reason = item.Subjects
+			state.Reboot.Futile = item.Futile
+			state.Reboot.Blockers = item.Blockers
+		case item.IsOldService():
+			state.Processes = machine.ProcessReading{Since: item.Since, Old: item.Subjects, Remedy: item.Remedy}
+		case item.Kind == machine.Updates && !item.Unread:
+			state.Updates.Since = item.Since
+			state.Updates.Packages = item.Subjects
+		default:
+			item.Procedure = procedureOf(tx, item)
+			state.Left.Items = append(state.Left.Items, item)
+		}
+	}
+	return state
+}
+
+// procedureOf returns the procedure that left an item. It returns "" if no procedure did, or if the item's run is gone.
 func procedureOf(tx store.Tx, item machine.Item) string {
 	if item.Run == "" {
 		return ""
@@ -95,73 +135,132 @@ func procedureOf(tx store.Tx, item machine.Item) string {
 	return r.procedure()
 }
 
+// moveFailedChecks moves the time of each machine's failed check from its own bucket of schema 4 into the machine's state.
 func moveFailedChecks(tx store.Tx) error {
-	all, err := takeAll[time.Time](tx, "machines.failed_checks")
-	for id, at := range all {
-		err = errors.Join(err, machinestore.UpdateID(tx, machine.ID(id), func(s *machine.State) { s.FailedCheck = at }))
+	failedAt, err := takeAll[time.Time](tx, "machines.failed_checks")
+	if err != nil {
+		return err
 	}
-	return err
+
+	for id, at := range failedAt {
+		if err := machinestore.UpdateID(tx, machine.ID(id), func(state *machine.State) { state.FailedCheck = at }); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // moveUnfinished turns the list of the runs that may have left a partial change into items of their clusters.
 func moveUnfinished(tx store.Tx) error {
-	all, err := takeAll[string](tx, "runs.unfinished")
-	for _, key := range slices.Sorted(maps.Keys(all)) {
-		if r, _, _ := records.Get(tx, all[key]); r.Unfinished() {
-			isListed := func(item machine.ClusterItem) bool { return item.Run == r.ID }
-			err = errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, isListed, r.clusterItem()))
+	runIDs, err := takeAll[string](tx, "runs.unfinished")
+	if err != nil {
+		return err
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(runIDs)) {
+		r, _, _ := records.Get(tx, runIDs[key]) // A run that can't be read must not keep the store from opening.
+		if !r.Unfinished() {
+			continue
+		}
+
+		// The list may name a run twice, so the new item replaces any earlier item of the run.
+		isOfRun := func(item machine.ClusterItem) bool { return item.Run == r.ID }
+		if err := machinestore.UpdateCluster(tx, r.Request.Cluster, isOfRun, r.clusterItem()); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // replayRuns records the readings of the last week's runs, and of the last changes, which may have been requested earlier.
 // It returns, by cluster, the last change of the operating system.
 func replayRuns(tx store.Tx) (osChanges map[string]readings.Event, err error) {
-	const noLimit = 0
-	var ids []string
-	err = errors.Join(
-		changed.DeleteFunc(tx, store.Range{}, noLimit, func(key, id string) bool {
-			ids = append(ids, id)
-			return strings.Contains(key, "/") && !strings.HasSuffix(key, replacedData)
-		}),
-		byTime.Scan(tx, store.Range{From: TimeKey(time.Now().Add(-readings.MaxAge))}, func(_, id string) bool {
-			ids = append(ids, id)
-			return true
-		}),
-	)
+	ids, err := takeRunsToReplay(tx)
+	if err != nil {
+		return nil, err
+	}
 
 	osChanges = map[string]readings.Event{}
 	for _, id := range ids {
-		r, kept, unread := records.Get(tx, id)
-		if !kept || unread != nil || !r.State.Final() || r.Request.Cluster == "" || !isOfPresentCore(tx, r) {
+		r, ok, err := records.Get(tx, id)
+		if err != nil || !ok { // A run that can't be read must not keep the store from opening.
 			continue
 		}
 
-		err = errors.Join(err, recordClusterReadings(tx, &r), closeRedone(tx, &r))
-		if later := r.Rechecked; later != nil {
-			cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
-			err = errors.Join(err, cluster.SeeFallen(tx, readings.Event{Run: r.ID, At: later.At}, later.Text))
-		}
-
-		if r.Started.IsZero() || !readings.ChangesOS(r.Effect, r.Request.Operation) {
+		endedOnCluster := r.State.Final() && r.Request.Cluster != ""
+		if !endedOnCluster || !isOfPresentCore(tx, r) {
 			continue
 		}
 
-		names, unread := namesSharing(tx, r.Request.Cluster, cores.Name)
-		err = errors.Join(err, unread)
-		for _, name := range names {
-			if at := r.lastAct(); at.After(osChanges[name].At) {
-				osChanges[name] = readings.Event{Run: r.ID, At: at}
-			}
+		if err := replayRun(tx, &r); err != nil {
+			return nil, err
+		}
+		if err := noteOSChange(tx, &r, osChanges); err != nil {
+			return nil, err
 		}
 	}
 
-	return osChanges, err
+	return osChanges, nil
 }
 
-// closeRedone closes the unfinished changes that a later success of their procedure has made up for, with other arguments.
-func closeRedone(tx store.Tx, r *Run) (err error) {
+// takeRunsToReplay returns the IDs of the last changes of each cluster, followed by the IDs of the last week's runs. It also deletes
+// the entries of the bucket changed that are about one subject of a cluster, except for those about replaced data.
+func takeRunsToReplay(tx store.Tx) (ids []string, err error) {
+	const noLimit = 0
+	if err := changed.DeleteFunc(tx, store.Range{}, noLimit, func(key, id string) bool {
+		ids = append(ids, id)
+		return strings.Contains(key, "/") && !strings.HasSuffix(key, replacedData)
+	}); err != nil {
+		return nil, err
+	}
+
+	lastWeek := store.Range{From: TimeKey(time.Now().Add(-readings.MaxAge))}
+	err = byTime.Scan(tx, lastWeek, func(_, id string) bool {
+		ids = append(ids, id)
+		return true
+	})
+	return ids, err
+}
+
+// replayRun records what an ended run read and completed, and what a later check found out about its result.
+func replayRun(tx store.Tx, r *Run) error {
+	if err := recordClusterReadings(tx, r); err != nil {
+		return err
+	}
+	if err := closeRedone(tx, r); err != nil {
+		return err
+	}
+
+	if r.Rechecked == nil {
+		return nil
+	}
+	cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
+	return cluster.SeeFallen(tx, readings.Event{Run: r.ID, At: r.Rechecked.At}, r.Rechecked.Text)
+}
+
+// noteOSChange enters a run that changed the operating system into lastChanges, for its own cluster and for each cluster that shares
+// a machine with it. An entry about a later change stays.
+func noteOSChange(tx store.Tx, r *Run, lastChanges map[string]readings.Event) error {
+	if r.Started.IsZero() || !readings.ChangesOS(r.Effect, r.Request.Operation) {
+		return nil
+	}
+
+	clusters, err := namesSharing(tx, r.Request.Cluster, cores.Name)
+	if err != nil {
+		return err
+	}
+
+	for _, cluster := range clusters {
+		if at := r.lastAct(); at.After(lastChanges[cluster].At) {
+			lastChanges[cluster] = readings.Event{Run: r.ID, At: at}
+		}
+	}
+	return nil
+}
+
+// closeRedone closes the unfinished changes that earlier runs of a procedure left, if the successful run r of that procedure did the
+// work again, even with other arguments.
+func closeRedone(tx store.Tx, r *Run) error {
 	if r.State != Succeeded || !r.hasRolledOut() {
 		return nil
 	}
@@ -170,76 +269,97 @@ func closeRedone(tx store.Tx, r *Run) (err error) {
 		if item.Kind != machine.Unfinished || !item.IsOfProcedure(r.procedure()) {
 			return false
 		}
-		earlier, kept, _ := Head(tx, item.Run)
-		return kept && earlier.State.Final() && !earlier.Ended.After(r.Started)
+		earlier, ok, _ := Head(tx, item.Run)
+		return ok && earlier.State.Final() && !earlier.Ended.After(r.Started)
 	}
 
-	for node, t := range r.tracesBefore() {
-		if t.Changed && t.Healthy {
-			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) { s.Left.CloseIf(isRedone) }))
+	for node, trace := range r.traces() {
+		if !trace.Changed || !trace.Healthy {
+			continue
+		}
+		if err := machinestore.Update(tx, r.machineName(node), func(state *machine.State) { state.Left.CloseIf(isRedone) }); err != nil {
+			return err
 		}
 	}
 
-	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(item machine.ClusterItem) bool {
-		return !r.Request.Has(model.FlagNode) && isRedone(item.Item)
-	}))
+	// Only a run on the whole cluster closes the cluster's own items.
+	isOnWholeCluster := !r.Request.Has(model.FlagNode)
+	return machinestore.UpdateCluster(tx, r.Request.Cluster, func(item machine.ClusterItem) bool {
+		return isOnWholeCluster && isRedone(item.Item)
+	})
 }
 
-// moveOS gives each machine its part of a cluster's last reading of the operating system.
-func moveOS(tx store.Tx, key string, look Run, change readings.Event) (err error) {
-	seen := *look.Verdict.Data.OS
-	if len(seen.Nodes) == 0 {
-		seen.Nodes, _ = hostsOfReadings.Get(tx, key) // Hosts whose reading is damaged count as not read.
+// moveOS gives each machine its part of a cluster's last reading of the operating system, which schema 4 stored under key in the form
+// of a run. lastChange is the cluster's last change of the operating system. If it came after the reading, the reading is outdated.
+func moveOS(tx store.Tx, key string, reading Run, lastChange readings.Event) error {
+	inventory := *reading.Verdict.Data.OS
+	if len(inventory.Nodes) == 0 {
+		inventory.Nodes, _ = hostsOfReadings.Get(tx, key) // Hosts whose reading is damaged count as not read.
 	}
 
-	cluster := readings.Cluster{Name: look.Request.Cluster, Core: look.Cluster.Core}
-	err = cluster.SeeSubject(tx, readings.OS, readings.Seen{Run: look.ID, At: look.Started})
-	if change.Run == look.ID || change.Run == look.Cluster.Changed || !change.At.After(look.Started) {
-		change = readings.Event{}
+	cluster := readings.Cluster{Name: reading.Request.Cluster, Core: reading.Cluster.Core}
+	if err := cluster.SeeSubject(tx, readings.OS, readings.Seen{Run: reading.ID, At: reading.Started}); err != nil {
+		return err
 	}
 
-	look.Cluster = lastSurvey(tx, cluster.Name)
-	if c := look.Cluster; !c.IsHosts() && c.HasNodeList() {
-		err = errors.Join(err, machinestore.Update(tx, look.machineName(model.Core), func(s *machine.State) {
-			s.Nodes = machine.NodeReading{Names: c.NodeNames(), Core: c.CoreIP()}
-		}))
+	outdatedBy := ""
+	includesChange := lastChange.Run == reading.ID || lastChange.Run == reading.Cluster.Changed
+	if !includesChange && lastChange.At.After(reading.Started) {
+		outdatedBy = lastChange.Run
 	}
 
-	read := readings.Event{Run: look.ID, At: cmp.Or(seen.At, look.Started)}
-	hasItems := look.Text == "in records" // This marked a reading whose items the machines have. Those may be newer.
-	for _, n := range seen.Nodes {
-		err = errors.Join(err, machinestore.Update(tx, look.machineName(n.Node), func(s *machine.State) {
-			if !s.Updates.At.After(read.At) {
-				moveNode(s, n, read, hasItems)
-				s.Updates.OutdatedBy = change.Run
+	surveyed := lastSurvey(tx, cluster.Name)
+	reading.Cluster = surveyed // machineName needs the list of nodes.
+	if !surveyed.IsHosts() && surveyed.HasNodeList() {
+		if err := machinestore.Update(tx, reading.machineName(model.Core), func(state *machine.State) {
+			state.Nodes = machine.NodeReading{Names: surveyed.NodeNames(), Core: surveyed.CoreIP()}
+		}); err != nil {
+			return err
+		}
+	}
+
+	event := readings.Event{Run: reading.ID, At: cmp.Or(inventory.At, reading.Started)}
+	// Schema 4 marked a reading with this text if the machines' records contained its items. Those items may be newer than the reading.
+	hasItems := reading.Text == "in records"
+	for _, node := range inventory.Nodes {
+		if err := machinestore.Update(tx, reading.machineName(node.Node), func(state *machine.State) {
+			if !state.Updates.At.After(event.At) {
+				moveNode(state, node, event, hasItems)
+				state.Updates.OutdatedBy = outdatedBy
 			}
-		}))
+		}); err != nil {
+			return err
+		}
 	}
 
-	return err
+	return nil
 }
 
-// moveNode adds a node's counts to a machine's state. With hasItems, the state already says what the machine needs.
-func moveNode(s *machine.State, n model.OSNode, read readings.Event, hasItems bool) {
-	was := s.Updates
-	n.SecurityNames = was.Packages
-	if hasItems && len(was.Packages) == 0 {
-		n.Security = 0
-		n.HeldSecurity = 0
-		n.Names = nil
+// moveNode adds what an old reading says about a node to its machine's state. event identifies that reading. If hasItems is true,
+// the state already says which security updates and which reboot the machine needs, and the reading must not bring those back.
+func moveNode(state *machine.State, node model.OSNode, event readings.Event, hasItems bool) {
+	before := state.Updates
+	node.SecurityNames = before.Packages
+	if hasItems && len(before.Packages) == 0 {
+		node.Security = 0
+		node.HeldSecurity = 0
+		node.Names = nil
 	}
 
-	s.Updates = readings.UpdatesOf(n, read)
-	s.Updates.Since = was.Since
-	s.Processes.Unknown = n.OldCodeUnknown
-	if s.Reboot.Need != machine.Needed && (!hasItems || n.Reboot != model.RebootNeeded) {
-		s.SeeReboot(n.RebootNeed(), read.At)
+	state.Updates = readings.UpdatesOf(node, event)
+	state.Updates.Since = before.Since
+	state.Processes.Unknown = node.OldCodeUnknown
+
+	isRebootStale := hasItems && node.Reboot == model.RebootNeeded
+	if state.Reboot.Need != machine.Needed && !isRebootStale {
+		state.SeeReboot(node.RebootNeed(), event.At)
 	}
 }
 
-// lastSurvey returns a cluster as the newest run with a list of its nodes has seen it.
+// lastSurvey returns a cluster as the newest run with a list of its nodes saw it.
 func lastSurvey(tx store.Tx, cluster string) (c model.Cluster) {
-	_ = Latest(tx, cluster, func(r Run) bool { // Without a survey, the next one names the nodes.
+	// An error does no harm: without this survey, the next survey names the nodes.
+	_ = Latest(tx, cluster, func(r Run) bool {
 		c = r.Cluster
 		return !c.HasNodeList()
 	})

@@ -2,7 +2,6 @@ package runs
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	"alsbot/internal/machine"
@@ -17,73 +16,119 @@ import (
 	"alsbot/store"
 )
 
-// This file remembers which services haven't yet started with the modules of an update. If one fails at its next start, that update
-// is a likelier cause than the run which has restarted it.
+// This file remembers which services haven't yet started with the modules of an update. If such a service fails at its next start,
+// that update is a likelier cause than the run which restarted the service.
 
-// recordOldModules notes the services that a run has left on old modules, and forgets those that have started well in it.
-func recordOldModules(tx store.Tx, r *Run) (err error) {
-	read := r.readNodes()
-	for _, s := range r.Steps {
-		node := s.Step.Turn.Node
-		old := cmp.Or(read[node].Processes, &machine.Processes{})
-		if s.Step.Turn.Phase != turn.Compare || s.Bad() || len(s.Services.Restarted)+len(old.OldModules) == 0 {
+// recordOldModules records the services that a run left running with old modules, and forgets those that it restarted successfully.
+func recordOldModules(tx store.Tx, r *Run) error {
+	inspected := r.readNodes()
+	for _, step := range r.Steps {
+		isPassedComparison := step.Step.Turn.Phase == turn.Compare && !step.Bad()
+		if !isPassedComparison {
 			continue
 		}
 
-		err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(state *machine.State) {
-			all := slices.DeleteFunc(state.ModuleUpdates(), func(u machine.ModuleUpdate) bool { return slices.Contains(s.Services.Restarted, u.Unit) })
-			for _, unit := range old.OldModules {
-				for _, source := range old.ModuleSources[unit] {
-					all = append(all, machine.ModuleUpdate{Unit: unit, Run: r.ID, Source: source})
-				}
-			}
-			state.Modules, state.OldModules = all, nil
-		}))
+		node := step.Step.Turn.Node
+		restarted := step.Services.Restarted
+		processes := cmp.Or(inspected[node].Processes, &machine.Processes{})
+		if len(restarted) == 0 && len(processes.OldModules) == 0 {
+			continue
+		}
+
+		if err := machinestore.Update(tx, r.machineName(node), func(state *machine.State) {
+			r.updateModules(state, restarted, processes)
+		}); err != nil {
+			return err
+		}
 	}
 
-	return err
+	return nil
 }
 
-// modulesMetBy returns a failure for each earlier run with whose modules a lost service has just started for the first time.
-// own is the case of the run's own updates on that host.
-func (r *Run) modulesMetBy(tx store.Tx, own failedhost.Case) (met []failedhost.Failure, err error) {
+// updateModules changes a machine's list of the module updates that services haven't loaded yet. It removes the restarted services,
+// and adds the services that still run old modules after this run.
+func (r *Run) updateModules(state *machine.State, restarted []string, processes *machine.Processes) {
+	wasRestarted := func(update machine.ModuleUpdate) bool { return slices.Contains(restarted, update.Unit) }
+	updates := slices.DeleteFunc(state.ModuleUpdates(), wasRestarted)
+
+	for _, unit := range processes.OldModules {
+		for _, source := range processes.ModuleSources[unit] {
+			updates = append(updates, machine.ModuleUpdate{Unit: unit, Run: r.ID, Source: source})
+		}
+	}
+
+	state.Modules = updates
+	state.OldModules = nil // ModuleUpdates included this older form of the list.
+}
+
+// failuresOfEarlierModules returns a failure for each earlier run that updated the modules of a service which this run lost. The
+// service just started with those modules for the first time, so they are suspect. ownCase is the case about this run's own updates
+// on the failed host.
+func (r *Run) failuresOfEarlierModules(tx store.Tx, ownCase failedhost.Case) (failures []failedhost.Failure, err error) {
 	if r.State != Failed || r.Plan.Roll == nil {
 		return nil, nil
 	}
 
-	state, err := machinestore.Get(tx, r.machineName(own.FailedHost))
-	for _, u := range state.ModuleUpdates() {
-		isBehindSite := slices.ContainsFunc(own.Blame.Lost, baseline.IsSite) && slices.Contains(own.Blame.Restarted, u.Unit)
-		if !slices.Contains(own.Blame.Lost, u.Unit) && !isBehindSite && u.Unit != r.Plan.Roll.Unit {
+	host := ownCase.FailedHost
+	state, err := machinestore.Get(tx, r.machineName(host))
+	if err != nil {
+		return nil, err
+	}
+
+	for _, update := range state.ModuleUpdates() {
+		if !r.isInvolvedInFailure(update.Unit, ownCase.Blame) {
 			continue
 		}
 
-		earlier, _, unread := Get(tx, u.Run)
-		err = errors.Join(err, unread)
+		earlier, _, err := Get(tx, update.Run)
+		if err != nil {
+			return nil, err
+		}
 		if earlier.Plan == nil {
 			continue
 		}
 
-		if len(met) == 0 || met[len(met)-1].Blame.From != u.Run {
-			b := earlier.blameOf(model.OSNode{}, own.FailedHost)
-			met = append(met, failedhost.Failure{Item: r.suspectItem(), FailedHost: own.FailedHost, Blame: machine.Blame{
-				From: u.Run, Kept: b.Kept, Sources: b.Sources, Installed: true, Silent: own.Blame.Silent,
+		// Consecutive updates of the same run share a failure.
+		if len(failures) == 0 || failures[len(failures)-1].Blame.From != update.Run {
+			earlierBlame := earlier.blameOf(model.OSNode{}, host)
+			failures = append(failures, failedhost.Failure{Item: r.suspectItem(), FailedHost: host, Blame: machine.Blame{
+				From:       update.Run,
+				Kept:       earlierBlame.Kept,
+				Sources:    earlierBlame.Sources,
+				Installed:  true,
+				Silent:     ownCase.Blame.Silent,
 				Everywhere: r.undoesEverywhere(),
 			}})
 		}
 
-		c := &met[len(met)-1]
-		c.Blame.Lost = prose.Unique(append(c.Blame.Lost, u.Unit))
-		for _, p := range osupdates.UpdatesOf(earlier.Cluster, *earlier.Plan).On(own.FailedHost) {
-			if slices.Contains(osupdates.KeptOfSource(c.Blame, u.Source), p.Name) {
-				c.Subjects = prose.Unique(append(c.Subjects, model.Software{Name: p.Name, Version: p.New}.String()))
-			}
-		}
+		addModuleUpdate(&failures[len(failures)-1], update, earlier)
 	}
 
-	return met, err
+	return failures, nil
 }
 
-// undoesEverywhere reports whether the undo of an earlier run is for all of its hosts, which would fail at their next restart.
-// Their undo may need a window, for which the failed host can't wait.
+// isInvolvedInFailure reports whether a service may be the reason why a host failed in this run's roll: the host lost the service,
+// or it lost a site after the service was restarted, or the roll exists to restart the service.
+func (r *Run) isInvolvedInFailure(unit string, blame machine.Blame) bool {
+	isLost := slices.Contains(blame.Lost, unit)
+	isBehindLostSite := slices.ContainsFunc(blame.Lost, baseline.IsSite) && slices.Contains(blame.Restarted, unit)
+	return isLost || isBehindLostSite || unit == r.Plan.Roll.Unit
+}
+
+// addModuleUpdate adds the service of a module update to a failure, along with the versions of those modules that the earlier run
+// installed on the failed host.
+func addModuleUpdate(failure *failedhost.Failure, update machine.ModuleUpdate, earlier Run) {
+	failure.Blame.Lost = prose.Unique(append(failure.Blame.Lost, update.Unit))
+
+	for _, pkg := range osupdates.UpdatesOf(earlier.Cluster, *earlier.Plan).On(failure.FailedHost) {
+		if slices.Contains(osupdates.KeptOfSource(failure.Blame, update.Source), pkg.Name) {
+			version := model.Software{Name: pkg.Name, Version: pkg.New}.String()
+			failure.Subjects = prose.Unique(append(failure.Subjects, version))
+		}
+	}
+}
+
+// undoesEverywhere reports whether the undo of an earlier run should be for all hosts of that run, which would fail at their next
+// restart. It is false if this run has a maintenance window: the undo on the other hosts may need a window too, and the failed host
+// can't wait for that.
 func (r *Run) undoesEverywhere() bool { return r.Plan.FactByKey(work.FactWindow).Value == "" }

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"errors"
 	"time"
 
 	"alsbot/internal/model"
@@ -9,12 +8,12 @@ import (
 	"alsbot/store"
 )
 
-// A night is the changes that have the same --at, or the schedules of one moment. On each cluster they run in their order.
+// A night is the set of changes that are planned for the same moment, with --at or by schedules. On each cluster they run in order.
 
 // nights lists the runs of each night. A sequence is listed under each of its clusters.
 var nights = store.Bucket[string]{Name: clusterkeys.Nights} // cluster/time/ID → ID
 
-// NightOf returns the time of the night to which a run belongs, or the zero time.
+// NightOf returns the time of the night to which a run belongs, which is its planned start. It is zero for a run without a night.
 func NightOf(r Run) time.Time {
 	switch {
 	case r.Effect == model.Read || r.Request.Dry:
@@ -60,16 +59,22 @@ func nightKeys(r Run) (keys []string) {
 	return keys
 }
 
-func addToNight(tx store.Tx, r Run) (err error) {
+// addToNight lists a run in the bucket of nights, if the run belongs to a night.
+func addToNight(tx store.Tx, r Run) error {
 	for _, key := range nightKeys(r) {
-		err = errors.Join(err, nights.Put(tx, key, r.ID))
+		if err := nights.Put(tx, key, r.ID); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
-func removeFromNight(tx store.Tx, r Run) (err error) {
+// removeFromNight removes a run from the bucket of nights.
+func removeFromNight(tx store.Tx, r Run) error {
 	for _, key := range nightKeys(r) {
-		err = errors.Join(err, nights.Delete(tx, key))
+		if err := nights.Delete(tx, key); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }

@@ -16,15 +16,15 @@ type Notification struct {
 	Run     string    `json:"run,omitempty"`
 	Cluster string    `json:"cluster,omitempty"`
 	Text    string    `json:"text"`
-	Report  string    `json:"report,omitempty"` // Report is a text of many lines, such as the daily report. Text is its title then.
+	Report  string    `json:"report,omitempty"` // Report is a text of many lines, such as the daily report. Text is then its title.
 	Detail  string    `json:"detail,omitempty"` // Detail follows Text in a mail: the next steps.
 	At      time.Time `json:"at"`
 
-	// HasOutput is true if the run's record has details that the notification leaves out, such as the end of a journal.
+	// HasOutput is true if the run's record contains details that the notification leaves out, such as the end of a journal.
 	HasOutput bool `json:"has_output,omitempty"`
 }
 
-// Signal is what a ping says of a scheduled run.
+// Signal is what a ping reports about a scheduled run.
 type Signal string
 
 // The signals.
@@ -42,17 +42,18 @@ func RecipientOf(target, address string) string { return target + ":" + address 
 
 var notifications = store.Bucket[Notification]{Name: "notifications"} // The key is target/sequence.
 
-// Notify adds a row for each target, and gives it its sequence number and, if it
-// has none, its time.
+// Notify stores a copy of a notification for each target. Each copy gets a sequence number, and the present time if n has no time.
 func Notify(tx store.Tx, n Notification, targets ...string) (err error) {
 	for _, target := range targets {
 		n.To = target
 		if n.Seq, err = nextSeq(tx, notifications.Name, n.To+"/"); err != nil {
 			return err
 		}
+
 		if n.At.IsZero() {
 			n.At = time.Now()
 		}
+
 		if err := notifications.Put(tx, n.key(), n); err != nil {
 			return err
 		}
@@ -63,11 +64,11 @@ func Notify(tx store.Tx, n Notification, targets ...string) (err error) {
 
 func (n Notification) key() string { return n.To + "/" + outboxKey(n.Seq) }
 
-// Notified deletes a row that was sent, or that is given up.
+// Notified deletes a notification that was sent, or that alsbot gave up sending.
 func Notified(tx store.Tx, n Notification) error { return notifications.Delete(tx, n.key()) }
 
-// EachNotification calls fn for the rows of a target, oldest first, until it
-// returns false. Without a target, it calls fn for those of all.
+// EachNotification calls fn with the unsent notifications of a target, oldest first, until fn returns false. An empty target selects
+// all targets.
 func EachNotification(tx store.Tx, target string, fn func(n Notification) bool) error {
 	if target != "" {
 		target += "/"
@@ -75,7 +76,7 @@ func EachNotification(tx store.Tx, target string, fn func(n Notification) bool) 
 	return notifications.Scan(tx, store.Range{Prefix: target}, func(_ string, n Notification) bool { return fn(n) })
 }
 
-// NotificationsChanged receives when there may be new rows, until ctx ends.
+// NotificationsChanged returns a channel that receives a value whenever there may be new notifications, until ctx ends.
 func NotificationsChanged(ctx context.Context, st store.Store) <-chan struct{} {
 	return st.Watch(ctx, notifications.Name)
 }

@@ -3,7 +3,6 @@ package runs
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -23,9 +22,9 @@ const (
 	PostOutput   Kind = "output"   // Post the run's output in its thread.
 	PostFile     Kind = "file"     // Send the file of the run's verdict to the requester.
 	PostPlan     Kind = "plan"     // Post the whole plan as a file in the thread of the approval request.
-	PostFollowUp Kind = "followup" // Post Text in the thread of a run that has ended.
+	PostFollowUp Kind = "followup" // Post Text in the thread of a run that ended.
 	PostNotice   Kind = "notice"   // Mention the requester in the run's thread.
-	PostFailure  Kind = "failure"  // Mention those who answer for a run that has failed unattended. Text may replace its result.
+	PostFailure  Kind = "failure"  // Mention those responsible for a run that failed unattended. Text may replace its result.
 	PostReminder Kind = "reminder" // Mention the approvers in the request's thread.
 	PostAlarm    Kind = "alarm"    // Post Text where approvers read, and mention them and the requester.
 	PostChannel  Kind = "channel"  // Post Text in the cluster's channel.
@@ -59,28 +58,40 @@ func Post(tx store.Tx, row Outgoing) (err error) {
 
 // Alarm notifies a run's requester and approvers in Slack, and the given targets outside Slack.
 func Alarm(tx store.Tx, r *Run, text string, targets []string) error {
-	return errors.Join(Post(tx, Outgoing{Kind: PostAlarm, Run: r.ID, Cluster: r.Request.Cluster, Text: text}),
-		Notify(tx, Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: text}, targets...))
+	if err := Post(tx, Outgoing{Kind: PostAlarm, Run: r.ID, Cluster: r.Request.Cluster, Text: text}); err != nil {
+		return err
+	}
+	return Notify(tx, Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: text}, targets...)
 }
 
-// nextSeq returns a number above those of the keys that begin with prefix. It starts from the clock, so that no number is used
-// again after the bucket was empty.
+// nextSeq returns a sequence number above those in a bucket's keys that begin with prefix. The number is at least the present time
+// in nanoseconds, so that no number is used again after the bucket was empty.
 func nextSeq(tx store.Tx, bucket, prefix string) (uint64, error) {
-	next := uint64(time.Now().UnixNano())
-	var bad error
-	err := tx.Scan(bucket, prefix, "", true, func(key string, _ []byte) bool {
-		var last uint64
-		last, bad = strconv.ParseUint(key[len(prefix):], 16, 64)
-		next = max(next, last+1)
+	fromClock := uint64(time.Now().UnixNano())
+
+	const lastKeyFirst = true
+	lastKey := ""
+	if err := tx.Scan(bucket, prefix, "", lastKeyFirst, func(key string, _ []byte) bool {
+		lastKey = key
 		return false
-	})
-	return next, errors.Join(err, bad)
+	}); err != nil {
+		return 0, err
+	}
+	if lastKey == "" {
+		return fromClock, nil
+	}
+
+	last, err := strconv.ParseUint(lastKey[len(prefix):], 16, 64)
+	if err != nil {
+		return 0, err
+	}
+	return max(fromClock, last+1), nil
 }
 
+// outboxKey renders a sequence number as a key that sorts by the number.
 func outboxKey(seq uint64) string { return fmt.Sprintf("%016x", seq) }
 
-// Sent deletes a row from the outbox. The caller records in the same
-// transaction where it sent the message.
+// Sent deletes a row from the outbox. The caller records in the same transaction where it sent the message.
 func (l *Ledger) Sent(tx store.Tx, row Outgoing) error { return outbox.Delete(tx, outboxKey(row.Seq)) }
 
 // Unsent counts the rows of the outbox, and returns when the oldest was added.
@@ -105,32 +116,36 @@ func EachUnsent(tx store.Tx, kind Kind, fn func(Outgoing)) error {
 	})
 }
 
-// approvalsWithin is how far Outbox searches for approval requests, as a multiple of the rows that were asked for.
+// approvalsWithin is how far Outbox searches for approval requests, as a multiple of the number of rows that the caller wants.
 const approvalsWithin = 20
 
-// Outbox returns the first n rows, oldest first, and the approval requests behind them. A backlog in one channel must not delay
-// approvals in another channel.
+// Outbox returns the first n rows, oldest first, followed by the approval requests among the next rows. A backlog in one channel
+// must not delay approvals in another channel.
 func (l *Ledger) Outbox(ctx context.Context, n int) ([]Outgoing, error) {
 	var rows []Outgoing
 	err := l.st.View(ctx, func(tx store.Tx) error {
-		var bad error
-		read := 0
-		err := tx.Scan(outbox.Name, "", "", false, func(_ string, raw []byte) bool {
-			read++
-			if read <= n || Kind(auditlog.Field(raw, "kind")) == PostApproval {
-				rows = append(rows, Outgoing{})
-				bad = json.Unmarshal(raw, &rows[len(rows)-1])
+		var decodeErr error
+		numRead := 0
+		if err := tx.Scan(outbox.Name, "", "", false, func(_ string, raw []byte) bool {
+			numRead++
+			if numRead <= n || Kind(auditlog.Field(raw, "kind")) == PostApproval {
+				var row Outgoing
+				if decodeErr = json.Unmarshal(raw, &row); decodeErr != nil {
+					return false
+				}
+				rows = append(rows, row)
 			}
-			return bad == nil && read < n*approvalsWithin
-		})
-
-		return errors.Join(err, bad)
+			return numRead < n*approvalsWithin
+		}); err != nil {
+			return err
+		}
+		return decodeErr
 	})
 
 	return rows, err
 }
 
-// OutboxChanged receives when rows may have been added, until ctx ends.
+// OutboxChanged returns a channel that receives a value whenever rows may have been added, until ctx ends.
 func (l *Ledger) OutboxChanged(ctx context.Context) <-chan struct{} {
 	return l.st.Watch(ctx, outbox.Name)
 }

@@ -17,41 +17,41 @@ const packAbove = 256 << 10
 // plainRun is a Run without its own UnmarshalJSON.
 type plainRun Run
 
-// packedRun is a run whose commands share their words. A run on many nodes has the same packages in each node's steps,
-// and would outgrow a record. If there are Words, each Argv has a single element, which lists the indexes of its words.
+// packedRun is the stored form of a run. A run on many nodes has the same packages in each node's steps, and would outgrow a record,
+// so its commands may share their words. If there are Words, each Argv has a single element, which lists the indexes of its words.
 type packedRun struct {
 	*plainRun
 	Words []string `json:"argv_words,omitempty"`
-	// Compressed has the bulk of a run that has ended, if the record couldn't hold it otherwise.
+	// Compressed contains the bulk of a run that ended, if the record couldn't hold it otherwise.
 	Compressed []byte `json:"compressed,omitempty"`
 	// Layout is set if this is only the outline of a run on a large cluster.
 	Layout *layout `json:"layout,omitempty"`
 }
 
-// UnmarshalJSON reads a stored run, and restores what pack or compress has taken out of it.
+// UnmarshalJSON reads a stored run, and restores what pack or compress took out of it.
 func (p *packedRun) UnmarshalJSON(b []byte) error {
 	type fields packedRun // This type has no methods, so decoding it doesn't lead here again.
 	if p.plainRun == nil {
 		p.plainRun = &plainRun{}
 	}
 
-	err := json.Unmarshal(b, (*fields)(p))
-	if err == nil {
-		err = p.unpack()
+	if err := json.Unmarshal(b, (*fields)(p)); err != nil {
+		return fmt.Errorf("reading a run: %w", err)
 	}
-	if err != nil {
+	if err := p.unpack(); err != nil {
 		return fmt.Errorf("reading a run: %w", err)
 	}
 
 	p.Words = nil
 	p.Compressed = nil
-	if p.Layout == nil { // An outline lacks its plan.
+	if p.Layout == nil { // The cause depends on the plan, which an outline lacks.
 		(*Run)(p.plainRun).deriveEarlierCause()
 	}
 
-	// Earlier versions stored offers only in the verdict. Those become the run's if the run and the verdict have the same advice.
-	if v := p.Verdict; v != nil && len(v.Next.Offers) > 0 && p.Next.Text == v.Next.Text {
-		p.Next = v.Next
+	// Earlier versions stored offers only in the verdict. The run gets those offers if the run and the verdict have the same advice.
+	verdictHasOffers := p.Verdict != nil && len(p.Verdict.Next.Offers) > 0
+	if verdictHasOffers && p.Next.Text == p.Verdict.Next.Text {
+		p.Next = p.Verdict.Next
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (p packedRun) run() Run {
 	return Run(*p.plainRun)
 }
 
-// storedRuns has the runs in the form in which they are stored. The key is the run's ID.
+// storedRuns contains the runs in the form in which they are stored. The key is the run's ID.
 var storedRuns = store.Bucket[packedRun]{Name: "runs"}
 
 // runBucket reads and writes whole runs, in whichever form the store has them.
@@ -80,7 +80,7 @@ func (runBucket) Get(tx store.Tx, id string) (Run, bool, error) {
 	return r, err == nil, err
 }
 
-// Put stores a run. A run that has ended is compressed if it doesn't fit otherwise, so that a full record has room for its end.
+// Put stores a run. A final run is compressed if it doesn't fit otherwise, so that even a run whose record is full can be ended.
 func (runBucket) Put(tx store.Tx, id string, r Run) error {
 	r, scripts := withReferences(r)
 	if err := scriptstore.Set(tx, id, scripts); err != nil {
@@ -104,10 +104,16 @@ func (runBucket) Put(tx store.Tx, id string, r Run) error {
 
 // Delete removes a run with all its records.
 func (runBucket) Delete(tx store.Tx, id string) error {
-	return errors.Join(storedRuns.Delete(tx, id), deleteParts(tx, id), scriptstore.Set(tx, id, nil))
+	if err := storedRuns.Delete(tx, id); err != nil {
+		return err
+	}
+	if err := deleteParts(tx, id); err != nil {
+		return err
+	}
+	return scriptstore.Set(tx, id, nil)
 }
 
-// storedForm returns a run as the store gets it, which is packed if its commands are large.
+// storedForm returns a run in the form for the store, which is packed if its commands are large.
 func storedForm(r Run) packedRun {
 	size := 0
 	for _, argv := range r.commands() {
@@ -115,6 +121,7 @@ func storedForm(r Run) packedRun {
 			size += len(word)
 		}
 	}
+
 	if size <= packAbove {
 		return packedRun{plainRun: (*plainRun)(&r)}
 	}
@@ -134,25 +141,25 @@ func (r Run) RecordSize() (int, error) {
 	return len(record), nil
 }
 
-// commands returns each Argv that pack replaces. Stored records depend on this choice.
-func (r *Run) commands() (all []*[]string) {
+// commands returns a pointer to each Argv that pack replaces. Stored records depend on this choice.
+func (r *Run) commands() (argvs []*[]string) {
 	for i := range r.Steps {
-		all = append(all, &r.Steps[i].Step.Argv)
+		argvs = append(argvs, &r.Steps[i].Step.Argv)
 	}
 
 	if p := r.Plan; p != nil {
 		for i := range p.Steps {
-			all = append(all, &p.Steps[i].Argv)
+			argvs = append(argvs, &p.Steps[i].Argv)
 		}
 		for i := range p.Verify {
-			all = append(all, &p.Verify[i].Argv)
+			argvs = append(argvs, &p.Verify[i].Argv)
 		}
 	}
 
-	return all
+	return argvs
 }
 
-// pack returns a packed copy of a run.
+// pack returns a copy of a run in which each command is replaced by the indexes of its words in the shared list Words.
 func pack(r Run) packedRun {
 	r = withOwnSteps(r)
 	packed := packedRun{plainRun: (*plainRun)(&r)}
@@ -175,7 +182,7 @@ func pack(r Run) packedRun {
 	return packed
 }
 
-// unpack restores what pack or compress has taken out of a run.
+// unpack restores what pack or compress took out of a run.
 func (p packedRun) unpack() error {
 	if len(p.Compressed) > 0 {
 		return p.decompress()
@@ -189,7 +196,8 @@ func (p packedRun) unpack() error {
 		*argv = (*argv)[:0]
 		for _, index := range indexes {
 			i, err := strconv.Atoi(index)
-			if err != nil || i < 0 || i >= len(p.Words) {
+			isValid := err == nil && i >= 0 && i < len(p.Words)
+			if !isValid {
 				return fmt.Errorf("a step refers to the word %.20q, which the record lacks", index)
 			}
 			*argv = append(*argv, p.Words[i])

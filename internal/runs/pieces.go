@@ -15,15 +15,16 @@ import (
 // This file stores a value that grows with the number of hosts. The value is compressed and cut into records of a fixed size,
 // so no record grows with it.
 
-// pieceSize is the most bytes that a piece has, before JSON encodes them.
+// pieceSize is the maximum size of a piece in bytes, before JSON encodes it.
 const pieceSize = 32 << 10
 
 // piecesBucket holds values of one type. The pieces of a value have the keys KEY/000000, KEY/000001, and so on.
 type piecesBucket[T any] struct{ Name string }
 
+// records returns the bucket as one whose values are the single pieces.
 func (b piecesBucket[T]) records() store.Bucket[[]byte] { return store.Bucket[[]byte]{Name: b.Name} }
 
-// Put stores a value in place of the one that the key had.
+// Put stores a value, compressed and in pieces. It replaces any earlier value of the key.
 func (b piecesBucket[T]) Put(tx store.Tx, key string, value T) error {
 	var compressed bytes.Buffer
 	writer, _ := gzip.NewWriterLevel(&compressed, gzip.BestSpeed) // The level is valid.
@@ -47,42 +48,52 @@ func (b piecesBucket[T]) Put(tx store.Tx, key string, value T) error {
 
 // Get returns the value of a key. It is an error if the value is missing, or lacks a piece.
 func (b piecesBucket[T]) Get(tx store.Tx, key string) (value T, err error) {
-	var all []io.Reader
+	var pieces []io.Reader
 	err = b.records().Scan(tx, store.Range{Prefix: key + "/"}, func(_ string, piece []byte) bool {
-		all = append(all, bytes.NewReader(piece))
+		pieces = append(pieces, bytes.NewReader(piece))
 		return true
 	})
 	if err != nil {
 		return value, err
 	}
 
-	var text []byte
-	reader, err := gzip.NewReader(io.MultiReader(all...))
-	if err == nil {
-		text, err = io.ReadAll(reader) // Reading to the end verifies the checksum.
-	}
-	if err == nil {
-		err = json.Unmarshal(text, &value)
-	}
-	if err != nil {
+	if err := decodeCompressed(io.MultiReader(pieces...), &value); err != nil {
 		return value, fmt.Errorf("reading %s/%s from the store: its pieces are missing or damaged: %w", b.Name, key, err)
 	}
-
 	return value, nil
+}
+
+// decodeCompressed reads JSON that is compressed with gzip into value.
+func decodeCompressed(compressed io.Reader, value any) error {
+	reader, err := gzip.NewReader(compressed)
+	if err != nil {
+		return err
+	}
+
+	text, err := io.ReadAll(reader) // Reading to the end verifies the checksum.
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, value)
 }
 
 // Delete removes the value of a key. A missing value is no error.
 func (b piecesBucket[T]) Delete(tx store.Tx, key string) error { return deleteBelow(tx, b.Name, key) }
 
-// deleteBelow removes the records of a bucket whose keys begin with a key and a slash.
-func deleteBelow(tx store.Tx, bucket, key string) error {
+// deleteBelow removes the records of a bucket whose keys begin with parent and a slash.
+func deleteBelow(tx store.Tx, bucket, parent string) error {
 	var keys []string
-	err := tx.Scan(bucket, key+"/", "", false, func(found string, _ []byte) bool {
-		keys = append(keys, found)
+	if err := tx.Scan(bucket, parent+"/", "", false, func(key string, _ []byte) bool {
+		keys = append(keys, key)
 		return true
-	})
-	for _, found := range keys {
-		err = errors.Join(err, tx.Delete(bucket, found))
+	}); err != nil {
+		return err
 	}
-	return err
+
+	for _, key := range keys {
+		if err := tx.Delete(bucket, key); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -5,7 +5,7 @@ import "alsbot/internal/runs/auditlog"
 // Principal is the author of a request or a decision. Runs name their people exactly as the audit log does.
 type Principal = auditlog.Principal
 
-// These are the ways by which a request comes in.
+// The sources from which a request can come.
 const (
 	FromSlack    = auditlog.FromSlack
 	FromSchedule = auditlog.FromSchedule

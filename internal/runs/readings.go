@@ -105,7 +105,7 @@ func outdateUpdates(tx store.Tx, r *Run) (err error) {
 		return nil
 	}
 
-	for node, t := range r.tracesBefore() {
+	for node, t := range r.traces() {
 		if t.Changed {
 			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) {
 				s.Updates.OutdatedBy = r.ID
@@ -153,7 +153,7 @@ func recordOS(tx store.Tx, r *Run, seen *model.OSReading) (err error) {
 
 	now := time.Now().UTC().Round(0)
 	read := readings.Event{Run: r.ID, At: cmp.Or(seen.At, now)}
-	traces := r.tracesBefore()
+	traces := r.traces()
 	for _, n := range seen.Nodes {
 		t := traces[n.Node]
 		hadTurn := t.Changed || t.Drained

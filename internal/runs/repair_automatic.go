@@ -131,7 +131,7 @@ func stepsTaken(tx store.Tx, patch Run) (all []failedhost.Taken, _ error) {
 			t.HasPutBack = !slices.ContainsFunc(t.Hosts, func(host string) bool { return !step.wasFailing(host) })
 		}
 
-		attempts, traces := step.attempts(), step.tracesBefore()
+		attempts, traces := step.attempts(), step.traces()
 		for _, host := range t.Hosts {
 			if traces[host].Drained || traces[host].Changed {
 				t.Reached = append(t.Reached, host)

@@ -84,7 +84,7 @@ func putStep(tx store.Tx, outline packedRun, s StepRecord) error {
 		return amend(tx, r.ID, func(whole *Run) { whole.Steps[whole.stepIndex(s.ID)] = s })
 	}
 
-	before := r.tracesBefore()
+	before := r.traces()
 	s.Step.Argv = r.Steps[i].Step.Argv
 	r.Steps[i] = s
 	if outline.Layout == nil {

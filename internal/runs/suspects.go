@@ -64,7 +64,7 @@ func recordFailures(tx store.Tx, r *Run) (err error) {
 	got := r.packagesOfFailedHosts()
 	maps.Copy(got, r.patchesOfFailedNodes())
 	var failed failedhost.Failed
-	traces, read := r.tracesBefore(), r.readNodes()
+	traces, read := r.traces(), r.readNodes()
 
 	for _, failedHost := range slices.Sorted(maps.Keys(got)) {
 		c := failedhost.Case{Item: r.suspectItem(), FailedHost: failedHost}
@@ -77,7 +77,7 @@ func recordFailures(tx store.Tx, r *Run) (err error) {
 			c.Blame = r.blameOf(read[failedHost], failedHost)
 		}
 
-		modules, unread := r.modulesMetBy(tx, c)
+		modules, unread := r.failuresOfEarlierModules(tx, c)
 		err = errors.Join(err, unread)
 		failed = append(append(failed, modules...), failedhost.Failure{Case: failedhost.WithoutOldCode(c), WasFailing: r.wasFailing(failedHost)})
 	}
@@ -110,7 +110,7 @@ func (r *Run) wasFailing(host string) bool {
 // got, and those that dpkg has refused there.
 func (r *Run) packagesOfFailedHosts() map[string][]model.Software {
 	got := map[string][]model.Software{}
-	for node, t := range r.tracesBefore() {
+	for node, t := range r.traces() {
 		if t.Changed && (!t.Healthy || t.Relapsed) {
 			got[node] = nil
 		}
@@ -158,7 +158,7 @@ func recordProofs(tx store.Tx, r *Run) (err error) {
 		return nil
 	}
 
-	traces := r.tracesBefore()
+	traces := r.traces()
 	for host, n := range r.readNodes() {
 		b := r.baselineOf(host)
 		proved := failedhost.Proved{Began: r.Started, Runs: func(service string) bool { return b == nil || b.Has(service) }}

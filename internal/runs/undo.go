@@ -52,7 +52,7 @@ func (r *Run) attempts() map[string]failedhost.Attempt {
 	}
 
 	attempts := osupdates.Refusals(*r.Plan)
-	traces := r.tracesBefore()
+	traces := r.traces()
 	read := r.readNodes()
 	results := r.resultsOf(r.Steps)
 
