@@ -139,3 +139,13 @@ func (d *dockerFacts) containerOf(stack, service, name string) (container, bool)
 	}
 	return d.containers[i], true
 }
+
+// containersOf returns the containers of a stack.
+func (d *dockerFacts) containersOf(stack string) (containers []container) {
+	for _, c := range d.containers {
+		if c.stack == stack {
+			containers = append(containers, c)
+		}
+	}
+	return containers
+}

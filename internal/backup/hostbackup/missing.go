@@ -130,7 +130,7 @@ type restorePlan struct {
 	results model.Results
 	// waits contains what Compose has to do for each stack before more of its data can come back. isStuck marks the stacks of which
 	// something can't come back for another reason, and getsData those that the plan restores something of.
-	waits             map[string]*wait
+	waits             map[string]*pendingServices
 	isStuck, getsData map[string]bool
 
 	// isReplacing is true for --replace. With --undo, undone is the ID of the run whose work is taken back. Otherwise it is "".
@@ -148,7 +148,7 @@ func newRestorePlan(r model.Request, c model.Cluster, expected expectedData, rs 
 		plan:         model.NewPlan(r, model.Destroy),
 		targets:      readLiveTargets(inspection.Output),
 		results:      rs,
-		waits:        map[string]*wait{},
+		waits:        map[string]*pendingServices{},
 		isStuck:      map[string]bool{},
 		getsData:     map[string]bool{},
 	}
@@ -226,7 +226,8 @@ func (rp *restorePlan) refuse(part source.Part, why blocker) {
 
 // skip records that a part stays as it is, without anything being wrong. code classifies the reason for programs, and may be "".
 func (rp *restorePlan) skip(part source.Part, code model.Skip, why string) {
-	rp.plan.Series = append(rp.plan.Series, model.SeriesWork{Node: rp.expectedData.host, Part: part, Blocker: why, IsSkipped: true, Skip: code})
+	entry := model.SeriesWork{Node: rp.expectedData.host, Part: part, Blocker: why, IsSkipped: true, Skip: code}
+	rp.plan.Series = append(rp.plan.Series, entry)
 }
 
 func (rp *restorePlan) skipPresent(part source.Part) {
@@ -302,7 +303,7 @@ func (rp *restorePlan) brief() {
 		}
 	}
 
-	left := leftOf(*p)
+	left := verdictOnUnrestored(*p)
 	hasRefusals := len(left.Account.Wrong) > 0
 	if hasRefusals {
 		refusals := model.Verdict{Account: model.VerdictContent{Wrong: left.Account.Wrong}}.WithSummary().Summary

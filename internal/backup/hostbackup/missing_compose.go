@@ -14,116 +14,148 @@ import (
 
 // This file writes the commands of Compose that people run between two restores, and after them. --missing starts no container.
 
-// wait is what a stack needs before more of it can come back.
-type wait struct{ toCreate, toStart []string }
+// pendingServices names the services of a stack whose containers have to be created or started before more of its data can come back.
+type pendingServices struct{ toCreate, toStart []string }
 
-// await notes that a volume or a database needs the container of a service. A database needs it running.
-func (rp *restorePlan) await(part source.Part, service string, exists bool) {
+// awaitContainer records that a volume or a database can't come back until the container of a service exists. For a database, that
+// container also has to run. Without the stack's Compose files, alsbot can't advise a command for that, and refuses the part.
+func (rp *restorePlan) awaitContainer(part source.Part, service string, containerExists bool) {
 	if !rp.hasComposeFiles(part.Stack) {
 		rp.refuse(part, blocker{"its container has to be created first, and no backup has its Compose file",
 			model.Advise("Deploy the %s again in its manager. Start only its databases.", source.StackName(part.Stack))})
 		return
 	}
 
-	w := cmp.Or(rp.waits[part.Stack], new(wait))
-	rp.waits[part.Stack] = w
-	if !exists {
-		w.toCreate = prose.Unique(append(w.toCreate, service))
+	pending := cmp.Or(rp.waits[part.Stack], new(pendingServices))
+	rp.waits[part.Stack] = pending
+	if !containerExists {
+		pending.toCreate = prose.Unique(append(pending.toCreate, service))
 	}
 	if part.Kind.HasServers() {
-		w.toStart = prose.Unique(append(w.toStart, service))
+		pending.toStart = prose.Unique(append(pending.toStart, service))
 	}
 
 	rp.skip(part, model.SkipWaiting, "its container has to be created first")
 }
 
+// hasComposeFiles reports whether a stack has Compose files, and the backups contain all of them.
 func (rp *restorePlan) hasComposeFiles(stack string) bool {
 	files := rp.projects[stack].Files
-	return len(files) > 0 && !slices.ContainsFunc(files, func(file string) bool {
-		return !slices.ContainsFunc(rp.places, func(p savedPlace) bool { return p.HasFiles && (p.Path == file || p.Link == file) })
-	})
+	for _, file := range files {
+		isSaved := slices.ContainsFunc(rp.places, func(p savedPlace) bool {
+			isTheFile := p.Path == file || p.Link == file
+			return isTheFile && p.HasFiles
+		})
+		if !isSaved {
+			return false
+		}
+	}
+	return len(files) > 0
 }
 
-// maxStacks is how many stacks one command has, so that a message can show it. The next request has the further ones.
+// maxStacks is how many stacks one advised command covers, so that a message can show it. The next request advises on the further ones.
 const maxStacks = 10
 
-// adviseCompose returns the command that creates the containers and starts the databases, if the restore waits for those. Otherwise
-// it returns the one that starts the stacks.
+// adviseCompose advises the command that creates the containers and starts the databases, if the restore waits for those. Otherwise
+// it advises the command that starts the restored stacks, if there are any.
 func (rp *restorePlan) adviseCompose() model.Advice {
-	names := slices.SortedFunc(maps.Keys(rp.projects), func(a, b string) int { // A stack may use the network of another.
-		return cmp.Or(cmp.Compare(len(rp.projects[a].After), len(rp.projects[b].After)), cmp.Compare(a, b))
-	})
 	var prepare, start commandLine
 	isWaiting := false
-
-	for _, name := range names {
-		own := slices.DeleteFunc(slices.Clone(rp.host.facts.containers), func(c container) bool { return c.stack != name })
-		isNew := slices.ContainsFunc(own, func(c container) bool { return c.status == containerCreated })
-		isDue := isNew || len(own) == 0 && rp.getsData[name] && !rp.projects[name].IsDown
-		w, waits := rp.waits[name]
-		if rp.isStuck[name] || !rp.hasComposeFiles(name) || !isDue && !waits {
+	for _, stack := range rp.stacksInStartOrder() {
+		if rp.isStuck[stack] || !rp.hasComposeFiles(stack) {
 			continue
 		}
 
-		isWaiting = isWaiting || waits
-		var steps [][]string
-		if len(own) == 0 {
-			steps = append(steps, rp.projects[name].Up("--no-start"))
-		} else if waits && len(w.toCreate) > 0 {
-			steps = append(steps, append([]string{"up", "--no-start", "--no-recreate"}, w.toCreate...))
+		_, stackWaits := rp.waits[stack]
+		if stackWaits || rp.needsStart(stack) {
+			isWaiting = isWaiting || stackWaits
+			prepare.add(rp, stack, rp.preparationOf(stack)...)
+			start.add(rp, stack, rp.projects[stack].Up("-d"))
 		}
-
-		if waits && len(w.toStart) > 0 {
-			steps = append(steps, append([]string{"up", "-d", "--no-deps"}, w.toStart...))
-		}
-
-		prepare.add(rp, name, steps...)
-		start.add(rp, name, rp.projects[name].Up("-d"))
 	}
 
-	again := RestoreMissing(rp.cluster.Name, rp.expectedData.host)
+	host := rp.expectedData.host
+	again := RestoreMissing(rp.cluster.Name, host)
 	switch {
 	case isWaiting:
 		return model.Advise("To create the containers and start only the databases, run this on %s: %s. Then type %s again.",
-			rp.expectedData.host, prepare.text(), again)
+			host, prepare.text(), again)
 	case start.stacks > maxStacks:
-		return model.Advise("To start the first %d stacks, run this on %s: %s. For the others, type %s again.", maxStacks, rp.expectedData.host,
+		return model.Advise("To start the first %d stacks, run this on %s: %s. For the others, type %s again.", maxStacks, host,
 			start.text(), again)
 	case start.stacks > 0:
-		return model.Advise("To start the stacks, run this on %s: %s.", rp.expectedData.host, start.text())
+		return model.Advise("To start the stacks, run this on %s: %s.", host, start.text())
 	}
 
 	return model.Advice{}
 }
 
-// commandLine joins the commands for several stacks.
+// stacksInStartOrder returns the names of the saved stacks. A stack may use the network of another, so those that depend on fewer
+// other stacks come first.
+func (rp *restorePlan) stacksInStartOrder() []string {
+	return slices.SortedFunc(maps.Keys(rp.projects), func(a, b string) int {
+		byDependencies := cmp.Compare(len(rp.projects[a].After), len(rp.projects[b].After))
+		return cmp.Or(byDependencies, cmp.Compare(a, b))
+	})
+}
+
+// needsStart reports whether people should start a stack after the restore. That is so if one of its containers was created and never
+// started. A stack without containers needs a start if it gets data back, and wasn't down at its backup.
+func (rp *restorePlan) needsStart(stack string) bool {
+	containers := rp.host.facts.containersOf(stack)
+	if len(containers) == 0 {
+		return rp.getsData[stack] && !rp.projects[stack].IsDown
+	}
+	return slices.ContainsFunc(containers, func(c container) bool { return c.status == containerCreated })
+}
+
+// preparationOf returns the subcommands of Compose that create a stack's missing containers, and start only its awaited databases.
+func (rp *restorePlan) preparationOf(stack string) (subcommands [][]string) {
+	pending := cmp.Or(rp.waits[stack], new(pendingServices))
+	if len(rp.host.facts.containersOf(stack)) == 0 {
+		subcommands = append(subcommands, rp.projects[stack].Up("--no-start"))
+	} else if len(pending.toCreate) > 0 {
+		subcommands = append(subcommands, append([]string{"up", "--no-start", "--no-recreate"}, pending.toCreate...))
+	}
+
+	if len(pending.toStart) > 0 {
+		subcommands = append(subcommands, append([]string{"up", "-d", "--no-deps"}, pending.toStart...))
+	}
+	return subcommands
+}
+
+// commandLine joins the shell commands for several stacks.
 type commandLine struct {
 	networks, commands []string
-	stacks             int
+	stacks             int // stacks also counts those beyond maxStacks, which get no commands.
 }
 
-// text puts the networks first, and goes on if one exists. So the line can be pasted again after a failure.
+// text returns the whole line. The commands that create networks come first, and the line goes on if a network already exists.
+// So the line can be pasted again after a failure.
 func (l *commandLine) text() model.Typed {
-	return model.Typed(strings.Join(append(prose.Unique(l.networks), strings.Join(l.commands, " && ")), "; "))
+	composeCommands := strings.Join(l.commands, " && ")
+	parts := append(prose.Unique(l.networks), composeCommands)
+	return model.Typed(strings.Join(parts, "; "))
 }
 
-// add adds some subcommands of Compose for a stack, and the networks that it expects.
-func (l *commandLine) add(f *restorePlan, stack string, subcommands ...[]string) {
+// add adds some subcommands of Compose for a stack, and the commands that create the networks that the stack expects and the host lacks.
+func (l *commandLine) add(rp *restorePlan, stack string, subcommands ...[]string) {
 	if len(subcommands) == 0 {
 		return
 	}
-	if l.stacks++; l.stacks > maxStacks {
+	l.stacks++
+	if l.stacks > maxStacks {
 		return
 	}
 
-	p := f.projects[stack]
-	for _, network := range p.Networks {
-		if _, exists := f.host.facts.networks[network]; !exists && source.IsContainerName(network) {
+	project := rp.projects[stack]
+	for _, network := range project.Networks {
+		if _, exists := rp.host.facts.networks[network]; !exists && source.IsContainerName(network) {
 			l.networks = append(l.networks, "sudo docker network create "+shell.Names(network))
 		}
 	}
 
 	for _, arguments := range subcommands {
-		l.commands = append(l.commands, "sudo "+shell.Names(p.Command(stack, f.targets.isStandalone, arguments...)...))
+		l.commands = append(l.commands, "sudo "+shell.Names(project.Command(stack, rp.targets.isStandalone, arguments...)...))
 	}
 }

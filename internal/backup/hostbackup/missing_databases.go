@@ -14,38 +14,40 @@ import (
 
 // This file plans the databases of `restore --missing`, and brings the dumps for `--replace` too.
 
-// load is a dump on its way into a database. entry is its index among the plan's series.
-type load struct {
+// databaseLoad is a dump that the plan loads into a database. entry is its index among the plan's series.
+type databaseLoad struct {
 	entry          int
 	part           source.Part
 	backup         backups.Archive
-	dump, accounts string // These are paths on the host. Without a backup of the accounts, that path is "".
+	dump, accounts string // These are paths on the host. Without a backup of the accounts, accounts is "".
 }
 
 // planDatabases returns the steps that load the databases which are absent or have no tables, and their clean-up.
-func (rp *restorePlan) planDatabases() (steps, after []model.Step) {
-	var loads []load
-	isTaken := map[string]bool{}
+func (rp *restorePlan) planDatabases() (steps, cleanup []model.Step) {
+	var requested []databaseLoad
+	isHandled := map[string]bool{}
 	for _, a := range rp.databases {
-		if part, isMissing := rp.lackedDatabase(a, isTaken); isMissing {
-			loads = append(loads, load{part: part, backup: a})
+		if part, isMissing := rp.missingDatabase(a, isHandled); isMissing {
+			requested = append(requested, databaseLoad{part: part, backup: a})
 		}
 	}
 
-	loads, steps, after = rp.bringDumps(loads)
-	for _, one := range loads {
-		name := one.part.Database
-		step := rp.host.act(stepOfEntry(one.entry, "load "+one.part.Name()), restore, one.part, "", "fill", one.dump, one.accounts,
-			keptName(name, rp.cluster.Run), besideName(name, rp.cluster.Run)).Tolerated()
+	loads, steps, transferCleanup := rp.bringDumps(requested)
+	for _, load := range loads {
+		id := stepOfEntry(load.entry, "load "+load.part.Name())
+		database := load.part.Database
+		step := rp.host.act(id, restore, load.part, "", "fill", load.dump, load.accounts,
+			keptName(database, rp.cluster.Run), besideName(database, rp.cluster.Run)).Tolerated()
 		step.Harmless = false
 		steps = append(steps, step)
 	}
-	return steps, append(rp.cleanServers(loads), after...)
+
+	return steps, append(rp.cleanServers(loads), transferCleanup...)
 }
 
-// bringDumps returns those of some loads whose dumps can come to the host, and the steps that go before and after their work.
-// It refuses the others.
-func (rp *restorePlan) bringDumps(requested []load) (loads []load, before, after []model.Step) {
+// bringDumps plans how the dumps of some loads come to the host, and refuses each load whose dump isn't available.
+// It returns the other loads with their entries and paths, the steps that transfer the files, and the steps that remove them afterwards.
+func (rp *restorePlan) bringDumps(requested []databaseLoad) (loads []databaseLoad, before, after []model.Step) {
 	available := map[string]archives.Delivery{}
 	for _, delivery := range rp.transfers(rp.cluster) {
 		if delivery.CanCome(rp.cluster, rp.results) {
@@ -53,130 +55,151 @@ func (rp *restorePlan) bringDumps(requested []load) (loads []load, before, after
 		}
 	}
 
-	// Until the supply is planned, a load has the IDs of its backups in the place of their paths.
-	var needed []string
-	for _, one := range requested {
-		if _, canCome := available[one.backup.Run]; !canCome {
-			rp.refuse(one.part, blocker{"its backup " + one.backup.Run + " is gone, and has no copy", archives.SeeBackups(rp.cluster)})
+	// Until the transfers are planned, a load contains the IDs of its backups in the place of their paths.
+	var neededIDs []string
+	for _, load := range requested {
+		if _, isAvailable := available[load.backup.Run]; !isAvailable {
+			rp.refuse(load.part, blocker{"its backup " + load.backup.Run + " is gone, and has no copy", archives.SeeBackups(rp.cluster)})
 			continue
 		}
 
-		one.entry, one.dump = rp.add(one.part, one.backup), one.backup.Run
-		needed = append(needed, one.dump)
-		for _, accounts := range AccountsOf(rp.cluster.History.Archives, one.backup) {
-			if _, canCome := available[accounts.Run]; canCome && one.accounts == "" {
-				one.accounts = accounts.Run
-				needed = append(needed, one.accounts)
+		load.entry = rp.add(load.part, load.backup)
+		load.dump = load.backup.Run
+		neededIDs = append(neededIDs, load.dump)
+		for _, accounts := range AccountsOf(rp.cluster.History.Archives, load.backup) {
+			if _, isAvailable := available[accounts.Run]; isAvailable && load.accounts == "" {
+				load.accounts = accounts.Run
+				neededIDs = append(neededIDs, load.accounts)
 			}
 		}
-		loads = append(loads, one)
+		loads = append(loads, load)
 	}
 	if len(loads) == 0 {
 		return nil, nil, nil
 	}
 
-	needed = prose.Unique(needed)
+	neededIDs = prose.Unique(neededIDs)
 	var transfers archives.Transfers
-	for _, id := range needed {
+	for _, id := range neededIDs {
 		transfers = append(transfers, available[id])
 	}
 	paths, before, after := rp.provide(transfers)
 
 	pathOf := map[string]string{}
-	for i, id := range needed {
+	for i, id := range neededIDs {
 		pathOf[id] = paths[i]
 	}
-	for i, one := range loads {
-		loads[i].dump, loads[i].accounts = pathOf[one.dump], pathOf[one.accounts]
+	for i, load := range loads {
+		loads[i].dump, loads[i].accounts = pathOf[load.dump], pathOf[load.accounts]
 	}
 	return loads, before, after
 }
 
-// cleanServers returns the steps that remove what some loads may leave in their servers.
-func (rp *restorePlan) cleanServers(loads []load) []model.Step {
-	var parts []source.Part
-	var cleans []model.Step
-	for _, one := range loads {
-		isOfServer := func(other source.Part) bool { return other.Kind == one.part.Kind && other.Server == one.part.Server }
-		if !slices.ContainsFunc(parts, isOfServer) {
-			parts = append(parts, one.part)
-			id := stepSweep.For(string(one.part.Kind)+" "+one.part.Server, "")
-			cleans = append(cleans, rp.host.act(id, restore, one.part, "", "clean").AsCleanup().Tolerated())
+// cleanServers returns the steps that remove what some loads may leave in their servers. Each server is cleaned once.
+func (rp *restorePlan) cleanServers(loads []databaseLoad) []model.Step {
+	var servers []source.Part
+	var cleanups []model.Step
+	for _, load := range loads {
+		isSameServer := func(other source.Part) bool { return other.Kind == load.part.Kind && other.Server == load.part.Server }
+		if slices.ContainsFunc(servers, isSameServer) {
+			continue
 		}
+
+		servers = append(servers, load.part)
+		id := stepSweep.For(string(load.part.Kind)+" "+load.part.Server, "")
+		cleanups = append(cleanups, rp.host.act(id, restore, load.part, "", "clean").AsCleanup().Tolerated())
 	}
 
-	return append(rp.host.releases(parts...), cleans...)
+	return append(rp.host.releases(servers...), cleanups...)
 }
 
-// provide plans how some dumps come to the host. For --missing, a copy that doesn't arrive costs only its own database.
-func (rp *restorePlan) provide(needed archives.Transfers) (paths []string, before, after []model.Step) {
-	var provided model.Plan
-	paths, before, after = needed.Provide(&provided, rp.cluster, rp.results)
-	rp.plan.Findings.Add(provided.Findings...)
-	var copied int64
-	for i, s := range before {
-		if s.Load != nil {
+// provide plans some transfers of dumps to the host. It returns the path of each dump there, the steps that transfer the files, and
+// the steps that remove them afterwards. For --missing, a transfer that fails costs only its own database.
+func (rp *restorePlan) provide(transfers archives.Transfers) (paths []string, before, after []model.Step) {
+	var transferPlan model.Plan
+	paths, before, after = transfers.Provide(&transferPlan, rp.cluster, rp.results)
+	rp.plan.Findings.Add(transferPlan.Findings...)
+
+	var copiedBytes int64
+	for i, step := range before {
+		if step.Load != nil {
 			before[i].Tolerate = !rp.isReplacing
-			copied += s.Load.Size
+			copiedBytes += step.Load.Size
 		}
 	}
 
-	(&target{host: rp.host}).requireSpace(&rp.plan, "the copies of the dumps in the login user's home", copied, rp.host.homeSpace)
+	onHost := &target{host: rp.host}
+	onHost.requireSpace(&rp.plan, "the copies of the dumps in the login user's home", copiedBytes, rp.host.homeSpace)
 	return paths, before, after
 }
 
-// lackedDatabase returns the database that a dump becomes, and whether to load it now. Otherwise it notes why not.
-// isTaken has the databases that newer series have.
-func (rp *restorePlan) lackedDatabase(a backups.Archive, isTaken map[string]bool) (part source.Part, isMissing bool) {
+// missingDatabase returns the database that a dump would become, and whether the plan should load it now. If not, it records why.
+// isHandled contains the names of the databases that newer series already cover, and the function adds this database to it.
+func (rp *restorePlan) missingDatabase(a backups.Archive, isHandled map[string]bool) (part source.Part, isMissing bool) {
 	part = *a.Source
-	servers := rp.projects[part.Stack].Servers
-	if i := slices.IndexFunc(servers, func(s source.StackServer) bool { return s.Container == part.Container() }); i >= 0 {
-		c, exists := rp.host.facts.containerOf(part.Stack, servers[i].Service, part.Container())
-		if c.status != containerRunning && rp.targets.dockerRoot != "" {
-			rp.await(part, servers[i].Service, exists)
+	stackServers := rp.projects[part.Stack].Servers
+	i := slices.IndexFunc(stackServers, func(s source.StackServer) bool { return s.Container == part.Container() })
+	if i >= 0 {
+		service := stackServers[i].Service
+		ctr, exists := rp.host.facts.containerOf(part.Stack, service, part.Container())
+		dockerRuns := rp.targets.dockerRoot != ""
+		if dockerRuns && ctr.status != containerRunning {
+			rp.awaitContainer(part, service, exists)
 			return part, false
 		}
-		part.Server = source.ServerIn(cmp.Or(c.name, part.Container()))
+		part.Server = source.ServerIn(cmp.Or(ctr.name, part.Container())) // The container may have a new name.
 	}
 
-	s, why := rp.host.serverFor(part, "")
+	srv, why := rp.host.serverFor(part, "")
 	if !why.isSet() {
-		part.Server, why = s.Server, s.blocker
+		part.Server, why = srv.Server, srv.blocker
 	}
 
-	tables, isCounted := s.tables[part.Database]
-	exists := slices.Contains(s.databases, part.Database)
-	byItself := model.Advise("To see what can be done, type %s.", rp.cluster.Command("restore", a.Run))
-	wasTaken := isTaken[part.Name()]
-	isTaken[part.Name()] = true
+	if isHandled[part.Name()] {
+		return part, false
+	}
+	isHandled[part.Name()] = true
+
+	if why.isSet() {
+		rp.refuse(part, why)
+		return part, false
+	}
+	return part, rp.shouldLoad(a, part, srv)
+}
+
+// shouldLoad reports whether a dump can become a database on a running server without overwriting anything.
+// If not, it records in the plan that the database is already there, or why it can't be loaded.
+func (rp *restorePlan) shouldLoad(a backups.Archive, part source.Part, srv server) bool {
+	tables, isCounted := srv.tables[part.Database]
+	rows := srv.rows[part.Database]
+	exists := slices.Contains(srv.databases, part.Database)
+	needsSuperuser := !exists || part.Kind == source.PostgreSQL
+	restoreAlone := model.Advise("To see what can be done, type %s.", rp.cluster.Command("restore", a.Run))
 
 	switch {
-	case wasTaken:
-	case why.isSet():
-		rp.refuse(part, why)
 	case exists && !isCounted:
-		rp.refuse(part, blocker{"its tables couldn't be counted", byItself})
+		rp.refuse(part, blocker{"its tables couldn't be counted", restoreAlone})
 	case tables < 0:
 		rp.refuse(part, blocker{"an earlier load has broken off, and left the table alsbot_unfinished",
 			model.Advise("If nobody has used that database since, drop all its tables. Otherwise drop only that one.")})
-	case tables > 0 && s.rows[part.Database].lacksMostOf(leastRows(a), a.Taken()):
-		rp.refuse(part, rp.hasTooFewRows(a, s.rows[part.Database]))
+	case tables > 0 && rows.lacksMostOf(leastRows(a), a.Taken()):
+		rp.refuse(part, rp.tooFewRows(a, rows))
 	case tables > 0:
 		rp.skipPresent(part)
-	case s.isReplica():
-		rp.refuse(part, blocker{"its server is a replica", byItself})
-	case s.login.isLimited && (!exists || part.Kind == source.PostgreSQL):
-		rp.refuse(part, blocker{s.lackOfRights(), givePassword(part)})
-	case unpackedSize(a) > s.space:
+	case srv.isReplica():
+		rp.refuse(part, blocker{"its server is a replica", restoreAlone})
+	case srv.login.isLimited && needsSuperuser:
+		rp.refuse(part, blocker{srv.lackOfRights(), givePassword(part)})
+	case unpackedSize(a) > srv.space:
 		rp.refuse(part, problems["room"])
 	default:
-		return part, true
+		return true
 	}
-	return part, false
+	return false
 }
 
-// hasTooFewRows is the obstacle of a database that was created after its backup, and lacks most of that backup's rows.
-func (rp *restorePlan) hasTooFewRows(a backups.Archive, live rowCount) blocker {
+// tooFewRows returns the blocker of a live database that was created after its backup, and lacks most of that backup's rows.
+func (rp *restorePlan) tooFewRows(a backups.Archive, live rowCount) blocker {
 	saved := "the backup has " + strconv.FormatInt(leastRows(a), 10)
 	switch {
 	case a.Rows == nil:
@@ -184,6 +207,8 @@ func (rp *restorePlan) hasTooFewRows(a backups.Archive, live rowCount) blocker {
 	case *a.Rows >= source.MaxCounted:
 		saved += " or more"
 	}
+
+	replaceDatabase := model.Advise("To replace that database, type %s.", rp.cluster.Command("restore", a.Run))
 	return blocker{"it was created after its backup, and has " + prose.Count(int(live.rows), "row") + " where " + saved,
-		model.Advise("To replace that database, type %s.", rp.cluster.Command("restore", a.Run)).And(rp.offerWholeStack(a.Source.Stack))}
+		replaceDatabase.And(rp.offerWholeStack(a.Source.Stack))}
 }

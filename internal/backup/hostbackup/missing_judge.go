@@ -12,67 +12,73 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// leftOf returns the part of a verdict that says what a plan of `restore --missing` leaves. Only a refusal makes it fail.
-func leftOf(p model.Plan) model.Verdict {
+// verdictOnUnrestored returns the part of a verdict that says what a plan of `restore --missing` doesn't restore. It groups the plan's
+// entries by their reason. A refused entry makes the verdict fail, and a skipped one only gets a remark.
+func verdictOnUnrestored(p model.Plan) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	var reasons []blocker
-	entries := map[string][]model.SeriesWork{}
+	entriesByReason := map[string][]model.SeriesWork{}
 	for _, work := range p.Series {
-		if work.Blocker != "" && entries[work.Blocker] == nil {
+		if work.Blocker != "" && entriesByReason[work.Blocker] == nil {
 			reasons = append(reasons, blocker{work.Blocker, work.Fix})
 		}
-		entries[work.Blocker] = append(entries[work.Blocker], work)
+		entriesByReason[work.Blocker] = append(entriesByReason[work.Blocker], work)
 	}
 
-	for _, o := range reasons {
+	for _, reason := range reasons {
+		entries := entriesByReason[reason.why]
 		var names []string
-		for _, work := range entries[o.why] {
+		for _, work := range entries {
 			names = append(names, nameOfEntry(work))
 		}
+		list := prose.UpToThree(prose.Unique(names))
 
-		switch list := prose.UpToThree(prose.Unique(names)); {
-		case !entries[o.why][0].IsSkipped:
-			v.Outcome, v.Next = model.Failed, v.Next.Or(o.fix)
-			v.Account.Wrong = append(v.Account.Wrong, "No restore of "+list+" on "+p.Series[0].Node+": "+o.why)
-		case entries[o.why][0].Skip == model.SkipWaiting: // The callers word these.
-		case entries[o.why][0].Skip == model.SkipPresent:
-			v.Account.Remarks = append(v.Account.Remarks, "Already there, and not touched: "+countEntries(entries[o.why]))
+		switch first := entries[0]; {
+		case !first.IsSkipped:
+			v.Outcome, v.Next = model.Failed, v.Next.Or(reason.fix)
+			v.Account.Wrong = append(v.Account.Wrong, "No restore of "+list+" on "+p.Series[0].Node+": "+reason.why)
+		case first.Skip == model.SkipWaiting: // The callers describe these entries with stillMissing.
+		case first.Skip == model.SkipPresent:
+			v.Account.Remarks = append(v.Account.Remarks, "Already there, and not touched: "+countEntries(entries))
 		default:
-			v.Account.Remarks = append(v.Account.Remarks, "Left: "+list+", because "+o.why)
+			v.Account.Remarks = append(v.Account.Remarks, "Left: "+list+", because "+reason.why)
 		}
 	}
 
 	return v
 }
 
-// judgeMissing says what is back and what is left, with a row for each.
+// judgeMissing gives the verdict of `restore --missing`. It says what is back and what isn't, with a row for each entry of the plan.
 func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	host := p.Series[0].Node
-	p.Series = slices.Clone(p.Series)
+	p.Series = slices.Clone(p.Series) // An entry that failed gets its blocker in this copy.
 	rows := [][]string{{"WHAT", "RESULT", "BACKUP"}}
 	var done []model.SeriesWork
-	var used, news []backups.Archive
+	var used, updates []backups.Archive
 
 	for i, work := range p.Series {
-		result := "left: " + work.Blocker
-		if work.Backup != "" {
-			a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
-			brought := archives.DeliveryVerdict(c, a, p, rs)
-			news = append(news, brought.Archives...)
-			var why blocker
-			if result, why = outcomeOfGap(c, i, work, a, brought, rs); why.isSet() {
-				p.Series[i].Blocker, p.Series[i].Fix = why.why, why.fix
-				result = backups.Failed
-			} else {
-				done, used = append(done, work), append(used, a)
-			}
+		if work.Backup == "" {
+			rows = append(rows, []string{nameOfEntry(work), "left: " + work.Blocker, work.Backup})
+			continue
 		}
 
+		a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
+		delivery := archives.DeliveryVerdict(c, a, p, rs)
+		updates = append(updates, delivery.Archives...)
+
+		result, why := outcomeOfEntry(c, i, work, a, delivery, rs)
+		if why.isSet() {
+			p.Series[i].Blocker, p.Series[i].Fix = why.why, why.fix
+			result = backups.Failed
+		} else {
+			done = append(done, work)
+			used = append(used, a)
+		}
 		rows = append(rows, []string{nameOfEntry(work), result, work.Backup})
 	}
 
-	v := leftOf(p)
-	v.Archives, v.ShouldNotify = news, len(news) > 0
+	v := verdictOnUnrestored(p)
+	v.Archives, v.ShouldNotify = updates, len(updates) > 0
 	for _, id := range strings.Fields(p.Noted(notedLost)) {
 		v.Archives = append(v.Archives, backups.Archive{Run: id, Gone: "lost with its host"})
 	}
@@ -82,11 +88,13 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	}
 
 	v.Account.Touched = []string{v.Account.Result, "Nothing was overwritten"}
-	switch again := RestoreMissing(c.Name, host); {
+
+	anyStepFailed := slices.ContainsFunc(p.Series, func(work model.SeriesWork) bool { return work.Backup != "" && work.Blocker != "" })
+	switch {
 	case v.Outcome == model.Succeeded:
 		v.Next = p.Next
-	case slices.ContainsFunc(p.Series, func(work model.SeriesWork) bool { return work.Backup != "" && work.Blocker != "" }), p.Next.Empty():
-		v.Next = v.Next.And(model.Advise("To put back the rest, type %s again.", again))
+	case anyStepFailed || p.Next.Empty():
+		v.Next = v.Next.And(model.Advise("To put back the rest, type %s again.", RestoreMissing(c.Name, host)))
 	default:
 		v.Next = v.Next.And(p.Next)
 	}
@@ -101,29 +109,34 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	}
 
 	repeatWarnings(&v, p)
-	var noted noteWriter
-	noted.writeResult(&v, "", notes)
-	for _, f := range p.Findings {
-		if f.Key == findingLeft {
-			v.Said = append(v.Said, f.Text)
+	var writer noteWriter
+	writer.writeResult(&v, "", notes)
+
+	// The verdict already says what the plan's warning about unrestored data said.
+	for _, finding := range p.Findings {
+		if finding.Key == findingLeft {
+			v.Said = append(v.Said, finding.Text)
 		}
 	}
 
 	noteSweeps(&v, rs)
-	return withTable(v, rows, noted.details.String())
+	return withTable(v, rows, writer.details.String())
 }
 
-// outcomeOfGap returns the result of one entry of a plan, or why it isn't back. brought is the verdict on the transfer of its backup.
-func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, brought model.Verdict, rs model.Results) (
+// outcomeOfEntry returns the result of one entry of a plan for the verdict's table, or why the entry isn't back.
+// index is the entry's position in the plan's series, a is its backup, and delivery is the verdict on that backup's transfer.
+func outcomeOfEntry(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, delivery model.Verdict, rs model.Results) (
 	string, blocker) {
+	if why := whyNotUnpacked(c, index, work, a, delivery, rs); why.isSet() {
+		return "", why
+	}
+
 	res, ran := rs.Of(stepOfEntry(index, ""), work.Node)
 	seen := model.KeyValues(res.Output)
-	notUnpacked := whyNotUnpacked(c, index, work, a, brought, rs)
+	hasTables := work.Part.Kind.HasServers() && cmp.Or(seen["count"], "0") != "0"
 	switch {
-	case notUnpacked.isSet():
-		return "", notUnpacked
 	case !ran:
-		return "", firstFailure(slices.DeleteFunc(slices.Clone(rs), func(other model.Result) bool { return other.Exit == archives.SearchGoesOn }))
+		return "", firstFailure(withoutContinuedSearches(rs))
 	case !res.OK():
 		why := blockerOf(res)
 		if _, isBroken := readNotes(res).Of(source.Broken); isBroken {
@@ -132,7 +145,7 @@ func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.A
 		return "", why
 	case len(takenPlaces(res)) > 0:
 		return "", blocker{why: "it has got files meanwhile"}
-	case work.Part.Kind.HasServers() && cmp.Or(seen["count"], "0") != "0":
+	case hasTables:
 		return "restored, " + contents(work.Part, seen), blocker{}
 	case seen["put"] == "":
 		return "", blocker{why: "nothing was there after it was loaded"}
@@ -141,21 +154,24 @@ func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.A
 	return "restored", blocker{}
 }
 
-// whyNotUnpacked says why the step that unpacks an entry of a plan has failed, if it has.
-func whyNotUnpacked(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, brought model.Verdict, rs model.Results) blocker {
+// whyNotUnpacked says why the step that unpacks an entry of a plan failed. It returns the zero value if that step succeeded or didn't run.
+// Its parameters are those of outcomeOfEntry.
+func whyNotUnpacked(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, delivery model.Verdict,
+	rs model.Results) blocker {
 	res, ran := rs.Of(archives.UnpackID(index, ""), work.Node)
 	switch {
 	case !ran || res.OK():
 		return blocker{}
-	case res.Trouble == "" && res.Exit == archives.SearchGoesOn:
-		s := fileSearch{cluster: c}
-		why := s.whyNotSearched(a, model.KeyValues(res.Output), strings.Join(spoiledPlaces(a, brought.Archives), ", and "))
+	case res.Trouble == "" && res.Exit == archives.SearchGoesOn: // No file or copy of the backup could be read.
+		search := fileSearch{cluster: c}
+		spoiled := strings.Join(spoiledPlaces(a, delivery.Archives), ", and ")
+		why := search.whyNotSearched(a, model.KeyValues(res.Output), spoiled)
 		return blocker{"backup " + a.Run + " can't be read: " + why.why, why.fix.Or(archives.SeeBackups(c))}
 	}
 	return blockerAt(a, res)
 }
 
-// takenPlaces returns the places of which a step has printed that something was in the way.
+// takenPlaces returns the paths that a step didn't put in place, because other files were already there.
 func takenPlaces(res model.Result) (paths []string) {
 	for _, value := range valuesOf(res, "put") {
 		if words := decodedWords(value); words[1] == "taken" {
@@ -166,8 +182,13 @@ func takenPlaces(res model.Result) (paths []string) {
 }
 
 // waitingIn returns the entries of a plan that wait for their containers.
-func waitingIn(p model.Plan) []model.SeriesWork {
-	return slices.DeleteFunc(slices.Clone(p.Series), func(work model.SeriesWork) bool { return work.Skip != model.SkipWaiting })
+func waitingIn(p model.Plan) (waiting []model.SeriesWork) {
+	for _, work := range p.Series {
+		if work.Skip == model.SkipWaiting {
+			waiting = append(waiting, work)
+		}
+	}
+	return waiting
 }
 
 // stillMissing says what waits for its containers, or returns "".

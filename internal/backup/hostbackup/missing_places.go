@@ -19,160 +19,178 @@ import (
 
 // This file plans the files of `restore --missing`. They are unpacked on the disk of their place, and renamed when they are whole.
 
-// liveTargets is what missing/look.sh has found at the live places.
+// liveTargets is what missing/look.sh found at the live paths of the saved places.
 type liveTargets struct {
 	at map[string]liveTarget
-	// free has the bytes that alsbot may write on each disk.
+	// free contains the bytes that alsbot may write on each disk.
 	free map[string]int64
 	// dockerRoot is "" unless Docker runs. isStandalone is true if the host has only the program docker-compose.
 	dockerRoot   string
 	isStandalone bool
-	// stopped has the containers that an earlier --replace has left stopped.
+	// stopped contains the containers that an earlier --replace left stopped.
 	stopped []string
 }
 
-// liveTarget is one live place. spots.pl describes its fields.
+// liveTarget is what the host has at the path of one saved place, as spots.pl printed it.
 type liveTarget struct {
+	// mount is the path's mount point. disk is the top of its filesystem, from which a folder can be renamed to the path.
 	state, mount, disk string
-	isLinked           bool
-	made               int64
-	others             int64
-	// hasOldData is true if the run that is undone has set data of the place aside.
+	isLinked           bool  // A folder above the path is a link.
+	volumeCreated      int64 // volumeCreated is the Unix time at which a volume was created, or 0 if a restore filled it.
+	otherChildren      int64 // otherChildren counts the children that are no places of their own.
+	// hasOldData is true if the run that is undone set data of the place aside.
 	hasOldData bool
-	// size is nil for the very folder that a backup has.
+	// size is nil if the path has no files, or is still the very folder that the backup read.
 	size *targetSize
 }
 
 type targetSize struct {
 	files, bytes int64
 	inode        string
-	created      time.Time // created is zero if the filesystem doesn't tell.
+	created      time.Time // created is zero if the filesystem doesn't record it.
 }
 
-func (s liveTarget) isAbsent() bool { return s.state == "absent" }
-func (s liveTarget) isFree() bool {
-	return s.isAbsent() || s.state == "empty" || s.state == "unfinished"
+func (t liveTarget) isAbsent() bool { return t.state == "absent" }
+
+// isFree reports whether a restore can put files at the path without overwriting anybody's data.
+func (t liveTarget) isFree() bool {
+	return t.isAbsent() || t.state == "empty" || t.state == "unfinished"
 }
 
+// readLiveTargets parses the output of missing/look.sh. The first word of most lines is a path.
 func readLiveTargets(output []byte) liveTargets {
-	all := liveTargets{at: map[string]liveTarget{}, free: map[string]int64{}}
+	targets := liveTargets{at: map[string]liveTarget{}, free: map[string]int64{}}
 	for _, line := range printed.Lines(output) {
 		key, value, _ := strings.Cut(line, "=")
 		switch words := decodedWords(value); key {
 		case "spot":
-			all.at[words[0]] = liveTarget{state: words[1], mount: words[2], disk: words[3], isLinked: words[4] == "1", made: prose.ParseBytes(words[5])}
+			targets.at[words[0]] = liveTarget{state: words[1], mount: words[2], disk: words[3], isLinked: words[4] == "1",
+				volumeCreated: prose.ParseBytes(words[5])}
 		case "size":
-			one := all.at[words[0]]
+			live := targets.at[words[0]]
 			_, birth, _ := strings.Cut(words[3], "-")
-			one.size = &targetSize{prose.ParseBytes(words[1]), prose.ParseBytes(words[2]), words[3], timeOf(birth)}
-			all.at[words[0]] = one
+			live.size = &targetSize{files: prose.ParseBytes(words[1]), bytes: prose.ParseBytes(words[2]), inode: words[3], created: timeOf(birth)}
+			targets.at[words[0]] = live
 		case "others":
-			one := all.at[words[0]]
-			one.others = prose.ParseBytes(words[1])
-			all.at[words[0]] = one
+			live := targets.at[words[0]]
+			live.otherChildren = prose.ParseBytes(words[1])
+			targets.at[words[0]] = live
 		case "begun":
-			one := all.at[words[0]]
-			one.hasOldData = true
-			all.at[words[0]] = one
+			live := targets.at[words[0]]
+			live.hasOldData = true
+			targets.at[words[0]] = live
 		case "stopped":
-			all.stopped = append(all.stopped, words[0])
+			targets.stopped = append(targets.stopped, words[0])
 		case "free":
-			all.free[fromHex(words[0])] = prose.ParseBytes(words[1])
+			targets.free[fromHex(words[0])] = prose.ParseBytes(words[1])
 		case "dockerroot":
-			all.dockerRoot = words[0]
+			targets.dockerRoot = words[0]
 		case "standalone":
-			all.isStandalone = true
+			targets.isStandalone = true
 		}
 	}
 
-	return all
+	return targets
 }
 
-// of returns the live place at the path of a saved one. A child that its root doesn't list is absent, and would be on that root's disk.
-func (all liveTargets) of(p savedPlace) liveTarget {
-	one, isListed := all.at[p.Path]
+// of returns what the host has at the path of a saved place. The host lists the children of a root such as /var/www by itself.
+// So a child that it didn't list is absent, and would be on that root's disk.
+func (t liveTargets) of(p savedPlace) liveTarget {
+	live, isListed := t.at[p.Path]
 	if isListed || p.root() == "" {
-		return one
+		return live
 	}
 
-	root := all.at[p.root()]
+	root := t.at[p.root()]
 	if root.state == string(placeShare) {
 		return root
 	}
 	return liveTarget{state: "absent", mount: root.mount, disk: root.disk, isLinked: root.isLinked}
 }
 
-// gap is a place of a backup with its live place.
-type gap struct {
+// placement is a place of a backup, with the live path to which it would be restored, and what the host has there.
+type placement struct {
 	savedPlace
 	target string
 	liveTarget
-	// prelude is the argument of put.sh that readies a volume or a root, or "".
+	// prelude is the argument of put.sh that prepares a volume or a root, or "".
 	prelude string
 }
 
-// isMadeAnew reports whether somebody has created the live place after its backup, and it lacks most of that backup's files.
-// Of single files, only those that a container mounts count, because an editor saves any other one as a new file.
-func (g gap) isMadeAnew() bool {
-	if g.isFree() || g.size == nil || g.IsFile && g.Container == "" {
+// isMadeAnew reports whether somebody created the live place after its backup, and it lacks most of that backup's files.
+// Of single files, only those that a container mounts count, because an editor saves any other file as a new one.
+func (pl placement) isMadeAnew() bool {
+	isUnmountedFile := pl.IsFile && pl.Container == ""
+	if pl.isFree() || pl.size == nil || isUnmountedFile {
 		return false
 	}
 
-	isAnother := g.size.inode != g.Inode
-	if g.Inode == "" {
-		isAnother = isAfter(g.size.created, g.backup.Taken())
+	isRecreated := pl.size.inode != pl.Inode
+	if pl.Inode == "" { // The backup didn't record the inode.
+		isRecreated = isAfter(pl.size.created, pl.backup.Taken())
 	}
-	return isAnother && g.IsMostlyMissingIn(g.size.files, g.size.bytes)
+	return isRecreated && pl.IsMostlyMissingIn(pl.size.files, pl.size.bytes)
 }
 
-// hasTooFewFiles is the obstacle of such a place.
-func (rp *restorePlan) hasTooFewFiles(g gap) blocker {
-	saved := prose.Size(g.Bytes)
-	if g.Files > 0 {
-		saved = prose.Count(int(g.Files), "file") + " with " + saved
+// tooFewFiles returns the blocker of a live place that was created after its backup, and lacks most of that backup's files.
+func (rp *restorePlan) tooFewFiles(pl placement) blocker {
+	live := prose.Count(int(pl.size.files), "file") + " with " + prose.Size(pl.size.bytes)
+	saved := prose.Size(pl.Bytes)
+	if pl.Files > 0 {
+		saved = prose.Count(int(pl.Files), "file") + " with " + saved
 	}
-	return blocker{"it was created after its backup, and has " + prose.Count(int(g.size.files), "file") + " with " + prose.Size(g.size.bytes) +
-		" where the backup has " + saved,
-		model.Advise("To replace only that, type %s.", replaceCommand(rp.cluster, g.backup.Run, g.Path)).And(rp.offerWholeStack(g.backup.Source.Stack))}
+
+	replacePlace := model.Advise("To replace only that, type %s.", replaceCommand(rp.cluster, pl.backup.Run, pl.Path))
+	return blocker{"it was created after its backup, and has " + live + " where the backup has " + saved,
+		replacePlace.And(rp.offerWholeStack(pl.backup.Source.Stack))}
 }
 
-// offerWholeStack names the command that replaces all data of a stack. It is empty for "".
+// offerWholeStack advises the command that replaces all data of a stack. The advice is empty unless the stack has a backup.
 func (rp *restorePlan) offerWholeStack(stack string) model.Advice {
 	if _, isSaved := rp.projects[stack]; !isSaved {
 		return model.Advice{}
 	}
+
+	series := model.Quote(source.StackName(stack))
 	return model.Advise("To replace all data of the stack, type %s.",
-		rp.cluster.Command("restore", model.Latest, "--of", model.Quote(source.StackName(stack)), "--node", rp.expectedData.host, "--"+flagReplace))
+		rp.cluster.Command("restore", model.Latest, "--of", series, "--node", rp.expectedData.host, "--"+flagReplace))
 }
 
-// batch has the places that one pass over an archive unpacks. Those below another one of the batch come with it, and are no members.
+// batch contains the places that one pass over an archive unpacks onto one disk.
 type batch struct {
-	backup  backups.Archive
-	disk    string
-	members []gap
-	keys    []string
+	backup backups.Archive
+	disk   string
+	// members are moved to their live paths one by one. A place below a member comes with that member, and is no member itself.
+	members []placement
+	// paths contains the saved paths of the members, and of the places that come with them.
+	paths []string
 	// entry is the batch's index among the plan's series, and stage the private directory into which it is unpacked.
 	entry int
 	stage string
 }
 
-// about returns the part that names some places of a backup in a plan.
-func about(a backups.Archive, places ...source.Subtree) source.Part {
+// hasMemberAround reports whether a saved path is that of a member, or lies below one.
+func (b *batch) hasMemberAround(savedPath string) bool {
+	return slices.ContainsFunc(b.members, func(member placement) bool { return source.IsWithin(savedPath, member.Path) })
+}
+
+// partWithPlaces returns the part that stands for some places of a backup in a plan's entry.
+func partWithPlaces(a backups.Archive, places ...source.Subtree) source.Part {
 	part := a.Source.Lasting()
 	part.Layout.Places = places
 	return part
 }
 
 // planPlaces returns the steps that put back the places which are absent or empty, and their clean-up.
-func (rp *restorePlan) planPlaces() (steps, clean []model.Step) {
-	gaps := rp.findGaps()
-	for _, g := range gaps {
-		if g.isFallback {
-			rp.warnOfFallback(g.backup)
+func (rp *restorePlan) planPlaces() (steps, cleanup []model.Step) {
+	missing := rp.findMissingPlaces()
+	for _, pl := range missing {
+		if pl.isFallback {
+			rp.warnOfFallback(pl.backup)
 		}
 	}
 
-	batches := rp.batchesOf(gaps)
+	batches := rp.batchesOf(missing)
 	for _, b := range batches {
 		put := rp.put(b, stepOfEntry(b.entry, "put "+rp.nameOf(b)+" in place"), rp.presentInside(b)...)
 		steps = append(steps, rp.unpack(b), put.Tolerated())
@@ -180,36 +198,38 @@ func (rp *restorePlan) planPlaces() (steps, clean []model.Step) {
 	return steps, rp.cleanDisks(batches)
 }
 
-// maxListed is how many places one command lists. A command line has a limit.
+// maxListed is how many places one command lists, because the length of a command line is limited.
 const maxListed = 100
 
-// presentInside returns the arguments that tell put.pl of the places below a batch's members which have files. If those are too many,
-// the members get only the children that they lack.
+// presentInside returns the arguments of put.pl that name the live places with files below a batch's members. If those are too many,
+// the arguments instead make put.pl add only the children that the members lack.
 func (rp *restorePlan) presentInside(b *batch) []string {
-	var members, present []string
-	for _, m := range b.members {
-		members = append(members, m.target)
+	var memberPaths, present []string
+	for _, member := range b.members {
+		memberPaths = append(memberPaths, member.target)
 	}
-	for _, name := range slices.Sorted(maps.Keys(rp.targets.at)) {
-		if around := nearest(members, name); around != "" && around != name && !rp.targets.at[name].isFree() {
-			present = append(present, name)
+	for _, livePath := range slices.Sorted(maps.Keys(rp.targets.at)) {
+		member := nearest(memberPaths, livePath)
+		isBelowMember := member != "" && member != livePath
+		if isBelowMember && !rp.targets.at[livePath].isFree() {
+			present = append(present, livePath)
 		}
 	}
 
 	if len(present) > maxListed {
-		return keyed("fill", members)
+		return keyed("fill", memberPaths)
 	}
 	return keyed("spot", present)
 }
 
-// batchesOf divides some gaps, which are sorted by their paths, and adds an entry for each batch to the plan's series.
-func (rp *restorePlan) batchesOf(gaps []gap) (batches []*batch) {
-	for _, g := range gaps {
-		batches = rp.place(g, batches)
+// batchesOf divides some placements, which are sorted by their paths, into batches. It adds an entry for each batch to the plan's series.
+func (rp *restorePlan) batchesOf(placements []placement) (batches []*batch) {
+	for _, pl := range placements {
+		batches = addToBatches(batches, pl)
 	}
 
 	for _, b := range batches {
-		b.entry = rp.add(about(b.backup, rp.shown(b)...), b.backup)
+		b.entry = rp.add(partWithPlaces(b.backup, rp.placesToShow(b)...), b.backup)
 		b.stage = path.Join(b.disk, ".alsbot-"+rp.host.tag()+"-"+rp.cluster.Run+"-"+strconv.Itoa(b.entry))
 	}
 	return batches
@@ -217,7 +237,7 @@ func (rp *restorePlan) batchesOf(gaps []gap) (batches []*batch) {
 
 func (rp *restorePlan) nameOf(b *batch) string { return nameOfEntry(rp.plan.Series[b.entry]) }
 
-// cleanDisks returns the step that removes what is left of the unpacked files, if there are any.
+// cleanDisks returns the step that removes what is left of the unpacked files of some batches. Without batches, it returns no step.
 func (rp *restorePlan) cleanDisks(batches []*batch) []model.Step {
 	var disks []string
 	for _, b := range batches {
@@ -226,174 +246,222 @@ func (rp *restorePlan) cleanDisks(batches []*batch) []model.Step {
 	if len(disks) == 0 {
 		return nil
 	}
-	return []model.Step{rp.host.step(stepSweep.For("disks", ""), missingCleanScript, source.Part{}, prose.Unique(disks)...).AsCleanup().Tolerated()}
+
+	step := rp.host.step(stepSweep.For("disks", ""), missingCleanScript, source.Part{}, prose.Unique(disks)...)
+	return []model.Step{step.AsCleanup().Tolerated()}
 }
 
-// warnOfFallback says that an older backup takes the place of a forgotten snapshot.
+// warnOfFallback warns that an older backup is restored, because the newest snapshot is no longer in its repository.
 func (rp *restorePlan) warnOfFallback(older backups.Archive) {
 	text := "The newest backup of " + older.File + " is no longer in its repository, so that of " + rp.cluster.FormatTime(older.Taken()) +
 		" takes its place"
 	warnOnce(&rp.plan, text, model.Advice{}, older.Run, "fallback")
 }
 
-// findGaps returns the places to put back, and notes why the others stay. A place without files comes back only for its owner and
-// mode: if it is absent, and something else of its series comes back.
-func (rp *restorePlan) findGaps() (gaps []gap) {
+// findMissingPlaces returns the places to put back, and records in the plan why the others stay. A place without files comes back only
+// for its owner and mode: if it is absent, and files of its series come back too.
+func (rp *restorePlan) findMissingPlaces() (missing []placement) {
+	// The maps have the names of series as their keys.
 	present := map[string][]source.Subtree{}
-	var series []backups.Archive
-	comesBack := map[string]bool{}
-	for _, p := range rp.places {
-		g, isKnown := rp.locate(p)
-		if !isKnown {
+	getsFiles := map[string]bool{}
+	var backupsWithPresent []backups.Archive
+
+	for _, saved := range rp.places {
+		pl, isLocated := rp.locate(saved)
+		if !isLocated {
 			continue
 		}
-		if g.state == "files" && g.others < g.Others { // A child is gone that the record can't name.
-			g.state, g.prelude = "unfinished", keyed("fill", []string{g.Path})[0]
+		if pl.state == "files" && pl.otherChildren < pl.Others { // A child is gone that the record only counts, and can't name.
+			pl.state = "unfinished"
+			pl.prelude = keyed("fill", []string{pl.Path})[0]
 		}
 
-		why := rp.blockerOf(g)
+		series := saved.backup.File
+		part := partWithPlaces(saved.backup, saved.Subtree)
+		why := rp.blockerOf(pl)
+		isFileOfStack := saved.IsFile && saved.backup.Source.Kind == source.Compose
+		canBeCreated := pl.isAbsent() && !why.isSet()
 		switch {
-		case g.isMadeAnew():
-			rp.refuse(about(p.backup, p.Subtree), rp.hasTooFewFiles(g))
-		case !g.isFree() && p.IsFile && p.backup.Source.Kind == source.Compose: // These would crowd out the folders and volumes.
-		case !g.isFree() && p.HasFiles:
-			if present[p.backup.File] == nil {
-				series = append(series, p.backup)
+		case pl.isMadeAnew():
+			rp.refuse(part, rp.tooFewFiles(pl))
+		case !pl.isFree() && isFileOfStack: // In a message, these files would crowd out the folders and volumes.
+		case !pl.isFree() && saved.HasFiles:
+			if present[series] == nil {
+				backupsWithPresent = append(backupsWithPresent, saved.backup)
 			}
-			present[p.backup.File] = append(present[p.backup.File], p.Subtree)
-		case !p.HasFiles && (!g.isAbsent() || why.isSet()):
+			present[series] = append(present[series], saved.Subtree)
+		case !saved.HasFiles && !canBeCreated: // No files are lost, so there is nothing to report.
 		case why.isSet():
-			rp.refuse(about(p.backup, p.Subtree), why)
+			rp.refuse(part, why)
 		default:
-			rp.targets.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
-			comesBack[p.backup.File] = comesBack[p.backup.File] || p.HasFiles
-			gaps = append(gaps, g)
+			rp.reserveSpace(pl)
+			getsFiles[series] = getsFiles[series] || saved.HasFiles
+			missing = append(missing, pl)
 		}
 	}
-	for _, a := range series {
-		rp.skipPresent(about(a, present[a.File]...))
+
+	for _, a := range backupsWithPresent {
+		rp.skipPresent(partWithPlaces(a, present[a.File]...))
 	}
-	return slices.DeleteFunc(gaps, func(g gap) bool { return !comesBack[g.backup.File] })
+	return slices.DeleteFunc(missing, func(pl placement) bool { return !getsFiles[pl.backup.File] })
 }
 
-// locate finds the live place of a saved one. If there is none, it notes why.
-func (rp *restorePlan) locate(p savedPlace) (g gap, isKnown bool) {
-	part := about(p.backup, p.Subtree)
-	if m := volumeDirectory.FindStringSubmatch(p.Path); m != nil && p.Volume == nil && !ofAnonymousVolume.MatchString(p.Path) {
-		p.Volume = &source.Volume{Name: m[1]} // A source of paths names the volume's directory.
+// neededSpace returns the bytes that the place takes when it is unpacked. It can't take more than its whole backup.
+func (pl placement) neededSpace() int64 { return min(pl.Bytes, unpackedSize(pl.backup)) }
+
+// reserveSpace subtracts what a place needs from the free space of its disk, so that later places can't count on it.
+func (rp *restorePlan) reserveSpace(pl placement) { rp.targets.free[pl.disk] -= pl.neededSpace() }
+
+// locate finds the live path to which a saved place would be restored. If there is none, it reports false, and records why in the plan
+// unless the place has no files.
+func (rp *restorePlan) locate(saved savedPlace) (pl placement, isLocated bool) {
+	part := partWithPlaces(saved.backup, saved.Subtree)
+	if saved.Volume == nil && !ofAnonymousVolume.MatchString(saved.Path) {
+		if m := volumeDirectory.FindStringSubmatch(saved.Path); m != nil { // A source of paths names the directory of a volume.
+			saved.Volume = &source.Volume{Name: m[1]}
+		}
 	}
 
-	g = gap{savedPlace: p, target: p.Path, liveTarget: rp.targets.of(p)}
+	pl = placement{savedPlace: saved, target: saved.Path, liveTarget: rp.targets.of(saved)}
 	switch {
-	case part.Kind == source.Paths && source.IsWithin(p.Path, "/etc"):
-		if p.HasFiles {
+	case part.Kind == source.Paths && source.IsWithin(saved.Path, "/etc"):
+		if saved.HasFiles {
 			rp.skip(part, "", "alsbot never puts /etc in place")
 		}
-		return g, false
-	case p.Volume == nil:
-		return g, true
-	case rp.targets.dockerRoot == "":
-		if g.isFree() && p.HasFiles {
+		return pl, false
+	case saved.Volume == nil:
+		return pl, true
+	case rp.targets.dockerRoot == "": // Without Docker, only a volume that still has its files can be located.
+		if pl.isFree() && saved.HasFiles {
 			rp.refuse(part, blocker{"Docker isn't running", model.Advise("Install Docker and Compose there, and start Docker.")})
 		}
-		return g, !g.isFree()
-	case !p.IsAnonymous():
-		volumes := path.Join(rp.targets.dockerRoot, "volumes")
-		g.target = path.Join(volumes, p.Volume.Name, "_data")
-		if g.liveTarget, isKnown = rp.targets.at[g.target]; !isKnown || g.isAbsent() {
-			g.liveTarget = rp.targets.at[volumes]
-			g.state, g.prelude = "absent", "volume="+strings.Join([]string{p.Volume.Name, p.Volume.Stack, p.Volume.Key}, ":")
-		}
-		return g, true
+		return pl, !pl.isFree()
+	case saved.IsAnonymous():
+		return rp.locateAnonymous(pl)
+	default:
+		return rp.locateNamedVolume(pl), true
 	}
-
-	return rp.locateAnonymous(g)
 }
 
-// locateAnonymous finds the volume that a container has now in the place of a saved one.
-func (rp *restorePlan) locateAnonymous(g gap) (_ gap, isKnown bool) {
-	part := about(g.backup, g.Subtree)
-	c, exists := rp.host.facts.containerOf(part.Stack, g.Service, g.Container)
-	i := slices.IndexFunc(c.mounts, func(m containerMount) bool { return m.target == g.Volume.Target && !m.isBind })
+// locateNamedVolume points a placement at its volume's directory below Docker's present root. If the volume doesn't exist,
+// the placement gets the argument that makes put.sh create it.
+func (rp *restorePlan) locateNamedVolume(pl placement) placement {
+	volumes := path.Join(rp.targets.dockerRoot, "volumes")
+	pl.target = path.Join(volumes, pl.Volume.Name, "_data")
+	if live, isListed := rp.targets.at[pl.target]; isListed && !live.isAbsent() {
+		pl.liveTarget = live
+		return pl
+	}
+
+	pl.liveTarget = rp.targets.at[volumes]
+	pl.state = "absent"
+	pl.prelude = "volume=" + strings.Join([]string{pl.Volume.Name, pl.Volume.Stack, pl.Volume.Key}, ":")
+	return pl
+}
+
+// locateAnonymous is locate for an anonymous volume, which gets a new path with each container. It finds the volume that the container
+// has now at the same mount target.
+func (rp *restorePlan) locateAnonymous(pl placement) (_ placement, isLocated bool) {
+	part := partWithPlaces(pl.backup, pl.Subtree)
+	ctr, containerExists := rp.host.facts.containerOf(part.Stack, pl.Service, pl.Container)
+	i := slices.IndexFunc(ctr.mounts, func(m containerMount) bool { return m.target == pl.Volume.Target && !m.isBind })
 	switch {
-	case !g.HasFiles:
-		return g, false
-	case !exists && !g.isFree(): // The stack is down, and its volume is still there.
-		return g, true
-	case !exists:
-		rp.await(part, g.Service, false)
-		return g, false
+	case !pl.HasFiles:
+		return pl, false
+	case !containerExists && !pl.isFree(): // The stack is down, and its volume is still there.
+		return pl, true
+	case !containerExists:
+		rp.awaitContainer(part, pl.Service, containerExists)
+		return pl, false
 	case i < 0:
-		rp.refuse(part, blocker{"the container no longer has a volume there", rp.unpackElsewhere(g)})
-		return g, false
+		rp.refuse(part, blocker{"the container no longer has a volume there", rp.adviseUnpacking(pl)})
+		return pl, false
 	}
 
-	g.target = c.mounts[i].source
-	g.liveTarget = rp.targets.at[g.target]
-	// Docker fills a new volume from the image. Until the container runs, that is nobody's data.
-	if id := volumeDirectory.FindStringSubmatch(g.target); c.status == containerCreated && g.made >= c.created.Unix() && !c.created.IsZero() &&
-		!g.isFree() && ofAnonymousVolume.MatchString(g.target) {
-		g.state, g.prelude = "empty", "fresh="+c.name+":"+id[1]
+	pl.target = ctr.mounts[i].source
+	pl.liveTarget = rp.targets.at[pl.target]
+
+	// Docker fills a new volume from the image. Until the container runs, those files are nobody's data.
+	neverRan := ctr.status == containerCreated
+	isAsNewAsContainer := !ctr.created.IsZero() && pl.volumeCreated >= ctr.created.Unix()
+	hasOnlyImageFiles := neverRan && isAsNewAsContainer && !pl.isFree()
+	if hasOnlyImageFiles && ofAnonymousVolume.MatchString(pl.target) {
+		volumeID := volumeDirectory.FindStringSubmatch(pl.target)[1]
+		pl.state = "empty"
+		pl.prelude = "fresh=" + ctr.name + ":" + volumeID
 	}
 
-	return g, true
+	return pl, true
 }
 
-// blockerOf says why a place can't be put back.
-func (rp *restorePlan) blockerOf(g gap) blocker {
-	wasOn, isOn := backups.Mount{Point: g.Mount}, backups.Mount{Point: g.mount}
+// blockerOf says why a place can't be put back, or returns the zero value.
+func (rp *restorePlan) blockerOf(pl placement) blocker {
+	savedMount, liveMount := backups.Mount{Point: pl.Mount}, backups.Mount{Point: pl.mount}
 	switch {
-	case source.IsWithin(g.target, g.Mount) && isOn.Above(wasOn):
-		return blocker{"nothing is mounted at " + source.Quoted(g.Mount), model.Advise("Mount that disk.").And(rp.unpackElsewhere(g))}
-	case g.isLinked: // Whoever has made the link would choose where root writes.
-		return blocker{"a folder above it has become a link", rp.unpackElsewhere(g)}
-	case min(g.Bytes, unpackedSize(g.backup)) > rp.targets.free[g.disk]:
+	case source.IsWithin(pl.target, pl.Mount) && liveMount.Above(savedMount):
+		return blocker{"nothing is mounted at " + source.Quoted(pl.Mount), model.Advise("Mount that disk.").And(rp.adviseUnpacking(pl))}
+	case pl.isLinked: // Whoever made the link would choose where root writes.
+		return blocker{"a folder above it has become a link", rp.adviseUnpacking(pl)}
+	case pl.neededSpace() > rp.targets.free[pl.disk]:
 		return blocker{"its disk has too little room", makeSpace}
-	case archives.HasSnapshot(g.backup):
-		return lacks(g.backup, rp.cluster, rp.expectedData.host, rp.results)
+	case archives.HasSnapshot(pl.backup):
+		return lacks(pl.backup, rp.cluster, rp.expectedData.host, rp.results)
 	}
 
 	return blocker{}
 }
 
-func (rp *restorePlan) unpackElsewhere(g gap) model.Advice {
-	return model.Advise("To get the files in a new directory instead, type %s.", rp.cluster.Command("restore", g.backup.Run))
+// adviseUnpacking advises the restore that unpacks a place's backup into a new directory, for a place that can't be put back.
+func (rp *restorePlan) adviseUnpacking(pl placement) model.Advice {
+	return model.Advise("To get the files in a new directory instead, type %s.", rp.cluster.Command("restore", pl.backup.Run))
 }
 
-// place adds a gap to the batch of the place around it, or else to a batch of its archive and its disk that doesn't leave it out.
-func (rp *restorePlan) place(g gap, batches []*batch) []*batch {
-	var around source.Subtree
-	for _, p := range placesOf(g.backup) {
-		if p.Path != g.Path && source.IsWithin(g.Path, p.Path) && len(p.Path) > len(around.Path) {
-			around = p
-		}
-	}
+// addToBatches adds a placement to the first batch of its backup and disk that can take it, or else to a new batch.
+// The place comes along with the place around it if that one is in the batch and neither is a volume. Otherwise it becomes a member.
+func addToBatches(batches []*batch, pl placement) []*batch {
+	outer := enclosingPlace(pl.savedPlace)
+	canComeAlong := pl.Volume == nil && outer.Volume == nil
 
 	for _, b := range batches {
-		switch {
-		case b.backup.Run != g.backup.Run || b.disk != g.disk:
-		case g.Volume == nil && around.Volume == nil && slices.Contains(b.keys, around.Path):
-			b.keys = append(b.keys, g.Path)
+		if b.backup.Run != pl.backup.Run || b.disk != pl.disk {
+			continue
+		}
+
+		if canComeAlong && slices.Contains(b.paths, outer.Path) {
+			b.paths = append(b.paths, pl.Path)
 			return batches
-		case len(b.members) < maxListed && !slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(g.Path, m.Path) }):
-			b.members, b.keys = append(b.members, g), append(b.keys, g.Path)
+		}
+		if len(b.members) < maxListed && !b.hasMemberAround(pl.Path) { // A member around the place leaves it out.
+			b.members = append(b.members, pl)
+			b.paths = append(b.paths, pl.Path)
 			return batches
 		}
 	}
 
-	return append(batches, &batch{backup: g.backup, disk: g.disk, members: []gap{g}, keys: []string{g.Path}})
+	return append(batches, &batch{backup: pl.backup, disk: pl.disk, members: []placement{pl}, paths: []string{pl.Path}})
 }
 
-// put returns the step that moves a batch to its live places. further has more arguments of put.pl.
+// enclosingPlace returns the innermost other place of a saved place's backup that contains it, or the zero value.
+func enclosingPlace(saved savedPlace) (innermost source.Subtree) {
+	for _, place := range placesOf(saved.backup) {
+		isAbove := place.Path != saved.Path && source.IsWithin(saved.Path, place.Path)
+		if isAbove && len(place.Path) > len(innermost.Path) {
+			innermost = place
+		}
+	}
+	return innermost
+}
+
+// put returns the step that moves an unpacked batch to its live paths. further contains more arguments of put.pl, which describes them all.
 func (rp *restorePlan) put(b *batch, id model.StepID, further ...string) model.Step {
 	words := []string{b.stage}
-	for _, m := range b.members {
-		if m.prelude != "" {
-			words = append(words, m.prelude)
+	for _, member := range b.members {
+		if member.prelude != "" {
+			words = append(words, member.prelude)
 		}
-		words = append(words, "put="+url.QueryEscape(m.Path)+":"+url.QueryEscape(m.target))
-		if m.Link != "" {
-			words = append(words, "link="+url.QueryEscape(m.Link)+":"+url.QueryEscape(m.target))
+		words = append(words, "put="+url.QueryEscape(member.Path)+":"+url.QueryEscape(member.target))
+		if member.Link != "" {
+			words = append(words, "link="+url.QueryEscape(member.Link)+":"+url.QueryEscape(member.target))
 		}
 	}
 
@@ -405,9 +473,10 @@ func (rp *restorePlan) put(b *batch, id model.StepID, further ...string) model.S
 	}
 
 	for _, parent := range b.backup.Source.Layout.Parents {
-		if slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(m.target, parent.Path) }) {
-			words = append(words, "parent="+strings.Join([]string{url.QueryEscape(parent.Path), parent.Owner, parent.Mode,
-				url.QueryEscape(parent.Names)}, ","))
+		isAboveMember := slices.ContainsFunc(b.members, func(member placement) bool { return source.IsWithin(member.target, parent.Path) })
+		if isAboveMember {
+			fields := []string{url.QueryEscape(parent.Path), parent.Owner, parent.Mode, url.QueryEscape(parent.Names)}
+			words = append(words, "parent="+strings.Join(fields, ","))
 		}
 	}
 
@@ -416,63 +485,85 @@ func (rp *restorePlan) put(b *batch, id model.StepID, further ...string) model.S
 	return step
 }
 
-// leftOutOf returns the places below the members of a batch that don't come with them.
+// leftOutOf returns the paths of the saved places below the members of a batch that don't come with those members.
 func leftOutOf(b *batch) (paths []string) {
-	for _, p := range placesOf(b.backup) {
-		isAround := slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(m.Path, p.Path) })
-		isInside := slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(p.Path, m.Path) })
-		if isInside && !isAround && !slices.Contains(b.keys, p.Path) && p.Lost == nil {
-			paths = append(paths, p.Path)
+	for _, place := range placesOf(b.backup) {
+		if place.Lost != nil || slices.Contains(b.paths, place.Path) {
+			continue
+		}
+
+		containsMember := slices.ContainsFunc(b.members, func(member placement) bool { return source.IsWithin(member.Path, place.Path) })
+		if b.hasMemberAround(place.Path) && !containsMember {
+			paths = append(paths, place.Path)
 		}
 	}
 	return paths
 }
 
-// unpack returns the step that unpacks the members of a batch into its private directory.
+// unpack returns the step that unpacks the members of a batch into its private directory, with restic or with tar.
 func (rp *restorePlan) unpack(b *batch) model.Step {
 	label := "unpack " + rp.nameOf(b)
-	without := leftOutOf(b)
-	if len(without) > maxListed && !rp.isReplacing { // What is present stays in the private directory.
-		without = nil
+	leftOut := leftOutOf(b)
+	if len(leftOut) > maxListed && !rp.isReplacing { // Those places are unpacked too, and what the host has stays in the private directory.
+		leftOut = nil
 	}
 
-	var paths, options, members []string
-	for _, m := range b.members {
-		paths, members = append(paths, m.Path), append(members, "--add-file="+m.Path[1:])
-		if m.Volume != nil { // A container knows its users by number.
-			options = []string{"--numeric-owner"}
-		}
-	}
 	if archives.HasSnapshot(b.backup) {
-		return rp.host.unpackPlaces(archives.UnpackID(b.entry, label), b.backup, b.stage, paths, without, rp.stale)
+		var paths []string
+		for _, member := range b.members {
+			paths = append(paths, member.Path)
+		}
+		return rp.host.unpackPlaces(archives.UnpackID(b.entry, label), b.backup, b.stage, paths, leftOut, rp.stale)
 	}
-	for _, name := range without {
+
+	args := append([]string{b.backup.Path, b.backup.SHA256, b.stage}, rp.tarOptions(b, leftOut)...)
+	argv := rp.host.argv(missingUnpackScript, source.Part{}, args...)
+	return archives.UnpackStep(b.entry, b.backup, label, rp.expectedData.host, argv)
+}
+
+// tarOptions returns the options with which tar unpacks the members of a batch, without the paths in leftOut and the files of stale
+// data directories. The names in an archive have no leading slash.
+func (rp *restorePlan) tarOptions(b *batch, leftOut []string) (options []string) {
+	hasVolume := slices.ContainsFunc(b.members, func(member placement) bool { return member.Volume != nil })
+	if hasVolume { // A container knows its users by number.
+		options = append(options, "--numeric-owner")
+	}
+
+	for _, name := range leftOut {
 		options = append(options, "--exclude="+name[1:])
 	}
 	for _, directory := range rp.stale {
 		options = append(options, "--wildcards", "--exclude="+source.Literal(directory[1:])+"/*", "--no-wildcards")
 	}
-	argv := rp.host.argv(missingUnpackScript, source.Part{}, slices.Concat([]string{b.backup.Path, b.backup.SHA256, b.stage}, options, members)...)
-	return archives.UnpackStep(b.entry, b.backup, label, rp.expectedData.host, argv)
+	for _, member := range b.members {
+		options = append(options, "--add-file="+member.Path[1:])
+	}
+	return options
 }
 
-// shown returns the places by which people know a batch. A root stands for its children, and a volume without files for nothing.
-func (rp *restorePlan) shown(b *batch) (places []source.Subtree) {
+// placesToShow returns the places by which messages name a batch: its outermost places with files, and its stack's folder.
+// If there are none, it returns the members.
+func (rp *restorePlan) placesToShow(b *batch) (shown []source.Subtree) {
 	var members []source.Subtree
-	for _, m := range b.members {
-		members = append(members, m.Subtree)
+	for _, member := range b.members {
+		members = append(members, member.Subtree)
 	}
 
-	for _, p := range placesOf(b.backup) {
-		isInner := slices.ContainsFunc(places, func(had source.Subtree) bool { return source.IsWithin(p.Path, had.Path) })
-		isMember := slices.ContainsFunc(members, func(m source.Subtree) bool { return m.Path == p.Path })
-		isFolder := isMember && p.Path == rp.projects[b.backup.Source.Stack].Folder
-		if slices.Contains(b.keys, p.Path) && !isInner && (p.HasFiles || isFolder) {
-			places = append(places, p)
+	for _, place := range placesOf(b.backup) {
+		isWithinShown := slices.ContainsFunc(shown, func(outer source.Subtree) bool { return source.IsWithin(place.Path, outer.Path) })
+		if isWithinShown || !slices.Contains(b.paths, place.Path) {
+			continue
+		}
+
+		isMember := slices.ContainsFunc(members, func(member source.Subtree) bool { return member.Path == place.Path })
+		isStackFolder := isMember && place.Path == rp.projects[b.backup.Source.Stack].Folder
+		if place.HasFiles || isStackFolder {
+			shown = append(shown, place)
 		}
 	}
-	if len(places) == 0 {
+
+	if len(shown) == 0 {
 		return members
 	}
-	return places
+	return shown
 }

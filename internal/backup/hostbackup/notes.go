@@ -1,7 +1,6 @@
 package hostbackup
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -11,7 +10,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// readNotes returns the notes that the scripts of some steps have printed.
+// readNotes returns the notes that the scripts of some steps printed.
 func readNotes(rs ...model.Result) (notes source.Notes) {
 	for _, res := range rs {
 		for _, line := range printed.Lines(res.Output) {
@@ -21,7 +20,8 @@ func readNotes(rs ...model.Result) (notes source.Notes) {
 	return notes
 }
 
-// addNote takes a line of a script, if that is a note.
+// addNote adds a line of a script's output to some notes, if that line is a note. `note=KIND SUBJECT` names one subject, and
+// `more=KIND COUNT` counts further subjects that the script didn't name.
 func addNote(notes *source.Notes, line string) {
 	key, value, _ := strings.Cut(line, "=")
 	kind, subject, _ := strings.Cut(value, " ")
@@ -33,14 +33,20 @@ func addNote(notes *source.Notes, line string) {
 	}
 }
 
-// noteListedPaths adds the notes that a backup's script has printed about its paths. The script gives their numbers, because later
-// backups look for the exact names of the config.
+// noteListedPaths adds the notes that a backup's script printed about its configured paths. The script identifies each path by its
+// position in paths, counted from 1, because later backups compare the exact names of the config.
 func noteListedPaths(notes *source.Notes, paths []string, res model.Result) {
 	for _, line := range printed.Lines(res.Output) {
-		value, isListed := strings.CutPrefix(line, "listed=")
+		value, ok := strings.CutPrefix(line, "listed=")
+		if !ok {
+			continue
+		}
+
 		kind, number, _ := strings.Cut(value, " ")
-		if n, err := strconv.Atoi(number); isListed && err == nil && n >= 1 && n <= len(paths) {
-			notes.Add(source.NoteKind(kind), paths[n-1])
+		position, err := strconv.Atoi(number)
+		isValid := err == nil && 1 <= position && position <= len(paths)
+		if isValid {
+			notes.Add(source.NoteKind(kind), paths[position-1])
 		}
 	}
 }
@@ -48,7 +54,7 @@ func noteListedPaths(notes *source.Notes, paths []string, res model.Result) {
 // adviceOn says what to do about a note.
 func adviceOn(n source.Note) model.Advice { return model.Advice{Text: n.Advice()} }
 
-// maxRemarks is how many notes a summary has.
+// maxRemarks is how many notes a summary shows.
 const maxRemarks = 3
 
 // noteWriter divides the notes of a run between its summary and its report. What the summary doesn't say in full is in the report.
@@ -57,25 +63,27 @@ type noteWriter struct {
 	details strings.Builder
 }
 
-// write adds some notes to a verdict. lead says what they are about, and is "" if the run has only one series.
+// write adds some notes to a verdict. The first few that matter become remarks, and the others go into the report. A concern also
+// becomes a warning. lead says what the notes are about, and is "" if the run has only one series.
 func (w *noteWriter) write(v *model.Verdict, lead string, notes source.Notes) {
-	for _, n := range notes.AtLeast(source.Detail) {
-		class := n.Kind.Class()
-		if n.IsIntended {
+	for _, note := range notes.AtLeast(source.Detail) {
+		class := note.Kind.Class()
+		if note.IsIntended {
 			class = source.Detail
 		}
 
 		isShown := class >= source.Remark && w.remarks < maxRemarks
 		if isShown {
 			w.remarks++
-			v.Account.Remarks = append(v.Account.Remarks, prose.Capitalized(lead+n.String()))
+			v.Account.Remarks = append(v.Account.Remarks, prose.Capitalized(lead+note.String()))
 		}
-		if !isShown || n.IsCut() {
-			w.list(lead, n)
+		if !isShown || note.IsCut() {
+			w.list(lead, note)
 		}
 		if class >= source.Concern {
-			v.Concern, v.Warnings = true, append(v.Warnings, prose.Capitalized(lead)+n.String())
-			v.Next = v.Next.Or(adviceOn(n))
+			v.Concern = true
+			v.Warnings = append(v.Warnings, prose.Capitalized(lead)+note.String())
+			v.Next = v.Next.Or(adviceOn(note))
 		}
 	}
 }
@@ -85,7 +93,7 @@ func (w *noteWriter) list(lead string, n source.Note) {
 	w.details.WriteString("\n" + prose.Capitalized(lead+n.Listing()))
 }
 
-// writeResult is write for the notes of a run's own result. A gap among them makes a run that has succeeded unconfirmed.
+// writeResult is write for the notes of a run's own result. A gap among them makes a run that succeeded unconfirmed.
 func (w *noteWriter) writeResult(v *model.Verdict, lead string, notes source.Notes) {
 	leadOfGap := lead
 	if lead != "" {
@@ -99,6 +107,12 @@ func (w *noteWriter) writeResult(v *model.Verdict, lead string, notes source.Not
 		v.ReportGap(leadOfGap+gap.String(), adviceOn(gap))
 	}
 
-	isReported := func(n source.Note) bool { return n.Kind.Class() == source.Gap && !n.IsIntended }
-	w.write(v, lead, slices.DeleteFunc(slices.Clone(notes), isReported))
+	var others source.Notes
+	for _, note := range notes {
+		isReportedGap := note.Kind.Class() == source.Gap && !note.IsIntended
+		if !isReportedGap {
+			others = append(others, note)
+		}
+	}
+	w.write(v, lead, others)
 }

@@ -14,13 +14,14 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file decides what a backup may hold up: the container of a database that alsbot can't dump, or tables without transactions.
+// This file decides what a backup may pause or lock: the container of a database that alsbot can't dump, or tables without transactions.
 // What didn't fit into backup.max_pause last time is only timed, so that an application isn't held up each night in vain.
 
-// lockedTables stands for the tables of a dump where the name of a container may stand.
+// lockedTables is used in the place of a container's name when a dump locks tables.
 const lockedTables = "tables"
 
-// pauseOptions returns the options that tell a series' script what it may pause or lock.
+// pauseOptions returns the options that let a series' script pause containers or lock tables. If a pause didn't fit into
+// backup.max_pause in the last verified backup, the script only measures how long that pause would take.
 func (l *listing) pauseOptions(part source.Part, c model.Cluster) []string {
 	if c.MaxPause == 0 {
 		return nil
@@ -53,29 +54,40 @@ func (l *listing) pauseOptions(part source.Part, c model.Cluster) []string {
 	return options
 }
 
-// pausableContainers returns the containers with a running database that no source could dump. Redis needs no pause, and the other
-// members of a replica set would take one for a failure.
+// pausableContainers returns the containers with a running database that no source could dump: MongoDB, or a server that refused alsbot.
+// A server that the host's terms ignore isn't paused.
 func (l *listing) pausableContainers(terms coverage.Terms) (names []string) {
-	for _, p := range l.facts.processes {
-		c, isInContainer := l.facts.containerOf("", "", strings.TrimPrefix(p.where, "/"))
-		if !isInContainer || p.where != "/"+c.name || p.isReplica || p.product == coverage.Redis {
+	for _, proc := range l.facts.processes {
+		ctr, exists := l.facts.containerOf("", "", strings.TrimPrefix(proc.where, "/"))
+		if !exists || proc.where != "/"+ctr.name {
+			continue
+		}
+		// Redis needs no pause, and the other members of a replica set would take a pause for a failure.
+		if proc.isReplica || proc.product == coverage.Redis {
 			continue
 		}
 
-		asked := l.serversOf(source.Kind(p.product), c.name)
-		hasRefused := len(asked) > 0 && asked[0].blocker.isSet()
-		isIgnored := slices.ContainsFunc(append(c.dataOf(p), ""), func(directory string) bool {
-			return terms.IgnoresServer(coverage.Item{Product: p.product, Container: c.name, Stack: c.stack, Path: directory})
+		servers := l.serversOf(source.Kind(proc.product), ctr.name)
+		hasRefused := len(servers) > 0 && servers[0].blocker.isSet()
+		needsPause := proc.product == coverage.MongoDB || hasRefused
+
+		directories := append(ctr.dataOf(proc), "")
+		isIgnored := slices.ContainsFunc(directories, func(directory string) bool {
+			return terms.IgnoresServer(coverage.Item{Product: proc.product, Container: ctr.name, Stack: ctr.stack, Path: directory})
 		})
-		if (p.product == coverage.MongoDB || hasRefused) && !isIgnored {
-			names = append(names, c.name)
+		if needsPause && !isIgnored {
+			names = append(names, ctr.name)
 		}
 	}
+
 	return prose.Unique(names)
 }
 
-// readOverruns returns, for each pause or lock that a step has left out or cut short, the limit that would fit with some to spare.
+// readOverruns returns, for each pause or lock that a step left out or cut short, a value of backup.max_pause that would be enough.
+// That value is one and a half times the measured time, rounded up to a second. The map is nil if there was no overrun.
 func readOverruns(res model.Result) map[string]time.Duration {
+	const maxMilliseconds = 1 << 32 // This keeps an absurd number from overflowing a Duration.
+
 	var overruns map[string]time.Duration
 	for _, value := range valuesOf(res, "overrun") {
 		if overruns == nil {
@@ -83,13 +95,13 @@ func readOverruns(res model.Result) map[string]time.Duration {
 		}
 
 		name, milliseconds, _ := strings.Cut(value, " ")
-		took := time.Duration(min(prose.ParseBytes(milliseconds), 1<<32)) * time.Millisecond
+		took := time.Duration(min(prose.ParseBytes(milliseconds), maxMilliseconds)) * time.Millisecond
 		overruns[name] = (took + took/2).Truncate(time.Second) + time.Second
 	}
 	return overruns
 }
 
-// noteOverruns records what didn't fit, and gives the gaps of a dump their advice.
+// noteOverruns records in a new backup the pauses that didn't fit into backup.max_pause, and adds advice to the gaps of a dump.
 func noteOverruns(a *backups.Archive, res model.Result, c model.Cluster) {
 	a.Overruns = readOverruns(res)
 	a.Notes.SetFix(source.Unlocked, whyNotPaused(lockedTables, res, c))
@@ -100,7 +112,8 @@ func noteOverruns(a *backups.Archive, res model.Result, c model.Cluster) {
 
 const allowPauses = "backup.max_pause is 0. To allow a short lock, set it to 15s."
 
-// whyNotPaused says what would let the next backup pause a container, or lock its tables. It is "" if the limit isn't the cause.
+// whyNotPaused says what would let the next backup pause the container with a name. For the name lockedTables, it says what would let
+// that backup lock the tables. It returns "" if neither backup.max_pause nor the free space is the cause.
 func whyNotPaused(name string, res model.Result, c model.Cluster) string {
 	needed, isOverrun := readOverruns(res)[name]
 	switch {

@@ -48,55 +48,65 @@ func Rehearsal() model.Operation {
 	}
 }
 
-// checksOfRehearsal keeps a container's dump away from the host's programs. Its SQL would run under the account of the host's live data.
+// checksOfRehearsal returns the probes for a rehearsal. It refuses to load a container's dump with the host's own programs,
+// because the dump's SQL would then run under the account that owns the host's live data.
 func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
-	named := r.Flag(flagServer)
+	namedServer := r.Flag(flagServer)
 	if r.Arg(0) == model.Latest {
-		hasContainer := slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Container != "" || s.Kind == source.Compose })
-		if hasContainer && named != "" && !ofCluster.MatchString(named) {
+		usesContainers := slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Container != "" || s.Kind == source.Compose })
+		mayNameContainer := namedServer != "" && !ofCluster.MatchString(namedServer)
+		if usesContainers && mayNameContainer {
 			return nil, model.Refuse(model.Advise("Leave --server out, or write an ID in the place of latest.").NeedingOtherWords(),
 				"`latest` rehearses each container's backups on its own image")
 		}
 		return inspectSources(r, c)
 	}
 
-	if a, _, err := namedBackup(r, c); err == nil && a.Source.Container() != "" && containerFor(*a.Source, named) == "" {
+	a, _, err := namedBackup(r, c) // inspectTarget reports this error.
+	isFromContainer := err == nil && a.Source.Container() != ""
+	if isFromContainer && containerFor(*a.Source, namedServer) == "" {
 		return nil, model.Refuse(model.Advise("Name a container with --server, or leave it out.").NeedingOtherWords(),
 			"backup %s is from a container, so it is rehearsed only in one", a.Run)
 	}
 	return inspectTarget(r, c)
 }
 
-// inspectSources lists the servers of all series that `latest` stands for.
+// inspectSources returns the probes that list the servers of all series that `latest` stands for.
 func inspectSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
 	hosts, err := HostsWithSources(r, c)
+	if err != nil {
+		return nil, err
+	}
+
 	round := archives.LastRound(c.History.Archives)
 	for _, host := range hosts {
 		scopes := scopesOf(sourcesOn(c, host), r.Flag(flagServer))
 		for _, part := range partsToRehearse(sourcesOn(c, host), host, round) {
-			if part.Stack != "" {
+			if part.Stack != "" { // The config doesn't name the containers of a stack, but its backups do.
 				scopes = append(scopes, part)
 			}
 		}
 		probes = append(probes, newHostRun(c, host).inspect(scopes, ""))
 	}
 
-	return probes, err
+	return probes, nil
 }
 
-// emptyServer is the room that a throw-away database server takes with its logs.
-const emptyServer = 200 << 20
+// emptyServerSize is the disk space that a throw-away database server takes with its logs.
+const emptyServerSize = 200 << 20
 
-// rehearse returns the step that rehearses one file. accounts is the zero Archive if the file needs none.
+// rehearse returns the step that test-restores one backup file on the server of a part.
+// accounts is the backup of that server's accounts, or the zero Archive if the file needs none.
 func (hr hostRun) rehearse(part source.Part, file, accounts backups.Archive) model.Step {
-	need := unpackedSize(file)
+	neededSpace := unpackedSize(file)
 	if part.Kind.HasServers() {
-		need = prose.AddSizes(need, emptyServer)
+		neededSpace = prose.AddSizes(neededSpace, emptyServerSize)
 	}
-	return hr.act(stepOf("rehearse", *file.Source), rehearse, part, strconv.FormatInt(need, 10), file.Path, file.SHA256,
+	return hr.act(stepOf("rehearse", *file.Source), rehearse, part, strconv.FormatInt(neededSpace, 10), file.Path, file.SHA256,
 		accounts.Path, accounts.SHA256)
 }
 
+// planRehearsal plans the test restore of the one backup that a request names. A snapshot isn't restored: restic reads its data.
 func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	t, err := findTarget(&p, r, c, rs)
@@ -106,19 +116,22 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 
 	t.planTransfers(&p, r, c, rs)
 	p.Series = []model.SeriesWork{{Node: t.hostRun.host, Part: t.backup.Source.Lasting(), Backup: t.backup.Run}}
-	if s := archives.SnapshotOf(t.backup); s != nil {
-		p.Series[0].Part.Snapshot = s
+	if snapshot := archives.SnapshotOf(t.backup); snapshot != nil {
+		p.Series[0].Part.Snapshot = snapshot
 		p.Steps = []model.Step{readData(c, t.backup, t.hostRun.host)}
 		return p, requireRepository(c, t.backup, t.hostRun.host)
 	}
 
-	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}, t.part), t.after)
+	load := []model.Step{t.rehearse(t.part, t.file, t.accounts)}
+	p.Steps = slices.Concat(t.before, t.lane(load, t.part), t.after)
 	return p, nil
 }
 
-// requireRepository refuses to rehearse a snapshot on a host that doesn't have the keys anyway, because a rehearsal needs no approval.
+// requireRepository refuses to rehearse a snapshot on a host that doesn't already get the repository's password for its own backups.
+// A rehearsal needs no approval, so it must not hand that password to another host.
 func requireRepository(c model.Cluster, a backups.Archive, host string) error {
-	if repositoryOf(a).probe(c, host).Secret != "" {
+	getsPassword := repositoryOf(a).probe(c, host).Secret != ""
+	if getsPassword {
 		return nil
 	}
 	return model.Refuse(model.Advise("Rehearse it on its own host, or run %s.",
@@ -126,6 +139,7 @@ func requireRepository(c model.Cluster, a backups.Archive, host string) error {
 		"backup %s is in restic, and %s doesn't get that repository's password", a.Run, host)
 }
 
+// planRehearsalOfAll plans `backups rehearse latest`: a test restore of the newest usable backup of each series, on its own host.
 func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	hosts, err := HostsWithSources(r, c)
@@ -141,37 +155,40 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 
 	round := archives.LastRound(c.History.Archives)
 	byNode := rs.ByNode()
-	var checks []model.Step
+	var snapshotChecks []model.Step
 	for _, name := range hosts {
 		h := readHost(c, name, byNode[name])
 		var steps []model.Step
 		var parts []source.Part
 		for _, part := range partsToRehearse(sourcesOn(c, name), name, round) {
-			a, isGood := newest[backups.Archive{Source: &part, File: part.Name(), Node: name}.Series()]
-			into, why := h.serverFor(part, cmp.Or(source.ServerIn(part.Container()), r.Flag(flagServer)))
-			var accounts backups.Archive
-			if isGood {
-				accounts = append(AccountsOf(c.History.Archives, a), backups.Archive{})[0]
-			}
+			series := backups.Archive{Source: &part, File: part.Name(), Node: name}.Series()
+			a, hasBackup := newest[series]
+			srv, why := h.serverFor(part, cmp.Or(source.ServerIn(part.Container()), r.Flag(flagServer)))
 
+			var accounts backups.Archive
+			if hasBackup {
+				accounts = firstAccountsOf(c, a)
+			}
+			loadsAdopted := isAdopted(a) || isAdopted(accounts)
 			switch {
-			case !isGood:
+			case !hasBackup:
 				why = blocker{"it has no verified backup", archives.TakeOneOnHosts(c)}
-			case c.Scheduled && a.AdoptedFrom+accounts.AdoptedFrom != "":
+			case c.Scheduled && loadsAdopted:
 				why = blocker{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
 			}
 
-			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part.Lasting(), Backup: a.Run, Blocker: why.why, Fix: why.fix})
-			switch s := archives.SnapshotOf(a); {
-			case why.isSet():
-			case s != nil:
-				p.Series[len(p.Series)-1].Part.Snapshot = s
-				checks = append(checks, readData(c, a, name))
+			work := model.SeriesWork{Node: name, Part: part.Lasting(), Backup: a.Run, Blocker: why.why, Fix: why.fix}
+			switch snapshot := archives.SnapshotOf(a); {
+			case why.isSet(): // The series gets no step, and fails in the verdict.
+			case snapshot != nil:
+				work.Part.Snapshot = snapshot
+				snapshotChecks = append(snapshotChecks, readData(c, a, name))
 			default:
-				part.Server = into.Server
+				part.Server = srv.Server
 				steps = append(steps, h.rehearse(part, a, accounts))
 				parts = append(parts, part)
 			}
+			p.Series = append(p.Series, work)
 		}
 
 		if len(steps) > 0 {
@@ -179,12 +196,21 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 		}
 	}
 
-	p.Steps = withChecks(p.Steps, c, model.UniqueSteps(checks))
+	p.Steps = withChecks(p.Steps, c, model.UniqueSteps(snapshotChecks))
 	warnOfBlockers(&p, "No test restore of")
 	return p, nil
 }
 
-// partsToRehearse returns the series that a host's sources had in its last backup, and those that no backup has had yet.
+// firstAccountsOf returns the preferred backup of the accounts that go with a database's backup, or the zero Archive.
+func firstAccountsOf(c model.Cluster, database backups.Archive) backups.Archive {
+	if accounts := AccountsOf(c.History.Archives, database); len(accounts) > 0 {
+		return accounts[0]
+	}
+	return backups.Archive{}
+}
+
+// partsToRehearse returns the series of a host's sources: those of its last backup, and those that have had no backup yet.
+// round contains the records of each host's last backup.
 func partsToRehearse(sources []source.Source, host string, round []backups.Archive) (parts []source.Part) {
 	for _, a := range round {
 		if a.Node == host {
@@ -194,16 +220,17 @@ func partsToRehearse(sources []source.Source, host string, round []backups.Archi
 	return source.Present(sources, parts)
 }
 
+// judgeRehearsal gives the verdict of a rehearsal, with a row for each series. It records which backups were restored.
 func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	rows := [][]string{{"HOST", "WHAT", "RESULT", "BACKUP"}}
 	byNode := rs.ByNode()
 	var failed failures
-	var noted noteWriter
+	var writer noteWriter
 	restored := 0
 
 	for _, work := range p.Series {
-		a, _ := archives.Recorded(c, work.Backup) // A series without a backup has an obstacle.
+		a, _ := archives.Recorded(c, work.Backup) // A series without a backup has a blocker.
 		judge := judgeLoad
 		if work.Part.Snapshot != nil {
 			judge = judgeReading
@@ -216,7 +243,8 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 		} else {
 			restored++
 			res, _ := resultOf(work, byNode[work.Node])
-			noted.write(&v, "Test of "+work.Part.Name()+" on "+work.Node+": ", append(a.Notes.Gaps(), readNotes(res)...))
+			notes := append(a.Notes.Gaps(), readNotes(res)...)
+			writer.write(&v, "Test of "+work.Part.Name()+" on "+work.Node+": ", notes)
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Restored: c.PlannedAt()})
 		}
 
@@ -230,15 +258,21 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 	v.Account.Touched = []string{v.Account.Result, "No live data was touched"}
 	failed.report(&v, "No test restore of")
 	noteSweeps(&v, rs)
-	return archives.WithTransfers(withTable(v, rows, failed.details()+noted.details.String()), c, p, rs)
+	v = withTable(v, rows, failed.details()+writer.details.String())
+	return archives.WithTransfers(v, c, p, rs)
 }
 
-// judgeLoad returns what a rehearsal has loaded of one file, or why it has failed. It records what is wrong with that file.
+// judgeLoad returns what a rehearsal loaded from one backup file, or why it failed. If the file itself is at fault, it adds that
+// to the verdict's records. rs contains the results of the series' host.
 func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.SeriesWork, rs model.Results) (string, blocker) {
 	seen, why := outcomeOf(c, work, rs)
-	a, _ := archives.Recorded(c, work.Backup) // A series without a backup has an obstacle.
-	if !why.isSet() && (seen["state"] != "restored" || seen["count"] == "" || (seen["count"] == "0" && !isEmpty(a))) {
-		why = blocker{why: "nothing was there after it was loaded"}
+	a, _ := archives.Recorded(c, work.Backup) // A series without a backup has a blocker.
+	if !why.isSet() {
+		isRestored := seen["state"] == "restored" && seen["count"] != ""
+		lostItsData := seen["count"] == "0" && !isEmpty(a)
+		if !isRestored || lostItsData {
+			why = blocker{why: "nothing was there after it was loaded"}
+		}
 	}
 
 	res, _ := resultOf(work, rs)
@@ -248,11 +282,15 @@ func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.Serie
 			c.Command(Restore.Name, a.Run, "--"+flagBeside, "--"+flagPartial))
 	}
 
-	switch problem := seen["problem"]; {
+	problem := seen["problem"]
+	isFaultOfHost := seen["full"] != "" || seen["container"] != ""
+	isSpoiled := problem == backups.Missing || problem == backups.Altered
+	isAboutRecordedFile := seen["why"] == a.Path && work.Node == a.Node
+	switch {
 	case res.Trouble != "": // A time limit says nothing about the file.
-	case problem == problemLoad && seen["full"]+seen["container"] == "":
+	case problem == problemLoad && !isFaultOfHost:
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, NotRestored: c.PlannedAt()})
-	case (problem == backups.Missing || problem == backups.Altered) && seen["why"] == a.Path && work.Node == a.Node:
+	case isSpoiled && isAboutRecordedFile:
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: problem})
 	}
 

@@ -67,7 +67,7 @@ type replacer struct {
 	// kept has the patterns of what stays in place.
 	kept    []string
 	batches []*batch
-	loads   []load
+	loads   []databaseLoad
 }
 
 func planReplace(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
@@ -103,7 +103,7 @@ func planReplace(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 }
 
 // locateAll finds the live place of each saved one. A place that isn't replaced stays as it is, also inside one that is.
-func (f *replacer) locateAll() (gaps []gap) {
+func (f *replacer) locateAll() (gaps []placement) {
 	for _, directory := range f.stale {
 		f.kept = append(f.kept, source.Literal(directory)+"/*")
 	}
@@ -120,11 +120,11 @@ func (f *replacer) locateAll() (gaps []gap) {
 			g.prelude = ""
 		}
 
-		isInside := slices.ContainsFunc(gaps, func(outer gap) bool { return source.IsWithin(g.target, outer.target) })
+		isInside := slices.ContainsFunc(gaps, func(outer placement) bool { return source.IsWithin(g.target, outer.target) })
 		switch why := f.blockerOfReplacing(g); {
 		case g.state == string(placeShare) && isInside:
 		case why.isSet():
-			f.refuse(about(p.backup, p.Subtree), why)
+			f.refuse(partWithPlaces(p.backup, p.Subtree), why)
 		default:
 			f.targets.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
 			gaps = append(gaps, g)
@@ -134,9 +134,9 @@ func (f *replacer) locateAll() (gaps []gap) {
 }
 
 // blockerOfReplacing says why a place can't be replaced. An undo needs neither the backup nor room.
-func (f *replacer) blockerOfReplacing(g gap) blocker {
+func (f *replacer) blockerOfReplacing(g placement) blocker {
 	if g.state == string(placeShare) {
-		return blocker{"it is on a share, which other hosts may use", f.unpackElsewhere(g)}
+		return blocker{"it is on a share, which other hosts may use", f.adviseUnpacking(g)}
 	}
 
 	for _, p := range f.host.facts.processes {
@@ -154,14 +154,14 @@ func (f *replacer) blockerOfReplacing(g gap) blocker {
 
 // findDatabases chooses the server of each dump. It returns the steps that bring the dumps, and that remove them afterwards.
 func (f *replacer) findDatabases() (before, after []model.Step) {
-	var loads []load
+	var loads []databaseLoad
 	for _, a := range f.databases {
 		part, why := f.databaseFor(a)
 		if why.isSet() {
 			f.refuse(part, why)
 			continue
 		}
-		loads = append(loads, load{part: part, backup: a})
+		loads = append(loads, databaseLoad{part: part, backup: a})
 	}
 
 	if f.undone == "" {
@@ -232,7 +232,7 @@ func (f *replacer) stopIfRefused() {
 // hasAnythingToUndo reports whether the run that is undone has left old data, or stopped containers.
 func (f *replacer) hasAnythingToUndo() bool {
 	for _, b := range f.batches {
-		if slices.ContainsFunc(b.members, func(g gap) bool { return g.hasOldData }) {
+		if slices.ContainsFunc(b.members, func(g placement) bool { return g.hasOldData }) {
 			return true
 		}
 	}
@@ -250,7 +250,7 @@ func (f *replacer) hasAnythingToUndo() bool {
 }
 
 // siteFor returns the site of one database in a run. Each has a run ID of its own, because the scripts name their work after that.
-func (f *replacer) siteFor(run string, one load) hostRun {
+func (f *replacer) siteFor(run string, one databaseLoad) hostRun {
 	own := f.host.hostRun
 	own.run = ids.New(run + "/" + one.backup.File)
 	return own
@@ -317,7 +317,7 @@ func (f *replacer) mountsReplacedData(c container) bool {
 		real := f.host.facts.Real(m.source)
 		isKept := source.Source{Exclude: f.kept}.ExcludedBy(real+"/") != ""
 		for _, b := range f.batches {
-			isReplaced := slices.ContainsFunc(b.members, func(g gap) bool {
+			isReplaced := slices.ContainsFunc(b.members, func(g placement) bool {
 				writesAboveIt := m.isWritable && source.IsWithin(g.target, real) && !ofSystem.MatchString(real)
 				return source.IsWithin(real, g.target) || writesAboveIt
 			})
@@ -331,7 +331,7 @@ func (f *replacer) mountsReplacedData(c container) bool {
 }
 
 func (f *replacer) isServer(c container) bool {
-	return slices.ContainsFunc(f.loads, func(one load) bool { return one.part.Container() == c.name })
+	return slices.ContainsFunc(f.loads, func(one databaseLoad) bool { return one.part.Container() == c.name })
 }
 
 // isAffected reports whether a container has to stop: it belongs to the stack, or mounts the data. A server whose databases are replaced
