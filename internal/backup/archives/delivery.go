@@ -52,7 +52,7 @@ func Usable(c model.Cluster, id string) (backups.Archive, error) {
 		return archive, nil
 	}
 	if SnapshotOf(archive) != nil {
-		return archive, withoutSnapshot(c, archive)
+		return archive, refuseLostSnapshot(c, archive)
 	}
 
 	hasUsableOriginal := archive.Node != "" && archive.OnNode()
@@ -338,7 +338,7 @@ func PrivateDelivery(c model.Cluster, node, base string) Delivery {
 // path if this node made the archive. Otherwise it is in the cluster's backup directory, which the nodes may share.
 func (d Delivery) LocalPath(c model.Cluster) string {
 	archive := d.Archive
-	isFromThisNode := archive.Node != "" && d.isHome(c)
+	isFromThisNode := archive.Node != "" && d.goesToOrigin(c)
 	switch {
 	case isFromThisNode && archive.OnNode():
 		return archive.Path

@@ -19,36 +19,41 @@ const (
 	RestoreSource = "backups restore"
 )
 
-// UnknownHost stands for the host of an adopted file that shows none. Files with this host may be of several hosts.
+// UnknownHost stands for the host of an adopted file that doesn't show its host. Files with this host may come from several hosts.
 const UnknownHost = "unknown-host"
 
 // FindingAdopted is the key of the finding that says where an adopted backup comes from.
 const FindingAdopted = "adopted"
 
-// HasLeft reports whether the plain host that has made one of the cluster's backups is no longer in the config.
+// HasLeft reports whether the plain host that made one of the cluster's backups is no longer in the config.
 func HasLeft(c model.Cluster, a backups.Archive) bool {
 	_, listed := c.Node(a.Node)
 	return c.IsHosts() && a.Cluster == c.Name && !listed
 }
 
-// FilesOf returns the files that a run has made.
-func FilesOf(c model.Cluster, run string) []backups.Archive {
-	return slices.DeleteFunc(Listed(c), func(a backups.Archive) bool { return a.File == "" || a.Of != run })
+// FilesOf returns the produced files of a run that still exist, the newest first. Exports don't count.
+func FilesOf(c model.Cluster, run string) (files []backups.Archive) {
+	for _, archive := range Listed(c) {
+		if archive.File != "" && archive.Of == run {
+			files = append(files, archive)
+		}
+	}
+	return files
 }
 
-// LastRound returns the records that the last backup of sources has left for each host, failed ones included. Each run records
-// all series of its hosts, so a series that is missing here has ended.
-func LastRound(all []backups.Archive) (round []backups.Archive) {
-	newest := map[string]backups.Archive{}
-	for _, a := range all {
-		if a.Source != nil && a.At.After(newest[a.Node].At) {
-			newest[a.Node] = a
+// LastRound returns the records that the last backup of sources left for each host, failed ones included, the oldest first. Each run
+// records all series of its hosts, so a series that is missing from the result has ended.
+func LastRound(records []backups.Archive) (round []backups.Archive) {
+	newestByHost := map[string]backups.Archive{}
+	for _, archive := range records {
+		if archive.Source != nil && archive.At.After(newestByHost[archive.Node].At) {
+			newestByHost[archive.Node] = archive
 		}
 	}
 
-	for _, a := range all {
-		if a.Source != nil && a.Of == newest[a.Node].Of {
-			round = append(round, a)
+	for _, archive := range records {
+		if archive.Source != nil && archive.Of == newestByHost[archive.Node].Of {
+			round = append(round, archive)
 		}
 	}
 
@@ -56,25 +61,31 @@ func LastRound(all []backups.Archive) (round []backups.Archive) {
 	return round
 }
 
-// OfPresentSeries returns some backups without those of dropped databases, of changed sources and of hosts that have left.
-func OfPresentSeries(c model.Cluster, all []backups.Archive) []backups.Archive {
-	present := map[string]bool{}
-	for _, a := range LastRound(c.History.Archives) {
-		present[a.Series()] = true
+// OfPresentSeries returns the candidates whose series still exists. It leaves out the backups of dropped databases, of changed sources,
+// and of hosts that are no longer in the config.
+func OfPresentSeries(c model.Cluster, candidates []backups.Archive) (present []backups.Archive) {
+	isInLastRound := map[string]bool{}
+	for _, archive := range LastRound(c.History.Archives) {
+		isInLastRound[archive.Series()] = true
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool {
-		return !IsConfigured(c, a) || (a.Source != nil && !present[a.Series()])
-	})
+
+	for _, archive := range candidates {
+		hasEnded := archive.Source != nil && !isInLastRound[archive.Series()]
+		if IsConfigured(c, archive) && !hasEnded {
+			present = append(present, archive)
+		}
+	}
+	return present
 }
 
 // NewestGood returns the newest good file of each series, the newest first.
 func NewestGood(c model.Cluster) []backups.Archive { return newestOfSeries(c, backups.Archive.Good) }
 
-// NewestUsable is NewestGood, but also takes a file that has failed its rehearsal. `latest` means that file: an older one in its
-// place would lose data in silence.
+// NewestUsable is like NewestGood, but also accepts a file that failed its rehearsal. `latest` means that file, because an older file
+// in its place would silently lose data.
 func NewestUsable(c model.Cluster) []backups.Archive { return newestOfSeries(c, IsUsable) }
 
-// IsUsable reports whether a backup is good, apart from its rehearsals. A damaged repository may still have all of a snapshot.
+// IsUsable reports whether a backup is good, apart from its rehearsals. A damaged repository may still contain all of a snapshot.
 func IsUsable(a backups.Archive) bool {
 	if HasSnapshot(a) {
 		return a.Verdict == backups.Verified
@@ -83,129 +94,189 @@ func IsUsable(a backups.Archive) bool {
 	return a.Good()
 }
 
-// Standing returns a backup's verdict, unless a rehearsal has proved it wrong.
+// Standing returns the word for a backup's state, whatever happened to the file on its node. That is the backup's verdict, unless
+// something such as a failed rehearsal overrides it.
 func Standing(a backups.Archive) string {
 	a.Seen = ""
 	return a.Word()
 }
 
-func newestOfSeries(c model.Cluster, counts func(backups.Archive) bool) []backups.Archive {
-	found := map[string]bool{}
-	return slices.DeleteFunc(Listed(c), func(a backups.Archive) bool {
-		if a.File == "" || a.Cluster != c.Name || !counts(a) || a.At.After(c.PlannedAt()) || found[a.Series()] {
-			return true
+// newestOfSeries returns the newest produced file of each of the cluster's series among those that isEligible accepts, the newest first.
+func newestOfSeries(c model.Cluster, isEligible func(backups.Archive) bool) (newest []backups.Archive) {
+	isFound := map[string]bool{} // by series
+	for _, archive := range Listed(c) {
+		isOwnFile := archive.File != "" && archive.Cluster == c.Name
+		if !isOwnFile || archive.At.After(c.PlannedAt()) {
+			continue
 		}
-		found[a.Series()] = true
-		return false
-	})
+
+		if isEligible(archive) && !isFound[archive.Series()] {
+			isFound[archive.Series()] = true
+			newest = append(newest, archive)
+		}
+	}
+	return newest
 }
 
-// Leftovers returns the failed backups whose unfinished files can go. People may want to look at the newest of a series, so it stays.
-func Leftovers(all []backups.Archive) (left []backups.Archive) {
-	newest := map[string]time.Time{}
-	for _, a := range all {
-		if a.File != "" && a.At.After(newest[a.Series()]) {
-			newest[a.Series()] = a.At
+// Leftovers returns the failed backups whose unfinished files can be removed. If a failed backup is the newest of its series, its file
+// stays, because people may want to inspect it.
+func Leftovers(records []backups.Archive) (leftovers []backups.Archive) {
+	newest := map[string]time.Time{} // by series
+	for _, archive := range records {
+		if archive.File != "" && archive.At.After(newest[archive.Series()]) {
+			newest[archive.Series()] = archive.At
 		}
 	}
 
-	for _, a := range all {
-		if a.Leftover != "" && a.Gone == "" && a.At.Before(newest[a.Series()]) {
-			left = append(left, a)
+	for _, archive := range records {
+		hasUnfinishedFile := archive.Leftover != "" && archive.Gone == ""
+		if hasUnfinishedFile && archive.At.Before(newest[archive.Series()]) {
+			leftovers = append(leftovers, archive)
 		}
 	}
 
-	return left
+	return leftovers
 }
 
-// NeededForVerdict returns those of the cluster's backups that a request or its plan names. A run stores them, and many hosts have
-// thousands. withSimilar adds the newest backups, and those with a checksum that the plan names.
+// NeededForVerdict returns those of the cluster's backups that a request or its plan names. A run stores only those, because a cluster
+// with many hosts has thousands. withSimilar adds the newest backups, and those with a checksum that the plan names.
 func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan, withSimilar bool) (needed []backups.Archive) {
-	const newest = 50
-	named := map[string]bool{}
-	for _, s := range append(slices.Clip(p.Steps), model.Step{Argv: r.Args}) {
-		for _, word := range s.Argv {
-			named[word] = word != ""
+	const newestCount = 50
+	named := namedWords(r, p)
+	usesRestic := map[string]bool{} // by host
+	for _, work := range p.Series {
+		if work.Part.Snapshot != nil {
+			usesRestic[work.Node] = true
 		}
 	}
 
-	usesRestic := map[string]bool{}
-	for _, work := range p.Series {
-		named[work.Backup] = work.Backup != ""
-		usesRestic[work.Node] = usesRestic[work.Node] || work.Part.Snapshot != nil
-	}
+	for i, archive := range c.History.Archives {
+		isNamed := named[archive.Run] || named[archive.Of] || named[archive.Path] || named[archive.Leftover]
+		isSimilar := i < newestCount || named[archive.SHA256]
+		addsAsSimilar := withSimilar && isSimilar
+		if isNamed || addsAsSimilar {
+			needed = append(needed, archive)
+			continue
+		}
 
-	for i, a := range c.History.Archives {
-		isSimilar := i < newest || named[a.SHA256]
-		if named[a.Run] || named[a.Of] || named[a.Path] || named[a.Leftover] || withSimilar && isSimilar {
-			needed = append(needed, a)
-		} else if s := SnapshotOf(a); s != nil && usesRestic[a.Node] { // The run compares the repository with the records.
-			a.Source, a.Notes = &source.Part{Kind: a.Source.Kind, Snapshot: s}, nil
-			needed = append(needed, a)
+		// The run compares the restic repository with the records of the host's snapshots. It needs no further details of those.
+		if snapshot := SnapshotOf(archive); snapshot != nil && usesRestic[archive.Node] {
+			archive.Source = &source.Part{Kind: archive.Source.Kind, Snapshot: snapshot}
+			archive.Notes = nil
+			needed = append(needed, archive)
 		}
 	}
 
 	return needed
 }
 
-// FlagOf chooses series by a name that Of takes. FlagBeside makes a restore load a database under another name.
-// FlagMissing makes it put back all that a host lacks, and FlagReplace a stack or a folder in the place of the live one.
-const (
-	FlagReplace = "replace"
-	FlagMissing = "missing"
-	FlagOf      = "of"
-	FlagBeside  = "beside"
-)
-
-// Of returns those of some files that a name stands for. Files that have exactly that name win over those that only fit it,
-// apart from newer archives that have a path.
-func Of(all []backups.Archive, name string) []backups.Archive {
-	fits := IsOf
-	if !path.IsAbs(name) && slices.ContainsFunc(all, func(a backups.Archive) bool { return IsNamed(a, name) }) {
-		fits = IsNamed
+// namedWords returns the set of the words with which a request or its plan may name a backup: the arguments of the request and of
+// the steps, and the backups that the plan's series work on.
+func namedWords(r model.Request, p model.Plan) map[string]bool {
+	named := map[string]bool{}
+	for _, word := range r.Args {
+		named[word] = true
+	}
+	for _, step := range p.Steps {
+		for _, word := range step.Argv {
+			named[word] = true
+		}
+	}
+	for _, work := range p.Series {
+		named[work.Backup] = true
 	}
 
-	found := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return !fits(a, name) })
-	// After a merge of sources, the archives around a path go on where its own have ended.
-	var last time.Time
-	for _, a := range found {
-		if IsNamed(a, name) && a.Taken().After(last) {
-			last = a.Taken()
+	delete(named, "") // The empty word would match every unset field of a record.
+	return named
+}
+
+// These are flags of the commands for the backups of plain hosts.
+const (
+	FlagReplace = "replace" // A restore puts a stack or a folder in the place of the live one.
+	FlagMissing = "missing" // A restore puts back all that a host lacks.
+	FlagOf      = "of"      // It chooses series, by a name that Of takes.
+	FlagBeside  = "beside"  // A restore loads a database under another name.
+)
+
+// Of returns the files that a name stands for. If some files have exactly that name, those that only match it loosely are left out.
+// The exception is an absolute path: the newer archives that contain the path count too.
+func Of(files []backups.Archive, name string) (matching []backups.Archive) {
+	hasExactMatch := false
+	var lastExact time.Time // when the newest file with exactly that name was taken
+	for _, file := range files {
+		if !IsNamed(file, name) {
+			continue
+		}
+		hasExactMatch = true
+		if file.Taken().After(lastExact) {
+			lastExact = file.Taken()
 		}
 	}
 
-	return slices.DeleteFunc(found, func(a backups.Archive) bool { return !IsNamed(a, name) && !last.IsZero() && !a.Taken().After(last) })
+	allowsLooseMatch := !hasExactMatch || path.IsAbs(name)
+	for _, file := range files {
+		// After a merge of sources, the archives that contain a path continue where the path's own archives ended.
+		isNewer := lastExact.IsZero() || file.Taken().After(lastExact)
+		isLooseMatch := allowsLooseMatch && isNewer && IsOf(file, name)
+		if isLooseMatch || IsNamed(file, name) {
+			matching = append(matching, file)
+		}
+	}
+	return matching
 }
 
 // IsNamed reports whether a name is that of a file's series, of its database, or of one of its paths. A database in a container
 // also has the names CONTAINER and CONTAINER/DATABASE.
-// The name may be typed as the lists print it. The parser has then removed its double quotes.
-func IsNamed(a backups.Archive, name string) bool {
-	names := []string{a.File}
-	if a.Source != nil {
-		for _, one := range append([]string{a.Source.Database}, a.Source.Paths...) {
-			names = append(names, one, source.Quoted(one))
-		}
-		if container := a.Source.Container(); container != "" && a.Source.Database != "" {
-			names = append(names, container, container+"/"+a.Source.Database)
-		}
+// People may type the name as the lists print it. The parser then removes its double quotes, so the comparison ignores those.
+func IsNamed(archive backups.Archive, name string) bool {
+	if name == "" {
+		return false
 	}
 
 	unquoted := func(text string) string { return strings.ReplaceAll(text, `"`, "") }
-	return name != "" && slices.ContainsFunc(names, func(one string) bool {
-		return unquoted(one) == unquoted(name) || (path.IsAbs(name) && one == path.Clean(name))
-	})
+	for _, candidate := range namesOf(archive) {
+		isSamePath := path.IsAbs(name) && candidate == path.Clean(name)
+		if isSamePath || unquoted(candidate) == unquoted(name) {
+			return true
+		}
+	}
+	return false
 }
 
-// IsOf reports whether a file has a name, has that word in its paths or its step, or has a path that contains it. "" fits every file.
-func IsOf(a backups.Archive, name string) bool {
-	switch {
-	case name == "" || IsNamed(a, name):
-		return true
-	case a.Source != nil && a.Source.Database != "":
-		return false
-	case a.Source != nil && slices.ContainsFunc(a.Source.Paths, func(dir string) bool { return strings.HasPrefix(name, dir+"/") }):
+// namesOf returns all names by which people can choose a file's series. Some of them may be empty.
+func namesOf(archive backups.Archive) []string {
+	names := []string{archive.File}
+	part := archive.Source
+	if part == nil {
+		return names
+	}
+
+	for _, name := range append([]string{part.Database}, part.Paths...) {
+		names = append(names, name, source.Quoted(name))
+	}
+	if container := part.Container(); container != "" && part.Database != "" {
+		names = append(names, container, container+"/"+part.Database)
+	}
+	return names
+}
+
+// IsOf reports whether a name matches a file at least loosely. Besides what IsNamed accepts, the name may be a path below one of the
+// file's paths, or one word of its paths or of its step's name. The dump of a database matches only exactly. "" matches every file.
+func IsOf(archive backups.Archive, name string) bool {
+	if name == "" || IsNamed(archive, name) {
 		return true
 	}
-	return slices.Contains(strings.FieldsFunc(a.File, func(r rune) bool { return r == '/' || r == ' ' }), name)
+
+	if part := archive.Source; part != nil {
+		if part.Database != "" {
+			return false
+		}
+		containsName := func(dir string) bool { return strings.HasPrefix(name, dir+"/") }
+		if slices.ContainsFunc(part.Paths, containsName) {
+			return true
+		}
+	}
+
+	words := strings.FieldsFunc(archive.File, func(r rune) bool { return r == '/' || r == ' ' })
+	return slices.Contains(words, name)
 }

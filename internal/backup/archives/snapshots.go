@@ -11,9 +11,9 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file answers questions about the backups whose data restic has.
+// This file answers questions about the backups whose data is in a restic repository.
 
-// SnapshotOf returns a backup's snapshot, or nil if its own file has the data.
+// SnapshotOf returns a backup's snapshot, or nil if the backup's own file contains the data.
 func SnapshotOf(a backups.Archive) *source.Snapshot { return source.SnapshotOf(a.Source) }
 
 // HasSnapshot reports whether a backup's snapshot is in its repository, as far as alsbot knows.
@@ -21,42 +21,56 @@ func HasSnapshot(a backups.Archive) bool { return SnapshotOf(a).MayExist() }
 
 // DataSize returns the size that people see of a backup: that of its file, or that of the files in its snapshot.
 func DataSize(a backups.Archive) int64 {
-	if s := SnapshotOf(a); s != nil {
-		return s.Bytes
+	if snapshot := SnapshotOf(a); snapshot != nil {
+		return snapshot.Bytes
 	}
 	return a.Size
 }
 
-// SnapshotsOf returns the backups of one host that restic has taken, the newest first.
-func SnapshotsOf(c model.Cluster, host string) (found []backups.Archive) {
-	for _, a := range c.History.Archives {
-		if a.Node == host && a.Cluster == c.Name && SnapshotOf(a) != nil {
-			found = append(found, a)
-		}
-	}
-	slices.SortFunc(found, func(a, b backups.Archive) int { return backups.Older(b, a) })
-	return found
-}
-
-// Dropped returns the snapshots of a host that restic may forget, the newest first. Retention has to drop such a snapshot among the backups
-// that still have their data, and its receipts must be gone. So the loss of a receipt costs no snapshot.
-func Dropped(c model.Cluster, host string) []backups.Archive {
-	hasFile := func(a backups.Archive) bool { return a.OnNode() || len(a.GoodCopies()) > 0 }
-	var there []backups.Archive
-	for _, a := range c.History.Archives {
-		if HasSnapshot(a) {
-			a.Seen = backups.Sound
-		}
-		if a.Node == host && a.Cluster == c.Name && (HasSnapshot(a) || SnapshotOf(a) == nil && hasFile(a)) {
-			there = append(there, a)
+// SnapshotsOf returns the backups of one host that restic took, the newest first.
+func SnapshotsOf(c model.Cluster, host string) (snapshots []backups.Archive) {
+	for _, archive := range c.History.Archives {
+		isOfHost := archive.Node == host && archive.Cluster == c.Name
+		if isOfHost && SnapshotOf(archive) != nil {
+			snapshots = append(snapshots, archive)
 		}
 	}
 
-	decisions := backups.Retain(c.Keep, there, c.PlannedAt())
-	return slices.DeleteFunc(SnapshotsOf(c, host), func(a backups.Archive) bool { return !decisions[a.Run].Go || hasFile(a) })
+	slices.SortFunc(snapshots, func(a, b backups.Archive) int { return backups.Older(b, a) })
+	return snapshots
 }
 
-// UseRestic is the advice for archives of files that take too much room.
+// Dropped returns the snapshots of a host that restic may forget, the newest first. A snapshot qualifies only if its receipt, the
+// backup's own file, is gone everywhere, and retention also drops it among the backups that still have their data. So the mere loss of
+// a receipt costs no snapshot.
+func Dropped(c model.Cluster, host string) (dropped []backups.Archive) {
+	hasFile := func(archive backups.Archive) bool { return archive.OnNode() || len(archive.GoodCopies()) > 0 }
+
+	var withData []backups.Archive
+	for _, archive := range c.History.Archives {
+		if archive.Node != host || archive.Cluster != c.Name {
+			continue
+		}
+
+		switch {
+		case HasSnapshot(archive):
+			archive.Seen = backups.Sound // The state of the receipt doesn't matter.
+			withData = append(withData, archive)
+		case SnapshotOf(archive) == nil && hasFile(archive):
+			withData = append(withData, archive)
+		}
+	}
+
+	decisions := backups.Retain(c.Keep, withData, c.PlannedAt())
+	for _, archive := range SnapshotsOf(c, host) {
+		if decisions[archive.Run].Go && !hasFile(archive) {
+			dropped = append(dropped, archive)
+		}
+	}
+	return dropped
+}
+
+// UseRestic returns the advice for archives of files that take too much space. hasRepository says whether restic is set up already.
 func UseRestic(hasRepository bool) model.Advice {
 	if hasRepository {
 		return model.Advise("For a large tree, restic needs far less: add %s to its source.", model.Code("incremental: true"))
@@ -64,7 +78,7 @@ func UseRestic(hasRepository bool) model.Advice {
 	return model.Advise("For a large tree, restic needs far less: run %s on the alsbot host.", model.Code("alsbot setup --restic ADDRESS"))
 }
 
-// KeysFor follows the advice to run restic by hand. It is empty for a repository that needs only the password.
+// KeysFor returns the sentence that follows the advice to run restic by hand. It is empty for a repository that needs only the password.
 func KeysFor(repository string) model.Advice {
 	if source.LocalRepository(repository) != "" || strings.HasPrefix(repository, "sftp:") {
 		return model.Advice{}
@@ -72,34 +86,37 @@ func KeysFor(repository string) model.Advice {
 	return model.Advise("Give it the login or the keys, as docs/large-trees.md#run-restic-by-hand shows.")
 }
 
-// ResticCommand returns a command of restic's for the shell of a host. restic asks for the password.
-func ResticCommand(repository, words string) model.Typed {
-	return model.Typed("sudo restic -r " + shell.Names(repository) + " " + words)
+// ResticCommand returns a restic command with the given arguments, for the shell of a host. restic then asks for the password.
+func ResticCommand(repository, args string) model.Typed {
+	return model.Typed("sudo restic -r " + shell.Names(repository) + " " + args)
 }
 
 // RestoreByHand returns the advice to restore a snapshot without alsbot.
 func RestoreByHand(a backups.Archive) model.Advice {
-	s := SnapshotOf(a)
-	return model.Advise("To restore it by hand, run this on %s: %s.", a.Node,
-		ResticCommand(s.Repository, fmt.Sprintf("restore %.8s --target /root/restored", s.ID))).And(KeysFor(s.Repository))
+	snapshot := SnapshotOf(a)
+	command := ResticCommand(snapshot.Repository, fmt.Sprintf("restore %.8s --target /root/restored", snapshot.ID))
+	return model.Advise("To restore it by hand, run this on %s: %s.", a.Node, command).And(KeysFor(snapshot.Repository))
 }
 
-// withoutSnapshot says why alsbot can't use a backup's snapshot.
-func withoutSnapshot(c model.Cluster, a backups.Archive) error {
-	switch s := SnapshotOf(a); s.State {
+// refuseLostSnapshot returns the refusal that says why alsbot can't use a backup's snapshot.
+func refuseLostSnapshot(c model.Cluster, a backups.Archive) error {
+	snapshot := SnapshotOf(a)
+	switch snapshot.State {
 	case source.Elsewhere:
-		return model.Refuse(RestoreByHand(a), "backup %s is in %s, and the config names another repository", a.Run, s.Repository)
+		return model.Refuse(RestoreByHand(a), "backup %s is in %s, and the config names another repository", a.Run, snapshot.Repository)
 	case source.Released:
 		return model.Refuse(SeeBackups(c), "retention has removed backup %s", a.Run)
 	case source.Vanished, source.InRepository, source.Unreachable, source.Flawed:
 	}
-	return model.Refuse(SeeBackups(c), "the snapshot of backup %s is no longer in %s", a.Run, SnapshotOf(a).Repository)
+	return model.Refuse(SeeBackups(c), "the snapshot of backup %s is no longer in %s", a.Run, snapshot.Repository)
 }
 
-// WhatWasRead returns the words that follow the time of a backup's rehearsal, if that hasn't read all data.
+// WhatWasRead returns the words that follow the time of a backup's rehearsal, if the rehearsal read only a part of a snapshot's data.
+// Otherwise it returns "".
 func WhatWasRead(a backups.Archive) string {
-	if s := SnapshotOf(a); s != nil && s.Read != "" && s.Read != source.AllData {
-		return " with " + s.Read.Words()
+	snapshot := SnapshotOf(a)
+	if snapshot == nil || snapshot.Read == "" || snapshot.Read == source.AllData {
+		return ""
 	}
-	return ""
+	return " with " + snapshot.Read.Words()
 }

@@ -13,89 +13,109 @@ var (
 )
 
 // Transfers makes backups readable on one node. It uses a file that is still there with its recorded SHA-256. Otherwise it brings a
-// private copy, and removes that afterwards. The first backup is the one that people have asked for.
+// private copy, and removes that copy afterwards. The first backup is the one that people asked for.
 type Transfers []Delivery
 
-// NewTransfers returns the supply of some backups to a node.
-func NewTransfers(c model.Cluster, node string, needed ...backups.Archive) (s Transfers) {
-	for i, a := range needed {
-		one := PrivateDelivery(c, node, LocalName(a))
-		one.Archive = a
-		one.index = i
-		s = append(s, one)
+// NewTransfers returns the transfers that make the needed backups readable on a node.
+func NewTransfers(c model.Cluster, node string, needed ...backups.Archive) (transfers Transfers) {
+	for i, archive := range needed {
+		delivery := PrivateDelivery(c, node, LocalName(archive))
+		delivery.Archive = archive
+		delivery.index = i
+		transfers = append(transfers, delivery)
 	}
-	return s
+	return transfers
 }
 
 // Probes returns the steps that read the original files and check the free space for copies. An original is tried on any node,
 // because it may be on a shared disk.
-func (s Transfers) Probes() (steps []model.Step) {
-	for _, t := range s {
-		read := t.stepID(probeFile).Probe(t.Node, FileScript.Command(t.Archive.Path))
-		steps = append(steps, t.Probe(), read.Tolerated().WithLimit(model.ReadLimit))
+func (ts Transfers) Probes() (steps []model.Step) {
+	for _, delivery := range ts {
+		read := delivery.stepID(probeFile).Probe(delivery.Node, FileScript.Command(delivery.Archive.Path))
+		steps = append(steps, delivery.Probe(), read.Tolerated().WithLimit(model.ReadLimit))
 	}
 	return steps
 }
 
-// OriginProbes returns the steps that read the backups without a copy on their own hosts, if those are other hosts of the cluster.
-func (s Transfers) OriginProbes(c model.Cluster) (steps []model.Step) {
-	for _, t := range s {
-		if a := t.Archive; len(a.GoodCopies()) == 0 && a.Cluster == c.Name && !HasLeft(c, a) && !t.isHome(c) {
-			steps = append(steps, t.stepID(probeOrigin).Probe(a.Node, FileScript.Command(a.Path)).WithLimit(model.ReadLimit))
+// OriginProbes returns the steps that read the backups that have no copy on the hosts that made them. It covers only the other hosts
+// of this cluster that are still in the config.
+func (ts Transfers) OriginProbes(c model.Cluster) (steps []model.Step) {
+	for _, delivery := range ts {
+		archive := delivery.Archive
+		isOnConfiguredHost := archive.Cluster == c.Name && !HasLeft(c, archive)
+		isOnOtherHost := isOnConfiguredHost && !delivery.goesToOrigin(c)
+		if isOnOtherHost && len(archive.GoodCopies()) == 0 {
+			read := delivery.stepID(probeOrigin).Probe(archive.Node, FileScript.Command(archive.Path))
+			steps = append(steps, read.WithLimit(model.ReadLimit))
 		}
 	}
 	return steps
 }
 
-// CanCome reports whether the backup has a copy, or whether Probes or OriginProbes have found its file. The host of another cluster
-// isn't asked, and is taken to have it.
-func (t Delivery) CanCome(c model.Cluster, rs model.Results) bool {
-	isSound := func(id model.StepID, node string) bool {
-		read, _ := rs.Of(t.stepID(id), node)
-		state, _ := ReadOutcome(t.Archive, "", model.KeyValues(read.Output))
+// CanCome reports whether the backup is available: it has a copy, or Probes or OriginProbes found its file intact. The host of another
+// cluster isn't asked, and is assumed to have the file.
+func (d Delivery) CanCome(c model.Cluster, rs model.Results) bool {
+	if len(d.Archive.GoodCopies()) > 0 || d.Archive.Cluster != c.Name {
+		return true
+	}
+
+	isIntact := func(id model.StepID, node string) bool {
+		read, _ := rs.Of(d.stepID(id), node)
+		state, _ := ReadOutcome(d.Archive, "", model.KeyValues(read.Output))
 		return read.OK() && state == backups.Sound
 	}
-	return len(t.Archive.GoodCopies()) > 0 || t.Archive.Cluster != c.Name || isSound(probeFile, t.Node) || isSound(probeOrigin, t.Archive.Node)
+	return isIntact(probeFile, d.Node) || isIntact(probeOrigin, d.Archive.Node)
 }
 
-// Provide adds facts and findings to a plan. It returns the path of each backup, and the steps that go before and after the work.
-func (s Transfers) Provide(out *model.Plan, c model.Cluster, rs model.Results) (paths []string, before, after []model.Step) {
-	first := s[0].Archive
-	out.Facts = append(out.Facts, Facts(first, c)...)
-	out.Findings.Add(WarnIfUnverified(first)...)
-	out.Notes = append(out.Notes, AgeNote(c, first))
-	if c.IsHosts() && !s[0].isHome(c) {
-		out.Findings.Add(model.Finding{Level: model.Warn, Key: "other-host", Subjects: []string{s[0].Node},
-			Text: fmt.Sprintf("Backup %s is from %s, and goes to %s", first.Run, HostOf(c, first), s[0].Node)})
+// Provide adds the facts and findings about the backups to a plan, from the results of Probes. It returns the path that each backup has
+// on the node, and the steps that go before and after the work.
+func (ts Transfers) Provide(p *model.Plan, c model.Cluster, rs model.Results) (paths []string, before, after []model.Step) {
+	requested := ts[0].Archive
+	node := ts[0].Node
+	p.Facts = append(p.Facts, Facts(requested, c)...)
+	p.Findings.Add(WarnIfUnverified(requested)...)
+	p.Notes = append(p.Notes, AgeNote(c, requested))
+	if c.IsHosts() && !ts[0].goesToOrigin(c) {
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "other-host", Subjects: []string{node},
+			Text: fmt.Sprintf("Backup %s is from %s, and goes to %s", requested.Run, HostOf(c, requested), node)})
 	}
 
-	for _, t := range s {
-		read, _ := rs.Of(t.stepID(probeFile), t.Node)
-		state, _ := ReadOutcome(t.Archive, "", model.KeyValues(read.Output))
+	for _, delivery := range ts {
+		read, _ := rs.Of(delivery.stepID(probeFile), delivery.Node)
+		state, _ := ReadOutcome(delivery.Archive, "", model.KeyValues(read.Output))
 		if read.OK() && state == backups.Sound {
-			unchanged := UnchangedStep(t.Node, t.Archive.Path, t.Archive.SHA256)
-			unchanged.Key = t.stepID(StepSame).Key
-			unchanged.Expect = &model.Expect{Else: "the backup's file on {HERE} is no longer the one that was approved",
-				Fix: "Find out what wrote to it"}
-			paths = append(paths, t.Archive.Path)
-			before = append(before, unchanged)
+			paths = append(paths, delivery.Archive.Path)
+			before = append(before, delivery.originalUnchangedStep())
 			continue
 		}
 
-		t.noteCopy(out, c, state)
-		_, mount, findings := t.ReadTarget(rs)
-		out.Findings.Add(findings...)
-		steps := t.Steps(mount, t.LoadStep())
-		last := len(steps) - 1
-		paths = append(paths, t.Target())
-		before = append(before, steps[:last]...)
-		after = []model.Step{steps[last].Tolerated()}
+		delivery.noteCopy(p, c, state)
+		_, mount, findings := delivery.ReadTarget(rs)
+		p.Findings.Add(findings...)
+		paths = append(paths, delivery.Target())
+
+		// All deliveries use the same private directory, so one clean-up is enough.
+		steps := delivery.Steps(mount, delivery.LoadStep())
+		cleanup := len(steps) - 1
+		before = append(before, steps[:cleanup]...)
+		after = []model.Step{steps[cleanup].Tolerated()}
 	}
 
 	return paths, model.UniqueSteps(before), after
 }
 
-// HostOf names the host that has made a backup, with its cluster if that is another one.
+// originalUnchangedStep returns the step that checks that the backup's original file on the node still has the approved SHA-256.
+func (d Delivery) originalUnchangedStep() model.Step {
+	step := UnchangedStep(d.Node, d.Archive.Path, d.Archive.SHA256)
+	step.Key = d.stepID(StepSame).Key
+	step.Expect = &model.Expect{
+		Else: "the backup's file on {HERE} is no longer the one that was approved",
+		Fix:  "Find out what wrote to it",
+	}
+	return step
+}
+
+// HostOf names the host that made a backup. If the host belongs to another cluster, it names that cluster too.
 func HostOf(c model.Cluster, a backups.Archive) string {
 	if a.Cluster != c.Name {
 		return a.Node + " of @" + a.Cluster
@@ -103,61 +123,64 @@ func HostOf(c model.Cluster, a backups.Archive) string {
 	return model.NodeName(a.Node)
 }
 
-// isHome reports whether the backup goes to the node that has made it.
-func (t Delivery) isHome(c model.Cluster) bool {
-	return t.Archive.Cluster == c.Name && c.StepNode(t.Archive.Node) == t.Node
+// goesToOrigin reports whether the backup goes to the node that made it.
+func (d Delivery) goesToOrigin(c model.Cluster) bool {
+	return d.Archive.Cluster == c.Name && c.StepNode(d.Archive.Node) == d.Node
 }
 
-// noteCopy says why a copy is needed, and stops the plan if there is none. state is what the node has found at the original's path.
-func (t *Delivery) noteCopy(out *model.Plan, c model.Cluster, state string) {
-	a := t.Archive
-	var lost string
+// noteCopy adds a note to a plan that says why a copy is needed, and stops the plan if there is no copy. state is what the node found
+// at the original's path. If the original is lost, noteCopy marks it so in d.Archive, so that the transfer doesn't try to use it.
+func (d *Delivery) noteCopy(p *model.Plan, c model.Cluster, state string) {
+	archive := d.Archive
+	var whyLost string
 	switch {
-	case HasLeft(c, a):
-		lost = a.Node + " is no longer in the config"
-		t.Archive.Seen = backups.Missing
-	case t.isHome(c) && a.Gone != "":
-		lost = a.Place() + " was " + a.Gone
-	case t.isHome(c) && state != "":
-		lost = a.Place() + " is " + state
-		t.Archive.Seen = state
-	case !t.isHome(c) && !c.IsHosts():
-		out.Findings.Add(t.Secrets(c)...)
+	case HasLeft(c, archive):
+		whyLost = archive.Node + " is no longer in the config"
+		d.Archive.Seen = backups.Missing
+	case d.goesToOrigin(c) && archive.Gone != "":
+		whyLost = archive.Place() + " was " + archive.Gone
+	case d.goesToOrigin(c) && state != "":
+		whyLost = archive.Place() + " is " + state
+		d.Archive.Seen = state
+	case !d.goesToOrigin(c) && !c.IsHosts():
+		p.Findings.Add(d.Secrets(c)...)
 	}
 
-	if lost != "" && len(a.GoodCopies()) == 0 {
-		out.Findings.StopAt(a.Node, fmt.Sprintf("%s, and backup %s has no copy", lost, a.Run), SeeBackups(c))
-	} else if lost != "" {
-		out.Notes = append(out.Notes, lost+", so alsbot uses a copy.")
+	if whyLost == "" {
+		return
 	}
+	if len(archive.GoodCopies()) == 0 {
+		p.Findings.StopAt(archive.Node, fmt.Sprintf("%s, and backup %s has no copy", whyLost, archive.Run), SeeBackups(c))
+		return
+	}
+	p.Notes = append(p.Notes, whyLost+", so alsbot uses a copy.")
 }
 
-// WithTransfers adds to a verdict how its backups came to the node, if copies were brought there.
+// WithTransfers adds to a verdict how its backups came to the node, if copies were brought there. A failed transfer fails the verdict.
 func WithTransfers(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	used := false
-	for _, s := range p.Steps {
-		if s.Load == nil {
+	isCopyNoted := false
+	for _, step := range p.Steps {
+		if step.Load == nil {
 			continue
 		}
 
-		a, _ := Recorded(c, s.Load.Archive) // The plan was made from this record.
-		brought := DeliveryVerdict(c, a, p, rs)
-		v.Archives = append(v.Archives, brought.Archives...)
-		v.ShouldNotify = v.ShouldNotify || brought.ShouldNotify
-		v.Concern = v.Concern || brought.Concern
-		if brought.Outcome != model.Succeeded {
+		archive, _ := Recorded(c, step.Load.Archive) // The plan was made from this record.
+		delivery := DeliveryVerdict(c, archive, p, rs)
+		v.Archives = append(v.Archives, delivery.Archives...)
+		v.ShouldNotify = v.ShouldNotify || delivery.ShouldNotify
+		v.Concern = v.Concern || delivery.Concern
+		if delivery.Outcome != model.Succeeded {
 			v.Outcome = model.Failed
-			v.Next = brought.Next
-			v.Account = model.VerdictContent{Wrong: []string{brought.Summary}, Touched: []string{"Nothing was restored"}}
+			v.Next = delivery.Next
+			v.Account = model.VerdictContent{Wrong: []string{delivery.Summary}, Touched: []string{"Nothing was restored"}}
 			return v.WithSummary()
 		}
 
-		if !used {
-			v.Account.Remarks = append(v.Account.Remarks, "alsbot used a copy of backup "+a.Run)
+		if !isCopyNoted {
+			v.Account.Remarks = append(v.Account.Remarks, "alsbot used a copy of backup "+archive.Run)
+			isCopyNoted = true
 		}
-
-		used = true
-		v.Account.Remarks = append(v.Account.Remarks, brought.Summary)
+		v.Account.Remarks = append(v.Account.Remarks, delivery.Summary)
 		v = v.WithSummary()
 	}
 

@@ -30,68 +30,82 @@ type Series struct {
 // Disk is the backup directory of a node, or a directory of copies.
 type Disk struct {
 	Name string
-	// UsableSpace is how many bytes the series may take: the free ones, and those that their files have now.
+	// UsableSpace is how many bytes the series may take: the free bytes, and those that the files of the series take now.
 	UsableSpace int64
 	Series      []Series
 }
 
-// Findings returns one warning about the nodes, and one about the directories of copies, on which retention won't fit.
-func Findings(b config.Backup, nodes, directories []Disk) (found model.Findings) {
-	keep := backups.Keep(b.Keep)
+// Findings returns at most two warnings: one about the nodes, and one about the directories of copies, on which the backups that
+// retention keeps won't fit.
+func Findings(cfg config.Backup, nodes, directories []Disk) (findings model.Findings) {
+	keep := backups.Keep(cfg.Keep)
 	if keep.Off() {
 		return nil
 	}
 
-	onNodes := policy{keep: keep, onHost: b.FilesOnHost()}
-	if short := onNodes.overflows(nodes); len(short) > 0 {
-		found.Warn(onNodes.warning("on", short), fixOfNodes(b, onNodes, short).And(offerRestic(b, short)))
+	onNodes := policy{keep: keep, onHost: cfg.FilesOnHost()}
+	if tooSmall := onNodes.overflows(nodes); len(tooSmall) > 0 {
+		fix := fixOfNodes(cfg, onNodes, tooSmall)
+		findings.Warn(onNodes.warning("on", tooSmall), fix.And(offerRestic(cfg, tooSmall)))
 	}
 
 	inCopies := policy{keep: keep}
-	if short := inCopies.overflows(directories); len(short) > 0 {
-		found.Warn(inCopies.warning("in", short), keepLess(keep, short).Or(model.Advise("Make room there, or choose another backup.fetch.")).
-			And(offerRestic(b, short)))
+	if tooSmall := inCopies.overflows(directories); len(tooSmall) > 0 {
+		fix := keepLess(keep, tooSmall).Or(model.Advise("Make room there, or choose another backup.fetch."))
+		findings.Warn(inCopies.warning("in", tooSmall), fix.And(offerRestic(cfg, tooSmall)))
 	}
 
-	return found
+	return findings
 }
 
 // policy says what a disk keeps.
 type policy struct {
 	keep       backups.Keep
-	onHost     int
+	onHost     int // onHost is backup.keep_on_host, or 0 if the disk keeps all that retention keeps.
 	extraFiles int // extraFiles is how many more files of each series have to fit.
 }
 
-// need returns the most bytes that a disk's series take. That is just after a backup, before retention removes the oldest file.
-func (p policy) need(d Disk) int64 {
+// need returns the most bytes that a disk's series take. The peak is just after a backup, before retention removes the oldest file.
+func (p policy) need(disk Disk) int64 {
 	var bytes float64
-	for _, s := range d.Series {
-		files := generations(p.keep, cmp.Or(s.Every, day))
-		if s.IsRehearsed && p.onHost > 0 {
-			files = min(files, p.onHost) + 1
-		} else if p.onHost > 0 {
-			files = min(files, p.onHost)
+	for _, series := range disk.Series {
+		kept := generations(p.keep, cmp.Or(series.Every, day))
+		if p.onHost > 0 {
+			kept = min(kept, p.onHost)
+			if series.IsRehearsed {
+				kept++
+			}
 		}
-		bytes += float64(s.Size) * float64(files+1+p.extraFiles)
+		bytes += float64(series.Size) * float64(kept+1+p.extraFiles)
 	}
 
-	return int64(min(bytes, 1<<62))
+	return int64(min(bytes, 1<<62)) // The limit prevents an overflow.
 }
 
-func (p policy) overflows(disks []Disk) []Disk {
-	return slices.DeleteFunc(slices.Clone(disks), func(d Disk) bool { return p.need(d) <= max(d.UsableSpace, 0) })
+// overflows returns the disks that are too small for what the policy keeps.
+func (p policy) overflows(disks []Disk) (tooSmall []Disk) {
+	for _, disk := range disks {
+		if p.need(disk) > max(disk.UsableSpace, 0) {
+			tooSmall = append(tooSmall, disk)
+		}
+	}
+	return tooSmall
 }
 
-func (p policy) warning(preposition string, short []Disk) string {
+// fits reports whether each of the disks is large enough for what the policy keeps.
+func (p policy) fits(disks []Disk) bool { return len(p.overflows(disks)) == 0 }
+
+// warning returns the text that names the disks that are too small, with the figures of the first disk. preposition is "on" for nodes,
+// and "in" for directories.
+func (p policy) warning(preposition string, tooSmall []Disk) string {
 	var names []string
-	for _, d := range short {
-		names = append(names, d.Name)
+	for _, disk := range tooSmall {
+		names = append(names, disk.Name)
 	}
 
-	first := short[0]
+	first := tooSmall[0]
 	text := "Retention won't fit " + preposition + " " + prose.UpToThree(names) + ": it needs " + prose.Size(p.need(first))
-	if len(short) > 1 {
+	if len(tooSmall) > 1 {
 		text += " " + preposition + " " + first.Name
 	}
 	if slices.ContainsFunc(first.Series, func(s Series) bool { return s.IsEstimate }) {
@@ -107,21 +121,26 @@ const (
 	year  = 365 * day
 )
 
-// generations returns about how many files of a series retention keeps in the end.
-func generations(k backups.Keep, every time.Duration) int {
-	within := float64(k.Within[0])*year.Hours() + float64(k.Within[1])*month.Hours() + float64(k.Within[2])*day.Hours() + float64(k.Within[3])
-	var files, covered float64 // covered is how many hours the finer rules reach back.
-	add := func(count int, period time.Duration) {
-		hours := max(period, every).Hours()
-		files += max(0, float64(count)-math.Ceil(covered/hours))
-		covered = max(covered, float64(count)*hours)
+// generations returns about how many files of a series retention keeps in the long run. every is the time between two backups.
+func generations(keep backups.Keep, every time.Duration) int {
+	// Within contains years, months, days and hours.
+	withinHours := float64(keep.Within[0])*year.Hours() + float64(keep.Within[1])*month.Hours() +
+		float64(keep.Within[2])*day.Hours() + float64(keep.Within[3])
+	withinFiles := int(math.Ceil(withinHours / every.Hours()))
+
+	// Each rule keeps a file for each of count periods. It adds no files for the periods that the finer rules already cover.
+	var files, coveredHours float64
+	addRule := func(count int, period time.Duration) {
+		periodHours := max(period, every).Hours()
+		files += max(0, float64(count)-math.Ceil(coveredHours/periodHours))
+		coveredHours = max(coveredHours, float64(count)*periodHours)
 	}
 
-	add(max(k.Last, int(math.Ceil(within/every.Hours()))), every)
-	add(k.Hourly, time.Hour)
-	add(k.Daily, day)
-	add(k.Weekly, 7*day)
-	add(k.Monthly, month)
-	add(k.Yearly, year)
+	addRule(max(keep.Last, withinFiles), every)
+	addRule(keep.Hourly, time.Hour)
+	addRule(keep.Daily, day)
+	addRule(keep.Weekly, 7*day)
+	addRule(keep.Monthly, month)
+	addRule(keep.Yearly, year)
 	return int(files)
 }

@@ -9,60 +9,73 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// fixOfNodes prefers keep_on_host, which loses no backup. Two files are offered only if a rehearsed or a restored one fits beside them.
-func fixOfNodes(b config.Backup, now policy, short []Disk) model.Advice {
-	for _, p := range []policy{{keep: now.keep, onHost: 2, extraFiles: 1}, {keep: now.keep, onHost: 1}} {
-		line := fmt.Sprintf("keep_on_host: %d", p.onHost)
+// fixOfNodes says how to make the backups fit on nodes whose disks are too small for the current policy. It prefers keep_on_host, which
+// loses no backup. It offers to keep two files only if a rehearsed or a restored file fits beside them.
+func fixOfNodes(cfg config.Backup, current policy, tooSmall []Disk) model.Advice {
+	proposals := []policy{
+		{keep: current.keep, onHost: 2, extraFiles: 1},
+		{keep: current.keep, onHost: 1},
+	}
+	for _, proposal := range proposals {
+		if !proposal.fits(tooSmall) {
+			continue
+		}
+
+		line := fmt.Sprintf("keep_on_host: %d", proposal.onHost)
 		switch {
-		case len(p.overflows(short)) > 0:
-		case len(b.Fetch) == 0:
-			return keepLess(now.keep, short).And(model.Advise("To keep the older backups as copies, set backup.fetch and %s.", model.Code(line)))
-		case len(b.AgeRecipients) > 0 && b.AgeIdentity == "":
-			return set(line).And(model.Advise("That also needs backup.age_identity, so that alsbot can read the copies."))
+		case len(cfg.Fetch) == 0: // keep_on_host needs copies.
+			addCopies := model.Advise("To keep the older backups as copies, set backup.fetch and %s.", model.Code(line))
+			return keepLess(current.keep, tooSmall).And(addCopies)
+		case len(cfg.AgeRecipients) > 0 && cfg.AgeIdentity == "":
+			return adviseSetting(line).And(model.Advise("That also needs backup.age_identity, so that alsbot can read the copies."))
 		default:
-			return set(line).And(model.Advise("Older backups then stay only as copies."))
+			return adviseSetting(line).And(model.Advise("Older backups then stay only as copies."))
 		}
 	}
 
 	return model.Advise("Make room there, or set backup.directory to a larger disk.")
 }
 
-func set(line string) model.Advice {
+// adviseSetting returns the advice to put a line into the cluster's section backup of the config.
+func adviseSetting(line string) model.Advice {
 	return model.Advise("Set %s in the cluster's section backup, and run %s.", "`"+line+"`", model.Code("alsbot reload"))
 }
 
-// keepLess returns the longest retention that fits, up to the default. It leaves room for one more file if it can. The advice is empty if
-// no retention fits.
-func keepLess(now backups.Keep, short []Disk) model.Advice {
-	k := backups.Keep{Daily: 7, Weekly: min(now.Weekly, 4), Monthly: min(now.Monthly, 12)}
-	for _, count := range []*int{&k.Monthly, &k.Weekly, &k.Daily} {
-		for *count > 0 && len(policy{keep: k, extraFiles: 1}.overflows(short)) > 0 {
+// keepLess advises the longest retention, up to the default, that fits on the disks that are too small for the current one. It leaves
+// space for one more file if it can. The advice is empty if no retention fits.
+func keepLess(current backups.Keep, tooSmall []Disk) model.Advice {
+	keep := backups.Keep{Daily: 7, Weekly: min(current.Weekly, 4), Monthly: min(current.Monthly, 12)}
+	fitsWith := func(extraFiles int) bool { return policy{keep: keep, extraFiles: extraFiles}.fits(tooSmall) }
+
+	// Give up the oldest backups first.
+	for _, count := range []*int{&keep.Monthly, &keep.Weekly, &keep.Daily} {
+		for *count > 0 && !fitsWith(1) {
 			*count--
 		}
 	}
 
-	k.Daily = max(k.Daily, 1)
-	if len(policy{keep: k}.overflows(short)) > 0 {
+	keep.Daily = max(keep.Daily, 1)
+	if !fitsWith(0) {
 		return model.Advice{}
 	}
 
-	line := fmt.Sprintf("keep: {daily: %d, weekly: %d, monthly: %d}", k.Daily, k.Weekly, k.Monthly)
-	return set(line).And(model.Advise("That removes older backups everywhere. To keep them, make room instead."))
+	line := fmt.Sprintf("keep: {daily: %d, weekly: %d, monthly: %d}", keep.Daily, keep.Weekly, keep.Monthly)
+	return adviseSetting(line).And(model.Advise("That removes older backups everywhere. To keep them, make room instead."))
 }
 
-// offerRestic names restic if most of the bytes on the first of some disks are in archives of files.
-func offerRestic(b config.Backup, short []Disk) model.Advice {
-	var surplus int64
-	for _, s := range short[0].Series {
-		if s.IsTree {
-			surplus += s.Size
+// offerRestic advises restic if archives of files take most of the bytes on the first of the disks that are too small.
+func offerRestic(cfg config.Backup, tooSmall []Disk) model.Advice {
+	var treeBytes, otherBytes int64
+	for _, series := range tooSmall[0].Series {
+		if series.IsTree {
+			treeBytes += series.Size
 		} else {
-			surplus -= s.Size
+			otherBytes += series.Size
 		}
 	}
 
-	if surplus <= 0 {
+	if treeBytes <= otherBytes {
 		return model.Advice{}
 	}
-	return archives.UseRestic(b.Restic.Repository != "")
+	return archives.UseRestic(cfg.Restic.Repository != "")
 }

@@ -26,52 +26,62 @@ func SpaceProbe(c model.Cluster, node string) model.Step {
 	return probeSpace.Probe(node, spaceScript.Command(c.BackupDir)).Tolerated()
 }
 
-// ReadSpace returns a node's disk with the series of the last backup there. It has no series before the first backup.
-func ReadSpace(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
-	seen := model.KeyValues(res.Output)
+// ReadSpace reads the result of SpaceProbe. It returns a node's disk with the series of the last backup there, which it recognizes by
+// the names of the files. The disk has no series before the first backup.
+func ReadSpace(c model.Cluster, result model.Result) (disk Disk, isKnown bool) {
+	seen := model.KeyValues(result.Output)
 	free, err := strconv.ParseInt(seen["free"], 10, 64)
-	d = Disk{Name: model.NodeName(res.Node), UsableSpace: free}
+	isKnown = err == nil && result.OK()
+	disk = Disk{Name: model.NodeName(result.Node), UsableSpace: free}
 
 	// The groups are a file's size, its series, and its run or time.
-	form := `^file=(\d+) (helion-export-` + regexp.QuoteMeta(c.Name) + `)-(\d{8}T\d{6}Z)\.tgz$`
+	pattern := `^file=(\d+) (helion-export-` + regexp.QuoteMeta(c.Name) + `)-(\d{8}T\d{6}Z)\.tgz$`
 	if c.IsHosts() {
-		form = `^file=(\d+) (` + regexp.QuoteMeta(res.Node) + `-.*-[0-9a-f]{8})-([a-z0-9]{10})\.[a-z.]+$`
-		d.UsableSpace -= reservedSpaceOf(prose.ParseBytes(seen["total"]))
+		pattern = `^file=(\d+) (` + regexp.QuoteMeta(result.Node) + `-.*-[0-9a-f]{8})-([a-z0-9]{10})\.[a-z.]+$`
+		disk.UsableSpace -= reservedSpaceOf(prose.ParseBytes(seen["total"]))
 	}
 
-	files := regexp.MustCompile("(?m)"+form).FindAllStringSubmatch(string(res.Output), -1)
-	isCurrent := map[string]bool{}
-	for _, m := range files {
-		if m[3] == files[0][3] {
-			isCurrent[m[2]] = true
-			d.Series = append(d.Series, Series{Size: prose.ParseBytes(m[1]), IsTree: c.IsHosts() && strings.HasSuffix(m[0], ".tgz")})
+	// The probe lists the newest file first, so the first match belongs to the last backup.
+	matches := regexp.MustCompile("(?m)"+pattern).FindAllStringSubmatch(string(result.Output), -1)
+	isCurrent := map[string]bool{} // by series
+	for _, match := range matches {
+		size := prose.ParseBytes(match[1])
+		series := match[2]
+		isOfLastBackup := match[3] == matches[0][3]
+		if isOfLastBackup {
+			isCurrent[series] = true
+			disk.Series = append(disk.Series, Series{Size: size, IsTree: c.IsHosts() && strings.HasSuffix(match[0], ".tgz")})
 		}
-		if isCurrent[m[2]] {
-			d.UsableSpace += prose.ParseBytes(m[1])
+		if isCurrent[series] {
+			disk.UsableSpace += size
 		}
 	}
 
-	return d, err == nil && res.OK()
+	return disk, isKnown
 }
 
-// WeighProbes returns a probe for each of a host's sources with paths. The size of a database says too little about its dump.
+// WeighProbes returns a probe that measures each of a host's sources with paths, unless restic takes that source. Databases aren't
+// measured, because the size of a database says too little about its dump.
 func WeighProbes(c model.Cluster, host string) (probes []model.Step) {
-	n, _ := c.Node(host)
-	for _, s := range c.Sources {
-		if s.Kind != source.Paths || s.Incremental || !s.IsOn(host, n.Roles) {
+	node, _ := c.Node(host)
+	for _, src := range c.Sources {
+		isArchiveOfPaths := src.Kind == source.Paths && !src.Incremental
+		if !isArchiveOfPaths || !src.IsOn(host, node.Roles) {
 			continue
 		}
+
 		args := []string{"--exclude=" + c.BackupDir}
-		for _, pattern := range s.Exclude {
+		for _, pattern := range src.Exclude {
 			args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
 		}
-		probes = append(probes, probeWeigh.Probe(host, weighScript.Command(append(args, s.Names...)...)).Tolerated())
+		args = append(args, src.Names...)
+		probes = append(probes, probeWeigh.Probe(host, weighScript.Command(args...)).Tolerated())
 	}
 
 	return probes
 }
 
-// ReadWeight returns the series that one of those probes has measured.
-func ReadWeight(res model.Result) Series {
-	return Series{Size: prose.ParseBytes(model.KeyValues(res.Output)["size"]), IsEstimate: true, IsTree: true}
+// ReadWeight returns the estimate of a series from the result of one of WeighProbes.
+func ReadWeight(result model.Result) Series {
+	return Series{Size: prose.ParseBytes(model.KeyValues(result.Output)["size"]), IsEstimate: true, IsTree: true}
 }

@@ -10,38 +10,43 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// Round is the new files of one backup, with the earlier records of their series.
+// Round contains the new files of one backup run, and the earlier records of their series.
 type Round struct {
 	files   []backups.Archive
 	earlier map[string][]backups.Archive
 }
 
-// NewRound takes the new files, and the cluster's earlier records, the oldest first.
+// NewRound returns the round of the new files. records contains the cluster's earlier records, the oldest first.
 func NewRound(files, records []backups.Archive) Round {
 	r := Round{files: files, earlier: map[string][]backups.Archive{}}
-	for _, a := range records {
-		r.earlier[a.Series()] = append(r.earlier[a.Series()], a)
+	for _, record := range records {
+		r.earlier[record.Series()] = append(r.earlier[record.Series()], record)
 	}
 	return r
 }
 
-// series counts the backups per day over a week, so that neither a weekend nor one extra backup changes the forecast.
+// series returns what the forecast needs to know of a new file's series. It averages the scheduled backups per day over a week, so that
+// neither a weekend nor one extra backup changes the forecast.
 func (r Round) series(file backups.Archive) Series {
 	const week = 7 * day
-	s := Series{Size: file.Size, IsTree: file.Source != nil && !file.Source.Kind.HasServers()}
-	recent := 0
-	for _, a := range r.earlier[file.Series()] {
-		s.IsRehearsed = s.IsRehearsed || !a.Restored.IsZero()
-		if a.Scheduled && file.Taken().Sub(a.Taken()) < week {
-			recent++
+	series := Series{Size: file.Size, IsTree: file.Source != nil && !file.Source.Kind.HasServers()}
+	inLastWeek := 0
+	for _, earlier := range r.earlier[file.Series()] {
+		if !earlier.Restored.IsZero() {
+			series.IsRehearsed = true
+		}
+		if earlier.Scheduled && file.Taken().Sub(earlier.Taken()) < week {
+			inLastWeek++
 		}
 	}
 
-	s.Every = day / time.Duration(max(1, (recent+3)/7))
-	return s
+	perDay := max(1, (inLastWeek+3)/7) // rounded to the nearest number
+	series.Every = day / time.Duration(perDay)
+	return series
 }
 
-// Nodes returns the disks of the nodes whose free bytes after the backup are known. Nodes that mount the same share have one disk.
+// Nodes returns the disks of the nodes in free, which contains each node's free bytes after the backup. Nodes that mount the same share
+// have one disk.
 func (r Round) Nodes(free map[string]int64) (disks []Disk) {
 	for _, file := range r.files {
 		space, isKnown := free[file.Node]
@@ -61,27 +66,38 @@ func (r Round) Nodes(free map[string]int64) (disks []Disk) {
 		}
 
 		disks[i].Series = append(disks[i].Series, r.series(file))
-		disks[i].UsableSpace += file.Size
-		for _, a := range r.earlier[file.Series()] {
-			if a.OnNode() && a.Node == file.Node && path.Dir(a.Path) == path.Dir(file.Path) && !a.NamedByPerson() {
-				disks[i].UsableSpace += a.Size
-			}
-		}
+		disks[i].UsableSpace += file.Size + r.earlierBytesBeside(file)
 	}
 
 	return disks
 }
 
-// Directory returns the disk of a directory of copies, which doesn't have the new files yet.
+// earlierBytesBeside returns the size of the earlier files of a new file's series that are in the same directory of the same node.
+// Files that a person named don't count, because retention never frees their space.
+func (r Round) earlierBytesBeside(file backups.Archive) (bytes int64) {
+	for _, earlier := range r.earlier[file.Series()] {
+		isInSameDir := earlier.Node == file.Node && path.Dir(earlier.Path) == path.Dir(file.Path)
+		if isInSameDir && earlier.OnNode() && !earlier.NamedByPerson() {
+			bytes += earlier.Size
+		}
+	}
+	return bytes
+}
+
+// Directory returns the disk of a directory of copies, given its free bytes. The directory doesn't contain the new files yet.
 func (r Round) Directory(dir string, free int64) Disk {
-	d := Disk{Name: dir, UsableSpace: free}
+	disk := Disk{Name: dir, UsableSpace: free}
 	for _, file := range r.files {
-		d.Series = append(d.Series, r.series(file))
-		for _, a := range r.earlier[file.Series()] {
-			if one, has := archives.CopyIn(a, dir); has && one.Good() && !a.NamedByPerson() {
-				d.UsableSpace += one.Size
+		disk.Series = append(disk.Series, r.series(file))
+
+		// Retention frees the space of the earlier copies over time, unless a person named the backup.
+		for _, earlier := range r.earlier[file.Series()] {
+			earlierCopy, exists := archives.CopyIn(earlier, dir)
+			hasGoodCopy := exists && earlierCopy.Good()
+			if hasGoodCopy && !earlier.NamedByPerson() {
+				disk.UsableSpace += earlierCopy.Size
 			}
 		}
 	}
-	return d
+	return disk
 }

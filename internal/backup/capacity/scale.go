@@ -20,7 +20,7 @@ var (
 	probeScale  = model.StepID{Key: "scale", Label: "measure the data and the disks"}
 )
 
-// Scale has the local disks of a host, and the bytes of some paths. No byte is counted twice.
+// Scale contains the local disks of a host, and the sizes of some paths in bytes. No byte is counted twice.
 type Scale struct {
 	Disks []Filesystem
 	Sizes map[string]int64
@@ -35,97 +35,131 @@ type Filesystem struct {
 	IsOpen bool
 }
 
-// DiskOf returns the disk that has a path.
+// DiskOf returns the disk that contains a path: the one with the longest matching mount point.
 func (s Scale) DiskOf(path string) (found Filesystem) {
-	for _, d := range s.Disks {
-		if source.IsWithin(path, d.Mount) && len(d.Mount) >= len(found.Mount) {
-			found = d
+	for _, disk := range s.Disks {
+		if source.IsWithin(path, disk.Mount) && len(disk.Mount) >= len(found.Mount) {
+			found = disk
 		}
 	}
 	return found
 }
 
-// ScaleProbe returns the probe whose output ReadScale reads. Inner paths go first, so that the outer ones are measured without them.
+// ScaleProbe returns the probe whose output ReadScale reads. It measures inner paths first, so that the size of an outer path doesn't
+// include them.
 func ScaleProbe(host string, paths []string) model.Step {
 	paths = slices.Compact(slices.Sorted(slices.Values(paths)))
 	slices.Reverse(paths)
 	return probeScale.Probe(host, scaleScript.Command(paths...))
 }
 
-// ReadScale reads what that probe has printed. The first path that took too long gets all that is left of its disk's used bytes.
+// ReadScale reads the output of ScaleProbe for the same paths. If the probe ran out of time, it estimates the missing sizes.
 func ReadScale(output []byte, paths []string) Scale {
-	s := Scale{Sizes: map[string]int64{}}
-	isWhole := false
+	scale := Scale{Sizes: map[string]int64{}}
+	isComplete := false
 	for _, line := range printed.Lines(output) {
 		key, value, _ := strings.Cut(line, "=")
-		switch words := strings.SplitN(value, " ", 5); {
-		case key == "disk" && len(words) == 5:
-			total, free := prose.ParseBytes(words[0]), prose.ParseBytes(words[2])
-			s.Disks = append(s.Disks, Filesystem{Mount: words[4], UsableSpace: max(0, free-reservedSpaceOf(total)), Used: prose.ParseBytes(words[1]),
-				IsOpen: words[3] == "open"})
-		case key == "size":
+		switch key {
+		case "disk":
+			if disk, ok := parseDisk(value); ok {
+				scale.Disks = append(scale.Disks, disk)
+			}
+		case "size":
 			size, path, _ := strings.Cut(value, " ")
-			s.Sizes[path] = prose.ParseBytes(size)
-		case key == "complete":
-			isWhole = true
+			scale.Sizes[path] = prose.ParseBytes(size)
+		case "complete":
+			isComplete = true
 		}
 	}
 
-	left := map[Filesystem]int64{}
+	if !isComplete {
+		scale.estimateUnmeasured(paths)
+	}
+	return scale
+}
+
+// parseDisk parses what the probe prints of a disk: "TOTAL USED FREE open|closed MOUNT".
+func parseDisk(text string) (Filesystem, bool) {
+	fields := strings.SplitN(text, " ", 5)
+	if len(fields) != 5 {
+		return Filesystem{}, false
+	}
+
+	total, free := prose.ParseBytes(fields[0]), prose.ParseBytes(fields[2])
+	return Filesystem{
+		Mount:       fields[4],
+		UsableSpace: max(0, free-reservedSpaceOf(total)),
+		Used:        prose.ParseBytes(fields[1]),
+		IsOpen:      fields[3] == "open",
+	}, true
+}
+
+// estimateUnmeasured adds sizes for the paths that the probe had no time to measure. On each disk, the first such path in the order of
+// the probe gets all used bytes that no measured path accounts for. The others get 0.
+func (s Scale) estimateUnmeasured(paths []string) {
+	accounted := map[Filesystem]int64{}
 	for path, size := range s.Sizes {
-		left[s.DiskOf(path)] -= size
+		accounted[s.DiskOf(path)] += size
 	}
 
-	for _, path := range slices.Backward(slices.Sorted(slices.Values(paths))) {
-		if _, isMeasured := s.Sizes[path]; !isMeasured && !isWhole {
-			d := s.DiskOf(path)
-			s.Sizes[path] = max(0, d.Used+left[d])
-			left[d] = -d.Used
+	sorted := slices.Sorted(slices.Values(paths))
+	for _, path := range slices.Backward(sorted) {
+		if _, isMeasured := s.Sizes[path]; isMeasured {
+			continue
 		}
+		disk := s.DiskOf(path)
+		s.Sizes[path] = max(0, disk.Used-accounted[disk])
+		accounted[disk] = disk.Used
 	}
-
-	return s
 }
 
 // reservedSpaceOf returns how many bytes the scripts of backups leave free on a disk.
 func reservedSpaceOf(total int64) int64 { return min(total/10, 5<<30) }
 
-// Choose returns the best of some options, each with a disk for every host, and the keep_on_host that it needs, or 0.
-// The first option wins if two backups fit there. If nothing fits anywhere, the one with the most room wins.
-// Without copies, all of retention has to fit.
+// Choose returns the index of the best place for backups among some options, each with a disk for every host. It also returns the
+// keep_on_host that this option needs, or 0.
+// The first option on which all of retention or at least two backups fit wins, and after those the first on which one backup fits.
+// Without copies, all of retention has to fit. If nothing fits anywhere, the option with the most free space wins.
 func Choose(keep backups.Keep, hasCopies bool, options [][]Disk) (chosen, onHost int) {
 	if keep.Off() {
 		return 0, 0
 	}
 
-	for _, policies := range [][]policy{{{keep: keep}, {keep: keep, onHost: 2}}, {{keep: keep, onHost: 1}}} {
-		for i, disks := range options {
-			for _, p := range policies {
-				if len(p.overflows(disks)) == 0 && (hasCopies || p.onHost == 0) {
-					return i, p.onHost
-				}
-			}
+	keepAll := policy{keep: keep}
+	keepTwo := policy{keep: keep, onHost: 2}
+	keepOne := policy{keep: keep, onHost: 1}
+	for i, disks := range options {
+		if keepAll.fits(disks) {
+			return i, 0
+		}
+		if hasCopies && keepTwo.fits(disks) {
+			return i, keepTwo.onHost
 		}
 	}
-
-	spare := func(disks []Disk) int64 {
-		least := int64(math.MaxInt64)
-		for _, d := range disks {
-			least = min(least, d.UsableSpace-policy{keep: keep, onHost: 1}.need(d))
+	for i, disks := range options {
+		if hasCopies && keepOne.fits(disks) {
+			return i, keepOne.onHost
 		}
-		return least
 	}
 
 	for i, disks := range options {
-		if spare(disks) > spare(options[chosen]) {
+		if keepOne.leastSpaceLeft(disks) > keepOne.leastSpaceLeft(options[chosen]) {
 			chosen = i
 		}
 	}
-
-	return chosen, 1
+	return chosen, keepOne.onHost
 }
 
-// CanFit reports whether a disk has room for its series with the lowest keep_on_host.
-func CanFit(keep backups.Keep, d Disk) bool {
-	return len(policy{keep: keep, onHost: 1}.overflows([]Disk{d})) == 0
+// leastSpaceLeft returns how many bytes the policy leaves unused on the fullest of the disks. It is negative if a disk is too small.
+func (p policy) leastSpaceLeft(disks []Disk) int64 {
+	least := int64(math.MaxInt64)
+	for _, disk := range disks {
+		least = min(least, disk.UsableSpace-p.need(disk))
+	}
+	return least
+}
+
+// CanFit reports whether a disk has enough space for its series with the lowest keep_on_host.
+func CanFit(keep backups.Keep, disk Disk) bool {
+	return policy{keep: keep, onHost: 1}.fits([]Disk{disk})
 }

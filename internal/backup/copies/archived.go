@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file recognizes objects that a bucket has moved to archive storage, such as Glacier. They are listed with their size, but
+// This file recognizes objects that a bucket moved to archive storage, such as Glacier. They are listed with their size, but
 // nobody can read them until they are thawed.
 
 // ArchivedError is the error for a file in archive storage.
@@ -23,37 +23,38 @@ type ArchivedError struct {
 	thaw         []string // thaw is the command that makes the file readable.
 }
 
-func (a *ArchivedError) Error() string { return a.Cause() + ". " + a.Remedy() }
+func (e *ArchivedError) Error() string { return e.Cause() + ". " + e.Remedy() }
 
 // Cause says where the file is, as a clause.
-func (a *ArchivedError) Cause() string {
-	return fmt.Sprintf("%s is in archive storage (%s)", a.place, a.class)
+func (e *ArchivedError) Cause() string {
+	return fmt.Sprintf("%s is in archive storage (%s)", e.place, e.class)
 }
 
 // Remedy says what makes the file readable. It has no full stop.
-func (a *ArchivedError) Remedy() string {
-	if a.isThawing {
+func (e *ArchivedError) Remedy() string {
+	if e.isThawing {
 		return "It is being thawed, which can take hours. Try again later"
 	}
-	return "Thaw it with `" + shell.Names(a.thaw...) + "`. That can take hours. Then try again"
+	return "Thaw it with `" + shell.Names(e.thaw...) + "`. That can take hours. Then try again"
 }
 
 const classHeader = "X-Amz-Storage-Class"
 
-// archived describes an object in archive storage. info may be empty.
+// archived returns the error for an object in archive storage. info is the object's metadata, and may be empty.
 func (b *bucket) archived(name string, info minio.ObjectInfo) *ArchivedError {
-	a := &ArchivedError{place: b.place(name), class: printed.Printable(cmp.Or(info.Metadata.Get(classHeader), "class unknown"), 40),
-		isThawing: info.Restore != nil && info.Restore.OngoingRestore}
+	class := printed.Printable(cmp.Or(info.Metadata.Get(classHeader), "class unknown"), 40)
 	request := "Days=7"
-	if a.class == "INTELLIGENT_TIERING" { // Such an object moves back for good, and Amazon refuses a number of days.
+	if class == "INTELLIGENT_TIERING" { // Such an object moves back for good, and Amazon refuses a number of days.
 		request = "{}"
 	}
 
-	a.thaw = []string{"aws", "s3api", "restore-object", "--bucket", b.name, "--key", b.key(name), "--restore-request", request}
-	if endpoint := b.core.EndpointURL().String(); endpoint != amazon {
-		a.thaw = append(a.thaw, "--endpoint-url", endpoint)
+	thaw := []string{"aws", "s3api", "restore-object", "--bucket", b.name, "--key", b.key(name), "--restore-request", request}
+	if endpoint := b.core.EndpointURL().String(); endpoint != amazonEndpoint {
+		thaw = append(thaw, "--endpoint-url", endpoint)
 	}
-	return a
+
+	isThawing := info.Restore != nil && info.Restore.OngoingRestore
+	return &ArchivedError{place: b.place(name), class: class, isThawing: isThawing, thaw: thaw}
 }
 
 // Dependable returns nil if alsbot can open a copy now, and can expect to do so later. Unlike Open, it also returns an
@@ -66,18 +67,24 @@ func Dependable(ctx context.Context, cfg *config.Config, cluster config.Cluster,
 	if err != nil {
 		return err
 	}
-
 	_ = f.Close() // Nothing was written.
-	where, name := split(c.Place)
-	place, err := At(cfg, where)
-	b, isBucket := place.(*bucket)
-	if err != nil || !isBucket {
+
+	dir, name := splitPlace(c.Place)
+	storage, err := At(cfg, dir)
+	if err != nil {
 		return err
+	}
+	b, isBucket := storage.(*bucket)
+	if !isBucket {
+		return nil
 	}
 
 	info, err := b.stat(ctx, name)
-	if err == nil && info.Restore != nil {
+	if err != nil {
+		return err
+	}
+	if info.Restore != nil { // The object was thawed, and will return to archive storage.
 		return b.archived(name, info)
 	}
-	return err
+	return nil
 }

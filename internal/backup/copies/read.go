@@ -32,7 +32,7 @@ type ReadResult struct {
 // Read reads a copy to its end. The error says why the place is unreachable: nothing is known of
 // the copy then.
 func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy) (ReadResult, error) {
-	where, name := split(c.Place)
+	where, name := splitPlace(c.Place)
 	place, err := At(cfg, where)
 	if err != nil {
 		return ReadResult{}, err
@@ -41,7 +41,7 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	size, err := place.Size(ctx, name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return ReadResult{State: Missing}, away(c)
+		return ReadResult{State: Missing}, whyOutOfReach(c)
 	case err != nil:
 		return ReadResult{}, err
 	case size < 0:
