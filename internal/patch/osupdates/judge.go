@@ -342,7 +342,7 @@ func remarkOnReboots(v *model.Verdict, r model.Request, c model.Cluster, patched
 	if names := namesOf(patched, needsReboot); len(names) > 0 && r.Has(flagNoReboot) {
 		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot", rebootAdvice(r, c, patched))
 	}
-	if text, fix := undecided(r, c, patched); text != "" {
+	if text, fix := undecidedClause(r, c, patched); text != "" {
 		v.AddRemark(text, fix)
 	}
 }

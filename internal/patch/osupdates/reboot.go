@@ -21,6 +21,7 @@ var stepIdle = model.StepID{Key: "os-idle", Label: "check that dpkg isn't at wor
 // Reboot is `os reboot`. A new boot ID of each node proves success.
 var Reboot = model.Both(rebootOperation(model.NodeFlag(nodeHelp)), rebootOperation(model.HostsFlags()))
 
+// rebootOperation defines `os reboot` for one kind of cluster. nodeFlags are the flags that choose the nodes on that kind of cluster.
 func rebootOperation(nodeFlags []model.Flag) model.Operation {
 	return model.Operation{
 		Name: "os reboot", Also: "reboot", Family: family, Effect: model.FixedEffect(model.Restart),
@@ -30,21 +31,30 @@ func rebootOperation(nodeFlags []model.Flag) model.Operation {
 		Detail: "alsbot stops at the first failure. It never reboots a node that is listed in os.never_reboot, " +
 			"and it reboots the alsbot host only with os.reboot_self.\n" +
 			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
-		Proof:   "each node has a new boot ID, and is healthy. A plain host has its services, ports and mounts back.",
-		Example: "os reboot @prod",
-		Asks:    "Reboot {what} of {@}",
-		Flags:   append([]model.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, nodeFlags...),
-		Shows:   model.FixedShows("os status", "status"),
-		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
-			choice, err := roll.ChooseForWork(r, c)
-			return slices.Concat(roll.Checks(c), roll.PrecheckProbes(c, choice.Nodes), readsOf(c, stepRead, choice.Nodes, apt.State)), err
-		},
+		Proof:      "each node has a new boot ID, and is healthy. A plain host has its services, ports and mounts back.",
+		Example:    "os reboot @prod",
+		Asks:       "Reboot {what} of {@}",
+		Flags:      append([]model.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, nodeFlags...),
+		Shows:      model.FixedShows("os status", "status"),
+		Checks:     rebootChecks,
 		Changelogs: changelogNeeds,
 		Plan:       planReboot,
 		Judge:      judgeReboot,
 	}
 }
 
+// rebootChecks returns the reads that planReboot needs.
+func rebootChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
+	choice, err := roll.ChooseForWork(r, c)
+	if err != nil {
+		return nil, err
+	}
+
+	reads := readsOf(c, stepRead, choice.Nodes, apt.State)
+	return slices.Concat(roll.Checks(c), roll.PrecheckProbes(c, choice.Nodes), reads), nil
+}
+
+// planReboot plans a turn for each chosen node that a reboot would help, or with --all for each chosen node.
 func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	choice, err := roll.ChooseForWork(r, c)
@@ -52,10 +62,20 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 		return p, err
 	}
 
-	inOrder := slices.DeleteFunc(roll.Order(c), func(name string) bool { return !slices.Contains(choice.Nodes, name) })
-	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, stepRead, inOrder))
+	var inOrder []string
+	for _, name := range roll.Order(c) {
+		if slices.Contains(choice.Nodes, name) {
+			inOrder = append(inOrder, name)
+		}
+	}
+
+	nodes := readNodes(c, rs, stepRead, inOrder)
+	choice, nodes = withoutUnfit(&p, c, rs, choice, nodes)
 	checkNodes(&p, r, c, nodes)
-	c = withReading(&p, c, nodes, rs, !r.Has(flagAll))
+
+	warnOfFutileReboots := !r.Has(flagAll)
+	c = withReading(&p, c, nodes, rs, warnOfFutileReboots)
+	// The checks of a reboot don't list the updates, so the reading says nothing about them.
 	for i := range p.OS.Nodes {
 		p.OS.Nodes[i].Unlisted = true
 	}
@@ -65,29 +85,30 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	}
 
 	var turns []roll.Turn
-	byNode := rs.ByNode()
+	resultsByNode := rs.ByNode()
 	for _, n := range nodes {
 		if r.Has(flagAll) || rebootHelps(c, n) {
-			turns = append(turns, rebootTurn(c, byNode[c.StepNode(n.listedName)], n.listedName, nil))
+			turns = append(turns, rebootTurn(c, resultsByNode[c.StepNode(n.listedName)], n.listedName, nil))
 		}
 	}
 
-	if text, fix := undecided(r, c, nodes); text != "" && !r.Has(flagAll) {
+	if text, fix := undecidedClause(r, c, nodes); text != "" && !r.Has(flagAll) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-undecided", Volatile: true, Text: text, Fix: fix})
 	}
 
-	// Repeats makes a retry leave out the nodes that are done, which no check could tell with --all.
+	// Repeats makes a retry leave out the nodes that are done. With --all, no check could show which nodes those are.
 	reboots := roll.Work{Choice: choice, Turns: turns, Repeats: true, Compares: true}
 	prechecked := roll.ReadPrecheck(c, rs)
 	applyRestartRisks(&p, c, prechecked, &reboots)
 	roll.Plan(&p, c, rs, reboots)
 
+	hasUncoveredNode := slices.ContainsFunc(turns, func(t roll.Turn) bool { return !c.Covers(t.Node) })
 	switch {
 	case len(p.Steps) > 0:
 		p.Verify = readsOf(c, stepAfter, choice.Nodes, apt.Proof)
 		p.Notes = p.DurationNote(c)
 		p.Brief = withChecks(rebootBrief(c, p), prechecked.CheckLine(c, p))
-	case len(turns) > 0 && !slices.ContainsFunc(turns, func(t roll.Turn) bool { return !c.Covers(t.Node) }):
+	case len(turns) > 0 && !hasUncoveredNode: // An earlier cluster of the group did all these nodes.
 		p.Nothing = c.AllCovered()
 	case len(turns) > 0:
 		p.Nothing = withExcludedReboots("no node is left that alsbot may reboot", c, p)
@@ -101,11 +122,12 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	return p, nil
 }
 
-// rebootTurn returns a turn that only reboots, and never while dpkg is at work. If needed isn't nil, the node reboots only if that
-// command says so.
+// rebootTurn returns a turn that only reboots the named node, and never while dpkg is at work. If the command needed isn't nil, the node
+// reboots only if that command says so.
 func rebootTurn(c model.Cluster, rs model.Results, name string, needed []string) roll.Turn {
 	t := roll.Turn{Node: name, Reboot: true, Needed: needed}
-	if roll.WhyNeverRebooted(c, rs, name) == "" { // A spared node gets no step, because any step would drain it for nothing.
+	// A node that is excluded from reboots gets no step, because any step would drain it for nothing.
+	if roll.WhyNeverRebooted(c, rs, name) == "" {
 		t.Steps = []model.Step{idleStep(c, name)}
 	}
 	return t
@@ -116,38 +138,47 @@ func idleStep(c model.Cluster, name string) model.Step {
 	return stepIdle.Probe(c.StepNode(name), apt.InstallCommand(apt.Download, nil)).WithLimit(idleLimit)
 }
 
-// undecided says which nodes can't tell whether they need a reboot; "" if all can.
-func undecided(r model.Request, c model.Cluster, nodes []node) (text string, fix model.Advice) {
+// undecidedClause says for which nodes it is unknown whether they need a reboot, and what to do. The text is "" if there are none.
+func undecidedClause(r model.Request, c model.Cluster, nodes []node) (text string, fix model.Advice) {
 	// A node that wasn't read at all is reported for that, and not here.
 	isUndecided := func(n node) bool { return n.Described && n.Reboot == model.RebootUnknown }
 	names := namesOf(nodes, isUndecided)
 	if len(names) == 0 {
-		return "", fix
+		return "", model.Advice{}
 	}
-	return "It is unknown whether " + prose.NameOrCount(names, "node") + agree(names, " needs", " need") + " a reboot",
-		byHand(c, nodes, isUndecided).Or(model.Advise("To be sure, type %s.", command(r, c, "os", "reboot", "--all")))
+
+	text = "It is unknown whether " + prose.NameOrCount(names, "node") + agree(names, " needs", " need") + " a reboot"
+	rebootAll := model.Advise("To be sure, type %s.", command(r, c, "os", "reboot", "--all"))
+	return text, adviseRebootByHand(c, nodes, isUndecided).Or(rebootAll)
 }
 
-// rebootAdvice says how to reboot those of some nodes that need it.
+// rebootAdvice says how to reboot the nodes that need a reboot: with `os reboot`, or by hand if alsbot may reboot none of them.
 func rebootAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
-	return byHand(c, nodes, needsReboot).Or(model.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
+	return adviseRebootByHand(c, nodes, needsReboot).Or(model.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
 }
 
 // rebootAnyway says how to reboot a node that doesn't ask for it.
 func rebootAnyway(c model.Cluster, n node) model.Advice {
-	return byHand(c, []node{n}, anyNode).
+	return adviseRebootByHand(c, []node{n}, anyNode).
 		Or(model.Advise("To be sure, type %s.", c.Command("os", "reboot", "--all", "--"+model.FlagNode, n.listedName)))
 }
 
-// byHand advises a reboot by hand if alsbot may reboot none of the nodes that are due. Otherwise it returns no advice.
-func byHand(c model.Cluster, nodes []node, isDue func(node) bool) model.Advice {
-	if slices.ContainsFunc(nodes, func(n node) bool { return isDue(n) && roll.MayReboot(c, n.listedName, n.BootID) }) {
-		return model.Advice{}
+// adviseRebootByHand advises a reboot by hand if alsbot may reboot none of the nodes that match isDue. Otherwise it returns no advice.
+func adviseRebootByHand(c model.Cluster, nodes []node, isDue func(node) bool) model.Advice {
+	var due []node
+	for _, n := range nodes {
+		if !isDue(n) {
+			continue
+		}
+		if roll.MayReboot(c, n.listedName, n.BootID) {
+			return model.Advice{}
+		}
+		due = append(due, n)
 	}
-	names := namesOf(nodes, isDue)
-	if len(names) == 1 {
-		due := nodes[slices.IndexFunc(nodes, isDue)].listedName
-		return model.Advise("Reboot %s by hand, because %s.", names[0], roll.WhyNoReboot(c, due)).And(roll.AllowSelf(c, due))
+
+	if len(due) == 1 {
+		n := due[0]
+		return model.Advise("Reboot %s by hand, because %s.", n.name(), roll.WhyNoReboot(c, n.listedName)).And(roll.AllowSelf(c, n.listedName))
 	}
-	return model.Advise("Reboot %s by hand, because alsbot must not reboot them.", prose.NameOrCount(names, "node"))
+	return model.Advise("Reboot %s by hand, because alsbot must not reboot them.", prose.NameOrCount(namesOf(due, anyNode), "node"))
 }

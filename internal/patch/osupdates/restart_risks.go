@@ -16,19 +16,20 @@ import (
 
 // This file keeps out of a plan the updates, restarts and reboots after which a service wouldn't start.
 
-// heldPackages returns the packages whose installation would lose a service or a container.
+// heldPackages returns the packages that restart risks hold back, because their installation would lose a service or a container.
 func heldPackages(risks []baseline.RestartRisk) (names []string) {
-	for _, h := range risks {
-		names = append(names, h.Packages...)
+	for _, risk := range risks {
+		names = append(names, risk.Packages...)
 	}
 	return names
 }
 
-// withRestartRisks gives each node its hazards.
+// withRestartRisks stores in each node the restart risks that its precheck found. It modifies nodes, and returns them.
 func withRestartRisks(c model.Cluster, nodes []node, prechecked roll.Precheck) []node {
 	for i := range nodes {
 		n := &nodes[i]
 		n.restartRisks = prechecked[n.listedName].RestartRisks
+		// The read held such packages back as if os.exclude named them, so their reason must be corrected.
 		if len(heldPackages(n.restartRisks)) > 0 {
 			n.BlameConfig(exclusionsOf(c, n.listedName))
 		}
@@ -36,72 +37,82 @@ func withRestartRisks(c model.Cluster, nodes []node, prechecked roll.Precheck) [
 	return nodes
 }
 
-// holdsBack reports whether a hazard keeps an update from a node.
+// holdsBack reports whether a restart risk holds back one of the node's updates.
 func (n node) holdsBack() bool {
-	return slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return slices.Contains(heldPackages(n.restartRisks), u.Name) })
+	held := heldPackages(n.restartRisks)
+	return slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return slices.Contains(held, u.Name) })
 }
 
-// rebootBlockers returns what wouldn't be back after a reboot.
+// rebootBlockers returns the names of what wouldn't be back after a reboot of the node, such as a service or a mount.
 func (n node) rebootBlockers() (names []string) {
-	for _, h := range n.restartRisks {
-		names = append(names, baseline.Plain(h.Name))
+	for _, risk := range n.restartRisks {
+		names = append(names, baseline.Plain(risk.Name))
 	}
 	return prose.Unique(names)
 }
 
-// restartable returns the services that run old code, and that alsbot can restart.
+// restartable returns the services that run old code, and that alsbot can restart without a restart risk.
 func (n node) restartable() []string {
-	return slices.DeleteFunc(n.OldCode.Names(apt.Restartable), func(service string) bool {
-		return slices.ContainsFunc(n.restartRisks, func(h baseline.RestartRisk) bool { return slices.Contains(h.Units, service+".service") })
-	})
+	isAtRisk := func(service string) bool {
+		return slices.ContainsFunc(n.restartRisks, func(risk baseline.RestartRisk) bool {
+			return slices.Contains(risk.Units, service+".service")
+		})
+	}
+	return slices.DeleteFunc(n.OldCode.Names(apt.Restartable), isAtRisk)
 }
 
-// warnOfRestartRisks puts the hazards that matter to `os patch` before the plan's other warnings.
+// warnOfRestartRisks warns of the restart risks of hosts that make `os patch` leave out an update, a restart or a reboot. These warnings
+// come before the plan's other warnings. w is the work of the plan.
 func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, prechecked roll.Precheck, nodes []node, hosts []string, w work) {
 	waiting := map[string][]apt.Update{}
 	for _, n := range nodes {
 		waiting[n.listedName] = n.Updates
 	}
 
-	found := prechecked.Findings(hosts, func(host string, h baseline.RestartRisk) string {
+	// consequence says what the plan does about a risk. It returns "" if the risk doesn't matter.
+	consequence := func(host string, risk baseline.RestartRisk) string {
+		isFixedByUpdate := risk.EndsWith(func(cause baseline.FailedRestart) bool { return containsPackage(w[host], cause.Package()) })
+		holdsBackUpdate := slices.ContainsFunc(waiting[host], func(u apt.Update) bool { return slices.Contains(risk.Packages, u.Name) })
+
 		_, hasWork := w[host]
+		mayNeedReboot := hasWork || c.History.Machines[host].Has(machine.NeedsReboot)
 		mayReboot := !r.Has(flagNoReboot) && !slices.Contains(c.OS.NeverReboot, host)
-		isDue := c.History.Machines[host].Has(machine.NeedsReboot)
-		isCorrected := h.EndsWith(func(cause baseline.FailedRestart) bool {
-			return slices.ContainsFunc(w[host], func(p apt.Package) bool { return p.Name == cause.Package() })
-		})
 
 		switch {
-		case isCorrected:
-		case h.ForbidsRestart():
+		case isFixedByUpdate:
+			return ""
+		case risk.ForbidsRestart():
 			return "It gets no update or restart, and its host no reboot"
-		case slices.ContainsFunc(waiting[host], func(u apt.Update) bool { return slices.Contains(h.Packages, u.Name) }):
+		case holdsBackUpdate:
 			return "Docker gets no update there, and the host no reboot"
-		case mayReboot && (hasWork || isDue):
+		case mayReboot && mayNeedReboot:
 			return "alsbot doesn't reboot there"
 		}
-
 		return ""
-	})
+	}
 
-	p.Findings = slices.Insert(p.Findings, 0, found...)
+	p.Findings = slices.Insert(p.Findings, 0, prechecked.Findings(hosts, consequence)...)
 }
 
-// applyRestartRisks adds the hazards to the work of `os reboot`. A person is warned and obeyed, and the loss then fails the turn.
-// A schedule leaves a host out that has a hazard.
-// No request reboots into a restart that has failed elsewhere. If such a host's turn is approved already, the turn
-// stays and its guard leaves the reboot out, so that the approval holds for the other hosts.
+// applyRestartRisks applies the restart risks of the hosts to the work of `os reboot`, and warns of them.
+//   - If a person asked for the reboot, alsbot warns and obeys. The loss then fails the turn.
+//   - A schedule leaves out each host that has a risk.
+//   - No request reboots a host into a restart that failed elsewhere. If such a host's turn is approved already, the turn stays and its
+//     guard leaves the reboot out, so that the approval holds for the other hosts.
 func applyRestartRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck, w *roll.Work) {
 	approved, _ := boundWork(c)
 	isLeftOut := func(host string) bool {
+		if c.Scheduled && prechecked.ForbidsReboot(host) {
+			return true
+		}
 		_, isApproved := approved[host]
-		return c.Scheduled && prechecked.ForbidsReboot(host) || !isApproved && slices.ContainsFunc(prechecked[host].RestartRisks, isBadRestart)
+		return !isApproved && slices.ContainsFunc(prechecked[host].RestartRisks, isBadRestart)
 	}
 
 	var hosts []string
 	w.Accepted = map[string][]baseline.RestartRisk{}
 	for _, t := range w.Turns {
-		if len(t.Steps) == 0 { // The host is spared its reboot.
+		if len(t.Steps) == 0 { // The host is excluded from its reboot.
 			continue
 		}
 		hosts = append(hosts, t.Node)
@@ -111,54 +122,67 @@ func applyRestartRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck,
 	}
 
 	w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t roll.Turn) bool { return len(t.Steps) > 0 && isLeftOut(t.Node) })
-	found := prechecked.Findings(hosts, func(host string, h baseline.RestartRisk) string {
+	warnOfRebootRisks(p, c, prechecked, hosts, isLeftOut)
+}
+
+// warnOfRebootRisks puts a warning for each restart risk of the hosts before the other findings of a plan of `os reboot`. The risks of
+// repeating a failed restart come first. isLeftOut reports whether the plan leaves a host out because of its risks.
+func warnOfRebootRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck, hosts []string, isLeftOut func(host string) bool) {
+	otherRisks := prechecked.Findings(hosts, func(host string, risk baseline.RestartRisk) string {
 		switch {
-		case isBadRestart(h):
+		case isBadRestart(risk):
+			return ""
 		case !isLeftOut(host):
-			return roll.IfRebooted(h)
+			return roll.IfRebooted(risk)
 		case c.Scheduled:
 			return "A schedule doesn't reboot there"
 		}
 		return ""
 	})
 
-	for i := range found { // alsbot obeys only against the warnings that approvers have seen.
-		found[i].Volatile = c.Scheduled
+	// alsbot reboots in spite of a risk only if approvers saw its warning, so the approval of a person's request depends on the warning.
+	for i := range otherRisks {
+		otherRisks[i].Volatile = c.Scheduled
 	}
 
-	refused := prechecked.Findings(hosts, func(_ string, h baseline.RestartRisk) string {
-		if isBadRestart(h) {
+	badRestarts := prechecked.Findings(hosts, func(_ string, risk baseline.RestartRisk) string {
+		if isBadRestart(risk) {
 			return "alsbot doesn't reboot there"
 		}
 		return ""
 	})
 
-	p.Findings = slices.Concat(refused, found, p.Findings)
+	p.Findings = slices.Concat(badRestarts, otherRisks, p.Findings)
 }
 
-func isBadRestart(h baseline.RestartRisk) bool { return h.Kind == baseline.BadRestart }
+// isBadRestart reports whether a risk is that of repeating a restart which failed on another host.
+func isBadRestart(risk baseline.RestartRisk) bool { return risk.Kind == baseline.BadRestart }
 
-// restartingPackages returns those of a host's approved packages whose installation would repeat a restart that has failed since.
+// restartingPackages returns those of a host's approved packages whose installation would repeat a restart that failed after the
+// approval.
 func restartingPackages(risks []baseline.RestartRisk, approved []apt.Package) (names []string) {
 	for _, p := range approved {
-		if slices.ContainsFunc(risks, func(h baseline.RestartRisk) bool { return isBadRestart(h) && slices.Contains(h.Packages, p.Name) }) {
+		repeatsFailure := func(risk baseline.RestartRisk) bool {
+			return isBadRestart(risk) && slices.Contains(risk.Packages, p.Name)
+		}
+		if slices.ContainsFunc(risks, repeatsFailure) {
 			names = append(names, p.Name)
 		}
 	}
 	return names
 }
 
-// hasVersion reports whether a version is installed on a node.
+// hasVersion reports whether a version, written "NAME VERSION", is installed on a node.
 func (n node) hasVersion(version string) bool {
 	name, number, _ := strings.Cut(version, " ")
 	return n.Installed[name].Version == number
 }
 
-// lacking returns the versions of failed restarts that a node doesn't have.
-func (n node) lacking(c model.Cluster) (versions []string) {
-	for _, f := range c.Suspects.Restarts {
-		if !n.hasVersion(f.Version) {
-			versions = append(versions, f.Version)
+// missingFailedVersions returns the versions with which a restart failed in the cluster, and that the node doesn't have installed.
+func (n node) missingFailedVersions(c model.Cluster) (versions []string) {
+	for _, failed := range c.Suspects.Restarts {
+		if !n.hasVersion(failed.Version) {
+			versions = append(versions, failed.Version)
 		}
 	}
 	return versions
@@ -169,32 +193,27 @@ func (n node) failedRestartRisks(c model.Cluster) []baseline.RestartRisk {
 	return failedhost.RestartRisksOf(c.Suspects.Restarts, n.OldCode.Names(), n.hasVersion)
 }
 
-// adviseOnRestarts lets `os status` name the hosts that must keep their old code, and their cure. It returns a clause, or none.
+// adviseOnRestarts returns a clause for `os status` about the hosts that must keep their old code, because the same restart failed
+// elsewhere. It returns none if there are no such hosts. Unless something else is more urgent, the fix becomes the verdict's advice.
 func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses []string) {
 	list := openitem.List{Cluster: c.Name, Hosts: true}
-	canInstall := false
-	way, isBroken := (openitem.List{Items: c.History.Open}).RollbackPlan()
+	hasSecurityUpdate := false
+	rollback, hasBrokenHost := (openitem.List{Items: c.History.Open}).RollbackPlan()
 	for _, n := range nodes {
 		var offered []string
 		for _, u := range n.Updates {
 			if u.Held == "" {
 				offered = append(offered, softwareOf(u.Package).String())
-				canInstall = canInstall || u.Security
+				hasSecurityUpdate = hasSecurityUpdate || u.Security
 			}
 		}
 
-		if len(way.OldCode) > 0 && way.Nodes[0] == n.listedName { // This reading may be the first to find a correction.
-			v.Next = failedhost.Advice(failedhost.State{}.WithOffers(way, offered), model.Advice{})
+		// This reading may be the first to find an update that corrects the old code of the broken host.
+		if len(rollback.OldCode) > 0 && rollback.Nodes[0] == n.listedName {
+			v.Next = failedhost.Advice(failedhost.State{}.WithOffers(rollback, offered), model.Advice{})
 		}
 
-		for _, h := range n.failedRestartRisks(c) {
-			item := machine.ShownItem{Node: n.listedName, Kind: machine.OldCode, RestartRisk: &h,
-				Corrected: failedhost.Corrections(h.Versions(), offered, nil)}
-			if slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return u.Security && slices.Contains(item.Corrected, u.Name) }) {
-				item.Schedule = c.PatchedBy
-			}
-			list.Items = append(list.Items, item)
-		}
+		list.Items = append(list.Items, n.failedRestartItems(c, offered)...)
 	}
 
 	if len(list.Items) == 0 {
@@ -202,14 +221,34 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 	}
 
 	first := list.Statements()[0]
-	// The trial of a version on the failed host may show that it is no hazard.
+	needsPerson := first.ByHand != ""
+	// A trial of the version on the failed host may show that the restart is no risk, so the trial comes before any work by hand.
 	hasTrials := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool { return len(item.Together) > 0 })
-	if !isBroken && (!hasTrials || first.ByHand == "") && v.Outcome == model.Succeeded {
-		v.Next, v.Concern = first.Advice, true
-		if canInstall && first.ByHand != "" {
+	trialComesFirst := hasTrials && needsPerson
+	hasMoreUrgentAdvice := hasBrokenHost || trialComesFirst || v.Outcome != model.Succeeded
+	if !hasMoreUrgentAdvice {
+		v.Next = first.Advice
+		v.Concern = true
+		if hasSecurityUpdate && needsPerson {
 			v.Next = v.Next.And(model.Offer("To install the other updates, type %s.", c.ScheduleOr(c.Command(patchName))))
 		}
 	}
 
 	return []string{prose.Capitalized(first.Text)}
+}
+
+// failedRestartItems returns an open item for each failed restart that the node would repeat. offered lists the node's installable
+// updates, which may correct the cause. If a security update does, the item names the cluster's schedule, which would install it.
+func (n node) failedRestartItems(c model.Cluster, offered []string) (items []machine.ShownItem) {
+	for _, risk := range n.failedRestartRisks(c) {
+		corrected := failedhost.Corrections(risk.Versions(), offered, nil)
+		item := machine.ShownItem{Node: n.listedName, Kind: machine.OldCode, RestartRisk: &risk, Corrected: corrected}
+
+		isSecurityFix := func(u apt.Update) bool { return u.Security && slices.Contains(corrected, u.Name) }
+		if slices.ContainsFunc(n.Updates, isSecurityFix) {
+			item.Schedule = c.PatchedBy
+		}
+		items = append(items, item)
+	}
+	return items
 }

@@ -21,56 +21,70 @@ func baselineIn(rs model.Results) baseline.Baseline {
 	return baseline.Baseline{}
 }
 
+// hasRebooted reports whether the results of one host contain a completed reboot.
 func hasRebooted(rs model.Results) bool {
 	return slices.ContainsFunc(rs, func(r model.Result) bool { return r.Reboot.State == turn.Rebooted })
 }
 
-// Serving returns baseline.Baseline.Serving for the results of one host's turn.
-func Serving(rs model.Results) (all, apps []string) {
+// Serving returns the services behind the sites that a host lost in its turn, including the web servers. apps contains those of them
+// that an undo restarts. rs contains the results of that turn. See baseline.Baseline.Serving.
+func Serving(rs model.Results) (services, apps []string) {
 	if i := slices.IndexFunc(rs, func(r model.Result) bool { return len(r.Services.Lost) > 0 }); i >= 0 {
 		return baselineIn(rs).Serving(rs[i].Services, hasRebooted(rs))
 	}
 	return nil, nil
 }
 
-// lacksUpstream reports whether a host had passed its turn, and has only been unable to reach its upstream since another host's turn.
-// An undo on the proxy is then unlikely to help.
+// lacksUpstream reports whether a host passed its own turn, and became unable to reach its upstream only during another host's turn.
+// An undo on the host itself, which is a proxy, is then unlikely to help. check must contain a loss.
 func lacksUpstream(check baseline.Check) bool {
 	return check.Relapsed && len(check.Beside) > 0 && check.Lost[0].Is.IsOfGateway()
 }
 
-// offerUndoBeside offers the undo on the host during whose turn another has lost a site, if that turn has brought packages.
+// offerUndoBeside handles a host that lost a site during the turn of another host. The site may depend on that other host, so the
+// verdict offers the undo there, provided that the other host got packages and didn't fail itself.
 func offerUndoBeside(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
 	i := slices.IndexFunc(rs, func(r model.Result) bool { return len(r.Services.Beside) > 0 && len(r.Services.Lost) > 0 })
 	if i < 0 || c.OS.UndoWithin == 0 {
 		return
 	}
 
+	loss := rs[i]
 	failed := roll.Failed(p, rs)
-	for _, host := range rs[i].Services.Beside {
-		if len(UpdatesOf(c, p).On(host)) > 0 && !slices.Contains(failed, host) {
-			// A host without its site uses up the budget, unless it is skipped.
-			skipped := strings.Join(prose.Unique(append(failed, rs[i].Node)), ",")
-			undo := c.Command(undoName, c.Run, "--"+model.FlagNode, host, "--"+model.FlagSkip, skipped)
-			v.Next = model.Offer("If the site depends on "+host+", type %s.", undo).And(v.Next)
-			if lacksUpstream(rs[i].Services) && len(v.Next.Offers) == 2 { // Otherwise package failedhost may have a better first step.
-				v.Next.Buttons = &model.Buttons{Labels: []string{"Undo on " + host, "Log"}, Text: "The site may depend on " + host + "."}
-			}
-			return
+	for _, host := range loss.Services.Beside {
+		if len(UpdatesOf(c, p).On(host)) == 0 || slices.Contains(failed, host) {
+			continue
 		}
+
+		// A host without its site counts against the number of hosts that may be out of service, unless it is skipped.
+		toSkip := strings.Join(prose.Unique(append(failed, loss.Node)), ",")
+		undo := c.Command(undoName, c.Run, "--"+model.FlagNode, host, "--"+model.FlagSkip, toSkip)
+		v.Next = model.Offer("If the site depends on "+host+", type %s.", undo).And(v.Next)
+
+		// In any other case, package failedhost may have a better first step for the buttons.
+		labels := []string{"Undo on " + host, "Log"}
+		if lacksUpstream(loss.Services) && len(v.Next.Offers) == len(labels) {
+			v.Next.Buttons = &model.Buttons{Labels: labels, Text: "The site may depend on " + host + "."}
+		}
+		return
 	}
 }
 
-// sitesBack returns the sites that an undo has compared, and that didn't answer when it began.
+// sitesBack returns the sites of the hosts' baselines that didn't work when an undo was planned, and that the undo compared.
+// If the undo succeeded, these sites are back.
 func sitesBack(c model.Cluster, p model.Plan, rs model.Results) (names []string) {
 	for _, r := range rs {
 		if r.Services.Baseline == nil || !slices.Contains(p.Roll.Lacking, r.Node) {
 			continue
 		}
-		names = append(names, r.Services.Baseline.Sites.Where(func(s baseline.Site) bool {
+
+		back := r.Services.Baseline.Sites.Where(func(s baseline.Site) bool {
 			before, hadAnswered := p.Roll.SitesOn(r.Node).Find(s.SiteRequest)
-			return (!hadAnswered || s.IsLostIn(before)) && s.Only != baseline.Drained && !roll.RulesOf(c).Ignore.HasSite(s)
-		}).Names()...)
+			wasLost := !hadAnswered || s.IsLostIn(before)
+			isCompared := s.Only != baseline.Drained && !roll.RulesOf(c).Ignore.HasSite(s)
+			return wasLost && isCompared
+		})
+		names = append(names, back.Names()...)
 	}
 	return prose.Unique(names)
 }

@@ -10,33 +10,34 @@ import (
 )
 
 // PlannedPackages returns the package versions that a plan installs on any node, sorted.
-func PlannedPackages(p model.Plan) (all []model.Software) {
+func PlannedPackages(p model.Plan) (versions []model.Software) {
 	for _, packages := range workOf(p) {
-		for _, one := range packages {
-			all = append(all, model.Software{Name: one.Name, Version: one.Version})
+		for _, pkg := range packages {
+			versions = append(versions, softwareOf(pkg))
 		}
 	}
-	return model.SortedSoftware(all)
+	return model.SortedSoftware(versions)
 }
 
-// ProvedPackages returns, by release, the package versions that a successful run has left on its nodes, together with the runs that
+// ProvedPackages returns, by release, the package versions that a successful run left on its nodes, together with those of the runs that
 // it continues. A version doesn't count for a node that had a newer one by the time of the installation.
 func ProvedPackages(p model.Plan, after model.OSReading) map[string][]model.Software {
 	w := workOf(p)
 	proved := map[string][]model.Software{}
 	for _, n := range after.Nodes {
-		for _, one := range w[n.Node] {
-			if !slices.Contains(n.Newer, one.Name) {
-				proved[n.Release] = append(proved[n.Release], model.Software{Name: one.Name, Version: one.Version})
+		for _, pkg := range w[n.Node] {
+			if !slices.Contains(n.Newer, pkg.Name) {
+				proved[n.Release] = append(proved[n.Release], softwareOf(pkg))
 			}
 		}
 	}
 
 	for release, earlier := range after.Earlier {
-		for _, one := range earlier {
-			// A proof has one version of a package, which is the later run's.
-			if !slices.ContainsFunc(proved[release], func(later model.Software) bool { return later.Name == one.Name }) {
-				proved[release] = append(proved[release], one)
+		for _, software := range earlier {
+			// A proof contains only one version of a package, and the later run's version wins.
+			hasLater := slices.ContainsFunc(proved[release], func(later model.Software) bool { return later.Name == software.Name })
+			if !hasLater {
+				proved[release] = append(proved[release], software)
 			}
 		}
 	}
@@ -48,7 +49,8 @@ func ProvedPackages(p model.Plan, after model.OSReading) map[string][]model.Soft
 	return proved
 }
 
-// noteEarlier records in a reading which of the versions that the runs before a retry were to install are on the nodes now.
+// noteEarlier records in a reading, by release, which of the attempted versions are installed on the nodes now. attempted contains the
+// versions that the runs before a retry were to install.
 func noteEarlier(reading *model.OSReading, attempted []model.Software, nodes []node) {
 	if reading == nil || len(attempted) == 0 {
 		return
@@ -57,17 +59,23 @@ func noteEarlier(reading *model.OSReading, attempted []model.Software, nodes []n
 	reading.Earlier = map[string][]model.Software{}
 	for _, n := range nodes {
 		release := n.Release.String()
-		for _, one := range attempted {
-			has := n.Installed[one.Name]
-			if has.State == "installed" && has.Version == one.Version && !slices.Contains(reading.Earlier[release], one) {
-				reading.Earlier[release] = append(reading.Earlier[release], one)
+		for _, software := range attempted {
+			if n.hasInstalled(software) && !slices.Contains(reading.Earlier[release], software) {
+				reading.Earlier[release] = append(reading.Earlier[release], software)
 			}
 		}
 	}
 }
 
-// noteInstallations records in a reading which planned packages each installation has installed, also one that has failed half-way,
-// and which the node had in a newer version by then. The reading has the nodes of after, in that order.
+// hasInstalled reports whether dpkg lists exactly this version on the node, and as completely installed.
+func (n node) hasInstalled(software model.Software) bool {
+	current := n.Installed[software.Name]
+	return current.State == "installed" && current.Version == software.Version
+}
+
+// noteInstallations records in a reading what each installation did with its planned packages, even if it failed halfway: which
+// packages it changed, which it left untouched, and which the node already had in a newer version. installed contains the output of each
+// installation that ran. The reading must contain the same nodes as after, in the same order.
 func noteInstallations(reading *model.OSReading, w work, installed, after []node) {
 	if reading == nil {
 		return
@@ -80,44 +88,68 @@ func noteInstallations(reading *model.OSReading, w work, installed, after []node
 
 	for _, during := range installed {
 		i := position[during.listedName]
-		noted := &reading.Nodes[i]
-		noted.Newer = slices.Sorted(maps.Keys(during.Newer))
-		for _, p := range w[during.listedName] {
-			has, exists := after[i].Installed[p.Name]
-			if after[i].Described && (!exists || (has.State == "installed" && has.Version != p.Version)) {
-				noted.Untouched = append(noted.Untouched, p.Name)
-			}
-		}
-
-		// An installation that was killed has printed no list, and only the later reading says what it has done.
-		listed := len(during.Changed) > 0 || len(during.Problems) == 0
-		if !listed && !after[i].Described {
-			continue
-		}
-
-		noted.Changed = []string{}
-		for _, p := range w[during.listedName] {
-			has := after[i].Installed[p.Name]
-			isThere := has.State == "installed" && has.Version == p.Version || !after[i].Described && len(during.Problems) == 0
-			if isThere && (!listed || slices.Contains(during.Changed, p.Name)) {
-				noted.Changed = append(noted.Changed, p.Name)
-			}
+		planned := w[during.listedName]
+		record := &reading.Nodes[i]
+		record.Newer = slices.Sorted(maps.Keys(during.Newer))
+		record.Untouched = append(record.Untouched, untouchedPackages(planned, after[i])...)
+		if changed, isKnown := changedByInstallation(planned, during, after[i]); isKnown {
+			record.Changed = changed
 		}
 	}
+}
+
+// untouchedPackages returns the planned packages that the reading after an installation shows as absent, or as installed in another
+// version. It returns none if the node's packages couldn't be read.
+func untouchedPackages(planned []apt.Package, after node) (names []string) {
+	if !after.Described {
+		return nil
+	}
+
+	for _, p := range planned {
+		current, exists := after.Installed[p.Name]
+		hasOtherVersion := current.State == "installed" && current.Version != p.Version
+		if !exists || hasOtherVersion {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// changedByInstallation returns the planned packages that an installation installed. during is its output, and after is the later reading
+// of the node. isKnown is false if neither shows what happened. Otherwise names isn't nil.
+func changedByInstallation(planned []apt.Package, during, after node) (names []string, isKnown bool) {
+	// An installation that was killed printed no list, so only the later reading shows what it did.
+	succeeded := len(during.Problems) == 0
+	hasList := len(during.Changed) > 0 || succeeded
+	if !hasList && !after.Described {
+		return nil, false
+	}
+
+	// Without a later reading, a successful installation is trusted.
+	isTrusted := succeeded && !after.Described
+	names = []string{}
+	for _, p := range planned {
+		isInstalled := isTrusted || after.hasInstalled(softwareOf(p))
+		mayBeChanged := !hasList || slices.Contains(during.Changed, p.Name)
+		if isInstalled && mayBeChanged {
+			names = append(names, p.Name)
+		}
+	}
+	return names, true
 }
 
 // IsInstallation reports whether a step of `os patch` installs packages.
 func IsInstallation(s model.Step) bool { return s.Key == stepInstall.Key }
 
-// InstalledBy returns the versions of a step that installs packages.
-func InstalledBy(s model.Step) (all []model.Software) {
-	for _, one := range apt.PackagesOf(s.Argv) {
-		all = append(all, model.Software{Name: one.Name, Version: one.Version})
+// InstalledBy returns the package versions that an installation step installs.
+func InstalledBy(s model.Step) (versions []model.Software) {
+	for _, pkg := range apt.PackagesOf(s.Argv) {
+		versions = append(versions, softwareOf(pkg))
 	}
-	return all
+	return versions
 }
 
-// UpdatesOf returns the packages of a plan by node. A plan of an earlier alsbot has no old versions.
+// UpdatesOf returns the packages of a plan by node. For a plan of an earlier release of alsbot, the old versions are missing.
 func UpdatesOf(c model.Cluster, p model.Plan) *changelog.Planned {
 	if p.Updates != nil {
 		return p.Updates
@@ -125,25 +157,26 @@ func UpdatesOf(c model.Cluster, p model.Plan) *changelog.Planned {
 	return plannedUpdates(c, workOf(p), nil)
 }
 
-// lacksOldVersions reports whether a plan comes from an alsbot that kept only the new versions of its packages.
+// lacksOldVersions reports whether a plan comes from a release of alsbot that stored only the new versions of its packages.
 func lacksOldVersions(p model.Plan) bool {
 	if p.Updates == nil {
 		return true
 	}
-	hasOld := func(one changelog.Package) bool { return one.Old != "" }
+	hasOld := func(pkg changelog.Package) bool { return pkg.Old != "" }
 	return len(p.Updates.Packages) > 0 && !slices.ContainsFunc(p.Updates.Packages, hasOld)
 }
 
-// completeUpdates adds the installed versions to the work of such a plan, and returns its packages with their changelogs and ages.
+// completeUpdates repairs a plan that lacks old versions (see lacksOldVersions). It adds the installed versions from a new reading to
+// the plan's work w, and returns the plan's packages with their changelogs and ages.
 func completeUpdates(c model.Cluster, w work, rs model.Results) *changelog.Planned {
 	nodes := readNodes(c, rs, stepRead, w.nodes(c))
 	for _, n := range nodes {
-		installed := map[string]string{}
+		oldVersions := map[string]string{}
 		for _, u := range n.Updates {
-			installed[u.Name] = u.Old
+			oldVersions[u.Name] = u.Old
 		}
 		for i, p := range w[n.listedName] {
-			w[n.listedName][i].Old = installed[p.Name]
+			w[n.listedName][i].Old = oldVersions[p.Name]
 		}
 	}
 
@@ -152,23 +185,23 @@ func completeUpdates(c model.Cluster, w work, rs model.Results) *changelog.Plann
 
 // inventoryOf returns the installed versions of some nodes, which were read with the scope apt.Proof.
 func inventoryOf(c model.Cluster, nodes []node) *model.Inventory {
-	seen := &model.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList(), Witnesses: witnessesOf(c, nodes)}
+	inventory := &model.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList(), Witnesses: witnessesOf(c, nodes)}
 	distinct := map[model.Software]bool{}
 	for _, n := range nodes {
 		// The inventory is whole only if the installed packages of every node were read, which Described says.
-		seen.Whole = seen.Whole && n.Described && len(n.Installed) > 0
-		for name, has := range n.Installed {
-			if n.Described && has.State == "installed" {
-				distinct[model.Software{Name: name, Version: has.Version}] = true
+		inventory.Whole = inventory.Whole && n.Described && len(n.Installed) > 0
+		for name, current := range n.Installed {
+			if n.Described && current.State == "installed" {
+				distinct[model.Software{Name: name, Version: current.Version}] = true
 			}
 		}
 	}
 
-	seen.Installed = model.SortedSoftware(slices.Collect(maps.Keys(distinct)))
-	return seen
+	inventory.Installed = model.SortedSoftware(slices.Collect(maps.Keys(distinct)))
+	return inventory
 }
 
-// ChangedBy returns the packages whose scripts a step runs.
+// ChangedBy returns the packages whose scripts a step runs, because the step installs or undoes them. It returns none for other steps.
 func ChangedBy(s model.Step) (names []string) {
 	var versions []model.Software
 	if IsInstallation(s) {
@@ -176,8 +209,9 @@ func ChangedBy(s model.Step) (names []string) {
 	} else if IsUndoing(s) {
 		versions = UndoneBy(s)
 	}
-	for _, one := range versions {
-		names = append(names, one.Name)
+
+	for _, software := range versions {
+		names = append(names, software.Name)
 	}
 	return names
 }

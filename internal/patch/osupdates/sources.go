@@ -9,9 +9,11 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has what a node's sources leave in doubt, although its updates could be listed. None of it stops an installation.
+// This file reports what remains unknown because of a node's package sources, although its updates could be listed. None of that stops
+// an installation.
 
-// mayLackUnlistedFixes reports whether a node may lack security updates that alsbot doesn't list.
+// mayLackUnlistedFixes reports whether a node may lack security updates that alsbot doesn't list as such: a source couldn't be refreshed,
+// or an archive doesn't mark its security updates.
 func mayLackUnlistedFixes(n node) bool {
 	return len(n.Unrefreshed) > 0 || slices.ContainsFunc(n.Updates, isUnsorted)
 }
@@ -19,7 +21,7 @@ func mayLackUnlistedFixes(n node) bool {
 // isUnsorted reports whether an update can be installed, and comes from an archive that doesn't mark its security updates.
 func isUnsorted(u apt.Update) bool { return u.Unsorted != "" && u.Held == "" }
 
-// unsortedArchives returns the archives of the nodes' unsorted updates.
+// unsortedArchives returns the archives that offer updates to the nodes, and that don't mark their security updates.
 func unsortedArchives(nodes ...node) (archives []string) {
 	for _, n := range nodes {
 		for _, u := range n.Updates {
@@ -31,13 +33,15 @@ func unsortedArchives(nodes ...node) (archives []string) {
 	return prose.Unique(archives)
 }
 
-// unratedClause names the unrated updates of the nodes that could be read; "" if there are none.
+// unratedClause names the unrated updates of the nodes that could be read; "" if there are none. An update is unrated if its archive
+// doesn't mark security updates, and its changelog names no CVE.
 func unratedClause(nodes []node) string {
 	var sources, archives []string
 	for _, n := range nodes {
 		for _, u := range n.fixes.Unrated {
 			if !isUnknown(n) {
-				sources, archives = append(sources, u.Source), append(archives, u.Archive)
+				sources = append(sources, u.Source)
+				archives = append(archives, u.Archive)
 			}
 		}
 	}
@@ -51,7 +55,7 @@ func unratedClause(nodes []node) string {
 		prose.IsOrAre(len(sources)) + " unrated, and may have security fixes"
 }
 
-// failedSourceClause names the first source that a node couldn't refresh, with all nodes on which it has failed; "" if none has.
+// failedSourceClause names the first source that a node couldn't refresh, with all nodes on which it failed; "" if no source failed.
 func failedSourceClause(nodes []node) (clause string, fix model.Advice) {
 	i := slices.IndexFunc(nodes, func(n node) bool { return len(n.Unrefreshed) > 0 })
 	if i < 0 {
@@ -59,20 +63,20 @@ func failedSourceClause(nodes []node) (clause string, fix model.Advice) {
 	}
 
 	first := nodes[i].Unrefreshed[0]
-	var on, others []string
+	var nodeNames, otherSources []string
 	for _, n := range nodes {
 		for _, source := range n.Unrefreshed {
 			if source.Name == first.Name {
-				on = append(on, n.name())
+				nodeNames = append(nodeNames, n.name())
 			} else {
-				others = append(others, source.Name)
+				otherSources = append(otherSources, source.Name)
 			}
 		}
 	}
 
-	clause, fix = first.Explain(prose.NameOrCount(prose.Unique(on), "node"))
-	if len(others) > 0 {
-		clause += ". " + prose.Count(len(prose.Unique(others)), "other source") + " failed too"
+	clause, fix = first.Explain(prose.NameOrCount(prose.Unique(nodeNames), "node"))
+	if len(otherSources) > 0 {
+		clause += ". " + prose.Count(len(prose.Unique(otherSources)), "other source") + " failed too"
 	}
 	return clause, fix
 }
@@ -108,10 +112,11 @@ func withUnknowns(v *model.Verdict, r model.Request, c model.Cluster, nodes []no
 
 // isUnrated reports whether an update can be installed, comes from another origin than the distribution, and names no CVE.
 func (n node) isUnrated(u apt.Update) bool {
-	return slices.ContainsFunc(n.fixes.Unrated, func(one machine.Unrated) bool { return one.Package == u.Name })
+	return slices.ContainsFunc(n.fixes.Unrated, func(unrated machine.Unrated) bool { return unrated.Package == u.Name })
 }
 
-// offerUnrated offers the unrated updates to a person who has asked. The read of a schedule leaves that to the list of problems.
+// offerUnrated offers to install the unrated updates, if a person asked for the status. A scheduled read leaves that to the list of
+// problems.
 func offerUnrated(r model.Request, c model.Cluster, nodes []node) model.Advice {
 	if c.Scheduled {
 		return model.Advice{}

@@ -10,16 +10,17 @@ var stepStamp = model.StepID{Key: "os-stamp", Label: "check that no package has 
 // StampProbe returns a probe whose output changes whenever a host reboots, or dpkg changes anything there.
 func StampProbe(host string) model.Step { return stepStamp.Probe(host, apt.StampCommand()).Tolerated() }
 
-// HoldsWithStamp reports whether a probe of a verification may run soon after its host's turn. Its result then holds for a few
-// minutes, unless the host's stamp changes.
+// HoldsWithStamp reports whether a probe of a run's verification may run early, soon after its host's turn. Its result then holds for a
+// few minutes, unless the output of StampProbe changes on that host.
 func HoldsWithStamp(s model.Step) bool { return s.Key == stepAfter.Key || s.Key == stepModules.Key }
 
-// IsSettled reports whether an early result is complete, and names nothing that a restart could end without changing the stamp.
+// IsSettled reports whether the result of an early probe (see HoldsWithStamp) can be kept. It must be complete, and name no old code and
+// no service that is down, because a restart could end those without changing the stamp.
 func IsSettled(res model.Result) bool {
 	switch res.Key {
 	case stepAfter.Key:
 		old := apt.Read(res).OldCode
-		return res.OK() && len(old.Stale)+len(old.Down) == 0
+		return res.OK() && len(old.Stale) == 0 && len(old.Down) == 0
 	case stepModules.Key:
 		return res.OK() && len(apt.ReadSearch(res).Hits) == 0
 	}

@@ -24,7 +24,7 @@ func softwareOf(p apt.Package) model.Software {
 	return model.Software{Name: p.Name, Version: p.Version}
 }
 
-// holdingBack returns a read that holds the cluster's suspect versions back.
+// holdingBack adds options to the command read, so that apt holds the cluster's suspect versions back.
 func holdingBack(c model.Cluster, read []string) []string {
 	if c.Suspects.Unpins {
 		read = apt.Unpinned(read)
@@ -32,31 +32,39 @@ func holdingBack(c model.Cluster, read []string) []string {
 	return apt.HoldingBack(read, c.Suspects.Held)
 }
 
-// suspectsSeen returns the suspect versions that a node has or is offered, and those of them that it has.
+// suspectsSeen returns the suspect versions that a node has installed or is offered, and separately those that it has installed.
 func (n node) suspectsSeen(c model.Cluster) (seen, installed []string) {
-	for _, one := range slices.Concat(c.Suspects.Held, c.Suspects.Allowed) {
-		has := n.Installed[one.Name].Version == one.Version
-		if u, _ := n.Update(one.Name); has || u.Version == one.Version {
-			seen = append(seen, one.String())
+	for _, suspect := range slices.Concat(c.Suspects.Held, c.Suspects.Allowed) {
+		update, _ := n.Update(suspect.Name)
+		isOffered := update.Version == suspect.Version
+		isInstalled := n.Installed[suspect.Name].Version == suspect.Version
+
+		if isInstalled || isOffered {
+			seen = append(seen, suspect.String())
 		}
-		if has {
-			installed = append(installed, one.String())
+		if isInstalled {
+			installed = append(installed, suspect.String())
 		}
 	}
 	return seen, installed
 }
 
-// heldAsSuspect returns the versions that a request asks for on some nodes, and that stay out because they or their needs are suspect.
+// heldAsSuspect returns the versions that a request asks for on some nodes, and that are held back because they are suspect, or need a
+// suspect version.
 func heldAsSuspect(r model.Request, c model.Cluster, nodes []node) (held []model.Software) {
 	for _, n := range nodes {
-		for _, u := range n.Updates {
-			if u.Suspect && n.asksFor(r, u) && c.Like == nil {
-				held = append(held, softwareOf(u.Package))
+		// With --like, the request asks for the versions of the earlier run, and not for the node's updates.
+		if c.Like == nil {
+			for _, u := range n.Updates {
+				if u.Suspect && n.asksFor(r, u) {
+					held = append(held, softwareOf(u.Package))
+				}
 			}
 		}
-		for _, one := range c.Suspects.Held {
-			if apt.IsSuspect(n.Proved[one.Name]) {
-				held = append(held, one)
+
+		for _, suspect := range c.Suspects.Held {
+			if apt.IsSuspect(n.Proved[suspect.Name]) {
+				held = append(held, suspect)
 			}
 		}
 	}
@@ -64,83 +72,106 @@ func heldAsSuspect(r model.Request, c model.Cluster, nodes []node) (held []model
 	return model.SortedSoftware(held)
 }
 
-// noteHeldBack lists in a plan the versions that stay out. The planner names the victims of those that are suspect themselves.
+// noteHeldBack adds the held versions to the plan's fact about what is held back. It warns of those that only need a suspect version.
+// For the versions that are suspect themselves, the planner adds a warning that names the failed hosts.
 func noteHeldBack(p *model.Plan, c model.Cluster, held []model.Software) {
 	if len(held) == 0 {
 		return
 	}
 
-	var all, others []string
-	for _, one := range held {
-		all = append(all, one.String())
-		if !slices.Contains(c.Suspects.Held, one) {
-			others = append(others, one.Name)
+	var versions []string
+	for _, version := range p.FactByKey(model.FactHeldBack).Items() {
+		if version != "" {
+			versions = append(versions, version)
 		}
 	}
 
-	all = prose.Unique(append(slices.DeleteFunc(p.FactByKey(model.FactHeldBack).Items(), func(s string) bool { return s == "" }), all...))
+	var dependents []string
+	for _, software := range held {
+		versions = append(versions, software.String())
+		if !slices.Contains(c.Suspects.Held, software) {
+			dependents = append(dependents, software.Name)
+		}
+	}
+
 	p.Facts = slices.DeleteFunc(p.Facts, func(f model.Fact) bool { return f.Key == model.FactHeldBack })
-	p.Facts = append(p.Facts, model.Fact{Key: model.FactHeldBack, Name: "held back", Value: prose.JoinAll(all)})
-	if len(others) > 0 {
+	p.Facts = append(p.Facts, model.Fact{Key: model.FactHeldBack, Name: "held back", Value: prose.JoinAll(prose.Unique(versions))})
+	if len(dependents) > 0 {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: keyNeedsSuspect, Volatile: true,
-			Text: "Left out with a version that is suspect or was undone: " + prose.UpToThree(others),
+			Text: "Left out with a version that is suspect or was undone: " + prose.UpToThree(dependents),
 			Fix:  model.Advise("To see why, type %s.", c.Command("os", "status"))})
 	}
 }
 
-// remarkOnHeldBack repeats in a result what its plan has held back, because people may take the cluster for up to date.
+// remarkOnHeldBack repeats in a verdict what its plan held back, because people may think that the cluster is up to date.
 func remarkOnHeldBack(v *model.Verdict, p model.Plan) {
 	if held := p.FactByKey(model.FactHeldBack); held.Value != "" {
 		v.RemarkOnWaiting("Held back as suspect: "+prose.UpToThree(held.Items()), model.Advice{})
 	}
 }
 
-// goingFirst returns the hosts that have to pass with unproven versions before other hosts get those. A run keeps its first order.
+// goingFirst returns the hosts whose turns come first, because they must pass with an unproven version of w before other hosts get that
+// version. A later plan keeps the order of the run's first plan.
 func goingFirst(c model.Cluster, w work) (hosts []string) {
 	if _, bound := boundWork(c); bound && c.Planned.Roll != nil {
 		return c.Planned.Roll.First
 	}
 
 	for version, host := range c.Suspects.Trials {
-		for _, packages := range w {
-			if slices.ContainsFunc(packages, func(p apt.Package) bool { return softwareOf(p).String() == version }) {
-				hosts = append(hosts, host)
-				break
-			}
+		if w.installs(version) {
+			hosts = append(hosts, host)
 		}
 	}
 
 	return hosts
 }
 
-// adviseOnHeld lets `os status` offer the repair of a broken host, or else the trials of updates that went back together.
-// It returns a clause about those, or none.
+// installs reports whether any node gets a version, which is written "NAME VERSION".
+func (w work) installs(version string) bool {
+	for _, packages := range w {
+		if slices.ContainsFunc(packages, func(p apt.Package) bool { return softwareOf(p).String() == version }) {
+			return true
+		}
+	}
+	return false
+}
+
+// adviseOnHeld lets `os status` offer the repair of a broken host. If no host is broken, it offers to try one by one the updates that
+// were undone together. It returns a clause about the offer, or none.
 func adviseOnHeld(v *model.Verdict, c model.Cluster, nodes []node) (clauses []string) {
-	if w, isBroken := (openitem.List{Items: c.History.Open}).RollbackPlan(); isBroken {
-		v.Next, v.Concern = failedhost.Advice(w, model.Advice{}), true
-		return []string{"An update has failed on " + prose.NameOrCount(w.Nodes, "host")}
+	if rollback, hasBrokenHost := (openitem.List{Items: c.History.Open}).RollbackPlan(); hasBrokenHost {
+		v.Next = failedhost.Advice(rollback, model.Advice{})
+		v.Concern = true
+		return []string{"An update has failed on " + prose.NameOrCount(rollback.Nodes, "host")}
 	}
 
 	for _, item := range c.History.Open {
-		i := slices.IndexFunc(nodes, func(n node) bool { return len(item.Together) > 0 && n.listedName == item.Node })
+		if len(item.Together) == 0 {
+			continue
+		}
+		i := slices.IndexFunc(nodes, func(n node) bool { return n.listedName == item.Node })
 		if i < 0 {
 			continue
 		}
 
+		// Only the packages whose undone version is still offered can be tried, one source at a time.
+		n := nodes[i]
 		var bySource groups
 		for _, name := range item.Together {
-			if u, _ := nodes[i].Update(name); slices.Contains(item.Subjects, softwareOf(u.Package).String()) {
-				bySource.add(cmp.Or(nodes[i].Origins[name].Source, name), name)
+			update, _ := n.Update(name)
+			if slices.Contains(item.Subjects, softwareOf(update.Package).String()) {
+				bySource.add(cmp.Or(n.Origins[name].Source, name), name)
 			}
 		}
 
-		var each [][]string
+		var trials [][]string
 		for _, source := range bySource.texts {
-			each = append(each, bySource.nodes[source])
+			trials = append(trials, bySource.nodes[source])
 		}
 
-		if len(each) > 0 && v.Outcome == model.Succeeded {
-			v.Next, v.Concern = failedhost.TryEach(c.Name, item.Node, each), true
+		if len(trials) > 0 && v.Outcome == model.Succeeded {
+			v.Next = failedhost.TryEach(c.Name, item.Node, trials)
+			v.Concern = true
 			return []string{"Undone together on " + item.Node + ", and possibly innocent: " + prose.Series(bySource.texts)}
 		}
 	}

@@ -12,47 +12,54 @@ import (
 // With --tested-on, a first read shows all that apt could install on a node. A second read plans with the tested ones among those
 // versions, so that apt itself leaves out an update that needs an untested package.
 
-// testedVersions returns the versions of a node's first read that have passed.
+// testedVersions returns the versions from a node's first read that may be installed with --tested-on: those that passed their test, and
+// those that need no test and have no other reason to wait.
 func (n node) testedVersions(t *model.Tested) []apt.Package {
-	all := slices.Clone(n.Plan)
+	candidates := slices.Clone(n.Plan)
 	for _, u := range n.Updates {
-		all = append(all, u.Package)
+		candidates = append(candidates, u.Package)
 	}
+	slices.SortFunc(candidates, func(a, b apt.Package) int { return cmp.Compare(a.Name, b.Name) })
+	candidates = slices.Compact(candidates)
 
-	slices.SortFunc(all, func(a, b apt.Package) int { return cmp.Compare(a.Name, b.Name) })
-	return slices.DeleteFunc(slices.Compact(all), func(p apt.Package) bool {
+	mustWait := func(p apt.Package) bool {
 		if t.IsWaived(p.Name) {
 			return n.whyUntestableWaits(t, p) != ""
 		}
 		return t.Trial(n.Release.String(), softwareOf(p)).Why != ""
-	})
+	}
+	return slices.DeleteFunc(candidates, mustWait)
 }
 
-// untestedOf returns the updates that a request asks for and that haven't passed.
+// untestedOf returns the updates that a request asks for and that didn't pass their test, by reason. t is nil without --tested-on.
+// The function also notes in t.Suspended whether a repair of the test cluster may release one of the suspect versions.
 func untestedOf(r model.Request, t *model.Tested, nodes []node) skipped.List {
-	out := skipped.List{}
+	untested := skipped.List{}
 	for _, n := range nodes {
 		for _, u := range n.Updates {
-			if t != nil && u.Suspect && n.asksFor(r, u) { // The repair of staging may release the version.
+			isSuspectUnderTest := t != nil && u.Suspect
+			if isSuspectUnderTest && n.asksFor(r, u) {
 				t.Suspended = t.Suspended || t.Trial(n.Release.String(), softwareOf(u.Package)).Suspended
 			}
+
 			if u.Untested && n.asksFor(r, u) {
 				why := t.Explain(n.Release.String(), softwareOf(u.Package))
 				if t.IsWaived(u.Name) {
 					why = n.whyUntestableWaits(t, u.Package)
 				}
-				out.Add(cmp.Or(why, model.NeedsUntested), u.Name)
+				untested.Add(cmp.Or(why, model.NeedsUntested), u.Name)
 			}
 		}
 	}
 
-	return out
+	return untested
 }
 
-// maxOffered is how many packages a command that alsbot offers names.
+// maxOffered is the highest number of packages in a command that alsbot offers.
 const maxOffered = 20
 
-// installer returns the commands that install packages which a request has left out.
+// installer returns a function that writes the command to install packages which a request left out. If the packages are too many to
+// name, the command installs all security updates, or all updates.
 func installer(r model.Request, c model.Cluster) skipped.Installer {
 	return func(names []string) model.Typed {
 		switch {
@@ -65,22 +72,31 @@ func installer(r model.Request, c model.Cluster) skipped.Installer {
 	}
 }
 
-// remarkOnOmitted repeats in a result what its plan has left out and what still waits, because people may take the cluster for up to date.
+// remarkOnOmitted repeats in a verdict the updates that its plan left out and that still wait, because people may think that the cluster
+// is up to date.
 func remarkOnOmitted(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, after []node) {
 	waiting, _ := updateNames(after, func(apt.Update) bool { return true })
 	isWaiting := func(name string) bool { return slices.Contains(waiting, name) }
-	out := skipped.Of(p)
-	still := out.Only(isWaiting)
-	still[model.Gone] = out[model.Gone] // Approvers have to learn of a withdrawn update too.
+
+	omitted := skipped.Of(p)
+	reported := omitted.Only(isWaiting)
+	reported[model.Gone] = omitted[model.Gone] // Approvers must also learn of an update that was withdrawn from the archive.
+
 	install := func(names []string) model.Typed {
-		if names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !isWaiting(name) }); len(names) == 0 {
+		var stillWaiting []string
+		for _, name := range names {
+			if isWaiting(name) {
+				stillWaiting = append(stillWaiting, name)
+			}
+		}
+		if len(stillWaiting) == 0 {
 			return ""
 		}
-		return installer(r, c)(names)
+		return installer(r, c)(stillWaiting)
 	}
 
-	for _, f := range still.Findings(c, install) {
-		if still.OnlyAwaitsTests() {
+	for _, f := range reported.Findings(c, install) {
+		if reported.OnlyAwaitsTests() {
 			v.RemarkOnWaiting(f.Text, f.Fix)
 		} else {
 			v.AddRemark(f.Text, f.Fix)
