@@ -14,52 +14,61 @@ import (
 	"alsbot/store"
 )
 
-// warnOfSpace adds a warning to the verdict of a successful backup if retention won't fit on a disk.
+// warnOfSpace adds a warning to the verdict of a successful backup if the backups that retention keeps won't fit on a disk.
 func (w *Worker) warnOfSpace(ctx context.Context, r runs.Run, results model.Results, v *model.Verdict) error {
-	in, isConfigured := w.Config.Cluster(r.Request.Cluster)
+	c, isConfigured := w.Config.Cluster(r.Request.Cluster)
 	files := recurringFiles(r, *v)
-	if !isConfigured || len(files) == 0 || v.Outcome != model.Succeeded {
+	tookBackups := len(files) > 0 && v.Outcome == model.Succeeded
+	if !isConfigured || !tookBackups {
 		return nil
 	}
 
 	var round capacity.Round
-	if err := w.Store.View(ctx, func(tx store.Tx) error {
-		records, err := runs.Backups(tx, in.Name)
+	err := w.Store.View(ctx, func(tx store.Tx) error {
+		records, err := runs.Backups(tx, c.Name)
+		if err != nil {
+			return err
+		}
 		round = capacity.NewRound(files, records)
-		return err
-	}); err != nil {
+		return nil
+	})
+	if err != nil {
 		return err
 	}
 
 	var directories []capacity.Disk
-	for _, where := range in.Backup.Fetch {
-		if free := copies.Free(where); free >= 0 { // The room of a bucket, or of a disk that hangs, is unknown.
-			directories = append(directories, round.Directory(where, free-backup.ReservedSpace))
+	for _, dir := range c.Backup.Fetch {
+		if free := copies.Free(dir); free >= 0 { // The free space of a bucket, or of a disk that hangs, is unknown.
+			directories = append(directories, round.Directory(dir, free-backup.ReservedSpace))
 		}
 	}
 
-	for _, f := range capacity.Findings(in.Backup, round.Nodes(backup.SpaceAfter(r.Request, results)), directories) {
+	nodeDisks := round.Nodes(backup.SpaceAfter(r.Request, results))
+	for _, f := range capacity.Findings(c.Backup, nodeDisks, directories) {
 		v.WarnUntilFixed(f)
 	}
 
 	return nil
 }
 
-// recurringFiles returns the verified files that a run has made, unless a person has asked for something special, which won't recur.
+// recurringFiles returns the verified files that a run made. It omits those of a person's special request, which won't recur.
 func recurringFiles(r runs.Run, v model.Verdict) (files []backups.Archive) {
-	for _, a := range v.Archives {
-		if a.Run != "" || a.Verdict != backups.Verified {
+	for _, archive := range v.Archives {
+		isNew := archive.Run == ""
+		if !isNew || archive.Verdict != backups.Verified {
 			continue
 		}
 
-		a.Operation = r.Request.Operation
-		a.Begun = r.Started
-		a.Contents = archives.Contents(r.Request)
-		if a.File != "" {
-			a.Contents = strings.Join(r.Request.Args, " ")
+		archive.Operation = r.Request.Operation
+		archive.Begun = r.Started
+		archive.Contents = archives.Contents(r.Request)
+		if archive.File != "" {
+			archive.Contents = strings.Join(r.Request.Args, " ")
 		}
-		if r.Cluster.Scheduled || a.Source != nil || a.Whole() && len(r.Request.Args) == 0 {
-			files = append(files, a)
+
+		isFullBackup := archive.Whole() && len(r.Request.Args) == 0
+		if r.Cluster.Scheduled || archive.Source != nil || isFullBackup {
+			files = append(files, archive)
 		}
 	}
 

@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -22,10 +21,10 @@ import (
 	"alsbot/store"
 )
 
-// maySend reports whether step i is needed, and whether the gate lets it be sent. If not, the step has ended.
+// maySend reports whether step i is needed, and whether the gate allows sending it. If the answer is no, maySend ends the step.
 func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) {
 	s := &r.Steps[i]
-	if s.Sent && s.Step.Turn.Phase != turn.Others { // A check of the other nodes is made anew after a crash.
+	if s.Sent && s.Step.Turn.Phase != turn.Others { // A check of the other nodes is repeated after a crash.
 		return true, nil
 	}
 	if skipped, err := w.skipNeedlessReboot(ctx, r, i); skipped || err != nil {
@@ -35,53 +34,64 @@ func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) 
 		return false, err
 	}
 
-	ans := w.Rules.MaySendStep(*r, i)
-	if !ans.Ends() {
+	answer := w.Rules.MaySendStep(*r, i)
+	if !answer.Ends() {
 		return true, nil
 	}
 
 	restored, err := w.restoredSince(ctx, r.Asked)
-	// After a restore of the store, the step may have run already, so the outcome is unknown. A clean-up step is only withheld.
-	if err == nil && restored && !s.Step.Always {
-		err = cmp.Or(w.markLost(ctx, *r, lostStep{s.ID, executor.Exit{Why: storeRestored}}), driver.ErrEnded)
-	}
 	if err != nil {
 		return false, err
 	}
 
-	return false, w.withhold(ctx, r, i, notSent(ans))
-}
-
-// hasWork reports whether step i of a turn has anything to do. If its node has just said that no service runs old code, it ends the
-// step that would restart those services, without sending it.
-func (w *Worker) hasWork(ctx context.Context, r *runs.Run, i int) (bool, error) {
-	s := &r.Steps[i]
-	asked := i - 1
-	if asked >= 0 && r.Steps[asked].Reboot.State == turn.Needless {
-		asked--
+	// After a restore of the store, the step may have run already, so the outcome is unknown. A clean-up step is only withheld.
+	if restored && !s.Step.Always {
+		if err := w.markLost(ctx, *r, lostStep{s.ID, executor.Exit{Why: storeRestored}}); err != nil {
+			return false, err
+		}
+		return false, driver.ErrEnded
 	}
 
-	if s.Sent || !osupdates.IsRestart(s.Step) || asked < 0 || !roll.IsRebootQuestion(r.Steps[asked].Result()) {
+	return false, w.withhold(ctx, r, i, notSent(answer))
+}
+
+// hasWork reports whether step i of a turn has anything to do. If the node just answered that no service runs old code, hasWork ends
+// the step that would restart those services, without sending it.
+func (w *Worker) hasWork(ctx context.Context, r *runs.Run, i int) (bool, error) {
+	s := &r.Steps[i]
+	if s.Sent || !osupdates.IsRestart(s.Step) {
 		return true, nil
 	}
 
-	answers, err := w.results(ctx, runs.Run{Steps: r.Steps[asked : asked+1]})
-	if err != nil || !slices.ContainsFunc(answers, apt.HasNothingToRestart) {
+	// The question whether the node needs a reboot is the step before, unless a needless reboot stands between them.
+	question := i - 1
+	if question >= 0 && r.Steps[question].Reboot.State == turn.Needless {
+		question--
+	}
+	if question < 0 || !roll.IsRebootQuestion(r.Steps[question].Result()) {
+		return true, nil
+	}
+
+	answers, err := w.results(ctx, runs.Run{Steps: r.Steps[question : question+1]})
+	if err != nil {
 		return true, err
+	}
+	if !slices.ContainsFunc(answers, apt.HasNothingToRestart) {
+		return true, nil
 	}
 
 	s.Started = time.Now().UTC().Round(0)
 	return false, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
-// withhold ends step i without sending it.
+// withhold ends step i as failed without sending it.
 func (w *Worker) withhold(ctx context.Context, r *runs.Run, i int, why error) error {
 	r.Steps[i].Step.Tolerate = false // A withheld step stops the run, even if a failure of its command wouldn't.
 	return w.endStep(ctx, r, i, executor.Exit{}, why)
 }
 
-// mayBegin is maySend, and also checks the cluster where the plan wants that before step i. If the step may not begin, only clean-up
-// steps follow. r must be the whole run.
+// mayBegin is like maySend, but also checks the cluster if the plan requires that before step i. If the step may not begin, only
+// clean-up steps follow. r must be the whole run, and not a lane's copy.
 func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, i int) (bool, error) {
 	if r.Steps[i].Sent {
 		return true, nil
@@ -91,14 +101,14 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operat
 	}
 
 	if r.Plan.FollowsHooks(i) {
-		again, err := w.afterHooks(ctx, d, *r)
+		replanned, err := w.afterHooks(ctx, d, *r)
 		switch {
-		case driver.WaitsForStore(err), errors.Is(err, store.ErrTooLong), ctx.Err() != nil:
+		case driver.WaitsForStore(err), errors.Is(err, store.ErrTooLong), ctx.Err() != nil: // The driver handles these errors.
 			return false, err
 		case err != nil:
 			return false, w.withhold(ctx, r, i, err)
 		}
-		*r = again
+		*r = replanned
 	}
 
 	// An operation with Holds checks the cluster between two steps that change something.
@@ -110,46 +120,54 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operat
 	return true, nil
 }
 
-func notSent(ans gate.Answer) error { return errors.New("it wasn't sent, because " + ans.Why) }
+// notSent returns the error of a step that the gate didn't allow.
+func notSent(answer gate.Answer) error { return errors.New("it wasn't sent, because " + answer.Why) }
 
-// afterHooks asks the gate before the command of a run whose hooks have run: they may have taken hours.
-// It returns the run with its present plan, or an error that says what has changed.
+// afterHooks asks the gate again before the main command of a run whose hooks have run, because the hooks may have taken hours.
+// It waits while the gate waits for contact with a node. It returns the run with its present plan, or an error that says what changed.
 func (w *Worker) afterHooks(ctx context.Context, d *driver.Driver, r runs.Run) (runs.Run, error) {
 	for {
-		ans, found, err := w.Recheck.Decide(ctx, d, r, gate.AfterHooks, gate.Found{})
+		answer, found, err := w.Recheck.Decide(ctx, d, r, gate.AfterHooks, gate.Found{})
 		switch {
-		case errors.Is(err, driver.ErrInterrupted): // If the run is cancelled, the step's start sees that.
-			err = nil
+		case errors.Is(err, driver.ErrInterrupted):
+			// This is no failure. If the run was cancelled, the start of the step notices that.
 		case err != nil:
-		case ans.Ends():
-			err = notSent(ans)
-		case ans.Starts():
-			err = w.Ledger.Amend(ctx, r.ID, func(now *runs.Run) {
-				if now.State == r.State && now.Digest == r.Digest {
-					starter.AdoptPlan(now, found.Reading)
+			return r, err
+		case answer.Ends():
+			return r, notSent(answer)
+		case answer.Starts():
+			err := w.Ledger.Amend(ctx, r.ID, func(stored *runs.Run) {
+				if stored.State == r.State && stored.Digest == r.Digest {
+					starter.AdoptPlan(stored, found.Reading)
 				}
 			})
+			if err != nil {
+				return r, err
+			}
 		default:
-			d.Sleep(ctx, starter.PauseFor(ans, r))
-		}
-		if err != nil {
-			return r, err
+			d.Sleep(ctx, starter.PauseFor(answer, r))
 		}
 
-		now, _, err := w.Ledger.Load(ctx, r.ID)
-		if err != nil || ans.For != gate.Contact || now.Cancel != nil || now.State.Final() {
-			return now, err
+		current, _, err := w.Ledger.Load(ctx, r.ID)
+		if err != nil {
+			return current, err
+		}
+
+		isCancelledOrEnded := current.Cancel != nil || current.State.Final()
+		if answer.For != gate.Contact || isCancelledOrEnded {
+			return current, nil
 		}
 	}
 }
 
-// changedBefore returns the index of the last changing step before step i. It returns -1 if there is none, or if step i changes
-// nothing.
+// changedBefore returns the index of the last step before step i that changes the cluster. It returns -1 if there is none, or if
+// step i changes nothing. Clean-up steps and the steps of hooks don't count.
 func changedBefore(r runs.Run, i int) int {
 	changes := func(s runs.StepRecord) bool { return !s.Step.Repeatable && !s.Step.Always && !s.Step.OfHook() }
 	if !changes(r.Steps[i]) {
 		return -1
 	}
+
 	for before := i - 1; before >= 0; before-- {
 		if changes(r.Steps[before]) {
 			return before
@@ -162,8 +180,8 @@ func changedBefore(r runs.Run, i int) int {
 // then no answer comes.
 const betweenProbeLimit = 30 * time.Second
 
-// checkBetweenSteps waits until the run may continue after step i. It returns true if the step has to count as failed instead, so
-// that no further change follows.
+// checkBetweenSteps probes the cluster until the operation allows the run to continue after step i. If the plan's patience ends first,
+// it marks step i as failed, so that no further change follows, and returns true.
 func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, i int) (bool, error) {
 	results, err := w.results(ctx, *r)
 	if err != nil {
@@ -183,7 +201,9 @@ func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op mod
 		if err != nil {
 			return "", false, err
 		}
-		why, waits := op.Holds(r.Cluster, *r.Plan, r.Steps[i].Step, append(results[:len(results):len(results)], seen...))
+
+		allResults := append(slices.Clip(results), seen...)
+		why, waits := op.Holds(r.Cluster, *r.Plan, r.Steps[i].Step, allResults)
 		return why, waits, nil
 	})
 

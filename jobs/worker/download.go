@@ -20,10 +20,10 @@ import (
 // downloadsAtOnce is how many hosts download at once. They usually share one mirror.
 const downloadsAtOnce = 32
 
-// isDownload reports whether a step of a run prepares its host without disturbing it, and may run beside those of other hosts.
+// isDownload reports whether step i prepares its host without disturbing it, and may run in parallel with the steps of other hosts.
 func isDownload(r *runs.Run, i int) bool { return r.Effect != model.Read && r.Steps[i].Step.Parallel }
 
-// endOfDownloads returns the index after the steps that may run together with step first. Each host has one lane among them.
+// endOfDownloads returns the index after the steps that may run in parallel with step first. Each host has one lane among those steps.
 // If a host comes up again after other hosts, its step waits for all those lanes. So the steps of a host always keep their order.
 func endOfDownloads(r *runs.Run, first int) int {
 	hasLane := map[string]bool{}
@@ -38,14 +38,15 @@ func endOfDownloads(r *runs.Run, first int) int {
 	return len(r.Steps)
 }
 
-// download runs the steps from first up to end on many hosts at once. It leaves out the hosts that fail, if the roll has room for that.
+// download runs the steps from first up to end on many hosts at once. It leaves out the hosts that fail, if the roll can do without
+// them. It returns a step whose outcome is unknown, if there is one.
 func (w *Worker) download(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int) (*lostStep, error) {
 	for {
 		if lost, err := w.downloadUntilFailure(ctx, d, r, first, end); lost != nil || err != nil {
 			return lost, err
 		}
 
-		hosts, err := w.dispensable(ctx, r, r.Steps[first:end])
+		hosts, err := w.hostsToLeaveOut(ctx, r, r.Steps[first:end])
 		if len(hosts) == 0 || err != nil {
 			return nil, err
 		}
@@ -59,15 +60,16 @@ func (w *Worker) download(ctx context.Context, d *driver.Driver, r *runs.Run, fi
 	}
 }
 
-// dispensable returns the hosts whose downloads have failed, if the roll can go on without all of them.
-func (w *Worker) dispensable(ctx context.Context, r *runs.Run, downloads []runs.StepRecord) (hosts []string, err error) {
+// hostsToLeaveOut returns the hosts whose downloads failed, if the roll can go on without them and without the hosts that it left out
+// before. Otherwise it returns none.
+func (w *Worker) hostsToLeaveOut(ctx context.Context, r *runs.Run, downloads []runs.StepRecord) (hosts []string, err error) {
 	var failed runs.Run
-	var earlier []string
+	var alreadyLeftOut []string
 	for _, s := range downloads {
 		switch {
 		case s.LeftOut:
-			earlier = append(earlier, s.Step.Node)
-		case s.Bad() && s.Started.IsZero(): // The gate has withheld the step, which stops the whole run.
+			alreadyLeftOut = append(alreadyLeftOut, s.Step.Node)
+		case s.Bad() && s.Started.IsZero(): // The gate withheld the step, which stops the whole run.
 			return nil, nil
 		case s.Bad():
 			failed.Steps = append(failed.Steps, s)
@@ -76,65 +78,86 @@ func (w *Worker) dispensable(ctx context.Context, r *runs.Run, downloads []runs.
 	}
 
 	results, err := w.results(ctx, failed)
-	concernsAll := slices.ContainsFunc(results, func(res model.Result) bool { return !osupdates.FailedByItself(res) })
-	if len(hosts) == 0 || concernsAll || r.Cancel != nil || r.Plan.Roll == nil ||
-		!roll.MayLeaveOut(r.Cluster, *r.Plan, slices.Concat(earlier, hosts)) {
+	if err != nil {
 		return nil, err
 	}
-	return hosts, err
+
+	concernsOtherHosts := func(result model.Result) bool { return !osupdates.FailedByItself(result) }
+	if len(hosts) == 0 || slices.ContainsFunc(results, concernsOtherHosts) {
+		return nil, nil
+	}
+	if r.Cancel != nil || r.Plan.Roll == nil {
+		return nil, nil
+	}
+	if !roll.MayLeaveOut(r.Cluster, *r.Plan, slices.Concat(alreadyLeftOut, hosts)) {
+		return nil, nil
+	}
+	return hosts, nil
 }
 
 // leaveOut marks the downloads and the turns of some hosts as left out.
 func leaveOut(r *runs.Run, hosts []string, now time.Time) {
 	for i := range r.Steps {
-		if s := &r.Steps[i]; (isDownload(r, i) || s.Step.Turn.Phase == turn.Others) && slices.Contains(hosts, s.Step.Node) {
-			s.LeftOut = true
-			if s.Ended.IsZero() {
-				s.Ended = now
-				s.Trouble = "its download has failed"
-			}
+		s := &r.Steps[i]
+		beginsTurn := s.Step.Turn.Phase == turn.Others
+		isMarkable := isDownload(r, i) || beginsTurn
+		if !isMarkable || !slices.Contains(hosts, s.Step.Node) {
+			continue
+		}
+
+		s.LeftOut = true
+		if s.Ended.IsZero() {
+			s.Ended = now
+			s.Trouble = "its download has failed"
 		}
 	}
 }
 
-// downloadUntilFailure runs the downloads that are left. After a failure or a cancel, no further one begins.
+// downloadUntilFailure runs the remaining downloads among the steps from first up to end, in one lane for each host. After a failure
+// or a cancel, no further lane begins.
 func (w *Worker) downloadUntilFailure(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int) (*lostStep, error) {
-	all := w.newLanes(d, r)
-	for i, next := first, first; i < end; i = next {
-		for next < end && r.Steps[next].Step.Node == r.Steps[i].Step.Node {
-			next++
+	ls := w.newLanes(d, r)
+	for laneEnd := first; laneEnd < end; {
+		laneStart := laneEnd
+		for laneEnd < end && r.Steps[laneEnd].Step.Node == r.Steps[laneStart].Step.Node {
+			laneEnd++
 		}
 
-		if len(all.atWork) == downloadsAtOnce {
-			all.awaitEnd()
+		if len(ls.atWork) == downloadsAtOnce {
+			ls.awaitEnd()
 		}
-		if !r.Steps[next-1].Ended.IsZero() {
+		if isComplete := !r.Steps[laneEnd-1].Ended.IsZero(); isComplete {
 			continue
 		}
 
 		if err := w.refresh(ctx, r); err != nil {
-			all.err = cmp.Or(all.err, err)
+			ls.err = cmp.Or(ls.err, err)
 			break
 		}
 
-		hasBegun := !r.Steps[i].Ended.IsZero()
-		if !hasBegun && !isLeft(r.Steps[i], all.halted.Load() || r.Cancel != nil) {
+		// A lane that an earlier attempt began goes on in any case.
+		hasBegun := !r.Steps[laneStart].Ended.IsZero()
+		isStopping := ls.halted.Load() || r.Cancel != nil
+		if !hasBegun && !isLeft(r.Steps[laneStart], isStopping) {
 			continue
 		}
 
-		l := all.newLane(i, next)
-		all.start(l, func() error { return all.runInOrder(ctx, l) })
+		l := ls.newLane(laneStart, laneEnd)
+		ls.start(l, func() error { return ls.runInOrder(ctx, l) })
 	}
 
-	all.finish()
-	return all.lost, all.err
+	ls.finish()
+	return ls.lost, ls.err
 }
 
 // runInOrder runs all steps of a lane, unless its host stops answering.
-func (all *lanes) runInOrder(ctx context.Context, l *lane) error {
+func (ls *lanes) runInOrder(ctx context.Context, l *lane) error {
 	for i := range l.run.Steps {
-		if err := all.runStep(ctx, l, i); err != nil || l.run.Steps[i].Cause == cause.Unreachable {
+		if err := ls.runStep(ctx, l, i); err != nil {
 			return err
+		}
+		if l.run.Steps[i].Cause == cause.Unreachable {
+			return nil
 		}
 	}
 	return nil

@@ -17,18 +17,18 @@ import (
 
 // This file lets one run work on several hosts at once. Each host's steps are a lane, which one goroutine runs in their order.
 
-// lane has the steps of one host: its turn in a roll, or its download.
+// lane contains the steps of one host: its turn in a roll, or its download.
 type lane struct {
 	first int // first is the index of its first step in the run.
-	// run is a copy of the run that has only the lane's steps. So a failure elsewhere doesn't end the lane, and no step costs more
+	// run is a copy of the run that contains only the lane's steps. So a failure elsewhere doesn't end the lane, and no step costs more
 	// because the cluster is large.
 	run    runs.Run
 	driver *driver.Driver
-	// survived has the trials that other hosts had passed when the lane began. Nobody changes this map.
-	survived map[string]bool
-	// revived has what the roll has started or restarted while the host waited for its turn.
+	// passedTrials contains the trials (see trialsOf) that other hosts had passed when the lane began. Nobody changes this map.
+	passedTrials map[string]bool
+	// revived contains the services that the roll started or restarted on the host while the host waited for its turn.
 	revived []baseline.Revival
-	// turnsAtWork is that of the lane's roll.
+	// turnsAtWork points to the field of the same name in the lane's roll.
 	turnsAtWork *sync.Map
 
 	// The lane's goroutine sets these fields before it ends.
@@ -43,7 +43,7 @@ type lostStep struct {
 	exit executor.Exit
 }
 
-// lanes are the lanes of a run that are at work. Only the goroutine of the run's driver may call its methods.
+// lanes manages the running lanes of a run. Only the goroutine of the run's driver may call its methods.
 type lanes struct {
 	w      *Worker
 	driver *driver.Driver
@@ -51,107 +51,116 @@ type lanes struct {
 
 	atWork map[*lane]bool
 	ended  chan *lane
-	// halted is set as soon as a step has failed in any lane. No further lane may start then.
+	// halted is set as soon as a step fails in any lane. No further lane may start then.
 	halted atomic.Bool
 
-	// These fields have the first of each that any lane has ended with.
+	// These fields contain the first lost step and the first error with which any lane ended.
 	lost *lostStep
 	err  error
 }
 
+// newLanes returns the manager for the lanes of a run. It is halted from the start if a step of the run has already failed.
 func (w *Worker) newLanes(d *driver.Driver, r *runs.Run) *lanes {
-	all := &lanes{w: w, driver: d, run: r, atWork: map[*lane]bool{}, ended: make(chan *lane)}
-	all.halted.Store(slices.ContainsFunc(r.Steps, runs.StepRecord.Bad))
-	return all
+	ls := &lanes{w: w, driver: d, run: r, atWork: map[*lane]bool{}, ended: make(chan *lane)}
+	ls.halted.Store(slices.ContainsFunc(r.Steps, runs.StepRecord.Bad))
+	return ls
 }
 
 // newLane returns a lane for the steps from first up to end.
-func (all *lanes) newLane(first, end int) *lane {
-	l := &lane{first: first, run: *all.run, driver: all.driver.Branch()}
-	l.run.Steps = slices.Clone(all.run.Steps[first:end])
+func (ls *lanes) newLane(first, end int) *lane {
+	l := &lane{first: first, run: *ls.run, driver: ls.driver.Branch()}
+	l.run.Steps = slices.Clone(ls.run.Steps[first:end])
 	return l
 }
 
-// start runs a lane in a new goroutine.
-func (all *lanes) start(l *lane, work func() error) {
-	all.atWork[l] = true
+// start runs work for a lane in a new goroutine. A panic, an error or a lost step halts all lanes that haven't started.
+func (ls *lanes) start(l *lane, work func() error) {
+	ls.atWork[l] = true
 	go func() {
 		defer func() {
 			if p := recover(); p != nil {
 				l.panicked = fmt.Sprintf("%v\n%s", p, debug.Stack())
 			}
 			if l.panicked != nil || l.err != nil || l.lost != nil {
-				all.halted.Store(true)
+				ls.halted.Store(true)
 			}
-			all.ended <- l
+			ls.ended <- l
 		}()
 		l.err = work()
 	}()
 }
 
 // runStep runs step i of a lane, unless it has ended or is skipped. Call it on the lane's goroutine.
-func (all *lanes) runStep(ctx context.Context, l *lane, i int) error {
+func (ls *lanes) runStep(ctx context.Context, l *lane, i int) error {
 	if l.lost != nil || !isLeft(l.run.Steps[i], l.run.Skips(i)) {
 		return nil
 	}
 
-	begins, err := all.w.maySend(ctx, &l.run, i)
-	if begins && err == nil {
-		begins, err = all.w.heedGuard(ctx, &l.run, i)
-	}
-	if begins && err == nil {
-		begins, err = all.w.hasWork(ctx, &l.run, i)
-	}
-	if begins && err == nil {
-		l.lost, err = all.w.carryOut(ctx, l.driver, &l.run, i)
-	}
+	err := ls.runIfAllowed(ctx, l, i)
 	if l.run.Steps[i].Bad() || l.lost != nil {
-		all.halted.Store(true)
+		ls.halted.Store(true)
 	}
 
 	return cmp.Or(ctx.Err(), err)
 }
 
+// runIfAllowed runs step i of a lane if the gate and the step's guard allow it, and if the step has anything to do.
+func (ls *lanes) runIfAllowed(ctx context.Context, l *lane, i int) (err error) {
+	if begins, err := ls.w.maySend(ctx, &l.run, i); !begins || err != nil {
+		return err
+	}
+	if begins, err := ls.w.heedGuard(ctx, &l.run, i); !begins || err != nil {
+		return err
+	}
+	if begins, err := ls.w.hasWork(ctx, &l.run, i); !begins || err != nil {
+		return err
+	}
+
+	l.lost, err = ls.w.carryOut(ctx, l.driver, &l.run, i)
+	return err
+}
+
 // awaitEnd returns the next lane that ends. Meanwhile it wakes the lanes whenever the run's driver is woken.
-func (all *lanes) awaitEnd() *lane {
+func (ls *lanes) awaitEnd() *lane {
 	for {
 		select {
-		case l := <-all.ended:
-			return all.collect(l)
-		case <-all.driver.Wake:
-			all.wake()
+		case l := <-ls.ended:
+			return ls.collect(l)
+		case <-ls.driver.Wake:
+			ls.wake()
 		}
 	}
 }
 
 // justEnded returns a lane that has ended, without waiting. It returns nil if there is none.
-func (all *lanes) justEnded() *lane {
+func (ls *lanes) justEnded() *lane {
 	select {
-	case l := <-all.ended:
-		return all.collect(l)
+	case l := <-ls.ended:
+		return ls.collect(l)
 	default:
 		return nil
 	}
 }
 
-func (all *lanes) wake() {
-	for l := range all.atWork {
+// wake makes all running lanes check whether the run was cancelled or ended.
+func (ls *lanes) wake() {
+	for l := range ls.atWork {
 		l.driver.Nudge()
 	}
 }
 
-// collect takes over what a lane has done.
-func (all *lanes) collect(l *lane) *lane {
-	delete(all.atWork, l)
-	copy(all.run.Steps[l.first:], l.run.Steps)
-	all.lost = cmp.Or(all.lost, l.lost)
-	all.err = cmp.Or(all.err, l.err)
+// collect copies the steps and the outcome of an ended lane back to the run, and returns the lane. It repeats a panic of the lane.
+func (ls *lanes) collect(l *lane) *lane {
+	delete(ls.atWork, l)
+	copy(ls.run.Steps[l.first:], l.run.Steps)
+	ls.lost = cmp.Or(ls.lost, l.lost)
+	ls.err = cmp.Or(ls.err, l.err)
 	if l.err != nil { // The run may have ended, which the other lanes learn only if they are woken.
-		all.wake()
+		ls.wake()
 	}
 
 	if l.panicked != nil {
-		all.finish()
+		ls.finish()
 		panic(l.panicked) // The driver fails the run.
 	}
 
@@ -159,8 +168,8 @@ func (all *lanes) collect(l *lane) *lane {
 }
 
 // finish waits for all lanes.
-func (all *lanes) finish() {
-	for len(all.atWork) > 0 {
-		all.awaitEnd()
+func (ls *lanes) finish() {
+	for len(ls.atWork) > 0 {
+		ls.awaitEnd()
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,7 +20,7 @@ import (
 	"alsbot/jobs/reach"
 )
 
-// loadBlock is the unit in which a node says how much of an archive it has. It must equal the block size that dd uses in the
+// loadBlock is the unit in which a node reports how much of an archive it has. It must equal the block size that dd uses in the
 // script backups_put.sh.
 const loadBlock = 1 << 20
 
@@ -31,32 +32,32 @@ type location struct {
 
 // load sends an archive to a step's node, from the first location where the archive is intact. It continues an interrupted call:
 // the node keeps what has arrived, and gives the file its name only when it is complete. The step's output says which locations
-// were missing or changed.
+// were missing or changed. It returns the step's exit status.
 func (co Courier) load(ctx context.Context, recorder *stepRecorder, l model.Load) (int, error) {
-	var unread error
+	var readErrs error // Each location gets its try. The errors of the unreadable ones count only if no location works.
 	for _, from := range co.locations(l) {
 		recorder.line("from=%s", from.name)
 		status, err := co.loadFrom(ctx, recorder, l, from)
-		var bad *locationError
-		if !errors.As(err, &bad) || ctx.Err() != nil {
+		locationErr, isLocationErr := errors.AsType[*locationError](err)
+		if !isLocationErr || ctx.Err() != nil {
 			return status, err
 		}
 
-		recorder.line("%s=%s", from.key, bad.state)
-		switch bad.state {
+		recorder.line("%s=%s", from.key, locationErr.state)
+		switch locationErr.state {
 		case unreadable:
-			unread = errors.Join(unread, bad)
+			readErrs = errors.Join(readErrs, locationErr)
 		case backups.Altered: // The part that has arrived is useless for the next location.
-			if _, status, err := co.askLoad(ctx, recorder, "drop"); err != nil || status != 0 {
+			if _, status, err := co.runLoadAction(ctx, recorder, "drop"); err != nil || status != 0 {
 				return status, err
 			}
 		}
 	}
 
-	if archived, is := errors.AsType[*copies.ArchivedError](unread); is {
+	if archived, ok := errors.AsType[*copies.ArchivedError](readErrs); ok {
 		recorder.line("archived=%s\nthaw=%s", archived.Cause(), archived.Remedy())
 	}
-	return 1, unread
+	return 1, readErrs
 }
 
 // locations lists where an archive can be read, the best location first.
@@ -66,22 +67,23 @@ func (co Courier) locations(l model.Load) []location {
 		c = config.Cluster{Name: l.Cluster} // The cluster has left the config, but its copies still exist.
 	}
 
-	var all []location
-	for i, made := range l.Copies {
-		all = append(all, location{"c" + strconv.Itoa(i), made.Place, fromCopy(co.Config, c, made)})
+	var locations []location
+	for i, backupCopy := range l.Copies {
+		locations = append(locations, location{key: "c" + strconv.Itoa(i), name: backupCopy.Place, read: fromCopy(co.Config, c, backupCopy)})
 	}
 
 	if l.Node != "" {
-		all = append(all, location{"node", l.Node + " (@" + l.Cluster + ")", func(ctx context.Context, offset int64, to io.Writer) error {
-			t, err := co.Prober.Target(model.Cluster{Name: l.Cluster}, l.Node)
+		readOriginal := func(ctx context.Context, offset int64, to io.Writer) error {
+			target, err := co.Prober.Target(model.Cluster{Name: l.Cluster}, l.Node)
 			if err != nil {
 				return err
 			}
-			return fromNode(co.Runner, t, l.Send)(ctx, offset, to)
-		}})
+			return fromNode(co.Runner, target, l.Send)(ctx, offset, to)
+		}
+		locations = append(locations, location{key: "node", name: l.Node + " (@" + l.Cluster + ")", read: readOriginal})
 	}
 
-	return all
+	return locations
 }
 
 // loadFrom sends the archive from one location, and retries when a connection is lost.
@@ -95,35 +97,43 @@ func (co Courier) loadFrom(ctx context.Context, recorder *stepRecorder, l model.
 	return status, err
 }
 
-// loadOnce sends what the node still lacks, and has the node verify the checksum.
+// loadOnce sends the part of the archive that the node still lacks, and lets the node verify the checksum. If a continued transfer
+// fails that check, it sends the whole archive again. It returns the step's exit status.
 func (co Courier) loadOnce(ctx context.Context, recorder *stepRecorder, l model.Load, from location, t *transfer) (status int, err error) {
 	for {
-		said, status, err := co.askLoad(ctx, recorder, "look")
-		if err != nil || status != 0 || said["state"] == "there" {
+		answer, status, err := co.runLoadAction(ctx, recorder, "look")
+		if err != nil || status != 0 {
 			return status, err
 		}
+		if answer["state"] == "there" {
+			return 0, nil
+		}
 
-		have, err := strconv.ParseInt(said["have"], 10, 64)
-		if err != nil || have < 0 || said["state"] != "partly" {
+		bytesOnNode, err := strconv.ParseInt(answer["have"], 10, 64)
+		isValid := err == nil && bytesOnNode >= 0 && answer["state"] == "partly"
+		if !isValid {
 			return 0, fmt.Errorf("%s doesn't say how much of the archive it has", recorder.target.Name)
 		}
 
-		if have > l.Size {
-			have = 0
+		if bytesOnNode > l.Size {
+			bytesOnNode = 0
 		}
 
-		block := have / loadBlock
+		block := bytesOnNode / loadBlock
 		if status, err = co.send(ctx, recorder, l, from, t, block); err != nil || status != 0 {
 			return status, err
 		}
 
-		said, status, err = co.askLoad(ctx, recorder, "keep")
-		if err != nil || status != 0 || said["state"] == "there" {
+		answer, status, err = co.runLoadAction(ctx, recorder, "keep")
+		if err != nil || status != 0 {
 			return status, err
+		}
+		if answer["state"] == "there" {
+			return 0, nil
 		}
 
 		// The part from an earlier attempt may be damaged. Start again from the beginning.
-		if _, status, err = co.askLoad(ctx, recorder, "drop"); err != nil || status != 0 {
+		if _, status, err = co.runLoadAction(ctx, recorder, "drop"); err != nil || status != 0 {
 			return status, err
 		}
 
@@ -142,11 +152,12 @@ func (co Courier) send(ctx context.Context, recorder *stepRecorder, l model.Load
 	return co.feed(ctx, recorder, l, from, t, loadArgv(recorder, "take", strconv.FormatInt(block, 10)), &out)
 }
 
-// feed gives the rest of a transfer to a command on the node. If the command fails, what it has printed is the step's output.
+// feed runs argv on the step's node, with the rest of a transfer as its input, and collects its output in out. If the command fails,
+// that output becomes the step's output. feed returns a locationError if the location can't be read, or contains another archive.
 func (co Courier) feed(ctx context.Context, recorder *stepRecorder, l model.Load, from location, t *transfer, argv []string,
 	out *reach.Tail) (int, error) {
-	in, to := io.Pipe()
-	t.to = to
+	pipeReader, pipeWriter := io.Pipe()
+	t.to = pipeWriter
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 
@@ -156,17 +167,18 @@ func (co Courier) feed(ctx context.Context, recorder *stepRecorder, l model.Load
 		if reading.Err() != nil {
 			err = nil
 		}
-		_ = to.CloseWithError(err) // This never fails.
+		_ = pipeWriter.CloseWithError(err) // This never fails.
 		done <- err
 	}()
 
-	status, err := co.Runner.Feed(ctx, recorder.target, argv, in, out)
+	status, err := co.Runner.Feed(ctx, recorder.target, argv, pipeReader, out)
 	stop()
-	_ = in.Close() // This never fails.
+	_ = pipeReader.Close() // This never fails.
+
 	select {
-	case bad := <-done:
-		if bad != nil {
-			return 0, classifyReadError(from.name, bad)
+	case readErr := <-done:
+		if readErr != nil {
+			return 0, classifyReadError(from.name, readErr)
 		}
 	case <-ctx.Done():
 		select { // Wait for the reader, which still uses the transfer and the recorder.
@@ -191,33 +203,34 @@ func (co Courier) feed(ctx context.Context, recorder *stepRecorder, l model.Load
 
 // loadArgv returns the command of a step with further arguments.
 func loadArgv(recorder *stepRecorder, words ...string) []string {
-	argv := recorder.rec.Step.Argv
-	return append(argv[:len(argv):len(argv)], words...)
+	return append(slices.Clip(recorder.rec.Step.Argv), words...)
 }
 
-// askLoad runs one of the short parts of the node's script. If that fails, what
-// it prints is the step's output.
-func (co Courier) askLoad(ctx context.Context, recorder *stepRecorder, do string) (said map[string]string, status int, err error) {
+// runLoadAction runs a short action of the node's script for loading ("look", "keep" or "drop"), and returns the key=value lines that
+// the action printed. If the action fails, or reports that the archive is complete, those lines become the step's output.
+func (co Courier) runLoadAction(ctx context.Context, recorder *stepRecorder, action string) (
+	answer map[string]string, status int, err error) {
 	var out reach.Tail
 	out.Keep = reach.MaxResultSize
-	status, err = co.Runner.Exec(ctx, recorder.target, loadArgv(recorder, do), &out)
+	status, err = co.Runner.Exec(ctx, recorder.target, loadArgv(recorder, action), &out)
 	if err != nil {
 		return nil, status, err
 	}
 
-	said = map[string]string{}
+	answer = map[string]string{}
 	for _, line := range printed.Lines(out.Bytes()) {
 		if key, value, ok := strings.Cut(strings.TrimSpace(line), "="); ok {
-			said[key] = value
+			answer[key] = value
 		}
 	}
 
-	if status != 0 || said["state"] == "there" {
+	if status != 0 || answer["state"] == "there" {
 		_, err = recorder.Write(out.Bytes())
 	}
-	return said, status, err
+	return answer, status, err
 }
 
+// unreadable is the state of a location that can't be read for an unknown reason.
 const unreadable = "unreadable"
 
 // locationError says that a location no longer has the archive, or can't be read.
@@ -226,15 +239,14 @@ type locationError struct {
 	err   error
 }
 
-func (b *locationError) Error() string { return b.err.Error() }
-func (b *locationError) Unwrap() error { return b.err }
+func (e *locationError) Error() string { return e.err.Error() }
+func (e *locationError) Unwrap() error { return e.err }
 
 // classifyReadError turns a failed read of a location into a locationError. The error of an unreachable node stays as it is,
 // because the node may be back soon.
 func classifyReadError(name string, err error) error {
-	var of *executor.Error
 	switch {
-	case errors.As(err, &of) && (of.Kind == executor.Unreachable || of.Kind == executor.Interrupted):
+	case isContactError(err):
 		return err
 	case errors.Is(err, fs.ErrNotExist):
 		return &locationError{backups.Missing, err}
@@ -242,4 +254,13 @@ func classifyReadError(name string, err error) error {
 		return &locationError{backups.Altered, err}
 	}
 	return &locationError{unreadable, fmt.Errorf("reading %s: %w", name, err)}
+}
+
+// isContactError reports whether an error says that a node was unreachable, or that the connection to it was lost.
+func isContactError(err error) bool {
+	nodeErr, ok := errors.AsType[*executor.Error](err)
+	if !ok {
+		return false
+	}
+	return nodeErr.Kind == executor.Unreachable || nodeErr.Kind == executor.Interrupted
 }

@@ -17,7 +17,7 @@ import (
 	"alsbot/store"
 )
 
-// This file guards the step that removes a backup's file from its node in favor of its copies.
+// This file guards the offload: the step that removes a backup's file from its node, so that only its copies remain.
 
 // readingsBefore returns the steps that read copies just before step i.
 func readingsBefore(r *runs.Run, i int) []runs.StepRecord {
@@ -28,12 +28,16 @@ func readingsBefore(r *runs.Run, i int) []runs.StepRecord {
 	return r.Steps[first:i]
 }
 
-// readCopiesAnew forgets the readings for the removals that haven't been sent. The copies may have changed while alsbot was stopped.
-func readCopiesAnew(r *runs.Run) {
+// resetCopyReadings resets the steps that read copies before each offload that hasn't been sent, so that they run again. The copies
+// may have changed while alsbot was stopped.
+func resetCopyReadings(r *runs.Run) {
 	for i, s := range r.Steps {
-		if _, offloads := backup.Offloads(s.Step); !offloads || s.Sent || !s.Ended.IsZero() {
+		_, offloads := backup.Offloads(s.Step)
+		isPending := !s.Sent && s.Ended.IsZero()
+		if !offloads || !isPending {
 			continue
 		}
+
 		readings := readingsBefore(r, i)
 		for k, old := range readings {
 			readings[k] = runs.StepRecord{Step: old.Step, ID: old.ID, Blob: old.Blob}
@@ -41,8 +45,8 @@ func readCopiesAnew(r *runs.Run) {
 	}
 }
 
-// skipUnsafeOffload ends such a step without sending it, unless each location of the present config has just shown an intact copy,
-// and no request has come to need the file.
+// skipUnsafeOffload ends step i without sending it, if the step is an offload that is no longer safe. An offload is safe if each
+// location of the present config has just shown an intact copy, keep_on_host is unchanged, and no request needs the file.
 func (w *Worker) skipUnsafeOffload(ctx context.Context, r *runs.Run, i int) (skipped bool, err error) {
 	id, offloads := backup.Offloads(r.Steps[i].Step)
 	if !offloads {
@@ -54,17 +58,18 @@ func (w *Worker) skipUnsafeOffload(ctx context.Context, r *runs.Run, i int) (ski
 		return false, err
 	}
 
-	a, _ := archives.Recorded(r.Cluster, id) // The plan was made from this record.
+	archive, _ := archives.Recorded(r.Cluster, id) // The plan was made from this record.
 	var isHeld bool
 	if err := w.Store.View(ctx, func(tx store.Tx) (err error) {
-		isHeld, err = runs.IsBackupHeld(tx, a)
+		isHeld, err = runs.IsBackupHeld(tx, archive)
 		return err
 	}); err != nil {
 		return false, err
 	}
 
-	in, _ := w.Config.Cluster(r.Request.Cluster)
-	if !isHeld && w.Config.KeepOnHostNow(in) == r.Cluster.KeepOnHost && backup.HasCopies(a, in.Backup.Fetch, readings) {
+	c, _ := w.Config.Cluster(r.Request.Cluster)
+	isStillDue := !isHeld && w.Config.KeepOnHostNow(c) == r.Cluster.KeepOnHost
+	if isStillDue && backup.HasCopies(archive, c.Backup.Fetch, readings) {
 		return false, nil
 	}
 
@@ -72,21 +77,25 @@ func (w *Worker) skipUnsafeOffload(ctx context.Context, r *runs.Run, i int) (ski
 	return true, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
-// readFor reads a copy for a run. A prune demands more than that the copy is readable today, because the copy will be all that is left.
-func (co Courier) readFor(ctx context.Context, r runs.Run, in config.Cluster, one backups.Copy) (copies.ReadResult, error) {
-	found, err := copies.Read(ctx, co.Config, in, one)
-	if err != nil || found.State != copies.Whole || r.Request.Operation != backup.Prune.Name {
-		return found, err
-	}
-
-	place, err := offsite.Open(co.Config, one.Dir())
+// readFor reads a copy for a run. For a prune, it also checks the copy's record, and that the copy will stay readable, because the
+// copy will be all that is left of the backup.
+func (co Courier) readFor(ctx context.Context, r runs.Run, c config.Cluster, backupCopy backups.Copy) (copies.ReadResult, error) {
+	result, err := copies.Read(ctx, co.Config, c, backupCopy)
 	if err != nil {
-		return found, err
+		return result, err
+	}
+	if result.State != copies.Whole || r.Request.Operation != backup.Prune.Name {
+		return result, nil
 	}
 
-	// A recovery needs the record. It also shows a node that the copy is the node's own file.
-	if _, err := place.Read(ctx, path.Base(one.Place)); err != nil {
-		return found, fmt.Errorf("reading the record of %s: %w", one.Place, err)
+	dir, err := offsite.Open(co.Config, backupCopy.Dir())
+	if err != nil {
+		return result, err
 	}
-	return found, copies.Dependable(ctx, co.Config, in, one)
+
+	// A recovery needs the record. The record also lets a node notice if the copy is the node's own file.
+	if _, err := dir.Read(ctx, path.Base(backupCopy.Place)); err != nil {
+		return result, fmt.Errorf("reading the record of %s: %w", backupCopy.Place, err)
+	}
+	return result, copies.Dependable(ctx, co.Config, c, backupCopy)
 }

@@ -18,13 +18,13 @@ import (
 	"alsbot/jobs/driver"
 )
 
-// This file has what a roll does about the hosts that have passed: it notes what they have proved, and looks at them again.
+// This file contains what a roll does about the hosts that passed their turns: it notes what they proved, and inspects them again.
 
-// trialsOf returns what a turn puts to the test if some services have restarted in it: those services, and the versions that it has
-// installed. The first host of each trial is observed for a crash loop.
+// trialsOf returns the trials of a turn, which are the things that the turn puts to the test: the services that restarted in it, and the
+// versions that it installed. A turn in which nothing restarted has no trials. The first host of each trial is observed for a crash loop.
 func trialsOf(steps []runs.StepRecord, restarted []string) (trials []string) {
 	for _, service := range restarted {
-		template, _, _ := strings.Cut(service, "@")
+		template, _, _ := strings.Cut(service, "@") // All instances of a systemd template are one trial.
 		trials = append(trials, template)
 	}
 	for _, s := range steps {
@@ -35,62 +35,76 @@ func trialsOf(steps []runs.StepRecord, restarted []string) (trials []string) {
 	return trials
 }
 
-// noteTrials notes the trials of a turn that has ended, if its host was observed and has passed.
+// noteTrials notes the trials of an ended turn as passed, if the turn's host was observed without a failure.
 func (ro *rolling) noteTrials(steps []runs.StepRecord) {
 	check := checkIn(steps, turn.Compare)
 	if !check.Observed {
 		return
 	}
-	survived := map[string]bool{}
-	maps.Copy(survived, ro.survived)
+
+	passed := map[string]bool{} // Running lanes still read the old map.
+	maps.Copy(passed, ro.survived)
 	for _, trial := range trialsOf(steps, check.Restarted) {
-		survived[trial] = true
+		passed[trial] = true
 	}
-	ro.survived = survived
+	ro.survived = passed
 }
 
-// checkedHost is a host that a roll looks at outside its turn. Until it has passed that turn, its baseline has only sites.
+// checkedHost is a host that a roll inspects outside the host's turn. Until the host has passed its turn, its baseline contains only sites.
 type checkedHost struct {
 	name     string
-	host     int // host is its index in the fleet.
+	index    int // index is the host's position in the fleet.
 	baseline baseline.Baseline
 	lost     []baseline.Loss
-	beside   []string // beside is that of baseline.Check.
+	beside   []string // beside lists the other hosts whose turns were running when a site was lost.
 }
 
-// passedAmong returns those of some hosts that were back at their baselines, and have completed their turns.
+// passedAmong returns those of some hosts that completed their turns, and were back at their baselines then. Each comes with the
+// baseline that it still has to meet.
 func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
-	for i, at := range ro.turns {
+	for i, turnSpan := range ro.turns {
 		h := ro.fleet.Hosts[i]
-		if h.Stage != roll.Finished || !ro.run.Plan.Roll.Compares || !slices.Contains(hosts, h.Name) {
+		wasCompared := h.Stage == roll.Finished && ro.run.Plan.Roll.Compares
+		if !wasCompared || !slices.Contains(hosts, h.Name) {
 			continue
 		}
-		steps := ro.run.Steps[at.first:at.end]
-		if before := checkIn(steps, turn.Baseline).Baseline; before != nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad) {
-			due := before.Without(checkIn(steps, turn.Compare).Reported).While(baseline.InService).BetweenTurns()
-			passed = append(passed, checkedHost{name: h.Name, host: i, baseline: due})
+
+		steps := ro.run.Steps[turnSpan.first:turnSpan.end]
+		before := checkIn(steps, turn.Baseline).Baseline
+		if before == nil || slices.ContainsFunc(steps, runs.StepRecord.Bad) {
+			continue
 		}
+
+		reported := checkIn(steps, turn.Compare).Reported
+		expected := before.Without(reported).While(baseline.InService).BetweenTurns()
+		passed = append(passed, checkedHost{name: h.Name, index: i, baseline: expected})
 	}
 
 	return passed
 }
 
-func inspects(hosts []checkedHost) (probes []model.Step) {
+// inspectProbes returns the probes that read the services and sites in the baselines of some hosts.
+func inspectProbes(hosts []checkedHost) (probes []model.Step) {
 	for _, h := range hosts {
-		probes = append(probes, roll.InspectProbe(h.name, baseline.OnlyActive(baseline.InspectCommand(h.baseline.Subjects()...))))
+		command := baseline.OnlyActive(baseline.InspectCommand(h.baseline.Subjects()...))
+		probes = append(probes, roll.InspectProbe(h.name, command))
 	}
 	return probes
 }
 
-// relapsedAmong returns those of some hosts that have lost something, with their losses. seen has the results of inspects.
+// relapsedAmong returns those of some hosts that have lost a part of their baselines, with their losses. A service that has moved to
+// another host is no loss. seen contains the results of inspectProbes.
 func (ro *rolling) relapsedAmong(ctx context.Context, hosts []checkedHost, seen model.Results) (relapsed []checkedHost) {
 	byNode := seen.ByNode()
 	for _, h := range hosts {
-		look, rules := roll.ObservationOf(byNode[h.name], h.name), roll.RulesOf(ro.run.Cluster)
-		h.baseline = h.baseline.Without(h.baseline.SwitchedOff(look)) // No package's script is at work after a turn.
-		h.lost = h.baseline.Recheck(look, rules)
+		observation := roll.ObservationOf(byNode[h.name], h.name)
+		rules := roll.RulesOf(ro.run.Cluster)
+
+		// No package's script runs after a turn, so a service that is switched off now was switched off on purpose.
+		h.baseline = h.baseline.Without(h.baseline.SwitchedOff(observation))
+		h.lost = h.baseline.Recheck(observation, rules)
 		if moved := ro.w.movesAmong(ctx, ro.run, h.name, h.lost); len(moved) > 0 {
-			h.lost = h.baseline.Without(moved).Recheck(look, rules)
+			h.lost = h.baseline.Without(moved).Recheck(observation, rules)
 		}
 		if len(h.lost) > 0 {
 			relapsed = append(relapsed, h)
@@ -105,10 +119,10 @@ func (ro *rolling) recoveryPatience() time.Duration {
 	return 2 * roll.RulesOf(ro.run.Cluster).Recovery()
 }
 
-// checkAtTheEnd looks once more at all hosts that have passed. A host that has failed since, and doesn't recover, fails the run.
+// checkAtTheEnd inspects all hosts that passed their turns once more. A host that has failed since, and doesn't recover, fails the run.
 func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
-	later := ro.run.Steps[ro.turns[len(ro.turns)-1].end:]
-	checkedBefore := slices.ContainsFunc(later, func(s runs.StepRecord) bool { return s.Sent })
+	stepsAfterRoll := ro.run.Steps[ro.turns[len(ro.turns)-1].end:]
+	checkedBefore := slices.ContainsFunc(stepsAfterRoll, func(s runs.StepRecord) bool { return s.Sent })
 	if checkedBefore || ro.w.movedNode(*ro.run, ro.run.Plan.Health) != "" {
 		return nil
 	}
@@ -122,36 +136,51 @@ func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
 
-	err := ro.checkHealthAtTheEnd(ctx, waiting)
-	if err == nil && errors.Is(context.Cause(waiting), driver.ErrCancelled) {
+	if err := ro.checkHealthAtTheEnd(ctx, waiting); err != nil {
+		return err
+	}
+
+	if errors.Is(context.Cause(waiting), driver.ErrCancelled) { // A cancel interrupted the check, which is repeated without waiting.
 		return cmp.Or(ro.w.refresh(ctx, ro.run), ro.checkHealthAtTheEnd(ctx, ctx))
 	}
-	return err
+	return nil
 }
 
-// compareAtTheEnd fails each host that has lost something, unless it recovers or a start helps. A cancel ends the comparison.
+// compareAtTheEnd compares all hosts that passed their turns with their baselines. It fails each host that has lost something, unless
+// the host recovers by itself, or after alsbot starts the lost service. A cancel ends the comparison.
 func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
 	hosts := ro.passedAmong(ro.run.Cluster.NodeNames())
-	for began := time.Now(); len(hosts) > 0 && ro.run.Cancel == nil; {
-		looking, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
-		seen, err := ro.w.Prober.Probe(looking, ro.run.Cluster, inspects(hosts))
-		hosts = ro.relapsedAmong(looking, hosts, seen)
+	began := time.Now()
+	for len(hosts) > 0 && ro.run.Cancel == nil {
+		probing, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
+		seen, err := ro.w.Prober.Probe(probing, ro.run.Cluster, inspectProbes(hosts))
+		hosts = ro.relapsedAmong(probing, hosts, seen)
 		stop()
-		if err := cmp.Or(ctx.Err(), err, ro.w.refresh(ctx, ro.run)); err != nil || ro.run.Cancel != nil {
+		if err := cmp.Or(ctx.Err(), err, ro.w.refresh(ctx, ro.run)); err != nil {
 			return err
+		}
+		if ro.run.Cancel != nil {
+			return nil
 		}
 
 		if ro.halted.Load() { // The run has failed already, and a host that doesn't answer shows no loss.
 			hosts = slices.DeleteFunc(hosts, func(h checkedHost) bool { return h.lost[0].Kind == baseline.Unreadable })
 		}
 
-		switch hasWaited, err := ro.awaitReturn(ctx, hosts); {
-		case err != nil, len(withoutLostSites(hosts)) == 0 && !hasWaited:
+		hasWaited, err := ro.awaitReturn(ctx, hosts)
+		if err != nil {
 			return err
-		case hasWaited:
-			hosts, began = ro.passedAmong(ro.run.Cluster.NodeNames()), time.Now()
+		}
+
+		failed := withoutLostSites(hosts)
+		switch {
+		case hasWaited: // The observations are outdated, so the comparison begins anew.
+			hosts = ro.passedAmong(ro.run.Cluster.NodeNames())
+			began = time.Now()
+		case len(failed) == 0:
+			return nil
 		case time.Since(began) > ro.recoveryPatience():
-			return ro.failOutsideTurns(ctx, withoutLostSites(hosts)...)
+			return ro.failOutsideTurns(ctx, failed...)
 		default:
 			sleep(ctx, verifyPause)
 		}
@@ -160,7 +189,7 @@ func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
 	return nil
 }
 
-// awaitReturn gives the services and sites that some hosts have lost their chance to return. It returns true if it has waited.
+// awaitReturn gives the services and sites that some hosts have lost a chance to return. hasWaited is true if it waited for any.
 func (ro *rolling) awaitReturn(ctx context.Context, failed []checkedHost) (hasWaited bool, err error) {
 	if hasWaited, err := ro.revive(ctx, failed); hasWaited || err != nil {
 		return hasWaited, err
@@ -172,7 +201,7 @@ func (ro *rolling) awaitReturn(ctx context.Context, failed []checkedHost) (hasWa
 func (ro *rolling) failOutsideTurns(ctx context.Context, hosts ...checkedHost) error {
 	for _, h := range hosts {
 		fail := ro.failAfterTurn
-		if ro.fleet.Hosts[h.host].Stage == roll.Waiting {
+		if ro.fleet.Hosts[h.index].Stage == roll.Waiting {
 			fail = ro.failBeforeTurn
 		}
 		if err := fail(ctx, h); err != nil {
@@ -182,27 +211,29 @@ func (ro *rolling) failOutsideTurns(ctx context.Context, hosts ...checkedHost) e
 	return nil
 }
 
-// failAfterTurn fails the comparison of a host that had passed. That leaves the baseline in the host's record.
+// failAfterTurn fails the comparison of a host that had passed, and halts the roll. The baseline then stays in the host's record.
 func (ro *rolling) failAfterTurn(ctx context.Context, h checkedHost) error {
 	ro.halted.Store(true)
-	return ro.w.failComparison(ctx, ro.run, ro.comparisonOf(h.host), h)
+	return ro.w.failComparison(ctx, ro.run, ro.comparisonOf(h.index), h)
 }
 
+// failComparison marks the comparison step s, which had passed, as failed with the losses of h, and stores the step.
 func (w *Worker) failComparison(ctx context.Context, r *runs.Run, s *runs.StepRecord, h checkedHost) error {
-	s.Services.Lost, s.Services.Beside = h.lost, h.beside
+	s.Services.Lost = h.lost
+	s.Services.Beside = h.beside
 	s.Services.Relapsed = true
 	s.Trouble = w.explainLosses(ctx, r, h.name, &s.Services)
 	return w.putStep(ctx, r.ID, *s)
 }
 
-// comparisonOf returns the step that compares one of the fleet's hosts with its baseline. The roll must be one that compares.
-func (ro *rolling) comparisonOf(host int) *runs.StepRecord {
-	steps := ro.run.Steps[ro.turns[host].first:ro.turns[host].end]
+// comparisonOf returns the step that compares the fleet's host at an index with its baseline. The roll must be one that compares.
+func (ro *rolling) comparisonOf(index int) *runs.StepRecord {
+	steps := ro.run.Steps[ro.turns[index].first:ro.turns[index].end]
 	return &steps[inPhase(steps, turn.Compare)]
 }
 
-// checkHealthAtTheEnd fails the health check of each node that the roll has worked on, and that is no longer healthy. If the work
-// has failed on a node, it checks none, because that node may be the cause.
+// checkHealthAtTheEnd repeats the health check of each node that the roll worked on, and fails that step if the node is no longer
+// healthy. If the work failed on a node, it checks no node, because the failed node may be the cause of the others' trouble.
 func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 	beforeOrAfterWork := []turn.Phase{turn.Others, turn.Drain, turn.Baseline, turn.Undrain, turn.Pause}
 	hasFailedAtWork := func(s runs.StepRecord) bool { return s.Bad() && !slices.Contains(beforeOrAfterWork, s.Step.Turn.Phase) }
@@ -212,9 +243,10 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 
 	var nodes []string
 	checks := map[string]*runs.StepRecord{}
-	for i, at := range ro.turns {
+	for i, turnSpan := range ro.turns {
 		h := ro.fleet.Hosts[i]
-		check := &ro.run.Steps[at.first+inPhase(ro.run.Steps[at.first:at.end], turn.Healthy)]
+		offset := inPhase(ro.run.Steps[turnSpan.first:turnSpan.end], turn.Healthy)
+		check := &ro.run.Steps[turnSpan.first+offset]
 		if check.Exit != nil && !h.Returns {
 			nodes = append(nodes, h.Name)
 			checks[h.Name] = check
@@ -225,22 +257,12 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 		return nil
 	}
 
-	var health map[string]roll.Health
-	_, err := await(waiting, checks[nodes[0]].Step.Patience, func() (string, bool, error) {
-		seen, err := ro.w.probeHealth(waiting, ro.run.Cluster, ro.checklist, ro.checklist.Probes(nodes...))
-		health = ro.checklist.Read(seen, nodes...)
-		nodes = slices.DeleteFunc(nodes, func(node string) bool { return health[node].Why == "" || (health[node].Unasked && ro.halted.Load()) })
-		if len(nodes) == 0 {
-			return "", false, err
-		}
-		hasWaitedBefore := ro.halted.Load() && ro.health[nodes[0]].Why != ""
-		return "a node has relapsed", !hasWaitedBefore && ro.run.Cancel == nil, err
-	})
+	unhealthy, health, err := ro.awaitHealthy(waiting, nodes, checks[nodes[0]].Step.Patience)
 	if err != nil || waiting.Err() != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
 
-	for _, node := range nodes {
+	for _, node := range unhealthy {
 		s := checks[node]
 		s.Services.Relapsed = true
 		s.Cause = cause.Unhealthy
@@ -251,4 +273,30 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 	}
 
 	return nil
+}
+
+// awaitHealthy checks some nodes until each was healthy once, or patience has passed. It returns the nodes that are still unhealthy,
+// and the results of the last check. It doesn't wait after a cancel, or for a node for which a halted roll has already waited.
+func (ro *rolling) awaitHealthy(ctx context.Context, nodes []string, patience time.Duration) (
+	unhealthy []string, health map[string]roll.Health, err error) {
+	unhealthy = slices.Clone(nodes)
+	_, err = await(ctx, patience, func() (string, bool, error) {
+		seen, err := ro.w.probeHealth(ctx, ro.run.Cluster, ro.checklist, ro.checklist.Probes(unhealthy...))
+		if err != nil {
+			return "", false, err
+		}
+
+		health = ro.checklist.Read(seen, unhealthy...)
+		unhealthy = slices.DeleteFunc(unhealthy, func(node string) bool {
+			isExcused := health[node].Unasked && ro.halted.Load() // The run has failed already, and the checking host doesn't answer.
+			return health[node].Why == "" || isExcused
+		})
+		if len(unhealthy) == 0 {
+			return "", false, nil
+		}
+
+		hasWaitedBefore := ro.halted.Load() && ro.health[unhealthy[0]].Why != ""
+		return "a node has relapsed", !hasWaitedBefore && ro.run.Cancel == nil, nil
+	})
+	return unhealthy, health, err
 }

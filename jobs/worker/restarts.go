@@ -55,7 +55,7 @@ func (ro *rolling) failedRestartsFor(host string) (all []baseline.FailedRestart)
 // hasRun reports whether a host has passed its turn while the services of a failed restart ran that version.
 func (ro *rolling) hasRun(host string, f baseline.FailedRestart) bool {
 	for _, h := range ro.passedAmong([]string{host}) {
-		steps := ro.run.Steps[ro.turns[h.host].first:ro.turns[h.host].end]
+		steps := ro.run.Steps[ro.turns[h.index].first:ro.turns[h.index].end]
 		spared := baseline.FailedRestartRisks(checkIn(steps, turn.Baseline).OldCode, []baseline.FailedRestart{f})
 		if checkIn(steps, turn.Compare).Observed && len(spared) == 0 && slices.ContainsFunc(f.Units, h.baseline.Has) {
 			return true

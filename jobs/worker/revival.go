@@ -87,8 +87,8 @@ func (ro *rolling) watchBetweenTurns(host int, b baseline.Baseline) *baseline.Wa
 // bystandersAmong returns those of some hosts that the turn of another host may have cost a service or a site.
 func (ro *rolling) bystandersAmong(hosts []string) (all []bystander) {
 	for _, h := range ro.passedAmong(hosts) {
-		if ro.othersHaveWorkedAfter(ro.comparisonOf(h.host)) {
-			all = append(all, bystander{h.name, h.host, ro.watchBetweenTurns(h.host, h.baseline)})
+		if ro.othersHaveWorkedAfter(ro.comparisonOf(h.index)) {
+			all = append(all, bystander{h.name, h.index, ro.watchBetweenTurns(h.index, h.baseline)})
 		}
 	}
 
@@ -203,7 +203,7 @@ func (ro *rolling) probations() (open []*probation) {
 	for _, h := range ro.bystandersAmong(hosts) {
 		h.watch = h.watch.OnProbation(lost[h.name])
 		if baseline.OnlySites(lost[h.name]) {
-			h.watch.Check.Beside = ro.lastAtWork(checkedHost{name: h.name, host: h.host})
+			h.watch.Check.Beside = ro.lastAtWork(checkedHost{name: h.name, index: h.host})
 		}
 		open = append(open, &probation{bystander: h, lost: lost[h.name], answered: time.Now()})
 	}
@@ -238,7 +238,7 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 	}
 
 	for _, p := range open {
-		if err := ro.failOutsideTurns(ctx, checkedHost{name: p.name, host: p.host, lost: p.lost, beside: p.watch.Check.Beside}); err != nil {
+		if err := ro.failOutsideTurns(ctx, checkedHost{name: p.name, index: p.host, lost: p.lost, beside: p.watch.Check.Beside}); err != nil {
 			return err
 		}
 	}

@@ -128,7 +128,7 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 	watch.Settled = ended
 	watch.Check.Started, watch.Check.Retried = s.record.Services.Started, s.record.Services.Retried
 	watch.IsTrial = func(restarted []string) bool {
-		return before.Inherited || slices.ContainsFunc(trialsOf(s.run.Steps, restarted), func(trial string) bool { return !s.survived[trial] })
+		return before.Inherited || slices.ContainsFunc(trialsOf(s.run.Steps, restarted), func(trial string) bool { return !s.passedTrials[trial] })
 	}
 
 	// The configs are tested again only if one of them is in doubt.

@@ -17,7 +17,7 @@ import (
 
 // lastAtWork returns the host whose turn was at work last, if that was after the comparison of the host h.
 func (ro *rolling) lastAtWork(h checkedHost) (last []string) {
-	latest := ro.comparisonOf(h.host).Ended
+	latest := ro.comparisonOf(h.index).Ended
 	for i := range ro.run.Steps {
 		s := &ro.run.Steps[i]
 		at := s.Step.Turn
@@ -57,7 +57,7 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 		ro.sitesAwaited[h.name] = true
 		if h.beside = ro.lastAtWork(h); len(h.beside) == 0 || !ro.halted.Load() { // A turn that has failed explains the loss.
 			found := baseline.Check{Lost: h.lost, Beside: h.beside}
-			watch := ro.watchBetweenTurns(h.host, h.baseline).OfSites(h.baseline.Sites, found)
+			watch := ro.watchBetweenTurns(h.index, h.baseline).OfSites(h.baseline.Sites, found)
 			watch.MayRestart = watch.MayRestart && len(h.beside) > 0
 			open = append(open, &siteWait{h, watch})
 		}

@@ -25,7 +25,7 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 	plan.Health = ro.checklist.Of(h.Name)
 	l.run.Plan = &plan
 	l.run.Cluster.Suspects.Restarts = ro.failedRestartsFor(h.Name)
-	l.survived = ro.survived
+	l.passedTrials = ro.survived
 	l.revived = ro.revivalsOn(h.Name)
 	l.turnsAtWork = &ro.turnsAtWork
 	name := h.Name

@@ -46,7 +46,7 @@ func (ro *rolling) failedAmong(waiting []int, seen model.Results) (failed []chec
 		name := ro.fleet.Hosts[host].Name
 		if lost := roll.FailedWhileWaiting(ro.run.Cluster, ro.run.Plan.Roll, name, roll.ObservationOf(byNode[name], name)); len(lost) > 0 {
 			sites := baseline.Baseline{Sites: ro.run.Plan.Roll.SitesOn(name)}.BetweenTurns()
-			failed = append(failed, checkedHost{name: name, host: host, lost: lost, baseline: sites})
+			failed = append(failed, checkedHost{name: name, index: host, lost: lost, baseline: sites})
 		}
 	}
 	return failed
@@ -57,6 +57,6 @@ func (ro *rolling) failBeforeTurn(ctx context.Context, h checkedHost) error {
 	check := baseline.Check{Lost: h.lost, Relapsed: true, Beside: h.beside}
 	check.Baseline = new(roll.BaselineOfWaiting(ro.run.Cluster, ro.run.Plan.Roll, h.name, check.LostServices()))
 	why := ro.w.explainLosses(ctx, ro.run, h.name, &check)
-	ro.run.Steps[ro.turns[h.host].first].Services = check
-	return ro.stop(ctx, h.host, errors.New(why))
+	ro.run.Steps[ro.turns[h.index].first].Services = check
+	return ro.stop(ctx, h.index, errors.New(why))
 }

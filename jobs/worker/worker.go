@@ -98,7 +98,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 		return planner.FailRun(ctx, w.Ledger, r.ID, err)
 	}
 	prepareResumedSteps(&r)
-	readCopiesAnew(&r)
+	resetCopyReadings(&r)
 	ahead := new(readAhead)
 	defer ahead.end()
 	for first := 0; first < len(r.Steps); {
