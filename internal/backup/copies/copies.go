@@ -209,16 +209,16 @@ func Open(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 // decryptFrom returns the decrypted content of a file, from an offset in that content on. If reading the file fails, it returns that
 // error, which the decryption would report as damage.
 func decryptFrom(ctx context.Context, encrypted io.Reader, identity string, offset int64) (io.Reader, error) {
-	raw := &source{ctx: ctx, r: encrypted}
+	raw := &contextReader{ctx: ctx, r: encrypted}
 	decrypted, err := Decrypt(raw, identity)
 	if err != nil {
-		return nil, cmp.Or(raw.bad, err)
+		return nil, cmp.Or(raw.err, err)
 	}
 
-	plain := unsealed{Reader: decrypted, raw: raw}
+	plain := decryptedReader{Reader: decrypted, raw: raw}
 	_, err = io.CopyN(io.Discard, plain, offset)
-	if raw.bad != nil {
-		return nil, raw.bad
+	if raw.err != nil {
+		return nil, raw.err
 	}
 	if err != nil {
 		return nil, err

@@ -15,80 +15,98 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// directory is a place on the alsbot host. Links are not followed out of it.
+// directory is a location on the alsbot host. Links are not followed out of it.
 type directory string
 
-// PartName returns the name that a file has until it is whole.
+// PartName returns the name that a file has until it is complete.
 func PartName(name string) string { return "." + name + ".part" }
 
-// PartOf returns the name of the whole file that an unfinished one belongs to.
+// PartOf returns the name of the complete file that an unfinished file belongs to. It reports false for any other name.
 func PartOf(name string) (string, bool) {
 	whole, ok := strings.CutSuffix(name, ".part")
 	return strings.TrimPrefix(whole, "."), ok && strings.HasPrefix(whole, ".")
 }
 
-// Point returns where the filesystem of a directory of the alsbot host is mounted; "" if
-// that is /, or if there is no such directory, or if its disk doesn't answer.
+// Point returns where the filesystem of a directory of the alsbot host is mounted. It returns "" if that is /, if there is no such
+// directory, or if its disk doesn't answer.
 func Point(dir string) string {
-	found, _ := ask(context.Background(), directory(dir), func() (string, error) { return point(dir), nil }, nil)
-	return found
+	read := func() (string, error) { return mountPointOf(dir), nil }
+	point, _ := timedCall(context.Background(), directory(dir), read, nil)
+	return point
 }
 
-// Free is how many bytes we may still write in a directory of this host; -1 when that cannot be known.
+// Free returns how many bytes alsbot may still write in a directory of this host, or -1 if that is unknown.
 func Free(dir string) int64 {
-	found, err := ask(context.Background(), directory(dir), func() (int64, error) { return freeIn(dir), nil }, nil)
+	read := func() (int64, error) { return freeIn(dir), nil }
+	free, err := timedCall(context.Background(), directory(dir), read, nil)
 	if err != nil {
 		return -1
 	}
-	return found
+	return free
 }
 
-// FreeSpace returns the free space, the mount point and the unfinished copies. It fails only if the disk doesn't answer, and leaves
-// other faults to the copy.
+// FreeSpace returns the free space, the mount point and the unfinished copies. It fails only if the disk doesn't answer, and Free is
+// then -1. Other faults show when a copy is made.
 func (d directory) FreeSpace(ctx context.Context) (model.CopyLocation, error) {
-	space, err := ask(ctx, d, func() (model.CopyLocation, error) {
-		h := model.CopyLocation{Dir: string(d), Free: freeIn(string(d)), Point: point(string(d))}
-		entries, _ := os.ReadDir(string(d))
-		for _, entry := range entries {
-			whole, isPart := PartOf(entry.Name())
-			if !isPart {
-				continue
-			}
-			if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
-				if h.Parts == nil {
-					h.Parts = map[string]int64{}
-				}
-				h.Parts[whole] = info.Size()
-			}
-		}
-
-		return h, nil
-	}, nil)
-	if err != nil {
-		space.Free = -1
+	dir := string(d)
+	read := func() (model.CopyLocation, error) {
+		return model.CopyLocation{Dir: dir, Free: freeIn(dir), Point: mountPointOf(dir), Parts: partSizes(dir)}, nil
 	}
 
-	return space, err
+	space, err := timedCall(ctx, d, read, nil)
+	if err != nil {
+		return model.CopyLocation{Free: -1}, err
+	}
+	return space, nil
 }
 
-func point(dir string) string {
-	own, err := os.Stat(dir)
-	for dir = filepath.Clean(dir); err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if up, bad := os.Stat(filepath.Dir(dir)); bad != nil || deviceOf(up) != deviceOf(own) {
+// partSizes returns the sizes of the unfinished copies in a directory, by the names that they get when they are complete. It returns
+// nil if it finds none. It blocks while the disk hangs.
+func partSizes(dir string) (sizes map[string]int64) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		finalName, isPart := PartOf(entry.Name())
+		if !isPart {
+			continue
+		}
+		info, err := entry.Info()
+		if err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+
+		if sizes == nil {
+			sizes = map[string]int64{}
+		}
+		sizes[finalName] = info.Size()
+	}
+	return sizes
+}
+
+// mountPointOf is like Point, but has no time limit. It walks up from dir until the parent is on another device.
+func mountPointOf(dir string) string {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return ""
+	}
+
+	for dir = filepath.Clean(dir); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		parent, err := os.Stat(filepath.Dir(dir))
+		if err != nil || deviceOf(parent) != deviceOf(info) {
 			return dir
 		}
 	}
 	return ""
 }
 
+// deviceOf returns the number of the device that contains a file.
 func deviceOf(info os.FileInfo) uint64 {
-	own, _ := info.Sys().(*syscall.Stat_t)
-	return uint64(own.Dev) //nolint:unconvert // it has another type elsewhere
+	stat, _ := info.Sys().(*syscall.Stat_t)
+	return uint64(stat.Dev) //nolint:unconvert // Dev has another type on other systems.
 }
 
-// within makes a call in the opened directory, with a time limit.
-func within[T any](ctx context.Context, d directory, call func(*os.Root) (T, error)) (T, error) {
-	return ask(ctx, d, func() (none T, _ error) {
+// inRoot opens the directory and makes a call in it, with a time limit.
+func inRoot[T any](ctx context.Context, d directory, call func(*os.Root) (T, error)) (T, error) {
+	return timedCall(ctx, d, func() (none T, _ error) {
 		root, err := d.root()
 		if err != nil {
 			return none, err
@@ -98,12 +116,13 @@ func within[T any](ctx context.Context, d directory, call func(*os.Root) (T, err
 	}, nil)
 }
 
-// change is within for a call without a result.
+// change is like inRoot, for a call without a result.
 func (d directory) change(ctx context.Context, call func(*os.Root) error) error {
-	_, err := within(ctx, d, func(root *os.Root) (any, error) { return nil, call(root) })
+	_, err := inRoot(ctx, d, func(root *os.Root) (any, error) { return nil, call(root) })
 	return err
 }
 
+// errDirectory marks the failure to open the directory itself, as opposed to a file in it.
 var errDirectory = errors.New("the directory on the alsbot host")
 
 // root opens the directory. It blocks while the disk hangs.
@@ -116,29 +135,38 @@ func (d directory) root() (*os.Root, error) {
 	return root, nil
 }
 
-// hold locks f until it is closed. It returns an error if another run is writing the file of that name, or has just finished or
-// restarted it. On a filesystem without locks, it always succeeds.
-func hold(dir *os.Root, f *os.File, name string) error {
-	taken := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-	mine, err := f.Stat()
-	there, bad := dir.Lstat(name)
-	if errors.Is(taken, syscall.EWOULDBLOCK) || err != nil || bad != nil || !os.SameFile(mine, there) {
-		return fmt.Errorf("another run is writing %s", name)
+// lockPart locks the partial file f, which was opened under a name in dir, until f is closed. It returns an error if another run is
+// writing the file of that name, or just finished or restarted it. A filesystem without locks causes no error.
+func lockPart(dir *os.Root, f *os.File, name string) error {
+	errBusy := fmt.Errorf("another run is writing %s", name)
+	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
+		return errBusy
+	}
+
+	// Another run may have renamed or removed the file since f was opened.
+	opened, err := f.Stat()
+	if err != nil {
+		return errBusy
+	}
+	current, err := dir.Lstat(name)
+	if err != nil || !os.SameFile(opened, current) {
+		return errBusy
 	}
 	return nil
 }
 
-// syncDir puts the names in a directory onto the disk.
+// syncDir flushes the entries of a directory to the disk.
 func syncDir(dir *os.Root) error {
-	d, err := dir.Open(".")
+	f, err := dir.Open(".")
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.Sync(), d.Close())
+	return errors.Join(f.Sync(), f.Close())
 }
 
+// Open returns a file's content from an offset on. The opening and each read have a time limit.
 func (d directory) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, error) {
-	return ask(ctx, d, func() (io.ReadCloser, error) {
+	open := func() (io.ReadCloser, error) {
 		d.touch()
 		f, err := os.OpenFile(filepath.Join(string(d), name), os.O_RDONLY|syscall.O_NONBLOCK, 0) // A named pipe must not block.
 		if err != nil {
@@ -147,12 +175,16 @@ func (d directory) Open(ctx context.Context, name string, offset int64) (io.Read
 		if _, err := f.Seek(offset, io.SeekStart); err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
-		return reader{&guard{ctx: ctx, disk: d, release: f.Close}, f}, nil
-	}, func(r io.ReadCloser) { _ = r.Close() })
+		return reader{guard: &guard{ctx: ctx, disk: d, release: f.Close}, from: f}, nil
+	}
+
+	closeAbandoned := func(r io.ReadCloser) { _ = r.Close() }
+	return timedCall(ctx, d, open, closeAbandoned)
 }
 
+// Size returns a file's size, or -1 if it isn't a regular file. The error is fs.ErrNotExist only if the directory itself exists.
 func (d directory) Size(ctx context.Context, name string) (int64, error) {
-	info, err := within(ctx, d, func(root *os.Root) (os.FileInfo, error) { return root.Lstat(name) })
+	info, err := inRoot(ctx, d, func(root *os.Root) (os.FileInfo, error) { return root.Lstat(name) })
 	if errors.Is(err, errDirectory) {
 		return 0, errors.New(err.Error()) // Hide fs.ErrNotExist, because an unmounted directory has not lost its files.
 	}
@@ -166,11 +198,12 @@ func (d directory) Size(ctx context.Context, name string) (int64, error) {
 	return info.Size(), nil
 }
 
-// Check reads the whole file.
+// Check reads the whole file, and returns ErrOther if it isn't the recorded copy.
 func (d directory) Check(ctx context.Context, name string, c backups.Copy) error {
 	return Compare(ctx, d, name, c)
 }
 
+// Remove removes a file, after it checked that the file is still the recorded copy.
 func (d directory) Remove(ctx context.Context, name string, c backups.Copy) error {
 	if err := d.Check(ctx, name, c); err != nil {
 		return err
@@ -178,45 +211,56 @@ func (d directory) Remove(ctx context.Context, name string, c backups.Copy) erro
 	return d.RemoveNote(ctx, name)
 }
 
+// Tidy removes the unfinished copies that were last written before a time.
 func (d directory) Tidy(ctx context.Context, before time.Time) error {
 	return d.change(ctx, func(root *os.Root) error { return removeParts(root, before) })
 }
 
+// removeParts removes the unfinished files of alsbot's copies that were last written before a time, unless a run is still writing them.
+// It tries every file that it could list, and returns all errors.
 func removeParts(root *os.Root, before time.Time) error {
-	list, err := root.Open(".")
+	dir, err := root.Open(".")
 	if err != nil {
 		return err
 	}
-	defer list.Close() //nolint:errcheck // it was only read
+	defer dir.Close() //nolint:errcheck // The directory was only read.
 
-	names, err := list.Readdirnames(-1)
+	names, err := dir.Readdirnames(-1)
+	errs := []error{err}
 	for _, name := range names {
-		whole, isPart := PartOf(name)
-		if !isPart || !backups.OwnCopy(whole) {
-			continue
-		}
-		if info, bad := root.Lstat(name); bad != nil || !info.Mode().IsRegular() || !info.ModTime().Before(before) {
-			continue
-		}
-		if !isHeld(root, name) { // The clock of a file server may be wrong by days.
-			err = errors.Join(err, root.Remove(name))
+		// The age alone proves nothing, because the clock of a file server may be wrong by days.
+		if isOldPart(root, name, before) && !isBeingWritten(root, name) {
+			errs = append(errs, root.Remove(name))
 		}
 	}
-
-	return err
+	return errors.Join(errs...)
 }
 
-// isHeld reports whether a run is writing a partial file.
-func isHeld(root *os.Root, name string) bool {
+// isOldPart reports whether a file is the unfinished file of one of alsbot's copies, and was last written before a time.
+func isOldPart(root *os.Root, name string, before time.Time) bool {
+	finalName, isPart := PartOf(name)
+	if !isPart || !backups.OwnCopy(finalName) {
+		return false
+	}
+
+	info, err := root.Lstat(name)
+	if err != nil {
+		return false
+	}
+	return info.Mode().IsRegular() && info.ModTime().Before(before)
+}
+
+// isBeingWritten reports whether a run is writing a partial file.
+func isBeingWritten(root *os.Root, name string) bool {
 	f, err := root.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
 		return false
 	}
 	defer f.Close() //nolint:errcheck // Nothing was written.
-	return hold(root, f, name) != nil
+	return lockPart(root, f, name) != nil
 }
 
-// withRemedy adds what to do to an error that says that alsbot may not change a directory.
+// withRemedy adds the fix to an error that says that alsbot may not change a directory. It returns any other error unchanged.
 func withRemedy(err error, dir string) error {
 	switch {
 	case errors.Is(err, syscall.EROFS):

@@ -14,75 +14,83 @@ import (
 // This file gives each access to a directory a time limit. A call on a hung mount can't be interrupted, so it runs in a goroutine
 // of its own, which alsbot may abandon.
 
-// patience says how long a call may take. A slow call may go on while its disk answers other requests.
-type patience struct {
+// timeLimits says how long a call may take. A slow call may continue while its disk answers other requests.
+type timeLimits struct {
 	silence time.Duration // silence is how long the disk may answer nothing at all.
-	most    time.Duration // most limits the call itself, because some mounts answer from a cache while their server is down.
+	total   time.Duration // total limits the call itself, because some mounts answer from a cache while their server is down.
 }
 
 var (
-	forNames = patience{silence: 10 * time.Second, most: 2 * time.Minute}
+	metadataLimits = timeLimits{silence: 10 * time.Second, total: 2 * time.Minute}
 	// Data may fill a slow line, so that every other request waits behind it.
-	forData = patience{silence: time.Minute, most: time.Hour}
+	dataLimits = timeLimits{silence: time.Minute, total: time.Hour}
 )
 
 // grace is how long a call may take after its context has ended. A healthy disk can still close and remove files in that time.
 const grace = time.Second
 
-func (d directory) silent() error {
+// noAnswerError returns the error for a directory whose disk hangs.
+func (d directory) noAnswerError() error {
 	return fmt.Errorf("the disk of %s on the alsbot host doesn't answer. Check its server, or mount it again", string(d))
 }
 
-// ask makes a call that moves little data. It fails at once while an earlier call hangs, so that goroutines don't pile up.
+// timedCall makes a call that moves little data in a directory, and abandons the call if it takes too long. It fails at once while an
+// earlier call hangs there, so that goroutines don't pile up.
 // If an abandoned call succeeds later, release gets its result. release may be nil.
-func ask[T any](ctx context.Context, d directory, call func() (T, error), release func(T)) (none T, _ error) {
+func timedCall[T any](ctx context.Context, d directory, call func() (T, error), release func(T)) (none T, _ error) {
 	if d.hangs() {
-		return none, d.silent()
+		return none, d.noAnswerError()
 	}
 
 	var result T
-	var err error
-	if abandoned := d.await(ctx, forNames, func() { result, err = call() }, func() {
-		if err == nil && release != nil {
+	var callErr error
+	run := func() { result, callErr = call() }
+	cleanUp := func() {
+		if callErr == nil && release != nil {
 			release(result)
 		}
-	}); abandoned != nil {
-		return none, abandoned
 	}
 
-	return result, err
+	if err := d.await(ctx, metadataLimits, run, cleanUp); err != nil {
+		return none, err
+	}
+	return result, callErr
 }
 
-// await runs a call, and returns an error if it abandons the call. In that case, late runs when the call has returned.
-func (d directory) await(ctx context.Context, p patience, call, late func()) error {
+// await runs a call and waits for it. It abandons the call, and returns an error, if the call exceeds the limits or ctx ends. In that
+// case, cleanUp runs once the call returns.
+func (d directory) await(ctx context.Context, limits timeLimits, call, cleanUp func()) error {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		call()
 	}()
 
-	if closesWithin(done, min(grace, p.silence/10)) {
+	// Most calls return quickly, and need no watch.
+	if closesWithin(done, min(grace, limits.silence/10)) {
 		return nil
 	}
 
-	verdict := make(chan error, 1)
-	go func() { verdict <- d.watch(p, done) }() // The watch outlives ctx, so that a hang is always noted.
+	watchResult := make(chan error, 1)
+	go func() { watchResult <- d.watch(limits, done) }() // The watch outlives ctx, so that a hang is always noted.
+
 	var err error
 	select {
-	case err = <-verdict:
+	case err = <-watchResult:
 	case <-ctx.Done():
 		err = fmt.Errorf("waiting for the disk of %s on the alsbot host: %w", string(d), ctx.Err())
 	}
 	if err != nil {
 		go func() {
 			<-done
-			late()
+			cleanUp()
 		}()
 	}
 
 	return err
 }
 
+// closesWithin waits until done is closed or the limit passed, and reports whether done was closed.
 func closesWithin(done <-chan struct{}, limit time.Duration) bool {
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
@@ -94,11 +102,12 @@ func closesWithin(done <-chan struct{}, limit time.Duration) bool {
 	}
 }
 
-// watch waits for the end of a slow call while the disk shows signs of life.
-func (d directory) watch(p patience, done <-chan struct{}) error {
-	pause := min(grace, p.silence/10)
+// watch waits for the end of a slow call, which closes done, as long as the disk answers other requests. If the disk stays silent or
+// the call exceeds its total time, watch records the hang and returns an error.
+func (d directory) watch(limits timeLimits, done <-chan struct{}) error {
+	pause := min(grace, limits.silence/10)
 	mounts := mountTable()
-	for end := time.Now().Add(p.most); time.Now().Before(end); {
+	for deadline := time.Now().Add(limits.total); time.Now().Before(deadline); {
 		alive := make(chan struct{})
 		go func() {
 			defer close(alive)
@@ -108,7 +117,7 @@ func (d directory) watch(p patience, done <-chan struct{}) error {
 		select {
 		case <-done:
 			return nil
-		case <-time.After(p.silence - pause):
+		case <-time.After(limits.silence - pause):
 			return d.noteHang(mounts, done)
 		case <-alive:
 		}
@@ -121,35 +130,39 @@ func (d directory) watch(p patience, done <-chan struct{}) error {
 	return d.noteHang(mounts, done)
 }
 
-// touch asks the disk a question that the kernel doesn't answer from its cache.
+// touch sends the disk a request that the kernel doesn't answer from its cache. It blocks while the disk hangs.
 func (d directory) touch() {
-	var fs syscall.Statfs_t
-	_ = syscall.Statfs(string(d), &fs) // Only a hang matters here. Other calls report errors.
+	var stat syscall.Statfs_t
+	_ = syscall.Statfs(string(d), &stat) // Only a hang matters here. Other calls report errors.
 }
 
-// hung has a key of type *hang for each call that is over its limit, and hasn't returned.
+// hung contains a key of type *hang for each call that is over its limit and hasn't returned.
 var hung sync.Map
 
+// hang describes a call that hangs in a directory.
 type hang struct {
 	dir    string
-	mounts string
+	mounts string // mounts is the mountTable from when the call began to be slow.
 }
 
+// noteHang records that a call hangs in the directory until done is closed, and returns the error for that call.
 func (d directory) noteHang(mounts string, done <-chan struct{}) error {
-	h := &hang{strings.TrimSuffix(string(d), "/"), mounts}
+	h := &hang{dir: strings.TrimSuffix(string(d), "/"), mounts: mounts}
 	hung.Store(h, nil)
 	go func() {
 		<-done
 		hung.Delete(h)
 	}()
-	return d.silent()
+	return d.noAnswerError()
 }
 
 // hangs reports whether a call hangs in the directory. A change of the mounts allows a new attempt, because a call on a mount
-// that somebody has replaced may never return.
+// that somebody replaced may never return.
 func (d directory) hangs() bool {
+	dir := strings.TrimSuffix(string(d), "/")
 	for key := range hung.Range {
-		if h := key.(*hang); h.dir == strings.TrimSuffix(string(d), "/") && h.mounts == mountTable() {
+		h := key.(*hang)
+		if h.dir == dir && h.mounts == mountTable() {
 			return true
 		}
 	}
@@ -159,7 +172,10 @@ func (d directory) hangs() bool {
 // mountTable returns the mounts, without those that come and go with containers and logins. Reading it touches no disk.
 func mountTable() string {
 	table, _ := os.ReadFile("/proc/self/mountinfo") // Without the table, a hang lasts until its call returns.
-	return strings.Join(slices.DeleteFunc(strings.Split(string(table), "\n"), func(line string) bool {
+	isTransient := func(line string) bool {
 		return strings.Contains(line, " - overlay ") || strings.Contains(line, " - nsfs ") || strings.Contains(line, " - tmpfs ")
-	}), "\n")
+	}
+
+	lines := strings.Split(string(table), "\n")
+	return strings.Join(slices.DeleteFunc(lines, isTransient), "\n")
 }

@@ -16,7 +16,7 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-func shorten(t *testing.T, p *patience, to patience) {
+func shorten(t *testing.T, p *timeLimits, to timeLimits) {
 	usual := *p
 	t.Cleanup(func() { *p = usual })
 	*p = to
@@ -68,7 +68,7 @@ func TestEveryAccessToAHungMountEnds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := hungMount(t)
-			shorten(t, &forNames, patience{20 * time.Millisecond, time.Minute})
+			shorten(t, &metadataLimits, timeLimits{20 * time.Millisecond, time.Minute})
 			before := runtime.NumGoroutine()
 			for range 100 {
 				if err := access(d); !isSilent(err) {
@@ -79,7 +79,7 @@ func TestEveryAccessToAHungMountEnds(t *testing.T) {
 				t.Errorf("%d goroutines wait for the disk", more)
 			}
 			// The first call still hangs after this.
-			forNames.silence = time.Minute
+			metadataLimits.silence = time.Minute
 			if err := errors.Join(syscall.Unmount(string(d), syscall.MNT_DETACH), d.Try(ctx)); err != nil {
 				t.Errorf("after the mount was replaced: %v", err)
 			}
@@ -102,7 +102,7 @@ func TestACopyThatHangsInTheMiddleEnds(t *testing.T) {
 			}
 			defer pipe.Close()
 			f.File = pipe
-			shorten(t, &forData, patience{100 * time.Millisecond, 100 * time.Millisecond})
+			shorten(t, &dataLimits, timeLimits{100 * time.Millisecond, 100 * time.Millisecond})
 			if _, err := access(w); !isSilent(err) || !isSilent(w.Close()) {
 				t.Error(err)
 			}
@@ -112,7 +112,7 @@ func TestACopyThatHangsInTheMiddleEnds(t *testing.T) {
 
 func TestASlowDiskWorksAndHoldsUpNoShutdown(t *testing.T) {
 	d := directory(t.TempDir())
-	p := patience{time.Second, time.Hour}
+	p := timeLimits{time.Second, time.Hour}
 	if err := d.await(t.Context(), p, func() { time.Sleep(p.silence * 3 / 2) }, func() {}); err != nil {
 		t.Error(err)
 	}

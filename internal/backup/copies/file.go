@@ -20,20 +20,20 @@ type file struct {
 	*os.File
 	guard          *guard // Every call on the open file goes through guard.
 	dir            *os.Root
-	expectedSize   model.Save
-	whole          bool       // whole is true if the complete copy already existed.
-	off            int64      // off counts the bytes in the file.
+	save           model.Save // save describes the copy that is expected.
+	preexisting    bool       // preexisting is true if a file with the copy's final name and size already existed.
+	offset         int64      // offset counts the bytes in the file.
 	nextSpaceCheck int64      // At this offset, the free space is checked again.
-	loose          int64      // loose counts the bytes since the last sync began.
-	synced         chan error // synced receives the result of the running sync. It is nil if none runs.
-	done           bool
+	unsynced       int64      // unsynced counts the bytes since the last sync began.
+	syncResult     chan error // syncResult receives the result of the running sync. It is nil if none runs.
+	closed         bool
 }
 
-// Begin holds the file, so that no other run writes it.
-func (d directory) Begin(ctx context.Context, s model.Save) (Draft, error) {
-	f := &file{expectedSize: s}
+// Begin opens the partial file of a copy and locks it, so that no other run writes it.
+func (d directory) Begin(ctx context.Context, save model.Save) (Draft, error) {
+	f := &file{save: save}
 	f.guard = &guard{ctx: ctx, disk: d, release: f.close}
-	return ask(ctx, d, func() (_ Draft, err error) {
+	open := func() (_ Draft, err error) {
 		if err := d.checkMount(); err != nil {
 			return nil, err
 		}
@@ -44,188 +44,240 @@ func (d directory) Begin(ctx context.Context, s model.Save) (Draft, error) {
 			return nil, errors.Join(err, f.dir.Close())
 		}
 		return f, nil
-	}, func(Draft) { _ = f.close() })
+	}
+
+	closeAbandoned := func(Draft) { _ = f.close() }
+	return timedCall(ctx, d, open, closeAbandoned)
 }
 
 func (f *file) Write(p []byte) (int, error) { return f.guard.write(f.write, p) }
 func (f *file) Keep() error                 { return f.guard.do(f.keep) }
 func (f *file) Drop() error                 { return f.guard.do(f.drop) }
 
-// open opens and locks the partial file. If an unencrypted copy of the wanted size already exists, it opens that copy instead.
+// open opens and locks the partial file. If an unencrypted copy of the expected size already exists, it opens that copy instead, so
+// that the caller can compare its content.
 func (f *file) open() (err error) {
-	name := PartName(f.expectedSize.Name)
-	if len(f.expectedSize.Recipients) == 0 && !f.expectedSize.Replaces { // An encrypted copy can't be compared, and is replaced.
-		if info, err := f.dir.Lstat(f.expectedSize.Name); err == nil {
-			name = f.expectedSize.Name
-			f.whole = true
-			if info.Size() != f.expectedSize.Size {
-				return f.other(name)
+	name := PartName(f.save.Name)
+
+	// An encrypted copy can't be compared, and is replaced. So is a copy that is known to be damaged.
+	mayReuse := len(f.save.Recipients) == 0 && !f.save.Replaces
+	if mayReuse {
+		if info, err := f.dir.Lstat(f.save.Name); err == nil {
+			name = f.save.Name
+			f.preexisting = true
+			if info.Size() != f.save.Size {
+				return f.otherFileError(name)
 			}
 		}
 	}
 
 	if info, err := f.dir.Lstat(name); err == nil && !info.Mode().IsRegular() {
-		return f.other(name)
+		return f.otherFileError(name)
 	}
 	if f.File, err = f.dir.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-		return fmt.Errorf("on the alsbot host: %w", withRemedy(err, f.expectedSize.Dir))
+		return fmt.Errorf("on the alsbot host: %w", withRemedy(err, f.save.Dir))
 	}
 
-	if !f.whole {
-		err = hold(f.dir, f.File, name)
+	if f.preexisting {
+		return nil
 	}
-	if err == nil && len(f.expectedSize.Recipients) > 0 {
-		err = f.Truncate(0)
-	}
-	if err != nil {
+	if err := f.claimPart(); err != nil {
 		return errors.Join(fmt.Errorf("on the alsbot host: %w", err), f.Close())
 	}
-
 	return nil
 }
 
-// other returns the error for an unrelated file that has the copy's name.
-func (f *file) other(name string) error {
-	return fmt.Errorf("%s on the alsbot host is a different file: move it away", filepath.Join(f.expectedSize.Dir, name))
+// claimPart locks the open partial file. It empties the file of an encrypted copy, because such a copy can't be resumed.
+func (f *file) claimPart() error {
+	if err := lockPart(f.dir, f.File, PartName(f.save.Name)); err != nil {
+		return err
+	}
+	if len(f.save.Recipients) > 0 {
+		return f.Truncate(0)
+	}
+	return nil
+}
+
+// otherFileError returns the error for an unrelated file that has the copy's name.
+func (f *file) otherFileError(name string) error {
+	return fmt.Errorf("%s on the alsbot host is a different file: move it away", filepath.Join(f.save.Dir, name))
 }
 
 // resume copies the file's present content to sum, and returns its length. Writing continues at that offset.
 func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
-	err = f.guard.do(func() error {
-		info, err := f.Stat()
-		if err == nil && info.Size() > f.expectedSize.Size {
-			err = f.Truncate(f.expectedSize.Size)
-		}
-		return err
-	})
-	if err == nil {
-		f.off, err = io.CopyBuffer(sum, Unhurried(ctx, reader{f.guard, f.File}), make([]byte, 1<<20))
-	}
-	if err != nil {
-		return 0, fmt.Errorf("reading what is in %s on the alsbot host: %w", f.expectedSize.Dir, err)
+	explain := func(err error) error {
+		return fmt.Errorf("reading what is in %s on the alsbot host: %w", f.save.Dir, err)
 	}
 
-	return f.off, nil
+	if err := f.guard.do(f.trimToSize); err != nil {
+		return 0, explain(err)
+	}
+
+	content := Unhurried(ctx, reader{guard: f.guard, from: f.File})
+	f.offset, err = io.CopyBuffer(sum, content, make([]byte, readBufferSize))
+	if err != nil {
+		return 0, explain(err)
+	}
+	return f.offset, nil
+}
+
+// trimToSize cuts off the bytes beyond the expected size of the copy.
+func (f *file) trimToSize() error {
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	if info.Size() > f.save.Size {
+		return f.Truncate(f.save.Size)
+	}
+	return nil
 }
 
 // restart empties the partial file. It refuses to empty a complete copy that already existed.
 func (f *file) restart() error {
-	if f.whole {
-		return f.other(f.expectedSize.Name)
+	if f.preexisting {
+		return f.otherFileError(f.save.Name)
 	}
-	f.off = 0
+
+	f.offset = 0
 	f.nextSpaceCheck = 0
-	_, err := f.Seek(0, io.SeekStart)
-	return errors.Join(err, f.Truncate(0))
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	return f.Truncate(0)
 }
 
 const (
 	// syncEvery is how many bytes are gathered for one sync, if the disk keeps up. Little is then left to sync when the copy ends.
 	syncEvery = 4 << 20
-	// maxLoose is how many bytes may arrive while earlier bytes are synced. Finishing a copy, or shutting down, then waits for at
+	// maxUnsynced is how many bytes may arrive while earlier bytes are synced. Finishing a copy, or shutting down, then waits for at
 	// most twice that amount.
-	maxLoose = 64 << 20
-	// spaceCheckBytes is how many bytes may come before the free space is looked at again: well below
-	// what stays free.
+	maxUnsynced = 64 << 20
+	// spaceCheckBytes is how many bytes may arrive before the free space is checked again. It is well below backup.ReservedSpace.
 	spaceCheckBytes = 16 << 20
 )
 
-// write appends bytes. If the disk has no room for the file, the partial file is removed, because others need the disk, including
-// alsbot's store.
+// write appends bytes, and syncs them in the background. If the disk has no space for the file, write removes the partial file, because
+// others need the disk, including alsbot's store.
 func (f *file) write(p []byte) (int, error) {
-	if f.off >= f.nextSpaceCheck {
-		f.nextSpaceCheck = f.off + spaceCheckBytes
+	if f.offset >= f.nextSpaceCheck {
+		f.nextSpaceCheck = f.offset + spaceCheckBytes
 		if err := f.checkSpace(); err != nil {
 			return 0, errors.Join(err, f.drop())
 		}
 	}
 
 	n, err := f.File.Write(p)
-	f.off += int64(n)
-	f.loose += int64(n)
-	diskIdle := f.synced == nil || len(f.synced) > 0
-	if err == nil && (f.loose >= maxLoose || f.loose >= syncEvery && diskIdle) {
-		err = f.awaitSync()
-		f.loose = 0
-		f.synced = make(chan error, 1)
-		go func(done chan<- error) { done <- f.Sync() }(f.synced)
+	f.offset += int64(n)
+	f.unsynced += int64(n)
+	if err != nil {
+		return n, f.handleWriteError(err)
 	}
 
-	return n, f.trouble(err)
+	isDiskIdle := f.syncResult == nil || len(f.syncResult) > 0
+	maySync := isDiskIdle && f.unsynced >= syncEvery
+	mustSync := f.unsynced >= maxUnsynced
+	if maySync || mustSync {
+		return n, f.handleWriteError(f.startSync())
+	}
+	return n, nil
 }
 
-// trouble explains why bytes could not be written.
-func (f *file) trouble(err error) error {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EFBIG) {
+// startSync waits for the previous sync, and starts the next one in the background. It returns the error of the previous sync.
+func (f *file) startSync() error {
+	previousErr := f.awaitSync()
+
+	result := make(chan error, 1)
+	f.unsynced = 0
+	f.syncResult = result
+	go func() { result <- f.Sync() }()
+	return previousErr
+}
+
+// handleWriteError explains why bytes could not be written, and returns nil for nil. If the disk has no space for them, it also removes
+// the partial file.
+func (f *file) handleWriteError(err error) error {
+	if err == nil {
+		return nil
+	}
+
+	isOutOfSpace := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EFBIG)
+	if isOutOfSpace {
 		return errors.Join(fmt.Errorf("writing on the alsbot host: %w; partial copy removed", err), f.drop())
 	}
-	if err != nil {
-		return fmt.Errorf("writing on the alsbot host: %w", err)
-	}
-	return nil
+	return fmt.Errorf("writing on the alsbot host: %w", err)
 }
 
-// checkSpace returns an error if the rest would make the disk too full.
+// checkSpace returns an error if the rest of the copy would leave less than backup.ReservedSpace free on the disk. The error says that
+// the partial copy was removed, so the caller must remove it.
 func (f *file) checkSpace() error {
-	free := freeIn(f.expectedSize.Dir)
-	if still := f.expectedSize.Size - f.off; free >= 0 && free-backup.ReservedSpace < still {
+	free := freeIn(f.save.Dir) // -1 if unknown
+	needed := f.save.Size - f.offset
+	if free >= 0 && free-backup.ReservedSpace < needed {
 		return fmt.Errorf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free. alsbot removed the partial copy",
-			humanize.IBytes(uint64(free)), f.expectedSize.Dir, humanize.IBytes(uint64(still)), humanize.IBytes(backup.ReservedSpace))
+			humanize.IBytes(uint64(free)), f.save.Dir, humanize.IBytes(uint64(needed)), humanize.IBytes(backup.ReservedSpace))
 	}
 	return nil
 }
 
 // awaitSync waits for the sync in progress and returns its error.
 func (f *file) awaitSync() error {
-	if f.synced == nil {
+	if f.syncResult == nil {
 		return nil
 	}
-	err := <-f.synced
-	f.synced = nil
+	err := <-f.syncResult
+	f.syncResult = nil
 	return err
 }
 
-// keep puts the whole file onto the disk and gives it its name.
+// keep flushes the complete file to the disk, gives it its final name, and closes it.
 func (f *file) keep() error {
-	if f.whole {
+	if f.preexisting {
 		return nil
 	}
-	if err := f.trouble(errors.Join(f.awaitSync(), f.Sync())); err != nil {
-		return err
-	}
 
-	err := hold(f.dir, f.File, PartName(f.expectedSize.Name))
-	if err == nil {
-		err = f.dir.Rename(PartName(f.expectedSize.Name), f.expectedSize.Name)
+	// Either of the two syncs may be the one that finds the disk full, so both errors count.
+	if err := errors.Join(f.awaitSync(), f.Sync()); err != nil {
+		return f.handleWriteError(err)
 	}
-	if err == nil {
-		err = syncDir(f.dir)
-	}
-	if err != nil {
+	if err := f.renameToFinal(); err != nil {
 		return fmt.Errorf("on the alsbot host: %w", err)
 	}
-
 	return f.close()
 }
 
-// drop removes the partial file and closes it.
-func (f *file) drop() error {
-	if f.done {
-		return nil
+// renameToFinal gives the partial file its final name, provided that no other run took it over, and flushes that change to the disk.
+func (f *file) renameToFinal() error {
+	part := PartName(f.save.Name)
+	if err := lockPart(f.dir, f.File, part); err != nil {
+		return err
 	}
-	var err error
-	if !f.whole && hold(f.dir, f.File, PartName(f.expectedSize.Name)) == nil {
-		err = f.dir.Remove(PartName(f.expectedSize.Name))
+	if err := f.dir.Rename(part, f.save.Name); err != nil {
+		return err
 	}
-	return errors.Join(err, f.close())
+	return syncDir(f.dir)
 }
 
-// close keeps the partial file for a later attempt. A failed sync is harmless, because that attempt reads the file again.
-func (f *file) close() error {
-	if f.done {
+// drop removes the partial file and closes it. It removes neither a copy that already existed, nor a file that another run took over.
+func (f *file) drop() error {
+	if f.closed {
 		return nil
 	}
-	f.done = true
+
+	part := PartName(f.save.Name)
+	ownsPart := !f.preexisting && lockPart(f.dir, f.File, part) == nil
+	if !ownsPart {
+		return f.close()
+	}
+	return errors.Join(f.dir.Remove(part), f.close())
+}
+
+// close closes the file, and leaves it for a later attempt. A failed sync is harmless, because that attempt reads the file again.
+func (f *file) close() error {
+	if f.closed {
+		return nil
+	}
+	f.closed = true
 	_ = f.awaitSync()
 	return errors.Join(f.Close(), f.dir.Close())
 }

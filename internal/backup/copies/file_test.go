@@ -59,11 +59,11 @@ func TestRoomIsLookedAtWhileWriting(t *testing.T) {
 	if _, err := w.Write([]byte("some")); err != nil {
 		t.Fatal(err)
 	}
-	f.expectedSize.Size = 1 << 50 // as if the disk had been filled by others
+	f.save.Size = 1 << 50 // as if the disk had been filled by others
 	if _, err := w.Write([]byte("some")); err != nil {
 		t.Errorf("it is looked at for every few bytes: %v", err)
 	}
-	f.nextSpaceCheck = f.off
+	f.nextSpaceCheck = f.offset
 	if _, err := w.Write([]byte("more")); err == nil {
 		t.Error("the free space is not looked at again")
 	}
@@ -73,7 +73,7 @@ func TestRoomIsLookedAtWhileWriting(t *testing.T) {
 // A disk that is full ends the copy, and what has come of it goes.
 func TestDiskFullWhileWriting(t *testing.T) {
 	_, f, part := halfCopy(t, 1<<20)
-	if err := f.trouble(&os.PathError{Op: "write", Err: syscall.ENOSPC}); !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "partial copy removed") {
+	if err := f.handleWriteError(&os.PathError{Op: "write", Err: syscall.ENOSPC}); !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "partial copy removed") {
 		t.Errorf("it says %v", err)
 	}
 	left(t, part)

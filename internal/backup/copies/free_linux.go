@@ -2,8 +2,7 @@ package copies
 
 import "golang.org/x/sys/unix"
 
-// freeIn is how many bytes we may still write in a directory of this host; -1
-// when that cannot be known.
+// freeIn returns how many bytes alsbot may still write in a directory of this host, or -1 if that is unknown.
 func freeIn(dir string) int64 {
 	var fs unix.Statfs_t
 	if err := unix.Statfs(dir, &fs); err != nil {

@@ -2,6 +2,5 @@
 
 package copies
 
-// freeIn is how many bytes we may still write in a directory of this host; -1
-// when that cannot be known.
+// freeIn returns -1, because the free space of a directory is known only on Linux.
 func freeIn(string) int64 { return -1 }

@@ -9,39 +9,46 @@ import (
 	"strings"
 )
 
-// This file keeps copies out of a bare mount point, also before a first copy has recorded where its disk is mounted.
+// This file keeps copies out of a mount point at which nothing is mounted, even before a first copy recorded that mount.
 
 // CheckMount returns an error if /etc/fstab puts the directory on a filesystem that isn't mounted.
 func (d directory) CheckMount(ctx context.Context) error {
-	_, err := ask(ctx, d, func() (any, error) { return nil, d.checkMount() }, nil)
+	_, err := timedCall(ctx, d, func() (any, error) { return nil, d.checkMount() }, nil)
 	return err
 }
 
 // CheckMount has nothing to check in a bucket.
 func (*bucket) CheckMount(context.Context) error { return nil }
 
-// checkMount blocks while the disk hangs.
+// checkMount is like CheckMount, but has no time limit. It blocks while the disk hangs.
 func (d directory) checkMount() error {
 	// Without these tables, only the records of earlier copies show that a mount is missing.
 	fstab, _ := os.ReadFile("/etc/fstab")
 	mounts, _ := os.ReadFile("/proc/self/mounts")
-	if bare := barePoint(string(d), string(fstab), string(mounts)); bare != "" && len(mounts) > 0 {
+	if point := missingMountPoint(string(d), string(fstab), string(mounts)); point != "" && len(mounts) > 0 {
 		return fmt.Errorf("nothing is mounted at %s on the alsbot host, so alsbot writes no copies there. Mount it, "+
-			"or remove its line from /etc/fstab if that disk is gone for good", bare)
+			"or remove its line from /etc/fstab if that disk is gone for good", point)
 	}
 	return nil
 }
 
-// barePoint returns the mount point of fstab that a directory needs and that mounts lacks, or "".
-func barePoint(dir, fstab, mounts string) string {
-	target := followLinks(dir)
+// missingMountPoint returns the mount point in fstab that a directory needs and that isn't mounted, or "". fstab and mounts are the
+// contents of /etc/fstab and /proc/self/mounts.
+func missingMountPoint(dir, fstab, mounts string) string {
+	realDir := followLinks(dir)
 	for _, listed := range mountPoints(fstab) {
-		if !contains(listed, dir) && !contains(listed, target) { // Don't touch other mounts, because they may hang.
+		// Don't touch unrelated mount points, because they may hang.
+		if !treeContains(listed, dir) && !treeContains(listed, realDir) {
 			continue
 		}
-		wanted := followLinks(listed)
-		serves := func(mounted string) bool { return contains(wanted, mounted) && contains(mounted, target) }
-		if contains(wanted, target) && !slices.ContainsFunc(mountPoints(mounts), serves) {
+		realPoint := followLinks(listed)
+		if !treeContains(realPoint, realDir) {
+			continue
+		}
+
+		// Any mount between the listed point and the directory will do.
+		isBetween := func(mounted string) bool { return treeContains(realPoint, mounted) && treeContains(mounted, realDir) }
+		if !slices.ContainsFunc(mountPoints(mounts), isBetween) {
 			return listed
 		}
 	}
@@ -55,14 +62,18 @@ var unescapeField = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n",
 func mountPoints(table string) (points []string) {
 	for line := range strings.Lines(table) {
 		fields := strings.Fields(line)
-		if len(fields) > 1 && !strings.HasPrefix(fields[0], "#") && filepath.IsAbs(fields[1]) && fields[1] != "/" {
-			points = append(points, filepath.Clean(unescapeField.Replace(fields[1])))
+		if len(fields) < 2 || strings.HasPrefix(fields[0], "#") {
+			continue
+		}
+		if point := fields[1]; filepath.IsAbs(point) && point != "/" {
+			points = append(points, filepath.Clean(unescapeField.Replace(point)))
 		}
 	}
 	return points
 }
 
-func contains(tree, path string) bool { return strings.HasPrefix(path+"/", tree+"/") }
+// treeContains reports whether a path is the directory tree itself, or lies below it.
+func treeContains(tree, path string) bool { return strings.HasPrefix(path+"/", tree+"/") }
 
 // followLinks returns where a path leads, or the path itself if it leads nowhere.
 func followLinks(path string) string {

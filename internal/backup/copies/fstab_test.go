@@ -22,7 +22,7 @@ func TestABareMountPointIsKnownFromFstab(t *testing.T) {
 		{"~/link/alsbot", "nas:/x ~/link nfs", "nas:/x ~/nas nfs", ""},
 		{"~/our nas/absent", `nas:/x ~/our\040nas nfs`, "", "~/our nas"},
 	} {
-		if got := barePoint(in(row.dir), in(row.fstab), in(row.mounts)); got != in(row.want) {
+		if got := missingMountPoint(in(row.dir), in(row.fstab), in(row.mounts)); got != in(row.want) {
 			t.Errorf("%+v: got %q", row, got)
 		}
 	}

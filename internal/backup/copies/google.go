@@ -24,46 +24,53 @@ func (b *bucket) put(ctx context.Context, key string, from io.Reader, opts minio
 // putAtGoogle does what put does for Google Cloud Storage. minio-go sends an object there in one request, and
 // would have to hold all of it in memory for the MD5.
 func (b *bucket) putAtGoogle(ctx context.Context, key string, from io.Reader, opts minio.PutObjectOptions) error {
-	id, err := b.core.NewMultipartUpload(ctx, b.name, key, opts)
+	uploadID, err := b.core.NewMultipartUpload(ctx, b.name, key, opts)
 	if err != nil {
 		return err
 	}
 
-	parts, err := b.putParts(ctx, key, id, from, make([]byte, opts.PartSize))
-	if err == nil {
-		_, err = b.core.CompleteMultipartUpload(ctx, b.name, key, id, parts, minio.PutObjectOptions{})
-	}
+	parts, err := b.putParts(ctx, key, uploadID, from, make([]byte, opts.PartSize))
 	if err != nil {
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), dropWait)
-		defer cancel()
-		// If the abort fails, the next upload of this object or Tidy repeats it.
-		_ = b.core.AbortMultipartUpload(last, b.name, key, id)
+		b.tryToAbort(ctx, key, uploadID)
+		return err
 	}
-
-	return err
+	if _, err := b.core.CompleteMultipartUpload(ctx, b.name, key, uploadID, parts, minio.PutObjectOptions{}); err != nil {
+		b.tryToAbort(ctx, key, uploadID)
+		return err
+	}
+	return nil
 }
 
-// putParts sends all that from has, in parts of the buffer's size.
-func (b *bucket) putParts(ctx context.Context, key, id string, from io.Reader, buffer []byte) (parts []minio.CompletePart, err error) {
-	for n := len(buffer); n == len(buffer); { // A part that doesn't fill the buffer is the last one.
-		n, err = io.ReadFull(from, buffer)
-		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+// tryToAbort aborts an upload in parts, even if ctx ended. If the abort fails, the next upload of this object or Tidy repeats it.
+func (b *bucket) tryToAbort(ctx context.Context, key, uploadID string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), dropWait)
+	defer cancel()
+	_ = b.core.AbortMultipartUpload(ctx, b.name, key, uploadID)
+}
+
+// putParts sends all content of a reader to an upload, in parts of the buffer's size. Empty content is sent as one empty part.
+func (b *bucket) putParts(ctx context.Context, key, uploadID string, from io.Reader, buffer []byte) ([]minio.CompletePart, error) {
+	var parts []minio.CompletePart
+	for {
+		n, err := io.ReadFull(from, buffer)
+		isAtEnd := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+		if err != nil && !isAtEnd {
 			return nil, err
 		}
-
 		if n == 0 && len(parts) > 0 {
-			break
+			return parts, nil
 		}
 
 		sum := md5.Sum(buffer[:n]) //nolint:gosec // see the import
-		part, err := b.core.PutObjectPart(ctx, b.name, key, id, len(parts)+1, bytes.NewReader(buffer[:n]), int64(n),
-			minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(sum[:]), DisableContentSha256: true})
+		options := minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(sum[:]), DisableContentSha256: true}
+		part, err := b.core.PutObjectPart(ctx, b.name, key, uploadID, len(parts)+1, bytes.NewReader(buffer[:n]), int64(n), options)
 		if err != nil {
 			return nil, err
 		}
-
 		parts = append(parts, minio.CompletePart{PartNumber: part.PartNumber, ETag: part.ETag})
-	}
 
-	return parts, nil
+		if n < len(buffer) { // A part that doesn't fill the buffer is the last one.
+			return parts, nil
+		}
+	}
 }

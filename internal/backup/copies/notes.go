@@ -15,52 +15,68 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// This file lists places, and keeps small files in a folder of theirs. Package offsite uses these methods for the records of copies.
+// This file lists locations, and keeps small files, the notes, in them. Package offsite uses these methods for the records of copies.
 
-// List returns the sizes of the regular files in a folder by their names. "" is the place itself. A missing folder is empty.
+// List returns the sizes of the regular files in a folder by their names. The folder "" is the location itself. A missing folder counts
+// as empty, but a missing location is an error.
 func (d directory) List(ctx context.Context, folder string) (map[string]int64, error) {
-	list, err := ask(ctx, d, func() (*os.File, error) {
+	explain := func(err error) error { return fmt.Errorf("listing %s: %w", path.Join(string(d), folder), err) }
+
+	dir, err := d.openFolder(ctx, folder)
+	switch {
+	case errors.Is(err, errDirectory):
+		return nil, err
+	case errors.Is(err, fs.ErrNotExist):
+		return map[string]int64{}, nil
+	case err != nil:
+		return nil, explain(err)
+	}
+
+	// A slow disk may need minutes for thousands of files, so the reading gets the guard's longer time limits.
+	sizes := map[string]int64{}
+	dirGuard := &guard{ctx: ctx, disk: d, release: dir.Close}
+	err = dirGuard.do(func() error {
+		entries, err := dir.ReadDir(-1)
+		if err != nil {
+			return errors.Join(err, dir.Close())
+		}
+		for _, entry := range entries {
+			if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
+				sizes[entry.Name()] = info.Size()
+			}
+		}
+		return dir.Close()
+	})
+	if err != nil {
+		return nil, explain(err)
+	}
+	return sizes, nil
+}
+
+// openFolder opens a folder of the directory, with a time limit. The caller must close it.
+func (d directory) openFolder(ctx context.Context, folder string) (*os.File, error) {
+	open := func() (*os.File, error) {
 		root, err := d.root()
 		if err != nil {
 			return nil, err
 		}
 		defer root.Close() //nolint:errcheck // Closing a directory loses no data.
 		return root.OpenFile(path.Join(".", folder), os.O_RDONLY|syscall.O_DIRECTORY, 0)
-	}, func(f *os.File) { _ = f.Close() })
-
-	sizes := map[string]int64{}
-	switch {
-	case errors.Is(err, errDirectory):
-		return nil, err
-	case errors.Is(err, fs.ErrNotExist):
-		return sizes, nil
-	case err == nil: // A slow disk may need minutes for thousands of files.
-		err = (&guard{ctx: ctx, disk: d, release: list.Close}).do(func() error {
-			entries, err := list.ReadDir(-1)
-			for _, entry := range entries {
-				if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
-					sizes[entry.Name()] = info.Size()
-				}
-			}
-			return errors.Join(err, list.Close())
-		})
-	}
-	if err != nil {
-		return nil, fmt.Errorf("listing %s: %w", path.Join(string(d), folder), err)
 	}
 
-	return sizes, nil
+	closeAbandoned := func(f *os.File) { _ = f.Close() }
+	return timedCall(ctx, d, open, closeAbandoned)
 }
 
-// ReadNote returns the beginning of a file, up to most bytes.
-func (d directory) ReadNote(ctx context.Context, name string, most int64) ([]byte, error) {
-	return within(ctx, d, func(root *os.Root) ([]byte, error) {
+// ReadNote returns the beginning of a file, up to maxBytes.
+func (d directory) ReadNote(ctx context.Context, name string, maxBytes int64) ([]byte, error) {
+	return inRoot(ctx, d, func(root *os.Root) ([]byte, error) {
 		f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // A named pipe must not block.
 		if err != nil {
 			return nil, err
 		}
 		defer f.Close() //nolint:errcheck // Closing a file that was opened for reading loses no data.
-		return io.ReadAll(io.LimitReader(f, most))
+		return io.ReadAll(io.LimitReader(f, maxBytes))
 	})
 }
 
@@ -70,13 +86,14 @@ func (d directory) WriteNote(ctx context.Context, name string, content []byte) e
 	return d.change(ctx, func(root *os.Root) error { return d.writeNote(root, name, content) })
 }
 
+// writeNote writes content to a temporary file, and then renames that file to name. It blocks while the disk hangs.
 func (d directory) writeNote(root *os.Root, name string, content []byte) error {
 	if err := root.MkdirAll(path.Dir(name), 0o700); err != nil {
 		return withRemedy(err, string(d))
 	}
 
 	part := path.Join(path.Dir(name), PartName(path.Base(name)))
-	_ = root.Remove(part) // If a crash has left one and it stays, the next call reports that.
+	_ = root.Remove(part) // A crash may have left this file. If it can't be removed, OpenFile reports that.
 	f, err := root.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return withRemedy(err, string(d))
@@ -99,6 +116,7 @@ func (d directory) RemoveNote(ctx context.Context, name string) error {
 	})
 }
 
+// List returns the sizes of the objects directly in a folder by their names. The folder "" is the location itself.
 func (b *bucket) List(ctx context.Context, folder string) (map[string]int64, error) {
 	prefix := strings.TrimPrefix(b.key(folder)+"/", "/")
 	sizes := map[string]int64{}
@@ -106,7 +124,9 @@ func (b *bucket) List(ctx context.Context, folder string) (map[string]int64, err
 		if info.Err != nil {
 			return nil, b.explain("listing "+b.place(folder), info.Err)
 		}
-		if name := strings.TrimPrefix(info.Key, prefix); name != "" && !strings.Contains(name, "/") {
+		name := strings.TrimPrefix(info.Key, prefix)
+		isInSubfolder := strings.Contains(name, "/")
+		if name != "" && !isInSubfolder {
 			sizes[name] = info.Size
 		}
 	}
@@ -114,24 +134,26 @@ func (b *bucket) List(ctx context.Context, folder string) (map[string]int64, err
 	return sizes, ctx.Err()
 }
 
-func (b *bucket) ReadNote(ctx context.Context, name string, most int64) ([]byte, error) {
+// ReadNote returns the beginning of an object, up to maxBytes.
+func (b *bucket) ReadNote(ctx context.Context, name string, maxBytes int64) ([]byte, error) {
 	r, err := b.Open(ctx, name, 0)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	return io.ReadAll(io.LimitReader(r, most))
+	return io.ReadAll(io.LimitReader(r, maxBytes))
 }
 
+// WriteNote stores a small JSON object in one request.
 func (b *bucket) WriteNote(ctx context.Context, name string, content []byte) error {
-	_, err := b.core.Client.PutObject(ctx, b.name, b.key(name), bytes.NewReader(content), int64(len(content)),
-		minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true, ContentType: "application/json"})
-	if err != nil {
+	options := minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true, ContentType: "application/json"}
+	if _, err := b.core.Client.PutObject(ctx, b.name, b.key(name), bytes.NewReader(content), int64(len(content)), options); err != nil {
 		return b.explain("writing "+b.place(name), err)
 	}
 	return nil
 }
 
+// RemoveNote removes an object. The error is ErrUndeletable if the bucket or the key allows no removal.
 func (b *bucket) RemoveNote(ctx context.Context, name string) error {
 	if err := b.core.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{}); err != nil {
 		return b.explainRemoval(name, err)

@@ -6,38 +6,47 @@ import (
 	"slices"
 )
 
-// guard limits the time of the calls on one open file. An abandoned call owns the file from then on, and closes it in the end.
+// guard limits the time of the calls on one open file. Once a call is abandoned, all further calls fail. The abandoned call owns the
+// file from then on, and release closes the file when that call returns.
 type guard struct {
 	ctx       context.Context
 	disk      directory
 	release   func() error
-	abandoned error
+	abandoned error  // abandoned says why a call was abandoned, and is nil until then.
 	buffer    []byte // An abandoned call must not use the memory of its caller.
 }
 
-func (g *guard) count(call func() (int, error)) (int, error) {
+// transfer makes a call that returns a number of bytes, within the time limits.
+func (g *guard) transfer(call func() (int, error)) (int, error) {
+	if g.abandoned != nil {
+		return 0, g.abandoned
+	}
+
 	var n int
 	var err error
-	if g.abandoned == nil {
-		g.abandoned = g.disk.await(g.ctx, forData, func() { n, err = call() }, func() { _ = g.release() })
-	}
+	run := func() { n, err = call() }
+	cleanUp := func() { _ = g.release() }
+
+	g.abandoned = g.disk.await(g.ctx, dataLimits, run, cleanUp)
 	if g.abandoned != nil {
 		return 0, g.abandoned
 	}
 	return n, err
 }
 
+// do makes a call within the time limits.
 func (g *guard) do(call func() error) error {
-	_, err := g.count(func() (int, error) { return 0, call() })
+	_, err := g.transfer(func() (int, error) { return 0, call() })
 	return err
 }
 
-func (g *guard) write(to func([]byte) (int, error), p []byte) (int, error) {
+// write passes a copy of p to a writing function, within the time limits. The copy is needed because the call may be abandoned.
+func (g *guard) write(writeFunc func([]byte) (int, error), p []byte) (int, error) {
 	if g.abandoned != nil {
 		return 0, g.abandoned
 	}
 	g.buffer = append(g.buffer[:0], p...)
-	return g.count(func() (int, error) { return to(g.buffer) })
+	return g.transfer(func() (int, error) { return writeFunc(g.buffer) })
 }
 
 // reader reads an open file within the time limits.
@@ -46,11 +55,12 @@ type reader struct {
 	from *os.File
 }
 
+// Read reads into the guard's own buffer first, because an abandoned call must not write to p later.
 func (r reader) Read(p []byte) (int, error) {
-	own := slices.Grow(r.buffer[:0], len(p))[:len(p)]
-	n, err := r.count(func() (int, error) { return r.from.Read(own) })
-	r.buffer = own
-	return copy(p, own[:n]), err
+	buffer := slices.Grow(r.buffer[:0], len(p))[:len(p)]
+	n, err := r.transfer(func() (int, error) { return r.from.Read(buffer) })
+	r.buffer = buffer
+	return copy(p, buffer[:n]), err
 }
 
 func (r reader) Close() error { return r.do(r.release) }

@@ -21,7 +21,7 @@ const (
 	Damaged = "damaged" // The copy can't be decrypted.
 )
 
-// ReadResult is what reading a copy to its end has found.
+// ReadResult is what the reading of a whole copy found.
 type ReadResult struct {
 	State string
 	// SHA256 is the hex checksum of the archive, before any encryption. If it equals the recorded checksum, the copy is readable,
@@ -29,16 +29,18 @@ type ReadResult struct {
 	SHA256 string
 }
 
-// Read reads a copy to its end. The error says why the place is unreachable: nothing is known of
-// the copy then.
+// readBufferSize is the size of the buffer through which a whole copy is read.
+const readBufferSize = 1 << 20
+
+// Read reads a copy to its end. An error says why the copy is unreachable, and nothing is known of the copy then.
 func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy) (ReadResult, error) {
-	where, name := splitPlace(c.Place)
-	place, err := At(cfg, where)
+	location, name := splitPlace(c.Place)
+	storage, err := At(cfg, location)
 	if err != nil {
 		return ReadResult{}, err
 	}
 
-	size, err := place.Size(ctx, name)
+	size, err := storage.Size(ctx, name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return ReadResult{State: Missing}, whyOutOfReach(c)
@@ -49,13 +51,7 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	}
 
 	sum := sha256.New()
-	n := int64(0)
-	f, err := Open(ctx, cfg, cluster, c, 0)
-	if err == nil {
-		defer f.Close()
-		n, err = io.CopyBuffer(sum, Unhurried(ctx, f), make([]byte, 1<<20))
-	}
-
+	n, err := copyContent(ctx, cfg, cluster, c, sum)
 	switch {
 	case errors.Is(err, ErrDamaged):
 		return ReadResult{State: Damaged}, nil
@@ -65,40 +61,53 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 		return ReadResult{}, fmt.Errorf("reading %s, after %d bytes: %w", c.Place, n, err)
 	}
 
-	return ReadResult{Whole, hex.EncodeToString(sum.Sum(nil))}, nil
+	return ReadResult{State: Whole, SHA256: hex.EncodeToString(sum.Sum(nil))}, nil
+}
+
+// copyContent writes the decrypted content of a copy to w. It returns the number of bytes written, also after an error.
+func copyContent(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy, w io.Writer) (int64, error) {
+	content, err := Open(ctx, cfg, cluster, c, 0)
+	if err != nil {
+		return 0, err
+	}
+	defer content.Close()
+	return io.CopyBuffer(w, Unhurried(ctx, content), make([]byte, readBufferSize))
 }
 
 // Unhurried returns a reader that reads from r until ctx ends, and then returns the context's error.
-func Unhurried(ctx context.Context, r io.Reader) io.Reader { return &source{ctx: ctx, r: r} }
+func Unhurried(ctx context.Context, r io.Reader) io.Reader { return &contextReader{ctx: ctx, r: r} }
 
-// source reads until ctx ends, and remembers the error that ended the reading. Decryption would report that error as damage.
-type source struct {
+// contextReader reads until ctx ends, and remembers the error that ended the reading. Callers need that error, because the decryption
+// would report it as damage.
+type contextReader struct {
 	ctx context.Context
 	r   io.Reader
-	bad error
+	err error
 }
 
-func (s *source) Read(p []byte) (int, error) {
-	if s.bad = s.ctx.Err(); s.bad != nil {
-		return 0, s.bad
+func (cr *contextReader) Read(p []byte) (int, error) {
+	cr.err = cr.ctx.Err()
+	if cr.err != nil {
+		return 0, cr.err
 	}
-	n, err := s.r.Read(p)
+
+	n, err := cr.r.Read(p)
 	if err != nil && err != io.EOF {
-		s.bad = err
+		cr.err = err
 	}
 	return n, err
 }
 
 // Compare reads a copy as it is stored, so an encrypted one needs no key. It returns ErrOther unless the copy has its recorded SHA-256.
-func Compare(ctx context.Context, place Storage, name string, c backups.Copy) error {
-	f, err := place.Open(ctx, name, 0)
+func Compare(ctx context.Context, storage Storage, name string, c backups.Copy) error {
+	f, err := storage.Open(ctx, name, 0)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 
 	sum := sha256.New()
-	n, err := io.CopyBuffer(sum, Unhurried(ctx, f), make([]byte, 1<<20))
+	n, err := io.CopyBuffer(sum, Unhurried(ctx, f), make([]byte, readBufferSize))
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", c.Place, err)
 	}

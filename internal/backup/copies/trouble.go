@@ -17,11 +17,11 @@ type LockedError struct {
 	Until time.Time // Until is zero if the end of the lock is unknown.
 }
 
-func (l *LockedError) Error() string {
-	if l.Until.IsZero() {
-		return fmt.Sprintf("%s is locked by its bucket, and can't be removed yet", l.Place)
+func (e *LockedError) Error() string {
+	if e.Until.IsZero() {
+		return fmt.Sprintf("%s is locked by its bucket, and can't be removed yet", e.Place)
 	}
-	return fmt.Sprintf("%s is locked by its bucket until %s", l.Place, l.Until.UTC().Format("2006-01-02 15:04 MST"))
+	return fmt.Sprintf("%s is locked by its bucket until %s", e.Place, e.Until.UTC().Format("2006-01-02 15:04 MST"))
 }
 
 // ErrUndeletable is the error for a bucket that refuses to delete or replace a file, because of its own lock or the key's rights.
@@ -30,65 +30,73 @@ var ErrUndeletable = errors.New("the bucket keeps old files")
 var errDenied = errors.New("has no right to do this")
 
 // isBucketLock recognizes the answers of Cloudflare R2, Google Cloud Storage and MinIO about a locked object.
-func isBucketLock(r minio.ErrorResponse) bool {
-	return r.Code == "ObjectLockedByBucketPolicy" || r.Code == "RetentionPolicyNotMet" || strings.Contains(r.Message, "WORM protected")
+func isBucketLock(response minio.ErrorResponse) bool {
+	hasLockCode := response.Code == "ObjectLockedByBucketPolicy" || response.Code == "RetentionPolicyNotMet"
+	return hasLockCode || strings.Contains(response.Message, "WORM protected")
 }
 
-// explainRemoval is explain for a removal. A refusal concerns all files, so it names none.
+// explainRemoval is like explain, for the removal of a file. If the bucket refuses all removals, the error is ErrUndeletable, and
+// names no file.
 func (b *bucket) explainRemoval(name string, err error) error {
-	switch r := minio.ToErrorResponse(err); {
-	case isBucketLock(r):
-		return fmt.Errorf("%w while they are locked (%s)", ErrUndeletable, r.Code)
-	case r.Code == minio.AccessDenied:
+	response := minio.ToErrorResponse(err)
+	switch {
+	case isBucketLock(response):
+		return fmt.Errorf("%w while they are locked (%s)", ErrUndeletable, response.Code)
+	case response.Code == minio.AccessDenied:
 		return fmt.Errorf("%w, because %s lacks s3:DeleteObject", ErrUndeletable, b.keys.access)
 	}
 	return b.explain("removing "+b.place(name), err)
 }
 
-// rights are those that copies need in their bucket.
+// rights lists the permissions that alsbot needs in a bucket of copies.
 const rights = "s3:ListBucket, s3:GetObject, s3:PutObject, s3:DeleteObject, s3:ListBucketMultipartUploads and s3:AbortMultipartUpload"
 
-// explain says what an error of the storage means and what to do.
+// explain says what an error of the storage means and what to do. doing describes the action that failed, such as "reading s3://…".
 func (b *bucket) explain(doing string, err error) error {
+	// These errors explain themselves.
 	if errors.Is(err, context.Canceled) || errors.As(err, new(noCredentialsError)) {
 		return fmt.Errorf("%s: %w", doing, err)
 	}
 
-	var r minio.ErrorResponse
-	if !errors.As(err, &r) {
+	var response minio.ErrorResponse
+	if !errors.As(err, &response) {
 		return fmt.Errorf("%s: no answer from %s (s3.endpoint): %w", doing, b.core.Client.EndpointURL().Host, err)
 	}
-	if isBucketLock(r) {
-		return fmt.Errorf("%s: %w while they are locked (%s)", doing, ErrUndeletable, r.Code)
+	if isBucketLock(response) {
+		return fmt.Errorf("%s: %w while they are locked (%s)", doing, ErrUndeletable, response.Code)
+	}
+	if response.Code == "AccessDenied" {
+		return fmt.Errorf("%s: %s %w. It needs %s (%s)", doing, b.keys.access, errDenied, rights, response.Code)
 	}
 
-	what := ""
-	switch r.Code {
+	if meaning := b.meaningOf(response); meaning != "" {
+		return fmt.Errorf("%s: %s (%s)", doing, meaning, response.Code)
+	}
+	return fmt.Errorf("%s: the storage answered: %w", doing, err)
+}
+
+// meaningOf says in plain words what an error response of the storage means. It returns "" for an unknown response.
+func (b *bucket) meaningOf(response minio.ErrorResponse) string {
+	switch response.Code {
 	case "NoSuchBucket":
-		what = fmt.Sprintf("there is no bucket %s. Create it, or correct its name in the config", b.name)
+		return fmt.Sprintf("there is no bucket %s. Create it, or correct its name in the config", b.name)
 	case "InvalidAccessKeyId", "XAdminUserNotFound":
-		what = "the storage doesn't know " + b.keys.access
+		return "the storage doesn't know " + b.keys.access
 	case "SignatureDoesNotMatch":
-		what = b.keys.secret + " doesn't belong to " + b.keys.access
-	case "AccessDenied":
-		return fmt.Errorf("%s: %s %w. It needs %s (%s)", doing, b.keys.access, errDenied, rights, r.Code)
+		return b.keys.secret + " doesn't belong to " + b.keys.access
 	case "AuthorizationHeaderMalformed", "PermanentRedirect", "IllegalLocationConstraintException":
-		what = "the bucket is in another region. Set s3.region"
+		return "the bucket is in another region. Set s3.region"
 	case "RequestTimeTooSkewed":
-		what = "the clock of the alsbot host is wrong. Set up NTP"
+		return "the clock of the alsbot host is wrong. Set up NTP"
 	case "QuotaExceeded", "XMinioStorageFull", "XMinioAdminBucketQuotaExceeded", "EntityTooLarge", "InsufficientStorage":
-		what = "the storage has no room for it"
+		return "the storage has no room for it"
 	}
 
-	switch {
-	case what != "":
-	case r.StatusCode == http.StatusInsufficientStorage:
-		what = "the storage has no room for it"
-	case r.StatusCode == http.StatusServiceUnavailable, r.StatusCode == http.StatusTooManyRequests:
-		what = "the storage is still too busy after several tries"
-	default:
-		return fmt.Errorf("%s: the storage answered: %w", doing, err)
+	switch response.StatusCode {
+	case http.StatusInsufficientStorage:
+		return "the storage has no room for it"
+	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
+		return "the storage is still too busy after several tries"
 	}
-
-	return fmt.Errorf("%s: %s (%s)", doing, what, r.Code)
+	return ""
 }

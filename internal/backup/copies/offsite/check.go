@@ -20,7 +20,7 @@ import (
 // Flaw is a reason why a record can't be used.
 type Flaw int
 
-// The flaws.
+// These are the flaws that a record can have.
 const (
 	Damaged  Flaw = iota // The record is no JSON, or a field has a value that alsbot never writes.
 	TooLarge             // The record has more than MaxRecord bytes.
@@ -31,19 +31,19 @@ const (
 // RecordError is the error for a record that can't be used.
 type RecordError struct {
 	Flaw  Flaw
-	Field string // Field names the wrong field of a damaged record, if it is JSON.
+	Field string // Field names the wrong field of a damaged record. It is "" if the record is no JSON or has a wrong version.
 }
 
-func (b *RecordError) Error() string {
+func (e *RecordError) Error() string {
 	switch {
-	case b.Flaw == TooLarge:
+	case e.Flaw == TooLarge:
 		return "it is larger than " + prose.Size(MaxRecord)
-	case b.Flaw == Newer:
+	case e.Flaw == Newer:
 		return "it is from a newer version of alsbot"
-	case b.Flaw == Astray:
+	case e.Flaw == Astray:
 		return "it points outside its location, or to another file"
-	case b.Field != "":
-		return fmt.Sprintf("it is damaged: its %s can't be right", b.Field)
+	case e.Field != "":
+		return fmt.Sprintf("it is damaged: its %s can't be right", e.Field)
 	}
 
 	return "it is damaged"
@@ -62,118 +62,174 @@ func IsInstallation(text string) bool { return installationForm.MatchString(text
 // clockSlack is how far the clock of the writer may have been ahead.
 const clockSlack = time.Hour
 
-// IsPast reports whether a time can be that of a file. A later one would count as the newest for ever.
+// IsPast reports whether a time is plausible for a file. A file with a time in the future would count as the newest forever.
 func IsPast(t time.Time) bool { return t.Unix() > 0 && time.Until(t) < clockSlack }
 
-// parse reads the record of the file with a name.
-func parse(raw []byte, name string) (r Record, err error) {
+// parse decodes and checks the record that is stored for the file with a name. Every error is a *RecordError.
+func parse(raw []byte, name string) (Record, error) {
+	if len(raw) > MaxRecord {
+		return Record{}, &RecordError{Flaw: TooLarge}
+	}
+
+	// Read the version first, because the other fields of a newer record may have other types.
 	var head struct{ Version int }
-	switch {
-	case len(raw) > MaxRecord:
-		return r, &RecordError{Flaw: TooLarge}
-	case json.Unmarshal(raw, &head) == nil && head.Version > Version:
-		return r, &RecordError{Flaw: Newer}
-	case json.Unmarshal(raw, &r) != nil || r.Version != Version:
+	if err := json.Unmarshal(raw, &head); err == nil && head.Version > Version {
+		return Record{}, &RecordError{Flaw: Newer}
+	}
+
+	var record Record
+	if err := json.Unmarshal(raw, &record); err != nil || record.Version != Version {
 		return Record{}, &RecordError{Flaw: Damaged}
-	case r.File != name:
+	}
+	if record.File != name {
 		return Record{}, &RecordError{Flaw: Astray}
 	}
 
-	for _, f := range r.fields() {
-		if !f.isRight {
-			return Record{}, &RecordError{Flaw: Damaged, Field: f.name}
+	for _, check := range record.checks() {
+		if !check.isValid {
+			return Record{}, &RecordError{Flaw: Damaged, Field: check.field}
 		}
 	}
-
-	return r, nil
+	return record, nil
 }
 
-type field struct {
-	name    string
-	isRight bool
+// fieldCheck is the result of checking one field of a record.
+type fieldCheck struct {
+	field   string // field is how messages name the field.
+	isValid bool
 }
 
-func (r Record) fields() []field {
-	fields := []field{
+// checks returns the results of checking all fields of a record, in the order in which a wrong field is reported.
+func (r Record) checks() []fieldCheck {
+	hasExactlyOneKind := (r.Backup == nil) != (r.Snapshot == nil)
+	checks := []fieldCheck{
 		{"size", r.Size > 0},
 		{"sha256", model.SHA256Pattern.MatchString(r.SHA256)},
-		{"installation", all(append(slices.Clip(r.Formerly), r.Name), IsInstallation)},
-		{"kind", (r.Backup == nil) != (r.Snapshot == nil)},
-	}
-	if s := r.Snapshot; s != nil {
-		fields = append(fields, field{"time", IsPast(s.Time)}, field{"sha256", model.SHA256Pattern.MatchString(s.SHA256)})
+		{"installation", IsInstallation(r.Name) && allMatch(r.Formerly, IsInstallation)},
+		{"kind", hasExactlyOneKind},
 	}
 
-	b := r.Backup
-	if b == nil {
-		return fields
+	if r.Snapshot != nil {
+		checks = append(checks,
+			fieldCheck{"time", IsPast(r.Snapshot.Time)},
+			fieldCheck{"sha256", model.SHA256Pattern.MatchString(r.Snapshot.SHA256)})
 	}
+	if r.Backup != nil {
+		checks = append(checks, r.backupChecks()...)
+	}
+	return checks
+}
+
+// backupChecks returns the results of checking the fields of r.Backup, which must not be nil.
+func (r Record) backupChecks() []fieldCheck {
+	b := r.Backup
+	isRunValid := b.Run == "" || idForm.MatchString(b.Run)
+	isUnloadableValid := b.Unloadable.IsZero() || IsPast(b.Unloadable)
+
+	// An unencrypted file is the backup itself, so the two have the same size and SHA-256.
+	isEncrypted := IsEncrypted(r.File)
+	sizeMatchesFile := isEncrypted || b.Size == r.Size
+	sumMatchesFile := isEncrypted || b.SHA256 == r.SHA256
 
 	isExport := b.Operation == "export cluster" || b.Operation == "export node"
-	isPlain := !IsEncrypted(r.File)
-	return append(fields,
-		field{"id", idForm.MatchString(b.ID) && b.ID != model.Latest && (b.Run == "" || idForm.MatchString(b.Run))},
-		field{"cluster", isText(b.Cluster)},
-		field{"host", b.Host == "" || b.Host == model.Core || nameForm.MatchString(b.Host)},
-		field{"time", IsPast(b.Time) && IsPast(b.Verified) && (b.Unloadable.IsZero() || IsPast(b.Unloadable))},
-		field{"size", b.Size > 0 && b.Unpacked >= 0 && (!isPlain || b.Size == r.Size)},
-		field{"sha256", model.SHA256Pattern.MatchString(b.SHA256) && (!isPlain || b.SHA256 == r.SHA256)},
-		field{"verdict", b.Verdict == backups.Verified || b.Verdict == backups.Suspect || b.Verdict == backups.Failed},
-		field{"path", IsPath(b.Path)},
-		field{"operation", all([]string{b.Operation, b.Contents, b.Step, b.Files, b.Kato}, isText)},
-		field{"operation", isExport || b.Step != "" || b.Source != nil},
-		field{"source", b.Source == nil || (b.Operation == archives.TakeSources && IsPart(*b.Source))},
-		field{"core", all(slices.Concat(b.Core, b.Services), isText)},
-	)
+	isValidSource := b.Source != nil && b.Operation == archives.TakeSources && IsPart(*b.Source)
+
+	return []fieldCheck{
+		{"id", idForm.MatchString(b.ID) && b.ID != model.Latest && isRunValid},
+		{"cluster", isText(b.Cluster)},
+		{"host", b.Host == "" || b.Host == model.Core || nameForm.MatchString(b.Host)},
+		{"time", IsPast(b.Time) && IsPast(b.Verified) && isUnloadableValid},
+		{"size", b.Size > 0 && b.Unpacked >= 0 && sizeMatchesFile},
+		{"sha256", model.SHA256Pattern.MatchString(b.SHA256) && sumMatchesFile},
+		{"verdict", b.Verdict == backups.Verified || b.Verdict == backups.Suspect || b.Verdict == backups.Failed},
+		{"path", IsPath(b.Path)},
+		{"operation", allMatch([]string{b.Operation, b.Contents, b.Step, b.Files, b.Kato}, isText)},
+		{"operation", isExport || b.Step != "" || b.Source != nil},
+		{"source", b.Source == nil || isValidSource},
+		{"core", allMatch(b.Core, isText) && allMatch(b.Services, isText)},
+	}
 }
 
-// IsPart reports whether a part is one that a backup can have.
-func IsPart(p source.Part) bool {
-	if s := p.Snapshot; s != nil && (p.Kind.HasServers() || !isSnapshot(*s)) {
+// IsPart reports whether the description of a source's part, which comes from an untrusted record, is one that alsbot could have written.
+func IsPart(part source.Part) bool {
+	if part.Stack != "" && !source.IsContainerName(part.Stack) {
 		return false
 	}
-	if !isLayout(p.Layout) || p.Stack != "" && !source.IsContainerName(p.Stack) {
+	if !isLayout(part.Layout) {
 		return false
 	}
 
-	if !p.Kind.HasServers() {
-		isKind := p.Kind == source.Paths && p.Stack == "" || p.Kind == source.Compose && p.Stack != ""
-		return isKind && len(p.Paths) > 0 && all(p.Paths, IsPath) && p.Server+p.Database == "" && !p.Accounts
+	if part.Kind.HasServers() {
+		return isDatabasePart(part)
+	}
+	return isFilesPart(part)
+}
+
+// isFilesPart reports whether a part is a valid backup of paths, or of a Compose stack.
+func isFilesPart(part source.Part) bool {
+	if part.Snapshot != nil && !isSnapshot(*part.Snapshot) {
+		return false
 	}
 
-	const longest = 256
-	isName := len(p.Database) <= longest && !strings.ContainsRune(p.Database, 0)
-	isServer := serverForm.MatchString(p.Server) || source.IsContainerName(p.Container())
-	return len(p.Paths) == 0 && isServer && isName && p.Accounts == (p.Database == "")
+	isPlainPaths := part.Kind == source.Paths && part.Stack == ""
+	isStack := part.Kind == source.Compose && part.Stack != ""
+	if !isPlainPaths && !isStack {
+		return false
+	}
+
+	hasValidPaths := len(part.Paths) > 0 && allMatch(part.Paths, IsPath)
+	hasDatabaseFields := part.Server != "" || part.Database != "" || part.Accounts
+	return hasValidPaths && !hasDatabaseFields
 }
 
-func isSnapshot(s source.Snapshot) bool {
-	isPortion := func(p string) bool { return slices.Contains([]string{"", "1/1", "1/4", "2/4", "3/4", "4/4"}, p) }
-	return all([]string{s.ID, s.RepositoryID}, model.SHA256Pattern.MatchString) && isText(s.Repository) && s.Bytes >= 0 &&
-		all([]string{string(s.Read), string(s.Flaw)}, isPortion)
+// isDatabasePart reports whether a part is a valid dump of either one database or the accounts of a database server.
+func isDatabasePart(part source.Part) bool {
+	if part.Snapshot != nil || len(part.Paths) > 0 {
+		return false
+	}
+
+	const maxNameLength = 256
+	isNameValid := len(part.Database) <= maxNameLength && !strings.ContainsRune(part.Database, 0)
+	isServerValid := serverForm.MatchString(part.Server) || source.IsContainerName(part.Container())
+	isAccountsOrDatabase := part.Accounts == (part.Database == "")
+	return isServerValid && isNameValid && isAccountsOrDatabase
 }
 
-// isLayout checks what a restore passes to a host. Messages quote the paths of a layout, so those may have any character.
-func isLayout(l source.Layout) bool {
+// isSnapshot reports whether the description of a restic snapshot is valid.
+func isSnapshot(snapshot source.Snapshot) bool {
+	portions := []string{"", "1/1", "1/4", "2/4", "3/4", "4/4"}
+	hasValidPortions := slices.Contains(portions, string(snapshot.Read)) && slices.Contains(portions, string(snapshot.Flaw))
+	hasValidIDs := model.SHA256Pattern.MatchString(snapshot.ID) && model.SHA256Pattern.MatchString(snapshot.RepositoryID)
+	return hasValidIDs && hasValidPortions && isText(snapshot.Repository) && snapshot.Bytes >= 0
+}
+
+// isLayout reports whether the paths and names of a layout, which a restore passes to a host, are valid. Messages quote the paths of
+// a layout, so those may contain any character.
+func isLayout(layout source.Layout) bool {
 	var names []string
-	for _, p := range l.Places {
-		if v := p.Volume; v != nil {
-			names = append(names, v.Name, v.Stack, v.Key)
-		}
-		names = append(names, p.Container, p.Service)
-		if !path.IsAbs(p.Path) || path.Clean(p.Path) != p.Path || p.Path == "/" || p.Lost != nil && !idForm.MatchString(p.Lost.Backup) {
+	for _, place := range layout.Places {
+		isCleanPath := path.IsAbs(place.Path) && path.Clean(place.Path) == place.Path
+		if !isCleanPath || place.Path == "/" {
 			return false
+		}
+		if place.Lost != nil && !idForm.MatchString(place.Lost.Backup) {
+			return false
+		}
+
+		names = append(names, place.Container, place.Service)
+		if volume := place.Volume; volume != nil {
+			names = append(names, volume.Name, volume.Stack, volume.Key)
 		}
 	}
 
-	for _, s := range l.Project.Servers {
-		names = append(names, s.Container, s.Service)
-		if s.IsArchived && !path.IsAbs(s.Directory) {
+	for _, server := range layout.Project.Servers {
+		if server.IsArchived && !path.IsAbs(server.Directory) {
 			return false
 		}
+		names = append(names, server.Container, server.Service)
 	}
 
-	return all(names, func(name string) bool { return name == "" || source.IsContainerName(name) })
+	return allMatch(names, func(name string) bool { return name == "" || source.IsContainerName(name) })
 }
 
 // IsPath reports whether a text is a clean, absolute path that a message can show.
@@ -181,10 +237,17 @@ func IsPath(text string) bool { return path.IsAbs(text) && path.Clean(text) == t
 
 // isText reports whether a text is one line that a message can show.
 func isText(text string) bool {
-	const longest = 4096
-	return len(text) <= longest && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) || r == '`' })
+	const maxLength = 4096
+	isUnsafe := func(r rune) bool { return !unicode.IsPrint(r) || r == '`' }
+	return len(text) <= maxLength && !strings.ContainsFunc(text, isUnsafe)
 }
 
-func all(texts []string, holds func(string) bool) bool {
-	return !slices.ContainsFunc(texts, func(text string) bool { return !holds(text) })
+// allMatch reports whether isValid accepts each of the texts.
+func allMatch(texts []string, isValid func(string) bool) bool {
+	for _, text := range texts {
+		if !isValid(text) {
+			return false
+		}
+	}
+	return true
 }

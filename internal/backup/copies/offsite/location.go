@@ -18,7 +18,7 @@ import (
 	"alsbot/internal/config"
 )
 
-// Folder has the records of a location. A record's name is that of its copy, followed by recordEnding.
+// Folder contains the records of a location. A record's name is that of its copy, followed by recordEnding.
 const (
 	Folder       = ".alsbot"
 	recordEnding = ".json"
@@ -38,11 +38,11 @@ type Location struct {
 
 // Open returns a location that the config names.
 func Open(cfg *config.Config, where string) (Location, error) {
-	p, err := copies.At(cfg, where)
+	storage, err := copies.At(cfg, where)
 	if err != nil {
 		return Location{}, err
 	}
-	return Location{p, strings.TrimSuffix(where, "/")}, nil
+	return Location{Storage: storage, Where: strings.TrimSuffix(where, "/")}, nil
 }
 
 // PlaceOf returns the path or the URL of a file.
@@ -62,20 +62,27 @@ func (l Location) Files(ctx context.Context) (map[string]int64, error) {
 func (l Location) Described(ctx context.Context) (map[string]bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, listLimit)
 	defer cancel()
+
 	notes, err := l.List(ctx, Folder)
+	if err != nil {
+		return nil, err
+	}
+
 	names := map[string]bool{}
 	for note := range notes {
 		if name, ok := strings.CutSuffix(note, recordEnding); ok {
 			names[name] = true
 		}
 	}
-	return names, err
+	return names, nil
 }
 
 // Read returns the record of a copy. The error is fs.ErrNotExist if there is none, and a *RecordError if it can't be used.
 func (l Location) Read(ctx context.Context, name string) (Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
+
+	// The extra byte lets parse recognize a record that is too large.
 	raw, err := l.ReadNote(ctx, RecordName(name), MaxRecord+1)
 	if err != nil {
 		return Record{}, err
@@ -87,35 +94,45 @@ func (l Location) Read(ctx context.Context, name string) (Record, error) {
 func (l Location) Write(ctx context.Context, r Record) error {
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
+
+	explain := func(err error) error { return fmt.Errorf("writing the record of %s: %w", l.PlaceOf(r.File), err) }
 	raw, err := json.MarshalIndent(r, "", " ")
-	if err == nil {
-		err = l.WriteNote(ctx, RecordName(r.File), append(raw, '\n'))
-	}
 	if err != nil {
-		return fmt.Errorf("writing the record of %s: %w", l.PlaceOf(r.File), err)
+		return explain(err)
+	}
+	if err := l.WriteNote(ctx, RecordName(r.File), append(raw, '\n')); err != nil {
+		return explain(err)
 	}
 	return nil
 }
 
-// Update writes a record if there is none, or if the same installation has written other facts. It leaves every other record alone.
+// Update writes a record if its copy has none, or if this installation wrote one with other facts. It leaves a record of another
+// installation alone, and also a record that is unusable or in archive storage.
 func (l Location) Update(ctx context.Context, r Record) error {
 	old, err := l.Read(ctx, r.File)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
+		return l.Write(ctx, r)
 	case errors.As(err, new(*RecordError)), errors.As(err, new(*copies.ArchivedError)):
 		return nil
 	case err != nil:
 		return err
-	case old.Name != r.Name, old.SHA256 == r.SHA256 && reflect.DeepEqual(old.Backup, r.Backup):
-		return nil
-	case old.SHA256 == r.SHA256:
-		r.Keys = old.Keys // The config may have other recipients by now.
 	}
 
+	isSameInstallation := old.Name == r.Name
+	isSameFile := old.SHA256 == r.SHA256
+	isUpToDate := isSameFile && reflect.DeepEqual(old.Backup, r.Backup)
+	if !isSameInstallation || isUpToDate {
+		return nil
+	}
+
+	if isSameFile {
+		r.Keys = old.Keys // The file keeps the recipients that it was encrypted to. The config may have others by now.
+	}
 	return l.Write(ctx, r)
 }
 
-// Forget removes the record of a copy that is gone, unless the location deletes nothing.
+// Forget removes the record of a copy that is gone. If the location allows no removal, the record stays, which is no error.
 func (l Location) Forget(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
