@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// List has the problems of a cluster, or of alsbot itself, in the order of their ranks.
+// List contains the problems of a cluster, or of alsbot itself, in the order of their ranks.
 type List struct {
 	All   []Problem
 	Facts Facts
@@ -18,14 +18,21 @@ type List struct {
 
 // Line is what a screen says of some problems with the same kind and level.
 type Line struct {
-	// Problem is the first of them, with the words for all.
+	// Problem is the first problem of the line, but its words describe all of them.
 	Problem
 	All []Problem
 }
 
 // Where returns the list with only the problems for which keep is true.
 func (l List) Where(keep func(Problem) bool) List {
-	l.All = slices.DeleteFunc(slices.Clone(l.All), func(p Problem) bool { return !keep(p) })
+	var kept []Problem
+	for _, p := range l.All {
+		if keep(p) {
+			kept = append(kept, p)
+		}
+	}
+
+	l.All = kept
 	return l
 }
 
@@ -35,15 +42,15 @@ func (l List) In(parts ...Part) List {
 }
 
 // Count returns the number of problems, as every answer counts them: one for each subject.
-func Count(all []Problem) int {
+func Count(problems []Problem) int {
 	subjects := map[string]bool{}
-	for _, p := range all {
+	for _, p := range problems {
 		subjects[p.Subject] = true
 	}
 	return len(subjects)
 }
 
-// At returns the part of the list with some levels.
+// At returns the list with only the problems that have one of the given levels.
 func (l List) At(levels ...Level) List {
 	return l.Where(func(p Problem) bool { return slices.Contains(levels, p.Level) })
 }
@@ -51,53 +58,63 @@ func (l List) At(levels ...Level) List {
 // Needy returns the part of the list that needs a person.
 func (l List) Needy() List { return l.At(Urgent, NeedsYou) }
 
-// WithoutConsequences returns what a screen with little room shows. For an unreachable cluster, that is the lost contact alone.
+// WithoutConsequences returns the list for a screen with little space. For an unreachable cluster, the result contains only the lost
+// contact. If that is muted, the result contains all problems that don't follow from another. Any other list is returned unchanged.
 func (l List) WithoutConsequences() List {
-	switch {
-	case len(l.All) == 0 || l.All[0].Kind != Unreachable:
-	case l.All[0].Level == Known:
-		return l.Where(func(p Problem) bool { return p.Follows == "" })
-	default:
-		l.All = l.All[:1]
+	isUnreachable := len(l.All) > 0 && l.All[0].Kind == Unreachable
+	if !isUnreachable {
+		return l
 	}
+	if l.All[0].Level == Known {
+		return l.Where(func(p Problem) bool { return p.Follows == "" })
+	}
+
+	l.All = l.All[:1]
 	return l
 }
 
-// Lines returns the list as people read it.
-func (l List) Lines() (lines []Line) {
-	type sameness struct {
-		group Kind
-		level Level
-		part  string
+// lineKey is the same for all problems that may share a line.
+type lineKey struct {
+	group   Kind
+	level   Level
+	variant string
+}
+
+// lineKeyOf returns the key of a problem's line. Reboots that need different steps get different keys,
+// and so do muted problems whose mutes end on different days.
+func (l List) lineKeyOf(p Problem) lineKey {
+	key := lineKey{group: p.Kind.Group(), level: p.Level}
+	if p.Kind == Reboot {
+		key.variant = fmt.Sprint(p.item.ByHand, p.item.Futile, p.item.RunsAlsbot, p.item.Blockers, p.item.RestartRisk != nil)
 	}
-	at := map[sameness]int{}
+	if p.Level == Known {
+		key.variant += l.Facts.describeMuteEnd(p.Mute)
+	}
+	return key
+}
 
+// Lines returns the list as people read it. Similar problems share a line, if their kind has a function that joins their words.
+func (l List) Lines() (lines []Line) {
+	indexOfLine := map[lineKey]int{}
 	for _, p := range l.All {
-		key := sameness{group: p.Kind.Group(), level: p.Level}
-		if p.Kind == Reboot { // Reboots that need different steps don't share a line.
-			key.part = fmt.Sprint(p.item.ByHand, p.item.Futile, p.item.RunsAlsbot, p.item.Blockers, p.item.RestartRisk != nil)
-		}
-		if p.Level == Known {
-			key.part += l.Facts.until(p.Mute)
-		}
-
-		if i, has := at[key]; has && kinds[p.Kind].join != nil {
+		key := l.lineKeyOf(p)
+		canShare := kinds[p.Kind].join != nil
+		if i, ok := indexOfLine[key]; ok && canShare {
 			lines[i].All = append(lines[i].All, p)
 			continue
 		}
 
-		at[key] = len(lines)
+		indexOfLine[key] = len(lines)
 		lines = append(lines, Line{Problem: p, All: []Problem{p}})
 	}
 
 	for i := range lines {
 		lines[i].join(l)
 	}
-
 	return lines
 }
 
-// join gives a line its words. The next step of consequences is that of their cause, because their own would fail again.
+// join replaces the words of a line by words that describe all its problems, if the line's kind can be joined.
 func (line *Line) join(l List) {
 	first := line.Problem
 	join := kinds[first.Kind].join
@@ -107,28 +124,41 @@ func (line *Line) join(l List) {
 
 	line.Words = l.Facts.withPossibleSteps(first.Kind, join(l, line.All))
 	line.Rank = first.Rank
-	if i := slices.IndexFunc(line.All, func(p Problem) bool { return p.Follows == "" }); i < 0 {
-		line.Next, line.Also = first.Next, first.Also
-	} else if first.Follows != "" {
-		line.Next, line.Also = line.All[i].Next, line.All[i].Also
+	if first.Follows == "" {
+		return
 	}
+
+	// The first problem is a consequence, so its own next step would fail again. Take the steps of the first problem without a cause.
+	for _, p := range line.All {
+		if p.Follows == "" {
+			line.Next, line.Also = p.Next, p.Also
+			return
+		}
+	}
+
+	// All problems are consequences. The first one already carries the steps of its cause.
+	line.Next, line.Also = first.Next, first.Also
 }
 
-// Plain returns a line for what is noted or known, and for unrated updates that are on plan. The consequences of what is muted go
-// without saying.
+// Plain returns the lines about problems that need nobody: what is noted or muted, and unrated updates that are on plan.
+// It omits the consequences of other problems, unless they have a mute of their own.
 func (l List) Plain() (lines []string) {
 	const maxText = 240
-	rest := l.At(OnPlan, Noted, Known).Where(func(p Problem) bool {
-		_, isMuted := l.Facts.Mutes[p.Subject]
-		return (p.Level != OnPlan || p.Kind == Unrated) && (p.Follows == "" || isMuted)
+
+	mentioned := l.At(OnPlan, Noted, Known).Where(func(p Problem) bool {
+		_, hasOwnMute := l.Facts.Mutes[p.Subject]
+		isPlannedWork := p.Level == OnPlan && p.Kind != Unrated
+		isMereConsequence := p.Follows != "" && !hasOwnMute
+		return !isPlannedWork && !isMereConsequence
 	})
-	for _, line := range rest.Lines() {
+
+	for _, line := range mentioned.Lines() {
 		lines = append(lines, printed.Within(line.Plainly(l), maxText))
 	}
 	return lines
 }
 
-// Plainly returns the plain line about problems that need nobody.
+// Plainly returns the text of a line whose problems need nobody. It begins with their level, as in "Known until 3 May: …".
 func (line Line) Plainly(l List) string {
 	if line.Level == Known {
 		return prose.Capitalized(l.KnownUntil(line.Problem)) + ": " + line.Briefly()
@@ -137,29 +167,31 @@ func (line Line) Plainly(l List) string {
 }
 
 // KnownUntil says in a clause for how long a problem is muted.
-func (l List) KnownUntil(p Problem) string { return "known " + l.Facts.until(p.Mute) }
+func (l List) KnownUntil(p Problem) string { return "known " + l.Facts.describeMuteEnd(p.Mute) }
 
-// Over says in a clause what is true once some problems have ended. It is "" if nobody needs to hear that.
-func Over(all []Problem) string {
-	var overs, clauses []string
-	names := map[string][]string{}
-	for _, p := range all {
-		over := kinds[p.Kind].over
-		overs = append(overs, over)
-		names[over] = append(names[over], p.called())
+// Over returns a clause that says what is true once some problems have ended, such as "web1 came back".
+// It returns "" if none of their kinds announces its end.
+func Over(problems []Problem) string {
+	var templates []string
+	namesByTemplate := map[string][]string{}
+	for _, p := range problems {
+		template := kinds[p.Kind].over
+		templates = append(templates, template)
+		namesByTemplate[template] = append(namesByTemplate[template], p.displayName())
 	}
 
-	for _, over := range prose.Unique(overs) {
-		if over != "" {
-			clauses = append(clauses, strings.Replace(over, "%s", prose.Series(prose.Unique(names[over])), 1))
+	var clauses []string
+	for _, template := range prose.Unique(templates) {
+		if template != "" {
+			names := prose.Series(prose.Unique(namesByTemplate[template]))
+			clauses = append(clauses, strings.Replace(template, "%s", names, 1))
 		}
 	}
-
 	return strings.Join(clauses, ", and ")
 }
 
-// called returns the name of the thing that has a problem.
-func (p Problem) called() string {
+// displayName returns the name of the thing that has the problem, such as "nginx on web1".
+func (p Problem) displayName() string {
 	if p.Name == "" || p.Host == "" {
 		return cmp.Or(p.Name, p.Host, "every role")
 	}
@@ -168,27 +200,30 @@ func (p Problem) called() string {
 
 // Some joins the first three clauses, and counts the others.
 func Some(clauses []string) string {
-	const most = 3
-	if more := len(clauses) - most; more > 0 {
-		clauses = append(slices.Clone(clauses[:most]), fmt.Sprintf("and %d more", more))
+	const maxShown = 3
+	if more := len(clauses) - maxShown; more > 0 {
+		clauses = append(slices.Clone(clauses[:maxShown]), fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(clauses, "; ")
 }
 
-// joinWords returns the first words, with the texts of the others too.
-func joinWords(all []Words) Words {
+// joinWords returns the first of some words, but with a text and a brief text that cover all of them.
+func joinWords(words []Words) Words {
 	var texts, briefs []string
-	for _, w := range all {
-		texts, briefs = append(texts, w.Text), append(briefs, w.Briefly())
+	for _, w := range words {
+		texts = append(texts, w.Text)
+		briefs = append(briefs, w.Briefly())
 	}
-	w := all[0]
-	w.Text, w.Brief = Some(texts), Some(briefs)
-	return w
+
+	joined := words[0]
+	joined.Text, joined.Brief = Some(texts), Some(briefs)
+	return joined
 }
 
-func joinTexts(_ List, all []Problem) Words {
+// joinTexts describes several problems in one line by listing their texts. The other words are those of the first problem.
+func joinTexts(_ List, problems []Problem) Words {
 	var words []Words
-	for _, p := range all {
+	for _, p := range problems {
 		words = append(words, p.Words)
 	}
 	return joinWords(words)
@@ -196,9 +231,9 @@ func joinTexts(_ List, all []Problem) Words {
 
 // FewNames joins the first three names, and counts the others.
 func FewNames(names []string) string {
-	const most = 3
-	text := strings.Join(names[:min(len(names), most)], ", ")
-	if more := len(names) - most; more > 0 {
+	const maxShown = 3
+	text := strings.Join(names[:min(len(names), maxShown)], ", ")
+	if more := len(names) - maxShown; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text

@@ -10,49 +10,56 @@ import (
 
 // This file says which problems a mute covers.
 
-// applyMutes gives the muted problems the level Known. A mute that covers none is noted, so that nobody forgets it.
+// applyMutes gives the muted problems the level Known. A mute whose subject has no problem becomes a problem of the kind IdleMute,
+// so that nobody forgets the mute.
 func (s *search) applyMutes() {
 	idle := maps.Clone(s.Mutes)
 	for i := range s.all {
 		p := &s.all[i]
 		delete(idle, p.Subject)
-		if m := s.muteOf(*p); !m.Until.IsZero() && p.Level != Chosen && p.Kind.CanBeMuted() {
-			p.Level, p.Mute = Known, m
+
+		mute := s.muteOf(*p)
+		canBeMuted := p.Level != Chosen && p.Kind.CanBeMuted()
+		if canBeMuted && !mute.Until.IsZero() {
+			p.Level, p.Mute = Known, mute
 		}
 	}
 
 	for _, subject := range slices.Sorted(maps.Keys(idle)) {
-		p := s.add(IdleMute, "", "", Words{Text: subject + " is muted " + s.until(idle[subject])})
+		p := s.add(IdleMute, "", "", Words{Text: subject + " is muted " + s.describeMuteEnd(idle[subject])})
 		p.Subject, p.Mute = subject, idle[subject]
 	}
 }
 
-// muteOf returns the mute that covers a problem, or the zero value. Only the mute of an absence covers consequences too.
+// muteOf returns the mute that covers a problem, or the zero value. Only the mute of an unreachable cluster or host
+// also covers the problems that follow from its subject.
 func (f Facts) muteOf(p Problem) problemstore.Mute {
-	own, isMuted := f.Mutes[p.Subject]
+	mute, isMuted := f.Mutes[p.Subject]
 	switch {
 	case isMuted:
-		return own
+		return mute
 	case p.Kind == Unreachable || p.Follows == subjectOfContact:
 		return f.muteOfContact()
-	case p.Follows == p.Host:
+	case p.Follows == p.Host: // The subject of an unreachable host is the host's name.
 		return f.Mutes[p.Host]
 	}
 	return problemstore.Mute{}
 }
 
-// muteOfContact returns the mute that covers the absence of the whole cluster. The mutes of all its hosts do too.
+// muteOfContact returns the mute that covers the lost contact with the whole cluster, or the zero value.
+// If all plain hosts are muted, that counts too: the result is then the mute that ends first.
 func (f Facts) muteOfContact() problemstore.Mute {
-	if own, isMuted := f.Mutes[subjectOfContact]; isMuted || !f.IsHosts() {
-		return own
+	if mute, isMuted := f.Mutes[subjectOfContact]; isMuted || !f.IsHosts() {
+		return mute
 	}
 
+	// A host without a mute has the zero time, and so comes first.
 	endsFirst := slices.MinFunc(f.Hosts, func(a, b string) int { return f.Mutes[a].Until.Compare(f.Mutes[b].Until) })
 	return f.Mutes[endsFirst]
 }
 
-// until says when a mute ends.
-func (f Facts) until(m problemstore.Mute) string {
+// describeMuteEnd says when a mute ends, as in "until 3 May".
+func (f Facts) describeMuteEnd(m problemstore.Mute) string {
 	if m.EndsWhenSolved {
 		return "until it is solved"
 	}
@@ -61,47 +68,49 @@ func (f Facts) until(m problemstore.Mute) string {
 
 // KnownAway returns the muted hosts that don't answer.
 func (f Facts) KnownAway() (hosts []string) {
-	for _, s := range f.CheckResults {
-		if _, isMuted := f.Mutes[s.Host]; isMuted && s.What == machine.Silent {
-			hosts = append(hosts, s.Host)
+	for _, result := range f.CheckResults {
+		if _, isMuted := f.Mutes[result.Host]; isMuted && result.What == machine.Silent {
+			hosts = append(hosts, result.Host)
 		}
 	}
 	return hosts
 }
 
-// WithMutes returns open items as `status` shows them. Updates, reboots and old code whose problems are all muted warn no more than
-// work that is on plan.
+// WithMutes returns a copy of some open items as `status` shows them. If all problems about an item's updates, reboot or old code
+// are muted, the item gets a forecast that says so. It then warns no more than work that is on plan.
 func (l List) WithMutes(items []machine.ShownItem) []machine.ShownItem {
-	type work struct {
+	type workKey struct {
 		host string
 		kind Kind
 	}
-	worst := map[work]Problem{}
+	worst := map[workKey]Problem{}
 	for _, p := range l.In(OfPatches).At(NeedsYou, Known).All {
-		key := work{p.Host, p.Kind}
+		key := workKey{p.Host, p.Kind}
 		if p.Kind == UpdatesHeld {
 			key.kind = Updates
 		}
-		if known, has := worst[key]; !has || p.Level < known.Level {
+		if previous, ok := worst[key]; !ok || p.Level < previous.Level {
 			worst[key] = p
 		}
 	}
 
 	items = slices.Clone(items)
 	for i, item := range items {
-		key, what := work{"", Updates}, "the missing updates are "
+		var key workKey
+		var prefix string
 		switch item.Kind {
 		case machine.NeedsReboot:
-			key, what = work{item.Node, Reboot}, "its need for a reboot is "
+			key, prefix = workKey{item.Node, Reboot}, "its need for a reboot is "
 		case machine.OldCode:
-			key, what = work{item.Node, OldCode}, "its old code is "
-		case machine.Updates, machine.Suspect:
+			key, prefix = workKey{item.Node, OldCode}, "its old code is "
+		case machine.Updates, machine.Suspect: // Missing updates are a problem of the whole cluster, which has no host.
+			key, prefix = workKey{"", Updates}, "the missing updates are "
 		default:
 			continue
 		}
 
 		if p := worst[key]; p.Level == Known {
-			items[i].Forecast = machine.ItemForecast{Plan: what + l.KnownUntil(p)}
+			items[i].Forecast = machine.ItemForecast{Plan: prefix + l.KnownUntil(p)}
 		}
 	}
 	return items

@@ -1,7 +1,7 @@
 // Package problem makes the list of a cluster's problems. It alone decides what needs a person, how urgently, and what the next step is.
 // Every other answer is a view of that list: the screens, the daily report, the alerts, the JSON, the metrics and the checks of Nagios.
 //
-// The package is pure: package report gathers the facts, and package alert tells people.
+// The package is pure: package report gathers the facts, and package alert notifies people.
 package problem
 
 import (
@@ -21,12 +21,12 @@ type Level int
 // The levels.
 const (
 	Urgent   Level = iota // Something is down, or an outcome is unknown.
-	NeedsYou              // It won't end by itself.
-	Unknown               // alsbot can't tell whether all is well.
-	Chosen                // People want this state for now, as with a freeze.
-	OnPlan                // A schedule will do it in time.
-	Noted                 // It is worth a plain line, and no more.
-	Known                 // Somebody has muted it.
+	NeedsYou              // The problem won't end by itself.
+	Unknown               // alsbot doesn't know whether all is well.
+	Chosen                // People chose this state for now, as with a freeze.
+	OnPlan                // A schedule will do the work in time.
+	Noted                 // The problem is worth a plain line, and no more.
+	Known                 // Somebody muted the problem.
 )
 
 func (l Level) String() string {
@@ -43,15 +43,15 @@ func (l Level) Icon() string {
 
 // Words is what people read of one problem, or of several of one kind.
 type Words struct {
-	// Text is a clause. Brief takes its place where there is little room, unless it is "".
+	// Text is a clause. Brief replaces Text where there is little space, unless Brief is "".
 	Text, Brief string
-	// Label names a sighting in the row of its host. It is "" for what `status` words itself.
+	// Label names a check result in the row of its host. It is "" for problems that `status` describes itself.
 	Label string
-	// Cause has sentences with what alsbot knows of the cause.
+	// Cause contains sentences with what alsbot knows of the cause.
 	Cause string
 	// Why is a clause that says why the schedules won't install an update in time.
 	Why string
-	// Next is the command to type next. Also is another one that may help.
+	// Next is the command to type next. Also is another command that may help.
 	Next, Also model.Typed
 	// ByHand says in a sentence what to do outside alsbot, if Next doesn't end the problem.
 	ByHand string
@@ -59,9 +59,10 @@ type Words struct {
 
 	// Critical is true if Nagios wakes somebody for a problem that isn't urgent. Late is true for a fix that has waited beyond os.max_age.
 	Critical, Late bool
-	// Reported is true if the message of a run or a schedule has said the same.
+	// Reported is true if the message of a run or a schedule already said the same.
 	Reported bool
-	// IsAboutUpdates is true if the report's line about updates states it anyway. No layout leaves out one that IsAlwaysShown.
+	// IsAboutUpdates is true if the daily report's line about updates states the problem anyway.
+	// IsAlwaysShown is true if no layout of that report may leave the problem out.
 	IsAboutUpdates, IsAlwaysShown bool
 }
 
@@ -76,7 +77,7 @@ type Problem struct {
 	Host, Name string
 	// Subject identifies the problem in its cluster. People type it to mute the problem.
 	Subject string
-	// Since is zero if the facts don't tell, and nobody has been told yet.
+	// Since is when the problem began. It is zero if the facts don't show that, and nobody has been notified yet.
 	Since time.Time
 	Words
 	// Follows is the subject of the problem that causes this one.
@@ -96,15 +97,19 @@ type Problem struct {
 	row string
 	// hasBackups is true for the disk to which backups are written.
 	hasBackups bool
-	// service is the one behind a site or a check, if alsbot knows it.
+	// service is the service behind a web site or a check, if alsbot knows it.
 	service string
 	// isOfAllSeries is true if a problem stands for all backups of its cluster.
 	isOfAllSeries bool
 }
 
-// ShouldNotify reports whether people hear of the problem without asking, in an alert or in the message of a run.
+// ShouldNotify reports whether people are notified of the problem without asking, in an alert or in the message of a run.
+// That requires a level that needs a person, or the default level of the problem's kind.
 func (p Problem) ShouldNotify() bool {
-	return p.Kind.Delivery() != Never && (p.Level.NeedsPerson() || p.Level == kinds[p.Kind].level)
+	if p.Kind.Delivery() == Never {
+		return false
+	}
+	return p.Level.NeedsPerson() || p.Level == kinds[p.Kind].level
 }
 
 // Find returns the problems that follow from some facts, the worst first.
@@ -116,14 +121,14 @@ func Find(f Facts) List {
 	return s.finish()
 }
 
-// Alone returns a list with one problem of a whole cluster, which its caller has found.
+// Alone returns a list that contains one problem of a whole cluster, which the caller found itself. It runs none of the finders.
 func Alone(f Facts, kind Kind, w Words) List {
 	s := newSearch(f)
 	s.add(kind, "", "", w)
 	return s.finish()
 }
 
-// finders has a function for each family of kinds. Their order is that of problems with the same rank.
+// finders contains a function for each family of kinds. Problems with the same rank appear in the order of these functions.
 var finders = []func(*search){
 	findLostContact, findLostRuns, findOutages, findServices, findDisks, findUnreviewed, findFreeze, findLeftByRuns,
 	findBrokenSchedules, findBackups, findOldCode, findSilentNode, findMaintenance, findUpdates, findUnrated, findReleases,
@@ -134,18 +139,21 @@ var finders = []func(*search){
 type search struct {
 	Facts
 	all []Problem
-	// items has the open items in the order of their statements, and itemsByNode has them by their nodes.
+	// items contains the open items in the order of their statements, and itemsByNode groups them by their nodes.
 	items       []machine.ShownItem
 	itemsByNode map[string][]machine.ShownItem
-	// leftBySchedule has the items that wait because a schedule has stopped, failed or been missed. That had its own message.
+	// leftBySchedule contains the items that wait because a schedule stopped, failed or was missed.
+	// The schedule already posted a message about that.
 	leftBySchedule map[itemKey]bool
 }
 
+// itemKey identifies the open items of one kind on one node.
 type itemKey struct {
 	node string
 	item machine.Kind
 }
 
+// newSearch returns a search without any problem yet, and indexes the open items of the facts for the finders.
 func newSearch(f Facts) *search {
 	s := &search{Facts: f, items: f.Items.Sorted(), itemsByNode: map[string][]machine.ShownItem{}}
 	for _, item := range f.Items.Items {
@@ -167,16 +175,23 @@ func newSearch(f Facts) *search {
 // add adds a problem with the level and the rank of its kind. The result is valid until the next call.
 func (s *search) add(kind Kind, host, name string, w Words) *Problem {
 	w.Rank = cmp.Or(w.Rank, kinds[kind].rank)
-	s.all = append(s.all, Problem{Kind: kind, Level: kinds[kind].level, Host: host, Name: name,
-		Subject: SubjectOf(kind, host, name), Words: w})
+	s.all = append(s.all, Problem{
+		Kind:    kind,
+		Level:   kinds[kind].level,
+		Host:    host,
+		Name:    name,
+		Subject: SubjectOf(kind, host, name),
+		Words:   w,
+	})
 	return &s.all[len(s.all)-1]
 }
 
+// command returns a command that people can type for the cluster of this search.
 func (s *search) command(words ...string) model.Typed {
 	return model.Cluster{Name: s.Cluster}.Command(words...)
 }
 
-// finish relates the problems to their causes and their mutes, and sorts them.
+// finish links the problems to their causes, corrects their next steps, applies the mutes, and returns the sorted list.
 func (s *search) finish() List {
 	s.linkCauses()
 	for i := range s.all {
@@ -186,7 +201,7 @@ func (s *search) finish() List {
 	}
 	s.applyMutes()
 
-	// Whatever is unknown beside a real problem is seldom worth a line of its own.
+	// Beside a problem that needs a person, an unknown state is seldom worth a line of its own.
 	if slices.ContainsFunc(s.all, func(p Problem) bool { return p.Level.NeedsPerson() }) {
 		s.all = slices.DeleteFunc(s.all, func(p Problem) bool { return p.Kind == UnknownState })
 	}

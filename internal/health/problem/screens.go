@@ -1,6 +1,7 @@
 package problem
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,95 +11,150 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file puts the list's levels and steps on the screens of `status` and `backups`, whose rows say what those reads have seen.
+// This file adds the list's levels and next steps to the screens of `status` and `backups`, whose rows say what those commands saw.
 
-// maxAddedRows is how many rows a screen gets for problems that none of its own is about.
+// maxAddedRows is how many rows a screen gets for problems that none of its own rows is about.
 const maxAddedRows = 5
 
 const nothingNeedsYou = "Nothing needs you."
 
-// MarkStatus changes the verdict of `status` or `nodes`.
+// MarkStatus adds the problems of single hosts to the verdict of `status` or `nodes`: to its rows, its headline, its summary
+// and its next step. It changes nothing unless a problem has a label or is muted, because the screen already shows the others.
 func (l List) MarkStatus(v *model.Verdict) {
-	l = l.In(OfRoles).Where(func(p Problem) bool { return p.Host != "" && (p.item == nil || p.item.Kind != machine.Suspect) })
-	if len(v.Screen) == 0 || !slices.ContainsFunc(l.All, func(p Problem) bool { return p.Label != "" || p.Level == Known }) {
+	l = l.In(OfRoles).Where(func(p Problem) bool {
+		isSuspectVersion := p.item != nil && p.item.Kind == machine.Suspect
+		return p.Host != "" && !isSuspectVersion
+	})
+	changesScreen := func(p Problem) bool { return p.Label != "" || p.Level == Known }
+	if len(v.Screen) == 0 || !slices.ContainsFunc(l.All, changesScreen) {
 		return
 	}
-	var hosts []string
-	ofHost := map[string][]Problem{}
-	for _, p := range l.All {
-		hosts, ofHost[p.Host] = append(hosts, p.Host), append(ofHost[p.Host], p)
+
+	screen, needyHosts, remarks := l.markHostRows(slices.Clone(v.Screen))
+
+	hasMuted := len(l.At(Known).All) > 0
+	nothingWarns := needyHosts == 0 && !slices.ContainsFunc(screen[1:], isWarning)
+	switch {
+	case needyHosts > 0 && l.Facts.IsHosts():
+		screen[0] = model.Line{Text: status.NeedYou(needyHosts, len(l.Facts.Hosts))}
+	case hasMuted && nothingWarns:
+		screen[0] = model.Line{Icon: model.IconKnown, Text: nothingNeedsYou}
 	}
 
-	screen := slices.Clone(v.Screen)
-	added, needy := 0, 0
-	var remarks []string // A summary leaves out the good rows, so it needs what is only named in them.
+	// The worst rows come first, including those that only the list showed to need somebody.
+	slices.SortStableFunc(screen[1:], func(a, b model.Line) int { return severityOf(b) - severityOf(a) })
+	v.Show(screen)
+
+	remarks = remarks[:min(len(remarks), maxAddedRows)]
+	v.Summary = strings.Join(append([]string{v.Summary}, remarks...), " ")
+	l.adviseOnStatus(v)
+}
+
+// markHostRows adds the list's problems to the rows of their hosts on a screen, which it changes. needyHosts counts the hosts
+// that need a person. remarks repeats the good rows that now name a problem, because a verdict's summary leaves out good rows.
+func (l List) markHostRows(screen []model.Line) (marked []model.Line, needyHosts int, remarks []string) {
+	var hosts []string
+	problemsByHost := map[string][]Problem{}
+	for _, p := range l.All {
+		hosts = append(hosts, p.Host)
+		problemsByHost[p.Host] = append(problemsByHost[p.Host], p)
+	}
+
+	addedRows := 0
 	for _, host := range prose.Unique(hosts) {
-		all := ofHost[host]
-		worst := slices.MinFunc(all, func(a, b Problem) int { return int(a.Level - b.Level) })
+		problems := problemsByHost[host]
+		worst := slices.MinFunc(problems, func(a, b Problem) int { return cmp.Compare(a.Level, b.Level) })
 		if worst.Level.NeedsPerson() {
-			needy++
-		}
-		i := slices.IndexFunc(screen, func(row model.Line) bool { return row.Head == host })
-		if i < 0 && worst.Label != "" && added < maxAddedRows { // A large cluster's screen only counts the hosts that work.
-			added++
-			screen, i = slices.Insert(screen, added, model.Line{Icon: model.IconGood, Head: host, Text: "works"}), added
-		}
-		if i < 0 {
-			continue
+			needyHosts++
 		}
 
-		l.markHost(&screen[i], all, worst)
+		i := slices.IndexFunc(screen, func(row model.Line) bool { return row.Head == host })
+		if i < 0 {
+			// The screen of a large cluster only counts the hosts that work. Add a row below the headline, if there is a label to show.
+			if worst.Label == "" || addedRows >= maxAddedRows {
+				continue
+			}
+			addedRows++
+			i = addedRows
+			screen = slices.Insert(screen, i, model.Line{Icon: model.IconGood, Head: host, Text: "works"})
+		}
+
+		l.markHost(&screen[i], problems, worst)
 		if screen[i].Icon == model.IconGood && worst.Label != "" {
 			remarks = append(remarks, host+": "+screen[i].Text+".")
 		}
 	}
 
-	switch {
-	case needy > 0 && l.Facts.IsHosts():
-		screen[0] = model.Line{Text: status.NeedYou(needy, len(l.Facts.Hosts))}
-	case needy == 0 && len(l.At(Known).All) > 0 && !slices.ContainsFunc(screen[1:], isWarning):
-		screen[0] = model.Line{Icon: model.IconKnown, Text: nothingNeedsYou}
-	}
-	// The worst rows come first, also those that have only now turned out to need somebody.
-	slices.SortStableFunc(screen[1:], func(a, b model.Line) int { return badness(b) - badness(a) })
-	v.Show(screen)
-	v.Summary = strings.Join(append([]string{v.Summary}, remarks[:min(len(remarks), maxAddedRows)]...), " ")
+	return screen, needyHosts, remarks
+}
 
-	switch all := l.Needy().All; {
-	case !v.Concern:
+// adviseOnStatus corrects the next step of a verdict of `status`. A verdict without a concern gets none.
+// If the first problem that needs a person is a missing service or a full disk, the verdict gets that problem's step.
+func (l List) adviseOnStatus(v *model.Verdict) {
+	if !v.Concern {
 		v.Next = model.Advice{}
-	case len(all) > 0 && all[0].Kind == ServiceMissing && all[0].Next != "":
-		v.Next = model.Offer("To start it, type %s.", all[0].Next)
-	case len(all) > 0 && all[0].Kind == DiskFull:
-		v.Next = model.Advice{Text: all[0].ByHand}.And(model.Advise("Then type %s.", all[0].Next))
+		return
+	}
+
+	needy := l.Needy().All
+	if len(needy) == 0 {
+		return
+	}
+
+	first := needy[0]
+	switch {
+	case first.Kind == ServiceMissing && first.Next != "":
+		v.Next = model.Offer("To start it, type %s.", first.Next)
+	case first.Kind == DiskFull:
+		v.Next = model.Advice{Text: first.ByHand}.And(model.Advise("Then type %s.", first.Next))
 	}
 }
 
-func isWarning(row model.Line) bool { return badness(row) > 0 }
+// isWarning reports whether a row has the icon of a warning or of an error.
+func isWarning(row model.Line) bool { return severityOf(row) > 0 }
 
-func badness(row model.Line) int {
-	return slices.Index([]string{model.IconWarn, model.IconBad}, row.Icon) + 1
+// severityOf ranks a row by its icon: 2 for an error, 1 for a warning, and 0 for any other icon.
+func severityOf(row model.Line) int {
+	switch row.Icon {
+	case model.IconBad:
+		return 2
+	case model.IconWarn:
+		return 1
+	default:
+		return 0
+	}
 }
 
-func (l List) markHost(row *model.Line, all []Problem, worst Problem) {
-	for _, p := range all {
+// markHost adds the labels of a host's problems to its row. The row gets the icon of the worst problem if that needs a person,
+// or else may be marked as muted. The row of a host on which a run is in progress keeps its icon.
+func (l List) markHost(row *model.Line, problems []Problem, worst Problem) {
+	for _, p := range problems {
 		if p.Label != "" {
 			row.Text += "; " + p.Label
 		}
 	}
 
-	known := slices.IndexFunc(all, func(p Problem) bool { return p.Level == Known })
-	switch {
-	case row.Icon == model.IconBusy:
-	case worst.Level.NeedsPerson():
+	if row.Icon == model.IconBusy {
+		return
+	}
+	if worst.Level.NeedsPerson() {
 		row.Icon, row.Wrong = worst.Level.Icon(), true
-	case known >= 0 && (row.Wrong || row.Icon == model.IconGood):
+		return
+	}
+
+	firstMuted := slices.IndexFunc(problems, func(p Problem) bool { return p.Level == Known })
+	mayShowMute := row.Wrong || row.Icon == model.IconGood
+	if firstMuted >= 0 && mayShowMute {
 		row.Icon, row.Wrong = model.IconKnown, false
-		row.Text += "; " + l.KnownUntil(all[known])
+		row.Text += "; " + l.KnownUntil(problems[firstMuted])
 	}
 }
 
-// MarkBackups changes the verdict of `backups` on plain hosts.
+// kindsWithoutBackupRow contains the kinds that concern backups, but that the screen of `backups` doesn't show by itself.
+var kindsWithoutBackupRow = []Kind{DiskFull, DataGone, RehearsalFailed, CopiesExposed, CopiesVanish, Unchecked}
+
+// MarkBackups adds the list's problems to the verdict of `backups` on plain hosts. Rows whose problems need nobody stop warning,
+// problems without a row get one, and the headline is corrected to match.
 func (l List) MarkBackups(v *model.Verdict) {
 	l = l.Where(func(p Problem) bool { return p.Kind.Part() == OfBackup || p.hasBackups })
 	if len(v.Screen) == 0 {
@@ -106,25 +162,9 @@ func (l List) MarkBackups(v *model.Verdict) {
 	}
 
 	screen := slices.Clone(v.Screen)
-	isEased := false
-	for i, row := range screen {
-		isOfRow := func(p Problem) bool {
-			return (p.row != "" && p.row == row.Head) || (p.Kind == CopyMissing && row.Do != "")
-		}
-		own := l.Where(isOfRow)
-		if i == 0 || len(own.All) == 0 || len(own.Needy().All) > 0 || !isWarning(row) {
-			continue
-		}
-		isEased = true
-		screen[i].Icon, screen[i].Wrong = own.All[0].Level.Icon(), false
-		if own.All[0].Level == Known {
-			screen[i].Text += " (" + l.KnownUntil(own.All[0]) + ")"
-		}
-	}
+	removedWarning := l.removeNeedlessWarnings(screen[1:])
 
-	further := l.Where(func(p Problem) bool {
-		return slices.Contains([]Kind{DiskFull, DataGone, RehearsalFailed, CopiesExposed, CopiesVanish, Unchecked}, p.Kind)
-	})
+	further := l.Where(func(p Problem) bool { return slices.Contains(kindsWithoutBackupRow, p.Kind) })
 	lines := further.Lines()
 	for i, line := range lines[:min(len(lines), maxAddedRows)] {
 		row := model.Line{Icon: line.Level.Icon(), Text: prose.Sentence(line.Text) + " " + line.ByHand, Wrong: true}
@@ -134,43 +174,82 @@ func (l List) MarkBackups(v *model.Verdict) {
 		screen = slices.Insert(screen, 1+i, row)
 	}
 
-	switch needy := further.Needy().Lines(); {
+	needy := further.Needy().Lines()
+	isChanged := removedWarning || len(lines) > 0
+	switch {
 	case len(needy) > 0 && !isWarning(screen[0]):
 		screen[0] = model.Line{Icon: model.IconWarn, Text: "The backups need you."}
-		if v.Next.Empty() && needy[0].Next != (model.Cluster{Name: l.Facts.Cluster}).Command("backups") {
+		thisCommand := model.Cluster{Name: l.Facts.Cluster}.Command("backups")
+		if v.Next.Empty() && needy[0].Next != thisCommand {
 			v.Next = model.Offer("Type %s.", needy[0].Next)
 		}
-	case (isEased || len(lines) > 0) && len(l.Needy().All) == 0:
-		screen[0] = model.Line{Icon: model.IconKnown, Text: nothingNeedsYou}
-		if len(l.At(Known).All) == 0 {
-			screen[0].Icon = Noted.Icon()
-		}
-		for i, note := range screen { // What is left says why the backups have those problems.
-			if isWarning(note) {
-				screen[i].Icon, screen[i].Wrong = screen[0].Icon, false
-			}
-		}
+	case isChanged && len(l.Needy().All) == 0:
+		l.showNothingNeeded(screen)
 	}
+
 	v.Show(screen)
 }
 
-// OnUpdates is what the list says beside a result that has found waiting updates.
+// removeNeedlessWarnings changes the rows of `backups` that warn although none of their problems needs a person.
+// Such a row gets the icon of its first problem, and says if that problem is muted. The result is true if a row was changed.
+func (l List) removeNeedlessWarnings(rows []model.Line) (isChanged bool) {
+	for i, row := range rows {
+		ofRow := l.Where(func(p Problem) bool {
+			namesRow := p.row != "" && p.row == row.Head
+			isRowsMissingCopy := p.Kind == CopyMissing && row.Do != "" // Only a row that lacks a copy has a command.
+			return namesRow || isRowsMissingCopy
+		})
+		needsNobody := len(ofRow.All) > 0 && len(ofRow.Needy().All) == 0
+		if !needsNobody || !isWarning(row) {
+			continue
+		}
+
+		first := ofRow.All[0]
+		rows[i].Icon, rows[i].Wrong = first.Level.Icon(), false
+		if first.Level == Known {
+			rows[i].Text += " (" + l.KnownUntil(first) + ")"
+		}
+		isChanged = true
+	}
+	return isChanged
+}
+
+// showNothingNeeded gives the screen of `backups` the headline "Nothing needs you.", and removes all its remaining warnings.
+// The rows that still warn only say why the backups have problems that need nobody.
+func (l List) showNothingNeeded(screen []model.Line) {
+	icon := model.IconKnown
+	if len(l.At(Known).All) == 0 {
+		icon = Noted.Icon()
+	}
+
+	screen[0] = model.Line{Icon: icon, Text: nothingNeedsYou}
+	for i, row := range screen {
+		if isWarning(row) {
+			screen[i].Icon, screen[i].Wrong = icon, false
+		}
+	}
+}
+
+// OnUpdates is what the list adds to the result of a command that found waiting updates.
 type OnUpdates struct {
-	// NeedsNobody is true if all of them are on plan or muted.
+	// NeedsNobody is true if all waiting updates are on plan or muted.
 	NeedsNobody bool
-	// Text says in a sentence when the updates go out, or why they won't. It is "" if the result's own words say all.
+	// Text says in a sentence when the updates go out, or why they won't. It is "" if the result itself says enough.
 	Text string
 	Next model.Advice
 }
 
-// OnUpdates judges the updates that wait. next is the step that the result itself offers.
+// OnUpdates decides whether the waiting updates need a person, and what to say about them.
+// next is the step that the command's result offers by itself.
 func (l List) OnUpdates(next model.Advice) OnUpdates {
 	l = l.Where(func(p Problem) bool { return p.Kind.Part() == OfPatches || p.Kind == Unfinished })
-	needy, known := l.Needy().Lines(), l.At(Known)
+	needy, muted := l.Needy().Lines(), l.At(Known)
 	plan := l.Facts.Forecast.Plan(0)
+	hasUnrated := len(l.Facts.Unrated) > 0
 
 	switch {
 	case l.Facts.UpdatesUnknown:
+		return OnUpdates{Next: next}
 	case len(needy) > 0 && needy[0].Why != "":
 		next = model.Advice{Text: needy[0].ByHand}
 		if needy[0].Next != "" {
@@ -178,17 +257,19 @@ func (l List) OnUpdates(next model.Advice) OnUpdates {
 		}
 		return OnUpdates{Text: "This needs you: " + needy[0].Why + ".", Next: next}
 	case len(needy) > 0:
-	case len(known.All) > 0:
-		return OnUpdates{NeedsNobody: true, Text: known.Lines()[0].Plainly(known) + ".", Next: next}
+		return OnUpdates{Next: next}
+	case len(muted.All) > 0:
+		return OnUpdates{NeedsNobody: true, Text: muted.Lines()[0].Plainly(muted) + ".", Next: next}
 	case plan != "":
 		if len(next.Offers) > 0 { // Work on plan gets no button. The command for a fix that can't wait may stay.
 			next = model.Advice{}
 		}
 		return OnUpdates{NeedsNobody: true, Text: "All is on plan: " + plan + ".", Next: next}
-	case len(l.At(Noted).All) > 0 && len(l.Facts.Unrated) > 0:
+	case hasUnrated && len(l.At(Noted).All) > 0:
 		return OnUpdates{NeedsNobody: true, Text: "Nothing needs you yet."}
-	case len(l.Facts.Unrated) > 0:
+	case hasUnrated:
 		return OnUpdates{NeedsNobody: true, Text: "All is on plan."}
+	default:
+		return OnUpdates{Next: next}
 	}
-	return OnUpdates{Next: next}
 }

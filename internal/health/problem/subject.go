@@ -10,7 +10,7 @@ import (
 
 // This file names problems. A subject names one thing, and people can type it without quotes.
 
-// These stand in a subject in the place of a host.
+// These words stand in a subject in place of a host.
 const (
 	wholeCluster = "cluster"
 	itself       = "alsbot"
@@ -25,7 +25,7 @@ var untypable = regexp.MustCompile(`[^A-Za-z0-9._/@\x{80}-\x{10FFFF}-]+|[\pC\pZ\
 // maxNameInSubject keeps a subject within what the parser accepts.
 const maxNameInSubject = 120
 
-// SubjectOf returns the subject of a problem, as in db1:disk:/data. The absence of a host has the host's name alone.
+// SubjectOf returns the subject of a problem, as in db1:disk:/data. The subject of an unreachable host is only the host's name.
 func SubjectOf(kind Kind, host, name string) string {
 	if kind == HostDown {
 		return host
@@ -38,13 +38,14 @@ func SubjectOf(kind Kind, host, name string) string {
 	return withPart(subject, plainWord(name))
 }
 
-// withPart adds a part to a subject, unless it is empty. A part that is too long ends with a digest of the whole.
+// withPart appends a part to a subject, unless the part is empty. A part that is too long is cut, and ends with a digest of the whole part.
 func withPart(subject, part string) string {
 	const digestBytes = 4
 
 	if len(part) > maxNameInSubject {
 		digest := sha256.Sum256([]byte(part))
-		part = fmt.Sprintf("%s-%x", strings.ToValidUTF8(part[:maxNameInSubject-2*digestBytes-1], ""), digest[:digestBytes])
+		keptBytes := maxNameInSubject - 2*digestBytes - 1 // The digest takes two hex digits for each byte, and a hyphen.
+		part = fmt.Sprintf("%s-%x", strings.ToValidUTF8(part[:keptBytes], ""), digest[:digestBytes])
 	}
 
 	if part == "" {
@@ -53,12 +54,12 @@ func withPart(subject, part string) string {
 	return subject + ":" + part
 }
 
-// plainWord puts a hyphen in the place of what can't be typed.
+// plainWord replaces the characters that people can't type in a subject by hyphens, and trims hyphens from both ends.
 func plainWord(name string) string { return strings.Trim(untypable.ReplaceAllString(name, "-"), "-") }
 
-// exactWord writes what can't be typed as a URL does, so that no two names get the same word.
+// exactWord percent-encodes the characters that people can't type in a subject, as a URL does, so that no two names get the same word.
 func exactWord(name string) string {
-	return untypable.ReplaceAllStringFunc(name, func(bytes string) string {
-		return "%" + strings.ReplaceAll(fmt.Sprintf("% X", bytes), " ", "%")
+	return untypable.ReplaceAllStringFunc(name, func(match string) string {
+		return "%" + strings.ReplaceAll(fmt.Sprintf("% X", match), " ", "%")
 	})
 }

@@ -3,7 +3,7 @@
 //
 // Health reads no history. A run that reads, fails to read or changes a subject updates that subject's one reading. Health reads only
 // those readings, the runs that are open or lost, and the runs that an item names. While updates wait, it also reads the last run of
-// each schedule that patches, and what has made up for a failure of that run.
+// each schedule that patches, and any later run that caught up after a failure of that run.
 //
 // What other clusters have installed is no part of a plan. installed.go records it, and each message reads those records again. A message
 // mentions another cluster only if package audience finds that all its readers may see that cluster.
@@ -39,15 +39,15 @@ type Cluster struct {
 	Limit time.Duration `json:"limit"` // Limit is the maximum age of the last good backup.
 	// MaxFixAge is how long a security fix or an urgent patch may wait.
 	MaxFixAge time.Duration `json:"max_fix_age,omitempty"`
-	// PatchesSince has when alsbot first saw each of kato's patches that are missing.
+	// PatchesSince contains the time at which alsbot first saw each of kato's missing patches.
 	PatchesSince map[string]time.Time `json:"patches_since,omitempty"`
 
-	// Hosts has the names of plain hosts, and is empty for ALS. BackupProcedures has the procedures that back those hosts up.
+	// Hosts contains the names of plain hosts, and is empty for ALS. BackupProcedures names the procedures that back those hosts up.
 	Hosts            []string `json:"hosts,omitempty"`
 	BackupProcedures []string `json:"backup_procedures,omitempty"`
 	// Sources is true if the hosts have backup.sources.
 	Sources bool `json:"sources,omitempty"`
-	// Series has the series of files that sources, procedures and hooks make.
+	// Series contains the series of files that sources, procedures and hooks make.
 	Series []series.State `json:"series,omitempty"`
 
 	// Backup is the last good backup of the whole cluster. On plain hosts, it is that of the most overdue series, or else the newest.
@@ -56,34 +56,34 @@ type Cluster struct {
 	Former *runs.Backup `json:"former,omitempty"`
 	// Newest is the last export of the whole cluster, whatever its verdict.
 	Newest *runs.Backup `json:"newest"`
-	// Exports has the verified exports of the whole cluster from the last 30 days, oldest first.
+	// Exports contains the verified exports of the whole cluster from the last 30 days, oldest first.
 	Exports []runs.Backup `json:"exports,omitempty"`
 	// Places is the number of locations that the config has for copies.
 	Places int `json:"places"`
-	// Locations has those locations.
+	// Locations names the locations that Places counts.
 	Locations []string `json:"locations,omitempty"`
-	// Undecided is true if the config hasn't chosen whether to encrypt the copies.
+	// Undecided is true if the config doesn't say whether to encrypt the copies.
 	Undecided bool `json:"-"`
-	// Broken has the cluster's schedules that don't run.
+	// Broken contains the cluster's schedules that don't run.
 	Broken []problem.Mistake `json:"-"`
 	// Band sets the normal range: a size or duration below Band times the usual value, or above the usual value divided by Band, is
 	// reported.
 	Band float64 `json:"band,omitempty"`
 	// Restored is the time of the last rehearsal. It is zero if there was none, or if the config has no scratch cluster.
 	Restored time.Time `json:"restored,omitzero"`
-	// Archives has a clause for each problem that was found with the cluster's backups in the last day.
+	// Archives contains a clause for each problem that was found with the cluster's backups in the last day.
 	Archives []string `json:"archives,omitempty"`
 
 	Freezes      []Freeze        `json:"freezes,omitempty"`
-	Lost         []problem.Run   `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
+	Lost         []problem.Run   `json:"lost,omitempty"`     // Lost contains the runs whose outcome is unknown.
 	Unresponsive problem.Run     `json:"unheard,omitzero"`   // Unresponsive is a run whose node doesn't answer.
-	OldCode      []model.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
-	// Items has the open items of the cluster's machines, the most urgent first.
+	OldCode      []model.OldCode `json:"old_code,omitempty"` // OldCode contains the roles that weren't restarted after a patch.
+	// Items contains the open items of the cluster's machines, the most urgent first.
 	Items []machine.ShownItem `json:"open_items,omitempty"`
-	// Unfinished has the open items of the cluster as a whole, each as the run that began a change and didn't succeed.
+	// Unfinished contains the open items of the cluster as a whole, each as the run that began a change and didn't succeed.
 	Unfinished []Run `json:"unfinished,omitempty"`
 	Unreviewed []Run `json:"unreviewed,omitempty"`
-	// SelfReview is true if the requesters of those runs may review them, because the config has no Slack.
+	// SelfReview is true if the requesters of the unreviewed runs may review them, because the config has no Slack.
 	SelfReview bool `json:"self_review,omitempty"`
 
 	Contact  Contact   `json:"contact,omitzero"`
@@ -97,17 +97,17 @@ type Cluster struct {
 
 	// Forecast says which of the waiting work is on plan. Only ReadAll sets it. Without it, all such work is a problem.
 	Forecast *forecast.Forecast `json:"-"`
-	// Coverage has the data that no source covers. Only ReadAll sets it.
+	// Coverage contains the data that no source covers. Only ReadAll sets it.
 	Coverage coverage.Cluster `json:"-"`
 
-	// stored has the facts that the list of problems gets as they were read.
+	// stored contains the facts that are passed to the list of problems exactly as they were read.
 	stored problem.Facts
-	// away has the muted hosts that don't answer, and answeringOS is the reading of the others.
+	// away contains the muted hosts that don't answer, and answeringOS is the operating system's reading of the other hosts.
 	away        []string
 	answeringOS *LastRead
-	// suspectsAreJudged is true if Forecast speaks for the updates that are held back as suspect.
+	// suspectsAreJudged is true if Forecast already covers the updates that are held back as suspect.
 	suspectsAreJudged bool
-	// SourcePackages has those whose security updates wait on plain hosts, the longest waiting first.
+	// SourcePackages contains the source packages whose security updates wait on plain hosts, the longest waiting first.
 	SourcePackages []string `json:"-"`
 }
 
@@ -121,51 +121,72 @@ type Run struct {
 	Good    bool         `json:"good"`
 	Effect  model.Effect `json:"effect"`
 	Why     string       `json:"why,omitempty"`
-	// After is the run that this one has followed without a request, to copy its backup or to remove old ones.
+	// After is the run that this run followed without a request, to copy its backup or to remove old backups.
 	After string `json:"after,omitempty"`
 
 	Again model.Typed `json:"-"` // Again runs the run's schedule once more.
-	// OwnReboot is a sentence, if the run has succeeded and has rebooted the alsbot host.
+	// OwnReboot is a sentence if the run succeeded and rebooted the alsbot host, and "" otherwise.
 	OwnReboot string `json:"-"`
 }
 
 // RunOf returns what a report says of a run.
 func RunOf(r runs.Run) Run {
 	var again model.Typed
-	if r.By.Source == runs.FromSchedule && r.State == runs.Failed && r.Request.Cluster != "" {
+	isFailedSchedule := r.By.Source == runs.FromSchedule && r.State == runs.Failed
+	if isFailedSchedule && r.Request.Cluster != "" {
 		again = model.Cluster{Name: r.Request.Cluster}.Command("schedule", "run", r.By.ID)
 	}
 
 	why := r.Why()
-	if r.Back != nil { // The rest of the run's own account is out of date.
+	if r.Back != nil { // The hosts are back in service, so only the first sentence of the run's own explanation is still true.
 		cause, _, _ := strings.Cut(why, ". ")
 		why = cause + ". " + prose.NameOrCount(r.Back.Nodes, "host") + " came back into service."
 	}
-	return Run{Again: again, ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
-		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: why, After: r.After, OwnReboot: ownReboot(r)}
+
+	return Run{
+		ID:        r.ID,
+		Text:      r.Brief(),
+		By:        r.By.Name(),
+		Cluster:   r.Request.Cluster,
+		State:     string(r.State),
+		Good:      r.State == runs.Succeeded,
+		Effect:    r.Effect,
+		Why:       why,
+		After:     r.After,
+		Again:     again,
+		OwnReboot: ownReboot(r),
+	}
 }
 
+// ownReboot returns a sentence if a successful run rebooted the host on which alsbot itself runs. Otherwise it returns "".
 func ownReboot(r runs.Run) string {
-	if r.State != runs.Succeeded || r.Plan == nil || r.Plan.Roll == nil || r.Plan.Roll.OwnHost == "" {
+	includesOwnHost := r.Plan != nil && r.Plan.Roll != nil && r.Plan.Roll.OwnHost != ""
+	if r.State != runs.Succeeded || !includesOwnHost {
 		return ""
 	}
 
 	var rebooted, patched bool
-	for _, s := range r.Steps {
-		if s.Step.Turn.Node == r.Plan.Roll.OwnHost {
-			rebooted = rebooted || s.Reboot.State == turn.Rebooted
-			patched = patched || osupdates.IsPatch(r.Request) && len(osupdates.ChangedBy(s.Step)) > 0
+	for _, record := range r.Steps {
+		if record.Step.Turn.Node != r.Plan.Roll.OwnHost {
+			continue
+		}
+		if record.Reboot.State == turn.Rebooted {
+			rebooted = true
+		}
+		if osupdates.IsPatch(r.Request) && len(osupdates.ChangedBy(record.Step)) > 0 {
+			patched = true
 		}
 	}
 
-	switch host := model.NodeName(r.Plan.Roll.OwnHost); {
+	host := model.NodeName(r.Plan.Roll.OwnHost)
+	switch {
 	case rebooted && patched:
 		return "alsbot patched and rebooted its own host " + host + "."
 	case rebooted:
 		return "alsbot rebooted its own host " + host + "."
+	default:
+		return ""
 	}
-
-	return ""
 }
 
 // Unreviewed holds the runs that somebody started without approval, until an approver has reviewed them. The key is cluster/ID.
@@ -177,85 +198,110 @@ var Met = store.Bucket[time.Time]{Name: clusterkeys.DailyMet}
 // unresponsiveFor is how long a node may not answer before it is reported.
 const unresponsiveFor = 15 * time.Minute
 
-// Read returns the records of a cluster's runs and backups. Its health needs ReadWhole.
+// Read returns the records of a cluster's runs and backups, without its readings. To judge its health, use ReadWhole.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
-	unheard, err := unresponsiveRuns(tx, now)
-	c, _, bad := readRecords(tx, cfg, in, unheard[in.Name], now)
-	return c, errors.Join(err, bad)
+	unresponsive, err := unresponsiveRuns(tx, now)
+	if err != nil {
+		return Cluster{}, err
+	}
+
+	c, _, err := readRecords(tx, cfg, in, unresponsive[in.Name], now)
+	return c, err
 }
 
 // ReadWhole is ReadAll for one cluster.
 func ReadWhole(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
-	all, err := ReadAll(tx, cfg, []config.Cluster{in}, now)
+	clusters, err := ReadAll(tx, cfg, []config.Cluster{in}, now)
 	if err != nil {
 		return Cluster{}, err
 	}
-	return all[0], nil
+	return clusters[0], nil
 }
 
-// ReadAll is Read and AddReadings for several clusters, with the outlook and the coverage of each.
+// ReadAll is Read and AddReadings for several clusters, with the forecast and the coverage of each.
 // It goes through the open runs once, however many clusters there are.
 func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now time.Time) ([]Cluster, error) {
-	unheard, err := unresponsiveRuns(tx, now)
+	unresponsive, err := unresponsiveRuns(tx, now)
 	if err != nil {
 		return nil, err
 	}
 
-	routines := scheduledChangeReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*forecast.Staging{}}
-	all := make([]Cluster, 0, len(clusters))
+	changes := scheduledChangeReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*forecast.Staging{}}
+	results := make([]Cluster, 0, len(clusters))
 	for _, in := range clusters {
-		c, archives, err := readRecords(tx, cfg, in, unheard[in.Name], now)
-		if err = errors.Join(err, c.AddReadings(tx)); err != nil {
+		c, archives, err := readRecords(tx, cfg, in, unresponsive[in.Name], now)
+		if err != nil {
 			return nil, err
 		}
-		c.Coverage, err = surveystore.Read(tx, cfg, in)
-		routines.note(errors.Join(err, c.readFacts(tx, cfg, in, archives, now)))
-		routines.addForecast(in, &c)
-		routines.addUnrated(in, &c)
-		all = append(all, c)
+		if err := c.AddReadings(tx); err != nil {
+			return nil, err
+		}
+		if c.Coverage, err = surveystore.Read(tx, cfg, in); err != nil {
+			return nil, err
+		}
+		if err := c.readFacts(tx, cfg, in, archives, now); err != nil {
+			return nil, err
+		}
+
+		changes.addForecast(in, &c)
+		changes.addUnrated(in, &c)
+		results = append(results, c)
 	}
 
-	return all, routines.err
+	return results, changes.err
 }
 
-// Lists returns the lists of problems of some clusters. If withOwn is true, that of alsbot itself comes last.
+// Lists returns the list of problems of each cluster. If withOwn is true, the list of alsbot itself comes last.
 func Lists(tx store.Tx, cfg *config.Config, clusters []config.Cluster, withOwn bool) (lists []problem.List, err error) {
-	all, err := ReadAll(tx, cfg, clusters, time.Now())
+	records, err := ReadAll(tx, cfg, clusters, time.Now())
 	if err != nil {
 		return nil, err
 	}
 
-	for i, known := range all {
-		lists = append(lists, known.Health(clusters[i].Now()).List)
+	for i, c := range records {
+		lists = append(lists, c.Health(clusters[i].Now()).List)
 	}
 	if !withOwn || len(clusters) == 0 {
 		return lists, nil
 	}
 
-	own, err := problem.ReadOwn(tx, cfg, clusters[0].Now())
+	own, err := problem.ReadOwn(tx, cfg, clusters[0].Now()) // The times in its texts are in the zone of the first cluster.
 	return append(lists, own), err
 }
 
 // unresponsiveRuns returns, by cluster, a run whose node hasn't answered for a long time.
 func unresponsiveRuns(tx store.Tx, now time.Time) (map[string]problem.Run, error) {
-	unheard := map[string]problem.Run{}
-	return unheard, runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
+	unresponsive := map[string]problem.Run{}
+	isRunning := func(s runs.State) bool { return s == runs.Running }
+	err := runs.EachActive(tx, isRunning, func(r runs.Run) error {
 		if !r.Unresponsive.IsZero() && now.Sub(r.Unresponsive) > unresponsiveFor {
-			unheard[r.Request.Cluster] = problem.Run{ID: r.ID, Since: r.Unresponsive}
+			unresponsive[r.Request.Cluster] = problem.Run{ID: r.ID, Since: r.Unresponsive}
 		}
 		return nil
 	})
+	return unresponsive, err
 }
 
-// readRecords returns what the store keeps under a cluster's name. unheard is the cluster's entry in the result of unresponsiveRuns.
-// It also returns the current records of the cluster's backups.
-func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard problem.Run, now time.Time) (Cluster, []runs.Backup, error) {
-	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unresponsive: unheard,
-		MaxFixAge: in.OS.MaxAge, Locations: in.Backup.Fetch, Undecided: !in.Backup.HasChosenEncryption(),
-		Broken: brokenSchedules(cfg, in.Name)}
+// readRecords returns what the store keeps under a cluster's name, and the current records of the cluster's backups.
+// unresponsive is the cluster's entry in the result of unresponsiveRuns.
+// A record that can't be read doesn't hide the others: all are read, and the errors are joined.
+func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unresponsive problem.Run,
+	now time.Time) (Cluster, []runs.Backup, error) {
+	c := Cluster{
+		Name:         in.Name,
+		Limit:        in.Backup.MaxAge,
+		MaxFixAge:    in.OS.MaxAge,
+		Places:       len(in.Backup.Fetch),
+		Locations:    in.Backup.Fetch,
+		Undecided:    !in.Backup.HasChosenEncryption(),
+		Broken:       brokenSchedules(cfg, in.Name),
+		Band:         in.Backup.Band,
+		Unresponsive: unresponsive,
+	}
+
 	var err error
 	c.Met, _, err = Met.Get(tx, c.Name)
-	errs := []error{err} // A record that can't be read doesn't hide the others.
+	errs := []error{err}
 	if c.Met.IsZero() {
 		c.Met = now.UTC().Round(0) // The first check for alerts can come before the engine has recorded a new cluster.
 	}
@@ -270,36 +316,42 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard pro
 	errs = append(errs, err)
 	c.Contact, err = ReadContact(tx, c.Name)
 	errs = append(errs, err)
-	all, err := backupstore.Current(tx, c.Name, now)
+
+	archives, err := backupstore.Current(tx, c.Name, now)
 	errs = append(errs, err)
-	c.Series, err = series.Read(tx, cfg, in, all, now)
+	c.Series, err = series.Read(tx, cfg, in, archives, now)
 	errs = append(errs, err)
 
 	if in.IsHosts() {
 		c.Hosts = in.HostNames()
 		c.BackupProcedures = series.Procedures(cfg, in)
 		c.Sources = len(in.Backup.Sources) > 0
-		c.readProduced(all, now)
+		c.readProduced(archives, now)
 	} else {
 		c.PatchesSince, err = patchesSince(tx, c.Name)
-		errs = append(errs, err, c.readExports(tx, cfg, all, now))
+		errs = append(errs, err, c.readExports(tx, cfg, archives, now))
 	}
 
+	// A machine that a run is rebooting doesn't count as unreachable, unless the cause is a key or a setting.
 	if c.isRebooting() && !c.Contact.Login {
 		c.Contact.Cause, c.Contact.Fix = "", model.Advice{}
 	}
 
 	c.Freezes, err = FreezesOn(tx, cfg, in, now)
-	errs = append(errs, err)
-	err = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
-		if _, kept, _ := runs.Get(tx, r.ID); kept { // Nobody can review a run that retention has removed.
+	errs = append(errs, err, c.readUnreviewed(tx, cfg))
+
+	return c, archives, errors.Join(errs...)
+}
+
+// readUnreviewed adds the runs that started without an approval, and that nobody has reviewed yet.
+func (c *Cluster) readUnreviewed(tx store.Tx, cfg *config.Config) error {
+	return Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
+		if _, exists, _ := runs.Get(tx, r.ID); exists { // Nobody can review a run that retention removed.
 			c.Unreviewed = append(c.Unreviewed, r)
 			c.SelfReview = !cfg.HasSlack()
 		}
 		return true
 	})
-
-	return c, all, errors.Join(append(errs, err)...)
 }
 
 // lostOn returns the runs on a cluster whose outcome is unknown.
@@ -319,20 +371,33 @@ func lostOn(tx store.Tx, cluster string) (lost []problem.Run, err error) {
 	return lost, nil
 }
 
-// HalfChanged words the runs that may have left a partial change on a cluster, apart from one. Without such runs, the words are empty.
+// HalfChanged describes the runs that may have left a partial change on a cluster, apart from the run with the ID besides.
+// Without such runs, the words are empty.
 func HalfChanged(tx store.Tx, cluster, besides string, now time.Time) (problem.Words, error) {
-	half, err := unfinished(tx, cluster, now)
-	c := Cluster{Name: cluster, Unfinished: slices.DeleteFunc(half, func(r Run) bool { return r.ID == besides })}
-	if len(c.Unfinished) == 0 {
+	others, err := unfinished(tx, cluster, now)
+	if err != nil {
 		return problem.Words{}, err
 	}
-	return problem.Find(problem.Facts{Cluster: cluster, Now: now, Items: c.OpenItems()}).Lines()[0].Words, err
+
+	others = slices.DeleteFunc(others, func(r Run) bool { return r.ID == besides })
+	if len(others) == 0 {
+		return problem.Words{}, nil
+	}
+
+	items := Cluster{Name: cluster, Unfinished: others}.OpenItems()
+	list := problem.Find(problem.Facts{Cluster: cluster, Now: now, Items: items})
+	return list.Lines()[0].Words, nil
 }
 
+// unfinished returns the runs that began a change on a cluster and didn't succeed, in the form that reports use.
 func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {
-	half, err := runs.Unfinished(tx, cluster, now)
-	for _, r := range half {
+	records, err := runs.Unfinished(tx, cluster, now)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, r := range records {
 		list = append(list, RunOf(r))
 	}
-	return list, err
+	return list, nil
 }

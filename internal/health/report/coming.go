@@ -31,7 +31,7 @@ type Event struct {
 	Group string `json:"group,omitempty"`
 	// Skipped is a clause that says why the event won't start, or "" if it will.
 	Skipped string `json:"skipped,omitempty"`
-	// Frozen is the cluster whose freeze is that reason, and Freeze has its terms: "frozen until …".
+	// Frozen is the cluster whose freeze is the reason in Skipped, and Freeze contains that freeze's terms: "frozen until …".
 	Frozen string `json:"-"`
 	Freeze string `json:"-"`
 	// Resumes is when a skipped schedule runs again, if that is known.
@@ -42,7 +42,13 @@ type Event struct {
 
 // Starting returns the events that will start, in order. A skipped schedule is listed at the time when it runs again.
 func Starting(events []Event) []Event {
-	starting := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.Skipped != "" })
+	var starting []Event
+	for _, e := range events {
+		if e.Skipped == "" {
+			starting = append(starting, e)
+		}
+	}
+
 	for _, e := range events {
 		if !e.Resumes.IsZero() {
 			e.At = e.Resumes

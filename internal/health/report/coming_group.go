@@ -18,11 +18,11 @@ func (e Event) IsMember() bool { return e.Group != "" && e.Cluster != "" }
 
 // Fold joins the events of each schedule on a group that differ only in their cluster. It keeps the order.
 func Fold(events []Event) (lines []Folded) {
-	type forecastInput struct {
+	type lineKey struct {
 		schedule, skipped string
 		at, resumes       time.Time
 	}
-	lineOf := map[forecastInput]int{}
+	lineOf := map[lineKey]int{}
 
 	for _, e := range events {
 		if !e.IsMember() {
@@ -30,22 +30,22 @@ func Fold(events []Event) (lines []Folded) {
 			continue
 		}
 
-		same := forecastInput{e.Schedule, e.Skipped, e.At.UTC(), e.Resumes.UTC()}
-		ownFreeze := e.Frozen == e.Cluster
-		if ownFreeze {
-			same.skipped = "each is " + e.Freeze
+		key := lineKey{e.Schedule, e.Skipped, e.At.UTC(), e.Resumes.UTC()}
+		isItselfFrozen := e.Frozen == e.Cluster
+		if isItselfFrozen { // The reasons name different clusters, so only the terms of the freezes are compared.
+			key.skipped = "each is " + e.Freeze
 		}
-		if e.Paused {
-			same.at = time.Time{}
+		if e.Paused { // The time of a paused schedule doesn't matter.
+			key.at = time.Time{}
 		}
 
-		if i, ok := lineOf[same]; ok {
+		if i, ok := lineOf[key]; ok {
 			lines[i].Clusters = append(lines[i].Clusters, e.Cluster)
-			lines[i].Skipped = same.skipped
-			lines[i].eachFrozen = ownFreeze
+			lines[i].Skipped = key.skipped
+			lines[i].eachFrozen = isItselfFrozen
 		} else {
-			lineOf[same] = len(lines)
-			lines = append(lines, Folded{e, []string{e.Cluster}})
+			lineOf[key] = len(lines)
+			lines = append(lines, Folded{Event: e, Clusters: []string{e.Cluster}})
 		}
 	}
 

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"errors"
 	"time"
 
 	"alsbot/internal/model"
@@ -21,11 +20,11 @@ type Contact struct {
 	Login bool `json:"login,omitempty"`
 
 	At time.Time `json:"at,omitzero"` // At is the time of the last recorded attempt.
-	// Since is when the last outage began. It stays after the outage, because what was read before is outdated.
+	// Since is when the last outage began. It is kept after the outage, because the readings from before the outage are outdated.
 	Since time.Time `json:"since,omitzero"`
 	// Reached is when the core last answered; zero if it never has.
 	Reached time.Time `json:"reached,omitzero"`
-	Core    []string  `json:"core,omitempty"` // Core has the address and host keys of the machine: see runs.Core.
+	Core    []string  `json:"core,omitempty"` // Core contains the address and host keys of the machine: see runs.Core.
 }
 
 // contacts holds the contact with each cluster, by its name.
@@ -37,17 +36,26 @@ const contactRefresh = 15 * time.Minute
 // Lost reports whether the last attempt to reach the core failed.
 func (c Contact) Lost() bool { return c.Cause != "" }
 
-// ReadContact returns the contact with a cluster's present core.
+// ReadContact returns the contact with a cluster's present core. It returns the zero value if the stored contact
+// belongs to another machine, which had the cluster's name before.
 func ReadContact(tx store.Tx, cluster string) (Contact, error) {
-	c, _, err := contacts.Get(tx, cluster)
-	core, unknown := runs.Core(tx, cluster)
-	if !runs.SameCore(c.Core, core) {
-		c = Contact{}
+	contact, _, err := contacts.Get(tx, cluster)
+	if err != nil {
+		return Contact{}, err
 	}
-	return c, errors.Join(err, unknown)
+
+	core, err := runs.Core(tx, cluster)
+	if err != nil {
+		return Contact{}, err
+	}
+
+	if !runs.SameCore(contact.Core, core) {
+		return Contact{}, nil
+	}
+	return contact, nil
 }
 
-// Covers reports whether the record already says what an attempt has found, so that the attempt needs no write.
+// Covers reports whether the record is recent and already says what an attempt found, so that the attempt needs no write.
 func (c Contact) Covers(attempt Contact) bool {
 	return c.Cause == attempt.Cause && attempt.At.Sub(c.At).Abs() < contactRefresh
 }
@@ -55,7 +63,7 @@ func (c Contact) Covers(attempt Contact) bool {
 // RecordContact records an attempt to reach a cluster's core. The attempt needs At and, if it failed, Cause, Fix and
 // Login. Its Reached may name an answer of the core that was never written.
 func RecordContact(tx store.Tx, cluster string, attempt Contact) error {
-	was, err := ReadContact(tx, cluster)
+	previous, err := ReadContact(tx, cluster)
 	if err != nil {
 		return err
 	}
@@ -63,16 +71,19 @@ func RecordContact(tx store.Tx, cluster string, attempt Contact) error {
 		return err
 	}
 
-	attempt.Since = was.Since
-	if was.Since.After(attempt.At) || attempt.Lost() && !was.Lost() { // A time in the future is from a clock that was ahead.
+	// A stored time after the attempt comes from a clock that was ahead, and isn't kept.
+	attempt.Since = previous.Since
+	beginsOutage := attempt.Lost() && !previous.Lost()
+	if beginsOutage || previous.Since.After(attempt.At) {
 		attempt.Since = attempt.At
 	}
 
+	hasNewerAnswer := previous.Reached.After(attempt.Reached) && !previous.Reached.After(attempt.At)
 	switch {
 	case !attempt.Lost():
 		attempt.Reached = attempt.At
-	case was.Reached.After(attempt.Reached) && !was.Reached.After(attempt.At):
-		attempt.Reached = was.Reached
+	case hasNewerAnswer:
+		attempt.Reached = previous.Reached
 	}
 
 	return contacts.Put(tx, cluster, attempt)
@@ -88,14 +99,14 @@ func (c Contact) Detail(now time.Time) string {
 	if c.Reached.IsZero() {
 		return c.Cause + "."
 	}
-	return c.Cause + ". Last reached at " + clock(c.Reached, now) + "."
+	return c.Cause + ". Last reached at " + formatTime(c.Reached, now) + "."
 }
 
 // CheckAgain returns the only command that is offered for an unreachable cluster.
 func CheckAgain(cluster string) model.Typed { return model.Typed("status @" + cluster) }
 
-// clock writes a time in the zone of now, with its day unless that is today.
-func clock(t, now time.Time) string {
+// formatTime formats a time in the zone of now, with its day unless that is today.
+func formatTime(t, now time.Time) string {
 	t = t.In(now.Location())
 	if t.Format(time.DateOnly) == now.Format(time.DateOnly) {
 		return t.Format("15:04 MST")

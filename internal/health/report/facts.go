@@ -128,7 +128,7 @@ func (c Cluster) contactFacts(now time.Time) problem.Contact {
 		return problem.Contact{}
 	}
 
-	headline := "unreachable since " + clock(c.Contact.Since, now)
+	headline := "unreachable since " + formatTime(c.Contact.Since, now)
 	contact := problem.Contact{Clause: headline + ": " + c.Contact.Cause, Headline: headline, Detail: c.Contact.Detail(now), Since: c.Contact.Since}
 	if c.Contact.Login && !c.Contact.Fix.Empty() {
 		contact.Fix = c.Contact.Fix.AsSentence().Text
