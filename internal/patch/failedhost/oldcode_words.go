@@ -81,7 +81,7 @@ func ToDo(plan machine.RollbackPlan) string {
 // by hand, and offers the restarts that follow the repair.
 func adviseOnOldCode(plan machine.RollbackPlan) model.Advice {
 	action := Next(plan)
-	howToDowngrade := remark(downgrade(plan.OldCode, "on "+plan.Nodes[0]))
+	howToDowngrade := withoutButton(downgrade(plan.OldCode, "on "+plan.Nodes[0]))
 
 	var restarts model.Advice
 	units := unitsIn(plan.OldCode)
@@ -94,7 +94,7 @@ func adviseOnOldCode(plan machine.RollbackPlan) model.Advice {
 	case Correct:
 		return action.offer("To try the newer version").And(howToDowngrade).And(restarts)
 	case Start:
-		return restarts.And(action.as(Log).offer(readLog)).And(lastResort(plan))
+		return restarts.And(action.withVerb(Log).offer(readLog)).And(lastResort(plan))
 	default:
 		return action.offer("To see what went wrong").And(howToDowngrade).And(restarts).And(lastResort(plan))
 	}
@@ -104,10 +104,10 @@ func adviseOnOldCode(plan machine.RollbackPlan) model.Advice {
 // That old code may be innocent.
 func lastResort(plan machine.RollbackPlan) model.Advice {
 	if plan.Cleared == "" {
-		return remark(model.Advice{})
+		return withoutButton(model.Advice{})
 	}
 	undo := Action{Verb: Undo, Cluster: plan.Cluster, Run: plan.Cleared, Hosts: plan.Nodes}
-	return remark(model.Advise("If the log shows another cause, type %s.", undo.Command()))
+	return withoutButton(model.Advise("If the log shows another cause, type %s.", undo.Command()))
 }
 
 // RestartRiskClause says why a service with a restart risk of the kind BadRestart must keep running its old code on some hosts.

@@ -16,11 +16,11 @@ type Verb string
 // The verbs.
 const (
 	Undo    Verb = "undo"
-	Install Verb = "install" // The action installs versions that an undo has taken back.
+	Install Verb = "install" // The action installs versions again that an undo took back.
 	Resume  Verb = "resume"  // The host works, and the action goes on with the run.
 	Check   Verb = "check"   // alsbot can't log in, so a person has to repair that first.
 	Correct Verb = "correct" // The action installs newer versions in the place of those that alsbot can't take back.
-	Start   Verb = "start"   // Somebody has replaced such versions, and the action restarts their service.
+	Start   Verb = "start"   // Somebody replaced such versions, and the action restarts their service.
 	Log     Verb = "log"
 	Output  Verb = "output"
 )
@@ -30,111 +30,148 @@ type Action struct {
 	Verb    Verb
 	Cluster string
 	Run     string
-	// Hosts and Packages are empty for all of the run.
+	// Hosts and Packages are empty if the action is for all hosts or all packages of the run.
 	Hosts, Packages []string
 	Service         string
 }
 
-// Next returns the first step of a way. Every screen offers that step.
-func Next(w machine.RollbackPlan) Action {
-	a := Action{Cluster: w.Cluster, Run: w.Run, Hosts: w.Nodes, Packages: w.Packages, Service: w.Service}
+// Next returns the first step of a rollback plan. Every screen offers that step.
+func Next(plan machine.RollbackPlan) Action {
+	action := Action{Cluster: plan.Cluster, Run: plan.Run, Hosts: plan.Nodes, Packages: plan.Packages, Service: plan.Service}
 	switch {
-	case w.Silent:
-		a.Verb = Check
-	case w.Works:
-		a.Verb = Resume
-	case w.Reinstall:
-		a.Verb = Install
-	case w.CanUndo && w.Everywhere:
-		a.Verb, a.Hosts = Undo, nil
-	case w.CanUndo:
-		a.Verb = Undo
-	case w.Gone:
-		a.Verb, a.Service = Start, unitsIn(w.OldCode)[0]
-	case len(w.Corrected) > 0:
-		a.Verb, a.Packages = Correct, w.Corrected
-	case w.AptFailed:
-		a.Verb, a.Run = Output, w.FailedUndo
-	case w.Service != "":
-		a.Verb = Log
+	case plan.Silent:
+		action.Verb = Check
+	case plan.Works:
+		action.Verb = Resume
+	case plan.Reinstall:
+		action.Verb = Install
+	case plan.CanUndo && plan.Everywhere:
+		action.Verb = Undo
+		action.Hosts = nil
+	case plan.CanUndo:
+		action.Verb = Undo
+	case plan.Gone:
+		action.Verb = Start
+		action.Service = unitsIn(plan.OldCode)[0]
+	case len(plan.Corrected) > 0:
+		action.Verb = Correct
+		action.Packages = plan.Corrected
+	case plan.AptFailed:
+		action.Verb = Output
+		action.Run = plan.FailedUndo
+	case plan.Service != "":
+		action.Verb = Log
 	default:
-		a.Verb = Output
+		action.Verb = Output
 	}
 
-	return a
+	return action
 }
 
-// RollbackPlans returns the way back of each host that is out of service. Hosts that need the same undo share one way.
-// A host has none if nothing that is held is in the way of a retry, or if no undo would bring back what it has lost.
+// RollbackPlans returns the rollback plan of each host for which isOut is true. Hosts that need the same undo share one plan.
+// A host has no plan if no held version blocks a retry, or if no undo would bring back what it lost.
 func (s State) RollbackPlans(cluster string, isOut func(host string) bool) map[string]machine.RollbackPlan {
-	var all []machine.RollbackPlan
+	var plans []machine.RollbackPlan
 	for _, host := range filter(s.Hosts(), isOut) {
-		w, found := s.Of(host).rollbackPlan()
-		i := slices.IndexFunc(all, func(other machine.RollbackPlan) bool {
-			sameVerb := w.CanUndo && other.CanUndo || w.Reinstall && other.Reinstall
-			return sameVerb && w.Run == other.Run && w.Exclusion == other.Exclusion && slices.Equal(w.Packages, other.Packages)
-		})
+		plan, found := s.Of(host).rollbackPlan()
+		if !found {
+			continue
+		}
 
-		if found && i >= 0 {
-			all[i].Nodes = append(all[i].Nodes, host)
-		} else if found {
-			w.Cluster, w.Nodes = cluster, []string{host}
-			all = append(all, w)
+		i := slices.IndexFunc(plans, func(other machine.RollbackPlan) bool { return haveSameStep(plan, other) })
+		if i >= 0 {
+			plans[i].Nodes = append(plans[i].Nodes, host)
+			continue
+		}
+
+		plan.Cluster = cluster
+		plan.Nodes = []string{host}
+		plans = append(plans, plan)
+	}
+
+	byHost := map[string]machine.RollbackPlan{}
+	for _, plan := range plans {
+		for _, host := range plan.Nodes {
+			byHost[host] = plan
 		}
 	}
 
-	ways := map[string]machine.RollbackPlan{}
-	for _, w := range all {
-		for _, host := range w.Nodes {
-			ways[host] = w
-		}
-	}
-
-	return ways
+	return byHost
 }
 
-// rollbackPlan returns the way back of the host whose open cases these are.
-func (s State) rollbackPlan() (w machine.RollbackPlan, found bool) {
+// haveSameStep reports whether two rollback plans undo or reinstall the same packages of the same run, so that one command serves both.
+func haveSameStep(a, b machine.RollbackPlan) bool {
+	bothUndo := a.CanUndo && b.CanUndo
+	bothReinstall := a.Reinstall && b.Reinstall
+	if !bothUndo && !bothReinstall {
+		return false
+	}
+	return a.Run == b.Run && a.Exclusion == b.Exclusion && slices.Equal(a.Packages, b.Packages)
+}
+
+// rollbackPlan returns the rollback plan of the host whose open cases are s, without its Cluster and Nodes. found is false if the
+// cases suggest no step for the host.
+func (s State) rollbackPlan() (plan machine.RollbackPlan, found bool) {
 	if len(s) == 0 {
-		return w, false
+		return plan, false
 	}
 
-	last := s.leading()
-	b := last.Blame
-	w = machine.RollbackPlan{Run: last.InstalledBy(), FailedUndo: b.FailedUndo, AptFailed: b.AptFailed, Silent: b.Silent}
-	s.addOldCode(&w)
-	var needed []string
+	leading := s.leading()
+	blame := leading.Blame
+	plan = machine.RollbackPlan{Run: leading.InstalledBy(), FailedUndo: blame.FailedUndo, AptFailed: blame.AptFailed, Silent: blame.Silent}
+	s.addOldCode(&plan)
 
+	var toReinstall []string
 	for _, c := range s {
-		w.Versions = union(w.Versions, versionsOf(left(c), c.Blame.Owners), versionsOf(left(c), c.Blame.Loaded), left(c))
-		needed = union(needed, without(only(c.Blame.Needed, machine.PackagesOf(only(c.Subjects, c.Blame.Withdrawn))), c.Blame.Added))
-		if len(c.Blame.Lost) > 0 && !w.Silent {
-			w.Service = c.Blame.Lost[0]
+		// The likeliest causes come first.
+		versions := notUndone(c)
+		plan.Versions = union(plan.Versions, versionsOf(versions, c.Blame.Owners), versionsOf(versions, c.Blame.Loaded), versions)
+		toReinstall = union(toReinstall, harmfullyUndone(c))
+		if len(c.Blame.Lost) > 0 && !plan.Silent {
+			plan.Service = c.Blame.Lost[0]
 		}
 	}
 
 	switch {
-	case w.Silent:
-	case b.Works:
-		w.Works, w.Run = true, last.Run
-		w.Versions = heldForGood(last)
-	case len(needed) > 0 && !Works(last):
-		w.Reinstall, w.Packages = true, needed
-	case b.NeedsStart:
-		return w, false
+	case plan.Silent: // No step is possible until alsbot can log in.
+	case blame.Works:
+		plan.Works = true
+		plan.Run = leading.Run
+		plan.Versions = heldForGood(leading)
+	case len(toReinstall) > 0 && !Works(leading):
+		plan.Reinstall = true
+		plan.Packages = toReinstall
+	case blame.NeedsStart:
+		return plan, false
 	default:
-		s.chooseUndo(&w)
+		s.chooseUndo(&plan)
 	}
 
-	if (!w.CanUndo && w.FailedUndo != "" || w.Exclusion.Why != "") && Works(last) { // No undo has helped, and something else has.
-		w.Works, w.Run = true, last.Run
-		w.CanUndo, w.Packages = false, nil
+	allUndosFailed := !plan.CanUndo && plan.FailedUndo != ""
+	hasNoSafeUndo := allUndosFailed || plan.Exclusion.Why != ""
+	if hasNoSafeUndo && Works(leading) { // No undo helped, but something else did.
+		plan.Works = true
+		plan.Run = leading.Run
+		plan.CanUndo = false
+		plan.Packages = nil
+	}
+	if plan.CanUndo || plan.Works {
+		return plan, true
 	}
 
-	return w, w.CanUndo || w.Works || !Works(last) && (len(w.Versions)+len(w.OldCode) > 0 || w.FailedUndo != "")
+	hasKnownCause := len(plan.Versions) > 0 || len(plan.OldCode) > 0 || plan.FailedUndo != ""
+	return plan, hasKnownCause && !Works(leading)
 }
 
-// leading returns the newest case in which the host has failed with the updates of that very run, or else the newest case.
+// harmfullyUndone returns the packages of a case whose undo broke another service, and that are still off the host. It leaves out
+// the packages that were new to the host.
+func harmfullyUndone(c Case) []string {
+	withdrawn := machine.PackagesOf(only(c.Subjects, c.Blame.Withdrawn))
+	return without(only(c.Blame.Needed, withdrawn), c.Blame.Added)
+}
+
+// leading returns the newest case in which the host failed with the updates of that very run, or else the newest case.
+// s must not be empty.
 func (s State) leading() Case {
 	for _, c := range slices.Backward(s) {
 		if !c.Blame.Passed && c.Blame.From == "" {
@@ -144,144 +181,180 @@ func (s State) leading() Case {
 	return s[len(s)-1]
 }
 
-// left returns the versions of a case that no undo has taken back, and that no newer ones have replaced.
-// One that a person has downgraded is among them, because an undo still has to pin it and to bring the host back.
-func left(c Case) []string {
-	return without(c.Subjects, union(c.Blame.Replaced, versionsOf(c.Blame.Withdrawn, c.Blame.Tried)))
+// notUndone returns the versions of a case that no undo took back, and that no newer versions replaced.
+// A version that a person downgraded is among them, because an undo still has to pin it and to bring the host back.
+func notUndone(c Case) []string {
+	undone := versionsOf(c.Blame.Withdrawn, c.Blame.Tried)
+	return without(c.Subjects, union(c.Blame.Replaced, undone))
 }
 
-// IsCLibrary reports whether a package or a source is the C library. Every service loads it, so that says nothing about the cause.
+// IsCLibrary reports whether a package or a source is the C library. Every service loads it, so the fact that a lost service loads
+// it says nothing about the cause.
 func IsCLibrary(name string) bool {
 	return slices.Contains([]string{"glibc", "libc6", "libc-bin"}, name)
 }
 
-// steps has the packages of a host's open cases that no undo has tried, by the step that takes them back.
-type steps struct {
-	own, extensions, servers, loaded, rest []string
-	modules                                machine.RollbackPlan
-	// excludedOwn, spared and working were left out by the undos without a person. Nothing ties the last to what is lost, and its
-	// services work.
-	excludedOwn, excluded, working machine.RollbackPlan
-	// hasAdded is true if the host still has packages that are new to it, and isNarrow if the undo of a whole run would take back what
-	// is innocent, or what a service needs.
-	hasAdded, isNarrow bool
+// undoCandidates contains the packages of a host's open cases that no undo has tried, grouped by the step that takes them back.
+type undoCandidates struct {
+	// owners, extensions, servers and loaded are tied to what the host lost, like the lists with those names in machine.Blame.
+	owners, extensions, servers, loaded []string
+	// untried contains all candidates, whether or not they are tied to the loss.
+	untried []string
+	// modules is the undo for the versions that an earlier run installed.
+	modules machine.RollbackPlan
+	// The automatic undos left these packages out. excludedOwners own something that is lost. Those in excludedUnrelated own
+	// services that work, and nothing ties them to what is lost. excluded contains the others.
+	excludedOwners, excluded, excludedUnrelated machine.RollbackPlan
+	// hasAdded is true if the host still has packages that are new to it.
+	hasAdded bool
+	// mustNamePackages is true if the undo of a whole run would take back what is innocent, or what a service needs.
+	mustNamePackages bool
 }
 
-func (s State) steps() (all steps) {
+// undoCandidates returns what can still be undone on the host whose open cases are s.
+func (s State) undoCandidates() (candidates undoCandidates) {
 	for _, c := range s {
-		b := c.Blame
-		names := machine.PackagesOf(left(c))
-		untried := without(only(names, b.Kept), b.Tried)
-		if b.From != "" {
+		blame := c.Blame
+		names := machine.PackagesOf(notUndone(c))
+		// Only a package whose old version is kept on the host can go back.
+		untried := without(only(names, blame.Kept), blame.Tried)
+		if blame.From != "" {
 			if len(untried) > 0 {
-				all.modules = machine.RollbackPlan{Run: b.From, Packages: untried, Everywhere: b.Everywhere, Earlier: !c.IsAboutOldCode()}
+				candidates.modules = machine.RollbackPlan{Run: blame.From, Packages: untried, Everywhere: blame.Everywhere,
+					Earlier: !c.IsAboutOldCode()}
 			}
 			continue
 		}
 
-		loaded := filter(b.Loaded, func(name string) bool { return !IsCLibrary(sourceOf(c, name)) })
-		for _, spare := range b.Excluded {
-			its := filter(untried, func(name string) bool { return sourceOf(c, name) == spare.Source })
-			untried = without(untried, its)
-			step := &all.excluded
-			if len(only(its, b.Owners)) > 0 {
-				step = &all.excludedOwn
-			} else if spare.Why == machine.OwnsService && len(only(its, loaded)) == 0 {
-				step = &all.working
-			}
-
-			if len(its) > 0 {
-				step.Packages, step.Exclusion = append(step.Packages, withSources(c, its, its)...), cmp.Or(step.Exclusion, spare)
-			}
+		loaded := filter(blame.Loaded, func(name string) bool { return !IsCLibrary(sourceOf(c, name)) })
+		for _, exclusion := range blame.Excluded {
+			packages := filter(untried, func(name string) bool { return sourceOf(c, name) == exclusion.Source })
+			untried = without(untried, packages)
+			candidates.addExcluded(c, exclusion, packages, loaded)
 		}
 
-		all.own = append(all.own, withSources(c, untried, b.Owners)...)
-		all.extensions = append(all.extensions, withSources(c, untried, b.Extensions)...)
-		all.servers = append(all.servers, withSources(c, untried, b.Servers)...)
-		all.loaded = append(all.loaded, withSources(c, untried, loaded)...)
-		all.rest = append(all.rest, withSources(c, untried, untried)...)
-		all.hasAdded = all.hasAdded || len(only(names, b.Added)) > 0
-		all.isNarrow = all.isNarrow || len(b.Needed) > 0
+		candidates.owners = append(candidates.owners, withSources(c, untried, blame.Owners)...)
+		candidates.extensions = append(candidates.extensions, withSources(c, untried, blame.Extensions)...)
+		candidates.servers = append(candidates.servers, withSources(c, untried, blame.Servers)...)
+		candidates.loaded = append(candidates.loaded, withSources(c, untried, loaded)...)
+		candidates.untried = append(candidates.untried, withSources(c, untried, untried)...)
+		if len(only(names, blame.Added)) > 0 {
+			candidates.hasAdded = true
+		}
+		if len(blame.Needed) > 0 {
+			candidates.mustNamePackages = true
+		}
 	}
 
-	all.isNarrow = all.isNarrow || len(s.leading().Blame.Cleared) > 0
-	return all
+	if len(s.leading().Blame.Cleared) > 0 {
+		candidates.mustNamePackages = true
+	}
+	return candidates
 }
 
-// chooseUndo gives a way the first of the steps that isn't empty:
+// addExcluded adds some packages of a case, which automatic undos left out for the reason in exclusion, to one of the three groups of
+// excluded packages. loaded contains the packages that the lost services load. Each group keeps its first reason.
+func (u *undoCandidates) addExcluded(c Case, exclusion machine.Exclusion, packages, loaded []string) {
+	if len(packages) == 0 {
+		return
+	}
+
+	ownsLostService := len(only(packages, c.Blame.Owners)) > 0
+	isLoaded := len(only(packages, loaded)) > 0
+	group := &u.excluded
+	if ownsLostService {
+		group = &u.excludedOwners
+	} else if exclusion.Why == machine.OwnsService && !isLoaded {
+		group = &u.excludedUnrelated
+	}
+
+	group.Packages = append(group.Packages, withSources(c, packages, packages)...)
+	group.Exclusion = cmp.Or(group.Exclusion, exclusion)
+}
+
+// chooseUndo sets the next undo in the rollback plan of the host whose open cases are s. It takes the first of these groups that
+// isn't empty:
 //
 //  1. the packages that own a lost service or that dpkg's error names, then its modules and extensions, and then a lost site's web server;
 //  2. what a lost service loads, apart from the C library, and then the modules and the old code of each earlier run;
-//  3. all that the host has got.
+//  3. all that the host got.
 //
-// If only sites are lost, their services still start, so the extensions go before the owners. Only the step that helps stays held.
-// What an undo without a person has left out comes last, unless it owns what is lost.
-func (s State) chooseUndo(w *machine.RollbackPlan) {
-	all, last := s.steps(), s.leading()
-	spared := all.excluded
-	extensionsAreNext := len(all.own) == 0 || slices.ContainsFunc(last.Blame.Lost, baseline.IsSite)
-	w.CanUndo = true
+// If sites are lost, their services still start, so the extensions go before the owners. Only the group whose undo helps stays held.
+// What an automatic undo left out comes last, unless it owns what is lost.
+func (s State) chooseUndo(plan *machine.RollbackPlan) {
+	candidates := s.undoCandidates()
+	leading := s.leading()
+	extensionsAreNext := len(candidates.owners) == 0 || slices.ContainsFunc(leading.Blame.Lost, baseline.IsSite)
+	hasExcludedOwners := len(candidates.excludedOwners.Packages) > 0
 
+	plan.CanUndo = true
 	switch {
-	case last.Blame.TriedAll:
-		w.CanUndo = false
-	case len(last.Blame.Wider) > 0:
-		w.Run, w.Packages = last.Blame.WiderOf, last.Blame.Wider
-	case len(all.extensions) > 0 && extensionsAreNext:
-		w.Packages = all.extensions
-	case len(all.own) > 0:
-		w.Packages = all.own
-	case len(all.excludedOwn.Packages) > 0:
-		w.CanUndo = false
-	case len(all.servers) > 0:
-		w.Packages = all.servers
-	case len(all.loaded) > 0:
-		w.Packages = all.loaded
-	case all.modules.Run != "":
-		w.Run = all.modules.Run
-		w.Packages = all.modules.Packages
-		w.Everywhere = all.modules.Everywhere
-		w.Earlier = all.modules.Earlier
-	case all.isNarrow:
-		w.Packages, w.CanUndo = all.rest, len(all.rest) > 0
-	case w.FailedUndo != "" && lastRun(last) != w.Run:
-		w.Run = lastRun(last)
-	default:
-		w.CanUndo = len(all.rest) > 0 || all.hasAdded
+	case leading.Blame.TriedAll:
+		plan.CanUndo = false
+	case len(leading.Blame.Wider) > 0: // apt takes these packages back only together.
+		plan.Run = leading.Blame.WiderOf
+		plan.Packages = leading.Blame.Wider
+	case len(candidates.extensions) > 0 && extensionsAreNext:
+		plan.Packages = candidates.extensions
+	case len(candidates.owners) > 0:
+		plan.Packages = candidates.owners
+	case hasExcludedOwners: // They are offered below.
+		plan.CanUndo = false
+	case len(candidates.servers) > 0:
+		plan.Packages = candidates.servers
+	case len(candidates.loaded) > 0:
+		plan.Packages = candidates.loaded
+	case candidates.modules.Run != "":
+		plan.Run = candidates.modules.Run
+		plan.Packages = candidates.modules.Packages
+		plan.Everywhere = candidates.modules.Everywhere
+		plan.Earlier = candidates.modules.Earlier
+	case candidates.mustNamePackages:
+		plan.Packages = candidates.untried
+		plan.CanUndo = len(candidates.untried) > 0
+	case plan.FailedUndo != "" && lastRun(leading) != plan.Run: // Later updates may keep the host from coming back.
+		plan.Run = lastRun(leading)
+	default: // A plan without packages undoes the whole run.
+		plan.CanUndo = len(candidates.untried) > 0 || candidates.hasAdded
 	}
 
-	if len(all.excludedOwn.Packages) > 0 {
-		spared = all.excludedOwn
+	// If nothing else can go back, offer what the automatic undos left out. Exclusion marks that a person has to decide.
+	if !plan.CanUndo {
+		excluded := candidates.excluded
+		if hasExcludedOwners {
+			excluded = candidates.excludedOwners
+		}
+		plan.Packages = excluded.Packages
+		plan.CanUndo = len(excluded.Packages) > 0
+		plan.Exclusion = cmp.Or(excluded.Exclusion, candidates.excludedUnrelated.Exclusion)
 	}
 
-	if !w.CanUndo {
-		w.Packages, w.CanUndo = spared.Packages, len(spared.Packages) > 0
-		w.Exclusion = cmp.Or(spared.Exclusion, all.working.Exclusion)
-	}
-
-	w.Packages = slices.Compact(slices.Sorted(slices.Values(w.Packages)))
+	plan.Packages = slices.Compact(slices.Sorted(slices.Values(plan.Packages)))
 }
 
-// exclusionOf returns the entry for a source among some, or the zero value.
-func exclusionOf(all []machine.Exclusion, source string) machine.Exclusion {
-	if i := slices.IndexFunc(all, func(s machine.Exclusion) bool { return s.Source == source }); i >= 0 {
-		return all[i]
+// exclusionOf returns the exclusion of a source package, or the zero value if there is none.
+func exclusionOf(exclusions []machine.Exclusion, source string) machine.Exclusion {
+	for _, exclusion := range exclusions {
+		if exclusion.Source == source {
+			return exclusion
+		}
 	}
 	return machine.Exclusion{}
 }
 
-// withSources returns those of some packages that are wanted, with the others of their sources, which go back too.
-// Of many packages it returns only the sources, so that the command stays short.
+// withSources returns the packages in names that are wanted, and those in names that have the same source packages, because they
+// go back too. If these are many, it returns the sources instead, so that the command stays short.
 func withSources(c Case, names, wanted []string) []string {
 	const many = 10
 	sources := sourcesOf(c, only(names, wanted))
-	if names = filter(names, func(name string) bool { return slices.Contains(sources, sourceOf(c, name)) }); len(names) > many {
+	packages := filter(names, func(name string) bool { return slices.Contains(sources, sourceOf(c, name)) })
+	if len(packages) > many {
 		return sources
 	}
-	return names
+	return packages
 }
 
-// lastRun returns the last run that has brought packages to a case's broken host. Its undo also takes back the runs before it.
+// lastRun returns the last run that brought packages to a case's broken host. The undo of that run also takes back the runs before it.
 func lastRun(c Case) string {
 	if n := len(c.Blame.Later); n > 0 {
 		return c.Blame.Later[n-1]

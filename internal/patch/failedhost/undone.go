@@ -9,90 +9,98 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// Undone says that an undo has ended.
+// Undone is the event that an undo ended.
 type Undone struct {
-	// By has the undo's run, command and end.
+	// By contains the undo's run, command and end.
 	By machine.Item
-	// Of is the run that the undo names. Packages has the packages that it names, and is empty for the whole run.
+	// Of is the run that the undo names. Packages contains the packages that it names, and is empty for the whole run.
 	Of       string
 	Packages []string
 	Hosts    map[string]Attempt
 }
 
-// Attempt is what an undo has done on one host.
+// Attempt is what an undo did on one host.
 type Attempt struct {
 	Result Result
-	// Gone has the versions that have left the host.
+	// Gone contains the versions that the undo took off the host.
 	Gone []string
-	// Lost has the services that are down afterwards. Compared is true if all services were checked.
+	// Lost contains the services that are down afterwards. Compared is true if all services were checked.
 	Lost     []string
 	Compared bool
-	// Cost has the services and sites that worked before the undo, and no longer do. WasHealthy is true if the host passed its checks then.
+	// Cost contains the services and sites that worked before the undo, and no longer do. WasHealthy is true if the host passed its
+	// checks before the undo.
 	Cost       []string
 	WasHealthy bool
 	// Silent is true if alsbot couldn't log in afterwards.
 	Silent bool
-	// Excluded has what the undo has left out, because no person had decided about it.
+	// Excluded contains what the undo left out, because no person had decided about it.
 	Excluded []machine.Exclusion
-	// Wider has the packages that can only go back together, for the result NeedsMore.
+	// Wider contains the packages that can only go back together, for the result NeedsMore.
 	Wider []string
 }
 
-// Result says how an attempt has ended.
+// Result says how an attempt ended.
 type Result int
 
 // The results. The last five come from the undo's plan, so nothing has changed on the host.
 const (
 	Unknown    Result = iota + 1 // The undo was cancelled, or its outcome is unknown.
-	Helped                       // The host has passed its checks.
-	DidNotHelp                   // The packages went back, and the host has failed its checks.
+	Helped                       // The host passed its checks.
+	DidNotHelp                   // The packages went back, and the host failed its checks.
 	AptFailed
-	Blocked      // A problem of the host is in the way of any undo.
+	Blocked      // A problem of the host blocks any undo.
 	CannotGoBack // These packages can't go back, while others may.
-	NeedsMore
-	Needless // The host works again without this undo.
-	AllExcluded
+	NeedsMore    // These packages can go back only together with others.
+	Needless     // The host works again without this undo.
+	AllExcluded  // The undo left out all its packages, because a person has to decide about them.
 )
 
+// apply records the result of the undo in the open cases of each of its hosts.
 func (e Undone) apply(s State) State {
-	s = s.divided(func(host string) Result { return e.Hosts[host].Result })
+	s = s.splitByResult(func(host string) Result { return e.Hosts[host].Result })
 	for _, host := range slices.Sorted(maps.Keys(e.Hosts)) {
-		a := e.Hosts[host]
-		harmed := a.hasHarmed(s.Of(host))
+		attempt := e.Hosts[host]
+		harmed := attempt.hasHarmed(s.Of(host))
 		s = e.withCaseFor(s, host)
-		var changed []*Case
 
+		var changed []*Case
 		for _, c := range s.openOf(host) {
 			if c.FailedHost != host {
 				continue
 			}
-			if len(only(a.Gone, c.OnFailedHost())) > 0 {
+			if len(only(attempt.Gone, c.OnFailedHost())) > 0 {
 				changed = append(changed, c)
 			}
 
-			e.note(c, a, harmed)
-			// A package's script fails in any version if it starts a service that other code has broken.
-			if a.Result == AptFailed && !c.IsAboutOldCode() && slices.ContainsFunc(s.Of(host), Case.IsAboutOldCode) {
-				c.Blame.Unproven = union(c.Blame.Unproven, only(a.Gone, c.Subjects))
+			e.noteAttempt(c, attempt, harmed)
+
+			// A package's script fails in any version if it starts a service that old code broke. That doesn't prove the package bad.
+			failedInApt := attempt.Result == AptFailed && !c.IsAboutOldCode()
+			if failedInApt && slices.ContainsFunc(s.Of(host), Case.IsAboutOldCode) {
+				c.Blame.Unproven = union(c.Blame.Unproven, only(attempt.Gone, c.Subjects))
 			}
 		}
 
-		for _, c := range changed { // The versions of several runs may have gone back in this one step.
-			c.Blame.Together = c.Blame.Together || a.Result == Helped && len(changed) > 1
+		// If the versions of several runs went back in this one step, it isn't known which of them was the cause.
+		if attempt.Result == Helped && len(changed) > 1 {
+			for _, c := range changed {
+				c.Blame.Together = true
+			}
 		}
 	}
 
 	return s
 }
 
-// divided gives the hosts for which a case stands a case of their own, if they have fared differently from its host.
-func (s State) divided(resultOf func(host string) Result) (all State) {
+// splitByResult splits each case that stands for several hosts, so that all hosts of a case have the same result of the undo.
+func (s State) splitByResult(resultOf func(host string) Result) (split State) {
 	for _, c := range s {
 		others := c.Blame.Others
 		c.Blame.Others = nil
 		parts := State{c}
 		for _, host := range others {
-			if i := slices.IndexFunc(parts, func(part Case) bool { return resultOf(part.FailedHost) == resultOf(host) }); i >= 0 {
+			i := slices.IndexFunc(parts, func(part Case) bool { return resultOf(part.FailedHost) == resultOf(host) })
+			if i >= 0 {
 				parts[i].Blame.Others = append(parts[i].Blame.Others, host)
 			} else {
 				c.FailedHost = host
@@ -100,34 +108,42 @@ func (s State) divided(resultOf func(host string) Result) (all State) {
 			}
 		}
 
-		all = append(all, parts...)
+		split = append(split, parts...)
 	}
 
-	return all
+	return split
 }
 
-// hasHarmed reports whether the undo itself has cost a host something.
+// hasHarmed reports whether the undo itself broke something on a host. open contains the host's open cases, which know what was
+// broken before.
 func (a Attempt) hasHarmed(open State) bool {
-	lost := a.Cost
-	for _, c := range open {
-		lost = without(lost, c.Blame.Lost)
+	if a.Result != DidNotHelp {
+		return false
 	}
-	return a.Result == DidNotHelp && (len(lost) > 0 || a.WasHealthy)
+
+	newlyLost := a.Cost
+	for _, c := range open {
+		newlyLost = without(newlyLost, c.Blame.Lost)
+	}
+	return len(newlyLost) > 0 || a.WasHealthy
 }
 
-// withCaseFor opens a case for the undone versions that none holds for good yet. A host that has failed always gets its own.
+// withCaseFor opens a case for the versions that the undo took off a host, and that none of the host's open cases contains.
+// If the undo helped there, it also leaves out what the case of any other host holds for good, or will after this undo.
+// A host that failed always gets its own case.
 func (e Undone) withCaseFor(s State, host string) State {
+	attempt := e.Hosts[host]
 	c := Case{Item: e.By, FailedHost: host, Blame: machine.Blame{Passed: true}}
-	c.Subjects = e.Hosts[host].Gone
-	for _, own := range s.openOf(host) {
-		c.Subjects = without(c.Subjects, own.Subjects)
+	c.Subjects = attempt.Gone
+	for _, open := range s.openOf(host) {
+		c.Subjects = without(c.Subjects, open.Subjects)
 	}
 
-	for _, other := range s {
-		if e.Hosts[host].Result == Helped {
+	if attempt.Result == Helped {
+		for _, other := range s {
 			c.Subjects = without(c.Subjects, heldForGood(other))
-			if e.Hosts[other.FailedHost].Result == Helped {
-				c.Subjects = without(c.Subjects, only(other.Subjects, e.Hosts[other.FailedHost].Gone))
+			if otherAttempt := e.Hosts[other.FailedHost]; otherAttempt.Result == Helped {
+				c.Subjects = without(c.Subjects, only(other.Subjects, otherAttempt.Gone))
 			}
 		}
 	}
@@ -138,108 +154,130 @@ func (e Undone) withCaseFor(s State, host string) State {
 	return append(s, c)
 }
 
-// note records an attempt in one of its host's cases.
-func (e Undone) note(c *Case, a Attempt, harmed bool) {
-	b := &c.Blame
-	gone := without(only(a.Gone, c.Subjects), b.Withdrawn)
+// noteAttempt records what the undo did on a host in one of that host's cases. harmed is true if the undo itself broke something there.
+func (e Undone) noteAttempt(c *Case, attempt Attempt, harmed bool) {
+	blame := &c.Blame
+	gone := without(only(attempt.Gone, c.Subjects), blame.Withdrawn)
 	for _, version := range gone {
 		c.Withdraw(version, e.By.Since)
 	}
 
-	b.Unproven = without(b.Unproven, gone)
-	b.Tried = union(b.Tried, machine.PackagesOf(a.Gone))
-	b.Wider = nil
-	isKnown := func(s machine.Exclusion) bool { return slices.Contains(b.Excluded, s) }
-	b.Excluded = slices.Concat(b.Excluded, slices.DeleteFunc(slices.Clone(a.Excluded), isKnown))
-	isWhole := len(e.Packages) == 0 && e.Of == lastRun(*c)
-	if c.IsAboutOldCode() { // The undo of a newer version brings the case's own back.
-		b.Replaced = without(b.Replaced, versionsOf(b.Replaced, machine.PackagesOf(a.Gone)))
+	blame.Unproven = without(blame.Unproven, gone)
+	blame.Tried = union(blame.Tried, machine.PackagesOf(attempt.Gone))
+	blame.Wider = nil
+
+	var newlyExcluded []machine.Exclusion
+	for _, exclusion := range attempt.Excluded {
+		if !slices.Contains(blame.Excluded, exclusion) {
+			newlyExcluded = append(newlyExcluded, exclusion)
+		}
+	}
+	blame.Excluded = slices.Concat(blame.Excluded, newlyExcluded)
+
+	if c.IsAboutOldCode() { // The undo of a newer version brings the case's own version back.
+		blame.Replaced = without(blame.Replaced, versionsOf(blame.Replaced, machine.PackagesOf(attempt.Gone)))
 	}
 
-	switch a.Result {
+	undidEverything := len(e.Packages) == 0 && e.Of == lastRun(*c)
+	switch attempt.Result {
 	case Unknown:
 		return
 	case Needless:
-		b.Works = true
+		blame.Works = true
 		return
 	case NeedsMore:
-		b.Wider, b.WiderOf = a.Wider, e.Of
+		blame.Wider = attempt.Wider
+		blame.WiderOf = e.Of
 		return
 	case AllExcluded:
-		b.TriedAll = b.TriedAll || isWhole
+		blame.TriedAll = blame.TriedAll || undidEverything
 		return
 	case Helped:
-		b.Over, b.Silent = true, false
-		b.Retried, b.Needed = nil, nil
+		blame.Over = true
+		blame.Silent = false
+		blame.Retried = nil
+		blame.Needed = nil
 		return
 	case DidNotHelp:
-		b.Unproven = union(b.Unproven, inVain(c, gone, a))
-		b.Lost = union(a.Lost, b.Lost)
+		blame.Unproven = union(blame.Unproven, undoneInVain(c, gone, attempt))
+		blame.Lost = union(attempt.Lost, blame.Lost)
 		if harmed {
-			b.Needed = union(b.Needed, machine.PackagesOf(gone))
+			blame.Needed = union(blame.Needed, machine.PackagesOf(gone))
 		}
 	case AptFailed, Blocked:
-		b.TriedAll, b.Excluded = true, nil
+		blame.TriedAll = true
+		blame.Excluded = nil
 	case CannotGoBack:
 	}
 
-	b.Tried = union(b.Tried, filter(b.Kept, func(name string) bool {
-		isNamed := slices.Contains(e.Packages, name) || slices.Contains(e.Packages, sourceOf(*c, name))
-		return isNamed && exclusionOf(a.Excluded, sourceOf(*c, name)).Why == ""
-	}))
-
-	b.TriedAll = b.TriedAll || isWhole
-	b.FailedUndo = e.By.Run
-	b.AptFailed = a.Result == AptFailed
-	b.Silent = a.Silent
-	b.Works, b.WellSince = false, time.Time{}
+	// The undo failed, and the host is still broken.
+	blame.Tried = union(blame.Tried, e.packagesTried(*c, attempt))
+	blame.TriedAll = blame.TriedAll || undidEverything
+	blame.FailedUndo = e.By.Run
+	blame.AptFailed = attempt.Result == AptFailed
+	blame.Silent = attempt.Silent
+	blame.Works = false
+	blame.WellSince = time.Time{}
 }
 
-// inVain returns the versions whose undo has brought nothing back. If some services are back, their packages have helped, and the
-// case forgets what only those services load.
-func inVain(c *Case, gone []string, a Attempt) []string {
-	b := &c.Blame
-	// Docker doesn't try again to start a container, so one that stays down proves nothing.
-	if b.Passed && a.WasHealthy || slices.ContainsFunc(a.Lost, baseline.IsContainer) {
+// packagesTried returns the kept packages of a case that the undo named, by themselves or by their source, and didn't leave out.
+func (e Undone) packagesTried(c Case, attempt Attempt) []string {
+	return filter(c.Blame.Kept, func(name string) bool {
+		source := sourceOf(c, name)
+		isNamed := slices.Contains(e.Packages, name) || slices.Contains(e.Packages, source)
+		return isNamed && exclusionOf(attempt.Excluded, source).Why == ""
+	})
+}
+
+// undoneInVain returns those of the undone versions in gone whose undo brought no service back, so that they are probably innocent.
+// If some services are back, the packages that they use aren't returned. It then also changes the case: it records those services
+// in Back, and forgets the packages that only they load.
+func undoneInVain(c *Case, gone []string, attempt Attempt) []string {
+	blame := &c.Blame
+	// The undo proves nothing on a host that worked. Nor does a container that stays down, because Docker doesn't try again to start it.
+	hostWorked := blame.Passed && attempt.WasHealthy
+	if hostWorked || slices.ContainsFunc(attempt.Lost, baseline.IsContainer) {
 		return nil
 	}
 
-	back := without(b.Lost, union(a.Lost, b.Back))
-	if !slices.ContainsFunc(a.Lost, baseline.IsSite) && len(a.Lost) > 0 { // A lost service hides the lost sites.
+	back := without(blame.Lost, union(attempt.Lost, blame.Back))
+	onlyServicesAreLost := len(attempt.Lost) > 0 && !slices.ContainsFunc(attempt.Lost, baseline.IsSite)
+	if onlyServicesAreLost { // A lost service hides the lost sites, so no site counts as back.
 		back = slices.DeleteFunc(back, baseline.IsSite)
 	}
-
-	if !a.Compared || len(back) == 0 {
+	if !attempt.Compared || len(back) == 0 {
 		return gone
 	}
 
 	usedBy := func(services []string) (names []string) {
 		for _, service := range services {
-			names = append(names, b.Uses[service]...)
+			names = append(names, blame.Uses[service]...)
 		}
 		return names
 	}
 
-	b.Back = union(b.Back, back)
-	cleared := without(usedBy(back), usedBy(a.Lost))
-	b.Loaded, b.Servers = without(b.Loaded, cleared), without(b.Servers, cleared)
-	var sources []string
-	for _, version := range versionsOf(gone, usedBy(back)) {
-		sources = append(sources, sourceOf(*c, machine.PackageOf(version)))
-	}
+	blame.Back = union(blame.Back, back)
+	cleared := without(usedBy(back), usedBy(attempt.Lost))
+	blame.Loaded = without(blame.Loaded, cleared)
+	blame.Servers = without(blame.Servers, cleared)
 
+	helpfulSources := sourcesOf(*c, machine.PackagesOf(versionsOf(gone, usedBy(back))))
+	if len(helpfulSources) == 0 { // Any of the versions may have helped.
+		return nil
+	}
 	return filter(gone, func(version string) bool {
-		return len(sources) > 0 && !slices.Contains(sources, sourceOf(*c, machine.PackageOf(version)))
+		return !slices.Contains(helpfulSources, sourceOf(*c, machine.PackageOf(version)))
 	})
 }
 
-// NotReinstalled says that a request for the new versions of some packages has failed before it began, so it isn't offered again.
+// NotReinstalled is the event that a request to install the new versions of these packages again failed before it began.
 type NotReinstalled []string
 
+// apply makes the cases that need one of the packages forget that need, so that the request isn't offered again.
 func (e NotReinstalled) apply(s State) State {
 	for i := range s {
-		if b := &s[i].Blame; len(only(b.Needed, e)) > 0 {
-			b.Needed = nil
+		if blame := &s[i].Blame; len(only(blame.Needed, e)) > 0 {
+			blame.Needed = nil
 		}
 	}
 	return s

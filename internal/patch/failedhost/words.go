@@ -23,7 +23,7 @@ const (
 	maxHostBytes = 1000
 )
 
-// firstHosts returns as many hosts as one command can name.
+// firstHosts returns as many of the first hosts as one command can name.
 func firstHosts(hosts []string) []string {
 	size := 0
 	return filter(hosts, func(host string) bool {
@@ -32,10 +32,11 @@ func firstHosts(hosts []string) []string {
 	})
 }
 
-// Command returns the action as a person types it.
+// Command returns the action as a person types it. If the packages or the hosts of an undo are too many to list, the command is for
+// all of its run.
 func (a Action) Command() model.Typed {
-	const node = "--" + model.FlagNode
-	on := model.Cluster{Name: a.Cluster}.Command
+	const nodeFlag = "--" + model.FlagNode
+	cluster := model.Cluster{Name: a.Cluster}
 	hosts := firstHosts(a.Hosts)
 	switch a.Verb {
 	case Undo:
@@ -44,19 +45,20 @@ func (a Action) Command() model.Typed {
 			words = append(words, a.Packages...)
 		}
 		if len(hosts) > 0 && len(hosts) == len(a.Hosts) {
-			words = append(words, node, strings.Join(hosts, ","))
+			words = append(words, nodeFlag, strings.Join(hosts, ","))
 		}
-		return on(words...)
+		return cluster.Command(words...)
 	case Start:
-		return on("restart", a.Service, node, strings.Join(hosts, ","))
+		return cluster.Command("restart", a.Service, nodeFlag, strings.Join(hosts, ","))
 	case Install, Correct:
-		return on("os patch", strings.Join(a.Packages[:min(len(a.Packages), maxPackages)], " "), node, strings.Join(hosts, ","))
+		packages := a.Packages[:min(len(a.Packages), maxPackages)]
+		return cluster.Command("os patch", strings.Join(packages, " "), nodeFlag, strings.Join(hosts, ","))
 	case Resume:
 		return model.Typed("retry " + a.Run)
 	case Check:
-		return on("status")
+		return cluster.Command("status")
 	case Log:
-		return on("logs", baseline.Short(a.Service), node, a.Hosts[0])
+		return cluster.Command("logs", baseline.Short(a.Service), nodeFlag, a.Hosts[0])
 	default:
 		return model.Typed("output " + a.Run)
 	}
@@ -64,149 +66,179 @@ func (a Action) Command() model.Typed {
 
 // Label returns the words on an action's button.
 func (a Action) Label() string {
-	on := "on all hosts"
+	onHosts := "on all hosts"
 	if len(a.Hosts) > 0 {
-		on = "on " + prose.NameOrCount(a.Hosts, "host")
+		onHosts = "on " + prose.NameOrCount(a.Hosts, "host")
 	}
-	return map[Verb]string{
-		Undo: "Undo " + on, Install: "Install " + prose.NameOrCount(a.Packages, "package") + " again " + on,
-		Correct: "Update " + prose.NameOrCount(a.Packages, "package") + " " + on, Start: "Restart " + baseline.Short(a.Service) + " " + on,
-		Resume: "Go on with the other updates", Check: "Check again", Log: "Log", Output: "Output",
-	}[a.Verb]
+
+	switch a.Verb {
+	case Undo:
+		return "Undo " + onHosts
+	case Install:
+		return "Install " + prose.NameOrCount(a.Packages, "package") + " again " + onHosts
+	case Correct:
+		return "Update " + prose.NameOrCount(a.Packages, "package") + " " + onHosts
+	case Start:
+		return "Restart " + baseline.Short(a.Service) + " " + onHosts
+	case Resume:
+		return "Go on with the other updates"
+	case Check:
+		return "Check again"
+	case Log:
+		return "Log"
+	case Output:
+		return "Output"
+	}
+	return ""
 }
 
-// offer returns the advice to take an action. Its button needs no text beside it.
+// offer returns the advice to take an action, with a button. purpose begins the sentence, as in "To read the log". A message that
+// shows the button leaves the sentence out.
 func (a Action) offer(purpose string) model.Advice {
 	advice := model.Offer(purpose+", type %s.", a.Command())
 	advice.Buttons = &model.Buttons{Labels: []string{a.Label()}}
 	return advice
 }
 
-// as returns the action with another verb.
-func (a Action) as(verb Verb) Action {
+// withVerb returns the action with another verb.
+func (a Action) withVerb(verb Verb) Action {
 	a.Verb = verb
 	return a
 }
 
-// remark returns an advice that has no button, and stands beside those of others.
-func remark(advice model.Advice) model.Advice {
+// withoutButton returns an advice as plain text, which a message shows beside the buttons of other advice.
+func withoutButton(advice model.Advice) model.Advice {
 	advice = advice.Specific()
 	advice.Offers = nil
 	advice.Buttons = &model.Buttons{Text: advice.Text}
 	return advice
 }
 
-// beside returns an advice whose own offers keep their buttons after that of an action.
-func beside(a Action, advice model.Advice) model.Advice {
+// withOwnButtons returns an advice that follows the button of the action a. It keeps its text, and a button for each of its offers
+// except for the action's own command.
+func withOwnButtons(a Action, advice model.Advice) model.Advice {
 	offers := without(advice.Offers, []string{string(a.Command())})
-	advice = remark(advice)
-	advice.Offers, advice.Buttons.Labels = offers, offers
+	advice = withoutButton(advice)
+	advice.Offers = offers
+	advice.Buttons.Labels = offers
 	return advice
 }
 
 const readLog = "To read the log"
 
-// Advice offers the first step of a way, and what helps beside it. own is what a screen would advise about the same host without the
-// way. It is kept as text where the step isn't the repair.
-func Advice(w machine.RollbackPlan, own model.Advice) model.Advice {
-	if isByHand(w) {
-		return adviseOnOldCode(w)
+// Advice offers the first step of a rollback plan, and what else helps. usual is what a screen would advise about the same host
+// without the plan. It is kept as text where the first step isn't the repair.
+func Advice(plan machine.RollbackPlan, usual model.Advice) model.Advice {
+	if isByHand(plan) {
+		return adviseOnOldCode(plan)
 	}
 
-	a := Next(w)
-	log := Action{Verb: Log, Cluster: w.Cluster, Hosts: w.Nodes, Service: w.Service}
+	action := Next(plan)
 	var advice model.Advice
-	switch a.Verb {
+	switch action.Verb {
 	case Resume:
-		return a.offer("To go on with the other updates")
+		return action.offer("To go on with the other updates")
 	case Check:
-		return a.offer("When alsbot can log in to " + prose.UpToThree(w.Nodes) + " again").And(beside(a, own))
+		return action.offer("When alsbot can log in to " + prose.UpToThree(plan.Nodes) + " again").And(withOwnButtons(action, usual))
 	case Log:
-		return a.offer(readLog).And(remark(byHand(w).And(own.Specific())))
+		return action.offer(readLog).And(withoutButton(howToUndoByHand(plan).And(usual.Specific())))
 	case Output:
-		advice = a.offer("To see what went wrong")
-		if w.AptFailed {
+		advice = action.offer("To see what went wrong")
+		if plan.AptFailed {
 			advice.Buttons.Labels[0] = "Output of the undo"
 		}
-		return advice.And(remark(byHand(w).And(own.Specific())))
+		return advice.And(withoutButton(howToUndoByHand(plan).And(usual.Specific())))
 	case Install:
-		advice = a.offer("To get back what the undo has cost")
+		advice = action.offer("To get back what the undo has cost")
 	default:
-		advice = a.offer(purposeOfUndo(w))
+		advice = action.offer(purposeOfUndo(plan))
 	}
 
-	if w.Service != "" {
-		advice = advice.And(log.offer(readLog))
+	// The first step is a repair. Add the log of the lost service, and what a person can do instead.
+	if plan.Service != "" {
+		showLog := Action{Verb: Log, Cluster: plan.Cluster, Hosts: plan.Nodes, Service: plan.Service}
+		advice = advice.And(showLog.offer(readLog))
 	}
 
-	if baseline.IsContainer(w.Service) { // Docker doesn't try again to start a container, and alsbot starts none.
-		start := model.Typed("docker start " + shell.Names(baseline.Plain(w.Service)))
-		advice = advice.And(remark(model.Advise("If the container stays down, run %s there.", start)))
+	if baseline.IsContainer(plan.Service) { // Docker doesn't try again to start a container, and alsbot starts none.
+		start := model.Typed("docker start " + shell.Names(baseline.Plain(plan.Service)))
+		advice = advice.And(withoutButton(model.Advise("If the container stays down, run %s there.", start)))
 	}
 
-	if own = own.Specific(); !own.Empty() && (w.Service == "" || own.Reword) && !slices.Contains(own.Offers, advice.Offers[0]) {
-		own.Text = "By hand: " + own.Text
-		advice = advice.And(remark(own))
+	usual = usual.Specific()
+	isUseful := !usual.Empty() && (plan.Service == "" || usual.Reword)
+	if isUseful && !slices.Contains(usual.Offers, advice.Offers[0]) {
+		usual.Text = "By hand: " + usual.Text
+		advice = advice.And(withoutButton(usual))
 	}
 
 	return advice
 }
 
-// AfterRoll is Advice for a run whose own advice may end with retry. Its message has a button for that.
-func AfterRoll(w machine.RollbackPlan, own, retry model.Advice) model.Advice {
-	advice := Advice(w, own)
-	if isByHand(w) {
-		retry.Offers, retry.Buttons = nil, &model.Buttons{}
+// AfterRoll is Advice for a roll that stopped. usual is the roll's own advice, which may end with the advice retry. The run's message
+// already has a button for a retry, so the text beside the buttons leaves retry out.
+func AfterRoll(plan machine.RollbackPlan, usual, retry model.Advice) model.Advice {
+	advice := Advice(plan, usual)
+	if isByHand(plan) { // Advice has ignored usual, so only the full text gets retry.
+		retry.Offers = nil
+		retry.Buttons = &model.Buttons{}
 		return advice.And(retry)
 	}
-	own.Text = strings.TrimSpace(strings.TrimSuffix(own.Text, retry.Text))
-	advice.Buttons.Text = Advice(w, own).Buttons.Text
+
+	usual.Text = strings.TrimSpace(strings.TrimSuffix(usual.Text, retry.Text))
+	advice.Buttons.Text = Advice(plan, usual).Buttons.Text
 	return advice
 }
 
-// Finding returns a finding that has stopped a plan at a way's host, with the likely cause and the next step.
-func Finding(w machine.RollbackPlan, f model.Finding) model.Finding {
-	if w.Works { // The host has another problem, which would stop the next step too.
-		return f
+// Finding adds the likely cause and the next step to a finding that stopped a run's plan at the host of a rollback plan.
+func Finding(plan machine.RollbackPlan, finding model.Finding) model.Finding {
+	if plan.Works { // The host has another problem, which would stop the next step too.
+		return finding
 	}
-	if len(w.Versions) > 0 {
-		f.Text += ". It has failed with " + prose.UpToThree(w.Versions)
+
+	if len(plan.Versions) > 0 {
+		finding.Text += ". It has failed with " + prose.UpToThree(plan.Versions)
 	}
-	f.Fix = Advice(w, f.Fix)
-	return f
+	finding.Fix = Advice(plan, finding.Fix)
+	return finding
 }
 
-func purposeOfUndo(w machine.RollbackPlan) string {
+// purposeOfUndo returns the beginning of the sentence that offers the undo of a rollback plan.
+func purposeOfUndo(plan machine.RollbackPlan) string {
 	switch {
-	case w.Earlier:
+	case plan.Earlier:
 		return "To put the old modules back"
-	case w.FailedUndo != "":
+	case plan.FailedUndo != "":
 		return "To put more old versions back"
 	}
 	return "To put the old versions back"
 }
 
-// byHand names the plan that says how a person takes back what alsbot can't.
-func byHand(w machine.RollbackPlan) (advice model.Advice) {
-	if len(w.Versions) == 0 {
+// howToUndoByHand offers the `plan` command that shows how a person takes back what alsbot can't. The advice is empty if no suspect
+// version is left on the host.
+func howToUndoByHand(plan machine.RollbackPlan) (advice model.Advice) {
+	if len(plan.Versions) == 0 {
 		return advice
 	}
+
 	blocker := "alsbot can't undo this"
-	if w.FailedUndo != "" {
-		blocker = TheUpdate(w.Versions) + " is still installed"
+	if plan.FailedUndo != "" {
+		blocker = TheUpdate(plan.Versions) + " is still installed"
 	}
-	whole := Action{Verb: Undo, Cluster: w.Cluster, Run: w.Run, Hosts: w.Nodes}
-	return model.Advise("%s. To see the way back by hand, type %s.", blocker, "plan "+whole.Command())
+
+	undoAll := Action{Verb: Undo, Cluster: plan.Cluster, Run: plan.Run, Hosts: plan.Nodes}
+	return model.Advise("%s. To see the way back by hand, type %s.", blocker, "plan "+undoAll.Command())
 }
 
-// Consequences returns the sentences that end the result of the run in which a way's host has failed. held is what that run holds back.
-func Consequences(w machine.RollbackPlan, held []string) (sentences []string) {
-	sentences = firstStart(w)
-	if w.Earlier && w.FailedUndo == "" {
-		sentences = append(sentences, "It was the first start of "+baseline.Called(w.Service)+" with the modules of run "+w.Run+".")
+// Consequences returns the last sentences of the result of a run in which the host of a rollback plan failed. held contains the
+// versions that are held back because of that run.
+func Consequences(plan machine.RollbackPlan, held []string) (sentences []string) {
+	sentences = firstStart(plan)
+	if plan.Earlier && plan.FailedUndo == "" {
+		sentences = append(sentences, "It was the first start of "+baseline.Called(plan.Service)+" with the modules of run "+plan.Run+".")
 	}
-	if w.Works {
-		sentences = append(sentences, w.Nodes[0]+" has lost no service, so there is nothing to undo.")
+	if plan.Works {
+		sentences = append(sentences, plan.Nodes[0]+" has lost no service, so there is nothing to undo.")
 	}
 	if len(held) > 0 {
 		sentences = append(sentences, HeldBack(held)+".")
@@ -215,24 +247,24 @@ func Consequences(w machine.RollbackPlan, held []string) (sentences []string) {
 	return sentences
 }
 
-// AfterRepair takes the place of a failed run's advice once its host has no step left.
+// AfterRepair replaces the advice of a failed run once no step is left for its host.
 func AfterRepair(cluster, host string) model.Advice {
 	return Action{Verb: Check, Cluster: cluster}.offer("A later run has worked on " + host + ". To see how it is now")
 }
 
-// WhileInProgress is the advice of a patch whose hosts alsbot is repairing in the run step.
+// WhileInProgress is the advice of a failed patch whose hosts alsbot is repairing. step is the ID of the run that repairs them.
 func WhileInProgress(step string) model.Advice {
 	return model.Advise("alsbot is undoing the update by itself. To follow that, type %s.", model.Typed("run "+step))
 }
 
-// AfterStep is the advice of an automatic step that the run next has followed.
+// AfterStep is the advice of an automatic step after which alsbot took another. next is the ID of that later run.
 func AfterStep(next string) model.Advice {
 	return model.Advise("alsbot has taken the next step by itself. To see it, type %s.", model.Typed("run "+next))
 }
 
-// Advice is for a patch whose hosts work again. rest is the run whose retry does what is left, or "" if nothing is.
+// Advice returns the advice for a failed patch whose hosts work again. patch is the ID of its run. rest is the run whose retry
+// installs what is left, or "" if nothing is left.
 func (o Outcome) Advice(cluster, patch, rest string) (advice model.Advice) {
-	a := Action{Cluster: cluster, Run: patch, Hosts: o.Repaired}
 	if rest != "" {
 		advice = Action{Verb: Resume, Run: rest}.offer("To go on with the other updates now")
 	}
@@ -245,31 +277,36 @@ func (o Outcome) Advice(cluster, patch, rest string) (advice model.Advice) {
 	}
 
 	if len(o.Lost) == 0 {
-		return advice.And(a.as(Output).offer("To see what went wrong"))
+		showOutput := Action{Verb: Output, Cluster: cluster, Run: patch, Hosts: o.Repaired}
+		return advice.And(showOutput.offer("To see what went wrong"))
 	}
 
-	a.Service = o.Lost[0]
-	return advice.And(a.as(Log).offer(readLog))
+	showLog := Action{Verb: Log, Cluster: cluster, Run: patch, Hosts: o.Repaired, Service: o.Lost[0]}
+	return advice.And(showLog.offer(readLog))
 }
 
-// TryEach offers to install some held packages again on their failed host. Each group has the packages of one source.
+// TryEach offers to install some held packages again on their failed host. Each group contains the packages of one source.
 func TryEach(cluster, host string, groups [][]string) (advice model.Advice) {
 	for _, packages := range groups[:min(len(groups), model.MaxOffers)] {
-		a := Action{Verb: Install, Cluster: cluster, Hosts: []string{host}, Packages: packages}
-		one := a.offer("To try " + packages[0] + " again")
-		one.Buttons.Labels[0] = "Try " + packages[0] + " on " + host + "…"
-		advice = advice.And(one)
+		install := Action{Verb: Install, Cluster: cluster, Hosts: []string{host}, Packages: packages}
+		offer := install.offer("To try " + packages[0] + " again")
+		offer.Buttons.Labels[0] = "Try " + packages[0] + " on " + host + "…"
+		advice = advice.And(offer)
 	}
-	return advice.And(remark(model.Advise("Try one at a time. The bad one will break %s again, and each good one is released.", host)))
+	return advice.And(withoutButton(model.Advise("Try one at a time. The bad one will break %s again, and each good one is released.", host)))
 }
 
 // WhyExcluded says, as a clause, why alsbot doesn't take a package back without a person. It returns "" for the zero value.
-func WhyExcluded(s machine.Exclusion) string {
-	return map[machine.ExclusionReason]string{
-		machine.KeepsData:     s.Package + " is a database server",
-		machine.ScriptsDiffer: "the maintainer scripts of " + s.Package + " differ",
-		machine.OwnsService:   s.Package + " belongs to the service " + baseline.Short(s.Service) + ", which works",
-	}[s.Why]
+func WhyExcluded(exclusion machine.Exclusion) string {
+	switch exclusion.Why {
+	case machine.KeepsData:
+		return exclusion.Package + " is a database server"
+	case machine.ScriptsDiffer:
+		return "the maintainer scripts of " + exclusion.Package + " differ"
+	case machine.OwnsService:
+		return exclusion.Package + " belongs to the service " + baseline.Short(exclusion.Service) + ", which works"
+	}
+	return ""
 }
 
 // Named names one version in full, and several only by their packages.
@@ -288,9 +325,10 @@ func TheUpdate(versions []string) string {
 // HeldBack says, without a full stop, that runs leave some versions out.
 func HeldBack(versions []string) string { return "Held back: " + Named(versions) }
 
-func agree(subjects []string, one, several string) string {
+// agree returns the form of a word that agrees with the number of its subjects.
+func agree(subjects []string, singular, plural string) string {
 	if len(subjects) == 1 {
-		return one
+		return singular
 	}
-	return several
+	return plural
 }

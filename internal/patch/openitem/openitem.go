@@ -1,4 +1,4 @@
-// Package openitem puts the open items of machines into words, and names the next step for each. Every screen uses it, so all say
+// Package openitem describes the open items of machines, and names the next step for each. Every screen uses it, so all screens say
 // the same. The package is pure.
 package openitem
 
@@ -22,7 +22,7 @@ import (
 // maxCommand is how many characters of a run's command a statement quotes.
 const maxCommand = 60
 
-// List has the open items of one cluster.
+// List contains the open items of one cluster.
 type List struct {
 	Cluster string
 	Hosts   bool // Hosts is true for plain hosts, and false for ALS.
@@ -33,10 +33,10 @@ type List struct {
 type Statement struct {
 	Kind  machine.Kind
 	Nodes []string
-	Since time.Time // Since is the age of the oldest item.
+	Since time.Time // Since is when the oldest item was opened.
 	// Label names the item in a few words, for a table that has the node in another column.
 	Label string
-	// Text is a clause that names the nodes. It has no age in it, so it stays true on a page that is open for hours.
+	// Text is a clause that names the nodes. It contains no age, so it stays true on a page that is open for hours.
 	Text string
 	// Brief is Text without addresses and IDs of runs; "" if Text is as short as it can be.
 	Brief string
@@ -54,6 +54,7 @@ type Statement struct {
 	// Problem is true if the item affects the cluster's health. Work in progress and the operating system of ALS nodes don't.
 	Problem bool
 
+	// beginsWithName is true if Text begins with a name that must not be capitalized.
 	beginsWithName bool
 }
 
@@ -62,49 +63,59 @@ func (l List) Statements() []Statement { return l.Say(l.Sorted()...) }
 
 // Say is Statements for some of the list's items, in their given order.
 func (l List) Say(items ...machine.ShownItem) []Statement {
-	type sameness struct {
-		kind                   machine.Kind
-		run, services          string
-		atWork, byHand, futile bool
-		unread, runsAlsbot     bool
-		unproven               bool
-		remedy                 machine.Remedy
-	}
-	var order []sameness
-	groups := map[sameness][]machine.ShownItem{}
-
+	var keys []groupKey
+	groups := map[groupKey][]machine.ShownItem{}
 	for _, item := range items {
-		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
-			services: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot, unproven: item.Unproven}
-		switch {
-		case item.AtWork:
-			key = sameness{run: item.Run, atWork: true}
-		case item.RestartRisk != nil:
-			key = sameness{kind: item.Kind, run: item.RestartRisk.Causes[0].Run, services: item.RestartRisk.Name + prose.JoinAll(item.Corrected)}
-		case item.Kind == machine.Unfinished, item.Kind == machine.LeftOut, item.Kind == machine.Suspect, item.Foreign, item.ALS != nil:
-			key.run = item.Run
-		case item.Kind == machine.LeakingPin:
-			key.services = fmt.Sprint(item.Leak.Rival, item.Leak.Unwritten, item.Leak.Unchecked)
-		case item.Kind == machine.FailedService:
-			key.services = failedLabel(item.Subjects, item.Item) + prose.JoinAll(item.Subjects)
-		}
-
+		key := groupKeyOf(item)
 		if groups[key] == nil {
-			order = append(order, key)
+			keys = append(keys, key)
 		}
-
 		groups[key] = append(groups[key], item)
 	}
 
-	var all []Statement
-	for _, key := range order {
-		all = append(all, l.word(groups[key]))
+	var statements []Statement
+	for _, key := range keys {
+		statements = append(statements, l.describe(groups[key]))
 	}
-
-	return all
+	return statements
 }
 
-// Sorted returns the items in the order of their statements.
+// groupKey is equal for the items that one statement can describe together.
+type groupKey struct {
+	kind                   machine.Kind
+	run                    string
+	details                string // details contains the names that the statement mentions, such as those of services.
+	atWork, byHand, futile bool
+	unread, runsAlsbot     bool
+	unproven               bool
+	remedy                 machine.Remedy
+}
+
+// groupKeyOf returns those properties of an item on which the text of its statement depends.
+func groupKeyOf(item machine.ShownItem) groupKey {
+	if item.AtWork {
+		return groupKey{run: item.Run, atWork: true}
+	}
+	if risk := item.RestartRisk; risk != nil {
+		return groupKey{kind: item.Kind, run: risk.Causes[0].Run, details: risk.Name + prose.JoinAll(item.Corrected)}
+	}
+
+	key := groupKey{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
+		details: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot, unproven: item.Unproven}
+	isAboutRun := item.Kind == machine.Unfinished || item.Kind == machine.LeftOut || item.Kind == machine.Suspect
+	switch {
+	case isAboutRun, item.Foreign, item.ALS != nil:
+		key.run = item.Run
+	case item.Kind == machine.LeakingPin:
+		key.details = fmt.Sprint(item.Leak.Rival, item.Leak.Unwritten, item.Leak.Unchecked)
+	case item.Kind == machine.FailedService:
+		key.details = failedLabel(item.Subjects, item.Item) + prose.JoinAll(item.Subjects)
+	}
+	return key
+}
+
+// Sorted returns the items in the order of their statements: the most urgent first, and work in progress last. It leaves out the
+// failed services of a node on which a run is at work.
 func (l List) Sorted() []machine.ShownItem {
 	urgency := func(item machine.ShownItem) int {
 		rank := slices.Index(machine.Kinds, item.Kind)
@@ -116,7 +127,9 @@ func (l List) Sorted() []machine.ShownItem {
 
 	busy := map[string]bool{}
 	for _, item := range l.Items {
-		busy[item.Node] = busy[item.Node] || item.AtWork
+		if item.AtWork {
+			busy[item.Node] = true
+		}
 	}
 
 	// A service may be down for a moment in its host's turn. The turn's own comparison decides about that.
@@ -126,40 +139,55 @@ func (l List) Sorted() []machine.ShownItem {
 
 // Where returns the list with only the items for which keep is true.
 func (l List) Where(keep func(machine.ShownItem) bool) List {
-	l.Items = slices.DeleteFunc(slices.Clone(l.Items), func(item machine.ShownItem) bool { return !keep(item) })
+	kept := l.Items[:0:0] // This is nil only if Items is nil.
+	for _, item := range l.Items {
+		if keep(item) {
+			kept = append(kept, item)
+		}
+	}
+	l.Items = kept
 	return l
 }
 
-// Unplanned returns the list without the items that are on plan.
+// Unplanned returns the list without the items that are on plan, which means that a scheduled change will end them.
 func (l List) Unplanned() List {
 	return l.Where(func(item machine.ShownItem) bool { return item.Forecast.Plan == "" })
 }
 
-// Rebooting returns the nodes that a run has told to reboot, and still waits for.
+// Rebooting returns the nodes that a run has ordered to reboot, and still waits for.
 func (l List) Rebooting() []string {
 	return l.Where(func(item machine.ShownItem) bool { return item.Rebooting }).Nodes()
 }
 
-// failedLabel says that some services, containers and sites have failed in the way of an item.
+// failedLabel says that some services, containers and sites failed. item says how: whether the services keep restarting, and with
+// which HTTP status the sites answer.
 func failedLabel(subjects []string, item machine.Item) string {
-	services := slices.DeleteFunc(slices.Clone(subjects), baseline.IsSite)
-	sites := slices.DeleteFunc(slices.Clone(subjects), func(name string) bool { return !baseline.IsSite(name) })
+	var services, sites []string
+	for _, subject := range subjects {
+		if baseline.IsSite(subject) {
+			sites = append(sites, subject)
+		} else {
+			services = append(services, subject)
+		}
+	}
+
 	var clauses []string
 	if len(services) > 0 {
 		clauses = append(clauses, servicesLabel(services, item.Looping))
 	}
 
 	if len(sites) > 0 {
-		decision := prose.IsOrAre(len(sites)) + " down"
+		state := prose.IsOrAre(len(sites)) + " down"
 		if item.Status != 0 {
-			decision = fmt.Sprint(english.PluralWord(len(sites), "answers ", "answer "), item.Status)
+			state = fmt.Sprint(english.PluralWord(len(sites), "answers ", "answer "), item.Status)
 		}
-		clauses = append(clauses, printed.Printable(baseline.CalledSites(sites), 2*maxCommand)+" "+decision)
+		clauses = append(clauses, printed.Printable(baseline.CalledSites(sites), 2*maxCommand)+" "+state)
 	}
 
 	return strings.Join(clauses, ", and ")
 }
 
+// servicesLabel says that some services and containers failed, or with isLooping, that they keep restarting.
 func servicesLabel(subjects []string, isLooping bool) string {
 	var names, containers []string
 	for _, subject := range subjects {
@@ -211,58 +239,60 @@ func (l List) Nodes() (nodes []string) {
 func (l List) WithNext() []machine.ShownItem {
 	items := l.Sorted()
 	for i := range items {
-		items[i].Next = string(l.word(items[i : i+1]).Do)
+		items[i].Next = string(l.describe(items[i : i+1]).Do)
 	}
 	return items
 }
 
-// word is the one place that words an item and names its next step. The items are of one kind, or of one run that is at work.
-func (l List) word(items []machine.ShownItem) Statement {
+// describe returns the statement about some items, with its next step. The items are of one kind, or of one run that is at work.
+// If they have a rollback plan, or another run is at work on their node, that replaces the usual next step.
+func (l List) describe(items []machine.ShownItem) Statement {
 	s, g := l.gather(items)
 	switch first := g.first; {
 	case first.AtWork:
-		l.wordWork(&s, g)
+		l.describeWork(&s, g)
 	case first.RestartRisk != nil:
-		l.wordRestartRisk(&s, g)
+		l.describeRestartRisk(&s, g)
 	case first.Kind == machine.Drained:
-		l.wordDrained(&s, g)
+		l.describeDrained(&s, g)
 	case first.Kind == machine.Suspect:
-		l.wordSuspects(&s, g)
+		l.describeSuspects(&s, g)
 	case first.Node == "", first.Kind == machine.LeftOut, first.Kind == machine.Unfinished:
-		l.wordUnfinished(&s, g)
+		l.describeUnfinished(&s, g)
 	case first.Kind == machine.FailedService:
-		l.wordFailedService(&s, g)
+		l.describeFailedService(&s, g)
 	case first.Kind == machine.LeakingPin:
-		l.wordLeak(&s, g)
+		l.describeLeak(&s, g)
 	case first.Kind == machine.NeedsReboot:
-		l.wordReboot(&s, g)
+		l.describeReboot(&s, g)
 	case first.Kind == machine.OldCode && first.ALS != nil:
-		l.wordOldRoles(&s, g)
+		l.describeOldRoles(&s, g)
 	case first.Kind == machine.OldCode:
-		l.wordOldCode(&s, g)
+		l.describeOldCode(&s, g)
 	default:
-		l.wordUpdates(&s, g)
+		l.describeUpdates(&s, g)
 	}
 
-	if w, found := (List{Items: items}).RollbackPlan(); found {
-		s.Do = failedhost.Next(w).Command()
-		s.Advice = failedhost.Advice(w, model.Advice{})
+	if plan, found := (List{Items: items}).RollbackPlan(); found {
+		s.Do = failedhost.Next(plan).Command()
+		s.Advice = failedhost.Advice(plan, model.Advice{})
 		s.OnlyShows = false
-	} else if other := l.workingOn(g.first); other != "" {
-		s.show("To follow the run that is at work there", model.Typed("run "+other))
+	} else if otherRun := l.workingOn(g.first); otherRun != "" {
+		s.offerToShow("To follow the run that is at work there", model.Typed("run "+otherRun))
 	}
 
 	return s
 }
 
-// gather returns the statement about some items without its words, and what those are made from.
+// gather returns the statement about some items without its texts and its next step, and the group from which those are made.
 func (l List) gather(items []machine.ShownItem) (Statement, group) {
 	g := group{items: items, first: items[0]}
 	s := Statement{Kind: g.first.Kind, Since: g.first.Since, AtWork: g.first.AtWork, Problem: !g.first.AtWork}
 	for _, item := range items {
-		if item.Node == "" { // The cluster's own item adds nothing to those that its run has left on machines.
+		if item.Node == "" { // An item of the whole cluster adds nothing to the items that its run left on machines.
 			continue
 		}
+
 		s.Nodes = append(s.Nodes, item.Node)
 		g.names = append(g.names, nameOf(item))
 		g.subjects = append(g.subjects, item.Subjects...)
@@ -284,14 +314,15 @@ func (l List) gather(items []machine.ShownItem) (Statement, group) {
 	return s, g
 }
 
-// patch returns the command that patches the cluster of an item: its schedule, if it has one.
-func (l List) patch(item machine.ShownItem) model.Typed {
+// patchCommand returns the command that patches the cluster of an item. If a schedule patches the cluster, the command runs that.
+func (l List) patchCommand(item machine.ShownItem) model.Typed {
 	c := model.Cluster{Name: l.Cluster, PatchedBy: item.Schedule}
 	return c.ScheduleOr(c.Command("os", "patch"))
 }
 
-// undrain returns the command that puts a drained node back in service. For a hidden cluster, only its run can be named.
-func (l List) undrain(item machine.ShownItem) model.Typed {
+// undrainCommand returns the command that puts a drained node back in service, in the cluster that drained it. If that cluster is
+// hidden from the reader, the command can only name the run.
+func (l List) undrainCommand(item machine.ShownItem) model.Typed {
 	switch {
 	case !item.Foreign || item.Abandoned:
 		return model.Cluster{Name: l.Cluster}.Command("undrain", item.Node)
@@ -301,29 +332,34 @@ func (l List) undrain(item machine.ShownItem) model.Typed {
 	return model.Typed("retry " + item.Run)
 }
 
-// workingOn returns another run that is at work on the node which an item keeps out of service, or "". It may be the repair.
+// workingOn returns the ID of another run that is at work on the node which an item keeps out of service, or "". That run may be
+// repairing the node.
 func (l List) workingOn(item machine.ShownItem) (run string) {
-	if item.AtWork || item.Node == "" || !item.OutOfService() {
+	keepsNodeOut := item.Node != "" && item.OutOfService()
+	if item.AtWork || !keepsNodeOut {
 		return ""
 	}
-	if i := slices.IndexFunc(l.Items, func(other machine.ShownItem) bool { return other.AtWork && other.Node == item.Node }); i >= 0 {
-		return l.Items[i].Run
+
+	for _, other := range l.Items {
+		if other.AtWork && other.Node == item.Node {
+			return other.Run
+		}
 	}
 	return ""
 }
 
-// finish returns the command that completes the turn of an item's run.
-func (l List) finish(item machine.ShownItem) model.Typed {
+// finishCommand returns the command that completes the turn of an item's run.
+func (l List) finishCommand(item machine.ShownItem) model.Typed {
 	if item.CatchUp != "" {
-		return l.catchUp(item, item.Node)
+		return l.catchUpCommand(item, item.Node)
 	}
 	return model.Typed("retry " + item.Run)
 }
 
-// catchUp returns the command that runs a procedure on the nodes that it has left out, or on the first of very many.
-func (l List) catchUp(missed machine.ShownItem, nodes ...string) model.Typed {
-	some := strings.Join(nodes[:min(len(nodes), model.FewHosts)], ",")
-	return model.Typed(missed.CatchUp+" ") + model.Cluster{Name: l.Cluster}.Command("--"+model.FlagNode, some)
+// catchUpCommand returns the command that runs a procedure on the nodes that it left out. Of many nodes, it names only the first few.
+func (l List) catchUpCommand(missed machine.ShownItem, nodes ...string) model.Typed {
+	nodeList := strings.Join(nodes[:min(len(nodes), model.FewHosts)], ",")
+	return model.Typed(missed.CatchUp+" ") + model.Cluster{Name: l.Cluster}.Command("--"+model.FlagNode, nodeList)
 }
 
 func itOrThem(count int) string {
@@ -341,7 +377,7 @@ func nameOf(item machine.ShownItem) string {
 	return model.NodeName(item.Node)
 }
 
-// oldRoles joins the items of ALS roles that one run has patched and not restarted.
+// oldRoles joins the items of ALS roles that one run patched and didn't restart.
 func oldRoles(items []machine.ShownItem) model.OldCode {
 	old := model.OldCode{Run: items[0].Run, What: items[0].Command, Unsure: items[0].ALS.Unsure}
 	for _, item := range items {
@@ -354,15 +390,16 @@ func oldRoles(items []machine.ShownItem) model.OldCode {
 
 func isDrained(item machine.ShownItem) bool { return item.Kind == machine.Drained }
 
-// awaitsRetry reports whether the run that has drained a node is also unfinished there, and nobody has acknowledged it.
+// awaitsRetry reports whether the run that drained a node is also unfinished there, and nobody has acknowledged that run.
 func (l List) awaitsRetry(drained machine.ShownItem) bool {
 	return slices.ContainsFunc(l.Items, func(item machine.ShownItem) bool {
-		return item.Kind == machine.Unfinished && item.Node == drained.Node && item.Run == drained.Run && !item.Acknowledged
+		isOfSameTurn := item.Node == drained.Node && item.Run == drained.Run
+		return isOfSameTurn && item.Kind == machine.Unfinished && !item.Acknowledged
 	})
 }
 
-// runWords names the run of an item, with its command.
-func runWords(item machine.ShownItem) string {
+// describeRun names the run of an item, with its command.
+func describeRun(item machine.ShownItem) string {
 	command := cmp.Or(item.RunText, item.Command)
 	if command == "" {
 		return "run " + item.Run

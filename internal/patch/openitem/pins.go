@@ -15,8 +15,8 @@ import (
 
 const pinDirectory = "/etc/apt/preferences.d"
 
-// wordLeak words the pins that don't hold for one reason.
-func (l List) wordLeak(s *Statement, g group) {
+// describeLeak words the pins that don't hold for one reason.
+func (l List) describeLeak(s *Statement, g group) {
 	pin, leak := "the pin against "+failedhost.Named(g.subjects), g.first.Leak
 	s.Label = pin + " doesn't hold"
 	s.Text = s.Label + " on " + g.nodes

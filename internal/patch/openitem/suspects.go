@@ -49,8 +49,8 @@ func HowToRelease(cluster string, versions []string) model.Advice {
 	return advice
 }
 
-// wordSuspects words the suspect updates of one run.
-func (l List) wordSuspects(s *Statement, g group) {
+// describeSuspects words the suspect updates of one run.
+func (l List) describeSuspects(s *Statement, g group) {
 	first, nodes := g.first, g.nodes
 	first.Subjects = g.subjects
 	first.Subjects = first.BySource()
@@ -61,16 +61,16 @@ func (l List) wordSuspects(s *Statement, g group) {
 
 	switch {
 	case !first.IsAboutPackages():
-		s.show("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
+		s.offerToShow("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
 	case first.Unproven:
 		s.Label = "unproven update"
 		s.Text = suspects(first.Subjects) + " unproven, so the next patch tries " + itOrThem(len(first.Subjects)) + " on " + nodes + " first"
 		s.Brief = suspects(first.Subjects) + " unproven"
-		s.show("To see what waits", updates)
+		s.offerToShow("To see what waits", updates)
 	case len(first.Together) > 0:
-		s.show("To find out which of them are innocent", updates)
+		s.offerToShow("To find out which of them are innocent", updates)
 	default:
-		s.show("To see why", model.Typed("run "+first.Run))
+		s.offerToShow("To see why", model.Typed("run "+first.Run))
 		s.Advice = model.Advise("%s %s", s.Advice, HowToRelease(l.Cluster, g.subjects))
 	}
 }
@@ -92,8 +92,8 @@ func (l List) Passed() List {
 	return l
 }
 
-// wordRestartRisk words the old code or the reboot of hosts on which a restart would repeat one that has failed.
-func (l List) wordRestartRisk(s *Statement, g group) {
+// describeRestartRisk words the old code or the reboot of hosts on which a restart would repeat one that has failed.
+func (l List) describeRestartRisk(s *Statement, g group) {
 	h := *g.first.RestartRisk
 	s.Label = baseline.Short(h.Name) + " must not restart with " + failedhost.Named(h.Versions())
 	s.Text = failedhost.RestartRiskClause(h, g.nodes)
@@ -104,12 +104,12 @@ func (l List) wordRestartRisk(s *Statement, g group) {
 
 	if len(g.first.Corrected) > 0 {
 		install := l.command(append([]string{"os", "patch"}, g.first.Corrected...)...)
-		s.next("To install the newer version", model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}.ScheduleOr(install))
+		s.offer("To install the newer version", model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}.ScheduleOr(install))
 		return
 	}
 
 	fix := failedhost.Fix(h, s.Nodes)
-	s.show("To check again", l.command("os", "status"))
+	s.offerToShow("To check again", l.command("os", "status"))
 	s.ByHand, s.Advice = fix.Text, fix.And(s.Advice)
 }
 

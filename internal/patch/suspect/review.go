@@ -14,13 +14,14 @@ import (
 	"alsbot/internal/planning/probe"
 )
 
-// This file reads a victim, and gives that reading to package failedhost.
+// This file reads the state of a failed host, and gives that reading to package failedhost.
 
 var (
 	probeVersions = model.StepID{Key: "suspect-versions", Label: "read the versions of the suspect packages"}
 	probeLost     = model.StepID{Key: "suspect-services", Label: "read the services that were lost"}
 )
 
+// idFor returns the ID of a probe for one item, so that the probes of several items on one host don't collide.
 func idFor(id model.StepID, item machine.ClusterItem) model.StepID {
 	if item.IsAboutOldCode() { // The same run may have an item about its own packages.
 		return id.For(item.InstalledBy()+":old", "")
@@ -28,34 +29,44 @@ func idFor(id model.StepID, item machine.ClusterItem) model.StepID {
 	return id.For(item.InstalledBy(), "")
 }
 
-// Probes returns what Review needs for an item. It returns none if the victim has left the cluster, or has nothing left to show.
+// Probes returns the probes that Review needs for an item. It returns none if the failed host left the cluster, or if no reading of
+// that host could change the item.
 func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
+	if _, isInCluster := c.Node(item.FailedHost); !isInCluster {
+		return nil
+	}
+
 	on := c.StepNode(item.FailedHost)
-	mayReturn := len(failedhost.Unproven(item)) > 0 || item.IsAboutOldCode() && len(item.Blame.Withdrawn) > 0
-	if _, present := c.Node(item.FailedHost); !present || len(item.OnFailedHost()) == 0 && !mayReturn && !c.History.Machines[on].IsOut() {
+	oldCodeMayReturn := item.IsAboutOldCode() && len(item.Blame.Withdrawn) > 0
+	versionsMayReturn := len(failedhost.Unproven(item)) > 0 || oldCodeMayReturn
+	mayChange := len(item.OnFailedHost()) > 0 || versionsMayReturn || c.History.Machines[on].IsOut()
+	if !mayChange {
 		return nil
 	}
 
 	probes := roll.ChecksOf(c, item.FailedHost)
-	if !item.IsAboutPackages() {
+	if !item.IsAboutPackages() { // The item is about ALS patches.
 		probes = append(probes, probe.Kato(c, probe.PatchesID, "patch", "status"))
 		return append(probes, oldcode.Probes(c)...)
 	}
 
 	if lost := item.Blame.Lost; len(lost) > 0 {
 		sites := c.History.Services[on].Sites.Named(lost...).Subjects()
-		probes = append(probes, idFor(probeLost, item).Probe(on, baseline.InspectCommand(slices.Concat(lost, sites)...)).Tolerated())
+		inspect := baseline.InspectCommand(slices.Concat(lost, sites)...)
+		probes = append(probes, idFor(probeLost, item).Probe(on, inspect).Tolerated())
 	}
 
 	read := apt.ReadCommand(apt.State, c.OS.Exclude, machine.PackagesOf(item.Subjects)...)
-	return append(probes, idFor(probeVersions, item).Probe(on, apt.WithNeverRestart(read, roll.NeverRestarted(c, item.FailedHost))).Tolerated())
+	read = apt.WithNeverRestart(read, roll.NeverRestarted(c, item.FailedHost))
+	return append(probes, idFor(probeVersions, item).Probe(on, read).Tolerated())
 }
 
-// Review returns an item as the results of its Probes leave it. observed is true if a roll has just watched the victim's services.
+// Review returns an item updated with the results of its Probes, without the versions or patches that are released now.
+// observed is true if a roll has just watched the services of the failed host.
 func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observed bool) machine.ClusterItem {
-	_, present := c.Node(item.FailedHost)
-	if !item.IsAboutPackages() {
-		if present && roll.HasRecovered(c, item.FailedHost, rs) {
+	if !item.IsAboutPackages() { // The item is about ALS patches.
+		_, isInCluster := c.Node(item.FailedHost)
+		if isInCluster && roll.HasRecovered(c, item.FailedHost, rs) {
 			item.Release(func(patch string) bool { return runsPatch(c, item, rs, patch) })
 		}
 		return item
@@ -63,73 +74,98 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 
 	on := c.StepNode(item.FailedHost)
 	if result, wasRead := rs.Of(idFor(probeVersions, item), on); wasRead {
-		read := apt.Read(result)
-		look, _ := rs.Of(idFor(probeLost, item), on)
-		starts, allRun := roll.ObservationIn(look).Starts(item.Blame.Lost)
-
-		// A complete turn has left out only the restarts and the reboot that nobody has asked for.
-		runsOldCode := read.Reboot == model.RebootNeeded || len(read.OldCode.Names(apt.Restartable)) > 0
-		item = after(item, failedhost.Read{
-			At: c.Now, Silent: read.IsLockedOut(), Has: presence(item.Subjects, read), Starts: starts, Observed: observed,
-			Healthy: allRun && len(read.Problems)+len(read.OldCode.Down) == 0 && roll.HasRecovered(c, item.FailedHost, rs),
-			Untried: runsOldCode && c.History.Machines[on].Has(machine.Unfinished),
-			RunsOldCode: item.IsAboutOldCode() && slices.ContainsFunc(item.Blame.Restarted, func(unit string) bool {
-				return slices.Contains(read.OldCode.Names(), baseline.Short(unit))
-			}),
-		})
+		event := readEvent(c, item, rs, apt.Read(result))
+		event.Observed = observed
+		item = applyEvent(item, event)
 	}
 
 	if !c.History.Machines[on].IsOut() {
-		item = after(item, failedhost.InService{Host: item.FailedHost})
+		item = applyEvent(item, failedhost.InService{Host: item.FailedHost})
 	}
 	return Settle(c, item)
 }
 
-// after returns an item as an event leaves it. An item that has ended has no subjects.
-func after(item machine.ClusterItem, e failedhost.Event) machine.ClusterItem {
-	if s := failedhost.Apply(failedhost.State{item}, e); len(s) > 0 {
-		return s[0]
+// readEvent returns what the Probes of an item found on its failed host. packages is the output of the probe that read the versions.
+func readEvent(c model.Cluster, item machine.ClusterItem, rs model.Results, packages apt.Output) failedhost.Read {
+	on := c.StepNode(item.FailedHost)
+	result, _ := rs.Of(idFor(probeLost, item), on)
+	starts, lostServicesRun := roll.ObservationIn(result).Starts(item.Blame.Lost)
+	hasNoProblem := len(packages.Problems) == 0 && len(packages.OldCode.Down) == 0
+
+	// A missing restart or reboot matters only after an unfinished turn. A complete turn left out only what nobody asked for.
+	needsRestart := packages.Reboot == model.RebootNeeded || len(packages.OldCode.Names(apt.Restartable)) > 0
+	runsOldCode := func(unit string) bool { return slices.Contains(packages.OldCode.Names(), baseline.Short(unit)) }
+
+	return failedhost.Read{
+		At:          c.Now,
+		Silent:      packages.IsLockedOut(),
+		Has:         presence(item.Subjects, packages),
+		Starts:      starts,
+		Healthy:     lostServicesRun && hasNoProblem && roll.HasRecovered(c, item.FailedHost, rs),
+		Untried:     needsRestart && c.History.Machines[on].Has(machine.Unfinished),
+		RunsOldCode: item.IsAboutOldCode() && slices.ContainsFunc(item.Blame.Restarted, runsOldCode),
+	}
+}
+
+// applyEvent returns an item after an event. If the event ends the item, the result has no subjects.
+func applyEvent(item machine.ClusterItem, event failedhost.Event) machine.ClusterItem {
+	if cases := failedhost.Apply(failedhost.State{item}, event); len(cases) > 0 {
+		return cases[0]
 	}
 	item.Subjects = nil
 	return item
 }
 
-// Settle carries out the acknowledgement of an item, if it has one.
+// Settle releases the versions of an item whose run a person has acknowledged, as far as failedhost.Settled allows.
 func Settle(c model.Cluster, item machine.ClusterItem) machine.ClusterItem {
-	return after(item, failedhost.Settled{Excludes: func(name string) bool {
-		return slices.ContainsFunc(c.OS.Exclude, func(pattern string) bool { return apt.Output{}.Excludes([]string{bare(pattern)}, name) })
-	}})
+	// The architecture of the host isn't known here, so each pattern of os.exclude counts for all architectures.
+	var patterns []string
+	for _, pattern := range c.OS.Exclude {
+		patterns = append(patterns, withoutArchitecture(pattern))
+	}
+
+	isExcluded := func(name string) bool { return apt.Output{}.Excludes(patterns, name) }
+	return applyEvent(item, failedhost.Settled{Excludes: isExcluded})
 }
 
-// presence says what a host has in the place of some versions.
+// presence compares some versions with what a host has installed. A version gets no entry if the packages weren't read, or if dpkg
+// hasn't finished with its package.
 func presence(versions []string, read apt.Output) map[string]failedhost.Presence {
-	has := map[string]failedhost.Presence{}
+	byVersion := map[string]failedhost.Presence{}
 	for _, version := range versions {
 		name, number, _ := strings.Cut(version, " ")
 		installed, exists := read.Installed[name]
-		switch order := apt.CompareVersions(installed.Version, number); {
-		case !read.Described, exists && installed.State != "installed":
+		isUnfinished := exists && installed.State != "installed"
+		if !read.Described || isUnfinished {
+			continue
+		}
+
+		order := apt.CompareVersions(installed.Version, number)
+		switch {
 		case exists && order == 0:
-			has[version] = failedhost.Same
+			byVersion[version] = failedhost.Same
 		case exists && order > 0:
-			has[version] = failedhost.Newer
+			byVersion[version] = failedhost.Newer
 		default:
-			has[version] = failedhost.Older
+			byVersion[version] = failedhost.Older
 		}
 	}
 
-	return has
+	return byVersion
 }
 
-// runsPatch reports whether a victim has an ALS patch, and has restarted its roles for it.
+// runsPatch reports whether the failed host of an item has an ALS patch, and has restarted its roles for it.
 func runsPatch(c model.Cluster, item machine.ClusterItem, rs model.Results, name string) bool {
 	waiting, err := probe.ReadPatches(c, rs, probe.PatchesID)
 	if err != nil || waiting.Mismatch() != "" {
 		return false
 	}
+
+	// A patch that kato no longer lists as waiting is installed on all nodes.
 	patch, waits := waiting.Find(name)
+	isInstalled := !waits || slices.Contains(patch.InstalledOn, item.FailedHost)
 	runsOldCode := slices.ContainsFunc(oldcode.Remaining(c, c.History.OldCode, rs), func(old model.OldCode) bool {
 		return old.Run == item.Run && slices.Contains(model.NodesOf(old.Roles), item.FailedHost)
 	})
-	return (!waits || slices.Contains(patch.InstalledOn, item.FailedHost)) && !runsOldCode
+	return isInstalled && !runsOldCode
 }

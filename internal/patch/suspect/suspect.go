@@ -1,5 +1,5 @@
-// Package suspect keeps a bad update from spreading. The versions or ALS patches that a machine got are suspect if that machine,
-// the victim, has failed in the same run. Runs leave suspect versions out. A run that nobody has seen stops at a suspect patch.
+// Package suspect keeps a bad update from spreading. The versions or ALS patches that a machine got are suspect if that machine
+// failed in the same run. Runs leave suspect versions out. A run whose request no person saw stops at a suspect patch.
 // The package is pure.
 //
 // A suspect version is one more reason to hold an update back: Hold lists the versions, and apt plans without them.
@@ -22,175 +22,212 @@ import (
 const (
 	// FindingKey is the key of the finding that a plan installs a suspect update.
 	FindingKey = "suspect"
-	// FindingHeldBack is the key of the finding that a plan leaves one out.
+	// FindingHeldBack is the key of the finding that a plan leaves a suspect update out.
 	FindingHeldBack = "suspect-held"
-	// keyTrial is the key of the finding that a plan tries an unproven one again.
+	// keyTrial is the key of the finding that a plan tries an unproven version again.
 	keyTrial = "suspect-trial"
 )
 
 // Update is an open item about suspect versions or patches, as it concerns the plans of one cluster.
 type Update struct {
 	machine.ClusterItem
-	// Where names the victim for that cluster's readers, such as "web1" or "web1 of @staging".
+	// Where names the failed host for that cluster's readers, such as "web1" or "web1 of @staging".
 	Where string
-	// Host is the victim's name in that cluster, or "" if it has none.
+	// Host is the name of the failed host in that cluster, or "" if the cluster doesn't list it.
 	Host string
 }
 
-// Hold says which suspect versions a request leaves out. Two requests may install one, if a person sees the warning:
-// one that names the package, and a retry that begins with a victim which still has the version.
-// Any request may install an unproven version, if it begins with the victim.
-func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s model.Suspects) {
-	isTyped := installs && !c.Scheduled && !c.Unattended
-	s.Unpins = isTyped && r.NamesPackages() && !c.History.Rolls.Retry
-	names := func(version string) bool {
-		return slices.ContainsFunc(r.Args, func(arg string) bool { return bare(arg) == bare(machine.PackageOf(version)) })
+// Hold says which suspect versions a request leaves out, and which it may install. installs is true if the request is a patch.
+// Two kinds of request may install a suspect version, if a person sees the warning: a request that names the package, and a retry that
+// begins with a failed host which still has the version. Any patch may install an unproven version, if it begins with the failed host.
+func Hold(r model.Request, c model.Cluster, updates []Update, installs bool) (suspects model.Suspects) {
+	var allowed map[string]bool
+	if installs {
+		if isTyped := !c.Scheduled && !c.Unattended; isTyped {
+			allowed, suspects.Unpins = allowedVersions(r, c, updates)
+		}
+		suspects.Trials = trials(r, c, updates)
+		maps.DeleteFunc(suspects.Trials, func(version, _ string) bool { return allowed[version] })
 	}
-	allowed := map[string]bool{}
 
-	for _, u := range all {
+	for _, update := range updates {
+		suspects.Restarts = append(suspects.Restarts, update.failedRestarts(r, c, installs)...)
+		seesWarning := c.IsSeen(FindingKey, update.Run)
+		for _, version := range update.Subjects {
+			name, number, isPackage := strings.Cut(version, " ")
+			software := model.Software{Name: name, Version: number}
+			isAllowed := isPackage && allowed[version] && seesWarning
+			isTrial := suspects.Trials[version] != ""
+			if isAllowed || isTrial {
+				suspects.Allowed = append(suspects.Allowed, software)
+			} else if isPackage {
+				suspects.Held = append(suspects.Held, software)
+			}
+		}
+	}
+
+	// A version that one update allows and another holds stays held.
+	suspects.Held = model.SortedSoftware(suspects.Held)
+	isHeld := func(software model.Software) bool { return slices.Contains(suspects.Held, software) }
+	suspects.Allowed = slices.DeleteFunc(model.SortedSoftware(suspects.Allowed), isHeld)
+	return suspects
+}
+
+// allowedVersions returns the suspect versions that a patch which a person typed may install after a warning. unpins is true if the
+// patch may also override the pins that an undo left on the hosts.
+func allowedVersions(r model.Request, c model.Cluster, updates []Update) (allowed map[string]bool, unpins bool) {
+	allowed = map[string]bool{}
+	unpins = r.NamesPackages() && !c.History.Rolls.Retry
+	isNamed := func(version string) bool {
+		name := withoutArchitecture(machine.PackageOf(version))
+		return slices.ContainsFunc(r.Args, func(arg string) bool { return withoutArchitecture(arg) == name })
+	}
+
+	for _, update := range updates {
+		if !update.IsAboutPackages() || !c.IsSeen(FindingKey, update.Run) {
+			continue
+		}
+
+		retriesItsRun := slices.Contains(c.History.Rolls.Continued, update.Run) && !update.IsAboutOldCode()
 		switch {
-		case !u.IsAboutPackages() || !isTyped || !c.IsSeen(FindingKey, u.Run):
-		case s.Unpins && slices.ContainsFunc(u.Subjects, names): // The package may need others that the same run has installed.
-			for _, version := range u.Subjects {
+		case unpins && slices.ContainsFunc(update.Subjects, isNamed):
+			// The named package may need the others that the same run installed.
+			for _, version := range update.Subjects {
 				allowed[version] = true
 			}
-		case slices.Contains(c.History.Rolls.Continued, u.Run) && beginsWith(r, c, u.FailedHost) && !u.IsAboutOldCode():
-			for _, version := range u.OnFailedHost() {
-				allowed[version] = allowed[version] || !wasUndoneSince(all, u, version)
+		case retriesItsRun && beginsWith(r, c, update.FailedHost):
+			for _, version := range update.OnFailedHost() {
+				if !wasUndoneSince(updates, update, version) {
+					allowed[version] = true
+				}
 			}
-			s.Unpins = r.NamesPackages()
+			unpins = r.NamesPackages()
 		}
 	}
 
-	if installs {
-		s.Trials = trials(r, c, all)
-		maps.DeleteFunc(s.Trials, func(version, _ string) bool { return allowed[version] })
-	}
-
-	for _, u := range all {
-		s.Restarts = append(s.Restarts, u.failedRestarts(r, c, installs)...)
-		for _, version := range u.Subjects {
-			name, number, isPackage := strings.Cut(version, " ")
-			shouldNotify := !c.IsSeen(FindingKey, u.Run)
-			switch one := (model.Software{Name: name, Version: number}); {
-			case isPackage && allowed[version] && !shouldNotify, s.Trials[version] != "":
-				s.Allowed = append(s.Allowed, one)
-			case isPackage:
-				s.Held = append(s.Held, one)
-			}
-		}
-	}
-
-	s.Held = model.SortedSoftware(s.Held)
-	s.Allowed = slices.DeleteFunc(model.SortedSoftware(s.Allowed), func(one model.Software) bool { return slices.Contains(s.Held, one) })
-	return s
+	return allowed, unpins
 }
 
-// wasUndoneSince reports whether a person has taken a version off a healthy host after it became suspect. No retry brings it back.
-func wasUndoneSince(all []Update, failure Update, version string) bool {
-	return slices.ContainsFunc(all, func(u Update) bool {
-		return u.Blame.Passed && u.Since.After(failure.Since) && slices.Contains(u.Subjects, version)
+// wasUndoneSince reports whether a person took a version off a healthy host after a failure had made it suspect. No retry installs
+// such a version again.
+func wasUndoneSince(updates []Update, failure Update, version string) bool {
+	return slices.ContainsFunc(updates, func(u Update) bool {
+		isLaterUndo := u.Blame.Passed && u.Since.After(failure.Since)
+		return isLaterUndo && slices.Contains(u.Subjects, version)
 	})
 }
 
-// failedRestarts returns the restarts that a plan leaves out. If a patch begins with a victim that seems to work with a version, it
-// plans the restarts for that version. The roll still leaves them out unless the victim has passed its turn.
+// failedRestarts returns the restarts that a plan leaves out, because they failed with the update. There is one exception: if a patch
+// begins with the failed host, and that host seems to work with a version now, the restarts for that version are planned. The roll
+// still leaves them out unless the failed host passes its turn.
 func (u Update) failedRestarts(r model.Request, c model.Cluster, installs bool) []baseline.FailedRestart {
-	isTried := installs && u.Host != "" && failedhost.Works(u.ClusterItem) && beginsWith(r, c, u.Host)
-	return slices.DeleteFunc(failedhost.FailedRestarts(u.ClusterItem, c.Name, u.Where), func(f baseline.FailedRestart) bool {
-		return isTried && slices.Contains(u.OnFailedHost(), f.Version)
-	})
+	restarts := failedhost.FailedRestarts(u.ClusterItem, c.Name, u.Where)
+	hostWorks := u.Host != "" && failedhost.Works(u.ClusterItem)
+	isTried := installs && hostWorks && beginsWith(r, c, u.Host)
+	if !isTried {
+		return restarts
+	}
+
+	installed := u.OnFailedHost()
+	return slices.DeleteFunc(restarts, func(restart baseline.FailedRestart) bool { return slices.Contains(installed, restart.Version) })
 }
 
-// bare returns the name of a package without its architecture.
-func bare(name string) string {
+// withoutArchitecture returns the name of a package without a suffix such as ":amd64".
+func withoutArchitecture(name string) string {
 	name, _, _ = strings.Cut(name, ":")
 	return name
 }
 
-// beginsWith reports whether a roll has to bring a victim back before it works on any other node.
+// beginsWith reports whether the roll of a request has to bring a failed host back before it works on any other node.
 func beginsWith(r model.Request, c model.Cluster, failedHost string) bool {
 	choice, err := roll.Choose(r, c)
 	return err == nil && !choice.Excludes(failedHost) && roll.PendingWork(c, failedHost).IsOut()
 }
 
-// Among returns the updates that a plan installs, each with only those of its versions. It also works for a plan that is stopped.
-func Among(p model.Plan, all []Update) []Update {
-	if len(all) == 0 || p.Nothing != "" {
+// Among returns the suspect updates that a plan installs, each reduced to the versions that the plan installs. It also works for a
+// plan that is stopped.
+func Among(p model.Plan, updates []Update) []Update {
+	if len(updates) == 0 || p.Nothing != "" {
 		return nil
 	}
+
 	planned := p.PatchNames()
 	if p.Updates != nil {
-		for _, one := range p.Updates.Packages {
-			planned = append(planned, model.Software{Name: one.Name, Version: one.New}.String())
+		for _, pkg := range p.Updates.Packages {
+			planned = append(planned, model.Software{Name: pkg.Name, Version: pkg.New}.String())
 		}
 	}
-	return about(planned, all)
+	return reducedTo(planned, updates)
 }
 
-// about returns the updates that have some of these versions or patches, each with only those.
-func about(subjects []string, all []Update) (found []Update) {
-	for _, u := range all {
+// reducedTo returns the updates that contain some of these versions or patches, each without its other subjects.
+func reducedTo(subjects []string, updates []Update) (reduced []Update) {
+	for _, u := range updates {
 		u.Release(func(version string) bool { return !slices.Contains(subjects, version) })
 		if len(u.Subjects) > 0 {
-			found = append(found, u)
+			reduced = append(reduced, u)
 		}
 	}
-	return found
+	return reduced
 }
 
-// Note gives a plan its first findings: the suspect updates that it installs, and those that it leaves out.
-func Note(p *model.Plan, c model.Cluster, all []Update) {
+// Note gives a plan its first findings: warnings about the suspect updates that it installs, and about those that it leaves out.
+// It stops the plan if it contains a suspect update that it must not install.
+func Note(p *model.Plan, c model.Cluster, updates []Update) {
 	_, isStopped := p.Stopped()
-	if held := about(p.FactByKey(model.FactHeldBack).Items(), all); len(held) > 0 && !isStopped {
-		f := warning(FindingHeldBack, held)
-		f.Fix = f.Fix.And(openitem.HowToRelease(c.Name, held[0].Subjects))
-		p.Findings = slices.Insert(p.Findings, 0, f)
+	held := reducedTo(p.FactByKey(model.FactHeldBack).Items(), updates)
+	if len(held) > 0 && !isStopped {
+		finding := warning(FindingHeldBack, held)
+		finding.Fix = finding.Fix.And(openitem.HowToRelease(c.Name, held[0].Subjects))
+		p.Findings = slices.Insert(p.Findings, 0, finding)
 	}
 
-	found := withoutTrials(p, c, Among(*p, all))
-	if len(found) == 0 {
+	planned := noteTrials(p, c, Among(*p, updates))
+	if len(planned) == 0 {
 		return
 	}
 
-	f := warning(FindingKey, found)
-	if found[0].IsAboutPackages() {
-		f.Text += ". This run installs " + prose.UpToThree(found[0].Subjects) + " anyway"
+	finding := warning(FindingKey, planned)
+	if planned[0].IsAboutPackages() {
+		finding.Text += ". This run installs " + prose.UpToThree(planned[0].Subjects) + " anyway"
 	}
 
-	if i := slices.IndexFunc(found, func(u Update) bool { return !mayInstall(c, u) }); i >= 0 {
-		f.Level = model.Stop
-		f.Text = found[i].Clause() + ". Nothing was installed"
-		f.Fix = found[i].HowToResume()
-		p.Findings = nil // The other findings may offer a way around the victim.
+	forbidden := slices.IndexFunc(planned, func(u Update) bool { return !mayInstall(c, u) })
+	if forbidden >= 0 {
+		finding.Level = model.Stop
+		finding.Text = planned[forbidden].Clause() + ". Nothing was installed"
+		finding.Fix = planned[forbidden].HowToResume()
+		p.Findings = nil // The other findings may offer to skip the failed host, which would spread the update.
 	}
 
-	p.Findings = slices.Insert(p.Findings, 0, f)
+	p.Findings = slices.Insert(p.Findings, 0, finding)
 }
 
-// mayInstall reports whether a plan may have a suspect update. A version that is held back is in no plan, unless a node's apt has
-// ignored that.
+// mayInstall reports whether a plan may contain a suspect update. It may contain an ALS patch if a person sees the warning, and package
+// versions unless they are held back. A version that is held back gets into a plan only if a node's apt ignored that.
 func mayInstall(c model.Cluster, u Update) bool {
 	if !u.IsAboutPackages() {
 		return c.IsSeen(FindingKey, u.Run)
 	}
-	return !slices.ContainsFunc(c.Suspects.Held, func(one model.Software) bool { return slices.Contains(u.Subjects, one.String()) })
+
+	isHeld := slices.ContainsFunc(c.Suspects.Held, func(held model.Software) bool { return slices.Contains(u.Subjects, held.String()) })
+	return !isHeld
 }
 
-func warning(key string, found []Update) model.Finding {
-	f := model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: prose.Capitalized(found[0].Clause()),
-		Fix: model.Advise("To see what happened, type %s.", model.Typed("run "+found[0].Run))}
-	for _, u := range found {
-		f.Subjects = append(f.Subjects, u.Run)
+// warning returns a finding that describes the first of some updates. Its subjects are the runs of all of them.
+func warning(key string, updates []Update) model.Finding {
+	finding := model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: prose.Capitalized(updates[0].Clause()),
+		Fix: model.Advise("To see what happened, type %s.", model.Typed("run "+updates[0].Run))}
+	for _, u := range updates {
+		finding.Subjects = append(finding.Subjects, u.Run)
 	}
-	return f
+	return finding
 }
 
-// Clause names the update and its victim.
+// Clause says that the update is suspect, and which host failed with it.
 func (u Update) Clause() string { return openitem.SuspectClause(u.Item, u.Blame.Passed, u.Where) }
 
-// HowToResume says how to go on with a run that the update has stopped.
+// HowToResume says how to go on with a run that the update stopped.
 func (u Update) HowToResume() model.Advice {
 	if u.IsAboutPackages() {
 		return model.Advise("To see what happened, type %s. A new request installs the other updates.", model.Typed("run "+u.Run))
@@ -201,6 +238,6 @@ func (u Update) HowToResume() model.Advice {
 
 // Stops reports whether a plan is stopped because of a suspect patch.
 func Stops(p model.Plan) bool {
-	f, _ := p.Stopped()
-	return f.Key == FindingKey
+	finding, _ := p.Stopped()
+	return finding.Key == FindingKey
 }

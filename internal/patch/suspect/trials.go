@@ -1,7 +1,6 @@
 package suspect
 
 import (
-	"maps"
 	"slices"
 
 	"alsbot/internal/machine/changelog"
@@ -11,56 +10,69 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file lets a run install unproven versions on their victims first.
+// This file lets a run install unproven versions first on the hosts that failed with them.
 
-// trials returns the unproven versions that a request may try, each with its host. A run that has planned its versions already tries
-// only on the hosts that its first plan has put first.
-func trials(r model.Request, c model.Cluster, all []Update) map[string]string {
-	hosts := map[string]string{}
+// trials returns the unproven versions that a request may try, each with the host that has to get it first. That host must work, and
+// be part of the request. A run that already has a plan tries versions only on the hosts that this plan put first.
+func trials(r model.Request, c model.Cluster, updates []Update) map[string]string {
+	hostOf := map[string]string{}
 	isBound := roll.IsBound(c)
-	for _, u := range slices.Backward(all) {
-		unproven := failedhost.Unproven(u.ClusterItem)
-		works := !u.Blame.Silent && failedhost.Works(u.ClusterItem)
-		if len(unproven) == 0 || !works || isBound && !slices.Contains(c.Planned.Roll.First, u.Host) {
+	// The loop goes backward, so that the oldest update with a version decides.
+	for _, update := range slices.Backward(updates) {
+		unproven := failedhost.Unproven(update.ClusterItem)
+		hostWorks := !update.Blame.Silent && failedhost.Works(update.ClusterItem)
+		if len(unproven) == 0 || !hostWorks {
 			continue
 		}
-		if choice, _ := roll.Choose(r, c); slices.Contains(choice.Nodes, u.Host) { // The operation refuses a wrong choice.
+		if isBound && !slices.Contains(c.Planned.Roll.First, update.Host) {
+			continue
+		}
+
+		choice, _ := roll.Choose(r, c) // The operation refuses a wrong choice.
+		if slices.Contains(choice.Nodes, update.Host) {
 			for _, version := range unproven {
-				hosts[version] = u.Host
+				hostOf[version] = update.Host
 			}
 		}
 	}
 
-	for _, u := range all {
-		maps.DeleteFunc(hosts, func(version, _ string) bool {
-			return slices.Contains(u.Subjects, version) && !slices.Contains(failedhost.Unproven(u.ClusterItem), version)
-		})
+	// A version gets no trial if any update holds it as more than unproven.
+	for _, update := range updates {
+		unproven := failedhost.Unproven(update.ClusterItem)
+		for _, version := range update.Subjects {
+			if !slices.Contains(unproven, version) {
+				delete(hostOf, version)
+			}
+		}
 	}
 
-	return hosts
+	return hostOf
 }
 
-// WithoutFailedTrials returns the updates for a second plan, if a plan would give an unproven version to other hosts without trying it
-// on its victim. That host may be unfit, or may no longer be offered the version.
-func WithoutFailedTrials(p model.Plan, c model.Cluster, all []Update) (next []Update, changed bool) {
+// WithoutFailedTrials checks that a plan gives each unproven version to its failed host first. That may not be so, because the host is
+// unfit, or is no longer offered the version. In next, such versions no longer count as unproven, so that they are held back.
+// If changed is true, the caller has to plan again with next.
+func WithoutFailedTrials(p model.Plan, c model.Cluster, updates []Update) (next []Update, changed bool) {
 	_, isStopped := p.Stopped()
-	next = slices.Clone(all)
-	for _, u := range Among(p, all) {
-		for _, version := range u.Subjects {
+	next = slices.Clone(updates)
+	for _, update := range Among(p, updates) {
+		for _, version := range update.Subjects {
 			host := c.Suspects.Trials[version]
-			if host == "" || host != u.Host {
+			if host == "" || host != update.Host {
 				continue
 			}
 
-			gets := slices.ContainsFunc(p.Updates.On(host), func(one changelog.Package) bool { return one.Name+" "+one.New == version })
-			hasTurn := !isStopped && p.Roll != nil && slices.Contains(p.Roll.First, host)
-			if hasTurn && (gets || slices.Contains(u.OnFailedHost(), version)) {
+			goesFirst := !isStopped && p.Roll != nil && slices.Contains(p.Roll.First, host)
+			getsVersion := slices.ContainsFunc(p.Updates.On(host), func(pkg changelog.Package) bool { return pkg.Name+" "+pkg.New == version })
+			willHaveVersion := getsVersion || slices.Contains(update.OnFailedHost(), version)
+			if goesFirst && willHaveVersion {
 				continue
 			}
 
 			changed = true
+			isThisVersion := func(other string) bool { return other == version }
 			for i := range next {
-				next[i].Blame.Unproven = slices.DeleteFunc(slices.Clone(next[i].Blame.Unproven), func(one string) bool { return one == version })
+				next[i].Blame.Unproven = slices.DeleteFunc(slices.Clone(next[i].Blame.Unproven), isThisVersion)
 			}
 		}
 	}
@@ -68,19 +80,26 @@ func WithoutFailedTrials(p model.Plan, c model.Cluster, all []Update) (next []Up
 	return next, changed
 }
 
-// withoutTrials names the unproven versions of a plan in a finding, and returns its other suspect updates.
-func withoutTrials(p *model.Plan, c model.Cluster, found []Update) (others []Update) {
+// noteTrials adds a warning about the unproven versions that a plan tries. planned contains the suspect updates of the plan, and the
+// result contains the same without those versions.
+func noteTrials(p *model.Plan, c model.Cluster, planned []Update) (others []Update) {
+	isTrial := func(version string) bool {
+		_, hasHost := c.Suspects.Trials[version]
+		return hasHost
+	}
+
 	var versions, hosts []string
-	for _, u := range found {
-		u.Release(func(version string) bool {
-			host, isTried := c.Suspects.Trials[version]
-			if isTried {
-				versions, hosts = append(versions, version), append(hosts, host)
+	for _, update := range planned {
+		for _, version := range update.Subjects {
+			if isTrial(version) {
+				versions = append(versions, version)
+				hosts = append(hosts, c.Suspects.Trials[version])
 			}
-			return isTried
-		})
-		if len(u.Subjects) > 0 {
-			others = append(others, u)
+		}
+
+		update.Release(isTrial)
+		if len(update.Subjects) > 0 {
+			others = append(others, update)
 		}
 	}
 
