@@ -60,7 +60,7 @@ func backupsLoadedBy(r model.Request, c model.Cluster) (loaded []backups.Archive
 	}
 
 	if r.Has(flagMissing) {
-		missing, _ := expectedDataOn(r, c, listed{}) // A request that is refused loads nothing.
+		missing, _ := expectedDataOn(r, c, snapshotList{}) // A request that is refused loads nothing.
 		loaded = missing.backups()
 	}
 

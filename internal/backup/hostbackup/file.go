@@ -201,7 +201,7 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		// A search of all backups only needs the repository to open, because it passes over a snapshot that is gone.
 		repoResult, _ := rs.Of(probeRepository, hostName)
 		if !repoResult.OK() || !searchesAll(r) {
-			h.blocker = lacksOrOffers(r, candidates[0], c, hostName, rs)
+			h.blocker = snapshotBlockerWithOffer(r, candidates[0], c, hostName, rs)
 		}
 	}
 

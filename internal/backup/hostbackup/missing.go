@@ -36,7 +36,7 @@ const findingLeft = "left-missing"
 
 // checksOfMissing returns the probes whose results planMissing reads.
 func checksOfMissing(r model.Request, c model.Cluster) ([]model.Step, error) {
-	expected, err := expectedDataOn(r, c, listed{})
+	expected, err := expectedDataOn(r, c, snapshotList{})
 	if err != nil {
 		return nil, err
 	}

@@ -73,7 +73,7 @@ func checkMissing(r model.Request) error {
 // expectedDataOn returns what the backups of a request's host contain, as far as the config still has a source for it.
 // Without --node, only one host may have backups. repository is the zero value until the host has listed its snapshots.
 // That list can change the backup of a place, but adds no place.
-func expectedDataOn(r model.Request, c model.Cluster, repository listed) (expectedData, error) {
+func expectedDataOn(r model.Request, c model.Cluster, repository snapshotList) (expectedData, error) {
 	expected := expectedData{host: r.Flag(model.FlagNode), projects: map[string]source.Project{}}
 	if err := checkMissing(r); err != nil {
 		return expected, err
@@ -161,7 +161,7 @@ func isHalfRestored(a backups.Archive, p source.Subtree) bool {
 
 // add adds what one series should restore: its database, or the places of its files. series contains its usable backups,
 // the newest first. repository lists the snapshots that still exist.
-func (e *expectedData) add(series []backups.Archive, repository listed) {
+func (e *expectedData) add(series []backups.Archive, repository snapshotList) {
 	newest := series[0]
 	_, isAccepted := newest.Notes.Of(source.LossAccepted)
 	switch {
@@ -246,7 +246,7 @@ func addPlacesWithoutFiles(chosen map[string]savedPlace, a backups.Archive) {
 
 // orFallback returns the place from the next older backup of its series, if the repository no longer has the snapshot of the place's
 // own backup. If no older backup contains the place, the place stays as it is, and the plan refuses it.
-func (p savedPlace) orFallback(series []backups.Archive, repository listed) savedPlace {
+func (p savedPlace) orFallback(series []backups.Archive, repository snapshotList) savedPlace {
 	if !repository.hasForgotten(p.backup) {
 		return p
 	}

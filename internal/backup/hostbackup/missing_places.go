@@ -405,7 +405,7 @@ func (rp *restorePlan) blockerOf(pl placement) blocker {
 	case pl.neededSpace() > rp.targets.free[pl.disk]:
 		return blocker{"its disk has too little room", makeSpace}
 	case archives.HasSnapshot(pl.backup):
-		return lacks(pl.backup, rp.cluster, rp.expectedData.host, rp.results)
+		return snapshotBlocker(pl.backup, rp.cluster, rp.expectedData.host, rp.results)
 	}
 
 	return blocker{}

@@ -18,10 +18,10 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file plans `restore --replace`. All that may take long, or may fail for lack of room, comes first, while the containers run:
+// This file plans `restore --replace`. All that may take long, or may fail for lack of disk space, comes first, while the containers run:
 // the files are unpacked on their disks, and the databases are loaded under other names. Then the containers stop, the present data
-// moves aside, the backup's moves in, and they start. An undo has the same steps without the first part. It works wherever the
-// restore has ended, because the host's marks say how far each place has come.
+// moves aside, the backup's data moves in, and the containers start. An undo has the same steps without the first part. It works wherever
+// the restore ended, because marks on the host record how far each place came.
 
 var (
 	replaceStopScript  = nodescript.Load("backup/missing/stop.sh")
@@ -32,7 +32,7 @@ var (
 	stepStart        = model.StepID{Key: "replace-start", Label: "start the containers"}
 )
 
-// stepOfSwap returns the ID of the step that replaces the entry of a plan's series with an index.
+// stepOfSwap returns the ID of the step that replaces one entry of a plan. index is the entry's position in the plan's series.
 func stepOfSwap(index int, label string) model.StepID {
 	return model.StepID{Key: "replace:" + strconv.Itoa(index), Label: label}
 }
@@ -43,234 +43,260 @@ const (
 	factAside    = "aside"
 )
 
+// checksOfReplace returns the probes whose results planReplace reads.
 func checksOfReplace(r model.Request, c model.Cluster) ([]model.Step, error) {
-	w, err := replacementOf(r, c)
+	replaced, err := replacementOf(r, c)
 	if err != nil {
 		return nil, err
 	}
 
-	if r.Has(flagUndo) { // An undo needs only the look at the host, and no backup.
-		return w.probes(c, "aside="+asideOn("", r.Flag(flagUndo)))[:1], nil
+	if r.Has(flagUndo) { // An undo needs no backup. It needs only the first probe, which inspects the host.
+		probes := replaced.probes(c, "aside="+asideOn("", r.Flag(flagUndo)))
+		return probes[:1], nil
 	}
 
-	probes := w.probes(c)
-	for _, probe := range w.transfers(c).OriginProbes(c) {
+	probes := replaced.probes(c)
+	for _, probe := range replaced.transfers(c).OriginProbes(c) {
 		probes = append(probes, probe.Tolerated())
 	}
 	return probes, nil
 }
 
-// replacer is the plan of one such restore while it is made.
+// replacer builds the plan of one `restore --replace`.
 type replacer struct {
 	*restorePlan
 	what replacement
-	// kept has the patterns of what stays in place.
+	// kept contains the patterns of the files that stay in place, because the backup doesn't contain them.
 	kept    []string
 	batches []*batch
 	loads   []databaseLoad
 }
 
+// planReplace plans `restore --replace`, or its undo. The plan stops unless every place and database can be replaced.
 func planReplace(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-	w, err := replacementOf(r, c)
+	replaced, err := replacementOf(r, c)
 	if err != nil {
 		return model.NewPlan(r, model.Destroy), err
 	}
 
-	f := replacer{restorePlan: newRestorePlan(r, c, w.expectedData, rs), what: w, kept: leftOutPatterns(c, w.backup)}
-	f.isReplacing, f.undone = true, r.Flag(flagUndo)
-	if isStopped(f.plan) {
-		return f.plan, nil
+	rp := replacer{restorePlan: newRestorePlan(r, c, replaced.expectedData, rs), what: replaced, kept: leftOutPatterns(c, replaced.backup)}
+	rp.isReplacing, rp.undone = true, r.Flag(flagUndo)
+	if isStopped(rp.plan) {
+		return rp.plan, nil
 	}
 
-	f.batches = f.batchesOf(f.locateAll())
-	before, after := f.findDatabases()
-	if f.stopIfRefused(); isStopped(f.plan) {
-		return f.plan, nil
+	rp.batches = rp.batchesOf(rp.locateAll())
+	bringDumps, removeDumps := rp.planDumps()
+	rp.stopIfRefused()
+	if isStopped(rp.plan) {
+		return rp.plan, nil
 	}
 
-	if f.undone != "" && !f.hasAnythingToUndo() {
-		return f.plan, model.Refuse(model.Advise("That restore is already undone, or has replaced nothing, or its old data was removed."),
-			"%s has nothing that run %s has set aside of %s", w.host, f.undone, w.name())
+	if rp.undone != "" && !rp.hasAnythingToUndo() {
+		return rp.plan, model.Refuse(model.Advise("That restore is already undone, or has replaced nothing, or its old data was removed."),
+			"%s has nothing that run %s has set aside of %s", replaced.host, rp.undone, replaced.name())
 	}
 
-	stop, startServers, start := f.planContainers()
-	sweep := f.host.step(stepSweep, sweepScript, source.Part{}).AsCleanup().Tolerated()
-	f.plan.Steps = slices.Concat([]model.Step{f.host.prepare()}, before, f.unpackAndLoad(), stop, f.swapFiles(), startServers,
-		f.switchDatabases(), f.cleanServers(f.loads), start, f.cleanDisks(f.batches), after, []model.Step{sweep})
+	stop, startServers, start := rp.planContainers()
+	sweep := rp.host.step(stepSweep, sweepScript, source.Part{}).AsCleanup().Tolerated()
+	rp.plan.Steps = slices.Concat(
+		// These steps change no live data.
+		[]model.Step{rp.host.prepare()}, bringDumps, rp.unpackAndLoad(),
+		// The applications are down during these steps.
+		stop, rp.swapFiles(), startServers, rp.switchDatabases(), rp.cleanServers(rp.loads), start,
+		// These steps clean up.
+		rp.cleanDisks(rp.batches), removeDumps, []model.Step{sweep},
+	)
 
-	f.brief(r)
-	return f.plan, nil
+	rp.brief(r)
+	return rp.plan, nil
 }
 
-// locateAll finds the live place of each saved one. A place that isn't replaced stays as it is, also inside one that is.
-func (f *replacer) locateAll() (gaps []placement) {
-	for _, directory := range f.stale {
-		f.kept = append(f.kept, source.Literal(directory)+"/*")
+// locateAll returns the placements of the saved places that can be replaced, and refuses the others. It also adds to the kept patterns
+// what the backup can't supply, so that those files stay as they are even inside a place that is replaced.
+func (rp *replacer) locateAll() (placements []placement) {
+	for _, directory := range rp.stale {
+		rp.kept = append(rp.kept, source.Literal(directory)+"/*")
 	}
-	for _, p := range f.what.backup.Source.Layout.Lost() {
-		f.kept = append(f.kept, source.Literal(p.Path))
+	for _, lost := range rp.what.backup.Source.Layout.Lost() {
+		rp.kept = append(rp.kept, source.Literal(lost.Path))
 	}
 
-	for _, p := range f.places {
-		g, isKnown := f.locate(p)
-		if !isKnown {
+	for _, saved := range rp.places {
+		pl, isLocated := rp.locate(saved)
+		if !isLocated {
 			continue
 		}
-		if g.IsAnonymous() { // What the image has put there moves aside like any other data.
-			g.prelude = ""
+		if pl.IsAnonymous() { // The files that the image put into the volume move aside like any other data.
+			pl.prelude = ""
 		}
 
-		isInside := slices.ContainsFunc(gaps, func(outer placement) bool { return source.IsWithin(g.target, outer.target) })
-		switch why := f.blockerOfReplacing(g); {
-		case g.state == string(placeShare) && isInside:
+		isInsideReplaced := slices.ContainsFunc(placements, func(outer placement) bool { return source.IsWithin(pl.target, outer.target) })
+		switch why := rp.blockerOfReplacing(pl); {
+		case pl.state == string(placeShare) && isInsideReplaced: // Such a share stays as it is, and doesn't stop the plan.
 		case why.isSet():
-			f.refuse(partWithPlaces(p.backup, p.Subtree), why)
+			rp.refuse(partWithPlaces(saved.backup, saved.Subtree), why)
 		default:
-			f.targets.free[g.disk] -= min(p.Bytes, unpackedSize(p.backup))
-			gaps = append(gaps, g)
+			rp.reserveSpace(pl)
+			placements = append(placements, pl)
 		}
 	}
-	return gaps
+	return placements
 }
 
-// blockerOfReplacing says why a place can't be replaced. An undo needs neither the backup nor room.
-func (f *replacer) blockerOfReplacing(g placement) blocker {
-	if g.state == string(placeShare) {
-		return blocker{"it is on a share, which other hosts may use", f.adviseUnpacking(g)}
+// blockerOfReplacing says why a place can't be replaced, or returns the zero value. An undo needs neither the backup nor free space.
+func (rp *replacer) blockerOfReplacing(pl placement) blocker {
+	if pl.state == string(placeShare) {
+		return blocker{"it is on a share, which other hosts may use", rp.adviseUnpacking(pl)}
 	}
 
-	for _, p := range f.host.facts.processes {
-		isKept := source.Source{Exclude: f.kept}.ExcludedBy(p.directory+"/") != ""
-		if p.where == "host" && source.IsWithin(p.directory, g.target) && !isKept {
-			return blocker{"a database server works in " + source.Quoted(p.directory), model.Advise("Stop that server first.")}
+	for _, proc := range rp.host.facts.processes {
+		worksInPlace := proc.where == "host" && source.IsWithin(proc.directory, pl.target)
+		if worksInPlace && !rp.keepsContentsOf(proc.directory) {
+			return blocker{"a database server works in " + source.Quoted(proc.directory), model.Advise("Stop that server first.")}
 		}
 	}
 
-	if f.undone != "" {
+	if rp.undone != "" {
 		return blocker{}
 	}
-	return f.blockerOf(g)
+	return rp.blockerOf(pl)
 }
 
-// findDatabases chooses the server of each dump. It returns the steps that bring the dumps, and that remove them afterwards.
-func (f *replacer) findDatabases() (before, after []model.Step) {
+// keepsContentsOf reports whether the files in a directory stay in place, because one of the kept patterns matches them.
+func (rp *replacer) keepsContentsOf(directory string) bool {
+	return source.Source{Exclude: rp.kept}.ExcludedBy(directory+"/") != ""
+}
+
+// planDumps chooses the server of each dump, and sets the plan's loads. It returns the steps that bring the dumps to the host, and
+// the steps that remove them afterwards. An undo needs no dumps, and gets no such steps.
+func (rp *replacer) planDumps() (before, after []model.Step) {
 	var loads []databaseLoad
-	for _, a := range f.databases {
-		part, why := f.databaseFor(a)
+	for _, a := range rp.databases {
+		part, why := rp.databaseFor(a)
 		if why.isSet() {
-			f.refuse(part, why)
+			rp.refuse(part, why)
 			continue
 		}
 		loads = append(loads, databaseLoad{part: part, backup: a})
 	}
 
-	if f.undone == "" {
-		f.loads, before, after = f.bringDumps(loads)
+	if rp.undone == "" {
+		rp.loads, before, after = rp.bringDumps(loads)
 		return before, after
 	}
 
-	for _, one := range loads {
-		one.entry = f.add(one.part, one.backup)
-		f.loads = append(f.loads, one)
+	for _, load := range loads {
+		load.entry = rp.add(load.part, load.backup)
+		rp.loads = append(rp.loads, load)
 	}
 	return nil, nil
 }
 
-// databaseFor returns the database that a dump replaces, or why it can't. An undo starts a server that is stopped.
-func (f *replacer) databaseFor(a backups.Archive) (source.Part, blocker) {
+// databaseFor returns the live database that a dump replaces, and a blocker if it can't be replaced. An undo only needs the container
+// to exist, because it starts a server that is stopped.
+func (rp *replacer) databaseFor(a backups.Archive) (source.Part, blocker) {
 	part := *a.Source
-	servers := f.projects[part.Stack].Servers
-	saved := servers[slices.IndexFunc(servers, func(s source.StackServer) bool { return s.Container == part.Container() })]
-	c, exists := f.host.facts.containerOf(part.Stack, saved.Service, saved.Container)
+	servers := rp.projects[part.Stack].Servers
+	i := slices.IndexFunc(servers, func(s source.StackServer) bool { return s.Container == part.Container() })
+	saved := servers[i] // chooseDatabases takes only the dumps of these servers.
+	ctr, exists := rp.host.facts.containerOf(part.Stack, saved.Service, saved.Container)
 	if !exists {
-		return part, f.lacksContainer()
+		return part, rp.absentContainer()
 	}
 
-	part.Server = source.ServerIn(c.name)
-	if f.undone != "" {
+	part.Server = source.ServerIn(ctr.name)
+	if rp.undone != "" {
 		return part, blocker{}
 	}
 
-	s, why := f.host.serverFor(part, "")
+	srv, why := rp.host.serverFor(part, "")
 	switch {
 	case why.isSet():
 		return part, why
-	case s.isReplica():
+	case srv.isReplica():
 		return part, blocker{"its server is a replica", model.Advise("Replace the stack of its primary.")}
-	case s.login.isLimited:
-		return part, blocker{s.lackOfRights(), givePassword(part).And(
-			model.Advise("Or replace each folder with --of PATH, and type %s for the database.", f.cluster.Command("restore", a.Run)))}
-	case unpackedSize(a) > s.space:
+	case srv.login.isLimited:
+		oneByOne := model.Advise("Or replace each folder with --of PATH, and type %s for the database.", rp.cluster.Command("restore", a.Run))
+		return part, blocker{srv.lackOfRights(), givePassword(part).And(oneByOne)}
+	case unpackedSize(a) > srv.space:
 		return part, problems["room"]
 	}
 	return part, blocker{}
 }
 
-func (f *replacer) lacksContainer() blocker {
+// absentContainer returns the blocker of a volume or a database whose container doesn't exist.
+func (rp *replacer) absentContainer() blocker {
 	return blocker{"its container doesn't exist", model.Advise("Start the stack first. If it is gone, type %s.",
-		RestoreMissing(f.cluster.Name, f.expectedData.host))}
+		RestoreMissing(rp.cluster.Name, rp.expectedData.host))}
 }
 
 // stopIfRefused stops the plan unless all of it can be done.
-func (f *replacer) stopIfRefused() {
-	for _, work := range f.plan.Series {
+func (rp *replacer) stopIfRefused() {
+	for _, work := range rp.plan.Series {
 		why := blocker{work.Blocker, work.Fix}
 		if work.Skip == model.SkipWaiting {
-			why = f.lacksContainer()
+			why = rp.absentContainer()
 		}
 		if why.isSet() {
-			f.plan.Findings.StopAt(f.expectedData.host, nameOfEntry(work)+" can't be replaced: "+why.why, why.fix)
+			rp.plan.Findings.StopAt(rp.expectedData.host, nameOfEntry(work)+" can't be replaced: "+why.why, why.fix)
 			return
 		}
 	}
 
-	if len(f.batches) == 0 {
-		f.plan.Findings.StopAt(f.expectedData.host, f.what.name()+" has no place there", archives.SeeBackups(f.cluster))
+	if len(rp.batches) == 0 {
+		rp.plan.Findings.StopAt(rp.expectedData.host, rp.what.name()+" has no place there", archives.SeeBackups(rp.cluster))
 	}
 }
 
-// hasAnythingToUndo reports whether the run that is undone has left old data, or stopped containers.
-func (f *replacer) hasAnythingToUndo() bool {
-	for _, b := range f.batches {
-		if slices.ContainsFunc(b.members, func(g placement) bool { return g.hasOldData }) {
+// hasAnythingToUndo reports whether the run that is undone left old files, an old database or stopped containers.
+func (rp *replacer) hasAnythingToUndo() bool {
+	for _, b := range rp.batches {
+		if slices.ContainsFunc(b.members, func(member placement) bool { return member.hasOldData }) {
 			return true
 		}
 	}
 
-	for _, one := range f.loads {
-		s, _ := f.host.serverFor(one.part, "") // A server that doesn't answer lists no databases.
-		if slices.Contains(s.databases, keptName(one.part.Database, f.siteFor(f.undone, one).run)) {
+	for _, load := range rp.loads {
+		srv, _ := rp.host.serverFor(load.part, "") // A server that doesn't answer lists no databases.
+		oldDatabase := keptName(load.part.Database, rp.runOfDatabase(rp.undone, load).run)
+		if slices.Contains(srv.databases, oldDatabase) {
 			return true
 		}
 	}
 
-	return slices.ContainsFunc(f.host.facts.containers, func(c container) bool {
-		return !c.isUp() && slices.Contains(f.targets.stopped, c.name) && f.isAffected(c)
+	return slices.ContainsFunc(rp.host.facts.containers, func(c container) bool {
+		wasLeftStopped := !c.isUp() && slices.Contains(rp.targets.stopped, c.name)
+		return wasLeftStopped && rp.isAffected(c)
 	})
 }
 
-// siteFor returns the site of one database in a run. Each has a run ID of its own, because the scripts name their work after that.
-func (f *replacer) siteFor(run string, one databaseLoad) hostRun {
-	own := f.host.hostRun
-	own.run = ids.New(run + "/" + one.backup.File)
-	return own
+// runOfDatabase returns the host with the run ID that one database has within a run. Each database gets an ID of its own,
+// because the scripts name their temporary files and databases after that ID.
+func (rp *replacer) runOfDatabase(run string, load databaseLoad) hostRun {
+	databaseRun := rp.host.hostRun
+	databaseRun.run = ids.New(run + "/" + load.backup.File)
+	return databaseRun
 }
 
-// unpackAndLoad returns the steps that change no live data.
-func (f *replacer) unpackAndLoad() (steps []model.Step) {
-	if f.undone != "" {
+// unpackAndLoad returns the steps that unpack the files into private directories, and load the databases under other names.
+// They change no live data. An undo needs none of them.
+func (rp *replacer) unpackAndLoad() (steps []model.Step) {
+	if rp.undone != "" {
 		return nil
 	}
 
-	for _, b := range f.batches {
-		step := f.unpack(b)
+	for _, b := range rp.batches {
+		step := rp.unpack(b)
 		step.Tolerate = false
 		steps = append(steps, step)
 	}
-	for _, one := range f.loads {
-		id := stepLoad.For(strconv.Itoa(one.entry), "")
-		id.Label = "load " + one.part.Name() + " beside the live one"
-		steps = append(steps, f.siteFor(f.cluster.Run, one).act(id, restore, one.part, "", "load", one.dump, one.accounts))
+
+	for _, load := range rp.loads {
+		id := stepLoad.For(strconv.Itoa(load.entry), "")
+		id.Label = "load " + load.part.Name() + " beside the live one"
+		databaseRun := rp.runOfDatabase(rp.cluster.Run, load)
+		steps = append(steps, databaseRun.act(id, restore, load.part, "", "load", load.dump, load.accounts))
 	}
 	return steps
 }
@@ -278,50 +304,59 @@ func (f *replacer) unpackAndLoad() (steps []model.Step) {
 // asideOn returns the directory of a disk that gets the data which a run replaces. Backups leave such directories out.
 func asideOn(disk, run string) string { return path.Join(disk, ".alsbot-replaced-"+run) }
 
-func (f *replacer) swapFiles() (steps []model.Step) {
+// swapFiles returns a step for each batch that moves the live files aside, and puts the unpacked files in their place.
+// An undo puts back the files that the earlier run moved aside.
+func (rp *replacer) swapFiles() (steps []model.Step) {
 	var expressions []string
-	for _, pattern := range prose.Unique(f.kept) {
+	for _, pattern := range prose.Unique(rp.kept) {
 		expressions = append(expressions, source.ExpressionOf(pattern))
 	}
 
-	for _, b := range f.batches {
-		words := append(keyed("keep", expressions), keyed("aside", []string{asideOn(b.disk, f.cluster.Run)})...)
-		if f.undone != "" {
-			words = append(words, keyed("undo", []string{asideOn(b.disk, f.undone)})...)
+	for _, b := range rp.batches {
+		words := append(keyed("keep", expressions), keyed("aside", []string{asideOn(b.disk, rp.cluster.Run)})...)
+		if rp.undone != "" {
+			words = append(words, keyed("undo", []string{asideOn(b.disk, rp.undone)})...)
 		}
-		steps = append(steps, f.put(b, stepOfSwap(b.entry, "replace "+f.nameOf(b)), words...))
+		steps = append(steps, rp.put(b, stepOfSwap(b.entry, "replace "+rp.nameOf(b)), words...))
 	}
 	return steps
 }
 
-func (f *replacer) switchDatabases() (steps []model.Step) {
-	for _, one := range f.loads {
-		own := f.siteFor(f.cluster.Run, one)
-		name := one.part.Database
-		from := "alsbot_loading_" + own.run
-		if f.undone != "" {
-			from = keptName(name, f.siteFor(f.undone, one).run)
+// switchDatabases returns a step for each database that renames the live one, and puts the loaded one in its place.
+// An undo puts back the database that the earlier run kept.
+func (rp *replacer) switchDatabases() (steps []model.Step) {
+	for _, load := range rp.loads {
+		databaseRun := rp.runOfDatabase(rp.cluster.Run, load)
+		name := load.part.Database
+		from := "alsbot_loading_" + databaseRun.run
+		if rp.undone != "" {
+			from = keptName(name, rp.runOfDatabase(rp.undone, load).run)
 		}
 
-		step := own.act(stepOfSwap(one.entry, "replace "+one.part.Name()), restore, one.part, "await", "replace", from,
-			keptName(name, own.run), besideName(name, own.run))
+		step := databaseRun.act(stepOfSwap(load.entry, "replace "+load.part.Name()), restore, load.part, "await", "replace", from,
+			keptName(name, databaseRun.run), besideName(name, databaseRun.run))
 		step.Harmless, step.Finishes = false, true
 		steps = append(steps, step)
 	}
 	return steps
 }
 
-// mountsReplacedData reports whether a container has a mount that gets other files.
-func (f *replacer) mountsReplacedData(c container) bool {
-	for _, m := range c.mounts {
-		real := f.host.facts.Real(m.source)
-		isKept := source.Source{Exclude: f.kept}.ExcludedBy(real+"/") != ""
-		for _, b := range f.batches {
-			isReplaced := slices.ContainsFunc(b.members, func(g placement) bool {
-				writesAboveIt := m.isWritable && source.IsWithin(g.target, real) && !ofSystem.MatchString(real)
-				return source.IsWithin(real, g.target) || writesAboveIt
-			})
-			if isReplaced && !isKept {
+// mountsReplacedData reports whether a container has a mount whose files change: a mount within a replaced place, or a writable mount
+// above one. A mount of the system's own directories counts only in the first case.
+func (rp *replacer) mountsReplacedData(c container) bool {
+	for _, mount := range c.mounts {
+		mounted := rp.host.facts.Real(mount.source)
+		if rp.keepsContentsOf(mounted) {
+			continue
+		}
+
+		mayWriteBelow := mount.isWritable && !ofSystem.MatchString(mounted)
+		changesMount := func(member placement) bool {
+			writesToMember := mayWriteBelow && source.IsWithin(member.target, mounted)
+			return source.IsWithin(mounted, member.target) || writesToMember
+		}
+		for _, b := range rp.batches {
+			if slices.ContainsFunc(b.members, changesMount) {
 				return true
 			}
 		}
@@ -330,94 +365,126 @@ func (f *replacer) mountsReplacedData(c container) bool {
 	return false
 }
 
-func (f *replacer) isServer(c container) bool {
-	return slices.ContainsFunc(f.loads, func(one databaseLoad) bool { return one.part.Container() == c.name })
+// isServer reports whether a container runs a server whose databases are replaced.
+func (rp *replacer) isServer(c container) bool {
+	return slices.ContainsFunc(rp.loads, func(load databaseLoad) bool { return load.part.Container() == c.name })
 }
 
-// isAffected reports whether a container has to stop: it belongs to the stack, or mounts the data. A server whose databases are replaced
-// keeps running unless its own mounts are.
-func (f *replacer) isAffected(c container) bool {
-	isOfStack := f.what.isWholeStack() && c.stack == f.what.backup.Source.Stack
-	isApplication := isOfStack && !f.isServer(c)
-	return isApplication || f.mountsReplacedData(c)
+// isAffected reports whether a container has to stop: it belongs to the replaced stack, or mounts replaced data. A server whose databases
+// are replaced keeps running, unless its own mounts are replaced too.
+func (rp *replacer) isAffected(c container) bool {
+	isOfStack := rp.what.isWholeStack() && c.stack == rp.what.backup.Source.Stack
+	isApplication := isOfStack && !rp.isServer(c)
+	return isApplication || rp.mountsReplacedData(c)
 }
 
-// isHome reports whether the data goes to the host that it is from. Elsewhere, a second copy of an application must not start by itself.
-func (f *replacer) isHome() bool {
-	return f.what.backup.Node == f.expectedData.host && f.what.backup.Cluster == f.cluster.Name
+// isOriginalHost reports whether the data goes to the host that it came from.
+func (rp *replacer) isOriginalHost() bool {
+	return rp.what.backup.Node == rp.expectedData.host && rp.what.backup.Cluster == rp.cluster.Name
 }
 
 // planContainers returns the steps that stop the containers, that start the database servers again, and that start all others.
-func (f *replacer) planContainers() (stop, startServers, start []model.Step) {
-	stack := f.what.backup.Source.Stack
-	command := f.upCommand()
+// Each result has at most one step. On another host than the backup's, only the servers are started, and the plan advises the rest.
+func (rp *replacer) planContainers() (stop, startServers, start []model.Step) {
+	command := rp.upCommand()
+	toStop, servers, others := rp.sortContainers(command != nil)
 
-	var toStop, servers, others []string
-	for _, c := range f.host.facts.containers {
-		isServer, isAffected := f.isServer(c), f.isAffected(c)
-		isOfStack := stack != "" && c.stack == stack
-		wasUp := c.isUp() || slices.Contains(f.targets.stopped, c.name)
-
-		if isAffected && c.isUp() {
-			toStop = append(toStop, c.name)
-		}
-		switch {
-		case isServer && (isAffected || !c.isUp()):
-			servers = append(servers, c.name)
-		case isAffected && wasUp && (!isOfStack || command == nil):
-			others = append(others, c.name)
-		}
+	if len(toStop) > 0 {
+		stop = rp.containerStep(stepStop, replaceStopScript, toStop...)
+		rp.plan.Facts = append(rp.plan.Facts, model.Fact{Key: "stops", Name: "stops", Value: strings.Join(toStop, ", ")})
+	}
+	if len(servers) > 0 {
+		startServers = rp.containerStep(stepStartServers, replaceStartScript, strings.Join(servers, " "), "", "")
 	}
 
-	liveStep := func(id model.StepID, script nodescript.Script, args ...string) []model.Step {
-		step := f.host.step(id, script, source.Part{}, args...)
-		step.Harmless = false
-		return []model.Step{step}
-	}
-	if slices.Sort(toStop); len(toStop) > 0 {
-		stop = liveStep(stepStop, replaceStopScript, toStop...)
-		f.plan.Facts = append(f.plan.Facts, model.Fact{Key: "stops", Name: "stops", Value: strings.Join(toStop, ", ")})
-	}
-	if slices.Sort(servers); len(servers) > 0 {
-		startServers = liveStep(stepStartServers, replaceStartScript, strings.Join(servers, " "), "", "")
-	}
-
-	slices.Sort(others)
-	if !f.isHome() {
-		f.plan.Next = f.howToStart(others, command)
+	if !rp.isOriginalHost() { // A second copy of an application must not start by itself.
+		rp.plan.Next = rp.howToStart(others, command)
 		return stop, startServers, nil
 	}
-	if command == nil {
-		stack = ""
+
+	watchedStack := ""
+	if command != nil {
+		watchedStack = rp.what.backup.Source.Stack
 	}
 	if len(others) > 0 || command != nil {
-		start = liveStep(stepStart, replaceStartScript, append([]string{strings.Join(others, " "), "watch", stack}, command...)...)
+		args := append([]string{strings.Join(others, " "), "watch", watchedStack}, command...)
+		start = rp.containerStep(stepStart, replaceStartScript, args...)
 	}
 	return stop, startServers, start
 }
 
-// upCommand returns the stack's command that starts all of it, or nil if its containers have to be started as they are.
-// After an undo, the stack has the files that its newest backup has seen.
-func (f *replacer) upCommand() []string {
-	a := f.what.backup
-	for _, newer := range archives.Listed(f.cluster) {
-		if f.undone != "" && newer.Series() == a.Series() && newer.Cluster == a.Cluster && newer.At.After(a.At) {
-			a = newer
+// sortContainers returns the sorted names of the containers to stop, of the database servers to start before the databases are switched,
+// and of the other containers to start at the end. If usesCompose is true, Compose starts the stack's own containers, so those aren't
+// among the others.
+func (rp *replacer) sortContainers(usesCompose bool) (toStop, servers, others []string) {
+	stack := rp.what.backup.Source.Stack
+	for _, c := range rp.host.facts.containers {
+		isAffected := rp.isAffected(c)
+		if isAffected && c.isUp() {
+			toStop = append(toStop, c.name)
+		}
+
+		willBeDown := isAffected || !c.isUp()
+		wasUp := c.isUp() || slices.Contains(rp.targets.stopped, c.name)
+		isStartedByCompose := usesCompose && stack != "" && c.stack == stack
+		switch {
+		case rp.isServer(c) && willBeDown:
+			servers = append(servers, c.name)
+		case isAffected && wasUp && !isStartedByCompose:
+			others = append(others, c.name)
 		}
 	}
 
-	project := a.Source.Layout.Project
-	lacksSomething := slices.ContainsFunc(a.Notes, func(n source.Note) bool {
-		return n.Kind == source.NoProject || n.Kind == source.NoVariable || n.Kind == source.Uncomposed
-	})
-	if !f.what.isWholeStack() || lacksSomething || project.IsDown || !f.hasComposeFiles(a.Source.Stack) || f.targets.dockerRoot == "" {
-		return nil
-	}
-	return project.Command(a.Source.Stack, f.targets.isStandalone, project.Up("-d")...)
+	slices.Sort(toStop)
+	slices.Sort(servers)
+	slices.Sort(others)
+	return toStop, servers, others
 }
 
-// howToStart names the commands that start what a restore on another host leaves stopped.
-func (f *replacer) howToStart(containers, command []string) model.Advice {
+// containerStep returns, as a list of one, a step that stops or starts containers. Such a step isn't harmless.
+func (rp *replacer) containerStep(id model.StepID, script nodescript.Script, args ...string) []model.Step {
+	step := rp.host.step(id, script, source.Part{}, args...)
+	step.Harmless = false
+	return []model.Step{step}
+}
+
+// upCommand returns the command of Compose that starts the whole stack, or nil if the containers have to be started as they are.
+func (rp *replacer) upCommand() []string {
+	if !rp.what.isWholeStack() || rp.targets.dockerRoot == "" {
+		return nil
+	}
+
+	a := rp.what.backup
+	if rp.undone != "" { // After an undo, the stack has the Compose files that its newest backup recorded.
+		a = newestOfSeries(rp.cluster, a)
+	}
+
+	project := a.Source.Layout.Project
+	isIncomplete := slices.ContainsFunc(a.Notes, func(n source.Note) bool {
+		return n.Kind == source.NoProject || n.Kind == source.NoVariable || n.Kind == source.Uncomposed
+	})
+	canUseCompose := !isIncomplete && rp.hasComposeFiles(a.Source.Stack)
+	if !canUseCompose || project.IsDown {
+		return nil
+	}
+	return project.Command(a.Source.Stack, rp.targets.isStandalone, project.Up("-d")...)
+}
+
+// newestOfSeries returns the newest listed backup of a backup's series, or that backup itself if none is newer.
+func newestOfSeries(c model.Cluster, backup backups.Archive) backups.Archive {
+	newest := backup
+	for _, a := range archives.Listed(c) {
+		isOfSeries := a.Series() == newest.Series() && a.Cluster == newest.Cluster
+		if isOfSeries && a.At.After(newest.At) {
+			newest = a
+		}
+	}
+	return newest
+}
+
+// howToStart advises the commands that start what a restore on another host leaves stopped: some single containers, and a stack's
+// command of Compose, which may be nil.
+func (rp *replacer) howToStart(containers, command []string) model.Advice {
 	var commands []string
 	if len(containers) > 0 {
 		commands = append(commands, "sudo docker start "+shell.Names(containers...))
@@ -429,11 +496,11 @@ func (f *replacer) howToStart(containers, command []string) model.Advice {
 	if len(commands) == 0 {
 		return model.Advice{}
 	}
-	return model.Advise("alsbot starts nothing on another host. To do that, run this on %s: %s.", f.expectedData.host,
+	return model.Advise("alsbot starts nothing on another host. To do that, run this on %s: %s.", rp.expectedData.host,
 		model.Typed(strings.Join(commands, " && ")))
 }
 
-// undoOfReplace returns the command that puts back what a request's run has replaced.
+// undoOfReplace returns the command that puts back what a request's run replaced.
 func undoOfReplace(r model.Request, c model.Cluster) model.Typed {
 	further := []string{"--" + flagUndo, c.Run}
 	if r.Has(model.FlagNode) {
@@ -442,22 +509,25 @@ func undoOfReplace(r model.Request, c model.Cluster) model.Typed {
 	return replaceCommand(c, r.Arg(0), folderOf(r), further...)
 }
 
-// brief tells approvers what stops, what is replaced, and where the present data stays.
-func (f *replacer) brief(r model.Request) {
-	p, c := &f.plan, f.cluster
-	a := f.what.backup
-	where := f.what.name() + " on " + f.expectedData.host + " of @" + c.Name
+// brief describes for approvers what stops, what is replaced, and where the present data stays.
+func (rp *replacer) brief(r model.Request) {
+	p, c := &rp.plan, rp.cluster
+	a := rp.what.backup
+	where := rp.what.name() + " on " + rp.expectedData.host + " of @" + c.Name
 
 	var asides []string
-	for _, b := range f.batches {
+	for _, b := range rp.batches {
 		asides = append(asides, source.Quoted(asideOn(b.disk, c.Run)))
 	}
-	for _, one := range f.loads {
-		asides = append(asides, source.Quoted(keptName(one.part.Database, f.siteFor(c.Run, one).run)))
+	for _, load := range rp.loads {
+		asides = append(asides, source.Quoted(keptName(load.part.Database, rp.runOfDatabase(c.Run, load).run)))
 	}
 	aside := prose.JoinAll(prose.Unique(asides))
-	p.Facts = append(p.Facts, model.Fact{Key: "node", Name: "host", Value: f.expectedData.host},
-		model.Fact{Key: factReplaced, Name: "replaces", Value: f.what.name()}, model.Fact{Key: factAside, Name: "keeps the old data in", Value: aside})
+
+	p.Facts = append(p.Facts,
+		model.Fact{Key: "node", Name: "host", Value: rp.expectedData.host},
+		model.Fact{Key: factReplaced, Name: "replaces", Value: rp.what.name()},
+		model.Fact{Key: factAside, Name: "keeps the old data in", Value: aside})
 
 	stops := "No program is stopped meanwhile."
 	if names := p.FactByKey("stops").Value; names != "" {
@@ -466,9 +536,9 @@ func (f *replacer) brief(r model.Request) {
 	p.IfLost = model.Advise("The old data is whole, either still in its place or in %s. To put it back and start the containers, type %s",
 		aside, undoOfReplace(r, c))
 
-	if f.undone != "" {
+	if rp.undone != "" {
 		p.Brief = model.Brief{What: "Undo the restore of " + where, Risk: stops + " The present data moves aside.",
-			Extent: "Puts back the data that run " + f.undone + " has replaced."}
+			Extent: "Puts back the data that run " + rp.undone + " has replaced."}
 		return
 	}
 
@@ -476,9 +546,11 @@ func (f *replacer) brief(r model.Request) {
 		Risk: stops + " Data that is newer than the backup moves aside, and --undo puts it back.",
 		Extent: fmt.Sprintf("Backup %s: %s, %s old, with %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()),
 			cmp.Or(countEntries(p.Series), "no files"))}
+
 	p.Findings.Add(archives.WarnIfUnverified(a)...)
-	warnOfSnapshot(p, a, !f.isHome() || a.AdoptedFrom != "", isInPlace)
-	if lost, lacks := a.Notes.Of(source.Departed); lacks && f.what.only == "" {
+	isNewHost := !rp.isOriginalHost() || isAdopted(a)
+	warnOfSnapshot(p, a, isNewHost, isInPlace)
+	if lost, hasLosses := a.Notes.Of(source.Departed); hasLosses && rp.what.only == "" {
 		addOnce(p, model.Finding{Level: model.Warn, Key: findingGap, Text: "Backup " + a.Run + ": " + lost.String(),
 			Fix: model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node))})
 	}

@@ -11,10 +11,10 @@ import (
 	"alsbot/internal/model/source"
 )
 
-// This file says what `restore --replace` puts in place: all of an archive, or the folder that --of names. A whole stack comes with its
-// databases of the same night.
+// This file says what `restore --replace` puts in place: all of an archive, or the folder that --of names. A whole stack comes with the
+// dumps of its databases from the same backup run.
 
-// replacement has what one such request is about.
+// replacement is the data that one `restore --replace` puts in place.
 type replacement struct {
 	expectedData
 	backup backups.Archive
@@ -22,16 +22,18 @@ type replacement struct {
 	only string
 }
 
-// replaceCommand returns the command that replaces live files by those of a backup. only is one folder of that backup, or "".
+// replaceCommand returns the command that replaces live files by those of the backup with an ID. only is one folder of that backup, or "".
+// further contains more words of the command.
 func replaceCommand(c model.Cluster, backup, only string, further ...string) model.Typed {
 	words := []string{"restore", backup}
 	if only != "" {
 		words = append(words, "--"+archives.FlagOf, model.Quote(only))
 	}
-	return c.Command(slices.Concat(words, []string{"--" + flagReplace}, further)...)
+	words = append(words, "--"+flagReplace)
+	return c.Command(append(words, further...)...)
 }
 
-// folderOf returns the one folder that a request names, or "".
+// folderOf returns the one folder that a request names with --of, or "".
 func folderOf(r model.Request) string {
 	if name := r.Flag(archives.FlagOf); path.IsAbs(name) {
 		return path.Clean(name)
@@ -50,10 +52,12 @@ func checkReplace(r model.Request) error {
 	return nil
 }
 
+// replacementOf returns the places and databases that a request of `restore --replace` puts in place, or refuses the request.
 func replacementOf(r model.Request, c model.Cluster) (replacement, error) {
 	if err := checkReplace(r); err != nil {
 		return replacement{}, err
 	}
+
 	a, host, err := namedBackup(r, c)
 	if err != nil {
 		return replacement{}, err
@@ -63,72 +67,91 @@ func replacementOf(r model.Request, c model.Cluster) (replacement, error) {
 			"--replace is for a stack or a folder, and backup %s has the %s", a.Run, a.File)
 	}
 
-	w := replacement{host: host, projects: map[string]source.Project{}, backup: a, only: folderOf(r)}
+	replaced := replacement{host: host, projects: map[string]source.Project{}, backup: a, only: folderOf(r)}
 	if a.Source.Kind == source.Compose {
-		w.projects[a.Source.Stack] = a.Source.Layout.Project
+		replaced.projects[a.Source.Stack] = a.Source.Layout.Project
 	}
-	if err := w.choosePlaces(c); err != nil {
-		return w, err
+	if err := replaced.choosePlaces(c); err != nil {
+		return replaced, err
 	}
-	if a.Source.Kind == source.Compose && w.only == "" {
-		return w, w.chooseDatabases(c)
+	if replaced.isWholeStack() {
+		if err := replaced.chooseDatabases(c); err != nil {
+			return replaced, err
+		}
 	}
-	return w, nil
+	return replaced, nil
 }
 
 // isWholeStack reports whether all data of a stack is replaced.
-func (w replacement) isWholeStack() bool {
-	return w.backup.Source.Kind == source.Compose && w.only == ""
+func (rep replacement) isWholeStack() bool {
+	return rep.backup.Source.Kind == source.Compose && rep.only == ""
 }
 
 // name returns what is replaced, for people.
-func (w replacement) name() string {
-	if w.only == "" {
-		return w.backup.File
+func (rep replacement) name() string {
+	if rep.only == "" {
+		return rep.backup.File
 	}
-	return w.places[0].Name()
+	return rep.places[0].Name()
 }
 
-// choosePlaces takes the places of the backup that are replaced. A folder that --of names counts as a place.
-func (w *replacement) choosePlaces(c model.Cluster) error {
-	a := w.backup
-	all := slices.SortedFunc(slices.Values(placesOf(a)), func(x, y source.Subtree) int { return cmp.Compare(x.Path, y.Path) })
-
-	if w.only != "" {
-		top, isSaved := placeAt(all, w.only)
-		isExcluded := source.Source{Exclude: leftOutPatterns(c, a)}.ExcludedBy(top.Path) != ""
-		if !isSaved || isExcluded || top.Lost != nil {
-			return model.Refuse(model.Advise("To see its backups, type %s.", listBackupsCommand(a.Cluster, w.only)), "%s doesn't have %s", originOf(c, a),
-				source.Quoted(w.only))
+// choosePlaces sets the places of the backup that are replaced. A folder that --of names counts as a place.
+// It refuses the request if any of those places must not or can't be replaced, or if there is none.
+func (rep *replacement) choosePlaces(c model.Cluster) error {
+	a := rep.backup
+	places := slices.SortedFunc(slices.Values(placesOf(a)), func(x, y source.Subtree) int { return cmp.Compare(x.Path, y.Path) })
+	if rep.only != "" {
+		var err error
+		places, err = rep.placesInFolder(c, places)
+		if err != nil {
+			return err
 		}
-
-		below := slices.DeleteFunc(all, func(p source.Subtree) bool { return p.Path == top.Path || !source.IsWithin(p.Path, top.Path) })
-		all = append([]source.Subtree{top}, below...)
 	}
 
-	for _, p := range all {
-		isOfHost := a.Source.Kind == source.Paths && (source.IsWithin(p.Path, "/etc") || ofSystem.MatchString(p.Path))
+	for _, place := range places {
+		isSystemPath := source.IsWithin(place.Path, "/etc") || ofSystem.MatchString(place.Path)
 		switch {
-		case isOfHost:
+		case a.Source.Kind == source.Paths && isSystemPath:
 			return model.Refuse(model.Advise("To get its files in a new directory, type %s.", c.Command("restore", a.Run)).NeedingOtherWords(),
-				"alsbot never replaces %s, because the host itself depends on it", source.Quoted(p.Path))
-		case isHalfRestored(a, p):
-			return model.Refuse(model.Advise("Choose an older one. To see them, type %s.", listBackupsCommand(a.Cluster, p.Path)),
-				"%s has only a part of %s", originOf(c, a), p.Name())
-		case p.Lost == nil:
-			w.places = append(w.places, savedPlace{Subtree: p, backup: a})
+				"alsbot never replaces %s, because the host itself depends on it", source.Quoted(place.Path))
+		case isHalfRestored(a, place):
+			return model.Refuse(model.Advise("Choose an older one. To see them, type %s.", listBackupsCommand(a.Cluster, place.Path)),
+				"%s has only a part of %s", originOf(c, a), place.Name())
+		case place.Lost == nil:
+			rep.places = append(rep.places, savedPlace{Subtree: place, backup: a})
 		}
 	}
 
-	if len(w.places) == 0 {
+	if len(rep.places) == 0 {
 		return model.Refuse(archives.SeeBackups(c), "%s has no files", originOf(c, a))
 	}
 	return nil
 }
 
-// placeAt returns the place at a path as people have typed it, or a new one for a folder inside a place. all is sorted by path.
-func placeAt(all []source.Subtree, typed string) (source.Subtree, bool) {
-	for _, p := range slices.Backward(all) {
+// placesInFolder returns the one folder that is replaced, followed by the places below it. sorted contains the backup's places,
+// sorted by path. It refuses the request if the backup doesn't contain that folder.
+func (rep *replacement) placesInFolder(c model.Cluster, sorted []source.Subtree) ([]source.Subtree, error) {
+	a := rep.backup
+	folder, isSaved := placeAt(sorted, rep.only)
+	isExcluded := source.Source{Exclude: leftOutPatterns(c, a)}.ExcludedBy(folder.Path) != ""
+	if !isSaved || isExcluded || folder.Lost != nil {
+		seeBackups := model.Advise("To see its backups, type %s.", listBackupsCommand(a.Cluster, rep.only))
+		return nil, model.Refuse(seeBackups, "%s doesn't have %s", originOf(c, a), source.Quoted(rep.only))
+	}
+
+	places := []source.Subtree{folder}
+	for _, place := range sorted {
+		if place.Path != folder.Path && source.IsWithin(place.Path, folder.Path) {
+			places = append(places, place)
+		}
+	}
+	return places, nil
+}
+
+// placeAt returns the place at a path that a user typed, which may lead through the place's link. For a folder inside a place, it returns
+// a new place. sorted contains the places sorted by path, so that a search from its end finds the innermost one.
+func placeAt(sorted []source.Subtree, typed string) (source.Subtree, bool) {
+	for _, p := range slices.Backward(sorted) {
 		for _, name := range []string{p.Path, p.Link} {
 			switch {
 			case name == typed:
@@ -142,29 +165,32 @@ func placeAt(all []source.Subtree, typed string) (source.Subtree, bool) {
 	return source.Subtree{}, false
 }
 
-// chooseDatabases takes the dumps that the stack's servers have got in the run of its backup.
-func (w *replacement) chooseDatabases(c model.Cluster) error {
-	stack := w.backup
+// chooseDatabases sets the dumps that were taken of the stack's servers in the same run as the stack's backup. Empty dumps are left out.
+// It refuses the request if any other of those dumps can't be used.
+func (rep *replacement) chooseDatabases(c model.Cluster) error {
+	stack := rep.backup
 	for _, server := range stack.Source.Layout.Project.Servers {
 		for _, a := range c.History.Archives {
-			isOfServer := a.Source != nil && a.Source.Container() == server.Container && a.Source.Database != ""
-			switch {
-			case !isOfServer, a.Of != stack.Of, a.Node != stack.Node, a.Cluster != stack.Cluster, isEmpty(a):
-			case archives.IsUsable(a):
-				w.databases = append(w.databases, a)
-			default:
+			isDumpOfServer := a.Source != nil && a.Source.Container() == server.Container && a.Source.Database != ""
+			isOfSameRun := a.Of == stack.Of && a.Node == stack.Node && a.Cluster == stack.Cluster
+			if !isDumpOfServer || !isOfSameRun || isEmpty(a) {
+				continue
+			}
+
+			if !archives.IsUsable(a) {
 				return model.Refuse(model.Advise("Choose another backup, or replace one folder with --of PATH.").And(archives.SeeBackups(c)),
 					"the night of backup %s has no usable backup of %s", stack.Run, a.File)
 			}
+			rep.databases = append(rep.databases, a)
 		}
 	}
 
-	w.chooseServers(stack)
+	rep.chooseServers(stack)
 	return nil
 }
 
-// leftOutPatterns returns the patterns of what an archive doesn't have. A backup of 1.6.0 hasn't recorded them, so the config and the
-// other facts of its layout count too.
+// leftOutPatterns returns the patterns of the files that an archive doesn't contain. Version 1.6.0 didn't record those patterns,
+// so the config and the other facts of the archive's layout count too.
 func leftOutPatterns(c model.Cluster, a backups.Archive) []string {
 	layout := a.Source.Layout
 	patterns := append(slices.Clone(layout.Excluded), source.Literal(c.BackupDir))
@@ -184,5 +210,6 @@ func leftOutPatterns(c model.Cluster, a backups.Archive) []string {
 			patterns = append(patterns, source.Literal(server.Directory)+"/*")
 		}
 	}
+
 	return slices.DeleteFunc(patterns, func(pattern string) bool { return pattern == "" || source.IsStackPattern(pattern) })
 }

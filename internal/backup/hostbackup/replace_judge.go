@@ -11,7 +11,8 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// judgeReplace says whether the data is in its place and the containers run. Once anything was touched, it names the way back.
+// judgeReplace gives the verdict of `restore --replace`: whether the data is in its place, and whether the containers run.
+// If the run touched any live data, the verdict names the command that undoes it.
 func judgeReplace(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	host := p.Series[0].Node
 	what := p.FactByKey(factReplaced).Value + " on " + host
@@ -20,28 +21,28 @@ func judgeReplace(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	a, _ := archives.Recorded(c, r.Arg(0)) // The plan was made from this record.
 
 	v := model.Verdict{Outcome: model.Failed, Whole: true}
-	why := whyNotReplaced(&v, c, p, rs)
-	down := whyNotStarted(p, a.Source.Layout.Project.Start, rs)
+	notReplaced := whyNotReplaced(&v, c, p, rs)
+	notStarted := whyNotStarted(p, a.Source.Layout.Project.Start, rs)
 
 	switch {
-	case why.isSet() && !hasTouchedLiveData(p, rs):
-		v.Account.Wrong = []string{"No restore of " + what + ": " + why.why}
+	case notReplaced.isSet() && !hasTouchedLiveData(p, rs):
+		v.Account.Wrong = []string{"No restore of " + what + ": " + notReplaced.why}
 		v.Account.Touched = []string{"Nothing was stopped or replaced"}
-		v.Next = why.fix
-	case why.isSet():
-		v.Account.Wrong = []string{"The restore of " + what + " broke off: " + why.why}
+		v.Next = notReplaced.fix
+	case notReplaced.isSet():
+		v.Account.Wrong = []string{"The restore of " + what + " broke off: " + notReplaced.why}
 		v.Account.Touched = []string{"The old data is whole, either still in its place or in " + aside}
 		if _, hasStopped := rs.Of(stepStop, host); hasStopped {
 			v.Account.Touched = append(v.Account.Touched, "The containers are stopped")
 		}
-		v.Next = model.Advise("To put the old data back and start what was stopped, type %s.", undo).And(why.fix)
+		v.Next = model.Advise("To put the old data back and start what was stopped, type %s.", undo).And(notReplaced.fix)
 		if r.Has(flagUndo) {
-			v.Next = why.fix.And(model.Advise("Then type %s again.", model.Typed(r.Command())))
+			v.Next = notReplaced.fix.And(model.Advise("Then type %s again.", model.Typed(r.Command())))
 		}
-	case down.isSet():
-		v.Account.Wrong = []string{what + " didn't come back: " + down.why}
+	case notStarted.isSet():
+		v.Account.Wrong = []string{what + " didn't come back: " + notStarted.why}
 		v.Account.Touched = []string{"Its data is replaced, and the old data is in " + aside}
-		v.Next = model.Advise("To put the old data back, type %s.", undo).And(down.fix)
+		v.Next = model.Advise("To put the old data back, type %s.", undo).And(notStarted.fix)
 	case r.Has(flagUndo):
 		v.Outcome = model.Succeeded
 		v.Account.Result = "Put back " + what + ", as before run " + r.Flag(flagUndo)
@@ -55,44 +56,46 @@ func judgeReplace(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	}
 
 	notes := readNotes(rs...)
-	hasWorked := v.Outcome == model.Succeeded
+	hasSucceeded := v.Outcome == model.Succeeded // A repeated warning may change the outcome.
 	repeatWarnings(&v, p)
-	if hasWorked {
-		var noted noteWriter
-		noted.writeResult(&v, "", notes)
-		v.Report = strings.TrimPrefix(noted.details.String(), "\n")
+	if hasSucceeded {
+		var writer noteWriter
+		writer.writeResult(&v, "", notes)
+		v.Report = strings.TrimPrefix(writer.details.String(), "\n")
 	}
+
 	noteCreated(&v, p.Series[len(p.Series)-1].Part, notes)
 	noteSweeps(&v, rs)
 	return v.WithSummary()
 }
 
-// whyNotReplaced says why some data isn't in its place. It adds to the verdict what the transfers have found out about their backups.
+// whyNotReplaced gives the first reason why some data isn't in its place, or returns the zero value if all of it is.
+// It also adds to the verdict what the transfers found out about the files of their backups.
 func whyNotReplaced(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) (why blocker) {
-	isWhole := true
+	allSwapped := true
 	for i, work := range p.Series {
 		a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
-		brought := archives.DeliveryVerdict(c, a, p, rs)
-		v.Archives = append(v.Archives, brought.Archives...)
+		delivery := archives.DeliveryVerdict(c, a, p, rs)
+		v.Archives = append(v.Archives, delivery.Archives...)
 		v.ShouldNotify = len(v.Archives) > 0
 
-		swapped, ran := rs.Of(stepOfSwap(i, ""), work.Node)
-		isWhole = isWhole && ran && swapped.OK()
-		if taken := takenPlaces(swapped); len(taken) > 0 && !why.isSet() {
+		swapResult, ran := rs.Of(stepOfSwap(i, ""), work.Node)
+		allSwapped = allSwapped && ran && swapResult.OK()
+		if taken := takenPlaces(swapResult); len(taken) > 0 && !why.isSet() {
 			why = blocker{why: "something is in the way in " + source.Quoted(taken[0])}
 		}
 		if !why.isSet() {
-			why = whyNotUnpacked(c, i, work, a, brought, rs)
+			why = whyNotUnpacked(c, i, work, a, delivery, rs)
 		}
 	}
 
-	if !why.isSet() && !isWhole {
+	if !why.isSet() && !allSwapped {
 		return firstFailure(rs)
 	}
 	return why
 }
 
-// hasTouchedLiveData reports whether a step has begun that stops a container or moves data.
+// hasTouchedLiveData reports whether any step began that stops a container or moves data. The first entry's swap is the first move.
 func hasTouchedLiveData(p model.Plan, rs model.Results) bool {
 	began := func(id model.StepID) bool {
 		res, ran := rs.Of(id, p.Series[0].Node)
@@ -101,11 +104,14 @@ func hasTouchedLiveData(p model.Plan, rs model.Results) bool {
 	return began(stepStop) || began(stepOfSwap(0, ""))
 }
 
-// whyNotStarted says what is wrong with the containers that a plan starts. A job may end with 0, unless it ran at the time of the backup.
+// whyNotStarted says what is wrong with the containers that a plan starts, or returns the zero value. before is how the stack ran at
+// the time of the backup. A container may exit with status 0 like a job, unless its service was running at that time.
 func whyNotStarted(p model.Plan, before source.Start, rs model.Results) blocker {
-	if !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Key == stepStart.Key }) {
+	startsContainers := slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Key == stepStart.Key })
+	if !startsContainers {
 		return blocker{}
 	}
+
 	res, _ := rs.Of(stepStart, p.Series[0].Node)
 	if !res.OK() {
 		return blockerOf(res)
@@ -113,19 +119,21 @@ func whyNotStarted(p model.Plan, before source.Start, rs model.Results) blocker 
 
 	var down []string
 	for _, value := range valuesOf(res, "state") {
-		words := decodedWords(value)
+		words := decodedWords(value) // These are NAME STATUS EXIT HEALTH SERVICE.
 		isRunning := containerState(words[1]) == containerRunning
 		exit, health := words[2], words[3]
 		service := undashed(words[4])
 
-		isWell := isRunning && health != "unhealthy"
-		isFinishedJob := !isRunning && exit == "0" && service != "" && before.Running[service] == 0
-		if !isWell && !isFinishedJob {
+		isHealthy := isRunning && health != "unhealthy"
+		isJob := service != "" && before.Running[service] == 0
+		isFinishedJob := isJob && !isRunning && exit == "0"
+		if !isHealthy && !isFinishedJob {
 			down = append(down, strings.TrimPrefix(words[0], "/"))
 		}
 	}
 
-	switch down = prose.Unique(down); {
+	down = prose.Unique(down)
+	switch {
 	case len(down) > 0:
 		return blocker{prose.UpToThree(down) + " " + prose.IsOrAre(len(down)) + " down or unhealthy",
 			model.Advise("To see why, run %s there.", model.Typed("sudo docker logs --tail 20 "+shell.Names(down[0])))}

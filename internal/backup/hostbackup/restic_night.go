@@ -16,30 +16,35 @@ import (
 )
 
 // This file plans the snapshots of a backup, and the step that then compares each host's repository with the records. restic goes on
-// exiting with 0 after it has lost data, so only that step can tell that a backup exists.
+// exiting with 0 after it lost data, so only that step can confirm that a backup exists.
 
 var (
 	resticTakeScript = nodescript.Load("backup/restic/take.sh")
 	resticTendScript = nodescript.Load("backup/restic/tend.sh")
 
-	stepTend = model.StepID{Key: "repository-check", Label: "check the repository"}
+	stepCheckRepository = model.StepID{Key: "repository-check", Label: "check the repository"}
 )
 
 const (
-	// maxForgotten is how many snapshots of a host restic forgets in one night.
+	// maxForgotten is how many snapshots of a host restic forgets in one backup run.
 	maxForgotten = 200
 	// pruneAfter is the time from the first forgotten snapshot to the prune. With a backup each night, that makes one prune a week.
 	pruneAfter = 5*24*time.Hour + 12*time.Hour
 )
 
-// expectedID returns the ID that the repository must have, or "" for any. A new address in the config may lead anywhere. At the old
-// address, another repository is only accepted by a person, and after a run has reported it.
+// expectedID returns the ID that the repository must have, or "" if any repository is accepted. A new address in the config may lead
+// anywhere. At the old address, another repository is accepted only in a run that a person started, and only after an earlier run
+// reported that the snapshots are gone.
 func (r repository) expectedID(c model.Cluster) string {
-	all := archives.SnapshotsOf(c, r.host)
-	last := lastSnapshot(all)
-	isReported := last.State == source.Vanished && !slices.ContainsFunc(all, archives.HasSnapshot)
+	snapshots := archives.SnapshotsOf(c, r.host)
+	last := lastSnapshot(snapshots)
+	if last.Repository != r.address {
+		return ""
+	}
+
+	isLossReported := last.State == source.Vanished && !slices.ContainsFunc(snapshots, archives.HasSnapshot)
 	isByPerson := !c.Scheduled && !c.Unattended
-	if last.Repository != r.address || (isReported && isByPerson) {
+	if isLossReported && isByPerson {
 		return ""
 	}
 	return last.RepositoryID
@@ -47,48 +52,63 @@ func (r repository) expectedID(c model.Cluster) string {
 
 // takeSnapshot returns the step that backs up a series with restic. args is the result of planFiles.
 func (l *listing) takeSnapshot(work model.SeriesWork, c model.Cluster, args []string) model.Step {
-	r, _ := repositoryOn(c, l.hostRun.host)
-	own := []string{work.Path, r.address, source.LocalRepository(r.address), r.expectedID(c), r.host, "changed"}
-	if _, isFlawed := flawOf(archives.SnapshotsOf(c, r.host)); isFlawed { // After a repair, restic would fail at each file that it has lost.
-		own[len(own)-1] = "all"
+	repo, _ := repositoryOn(c, l.hostRun.host)
+	filesToRead := "changed"
+	if _, isFlawed := flawOf(archives.SnapshotsOf(c, repo.host)); isFlawed {
+		filesToRead = "all" // After a repair, restic would otherwise fail at each unchanged file whose data the repository lost.
 	}
-	return r.open(l.step(stepOf("back up", work.Part), resticTakeScript, work.Part, append(own, args...)...))
+
+	resticArgs := []string{work.Path, repo.address, source.LocalRepository(repo.address), repo.expectedID(c), repo.host, filesToRead}
+	return repo.withKeys(l.step(stepOf("back up", work.Part), resticTakeScript, work.Part, append(resticArgs, args...)...))
 }
 
-// flawOf returns the data that has shown damage in a host's repository, and whether that is damaged.
+// flawOf reports whether the records of a host's snapshots say that their repository is damaged. It also returns the portion of the data
+// in which the damage showed, which is "" if no data had to be read to find it.
 func flawOf(snapshots []backups.Archive) (_ source.Portion, isFlawed bool) {
 	for _, a := range snapshots {
-		if s := archives.SnapshotOf(a); s.MayExist() && (s.State == source.Flawed || s.Flaw != "") {
-			return s.Flaw, true
+		snapshot := archives.SnapshotOf(a)
+		if !snapshot.MayExist() {
+			continue
+		}
+		if snapshot.State == source.Flawed || snapshot.Flaw != "" {
+			return snapshot.Flaw, true
 		}
 	}
 	return "", false
 }
 
-// tend returns the step that checks the repository after a backup, and applies retention to it. taken is the number of new
-// snapshots. A prune waits for a night that has them all, because it removes the data of an unfinished one.
-func (r repository) tend(c model.Cluster, taken int) model.Step {
-	all := archives.SnapshotsOf(c, r.host)
-	var forget []string
+// noPrune is the argument of tend.sh that keeps it from pruning the repository.
+const noPrune = "keep"
+
+// checkAndForget returns the step that checks the repository after a backup, and applies retention to it. newSnapshots is how many
+// snapshots the run should take. A prune waits for a run that took them all, because it removes the data of an unfinished snapshot.
+func (r repository) checkAndForget(c model.Cluster, newSnapshots int) model.Step {
+	var toForget []string
 	for _, a := range slices.Backward(archives.Dropped(c, r.host)) {
-		forget = append(forget, archives.SnapshotOf(a).ID)
+		toForget = append(toForget, archives.SnapshotOf(a).ID)
+	}
+	toForget = toForget[:min(len(toForget), maxForgotten)]
+
+	snapshots := archives.SnapshotsOf(c, r.host)
+	prune := noPrune
+	if pruneAt := lastSnapshot(snapshots).PruneAt; !pruneAt.IsZero() && c.PlannedAt().After(pruneAt) {
+		prune = strconv.Itoa(newSnapshots)
 	}
 
-	space := "keep"
-	if due := lastSnapshot(all).PruneAt; !due.IsZero() && c.PlannedAt().After(due) {
-		space = strconv.Itoa(taken)
-	}
-
-	flaw, _ := flawOf(all)
-	return r.check(c, r.host, r.expectedID(c), flaw, append([]string{space}, forget[:min(len(forget), maxForgotten)]...)...)
+	flaw, _ := flawOf(snapshots) // Damaged data is read again until it is repaired.
+	retention := append([]string{prune}, toForget...)
+	return r.check(c, r.host, r.expectedID(c), flaw, retention...)
 }
 
-// check returns the step with which a host checks the repository, and reads a portion of its data.
-func (r repository) check(c model.Cluster, from, id string, read source.Portion, then ...string) model.Step {
-	args := append([]string{id, string(read), r.host}, then...)
-	return r.open(newHostRun(c, from).step(stepTend, resticTendScript, source.Part{}, args...)).Tolerated()
+// check returns the step with which the host named by from checks the repository, and reads a portion of its data. expectedID is the ID
+// that the repository must have, or "". retention contains the last arguments of tend.sh: when to prune, and the snapshots to forget.
+func (r repository) check(c model.Cluster, from, expectedID string, portion source.Portion, retention ...string) model.Step {
+	args := append([]string{expectedID, string(portion), r.host}, retention...)
+	step := newHostRun(c, from).step(stepCheckRepository, resticTendScript, source.Part{}, args...)
+	return r.withKeys(step).Tolerated()
 }
 
+// lastSnapshot returns the snapshot of the first of some backups, which have the newest first. Without backups, it returns the zero value.
 func lastSnapshot(snapshots []backups.Archive) source.Snapshot {
 	if len(snapshots) == 0 {
 		return source.Snapshot{}
@@ -96,329 +116,404 @@ func lastSnapshot(snapshots []backups.Archive) source.Snapshot {
 	return *archives.SnapshotOf(snapshots[0])
 }
 
-// withChecks adds the checks of the repositories of some hosts to a plan's steps. Each follows the backups of its host. A check locks its
-// repository, so hosts that may share one check it after all backups, and one after the other.
+// withChecks adds the checks of some hosts' repositories to a plan's steps. Each check follows the backups of its host. A check locks its
+// repository, so if any hosts share a repository, the checks run after all backups, and one after the other.
 func withChecks(steps []model.Step, c model.Cluster, checks []model.Step) []model.Step {
 	addresses := map[string]bool{}
-	for _, s := range checks {
-		r, _ := repositoryOn(c, s.Node)
-		addresses[r.address] = true
+	for _, check := range checks {
+		repo, _ := repositoryOn(c, check.Node)
+		addresses[repo.address] = true
 	}
-	for _, s := range checks {
-		s.Parallel = len(addresses) == len(checks)
-		steps = append(steps, s)
+
+	eachHasOwnRepository := len(addresses) == len(checks)
+	for _, check := range checks {
+		check.Parallel = eachHasOwnRepository
+		steps = append(steps, check)
 	}
 	return steps
 }
 
-// checked is the outcome of a host's check of its repository.
-type checked struct {
+// repositoryCheck is the outcome of a host's check of a repository.
+type repositoryCheck struct {
 	repository
-	listed
+	snapshotList
 	res model.Result
-	// why is set unless the check has passed. isDamaged is true if it has found damage.
+	// why is set unless the check passed. isDamaged is true if the check found damage. portion is the data that it was to read.
 	why       blocker
 	isDamaged bool
 	portion   source.Portion
 }
 
-func (r repository) readCheck(p model.Plan, from string, rs model.Results) checked {
-	res, _ := rs.Of(stepTend, from)
-	k := checked{repository: r, listed: readRepository(res), res: res}
-	if i := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Key == stepTend.Key && s.Node == from }); i >= 0 {
-		k.portion = source.Portion(p.Steps[i].Argv[len(hostRun{}.argv(resticTendScript, source.Part{}))+1])
+// readCheck parses the result of the step with which the host named by from checked the repository.
+func (r repository) readCheck(p model.Plan, from string, rs model.Results) repositoryCheck {
+	res, _ := rs.Of(stepCheckRepository, from)
+	check := repositoryCheck{repository: r, snapshotList: readRepository(res), res: res, portion: plannedPortion(p, from)}
+	seen := model.KeyValues(res.Output)
+	if seen["checked"] != "" {
+		return check
 	}
-	if seen := model.KeyValues(res.Output); seen["checked"] == "" {
-		found, _ := troubleOf(res)
-		k.why, k.isDamaged = r.blockerOf(res), seen["problem"] == "restic-check" && found == isDamaged && res.Trouble == ""
-	}
-	return k
+
+	check.why = r.blockerOf(res)
+	kind, _ := troubleOf(res)
+	checkItselfFailed := seen["problem"] == "restic-check" && res.Trouble == ""
+	check.isDamaged = checkItselfFailed && kind == troubleDamaged
+	return check
 }
 
-// stateOf returns how a recorded snapshot stands after the check.
-func (k checked) stateOf(s source.Snapshot) source.Snapshot {
-	hasFailedToOpen := model.KeyValues(k.res.Output)["problem"] == "restic-open"
-	switch isThere := k.has(s.ID); {
-	case s.State == source.Released:
-	case k.snapshots == nil && hasFailedToOpen && s.State == source.InRepository:
-		s.State = source.Unreachable
-	case k.snapshots == nil:
-	case !isThere && s.RepositoryID != k.id && s.Repository != k.address:
+// plannedPortion returns the portion of a repository's data that a plan lets a host read. It is "" if the host has no check.
+func plannedPortion(p model.Plan, host string) source.Portion {
+	// The portion is the second argument of tend.sh, after those that all scripts get.
+	commonArgs := len(hostRun{}.argv(resticTendScript, source.Part{}))
+	for _, step := range p.Steps {
+		if step.Key == stepCheckRepository.Key && step.Node == host {
+			return source.Portion(step.Argv[commonArgs+1])
+		}
+	}
+	return ""
+}
+
+// stateOf returns a recorded snapshot with the state that follows from the check.
+func (rc repositoryCheck) stateOf(s source.Snapshot) source.Snapshot {
+	if s.State == source.Released {
+		return s
+	}
+	if rc.snapshots == nil { // The check didn't get as far as listing the snapshots.
+		failedToOpen := model.KeyValues(rc.res.Output)["problem"] == "restic-open"
+		if failedToOpen && s.State == source.InRepository {
+			s.State = source.Unreachable
+		}
+		return s
+	}
+
+	isListed := rc.has(s.ID)
+	isOfOtherRepository := s.RepositoryID != rc.id && s.Repository != rc.address
+	switch {
+	case !isListed && isOfOtherRepository:
 		s.State = source.Elsewhere
-	case !isThere:
+	case !isListed:
 		s.State = source.Vanished
-	case k.isDamaged:
-		s.State, s.Flaw = source.Flawed, cmp.Or(s.Flaw, k.portion)
-	case !k.why.isSet():
+	case rc.isDamaged:
+		s.State, s.Flaw = source.Flawed, cmp.Or(s.Flaw, rc.portion)
+	case !rc.why.isSet():
 		s.State, s.Flaw = source.InRepository, ""
-		s.Repository = k.address
-	case s.Flaw != "":
+		s.Repository = rc.address
+	case s.Flaw != "" || s.State == source.Flawed: // The check failed for another reason, so it can't clear known damage.
 		s.State = source.Flawed
-	case s.State != source.Flawed:
+	default:
 		s.State = source.InRepository
 	}
 
 	return s
 }
 
-// readings returns the changes of some records, and remarks on the snapshots that are newly missing. amend may change a snapshot further.
-func (k checked) readings(v *model.Verdict, c model.Cluster, all []backups.Archive, amend func(backups.Archive, *source.Snapshot)) {
-	count := map[source.State]int{}
-	for _, a := range all {
-		was := *archives.SnapshotOf(a)
-		now := k.stateOf(was)
-		amend(a, &now)
-		if now.State != was.State {
-			now.Since = c.PlannedAt()
-			count[now.State]++
+// updateRecords adds to a verdict the changes that the check makes to the records of some snapshots, and remarks on the snapshots that are
+// newly missing. amend is called for each snapshot after its new state is set, and may change it further.
+func (rc repositoryCheck) updateRecords(v *model.Verdict, c model.Cluster, snapshots []backups.Archive,
+	amend func(backups.Archive, *source.Snapshot)) {
+	changedTo := map[source.State]int{}
+	for _, a := range snapshots {
+		before := *archives.SnapshotOf(a)
+		after := rc.stateOf(before)
+		amend(a, &after)
+		if after.State != before.State {
+			after.Since = c.PlannedAt()
+			changedTo[after.State]++
 		}
-		if now != was {
-			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Source: &source.Part{Snapshot: &now}})
+		if after != before {
+			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Source: &source.Part{Snapshot: &after}})
 		}
 	}
 
-	if n := count[source.Vanished]; n > 0 {
+	if n := changedTo[source.Vanished]; n > 0 {
 		v.ShouldNotify = true
-		v.AddRemark(prose.Count(n, "backup")+" of "+k.host+" "+prose.IsOrAre(n)+" missing in "+k.address,
+		v.AddRemark(prose.Count(n, "backup")+" of "+rc.host+" "+prose.IsOrAre(n)+" missing in "+rc.address,
 			model.Advise("Find out who has removed or retagged snapshots there."))
 	}
 
-	if n := count[source.Elsewhere]; n > 0 {
-		v.Account.Remarks = append(v.Account.Remarks, "The former repository of "+k.host+" keeps "+prose.Count(n, "backup")+
+	if n := changedTo[source.Elsewhere]; n > 0 {
+		v.Account.Remarks = append(v.Account.Remarks, "The former repository of "+rc.host+" keeps "+prose.Count(n, "backup")+
 			", which only restic itself can restore now")
 	}
 }
 
-// night is what a backup has done with one host's repository.
-type night struct {
-	checked
+// resticRun is what one backup run did with one host's repository.
+type resticRun struct {
+	repositoryCheck
+	// wasFlawed and flaw are the results of flawOf for the records from before this run.
 	wasFlawed bool
 	flaw      source.Portion
-	// next has the facts that the new snapshots pass on.
+	// next contains the facts about the repository that the new snapshots pass on to the next run.
 	next source.Snapshot
-	// minSizes has, by the name of a series, the size that follows from the backups which this night has cleared.
+	// minSizes contains, by the name of a series, the minimum size that follows from the suspect backups which this run cleared.
 	minSizes map[string]int64
 }
 
-// judgeNights reads the check of each repository of a backup. It adds the changes of earlier records to the verdict.
-func judgeNights(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) map[string]*night {
-	nights := map[string]*night{}
+// judgeRepositories reads the check of each repository that a backup run used, and returns the outcomes by host.
+// It adds the changes of earlier records to the verdict.
+func judgeRepositories(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) map[string]*resticRun {
+	byHost := map[string]*resticRun{}
 	for _, work := range p.Series {
-		if work.Part.Snapshot == nil || work.Blocker != "" || nights[work.Node] != nil {
-			continue
+		takesSnapshot := work.Part.Snapshot != nil && work.Blocker == ""
+		if takesSnapshot && byHost[work.Node] == nil {
+			repo := repository{c.Name, work.Node, work.Part.Snapshot.Repository}
+			byHost[work.Node] = repo.judge(v, c, p, rs)
 		}
-
-		all := archives.SnapshotsOf(c, work.Node)
-		n := &night{checked: repository{c.Name, work.Node, work.Part.Snapshot.Repository}.readCheck(p, work.Node, rs)}
-		n.flaw, n.wasFlawed = flawOf(all)
-		if last := lastSnapshot(all); last.RepositoryID == n.id || n.id == "" {
-			n.next.PruneAt, n.next.OnlyAppends = last.PruneAt, last.OnlyAppends
-			n.next.UncheckedSince = last.UncheckedSince
-		}
-
-		released := n.judgeRetention(v, c)
-		n.readings(v, c, all, func(a backups.Archive, s *source.Snapshot) {
-			if a.Run == all[0].Run && s.RepositoryID == n.id { // The night may have no new snapshot that passes these facts on.
-				s.PruneAt, s.OnlyAppends = n.next.PruneAt, n.next.OnlyAppends
-			}
-			if slices.Contains(released, s.ID) {
-				s.State = source.Released
-			}
-		})
-
-		n.clearSuspects(v, c, p.Series, released)
-		nights[work.Node] = n
 	}
-
-	return nights
+	return byHost
 }
 
-// clearSuspects verifies the earlier backups that were suspect only because of their repository, once a check has passed with their
-// snapshots in it. Nobody has compared their sizes yet. So it goes from the oldest to the newest, and one that has shrunk stays suspect.
-func (n *night) clearSuspects(v *model.Verdict, c model.Cluster, tonight []model.SeriesWork, released []string) {
-	if n.why.isSet() {
+// judge reads the check of the repository after a backup run. It adds to the verdict what that check and retention changed
+// in the records of the host's earlier snapshots.
+func (r repository) judge(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) *resticRun {
+	snapshots := archives.SnapshotsOf(c, r.host)
+	rr := &resticRun{repositoryCheck: r.readCheck(p, r.host, rs)}
+	rr.flaw, rr.wasFlawed = flawOf(snapshots)
+
+	// The facts of the last snapshot stay valid, unless the host opened another repository.
+	if last := lastSnapshot(snapshots); last.RepositoryID == rr.id || rr.id == "" {
+		rr.next.PruneAt, rr.next.OnlyAppends = last.PruneAt, last.OnlyAppends
+		rr.next.UncheckedSince = last.UncheckedSince
+	}
+
+	released := rr.judgeRetention(v, c)
+	rr.updateRecords(v, c, snapshots, func(a backups.Archive, s *source.Snapshot) {
+		isNewest := a.Run == snapshots[0].Run
+		if isNewest && s.RepositoryID == rr.id { // The run may have taken no new snapshot that passes these facts on.
+			s.PruneAt, s.OnlyAppends = rr.next.PruneAt, rr.next.OnlyAppends
+		}
+		if slices.Contains(released, s.ID) {
+			s.State = source.Released
+		}
+	})
+
+	rr.clearSuspects(v, c, p.Series, released)
+	return rr
+}
+
+// clearSuspects verifies the earlier backups that were suspect only because of their repository, once a check passed with their
+// snapshots in it. Nobody compared their sizes yet. So it goes from the oldest to the newest, and a backup that shrank stays suspect.
+// planned contains this run's series, and released the IDs of the snapshots that retention dropped.
+func (rr *resticRun) clearSuspects(v *model.Verdict, c model.Cluster, planned []model.SeriesWork, released []string) {
+	if rr.why.isSet() {
 		return
 	}
 
 	cleared := 0
-	n.minSizes = map[string]int64{}
-	for _, a := range slices.Backward(archives.SnapshotsOf(c, n.host)) {
-		s := n.stateOf(*archives.SnapshotOf(a))
-		isSound := s.State == source.InRepository && !slices.Contains(released, s.ID)
-		if a.Verdict != backups.Suspect || a.OnlySmall || !isSound {
+	rr.minSizes = map[string]int64{}
+	for _, a := range slices.Backward(archives.SnapshotsOf(c, rr.host)) {
+		snapshot := rr.stateOf(*archives.SnapshotOf(a))
+		isHealthy := snapshot.State == source.InRepository && !slices.Contains(released, snapshot.ID)
+		isSuspectForRepository := a.Verdict == backups.Suspect && !a.OnlySmall
+		if !isSuspectForRepository || !isHealthy {
 			continue
 		}
 
-		i := slices.IndexFunc(tonight, func(work model.SeriesWork) bool { return work.Node == a.Node && work.Part.Name() == a.File })
-		if i < 0 || whySuspect(n.withMinSize(tonight[i]), a).isSet() {
+		i := slices.IndexFunc(planned, func(work model.SeriesWork) bool { return work.Node == a.Node && work.Part.Name() == a.File })
+		if i < 0 {
+			continue
+		}
+		if whySuspect(rr.withMinSize(planned[i]), a).isSet() {
 			continue
 		}
 
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Verdict: backups.Verified})
 		c.History.Sizes = []int64{archives.DataSize(a)}
-		n.minSizes[a.File] = archives.MinSize(c)
+		rr.minSizes[a.File] = archives.MinSize(c)
 		cleared++
 	}
 
 	if cleared > 0 {
-		v.Account.Remarks = append(v.Account.Remarks, "The repository of "+n.host+" has passed its check, so "+
+		v.Account.Remarks = append(v.Account.Remarks, "The repository of "+rr.host+" has passed its check, so "+
 			prose.Count(cleared, "earlier backup")+" "+prose.IsOrAre(cleared)+" no longer suspect")
 	}
 }
 
-// withMinSize raises the size that the plan expects of a series to that which follows from its last cleared backup.
-func (n *night) withMinSize(work model.SeriesWork) model.SeriesWork {
-	work.MinSize = max(work.MinSize, n.minSizes[work.Part.Name()])
+// withMinSize returns a series with its minimum size raised to the one that follows from its last cleared backup.
+func (rr *resticRun) withMinSize(work model.SeriesWork) model.SeriesWork {
+	work.MinSize = max(work.MinSize, rr.minSizes[work.Part.Name()])
 	return work
 }
 
+// refusesToDelete matches the errors of a server that lets restic only append.
 var refusesToDelete = regexp.MustCompile(`(?i)\b403\b|forbidden|denied|not permitted`)
 
-// judgeRetention returns the snapshots that alsbot has done with. A server that refuses to delete is remarked on once.
-func (n *night) judgeRetention(v *model.Verdict, c model.Cluster) (released []string) {
-	forgotten, kept := valuesOf(n.res, "forgotten"), valuesOf(n.res, "kept")
-	switch found, quoted := troubleOf(n.res); {
-	case len(kept) == 0:
-	case found == isLocked || found == isFull: // The next backup tries again.
-		kept = nil
-	case !slices.ContainsFunc(valuesOf(n.res, "restic"), refusesToDelete.MatchString):
-		kept = nil
-		v.AddRemark("restic couldn't remove old snapshots from "+n.address+": "+quoted, model.Advise("The next backup tries again."))
-	case !n.next.OnlyAppends:
-		v.AddRemark("restic couldn't remove old snapshots from "+n.address+", as on a server that only appends",
-			model.Advise("Remove them on that server, as %s#a-server-that-only-appends shows. alsbot won't say this again.", pageOfRestic))
+// judgeRetention returns the IDs of the snapshots that alsbot no longer tries to remove: those that restic forgot, and those that
+// a server refused to delete. It also sets when the repository is pruned next, and whether its server only appends.
+func (rr *resticRun) judgeRetention(v *model.Verdict, c model.Cluster) (released []string) {
+	forgotten := valuesOf(rr.res, "forgotten")
+	refused := rr.judgeKeptSnapshots(v)
+	if len(forgotten)+len(refused) > 0 {
+		rr.next.OnlyAppends = len(forgotten) == 0
 	}
 
-	if len(forgotten)+len(kept) > 0 {
-		n.next.OnlyAppends = len(forgotten) == 0
+	wasPruned := model.KeyValues(rr.res.Output)["pruned"] != ""
+	if wasPruned || rr.next.OnlyAppends {
+		rr.next.PruneAt = time.Time{}
+	} else if len(forgotten) > 0 && rr.next.PruneAt.IsZero() {
+		rr.next.PruneAt = c.PlannedAt().Add(pruneAfter)
 	}
 
-	if model.KeyValues(n.res.Output)["pruned"] != "" || n.next.OnlyAppends {
-		n.next.PruneAt = time.Time{}
-	} else if len(forgotten) > 0 && n.next.PruneAt.IsZero() {
-		n.next.PruneAt = c.PlannedAt().Add(pruneAfter)
+	failedAfterCheck := !rr.why.isSet() && !rr.res.OK()
+	if failedAfterCheck {
+		why := rr.blockerOf(rr.res)
+		v.AddRemark("Old snapshots of "+rr.host+" still take room: "+why.why, why.fix)
 	}
-
-	if why := n.blockerOf(n.res); !n.why.isSet() && !n.res.OK() {
-		v.AddRemark("Old snapshots of "+n.host+" still take room: "+why.why, why.fix)
-	}
-	return append(forgotten, kept...)
+	return append(forgotten, refused...)
 }
 
-// complete gives a new backup what its step has printed of its snapshot. It returns why that backup is suspect, if its repository is.
-func (n *night) complete(a *backups.Archive, seen map[string]string, c model.Cluster) blocker {
-	s := n.next
-	s.Repository, s.RepositoryID = n.address, seen["repository"]
-	s.ID = seen["snapshot"]
-	s.Bytes, s.Since = prose.ParseBytes(seen["bytes"]), c.PlannedAt()
-	s.UncheckedSince = time.Time{}
-	if n.why.isSet() && !n.isDamaged {
-		s.UncheckedSince = cmp.Or(n.next.UncheckedSince, c.PlannedAt())
-	}
-	if n.wasFlawed {
-		s.State, s.Flaw = source.Flawed, n.flaw
+// judgeKeptSnapshots judges the snapshots that restic should have forgotten, and that are still there. If the server refused to delete
+// them, it returns their IDs, and remarks on that only the first time. After any other error, it returns nil: the next backup tries again.
+func (rr *resticRun) judgeKeptSnapshots(v *model.Verdict) (refused []string) {
+	kept := valuesOf(rr.res, "kept")
+	kind, quoted := troubleOf(rr.res)
+	if len(kept) == 0 || kind == troubleLocked || kind == troubleDiskFull {
+		return nil
 	}
 
-	s = n.stateOf(s)
-	const block = 4096
-	a.Source.Snapshot, a.Unpacked = &s, prose.AddSizes(s.Bytes, block*prose.ParseBytes(a.Files))
+	isRefusal := slices.ContainsFunc(valuesOf(rr.res, "restic"), refusesToDelete.MatchString)
+	if !isRefusal {
+		v.AddRemark("restic couldn't remove old snapshots from "+rr.address+": "+quoted, model.Advise("The next backup tries again."))
+		return nil
+	}
+
+	if !rr.next.OnlyAppends {
+		v.AddRemark("restic couldn't remove old snapshots from "+rr.address+", as on a server that only appends",
+			model.Advise("Remove them on that server, as %s#a-server-that-only-appends shows. alsbot won't say this again.", pageOfRestic))
+	}
+	return kept
+}
+
+// complete adds the snapshot to the record of a new backup. seen contains the keys and values that the backup's step printed.
+// It returns a blocker if the state of the repository makes that backup suspect.
+func (rr *resticRun) complete(a *backups.Archive, seen map[string]string, c model.Cluster) blocker {
+	snapshot := rr.next
+	snapshot.Repository, snapshot.RepositoryID = rr.address, seen["repository"]
+	snapshot.ID = seen["snapshot"]
+	snapshot.Bytes = prose.ParseBytes(seen["bytes"])
+	snapshot.Since = c.PlannedAt()
+
+	snapshot.UncheckedSince = time.Time{}
+	isUnchecked := rr.why.isSet() && !rr.isDamaged
+	if isUnchecked {
+		snapshot.UncheckedSince = cmp.Or(rr.next.UncheckedSince, c.PlannedAt())
+	}
+	if rr.wasFlawed {
+		snapshot.State, snapshot.Flaw = source.Flawed, rr.flaw
+	}
+	snapshot = rr.stateOf(snapshot)
+
+	const blockSize = 4096 // When it is unpacked, each file may take up to one more block than its size.
+	a.Source.Snapshot = &snapshot
+	a.Unpacked = prose.AddSizes(snapshot.Bytes, blockSize*prose.ParseBytes(a.Files))
+
 	switch {
-	case s.State == source.Vanished:
-		return blocker{"the repository has lost its snapshot", model.Advise("Find out who removes snapshots from %s.", n.address)}
-	case s.State == source.Unreachable:
-		return blocker{"it is suspect, because its repository didn't open afterwards: " + n.why.why, n.why.fix}
-	case s.State == source.Flawed && !n.isDamaged:
-		return blocker{"it is suspect, because its repository was damaged, and couldn't be checked again: " + n.why.why, n.why.fix}
-	case s.State == source.Flawed:
-		return blocker{"it is suspect, because " + n.why.why, n.why.fix}
+	case snapshot.State == source.Vanished:
+		return blocker{"the repository has lost its snapshot", model.Advise("Find out who removes snapshots from %s.", rr.address)}
+	case snapshot.State == source.Unreachable:
+		return blocker{"it is suspect, because its repository didn't open afterwards: " + rr.why.why, rr.why.fix}
+	case snapshot.State == source.Flawed && !rr.isDamaged:
+		return blocker{"it is suspect, because its repository was damaged, and couldn't be checked again: " + rr.why.why, rr.why.fix}
+	case snapshot.State == source.Flawed:
+		return blocker{"it is suspect, because " + rr.why.why, rr.why.fix}
 	}
 
 	return blocker{}
 }
 
-// warnIfUnchecked says that a new snapshot counts although its repository couldn't be checked.
-func (n *night) warnIfUnchecked(v *model.Verdict) {
-	text := "The repository of " + n.host + " wasn't checked, and keeps its old snapshots: " + n.why.why
-	if n.why.isSet() && !slices.Contains(v.Warnings, text) {
-		v.AddRemark(text, n.why.fix)
+// warnIfUnchecked adds a remark, once, if the repository couldn't be checked. The new snapshots count all the same.
+func (rr *resticRun) warnIfUnchecked(v *model.Verdict) {
+	text := "The repository of " + rr.host + " wasn't checked, and keeps its old snapshots: " + rr.why.why
+	if rr.why.isSet() && !slices.Contains(v.Warnings, text) {
+		v.AddRemark(text, rr.why.fix)
 	}
 }
 
-// wholeRead is the size of a host's trees up to which a rehearsal reads all data. Above it, each rehearsal reads a quarter.
-const wholeRead = 10 << 30
+// maxWholeRead is the size of a host's trees up to which a rehearsal reads all data. Above it, each rehearsal reads a quarter.
+const maxWholeRead = 10 << 30
 
-// portionFor returns the data that the next rehearsal of a repository reads. snapshots has its backups, the newest first.
+// portionFor returns the data that the next rehearsal of a repository reads: the damaged portion, or else all data of a small repository,
+// or else the quarter after the last rehearsal's. snapshots contains the repository's backups, the newest first.
 func portionFor(snapshots []backups.Archive) source.Portion {
-	var bytes int64
-	var last backups.Archive
+	var totalSize int64 // This counts the newest snapshot of each series.
+	var lastRehearsed backups.Archive
 	isCounted := map[string]bool{}
 	for _, a := range snapshots {
 		if !isCounted[a.File] && archives.HasSnapshot(a) {
-			bytes, isCounted[a.File] = prose.AddSizes(bytes, archives.DataSize(a)), true
+			totalSize = prose.AddSizes(totalSize, archives.DataSize(a))
+			isCounted[a.File] = true
 		}
-		if a.Restored.After(last.Restored) {
-			last = a
+		if a.Restored.After(lastRehearsed.Restored) {
+			lastRehearsed = a
 		}
 	}
 
 	switch flaw, _ := flawOf(snapshots); {
 	case flaw != "":
 		return flaw
-	case bytes <= wholeRead:
+	case totalSize <= maxWholeRead:
 		return source.AllData
-	case last.Source == nil:
+	case lastRehearsed.Source == nil:
 		return source.AllData.NextQuarter()
 	}
 
-	return last.Source.Snapshot.Read.NextQuarter()
+	return lastRehearsed.Source.Snapshot.Read.NextQuarter()
 }
 
-// readData returns the step with which a host rehearses all snapshots of a backup's repository.
+// readData returns the step with which the host named by from rehearses all snapshots of a backup's repository, by reading its data.
 func readData(c model.Cluster, a backups.Archive, from string) model.Step {
-	all := archives.SnapshotsOf(c, a.Node)
+	snapshots := archives.SnapshotsOf(c, a.Node)
 	if a.Cluster != c.Name {
-		all = []backups.Archive{a}
+		snapshots = []backups.Archive{a}
 	}
-	s := repositoryOf(a).check(c, from, archives.SnapshotOf(a).RepositoryID, portionFor(all), "keep")
-	s.Name = "read the repository's data"
-	return s
+
+	step := repositoryOf(a).check(c, from, archives.SnapshotOf(a).RepositoryID, portionFor(snapshots), noPrune)
+	step.Name = "read the repository's data"
+	return step
 }
 
-// judgeReading returns the result of a rehearsal of a snapshot, or why it has failed.
+// judgeReading returns the result of a snapshot's rehearsal, and a blocker if it failed. It adds to the verdict what the check of the
+// repository changes in the records.
 func judgeReading(v *model.Verdict, c model.Cluster, p model.Plan, work model.SeriesWork, rs model.Results) (string, blocker) {
 	a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
-	k := repositoryOf(a).readCheck(p, work.Node, rs)
-	isRehearsed := func(id string) bool {
-		return slices.ContainsFunc(p.Series, func(other model.SeriesWork) bool { return other.Backup == id })
-	}
-	isFirst := slices.IndexFunc(p.Series, func(other model.SeriesWork) bool {
-		return other.Node == work.Node && other.Part.Snapshot != nil
-	})
+	check := repositoryOf(a).readCheck(p, work.Node, rs)
 
+	// One check covers all snapshots of a host, so only the first of them updates the records.
+	i := slices.IndexFunc(p.Series, func(other model.SeriesWork) bool { return other.Node == work.Node && other.Part.Snapshot != nil })
+	isFirstOfHost := p.Series[i].Backup == work.Backup
 	// Another host may fail for reasons of its own, so only the repository's own host changes the records.
-	if p.Series[isFirst].Backup == work.Backup && a.Node == work.Node && a.Cluster == c.Name {
-		k.readings(v, c, archives.SnapshotsOf(c, a.Node), func(b backups.Archive, s *source.Snapshot) {
-			if isRehearsed(b.Run) && !k.why.isSet() {
-				s.Read = k.portion
+	isOnOwnHost := a.Node == work.Node && a.Cluster == c.Name
+	if isFirstOfHost && isOnOwnHost {
+		check.updateRecords(v, c, archives.SnapshotsOf(c, a.Node), func(recorded backups.Archive, s *source.Snapshot) {
+			isRehearsed := slices.ContainsFunc(p.Series, func(other model.SeriesWork) bool { return other.Backup == recorded.Run })
+			if isRehearsed && !check.why.isSet() {
+				s.Read = check.portion
 			}
 		})
 	}
 
-	switch {
-	case k.snapshots != nil && !k.has(archives.SnapshotOf(a).ID):
-		return "", blocker{"its snapshot is no longer in " + k.address, archives.TakeOneOnHosts(c)}
-	case k.isDamaged:
+	if check.snapshots != nil && !check.has(archives.SnapshotOf(a).ID) {
+		return "", blocker{"its snapshot is no longer in " + check.address, archives.TakeOneOnHosts(c)}
+	}
+	if check.isDamaged {
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, NotRestored: c.PlannedAt()})
 	}
 
-	return "restic has read " + k.portion.Words(), k.why
+	return "restic has read " + check.portion.Words(), check.why
 }
 
-// warnOfLeftSnapshots tells the first backup of a host that no longer has an incremental source. recorded has its backups, the newest first.
+// warnOfLeftSnapshots warns that a host's snapshots are no longer maintained, in the first backup after its last incremental source was
+// removed. recorded contains the host's backups, the newest first.
 func warnOfLeftSnapshots(p *model.Plan, c model.Cluster, host string, recorded []backups.Archive) {
-	_, isUsed := repositoryOn(c, host)
-	if i := slices.IndexFunc(recorded, archives.HasSnapshot); !isUsed && i >= 0 && recorded[i].Of == recorded[0].Of {
+	_, usesRestic := repositoryOn(c, host)
+	i := slices.IndexFunc(recorded, archives.HasSnapshot)
+	if usesRestic || i < 0 {
+		return
+	}
+
+	newestSnapshot := recorded[i]
+	isFromLastRun := newestSnapshot.Of == recorded[0].Of
+	if isFromLastRun {
 		p.Findings.Warn(host+" has no incremental source now, so alsbot no longer checks or forgets its snapshots in "+
-			repositoryOf(recorded[i]).address, model.Advise("Remove them with restic when you no longer need them."))
+			repositoryOf(newestSnapshot).address, model.Advise("Remove them with restic when you no longer need them."))
 	}
 }

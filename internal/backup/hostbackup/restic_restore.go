@@ -1,7 +1,6 @@
 package hostbackup
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -12,8 +11,8 @@ import (
 	"alsbot/internal/nodescript"
 )
 
-// This file has the steps that unpack a snapshot. Each takes the place of a step that unpacks an archive, and leaves the same files.
-// None needs the receipt.
+// This file contains the steps that unpack a snapshot. Each takes the place of a step that unpacks an archive, and leaves the same files.
+// None of them needs the receipt, which is the small file that alsbot keeps for a snapshot.
 
 var (
 	resticUnpackScript  = nodescript.Load("backup/restic/unpack.sh")
@@ -26,35 +25,37 @@ const searchForgotten = "forgotten"
 
 // fromSnapshot returns a step that runs a script with the keys of a backup's repository.
 func (hr hostRun) fromSnapshot(id model.StepID, script nodescript.Script, a backups.Archive, args ...string) model.Step {
-	return repositoryOf(a).open(hr.step(id, script, source.Part{}, args...))
+	return repositoryOf(a).withKeys(hr.step(id, script, source.Part{}, args...))
 }
 
-// searchSnapshot is the step of a search for a snapshot.
+// searchSnapshot returns the step that searches a backup's snapshot for a file. onLink is the state that the script prints if a link is
+// in the way.
 func (hr hostRun) searchSnapshot(a backups.Archive, label, file, onLink string) model.Step {
-	listed := nearest(savedPaths(a), file)
-	rest := strings.TrimPrefix(file[len(listed):], "/")
-	top := listed
-	for _, p := range a.Source.Layout.Places {
-		if p.Link == listed {
-			top = p.Path
+	savedPath := nearest(savedPaths(a), file)
+	relative := strings.TrimPrefix(file[len(savedPath):], "/")
+
+	// If the configured path was a link, the snapshot contains the files under the path that it led to.
+	realPath := savedPath
+	for _, place := range a.Source.Layout.Places {
+		if place.Link == savedPath {
+			realPath = place.Path
 		}
 	}
-	return hr.fromSnapshot(archives.SearchID(a.Run, label), resticFileScript, a, a.Run, archives.SnapshotOf(a).ID, listed, top, rest,
-		spellings(rest), onLink).Tolerated()
+
+	args := []string{a.Run, archives.SnapshotOf(a).ID, savedPath, realPath, relative, spellings(relative), onLink}
+	return hr.fromSnapshot(archives.SearchID(a.Run, label), resticFileScript, a, args...).Tolerated()
 }
 
-// unpackPlaces returns the step that unpacks some places of a snapshot into a private directory, without some paths below them and
-// without the contents of some directories.
+// unpackPlaces returns the step that unpacks some places of a snapshot into the private directory stage. It leaves out the paths in
+// without, and the contents of the directories in emptied.
 func (hr hostRun) unpackPlaces(id model.StepID, a backups.Archive, stage string, places, without, emptied []string) model.Step {
 	args := []string{archives.SnapshotOf(a).ID, stage}
 	for _, name := range places {
 		args = append(args, source.Literal(name))
 	}
-
 	for _, name := range without {
 		args = append(args, "!"+source.Literal(name))
 	}
-
 	for _, name := range emptied {
 		args = append(args, "!"+source.Literal(name)+"/*")
 	}
@@ -63,25 +64,30 @@ func (hr hostRun) unpackPlaces(id model.StepID, a backups.Archive, stage string,
 }
 
 // probesOfRepository returns the probe for the repository of some backups of one host, if any of them has a snapshot.
-func probesOfRepository(c model.Cluster, from string, all ...backups.Archive) []model.Step {
-	if i := slices.IndexFunc(all, archives.HasSnapshot); i >= 0 {
-		return []model.Step{repositoryOf(all[i]).probe(c, from)}
+func probesOfRepository(c model.Cluster, from string, candidates ...backups.Archive) []model.Step {
+	if i := slices.IndexFunc(candidates, archives.HasSnapshot); i >= 0 {
+		return []model.Step{repositoryOf(candidates[i]).probe(c, from)}
 	}
 	return nil
 }
 
-// warnOfSnapshot says what a restore from a snapshot may get wrong. isNewHost is true unless the host still has its users.
-// A restore that puts files in place compares their users with the host's, if the backup has recorded them.
+// warnOfSnapshot adds warnings about what a restore from a snapshot may get wrong. It adds none for a backup that is a file.
+// isNewHost is true if the host may have other user IDs than at the time of the backup. isInPlace is true if the restore puts the files
+// at their live paths. Such a restore compares their owners with the host's users by itself, if the backup recorded them.
 func warnOfSnapshot(p *model.Plan, a backups.Archive, isNewHost, isInPlace bool) {
-	s := cmp.Or(archives.SnapshotOf(a), &source.Snapshot{})
-	if s.State == source.Flawed {
-		p.Findings.Warn("The repository "+s.Repository+" is damaged, so the restore may fail", model.Advice{})
-	}
-
-	if s.ID == "" || !isNewHost || a.Source.Kind == source.Compose { // A container knows its users by number.
+	snapshot := archives.SnapshotOf(a)
+	if snapshot == nil {
 		return
 	}
-	if isCompared := isInPlace && len(a.Source.Layout.Users) > 0; !isCompared {
+	if snapshot.State == source.Flawed {
+		p.Findings.Warn("The repository "+snapshot.Repository+" is damaged, so the restore may fail", model.Advice{})
+	}
+
+	if !isNewHost || a.Source.Kind == source.Compose { // A container knows its users by number.
+		return
+	}
+	comparesOwners := isInPlace && len(a.Source.Layout.Users) > 0
+	if !comparesOwners {
 		warnOnce(p, "restic restores owners by their numbers, which may be other users on a new host",
 			model.Advise("Check the owners afterwards, and correct them with chown."), "owners")
 	}

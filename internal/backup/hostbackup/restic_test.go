@@ -41,7 +41,7 @@ func (w *weeks) answer(steps []model.Step) (rs model.Results) {
 		res := s.Result()
 		printed := "real=/backups\ncomplete=yes\n"
 		switch args := s.Argv[len(hostRun{}.argv(resticTendScript, source.Part{})):]; {
-		case s.Key == stepTend.Key:
+		case s.Key == stepCheckRepository.Key:
 			printed = repository + "checked=yes\nsnapshots="
 			for _, id := range w.snapshots {
 				printed += id[:listedLength] + " "
@@ -182,7 +182,7 @@ func TestARehearsalReadsALargeRepositoryInQuarters(t *testing.T) {
 			}
 			_, words, _ := strings.Cut(w.run(Rehearsal(), model.Latest).Report, "restic has read ")
 			read = append(read, strings.Fields(strings.TrimPrefix(words, "quarter"))[0])
-			if shown := archives.WhatWasRead(w.History.Archives[0]); strings.Contains(shown, "quarter") != (bytes > wholeRead) {
+			if shown := archives.WhatWasRead(w.History.Archives[0]); strings.Contains(shown, "quarter") != (bytes > maxWholeRead) {
 				t.Errorf("the screens say %q", shown)
 			}
 		}
@@ -195,7 +195,7 @@ func TestARehearsalReadsALargeRepositoryInQuarters(t *testing.T) {
 func TestARepositoryThatStallsIsNotDamaged(t *testing.T) {
 	for cause, want := range map[string]bool{"i/o timeout": false, "no such file or directory": true,
 		"timeout.js not found in index": true} {
-		res := stepTend.Step("web1", nil).Result()
+		res := stepCheckRepository.Step("web1", nil).Result()
 		res.Exit, res.Output = 1, []byte("restic=Load(<data/3a>) returned error: "+cause+
 			"\nrestic=Fatal: repository contains errors\nproblem=restic-check\n")
 		if k := (repository{}).readCheck(model.Plan{}, "web1", model.Results{res}); k.isDamaged != want || !k.why.isSet() {
@@ -300,15 +300,15 @@ func TestAPlaceOfAForgottenSnapshotComesFromTheNextOlderOne(t *testing.T) {
 	}
 
 	for _, tt := range []struct {
-		repository listed
+		repository snapshotList
 		want       string
 	}{
-		{listed{}, "/srv/new third, /srv/photos third"},
-		{listed{"ours", map[string]bool{"first": true, "second": true, "third": true}}, "/srv/new third, /srv/photos third"},
-		{listed{"ours", map[string]bool{"first": true, "second": true}}, "/srv/new third, /srv/photos second"},
-		{listed{"ours", map[string]bool{"first": true}}, "/srv/new third, /srv/photos first"},
-		{listed{"ours", map[string]bool{}}, "/srv/new third, /srv/photos third"},
-		{listed{"another", map[string]bool{"first": true}}, "/srv/new third, /srv/photos third"},
+		{snapshotList{}, "/srv/new third, /srv/photos third"},
+		{snapshotList{"ours", map[string]bool{"first": true, "second": true, "third": true}}, "/srv/new third, /srv/photos third"},
+		{snapshotList{"ours", map[string]bool{"first": true, "second": true}}, "/srv/new third, /srv/photos second"},
+		{snapshotList{"ours", map[string]bool{"first": true}}, "/srv/new third, /srv/photos first"},
+		{snapshotList{"ours", map[string]bool{}}, "/srv/new third, /srv/photos third"},
+		{snapshotList{"another", map[string]bool{"first": true}}, "/srv/new third, /srv/photos third"},
 	} {
 		var w expectedData
 		w.add(series, tt.repository)

@@ -157,7 +157,7 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		found.addTo(&p, c, orphans)
 		taken := slices.DeleteFunc(slices.Clone(found.series), func(work model.SeriesWork) bool { return !takesSnapshot(work) })
 		if r, _ := repositoryOn(c, name); len(taken) > 0 {
-			checks = append(checks, r.tend(c, len(taken)))
+			checks = append(checks, r.checkAndForget(c, len(taken)))
 		}
 		warnOfLeftSnapshots(&p, c, name, recorded[name])
 	}

@@ -19,7 +19,7 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	rows := [][]string{{"HOST", "WHAT", "RESULT"}}
 	byNode := rs.ByNode()
-	nights := judgeNights(&v, c, p, rs)
+	nights := judgeRepositories(&v, c, p, rs)
 
 	var failed, lacking failures
 	var made, verified []backups.Archive
@@ -171,7 +171,7 @@ func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
 
 // newBackup returns the record of a series' new file, what its step has printed, and why the series has failed. A suspect file
 // fails its series too. Without a file, the record has no verdict. Only a snapshot needs the night of its host.
-func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *night) (backups.Archive, map[string]string, blocker) {
+func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *resticRun) (backups.Archive, map[string]string, blocker) {
 	seen, why := outcomeOf(c, work, rs)
 	a, isWhole := recordOf(work, seen)
 	switch {

@@ -149,7 +149,7 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 	if a := t.backup; archives.HasSnapshot(a) { // restic brings the files.
 		p.Facts = append(p.Facts, archives.Facts(a, c)...)
 		p.Findings.Add(archives.WarnIfUnverified(a)...)
-		if why := lacksOrOffers(r, a, c, t.hostRun.host, rs); why.isSet() {
+		if why := snapshotBlockerWithOffer(r, a, c, t.hostRun.host, rs); why.isSet() {
 			p.Findings.StopAt(t.hostRun.host, why.why, why.fix)
 		}
 		return
