@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -27,28 +28,35 @@ func QueueOf(req model.Request) string {
 	return req.Cluster
 }
 
+// queueKey returns a run's key in the queue with this name. The keys of a queue sort by the time at which the runs joined.
 func queueKey(name string, r *Run) string { return name + "/" + TimeKey(r.Queued) + "/" + r.ID }
 
 // Enqueue puts a run at the end of its queue, unless it is queued already. It overtakes no run, even after the clock was set back.
 func Enqueue(tx store.Tx, r *Run) error {
-	if in, err := Enqueued(tx, r); in || err != nil {
+	isQueued, err := Enqueued(tx, r)
+	if err != nil || isQueued {
 		return err
 	}
-	if err := Dequeue(tx, r); err != nil {
+	if err := Dequeue(tx, r); err != nil { // An early version may have put the run into another queue.
 		return err
 	}
 
 	now := time.Now().UTC().Round(0)
-	ahead, last, err := readQueue(tx, QueueOf(r.Request))
+	ahead, lastJoined, err := readQueue(tx, QueueOf(r.Request))
+	if err != nil {
+		return err
+	}
+
 	if !r.At.IsZero() { // A run with --at remembers when it joined, and behind which runs.
 		r.Joined = now
 		r.Ahead = ahead
 	}
 
-	if !now.After(last) {
-		now = last.Add(time.Nanosecond)
+	position := now
+	if !position.After(lastJoined) {
+		position = lastJoined.Add(time.Nanosecond)
 	}
-	return errors.Join(err, EnqueueAt(tx, r, now))
+	return EnqueueAt(tx, r, position)
 }
 
 // EnqueueStored is Enqueue for a run that isn't the subject of the current transition. It also writes the run's record.
@@ -59,7 +67,7 @@ func EnqueueStored(tx store.Tx, r *Run) error {
 	return records.Put(tx, r.ID, *r)
 }
 
-// EnqueueAt puts a run into its queue at the position that belongs to the time joined.
+// EnqueueAt puts a run into its queue as if the run had joined at the given time, which decides its position.
 func EnqueueAt(tx store.Tx, r *Run, joined time.Time) error {
 	r.Queued = joined
 	return queue.Put(tx, queueKey(QueueOf(r.Request), r), r.ID)
@@ -70,7 +78,11 @@ func Dequeue(tx store.Tx, r *Run) error {
 	if r.Queued.IsZero() {
 		return nil
 	}
-	return errors.Join(queue.Delete(tx, queueKey(QueueOf(r.Request), r)), queue.Delete(tx, queueKey(r.Request.Cluster, r)))
+
+	if err := queue.Delete(tx, queueKey(QueueOf(r.Request), r)); err != nil {
+		return err
+	}
+	return queue.Delete(tx, queueKey(r.Request.Cluster, r))
 }
 
 // Enqueued reports whether a run is in its queue.
@@ -86,65 +98,87 @@ func Queue(tx store.Tx, name string) (ids []string, err error) {
 	return ids, err
 }
 
-// readQueue is Queue, and also returns the time in the key of the last run.
-func readQueue(tx store.Tx, name string) (ids []string, last time.Time, err error) {
-	cluster, aside := strings.CutSuffix(name, ownQueueSuffix)
-	names, err := namesSharing(tx, cluster, queue.Name)
+// readQueue returns the IDs of the runs in a queue, in order, and the time at which the last of them joined. It merges the queues of
+// all clusters that share a machine.
+func readQueue(tx store.Tx, name string) (ids []string, lastJoined time.Time, err error) {
+	ownCluster, isSecondQueue := strings.CutSuffix(name, ownQueueSuffix)
+	clusters, err := namesSharing(tx, ownCluster, queue.Name)
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+
 	var rows []string // Each row is time/ID.
-	for _, name := range names {
-		if aside {
-			name += ownQueueSuffix
+	for _, cluster := range clusters {
+		prefix := cluster + "/"
+		if isSecondQueue {
+			prefix = cluster + ownQueueSuffix + "/"
 		}
-		err = errors.Join(err, queue.Scan(tx, store.Range{Prefix: name + "/"}, func(key, _ string) bool {
-			rows = append(rows, strings.TrimPrefix(key, name+"/"))
+
+		if err := queue.Scan(tx, store.Range{Prefix: prefix}, func(key, _ string) bool {
+			rows = append(rows, strings.TrimPrefix(key, prefix))
 			return true
-		}))
+		}); err != nil {
+			return nil, time.Time{}, err
+		}
 	}
 
 	slices.Sort(rows)
-	var at, id string
+	var lastTimeKey string
 	for _, row := range rows {
-		at, id, _ = strings.Cut(row, "/")
+		timeKey, id, _ := strings.Cut(row, "/")
 		ids = append(ids, id)
+		lastTimeKey = timeKey
 	}
 
-	last, _ = time.Parse(timeKeyLayout, at) // An empty queue has no time.
-	return ids, last, err
+	lastJoined, _ = time.Parse(timeKeyLayout, lastTimeKey) // An empty queue has no time.
+	return ids, lastJoined, nil
 }
 
-// InQueue counts the runs in a cluster's queue that wait for their turn, and the
-// lost ones that block it. It reads no record of a run.
+// InQueue counts the runs in a cluster's queue that wait for their turn, and the lost runs that block the queue. It reads no record
+// of a run.
 func InQueue(tx store.Tx, cluster string) (waiting, lost int, err error) {
 	ids, err := Queue(tx, cluster)
+	if err != nil {
+		return 0, 0, err
+	}
+
 	for _, id := range ids {
-		state, open, bad := ActiveState(tx, id)
+		state, isOpen, err := ActiveState(tx, id)
+		if err != nil {
+			return 0, 0, err
+		}
+
 		switch {
-		case bad != nil:
-			return 0, 0, bad
-		case !open: // Of the runs that have ended, only lost ones stay in a queue.
+		case !isOpen: // Of the runs that ended, only lost ones stay in a queue.
 			lost++
 		case state == Queued:
 			waiting++
 		}
 	}
 
-	return waiting, lost, err
+	return waiting, lost, nil
 }
 
-// TryAcquire reports whether a run is first in its queue and no other
-// run in it is running or lost. The second condition also holds after a clock
-// was set back.
+// TryAcquire reports whether a run may start: it is first in its queue, and no other run in that queue is running or lost. The
+// second check matters after the clock was set back, because the first run in the queue may then not be the one that started.
 func TryAcquire(tx store.Tx, r *Run) (bool, error) {
 	name := QueueOf(r.Request)
 	ids, err := Queue(tx, name)
-	if err != nil || len(ids) == 0 || ids[0] != r.ID {
+	if err != nil {
 		return false, err
 	}
+	if len(ids) == 0 || ids[0] != r.ID {
+		return false, nil
+	}
+
 	holder, err := Holder(tx, name, r.ID)
-	return holder == "" && err == nil, err
+	if err != nil {
+		return false, err
+	}
+	return holder == "", nil
 }
 
-// Holder returns the run that blocks a queue because it is running or lost, or "". It ignores the run except.
+// Holder returns the ID of the run that blocks a queue because it is running or lost, or "". It ignores the run with the ID except.
 func Holder(tx store.Tx, name, except string) (id string, err error) {
 	ids, err := Queue(tx, name)
 	if err != nil {
@@ -156,7 +190,9 @@ func Holder(tx store.Tx, name, except string) (id string, err error) {
 		if err != nil {
 			return "", err
 		}
-		if ok && (r.State == Running || r.State == Lost) && r.ID != except {
+
+		blocksQueue := r.State == Running || r.State == Lost
+		if ok && blocksQueue && r.ID != except {
 			id = r.ID
 		}
 	}
@@ -170,37 +206,49 @@ var changed = store.Bucket[string]{Name: clusterkeys.Changed}
 // replacedData is the suffix of the key in changed for the last run that destroyed data.
 const replacedData = "/data"
 
-// LastChange returns the last finished run that changed a cluster or may have changed it, or "".
+// LastChange returns the ID of the last finished run that changed a cluster or may have changed it, or "".
 func LastChange(tx store.Tx, cluster string) (id string, err error) {
 	id, _, err = changed.Get(tx, cluster)
 	return id, err
 }
 
-// MissedTurn returns when a queued run's turn came while alsbot was not watching: the previous run's command ended on its node long
-// before alsbot saw that. Otherwise it returns the zero time.
+// MissedTurn returns the time at which a queued run's turn came, if alsbot wasn't watching then: the previous run's command ended on
+// its node long before alsbot saw that. Otherwise it returns the zero time.
 func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 	id, err := LastChange(tx, r.Request.Cluster)
-	// The last change is that of the main queue, which has the cluster's name, so it says nothing about the second queue.
-	if id == "" || err != nil || QueueOf(r.Request) != r.Request.Cluster {
-		return came, err
+	if err != nil {
+		return time.Time{}, err
+	}
+	// The last change is that of the main queue, so it says nothing about the second queue.
+	if id == "" || !r.isInMainQueue() {
+		return time.Time{}, nil
 	}
 
-	last, _, err := records.Get(tx, id)
-	for _, s := range last.Steps {
-		// A late step ended while alsbot wasn't watching. A lost run frees the queue only when a person acknowledges it.
-		if s.Late && s.Ended.After(r.Queued) && last.State != Lost {
+	previous, _, err := records.Get(tx, id)
+	if err != nil {
+		return time.Time{}, err
+	}
+	if previous.State == Lost { // A lost run frees the queue only when a person acknowledges it.
+		return time.Time{}, nil
+	}
+
+	for _, s := range previous.Steps {
+		if s.Late && s.Ended.After(r.Queued) { // A late step ended while alsbot wasn't watching.
 			came = s.Ended
 		}
 	}
-
-	return came, err
+	return came, nil
 }
+
+// isInMainQueue reports whether a run belongs to its cluster's main queue, which has the cluster's name.
+func (r *Run) isInMainQueue() bool { return QueueOf(r.Request) == r.Request.Cluster }
 
 // Changes lists the subjects that a run may have changed on its cluster.
 func Changes(r Run) []model.Subject {
 	if r.Effect == model.Read || r.Started.IsZero() {
 		return nil
 	}
+
 	op := r.Operation() // A procedure isn't in the catalogue, so only its effect counts.
 	if r.Effect == model.Restart || r.Effect == model.Destroy {
 		return append([]model.Subject{model.SubjectRoles}, op.Changes...)
@@ -208,48 +256,56 @@ func Changes(r Run) []model.Subject {
 	return op.Changes
 }
 
-// recordChange records the end of a run that may have changed its cluster.
+// recordChange records an ended run as the last change of its cluster, and of each cluster that shares a machine with it.
 func recordChange(tx store.Tx, r *Run) error {
-	// A run outside the main queue, which has the cluster's name, doesn't affect the cluster's service.
-	if r.Effect == model.Read || r.Started.IsZero() || QueueOf(r.Request) != r.Request.Cluster {
+	isStartedChange := r.Effect != model.Read && !r.Started.IsZero()
+	// A run outside the main queue doesn't affect the cluster's service.
+	if !isStartedChange || !r.isInMainQueue() {
 		return nil
 	}
 
-	subjects := []string{""} // These are suffixes of keys. The empty one is for any change of the cluster.
-	if r.Effect == model.Destroy {
-		subjects = append(subjects, replacedData)
+	clusters, err := namesSharing(tx, r.Request.Cluster, cores.Name)
+	if err != nil {
+		return err
 	}
 
-	names, err := namesSharing(tx, r.Request.Cluster, cores.Name)
-	for _, name := range names {
-		for _, of := range subjects {
-			err = errors.Join(err, changed.Put(tx, name+of, r.ID))
+	for _, cluster := range clusters {
+		if err := changed.Put(tx, cluster, r.ID); err != nil {
+			return err
+		}
+		if r.Effect == model.Destroy {
+			if err := changed.Put(tx, cluster+replacedData, r.ID); err != nil {
+				return err
+			}
 		}
 	}
 
-	return err
+	return nil
 }
 
-// LostOn returns the lost runs in both queues of a cluster.
+// LostOn returns the IDs of the lost runs in both queues of a cluster. An error in one queue doesn't hide the runs of the other.
 func LostOn(tx store.Tx, cluster string) ([]string, error) {
-	lost, err := LostRuns(tx, cluster)
-	more, bad := LostRuns(tx, cluster+ownQueueSuffix)
-	return append(lost, more...), errors.Join(err, bad)
+	inMain, mainErr := LostRuns(tx, cluster)
+	inSecond, secondErr := LostRuns(tx, cluster+ownQueueSuffix)
+	return append(inMain, inSecond...), errors.Join(mainErr, secondErr)
 }
 
-// LostRuns returns the lost runs in a queue, where they stay until a
-// person acknowledges them.
+// LostRuns returns the IDs of the lost runs in a queue, where they stay until a person acknowledges them. A damaged record doesn't
+// hide the others: the list is returned along with the first error.
 func LostRuns(tx store.Tx, name string) (lost []string, err error) {
 	ids, err := Queue(tx, name)
+	if err != nil {
+		return nil, err
+	}
+
+	var firstErr error
 	for _, id := range ids {
-		r, _, bad := Head(tx, id)
-		if err == nil {
-			err = bad
-		}
+		r, _, err := Head(tx, id)
+		firstErr = cmp.Or(firstErr, err)
 		if r.State == Lost {
 			lost = append(lost, id)
 		}
 	}
 
-	return lost, err
+	return lost, firstErr
 }

@@ -15,10 +15,17 @@ const (
 	refusalWindow     = 10 * time.Minute
 	refusalsPerPerson = 10
 	maxRefusals       = 100
+	maxTallies        = 2 * maxRefusals
 )
 
-// Refusal is a command or a press of a button that was refused: nothing has
-// changed.
+// These limits, in bytes, keep the fields of one refusal from growing the audit log.
+const (
+	maxRefusalWhat = 300
+	maxRefusalWhy  = 600
+	maxRefusalName = 100 // This is for the name of a cluster, and the ID of a run.
+)
+
+// Refusal is a command or a press of a button that was refused. Nothing changed.
 type Refusal struct {
 	By      Principal
 	Run     string // Run is the run that was referred to, if it exists.
@@ -31,7 +38,7 @@ type Refusal struct {
 // is over, a second entry counts the repetitions.
 type refusals struct {
 	mu      sync.Mutex
-	until   time.Time // until is the end of the window that the first refusal has opened.
+	until   time.Time // until is the end of the window that the first refusal opened.
 	tallies []tally
 	entries int // entries counts the entries written in this window.
 }
@@ -39,37 +46,37 @@ type refusals struct {
 // tally counts the refusals that have no entry of their own.
 type tally struct {
 	Refusal
-	more int
-	rest bool // rest is true for a tally of all refusals beyond the limits.
+	unlogged   int  // unlogged counts those refusals.
+	isOverflow bool // isOverflow is true for a tally of any refusals beyond the limits, rather than of the repetitions of one.
 }
 
-// Refused records a refusal, or counts it if it is in the log already. Most
-// calls write nothing.
-func (l *Ledger) Refused(ctx context.Context, f Refusal) error {
-	f.What = auditlog.Cut(f.What, 300)
-	f.Why = auditlog.Cut(f.Why, 600)
-	f.Cluster = auditlog.Cut(f.Cluster, 100)
-	f.Run = auditlog.Cut(f.Run, 100)
-	return l.noteAll(ctx, l.refusals.count(f, time.Now()))
+// Refused records a refusal in the audit log, or only counts it if it is in the log already. Most calls write nothing.
+func (l *Ledger) Refused(ctx context.Context, refusal Refusal) error {
+	refusal.What = auditlog.Cut(refusal.What, maxRefusalWhat)
+	refusal.Why = auditlog.Cut(refusal.Why, maxRefusalWhy)
+	refusal.Cluster = auditlog.Cut(refusal.Cluster, maxRefusalName)
+	refusal.Run = auditlog.Cut(refusal.Run, maxRefusalName)
+	return l.noteAll(ctx, l.refusals.count(refusal, time.Now()))
 }
 
-// FlushRefusals writes the counts of repeated refusals if their window is over. With all, it writes them in any case, as alsbot
-// does when it stops.
-func (l *Ledger) FlushRefusals(ctx context.Context, all bool) error {
+// FlushRefusals writes the counts of repeated refusals to the audit log if their window is over. With force, it writes them in any
+// case, as alsbot does when it stops.
+func (l *Ledger) FlushRefusals(ctx context.Context, force bool) error {
 	l.refusals.mu.Lock()
-	entries := l.refusals.flush(time.Now(), all)
+	entries := l.refusals.flush(time.Now(), force)
 	l.refusals.mu.Unlock()
 	return l.noteAll(ctx, entries)
 }
 
+// noteAll appends entries to the audit log in one transaction. It opens no transaction if there are no entries.
 func (l *Ledger) noteAll(ctx context.Context, entries []auditlog.Entry) error {
 	if len(entries) == 0 {
 		return nil
 	}
 
 	return l.st.Update(ctx, func(tx store.Tx) error {
-		for _, en := range entries {
-			if err := auditlog.Note(tx, en); err != nil {
+		for _, entry := range entries {
+			if err := auditlog.Note(tx, entry); err != nil {
 				return err
 			}
 		}
@@ -77,60 +84,72 @@ func (l *Ledger) noteAll(ctx context.Context, entries []auditlog.Entry) error {
 	})
 }
 
-// count counts one refusal and returns the entries that are due.
-func (rs *refusals) count(f Refusal, now time.Time) (due []auditlog.Entry) {
+// count counts one refusal, and returns the audit entries that are due: the counts of a window that is over, and the refusal's own
+// entry unless it is a repetition or beyond the limits.
+func (rs *refusals) count(refusal Refusal, now time.Time) (due []auditlog.Entry) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 
-	const onlyIfDue = false
-	due = rs.flush(now, onlyIfDue)
+	const force = false
+	due = rs.flush(now, force)
 	if len(rs.tallies) == 0 {
 		rs.until = now.Add(refusalWindow)
 	}
 
-	own := 0
+	numOfPerson := 0
 	for i, t := range rs.tallies {
 		// The handle isn't compared, because people can change it.
-		if t.By.Source != f.By.Source || t.By.ID != f.By.ID {
+		if t.By.Source != refusal.By.Source || t.By.ID != refusal.By.ID {
 			continue
 		}
-		own++
-		t.By = f.By
-		if t.Refusal == f || t.rest { // A tally with rest counts all of the person's refusals beyond the limits.
-			rs.tallies[i].more++
+
+		numOfPerson++
+		earlier := t.Refusal
+		earlier.By = refusal.By
+		if earlier == refusal || t.isOverflow {
+			rs.tallies[i].unlogged++
 			return due
 		}
 	}
 
-	switch n := len(rs.tallies); {
-	case own < refusalsPerPerson && rs.entries < maxRefusals:
-		rs.entries++
-		rs.tallies = append(rs.tallies, tally{Refusal: f})
-		return append(due, f.entry(f.What+": "+f.Why))
-	// Beyond the limits, each person gets one tally. When there are too many tallies, all other people share the last.
-	case n < 2*maxRefusals:
-		rs.tallies = append(rs.tallies, tally{Refusal{By: f.By, What: "other commands or presses"}, 1, true})
-	case n == 2*maxRefusals:
-		rs.tallies = append(rs.tallies, tally{Refusal{By: System, What: "commands or presses of other people"}, 1, true})
-	default:
-		rs.tallies[n-1].more++
+	if numOfPerson >= refusalsPerPerson || rs.entries >= maxRefusals {
+		rs.countOverflow(refusal.By)
+		return due
 	}
 
-	return due
+	rs.entries++
+	rs.tallies = append(rs.tallies, tally{Refusal: refusal})
+	return append(due, refusal.entry(refusal.What+": "+refusal.Why))
 }
 
-// flush ends a window that is over, or with all any window, and returns what it has counted beyond its entries.
-func (rs *refusals) flush(now time.Time, all bool) (due []auditlog.Entry) {
-	if !all && now.Before(rs.until) {
+// countOverflow counts a person's first refusal beyond the limits. Each person gets one tally for such refusals. When there are too
+// many tallies, all further people share the last one. The caller holds rs.mu.
+func (rs *refusals) countOverflow(by Principal) {
+	switch numTallies := len(rs.tallies); {
+	case numTallies < maxTallies:
+		ofPerson := Refusal{By: by, What: "other commands or presses"}
+		rs.tallies = append(rs.tallies, tally{Refusal: ofPerson, unlogged: 1, isOverflow: true})
+	case numTallies == maxTallies:
+		ofOthers := Refusal{By: System, What: "commands or presses of other people"}
+		rs.tallies = append(rs.tallies, tally{Refusal: ofOthers, unlogged: 1, isOverflow: true})
+	default:
+		rs.tallies[numTallies-1].unlogged++
+	}
+}
+
+// flush ends the window if it is over, or in any case with force. It returns the audit entries for the refusals that were only
+// counted in that window. The caller holds rs.mu.
+func (rs *refusals) flush(now time.Time, force bool) (due []auditlog.Entry) {
+	if !force && now.Before(rs.until) {
 		return nil
 	}
 
 	for _, t := range rs.tallies {
-		often := times(t.more) + " until " + now.UTC().Format("15:04 MST")
-		if t.rest {
-			due = append(due, t.entry(t.What+", "+often))
-		} else if t.more > 0 {
-			due = append(due, t.entry(often+": "+t.What+": "+t.Why))
+		howOften := moreTimes(t.unlogged) + " until " + now.UTC().Format("15:04 MST")
+		if t.isOverflow {
+			due = append(due, t.entry(t.What+", "+howOften))
+		} else if t.unlogged > 0 {
+			due = append(due, t.entry(howOften+": "+t.What+": "+t.Why))
 		}
 	}
 
@@ -139,13 +158,15 @@ func (rs *refusals) flush(now time.Time, all bool) (due []auditlog.Entry) {
 	return due
 }
 
-func times(n int) string {
+// moreTimes describes a number of repetitions in words.
+func moreTimes(n int) string {
 	if n == 1 {
 		return "once more"
 	}
 	return fmt.Sprintf("%d more times", n)
 }
 
-func (f Refusal) entry(detail string) auditlog.Entry {
-	return auditlog.Entry{By: f.By, Action: auditlog.ActionRefused, Run: f.Run, Cluster: f.Cluster, Detail: detail}
+// entry returns the audit entry for a refusal, with the given text as its detail.
+func (r Refusal) entry(detail string) auditlog.Entry {
+	return auditlog.Entry{By: r.By, Action: auditlog.ActionRefused, Run: r.Run, Cluster: r.Cluster, Detail: detail}
 }

@@ -1,10 +1,10 @@
 package runs
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
+	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/patch/failedhost"
@@ -17,32 +17,43 @@ import (
 
 // This file gives failed runs the next step of a repair, and keeps that advice up to date.
 
-// adviseRepair makes the next step for a broken host the advice of a run that has failed there. Nothing starts behind a lost run, so
-// that keeps its own advice.
+// adviseRepair sets the advice of a run that failed at a broken host to the next step of that host's rollback plan. It also adds the
+// consequences to the verdict's summary. A lost run keeps its own advice, because no repair can start while it blocks the queue.
 func adviseRepair(tx store.Tx, r *Run) error {
 	if r.State == Succeeded || r.State == Lost {
 		return nil
 	}
 
-	ways, err := machinestore.RollbackPlans(tx, r.Request.Cluster)
-	hosts := slices.DeleteFunc(r.failedHosts(), func(host string) bool { return ways[host].Run == "" })
-	if len(hosts) == 0 {
+	rollbacks, err := machinestore.RollbackPlans(tx, r.Request.Cluster)
+	if err != nil {
 		return err
 	}
 
-	w := ways[hosts[0]]
-	r.Repair.Host = hosts[0]
-	if r.Next.Buttons == nil { // Otherwise the plan has stopped at the host, and has this advice already.
-		r.advise(failedhost.AfterRoll(w, r.Next, roll.GoOn(r.ID)))
+	hosts := r.failedHosts()
+	first := slices.IndexFunc(hosts, func(host string) bool { return rollbacks[host].Run != "" })
+	if first < 0 {
+		return nil
 	}
 
-	cases, unread := machinestore.SuspectsOf(tx, r.Request.Cluster)
-	if r.Verdict != nil && !osupdates.IsUndo(r.Request) {
-		r.Verdict.Summary = strings.Join(append([]string{r.Verdict.Summary}, failedhost.Consequences(w, cases.HeldBy(r.ID, w.Works))...), " ")
+	host := hosts[first]
+	rollback := rollbacks[host]
+	r.Repair.Host = host
+	if r.Next.Buttons == nil { // Otherwise the plan stopped at the host, and gave this advice already.
+		r.advise(failedhost.AfterRoll(rollback, r.Next, roll.GoOn(r.ID)))
 	}
-	return errors.Join(err, unread)
+
+	cases, err := machinestore.SuspectsOf(tx, r.Request.Cluster)
+	if err != nil {
+		return err
+	}
+	if r.Verdict != nil && !osupdates.IsUndo(r.Request) {
+		consequences := failedhost.Consequences(rollback, cases.HeldBy(r.ID, rollback.Works))
+		r.Verdict.Summary = strings.Join(append([]string{r.Verdict.Summary}, consequences...), " ")
+	}
+	return nil
 }
 
+// advise sets the advice of a run, and of its verdict if it has one.
 func (r *Run) advise(next model.Advice) {
 	r.Next = next
 	if r.Verdict != nil {
@@ -50,62 +61,88 @@ func (r *Run) advise(next model.Advice) {
 	}
 }
 
-// failedHosts returns the hosts whose turns have failed, or the subjects of the finding that has stopped the plan.
+// failedHosts returns the hosts whose turns failed, followed by the subjects and nodes of the finding that stopped the plan.
 func (r *Run) failedHosts() (hosts []string) {
 	for _, s := range r.Steps {
-		if s.Bad() && s.Step.Turn.Node != "" && s.Step.Turn.Phase != turn.Others {
+		// A step of the phase Others checks the other hosts, so its failure says nothing about the host whose turn it is.
+		isAboutOwnHost := s.Step.Turn.Node != "" && s.Step.Turn.Phase != turn.Others
+		if s.Bad() && isAboutOwnHost {
 			hosts = append(hosts, s.Step.Turn.Node)
 		}
 	}
-	f, _ := r.Plan.Stopped()
-	return prose.Unique(slices.Concat(hosts, f.Subjects, f.Nodes))
+
+	finding, _ := r.Plan.Stopped()
+	return prose.Unique(slices.Concat(hosts, finding.Subjects, finding.Nodes))
 }
 
 // recentRuns is how many of a cluster's runs are searched for advice that is out of date.
 const recentRuns = 200
 
-// renewAdvice gives the earlier failures of a repair its present step, once an undo or a patch has ended. Their messages would
-// otherwise offer a step that was taken already.
+// renewAdvice is called when a run ends. After an undo or a patch, it updates the advice of the cluster's earlier failed runs to the
+// present step of their repair. Their messages would otherwise offer a step that was taken already.
 func renewAdvice(tx store.Tx, ended *Run) error {
-	if ended.Request.Dry || !osupdates.IsUndo(ended.Request) && (!osupdates.IsPatch(ended.Request) || ended.Started.IsZero()) {
+	isStartedPatch := osupdates.IsPatch(ended.Request) && !ended.Started.IsZero()
+	mayBeRepairStep := osupdates.IsUndo(ended.Request) || isStartedPatch
+	if ended.Request.Dry || !mayBeRepairStep {
 		return nil
 	}
-	if held := ended.Cluster.Suspects; len(held.Held)+len(held.Allowed) == 0 {
+	if suspects := ended.Cluster.Suspects; len(suspects.Held) == 0 && len(suspects.Allowed) == 0 {
 		return nil
 	}
 
-	var failed []string
+	var failedIDs []string
 	searched := 0
-	err := LatestHeads(tx, ended.Request.Cluster, func(r Run) bool {
+	if err := LatestHeads(tx, ended.Request.Cluster, func(r Run) bool {
 		if r.State == Failed && r.ID != ended.ID {
-			failed = append(failed, r.ID)
+			failedIDs = append(failedIDs, r.ID)
 		}
 		searched++
 		return searched < recentRuns
-	})
-
-	ways, unread := machinestore.RollbackPlans(tx, ended.Request.Cluster)
-	err = errors.Join(err, unread)
-	for _, id := range failed {
-		outline, unread := getExistingOutline(tx, id)
-		old := outline.run()
-		err = errors.Join(err, unread)
-		if old.Repair.Host == "" || old.Repair.InProgress() {
-			continue
-		}
-
-		next, host := failedhost.AfterRepair(old.Request.Cluster, old.Repair.Host), ""
-		if w, isBroken := ways[old.Repair.Host]; isBroken {
-			next, host = failedhost.Advice(w, model.Advice{}), old.Repair.Host
-		}
-
-		if !slices.Equal(next.Offers, old.Next.Offers) {
-			err = errors.Join(err, Post(tx, Outgoing{Kind: PostRun, Run: id}), amend(tx, id, func(r *Run) {
-				r.Repair.Host = host
-				r.advise(next)
-			}))
-		}
+	}); err != nil {
+		return err
 	}
 
-	return err
+	rollbacks, err := machinestore.RollbackPlans(tx, ended.Request.Cluster)
+	if err != nil {
+		return err
+	}
+
+	for _, id := range failedIDs {
+		if err := renewAdviceOf(tx, id, rollbacks); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// renewAdviceOf gives one failed run the present step of its broken host's rollback plan, and updates the run's message if the offered
+// commands differ. It leaves alone a run that names no broken host, or whose automatic repair is still in progress.
+func renewAdviceOf(tx store.Tx, id string, rollbacks map[string]machine.RollbackPlan) error {
+	outline, err := getExistingOutline(tx, id)
+	if err != nil {
+		return err
+	}
+
+	failed := outline.run()
+	if failed.Repair.Host == "" || failed.Repair.InProgress() {
+		return nil
+	}
+
+	brokenHost := ""
+	next := failedhost.AfterRepair(failed.Request.Cluster, failed.Repair.Host)
+	if rollback, isBroken := rollbacks[failed.Repair.Host]; isBroken {
+		brokenHost = failed.Repair.Host
+		next = failedhost.Advice(rollback, model.Advice{})
+	}
+	if slices.Equal(next.Offers, failed.Next.Offers) {
+		return nil
+	}
+
+	if err := Post(tx, Outgoing{Kind: PostRun, Run: id}); err != nil {
+		return err
+	}
+	return amend(tx, id, func(r *Run) {
+		r.Repair.Host = brokenHost
+		r.advise(next)
+	})
 }

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,141 +16,215 @@ import (
 )
 
 // This file carries out `os.on_failure: undo`. Each step is a run of `os undo`, or of `os patch` if it puts an undo's versions back.
-// It is created in the transaction that ends the patch or the step before, so a crash neither loses nor repeats one.
-// The patch keeps the list of the steps, and gets their outcome.
+// Each step is created in the transaction that ends the patch or the step before, so a crash neither loses nor repeats a step.
+// The failed run of `os patch` keeps the list of the steps, and gets their outcome.
 
-// continueRepair requests the next automatic step after a run that has ended, or records that none follows.
-func continueRepair(tx store.Tx, ended *Run) (err error) {
-	patch := *ended
-	if isStep := ended.After != "" && (osupdates.IsUndo(ended.Request) || osupdates.IsPatch(ended.Request)); isStep {
-		if patch, _, err = Get(tx, ended.After); err != nil || !patch.Repair.InProgress() {
-			return err
-		}
-	} else if ended.Repair.Host == "" || ended.Verdict == nil || !osupdates.UndoesFailures(*ended.Plan) {
-		return nil
-	}
-
-	ways, err := machinestore.RollbackPlans(tx, patch.Request.Cluster)
-	taken, unread := stepsTaken(tx, patch)
-	if err = errors.Join(err, unread); err != nil {
+// continueRepair is called when a run ends. If the run is a failed patch that is to be undone automatically, or a step of such a
+// repair, continueRepair requests the next step. If no step follows, it records the outcome of the repair in the patch.
+func continueRepair(tx store.Tx, ended *Run) error {
+	patch, isUnderRepair, err := patchUnderRepair(tx, ended)
+	if err != nil || !isUnderRepair {
 		return err
 	}
 
-	switch next, found := failedhost.Automatic(ways, patch.ID, patch.brokenHosts(), taken); {
-	case found && ended.mayBeFollowed():
-		err = requestStep(tx, &patch, ended, next)
-	case len(taken) == 0:
-		return nil
-	default:
-		err = concludeRepair(tx, &patch, ended, ways, taken)
+	rollbacks, err := machinestore.RollbackPlans(tx, patch.Request.Cluster)
+	if err != nil {
+		return err
+	}
+	taken, err := stepsTaken(tx, patch)
+	if err != nil {
+		return err
 	}
 
-	if patch.ID == ended.ID {
+	next, hasNext := failedhost.Automatic(rollbacks, patch.ID, patch.brokenHosts(), taken)
+	switch {
+	case hasNext && ended.mayBeFollowed():
+		err = requestStep(tx, &patch, ended, next)
+	case len(taken) == 0: // No repair began, so there is no outcome to record.
+		return nil
+	default:
+		err = concludeRepair(tx, &patch, ended, rollbacks, taken)
+	}
+	if err != nil {
+		return err
+	}
+
+	if patch.ID == ended.ID { // The caller continues to work with ended.
 		*ended = patch
 	}
 
-	return errors.Join(err, Post(tx, Outgoing{Kind: PostRun, Run: patch.ID}), amend(tx, patch.ID, func(r *Run) {
-		r.Repair, r.Rechecked = patch.Repair, patch.Rechecked
+	if err := Post(tx, Outgoing{Kind: PostRun, Run: patch.ID}); err != nil {
+		return err
+	}
+	return amend(tx, patch.ID, func(r *Run) {
+		r.Repair = patch.Repair
+		r.Rechecked = patch.Rechecked
 		r.advise(patch.Next)
-	}))
+	})
 }
 
-// mayBeFollowed reports whether alsbot knows how a run has ended, and whether nothing and nobody has stopped it.
+// patchUnderRepair returns the failed patch whose automatic repair an ended run begins or continues: the run itself, or the patch
+// to which it belongs as a step. isUnderRepair is false if there is no such patch.
+func patchUnderRepair(tx store.Tx, ended *Run) (patch Run, isUnderRepair bool, err error) {
+	isUndoOrPatch := osupdates.IsUndo(ended.Request) || osupdates.IsPatch(ended.Request)
+	isStep := ended.After != "" && isUndoOrPatch
+	if !isStep {
+		brokeHost := ended.Repair.Host != "" && ended.Verdict != nil
+		return *ended, brokeHost && osupdates.UndoesFailures(*ended.Plan), nil
+	}
+
+	patch, _, err = Get(tx, ended.After)
+	if err != nil {
+		return Run{}, false, err
+	}
+	return patch, patch.Repair.InProgress(), nil
+}
+
+// mayBeFollowed reports whether alsbot may request another automatic step after this run. The run's outcome must be known, and nobody
+// may have cancelled it. A run that never started may be followed only if its plan found that the undo needs more packages, is
+// needless, or has only excluded packages.
 func (r *Run) mayBeFollowed() bool {
-	isKnown := (r.State == Failed || r.State == Succeeded) && !slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unknown })
-	if !isKnown || r.Cancel != nil {
+	hasOutcome := r.State == Failed || r.State == Succeeded
+	hasUnknownStep := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unknown })
+	if !hasOutcome || hasUnknownStep || r.Cancel != nil {
 		return false
 	}
-	for _, a := range r.attempts() {
-		if a.Result == failedhost.NeedsMore || a.Result == failedhost.Needless || a.Result == failedhost.AllExcluded {
+
+	for _, attempt := range r.attempts() {
+		switch attempt.Result {
+		case failedhost.NeedsMore, failedhost.Needless, failedhost.AllExcluded:
 			return true
 		}
 	}
 	return !r.Started.IsZero()
 }
 
-// brokenHosts returns the hosts that were healthy before a patch, and have failed with its packages. A site that was lost during
-// the turn of another host may depend on that one.
+// brokenHosts returns the sorted hosts that were healthy before a patch, and failed with its packages. It leaves out a host that lost
+// a site during the turn of another host, because the site may depend on that other host.
 func (r *Run) brokenHosts() (hosts []string) {
-	for host, got := range r.packagesOfFailedHosts() {
-		isShared := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Turn.Node == host && len(s.Services.Beside) > 0 })
-		if len(got) > 0 && !r.wasUnhealthy(host) && !isShared {
+	for host, packages := range r.packagesOfFailedHosts() {
+		lostSiteBesideOthers := slices.ContainsFunc(r.Steps, func(s StepRecord) bool {
+			return s.Step.Turn.Node == host && len(s.Services.Beside) > 0
+		})
+		if len(packages) > 0 && !r.wasUnhealthy(host) && !lostSiteBesideOthers {
 			hosts = append(hosts, host)
 		}
 	}
+
 	slices.Sort(hosts)
 	return hosts
 }
 
-// requestStep creates the run of a step. It takes the place in the queue that the run before it had, so no other change comes between.
-func requestStep(tx store.Tx, patch, before *Run, a failedhost.Action) (err error) {
-	req := model.Request{
-		Operation: osupdates.Undo.Name, Cluster: a.Cluster, Args: append([]string{a.Run}, a.Packages...),
-		Flags: map[string][]string{model.FlagNode: {strings.Join(a.Hosts, ",")}},
-	}
-	if a.Verb == failedhost.Install {
-		req = osupdates.PutBackRequest(a.Cluster, a.Packages, a.Hosts)
-	}
-
+// requestStep creates the run for the next step of a patch's automatic repair, and adds it to patch. previous is the run that just
+// ended: the patch itself, or the step before. The new run takes that run's place in the queue, so no other change comes between.
+func requestStep(tx store.Tx, patch, previous *Run, action failedhost.Action) error {
+	req := requestFor(action)
 	req.Reason = "run " + patch.ID + " has failed"
 	step := Run{
-		ID: NewID(fmt.Sprint(patch.ID, "/undo/", len(patch.Repair.Steps))), Text: req.Command(), Request: req, Effect: model.Restart,
-		By: System, State: Planned, Asked: time.Now().UTC().Round(0), After: patch.ID,
-		Origin: Origin{Channel: patch.Origin.Channel, Thread: patch.Origin.Thread},
+		ID:      NewID(fmt.Sprint(patch.ID, "/undo/", len(patch.Repair.Steps))),
+		Text:    req.Command(),
+		Request: req,
+		Effect:  model.Restart,
+		By:      System,
+		State:   Planned,
+		Asked:   time.Now().UTC().Round(0),
+		After:   patch.ID,
+		Origin:  Origin{Channel: patch.Origin.Channel, Thread: patch.Origin.Thread},
 	}
+
 	patch.Repair.Steps = append(slices.Clip(patch.Repair.Steps), step.ID)
 	patch.Next = failedhost.WhileInProgress(step.ID)
-	if before.ID != patch.ID {
-		err = amend(tx, before.ID, func(r *Run) {
+
+	if previous.ID != patch.ID { // The message of the step before now points to the new step.
+		if err := amend(tx, previous.ID, func(r *Run) {
 			r.Repair.Host = ""
 			r.advise(failedhost.AfterStep(step.ID))
-		})
+		}); err != nil {
+			return err
+		}
 	}
 
-	return errors.Join(err, EnqueueAt(tx, &step, before.Queued), Create(tx, &step))
+	if err := EnqueueAt(tx, &step, previous.Queued); err != nil {
+		return err
+	}
+	return Create(tx, &step)
 }
 
-// stepsTaken returns what the automatic steps after a patch have done.
-func stepsTaken(tx store.Tx, patch Run) (all []failedhost.Taken, _ error) {
-	lost := patch.lostNames()
+// requestFor returns the request for a step of an automatic repair: `os undo`, or `os patch` if the step puts undone versions back.
+func requestFor(action failedhost.Action) model.Request {
+	if action.Verb == failedhost.Install {
+		return osupdates.PutBackRequest(action.Cluster, action.Packages, action.Hosts)
+	}
+
+	return model.Request{
+		Operation: osupdates.Undo.Name,
+		Cluster:   action.Cluster,
+		Args:      append([]string{action.Run}, action.Packages...),
+		Flags:     map[string][]string{model.FlagNode: {strings.Join(action.Hosts, ",")}},
+	}
+}
+
+// stepsTaken returns what each automatic step after a failed patch did, in order.
+func stepsTaken(tx store.Tx, patch Run) ([]failedhost.Taken, error) {
+	var taken []failedhost.Taken
+	lostByPatch := patch.lostNames()
 	for _, id := range patch.Repair.Steps {
-		step, isKept, err := Get(tx, id)
+		step, exists, err := Get(tx, id)
 		if err != nil {
 			return nil, err
 		}
-
-		if !isKept { // Retention has removed it while a later step was waiting.
+		if !exists { // Retention removed the step while a later step was waiting.
 			continue
 		}
 
-		t := failedhost.Taken{Packages: step.Request.Args[1:], Hosts: strings.Split(step.Request.Flag(model.FlagNode), ",")}
-		if osupdates.IsPatch(step.Request) {
-			t.Packages, t.PutsBack = step.Request.Args, true
-			t.Lost = step.lostNames()
-			t.HasPutBack = !slices.ContainsFunc(t.Hosts, func(host string) bool { return !step.wasFailing(host) })
-		}
-
-		attempts, traces := step.attempts(), step.traces()
-		for _, host := range t.Hosts {
-			if traces[host].Drained || traces[host].Changed {
-				t.Reached = append(t.Reached, host)
-			}
-			if a := attempts[host]; a.Result == failedhost.Helped || t.PutsBack && traces[host].Healthy {
-				t.Passed = append(t.Passed, host)
-				t.Helped = prose.Unique(append(t.Helped, a.Gone...))
-			} else if a.Result == failedhost.DidNotHelp {
-				t.InVain = prose.Unique(append(t.InVain, a.Gone...))
-				t.Cost = prose.Unique(append(t.Cost, slices.DeleteFunc(a.Cost, func(name string) bool { return slices.Contains(lost, name) })...))
-			}
-		}
-
-		all = append(all, t)
+		taken = append(taken, step.asRepairStep(lostByPatch))
 	}
 
-	return all, nil
+	return taken, nil
 }
 
-// lostNames returns all that the comparisons of a run have found missing.
+// asRepairStep returns what a run did as a step of an automatic repair. lostByPatch contains the services and sites that the failed
+// patch had already broken, which don't count as a cost of the step.
+func (r *Run) asRepairStep(lostByPatch []string) failedhost.Taken {
+	taken := failedhost.Taken{
+		Packages: r.Request.Args[1:], // The first argument of an undo is the ID of the patch.
+		Hosts:    strings.Split(r.Request.Flag(model.FlagNode), ","),
+	}
+	if osupdates.IsPatch(r.Request) {
+		taken.Packages = r.Request.Args
+		taken.PutsBack = true
+		taken.Lost = r.lostNames()
+
+		// Putting back worked if the installation went well on each host, all of which were failing before.
+		wasNotPutBack := func(host string) bool { return !r.wasFailing(host) }
+		taken.HasPutBack = !slices.ContainsFunc(taken.Hosts, wasNotPutBack)
+	}
+
+	attempts := r.attempts()
+	traces := r.traces()
+	for _, host := range taken.Hosts {
+		attempt := attempts[host]
+		trace := traces[host]
+		if trace.Drained || trace.Changed {
+			taken.Reached = append(taken.Reached, host)
+		}
+
+		isHealthyAfterPutBack := taken.PutsBack && trace.Healthy
+		switch {
+		case attempt.Result == failedhost.Helped || isHealthyAfterPutBack:
+			taken.Passed = append(taken.Passed, host)
+			taken.Helped = prose.Unique(append(taken.Helped, attempt.Gone...))
+		case attempt.Result == failedhost.DidNotHelp:
+			newlyLost := slices.DeleteFunc(attempt.Cost, func(name string) bool { return slices.Contains(lostByPatch, name) })
+			taken.InVain = prose.Unique(append(taken.InVain, attempt.Gone...))
+			taken.Cost = prose.Unique(append(taken.Cost, newlyLost...))
+		}
+	}
+
+	return taken
+}
+
+// lostNames returns the names of the services, sites and other things that a run's comparisons with baselines found missing.
 func (r *Run) lostNames() (names []string) {
 	for _, s := range r.Steps {
 		for _, loss := range s.Services.Lost {
@@ -161,113 +234,165 @@ func (r *Run) lostNames() (names []string) {
 	return names
 }
 
-// concludeRepair gives a patch the outcome of its automatic steps, the last of which has just ended.
-func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.RollbackPlan, taken []failedhost.Taken) error {
+// concludeRepair ends the automatic repair of a patch. It writes the outcome of the steps and the advice for people into patch, which
+// the caller stores. last is the last step, which just ended.
+func concludeRepair(tx store.Tx, patch, last *Run, rollbacks map[string]machine.RollbackPlan, taken []failedhost.Taken) error {
 	machines, err := machinestore.Of(tx, patch.Request.Cluster)
-	cases, unread := machinestore.SuspectsOf(tx, patch.Request.Cluster)
-	o := failedhost.Outcome{Taken: taken, Lost: cases.LostIn(patch.ID), Sources: cases.SourcesIn(patch.ID), Down: downtime(patch, last)}
-	attempts, isAnyOut := last.attempts(), false
+	if err != nil {
+		return err
+	}
+	cases, err := machinestore.SuspectsOf(tx, patch.Request.Cluster)
+	if err != nil {
+		return err
+	}
 
-	for _, host := range patch.leftHosts(machines) {
+	outcome := failedhost.Outcome{
+		Taken:   taken,
+		Lost:    cases.LostIn(patch.ID),
+		Sources: cases.SourcesIn(patch.ID),
+		Down:    downtime(patch, last),
+	}
+
+	attempts := last.attempts()
+	isAnyOut := false
+	for _, host := range patch.affectedHosts(machines) {
 		isOut := machines[host].IsOut()
-		// A host that has left the config has no record, which says nothing about its health.
-		isBack := !isOut && slices.ContainsFunc(taken, func(t failedhost.Taken) bool { return slices.Contains(t.Passed, host) })
-		if !isBack && !ways[host].Works && attempts[host].Result != failedhost.Needless {
-			o.Broken = append(o.Broken, host)
-		} else {
-			o.Repaired = append(o.Repaired, host)
-		}
 		isAnyOut = isAnyOut || isOut
+
+		// A host that was removed from the config has no record, which says nothing about its health. So it must have passed a step too.
+		passedStep := slices.ContainsFunc(taken, func(t failedhost.Taken) bool { return slices.Contains(t.Passed, host) })
+		isBack := passedStep && !isOut
+		needsNoUndo := rollbacks[host].Works || attempts[host].Result == failedhost.Needless
+		if isBack || needsNoUndo {
+			outcome.Repaired = append(outcome.Repaired, host)
+		} else {
+			outcome.Broken = append(outcome.Broken, host)
+		}
 	}
 
-	o.Held = cases.HeldBy(patch.ID, !isAnyOut)
-	o.Lacking, o.Missing = patch.missing(o)
-	o.Keeping = patch.passedWith(o.Held)
-	patch.Repair = failedhost.Progress{Steps: patch.Repair.Steps, Over: true, Works: len(o.Broken) == 0}
+	outcome.Held = cases.HeldBy(patch.ID, !isAnyOut)
+	outcome.Lacking, outcome.Missing = patch.missingUpdates(outcome)
+	outcome.Keeping = patch.passedWith(outcome.Held)
+	patch.Repair = failedhost.Progress{Steps: patch.Repair.Steps, Over: true, Works: len(outcome.Broken) == 0}
 
-	switch place := patch.Sequence; {
-	case len(o.Broken) > 0:
-		patch.handOver(&o, last, ways, machines[o.Broken[0]])
-	case place != nil && place.Nth < place.Of: // The later clusters wait too.
-		patch.Next = o.Advice(patch.Request.Cluster, patch.ID, place.Run)
-	case o.Missing > 0 || isAnyOut:
-		patch.Next = o.Advice(patch.Request.Cluster, patch.ID, patch.ID)
-	default:
-		patch.Next = o.Advice(patch.Request.Cluster, patch.ID, "")
+	if len(outcome.Broken) > 0 {
+		patch.handOver(&outcome, last, rollbacks, machines[outcome.Broken[0]])
+	} else {
+		hasWorkLeft := outcome.Missing > 0 || isAnyOut
+		patch.Next = outcome.Advice(patch.Request.Cluster, patch.ID, patch.runToRetry(hasWorkLeft))
 	}
 
-	patch.Rechecked = &Later{At: last.Ended, Text: o.String()}
-	return errors.Join(err, unread)
+	patch.Rechecked = &Later{At: last.Ended, Text: outcome.String()}
+	return nil
 }
 
-// handOver gives a patch the step that a person has to take for the first host that is still broken. record is that host's.
-func (r *Run) handOver(o *failedhost.Outcome, last *Run, ways map[string]machine.RollbackPlan, record machine.Record) {
-	host := o.Broken[0]
+// runToRetry returns the ID of the run whose retry does what is left after this patch was repaired, or "" if nothing is left.
+// hasWorkLeft is true if the patch's own cluster still lacks updates, or has a host that is out of service.
+func (r *Run) runToRetry(hasWorkLeft bool) string {
+	switch {
+	case r.Sequence != nil && r.Sequence.Nth < r.Sequence.Of: // The later clusters of the sequence wait too.
+		return r.Sequence.Run
+	case hasWorkLeft:
+		return r.ID
+	default:
+		return ""
+	}
+}
+
+// handOver hands a repair that didn't succeed over to people. It sets the patch's advice to the next step for the first host that is
+// still broken, and completes the outcome with why alsbot stopped. last is the last automatic step, and record is that host's record.
+func (r *Run) handOver(outcome *failedhost.Outcome, last *Run, rollbacks map[string]machine.RollbackPlan, record machine.Record) {
+	host := outcome.Broken[0]
+	result := last.attempts()[host].Result
+	undoRanToEnd := result == failedhost.DidNotHelp || result == failedhost.AllExcluded
 	hasPutBack := osupdates.IsPatch(last.Request) && last.wasFailing(host)
-	if result := last.attempts()[host].Result; result != failedhost.DidNotHelp && result != failedhost.AllExcluded && !hasPutBack {
-		o.Blocker = last.Why()
+	if !undoRanToEnd && !hasPutBack {
+		outcome.Blocker = last.Why()
 	}
 
-	switch w, found := ways[host]; {
-	case last.State != Lost && found:
+	rollback, hasRollback := rollbacks[host]
+	isOnlyDrained := record.Has(machine.Drained) && !record.Has(machine.Unfinished)
+	isQueueFree := last.State != Lost
+	switch {
+	case isQueueFree && hasRollback:
+		outcome.Rollback = rollback
 		r.Repair.Host = host
-		o.Rollback, r.Next = w, failedhost.Advice(w, model.Advice{})
-	case last.State != Lost && record.Has(machine.Drained) && !record.Has(machine.Unfinished):
-		o.OnlyDrained = true
+		r.Next = failedhost.Advice(rollback, model.Advice{})
+	case isQueueFree && isOnlyDrained:
+		outcome.OnlyDrained = true
 		r.Next = model.Offer("To put "+host+" back in service, type %s.", r.Cluster.Command("undrain", host))
 	default:
 		r.Next = model.Offer("To see what the last undo did, type %s.", model.Typed("run "+last.ID))
 	}
 }
 
-// passedWith returns the hosts that have passed a patch with one of some versions.
+// passedWith returns the hosts on which a patch installed at least one of the versions, and which didn't fail.
 func (r *Run) passedWith(versions []string) (hosts []string) {
 	failed := r.packagesOfFailedHosts()
-	isAmong := func(one model.Software) bool { return slices.Contains(versions, one.String()) }
+	isListed := func(software model.Software) bool { return slices.Contains(versions, software.String()) }
 	for _, s := range r.Steps {
 		_, hasFailed := failed[s.Step.Node]
-		if !hasFailed && osupdates.IsInstallation(s.Step) && s.Begun && slices.ContainsFunc(osupdates.InstalledBy(s.Step), isAmong) {
+		isBegunInstallation := osupdates.IsInstallation(s.Step) && s.Begun
+		if hasFailed || !isBegunInstallation {
+			continue
+		}
+
+		if slices.ContainsFunc(osupdates.InstalledBy(s.Step), isListed) {
 			hosts = append(hosts, s.Step.Node)
 		}
 	}
 	return hosts
 }
 
-// leftHosts returns the hosts that a patch has broken, and the others that it has left out of service.
-func (r *Run) leftHosts(machines map[string]machine.Record) []string {
-	isLeft := func(item machine.Item) bool {
-		return item.Run == r.ID && (item.Kind == machine.Unfinished || item.Kind == machine.Drained)
+// affectedHosts returns the hosts that a patch broke, followed by the other hosts that it left drained or half changed.
+func (r *Run) affectedHosts(machines map[string]machine.Record) []string {
+	keepsOutOfService := func(item machine.Item) bool {
+		isUnfinishedOrDrained := item.Kind == machine.Unfinished || item.Kind == machine.Drained
+		return item.Run == r.ID && isUnfinishedOrDrained
 	}
-	others := slices.DeleteFunc(r.Cluster.NodeNames(), func(host string) bool { return !slices.ContainsFunc(machines[host].Items, isLeft) })
-	return prose.Unique(append(r.brokenHosts(), others...))
+
+	hosts := r.brokenHosts()
+	for _, host := range r.Cluster.NodeNames() {
+		if slices.ContainsFunc(machines[host].Items, keepsOutOfService) {
+			hosts = append(hosts, host)
+		}
+	}
+	return prose.Unique(hosts)
 }
 
-// downtime returns the time from the first installation on a broken host to the end of the last undo.
+// downtime returns the time from the patch's first installation on a broken host to the end of the last step of the repair.
 func downtime(patch, last *Run) (longest time.Duration) {
 	broken := patch.brokenHosts()
 	for _, s := range patch.Steps {
-		if osupdates.IsInstallation(s.Step) && slices.Contains(broken, s.Step.Node) && !s.Started.IsZero() {
+		isStartedInstallation := osupdates.IsInstallation(s.Step) && !s.Started.IsZero()
+		if isStartedInstallation && slices.Contains(broken, s.Step.Node) {
 			longest = max(longest, last.Ended.Sub(s.Started))
 		}
 	}
 	return longest
 }
 
-// missing returns the hosts that lack updates of a patch after its repair, and how many of those a new run may install.
-func (r *Run) missing(o failedhost.Outcome) (hosts []string, count int) {
-	var undone, versions []string
-	for _, t := range o.Taken {
-		undone = append(undone, t.InVain...)
+// missingUpdates returns the hosts that lack updates of a patch after its repair, and the number of those updates. An update is
+// missing if it was never sent to a host, or was undone in vain. Versions that stay held back don't count: no run may install them.
+func (r *Run) missingUpdates(outcome failedhost.Outcome) (hosts []string, count int) {
+	var undoneInVain []string
+	for _, taken := range outcome.Taken {
+		undoneInVain = append(undoneInVain, taken.InVain...)
 	}
 
+	var versions []string
 	for _, s := range r.Steps {
 		if !osupdates.IsInstallation(s.Step) {
 			continue
 		}
-		for _, one := range osupdates.InstalledBy(s.Step) {
-			lacks := !s.Sent || slices.Contains(o.Repaired, s.Step.Node) && slices.Contains(undone, one.String())
-			if lacks && !slices.Contains(o.Held, one.String()) {
-				hosts, versions = append(hosts, s.Step.Node), append(versions, one.String())
+
+		for _, software := range osupdates.InstalledBy(s.Step) {
+			version := software.String()
+			wasUndone := slices.Contains(outcome.Repaired, s.Step.Node) && slices.Contains(undoneInVain, version)
+			isMissing := !s.Sent || wasUndone
+			if isMissing && !slices.Contains(outcome.Held, version) {
+				hosts = append(hosts, s.Step.Node)
+				versions = append(versions, version)
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"errors"
 	"slices"
 
 	"alsbot/internal/model"
@@ -16,99 +15,127 @@ const maxContinued = 100
 
 // retryOf returns the ID of the run that a retry continues, or "".
 func (r Run) retryOf() string {
-	// The retries of release 1.1.0 have that run only in their history.
+	// Release 1.1.0 stored that ID only in the history of a retry.
 	if r.RetryOf == "" && r.Retry {
 		return r.Cluster.History.Rolls.Run
 	}
 	return r.RetryOf
 }
 
-// Continued returns the runs that a retry continues: the one that it names, the one which that run names, and so on. The list ends
-// before a run that has succeeded, because the retry of such a run starts anew.
+// Continued returns the runs that a retry continues: the run that it names, the run which that run names, and so on. The list ends
+// before a run that succeeded, because the retry of such a run starts anew.
 func Continued(tx store.Tx, r Run) (earlier []Run, err error) {
-	for id := r.retryOf(); id != "" && len(earlier) < maxContinued; {
-		before, kept, err := records.Get(tx, id)
-		if err != nil || !kept || before.State == Succeeded {
+	id := r.retryOf()
+	for id != "" && len(earlier) < maxContinued {
+		previous, exists, err := records.Get(tx, id)
+		if err != nil {
 			return earlier, err
 		}
-		earlier = append(earlier, before)
-		id = before.retryOf()
+		if !exists || previous.State == Succeeded {
+			break
+		}
+
+		earlier = append(earlier, previous)
+		id = previous.retryOf()
 	}
 	return earlier, nil
 }
 
-// AddContinued adds to a run's history what the runs that it continues have done.
+// AddContinued adds to the history h of a retry what the runs that it continues did: their IDs, the packages that they attempted to
+// install, and how far their roll got.
 func AddContinued(tx store.Tx, r Run, h *model.History) error {
-	earlier, err := Continued(tx, r)
-	named := slices.IndexFunc(earlier, Run.hasBegunRoll)
-	lastOfNamed := ""
-	if err == nil && named >= 0 {
-		lastOfNamed = earlier[named].ID
-		earlier, err = withOtherRetries(tx, r, earlier)
-	}
-
-	h.Rolls.Retry = r.Retry
-	for _, before := range earlier {
-		h.Rolls.Continued = append(h.Rolls.Continued, before.ID)
-	}
-
-	earlier = slices.DeleteFunc(earlier, func(before Run) bool {
-		// A procedure whose definition has changed does other work.
-		return !before.hasBegunRoll() || before.Request.Definition != r.Request.Definition
-	})
-
-	for _, before := range earlier {
-		if before.Plan.Operation == osupdates.Patch.Name {
-			h.Attempted = append(h.Attempted, ops.SoftwareOf(*before.Plan)...)
-		}
-	}
-
-	h.Attempted = model.SortedSoftware(h.Attempted)
-	if len(earlier) == 0 {
+	continued, err := Continued(tx, r)
+	if err != nil {
 		return err
 	}
 
-	// The progress of the last run includes that of the runs before it. If all turns are done and only the verification has failed,
-	// the retry repeats the work.
-	progress := earlier[0].RollProgress()
-	isCompleted := earlier[0].ID != lastOfNamed && earlier[0].State.isWithoutFault()
-	hasTurnsLeft := slices.ContainsFunc(progress, func(at turn.Progress) bool { return at.State != turn.Done })
-	h.Rolls.Completed = earlier[0].State == Succeeded && !hasTurnsLeft && len(earlier[0].LeftOut()) == 0
-	if isCompleted || hasTurnsLeft {
-		h.Rolls.Run = earlier[0].ID
-		h.Rolls.Nodes = progress
+	lastOwnRoll := "" // This is the newest run with a begun roll among those that r names, directly or not.
+	if i := slices.IndexFunc(continued, Run.hasBegunRoll); i >= 0 {
+		lastOwnRoll = continued[i].ID
+		if continued, err = withOtherRetries(tx, r, continued); err != nil {
+			return err
+		}
 	}
 
-	return err
+	h.Rolls.Retry = r.Retry
+	var rolls []Run
+	for _, earlier := range continued {
+		h.Rolls.Continued = append(h.Rolls.Continued, earlier.ID)
+
+		// A procedure whose definition changed does other work.
+		if earlier.hasBegunRoll() && earlier.Request.Definition == r.Request.Definition {
+			rolls = append(rolls, earlier)
+		}
+	}
+
+	for _, earlier := range rolls {
+		if earlier.Plan.Operation == osupdates.Patch.Name {
+			h.Attempted = append(h.Attempted, ops.SoftwareOf(*earlier.Plan)...)
+		}
+	}
+	h.Attempted = model.SortedSoftware(h.Attempted)
+
+	if len(rolls) > 0 { // The progress of the last run includes that of the runs before it.
+		isOtherRetry := rolls[0].ID != lastOwnRoll
+		addProgress(&h.Rolls, rolls[0], isOtherRetry)
+	}
+	return nil
 }
 
+// addProgress tells a retry how far the last roll before it got, so that the retry skips the turns that are done. isOtherRetry is
+// true if that roll is another retry of the same run, and not a run that the retry names.
+func addProgress(left *turn.Left, last Run, isOtherRetry bool) {
+	progress := last.RollProgress()
+	hasTurnsLeft := slices.ContainsFunc(progress, func(p turn.Progress) bool { return p.State != turn.Done })
+	left.Completed = last.State == Succeeded && !hasTurnsLeft && len(last.LeftOut()) == 0
+
+	// If all turns are done and only the verification failed, the retry gets no progress, and so repeats the work.
+	wasCompletedByOtherRetry := isOtherRetry && last.State.isWithoutFault()
+	if hasTurnsLeft || wasCompletedByOtherRetry {
+		left.Run = last.ID
+		left.Nodes = progress
+	}
+}
+
+// hasBegunRoll reports whether the run is a roll, and has started.
 func (r Run) hasBegunRoll() bool { return !r.Started.IsZero() && r.Plan != nil && r.Plan.Roll != nil }
 
-// withOtherRetries adds the other ended retries of the runs that r continues. Each message keeps its button, so people retry a run
-// that another retry has taken further, or has completed. The run that started last comes first.
+// withOtherRetries returns the runs that r continues, together with their other retries that already ended. Each message keeps its
+// button, so people may retry a run that another retry took further, or completed. The run that started last comes first.
+// continued must not be empty.
 func withOtherRetries(tx store.Tx, r Run, continued []Run) ([]Run, error) {
-	first := continued[len(continued)-1]
-	var later []Run
-	err := LatestHeads(tx, r.Request.Cluster, func(other Run) bool {
-		if other.RetryOf != "" && other.ID != r.ID && other.State.Final() {
-			later = append(later, other)
+	oldest := continued[len(continued)-1]
+	var retries []Run
+	if err := LatestHeads(tx, r.Request.Cluster, func(other Run) bool {
+		isEndedRetry := other.RetryOf != "" && other.State.Final()
+		if isEndedRetry && other.ID != r.ID {
+			retries = append(retries, other)
 		}
-		return !other.Asked.Before(first.Asked)
-	})
-
-	all := slices.Clone(continued)
-	for _, head := range slices.Backward(later) {
-		isListed := slices.ContainsFunc(all, func(one Run) bool { return one.ID == head.ID })
-		belongs := slices.ContainsFunc(all, func(one Run) bool { return one.ID == head.RetryOf && one.State != Succeeded })
-		if belongs && !isListed {
-			other, _, unread := records.Get(tx, head.ID)
-			err = errors.Join(err, unread)
-			all = slices.Insert(all, 0, other)
-		}
+		return !other.Asked.Before(oldest.Asked)
+	}); err != nil {
+		return nil, err
 	}
 
-	if len(all) > len(continued) {
-		slices.SortStableFunc(all, func(a, b Run) int { return b.Started.Compare(a.Started) })
+	// The oldest retry is tested first, so that a retry of a retry finds its run in the list.
+	related := slices.Clone(continued)
+	for _, retry := range slices.Backward(retries) {
+		isListed := slices.ContainsFunc(related, func(listed Run) bool { return listed.ID == retry.ID })
+		continuesListed := slices.ContainsFunc(related, func(listed Run) bool {
+			return listed.ID == retry.RetryOf && listed.State != Succeeded
+		})
+		if isListed || !continuesListed {
+			continue
+		}
+
+		whole, _, err := records.Get(tx, retry.ID)
+		if err != nil {
+			return nil, err
+		}
+		related = slices.Insert(related, 0, whole)
 	}
-	return all, err
+
+	if len(related) > len(continued) {
+		slices.SortStableFunc(related, func(a, b Run) int { return b.Started.Compare(a.Started) })
+	}
+	return related, nil
 }

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"errors"
 	"slices"
 
 	"alsbot/internal/model"
@@ -14,57 +13,71 @@ import (
 
 // OldCode returns the roles of a cluster that still run the code from before a patch, according to the records of its machines.
 func OldCode(tx store.Tx, cluster string) ([]model.OldCode, error) {
-	records, err := machinestore.Of(tx, cluster)
-	return leftroles.OldCode(records), err
+	machines, err := machinestore.Of(tx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	return leftroles.OldCode(machines), nil
 }
 
-// RecordRestarts removes roles from OldCode that were restarted or removed without alsbot, according to the results in seen.
-func RecordRestarts(tx store.Tx, c model.Cluster, seen model.Results) error {
+// RecordRestarts removes from the cluster's OldCode the roles that, by the probes' results, were restarted or removed without alsbot.
+func RecordRestarts(tx store.Tx, c model.Cluster, results model.Results) error {
 	if c.IsHosts() {
 		return nil
 	}
 	return leftroles.UpdateOldCode(tx, c.Name, func(before []model.OldCode) []model.OldCode {
-		return oldcode.Remaining(c, before, seen)
+		return oldcode.Remaining(c, before, results)
 	})
 }
 
 // recordRoles records which ALS roles an ended change leaves down or with old code.
-func recordRoles(tx store.Tx, r *Run) (err error) {
+func recordRoles(tx store.Tx, r *Run) error {
 	if r.Started.IsZero() || r.Plan == nil || r.Cluster.IsHosts() {
 		return nil
 	}
 
-	sent := slices.ContainsFunc(r.Steps, StepRecord.OnNode)
-	if sent {
-		err = leftroles.RecordRun(tx, r.Cluster, r.ID, r.Ended, *r.Plan, r.Verdict)
+	sentChange := slices.ContainsFunc(r.Steps, StepRecord.OnNode)
+	if sentChange {
+		if err := leftroles.RecordRun(tx, r.Cluster, r.ID, r.Ended, *r.Plan, r.Verdict); err != nil {
+			return err
+		}
 	}
 
-	patchSent := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.Patches(s.Step) })
-	return errors.Join(err, leftroles.UpdateOldCode(tx, r.Request.Cluster, func(before []model.OldCode) []model.OldCode {
+	sentPatch := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.Patches(s.Step) })
+	return leftroles.UpdateOldCode(tx, r.Request.Cluster, func(before []model.OldCode) []model.OldCode {
 		switch {
 		case r.Verdict != nil:
 			return alspatch.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)
-		case patchSent:
+		case sentPatch: // Without a verdict, nobody knows what the patch reached.
 			return append(before, alspatch.OldCodeIfLost(r.Cluster, r.ID, r.Started, *r.Plan))
+		default:
+			return before
 		}
-		return before
-	}))
+	})
 }
 
-// moveOldCode moves the roles with old code from the bucket that had them by cluster into the records of their machines.
+// moveOldCode is a part of the migration to schema 4. It moves the roles with old code from the bucket that listed them by cluster
+// into the records of their machines.
 func moveOldCode(tx store.Tx) error {
 	bucket := store.Bucket[[]model.OldCode]{Name: "runs.interrupted"}
-	byCluster := map[string][]model.OldCode{}
-	err := bucket.Scan(tx, store.Range{}, func(cluster string, list []model.OldCode) bool {
+	oldCodeOf := map[string][]model.OldCode{}
+	if err := bucket.Scan(tx, store.Range{}, func(cluster string, list []model.OldCode) bool {
 		// Some releases also recorded patches that others had installed. Those entries have no run, and aren't reported.
-		byCluster[cluster] = slices.DeleteFunc(list, func(old model.OldCode) bool { return old.Run == "" })
+		oldCodeOf[cluster] = slices.DeleteFunc(list, func(old model.OldCode) bool { return old.Run == "" })
 		return true
-	})
-
-	for cluster, list := range byCluster {
-		add := func(before []model.OldCode) []model.OldCode { return append(before, list...) }
-		err = errors.Join(err, leftroles.UpdateOldCode(tx, cluster, add), bucket.Delete(tx, cluster))
+	}); err != nil {
+		return err
 	}
 
-	return err
+	for cluster, list := range oldCodeOf {
+		add := func(before []model.OldCode) []model.OldCode { return append(before, list...) }
+		if err := leftroles.UpdateOldCode(tx, cluster, add); err != nil {
+			return err
+		}
+		if err := bucket.Delete(tx, cluster); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }

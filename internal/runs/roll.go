@@ -6,7 +6,7 @@ import (
 	"alsbot/internal/patch/roll"
 )
 
-// RollProgress says what the run's roll has done to each node so far. It returns nil for a run that is no roll.
+// RollProgress says what the run's roll did to each node so far. It returns nil for a run that is no roll.
 func (r Run) RollProgress() []turn.Progress {
 	if r.Plan == nil {
 		return nil
@@ -14,7 +14,7 @@ func (r Run) RollProgress() []turn.Progress {
 	return roll.Progress(*r.Plan, r.resultsOf(r.Steps))
 }
 
-// LeftOut returns the hosts that the run's roll has left out: those that were skipped, and those that didn't answer.
+// LeftOut returns the hosts that the run's roll left out: those that were skipped, and those that didn't answer.
 func (r Run) LeftOut() []string {
 	if r.Plan == nil {
 		return nil
@@ -22,38 +22,44 @@ func (r Run) LeftOut() []string {
 	return roll.LeftOut(*r.Plan, r.resultsOf(r.Steps))
 }
 
-// resultsOf returns the results, without output, of those of the run's steps that have been sent or have ended.
+// resultsOf returns the results, without output, of those steps that were sent or ended. steps are some or all of the run's steps.
+// A command that may still be running on its node counts as begun, and as not having ended well.
 func (r *Run) resultsOf(steps []StepRecord) model.Results {
 	results := make(model.Results, 0, len(steps))
 	for _, s := range steps {
-		switch res := s.Result(); {
-		case s.Sent && (s.Ended.IsZero() || r.State == Lost && s.Exit == nil): // The command may be at work on its node.
-			res.Trouble = "it hasn't ended"
-			res.NotBegun = false
-			results = append(results, res)
+		isLostStep := r.State == Lost && s.Exit == nil
+		hasNoKnownEnd := s.Ended.IsZero() || isLostStep
+
+		result := s.Result()
+		switch {
+		case s.Sent && hasNoKnownEnd:
+			result.Trouble = "it hasn't ended"
+			result.NotBegun = false
+			results = append(results, result)
 		case !s.Ended.IsZero():
-			results = append(results, res)
+			results = append(results, result)
 		}
 	}
 
 	return results
 }
 
-// Result returns how a step has ended, without its output.
+// Result returns how a step ended, without its output.
 func (s StepRecord) Result() model.Result {
-	res := s.Step.Result()
-	res.Trouble = s.Trouble
-	res.Cause = s.Cause
-	res.Fix = s.Fix
-	res.Began = s.Started
-	res.Reboot = s.Reboot
-	res.LeftOut = s.LeftOut
-	res.Services = s.Services
+	result := s.Step.Result()
+	result.Trouble = s.Trouble
+	result.Cause = s.Cause
+	result.Fix = s.Fix
+	result.Began = s.Started
+	result.Reboot = s.Reboot
+	result.LeftOut = s.LeftOut
+	result.Services = s.Services
 	if s.Exit != nil {
-		res.Exit = *s.Exit
+		result.Exit = *s.Exit
 	}
 
 	// No node claims a repeatable step, so Begun says nothing about it. A reboot that was ordered counts as begun.
-	res.NotBegun = s.Exit == nil && !s.Begun && !s.Step.Repeatable && s.Reboot.State != turn.Ordered
-	return res
+	mayHaveBegun := s.Begun || s.Step.Repeatable || s.Reboot.State == turn.Ordered
+	result.NotBegun = s.Exit == nil && !mayHaveBegun
+	return result
 }
