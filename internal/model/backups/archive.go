@@ -1,5 +1,5 @@
-// Package backups says what a backup is: its record, the places where it is, whether it is good there, and which ones
-// retention keeps. It is pure. The commands are in internal/backup, the ledger in package runs, and the files in package copies.
+// Package backups says what a backup is: its record, the places where it is, whether it is good there, and which backups retention
+// keeps. It does no I/O. The commands are in internal/backup, the stored records in package runs, and the files in package copies.
 package backups
 
 import (
@@ -27,8 +27,8 @@ type Archive struct {
 	Former string `json:"former,omitempty"`
 	// Core identifies the cluster's core when the archive was made: see model.Cluster.Core.
 	Core []string `json:"core,omitempty"`
-	// Contents has the flags that chose the contents, and is "" for everything. For a File, it has the command's arguments.
-	// It is BeforeRestore for the export that a restore has made.
+	// Contents lists the flags that chose the contents, and is "" for everything. For a File, it contains the command's arguments.
+	// It is BeforeRestore for the export that a restore made.
 	Contents string `json:"contents,omitempty"`
 	// Path is the path on the node, or "" if there is no archive.
 	Path string `json:"path"`
@@ -43,8 +43,8 @@ type Archive struct {
 	// At is when the archive was verified.
 	At time.Time `json:"at"`
 
-	// OnlySmall is true if its size was the sole reason to call it suspect. AcceptedBy names the approver
-	// who has accepted that size. The archive is verified then, and earlier sizes no longer say what is usual.
+	// OnlySmall is true if the archive's size was the sole reason to call it suspect. AcceptedBy names the approver
+	// who accepted that size. The archive is verified then, and earlier sizes no longer say what is usual.
 	OnlySmall  bool   `json:"only_small,omitempty"`
 	AcceptedBy string `json:"accepted_by,omitempty"`
 
@@ -52,23 +52,22 @@ type Archive struct {
 	// didn't record that.
 	Scheduled bool `json:"scheduled,omitempty"`
 	// By is who requested the export; "" if that isn't on record. Replaced is true once that
-	// person has exported to the same FILE again: the archive then has a name from alsbot.
+	// person exported to the same FILE again: the archive then has a name that alsbot chose.
 	By       string `json:"by,omitempty"`
 	Replaced bool   `json:"replaced,omitempty"`
 
-	// File names the step that made the file if it is no archive: a hook's, or a
-	// procedure's. Of is then the run's ID.
+	// File names the step of a hook or a procedure that made the file, if the file is no export. Of is then the ID of the run.
 	File string `json:"file,omitempty"`
 	Of   string `json:"of,omitempty"`
-	// Source is set for the file of one of backup.sources. File then has the part's name, and Files counts its tables, accounts
+	// Source is set for the file of one of backup.sources. File is then the part's name, and Files counts its tables, accounts
 	// or files. Unpacked is how many bytes the data took on its host.
 	Source   *source.Part `json:"source,omitempty"`
 	Unpacked int64        `json:"unpacked,omitempty"`
 	// Notes says what the file of a source lacks, and what else people should know before they restore it.
 	Notes source.Notes `json:"notes,omitempty"`
-	// AcceptedGaps has the gaps that somebody has accepted for the series, whether or not this backup has them.
+	// AcceptedGaps lists the gaps that somebody accepted for the series, whether or not this backup has them.
 	AcceptedGaps source.AcceptedGaps `json:"accepted_gaps,omitempty"`
-	// Overruns has the time that a pause or a lock would have needed, for each that didn't fit. The key is a container, or "tables".
+	// Overruns contains the time that each pause or lock that didn't fit would have needed. The key is a container, or "tables".
 	Overruns map[string]time.Duration `json:"overruns,omitempty"`
 	// Rows counts the rows of a database, up to source.MaxCounted in each table. It is nil if they weren't counted.
 	Rows *int64 `json:"rows,omitempty"`
@@ -78,39 +77,36 @@ type Archive struct {
 	// Leftover is the path at which a failed step may have left an unfinished file.
 	Leftover string `json:"leftover,omitempty"`
 
-	// Later exports are compared with these fields. Members has the first two parts of the members' paths. It is nil if they are
-	// unknown or too many.
+	// Later exports are compared with these fields. Members lists the first two components of the paths in the archive. It is nil if
+	// they are unknown or too many.
 	Version string   `json:"version,omitempty"` // Version is kato's version.
 	Mount   *Mount   `json:"mount,omitempty"`   // Mount is the filesystem of the archive's directory.
 	Members []string `json:"members,omitempty"`
-	// Files counts its files; "" if that isn't on record, or "unknown".
+	// Files is the number of files in the archive, as text. It is "" if that isn't on record, and may be "unknown".
 	Files string `json:"files,omitempty"`
-	// Lacks names the members that it doesn't have although the last archive of an earlier
-	// version of kato had them.
+	// Lacks names the members that the archive doesn't contain although the last archive of an earlier version of kato did.
 	Lacks []string `json:"lacks,omitempty"`
-	// Services are those whose data it has; nil if that isn't on record.
+	// Services lists the services whose data the archive contains; nil if that isn't on record.
 	Services []string `json:"services"`
 
-	// Seen is what the last later reading found: Sound, Missing, Altered or
-	// Damaged; "" if there was none.
+	// Seen is what the last reading after the export found: Sound, Missing, Altered or Damaged; "" if there was no such reading.
 	Seen   string    `json:"seen,omitempty"`
 	SeenAt time.Time `json:"seen_at,omitzero"`
-	// Restored is when a rehearsal last restored it; zero if none has.
+	// Restored is when a rehearsal last restored the archive; zero if none did.
 	Restored    time.Time     `json:"restored,omitzero"`
 	RestoreTook time.Duration `json:"restore_took,omitempty"`
-	// NotRestored is when a rehearsal on a plain host has last failed to load the file.
+	// NotRestored is when a rehearsal on a plain host last failed to load the file.
 	NotRestored time.Time `json:"not_restored,omitzero"`
 	// Copies are the other places where the archive is.
 	Copies []Copy `json:"copies,omitempty"`
 	// Held is true if retention must keep the archive because a run needs it: an open run names it, it is the source of the last
 	// import, or it is the last backup from before that import. Only runs store this field.
 	Held bool `json:"held,omitempty"`
-	// Named is true of a copy whose archive has its name from a person. The copy's own name is
-	// alsbot's. It isn't on record.
+	// Named is true for a copy of an archive that a person named, although alsbot named the copy itself. Named isn't stored.
 	Named bool `json:"-"`
-	// Away is when a check couldn't tell whether the archive is on its node. It isn't on record.
+	// Away is when a check couldn't find out whether the archive is on its node. Away isn't stored.
 	Away time.Time `json:"-"`
-	// AdoptedFrom is the location or the directory in which `alsbot recover` has found the archive, and AdoptedAt is when.
+	// AdoptedFrom is the location or the directory in which `alsbot recover` found the archive, and AdoptedAt is when.
 	// Nobody knows who wrote such an archive.
 	AdoptedFrom string    `json:"adopted_from,omitempty"`
 	AdoptedAt   time.Time `json:"adopted_at,omitzero"`
@@ -141,118 +137,139 @@ const (
 // like any verified one.
 const Incomplete = "incomplete"
 
-// IsIncomplete reports whether the backup is verified, and lacks data that nobody has given up.
+// IsIncomplete reports whether the backup is verified, but has a gap that nobody accepted.
 func (a Archive) IsIncomplete() bool { return a.Verdict == Verified && len(a.Notes.Gaps()) > 0 }
 
-// With returns the archive with the fields that are set in news replaced. A copy in news is a new copy if it has a SHA-256, and
-// otherwise a reading of a known copy.
-func (a Archive) With(news Archive) Archive {
-	if news.Seen != "" {
-		a.Seen, a.SeenAt = news.Seen, news.SeenAt
+// With returns the archive with an update applied. Only the fields that are set in the update count. A copy in the update is a new copy
+// if it has a SHA-256, and otherwise a reading of a known copy.
+func (a Archive) With(update Archive) Archive {
+	if update.Seen != "" {
+		a.Seen, a.SeenAt = update.Seen, update.SeenAt
 	}
-	if news.Restored.After(a.Restored) {
-		a.Restored, a.RestoreTook = news.Restored, news.RestoreTook
+	if update.Restored.After(a.Restored) {
+		a.Restored, a.RestoreTook = update.Restored, update.RestoreTook
 	}
-	if news.NotRestored.After(a.NotRestored) {
-		a.NotRestored = news.NotRestored
+	if update.NotRestored.After(a.NotRestored) {
+		a.NotRestored = update.NotRestored
 	}
 
-	if news.Path != "" { // The archive was moved.
-		a.Path = news.Path
-		// The person who made the archive has exported to the same file again, and so no longer claims the old one.
-		if a.By != "" && a.By == news.By {
+	if update.Path != "" { // The archive was moved.
+		a.Path = update.Path
+		// The person who made the archive exported to the same file again, and so no longer claims the old archive.
+		if a.By != "" && a.By == update.By {
 			a.Replaced = true
 		}
 	}
 
-	if found := news.snapshot(); found != nil && a.snapshot() != nil {
-		part := *a.Source
-		part.Snapshot = found
-		a.Source = &part
-	}
-	if a.snapshot() != nil && news.Verdict == Verified { // A check of the repository has cleared a suspect snapshot.
-		a.Verdict = Verified
-	}
-
-	a.Copies = slices.Clone(a.Copies)
-	for _, c := range news.Copies {
-		i := slices.IndexFunc(a.Copies, func(old Copy) bool { return old.Place == c.Place })
-		switch {
-		case c.SHA256 == "" && i >= 0:
-			a.Copies[i] = a.Copies[i].with(c)
-		case c.SHA256 == "": // The copy was removed while it was being read.
-		case i >= 0:
-			a.Copies = append(slices.Delete(a.Copies, i, i+1), c)
-		default:
-			a.Copies = append(a.Copies, c)
+	if a.snapshot() != nil {
+		if snapshot := update.snapshot(); snapshot != nil {
+			part := *a.Source
+			part.Snapshot = snapshot
+			a.Source = &part
+		}
+		if update.Verdict == Verified { // A check of the repository cleared a suspect snapshot.
+			a.Verdict = Verified
 		}
 	}
 
-	if news.Gone != "" && a.Gone == "" {
-		a.Gone, a.GoneAt = news.Gone, news.GoneAt
+	a.Copies = updatedCopies(a.Copies, update.Copies)
+	if update.Gone != "" && a.Gone == "" {
+		a.Gone, a.GoneAt = update.Gone, update.GoneAt
 	}
 	return a
 }
 
-// ReadingTrouble says, as a clause, what a check since a time has found wrong with the archive
-// on its node; "" if nothing.
+// updatedCopies returns a new list of an archive's copies with some updates applied. An update with a SHA-256 is a new copy, which
+// replaces any copy at the same place. Any other update is a reading of a known copy.
+func updatedCopies(known, updates []Copy) []Copy {
+	copies := slices.Clone(known)
+	for _, update := range updates {
+		i := slices.IndexFunc(copies, func(old Copy) bool { return old.Place == update.Place })
+		isKnown := i >= 0
+		isReading := update.SHA256 == ""
+		switch {
+		case isReading && isKnown:
+			copies[i] = copies[i].with(update)
+		case isReading: // The copy was removed while it was being read.
+		case isKnown:
+			copies = append(slices.Delete(copies, i, i+1), update)
+		default:
+			copies = append(copies, update)
+		}
+	}
+	return copies
+}
+
+// ReadingTrouble says, as a clause, what a check since a time found wrong with the archive on its node or in its restic repository.
+// It returns "" if the checks found nothing wrong.
 func (a Archive) ReadingTrouble(since time.Time) string {
-	if s := a.snapshot(); s != nil && s.State == source.Vanished && !s.Since.Before(since) {
-		return "backup " + a.Run + " is missing in " + s.Repository
+	snapshot := a.snapshot()
+	hasVanished := snapshot != nil && snapshot.State == source.Vanished
+	if hasVanished && !snapshot.Since.Before(since) {
+		return "backup " + a.Run + " is missing in " + snapshot.Repository
 	}
-	if a.Gone != "" || !a.Spoiled() || a.SeenAt.Before(since) {
-		return ""
+
+	isBadOnNode := a.Gone == "" && a.Spoiled()
+	if isBadOnNode && !a.SeenAt.Before(since) {
+		return "backup " + a.Run + " is " + a.Seen + " on " + kato.NodeName(a.Node)
 	}
-	return "backup " + a.Run + " is " + a.Seen + " on " + kato.NodeName(a.Node)
+	return ""
 }
 
 // BeforeRestore is the Contents of the export that a restore makes before it wipes the cluster.
 const BeforeRestore = "before-restore"
 
-// IsBeforeRestore reports whether a restore has exported the archive, as its way back.
+// IsBeforeRestore reports whether a restore exported the archive, so that people can roll that restore back.
 func (a Archive) IsBeforeRestore() bool { return a.File == "" && a.Contents == BeforeRestore }
 
 // Whole reports whether the archive counts as a backup of the whole cluster. An `export node` doesn't, and neither does an export of
-// chosen contents. An export that excludes something does. The export before a restore doesn't: it has the state that people wanted to
-// get rid of, so it must never be `latest`, or count as the night's backup.
+// chosen contents. An export that excludes something does. The export before a restore doesn't: it contains the state that people were
+// getting rid of, so it must never be `latest`, or count as the night's backup.
 func (a Archive) Whole() bool {
-	chosen := func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") }
 	// File is set for a file that a hook or a procedure made, which is no export.
 	isClusterExport := a.File == "" && a.Operation == "export cluster"
-	return isClusterExport && !a.IsBeforeRestore() && !slices.ContainsFunc(strings.Fields(a.Contents), chosen)
+	if !isClusterExport || a.IsBeforeRestore() {
+		return false
+	}
+
+	choosesContents := func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") }
+	return !slices.ContainsFunc(strings.Fields(a.Contents), choosesContents)
 }
 
 // HasEverything reports whether the archive is an export of the whole cluster that excludes nothing.
-func (a Archive) HasEverything() bool { return a.IsBeforeRestore() || (a.Whole() && a.Contents == "") }
-
-// LeftOut says, behind the age of a backup, what its export was told to leave out; "" if
-// nothing.
-func (a Archive) LeftOut() string {
-	var words []string
-	for _, flag := range strings.Fields(a.Contents) {
-		if name, ok := strings.CutPrefix(flag, "--exclude-"); ok {
-			words = append(words, name)
-		}
+func (a Archive) HasEverything() bool {
+	if a.IsBeforeRestore() {
+		return true
 	}
-	if words == nil {
-		return ""
-	}
-	return ", without " + strings.Join(words, ", ")
+	return a.Whole() && a.Contents == ""
 }
 
-// Word returns the one word for the archive's state: the result of the last
-// reading, "unloadable" after a failed rehearsal, "incomplete", or else the verdict.
+// LeftOut names what the export excluded, in words that follow the backup's age, such as ", without redis". It is "" for nothing.
+func (a Archive) LeftOut() string {
+	var excluded []string
+	for _, flag := range strings.Fields(a.Contents) {
+		if name, ok := strings.CutPrefix(flag, "--exclude-"); ok {
+			excluded = append(excluded, name)
+		}
+	}
+	if excluded == nil {
+		return ""
+	}
+	return ", without " + strings.Join(excluded, ", ")
+}
+
+// Word returns one word for the archive's state. That is the result of the last reading if it was bad, "unreachable" for a snapshot
+// whose repository is out of reach, "unloadable" after a failed rehearsal, "incomplete", or else the verdict.
 func (a Archive) Word() string {
-	switch s := a.snapshot(); {
-	case s != nil && !placeOf(s).Good():
-		return placeOf(s).Seen
+	snapshot := a.snapshot()
+	switch {
+	case snapshot != nil && !placeOf(snapshot).Good():
+		return placeOf(snapshot).Seen
 	case a.Verdict == Verified && a.IsInUnreachableRepository():
 		return string(source.Unreachable)
-	case s == nil && a.Spoiled():
+	case snapshot == nil && a.Spoiled():
 		return a.Seen
-	}
-
-	if a.Verdict == Verified && a.FailedRehearsal() {
+	case a.Verdict == Verified && a.FailedRehearsal():
 		return "unloadable"
 	}
 	return a.VerdictWord()
@@ -266,7 +283,7 @@ func (a Archive) Quality() string {
 	return "good"
 }
 
-// VerdictWord returns the verdict as people read it, which tells an incomplete backup from a verified one.
+// VerdictWord returns the verdict as people read it, which distinguishes an incomplete backup from a verified one.
 func (a Archive) VerdictWord() string {
 	if a.IsIncomplete() {
 		return Incomplete
@@ -277,14 +294,13 @@ func (a Archive) VerdictWord() string {
 // FailedRehearsal reports whether the file didn't load in its last rehearsal.
 func (a Archive) FailedRehearsal() bool { return a.NotRestored.After(a.Restored) }
 
-// OfFormerCore says, as a clause, that a cluster has no backup but this one of another core.
+// OfFormerCore says, as a clause, that a cluster's last verified backup is this archive, which another core made.
 func (a Archive) OfFormerCore() string {
 	return fmt.Sprintf("its last verified backup is of another core, from %s: "+
 		"`import cluster %s` restores it, and `export cluster` takes a new one", a.Taken().UTC().Format("2006-01-02 15:04 MST"), a.Run)
 }
 
-// Taken returns the time that the archive's data is of. Archives of early
-// versions have only the time of their verification.
+// Taken returns the time of the archive's data. For archives of early versions, only the time of their verification is on record.
 func (a Archive) Taken() time.Time {
 	if a.Begun.IsZero() {
 		return a.At
@@ -292,8 +308,8 @@ func (a Archive) Taken() time.Time {
 	return a.Begun
 }
 
-// Series names the group of archives that can replace one another. Retention
-// removes an archive only in favour of a later one of its series.
+// Series names the group of archives that can replace one another. Retention removes an archive only in favor of a later one of its
+// series.
 func (a Archive) Series() string {
 	if a.Source != nil {
 		return a.File + " on " + a.Node
@@ -331,22 +347,21 @@ var ownName = regexp.MustCompile(
 	`^(?:helion-export|alsbot-backup|alsbot-snapshot)-.+-[0-9]{8}T[0-9]{6}Z` +
 		`(-before-[a-z0-9]+)?((-[a-z0-9]{10})?\.suspect)?\.[A-Za-z0-9]{1,16}$`)
 
-// OwnName reports whether a file name has the form that alsbot gives to
-// archives.
+// OwnName reports whether a file name has the form that alsbot gives to archives.
 func OwnName(base string) bool { return ownName.MatchString(base) }
 
 // SealedSuffix is the end of an encrypted copy's name.
 const SealedSuffix = ".age"
 
-// OwnCopy reports whether a file name has the form that alsbot gives to copies
-// of archives.
+// OwnCopy reports whether a file name has the form that alsbot gives to copies of archives.
 func OwnCopy(base string) bool { return OwnName(strings.TrimSuffix(base, SealedSuffix)) }
 
-// namedByAlsbot reports whether alsbot chose the archive's name. If a person
-// chose it, that person wants to keep the archive.
+// namedByAlsbot reports whether the archive has the name that alsbot gives to this cluster's exports.
 func (a Archive) namedByAlsbot() bool {
 	// If the cluster was renamed after the export, the file has the cluster's former name.
-	return OwnCopy(path.Base(a.Path)) && strings.HasPrefix(path.Base(a.Path), "helion-export-"+cmp.Or(a.Former, a.Cluster)+"-")
+	cluster := cmp.Or(a.Former, a.Cluster)
+	name := path.Base(a.Path)
+	return OwnCopy(name) && strings.HasPrefix(name, "helion-export-"+cluster+"-")
 }
 
 // Older orders archives, the oldest first.

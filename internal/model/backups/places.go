@@ -12,8 +12,8 @@ import (
 	"alsbot/internal/model/source"
 )
 
-// A backup has places: first the node that made it, then those of its copies. Each is good, bad or,
-// since a time, unreachable.
+// The places of a backup are the node that made it, followed by the places of its copies. At each place, the backup is good, bad, or
+// unreachable since some time.
 
 // Copy is a copy of an archive that is not on the node that made it.
 type Copy struct {
@@ -27,52 +27,52 @@ type Copy struct {
 	File      bool      `json:"file,omitempty"` // File is true for the copy of a file that isn't an archive.
 	At        time.Time `json:"at,omitzero"`    // At is when the copy was made.
 	Read      bool      `json:"read,omitempty"` // Read says that the archive was read to its end.
-	// Host is the alsbot host that made it, if several share the records: others may
-	// not have it.
+	// Host is the alsbot host that made the copy. If several alsbot hosts share the records, the others may not have the file.
 	Host string `json:"host,omitempty"`
-	// Point is where the filesystem of its directory was mounted; "" if that was /. Early
-	// versions recorded only, as Mounted, that it was the directory itself.
+	// Point is where the filesystem of the copy's directory was mounted; "" if that was /. Early versions recorded only Mounted, which
+	// says that the directory itself was a mount point.
 	Point   string `json:"point,omitempty"`
 	Mounted bool   `json:"mounted,omitempty"`
 	// Seen is what the last reading found: Sound, Missing, Altered or Damaged; ""
 	// if there was none.
 	Seen   string    `json:"seen,omitempty"`
 	SeenAt time.Time `json:"seen_at,omitzero"`
-	// Away is since when its place is unreachable. Nobody knows then whether the
-	// copy is there.
+	// Away is the time since which the copy's location is unreachable, or zero. Nobody knows then whether the copy is there.
 	Away time.Time `json:"away,omitzero"`
 
 	Original bool `json:"-"` // Original is true for the archive itself on its node: see Archive.Places.
 }
 
 // with returns the copy updated with what a reading found of it.
-func (c Copy) with(found Copy) Copy {
+func (c Copy) with(reading Copy) Copy {
 	switch {
 	// The file is there but wasn't read, so the result of the last full reading stays.
-	case found.Seen == Present:
+	case reading.Seen == Present:
 		c.Away = time.Time{}
-	case found.Seen != "":
-		c.Seen = found.Seen
-		c.SeenAt = found.SeenAt
+	case reading.Seen != "":
+		c.Seen = reading.Seen
+		c.SeenAt = reading.SeenAt
 		c.Away = time.Time{}
 	// The reading couldn't reach the copy. Away keeps the time of the first such reading.
 	case c.Away.IsZero():
-		c.Away = found.Away
+		c.Away = reading.Away
 	}
 
 	return c
 }
 
-// Unmounted returns the recorded mount point of the copy's filesystem if that is no longer mounted, and otherwise "". point is the
-// present mount point of the copy's directory.
+// Unmounted returns the recorded mount point of the copy's filesystem if that filesystem is no longer mounted, and otherwise "".
+// point is the present mount point of the copy's directory.
 func (c Copy) Unmounted(point string) string {
-	was := Mount{Point: c.Point}
+	recorded := Mount{Point: c.Point}
 	// Early versions recorded no mount point, only that the copy's directory was one.
 	if c.Mounted {
-		was.Point = c.Dir()
+		recorded.Point = c.Dir()
 	}
-	if (Mount{Point: point}).Above(was) {
-		return was.Point
+
+	current := Mount{Point: point}
+	if current.Above(recorded) {
+		return recorded.Point
 	}
 	return ""
 }
@@ -83,25 +83,32 @@ func (c Copy) Good() bool { return c.Seen != Missing && c.Seen != Altered && c.S
 // Dir returns the directory of a copy, or its bucket and prefix.
 func (c Copy) Dir() string { return c.Place[:max(0, strings.LastIndexByte(c.Place, '/'))] }
 
-// Better orders copies, the one to read first.
+// Better orders copies, the best copy to read first.
 func Better(x, y Copy) int { return cmp.Compare(x.rank(), y.rank()) }
 
-// rank orders copies. Good copies come first, then reachable before unreachable, and then by distance: on the alsbot host,
-// encrypted on that host, elsewhere.
-func (c Copy) rank() (n int) {
-	for i, worse := range []bool{c.Encrypted, !strings.HasPrefix(c.Place, "/"), !c.Away.IsZero(), !c.Good()} {
-		if worse {
-			n += 1 << i
-		}
+// rank orders copies, and is lowest for the best. Good copies come first, then reachable before unreachable, then those on the alsbot
+// host before those in a bucket, and then unencrypted before encrypted. Each drawback outweighs all the lesser ones together.
+func (c Copy) rank() (penalty int) {
+	if !c.Good() {
+		penalty += 8
 	}
-	return n
+	if !c.Away.IsZero() {
+		penalty += 4
+	}
+	if !strings.HasPrefix(c.Place, "/") { // The copy is in a bucket.
+		penalty += 2
+	}
+	if c.Encrypted {
+		penalty++
+	}
+	return penalty
 }
 
-// Places returns where the archive is, or was: first its node. The only place of a snapshot is its repository, because its receipts
-// have no data.
+// Places returns where the archive is, or was: first its node, then its copies. The only place of a restic snapshot is its repository,
+// because the backup's files are only receipts, which contain no data.
 func (a Archive) Places() []Copy {
-	if s := a.snapshot(); s != nil {
-		return []Copy{placeOf(s)}
+	if snapshot := a.snapshot(); snapshot != nil {
+		return []Copy{placeOf(snapshot)}
 	}
 
 	// The archive is no longer on its node, so only its copies are left.
@@ -109,28 +116,30 @@ func (a Archive) Places() []Copy {
 		return a.Copies
 	}
 
-	node := Copy{Place: a.Place(), Seen: a.Seen, SeenAt: a.SeenAt, Away: a.Away, Original: true}
-	if node.Seen == "" { // The export has read the archive to its end.
-		node.Seen = Sound
-		node.SeenAt = a.At
+	original := Copy{Place: a.Place(), Seen: a.Seen, SeenAt: a.SeenAt, Away: a.Away, Original: true}
+	if original.Seen == "" { // The export read the archive to its end.
+		original.Seen = Sound
+		original.SeenAt = a.At
 	}
 
-	return append([]Copy{node}, a.Copies...)
+	return append([]Copy{original}, a.Copies...)
 }
 
+// snapshot returns the restic snapshot that contains the backup's data, or nil if the backup's own file contains it.
 func (a Archive) snapshot() *source.Snapshot { return source.SnapshotOf(a.Source) }
 
-// IsInUnreachableRepository reports whether restic has the backup's data, and the last attempt to open that repository has failed.
+// IsInUnreachableRepository reports whether the backup's data is in a restic repository, and the last attempt to open that failed.
 func (a Archive) IsInUnreachableRepository() bool {
-	s := a.snapshot()
-	return s != nil && s.State == source.Unreachable
+	snapshot := a.snapshot()
+	return snapshot != nil && snapshot.State == source.Unreachable
 }
 
-func placeOf(s *source.Snapshot) Copy {
-	place := Copy{Place: source.RepositoryScheme + s.Repository, Seen: Present, SeenAt: s.Since}
-	switch s.State {
+// placeOf describes a restic snapshot as a Copy, so that its state can be handled like that of any other place.
+func placeOf(snapshot *source.Snapshot) Copy {
+	place := Copy{Place: source.RepositoryScheme + snapshot.Repository, Seen: Present, SeenAt: snapshot.Since}
+	switch snapshot.State {
 	case source.Unreachable:
-		place.Away = s.Since
+		place.Away = snapshot.Since
 	case source.Flawed:
 		place.Seen = Damaged
 	case source.Vanished, source.Elsewhere, source.Released:
@@ -145,18 +154,22 @@ func placeOf(s *source.Snapshot) Copy {
 // alsbot knows.
 func (a Archive) OnNode() bool { return a.Gone == "" && !a.Spoiled() }
 
-// Spoiled reports whether the last reading found something wrong on the node.
+// Spoiled reports whether the last reading found the archive missing, altered or damaged on its node.
 func (a Archive) Spoiled() bool { return !Copy{Seen: a.Seen}.Good() }
 
-// Good reports whether the archive was verified, hasn't failed its last rehearsal, and, as far as alsbot knows,
-// is still unchanged in one place at least.
+// Good reports whether the archive was verified, didn't fail its last rehearsal, and, as far as alsbot knows, is still unchanged in at
+// least one place.
 func (a Archive) Good() bool {
 	return a.Verdict == Verified && !a.FailedRehearsal() && slices.ContainsFunc(a.Places(), Copy.Good)
 }
 
 // GoodCopies returns the copies that can take the archive's place, the best first.
-func (a Archive) GoodCopies() []Copy {
-	good := slices.DeleteFunc(slices.Clone(a.Copies), func(c Copy) bool { return !c.Good() })
+func (a Archive) GoodCopies() (good []Copy) {
+	for _, c := range a.Copies {
+		if c.Good() {
+			good = append(good, c)
+		}
+	}
 	slices.SortStableFunc(good, Better)
 	return good
 }
@@ -171,32 +184,36 @@ func (a Archive) Reachable() (n int) {
 	return n
 }
 
-// Unseen says, as a clause, that alsbot can reach the archive nowhere now; "" if it can.
+// Unseen says, as a clause, that none of the places where the archive is good can be reached now. It returns "" if one of them can be
+// reached, and also if there is no such place.
 func (a Archive) Unseen() string {
-	var away []string
-	for _, p := range a.Places() {
-		switch {
-		case !p.Good():
-		// Away is set only while a place is unreachable.
-		case p.Away.IsZero():
-			return ""
-		default:
-			away = append(away, p.Place)
+	var unreachable []string
+	for _, place := range a.Places() {
+		if !place.Good() {
+			continue
 		}
+		// Away is set only while a place is unreachable.
+		if place.Away.IsZero() {
+			return ""
+		}
+		unreachable = append(unreachable, place.Place)
 	}
 
-	if away == nil {
+	if len(unreachable) == 0 {
 		return ""
 	}
-	return strings.Join(away, ", ") + " can't be reached"
+	return strings.Join(unreachable, ", ") + " can't be reached"
 }
 
 // ButUnseen returns a clause that begins with ", but" if the archive is unreachable or only in a node's memory, and otherwise "".
 func (a Archive) ButUnseen() string {
-	switch why := a.Unseen(); {
-	case why != "":
+	if why := a.Unseen(); why != "" {
 		return ", but alsbot can't see it now: " + why
-	case a.Mount != nil && a.Mount.InMemory() && a.snapshot() == nil && len(a.GoodCopies()) == 0:
+	}
+
+	isInMemory := a.Mount != nil && a.Mount.InMemory()
+	existsElsewhere := a.snapshot() != nil || len(a.GoodCopies()) > 0
+	if isInMemory && !existsElsewhere {
 		return ", but it is in the memory of " + kato.NodeName(a.Node) + ", and gone after a reboot"
 	}
 	return ""
@@ -205,41 +222,46 @@ func (a Archive) ButUnseen() string {
 // Assurance says how far it is proven that a backup can be used.
 type Assurance string
 
-// Proofs, the weakest first.
+// These are the degrees of Assurance, the weakest first.
 const (
 	ProofListed   Assurance = "listed"   // The archive is only on record.
 	ProofRead     Assurance = "read"     // The archive was read to its end.
-	ProofRestored Assurance = "restored" // A rehearsal has restored the archive.
+	ProofRestored Assurance = "restored" // A rehearsal restored the archive.
 )
 
-// Proof returns how far an archive is proven, and when it was last.
+// Proof returns how far it is proven that the archive can be used, and the time of the last such proof. That is zero for ProofListed.
 func (a Archive) Proof() (Assurance, time.Time) {
 	if !a.Restored.IsZero() && !a.FailedRehearsal() {
 		return ProofRestored, a.Restored
 	}
-	proof, last := ProofListed, time.Time{}
-	for _, one := range a.Places() {
-		if one.Seen == Sound && one.Away.IsZero() && one.SeenAt.After(last) {
-			proof, last = ProofRead, one.SeenAt
+
+	var lastRead time.Time
+	for _, place := range a.Places() {
+		isReadAndReachable := place.Seen == Sound && place.Away.IsZero()
+		if isReadAndReachable && place.SeenAt.After(lastRead) {
+			lastRead = place.SeenAt
 		}
 	}
-	return proof, last
+	if lastRead.IsZero() {
+		return ProofListed, time.Time{}
+	}
+	return ProofRead, lastRead
 }
 
 // UnmarshalJSON also reads an archive of an earlier version, which had at most
 // one copy: an unencrypted file on the alsbot host.
-func (a *Archive) UnmarshalJSON(b []byte) error {
-	type plain Archive
-	old := struct {
+func (a *Archive) UnmarshalJSON(data []byte) error {
+	type plain Archive // This type lacks the method, so that decoding doesn't call UnmarshalJSON again.
+	stored := struct {
 		*plain
 		Fetched string `json:"fetched"`
 	}{plain: (*plain)(a)}
-	if err := json.Unmarshal(b, &old); err != nil {
+	if err := json.Unmarshal(data, &stored); err != nil {
 		return fmt.Errorf("reading an archive: %w", err)
 	}
 
-	if old.Fetched != "" {
-		a.Copies = append(a.Copies, Copy{Place: old.Fetched, Size: a.Size, SHA256: a.SHA256})
+	if stored.Fetched != "" {
+		a.Copies = append(a.Copies, Copy{Place: stored.Fetched, Size: a.Size, SHA256: a.SHA256})
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,10 +11,9 @@ import (
 	"alsbot/internal/kato"
 )
 
-// Keep says what retention keeps of each series: the newest Last archives, the
-// newest one of each of the last hours, days, weeks, months and years that have
-// one, and all Within a time before the newest one. If all are zero, retention
-// removes nothing.
+// Keep says what retention keeps of each series. It keeps the newest Last archives, and all archives Within a time before the newest
+// one. Hourly to Yearly each keep the newest archive of that many periods, counting only periods that have an archive.
+// If all fields are zero, retention removes nothing.
 type Keep struct {
 	Last    int    `json:"last,omitzero"`
 	Hourly  int    `json:"hourly,omitzero"`
@@ -21,7 +21,7 @@ type Keep struct {
 	Weekly  int    `json:"weekly"`
 	Monthly int    `json:"monthly"`
 	Yearly  int    `json:"yearly,omitzero"`
-	Within  [4]int `json:"within,omitzero"` // Within has years, months, days and hours.
+	Within  [4]int `json:"within,omitzero"` // Within contains years, months, days and hours.
 }
 
 // Off reports whether retention removes nothing.
@@ -30,9 +30,9 @@ func (k Keep) Off() bool { return k.String() == "" }
 // String lists what isn't zero, such as "7 daily, 4 weekly, all within 1y6m".
 func (k Keep) String() string {
 	var words []string
-	for _, c := range k.classes() {
-		if c.left > 0 {
-			words = append(words, fmt.Sprintf("%d %s", c.left, c.name))
+	for _, rule := range k.periodRules() {
+		if rule.left > 0 {
+			words = append(words, fmt.Sprintf("%d %s", rule.left, rule.name))
 		}
 	}
 	if within := k.within(); within != "" {
@@ -41,12 +41,13 @@ func (k Keep) String() string {
 	return strings.Join(words, ", ")
 }
 
-// within returns the name of what Within keeps, "" if that is nothing.
+// within describes the span of Within, such as "within 1y6m". It returns "" if Within keeps nothing.
 func (k Keep) within() string {
+	units := [...]string{"y", "m", "d", "h"}
 	var span string
-	for i, n := range k.Within {
-		if n > 0 {
-			span += strconv.Itoa(n) + "ymdh"[i:i+1]
+	for i, count := range k.Within {
+		if count > 0 {
+			span += strconv.Itoa(count) + units[i]
 		}
 	}
 	if span == "" {
@@ -65,42 +66,42 @@ func (k Keep) since(newest time.Time) time.Time {
 	return newest.UTC().AddDate(-years, -months, -days).Add(-time.Duration(hours) * time.Hour)
 }
 
-// class keeps the newest archive of each of the last periods that have one.
-type class struct {
+// periodRule keeps the newest archive of each of the last periods that have one. It counts down while it is applied to a series.
+type periodRule struct {
 	name   string
-	left   int // left counts the periods that may still keep an archive.
-	period func(Archive) string
-	last   string // last is the latest period that kept an archive.
+	left   int                  // left counts the periods that may still keep an archive.
+	period func(Archive) string // period names the period that an archive belongs to.
+	last   string               // last is the period of the archive that the rule kept last.
 }
 
-func (k Keep) classes() []class {
-	at := func(layout string) func(Archive) string {
+// periodRules returns fresh rules for the counts from Last to Yearly. For Last, each archive is a period of its own.
+func (k Keep) periodRules() []periodRule {
+	byTime := func(layout string) func(Archive) string {
 		return func(a Archive) string { return a.Taken().UTC().Format(layout) }
 	}
-	week := func(a Archive) string {
+	byWeek := func(a Archive) string {
 		year, week := a.Taken().UTC().ISOWeek()
 		return fmt.Sprintf("%d-%d", year, week)
 	}
 
-	return []class{
+	return []periodRule{
 		{name: "last", left: k.Last, period: func(a Archive) string { return a.Run }},
-		{name: "hourly", left: k.Hourly, period: at("2006-01-02 15")},
-		{name: "daily", left: k.Daily, period: at(time.DateOnly)},
-		{name: "weekly", left: k.Weekly, period: week},
-		{name: "monthly", left: k.Monthly, period: at("2006-01")},
-		{name: "yearly", left: k.Yearly, period: at("2006")},
+		{name: "hourly", left: k.Hourly, period: byTime("2006-01-02 15")},
+		{name: "daily", left: k.Daily, period: byTime(time.DateOnly)},
+		{name: "weekly", left: k.Weekly, period: byWeek},
+		{name: "monthly", left: k.Monthly, period: byTime("2006-01")},
+		{name: "yearly", left: k.Yearly, period: byTime("2006")},
 	}
 }
 
-// keeps reports whether the class keeps an archive. Calls go from the newest
-// archive to the oldest.
-func (c *class) keeps(a Archive) bool {
-	period := c.period(a)
-	if c.left <= 0 || period == c.last {
+// keeps reports whether the rule keeps an archive, and counts it if so. Calls must go from the newest archive to the oldest.
+func (r *periodRule) keeps(a Archive) bool {
+	period := r.period(a)
+	if r.left <= 0 || period == r.last {
 		return false
 	}
-	c.left--
-	c.last = period
+	r.left--
+	r.last = period
 	return true
 }
 
@@ -109,19 +110,21 @@ const requestedStay = 24 * time.Hour
 
 const justRequested = "requested within a day"
 
+// isJustRequested reports whether a person requested the archive less than a day ago.
 func (a Archive) isJustRequested(now time.Time) bool {
 	return !a.Scheduled && now.Sub(a.Taken()) < requestedStay
 }
 
-// keepRollbackExportFor is how long each export from before a restore stays. If people repeat a restore, the first export is the one that matters.
+// keepRollbackExportFor is how long each export from before a restore stays. If people repeat a restore, the first export is the one
+// that matters.
 const keepRollbackExportFor = 7 * 24 * time.Hour
 
-// suspectStay is how long a suspect archive is kept for people to look at.
+// suspectStay is how long a suspect archive is kept, so that people can inspect it.
 const suspectStay = 7 * 24 * time.Hour
 
 // Decision is what retention decides about an archive, and why.
 type Decision struct {
-	Go  bool
+	Go  bool   // Go is true if the archive is to be removed.
 	Why string // Why names the rule that keeps the archive, if it stays.
 }
 
@@ -132,58 +135,60 @@ type Decision struct {
 //
 //   - the last verified archive of each series, also on each node that has one,
 //     the last one that lacks nothing that an earlier version of kato exported,
-//     and the last one that a rehearsal has restored,
-//   - an archive that an open run names, such as an import that waits for approval, or that the
-//     last import into a cluster named, or one that broke off, and the last verified one from before that import,
-//   - an archive that a person requested, for a day: others may follow it while people look for
-//     what has gone wrong. Nor does it take the place of a schedule's or of another person's, which
-//     may be the last one from before that,
+//     and the last one that a rehearsal restored,
+//   - a held archive: one that an open run names, such as an import that waits for approval, the source of the last import into a
+//     cluster or of an import that broke off, and the last verified archive from before that import,
+//   - an archive that a person requested, for a day, because further backups may follow while people search for what went wrong.
+//     Such an archive doesn't take the place of a schedule's or another person's archive, which may be the last from before the problem,
 //   - the export from before a restore, for a week. Such exports are a series of their own, so they replace no backup,
 //   - an archive that a person named; a name in a schedule's command doesn't count,
 //   - an archive dated after now, since a clock was wrong: it counts for no day,
-//   - the last archive with a folder that the newest one of its series has lost,
+//   - the last archive with a folder that the newest one of its series lost,
 //   - the roles or users that were saved together with a database that stays,
 //   - a suspect archive, for a week and until a later one is verified,
 //   - an adopted archive until alsbot has read it in full, and the newest adopted one of each series for 30 days,
 //   - an adopted archive whose series is unknown.
 //
-// An adopted archive never takes the place of one that alsbot has made.
+// An adopted archive never takes the place of one that alsbot made.
 // The result is by run ID.
 func Retain(keep Keep, archives []Archive, now time.Time) map[string]Decision {
 	decisions := map[string]Decision{}
-	series := map[string][]Archive{}
-	for _, a := range archives {
+	bySeries := map[string][]Archive{}
+	for _, archive := range archives {
 		switch {
 		case keep.Off():
-			decisions[a.Run] = Decision{Why: "retention is off"}
-		case a.NamedByPerson():
-			decisions[a.Run] = Decision{Why: "someone named it"}
-		case a.Taken().After(now):
-			decisions[a.Run] = Decision{Why: "dated in the future"}
-		case a.Spoiled():
-			decisions[a.Run] = Decision{Why: "found " + a.Seen}
-		case a.Unsorted:
-			decisions[a.Run] = Decision{Why: "adopted, and of an unknown series"}
-		case a.isUnread():
-			decisions[a.Run] = Decision{Why: "adopted, and not verified since"}
+			decisions[archive.Run] = Decision{Why: "retention is off"}
+		case archive.NamedByPerson():
+			decisions[archive.Run] = Decision{Why: "someone named it"}
+		case archive.Taken().After(now):
+			decisions[archive.Run] = Decision{Why: "dated in the future"}
+		case archive.Spoiled():
+			decisions[archive.Run] = Decision{Why: "found " + archive.Seen}
+		case archive.Unsorted:
+			decisions[archive.Run] = Decision{Why: "adopted, and of an unknown series"}
+		case archive.isUnread():
+			decisions[archive.Run] = Decision{Why: "adopted, and not verified since"}
 		default:
-			series[a.Series()] = append(series[a.Series()], a)
+			bySeries[archive.Series()] = append(bySeries[archive.Series()], archive)
 		}
 	}
 
-	for _, some := range series {
-		slices.SortFunc(some, func(a, b Archive) int { return Older(b, a) })
-		judgeSeries(keep, some, now, decisions)
-		if slices.ContainsFunc(some, Archive.isAdopted) {
-			judgeSeries(keep, slices.DeleteFunc(some, Archive.isAdopted), now, decisions)
+	for _, series := range bySeries {
+		slices.SortFunc(series, func(a, b Archive) int { return Older(b, a) })
+		decideSeries(keep, series, now, decisions)
+
+		// Decide again about alsbot's own archives alone, so that no adopted archive takes their place.
+		if slices.ContainsFunc(series, Archive.isAdopted) {
+			madeByAlsbot := slices.DeleteFunc(series, Archive.isAdopted)
+			decideSeries(keep, madeByAlsbot, now, decisions)
 		}
 	}
 
 	keepLastAdopted(archives, now, decisions)
 	keepLastWithLost(archives, decisions)
-	for _, a := range archives {
-		if a.Held && decisions[a.Run].Go { // A held archive stays, and has still counted for the other rules.
-			decisions[a.Run] = Decision{Why: "needed by an open run, or to repeat or undo the last import"}
+	for _, archive := range archives {
+		if archive.Held && decisions[archive.Run].Go { // A held archive stays. It still counted for the other rules.
+			decisions[archive.Run] = Decision{Why: "needed by an open run, or to repeat or undo the last import"}
 		}
 	}
 
@@ -191,187 +196,261 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Decision {
 	return decisions
 }
 
+// isAdopted reports whether `alsbot recover` found the archive, so that nobody knows who wrote it.
 func (a Archive) isAdopted() bool { return a.AdoptedFrom != "" }
 
 // isUnread reports whether an archive was adopted, and alsbot hasn't read it in full since.
 func (a Archive) isUnread() bool { return a.isAdopted() && a.Seen != Sound }
 
-// adoptedStay is how long the last backup from before a recovery stays. The next ones may be of a host that is still empty.
+// adoptedStay is how long the last backup from before a recovery stays. The next backups may be of a host that is still empty.
 const adoptedStay = 30 * 24 * time.Hour
 
+// keepLastAdopted changes the decisions so that the newest good adopted archive of each series stays for adoptedStay.
 func keepLastAdopted(archives []Archive, now time.Time, decisions map[string]Decision) {
-	last := map[string]Archive{}
-	for _, a := range archives {
-		if a.isAdopted() && a.Verdict == Verified && !a.Spoiled() && Older(last[a.Series()], a) < 0 {
-			last[a.Series()] = a
+	newest := map[string]Archive{} // by series
+	for _, archive := range archives {
+		isGoodAdopted := archive.isAdopted() && archive.Verdict == Verified && !archive.Spoiled()
+		if isGoodAdopted && Older(newest[archive.Series()], archive) < 0 {
+			newest[archive.Series()] = archive
 		}
 	}
 
-	for _, a := range last {
-		if decisions[a.Run].Go && now.Sub(a.AdoptedAt) < adoptedStay {
-			decisions[a.Run] = Decision{Why: "the last from before the recovery"}
+	for _, archive := range newest {
+		if decisions[archive.Run].Go && now.Sub(archive.AdoptedAt) < adoptedStay {
+			decisions[archive.Run] = Decision{Why: "the last from before the recovery"}
 		}
 	}
 }
 
+// keepLastWithLost changes the decisions so that a lost folder can still be restored. The newest verified archive of a series lists the
+// folders that it no longer contains, each with the last backup that did. Those backups stay.
 func keepLastWithLost(archives []Archive, decisions map[string]Decision) {
-	newest := map[string]Archive{}
-	for _, a := range archives {
-		if a.Source != nil && len(a.Source.Layout.Places) > 0 && a.Verdict == Verified && Older(newest[a.Series()], a) < 0 {
-			newest[a.Series()] = a
+	newest := map[string]Archive{} // by series
+	for _, archive := range archives {
+		hasLayout := archive.Source != nil && len(archive.Source.Layout.Places) > 0
+		if hasLayout && archive.Verdict == Verified && Older(newest[archive.Series()], archive) < 0 {
+			newest[archive.Series()] = archive
 		}
 	}
 
-	for _, a := range newest {
-		for _, p := range a.Source.Layout.Lost() {
-			if decisions[p.Lost.Backup].Go {
-				decisions[p.Lost.Backup] = Decision{Why: "the last with " + p.Name()}
+	for _, archive := range newest {
+		for _, folder := range archive.Source.Layout.Lost() {
+			if decisions[folder.Lost.Backup].Go {
+				decisions[folder.Lost.Backup] = Decision{Why: "the last with " + folder.Name()}
 			}
 		}
 	}
 }
 
-// keepAccounts keeps the roles or users of each run from which a database stays. Later ones may lack that database's owner.
+// keepAccounts changes the decisions so that a server's roles or users stay if the dump of one of its databases from the same run
+// stays. Later dumps of the accounts may lack that database's owner.
 func keepAccounts(archives []Archive, decisions map[string]Decision) {
-	serverOf := func(a Archive) [4]string { return [4]string{a.Of, a.Node, string(a.Source.Kind), a.Source.Server} }
-	needed := map[[4]string]bool{}
-	for _, a := range archives {
-		if a.Source != nil && a.Source.Database != "" && !decisions[a.Run].Go {
-			needed[serverOf(a)] = true
+	type serverInRun struct{ run, node, kind, server string }
+	keyOf := func(a Archive) serverInRun {
+		return serverInRun{run: a.Of, node: a.Node, kind: string(a.Source.Kind), server: a.Source.Server}
+	}
+
+	isNeeded := map[serverInRun]bool{}
+	for _, archive := range archives {
+		isDatabase := archive.Source != nil && archive.Source.Database != ""
+		if isDatabase && !decisions[archive.Run].Go {
+			isNeeded[keyOf(archive)] = true
 		}
 	}
 
-	for _, a := range archives {
-		if a.Source != nil && a.Source.Accounts && decisions[a.Run].Go && needed[serverOf(a)] {
-			decisions[a.Run] = Decision{Why: "needed to restore a database of its run"}
+	for _, archive := range archives {
+		isAccounts := archive.Source != nil && archive.Source.Accounts
+		if isAccounts && decisions[archive.Run].Go && isNeeded[keyOf(archive)] {
+			decisions[archive.Run] = Decision{Why: "needed to restore a database of its run"}
 		}
 	}
 }
 
-// Successor returns the newest verified archive that stays of an archive's series.
-func Successor(gone Archive, archives []Archive, decisions map[string]Decision) (next Archive, ok bool) {
-	for _, a := range archives {
-		usable := a.Verdict == Verified && !decisions[a.Run].Go && !a.Spoiled() && !a.isUnread() && !a.Unsorted
-		newest := !ok || Older(next, a) < 0
-		if a.Series() == gone.Series() && usable && newest {
-			next, ok = a, true
-		}
-	}
-	return next, ok
-}
-
-// NamedByPerson reports whether a person chose the archive's name, and so wants
-// to keep the archive.
-func (a Archive) NamedByPerson() bool {
-	// Named marks the copy of such an archive. Any other name is a person's choice unless a hook or a procedure made the file (File), a
-	// schedule made it, or alsbot renamed it to make way for a later export (Replaced).
-	return a.Named || a.File == "" && !a.Scheduled && !a.Replaced && !a.namedByAlsbot()
-}
-
-// judgeSeries stores in fates whether each archive of one series stays. An archive is compared only with those that have all its
-// paths, so that a lost path keeps its generations.
-func judgeSeries(keep Keep, series []Archive, now time.Time, decisions map[string]Decision) {
-	judged := map[string]bool{}
-	for _, a := range series {
-		if judged[a.Run] {
+// Successor returns the archive that takes the place of one that retention removes: the newest archive of the same series that stays
+// and can be relied on.
+func Successor(removed Archive, archives []Archive, decisions map[string]Decision) (successor Archive, found bool) {
+	for _, archive := range archives {
+		if archive.Series() != removed.Series() || decisions[archive.Run].Go {
 			continue
 		}
 
-		absent := a.Notes.AbsentPaths()
-		rivals := slices.DeleteFunc(slices.Clone(series), func(other Archive) bool {
-			return slices.ContainsFunc(other.Notes.AbsentPaths(), func(path string) bool { return !slices.Contains(absent, path) })
-		})
-		amongRivals := map[string]Decision{}
-		generations(keep, rivals, now, amongRivals)
+		isIntact := archive.Verdict == Verified && !archive.Spoiled()
+		isUnprovenAdoption := archive.isUnread() || archive.Unsorted
+		if !isIntact || isUnprovenAdoption {
+			continue
+		}
+		if !found || Older(successor, archive) < 0 {
+			successor, found = archive, true
+		}
+	}
+	return successor, found
+}
+
+// NamedByPerson reports whether a person chose the archive's name. Retention takes that as the wish to keep the archive.
+func (a Archive) NamedByPerson() bool {
+	// Named marks the copy of such an archive.
+	if a.Named {
+		return true
+	}
+
+	// A name isn't a person's choice if a hook or a procedure made the file (File), if a schedule made it, or if alsbot renamed it
+	// because a later export took its path (Replaced).
+	if a.File != "" || a.Scheduled || a.Replaced {
+		return false
+	}
+	return !a.namedByAlsbot()
+}
+
+// decideSeries stores in decisions whether each archive of one series stays. The series must be sorted, the newest first.
+// An archive competes only with those that contain all its paths, so that a lost path keeps its generations.
+func decideSeries(keep Keep, series []Archive, now time.Time, decisions map[string]Decision) {
+	isDecided := map[string]bool{}
+	for _, archive := range series {
+		if isDecided[archive.Run] {
+			continue
+		}
+
+		absent := archive.Notes.AbsentPaths()
+		var rivals []Archive
+		for _, other := range series {
+			if other.lacksOnly(absent) {
+				rivals = append(rivals, other)
+			}
+		}
+
+		// The result holds for the rivals that lack the same paths. Those that lack fewer are decided in a round of their own.
+		amongRivals := decideGenerations(keep, rivals, now)
 		for _, rival := range rivals {
 			if len(rival.Notes.AbsentPaths()) == len(absent) {
 				decisions[rival.Run] = amongRivals[rival.Run]
-				judged[rival.Run] = true
+				isDecided[rival.Run] = true
 			}
 		}
 	}
 }
 
-// generations stores in fates whether each archive of one series stays, and why. The series must be sorted, the newest first.
-func generations(keep Keep, series []Archive, now time.Time, decisions map[string]Decision) {
-	classes := map[string][]class{}
-	within := keep.within()
-	var since time.Time      // since is zero until the newest verified archive is found.
-	met := map[string]bool{} // met marks the rules that have kept an archive.
+// lacksOnly reports whether every path that the archive lacks is among these paths.
+func (a Archive) lacksOnly(paths []string) bool {
+	for _, absent := range a.Notes.AbsentPaths() {
+		if !slices.Contains(paths, absent) {
+			return false
+		}
+	}
+	return true
+}
 
-	for _, a := range series {
-		if a.Verdict != Verified {
-			decisions[a.Run] = decideSuspect(a, now, since, within)
+// decideGenerations returns whether each archive of one series stays, and why, by ID. The series must be sorted, the newest first.
+func decideGenerations(keep Keep, series []Archive, now time.Time) map[string]Decision {
+	decisions := map[string]Decision{}
+	usedLastRules := map[string]bool{}
+	rulesByRequester := map[string][]periodRule{}
+	withinReason := keep.within()
+	var withinStart time.Time // It is zero until the newest verified archive is found.
+
+	for _, archive := range series {
+		if archive.Verdict != Verified {
+			decisions[archive.Run] = decideSuspect(archive, now, withinStart, withinReason)
 			continue
+		}
+		if withinStart.IsZero() {
+			withinStart = keep.since(archive.Taken())
 		}
 
 		var reasons []string
-		keepIfNewest := func(key, rule string, holds bool) {
-			if holds && !met[key] {
-				met[key] = true
-				reasons = append(reasons, rule)
+		if reason := claimLastOfKind(archive, usedLastRules); reason != "" {
+			reasons = append(reasons, reason)
+		}
+
+		// Each requester has their own counts, so that one person's backups don't push out those of others or of the schedules.
+		requester := archive.requester()
+		if rulesByRequester[requester] == nil {
+			rulesByRequester[requester] = keep.periodRules()
+		}
+		rules := rulesByRequester[requester]
+		for i := range rules {
+			if rules[i].keeps(archive) {
+				reasons = append(reasons, rules[i].name)
 			}
 		}
 
-		if a.IsIncomplete() {
-			keepIfNewest("verified", "the last usable", true)
-		} else {
-			keepIfNewest("verified", "the last verified", true)
+		if archive.Taken().After(withinStart) {
+			reasons = append(reasons, withinReason)
 		}
 
-		if since.IsZero() {
-			since = keep.since(a.Taken())
+		if len(reasons) == 0 {
+			decisions[archive.Run] = decideUnclaimed(archive, now)
+			continue
 		}
-
-		keepIfNewest("on "+a.Node, "the last verified on "+kato.NodeName(a.Node), true)
-		keepIfNewest("whole", "the last that lacks nothing", len(a.Lacks) == 0 && len(a.Notes.Gaps()) == 0)
-		keepIfNewest("loadable", "the last that hasn't failed a rehearsal", !a.FailedRehearsal())
-		keepIfNewest("restored", "the last restored", !a.Restored.IsZero())
-		reasons = reasons[:min(len(reasons), 1)] // One reason is enough for the message.
-		requester := "person " + a.By
-		if a.Scheduled {
-			requester = "schedule"
-		}
-		if classes[requester] == nil {
-			classes[requester] = keep.classes()
-		}
-
-		for i := range classes[requester] {
-			if c := &classes[requester][i]; c.keeps(a) {
-				reasons = append(reasons, c.name)
-			}
-		}
-
-		if a.Taken().After(since) {
-			reasons = append(reasons, within)
-		}
-		if len(reasons) == 0 && a.IsBeforeRestore() && now.Sub(a.Taken()) < keepRollbackExportFor {
-			reasons = append(reasons, "the way back from a restore, kept for a week")
-		}
-		if len(reasons) == 0 && a.isJustRequested(now) {
-			reasons = append(reasons, justRequested)
-		}
-
-		decisions[a.Run] = Decision{Go: len(reasons) == 0, Why: strings.Join(reasons, ", ")}
+		decisions[archive.Run] = Decision{Why: strings.Join(reasons, ", ")}
 	}
+
+	return decisions
 }
 
-// decideSuspect decides about a suspect archive. since is zero if no later one is
-// verified.
-func decideSuspect(a Archive, now, since time.Time, within string) Decision {
+// requester returns a key for whoever requested the archive. All schedules have the same key.
+func (a Archive) requester() string {
+	if a.Scheduled {
+		return "schedule"
+	}
+	return "person " + a.By
+}
+
+// claimLastOfKind applies the rules that each keep the newest verified archive of some kind, and marks in used those that keep this
+// archive. It returns the reason of the first such rule, which is enough for a message, or "".
+// Calls must go from the newest verified archive of a series to the oldest.
+func claimLastOfKind(archive Archive, used map[string]bool) (reason string) {
+	lastVerified := "the last verified"
+	if archive.IsIncomplete() {
+		lastVerified = "the last usable"
+	}
+
+	rules := []struct {
+		key, reason string
+		applies     bool
+	}{
+		{key: "verified", reason: lastVerified, applies: true},
+		{key: "on " + archive.Node, reason: "the last verified on " + kato.NodeName(archive.Node), applies: true},
+		{key: "whole", reason: "the last that lacks nothing", applies: len(archive.Lacks) == 0 && len(archive.Notes.Gaps()) == 0},
+		{key: "loadable", reason: "the last that hasn't failed a rehearsal", applies: !archive.FailedRehearsal()},
+		{key: "restored", reason: "the last restored", applies: !archive.Restored.IsZero()},
+	}
+	for _, rule := range rules {
+		if rule.applies && !used[rule.key] {
+			used[rule.key] = true
+			reason = cmp.Or(reason, rule.reason)
+		}
+	}
+	return reason
+}
+
+// decideUnclaimed decides about a verified archive that no other rule keeps. It stays only if it is recent, and either the export before
+// a restore or requested by a person.
+func decideUnclaimed(archive Archive, now time.Time) Decision {
 	switch {
-	case since.IsZero():
-		return Decision{Why: "suspect, no later one is verified"}
-	case now.Sub(a.Taken()) < suspectStay:
-		return Decision{Why: "suspect, kept for a week"}
-	case a.Taken().After(since):
-		return Decision{Why: "suspect, " + within}
+	case archive.IsBeforeRestore() && now.Sub(archive.Taken()) < keepRollbackExportFor:
+		return Decision{Why: "the way back from a restore, kept for a week"}
+	case archive.isJustRequested(now):
+		return Decision{Why: justRequested}
 	}
 	return Decision{Go: true}
 }
 
-// Prunable reports whether retention would remove an archive according to the
-// records. On the nodes it may find fewer.
+// decideSuspect decides about a suspect archive. withinStart is the time after which Keep.Within keeps everything, and withinReason
+// describes that rule. withinStart is zero if no later archive is verified.
+func decideSuspect(archive Archive, now, withinStart time.Time, withinReason string) Decision {
+	switch {
+	case withinStart.IsZero():
+		return Decision{Why: "suspect, no later one is verified"}
+	case now.Sub(archive.Taken()) < suspectStay:
+		return Decision{Why: "suspect, kept for a week"}
+	case archive.Taken().After(withinStart):
+		return Decision{Why: "suspect, " + withinReason}
+	}
+	return Decision{Go: true}
+}
+
+// Prunable reports whether retention would remove any archive, according to the records. A prune, which checks the nodes, may find
+// fewer archives.
 func Prunable(keep Keep, archives []Archive, now time.Time) bool {
 	for _, decision := range Retain(keep, OnNodes(archives), now) {
 		if decision.Go {
@@ -383,12 +462,12 @@ func Prunable(keep Keep, archives []Archive, now time.Time) bool {
 
 // OnNodes returns the archives that are on a node according to the records.
 func OnNodes(archives []Archive) []Archive {
-	var out []Archive
-	for _, a := range archives {
+	var onNodes []Archive
+	for _, archive := range archives {
 		// An export that left no archive has no Path, and early versions recorded no Node. Gone says why an archive was removed.
-		if a.Path != "" && a.Node != "" && a.Gone == "" {
-			out = append(out, a)
+		if archive.Path != "" && archive.Node != "" && archive.Gone == "" {
+			onNodes = append(onNodes, archive)
 		}
 	}
-	return out
+	return onNodes
 }

@@ -18,17 +18,17 @@ import (
 // Version is the format of the records. It rises only if an earlier alsbot would misread one. New fields need no new version.
 const Version = 1
 
-// MaxRecord is the most bytes that a record may have.
+// MaxRecord is the maximum size of a record, in bytes.
 const MaxRecord = 256 << 10
 
-// Record describes one file of a location. docs/reference/recovery.md has its format.
+// Record describes one file of a location. docs/reference/recovery.md describes its format.
 type Record struct {
 	Version int    `json:"version"`
 	File    string `json:"file"`
 	// Size and SHA256 are those of the file as it is stored.
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
-	// Keys has a fingerprint of each recipient of an encrypted file.
+	// Keys contains a fingerprint of each recipient of an encrypted file.
 	Keys []string `json:"keys,omitempty"`
 	installation.Identity
 
@@ -37,7 +37,7 @@ type Record struct {
 	Snapshot *Snapshot `json:"snapshot,omitempty"`
 }
 
-// Backup has those facts of a backups.Archive that a restore needs.
+// Backup contains those facts of a backups.Archive that a restore needs.
 type Backup struct {
 	ID      string `json:"id"`
 	Cluster string `json:"cluster"`
@@ -50,7 +50,7 @@ type Backup struct {
 	Size     int64     `json:"size"`
 	SHA256   string    `json:"sha256"`
 	Verdict  string    `json:"verdict"`
-	// Unloadable is when the backup has failed its last rehearsal.
+	// Unloadable is when the backup failed its last rehearsal. It is zero unless the last rehearsal failed.
 	Unloadable time.Time `json:"unloadable,omitzero"`
 
 	Run       string       `json:"run,omitempty"`
@@ -82,76 +82,139 @@ type Snapshot struct {
 	Empty bool `json:"empty,omitempty"`
 }
 
-// Describe returns the record of a backup's copy. recipients are those to which copies are encrypted.
-func Describe(a backups.Archive, c backups.Copy, by installation.Identity, recipients []string) Record {
-	b := &Backup{ID: a.Run, Cluster: a.Cluster, Host: a.Node, Series: a.Series(), Time: a.Taken().UTC(), Verified: a.At.UTC(),
-		Size: a.Size, SHA256: a.SHA256, Verdict: a.Verdict, Run: a.Of, Operation: a.Operation, Contents: a.Contents,
-		Scheduled: a.Scheduled, Path: a.Path, Source: a.Source, Files: a.Files, Unpacked: a.Unpacked, Gaps: a.Notes.Gaps(),
-		Rows: a.Rows, Unsorted: a.Unsorted}
-	if a.FailedRehearsal() {
-		b.Unloadable = a.NotRestored.UTC()
+// Describe returns the record of a backup's copy. writer is this installation, and recipients are those to which copies are encrypted.
+func Describe(archive backups.Archive, c backups.Copy, writer installation.Identity, recipients []string) Record {
+	record := Record{
+		Version:  Version,
+		File:     path.Base(c.Place),
+		Size:     c.Size,
+		SHA256:   c.SHA256,
+		Identity: writer,
+		Backup:   backupOf(archive),
 	}
-	if a.Source == nil {
-		b.Step = a.File
-	}
-
-	if a.File == "" {
-		b.Core = a.Core
-		b.Kato = a.Version
-		b.Services = a.Services
-	}
-
-	r := Record{Version: Version, File: path.Base(c.Place), Size: c.Size, SHA256: c.SHA256, Identity: by, Backup: b}
 	if c.Encrypted {
-		r.Keys = Fingerprints(recipients)
+		record.Keys = Fingerprints(recipients)
 	}
-	return r
+	return record
 }
 
-// Archive returns the backup that a record describes, without its places.
-func (b Backup) Archive() backups.Archive {
-	a := backups.Archive{Run: b.ID, Cluster: b.Cluster, Node: b.Host, Begun: b.Time, At: b.Verified, Size: b.Size, SHA256: b.SHA256,
-		Verdict: b.Verdict, NotRestored: b.Unloadable, Of: b.Run, Operation: b.Operation, Contents: b.Contents, Scheduled: b.Scheduled,
-		Path: b.Path, File: b.Step, Source: b.Source, Files: b.Files, Unpacked: b.Unpacked, Notes: b.Gaps.Gaps(),
-		Core: b.Core, Version: b.Kato, Services: b.Services, Unsorted: b.Unsorted, Rows: b.Rows}
-	if b.Source != nil {
-		a.File, a.Notes = b.Source.Name(), a.Notes.WithLosses(b.Source.Layout)
+// backupOf returns what a record stores of an archive. Backup.Archive is the reverse.
+func backupOf(archive backups.Archive) *Backup {
+	b := &Backup{
+		ID:        archive.Run,
+		Cluster:   archive.Cluster,
+		Host:      archive.Node,
+		Series:    archive.Series(),
+		Time:      archive.Taken().UTC(),
+		Verified:  archive.At.UTC(),
+		Size:      archive.Size,
+		SHA256:    archive.SHA256,
+		Verdict:   archive.Verdict,
+		Run:       archive.Of,
+		Operation: archive.Operation,
+		Contents:  archive.Contents,
+		Scheduled: archive.Scheduled,
+		Unsorted:  archive.Unsorted,
+		Path:      archive.Path,
+		Source:    archive.Source,
+		Files:     archive.Files,
+		Unpacked:  archive.Unpacked,
+		Rows:      archive.Rows,
+		Gaps:      archive.Notes.Gaps(),
 	}
-	return a
+	if archive.FailedRehearsal() {
+		b.Unloadable = archive.NotRestored.UTC()
+	}
+	if archive.Source == nil { // The name of a source's file follows from the source.
+		b.Step = archive.File
+	}
+
+	if archive.File == "" { // The archive is an export of ALS.
+		b.Core = archive.Core
+		b.Kato = archive.Version
+		b.Services = archive.Services
+	}
+	return b
+}
+
+// Archive returns the backup that a record describes, without its copies.
+func (b Backup) Archive() backups.Archive {
+	archive := backups.Archive{
+		Run:         b.ID,
+		Cluster:     b.Cluster,
+		Node:        b.Host,
+		Begun:       b.Time,
+		At:          b.Verified,
+		Size:        b.Size,
+		SHA256:      b.SHA256,
+		Verdict:     b.Verdict,
+		NotRestored: b.Unloadable,
+		Of:          b.Run,
+		Operation:   b.Operation,
+		Contents:    b.Contents,
+		Scheduled:   b.Scheduled,
+		Unsorted:    b.Unsorted,
+		Path:        b.Path,
+		File:        b.Step,
+		Source:      b.Source,
+		Files:       b.Files,
+		Unpacked:    b.Unpacked,
+		Rows:        b.Rows,
+		Notes:       b.Gaps.Gaps(),
+		Core:        b.Core,
+		Version:     b.Kato,
+		Services:    b.Services,
+	}
+
+	if b.Source != nil {
+		archive.File = b.Source.Name()
+		archive.Notes = archive.Notes.WithLosses(b.Source.Layout)
+	}
+	return archive
 }
 
 // Copy returns the file that a record describes in a location.
-func (r Record) Copy(in Location) backups.Copy {
-	return backups.Copy{Place: in.PlaceOf(r.File), Size: r.Size, SHA256: r.SHA256, Encrypted: IsEncrypted(r.File)}
+func (r Record) Copy(location Location) backups.Copy {
+	return backups.Copy{Place: location.PlaceOf(r.File), Size: r.Size, SHA256: r.SHA256, Encrypted: IsEncrypted(r.File)}
 }
 
-// IsEncrypted reports whether a file's name is that of an encrypted one.
+// IsEncrypted reports whether a name is that of an encrypted file.
 func IsEncrypted(name string) bool { return strings.HasSuffix(name, backups.SealedSuffix) }
 
-// Fingerprints returns marks by which age's recipients can be recognized. Nobody can encrypt to a mark.
-func Fingerprints(recipients []string) (marks []string) {
-	for _, one := range recipients {
-		marks = append(marks, fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.TrimSpace(one)))))
+// Fingerprints returns a short hash of each of age's recipients. A fingerprint identifies a recipient, but nobody can encrypt to it.
+func Fingerprints(recipients []string) (fingerprints []string) {
+	for _, recipient := range recipients {
+		sum := sha256.Sum256([]byte(strings.TrimSpace(recipient)))
+		fingerprints = append(fingerprints, fmt.Sprintf("%.8x", sum))
 	}
-	return marks
+	return fingerprints
 }
 
-// Opener returns a function that reports whether one of some identities may open a record's file. It doesn't read that file.
+// Opener returns a function that reports whether one of the age identities may open a record's file. The function compares only the
+// fingerprints, and doesn't read the file. If a record has no fingerprints, any identity may fit.
 func Opener(identities string) func(Record) bool {
-	var recipients []string
-	ids, _ := age.ParseIdentities(strings.NewReader(identities)) // The config has checked them, unless there are none.
-	for _, id := range ids {
-		switch id := id.(type) {
+	available := Fingerprints(recipientsOf(identities))
+	return func(r Record) bool {
+		if !IsEncrypted(r.File) {
+			return true
+		}
+		if len(r.Keys) == 0 {
+			return len(available) > 0
+		}
+		return slices.ContainsFunc(available, func(fingerprint string) bool { return slices.Contains(r.Keys, fingerprint) })
+	}
+}
+
+// recipientsOf returns the public keys that belong to the age identities in a text.
+func recipientsOf(identities string) (recipients []string) {
+	parsed, _ := age.ParseIdentities(strings.NewReader(identities)) // The config checked them, unless there are none.
+	for _, identity := range parsed {
+		switch identity := identity.(type) {
 		case *age.X25519Identity:
-			recipients = append(recipients, id.Recipient().String())
+			recipients = append(recipients, identity.Recipient().String())
 		case *age.HybridIdentity:
-			recipients = append(recipients, id.Recipient().String())
+			recipients = append(recipients, identity.Recipient().String())
 		}
 	}
-
-	own := Fingerprints(recipients)
-	return func(r Record) bool {
-		fits := len(r.Keys) == 0 || slices.ContainsFunc(own, func(mark string) bool { return slices.Contains(r.Keys, mark) })
-		return !IsEncrypted(r.File) || (len(own) > 0 && fits)
-	}
+	return recipients
 }

@@ -9,7 +9,7 @@ import (
 
 // This file knows where the sandbox of deploy/alsbot.service lets alsbot write.
 
-// sandbox has the settings of a systemd unit that decide where its service can write.
+// sandbox contains the settings of a systemd unit that decide where its service can write.
 type sandbox struct {
 	readOnly []string
 	private  []string // The service gets its own directories in the place of these.
@@ -31,21 +31,29 @@ var shipped = sandbox{readOnly: slices.Concat([]string{"/run/lock", "/var/crash"
 // directory doesn't have to exist. It ignores drop-ins and the directory's owner, and blocks while the directory's disk hangs.
 func OutsideSandbox(dir string) bool { return shipped.hides(dir) || shipped.protects(dir) }
 
-// hides reports whether the service can't see a directory, or a link on the way there.
+// hides reports whether the service can't see a directory, or one of the symbolic links that lead to it.
 func (s sandbox) hides(dir string) bool {
 	target, links := resolve(dir)
-	return slices.ContainsFunc(append(links, target), func(path string) bool { return nearest(s.private, path) > nearest(s.bound, path) })
+	for _, path := range append(links, target) {
+		if longestMatch(s.private, path) > longestMatch(s.bound, path) {
+			return true
+		}
+	}
+	return false
 }
 
 // protects reports whether a directory is read-only for the service.
 func (s sandbox) protects(dir string) bool {
 	target, _ := resolve(dir)
-	closed := nearest(s.readOnly, target)
-	return closed > nearest(s.bound, target) && closed >= nearest(s.writable, target) // For the same path, read-only wins.
+	readOnly := longestMatch(s.readOnly, target)
+	isBound := longestMatch(s.bound, target) >= readOnly
+	isWritable := longestMatch(s.writable, target) > readOnly // For the same path, read-only wins.
+	return readOnly > 0 && !isBound && !isWritable
 }
 
-// nearest returns the length of the longest tree that contains a resolved path, or 0. systemd applies the setting of that tree.
-func nearest(trees []string, path string) (length int) {
+// longestMatch returns the length of the longest of the directory trees that contains a resolved path, or 0 if none does. systemd
+// applies the setting of the longest tree.
+func longestMatch(trees []string, path string) (length int) {
 	for _, tree := range trees {
 		tree, _ = resolve(tree)
 		if strings.HasPrefix(path+"/", strings.TrimSuffix(tree, "/")+"/") {
@@ -55,26 +63,29 @@ func nearest(trees []string, path string) (length int) {
 	return length
 }
 
-// resolve returns where a path leads, and the symbolic links on the way. Unlike filepath.EvalSymlinks, it accepts missing targets.
+// resolve returns where a path leads, and the symbolic links that it passes through. Unlike filepath.EvalSymlinks, it accepts missing
+// targets.
 func resolve(path string) (target string, links []string) {
-	const mostLinks = 40 // This is the limit of Linux.
+	const maxLinks = 40 // This is the limit of Linux.
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}
 
 	target = "/"
-	for rest := strings.Split(path, "/"); len(rest) > 0; {
+	rest := strings.Split(path, "/") // the components that are still to be resolved
+	for len(rest) > 0 {
 		next := filepath.Join(target, rest[0])
 		rest = rest[1:]
-		to, err := os.Readlink(next)
-		if err != nil || len(links) == mostLinks {
+		linkTarget, err := os.Readlink(next)
+		if err != nil || len(links) == maxLinks {
 			target = next
 			continue
 		}
 
+		// Continue with the components of the link's target.
 		links = append(links, next)
-		rest = append(strings.Split(to, "/"), rest...)
-		if filepath.IsAbs(to) {
+		rest = append(strings.Split(linkTarget, "/"), rest...)
+		if filepath.IsAbs(linkTarget) {
 			target = "/"
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +15,7 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file words what `alsbot check`, which runs outside the sandbox, can foresee about the service.
+// This file builds the warnings that `alsbot check`, which runs outside the sandbox, can give about the service in advance.
 
 const (
 	applyUnit = "sudo systemctl daemon-reload && sudo systemctl restart alsbot"
@@ -24,8 +23,8 @@ const (
 	linksLimit = 10 * time.Second
 )
 
-// UnitWarnings returns the directories of a config that the installed systemd unit forbids, and the unit's settings that fail while
-// a directory is absent. Each warning has its fix. There are none if no unit uses this config.
+// UnitWarnings returns warnings about the directories of a config that the installed systemd unit forbids, and about the unit's settings
+// that fail while a directory is absent. Each warning includes its fix. There are none if no unit uses this config.
 func UnitWarnings(ctx context.Context, cfg *config.Config) []string {
 	s := readService(unitFolders)
 	if !s.uses(cfg.Path) {
@@ -35,21 +34,28 @@ func UnitWarnings(ctx context.Context, cfg *config.Config) []string {
 	ctx, cancel := context.WithTimeout(ctx, linksLimit)
 	defer cancel()
 
-	found := make(chan []string, 1)
-	go func() { found <- s.warnings(cfg) }() // A call on a hung mount can't be interrupted.
+	result := make(chan []string, 1)
+	go func() { result <- s.warnings(cfg) }() // A call on a hung mount can't be interrupted.
 	select {
-	case warnings := <-found:
+	case warnings := <-result:
 		return warnings
 	case <-ctx.Done():
 		return []string{"a disk doesn't answer, so it is unknown whether the service may write to its directories. Check the file server"}
 	}
 }
 
-func (s service) warnings(cfg *config.Config) (all []string) {
+// warnings is like UnitWarnings, but has no time limit. It blocks while the disk of one of the directories hangs.
+func (s service) warnings(cfg *config.Config) []string {
+	var warnings []string
+	add := func(warning string) {
+		if warning != "" {
+			warnings = append(warnings, warning)
+		}
+	}
 	check := func(key string, dirs ...string) {
 		for _, dir := range dirs {
 			if filepath.IsAbs(dir) { // The others are buckets, or aren't set.
-				all = append(all, s.forbidden(key, dir))
+				add(s.forbiddenDirWarning(key, dir))
 			}
 		}
 	}
@@ -58,74 +64,80 @@ func (s service) warnings(cfg *config.Config) (all []string) {
 	check("admin.socket", filepath.Dir(cfg.Admin.Socket))
 	check("store.output.url", cfg.Store.Output.URL)
 	check("store.snapshots.to", cfg.Store.Snapshots.To...)
-	for _, c := range cfg.Clusters {
-		check("backup.fetch", c.Backup.Fetch...)
+	for _, cluster := range cfg.Clusters {
+		check("backup.fetch", cluster.Backup.Fetch...)
 	}
 
-	for _, w := range s.settings["ReadWritePaths"] {
-		all = append(all, s.fragile(w))
+	for _, writablePath := range s.settings["ReadWritePaths"] {
+		add(s.writablePathWarning(writablePath))
 	}
 
-	return prose.Unique(slices.DeleteFunc(all, func(warning string) bool { return warning == "" }))
+	return prose.Unique(warnings)
 }
 
-// forbidden returns the warning for a directory in which the service can't write, or "".
-func (s service) forbidden(key, dir string) (warning string) {
-	const another = "Choose a directory below /srv, /mnt or /var/backups"
-	switch box := s.sandbox(); {
+// forbiddenDirWarning returns the warning for a directory in which the service can't write, or "". key is the config's key for it.
+func (s service) forbiddenDirWarning(key, dir string) (warning string) {
+	const chooseAnother = "Choose a directory below /srv, /mnt or /var/backups"
+	box := s.sandbox()
+	switch {
 	case box.hides(dir):
-		warning = fmt.Sprintf("%s: systemd hides %s from the service. %s", key, dir, another)
+		warning = fmt.Sprintf("%s: systemd hides %s from the service. %s", key, dir, chooseAnother)
 	case !box.protects(dir):
 		return ""
 	case s.isStrict() && !OutsideSandbox(dir):
-		warning = fmt.Sprintf("%s: systemd makes %s read-only for the service. %s, and run `%s`", key, dir, s.loosen(), applyUnit)
+		warning = fmt.Sprintf("%s: systemd makes %s read-only for the service. %s, and run `%s`", key, dir, s.strictFix(), applyUnit)
 	default:
 		target, _ := resolve(dir)
 		warning = fmt.Sprintf("%s: systemd makes %s read-only for the service. %s. Or run `sudo systemctl edit alsbot`, "+
-			"add the lines `[Service]` and `ReadWritePaths=%s`, and restart alsbot", key, dir, another,
+			"add the lines `[Service]` and `ReadWritePaths=%s`, and restart alsbot", key, dir, chooseAnother,
 			executor.Quote([]string{"-" + target}))
 	}
 
-	if len(s.unread) > 0 {
-		warning += ". This check can't read " + strings.Join(s.unread, ", ") + ", which may already allow the directory"
+	if len(s.unreadable) > 0 {
+		warning += ". This check can't read " + strings.Join(s.unreadable, ", ") + ", which may already allow the directory"
 	}
 	return warning
 }
 
-// loosen returns the advice for a unit with ProtectSystem=strict.
-func (s service) loosen() string {
+// strictFix returns the advice to relax ProtectSystem=strict, with the file that sets it. The unit must have that setting.
+func (s service) strictFix() string {
 	words := s.settings["ProtectSystem"]
 	return "Set ProtectSystem=full in " + words[len(words)-1].file
 }
 
-// fragile returns the warning for a path of ReadWritePaths, or "". systemd mounts each such path once, when the service starts.
-func (s service) fragile(w word) string {
-	isOptional := strings.HasPrefix(w.text, "-")
+// writablePathWarning returns the warning for an entry of ReadWritePaths that is unneeded or harmful, or "". Such an entry is fragile,
+// because systemd mounts its path only once, when the service starts.
+func (s service) writablePathWarning(entry word) string {
+	isOptional := strings.HasPrefix(entry.text, "-")
 	harm := "alsbot can't start while that directory is absent (226/NAMESPACE)"
 	if isOptional {
 		harm = "alsbot may go on using a disk that you have unmounted"
 	}
 
-	problem := fmt.Sprintf("%s has ReadWritePaths=%s, so %s", w.file, w.text, harm)
-	without := s.sandbox()
-	without.writable = nil
-	isNeeded := without.protects(w.path())
-	_, err := os.Stat(w.path())
+	problem := fmt.Sprintf("%s has ReadWritePaths=%s, so %s", entry.file, entry.text, harm)
+
+	// The entry is needed only if the path would be read-only without the exceptions.
+	withoutExceptions := s.sandbox()
+	withoutExceptions.writable = nil
+	isNeeded := withoutExceptions.protects(entry.path())
+
+	_, err := os.Stat(entry.path())
+	isAbsent := errors.Is(err, os.ErrNotExist)
 
 	switch {
-	case without.hides(w.path()):
+	case withoutExceptions.hides(entry.path()):
 		return fmt.Sprintf("%s has ReadWritePaths=%s, but systemd hides that directory. Remove the path, and run `%s`",
-			w.file, w.text, applyUnit)
-	case !isNeeded && w.isAlone:
+			entry.file, entry.text, applyUnit)
+	case !isNeeded && entry.isAlone:
 		return fmt.Sprintf("%s. The service doesn't need that file. Run `sudo rm %s && %s`",
-			problem, shell.Names(w.file), applyUnit)
+			problem, shell.Names(entry.file), applyUnit)
 	case !isNeeded:
 		return fmt.Sprintf("%s. The service doesn't need that path. Remove it, and run `%s`", problem, applyUnit)
 	case isOptional:
 		return ""
-	case s.isStrict() && !OutsideSandbox(w.path()):
-		return fmt.Sprintf("%s. %s, remove that path, and run `%s`", problem, s.loosen(), applyUnit)
-	case errors.Is(err, os.ErrNotExist):
+	case s.isStrict() && !OutsideSandbox(entry.path()):
+		return fmt.Sprintf("%s. %s, remove that path, and run `%s`", problem, s.strictFix(), applyUnit)
+	case isAbsent:
 		return fmt.Sprintf("%s. Put a minus sign before the path, and run `%s`", problem, applyUnit)
 	}
 
