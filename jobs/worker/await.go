@@ -113,7 +113,7 @@ func (w *Worker) awaitHealth(ctx context.Context, d *driver.Driver, r *runs.Run,
 	})
 }
 
-// runOwnStep runs work as step i, which alsbot carries out itself, and records the step's start and end. work returns why the step
+// runServiceStep runs work as step i, which alsbot carries out itself, and records the step's start and end. work returns why the step
 // failed, or "". The context of work ends when a person cancels or ends the run.
 func (w *Worker) runOwnStep(ctx context.Context, d *driver.Driver, r *runs.Run, i int, work func(context.Context) (string, error)) error {
 	if err := w.beginStep(ctx, r, i); err != nil {

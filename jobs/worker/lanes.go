@@ -109,7 +109,7 @@ func (ls *lanes) runIfAllowed(ctx context.Context, l *lane, i int) (err error) {
 	if begins, err := ls.w.maySend(ctx, &l.run, i); !begins || err != nil {
 		return err
 	}
-	if begins, err := ls.w.heedGuard(ctx, &l.run, i); !begins || err != nil {
+	if begins, err := ls.w.checkGuard(ctx, &l.run, i); !begins || err != nil {
 		return err
 	}
 	if begins, err := ls.w.hasWork(ctx, &l.run, i); !begins || err != nil {

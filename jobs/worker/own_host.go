@@ -103,7 +103,7 @@ func (rb *reboot) otherWorkingRun(ctx context.Context) (id string, err error) {
 // order is stored, or if a check has withheld the reboot. It is false if another run began or this run was cancelled in the meantime.
 func (rb *reboot) tryToAnnounce(ctx context.Context, bootID string, hasWaited bool) (isDecided bool, err error) {
 	if hasWaited { // The guard's last observation of the host is old by now.
-		begins, err := rb.w.heedGuard(ctx, rb.r, rb.step)
+		begins, err := rb.w.checkGuard(ctx, rb.r, rb.step)
 		if err != nil {
 			return false, err
 		}

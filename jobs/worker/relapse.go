@@ -37,17 +37,17 @@ func trialsOf(steps []runs.StepRecord, restarted []string) (trials []string) {
 
 // noteTrials notes the trials of an ended turn as passed, if the turn's host was observed without a failure.
 func (ro *rolling) noteTrials(steps []runs.StepRecord) {
-	check := checkIn(steps, turn.Compare)
+	check := checkOfPhase(steps, turn.Compare)
 	if !check.Observed {
 		return
 	}
 
 	passed := map[string]bool{} // Running lanes still read the old map.
-	maps.Copy(passed, ro.survived)
+	maps.Copy(passed, ro.passedTrials)
 	for _, trial := range trialsOf(steps, check.Restarted) {
 		passed[trial] = true
 	}
-	ro.survived = passed
+	ro.passedTrials = passed
 }
 
 // checkedHost is a host that a roll inspects outside the host's turn. Until the host has passed its turn, its baseline contains only sites.
@@ -70,12 +70,12 @@ func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
 		}
 
 		steps := ro.run.Steps[turnSpan.first:turnSpan.end]
-		before := checkIn(steps, turn.Baseline).Baseline
+		before := checkOfPhase(steps, turn.Baseline).Baseline
 		if before == nil || slices.ContainsFunc(steps, runs.StepRecord.Bad) {
 			continue
 		}
 
-		reported := checkIn(steps, turn.Compare).Reported
+		reported := checkOfPhase(steps, turn.Compare).Reported
 		expected := before.Without(reported).While(baseline.InService).BetweenTurns()
 		passed = append(passed, checkedHost{name: h.Name, index: i, baseline: expected})
 	}
@@ -172,7 +172,7 @@ func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
 			return err
 		}
 
-		failed := withoutLostSites(hosts)
+		failed := lostMoreThanSites(hosts)
 		switch {
 		case hasWaited: // The observations are outdated, so the comparison begins anew.
 			hosts = ro.passedAmong(ro.run.Cluster.NodeNames())
@@ -229,7 +229,7 @@ func (w *Worker) failComparison(ctx context.Context, r *runs.Run, s *runs.StepRe
 // comparisonOf returns the step that compares the fleet's host at an index with its baseline. The roll must be one that compares.
 func (ro *rolling) comparisonOf(index int) *runs.StepRecord {
 	steps := ro.run.Steps[ro.turns[index].first:ro.turns[index].end]
-	return &steps[inPhase(steps, turn.Compare)]
+	return &steps[indexOfPhase(steps, turn.Compare)]
 }
 
 // checkHealthAtTheEnd repeats the health check of each node that the roll worked on, and fails that step if the node is no longer
@@ -245,7 +245,7 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 	checks := map[string]*runs.StepRecord{}
 	for i, turnSpan := range ro.turns {
 		h := ro.fleet.Hosts[i]
-		offset := inPhase(ro.run.Steps[turnSpan.first:turnSpan.end], turn.Healthy)
+		offset := indexOfPhase(ro.run.Steps[turnSpan.first:turnSpan.end], turn.Healthy)
 		check := &ro.run.Steps[turnSpan.first+offset]
 		if check.Exit != nil && !h.Returns {
 			nodes = append(nodes, h.Name)

@@ -1,70 +1,84 @@
 package worker
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"alsbot/internal/machine/baseline"
-	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/osupdates"
+	"alsbot/internal/patch/suspect"
 	"alsbot/internal/runs"
 )
 
-// This file says which restarts a turn has to leave out. That may change while a roll is under way.
+// This file decides which restarts a turn must leave out. That may change while a roll is running.
 
-// readSuspects reads the suspect updates anew, because a host of another cluster may have failed since the plan.
+// readSuspects reads the suspect updates again, because a host of another cluster may have failed since the plan.
 func (ro *rolling) readSuspects(ctx context.Context) (err error) {
 	ro.suspects, err = ro.w.Recheck.Planner.SuspectsFor(ctx, ro.run.Request.Cluster)
 	return err
 }
 
-// failedRestartsFor returns the restarts that a host's turn must not repeat. A version doesn't count if the turn may install it, or
-// if its victim has passed with it in this roll.
-func (ro *rolling) failedRestartsFor(host string) (all []baseline.FailedRestart) {
+// failedRestartsFor returns the restarts that failed on other hosts with suspect versions, and that a host's turn must not repeat.
+// A version doesn't count if the turn is allowed to install it, or if the host that failed with it has passed with it in this roll.
+func (ro *rolling) failedRestartsFor(host string) (forbidden []baseline.FailedRestart) {
 	c := ro.run.Cluster
-	gets := func(host, name string) (version model.Software) {
-		if planned := ro.run.Plan.Updates; planned != nil {
-			for _, one := range planned.On(host) {
-				if one.Name == name {
-					version = model.Software{Name: name, Version: one.New}
-				}
-			}
-		}
-		return version
-	}
-
-	for _, u := range ro.suspects {
-		for _, f := range failedhost.FailedRestarts(u.ClusterItem, c.Name, u.Where) {
-			own := gets(host, f.Package())
-			isAllowed := own.String() == f.Version && slices.Contains(c.Suspects.Allowed, own)
-			// The plan of a patch has just read which versions the victim has.
-			isOnFailedHost := osupdates.IsPatch(ro.run.Request) && slices.Contains(u.OnFailedHost(), f.Version) && gets(u.Host, f.Package()).Name == ""
-			if !isAllowed && (!isOnFailedHost || !ro.hasRun(u.Host, f)) {
-				all = append(all, f)
+	for _, update := range ro.suspects {
+		for _, restart := range failedhost.FailedRestarts(update.ClusterItem, c.Name, update.Where) {
+			planned := ro.plannedVersion(host, restart.Package())
+			isAllowed := planned.String() == restart.Version && slices.Contains(c.Suspects.Allowed, planned)
+			if !isAllowed && !ro.isCleared(update, restart) {
+				forbidden = append(forbidden, restart)
 			}
 		}
 	}
 
-	return all
+	return forbidden
 }
 
-// hasRun reports whether a host has passed its turn while the services of a failed restart ran that version.
-func (ro *rolling) hasRun(host string, f baseline.FailedRestart) bool {
+// plannedVersion returns the version of a package that the plan installs on a host. It is the zero value if the plan installs none.
+func (ro *rolling) plannedVersion(host, packageName string) (version model.Software) {
+	updates := ro.run.Plan.Updates
+	if updates == nil {
+		return model.Software{}
+	}
+
+	for _, update := range updates.On(host) {
+		if update.Name == packageName {
+			version = model.Software{Name: packageName, Version: update.New}
+		}
+	}
+	return version
+}
+
+// isCleared reports whether the host on which a restart failed has passed its turn in this roll with the same suspect version.
+func (ro *rolling) isCleared(update suspect.Update, restart baseline.FailedRestart) bool {
+	if !osupdates.IsPatch(ro.run.Request) { // Only the plan of a patch has just read which versions the failed host has.
+		return false
+	}
+
+	hasVersion := slices.Contains(update.OnFailedHost(), restart.Version)
+	keepsVersion := ro.plannedVersion(update.Host, restart.Package()).Name == ""
+	return hasVersion && keepsVersion && ro.hasPassedWith(update.Host, restart)
+}
+
+// hasPassedWith reports whether a host passed its turn while the services of a failed restart ran the version of that restart.
+func (ro *rolling) hasPassedWith(host string, restart baseline.FailedRestart) bool {
 	for _, h := range ro.passedAmong([]string{host}) {
 		steps := ro.run.Steps[ro.turns[h.index].first:ro.turns[h.index].end]
-		spared := baseline.FailedRestartRisks(checkIn(steps, turn.Baseline).OldCode, []baseline.FailedRestart{f})
-		if checkIn(steps, turn.Compare).Observed && len(spared) == 0 && slices.ContainsFunc(f.Units, h.baseline.Has) {
+		oldCode := checkOfPhase(steps, turn.Baseline).OldCode
+		ranOldCode := len(baseline.FailedRestartRisks(oldCode, []baseline.FailedRestart{restart})) > 0
+		wasObserved := checkOfPhase(steps, turn.Compare).Observed
+		if wasObserved && !ranOldCode && slices.ContainsFunc(restart.Units, h.baseline.Has) {
 			return true
 		}
 	}
 	return false
 }
 
-// subjectsBeforeRestart returns what a guard's look has to read for noteBeforeRestart.
+// subjectsBeforeRestart returns what a guard's inspection must read for noteBeforeRestart. before is the turn's baseline check.
 func subjectsBeforeRestart(before baseline.Check) []string {
 	if len(before.OldCode) == 0 {
 		return nil
@@ -72,30 +86,36 @@ func subjectsBeforeRestart(before baseline.Check) []string {
 	return before.Baseline.While(baseline.Drained).Subjects()
 }
 
-// noteBeforeRestart notes in a guarded step what tells the turn's own updates from those of other installers as the cause of a loss.
-// Another installer may have been at work since the baseline.
-func noteBeforeRestart(r *runs.Run, s *runs.StepRecord, before baseline.Check, look baseline.Observation) {
-	if slices.ContainsFunc(r.Steps, func(other runs.StepRecord) bool { return other.Reboot.State == turn.Rebooted }) {
+// noteBeforeRestart records evidence in the guarded step s. The evidence later shows whether a loss was caused by the turn's own updates
+// or by those of another installer, which may have run since the baseline. It records whether something was lost before any restart,
+// and the old code that neither the baseline nor the plan explains. After a reboot it records nothing.
+func noteBeforeRestart(r *runs.Run, s *runs.StepRecord, before baseline.Check, observation baseline.Observation) {
+	hasRebooted := slices.ContainsFunc(r.Steps, func(other runs.StepRecord) bool { return other.Reboot.State == turn.Rebooted })
+	if hasRebooted {
 		return
 	}
 
 	if len(before.OldCode) > 0 {
-		lost, _ := before.Baseline.While(baseline.Drained).Compare(look, r.Cluster.Roll.Ignore)
+		lost, _ := before.Baseline.While(baseline.Drained).Compare(observation, r.Cluster.Roll.Ignore)
 		s.Services.LostEarly = slices.ContainsFunc(lost, func(loss baseline.Loss) bool {
 			return loss.IsError() || loss.Kind == baseline.Failed || loss.Kind == baseline.Crashing
 		})
 	}
 
-	var known []string
+	if !osupdates.IsPatch(r.Request) {
+		return
+	}
+
+	var knownPackages []string
 	for _, old := range before.OldCode {
-		known = append(known, old.Package())
+		knownPackages = append(knownPackages, old.Package())
+	}
+	if r.Plan.Updates != nil {
+		for _, update := range r.Plan.Updates.On(s.Step.Node) {
+			knownPackages = append(knownPackages, update.Name)
+		}
 	}
 
-	for _, one := range cmp.Or(r.Plan.Updates, &changelog.Planned{}).On(s.Step.Node) {
-		known = append(known, one.Name)
-	}
-
-	if osupdates.IsPatch(r.Request) {
-		s.Services.OldCode = slices.DeleteFunc(look.OldCode(), func(old baseline.OldCode) bool { return slices.Contains(known, old.Package()) })
-	}
+	isKnown := func(old baseline.OldCode) bool { return slices.Contains(knownPackages, old.Package()) }
+	s.Services.OldCode = slices.DeleteFunc(observation.OldCode(), isKnown)
 }

@@ -14,11 +14,12 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file starts a service that a host has lost during the turn of another host, and waits for its probation, or for that of a site
-// whose service was restarted. No turn is at work meanwhile, because the host's own update may be what crashes the service.
+// This file starts a service that a host lost during the turn of another host. Such a start, or the restart of the service behind a lost
+// site, is a revival. It is followed by a probation, in which the service must keep working. No turn runs meanwhile, because the host's
+// own update may be what crashes the service.
 
-// revive starts the lost services that alsbot may start, if one of some hosts has such a service, and waits for their probation.
-// It returns true if it has waited, so that the caller's looks are outdated. The roll is halted if a service hasn't lasted.
+// revive starts the lost services that alsbot may start, if one of the failed hosts has such a service, and waits for their probation.
+// hasWaited is true if it waited, so that the caller's observations are outdated. It halts the roll if a service doesn't last.
 func (ro *rolling) revive(ctx context.Context, failed []checkedHost) (hasWaited bool, err error) {
 	var hosts []string
 	for _, h := range failed {
@@ -27,19 +28,22 @@ func (ro *rolling) revive(ctx context.Context, failed []checkedHost) (hasWaited 
 		}
 	}
 
-	if ro.halted.Load() || len(hosts) == 0 || len(ro.revivable(ctx, hosts)) == 0 {
+	if ro.halted.Load() || len(hosts) == 0 {
+		return false, nil
+	}
+	if len(ro.revivable(ctx, hosts)) == 0 {
 		return false, nil
 	}
 
-	// A turn at work may still keep away what the service needs, and would waste the one start.
+	// A running turn may still keep away what the service needs, which would waste the service's only start.
 	for len(ro.atWork) > 0 {
 		hasWaited = true
 		ro.awaitTurn()
 	}
 
-	// A large roll checks only a few hosts before a turn. All that have the same trouble share one probation.
+	// A large roll checks only a few hosts before a turn. Now all are inspected, so that hosts with the same trouble share one probation.
 	due := ro.revivable(ctx, ro.run.Cluster.NodeNames())
-	if open, err := ro.isOpen(ctx); !open || err != nil {
+	if goesOn, err := ro.mayStartTurns(ctx); !goesOn || err != nil {
 		return false, err
 	}
 	if len(due) == 0 {
@@ -54,12 +58,13 @@ func (ro *rolling) revive(ctx context.Context, failed []checkedHost) (hasWaited 
 		orders = append(orders, roll.InspectProbe(p.name, baseline.StartCommand(p.watch.Baseline.Names()...)))
 	}
 
-	ro.askEach(ctx, orders) // The next look shows what came of them.
+	ro.runOnEach(ctx, orders) // The next observation shows what came of the orders.
 	return true, ro.awaitProbations(ctx)
 }
 
-// askEach runs some probes from roll.InspectProbe, and returns their results by host. It runs none if one of the hosts has moved.
-func (ro *rolling) askEach(ctx context.Context, probes []model.Step) map[string]model.Results {
+// runOnEach runs some probes from roll.InspectProbe, and returns their results by host. It runs none if the config now leads one of
+// the hosts to another machine.
+func (ro *rolling) runOnEach(ctx context.Context, probes []model.Step) map[string]model.Results {
 	if len(probes) == 0 || ro.w.movedNode(*ro.run, probes) != "" {
 		return nil
 	}
@@ -70,59 +75,66 @@ func (ro *rolling) askEach(ctx context.Context, probes []model.Step) map[string]
 // bystander is a host that has passed its turn, or waits for it.
 type bystander struct {
 	name  string
-	host  int // host is its index in the fleet.
+	index int // index is the host's position in the fleet.
 	watch *baseline.Watch
 }
 
-// watchBetweenTurns returns the watch for one of the fleet's hosts outside its turn.
-func (ro *rolling) watchBetweenTurns(host int, b baseline.Baseline) *baseline.Watch {
-	compared, revivals := ro.comparisonOf(host), ro.revivalsOn(ro.fleet.Hosts[host].Name)
-	watch := roll.WatchOf(ro.run.Cluster, compared.Step, b)
+// watchBetweenTurns returns the watch that compares the fleet's host at an index with the baseline b, outside the host's turn.
+func (ro *rolling) watchBetweenTurns(index int, b baseline.Baseline) *baseline.Watch {
+	comparison := ro.comparisonOf(index)
+	revivals := ro.revivalsOn(ro.fleet.Hosts[index].Name)
+
+	watch := roll.WatchOf(ro.run.Cluster, comparison.Step, b)
 	watch.Baseline.Sites = b.Sites // The host is in service.
-	watch.StartedBefore = append(startedBy(revivals), baseline.HadStopped(&b, compared.Services.Started)...)
+	watch.StartedBefore = append(startedBy(revivals), baseline.HadStopped(&b, comparison.Services.Started)...)
 	watch.RestartedBefore = baseline.Revived(revivals)
 	return watch
 }
 
 // bystandersAmong returns those of some hosts that the turn of another host may have cost a service or a site.
-func (ro *rolling) bystandersAmong(hosts []string) (all []bystander) {
+func (ro *rolling) bystandersAmong(hosts []string) (bystanders []bystander) {
 	for _, h := range ro.passedAmong(hosts) {
 		if ro.othersHaveWorkedAfter(ro.comparisonOf(h.index)) {
-			all = append(all, bystander{h.name, h.index, ro.watchBetweenTurns(h.index, h.baseline)})
+			bystanders = append(bystanders, bystander{h.name, h.index, ro.watchBetweenTurns(h.index, h.baseline)})
 		}
 	}
 
-	for _, host := range ro.waitingAmong(hosts) {
-		if name := ro.fleet.Hosts[host].Name; !ro.run.Steps[ro.turns[host].first].Bad() {
-			b := baseline.Of(ro.run.Plan.Roll.NotedOn(name)...)
-			b.Sites = ro.run.Plan.Roll.SitesOn(name)
-			all = append(all, bystander{name, host, ro.watchBetweenTurns(host, b.BetweenTurns())})
+	for _, index := range ro.waitingAmong(hosts) {
+		if hasFailed := ro.run.Steps[ro.turns[index].first].Bad(); hasFailed {
+			continue
 		}
+
+		// A waiting host has no baseline yet, so the services and sites that the plan noted stand in for it.
+		name := ro.fleet.Hosts[index].Name
+		noted := baseline.Of(ro.run.Plan.Roll.NotedOn(name)...)
+		noted.Sites = ro.run.Plan.Roll.SitesOn(name)
+		bystanders = append(bystanders, bystander{name, index, ro.watchBetweenTurns(index, noted.BetweenTurns())})
 	}
 
-	return all
+	return bystanders
 }
 
-// othersHaveWorkedAfter reports whether the turn of another host has been at work since a step ended.
-func (ro *rolling) othersHaveWorkedAfter(own *runs.StepRecord) bool {
+// othersHaveWorkedAfter reports whether the turn of another host is running, or has run since a step ended.
+func (ro *rolling) othersHaveWorkedAfter(step *runs.StepRecord) bool {
 	for i := len(ro.run.Steps) - 1; i >= 0; i-- {
-		s := &ro.run.Steps[i]
-		if at := s.Step.Turn; at.Phase == turn.Healthy && at.Node != own.Step.Turn.Node && !s.Ended.Before(own.Ended) {
+		other := &ro.run.Steps[i]
+		endsOtherTurn := other.Step.Turn.Phase == turn.Healthy && other.Step.Turn.Node != step.Step.Turn.Node
+		if endsOtherTurn && !other.Ended.Before(step.Ended) {
 			return true
 		}
 	}
 	return len(ro.atWork) > 0
 }
 
-// revivable looks at some hosts, and returns the starts that are due there.
+// revivable inspects some hosts, and returns the starts of services that are due there.
 func (ro *rolling) revivable(ctx context.Context, hosts []string) (due []baseline.Revival) {
 	bystanders := ro.bystandersAmong(hosts)
 	var probes []model.Step
 	for _, h := range bystanders {
-		probes = append(probes, h.observation())
+		probes = append(probes, h.inspectProbe())
 	}
 
-	seen := ro.askEach(ctx, probes)
+	seen := ro.runOnEach(ctx, probes)
 	for _, h := range bystanders {
 		for _, loss := range h.watch.Revivable(roll.ObservationOf(seen[h.name], h.name)) {
 			due = append(due, baseline.Revival{Host: h.name, Loss: loss})
@@ -132,26 +144,32 @@ func (ro *rolling) revivable(ctx context.Context, hosts []string) (due []baselin
 	return due
 }
 
-func (h bystander) observation() model.Step {
-	return roll.InspectProbe(h.name, baseline.InspectCommand(h.watch.Subjects()...))
+// inspectProbe returns the probe that reads what the host's watch needs.
+func (b bystander) inspectProbe() model.Step {
+	return roll.InspectProbe(b.name, baseline.InspectCommand(b.watch.Subjects()...))
 }
 
-// recordOfRevivals returns the step that keeps new revivals. A roll has bystanders only once a turn is complete.
+// recordOfRevivals returns the step in which new revivals are stored: the last step of the first complete turn. That step exists,
+// because a roll has bystanders only once a turn is complete.
 func (ro *rolling) recordOfRevivals() *runs.StepRecord {
-	host := slices.IndexFunc(ro.fleet.Hosts, func(h roll.Host) bool { return h.Stage == roll.Finished })
-	return &ro.run.Steps[ro.turns[host].end-1]
+	index := slices.IndexFunc(ro.fleet.Hosts, func(h roll.Host) bool { return h.Stage == roll.Finished })
+	return &ro.run.Steps[ro.turns[index].end-1]
 }
 
+// recordRevivals stores some revivals. It is called before their orders are sent, so that no crash of alsbot leads to a second order.
 func (ro *rolling) recordRevivals(ctx context.Context, due []baseline.Revival) error {
 	record := ro.recordOfRevivals()
 	record.Services.Revivals = slices.Concat(record.Services.Revivals, due)
 	return ro.w.putStep(ctx, ro.run.ID, *record)
 }
 
-// withRevivals returns the steps of the complete turns that have revivals on record.
-func (ro *rolling) withRevivals() (steps []*runs.StepRecord) {
-	for host, at := range ro.turns {
-		for i := at.first; i < at.end && ro.fleet.Hosts[host].Stage != roll.AtWork; i++ {
+// stepsWithRevivals returns the steps in which revivals are stored. It skips the running turns, whose steps belong to their lanes.
+func (ro *rolling) stepsWithRevivals() (steps []*runs.StepRecord) {
+	for index, turnSpan := range ro.turns {
+		if ro.fleet.Hosts[index].Stage == roll.AtWork {
+			continue
+		}
+		for i := turnSpan.first; i < turnSpan.end; i++ {
 			if len(ro.run.Steps[i].Services.Revivals) > 0 {
 				steps = append(steps, &ro.run.Steps[i])
 			}
@@ -160,50 +178,55 @@ func (ro *rolling) withRevivals() (steps []*runs.StepRecord) {
 	return steps
 }
 
-// revivals returns all that those steps have.
-func (ro *rolling) revivals() (all []baseline.Revival) {
-	for _, s := range ro.withRevivals() {
-		all = append(all, s.Services.Revivals...)
+// revivals returns all revivals that are stored outside the running turns.
+func (ro *rolling) revivals() (revivals []baseline.Revival) {
+	for _, s := range ro.stepsWithRevivals() {
+		revivals = append(revivals, s.Services.Revivals...)
 	}
-	return all
+	return revivals
 }
 
-func (ro *rolling) revivalsOn(host string) []baseline.Revival {
-	return slices.DeleteFunc(ro.revivals(), func(r baseline.Revival) bool { return r.Host != host })
+func (ro *rolling) revivalsOn(host string) (revivals []baseline.Revival) {
+	for _, revival := range ro.revivals() {
+		if revival.Host == host {
+			revivals = append(revivals, revival)
+		}
+	}
+	return revivals
 }
 
-// startedBy returns the services that some revivals have found down.
-func startedBy(all []baseline.Revival) (services []string) {
-	for _, r := range all {
-		if r.Service == "" {
-			services = append(services, r.Loss.Name)
+// startedBy returns the services that some revivals started because they were down. It omits the restarts for lost sites.
+func startedBy(revivals []baseline.Revival) (services []string) {
+	for _, revival := range revivals {
+		if revival.Service == "" {
+			services = append(services, revival.Loss.Name)
 		}
 	}
 	return services
 }
 
-// probation is a host whose started services have yet to last.
+// probation is a host whose started services must still prove that they last.
 type probation struct {
 	bystander
 	lost     []baseline.Loss
-	answered time.Time
+	answered time.Time // answered is when the host last answered an inspection.
 }
 
-// probations returns those that are open according to the run's steps.
+// probations returns the probations that are open according to the run's steps.
 func (ro *rolling) probations() (open []*probation) {
 	var hosts []string
 	lost := map[string][]baseline.Loss{}
-	for _, r := range ro.revivals() {
-		if !r.Lasted {
-			hosts = append(hosts, r.Host)
-			lost[r.Host] = append(lost[r.Host], r.Loss)
+	for _, revival := range ro.revivals() {
+		if !revival.Lasted {
+			hosts = append(hosts, revival.Host)
+			lost[revival.Host] = append(lost[revival.Host], revival.Loss)
 		}
 	}
 
 	for _, h := range ro.bystandersAmong(hosts) {
 		h.watch = h.watch.OnProbation(lost[h.name])
 		if baseline.OnlySites(lost[h.name]) {
-			h.watch.Check.Beside = ro.lastAtWork(checkedHost{name: h.name, index: h.host})
+			h.watch.Check.Beside = ro.lastAtWork(checkedHost{name: h.name, index: h.index})
 		}
 		open = append(open, &probation{bystander: h, lost: lost[h.name], answered: time.Now()})
 	}
@@ -211,7 +234,7 @@ func (ro *rolling) probations() (open []*probation) {
 	return open
 }
 
-// awaitProbations waits until each started service has lasted. After a crash of alsbot, the probations begin anew. If one fails,
+// awaitProbations waits until each started service has lasted. After a crash of alsbot, the probations begin again. If one fails,
 // or the run is cancelled, each host whose probation is still open fails with its losses.
 func (ro *rolling) awaitProbations(ctx context.Context) error {
 	open := ro.probations()
@@ -219,26 +242,28 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 		return nil
 	}
 
-	clear(ro.checkedAt)
+	clear(ro.checkedAt) // After the wait, all hosts need a new health check.
 	if err := ro.w.remark(ctx, ro.run, probationRemark(open)); err != nil {
 		return err
 	}
 
 	for len(open) > 0 {
-		goesOn, err := ro.isOpen(ctx)
-		if goesOn {
-			open, err = ro.observe(ctx, open)
-		}
+		goesOn, err := ro.mayStartTurns(ctx)
 		if err != nil {
 			return err
 		}
 		if !goesOn {
 			break
 		}
+
+		if open, err = ro.observe(ctx, open); err != nil {
+			return err
+		}
 	}
 
 	for _, p := range open {
-		if err := ro.failOutsideTurns(ctx, checkedHost{name: p.name, index: p.host, lost: p.lost, beside: p.watch.Check.Beside}); err != nil {
+		failed := checkedHost{name: p.name, index: p.index, lost: p.lost, beside: p.watch.Check.Beside}
+		if err := ro.failOutsideTurns(ctx, failed); err != nil {
 			return err
 		}
 	}
@@ -246,18 +271,18 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 	return ro.w.remark(ctx, ro.run, "")
 }
 
-// observe takes one look at each probation, and waits for the time of the next. It returns those that haven't ended well, and halts
-// the roll if one has failed.
-func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*probation, err error) {
+// observe inspects each host on probation once, and sleeps until the next inspection is due. It returns the probations that go on or
+// that failed, and halts the roll if one failed.
+func (ro *rolling) observe(ctx context.Context, open []*probation) (remaining []*probation, err error) {
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
 
 	var probes []model.Step
 	for _, p := range open {
-		probes = append(probes, p.observation())
+		probes = append(probes, p.inspectProbe())
 	}
 
-	seen := ro.askEach(waiting, probes)
+	seen := ro.runOnEach(waiting, probes)
 	if waiting.Err() != nil {
 		return open, ctx.Err()
 	}
@@ -267,7 +292,7 @@ func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*prob
 	for _, p := range open {
 		wait := p.see(roll.ObservationOf(seen[p.name], p.name))
 		switch {
-		case wait > 0:
+		case wait > 0: // The probation goes on.
 		case len(p.watch.Check.Lost) > 0:
 			if len(p.watch.Check.LostServices()) > 0 { // A host that doesn't answer keeps the losses that it had.
 				p.lost = p.watch.Check.Lost
@@ -279,38 +304,43 @@ func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*prob
 		}
 
 		pause = min(pause, wait)
-		left = append(left, p)
+		remaining = append(remaining, p)
 	}
 
-	if err = cmp.Or(ro.noteLasted(ctx, lasted), ro.noteAttendance(ctx)); err == nil && len(left) > 0 {
+	if err := cmp.Or(ro.noteLasted(ctx, lasted), ro.recordRollHeartbeat(ctx)); err != nil {
+		return remaining, err
+	}
+
+	if len(remaining) > 0 {
 		sleep(waiting, pause)
 	}
-	return left, err
+	return remaining, nil
 }
 
-// see returns the time until the next look, or 0 if the watch has its result. A short loss of contact says nothing about a service.
-func (p *probation) see(look baseline.Observation) time.Duration {
-	if look.HasUnits() {
+// see passes an observation to the probation's watch. It returns the time until the next inspection, or 0 if the watch has its result.
+// It ignores a short loss of contact, which says nothing about a service.
+func (p *probation) see(observation baseline.Observation) time.Duration {
+	if observation.HasUnits() {
 		p.answered = time.Now()
 	} else if time.Since(p.answered) < p.watch.Patience+baseline.ProbationPause {
 		return verifyPause
 	}
-	return p.watch.See(look, time.Now()).Wait
+	return p.watch.See(observation, time.Now()).Wait
 }
 
-// noteLasted records that the probations of some hosts have ended well.
+// noteLasted records that the probations of some hosts succeeded.
 func (ro *rolling) noteLasted(ctx context.Context, hosts []string) error {
-	for _, s := range ro.withRevivals() {
-		now := slices.Clone(s.Services.Revivals)
-		for i, r := range now {
-			now[i].Lasted = r.Lasted || slices.Contains(hosts, r.Host)
+	for _, s := range ro.stepsWithRevivals() {
+		updated := slices.Clone(s.Services.Revivals)
+		for i, revival := range updated {
+			updated[i].Lasted = revival.Lasted || slices.Contains(hosts, revival.Host)
 		}
 
-		if slices.Equal(now, s.Services.Revivals) {
+		if slices.Equal(updated, s.Services.Revivals) {
 			continue
 		}
 
-		s.Services.Revivals = now
+		s.Services.Revivals = updated
 		if err := ro.w.putStep(ctx, ro.run.ID, *s); err != nil {
 			return err
 		}
@@ -319,14 +349,16 @@ func (ro *rolling) noteLasted(ctx context.Context, hosts []string) error {
 	return nil
 }
 
-// noteAttendance keeps the gate from taking a probation for an absence of alsbot. After a real absence, the gap stays on record.
-func (ro *rolling) noteAttendance(ctx context.Context) error {
-	if i := inPhase(ro.run.Steps, turn.Others); i < 0 || ro.w.Rules.MaySendStep(*ro.run, i).Ends() {
+// recordRollHeartbeat keeps the gate from taking a wait between turns for an absence of alsbot. After a real absence, when the gate
+// already refuses the next turn, it records nothing, so that the gap stays on record.
+func (ro *rolling) recordRollHeartbeat(ctx context.Context) error {
+	if i := indexOfPhase(ro.run.Steps, turn.Others); i < 0 || ro.w.Rules.MaySendStep(*ro.run, i).Ends() {
 		return nil
 	}
 	return ro.w.recordHeartbeat(ctx, ro.run.ID, ro.recordOfRevivals())
 }
 
+// probationRemark returns the remark that explains to people why a roll waits for some probations.
 func probationRemark(open []*probation) string {
 	var started []string
 	for _, p := range open {
@@ -343,13 +375,13 @@ func probationRemark(open []*probation) string {
 		prose.Duration(open[0].watch.Observe) + " without a failure"
 }
 
-// remark shows people why a run waits.
+// remark stores the text that shows people why a run waits. The text "" removes an earlier remark.
 func (w *Worker) remark(ctx context.Context, r *runs.Run, text string) error {
 	defer w.Signal(r.ID)
 	r.Remark = text
-	return w.Ledger.AmendOutline(ctx, r.ID, func(now *runs.Run) {
-		if !now.State.Final() {
-			now.Remark = text
+	return w.Ledger.AmendOutline(ctx, r.ID, func(stored *runs.Run) {
+		if !stored.State.Final() {
+			stored.Remark = text
 		}
 	})
 }

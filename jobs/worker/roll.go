@@ -22,38 +22,38 @@ import (
 
 // This file starts the turns of a guarded roll. roll.Fleet.Next chooses the node, and the gate decides whether any may go.
 //
-// Nothing of this is stored, apart from the steps. After a crash, the steps say which turns have begun, and all nodes are checked again.
+// Only the steps are stored. After a crash, they say which turns have begun, and all nodes are checked again.
 
 const (
-	// healthHolds is how long a node's last check counts. In a small cluster, all nodes are checked before each turn.
+	// healthHolds is how long a node's last health check stays valid. In a small cluster, all nodes are checked before each turn.
 	healthHolds = 5 * time.Minute
 	// recentHosts is how many of the hosts that finished last are checked before each turn. A bad update shows there first.
 	recentHosts = 3
 )
 
-// span is the place of a turn, or of another part, among the steps of its run: from first up to end.
+// span is the range of a turn, or of another part, among the steps of its run: from first up to, but not including, end.
 type span struct{ first, end int }
 
-// rolling is a guarded roll that is under way.
+// rolling is the state of a guarded roll that is running.
 type rolling struct {
 	*lanes
 	fleet roll.Fleet
-	turns []span // turns has the turn of each of the fleet's first hosts. The other hosts have none.
-	// hostOf has the index in the fleet of the host whose turn begins at an index of the run's steps.
+	turns []span // turns[i] is the turn of fleet.Hosts[i]. The hosts at higher indexes have no turn.
+	// hostOf maps the index of a turn's first step to the index of its host in the fleet.
 	hostOf map[int]int
 
 	checklist roll.Checklist
 	health    map[string]roll.Health
 	checkedAt map[string]time.Time
-	finished  []string // finished has the nodes whose turns this attempt has completed, the latest last.
+	finished  []string // finished lists the nodes whose turns this attempt completed, the latest last.
 
 	suspects  []suspect.Update
 	delegates delegateLocks
-	// survived has the trials that hosts have passed: see trialsOf. It is replaced and never changed, because lanes share it.
-	survived map[string]bool
-	// turnsAtWork has the name of each host whose turn is at work as a key, with the turn's phase. The lanes share it.
+	// passedTrials contains the trials (see trialsOf) that hosts have passed. It is replaced and never changed, because lanes share it.
+	passedTrials map[string]bool
+	// turnsAtWork maps the name of each host whose turn is running to the turn's phase. The lanes share it.
 	turnsAtWork sync.Map
-	// sitesAwaited has the hosts whose lost sites have had their wait since the last turn ended.
+	// sitesAwaited contains the hosts for whose lost sites the roll has waited since the last turn ended.
 	sitesAwaited map[string]bool
 	// noTurnFollows is closed once no further turn will begin, which ends the pauses.
 	noTurnFollows chan struct{}
@@ -63,26 +63,42 @@ type rolling struct {
 // isTurn reports whether a step of a run belongs to a turn of a guarded roll.
 func isTurn(r *runs.Run, i int) bool { return r.Plan.Roll != nil && r.Steps[i].Step.Turn.Node != "" }
 
-// roll runs the turns that the steps from first up to end consist of. It returns when no turn is at work, and none can begin.
-func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int, ahead *readAhead) (*lostStep, error) {
+// newRolling returns the state for the roll whose turns consist of the steps from first up to end.
+func (w *Worker) newRolling(d *driver.Driver, r *runs.Run, first, end int) *rolling {
 	ro := &rolling{
-		lanes: w.newLanes(d, r), fleet: roll.FleetOf(r.Cluster, *r.Plan), hostOf: map[int]int{},
-		checklist: roll.ChecklistOf(r.Cluster, r.Plan.Health), health: map[string]roll.Health{}, checkedAt: map[string]time.Time{},
-		delegates: delegateLocksOf(r), noTurnFollows: make(chan struct{}), sitesAwaited: map[string]bool{},
+		lanes:         w.newLanes(d, r),
+		fleet:         roll.FleetOf(r.Cluster, *r.Plan),
+		hostOf:        map[int]int{},
+		checklist:     roll.ChecklistOf(r.Cluster, r.Plan.Health),
+		health:        map[string]roll.Health{},
+		checkedAt:     map[string]time.Time{},
+		delegates:     delegateLocksOf(r),
+		noTurnFollows: make(chan struct{}),
+		sitesAwaited:  map[string]bool{},
 	}
 	ro.endPauses = sync.OnceFunc(func() { close(ro.noTurnFollows) })
+
 	for i := first; i < end; i++ {
-		if i == first || r.Steps[i].Step.Turn.Node != r.Steps[i-1].Step.Turn.Node {
+		beginsTurn := i == first || r.Steps[i].Step.Turn.Node != r.Steps[i-1].Step.Turn.Node
+		if beginsTurn {
 			ro.hostOf[i] = len(ro.turns)
 			ro.turns = append(ro.turns, span{first: i})
 		}
 		ro.turns[len(ro.turns)-1].end = i + 1
 	}
 
+	return ro
+}
+
+// roll runs the turns that consist of the steps from first up to end. It returns when no turn is running, and none can begin.
+// It returns a step whose outcome is unknown, if there is one. In a large roll, it starts ahead on the hosts that have finished.
+func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int, ahead *readAhead) (*lostStep, error) {
+	ro := w.newRolling(d, r, first, end)
 	if err := ro.readSuspects(ctx); err != nil {
 		return nil, err
 	}
-	// A turn that an earlier attempt has left may turn out to have failed, so it ends before any new one begins.
+
+	// A turn that an earlier attempt left unfinished may turn out to have failed, so it ends before any new turn begins.
 	ro.resumeTurns(ctx)
 	for len(ro.atWork) > 0 {
 		ro.awaitTurn()
@@ -90,45 +106,53 @@ func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first,
 	if err := ro.awaitProbations(ctx); err != nil {
 		return ro.lost, err
 	}
+
 	for {
-		if err := ro.startTurns(ctx); err != nil {
+		if err := ro.startTurns(ctx); err != nil { // The running turns still go on to their ends.
 			ro.err = cmp.Or(ro.err, err)
 			ro.halted.Store(true)
 		}
+
 		if len(ro.atWork) == 0 {
 			if ro.lost == nil && ro.err == nil {
 				ro.err = ro.checkAtTheEnd(ctx)
 			}
 			return ro.lost, ro.err
 		}
-		// A few hosts are read as fast as one, and a step after the roll might change them.
-		if len(ro.finished) > model.FewHosts && end == len(r.Steps) && !ro.halted.Load() && !ro.hasWaitingHost() {
+
+		// Reading ahead gains nothing for a few hosts, and a step after the roll might change the hosts again.
+		isWorthReadingAhead := len(ro.finished) > model.FewHosts && end == len(r.Steps)
+		isInLastTurns := !ro.halted.Load() && !ro.hasWaitingHost()
+		if isWorthReadingAhead && isInLastTurns {
 			ahead.begin(ctx, w, r, ro.finished)
 		}
+
 		ro.awaitTurn()
 	}
 }
 
-// resumeTurns notes which turns earlier attempts have completed, and goes on with those that they have begun.
+// resumeTurns notes which turns earlier attempts completed, and continues the turns that those attempts only began.
 func (ro *rolling) resumeTurns(ctx context.Context) {
 	skipped := ro.run.Skipped()
-	for host, at := range ro.turns {
-		steps := ro.run.Steps[at.first:at.end]
-		begun := slices.ContainsFunc(steps, func(s runs.StepRecord) bool {
-			return s.Step.Turn.Phase != turn.Others && (s.Sent || !s.Ended.IsZero())
+	for index, turnSpan := range ro.turns {
+		steps := ro.run.Steps[turnSpan.first:turnSpan.end]
+		hasBegun := slices.ContainsFunc(steps, func(s runs.StepRecord) bool {
+			isTouched := s.Sent || !s.Ended.IsZero()
+			return isTouched && s.Step.Turn.Phase != turn.Others
 		})
-		left := hasHiddenSitesPending(steps)
+
+		hasWorkLeft := hasHiddenSitesPending(steps)
 		for i, s := range steps {
-			left = left || isLeft(s, skipped[at.first+i]) || comparesAfterFailure(ro.run, steps, i)
+			hasWorkLeft = hasWorkLeft || isLeft(s, skipped[turnSpan.first+i]) || comparesAfterFailure(ro.run, steps, i)
 		}
 
 		switch {
 		case steps[0].LeftOut:
-			ro.fleet.Hosts[host].Stage = roll.NoTurn
-		case begun && left:
-			ro.startTurn(ctx, host)
-		case begun:
-			ro.fleet.Finish(host) // If the turn has failed, the roll is halted, and nobody asks the fleet.
+			ro.fleet.Hosts[index].Stage = roll.NoTurn
+		case hasBegun && hasWorkLeft:
+			ro.startTurn(ctx, index)
+		case hasBegun:
+			ro.fleet.Finish(index) // If the turn failed, the roll is halted, and the fleet isn't consulted again.
 			ro.noteTrials(steps)
 		}
 	}
@@ -138,7 +162,7 @@ func (ro *rolling) hasWaitingHost() bool {
 	return slices.ContainsFunc(ro.fleet.Hosts, func(h roll.Host) bool { return h.Stage == roll.Waiting })
 }
 
-// awaitTurn waits until a turn has ended, and notes all that have.
+// awaitTurn waits until a turn ends, and notes all turns that have ended. If no turn will follow, it first ends the turns' pauses.
 func (ro *rolling) awaitTurn() {
 	if ro.halted.Load() || !ro.hasWaitingHost() {
 		ro.endPauses()
@@ -147,18 +171,21 @@ func (ro *rolling) awaitTurn() {
 	ro.noteEndedTurns()
 }
 
+// noteEndedTurns notes the turns that have already ended, without waiting for any.
 func (ro *rolling) noteEndedTurns() {
 	for l := ro.justEnded(); l != nil; l = ro.justEnded() {
 		ro.noteEnd(l)
 	}
 }
 
-// noteEnd counts a lane's host as healthy. If its turn has failed instead, the roll is halted, and nobody asks the fleet.
+// noteEnd notes that a lane's turn has ended, and counts its host as healthy. That does no harm if the turn failed, because the roll is
+// halted then, and the fleet isn't consulted again.
 func (ro *rolling) noteEnd(l *lane) {
 	h := &ro.fleet.Hosts[ro.hostOf[l.first]]
 	ro.fleet.Finish(ro.hostOf[l.first])
 	ro.noteTrials(l.run.Steps)
 	ro.finished = append(ro.finished, h.Name)
+
 	delete(ro.health, h.Name)
 	clear(ro.sitesAwaited)
 	for _, s := range l.run.Steps {
@@ -168,12 +195,12 @@ func (ro *rolling) noteEnd(l *lane) {
 	}
 }
 
-// startTurns starts as many turns as there is room for. If none is at work and none can begin, it waits a little for the nodes to
-// recover, and then stops the roll.
+// startTurns starts as many turns as the budget allows. If no turn is running and none can begin, it waits a while for the nodes to
+// recover. Then it passes over the unfit hosts, or stops the roll.
 func (ro *rolling) startTurns(ctx context.Context) error {
 	var blockedSince time.Time
 	for {
-		if open, err := ro.isOpen(ctx); !open || err != nil {
+		if goesOn, err := ro.mayStartTurns(ctx); !goesOn || err != nil {
 			return err
 		}
 
@@ -182,13 +209,13 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 			return nil
 		}
 
-		if next.Reason == roll.MayGo && ro.fleet.Hosts[next.Host].Returns { // Bringing a node back needs nobody's leave.
+		if next.Reason == roll.MayGo && ro.fleet.Hosts[next.Host].Returns { // A turn that only brings a node back needs no check.
 			ro.startTurn(ctx, next.Host)
 			continue
 		}
 
 		began := time.Now().UTC().Round(0)
-		checked, err := ro.checkBeforeTurns(ctx, next.Host)
+		ready, err := ro.checkBeforeTurns(ctx, next.Host)
 		if errors.Is(err, errOutdated) {
 			blockedSince = time.Time{}
 			continue
@@ -198,11 +225,11 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 		}
 
 		ro.noteEndedTurns()
-		if open, err := ro.isOpen(ctx); !open || err != nil {
+		if goesOn, err := ro.mayStartTurns(ctx); !goesOn || err != nil {
 			return err
 		}
 
-		next = ro.startChecked(ctx, checked, began)
+		next = ro.startChecked(ctx, ready, began)
 		switch {
 		case next.Reason == roll.MayGo: // The node that may go has yet to be checked.
 			continue
@@ -211,12 +238,7 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 		}
 
 		blockedSince = cmp.Or(blockedSince, began)
-		patience := ro.run.Steps[ro.turns[next.Host].first].Step.Patience
-		if next.Reason == roll.Relapsed && ro.run.Plan.Roll.Compares {
-			patience = max(patience, ro.recoveryPatience())
-		}
-
-		if time.Since(blockedSince) <= patience {
+		if time.Since(blockedSince) <= ro.patienceFor(next) {
 			ro.driver.Sleep(ctx, verifyPause)
 			continue
 		}
@@ -225,34 +247,46 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 			return ro.stop(ctx, next.Host, errors.New(ro.fleet.Blocker(next, ro.health)))
 		}
 
-		for ; ro.fleet.LeavesOut(next); next = ro.fleet.Next() {
+		for ro.fleet.LeavesOut(next) {
 			if err := ro.passOver(ctx, next); err != nil {
 				return err
 			}
+			next = ro.fleet.Next()
 		}
 	}
 }
 
-// isOpen reports whether new turns may begin, as far as the run itself is concerned.
-func (ro *rolling) isOpen(ctx context.Context) (bool, error) {
+// patienceFor returns how long the roll waits for the reason to go away why the next turn can't begin.
+func (ro *rolling) patienceFor(blocked roll.Decision) time.Duration {
+	patience := ro.run.Steps[ro.turns[blocked.Host].first].Step.Patience
+	if blocked.Reason == roll.Relapsed && ro.run.Plan.Roll.Compares {
+		return max(patience, ro.recoveryPatience())
+	}
+	return patience
+}
+
+// mayStartTurns refreshes the run, and reports whether its own state allows new turns. It doesn't consider the health of the hosts.
+func (ro *rolling) mayStartTurns(ctx context.Context) (bool, error) {
 	if err := cmp.Or(ctx.Err(), ro.w.refresh(ctx, ro.run)); err != nil {
 		return false, err
 	}
+
 	// A step that has lost contact, or has exceeded its time limit, will probably fail.
-	inDoubt := len(ro.run.Troubled) > 0 && len(ro.atWork) > 0
-	return !ro.halted.Load() && ro.run.Cancel == nil && !inDoubt, nil
+	mayFailSoon := len(ro.run.Troubled) > 0 && len(ro.atWork) > 0
+	return !ro.halted.Load() && ro.run.Cancel == nil && !mayFailSoon, nil
 }
 
-// errOutdated says that a check before a turn has waited for a lost service or site, and has to be made anew.
+// errOutdated says that a check before a turn waited for a lost service or site, and must be repeated.
 var errOutdated = errors.New("the check of the hosts is outdated")
 
-// checkBeforeTurns checks the nodes whose health matters for the next turns, and asks the gate. It returns the nodes for whose
-// turns that is enough. If no turn may begin any more, it stops the roll at the turn of the host next.
+// checkBeforeTurns checks the nodes whose health matters for the next turns, and asks the gate. It returns the nodes whose turns may
+// begin on the strength of that check. If no turn may begin any more, it stops the roll at the fleet's host with the index next.
 func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []string, err error) {
 	if begins, err := ro.w.maySend(ctx, ro.run, ro.turns[next].first); !begins || err != nil {
 		ro.halted.Store(true)
 		return nil, err
 	}
+
 	checked, ready := ro.dueForCheck()
 	passed := ro.passedAmong(checked)
 	waiting := ro.waitingAmong(checked)
@@ -260,6 +294,7 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 	if moved := ro.w.movedNode(*ro.run, probes); moved != "" {
 		return nil, ro.stop(ctx, next, errors.New("the config has changed: "+moved))
 	}
+
 	began := time.Now()
 	probing, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	seen, err := ro.w.probeHealth(probing, ro.run.Cluster, ro.checklist, probes)
@@ -271,60 +306,93 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 	if err := cmp.Or(decision, err); err != nil {
 		return nil, err
 	}
-	failed, relapsed := ro.failedAmong(waiting, seen), ro.relapsedAmong(ctx, passed, seen)
-	if hasWaited, err := ro.awaitReturn(ctx, slices.Concat(failed, relapsed)); hasWaited || err != nil {
-		return nil, cmp.Or(err, errOutdated)
-	}
-	if err := ro.failOutsideTurns(ctx, withoutLostSites(failed)...); err != nil || ro.halted.Load() {
+
+	failed := ro.failedAmong(waiting, seen)
+	relapsed := ro.relapsedAmong(ctx, passed, seen)
+	if err := ro.handleLosses(ctx, failed, relapsed); err != nil || ro.halted.Load() {
 		return nil, err
 	}
-	maps.Copy(ro.health, ro.checklist.Read(seen, checked...))
-	for _, h := range withoutLostSites(relapsed) {
-		if ro.health[h.name].Why == "" {
-			ro.health[h.name] = roll.Health{Why: roll.LostClause("there", h.lost)}
-		}
-	}
-	for _, node := range checked {
-		ro.checkedAt[node] = began
-	}
-	// A host that has failed may not be the only one, and changes who may go.
-	hasFailed := func(h roll.Host) bool { return h.Stage != roll.AtWork && !h.Unhealthy && ro.health[h.Name].Why != "" }
-	if len(ready) < len(checked) && slices.ContainsFunc(ro.fleet.Hosts, hasFailed) {
+
+	ro.noteHealth(checked, seen, relapsed, began)
+	if len(ready) < len(checked) && ro.hasNewFailure() { // The failed host may not be the only one, and it changes who may go.
 		ready = nil
 	}
 	ro.fleet.See(ro.health)
+
 	if err := ro.stopIfSuspect(ctx, next); err != nil || ro.halted.Load() {
 		return nil, err
 	}
 
 	// The gate is asked last, so that its answer is new when a node leaves service.
-	ans, err := ro.w.Recheck.Queues.ConsultGate(ctx, *ro.run, gate.NextNode, gate.Found{})
-	if err == nil && ans.Ends() {
-		return nil, ro.stop(ctx, next, errors.New(ans.Why))
+	answer, err := ro.w.Recheck.Queues.ConsultGate(ctx, *ro.run, gate.NextNode, gate.Found{})
+	if err != nil {
+		return nil, err
 	}
-	return ready, err
+	if answer.Ends() {
+		return nil, ro.stop(ctx, next, errors.New(answer.Why))
+	}
+	return ready, nil
 }
 
-// stopIfSuspect stops the roll at the turn of a host if one of its updates has become suspect in another cluster since the plan.
+// handleLosses gives the losses of waiting hosts (failed) and of passed hosts (relapsed) a chance to return. It returns errOutdated
+// if it waited for that. Otherwise it fails each waiting host that has lost more than sites, which halts the roll.
+func (ro *rolling) handleLosses(ctx context.Context, failed, relapsed []checkedHost) error {
+	hasWaited, err := ro.awaitReturn(ctx, slices.Concat(failed, relapsed))
+	if err != nil {
+		return err
+	}
+	if hasWaited {
+		return errOutdated
+	}
+
+	return ro.failOutsideTurns(ctx, lostMoreThanSites(failed)...)
+}
+
+// noteHealth notes the health of the nodes that were checked at a time. A relapsed host that has lost more than sites counts as
+// unhealthy, even if its health checks passed.
+func (ro *rolling) noteHealth(checked []string, seen model.Results, relapsed []checkedHost, at time.Time) {
+	maps.Copy(ro.health, ro.checklist.Read(seen, checked...))
+	for _, h := range lostMoreThanSites(relapsed) {
+		if ro.health[h.name].Why == "" {
+			ro.health[h.name] = roll.Health{Why: roll.LostClause("there", h.lost)}
+		}
+	}
+
+	for _, node := range checked {
+		ro.checkedAt[node] = at
+	}
+}
+
+// hasNewFailure reports whether a host outside its turn failed its last check, while the fleet still takes the host for healthy.
+func (ro *rolling) hasNewFailure() bool {
+	return slices.ContainsFunc(ro.fleet.Hosts, func(h roll.Host) bool {
+		countsAsHealthy := h.Stage != roll.AtWork && !h.Unhealthy
+		return countsAsHealthy && ro.health[h.Name].Why != ""
+	})
+}
+
+// stopIfSuspect stops the roll at the fleet's host with the index next, if one of the plan's updates has become suspect in another
+// cluster since the plan.
 func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
-	err := ro.readSuspects(ctx)
-	for _, u := range suspect.Among(*ro.run.Plan, ro.suspects) {
-		if u.Since.After(ro.run.Cluster.Now) {
+	err := ro.readSuspects(ctx) // The updates that could be read stop the roll even after an error.
+	for _, update := range suspect.Among(*ro.run.Plan, ro.suspects) {
+		if update.Since.After(ro.run.Cluster.Now) {
 			ro.run.Steps[ro.turns[next].first].Cause = cause.Suspect
-			return ro.stop(ctx, next, &model.Refusal{Text: u.Clause(), Next: u.HowToResume()})
+			return ro.stop(ctx, next, &model.Refusal{Text: update.Clause(), Next: update.HowToResume()})
 		}
 	}
 	return err
 }
 
-// dueForCheck returns the nodes to check before the next turns: those that would go, their role mates, those that finished last,
-// those with a revival, and those whose last check is too old. If none would go, it adds the nodes that are in the way.
-// ready has those that may then go.
+// dueForCheck returns the nodes to check before the next turns: those that would go next, the nodes that share a role with them, those
+// that finished last, those with a revival, and those whose last check is too old. If no node would go, it adds the unhealthy nodes,
+// which block the others. ready contains the nodes that may go after the check.
 func (ro *rolling) dueForCheck() (nodes, ready []string) {
 	ready = ro.fleet.WouldGo()
-	due := slices.Concat(ready, ro.fleet.MatesOf(ready), ro.finished[max(0, len(ro.finished)-recentHosts):])
-	for _, r := range ro.revivals() {
-		due = append(due, r.Host)
+	finishedLast := ro.finished[max(0, len(ro.finished)-recentHosts):]
+	due := slices.Concat(ready, ro.fleet.MatesOf(ready), finishedLast)
+	for _, revival := range ro.revivals() {
+		due = append(due, revival.Host)
 	}
 
 	checksAll := len(ro.fleet.Hosts) <= model.FewHosts || !ro.run.Cluster.IsHosts()
@@ -333,8 +401,10 @@ func (ro *rolling) dueForCheck() (nodes, ready []string) {
 		if h.Stage == roll.AtWork || countsForNothing {
 			continue
 		}
-		outdated := time.Since(ro.checkedAt[h.Name]) > healthHolds
-		if checksAll || outdated || (len(ready) == 0 && h.Unhealthy) || slices.Contains(due, h.Name) {
+
+		isOutdated := time.Since(ro.checkedAt[h.Name]) > healthHolds
+		blocksOthers := len(ready) == 0 && h.Unhealthy
+		if checksAll || isOutdated || blocksOthers || slices.Contains(due, h.Name) {
 			nodes = append(nodes, h.Name)
 		}
 	}
@@ -345,14 +415,16 @@ func (ro *rolling) dueForCheck() (nodes, ready []string) {
 	return nodes, ready
 }
 
-// startChecked starts the turns that may begin, as long as their nodes have just been checked. It returns the first decision that it
-// hasn't carried out.
+// startChecked starts the turns that may begin, as long as their nodes are among those that were just checked. began is when that check
+// began. It returns the first decision of the fleet that it didn't carry out.
 func (ro *rolling) startChecked(ctx context.Context, checked []string, began time.Time) roll.Decision {
 	for {
 		next := ro.fleet.Next()
 		if next.Reason != roll.MayGo || !slices.Contains(checked, ro.fleet.Hosts[next.Host].Name) {
 			return next
 		}
+
+		// The roll's check counts as the turn's first step.
 		if check := &ro.run.Steps[ro.turns[next.Host].first]; check.Step.Turn.Phase == turn.Others {
 			*check = runs.StepRecord{Step: check.Step, ID: check.ID, Blob: check.Blob, Sent: true, Exit: new(int),
 				Started: began, Ended: time.Now().UTC().Round(0), Unhealthy: ro.fleet.Hosts[next.Host].Unhealthy}
@@ -361,24 +433,25 @@ func (ro *rolling) startChecked(ctx context.Context, checked []string, began tim
 	}
 }
 
-// stop records in the first step of a waiting turn why no further turn begins. The turns at work go on.
-func (ro *rolling) stop(ctx context.Context, host int, why error) error {
+// stop halts the roll, and records why in the first step of the waiting host at an index of the fleet. The running turns go on.
+func (ro *rolling) stop(ctx context.Context, index int, why error) error {
 	ro.halted.Store(true)
-	first := ro.turns[host].first
+	first := ro.turns[index].first
 	ro.run.Steps[first].Started = time.Now().UTC().Round(0)
 	return ro.w.endStep(ctx, ro.run, first, executor.Exit{}, why)
 }
 
-// passOver records that a host gets no turn, because it is unfit or its role can't spare it.
-func (ro *rolling) passOver(ctx context.Context, d roll.Decision) error {
-	h := &ro.fleet.Hosts[d.Host]
+// passOver records that a host gets no turn, because it is unfit, or because its role can't do without it.
+func (ro *rolling) passOver(ctx context.Context, decision roll.Decision) error {
+	h := &ro.fleet.Hosts[decision.Host]
 	h.Stage = roll.NoTurn
-	first := ro.turns[d.Host].first
+	first := ro.turns[decision.Host].first
 	ro.run.Steps[first].LeftOut = true
+
 	why := ro.health[h.Name].Why
-	if d.Reason == roll.TooFew {
+	if decision.Reason == roll.TooFew {
 		ro.run.Steps[first].Cause = cause.TooFew
-		why = ro.fleet.Blocker(d, ro.health)
+		why = ro.fleet.Blocker(decision, ro.health)
 	} else if !h.Silent {
 		ro.run.Steps[first].Cause = cause.Unhealthy
 	}

@@ -8,8 +8,8 @@ import (
 	"alsbot/store"
 )
 
-// recordRollbackExport stores the export of a restore if step i has completed it. The record can't wait for the verdict: a run whose import is
-// lost gets none, and people need the export most then.
+// recordRollbackExport stores the export that precedes a restore, if step i completed that export. The record can't wait for the verdict:
+// a run whose import is lost gets no verdict, and people need the export most then.
 func (w *Worker) recordRollbackExport(ctx context.Context, r runs.Run, i int) error {
 	if !backup.NamesArchiveBeforeRestore(r.Steps[i].Step) {
 		return nil
@@ -19,6 +19,7 @@ func (w *Worker) recordRollbackExport(ctx context.Context, r runs.Run, i int) er
 	if err != nil {
 		return err
 	}
+
 	archive, _ := backup.ArchiveBeforeRestore(r.Cluster, results)
 	if archive.Path == "" {
 		return nil

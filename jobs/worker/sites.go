@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"alsbot/internal/machine/baseline"
@@ -15,22 +14,31 @@ import (
 
 // This file waits for the sites that hosts have lost outside their turns. A proxy loses its site whenever its upstream has a turn.
 
-// lastAtWork returns the host whose turn was at work last, if that was after the comparison of the host h.
+// lastAtWork returns the other host whose turn ran last, as a list of one name. The list is empty if no other turn has run since the
+// comparison of the host h.
 func (ro *rolling) lastAtWork(h checkedHost) (last []string) {
 	latest := ro.comparisonOf(h.index).Ended
 	for i := range ro.run.Steps {
 		s := &ro.run.Steps[i]
-		at := s.Step.Turn
-		if (at.Disturbs() || at.Phase == turn.Healthy) && at.Node != h.name && s.Sent && !s.Ended.Before(latest) {
-			latest, last = s.Ended, []string{at.Node}
+		part := s.Step.Turn
+		mayCostSites := part.Disturbs() || part.Phase == turn.Healthy
+		ranOnOtherHost := part.Node != h.name && s.Sent
+		if mayCostSites && ranOnOtherHost && !s.Ended.Before(latest) {
+			latest = s.Ended
+			last = []string{part.Node}
 		}
 	}
 	return last
 }
 
-// withoutLostSites returns those of some hosts that have lost more than sites.
-func withoutLostSites(hosts []checkedHost) []checkedHost {
-	return slices.DeleteFunc(slices.Clone(hosts), func(h checkedHost) bool { return baseline.OnlySites(h.lost) })
+// lostMoreThanSites returns those of some hosts that have lost something else than sites.
+func lostMoreThanSites(hosts []checkedHost) (selected []checkedHost) {
+	for _, h := range hosts {
+		if !baseline.OnlySites(h.lost) {
+			selected = append(selected, h)
+		}
+	}
+	return selected
 }
 
 // siteWait is a host whose sites have yet to answer again.
@@ -39,12 +47,19 @@ type siteWait struct {
 	watch *baseline.Watch
 }
 
-// awaitSites waits until the sites that some hosts have lost are back, and fails each host whose sites aren't. It returns true if it has
-// waited, so that the caller's looks are outdated. It leaves the sites alone while any of the hosts has lost more, which may be the cause.
+// awaitSites waits until the sites that the failed hosts have lost are back, and fails each host whose sites don't return. hasWaited is
+// true if it waited, so that the caller's observations are outdated. It does nothing while any of the hosts has lost more than sites,
+// because that loss may be the cause.
 func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWaited bool, err error) {
-	// A site that comes and goes gets one wait after each turn, so that the roll comes to an end.
-	failed = slices.DeleteFunc(slices.Clone(failed), func(h checkedHost) bool { return ro.sitesAwaited[h.name] && baseline.OnlySites(h.lost) })
-	if len(failed) == 0 || len(withoutLostSites(failed)) > 0 {
+	// A site that comes and goes gets only one wait after each turn, so that the roll comes to an end.
+	var due []checkedHost
+	for _, h := range failed {
+		hadItsWait := ro.sitesAwaited[h.name] && baseline.OnlySites(h.lost)
+		if !hadItsWait {
+			due = append(due, h)
+		}
+	}
+	if len(due) == 0 || len(lostMoreThanSites(due)) > 0 {
 		return false, nil
 	}
 
@@ -52,90 +67,123 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 		ro.awaitTurn()
 	}
 
-	var open []*siteWait
-	for _, h := range failed {
-		ro.sitesAwaited[h.name] = true
-		if h.beside = ro.lastAtWork(h); len(h.beside) == 0 || !ro.halted.Load() { // A turn that has failed explains the loss.
-			found := baseline.Check{Lost: h.lost, Beside: h.beside}
-			watch := ro.watchBetweenTurns(h.index, h.baseline).OfSites(h.baseline.Sites, found)
-			watch.MayRestart = watch.MayRestart && len(h.beside) > 0
-			open = append(open, &siteWait{h, watch})
-		}
-	}
-
-	if len(open) == 0 {
+	waits := ro.newSiteWaits(due)
+	if len(waits) == 0 {
 		return true, nil
 	}
 
-	clear(ro.checkedAt)
-	err = ro.w.remark(ctx, ro.run, "waiting until "+baseline.Called(open[0].lost[0].Name)+" works again on "+open[0].name)
-	for len(open) > 0 && err == nil && ro.run.Cancel == nil {
-		open, err = ro.askSites(ctx, open)
-	}
-
-	for _, h := range open { // People often cancel because of such a loss, so it stays on record.
-		if err == nil {
-			err = ro.failOutsideTurns(ctx, h.checkedHost)
-		}
-	}
-
-	if err = cmp.Or(err, ro.w.remark(ctx, ro.run, "")); err != nil {
+	clear(ro.checkedAt) // After the wait, all hosts need a new health check.
+	err = ro.followSites(ctx, waits)
+	clearErr := ro.w.remark(ctx, ro.run, "") // The remark is removed after an error too.
+	if err := cmp.Or(err, clearErr); err != nil {
 		return true, err
 	}
 	return true, ro.awaitProbations(ctx)
 }
 
-// askSites takes one look for each wait, and sleeps until the next is due. It returns the waits that go on.
-func (ro *rolling) askSites(ctx context.Context, open []*siteWait) (left []*siteWait, err error) {
+// newSiteWaits returns the waits for the lost sites of some hosts, and notes that those hosts have had their wait.
+func (ro *rolling) newSiteWaits(hosts []checkedHost) (waits []*siteWait) {
+	for _, h := range hosts {
+		ro.sitesAwaited[h.name] = true
+		h.beside = ro.lastAtWork(h)
+		followsOtherTurn := len(h.beside) > 0
+		if followsOtherTurn && ro.halted.Load() { // A turn that failed explains the loss.
+			continue
+		}
+
+		soFar := baseline.Check{Lost: h.lost, Beside: h.beside}
+		watch := ro.watchBetweenTurns(h.index, h.baseline).OfSites(h.baseline.Sites, soFar)
+		watch.MayRestart = watch.MayRestart && followsOtherTurn
+		waits = append(waits, &siteWait{h, watch})
+	}
+	return waits
+}
+
+// followSites sets a remark on the run, and inspects the hosts of some waits until each wait has ended, or the run is cancelled.
+func (ro *rolling) followSites(ctx context.Context, waits []*siteWait) (err error) {
+	first := waits[0]
+	if err := ro.w.remark(ctx, ro.run, "waiting until "+baseline.Called(first.lost[0].Name)+" works again on "+first.name); err != nil {
+		return err
+	}
+
+	for len(waits) > 0 && ro.run.Cancel == nil {
+		if waits, err = ro.inspectSites(ctx, waits); err != nil {
+			return err
+		}
+	}
+
+	for _, h := range waits { // People often cancel because of such a loss, so the loss is recorded.
+		if err := ro.failOutsideTurns(ctx, h.checkedHost); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inspectSites inspects the host of each wait once, and sleeps until the next inspection is due. It fails the hosts whose sites didn't
+// return in time, and returns the waits that go on.
+func (ro *rolling) inspectSites(ctx context.Context, waits []*siteWait) (remaining []*siteWait, err error) {
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
 
 	var probes []model.Step
-	for _, h := range open {
+	for _, h := range waits {
 		probes = append(probes, roll.InspectProbe(h.name, baseline.GlanceCommand(h.watch.Subjects()...)))
 	}
 
-	seen := ro.askEach(waiting, probes)
+	seen := ro.runOnEach(waiting, probes)
 	if waiting.Err() != nil {
-		return open, cmp.Or(ctx.Err(), ro.w.refresh(ctx, ro.run))
+		return waits, cmp.Or(ctx.Err(), ro.w.refresh(ctx, ro.run))
 	}
 
 	var pause time.Duration
-	for _, h := range open {
+	for _, h := range waits { // The hosts are independent, so an error with one host doesn't end the loop.
 		next := h.watch.See(roll.ObservationOf(seen[h.name], h.name), time.Now())
 		if baseline.OnlySites(h.watch.Check.Lost) { // A host that doesn't answer keeps the losses that it had.
 			h.lost = h.watch.Check.Lost
 		}
 
-		isRestarted, unsent := ro.restartBetweenTurns(ctx, h, next)
-		switch err = errors.Join(err, unsent); {
-		case isRestarted: // The probation follows these sites, and the next check any others.
+		isRestarted, restartErr := ro.restartBetweenTurns(ctx, h, next)
+		err = errors.Join(err, restartErr)
+
+		switch {
+		case isRestarted: // The probation watches these sites, and the next check finds any other lost ones.
 			delete(ro.sitesAwaited, h.name)
 		case next.Wait > 0:
-			left, pause = append(left, h), next.Wait
+			remaining = append(remaining, h)
+			pause = next.Wait
 		case len(h.watch.Check.Lost) > 0:
 			err = errors.Join(err, ro.failOutsideTurns(ctx, h.checkedHost))
 		}
 	}
 
 	sleep(waiting, pause)
-	return left, cmp.Or(err, ctx.Err(), ro.noteAttendance(ctx), ro.w.refresh(ctx, ro.run))
+	return remaining, cmp.Or(err, ctx.Err(), ro.recordRollHeartbeat(ctx), ro.w.refresh(ctx, ro.run))
 }
 
-// restartBetweenTurns restarts the services behind a host's lost sites, if its watch asks for that. It reports whether it has.
+// restartBetweenTurns restarts the services behind a host's lost sites, if the host's watch asks for that. It reports whether it did.
 func (ro *rolling) restartBetweenTurns(ctx context.Context, h *siteWait, next baseline.Next) (isRestarted bool, err error) {
 	if len(next.LostSites) == 0 || ro.halted.Load() {
 		return false, nil
 	}
 
-	due := h.watch.RestartsFor(next, h.name, ro.w.inspectBehindSites(ctx, ro.run, h.name), 0)
-	if open, err := ro.isOpen(ctx); !open || err != nil || len(due) == 0 {
+	const underWay = 0 // No turn is running on the host, so no service is still starting because of one.
+	observation := ro.w.inspectBehindSites(ctx, ro.run, h.name)
+	due := h.watch.RestartsFor(next, h.name, observation, underWay)
+
+	goesOn, err := ro.mayStartTurns(ctx)
+	if err != nil {
 		return false, err
 	}
+	if !goesOn || len(due) == 0 {
+		return false, nil
+	}
+
 	if err := ro.recordRevivals(ctx, due); err != nil {
 		return false, err
 	}
 
-	ro.w.ask(ctx, ro.run, h.name, baseline.RenewCommand(baseline.Revived(due)...)) // The probation shows what came of it.
+	// The probation shows what came of the order.
+	ro.w.runOnHost(ctx, ro.run, h.name, baseline.RenewCommand(baseline.Revived(due)...))
 	return true, nil
 }

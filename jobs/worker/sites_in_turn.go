@@ -32,7 +32,7 @@ func (l *lane) showOthersTo(watch *baseline.Watch, host string) {
 
 // inspectBehindSites takes the look that shows which services are behind a host's sites, and whether those may be restarted.
 func (w *Worker) inspectBehindSites(ctx context.Context, r *runs.Run, host string) baseline.Observation {
-	return roll.ObservationIn(w.ask(ctx, r, host, baseline.PrecheckCommand(baseline.AllSites(r.Cluster.Roll.Ignore, nil)...)))
+	return roll.ObservationIn(w.runOnHost(ctx, r, host, baseline.PrecheckCommand(baseline.AllSites(r.Cluster.Roll.Ignore, nil)...)))
 }
 
 // restartInTurn restarts the services behind the lost sites, if a lane's watch asks for that. They are on record with the comparison
@@ -45,7 +45,7 @@ func (w *Worker) restartInTurn(ctx, waiting context.Context, l *lane, compare *r
 
 	host := compare.Step.Node
 	look := w.inspectBehindSites(waiting, &l.run, host)
-	due := watch.RestartsFor(next, host, look, time.Since(l.run.Steps[inPhase(l.run.Steps, turn.Baseline)].Started))
+	due := watch.RestartsFor(next, host, look, time.Since(l.run.Steps[indexOfPhase(l.run.Steps, turn.Baseline)].Started))
 	if len(due) == 0 || waiting.Err() != nil {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (w *Worker) restartInTurn(ctx, waiting context.Context, l *lane, compare *r
 	}
 
 	watch.NoteRestarts(due, time.Now())
-	w.ask(waiting, &l.run, host, baseline.RenewCommand(baseline.Revived(due)...)) // The next look shows what came of it.
+	w.runOnHost(waiting, &l.run, host, baseline.RenewCommand(baseline.Revived(due)...)) // The next look shows what came of it.
 	return nil
 }
 
@@ -72,8 +72,8 @@ func (l *lane) hasJustReturned(i int) bool {
 
 // hasHiddenSitesPending reports whether a turn that hasn't failed has sites which only a look after its undrain can compare, and lacks that look.
 func hasHiddenSitesPending(steps []runs.StepRecord) bool {
-	before := checkIn(steps, turn.Baseline).Baseline
-	return before != nil && len(before.Hidden()) > 0 && !checkIn(steps, turn.Compare).HiddenAreBack &&
+	before := checkOfPhase(steps, turn.Baseline).Baseline
+	return before != nil && len(before.Hidden()) > 0 && !checkOfPhase(steps, turn.Compare).HiddenAreBack &&
 		!slices.ContainsFunc(steps, runs.StepRecord.Bad)
 }
 
@@ -84,8 +84,8 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.S
 		return nil
 	}
 
-	before := checkIn(l.run.Steps, turn.Baseline).Baseline
-	compared := &l.run.Steps[inPhase(l.run.Steps, turn.Compare)]
+	before := checkOfPhase(l.run.Steps, turn.Baseline).Baseline
+	compared := &l.run.Steps[indexOfPhase(l.run.Steps, turn.Compare)]
 	host := compared.Step.Node
 	due := before.Without(compared.Services.Reported)
 	watch := l.watchOf(compared, due).OfSites(due.Hidden(), baseline.Check{})
@@ -96,7 +96,7 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.S
 	defer stop()
 
 	for {
-		next := watch.See(roll.ObservationIn(ro.w.ask(ctx, &l.run, host, baseline.GlanceCommand(watch.Subjects()...))), time.Now())
+		next := watch.See(roll.ObservationIn(ro.w.runOnHost(ctx, &l.run, host, baseline.GlanceCommand(watch.Subjects()...))), time.Now())
 		l.showOthersTo(watch, host)
 		if err := ro.w.restartInTurn(ctx, waiting, l, compared, watch, next); err != nil {
 			return err

@@ -25,7 +25,7 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 	plan.Health = ro.checklist.Of(h.Name)
 	l.run.Plan = &plan
 	l.run.Cluster.Suspects.Restarts = ro.failedRestartsFor(h.Name)
-	l.passedTrials = ro.survived
+	l.passedTrials = ro.passedTrials
 	l.revived = ro.revivalsOn(h.Name)
 	l.turnsAtWork = &ro.turnsAtWork
 	name := h.Name
@@ -45,14 +45,14 @@ func (ro *rolling) runTurn(ctx context.Context, l *lane) (err error) {
 		case s.Step.Turn.Phase == turn.Others: // The roll has made this check before it started the lane.
 			err = ro.w.putStep(ctx, l.run.ID, s)
 		case comparesAfterFailure(&l.run, l.run.Steps, i):
-			err = ro.runOwnStep(ctx, l, i, ownStep.compare)
+			err = ro.runServiceStep(ctx, l, i, serviceStep.compare)
 		case l.lost != nil || !isLeft(s, l.run.Skips(i)):
 		case s.Step.Turn.Phase == turn.Pause:
 			err = ro.pause(ctx, l, i)
 		case s.Step.Turn.Phase == turn.Baseline:
-			err = ro.runOwnStep(ctx, l, i, ownStep.takeBaseline)
+			err = ro.runServiceStep(ctx, l, i, serviceStep.takeBaseline)
 		case s.Step.Turn.Phase == turn.Compare:
-			err = ro.runOwnStep(ctx, l, i, ownStep.compare)
+			err = ro.runServiceStep(ctx, l, i, serviceStep.compare)
 		case isDelegated(&l.run, s):
 			err = ro.runDelegated(ctx, l, i)
 		default:
