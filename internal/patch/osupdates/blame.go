@@ -108,9 +108,7 @@ func notePackages(b *machine.Blame, c model.Cluster, p model.Plan, host string, 
 			b.Sources[pkg.Name] = source
 		}
 
-		whyByHand, _ := onlyByHand(pkg)
-		isRemovableAddition := pkg.Old == "" && whyByHand == ""
-		if isRemovableAddition && len(b.Kept) > 0 {
+		if isRemovableAddition(pkg) && len(b.Kept) > 0 {
 			b.Added = append(b.Added, pkg.Name)
 		}
 	}

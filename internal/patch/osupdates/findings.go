@@ -15,7 +15,7 @@ const keptPrefix = "os-first:"
 
 // checkNodes stops a plan for each node that has a problem, and warns of each node on which a process holds dpkg's lock.
 func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
-	skip := roll.OfferSkip(r, c, namesOf(nodes, hasSickApt))
+	skip := roll.OfferSkip(r, c, namesOf(nodes, hasAptProblem))
 	for _, n := range nodes {
 		switch {
 		case len(n.Problems) > 0:

@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file plans `os undo`, a roll that puts back the versions which `os patch` has kept.
+// This file plans `os undo`, a roll that puts back the old package versions which `os patch` kept.
 
 const undoName = failedhost.UndoName
 
@@ -27,11 +27,11 @@ var (
 
 // These are the keys of the findings that stop an undo. Their subjects are hosts.
 const (
-	// findingStuck says that a problem of the host is in the way of any undo.
+	// findingStuck says that a problem of the host blocks any undo.
 	findingStuck = "os-undo-stuck"
 	// findingStays says that the requested packages can't go back, while others may.
 	findingStays = "os-undo-stays"
-	// findingWider says that they can go back only with others. The plan notes all their names under the same key.
+	// findingWider says that the requested packages can go back only with others. The plan notes all their names under the same key.
 	findingWider = "os-undo-wider"
 	// findingNeedless says that the hosts of an automatic undo work again.
 	findingNeedless = "os-undo-needless"
@@ -43,13 +43,18 @@ var Undo = model.Both(
 	undoOperation(model.HostsFlags(), "undo rollback revert downgrade", undoChecks),
 )
 
-func undoOperation(nodeFlags []model.Flag, also string, checks func(model.Request, model.Cluster) ([]model.Step, error)) model.Operation {
+// undoOperation defines `os undo` for one kind of cluster. nodeFlags are the flags that choose the nodes there, and synonyms lists other
+// words that people type for the command. checks returns the probes for the plan, or refuses the request.
+func undoOperation(nodeFlags []model.Flag, synonyms string,
+	checks func(model.Request, model.Cluster) ([]model.Step, error)) model.Operation {
 	return model.Operation{
 		Name: undoName, Family: family, Effect: model.FixedEffect(model.Restart),
-		Also: also, Survey: true, Overridable: true,
+		Also: synonyms, Survey: true, Overridable: true,
+
 		Summary: "put back the package versions that a run of os patch has replaced",
 		Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 65, Text: "take an update back"},
-		Detail: "`os patch` keeps the old packages on plain hosts, for os.undo_within. A host that has failed goes first, and returns to service. " +
+		Detail: "`os patch` keeps the old packages on plain hosts, for os.undo_within. " +
+			"A host that has failed goes first, and returns to service. " +
 			"An undo of such hosts alone needs no window.\n" +
 			"The packages of one source go back together, and local config files stay. No host reboots. " +
 			"The undo of a whole run also removes what that run has added to a host that has failed.\n" +
@@ -62,6 +67,7 @@ func undoOperation(nodeFlags []model.Flag, also string, checks func(model.Reques
 		Proof:   "dpkg lists the old versions as installed, and each host is healthy and has its services, ports and mounts back.",
 		Example: "os undo k3v9t2 @prod",
 		Asks:    "Undo {what} on {target}",
+
 		Params: []model.Param{
 			{Name: "RUN", Kind: model.KindRun, Names: model.NamesUpdate, Help: "the run of os patch to take back"},
 			{Name: "PACKAGE", Kind: model.KindPackage, Optional: true, Many: true, Help: "take back only these packages, with their sources"},
@@ -81,15 +87,17 @@ func IsPatch(r model.Request) bool { return r.Operation == patchName && r.Defini
 // IsUndo reports whether a request is for alsbot's own `os undo`.
 func IsUndo(r model.Request) bool { return r.Operation == undoName && r.Definition == "" }
 
-// OfferUndo offers the undo of a cluster's last update. The advice is empty without such a run.
-func OfferUndo(cluster, last string) (offer model.Advice) {
-	if last == "" {
-		return offer
+// OfferUndo offers the undo of a cluster's last update. lastRun is the ID of that run. If it is "", the advice is empty.
+func OfferUndo(cluster, lastRun string) (offer model.Advice) {
+	if lastRun == "" {
+		return model.Advice{}
 	}
-	return model.Offer("To undo the last update, type %s.", model.Cluster{Name: cluster}.Command(undoName, last))
+	return model.Offer("To undo the last update, type %s.", model.Cluster{Name: cluster}.Command(undoName, lastRun))
 }
 
-// chooseForUndo returns the hosts of a request that the run has reached, and the cluster with its victims.
+// chooseForUndo returns the hosts that a request of `os undo` chooses, limited to those that the undone run reached. An automatic undo
+// is further limited to the hosts that are still broken, if there are any. The returned cluster lists the failed hosts among the chosen
+// ones in its history.
 func chooseForUndo(r model.Request, c model.Cluster) (roll.Choice, model.Cluster, error) {
 	choice, err := roll.ChooseForWork(r, c)
 	if err != nil {
@@ -105,38 +113,44 @@ func chooseForUndo(r model.Request, c model.Cluster) (roll.Choice, model.Cluster
 			"run %s installed nothing on the nodes that you have chosen", r.Arg(0))
 	}
 
-	if due := stillBroken(c, choice.Nodes); c.Undoable.Automatic && len(due) > 0 {
-		choice.Nodes = due
+	if broken := stillBroken(c, choice.Nodes); c.Undoable.Automatic && len(broken) > 0 {
+		choice.Nodes = broken
 	}
 
-	c.History.Rolls.FailedHosts = slices.DeleteFunc(slices.Clone(choice.Nodes), func(host string) bool {
-		_, isFailedHost := c.Undoable.FailedHosts[host]
-		return !isFailedHost
-	})
+	failedHosts := []string{}
+	for _, host := range choice.Nodes {
+		if _, isFailedHost := c.Undoable.FailedHosts[host]; isFailedHost {
+			failedHosts = append(failedHosts, host)
+		}
+	}
+	c.History.Rolls.FailedHosts = failedHosts
 
 	return choice, c, requireInstalled(r, c, choice.Nodes)
 }
 
-// requireInstalled refuses a package that the run hasn't replaced on any of some hosts.
+// requireInstalled refuses a request of `os undo` that names a package which the undone run replaced on none of the hosts.
 func requireInstalled(r model.Request, c model.Cluster, hosts []string) error {
 	var replaced []changelog.Package
 	var names []string
 	for _, host := range hosts {
 		for _, p := range c.Undoable.Hosts[host] {
 			if p.Old != "" && !slices.Contains(names, p.Name) {
-				replaced, names = append(replaced, p), append(names, p.Name)
+				replaced = append(replaced, p)
+				names = append(names, p.Name)
 			}
 		}
 	}
 
-	for _, typed := range r.Args[1:] {
+	for _, typed := range r.Args[1:] { // The first argument is the run.
+		if slices.ContainsFunc(replaced, func(p changelog.Package) bool { return isNamedBy(typed, p) }) {
+			continue
+		}
+
 		fix := model.Advise("It has replaced %s.", prose.ListOrNone(names))
 		if _, isHost := c.Node(typed); isHost {
 			fix = model.Advise("To choose a host, write --node %s.", typed)
 		}
-		if !slices.ContainsFunc(replaced, func(p changelog.Package) bool { return isNamedBy(typed, p) }) {
-			return model.Refuse(fix, "run %s has replaced no package %s", r.Arg(0), typed)
-		}
+		return model.Refuse(fix, "run %s has replaced no package %s", r.Arg(0), typed)
 	}
 
 	return nil
@@ -148,32 +162,41 @@ func refuseUndo(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, model.Refuse(byApt(c.Undoable.Hosts[choice.Nodes[0]]), "alsbot keeps no old packages on ALS nodes")
+
+	packages := c.Undoable.Hosts[choice.Nodes[0]]
+	return nil, model.Refuse(adviseDowngradeByApt(packages), "alsbot keeps no old packages on ALS nodes")
 }
 
+// undoChecks returns the first reads that planUndo needs on plain hosts. They inspect the installed versions and the kept packages,
+// also on the hosts that the undone run never reached.
 func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	choice, c, err := chooseForUndo(r, withUnreached(c))
 	if err != nil {
 		return nil, err
 	}
+
 	checks := slices.Concat(roll.Checks(c), roll.PrecheckProbes(c, choice.Nodes))
 	for _, host := range choice.Nodes {
-		checks = append(checks, probes(c, stepInspect, []string{host}, apt.UndoCommand(apt.Inspect, nil, packagesOf(c.Undoable.Hosts[host])))...)
+		inspect := apt.UndoCommand(apt.Inspect, nil, packagesOf(c.Undoable.Hosts[host]))
+		checks = append(checks, probes(c, stepInspect, []string{host}, inspect)...)
 	}
 	return checks, nil
 }
 
-// tryUndo asks apt on each host whether the chosen packages can go back without others.
+// tryUndo returns the second reads that planUndo needs. They ask apt on each host whether the chosen packages can go back without others.
 func tryUndo(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
-	choice, c, _ := chooseForUndo(r, withSpread(r, c, rs)) // The plan refuses a wrong choice.
+	choice, c, _ := chooseForUndo(r, withSpread(r, c, rs)) // planUndo refuses a wrong choice.
 	for _, n := range readNodes(c, rs, stepInspect, choice.Nodes) {
-		if back := chooseBack(r, c, n); back.trial() != "" {
-			steps = append(steps, probes(c, stepTry, []string{n.listedName}, apt.UndoCommand(back.trial(), nil, packagesOf(back.due, back.added)))...)
+		undo := planHostUndo(r, c, n)
+		if stage := undo.trialStage(); stage != "" {
+			trial := apt.UndoCommand(stage, nil, packagesOf(undo.due, undo.added))
+			steps = append(steps, probes(c, stepTry, []string{n.listedName}, trial)...)
 		}
 	}
 	return steps
 }
 
+// planUndo plans a turn for each chosen host on which packages can go back. rs contains the results of undoChecks and tryUndo.
 func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	choice, c, err := chooseForUndo(r, withSpread(r, c, rs))
@@ -184,138 +207,170 @@ func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		return p, nil
 	}
 
-	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, stepInspect, choice.Nodes))
-	if checkNodes(&p, r, c, nodes); slices.ContainsFunc(nodes, func(n node) bool { return len(n.Problems) > 0 }) {
+	nodes := readNodes(c, rs, stepInspect, choice.Nodes)
+	choice, nodes = withoutUnfit(&p, c, rs, choice, nodes)
+	checkNodes(&p, r, c, nodes)
+	if slices.ContainsFunc(nodes, func(n node) bool { return len(n.Problems) > 0 }) {
 		return p, nil
 	}
 
 	trials := resultsOf(rs, stepTry)
-	var all []goingBack
+	var undos []hostUndo
 	for _, n := range nodes {
-		back := chooseBack(r, c, n)
+		undo := planHostUndo(r, c, n)
 		trial := apt.Read(trials[n.listedName])
 		if c.Undoable.Automatic {
-			back.heedRemovals(c, n, trial)
+			undo.checkRemovals(c, n, trial)
 		}
-		if back.trial() != "" && back.forAPerson == "" {
-			back.heed(&p, r, c, trial)
+		if undo.trialStage() != "" && undo.whyPersonDecides == "" {
+			undo.applyTrial(&p, r, c, trial)
 		}
-		all = append(all, back)
+		undos = append(undos, undo)
 	}
 
-	noteStaying(&p, r, c, all)
-	noteExcluded(&p, all)
-	all = slices.DeleteFunc(all, func(back goingBack) bool { return !back.hasWork() })
+	noteStaying(&p, r, c, undos)
+	noteExcluded(&p, undos)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
 
-	if len(all) == 0 {
+	var withWork []hostUndo
+	for _, undo := range undos {
+		if undo.hasWork() {
+			withWork = append(withWork, undo)
+		}
+	}
+	if len(withWork) == 0 {
 		p.Nothing = "the old versions are already back on " + prose.NameOrCount(choice.Nodes, "host")
 		p.Next = model.Advise("To see how the hosts are, type %s.", c.Command("status"))
 		return p, nil
 	}
 
-	noteOtherHosts(&p, r, c, choice, all)
-	addUndoRoll(&p, c, rs, choice, all)
+	noteOtherHosts(&p, r, c, choice, withWork)
+	addUndoRoll(&p, c, rs, choice, withWork)
 	return p, nil
 }
 
-// keyOtherHosts is the key of the finding that hosts outside the request have got the same versions.
+// keyOtherHosts is the key of the finding that hosts outside the request got the same versions.
 const keyOtherHosts = "os-undo-others"
 
-// noteOtherHosts names the hosts outside the request that have got a version which goes back.
-func noteOtherHosts(p *model.Plan, r model.Request, c model.Cluster, choice roll.Choice, all []goingBack) {
+// noteOtherHosts warns of the hosts outside the request that still have a version which the undo takes off other hosts.
+func noteOtherHosts(p *model.Plan, r model.Request, c model.Cluster, choice roll.Choice, undos []hostUndo) {
 	var hosts, versions []string
 	for _, host := range c.NodeNames() {
-		for _, one := range c.Undoable.Hosts[host] {
-			version := one.Name + " " + one.New
-			isOther := !slices.Contains(choice.Nodes, host) && !choice.Excludes(host) && !slices.Contains(c.Undoable.Gone[host], version)
-			if isOther && slices.ContainsFunc(all, func(back goingBack) bool { return slices.Contains(back.due, one) }) {
-				hosts, versions = append(hosts, host), append(versions, version)
+		if slices.Contains(choice.Nodes, host) || choice.Excludes(host) {
+			continue
+		}
+
+		for _, pkg := range c.Undoable.Hosts[host] {
+			version := pkg.Name + " " + pkg.New
+			isGone := slices.Contains(c.Undoable.Gone[host], version)
+			isUndoneElsewhere := slices.ContainsFunc(undos, func(undo hostUndo) bool { return slices.Contains(undo.due, pkg) })
+			if isUndoneElsewhere && !isGone {
+				hosts = append(hosts, host)
+				versions = append(versions, version)
 			}
 		}
 	}
 
-	if hosts = prose.Unique(hosts); len(hosts) > 0 {
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: keyOtherHosts, Volatile: true,
-			Text: "The run has also brought " + prose.UpToThree(prose.Unique(versions)) + " to " + prose.NameOrCount(hosts, "host") +
-				", which this undo leaves alone",
-			Fix: model.Advise("To undo it on all hosts, type %s.", c.Command(append([]string{undoName}, r.Args...)...))})
+	if len(hosts) == 0 {
+		return
 	}
+
+	hosts = prose.Unique(hosts)
+	versions = prose.Unique(versions)
+	undoEverywhere := c.Command(append([]string{undoName}, r.Args...)...)
+	p.Findings.Add(model.Finding{Level: model.Warn, Key: keyOtherHosts, Volatile: true,
+		Text: "The run has also brought " + prose.UpToThree(versions) + " to " + prose.NameOrCount(hosts, "host") +
+			", which this undo leaves alone",
+		Fix: model.Advise("To undo it on all hosts, type %s.", undoEverywhere)})
 }
 
-// addUndoRoll adds the turns, those of victims first, and what approvers read.
-func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.Choice, all []goingBack) {
-	var failedHosts, others []roll.Turn
+// addUndoRoll completes the plan of an undo with a turn for each host, the failed hosts first, and with what approvers read.
+func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.Choice, undos []hostUndo) {
+	var turnsOfFailed, otherTurns []roll.Turn
 	var hosts []string
-	seen := roll.ServicesIn(rs)
-	for _, back := range all {
-		hosts = append(hosts, back.host)
-		services := c.History.Services[back.host]
-		if now, isRead := seen[back.host]; isRead { // The record gets this reading only after the plan, and the next plan must be the same.
+	servicesNow := roll.ServicesIn(rs)
+	for _, undo := range undos {
+		hosts = append(hosts, undo.host)
+
+		// The host's record gets the new reading only after this plan. Apply the reading here, so that the next plan is the same.
+		services := c.History.Services[undo.host]
+		if now, isRead := servicesNow[undo.host]; isRead {
 			services = services.After(now, c.Now)
 		}
 
-		t := undoTurn(c, back, failedServices(c, back.host, services))
-		if back.isFailedHost {
-			failedHosts = append(failedHosts, t)
+		t := undoTurn(c, undo, failedServices(c, undo.host, services))
+		if undo.isFailedHost {
+			turnsOfFailed = append(turnsOfFailed, t)
 		} else {
-			others = append(others, t)
+			otherTurns = append(otherTurns, t)
 		}
 	}
 
-	p.Updates = undoneUpdates(all)
-	p.Facts = undoFacts(all)
-	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: slices.Concat(failedHosts, others), Compares: true, OnlyTurns: true})
+	p.Updates = undoneUpdates(undos)
+	p.Facts = undoFacts(undos)
+	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: slices.Concat(turnsOfFailed, otherTurns), Compares: true, OnlyTurns: true})
 	noteRevivals(p, c, rs, hosts)
 	prechecked := roll.ReadPrecheck(c, rs)
 	prechecked.StopIfBlocked(p)
+
 	p.Verify = readsOf(c, stepAfter, hosts, apt.Proof)
 	p.Notes = p.DurationNote(c)
-	p.Brief = withChecks(undoBrief(c, *p, all), prechecked.CheckLine(c, *p))
+	p.Brief = withChecks(undoBrief(c, *p, undos), prechecked.CheckLine(c, *p))
 }
 
-// undoTurn returns the turn of one host. A victim's config may fail its test because of the update, so no guard holds that turn back.
-func undoTurn(c model.Cluster, back goingBack, failed []string) roll.Turn {
-	packages := packagesOf(back.due, back.done, back.removed)
-	undo := stepUndo.Step(back.host, apt.UndoCommand(apt.PutBack, failed, packages))
-	undo.Finishes = true
-	if !back.isFailedHost {
-		undo.Guard = turn.StopsTurn
+// undoTurn returns the turn of one host. It puts the old packages back, restarts the services that use them, and then restarts each
+// of failedUnits.
+func undoTurn(c model.Cluster, undo hostUndo, failedUnits []string) roll.Turn {
+	packages := packagesOf(undo.due, undo.done, undo.removed)
+	putBack := stepUndo.Step(undo.host, apt.UndoCommand(apt.PutBack, failedUnits, packages))
+	putBack.Finishes = true // dpkg must not be interrupted.
+	// The config of a failed host may fail its test because of the update, so no guard holds that host's turn back.
+	if !undo.isFailedHost {
+		putBack.Guard = turn.StopsTurn
 	}
 
-	limits := apt.Limits{Never: roll.NeverRestarted(c, back.host), Exclude: exclusionsOf(c, back.host), Afresh: true}
-	for _, p := range packages {
-		limits.Only = append(limits.Only, p.Name)
-	}
-
-	restart := stepRestart.Step(back.host, apt.RestartCommand(limits)).WithLimit(restartLimit)
+	limits := apt.Limits{Never: roll.NeverRestarted(c, undo.host), Exclude: exclusionsOf(c, undo.host), Afresh: true}
+	limits.Only = namesOfPackages(packages)
+	restart := stepRestart.Step(undo.host, apt.RestartCommand(limits)).WithLimit(restartLimit)
 	restart.Guard = turn.ExemptsUnits
-	steps := []model.Step{undo, restart}
-	for _, unit := range failed {
-		again := stepRestore.For(unit, " "+baseline.Short(unit)).Step(back.host, baseline.RestartCommand(unit, false))
-		steps = append(steps, again.WithLimit(restartLimit).Tolerated())
+
+	const onlyStart = false
+	steps := []model.Step{putBack, restart}
+	for _, unit := range failedUnits {
+		restore := stepRestore.For(unit, " "+baseline.Short(unit)).Step(undo.host, baseline.RestartCommand(unit, onlyStart))
+		steps = append(steps, restore.WithLimit(restartLimit).Tolerated())
 	}
 
-	return roll.Turn{Node: back.host, Steps: steps}
+	return roll.Turn{Node: undo.host, Steps: steps}
 }
 
-// failedServices returns the services of a host that the update has cost, or that have failed since. A package's scripts may not
-// start them, and one that still runs may have the new version's code in memory.
+// failedServices returns the services that an undo must restart on a host: those that the host lost through the update, and those that
+// failed since. A package's scripts may not start them, and a service that still runs may have the new version's code in memory.
 func failedServices(c model.Cluster, host string, services machine.ServiceReading) []string {
 	units := slices.Clone(c.Undoable.FailedHosts[host].Lost)
 	if services.Since.After(c.Undoable.Ended) {
-		units = append(units, slices.DeleteFunc(slices.Clone(services.Failed), roll.RulesOf(c).Ignore.HasService)...)
+		ignored := roll.RulesOf(c).Ignore
+		for _, unit := range services.Failed {
+			if !ignored.HasService(unit) {
+				units = append(units, unit)
+			}
+		}
 	}
-	never := roll.NeverRestarted(c, host)
+
 	slices.Sort(units)
-	return slices.DeleteFunc(slices.Compact(units), func(unit string) bool {
-		return never.HasUnit(unit) || baseline.Unsafe.HasUnit(unit) || baseline.IsContainer(unit) || baseline.IsSite(unit)
+	units = slices.Compact(units)
+
+	never := roll.NeverRestarted(c, host)
+	return slices.DeleteFunc(units, func(unit string) bool {
+		isForbidden := never.HasUnit(unit) || baseline.Unsafe.HasUnit(unit)
+		isNoUnit := baseline.IsContainer(unit) || baseline.IsSite(unit)
+		return isForbidden || isNoUnit
 	})
 }
 
-// packagesOf returns changes of packages as the commands of an undo take them.
+// packagesOf joins lists of planned packages, and converts them to the type that apt.UndoCommand takes.
 func packagesOf(lists ...[]changelog.Package) (packages []apt.Package) {
 	for _, p := range slices.Concat(lists...) {
 		packages = append(packages, apt.Package{Name: p.Name, Old: p.Old, Version: p.New, New: p.Old == ""})
@@ -323,25 +378,27 @@ func packagesOf(lists ...[]changelog.Package) (packages []apt.Package) {
 	return packages
 }
 
-// undoneUpdates returns the changes of an undo as a plan keeps them. Old is the version that goes there, and New the one that returns.
-func undoneUpdates(all []goingBack) *changelog.Planned {
+// undoneUpdates returns the changes of an undo as a plan stores them. The versions are swapped: Old is the version that the undo takes
+// off the host, and New is the version that returns.
+func undoneUpdates(undos []hostUndo) *changelog.Planned {
 	planned := &changelog.Planned{}
-	for _, back := range all {
+	for _, undo := range undos {
 		var changes []changelog.Package
-		for _, p := range back.due {
+		for _, p := range undo.due {
 			changes = append(changes, changelog.Package{Name: p.Name, Old: p.New, New: p.Old})
 		}
-		planned.Add(back.host, changes)
+		planned.Add(undo.host, changes)
 	}
 	return planned
 }
 
-// undoFacts lists what goes back and what is removed, in one fact for each set of hosts that get the same.
-func undoFacts(all []goingBack) (facts []model.Fact) {
+// undoFacts lists what goes back and what is removed. Hosts with the same changes share one fact.
+func undoFacts(undos []hostUndo) (facts []model.Fact) {
 	var byChanges groups
-	for _, back := range all {
-		byChanges.add(prose.JoinAll(back.changes()), back.host)
+	for _, undo := range undos {
+		byChanges.add(prose.JoinAll(undo.changes()), undo.host)
 	}
+
 	for _, changes := range byChanges.texts {
 		hosts := byChanges.nodes[changes]
 		facts = append(facts, model.Fact{Key: "os-undo:" + hosts[0], Name: "packages on " + prose.List(hosts), Value: changes})
@@ -349,36 +406,30 @@ func undoFacts(all []goingBack) (facts []model.Fact) {
 	return facts
 }
 
-// undoBrief returns what approvers read first: each source with its two versions, and the CVEs that open again.
-func undoBrief(c model.Cluster, p model.Plan, all []goingBack) model.Brief {
+// undoBrief returns what approvers read first: each source with its two versions, the CVEs that open again, and the removed packages.
+func undoBrief(c model.Cluster, p model.Plan, undos []hostUndo) model.Brief {
 	var sources, lines []string
-	for _, back := range all {
-		for _, one := range slices.Concat(back.due, back.done) {
-			source := sourceOfChange(one)
-			if slices.Contains(sources, source) {
-				continue
+	for _, undo := range undos {
+		for _, pkg := range slices.Concat(undo.due, undo.done) {
+			if source := sourceOfChange(pkg); !slices.Contains(sources, source) {
+				sources = append(sources, source)
+				lines = append(lines, source+" "+pkg.New+" → "+pkg.Old+reopenedCVEs(c, source))
 			}
-
-			sources = append(sources, source)
-			line := source + " " + one.New + " → " + one.Old
-			switch fixes := fixesOfSource(c, source); {
-			case len(fixes.CVEs) > idsInBrief || len(fixes.CVEs) > 0 && fixes.Partial:
-				line += " · reopens " + fixes.Listed(idsInBrief)
-			case len(fixes.CVEs) > 0:
-				line += " · reopens " + prose.JoinAll(fixes.CVEs)
-			}
-
-			lines = append(lines, line)
 		}
 	}
 
-	for _, back := range all {
-		for _, one := range back.removed {
-			if line := one.Name + " " + one.New + " is removed"; !slices.Contains(lines, line) {
-				lines = append(lines, line)
-				if len(back.due)+len(back.done) == 0 {
-					sources = append(sources, one.Name)
-				}
+	for _, undo := range undos {
+		// A removed package counts as an update of its own only on a host where nothing goes back.
+		onlyRemoves := len(undo.due) == 0 && len(undo.done) == 0
+		for _, pkg := range undo.removed {
+			line := pkg.Name + " " + pkg.New + " is removed"
+			if slices.Contains(lines, line) {
+				continue
+			}
+
+			lines = append(lines, line)
+			if onlyRemoves {
+				sources = append(sources, pkg.Name)
 			}
 		}
 	}
@@ -392,8 +443,25 @@ func undoBrief(c model.Cluster, p model.Plan, all []goingBack) model.Brief {
 		Extent: roll.Extent(p) + changeLines(lines)}
 }
 
-// fixesOfSource returns what the changelogs have named for the updates of a source.
-func fixesOfSource(c model.Cluster, name string) (fixes changelog.Fixes) {
-	planned := changelog.Planned{Sources: slices.DeleteFunc(slices.Clone(c.Undoable.Sources), func(s changelog.SourceVersion) bool { return s.Name != name })}
+// reopenedCVEs returns the end of a source's line in the brief of an undo, which names the CVEs that open again; "" if there are none.
+func reopenedCVEs(c model.Cluster, source string) string {
+	fixes := fixesOfSource(c, source)
+	switch {
+	case len(fixes.CVEs) == 0:
+		return ""
+	case len(fixes.CVEs) > idsInBrief || fixes.Partial:
+		return " · reopens " + fixes.Listed(idsInBrief)
+	}
+	return " · reopens " + prose.JoinAll(fixes.CVEs)
+}
+
+// fixesOfSource returns what the changelogs name for the updates of the named source in the run that is undone.
+func fixesOfSource(c model.Cluster, name string) changelog.Fixes {
+	var planned changelog.Planned
+	for _, source := range c.Undoable.Sources {
+		if source.Name == name {
+			planned.Sources = append(planned.Sources, source)
+		}
+	}
 	return planned.Together()
 }

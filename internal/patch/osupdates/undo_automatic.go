@@ -8,60 +8,76 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has the limits of the steps that alsbot requests by itself: an undo, and the patch that puts an undo's versions back.
+// This file limits the runs that alsbot requests by itself: an undo, and the patch that installs the undone versions again.
 
-// factOnFailure is in a plan whose approval covers such undos. Only a run's first plan can get it, so no reload adds it.
+// factOnFailure is the key of the fact in a plan whose approval also covers automatic undos. Only a run's first plan can get the fact,
+// so no reload of the config adds it.
 const factOnFailure = keptPrefix + "on-failure"
 
 // UndoesFailures reports whether alsbot may undo by itself what a plan of `os patch` breaks.
 func UndoesFailures(p model.Plan) bool { return p.FactByKey(factOnFailure).Value != "" }
 
-// undoFact returns that fact for a first plan, if the config wants it.
+// undoFact returns the fact factOnFailure for a first plan, if the config has `os.on_failure: undo` and the plan installs packages.
 func undoFact(c model.Cluster, w work) []model.Fact {
-	if !c.OS.UndoesFailures || c.Undoable.Automatic || len(w.packageNames(c)) == 0 {
+	isAllowed := c.OS.UndoesFailures && !c.Undoable.Automatic
+	if !isAllowed || len(w.packageNames(c)) == 0 {
 		return nil
 	}
 	return []model.Fact{{Key: factOnFailure, Name: "if a host breaks", Value: "alsbot undoes its updates"}}
 }
 
-// stillBroken returns those of some hosts that answer, and that nobody has repaired.
-func stillBroken(c model.Cluster, hosts []string) []string {
-	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
+// stillBroken returns those of the hosts that failed in the undone run, that still need an undo, and that alsbot can log in to.
+func stillBroken(c model.Cluster, hosts []string) (broken []string) {
+	for _, host := range hosts {
 		blame, isFailedHost := c.Undoable.FailedHosts[host]
-		return !isFailedHost || blame.Silent || blame.Works
-	})
+		needsUndo := isFailedHost && !blame.Works
+		if needsUndo && !blame.Silent {
+			broken = append(broken, host)
+		}
+	}
+	return broken
 }
 
-// stopIfNotDue stops an automatic undo whose reason or permission has gone since the failure, and reports whether it has.
+// stopIfNotDue stops the plan of an automatic undo if the config no longer allows it, or if none of the hosts is both broken and
+// reachable. It reports whether it stopped the plan.
 func stopIfNotDue(p *model.Plan, c model.Cluster, hosts []string) bool {
-	silent := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !c.Undoable.FailedHosts[host].Silent })
-	switch {
-	case !c.OS.UndoesFailures:
+	if !c.OS.UndoesFailures {
 		p.Findings.Stop("The config no longer has os.on_failure: undo", model.Advice{})
-	case len(stillBroken(c, hosts)) > 0:
+		return true
+	}
+	if len(stillBroken(c, hosts)) > 0 {
 		return false
-	case len(silent) > 0:
-		p.Findings.Add(model.Finding{Level: model.Stop, Nodes: silent, Text: "There is no way to log in to " + prose.NameOrCount(silent, "host")})
-	default:
-		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingNeedless, Subjects: hosts,
-			Text: "Nothing was undone, because " + prose.NameOrCount(hosts, "host") + agree(hosts, " works", " work") + " again"})
 	}
 
+	var silent []string
+	for _, host := range hosts {
+		if c.Undoable.FailedHosts[host].Silent {
+			silent = append(silent, host)
+		}
+	}
+	if len(silent) > 0 {
+		p.Findings.Add(model.Finding{Level: model.Stop, Nodes: silent, Text: "There is no way to log in to " + prose.NameOrCount(silent, "host")})
+		return true
+	}
+
+	p.Findings.Add(model.Finding{Level: model.Stop, Key: findingNeedless, Subjects: hosts,
+		Text: "Nothing was undone, because " + prose.NameOrCount(hosts, "host") + agree(hosts, " works", " work") + " again"})
 	return true
 }
 
-// PutBackRequest returns the request that installs the versions of some packages again which an undo has taken off some hosts.
+// PutBackRequest returns the request of `os patch` that installs packages on hosts again, after an undo took their new versions off.
 func PutBackRequest(cluster string, packages, hosts []string) model.Request {
 	return model.Request{Operation: patchName, Cluster: cluster, Args: packages,
 		Flags: map[string][]string{model.FlagNode: {strings.Join(hosts, ",")}, flagNoReboot: {""}}}
 }
 
-// stopAtOtherVersions stops such a request if apt would install a version that the approval of the first patch doesn't cover.
+// stopAtOtherVersions stops the plan of a PutBackRequest if apt would install a version that the approval of the first patch doesn't
+// cover.
 func stopAtOtherVersions(p *model.Plan, c model.Cluster, w work) {
 	for _, host := range w.nodes(c) {
-		for _, one := range w[host] {
-			if !slices.Contains(c.Suspects.Allowed, softwareOf(one)) {
-				p.Findings.StopAt(host, "Nothing was put back, because nobody has approved "+softwareOf(one).String(), model.Advice{})
+		for _, pkg := range w[host] {
+			if !slices.Contains(c.Suspects.Allowed, softwareOf(pkg)) {
+				p.Findings.StopAt(host, "Nothing was put back, because nobody has approved "+softwareOf(pkg).String(), model.Advice{})
 				return
 			}
 		}

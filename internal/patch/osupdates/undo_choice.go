@@ -17,176 +17,217 @@ import (
 
 // This file decides which packages go back on a host, and says why the others stay.
 
-// goingBack is what an undo does on one host.
-type goingBack struct {
+// hostUndo is what an undo does on one host.
+type hostUndo struct {
 	host         string
 	isFailedHost bool
-	// sweeps is true if the added packages go, as far as nothing needs them.
+	// sweeps is true if the undo also removes the packages that the run added, as far as nothing needs them.
 	sweeps bool
-	// due has the packages that go back. done has those that a victim has already lost, and that only lack their pin.
+	// due contains the packages that go back to their old versions. done contains the packages that are already back on a failed host, and
+	// that only lack their pin.
 	due, done []changelog.Package
-	// added has the packages that the run has added, and removed those of them that go.
+	// added contains the packages that the run added to the host, and removed those of them that the undo removes.
 	added, removed []changelog.Package
-	// risky has the reasons why sources that go back need a warning, and staying those why others don't go back.
+	// risky contains the warnings about sources that go back, and staying the sources that don't go back.
 	risky   []string
-	staying []stay
-	// excluded has the sources that an automatic undo leaves out.
+	staying []stayingSource
+	// excluded contains the sources that an automatic undo leaves out.
 	excluded []machine.Exclusion
-	// forAPerson says, as a clause, why alsbot must not decide about this undo by itself; "" if it may.
-	forAPerson string
+	// whyPersonDecides says, as a clause, why alsbot must not decide about this undo by itself; "" if it may.
+	whyPersonDecides string
 }
 
-// stay is a source that doesn't go back.
-type stay struct {
+// stayingSource is a source that doesn't go back.
+type stayingSource struct {
 	source string
 	why    string // why is a clause.
 	fix    model.Advice
 }
 
-func (back goingBack) hasWork() bool { return len(back.due)+len(back.done)+len(back.removed) > 0 }
+// hasWork reports whether the undo changes or pins any package on the host.
+func (undo hostUndo) hasWork() bool { return len(undo.due)+len(undo.done)+len(undo.removed) > 0 }
 
-// trial returns the stage with which apt is asked about the undo, or "" if there is nothing to ask.
-func (back goingBack) trial() apt.UndoStage {
+// trialStage returns the stage of apt.UndoCommand that asks apt what the undo would do, or "" if there is nothing to ask.
+func (undo hostUndo) trialStage() apt.UndoStage {
 	switch {
-	case back.sweeps && len(back.added) > 0:
+	case undo.sweeps && len(undo.added) > 0:
 		return apt.Sweep
-	case len(back.due) > 0:
+	case len(undo.due) > 0:
 		return apt.Try
 	}
 	return ""
 }
 
-// changes returns a text for each package.
-func (back goingBack) changes() (texts []string) {
-	for _, p := range slices.Concat(back.due, back.done) {
+// changes returns a text for each package that goes back or is removed.
+func (undo hostUndo) changes() (texts []string) {
+	for _, p := range slices.Concat(undo.due, undo.done) {
 		texts = append(texts, p.Name+" "+p.New+" → "+p.Old)
 	}
-	for _, p := range back.removed {
+	for _, p := range undo.removed {
 		texts = append(texts, p.Name+" "+p.New+" is removed")
 	}
 	return texts
 }
 
-// isNamedBy reports whether a person means a package, by its own name or by that of its source.
+// isNamedBy reports whether the word that a person typed means a package: by its name, with or without an architecture, or by its source.
 func isNamedBy(typed string, p changelog.Package) bool {
-	bare, _, _ := strings.Cut(typed, ":")
-	return typed == p.Name || bare == p.Name || typed == sourceOfChange(p)
+	withoutArch, _, _ := strings.Cut(typed, ":")
+	return typed == p.Name || withoutArch == p.Name || typed == sourceOfChange(p)
 }
 
-// chooseBack sorts the packages of a host. n has the answer of the stage Look.
-func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
+// isNamedInUndo reports whether a request of `os undo` names a package. Its first argument is the run, and the others are packages.
+func isNamedInUndo(r model.Request, p changelog.Package) bool {
+	return slices.ContainsFunc(r.Args[1:], func(typed string) bool { return isNamedBy(typed, p) })
+}
+
+// isRemovableAddition reports whether a package is new to its host, and alsbot may remove it again. A new kernel, for example, isn't.
+func isRemovableAddition(p changelog.Package) bool {
+	whyByHand, _ := onlyByHand(p)
+	return p.Old == "" && whyByHand == ""
+}
+
+// planHostUndo decides which packages of the undone run go back on a host, and which stay. The packages of one source go back together.
+// n is the host's answer to the stage apt.Inspect.
+func planHostUndo(r model.Request, c model.Cluster, n node) hostUndo {
 	blame, isFailedHost := c.Undoable.FailedHosts[n.listedName]
-	back := goingBack{host: n.listedName, isFailedHost: isFailedHost, sweeps: isFailedHost && len(r.Args) == 1}
+	isWholeRun := len(r.Args) == 1
+	undo := hostUndo{host: n.listedName, isFailedHost: isFailedHost, sweeps: isFailedHost && isWholeRun}
 	if !n.Described {
-		return back
+		return undo
 	}
 
 	bySource := map[string][]changelog.Package{}
 	for _, p := range c.Undoable.Hosts[n.listedName] {
-		if why, _ := onlyByHand(p); p.Old != "" || why != "" {
-			bySource[sourceOfChange(p)] = append(bySource[sourceOfChange(p)], p)
+		if !isRemovableAddition(p) {
+			source := sourceOfChange(p)
+			bySource[source] = append(bySource[source], p)
 		} else if n.Installed[p.Name].Version == p.New {
-			back.added = append(back.added, p)
+			undo.added = append(undo.added, p)
 		}
 	}
 
 	for _, source := range slices.Sorted(maps.Keys(bySource)) {
 		packages := bySource[source]
-		isNamed := slices.ContainsFunc(packages, func(p changelog.Package) bool {
-			return slices.ContainsFunc(r.Args[1:], func(typed string) bool { return isNamedBy(typed, p) })
-		})
-		if len(r.Args) > 1 && !isNamed {
+		isNamed := slices.ContainsFunc(packages, func(p changelog.Package) bool { return isNamedInUndo(r, p) })
+		if !isWholeRun && !isNamed {
 			continue
 		}
 
-		var due []changelog.Package
-		hasFailed := false
-		for _, p := range packages {
-			switch has, exists := n.Installed[p.Name]; {
-			case exists && (has.Version != p.Old || has.State != "installed"):
-				due = append(due, p)
-				hasFailed = hasFailed || has.State != "installed" || slices.Contains(blame.Owners, p.Name)
-			case exists && slices.Contains(blame.Withdrawn, p.Name+" "+p.New):
-				back.done = append(back.done, p)
-			}
+		due, done, hasFailed := splitByState(n, blame, packages)
+		undo.done = append(undo.done, done...)
+		if c.Undoable.Automatic && undo.exclude(c, n, due) {
+			continue
 		}
 
-		if !c.Undoable.Automatic || !back.exclude(c, n, due) {
-			back.take(r, c, n, source, due, isNamed || hasFailed)
-		}
+		isWanted := isNamed || hasFailed
+		undo.addSource(r, c, n, source, due, isWanted)
 	}
 
-	if back.trial() != "" { // What an earlier undo took back has its pin, and is no part of this step.
-		back.done = slices.DeleteFunc(back.done, func(p changelog.Package) bool { return slices.Contains(blame.Tried, p.Name) })
+	// What an earlier undo took back already has its pin, and is no part of this step.
+	if undo.trialStage() != "" {
+		undo.done = slices.DeleteFunc(undo.done, func(p changelog.Package) bool { return slices.Contains(blame.Tried, p.Name) })
 	}
-	return back
+	return undo
 }
 
-// take lets the packages of one source go back, or notes why they stay. With isWanted, a doubt only leads to a warning.
-func (back *goingBack) take(r model.Request, c model.Cluster, n node, source string, due []changelog.Package, isWanted bool) {
-	doubt := ""
+// splitByState divides the packages of one source by their state on host n. due contains those that aren't completely back at their old
+// versions. done contains those that are back, and whose new version the host's blame lists as withdrawn. hasFailed is true if a due
+// package is unfinished, or if the blame lists it as an owner.
+func splitByState(n node, blame machine.Blame, packages []changelog.Package) (due, done []changelog.Package, hasFailed bool) {
+	for _, p := range packages {
+		current, exists := n.Installed[p.Name]
+		if !exists {
+			continue
+		}
+
+		isUnfinished := current.State != "installed"
+		switch {
+		case current.Version != p.Old || isUnfinished:
+			due = append(due, p)
+			if isUnfinished || slices.Contains(blame.Owners, p.Name) {
+				hasFailed = true
+			}
+		case slices.Contains(blame.Withdrawn, p.Name+" "+p.New):
+			done = append(done, p)
+		}
+	}
+	return due, done, hasFailed
+}
+
+// addSource adds the due packages of one source to the undo, or notes why the source stays. A source whose undo is risky stays too,
+// unless isWanted is true: then it goes back with a warning.
+func (undo *hostUndo) addSource(r model.Request, c model.Cluster, n node, source string, due []changelog.Package, isWanted bool) {
+	risk := ""
 	for _, p := range due {
-		if why, fix := blocker(c, n, p, due); why != "" {
-			back.staying = append(back.staying, stay{source, why, fix})
+		if why, fix := undoBlocker(c, n, p, due); why != "" {
+			undo.staying = append(undo.staying, stayingSource{source: source, why: why, fix: fix})
 			return
 		}
+
 		switch {
 		case slices.Contains(c.Suspects.Held, model.Software{Name: p.Name, Version: p.Old}):
-			doubt = "its old version is suspect too"
+			risk = "its old version is suspect too"
 		case n.Undo.Debs[p.Name] == apt.DebOtherScripts:
-			doubt = "its maintainer scripts differ, so the update may have changed files or data for good"
+			risk = "its maintainer scripts differ, so the update may have changed files or data for good"
 		}
 	}
 
-	switch {
-	case doubt != "" && !isWanted:
-		back.staying = append(back.staying, stay{source, doubt,
-			model.Advise("If you name it, as in %s, it goes back anyway.", command(r, c, undoName, r.Arg(0), source))})
+	if risk != "" && !isWanted {
+		fix := model.Advise("If you name it, as in %s, it goes back anyway.", command(r, c, undoName, r.Arg(0), source))
+		undo.staying = append(undo.staying, stayingSource{source: source, why: risk, fix: fix})
 		return
-	case doubt != "":
-		back.risky = append(back.risky, source+" goes back although "+doubt)
 	}
 
-	if other := ofAnotherService(c, n, due); other.Why != "" && doubt == "" {
-		back.risky = append(back.risky, source+" goes back although its service "+baseline.Short(other.Service)+" works")
+	if risk != "" {
+		undo.risky = append(undo.risky, source+" goes back although "+risk)
+	} else if owner := ownerOfWorkingService(c, n, due); owner.Why != "" {
+		undo.risky = append(undo.risky, source+" goes back although its service "+baseline.Short(owner.Service)+" works")
 	}
 
-	back.due = append(back.due, due...)
+	undo.due = append(undo.due, due...)
 }
 
-// blocker says, as a clause, why a package can't go back with the others of its source, and what to do. The clause is "" if it can.
-func blocker(c model.Cluster, n node, p changelog.Package, ofSource []changelog.Package) (why string, fix model.Advice) {
-	has := n.Installed[p.Name]
-	if has.Version != p.New && has.Version != p.Old {
-		return "it has version " + has.Version + " by now", OfferUndo(c.Name, c.Undoable.Last).Or(byApt(ofSource))
+// undoBlocker says, as a clause, why package p can't go back on host n, and what to do. The clause is "" if it can go back.
+// ofSource contains p and the other packages of its source, which go back together.
+func undoBlocker(c model.Cluster, n node, p changelog.Package, ofSource []changelog.Package) (why string, fix model.Advice) {
+	current := n.Installed[p.Name]
+	if current.Version != p.New && current.Version != p.Old {
+		return "it has version " + current.Version + " by now", OfferUndo(c.Name, c.Undoable.Last).Or(adviseDowngradeByApt(ofSource))
 	}
 	if why, instead := onlyByHand(p); why != "" {
 		return why, instead
 	}
-
-	switch state := n.Undo.Debs[p.Name]; {
-	case has.OnHold:
+	if current.OnHold {
 		return "it is on hold", model.Advise("Run %s there, and request the undo again.",
 			model.Typed("sudo apt-mark unhold "+shell.Names(p.Name)))
-	case state == apt.DebSound, state == apt.DebOtherScripts:
-		return "", fix
-	case state == apt.DebLinked:
+	}
+
+	switch n.Undo.Debs[p.Name] {
+	case apt.DebSound, apt.DebOtherScripts:
+		return "", model.Advice{}
+	case apt.DebLinked:
 		return "one of its directories has become a link, through which the old version would overwrite other files",
 			model.Advise("To go back anyway, remove that link there, and request the undo again. %s lists it.",
 				model.Typed("dpkg -L "+shell.Names(p.Name)))
-	case state == apt.DebDamaged:
-		return "its kept file is damaged", byApt(ofSource)
-	case c.OS.UndoWithin == 0:
-		return "os.undo_within is 0, so nothing was kept", byApt(ofSource)
-	case c.PlannedAt().Sub(c.Undoable.Ended) > c.OS.UndoWithin:
-		return "old packages are kept only for " + inDays(c.OS.UndoWithin), byApt(ofSource)
+	case apt.DebDamaged:
+		return "its kept file is damaged", adviseDowngradeByApt(ofSource)
 	}
 
-	return "its old version wasn't kept", byApt(ofSource)
+	// The host has no kept file of the old version.
+	switch {
+	case c.OS.UndoWithin == 0:
+		why = "os.undo_within is 0, so nothing was kept"
+	case c.PlannedAt().Sub(c.Undoable.Ended) > c.OS.UndoWithin:
+		why = "old packages are kept only for " + inDays(c.OS.UndoWithin)
+	default:
+		why = "its old version wasn't kept"
+	}
+	return why, adviseDowngradeByApt(ofSource)
 }
 
-// byApt names the command that installs old versions from the archive.
-func byApt(packages []changelog.Package) model.Advice {
+// adviseDowngradeByApt names the apt command with which a person can install the old versions of packages from the archive.
+// It leaves out new packages, and those whose downgrade needs more than apt (see onlyByHand).
+func adviseDowngradeByApt(packages []changelog.Package) model.Advice {
 	var versions []string
 	for _, p := range packages {
 		if why, _ := onlyByHand(p); p.Old != "" && why == "" {
@@ -198,74 +239,96 @@ func byApt(packages []changelog.Package) model.Advice {
 		return model.Advise("The versions before are in /var/log/apt/history.log there.")
 	}
 
-	install := "sudo apt-get install --allow-downgrades " + shell.Names(versions[:min(len(versions), maxOffered)]...)
+	shown := versions[:min(len(versions), maxOffered)]
+	install := "sudo apt-get install --allow-downgrades " + shell.Names(shown...)
 	if len(versions) > maxOffered {
 		return model.Advise("If the archive still has them, run %s there. /var/log/apt/history.log has the other versions.", model.Typed(install))
 	}
 	return model.Advise("If the archive still has the old version, run %s there.", model.Typed(install))
 }
 
-// heed takes apt's answer to the stage Try. It stops the plan if the packages can't go back without harm to others.
-func (back *goingBack) heed(p *model.Plan, r model.Request, c model.Cluster, trial apt.Output) {
+// applyTrial applies apt's answer about what the undo would do. It notes the added packages that apt removes. It stops the plan if the
+// trial failed, or if apt would remove any other package.
+func (undo *hostUndo) applyTrial(p *model.Plan, r model.Request, c model.Cluster, trial apt.Output) {
 	stop := func(key, text string, fix model.Advice) {
-		p.Findings.Add(model.Finding{Level: model.Stop, Key: key, Subjects: []string{back.host}, Text: text, Fix: fix})
+		p.Findings.Add(model.Finding{Level: model.Stop, Key: key, Subjects: []string{undo.host}, Text: text, Fix: fix})
 	}
+
 	if len(trial.Problems) > 0 {
-		clause, fix := trial.Problems[0].Explain(back.host)
+		problem := trial.Problems[0]
+		clause, fix := problem.Explain(undo.host)
 		key := findingStuck
-		if trial.Problems[0].Kind == "simulation" {
-			key, fix = findingStays, byApt(back.due)
+		if problem.Kind == "simulation" {
+			key = findingStays
+			fix = adviseDowngradeByApt(undo.due)
 		}
 		stop(key, clause, fix.And(model.Advise("Then type %s.", model.Typed("retry "+c.Run))))
 		return
 	}
 
-	var needed, foreign []string
+	var needed []string  // The same run updated these packages, so a wider undo can take them back too.
+	var foreign []string // No wider undo of the run would save these packages.
 	for _, name := range trial.Undo.Removes {
-		hasName := func(one changelog.Package) bool { return one.Name == name }
-		switch i := slices.IndexFunc(back.added, hasName); {
-		case i >= 0:
-			back.removed = append(back.removed, back.added[i])
-		case slices.ContainsFunc(c.Undoable.Hosts[back.host], hasName) && !slices.Contains(r.Args, name):
+		hasName := func(pkg changelog.Package) bool { return pkg.Name == name }
+		if i := slices.IndexFunc(undo.added, hasName); i >= 0 {
+			undo.removed = append(undo.removed, undo.added[i])
+			continue
+		}
+
+		isOfRun := slices.ContainsFunc(c.Undoable.Hosts[undo.host], hasName)
+		if isOfRun && !slices.Contains(r.Args, name) {
 			needed = append(needed, name)
-		default:
+		} else {
 			foreign = append(foreign, name)
 		}
 	}
 
-	text := prose.Series(slices.Concat(foreign, needed)) + " can't stay on " + back.host + " without the new versions"
+	text := prose.Series(slices.Concat(foreign, needed)) + " can't stay on " + undo.host + " without the new versions"
 	switch {
 	case len(foreign) > 0:
 		stop(findingStays, text, model.Advise("alsbot removes only what the run has added. Undo the later updates first.").NeedingOtherWords())
 	case len(needed) > 0:
-		for _, one := range back.due {
-			needed = append(needed, sourceOfChange(one))
-		}
-		needed = slices.Compact(slices.Sorted(slices.Values(append(needed, strings.Fields(p.Noted(findingWider))...))))
-		p.Note(findingWider, strings.Join(needed, " "))
-		wider := command(r, c, slices.Concat([]string{undoName, r.Arg(0)}, needed)...)
+		names := undo.noteWiderUndo(p, needed)
+		wider := command(r, c, slices.Concat([]string{undoName, r.Arg(0)}, names)...)
 		stop(findingWider, text, model.Offer("To take all of them back, type %s.", wider).NeedingOtherWords())
 	}
 }
 
-// noteStaying warns of the sources that stay or that go back with a doubt. If nothing can go back, it stops the plan instead.
-func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBack) {
-	hasWork := slices.ContainsFunc(all, goingBack.hasWork)
-	hasExcluded := slices.ContainsFunc(all, func(back goingBack) bool { return len(back.excluded) > 0 })
-	var risky groups
-	var stays []stay
-	hostsOf := map[[2]string][]string{}
+// noteWiderUndo notes in a plan which names a wider undo must have, and returns them sorted: the needed packages, the sources that are
+// due on this host, and the names that the plan already notes for other hosts.
+func (undo *hostUndo) noteWiderUndo(p *model.Plan, needed []string) []string {
+	names := slices.Concat(needed, strings.Fields(p.Noted(findingWider)))
+	for _, pkg := range undo.due {
+		names = append(names, sourceOfChange(pkg))
+	}
 
-	for _, back := range all {
-		for _, text := range back.risky {
-			risky.add(text, back.host)
+	slices.Sort(names)
+	names = slices.Compact(names)
+	p.Note(findingWider, strings.Join(names, " "))
+	return names
+}
+
+// noteStaying warns of the sources that stay, and of those that go back with a risk. If nothing can go back, it stops the plan instead.
+// If an automatic undo excluded a source, noteExcluded decides about the stop.
+func noteStaying(p *model.Plan, r model.Request, c model.Cluster, undos []hostUndo) {
+	hasWork := slices.ContainsFunc(undos, hostUndo.hasWork)
+	hasExcluded := slices.ContainsFunc(undos, func(undo hostUndo) bool { return len(undo.excluded) > 0 })
+	mustStop := !hasWork && !hasExcluded
+
+	type reason struct{ source, why string }
+	var risky groups
+	var staying []stayingSource
+	hostsByReason := map[reason][]string{}
+	for _, undo := range undos {
+		for _, text := range undo.risky {
+			risky.add(text, undo.host)
 		}
-		for _, s := range back.staying {
-			key := [2]string{s.source, s.why}
-			if hostsOf[key] == nil {
-				stays = append(stays, s)
+		for _, s := range undo.staying {
+			key := reason{s.source, s.why}
+			if hostsByReason[key] == nil {
+				staying = append(staying, s)
 			}
-			hostsOf[key] = append(hostsOf[key], back.host)
+			hostsByReason[key] = append(hostsByReason[key], undo.host)
 		}
 	}
 
@@ -273,11 +336,11 @@ func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBac
 		p.Findings.Add(model.Finding{Level: model.Warn, Text: text, Subjects: risky.nodes[text]})
 	}
 
-	for _, s := range stays {
-		hosts := hostsOf[[2]string{s.source, s.why}]
+	for _, s := range staying {
+		hosts := hostsByReason[reason{s.source, s.why}]
 		f := model.Finding{Level: model.Warn, Key: findingStays + ":" + s.source, Subjects: hosts, Fix: s.fix,
 			Text: "The package " + s.source + " can't go back on " + prose.NameOrCount(hosts, "host") + ": " + s.why}
-		if !hasWork && !hasExcluded {
+		if mustStop {
 			f.Level = model.Stop
 			f.Key = findingStays
 			f.Fix = s.fix.NeedingOtherWords()
@@ -285,14 +348,24 @@ func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBac
 		p.Findings.Add(f)
 	}
 
-	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.isFailedHost }); i >= 0 && !hasWork && len(stays) == 0 && !hasExcluded {
-		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingStays, Subjects: []string{all[i].host},
-			Text: all[i].host + " has none of the requested versions, and is still out of service",
-			Fix:  model.Advise("When it is repaired, type %s.", model.Typed("retry "+r.Arg(0))).NeedingOtherWords()})
+	if mustStop && len(staying) == 0 {
+		stopIfStillOutOfService(p, r, undos)
 	}
 }
 
-// inDays words a time, in days if it is whole days.
+// stopIfStillOutOfService stops the plan of an undo that has nothing to take back, if one of its hosts is a failed host.
+func stopIfStillOutOfService(p *model.Plan, r model.Request, undos []hostUndo) {
+	for _, undo := range undos {
+		if undo.isFailedHost {
+			p.Findings.Add(model.Finding{Level: model.Stop, Key: findingStays, Subjects: []string{undo.host},
+				Text: undo.host + " has none of the requested versions, and is still out of service",
+				Fix:  model.Advise("When it is repaired, type %s.", model.Typed("retry "+r.Arg(0))).NeedingOtherWords()})
+			return
+		}
+	}
+}
+
+// inDays describes a duration, in days if it is a whole number of days.
 func inDays(d time.Duration) string {
 	const day = 24 * time.Hour
 	if d%day == 0 {

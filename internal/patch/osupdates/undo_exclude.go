@@ -15,12 +15,13 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file decides which packages an undo without a person leaves out.
+// This file decides which packages an automatic undo leaves out, because only a person may take them back.
 
 const (
-	// findingExcluded begins the key of the warning about such a source. The fields of its machine.Exclusion follow, with blanks between them.
+	// findingExcluded begins the key of the warning about an excluded source. The fields of its machine.Exclusion follow, with spaces
+	// between them.
 	findingExcluded = "os-undo-spared"
-	// findingAllExcluded is the key of the finding that stops an undo which has left out all of its packages.
+	// findingAllExcluded is the key of the finding that stops an undo which left out all of its packages.
 	findingAllExcluded = "os-undo-all-spared"
 )
 
@@ -29,30 +30,31 @@ var postgreSQLServer = regexp.MustCompile(`^postgresql-[0-9.]+$`)
 // whyExcluded says why only a person may take the packages of one source off a host. It returns the zero value if alsbot may.
 func whyExcluded(c model.Cluster, n node, packages []changelog.Package) machine.Exclusion {
 	for _, p := range packages {
-		spare := machine.Exclusion{Source: sourceOfChange(p), Package: p.Name}
-		switch state := n.Undo.Debs[p.Name]; {
+		exclusion := machine.Exclusion{Source: sourceOfChange(p), Package: p.Name}
+		state := n.Undo.Debs[p.Name]
+		switch {
 		case databaseServer.MatchString(p.Name), postgreSQLServer.MatchString(p.Name):
-			spare.Why = machine.KeepsData
+			exclusion.Why = machine.KeepsData
+			return exclusion
 		case state == apt.DebOtherScripts, state == apt.DebLinked:
-			spare.Why = machine.ScriptsDiffer
-		default:
-			continue
+			exclusion.Why = machine.ScriptsDiffer
+			return exclusion
 		}
-		return spare
 	}
 
-	return ofAnotherService(c, n, packages)
+	return ownerOfWorkingService(c, n, packages)
 }
 
-// ofAnotherService finds a package among some that owns a service which runs, and which has no part in what the host has lost.
-// If only a health check has failed, no service is known to work.
-func ofAnotherService(c model.Cluster, n node, packages []changelog.Package) machine.Exclusion {
+// ownerOfWorkingService returns an exclusion for one of the packages that owns a running service which has no part in what the host lost.
+// It returns the zero value if there is no such package. If only a health check failed, no service is known to work.
+func ownerOfWorkingService(c model.Cluster, n node, packages []changelog.Package) machine.Exclusion {
 	lost := c.Undoable.FailedHosts[n.listedName].Lost
 	serving, hasLosses := c.Undoable.Serving[n.listedName]
 	if len(lost) == 0 && !hasLosses {
 		return machine.Exclusion{}
 	}
 
+	// involved matches the units of the lost services and of the services behind the lost sites, with all instances of their templates.
 	var involved baseline.Patterns
 	for _, service := range slices.Concat(lost, serving) {
 		for _, unit := range unitsOf(service) {
@@ -71,92 +73,110 @@ func ofAnotherService(c model.Cluster, n node, packages []changelog.Package) mac
 	return machine.Exclusion{}
 }
 
-// exclude leaves the due packages of one source out of an automatic undo, and reports whether it has. A person decides about the whole
-// undo if they own a lost service, or if the approval of the patch doesn't cover them. A lost site may still need only an extension back.
-func (back *goingBack) exclude(c model.Cluster, n node, due []changelog.Package) bool {
-	blame := c.Undoable.FailedHosts[n.listedName]
-	isOwner := func(p changelog.Package) bool { return slices.Contains(blame.Owners, p.Name) }
-	spare := whyExcluded(c, n, due)
-	switch {
-	case spare.Why == "":
-		back.requireOwn(c, due)
-		return false
-	case slices.ContainsFunc(due, isOwner) && !slices.ContainsFunc(blame.Lost, baseline.IsSite):
-		back.leaveToAPerson(failedhost.WhyExcluded(spare))
+// exclude leaves the due packages of one source out of an automatic undo if their undo is risky, and reports whether it did.
+// A person must decide about the whole undo if the approval of the patch doesn't cover the packages, or if they are risky and own a lost
+// service. The latter doesn't apply to a lost site, which may need only an extension back.
+func (undo *hostUndo) exclude(c model.Cluster, n node, due []changelog.Package) bool {
+	exclusion := whyExcluded(c, n, due)
+	if exclusion.Why == "" {
+		undo.requireOwn(c, due)
 		return false
 	}
 
-	back.excluded = append(back.excluded, spare)
+	blame := c.Undoable.FailedHosts[n.listedName]
+	ownsLostService := slices.ContainsFunc(due, func(p changelog.Package) bool { return slices.Contains(blame.Owners, p.Name) })
+	lostSite := slices.ContainsFunc(blame.Lost, baseline.IsSite)
+	if ownsLostService && !lostSite {
+		undo.leaveToAPerson(failedhost.WhyExcluded(exclusion))
+		return false
+	}
+
+	undo.excluded = append(undo.excluded, exclusion)
 	return true
 }
 
-// requireOwn leaves an undo to a person if one of some packages has come with another run than the one that was approved.
-func (back *goingBack) requireOwn(c model.Cluster, packages []changelog.Package) {
+// requireOwn leaves an undo to a person if one of the packages came with another run than the run that was approved.
+func (undo *hostUndo) requireOwn(c model.Cluster, packages []changelog.Package) {
 	for _, p := range packages {
-		if !slices.Contains(c.Undoable.Own[back.host], p) {
-			back.leaveToAPerson("an earlier run has updated " + p.Name)
+		if !slices.Contains(c.Undoable.Own[undo.host], p) {
+			undo.leaveToAPerson("an earlier run has updated " + p.Name)
 		}
 	}
 }
 
-// heedRemovals leaves an automatic undo to a person if apt would remove a package that alsbot has to spare.
-func (back *goingBack) heedRemovals(c model.Cluster, n node, trial apt.Output) {
-	for _, p := range c.Undoable.Hosts[back.host] {
+// checkRemovals leaves an automatic undo to a person if apt's trial would remove a package that alsbot must not take back by itself.
+func (undo *hostUndo) checkRemovals(c model.Cluster, n node, trial apt.Output) {
+	for _, p := range c.Undoable.Hosts[undo.host] {
 		if !slices.Contains(trial.Undo.Removes, p.Name) {
 			continue
 		}
-		if i := slices.IndexFunc(back.excluded, func(s machine.Exclusion) bool { return s.Source == sourceOfChange(p) }); i >= 0 {
-			back.leaveToAPerson(p.Name + " would have to go back too, and " + failedhost.WhyExcluded(back.excluded[i]))
-		} else if p.Old == "" {
-			back.leaveToAPerson(failedhost.WhyExcluded(whyExcluded(c, n, []changelog.Package{p})))
-			back.requireOwn(c, []changelog.Package{p})
+
+		i := slices.IndexFunc(undo.excluded, func(e machine.Exclusion) bool { return e.Source == sourceOfChange(p) })
+		if i >= 0 {
+			undo.leaveToAPerson(p.Name + " would have to go back too, and " + failedhost.WhyExcluded(undo.excluded[i]))
+			continue
+		}
+
+		// A package that the run added wasn't checked with the sources that go back, so it is checked here.
+		if p.Old == "" {
+			added := []changelog.Package{p}
+			undo.leaveToAPerson(failedhost.WhyExcluded(whyExcluded(c, n, added)))
+			undo.requireOwn(c, added)
 		}
 	}
 }
 
-func (back *goingBack) leaveToAPerson(why string) {
-	if back.forAPerson == "" {
-		back.forAPerson = why
+// leaveToAPerson notes why a person must decide about the undo. The first reason stays, and an empty reason changes nothing.
+func (undo *hostUndo) leaveToAPerson(why string) {
+	if undo.whyPersonDecides == "" {
+		undo.whyPersonDecides = why
 	}
 }
 
-// noteExcluded names what an automatic undo leaves out. It stops the plan if a person has to decide, or if nothing else was to go back.
-func noteExcluded(p *model.Plan, all []goingBack) {
-	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.forAPerson != "" }); i >= 0 {
-		p.Findings.StopAt(all[i].host, "A person has to decide about the next undo, because "+all[i].forAPerson, model.Advice{})
-		return
+// noteExcluded warns of what an automatic undo leaves out. It stops the plan if a person has to decide, or if nothing else goes back.
+func noteExcluded(p *model.Plan, undos []hostUndo) {
+	for _, undo := range undos {
+		if undo.whyPersonDecides != "" {
+			p.Findings.StopAt(undo.host, "A person has to decide about the next undo, because "+undo.whyPersonDecides, model.Advice{})
+			return
+		}
 	}
 
 	var exclusions []machine.Exclusion
 	var hosts []string
-	on := map[machine.Exclusion][]string{}
-	for _, back := range all {
-		for _, s := range back.excluded {
-			if on[s] == nil {
-				exclusions = append(exclusions, s)
+	hostsOf := map[machine.Exclusion][]string{}
+	for _, undo := range undos {
+		for _, e := range undo.excluded {
+			if hostsOf[e] == nil {
+				exclusions = append(exclusions, e)
 			}
-			on[s], hosts = append(on[s], back.host), append(hosts, back.host)
+			hostsOf[e] = append(hostsOf[e], undo.host)
+			hosts = append(hosts, undo.host)
 		}
 	}
 
-	for _, s := range exclusions {
-		key := strings.Join([]string{findingExcluded, s.Source, s.Package, string(s.Why), s.Service}, " ")
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: key, Subjects: on[s],
-			Text: "The update of " + s.Source + " stays on " + prose.NameOrCount(on[s], "host") + ": " + failedhost.WhyExcluded(s)})
+	for _, e := range exclusions {
+		// ExcludedOn reads the exclusion back from this key.
+		key := strings.Join([]string{findingExcluded, e.Source, e.Package, string(e.Why), e.Service}, " ")
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: key, Subjects: hostsOf[e],
+			Text: "The update of " + e.Source + " stays on " + prose.NameOrCount(hostsOf[e], "host") + ": " + failedhost.WhyExcluded(e)})
 	}
 
-	if len(exclusions) > 0 && !slices.ContainsFunc(all, goingBack.hasWork) {
+	if len(exclusions) > 0 && !slices.ContainsFunc(undos, hostUndo.hasWork) {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingAllExcluded, Subjects: prose.Unique(hosts),
 			Text: "Nothing was undone, because " + failedhost.WhyExcluded(exclusions[0])})
 	}
 }
 
-// ExcludedOn returns what the plan of an automatic undo leaves out on a host.
-func ExcludedOn(p model.Plan, host string) (all []machine.Exclusion) {
+// ExcludedOn returns what the plan of an automatic undo leaves out on a host. It reads that from the keys of the plan's findings.
+func ExcludedOn(p model.Plan, host string) (exclusions []machine.Exclusion) {
 	for _, f := range p.Findings {
-		if fields := strings.Split(f.Key, " "); fields[0] == findingExcluded && slices.Contains(f.Subjects, host) {
-			all = append(all, machine.Exclusion{Source: fields[1], Package: fields[2], Why: machine.ExclusionReason(fields[3]), Service: fields[4]})
+		fields := strings.Split(f.Key, " ")
+		if fields[0] != findingExcluded || !slices.Contains(f.Subjects, host) {
+			continue
 		}
+		exclusions = append(exclusions,
+			machine.Exclusion{Source: fields[1], Package: fields[2], Why: machine.ExclusionReason(fields[3]), Service: fields[4]})
 	}
-	return all
+	return exclusions
 }

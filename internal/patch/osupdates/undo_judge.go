@@ -16,16 +16,17 @@ import (
 // IsUndoing reports whether a step of `os undo` puts packages back.
 func IsUndoing(s model.Step) bool { return s.Key == stepUndo.Key }
 
-// UndoneBy returns the versions that such a step takes off its host.
-func UndoneBy(s model.Step) (all []model.Software) {
+// UndoneBy returns the versions that a step for which IsUndoing is true takes off its host.
+func UndoneBy(s model.Step) (versions []model.Software) {
 	for _, p := range apt.UndoneBy(s.Argv) {
-		all = append(all, softwareOf(p))
+		versions = append(versions, softwareOf(p))
 	}
-	return all
+	return versions
 }
 
-// judgeUndo compares dpkg's list of each host whose undo has run with the old versions.
+// judgeUndo returns the verdict of `os undo`. For each host whose undo ran, it compares dpkg's list with the old versions.
 func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	// The undone versions count as suspect in the reading at the end of the run.
 	planned := map[string][]apt.Package{}
 	var hosts []string
 	for _, s := range p.Steps {
@@ -35,13 +36,14 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			c.Suspects.Held = slices.Concat(c.Suspects.Held, UndoneBy(s))
 		}
 	}
-
 	c.Suspects.Held = model.SortedSoftware(c.Suspects.Held)
+
 	v, after := afterwardsOn(c, p, rs, hosts)
-	var undone []node
-	var gone, returned, removed []string
 	failed := roll.Failed(p, rs)
 	results := resultsOf(rs, stepUndo)
+	var undone []node           // undone contains the output of each undo that ran.
+	var attempted []apt.Package // attempted contains the packages of those undos.
+	var gone []string           // gone contains the versions that are known to have left a host.
 
 	for i, n := range after {
 		result, ran := results[n.listedName]
@@ -50,47 +52,78 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		}
 
 		undone = append(undone, node{Output: apt.Read(result), listedName: n.listedName})
-		var missing, stayed []string
-		changed := []string{}
-		for _, one := range planned[n.listedName] {
-			if has := n.Installed[one.Name]; has.Version == one.Old && (one.New || has.State == "installed") && n.Described {
-				changed = append(changed, one.Name)
-				gone = append(gone, softwareOf(one).String())
-			} else {
-				missing = append(missing, softwareOf(one).String())
-			}
+		attempted = append(attempted, planned[n.listedName]...)
+		outcome := compareUndo(planned[n.listedName], n)
+		gone = append(gone, outcome.goneVersions...)
 
-			if n.Installed[one.Name].Version == one.Version {
-				stayed = append(stayed, one.Name)
+		if v.Data.OS != nil {
+			record := &v.Data.OS.Nodes[i]
+			if n.Described {
+				record.Changed = outcome.changed
+				record.Untouched = outcome.untouched
 			}
-
-			if one.New {
-				removed = append(removed, softwareOf(one).String())
-			} else {
-				returned = append(returned, one.Name+" "+one.Old)
+			if slices.Contains(failed, n.listedName) {
+				record.Blame = new(BlameOf(c, p, rs, n.listedName))
 			}
 		}
 
-		if n.Described && v.Data.OS != nil {
-			v.Data.OS.Nodes[i].Changed, v.Data.OS.Nodes[i].Untouched = changed, stayed
-		}
-		if slices.Contains(failed, n.listedName) && v.Data.OS != nil {
-			v.Data.OS.Nodes[i].Blame = new(BlameOf(c, p, rs, n.listedName))
-		}
-		if result.OK() && len(missing) > 0 && !unconfirmIfUnread(&v, c, n) {
-			disprove(&v, c, prose.UpToThree(missing)+" didn't go back on "+n.name())
+		if result.OK() && len(outcome.notUndone) > 0 {
+			if isUnread := unconfirmIfUnread(&v, c, n); !isUnread {
+				disprove(&v, c, prose.UpToThree(outcome.notUndone)+" didn't go back on "+n.name())
+			}
 		}
 	}
 
-	v.Account.Result = whatWentBack(prose.Unique(returned), prose.Unique(removed)) + " on " +
-		prose.NameOrCount(namesOf(undone, anyNode), "host") + runningAgain(c, p, rs) + ". " + restartResult(c, p, rs)
+	hostNames := prose.NameOrCount(namesOf(undone, anyNode), "host")
+	v.Account.Result = whatWentBack(attempted) + " on " + hostNames + runningAgain(c, p, rs) + ". " + restartResult(c, p, rs)
 	remarkOnUndo(&v, r, c, p, rs, undone, after)
 	v = conclude(v, r, c, p, rs)
 	return withUndone(v, c, p, rs, prose.Unique(gone))
 }
 
-// whatWentBack begins the result of an undo.
-func whatWentBack(returned, removed []string) string {
+// undoOutcome says what became of the packages of an undo on one host.
+type undoOutcome struct {
+	changed      []string // changed names the packages that went back or were removed. It is never nil.
+	goneVersions []string // goneVersions contains the versions that those packages had before.
+	notUndone    []string // notUndone contains the versions of all other packages.
+	untouched    []string // untouched names the packages that still have the version which the undo was to take off.
+}
+
+// compareUndo compares the planned packages of an undo with after, the reading of the host at the end of the run.
+func compareUndo(planned []apt.Package, after node) undoOutcome {
+	outcome := undoOutcome{changed: []string{}}
+	for _, pkg := range planned {
+		current := after.Installed[pkg.Name]
+		// A package that the undone run added has no old version, and so is undone once it is absent.
+		isFinished := pkg.New || current.State == "installed"
+		isUndone := current.Version == pkg.Old && isFinished
+		if after.Described && isUndone {
+			outcome.changed = append(outcome.changed, pkg.Name)
+			outcome.goneVersions = append(outcome.goneVersions, softwareOf(pkg).String())
+		} else {
+			outcome.notUndone = append(outcome.notUndone, softwareOf(pkg).String())
+		}
+
+		if current.Version == pkg.Version {
+			outcome.untouched = append(outcome.untouched, pkg.Name)
+		}
+	}
+	return outcome
+}
+
+// whatWentBack begins the result of an undo of the given packages. It names the old versions that returned, and the removed packages.
+func whatWentBack(packages []apt.Package) string {
+	var returned, removed []string
+	for _, pkg := range packages {
+		if pkg.New {
+			removed = append(removed, softwareOf(pkg).String())
+		} else {
+			returned = append(returned, pkg.Name+" "+pkg.Old)
+		}
+	}
+	returned = prose.Unique(returned)
+	removed = prose.Unique(removed)
+
 	switch {
 	case len(returned) == 0:
 		return "Removed " + failedhost.Named(removed)
@@ -100,58 +133,81 @@ func whatWentBack(returned, removed []string) string {
 	return "Put " + failedhost.Named(returned) + " back and removed " + failedhost.Named(removed)
 }
 
-// Refusals returns what the plan of an undo has found in its way, by host.
+// Refusals returns, by host, why the plan of an undo was stopped.
 func Refusals(p model.Plan) map[string]failedhost.Attempt {
-	results := map[string]failedhost.Result{findingStuck: failedhost.Blocked, findingStays: failedhost.CannotGoBack,
-		findingWider:    failedhost.NeedsMore,
-		findingNeedless: failedhost.Needless, findingAllExcluded: failedhost.AllExcluded}
-	refused := map[string]failedhost.Attempt{}
+	resultByKey := map[string]failedhost.Result{
+		findingStuck:       failedhost.Blocked,
+		findingStays:       failedhost.CannotGoBack,
+		findingWider:       failedhost.NeedsMore,
+		findingNeedless:    failedhost.Needless,
+		findingAllExcluded: failedhost.AllExcluded,
+	}
 
+	refused := map[string]failedhost.Attempt{}
 	for _, f := range p.Findings {
+		result, isKnown := resultByKey[f.Key]
+		if !isKnown || f.Level != model.Stop {
+			continue
+		}
 		for _, host := range f.Subjects {
-			if result, isKnown := results[f.Key]; isKnown && f.Level == model.Stop {
-				refused[host] = failedhost.Attempt{Result: result, Wider: strings.Fields(p.Noted(findingWider))}
-			}
+			refused[host] = failedhost.Attempt{Result: result, Wider: strings.Fields(p.Noted(findingWider))}
 		}
 	}
 
 	return refused
 }
 
-// runningAgain returns the end of the sentence for an undo that has succeeded, with the lost services that it has started.
-// It names only those in the host's baseline, because the comparison has seen them run.
+// runningAgain returns the end of the sentence for a successful undo, which names the lost sites or services that work again.
+// It returns "" if there are none.
 func runningAgain(c model.Cluster, p model.Plan, rs model.Results) string {
-	var services []string
 	sites := sitesBack(c, p, rs)
-	for _, started := range rs {
-		unit, isRestart := strings.CutPrefix(started.Key, stepRestore.Key+":")
-		hasUnit := func(r model.Result) bool {
-			return r.Node == started.Node && r.Services.Baseline != nil && r.Services.Baseline.Has(unit)
-		}
-		if isRestart && started.OK() && slices.ContainsFunc(rs, hasUnit) {
-			services = append(services, baseline.Short(unit))
-		}
-	}
+	services := restoredServices(rs)
 
-	// The services behind a lost site have run all along, and were only restarted.
-	ranBefore := func(service string) bool {
-		return !slices.ContainsFunc(p.Roll.Lacking, func(host string) bool { return !slices.Contains(p.Roll.NotedOn(host), service+".service") })
+	// The services behind a lost site ran all along, and were only restarted. If no other service was down, the sentence names the sites.
+	wasDown := func(service string) bool {
+		for _, host := range p.Roll.Lacking {
+			if !slices.Contains(p.Roll.NotedOn(host), service+".service") {
+				return true
+			}
+		}
+		return false
 	}
-	if len(sites) > 0 && len(slices.DeleteFunc(slices.Clone(services), ranBefore)) == 0 {
+	if len(sites) > 0 && !slices.ContainsFunc(services, wasDown) {
 		return ", and " + baseline.CalledSites(sites) + agree(sites, " works", " work") + " again"
 	}
-	if services = prose.Unique(services); len(services) == 0 {
+
+	if len(services) == 0 {
 		return ""
 	}
-
 	return ", and " + prose.Series(services) + agree(services, " runs", " run") + " again"
 }
 
-// withUndone says what became of the versions that are gone. After a failure, the first step is no repetition of the undo.
+// restoredServices returns the lost services that an undo restarted with success, each once. It names only those in their host's
+// baseline, because the comparison saw those run.
+func restoredServices(rs model.Results) (services []string) {
+	for _, restart := range rs {
+		unit, isRestore := strings.CutPrefix(restart.Key, stepRestore.Key+":")
+		if !isRestore || !restart.OK() {
+			continue
+		}
+
+		isInBaseline := slices.ContainsFunc(rs, func(r model.Result) bool {
+			hasBaseline := r.Node == restart.Node && r.Services.Baseline != nil
+			return hasBaseline && r.Services.Baseline.Has(unit)
+		})
+		if isInBaseline {
+			services = append(services, baseline.Short(unit))
+		}
+	}
+	return prose.Unique(services)
+}
+
+// withUndone adds to the verdict of an undo what became of the versions in gone, which left the hosts. If the run stopped at the undo
+// itself, the first advice is to read apt's output, and not to repeat the undo.
 func withUndone(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results, gone []string) model.Verdict {
-	at, stopped := roll.StoppedAt(p, rs)
+	stoppedStep, stopped := roll.StoppedAt(p, rs)
 	switch {
-	case stopped && IsUndoing(at):
+	case stopped && IsUndoing(stoppedStep):
 		v.Next = model.Offer("To see what apt has printed, type %s.", model.Typed("output "+c.Run)).And(v.Next)
 	case len(roll.Failed(p, rs)) > 0 && len(gone) > 0:
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The undo of "+failedhost.Named(gone)+" didn't help")
@@ -161,7 +217,8 @@ func withUndone(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results
 	return v.WithSummary()
 }
 
-// remarkOnUndo reports what keeps an undo from being the whole way back.
+// remarkOnUndo reports what is left to do after an undo that didn't stop: failed restarts, missing pins, kept config files, reboots, and
+// the packages and hosts that the plan left out. undone contains the output of each undo that ran.
 func remarkOnUndo(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, rs model.Results, undone, after []node) {
 	if _, stopped := roll.StoppedAt(p, rs); stopped {
 		return
@@ -179,11 +236,12 @@ func remarkOnUndo(v *model.Verdict, r model.Request, c model.Cluster, p model.Pl
 			model.Offer("To read the log, type %s.", c.Command("logs", service, "--"+model.FlagNode, down.nodes[service][0])))
 	}
 
-	if on := namesOf(undone, func(n node) bool { return n.Undo.Unpinned }); len(on) > 0 {
-		v.AddRemark("The pin couldn't be written on "+prose.NameOrCount(on, "host")+", so unattended-upgrades may bring the update back", model.Advice{})
+	if unpinned := namesOf(undone, func(n node) bool { return n.Undo.Unpinned }); len(unpinned) > 0 {
+		hosts := prose.NameOrCount(unpinned, "host")
+		v.AddRemark("The pin couldn't be written on "+hosts+", so unattended-upgrades may bring the update back", model.Advice{})
 	}
 
-	remarkOnInstalls(v, c, nil, slices.DeleteFunc(withoutChanges(undone), func(n node) bool { return len(n.Kept) == 0 && !n.MarksLost }))
+	remarkOnInstalls(v, c, nil, withLeftovers(undone))
 	if names := namesOf(after, needsReboot); len(names) > 0 {
 		v.AddRemark(prose.NameOrCount(names, "host")+agree(names, " needs", " need")+" a reboot", rebootAdvice(r, c, after))
 	}
@@ -198,11 +256,14 @@ func remarkOnUndo(v *model.Verdict, r model.Request, c model.Cluster, p model.Pl
 	}
 }
 
-// withoutChanges returns nodes without the lists of changed packages, because an undo may also finish those that dpkg had left.
-func withoutChanges(nodes []node) []node {
-	nodes = slices.Clone(nodes)
-	for i := range nodes {
-		nodes[i].Changed = nil
+// withLeftovers returns the outputs of the undos that kept a config file or lost apt's auto marks. It drops their lists of changed
+// packages, because an undo may also finish packages that dpkg had left unfinished, which is no reason for a remark.
+func withLeftovers(undone []node) (nodes []node) {
+	for _, n := range undone {
+		if len(n.Kept) > 0 || n.MarksLost {
+			n.Changed = nil
+			nodes = append(nodes, n)
+		}
 	}
 	return nodes
 }

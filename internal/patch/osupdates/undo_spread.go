@@ -14,103 +14,143 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file extends an undo to the hosts that the run never reached, and to which another installer has brought its bad versions.
+// This file extends an undo to the hosts that the undone run never reached, but to which another installer, such as
+// unattended-upgrades, brought the same bad versions.
 
-// withUnreached returns the cluster as if the run had reached each host on which it has kept packages.
+// withUnreached returns the cluster as if the undone run had also reached each host on which it only kept the old packages.
 func withUnreached(c model.Cluster) model.Cluster {
 	c.Undoable.Hosts = maps.Clone(c.Undoable.Hosts)
 	maps.Copy(c.Undoable.Hosts, c.Undoable.Unreached)
 	return c
 }
 
-// withSpread returns the cluster as if the run had installed what the stage Look has found on those hosts.
-// One that can't be read counts only if the request names it.
+// withSpread returns the cluster as if the undone run had also installed its versions on the unreached hosts where the inspection in rs
+// found them. Such a host counts as a failed host if it is unhealthy, or lost the same services or sites as the run's failed hosts.
+// An unreached host that can't be read counts only if the request names it.
 func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluster {
-	u := &c.Undoable
-	u.Hosts, u.FailedHosts = maps.Clone(u.Hosts), maps.Clone(u.FailedHosts)
-	looks := resultsOf(rs, stepInspect)
-	unhealthy, services := roll.FailedHosts(c, rs), roll.ServicesIn(rs)
+	undoable := &c.Undoable
+	undoable.Hosts = maps.Clone(undoable.Hosts)
+	undoable.FailedHosts = maps.Clone(undoable.FailedHosts)
 
-	for host, planned := range u.Unreached {
-		look, wasAsked := looks[host]
-		read := apt.Read(look)
-		if wasAsked && !read.Described && r.Has(model.FlagNode) {
-			u.Hosts[host] = planned
+	inspections := resultsOf(rs, stepInspect)
+	unhealthy := roll.FailedHosts(c, rs)
+	services := roll.ServicesIn(rs)
+
+	for host, planned := range undoable.Unreached {
+		inspection, wasAsked := inspections[host]
+		reading := apt.Read(inspection)
+		isUnreadable := wasAsked && !reading.Described
+		if isUnreadable && r.Has(model.FlagNode) {
+			undoable.Hosts[host] = planned
 		}
 
-		got := spreadTo(r, c, read, planned)
-		if len(got) == 0 {
+		received := spreadTo(r, c, reading, planned)
+		if len(received) == 0 {
 			continue
 		}
+		undoable.Hosts[host] = received
 
-		u.Hosts[host] = got
-		blame := u.Blame
-		blame.Lost = nil
-		if now, isRead := services[host]; isRead {
-			blame.Lost = downAmong(u.Blame.Lost, c.History.Services[host].After(now, c.Now), now)
-		}
-
-		if down := sitesDown(c, rs, host); len(down) > 0 {
-			apps := slices.DeleteFunc(slices.Clone(u.Apps), func(unit string) bool { return !slices.Contains(services[host].Running, unit) })
-			blame.Lost = prose.Unique(slices.Concat(blame.Lost, down.Names(), apps))
-		}
-
+		blame := undoable.Blame
+		blame.Lost = lostOnUnreached(c, rs, host, services)
 		if len(blame.Lost) > 0 || slices.Contains(unhealthy, host) {
-			u.FailedHosts[host] = blame
+			undoable.FailedHosts[host] = blame
 		}
 	}
 
 	return c
 }
 
-// sitesDown returns the sites that the run has cost another host, and that fail on an unreached one now.
+// lostOnUnreached returns those of the services and sites that the undone run cost other hosts, and that are down on an unreached host
+// too. If a site is down, the running services behind the lost sites count as well. services contains the hosts' present services.
+func lostOnUnreached(c model.Cluster, rs model.Results, host string, services map[string]baseline.Services) (lost []string) {
+	now, isRead := services[host]
+	if isRead {
+		known := c.History.Services[host].After(now, c.Now)
+		lost = downAmong(c.Undoable.Blame.Lost, known, now)
+	}
+
+	sites := sitesDown(c, rs, host)
+	if len(sites) == 0 {
+		return lost
+	}
+
+	var apps []string
+	for _, unit := range c.Undoable.Apps {
+		if slices.Contains(now.Running, unit) {
+			apps = append(apps, unit)
+		}
+	}
+	return prose.Unique(slices.Concat(lost, sites.Names(), apps))
+}
+
+// sitesDown returns the sites that the undone run cost another host, and that now fail on the given unreached host.
 func sitesDown(c model.Cluster, rs model.Results, host string) baseline.Sites {
-	return c.Undoable.Sites[host].Named(c.Undoable.Blame.Lost...).Where(func(s baseline.Site) bool {
+	lostElsewhere := c.Undoable.Sites[host].Named(c.Undoable.Blame.Lost...)
+	return lostElsewhere.Where(func(s baseline.Site) bool {
 		now, _ := roll.ObservationOf(rs, host).Services().Sites.Find(s.SiteRequest)
 		return s.IsLostIn(now)
 	})
 }
 
-// downAmong returns those of some services that have run on a host, and that have failed, have ended or keep restarting.
+// downAmong returns those of the units that ran on a host before, and that failed, ended or keep restarting. known is the host's record
+// of its services, and now is its present state.
 func downAmong(units []string, known machine.ServiceReading, now baseline.Services) []string {
-	return slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
-		runs := slices.Contains(now.Running, unit) || slices.Contains(now.Starting, unit) && now.Restarts[unit] == 0
-		hasEnded := strings.HasSuffix(unit, ".service") && slices.Contains(known.Lasting, unit) && !runs
-		return !hasEnded && !slices.Contains(known.Failed, unit)
-	})
+	isFine := func(unit string) bool {
+		if slices.Contains(known.Failed, unit) {
+			return false
+		}
+
+		isFirstStart := slices.Contains(now.Starting, unit) && now.Restarts[unit] == 0
+		runs := slices.Contains(now.Running, unit) || isFirstStart
+		shouldRun := strings.HasSuffix(unit, ".service") && slices.Contains(known.Lasting, unit)
+		return runs || !shouldRun
+	}
+	return slices.DeleteFunc(slices.Clone(units), isFine)
 }
 
-// noteRevivals lets the turns of such hosts fail unless their lost services and sites are back. No earlier baseline has those.
+// noteRevivals makes the turn of each unreached, failed host fail unless its lost services and sites are back. The roll needs these
+// lists, because no earlier baseline of such a host contains the services and sites.
 func noteRevivals(p *model.Plan, c model.Cluster, rs model.Results, hosts []string) {
-	p.Roll.Revives, p.Roll.RevivesSites = map[string][]string{}, map[string]baseline.Sites{}
+	p.Roll.Revives = map[string][]string{}
+	p.Roll.RevivesSites = map[string]baseline.Sites{}
 	for _, host := range hosts {
 		if _, isFailedHost := c.Undoable.FailedHosts[host]; isFailedHost && c.Undoable.Unreached[host] != nil {
-			p.Roll.Revives[host], p.Roll.RevivesSites[host] = failedServices(c, host, machine.ServiceReading{}), sitesDown(c, rs, host)
+			p.Roll.Revives[host] = failedServices(c, host, machine.ServiceReading{})
+			p.Roll.RevivesSites[host] = sitesDown(c, rs, host)
 		}
 	}
 }
 
-// spreadTo returns the planned changes that a host has got all the same, also as a version in between. A later run may have brought the
-// good ones, so only the sources with a held version count, unless the request names both the package and the host.
-func spreadTo(r model.Request, c model.Cluster, read apt.Output, planned []changelog.Package) []changelog.Package {
-	counts := map[string]bool{}
+// spreadTo returns the planned changes that an unreached host received from another installer, according to its reading. A version
+// between the old and the planned one counts too. A later run may have brought the good updates, so only the sources with a held version
+// count, unless the request names both the package and the host. The added packages count only together with a replaced one.
+func spreadTo(r model.Request, c model.Cluster, reading apt.Output, planned []changelog.Package) []changelog.Package {
+	sourceCounts := map[string]bool{}
 	for _, p := range planned {
-		isNamed := slices.ContainsFunc(r.Args[1:], func(typed string) bool { return isNamedBy(typed, p) })
-		if isNamed && r.Has(model.FlagNode) || slices.Contains(c.Suspects.Held, model.Software{Name: p.Name, Version: p.New}) {
-			counts[sourceOfChange(p)] = true
+		isRequested := isNamedInUndo(r, p) && r.Has(model.FlagNode)
+		isHeld := slices.Contains(c.Suspects.Held, model.Software{Name: p.Name, Version: p.New})
+		if isRequested || isHeld {
+			sourceCounts[sourceOfChange(p)] = true
 		}
 	}
 
 	var replaced, added []changelog.Package
 	for _, p := range planned {
-		has, exists := read.Installed[p.Name]
-		if !exists || apt.CompareVersions(has.Version, p.New) > 0 || apt.CompareVersions(has.Version, p.Old) <= 0 {
+		current, exists := reading.Installed[p.Name]
+		if !exists {
 			continue
 		}
-		p.New = has.Version
-		if why, _ := onlyByHand(p); p.Old == "" && why == "" {
+
+		isAboveOld := apt.CompareVersions(current.Version, p.Old) > 0
+		isAbovePlanned := apt.CompareVersions(current.Version, p.New) > 0
+		if !isAboveOld || isAbovePlanned {
+			continue
+		}
+
+		p.New = current.Version
+		if isRemovableAddition(p) {
 			added = append(added, p)
-		} else if counts[sourceOfChange(p)] {
+		} else if sourceCounts[sourceOfChange(p)] {
 			replaced = append(replaced, p)
 		}
 	}

@@ -9,29 +9,37 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has --with-untestable. For a package that staging lacks, the time in the archive takes the place of the test.
+// This file implements --with-untestable. A package is untestable if the test cluster (staging) doesn't have it. For such a package, the
+// time for which the archive has offered the update takes the place of the test.
 
 var untestableFlag = model.Flag{Name: model.FlagWithUntestable,
 	Help: "also install what that cluster lacks, once it was offered for that long"}
 
-// factUntestable names the packages that a run's first plan has taken without a test.
+// factUntestable is the key of the fact that names the packages which a run's first plan took without a test.
 const factUntestable = keptPrefix + "untestable"
 
-// whyUntestableWaits returns why a package that staging lacks stays out of a first plan, or "".
+// whyUntestableWaits returns why the update of a package that the test cluster lacks stays out of a first plan, or "" if it may be
+// installed.
 func (n node) whyUntestableWaits(t *model.Tested, p apt.Package) model.Omission {
-	if p.New { // apt installs it only for an update that has had its own time.
+	if p.New { // apt installs a new package only for an update that already waited long enough.
 		return ""
 	}
 	if !t.HasBeenOffered(softwareOf(p)) {
 		return model.NewlyOffered
 	}
 
-	// Packages of one source share their code, so those that staging has must pass first.
+	// Packages of one source share their code, so those that the test cluster has must pass first.
 	source := n.sourceOf(p)
 	for _, u := range n.Updates {
+		if n.sourceOf(u.Package) != source {
+			continue
+		}
+
 		why := t.Trial(n.Release.String(), softwareOf(u.Package)).Why
-		awaitsTest := why != "" && why != model.Lacking && (u.Held == "" || u.Untested)
-		if (awaitsTest || u.Suspect) && n.sourceOf(u.Package) == source {
+		lacksPossibleTest := why != "" && why != model.Lacking
+		isOtherwiseInstallable := u.Held == "" || u.Untested
+		awaitsTest := lacksPossibleTest && isOtherwiseInstallable
+		if awaitsTest || u.Suspect {
 			return model.NeedsUntested
 		}
 	}
@@ -39,47 +47,61 @@ func (n node) whyUntestableWaits(t *model.Tested, p apt.Package) model.Omission 
 	return ""
 }
 
-// keepUntestable takes out of a node's failed tests the packages that were planned without a test, if staging still lacks them.
-// They are dropped together with any other package of their source.
+// keepUntestable corrects failed, the planned packages of a node that don't count as tested. It removes the packages that the first plan
+// took without a test, if the test cluster still lacks them. Such a package is still dropped if another package of its source is.
 func keepUntestable(c model.Cluster, planned []changelog.Package, failed map[string]model.Omission) {
-	names := c.Planned.FactByKey(factUntestable).Items()
-	var kept []changelog.Package
-	dropped := map[string]bool{}
-	for _, one := range planned {
+	plannedWithoutTest := c.Planned.FactByKey(factUntestable).Items()
+	var untestable []changelog.Package
+	droppedSources := map[string]bool{}
+	for _, pkg := range planned {
+		isUntested := failed[pkg.Name] != ""
+		needsNoTest := isUntested && slices.Contains(plannedWithoutTest, pkg.Name) && !c.Tested.Has(pkg.Name)
 		switch {
-		case failed[one.Name] != "" && slices.Contains(names, one.Name) && !c.Tested.Has(one.Name):
-			kept = append(kept, one)
-		case failed[one.Name] != "", isSuspect(c, apt.Package{Name: one.Name, Version: one.New}):
-			dropped[changelog.NameOf(one.Span.Source)] = true
+		case needsNoTest:
+			untestable = append(untestable, pkg)
+		case isUntested, isSuspect(c, apt.Package{Name: pkg.Name, Version: pkg.New}):
+			droppedSources[changelog.NameOf(pkg.Span.Source)] = true
 		}
 	}
 
-	for _, one := range kept {
-		delete(failed, one.Name)
-		if one.Old != "" && dropped[changelog.NameOf(one.Span.Source)] {
-			failed[one.Name] = model.NeedsUntested
+	for _, pkg := range untestable {
+		delete(failed, pkg.Name)
+		if pkg.Old != "" && droppedSources[changelog.NameOf(pkg.Span.Source)] {
+			failed[pkg.Name] = model.NeedsUntested
 		}
 	}
 }
 
-// untestableFact returns the fact of a first plan that has such packages.
+// untestableFact returns the fact that names the packages which a first plan takes without a test, or none if there are none.
 func untestableFact(c model.Cluster, w work) []model.Fact {
 	if c.Tested == nil {
 		return nil
 	}
-	names := slices.DeleteFunc(w.packageNames(c), func(name string) bool { return !c.Tested.IsWaived(name) })
+
+	var names []string
+	for _, name := range w.packageNames(c) {
+		if c.Tested.IsWaived(name) {
+			names = append(names, name)
+		}
+	}
 	if len(names) == 0 {
 		return nil
 	}
 	return []model.Fact{{Key: factUntestable, Name: "without a test", Value: prose.JoinAll(names)}}
 }
 
-// untestableRisk tells approvers which of the planned packages have had no test. It is "", or ends with a blank.
+// untestableRisk returns the sentence that warns approvers of the planned packages without a test. It is "", or ends with a space.
 func untestableRisk(c model.Cluster, p model.Plan, planned []string) string {
-	names := slices.DeleteFunc(p.FactByKey(factUntestable).Items(), func(name string) bool { return !slices.Contains(planned, name) })
+	var names []string
+	for _, name := range p.FactByKey(factUntestable).Items() {
+		if slices.Contains(planned, name) {
+			names = append(names, name)
+		}
+	}
 	if len(names) == 0 {
 		return ""
 	}
+
 	return prose.UpToThree(names) + agree(names, " goes", " go") + " out untested, because @" + c.Tested.On + " lacks " +
 		agree(names, "it", "them") + ". "
 }

@@ -13,7 +13,7 @@ import (
 
 // This file lists the updates below the table of `os status`, by source package.
 
-// idsInList is how many CVE IDs of a source the list of all updates has. `os status PACKAGE` has them all.
+// idsInList is how many CVE IDs of a source the list of all updates shows. `os status PACKAGE` shows them all.
 const idsInList = 3
 
 // updateList is one section of the updates.
@@ -22,15 +22,16 @@ type updateList struct {
 	details map[string]*updateDetails
 }
 
-// updateDetails is what the nodes that have the same update of a source have to say about it.
+// updateDetails is what is known about one update of a source, across the nodes that have it.
 type updateDetails struct {
 	source   string
 	packages []string
 	fixes    changelog.Fixes
-	clock    machine.Fix // clock is that of the node that has waited longest. It is zero for an update that is no security update.
+	clock    machine.Fix // clock comes from the node that has waited longest. It is zero for an update that is no security update.
 }
 
-// updateLists lists each update of a source once, with the nodes that have it unless all do. The binary packages of a source are counted.
+// updateLists returns the sections of security updates, held updates and other updates. Each update of a source appears once, with the
+// nodes that have it unless all do. The binary packages of a source are only counted.
 func updateLists(c model.Cluster, nodes []node) string {
 	var security, other, held updateList
 	for _, n := range nodes {
@@ -60,9 +61,14 @@ func updateLists(c model.Cluster, nodes []node) string {
 func (l *updateList) addUpdate(c model.Cluster, n node, u apt.Update, remark string) {
 	source := n.sourceOf(u.Package)
 	text := change(apt.Package{Name: source, Old: u.Old, Version: u.Version}) + remark
-	if on := l.nodes[text]; len(on) == 0 || on[len(on)-1] != n.name() {
+
+	// Several packages of one source have the same text, and must not add the node twice.
+	listed := l.nodes[text]
+	isListed := len(listed) > 0 && listed[len(listed)-1] == n.name()
+	if !isListed {
 		l.add(text, n.name())
 	}
+
 	if l.details == nil {
 		l.details = map[string]*updateDetails{}
 	}
@@ -70,34 +76,44 @@ func (l *updateList) addUpdate(c model.Cluster, n node, u apt.Update, remark str
 		l.details[text] = &updateDetails{source: source, fixes: n.fixesOf(c, u.Package)}
 	}
 
-	d := l.details[text]
-	if !slices.Contains(d.packages, u.Name) {
-		d.packages = append(d.packages, u.Name)
+	details := l.details[text]
+	if !slices.Contains(details.packages, u.Name) {
+		details.packages = append(details.packages, u.Name)
 	}
-	if clock, waits := n.clockOf(source); waits && u.Security && (d.clock.Source == "" || clock.Since.Before(d.clock.Since)) {
-		d.clock = clock
+
+	clock, waits := n.clockOf(source)
+	if !waits || !u.Security {
+		return
+	}
+	if details.clock.Source == "" || clock.Since.Before(details.clock.Since) {
+		details.clock = clock
 	}
 }
 
-// show returns the section. An update whose changelog names nothing, and that is no security update, has no further lines.
-func (l *updateList) show(c model.Cluster, heading string, all int) string {
+// show returns the list as a section under a heading. Below each update, it adds the number of its packages, how long it has waited, and
+// what its changelog names. The changelog is left out if it is completely known, and the update is no security update.
+func (l *updateList) show(c model.Cluster, heading string, totalNodes int) string {
 	l.below = map[string][]string{}
-	for text, d := range l.details {
+	for text, details := range l.details {
 		var lines []string
-		if len(d.packages) > 1 { // The table counts each of them.
-			lines = append(lines, prose.Count(len(d.packages), "package"))
+		if len(details.packages) > 1 { // The table above the list counts each package.
+			lines = append(lines, prose.Count(len(details.packages), "package"))
 		}
-		if d.clock.Source != "" {
-			lines = append(lines, d.clock.Waited(c.PlannedAt()))
+
+		isWaitingFix := details.clock.Source != ""
+		if isWaitingFix {
+			lines = append(lines, details.clock.Waited(c.PlannedAt()))
 		}
-		if !c.OS.NoChangelogs && (d.clock.Source != "" || !d.fixes.IsKnown() || d.fixes.Partial) {
-			lines = append(lines, "changelog "+d.fixes.Words(idsInList))
+
+		mayNameCVEs := isWaitingFix || !details.fixes.IsKnown() || details.fixes.Partial
+		if mayNameCVEs && !c.OS.NoChangelogs {
+			lines = append(lines, "changelog "+details.fixes.Words(idsInList))
 		}
 
 		l.below[text] = lines
 	}
 
-	return l.section(heading, all)
+	return l.section(heading, totalNodes)
 }
 
 // packageFixes lists all CVE IDs that the changelog of a package's update names, and how long the update has waited.
@@ -111,19 +127,19 @@ func packageFixes(c model.Cluster, nodes []node, name string) string {
 	}
 
 	updates.below = map[string][]string{}
-	for text, d := range updates.details {
+	for text, details := range updates.details {
 		var lines []string
-		if !slices.Equal(d.packages, []string{d.source}) { // apt, `os patch` and os.exclude take only these names.
-			lines = append(lines, "as "+prose.JoinAll(d.packages))
+		if !slices.Equal(details.packages, []string{details.source}) { // apt, `os patch` and os.exclude take only the names of packages.
+			lines = append(lines, "as "+prose.JoinAll(details.packages))
 		}
-		if d.clock.Source != "" {
-			lines = append(lines, d.clock.Waited(c.PlannedAt()))
+		if details.clock.Source != "" {
+			lines = append(lines, details.clock.Waited(c.PlannedAt()))
 		}
 		if !c.OS.NoChangelogs {
-			lines = append(lines, "changelog "+d.fixes.Words(0))
+			lines = append(lines, "changelog "+details.fixes.Words(0))
 		}
 
-		for ids := range slices.Chunk(d.fixes.CVEs, idsInALine) {
+		for ids := range slices.Chunk(details.fixes.CVEs, idsInALine) {
 			lines = append(lines, strings.Join(ids, " "))
 		}
 

@@ -1,7 +1,6 @@
 package osupdates
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 
@@ -11,13 +10,14 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file reads what runs on the nodes of a cluster, for the requests that name it with --tested-on.
+// This file reads what runs on the nodes of a test cluster, for the requests that name that cluster with --tested-on.
 
 var (
 	stepInventory = model.StepID{Key: "os-inventory", Label: "read the installed packages"}
 	stepUse       = model.StepID{Key: "os-use", Label: "check that the updates run"}
 )
 
+// witnessNames returns the nodes of a test cluster that are read as witnesses of a test: the first model.MaxWitnesses nodes.
 func witnessNames(c model.Cluster) []string {
 	names := c.NodeNames()
 	return names[:min(len(names), model.MaxWitnesses)]
@@ -33,59 +33,82 @@ func ReadInventory(c model.Cluster, rs model.Results) *model.Inventory {
 	return inventoryOf(c, readNodes(c, rs, stepInventory, witnessNames(c)))
 }
 
-// kernelPackage matches the packages that have a kernel, or depend on the newest one.
+// kernelPackage matches the packages that contain a kernel, or depend on the newest kernel.
 var kernelPackage = regexp.MustCompile(`^(linux-(image|modules)|(proxmox|pve)-kernel)-`)
 
-// witnessesOf says what runs on those of some nodes whose installed packages were read.
+// witnessesOf returns for each witness of a cluster which versions run there. A witness that isn't among the nodes, or whose installed
+// packages weren't read, has only its name.
 func witnessesOf(c model.Cluster, nodes []node) (witnesses []model.Witness) {
 	for _, name := range witnessNames(c) {
 		w := model.Witness{Node: c.StepNode(name)}
-		if i := slices.IndexFunc(nodes, func(n node) bool { return n.listedName == name && n.Described }); i >= 0 {
-			w.Release, w.Runs = nodes[i].Release.String(), nodes[i].running()
+		i := slices.IndexFunc(nodes, func(n node) bool { return n.listedName == name && n.Described })
+		if i >= 0 {
+			w.Release = nodes[i].Release.String()
+			w.Runs = nodes[i].running()
 		}
 		witnesses = append(witnesses, w)
 	}
 	return witnesses
 }
 
-// running says of each installed version whether it runs. A node gives only one reason for its reboot, which may hide a kernel.
+// running says of each installed version whether it runs: it is completely installed, needs no reboot, and no process runs older code
+// of its source.
 func (n node) running() map[model.Software]bool {
-	all := map[model.Software]bool{}
+	// A node gives only one reason for its reboot, which may hide a kernel. Without any reason, every package may be the cause.
+	mayNeedReboot := n.Reboot != model.RebootNotNeeded
+	isReasonUnknown := needsReboot(n) && len(n.RebootReason) == 0
 	stale := n.StaleSources()
-	for name, has := range n.Installed {
-		awaitsBoot := n.Reboot != model.RebootNotNeeded && kernelPackage.MatchString(name) || needsReboot(n) && len(n.RebootReason) == 0
-		all[model.Software{Name: name, Version: has.Version}] = has.State == "installed" && !awaitsBoot &&
-			!slices.Contains(stale, changelog.NameOf(has.Source))
+
+	runs := map[model.Software]bool{}
+	for name, current := range n.Installed {
+		isWaitingKernel := mayNeedReboot && kernelPackage.MatchString(name)
+		awaitsBoot := isWaitingKernel || isReasonUnknown
+		hasOldCode := slices.Contains(stale, changelog.NameOf(current.Source))
+		runs[model.Software{Name: name, Version: current.Version}] = current.State == "installed" && !awaitsBoot && !hasOldCode
 	}
-	return all
+	return runs
 }
 
-// UseProbes asks the nodes that have tested the updates of a plan whether those really run. It also returns the sources in question.
+// UseProbes returns the probes that ask the nodes which tested the updates of a plan whether those updates really run. It also returns
+// the sources that the probes ask about. Kernels and new packages are left out.
 func UseProbes(t *model.Tested, p model.Plan) (steps []model.Step, sources []string) {
-	var byNode groups
-	for _, one := range cmp.Or(p.Updates, &changelog.Planned{}).Packages {
-		trial := t.Trial(one.Span.Release, model.Software{Name: one.Name, Version: one.New})
-		if trial.Why == "" && one.Old != "" && !kernelPackage.MatchString(one.Name) && changelog.NameOf(one.Span.Source) != changelog.Kernel {
-			byNode.add(trial.Node, one.Span.Source)
-			sources = append(sources, one.Span.Source)
+	if p.Updates == nil {
+		return nil, nil
+	}
+
+	var byNode groups // Here each text is a node, and its members are the sources that it tested.
+	for _, pkg := range p.Updates.Packages {
+		trial := t.Trial(pkg.Span.Release, model.Software{Name: pkg.Name, Version: pkg.New})
+		isTestedUpdate := trial.Why == "" && pkg.Old != ""
+		isKernel := kernelPackage.MatchString(pkg.Name) || changelog.NameOf(pkg.Span.Source) == changelog.Kernel
+		if isTestedUpdate && !isKernel {
+			byNode.add(trial.Node, pkg.Span.Source)
+			sources = append(sources, pkg.Span.Source)
 		}
 	}
 
-	for _, on := range byNode.texts {
-		steps = append(steps, stepUse.Probe(on, apt.UseCommand(prose.Unique(byNode.nodes[on]))).Tolerated().WithLimit(readLimit))
+	for _, witness := range byNode.texts {
+		argv := apt.UseCommand(prose.Unique(byNode.nodes[witness]))
+		steps = append(steps, stepUse.Probe(witness, argv).Tolerated().WithLimit(readLimit))
 	}
 
 	return steps, prose.Unique(sources)
 }
 
-// Unproved returns those of some sources for which the results of UseProbes have no evidence that they run.
+// Unproved returns the sources for which the results of UseProbes contain no evidence that they run. It may modify sources.
 func Unproved(sources []string, rs model.Results) []string {
 	runs := map[string]bool{}
 	for _, r := range rs {
-		found := apt.ReadSearch(r)
-		for _, hit := range found.Hits {
-			runs[hit.Source] = runs[hit.Source] || found.Whole && WeighEvidence(hit, found, nil).State == model.FixRuns
+		search := apt.ReadSearch(r)
+		if !search.Whole {
+			continue
+		}
+		for _, hit := range search.Hits {
+			if WeighEvidence(hit, search, nil).State == model.FixRuns {
+				runs[hit.Source] = true
+			}
 		}
 	}
+
 	return slices.DeleteFunc(sources, func(source string) bool { return runs[source] })
 }
