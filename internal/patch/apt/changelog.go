@@ -28,36 +28,39 @@ var (
 )
 
 // SpanOf returns the part of a changelog that an update of an installed package brings. The packages of one source share it.
-func (r Output) SpanOf(p Package) changelog.Span {
-	origin, differs := r.Origins[p.Name]
-	if !differs {
-		bare, _, _ := strings.Cut(p.Name, ":")
-		origin = Origin{Source: bare, Version: p.Old}
+func (o Output) SpanOf(p Package) changelog.Span {
+	origin, hasOwnOrigin := o.Origins[p.Name]
+	if !hasOwnOrigin {
+		withoutArchitecture, _, _ := strings.Cut(p.Name, ":")
+		origin = Origin{Source: withoutArchitecture, Version: p.Old}
 	}
+
+	// Most versions have neither an epoch nor a rebuild, and need no regular expression.
 	to := p.Version
 	if strings.Contains(to, ":") || strings.Contains(to, "+b") {
 		to = decoration.ReplaceAllString(to, "")
 	}
-	return changelog.Span{Release: r.Release.String(), Source: origin.Source, From: origin.Version, To: to}
+	return changelog.Span{Release: o.Release.String(), Source: origin.Source, From: origin.Version, To: to}
 }
 
 // StaleSources returns the source packages whose installed code doesn't run everywhere yet, as changelog.NameOf names them.
-func (r Output) StaleSources() []string {
+func (o Output) StaleSources() []string {
 	var sources []string
-	if len(r.OldCode.Stale) > 0 || r.Reboot == model.RebootNeeded {
-		sources = slices.Clone(r.stale)
+	if len(o.OldCode.Stale) > 0 || o.Reboot == model.RebootNeeded {
+		sources = slices.Clone(o.stale)
 	}
-	if r.Reboot == model.RebootNeeded && slices.ContainsFunc(r.RebootReason, namesKernel) {
+	if o.Reboot == model.RebootNeeded && slices.ContainsFunc(o.RebootReason, namesKernel) {
 		sources = append(sources, changelog.Kernel)
 	}
 	return sources
 }
 
+// namesKernel reports whether an entry of Output.RebootReason is a kernel, or one of the kernel's packages.
 func namesKernel(reason string) bool {
 	return strings.HasPrefix(reason, "kernel ") || strings.HasPrefix(reason, "linux-")
 }
 
-// ChangelogCommand returns the command that reads a span on a node whose lists ReadCommand has refreshed.
+// ChangelogCommand returns the command that reads a span of a changelog, on a node whose package lists ReadCommand has refreshed.
 func ChangelogCommand(order changelog.Ordering) []string {
 	return changelogScript.Command(append([]string{order.Source, order.From, order.Old}, order.Packages...)...)
 }
@@ -78,21 +81,24 @@ func (e entry) release() string {
 // firstChangelogYear is older than any changelog of Debian.
 const firstChangelogYear = 1993
 
-// ReadChangelog reads the result of ChangelogCommand.
+// ReadChangelog reads the result of ChangelogCommand, and returns what the update fixes: the CVEs of the entries above the installed
+// version, and the date of the oldest security entry among them. If there is no changelog, the result says why.
 func ReadChangelog(order changelog.Ordering, res model.Result, now time.Time) changelog.Fixes {
-	if unknown, mayPass := changelogProblem(res); mayPass {
-		return changelog.Fixes{Read: now, Unknown: unknown, Failures: 1}
-	} else if unknown != "" {
-		return changelog.Fixes{Read: now, Unknown: unknown}
+	problem, mayPass := changelogProblem(res)
+	if mayPass {
+		return changelog.Fixes{Read: now, Unknown: problem, Failures: 1}
+	}
+	if problem != "" {
+		return changelog.Fixes{Read: now, Unknown: problem}
 	}
 
-	entries, had, reached := entriesOf(res)
-	if len(entries) == 0 && !reached {
+	entries, alreadyFixed, reachedInstalled := entriesOf(res)
+	if len(entries) == 0 && !reachedInstalled {
 		return changelog.Fixes{Read: now, Unknown: "it isn't in Debian's format"}
 	}
 
-	fixes := changelog.Fixes{Read: now, Partial: !reached, Rules: changelog.Rules}
-	var lists [][]string
+	fixes := changelog.Fixes{Read: now, Partial: !reachedInstalled, Rules: changelog.Rules}
+	var cveLists [][]string
 	for i, e := range entries {
 		if e.isInstalled(order) {
 			fixes.Partial = false
@@ -100,22 +106,31 @@ func ReadChangelog(order changelog.Ordering, res model.Result, now time.Time) ch
 		}
 
 		// A backport brings the history of another release, which may have got the node's own fixes under higher versions.
-		if e.release() != entries[0].release() {
-			e.cves = slices.DeleteFunc(e.cves, func(id string) bool { return had[id] })
+		release := entries[0].release()
+		if e.release() != release {
+			e.cves = slices.DeleteFunc(e.cves, func(id string) bool { return alreadyFixed[id] })
+		}
+		cveLists = append(cveLists, e.cves)
+
+		// Only a security suite publishes at once. An entry for a point release may be months older than its update.
+		if e.suite != release+"-security" {
+			continue
 		}
 
-		lists = append(lists, e.cves)
-		// Only a security suite publishes at once. An entry for a point release may be months older than its update.
-		isFix := e.suite == entries[0].release()+"-security"
-		isRebuild := i+1 < len(entries) && strings.HasPrefix(e.version, entries[i+1].version+"~") // The next entry has its IDs.
-		fixes.LacksIDs = fixes.LacksIDs || isFix && len(e.cves) == 0 && !isRebuild
-		plausible := e.date.Year() >= firstChangelogYear && !e.date.After(now)
-		if isFix && plausible && (fixes.Since.IsZero() || e.date.Before(fixes.Since)) {
+		// An entry that only rebuilds the next older entry needs no IDs, because that entry contains them.
+		isRebuild := i+1 < len(entries) && strings.HasPrefix(e.version, entries[i+1].version+"~")
+		if len(e.cves) == 0 && !isRebuild {
+			fixes.LacksIDs = true
+		}
+
+		isPlausible := e.date.Year() >= firstChangelogYear && !e.date.After(now)
+		isOldest := fixes.Since.IsZero() || e.date.Before(fixes.Since)
+		if isPlausible && isOldest {
 			fixes.Since = e.date
 		}
 	}
 
-	fixes.CVEs = changelog.Union(lists...)
+	fixes.CVEs = changelog.Union(cveLists...)
 	if len(fixes.CVEs) > changelog.MaxCVEs {
 		fixes.CVEs = fixes.CVEs[:changelog.MaxCVEs]
 		fixes.Partial = true
@@ -124,18 +139,19 @@ func ReadChangelog(order changelog.Ordering, res model.Result, now time.Time) ch
 	return fixes
 }
 
-// isInstalled reports whether the node has the entry's version already. The entries of a signed kernel and of a meta package have
-// the versions of another source, which the installed package's own version follows.
+// isInstalled reports whether the node already has the entry's version. The changelog of a signed kernel or of a kernel's meta package
+// contains the versions of another source package, so there the version of the installed binary package decides.
 func (e entry) isInstalled(order changelog.Ordering) bool {
 	installed := order.From
 	if e.source != order.Source && changelog.NameOf(order.Source) == changelog.Kernel {
+		// A meta package of version 5.4.0.42.46 stands for any upload of the kernel 5.4.0-42.
 		installed = metaVersion.ReplaceAllString(order.Old, "$1-$2.999999")
 	}
 	return CompareVersions(e.version, installed) <= 0
 }
 
-// changelogProblem says, as a clause, why a result has no changelog, and whether another attempt may end differently.
-func changelogProblem(res model.Result) (unknown string, mayPass bool) {
+// changelogProblem says, as a clause, why a result contains no changelog, or returns "". mayPass is true if another attempt may succeed.
+func changelogProblem(res model.Result) (problem string, mayPass bool) {
 	lines := printed.Lines(res.Output)
 	switch {
 	case res.Trouble != "":
@@ -151,24 +167,24 @@ func changelogProblem(res model.Result) (unknown string, mayPass bool) {
 	return "", false
 }
 
-// entriesOf returns the entries that a script has printed, and whether it has seen all above the installed version.
-// had has those of their IDs that the installed changelog names too.
-func entriesOf(res model.Result) (entries []entry, had map[string]bool, reached bool) {
-	had = map[string]bool{}
+// entriesOf returns the entries that the script printed, the newest first. alreadyFixed contains those of their CVE IDs that the
+// installed changelog names too. reachedInstalled is true if the entries go back as far as the installed version.
+func entriesOf(res model.Result) (entries []entry, alreadyFixed map[string]bool, reachedInstalled bool) {
+	alreadyFixed = map[string]bool{}
 	for _, line := range printed.Lines(res.Output) {
 		word, rest, _ := strings.Cut(line, " ")
 		switch {
 		case word == "apt:reached":
-			reached = true
+			reachedInstalled = true
 		case word == "apt:had":
-			had[rest] = true
+			alreadyFixed[rest] = true
 		case word == "apt:entry":
-			m := entryLine.FindStringSubmatch(rest)
-			if m == nil {
-				return entries, had, false
+			match := entryLine.FindStringSubmatch(rest)
+			if match == nil {
+				return entries, alreadyFixed, false
 			}
-			entries = append(entries, entry{source: m[1], version: m[2], suite: m[3]})
-		case len(entries) == 0:
+			entries = append(entries, entry{source: match[1], version: match[2], suite: match[3]})
+		case len(entries) == 0: // The other lines belong to an entry.
 		case word == "apt:cve":
 			if id, ok := changelog.ParseCVE(rest); ok {
 				last := &entries[len(entries)-1]
@@ -180,5 +196,5 @@ func entriesOf(res model.Result) (entries []entry, had map[string]bool, reached 
 		}
 	}
 
-	return entries, had, reached
+	return entries, alreadyFixed, reachedInstalled
 }

@@ -16,59 +16,67 @@ type Language struct {
 
 var languages = readLanguages()
 
-// readLanguages reads the list that the scripts have too.
-func readLanguages() (all []*Language) {
+// readLanguages reads the list of languages that the scripts use too. Each of its words is ENDINGS=INTERPRETERS, and both parts are
+// separated by "|".
+func readLanguages() (parsed []*Language) {
 	for word := range strings.FieldsSeq(nodescript.Text("apt/languages.txt")) {
 		endings, interpreters, _ := strings.Cut(word, "=")
-		l := &Language{interpreters: strings.Split(interpreters, "|")}
+		language := &Language{interpreters: strings.Split(interpreters, "|")}
 		for ending := range strings.SplitSeq(endings, "|") {
-			l.endings = append(l.endings, "."+ending)
+			language.endings = append(language.endings, "."+ending)
 		}
-		all = append(all, l)
+		parsed = append(parsed, language)
 	}
 
-	return all
+	return parsed
 }
 
 // interpreterPattern returns a regular expression for the beginnings of the file names of all interpreters.
 func interpreterPattern() string {
-	var all []string
+	var interpreters []string
 	for _, l := range languages {
-		all = append(all, l.interpreters...)
+		interpreters = append(interpreters, l.interpreters...)
 	}
-	return strings.Join(all, "|")
+	return strings.Join(interpreters, "|")
 }
 
 // modulePattern returns a regular expression for the paths of the modules of all languages.
 func modulePattern() string {
-	var all []string
+	var endings []string
 	for _, l := range languages {
-		all = append(all, l.endings...)
+		endings = append(endings, l.endings...)
 	}
-	return "[.](" + strings.ReplaceAll(strings.Join(all, "|"), ".", "") + ")$"
+	return "[.](" + strings.ReplaceAll(strings.Join(endings, "|"), ".", "") + ")$"
 }
 
+// isInterpreter reports whether a file name begins like that of an interpreter of the language, as python3.11 does.
 func (l *Language) isInterpreter(file string) bool {
 	return slices.ContainsFunc(l.interpreters, func(name string) bool { return strings.HasPrefix(file, name) })
 }
 
-// Interprets reports whether a process has an interpreter for one of some languages.
-func (p Process) Interprets(some []*Language) bool {
-	return slices.ContainsFunc(some, func(l *Language) bool { return slices.ContainsFunc(p.Code, l.isInterpreter) })
+// Interprets reports whether a process runs an interpreter for one of some languages.
+func (p Process) Interprets(wanted []*Language) bool {
+	for _, language := range wanted {
+		if slices.ContainsFunc(p.Code, language.isInterpreter) {
+			return true
+		}
+	}
+	return false
 }
 
-// Contents says what the packages of a source have, apart from their documents.
+// Contents says what kinds of files the packages of a source contain, apart from their documentation.
 type Contents struct {
 	Files     bool // Files is false for a package that only depends on others.
-	Compiled  bool // It has programs or libraries, which /proc shows.
-	ForBoot   bool // It has firmware, modules of the kernel or a boot loader.
+	Compiled  bool // The packages contain programs or libraries, which /proc shows.
+	ForBoot   bool // The packages contain firmware, modules of the kernel or a boot loader.
 	Languages []*Language
 }
 
 // IsOnlyData reports whether nothing says which programs use the files.
 func (c Contents) IsOnlyData() bool { return c.Files && !c.Compiled && len(c.Languages) == 0 }
 
-// add takes one sign of report_signs in users.sh.
+// add records one sign of a kind of file, as report_signs in users.sh prints it: "ELF", the ending of a name, a directory, or "#!"
+// with the interpreter of a script.
 func (c *Contents) add(sign string) {
 	c.Files = true
 	switch sign {
@@ -79,9 +87,11 @@ func (c *Contents) add(sign string) {
 	}
 
 	program, isScript := strings.CutPrefix(sign, "#!")
-	for _, l := range languages {
-		if slices.Contains(l.endings, sign) || isScript && l.isInterpreter(program) {
-			c.Languages = append(c.Languages, l)
+	for _, language := range languages {
+		isModule := slices.Contains(language.endings, sign)
+		isItsScript := isScript && language.isInterpreter(program)
+		if isModule || isItsScript {
+			c.Languages = append(c.Languages, language)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// FailedWhole is the exit status of an installation that has failed, and has left no package unfinished or without a dependency.
+// FailedWhole is the exit status of an installation that failed, but left no package unfinished or without a dependency.
 const FailedWhole = 3
 
 var (
@@ -18,16 +18,22 @@ var (
 )
 
 // NamedByDpkg returns the packages that dpkg's errors name in the output of an installation, without their architectures.
-// It leaves out those that have failed only because of another package, or because of the node's disk.
+// It leaves out the packages that failed only because of another package, or because of the node's disk.
 func NamedByDpkg(output []byte) (names []string) {
 	lines := printed.Lines(output)
 	for i, line := range lines {
-		m := archiveError.FindStringSubmatch(line)
-		if m == nil {
-			m = packageError.FindStringSubmatch(line)
+		match := archiveError.FindStringSubmatch(line)
+		if match == nil {
+			match = packageError.FindStringSubmatch(line)
 		}
-		if reason := lines[min(i+1, len(lines)-1)]; m != nil && !strings.Contains(reason, "dependency problem") && diskAdvice(reason).Empty() {
-			names = append(names, m[1])
+		if match == nil {
+			continue
+		}
+
+		reason := lines[min(i+1, len(lines)-1)] // dpkg gives the reason on the next line.
+		hasOtherCause := strings.Contains(reason, "dependency problem") || !diskAdvice(reason).Empty()
+		if !hasOtherCause {
+			names = append(names, match[1])
 		}
 	}
 

@@ -19,14 +19,15 @@ type OldKernel struct {
 	Release  string // Release is the kernel's name, as `uname -r` prints it.
 	Packages []Package
 
-	space map[string]int64 // space has the KiB that a purge frees, by mount point.
+	space map[string]int64 // space contains the KiB that a purge frees, by mount point.
 }
 
-// OldKernelsCommand returns the command that lists a node's old kernels. It has a problem if PurgeCommand would refuse the approved ones.
+// OldKernelsCommand returns the command that lists a node's old kernels. Its output reports a problem if PurgeCommand would refuse
+// the approved kernels.
 func OldKernelsCommand(approved []OldKernel) []string { return kernelCommand("check", approved) }
 
-// PurgeCommand returns the command that purges exactly these kernels, or nothing if one of them is no longer old. It leaves out the
-// packages that are gone already, and reports those that it has removed in Output.Changed. It must not be ended.
+// PurgeCommand returns the command that purges exactly these kernels, or nothing if one of them is no longer old. The command leaves
+// out the packages that are already gone, and reports those that it removed in Output.Changed. It must not be interrupted.
 func PurgeCommand(approved []OldKernel) []string { return kernelCommand("purge", approved) }
 
 func kernelCommand(mode string, kernels []OldKernel) []string {
@@ -39,47 +40,52 @@ func kernelCommand(mode string, kernels []OldKernel) []string {
 	return kernelScript.Command(args...)
 }
 
-// KernelsOf returns the kernels of a command that PurgeCommand has made.
+// KernelsOf returns the kernels that a command from PurgeCommand names.
 func KernelsOf(argv []string) []OldKernel {
-	var r Output
-	for _, arg := range argv[min(len(argv), len(PurgeCommand(nil))):] {
-		r.takeKernel(arg)
+	firstKernel := min(len(argv), len(PurgeCommand(nil)))
+	var parsed Output
+	for _, arg := range argv[firstKernel:] {
+		parsed.takeKernel(arg)
 	}
-	return r.OldKernels
+	return parsed.OldKernels
 }
 
-// DownloadBeforePurge is the stage Download for a node that may have the room for its installation only after a purge. It doesn't
-// ask for that room. apt itself refuses a download that doesn't fit.
+// DownloadBeforePurge is the stage Download for a node that may have enough free space for its installation only after a purge.
+// It doesn't check for that space. apt itself refuses a download that doesn't fit.
 func DownloadBeforePurge(packages []Package) []string {
 	return installCommand(Download, packages, "--no-room-check")
 }
 
 var kernelLine = regexp.MustCompile(`^(` + versionPattern + `)/(` + namePattern + `)=(` + versionPattern + `)$`)
 
-// takeKernel reads "RELEASE/NAME=VERSION". It returns false if the text is malformed.
-func (r *Output) takeKernel(text string) bool {
-	m := kernelLine.FindStringSubmatch(text)
-	if m == nil {
+// takeKernel reads "RELEASE/NAME=VERSION", and adds that package to its old kernel. It returns false if the text is malformed.
+func (o *Output) takeKernel(text string) bool {
+	match := kernelLine.FindStringSubmatch(text)
+	if match == nil {
 		return false
 	}
 
-	i := indexOfKernel(r.OldKernels, m[1])
+	release := match[1]
+	i := indexOfKernel(o.OldKernels, release)
 	if i < 0 {
-		i = len(r.OldKernels)
-		r.OldKernels = append(r.OldKernels, OldKernel{Release: m[1], space: map[string]int64{}})
+		i = len(o.OldKernels)
+		o.OldKernels = append(o.OldKernels, OldKernel{Release: release, space: map[string]int64{}})
 	}
 
-	r.OldKernels[i].Packages = append(r.OldKernels[i].Packages, Package{Name: m[2], Version: m[3]})
+	o.OldKernels[i].Packages = append(o.OldKernels[i].Packages, Package{Name: match[2], Version: match[3]})
 	return true
 }
 
-// takeKernelSpace reads "RELEASE MOUNT KIB". Room that can't be read doesn't count.
-func (r *Output) takeKernelSpace(text string) {
+// takeKernelSpace reads "RELEASE MOUNT KIB", which is the space that an old kernel takes on a filesystem. It ignores a malformed text.
+func (o *Output) takeKernelSpace(text string) {
 	var release, mount string
 	var size int64
-	_, err := fmt.Sscan(text, &release, &mount, &size)
-	if i := indexOfKernel(r.OldKernels, release); err == nil && i >= 0 {
-		r.OldKernels[i].space[mount] += size
+	if _, err := fmt.Sscan(text, &release, &mount, &size); err != nil {
+		return
+	}
+
+	if i := indexOfKernel(o.OldKernels, release); i >= 0 {
+		o.OldKernels[i].space[mount] += size
 	}
 }
 
@@ -87,25 +93,30 @@ func indexOfKernel(kernels []OldKernel, release string) int {
 	return slices.IndexFunc(kernels, func(k OldKernel) bool { return k.Release == release })
 }
 
-// PurgeSolves reports whether a problem is a full filesystem that has enough room without these kernels. The reading has to come
-// from OldKernelsCommand. A kernel that it doesn't list frees nothing.
-func (r Output) PurgeSolves(p Blocker, purged []OldKernel) bool {
-	var mount string
-	var free, needed, freed int64
-	if _, err := fmt.Sscan(p.Detail, &mount, &free, &needed); err != nil || p.Kind != "full" {
+// PurgeSolves reports whether a problem is a full filesystem that has enough free space once some kernels are purged. The output has
+// to come from OldKernelsCommand. A kernel that the output doesn't list frees nothing.
+func (o Output) PurgeSolves(problem Blocker, purged []OldKernel) bool {
+	if problem.Kind != "full" {
 		return false
 	}
 
-	for _, k := range r.OldKernels {
-		if indexOfKernel(purged, k.Release) >= 0 {
-			freed += k.space[mount]
+	var mount string
+	var free, needed int64
+	if _, err := fmt.Sscan(problem.Detail, &mount, &free, &needed); err != nil {
+		return false
+	}
+
+	var freed int64
+	for _, kernel := range o.OldKernels {
+		if indexOfKernel(purged, kernel.Release) >= 0 {
+			freed += kernel.space[mount]
 		}
 	}
 
 	return freed > 0 && free+freed >= needed
 }
 
-// IsFullKernelDisk reports whether a problem is a full filesystem on which kernels take room.
-func (p Blocker) IsFullKernelDisk() bool {
-	return p.Kind == "full" && !strings.HasPrefix(p.Detail, "/var")
+// IsFullKernelDisk reports whether a problem is a full filesystem on which kernels take space. That is any filesystem outside /var.
+func (b Blocker) IsFullKernelDisk() bool {
+	return b.Kind == "full" && !strings.HasPrefix(b.Detail, "/var")
 }

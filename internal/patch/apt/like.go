@@ -14,15 +14,15 @@ const (
 	ProvedSame   = "same"   // The node has that version.
 	ProvedNewer  = "newer"  // The node has a newer version, which stays.
 	ProvedAbsent = "absent" // The node lacks the package, and gets it only if an update needs it.
-	ProvedGone   = "gone"   // NarrowCommand has found that the version has left the archive.
-	ProvedNeeds  = "needs"  // NarrowCommand has found that the version needs one that isn't approved, or is left out.
+	ProvedGone   = "gone"   // NarrowCommand found that the version has left the archive.
+	ProvedNeeds  = "needs"  // NarrowCommand found that the version needs another that isn't approved, or is left out.
 )
 
 // HeldWords says, as a clause, why a value of Output.Proved holds a package back. It returns "" if it doesn't.
 func HeldWords(state string) string { return heldWords[state] }
 
-// LikeCommand returns the command that reads a node, and plans the versions that a run has proved on the node's release. If the run
-// has proved several versions of a package there, the command takes the newest.
+// LikeCommand returns the command that reads a node, and plans the versions that an earlier run proved on the node's release. If the run
+// proved several versions of a package there, the command takes the newest.
 func LikeCommand(proof model.Proof, exclude []string) []string {
 	args := []string{"like", strings.Join(exclude, " ")}
 	for _, release := range slices.Sorted(maps.Keys(proof.Releases)) {
@@ -32,8 +32,10 @@ func LikeCommand(proof model.Proof, exclude []string) []string {
 				newest[p.Name] = p.Version
 			}
 		}
+
+		prefix := strings.ToLower(strings.ReplaceAll(release, " ", "-")) + "/"
 		for _, name := range slices.Sorted(maps.Keys(newest)) {
-			args = append(args, strings.ToLower(strings.ReplaceAll(release, " ", "-"))+"/"+name+"="+newest[name])
+			args = append(args, prefix+name+"="+newest[name])
 		}
 	}
 
@@ -41,7 +43,7 @@ func LikeCommand(proof model.Proof, exclude []string) []string {
 }
 
 // NarrowCommand returns the command that reads a node, and plans those of some approved versions that can still be installed.
-// Reading.Proved says what becomes of each.
+// Output.Proved says what becomes of each version.
 func NarrowCommand(approved []Package, exclude []string) []string {
 	args := []string{"like", strings.Join(exclude, " "), "--narrow"}
 	for _, p := range approved {

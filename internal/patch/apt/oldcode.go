@@ -42,20 +42,20 @@ type Stale struct {
 	Class Class
 }
 
-// OldCode is what a script has seen of a node's processes.
+// OldCode is what a script found out about a node's processes.
 type OldCode struct {
 	// Inspected is false if the script didn't get that far.
 	Inspected bool
 	// Unknown says, as a clause, why Stale may be incomplete; "" if it is complete.
 	Unknown string
 	Stale   []Stale
-	// Sessions and Containers count the processes of people and of containers that run old code. They are no reason for anything.
+	// Sessions and Containers count the processes of people and of containers that run old code. They cause no restart and no reboot.
 	Sessions, Containers int
-	// Futile has the services that delete their own libraries, against which a restart hasn't helped. They are no reason for anything.
+	// Futile contains the services that delete their own libraries, so that a restart didn't help. They cause no restart and no reboot.
 	Futile []string
-	// Restarted has the services that the script has restarted, and that run the new code now.
+	// Restarted contains the services that the script restarted, and that run the new code now.
 	Restarted []string
-	// Down has the services that have failed since alsbot restarted them.
+	// Down contains the services that failed after alsbot restarted them.
 	Down []string
 }
 
@@ -63,13 +63,21 @@ type OldCode struct {
 const ProblemRestart = "restart"
 
 // DownServices returns the services that a problem of the kind ProblemRestart names.
-func (p Blocker) DownServices() []string { return serviceNames(strings.Fields(p.Detail)) }
+func (b Blocker) DownServices() []string { return serviceNames(strings.Fields(b.Detail)) }
 
 // DownUnits returns the units that a problem of the kind ProblemRestart names. It returns none for any other problem.
-func (p Blocker) DownUnits() []string {
-	return slices.DeleteFunc(strings.Fields(p.Detail), func(unit string) bool {
-		return p.Kind != ProblemRestart || model.CheckForm("UNIT", model.KindUnit, unit) != nil
-	})
+func (b Blocker) DownUnits() (units []string) {
+	if b.Kind != ProblemRestart {
+		return nil
+	}
+
+	// The detail comes from the node, so only well-formed names count.
+	for unit := range strings.FieldsSeq(b.Detail) {
+		if model.CheckForm("UNIT", model.KindUnit, unit) == nil {
+			units = append(units, unit)
+		}
+	}
+	return units
 }
 
 // serviceNames returns the names of units for people, sorted.
@@ -84,7 +92,7 @@ func serviceName(unit string) string {
 	return printed.Printable(strings.TrimSuffix(unit, ".service"), model.MaxUnit) // Offered commands need the whole name.
 }
 
-// take reads a line "CLASS NAME" of the scripts.
+// take reads a line "CLASS NAME" of the scripts. Any line that it doesn't know means that the list of old code may be incomplete.
 func (o *OldCode) take(line string) {
 	class, name, _ := strings.Cut(line, " ")
 	count, _ := strconv.Atoi(name) // Only two kinds of line have a number.
@@ -110,10 +118,10 @@ func (o *OldCode) take(line string) {
 	}
 }
 
-// Names returns the names of what runs old code, sorted. With classes, it returns only the names that have one of them.
-func (o OldCode) Names(only ...Class) (names []string) {
+// Names returns the names of the services and processes that run old code, sorted. If classes are given, it returns only theirs.
+func (o OldCode) Names(wanted ...Class) (names []string) {
 	for _, s := range o.Stale {
-		if len(only) == 0 || slices.Contains(only, s.Class) {
+		if len(wanted) == 0 || slices.Contains(wanted, s.Class) {
 			names = append(names, s.Name)
 		}
 	}
@@ -122,18 +130,20 @@ func (o OldCode) Names(only ...Class) (names []string) {
 
 // Limits says which old code on a node alsbot may act on, by a restart or a reboot.
 type Limits struct {
-	Never   []string // Never has the patterns of units that alsbot only reports.
-	Exclude []string // Exclude has the patterns of os.exclude.
+	Never   []string // Never contains the patterns of units that alsbot only reports.
+	Exclude []string // Exclude contains the patterns of os.exclude.
 	Only    []string // If Only isn't empty, only the files of these packages count.
 	// Afresh makes a restart forget the services that didn't come back from an earlier one.
 	Afresh bool
 }
 
+// args returns the limits as the first three arguments of the scripts.
 func (l Limits) args() []string {
 	return []string{strings.Join(l.Never, " "), strings.Join(l.Exclude, " "), strings.Join(l.Only, " ")}
 }
 
-// WithNeverRestart returns a command of ReadCommand or LikeCommand that knows the patterns of units which alsbot only reports.
+// WithNeverRestart adds to a command from ReadCommand or LikeCommand the patterns of the units that alsbot only reports, and never
+// restarts.
 func WithNeverRestart(read, never []string) []string {
 	if len(never) == 0 {
 		return read
@@ -142,7 +152,7 @@ func WithNeverRestart(read, never []string) []string {
 }
 
 // RestartCommand returns the command that restarts the services with old code or old scripts, and reports what remains.
-// Further arguments are units that it must not restart.
+// A caller may append units to the command, which it then doesn't restart.
 func RestartCommand(limits Limits) []string {
 	afresh := ""
 	if limits.Afresh {
@@ -151,17 +161,20 @@ func RestartCommand(limits Limits) []string {
 	return restartScript.Command(append(limits.args(), afresh)...)
 }
 
-// ForecastCommand returns the read whose OldCode is what would run old code after an update of the packages in limits.Only.
+// ForecastCommand returns a command that changes nothing. The OldCode in its output is what would run old code after an update of the
+// packages in limits.Only.
 func ForecastCommand(limits Limits) []string { return forecastScript.Command(limits.args()...) }
 
 // AsksForReboot reports whether the update of a package is known to need a reboot, whatever runs on the node.
 func AsksForReboot(name string) bool {
 	name, _, _ = strings.Cut(name, ":")
-	return strings.HasPrefix(name, "linux-image-") || strings.HasSuffix(name, "-microcode") || name == "libc6" || name == "dbus"
+	isKernel := strings.HasPrefix(name, "linux-image-")
+	isMicrocode := strings.HasSuffix(name, "-microcode")
+	return isKernel || isMicrocode || name == "libc6" || name == "dbus"
 }
 
 // RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.
-// It prints reboot=known if the node gives known as its Output.RebootReason.
+// It prints reboot=known if the only reason is known: an earlier Output.RebootReason, against which a reboot didn't help.
 func RebootNeedCommand(limits Limits, known ...string) []string {
 	return askScript.Command(append(limits.args(), strings.Join(known, " "))...)
 }

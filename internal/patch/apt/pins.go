@@ -18,7 +18,8 @@ type Hold struct {
 	Source string
 }
 
-// PinCommand returns the command that makes alsbot's file of pins follow some holds. With onlyAdds, it lifts no pin.
+// PinCommand returns the command that updates alsbot's file of apt pins, so that it pins exactly these versions out. With onlyAdds,
+// it removes no pin.
 func PinCommand(holds []Hold, onlyAdds bool) []string {
 	args := []string{"follow"}
 	if onlyAdds {
@@ -30,7 +31,7 @@ func PinCommand(holds []Hold, onlyAdds bool) []string {
 	return pinScript.Command(args...)
 }
 
-// PinFacts is what a script has printed about alsbot's pins. Each version is written "NAME VERSION".
+// PinFacts is what a script printed about alsbot's pins. Each version is written "NAME VERSION".
 type PinFacts struct {
 	Versions []string
 	// Stamp changes with the node's packages and pins, and when unattended-upgrades is switched on or off.
@@ -48,7 +49,7 @@ var (
 	stampLine = regexp.MustCompile(`^[0-9 ]{1,40}$`)
 )
 
-// take reads a line about pins, and ignores all others.
+// take reads a line about pins, split into its first word and the rest. It ignores all other lines, and malformed ones.
 func (f *PinFacts) take(word, rest string) {
 	addTo := func(list *[]string) {
 		if pinLine.MatchString(rest) {

@@ -17,7 +17,7 @@ import (
 // Blocker is something that keeps a node from being read or patched.
 type Blocker struct {
 	Kind    string // a word of the scripts, or one of the constants
-	Detail  string // what the script has printed after that word, which is untrusted
+	Detail  string // what the script printed after that word, which is untrusted
 	fix     model.Advice
 	noLogin bool
 }
@@ -29,46 +29,56 @@ const (
 	unreadable  = "unreadable"
 )
 
-// IsOfTheNode reports whether the node answers, and its apt doesn't work. It is false if only the planned versions are in doubt.
-func (p Blocker) IsOfTheNode() bool {
+// IsOfTheNode reports whether the node answers, but its apt doesn't work. It is false for a problem with only the planned versions.
+func (b Blocker) IsOfTheNode() bool {
 	return slices.Contains([]string{unanswered, "no-apt", "sudo", "dpkg", "interrupted", "reinstall", "unremoved", "refresh", "simulation",
-		"refreshing", "lock", "full", "download", "next-release"}, p.Kind)
+		"refreshing", "lock", "full", "download", "next-release"}, b.Kind)
 }
 
 // IsLockedOut reports whether alsbot couldn't log in to the node, or couldn't become root there.
-func (r Output) IsLockedOut() bool {
-	return slices.ContainsFunc(r.Problems, func(p Blocker) bool { return p.noLogin || p.Kind == "sudo" })
+func (o Output) IsLockedOut() bool {
+	return slices.ContainsFunc(o.Problems, func(b Blocker) bool { return b.noLogin || b.Kind == "sudo" })
 }
 
 // IsGone reports whether a planned version has left the archive.
-func (p Blocker) IsGone() bool { return p.Kind == "gone" }
+func (b Blocker) IsGone() bool { return b.Kind == "gone" }
 
 // MayPass reports whether the node or its archive didn't answer, so that a later read may succeed without anybody's help.
-func (p Blocker) MayPass() bool {
-	return slices.Contains([]string{unanswered, "refresh", "refreshing", "lock"}, p.Kind)
+func (b Blocker) MayPass() bool {
+	return slices.Contains([]string{unanswered, "refresh", "refreshing", "lock"}, b.Kind)
 }
 
 // IsOfTheMirror reports whether the package lists couldn't be refreshed.
-func (p Blocker) IsOfTheMirror() bool { return p.Kind == "refresh" }
+func (b Blocker) IsOfTheMirror() bool { return b.Kind == "refresh" }
 
 // debDirectory matches the directory of a deb, which would push the cause out of a quotation.
 var debDirectory = regexp.MustCompile(` /\S*/`)
 
-// problemOf reads "KIND DETAIL". An installation prints its output as it comes, so its error is looked up there.
+// problemOf reads a line "KIND DETAIL" of a script. An installation prints apt's output as it comes, so the detail of a failed
+// installation is taken from the whole output.
 func problemOf(line string, output []byte) Blocker {
 	kind, detail, _ := strings.Cut(line, " ")
 	if kind == "install" {
-		lines := printed.Lines(output)
-		isError := func(l string) bool { return strings.HasPrefix(l, "E: ") || strings.HasPrefix(l, "dpkg: error") }
-		if i := slices.IndexFunc(lines, isError); i >= 0 {
-			detail = lines[i]
-			if strings.HasSuffix(detail, ":") && i+1 < len(lines) { // dpkg gives the cause on a line of its own.
-				detail = debDirectory.ReplaceAllString(detail, " ") + " " + strings.TrimSpace(lines[i+1])
-			}
-		}
+		detail = cmp.Or(firstError(output), detail)
 	}
-
 	return Blocker{Kind: kind, Detail: detail}
+}
+
+// firstError returns the first error of apt or dpkg in the output of an installation, or "".
+func firstError(output []byte) string {
+	lines := printed.Lines(output)
+	for i, line := range lines {
+		isError := strings.HasPrefix(line, "E: ") || strings.HasPrefix(line, "dpkg: error")
+		if !isError {
+			continue
+		}
+
+		if strings.HasSuffix(line, ":") && i+1 < len(lines) { // dpkg gives the cause on a line of its own.
+			return debDirectory.ReplaceAllString(line, " ") + " " + strings.TrimSpace(lines[i+1])
+		}
+		return line
+	}
+	return ""
 }
 
 // noAnswer returns the problem of a script that didn't reach its end, and didn't say why.
@@ -78,8 +88,7 @@ func noAnswer(res model.Result) Blocker {
 		return Blocker{Kind: unreachable, Detail: res.Trouble, fix: res.Fix.AsSentence(), noLogin: true}
 	case res.Trouble != "":
 		return Blocker{Kind: unanswered, Detail: res.Trouble, fix: res.Fix.AsSentence(), noLogin: res.Cause == cause.NoLogin}
-	// This is the zero Result, of a step that has no result on record.
-	case res.Key == "":
+	case res.Key == "": // This is the zero Result, of a step that has no result on record.
 		return Blocker{Kind: unanswered, Detail: "the command didn't run"}
 	}
 
@@ -96,10 +105,11 @@ const repair = model.Typed("sudo dpkg --force-confdef --force-confold --configur
 const reinstall = repair + "; sudo apt-get update; sudo apt-get install --reinstall --fix-broken"
 
 // Explain returns a clause that says what is wrong on a node, and what to do about it.
-func (p Blocker) Explain(node string) (clause string, fix model.Advice) {
-	clause, fix = p.byKind(node)
-	if slices.Contains([]string{"refresh", "simulation", "download", "install"}, p.Kind) {
-		fix = diskAdvice(p.Detail).Or(fix)
+func (b Blocker) Explain(node string) (clause string, fix model.Advice) {
+	clause, fix = b.explainByKind(node)
+	mayComeFromDisk := slices.Contains([]string{"refresh", "simulation", "download", "install"}, b.Kind)
+	if mayComeFromDisk {
+		fix = diskAdvice(b.Detail).Or(fix)
 	}
 	return clause, fix
 }
@@ -117,34 +127,35 @@ func diskAdvice(reason string) model.Advice {
 
 var lacksSpace = regexp.MustCompile(`No space left on device|Disk quota exceeded|have enough free space`)
 
-func (p Blocker) byKind(node string) (clause string, fix model.Advice) {
-	clause, fix = p.ofReading(node)
+// explainByKind returns the clause and the usual fix for the kind of a problem.
+func (b Blocker) explainByKind(node string) (clause string, fix model.Advice) {
+	clause, fix = b.explainReadProblem(node)
 	if clause != "" {
 		return clause, fix
 	}
 
-	names := p.names()
-	again := model.Advise("Request the command again, to see the versions that are available now.")
-	switch p.Kind {
+	names := b.names()
+	requestAgain := model.Advise("Request the command again, to see the versions that are available now.")
+	switch b.Kind {
 	case "lock":
-		return "dpkg's lock on " + node + " is held by " + holderOf(p.Detail),
+		return "dpkg's lock on " + node + " is held by " + holderOf(b.Detail),
 			model.Advise("Let it finish, then try again. Do not delete the lock.")
 	case "full":
-		return p.fullDisk(node)
+		return b.explainFullDisk(node)
 	case "gone":
-		return "the package archive of " + node + " no longer has " + names, again
+		return "the package archive of " + node + " no longer has " + names, requestAgain
 	case "unproved":
-		return "the updates of " + node + " also need " + names + ", which is held back or wasn't part of the earlier run", again
+		return "the updates of " + node + " also need " + names + ", which is held back or wasn't part of the earlier run", requestAgain
 	case "differs":
-		return "apt on " + node + " would now do something else than was planned, with " + names, again
+		return "apt on " + node + " would now do something else than was planned, with " + names, requestAgain
 	case "hold":
-		return names + " is now on hold on " + node, again
+		return names + " is now on hold on " + node, requestAgain
 	case "removed":
-		return names + " has been removed from " + node + " since the plan was made", again
+		return names + " has been removed from " + node + " since the plan was made", requestAgain
 	case "replaced":
-		return node + " has got " + names + " since the plan was made", again
+		return node + " has got " + names + " since the plan was made", requestAgain
 	case "deb-damaged", "deb-missing":
-		return "the kept file of " + names + " is " + strings.TrimPrefix(p.Kind, "deb-") + " on " + node,
+		return "the kept file of " + names + " is " + strings.TrimPrefix(b.Kind, "deb-") + " on " + node,
 			model.Advise("Request the command again, to see what can still go back.")
 	case "kernel-needed":
 		return names + " can no longer be removed from " + node + ": it runs, is needed, or has changed",
@@ -152,9 +163,9 @@ func (p Blocker) byKind(node string) (clause string, fix model.Advice) {
 	case "kernel-stays":
 		return "apt reported success on " + node + ", but didn't remove " + names, model.ReadOutput
 	case "download":
-		return node + " couldn't download the packages" + p.quoted(), model.Advise("Check that it reaches its package sources.")
+		return node + " couldn't download the packages" + b.quoted(), model.Advise("Check that it reaches its package sources.")
 	case "install":
-		return "apt failed on " + node + p.quoted(), model.ReadOutput
+		return "apt failed on " + node + b.quoted(), model.ReadOutput
 	case "missing":
 		return "apt reported success on " + node + ", but didn't install " + names, model.ReadOutput
 	}
@@ -162,42 +173,45 @@ func (p Blocker) byKind(node string) (clause string, fix model.Advice) {
 	return "alsbot can't read what apt printed on " + node, model.ReadOutput
 }
 
-// ofReading explains the problems that any read can meet. It returns "" for the others.
-func (p Blocker) ofReading(node string) (clause string, fix model.Advice) {
-	switch p.Kind {
+// explainReadProblem explains the problems that any read can meet. It returns "" for the others.
+func (b Blocker) explainReadProblem(node string) (clause string, fix model.Advice) {
+	switch b.Kind {
 	case unreachable:
-		return node + " is unreachable: " + printed.Printable(p.Detail, 200), p.fix.Or(model.Advise("Check that it is up and runs sshd."))
+		fix = b.fix.Or(model.Advise("Check that it is up and runs sshd."))
+		return node + " is unreachable: " + printed.Printable(b.Detail, 200), fix
 	case unanswered:
-		return node + " gave no answer: " + printed.Printable(p.Detail, 300), p.fix
+		return node + " gave no answer: " + printed.Printable(b.Detail, 300), b.fix
 	case "no-apt":
 		return node + " has no apt", model.Advise("alsbot patches only Debian and Ubuntu. Choose another node with --node.")
 	case "sudo":
-		return p.ofSudo(node)
+		return b.explainSudo(node)
 	case "dpkg":
 		return "dpkg can't list the packages of " + node, model.Advise("To see why, run %s there.", model.Typed("sudo dpkg --audit"))
 	case "interrupted":
 		clause = "dpkg was interrupted on " + node
 		// The script prints "-" if only dpkg's journal shows the interruption, and otherwise the packages.
-		if p.Detail != "-" {
-			clause = "dpkg has left " + p.names() + " half installed on " + node
+		if b.Detail != "-" {
+			clause = "dpkg has left " + b.names() + " half installed on " + node
 		}
 		return clause, model.Advise("Run %s there.", repair)
 	case "reinstall":
-		return "dpkg has left " + p.names() + " half installed on " + node, p.adviseOnPackages(reinstall)
+		return "dpkg has left " + b.names() + " half installed on " + node, b.adviseOnPackages(reinstall)
 	case "unremoved":
-		return "dpkg has left " + p.names() + " half removed on " + node, p.adviseOnPackages("sudo dpkg --remove")
+		return "dpkg has left " + b.names() + " half removed on " + node, b.adviseOnPackages("sudo dpkg --remove")
 	case "next-release":
-		own, later, _ := strings.Cut(p.Detail, " ")
-		own, later = printed.QuotedName(own, 20), printed.QuotedName(later, 20)
-		return node + " runs " + own + ", and apt would take its updates from the later release " + later,
+		const maxReleaseName = 20
+		present, later, _ := strings.Cut(b.Detail, " ")
+		present = printed.QuotedName(present, maxReleaseName)
+		later = printed.QuotedName(later, maxReleaseName)
+		return node + " runs " + present + ", and apt would take its updates from the later release " + later,
 			model.Advise("alsbot doesn't move a host to another release. Upgrade it by hand, or name only %s in apt's sources. %s lists them.",
-				own, model.Typed("apt-cache policy"))
+				present, model.Typed("apt-cache policy"))
 	case "refreshing":
 		return "another refresh of the package lists is still running on " + node, model.Advise("Let it finish, then try again.")
 	case "refresh":
-		return node + " couldn't refresh its package lists" + p.quoted(), refreshAdvice(p.Detail)
+		return node + " couldn't refresh its package lists" + b.quoted(), refreshAdvice(b.Detail)
 	case "simulation":
-		return "apt can't plan the updates of " + node + p.quoted(),
+		return "apt can't plan the updates of " + node + b.quoted(),
 			model.Advise("To see why, run %s there.", model.Typed("sudo apt-get -s dist-upgrade"))
 	}
 
@@ -207,48 +221,52 @@ func (p Blocker) ofReading(node string) (clause string, fix model.Advice) {
 // asksForPassword matches what sudo and sudo-rs print when they would ask for a password.
 var asksForPassword = regexp.MustCompile(`^ *$|password is required|authentication is required|sudo-rs: PAM error: Authentication token`)
 
-// ofSudo explains why sudo has refused.
-func (p Blocker) ofSudo(node string) (clause string, fix model.Advice) {
-	if asksForPassword.MatchString(p.Detail) {
+// explainSudo explains why sudo refused.
+func (b Blocker) explainSudo(node string) (clause string, fix model.Advice) {
+	if asksForPassword.MatchString(b.Detail) {
 		return "sudo asks for a password on " + node, model.Advise("Let alsbot's user run sudo there without a password.")
 	}
-	return "sudo doesn't work on " + node + p.quoted(),
+	return "sudo doesn't work on " + node + b.quoted(),
 		model.Advise("Fix that, so that alsbot's user can run %s there without a terminal.", model.Typed("sudo -n true"))
 }
 
 // packageList matches names of packages, and nothing that a shell would take for more than words.
 var packageList = regexp.MustCompile(`^` + namePattern + `( ` + namePattern + `)*$`)
 
-// adviseOnPackages advises a command that ends with the packages in the detail. People paste it, so it has no other text of a node.
-func (p Blocker) adviseOnPackages(command model.Typed) model.Advice {
+// adviseOnPackages advises to run a command, with the packages in the detail as its last arguments. People paste that command, so if
+// the detail is anything but a short list of packages, the advice names another command instead.
+func (b Blocker) adviseOnPackages(command model.Typed) model.Advice {
 	const maxLength = 300
-	if len(p.Detail) > maxLength || !packageList.MatchString(p.Detail) {
+	if len(b.Detail) > maxLength || !packageList.MatchString(b.Detail) {
 		return model.Advise("Run %s there, and do what it asks for.", model.Typed("sudo dpkg --audit"))
 	}
-	return model.Advise("Run %s there.", command+" "+model.Typed(shell.Names(strings.Fields(p.Detail)...)))
+	return model.Advise("Run %s there.", command+" "+model.Typed(shell.Names(strings.Fields(b.Detail)...)))
 }
 
 // names lists the packages in the detail, each with its version if it has one.
-func (p Blocker) names() string {
-	return strings.ReplaceAll(prose.UpToThree(printed.QuotedNames(strings.Fields(p.Detail))), "=", " ")
+func (b Blocker) names() string {
+	return strings.ReplaceAll(prose.UpToThree(printed.QuotedNames(strings.Fields(b.Detail))), "=", " ")
 }
 
 // quoted quotes the detail as the end of a sentence.
-func (p Blocker) quoted() string {
-	if p.Detail == "" {
+func (b Blocker) quoted() string {
+	if b.Detail == "" {
 		return ""
 	}
-	return ": " + printed.Quotation(p.Detail, 200)
+	return ": " + printed.Quotation(b.Detail, 200)
 }
 
-// fullDisk explains "MOUNT FREE NEEDED", whose sizes are in KiB.
-func (p Blocker) fullDisk(node string) (clause string, fix model.Advice) {
+// explainFullDisk explains a detail of the form "MOUNT FREE NEEDED", whose sizes are in KiB.
+func (b Blocker) explainFullDisk(node string) (clause string, fix model.Advice) {
 	var mount string
 	var free, needed int64
-	_, _ = fmt.Sscan(p.Detail, &mount, &free, &needed) // Without the numbers, the filesystem is still too full.
+	_, _ = fmt.Sscan(b.Detail, &mount, &free, &needed) // Without the numbers, the filesystem is still too full.
+
+	const kib = 1024
+	const maxMountName = 60
 	clause = fmt.Sprintf("%s is too full on %s: %s are free, and the updates need %s",
-		cmp.Or(printed.QuotedName(mount, 60), "a disk"), node, prose.Size(free<<10), prose.Size(needed<<10))
-	if !p.IsFullKernelDisk() {
+		cmp.Or(printed.QuotedName(mount, maxMountName), "a disk"), node, prose.Size(free*kib), prose.Size(needed*kib))
+	if !b.IsFullKernelDisk() {
 		return clause, model.Advise("Free some space there. %s removes apt's downloads.", model.Typed("sudo apt-get clean"))
 	}
 	return clause, model.Advise("Free some space there. %s removes old kernels. With os.remove_old_kernels in the config, alsbot does that.",

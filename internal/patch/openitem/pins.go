@@ -15,9 +15,11 @@ import (
 
 const pinDirectory = "/etc/apt/preferences.d"
 
-// describeLeak words the pins that don't hold for one reason.
+// describeLeak describes apt pins that don't keep other installers away from a held version, and says what a person can do about it.
+// All items of the group have the same cause.
 func (l List) describeLeak(s *Statement, g group) {
-	pin, leak := "the pin against "+failedhost.Named(g.subjects), g.first.Leak
+	pin := "the pin against " + failedhost.Named(g.subjects)
+	leak := g.first.Leak
 	s.Label = pin + " doesn't hold"
 	s.Text = s.Label + " on " + g.nodes
 	policy := model.Typed("apt-cache policy " + shell.Names(machine.PackageOf(g.subjects[0])))
@@ -41,24 +43,31 @@ func (l List) describeLeak(s *Statement, g group) {
 	s.Advice = model.Advice{Text: s.ByHand}.And(model.Offer("To check again, type %s.", s.Do))
 }
 
-// WithSpread returns the list with a way back for each host that has a victim's versions, and that now fails in the same way.
-// unhealthy has the hosts that answer and fail their checks.
+// WithSpread returns the list with a rollback plan for each host that has the suspect versions of a failed host, and that now fails
+// too. If the host lost one of the same services, the item of that service gets the plan. Otherwise the item of the suspect update
+// gets it, if the host is in unhealthy, which contains the hosts that answer and fail their checks.
 func (l List) WithSpread(unhealthy ...string) List {
 	l.Items = slices.Clone(l.Items)
-	for at, suspect := range l.Items {
-		for _, one := range suspect.Spread {
-			failed := slices.IndexFunc(l.Items, func(item machine.ShownItem) bool {
-				isAmong := func(unit string) bool { return slices.Contains(item.Subjects, baseline.Short(unit)) }
-				return item.Kind == machine.FailedService && item.Node == one.Host && slices.ContainsFunc(one.Lost, isAmong)
-			})
+	for i, item := range l.Items {
+		for _, spread := range item.Spread {
+			sameFailure := slices.IndexFunc(l.Items, func(other machine.ShownItem) bool { return isSameFailure(other, spread) })
 			switch {
-			case failed >= 0:
-				l.Items[failed].Rollback = &one.Rollback
-			case slices.Contains(unhealthy, one.Host) && l.Items[at].Rollback == nil:
-				l.Items[at].Rollback = &one.Rollback
+			case sameFailure >= 0:
+				l.Items[sameFailure].Rollback = &spread.Rollback
+			case slices.Contains(unhealthy, spread.Host) && l.Items[i].Rollback == nil:
+				l.Items[i].Rollback = &spread.Rollback
 			}
 		}
 	}
 
 	return l
+}
+
+// isSameFailure reports whether an item says that the host to which a suspect update has spread lost a service that the failed host
+// lost too.
+func isSameFailure(item machine.ShownItem, spread machine.Spread) bool {
+	if item.Kind != machine.FailedService || item.Node != spread.Host {
+		return false
+	}
+	return slices.ContainsFunc(spread.Lost, func(unit string) bool { return slices.Contains(item.Subjects, baseline.Short(unit)) })
 }

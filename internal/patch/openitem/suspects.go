@@ -10,21 +10,23 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file words suspect updates.
+// This file describes suspect updates.
 
-// suspects names suspect versions or patches, with their verb. Several versions are named only by their packages.
-func suspects(subjects []string) string {
+// updatesAre begins a clause about some versions or patches, up to its verb: "the update X is". Several versions are named only by
+// their packages.
+func updatesAre(subjects []string) string {
 	if len(subjects) == 1 {
 		return "the update " + subjects[0] + " is"
 	}
 	return "the updates " + prose.Series(prose.Unique(machine.PackagesOf(subjects))) + " are"
 }
 
-// SuspectClause says that the versions or patches of an item are suspect, and why. passed is Blame.Passed.
+// SuspectClause says that the versions or patches of an item are suspect, and why. passed is true if no host failed, and the versions
+// are suspect only because somebody undid them. failedHosts is the text that names the hosts.
 func SuspectClause(item machine.Item, passed bool, failedHosts string) string {
-	what := suspects(item.Subjects) + " suspect"
+	what := updatesAre(item.Subjects) + " suspect"
 	if item.IsAboutPackages() {
-		what = suspects(item.Subjects) + " held back as suspect"
+		what = updatesAre(item.Subjects) + " held back as suspect"
 	}
 
 	them := itOrThem(len(item.Subjects))
@@ -38,7 +40,8 @@ func SuspectClause(item machine.Item, passed bool, failedHosts string) string {
 	return what + ": " + failedHosts + " failed with " + them + " in run " + item.Run
 }
 
-// HowToRelease says how versions that are held back get onto a cluster after all. No button may install them.
+// HowToRelease says how a person installs versions that are held back on a cluster after all. The advice has no button, because no
+// button may install them.
 func HowToRelease(cluster string, versions []string) model.Advice {
 	names := prose.Unique(machine.PackagesOf(versions))
 	install := model.Cluster{Name: cluster}.Command("os patch", names[0])
@@ -49,41 +52,45 @@ func HowToRelease(cluster string, versions []string) model.Advice {
 	return advice
 }
 
-// describeSuspects words the suspect updates of one run.
+// describeSuspects describes the suspect updates of one run.
 func (l List) describeSuspects(s *Statement, g group) {
+	// first stands for the whole group, with the versions of all items under the names of their source packages.
 	first, nodes := g.first, g.nodes
 	first.Subjects = g.subjects
 	first.Subjects = first.BySource()
+
 	s.Label = "suspect update"
 	s.Text = SuspectClause(first.Item, first.Undone, nodes)
-	s.Brief = suspects(first.Subjects) + " suspect"
-	updates := l.command("os", "status")
+	s.Brief = updatesAre(first.Subjects) + " suspect"
+	showUpdates := l.command("os", "status")
 
 	switch {
 	case !first.IsAboutPackages():
 		s.offerToShow("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
 	case first.Unproven:
 		s.Label = "unproven update"
-		s.Text = suspects(first.Subjects) + " unproven, so the next patch tries " + itOrThem(len(first.Subjects)) + " on " + nodes + " first"
-		s.Brief = suspects(first.Subjects) + " unproven"
-		s.offerToShow("To see what waits", updates)
+		s.Text = updatesAre(first.Subjects) + " unproven, so the next patch tries " + itOrThem(len(first.Subjects)) + " on " + nodes + " first"
+		s.Brief = updatesAre(first.Subjects) + " unproven"
+		s.offerToShow("To see what waits", showUpdates)
 	case len(first.Together) > 0:
-		s.offerToShow("To find out which of them are innocent", updates)
+		s.offerToShow("To find out which of them are innocent", showUpdates)
 	default:
 		s.offerToShow("To see why", model.Typed("run "+first.Run))
 		s.Advice = model.Advise("%s %s", s.Advice, HowToRelease(l.Cluster, g.subjects))
 	}
 }
 
-// RollbackPlan returns the way back of the list's first victim that is out of service.
-func (l List) RollbackPlan() (w machine.RollbackPlan, found bool) {
-	if i := slices.IndexFunc(l.Items, func(item machine.ShownItem) bool { return item.Rollback != nil }); i >= 0 {
-		return *l.Items[i].Rollback, true
+// RollbackPlan returns the rollback plan of the list's first failed host that is out of service.
+func (l List) RollbackPlan() (plan machine.RollbackPlan, found bool) {
+	for _, item := range l.Items {
+		if item.Rollback != nil {
+			return *item.Rollback, true
+		}
 	}
-	return w, false
+	return plan, false
 }
 
-// Passed returns the list for nodes that have just passed their checks, and so need no way back.
+// Passed returns the list without its rollback plans. It is for nodes that have just passed their checks, and so need none.
 func (l List) Passed() List {
 	l.Items = slices.Clone(l.Items)
 	for i := range l.Items {
@@ -92,11 +99,12 @@ func (l List) Passed() List {
 	return l
 }
 
-// describeRestartRisk words the old code or the reboot of hosts on which a restart would repeat one that has failed.
+// describeRestartRisk describes the old code or the missing reboot of hosts that must not restart a service, because the same restart
+// failed on another host.
 func (l List) describeRestartRisk(s *Statement, g group) {
-	h := *g.first.RestartRisk
-	s.Label = baseline.Short(h.Name) + " must not restart with " + failedhost.Named(h.Versions())
-	s.Text = failedhost.RestartRiskClause(h, g.nodes)
+	risk := *g.first.RestartRisk
+	s.Label = baseline.Short(risk.Name) + " must not restart with " + failedhost.Named(risk.Versions())
+	s.Text = failedhost.RestartRiskClause(risk, g.nodes)
 	if g.first.Kind == machine.NeedsReboot {
 		s.Label = "reboot left out"
 		s.Text = "a reboot has to wait, because " + s.Text
@@ -104,16 +112,18 @@ func (l List) describeRestartRisk(s *Statement, g group) {
 
 	if len(g.first.Corrected) > 0 {
 		install := l.command(append([]string{"os", "patch"}, g.first.Corrected...)...)
-		s.offer("To install the newer version", model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}.ScheduleOr(install))
+		cluster := model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}
+		s.offer("To install the newer version", cluster.ScheduleOr(install))
 		return
 	}
 
-	fix := failedhost.Fix(h, s.Nodes)
+	fix := failedhost.Fix(risk, s.Nodes)
 	s.offerToShow("To check again", l.command("os", "status"))
-	s.ByHand, s.Advice = fix.Text, fix.And(s.Advice)
+	s.ByHand = fix.Text
+	s.Advice = fix.And(s.Advice)
 }
 
-// Hazardous returns the list with only the items that a failed restart keeps open.
+// Hazardous returns the list with only the items that stay open because of a restart risk.
 func (l List) Hazardous() List {
 	return l.Where(func(item machine.ShownItem) bool { return item.RestartRisk != nil })
 }

@@ -1,5 +1,5 @@
-// Package skipped keeps which updates or patches a run leaves out, and words that with the reasons and the command that installs them.
-// Suspect versions have package suspect instead, because no command is offered for them. The package is pure.
+// Package skipped records which updates or patches a run leaves out, and describes them with the reasons and the command that installs
+// them. Suspect versions belong to package suspect instead, because no command is offered for them. The package is pure.
 package skipped
 
 import (
@@ -13,15 +13,15 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// List has the names of the packages or patches that stay out, by reason.
+// List contains the names of the packages or patches that a run leaves out, by reason.
 type List map[model.Omission][]string
 
-// keyPrefix comes before the reason in the key of a fact or a finding. Release 1.3.0 has stored such keys.
+// keyPrefix comes before the reason in the key of a fact or a finding. Release 1.3.0 stored such keys.
 const keyPrefix = "os-first:"
 
 func keyOf(why model.Omission) string { return keyPrefix + string(why) }
 
-// group is the reasons that share a finding. The first is in its key.
+// group contains the reasons that share a finding. The key of that finding is made from the first reason.
 type group []model.Omission
 
 var (
@@ -32,14 +32,14 @@ var (
 	reasons = slices.Concat(dropped, lacking, untested)
 )
 
-// Add notes that something stays out.
+// Add records that a package or a patch is left out.
 func (l List) Add(why model.Omission, name string) {
 	if !slices.Contains(l[why], name) {
 		l[why] = append(l[why], name)
 	}
 }
 
-// Why returns the reason for which something stays out, or "".
+// Why returns the reason for which a package or a patch is left out, or "".
 func (l List) Why(name string) model.Omission {
 	for _, why := range reasons {
 		if slices.Contains(l[why], name) {
@@ -53,11 +53,17 @@ func (l List) Why(name string) model.Omission {
 func (l List) Only(keep func(name string) bool) List {
 	kept := maps.Clone(l)
 	for why, names := range l {
-		kept[why] = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !keep(name) })
+		kept[why] = nil
+		for _, name := range names {
+			if keep(name) {
+				kept[why] = append(kept[why], name)
+			}
+		}
 	}
 	return kept
 }
 
+// names returns what is left out for any reason of a group, each name once.
 func (l List) names(g group) (names []string) {
 	for _, why := range g {
 		names = append(names, l[why]...)
@@ -69,8 +75,8 @@ func (l List) names(g group) (names []string) {
 func Of(p model.Plan) List {
 	l := List{}
 	for _, why := range reasons {
-		if f := p.FactByKey(keyOf(why)); f.Value != "" {
-			l[why] = f.Items()
+		if fact := p.FactByKey(keyOf(why)); fact.Value != "" {
+			l[why] = fact.Items()
 		}
 	}
 	return l
@@ -84,52 +90,47 @@ func IsKey(key string) bool {
 // IsAboutUntested reports whether a finding names the updates that haven't passed their test yet.
 func IsAboutUntested(f model.Finding) bool { return f.Key == keyOf(untested[0]) }
 
-// Waits reports whether a plan leaves out something that its request asks for, also as suspect.
+// Waits reports whether a plan leaves out something that its request asks for. Versions that are held back as suspect count too.
 func Waits(p model.Plan) bool { return len(Of(p)) > 0 || p.FactByKey(model.FactHeldBack).Value != "" }
 
-// inTest has the reasons that end by themselves while staging works.
+// inTest contains the reasons that end by themselves as long as staging works.
 var inTest = group{model.NotThere, model.TooNew, model.Interrupted, model.NewlyOffered}
 
-// OnlyAwaitsTests reports whether all that stays out only needs more time.
+// OnlyAwaitsTests reports whether everything that is left out only needs more time for its test.
 func (l List) OnlyAwaitsTests() bool { return len(l.names(inTest)) == len(l.names(reasons)) }
 
 // Installer returns the command that installs some packages or patches now. It returns "" if there is none.
 type Installer func(names []string) model.Typed
 
-// Note puts a list into a plan, in place of the one that it had. The facts have all names.
+// Note puts a list into a plan as facts and warnings, and replaces the list that the plan had. The facts contain all names.
 func (l List) Note(p *model.Plan, c model.Cluster, install Installer) {
 	p.Facts = slices.DeleteFunc(p.Facts, func(f model.Fact) bool { return IsKey(f.Key) })
 	p.Findings = slices.DeleteFunc(p.Findings, func(f model.Finding) bool { return IsKey(f.Key) })
+
 	for _, why := range reasons {
 		if len(l[why]) > 0 {
 			p.Facts = append(p.Facts, model.Fact{Key: keyOf(why), Name: "left out" + inBrackets(why, c.Tested), Value: prose.JoinAll(l[why])})
 		}
 	}
+
 	p.Findings = slices.Insert(p.Findings, 0, l.Findings(c, install)...)
 }
 
 // Findings returns the warnings about a list, each with the command that installs what it names.
-func (l List) Findings(c model.Cluster, install Installer) (found []model.Finding) {
-	add := func(g group, text, offer string, first model.Advice) {
-		isHarmful := func(name string) bool { return slices.Contains(l[model.Harmful], name) }
-		if names := slices.DeleteFunc(l.names(g), isHarmful); len(names) > 0 && install(names) != "" {
-			advice := model.Offer(offer, install(names))
-			if c.Tested != nil && g[0] != model.Lacking { // No button skips a test that staging could still give.
-				advice = model.Advise(offer, install(names))
-			}
-			first = first.And(advice)
-		}
-		found = append(found, model.Finding{Level: model.Warn, Key: keyOf(g[0]), Volatile: true, Text: text, Fix: first})
+func (l List) Findings(c model.Cluster, install Installer) (findings []model.Finding) {
+	add := func(g group, text string, fix model.Advice) {
+		findings = append(findings, model.Finding{Level: model.Warn, Key: keyOf(g[0]), Volatile: true, Text: text, Fix: fix})
 	}
 
 	const withoutTest = "To install without a test, type %s."
-	t := c.Tested
+	test := c.Tested
 	if len(l.names(dropped)) > 0 {
-		offer := "To install what is offered now, type %s."
-		if t != nil {
-			offer = withoutTest
+		format := "To install what is offered now, type %s."
+		if test != nil {
+			format = withoutTest
 		}
-		add(dropped, "Left out: "+l.withReasons(dropped, t), offer, model.Advice{})
+		fix := l.withInstallCommand(model.Advice{}, c, dropped, format, install)
+		add(dropped, "Left out: "+l.withReasons(dropped, test), fix)
 	}
 
 	if names := l.names(lacking); len(names) > 0 {
@@ -137,76 +138,131 @@ func (l List) Findings(c model.Cluster, install Installer) (found []model.Findin
 		if len(names) == 1 {
 			them = "it"
 		}
-		add(lacking, "@"+t.On+" lacks "+prose.UpToThree(names)+", and can't test "+them, withoutTest, model.Advice{})
+		fix := l.withInstallCommand(model.Advice{}, c, lacking, withoutTest, install)
+		add(lacking, "@"+test.On+" lacks "+prose.UpToThree(names)+", and can't test "+them, fix)
 	}
 
 	if len(l.names(untested)) > 0 {
-		var check model.Advice
-		if status := (model.Cluster{Name: t.On}).Command("status"); !t.Known {
-			check = model.Advise("Check %s, then type %s.", status, model.Typed("retry "+c.Run))
-		} else if len(l[model.Broken])+len(l[model.Unread]) > 0 && !t.Hidden {
-			check = model.Advise("Check %s.", status)
-		}
-		add(untested, "Left out as untested: "+l.withReasons(untested, t), withoutTest, check)
+		fix := l.withInstallCommand(l.adviseOnStaging(c), c, untested, withoutTest, install)
+		add(untested, "Left out as untested: "+l.withReasons(untested, test), fix)
 	}
 
-	return found
+	return findings
 }
 
-// withReasons names what stays out for some reasons, each name once.
-func (l List) withReasons(g group, t *model.Tested) string {
-	var order, said []string
-	names := map[string][]string{}
+// withInstallCommand appends to an advice the command that installs what is left out for a group of reasons. format is the sentence
+// for that command. The command never names what is suspect on staging. If there is no command, the advice stays as it is.
+func (l List) withInstallCommand(advice model.Advice, c model.Cluster, g group, format string, install Installer) model.Advice {
+	isHarmful := func(name string) bool { return slices.Contains(l[model.Harmful], name) }
+	names := slices.DeleteFunc(l.names(g), isHarmful)
+	if len(names) == 0 {
+		return advice
+	}
+
+	command := install(names)
+	if command == "" {
+		return advice
+	}
+
+	// No button skips a test that staging could still give.
+	if skipsPossibleTest := c.Tested != nil && g[0] != model.Lacking; skipsPossibleTest {
+		return advice.And(model.Advise(format, command))
+	}
+	return advice.And(model.Offer(format, command))
+}
+
+// adviseOnStaging asks for a check of the staging cluster, if a problem there keeps updates untested. Otherwise the advice is empty.
+func (l List) adviseOnStaging(c model.Cluster) model.Advice {
+	test := c.Tested
+	status := model.Cluster{Name: test.On}.Command("status")
+	if !test.Known {
+		return model.Advise("Check %s, then type %s.", status, model.Typed("retry "+c.Run))
+	}
+
+	hasProblem := len(l[model.Broken]) > 0 || len(l[model.Unread]) > 0
+	if hasProblem && !test.Hidden {
+		return model.Advise("Check %s.", status)
+	}
+	return model.Advice{}
+}
+
+// withReasons names what is left out for a group of reasons, with the reason in brackets. Each name appears only with its first reason.
+func (l List) withReasons(g group, test *model.Tested) string {
+	var texts, listed []string
+	namesByText := map[string][]string{}
 	for _, why := range g {
 		for _, name := range l[why] {
-			if !slices.Contains(said, name) {
-				words := inBrackets(why, t)
-				order = append(order, words)
-				names[words] = append(names[words], name)
-				said = append(said, name)
+			if slices.Contains(listed, name) {
+				continue
 			}
+
+			text := inBrackets(why, test)
+			texts = append(texts, text)
+			namesByText[text] = append(namesByText[text], name)
+			listed = append(listed, name)
 		}
 	}
 
 	var parts []string
-	for _, words := range prose.Unique(order) {
-		parts = append(parts, prose.UpToThree(names[words])+words)
+	for _, text := range prose.Unique(texts) {
+		parts = append(parts, prose.UpToThree(namesByText[text])+text)
 	}
 
 	return strings.Join(parts, "; ")
 }
 
-// inBrackets words a reason, to follow a list of names. It says nothing about the state of a cluster that some readers may not see.
-func inBrackets(why model.Omission, t *model.Tested) string {
-	words := map[model.Omission]string{
-		model.Gone:          "the approved version is no longer offered",
-		model.NotMissing:    "installed or withdrawn since the request",
-		model.NeedsDropped:  "needs a version that is left out",
-		model.KeptBack:      "now held back or removed on a host",
-		model.Unapproved:    "new since the request",
-		model.NeedsUntested: "needs an untested package",
-	}[why]
-
-	if words == "" && t != nil && !t.Hidden {
-		service := printed.Printable(t.Services[why], 60)
-		words = map[model.Omission]string{
-			model.Lacking:      "not on @" + t.On,
-			model.NotThere:     "not yet on @" + t.On,
-			model.Unread:       "@" + t.On + " can't be read",
-			model.Harmful:      "suspect on @" + t.On,
-			model.Broken:       t.Blocker(),
-			model.NotRunning:   "doesn't run on @" + t.On + " yet",
-			model.Interrupted:  "tested for less than " + t.Time() + " since " + cmp.Or(service, "a service") + " last failed or restarted",
-			model.NewlyOffered: "offered for less than " + t.Time(),
-			model.TooNew:       "tested for less than " + t.Time(),
-		}[why]
-	}
-
-	if words == "" {
-		return ""
-	}
-	return " (" + words + ")"
+// reasonTexts describes the reasons that say nothing about the state of staging.
+var reasonTexts = map[model.Omission]string{
+	model.Gone:          "the approved version is no longer offered",
+	model.NotMissing:    "installed or withdrawn since the request",
+	model.NeedsDropped:  "needs a version that is left out",
+	model.KeptBack:      "now held back or removed on a host",
+	model.Unapproved:    "new since the request",
+	model.NeedsUntested: "needs an untested package",
 }
 
-// NothingLeft is why a run has no work, if all that it was to install has been dropped.
+// inBrackets describes a reason in brackets, to follow a list of names. It returns "" if it has nothing to say, or if the reason is
+// about the state of a staging cluster that some readers may not see.
+func inBrackets(why model.Omission, test *model.Tested) string {
+	text := reasonTexts[why]
+	mayDescribeStaging := test != nil && !test.Hidden
+	if text == "" && mayDescribeStaging {
+		text = stagingReason(why, test)
+	}
+
+	if text == "" {
+		return ""
+	}
+	return " (" + text + ")"
+}
+
+// stagingReason describes a reason that is about the state of staging. It returns "" for any other reason.
+func stagingReason(why model.Omission, test *model.Tested) string {
+	switch why {
+	case model.Lacking:
+		return "not on @" + test.On
+	case model.NotThere:
+		return "not yet on @" + test.On
+	case model.Unread:
+		return "@" + test.On + " can't be read"
+	case model.Harmful:
+		return "suspect on @" + test.On
+	case model.Broken:
+		return test.Blocker()
+	case model.NotRunning:
+		return "doesn't run on @" + test.On + " yet"
+	case model.Interrupted:
+		const maxServiceName = 60
+		service := cmp.Or(printed.Printable(test.Services[why], maxServiceName), "a service")
+		return "tested for less than " + test.Time() + " since " + service + " last failed or restarted"
+	case model.NewlyOffered:
+		return "offered for less than " + test.Time()
+	case model.TooNew:
+		return "tested for less than " + test.Time()
+	default:
+		return ""
+	}
+}
+
+// NothingLeft is the reason why a run has no work, if everything that it was to install was dropped.
 const NothingLeft = "none of the planned updates is left"
