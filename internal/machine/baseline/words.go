@@ -15,18 +15,18 @@ import (
 
 // This file fills in the words of the table of parts. No decision depends on them.
 
-// Words says what a loss or a hazard is, and what to do about it.
+// Words says what a loss or a restart risk is, and what to do about it.
 //
 // The table's texts have placeholders: {name} is what a person calls the thing, and {plain} is its name in a command. {where} is
 // "on web1" or "there", and {host} is "web1". {port}, {detail}, {quotation}, {was}, {is} and {path} are the further facts.
 type Words struct {
 	Clause string
-	// Fix is "" if the cure is a restart of the service. If there is a Command to run on the host, Fix is a format with one %s.
+	// Fix is "" if a restart of the service repairs the loss. If there is a Command to run on the host, Fix is a format with one %s.
 	Fix, Command string
 	// Key is the key of the config that makes a roll accept the finding, and Entry is what roll.ignore would have to list.
 	Key   Key
 	Entry string
-	// IfRebooted says what a reboot does to a host with a hazard.
+	// IfRebooted says what a reboot does to a host with a restart risk.
 	IfRebooted string
 	// Retried says, after "which", why a service or a container with a loss got its one restart.
 	Retried string
@@ -44,7 +44,7 @@ const (
 // maxQuotation is how many characters a sentence quotes from a host.
 const maxQuotation = 140
 
-// CalledSites returns what a sentence calls one or several sites.
+// CalledSites returns what a sentence calls one or several sites, such as "the site example.com". names must not be empty.
 func CalledSites(names []string) string {
 	var plain []string
 	for _, name := range names {
@@ -61,7 +61,7 @@ func CalledSites(names []string) string {
 	return "the site " + plain[0]
 }
 
-// Called returns what a sentence calls a unit, a container or a site.
+// Called returns what a sentence calls a unit, a container or a site, such as "nginx" or "the container shop".
 func Called(name string) string {
 	if IsSite(name) {
 		return CalledSites([]string{name})
@@ -94,7 +94,7 @@ func (loss Loss) Subject() string {
 	return cmp.Or(Brief(loss.Name), "systemd")
 }
 
-// Brief is Plain for a sentence.
+// Brief returns a name without its suffix, as Plain does, but says "the default site" for the site that has no name.
 func Brief(name string) string {
 	if name == defaultSite {
 		return Called(name)
@@ -102,12 +102,15 @@ func Brief(name string) string {
 	return Plain(name)
 }
 
-// Words returns the words for a loss. where is "on web1", or "there".
+// Words returns the words for a loss, with the placeholders filled in. where is "on web1" or "there", and host is "web1".
 func (loss Loss) Words(where, host string) Words {
+	// The words of the loss's own part are preferred. Otherwise those of the first part that has the kind are used.
 	var words Words
 	for _, p := range parts {
-		if own, has := p.losses[loss.Kind]; has && (words.Clause == "" || p.name == loss.Part) {
-			words = own
+		candidate, isListed := p.losses[loss.Kind]
+		isPreferred := words.Clause == "" || p.name == loss.Part
+		if isListed && isPreferred {
+			words = candidate
 		}
 	}
 
@@ -125,27 +128,40 @@ func (loss Loss) Words(where, host string) Words {
 	return words.filled(loss, where, host)
 }
 
-// Words returns the words for a hazard. where is "on web1 and web2".
-func (h RestartRisk) Words(where string) Words {
+// Words returns the words for a restart risk, with the placeholders filled in. where names the hosts, as in "on web1 and web2".
+func (risk RestartRisk) Words(where string) Words {
 	var words Words
 	for _, p := range parts {
-		words = cmp.Or(words, p.risks[h.Kind])
+		words = cmp.Or(words, p.risks[risk.Kind])
 	}
 	words.IfRebooted = cmp.Or(words.IfRebooted, "It stays down after the reboot, and the roll then stops")
-	return words.filled(Loss{Name: h.Name, Port: h.Port, Detail: h.Complaint + h.User}, where, "")
+
+	// A risk has either a complaint or a user, and never both.
+	facts := Loss{Name: risk.Name, Port: risk.Port, Detail: risk.Complaint + risk.User}
+	return words.filled(facts, where, "")
 }
 
+// filled returns the words with their placeholders replaced by the fields of facts, and by where and host.
+// The names in Command are quoted for a shell.
 func (w Words) filled(facts Loss, where, host string) Words {
-	fill := strings.NewReplacer("{name}", Called(facts.Name), "{plain}", Plain(facts.Name), "{where}", where, "{host}", host,
-		"{was}", fmt.Sprint(facts.Was), "{is}", fmt.Sprint(facts.Is), "{path}", facts.Path,
-		"{port}", strconv.Itoa(facts.Port), "{detail}", Short(facts.Detail), "{quotation}", printed.Quotation(facts.Detail, maxQuotation))
-	w.Entry = cmp.Or(w.Entry, "{plain}")
-	for _, text := range []*string{&w.Clause, &w.Fix, &w.Entry} {
-		*text = fill.Replace(*text)
-	}
+	fill := strings.NewReplacer(
+		"{name}", Called(facts.Name),
+		"{plain}", Plain(facts.Name),
+		"{where}", where,
+		"{host}", host,
+		"{was}", fmt.Sprint(facts.Was),
+		"{is}", fmt.Sprint(facts.Is),
+		"{path}", facts.Path,
+		"{port}", strconv.Itoa(facts.Port),
+		"{detail}", Short(facts.Detail),
+		"{quotation}", printed.Quotation(facts.Detail, maxQuotation),
+	)
+	w.Clause = fill.Replace(w.Clause)
+	w.Fix = fill.Replace(w.Fix)
+	w.Entry = fill.Replace(cmp.Or(w.Entry, "{plain}"))
 
 	name := shell.Names(Plain(facts.Name))
-	if strings.HasPrefix(facts.Name, "-") {
+	if strings.HasPrefix(facts.Name, "-") { // The command must not take the name for an option.
 		name = "-- " + name
 	}
 
@@ -153,7 +169,7 @@ func (w Words) filled(facts Loss, where, host string) Words {
 	return w
 }
 
-// GapClauses says what can't be compared. where returns the hosts that have a gap, as in "on web1", or "" if none has it.
+// GapClauses returns a clause for each gap that some host has. where returns the hosts that have a gap, as in "on web1", or "".
 func GapClauses(where func(Gap) string) (clauses []string) {
 	for _, p := range parts {
 		for _, gap := range slices.Sorted(maps.Keys(p.gaps)) {

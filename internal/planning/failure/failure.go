@@ -1,10 +1,9 @@
-// Package failure says whether a step has failed and why, in words for people. It looks only at the result of the step, and not
-// at the effect on the cluster.
+// Package failure says whether a step failed and why, in words for people. It examines only the result of the step, and not the
+// effect on the cluster.
 package failure
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -19,9 +18,9 @@ import (
 // Cause says why a step failed. The Finding has the level Stop, a Text that can be shown alone, and a Fix if one is known.
 type Cause struct {
 	model.Finding
-	// Reason is a clause like Text, for places that show step and node already. It is set only if the criterion has an Expect.
+	// Reason is a clause like Text, for messages that show step and node already. It is set only if the criterion has an Expect.
 	Reason string
-	// AtPrompt is true if the command has waited for an answer.
+	// AtPrompt is true if the command waited for an answer.
 	AtPrompt bool
 }
 
@@ -29,7 +28,7 @@ type Cause struct {
 type criterion struct {
 	complete bool          // An output that is cut off is a failure.
 	expect   *model.Expect // If this is set, it replaces the rules for kato's output.
-	subject  string        // With expect, this names step and node, since a step that didn't run has no result that does.
+	subject  string        // With expect, this names step and node, because a step that didn't run has no result that names them.
 	command  string        // Without expect, the text has this command in the place of step and node.
 }
 
@@ -40,7 +39,7 @@ var (
 	CompleteOutput = criterion{complete: true}
 )
 
-// CleanExitOf is CleanExit for a text that names a command, and not the step and its node. command may be "".
+// CleanExitOf returns CleanExit, with texts that name a command instead of the step and its node. If command is "", it is CleanExit.
 func CleanExitOf(command string) criterion { return criterion{command: command} }
 
 // ExpectationOf requires what the Expect of a step says, or status 0 if it has none. Use it for procedures and hooks, whose
@@ -49,57 +48,69 @@ func ExpectationOf(s model.Step) criterion {
 	return criterion{expect: cmp.Or(s.Expect, &model.Expect{}), subject: s.Name + " on " + model.NodeName(s.Node)}
 }
 
-// Why says why the result of a step doesn't meet a criterion. failed is false if it does. That doesn't prove that the
+// Why says why the result of a step doesn't meet a criterion. failed is false if the result meets it. That doesn't prove that the
 // step had its effect: only a new reading of the cluster does.
-func Why(r model.Result, by criterion) (f Cause, failed bool) {
-	stop := func(text string, fix model.Advice) model.Finding {
-		return model.Finding{Level: model.Stop, Text: text, Fix: fix, Nodes: []string{r.Node}}
-	}
-	if by.expect != nil {
-		reason, unmet := firstUnmet(*by.expect, r)
-		switch {
-		case reason == "":
-			return Cause{}, false
-		case unmet.Else != "":
-			fix := model.Advice{Text: prose.Sentence(unmet.Fix)}
-			return Cause{Finding: stop(reason, fix), Reason: reason}, true
-		}
-		return Cause{Finding: stop(by.subject+": "+reason, r.Fix.AsSentence()), Reason: reason}, true
+func Why(r model.Result, required criterion) (why Cause, failed bool) {
+	if required.expect != nil {
+		return whyUnexpected(r, *required.expect, required.subject)
 	}
 
-	text, fix := uncleanExit(r, by.command)
-	if text == "" && by.complete {
+	text, fix := uncleanExit(r, required.command)
+	if text == "" && required.complete {
 		text = incompleteOutput(r)
 	}
-
 	if text == "" {
 		return Cause{}, false
 	}
 
-	_, asks := kato.Prompt(r.Output)
-	return Cause{Finding: stop(text, fix), AtPrompt: asks}, true
+	_, atPrompt := kato.Prompt(r.Output)
+	return Cause{Finding: stopFinding(r, text, fix), AtPrompt: atPrompt}, true
 }
 
-// Occurred is short for Why where the reason doesn't matter.
-func Occurred(r model.Result, by criterion) bool {
-	_, failed := Why(r, by)
+// whyUnexpected says why the result of a step doesn't meet an Expect. failed is false if the result meets it.
+// subject names step and node. The text begins with it, unless the Expect has its own text for the failure.
+func whyUnexpected(r model.Result, expect model.Expect, subject string) (why Cause, failed bool) {
+	reason, unmet := firstUnmet(expect, r)
+	if reason == "" {
+		return Cause{}, false
+	}
+
+	if unmet.Else != "" {
+		fix := model.Advice{Text: prose.Sentence(unmet.Fix)}
+		return Cause{Finding: stopFinding(r, reason, fix), Reason: reason}, true
+	}
+	return Cause{Finding: stopFinding(r, subject+": "+reason, r.Fix.AsSentence()), Reason: reason}, true
+}
+
+// stopFinding returns a finding of the level Stop about the node of a result.
+func stopFinding(r model.Result, text string, fix model.Advice) model.Finding {
+	return model.Finding{Level: model.Stop, Text: text, Fix: fix, Nodes: []string{r.Node}}
+}
+
+// Occurred reports whether the result of a step fails a criterion. Use Why to learn the reason too.
+func Occurred(r model.Result, required criterion) bool {
+	_, failed := Why(r, required)
 	return failed
 }
 
-// uncleanExit has the rules of CleanExit, the most specific first. text is "" if the result meets them.
+// uncleanExit says why a result fails CleanExit, by the most specific rule that applies. text is "" if the result meets CleanExit.
+// The text names command, or the step and its node if command is "".
 func uncleanExit(r model.Result, command string) (text string, fix model.Advice) {
 	subject := cmp.Or(command, r.Step+" on "+model.NodeName(r.Node))
-	prompt, asks := kato.Prompt(r.Output)
+	prompt, atPrompt := kato.Prompt(r.Output)
 	complaint := kato.Complaint(r.Output)
+	hasExitStatus := r.Trouble == ""
+	// Plain hosts have no kato, so a missing command there is another command.
+	lacksKato := hasExitStatus && MissingKato(r) && !model.IsHostName(r.Node)
+
 	switch {
-	// Trouble is set if the step has no exit status. Plain hosts have no kato, so a missing command there is another one.
-	case r.Trouble == "" && MissingKato(r) && !model.IsHostName(r.Node):
+	case lacksKato:
 		return "kato not found on " + model.NodeName(r.Node),
 			model.Advise("Set clusters[].kato in alsbot's config to kato's path on the nodes, e.g. /home/helion/bin/kato. " +
 				"If an upgrade was in progress, it may have been interrupted.")
-	case asks: // A prompt comes before Trouble, because it explains why the step had to be stopped.
+	case atPrompt: // A prompt comes before Trouble, because it explains why the step had to be stopped.
 		return subject + " hung at a prompt: " + prompt, PromptFix(prompt)
-	case r.Trouble != "":
+	case !hasExitStatus:
 		return subject + ": " + printed.Printable(r.Trouble, 200), r.Fix.AsSentence()
 	case r.Exit != 0 && complaint != "":
 		return fmt.Sprintf("%s ended with status %d: %s", subject, r.Exit, complaint), model.Advice{}
@@ -114,27 +125,31 @@ func uncleanExit(r model.Result, command string) (text string, fix model.Advice)
 	return "", model.Advice{}
 }
 
-// incompleteOutput has the rule that CompleteOutput adds. It returns "" if the output is complete.
+// incompleteOutput says why the output of a result is incomplete. It returns "" if the output is complete.
 func incompleteOutput(r model.Result) string {
-	err := kato.Ended(r.Output)
+	prefix := "the answer from " + model.NodeName(r.Node) + " is incomplete: "
 	if r.Cut {
-		err = errors.New("alsbot reads only the last 1 MiB of it")
+		return prefix + "alsbot reads only the last 1 MiB of it"
 	}
-	if err == nil {
-		return ""
+	if err := kato.Ended(r.Output); err != nil {
+		return prefix + err.Error()
 	}
-	return "the answer from " + model.NodeName(r.Node) + " is incomplete: " + err.Error()
+	return ""
 }
 
-// firstUnmet has the rules of an Expect. reason is "" if the result meets e and all of e.Also. If reason is the Else of one of
-// them, unmet is that one.
-func firstUnmet(e model.Expect, r model.Result) (reason string, unmet model.Expect) {
-	last := LastWords(r.Output)
+// firstUnmet checks a result against an Expect, and then against each Expect in its Also. reason describes the first failure, and is ""
+// if there is none. If reason is the Else of an Expect, unmet is that Expect. Otherwise unmet is the zero value.
+func firstUnmet(expect model.Expect, r model.Result) (reason string, unmet model.Expect) {
+	lastWords := LastWords(r.Output)
 	// Not everyone may see this output, so the reason quotes none of it.
-	if e.Private {
-		last = ""
+	if expect.Private {
+		lastWords = ""
 		r.Trouble = printed.WithoutQuotations(r.Trouble)
 	}
+
+	hasExpectedExit := r.Exit == expect.Exit
+	// Else is the step's own text for a failure. If there is a pattern, Else describes only a mismatch, and not a wrong status.
+	elseDescribesExit := expect.Else != "" && expect.Match == ""
 
 	switch {
 	// A step that didn't run has the zero Result.
@@ -142,44 +157,43 @@ func firstUnmet(e model.Expect, r model.Result) (reason string, unmet model.Expe
 		return "it didn't run", model.Expect{}
 	case r.Trouble != "":
 		return printed.Printable(r.Trouble, 200), model.Expect{}
-	// Else is the step's own text for a failure. If there is a pattern, Else describes only a mismatch, and not a wrong status.
-	case r.Exit != e.Exit && (e.Else == "" || e.Match != ""):
-		return fmt.Sprintf("it ended with status %d%s", r.Exit, last), model.Expect{}
-	case r.Exit == e.Exit && matches(e, r.Output):
-		for _, also := range e.Also {
+	case !hasExpectedExit && !elseDescribesExit:
+		return fmt.Sprintf("it ended with status %d%s", r.Exit, lastWords), model.Expect{}
+	case hasExpectedExit && matches(expect, r.Output):
+		for _, also := range expect.Also {
 			if reason, unmet := firstUnmet(also, r); reason != "" {
 				return reason, unmet
 			}
 		}
 		return "", model.Expect{}
-	case e.Else != "":
-		return elseText(e, r), e
+	case expect.Else != "":
+		return elseText(expect, r), expect
 	case r.Cut:
-		return fmt.Sprintf("the last 1 MiB of its output doesn't match %q", e.Match), model.Expect{}
+		return fmt.Sprintf("the last 1 MiB of its output doesn't match %q", expect.Match), model.Expect{}
 	}
 
-	return fmt.Sprintf("its output doesn't match %q%s", e.Match, last), model.Expect{}
+	return fmt.Sprintf("its output doesn't match %q%s", expect.Match, lastWords), model.Expect{}
 }
 
 // elseText returns Else with the node in place of {HERE}, and the value of each printed key=value line in place of {key}.
-func elseText(e model.Expect, r model.Result) string {
+func elseText(expect model.Expect, r model.Result) string {
 	pairs := []string{"{HERE}", model.NodeName(r.Node)}
 	for key, value := range model.KeyValues(r.Output) {
 		pairs = append(pairs, "{"+key+"}", printed.QuotedName(value, 100))
 	}
-	return strings.NewReplacer(pairs...).Replace(e.Else)
+	return strings.NewReplacer(pairs...).Replace(expect.Else)
 }
 
 // PromptFix says how to keep a command from asking at this prompt.
-func PromptFix(p string) model.Advice {
-	l := strings.ToLower(p)
+func PromptFix(prompt string) model.Advice {
+	lower := strings.ToLower(prompt)
 	switch {
-	case strings.Contains(l, "sudo"):
+	case strings.Contains(lower, "sudo"):
 		return model.Advise(
 			"Let the system user use sudo without a password, or set clusters[].user to root and clusters[].run_as to kato's user.")
-	case strings.Contains(l, "password:"), strings.Contains(l, "passphrase"):
+	case strings.Contains(lower, "password:"), strings.Contains(lower, "passphrase"):
 		return model.Advise("To let the core reach every node without a password, type %s.", model.Typed("ssh setup"))
-	case strings.Contains(l, "continue connecting"):
+	case strings.Contains(lower, "continue connecting"):
 		return model.Advise("Log in once from that node to the other to accept its host key, or add it to the node's known_hosts.")
 	}
 
@@ -191,15 +205,17 @@ func LastWords(out []byte) string {
 	if why := printed.Quotation(model.KeyValues(out)["why"], 300); why != "" {
 		return ": " + why
 	}
+
 	lines := slices.DeleteFunc(printed.Lines(out), model.AptMarker.MatchString)
-	return cmp.Or(printed.LastLine([]byte(strings.Join(lines, "\n"))), " and printed nothing")
+	lastLine := printed.LastLine([]byte(strings.Join(lines, "\n")))
+	return cmp.Or(lastLine, " and printed nothing")
 }
 
 // MissingKato reports whether a command ended because the node has no kato. A shell ends with 127 if it can't find a command.
 func MissingKato(r model.Result) bool { return r.Exit == 127 || kato.Gone(r.Output) }
 
 // matches reports whether an output matches the pattern of an expectation. An invalid pattern matches nothing.
-func matches(e model.Expect, out []byte) bool {
-	pattern, err := regexp.Compile("(?m)" + e.Match)
+func matches(expect model.Expect, out []byte) bool {
+	pattern, err := regexp.Compile("(?m)" + expect.Match)
 	return err == nil && pattern.MatchString(strings.Join(printed.Lines(out), "\n"))
 }

@@ -20,52 +20,79 @@ type Disruption struct {
 
 // DisruptionOf returns what the owners of apps notice of a plan. It leaves out roles whose work other nodes take over.
 func DisruptionOf(p model.Plan) Disruption {
-	stops := Of(p)
-	mode := p.Action().Maintenance
-	d := Disruption{Lasts: stops.Last, Stays: p.Action().Roles.OnlyStops() || mode == "on",
-		Ends: p.Action().Roles == model.StartsRoles || mode == "off"}
-	var clauses []string
-	roles, _ := model.GroupByRole(p.Roles)
-
-	for _, role := range roles {
-		switch others := slices.Contains(rolesCovered(p), role); {
-		case p.Effect != model.Restart || p.Action().Roles == model.AddsRoles:
-		case others && role == "dea":
-			clauses = append(clauses, "some apps restart")
-		case !others && role != "base" && OutageByRole[role] != "":
-			clauses = append(clauses, OutageByRole[role])
-		}
+	impact := Of(p)
+	action := p.Action()
+	disruption := Disruption{
+		What:  describeDisruption(p, impact),
+		Lasts: impact.Last,
+		Stays: action.Roles.OnlyStops() || action.Maintenance == "on",
+		Ends:  action.Roles == model.StartsRoles || action.Maintenance == "off",
 	}
 
-	if slices.ContainsFunc(p.Steps, func(s model.Step) bool { _, sets := probe.SetsMaintenance(s); return sets }) {
+	if disruption.Stays {
+		disruption.Lasts = "That lasts until further notice."
+	}
+	return disruption
+}
+
+// describeDisruption says, as a clause, what the owners of apps notice of a plan. It returns "" if they notice nothing.
+func describeDisruption(p model.Plan, impact model.Impact) string {
+	roles, _ := model.GroupByRole(p.Roles)
+	if p.Effect == model.Destroy && len(roles) > 0 {
+		return "apps are down, and their data is replaced by that of a backup"
+	}
+
+	var clauses []string
+	if p.Effect == model.Restart && p.Action().Roles != model.AddsRoles {
+		clauses = noticedOutages(roles, rolesCovered(p))
+	}
+	if slices.ContainsFunc(p.Steps, switchesMaintenance) {
 		clauses = append(clauses, "no one can deploy or change apps")
 	}
 
-	d.What = strings.Join(prose.Unique(clauses), "; ")
 	switch {
-	case p.Effect == model.Destroy && len(roles) > 0:
-		d.What = "apps are down, and their data is replaced by that of a backup"
+	// If the whole cluster is down, the other clauses add nothing.
 	case slices.Contains(clauses, OutageByRole["primary"]):
-		d.What = OutageByRole["primary"]
-	// The plan restarts something, and can't tell which roles.
-	case d.What == "" && !stops.Known:
-		d.What = "apps may be interrupted"
+		return OutageByRole["primary"]
+	// The plan restarts something, and it is unknown which roles.
+	case len(clauses) == 0 && !impact.Known:
+		return "apps may be interrupted"
 	}
-
-	if d.Stays {
-		d.Lasts = "That lasts until further notice."
-	}
-	return d
+	return strings.Join(prose.Unique(clauses), "; ")
 }
 
-// OutageOfStatus says, as a clause, what the owners of apps notice of the roles that don't run; "" if nothing.
+// noticedOutages returns a clause for each of the stopping roles whose outage the owners of apps notice. covered contains the roles
+// whose work other nodes take over.
+func noticedOutages(stopping, covered []string) (clauses []string) {
+	for _, role := range stopping {
+		isCovered := slices.Contains(covered, role)
+		switch {
+		case isCovered && role == "dea":
+			clauses = append(clauses, "some apps restart")
+		case !isCovered && affectsApps(role):
+			clauses = append(clauses, OutageByRole[role])
+		}
+	}
+	return clauses
+}
+
+// affectsApps reports whether the owners of apps are known to notice if a role runs nowhere. The role base only collects logs.
+func affectsApps(role string) bool { return role != "base" && OutageByRole[role] != "" }
+
+// switchesMaintenance reports whether a step turns maintenance mode on or off.
+func switchesMaintenance(s model.Step) bool {
+	_, switches := probe.SetsMaintenance(s)
+	return switches
+}
+
+// OutageOfStatus says, as a clause, what the owners of apps notice of the roles that don't run. It returns "" if they notice nothing.
 func OutageOfStatus(status kato.Status) string {
 	var clauses []string
 	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range status.Roles(node) {
-			healthy := func(name string) bool { return status.Of(name, role).Healthy() }
-			replaced := slices.Contains(interchangeable, role) && slices.ContainsFunc(status.Nodes(role), healthy)
-			if !healthy(node) && !replaced && role != "base" && OutageByRole[role] != "" {
+			runsOn := func(name string) bool { return status.Of(name, role).Healthy() }
+			isCovered := slices.Contains(interchangeableRoles, role) && slices.ContainsFunc(status.Nodes(role), runsOn)
+			if !runsOn(node) && !isCovered && affectsApps(role) {
 				clauses = append(clauses, OutageByRole[role])
 			}
 		}

@@ -19,72 +19,81 @@ var rolesBySeverity = []string{"primary", "router", "load_balancer", "dea", "fil
 
 // AddRestart notes in the plan which of the stopping roles also run on other nodes, which Of needs. It also warns if the roles
 // will load patches of an earlier run when they start.
-func AddRestart(p *model.Plan, c model.Cluster, seen model.Results) {
-	p.Findings.Add(oldcode.Warnings(c, *p, seen)...)
+func AddRestart(p *model.Plan, c model.Cluster, checks model.Results) {
+	p.Findings.Add(oldcode.Warnings(c, *p, checks)...)
+
 	// The error is ignored: a plan that depends on the status has already reported it.
-	status, _ := probe.ReadStatus(c, seen, probe.RolesID)
-	p.Note(factElsewhere, strings.Join(RolesElsewhere(c, p.Action().Roles, p.Roles, status), " "))
+	status, _ := probe.ReadStatus(c, checks, probe.RolesID)
+	covered := RolesElsewhere(c, p.Action().Roles, p.Roles, status)
+	p.Note(factElsewhere, strings.Join(covered, " "))
 }
 
+// factElsewhere is the key under which a plan notes the roles whose work other nodes take over.
 const factElsewhere = "roles that other nodes go on with"
 
-// rolesCovered returns the roles that AddRestart has found on other nodes too.
+// rolesCovered returns the stopping roles whose work other nodes take over, as AddRestart noted them.
 func rolesCovered(p model.Plan) []string { return strings.Fields(p.Noted(factElsewhere)) }
 
 // Of returns what the plan stops, the most severe outage first.
 func Of(p model.Plan) model.Impact {
-	i := model.Impact{Known: true, Last: p.LastDurationNote(), Else: otherOutage(p)}
-	stopping := p.Effect == model.Restart && !p.Action().Roles.OnlyStarts()
-	if stopping {
+	impact := model.Impact{Known: true, Last: p.LastDurationNote(), Else: otherOutage(p)}
+
+	// A plan that only starts or adds roles stops nothing.
+	stopsRoles := p.Effect == model.Restart && !p.Action().Roles.OnlyStarts()
+	if stopsRoles {
 		roles, nodes := model.GroupByRole(p.Roles)
 		slices.SortStableFunc(roles, func(a, b string) int { return severityRank(p, a) - severityRank(p, b) })
 		for _, role := range roles {
-			i.Stops = append(i.Stops, model.Outage{Role: role, Nodes: nodes[role], For: OutageOfRole(role, rolesCovered(p))})
+			impact.Stops = append(impact.Stops, model.Outage{Role: role, Nodes: nodes[role], For: OutageOfRole(role, rolesCovered(p))})
 		}
-		i.Known = len(roles) > 0
+		impact.Known = len(roles) > 0
 	}
 
-	i.Nodes = affectedNodes(p)
-	return i
+	impact.Nodes = affectedNodes(p)
+	return impact
 }
 
 // otherOutage describes what a plan interrupts apart from roles. alsbot can't know what a hook stops.
 func otherOutage(p model.Plan) string {
-	hooks := slices.ContainsFunc(p.Steps, model.Step.OfHook)
-	maintenance := slices.ContainsFunc(p.Steps, func(s model.Step) bool {
+	hasHooks := slices.ContainsFunc(p.Steps, model.Step.OfHook)
+	turnsMaintenanceOn := slices.ContainsFunc(p.Steps, func(s model.Step) bool {
 		turnsOn, _ := probe.SetsMaintenance(s)
 		return turnsOn
 	})
 
 	switch {
-	case maintenance && hooks:
+	case turnsMaintenanceOn && hasHooks:
 		return "deployments and all other changes by users, while maintenance mode is on; its hooks may stop more"
-	case maintenance:
+	case turnsMaintenanceOn:
 		return "deployments and all other changes by users, while maintenance mode is on"
-	case hooks:
+	case hasHooks:
 		return "nothing, unless a hook does"
 	}
 
 	return "nothing"
 }
 
-// severityRank orders the roles that stop. A lower rank is a more severe outage.
+// severityRank returns the rank of a role that a plan stops. A lower rank is a more severe outage.
 func severityRank(p model.Plan, role string) int {
-	i := slices.Index(rolesBySeverity, role)
+	// The roles in rolesBySeverity have their index as their rank. All others follow in this order.
+	unlistedRank := len(rolesBySeverity)
+	controllerRank := unlistedRank + 1 // Applications keep running without a controller.
+	coveredRank := unlistedRank + 2    // Other nodes take over the role's work.
+	baseRank := unlistedRank + 3
+
 	switch {
 	case role == "base":
-		return len(rolesBySeverity) + 3
-	// Other nodes take over the role's work.
+		return baseRank
 	case role != "dea" && slices.Contains(rolesCovered(p), role):
-		return len(rolesBySeverity) + 2
-	// Applications keep running without a controller.
+		return coveredRank
 	case role == "controller":
-		return len(rolesBySeverity) + 1
-	case i < 0:
-		return len(rolesBySeverity)
+		return controllerRank
 	}
 
-	return i
+	if i := slices.Index(rolesBySeverity, role); i >= 0 {
+		return i
+	}
+	return unlistedRank
 }
 
 // affectedNodes returns the names of the nodes that a plan changes. The core doesn't count if kato only runs there to reach other
@@ -97,18 +106,21 @@ func affectedNodes(p model.Plan) []string {
 		}
 	}
 
-	for _, f := range p.Facts {
-		if f.Key == "nodes" {
-			for _, name := range f.Items() {
+	for _, fact := range p.Facts {
+		if fact.Key == "nodes" {
+			for _, name := range fact.Items() {
 				add(name)
 			}
 		}
 	}
 
-	reached := len(names) > 0
+	// A step on the core counts only if roles and facts named no node.
+	coreCounts := len(names) == 0
 	for _, s := range p.Steps {
-		// A Repeatable step only reads. A step on the core counts only if roles and facts have named no node.
-		if !s.Repeatable && (!reached || s.Node != model.Core) {
+		if s.Repeatable { // Such a step only reads.
+			continue
+		}
+		if s.Node != model.Core || coreCounts {
 			add(model.NodeName(s.Node))
 		}
 	}
@@ -116,33 +128,36 @@ func affectedNodes(p model.Plan) []string {
 	return names
 }
 
-// OutageOfRole says what stops working if a role stops on some nodes; "" if that
-// isn't known.
+// OutageOfRole says what stops working if a role stops on some nodes, or "" if that isn't known. elsewhere contains the roles whose
+// work other nodes take over.
 func OutageOfRole(role string, elsewhere []string) string {
-	switch others := slices.Contains(elsewhere, role); {
-	case others && role == "dea":
+	switch {
+	case !slices.Contains(elsewhere, role):
+		return OutageByRole[role]
+	case role == "dea":
 		return "apps there go down until another DEA has room to start them"
-	case others:
-		return "the other nodes with this role must take over"
 	}
-	return OutageByRole[role]
+	return "the other nodes with this role must take over"
 }
 
-// RolesElsewhere returns the interchangeable roles that keep running on some node while these pairs stop. DEAs that restart one
-// after the other also count, because they take over each other's apps.
-func RolesElsewhere(c model.Cluster, action model.RoleAction, pairs []model.RoleOnNode, s kato.Status) (roles []string) {
-	for _, role := range interchangeable {
-		stopping := 0
-		goesOn := slices.ContainsFunc(c.NodesWithRole(s, role), func(node string) bool {
-			if slices.Contains(pairs, model.RoleOnNode{Role: role, Node: node}) {
-				stopping++
-				return false
-			}
+// RolesElsewhere returns the interchangeable roles that keep running on some node while the roles in stopping are down. DEAs that
+// restart one after the other also count, because they take over each other's apps.
+func RolesElsewhere(c model.Cluster, action model.RoleAction, stopping []model.RoleOnNode, status kato.Status) (roles []string) {
+	for _, role := range interchangeableRoles {
+		stoppingNodes := 0
+		keepsRunning := false
+		for _, node := range c.NodesWithRole(status, role) {
+			switch {
+			case slices.Contains(stopping, model.RoleOnNode{Role: role, Node: node}):
+				stoppingNodes++
 			// Without a status, a role that the plan leaves alone is taken to be running.
-			return len(s) == 0 || s.Of(node, role).Healthy()
-		})
+			case len(status) == 0, status.Of(node, role).Healthy():
+				keepsRunning = true
+			}
+		}
 
-		if goesOn || role == "dea" && stopping > 1 && !action.OnlyStops() {
+		restartsInTurn := role == "dea" && stoppingNodes > 1 && !action.OnlyStops()
+		if keepsRunning || restartsInTurn {
 			roles = append(roles, role)
 		}
 	}
@@ -150,8 +165,8 @@ func RolesElsewhere(c model.Cluster, action model.RoleAction, pairs []model.Role
 	return roles
 }
 
-// interchangeable are the roles whose work another node with the same role takes over.
-var interchangeable = []string{"controller", "router", "load_balancer", "dea"}
+// interchangeableRoles lists the roles whose work another node with the same role takes over.
+var interchangeableRoles = []string{"controller", "router", "load_balancer", "dea"}
 
 // OutageByRole says what stops working if no node has a role any more.
 var OutageByRole = withServices(map[string]string{
@@ -164,7 +179,7 @@ var OutageByRole = withServices(map[string]string{
 	"harbor":        "apps can't be reached at harbor's ports",
 })
 
-// serviceByRole has the services that apps use, by the role that offers each.
+// serviceByRole names the services that apps use, by the role that offers each.
 var serviceByRole = map[string]string{
 	"filesystem": "their files",
 	"mysql":      "MySQL",
@@ -176,7 +191,7 @@ var serviceByRole = map[string]string{
 	"rabbit3":    "RabbitMQ",
 }
 
-// withServices adds the outage of each role that offers a service.
+// withServices adds to outages a text for each role that offers a service, and returns the same map.
 func withServices(outages map[string]string) map[string]string {
 	for role, service := range serviceByRole {
 		outages[role] = outageOfServices(service)

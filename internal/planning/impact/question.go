@@ -13,24 +13,39 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Question says in one line what a request does, such as "Install dea-fix on @prod". It fills in the template Operation.Asks: {@}
-// is the cluster, {target} is the cluster or one of its nodes, {backup} and the name of the first parameter are the argument, and
-// {KEY} is the plan's fact with that key.
+// Question says in one line what a request does, such as "Install dea-fix on @prod". It fills in the template Operation.Asks.
+// If there is no template, or a placeholder has no value, the line only names the operation and its target.
 func Question(op model.Operation, r model.Request, c model.Cluster, p model.Plan) string {
+	values := placeholderValues(op, r, c, p)
+	if backup, exists := hostBackupOf(r, c); exists {
+		return fmt.Sprintf("Run %s on %s with %s's backup of %s",
+			r.Operation, values.Fill("{target}"), backup.Node, c.FormatTime(backup.Taken()))
+	}
+
+	placeholders := placeholderPattern.FindAllString(op.Asks, -1)
+	lacksValue := slices.ContainsFunc(placeholders, func(name string) bool { return values[name] == nil })
+	if op.Asks == "" || lacksValue {
+		return "Run " + r.Operation + " on " + values.Fill("{target}")
+	}
+	return values.Fill(op.Asks)
+}
+
+// placeholderValues returns the values for the template Operation.Asks: {@} is the cluster, {target} is the cluster or one of its
+// nodes, {backup} and the name of the first parameter are the argument, and {KEY} is the plan's fact with that key.
+func placeholderValues(op model.Operation, r model.Request, c model.Cluster, p model.Plan) model.Placeholders {
 	values := model.Placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{backup}": {"from " + r.Arg(0)}}
 	if len(op.Params) > 0 {
 		values["{"+op.Params[0].Name+"}"] = r.Args
 	}
-
-	for _, f := range p.Facts {
-		values["{"+f.StableKey()+"}"] = []string{strings.Replace(f.Value, NewestKnown, "the newest version", 1)}
+	for _, fact := range p.Facts {
+		values["{"+fact.StableKey()+"}"] = []string{strings.Replace(fact.Value, NewestKnown, "the newest version", 1)}
 	}
 
 	if p.Brief.What != "" {
 		values["{what}"] = []string{p.Brief.What}
 	}
-	if names := p.FactByKey("patches"); names.Value != "" {
-		values["{patches}"] = []string{prose.NameOrCount(names.Items(), "patch")}
+	if patches := p.FactByKey("patches"); patches.Value != "" {
+		values["{patches}"] = []string{prose.NameOrCount(patches.Items(), "patch")}
 	}
 
 	values["{roles}"] = []string{"everything"}
@@ -38,31 +53,50 @@ func Question(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 		values["{roles}"] = []string{prose.NameOrCount(r.Args, "role")}
 	}
 
-	// The last word of the name gives the scope. This also holds for procedures of the config, such as "drain node".
-	if node := cmp.Or(r.Flag(model.FlagNode), p.FactByKey("node").Value); node != "" && !strings.HasSuffix(r.Operation, " cluster") {
+	if node := targetNode(r, c, p); node != "" {
 		values["{target}"] = []string{node + " of @" + r.Cluster}
-	} else if !c.IsHosts() && strings.HasSuffix(r.Operation, " node") || r.Has(probe.FlagOnlyThis) {
-		values["{target}"] = []string{"the core of @" + r.Cluster}
 	}
 
-	for _, a := range c.History.Archives {
-		if a.Run == r.Arg(0) || r.FromArchive() && a.SHA256 != "" && a.SHA256 == p.FactByKey("sha256").Value {
-			values["{backup}"] = []string{"@" + a.Cluster + "'s backup of " + c.FormatTime(a.Taken())}
+	// The argument names a backup by its run, or is the path of an archive that is known by its checksum.
+	checksum := p.FactByKey("sha256").Value
+	for _, archive := range c.History.Archives {
+		isSameFile := r.FromArchive() && archive.SHA256 != "" && archive.SHA256 == checksum
+		if archive.Run == r.Arg(0) || isSameFile {
+			values["{backup}"] = []string{"@" + archive.Cluster + "'s backup of " + c.FormatTime(archive.Taken())}
 		}
 	}
 
-	if file := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool {
-		return r.Definition != "" && a.File != "" && slices.Contains(r.Args, a.Run)
-	}); file >= 0 && c.IsHosts() {
-		a := c.History.Archives[file]
-		return fmt.Sprintf("Run %s on %s with %s's backup of %s", r.Operation, values.Fill("{target}"), a.Node, c.FormatTime(a.Taken()))
+	return values
+}
+
+// targetNode returns what a sentence calls the one node that a request works on. It returns "" if the request is for the whole cluster.
+// The last word of the operation's name gives the scope. This also holds for procedures of the config, such as "drain node".
+func targetNode(r model.Request, c model.Cluster, p model.Plan) string {
+	node := cmp.Or(r.Flag(model.FlagNode), p.FactByKey("node").Value)
+	if node != "" && !strings.HasSuffix(r.Operation, " cluster") {
+		return node
 	}
 
-	unfilled := func(name string) bool { return values[name] == nil }
-	if op.Asks == "" || slices.ContainsFunc(placeholderPattern.FindAllString(op.Asks, -1), unfilled) {
-		return "Run " + r.Operation + " on " + values.Fill("{target}")
+	defaultsToCore := !c.IsHosts() && strings.HasSuffix(r.Operation, " node")
+	if defaultsToCore || r.Has(probe.FlagOnlyThis) {
+		return "the core"
 	}
-	return values.Fill(op.Asks)
+	return ""
+}
+
+// hostBackupOf returns the backup with a file that an argument of a procedure names. exists is false unless the cluster has plain hosts.
+func hostBackupOf(r model.Request, c model.Cluster) (backup backups.Archive, exists bool) {
+	isProcedure := r.Definition != ""
+	if !isProcedure || !c.IsHosts() {
+		return backups.Archive{}, false
+	}
+
+	for _, archive := range c.History.Archives {
+		if archive.File != "" && slices.Contains(r.Args, archive.Run) {
+			return archive, true
+		}
+	}
+	return backups.Archive{}, false
 }
 
 var placeholderPattern = regexp.MustCompile(`\{.*?\}`)
@@ -74,11 +108,12 @@ func Risk(op model.Operation, p model.Plan) string {
 	}
 
 	impact := Of(p)
+	isOnPlainHosts := len(p.Steps) > 0 && model.IsHostName(p.Steps[0].Node)
 	switch {
 	case p.Effect == model.Destroy, op.Loses != "":
 		return cmp.Or(op.Loses, "Overwrites or discards data") + "."
 	// Known is false if the plan restarts something without naming roles. On plain hosts, the sentence names hosts instead.
-	case !impact.Known && len(p.Steps) > 0 && model.IsHostName(p.Steps[0].Node):
+	case !impact.Known && isOnPlainHosts:
 		return "May interrupt service on " + prose.NameOrCount(impact.Nodes, "host") + "."
 	case !impact.Known:
 		return "Stops roles, and the plan can't tell which."
@@ -86,24 +121,33 @@ func Risk(op model.Operation, p model.Plan) string {
 		return "Stops " + impact.Else + "."
 	}
 
-	worst := cmp.Or(impact.Stops[0].For, impact.Stops[0].Role+" is down")
-	if serviceByRole[impact.Stops[0].Role] != "" {
-		worst = outageOfServices(lostServices(impact.Stops)...)
-	}
-	if role := impact.Stops[0].Role; (role == "dea" || role == "router") && !slices.Contains(rolesCovered(p), role) {
-		worst += ": no other " + role + " runs"
-	}
-
+	worst := worstOutage(p, impact.Stops)
 	if p.Action().Roles.OnlyStops() {
 		return "From then on, " + worst + "."
 	}
 	return "While this runs, " + worst + "."
 }
 
+// worstOutage describes, as a clause, the first and most severe of a plan's outages. stops must not be empty.
+// If that outage is one of a service, the clause names all services that stop.
+func worstOutage(p model.Plan, stops []model.Outage) string {
+	role := stops[0].Role
+	clause := cmp.Or(stops[0].For, role+" is down")
+	if serviceByRole[role] != "" {
+		clause = outageOfServices(lostServices(stops)...)
+	}
+
+	servesApps := role == "dea" || role == "router"
+	if servesApps && !slices.Contains(rolesCovered(p), role) {
+		clause += ": no other " + role + " runs"
+	}
+	return clause
+}
+
 // lostServices returns the services that apps can't use during some outages, each once.
 func lostServices(stops []model.Outage) (services []string) {
-	for _, o := range stops {
-		if service := serviceByRole[o.Role]; service != "" {
+	for _, outage := range stops {
+		if service := serviceByRole[outage.Role]; service != "" {
 			services = append(services, service)
 		}
 	}
@@ -118,19 +162,25 @@ func Extent(p model.Plan) string {
 
 	var sentences []string
 	impact := Of(p)
-	if roles, _ := model.GroupByRole(p.Roles); len(impact.Stops) > 0 {
+	if len(impact.Stops) > 0 {
 		verb := "Restarts "
 		if p.Action().Roles.OnlyStops() {
 			verb = "Stops "
 		}
-		sentences = append(sentences, verb+prose.NameOrCount(roles, "role")+" on "+prose.NameOrCount(model.NodesOf(p.Roles), "node")+".")
+		roles, _ := model.GroupByRole(p.Roles)
+		nodes := model.NodesOf(p.Roles)
+		sentences = append(sentences, verb+prose.NameOrCount(roles, "role")+" on "+prose.NameOrCount(nodes, "node")+".")
 	}
 
-	// DEAs that restart in turn take over each other's apps, so the number of untouched DEAs would mislead.
 	inTurn := p.Action().Roles == model.RestartsRoles && len(impact.Nodes) > 1
-	if len(impact.Stops) > 0 && impact.Stops[0].Role == "dea" && (!inTurn || len(impact.Stops[0].Nodes) == 1) {
-		sentences = append(sentences, fmt.Sprintf("Other DEAs known to run: %d.", otherDEAs(p)))
+	if len(impact.Stops) > 0 && impact.Stops[0].Role == "dea" {
+		// DEAs that restart in turn take over each other's apps, so the number of untouched DEAs would mislead.
+		deasTakeTurns := inTurn && len(impact.Stops[0].Nodes) != 1
+		if !deasTakeTurns {
+			sentences = append(sentences, fmt.Sprintf("Other DEAs known to run: %d.", otherDEAs(p)))
+		}
 	}
+
 	if inTurn {
 		sentences = append(sentences, "One node at a time.")
 	}
@@ -154,19 +204,17 @@ func Line(op model.Operation, p model.Plan) string {
 }
 
 // otherDEAs counts the running DEAs that a plan leaves alone.
-func otherDEAs(p model.Plan) (n int) {
-	for _, on := range probe.OtherRoles(p.Before, p.Roles) {
-		if on.Role == "dea" && p.Before[on.Subject()].Value == "running" {
-			n++
+func otherDEAs(p model.Plan) (count int) {
+	for _, other := range probe.OtherRoles(p.Before, p.Roles) {
+		if other.Role == "dea" && p.Before[other.Subject()].Value == "running" {
+			count++
 		}
 	}
-	return n
+	return count
 }
 
-// NothingYet explains a request for later whose plan has nothing to do at present, such as a start behind a planned stop.
+// NothingYet explains a request for a later time whose plan has nothing to do at present, such as a start that follows a planned stop.
 func NothingYet(r model.Request, p model.Plan) string {
-	now := "Nothing to do now: " + p.Nothing
-	then := "runs the command if there is something to do"
 	rolesAre := "The roles are"
 	them := "them"
 	theyAre := "they are"
@@ -176,15 +224,21 @@ func NothingYet(r model.Request, p model.Plan) string {
 		theyAre = "it is"
 	}
 
+	now := "Nothing to do now: " + p.Nothing
+	then := "runs the command if there is something to do"
 	switch action := r.Action(); {
 	case action.Roles == model.StartsRoles:
-		now, then = rolesAre+" running now", "starts "+them+" if "+theyAre+" stopped"
+		now = rolesAre + " running now"
+		then = "starts " + them + " if " + theyAre + " stopped"
 	case action.Roles == model.StopsRoles:
-		now, then = rolesAre+" stopped now", "stops "+them+" if "+theyAre+" running"
+		now = rolesAre + " stopped now"
+		then = "stops " + them + " if " + theyAre + " running"
 	case action.Maintenance == "on":
-		now, then = "Maintenance mode is on now", "turns it on if it is off"
+		now = "Maintenance mode is on now"
+		then = "turns it on if it is off"
 	case action.Maintenance == "off":
-		now, then = "Maintenance mode is off now", "turns it off if it is on"
+		now = "Maintenance mode is off now"
+		then = "turns it off if it is on"
 	}
 
 	return now + ". alsbot checks again at that time, and " + then + "."

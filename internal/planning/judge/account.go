@@ -13,43 +13,57 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// stepFailure describes the first step that failed, with advice, and returns the names of the other steps that failed. The result
-// "bad" is false if every step that ran has succeeded.
-func stepFailure(p model.Plan, rs model.Results) (first model.Finding, others []string, bad bool) {
+// stepFailure describes the first step that failed, with advice, and returns the names of the other steps that failed.
+// anyFailed is false if every step that ran succeeded.
+func stepFailure(p model.Plan, rs model.Results) (first model.Finding, others []string, anyFailed bool) {
 	for _, step := range p.Steps {
 		result, ran := rs.Find(step.ResultKey(), step.Node)
-		cause, failed := failure.Why(result, failure.CleanExitOf(katoCommandOf(step)))
+		why, failed := failure.Why(result, failure.CleanExitOf(katoCommandOf(step)))
+		if !ran || !failed {
+			continue
+		}
+
 		switch {
-		case !ran || !failed:
-		// A tolerated step is left out here, because the missed wants report its effect.
-		case bad && !step.Tolerate:
+		case !anyFailed:
+			first = describeFailedStep(step, result, why)
+			anyFailed = true
+		// A tolerated step is left out of others, because the misses of the desired state report its effect.
+		case !step.Tolerate:
 			others = append(others, step.Name)
-		case bad:
-		case wasCancelled(result): // The run's message says who cancelled it.
-			bad = true
-		// The step has no exit status, for example after a timeout. If it hung at a prompt, the text about the prompt says more.
-		case result.Trouble != "" && !cause.AtPrompt:
-			first = model.Finding{Text: `The run stopped at "` + step.Name + `": ` + printed.Printable(result.Trouble, 200), Fix: cause.Fix}
-			bad = true
-		default:
-			first = model.Finding{Text: prose.Capitalized(cause.Text), Fix: cause.Fix}
-			bad = true
 		}
 	}
 
-	return first, others, bad
+	return first, others, anyFailed
 }
 
-// katoCommandOf returns the command of kato that a step runs, such as "kato patch install"; "" if it runs something else.
+// describeFailedStep returns the text and the advice for a step that failed. They are empty for a cancelled step, because the run's
+// message says who cancelled it.
+func describeFailedStep(step model.Step, result model.Result, why failure.Cause) model.Finding {
+	switch {
+	case wasCancelled(result):
+		return model.Finding{}
+	// The step has no exit status, for example after a timeout. If it hung at a prompt, the text about the prompt says more.
+	case result.Trouble != "" && !why.AtPrompt:
+		return model.Finding{Text: `The run stopped at "` + step.Name + `": ` + printed.Printable(result.Trouble, 200), Fix: why.Fix}
+	}
+	return model.Finding{Text: prose.Capitalized(why.Text), Fix: why.Fix}
+}
+
+// katoCommandOf returns the command of kato that a step runs, such as "kato patch install". It returns "" if the step runs something else.
 func katoCommandOf(s model.Step) string {
-	if len(s.Argv) < 2 || s.IsScript() || s.Argv[0] != "kato" && !strings.HasSuffix(s.Argv[0], "/kato") {
+	if len(s.Argv) < 2 || s.IsScript() {
 		return ""
 	}
-	words := 2
-	if len(s.Argv) > 2 && slices.Contains([]string{"patch", "data", "node", "role", "config"}, s.Argv[1]) {
-		words = 3
+	if program := s.Argv[0]; program != "kato" && !strings.HasSuffix(program, "/kato") {
+		return ""
 	}
-	return "kato " + strings.Join(s.Argv[1:words], " ")
+
+	command := "kato " + s.Argv[1]
+	hasSubcommands := slices.Contains([]string{"patch", "data", "node", "role", "config"}, s.Argv[1])
+	if hasSubcommands && len(s.Argv) > 2 {
+		command += " " + s.Argv[2]
+	}
+	return command
 }
 
 // katoClaimedSuccess reports whether kato ran, and each of its steps ended with status 0 and without a word of failure.
@@ -58,6 +72,7 @@ func katoClaimedSuccess(p model.Plan, rs model.Results) (claimed bool) {
 		if katoCommandOf(s) == "" {
 			continue
 		}
+
 		r, ran := rs.Find(s.ResultKey(), s.Node)
 		if !ran || failure.Occurred(r, failure.CleanExit) || kato.MentionsFailure(r.Output) {
 			return false
@@ -70,40 +85,50 @@ func katoClaimedSuccess(p model.Plan, rs model.Results) (claimed bool) {
 
 var probeFailedRoleLog = model.StepID{Key: "fallen-log", Label: "read the log of the role that is down"}
 
-// LogProbes returns the probe of the log of a role that didn't come up, or none. Conclude quotes the log's last error if it
-// gets the result.
+// LogProbes returns the probe of the log of the first role that didn't come up, or none. If the results include that probe, the
+// verdict quotes the log's last error.
 func LogProbes(v model.Verdict, c model.Cluster) []model.Step {
-	on, fell := firstRoleDown(v.Found.Misses)
-	if !fell {
+	role, isDown := firstRoleDown(v.Found.Misses)
+	if !isDown {
 		return nil
 	}
 
-	name := on.Role
+	logName := role.Role
 	// No process is named after these two roles, so supervisord's own log is read.
-	if on.Role == "base" || on.Role == "primary" {
-		name = "supervisord"
+	if role.Role == "base" || role.Role == "primary" {
+		logName = "supervisord"
 	}
 
-	tail := probe.LogTailScript.Command(name, "200")
-	return []model.Step{probeFailedRoleLog.Probe(c.StepNode(on.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
+	const lineCount = "200"
+	tail := probe.LogTailScript.Command(logName, lineCount)
+	return []model.Step{probeFailedRoleLog.Probe(c.StepNode(role.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
 }
 
 // firstRoleDown returns the first role that should run, and is known not to.
 func firstRoleDown(misses []state.Miss) (model.RoleOnNode, bool) {
-	for _, m := range misses {
-		if m.Desired.Subject.Kind == model.SubjectRole && m.Desired.Value == "running" &&
-			!slices.Contains([]string{"", Unreachable, RoleAbsent}, m.Found.Value) {
-			return model.RoleOnNode{Role: m.Desired.Subject.Name, Node: m.Desired.Subject.Node}, true
+	for _, miss := range misses {
+		subject := miss.Desired.Subject
+		shouldRun := subject.Kind == model.SubjectRole && miss.Desired.Value == "running"
+		// A role has no value if it couldn't be read.
+		isKnownToBeDown := !slices.Contains([]string{"", Unreachable, RoleAbsent}, miss.Found.Value)
+		if shouldRun && isKnownToBeDown {
+			return model.RoleOnNode{Role: subject.Name, Node: subject.Node}, true
 		}
 	}
 	return model.RoleOnNode{}, false
 }
 
-// lastLogError quotes the last error that LogProbes has found; "" if there is none.
+// lastLogError quotes the last error in the log that LogProbes read. It returns "" if there is none.
 func lastLogError(rs model.Results, misses []state.Miss) string {
-	r, _ := rs.Of(probeFailedRoleLog, model.AnyNode)
-	if on, fell := firstRoleDown(misses); fell && r.OK() && kato.LastError(r.Output) != "" {
-		return "Last error in " + on.Role + "'s log: " + kato.LastError(r.Output)
+	role, isDown := firstRoleDown(misses)
+	log, _ := rs.Of(probeFailedRoleLog, model.AnyNode)
+	if !isDown || !log.OK() {
+		return ""
 	}
-	return ""
+
+	lastError := kato.LastError(log.Output)
+	if lastError == "" {
+		return ""
+	}
+	return "Last error in " + role.Role + "'s log: " + lastError
 }

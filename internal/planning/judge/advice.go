@@ -12,70 +12,109 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// undoAdvice offers the command that undoes a request, if there is one.
+// undoAdvice offers the command that undoes a request. words are the words of that command, or nil if there is none.
 func undoAdvice(r model.Request, c model.Cluster, words []string) model.Advice {
 	if words == nil {
 		return model.Advice{}
 	}
+
 	next := model.Offer("To undo this, type %s.", c.Command(r.WithNode(words...)...))
 	next.Undo = true
 	return next
 }
 
-// nextStep returns the one thing to do after a failure. A role that is down, or a mode that is left on, comes before another try.
-func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, end Wording) model.Advice {
-	// The operation has said why its change didn't begin or continue, and has its own advice for that.
-	if end.Halted != "" {
-		return end.Again
+// nextStep returns the one thing to do after a failure. An unreachable node, a role in the wrong state, or a maintenance mode that was
+// left on comes before another try.
+func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, wording Wording) model.Advice {
+	// The operation said why its change didn't begin or continue, and has its own advice for that.
+	if wording.Halted != "" {
+		return wording.Again
+	}
+	if slices.ContainsFunc(misses, func(miss state.Miss) bool { return miss.Found.Value == katoGone }) {
+		return fixKatoGone
 	}
 
-	var silent []string
-	var mode model.Advice
-	roles := map[string][]model.RoleOnNode{}
-	for _, m := range misses {
-		switch subject := m.Desired.Subject; {
-		case m.Found.Value == katoGone:
-			return fixKatoGone
-		case (missGroup{Miss: m}).silent():
-			silent = append(silent, subject.Node)
-		// A role that wasn't added or removed needs no advice to start or stop it.
-		case (missGroup{Miss: m}).followsRoleList() && slices.ContainsFunc(groupMisses(misses), missGroup.isRoleList):
-		case subject.Kind == model.SubjectRole:
-			wanted := "" // Roles whose state is unknown are collected under "".
-			if m.Found.Value != "" {
-				wanted = m.Desired.Value
-			}
-			roles[wanted] = append(roles[wanted], model.RoleOnNode{Role: subject.Name, Node: subject.Node})
-		case subject.Kind == subjectMode && m.Found.Value != "":
-			mode = model.Offer("To turn maintenance mode "+m.Desired.Value+", type %s.", c.Command("maintenance", m.Desired.Value))
-		case subject.Kind == subjectMode:
-			mode = model.Offer("To check, type %s.", c.Command("maintenance", "status"))
-		}
-	}
-
-	switch down := roles["running"]; {
-	case len(silent) > 0:
-		return model.Offer("Check the connection to "+prose.UpToThree(prose.Unique(silent))+", then type %s.", c.Command("status")).And(mode)
-	case len(down) > 0 && p.Action().Roles == model.StartsRoles:
-		return model.Offer("To try again, type %s.", c.RoleCommands("start", down)...).And(mode)
-	case len(down) > 0:
-		start := c.RoleCommands("start", down)
-		logs := probe.LogsCommand(c, down[0])
-		return model.Advise("Type %s, or first %s to see why.", start, logs).WithOffers(append(start, logs)...).And(mode)
-	case len(roles["stopped"]) > 0:
-		return model.Offer("To try again, type %s.", c.RoleCommands("stop", roles["stopped"])...)
-	case len(roles[""]) > 0 && onlyRoles(misses):
+	roles := sortMissedRoles(misses)
+	modeFix := maintenanceAdvice(c, misses)
+	switch {
+	case len(roles.silentNodes) > 0:
+		nodes := prose.UpToThree(prose.Unique(roles.silentNodes))
+		return model.Offer("Check the connection to "+nodes+", then type %s.", c.Command("status")).And(modeFix)
+	case len(roles.toStart) > 0 && p.Action().Roles == model.StartsRoles:
+		return model.Offer("To try again, type %s.", c.RoleCommands("start", roles.toStart)...).And(modeFix)
+	case len(roles.toStart) > 0:
+		start := c.RoleCommands("start", roles.toStart)
+		logs := probe.LogsCommand(c, roles.toStart[0])
+		return model.Advise("Type %s, or first %s to see why.", start, logs).WithOffers(append(start, logs)...).And(modeFix)
+	case len(roles.toStop) > 0:
+		return model.Offer("To try again, type %s.", c.RoleCommands("stop", roles.toStop)...)
+	case roles.hasUnknown && onlyRoles(misses):
 		return model.Offer("To check, type %s.", c.Command("status"))
 	}
 
-	return mode.Or(end.Again).Or(model.ReadOutput)
+	return modeFix.Or(wording.Again).Or(model.ReadOutput)
 }
 
-// causeFirst puts the search for the cause before an advice that only repeats the failed command, which would fail in the same way.
-// A cancelled command needs no such search.
+// missedRoles contains the roles that aren't in their desired state, by what a person has to do about them.
+type missedRoles struct {
+	silentNodes     []string // silentNodes contains the node of each role whose node doesn't answer.
+	toStart, toStop []model.RoleOnNode
+	hasUnknown      bool // hasUnknown is true if the state of some other role is unknown.
+}
+
+// sortMissedRoles sorts the misses that are about roles by what a person has to do about them.
+func sortMissedRoles(misses []state.Miss) (roles missedRoles) {
+	hasWrongRoleList := slices.ContainsFunc(groupMisses(misses), missGroup.isRoleList)
+	for _, miss := range misses {
+		subject := miss.Desired.Subject
+		if subject.Kind != model.SubjectRole {
+			continue
+		}
+
+		group := missGroup{Miss: miss}
+		role := model.RoleOnNode{Role: subject.Name, Node: subject.Node}
+		switch {
+		case group.silent():
+			roles.silentNodes = append(roles.silentNodes, subject.Node)
+		case group.followsRoleList() && hasWrongRoleList:
+			// A role that wasn't added or removed needs no advice to start or stop it.
+		case miss.Found.Value == "", miss.Desired.Value == "":
+			roles.hasUnknown = true
+		case miss.Desired.Value == "running":
+			roles.toStart = append(roles.toStart, role)
+		case miss.Desired.Value == "stopped":
+			roles.toStop = append(roles.toStop, role)
+		}
+	}
+
+	return roles
+}
+
+// maintenanceAdvice says how to correct maintenance mode, or how to check it if it is unknown. It is empty if no miss is about the mode.
+func maintenanceAdvice(c model.Cluster, misses []state.Miss) (advice model.Advice) {
+	for _, miss := range misses {
+		if miss.Desired.Subject.Kind != subjectMode {
+			continue
+		}
+
+		if miss.Found.Value == "" {
+			advice = model.Offer("To check, type %s.", c.Command("maintenance", "status"))
+		} else {
+			advice = model.Offer("To turn maintenance mode "+miss.Desired.Value+", type %s.", c.Command("maintenance", miss.Desired.Value))
+		}
+	}
+	return advice
+}
+
+// causeFirst puts "Find the cause first" before an advice that only repeats the failed command, because that command would fail again.
+// It returns any other advice unchanged, and also the advice after a cancelled step.
 func causeFirst(next model.Advice, c model.Cluster, p model.Plan, rs model.Results, misses []state.Miss) model.Advice {
-	repeats := len(next.Offers) > 0 && next.Offers[0] == next.Commands[0] && strings.HasPrefix(next.Offers[0], p.Operation+" ")
-	if !repeats || slices.ContainsFunc(rs, wasCancelled) {
+	if len(next.Offers) == 0 {
+		return next
+	}
+	firstOffer := next.Offers[0]
+	repeatsCommand := firstOffer == next.Commands[0] && strings.HasPrefix(firstOffer, p.Operation+" ")
+	if !repeatsCommand || slices.ContainsFunc(rs, wasCancelled) {
 		return next
 	}
 

@@ -17,8 +17,9 @@ import (
 // SetReadTimes stamps the counts with the time at which their probes began. The end time would be misleading, because a node can
 // delay its answer.
 func SetReadTimes(d *model.Data, rs model.Results) {
-	began := func(at *time.Time, steps ...model.StepID) {
-		for _, id := range steps {
+	// If several of the probes ran, the last one in the list counts.
+	setToBeginning := func(at *time.Time, probes ...model.StepID) {
+		for _, id := range probes {
 			if r, ok := rs.Of(id, model.AnyNode); ok {
 				*at = r.Began
 			}
@@ -26,10 +27,10 @@ func SetReadTimes(d *model.Data, rs model.Results) {
 	}
 
 	if d.Roles != nil {
-		began(&d.Roles.At, probe.RolesID, probe.RolesAfterID)
+		setToBeginning(&d.Roles.At, probe.RolesID, probe.RolesAfterID)
 	}
 	if d.Patches != nil {
-		began(&d.Patches.At, probe.PatchesID, probe.PatchesAfterID)
+		setToBeginning(&d.Patches.At, probe.PatchesID, probe.PatchesAfterID)
 	}
 }
 
@@ -38,45 +39,57 @@ const maxPatchNames = 100
 
 // CountPatches counts the patches of a list that are not installed.
 func CountPatches(list kato.PatchList) *model.PatchCount {
-	n := &model.PatchCount{WhyUncertain: list.Mismatch(), Severities: map[string]int{"required": 0, "recommended": 0, "optional": 0,
-		model.UnknownSeverity: 0}}
-	for _, p := range list.Pending() {
-		s := strings.ToLower(p.Severity)
-		if s == "" || len(s) > 20 || strings.Trim(s, "abcdefghijklmnopqrstuvwxyz") != "" {
-			s = model.UnknownSeverity
+	count := &model.PatchCount{
+		WhyUncertain: list.Mismatch(),
+		Severities:   map[string]int{"required": 0, "recommended": 0, "optional": 0, model.UnknownSeverity: 0},
+	}
+
+	for _, patch := range list.Pending() {
+		severity := severityOf(patch)
+		count.Waiting++
+		count.Severities[severity]++
+		if !model.Mild(severity) {
+			count.Urgent++
 		}
 
-		n.Waiting++
-		if len(n.Names) < maxPatchNames && model.CheckValue("NAME", model.KindName, p.Name) == nil {
-			n.Names = append(n.Names, p.Name)
-			if model.Mild(s) {
-				n.Mild = append(n.Mild, p.Name)
+		// Names are offered as arguments of commands, so only valid ones are kept.
+		isValidName := model.CheckValue("NAME", model.KindName, patch.Name) == nil
+		if isValidName && len(count.Names) < maxPatchNames {
+			count.Names = append(count.Names, patch.Name)
+			if model.Mild(severity) {
+				count.Mild = append(count.Mild, patch.Name)
 			}
-		}
-
-		n.Severities[s]++
-		if !model.Mild(s) {
-			n.Urgent++
 		}
 	}
 
-	return n
+	return count
+}
+
+// severityOf returns the severity of a patch in lower case. Anything but a short word of letters becomes model.UnknownSeverity.
+func severityOf(patch kato.Patch) string {
+	const maxLength = 20
+	severity := strings.ToLower(patch.Severity)
+	hasOnlyLetters := strings.Trim(severity, "abcdefghijklmnopqrstuvwxyz") == ""
+	if severity == "" || len(severity) > maxLength || !hasOnlyLetters {
+		return model.UnknownSeverity
+	}
+	return severity
 }
 
 // CountRoles counts the roles of a status that do not run.
 func CountRoles(status kato.Status) *model.RoleCount {
-	bad, roles := probe.Unhealthy(status)
-	text := fmt.Sprintf("All %s on %s are running.", prose.Count(roles, "role"), prose.Count(len(status), "node"))
+	down, total := probe.Unhealthy(status)
+	text := fmt.Sprintf("All %s on %s are running.", prose.Count(total, "role"), prose.Count(len(status), "node"))
 	switch {
-	case len(bad) > 0:
-		text = describeRolesDown(status, len(bad), roles)
-	case roles == 1:
+	case len(down) > 0:
+		text = describeRolesDown(status, len(down), total)
+	case total == 1:
 		text = "The only role is running."
 	}
 
-	count := &model.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
-	if len(bad) > 0 {
-		count.Running, count.NotRunning = sortRoles(status)
+	count := &model.RoleCount{Down: len(down), Text: text, Outage: impact.OutageOfStatus(status)}
+	if len(down) > 0 {
+		count.Running, count.NotRunning = splitRoles(status)
 		count.Brief = nameRolesDown(status)
 	}
 
@@ -86,35 +99,34 @@ func CountRoles(status kato.Status) *model.RoleCount {
 // nameRolesDown names the roles that don't run, and counts their nodes. The roles of an unreachable node aren't named.
 func nameRolesDown(status kato.Status) string {
 	var roles, clauses []string
-	away, affected := 0, 0
+	unreachableNodes, affectedNodes := 0, 0
 	for _, node := range status.Nodes(model.AnyRole) {
 		down := slices.DeleteFunc(status.Roles(node), func(role string) bool { return status.Of(node, role).Healthy() })
-		if isAway(status, node) {
-			away++
+		if isUnreachable(status, node) {
+			unreachableNodes++
 		} else if len(down) > 0 {
-			affected++
+			affectedNodes++
 			roles = prose.Unique(append(roles, down...))
 		}
 	}
 
-	if away > 0 {
-		clauses = append(clauses, prose.CountIs(away, "node")+" unreachable")
+	if unreachableNodes > 0 {
+		clauses = append(clauses, prose.CountIs(unreachableNodes, "node")+" unreachable")
 	}
-	if affected > 0 {
-		clauses = append(clauses, prose.Series(roles)+" "+prose.IsOrAre(len(roles))+" down on "+prose.Count(affected, "node"))
+	if affectedNodes > 0 {
+		clauses = append(clauses, prose.Series(roles)+" "+prose.IsOrAre(len(roles))+" down on "+prose.Count(affectedNodes, "node"))
 	}
 
 	return strings.Join(clauses, ", and ")
 }
 
-// isAway reports whether kato has heard from none of a node's roles.
-func isAway(status kato.Status, node string) bool {
-	roles := slices.Collect(maps.Values(status[node]))
-	return len(roles) > 0 && !slices.ContainsFunc(roles, func(c kato.Condition) bool { return !c.Silent() })
+// isUnreachable reports whether a node has roles in a status, and none of them answered kato.
+func isUnreachable(status kato.Status, node string) bool {
+	return len(status[node]) > 0 && status.Silent(node)
 }
 
-// sortRoles returns where each role runs, and the roles that are down on some node.
-func sortRoles(status kato.Status) (*model.RolePairs, *[]string) {
+// splitRoles returns where each role runs, and the roles that are down on some node. It returns pointers, as model.RoleCount needs them.
+func splitRoles(status kato.Status) (*model.RolePairs, *[]string) {
 	var down []string
 	var running model.RolePairs
 	for _, node := range status.Nodes(model.AnyRole) {
@@ -130,43 +142,46 @@ func sortRoles(status kato.Status) (*model.RolePairs, *[]string) {
 	return &running, &down
 }
 
-// describeRolesDown says in one sentence which nodes cannot be reached, how many
-// roles run, and which others do not.
-func describeRolesDown(status kato.Status, down, all int) string {
+// describeRolesDown says in one sentence which nodes cannot be reached, how many roles run, and which other roles do not.
+// down counts the roles that don't run, and total counts all roles.
+func describeRolesDown(status kato.Status, down, total int) string {
 	text := ""
-	rest := kato.Status{}
-	var away []string
+	reachable := kato.Status{}
+	var unreachable []string
 	for _, node := range status.Nodes(model.AnyRole) {
-		if isAway(status, node) {
-			away = append(away, model.NodeName(node))
+		if isUnreachable(status, node) {
+			unreachable = append(unreachable, model.NodeName(node))
 			continue
 		}
-		rest[node] = status[node]
+		reachable[node] = status[node]
 	}
 
-	if len(away) > 0 {
-		text = fmt.Sprintf("%d of %s %s unreachable (%s), ", len(away), prose.Count(len(status), "node"), prose.IsOrAre(len(away)),
-			prose.List(away))
+	if len(unreachable) > 0 {
+		text = fmt.Sprintf("%d of %s %s unreachable (%s), ",
+			len(unreachable), prose.Count(len(status), "node"), prose.IsOrAre(len(unreachable)), prose.List(unreachable))
 	}
 
-	text += fmt.Sprintf("%d of %s %s running", all-down, prose.Count(all, "role"), prose.IsOrAre(all-down))
-	if bad, _ := probe.Unhealthy(rest); len(bad) > 0 {
-		text += ": " + prose.List(bad)
+	running := total - down
+	text += fmt.Sprintf("%d of %s %s running", running, prose.Count(total, "role"), prose.IsOrAre(running))
+	if unhealthy, _ := probe.Unhealthy(reachable); len(unhealthy) > 0 {
+		text += ": " + prose.List(unhealthy)
 	}
 	return text + "."
 }
 
 // Counts counts the pending patches and the stopped roles in the results of a plan's checks. A count is nil if its reading is
 // incomplete.
-func Counts(c model.Cluster, checks model.Results) (d model.Data) {
+func Counts(c model.Cluster, checks model.Results) (data model.Data) {
 	if list, err := probe.ReadPatches(c, checks, probe.PatchesID); err == nil {
-		all, _ := AllPatches(c, checks, ReadingBefore) // Without that list, only the missing patches are known.
-		d.Patches = CountPatches(list)
-		d.PatchInventory = PatchInventory(list, all)
+		allPatches, _ := AllPatches(c, checks, ReadingBefore) // Without that list, only the missing patches are known.
+		data.Patches = CountPatches(list)
+		data.PatchInventory = PatchInventory(list, allPatches)
 	}
+
 	if status, err := probe.ReadStatus(c, checks, probe.RolesID); err == nil && probe.StatusIsComplete(c.Nodes, status) {
-		d.Roles = CountRoles(status)
+		data.Roles = CountRoles(status)
 	}
-	SetReadTimes(&d, checks)
-	return d
+
+	SetReadTimes(&data, checks)
+	return data
 }

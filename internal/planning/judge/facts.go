@@ -28,7 +28,7 @@ const (
 	SubjectUpgrading  = "nodes at which the upgrade still is"
 )
 
-// Probes names the probes of one reading of the cluster.
+// Probes identifies the probes of one reading of the cluster.
 type Probes struct{ roles, mode, version, patches, patchNodes, allPatches model.StepID }
 
 // ReadingBefore is the reading that a plan's checks make. ReadingAfter is the one that verifies the run.
@@ -38,67 +38,82 @@ var (
 		probe.PatchNodesAfterID, probe.AllPatchesAfterID}
 )
 
-// ReadState returns the facts of a reading. Each want that the reading has probed gets a fact: either a value, or the reason why
-// the value is unknown.
-func ReadState(c model.Cluster, rs model.Results, in Probes, desired []state.Desired) state.State {
-	s := state.State{}
-	if _, asked := rs.Of(in.roles, model.AnyNode); asked {
-		readRoles(c, s, rs, in.roles, desired)
+// ReadState returns the facts of a reading of the cluster. Each desired subject that the reading probed gets a fact: either a value,
+// or the reason why the value is unknown.
+func ReadState(c model.Cluster, rs model.Results, reading Probes, desired []state.Desired) state.State {
+	facts := state.State{}
+	if wasProbed(rs, reading.roles) {
+		readRoles(c, facts, rs, reading.roles, desired)
 	}
 
-	for id, kind := range map[model.StepID]string{in.mode: subjectMode, probe.MaintenanceDuringID: subjectModeDuring} {
-		if _, asked := rs.Of(id, model.AnyNode); asked {
-			on, err := probe.ReadStep(rs, id, kato.ReadBool)
-			s[state.Subject{Kind: kind}] = FactOf(prose.OnOff(on), err)
-		}
+	readMode(facts, rs, reading.mode, subjectMode)
+	readMode(facts, rs, probe.MaintenanceDuringID, subjectModeDuring)
+	readVersions(c, facts, rs, reading.version, desired)
+
+	if wasProbed(rs, probe.UpgradeAfterID) {
+		facts[state.Subject{Kind: SubjectUpgrading}] = state.Fact{Value: prose.ListOrNone(unfinishedUpgrades(c, rs, desired))}
+	}
+	if wasProbed(rs, reading.patches) {
+		readPatches(c, facts, rs, reading, desired)
 	}
 
+	readNodes(c, facts, rs, reading, desired)
+	facts[state.Subject{Kind: SubjectVersions}] = state.Fact{Value: listIfSeveral(versionsOf(facts, desired))}
+	return facts
+}
+
+// wasProbed reports whether a probe has a result on any node.
+func wasProbed(rs model.Results, id model.StepID) bool {
+	_, hasResult := rs.Of(id, model.AnyNode)
+	return hasResult
+}
+
+// readMode adds maintenance mode to facts, as a subject of the given kind, if the probe ran.
+func readMode(facts state.State, rs model.Results, id model.StepID, kind string) {
+	if wasProbed(rs, id) {
+		isOn, err := probe.ReadStep(rs, id, kato.ReadBool)
+		facts[state.Subject{Kind: kind}] = FactOf(prose.OnOff(isOn), err)
+	}
+}
+
+// readVersions adds the version of each probed node to facts. It covers the cluster's nodes, and all nodes that have a desired version.
+func readVersions(c model.Cluster, facts state.State, rs model.Results, id model.StepID, desired []state.Desired) {
 	nodes := c.NodeNames()
-	for _, w := range desired {
-		if w.Subject.Kind == SubjectVersion {
-			nodes = append(nodes, w.Subject.Node)
+	for _, goal := range desired {
+		if goal.Subject.Kind == SubjectVersion {
+			nodes = append(nodes, goal.Subject.Node)
 		}
 	}
 
 	for _, node := range nodes {
-		if _, asked := rs.Of(probe.NodeVersionID(in.version, node), model.AnyNode); asked {
-			s[state.Subject{Kind: SubjectVersion, Node: node}] = versionFact(rs, probe.NodeVersionID(in.version, node))
+		if nodeID := probe.NodeVersionID(id, node); wasProbed(rs, nodeID) {
+			facts[state.Subject{Kind: SubjectVersion, Node: node}] = versionFact(rs, nodeID)
 		}
 	}
-
-	if _, asked := rs.Of(probe.UpgradeAfterID, model.AnyNode); asked {
-		s[state.Subject{Kind: SubjectUpgrading}] = state.Fact{Value: prose.ListOrNone(unfinishedUpgrades(c, rs, desired))}
-	}
-	if _, asked := rs.Of(in.patches, model.AnyNode); asked {
-		readPatches(c, s, rs, in, desired)
-	}
-
-	readNodes(c, s, rs, in, desired)
-	s[state.Subject{Kind: SubjectVersions}] = state.Fact{Value: differing(versionsOf(s, desired))}
-	return s
 }
 
-// readNodes adds the roles of each node to the state. Before a change, they come from the survey of the cluster.
-func readNodes(c model.Cluster, s state.State, rs model.Results, in Probes, desired []state.Desired) {
+// readNodes adds the list of roles of each node to facts. Before a change, the lists come from the survey of the cluster.
+func readNodes(c model.Cluster, facts state.State, rs model.Results, reading Probes, desired []state.Desired) {
 	nodes := c.Nodes
 	var err error
-	if in != ReadingBefore {
+	if reading != ReadingBefore {
 		nodes, err = probe.NodeListIn(rs, probe.NodesAfterID)
 	}
 
-	for _, w := range desired {
-		if w.Subject.Kind == SubjectRoleList {
-			s[w.Subject] = FactOf("", cmp.Or(err, errors.New("kato's list lacks the node")))
+	// Each desired list of roles counts as unknown, until the loop below finds its node.
+	for _, goal := range desired {
+		if goal.Subject.Kind == SubjectRoleList {
+			facts[goal.Subject] = FactOf("", cmp.Or(err, errors.New("kato's list lacks the node")))
 		}
 	}
 	if err != nil {
 		return
 	}
 
-	for _, n := range nodes {
+	for _, node := range nodes {
 		// An entry is skipped if its roles couldn't be read, or if it is a second name of another node.
-		if len(n.Roles) > 0 && c.CanonicalName(n.IP) == n.IP {
-			s[state.Subject{Kind: SubjectRoleList, Node: n.IP}] = state.Fact{Value: RolesValue(n.Roles)}
+		if len(node.Roles) > 0 && c.CanonicalName(node.IP) == node.IP {
+			facts[state.Subject{Kind: SubjectRoleList, Node: node.IP}] = state.Fact{Value: RolesValue(node.Roles)}
 		}
 	}
 }
@@ -112,12 +127,12 @@ func RolesValue(roles []string) string {
 	return strings.Join(slices.Sorted(slices.Values(prose.Unique(roles))), ", ")
 }
 
-// readRoles adds the condition of each role to the state, and the nodes that are in kato's status but not in its list of nodes.
-func readRoles(c model.Cluster, s state.State, rs model.Results, id model.StepID, desired []state.Desired) {
+// readRoles adds the condition of each role to facts, and the nodes that are in kato's status but not in its list of nodes.
+func readRoles(c model.Cluster, facts state.State, rs model.Results, id model.StepID, desired []state.Desired) {
 	status, err := probe.ReadStatus(c, rs, id)
-	for _, w := range desired {
-		if on := w.Subject; on.Kind == model.SubjectRole {
-			s[on] = roleFact(status.Of(on.Node, on.Name), err)
+	for _, goal := range desired {
+		if subject := goal.Subject; subject.Kind == model.SubjectRole {
+			facts[subject] = roleFact(status.Of(subject.Node, subject.Name), err)
 		}
 	}
 	if err != nil {
@@ -125,12 +140,12 @@ func readRoles(c model.Cluster, s state.State, rs model.Results, id model.StepID
 	}
 
 	for node, roles := range status {
-		for role, is := range roles {
-			s[model.RoleOnNode{Role: role, Node: node}.Subject()] = roleFact(is, nil)
+		for role, condition := range roles {
+			facts[model.RoleOnNode{Role: role, Node: node}.Subject()] = roleFact(condition, nil)
 		}
 	}
 
-	s[state.Subject{Kind: SubjectUnlisted}] = state.Fact{Value: prose.ListOrNone(probe.UnlistedNodes(c.Nodes, status))}
+	facts[state.Subject{Kind: SubjectUnlisted}] = state.Fact{Value: prose.ListOrNone(probe.UnlistedNodes(c.Nodes, status))}
 }
 
 // FactOf returns a fact with the value, or with the error as the reason why the value is unknown.
@@ -145,35 +160,38 @@ func FactOf(value string, err error) state.Fact {
 const Unreachable = "unreachable"
 
 // roleFact turns kato's condition of a role into a fact. err is the error of reading the status.
-func roleFact(is kato.Condition, err error) state.Fact {
+func roleFact(condition kato.Condition, err error) state.Fact {
 	switch {
 	case err != nil:
 		return FactOf("", err)
-	case is == kato.Unknown:
+	case condition == kato.Unknown:
 		return state.Fact{Unread: "kato doesn't tell", Moving: true}
-	case is.Silent():
+	case condition.Silent():
 		return state.Fact{Value: Unreachable}
-	case is.Healthy():
+	case condition.Healthy():
 		return state.Fact{Value: "running"}
-	case is.Down():
+	case condition.Down():
 		return state.Fact{Value: "stopped"}
 	}
 
-	return state.Fact{Value: string(is), Moving: is.Moving()}
+	return state.Fact{Value: string(condition), Moving: condition.Moving()}
 }
 
-// versionFact returns a node's version with the name of its numbering, so that only like is compared.
+// versionFact returns a node's version with the name of its numbering, so that ALS's versions aren't compared with Stackato's.
+// The value is katoGone if the node has no kato.
 func versionFact(rs model.Results, id model.StepID) state.Fact {
-	version, err := probe.ReadStep(rs, id, kato.ReadVersion)
 	if r, _ := rs.Of(id, model.AnyNode); r.Trouble == "" && failure.MissingKato(r) {
 		return state.Fact{Value: katoGone}
 	}
-	f := FactOf(WithNumbering(version), err)
+
+	version, err := probe.ReadStep(rs, id, kato.ReadVersion)
+	fact := FactOf(WithNumbering(version), err)
 	// The node may be rebooting, so a later reading may succeed.
-	f.Moving = err != nil
-	return f
+	fact.Moving = err != nil
+	return fact
 }
 
+// katoGone is the version of a node that has no kato any more.
 const katoGone = "none, kato is gone"
 
 // WithNumbering returns a version, with ALS before it if it is one of ALS's own. All others are Stackato's.
@@ -184,40 +202,49 @@ func WithNumbering(version string) string {
 	return version
 }
 
-// versionsOf returns the distinct versions of the nodes for which a version is wanted.
-func versionsOf(s state.State, desired []state.Desired) (versions []string) {
-	for _, w := range desired {
-		if v := s[w.Subject].Value; w.Subject.Kind == SubjectVersion && v != "" && !slices.Contains(versions, v) {
-			versions = append(versions, v)
+// versionsOf returns the distinct known versions of the nodes that have a desired version, sorted.
+func versionsOf(facts state.State, desired []state.Desired) (versions []string) {
+	for _, goal := range desired {
+		if goal.Subject.Kind != SubjectVersion {
+			continue
+		}
+		if version := facts[goal.Subject].Value; version != "" && !slices.Contains(versions, version) {
+			versions = append(versions, version)
 		}
 	}
+
 	slices.Sort(versions)
 	return versions
 }
 
-// differing lists the versions if there are several, and otherwise returns state.None.
-func differing(versions []string) string {
+// listIfSeveral lists the versions if there are several, and otherwise returns state.None.
+func listIfSeveral(versions []string) string {
 	if len(versions) < 2 {
 		return state.None
 	}
 	return prose.List(versions)
 }
 
-// unfinishedUpgrades returns the nodes that are wanted to have a version and that kato's report on the progress
-// calls unfinished. A word that alsbot doesn't know counts only in a report that calls another node complete.
-func unfinishedUpgrades(c model.Cluster, rs model.Results, desired []state.Desired) (left []string) {
-	progress, _ := probe.ReadPart(rs, probe.UpgradeAfterID, kato.ReadUpgrade)
-	knownLayout := slices.ContainsFunc(progress, kato.Progress.Complete)
-	for _, n := range progress {
-		asked := func(w state.Desired) bool {
-			return w.Subject == state.Subject{Kind: SubjectVersion, Node: c.CanonicalName(n.Node)}
+// unfinishedUpgrades returns the nodes that have a desired version, and whose upgrade is unfinished according to kato's report.
+// Each entry has the form "NODE (STATE)".
+func unfinishedUpgrades(c model.Cluster, rs model.Results, desired []state.Desired) (unfinished []string) {
+	report, _ := probe.ReadPart(rs, probe.UpgradeAfterID, kato.ReadUpgrade)
+	// A state that alsbot doesn't know counts as unfinished only in a report that calls another node complete.
+	isLayoutKnown := slices.ContainsFunc(report, kato.Progress.Complete)
+
+	for _, progress := range report {
+		subject := state.Subject{Kind: SubjectVersion, Node: c.CanonicalName(progress.Node)}
+		if !slices.ContainsFunc(desired, func(goal state.Desired) bool { return goal.Subject == subject }) {
+			continue
 		}
-		if (n.Unfinished() || knownLayout && !n.Complete()) && slices.ContainsFunc(desired, asked) {
-			left = append(left, n.Node+" ("+printed.QuotedName(n.State, 40)+")")
+
+		isNotComplete := isLayoutKnown && !progress.Complete()
+		if progress.Unfinished() || isNotComplete {
+			unfinished = append(unfinished, progress.Node+" ("+printed.QuotedName(progress.State, 40)+")")
 		}
 	}
 
-	return left
+	return unfinished
 }
 
 // These are the kinds of subjects about exports and imports.
@@ -230,7 +257,7 @@ const (
 	SubjectWithout = "services without a role"
 )
 
-// SubjectRestored is the data of a backup that an otherwise successful import has left out.
+// SubjectRestored is the data of a backup that an otherwise successful import left out.
 const SubjectRestored = "data that wasn't restored"
 
 // These are the subjects of a relocation.
@@ -239,7 +266,8 @@ const (
 	SubjectArrived  = "what has arrived"
 )
 
-// DesiredNone wants a list of problems to be empty. With doubt, a miss leaves the run unconfirmed instead of failed.
-func DesiredNone(kind string, doubt bool) state.Desired {
-	return state.Desired{Subject: state.Subject{Kind: kind}, Value: state.None, MissIsUnconfirmed: doubt}
+// DesiredNone returns the desired state that a list of problems of some kind is empty. With missIsUnconfirmed, a problem in that list
+// leaves the run unconfirmed instead of failed.
+func DesiredNone(kind string, missIsUnconfirmed bool) state.Desired {
+	return state.Desired{Subject: state.Subject{Kind: kind}, Value: state.None, MissIsUnconfirmed: missIsUnconfirmed}
 }

@@ -7,32 +7,46 @@ import (
 	"alsbot/internal/model"
 )
 
-// PatchInventory says which patches a cluster has. waiting is kato's list of the missing patches. all is the list that has the
+// PatchInventory says which patches a cluster has. waiting is kato's list of the missing patches. full is the list that contains the
 // installed patches too, and may be empty.
-func PatchInventory(waiting, all kato.PatchList) *model.Inventory {
-	seen := &model.Inventory{Whole: waiting.Mismatch() == ""}
-	done := map[string]bool{}
-	for _, p := range slices.Concat(waiting.Patches, all.Patches) {
-		_, waits := waiting.Find(p.Name)
-		// Patch.Nodes is true if kato says on which nodes a patch is. Such an entry is preferred, unless it calls a waiting patch
-		// installed everywhere.
-		if located, ok := all.Find(p.Name); ok && located.Nodes && !p.Nodes && (located.Pending() || !waits) {
-			p = located
+func PatchInventory(waiting, full kato.PatchList) *model.Inventory {
+	inventory := &model.Inventory{Whole: waiting.Mismatch() == ""}
+	isDone := map[string]bool{}
+	for _, patch := range slices.Concat(waiting.Patches, full.Patches) {
+		if isDone[patch.Name] {
+			continue
+		}
+		isDone[patch.Name] = true
+
+		_, isWaiting := waiting.Find(patch.Name)
+		if fullEntry, ok := full.Find(patch.Name); ok && isBetterEntry(fullEntry, patch, isWaiting) {
+			patch = fullEntry
 		}
 
-		switch one := (model.Software{Name: p.Name}); {
-		case done[p.Name]:
-		case p.Nodes && len(p.InstalledOn) > 0 && p.Pending():
-			seen.Partly = append(seen.Partly, one)
+		// Patch.Nodes is true if kato says on which nodes a patch is.
+		isOnSomeNode := patch.Nodes && len(patch.InstalledOn) > 0
 		// Without nodes, a patch counts as installed only if it doesn't wait and kato's count confirms the list of waiting patches.
-		case p.Nodes && len(p.InstalledOn) > 0, !p.Nodes && !waits && seen.Whole:
-			seen.Installed = append(seen.Installed, one)
-		case p.Pending() && (p.Nodes || waits):
-			seen.Missing = append(seen.Missing, one)
-		}
+		isPresumedInstalled := !patch.Nodes && !isWaiting && inventory.Whole
+		isPendingCertain := patch.Nodes || isWaiting
 
-		done[p.Name] = true
+		software := model.Software{Name: patch.Name}
+		switch {
+		case isOnSomeNode && patch.Pending():
+			inventory.Partly = append(inventory.Partly, software)
+		case isOnSomeNode, isPresumedInstalled:
+			inventory.Installed = append(inventory.Installed, software)
+		case patch.Pending() && isPendingCertain:
+			inventory.Missing = append(inventory.Missing, software)
+		}
 	}
 
-	return seen
+	return inventory
+}
+
+// isBetterEntry reports whether a patch's entry in the list of all patches should replace another entry of that patch. It should if only
+// fullEntry says on which nodes the patch is, unless it calls a patch installed everywhere that kato also lists as waiting.
+func isBetterEntry(fullEntry, other kato.Patch, isWaiting bool) bool {
+	addsNodes := fullEntry.Nodes && !other.Nodes
+	contradictsWaiting := isWaiting && !fullEntry.Pending()
+	return addsNodes && !contradictsWaiting
 }
