@@ -21,137 +21,184 @@ import (
 // firstDay is how long a new cluster may be without a backup before that is reported.
 const firstDay = 24 * time.Hour
 
-// readFacts adds the facts that only the list of problems needs. all has the current records of the cluster's backups.
-func (c *Cluster) readFacts(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Archive, now time.Time) (err error) {
-	f := &c.stored
-	if f.AlertHistory, err = problem.ReadAlertHistory(tx, c.Name, now); err != nil {
+// readFacts adds the facts that only the list of problems needs. archives contains the current records of the cluster's backups.
+func (c *Cluster) readFacts(tx store.Tx, cfg *config.Config, in config.Cluster, archives []backups.Archive, now time.Time) (err error) {
+	facts := &c.stored
+	if facts.AlertHistory, err = problem.ReadAlertHistory(tx, c.Name, now); err != nil {
 		return err
 	}
-	if f.MaintenanceLeft, err = problemstore.FindingOf(tx, c.Name, problemstore.MaintenanceLeft); err != nil {
+	if facts.MaintenanceLeft, err = problemstore.FindingOf(tx, c.Name, problemstore.MaintenanceLeft); err != nil {
 		return err
 	}
-	if f.AbandonedNode, err = problemstore.FindingOf(tx, c.Name, problemstore.AbandonedNode); err != nil {
+	if facts.AbandonedNode, err = problemstore.FindingOf(tx, c.Name, problemstore.AbandonedNode); err != nil {
 		return err
-	}
-	if len(c.Freezes) > 0 {
-		f.IsFrozenOut = frozenOut(cfg, in, c.Freezes)
 	}
 
-	if err := c.readBackupFacts(tx, in, all); err != nil {
+	if len(c.Freezes) > 0 {
+		facts.IsFrozenOut = frozenOut(cfg, in, c.Freezes)
+	}
+
+	if err := c.readBackupFacts(tx, in, archives); err != nil {
 		return err
 	}
 	return c.readCheckResults(tx, now)
 }
 
-func (c *Cluster) readBackupFacts(tx store.Tx, in config.Cluster, all []backups.Archive) (err error) {
-	f := &c.stored
-	if f.Stored, err = problemstore.BackupsOf(tx, c.Name); err != nil {
+// readBackupFacts adds what the store knows of the problems of backups, the data that is gone, and the copies that vanished.
+func (c *Cluster) readBackupFacts(tx store.Tx, in config.Cluster, archives []backups.Archive) (err error) {
+	facts := &c.stored
+	if facts.Stored, err = problemstore.BackupsOf(tx, c.Name); err != nil {
 		return err
 	}
-	f.Losses = series.Losses(in, all, f.Stored.Ended)
+	facts.Losses = series.Losses(in, archives, facts.Stored.Ended)
 
-	f.Backups.Vanished = map[string]copystore.Episode{}
-	for _, where := range in.Backup.Fetch {
-		location, err := copystore.Get(tx, c.Name, where)
+	facts.Backups.Vanished = map[string]copystore.Episode{}
+	for _, place := range in.Backup.Fetch {
+		location, err := copystore.Get(tx, c.Name, place)
 		if err != nil {
 			return err
 		}
-		f.Backups.Vanished[where] = location.Episode
+		facts.Backups.Vanished[place] = location.Episode
 	}
 	return nil
 }
 
-// readCheckResults adds what the last check has seen. If a muted host doesn't answer, it also reads the updates of the others.
+// readCheckResults adds what the last periodic check saw. If a muted host doesn't answer, it also joins the updates of the other hosts
+// to a separate reading, so that the muted host doesn't make all updates unknown.
 func (c *Cluster) readCheckResults(tx store.Tx, now time.Time) error {
 	checkResults, err := problemstore.CheckResultsOf(tx, c.Name)
 	if err != nil {
 		return err
 	}
-	c.stored.CheckResults = slices.DeleteFunc(checkResults.All, func(s machine.CheckResult) bool {
-		return s.Host != "" && c.IsHosts() && !slices.Contains(c.Hosts, s.Host) // The host has left the config.
-	})
 
-	if c.away = c.stored.KnownAway(); len(c.away) == 0 {
+	isOfRemovedHost := func(result machine.CheckResult) bool {
+		namesPlainHost := result.Host != "" && c.IsHosts()
+		return namesPlainHost && !slices.Contains(c.Hosts, result.Host)
+	}
+	c.stored.CheckResults = slices.DeleteFunc(checkResults.All, isOfRemovedHost)
+
+	c.away = c.stored.KnownAway()
+	if len(c.away) == 0 {
 		return nil
 	}
 
 	machines, err := machinestore.States(tx, c.Name)
+	if err != nil {
+		return err
+	}
+
 	var failed readings.Event
 	if c.OS != nil {
 		failed = readings.Event{Run: c.OS.Failed, At: c.OS.FailedAt}
 	}
-	c.answeringOS = osReading(machines, c.hostsBesides(c.away), failed, now)
-	return err
+	c.answeringOS = osReading(machines, c.answeringHosts(), failed, now)
+	return nil
 }
 
-func (c Cluster) hostsBesides(away []string) []string {
-	return slices.DeleteFunc(slices.Clone(c.Hosts), func(host string) bool { return slices.Contains(away, host) })
+// answeringHosts returns the cluster's hosts, without those that are muted and don't answer.
+func (c Cluster) answeringHosts() (hosts []string) {
+	for _, host := range c.Hosts {
+		if !c.isKnownAway(host) {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts
 }
 
 // isKnownAway reports whether a host is muted and doesn't answer. Nothing can be known of its updates, or done about them.
 func (c Cluster) isKnownAway(host string) bool { return slices.Contains(c.away, host) }
 
-// Answering returns the cluster as far as its updates can be read.
+// Answering returns the cluster without the muted hosts that don't answer, and without their items and updates.
+// If no other host is left, it returns the cluster unchanged.
 func (c Cluster) Answering() Cluster {
-	if len(c.away) > 0 && len(c.away) < len(c.Hosts) {
-		c.Items = slices.DeleteFunc(slices.Clone(c.Items), func(item machine.ShownItem) bool { return c.isKnownAway(item.Node) })
-		c.Hosts, c.OS = c.hostsBesides(c.away), c.answeringOS
+	if len(c.away) == 0 || len(c.away) >= len(c.Hosts) {
+		return c
 	}
+
+	var items []machine.ShownItem
+	for _, item := range c.Items {
+		if !c.isKnownAway(item.Node) {
+			items = append(items, item)
+		}
+	}
+
+	c.Items = items
+	c.Hosts = c.answeringHosts()
+	c.OS = c.answeringOS
 	return c
 }
 
 // facts returns all that the list of problems is made from. h says which readings still count.
 func (c Cluster) facts(now time.Time, h Health) problem.Facts {
-	f := c.stored
-	f.Cluster, f.Hosts = c.Name, c.Hosts
-	f.Now = now
-	f.Contact = c.contactFacts(now)
-	f.Roles, f.Patches = c.Roles.roles(), c.Patches.patches()
-	f.Forecast, f.Coverage = c.Forecast, c.Coverage
-	f.Broken = c.Broken
-	f.Backups = c.backupFacts(now)
+	facts := c.stored
+	facts.Cluster, facts.Hosts = c.Name, c.Hosts
+	facts.Now = now
+	facts.Contact = c.contactFacts(now)
+	facts.Roles, facts.Patches = c.Roles.roles(), c.Patches.patches()
+	facts.Forecast, facts.Coverage = c.Forecast, c.Coverage
+	facts.Broken = c.Broken
+	facts.Backups = c.backupFacts(now)
 
-	c.addRuns(&f)
-	c.addMode(&f)
-	c.addUpdates(&f)
+	c.addRuns(&facts)
+	c.addMode(&facts)
+	c.addUpdates(&facts)
 
-	f.Unknowns, f.Check = h.Unknowns(), CheckAgain(c.Name)
-	f.IsAtWork = len(f.Unknowns) == 1 && h.AtWork != ""
+	facts.Unknowns, facts.Check = h.Unknowns(), CheckAgain(c.Name)
+	facts.IsAtWork = len(facts.Unknowns) == 1 && h.AtWork != ""
 	if c.IsHosts() && h.Patches.IsUnknown() {
-		f.Check, f.UpdatesUnknown = h.Patches.Check, true
+		facts.Check, facts.UpdatesUnknown = h.Patches.Check, true
 	}
-	return f
+	return facts
 }
 
+// contactFacts describes the lost contact with the cluster. It returns the zero value if the cluster is reachable.
 func (c Cluster) contactFacts(now time.Time) problem.Contact {
 	if !c.Contact.Lost() {
 		return problem.Contact{}
 	}
 
 	headline := "unreachable since " + formatTime(c.Contact.Since, now)
-	contact := problem.Contact{Clause: headline + ": " + c.Contact.Cause, Headline: headline, Detail: c.Contact.Detail(now), Since: c.Contact.Since}
+	contact := problem.Contact{
+		Clause:   headline + ": " + c.Contact.Cause,
+		Headline: headline,
+		Detail:   c.Contact.Detail(now),
+		Since:    c.Contact.Since,
+	}
 	if c.Contact.Login && !c.Contact.Fix.Empty() {
 		contact.Fix = c.Contact.Fix.AsSentence().Text
 	}
 	return contact
 }
 
+// backupFacts returns what the list of problems needs to know of the cluster's backups.
 func (c Cluster) backupFacts(now time.Time) problem.Backups {
-	b := problem.Backups{Overview: c.Standing(now), Take: c.BackUp(), Places: c.Places, Former: c.Former, Damage: c.Archives,
-		IsUndecided: c.Undecided, IsFirstDay: now.Sub(c.Met) < firstDay, Running: c.BackingUp, Vanished: c.stored.Backups.Vanished}
-	if c.Backup != nil {
-		b.Size, b.Duration = c.unusualFigures()
+	facts := problem.Backups{
+		Overview:    c.Standing(now),
+		Take:        c.BackUp(),
+		Places:      c.Places,
+		IsUndecided: c.Undecided,
+		Former:      c.Former,
+		IsFirstDay:  now.Sub(c.Met) < firstDay,
+		Damage:      c.Archives,
+		Running:     c.BackingUp,
+		Vanished:    c.stored.Backups.Vanished,
 	}
-	return b
+	if c.Backup != nil {
+		facts.Size, facts.Duration = c.unusualFigures()
+	}
+	return facts
 }
 
-// addRuns adds what runs have left behind.
+// addRuns adds what runs left behind to the facts. It omits the old code on muted hosts that don't answer.
 func (c Cluster) addRuns(f *problem.Facts) {
 	f.Lost, f.Unresponsive = c.Lost, c.Unresponsive
 	f.OldCode = c.OldCode
-	f.Items = c.OpenItems().Where(func(item machine.ShownItem) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
-	if way, isBroken := f.Items.RollbackPlan(); isBroken {
-		f.Rollback = &way
+
+	f.Items = c.OpenItems().Where(func(item machine.ShownItem) bool {
+		return item.Kind != machine.OldCode || !c.isKnownAway(item.Node)
+	})
+	if plan, hasBrokenHost := f.Items.RollbackPlan(); hasBrokenHost {
+		f.Rollback = &plan
 	}
 
 	for _, r := range c.Unreviewed {
@@ -159,7 +206,7 @@ func (c Cluster) addRuns(f *problem.Facts) {
 	}
 }
 
-// addMode adds the freeze and maintenance mode.
+// addMode adds the cluster's freeze and its maintenance mode to the facts.
 func (c Cluster) addMode(f *problem.Facts) {
 	if len(c.Freezes) > 0 {
 		f.Freeze = c.Freezes[0].String()
@@ -170,11 +217,14 @@ func (c Cluster) addMode(f *problem.Facts) {
 
 	// A reading's Since names a run that may have switched the mode after the reading.
 	f.Maintenance = c.Mode.Data.Maintenance == "on" && c.Mode.Since == ""
+
+	// A newer reading that found the mode off replaces the hourly probe's finding.
 	if c.Mode.Data.Maintenance == "off" && c.Mode.At.After(f.MaintenanceLeft.Since) {
 		f.MaintenanceLeft = problemstore.Finding{}
 	}
 }
 
+// addUpdates adds the late fix and the operating system's updates to the facts. It ignores the muted hosts that don't answer.
 func (c Cluster) addUpdates(f *problem.Facts) {
 	answering := c.Answering()
 	answering.suspectsAreJudged = c.Forecast != nil
@@ -185,9 +235,10 @@ func (c Cluster) addUpdates(f *problem.Facts) {
 	}
 }
 
-// brokenSchedules returns the first mistake of each of a cluster's schedules. One that names no known cluster counts for the first.
-func brokenSchedules(cfg *config.Config, cluster string) (all []problem.Mistake) {
-	isOwn := func(name string) bool {
+// brokenSchedules returns the first mistake of each of a cluster's schedules. A schedule that names an unknown cluster
+// counts for the first cluster of the config, so that its mistake appears somewhere.
+func brokenSchedules(cfg *config.Config, cluster string) (mistakes []problem.Mistake) {
+	meansThisCluster := func(name string) bool {
 		c, isKnown := cfg.Cluster(name)
 		if !isKnown {
 			return cluster == cfg.Clusters[0].Name
@@ -195,11 +246,12 @@ func brokenSchedules(cfg *config.Config, cluster string) (all []problem.Mistake)
 		return c.Name == cluster
 	}
 
-	for _, b := range cfg.Broken {
-		isListed := slices.ContainsFunc(all, func(m problem.Mistake) bool { return m.Schedule == b.Name })
-		if !isListed && slices.ContainsFunc(cfg.ClustersOf(b.Schedule), isOwn) {
-			all = append(all, problem.Mistake{Schedule: b.Name, Text: b.String()})
+	isListed := map[string]bool{}
+	for _, broken := range cfg.Broken {
+		if !isListed[broken.Name] && slices.ContainsFunc(cfg.ClustersOf(broken.Schedule), meansThisCluster) {
+			isListed[broken.Name] = true
+			mistakes = append(mistakes, problem.Mistake{Schedule: broken.Name, Text: broken.String()})
 		}
 	}
-	return all
+	return mistakes
 }

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"alsbot/internal/config"
@@ -14,73 +13,107 @@ import (
 
 // This file hands the work that waits on a cluster to package forecast.
 
-// addForecast decides about the work that waits on a cluster whose readings are complete. Without such work, it reads nothing.
+// addForecast decides about the work that waits on a cluster, and marks the cluster's items with the result.
+// The cluster's readings have to be complete. Without waiting work, it reads no schedules.
 func (rd *scheduledChangeReader) addForecast(in config.Cluster, c *Cluster) {
-	var work []forecast.Work
-	if len(c.Items) > 0 {
-		machines, err := machinestore.States(rd.tx, in.Name)
-		rd.note(err)
-		for _, item := range c.Items {
-			if c.IsHosts() && !c.isKnownAway(item.Node) || item.ALS != nil { // The operating system of ALS nodes is no part of the health.
-				work = append(work, forecast.WorkOf(item, machines[item.Node])...)
-			}
+	work := append(rd.workOfItems(in, c), c.waitingPatches()...)
+	if len(work) == 0 {
+		return
+	}
+
+	c.Forecast = forecast.Judge(rd.readCluster(in), work, rd.now.In(in.Now().Location()))
+	c.Forecast.Mark(c.Items)
+}
+
+// workOfItems returns the work that would end a cluster's open items. It omits the muted hosts that don't answer,
+// and the operating system of ALS nodes, which is no part of the cluster's health.
+func (rd *scheduledChangeReader) workOfItems(in config.Cluster, c *Cluster) (work []forecast.Work) {
+	if len(c.Items) == 0 {
+		return nil
+	}
+
+	machines, err := machinestore.States(rd.tx, in.Name)
+	rd.noteError(err)
+	for _, item := range c.Items {
+		isOnAnsweringHost := c.IsHosts() && !c.isKnownAway(item.Node)
+		if isOnAnsweringHost || item.ALS != nil {
+			work = append(work, forecast.WorkOf(item, machines[item.Node])...)
 		}
 	}
 
-	for i, w := range work { // The record of a host learns of a suspect version only at its next reading.
+	// The record of a host shows that a version is suspect only after the host's next reading.
+	for i, w := range work {
 		if w.Kind == forecast.Fix && slices.ContainsFunc(w.Software, rd.isSuspect) {
 			work[i].Kind = forecast.Held
 		}
 	}
-
-	if count := c.Patches.patches(); count != nil && len(count.Names) == count.Waiting {
-		for _, name := range count.Names {
-			since := cmp.Or(c.PatchesSince[name], c.Patches.At)
-			work = append(work, forecast.Work{Name: name, Software: []model.Software{{Name: name}}, Since: since, Seen: since,
-				CanWait: count.Urgent == 0 || slices.Contains(count.Mild, name)})
-		}
-	}
-
-	if len(work) > 0 {
-		c.Forecast = forecast.Judge(rd.cluster(in), work, rd.now.In(in.Now().Location()))
-		c.Forecast.Mark(c.Items)
-	}
+	return work
 }
 
-// addUnrated decides about the unrated updates on the plain hosts that answer. Without such updates, it reads nothing.
+// waitingPatches returns one piece of work for each waiting patch of ALS. It returns none unless all their names are known.
+func (c Cluster) waitingPatches() (work []forecast.Work) {
+	patches := c.Patches.patches()
+	if patches == nil || len(patches.Names) != patches.Waiting {
+		return nil
+	}
+
+	for _, name := range patches.Names {
+		since := cmp.Or(c.PatchesSince[name], c.Patches.At)
+		work = append(work, forecast.Work{
+			Name:     name,
+			Software: []model.Software{{Name: name}},
+			Since:    since,
+			Seen:     since,
+			CanWait:  patches.Urgent == 0 || slices.Contains(patches.Mild, name),
+		})
+	}
+	return work
+}
+
+// addUnrated decides about the unrated updates on the plain hosts that answer, apart from suspect versions.
+// Without such updates, it reads no schedules.
 func (rd *scheduledChangeReader) addUnrated(in config.Cluster, c *Cluster) {
 	reading := c.Answering().OS
-	if !c.IsHosts() || reading == nil || reading.Data.OS == nil {
+	hasReading := reading != nil && reading.Data.OS != nil
+	if !c.IsHosts() || !hasReading {
 		return
 	}
 
 	var nodes []model.OSNode
-	for _, n := range reading.Data.OS.Nodes {
-		n.Fixes.Unrated = slices.DeleteFunc(slices.Clone(n.Fixes.Unrated), func(u machine.Unrated) bool {
-			return rd.isSuspect(model.Software{Name: u.Package, Version: u.Version})
-		})
-		if len(n.Fixes.Unrated) > 0 {
-			nodes = append(nodes, n)
+	for _, node := range reading.Data.OS.Nodes {
+		var installable []machine.Unrated
+		for _, update := range node.Fixes.Unrated {
+			if !rd.isSuspect(model.Software{Name: update.Package, Version: update.Version}) {
+				installable = append(installable, update)
+			}
+		}
+
+		if len(installable) > 0 {
+			node.Fixes.Unrated = installable
+			nodes = append(nodes, node)
 		}
 	}
 
 	if len(nodes) > 0 {
-		c.stored.Unrated = forecast.JudgeUnrated(rd.cluster(in), nodes, rd.now.In(in.Now().Location()))
+		c.stored.Unrated = forecast.JudgeUnrated(rd.readCluster(in), nodes, rd.now.In(in.Now().Location()))
 	}
 }
 
-// isSuspect reports whether every patch holds a version back, because a host has failed with it.
-func (rd *scheduledChangeReader) isSuspect(one model.Software) bool {
+// isSuspect reports whether all clusters hold a version back, because a host failed with it. The first call reads the suspect versions.
+func (rd *scheduledChangeReader) isSuspect(software model.Software) bool {
 	if rd.suspects == nil {
-		all, err := machinestore.Suspects(rd.tx)
-		rd.note(err)
+		itemsByCluster, err := machinestore.Suspects(rd.tx)
+		rd.noteError(err)
+
 		rd.suspects = map[string]bool{}
-		for _, item := range slices.Concat(slices.Collect(maps.Values(all))...) {
-			for _, version := range item.Subjects {
-				rd.suspects[version] = true
+		for _, items := range itemsByCluster {
+			for _, item := range items {
+				for _, version := range item.Subjects {
+					rd.suspects[version] = true
+				}
 			}
 		}
 	}
 
-	return rd.suspects[one.String()]
+	return rd.suspects[software.String()]
 }

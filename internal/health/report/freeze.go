@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -21,7 +20,7 @@ import (
 	"alsbot/store"
 )
 
-// Freeze is a time in which no change of a cluster starts. A cluster can have several, and the strictest holds.
+// Freeze is a time in which no change of a cluster starts. A cluster can have several, and the strictest applies.
 type Freeze struct {
 	// ID names the freeze for `unfreeze --id`. A freeze of several clusters has the same ID on each of them.
 	ID      string    `json:"id,omitempty"`
@@ -29,22 +28,21 @@ type Freeze struct {
 	By      string    `json:"by,omitempty"`
 	Reason  string    `json:"reason,omitempty"`
 	Backups bool      `json:"backups,omitempty"` // Backups is true if backups may still run.
-	// Lifted has the ends of the config's freezes that somebody has ended early.
+	// Lifted contains the ends of the config's freezes that somebody ended early.
 	Lifted []time.Time `json:"lifted,omitempty"`
-	// Through is the cluster that was frozen, if FreezesOn has found the freeze for another cluster with one of its machines.
+	// Through is the cluster that was frozen, if FreezesOn found the freeze for another cluster that shares a machine with it.
 	Through string `json:"through,omitempty"`
 }
 
 // ByConfig is the value of Freeze.By for a freeze that comes from the config.
 const ByConfig = "the config"
 
-// Freezes holds what people have frozen and unfrozen. The key CLUSTER/ID has a typed freeze, or says with Lifted that the
-// config's freeze with that ID was ended. The key CLUSTER has what was lifted before freezes had IDs.
+// Freezes holds what people froze and unfroze. The key CLUSTER/ID contains a freeze that somebody typed, or says with Lifted that the
+// config's freeze with that ID was ended. The key CLUSTER contains what was lifted before freezes had IDs.
 var Freezes = store.Bucket[Freeze]{Name: clusterkeys.Freezes}
 
-// FreezesAt returns the typed and configured freezes of a cluster that hold at a time. The freeze that ends last comes first.
-func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) (all []Freeze, err error) {
-	zone := c.Now().Location()
+// FreezesAt returns the typed and configured freezes of a cluster that are in effect at a time. The freeze that ends last comes first.
+func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) (freezes []Freeze, err error) {
 	var stored []Freeze
 	err = Freezes.Scan(tx, store.Range{Prefix: c.Name}, func(key string, f Freeze) bool {
 		if isKeyOf(c.Name, key) {
@@ -52,11 +50,15 @@ func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 		}
 		return true
 	})
+	if err != nil {
+		return nil, err
+	}
 
+	zone := c.Now().Location()
 	for _, f := range stored {
 		if at.Before(f.Until) {
 			f.Until = f.Until.In(zone)
-			all = append(all, f)
+			freezes = append(freezes, f)
 		}
 	}
 
@@ -66,61 +68,79 @@ func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 			continue
 		}
 		if f := freezeOf(entry, end); !slices.ContainsFunc(stored, f.liftedBy) {
-			all = append(all, f)
+			freezes = append(freezes, f)
 		}
 	}
 
-	slices.SortStableFunc(all, func(a, b Freeze) int { return cmp.Or(b.Until.Compare(a.Until), cmp.Compare(a.Reason, b.Reason)) })
-	return all, err
+	slices.SortStableFunc(freezes, func(a, b Freeze) int { return cmp.Or(b.Until.Compare(a.Until), cmp.Compare(a.Reason, b.Reason)) })
+	return freezes, nil
 }
 
-// FreezesOn is FreezesAt with the freezes of the clusters that have a machine of the cluster. All of them stop its changes.
-// A freeze that holds under several names is listed once. One of a cluster that the viewers may not see has only its end.
+// FreezesOn is like FreezesAt, but adds the freezes of the clusters that share a machine with c, because those stop its changes too.
+// A freeze that applies under several names is listed once. If the viewers of c may not see the frozen cluster,
+// the freeze shows neither that cluster, nor its author, nor its reason.
 func FreezesOn(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) ([]Freeze, error) {
-	all, err := FreezesAt(tx, cfg, c, at)
-	for _, name := range neighboursToAsk(tx, cfg, c.Name, at) {
-		other, _ := cfg.Cluster(name)
-		theirs, unread := FreezesAt(tx, cfg, other, at)
-		err = errors.Join(err, unread)
-		for _, f := range theirs {
-			covers := func(listed Freeze) bool { return f.ID != "" && listed.ID == f.ID && !listed.Until.Before(f.Until) }
-			if !slices.ContainsFunc(all, covers) {
-				f.Through = name
-				if !audience.OfCluster(cfg, c.Name).MaySee(name) {
-					f = Freeze{ID: f.ID, Until: f.Until, Backups: f.Backups, By: "another cluster", Reason: "they share a machine"}
-				}
-				f.Until = f.Until.In(c.Now().Location())
-				all = append(all, f)
+	freezes, err := FreezesAt(tx, cfg, c, at)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, name := range neighborsToCheck(tx, cfg, c.Name, at) {
+		neighbor, _ := cfg.Cluster(name)
+		ofNeighbor, err := FreezesAt(tx, cfg, neighbor, at)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, f := range ofNeighbor {
+			if slices.ContainsFunc(freezes, f.isCoveredBy) {
+				continue
 			}
+
+			f.Through = name
+			if !audience.OfCluster(cfg, c.Name).MaySee(name) {
+				f = Freeze{ID: f.ID, Until: f.Until, Backups: f.Backups, By: "another cluster", Reason: "they share a machine"}
+			}
+			f.Until = f.Until.In(c.Now().Location())
+			freezes = append(freezes, f)
 		}
 	}
 
-	slices.SortStableFunc(all, func(a, b Freeze) int { return b.Until.Compare(a.Until) })
-	return all, err
+	slices.SortStableFunc(freezes, func(a, b Freeze) int { return b.Until.Compare(a.Until) })
+	return freezes, nil
 }
 
-// neighboursToAsk returns the clusters that share a machine with a cluster, without most of those that can't be frozen at a time.
-// A machine may have very many names, and usually few clusters have a freeze.
-func neighboursToAsk(tx store.Tx, cfg *config.Config, cluster string, at time.Time) []string {
-	const few = 16
-	var recorded []string
+// isCoveredBy reports whether other is the same freeze under another cluster's name, and lasts at least as long.
+func (f Freeze) isCoveredBy(other Freeze) bool {
+	isSame := f.ID != "" && other.ID == f.ID
+	return isSame && !other.Until.Before(f.Until)
+}
+
+// neighborsToCheck returns the clusters that share a machine with a cluster, without most of those that can't be frozen at a time.
+// That saves reads: a machine may have very many names, and usually few clusters have a freeze. If in doubt, it returns all of them.
+func neighborsToCheck(tx store.Tx, cfg *config.Config, cluster string, at time.Time) []string {
+	const maxRecords = 16
+	var withRecord []string
 	err := Freezes.Scan(tx, store.Range{}, func(key string, _ Freeze) bool {
 		name, _, _ := strings.Cut(key, "/")
-		recorded = append(recorded, name)
-		return len(recorded) <= few
+		withRecord = append(withRecord, name)
+		return len(withRecord) <= maxRecords
 	})
+	hasAllRecords := err == nil && len(withRecord) <= maxRecords
 
 	// A freeze of the config begins and ends in each cluster's own zone, and no zone is a day away from UTC.
-	holdsSomewhere := func(entry config.Freeze) bool {
+	mayApplySomewhere := func(entry config.Freeze) bool {
 		begin, _ := entry.Next(at.UTC().AddDate(0, 0, -1))
 		return !begin.IsZero() && begin.Before(at.AddDate(0, 0, 1))
 	}
-	if err != nil || len(recorded) > few || slices.ContainsFunc(cfg.Freezes, holdsSomewhere) {
+
+	if !hasAllRecords || slices.ContainsFunc(cfg.Freezes, mayApplySomewhere) {
 		return cfg.Machines().Sharing(cluster)
 	}
-	return cfg.Machines().SharingAmong(cluster, recorded)
+	return cfg.Machines().SharingAmong(cluster, withRecord)
 }
 
+// isKeyOf reports whether a key of the bucket Freezes belongs to a cluster. A scan by prefix also finds clusters with longer names.
 func isKeyOf(cluster, key string) bool {
 	name, _, _ := strings.Cut(key, "/")
 	return name == cluster
@@ -129,30 +149,40 @@ func isKeyOf(cluster, key string) bool {
 // freezeOf returns the freeze for an entry of the config and the end of its period. The ID is the same in every zone, and differs
 // from year to year.
 func freezeOf(entry config.Freeze, end time.Time) Freeze {
-	// The store has this ID if somebody has ended the freeze. So it depends on what the config says, and not on the key's default.
+	// The store contains this ID if somebody ended the freeze, so the ID must not change.
+	// It therefore depends on what the config says, and not on the default of allow_backups.
 	saysAllow := entry.AllowBackups != nil && *entry.AllowBackups
 	id := runs.NewID(fmt.Sprintf("freeze/%s/%t/%s", end.Format(time.DateOnly), saysAllow, entry.Reason))
 
 	return Freeze{ID: id, Until: end, By: ByConfig, Reason: entry.Reason, Backups: entry.AllowsBackups()}
 }
 
-// liftedBy reports whether a stored record says that somebody has ended this freeze of the config.
+// liftedBy reports whether a stored record says that somebody ended this freeze of the config.
 func (f Freeze) liftedBy(record Freeze) bool {
+	if record.ID == f.ID {
+		return true
+	}
+
 	// A record from before freezes had IDs names the lifted freezes by their ends.
-	return record.ID == f.ID || record.ID == "" && slices.ContainsFunc(record.Lifted, f.Until.Equal)
+	return record.ID == "" && slices.ContainsFunc(record.Lifted, f.Until.Equal)
 }
 
-// AddFreeze stores a typed freeze beside the others of a cluster. It removes the cluster's records that have run out.
+// AddFreeze stores a typed freeze beside the others of a cluster. It removes the cluster's records that have expired.
 func AddFreeze(tx store.Tx, cluster string, f Freeze) error {
-	now := time.Now()
 	const noLimit = 0
+	now := time.Now()
 	err := Freezes.DeleteFunc(tx, store.Range{Prefix: cluster}, noLimit, func(key string, old Freeze) bool {
-		return isKeyOf(cluster, key) && !now.Before(old.Until) && !slices.ContainsFunc(old.Lifted, now.Before)
+		stillMatters := now.Before(old.Until) || slices.ContainsFunc(old.Lifted, now.Before)
+		return isKeyOf(cluster, key) && !stillMatters
 	})
-	return errors.Join(err, Freezes.Put(tx, path.Join(cluster, f.ID), f))
+	if err != nil {
+		return err
+	}
+
+	return Freezes.Put(tx, path.Join(cluster, f.ID), f)
 }
 
-// EndFreeze ends one of the freezes that FreezesAt has returned for a cluster. A yearly one of the config comes again next year.
+// EndFreeze ends one of the freezes that FreezesAt returned for a cluster. A yearly freeze of the config comes again next year.
 func EndFreeze(tx store.Tx, cluster string, f Freeze) error {
 	if f.By == ByConfig {
 		return Freezes.Put(tx, path.Join(cluster, f.ID), Freeze{ID: f.ID, Lifted: []time.Time{f.Until}})
@@ -170,11 +200,12 @@ func (f Freeze) String() string {
 
 // frozenOut returns a function that reports whether some freezes would refuse a command that alsbot suggests on a cluster.
 func frozenOut(cfg *config.Config, in config.Cluster, freezes []Freeze) func(model.Typed) bool {
-	stopsBackups := slices.ContainsFunc(freezes, func(one Freeze) bool { return !one.Backups })
+	stopsBackups := slices.ContainsFunc(freezes, func(f Freeze) bool { return !f.Backups })
 	backupProcedures := series.Procedures(cfg, in)
 
 	return func(command model.Typed) bool {
 		text := strings.TrimSuffix(string(command), " @"+in.Name)
+		// The command `schedule run NAME` counts as the command of that schedule.
 		if name, isScheduled := strings.CutPrefix(text, "schedule run "); isScheduled {
 			if i := cfg.ScheduleOn(name, in.Name); i >= 0 {
 				text = cfg.Schedules[i].Command
@@ -189,8 +220,14 @@ func frozenOut(cfg *config.Config, in config.Cluster, freezes []Freeze) func(mod
 		}
 
 		req, err := grammar.ParseForAnyKind(text, ops.Operations)
+		if err != nil {
+			return false
+		}
+
 		op, isKnown := ops.Operations.Find(req.Operation)
-		isChange := err == nil && isKnown && op.Effect(req) != model.Read
-		return isChange && (stopsBackups || !ops.BacksUp(req))
+		if !isKnown || op.Effect(req) == model.Read {
+			return false
+		}
+		return stopsBackups || !ops.BacksUp(req)
 	}
 }

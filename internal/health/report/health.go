@@ -37,7 +37,7 @@ type Part struct {
 	word   string // word is what texts call the part, if that isn't Name.
 	busy   bool   // busy is true if the run in Health.AtWork is the reason for Why.
 	absent bool   // absent is true if the cluster has no such part.
-	// excused is true if the only reason for Why is a problem that the list has, such as a muted host that doesn't answer.
+	// excused is true if the only reason for Why is a problem in the list, such as a muted host that doesn't answer.
 	excused bool
 }
 
@@ -50,10 +50,10 @@ type Health struct {
 
 	Contact, Roles, Backup, Patches, Queue, Freeze, Maintenance Part
 
-	// Problems has the lines of the list that need a person, or that people have chosen, the worst first. For an unreachable cluster,
-	// that is the lost contact alone.
+	// Problems contains the lines of the list that need a person, or that people chose, the worst first.
+	// For an unreachable cluster, it contains only the lost contact.
 	Problems []problem.Line
-	// AtWork says, as a clause, on which machines a run is at work; "" if on none. That is no problem, and raises no alert.
+	// AtWork is a clause that says on which machines a run is in progress, or "". Such a run is no problem, and raises no alert.
 	AtWork string
 }
 
@@ -72,14 +72,14 @@ const (
 
 // Parts returns the parts that the cluster has, in a fixed order.
 func (h Health) Parts() []Part {
-	all := []Part{h.Contact, h.Roles, h.Backup, h.Patches, h.Queue, h.Freeze, h.Maintenance}
-	return slices.DeleteFunc(all, func(p Part) bool { return p.absent })
+	parts := []Part{h.Contact, h.Roles, h.Backup, h.Patches, h.Queue, h.Freeze, h.Maintenance}
+	return slices.DeleteFunc(parts, func(p Part) bool { return p.absent })
 }
 
 // Unreachable reports whether there is no contact with the cluster's core, or with any of its plain hosts.
 func (h Health) Unreachable() bool { return h.Contact.State == Bad }
 
-// AreRolesWell reports whether the list has nothing that contradicts a sentence such as "All hosts are healthy".
+// AreRolesWell reports whether no problem in the list contradicts a sentence such as "All hosts are healthy".
 func (h Health) AreRolesWell() bool {
 	contradicts := func(p problem.Problem) bool { return p.Level.NeedsPerson() || p.Level == problem.Known }
 	return !slices.ContainsFunc(h.List.In(problem.OfContact, problem.OfRoles).All, contradicts)
@@ -96,8 +96,8 @@ func (h Health) State() State {
 	return Good
 }
 
-// Unknowns returns clauses that say which parts are unknown and why, after AtWork if that is set. For an unreachable cluster it returns
-// none, because the lost contact explains them all.
+// Unknowns returns clauses that say which parts are unknown and why, after AtWork if that is set. Parts with the same reason
+// share a clause. For an unreachable cluster it returns none, because the lost contact explains them all.
 func (h Health) Unknowns() (clauses []string) {
 	if h.Unreachable() {
 		return nil
@@ -107,25 +107,25 @@ func (h Health) Unknowns() (clauses []string) {
 	}
 
 	var reasons []string
-	names := map[string][]string{}
-	for _, p := range h.Parts() {
-		if !p.IsUnknown() || p.busy {
+	namesByReason := map[string][]string{}
+	for _, part := range h.Parts() {
+		if !part.IsUnknown() || part.busy {
 			continue
 		}
 
-		why := "unknown: " + p.Why
-		if p.At.IsZero() {
-			why = "not read yet"
+		reason := "unknown: " + part.Why
+		if part.At.IsZero() {
+			reason = "not read yet"
 		}
 
-		names[why] = append(names[why], cmp.Or(p.word, string(p.Name)))
-		if len(names[why]) == 1 {
-			reasons = append(reasons, why)
+		namesByReason[reason] = append(namesByReason[reason], cmp.Or(part.word, string(part.Name)))
+		if len(namesByReason[reason]) == 1 {
+			reasons = append(reasons, reason)
 		}
 	}
 
-	for _, why := range reasons {
-		clauses = append(clauses, strings.Join(names[why], ", ")+" "+why)
+	for _, reason := range reasons {
+		clauses = append(clauses, strings.Join(namesByReason[reason], ", ")+" "+reason)
 	}
 
 	return clauses
@@ -161,17 +161,18 @@ func (c Cluster) Health(now time.Time) Health {
 	return h
 }
 
-// isShown reports whether a problem needs a person, or is a state that people have chosen.
+// isShown reports whether a problem needs a person, or is a state that people chose.
 func isShown(p problem.Problem) bool {
 	isChosen := p.Level == problem.Chosen && p.Kind != problem.UnknownState
 	return p.Level.NeedsPerson() || isChosen
 }
 
-// stateIn returns what the list says of a part. While the cluster is unreachable, the problems of its last readings may be over.
+// stateIn returns the state of a part according to the list. While the cluster is unreachable, a part with a stale reading
+// is Unknown even if it has problems, because those problems may have ended.
 func (p Part) stateIn(list problem.List) State {
-	isOutOfSight := p.Why != "" && list.Facts.Contact.Clause != ""
+	isStaleAndUnreachable := p.Why != "" && list.Facts.Contact.Clause != ""
 	switch {
-	case slices.ContainsFunc(list.In(p.Name).All, isShown) && !isOutOfSight:
+	case slices.ContainsFunc(list.In(p.Name).All, isShown) && !isStaleAndUnreachable:
 		return Bad
 	case p.Why != "":
 		return Unknown
@@ -179,33 +180,55 @@ func (p Part) stateIn(list problem.List) State {
 	return Good
 }
 
-// parts returns when each part was read, and whether that reading still counts.
+// parts returns a Health that contains only AtWork and the parts: when each was read, and whether that reading still counts.
+// The states of the parts aren't set yet.
 func (c Cluster) parts(now time.Time) Health {
 	h := Health{
-		Contact: Part{Name: problem.OfContact, At: c.Contact.At, Why: c.whyContactIsUnknown(now), Check: CheckAgain(c.Name), busy: c.isRebooting()},
-		Roles: Part{Name: problem.OfRoles, At: c.Roles.at(), Why: c.whyStale(c.Roles, "status", RolesFresh, now), Check: CheckAgain(c.Name),
-			busy: c.outdatedByWork(c.Roles) || len(c.OpenItems().Rebooting()) > 0},
+		Contact: Part{
+			Name:  problem.OfContact,
+			At:    c.Contact.At,
+			Why:   c.whyContactIsUnknown(now),
+			Check: CheckAgain(c.Name),
+			busy:  c.isRebooting(),
+		},
+		Roles: Part{
+			Name:  problem.OfRoles,
+			At:    c.Roles.at(),
+			Why:   c.whyStale(c.Roles, "status", RolesFresh, now),
+			Check: CheckAgain(c.Name),
+			busy:  c.outdatedByWork(c.Roles) || len(c.OpenItems().Rebooting()) > 0,
+		},
 		Backup: Part{Name: problem.OfBackup},
-		Patches: Part{Name: problem.OfPatches, At: c.Patches.at(), Why: c.whyStale(c.Patches, "patch status", PatchesFresh, now),
-			Check: model.Typed("patch status @" + c.Name)},
+		Patches: Part{
+			Name:  problem.OfPatches,
+			At:    c.Patches.at(),
+			Why:   c.whyStale(c.Patches, "patch status", PatchesFresh, now),
+			Check: model.Typed("patch status @" + c.Name),
+		},
 		Queue:  Part{Name: problem.OfQueue, At: now},
 		Freeze: Part{Name: problem.OfFreeze, At: now},
-		Maintenance: Part{Name: problem.OfMaintenance, At: c.Mode.at(), Why: c.whyStale(c.Mode, "maintenance status", hourlyFresh, now),
-			Check: model.Typed("maintenance status @" + c.Name), word: "maintenance mode"},
+		Maintenance: Part{
+			Name:  problem.OfMaintenance,
+			At:    c.Mode.at(),
+			Why:   c.whyStale(c.Mode, "maintenance status", hourlyFresh, now),
+			Check: model.Typed("maintenance status @" + c.Name),
+			word:  "maintenance mode",
+		},
 		AtWork: c.atWork(),
 	}
+
 	if c.Backup != nil {
 		h.Backup.At = c.Backup.At
 	}
 
 	if c.IsHosts() {
-		h.forHosts(c, now)
+		h.adaptToHosts(c, now)
 	}
 	c.excuse(&h, now)
 	return h
 }
 
-// excuse marks the parts that are unknown only because a muted host or cluster doesn't answer.
+// excuse marks the parts that are unknown only because the cluster, or a muted host, doesn't answer.
 func (c Cluster) excuse(h *Health, now time.Time) {
 	switch {
 	case c.Contact.Lost(): // The lost contact is a problem itself, unless it is muted.
@@ -234,25 +257,30 @@ func (c Cluster) whyContactIsUnknown(now time.Time) string {
 }
 
 // whyStale says why the last reading of a command may not describe the cluster now. It returns "" if the reading is current.
-func (c Cluster) whyStale(l *LastRead, command string, fresh time.Duration, now time.Time) string {
+// reading is one of the cluster's own readings, and may be nil. maxAge is how long the reading counts.
+func (c Cluster) whyStale(reading *LastRead, command string, maxAge time.Duration, now time.Time) string {
+	isOfRoles := reading == c.Roles
+	roles := reading.roles()
+	areRolesUncertain := roles != nil && roles.WhyUncertain != ""
+
 	switch {
 	case c.Contact.Lost():
 		return c.Contact.Sentence(c.Name)
-	case l == nil:
+	case reading == nil:
 		return "no `" + command + "` has succeeded yet"
-	case l.Failed != "":
-		return fmt.Sprintf("the last `%s` failed, in run %s", command, l.Failed)
-	case !l.FailedAt.IsZero():
+	case reading.Failed != "":
+		return fmt.Sprintf("the last `%s` failed, in run %s", command, reading.Failed)
+	case !reading.FailedAt.IsZero():
 		return fmt.Sprintf("the last `%s` failed", command)
-	case l.Unhealthy != "":
-		return l.Unhealthy + " has failed a check since the last `status`"
-	case l == c.Roles && l.roles() != nil && l.roles().WhyUncertain != "":
-		return l.roles().WhyUncertain
-	case now.Sub(l.At) > fresh:
-		return olderThan(fresh)
-	case l.Since != "":
-		return fmt.Sprintf("run %s may have changed the cluster since the last check", l.Since)
-	case l == c.Roles && c.Contact.Since.After(l.At): // The core may have restarted.
+	case reading.Unhealthy != "":
+		return reading.Unhealthy + " has failed a check since the last `status`"
+	case isOfRoles && areRolesUncertain:
+		return roles.WhyUncertain
+	case now.Sub(reading.At) > maxAge:
+		return olderThan(maxAge)
+	case reading.Since != "":
+		return fmt.Sprintf("run %s may have changed the cluster since the last check", reading.Since)
+	case isOfRoles && c.Contact.Since.After(reading.At): // The core may have restarted.
 		return "the cluster was unreachable after the last check"
 	}
 
@@ -260,6 +288,6 @@ func (c Cluster) whyStale(l *LastRead, command string, fresh time.Duration, now 
 }
 
 // olderThan says that a check is outdated, in words that stay true on a page that is open for hours.
-func olderThan(fresh time.Duration) string {
-	return "the last check is more than " + prose.Duration(fresh) + " old"
+func olderThan(maxAge time.Duration) string {
+	return "the last check is more than " + prose.Duration(maxAge) + " old"
 }

@@ -8,8 +8,8 @@ import (
 	"alsbot/internal/model"
 )
 
-// This file has what differs for a cluster of plain hosts. Its part Roles says whether the hosts are healthy, and its part Patches
-// is about the operating system. It has no maintenance mode, and only sources and procedures back it up.
+// This file contains what differs for a cluster of plain hosts. Its part Roles says whether the hosts are healthy, and its part Patches
+// is about the operating system. Such a cluster has no maintenance mode, and only sources and procedures back it up.
 
 // IsHosts reports whether the cluster consists of plain hosts.
 func (c Cluster) IsHosts() bool { return len(c.Hosts) > 0 }
@@ -30,11 +30,17 @@ func (c Cluster) BackUp() model.Typed {
 	return ""
 }
 
-// forHosts adapts the parts of a cluster's health to plain hosts.
-func (h *Health) forHosts(c Cluster, now time.Time) {
+// adaptToHosts adapts the parts of a cluster's health to plain hosts.
+func (h *Health) adaptToHosts(c Cluster, now time.Time) {
 	h.Roles.word = "hosts"
-	h.Patches = Part{Name: problem.OfPatches, At: c.Updates().At, Why: c.WhyOSIsStale(now), Check: model.Typed(readOS + " @" + c.Name),
-		word: "updates", busy: c.outdatedByWork(c.OS)}
+	h.Patches = Part{
+		Name:  problem.OfPatches,
+		At:    c.Updates().At,
+		Why:   c.WhyOSIsStale(now),
+		Check: model.Typed(readOS + " @" + c.Name),
+		word:  "updates",
+		busy:  c.outdatedByWork(c.OS),
+	}
 	h.Maintenance = Part{Name: problem.OfMaintenance, absent: true}
 	h.Backup.absent = !c.HasBackups() && len(c.Series) == 0
 }

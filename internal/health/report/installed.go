@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -18,12 +17,13 @@ import (
 
 // This file keeps which patches and package versions each cluster has, and since when. The record outlives the runs.
 
-// inventories has two records for each cluster. The key is cluster/patches or cluster/packages.
+// inventories holds two records for each cluster. The key is cluster/patches or cluster/packages.
 var inventories = store.Bucket[inventory]{Name: clusterkeys.Inventories}
 
+// inventory is the record of a cluster's patches, or of its package versions. Its entries are sorted by name and version.
 type inventory struct {
 	Core    []string  `json:"core,omitempty"`
-	At      time.Time `json:"at"` // At is the time of the newest reading that has changed the record.
+	At      time.Time `json:"at"` // At is the time of the newest reading that changed the record.
 	Entries []entry   `json:"entries,omitempty"`
 }
 
@@ -31,9 +31,9 @@ type inventory struct {
 type entry struct {
 	model.Software
 	Since time.Time `json:"since"`
-	// Run is the run that has installed or reverted it. Without a run, Since is when alsbot first saw this state.
+	// Run is the run that installed or reverted the software. Without a run, Since is when alsbot first saw this state.
 	Run     string `json:"run,omitempty"`
-	Partly  bool   `json:"partly,omitempty"` // Only some nodes are known to have it.
+	Partly  bool   `json:"partly,omitempty"` // Only some nodes are known to have the software.
 	Missing bool   `json:"missing,omitempty"`
 }
 
@@ -50,51 +50,86 @@ func inventoryKey(cluster string, packages bool) string {
 	return cluster + "/patches"
 }
 
-// readInventory returns a record of a cluster. It is empty if the cluster's name has since been given to other machines.
+// readInventory returns a cluster's record of packages, or of patches. The record is empty if the cluster's name
+// now belongs to other machines than when it was written.
 func readInventory(tx store.Tx, cluster string, packages bool) (inventory, error) {
 	inv, _, err := inventories.Get(tx, inventoryKey(cluster, packages))
-	core, unknown := runs.Core(tx, cluster)
+	if err != nil {
+		return inventory{}, err
+	}
+
+	core, err := runs.Core(tx, cluster)
+	if err != nil {
+		return inventory{}, err
+	}
+
 	if !runs.SameCore(inv.Core, core) {
 		inv = inventory{}
 	}
 	inv.Core = core
-	return inv, errors.Join(err, unknown)
+	return inv, nil
 }
 
-// RecordInstalled is the EndHook that records which patches and packages a run has installed, reverted or seen.
+// RecordInstalled is the EndHook that records which patches and packages a run installed, reverted or saw.
 func RecordInstalled(tx store.Tx, r *runs.Run) error {
+	hasStarted := r.Plan != nil && !r.Started.IsZero()
 	isProcedure := r.Request.Definition != ""
-	if r.Plan == nil || r.Started.IsZero() || isProcedure {
+	if !hasStarted || isProcedure {
 		return nil
 	}
 
-	if op := ops.OperationOf(r.Request); r.Effect != model.Read && strings.HasPrefix(op.Name, "upgrade ") {
-		// The new release has other patches.
-		return errors.Join(inventories.Delete(tx, inventoryKey(r.Request.Cluster, ofPatches)),
-			versionage.Forget(tx, r.Request.Cluster, versionage.Patches))
+	isUpgrade := r.Effect != model.Read && strings.HasPrefix(ops.OperationOf(r.Request).Name, "upgrade ")
+	if isUpgrade { // The new release has other patches.
+		return forgetPatches(tx, r.Request.Cluster)
 	}
 
-	var d model.Data
+	var data model.Data
 	if r.Verdict != nil {
-		d = r.Verdict.Data
+		data = r.Verdict.Data
 	}
-	if r.Request.Action().Patches == model.RevertsPatches && d.PatchInventory == nil {
-		d.PatchInventory = &model.Inventory{Missing: ops.SoftwareOf(*r.Plan)} // Nobody knows whether the patches are still there.
-	}
+	data.PatchInventory = patchesAfterRun(*r, data.PatchInventory)
 
-	if seen := d.PatchInventory; seen != nil && r.Cluster.Generation == model.ALS10 && r.Request.Has("only-this-node") {
-		// This kato's list may be true only of the node on which it ran.
-		planned := ops.SoftwareOf(*r.Plan)
-		here := slices.DeleteFunc(planned, func(one model.Software) bool { return !slices.Contains(seen.Installed, one) })
-		d.PatchInventory = &model.Inventory{Partly: here, Missing: seen.Missing}
-	}
-
-	return recordInventories(tx, r.Request.Cluster, d, source{run: r.ID, planned: ops.SoftwareOf(*r.Plan), at: r.Ended,
-		installs: ops.InstallsSoftware(r.Request), began: r.Started})
+	return recordInventories(tx, r.Request.Cluster, data, origin{
+		at:       r.Ended,
+		run:      r.ID,
+		planned:  ops.SoftwareOf(*r.Plan),
+		installs: ops.InstallsSoftware(r.Request),
+		began:    r.Started,
+	})
 }
 
-// source says where a reading comes from.
-type source struct {
+// forgetPatches removes a cluster's record of patches, and the times for which it has had them.
+func forgetPatches(tx store.Tx, cluster string) error {
+	if err := inventories.Delete(tx, inventoryKey(cluster, ofPatches)); err != nil {
+		return err
+	}
+	return versionage.Forget(tx, cluster, versionage.Patches)
+}
+
+// patchesAfterRun returns what can be recorded of a cluster's patches after a run that has a plan.
+// seen is the inventory of the run's verdict. Both it and the result may be nil.
+func patchesAfterRun(r runs.Run, seen *model.Inventory) *model.Inventory {
+	if seen == nil && r.Request.Action().Patches == model.RevertsPatches {
+		seen = &model.Inventory{Missing: ops.SoftwareOf(*r.Plan)} // Nobody knows whether the patches are still there.
+	}
+
+	// The list of this kato may be true only of the node on which it ran.
+	isOfOneNode := r.Cluster.Generation == model.ALS10 && r.Request.Has("only-this-node")
+	if seen == nil || !isOfOneNode {
+		return seen
+	}
+
+	var onThisNode []model.Software
+	for _, patch := range ops.SoftwareOf(*r.Plan) {
+		if slices.Contains(seen.Installed, patch) {
+			onThisNode = append(onThisNode, patch)
+		}
+	}
+	return &model.Inventory{Partly: onThisNode, Missing: seen.Missing}
+}
+
+// origin says where a reading comes from.
+type origin struct {
 	at       time.Time
 	run      string
 	planned  []model.Software // planned is what the run was to install or to revert.
@@ -103,46 +138,57 @@ type source struct {
 }
 
 // recordInventories records the inventories of a reading. from.at counts only if the reading has no time of its own.
-func recordInventories(tx store.Tx, cluster string, d model.Data, from source) (err error) {
-	if d.Patches != nil {
-		from.at = cmp.Or(d.Patches.At, from.at)
-	} else if d.OS != nil {
-		from.at = cmp.Or(d.OS.At, from.at)
+func recordInventories(tx store.Tx, cluster string, data model.Data, from origin) error {
+	if data.Patches != nil {
+		from.at = cmp.Or(data.Patches.At, from.at)
+	} else if data.OS != nil {
+		from.at = cmp.Or(data.OS.At, from.at)
 	}
 
-	if d.PatchInventory != nil {
-		err = recordInventory(tx, cluster, ofPatches, *d.PatchInventory, from)
+	if data.PatchInventory != nil {
+		if err := recordInventory(tx, cluster, ofPatches, *data.PatchInventory, from); err != nil {
+			return err
+		}
 	}
-	if d.PackageInventory != nil {
-		err = errors.Join(err, recordInventory(tx, cluster, ofPackages, *d.PackageInventory, from))
+	if data.PackageInventory != nil {
+		return recordInventory(tx, cluster, ofPackages, *data.PackageInventory, from)
 	}
-
-	return err
+	return nil
 }
 
 // recordInventory updates a cluster's record of patches, or of packages, with a reading, unless the record is newer.
-func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inventory, from source) error {
+// It also passes the reading to package versionage, which tracks for how long each version has run.
+func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inventory, from origin) error {
 	inv, err := readInventory(tx, cluster, packages)
-	if err != nil || inv.At.After(from.at) && !inv.At.After(time.Now().Add(time.Minute)) {
-		return err // The record is newer than the reading, and its time is plausible.
+	if err != nil {
+		return err
+	}
+
+	isFromFuture := inv.At.After(time.Now().Add(time.Minute)) // Such a time is wrong, and must not block later readings.
+	if inv.At.After(from.at) && !isFromFuture {
+		return nil
 	}
 
 	entries := inv.after(seen, packages, from)
 	if packages {
-		err = versionage.See(tx, cluster, versionage.Packages, seen.Witnesses, versionage.Installation{Versions: from.planned, Began: from.began})
+		installation := versionage.Installation{Versions: from.planned, Began: from.began}
+		err = versionage.See(tx, cluster, versionage.Packages, seen.Witnesses, installation)
 	} else {
 		err = versionage.See(tx, cluster, versionage.Patches, []model.Witness{patchWitness(entries)}, versionage.Installation{})
 	}
-	if err != nil || slices.Equal(entries, inv.Entries) {
+	if err != nil {
 		return err
 	}
 
+	if slices.Equal(entries, inv.Entries) {
+		return nil
+	}
 	inv.At = from.at
 	inv.Entries = entries
 	return inventories.Put(tx, inventoryKey(cluster, packages), inv)
 }
 
-// patchWitness returns the patches that are on every node that needs them.
+// patchWitness returns the patches that are on every node that needs them, as one witness that stands for the whole cluster.
 func patchWitness(entries []entry) model.Witness {
 	w := model.Witness{Node: model.Core, Runs: map[model.Software]bool{}}
 	for _, e := range entries {
@@ -153,48 +199,36 @@ func patchWitness(entries []entry) model.Witness {
 	return w
 }
 
-// after returns the entries of a record after a reading. An entry whose state stays the same keeps its time.
-func (inv inventory) after(seen model.Inventory, packages bool, from source) (entries []entry) {
+// after returns the sorted entries of a record after a reading. An entry whose state stays the same keeps its time and its run.
+func (inv inventory) after(seen model.Inventory, packages bool, from origin) (entries []entry) {
 	unseen := map[model.Software]entry{}
 	for _, e := range inv.Entries {
 		unseen[e.Software] = e
 	}
 
-	note := func(list []model.Software, now entry) {
-		for _, one := range list {
-			e := now
-			e.Software = one
-			e.Since = from.at
-
-			// An installation explains only what is there now, and a revert only what is missing.
-			explained := from.installs && !now.Missing || !from.installs && now.Missing
-			if explained && slices.Contains(from.planned, one) {
-				e.Run = from.run
+	// add adds an entry for each element of a list, with the values of Partly and Missing that state has.
+	add := func(list []model.Software, state entry) {
+		for _, software := range list {
+			e := from.newEntry(software, state)
+			if previous, ok := unseen[software]; ok && previous.isStillTrue(e, packages) {
+				e = previous
 			}
-
-			was, known := unseen[one]
-			// A reading of some nodes can't show that a version is no longer on all of them.
-			sameExtent := was.Partly == e.Partly || packages && e.Partly
-			justReverted := e.Missing && e.Run != ""
-			if known && was.Missing == e.Missing && sameExtent && !justReverted {
-				e = was
-			}
-
 			entries = append(entries, e)
-			delete(unseen, one)
+			delete(unseen, software)
 		}
 	}
 
-	note(seen.Installed, entry{Partly: packages && !seen.Whole})
-	note(seen.Partly, entry{Partly: true})
-	note(seen.Missing, entry{Missing: true})
+	add(seen.Installed, entry{Partly: packages && !seen.Whole})
+	add(seen.Partly, entry{Partly: true})
+	add(seen.Missing, entry{Missing: true})
+
 	for _, e := range unseen {
 		switch {
 		case !seen.Whole: // An incomplete reading says nothing about the entries that it lacks.
 			entries = append(entries, e)
-		case packages: // No node has that version any more.
-		case e.Missing || e.Partly: // kato's usual list has only the missing patches.
-			note([]model.Software{e.Software}, entry{})
+		case packages: // No node has that version any more, so its entry is dropped.
+		case e.Missing || e.Partly: // kato's usual list contains only the missing patches, so this patch is now installed.
+			add([]model.Software{e.Software}, entry{})
 		default:
 			entries = append(entries, e)
 		}
@@ -204,40 +238,76 @@ func (inv inventory) after(seen model.Inventory, packages bool, from source) (en
 	return entries
 }
 
-// named returns the entries of a patch, or of all versions of a package.
-func (inv inventory) named(name string) []entry {
-	from, _ := slices.BinarySearchFunc(inv.Entries, name, func(e entry, name string) int { return cmp.Compare(e.Name, name) })
-	to := from
-	for to < len(inv.Entries) && inv.Entries[to].Name == name {
-		to++
+// newEntry returns the entry for some software that a reading saw, with the values of Partly and Missing that state has.
+// The entry names the reading's run if that run caused the state.
+func (o origin) newEntry(software model.Software, state entry) entry {
+	e := entry{Software: software, Since: o.at, Partly: state.Partly, Missing: state.Missing}
+
+	// An installation explains only what is there now, and a revert only what is missing.
+	isInstalledByRun := o.installs && !e.Missing
+	isRevertedByRun := !o.installs && e.Missing
+	fitsRun := isInstalledByRun || isRevertedByRun
+	if fitsRun && slices.Contains(o.planned, software) {
+		e.Run = o.run
 	}
-	return inv.Entries[from:to]
+	return e
 }
 
-// Reverted returns what a run has proved and its cluster has lost since: patches that are missing again, and versions in whose place
+// isStillTrue reports whether a stored entry can be kept, because the entry from a new reading adds nothing to it.
+// packages is true if the entries are about package versions.
+func (e entry) isStillTrue(current entry, packages bool) bool {
+	wasJustReverted := current.Missing && current.Run != ""
+	if e.Missing != current.Missing || wasJustReverted {
+		return false
+	}
+
+	// A reading of some nodes can't show that a version is no longer on all of them.
+	isPartialReading := packages && current.Partly
+	return e.Partly == current.Partly || isPartialReading
+}
+
+// named returns the entries of a patch, or of all versions of a package.
+func (inv inventory) named(name string) []entry {
+	start, _ := slices.BinarySearchFunc(inv.Entries, name, func(e entry, name string) int { return cmp.Compare(e.Name, name) })
+	end := start
+	for end < len(inv.Entries) && inv.Entries[end].Name == name {
+		end++
+	}
+	return inv.Entries[start:end]
+}
+
+// Reverted returns what a run proved and its cluster has lost since: patches that are missing again, and versions in whose place
 // every node has an older one. A newer version doesn't take the proof away.
 func Reverted(tx store.Tx, r runs.Run, proof model.Proof) (gone []string, err error) {
-	all := proof.Software()
-	arePackages := all[0].Version != "" // A patch has no version.
+	proved := proof.Software()
+	arePackages := proved[0].Version != "" // A patch has no version.
 	inv, err := readInventory(tx, r.Request.Cluster, arePackages)
+	if err != nil {
+		return nil, err
+	}
+	if inv.At.Before(r.Started) { // The record hasn't changed since the run.
+		return nil, nil
+	}
 
 	// After a run on one node, the patch is rightly missing on the others, and some lists of kato don't say on which.
-	oneNode := r.Request.Has("node") || r.Request.Has("only-this-node")
-	for _, one := range all {
-		stays := func(e entry) bool {
+	wasOnOneNode := r.Request.Has("node") || r.Request.Has("only-this-node")
+	for _, software := range proved {
+		keepsProof := func(e entry) bool {
 			switch {
-			case one.Version != "":
-				return apt.CompareVersions(e.Version, one.Version) >= 0
-			case oneNode:
-				return !e.Missing || e.Run == "" // The patch counts as lost only if a run has reverted it.
+			case software.Version != "":
+				return apt.CompareVersions(e.Version, software.Version) >= 0
+			case wasOnOneNode:
+				return !e.Missing || e.Run == "" // The patch counts as lost only if a run reverted it.
+			default:
+				return !e.Missing && !e.Partly
 			}
-			return !e.Missing && !e.Partly
 		}
 
-		if entries := inv.named(one.Name); len(entries) > 0 && !inv.At.Before(r.Started) && !slices.ContainsFunc(entries, stays) {
-			gone = append(gone, one.String())
+		entries := inv.named(software.Name)
+		if len(entries) > 0 && !slices.ContainsFunc(entries, keepsProof) {
+			gone = append(gone, software.String())
 		}
 	}
 
-	return gone, err
+	return gone, nil
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -27,129 +26,207 @@ import (
 
 // This file reads the records of a cluster's machines, with their open items.
 
-// OpenItems returns the open items of a cluster's machines, the most urgent first.
+// OpenItems returns the open items of a cluster's machines, the most urgent first. Each item is completed with what screens need:
+// the run that left it, who can end it, and the schedule that patches the host.
 func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.ShownItem, error) {
 	machines, err := machinestore.States(tx, in.Name)
-	list := openitem.List{Cluster: in.Name, Hosts: in.IsHosts()}
-	heads := map[string]runs.Run{"": {}}
-	items := machines.Items(in.HostNames(), in.Roll.Ignore)
-	suspects, unread := machinestore.SuspectsOf(tx, in.Name)
-	err = errors.Join(err, unread)
-	suspects, unread = machinestore.Current(tx, in.Name, suspects)
-	err = errors.Join(err, unread)
-	for _, item := range suspects {
-		for _, shown := range failedhost.Shown(item, machines[item.FailedHost].Left.IsOut()) {
-			shown.Spread = machines.SpreadOf(in.Name, in.HostNames(), item)
-			items = append(items, shown)
-		}
+	if err != nil {
+		return nil, err
 	}
 
-	patchedBy := sync.OnceValue(func() string { return configured.PatchSchedule(cfg, in).Name })
+	items := machines.Items(in.HostNames(), in.Roll.Ignore)
+	suspects, err := suspectItems(tx, in, machines)
+	if err != nil {
+		return nil, err
+	}
+	items = append(items, suspects...)
+
+	list := openitem.List{Cluster: in.Name, Hosts: in.IsHosts()}
+	headByID := map[string]runs.Run{"": {}} // An item without a run needs no read.
+	patchSchedule := sync.OnceValue(func() string { return configured.PatchSchedule(cfg, in).Name })
 	for _, item := range items {
-		run, known := heads[item.Run]
-		if !known {
-			run, _, unread = runs.Head(tx, item.Run)
-			err = errors.Join(err, unread)
-			heads[item.Run] = run
+		run, isRead := headByID[item.Run]
+		if !isRead {
+			if run, _, err = runs.Head(tx, item.Run); err != nil {
+				return nil, err
+			}
+			headByID[item.Run] = run
 		}
 
-		isConfigured := func(p config.Procedure) bool {
-			return p.Name == item.Procedure && (len(p.Clusters) == 0 || slices.Contains(p.Clusters, in.Name))
-		}
-		if item.Kind == machine.LeftOut && run.ID == "" && !slices.ContainsFunc(cfg.Procedures, isConfigured) {
+		isLeftOutByRemovedRun := item.Kind == machine.LeftOut && run.ID == ""
+		if isLeftOutByRemovedRun && !hasProcedure(cfg, in, item.Procedure) {
 			continue // Nobody could run the procedure here, or acknowledge its run.
 		}
 
-		item.RunText = run.Brief()
-		item.RunState = string(run.State)
-		item.OfUndo = osupdates.IsUndo(run.Request)
-		item.AtWork = run.ID != "" && !run.State.Final()
-		item.Rebooting = item.AtWork && machines[item.Node].RebootingIn == item.Run
-		item.Acknowledged = run.Settled != nil && machines[item.Node].Left.Baseline == nil
-		awaitsReboot := item.Kind == machine.NeedsReboot || item.Remedy == machine.ByReboot
-		item.RunsAlsbot = awaitsReboot && ownhost.Has(machines[item.Node].Reboot.BootID) &&
-			!configured.SelfReboot(cfg, in).HoldsOn(item.Node) && !byHand(cfg, in, item.Node, item.Item)
-		item.ByHand = item.ByHand || item.RunsAlsbot || byHand(cfg, in, item.Node, item.Item)
-		if run.ID != "" && run.Request.Cluster != in.Name { // The procedure may not exist on this cluster.
-			item.CatchUp = ""
+		noteRun(cfg, in, run, machines[item.Node], &item)
+		noteByHand(cfg, in, machines[item.Node], &item)
+		isEndedByPatching := slices.Contains([]machine.Kind{machine.Updates, machine.OldCode, machine.NeedsReboot}, item.Kind)
+		if in.IsHosts() && isEndedByPatching {
+			item.Schedule = patchSchedule()
 		}
-		if item.Kind == machine.Drained && run.ID != "" {
-			noteDrainer(cfg, in, run.Request.Cluster, &item)
-		}
-
-		if item.Run != "" && !mayQuote(cfg, in, run) {
-			item.RunText = ""
-			item.Command = ""
-			item.Procedure = ""
-			item.CatchUp = ""
-		}
-
-		if in.IsHosts() && slices.Contains([]machine.Kind{machine.Updates, machine.OldCode, machine.NeedsReboot}, item.Kind) {
-			item.Schedule = patchedBy()
-		}
-
 		list.Items = append(list.Items, item)
 	}
 
-	unread = errors.Join(addRollbackPlans(tx, cfg, in, list.Items), addRestartRisks(tx, cfg, in, machines, list.Items))
-	return list.WithSpread().WithNext(), errors.Join(err, unread)
+	if err := addRollbackPlans(tx, cfg, in, list.Items); err != nil {
+		return nil, err
+	}
+	if err := addRestartRisks(tx, cfg, in, machines, list.Items); err != nil {
+		return nil, err
+	}
+	return list.WithSpread().WithNext(), nil
 }
 
-// ItemsFor returns the open items with which a request is judged. Those of `status` and `nodes` also say what is on plan or muted.
-// Without that, their screens would warn of each item.
-func ItemsFor(tx store.Tx, cfg *config.Config, in config.Cluster, req model.Request) ([]machine.ShownItem, error) {
-	op := ops.OperationOf(req)
-	showsStatus := op.Family == status.Status.Family && op.Effect(req) == model.Read
-
-	items, err := OpenItems(tx, cfg, in)
-	if err != nil || len(items) == 0 || !showsStatus {
-		return items, err
+// suspectItems returns the open items about the versions that are suspect because a host of the cluster failed with them.
+// Each item also names the other hosts that have those versions.
+func suspectItems(tx store.Tx, in config.Cluster, machines machine.Cluster) (items []machine.ShownItem, err error) {
+	suspects, err := machinestore.SuspectsOf(tx, in.Name)
+	if err != nil {
+		return nil, err
 	}
 
-	known, err := ReadWhole(tx, cfg, in, time.Now())
+	suspects, err = machinestore.Current(tx, in.Name, suspects)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, suspect := range suspects {
+		isOutOfService := machines[suspect.FailedHost].Left.IsOut()
+		for _, item := range failedhost.Shown(suspect, isOutOfService) {
+			item.Spread = machines.SpreadOf(in.Name, in.HostNames(), suspect)
+			items = append(items, item)
+		}
+	}
+	return items, nil
+}
+
+// hasProcedure reports whether the config has a procedure of that name for a cluster.
+func hasProcedure(cfg *config.Config, in config.Cluster, name string) bool {
+	return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool {
+		appliesToCluster := len(p.Clusters) == 0 || slices.Contains(p.Clusters, in.Name)
+		return p.Name == name && appliesToCluster
+	})
+}
+
+// noteRun records in an open item what screens show of the run that left it. state is the record of the item's machine.
+// run is the zero value if the item has no run, or if retention removed the run. It may belong to another cluster that shares the machine.
+func noteRun(cfg *config.Config, in config.Cluster, run runs.Run, state machine.State, item *machine.ShownItem) {
+	runExists := run.ID != ""
+	item.RunText = run.Brief()
+	item.RunState = string(run.State)
+	item.OfUndo = osupdates.IsUndo(run.Request)
+	item.AtWork = runExists && !run.State.Final()
+	item.Rebooting = item.AtWork && state.RebootingIn == item.Run
+	item.Acknowledged = run.Settled != nil && state.Left.Baseline == nil
+
+	if runExists && run.Request.Cluster != in.Name { // The procedure may not exist on this cluster.
+		item.CatchUp = ""
+	}
+	if runExists && item.Kind == machine.Drained {
+		noteDrainer(cfg, in, run.Request.Cluster, item)
+	}
+
+	if item.Run != "" && !mayQuote(cfg, in, run) {
+		item.RunText = ""
+		item.Command = ""
+		item.Procedure = ""
+		item.CatchUp = ""
+	}
+}
+
+// noteByHand records in an open item whether a person has to end it without alsbot. That is so if alsbot's command doesn't apply,
+// or if the item needs a reboot of alsbot's own host that the config doesn't allow. state is the record of the item's machine.
+func noteByHand(cfg *config.Config, in config.Cluster, state machine.State, item *machine.ShownItem) {
+	hasNoCommand := lacksCommand(cfg, in, item.Node, item.Item)
+	awaitsReboot := item.Kind == machine.NeedsReboot || item.Remedy == machine.ByReboot
+	rebootsOwnHost := awaitsReboot && ownhost.Has(state.Reboot.BootID)
+	mayNotRebootItself := rebootsOwnHost && !configured.SelfReboot(cfg, in).HoldsOn(item.Node)
+
+	item.RunsAlsbot = mayNotRebootItself && !hasNoCommand
+	if item.RunsAlsbot || hasNoCommand {
+		item.ByHand = true
+	}
+}
+
+// ItemsFor returns the open items with which a request is judged. For `status` and `nodes`, the items also say what is on plan or muted.
+// Without that, their screens would warn of each item.
+func ItemsFor(tx store.Tx, cfg *config.Config, in config.Cluster, req model.Request) ([]machine.ShownItem, error) {
+	items, err := OpenItems(tx, cfg, in)
+	if err != nil {
+		return nil, err
+	}
+
+	op := ops.OperationOf(req)
+	showsStatus := op.Family == status.Status.Family && op.Effect(req) == model.Read
+	if len(items) == 0 || !showsStatus {
+		return items, nil
+	}
+
+	c, err := ReadWhole(tx, cfg, in, time.Now())
 	if err != nil {
 		return items, nil //nolint:nilerr // A damaged record of a backup mustn't keep anybody from seeing the hosts.
 	}
-	return known.Health(in.Now()).List.WithMutes(known.Items), nil
+	return c.Health(in.Now()).List.WithMutes(c.Items), nil
 }
 
-// addRollbackPlans gives the items of each victim its way back, also if the victim has failed under another name that the cluster's viewers
-// may read. While a run is at work on a victim, or is lost there and blocks the queue, that run comes first.
-func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items []machine.ShownItem) (err error) {
+// addRollbackPlans gives the items of each failed host its rollback plan. That includes hosts that failed under another cluster's name,
+// if the viewers of this cluster may see that cluster. While a lost run blocks the queue, that run comes first, and no item gets a plan.
+func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items []machine.ShownItem) error {
 	if !slices.ContainsFunc(items, machine.ShownItem.OutOfService) {
 		return nil
 	}
 
 	lost, err := runs.LostRuns(tx, in.Name)
-	for _, cluster := range prose.Unique(append([]string{in.Name}, cfg.Machines().Sharing(in.Name)...)) {
-		ways, unread := machinestore.RollbackPlans(tx, cluster)
-		err = errors.Join(err, unread)
-		if len(lost) > 0 || cluster != in.Name && !audience.OfCluster(cfg, in.Name).MaySee(cluster) {
+	if err != nil {
+		return err
+	}
+
+	clusters := prose.Unique(append([]string{in.Name}, cfg.Machines().Sharing(in.Name)...))
+	for _, cluster := range clusters {
+		plans, err := machinestore.RollbackPlans(tx, cluster)
+		if err != nil {
+			return err
+		}
+
+		isVisible := cluster == in.Name || audience.OfCluster(cfg, in.Name).MaySee(cluster)
+		if len(lost) > 0 || !isVisible {
 			continue
 		}
 
-		for failedHost, w := range ways {
+		for failedHost, plan := range plans {
 			names := namesOf(cfg, machine.Name{Cluster: cluster, Node: failedHost})
-			isOfFailedHost := func(item machine.ShownItem) bool {
-				return slices.Contains(names, machine.Name{Cluster: in.Name, Node: item.Node})
-			}
-			if slices.ContainsFunc(items, func(item machine.ShownItem) bool { return item.AtWork && isOfFailedHost(item) }) {
-				continue
-			}
-
-			for i, item := range items {
-				if isOfFailedHost(item) && item.Rollback == nil && (item.IsUnhealthy() && item.Kind != machine.LeftOut || item.IsAboutPackages()) {
-					items[i].Rollback = &w
-				}
-			}
+			attachRollbackPlan(in.Name, items, names, plan)
 		}
 	}
 
-	return err
+	return nil
 }
 
-// mayQuote reports whether the viewers of a cluster may read a run's command. A run that retention has removed may have belonged to
-// any cluster that shares a machine.
+// attachRollbackPlan gives a plan to those items of a cluster that the rollback of a failed host would end. names contains all names
+// of that host. While a run is in progress on the host, that run comes first, and no item gets the plan.
+func attachRollbackPlan(cluster string, items []machine.ShownItem, names []machine.Name, plan machine.RollbackPlan) {
+	isOfFailedHost := func(item machine.ShownItem) bool {
+		return slices.Contains(names, machine.Name{Cluster: cluster, Node: item.Node})
+	}
+	for _, item := range items {
+		if item.AtWork && isOfFailedHost(item) {
+			return
+		}
+	}
+
+	for i, item := range items {
+		if !isOfFailedHost(item) || item.Rollback != nil {
+			continue
+		}
+
+		isFault := item.IsUnhealthy() && item.Kind != machine.LeftOut
+		if isFault || item.IsAboutPackages() {
+			items[i].Rollback = &plan
+		}
+	}
+}
+
+// mayQuote reports whether the viewers of a cluster may read a run's command. r is the zero value for a run that retention removed.
+// Such a run may have belonged to any cluster that shares a machine.
 func mayQuote(cfg *config.Config, in config.Cluster, r runs.Run) bool {
 	if r.ID == "" {
 		return audience.OfCluster(cfg, in.Name).MaySee(cfg.Machines().Sharing(in.Name)...)
@@ -157,13 +234,14 @@ func mayQuote(cfg *config.Config, in config.Cluster, r runs.Run) bool {
 	return r.Request.Cluster == in.Name || audience.OfCluster(cfg, in.Name).MaySee(r.Request.Cluster)
 }
 
-// byHand reports whether alsbot's command for an item doesn't apply to a node.
-func byHand(cfg *config.Config, in config.Cluster, node string, item machine.Item) bool {
+// lacksCommand reports whether alsbot's command for an item doesn't apply to a node, so that a person has to act by hand.
+func lacksCommand(cfg *config.Config, in config.Cluster, node string, item machine.Item) bool {
 	switch {
 	case item.Kind == machine.NeedsReboot, item.Remedy == machine.ByReboot:
 		return neverReboots(cfg, machine.Name{Cluster: in.Name, Node: node})
 	case item.Kind == machine.Drained: // A procedure named undrain replaces alsbot's command, and no button may lead to it.
-		return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return strings.HasPrefix(p.Name+" ", "undrain ") })
+		isUndrain := func(p config.Procedure) bool { return strings.HasPrefix(p.Name+" ", "undrain ") }
+		return slices.ContainsFunc(cfg.Procedures, isUndrain)
 	}
 	return false
 }
@@ -178,11 +256,11 @@ func neverReboots(cfg *config.Config, node machine.Name) bool {
 
 // OpenItems returns all open items: those of the machines, and those of the cluster as a whole.
 func (c Cluster) OpenItems() openitem.List {
-	all := slices.Clip(c.Items)
+	items := slices.Clip(c.Items)
 	for _, r := range c.Unfinished {
-		all = append(all, machine.ShownItem{Kind: machine.Unfinished, Run: r.ID, RunText: r.Text, RunState: r.State})
+		items = append(items, machine.ShownItem{Kind: machine.Unfinished, Run: r.ID, RunText: r.Text, RunState: r.State})
 	}
-	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: all}
+	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: items}
 }
 
 // Unhealthy returns the machines that an open item keeps from counting as healthy.
@@ -193,36 +271,45 @@ func (c Cluster) Unhealthy() []string {
 // RolesSummary returns the last reading of the roles or hosts as a sentence. It returns "" in place of "All hosts are healthy" while
 // an open item says otherwise.
 func (c Cluster) RolesSummary() string {
+	if c.Roles == nil {
+		return ""
+	}
+
 	count := c.Roles.roles()
-	if c.Roles == nil || c.IsHosts() && count != nil && count.Down == 0 && len(c.Unhealthy()) > 0 {
+	saysAllAreHealthy := c.IsHosts() && count != nil && count.Down == 0
+	if saysAllAreHealthy && len(c.Unhealthy()) > 0 {
 		return ""
 	}
 	return c.Roles.Summary
 }
 
-// HasItemOf reports whether a run has left an item of a kind.
+// HasItemOf reports whether a run left an open item of a kind.
 func (c Cluster) HasItemOf(run string, kind machine.Kind) bool {
 	return slices.ContainsFunc(c.OpenItems().Items, func(item machine.ShownItem) bool { return item.Run == run && item.Kind == kind })
 }
 
-// atWork returns a clause about the runs that are at work on the cluster's machines; "" if there is none.
+// atWork returns a clause about the runs that are in progress on the cluster's machines; "" if there is none.
 func (c Cluster) atWork() string {
 	var clauses []string
-	for _, s := range c.OpenItems().Statements() {
-		if s.AtWork {
-			clauses = append(clauses, s.Text)
+	for _, statement := range c.OpenItems().Statements() {
+		if statement.AtWork {
+			clauses = append(clauses, statement.Text)
 		}
 	}
 	return problem.Some(clauses)
 }
 
-// isRebooting reports whether a run is rebooting the core, or the only plain host. It is no outage that the cluster doesn't answer then.
+// isRebooting reports whether a run is rebooting the core, or all plain hosts. It is then no outage that the cluster doesn't answer.
 func (c Cluster) isRebooting() bool {
 	rebooting := c.OpenItems().Rebooting()
-	return slices.Contains(rebooting, model.Core) || len(rebooting) > 0 && len(rebooting) == len(c.Hosts)
+	areAllHosts := len(rebooting) > 0 && len(rebooting) == len(c.Hosts)
+	return slices.Contains(rebooting, model.Core) || areAllHosts
 }
 
-// outdatedByWork reports whether a run that atWork names is the reason why a reading is out of date.
-func (c Cluster) outdatedByWork(l *LastRead) bool {
-	return l != nil && slices.ContainsFunc(c.Items, func(item machine.ShownItem) bool { return item.AtWork && item.Run == l.Since })
+// outdatedByWork reports whether a reading is out of date because of a run that is still in progress. The reading may be nil.
+func (c Cluster) outdatedByWork(reading *LastRead) bool {
+	if reading == nil {
+		return false
+	}
+	return slices.ContainsFunc(c.Items, func(item machine.ShownItem) bool { return item.AtWork && item.Run == reading.Since })
 }

@@ -25,10 +25,19 @@ func NameClusters(clusters []string) string {
 // IsWholeGroup reports whether some clusters include every member of a group.
 func IsWholeGroup(cfg *config.Config, group string, clusters []string) bool {
 	members, ok := cfg.Group(group)
-	return ok && !slices.ContainsFunc(members, func(m config.Cluster) bool { return !slices.Contains(clusters, m.Name) })
+	if !ok {
+		return false
+	}
+
+	for _, member := range members {
+		if !slices.Contains(clusters, member.Name) {
+			return false
+		}
+	}
+	return true
 }
 
-// NamePart names some clusters of a group. It uses the group's name if they are several, and the group has no others.
+// NamePart names some clusters of a group. If they are several and make up the whole group, it uses the group's name.
 func NamePart(cfg *config.Config, group string, clusters []string) string {
 	if len(clusters) > 1 && IsWholeGroup(cfg, group, clusters) {
 		return "@" + group

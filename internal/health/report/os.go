@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file puts the last reading of the operating system's updates into words.
+// This file sums up and describes the last reading of the operating system's updates.
 
 const (
 	readOS = "os status"
@@ -25,11 +25,11 @@ const (
 type Updates struct {
 	// Security and Other count the updates on the node that has the most. Security includes those that are held back as suspect.
 	Security, Other int
-	// Names has some packages with security updates.
+	// Names contains some packages with security updates.
 	Names []string
 	// These fields name nodes.
 	Insecure, Held, Reboot, RebootUnknown, Unsupported []string
-	// Unknown has a clause for each node whose updates aren't known.
+	// Unknown contains a clause for each node whose updates aren't known.
 	Unknown []string
 	// At is when the oldest part was read.
 	At time.Time
@@ -40,7 +40,7 @@ type Updates struct {
 	Unread int `json:"-"`
 	// Unsorted names the archives without a security suite from which updates are waiting.
 	Unsorted []string `json:"-"`
-	// items has the reboots and the security updates that the machines need.
+	// items contains the reboots and the security updates that the machines need.
 	items openitem.List
 }
 
@@ -48,10 +48,11 @@ type Updates struct {
 func (c Cluster) Updates() Updates {
 	u := c.lastUpdates()
 	u.items = c.OpenItems().Where(func(item machine.ShownItem) bool {
-		heldBack := item.Kind == machine.Updates && item.ByHand // Held has those nodes.
-		return item.Kind == machine.NeedsReboot || item.Kind == machine.Updates && !heldBack
+		isInstallable := item.Kind == machine.Updates && !item.ByHand // The nodes with updates that are held back are in u.Held.
+		return item.Kind == machine.NeedsReboot || isInstallable
 	})
 
+	// The open items, and not the reading, decide which nodes need a reboot or security updates.
 	u.Reboot = u.nodesWith(machine.NeedsReboot)
 	u.Insecure = u.nodesWith(machine.Updates)
 	if len(u.Insecure) == 0 {
@@ -64,7 +65,7 @@ func (c Cluster) Updates() Updates {
 			continue
 		}
 		u.Installable = max(u.Installable, item.Count)
-		if item.Count == 0 { // An earlier alsbot has kept only the names.
+		if item.Count == 0 { // An earlier version of alsbot kept only the names.
 			u.Installable = max(u.Installable, len(item.Subjects))
 		}
 		u.items.Items[i].Count = max(u.Installable, len(u.Names))
@@ -74,6 +75,7 @@ func (c Cluster) Updates() Updates {
 	return u
 }
 
+// nodesWith returns the nodes that have an open item of a kind.
 func (u Updates) nodesWith(kind machine.Kind) []string {
 	return u.items.Where(func(item machine.ShownItem) bool { return item.Kind == kind }).Nodes()
 }
@@ -84,30 +86,31 @@ func (c Cluster) lastUpdates() (u Updates) {
 		return u
 	}
 
-	seen := c.OS.Data.OS
-	u.At = seen.At
-	unread := map[string]bool{}
+	reading := c.OS.Data.OS
+	u.At = reading.At
+	isUnread := map[string]bool{}
 	for _, host := range c.Hosts {
-		unread[host] = true
+		isUnread[host] = true
 	}
 
-	for _, n := range seen.Nodes {
-		if c.suspectsAreJudged {
-			n.Security, n.SuspectSecurity = n.Security-n.SuspectSecurity, 0
+	for _, node := range reading.Nodes {
+		if c.suspectsAreJudged { // The forecast reports the suspect updates, so they don't count here.
+			node.Security -= node.SuspectSecurity
+			node.SuspectSecurity = 0
 		}
-		if !c.IsHosts() || unread[n.Node] {
-			u.add(n)
+		if !c.IsHosts() || isUnread[node.Node] { // A plain host counts once, and only while it is in the config.
+			u.add(node)
 		}
-		delete(unread, n.Node)
+		delete(isUnread, node.Node)
 	}
 
 	for _, host := range c.Hosts {
-		if unread[host] {
+		if isUnread[host] {
 			u.Unknown = append(u.Unknown, host+" hasn't been read")
 		}
 	}
 
-	if seen.Partial && !c.IsHosts() {
+	if reading.Partial && !c.IsHosts() {
 		u.Unknown = append(u.Unknown, "only some nodes have been read")
 	}
 
@@ -116,51 +119,53 @@ func (c Cluster) lastUpdates() (u Updates) {
 	return u
 }
 
-func (u *Updates) add(n model.OSNode) {
-	note := func(nodes *[]string, applies bool) {
+// add adds the reading of one node to the sums. If the node's updates are unknown, it adds the reason instead of most figures.
+func (u *Updates) add(node model.OSNode) {
+	listIf := func(nodes *[]string, applies bool) {
 		if applies {
-			*nodes = append(*nodes, n.Node)
+			*nodes = append(*nodes, node.Node)
 		}
 	}
 
-	if n.SuspectSecurity > 0 { // Like other missing updates, these still count after a reading that has failed.
-		u.Security = max(u.Security, n.Security)
-		n = n.WithSuspectsHeld()
+	if node.SuspectSecurity > 0 { // Like other missing updates, the suspect ones still count after a reading that failed.
+		u.Security = max(u.Security, node.Security)
+		node = node.WithSuspectsHeld()
 	}
 
-	note(&u.Unsupported, n.Unsupported)
-	note(&u.Reboot, n.Reboot == model.RebootNeeded)
-	if n.Unknown != "" {
-		reason := strings.TrimSuffix(printed.Printable(n.Unknown, maxReason), ".")
-		if !strings.HasPrefix(reason, n.Node+" ") {
-			reason = n.Node + ": " + reason
+	listIf(&u.Unsupported, node.Unsupported)
+	listIf(&u.Reboot, node.Reboot == model.RebootNeeded)
+	if node.Unknown != "" {
+		reason := strings.TrimSuffix(printed.Printable(node.Unknown, maxReason), ".")
+		if !strings.HasPrefix(reason, node.Node+" ") {
+			reason = node.Node + ": " + reason
 		}
 		u.Unknown = append(u.Unknown, reason)
 		return
 	}
 
-	if n.OldCodeUnknown != "" {
-		u.Unknown = append(u.Unknown, n.Node+" may run old code: "+n.OldCodeUnknown)
+	if node.OldCodeUnknown != "" {
+		u.Unknown = append(u.Unknown, node.Node+" may run old code: "+node.OldCodeUnknown)
 	}
-	if len(n.Unrefreshed) > 0 {
-		u.Unknown = append(u.Unknown, n.Node+" couldn't refresh "+prose.UpToThree(n.Unrefreshed))
+	if len(node.Unrefreshed) > 0 {
+		u.Unknown = append(u.Unknown, node.Node+" couldn't refresh "+prose.UpToThree(node.Unrefreshed))
 	}
 
-	u.Unsorted = prose.Unique(append(u.Unsorted, n.Unsorted...))
-	note(&u.Insecure, n.Security > 0)
-	note(&u.Held, n.HeldSecurity > 0)
-	note(&u.RebootUnknown, n.Reboot == model.RebootUnknown)
-	u.Installable = max(u.Installable, n.Security)
-	u.Other = max(u.Other, n.Other)
-	u.Unread = max(u.Unread, n.Unread)
-	u.Names = append(u.Names, n.Names...)
+	u.Unsorted = prose.Unique(append(u.Unsorted, node.Unsorted...))
+	listIf(&u.Insecure, node.Security > 0)
+	listIf(&u.Held, node.HeldSecurity > 0)
+	listIf(&u.RebootUnknown, node.Reboot == model.RebootUnknown)
+	u.Installable = max(u.Installable, node.Security)
+	u.Other = max(u.Other, node.Other)
+	u.Unread = max(u.Unread, node.Unread)
+	u.Names = append(u.Names, node.Names...)
 }
 
+// facts returns what the list of problems needs to know of the updates.
 func (u Updates) facts() problem.OS {
 	return problem.OS{Items: u.items, Unsupported: u.Unsupported, Held: u.Held}
 }
 
-// String says all that the reading has found, as a clause without its age.
+// String describes all that the reading found, as a clause without the reading's age.
 func (u Updates) String() string {
 	clauses := u.facts().Clauses()
 	if len(u.Unsorted) > 0 {
@@ -190,9 +195,10 @@ func (c Cluster) WhyOSIsStale(now time.Time) string {
 	if why := c.whyStale(c.OS, readOS, PatchesFresh, now); why != "" {
 		return why
 	}
-	u := c.Updates()
-	if now.Sub(u.At) > PatchesFresh {
+
+	updates := c.Updates()
+	if now.Sub(updates.At) > PatchesFresh {
 		return olderThan(PatchesFresh)
 	}
-	return prose.FirstNames(u.Unknown, len(u.Unknown), 1, "")
+	return prose.FirstNames(updates.Unknown, len(updates.Unknown), 1, "")
 }

@@ -59,7 +59,7 @@ func (l *LastRead) patches() *model.PatchCount {
 func RecordReading(tx store.Tx, run string, c model.Cluster, d model.Data) error {
 	seen := readings.Seen{Run: run, Includes: c.Changed, Data: model.Data{Roles: d.Roles, Patches: d.Patches}}
 	return errors.Join(readings.Cluster{Name: c.Name, Core: c.Core}.See(tx, seen),
-		recordInventories(tx, c.Name, d, source{at: time.Now().UTC().Round(0)}))
+		recordInventories(tx, c.Name, d, origin{at: time.Now().UTC().Round(0)}))
 }
 
 // RecordMode records whether maintenance mode was "on" or "off" in a reading that began at a time.

@@ -37,18 +37,18 @@ type scheduledChangeReader struct {
 	err      error
 }
 
-func (rd *scheduledChangeReader) note(err error) { rd.err = errors.Join(rd.err, err) }
+func (rd *scheduledChangeReader) noteError(err error) { rd.err = errors.Join(rd.err, err) }
 
-func (rd *scheduledChangeReader) cluster(in config.Cluster) forecast.Cluster {
+func (rd *scheduledChangeReader) readCluster(in config.Cluster) forecast.Cluster {
 	c := forecast.Cluster{Name: in.Name, IsHosts: in.IsHosts(), MaxAge: in.OS.MaxAge}
 	cases, err := machinestore.SuspectsOf(rd.tx, in.Name)
-	rd.note(err)
+	rd.noteError(err)
 	for _, one := range cases {
 		c.HeldTogether = append(c.HeldTogether, failedhost.HeldTogether(one)...)
 	}
 
 	c.Promised, err = problemstore.PromisesOf(rd.tx, in.Name)
-	rd.note(err)
+	rd.noteError(err)
 	in.Windows = rd.cfg.WindowsOf(in.Name)
 	names := forecast.Operations(in.IsHosts())
 	for _, s := range configured.Schedules(rd.cfg, in, names...) {
@@ -73,7 +73,7 @@ func (rd *scheduledChangeReader) run(id string) runs.Run {
 		return runs.Run{}
 	}
 	r, _, err := runs.Get(rd.tx, id)
-	rd.note(err)
+	rd.noteError(err)
 	return r
 }
 
@@ -81,10 +81,10 @@ func (rd *scheduledChangeReader) openRuns(cluster string) []runs.Run {
 	if rd.open == nil {
 		rd.open = map[string][]runs.Run{}
 		ids, err := runs.Active(rd.tx)
-		rd.note(err)
+		rd.noteError(err)
 		for _, id := range ids {
 			head, _, err := runs.Head(rd.tx, id)
-			rd.note(err)
+			rd.noteError(err)
 			rd.open[head.Request.Cluster] = append(rd.open[head.Request.Cluster], head)
 		}
 	}
@@ -125,7 +125,7 @@ func (rd *scheduledChangeReader) request(in config.Cluster, r runs.Run) *forecas
 func (rd *scheduledChangeReader) schedule(in config.Cluster, s configured.Schedule) *forecast.ScheduledChange {
 	times, err := timetable.Parse(s.Cron, s.Timezone)
 	st, _, unread := runs.Schedules.Get(rd.tx, s.Key())
-	rd.note(errors.Join(err, unread))
+	rd.noteError(errors.Join(err, unread))
 	if err != nil {
 		return nil
 	}
@@ -166,7 +166,7 @@ const behindBackup = 5 * time.Minute
 func (rd *scheduledChangeReader) start(in config.Cluster, due time.Time) (start, frozenUntil time.Time) {
 	start = due.Add(in.Opens(due))
 	freezes, err := FreezesOn(rd.tx, rd.cfg, in, start)
-	rd.note(err)
+	rd.noteError(err)
 	if len(freezes) > 0 {
 		return start, freezes[0].Until
 	}
@@ -209,7 +209,7 @@ func (rd *scheduledChangeReader) starts(in config.Cluster, s configured.Schedule
 // last returns what became of a schedule's last time. A later success of the same command takes its place.
 func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) forecast.Last {
 	slot, _, err := runs.LastSlot(rd.tx, s.Key())
-	rd.note(err)
+	rd.noteError(err)
 	r := rd.run(st.Run)
 	if request := rd.run(st.Request); request.State.Final() && request.Asked.After(r.Asked) {
 		r = request
@@ -236,7 +236,7 @@ func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) f
 
 	if last.Cause != forecast.OnPlan && last.Cause != forecast.PassedOver {
 		again, isCaughtUp, err := runs.CaughtUpBy(rd.tx, s.Request, last.Asked)
-		rd.note(err)
+		rd.noteError(err)
 		if isCaughtUp {
 			r = rd.run(again)
 			last = forecast.Last{Run: r.ID, Asked: r.Asked, At: r.Asked, Cause: forecast.PassedOver}
@@ -260,7 +260,7 @@ const planningTime = 10 * time.Minute
 func (rd *scheduledChangeReader) stillLeftOut(r runs.Run) []string {
 	return slices.DeleteFunc(slices.Clone(r.LeftOut()), func(host string) bool {
 		s, err := machinestore.Get(rd.tx, machine.Name{Cluster: r.Request.Cluster, Node: host})
-		rd.note(err)
+		rd.noteError(err)
 		return r.State != runs.Succeeded || s.Worked.After(r.Ended)
 	})
 }
@@ -290,10 +290,10 @@ func (rd *scheduledChangeReader) staging(in config.Cluster) *forecast.Staging {
 	}
 
 	items, err := OpenItems(rd.tx, rd.cfg, in)
-	rd.note(err)
+	rd.noteError(err)
 	s.Staging, err = versionage.StagingOf(rd.tx, in, kind, items)
-	rd.note(err)
-	s.Cluster = rd.cluster(in)
+	rd.noteError(err)
+	s.Cluster = rd.readCluster(in)
 	return s
 }
 
