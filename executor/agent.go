@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"slices"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -33,27 +32,28 @@ func (a *agentConn) Write(p []byte) (int, error) {
 	return a.conn.Write(p)
 }
 
-// useAgent takes the keys of the agent that SSH_AUTH_SOCK names: those that belong
-// to public, or all if public is nil. why says why the agent is needed.
+// useAgent takes the login's keys from the agent that SSH_AUTH_SOCK names: the key public and its certificates, or all keys if public
+// is nil. why is a clause that says why the agent is needed. The cause of an error begins with that clause.
 func (l *login) useAgent(ctx context.Context, why string, public ssh.PublicKey) error {
-	const other = ", or set identity_file to a private key without a passphrase"
+	const alternative = ", or set identity_file to a private key without a passphrase"
 	socket := os.Getenv("SSH_AUTH_SOCK")
 	if socket == "" {
 		return keyError(l.file, why+", and there is no SSH agent: SSH_AUTH_SOCK isn't set", nil).
-			advised("set SSH_AUTH_SOCK in alsbot's environment" + other)
+			advised("set SSH_AUTH_SOCK in alsbot's environment" + alternative)
 	}
+
 	signers, err := l.askAgent(ctx, socket)
 	if err != nil {
 		return keyError(l.file, fmt.Sprintf("%s, and the SSH agent at %s doesn't answer: %v", why, socket, innermost(err)), nil).
 			advised("start the agent as alsbot's user, or correct SSH_AUTH_SOCK")
 	}
-	lacks := "has no keys, or is locked"
+
+	agentProblem := "has no keys, or is locked"
 	if public != nil && len(signers) > 0 {
-		lacks = "doesn't have this key"
-		signers = slices.DeleteFunc(signers, func(s ssh.Signer) bool {
-			return !sameKey(plainKey(s.PublicKey()), plainKey(public)) && !certifies(s.PublicKey(), public)
-		})
+		agentProblem = "doesn't have this key"
+		signers = signersOfKey(signers, public)
 	}
+
 	l.signers = l.withoutDSA(signers)
 	if len(l.signers) > 0 {
 		return nil
@@ -68,21 +68,33 @@ func (l *login) useAgent(ctx context.Context, why string, public ssh.PublicKey) 
 	if l.file != "" {
 		file = privateFile(l.file)
 	}
-	return keyError(l.file, fmt.Sprintf("%s, and the SSH agent at %s %s", why, socket, lacks), nil).
+	return keyError(l.file, fmt.Sprintf("%s, and the SSH agent at %s %s", why, socket, agentProblem), nil).
 		advised("run %s with that socket in SSH_AUTH_SOCK; alsbot needs no restart", "ssh-add "+file)
 }
 
-// withoutDSA returns the agent's keys that alsbot may offer. If it leaves out a DSA key, a failed login and `alsbot check` say so.
-func (l *login) withoutDSA(held []ssh.Signer) []ssh.Signer {
+// signersOfKey returns the signers that offer the key public, or a certificate for that key.
+func signersOfKey(signers []ssh.Signer, public ssh.PublicKey) []ssh.Signer {
+	var matching []ssh.Signer
+	for _, s := range signers {
+		if sameKey(plainKey(s.PublicKey()), plainKey(public)) || certifies(s.PublicKey(), public) {
+			matching = append(matching, s)
+		}
+	}
+	return matching
+}
+
+// withoutDSA returns the agent's keys that alsbot may offer. If it leaves out a DSA key, it records that in l.skipped, so that the
+// error of a failed login and `alsbot check` report the key.
+func (l *login) withoutDSA(agentKeys []ssh.Signer) []ssh.Signer {
 	var usable []ssh.Signer
-	for _, s := range held {
+	for _, s := range agentKeys {
 		if !isDSA(s.PublicKey()) {
 			usable = append(usable, s)
 		}
 	}
 
 	wouldBeOffered := l.identities == nil || !l.identities.Only
-	if len(usable) < len(held) && wouldBeOffered {
+	if len(usable) < len(agentKeys) && wouldBeOffered {
 		skipped := refuseDSALogin("", "it is a DSA key")
 		skipped.Doing = "skipping a key of the SSH agent at " + l.agent.socket
 		l.skipped = append(l.skipped, skipped)
@@ -90,7 +102,7 @@ func (l *login) withoutDSA(held []ssh.Signer) []ssh.Signer {
 	return usable
 }
 
-// askAgent connects to the agent and returns its keys.
+// askAgent connects to the agent and returns its keys. The connection stays open in l.agent, because the keys need it to sign.
 func (l *login) askAgent(ctx context.Context, socket string) ([]ssh.Signer, error) {
 	d := net.Dialer{Timeout: agentTimeout}
 	conn, err := d.DialContext(ctx, "unix", socket)
@@ -99,16 +111,18 @@ func (l *login) askAgent(ctx context.Context, socket string) ([]ssh.Signer, erro
 	}
 
 	l.agent = &agentConn{conn: conn, socket: socket}
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	stopWatching := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stopWatching()
 
 	signers, err := agent.NewClient(l.agent).Signers()
 	if err != nil {
 		l.close()
+		return nil, err
 	}
-	return signers, err
+	return signers, nil
 }
 
-// innermost returns the first cause of an error, which doesn't repeat the socket's name.
+// innermost unwraps an error down to its root cause. For a network error, that text doesn't repeat the socket's name.
 func innermost(err error) error {
 	for errors.Unwrap(err) != nil {
 		err = errors.Unwrap(err)

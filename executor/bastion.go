@@ -23,42 +23,43 @@ func (t Target) Through(identityFiles ...string) Target {
 	return t
 }
 
-// Bastions returns the bastions on the way to a target, the nearest to alsbot
-// first. Each is reached through those before it. They share the target's
-// known_hosts, and their host keys are checked like any other.
+// Bastions returns the bastions that lead to a target, the nearest to alsbot first. Each bastion is reached through the bastions
+// before it. They share the target's known_hosts, and their host keys are checked like those of any other host.
 func (t Target) Bastions() ([]Target, error) {
 	if t.Via == "" {
 		return nil, nil
 	}
 
 	hops := strings.Split(t.Via, ",")
-	own := strings.Split(t.viaKeys, keyEnd)
+	keyFiles := strings.Split(t.viaKeys, keyEnd)
+	keyFiles = keyFiles[:len(keyFiles)-1] // The text after the last keyEnd is empty.
 	_, identities := t.offered()
-	var all []Target
-	var keys []string
+	var bastions []Target
+	var earlierKeyFiles []string
 
 	for i, hop := range hops {
-		user, addr, ok := hostform.CutUser(hop)
-		if _, _, err := net.SplitHostPort(addr); !ok || user == "" || err != nil {
+		user, addr, hasUser := hostform.CutUser(hop)
+		_, _, err := net.SplitHostPort(addr)
+		if !hasUser || user == "" || err != nil {
 			return nil, &Error{Kind: Setup, Doing: "reading via", Cause: fmt.Sprintf("%q isn't user@host:port", hop),
 				Next: "correct via in the config"}
 		}
 
-		b := Target{Name: "bastion " + hop, Addr: addr, User: user, IdentityFile: t.IdentityFile, KnownHosts: t.KnownHosts,
+		bastion := Target{Name: "bastion " + hop, Addr: addr, User: user, IdentityFile: t.IdentityFile, KnownHosts: t.KnownHosts,
 			Via: strings.Join(hops[:i], ","), Legacy: t.Legacy, cluster: t.cluster}
-		if i < len(own)-1 {
-			b.IdentityFile = own[i]
+		if i < len(keyFiles) {
+			bastion.IdentityFile = keyFiles[i]
 		}
 
-		all = append(all, b.Through(keys...).Offering(identities[i], identities[:i]...))
-		keys = append(keys, b.IdentityFile)
+		bastions = append(bastions, bastion.Through(earlierKeyFiles...).Offering(identities[i], identities[:i]...))
+		earlierKeyFiles = append(earlierKeyFiles, bastion.IdentityFile)
 	}
 
-	return all, nil
+	return bastions, nil
 }
 
-// open opens the byte stream to ep: over TCP, or through the connection to its
-// last bastion, which is shared like any other. Its errors are of type *Error.
+// open opens the byte stream to ep: over TCP, or through the SSH connection to the last bastion of ep. The pool shares that connection
+// like any other. The errors are of type *Error.
 func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 	bastions, err := Target(ep).Bastions()
 	if err != nil {
@@ -87,21 +88,22 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 			return nc, nil
 		case !c.isLoggedIn() && c.gaveUpAfter.Load() != 0:
 			return nil, atBastion(login, slowLoginError(c, err))
-		case warm && !c.alive(): // The connection had died unnoticed.
+		case warm && !c.alive(): // The connection to the bastion had died unnoticed. Try again with a new connection.
 		default:
 			return nil, err
 		}
 	}
 }
 
-// atBastion returns err with the bastion at which it arose. An error that names
-// an earlier bastion stays as it is.
+// atBastion returns a copy of err that names the bastion at which the error arose. login is that bastion's user@host:port.
+// An error that already names an earlier bastion, or that is no *Error, is returned unchanged.
 func atBastion(login string, err error) error {
 	const via = "via the bastion "
 	var e *Error
 	if !errors.As(err, &e) || strings.HasPrefix(e.Doing, via) {
 		return err
 	}
+
 	named := *e
 	named.Doing = via + login + ": " + e.Doing
 	_, named.bastion, _ = hostform.CutUser(login)

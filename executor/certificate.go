@@ -11,17 +11,17 @@ import (
 
 func sameKey(a, b ssh.PublicKey) bool { return bytes.Equal(a.Marshal(), b.Marshal()) }
 
-// plainKey returns the key that a certificate is for, and any other key as it is.
+// plainKey returns the key that a certificate is for. A key that is no certificate is returned unchanged.
 func plainKey(key ssh.PublicKey) ssh.PublicKey {
-	parsed, _ := ssh.ParsePublicKey(key.Marshal()) // a key of the agent is only bytes until it is parsed
+	parsed, _ := ssh.ParsePublicKey(key.Marshal()) // A key of the agent is only bytes until it is parsed.
 	if cert, ok := parsed.(*ssh.Certificate); ok {
 		return cert.Key
 	}
 	return key
 }
 
-// certificateProblem says why a certificate isn't valid as one of a kind, ssh.UserCert or
-// ssh.HostCert; "" if it is. The text goes on after the certificate's name.
+// certificateProblem says why a certificate isn't valid, or returns "" if it is valid. kind is the expected kind: ssh.UserCert or
+// ssh.HostCert. The text is a clause that follows the certificate's name.
 func certificateProblem(cert *ssh.Certificate, kind uint32, now time.Time) string {
 	switch {
 	case cert.CertType != kind && kind == ssh.UserCert:
@@ -39,11 +39,13 @@ func certificateProblem(cert *ssh.Certificate, kind uint32, now time.Time) strin
 
 const certificateLayout = "2006-01-02 15:04 MST"
 
-// certificateTime reads a time of a certificate. It maps "for ever" to a far year.
+// certificateTime converts a time of a certificate. It maps "forever", which would overflow a time.Time, to a year in the far future.
 func certificateTime(seconds uint64) time.Time {
-	return time.Unix(int64(min(seconds, math.MaxInt64>>24)), 0).UTC()
+	const farFuture = math.MaxInt64 >> 24
+	return time.Unix(int64(min(seconds, farFuture)), 0).UTC()
 }
 
+// validUntil describes the end of a certificate's validity, as words that follow "valid".
 func validUntil(cert *ssh.Certificate) string {
 	if cert.ValidBefore == ssh.CertTimeInfinity {
 		return "for ever"

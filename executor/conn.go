@@ -17,12 +17,12 @@ const (
 	pollsPerConn = 4
 	// Calls with low priority may use this many sessions, so that some stay free for others. The daily report needs six on a core.
 	lowPriorityPerConn = 6
-	// A node that allows fewer sessions has one again when another call ends.
+	// A node may allow fewer sessions. A refused call then asks again after each sessionPause, until sessionPatience is over.
 	sessionPatience = 15 * time.Second
 	sessionPause    = 200 * time.Millisecond
 
-	// A connection that was quiet for 5 s gets a keepalive request. One that
-	// stayed quiet for 14 s all the same is dead, so people know within 15 s.
+	// A connection that was quiet for 5 s gets a keepalive request. A connection that is still quiet after 14 s counts as dead,
+	// so that people are notified within 15 s.
 	keepaliveTick  = time.Second
 	keepaliveAfter = 5 * time.Second
 	keepaliveLimit = 14 * time.Second
@@ -31,7 +31,7 @@ const (
 	loginTimeout = time.Minute
 )
 
-// conn is one warm connection. When done is closed, it is dead for good.
+// conn is one open SSH connection, which many calls share. When done is closed, the connection is dead and never recovers.
 type conn struct {
 	endpoint
 	client      *ssh.Client
@@ -47,6 +47,7 @@ type conn struct {
 	abandonTimeout time.Duration
 }
 
+// newConn wraps a client that has finished its handshake, and starts the goroutines that watch the connection.
 func (p *pool) newConn(ep endpoint, client *ssh.Client, nc *activityConn) *conn {
 	c := &conn{
 		endpoint: ep, client: client, reading: nc.reading, abandonTimeout: p.abandonTimeout,
@@ -56,6 +57,7 @@ func (p *pool) newConn(ep endpoint, client *ssh.Client, nc *activityConn) *conn 
 		done:        make(chan struct{}),
 		loggedIn:    make(chan struct{}),
 	}
+
 	go func() {
 		_ = client.Wait()
 		close(c.done)
@@ -71,6 +73,7 @@ func (p *pool) newConn(ep endpoint, client *ssh.Client, nc *activityConn) *conn 
 	return c
 }
 
+// isLoggedIn reports whether the server has answered a first request, which shows that it has finished the login.
 func (c *conn) isLoggedIn() bool {
 	select {
 	case <-c.loggedIn:
@@ -80,7 +83,8 @@ func (c *conn) isLoggedIn() bool {
 	}
 }
 
-// expect gives up the connection unless answered is closed in time. The time for the answer counts from the end of the login.
+// expect closes the connection unless the channel answered is closed in time. The login may take loginTimeout, and the answer may
+// take callTimeout from the end of the login.
 func (c *conn) expect(answered <-chan struct{}) {
 	select {
 	case <-answered:
@@ -98,21 +102,20 @@ func (c *conn) expect(answered <-chan struct{}) {
 	}
 }
 
-// giveUp closes a connection on which an answer is overdue.
+// giveUp closes a connection on which an answer is overdue. It records how long alsbot waited, for the error messages.
 func (c *conn) giveUp(waited time.Duration) {
 	c.gaveUpAfter.CompareAndSwap(0, int64(waited))
 	c.retired.Store(true) // Callers that notice the failure dial again, and must not get this connection.
 	_ = c.client.Close()
 }
 
-// keepalive sends a request whenever the connection was quiet, and closes it if
-// nothing comes back. Any byte counts: behind a slow transfer the reply itself
-// can be late.
+// keepalive sends a request whenever the connection was quiet, and closes the connection if it stays quiet for usualLimit, or for
+// loginTimeout during the login. Any incoming byte counts as a sign of life, because the reply can be late behind a slow transfer.
 func (c *conn) keepalive(nc *activityConn, usualLimit func() time.Duration) {
 	tick := time.NewTicker(keepaliveTick)
 	defer tick.Stop()
 
-	waiting := make(chan struct{}, 1)
+	requestPending := make(chan struct{}, 1)
 	for {
 		select {
 		case <-c.done:
@@ -132,18 +135,18 @@ func (c *conn) keepalive(nc *activityConn, usualLimit func() time.Duration) {
 			return
 		case quiet >= keepaliveAfter && c.isLoggedIn():
 			select {
-			case waiting <- struct{}{}:
+			case requestPending <- struct{}{}:
 				go func() { // This goroutine ends with the reply or with the connection.
 					_, _, _ = c.client.SendRequest("keepalive@openssh.com", true, nil)
-					<-waiting
+					<-requestPending
 				}()
-			default: // A keepalive request is already on its way.
+			default: // An earlier keepalive request still waits for its reply.
 			}
 		}
 	}
 }
 
-// retire keeps new calls away; calls in progress go on.
+// retire keeps new calls away from the connection, which is closed as soon as the calls in progress have ended.
 func (c *conn) retire() {
 	c.retired.Store(true)
 	c.closeIfIdle()
@@ -166,7 +169,7 @@ func (c *conn) alive() bool {
 	}
 }
 
-// open starts a command line. Closing the stream frees its slots.
+// open starts a command line. A long poll first waits for one of the slots for polls. Closing the stream frees its slots.
 func (c *conn) open(ctx context.Context, poll bool, r request, silenceLimit time.Duration) (*stream, error) {
 	release := func() {}
 	if poll {
@@ -186,7 +189,7 @@ func (c *conn) open(ctx context.Context, poll bool, r request, silenceLimit time
 	return s, nil
 }
 
-// forward opens a byte stream to addr from the far side.
+// forward opens a byte stream to addr through this connection, whose host acts as a bastion.
 func (c *conn) forward(ctx context.Context, addr string) (net.Conn, error) {
 	select { // The time that the bastion's login takes doesn't count against addr.
 	case <-c.loggedIn:
@@ -195,6 +198,7 @@ func (c *conn) forward(ctx context.Context, addr string) (net.Conn, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	return c.client.DialContext(ctx, "tcp", addr)
@@ -208,7 +212,7 @@ func WithLowPriority(ctx context.Context) context.Context {
 	return context.WithValue(ctx, lowPriorityKey{}, true)
 }
 
-// acquireSession waits for a free session.
+// acquireSession waits for a free session. A call with low priority first waits for one of the slots for such calls.
 func (c *conn) acquireSession(ctx context.Context) (release func(), err error) {
 	freeLowPriority := func() {}
 	if ctx.Value(lowPriorityKey{}) != nil {
@@ -229,7 +233,7 @@ func (c *conn) acquireSession(ctx context.Context) (release func(), err error) {
 	}, nil
 }
 
-// acquire waits for a free slot; release frees it again.
+// acquire waits for a free slot of a semaphore, or until ctx ends. The caller must call release to free the slot.
 func acquire(ctx context.Context, slots chan struct{}) (release func(), err error) {
 	select {
 	case slots <- struct{}{}:
@@ -239,28 +243,31 @@ func acquire(ctx context.Context, slots chan struct{}) (release func(), err erro
 	}
 }
 
-// activityConn records when bytes last came in. It uses time.Since: a corrected
-// wall clock must neither cut a live connection nor keep a dead one.
+// activityConn records when bytes last came in. It measures with the monotonic clock, because a correction of the wall clock must
+// neither cut a live connection nor keep a dead connection.
 type activityConn struct {
 	net.Conn
-	born     time.Time
-	lastRead atomic.Int64 // lastRead counts nanoseconds since born.
+	opened   time.Time
+	lastRead atomic.Int64 // lastRead is in nanoseconds since opened.
 	// reading holds a token while a Read waits for bytes. Whoever takes the token to learn that must put it back.
 	reading chan struct{}
 }
 
-func (m *activityConn) touch() { m.lastRead.Store(int64(time.Since(m.born))) }
+// touch records that bytes came in just now.
+func (c *activityConn) touch() { c.lastRead.Store(int64(time.Since(c.opened))) }
 
-func (m *activityConn) idle() time.Duration {
-	return time.Since(m.born) - time.Duration(m.lastRead.Load())
+// idle returns the time since bytes last came in.
+func (c *activityConn) idle() time.Duration {
+	return time.Since(c.opened) - time.Duration(c.lastRead.Load())
 }
 
-func (m *activityConn) Read(p []byte) (int, error) {
-	m.reading <- struct{}{}
-	n, err := m.Conn.Read(p)
-	<-m.reading
+// Read reads from the connection and records the activity. While it waits, c.reading contains a token.
+func (c *activityConn) Read(p []byte) (int, error) {
+	c.reading <- struct{}{}
+	n, err := c.Conn.Read(p)
+	<-c.reading
 	if n > 0 {
-		m.touch()
+		c.touch()
 	}
 	return n, err
 }

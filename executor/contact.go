@@ -12,14 +12,18 @@ func (e *Error) NoContact(host string) string {
 		host = "the bastion " + e.bastion
 	}
 
+	inSetup := e.Kind == Setup
+	setupFailedOnConnect := inSetup && strings.Contains(e.Doing, "connecting to ")
+	noSessionFree := e.Kind == Unreachable && e.Doing == openingSession && isSessionRefused(e.Err)
+
 	switch {
-	case e.Kind == Unreachable && e.Doing == openingSession && isSessionRefused(e.Err):
+	case noSessionFree:
 		return ""
 	case e.Kind == Unreachable:
 		return host + " " + cmp.Or(e.symptom, "can't be reached: "+e.Cause)
-	case e.Kind == HostKey, e.Kind == Denied, e.Kind == Setup && strings.Contains(e.Doing, "connecting to "):
+	case e.Kind == HostKey, e.Kind == Denied, setupFailedOnConnect:
 		return "alsbot can't log in to " + host + ": " + e.Cause
-	case e.Kind == Setup && e.Doing != "running a command":
+	case inSetup && e.Doing != "running a command":
 		return "alsbot can't log in to " + host + ": " + e.Doing + ": " + e.Cause
 	}
 

@@ -9,26 +9,25 @@ import (
 	"time"
 )
 
-// tombstoneDays is how long the node remembers a cleaned command, so that a
-// late duplicate start finds it. No one may send a start later than that.
+// tombstoneDays is how long the node remembers a cleaned command, so that a late duplicate of its start runs nothing.
+// No start may be sent later than that.
 const tombstoneDays = 30
 
-// ErrRunsOn is in the Error that Cancel returns if the command goes on.
+// ErrRunsOn is wrapped by the Error that Cancel returns if the command keeps running.
 var ErrRunsOn = errors.New("some of its processes can't be killed")
 
-// Cancel ends a durable command. If the command has not begun, Cancel revokes
-// it for good; else it sends TERM to its whole process tree and, after grace,
-// KILL. It returns when the node has answered; Run then returns too. Processes
-// that moved to a session of their own, as daemons do, go on. Grace counts in
-// whole seconds. Cancelling a command that has ended changes nothing.
+// Cancel ends a durable command. If the command has not begun, Cancel revokes it permanently. Otherwise it sends TERM to the command's
+// whole process tree and, after grace, KILL. grace is rounded to whole seconds. Cancel returns when the node has answered, and Run
+// then returns too. Processes that moved to a session of their own, as daemons do, keep running. Canceling a command that has ended
+// changes nothing.
 func (x *Executor) Cancel(ctx context.Context, t Target, id string, grace time.Duration) error {
 	seconds := int64(max(0, grace).Round(time.Second) / time.Second)
-	h, err := x.callForHeader(ctx, t, grace+callTimeout, "cancelling "+id, "cancel", id, itoa(seconds))
+	answer, err := x.callForHeader(ctx, t, grace+callTimeout, "cancelling "+id, "cancel", id, itoa(seconds))
 	if err != nil {
 		return err
 	}
 
-	if s := states[h.state]; s == Running || s == Orphan {
+	if state := states[answer.state]; state == Running || state == Orphan {
 		return &Error{
 			Kind: Node, Node: t.Name, Doing: "cancelling " + id, Cause: ErrRunsOn.Error(), Err: ErrRunsOn,
 			Next: "check them on the node; the login user may lack permission",
@@ -61,48 +60,58 @@ type Held struct {
 	Command string
 }
 
-// listMost is how many lines a list may have: two for each command, of which a
-// node keeps those of tombstoneDays.
-const listMost = 100_000
+// maxListLines is how many lines the node's list may contain. Each command takes two lines, and a node remembers its commands for
+// tombstoneDays.
+const maxListLines = 100_000
 
 // List returns every durable command that the node has a record of, cleaned
 // ones included, to compare with the store.
 func (x *Executor) List(ctx context.Context, t Target) ([]Held, error) {
-	var all []Held
-	at := map[string]int64{}
-	err := x.call(ctx, t, callTimeout, "listing runs", "list", "-", nil, func(_ *stream, r *replyReader) error {
-		for lines := 0; ; lines++ {
-			h, err := r.header()
-			if err != nil || h.end {
-				return err
-			}
-			if lines == listMost {
-				return badReply("a list of more than %d lines", listMost)
-			}
-			if h.run == "" {
-				return badReply("not a list")
-			}
-
-			if h.at > 0 {
-				at[h.run] = h.at
-				continue
-			}
-
-			_, line, _ := strings.Cut(h.cmd, " ") // The line begins with the user's name.
-			held := Held{ID: h.run, State: states[h.state], Status: h.rc, Size: h.size, Command: visible(line)}
-			if sec := at[h.run]; sec > 0 {
-				held.At = time.Unix(sec, 0).UTC()
-			}
-
-			all = append(all, held)
-		}
+	var commands []Held
+	err := x.call(ctx, t, callTimeout, "listing runs", "list", "-", nil, func(_ *stream, r *replyReader) (err error) {
+		commands, err = readList(r)
+		return err
 	})
 
-	return all, err
+	return commands, err
 }
 
-// callForHeader makes a call whose reply is a header without output.
-func (x *Executor) callForHeader(ctx context.Context, t Target, silenceLimit time.Duration, doing, verb, id string, args ...string) (header, error) {
+// readList reads the node's reply to "list". After an error, it also returns the commands that it has read so far.
+func readList(r *replyReader) ([]Held, error) {
+	var commands []Held
+	unixTimes := map[string]int64{} // The key is the command's ID.
+	for lines := 0; ; lines++ {
+		h, err := r.header()
+		if err != nil || h.end {
+			return commands, err
+		}
+		if lines == maxListLines {
+			return commands, badReply("a list of more than %d lines", maxListLines)
+		}
+		if h.run == "" {
+			return commands, badReply("not a list")
+		}
+
+		if h.at > 0 { // A command's time comes in an earlier line than its state.
+			unixTimes[h.run] = h.at
+			continue
+		}
+
+		_, line, _ := strings.Cut(h.cmd, " ") // The line begins with the user's name.
+		held := Held{ID: h.run, State: states[h.state], Status: h.rc, Size: h.size, Command: visible(line)}
+		if sec := unixTimes[h.run]; sec > 0 {
+			held.At = time.Unix(sec, 0).UTC()
+		}
+
+		commands = append(commands, held)
+	}
+}
+
+// callForHeader makes a call about the command id, and returns the node's reply, which must be a header without output.
+// The parameters are those of call.
+func (x *Executor) callForHeader(
+	ctx context.Context, t Target, silenceLimit time.Duration, doing, verb, id string, args ...string,
+) (header, error) {
 	var h header
 	if !validID(id) {
 		return h, &Error{Kind: Setup, Node: t.Name, Doing: doing, Cause: fmt.Sprintf("%q isn't an ID", visible(id))}
@@ -113,9 +122,12 @@ func (x *Executor) callForHeader(ctx context.Context, t Target, silenceLimit tim
 		if h, err = r.header(); err != nil {
 			return err
 		}
-		if h.state == "" || h.run != "" || h.len != 0 {
+
+		isStateOnly := h.state != "" && h.run == "" && h.len == 0
+		if !isStateOnly {
 			return badReply("not an answer to this")
 		}
+
 		_, err = r.body(0, nil)
 		return err
 	})
@@ -123,12 +135,22 @@ func (x *Executor) callForHeader(ctx context.Context, t Target, silenceLimit tim
 	return h, err
 }
 
+// These are the values of the parameter poll of Executor.open. A poll is a call that waits a long time for a durable command.
+const (
+	asPoll   = true
+	notAPoll = false
+)
+
 // answerLimit is how long a node may take to answer one call. Keepalives don't detect a node that is only slow, and other work
 // waits for a clean-up.
 const answerLimit = 10 * time.Minute
 
-// call makes one call; read reads the reply.
-func (x *Executor) call(ctx context.Context, t Target, silenceLimit time.Duration, doing, verb, id string, args []string, read func(*stream, *replyReader) error) error {
+// call runs the node script once with verb, id and args, and has read parse the reply. doing describes the call in errors, as in
+// "listing runs". The node may stay silent for silenceLimit, and its whole answer may take answerLimit longer than that.
+func (x *Executor) call(
+	ctx context.Context, t Target, silenceLimit time.Duration, doing, verb, id string, args []string,
+	read func(*stream, *replyReader) error,
+) error {
 	owner, err := x.owner(t)
 	if err != nil {
 		return err
@@ -138,15 +160,19 @@ func (x *Executor) call(ctx context.Context, t Target, silenceLimit time.Duratio
 	defer cancel()
 
 	nonce := nonce()
-	s, err := x.open(limited, t, false, request{line: x.scripts.line(verb, t, owner, nonce, id, args...)}, silenceLimit)
+	line := x.scripts.line(verb, t, owner, nonce, id, args...)
+	s, err := x.open(limited, t, notAPoll, request{line: line}, silenceLimit)
 	if err != nil {
 		return contextError(ctx, t, err)
 	}
 	defer s.close()
 
 	r := newReplyReader(s, nonce)
-	err = replyError(t, s, r, doing, read(s, r))
-	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+	err = read(s, r)
+	err = replyError(t, s, r, doing, err)
+
+	answerIsLate := limited.Err() != nil && ctx.Err() == nil
+	if err != nil && answerIsLate {
 		late := interrupted(err)
 		late.Node = t.Name
 		late.Doing = doing
@@ -159,7 +185,7 @@ func (x *Executor) call(ctx context.Context, t Target, silenceLimit time.Duratio
 
 var ownerPattern = regexp.MustCompile(`^[a-zA-Z0-9-]{1,64}$`)
 
-// owner checks t.RunsDir and returns the owner's name that marks a runs_dir.
+// owner returns the installation ID that marks a runs_dir on the node. It fails if that ID or t.RunsDir is invalid.
 func (x *Executor) owner(t Target) (string, error) {
 	owner := x.Owner
 	if owner == "" {
@@ -172,7 +198,7 @@ func (x *Executor) owner(t Target) (string, error) {
 	if !ownerPattern.MatchString(owner) {
 		return fail(fmt.Sprintf("%q isn't a valid installation ID", visible(owner)))
 	}
-	if !runsDir(t.RunsDir) {
+	if !validRunsDir(t.RunsDir) {
 		return fail(fmt.Sprintf("runs_dir %q isn't a plain path", visible(t.RunsDir)))
 	}
 

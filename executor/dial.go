@@ -33,10 +33,10 @@ const (
 	trustHint    = "find out why; if the node was really rebuilt, check its key and run %s"
 )
 
-// endpoint is the part of a Target that its connection depends on. Targets with
-// the same endpoint share a connection.
+// endpoint is the part of a Target that its connection depends on. Targets with the same endpoint share a connection.
 type endpoint Target
 
+// endpoint returns the target without the fields that don't affect its connection.
 func (t Target) endpoint() endpoint {
 	t.Name = ""
 	t.cluster = ""
@@ -52,106 +52,134 @@ func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityCon
 		return nil, nil, err
 	}
 	defer l.close()
+
 	hosts, err := p.knownHosts(ep.KnownHosts)
-	if err == nil {
-		err = hosts.checkRevoked(ep.Addr)
-	}
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := hosts.checkRevoked(ep.Addr); err != nil {
+		return nil, nil, err
+	}
+
 	var client *ssh.Client
 	var nc *activityConn
 	d := p.doorTo(ep)
-	err = d.admit(ctx, newVisitor(ep, l, hosts), func() (err error) {
-		pauses := backoff.ExponentialBackOff{InitialInterval: firstRedialPause, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: time.Second}
-		attempt := func() (struct{}, error) {
-			client, nc, err = p.logIn(ctx, ep, l, hosts)
-			if wasDropped(err) && d.mayConnectNow() {
-				return struct{}{}, err
-			}
-			return struct{}{}, nil
-		}
-
-		// The result is that of the last attempt, also if ctx ends during a pause.
-		_, _ = backoff.Retry(ctx, attempt, backoff.WithBackOff(&pauses), backoff.WithMaxTries(1+redials))
+	err = d.admit(ctx, newLoginInputs(ep, l, hosts), func() (err error) {
+		client, nc, err = p.logInWithRedials(ctx, d, ep, l, hosts)
 		return err
 	})
 	return client, nc, err
 }
 
-// wasDropped reports whether the server itself, and no bastion before it, closed a connection before it showed its host key.
-func wasDropped(err error) bool {
-	var e *Error
-	return errors.As(err, &e) && e.dropped && !e.repeated && e.bastion == ""
+// logInWithRedials logs in, and tries again after a pause if a busy sshd dropped the connection. It stops after the last of the redials,
+// or when the door d allows no further connection without a wait.
+func (p *pool) logInWithRedials(
+	ctx context.Context, d *door, ep endpoint, l *login, hosts knownHosts,
+) (client *ssh.Client, nc *activityConn, err error) {
+	pauses := backoff.ExponentialBackOff{InitialInterval: firstRedialPause, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: time.Second}
+	attempt := func() (struct{}, error) { // An error of this function makes Retry call it again.
+		client, nc, err = p.logIn(ctx, ep, l, hosts)
+		if wasDropped(err) && d.mayConnectNow() {
+			return struct{}{}, err
+		}
+		return struct{}{}, nil
+	}
+
+	// The result is that of the last attempt, also if ctx ends during a pause.
+	_, _ = backoff.Retry(ctx, attempt, backoff.WithBackOff(&pauses), backoff.WithMaxTries(1+redials))
+	return client, nc, err
 }
 
-// logIn makes one attempt to log in.
+// wasDropped reports whether the server closed the connection of this attempt before it showed its host key. The remembered error of
+// an earlier attempt doesn't count, and neither does the error of a bastion.
+func wasDropped(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	if !ok {
+		return false
+	}
+	return e.dropped && !e.repeated && e.bastion == ""
+}
+
+// logIn makes one attempt to log in. If known_hosts contains an authority for the host, logIn asks for a host certificate first, and
+// falls back to the host's listed keys if the certificate is invalid.
 func (p *pool) logIn(ctx context.Context, ep endpoint, l *login, hosts knownHosts) (*ssh.Client, *activityConn, error) {
 	// Offer only the key types that known_hosts can verify. Otherwise the node would present its best key, which may be unknown.
 	listed := hosts.keyAlgorithms(ep.Addr)
 	if len(hosts.authorities(ep.Addr)) == 0 {
 		return p.handshake(ctx, ep, l, hosts, listed)
 	}
+
 	client, nc, err := p.handshake(ctx, ep, l, hosts, slices.Concat(certificateAlgorithms, listed))
-	if errors.Is(err, errCertificate) && len(listed) > 0 { // a key that is listed for the host needs no certificate
+	if errors.Is(err, errCertificate) && len(listed) > 0 { // A key that is listed for the host needs no certificate.
 		return p.handshake(ctx, ep, l, hosts, listed)
 	}
 	return client, nc, err
 }
 
-// handshake connects, checks the host's key, which is of one of these types, and logs in.
-func (p *pool) handshake(ctx context.Context, ep endpoint, l *login, hosts knownHosts, types []string) (*ssh.Client, *activityConn, error) {
+// handshake connects, checks the host's key, and logs in. hostKeyTypes are the algorithms of the host keys that alsbot asks for.
+func (p *pool) handshake(
+	ctx context.Context, ep endpoint, l *login, hosts knownHosts, hostKeyTypes []string,
+) (*ssh.Client, *activityConn, error) {
 	raw, err := p.open(ctx, ep)
 	if err != nil {
 		return nil, nil, err
 	}
-	nc := &activityConn{Conn: raw, born: time.Now(), reading: make(chan struct{}, 1)}
+
+	nc := &activityConn{Conn: raw, opened: time.Now(), reading: make(chan struct{}, 1)}
 	nc.touch()
 
 	// A connection through a bastion has no deadlines, but it can be closed.
-	shake, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	handshakeCtx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	stop := context.AfterFunc(shake, func() { _ = nc.Close() })
+	stopWatching := context.AfterFunc(handshakeCtx, func() { _ = nc.Close() })
+
 	var keyShown atomic.Bool
 	checkHost := func(_ string, _ net.Addr, key ssh.PublicKey) error {
 		keyShown.Store(true)
 		return hosts.checkHost(ep.Addr, key)
 	}
+
 	greeted := &greetedConn{Conn: nc}
 	conn, channels, requests, err := ssh.NewClientConn(greeted, ep.Addr, &ssh.ClientConfig{
 		Config:            ep.algorithms(),
 		User:              ep.User,
 		Auth:              []ssh.AuthMethod{ssh.PublicKeys(l.signers...)},
 		HostKeyCallback:   checkHost,
-		HostKeyAlgorithms: types,
+		HostKeyAlgorithms: hostKeyTypes,
 	})
-	if err == nil && !stop() { // The connection was closed just as the handshake ended.
-		err = context.Cause(shake)
+	if err == nil && !stopWatching() { // The connection was closed just as the handshake ended.
+		err = context.Cause(handshakeCtx)
 	}
 	if err == nil {
 		return ssh.NewClient(conn, channels, requests), nc, nil
 	}
+
 	_ = nc.Close()
 	server := versionOf(greeted.greeting())
 	failure := l.refusal(ep, server, err)
-	if failure == nil || kindOf(err) != "" {
-		failure = handshakeError(ep, hosts, errors.Is(shake.Err(), context.DeadlineExceeded), err)
+	isExplained := kindOf(err) != "" // checkHost has returned an *Error.
+	if failure == nil || isExplained {
+		timedOut := errors.Is(handshakeCtx.Err(), context.DeadlineExceeded)
+		failure = handshakeError(ep, hosts, timedOut, err)
 	}
+
 	failure.dropped = failure.symptom == closesEarly && !keyShown.Load()
 	failure.penalized = server.hasPenalties()
 	return nil, nil, failure
 }
 
-// greetedConn keeps the first bytes of a server, which name its version. The library tells the version only after a login.
+// greetedConn keeps the first bytes from a server, which contain its version. The library reports the version only after a login.
 type greetedConn struct {
 	net.Conn
 	mu    sync.Mutex
 	first []byte
 }
 
+// Read reads from the connection, and keeps a copy of the first 32 bytes.
 func (g *greetedConn) Read(p []byte) (int, error) {
 	const keep = 32
 	n, err := g.Conn.Read(p)
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.first = append(g.first, p[:min(n, keep-len(g.first))]...)
@@ -167,6 +195,7 @@ func (g *greetedConn) greeting() string {
 // serverVersion is the major and the minor version of OpenSSH. It is nil for another server.
 type serverVersion []int
 
+// versionOf parses the version in a server's greeting. It returns nil if the server isn't OpenSSH.
 func versionOf(greeting string) serverVersion {
 	var major, minor int
 	if _, err := fmt.Sscanf(greeting, "SSH-2.0-OpenSSH_%d.%d", &major, &minor); err != nil {
@@ -175,22 +204,24 @@ func versionOf(greeting string) serverVersion {
 	return serverVersion{major, minor}
 }
 
+// hasPenalties reports whether the server may block an address after failed logins (PerSourcePenalties), as OpenSSH does since 9.8.
 func (v serverVersion) hasPenalties() bool { return slices.Compare(v, serverVersion{9, 8}) >= 0 }
 
+// lacksEd25519 reports whether the server is an OpenSSH before 6.5, which knows no Ed25519 keys.
 func (v serverVersion) lacksEd25519() bool {
 	return v != nil && slices.Compare(v, serverVersion{6, 5}) < 0
 }
 
-// algorithms returns what alsbot offers the endpoint: the library's choice, and then its safe key exchanges that are slow. With Legacy,
-// it is everything that the library knows.
+// algorithms returns the algorithms that alsbot offers the endpoint: the library's defaults, followed by two key exchanges that are
+// safe but slow. With Legacy, alsbot offers every algorithm that the library knows.
 func (ep endpoint) algorithms() (c ssh.Config) {
 	c.SetDefaults()
 	c.KeyExchanges = append(c.KeyExchanges, ssh.KeyExchangeDH16SHA512, ssh.KeyExchangeDHGEXSHA256)
 	if ep.Legacy {
-		good, bad := ssh.SupportedAlgorithms(), ssh.InsecureAlgorithms()
-		c.KeyExchanges = append(good.KeyExchanges, bad.KeyExchanges...)
-		c.Ciphers = append(good.Ciphers, bad.Ciphers...)
-		c.MACs = append(good.MACs, bad.MACs...)
+		secure, insecure := ssh.SupportedAlgorithms(), ssh.InsecureAlgorithms()
+		c.KeyExchanges = append(secure.KeyExchanges, insecure.KeyExchanges...)
+		c.Ciphers = append(secure.Ciphers, insecure.Ciphers...)
+		c.MACs = append(secure.MACs, insecure.MACs...)
 	}
 	return c
 }

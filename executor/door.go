@@ -14,29 +14,29 @@ import (
 const (
 	// handshakesAtOnce stays well below the 10 unfinished logins at which sshd begins to drop connections (MaxStartups).
 	handshakesAtOnce = 5
-	// loginMemory is how long the outcome of a login is remembered. OpenSSH 9.8 and later charge the client's address 5 s for each
-	// refused login, and refuse all of its connections once it owes more than 15 s (PerSourcePenalties).
+	// loginMemory is how long the outcome of a login is remembered. OpenSSH 9.8 and later give the client's address a penalty of 5 s
+	// for each refused login, and refuse all of its connections once the penalties exceed 15 s (PerSourcePenalties).
 	loginMemory = 15 * time.Second
 )
 
 // route identifies an sshd. The same address behind other bastions is another server.
 type route struct{ via, addr string }
 
-// door admits the logins to one sshd.
+// door decides when alsbot may connect and log in to one sshd, and remembers the recent failures there.
 type door struct {
 	handshakes chan struct{}
 	connecting chan struct{} // connecting is held by the one connection that is being opened, or is next.
 
 	mu         sync.Mutex
 	accounts   map[account]*accountState
-	mistrusted map[string]rejection // mistrusted has the refused host keys, by the path of the known_hosts file.
+	mistrusted map[string]rejection // mistrusted contains the refused host keys, by the path of the known_hosts file.
 	lastLogin  time.Time
 	outage     *Error // outage is the error of the last attempt that found the server unreachable.
 	outageSeen time.Time
 
 	// These fields limit the rate of connections. See door_rate.go.
 	condition condition
-	attempts  []time.Time       // attempts has the recent attempts that a firewall may have counted, the oldest first.
+	attempts  []time.Time       // attempts contains the recent attempts that a firewall may have counted, the oldest first.
 	endpoints map[endpoint]bool // Each of the endpoints needs a connection of its own.
 	limitSeen time.Time         // limitSeen is when the server last refused a connection as `ufw limit` does.
 }
@@ -44,6 +44,7 @@ type door struct {
 // account is a user with an identity_file or identities.
 type account struct{ user, identityFile, identities string }
 
+// accountState is what the recent logins have shown of one account on one server.
 type accountState struct {
 	trial    chan struct{} // trial is held by the one login that finds out whether the server accepts the account.
 	accepted time.Time
@@ -57,36 +58,39 @@ type rejection struct {
 	keys string // keys are the keys with which the login failed. A login with other keys is tried at once.
 }
 
-func (r rejection) holdsFor(keys string) bool {
+// appliesTo reports whether a login with these keys would fail again: the rejection is recent, and was for the same keys.
+func (r rejection) appliesTo(keys string) bool {
 	return r.err != nil && r.keys == keys && time.Since(r.at) < loginMemory
 }
 
-// visitor is what the outcome of a login depends on, apart from the server.
-type visitor struct {
+// loginInputs is what the outcome of a login depends on, apart from the server.
+type loginInputs struct {
 	account
 	offeredKeys string
 	knownHosts  string
 	trustedKeys string
 }
 
-func newVisitor(ep endpoint, l *login, hosts knownHosts) visitor {
-	v := visitor{account: account{ep.User, ep.IdentityFile, ep.identities}, knownHosts: ep.KnownHosts}
+// newLoginInputs collects the keys that alsbot offers, and the host keys and authorities that it trusts. Each set of keys is joined
+// into one string, which is only compared with that of an earlier login.
+func newLoginInputs(ep endpoint, l *login, hosts knownHosts) loginInputs {
+	inputs := loginInputs{account: account{ep.User, ep.IdentityFile, ep.identities}, knownHosts: ep.KnownHosts}
 	for _, signer := range l.signers {
-		v.offeredKeys += string(signer.PublicKey().Marshal())
+		inputs.offeredKeys += string(signer.PublicKey().Marshal())
 	}
 
 	for _, key := range hosts.HostKeys(ep.Addr) {
-		v.trustedKeys += string(key.Marshal())
+		inputs.trustedKeys += string(key.Marshal())
 	}
 
 	for _, key := range hosts.authorities(ep.Addr) {
-		v.trustedKeys += string(key.Marshal())
+		inputs.trustedKeys += string(key.Marshal())
 	}
 
-	return v
+	return inputs
 }
 
-// doorTo returns the door of an endpoint's sshd.
+// doorTo returns the door of an endpoint's sshd, and creates it on first use. It also counts ep among the door's endpoints.
 func (p *pool) doorTo(ep endpoint) *door {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -111,10 +115,12 @@ func (p *pool) doorTo(ep endpoint) *door {
 	return d
 }
 
-// admit calls logIn when the server has room for it. If the outcome is known already, admit returns that error instead.
-func (d *door) admit(ctx context.Context, v visitor, logIn func() error) error {
+// admit calls logIn when the server can take another handshake, and records the outcome. If the login is known to fail, admit returns
+// that error instead. Unless the server accepted the account lately, only one login of that account runs at a time, so that a wrong key
+// causes only one penalty.
+func (d *door) admit(ctx context.Context, inputs loginInputs, logIn func() error) error {
 	arrived := time.Now()
-	state := d.stateOf(v.account)
+	state := d.stateOf(inputs.account)
 	endTrial, err := acquire(ctx, state.trial)
 	if err != nil {
 		return errClosed
@@ -132,16 +138,17 @@ func (d *door) admit(ctx context.Context, v visitor, logIn func() error) error {
 	}
 	defer endHandshake()
 
-	if known := d.knownFailure(v, arrived); known != nil {
+	if known := d.knownFailure(inputs, arrived); known != nil {
 		return known
 	}
 
 	began := time.Now()
 	err = logIn()
-	d.record(v, began, err)
+	d.record(inputs, began, err)
 	return err
 }
 
+// stateOf returns the state of an account, and creates it on first use.
 func (d *door) stateOf(a account) *accountState {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -151,23 +158,26 @@ func (d *door) stateOf(a account) *accountState {
 	return d.accounts[a]
 }
 
+// acceptedLately reports whether a login of the account succeeded within loginMemory.
 func (d *door) acceptedLately(state *accountState) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return time.Since(state.accepted) < loginMemory
 }
 
-// knownFailure returns the error with which a login would end, or nil if the login has to be tried. Logins that have waited for a
-// dead server share one failure, because each of them would otherwise add its own timeout to the wait.
-func (d *door) knownFailure(v visitor, arrived time.Time) *Error {
+// knownFailure returns the error with which a login would end, or nil if the login has to be tried. arrived is when the login began to
+// wait. Logins that waited for a dead server share one failure, because each would otherwise add its own timeout to the wait.
+func (d *door) knownFailure(inputs loginInputs, arrived time.Time) *Error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	switch refused := d.accounts[v.account].refused; {
-	case d.mistrusted[v.knownHosts].holdsFor(v.trustedKeys):
-		return d.mistrusted[v.knownHosts].err
-	case refused.holdsFor(v.offeredKeys):
-		return refused.err
+	hostKeyRefusal := d.mistrusted[inputs.knownHosts]
+	loginRefusal := d.accounts[inputs.account].refused
+	switch {
+	case hostKeyRefusal.appliesTo(inputs.trustedKeys):
+		return hostKeyRefusal.err
+	case loginRefusal.appliesTo(inputs.offeredKeys):
+		return loginRefusal.err
 	case d.outageSeen.After(arrived):
 		return d.outage
 	}
@@ -175,13 +185,14 @@ func (d *door) knownFailure(v visitor, arrived time.Time) *Error {
 	return nil
 }
 
-// record notes the outcome of a login that began at a certain time.
-func (d *door) record(v visitor, began time.Time, err error) {
+// record remembers the outcome of a login, so that other logins needn't repeat a failure. began is when the login started.
+// Refusals are remembered only for a server that penalizes them.
+func (d *door) record(inputs loginInputs, began time.Time, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	now := time.Now()
-	state := d.accounts[v.account]
+	state := d.accounts[inputs.account]
 	var failure *Error
 	switch {
 	case err == nil:
@@ -191,15 +202,15 @@ func (d *door) record(v visitor, began time.Time, err error) {
 	case !errors.As(err, &failure), failure.bastion != "": // A bastion's failure is recorded at the bastion's own door.
 	case failure.repeated: // No attempt was made, so nothing new is known.
 	case failure.Kind == Denied && failure.penalized:
-		state.refused = rejection{remembered(failure), now, v.offeredKeys}
+		state.refused = rejection{err: remembered(failure), at: now, keys: inputs.offeredKeys}
 	case failure.Kind == HostKey && failure.penalized:
-		d.mistrusted[v.knownHosts] = rejection{remembered(failure), now, v.trustedKeys}
-	case failure.symptom != "" && d.lastLogin.Before(began):
+		d.mistrusted[inputs.knownHosts] = rejection{err: remembered(failure), at: now, keys: inputs.trustedKeys}
+	case failure.symptom != "" && d.lastLogin.Before(began): // The server is unreachable, and no other login succeeded meanwhile.
 		d.recordOutage(failure)
 	}
 }
 
-// recordOutage notes that an attempt has found the server unreachable. The caller holds d.mu.
+// recordOutage records that an attempt found the server unreachable. The caller holds d.mu.
 func (d *door) recordOutage(failure *Error) {
 	d.condition = serverDown
 	d.outage = failure

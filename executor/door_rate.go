@@ -16,10 +16,10 @@ import (
 // address in 30 s. It counts each connection that it refuses twice, so a client that keeps trying may never get in again.
 
 const (
-	// rateWindow has a second to spare, because the firewall sees a connection at a slightly different time than alsbot.
+	// rateWindow includes one extra second, because the firewall sees a connection at a slightly different time than alsbot.
 	rateWindow        = 31 * time.Second
 	attemptsPerWindow = 5
-	// After an outage, alsbot makes one attempt less, which leaves room for `alsbot check` or a person's ssh.
+	// After an outage, alsbot makes one attempt less, so that `alsbot check` or a person's ssh can still connect.
 	attemptsAfterOutage = attemptsPerWindow - 1
 	// pauseAfterOutage is the shortest pause that also ends a lock-out which other programs have caused. The rule then finds only two
 	// earlier attempts, which count as four.
@@ -38,12 +38,13 @@ type condition int
 
 const (
 	serverUp        condition = iota // There was no outage, or a login has succeeded since the last outage.
-	serverDown                       // The last attempt has ended with door.outage.
+	serverDown                       // The last attempt failed with door.outage.
 	serverReturning                  // The port is open again, but no login has succeeded yet.
 )
 
-// connect calls dial when the rate allows another connection to ep. If that is not soon and the server is down, connect returns the
-// last error without waiting. bastion is the login of the last bastion, or "". The errors are of type *Error.
+// connect calls dial when the rate allows another connection to ep. If the wait is long and the server is down, connect returns the
+// last error at once. If the server refuses the connection as a rate limit would, connect waits and tries again.
+// bastion is the login of the last bastion, or "". The errors are of type *Error.
 func (d *door) connect(ctx context.Context, ep endpoint, bastion string, dial func() (net.Conn, error)) (net.Conn, error) {
 	arrived := time.Now()
 	release, err := acquire(ctx, d.connecting)
@@ -53,7 +54,7 @@ func (d *door) connect(ctx context.Context, ep endpoint, bastion string, dial fu
 	defer release()
 
 	for {
-		wait, outage := d.turn(arrived)
+		wait, outage := d.waitOrOutage(arrived)
 		if outage != nil {
 			return nil, outage
 		}
@@ -74,33 +75,41 @@ func (d *door) connect(ctx context.Context, ep endpoint, bastion string, dial fu
 			failure = dialError(ep.Addr, bastion, err)
 		}
 
-		switch hitLimit := d.recordAttempt(began, failure, isLoopback(ep, nc, err)); {
-		case failure == nil:
+		hitLimit := d.recordAttempt(began, failure, isLoopback(ep, nc, err))
+		if failure == nil {
 			return nc, nil
-		case !hitLimit:
+		}
+		if !hitLimit {
 			return nil, failure
 		}
 	}
 }
 
-// turn returns how long a connection has to wait, or else the error that it gets in place of an attempt.
-func (d *door) turn(arrived time.Time) (time.Duration, *Error) {
+// waitOrOutage returns how long a connection has to wait for its attempt. If the server is down, it returns the error of the last
+// attempt instead, unless the wait is short and that error is older than arrived, the time at which the connection began to wait.
+func (d *door) waitOrOutage(arrived time.Time) (time.Duration, *Error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	wait := d.untilNextAttempt()
-	if d.condition != serverDown || wait <= shortWait && !d.outageSeen.After(arrived) {
+	if d.condition != serverDown {
+		return wait, nil
+	}
+
+	failedWhileWaiting := d.outageSeen.After(arrived)
+	if wait <= shortWait && !failedWhileWaiting {
 		return wait, nil
 	}
 
 	repeated := *d.outage
 	repeated.repeated = true
-	if !d.outageSeen.After(arrived) {
+	if !failedWhileWaiting {
 		if repeated.Next != "" {
 			repeated.Next += "; "
 		}
+		waitRoundedUp := (wait + time.Second - 1).Truncate(time.Second)
 		repeated.Next += fmt.Sprintf("that was %v ago, and alsbot can ask this host again in %v",
-			time.Since(d.outageSeen).Round(time.Second), (wait + time.Second - 1).Truncate(time.Second))
+			time.Since(d.outageSeen).Round(time.Second), waitRoundedUp)
 	}
 
 	return 0, &repeated
@@ -115,13 +124,16 @@ func (d *door) mayConnectNow() bool {
 
 // untilNextAttempt returns the time until the rate allows an attempt. The caller holds d.mu.
 //
-// At a crowded server, each further five clusters would wait for half a minute. Most servers have no such rule, and only a sixth
-// connection can show that. So a crowded server gets its connections at once, until it refuses one.
+// If many clusters share a server, each further five of them would wait for half a minute. Most servers have no rate limit, and only
+// a sixth connection can show whether a server has one. So a crowded server gets its connections at once, until it refuses one.
 func (d *door) untilNextAttempt() time.Duration {
+	hadRecentOutage := d.condition != serverUp && time.Since(d.outageSeen) < rateWindow
+	hasKnownLimit := time.Since(d.limitSeen) < limitMemory
+
 	switch {
-	case d.condition != serverUp && time.Since(d.outageSeen) < rateWindow:
+	case hadRecentOutage:
 		return max(d.untilAged(1, pauseAfterOutage), d.untilAged(attemptsAfterOutage, rateWindow))
-	case d.isCrowded() && time.Since(d.limitSeen) >= limitMemory:
+	case d.isCrowded() && !hasKnownLimit:
 		return 0
 	}
 	return d.untilAged(attemptsPerWindow, rateWindow)
@@ -130,16 +142,23 @@ func (d *door) untilNextAttempt() time.Duration {
 // isCrowded reports whether more clusters need connections of their own than the rate allows at once. The caller holds d.mu.
 func (d *door) isCrowded() bool { return len(d.endpoints) > attemptsPerWindow }
 
-// looksLimited reports whether the last attempt, which was refused, is one that the rule would refuse. That is the sixth attempt, or
-// an earlier one if up to two connections have come from other programs. Only several clusters make that many connections
-// to a healthy server. The caller holds d.mu.
+// looksLimited reports whether `ufw limit` explains why the last attempt was refused. That rule refuses the sixth attempt, or an
+// earlier attempt if up to two connections came from other programs. Only several clusters make that many connections to a healthy
+// server. The caller holds d.mu.
 func (d *door) looksLimited() bool {
+	if d.condition == serverDown {
+		return false
+	}
+
 	const fromOthers = 2
-	return d.condition != serverDown && min(len(d.attempts), len(d.endpoints)) > attemptsPerWindow-fromOthers &&
-		d.untilAged(attemptsPerWindow+2, rateWindow-2*time.Second) == 0 // The rule would not have let a sixth attempt through.
+	enoughConnections := min(len(d.attempts), len(d.endpoints)) > attemptsPerWindow-fromOthers
+	// If the refused attempt is the seventh in the window, the server let a sixth attempt through, which the rule would not have done.
+	sixthGotThrough := d.untilAged(attemptsPerWindow+2, rateWindow-2*time.Second) > 0
+	return enoughConnections && !sixthGotThrough
 }
 
-// untilAged returns the time until the nth attempt from the end has a certain age. The caller holds d.mu.
+// untilAged returns the time until the nth most recent attempt is as old as age. It returns 0 if that attempt is older already, or
+// if there were fewer attempts. The caller holds d.mu.
 func (d *door) untilAged(nth int, age time.Duration) time.Duration {
 	if len(d.attempts) < nth {
 		return 0
@@ -147,18 +166,19 @@ func (d *door) untilAged(nth int, age time.Duration) time.Duration {
 	return max(0, age-time.Since(d.attempts[len(d.attempts)-nth]))
 }
 
-// recordAttempt notes an attempt to open a connection. It reports whether the server seems to have the rule. The
-// caller then waits and tries again, and does not report an outage.
+// recordAttempt records an attempt to open a connection. failure is nil if the attempt succeeded. The result says whether the server
+// seems to limit the rate as `ufw limit` does. The caller then waits and tries again, and does not report an outage.
 func (d *door) recordAttempt(began time.Time, failure *Error, loopback bool) (hitLimit bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	now := time.Now()
 	d.attempts = slices.DeleteFunc(d.attempts, func(at time.Time) bool { return now.Sub(at) >= rateWindow })
-	refused := failure != nil && (failure.symptom == refuses || failure.symptom == closesEarly || failedBehindBastion(failure))
+
+	refused := wasRefused(failure)
 	switch {
 	case loopback: // ufw doesn't limit these connections.
-	case failure == nil, refused: // The firewall has counted the packet that got the answer, which may have been a late repetition.
+	case failure == nil, refused: // The firewall counted the packet that got the answer, which may have been a late retransmission.
 		d.attempts = append(d.attempts, now)
 	case failure.symptom == noAnswer:
 		d.attempts = append(d.attempts, began)
@@ -167,7 +187,8 @@ func (d *door) recordAttempt(began time.Time, failure *Error, loopback bool) (hi
 	switch {
 	case refused && d.looksLimited():
 		d.limitSeen = now
-		d.attempts = slices.Repeat([]time.Time{now}, attemptsPerWindow) // The refusal has counted more than once, so wait for a whole window.
+		// The firewall counted the refusal more than once, so wait for a whole window.
+		d.attempts = slices.Repeat([]time.Time{now}, attemptsPerWindow)
 		return true
 	case refused, failure != nil && failure.symptom != "":
 		d.recordOutage(failure)
@@ -178,21 +199,32 @@ func (d *door) recordAttempt(began time.Time, failure *Error, loopback bool) (hi
 	return false
 }
 
-// failedBehindBastion reports whether a bastion has tried to connect and failed, as opposed to a bastion that forbids forwarding.
+// wasRefused reports whether an attempt was rejected, as a firewall would do it. failure is nil for an attempt that succeeded.
+func wasRefused(failure *Error) bool {
+	if failure == nil {
+		return false
+	}
+	return failure.symptom == refuses || failure.symptom == closesEarly || failedBehindBastion(failure)
+}
+
+// failedBehindBastion reports whether a bastion tried to connect and failed, as opposed to a bastion that forbids forwarding.
 func failedBehindBastion(err error) bool {
 	refused, ok := errors.AsType[*ssh.OpenChannelError](err)
 	return ok && refused.Reason == ssh.ConnectionFailed
 }
 
-// isLoopback reports whether an attempt, which has returned nc or err, went to a loopback address. Only a bastion knows the addresses
-// of the names behind it.
+// isLoopback reports whether an attempt to connect to ep went to a loopback address. nc and err are the results of the attempt, and
+// contain the resolved address. Behind a bastion only the configured address counts, because only the bastion can resolve the name.
 func isLoopback(ep endpoint, nc net.Conn, err error) bool {
 	addr := ep.Addr
-	if failed, ok := errors.AsType[*net.OpError](err); ep.Via == "" && ok && failed.Addr != nil {
-		addr = failed.Addr.String()
+	opErr, isOpErr := errors.AsType[*net.OpError](err)
+	errorHasAddr := isOpErr && opErr.Addr != nil
+	if ep.Via == "" && errorHasAddr {
+		addr = opErr.Addr.String()
 	} else if tcp, ok := nc.(*net.TCPConn); ok {
 		addr = tcp.RemoteAddr().String()
 	}
+
 	host, _, _ := net.SplitHostPort(addr)
 	ip, _ := netip.ParseAddr(host)
 	return ip.IsLoopback() || host == "localhost"

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"time"
+	"unicode"
 
 	"golang.org/x/crypto/ssh"
 )
@@ -31,8 +32,8 @@ const (
 	Node        Kind = "node"        // The node refused for another reason, or its reply made no sense.
 )
 
-// Error is a call that failed on a node or on the way to it. Its text names the
-// node, what was tried, what happened and what to do next.
+// Error is a call that failed on a node, or while alsbot tried to reach the node. Its text names the node, what was tried, what
+// happened and what to do next.
 type Error struct {
 	Kind  Kind
 	Node  string // Node is the Target's Name.
@@ -72,14 +73,13 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// advised returns the error with what to do now. Each %s of words becomes a
-// command.
-func (e *Error) advised(words string, commands ...string) *Error {
+// advised sets the error's advice, and returns the error. Each %s of format is replaced by one of the commands, in back-ticks.
+func (e *Error) advised(format string, commands ...string) *Error {
 	quoted := make([]any, len(commands))
 	for i, c := range commands {
 		quoted[i] = "`" + c + "`"
 	}
-	e.Next = fmt.Sprintf(words, quoted...)
+	e.Next = fmt.Sprintf(format, quoted...)
 	e.Commands = commands
 	return e
 }
@@ -90,8 +90,8 @@ func (t Target) InCluster(name string) Target {
 	return t
 }
 
-// withNode returns err with the node's name. Errors of shared connections have
-// none at first.
+// withNode returns a copy of err with the node's name, and with the cluster's name in the advice to run `alsbot trust`. Errors of
+// shared connections lack both names at first. An error that already names a node, or that is no *Error, is returned unchanged.
 func withNode(t Target, err error) error {
 	var e *Error
 	if !errors.As(err, &e) || e.Node != "" {
@@ -117,8 +117,8 @@ func kindOf(err error) Kind {
 	return ""
 }
 
-// dialError explains why TCP could not reach addr from a bastion, or from alsbot's
-// host if that is "".
+// dialError explains why no TCP connection to addr could be opened. bastion is the login of the bastion that tried to connect, or ""
+// if alsbot's own host tried.
 func dialError(addr, bastion string, err error) *Error {
 	e := &Error{Kind: Unreachable, Doing: "connecting to " + addr, Cause: err.Error(), Err: err,
 		Next: "check the network between the alsbot host and that address"}
@@ -157,40 +157,32 @@ func dialError(addr, bastion string, err error) *Error {
 
 // handshakeError explains why the SSH handshake failed on an open connection.
 func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Error {
-	e := &Error{Kind: Unreachable, Doing: "connecting to " + ep.Addr, Cause: quoted(err.Error()), Err: err}
-	var known *Error
-	var algo *ssh.AlgorithmNegotiationError
-	switch {
-	case errors.As(err, &known):
+	if known, ok := errors.AsType[*Error](err); ok {
 		return known
+	}
+
+	e := &Error{Kind: Unreachable, Doing: "connecting to " + ep.Addr, Cause: quoted(err.Error()), Err: err}
+	algo, noCommonAlgorithm := errors.AsType[*ssh.AlgorithmNegotiationError](err)
+	noCommonHostKey := noCommonAlgorithm && algo.What == "host key"
+
+	switch {
 	case timedOut:
 		e.Cause = fmt.Sprintf("the SSH handshake didn't finish within %v", handshakeTimeout)
 		e.symptom = "accepts connections, but its sshd doesn't answer"
 		e.Next = "check that the port is sshd's and the node isn't overloaded"
-	// The library may pass on only the text of a failed read or write.
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrClosedPipe), errors.Is(err, syscall.EPIPE),
-		strings.Contains(err.Error(), syscall.ECONNRESET.Error()):
+	case isClosedByPeer(err):
 		e.Cause = "the other side closed the connection during the SSH handshake"
 		e.symptom = closesEarly
 		e.Next = "check that the port is sshd's, and that the node lets this host in " +
 			"(hosts.deny, a firewall, MaxStartups or PerSourcePenalties in its sshd_config)"
-	case errors.As(err, &algo) && algo.What == "host key" && slices.Equal(algo.RequestedAlgorithms, []string{dsaType}):
+	case noCommonHostKey && slices.Equal(algo.RequestedAlgorithms, []string{dsaType}):
 		return refuseDSA(ep.Addr, "it has only a DSA host key")
 	case strings.Contains(err.Error(), "unknown key algorithm: "+strconv.Quote(dsaType)):
 		e = refuseDSA(ep.Addr, "its host certificate is signed with DSA")
 		e.Err = errCertificate
-	case errors.As(err, &algo) && algo.What == "host key" && hosts.HostKeyDB != nil:
-		e.Kind = HostKey
-		if len(hosts.authorities(ep.Addr)) > 0 && len(hosts.keyAlgorithms(ep.Addr)) == 0 {
-			e.Cause = fmt.Sprintf("it shows no host certificate, and %s has only an authority for it: alsbot sent nothing", ep.KnownHosts)
-			return e.advised("set HostCertificate in its sshd_config, or check its key and run %s", trustCommand)
-		}
-		e.Cause = fmt.Sprintf("alsbot sent nothing: the node offers no host key of a type that is in %s", ep.KnownHosts)
-		if len(hosts.unread) > 0 {
-			e.Cause += "; unreadable there: " + hosts.unreadText()
-		}
-		e = e.advised(trustHint, trustCommand)
-	case errors.As(err, &algo):
+	case noCommonHostKey && hosts.HostKeyDB != nil:
+		return hostKeyTypeError(ep, hosts, err)
+	case noCommonAlgorithm:
 		e.Kind = Setup
 		e.Cause = fmt.Sprintf("no common algorithm for %s: the node offers %s", algo.What, quoted(strings.Join(algo.RequestedAlgorithms, ", ")))
 		e.Next = "update its sshd"
@@ -202,20 +194,46 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 	return e
 }
 
-// visible makes text from a node fit for one line of a message: no control
-// characters, valid UTF-8, at most 300 bytes.
+// isClosedByPeer reports whether a read or write failed because the other side closed the connection.
+func isClosedByPeer(err error) bool {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe) || errors.Is(err, syscall.EPIPE) {
+		return true
+	}
+	// The library may pass on only the text of a failed read or write.
+	return strings.Contains(err.Error(), syscall.ECONNRESET.Error())
+}
+
+// hostKeyTypeError explains a handshake that failed because the node offers no type of host key that known_hosts can verify.
+func hostKeyTypeError(ep endpoint, hosts knownHosts, err error) *Error {
+	e := &Error{Kind: HostKey, Doing: "connecting to " + ep.Addr, Err: err}
+
+	hasOnlyAuthority := len(hosts.authorities(ep.Addr)) > 0 && len(hosts.keyAlgorithms(ep.Addr)) == 0
+	if hasOnlyAuthority {
+		e.Cause = fmt.Sprintf("it shows no host certificate, and %s has only an authority for it: alsbot sent nothing", ep.KnownHosts)
+		return e.advised("set HostCertificate in its sshd_config, or check its key and run %s", trustCommand)
+	}
+
+	e.Cause = fmt.Sprintf("alsbot sent nothing: the node offers no host key of a type that is in %s", ep.KnownHosts)
+	if len(hosts.unread) > 0 {
+		e.Cause += "; unreadable there: " + hosts.unreadText()
+	}
+	return e.advised(trustHint, trustCommand)
+}
+
+// visible makes text from a node fit for one line of a message: the result is valid UTF-8 without control characters, and is cut
+// after 300 bytes.
 func visible(s string) string {
-	const most = 300
+	const maxBytes = 300
 	s = strings.Join(strings.Fields(strings.ToValidUTF8(s, "�")), " ")
 	s = strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f || (r >= 0x80 && r < 0xa0) || isFormat(r) {
+		if unicode.IsControl(r) || isFormat(r) {
 			return '·'
 		}
 		return r
 	}, s)
 
-	if len(s) > most {
-		s = strings.ToValidUTF8(s[:most], "") + "…"
+	if len(s) > maxBytes {
+		s = strings.ToValidUTF8(s[:maxBytes], "") + "…"
 	}
 	return s
 }
@@ -223,9 +241,19 @@ func visible(s string) string {
 // quoted returns visible(s) in quotation marks, escaped so that a node's text can't close them.
 func quoted(s string) string { return strconv.Quote(visible(s)) }
 
-// isFormat reports whether r changes how its neighbours look.
+// isFormat reports whether r is an invisible character that changes how the text around it is displayed.
 func isFormat(r rune) bool {
-	return r == 0x061c || (r >= 0x200b && r <= 0x200f) || (r >= 0x2028 && r <= 0x202e) || (r >= 0x2060 && r <= 0x206f) || r == 0xfeff
+	switch {
+	case r == 0x061c, r == 0xfeff: // These are the Arabic letter mark and the byte order mark.
+		return true
+	case r >= 0x200b && r <= 0x200f: // These are characters of zero width, and marks of direction.
+		return true
+	case r >= 0x2028 && r <= 0x202e: // These separate lines and paragraphs, or override the direction.
+		return true
+	case r >= 0x2060 && r <= 0x206f: // These are invisible operators, and isolates of direction.
+		return true
+	}
+	return false
 }
 
 // sessionError explains why no session could be opened. Unless the node only refused the session, the connection is dead, and is
@@ -240,9 +268,11 @@ func sessionError(c *conn, err error) *Error {
 
 	_ = c.client.Close()
 	<-c.done
-	e.Cause = "the connection was lost; nothing was sent"
-	switch waited := time.Duration(c.gaveUpAfter.Load()); {
-	case waited == 0:
+
+	waited := time.Duration(c.gaveUpAfter.Load())
+	switch {
+	case waited == 0: // The connection didn't end because of alsbot's time limit.
+		e.Cause = "the connection was lost; nothing was sent"
 	case c.isLoggedIn():
 		e.Cause = fmt.Sprintf("the node didn't answer for %v; nothing was sent", waited)
 	default:
@@ -252,7 +282,7 @@ func sessionError(c *conn, err error) *Error {
 	return e
 }
 
-// slowLoginError explains why alsbot has given up a connection on which the key was accepted, and nothing followed.
+// slowLoginError explains why alsbot closed a connection on which the server accepted the key, and then answered nothing.
 func slowLoginError(c *conn, err error) *Error {
 	return &Error{
 		Kind: Unreachable, Doing: "logging in to " + c.Addr, Err: err,
@@ -262,12 +292,13 @@ func slowLoginError(c *conn, err error) *Error {
 	}
 }
 
-// isSessionRefused reports whether the node just refused a session.
+// isSessionRefused reports whether the node refused to open a session, which leaves the connection usable.
 func isSessionRefused(err error) bool {
 	var refused *ssh.OpenChannelError
 	return errors.As(err, &refused)
 }
 
+// interrupted returns the error for a connection that was lost after a command was sent, so that the command's outcome is unknown.
 func interrupted(err error) *Error {
 	return &Error{
 		Kind: Interrupted, Doing: "running a command", Err: err,

@@ -129,9 +129,9 @@ func refusalError(t Target, doing string, r *refusal) *Error {
 	return e
 }
 
-// runsDir reports whether path is clean, absolute or relative, without control
+// validRunsDir reports whether path is clean, absolute or relative, without control
 // characters and `..`, and names a directory of its own.
-func runsDir(path string) bool {
+func validRunsDir(path string) bool {
 	for _, r := range path {
 		if r < ' ' || r == 0x7f {
 			return false
