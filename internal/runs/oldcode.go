@@ -86,7 +86,7 @@ func (r *Run) divideByInstaller(tx store.Tx, hostCase failedhost.Case) (failures
 		if err != nil {
 			return nil, err
 		}
-		nameInEarlier, err := earlier.ownNames(tx) // The machine may have had another name in that run.
+		nameInEarlier, err := earlier.nodeNamer(tx) // The machine may have had another name in that run.
 		if err != nil {
 			return nil, err
 		}

@@ -1,26 +1,25 @@
-// Package runs holds the records of alsbot and their ledger: runs, approvals,
-// schedules and their slots, the queue of each cluster, the outbox, the audit
-// log and the list of archives. It takes a store, and knows no node and no
-// Slack. Each transaction also records what its run has read, and has left open.
+// Package runs holds the records of alsbot and their ledger: runs, approvals, schedules and their slots, the queue of each cluster,
+// the outbox, the audit log and the list of archives. It works only on a store, and talks neither to nodes nor to Slack. Each
+// transaction also records what its run read, and what the run left open.
 //
 // Every change of state is one transaction, Ledger.Transition, with its audit entry and its outbox row. A row of the outbox identifies a
-// message, and has no copy of it. The message is rendered from the present state, so it can be sent again.
+// message, and contains no copy of it. The message is rendered from the present state, so it can be sent again.
 //
 // A run on more than ten plain hosts is stored in parts, with one record for each host's steps (large.go). Code that runs for each step
 // uses Ledger.LoadOutline and Ledger.PutStep, and never reads the whole run. The records of ALS runs and of alerts still grow with their
-// cluster. A record holds 1 MiB, and Ledger.EndTooLarge ends a run whose record fills up. A run that has ended is compressed if it
+// cluster. A record holds 1 MiB, and Ledger.EndTooLarge ends a run whose record fills up. A run that ended is compressed if it
 // doesn't fit otherwise. Runs share the texts of their scripts (scripts.go).
 //
-// A machine's state changes in the transaction of the step or the read (machines.go, readings.go). A read that a run has overtaken on a
-// machine changes nothing there. Queues take the IDs of machines from the store, because a run may be at work under a name that has left
-// the config.
+// A machine's state changes in the transaction of the step or the read (machines.go, readings.go). A read changes nothing on a machine
+// on which a run worked since the read began. Queues take the IDs of machines from the store, because a run may still be active under
+// a name that was removed from the config.
 //
-// A run's end makes versions suspect (suspects.go). Those items belong to the cluster, so they outlast their victims, and follow a
+// A run's end can make versions suspect (suspects.go). Those items belong to the cluster, so they outlast the failed hosts, and follow a
 // machine that gets another name. Package failedhost decides what follows from each event. A failed run offers the next step of the repair
 // (repair.go), and alsbot may request that step by itself (repair_automatic.go).
 //
-// Each backup records every series of its hosts, also those that fail (failed_files.go). So the last run says which series exist, and no
-// other list does.
+// Each backup records every series of its hosts, also those that fail (failed_files.go). So the last run says which series exist, and
+// there is no other list of them.
 package runs
 
 import (
@@ -52,7 +51,7 @@ const (
 	Lost        State = "lost" // The outcome is unknown, and a person has to decide.
 	Rejected    State = "rejected"
 	Expired     State = "expired"
-	Void        State = "void" // The cluster or somebody's rights have changed since the request.
+	Void        State = "void" // The cluster or somebody's rights changed since the request.
 )
 
 // Final reports whether a run in this state stays in it.
@@ -65,8 +64,7 @@ func (s State) Final() bool {
 	}
 }
 
-// Origin is the place of a request in Slack, where answers go. The ledger only
-// stores it.
+// Origin says where in Slack a request was made, and so where answers go. The ledger only stores it.
 type Origin struct {
 	Channel     string `json:"channel,omitempty"`
 	Thread      string `json:"thread,omitempty"`
@@ -76,7 +74,7 @@ type Origin struct {
 // Run is the record of one request and of the plan that it became.
 type Run struct {
 	ID      string        `json:"id"`
-	Text    string        `json:"text"` // Text is the typed command, normalised.
+	Text    string        `json:"text"` // Text is the typed command, normalized.
 	Request model.Request `json:"request"`
 	Effect  model.Effect  `json:"effect"`
 	By      Principal     `json:"by"`
@@ -103,9 +101,9 @@ type Run struct {
 	Digest  string         `json:"digest,omitempty"`
 	Steps   []StepRecord   `json:"steps,omitempty"`
 	Verdict *model.Verdict `json:"verdict,omitempty"`
-	// Trouble explains why the run failed, is lost or is void. It is "" if the verdict has the explanation: use Why.
+	// Trouble explains why the run failed, is lost or is void. It is "" if the verdict contains the explanation: use Why.
 	Trouble string `json:"trouble,omitempty"`
-	// Cause says for programs why the run has failed.
+	// Cause says why the run failed, in a form for programs.
 	Cause cause.Cause `json:"cause,omitzero"`
 	// Next is the advice on what to do now.
 	Next model.Advice `json:"next,omitzero"`
@@ -113,7 +111,7 @@ type Run struct {
 	Remark string `json:"remark,omitempty"`
 	// Unresponsive is the time since which the node of a running run is unreachable.
 	Unresponsive time.Time `json:"unheard,omitzero"`
-	// Troubled has the IDs of the steps under way that have caused a Remark. A roll starts no new turn while there is one.
+	// Troubled contains the IDs of the unfinished steps that caused a Remark. A roll starts no new turn while the list isn't empty.
 	Troubled []string `json:"troubled,omitempty"`
 	// Unsure is the time since which a waiting run can't look up the rights of its requester or approvers.
 	Unsure time.Time `json:"unsure,omitzero"`
@@ -121,57 +119,55 @@ type Run struct {
 	Cancel *Vote `json:"cancel,omitempty"`
 	// Settled records who acknowledged a lost run, or gave up on a run whose node is unreachable.
 	Settled *Vote `json:"settled,omitempty"`
-	// ForSchedule is the name of the schedule whose command a person has requested with `schedule run`, or "".
+	// ForSchedule is the name of the schedule whose command a person requested with `schedule run`, or "".
 	ForSchedule string `json:"for_schedule,omitempty"`
 	// Shown is the digest of the plan that a form showed to the requester, or "" without a form. A run that needs no approval must
 	// still match this plan.
 	Shown string `json:"shown,omitempty"`
-	// Replaces names the void run whose request this run repeats. Changed says
-	// what has changed since.
+	// Replaces names the void run whose request this run repeats. Changed says what changed since that run was planned.
 	Replaces string `json:"replaces,omitempty"`
 	Changed  string `json:"changed,omitempty"`
 	// After names the run that triggered this automatic run. The messages of this run go to that run's thread.
 	After string `json:"after,omitempty"`
-	// CatchesUp has the IDs of the backups whose missing copies this automatic run makes, and CatchesUpIn is their location.
+	// CatchesUp contains the IDs of the backups whose missing copies this automatic run makes. CatchesUpIn is the copies' location.
 	CatchesUp   []string `json:"makes_up,omitempty"`
 	CatchesUpIn string   `json:"makes_up_in,omitempty"`
 	// Series names the first run in a series of failures of one schedule. The messages of this run go to that run's thread. Nth is
 	// this run's position in the series.
 	Series string `json:"series,omitempty"`
 	Nth    int    `json:"nth,omitempty"`
-	// Private is true if only the requester sees the result. Shared records who has shown it to the channel, and when.
+	// Private is true if only the requester sees the result. Shared records who showed the result to the channel, and when.
 	Private bool  `json:"private,omitempty"`
 	Shared  *Vote `json:"shared,omitempty"`
 	// Rechecked is the result of a check after the run's end, if that result differs from the verdict.
 	Rechecked *Later `json:"looked_again,omitempty"`
-	// Repair is set if the run has failed at a host that an update has broken. Rechecked has the outcome of an automatic repair.
+	// Repair is set if the run failed at a host that an update broke. Rechecked then contains the outcome of an automatic repair.
 	Repair failedhost.Progress `json:"repair,omitzero"`
-	// Back is set once the hosts that a failed roll has left out of service are back.
+	// Back is set once the hosts that a failed roll left out of service are back in service.
 	Back *Back `json:"back,omitempty"`
-	// Attention is set if the verdict's concern needs nobody, is no news, or has a cause in the schedules.
+	// Attention is set if the verdict's warning needs nobody to act, was reported before, or has its cause in the schedules.
 	Attention Attention `json:"attention,omitzero"`
-	// Waited is true when the run could not start at once, so its plan has to
-	// be made again before it starts.
+	// Waited is true if the run could not start at once, so its plan has to be made again before it starts.
 	Waited bool      `json:"waited,omitempty"`
 	Slot   time.Time `json:"slot,omitzero"` // Slot is the scheduled time of a scheduled run.
-	// Announced is true once the owners of the cluster's apps have been told of the run.
+	// Announced is true once the owners of the cluster's apps were notified of the run.
 	Announced bool `json:"announced,omitempty"`
 	// MayHaveRun is true if the store was restored since the request, so the record of the run's start may have been lost.
 	MayHaveRun bool `json:"may_have_run,omitempty"`
-	// Former is the cluster's name when the run started, if the cluster has been renamed since.
+	// Former is the cluster's name when the run started, if the cluster was renamed since.
 	Former string `json:"former,omitempty"`
-	// Typed is the command as it was requested, if it named a backup as `latest`. Text and Request have that backup's ID.
+	// Typed is the command as it was requested, if it named a backup as `latest`. Text and Request contain that backup's ID.
 	Typed string `json:"typed,omitempty"`
-	// Quorum is how many approvals the rules have demanded for the run. A reload can't lower it.
+	// Quorum is how many approvals the rules demanded for the run. A reload of the config can't lower it.
 	Quorum int `json:"quorum,omitempty"`
-	// Retry is true if the run was requested with `retry`. RetryOf is the run that it names, and continues.
+	// Retry is true if the run was requested with `retry`. RetryOf is the ID of the run that the retry names and continues.
 	Retry   bool   `json:"retry,omitempty"`
 	RetryOf string `json:"retry_of,omitempty"`
-	// Approvers is set only in a run that the command line gets. The store has them in the run's Approval.
+	// Approvers is set only in a run that is sent to the command line. In the store, the approvers are in the run's Approval.
 	Approvers []Principal `json:"approvers,omitempty"`
-	// Members has the clusters of a run on a group, as they were at the time of the request.
+	// Members contains the clusters of a run on a group, as they were at the time of the request.
 	Members []Member `json:"members,omitempty"`
-	// Sequence is set in a run that a change on a group has requested. Continues names the stopped sequence that this one goes on with.
+	// Sequence is set in a run that a change on a group requested. Continues names the stopped sequence that this sequence resumes.
 	Sequence  *Position `json:"sequence,omitempty"`
 	Continues string    `json:"continues,omitempty"`
 }
@@ -190,15 +186,21 @@ func (r Run) BriefWithoutTime() string {
 	return r.Brief()
 }
 
-// MissedItsTime reports whether a delayed run has ended without starting, although nobody cancelled or rejected it.
+// MissedItsTime reports whether a run with --at ended without starting, although nobody cancelled or rejected it.
 func (r Run) MissedItsTime() bool {
-	return !r.At.IsZero() && !r.Queued.IsZero() && (r.State == Void || r.State == Expired || r.State == Failed && r.Started.IsZero())
+	if r.At.IsZero() || r.Queued.IsZero() {
+		return false
+	}
+
+	failedBeforeStart := r.State == Failed && r.Started.IsZero()
+	return failedBeforeStart || r.State == Void || r.State == Expired
 }
 
 // OutputTitle returns the heading for the run's output. Without a heading, a node's output could be mistaken for alsbot's answer.
 func (r Run) OutputTitle() string {
 	// The node Here marks a step that alsbot does on its own host.
-	if !slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Node != model.Here }) {
+	hasStepOnNode := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Node != model.Here })
+	if !hasStepOnNode {
 		return "Details of run " + r.ID
 	}
 	return "Output of run " + r.ID + ", from the nodes"
@@ -206,7 +208,8 @@ func (r Run) OutputTitle() string {
 
 // Why explains why the run didn't succeed. It returns "" for a run that succeeded.
 func (r Run) Why() string {
-	if r.Trouble == "" && (r.State == Failed || r.State == Unconfirmed) && r.Verdict != nil {
+	hasBadVerdict := r.Verdict != nil && (r.State == Failed || r.State == Unconfirmed)
+	if r.Trouble == "" && hasBadVerdict {
 		return r.Verdict.Summary
 	}
 	return r.Trouble
@@ -220,12 +223,13 @@ func (r Run) Offers() []string {
 	return r.Next.Offers[:min(len(r.Next.Offers), model.MaxOffers)]
 }
 
-// UnmarshalJSON reads a run in each form that a version of alsbot has stored in one record.
+// UnmarshalJSON reads a run in every form in which any version of alsbot stored it in one record.
 func (r *Run) UnmarshalJSON(b []byte) error {
-	return (&packedRun{plainRun: (*plainRun)(r)}).UnmarshalJSON(b)
+	stored := &packedRun{plainRun: (*plainRun)(r)} // It decodes into r.
+	return stored.UnmarshalJSON(b)
 }
 
-// Printed returns how many bytes the run's steps have printed.
+// Printed returns how many bytes the run's steps printed.
 func (r *Run) Printed() int64 {
 	var n int64
 	for _, s := range r.Steps {
@@ -235,7 +239,7 @@ func (r *Run) Printed() int64 {
 }
 
 // InFlight returns the index of a step whose command may be running on its node, or -1. Repeatable steps don't count.
-// A roll may have several. One that is Troubled comes first then.
+// A roll may have several such steps. A step that is listed in Run.Troubled is then preferred.
 func (r *Run) InFlight() int {
 	troubled := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.InFlight() && slices.Contains(r.Troubled, s.ID) })
 	if troubled >= 0 {
@@ -244,7 +248,7 @@ func (r *Run) InFlight() int {
 	return slices.IndexFunc(r.Steps, StepRecord.InFlight)
 }
 
-// RightsKnown clears the note that rights could not be looked up.
+// RightsKnown clears the remark that the run waits because alsbot couldn't look up somebody's rights.
 func (r *Run) RightsKnown() {
 	if !r.Unsure.IsZero() {
 		r.Remark = ""
@@ -258,13 +262,16 @@ type LostContact struct {
 	Cause string    `json:"cause"`
 }
 
-// Stalled reports whether a run that could start waits for an answer of Slack or of a node.
+// Stalled reports whether a run could start, but waits for an answer from Slack or from a node.
 func (r Run) Stalled() bool { return !r.Unsure.IsZero() || r.NoContact != nil }
 
 // IsComing reports whether a run needs nobody's decision and only waits to start. It is queued, or it is approved and stalled.
-func (r Run) IsComing() bool { return r.State == Queued || r.State == Awaiting && r.Stalled() }
+func (r Run) IsComing() bool {
+	isApprovedButStalled := r.State == Awaiting && r.Stalled()
+	return r.State == Queued || isApprovedButStalled
+}
 
-// Unstall clears the note that the run waits for Slack or for a node.
+// Unstall clears the remark that the run waits for Slack or for a node.
 func (r *Run) Unstall() {
 	r.RightsKnown()
 	if r.NoContact != nil {
@@ -291,31 +298,33 @@ type StepRecord struct {
 	Over    bool         `json:"over,omitempty"` // Over is true if a lost command had no process left at Ended.
 	Late    bool         `json:"late,omitempty"` // Late is true if alsbot saw the end more than ten minutes after Ended.
 
-	// Watched is when alsbot last attended to a step that waits. After a longer absence than ten minutes, such a step is Late too.
+	// Watched is when alsbot last checked on a step that waits. If alsbot was away for over ten minutes, such a step is Late too.
 	Watched time.Time   `json:"watched,omitzero"`
 	Reboot  turn.Reboot `json:"reboot,omitzero"`
 	// Unhealthy is set in the first step of a turn whose node was unhealthy before.
 	Unhealthy bool `json:"unwell,omitempty"`
-	// LeftOut is set in the first step of a turn that a roll has passed over, and in a download that has led to that. That is no failure.
+	// LeftOut is set in the first step of a turn that a roll skipped, and in a download that caused the skip. That is no failure.
 	LeftOut bool `json:"left_out,omitempty"`
-	// Services is what alsbot has found out about a plain host's services in a step of a roll.
+	// Services is what alsbot found out about a plain host's services in a step of a roll.
 	Services baseline.Check `json:"services,omitzero"`
-	// Unknown is true if the run has ended without knowing the outcome of this step, until alsbot finds that out.
+	// Unknown is true if the run ended without knowing the outcome of this step, until alsbot finds the outcome out.
 	Unknown bool `json:"unknown,omitempty"`
 }
 
-// Bad reports whether a step has failed in a way that ends the run.
+// Bad reports whether a step failed, and its failure ends the run. It is false for a tolerated step, and for one that was left out.
 func (s StepRecord) Bad() bool {
 	if s.Ended.IsZero() || s.Step.Tolerate || s.LeftOut {
 		return false
 	}
-	return s.Trouble != "" || s.Exit == nil || *s.Exit != roll.GoodExit(s.Step)
+
+	exitedAsExpected := s.Exit != nil && *s.Exit == roll.GoodExit(s.Step)
+	return s.Trouble != "" || !exitedAsExpected
 }
 
 // InFlight reports whether the step's command may be running on its node. A repeatable step ends with its connection.
 func (s StepRecord) InFlight() bool { return s.OnNode() && s.Ended.IsZero() }
 
-// OnNode reports whether a step may have files on its node.
+// OnNode reports whether a step was sent to its node as a durable command, and so may have files there.
 // A repeatable step runs as a plain SSH command, which leaves none.
 func (s StepRecord) OnNode() bool { return s.Sent && !s.Step.Repeatable }
 

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"errors"
 	"time"
 
 	"alsbot/store"
@@ -20,15 +19,14 @@ type Schedule struct {
 	Paused  *Vote     `json:"paused,omitempty"`
 	Run     string    `json:"run,omitempty"`  // Run is the ID of the last run.
 	Gone    bool      `json:"gone,omitempty"` // Gone is true if the config no longer has the schedule.
-	// Failing names the first of the runs that have failed in a row; Failures
-	// counts them.
+	// Failing names the first of the runs that failed in a row, and Failures counts those runs.
 	Failing  string `json:"failing,omitempty"`
 	Failures int    `json:"failures,omitempty"`
-	// Good is when a run last succeeded. Missed counts the scheduled times that
-	// alsbot was down or late for. Early versions recorded neither.
+	// Good is when a run last succeeded. Missed counts the scheduled times for which alsbot was down or late. Early versions
+	// recorded neither.
 	Good   time.Time `json:"good,omitzero"`
 	Missed int       `json:"missed,omitempty"`
-	// AskedFor is the last time for which the schedule has requested approval, and Request is that run. A pause empties Request,
+	// AskedFor is the last slot for which the schedule requested approval, and Request is that run. A pause empties Request,
 	// which withdraws the run.
 	AskedFor time.Time `json:"asked_for,omitzero"`
 	Request  string    `json:"request,omitempty"`
@@ -64,25 +62,35 @@ var (
 )
 
 // MoveSchedules moves the records of schedules to other keys, all at once. keys maps each former key to the present one.
-func MoveSchedules(tx store.Tx, keys map[string]string) (err error) {
+func MoveSchedules(tx store.Tx, keys map[string]string) error {
+	// All old keys are deleted first, so that one schedule may take the key that another gives up.
 	var moved []Schedule
 	for from, to := range keys {
-		s, _, unread := Schedules.Get(tx, from)
-		s.Name = to
-		moved = append(moved, s)
-		err = errors.Join(err, unread, Schedules.Delete(tx, from))
+		schedule, _, err := Schedules.Get(tx, from)
+		if err != nil {
+			return err
+		}
+		if err := Schedules.Delete(tx, from); err != nil {
+			return err
+		}
+
+		schedule.Name = to
+		moved = append(moved, schedule)
 	}
 
-	for _, s := range moved {
-		err = errors.Join(err, Schedules.Put(tx, s.Name, s))
+	for _, schedule := range moved {
+		if err := Schedules.Put(tx, schedule.Name, schedule); err != nil {
+			return err
+		}
 	}
 
 	for _, bucket := range []string{slots.Name, "notify.failures", "messages.said"} { // Their keys begin with a schedule's key.
-		_, bad := moveKeys(tx, bucket, keys)
-		err = errors.Join(err, bad)
+		if _, err := moveKeys(tx, bucket, keys); err != nil {
+			return err
+		}
 	}
 
-	return err
+	return nil
 }
 
 // PutSlot writes the row of one scheduled time.
@@ -90,51 +98,70 @@ func PutSlot(tx store.Tx, schedule string, s Slot) error {
 	return slots.Put(tx, schedule+"/"+TimeKey(s.At), s)
 }
 
-// LastSlot returns the row of a schedule that was written last; ok is false if there is none. Rows with later times are from a clock that
-// was ahead.
-func LastSlot(tx store.Tx, schedule string) (s Slot, ok bool, err error) {
-	known, _, unread := Schedules.Get(tx, schedule)
+// LastSlot returns the row of a schedule that was written last; ok is false if there is none. It skips the rows with times after
+// Schedule.Last, which are from a clock that was ahead.
+func LastSlot(tx store.Tx, schedule string) (slot Slot, ok bool, err error) {
+	stored, _, err := Schedules.Get(tx, schedule)
+	if err != nil {
+		return Slot{}, false, err
+	}
+
 	err = slots.Scan(tx, store.Range{Prefix: schedule + "/", Reverse: true}, func(_ string, row Slot) bool {
-		if known.Last.IsZero() || !row.At.After(known.Last) {
-			s, ok = row, true
+		isFromFastClock := !stored.Last.IsZero() && row.At.After(stored.Last)
+		if isFromFastClock {
+			return true
 		}
-		return !ok
+		slot, ok = row, true
+		return false
 	})
-	return s, ok, errors.Join(err, unread)
+	return slot, ok, err
 }
 
 // SlotsBetween returns the rows of a schedule whose time is at or after from, and before to. The newest comes first.
 func SlotsBetween(tx store.Tx, schedule string, from, to time.Time) (rows []Slot, err error) {
 	err = slots.Scan(tx, store.Range{Prefix: schedule + "/", Reverse: true}, func(_ string, row Slot) bool {
-		if row.At.Before(to) && !row.At.Before(from) {
+		if row.At.Before(from) {
+			return false
+		}
+		if row.At.Before(to) {
 			rows = append(rows, row)
 		}
-		return !row.At.Before(from)
+		return true
 	})
 	return rows, err
 }
 
-// ForgetSlots removes the rows of a schedule except for the newest keep. One call removes no more than most.
+// ForgetSlots removes the rows of a schedule, except for the newest `keep` rows. One call removes at most `most` rows.
 func ForgetSlots(tx store.Tx, schedule string, keep, most int) error {
-	var old []string
-	known, _, unread := Schedules.Get(tx, schedule)
-	last := schedule + "/" + TimeKey(known.Last)
+	stored, _, err := Schedules.Get(tx, schedule)
+	if err != nil {
+		return err
+	}
+	lastKey := schedule + "/" + TimeKey(stored.Last)
 
 	// No row is decoded, because other writes wait for this transaction.
-	err := tx.Scan(slots.Name, schedule+"/", "", true, func(key string, _ []byte) bool {
-		if known.Last.IsZero() || key <= last { // The rows from a clock that was ahead take no other row's place.
-			keep--
+	const newestFirst = true
+	var oldKeys []string
+	numCounted := 0
+	if err := tx.Scan(slots.Name, schedule+"/", "", newestFirst, func(key string, _ []byte) bool {
+		// The rows from a clock that was ahead don't count, so that they take no other row's place.
+		isFromFastClock := !stored.Last.IsZero() && key > lastKey
+		if !isFromFastClock {
+			numCounted++
 		}
-		if keep < 0 {
-			old = append(old, key)
+		if numCounted > keep {
+			oldKeys = append(oldKeys, key)
 		}
-		return len(old) < most
-	})
-
-	err = errors.Join(err, unread)
-	for _, key := range old {
-		err = errors.Join(err, slots.Delete(tx, key))
+		return len(oldKeys) < most
+	}); err != nil {
+		return err
 	}
 
-	return err
+	for _, key := range oldKeys {
+		if err := slots.Delete(tx, key); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }

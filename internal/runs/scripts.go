@@ -10,14 +10,15 @@ import (
 	"alsbot/store"
 )
 
-// A stored run has a reference in the place of each script's text, and gets the text back when it is read whole. If the stored text is
-// missing or altered, the reference stays. Lists, queues and retention can then still read the run, and its driver ends it.
+// A stored run contains a reference in the place of each script's text, and gets the text back when it is read whole. If the stored
+// text is missing or altered, the reference stays. Lists, queues and retention can then still read the run, and
+// Ledger.EndIfDamaged ends it.
 
-// reference begins a word that stands for a script. The script's hash follows.
+// referencePrefix begins an argument that stands for a script. The script's hash follows.
 // The executor refuses a command with a NUL, so no node can get a reference, and no script that can run looks like one.
-const reference = "\x00sha256:"
+const referencePrefix = "\x00sha256:"
 
-// shortestShared is the length in bytes of the shortest script that runs share. A reference to a shorter one would save no room.
+// shortestShared is the length in bytes of the shortest script that runs share. A reference to a shorter one would save no space.
 const shortestShared = 200
 
 // These are positions in the command `SHELL -c TEXT NAME`.
@@ -26,20 +27,20 @@ const (
 	atName = 3
 )
 
-// allSteps returns each step of the run and of its plan.
-func (r *Run) allSteps() (all []*model.Step) {
+// allSteps returns a pointer to each step of the run and of its plan.
+func (r *Run) allSteps() (steps []*model.Step) {
 	for i := range r.Steps {
-		all = append(all, &r.Steps[i].Step)
+		steps = append(steps, &r.Steps[i].Step)
 	}
 	for _, list := range listsOf(r.Plan) {
 		for i := range *list {
-			all = append(all, &(*list)[i])
+			steps = append(steps, &(*list)[i])
 		}
 	}
-	return all
+	return steps
 }
 
-// listsOf returns the lists of steps in a plan, which may be nil.
+// listsOf returns a pointer to each list of steps in a plan. The plan may be nil.
 func listsOf(p *model.Plan) []*[]model.Step {
 	if p == nil {
 		return nil
@@ -59,80 +60,89 @@ func withOwnSteps(r Run) Run {
 	return r
 }
 
-// referredBy returns the hash in a step that has a reference in the place of its script.
-func referredBy(s *model.Step) (hash string, isReference bool) {
+// referencedHash returns the hash of a step's script, if the step contains a reference in the place of the script's text.
+func referencedHash(s *model.Step) (hash string, isReference bool) {
 	if len(s.Argv) <= atText {
 		return "", false
 	}
-	return strings.CutPrefix(s.Argv[atText], reference)
+	return strings.CutPrefix(s.Argv[atText], referencePrefix)
 }
 
-// withReferences returns a copy of a run that refers to its scripts, and those scripts as scriptstore.Set takes them.
+// withReferences returns a copy of a run in which references replace the texts of long scripts. scripts contains those texts by
+// their hashes, as scriptstore.Set takes them. The text is "" for a script that the run already had only as a reference.
 func withReferences(r Run) (_ Run, scripts map[string]string) {
 	r = withOwnSteps(r)
 	scripts = map[string]string{}
 	references := map[string]string{} // The key is the text, which a thousand steps may share.
-	for _, s := range r.allSteps() {
-		if hash, isReference := referredBy(s); isReference {
+	for _, step := range r.allSteps() {
+		if hash, isReference := referencedHash(step); isReference {
 			if _, listed := scripts[hash]; !listed {
 				scripts[hash] = ""
 			}
 			continue
 		}
 
-		if len(s.Argv) <= atText || s.Argv[1] != "-c" || len(s.Argv[atText]) < shortestShared {
+		isShellScript := len(step.Argv) > atText && step.Argv[1] == "-c"
+		if !isShellScript || len(step.Argv[atText]) < shortestShared {
 			continue
 		}
 
-		text := s.Argv[atText]
-		word, known := references[text]
-		if !known {
+		text := step.Argv[atText]
+		reference, isKnown := references[text]
+		if !isKnown {
 			hash := scriptstore.Hash([]byte(text))
-			word = reference + hash
+			reference = referencePrefix + hash
 			scripts[hash] = text
-			references[text] = word
+			references[text] = reference
 		}
 
-		s.Argv = slices.Clone(s.Argv)
-		s.Argv[atText] = word
+		step.Argv = slices.Clone(step.Argv)
+		step.Argv[atText] = reference
 	}
 
 	return r, scripts
 }
 
-// readScripts replaces the references in a run that has just been decoded by their texts.
-func (r *Run) readScripts(tx store.Tx) (err error) {
-	texts := map[string]string{}
-	for _, s := range r.allSteps() {
-		hash, isReference := referredBy(s)
+// readScripts replaces the references in a run that was just decoded by their texts. A reference to a damaged script stays.
+func (r *Run) readScripts(tx store.Tx) error {
+	textByHash := map[string]string{}
+	for _, step := range r.allSteps() {
+		hash, isReference := referencedHash(step)
 		if !isReference {
 			continue
 		}
 
-		if _, known := texts[hash]; !known {
-			if texts[hash], err = scriptstore.Get(tx, hash); err != nil {
+		text, isRead := textByHash[hash]
+		if !isRead {
+			var err error
+			if text, err = scriptstore.Get(tx, hash); err != nil {
 				return fmt.Errorf("reading a script of run %s from the store: %w", r.ID, err)
 			}
+			textByHash[hash] = text
 		}
 
-		if texts[hash] != "" {
-			s.Argv[atText] = texts[hash]
+		if text != "" {
+			step.Argv[atText] = text
 		}
 	}
 
 	return nil
 }
 
-// damagedScript names, in a clause, the first script that a whole run lacks. It returns "" if the run has all its scripts.
+// damagedScript returns a clause that names the first script which is missing or altered in the store, or "" if there is none.
+// The run must have been read whole, so that only such scripts are still references.
 func (r *Run) damagedScript() string {
-	for _, s := range r.allSteps() {
-		if hash, damaged := referredBy(s); damaged {
-			name := s.Argv[0]
-			if s.IsScript() {
-				name = s.Argv[atName]
-			}
-			return fmt.Sprintf("the script %.40s (%.12s) is missing from alsbot's store, or was altered there", name, hash)
+	for _, step := range r.allSteps() {
+		hash, isReference := referencedHash(step)
+		if !isReference {
+			continue
 		}
+
+		name := step.Argv[0]
+		if step.IsScript() {
+			name = step.Argv[atName]
+		}
+		return fmt.Sprintf("the script %.40s (%.12s) is missing from alsbot's store, or was altered there", name, hash)
 	}
 	return ""
 }

@@ -11,9 +11,10 @@ import (
 // IsSequence reports whether the run is the record of a change on a group. Each member has a run of its own, which does the work.
 func (r Run) IsSequence() bool { return r.OnGroup() && r.Effect != model.Read && !r.Request.Dry }
 
-// HasDoneItsWork is Run.HasDoneItsWork for the member's run.
+// HasDoneItsWork reports whether the sequence may continue after this member: its run succeeded, or made an incomplete backup.
 func (m Member) HasDoneItsWork() bool {
-	return m.State == Succeeded || m.State == Unconfirmed && m.IsIncomplete
+	isIncompleteBackup := m.State == Unconfirmed && m.IsIncomplete
+	return m.State == Succeeded || isIncompleteBackup
 }
 
 // Turn returns the index of the first member of a sequence that hasn't done its work, or the number of members if all have.
@@ -24,7 +25,7 @@ func (r Run) Turn() int {
 	return len(r.Members)
 }
 
-// HidesMembers reports whether the messages of a sequence must name no cluster, because some of their readers may not see one.
+// HidesMembers reports whether the messages of a sequence must name no cluster, because some readers may not see one of its members.
 func HidesMembers(r Run) bool {
 	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.Hidden })
 }
@@ -35,20 +36,21 @@ type Position struct {
 	Group string `json:"group"`
 	Nth   int    `json:"nth"`
 	Of    int    `json:"of"`
-	// After is the member before this one. It is "" if somebody who sees this member may not see that one. RenameAll knows its key.
+	// After is the member before this one. It is "" if somebody who sees this member may not see that member. Its JSON key is
+	// "cluster", so that RenameAll finds it.
 	After string `json:"cluster,omitempty"`
 	// At and Asked are the sequence's --at and the time of its request. They give the run its place in a night.
 	At    time.Time `json:"at,omitzero"`
 	Asked time.Time `json:"asked,omitzero"`
 	// Early is true if the run was requested before its turn, and waits for the clusters before it.
-	// Unattended is true if it was requested when one of those had succeeded.
+	// Unattended is true if the run was requested when one of those clusters succeeded.
 	Early      bool `json:"early,omitempty"`
 	Unattended bool `json:"unattended,omitempty"`
-	// FollowsGap is true if the member before this one has made an incomplete backup.
+	// FollowsGap is true if the member before this one made an incomplete backup.
 	FollowsGap bool `json:"follows_gap,omitempty"`
 }
 
-// String returns the place as a clause, such as "2 of 3 in @production; @prod-eu has succeeded".
+// String returns the position as a clause, such as "2 of 3 in @production; @prod-eu has succeeded".
 func (p Position) String() string {
 	text := fmt.Sprintf("%d of %d in @%s", p.Nth, p.Of, p.Group)
 	followsSuccess := !p.Early && !p.FollowsGap

@@ -10,51 +10,66 @@ import (
 // Skips reports whether step i is skipped. See Skipped.
 func (r *Run) Skips(i int) bool { return r.Skipped()[i] }
 
-// Skipped reports for each step whether it is skipped because of a failure or a cancel, or because its search is over.
+// Skipped reports for each step whether it is skipped because of a failure or a cancel, or because an earlier step of its search
+// through backups already gave the answer.
 //
-// A clean-up step still runs if the command has begun. Before that, it could undo somebody else's work. Hooks after the command
-// always run. In a roll, the turn of the clean-up step's own node must have begun.
+// A clean-up step still runs if the command began. Before that, it could undo somebody else's work. Hooks after the command always
+// run. In a roll, the turn of the clean-up step's own node must have begun.
 //
-// In a guarded roll, several turns may be at work. A failure ends its own turn and keeps new turns from beginning. The others finish.
+// In a guarded roll, several turns may be running. A failure ends its own turn and keeps new turns from beginning. The others finish.
 func (r *Run) Skipped() []bool {
-	guarded := r.Plan != nil && r.Plan.Roll != nil
-	turns, anyFailed := r.turnStates()
+	isGuardedRoll := r.Plan != nil && r.Plan.Roll != nil
+	turns, anyStepFailed := r.turnStates()
 	skipped := make([]bool, len(r.Steps))
-	failedBefore, searchIsOver := false, false
+
+	// These describe the steps before the present one. The keys are the nodes of turns.
+	earlierStepFailed := false
+	searchIsOver := false
 	failedIn := map[string]bool{}
+	beganIn := map[string]bool{} // The key "" stands for the whole run.
 
-	// began has the turns in which a command has begun. The key "" stands for the whole run.
-	began := map[string]bool{}
 	for i := range r.Steps {
-		s := &r.Steps[i]
-		node := s.Step.Turn.Node
-		broken := failedBefore
-		if guarded && node != "" {
-			broken = failedIn[node] || turns[node] == turn.LeftOut || anyFailed && turns[node] != turn.Begun
+		step := &r.Steps[i]
+		node := step.Step.Turn.Node
+
+		isStopped := earlierStepFailed
+		if isGuardedRoll && node != "" {
+			mayNotBegin := anyStepFailed && turns[node] != turn.Begun
+			isStopped = failedIn[node] || turns[node] == turn.LeftOut || mayNotBegin
 		}
 
-		cleansUp := s.Step.Always && (s.Step.OfHook() || began[node])
-		skipped[i] = (broken || r.Cancel != nil) && !cleansUp
-		if archives.IsSearch(s.Step) {
+		if isStopped || r.Cancel != nil {
+			hasWorkToCleanUp := step.Step.OfHook() || beganIn[node]
+			runsAnyway := step.Step.Always && hasWorkToCleanUp
+			skipped[i] = !runsAnyway
+		}
+
+		if archives.IsSearch(step.Step) {
 			skipped[i] = skipped[i] || searchIsOver
-			searchIsOver = searchIsOver || !s.Ended.IsZero() && (s.Exit == nil || *s.Exit != archives.SearchGoesOn)
+			searchIsOver = searchIsOver || step.endsSearch()
 		}
 
-		if s.Bad() {
-			failedBefore = true
+		if step.Bad() {
+			earlierStepFailed = true
 			failedIn[node] = true
 		}
 
-		if s.Begun && !s.Step.OfHook() {
-			began[node] = true
-			began[""] = true
+		if step.Begun && !step.Step.OfHook() {
+			beganIn[node] = true
+			beganIn[""] = true
 		}
 	}
 
 	return skipped
 }
 
-// turnStates says which turns have begun or are left out, and whether any step of the run has failed.
+// endsSearch reports whether a step of a search through backups ended, and didn't ask for the search to go on.
+func (s StepRecord) endsSearch() bool {
+	searchGoesOn := s.Exit != nil && *s.Exit == archives.SearchGoesOn
+	return !s.Ended.IsZero() && !searchGoesOn
+}
+
+// turnStates returns, by node, which turns began or were left out, and whether any step of the run failed.
 func (r *Run) turnStates() (turns map[string]turn.State, anyFailed bool) {
 	turns = map[string]turn.State{}
 	for i := range r.Steps {
@@ -77,8 +92,11 @@ func (r Run) Verifying() bool {
 	if r.State != Running || len(r.Steps) == 0 {
 		return false
 	}
-	for i, skipped := range r.Skipped() {
-		if s := &r.Steps[i]; s.Ended.IsZero() && (!s.Started.IsZero() || !skipped) {
+
+	for i, isSkipped := range r.Skipped() {
+		step := &r.Steps[i]
+		willNeverStart := isSkipped && step.Started.IsZero()
+		if step.Ended.IsZero() && !willNeverStart {
 			return false
 		}
 	}

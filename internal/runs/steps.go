@@ -2,27 +2,29 @@ package runs
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"alsbot/store"
 )
 
-// This file has what a running run reads and writes at each step. None of it costs more on a large cluster than on a small one.
+// This file contains what a running run reads and writes at each step. None of it costs more on a large cluster than on a small one.
 
-// LoadOutline is Load for a caller that needs only the state of a run, and what people have decided about it. The plan, the steps,
+// LoadOutline is Load for a caller that needs only the state of a run, and what people decided about it. The plan, the steps,
 // their scripts, the verdict and the hosts may be missing.
 func (l *Ledger) LoadOutline(ctx context.Context, id string) (r Run, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) error {
 		outline, err := getExistingOutline(tx, id)
+		if err != nil {
+			return err
+		}
 		r = outline.run()
-		return err
+		return nil
 	})
 	return r, err
 }
 
-// AmendOutline is Amend for the fields that LoadOutline has and that the audit log doesn't cover, such as Remark.
+// AmendOutline is a faster Amend. fn may change only fields that LoadOutline returns and the audit log doesn't cover, such as Remark.
 func (l *Ledger) AmendOutline(ctx context.Context, id string, fn func(r *Run)) error {
 	return l.st.Update(ctx, func(tx store.Tx) error {
 		outline, err := getExistingOutline(tx, id)
@@ -34,37 +36,39 @@ func (l *Ledger) AmendOutline(ctx context.Context, id string, fn func(r *Run)) e
 	})
 }
 
-// PutStep stores the record of one step, which it finds by its ID, and what follows for the record of the step's machine.
-// If the run has ended and the step hasn't, somebody has given up on the run. PutStep then stores nothing, and givenUp is true.
-func (l *Ledger) PutStep(ctx context.Context, id string, s StepRecord) (givenUp bool, err error) {
+// PutStep stores the record of one step, which it finds by its ID, and updates the record of the step's machine.
+// If the run ended and the step didn't, somebody gave up on the run. PutStep then stores nothing, and givenUp is true.
+func (l *Ledger) PutStep(ctx context.Context, id string, step StepRecord) (givenUp bool, err error) {
 	err = l.st.Update(ctx, func(tx store.Tx) error {
 		outline, err := getExistingOutline(tx, id)
 		if err != nil {
 			return err
 		}
 
-		givenUp = outline.State.Final() && s.Ended.IsZero()
+		givenUp = outline.State.Final() && step.Ended.IsZero()
 		if givenUp {
 			return nil
 		}
 
-		if !s.Ended.IsZero() && slices.Contains(outline.Troubled, s.ID) {
-			outline.Troubled = slices.DeleteFunc(outline.Troubled, func(step string) bool { return step == s.ID })
+		// A step that ended no longer keeps new turns from starting.
+		if !step.Ended.IsZero() && slices.Contains(outline.Troubled, step.ID) {
+			outline.Troubled = slices.DeleteFunc(outline.Troubled, func(stepID string) bool { return stepID == step.ID })
 			if err := putOutline(tx, outline); err != nil {
 				return err
 			}
 		}
 
-		return putStep(tx, outline, s)
+		return putStep(tx, outline, step)
 	})
 
 	return givenUp, err
 }
 
-// putStep replaces a step in the one record that has it.
-func putStep(tx store.Tx, outline packedRun, s StepRecord) error {
+// putStep replaces a step in the one record that contains it: the run's own record, or its host's record if the run is stored in
+// parts. outline is the run's own record.
+func putStep(tx store.Tx, outline packedRun, step StepRecord) error {
 	r := outline.run()
-	key := hostKey(r.ID, s.Step)
+	key := hostKey(r.ID, step.Step)
 	var placed []placedStep
 	if outline.Layout != nil {
 		var err error
@@ -74,32 +78,41 @@ func putStep(tx store.Tx, outline packedRun, s StepRecord) error {
 		r = runOfHost(outline, placed)
 	}
 
-	i := r.stepIndex(s.ID)
+	i := r.stepIndex(step.ID)
 	if i < 0 {
-		return fmt.Errorf("run %s has no step %s", r.ID, s.ID)
+		return fmt.Errorf("run %s has no step %s", r.ID, step.ID)
 	}
 
-	// The audit log covers the results of a run that has ended. Of a running run's step, only Tolerate is covered and can change.
-	if r.State.Final() || s.Step.Tolerate != r.Steps[i].Step.Tolerate {
-		return amend(tx, r.ID, func(whole *Run) { whole.Steps[whole.stepIndex(s.ID)] = s })
+	// A change that the audit log covers needs the whole run, for its digest. The log covers all results of a run that ended. In a step
+	// of a running run, Tolerate is the only covered field that can change.
+	if r.State.Final() || step.Step.Tolerate != r.Steps[i].Step.Tolerate {
+		return amend(tx, r.ID, func(whole *Run) { whole.Steps[whole.stepIndex(step.ID)] = step })
 	}
 
-	before := r.traces()
-	s.Step.Argv = r.Steps[i].Step.Argv
-	r.Steps[i] = s
+	tracesBefore := r.traces()
+	step.Step.Argv = r.Steps[i].Step.Argv // The command stays in its stored form.
+	r.Steps[i] = step
+
+	var err error
 	if outline.Layout == nil {
-		return errors.Join(records.Put(tx, r.ID, r), recordTurns(tx, &r, before))
+		err = records.Put(tx, r.ID, r)
+	} else {
+		placed[i].StepRecord = step
+		err = stepsByHost.Put(tx, key, placed)
+	}
+	if err != nil {
+		return err
 	}
 
-	placed[i].StepRecord = s
-	return errors.Join(stepsByHost.Put(tx, key, placed), recordTurns(tx, &r, before))
+	return recordTurns(tx, &r, tracesBefore)
 }
 
+// stepIndex returns the index of the step with an ID, or -1.
 func (r *Run) stepIndex(id string) int {
 	return slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.ID == id })
 }
 
-// putOutline stores what getExistingOutline has returned.
+// putOutline stores a run's own record, as getExistingOutline returned it. It leaves the run's other records alone.
 func putOutline(tx store.Tx, outline packedRun) error {
 	if outline.Layout == nil {
 		return records.Put(tx, outline.ID, outline.run())

@@ -1,8 +1,6 @@
 package runs
 
 import (
-	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -18,119 +16,150 @@ import (
 	"alsbot/store"
 )
 
-// This file makes the events of package failedhost from a run that ends.
+// This file turns the end of a run into the events of package failedhost, which decides which package versions are suspect.
 
-// recordSuspects records what a run that ends has shown about updates. It comes before the run is written, because the next step of
-// a repair becomes the run's advice.
-func recordSuspects(tx store.Tx, r *Run) (err error) {
-	switch {
-	case r.Effect == model.Read || r.Request.Dry || r.Plan == nil || r.Request.Cluster == "":
+// recordSuspects records what an ended run showed about updates: which versions are suspect, proved or undone. It is called before
+// the run is written, because the next step of a repair becomes the run's advice.
+func recordSuspects(tx store.Tx, r *Run) error {
+	changesNothing := r.Effect == model.Read || r.Request.Dry
+	if changesNothing || r.Plan == nil || r.Request.Cluster == "" {
 		return nil
-	case osupdates.IsUndo(r.Request):
-		err = errors.Join(recordUndo(tx, r), recordOldCode(tx, r))
-	case r.State == Succeeded:
-		err = errors.Join(recordProofs(tx, r), recordRestartsAnyway(tx, r))
-	default:
-		err = errors.Join(recordProofs(tx, r), recordOldCode(tx, r), recordFailures(tx, r))
 	}
 
-	return errors.Join(err, recordKept(tx, r), recordOldModules(tx, r), reviseBaselines(tx, r), closeRepaired(tx, r), adviseRepair(tx, r))
-}
+	var recorders []EndHook
+	switch {
+	case osupdates.IsUndo(r.Request):
+		recorders = []EndHook{recordUndo, recordOldCode}
+	case r.State == Succeeded:
+		recorders = []EndHook{recordProofs, recordRestartsAnyway}
+	default:
+		recorders = []EndHook{recordProofs, recordOldCode, recordFailures}
+	}
+	recorders = append(recorders, recordKept, recordOldModules, reviseBaselines, closeRepaired, adviseRepair)
 
-// readNodes returns what the verdict has read of each node.
-func (r *Run) readNodes() map[string]model.OSNode {
-	read := map[string]model.OSNode{}
-	if r.Verdict != nil && r.Verdict.Data.OS != nil {
-		for _, n := range r.Verdict.Data.OS.Nodes {
-			read[n.Node] = n
+	for _, record := range recorders {
+		if err := record(tx, r); err != nil {
+			return err
 		}
 	}
-	return read
+	return nil
 }
 
-// suspectItem returns the beginning of a case that the run opens.
+// readNodes returns what the run's verdict says about the operating system of each node, by the node's name.
+func (r *Run) readNodes() map[string]model.OSNode {
+	byName := map[string]model.OSNode{}
+	if r.Verdict != nil && r.Verdict.Data.OS != nil {
+		for _, node := range r.Verdict.Data.OS.Nodes {
+			byName[node.Node] = node
+		}
+	}
+	return byName
+}
+
+// suspectItem returns a new item for a case about suspect versions that the run opens. The caller adds the versions.
 func (r *Run) suspectItem() machine.Item {
 	item := r.pendingItem(machine.Suspect)
 	item.Pending = false
 	return item
 }
 
-// recordFailures records each machine that a run has changed, and that wasn't healthy at its end.
-func recordFailures(tx store.Tx, r *Run) (err error) {
-	if r.State == Failed && r.Started.IsZero() && osupdates.IsPatch(r.Request) {
+// recordFailures opens a case for each machine that a run changed, and that wasn't healthy at the run's end. The versions that the
+// machine got become suspect.
+func recordFailures(tx store.Tx, r *Run) error {
+	failedBeforeStart := r.State == Failed && r.Started.IsZero()
+	if failedBeforeStart && osupdates.IsPatch(r.Request) {
 		return machinestore.Apply(tx, r.Request.Cluster, failedhost.NotReinstalled(r.Request.Args))
 	}
 
-	got := r.packagesOfFailedHosts()
-	maps.Copy(got, r.patchesOfFailedNodes())
+	softwareOf := r.packagesOfFailedHosts()
+	maps.Copy(softwareOf, r.patchesOfFailedNodes())
+	traces := r.traces()
+	inspected := r.readNodes()
+
 	var failed failedhost.Failed
-	traces, read := r.traces(), r.readNodes()
-
-	for _, failedHost := range slices.Sorted(maps.Keys(got)) {
-		c := failedhost.Case{Item: r.suspectItem(), FailedHost: failedHost}
-		c.Unchecked = r.State != Failed && !traces[failedHost].Relapsed
-		for _, one := range got[failedHost] {
-			c.Subjects = append(c.Subjects, one.String())
+	for _, host := range slices.Sorted(maps.Keys(softwareOf)) {
+		hostCase := failedhost.Case{Item: r.suspectItem(), FailedHost: host}
+		// A run that didn't fail ended before it could check the host, unless the host failed a check after its turn.
+		hostCase.Unchecked = r.State != Failed && !traces[host].Relapsed
+		for _, software := range softwareOf[host] {
+			hostCase.Subjects = append(hostCase.Subjects, software.String())
+		}
+		if hostCase.IsAboutPackages() || r.Cluster.IsHosts() {
+			hostCase.Blame = r.blameOf(inspected[host], host)
 		}
 
-		if c.IsAboutPackages() || r.Cluster.IsHosts() {
-			c.Blame = r.blameOf(read[failedHost], failedHost)
+		ofModules, err := r.failuresOfEarlierModules(tx, hostCase)
+		if err != nil {
+			return err
 		}
-
-		modules, unread := r.failuresOfEarlierModules(tx, c)
-		err = errors.Join(err, unread)
-		failed = append(append(failed, modules...), failedhost.Failure{Case: failedhost.WithoutOldCode(c), WasFailing: r.wasFailing(failedHost)})
+		failed = append(failed, ofModules...)
+		failed = append(failed, failedhost.Failure{Case: failedhost.WithoutOldCode(hostCase), WasFailing: r.wasFailing(host)})
 	}
 
-	return errors.Join(err, machinestore.Apply(tx, r.Request.Cluster, failed))
+	return machinestore.Apply(tx, r.Request.Cluster, failed)
 }
 
-// blameOf returns what the verdict says about a failed host, or else what the run's steps say without their output.
-func (r *Run) blameOf(read model.OSNode, host string) machine.Blame {
-	if read.Blame != nil {
-		return *read.Blame
+// blameOf returns what is known about why a host failed. inspected is what the verdict says about the host. If that contains no
+// blame, blameOf derives the blame from the run's steps, without their output.
+func (r *Run) blameOf(inspected model.OSNode, host string) machine.Blame {
+	if inspected.Blame != nil {
+		return *inspected.Blame
 	}
 	return osupdates.BlameOf(r.Cluster, *r.Plan, r.resultsOf(r.Steps), host)
 }
 
-// wasUnhealthy reports whether a host had already failed before its turn.
+// wasUnhealthy reports whether a host was already unhealthy before its turn, according to the plan or to the turn's first step.
 func (r *Run) wasUnhealthy(host string) bool {
-	return r.Plan.Roll != nil && slices.Contains(r.Plan.Roll.Lacking, host) ||
-		slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unhealthy && s.Step.Turn.Node == host })
+	if r.Plan.Roll != nil && slices.Contains(r.Plan.Roll.Lacking, host) {
+		return true
+	}
+	return slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unhealthy && s.Step.Turn.Node == host })
 }
 
-// wasFailing reports whether a host had already failed before its turn, and the installation itself has gone well.
+// wasFailing reports whether a host was already unhealthy before its turn, and the run's installation on it succeeded.
 func (r *Run) wasFailing(host string) bool {
-	return r.wasUnhealthy(host) && slices.ContainsFunc(r.Steps, func(s StepRecord) bool {
-		return s.Step.Turn.Node == host && osupdates.IsInstallation(s.Step) && s.Exit != nil && *s.Exit == 0
+	if !r.wasUnhealthy(host) {
+		return false
+	}
+	return slices.ContainsFunc(r.Steps, func(s StepRecord) bool {
+		return s.Step.Turn.Node == host && osupdates.IsInstallation(s.Step) && s.exitedWithZero()
 	})
 }
 
-// packagesOfFailedHosts returns the nodes that haven't passed their turns or have failed since. Each has the versions that it may have
-// got, and those that dpkg has refused there.
+// packagesOfFailedHosts returns the hosts that the run changed, and that didn't pass their turns or failed afterwards. The value for
+// each host lists the versions that it may have got, and those that dpkg refused there.
 func (r *Run) packagesOfFailedHosts() map[string][]model.Software {
-	got := map[string][]model.Software{}
-	for node, t := range r.traces() {
-		if t.Changed && (!t.Healthy || t.Relapsed) {
-			got[node] = nil
+	packagesOf := map[string][]model.Software{}
+	for host, trace := range r.traces() {
+		stayedHealthy := trace.Healthy && !trace.Relapsed
+		if trace.Changed && !stayedHealthy {
+			packagesOf[host] = nil
 		}
 	}
 
-	read := r.readNodes()
+	inspected := r.readNodes()
 	for _, s := range r.Steps {
-		node := s.Step.Turn.Node
-		if _, hasFailed := got[node]; hasFailed && osupdates.IsInstallation(s.Step) && s.Sent {
-			refused := cmp.Or(read[node].Blame, &machine.Blame{}).Refused
-			got[node] = slices.DeleteFunc(osupdates.InstalledBy(s.Step), func(one model.Software) bool {
-				return slices.Contains(read[node].Untouched, one.Name) && !slices.Contains(refused, one.Name)
-			})
+		host := s.Step.Turn.Node
+		_, hasFailed := packagesOf[host]
+		isSentInstallation := osupdates.IsInstallation(s.Step) && s.Sent
+		if !hasFailed || !isSentInstallation {
+			continue
 		}
+
+		var refused []string
+		if blame := inspected[host].Blame; blame != nil {
+			refused = blame.Refused
+		}
+		wasNotAttempted := func(pkg model.Software) bool {
+			return slices.Contains(inspected[host].Untouched, pkg.Name) && !slices.Contains(refused, pkg.Name)
+		}
+		packagesOf[host] = slices.DeleteFunc(osupdates.InstalledBy(s.Step), wasNotAttempted)
 	}
 
-	return got
+	return packagesOf
 }
 
-// patchesOfFailedNodes returns the patches that each ALS node may have got, if the run has left one of its roles down.
+// patchesOfFailedNodes returns the ALS nodes on which the run left a role down, each with the patches that it may have got.
 func (r *Run) patchesOfFailedNodes() map[string][]model.Software {
 	hasPatched := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.Patches(s.Step) })
 	if !hasPatched || !ops.InstallsSoftware(r.Request) {
@@ -138,58 +167,85 @@ func (r *Run) patchesOfFailedNodes() map[string][]model.Software {
 	}
 
 	patches := ops.SoftwareOf(*r.Plan)
-	// Without a list by node, a patch that is called missing may be on some nodes.
-	if r.Verdict != nil && r.Verdict.Data.PatchInventory != nil && r.Cluster.Generation != model.ALS10 {
+	hasInventory := r.Verdict != nil && r.Verdict.Data.PatchInventory != nil
+	// ALS 10 doesn't list the patches by node, so a patch that it calls missing may still be on some nodes.
+	if hasInventory && r.Cluster.Generation != model.ALS10 {
 		missing := r.Verdict.Data.PatchInventory.Missing
-		patches = slices.DeleteFunc(patches, func(one model.Software) bool { return slices.Contains(missing, one) })
+		patches = slices.DeleteFunc(patches, func(patch model.Software) bool { return slices.Contains(missing, patch) })
 	}
 
-	got := map[string][]model.Software{}
+	patchesOf := map[string][]model.Software{}
 	for _, node := range leftroles.NodesLeftDown(*r.Plan, r.Verdict) {
-		got[node] = patches
+		patchesOf[node] = patches
 	}
 
-	return got
+	return patchesOf
 }
 
-// recordProofs records the hosts that have passed with suspect versions which the run was allowed to install.
-func recordProofs(tx store.Tx, r *Run) (err error) {
+// recordProofs records the hosts that passed their turns with suspect versions which the run was allowed to install.
+func recordProofs(tx store.Tx, r *Run) error {
 	if len(r.Cluster.Suspects.Allowed) == 0 {
 		return nil
 	}
 
 	traces := r.traces()
-	for host, n := range r.readNodes() {
-		b := r.baselineOf(host)
-		proved := failedhost.Proved{Began: r.Started, Runs: func(service string) bool { return b == nil || b.Has(service) }}
-		for _, one := range r.Cluster.Suspects.Allowed {
-			switch version := one.String(); {
-			case !traces[host].Healthy || traces[host].Relapsed || !slices.Contains(n.SuspectsInstalled, version):
-			case slices.Contains(r.notLoadedOn(host), version):
-			case r.Cluster.Suspects.Trials[version] == host:
-				proved.Tried = append(proved.Tried, version)
-			case r.Request.NamesPackages() && r.State == Succeeded:
-				proved.Named = append(proved.Named, version)
-			}
+	for host, inspected := range r.readNodes() {
+		stayedHealthy := traces[host].Healthy && !traces[host].Relapsed
+		if !stayedHealthy {
+			continue
 		}
 
-		if len(proved.Tried)+len(proved.Named) > 0 {
-			err = errors.Join(err, machinestore.ApplyEverywhere(tx, proved))
+		proved := r.provedOn(host, inspected)
+		if len(proved.Tried) == 0 && len(proved.Named) == 0 {
+			continue
+		}
+		if err := machinestore.ApplyEverywhere(tx, proved); err != nil {
+			return err
 		}
 	}
 
-	return err
+	return nil
 }
 
-// recordKept notes on which machines a run has kept old packages, so that those expire.
-func recordKept(tx store.Tx, r *Run) (err error) {
-	for _, s := range r.Steps {
-		if set := osupdates.KeptSetOf(s.Step); set != "" && s.Sent {
-			kept := machine.KeptSet{Name: set, Run: r.ID, At: time.Now().UTC().Round(0)}
-			err = errors.Join(err, machinestore.Update(tx, r.machineName(s.Step.Node), func(state *machine.State) { state.Keep(kept) }))
+// provedOn returns which suspect versions a host that passed its turn has proved. inspected is what the verdict says about the host.
+// A version counts if the host was to try it again, or if a person named it and the whole run succeeded.
+func (r *Run) provedOn(host string, inspected model.OSNode) failedhost.Proved {
+	hostBaseline := r.baselineOf(host)
+	runsService := func(service string) bool { return hostBaseline == nil || hostBaseline.Has(service) }
+	proved := failedhost.Proved{Began: r.Started, Runs: runsService}
+
+	for _, allowed := range r.Cluster.Suspects.Allowed {
+		version := allowed.String()
+		// A version proves nothing unless it is installed, and the services have loaded it.
+		if !slices.Contains(inspected.SuspectsInstalled, version) || slices.Contains(r.notLoadedOn(host), version) {
+			continue
+		}
+
+		switch {
+		case r.Cluster.Suspects.Trials[version] == host:
+			proved.Tried = append(proved.Tried, version)
+		case r.Request.NamesPackages() && r.State == Succeeded:
+			proved.Named = append(proved.Named, version)
 		}
 	}
-	return err
+
+	return proved
+}
+
+// recordKept records on which machines a run kept the previous packages for an undo, so that they can be removed when they expire.
+func recordKept(tx store.Tx, r *Run) error {
+	for _, s := range r.Steps {
+		set := osupdates.KeptSetOf(s.Step)
+		if set == "" || !s.Sent {
+			continue
+		}
+
+		kept := machine.KeptSet{Name: set, Run: r.ID, At: time.Now().UTC().Round(0)}
+		if err := machinestore.Update(tx, r.machineName(s.Step.Node), func(state *machine.State) { state.Keep(kept) }); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // hasSuspects reports whether updates are still suspect because of the run.

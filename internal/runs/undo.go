@@ -1,11 +1,11 @@
 package runs
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/patch/failedhost"
@@ -15,37 +15,53 @@ import (
 	"alsbot/store"
 )
 
-// This file records what a run of `os undo` has taken back, and what it has tried in vain.
+// This file records what a run of `os undo` took back, and what it tried in vain.
 
-// recordUndo gives what an undo has done on each host to the cluster in which that machine has failed, or else to the undo's own.
+// recordUndo records what an undo did on each host. A machine may belong to several clusters, so the attempt goes to each cluster
+// that has a case about the machine. If no cluster has one, the attempt goes to the undo's own cluster.
 func recordUndo(tx store.Tx, r *Run) error {
 	attempts := r.attempts()
 	event := func(hosts map[string]failedhost.Attempt) failedhost.Undone {
 		return failedhost.Undone{By: r.suspectItem(), Of: r.Request.Arg(0), Packages: r.Request.Args[1:], Hosts: hosts}
 	}
-	own := maps.Clone(attempts)
-	ownName, err := r.ownNames(tx)
-	all, unread := machinestore.Suspects(tx)
 
-	for cluster, cases := range all {
-		there := map[string]failedhost.Attempt{}
-		for _, failedHost := range failedhost.State(cases).Hosts() {
-			host := ownName(machine.Name{Cluster: cluster, Node: failedHost})
-			if a, found := attempts[host]; found && cluster != r.Request.Cluster && len(failedhost.State(cases).Of(failedHost)) > 0 {
-				there[failedHost] = a
-				if len(failedhost.State(all[r.Request.Cluster]).Of(host)) == 0 {
-					delete(own, host)
-				}
+	nameInRun, err := r.nodeNamer(tx)
+	if err != nil {
+		return err
+	}
+	casesOf, err := machinestore.Suspects(tx)
+	if err != nil {
+		return err
+	}
+
+	ownCases := failedhost.State(casesOf[r.Request.Cluster])
+	ownAttempts := maps.Clone(attempts)
+	for cluster, list := range casesOf {
+		cases := failedhost.State(list)
+		foreignAttempts := map[string]failedhost.Attempt{} // The keys are the names that the hosts have in that cluster.
+		for _, failedHost := range cases.Hosts() {
+			host := nameInRun(machine.Name{Cluster: cluster, Node: failedHost})
+			attempt, wasAttempted := attempts[host]
+			hasForeignCase := cluster != r.Request.Cluster && len(cases.Of(failedHost)) > 0
+			if !wasAttempted || !hasForeignCase {
+				continue
+			}
+
+			foreignAttempts[failedHost] = attempt
+			if len(ownCases.Of(host)) == 0 {
+				delete(ownAttempts, host)
 			}
 		}
 
-		err = errors.Join(err, machinestore.Apply(tx, cluster, event(there)))
+		if err := machinestore.Apply(tx, cluster, event(foreignAttempts)); err != nil {
+			return err
+		}
 	}
 
-	return errors.Join(err, unread, machinestore.Apply(tx, r.Request.Cluster, event(own)))
+	return machinestore.Apply(tx, r.Request.Cluster, event(ownAttempts))
 }
 
-// attempts returns what an undo has done on each host that it has reached, or what has kept it from beginning there.
+// attempts returns, by host, what an undo did on each host that it reached, or what kept it from beginning there.
 func (r *Run) attempts() map[string]failedhost.Attempt {
 	if r.Plan == nil {
 		return nil
@@ -53,94 +69,122 @@ func (r *Run) attempts() map[string]failedhost.Attempt {
 
 	attempts := osupdates.Refusals(*r.Plan)
 	traces := r.traces()
-	read := r.readNodes()
+	inspected := r.readNodes()
 	results := r.resultsOf(r.Steps)
 
-	for _, s := range r.Steps {
-		host := s.Step.Node
-		if !osupdates.IsUndoing(s.Step) || !s.Sent || !traces[host].Changed {
-			continue
+	for _, step := range r.Steps {
+		host := step.Step.Node
+		isSentUndo := osupdates.IsUndoing(step.Step) && step.Sent
+		if isSentUndo && traces[host].Changed {
+			attempts[host] = r.attemptOf(step, traces[host], inspected[host], results)
 		}
-
-		a := failedhost.Attempt{Result: failedhost.Unknown}
-		for _, one := range osupdates.UndoneBy(s.Step) {
-			if !slices.Contains(read[host].Untouched, one.Name) {
-				a.Gone = append(a.Gone, one.String())
-			}
-		}
-
-		switch {
-		case traces[host].Healthy && !traces[host].Relapsed:
-			a.Result = failedhost.Helped
-		case r.State != Failed:
-		case s.Bad():
-			a.Result = failedhost.AptFailed
-		default:
-			blame := r.blameOf(read[host], host)
-			compared, ran := roll.Compared(results, host)
-			a.Result = failedhost.DidNotHelp
-			a.Lost = blame.Lost
-			a.Silent = blame.Silent
-			a.Compared = ran && (compared.OK() || len(compared.Services.LostServices()) > 0)
-			a.Cost = roll.CostOf(r.Plan.Roll, host, blame.Lost, compared.Services.Lost)
-			a.WasHealthy = !r.wasUnhealthy(host)
-		}
-
-		attempts[host] = a
 	}
 
-	for host, a := range attempts {
-		a.Excluded = osupdates.ExcludedOn(*r.Plan, host)
-		attempts[host] = a
+	for host, attempt := range attempts {
+		attempt.Excluded = osupdates.ExcludedOn(*r.Plan, host)
+		attempts[host] = attempt
 	}
 
 	return attempts
 }
 
-// ownNames returns a function that gives the name which a machine has in the run's cluster, or "".
-func (r *Run) ownNames(tx store.Tx) (nameOf func(machine.Name) string, err error) {
-	byID := map[machine.ID]string{}
-	for _, host := range r.Cluster.NodeNames() {
-		id, unread := machinestore.IDOf(tx, r.machineName(host))
-		byID[id] = host
-		err = errors.Join(err, unread)
-	}
-	return func(name machine.Name) string {
-		id, _ := machinestore.IDOf(tx, name) // A name that can't be read is none of the run's.
-		return byID[id]
-	}, err
-}
-
-// closeRepaired ends the cluster's unfinished changes that a run makes up for, once no machine is unfinished.
-func closeRepaired(tx store.Tx, r *Run) error {
-	if r.State != Succeeded || r.Started.IsZero() || !osupdates.IsUndo(r.Request) && !osupdates.IsPatch(r.Request) {
-		return nil
-	}
-	machines, err := machinestore.Of(tx, r.Request.Cluster)
-	for _, record := range machines {
-		if record.IsOut() {
-			return err
+// attemptOf returns what the undoing step of one host achieved. trace is that host's turn, inspected is what the verdict says about
+// the host, and results are those of all steps of the run.
+func (r *Run) attemptOf(step StepRecord, trace roll.Trace, inspected model.OSNode, results model.Results) failedhost.Attempt {
+	var attempt failedhost.Attempt
+	for _, pkg := range osupdates.UndoneBy(step.Step) {
+		if !slices.Contains(inspected.Untouched, pkg.Name) {
+			attempt.Gone = append(attempt.Gone, pkg.String())
 		}
 	}
-	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(item machine.ClusterItem) bool { return r.repairs(item.Item) }))
+
+	switch {
+	case trace.Healthy && !trace.Relapsed:
+		attempt.Result = failedhost.Helped
+	case r.State != Failed: // The run neither saw the host healthy nor saw it fail.
+		attempt.Result = failedhost.Unknown
+	case step.Bad():
+		attempt.Result = failedhost.AptFailed
+	default:
+		host := step.Step.Node
+		blame := r.blameOf(inspected, host)
+		comparison, wasCompared := roll.Compared(results, host)
+
+		attempt.Result = failedhost.DidNotHelp
+		attempt.Lost = blame.Lost
+		attempt.Silent = blame.Silent
+		if wasCompared { // A comparison that failed without naming a lost service didn't check them all.
+			attempt.Compared = comparison.OK() || len(comparison.Services.LostServices()) > 0
+		}
+		attempt.Cost = roll.CostOf(r.Plan.Roll, host, blame.Lost, comparison.Services.Lost)
+		attempt.WasHealthy = !r.wasUnhealthy(host)
+	}
+
+	return attempt
 }
 
-// repairs reports whether a turn of the run that ends with a healthy host makes up for an unfinished change of another operation.
-// An undo makes up for an update and for the tries to repair it. An update makes up for an undo, and for the step that
-// has put an undo's versions back.
+// nodeNamer returns a function that translates the name of a machine in any cluster to its name in this run's cluster. That
+// function returns "" for a machine that isn't one of the run's nodes.
+func (r *Run) nodeNamer(tx store.Tx) (nameOf func(machine.Name) string, err error) {
+	hostByID := map[machine.ID]string{}
+	for _, host := range r.Cluster.NodeNames() {
+		id, err := machinestore.IDOf(tx, r.machineName(host))
+		if err != nil {
+			return nil, err
+		}
+		hostByID[id] = host
+	}
+
+	return func(name machine.Name) string {
+		id, _ := machinestore.IDOf(tx, name) // A name that can't be read is none of the run's.
+		return hostByID[id]
+	}, nil
+}
+
+// closeRepaired closes the cluster's items about unfinished changes that a successful undo or patch repaired. It does so only when
+// no machine of the cluster is out of service any more.
+func closeRepaired(tx store.Tx, r *Run) error {
+	isUndoOrPatch := osupdates.IsUndo(r.Request) || osupdates.IsPatch(r.Request)
+	succeededWithWork := r.State == Succeeded && !r.Started.IsZero()
+	if !isUndoOrPatch || !succeededWithWork {
+		return nil
+	}
+
+	machines, err := machinestore.Of(tx, r.Request.Cluster)
+	if err != nil {
+		return err
+	}
+	for _, record := range machines {
+		if record.IsOut() {
+			return nil
+		}
+	}
+
+	isRepaired := func(item machine.ClusterItem) bool { return r.repairs(item.Item) }
+	return machinestore.UpdateCluster(tx, r.Request.Cluster, isRepaired)
+}
+
+// repairs reports whether this run, if it leaves a host healthy, repairs the unfinished change that an item describes. An undo
+// repairs a patch, and the earlier attempts to fix that patch. A patch repairs an undo, and the automatic step that put an undo's
+// versions back. Nothing repairs the item of a procedure.
 func (r *Run) repairs(item machine.Item) bool {
-	var operations []string
+	if item.Procedure != "" {
+		return false
+	}
+
+	var repairable []string
 	switch {
-	case item.Procedure != "":
 	case osupdates.IsUndo(r.Request):
-		operations = []string{osupdates.Patch.Name, osupdates.Undo.Name, osupdates.Reboot.Name, "restart"}
+		repairable = []string{osupdates.Patch.Name, osupdates.Undo.Name, osupdates.Reboot.Name, "restart"}
 	case osupdates.IsPatch(r.Request):
-		operations = []string{osupdates.Undo.Name}
 		if item.OfRepair {
 			return true
 		}
+		repairable = []string{osupdates.Undo.Name}
+	default:
+		return false
 	}
 
 	req, _ := grammar.ParseForAnyKind(item.Command, ops.Operations) // A command that can't be read has no operation.
-	return slices.Contains(operations, req.Operation)
+	return slices.Contains(repairable, req.Operation)
 }

@@ -18,6 +18,9 @@ import (
 // Bucket holds the entries. The key is the sequence number.
 var Bucket = store.Bucket[Entry]{Name: "audit"}
 
+// newestFirst is the argument of Tx.Scan that reads the log backward.
+const newestFirst = true
+
 // DigestForm is the version of the formula for the digest of a run.
 const DigestForm = 1
 
@@ -27,7 +30,7 @@ type Entry struct {
 	Seq     uint64    `json:"seq"`
 	At      time.Time `json:"at"`
 	By      Principal `json:"by"`
-	Action  string    `json:"action"` // asked, a state, approved, refused, paused, started, removed, …
+	Action  string    `json:"action"` // Action is "asked", a run's new state, "approved", "refused", "paused", and so on.
 	Run     string    `json:"run,omitempty"`
 	Detail  string    `json:"detail,omitempty"`
 	Cluster string    `json:"cluster,omitempty"` // Cluster is "" if no cluster is concerned, and in entries of earlier versions.
@@ -45,9 +48,9 @@ type Entry struct {
 }
 
 // Head returns the head of a log that ends with this entry.
-func (en Entry) Head() AuditHead { return AuditHead{en.Seq, en.Hash} }
+func (e Entry) Head() AuditHead { return AuditHead{Seq: e.Seq, Hash: e.Hash} }
 
-// The actions that alsbot looks for in the log.
+// The actions that alsbot searches for in the log.
 const (
 	ActionAsked   = "asked"   // This is the first entry of every run.
 	ActionChanged = "changed" // The record's digest changed without a recorded decision.
@@ -55,83 +58,95 @@ const (
 	ActionRemoved = "removed" // Retention removed the record.
 	ActionRenamed = "renamed" // The run's cluster was renamed.
 
-	ActionInstalled = "installed" // A run of `os patch` has installed packages on some hosts.
-	ActionPurged    = "purged"    // A run of `os patch` has removed old kernels from a host. Change.Software has their packages.
-	ActionRepaired  = "repaired"  // A stored script was missing or altered, and a new plan has brought its true text.
+	ActionInstalled = "installed" // A run of `os patch` installed packages on some hosts.
+	ActionPurged    = "purged"    // A run of `os patch` removed old kernels from a host. Change.Software lists their packages.
+	ActionRepaired  = "repaired"  // A stored script was missing or altered, and a new plan brought its true text.
 	ActionRestored  = "restored"  // alsbot started with an older or empty store.
 )
 
 // ActionSnapshot is the action of the last entry that a snapshot holds.
 const ActionSnapshot = "snapshot"
 
-// Note appends an entry that decides nothing about a run, though it may name
-// one. The caller sets By, Action, Run, Cluster and Detail.
-func Note(tx store.Tx, en Entry) error {
-	en.Detail = Cut(en.Detail, maxDetailBytes)
-	return Append(tx, en)
+// Note appends an entry that decides nothing about a run, though it may name one. The caller sets By, Action, Run, Cluster and
+// Detail. A long Detail is cut.
+func Note(tx store.Tx, entry Entry) error {
+	entry.Detail = Cut(entry.Detail, maxDetailBytes)
+	return Append(tx, entry)
 }
 
 // maxDetailBytes is the maximum length of a note's detail, in bytes.
 const maxDetailBytes = 2000
 
-// Cut shortens a text to a number of bytes, and marks the cut.
-func Cut(text string, most int) string {
-	if len(text) <= most {
+// Cut shortens a text to at most maxBytes bytes, without splitting a character, and then marks the cut with an ellipsis.
+func Cut(text string, maxBytes int) string {
+	if len(text) <= maxBytes {
 		return text
 	}
-	return strings.ToValidUTF8(text[:most], "") + "…"
+	return strings.ToValidUTF8(text[:maxBytes], "") + "…"
 }
 
-// Append adds an entry to the chain.
-func Append(tx store.Tx, en Entry) error {
+// Append adds an entry to the hash chain. It sets the entry's number, time, form and hashes, and replaces invalid UTF-8 in its texts.
+func Append(tx store.Tx, entry Entry) error {
 	head, err := lastHead(tx)
 	if err != nil {
 		return err
 	}
 
-	en.Seq = head.Seq + 1
-	en.Prev = head.Hash
-	en.At = time.Now().UTC().Round(0)
-	makeValid(&en.By.ID, &en.By.Handle, &en.Action, &en.Run, &en.Cluster, &en.Detail)
-	if en.Change != nil {
-		en.Change = en.Change.valid()
+	entry.Seq = head.Seq + 1
+	entry.Prev = head.Hash
+	entry.At = time.Now().UTC().Round(0)
+	makeValid(&entry.By.ID, &entry.By.Handle, &entry.Action, &entry.Run, &entry.Cluster, &entry.Detail)
+	if entry.Change != nil {
+		entry.Change = entry.Change.valid()
 	}
-	if en.Run != "" {
-		en.Form = DigestForm
+	if entry.Run != "" {
+		entry.Form = DigestForm
 	}
 
-	unhashed, err := json.Marshal(en)
+	unhashed, err := json.Marshal(entry)
 	if err != nil {
-		return fmt.Errorf("hashing audit entry %d: %w", en.Seq, err)
+		return fmt.Errorf("hashing audit entry %d: %w", entry.Seq, err)
 	}
-	return tx.Put(Bucket.Name, auditKey(en.Seq), bytes.Replace(unhashed, []byte(`"hash":"`), []byte(`"hash":"`+HexSum(unhashed)), 1))
+
+	// The hash is inserted into the very bytes that it covers, which have an empty Hash.
+	hashed := bytes.Replace(unhashed, []byte(`"hash":"`), []byte(`"hash":"`+HexSum(unhashed)), 1)
+	return tx.Put(Bucket.Name, auditKey(entry.Seq), hashed)
 }
 
-// lastHead returns the head of the log without decoding its last entry, unless that entry is unlike those that alsbot writes.
-func lastHead(tx store.Tx) (head AuditHead, err error) {
-	err = tx.Scan(Bucket.Name, "", "", true, func(key string, raw []byte) bool {
-		if seq, bad := strconv.ParseUint(key, 16, 64); bad == nil && bytes.HasPrefix(raw, fmt.Appendf(nil, `{"seq":%d,`, seq)) {
-			head = AuditHead{seq, Field(raw, "hash")}
+// lastHead returns the head of the log. For speed, it takes the number from the last entry's key and the hash from its bytes. It
+// decodes the entry only if the entry doesn't look like those that alsbot writes.
+func lastHead(tx store.Tx) (AuditHead, error) {
+	var head AuditHead
+	if err := tx.Scan(Bucket.Name, "", "", newestFirst, func(key string, raw []byte) bool {
+		seq, err := strconv.ParseUint(key, 16, 64)
+		if err == nil && bytes.HasPrefix(raw, fmt.Appendf(nil, `{"seq":%d,`, seq)) {
+			head = AuditHead{Seq: seq, Hash: Field(raw, "hash")}
 		}
 		return false
-	})
-	if err != nil || len(head.Hash) == 2*sha256.Size {
-		return head, err
+	}); err != nil {
+		return AuditHead{}, err
+	}
+	if len(head.Hash) == hex.EncodedLen(sha256.Size) {
+		return head, nil
 	}
 
 	last, err := LastEntry(tx)
-	return last.Head(), err
+	if err != nil {
+		return AuditHead{}, err
+	}
+	return last.Head(), nil
 }
 
-// LastEntry returns the newest entry, the zero Entry if there is none.
+// LastEntry returns the newest entry, or the zero Entry if the log is empty.
 func LastEntry(tx store.Tx) (last Entry, err error) {
-	err = EachEntry(tx, func(en Entry) bool {
-		last = en
+	err = EachEntry(tx, func(entry Entry) bool {
+		last = entry
 		return false
 	})
 	return last, err
 }
 
+// auditKey renders a sequence number as a key that sorts by the number.
 func auditKey(seq uint64) string { return fmt.Sprintf("%016x", seq) }
 
 // HexSum returns the SHA-256 of b in hex.

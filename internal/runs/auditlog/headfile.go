@@ -1,6 +1,7 @@
 package auditlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,7 @@ import (
 var ErrHead = errors.New("the store does not match the head of its audit log that is kept beside it")
 
 // HeadFile keeps the head of the audit log in a file beside the store. While alsbot runs, the file may be a second behind the log,
-// but it is never ahead. A store that lacks the file's entry has therefore been replaced by an older store.
+// but it is never ahead. A store that lacks the file's entry was therefore replaced by an older store.
 type HeadFile struct {
 	Path  string
 	Store string // Store is the path of the database, whose owner the file gets.
@@ -30,8 +31,8 @@ type HeadFile struct {
 // keepEvery is the shortest time between two writes of Follow.
 const keepEvery = time.Second / 2
 
-// Read returns the zero head if there is no file: an earlier version wrote
-// the store, or it was copied here.
+// Read returns the head in the file. It returns the zero head if there is no file, which means that an earlier version wrote the
+// store, or that the store was copied here. The error wraps ErrHead if the file's content is damaged.
 func (f HeadFile) Read() (AuditHead, error) {
 	raw, err := os.ReadFile(f.Path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -48,14 +49,14 @@ func (f HeadFile) Read() (AuditHead, error) {
 	return head, nil
 }
 
-// Check returns an error that wraps ErrHead if the log lacks the kept entry.
+// Check returns an error that wraps ErrHead if the log lacks the entry that the file names.
 func (f HeadFile) Check(ctx context.Context, st store.Store) error {
 	_, _, err := f.compare(ctx, st)
 	return err
 }
 
-// Keep writes the current head, unless Check would fail. It reads the head in a write transaction: a read transaction may see
-// entries that aren't on disk yet, and the file must never be ahead of the store.
+// Keep writes the log's current head to the file, unless Check would fail. It reads the head in a write transaction: a read
+// transaction may see entries that aren't on disk yet, and the file must never be ahead of the store.
 func (f HeadFile) Keep(ctx context.Context, st store.Store) error {
 	kept, last, err := f.compare(ctx, st)
 	if err != nil || last == kept {
@@ -64,6 +65,7 @@ func (f HeadFile) Keep(ctx context.Context, st store.Store) error {
 	return f.write(last)
 }
 
+// write replaces the file's content by a head.
 func (f HeadFile) write(head AuditHead) error {
 	if err := f.replace([]byte(head.String() + "\n")); err != nil {
 		return fmt.Errorf("keeping the head of the audit log in %s: %w", f.Path, err)
@@ -71,8 +73,7 @@ func (f HeadFile) write(head AuditHead) error {
 	return nil
 }
 
-// replace gives the file the store's owner: root may use the store while the
-// bot is down, and the bot must be able to read the file.
+// replace writes text to the file atomically.
 func (f HeadFile) replace(text []byte) error {
 	file, err := renameio.NewPendingFile(f.Path, renameio.WithTempDir(filepath.Dir(f.Path)), renameio.WithStaticPermissions(0o600))
 	if err != nil {
@@ -80,12 +81,8 @@ func (f HeadFile) replace(text []byte) error {
 	}
 	defer file.Cleanup() //nolint:errcheck // only removes the temporary file
 
-	if info, err := os.Stat(f.Store); err == nil && os.Getuid() == 0 {
-		if of, ok := info.Sys().(*syscall.Stat_t); ok {
-			if err := file.Chown(int(of.Uid), int(of.Gid)); err != nil {
-				return err
-			}
-		}
+	if err := f.giveToStoreOwner(file); err != nil {
+		return err
 	}
 
 	if _, err := file.Write(text); err != nil {
@@ -94,55 +91,70 @@ func (f HeadFile) replace(text []byte) error {
 	return file.CloseAtomicallyReplace()
 }
 
+// giveToStoreOwner gives a new file the owner of the store, if alsbot runs as root. Root may use the store while the bot is down,
+// and the bot must still be able to read the file afterwards. If the store's owner is unknown, the file keeps its owner.
+func (f HeadFile) giveToStoreOwner(file *renameio.PendingFile) error {
+	if info, err := os.Stat(f.Store); err == nil && os.Getuid() == 0 {
+		if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+			return file.Chown(int(stat.Uid), int(stat.Gid))
+		}
+	}
+	return nil
+}
+
 // compare returns the head in the file and the head of the log. The error wraps ErrHead if the file is damaged or the log lacks its
-// entry, unless the log has recorded a restore since the file was written.
+// entry, unless the log recorded a restore since the file was written.
 func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last AuditHead, err error) {
-	kept, unread := f.Read()
-	if unread != nil && !errors.Is(unread, ErrHead) {
-		return kept, last, unread
+	// A damaged file is reported only after the log was read, because a recorded restore excuses it.
+	kept, readErr := f.Read()
+	if readErr != nil && !errors.Is(readErr, ErrHead) {
+		return kept, last, readErr
 	}
 
 	err = st.Update(ctx, func(tx store.Tx) error {
-		en, err := LastEntry(tx)
+		lastEntry, err := LastEntry(tx)
 		if err != nil {
 			return err
 		}
+		last = lastEntry.Head()
 
-		last = en.Head()
-		err = f.agrees(tx, kept, en)
-		if err == nil {
-			err = unread
+		mismatch := cmp.Or(f.checkLog(tx, kept, lastEntry), readErr)
+		if !errors.Is(mismatch, ErrHead) { // There is no mismatch, or the store failed.
+			return mismatch
 		}
 
-		if !errors.Is(err, ErrHead) {
+		isExcused, err := f.isRestoreRecorded(tx)
+		if err != nil || isExcused {
 			return err
 		}
-		if recorded, bad := f.recorded(tx); recorded || bad != nil {
-			return bad
-		}
-		return err
+		return mismatch
 	})
 
 	return kept, last, err
 }
 
-// agrees returns an error unless the log has the kept entry. Without a kept entry, it recognizes a restored snapshot: only a
-// snapshot's log still ends with the snapshot's own entry.
-func (f HeadFile) agrees(tx store.Tx, kept AuditHead, last Entry) error {
-	// In a shared store, a replica may just have no head file yet, while another replica has taken a snapshot.
-	if kept == (AuditHead{}) && last.Action == ActionSnapshot && !f.Shared {
+// checkLog returns an error that wraps ErrHead if the log, whose last entry is last, lacks the kept entry. Without a kept entry, it
+// still recognizes a restored snapshot: only a snapshot's log ends with the snapshot's own entry.
+func (f HeadFile) checkLog(tx store.Tx, kept AuditHead, last Entry) error {
+	hasNoHead := kept == AuditHead{}
+	// In a shared store, a replica may just have no head file yet, while another replica took a snapshot.
+	if hasNoHead && last.Action == ActionSnapshot && !f.Shared {
 		return fmt.Errorf("%w: the store is a snapshot of %s", ErrHead, Describe(last))
 	}
+
 	why, err := kept.LackedBy(tx, last)
+	if err != nil {
+		return err
+	}
 	if why != "" {
 		return fmt.Errorf("%w (%s): %s", ErrHead, f.Path, why)
 	}
-	return err
+	return nil
 }
 
-// recorded reports whether the log has recorded a restore since the file was written. That happens if alsbot was killed before it
-// updated the file, or if the file belongs to a replica that has been on standby.
-func (f HeadFile) recorded(tx store.Tx) (bool, error) {
+// isRestoreRecorded reports whether the log recorded a restore since the file was written. That happens if alsbot was killed before
+// it updated the file, or if the file belongs to a replica that was on standby.
+func (f HeadFile) isRestoreRecorded(tx store.Tx) (bool, error) {
 	info, err := os.Stat(f.Path)
 	if errors.Is(err, os.ErrNotExist) {
 		return false, nil
@@ -153,23 +165,24 @@ func (f HeadFile) recorded(tx store.Tx) (bool, error) {
 	return RestoredSince(tx, info.ModTime())
 }
 
-// Restored records that alsbot continues with a store that doesn't match the kept head. tell runs in the same transaction, and gets
-// the time of the store's last entry, which is zero for an empty store.
-func (f HeadFile) Restored(ctx context.Context, st store.Store, found string, tell func(tx store.Tx, last time.Time) error) error {
+// Restored records in the log that alsbot continues with a store that doesn't match the kept head, and then writes the new head to
+// the file. detail describes the mismatch. notify runs in the same transaction, and gets the time of the store's last entry, which
+// is zero for an empty store.
+func (f HeadFile) Restored(ctx context.Context, st store.Store, detail string, notify func(tx store.Tx, last time.Time) error) error {
 	var last Entry
 	err := st.Update(ctx, func(tx store.Tx) error {
 		before, err := LastEntry(tx)
 		if err != nil {
 			return err
 		}
-		if err := Note(tx, Entry{By: System, Action: ActionRestored, Detail: found}); err != nil {
+		if err := Note(tx, Entry{By: System, Action: ActionRestored, Detail: detail}); err != nil {
 			return err
 		}
 		if last, err = LastEntry(tx); err != nil {
 			return err
 		}
 
-		return tell(tx, before.At)
+		return notify(tx, before.At)
 	})
 	if err != nil {
 		return fmt.Errorf("recording that the store was restored: %w", err)
@@ -180,28 +193,42 @@ func (f HeadFile) Restored(ctx context.Context, st store.Store, found string, te
 
 // RestoredSince reports whether the store was replaced by an earlier one after a time.
 func RestoredSince(tx store.Tx, since time.Time) (restored bool, err error) {
-	var bad error
-	err = tx.Scan(Bucket.Name, "", "", true, func(_ string, raw []byte) bool {
-		var at time.Time
-		at, bad = time.Parse(time.RFC3339, Field(raw, "at"))
-		restored = at.After(since) && Field(raw, "action") == ActionRestored
-		return at.After(since) && !restored
-	})
-	return restored, errors.Join(err, bad)
+	var parseErr error
+	if err := tx.Scan(Bucket.Name, "", "", newestFirst, func(_ string, raw []byte) bool {
+		at, err := time.Parse(time.RFC3339, Field(raw, "at"))
+		if err != nil {
+			parseErr = err
+			return false
+		}
+		if !at.After(since) {
+			return false
+		}
+
+		restored = Field(raw, "action") == ActionRestored
+		return !restored
+	}); err != nil {
+		return false, err
+	}
+	return restored, parseErr
 }
 
-// Forgotten returns the period whose records were lost by restores after since. Both times are zero if there was no restore.
+// Forgotten returns the period whose records were lost by restores after since. It reaches from the last entry before the oldest of
+// those restores to the newest restore. Both times are zero if there was no restore.
 func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
-	restored := false
-	err = EachEntry(tx, func(en Entry) bool {
-		if restored {
-			from = en.At
+	// The entries come newest first, so the entry before a restore is the next one that the callback gets.
+	precedesRestore := false
+	err = EachEntry(tx, func(entry Entry) bool {
+		if precedesRestore {
+			from = entry.At
 		}
-		restored = en.Action == ActionRestored
-		if restored && to.IsZero() {
-			from, to = en.At, en.At
+
+		isRestore := entry.Action == ActionRestored
+		if isRestore && to.IsZero() {
+			from, to = entry.At, entry.At
 		}
-		return restored || en.At.After(since)
+
+		precedesRestore = isRestore
+		return isRestore || entry.At.After(since)
 	})
 
 	return from, to, err
@@ -211,12 +238,12 @@ func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 // the error when writing starts to fail, and with nil when writing works again.
 func (f HeadFile) Follow(ctx context.Context, st store.Store, report func(error)) error {
 	changed := st.Watch(ctx, Bucket.Name)
-	failed := false
+	isFailing := false
 	for ctx.Err() == nil {
 		err := f.Keep(ctx, st)
-		fails := err != nil
-		if ctx.Err() == nil && fails != failed {
-			failed = fails
+		failedNow := err != nil
+		if ctx.Err() == nil && failedNow != isFailing {
+			isFailing = failedNow
 			report(err)
 		}
 
@@ -225,10 +252,10 @@ func (f HeadFile) Follow(ctx context.Context, st store.Store, report func(error)
 		case <-ctx.Done():
 		}
 
-		if failed {
+		if isFailing { // The retry doesn't wait for a change.
 			continue
 		}
-		if _, open := <-changed; !open {
+		if _, isOpen := <-changed; !isOpen {
 			return nil
 		}
 	}

@@ -1,6 +1,6 @@
 package auditlog
 
-// Interface is the way by which a request comes in.
+// Interface is the source from which a request comes.
 type Interface string
 
 // The sources.
