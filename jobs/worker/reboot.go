@@ -268,7 +268,7 @@ func (rb *reboot) inspect(ctx context.Context) (failure error, waits bool) {
 		rb.order(ctx)
 	}
 
-	isOverdue := rb.running && rb.recorder.left() < 0
+	isOverdue := rb.running && rb.recorder.timeLeft() < 0
 	if isOverdue {
 		return reach.TooSlow(rb.recorder.limit(), nil), false
 	}

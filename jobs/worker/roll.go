@@ -290,7 +290,7 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 	checked, ready := ro.dueForCheck()
 	passed := ro.passedAmong(checked)
 	waiting := ro.waitingAmong(checked)
-	probes := slices.Concat(ro.checklist.Probes(checked...), inspectProbes(passed), ro.glancesAt(waiting))
+	probes := slices.Concat(ro.checklist.Probes(checked...), inspectProbes(passed), ro.glanceProbes(waiting))
 	if moved := ro.w.movedNode(*ro.run, probes); moved != "" {
 		return nil, ro.stop(ctx, next, errors.New("the config has changed: "+moved))
 	}

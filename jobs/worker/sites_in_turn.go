@@ -14,49 +14,52 @@ import (
 	"alsbot/jobs/driver"
 )
 
-// This file has what a turn does about its host's sites, beyond the comparison.
+// This file contains what a turn does about its host's sites, beyond the comparison.
 
-// showOthersTo tells the watch of a lane's host which other turns are at work. A turn that only pauses doesn't count.
+// showOthersTo passes to the watch of a lane's host which other turns are running. A turn that only pauses doesn't count.
 func (l *lane) showOthersTo(watch *baseline.Watch, host string) {
 	var others []string
-	isChanging := false
+	anyIsChanging := false
 	for name, phase := range l.turnsAtWork.Range {
 		if name != host && phase != turn.Pause {
 			others = append(others, fmt.Sprint(name))
-			isChanging = isChanging || phase == turn.Work
+			anyIsChanging = anyIsChanging || phase == turn.Work
 		}
 	}
+
 	slices.Sort(others)
-	watch.SeeOthers(others, isChanging, time.Now())
+	watch.SeeOthers(others, anyIsChanging, time.Now())
 }
 
-// inspectBehindSites takes the look that shows which services are behind a host's sites, and whether those may be restarted.
+// inspectBehindSites inspects a host to find out which services are behind its sites, and whether those may be restarted.
 func (w *Worker) inspectBehindSites(ctx context.Context, r *runs.Run, host string) baseline.Observation {
-	return roll.ObservationIn(w.runOnHost(ctx, r, host, baseline.PrecheckCommand(baseline.AllSites(r.Cluster.Roll.Ignore, nil)...)))
+	allSites := baseline.AllSites(r.Cluster.Roll.Ignore, nil)
+	return roll.ObservationIn(w.runOnHost(ctx, r, host, baseline.PrecheckCommand(allSites...)))
 }
 
-// restartInTurn restarts the services behind the lost sites, if a lane's watch asks for that. They are on record with the comparison
-// first, so that no crash of alsbot leads to a second order, or skips the probation.
-func (w *Worker) restartInTurn(ctx, waiting context.Context, l *lane, compare *runs.StepRecord, watch *baseline.Watch,
+// restartInTurn restarts the services behind the lost sites, if a lane's watch asks for that. It first records the restarts in the
+// comparison step, so that no crash of alsbot leads to a second order, or skips the probation.
+func (w *Worker) restartInTurn(ctx, waiting context.Context, l *lane, comparison *runs.StepRecord, watch *baseline.Watch,
 	next baseline.Next) error {
 	if len(next.LostSites) == 0 {
 		return nil
 	}
 
-	host := compare.Step.Node
-	look := w.inspectBehindSites(waiting, &l.run, host)
-	due := watch.RestartsFor(next, host, look, time.Since(l.run.Steps[indexOfPhase(l.run.Steps, turn.Baseline)].Started))
+	host := comparison.Step.Node
+	observation := w.inspectBehindSites(waiting, &l.run, host)
+	baselineStep := l.run.Steps[indexOfPhase(l.run.Steps, turn.Baseline)]
+	due := watch.RestartsFor(next, host, observation, time.Since(baselineStep.Started))
 	if len(due) == 0 || waiting.Err() != nil {
 		return nil
 	}
 
-	compare.Services.Revivals = slices.Concat(compare.Services.Revivals, due)
-	if err := w.putStep(ctx, l.run.ID, *compare); err != nil {
+	comparison.Services.Revivals = slices.Concat(comparison.Services.Revivals, due)
+	if err := w.putStep(ctx, l.run.ID, *comparison); err != nil {
 		return err
 	}
 
 	watch.NoteRestarts(due, time.Now())
-	w.runOnHost(waiting, &l.run, host, baseline.RenewCommand(baseline.Revived(due)...)) // The next look shows what came of it.
+	w.runOnHost(waiting, &l.run, host, baseline.RenewCommand(baseline.Revived(due)...)) // The next observation shows what came of the order.
 	return nil
 }
 
@@ -67,62 +70,88 @@ func (l *lane) hasJustReturned(i int) bool {
 	if steps[last].Step.Turn.Phase == turn.Pause {
 		last--
 	}
-	return i == last && steps[i].Exit != nil && l.lost == nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad)
+
+	if i != last || steps[i].Exit == nil {
+		return false
+	}
+	return l.lost == nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad)
 }
 
-// hasHiddenSitesPending reports whether a turn that hasn't failed has sites which only a look after its undrain can compare, and lacks that look.
+// hasHiddenSitesPending reports whether a turn still has to compare the sites that its drain hid. Those sites can be compared only
+// after the undrain. A turn that failed doesn't compare them.
 func hasHiddenSitesPending(steps []runs.StepRecord) bool {
 	before := checkOfPhase(steps, turn.Baseline).Baseline
-	return before != nil && len(before.Hidden()) > 0 && !checkOfPhase(steps, turn.Compare).HiddenAreBack &&
-		!slices.ContainsFunc(steps, runs.StepRecord.Bad)
+	if before == nil || len(before.Hidden()) == 0 {
+		return false
+	}
+
+	areBack := checkOfPhase(steps, turn.Compare).HiddenAreBack
+	return !areBack && !slices.ContainsFunc(steps, runs.StepRecord.Bad)
 }
 
-// compareHiddenSites waits for the sites that the drain has hidden from the comparison, and fails that comparison if one is lost.
-// last is the step before. After a cancel, only an error counts. After a crash of alsbot, the wait begins anew.
-func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.StepRecord) error {
+// compareHiddenSites waits for the sites that the drain hid from the comparison, and fails the comparison step if a site is lost.
+// lastStep is the turn's step that has just ended. After a crash of alsbot, the wait begins again.
+func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, lastStep *runs.StepRecord) error {
 	if !hasHiddenSitesPending(l.run.Steps) {
 		return nil
 	}
 
 	before := checkOfPhase(l.run.Steps, turn.Baseline).Baseline
-	compared := &l.run.Steps[indexOfPhase(l.run.Steps, turn.Compare)]
-	host := compared.Step.Node
-	due := before.Without(compared.Services.Reported)
-	watch := l.watchOf(compared, due).OfSites(due.Hidden(), baseline.Check{})
-	lasted := slices.DeleteFunc(slices.Clone(compared.Services.Revivals), func(r baseline.Revival) bool { return !r.Lasted })
+	comparison := &l.run.Steps[indexOfPhase(l.run.Steps, turn.Compare)]
+	host := comparison.Step.Node
+	expected := before.Without(comparison.Services.Reported)
+	watch := l.watchOf(comparison, expected).OfSites(expected.Hidden(), baseline.Check{})
+
+	// The revivals that lasted come first in the list. The watch continues only the others.
+	var lasted []baseline.Revival
+	for _, revival := range comparison.Services.Revivals {
+		if revival.Lasted {
+			lasted = append(lasted, revival)
+		}
+	}
 	watch.RestartedBefore = append(watch.RestartedBefore, baseline.Revived(lasted)...)
-	watch.Check.Revivals = compared.Services.Revivals[len(lasted):]
+	watch.Check.Revivals = comparison.Services.Revivals[len(lasted):]
+
 	waiting, stop := l.driver.CancelOnDecision(ctx, ro.w.Ledger, l.run)
 	defer stop()
 
 	for {
-		next := watch.See(roll.ObservationIn(ro.w.runOnHost(ctx, &l.run, host, baseline.GlanceCommand(watch.Subjects()...))), time.Now())
+		result := ro.w.runOnHost(ctx, &l.run, host, baseline.GlanceCommand(watch.Subjects()...))
+		next := watch.See(roll.ObservationIn(result), time.Now())
 		l.showOthersTo(watch, host)
-		if err := ro.w.restartInTurn(ctx, waiting, l, compared, watch, next); err != nil {
+		if err := ro.w.restartInTurn(ctx, waiting, l, comparison, watch, next); err != nil {
 			return err
 		}
 
 		if next.Wait == 0 || !sleep(waiting, next.Wait) {
 			break
 		}
-		if err := ro.w.recordHeartbeat(ctx, l.run.ID, last); err != nil {
+		if err := ro.w.recordHeartbeat(ctx, l.run.ID, lastStep); err != nil {
 			return err
 		}
 	}
 
 	if waiting.Err() == nil {
-		compared.Services.HiddenAreBack = len(watch.Check.Lost) == 0
-		compared.Services.Revivals = slices.Concat(lasted, watch.Check.Revivals)
-		if err := ro.w.putStep(ctx, l.run.ID, *compared); err != nil {
+		comparison.Services.HiddenAreBack = len(watch.Check.Lost) == 0
+		comparison.Services.Revivals = slices.Concat(lasted, watch.Check.Revivals)
+		if err := ro.w.putStep(ctx, l.run.ID, *comparison); err != nil {
 			return err
 		}
 	}
 
 	lost := watch.Check.Lost
-	if decision := context.Cause(waiting); len(lost) == 0 || decision != nil && (!errors.Is(decision, driver.ErrCancelled) || !lost[0].IsError()) {
+	if len(lost) == 0 {
 		return ctx.Err()
 	}
 
+	// If the wait was interrupted, a loss counts only after a cancel, and only if the site answers with an error.
+	if decision := context.Cause(waiting); decision != nil {
+		lossCounts := errors.Is(decision, driver.ErrCancelled) && lost[0].IsError()
+		if !lossCounts {
+			return ctx.Err()
+		}
+	}
+
 	ro.halted.Store(true)
-	return ro.w.failComparison(ctx, &l.run, compared, checkedHost{name: host, lost: lost, beside: watch.Check.Beside})
+	return ro.w.failComparison(ctx, &l.run, comparison, checkedHost{name: host, lost: lost, beside: watch.Check.Beside})
 }

@@ -28,7 +28,7 @@ const CancelGrace = 10 * time.Second
 // storeRestored is the reason for a run whose outcome is unknown after a restore of the store.
 const storeRestored = "alsbot's store was restored since this began"
 
-// runStep runs one step to its end and records what became of it.
+// runStep runs step i to its end, in the manner that its kind needs, and records the result. See runStepWith for the results.
 func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (executor.Exit, error) {
 	switch s := r.Steps[i].Step; {
 	case s.Turn.Waits():
@@ -41,7 +41,7 @@ func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 	return w.runStepWith(ctx, d, r, i, w.runDurably)
 }
 
-// stepRunner sends a step to its node and waits for its end.
+// stepRunner sends a step to its node and waits for its end. cancelled is true if the run was cancelled before this attempt.
 type stepRunner func(ctx context.Context, d *driver.Driver, recorder *stepRecorder, cancelled bool) (executor.Exit, error)
 
 // runStepWith sends step i of a run to its node with send, waits for its end, and records the result.
@@ -53,25 +53,31 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	if record.Started.IsZero() {
 		record.Started = time.Now().UTC().Round(0)
 	}
-	durable := !record.Step.Repeatable // The command runs only once, and goes on without alsbot.
 	sentBefore := record.Sent
 
-	// Find the node, and check that it is still the machine that the plan names.
-	target, err := w.target(r.Cluster, record.Step)
-	target = TargetAsSent(target, *record)
-	recorder := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, rec: record, target: target,
-		maybeSent: sentBefore, claimed: record.Begun, stale: r.Remark != "", onlyReads: r.Effect == model.Read, attempted: time.Now()}
-	if err == nil {
-		err = checkTarget(r, *record, target)
-	}
+	target, err := w.checkedTarget(r, *record)
 	if err != nil {
-		if sentBefore && durable {
+		if sentBefore && !record.Step.Repeatable { // The command may be running on the machine that is now out of reach.
 			return executor.Exit{State: executor.Lost, Why: err.Error()}, nil
 		}
 		return executor.Exit{}, w.endStep(ctx, r, i, executor.Exit{}, err)
 	}
 
-	// The step of a change is stored as sent before it is sent, so that alsbot looks for its command after a crash.
+	recorder := &stepRecorder{
+		w:              w,
+		ctx:            ctx,
+		run:            r.ID,
+		cluster:        r.Request.Cluster,
+		rec:            record,
+		target:         target,
+		maybeSent:      sentBefore,
+		claimed:        record.Begun,
+		hasStaleRemark: r.Remark != "",
+		onlyReads:      r.Effect == model.Read,
+		attempted:      time.Now(),
+	}
+
+	// The step of a change is stored as sent before it is sent, so that alsbot searches for its command after a crash.
 	record.Sent = true
 	record.Place = RunsDirID(target)
 	if r.Effect != model.Read {
@@ -80,18 +86,55 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 		}
 		w.Signal(r.ID) // Show the step now, because it may print nothing for hours.
 	}
+
 	cancelled := r.Cancel != nil && !record.Step.Always // A cancel doesn't end a clean-up step.
 	exit, err := send(ctx, d, recorder, cancelled)
-	if ctx.Err() == nil && exit.State == executor.Lost && record.Step.Harmless && !errors.Is(recorder.cutReason(), driver.ErrEnded) {
-		recorder.showLink(nil)
-		return executor.Exit{}, w.endStep(ctx, r, i, executor.Exit{}, errors.New(exit.Why))
+	return w.handleAttempt(ctx, r, i, stepAttempt{recorder: recorder, sentBefore: sentBefore, exit: exit, err: err})
+}
+
+// checkedTarget returns how the node of a step is reached. It fails if that is no longer the machine that the plan names.
+func (w *Worker) checkedTarget(r *runs.Run, s runs.StepRecord) (executor.Target, error) {
+	target, err := w.target(r.Cluster, s.Step)
+	if err != nil {
+		return target, err
 	}
-	if ctx.Err() != nil || exit.State == executor.Lost {
+
+	target = TargetAsSent(target, s)
+	return target, checkTarget(r, s, target)
+}
+
+// stepAttempt is one call of a stepRunner, with its results.
+type stepAttempt struct {
+	recorder   *stepRecorder
+	sentBefore bool // An earlier attempt had already sent the step.
+	exit       executor.Exit
+	err        error
+}
+
+// handleAttempt decides what an attempt at step i means. If it shows how the command ended, the step ends. Otherwise the step stays
+// open, and its outcome is either unknown, or left to the next attempt. The results are those of runStepWith.
+func (w *Worker) handleAttempt(ctx context.Context, r *runs.Run, i int, attempt stepAttempt) (executor.Exit, error) {
+	record := &r.Steps[i]
+	recorder := attempt.recorder
+	exit, err := attempt.exit, attempt.err
+	if ctx.Err() != nil {
 		return exit, nil
 	}
-	w.Contacts.Record(ctx, r.Request.Cluster, target, err)
 
-	// Some errors don't tell how the command has ended. The step then stays open.
+	if exit.State == executor.Lost {
+		runHasEnded := errors.Is(recorder.cutReason(), driver.ErrEnded)
+		if !record.Step.Harmless || runHasEnded {
+			return exit, nil
+		}
+
+		// A harmless step changes no live data, so with an unknown outcome it simply fails.
+		recorder.showContact(nil)
+		return executor.Exit{}, w.endStep(ctx, r, i, executor.Exit{}, errors.New(exit.Why))
+	}
+
+	w.Contacts.Record(ctx, r.Request.Cluster, recorder.target, err)
+
+	// Some errors don't show how the command ended. The step then stays open.
 	if nodeErr, ok := errors.AsType[*executor.Error](err); ok && nodeErr.Kind == executor.Conflict {
 		return executor.Exit{State: executor.Lost,
 			Why: "the node holds another command of this run, so it ran before alsbot's store was restored"}, nil
@@ -99,62 +142,87 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	if errors.Is(err, store.ErrUnavailable) { // This says nothing about the command, so the driver tries again.
 		return exit, err
 	}
-	finished := exit.State == executor.Finished
-	outputMissing := finished && record.Size < exit.Size
+
+	durable := !record.Step.Repeatable // The command runs only once, and goes on without alsbot.
+	outputMissing := exit.State == executor.Finished && record.Size < exit.Size
 	if err != nil && durable && outputMissing {
 		if restored, storeErr := w.restoredSince(ctx, r.Asked); restored || storeErr != nil {
 			return executor.Exit{State: executor.Lost, Why: storeRestored}, storeErr
 		}
 	}
-	if err != nil && exit.State == "" && recorder.mayRun(err) {
+
+	failedWithoutExit := err != nil && exit.State == ""
+	if failedWithoutExit && recorder.mayRun(err) {
 		// The command may be running. An error of alsbot's own, such as a bad key or a full disk, doesn't
 		// end it, so the driver attaches again until the command has ended.
-		recorder.showLink(err)
+		recorder.showContact(err)
 		return exit, err
 	}
 
-	// The step has ended. If alsbot has ended it, the reason for that is the step's error.
-	if why := recorder.cutReason(); why != nil {
-		err = why
-	}
-	away, coreUnreachable := errors.AsType[*reach.UnreachableError](reach.AsUnreachable(w.Config, r.Request.Cluster, target, err))
-	if coreUnreachable && w.needsCore(*r, i) {
-		return exit, w.endUnreachable(ctx, r, away)
-	}
-	unwatched := sentBefore || recorder.lostContact() // The command may have ended long before alsbot noticed.
-	if err == nil && durable && finished && unwatched {
-		record.Ended = w.endOnNode(ctx, target, *record)
-		record.Late = !record.Ended.IsZero()
-	}
-	if err == nil && record.Step.Enforced { // Such a step fails if its result isn't as expected.
-		err = w.checkExpectation(ctx, *record, exit)
-	}
-	return exit, w.endStep(ctx, r, i, exit, err)
+	return exit, w.recordEnd(ctx, r, i, attempt)
 }
 
-// endOnNode returns when a command ended, by the clock of its node. It is for commands that ended while alsbot had no contact. It
-// returns the zero time if the time is unknown.
-func (w *Worker) endOnNode(ctx context.Context, t executor.Target, s runs.StepRecord) (at time.Time) {
-	held, err := w.Runner.List(ctx, t)
-	if i := slices.IndexFunc(held, func(h executor.Held) bool { return h.ID == s.ID }); err == nil && i >= 0 {
-		at = held[i].At
+// recordEnd ends step i with the results of the attempt in which its command ended.
+func (w *Worker) recordEnd(ctx context.Context, r *runs.Run, i int, attempt stepAttempt) error {
+	record := &r.Steps[i]
+	recorder := attempt.recorder
+	failure := cmp.Or(recorder.cutReason(), attempt.err) // If alsbot ended the step, its reason is the step's failure.
+
+	explained := reach.AsUnreachable(w.Config, r.Request.Cluster, recorder.target, failure)
+	if unreachable, ok := errors.AsType[*reach.UnreachableError](explained); ok && w.needsCore(*r, i) {
+		return w.endUnreachable(ctx, r, unreachable)
 	}
-	if at.Before(s.Started) || time.Since(at) < gate.StartBy { // The clocks differ, or the command has only just ended.
+	if failure != nil {
+		return w.endStep(ctx, r, i, attempt.exit, failure)
+	}
+
+	finishedOnNode := !record.Step.Repeatable && attempt.exit.State == executor.Finished
+	unwatched := attempt.sentBefore || recorder.lostContact() // The command may have ended long before alsbot noticed.
+	if finishedOnNode && unwatched {
+		record.Ended = w.endOnNode(ctx, recorder.target, *record)
+		record.Late = !record.Ended.IsZero()
+	}
+
+	if record.Step.Enforced { // Such a step fails if its result isn't as expected.
+		failure = w.checkExpectation(ctx, *record, attempt.exit)
+	}
+	return w.endStep(ctx, r, i, attempt.exit, failure)
+}
+
+// endOnNode returns when a command ended, by the clock of its node. It is for commands that ended while alsbot had no contact.
+// It returns the zero time if the time is unknown or implausible, or if the command has only just ended.
+func (w *Worker) endOnNode(ctx context.Context, t executor.Target, s runs.StepRecord) time.Time {
+	commands, err := w.Runner.List(ctx, t)
+	if err != nil {
 		return time.Time{}
 	}
-	return at
+
+	i := slices.IndexFunc(commands, func(h executor.Held) bool { return h.ID == s.ID })
+	if i < 0 {
+		return time.Time{}
+	}
+
+	ended := commands[i].At
+	clocksDiffer := ended.Before(s.Started)
+	if clocksDiffer || time.Since(ended) < gate.StartBy {
+		return time.Time{}
+	}
+	return ended
 }
 
 // mayRun reports whether the command may be running on its node although the
 // attempt to run it ended with err.
-func (k *stepRecorder) mayRun(err error) bool {
-	if k.rec.Step.Repeatable { // Such a step is a plain exec, to which alsbot can't attach again.
+func (sr *stepRecorder) mayRun(err error) bool {
+	if sr.rec.Step.Repeatable { // Such a step is a plain exec, to which alsbot can't attach again.
 		return false
 	}
-	return k.rec.Begun || k.maybeSent && !refusedByNode(err)
+	if sr.rec.Begun {
+		return true
+	}
+	return sr.maybeSent && !refusedByNode(err)
 }
 
-// refusedByNode reports whether the node has answered that the command didn't begin. A node that has no record of the command, or a
+// refusedByNode reports whether the node answered that the command didn't begin. A node that has no record of the command, or a
 // different one, doesn't prove that an earlier start never arrived.
 func refusedByNode(err error) bool {
 	var e *executor.Error
@@ -173,7 +241,7 @@ func TargetAsSent(t executor.Target, s runs.StepRecord) executor.Target {
 }
 
 // checkTarget refuses to send a step to another machine than the plan names. The config may have changed, and an approval holds for
-// one machine only. If an earlier start has reached the old machine, the command would also run twice.
+// one machine only. If an earlier start reached the old machine, the command would also run twice.
 func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
 	// The node has already claimed a step that has begun, and a step that reads a copy runs on the alsbot host.
 	if s.Begun || s.Step.Copy != nil || r.Effect == model.Read {
@@ -185,7 +253,7 @@ func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
 	return nil
 }
 
-// runPlainly runs a read over a plain exec; after a crash it simply runs again.
+// runPlainly runs a repeatable step as a plain SSH command, which ends with its connection. After a crash it simply runs again.
 func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
 	reading, stop := w.untilDecision(ctx, d, recorder.run, recorder.rec.Step)
 	defer stop()
@@ -195,13 +263,14 @@ func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, recorder *ste
 // untilDecision returns a context that ends when a person cancels or ends the run of a step.
 func (w *Worker) untilDecision(ctx context.Context, d *driver.Driver, run string, s model.Step) (reading context.Context, stop func()) {
 	r := runs.Run{ID: run}
-	if s.Always { // A cancel doesn't end a clean-up step.
+	if s.Always { // A cancel doesn't end a clean-up step. CancelOnDecision ignores a cancel that the run already has.
 		r.Cancel = &runs.Vote{}
 	}
 	return d.CancelOnDecision(ctx, w.Ledger, r)
 }
 
-// readUntil runs a read until it ends, its time is up, or the context from untilDecision ends.
+// readUntil runs a repeatable step once, until it ends or its time is up. reading is the context from untilDecision, whose end
+// interrupts the step. With cancelled, the step doesn't begin.
 func (w *Worker) readUntil(ctx, reading context.Context, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
 	if cancelled {
 		return executor.Exit{}, driver.ErrCancelled
@@ -210,14 +279,17 @@ func (w *Worker) readUntil(ctx, reading context.Context, recorder *stepRecorder,
 		return executor.Exit{}, err
 	}
 
-	sctx, cancel := context.WithTimeout(reading, recorder.limit())
+	limited, cancel := context.WithTimeout(reading, recorder.limit())
 	defer cancel()
 
-	status, err := w.read(sctx, recorder)
-	if why := context.Cause(sctx); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
-		recorder.setCut(why)
-	} else if err != nil && sctx.Err() != nil && ctx.Err() == nil {
-		err = reach.TooSlow(recorder.limit(), recorder.last.Bytes())
+	status, err := w.read(limited, recorder)
+	decision := context.Cause(limited)
+	timedOut := limited.Err() != nil && ctx.Err() == nil
+	switch {
+	case errors.Is(decision, driver.ErrCancelled), errors.Is(decision, driver.ErrEnded):
+		recorder.setCut(decision)
+	case err != nil && timedOut:
+		err = reach.TooSlow(recorder.limit(), recorder.tail.Bytes())
 	}
 
 	return executor.Exit{State: executor.Finished, Status: status, Size: recorder.rec.Size}, err
@@ -227,8 +299,8 @@ func (w *Worker) readUntil(ctx, reading context.Context, recorder *stepRecorder,
 // they would follow a shorter output.
 func (w *Worker) forgetOutput(ctx context.Context, s *runs.StepRecord) error {
 	s.Size = 0
-	n, err := w.Store.BlobSize(ctx, s.Blob)
-	if err != nil || n == 0 {
+	storedSize, err := w.Store.BlobSize(ctx, s.Blob)
+	if err != nil || storedSize == 0 {
 		return err
 	}
 	return w.Store.DeleteBlob(ctx, s.Blob)
@@ -253,29 +325,32 @@ func (w *Worker) interruption(ctx context.Context, recorder *stepRecorder) error
 // somebody gave up on the run.
 func (w *Worker) putStep(ctx context.Context, id string, s runs.StepRecord) error {
 	givenUp, err := w.Ledger.PutStep(ctx, id, s)
-	if err == nil && givenUp {
+	if err != nil {
+		return err
+	}
+	if givenUp {
 		return driver.ErrEnded
 	}
-	return err
+	return nil
 }
 
-// endStep records how a step ended.
-func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.Exit, trouble error) error {
+// endStep records the end of step i. failure is the reason why the step failed apart from its exit status, or nil.
+func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.Exit, failure error) error {
 	s := &r.Steps[i]
 	if s.Ended.IsZero() {
 		s.Ended = time.Now().UTC().Round(0)
 	}
 
-	// The exit status of a durable command is known, whatever became of its
-	// output.
-	if exit.State == executor.Finished && (trouble == nil || !s.Step.Repeatable) {
+	// The exit status of a durable command is known, whatever became of its output.
+	isStatusValid := failure == nil || !s.Step.Repeatable
+	if exit.State == executor.Finished && isStatusValid {
 		s.Exit = &exit.Status
 	}
 
-	if trouble != nil {
-		s.Trouble, s.Fix = reach.Explain(trouble)
+	if failure != nil {
+		s.Trouble, s.Fix = reach.Explain(failure)
 		s.Cause = cmp.Or(s.Cause, cause.Other)
-		if errors.Is(trouble, driver.ErrCancelled) {
+		if errors.Is(failure, driver.ErrCancelled) {
 			s.Cause = cause.Cancelled
 		}
 	}
@@ -299,7 +374,8 @@ func (w *Worker) target(cluster model.Cluster, s model.Step) (executor.Target, e
 	return w.Prober.Target(cluster, s.Node)
 }
 
-// read runs a repeatable step once. Its output goes to the store. A step that reads, loads or saves an archive goes to the courier.
+// read runs a repeatable step once, and returns its exit status. The step's output goes to the store. The courier carries out the steps
+// that read, search, load or save an archive.
 func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) {
 	switch s := recorder.rec.Step; {
 	case s.Copy != nil:
@@ -315,28 +391,37 @@ func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) 
 	return w.Runner.Exec(ctx, recorder.target, recorder.rec.Step.Command(), recorder)
 }
 
-// needsCore reports whether step i is the first of a read that has nothing to report if the step can't be sent.
-// A read of archives does have something: its verdict records which archives are out of reach.
+// needsCore reports whether step i is the first step of a read that has nothing to report if the step can't be sent.
+// A read of archives does have something to report: its verdict records which archives are out of reach.
 func (w *Worker) needsCore(r runs.Run, i int) bool {
-	op := w.Rules.OperationOf(r.Request)
-	goesOn := func(s runs.StepRecord) bool { return s.Step.Always }
-	return r.Effect == model.Read && i == 0 && !r.Steps[i].Step.Tolerate && !op.Archives && !slices.ContainsFunc(r.Steps, goesOn)
+	beginsRead := r.Effect == model.Read && i == 0
+	if !beginsRead || r.Steps[i].Step.Tolerate {
+		return false
+	}
+
+	readsArchives := w.Rules.OperationOf(r.Request).Archives
+	hasCleanUp := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Step.Always })
+	return !readsArchives && !hasCleanUp
 }
 
 // endUnreachable ends a read whose first step couldn't reach the core. It returns driver.ErrEnded once the end is on record.
-func (w *Worker) endUnreachable(ctx context.Context, r *runs.Run, away *reach.UnreachableError) error {
-	if err := w.endStep(ctx, r, 0, executor.Exit{}, away); err != nil {
+func (w *Worker) endUnreachable(ctx context.Context, r *runs.Run, unreachable *reach.UnreachableError) error {
+	if err := w.endStep(ctx, r, 0, executor.Exit{}, unreachable); err != nil {
 		return err
 	}
 
-	_, err := w.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, now *runs.Run) error {
-		if now.State.Final() {
+	_, err := w.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, stored *runs.Run) error {
+		if stored.State.Final() {
 			return runs.ErrUnchanged
 		}
-		now.Steps = r.Steps
-		conclude(now, model.Verdict{Outcome: model.Failed, Summary: away.Sentence + ". Nothing changed.", Next: away.NextStep(r.ID)})
+		stored.Steps = r.Steps
+		summary := unreachable.Sentence + ". Nothing changed."
+		conclude(stored, model.Verdict{Outcome: model.Failed, Summary: summary, Next: unreachable.NextStep(r.ID)})
 		return nil
 	})
+	if err != nil {
+		return err
+	}
 
-	return cmp.Or(err, driver.ErrEnded)
+	return driver.ErrEnded
 }

@@ -24,78 +24,80 @@ const harmlessPatience = GiveUpAfter - time.Minute
 
 var errSilent = errors.New("the host has stopped answering")
 
-// runDurably starts a step on its node or attaches to it, and guards it until
-// it ends.
+// runDurably runs a step as a durable command, which goes on without alsbot's connection. It starts the command on its node or
+// attaches to it, and guards it until it ends.
 func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
 	if err := recorder.loadEarlierOutput(); err != nil {
 		return executor.Exit{}, err
 	}
 
 	secret := w.Config.Secret(recorder.rec.Step.Secret).Reveal()
-	if secret == "" && recorder.rec.Step.Secret != "" && !recorder.maybeSent {
+	isSecretMissing := recorder.rec.Step.Secret != "" && secret == ""
+	if isSecretMissing && !recorder.maybeSent {
 		return executor.Exit{}, fmt.Errorf("it wasn't sent, because the config no longer has %s", recorder.rec.Step.Secret)
 	}
 	if recorder.rec.Step.Finishes { // The command must not be interrupted.
 		return w.runToItsEnd(ctx, d, recorder, secret, cancelled)
 	}
 
-	gctx, detach := context.WithCancel(ctx)
-	g := &guard{w: w, d: d, recorder: recorder, detach: detach, nodeKnows: make(chan struct{}), revoking: cancelled && !recorder.rec.Begun}
+	guarded, detach := context.WithCancel(ctx)
+	revoking := cancelled && !recorder.rec.Begun
+	g := &guard{w: w, d: d, recorder: recorder, detach: detach, nodeKnows: make(chan struct{}), revoking: revoking}
 	if cancelled {
 		g.why = driver.ErrCancelled
 	}
 
-	revoking := g.revoking
-	watched := make(chan struct{})
+	guardDone := make(chan struct{})
 	go func() {
-		defer close(watched)
-		g.watch(gctx)
+		defer close(guardDone)
+		g.watch(guarded)
 	}()
 
 	if revoking { // Wait for the node, or Run would start a cancelled command that never reached it.
 		select {
 		case <-g.nodeKnows:
-		case <-gctx.Done():
+		case <-guarded.Done():
 		}
 	}
 
-	exit, err := w.Runner.Run(gctx, recorder.target, recorder.command(secret), recorder)
+	exit, err := w.Runner.Run(guarded, recorder.target, recorder.command(secret), recorder)
 	detach()
-	<-watched
+	<-guardDone
+
 	if errors.Is(recorder.cutReason(), errSilent) {
 		recorder.rec.Cause = cause.Unreachable
 		return executor.Exit{State: executor.Lost, Why: errSilent.Error()}, nil
 	}
-
 	if errors.Is(recorder.cutReason(), driver.ErrEnded) {
 		return executor.Exit{State: executor.Lost, Why: driver.ErrEnded.Error()}, nil
 	}
-	return exit, w.readExit(ctx, recorder.rec, exit, err)
+	return exit, w.failureOfExit(ctx, recorder.rec, exit, err)
 }
 
 // command returns the step as a durable command that goes on from its record.
-func (k *stepRecorder) command(secret string) executor.Command {
+func (sr *stepRecorder) command(secret string) executor.Command {
 	return executor.Command{
-		ID: k.rec.ID, Argv: k.rec.Step.Command(), Input: secret, Offset: k.rec.Size,
-		Started: k.rec.Begun, StartBy: k.startBy(), Sent: k.maybeSent,
+		ID: sr.rec.ID, Argv: sr.rec.Step.Command(), Input: secret, Offset: sr.rec.Size,
+		Started: sr.rec.Begun, StartBy: sr.startBy(), Sent: sr.maybeSent,
 	}
 }
 
-// runToItsEnd is runDurably for a command that must not be interrupted. A cancel only keeps it from beginning. A command that has
-// exceeded its time limit fails once it has ended.
+// runToItsEnd is like runDurably, for a command that must not be interrupted. A cancel only keeps the command from beginning. A command
+// that exceeds its time limit fails once it has ended.
 func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, recorder *stepRecorder, secret string,
 	cancelled bool) (executor.Exit, error) {
 	command := recorder.command(secret)
-	known := runs.Run{ID: recorder.run}
-	if cancelled { // After StartBy, the executor revokes a command that hasn't begun, and follows one that has.
-		command.StartBy = time.Unix(1, 0)
+	if cancelled {
+		command.StartBy = expiredStartBy
 	}
+
+	known := runs.Run{ID: recorder.run}
 	if cancelled || recorder.rec.Step.Always {
 		// CancelOnDecision ignores a cancel that the run already has, so only the run's end interrupts the wait.
 		known.Cancel = &runs.Vote{}
 	}
 
-	overdue := time.AfterFunc(max(recorder.left(), min(recorder.limit(), watchAtLeast)), func() {
+	overdue := time.AfterFunc(recorder.timeUntilOverdue(), func() {
 		recorder.setCut(reach.TooSlow(recorder.limit(), nil))
 		recorder.remark("the step has exceeded its time limit. It must not be interrupted, so alsbot waits for its end and stops then")
 	})
@@ -109,19 +111,21 @@ func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, recorder *st
 	switch {
 	case errors.Is(decision, driver.ErrEnded):
 		return executor.Exit{State: executor.Lost, Why: driver.ErrEnded.Error()}, nil
-	case errors.Is(decision, driver.ErrCancelled) && err != nil:
+	case errors.Is(decision, driver.ErrCancelled) && err != nil: // Attach again, to revoke the command or to follow it to its end.
 		recorder.maybeSent = true
 		return w.runToItsEnd(ctx, d, recorder, secret, true)
 	case cancelled && exit.State == executor.NotBegun:
 		exit.State = executor.Revoked
 	}
 
-	return exit, w.readExit(ctx, recorder.rec, exit, err)
+	return exit, w.failureOfExit(ctx, recorder.rec, exit, err)
 }
 
-// readExit returns the error that an exit amounts to.
-func (w *Worker) readExit(ctx context.Context, s *runs.StepRecord, exit executor.Exit, err error) error {
-	if exit.State == executor.Finished && s.Size < exit.Size && w.adoptStoredOutput(ctx, s, exit.Size) {
+// failureOfExit returns the failure that the exit and the error of a durable command amount to, or nil. An exit status is no failure
+// here. The error is dropped if it only concerns output that the store already contains.
+func (w *Worker) failureOfExit(ctx context.Context, s *runs.StepRecord, exit executor.Exit, err error) error {
+	outputMissing := exit.State == executor.Finished && s.Size < exit.Size
+	if outputMissing && w.adoptStoredOutput(ctx, s, exit.Size) {
 		return nil
 	}
 	if err != nil {
@@ -138,28 +142,27 @@ func (w *Worker) readExit(ctx context.Context, s *runs.StepRecord, exit executor
 	}
 }
 
-// adoptStoredOutput accepts the stored output of a command if it is complete, although the node no longer has it. That happens when
-// the store was restored from a snapshot and the node has been cleaned since.
+// adoptStoredOutput accepts the stored output of a command if it has the full size, although the node no longer has it. That happens when
+// the store was restored from a snapshot and the node has been cleaned since. It reports whether it accepted the output.
 func (w *Worker) adoptStoredOutput(ctx context.Context, s *runs.StepRecord, size int64) bool {
-	n, err := w.Store.BlobSize(ctx, s.Blob)
-	if err != nil || n != size {
+	storedSize, err := w.Store.BlobSize(ctx, s.Blob)
+	if err != nil || storedSize != size {
 		return false
 	}
-	s.Size = n
+	s.Size = storedSize
 	return true
 }
 
-// guard ends a durable step on its node, with its whole process tree, when it
-// is cancelled, takes too long, or waits at a prompt that nobody will answer.
-// It leaves a step alone whose run a person has given up.
+// guard ends a durable step on its node, with its whole process tree, when the step is cancelled, takes too long, or waits at a prompt
+// that nobody will answer. If a person has given up on the run, the guard only detaches from the step.
 type guard struct {
 	w        *Worker
 	d        *driver.Driver
 	recorder *stepRecorder
 	detach   func()
 	why      error // why the step has to end; nil while it may run
-	// revoking is true while a step has to end that may never have begun. Once
-	// the node knows that, so that a start begins nothing, nodeKnows is closed.
+	// revoking is true while a step has to end that may never have begun. nodeKnows is closed once the node has recorded that, so that
+	// a later start begins nothing.
 	revoking  bool
 	nodeKnows chan struct{}
 }
@@ -169,12 +172,13 @@ func (g *guard) watch(ctx context.Context) {
 	tick := time.NewTicker(verifyPause)
 	defer tick.Stop()
 
-	deadline := time.NewTimer(max(g.recorder.left(), min(g.recorder.limit(), watchAtLeast)))
+	deadline := time.NewTimer(g.recorder.timeUntilOverdue())
 	defer deadline.Stop()
 
-	for acked := false; ; {
-		if g.why != nil && !acked {
-			acked = g.end(ctx)
+	confirmed := false
+	for {
+		if g.why != nil && !confirmed {
+			confirmed = g.end(ctx)
 		}
 
 		var why error
@@ -189,7 +193,7 @@ func (g *guard) watch(ctx context.Context) {
 				return
 			}
 		case <-deadline.C:
-			if left := g.recorder.left(); left > 0 {
+			if left := g.recorder.timeLeft(); left > 0 {
 				deadline.Reset(left)
 			} else {
 				why = reach.TooSlow(g.recorder.limit(), nil)
@@ -207,26 +211,34 @@ func (g *guard) watch(ctx context.Context) {
 	}
 }
 
-// end tells the node to end the step, and reports whether the node has
-// confirmed it.
-func (g *guard) end(ctx context.Context) (acked bool) {
+// end asks the node to end the step, and reports whether the node confirmed that.
+func (g *guard) end(ctx context.Context) (confirmed bool) {
 	g.recorder.setCut(g.why)
 	err := g.w.Runner.Cancel(ctx, g.recorder.target, g.recorder.rec.ID, CancelGrace)
 	if err != nil && ctx.Err() == nil {
 		g.w.Log.Warn("cancelling a step", "run", g.recorder.run, "node", g.recorder.target.Name, "error", err)
 	}
 
-	switch known := err == nil || errors.Is(err, executor.ErrRunsOn); {
-	case !g.revoking:
-	case known:
-		if ctx.Err() == nil {
-			g.recorder.showLink(nil)
-		}
-		g.revoking = false
-		close(g.nodeKnows)
-	case ctx.Err() == nil: // No other call reaches the node now, so report the lost contact here.
-		g.recorder.showLink(err)
+	if g.revoking {
+		g.noteRevocation(ctx, err)
 	}
 
 	return err == nil
+}
+
+// noteRevocation handles the result of a request to end a step that may never have begun. It closes nodeKnows if the node got the request.
+func (g *guard) noteRevocation(ctx context.Context, err error) {
+	nodeKnows := err == nil || errors.Is(err, executor.ErrRunsOn)
+	if !nodeKnows {
+		if ctx.Err() == nil { // No other call reaches the node now, so report the lost contact here.
+			g.recorder.showContact(err)
+		}
+		return
+	}
+
+	if ctx.Err() == nil {
+		g.recorder.showContact(nil)
+	}
+	g.revoking = false
+	close(g.nodeKnows)
 }

@@ -10,6 +10,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"slices"
 	"strconv"
 	"time"
 
@@ -38,13 +39,14 @@ type transfer struct {
 	size int64
 	sum  hash.Hash
 	off  int64 // the offset of the next byte that arrives
-	// summed and written count the bytes that sum and to have received. A byte that arrives twice is skipped.
+	// summed counts the bytes that sum has received, and written those that to has received. A byte that arrives twice is skipped.
 	summed, written int64
 	writeErr        error // the error of writing to the writer
 	report          func(format string, args ...any)
 	nextReport      int64 // the offset at which progress is reported next
 }
 
+// newTransfer returns a transfer of size bytes to a writer. It reports no progress until the caller sets report.
 func newTransfer(to io.Writer, size int64) *transfer {
 	return &transfer{to: to, size: size, sum: sha256.New(), report: func(string, ...any) {}, nextReport: size / 10}
 }
@@ -52,6 +54,8 @@ func newTransfer(to io.Writer, size int64) *transfer {
 // errLonger says that a file has more bytes than are on record.
 var errLonger = errors.New("the file has grown")
 
+// Write takes the next bytes of the file, at the offset off. It hashes and writes only those that are new, and reports the progress
+// after each tenth of the file.
 func (t *transfer) Write(p []byte) (int, error) {
 	end := t.off + int64(len(p))
 	if end > t.size {
@@ -80,12 +84,13 @@ func (t *transfer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// sha256 returns the checksum of the bytes that have arrived, in hex.
 func (t *transfer) sha256() string { return hex.EncodeToString(t.sum.Sum(nil)) }
 
 // source writes a file to a writer, from an offset on.
 type source func(ctx context.Context, offset int64, to io.Writer) error
 
-// exitError is the status of the command that prints a file on its node.
+// exitError says that the command which prints a file on its node ended with another status than 0.
 type exitError struct {
 	node   string
 	status int
@@ -97,29 +102,43 @@ func (e *exitError) Error() string {
 
 // Is distinguishes a missing file from a changed one, by the exit statuses of internal/nodescript/archive/backups_send.sh.
 func (e *exitError) Is(target error) bool {
-	return e.status == 44 && target == fs.ErrNotExist || e.status == 45 && target == copies.ErrDamaged
+	const statusMissing, statusChanged = 44, 45
+	switch e.status {
+	case statusMissing:
+		return target == fs.ErrNotExist
+	case statusChanged:
+		return target == copies.ErrDamaged
+	}
+	return false
 }
 
-// fromNode reads a file on its node. The argv gets the number of the first byte as one more word.
-func fromNode(x executor.Runner, t executor.Target, argv []string) source {
+// fromNode returns the source that reads a file on its node with the command argv. The command gets one more argument: the number of the
+// first byte to print, counted from 1.
+func fromNode(runner executor.Runner, target executor.Target, argv []string) source {
 	return func(ctx context.Context, offset int64, to io.Writer) error {
-		status, err := x.Exec(ctx, t, append(argv[:len(argv):len(argv)], strconv.FormatInt(offset+1, 10)), to)
-		if err == nil && status != 0 {
-			err = &exitError{t.Name, status}
+		firstByte := strconv.FormatInt(offset+1, 10)
+		status, err := runner.Exec(ctx, target, append(slices.Clip(argv), firstByte), to)
+		if err != nil {
+			return err
 		}
-		return err
+		if status != 0 {
+			return &exitError{target.Name, status}
+		}
+		return nil
 	}
 }
 
-// fromCopy reads one of the copies of a cluster's archives.
-func fromCopy(cfg *config.Config, c config.Cluster, made backups.Copy) source {
+// fromCopy returns the source that reads a copy of one of a cluster's archives.
+func fromCopy(cfg *config.Config, c config.Cluster, backupCopy backups.Copy) source {
 	return func(ctx context.Context, offset int64, to io.Writer) error {
-		in, err := copies.Open(ctx, cfg, c, made, offset)
+		in, err := copies.Open(ctx, cfg, c, backupCopy, offset)
 		if err != nil {
 			return err
 		}
 		defer in.Close()
-		_, err = io.CopyBuffer(to, copies.Unhurried(ctx, in), make([]byte, 1<<20))
+
+		const bufferSize = 1 << 20
+		_, err = io.CopyBuffer(to, copies.Unhurried(ctx, in), make([]byte, bufferSize))
 		return err
 	}
 }
@@ -131,33 +150,34 @@ const (
 
 var errShort = errors.New("the connection ended early")
 
-// retryTransfer repeats try as long as it fails with a lost connection, and reports that through remark. try returns how many bytes
-// have arrived so far.
-func retryTransfer(ctx context.Context, remark func(string), try func() (came int64, err error)) error {
-	told := false
-	var most int64 // the most bytes that have arrived; tries counts the attempts since that has grown
-	for tries := 0; ; tries++ {
-		came, err := try()
-		if came > most {
+// retryTransfer repeats try as long as it fails with a lost connection, and reports that through remark. It gives up after maxRetries
+// attempts in a row that transfer nothing new. try returns how many bytes have arrived so far.
+func retryTransfer(ctx context.Context, remark func(string), try func() (arrived int64, err error)) error {
+	hasRemark := false
+	var mostArrived int64
+	for tries := 0; ; tries++ { // tries counts the attempts since mostArrived last grew.
+		arrived, err := try()
+		if arrived > mostArrived {
 			tries = 0
-			most = came
+			mostArrived = arrived
 		}
 
-		var of *executor.Error
-		again := errors.Is(err, errShort) || errors.As(err, &of) && (of.Kind == executor.Unreachable || of.Kind == executor.Interrupted)
-		if ctx.Err() != nil || !again || tries >= maxRetries {
-			if told && ctx.Err() == nil {
+		if ctx.Err() != nil {
+			return err
+		}
+
+		lostConnection := errors.Is(err, errShort) || isContactError(err)
+		if !lostConnection || tries >= maxRetries {
+			if hasRemark {
 				remark("")
 			}
 			return err
 		}
 
-		told = true
+		hasRemark = true
 		remark(err.Error() + ". alsbot keeps the partial copy and keeps trying")
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, retryPause) {
 			return ctx.Err()
-		case <-time.After(retryPause):
 		}
 	}
 }

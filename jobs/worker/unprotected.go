@@ -11,19 +11,20 @@ import (
 	"alsbot/internal/runs"
 )
 
-// survey looks for data without a backup, at the end of `backups` and of a scheduled backup.
-func (w *Worker) survey(ctx, probing context.Context, r runs.Run, results model.Results) error {
+// findUnprotectedData searches a cluster's hosts for data without a backup, at the end of `backups` and of a scheduled backup of all
+// hosts. It skips the hosts that were unreachable for the run.
+func (w *Worker) findUnprotectedData(ctx, probing context.Context, r runs.Run, results model.Results) error {
 	isNightly := r.By.Source == runs.FromSchedule && r.Request.Operation == archives.TakeSources && !r.Request.Has(model.FlagNode)
 	if !isNightly && !backup.ShowsSeries(r.Request, r.Cluster) {
 		return nil
 	}
 
-	var silent []string
-	for _, res := range results {
-		if res.Unreachable || res.Cause == cause.Unreachable {
-			silent = append(silent, res.Node)
+	var unreachable []string
+	for _, result := range results {
+		if result.Unreachable || result.Cause == cause.Unreachable {
+			unreachable = append(unreachable, result.Node)
 		}
 	}
 
-	return w.Surveyor.Survey(ctx, probing, r.Request.Cluster, time.Now(), silent)
+	return w.Surveyor.Survey(ctx, probing, r.Request.Cluster, time.Now(), unreachable)
 }

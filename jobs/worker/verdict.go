@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -17,8 +16,7 @@ import (
 	"alsbot/store"
 )
 
-// verifyPause is how long judge waits before it probes a cluster again that is
-// still starting.
+// verifyPause is how long the worker waits before it probes a cluster again, for example one that is still starting.
 const verifyPause = 3 * time.Second
 
 // judge verifies the effect of a run on the cluster, and ends the run.
@@ -36,42 +34,57 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	defer stop()
 
 	verdict, err := w.verify(ctx, probing, op, r, results, ahead)
-	if err == nil && r.Effect == model.Read && w.Pins.AfterReading(probing, r.Request.Cluster, verdict.Data, results.Unreached()) {
-		if err = w.Recheck.Planner.AddOpenItems(ctx, &r); err == nil {
-			verdict, err = w.verify(ctx, probing, op, r, results, ahead)
-		}
-	}
-
-	if err == nil {
-		err = w.survey(ctx, probing, r, results)
-	}
-	if err == nil && ctx.Err() == nil {
-		err = screens.Writer{Config: w.Config, Store: w.Store}.Complete(ctx, r, results, &verdict)
-	}
-	if err == nil && r.Effect != model.Read && verdict.Outcome == model.Succeeded { // The run may have repaired a victim.
-		err = w.Recheck.Planner.ReviewSuspects(ctx, r)
-	}
-	if err != nil || ctx.Err() != nil {
+	if err != nil {
 		return err
 	}
 
-	return w.Pins.End(ctx, r, verdict, results.Unreached(), func(_ store.Tx, now *runs.Run) error {
-		if now.State.Final() {
+	// A read may lead to new apt pins, which change the open items. The verdict is made again then.
+	if r.Effect == model.Read && w.Pins.AfterReading(probing, r.Request.Cluster, verdict.Data, results.Unreached()) {
+		if err := w.Recheck.Planner.AddOpenItems(ctx, &r); err != nil {
+			return err
+		}
+		if verdict, err = w.verify(ctx, probing, op, r, results, ahead); err != nil {
+			return err
+		}
+	}
+
+	if err := w.findUnprotectedData(ctx, probing, r, results); err != nil {
+		return err
+	}
+
+	if ctx.Err() == nil {
+		screenWriter := screens.Writer{Config: w.Config, Store: w.Store}
+		if err := screenWriter.Complete(ctx, r, results, &verdict); err != nil {
+			return err
+		}
+	}
+
+	if r.Effect != model.Read && verdict.Outcome == model.Succeeded { // The run may have repaired a failed host.
+		if err := w.Recheck.Planner.ReviewSuspects(ctx, r); err != nil {
+			return err
+		}
+	}
+
+	if ctx.Err() != nil { // alsbot is stopping, so the verdict may be incomplete. Its next start judges the run again.
+		return nil
+	}
+
+	return w.Pins.End(ctx, r, verdict, results.Unreached(), func(_ store.Tx, stored *runs.Run) error {
+		if stored.State.Final() {
 			return runs.ErrUnchanged
 		}
-		now.Steps = r.Steps
-		conclude(now, verdict)
+		stored.Steps = r.Steps
+		conclude(stored, verdict)
 		return nil
 	})
 }
 
-// verify probes the cluster until the verdict is clear, the plan's patience is
-// over, or probing ends: then the last verdict stands. It returns no verdict
-// when ctx has ended.
+// verify probes the cluster until the verdict is clear. If the plan's patience is over first, or probing ends, the last verdict stands.
+// results are those of the run's steps. When ctx has ended, verify returns no verdict and no error.
 func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs.Run, results model.Results,
 	ahead *readAhead) (model.Verdict, error) {
 	if moved := w.resultsIfMoved(r); moved != nil {
-		return verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
+		return verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, append(slices.Clip(results), moved...)), nil
 	}
 
 	results = append(results, w.Prober.SecondSources(probing, r.Cluster, r.Plan.Steps, results)...)
@@ -79,7 +92,7 @@ func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs
 		return model.Verdict{}, ignoreIfDone(ctx, err)
 	}
 
-	until := time.Now().Add(r.Plan.Patience)
+	deadline := time.Now().Add(r.Plan.Patience)
 	for {
 		seen, err := w.probeForVerdict(probing, r, ahead)
 		if err != nil || ctx.Err() != nil {
@@ -92,7 +105,8 @@ func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs
 		}
 
 		verdict := verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, seen)
-		if verdict.Outcome != model.Waiting || r.Cancel != nil || time.Now().After(until) {
+		isFinal := verdict.Outcome != model.Waiting || r.Cancel != nil || time.Now().After(deadline)
+		if isFinal {
 			if probes := judge.LogProbes(verdict, r.Cluster); len(probes) > 0 {
 				logs, _ := w.Prober.Probe(probing, r.Cluster, probes) // The verdict stands without the log.
 				verdict = verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, append(seen, logs...))
@@ -101,10 +115,8 @@ func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs
 			return verdict, ignoreIfDone(ctx, err)
 		}
 
-		select {
-		case <-probing.Done():
+		if !sleep(probing, verifyPause) {
 			return verdict, nil
-		case <-time.After(verifyPause):
 		}
 	}
 }
@@ -116,24 +128,34 @@ func (w *Worker) resultsIfMoved(r runs.Run) model.Results {
 	if moved == "" {
 		return nil
 	}
-	var out model.Results
+
+	var failed model.Results
 	for _, s := range r.Plan.Verify {
-		out = append(out, model.Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node, Trouble: "the config has changed: " + moved})
+		failed = append(failed, model.Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node, Trouble: "the config has changed: " + moved})
 	}
-	return out
+	return failed
 }
 
-// movedNode says, as a clause, how the config now leads one of some probes to another machine than a change's plan names.
-func (w *Worker) movedNode(r runs.Run, probes []model.Step) (moved string) {
+// movedNode checks whether the config now leads one of some probes to another machine than the plan of a change names. It returns the
+// first difference as a clause, or "". For a read, it always returns "".
+func (w *Worker) movedNode(r runs.Run, probes []model.Step) string {
+	if r.Effect == model.Read {
+		return ""
+	}
+
 	for _, s := range probes {
-		t, err := w.target(r.Cluster, s)
-		if err == nil && r.Effect != model.Read && s.Copy == nil {
-			moved = cmp.Or(moved, r.Plan.Moved(reach.TargetOf(s.Node, t)))
+		target, err := w.target(r.Cluster, s)
+		if err != nil || s.Copy != nil {
+			continue
+		}
+		if moved := r.Plan.Moved(reach.TargetOf(s.Node, target)); moved != "" {
+			return moved
 		}
 	}
-	return moved
+	return ""
 }
 
+// ignoreIfDone returns err, or nil if ctx has ended. alsbot is stopping then, and its next start continues the run.
 func ignoreIfDone(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return nil
@@ -144,16 +166,15 @@ func ignoreIfDone(ctx context.Context, err error) error {
 // tolerant returns copies of probes that report a failure in their result and not as an error, because a verdict is needed in any
 // case.
 func tolerant(steps []model.Step) []model.Step {
-	out := make([]model.Step, len(steps))
+	probes := make([]model.Step, len(steps))
 	for i, s := range steps {
 		s.Tolerate = true
-		out[i] = s
+		probes[i] = s
 	}
-	return out
+	return probes
 }
 
-// conclude turns a verdict into the run's final state. The verdict says what
-// became of the steps.
+// conclude sets a run's final state from its verdict. A cancel counts only if the verdict is unclear, or if it cut a command short.
 func conclude(r *runs.Run, v model.Verdict) {
 	if r.Effect == model.Read && r.Plan != nil {
 		v = queue.WithWorstFinding(v, *r.Plan)
@@ -161,9 +182,17 @@ func conclude(r *runs.Run, v model.Verdict) {
 
 	r.Verdict = &v
 	r.Next = v.Next
-	decided := v.Outcome == model.Failed || v.Outcome == model.Succeeded
+
+	isClear := v.Outcome == model.Failed || v.Outcome == model.Succeeded
+	cancelCounts := false
+	if r.Cancel != nil {
+		cancelCounts = !isClear || cutShort(*r)
+	}
+	waitsForUnreachable := v.Outcome == model.Waiting && v.Unseen
+	isUnconfirmed := v.Outcome == model.Unconfirmed || waitsForUnreachable
+
 	switch {
-	case r.Cancel != nil && (!decided || cutShort(*r)):
+	case cancelCounts:
 		r.State = runs.Cancelled
 		r.Trouble = "cancelled by " + r.Cancel.By.Name()
 		if r.Effect != model.Read {
@@ -171,8 +200,7 @@ func conclude(r *runs.Run, v model.Verdict) {
 		}
 	case v.Outcome == model.Succeeded:
 		r.State = runs.Succeeded
-	// Unseen means that the verdict waits for a node that can't be asked.
-	case (v.Outcome == model.Unconfirmed || v.Outcome == model.Waiting && v.Unseen) && r.Effect != model.Read:
+	case isUnconfirmed && r.Effect != model.Read:
 		r.State = runs.Unconfirmed
 	case v.Outcome == model.Waiting:
 		r.State = runs.Failed
@@ -182,13 +210,19 @@ func conclude(r *runs.Run, v model.Verdict) {
 	}
 }
 
-// cutShort reports whether a cancel has kept a command of the run from finishing. If not, the cancel doesn't change the run's
-// outcome.
+// cutShort reports whether the cancel of a cancelled run kept one of its commands from finishing. If not, the cancel doesn't change
+// the run's outcome.
 func cutShort(r runs.Run) bool {
-	cancelled := r.Cancel.At
+	cancelledAt := r.Cancel.At
 	r.Cancel = nil // Skipped then reports only the steps that the run would have left out without the cancel.
 	for i, skipped := range r.Skipped() {
-		if s := &r.Steps[i]; !s.Step.Always && !skipped && (s.Ended.IsZero() || !s.Ended.Before(cancelled)) {
+		s := &r.Steps[i]
+		if s.Step.Always || skipped {
+			continue
+		}
+
+		endedBeforeCancel := !s.Ended.IsZero() && s.Ended.Before(cancelledAt)
+		if !endedBeforeCancel {
 			return true
 		}
 	}
@@ -199,27 +233,27 @@ func cutShort(r runs.Run) bool {
 // other runs are waiting.
 const readPatience = time.Minute
 
-// results returns what the steps printed, read back from the store.
+// results returns the results of a run's ended steps, with their output read back from the store.
 func (w *Worker) results(ctx context.Context, r runs.Run) (model.Results, error) {
-	rs := make(model.Results, 0, len(r.Steps))
+	results := make(model.Results, 0, len(r.Steps))
 	for _, s := range r.Steps {
 		if s.Ended.IsZero() {
 			continue
 		}
 
-		res := s.Result()
-		res.Cut = s.Size > reach.MaxResultSize
+		result := s.Result()
+		result.Cut = s.Size > reach.MaxResultSize
 		var err error
-		if res.Output, err = w.Outputs.Tail(ctx, s, reach.MaxResultSize); err != nil {
+		if result.Output, err = w.Outputs.Tail(ctx, s, reach.MaxResultSize); err != nil {
 			if ctx.Err() != nil || time.Since(s.Ended) < readPatience {
 				return nil, err
 			}
-			res.Trouble, res.Fix = "its output couldn't be read on the alsbot host: "+err.Error(),
-				model.Advise("check the alsbot host's disk")
+			result.Trouble = "its output couldn't be read on the alsbot host: " + err.Error()
+			result.Fix = model.Advise("check the alsbot host's disk")
 		}
 
-		rs = append(rs, res)
+		results = append(results, result)
 	}
 
-	return rs, nil
+	return results, nil
 }

@@ -183,7 +183,7 @@ func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i 
 	}
 
 	var exit executor.Exit
-	if n := together(*r, i); n > 1 {
+	if n := countParallelSteps(*r, i); n > 1 {
 		err = w.readTogether(ctx, d, r, i, n)
 	} else {
 		exit, err = w.runStep(ctx, d, r, i)
