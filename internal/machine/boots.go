@@ -7,16 +7,17 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// Boots finds the services that a host has lost in a reboot which wasn't alsbot's.
+// Boots finds the services that a host lost in a reboot which alsbot didn't order.
 type Boots struct {
-	// ID is the boot ID of the last look, and Listening has the services that had a port then.
+	// ID is the boot ID at the last observation, and Listening contains the services that listened on a port then.
 	ID        string   `json:"id,omitempty"`
 	Listening []string `json:"listening,omitempty"`
-	// Missing has the services that had a port before a reboot, and haven't run since.
+	// Missing contains the services that listened on a port before a reboot, and haven't run since.
 	Missing []string `json:"missing,omitempty"`
 }
 
-// Subjects returns the units that the next glance has to read even if they are inactive, to see whether they are gone.
+// Subjects returns the units that the next baseline.GlanceCommand has to read even if they are inactive, to see whether they were
+// removed. These are the missing services, and the listening instances of templates.
 func (b Boots) Subjects() []string {
 	subjects := slices.Clone(b.Missing)
 	for _, name := range b.Listening {
@@ -28,19 +29,23 @@ func (b Boots) Subjects() []string {
 	return subjects
 }
 
-// after returns what is known after a look at all services. A service that has failed isn't missing, because that is a problem itself.
+// after returns what is known after an observation of all services. After a reboot, each service that listened on a port counts as
+// missing until it runs or is removed. A failed service isn't missing, because the failure is reported by itself.
 func (b Boots) after(seen baseline.Services) Boots {
 	if seen.Boot != "" {
-		if b.ID != "" && b.ID != seen.Boot {
+		hasRebooted := b.ID != "" && b.ID != seen.Boot
+		if hasRebooted {
 			b.Missing = slices.Concat(b.Missing, without(b.Listening, b.Missing))
 		}
-		b.ID, b.Listening = seen.Boot, seen.Listening[:min(len(seen.Listening), maxLasting)]
+		b.ID = seen.Boot
+		b.Listening = seen.Listening[:min(len(seen.Listening), maxLasting)]
 	}
+
 	b.Missing = without(b.Missing, slices.Concat(seen.Running, seen.Failed, seen.Gone))
 	return b
 }
 
-// without returns the names that aren't among some others, or nil.
+// without returns the names that aren't among others, or nil.
 func without(names, others []string) (rest []string) {
 	for _, name := range names {
 		if !slices.Contains(others, name) {

@@ -8,7 +8,8 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// Cluster has the states of a cluster's machines by node, with the changelogs applied. It may have ALS nodes that have left.
+// Cluster contains the states of a cluster's machines by node, with the changelogs applied. It may contain ALS nodes that left the
+// cluster.
 type Cluster map[string]State
 
 // Records returns the records of the machines that have open items.
@@ -24,15 +25,15 @@ func (c Cluster) Records() map[string]Record {
 
 // Services returns what is known of each host's services.
 func (c Cluster) Services() map[string]ServiceReading {
-	all := map[string]ServiceReading{}
+	services := map[string]ServiceReading{}
 	for host, s := range c {
-		all[host] = s.Services
+		services[host] = s.Services
 	}
-	return all
+	return services
 }
 
-// Present returns the nodes that the cluster has now. hosts has the plain hosts of the config, and is empty for ALS.
-// Until kato has listed the nodes, all known ones count.
+// Present returns the nodes that the cluster has now. hosts contains the plain hosts of the config, and is empty for ALS.
+// On ALS, kato's list of nodes decides. Until kato has listed the nodes, all known nodes count.
 func (c Cluster) Present(hosts []string) []string {
 	listed := c[kato.Core].Nodes
 	switch {
@@ -52,39 +53,47 @@ func (c Cluster) Present(hosts []string) []string {
 	return nodes
 }
 
-// Items derives the open items of the present machines. ignore has the units whose failure doesn't count.
-// Items about ALS roles stay when their node leaves, because kato's status decides about those.
-func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (all []ShownItem) {
-	nodes := hosts
+// Items derives the open items of the present machines. hosts contains the plain hosts of the config, and is empty for ALS.
+// ignore matches the units whose failure doesn't count.
+// Items about ALS roles stay when their node leaves the cluster, because kato's status decides about those.
+func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (items []ShownItem) {
+	isALS := len(hosts) == 0
 	present := c.Present(hosts)
-	if len(hosts) == 0 {
+	nodes := hosts
+	if isALS {
 		nodes = slices.Sorted(maps.Keys(c))
 	}
 
 	for _, node := range nodes {
-		hasLeft := len(hosts) == 0 && node != kato.Core && !slices.Contains(present, node)
-		s := c[node]
-		r := s.Record()
-		if failed, open := s.Services.Item(ignore); open && len(hosts) > 0 {
-			r.Open(failed)
-		}
-		if s.Pinning.Leak.Lasts() && len(hosts) > 0 {
-			all = append(all, s.Pinning.Leak.Shown(node))
+		state := c[node]
+		record := state.Record()
+		if !isALS {
+			if failed, open := state.Services.Item(ignore); open {
+				record.Open(failed)
+			}
+			if state.Pinning.Leak.Lasts() {
+				items = append(items, state.Pinning.Leak.Shown(node))
+			}
 		}
 
-		for _, item := range r.Items {
+		hasLeft := isALS && node != kato.Core && !slices.Contains(present, node)
+		for _, item := range record.Items {
 			rolesAreAway := item.ALS != nil && len(item.Subjects) == 0
-			if rolesAreAway || (hasLeft && item.ALS == nil) {
+			leftWithNode := item.ALS == nil && hasLeft
+			if rolesAreAway || leftWithNode {
 				continue
 			}
-			shown := ShownItem{Node: node, Item: item, Oldest: r.OldestFix(item)}
+
+			shown := ShownItem{Node: node, Item: item, Oldest: record.OldestFix(item)}
 			if item.Kind == Updates {
-				shown.Count = s.Updates.Security - s.Updates.SuspectSecurity
-				shown.ByHand = shown.Count == 0 && s.Updates.HeldSecurity+s.Updates.SuspectSecurity > 0
+				updates := state.Updates
+				shown.Count = updates.Security - updates.SuspectSecurity
+				// If all security updates are held back, `os patch` would install none of them.
+				shown.ByHand = shown.Count == 0 && updates.HeldSecurity+updates.SuspectSecurity > 0
 			}
-			all = append(all, shown)
+			items = append(items, shown)
 		}
 	}
 
-	return all
+	return items
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Endpoint returns an address with a port in one spelling, so that addresses can be compared.
+// Endpoint returns an address with a port in a canonical spelling, so that addresses can be compared.
 func Endpoint(address string) string {
 	colon := strings.LastIndexByte(address, ':')
 	if colon < 0 {
@@ -41,43 +41,47 @@ type Listing struct {
 type Index struct {
 	listings map[string][]Listing // The key is a cluster.
 	names    map[ID][]Name
-	shared   map[string][]ID // shared has the machines of each cluster that have several names.
-	position map[string]int  // position has each cluster's place in the config.
-	circle   map[string]string
+	shared   map[string][]ID   // shared contains, for each cluster, its machines that have several names.
+	position map[string]int    // position contains the position of each cluster in the config.
+	circle   map[string]string // circle contains, for each cluster, the first cluster of its circle: see Circle.
 }
 
 // NewIndex resolves the names of a config, in a time that is linear in their number.
-func NewIndex(all []Listing) *Index {
+func NewIndex(listings []Listing) *Index {
 	x := &Index{
-		listings: map[string][]Listing{}, names: make(map[ID][]Name, len(all)), shared: map[string][]ID{},
-		position: map[string]int{}, circle: map[string]string{},
+		listings: map[string][]Listing{},
+		names:    make(map[ID][]Name, len(listings)),
+		shared:   map[string][]ID{},
+		position: map[string]int{},
+		circle:   map[string]string{},
 	}
 
-	for _, one := range all {
-		if _, seen := x.position[one.Cluster]; !seen {
-			x.position[one.Cluster] = len(x.position)
+	for _, listing := range listings {
+		if _, seen := x.position[listing.Cluster]; !seen {
+			x.position[listing.Cluster] = len(x.position)
 		}
-		x.listings[one.Cluster] = append(x.listings[one.Cluster], one)
-		x.names[one.ID] = append(x.names[one.ID], one.Name)
+		x.listings[listing.Cluster] = append(x.listings[listing.Cluster], listing)
+		x.names[listing.ID] = append(x.names[listing.ID], listing.Name)
 	}
 
-	for _, one := range all {
-		if len(x.names[one.ID]) > 1 {
-			x.shared[one.Cluster] = append(x.shared[one.Cluster], one.ID)
+	for _, listing := range listings {
+		if len(x.names[listing.ID]) > 1 {
+			x.shared[listing.Cluster] = append(x.shared[listing.Cluster], listing.ID)
 		}
 	}
 
 	visited := map[ID]bool{}
-	for _, one := range all {
-		x.joinCircle(one.Cluster, one.Cluster, visited)
+	for _, listing := range listings {
+		x.joinCircle(listing.Cluster, listing.Cluster, visited)
 	}
 
 	return x
 }
 
-// joinCircle puts a cluster, and all that are linked with it, into the circle of first. A cluster that has a circle keeps it.
+// joinCircle puts a cluster into the circle of the cluster first, and with it all clusters that shared machines link to it. A cluster
+// that already has a circle keeps it. visited contains the machines whose names were already followed.
 func (x *Index) joinCircle(cluster, first string, visited map[ID]bool) {
-	if _, has := x.circle[cluster]; has {
+	if _, hasCircle := x.circle[cluster]; hasCircle {
 		return
 	}
 
@@ -110,7 +114,7 @@ func (x *Index) IDs() map[Name]ID {
 	return ids
 }
 
-// Sharing returns the other clusters that have a machine of a cluster, in the order of the config.
+// Sharing returns the other clusters that share a machine with a cluster, in the order of the config.
 func (x *Index) Sharing(cluster string) (others []string) {
 	seen := map[string]bool{cluster: true}
 	for _, id := range x.shared[cluster] {
@@ -126,14 +130,20 @@ func (x *Index) Sharing(cluster string) (others []string) {
 	return others
 }
 
-// SharingAmong is Sharing for a few candidates. Its time doesn't depend on how many names the cluster's machines have.
+// SharingAmong is like Sharing, but considers only a few candidates. Its time doesn't depend on how many names the cluster's machines
+// have.
 func (x *Index) SharingAmong(cluster string, candidates []string) (others []string) {
 	for _, other := range candidates {
+		if other == cluster || x.Circle(other) != x.Circle(cluster) {
+			continue
+		}
+
 		isCommon := func(id ID) bool { return slices.Contains(x.shared[other], id) }
-		if other != cluster && x.Circle(other) == x.Circle(cluster) && slices.ContainsFunc(x.shared[cluster], isCommon) {
+		if slices.ContainsFunc(x.shared[cluster], isCommon) {
 			others = append(others, other)
 		}
 	}
+
 	slices.SortFunc(others, func(a, b string) int { return x.position[a] - x.position[b] })
 	return slices.Compact(others)
 }
@@ -150,22 +160,24 @@ func (x *Index) Circle(cluster string) string {
 // Set returns a key that is the same for two clusters if they have exactly the same machines.
 func (x *Index) Set(cluster string) string {
 	var ids []ID
-	for _, one := range x.listings[cluster] {
-		ids = append(ids, one.ID)
+	for _, listing := range x.listings[cluster] {
+		ids = append(ids, listing.ID)
 	}
 	return SetOf(ids)
 }
 
-// SetOf returns the key that Index.Set has for a cluster of these machines.
+// SetOf returns the key that Index.Set returns for a cluster of these machines.
 func SetOf(ids []ID) string {
+	sorted := slices.Sorted(slices.Values(ids))
 	var key strings.Builder
-	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
+	for _, id := range slices.Compact(sorted) {
 		key.WriteString(string(id) + "\n")
 	}
 	return key.String()
 }
 
-// HostMark begins the stored mark of a plain host. The mark of a core is only its address, with its bastions.
+// HostMark begins the stored mark of a plain host. The marks of a cluster are the addresses and host keys by which alsbot recognizes it.
+// The mark of a core is only its address, with its bastions.
 const HostMark = "host "
 
 // Marked returns the machines that the stored marks of a cluster name. It skips the marks that aren't addresses, such as host keys.
@@ -175,8 +187,11 @@ func Marked(marks []string) (ids []ID) {
 			ids = append(ids, ID(id))
 			continue
 		}
+
+		// The first mark is always an address. Any other mark is an address if it has a port, and isn't the fingerprint of a host key.
 		address, bastions, _ := strings.Cut(mark, " ")
-		if i == 0 || strings.Contains(address, ":") && !strings.HasPrefix(address, "SHA256:") {
+		looksLikeAddress := strings.Contains(address, ":") && !strings.HasPrefix(address, "SHA256:")
+		if i == 0 || looksLikeAddress {
 			ids = append(ids, IDOf(address, bastions))
 		}
 	}
@@ -187,33 +202,50 @@ func Marked(marks []string) (ids []ID) {
 // MaxHosts is how many hosts one roll may work on.
 const MaxHosts = 1000
 
-// Find returns the machines that a cluster's config means by "host" or "host@cluster". A name of the cluster's own hides all others.
-// Each machine is returned once, under the name that the cluster has for it, if it has one. The core of another cluster is found
-// only as "core@cluster".
-func (x *Index) Find(from, typed string) (found []Name) {
-	node, cluster, qualified := strings.Cut(typed, "@")
+// Find returns the machines that the config of the cluster from means by typed, which is "host" or "host@cluster". If that cluster has a
+// node of this name itself, only that node is returned. Otherwise each machine is returned once, under the name that from has for it, if
+// there is one. The core of another cluster is found only as "core@cluster".
+func (x *Index) Find(from, typed string) (names []Name) {
+	node, typedCluster, isQualified := strings.Cut(typed, "@")
+	isBareCore := node == "core" && !isQualified
+
 	var ids []ID
-	for _, name := range slices.Sorted(maps.Keys(x.listings)) {
-		for _, one := range x.listings[name] {
-			switch {
-			case one.Node != node, qualified && name != cluster:
-			case name == from:
-				return []Name{one.Name}
-			case (qualified || node != "core") && !slices.Contains(ids, one.ID):
-				ids = append(ids, one.ID)
-				own := slices.IndexFunc(x.names[one.ID], func(other Name) bool { return other.Cluster == from })
-				if own >= 0 {
-					one.Name = x.names[one.ID][own]
-				}
-				found = append(found, one.Name)
+	for _, cluster := range slices.Sorted(maps.Keys(x.listings)) {
+		if isQualified && cluster != typedCluster {
+			continue
+		}
+
+		for _, listing := range x.listings[cluster] {
+			if listing.Node != node {
+				continue
+			}
+			if cluster == from {
+				return []Name{listing.Name}
+			}
+			if !isBareCore && !slices.Contains(ids, listing.ID) {
+				ids = append(ids, listing.ID)
+				names = append(names, x.nameIn(from, listing))
 			}
 		}
 	}
 
-	return found
+	return names
+}
+
+// nameIn returns the name that a cluster has for the machine of a listing. If the cluster has none, it returns the listing's name.
+func (x *Index) nameIn(cluster string, listing Listing) Name {
+	for _, name := range x.names[listing.ID] {
+		if name.Cluster == cluster {
+			return name
+		}
+	}
+	return listing.Name
 }
 
 // ShareMark reports whether two lists of marks may stand for one cluster: they have an address or a host key in common, or one is empty.
 func ShareMark(a, b []string) bool {
-	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(mark string) bool { return slices.Contains(b, mark) })
+	if len(a) == 0 || len(b) == 0 {
+		return true
+	}
+	return slices.ContainsFunc(a, func(mark string) bool { return slices.Contains(b, mark) })
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Offer has the updates that one reading was the first to find on a machine. A version is written "NAME VERSION".
+// Offer contains the updates that one reading was the first to find on a machine. A version is written "NAME VERSION".
 type Offer struct {
 	Since    time.Time `json:"since"`
 	Versions []string  `json:"versions"`
@@ -14,23 +14,30 @@ type Offer struct {
 // Offers says since when apt has offered each update that waits on a machine, the oldest first.
 type Offers []Offer
 
-// After returns the offers after a reading that has found some versions. A version that was gone in between begins anew.
-func (all Offers) After(versions []string, at time.Time) (next Offers) {
+// After returns the offers after a reading that began at the time at, and found the given versions. A version keeps the date of its
+// earlier offer, unless that date is implausible. All other versions get the date at, also one that was gone in between.
+func (offers Offers) After(versions []string, at time.Time) (next Offers) {
 	undated := map[string]bool{}
 	for _, version := range versions {
 		undated[version] = true
 	}
 
-	for _, offer := range append(slices.Clip(all), Offer{Since: at, Versions: versions}) {
-		var still []string
+	// The new offer comes last, and so takes the versions that no earlier offer has dated.
+	newOffer := Offer{Since: at, Versions: versions}
+	for _, offer := range append(slices.Clip(offers), newOffer) {
+		if !IsPlausible(offer.Since, at) {
+			continue
+		}
+
+		var stillOffered []string
 		for _, version := range offer.Versions {
-			if undated[version] && IsPlausible(offer.Since, at) {
-				still = append(still, version)
+			if undated[version] {
+				stillOffered = append(stillOffered, version)
 				delete(undated, version)
 			}
 		}
-		if len(still) > 0 {
-			next = append(next, Offer{Since: offer.Since, Versions: still})
+		if len(stillOffered) > 0 {
+			next = append(next, Offer{Since: offer.Since, Versions: stillOffered})
 		}
 	}
 
@@ -38,8 +45,8 @@ func (all Offers) After(versions []string, at time.Time) (next Offers) {
 }
 
 // Versions returns all versions that wait.
-func (all Offers) Versions() (versions []string) {
-	for _, offer := range all {
+func (offers Offers) Versions() (versions []string) {
+	for _, offer := range offers {
 		versions = append(versions, offer.Versions...)
 	}
 	return versions

@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// Pinning is what came of the last attempt to make a host's apt pins follow the held versions. A version is written "NAME VERSION".
+// Pinning is the result of the last attempt to make a host's apt pins follow the held versions. A version is written "NAME VERSION".
 type Pinning struct {
 	At time.Time `json:"at,omitzero"`
-	// Holds has a key for each hold that the attempt was for. Run is the run whose end was about to record those, or "".
+	// Holds contains a key for each hold that the attempt was for. Run is the run whose end was about to record those holds, or "".
 	Holds []string `json:"holds,omitempty"`
 	Run   string   `json:"run,omitempty"`
 	// Silent is true if the host gave no answer. The fields below are then those of the attempt before.
 	Silent bool `json:"silent,omitempty"`
-	// OnlyAdded is true if no pin could be lifted, because a run was at work.
+	// OnlyAdded is true if no pin could be lifted, because a run was working on the host.
 	OnlyAdded bool `json:"only_added,omitempty"`
-	// Versions has the pins as the audit log knows them, and Stamp is the host's State.PinStamp with those.
+	// Versions contains the pins as the audit log knows them, and Stamp is the host's State.PinStamp with those pins.
 	Versions []string `json:"versions,omitempty"`
 	Stamp    string   `json:"stamp,omitempty"`
 	// Has lists the held versions that are installed, or in whose place the host has one between the good and the bad version.
@@ -23,7 +23,7 @@ type Pinning struct {
 	Leak Leak     `json:"leak,omitzero"`
 }
 
-// Leak says that apt on a host would install versions which alsbot wants pinned out.
+// Leak says that apt on a host would install versions which alsbot's pins should keep out.
 type Leak struct {
 	Versions []string  `json:"versions,omitempty"`
 	Since    time.Time `json:"since,omitzero"`
@@ -42,55 +42,79 @@ func (l Leak) Shown(host string) ShownItem {
 	return ShownItem{Node: host, Kind: LeakingPin, Since: l.Since, Subjects: l.Versions, Leak: l}
 }
 
-// SeePins records the pins and the stamp of a reading that began at a time, unless the pins were set since.
+// SeePins records the pins and the stamp that a reading found, unless alsbot set the pins at or after began, the start of the reading.
 func (s *State) SeePins(versions []string, stamp string, began, now time.Time) {
 	if IsNewer(s.Pinning.At, began, now) || s.Pinning.At.Equal(began) {
 		return
 	}
+
 	if !slices.Equal(s.Pins, versions) {
 		s.Pins = versions
 	}
 	s.PinStamp = stamp
 }
 
-// Keeps reports whether the machine still has the old packages that a run has kept.
+// Keeps reports whether the machine still has the old packages that a run kept for its undo.
 func (s State) Keeps(run string) bool {
 	return slices.ContainsFunc(s.Kept, func(set KeptSet) bool { return set.Run == run })
 }
 
-// Spread is a host in service that has versions with which another host has failed, and that can go back.
+// Spread is a host in service that has versions with which another host failed, and on which an undo is possible.
 type Spread struct {
 	Host string
-	// Lost has the services that the other host has lost. Way is the way back if this host fails too.
+	// Lost contains the services that the other host lost. Rollback is the plan for the case that this host fails too.
 	Lost     []string
 	Rollback RollbackPlan
 }
 
-// SpreadOf returns the hosts of a cluster that have some of a victim's suspect versions too.
-func (c Cluster) SpreadOf(cluster string, hosts []string, item ClusterItem) (all []Spread) {
-	if item.IsAboutOldCode() && item.Blame.From == "" { // No run has kept what another installer has replaced.
+// SpreadOf returns those of a cluster's hosts that also have some of the suspect versions of an item. It leaves out the hosts that are
+// out of service, or that no longer keep the old packages.
+func (c Cluster) SpreadOf(cluster string, hosts []string, item ClusterItem) (spreads []Spread) {
+	// If another installer brought the versions, no run kept the old packages.
+	if item.IsAboutOldCode() && item.Blame.From == "" {
 		return nil
 	}
 
 	for _, host := range hosts {
-		s := c[host]
-		has := slices.DeleteFunc(slices.Clone(s.Pinning.Has), func(version string) bool { return !slices.Contains(item.Subjects, version) })
-		if len(has) == 0 || s.Left.IsOut() || !s.Keeps(item.InstalledBy()) {
+		state := c[host]
+		if state.Left.IsOut() || !state.Keeps(item.InstalledBy()) {
 			continue
 		}
 
-		// The likeliest culprits go back first, unless their undo on the victim was in vain.
-		names := PackagesOf(has)
-		innocent := PackagesOf(item.Blame.Unproven)
-		for _, likely := range [][]string{item.Blame.Owners, item.Blame.Loaded, item.Blame.Kept} {
-			isUnlikely := func(name string) bool { return !slices.Contains(likely, name) || slices.Contains(innocent, name) }
-			if some := slices.DeleteFunc(slices.Clone(names), isUnlikely); len(some) > 0 {
-				all = append(all, Spread{Host: host, Lost: item.Blame.Lost,
-					Rollback: RollbackPlan{Cluster: cluster, Nodes: []string{host}, Run: item.InstalledBy(), Versions: has, CanUndo: true, Packages: some}})
-				break
+		var versions []string
+		for _, version := range state.Pinning.Has {
+			if slices.Contains(item.Subjects, version) {
+				versions = append(versions, version)
 			}
 		}
+
+		packages := item.Blame.likeliestCauses(PackagesOf(versions))
+		if len(packages) == 0 {
+			continue
+		}
+
+		rollback := RollbackPlan{Cluster: cluster, Nodes: []string{host}, Run: item.InstalledBy(), Versions: versions,
+			CanUndo: true, Packages: packages}
+		spreads = append(spreads, Spread{Host: host, Lost: item.Blame.Lost, Rollback: rollback})
 	}
 
-	return all
+	return spreads
+}
+
+// likeliestCauses returns those of the packages that should go back first: the owners of the lost services, or else the packages that
+// those services load, or else any kept package. It skips the packages whose undo on the failed host didn't help.
+func (b Blame) likeliestCauses(packages []string) []string {
+	innocent := PackagesOf(b.Unproven)
+	for _, candidates := range [][]string{b.Owners, b.Loaded, b.Kept} {
+		var causes []string
+		for _, name := range packages {
+			if slices.Contains(candidates, name) && !slices.Contains(innocent, name) {
+				causes = append(causes, name)
+			}
+		}
+		if len(causes) > 0 {
+			return causes
+		}
+	}
+	return nil
 }

@@ -14,20 +14,20 @@ const (
 	ByPerson Remedy = "person" // alsbot only reports all of it.
 )
 
-// Processes is what a reading has seen of a machine's processes.
+// Processes is what a reading found of a machine's processes.
 type Processes struct {
-	// OldModules has the services that may still run the modules which the reading's run has replaced.
+	// OldModules contains the services that may still run the modules which the reading's run replaced.
 	OldModules []string
-	// ModuleSources has the source packages of those modules, by service.
+	// ModuleSources contains the source packages of those modules, by service.
 	ModuleSources map[string][]string
-	Old           []string // Old has the services and processes that run old code.
+	Old           []string // Old contains the services and processes that run old code.
 	Remedy        Remedy
 	Partial       bool // Partial is true if some processes couldn't be read.
-	// Lacks has the versions of failed restarts that the machine doesn't have.
+	// Lacks contains the versions with which a restart failed in the cluster, and that this machine doesn't have.
 	Lacks []string `json:",omitempty"`
 }
 
-// ProcessReading has the old code that a machine was last seen to run.
+// ProcessReading contains the old code that a machine was last seen to run.
 type ProcessReading struct {
 	Since  time.Time `json:"since,omitzero"`
 	Old    []string  `json:"old,omitempty"`
@@ -37,7 +37,8 @@ type ProcessReading struct {
 	Unknown string `json:"unknown,omitempty"`
 }
 
-// SeeProcesses records which services a reading that began at a time has found on old code. unknown says why it is partial.
+// SeeProcesses records the old code that a reading found, which began at the time at. unknown says why the reading is partial, or is "".
+// A partial reading without old code leaves the earlier old code in the record.
 func (s *State) SeeProcesses(seen Processes, unknown string, at time.Time) {
 	switch {
 	case len(seen.Old) > 0:

@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// RebootNeed is what a machine has said about its need for a reboot.
+// RebootNeed is what a machine answered about its need for a reboot.
 type RebootNeed struct {
-	// If neither is true, the machine couldn't tell.
+	// If neither is true, the need is unknown.
 	Needed, NotNeeded bool
-	// Reason has the packages that need the reboot, or one entry such as "kernel 6.1.0-18-amd64". It may be empty.
+	// Reason contains the packages that need the reboot, or one entry such as "kernel 6.1.0-18-amd64". It may be empty.
 	Reason []string
 	BootID string // BootID is "" if it wasn't read.
-	// Blockers is as in Item. Most readings don't look for any, so an empty list changes nothing.
+	// Blockers is as in Item. Most readings don't check for blockers, so an empty list changes nothing.
 	Blockers []string
-	// Rebooted is true if the run that reads has just rebooted the machine.
+	// Rebooted is true if the run that made the reading just rebooted the machine.
 	Rebooted bool
-	// Repeated is true if that run has rebooted the machine for this very reason.
+	// Repeated is true if that run rebooted the machine for this very reason.
 	Repeated bool
 }
 
@@ -33,15 +33,15 @@ type Need string
 // The values of Need.
 const (
 	Needed    Need = "yes"
-	Undecided Need = "unknown" // The machine couldn't tell.
+	Undecided Need = "unknown" // The machine couldn't determine its need.
 )
 
-// RebootReading is what a machine has said last about a reboot. The fields without a comment are those of Item.
+// RebootReading is what a machine last answered about a reboot. The fields without a comment are those of Item.
 type RebootReading struct {
 	// At is when the reading began. The machine's processes are read together with it.
 	At   time.Time `json:"at,omitzero"`
 	Need Need      `json:"need,omitempty"`
-	// Reason stays after a reboot until the next reading, which then shows whether the reboot has helped.
+	// Reason stays after a reboot until the next reading, which then shows whether the reboot helped.
 	Reason []string `json:"reason,omitempty"`
 
 	Since    time.Time `json:"since,omitzero"`
@@ -53,20 +53,24 @@ type RebootReading struct {
 	Pending  bool      `json:"owed,omitempty"`
 }
 
+// item returns the open item about the needed reboot.
 func (r RebootReading) item() Item {
 	return Item{Kind: NeedsReboot, Since: r.Since, Subjects: r.Reason, BootID: r.BootID, Futile: r.Futile, Blockers: r.Blockers,
 		Run: r.Run, Command: r.Command, Pending: r.Pending}
 }
 
-// SeeReboot records what a reading that began at a time says about the need for a reboot.
+// SeeReboot records what a reading, which began at the time at, says about the need for a reboot.
 func (s *State) SeeReboot(seen RebootNeed, at time.Time) { s.Reboot = s.Reboot.after(seen, at) }
 
+// after returns what is known about the need for a reboot after a new reading, which began at the time at. A new boot ID drops what was
+// known before. The need is marked as futile if a reboot didn't remove its reason.
 func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 	if seen.NotNeeded {
 		return RebootReading{At: at}
 	}
 
-	newBoot := r.BootID != "" && seen.BootID != "" && r.BootID != seen.BootID
+	areBootsKnown := r.BootID != "" && seen.BootID != ""
+	newBoot := areBootsKnown && r.BootID != seen.BootID
 	next := r
 	if newBoot {
 		next = RebootReading{}
@@ -78,10 +82,14 @@ func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 		return next
 	}
 
-	// The same packages may need another reboot after their next update. A kernel has its version in its name.
-	hadReboot := r.Futile || seen.Rebooted || (newBoot && IsKernel(seen.Reason))
-	next.Futile = seen.Repeated || (hadReboot && slices.Equal(r.Reason, seen.Reason))
+	// After a reboot that alsbot didn't order, only a kernel counts as the same reason, because its name contains its version.
+	// The same packages may need another reboot after their next update.
+	bootMissedKernel := newBoot && IsKernel(seen.Reason)
+	hadReboot := r.Futile || seen.Rebooted || bootMissedKernel
+	rebootDidNotHelp := hadReboot && slices.Equal(r.Reason, seen.Reason)
+	next.Futile = seen.Repeated || rebootDidNotHelp
 	next.Pending = next.Pending && !next.Futile
+
 	next.Need = Needed
 	next.Since = cmp.Or(next.Since, at)
 	next.Reason = seen.Reason
@@ -93,12 +101,13 @@ func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 	return next
 }
 
-// LeaveReboot records that a run has left the machine in need of a reboot. The reason of the last reading stays.
+// LeaveReboot records that a run left the machine in need of a reboot, as the item due says. The reason from the last reading stays,
+// unless a reboot already failed to remove it.
 func (s *State) LeaveReboot(due Item) {
-	was := s.Reboot
-	s.Reboot = RebootReading{At: cmp.Or(was.At, due.Since), Need: Needed, Since: cmp.Or(was.Since, due.Since), BootID: due.BootID,
+	before := s.Reboot
+	s.Reboot = RebootReading{At: cmp.Or(before.At, due.Since), Need: Needed, Since: cmp.Or(before.Since, due.Since), BootID: due.BootID,
 		Run: due.Run, Command: due.Command, Pending: due.Pending}
-	if was.Need == Needed && !was.Futile {
-		s.Reboot.Reason = was.Reason
+	if before.Need == Needed && !before.Futile {
+		s.Reboot.Reason = before.Reason
 	}
 }

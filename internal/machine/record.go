@@ -1,9 +1,9 @@
 // Package machine says what a machine is, and what it still needs. A machine may have several names in the config, and has one
-// State, with what runs have left there and what readings have seen. State.Record derives the open items from that.
-// The package is pure: package machinestore keeps the states.
+// State, with what runs left there and what readings found. State.Record derives the open items from that state.
+// The package is pure: package machinestore stores the states.
 //
-// Items makes a cluster's open items from its present nodes and their states, to which the changelogs have been applied. An item whose
-// run is still open is work in progress, and plans ignore it. Package failedhost derives the way back from a victim's items.
+// Cluster.Items makes a cluster's open items from its present nodes and their states, to which the changelogs were applied. An item whose
+// run is still open is work in progress, and plans ignore it. Package failedhost derives the rollback plan from a failed host's items.
 package machine
 
 import (
@@ -29,12 +29,12 @@ type Kind string
 const (
 	Drained       Kind = "drained"    // The machine is out of service until the undrain steps have succeeded.
 	Unfinished    Kind = "unfinished" // A change began on the machine, and didn't end with a healthy machine.
-	FailedService Kind = "service"    // A lasting service that alsbot has seen running has failed.
-	LeftOut       Kind = "left_out"   // A rolling procedure has passed the machine over.
-	LeakingPin    Kind = "pin"        // apt would install a version that alsbot wants pinned out.
-	Suspect       Kind = "suspect"    // The machine has failed after it got some versions or patches. This is an item of its cluster.
+	FailedService Kind = "service"    // A lasting service failed that alsbot saw running before.
+	LeftOut       Kind = "left_out"   // A rolling procedure skipped the machine.
+	LeakingPin    Kind = "pin"        // apt would install a version that alsbot's pins should keep out.
+	Suspect       Kind = "suspect"    // The machine failed after it got some versions or patches. This is an item of its cluster.
 	NeedsReboot   Kind = "reboot"
-	OldCode       Kind = "old_code" // Services or ALS roles run code that an update has replaced.
+	OldCode       Kind = "old_code" // Services or ALS roles run code that an update replaced.
 	Updates       Kind = "updates"  // Security updates are waiting.
 )
 
@@ -46,23 +46,23 @@ type Item struct {
 	Kind  Kind      `json:"kind"`
 	Since time.Time `json:"since"`
 	// Run is the last run that left the item open, and Command is what that run did, without its cluster, time and reason.
-	// Both are empty if a reading has found the item. While that run is open, it is still at work on the machine.
+	// Both are empty if a reading found the item. While that run is open, it is still working on the machine.
 	Run     string `json:"run,omitempty"`
 	Command string `json:"command,omitempty"`
 	// Procedure is the name of the procedure that Command runs, or "" for one of alsbot's own commands.
 	Procedure string `json:"procedure,omitempty"`
 	// OfRepair is true if the run was to put back what an automatic undo had taken off.
 	OfRepair bool `json:"of_repair,omitempty"`
-	// CatchUp is the command with which that procedure has last gone well on other hosts, if this machine has missed that.
+	// CatchUp is the command with which that procedure last succeeded on other hosts, if this machine missed that run.
 	CatchUp string `json:"catch_up,omitempty"`
 	// Pending is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.
 	Pending bool `json:"owed,omitempty"`
 	// WasUnhealthy is true if the machine was already unhealthy when it was drained, so somebody else may have taken it out.
 	WasUnhealthy bool `json:"was_unwell,omitempty"`
-	// Subjects has the packages, services or roles that the item is about. A container has the suffix ".container", and a
+	// Subjects contains the packages, services or roles that the item is about. A container has the suffix ".container", and a
 	// site ".site".
 	Subjects []string `json:"subjects,omitempty"`
-	// Status is the status of HTTP with which all failed sites answer, or 0.
+	// Status is the HTTP status with which all failed sites answer, or 0.
 	Status int `json:"status,omitempty"`
 	// Looping is true if the failed services all keep restarting.
 	Looping bool `json:"looping,omitempty"`
@@ -70,11 +70,11 @@ type Item struct {
 	ALS *ALS `json:"als,omitempty"`
 	// BootID is the boot ID with which the machine needed its reboot, if that is known.
 	BootID string `json:"boot_id,omitempty"`
-	// Futile is true if a reboot didn't help: the machine still needs one. alsbot orders no other for the same Subjects.
+	// Futile is true if a reboot didn't help: the machine still needs one. alsbot orders no further reboot for the same Subjects.
 	Futile bool `json:"futile,omitempty"`
-	// Blockers has the services and mounts for whose sake `os patch` has left the reboot out: they wouldn't have come back.
+	// Blockers contains the services and mounts because of which `os patch` left the reboot out: they wouldn't have come back.
 	Blockers []string `json:"blockers,omitempty"`
-	// Unread is true if the machine only may lack security updates: Run has left it out, and nothing has read its updates since.
+	// Unread is true if it isn't certain that the machine lacks security updates: Run left it out, and nothing read its updates since.
 	Unread bool `json:"unread,omitempty"`
 	// Unchecked is true if an update is suspect only because its run ended before the machine had passed.
 	Unchecked bool `json:"unchecked,omitempty"`
@@ -84,10 +84,10 @@ type Item struct {
 
 // Record is what a machine still needs. A machine without open items has the zero Record.
 type Record struct {
-	// Items has the most urgent item first. Each command or procedure that is unfinished has its own item, and so has each
-	// run that left ALS roles, and each cluster that has drained the machine. The other kinds occur once.
+	// Items is sorted with the most urgent item first. Each unfinished command or procedure has its own item, and so has each run that
+	// left ALS roles, and each cluster that drained the machine. The other kinds occur once.
 	Items []Item `json:"items,omitempty"`
-	// Fixes has the clocks of the security fixes that don't run yet, the oldest first.
+	// Fixes contains the clocks of the security fixes that don't run yet, the oldest first.
 	Fixes []Fix `json:"fixes,omitempty"`
 	// Baseline is what the machine ran before a change that is unfinished. It ends when the machine passes a turn's checks, when a
 	// person accepts the machine as it is, or with the last unfinished change.
@@ -122,6 +122,7 @@ func (r *Record) Open(item Item) {
 			return
 		}
 	}
+
 	r.Items = append(r.Items, item)
 	slices.SortStableFunc(r.Items, func(a, b Item) int { return slices.Index(Kinds, a.Kind) - slices.Index(Kinds, b.Kind) })
 }
@@ -131,15 +132,15 @@ func (r *Record) Close(kind Kind) {
 	r.CloseIf(func(item Item) bool { return item.Kind == kind })
 }
 
-// CloseIf removes the items for which over is true.
-func (r *Record) CloseIf(over func(Item) bool) {
-	r.Items = slices.DeleteFunc(slices.Clone(r.Items), over)
+// CloseIf removes the items for which isOver is true. The record's baseline ends with its last unfinished change.
+func (r *Record) CloseIf(isOver func(Item) bool) {
+	r.Items = slices.DeleteFunc(slices.Clone(r.Items), isOver)
 	if !r.Has(Unfinished) {
 		r.Baseline = nil
 	}
 }
 
-// SeeReboot changes the record as State.SeeReboot changes its source. A plan uses it for a reading that isn't stored yet.
+// SeeReboot changes the record as State.SeeReboot changes the state behind it. A plan uses this for a reading that isn't stored yet.
 func (r *Record) SeeReboot(seen RebootNeed, at time.Time) {
 	r.reboot = r.reboot.after(seen, at)
 	r.Close(NeedsReboot)
@@ -148,12 +149,12 @@ func (r *Record) SeeReboot(seen RebootNeed, at time.Time) {
 	}
 }
 
-// ClusterItem is an unfinished change that belongs to a whole cluster, such as a restore that has failed, or a suspect update.
+// ClusterItem is an unfinished change that belongs to a whole cluster, such as a failed restore, or a suspect update.
 type ClusterItem struct {
 	Item
-	// FailedHost is the node that has failed with a suspect update. The item stays if that node leaves the cluster.
+	// FailedHost is the node that failed with a suspect update. The item stays if that node leaves the cluster.
 	FailedHost string `json:"victim,omitempty"`
-	// Machine is set while the victim has no name in the config. The item follows that machine if it returns.
+	// Machine is set while the failed host has no name in the config. The item follows that machine if it returns.
 	Machine ID    `json:"machine,omitempty"`
 	Blame   Blame `json:"blame,omitzero"`
 	// Operation, Target and Source say which later success ends the item. Target is "" for the whole cluster, and Source
@@ -161,16 +162,19 @@ type ClusterItem struct {
 	Operation string `json:"operation"`
 	Target    string `json:"target,omitempty"`
 	Source    string `json:"source,omitempty"`
-	// Expires is when screens stop showing the item. It still keeps retention away from the backups that its run needs.
+	// Expires is when screens stop showing the item. Even then, the item keeps retention away from the backups that its run needs.
 	Expires time.Time `json:"expires,omitzero"`
 }
 
-// replaces reports whether an item takes the place of an older one.
+// replaces reports whether an item takes the place of an older one in a record. Most kinds occur once. ALS roles and drains have an item
+// for each run, and unfinished or skipped work has an item for each command or procedure.
 func (item Item) replaces(old Item) bool {
+	isAboutRoles := item.ALS != nil
+	wasAboutRoles := old.ALS != nil
 	switch {
-	case item.Kind != old.Kind, (item.ALS == nil) != (old.ALS == nil):
+	case item.Kind != old.Kind, isAboutRoles != wasAboutRoles:
 		return false
-	case item.ALS != nil:
+	case isAboutRoles:
 		return item.Run == old.Run && item.ALS.Node == old.ALS.Node
 	case item.Kind == Drained:
 		return item.Run == old.Run
@@ -181,7 +185,7 @@ func (item Item) replaces(old Item) bool {
 	return true
 }
 
-// IsOfProcedure reports whether a procedure has left the item, with whichever arguments.
+// IsOfProcedure reports whether the named procedure left the item, with whichever arguments.
 func (item Item) IsOfProcedure(name string) bool { return name != "" && item.Procedure == name }
 
 // IsOldService reports whether an item is about old code in the services of the operating system, and not in ALS roles.

@@ -9,37 +9,37 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// maxLasting is how many lasting services are remembered of a host. The instances of a template may come and go for ever.
+// maxLasting is how many lasting services are remembered of a host. The instances of a template may come and go forever.
 const maxLasting = 500
 
 // ServiceReading is what alsbot knows of a host's services, containers and sites between rolls. It changes only if they do, so it
 // has no time of reading.
 type ServiceReading struct {
-	// Lasting has the lasting services that alsbot has seen running.
+	// Lasting contains the lasting services that alsbot saw running.
 	Lasting []string `json:"lasting,omitempty"`
-	// Failed has those of them that have failed, and Since is when alsbot first saw one so.
+	// Failed contains those of them that failed, and Since is when alsbot first saw one of these failures.
 	Failed []string  `json:"failed,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
-	// Restarts says how often systemd or Docker had restarted each of them when it last ran steadily. It is complete only if
-	// CountsServices, because release 1.3.0 didn't count. Looping has those of Failed that keep restarting.
+	// Restarts says how often systemd or Docker had restarted each service when it last ran steadily. It is complete only if
+	// CountsServices is true, because release 1.3.0 didn't count. Looping contains those of Failed that keep restarting.
 	Restarts       map[string]int `json:"restarts,omitempty"`
 	CountsServices bool           `json:"counts_services,omitempty"`
 	Looping        []string       `json:"looping,omitempty"`
-	// Restless says since when some services are known to restart by themselves and to go on, as a worker may after each job.
-	// Their restarts are no failure, unless the host says that they have crashed.
+	// Restless says since when some services are known to restart by themselves and keep working, as a worker may after each job.
+	// Their restarts are no failure, unless the host says that they crashed.
 	Restless map[string]time.Time `json:"restless,omitempty"`
-	// Periodic has the services that have exited cleanly, or whose loop has ended without a roll. If the host doesn't say how they
+	// Periodic contains the services that exited cleanly, or whose loop of restarts ended without a roll. If the host doesn't say how they
 	// exit, their next loop counts as a worker's busy period.
 	Periodic []string `json:"periodic,omitempty"`
-	// Faults has the last time in which each service had failed, or was restarting by itself.
+	// Faults contains the last period in which each service had failed, or was restarting by itself.
 	Faults map[string]Fault `json:"faults,omitempty"`
-	// Sites has the requests that alsbot has seen working, each with its last answer.
+	// Sites contains the requests that alsbot saw working, each with its last answer.
 	Sites baseline.Sites `json:"sites,omitempty"`
 	// Boots is about the services that a reboot may lose.
 	Boots Boots `json:"boots,omitzero"`
 }
 
-// loopingRestarts is how many restarts make a loop, if no reading in between has seen the service run steadily.
+// loopingRestarts is how many restarts make a loop, if no reading in between saw the service run steadily.
 const loopingRestarts = 2
 
 // longestBusyPeriod is how long a periodic service may restart without a rest.
@@ -48,12 +48,15 @@ const longestBusyPeriod = 24 * time.Hour
 // uncounted stands in Restarts for a service whose restarts so far don't count. It is more than any real count.
 const uncounted = 1 << 30
 
-// After returns the reading after a look at all services, which began at a time.
+// After returns the reading after an observation of all services, which began at the time at.
 func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReading {
 	sites := r.sitesAfter(seen)
 	seen = withSites(seen, sites)
-	next := ServiceReading{Lasting: r.Lasting, CountsServices: true, Faults: r.Faults, Sites: sites}.withRunning(seen.Running)
-	next.Lasting = slices.DeleteFunc(next.Lasting, func(name string) bool { return baseline.IsSite(name) && len(sites.Named(name)) == 0 })
+
+	next := ServiceReading{Lasting: r.Lasting, CountsServices: true, Faults: r.Faults, Sites: sites}
+	next = next.withRunning(seen.Running)
+	isForgottenSite := func(name string) bool { return baseline.IsSite(name) && len(sites.Named(name)) == 0 }
+	next.Lasting = slices.DeleteFunc(next.Lasting, isForgottenSite)
 	next.Restless = r.restlessAfter(seen, at)
 	next.Boots = r.Boots.after(seen)
 	if seen.HasContainers {
@@ -62,41 +65,13 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 
 	troubled := map[string]trouble{}
 	for _, name := range next.Lasting {
-		isWorker := seen.Exits[name] == baseline.Clean
-		isStarting := slices.Contains(seen.Starting, name) && !isWorker
-		isUnknown := seen.DockerIsBusy && baseline.IsContainer(name)
-		staysFailed := slices.Contains(r.Failed, name) && (isStarting || isUnknown)
-		restlessSince, isRestless := next.Restless[name]
-		mayBeBusy := seen.Exits[name] != baseline.Crashed && (isRestless || r.isInBusyPeriod(name, at))
 		if r.isPeriodic(name, seen) {
 			next.Periodic = append(next.Periodic, name)
 		}
-
-		loops := isStarting && r.hasRestartedOften(name, seen)
-		switch {
-		case slices.Contains(seen.Failed, name), staysFailed, loops && !mayBeBusy:
-			next.Failed = append(next.Failed, name)
-			next.Since = cmp.Or(r.Since, at)
-			troubled[name] = trouble{first: at}
-			if slices.Contains(r.Failed, name) { // Release 1.3.0 has kept no faults.
-				troubled[name] = trouble{first: r.Since}
-			}
-		case loops, !isWorker && seen.Restarts[name] >= max(loopingRestarts, r.Restarts[name]+1):
-			troubled[name] = trouble{first: cmp.Or(restlessSince, r.firstSeen(at)), isOver: !loops}
+		if t, isTroubled := next.judgeService(r, name, seen, at); isTroubled {
+			troubled[name] = t
 		}
-
-		if loops && !mayBeBusy || isUnknown && slices.Contains(r.Looping, name) {
-			next.Looping = append(next.Looping, name)
-		}
-
-		count := seen.Restarts[name]
-		if baseline.IsContainer(name) && !seen.HasContainers {
-			count = r.Restarts[name]
-		} else if isStarting {
-			count = min(count, r.Restarts[name])
-		}
-
-		if count > 0 {
+		if count := r.steadyRestarts(name, seen); count > 0 {
 			next.Restarts = with(next.Restarts, name, count)
 		}
 	}
@@ -105,22 +80,81 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 	return next
 }
 
-// isPeriodic reports whether a service belongs to Periodic after a look.
+// judgeService adds a lasting service to r.Failed and r.Looping if the observation seen shows that it belongs there. before is the
+// previous reading. If the service failed or restarted suspiciously often, judgeService returns that trouble and true.
+func (r *ServiceReading) judgeService(before ServiceReading, name string, seen baseline.Services, at time.Time) (trouble, bool) {
+	isStarting := isStartingUp(name, seen)
+	isUnknown := seen.DockerIsBusy && baseline.IsContainer(name)
+
+	// A loop of restarts is no failure for a service that is known to restart while it works, unless the service crashes.
+	restlessSince, isRestless := r.Restless[name]
+	restartsWhileWorking := isRestless || before.isInBusyPeriod(name, at)
+	mayBeBusy := restartsWhileWorking && seen.Exits[name] != baseline.Crashed
+	loops := isStarting && before.hasRestartedOften(name, seen)
+	isFailedLoop := loops && !mayBeBusy
+
+	staysLooping := isUnknown && slices.Contains(before.Looping, name)
+	if isFailedLoop || staysLooping {
+		r.Looping = append(r.Looping, name)
+	}
+
+	wasFailed := slices.Contains(before.Failed, name)
+	staysFailed := wasFailed && (isStarting || isUnknown)
+	if slices.Contains(seen.Failed, name) || staysFailed || isFailedLoop {
+		r.Failed = append(r.Failed, name)
+		r.Since = cmp.Or(before.Since, at)
+		if wasFailed { // Release 1.3.0 stored no faults, so only Since says when the failure began.
+			return trouble{first: before.Since}, true
+		}
+		return trouble{first: at}, true
+	}
+
+	isWorker := seen.Exits[name] == baseline.Clean
+	restartedAgain := !isWorker && seen.Restarts[name] >= max(loopingRestarts, before.Restarts[name]+1)
+	if loops || restartedAgain {
+		return trouble{first: cmp.Or(restlessSince, before.firstSeen(at)), isOver: !loops}, true
+	}
+	return trouble{}, false
+}
+
+// isStartingUp reports whether an observation shows a service as starting. A worker that exits cleanly after each job doesn't count.
+func isStartingUp(name string, seen baseline.Services) bool {
+	isWorker := seen.Exits[name] == baseline.Clean
+	return slices.Contains(seen.Starting, name) && !isWorker
+}
+
+// steadyRestarts returns the count of restarts to store for a service after the observation seen: the count at which it last ran steadily.
+func (r ServiceReading) steadyRestarts(name string, seen baseline.Services) int {
+	switch {
+	case baseline.IsContainer(name) && !seen.HasContainers: // Docker didn't list its containers.
+		return r.Restarts[name]
+	case isStartingUp(name, seen):
+		return min(seen.Restarts[name], r.Restarts[name])
+	}
+	return seen.Restarts[name]
+}
+
+// isPeriodic reports whether a service belongs to Periodic after an observation. If the host says how the service exits, that decides.
 func (r ServiceReading) isPeriodic(name string, seen baseline.Services) bool {
 	if exits := seen.Exits[name]; exits != "" {
 		return exits == baseline.Clean
 	}
-	// A turn that has ended a loop has removed the service from Failed.
-	hasComeToRest := slices.Contains(r.Looping, name) && slices.Contains(r.Failed, name) && slices.Contains(seen.Running, name)
+
+	// Only a loop that ended by itself counts. A turn that ended the loop would have removed the service from Failed.
+	wasInFailedLoop := slices.Contains(r.Looping, name) && slices.Contains(r.Failed, name)
+	hasComeToRest := wasInFailedLoop && slices.Contains(seen.Running, name)
 	return hasComeToRest || slices.Contains(r.Periodic, name)
 }
 
+// isInBusyPeriod reports whether the restarts of a periodic service can still be a worker's busy period at the time at. They can't once
+// they have lasted for longestBusyPeriod.
 func (r ServiceReading) isInBusyPeriod(name string, at time.Time) bool {
 	fault := r.Faults[name]
-	return slices.Contains(r.Periodic, name) && (!fault.Lasts() || at.Sub(fault.From) < longestBusyPeriod)
+	lastsTooLong := fault.Lasts() && at.Sub(fault.From) >= longestBusyPeriod
+	return slices.Contains(r.Periodic, name) && !lastsTooLong
 }
 
-// with sets a key of a map that may be nil. A reading has no empty maps, so that it equals its stored form.
+// with sets a key of a map that may be nil, and returns the map. A reading has no empty maps, so that it equals its stored form.
 func with[V any](m map[string]V, key string, value V) map[string]V {
 	if m == nil {
 		m = map[string]V{}
@@ -129,7 +163,8 @@ func with[V any](m map[string]V, key string, value V) map[string]V {
 	return m
 }
 
-// firstSeen returns from when restarts count that a reading at a time has found.
+// firstSeen returns the time from which the restarts count that a reading found at the time at. If the previous reading r didn't count
+// restarts, they may be very old.
 func (r ServiceReading) firstSeen(at time.Time) time.Time {
 	if !r.CountsServices {
 		return LongAgo
@@ -137,20 +172,29 @@ func (r ServiceReading) firstSeen(at time.Time) time.Time {
 	return at
 }
 
+// hasRestartedOften reports whether a service restarted at least loopingRestarts times since it last ran steadily.
 func (r ServiceReading) hasRestartedOften(name string, seen baseline.Services) bool {
 	return seen.Restarts[name] >= r.Restarts[name]+loopingRestarts
 }
 
-// restlessAfter adds the services that have restarted several times before alsbot knew them, or without being caught in a loop.
+// restlessAfter returns Restless after an observation. It adds the services that restarted several times before alsbot knew them, or that
+// restarted several times and still run. Containers never count.
 func (r ServiceReading) restlessAfter(seen baseline.Services, at time.Time) map[string]time.Time {
 	restless := maps.Clone(r.Restless)
 	for _, name := range slices.Sorted(maps.Keys(seen.Restarts)) {
-		_, isKnown := restless[name]
-		if isKnown || baseline.IsContainer(name) || !r.hasRestartedOften(name, seen) || len(restless) >= maxLasting {
+		if len(restless) >= maxLasting {
+			break
+		}
+		if _, isKnown := restless[name]; isKnown {
 			continue
 		}
+		if baseline.IsContainer(name) || !r.hasRestartedOften(name, seen) {
+			continue
+		}
+
 		isNew := !r.CountsServices || !slices.Contains(r.Lasting, name)
-		if isNew || slices.Contains(seen.Running, name) && !slices.Contains(r.Failed, name) {
+		keepsRunning := slices.Contains(seen.Running, name) && !slices.Contains(r.Failed, name)
+		if isNew || keepsRunning {
 			restless = with(restless, name, r.firstSeen(at))
 		}
 	}
@@ -158,26 +202,31 @@ func (r ServiceReading) restlessAfter(seen baseline.Services, at time.Time) map[
 	return restless
 }
 
-// seeContainers forgets the containers that were stopped or removed. It adds those that Docker restarts, because one in a loop may
-// never be seen running.
+// seeContainers removes from Lasting the containers that were stopped or removed. It adds those that Docker restarts, because a container
+// in a loop may never be seen running.
 func (r *ServiceReading) seeContainers(seen baseline.Services) {
 	present := slices.Concat(seen.Running, seen.Starting, seen.Failed)
-	r.Lasting = slices.DeleteFunc(r.Lasting, func(name string) bool { return baseline.IsContainer(name) && !slices.Contains(present, name) })
+	isGone := func(name string) bool { return baseline.IsContainer(name) && !slices.Contains(present, name) }
+	r.Lasting = slices.DeleteFunc(r.Lasting, isGone)
+
 	for _, name := range seen.Starting {
-		if baseline.IsContainer(name) && seen.Restarts[name] > 0 && !slices.Contains(r.Lasting, name) && len(r.Lasting) < maxLasting {
+		isRestartingContainer := baseline.IsContainer(name) && seen.Restarts[name] > 0
+		canAdd := !slices.Contains(r.Lasting, name) && len(r.Lasting) < maxLasting
+		if isRestartingContainer && canAdd {
 			r.Lasting = append(r.Lasting, name)
 		}
 	}
 }
 
-// AfterTurn returns the reading after the host has passed a turn with some services. A container that has ended in that turn is
-// forgotten, so that a reboot doesn't make it look as if it had died.
+// AfterTurn returns the reading after the host passed a turn with the given services running. A container that ended in that turn is
+// forgotten, so that it doesn't count as failed after a reboot.
 func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading {
 	next := r.withRunning(running)
 	next.Sites = r.sitesAfterTurn(running)
 	next.Boots = Boots{Missing: without(r.Boots.Missing, running)}
 	next.Lasting = slices.DeleteFunc(next.Lasting, func(name string) bool {
-		return baseline.IsContainer(name) && !slices.Contains(running, name) && !slices.Contains(next.Failed, name)
+		hasEnded := !slices.Contains(running, name) && !slices.Contains(next.Failed, name)
+		return baseline.IsContainer(name) && hasEnded
 	})
 
 	// After a boot, a service may restart several times until its database answers. So the count begins with the next reading.
@@ -186,6 +235,7 @@ func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading
 		next.Restarts = with(next.Restarts, name, uncounted)
 	}
 
+	// A restless service is forgotten if it had no restarts and no fault before the turn.
 	next.Restless = nil
 	for name, since := range r.Restless {
 		hadCalmedDown := slices.Contains(r.Lasting, name) && r.Restarts[name] == 0 && !r.Faults[name].Lasts()
@@ -203,17 +253,19 @@ func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading
 	return next
 }
 
-// withRunning returns the reading after some lasting services were seen running.
+// withRunning returns the reading after some lasting services were seen running. They are added to Lasting, and removed from Failed.
+// If Lasting gets too long, it keeps only the failed and the running services.
 func (r ServiceReading) withRunning(running []string) ServiceReading {
 	next := r
 	next.Lasting = slices.Clone(r.Lasting)
-	next.Failed, next.Since = nil, time.Time{}
 	for _, name := range running[:min(len(running), maxLasting)] {
 		if !slices.Contains(next.Lasting, name) {
 			next.Lasting = append(next.Lasting, name)
 		}
 	}
 
+	next.Failed = nil
+	next.Since = time.Time{}
 	for _, name := range r.Failed {
 		if !slices.Contains(running, name) {
 			next.Failed = append(next.Failed, name)
@@ -229,19 +281,24 @@ func (r ServiceReading) withRunning(running []string) ServiceReading {
 	return next
 }
 
-// Item returns the open item about the failed services that no pattern exempts.
+// Item returns the open item about the failed services and sites that ignore doesn't exempt. open is false if there are none.
 func (r ServiceReading) Item(ignore baseline.Patterns) (item Item, open bool) {
 	item = Item{Kind: FailedService, Since: r.Since, Looping: true}
 	for _, name := range r.Failed {
-		if !r.Ignores(name, ignore) {
-			item.Looping = item.Looping && (slices.Contains(r.Looping, name) || baseline.IsSite(name))
-			item.Subjects = append(item.Subjects, baseline.Short(name))
+		if r.Ignores(name, ignore) {
+			continue
+		}
+
+		item.Subjects = append(item.Subjects, baseline.Short(name))
+		if !baseline.IsSite(name) && !slices.Contains(r.Looping, name) {
+			item.Looping = false
 		}
 	}
 
 	// The services come first, because they may explain the sites.
 	services := slices.DeleteFunc(slices.Clone(item.Subjects), baseline.IsSite)
 	item.Subjects = append(services, r.Sites.Named(item.Subjects...).Names()...)
+
 	item.Looping = item.Looping && len(services) > 0
 	item.Status = r.statusOf(item.Subjects)
 	return item, len(item.Subjects) > 0
